@@ -223,6 +223,22 @@ func TestClientsFindAllMastersAndSlots(t *testing.T) { // cluster:C3, cluster:I1
 	}
 }
 
+// redis-py replaces all addresses that it knows by those in CLUSTER SLOTS. It needs a second one when the master dies.
+func TestClientsOfASingleMasterKnowTheOtherNodes(t *testing.T) { // cluster:C3
+	s := three()
+	for i := range s.Shards {
+		s.Shards[i].Leader = id(1)
+	}
+	known := map[string]bool{}
+	for _, row := range run(t, s, "CLUSTER SLOTS").List {
+		for _, node := range row.List[2:] {
+			known[address(node)] = true
+		}
+	}
+	assert.Len(t, known, 3)
+	assert.NotContains(t, string(run(t, s, "CLUSTER NODES").Text), "slave")
+}
+
 // TestMastersStayMasters follows redis-py (cluster.py: move_slot) while other nodes become the leaders of shards, and the
 // old ones lead them again. A client that takes a master for a replica leaves it out of SCAN and FLUSHALL.
 func TestMastersStayMasters(t *testing.T) { // cluster:C3

@@ -59,9 +59,11 @@ func (n *node) portNumber() int64 {
 	return port
 }
 
-// slots: CLUSTER SLOTS. Each shard has a row with its master. If it also has replicas, they are only in a row for its first
-// slot. There clients find the addresses of all nodes. But if redis-py is redirected to a replica in the row of a slot, it takes
-// the old master for a replica, although that one may still lead other shards.
+// slots: CLUSTER SLOTS. Each shard has a row with its master. The nodes that hold it and lead nothing follow the
+// master, even if other replies show them as masters: many libraries forget all nodes that are not in this reply, and
+// must know a second one when a master dies. These nodes are only in a row for the first slot of the shard. For if
+// redis-py is redirected to a replica in the row of a slot, it takes the old master for a replica, although that one
+// may still lead other shards.
 func (v *View) slots(out *resp.Reply) {
 	type row struct {
 		slots
@@ -72,7 +74,7 @@ func (v *View) slots(out *resp.Reply) {
 		master := v.master[s]
 		r, all := v.slotsOf(s), []int{master}
 		for i := range v.nodes {
-			if !v.isMaster(i) && v.nodes[i].Health != Dead && v.holds(i, s) {
+			if len(v.nodes[i].slots) == 0 && v.nodes[i].Health != Dead && v.holds(i, s) {
 				all = append(all, i)
 			}
 		}

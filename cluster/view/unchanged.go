@@ -83,7 +83,7 @@ func (v *View) setEpoch() string {
 	return "OK"
 }
 
-// failover: CLUSTER FAILOVER [FORCE|TAKEOVER]. A replica can take over, so it returns "" there.
+// failover: CLUSTER FAILOVER [FORCE|TAKEOVER]. A node that follows another can take over, so it returns "" there.
 func (v *View) failover(args [][]byte) string {
 	option := ""
 	if len(args) > 2 {
@@ -92,7 +92,7 @@ func (v *View) failover(args [][]byte) string {
 	switch {
 	case len(args) > 3 || option != "" && option != "force" && option != "takeover":
 		return "ERR syntax error"
-	case !v.Replica():
+	case v.nodes[v.self].follows == v.self:
 		return "ERR You should send CLUSTER FAILOVER to a replica"
 	case option == "takeover":
 		return "ERR TAKEOVER is not supported: a majority must agree"
@@ -104,14 +104,14 @@ func (v *View) failover(args [][]byte) string {
 // for them. It serves CLUSTER FAILOVER on the leader of the meta group.
 func (v *View) Failover(replica raft.NodeID) (places []topology.Place) {
 	i := v.find(replica)
-	if i < 0 || v.isMaster(i) {
+	if i < 0 || v.nodes[i].follows == i {
 		return nil
 	}
 	if v.grown() {
 		return v.exchangeHead(i)
 	}
 	for _, s := range v.present {
-		if v.master[s] == v.nodes[i].master {
+		if v.master[s] == v.nodes[i].follows {
 			places = append(places, v.preferring(s, i)...)
 		}
 	}

@@ -96,6 +96,7 @@ type node struct {
 	host, port string // for clients
 	peer       string // port for other nodes
 	master     int    // the node of which it is a replica; its own index: it is a master
+	follows    int    // the node whose shards it gets by CLUSTER FAILOVER; its own index: there is none
 	slots      []slots
 }
 
@@ -120,7 +121,7 @@ func New(s State) *View {
 	}
 	v.nodes = make([]node, 0, len(members))
 	for i, m := range members {
-		n := node{Member: m, Node: s.Nodes[m.ID], master: i}
+		n := node{Member: m, Node: s.Nodes[m.ID], master: i, follows: i}
 		if m.ID == s.Self.ID {
 			v.self = i
 			n.Node = Node{Linked: true, Offset: s.Offset, Health: min(s.Nodes[m.ID].Health, Loading)}
@@ -142,9 +143,13 @@ func New(s State) *View {
 		v.master[i] = leader
 		v.nodes[leader].add(v.slotsOf(i))
 	}
-	v.assignMasters()
-	for i := 0; v.grown() && i < len(v.nodes); i++ {
-		v.nodes[i].master = v.master[v.headShard()]
+	v.assignFollowed()
+	for i := range v.nodes {
+		n := &v.nodes[i]
+		if v.grown() {
+			n.follows = v.master[v.headShard()]
+		}
+		n.master = v.shownMaster(i)
 	}
 	return v
 }
@@ -170,9 +175,8 @@ func (v *View) find(id raft.NodeID) int {
 	return i
 }
 
-// assignMasters sets the master of each node that leads no shard: the node that leads most of its shards. A node that
-// holds no shard stays its own master.
-func (v *View) assignMasters() {
+// assignFollowed lets each node that leads no shard follow the node that leads most of its shards, if it holds any.
+func (v *View) assignFollowed() {
 	if !slices.ContainsFunc(v.nodes, func(n node) bool { return len(n.slots) == 0 }) {
 		return
 	}
@@ -191,11 +195,62 @@ func (v *View) assignMasters() {
 		clear(count)
 		for _, m := range leaders[n.ID] {
 			count[m]++
-			if count[m] > count[n.master] || count[m] == count[n.master] && m < n.master {
-				n.master = m
+			if count[m] > count[n.follows] || count[m] == count[n.follows] && m < n.follows {
+				n.follows = m
 			}
 		}
 	}
+}
+
+// shownMaster returns the node of which clients see node i as a replica, or i. In Redis Cluster a replica becomes a
+// master only in the place of its own master, and libraries rely on that. So a node that will lead beside the present
+// masters is a master already, without slots.
+func (v *View) shownMaster(i int) int {
+	n := &v.nodes[i]
+	if v.Replicated || n.follows == i {
+		return n.follows
+	}
+	awaited := v.preferredFor(i)
+	switch {
+	case len(v.nodes) == 2 && !v.votes(i): // placement keeps all votes on one of two nodes
+		return n.follows
+	case len(v.present) > 1 && !v.hasSpareNodes():
+		return i
+	case len(awaited) == 0:
+		return n.follows
+	}
+	if old := v.master[awaited[0]]; slices.Equal(v.ledBy(old), awaited) && len(v.preferredFor(old)) == 0 {
+		return old // node i takes its place
+	}
+	return i
+}
+
+// hasSpareNodes reports whether there are more nodes than shards, so that some will lead nothing.
+func (v *View) hasSpareNodes() bool { return len(v.nodes)-len(v.draining()) > len(v.present) }
+
+// preferredFor returns the shards that a node should lead.
+func (v *View) preferredFor(i int) []int {
+	return v.shardsWith(func(s int) bool { return v.Topology.Shards[s].Preferred() == v.nodes[i].ID })
+}
+
+// ledBy returns the shards of which a node is the master.
+func (v *View) ledBy(i int) []int {
+	return v.shardsWith(func(s int) bool { return v.master[s] == i })
+}
+
+func (v *View) shardsWith(has func(shard int) bool) (shards []int) {
+	for _, s := range v.present {
+		if has(s) {
+			shards = append(shards, s)
+		}
+	}
+	return shards
+}
+
+// votes reports whether a node should vote in some shard.
+func (v *View) votes(i int) bool {
+	voter := topology.Want{Node: v.nodes[i].ID, Voter: true}
+	return slices.ContainsFunc(v.present, func(s int) bool { return slices.Contains(v.Topology.Shards[s].Want, voter) })
 }
 
 // holds reports whether the node should have a replica of the shard.

@@ -45,6 +45,14 @@ func three() State {
 	}
 }
 
+// withReplica is like three, but with two shards. So node 3 will lead nothing, and is a replica of node 1.
+func withReplica() State {
+	s := three()
+	s.Topology.Shards = []topology.Shard{{Want: want(1, 2, 3)}, {Want: want(2, 1)}}
+	s.Shards = []Shard{{id(1), true}, {id(2), true}}
+	return s
+}
+
 // run returns the reply to a command.
 func run(t *testing.T, s State, command string) resp.Value {
 	out := &resp.Reply{Proto: 3}
@@ -65,7 +73,7 @@ func run(t *testing.T, s State, command string) resp.Value {
 func TestReplies(t *testing.T) {
 	one, two, thr := fmt.Sprintf("%x", id(1)), fmt.Sprintf("%x", id(2)), fmt.Sprintf("%x", id(3))
 	as := func(n int) State {
-		s := three()
+		s := withReplica()
 		s.Self = member(n)
 		return s
 	}
@@ -73,14 +81,19 @@ func TestReplies(t *testing.T) {
 		s             State
 		command, want string
 	}{
-		{as(1), "CLUSTER SLOTS", `[[:0 :0 ["10.0.0.1" :6380 "1" {}] ["10.0.0.3" :6382 "3" {}]] [:1 :4095 ["10.0.0.1" :6380 "1" {}]] ` +
-			`[:4096 :4096 ["10.0.0.1" :6380 "1" {}] ["10.0.0.3" :6382 "3" {}]] [:4097 :8191 ["10.0.0.1" :6380 "1" {}]] [:8192 :12287 ["10.0.0.2" :6381 "2" {}]] ` +
+		{as(1), "CLUSTER SLOTS", `[[:0 :0 ["10.0.0.1" :6380 "1" {}] ["10.0.0.3" :6382 "3" {}]] [:1 :8191 ["10.0.0.1" :6380 "1" {}]] ` +
+			`[:8192 :16383 ["10.0.0.2" :6381 "2" {}]]]`},
+		{three(), "CLUSTER SLOTS", `[[:0 :0 ["10.0.0.1" :6380 "1" {}] ["10.0.0.3" :6382 "3" {}]] ` +
+			`[:1 :4095 ["10.0.0.1" :6380 "1" {}]] [:4096 :4096 ["10.0.0.1" :6380 "1" {}] ["10.0.0.3" :6382 "3" {}]] ` +
+			`[:4097 :8191 ["10.0.0.1" :6380 "1" {}]] [:8192 :12287 ["10.0.0.2" :6381 "2" {}]] ` +
 			`[:12288 :12288 ["10.0.0.1" :6380 "1" {}] ["10.0.0.3" :6382 "3" {}]] [:12289 :16383 ["10.0.0.1" :6380 "1" {}]]]`},
-		{as(1), "CLUSTER SHARDS", `[{"slots" [:0 :8191 :12288 :16383] "nodes" [{"id" "1" "port" :6380 "ip" "10.0.0.1" "endpoint" "10.0.0.1" "role" "master" "replication-offset" :12 "health" "online"} ` +
+		{three(), "CLUSTER NODES", `="1 10.0.0.1:6380@16380 myself,master - 0 0 7 connected 0-8191 12288-16383\n` +
+			`2 10.0.0.2:6381@16381 master - 0 1000 7 connected 8192-12287\n3 10.0.0.3:6382@16382 master - 0 2000 7 connected\n"`},
+		{as(1), "CLUSTER SHARDS", `[{"slots" [:0 :8191] "nodes" [{"id" "1" "port" :6380 "ip" "10.0.0.1" "endpoint" "10.0.0.1" "role" "master" "replication-offset" :12 "health" "online"} ` +
 			`{"id" "3" "port" :6382 "ip" "10.0.0.3" "endpoint" "10.0.0.3" "role" "replica" "replication-offset" :6 "health" "online"}]} ` +
-			`{"slots" [:8192 :12287] "nodes" [{"id" "2" "port" :6381 "ip" "10.0.0.2" "endpoint" "10.0.0.2" "role" "master" "replication-offset" :5 "health" "online"}]}]`},
-		{as(1), "CLUSTER NODES", `="1 10.0.0.1:6380@16380 myself,master - 0 0 7 connected 0-8191 12288-16383\n` +
-			`2 10.0.0.2:6381@16381 master - 0 1000 7 connected 8192-12287\n3 10.0.0.3:6382@16382 slave 1 0 2000 7 connected\n"`},
+			`{"slots" [:8192 :16383] "nodes" [{"id" "2" "port" :6381 "ip" "10.0.0.2" "endpoint" "10.0.0.2" "role" "master" "replication-offset" :5 "health" "online"}]}]`},
+		{as(1), "CLUSTER NODES", `="1 10.0.0.1:6380@16380 myself,master - 0 0 7 connected 0-8191\n` +
+			`2 10.0.0.2:6381@16381 master - 0 1000 7 connected 8192-16383\n3 10.0.0.3:6382@16382 slave 1 0 2000 7 connected\n"`},
 		{as(1), "cluster replicas " + one, `["3 10.0.0.3:6382@16382 slave 1 0 2000 7 connected"]`},
 		{as(1), "CLUSTER SLAVES " + two, `[]`},
 		{as(1), "CLUSTER REPLICAS " + thr, `-ERR The specified node is not a master`},
@@ -224,7 +237,7 @@ func TestInfo(t *testing.T) {
 	s.Shards[1].Led = false
 	assert.Equal(t, "fail", fields(New(s).Info())["cluster_state"])
 
-	s = three()
+	s = withReplica()
 	s.Self = member(3)
 	s.Replicas = map[int]raft.View{1: {Role: raft.Follower, Term: 2, Commit: 9, Applied: 8}}
 	got = fields(New(s).Replication())
@@ -290,4 +303,57 @@ func TestAReplicatedNodeListsOnlyNodesThatCallThemselvesReplicas(t *testing.T) {
 	s.Self, s.FollowerIsReplica = member(1), true
 	assert.Contains(t, fmt.Sprint(New(s).Replication()), "slave1")
 	assert.Len(t, run(t, s, "ROLE").List[2].List, 2)
+}
+
+// Libraries remember the first role of a node, because in Redis Cluster a replica only ever takes the place of its
+// master.
+func TestOnlyANodeThatWillLeadNothingFurtherIsAReplica(t *testing.T) {
+	for _, tt := range []struct {
+		name     string
+		nodes    int
+		wants    string // the nodes of each shard, the preferred leader first; capital letters vote
+		leaders  string // of each shard
+		draining string
+		masters  string // of each node
+	}{
+		{"A has restarted", 3, "ABC BCA CAB ABC", "BBCC", "", "ABC"},
+		{"D has joined", 4, "ABD BCd CAB ABC", "ABCA", "", "ABCD"},
+		{"E replaces a node that drains", 5, "ABE BCE CAB DBC", "ABCD", "D", "ABCDE"},
+		{"D is one too many", 4, "ABD BCA CAB", "ABC", "", "ABCA"},
+		{"A has restarted, and D is one too many", 4, "ABD BCA CAB", "BBC", "", "ABCB"},
+		{"A has restarted, and returns to the place of D", 4, "ABD BCA CAB", "DBC", "", "DBCD"},
+		{"D takes the place of A", 4, "DAB BCD CAB", "ABC", "", "ABCA"},
+		{"the only shard moves to B", 3, "BAC", "A", "", "AAA"},
+		{"one of two nodes has no vote", 2, "Ab Ab Ab", "AAA", "", "AA"},
+	} {
+		s := State{Topology: new(topology.Topology)}
+		for i := 1; i <= tt.nodes; i++ {
+			m := member(i)
+			m.Draining = strings.ContainsRune(tt.draining, rune('@'+i))
+			s.Topology.Members = append(s.Topology.Members, m)
+		}
+		for i, holders := range strings.Fields(tt.wants) {
+			var shard topology.Shard
+			for _, c := range holders {
+				shard.Want = append(shard.Want, topology.Want{Node: id(int(c & 31)), Voter: c < 'a'})
+			}
+			s.Topology.Shards = append(s.Topology.Shards, shard)
+			s.Shards = append(s.Shards, Shard{id(int(tt.leaders[i] & 31)), true})
+		}
+		masters := ""
+		for _, s.Self = range s.Topology.Members {
+			v := New(s)
+			masters += string(rune('A' + v.nodes[v.self].master))
+			assert.Equal(t, v.Replica(), strings.Contains(v.lines(), "myself,slave"), tt.name)
+		}
+		assert.Equal(t, tt.masters, masters, tt.name)
+	}
+}
+
+func TestAMasterWithoutSlotsMayStillTakeOver(t *testing.T) {
+	s := three()
+	s.Self = member(3)
+	assert.Equal(t, `["master" :12 []]`, run(t, s, "ROLE").String())
+	assert.False(t, New(s).Run([][]byte{[]byte("CLUSTER"), []byte("FAILOVER")}, new(resp.Reply)))
+	assert.NotEmpty(t, New(s).Failover(id(3)))
 }
