@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"duva/actor"
+	"duva/cluster/placement"
 	"duva/raft"
 )
 
@@ -70,7 +71,7 @@ func (a *memberActor) keepLeaving() {
 	host, led := a.m.logs.host.Load(), a.passable()
 	host.Peer(raft.PeerEvent{Kind: raft.PeerStops, Node: a.self()})
 	if len(led) > 0 && len(a.pausing) == 0 {
-		a.transfer(led[a.beats%len(led)], 0, a.await(func(raft.Outcome) {}))
+		a.passOn(led[a.beats%len(led)])
 	}
 }
 
@@ -83,8 +84,27 @@ func (a *memberActor) passLeads(led []raft.Group, i int, done func()) {
 		a.when(begun, a.now()+storesTime, func() { a.whenLeft(led, a.now()+leaveTime/2, done) })
 		return
 	}
-	a.transfer(led[i], 0, a.await(func(raft.Outcome) {}))
+	a.passOn(led[i])
 	a.later(min(passPeriod, leaveTime/2/time.Duration(len(led))), func(a *memberActor) { a.passLeads(led, i+1, done) })
+}
+
+// passOn transfers the leadership of a group. One of several shards goes to its placement.Heir. If there is none, or if
+// the heir does not take over because it has just died or stops, too, the voter with the longest log leads.
+func (a *memberActor) passOn(g raft.Group) {
+	var heir raft.ReplicaID
+	if present := a.shown.Present(); g != metaGroup && len(present) > 1 {
+		shares := map[raft.NodeID]int{}
+		for _, s := range present {
+			leader, _ := a.leaders.of(group(s), a.now())
+			shares[leader]++
+		}
+		heir = placement.Heir(&a.groups[g], shares).Replica
+	}
+	a.transfer(g, heir, a.await(func(o raft.Outcome) {
+		if heir != 0 && o.Result != raft.Committed && o.Why != raft.Busy && o.Why != raft.NotLeader {
+			a.transfer(g, 0, a.await(func(raft.Outcome) {}))
+		}
+	}))
 }
 
 // whenLeft calls done when other nodes lead the groups and this node has redirected its clients for some time. It does not

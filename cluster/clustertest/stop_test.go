@@ -121,6 +121,41 @@ func TestScenarioAStoppingNodeEndsWithoutALead(t *testing.T) {
 	})
 }
 
+// Redisson knows only masters with slots. If one node led all shards and died, it would have no node to ask.
+func TestScenarioAStoppingNodeSpreadsItsShards(t *testing.T) {
+	const shards = 12
+	runQuiet(t, Plan{Servers: 3, Shards: shards, Factor: 3}, func(t *testing.T, w *World) {
+		w.until(restWithin, func() string { return w.unrest() + w.uneven() })
+		for _, s := range w.servers {
+			w.restartGently(s)
+			w.pass(500 * time.Millisecond)
+			led := map[*server]int{}
+			for shard := range shards {
+				led[w.leaderOf(shard)]++
+			}
+			for _, other := range w.others(s) {
+				assert.InDelta(t, shards/2, led[other], 1, "%s after the restart of %s", other.name, s.name)
+			}
+		}
+	})
+}
+
+// The node with the fewest shards stops, too, so it refuses them.
+func TestScenarioAStoppingNodePassesOverAnotherThatStops(t *testing.T) {
+	const shards = 12
+	runQuiet(t, Plan{Servers: 3, Shards: shards, Factor: 3}, func(t *testing.T, w *World) {
+		w.until(restWithin, func() string { return w.unrest() + w.uneven() })
+		for _, s := range w.servers[:2] {
+			w.ask(s, "CONFIG", "SET", "shutdown-delay", "8000")
+			s.terminate()
+			w.pass(time.Second)
+		}
+		for shard := range shards {
+			assert.True(t, w.leaderOf(shard) == w.servers[2], "shard %d", shard)
+		}
+	})
+}
+
 func TestScenarioAStoppingNodeRepeatsAFailedHandover(t *testing.T) {
 	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
 		s, followers := w.roles()

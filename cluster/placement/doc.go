@@ -3,6 +3,7 @@
 //
 //	Plan         the wanted replicas of all shards, for the leader of the meta group
 //	NextStep     the next change of a group's members, for the group's leader
+//	Heir         the next leader of a group, for a leader that stops
 //	Meta         the wanted replicas of the meta group itself
 //	CheckForget  whether a node can be removed without harm to the groups
 //

@@ -151,6 +151,20 @@ func HandOver(g *Group) (step Step) {
 	return step
 }
 
+// Heir returns the transfer by which a stopping leader passes its group on, or no step if no other voter keeps up. It
+// chooses the node that leads the fewest shards, by the numbers in shares. Otherwise a rolling restart could leave a
+// single master, and some libraries would know no other node when that one dies.
+func Heir(g *Group, shares map[raft.NodeID]int) (step Step) {
+	for i := range g.Members {
+		m := &g.Members[i]
+		fit := m.Replica != g.Self && m.Voter && g.votes(m) && m.Well != 0
+		if fit && (step.Kind == None || shares[m.Node] < shares[step.Node]) {
+			step, _ = stepFor(Transfer, m)
+		}
+	}
+	return step
+}
+
 func stepFor(kind StepKind, m *Member) (Step, bool) {
 	return Step{Kind: kind, Node: m.Node, Replica: m.Replica}, true
 }

@@ -376,6 +376,23 @@ func TestAForgottenLeaderPrefersAMember(t *testing.T) {
 	assert.Equal(t, nodeOf('C'), HandOver(&g.Group).Node)
 }
 
+func TestTheHeirKeepsUpAndLeadsTheFewestShards(t *testing.T) {
+	shares := map[raft.NodeID]int{nodeOf('B'): 6, nodeOf('C'): 2, nodeOf('D'): 1}
+	for _, tt := range []struct{ have, want, dead, heir string }{
+		{"ABC", "ABC", "", "C"},
+		{"ACB", "ABC", "", "C"},
+		{"ABC", "ABC", "C", "B"},
+		{"ABCd", "ABCD", "", "C"},
+		{"ABCD", "ABC", "", "C"},
+		{"Ab", "Ab", "", "\x00"},
+	} {
+		g := newGroup(tt.have, tt.want, tt.dead)
+		g.observe()
+		heir := Heir(&g.Group, shares)
+		assert.Equal(t, tt.heir, string(heir.Node[:1]), "%+v", tt)
+	}
+}
+
 func TestLostReplicasAreReplaced(t *testing.T) {
 	g := newGroup("ABC", "ABC", "")
 	g.members[1].Lost, g.members[1].Caught = true, false
