@@ -98,7 +98,9 @@ func (a *memberActor) passOn(g raft.Group) {
 			leader, _ := a.leaders.of(group(s), a.now())
 			shares[leader]++
 		}
-		heir = placement.Heir(&a.groups[g], shares).Replica
+		seen, r := &a.groups[g], &a.reports[g]
+		seen.Observe(raft.Time(a.now()), r.View.Self, seen.Want, r.Members) // a restarted node may just have caught up
+		heir = placement.Heir(seen, shares).Replica
 	}
 	a.transfer(g, heir, a.await(func(o raft.Outcome) {
 		if heir != 0 && o.Result != raft.Committed && o.Why != raft.Busy && o.Why != raft.NotLeader {
