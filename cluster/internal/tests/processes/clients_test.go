@@ -5,18 +5,11 @@ package processes
 import (
 	"flag"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"duva/resp/proctest"
 )
 
 // These tests run programs that use real client libraries in a cluster of three processes:
@@ -26,15 +19,16 @@ import (
 // The libraries come from the registries of their languages, and from Debian. .ci/run prints which libraries it skips.
 var clientsWanted = flag.String("clients", "", "real clients to run, with commas; all of them by default")
 
-// clusterClient is a client library with a test program. The program writes and reads thousands of keys
-// and a value of 10 MB. It counts the keys of all masters, and prints "ready". From then on it writes one key after the
-// other while servers stop and die, and finally reads them all.
+// clusterClient is a client library with a test program, which prints "done" if all has worked.
 type clusterClient struct {
 	name, source string
 	setup        []string // installs the library in a new directory that contains the program
 	run          []string // followed by the addresses of all servers
 }
 
+// clusterClients write and read thousands of keys and a value of 10 MB, and count the keys of all masters. The drill in
+// clientdrill_test.go runs the same libraries while servers stop and die.
+//
 // redis-py 4.3.4, which Debian has, is not among them: after a lost connection its cluster client sometimes fails with "cannot
 // pickle '_thread.lock' object", whatever the server does.
 //
@@ -53,79 +47,26 @@ func goClient(name, source, module string) clusterClient {
 }
 
 func TestClusterClients(t *testing.T) { // cluster:C3
+	s := startServers(t, 3)
 	for _, c := range clusterClients {
-		if *clientsWanted == "" || slices.Contains(strings.Split(*clientsWanted, ","), c.name) {
-			t.Run(c.name, c.test)
+		if !(&toolkit{client: c.name}).wanted() {
+			continue
 		}
+		for _, address := range s.addresses {
+			s.order(address, "FLUSHALL") // the program counts its keys
+		}
+		t.Run(c.name, func(t *testing.T) { c.test(t, s.addresses) })
 	}
 }
 
-func (c *clusterClient) test(t *testing.T) {
-	t.Parallel()
+func (c clusterClient) test(t *testing.T, addresses []string) {
 	dir := t.TempDir()
 	text, err := os.ReadFile(filepath.Join("testdata/clients", c.source))
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, c.source), text, 0o600))
-	program := func(words ...string) *exec.Cmd {
-		cmd := exec.CommandContext(t.Context(), words[0], words[1:]...)
-		cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOFLAGS=-mod=mod -modcacherw", "GOWORK=off")
-		return cmd
-	}
 	for _, line := range c.setup {
-		out, err := program(strings.Fields(line)...).CombinedOutput()
+		out, err := commandIn(t.Context(), dir, strings.Fields(line)).CombinedOutput()
 		require.NoError(t, err, "%s:\n%s", line, out)
 	}
-
-	s := newServers(t, 3)
-	s.settings = []string{"--shutdown-delay", "1s"}
-	s.form(3)
-	s.deleteFirstKeys()
-	p := proctest.Start(t, program(append(slices.Clone(c.run), s.addresses...)...))
-	proctest.Await(t, p.Printed("ready\n"))
-	s.disturb()
-	require.NoError(t, p.Wait(), p.Output())
-	assert.Contains(t, p.Output(), "\ndone ")
-}
-
-// deleteFirstKeys deletes the keys of awaitWrites, so that the program can count its own.
-func (s *servers) deleteFirstKeys() {
-	c := newClient(s, 0)
-	defer c.close()
-	for tag := range tags {
-		s.await(func() bool {
-			_, out := c.do(tag, "DEL", key(tag, "begin"))
-			return out == done
-		}, "a key with tag %d cannot be deleted", tag)
-	}
-}
-
-// disturb restarts all servers, and kills one. After each event the program must continue to write. At the end it
-// stops the program.
-func (s *servers) disturb() {
-	c := newClient(s, 0)
-	defer c.close()
-	progress := func() {
-		before, _ := c.do(0, "GET", key(0, "progress"))
-		s.await(func() bool {
-			now, out := c.do(0, "GET", key(0, "progress"))
-			return out == done && string(now.Text) != string(before.Text)
-		}, "the program does not continue")
-	}
-	for i := range s.procs {
-		progress()
-		s.end(i, syscall.SIGTERM)
-		progress()
-		s.start(i)
-		s.awaitReady(i)
-	}
-	pause(100 * time.Millisecond)
-	s.kill(1)
-	progress()
-	s.start(1)
-	s.awaitReady(1)
-	progress()
-	s.await(func() bool {
-		_, out := c.do(0, "SET", key(0, "stop"), "1")
-		return out == done
-	}, "the program cannot be stopped")
+	application{command: strings.Join(c.run, " ")}.complete(t, dir, addresses...)
 }

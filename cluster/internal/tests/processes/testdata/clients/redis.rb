@@ -24,21 +24,4 @@ c.set("{t}a", large)
 check(c.get("{t}a") == large, "large value")
 wait_for(1002, "DBSIZE") { c.dbsize }
 wait_for(1000, "KEYS") { c.keys("key:*").size }
-puts "ready"
-$stdout.flush
-
-n = errors = 0
-loop do
-  begin
-    c.set("load:#{n}", n)
-    n += 1
-    c.incr("{0}progress")
-    break if c.exists?("{0}stop")
-  rescue StandardError => e
-    errors += 1
-    puts "error: #{e.class} #{e.message}"
-    sleep 0.01
-  end
-end
-n.times { |i| check(c.get("load:#{i}") == i.to_s, "acknowledged value #{i}") }
-puts "done #{n} writes #{errors} errors"
+puts "done"

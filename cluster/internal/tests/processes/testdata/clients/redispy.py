@@ -29,20 +29,4 @@ assert c.get("{t}a") == large
 wait_for(5002, lambda: c.dbsize(target_nodes=RedisCluster.PRIMARIES))
 wait_for(5000, lambda: len(c.keys("key:*", target_nodes=RedisCluster.PRIMARIES)))
 wait_for(5000, lambda: len(list(c.scan_iter("key:*", target_nodes=RedisCluster.PRIMARIES))))
-print("ready", flush=True)
-
-n = errors = 0
-while True:
-    try:
-        c.set(f"load:{n}", n)
-        n += 1
-        c.incr("{0}progress")
-        if c.exists("{0}stop"):
-            break
-    except Exception as e:
-        errors += 1
-        print("error:", repr(e), flush=True)
-        time.sleep(0.01)
-for i in range(n):
-    assert c.get(f"load:{i}") == str(i).encode(), i
-print("done", n, "writes", errors, "errors")
+print("done")
