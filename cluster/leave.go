@@ -88,8 +88,8 @@ func (a *memberActor) passLeads(led []raft.Group, i int, done func()) {
 	a.later(min(passPeriod, leaveTime/2/time.Duration(len(led))), func(a *memberActor) { a.passLeads(led, i+1, done) })
 }
 
-// passOn transfers the leadership of a group. One of several shards goes to its placement.Heir. If there is none, or if
-// the heir does not take over because it has just died or stops, too, the voter with the longest log leads.
+// passOn transfers the leadership of a group. One of several shards goes to its placement.Heir. Any other group, and a
+// shard without an heir, goes to the voter with the longest log. After a failure, keepLeaving tries again.
 func (a *memberActor) passOn(g raft.Group) {
 	var heir raft.ReplicaID
 	if present := a.shown.Present(); g != metaGroup && len(present) > 1 {
@@ -102,11 +102,7 @@ func (a *memberActor) passOn(g raft.Group) {
 		seen.Observe(raft.Time(a.now()), r.View.Self, seen.Want, r.Members) // a restarted node may just have caught up
 		heir = placement.Heir(seen, shares).Replica
 	}
-	a.transfer(g, heir, a.await(func(o raft.Outcome) {
-		if heir != 0 && o.Result != raft.Committed && o.Why != raft.Busy && o.Why != raft.NotLeader {
-			a.transfer(g, 0, a.await(func(raft.Outcome) {}))
-		}
-	}))
+	a.transfer(g, heir, a.await(func(raft.Outcome) {}))
 }
 
 // whenLeft calls done when other nodes lead the groups and this node has redirected its clients for some time. It does not
