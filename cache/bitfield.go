@@ -132,7 +132,7 @@ func runBitField(s *Space, c *Call) {
 	}
 	k := &c.Keys[0]
 	it, ok := s.findString(c, k)
-	if !ok {
+	if !ok || !c.lengthens(it, length) {
 		return
 	}
 	extended := !it.ok() || it.length() < length

@@ -44,7 +44,7 @@ func runSetBit(s *Space, c *Call) {
 	}
 	k := &c.Keys[0]
 	it, ok := s.findString(c, k)
-	if !ok {
+	if !ok || !c.lengthens(it, at/8+1) {
 		return
 	}
 	var b [1]byte

@@ -82,6 +82,9 @@ func runBitOp(s *Space, c *Call) {
 		c.Reply.Int(0)
 		return
 	}
+	if !c.needs(0, length) {
+		return
+	}
 	st := s.store(to)
 	result := st.lend(length)[:length]
 	for from := 0; from < length; from += stepBytes {

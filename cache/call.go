@@ -60,7 +60,7 @@ type Call struct {
 	Bound Mebibytes // the most that it may add to the keys, by its log entry; 0: any amount. See Amplifies
 	Work  int32     // that a script has done; equal on all replicas
 
-	Tally *Tally // of the scripts of its log entry, which share the Bound; nil: it has the Bound to itself
+	Tally *Tally // of the writes of its entry, which share the Bound; nil: only a script has a bound, and all of it
 
 	// Sent is set while an origin has to accept the new values of the call.
 	Sent *Sent
@@ -98,6 +98,8 @@ type Batch struct {
 
 	// Clock makes Run measure the time of each call of a transaction, except for those with the flag Fast. It may be nil.
 	Clock func() time.Duration
+
+	Discards bool // nobody reads the replies, so Run may drop them between the calls
 
 	Stall *Stall // valid only while Waits is not 0
 
@@ -180,6 +182,9 @@ func (s *Space) runBatch(b *Batch) {
 				b.First = c
 				return
 			}
+			if b.Discards && b.Reply.Held() > resp.PieceBytes/2 {
+				b.Reply.Reset()
+			}
 			if c.Reply == nil {
 				c.Reply = &b.Reply
 			}
@@ -250,6 +255,8 @@ func (s *Space) run(c *Call) {
 	fault := ""
 	if verdict > Accepted {
 		fault = verdict.Fault(c)
+	} else if c.Tally != nil && !c.Tally.begin(c) {
+		fault = errStopped
 	} else if c.Cmd.Flags&DenyOOM != 0 && s.stores[0].ceilings.long.Load() && s.overfills(c) {
 		fault = s.stores[0].ceilings.elementsFault()
 	} else if s.record != nil {
@@ -272,6 +279,9 @@ func (s *Space) run(c *Call) {
 		}
 		if s.record != nil {
 			s.record.end(s, c)
+		}
+		if c.Tally != nil {
+			c.Tally.end(s, c)
 		}
 	} else {
 		s.dropJob(c)

@@ -241,7 +241,8 @@ var errElement = errors.New("an element is there twice, or its score is not a nu
 
 // parse converts the payload of a container to a value, which is valid until the next begin.
 func (m *containers) parse(c *Call, payload []byte) (value, error) {
-	r, err := rdb.NewPayloadReader(payload, maxStringBytes, rdb.Options{Seed: m.st.layout.HashKey[0], Rest: m.restRead})
+	options := rdb.Options{Seed: m.st.layout.HashKey[0], Rest: m.restRead}
+	r, err := rdb.NewPayloadReader(payload, c.longestUnpacked(), options)
 	if err != nil {
 		return value{}, err
 	}
@@ -259,6 +260,9 @@ func (m *containers) parse(c *Call, payload []byte) (value, error) {
 		e, err = r.Element()
 		if e.Score == 0 && c.Below(signedZeroLevel) {
 			e.Score = 0 // not -0
+		}
+		if err == nil && !c.takes(0, storedBytes(kind.named(), &e)) {
+			err = rdb.ErrTooLong
 		}
 		if err == nil && (e.Twice || !row.add(&v, compact(item.Type), &e)) {
 			err = errElement

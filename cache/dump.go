@@ -22,6 +22,9 @@ const (
 const payloadMore = 32
 
 func runDump(s *Space, c *Call) {
+	if !s.needsValue(c, &c.Keys[0], false) {
+		return
+	}
 	it, found := s.lookupRead(c, &c.Keys[0])
 	if !found {
 		c.Reply.Null()
@@ -158,6 +161,15 @@ func runRestore(s *Space, c *Call) {
 		s.ready(c)
 	}
 	v, err := s.parsePayloadOf(c, k, c.Args[3])
+	if err == nil && !Kind(v.flags&metaKind).hasElements() {
+		c.takes(0, len(v.b))
+	} else if errors.Is(err, rdb.ErrTooLong) && c.longestUnpacked() < maxStringBytes {
+		c.takes(0, c.longestUnpacked())
+	}
+	if !c.fits() {
+		c.refuse()
+		return
+	}
 	if err != nil {
 		appendPayloadError(c, err)
 		return
@@ -232,10 +244,19 @@ func (s *Space) parsePayloadOf(c *Call, k *Key, payload []byte) (value, error) {
 		return value{}, rdb.ErrPayload
 	}
 	if holdsModule(payload) {
-		return st.containers.parseModule(payload)
+		return st.containers.parseModule(c, payload)
 	}
-	b, err := rdb.ParsePayload(payload, maxStringBytes)
+	b, err := rdb.ParsePayload(payload, c.longestUnpacked())
 	return st.text(b), err
+}
+
+// longestUnpacked limits the compressed strings in the payload of a call, which RESTORE can claim only when they are in
+// memory. It does not depend on the earlier commands, so it is the same while a transaction is prepared.
+func (c *Call) longestUnpacked() int {
+	if !c.bounded() {
+		return maxStringBytes
+	}
+	return int(min(c.Bound.Bytes()+c.brings()+spareBytes, maxStringBytes))
 }
 
 // holdsElements reports whether a payload has the type of a container.

@@ -179,6 +179,10 @@ func searchPlaces(s *Space, c *Call, form geoForm) {
 			return
 		}
 	}
+	if !c.fits() {
+		c.refuse()
+		return
+	}
 	if r.stores {
 		s.storePlaces(c, target, found, &r)
 		return
@@ -419,7 +423,9 @@ func (s *Space) findPlaces(c *Call, k *Key, z *types.SortedSet, r *geoRequest) (
 			z.Each(rank, min(part, end-rank), false, func(member []byte, score float64) bool {
 				seen++
 				distance, inside := finder.Find(score)
-				if inside {
+				if inside && !c.takes(foundBytes+len(member), 0) {
+					most = 0
+				} else if inside {
 					if c.Job != nil {
 						member = copies.keep(member) // the set may move in memory
 					}
@@ -431,11 +437,15 @@ func (s *Space) findPlaces(c *Call, k *Key, z *types.SortedSet, r *geoRequest) (
 		}
 	}
 	s.examined(c, seen*weight*placeWork)
+	if !c.fits() {
+		return nil, true
+	}
 	return s.choose(c, r, found), true
 }
 
 const (
 	searchPart    = 1 << 8 // members
+	foundBytes    = 200    // of working memory for a place: in a growing list, in the chosen ones, and in two orders
 	placeVertices = 64     // the test of so many edges of a polygon takes as long as a distance
 )
 
@@ -481,7 +491,9 @@ func (s *Space) storePlaces(c *Call, k *Key, found []foundPlace, r *geoRequest) 
 	result := s.beginResult(k)
 	for i := range o.list {
 		f := &found[o.list[i].at]
-		result.add(f.member, storedScore(c, f.score, len(found), f.member))
+		if !result.add(c, f.member, storedScore(c, f.score, len(found), f.member)) {
+			break
+		}
 	}
 	result.store(c)
 }

@@ -58,6 +58,39 @@ func (s *Space) Growth(c *Call) (g Growth) {
 	return g
 }
 
+// Adds estimates from the present values the least that a call adds to a key, in bytes beside its arguments. Replicas
+// may disagree on that, so only a proposer uses it: see Tally.Foresee.
+func (s *Space) Adds(c *Call) (bytes int64, to *Key) {
+	if !c.Cmd.Has(KeepsSource | unites) {
+		if bytes = s.padding(c); bytes > 0 {
+			to = &c.Keys[0]
+		}
+		return bytes, to
+	}
+	sources, to := c.Keys[1:], &c.Keys[0]
+	if c.Cmd.Has(KeepsSource) {
+		sources, to = c.Keys[:1], &c.Keys[1]
+	}
+	for i := range sources {
+		if it, ok := s.find(c, &sources[i]); ok {
+			bytes = max(bytes, it.roughly())
+		}
+	}
+	return bytes, to
+}
+
+// padding returns the bytes that a call adds to a string or a Bloom filter beside its arguments.
+func (s *Space) padding(c *Call) int64 {
+	if cmd := c.Cmd; cmd.Reach == 0 && cmd.reach == nil && (cmd.growth == nil || cmd.Group == "json") {
+		return 0
+	}
+	g := s.Growth(c)
+	if g.Value > maxStringBytes {
+		return 0 // the command fails
+	}
+	return g.Most - g.Brings
+}
+
 // GrowthUnknown reports whether neither the arguments nor the keys of a write show how much memory it adds: it runs a script, unpacks a
 // payload, or names keys by patterns.
 func (c *Command) GrowthUnknown() bool {

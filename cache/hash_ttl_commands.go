@@ -104,7 +104,8 @@ func (e *fieldEditor) expireFields(c *Call, unit, base Millis) {
 	if !ok {
 		return
 	}
-	if e.kind == KindHash && deadline > c.Now && condition.allows(0, deadline) && e.anyField(fields, 1) && !e.allowDeadlines() {
+	converts := deadline > c.Now && e.lacksDeadlines() && condition.allows(0, deadline)
+	if converts && e.anyField(fields, 1) && !e.allowDeadlines() {
 		return
 	}
 	c.Reply.Array(len(fields))
@@ -307,7 +308,7 @@ func runHGetEX(s *Space, c *Call) {
 
 func (e *fieldEditor) getAndExpire(c *Call) {
 	var o fieldOptions
-	if !o.parse(c, false) || e.kind == KindHash && o.deadline > c.Now && e.anyField(o.fields, 1) && !e.allowDeadlines() {
+	if !o.parse(c, false) || o.deadline > c.Now && e.lacksDeadlines() && e.anyField(o.fields, 1) && !e.allowDeadlines() {
 		return
 	}
 	c.Reply.Array(len(o.fields))
@@ -371,11 +372,11 @@ func (e *fieldEditor) setAndExpire(c *Call, o *fieldOptions) {
 var fieldCommands = []Command{
 	{Name: "hexpire", Syntax: "key seconds [NX|XX|GT|LT] FIELDS <numfields:integer field [field ...]>",
 		Flags: Write | Fast, Element: 5, KeyAccess: "RW update", Level: 4, Run: runHExpire,
-		Traits: TakesSeconds | retimesFields, form: effect.FieldExpiry, cost: argumentsCost,
+		Traits: TakesSeconds | retimesFields | claims, form: effect.FieldExpiry, cost: argumentsCost,
 		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Sets the time to live of fields in seconds"},
 	{Name: "hexpireat", Syntax: "key unix-time-seconds [NX|XX|GT|LT] FIELDS <numfields:integer field [field ...]>",
 		Flags: Write | Fast, Element: 5, KeyAccess: "RW update", Level: 4, Run: runHExpireAt,
-		Traits: TakesSeconds | TakesUnixTime | retimesFields, form: effect.FieldExpiry, cost: argumentsCost,
+		Traits: TakesSeconds | TakesUnixTime | retimesFields | claims, form: effect.FieldExpiry, cost: argumentsCost,
 		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Sets the time at which fields expire, as a Unix time in seconds"},
 	{Name: "hexpiretime", Syntax: "key FIELDS <numfields:integer field [field ...]>", cost: argumentsCost,
 		Flags: ReadOnly | Fast, Element: 4, KeyAccess: "RO access", Level: 4, Run: runHExpireTime,
@@ -385,7 +386,7 @@ var fieldCommands = []Command{
 		Group: "hash", Since: "8.0.0", Complexity: "O(log(N)) for each field", Summary: "Returns the values of fields and deletes them"},
 	{Name: "hgetex", Syntax: "key [EX seconds|PX milliseconds|EXAT unix-time-seconds|PXAT unix-time-milliseconds|PERSIST] FIELDS <numfields:integer field [field ...]>",
 		Flags: Write | Fast, Element: 6, KeyAccess: "RW access update", Level: 4, Run: runHGetEX,
-		Traits: TakesLifetime | retimesFields, form: effect.FieldExpiry, cost: argumentsCost,
+		Traits: TakesLifetime | retimesFields | claims, form: effect.FieldExpiry, cost: argumentsCost,
 		Group: "hash", Since: "8.0.0", Complexity: "O(log(N)) for each field", Summary: "Returns the values of fields, and optionally changes their time to live",
 		KeyNotes: "RW and UPDATE because it changes the TTL"},
 	{Name: "hpersist", Syntax: "key FIELDS <numfields:integer field [field ...]>", Traits: retimesFields,
@@ -394,11 +395,11 @@ var fieldCommands = []Command{
 		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Removes the time to live of fields"},
 	{Name: "hpexpire", Syntax: "key milliseconds [NX|XX|GT|LT] FIELDS <numfields:integer field [field ...]>",
 		Flags: Write | Fast, Element: 5, KeyAccess: "RW update", Level: 4, Run: runHPExpire,
-		Traits: TakesMillis | retimesFields, form: effect.FieldExpiry, cost: argumentsCost,
+		Traits: TakesMillis | retimesFields | claims, form: effect.FieldExpiry, cost: argumentsCost,
 		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Sets the time to live of fields in milliseconds"},
 	{Name: "hpexpireat", Syntax: "key unix-time-milliseconds [NX|XX|GT|LT] FIELDS <numfields:integer field [field ...]>",
 		Flags: Write | Fast, Element: 5, KeyAccess: "RW update", Level: 4, Run: runHPExpireAt,
-		Traits: TakesMillis | TakesUnixTime | retimesFields, form: effect.FieldExpiry, cost: argumentsCost,
+		Traits: TakesMillis | TakesUnixTime | retimesFields | claims, form: effect.FieldExpiry, cost: argumentsCost,
 		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Sets the time at which fields expire, as a Unix time in milliseconds"},
 	{Name: "hpexpiretime", Syntax: "key FIELDS <numfields:integer field [field ...]>", cost: argumentsCost,
 		Flags: ReadOnly | Fast, Element: 4, KeyAccess: "RO access", Level: 4, Run: runHPExpireTime,
@@ -408,7 +409,7 @@ var fieldCommands = []Command{
 		Group: "hash", Since: "7.4.0", Complexity: "O(log(N)) for each field", Summary: "Returns the time to live of fields in milliseconds", Tips: "nondeterministic_output"},
 	{Name: "hsetex", Syntax: "key [FNX|FXX] [EX seconds|PX milliseconds|EXAT unix-time-seconds|PXAT unix-time-milliseconds|KEEPTTL] FIELDS <numfields:integer field value [field value ...]>",
 		Flags: Write | DenyOOM | Fast, Element: 6, KeyAccess: "RW update", Level: 4, Run: runHSetEX,
-		Traits: TakesLifetime, form: effect.Fields, cost: argumentsCost,
+		Traits: TakesLifetime | claims, form: effect.Fields, cost: argumentsCost,
 		Group: "hash", Since: "8.0.0", Complexity: "O(log(N)) for each field", Summary: "Sets the values of fields, optionally with a time to live and a condition on the fields, or with NX or XX on the key"},
 	{Name: "httl", Syntax: "key FIELDS <numfields:integer field [field ...]>", cost: argumentsCost,
 		Flags: ReadOnly | Fast, Element: 4, KeyAccess: "RO access", Level: 4, Run: runHTTL,

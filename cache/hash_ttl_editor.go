@@ -63,8 +63,12 @@ func (e *fieldEditor) get(field []byte) (value []byte, deadline Millis, ok bool)
 }
 
 // allowDeadlines converts a plain hash to an expiring one. The command must not have changed a field or replied yet, and must set a
-// deadline afterwards. If the result is false, the hash is large: the command returns at once, and runs again as a job.
+// deadline afterwards. If the result is false, the hash is large: the command returns at once, and runs again as a job,
+// or has been refused.
 func (e *fieldEditor) allowDeadlines() bool {
+	if e.c.bounded() && e.lacksDeadlines() && !e.needsConversion() {
+		return false
+	}
 	if e.kind == kindExpiringHash {
 		return true
 	}
@@ -84,16 +88,42 @@ func (e *fieldEditor) allowDeadlines() bool {
 	h := e.AsExpiringHash()
 	for rank, n := 0, plain.Len(); rank < n; rank += part {
 		plain.AsHash().Each(rank, min(part, n-rank), func(field, value []byte) bool {
-			h.Set(field, value, 0)
+			h.Append(field, value)
 			return true
 		})
 		h.Rest(fillWork * part)
 	}
+	h.Fields() // adds the pending ones to the tree
 	if c.Job == nil { // otherwise closeMany does so
 		it, _ = s.find(c, &c.Keys[0])
 		st.containers.discard(st.value(it.s))
 	}
 	return true
+}
+
+// lacksDeadlines reports whether the hash is plain, or is so on a replica that has loaded it from a snapshot.
+func (e *fieldEditor) lacksDeadlines() bool {
+	if e.kind == KindHash || !e.c.bounded() {
+		return e.kind == KindHash
+	}
+	it, found := e.s.find(e.c, &e.c.Keys[0])
+	if !found {
+		return true
+	}
+	first, _ := it.fieldDeadlines()
+	return first == 0
+}
+
+// needsConversion claims the memory of a conversion. It reads only a sample of the fields, because a hash may lose and
+// get its only deadline again and again.
+func (e *fieldEditor) needsConversion() bool {
+	it, found := e.s.find(e.c, &e.c.Keys[0])
+	if !found {
+		return true
+	}
+	const samples = 512 // all fields of a small hash, whose order depends on its kind
+	x, _ := it.estimate(samples)
+	return e.c.needs(x.bytes+x.elements*elementBytes[KindHash], x.elements*deadlineBytes)
 }
 
 // set sets the value and the deadline of a field, and reports whether the field is new.

@@ -210,6 +210,9 @@ func runPFMerge(s *Space, c *Call) {
 		c.Reply.Error(errDamagedSketch)
 		return
 	}
+	if !c.lengthens(it, len(b)) {
+		return
+	}
 	s.putSketch(c, k, it, b)
 	st.reuse(b)
 	s.event(c, k, EventString, "pfadd")

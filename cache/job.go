@@ -47,6 +47,7 @@ type Job struct {
 	until  Millis          // the next deadline of a field, or of a further key, that the command may see
 	result types.Container // the elements that the command has built so far
 	built  bool            // result is set
+	claim  claim           // see Call.takes
 	work   int             // that the slice may still do, without that for the result
 	slices int             // that have run
 
@@ -182,6 +183,9 @@ func (s *Space) runLong(c *Call) {
 	} else {
 		c.Reply.Take(&j.reply)
 	}
+	if c.Tally != nil {
+		c.Tally.claim = j.claim
+	}
 	s.endJob(c)
 }
 
@@ -235,6 +239,10 @@ func (s *Space) runSlice(c *Call) {
 
 func (s *Space) beginJob(c *Call) *Job {
 	j := &Job{reply: resp.Reply{Proto: c.Reply.Proto, Bounds: c.Reply.Bounds}, until: never}
+	if c.Tally != nil {
+		j.claim = c.Tally.limits(c)
+		c.Tally.claim = j.claim // the command may have claimed some memory before it became a job
+	}
 	j.next, j.stop = iter.Pull(func(yield func(struct{}) bool) {
 		defer func() {
 			if j.stopping {

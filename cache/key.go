@@ -119,6 +119,9 @@ func runCopy(s *Space, c *Call) {
 		c.Reply.Int(0)
 		return
 	}
+	if !s.needsValue(c, from, true) {
+		return
+	}
 	old := s.occupant(c, db, to)
 	if s.copyItem(c, from, to, db) {
 		s.eventIn(c, db, to, EventGeneric, "copy_to")

@@ -76,7 +76,7 @@ func runLCS(s *Space, c *Call) {
 		c.Reply.Error(errLCSMemory)
 		return
 	}
-	if s.takesLong(c, cells/lcsCells) {
+	if s.takesLong(c, cells/lcsCells) || cells > 0 && !c.needs(cells/8+4*len(texts[1]), 0) {
 		return
 	}
 	if c.Job != nil { // other calls may move the strings

@@ -92,12 +92,12 @@ func holdsCBOR(payload []byte) bool { return bytes.HasPrefix(payload, cborHead) 
 var cborHead = new(rdb.Encoder).AppendModulePayload(nil, &rdb.Module{Name: json.Type.Name, Version: json.CBORVersion})[:10]
 
 // parseModule converts the payload of a module's value.
-func (m *containers) parseModule(payload []byte) (value, error) {
+func (m *containers) parseModule(c *Call, payload []byte) (value, error) {
 	var pause func(int)
 	if m.job != nil {
 		pause = m.job.did
 	}
-	r, err := rdb.NewPayloadReader(payload, maxStringBytes, rdb.Options{Modules: LoadsModule, Rest: m.restRead})
+	r, err := rdb.NewPayloadReader(payload, c.longestUnpacked(), rdb.Options{Modules: LoadsModule, Rest: m.restRead})
 	if err != nil {
 		return value{}, err
 	}
@@ -124,9 +124,38 @@ func moduleValue(stored []byte) value {
 // moduleRun returns the Run of a row whose command is behind the seam.
 func moduleRun(run func(*module.Call)) func(*Space, *Call) {
 	return func(s *Space, c *Call) {
-		m := s.moduleCall(c)
+		if c.bounded() && !s.needsGrowth(c) {
+			return
+		}
+		m, from := s.moduleCall(c), c.Reply.Mark()
 		run(&m.call)
 		m.end()
+		c.settleClaim(from)
+	}
+}
+
+// needsGrowth claims the growth of a value that commands edit in place, such as a Bloom filter. Other commands claim
+// their memory themselves.
+func (s *Space) needsGrowth(c *Call) bool {
+	if c.Cmd.growth == nil || c.Cmd.Group == "json" {
+		return true
+	}
+	bytes := c.Cmd.growth(s, c)
+	if bytes == 0 || bytes > maxStringBytes { // with more, the command fails
+		return true
+	}
+	it, found := s.find(c, &c.Keys[0])
+	if !found {
+		return c.needs(0, int(bytes))
+	}
+	return c.lengthens(it, it.length()+int(bytes))
+}
+
+// settleClaim replaces the reply of a command behind a seam if that has exceeded its bound. The reply begins at from.
+func (c *Call) settleClaim(from resp.Mark) {
+	if !c.fits() && !c.long {
+		c.Reply.Truncate(from)
+		c.refuse()
 	}
 }
 
@@ -236,6 +265,9 @@ func (m *moduleCall) TakesLong() bool {
 	c.long = true
 	return true
 }
+
+// Takes implements module.Keyspace.
+func (m *moduleCall) Takes(working, kept int) bool { return m.peeks || m.c.takes(working, kept) }
 
 // Workspace implements module.Keyspace.
 func (m *moduleCall) Workspace(t *module.Type) module.Workspace {

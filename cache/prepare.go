@@ -16,11 +16,15 @@ import (
 type preparation struct {
 	next   *Call // the call whose slices run now; nil: all of them have run
 	slices int   // that have run
+	taken  int64 // bytes that the jobs before next have claimed
 	long   int   // number of calls up to next that take long
 }
 
 // mostPrepared limits the calls of a transaction that are prepared, because their results need memory. The others run in one piece.
 const mostPrepared = 16
+
+// preparedPart limits their memory to a quarter of the bound, because it waits while other calls use all of the bound.
+const preparedPart = 4
 
 // prepare runs the next slice of a transaction that has not begun. It returns true if there is none, so the transaction can begin.
 func (s *Space) prepare(b *Batch) (ready bool) {
@@ -47,6 +51,9 @@ func (s *Space) prepare(b *Batch) (ready bool) {
 			}
 			s.beginJob(c)
 			c.Job.exist, c.Job.prepares = exist, true
+			if u := &c.Job.claim; u.total != 0 {
+				u.total = max(u.total/preparedPart-p.taken, 1)
+			}
 		}
 		if j := c.Job; !j.ready && !j.ended && !s.inVain(c) {
 			s.runSlice(c)
@@ -58,6 +65,7 @@ func (s *Space) prepare(b *Batch) (ready bool) {
 			*b.prepared = p
 			return false
 		}
+		p.taken += c.Job.claim.kept + c.Job.claim.working
 	}
 	return true
 }

@@ -17,7 +17,7 @@ const (
 
 var generalCommands = []Command{
 	{Name: "append", Syntax: "key value", Flags: Write | DenyOOM | Fast, KeyAccess: "RW insert", Run: runAppend,
-		Traits: patchesString | borrows, form: effect.Itself, fate: Created,
+		Traits: patchesString | borrows | claims, form: effect.Itself, fate: Created,
 		Group: "string", Since: "2.0.0", Complexity: "O(1) amortized, for short values", Summary: "Appends a value to the string stored at a key"},
 	{Name: "decr", Syntax: "key", Flags: Write | DenyOOM | Fast, KeyAccess: "RW access update", Run: runDecr,
 		Traits: Brief, form: effect.Itself, fate: Created,
@@ -60,7 +60,7 @@ var generalCommands = []Command{
 		Flags: Write | DenyOOM | Fast, Level: 4, KeyAccess: "RW access update", Run: runIncrEX, Traits: TakesLifetime,
 		Group: "string", Since: "8.8.0", Complexity: "O(1)", Summary: "Increments the number in a key within bounds, and sets its time to live"},
 	{Name: "lcs", Syntax: "key1:key key2:key [LEN] [IDX] [MINMATCHLEN min-match-len:integer] [WITHMATCHLEN]", Flags: ReadOnly, KeyAccess: "RO access", Run: runLCS,
-		cost: lcsCost, foresee: foreseeLCS,
+		Traits: claims, cost: lcsCost, foresee: foreseeLCS,
 		Group: "string", Since: "7.0.0", Complexity: "O(N*M) where N and M are the lengths of the strings", Summary: "Returns the longest common subsequence of two strings"},
 	{Name: "mget", Syntax: "key [key ...]", Flags: ReadOnly | Fast, KeyAccess: "RO access", Run: runMGet,
 		Traits: PerKey | GetsStrings, Group: "string", Since: "1.0.0", Complexity: "O(N) where N is the number of keys",

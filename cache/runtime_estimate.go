@@ -64,7 +64,19 @@ func (s *Space) foresee(c *Call) (work int64, whole bool) {
 		work += int64(m.length(&c.Keys[i])) / bytesPerWork
 	}
 	_, elements := s.sizeOf(c)
-	return work + int64(elements)*elementWork, whole
+	copied := int64(0) // a few elements may be long
+	for i := 0; whole && !c.Cmd.Least && elements > 0 && i < len(c.Keys); i++ {
+		copied += m.elementBytes(&c.Keys[i])
+	}
+	return work + max(int64(elements)*elementWork, copied/bytesPerWork), whole
+}
+
+// elementBytes estimates the memory of the elements of a key.
+func (m meter) elementBytes(k *Key) int64 {
+	if it, ok := m.space.find(m.call, k); ok && it.hasElements() {
+		return it.roughly()
+	}
+	return 0
 }
 
 // foresight is Space.foresee for a command whose work does not follow from the sizes of its keys.
@@ -86,7 +98,9 @@ func foreseePop(m meter) (int64, bool) {
 }
 
 func foreseeRange(m meter) (int64, bool) {
-	return m.space.inRange(m.call, 1, byAny) * elementWork, true
+	source := &m.call.Keys[1]
+	each := m.elementBytes(source) / int64(max(1, m.elements(source))) / bytesPerWork
+	return m.space.inRange(m.call, 1, byAny) * max(elementWork, each), true
 }
 
 func foreseeSearch(m meter) (int64, bool) {

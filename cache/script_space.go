@@ -38,13 +38,13 @@ func (s *Space) DoScripted(c *Call, cost Cost, spend func(Work)) {
 		cost.after(m)
 	}
 	if c.Cmd.Long && c.Cmd.Flags&Write != 0 {
-		s.store(&c.Keys[0]).freeContainers() // no sweep runs during a script
+		s.store(&c.Keys[0]).freeContainers(32) // no sweep runs during a script
 	}
 }
 
-// freeContainers frees the memory of deleted containers, as much as 32 slices of Free do.
-func (st *store) freeContainers() {
-	for range 32 {
+// freeContainers frees the memory of deleted containers, as much as some slices of Free do.
+func (st *store) freeContainers(slices int) {
+	for range slices {
 		freed := st.containers.Store.Free(freeBlocks)
 		st.settleCells()
 		if !freed {

@@ -478,6 +478,9 @@ func combineAndStore(s *Space, c *Call, f combination, startsGrown func(*Encodin
 	v := s.store(k).containers.begin(nil)
 	m, grown := v.AsSet(), startsGrown != nil && startsGrown(s.encodings(k), sets)
 	f(sets, m.Rest, func(member []byte) bool {
+		if !c.takes(0, elementBytes[KindSet]+len(member)) {
+			return false
+		}
 		if m.Ascending() || m.Len() == 0 {
 			m.Add(member)
 		} else {

@@ -2,6 +2,7 @@ package cache
 
 import (
 	"bytes"
+	"math"
 
 	"duva/cache/types"
 	"duva/resp"
@@ -99,8 +100,8 @@ func runSort(s *Space, c *Call) {
 			return
 		}
 	}
-	if r.stores && s.sortOutgrows(c, list, r.get) {
-		c.Reply.Error(Outgrown.Fault(c))
+	if !c.fits() {
+		c.refuse()
 		return
 	}
 	if r.stores {
@@ -132,7 +133,8 @@ func runSort(s *Space, c *Call) {
 	}
 }
 
-// sortResult returns the elements of a SORT's result in their order, or its error.
+// sortResult returns the elements of a SORT's result in their order, or its error. They are incomplete unless the
+// call still fits.
 func (s *Space) sortResult(c *Call, r *sortRequest, it item) (list [][]byte, fault string) {
 	if it.kind() != KindList && it.kind() != KindSet && it.kind() != KindSortedSet {
 		return nil, errWrongType
@@ -153,27 +155,41 @@ func (s *Space) sortResult(c *Call, r *sortRequest, it item) (list [][]byte, fau
 		list = s.elements(c, it.kind(), &v, from, n, false)
 	default:
 		var ok bool
-		list = s.elements(c, it.kind(), &v, 0, v.Len(), false)
+		if list = s.elements(c, it.kind(), &v, 0, v.Len(), false); !c.takes(len(list)*orderedBytes, 0) {
+			return nil, ""
+		}
 		if fault = s.unloadedFault(c, r, list, r.by); fault != "" {
 			return nil, fault
 		}
-		if list, ok = s.sorted(c, r, list, from, n); !ok {
+		if list, ok = s.sorted(c, r, list, from, n); !ok && c.fits() {
 			return nil, "ERR One or more scores can't be converted into double"
 		}
+	}
+	if !c.fits() {
+		return nil, ""
 	}
 	return list, s.unloadedFault(c, r, list, r.get...)
 }
 
+// The working memory of SORT for an element, beside its bytes.
+const (
+	listedBytes  = 24        // in a list of elements or of weights
+	orderedBytes = 2*16 + 24 // in an order, and in the sorted list
+)
+
 // elements returns n elements of a container from a rank on, or backwards from it.
 func (s *Space) elements(c *Call, kind Kind, v *types.Container, rank, n int, back bool) [][]byte {
+	if !c.takes(n*listedBytes, 0) {
+		return nil
+	}
 	list := make([][]byte, 0, n)
 	var copies keeper
 	add := func(e []byte) bool {
 		list = append(list, copies.keep(e))
-		return true
+		return c.takes(len(e), 0)
 	}
 	const part = 1 << 10
-	for done := 0; done < n; done += part {
+	for done := 0; done < n && c.fits(); done += part {
 		from, count := rank+done, min(part, n-done)
 		if back {
 			from = rank - done
@@ -192,7 +208,7 @@ func (s *Space) elements(c *Call, kind Kind, v *types.Container, rank, n int, ba
 }
 
 // sorted returns n of the sorted elements from a position on. ok is false if one of the values by which to sort should be a number but
-// is not.
+// is not, or if these values exceed the bound of the call.
 func (s *Space) sorted(c *Call, r *sortRequest, list [][]byte, from, n int) (part [][]byte, ok bool) {
 	o := s.beginOrder(c, len(list))
 	o.tie = func(a, b uint32) int { return bytes.Compare(list[a], list[b]) }
@@ -207,6 +223,8 @@ func (s *Space) sorted(c *Call, r *sortRequest, list [][]byte, from, n int) (par
 			work = lookupWork
 		}
 		switch {
+		case r.alpha && r.by != nil && !c.takes(2*listedBytes+len(weight), 0):
+			return nil, false
 		case r.alpha:
 			if r.by != nil && found {
 				weight = copies.keep(weight)
@@ -276,13 +294,28 @@ func (s *Space) storeSorted(c *Call, k *Key, list [][]byte, r *sortRequest) {
 	v := s.store(k).containers.begin(nil)
 	l := v.AsList()
 	p := patternLookup{s: s, c: c}
-	for _, element := range list {
-		if len(r.get) == 0 {
-			l.Append(element)
+	add := func(e []byte) bool {
+		fits := c.takes(0, elementBytes[KindList]+len(e))
+		if fits {
+			l.Append(e)
 		}
-		for _, pattern := range r.get {
-			value, _ := p.find(pattern, element)
-			l.Append(value)
+		return fits
+	}
+	left := int64(math.MaxInt64) // below budgetLevel, only the values of GET have a bound
+	if c.Bound != 0 && c.Below(budgetLevel) {
+		left = c.Bound.Bytes()
+	}
+	for _, element := range list {
+		fits := len(r.get) > 0 || add(element)
+		for i := 0; i < len(r.get) && fits; i++ {
+			value, _ := p.find(r.get[i], element)
+			left -= argumentOverhead + int64(len(value))
+			fits = left >= 0 && add(value)
+		}
+		if !fits {
+			l.Clear()
+			c.refuse()
+			return
 		}
 		l.Rest(1 + lookupWork*len(r.get))
 	}

@@ -235,9 +235,9 @@ func (r *joinRequest) parseAggregate(arg []byte) string {
 	return ""
 }
 
-// run returns the members of the result in their order.
+// run returns the members of the result in their order. They are incomplete unless the call still fits.
 func (r *joinRequest) run() *joined {
-	result, size := &joined{}, 0
+	result, size := &joined{c: r.c}, 0
 	for i := range r.sources {
 		size += r.sources[i].size()
 	}
@@ -246,7 +246,11 @@ func (r *joinRequest) run() *joined {
 		slices.SortStableFunc(r.sources, func(a, b joinSource) int { return cmp.Compare(a.size(), b.size()) })
 	}
 	if r.kind == joinUnion {
-		for places := 1 << bits.Len(uint(2*size)); places > 0; places -= joinedPlaces {
+		places := 1 << bits.Len(uint(2*size))
+		if !r.c.takes(4*places, 0) {
+			return result
+		}
+		for ; places > 0; places -= joinedPlaces {
 			result.places = append(result.places, make([]uint32, min(places, joinedPlaces)))
 			r.s.pause(r.c, joinedPlaces/32)
 		}
@@ -254,16 +258,18 @@ func (r *joinRequest) run() *joined {
 			j := &r.sources[i]
 			r.each(j, func(member []byte, score float64) bool {
 				result.combine(member, orZero(r.aggregate.weighted(score, j.weight)), r.aggregate)
-				return true
+				return r.c.fits()
 			})
 		}
 	} else {
 		r.filter(func(member []byte, score float64) bool {
 			result.append(member, score, 0)
-			return true
+			return r.c.fits()
 		})
 	}
-	result.sort(func(work int) { r.s.pause(r.c, work) })
+	if r.c.fits() {
+		result.sort(func(work int) { r.s.pause(r.c, work) })
+	}
 	return result
 }
 
@@ -295,6 +301,8 @@ func (r *joinRequest) filter(f func(member []byte, score float64) bool) {
 //
 // Its memory consists of small pieces, because allocating or copying a large one would take long.
 type joined struct {
+	c       *Call    // claims the memory
+	bytes   int      // in texts
 	texts   [][]byte // the members, one after the other
 	members joinedMembers
 	places  [][]uint32 // 1 + the index of a member, 0: free; their number is a power of two
@@ -309,6 +317,7 @@ type joinedMember struct {
 
 const (
 	joinedText   = 64 << 10 // bytes of a piece, unless a member is longer
+	joinedBytes  = 2 * 24   // for a joinedMember, and its copy in sort
 	joinedPlaces = 1 << 14
 	joinedPart   = 1 << 9 // members
 )
@@ -333,6 +342,8 @@ func (l *joinedMembers) append(m joinedMember) {
 func (j *joined) member(m *joinedMember) []byte { return j.texts[m.text][m.from:m.to] }
 
 func (j *joined) append(member []byte, score float64, hash uint32) {
+	j.c.takes(joinedBytes+len(member), 0)
+	j.bytes += len(member)
 	last, size := len(j.texts)-1, 256
 	if last >= 0 {
 		size = min(2*cap(j.texts[last]), joinedText)
@@ -431,6 +442,10 @@ func appendJoined(s *Space, c *Call, kind joinKind) {
 		form = withScores(c)
 	}
 	result := r.run()
+	if !c.fits() {
+		c.refuse()
+		return
+	}
 	form.appendHead(c.Reply, result.members.n)
 	for i := range result.members.n {
 		m := result.members.at(i)
@@ -444,8 +459,12 @@ func storeJoined(s *Space, c *Call, kind joinKind) {
 	if !ok {
 		return
 	}
-	joined, result := r.run(), s.beginResult(&c.Keys[0])
+	joined := r.run()
 	n, limits := joined.members.n, s.encodings(&c.Keys[0])
+	if !c.needs(n*indexBytes, n*elementBytes[KindSortedSet]+joined.bytes) {
+		return
+	}
+	result := s.beginResult(&c.Keys[0])
 	result.z.Fill(n, func(rank int) ([]byte, float64) {
 		m := joined.members.at(rank)
 		member := joined.member(m)
@@ -483,15 +502,20 @@ func (s *Space) beginResult(k *Key) sortedResult {
 }
 
 // add is append that may pause afterwards.
-func (r *sortedResult) add(member []byte, score float64) {
-	r.append(member, score)
+func (r *sortedResult) add(c *Call, member []byte, score float64) (fits bool) {
+	fits = r.append(c, member, score)
 	r.z.Rest(1)
+	return fits
 }
 
-// append adds the next member in the order of the set.
-func (r *sortedResult) append(member []byte, score float64) {
+// append adds the next member in the order of the set, if it fits into the bound of the call.
+func (r *sortedResult) append(c *Call, member []byte, score float64) (fits bool) {
+	if !c.takes(indexBytes, elementBytes[KindSortedSet]+len(member)) {
+		return false
+	}
 	r.z.Append(member, score)
 	r.grown = r.grown || sortedSetGrown(r.s.encodings(r.k), r.z.Len(), member)
+	return true
 }
 
 // store replaces the value of the key, and replies with the number of members.

@@ -261,10 +261,9 @@ func runZRangeStore(s *Space, c *Call) {
 	}
 	result := s.beginResult(&c.Keys[0])
 	const part = 1 << 8 // members
-	for done := 0; done < n; done += part {
+	for done := 0; done < n && c.fits(); done += part {
 		z.Each(rank+done, min(part, n-done), false, func(member []byte, score float64) bool {
-			result.append(member, storedScore(c, score, n, member))
-			return true
+			return result.append(c, member, storedScore(c, score, n, member))
 		})
 		result.z.Rest(part)
 	}

@@ -127,6 +127,11 @@ func (l *ceilings) elementsFault() string {
 // sources. It replies with the number of elements.
 func (s *Space) storeResult(c *Call, k *Key, kind Kind, v *types.Container, grown bool) {
 	st := s.store(k)
+	if !c.fits() {
+		v.Clear()
+		c.refuse()
+		return
+	}
 	if v.Len() > st.ceilings.elements && !c.Below(elementsLevel) {
 		st.containers.ready(v)
 		st.containers.discard(st.containers.end(v))

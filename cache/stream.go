@@ -18,9 +18,11 @@ const ErrOtherEntry = streams.ErrOtherEntry
 // streamRun returns the Run of a row whose command is in package streams.
 func streamRun(run func(*streams.Call)) func(*Space, *Call) {
 	return func(s *Space, c *Call) {
-		m := s.streamCall(s.storeOf(c), c, c.Now)
+		m, from := s.streamCall(s.storeOf(c), c, c.Now), c.Reply.Mark()
+		m.call.Bounded = c.bounded()
 		run(&m.call)
 		m.end()
+		c.settleClaim(from)
 	}
 }
 
@@ -49,6 +51,8 @@ func (s *Space) streamCall(st *store, c *Call, now Millis) *streamCall {
 
 // end releases the memory of the client.
 func (m *streamCall) end() { m.c, m.call.Args, m.call.Reply = nil, nil, nil }
+
+func (m *streamCall) Takes(working, kept int) bool { return m.c.takes(working, kept) }
 
 func (m *streamCall) Key(key int) []byte { return m.c.Keys[key].Bytes }
 

@@ -85,7 +85,7 @@ var streamCommands = []Command{
 		Flags: ReadOnly | Blocking | MovableKeys, StreamsFrom: 1, KeyAccess: "RO access", Run: streamRun(streams.XRead),
 		Group: "stream", Since: "5.0.0", Complexity: "O(log(N)+M) for each stream, where M is the number of entries returned", Summary: "Returns the entries of streams behind some ids"},
 	{Name: "xreadgroup", Syntax: "GROUP <group consumer> [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time:integer] [NOACK] STREAMS <key [key ...] id [id ...]>",
-		form:  effect.Described,
+		Traits: claims, form: effect.Described,
 		Level: 3, Flags: Write | Blocking | MovableKeys, StreamsFrom: 4, KeyAccess: "RO access", OptionLevel: streams.ReadingLevel, Run: streamRun(streams.XReadGroup),
 		Group: "stream", Since: "5.0.0", Complexity: "O(log(N)+M) for each stream, where M is the number of entries returned", Summary: "Returns new entries of streams to a consumer of a group, or those that are pending"},
 	{Name: "xrevrange", Syntax: "key end:string start:string [COUNT count]", Flags: ReadOnly, KeyAccess: "RO access", Run: streamRun(streams.XRevRange),

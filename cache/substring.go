@@ -23,7 +23,7 @@ func runAppend(s *Space, c *Call) {
 		return
 	}
 	tail := c.Args[2]
-	if it.ok() && !fits(c, int64(it.length()), len(tail)) {
+	if it.ok() && !(fits(c, int64(it.length()), len(tail)) && c.lengthens(it, it.length()+len(tail))) {
 		return
 	}
 	length := s.appendString(c, &c.Keys[0], it, tail)
@@ -50,7 +50,7 @@ func runSetRange(s *Space, c *Call) {
 		c.Reply.Int(int64(it.length()))
 	case len(part) == 0:
 		c.Reply.Int(0)
-	case fits(c, offset, len(part)):
+	case fits(c, offset, len(part)) && c.lengthens(it, int(offset)+len(part)):
 		length := s.setRange(c, &c.Keys[0], it, int(offset), part)
 		s.event(c, &c.Keys[0], EventString, "setrange")
 		c.Reply.Int(int64(length))

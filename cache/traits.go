@@ -44,6 +44,7 @@ const (
 	setsStrings   // a new string follows each key
 	patchesString // it writes its last argument into a string
 	unites        // its destination may become as large as its largest source
+	claims        // it calls Call.takes, although nothing else in its row makes Call.Amplifies true
 	sorts         // it has the options of SORT
 	borrows       // see Command.Borrows
 	loadsDump     // it creates the keys of a dump, so it may travel in parts: see RestoreParts

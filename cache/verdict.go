@@ -31,7 +31,7 @@ const (
 	Lasting   // the call gives deadlines to fields or writes the value of a module, which the origin of its key cannot have
 
 	NoReplicas // see Space.SetFenced
-	Outgrown   // see Space.Adds
+	Outgrown   // see Call.Bound
 )
 
 // MaxReplicated is the length of the longest command that a log accepts, in bytes.

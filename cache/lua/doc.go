@@ -26,6 +26,8 @@
 // With [Limits.Live], garbage does not count (see live.go), and calls, short loops and most library functions cost a
 // fraction of these prices, which is nearer to their time. Older log entries need the full ones.
 //
+// [Limits.Room] lowers the budget of bytes to the free memory of a server. [State.Confine] changes it during a run.
+//
 // # Memory
 //
 // A state uses the memory of all strings, tables and functions again for the next script: see memory.go. So short scripts allocate

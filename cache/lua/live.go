@@ -24,6 +24,10 @@ type ledger struct {
 	floor int64 // when fewer bytes are left, charge calls settle
 	walks mark
 
+	budget, room int64 // Limits.Bytes and the present Limits.Room
+	whole        int64 // the lower one of them
+	counted      int64 // the bytes in use after the last walk
+
 	// A native function may hold values that no walk finds, so all that it has created counts.
 	inNative     bool
 	beforeNative int64 // the bytes that were left when it began
@@ -65,13 +69,75 @@ func (s *State) settle(n int) error {
 	if s.bytes < 0 {
 		s.recount(int64(n))
 	}
-	if s.bytes < 0 {
-		return s.final(errMemory)
-	}
-	return nil
+	return s.overdrawn()
 }
 
-const errMemory = "script ended: it has used up its memory"
+// overdrawn returns the error that ends the script if no bytes are left.
+func (s *State) overdrawn() error {
+	switch {
+	case s.bytes >= 0:
+		return nil
+	case s.whole < s.budget:
+		return s.final(errRoom)
+	}
+	return s.final(errMemory)
+}
+
+const (
+	errMemory = "script ended: it has used up its memory"
+	errRoom   = errMemory + ", because the server has too little free. Keep fewer values at once, or give the server " +
+		"more memory"
+)
+
+// Confine changes Limits.Room during a run. If the values take more, it panics like Spend.
+func (s *State) Confine(room int64) {
+	if room != s.room && s.live && s.setRoom(room) {
+		s.raise(s.charge(0))
+	}
+}
+
+// raise ends the script with an error, if there is one, from code that returns no errors.
+func (s *State) raise(err error) {
+	if err != nil && s.trying {
+		panic(err)
+	}
+}
+
+// setRoom reports whether the new room changes the budget.
+func (s *State) setRoom(room int64) bool {
+	more := s.budget - s.whole
+	if s.room = room; room != 0 {
+		more = min(more, room-s.whole)
+	}
+	if more == 0 {
+		return false
+	}
+	s.whole, s.limit, s.bytes, s.beforeNative = s.whole+more, s.limit+more, s.bytes+more, s.beforeNative+more
+	if !s.memory.separate() {
+		s.floor = s.whole - s.whole/sharedPart
+	} else if s.walks > unseen {
+		s.floor = s.limit
+	}
+	return true
+}
+
+// expect ends the script unless the room has some bytes beside its values. The budget counts only by how much a table
+// grows, and only afterwards, but its new memory exists beside the old one.
+func (s *State) expect(bytes int) {
+	if room := s.room; room != 0 && bytes > keptBuffer {
+		s.Confine(max(room-int64(bytes), 1))
+		s.Confine(room)
+	}
+}
+
+// Held returns the bytes of the values of the running script, with garbage up to a tolerance. It may panic like Spend.
+func (s *State) Held(tolerance int64) int64 {
+	if s.live && s.whole-s.bytes-s.counted > tolerance && s.memory.separate() {
+		s.recount(0)
+		s.raise(s.overdrawn())
+	}
+	return s.whole - s.bytes
+}
 
 // Afford returns the error that ends the script if its budget has fewer than n bytes left. It does not count them.
 func (t *Thread) Afford(n int) error {
@@ -107,6 +173,7 @@ func (s *State) recount(held int64) {
 		s.bytes = -1
 		return
 	}
+	s.counted = s.whole - s.bytes
 	s.Spend(w.work)
 }
 

@@ -14,6 +14,9 @@ type Limits struct {
 	Bytes int64
 	Live  bool // only reachable values count as bytes, and quick operations cost less than a step
 
+	// Room is the memory that the server has free, which lowers Bytes; 0: any amount. It needs Live. See State.Confine.
+	Room int64
+
 	// Portable makes the libraries math and struct return the same bits on all processors.
 	Portable bool
 }
@@ -125,10 +128,11 @@ func (s *State) begin(seed uint32, limits Limits) *Thread {
 	s.slice, s.bytes = min(limits.Steps*Step, slice), limits.Bytes
 	s.steps, s.depth = limits.Steps*Step-s.slice, 0
 	s.ledger, s.leastRound, s.main.mark = ledger{live: limits.Live, limit: limits.Bytes, walks: unseen}, Step, 0
-	s.discount = 0
+	s.discount, s.budget, s.whole = 0, limits.Bytes, limits.Bytes
 	s.portable = limits.Portable
 	if limits.Live {
 		s.floor, s.leastRound, s.discount = limits.Bytes-limits.Bytes/sharedPart, 2, 2
+		s.setRoom(limits.Room)
 	}
 	s.random.seed(seed)
 	s.json = defaultJSON

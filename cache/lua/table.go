@@ -412,6 +412,11 @@ func (t *Table) resize(list, places int) int {
 	if places > len(t.places) {
 		grown -= len(t.places) * placeSize
 	}
+	if t.state != nil && list > len(t.list) {
+		t.state.expect(list*valueSize + places*placeSize)
+	} else if t.state != nil {
+		t.state.expect(places * placeSize)
+	}
 	oldList, oldPlaces := t.list, t.places
 	switch {
 	case list > cap(oldList):

@@ -16,6 +16,7 @@ func (e *Engine) budget() lua.Limits {
 	budget := limits
 	budget.Live = !e.call.Below(liveLevel)
 	budget.Portable = !e.call.Below(portableLevel)
+	budget.Room = e.growth.Room()
 	if e.scout != nil {
 		budget.Steps = min(budget.Steps, e.scout.steps)
 	}

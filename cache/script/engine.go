@@ -157,9 +157,6 @@ func run(space *cache.Space, c *cache.Call) {
 	case !e.logged && e.store.runs.interrupted.Load():
 		c.Reply.Error("ERR " + errInterrupted.Error())
 		return
-	case e.refuses(space, c, script):
-		c.Reply.Error(cache.Outgrown.Fault(c))
-		return
 	case invocation != nil && !e.legacy:
 		conditions = invocation.Conditions
 	}
@@ -222,9 +219,9 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	e.reply.Proto, e.mayCount = 2, script.facts.queries != nil && !e.countsLater
 	e.keyNames, e.arguments, e.micros, e.removed = keys, arguments, 0, 0
 	e.bound(script)
-	e.growth.Begin(c)
+	e.beginGrowth()
 	results, err := e.execute(script)
-	e.endGrowth(script)
+	longest := e.endGrowth()
 	script.ran(c, limits.Steps-e.state.StepsLeft()+e.removed*removalSteps) // the reply's work depends on the client
 	from := c.Reply.Mark()
 	if err != nil {
@@ -235,7 +232,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 		if e.countsLater {
 			results[0] = e.counted(results[0])
 		}
-		appendResult(e.state, c.Reply, results[0], e.reply.Proto == 3)
+		appendResult(e.state, c.Reply, results[0], e.reply.Proto == 3, longest)
 	}
 	e.settleErrors(c.Reply, from)
 	if e.hasRead {

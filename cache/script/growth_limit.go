@@ -5,65 +5,81 @@ import (
 
 	"duva/cache"
 	"duva/cache/lua"
+	"duva/resp"
 )
 
-// growth limits what the running script adds to the keys.
+// growth limits the memory of the running script.
 type growth struct {
 	cache.Gain
-	bound cache.Mebibytes // 0: it has none, or has not needed it yet
+	bound cache.Mebibytes // 0: it has none
 	fault error           // ends the script; nil: it is within its bound
+
+	// The last answer of Store.Bound, the time of its call, and the work of the scripts since.
+	asked   cache.Mebibytes
+	askedAt cache.Millis
+	since   int64
 }
 
+// askWork is the work of scripts without a log after which Store.Bound is asked again, even within a millisecond.
+const askWork = 100_000
+
 func (g *growth) start(e *Engine) {
-	g.Spend, g.Bound = e.spender, e.growthBound
+	g.Spend, g.Held = e.spender, e.state.Held
+	g.Bound = func() cache.Mebibytes { return g.bound }
 	g.Spent = func() int64 { return (limits.Steps*lua.Step - e.state.Left()) / int64(lua.Step/stepWork) }
 }
 
-// endGrowth follows the run of a script.
-func (e *Engine) endGrowth(s *Script) {
-	g := &e.growth
-	if t := e.call.Tally; g.fault != nil && (t == nil || !t.Exceeded()) {
-		s.exceeded.Store(uint32(g.bound))
-	}
-	g.End(e.space)
-	g.bound, g.fault = 0, nil
-}
-
-// shortBound is the highest bound at which memory counts as short.
-const shortBound cache.Mebibytes = 64
-
-// RunsAway reports whether a script must not begin, because it has exceeded a bound, and memory has become short since.
-// The writes of an ended script remain, so an application that retries it would fill any reserve.
-func (s *Script) RunsAway(bound cache.Mebibytes) bool {
-	exceeded := cache.Mebibytes(s.exceeded.Load())
-	return exceeded != 0 && bound != 0 && bound <= shortBound && (bound < exceeded || bound == 1)
-}
-
-// refuses is RunsAway for a call that no log repeats. For the others their proposer has decided.
-func (e *Engine) refuses(space *cache.Space, c *cache.Call, s *Script) bool {
-	if s.exceeded.Load() == 0 || e.store.Logged.Load() || c.Level != 0 || e.store.Bound == nil {
-		return false
-	}
-	c.Bound = e.store.Bound(space)
-	return s.RunsAway(c.Bound)
-}
-
-// growthBound returns the bound of the running script. In a log it is that of the entry, or none if that states none.
-func (e *Engine) growthBound() cache.Mebibytes {
+// beginGrowth gives the script that begins its bound. In a log it is that of the entry, or none if that states none.
+func (e *Engine) beginGrowth() {
 	g := &e.growth
 	switch {
 	case e.logged || e.call.Level != 0 || e.store.Bound == nil:
 		g.bound = e.call.Bound
-	case g.bound == 0:
+	case g.askedAt == e.call.Now && g.since < askWork:
+		g.bound = g.asked
+	default:
 		g.bound = e.store.Bound(e.space)
+		g.asked, g.askedAt, g.since = g.bound, e.call.Now, 0
 	}
-	return g.bound
+	g.Begin(e.call)
 }
+
+// endGrowth follows the run of a script. It returns the most bytes that its result may have.
+func (e *Engine) endGrowth() (result int64) {
+	g := &e.growth
+	if result = g.Room(); result == 0 || result > 2*limits.Bytes {
+		result = 2 * limits.Bytes
+	}
+	if !e.logged {
+		g.since += g.Spent()
+	}
+	g.End(e.space)
+	g.fault = nil
+	return result
+}
+
+// RunsAway reports false.
+//
+// Deprecated: No script is refused because of its earlier calls. Without memory, a call can add only little.
+func (s *Script) RunsAway(cache.Mebibytes) bool { return false }
 
 // write runs a call that may change keys. If the script exceeds its bound, write panics: see lua.State.Spend.
 func (e *Engine) write(space *cache.Space, c *cache.Call) {
+	if cap(e.flat) > resp.PieceBytes { // the Gain counts only the buffers of the last reply
+		e.flat = nil
+	}
 	if !e.growth.Do(space, c, e.treatments[c.Cmd.ID].cost) {
-		e.growth.fault = errors.New("script ended: " + e.growth.bound.Exceeded())
+		e.growth.fault = errors.New("script ended: " + e.growth.exceeded())
 		e.state.Check()
 	}
+	e.state.Confine(e.growth.Room())
+}
+
+// exceeded describes why the bound has ended a script.
+func (g *growth) exceeded() string {
+	if g.bound == 1 && g.Room() != 0 {
+		return "the server has no free memory, so a script may store little more than its arguments. Delete keys, " +
+			"set maxmemory, or give the server more memory"
+	}
+	return g.bound.Exceeded()
 }

@@ -5,16 +5,20 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"duva/cache"
-	"duva/resp"
 )
 
-// repeatWithin runs the body of a loop on a server whose scripts may add 1 MiB.
+// bind gives the next scripts a bound. They run a millisecond later, so that the engine asks for it.
+func (s *server) bind(bound cache.Mebibytes) {
+	s.store.Bound = func(*cache.Space) cache.Mebibytes { return bound }
+	s.now++
+}
+
+// repeatWithin runs the body of a loop on a server whose scripts may add 2 MiB.
 func repeatWithin(rounds, body string) (reply string, s *server) {
 	s = newServer()
-	s.store.Bound = func(*cache.Space) cache.Mebibytes { return 1 }
+	s.bind(2)
 	const head = `local call, page = redis.call, ('x'):rep(1000)
 		for i = 1, 20 do call('HSET', 'hash', i, page) call('ZADD', 'zset', i, page .. i) end
 		for i = 1, ARGV[1] do `
@@ -39,7 +43,7 @@ func TestAScriptEndsWhenItHasAddedItsBound(t *testing.T) {
 		`call('MSET', i, page, 'a', page) call('DEL', 'a', 'a')`: "5000",
 	} {
 		reply, s := repeatWithin(rounds, body)
-		assert.Contains(t, reply, "script ended: it would add more than 1 MiB", body)
+		assert.Contains(t, reply, "script ended: it would add more than 2 MiB", body)
 		assert.Less(t, s.space.Live(), 5<<20, body)
 		assert.Equal(t, "+OK\r\n", s.eval(2, "return redis.call('SET', 'next', ('x'):rep(5e5))", "0"), body)
 	}
@@ -71,23 +75,44 @@ func TestAScriptMayStoreItsArgumentsBeyondItsBound(t *testing.T) {
 	assert.Equal(t, "+OK\r\n", s.eval(2, "return redis.call('SET', 'k', ARGV[1])", "0", strings.Repeat("x", 8<<20)))
 }
 
-func TestARunawayScriptDoesNotBeginAgainWithoutMemory(t *testing.T) {
-	const endless = "while true do redis.call('RPUSH', 'list', ('x'):rep(1e4)) end"
+func TestWithoutMemoryAScriptMayStoreLittleMoreThanItsArguments(t *testing.T) {
+	const pushes = "for i = 1, ARGV[1] do redis.call('RPUSH', 'list', ARGV[2]) end return 1"
+	page := strings.Repeat("x", 4000)
 	_, s := repeatWithin("0", "")
-	script, err := s.store.Load([]byte(endless))
-	require.NoError(t, err)
-	args := [][]byte{[]byte("eval"), script.Text, []byte("0")}
-	for _, want := range []string{"^-ERR script ended", "^-OOM "} {
-		c := cache.Call{Cmd: script.Row(s.store.Table.Lookup(args[0]), Writes), Args: args, Reply: new(resp.Reply)}
-		s.space.Do(&c)
-		assert.Regexp(t, want, string(c.Reply.AppendTo(nil)))
+	assert.Contains(t, s.eval(2, pushes, "0", "1e9", page), "script ended")
+	s.bind(1)
+	before := s.space.Live()
+	for range 10 {
+		assert.Contains(t, s.eval(2, pushes, "0", "1e9", page), "script ended: the server has no free memory")
+		assert.Equal(t, ":1\r\n", s.eval(2, pushes, "0", "1", page))
 	}
+	assert.Less(t, s.space.Live()-before, 10*5*len(page))
+}
+
+func TestTheKeysAndTheValuesOfAScriptShareItsBound(t *testing.T) {
+	const text = `local page, all = ('x'):rep(1e5), {}
+		for i = 1, ARGV[1] do all[i] = page .. i end
+		for i = 1, ARGV[2] do redis.call('RPUSH', 'list', page .. i) end
+		return 'done'`
+	for _, tt := range []struct{ values, elements, want string }{
+		{"250", "0", "done"}, {"0", "190", "done"}, {"400", "0", "too little free"}, {"250", "190", "too little free"},
+	} {
+		s := newServer()
+		s.bind(20)
+		assert.Contains(t, s.eval(2, text, "0", tt.values, tt.elements), tt.want, "%+v", tt)
+	}
+}
+
+func TestGarbageAndOverwrittenFieldsDoNotCountTowardsTheBound(t *testing.T) {
+	reply, _ := repeatWithin("600", `local long = page:rep(100) call('HSET', 'hash', 1, long .. i)
+		call('ZUNIONSTORE', 'new', 1, 'zset')`)
+	assert.Equal(t, "$4\r\ndone\r\n", reply)
 }
 
 func TestAShortScriptNeedsRoomToAppendToAHugeString(t *testing.T) {
 	s := newServer()
 	s.eval(2, "redis.call('SETRANGE', 'huge', 70e6, 'x') redis.call('SETRANGE', 'long', 5e6, 'x')", "0")
-	s.store.Bound = func(*cache.Space) cache.Mebibytes { return 1 }
+	s.bind(2)
 	assert.Contains(t, s.eval(2, "return redis.call('APPEND', 'huge', 'x')", "0"), "script ended")
 	assert.Equal(t, ":5000002\r\n", s.eval(2, "return redis.call('APPEND', 'long', 'x')", "0"))
 }
@@ -95,7 +120,7 @@ func TestAShortScriptNeedsRoomToAppendToAHugeString(t *testing.T) {
 func TestAShortAdditionToAHugeStringNeedsRoomForOnlyOneCopy(t *testing.T) {
 	s := newServer()
 	s.eval(2, "redis.call('SETRANGE', 'huge', 70e6, 'x')", "0")
-	s.store.Bound = func(*cache.Space) cache.Mebibytes { return 100 }
+	s.bind(100)
 	assert.Equal(t, ":70000002\r\n", s.eval(2, "return redis.call('APPEND', 'huge', 'x')", "0"))
 	const repeats = "for i = 1, 100 do redis.call('APPEND', 'huge', string.rep('x', 1000)) end"
 	assert.Contains(t, s.eval(2, repeats, "0"), "script ended")

@@ -160,11 +160,10 @@ type writer struct {
 }
 
 // appendResult appends the result of a script. A table may be in it many times, even in itself, so the reply can be much longer than
-// the memory of the script. The limit is the default one for replies to clients, but it also holds on replicas. The work counts as that of
-// the script.
-func appendResult(state *lua.State, to *resp.Reply, v lua.Value, modern bool) {
+// the memory of the script. So it may have only some bytes, also on replicas. The work counts as that of the script.
+func appendResult(state *lua.State, to *resp.Reply, v lua.Value, modern bool, longest int64) {
 	from := to.Mark()
-	w := writer{state: state, to: to, modern: modern, most: int64(to.Len()) + 2*limits.Bytes}
+	w := writer{state: state, to: to, modern: modern, most: int64(to.Len()) + longest}
 	err := state.Try(func() error {
 		w.value(v, 0)
 		return nil

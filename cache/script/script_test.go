@@ -258,6 +258,6 @@ func TestTheLengthOfAListInTheResultCountsAsWork(t *testing.T) { // scripts:L4
 		levels = strings.Count(string(reply.Bytes()), "*")
 		return errKilled
 	}
-	appendResult(state, &reply, results[0], false)
+	appendResult(state, &reply, results[0], false, 2*limits.Bytes)
 	assert.Less(t, levels, 20)
 }

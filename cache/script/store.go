@@ -39,9 +39,8 @@ type Script struct {
 	source     atomic.Pointer[Source] // see ownSource
 
 	hasRun    atomic.Bool
-	suspected atomic.Int32  // the short runs that must follow until MayRunLong is false
-	lastSteps atomic.Int32  // see Foresee
-	exceeded  atomic.Uint32 // the last cache.Mebibytes that it has exceeded by itself: see RunsAway
+	suspected atomic.Int32 // the short runs that must follow until MayRunLong is false
+	lastSteps atomic.Int32 // see Foresee
 
 	used atomic.Int64 // Store.added at its last use
 	kept bool         // it is in the pool Store.kept; the mutex of the store guards it
@@ -61,7 +60,8 @@ type Store struct {
 	// The following are optional. Engines use them in the middle of a script, several at the same time.
 	Channels Channels
 
-	// Bound returns the most that a script may add to the keys now, unless a log repeats it. nil or 0: any amount.
+	// Bound returns the most memory that a script may take now, unless a log repeats it. nil or 0: any amount.
+	// 1 means that no memory is left: see cache.Gain.
 	Bound func(*cache.Space) cache.Mebibytes
 
 	// InfoWords are the arguments of INFO that select a section, in lower case. nil: any word may be one.

@@ -174,6 +174,15 @@ func (h *ExpiringHash) Set(field, value []byte, deadline int64) (old int64, adde
 	return old, added
 }
 
+// Append is Set for a field without a deadline. It is faster, and resizes no blocks, if many fields arrive in their
+// order. A call of Fields must follow the last one.
+func (h *ExpiringHash) Append(field, value []byte) {
+	e := append(appendDeadline(h.s.pairEntry(field, nil), 0), value...)
+	if h.s.scratch = e; h.summed || !h.append(uint64(h.s.hash(field)), field, e) {
+		h.Set(field, value, 0)
+	}
+}
+
 // SetDeadline changes the deadline of a field that exists; 0 removes it.
 func (h *ExpiringHash) SetDeadline(field []byte, deadline int64) {
 	k := uint64(h.s.hash(field))

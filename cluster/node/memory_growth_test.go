@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"duva/cache"
+	"duva/config"
 )
 
 func TestTheBoundLeavesMostOfTheMemoryToAScript(t *testing.T) {
@@ -41,4 +42,14 @@ func TestTheBoundOfAnEntryCountsTheKeysOfAllOwners(t *testing.T) {
 	own := cache.NewKeyspace(cache.Layout{Shards: 2, Owners: 2, Databases: 1}).Owned(0)
 	a := executor{node: n, space: own, owners: []int{0}}
 	assert.Equal(t, boundOf(room, others+int64(own.Used())), a.Bound())
+}
+
+func TestTheBoundIsExhaustedOnlyBeyondMaxmemory(t *testing.T) {
+	const room, keys = 200 << 20, 195 << 20
+	for maxMemory, want := range map[int64]cache.Mebibytes{0: exhausted, 100 << 20: exhausted, keys: leastBound} {
+		n := &Node{memory: memory{room: room}}
+		n.config.Store(&config.Config{MaxMemory: maxMemory})
+		assert.Equal(t, want, boundAt(n, keys), "maxmemory %d", maxMemory)
+		assert.Equal(t, leastBound, boundAt(n, 180<<20))
+	}
 }

@@ -32,6 +32,7 @@ type call struct {
 func newCall() module.Workspace {
 	c := new(call)
 	c.w.Pause = c.pause
+	c.w.Takes = func(bytes int) bool { return c.Takes(bytes, 0) }
 	return c
 }
 
@@ -202,7 +203,7 @@ func (c *call) applyChanges(event string) (err error) {
 
 // store replaces the document of the first key.
 func (c *call) store(doc jsondoc.Value, event string) {
-	if !c.deferred {
+	if !c.deferred && c.Takes(min(len(doc), len(c.doc)), max(len(doc)-len(c.doc), 0)) {
 		c.value.Set(doc)
 		c.Event(0, event)
 	}

@@ -192,7 +192,7 @@ func (c *call) stage(triples []staged) error {
 	if err := c.open(triples[0].key); err != nil {
 		return err
 	}
-	from := len(c.batch)
+	from, old := len(c.batch), len(c.doc)
 	for _, t := range triples {
 		if err := c.parsePath(c.Args[2+3*t.key]); err != nil {
 			return err
@@ -213,6 +213,9 @@ func (c *call) stage(triples []staged) error {
 		c.batch = c.w.Append(c.batch[:from], doc)
 		c.doc = c.batch[from:]
 	}
+	if !c.Takes(len(c.doc)+min(len(c.doc), old), max(len(c.doc)-old, 0)) {
+		return jsondoc.ErrTooMuchGrowth
+	}
 	last := &triples[len(triples)-1]
 	last.from, last.to = from, len(c.batch)
 	return nil
@@ -231,7 +234,9 @@ var Del = command(func(c *call) error {
 		return nil
 	}
 	if !c.path.IsRoot() {
-		c.output, _ = c.w.Apply(c.output[:0], c.doc) // the document shrinks
+		if c.output, err = c.w.Apply(c.output[:0], c.doc); err != nil {
+			return err
+		}
 		if !jsondoc.Value(c.output).IsEmpty() {
 			c.store(c.output, "json.del")
 			return nil

@@ -73,7 +73,11 @@ func (f *finder) follow(r ref, m Match) {
 }
 
 func (f *finder) emit(m Match) {
-	if len(f.matches) == MaxMatches {
+	const (
+		part       = 1 << 10
+		matchBytes = 96 // with its splice, in growing lists
+	)
+	if n := len(f.matches); n == MaxMatches || n%part == part-1 && !f.needs(&f.taken.matches, n*matchBytes) {
 		f.overflow = true
 		return
 	}

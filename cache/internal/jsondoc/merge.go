@@ -12,6 +12,10 @@ func (w *Workspace) Merge(dst []byte, doc Value, matches []Match, patch Value) (
 		w.Elapse(valueEffort)
 		return cmp.Compare(a.start, b.start)
 	})
+	most := min(int64(len(doc))+int64(len(matches))*int64(len(patch)), MaxBytes)
+	if !w.needs(&w.taken.output, int(most)) {
+		return dst, ErrTooLarge
+	}
 	base := len(dst)
 	dst = w.mergeWithin(Grow(dst, len(doc)+len(patch)), doc, Match{end: int32(len(doc))}, slices.Compact(matches), patch)
 	if len(dst)-base > MaxBytes {

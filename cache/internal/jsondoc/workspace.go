@@ -7,6 +7,12 @@ type Workspace struct {
 	// Pause is called after each slice of some 0.1 ms, so that the caller can do something else. It may be nil.
 	Pause func()
 
+	// Takes is asked before the buffers for matches and for a new document grow by some bytes. If it reports false,
+	// the operation fails as at a limit. It may be nil.
+	Takes func(bytes int) bool
+
+	taken struct{ matches, output int } // since Begin
+
 	spent          int64 // effort since Begin
 	limit, ceiling int64 // of spent; Allow raises the limit up to the ceiling
 	unpaused       int   // effort since the last pause
@@ -23,7 +29,7 @@ type Workspace struct {
 // Begin starts an operation on documents of this total size, which determines the effort that it may spend. It drops the
 // changes that have not been applied.
 func (w *Workspace) Begin(documentBytes int) {
-	w.spent, w.unpaused = 0, 0
+	w.spent, w.unpaused, w.taken.matches, w.taken.output = 0, 0, 0, 0
 	w.limit, w.ceiling = baseEffort, maxEffort
 	w.Allow(documentBytes)
 	w.splices, w.pieces = w.splices[:0], w.pieces[:0]
@@ -38,6 +44,13 @@ func (w *Workspace) Allow(documentBytes int) {
 func (w *Workspace) Restrict(n int) {
 	w.ceiling = min(w.ceiling, int64(n))
 	w.limit = min(w.limit, w.ceiling)
+}
+
+// needs reports whether a buffer may have some bytes. taken is the most that it has had in this operation.
+func (w *Workspace) needs(taken *int, bytes int) bool {
+	more := max(bytes-*taken, 0)
+	*taken += more
+	return w.Takes == nil || w.Takes(more)
 }
 
 // Unpaused returns the effort since the last pause.

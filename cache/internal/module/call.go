@@ -42,6 +42,11 @@ type Keyspace interface {
 	// without a change or a reply, and runs again.
 	TakesLong() bool
 
+	// Takes claims bytes of working memory, and bytes that the keys will keep, from the bound of a log entry. They must
+	// be the same on all replicas. If it reports false, the command returns without a change, and its reply is replaced
+	// by an error. The row needs Long or growth.
+	Takes(working, kept int) bool
+
 	// Workspace returns working memory from Type.NewWorkspace. Later calls use it again, but never while this one runs.
 	Workspace(t *Type) Workspace
 

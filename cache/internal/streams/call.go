@@ -16,6 +16,7 @@ type Call struct {
 	Legacy   bool // the call is from a log entry below level 4, and keeps the effect that it had on that level
 
 	MostPending int64 // limits the pending entries of all groups of a stream
+	Bounded     bool  // Keyspace.Takes can fail
 
 	Effects *effect.Writer // nil: nobody needs them
 
@@ -29,6 +30,9 @@ type Keyspace interface {
 
 	// Memory returns the working memory for a key. It remembers positions in streams, so each owner of keys has its own.
 	Memory(key int) *stream.Memory
+
+	// Takes is that of module.Keyspace.
+	Takes(working, kept int) bool
 }
 
 // Settings are those of cache.StreamSettings.

@@ -26,10 +26,26 @@ func (c *Call) needPending(o *openedStream, n int64) bool {
 	return fits
 }
 
-// needDelivery is needPending for the new entries that XREADGROUP would deliver with a count.
+const (
+	deliveredBytes = 64  // of a pending entry, in its group and at its consumer
+	resizedBytes   = 640 // of the blocks that grow for it, whose old cells remain until the command ends
+)
+
+// needDelivery is needPending for the new entries that XREADGROUP would deliver with a count. It also claims their
+// memory.
 func (c *Call) needDelivery(g *openedGroup, count int64) bool {
 	most := min(count, g.Length) * int64(c.Keys) // the command may name the same key several times
 	first, more := g.group.Last.Next()
+	if more && c.Bounded {
+		n := int64(0)
+		g.Range(first, stream.MaxID, false, func(*stream.Entry) bool {
+			n++
+			return c.Takes(resizedBytes, deliveredBytes) && n < count
+		})
+		if !c.Takes(0, 0) {
+			return false
+		}
+	}
 	if !more || c.fitsPending(g.openedStream, most) {
 		return true
 	}

@@ -1,6 +1,8 @@
 package commit
 
 import (
+	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +11,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/level"
+	"duva/resp"
 )
 
 func (r *replica) Bound() cache.Mebibytes { return r.bound }
@@ -117,18 +120,170 @@ func TestTheCommandsOfATransactionShareTheBound(t *testing.T) {
 	assert.Equal(t, 1500002, len(follower.get("c")), "a key grows only once")
 }
 
-func TestARunawayScriptIsRefusedWhileMemoryIsShort(t *testing.T) {
+func TestTheRetriesOfARunawayScriptAddLittleWithoutMemory(t *testing.T) {
 	leader, follower := newScripted(1), newScripted(2)
-	run := func(bound cache.Mebibytes, command string) string {
+	const pushes = "eval for--[[]]i=1,ARGV[1]do(redis.call)('RPUSH','l',('x'):rep(1e3))end 1 l "
+	run := func(bound cache.Mebibytes, count string) string {
 		leader.bound = bound
-		c := leader.send(t, command)
+		c := leader.send(t, pushes+count)
 		leader.drain(follower)
 		return c.replies()[0]
 	}
-	assert.Contains(t, run(4, pushing("1e9")), "script ended")
-	pages := follower.get("n")
-	assert.Regexp(t, "^OOM ", run(1, pushing("1e9")))
-	assert.Equal(t, pages, follower.get("n"))
-	assert.NotContains(t, run(1, pushing("50")), "MiB")
-	assert.Contains(t, run(4, pushing("1e9")), "script ended")
+	assert.Contains(t, run(4, "1e9"), "script ended")
+	assert.Empty(t, run(3, "100"), "a harmless call of the same script")
+	before := follower.executor.space.Used()
+	for range 20 {
+		assert.Contains(t, run(1, "1e9"), "script ended")
+	}
+	assert.Less(t, follower.executor.space.Used()-before, 200<<10)
+	assert.Empty(t, run(1, "1"), "a small call without memory")
+}
+
+// withSets returns two replicas with a bound of 3 MiB and the sorted sets s0 to s11, of half a megabyte each. The
+// first members of the sets are the same in all.
+func withSets(t *testing.T, same int) (leader, follower scripted) {
+	leader, follower = newScripted(1), newScripted(2)
+	for set := range 12 {
+		var members strings.Builder
+		for i := range 50 {
+			fmt.Fprintf(&members, " 1 %s%d:%d", strings.Repeat("x", 10_000), i, set*max(0, i+1-same))
+		}
+		for _, r := range []scripted{leader, follower} {
+			r.executor.space.Run(r.request(t, fmt.Sprint("zadd s", set, members.String())).Batch)
+		}
+	}
+	leader.bound = 3
+	return leader, follower
+}
+
+// existing returns how many of some keys exist. The replicas must agree.
+func existing(t *testing.T, leader, follower scripted, keys ...string) (n int) {
+	for _, name := range keys {
+		k := leader.executor.space.Layout().Key([]byte(name))
+		exists := leader.executor.space.Exists(0, &k, leader.now)
+		assert.Equal(t, exists, follower.executor.space.Exists(0, &k, leader.now), name)
+		if exists {
+			n++
+		}
+	}
+	return n
+}
+
+func TestAUnionIsMeasuredAsItRuns(t *testing.T) {
+	const union = "zunionstore all 12 s0 s1 s2 s3 s4 s5 s6 s7 s8 s9 s10 s11"
+	for _, tt := range []struct {
+		level, same int
+		want        string
+	}{{level.Newest, 0, "^OOM .* more than 3 MiB"}, {level.Newest, 50, "^50$"}, {level.Bounds, 0, "^600$"}} {
+		leader, follower := withSets(t, tt.same)
+		leader.level = tt.level
+		c := leader.sendWithKeys(t, false, union)
+		leader.drain(follower)
+		assert.Regexp(t, tt.want, c.replies()[0])
+		assert.Equal(t, tt.want[1] == 'O', existing(t, leader, follower, "all") == 0)
+	}
+}
+
+// chain repeats some commands twelve times. TO stands for the key k1, k2, ..., and FROM for the one before.
+func chain(form string) (commands, keys []string) {
+	for i := range 12 {
+		from := fmt.Sprint("k", i)
+		if i == 0 {
+			from = "s0"
+		}
+		keys = append(keys, fmt.Sprint("k", i+1))
+		commands = append(commands, strings.Split(strings.NewReplacer("FROM", from, "TO", keys[i]).Replace(form), ";")...)
+	}
+	return commands, keys
+}
+
+func TestAChainOfCopiesRefusesItsWholeTransaction(t *testing.T) {
+	leader, follower := withSets(t, 0)
+	commands, keys := chain("copy FROM TO")
+	c := leader.sendWithKeys(t, true, commands...)
+	leader.drain(follower)
+	assert.Regexp(t, "^OOM ", c.replies()[0])
+	assert.Zero(t, existing(t, leader, follower, keys...))
+}
+
+func TestAChainInOneEntryEndsAtItsBound(t *testing.T) {
+	for _, whole := range []bool{false, true} {
+		leader, follower := withSets(t, 0)
+		commands, keys := chain("zrangestore TO FROM 0 -1")
+		c := leader.sendWithKeys(t, whole, append(commands, "del s0")...)
+		leader.drain(follower)
+		assert.Regexp(t, "^OOM ", c.replies()[6])
+		assert.Equal(t, 6, existing(t, leader, follower, keys...))
+		assert.Equal(t, whole, existing(t, leader, follower, "s0") == 1, "a transaction does not go on")
+	}
+}
+
+func TestATransactionMayBuildMoreThanItsBoundIfItKeepsLess(t *testing.T) {
+	for _, form := range []string{
+		"copy FROM TO;del FROM", "zinterstore TO 1 FROM;unlink FROM", "zunionstore k12 1 s0",
+		"zrangestore new s0 0 -1;rename new k12",
+	} {
+		leader, follower := withSets(t, 0)
+		commands, keys := chain(form)
+		c := leader.sendWithKeys(t, true, commands...)
+		leader.drain(follower)
+		assert.NotContains(t, strings.Join(c.replies(), " "), "OOM", form)
+		assert.Equal(t, 1, existing(t, leader, follower, keys...), form)
+	}
+}
+
+func TestARenamedValueStillCounts(t *testing.T) {
+	for _, form := range []string{"zrangestore new s0 0 -1;rename new TO", "zrangestore TO s0 0 -1;renamenx TO s1"} {
+		leader, follower := withSets(t, 0)
+		commands, keys := chain(form)
+		leader.sendWithKeys(t, true, commands...)
+		leader.drain(follower)
+		assert.Equal(t, 6, existing(t, leader, follower, keys...), form)
+	}
+}
+
+func TestTheEntryAfterALargeCopyWaitsForItsOwnBound(t *testing.T) {
+	leader, follower := withSets(t, 0)
+	c := leader.sendWithKeys(t, false, "copy s0 k1", "copy k1 k2")
+	leader.bound = 0
+	leader.commit(follower.replica)
+	assert.Equal(t, 1, existing(t, leader, follower, "k1", "k2"))
+	leader.drain(follower)
+	assert.Equal(t, []string{"1", "1"}, c.replies())
+}
+
+func TestAllReplicasEndAScriptWhoseValuesExceedTheBound(t *testing.T) {
+	const collects = "eval local--[[]]t={}repeat(rawset)(t,#t+1,('x'):rep(1e5)..redis.call('INCR','n'))until#t==300 1 n"
+	for at, want := range map[int]string{level.Bounds: "^300$", level.Newest: "^1[56].$"} {
+		leader, follower := newScripted(1), newScripted(2)
+		leader.level, leader.bound = at, 2
+		c := leader.send(t, collects)
+		leader.drain(follower)
+		assert.Equal(t, at == level.Newest, strings.Contains(c.replies()[0], "script ended"))
+		assert.Regexp(t, want, leader.get("n"))
+		assert.Equal(t, leader.get("n"), follower.get("n"))
+	}
+}
+
+func TestTheBoundEndsAScriptThatRunsNoCommand(t *testing.T) {
+	leader, follower := newScripted(1), newScripted(2)
+	leader.bound = 2
+	c := leader.send(t, "eval local--[[]]t={}repeat(rawset)(t,#t+1,('x'):rep(1e6))until#t==30 1 n")
+	leader.drain(follower)
+	assert.Contains(t, c.replies()[0], "too little free")
+}
+
+func TestAFollowerDropsALongReply(t *testing.T) {
+	leader, follower := newScripted(1), newScripted(2)
+	leader.send(t, "hset h f "+strings.Repeat("x", 20_000))
+	leader.drain(follower)
+	c := leader.request(t, "hgetex h persist fields 5000"+strings.Repeat(" f", 5000))
+	c.Batch.Reply.Bounds = new(resp.Bounds)
+	c.Batch.Reply.Bounds.Most.Store(1)
+	leader.add(c)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	follower.apply(leader.proposals[0])
+	runtime.ReadMemStats(&after)
+	assert.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(20<<20))
 }

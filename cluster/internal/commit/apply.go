@@ -245,7 +245,7 @@ func (p *Pipeline) beginPart(r *Request) bool {
 	return false
 }
 
-// stamp gives the calls of a batch in the open entry their time, their seeds and their positions.
+// stamp gives the calls of a batch in the open entry their time, their seeds, their positions and their tally.
 func (c *committed) stamp(r *Request) {
 	joined := false
 	for call := r.Batch.First; call != r.last.Next; call = call.Next {
@@ -259,11 +259,13 @@ func (c *committed) stamp(r *Request) {
 				call.Marks |= cache.Joined
 			}
 			joined = true
+			c.tallies.share(call)
 			c.place++
 		}
 		for _, a := range r.Pops {
 			if a.after == call {
 				a.Pop.last.Now, a.Pop.last.Seed, a.Pop.last.Logged = c.time, c.id+c.place, c.nextPosition()
+				c.tallies.share(a.Pop.last)
 				c.place++
 			}
 		}

@@ -25,6 +25,15 @@ type decoder struct {
 	record *cache.Call // a Record or a Checkpoint that follows the batch; may be nil
 }
 
+// decodedReplyBytes limits the reply to a decoded command, which may repeat a value any number of times.
+const decodedReplyBytes = 8 << 20
+
+func newDecoder() *decoder {
+	d := &decoder{batch: cache.Batch{Discards: true, Reply: resp.Reply{Bounds: new(resp.Bounds)}}}
+	d.batch.Reply.Bounds.Most.Store(decodedReplyBytes)
+	return d
+}
+
 // runDecoded runs the next commands of the open entry. It returns false if one of them takes long and has run a slice only. If the commands
 // belong to a transaction, this happens only before the first of them.
 func (p *Pipeline) runDecoded() (ended bool) {
@@ -32,7 +41,7 @@ func (p *Pipeline) runDecoded() (ended bool) {
 	d := c.decoded
 	if d == nil {
 		if x.decoder == nil {
-			x.decoder = new(decoder)
+			x.decoder = newDecoder()
 		}
 		d = x.decoder
 		p.decode(d)

@@ -120,7 +120,7 @@ func TestEntriesUnderWayHaveLimitsBesideTheirNumber(t *testing.T) {
 
 	r = newDistant(4*ms, 0)
 	r.bound = 1
-	r.trickle(6, "setrange k%d 10000 x")
+	r.trickle(6, "setrange k%d 100000 x")
 	assert.Len(t, r.proposals, 1, "the bound of the next entry follows from the memory that this one leaves")
 
 	r = newDistant(4*ms, 0)

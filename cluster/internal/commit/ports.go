@@ -36,7 +36,7 @@ type Env interface {
 	Limited() bool // the server has a maxmemory
 	RetryLater()   // asks for a call of Pipeline.Retry in a few milliseconds
 
-	// Bound returns the most that one command may add to the keys now; 0: any amount.
+	// Bound returns the most memory that the writes of an entry may take now; 0: any amount. See cache.Call.Bound.
 	Bound() cache.Mebibytes
 }
 

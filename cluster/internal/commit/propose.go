@@ -110,7 +110,7 @@ func (p *Pipeline) fill() (e *proposal, size int) {
 	}
 	if size > 0 {
 		e.full, e.balance = full && !p.allowance.starved, p.allowance.entry
-		e.bytes, e.vague = size, p.allowance.unknown || len(p.filling.additions) > 0
+		e.bytes, e.vague = size, p.allowance.unknown
 	}
 	return e, size
 }
@@ -172,7 +172,8 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 		if !write || c.Verdict == cache.Unloaded {
 			continue
 		}
-		if p.outgrows(c) {
+		adds := p.foresee(c, new(cache.Tally))
+		if adds > p.filling.bound.Bytes() && p.Terms.Level < level.Budget {
 			c.Verdict = cache.Outgrown
 			continue
 		}
@@ -191,7 +192,7 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 			p.Hook.Accept(c, p.clock)
 		}
 		size += p.Waiters.Attach(r, c, p.most-size, p.clock, judge)
-		if long {
+		if p.filling.grows(adds) || long {
 			r.last, p.filling.long = c, true
 			return size, true
 		}
@@ -237,7 +238,7 @@ func (p *Pipeline) tooLong(length int) bool {
 // encode returns the bytes of an entry. committed.stamp counts its writes in the same order.
 func (p *Pipeline) encode(e *proposal, size int) []byte {
 	w := &p.writer
-	w.Timing = p.timingOf(e)
+	w.Timing, w.Bound = p.timingOf(e), p.filling.bound
 	if w.Timing.Scripts > 0 {
 		p.listTexts(e)
 	}

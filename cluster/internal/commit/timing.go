@@ -58,15 +58,12 @@ func (p *Pipeline) takeTicks(n uint32) int64 {
 	return first
 }
 
-// stampTicks gives the scripts of a batch in the open entry their ticks, and their tally.
+// stampTicks gives the scripts of a batch in the open entry their ticks.
 func (c *committed) stampTicks(r *Request) {
 	for call := r.Batch.First; call != r.last.Next; call = call.Next {
 		if entry.IsScript(call) {
 			call.Tick = c.tick
 			c.tick++
-			if proposed(call) {
-				c.tallies.share(call)
-			}
 		}
 	}
 }
@@ -77,8 +74,8 @@ type filling struct {
 	long    bool       // it may run long
 	work    cache.Work // that its commands are expected to take
 
-	bound     cache.Mebibytes // of its commands; 0: none has needed it yet
-	additions additions
+	bound cache.Mebibytes // of its commands; 0: none has needed it yet
+	adds  int64           // bytes that they are expected to add beside their arguments
 
 	// Of the calls of the present client so far:
 	copied    int64      // bytes of their replies, if memory is limited

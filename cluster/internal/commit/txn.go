@@ -60,11 +60,12 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 			verdict = cache.Unloaded
 		}
 	}
-	length, work, earlier := entry.TxnBytes, 0, p.filling.additions
+	length, work, adds, expected := entry.TxnBytes, 0, int64(0), new(cache.Tally)
 	for c := b.First; c != nil; c = c.Next {
 		work = min(work+p.examine(c), cache.LongWork)
 		if c.Cmd.Flags&cache.Write != 0 {
-			if p.outgrows(c) && verdict == cache.Accepted {
+			adds = max(adds, p.foresee(c, expected))
+			if adds > p.filling.bound.Bytes() && verdict == cache.Accepted {
 				verdict = cache.Outgrown
 			}
 			own, extra := p.writer.Measure(c)
@@ -84,7 +85,6 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 	b.Refuse(verdict)
 	r.at = 0
 	if verdict != cache.Accepted {
-		p.filling.additions = earlier
 		return size, false
 	}
 	if work == cache.LongWork && size > 0 {
@@ -109,7 +109,7 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 		r.at = p.index + 1
 	}
 	size += length
-	long := p.filling.add(work)
+	long := p.filling.add(work) || p.filling.grows(adds)
 	p.filling.long = p.filling.long || long
 	return size + p.Waiters.Attach(r, b.First, p.most-size, p.clock, judge), long
 }

@@ -147,9 +147,12 @@ const (
 
 // Level 8, of release 0.6.0.
 //
+//   - cache.budgetLevel: all commands of an entry, their working memory and the values in Lua count towards its bound
 //   - cache.messagesLevel: all replicas note the messages of scripts, so that these keep the order of the log
 const (
 	// Messages of transactions are in their entries. Frames between nodes state the place of a message in its log, and
 	// a snapshot states that of the last one.
 	Messages = 8
+
+	Budget = 8 // an entry states one bound for all its writes
 )

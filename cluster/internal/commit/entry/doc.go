@@ -16,7 +16,7 @@
 //	TEXTS text ... the scripts and libraries of the entry, each whole or as its SHA-256; it follows TIMING
 //	SKIP n         n scripts that only read run here on the proposer, and each takes a microsecond of the Timing
 //	CHECK          a [Checkpoint], from level 7 on; it is never inside a transaction
-//	BOUND n        each following script or SORT may add n MiB to the keys, from level 7 on: see cache.Call.Bound
+//	BOUND n        the following writes may take n MiB; at level 7 only scripts and SORT: see cache.Call.Bound
 //	BEHIND ...     the [Preamble]
 //	BACKLOG ...    a [Record]
 //	REWIND t index the only record of an entry that sets the log's clock back from t; replicas skip it at another index

@@ -8,6 +8,7 @@ import (
 	"duva/cache"
 	"duva/cache/script"
 	"duva/cluster/internal/bufpool/bulk"
+	"duva/cluster/internal/level"
 	"duva/resp"
 )
 
@@ -35,6 +36,9 @@ type Writer struct {
 
 	// Timing is that of the next entry, from level.Timing on. Finish clears it.
 	Timing Timing
+
+	// Bound is that of all writes in the next entry, from level.Budget on. Finish clears it.
+	Bound cache.Mebibytes
 
 	// Known are the texts that the next entry may name by digest. If it is nil, all texts are in their calls.
 	Known *Texts
@@ -71,6 +75,9 @@ func (w *Writer) Measure(c *cache.Call) (length, extra int) {
 // Start begins an entry. preamble is an encoded Preamble, or nil. size is the expected length of all further commands.
 func (w *Writer) Start(at cache.Millis, id uint64, terms Terms, preamble []byte, size int) {
 	level := terms.encoded()
+	if w.Bound != 0 {
+		size += boundBytes
+	}
 	timed := w.Timing != Timing{}
 	if timed {
 		size += timingBytes
@@ -101,7 +108,11 @@ func (w *Writer) Call(c *cache.Call) {
 		w.data = resp.AppendCommandString(w.data, skipRow.Name, strconv.FormatInt(w.skipped, 10))
 		w.skipped = 0
 	}
-	if c.Bound != w.bound && checksBound(c) {
+	shared := w.terms.Level >= level.Budget
+	if shared {
+		c.Bound = w.Bound
+	}
+	if c.Bound != w.bound && (shared || checksBound(c)) {
 		w.bound = c.Bound
 		w.data = resp.AppendCommand(w.data, boundName, strconv.AppendInt(w.number[:0], int64(c.Bound), 10))
 	}
@@ -117,7 +128,7 @@ func (w *Writer) Call(c *cache.Call) {
 
 var boundName = []byte(boundRow.Name)
 
-// checksBound reports whether a call looks at its Bound when it runs.
+// checksBound reports whether a call below level.Budget looks at its Bound when it runs.
 func checksBound(c *cache.Call) bool { return c.Cmd.StoreAt != 0 || IsScript(c) }
 
 // Skip leaves a microsecond of the Timing to a script that runs between the writes, but is not in the entry.
@@ -148,7 +159,7 @@ func (w *Writer) Rewind(from cache.Millis, index uint64) {
 // Finish returns the entry, or nil if none was started. The Writer forgets all calls that it has measured or written.
 func (w *Writer) Finish() []byte {
 	data := w.data
-	w.data, w.Timing, w.skipped = nil, Timing{}, 0
+	w.data, w.Timing, w.Bound, w.skipped = nil, Timing{}, 0, 0
 	w.scripts.reset()
 	w.listing.reset()
 	if clear(w.args[:cap(w.args)]); cap(w.args) > keptArguments {
