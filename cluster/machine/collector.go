@@ -15,6 +15,7 @@ const (
 	leastGarbage = 16 << 20 // bytes; collecting less is not worth the time
 	tightGarbage = 4 << 20  // ... unless maxmemory is so low that leastGarbage would be a large part of the process
 	garbagePart  = 8        // an eighth of the memory in use
+	tightPart    = 32       // ... or a 32nd, if the process has no room for more
 	heapMargin   = 12 << 20 // bytes beyond maxmemory for the process's own data, and free cells between records
 )
 
@@ -60,7 +61,7 @@ func (c *Collector) pace(used, maxMemory int64) {
 		debug.SetGCPercent(int(next))
 	}
 	next := heapLimit(maxMemory, live, other)
-	if c.room > live+live/garbagePart+other { // else the percentage suffices, as for heapLimit
+	if c.room > live+live/tightPart+other { // else the collector would run all the time, as for heapLimit
 		next = min(next, c.room)
 	}
 	if differs(next, c.limit) && os.Getenv("GOMEMLIMIT") == "" {
