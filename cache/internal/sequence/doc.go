@@ -8,6 +8,8 @@
 //		// ... run step.Commands in both ways
 //	}
 //
+// Another test runs each write on large values, and compares the growth of the heap with the bound of its log entry.
+//
 // # Design
 //
 // The commands and their options come from the syntax in [cache.Commands], so none can be forgotten. Only the values

@@ -62,6 +62,8 @@ type Generator struct {
 	texts  int      // one of so many elements is no integer; 0: all are integers
 	suffix string   // of those elements
 
+	choices map[string]string // replaces rows of wordsByName; it may be nil
+
 	now    cache.Millis
 	prefix string // of the keys of the present step
 	group  string // of the present step

@@ -1,6 +1,7 @@
 package sequence
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -42,7 +43,7 @@ var wordsByName = map[string]string{
 
 // value returns a value for an argument that is no key.
 func (b *builder) value(a cache.Argument) string {
-	if list, ok := wordsByName[a.Name]; ok {
+	if list := cmp.Or(b.choices[a.Name], wordsByName[a.Name]); list != "" {
 		return b.word(list)
 	}
 	if v := b.valueInGroup(a); v != "" {
