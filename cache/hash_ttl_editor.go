@@ -94,6 +94,7 @@ func (e *fieldEditor) allowDeadlines() bool {
 		h.Rest(fillWork * part)
 	}
 	h.Fields() // adds the pending ones to the tree
+
 	if c.Job == nil { // otherwise closeMany does so
 		it, _ = s.find(c, &c.Keys[0])
 		st.containers.discard(st.value(it.s))

@@ -192,7 +192,8 @@ func chain(form string) (commands, keys []string) {
 			from = "s0"
 		}
 		keys = append(keys, fmt.Sprint("k", i+1))
-		commands = append(commands, strings.Split(strings.NewReplacer("FROM", from, "TO", keys[i]).Replace(form), ";")...)
+		text := strings.NewReplacer("FROM", from, "TO", keys[i]).Replace(form)
+		commands = append(commands, strings.Split(text, ";")...)
 	}
 	return commands, keys
 }
@@ -265,10 +266,11 @@ func TestAllReplicasEndAScriptWhoseValuesExceedTheBound(t *testing.T) {
 	}
 }
 
-func TestTheBoundEndsAScriptThatRunsNoCommand(t *testing.T) {
+func TestTheBoundEndsAScriptBeforeItsFirstCommand(t *testing.T) {
 	leader, follower := newScripted(1), newScripted(2)
 	leader.bound = 2
-	c := leader.send(t, "eval local--[[]]t={}repeat(rawset)(t,#t+1,('x'):rep(1e6))until#t==30 1 n")
+	const text = "local--[[]]t={}repeat(rawset)(t,#t+1,('x'):rep(1e6))until#t==30;t=nil;redis.call('INCR','n')"
+	c := leader.send(t, "eval "+text+" 1 n")
 	leader.drain(follower)
 	assert.Contains(t, c.replies()[0], "too little free")
 }
