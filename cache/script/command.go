@@ -2,6 +2,7 @@ package script
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"unsafe"
 
@@ -326,11 +327,7 @@ func (e *Engine) runOnKeys(c *cache.Call) {
 		space.Do(c)
 		return
 	}
-	if c.Cmd.Flags&cache.Write != 0 {
-		e.write(space, c)
-		return
-	}
-	space.DoScripted(c, e.treatments[c.Cmd.ID].cost, e.spender)
+	e.runWithinBound(space, c)
 }
 
 // key returns a key. The call of the script has most of them already.
@@ -348,7 +345,7 @@ func (e *Engine) replyBytes() []byte {
 	if !e.reply.HasParts() {
 		return e.reply.Buf
 	}
-	e.flat = e.reply.AppendTo(e.flat[:0])
+	e.flat = e.reply.AppendTo(slices.Grow(e.flat[:0], e.reply.Len()))
 	return e.flat
 }
 

@@ -42,6 +42,14 @@ func (e *Engine) beginGrowth() {
 		g.asked, g.askedAt, g.since = g.bound, e.call.Now, 0
 	}
 	g.Begin(e.call)
+	// A longer reply ends the script. The limit lies beyond the room, so a replica that copies less of it does so too.
+	most := limits.Bytes
+	if room := g.Room(); room != 0 {
+		most = min((room>>20+2)<<20, most)
+	}
+	if bounds := e.reply.Bounds; bounds.Most.Load() != most {
+		bounds.Most.Store(most)
+	}
 }
 
 // endGrowth follows the run of a script. It returns the most bytes that its result may have.
@@ -63,8 +71,8 @@ func (e *Engine) endGrowth() (result int64) {
 // Deprecated: No script is refused because of its earlier calls. Without memory, a call can add only little.
 func (s *Script) RunsAway(cache.Mebibytes) bool { return false }
 
-// write runs a call that may change keys. If the script exceeds its bound, write panics: see lua.State.Spend.
-func (e *Engine) write(space *cache.Space, c *cache.Call) {
+// runWithinBound runs a call. If the script exceeds its bound, it panics: see lua.State.Spend.
+func (e *Engine) runWithinBound(space *cache.Space, c *cache.Call) {
 	if cap(e.flat) > resp.PieceBytes { // the Gain counts only the buffers of the last reply
 		e.flat = nil
 	}

@@ -1,11 +1,13 @@
 package script
 
 import (
+	"runtime"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 
+	"duva/actor/sim/simtest"
 	"duva/cache"
 )
 
@@ -124,4 +126,23 @@ func TestAShortAdditionToAHugeStringNeedsRoomForOnlyOneCopy(t *testing.T) {
 	assert.Equal(t, ":70000002\r\n", s.eval(2, "return redis.call('APPEND', 'huge', 'x')", "0"))
 	const repeats = "for i = 1, 100 do redis.call('APPEND', 'huge', string.rep('x', 1000)) end"
 	assert.Contains(t, s.eval(2, repeats, "0"), "script ended")
+}
+
+func TestTheReadsOfAScriptCountTowardsItsBound(t *testing.T) {
+	simtest.Slow(t)
+	s := newServer()
+	s.eval(2, `local page = ('x'):rep(1e4)
+		for i = 1, 4000 do redis.call('ZADD', 'zset', i, page .. i) end redis.call('HSET', 'hash', 'f', page)`, "0")
+	s.bind(2)
+	for _, arguments := range []string{
+		`'ZRANGE', 'zset', 0, -1`, `'ZUNION', 1, 'zset'`, `'SORT_RO', 'zset', 'ALPHA', 'LIMIT', 0, 1`, `'DUMP', 'zset'`,
+		`'HRANDFIELD', 'hash', -20000, 'WITHVALUES'`,
+	} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		assert.Contains(t, s.eval(2, "redis.pcall("+arguments+")", "0"), "script ended", arguments)
+		runtime.ReadMemStats(&after)
+		assert.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(30<<20), arguments)
+	}
+	assert.Equal(t, ":100\r\n", s.eval(2, "return #redis.call('ZRANGE', 'zset', 1, 100)", "0"))
 }
