@@ -44,7 +44,7 @@ func (a *memberActor) beginCloneCheck() {
 	a.continueCloneCheck(q, addresses)
 }
 
-// continueCloneCheck acts on the verdict, or asks further addresses while there is none.
+// continueCloneCheck acts on the verdict, or asks some addresses while there is none.
 func (a *memberActor) continueCloneCheck(q *cloneCheck, addresses []string) {
 	switch verdict := q.Verdict(); {
 	case a.cloneCheck != q: // it has ended, perhaps by CLUSTER RESET
@@ -57,12 +57,11 @@ func (a *memberActor) continueCloneCheck(q *cloneCheck, addresses []string) {
 	default:
 		for _, address := range addresses {
 			a.askWho(address, func(c *membership.Contact) {
-				next := q.Answered(c)
-				if len(next) == 0 {
+				if !q.Answered(c) {
 					a.continueCloneCheck(q, nil)
 					return
 				}
-				a.later(cloneCheckPause, func(a *memberActor) { a.continueCloneCheck(q, next) })
+				a.later(cloneCheckPause, func(a *memberActor) { a.continueCloneCheck(q, []string{address}) })
 			})
 		}
 	}

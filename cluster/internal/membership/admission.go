@@ -24,10 +24,12 @@ const (
 // directory, it has the node id and the Raft state of the original. Both would vote and acknowledge entries as one
 // replica, so a group could elect two leaders or lose acknowledged writes.
 //
-// Each member therefore admits one process of each other node. A process whose life has not grown is refused: see
+// Each member therefore admits one process of each other node. The record in the topology comes first, because it
+// outlasts restarts: see isLeftBehind. A process whose life has not grown since the admitted one must start again: see
 // Outdates. A new process is admitted at once if it has the address of the earlier one, and that is no longer connected
 // or the topology has the new one already. Otherwise it has a claim, and waits for a probe of the earlier address. It
-// is refused if the original answers there. CloneCheck is the counterpart in the new process.
+// is refused if the recorded process answers there. While another one does, it waits until the topology has one of the
+// two: this member may have missed a move. CloneCheck is the counterpart in the new process.
 //
 // The zero value knows no process.
 type Admission struct {
@@ -96,11 +98,15 @@ func (a *Admission) Admitted(proc Process) bool {
 // Judge returns the verdict on a process of another node of this cluster. connected reports whether an admitted
 // connection of that node is open. If there is a probe, the caller carries it out and calls Probed.
 func (a *Admission) Judge(proc Process, connected bool, now time.Duration) (Verdict, *Probe) {
-	if a.Admitted(proc) {
+	record := a.recorded(proc.Node)
+	switch {
+	case proc.isLeftBehind(record):
+		return leftBehind(proc, record), nil
+	case a.Admitted(proc):
 		return Verdict{}, nil
 	}
-	n, earlier := a.node(proc.Node), a.recorded(proc.Node)
-	if n.admitted != nil {
+	n, earlier := a.node(proc.Node), record
+	if n.admitted != nil && !n.admitted.isLeftBehind(record) {
 		if why := Outdates(*n.admitted, proc); why != "" {
 			return Verdict{Refusal: why + ". " + CopyAdvice}, nil
 		}
@@ -112,7 +118,7 @@ func (a *Admission) Judge(proc Process, connected bool, now time.Duration) (Verd
 	if earlier.Peer == "" || earlier.Peer == proc.Peer && (registered || !connected) {
 		return Verdict{}, nil
 	}
-	return n.claim(proc, earlier, now).judge(connected, now)
+	return n.claim(proc, earlier, now).judge(record, connected, now)
 }
 
 // Probed records the process that has answered a probe. It is zero if none has. Probed reports whether the claimant is
@@ -128,13 +134,18 @@ func (a *Admission) Probed(p *Probe, found Process, now time.Duration) bool {
 	default:
 		c.evidence = departed
 	}
-	return c.evidence == alive
+	return c.refuted(a.recorded(c.proc.Node))
 }
 
-func (c *claim) judge(connected bool, now time.Duration) (Verdict, *Probe) {
+// refuted reports whether the process that the topology has for the node has answered the probe.
+func (c *claim) refuted(record Process) bool {
+	return c.evidence == alive && c.original.Peer == record.Peer && c.original.Life <= record.Life
+}
+
+func (c *claim) judge(record Process, connected bool, now time.Duration) (Verdict, *Probe) {
 	ended := c.evidence == departed || c.evidence == silent && (!connected || now >= c.since+PauseTimeout)
 	switch {
-	case c.evidence == alive:
+	case c.refuted(record):
 		return copyOf(c.original), nil
 	case ended && now < c.probed+probeTerm:
 		return Verdict{}, nil
@@ -149,7 +160,7 @@ func (c *claim) judge(connected bool, now time.Duration) (Verdict, *Probe) {
 // next.
 func (n *knownNode) claim(proc, against Process, now time.Duration) *claim {
 	for _, c := range n.claims {
-		if c.proc.Salt == proc.Salt && (c.against == against || c.evidence == alive) {
+		if c.proc.Salt == proc.Salt && c.against == against {
 			return c
 		}
 	}

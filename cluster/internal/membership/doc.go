@@ -28,8 +28,9 @@
 //  3. During its CloneCheck, a node exchanges no frames, and serves no keys.
 //  4. An Admission replaces no process that answers at its address. It replaces one that is only connected after
 //     PauseTimeout.
-//  5. A process is called a copy only if another process of its node has answered since its start. Silence
-//     proves nothing.
+//  5. A process is called a copy only if another process of its node has answered since its start, or if the topology
+//     has its node at another address, in the same life or a later one. Silence proves nothing. A copy marks its
+//     directory, which then does not start again.
 //  6. If all earlier processes of a node have ended, the next one on its directory is accepted, at any address.
 //  7. A group is lost only if the addresses of all members have answered, twice and alike.
 //
@@ -38,8 +39,9 @@
 // # Limits
 //
 // A copy looks like a node that has moved while its original is down, or cut off from the copy and a member. It then
-// takes the place, and the original is refused. A new process knows a cluster as foreign only if a node of its own
-// deployment answers.
+// takes the place, and the original is refused. So does a directory that its node has left, if it has been started more
+// often than its successor without reaching a member. A new process knows a cluster as foreign only if a node of its
+// own deployment answers.
 //
 // # Design
 //

@@ -28,6 +28,13 @@ func (p Process) isCloneOf(other Process) bool {
 	return p.Node == other.Node && p.Repl == other.Repl && p.Salt != other.Salt
 }
 
+// isLeftBehind reports whether the process runs on a directory that its node has left. record has the life and the
+// address in the topology. A node that moves takes its directory along, so its life grows. A process at the recorded
+// address is the node itself, even if its disk was set back.
+func (p Process) isLeftBehind(record Process) bool {
+	return record.Peer != "" && p.Peer != record.Peer && p.Life <= record.Life
+}
+
 // Address is the address of a member for other nodes. It converts to peer.Address.
 type Address struct {
 	Node raft.NodeID
@@ -72,7 +79,13 @@ func copyOf(original Process) Verdict {
 		copyPrefix, original.Node, original.Client, CopyAdvice)}
 }
 
-// ProvesCopy reports whether a refusal says that two processes of the node have run at the same time. The refused one
+// leftBehind returns the verdict on a process that isLeftBehind.
+func leftBehind(p, record Process) Verdict {
+	return Verdict{Refusal: fmt.Sprintf("%s that the node %x has left behind: the cluster has that node at %s. %s",
+		copyPrefix, p.Node, record.Peer, CopyAdvice)}
+}
+
+// ProvesCopy reports whether a refusal says that the node has continued on another directory. The refused process
 // must not start again, or it would take the place of the other during its next restart.
 func ProvesCopy(refusal string) bool { return strings.HasPrefix(refusal, copyPrefix) }
 

@@ -183,7 +183,7 @@ func TestAnInquiryFindsTheOriginal(t *testing.T) { // cluster:I19
 		"in place":            {"new", map[string][]Contact{"old": {{From: original}}}, true},
 		"under the same name": {"old", map[string][]Contact{"old": {{From: original}}}, true},
 		"moved": {"new", map[string][]Contact{
-			"fellow": {{From: fellow, Members: []Address{{original.Node, "moved"}}}}, "moved": {{From: original}},
+			"fellow": {{From: fellow, Verdict: leftBehind(original, Process{Peer: "moved"})}},
 		}, true},
 		"through a member": {"new", map[string][]Contact{
 			"fellow": {{From: fellow, Verdict: Verdict{Pending: true}}, {From: fellow, Verdict: copyOf(original)}},
@@ -196,8 +196,10 @@ func TestAnInquiryFindsTheOriginal(t *testing.T) { // cluster:I19
 			if answers := tt.answers[open[0]]; len(answers) > 0 {
 				c, tt.answers[open[0]] = answers[0], answers[1:]
 			}
-			c.Target = open[0]
-			open = append(open[1:], q.Answered(&c)...)
+			if q.Answered(&c) {
+				open = append(open, open[0])
+			}
+			open = open[1:]
 		}
 		assert.Equal(t, tt.copied, ProvesCopy(q.Verdict().Refusal), name)
 		assert.Equal(t, !tt.copied, q.Verdict().Accepts(), name)

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/cluster/topology"
 )
 
 func TestAnotherProcessNeedsALaterLife(t *testing.T) {
@@ -11,4 +13,39 @@ func TestAnotherProcessNeedsALaterLife(t *testing.T) {
 	assert.Contains(t, Outdates(known, Process{Life: 1, Salt: 2, Peer: "b"}), "an old copy")
 	assert.Contains(t, Outdates(known, Process{Life: 2, Salt: 2, Peer: "b"}), "two processes")
 	assert.Empty(t, Outdates(known, Process{Life: 3, Salt: 2, Peer: "b"}))
+}
+
+func TestTheRecordDecidesWhicheverProcessStartsFirst(t *testing.T) { // cluster:I22
+	retired, successor := Process{Life: 2, Salt: 1, Peer: "old"}, Process{Life: 3, Salt: 2, Peer: "new"}
+	moved := []topology.Member{{Life: 2, Peer: "new"}}
+	for _, order := range [][]Process{{retired, successor}, {successor, retired}} {
+		var g Admission
+		g.Record(moved)
+		for _, p := range order {
+			verdict, probe := g.Admit(p, false, 0)
+			if probe != nil {
+				g.Probed(probe, p, 0)
+				verdict, _ = g.Admit(p, false, 0)
+			}
+			assert.Equal(t, p == successor, verdict.Accepts(), p.Peer)
+			assert.Equal(t, p == retired, ProvesCopy(verdict.Refusal), p.Peer)
+		}
+	}
+}
+
+func TestAMemberThatHasMissedAMoveDoesNotExpelTheNode(t *testing.T) { // cluster:I22
+	retired, successor := Process{Life: 2, Salt: 1, Peer: "old"}, Process{Life: 3, Salt: 2, Peer: "new"}
+	var member Admission
+	member.Record([]topology.Member{{Life: 1, Peer: "old"}})
+	member.Admit(retired, false, 0)
+	_, probe := member.Admit(successor, true, 0)
+	member.Probed(probe, retired, 0)
+	verdict, _ := member.Admit(successor, true, 0)
+	assert.Equal(t, Verdict{Pending: true}, verdict)
+
+	member.Record([]topology.Member{{Life: 2, Peer: "new"}})
+	verdict, _ = member.Admit(retired, true, 0)
+	assert.True(t, ProvesCopy(verdict.Refusal))
+	verdict, _ = member.Admit(successor, false, 0)
+	assert.True(t, verdict.Accepts())
 }
