@@ -113,7 +113,8 @@
 //
 // The package does not write or read snapshots: Open checks only the existence and length of their files. It repairs
 // nothing. It starts no goroutine and reads no clock. It does not decide about terms and votes, but refuses to let them
-// go back.
+// go back. Nor does it decide whether a replica may be dropped or reset: package raft has that rule, and lists all
+// paths that delete files.
 //
 // # Design
 //

@@ -96,6 +96,35 @@
 // there. It refuses every request, and the leader reports it as MemberStatus.Lost. The caller must remove it and add a
 // new replica on its node.
 //
+// # The last copy
+//
+// Raft trusts disks not to forget. If those of a majority are set back, the group loses committed entries, and a
+// replica that still has them may have the only copy. With Options.Guards, one rule protects it (mayDelete, in
+// custody.go):
+//
+// A replica deletes its log and its state only if the replica that demands this has all its committed entries.
+// Otherwise it first sets its state aside (SnapAside). While that fails, it deletes nothing, and shows View.Held.
+//
+// The proof is a history of terms: see history.go. These are all paths on which a log or a snapshot is deleted or
+// overwritten, here and in the packages persist, replica and cluster:
+//
+//	the group has removed the replica (Gone, or a pulse)   the rule
+//	a leader creates a replica with a higher id            the rule
+//	a leader's snapshot replaces the log                   the rule; also for an odd replica
+//	the group has split without the replica                the rule, with the history of a descendant: InSupersede
+//	a contradiction halts the replica                      the state is set aside first, with all entries of the log
+//	damage or lost entries halt it                         its files stay until the rule allows its removal
+//	its own log has committed its removal                  the group has committed all earlier entries
+//	the group has split with the replica (InDrop)          its children on this node have snapshots
+//	its own snapshot replaces older ones and segments      the snapshot has their entries
+//	a leader overwrites the end of the log                 no committed entry: see agrees and saveCommit
+//	a start drops a torn flush, or files without a record  the log has never counted them: see package persist
+//	CLUSTER RESET or MEET; appendonly no; --replicated     an operator has asked; the last two write a dump first
+//
+// A replica cannot tell an entry whose commit it has not stored from one that was never committed. So it loses the
+// entries of its last 250 ms before a crash, if the group has all earlier ones. A damaged replica is judged by the
+// part of its log that can be read. A halted one cannot set its state aside.
+//
 // # Different states
 //
 // InCompare makes the members compare digests of their states. A replica that a majority contradicts is odd: it still

@@ -60,7 +60,7 @@ func wellFormed(msg *Message) bool {
 // agrees reports whether the leader's term at the committed index i equals ours. If not, one of the two replicas has
 // lost a committed entry, and this replica halts.
 func (m *Machine) agrees(msg *Message, i Index, term Term) bool {
-	if ours, ok := m.log.term(i); ok && ours != term {
+	if ours, differs := m.contradicts(i, term); differs {
 		m.halt(Evidence{Kind: CommittedLost, Index: i, Term: m.term, Peer: msg.From, Ours: uint64(ours), Theirs: uint64(term)})
 		return false
 	}

@@ -4,24 +4,25 @@ package raft
 type InputKind uint8
 
 const (
-	InWake     InputKind = iota // none: time has passed
-	InReceive                   // Receive
-	InPropose                   // Propose
-	InRead                      // Read
-	InChange                    // Change
-	InTransfer                  // Transfer
-	InSaved                     // Saved
-	InApplied                   // Applied
-	InLoaded                    // Loaded
-	InSnap                      // Snap
-	InPeer                      // Peer
-	InDisk                      // Disk
-	InRestart                   // Restart
-	InBirth                     // Birth
-	InInherit                   // Campaigns: the state machine of a child has its part of the parent's state
-	InDrop                      // none: the group has split, and needs this replica no more
-	InCompare                   // none: a leader compares the states of the members, which must all know MsgCompare
-	InRebuild                   // none: an odd replica asks its leader for a new state
+	InWake      InputKind = iota // none: time has passed
+	InReceive                    // Receive
+	InPropose                    // Propose
+	InRead                       // Read
+	InChange                     // Change
+	InTransfer                   // Transfer
+	InSaved                      // Saved
+	InApplied                    // Applied
+	InLoaded                     // Loaded
+	InSnap                       // Snap
+	InPeer                       // Peer
+	InDisk                       // Disk
+	InRestart                    // Restart
+	InBirth                      // Birth
+	InInherit                    // Campaigns: the state machine of a child has its part of the parent's state
+	InDrop                       // none: the group has split, and needs this replica no more
+	InCompare                    // none: a leader compares the states of the members, which must all know MsgCompare
+	InRebuild                    // none: an odd replica asks its leader for a new state
+	InSupersede                  // Receive, from a descendant, or none: the group has split without this replica
 )
 
 // Input is one event. The machine keeps the Data of proposals and entries, which must not change any more, and no other
@@ -43,7 +44,8 @@ type Input struct {
 	Restart  *Restart
 	Birth    *Birth
 
-	Campaigns bool // this node has led the parent, so the child need not wait for an election timeout
+	Campaigns bool  // this node has led the parent, so the child need not wait for an election timeout
+	History   []Run // with InInherit: Machine.History of the parent
 }
 
 // Proposal asks for a command to be committed. The caller chooses ID and finds it again in Outcome.ID.
@@ -101,6 +103,7 @@ const (
 	SnapFailed                             // taking, sending (Peer) or receiving a snapshot has failed
 	SnapWanted                             // the log asks for a snapshot of this replica, because its old entries keep a segment alive
 	SnapDigested                           // the Ref of a SnapDigest returns with its State, or with Index 0 after a failure
+	SnapSetAside                           // the Ref of a durable SnapAside returns, or Index 0 after a failure
 )
 
 // SnapEvent reports the progress of a snapshot.

@@ -12,6 +12,7 @@ import "math/bits"
 // ents and chains reuse their memory: a slice of them is valid until the next change.
 type entryLog struct {
 	runs  []Run // runs[0] begins at base
+	past  []Run // the history up to the newest snapshot, or to the seal of the parent; it never changes in place
 	base  Point // without Config and Self
 	last  Index
 	first Index // the first entry in ents; last+1: there is none

@@ -33,6 +33,7 @@ type Machine struct {
 	sheds      bool   // see SetShedding
 	grace      Time   // see SetGrace
 	leaderDown bool   // the connection to the leader is lost
+	knewLeader bool   // in this life, with Options.Guards
 
 	out *Output // of the current Step
 }
@@ -57,6 +58,7 @@ type replica struct {
 	snap    snapshots
 	heal    healing
 	replay  replay
+	custody custody
 
 	comparison  comparison
 	odd         bool // see View.Odd
@@ -76,6 +78,8 @@ func New(cfg Options, boot Boot) *Machine {
 	m.log.reset(boot.Floor)
 	m.configs = append(append(m.configs, boot.Floor.Config), boot.Configs...)
 	m.log.runs = append(m.log.runs, boot.Runs...)
+	m.log.past = historyOf(boot.History, boot.Floor.Index, boot.Floor.Term)
+	m.custody.bootedHalted = boot.Doubt.Kind == Votes
 	m.log.last = max(boot.Hard.Last, boot.Floor.Index)
 	m.log.first = m.log.last + 1
 	if m.log.last > boot.Floor.Index {
@@ -83,7 +87,7 @@ func New(cfg Options, boot Boot) *Machine {
 	}
 	m.commit = min(max(boot.Hard.Commit, boot.Floor.Index), m.log.last)
 	m.handed, m.checked = boot.Floor.Index, m.commit
-	m.disk.durable, m.disk.tail = m.log.last, m.log.last
+	m.disk.durable, m.disk.tail, m.disk.commit = m.log.last, m.log.last, m.commit
 	m.snap.floor, m.snap.file, m.snap.installing = boot.Floor.Index, boot.Snap, boot.Snap != nil || boot.Leans
 	m.snap.leans = boot.Leans
 	m.unanswered.next = Never
@@ -146,18 +150,18 @@ func (m *Machine) handle(in *Input) {
 	case InBirth:
 		m.beBorn(in.Birth)
 	case InInherit:
-		m.inherit(in.Campaigns)
+		m.inherit(in.Campaigns, in.History)
 	case InCompare:
 		m.beginComparison()
 	case InRebuild:
 		m.asksRebuild = m.odd
-	case InDrop:
-		m.drop()
+	case InDrop, InSupersede:
+		m.drop(in)
 	}
 }
 
-func (m *Machine) drop() {
-	if m.self != 0 {
+func (m *Machine) drop(in *Input) {
+	if m.self != 0 && (in.Kind == InDrop || m.mayDelete(&in.Receive, true)) {
 		m.vacate()
 	}
 }
@@ -217,13 +221,15 @@ func (m *Machine) emit() {
 	m.serveReads()
 	m.feedAll()
 	if m.role != Vacant && m.role != Halted && !m.snap.stateless() {
-		if to := min(m.commit, m.disk.durable); to > m.handed {
+		if to := min(m.lastToApply(), m.disk.durable); to > m.handed {
 			m.out.Apply = Span{m.handed, to}
 			m.handed = to
 			m.pruneConfigs()
 		}
 		m.maybeCut()
 	}
+	m.advanceHalt()
+	m.saveCommit()
 	m.finishSave()
 	m.out.Wake = m.nextWake()
 	m.out.View = m.View()
@@ -286,9 +292,13 @@ func (m *Machine) View() View {
 		Refuses: m.disk.full || m.stalled(), Installing: m.snap.stateless(), Taking: m.snap.taking,
 		Sealed: m.config().Sealed, Leans: m.snap.leans && m.role != Halted,
 		Comparing: m.lead.compareAt != 0, Odd: m.odd, Disputed: m.comparison.disputed, Loading: m.loading(),
+		Held: m.held(),
 	}
 	if m.role == Follower && !m.config().voter(m.self) {
 		v.Role = Learner
+	}
+	if m.halting() {
+		v.Role = Halted
 	}
 	if m.role == Leader {
 		v.Settled = m.settled()

@@ -17,9 +17,9 @@ const (
 	MsgReadIndexResp // Match is that index, for request Round
 	MsgSnapChunk     // brings chunk Chunk of Snap
 	MsgSnapResp      // the chunks below Chunk are stored; granted: the snapshot is installed
-	MsgProbe         // asks for the last index of the leader's log, in the sender's life Life
+	MsgProbe         // asks for the last index of the leader's log, in the sender's life Life; to 0: see askHistory
 	MsgProbeResp     // Match is that index, for life Asked
-	MsgGone          // the replica Subject was removed; its id is never used again
+	MsgGone          // the replica Subject was removed; its id is never used again. Runs is the history up to Commit
 	MsgEvidence      // the sender's log or state differs: compare Chain at (Prev, PrevTerm), or Cut
 	MsgCompare       // asks for the digest of the state at Prev, in comparison Round; Asked is Options.Release
 	MsgDigest        // Cut is that digest; without one, the sender is still at work (Unsure) or abstains
@@ -73,14 +73,14 @@ type Message struct {
 	Force    Term // Vote: the leader of this term asked the sender to take over; 0: no leader did
 
 	Entries []Entry   // Append; valid until the sender's next Step
-	Runs    []Run     // AppendResp refused: up to Match; valid until the sender's next Step
+	Runs    []Run     // AppendResp refused: up to Match, valid until the next Step; Gone, SnapChunk: the history
 	Agreed  []Agreed  // Vote: the unsure voters that were willing
 	Cut     Cut       // Digest, Verdict; AppendResp, Evidence: of the sender's newest snapshot, see Options.Release
 	Snap    *SnapRef  // SnapChunk, SnapResp
 	Chunk   uint32    // SnapChunk, SnapResp
 	Data    []byte    // SnapChunk: filled in by the caller
 	Asked   uint64    // ProbeResp, PreVoteResp, ReadIndexResp: Life of the request
-	Subject ReplicaID // Gone; HeartbeatResp: see rebuildSubject
+	Subject ReplicaID // Gone, Probe; HeartbeatResp: see rebuildSubject; PreVoteResp: the sender, if it mayHaveForgotten
 }
 
 // Agreed names an unsure voter, and the life in which it gave its answer.

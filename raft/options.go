@@ -34,6 +34,10 @@ type Options struct {
 	// their snapshots, and halt with StateDiffers. So a caller that rebuilds odd replicas must set it.
 	Release uint64
 
+	// Guards makes the replica delete its log and its state only if the group has all its committed entries, or after a
+	// SnapAside: see "The last copy" in the package documentation. It must be false with Volatile.
+	Guards bool
+
 	Whims Whims // for simulations; 0 in production
 
 	// Announce makes a leader send each new commit index at once, and not with the next entry or heartbeat. It is for followers whose
@@ -110,6 +114,7 @@ type Boot struct {
 	Runs    []Run           // of the entries after Floor
 	Configs []Configuration // from the config entries after Floor, by Version
 	Snap    *SnapRef        // the file at Floor, if there is one; the caller loads it, and then reports SnapInstalled
+	History []Run           // the Save.History of Snap; may be nil
 	Leans   bool            // the state at Floor is part of a parent's, and InInherit follows
 	Doubt   Doubt
 }

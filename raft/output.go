@@ -42,6 +42,7 @@ type Save struct {
 	Truncate *Index // remove the entries after this one
 	Entries  []Entry
 	Snap     *SnapRef // this file is valid: a restart may begin from it, and the log up to it may be deleted
+	History  []Run    // with Snap: the history up to there, for Boot.History; it never changes
 	Doubt    *Doubt
 	Drop     bool // the replica was removed for ever: delete its state, and keep Tombstone
 	Hard     Hard
@@ -138,6 +139,7 @@ const (
 	SnapInstall                          // when After is durable load the file into the state machine: SnapInstalled follows
 	SnapShed                             // empty the state machine, and let it serve nobody until the next SnapInstall
 	SnapDigest                           // hash the state when it reaches Ref.Index, in place of any earlier such order: SnapDigested follows
+	SnapAside                            // save the state at Ref.Index or later for an operator: SnapSetAside follows
 )
 
 // SnapOrder is one step of taking, sending or receiving a snapshot. A file under construction holds the chunks of one
@@ -161,11 +163,13 @@ const (
 	StateDiffers                          // two states of equal index have different hashes: see Options.Release
 	Damaged                               // the caller found damage in this replica's files
 	Forgotten                             // this replica lacks entries that it has acknowledged
+	Unconfirmed                           // this replica is removed, and nobody has confirmed its entries
 )
 
 var evidenceNames = [...]string{"", "two leaders in one term", "a committed entry is contradicted",
 	"same index and term, different logs", "same index, different states", "damage on disk",
-	"acknowledged entries are missing: the disk has lost them, or was set back to an earlier state"}
+	"acknowledged entries are missing: the disk has lost them, or was set back to an earlier state",
+	"no other replica has confirmed the committed entries"}
 
 func (k EvidenceKind) String() string { return evidenceNames[k] }
 

@@ -8,7 +8,7 @@ const (
 
 // receive handles a message from a peer.
 func (m *Machine) receive(msg *Message) {
-	if !m.admit(msg) {
+	if m.halting() || !m.admit(msg) {
 		return
 	}
 	if msg.Doubt == Votes {
@@ -87,6 +87,9 @@ func (m *Machine) admit(msg *Message) bool {
 		m.onGone(msg)
 		return false
 	}
+	if msg.Kind == MsgProbe && msg.To == 0 && m.commit > 0 && m.History() != nil {
+		m.sendGone(msg, msg.Subject)
+	}
 	if msg.From == 0 || msg.To == 0 || msg.From == m.self {
 		return false
 	}
@@ -94,7 +97,7 @@ func (m *Machine) admit(msg *Message) bool {
 		return false
 	}
 	if m.settledConfig().removed(msg.From) {
-		m.send(msg.From, msg.Node, &Message{Kind: MsgGone, Subject: msg.From}, 0)
+		m.sendGone(msg, msg.From)
 		return false
 	}
 	return true
@@ -110,9 +113,12 @@ func (m *Machine) readdressed(msg *Message) bool {
 	}
 	if msg.To <= max(m.tombstone, m.self) {
 		m.send(msg.From, msg.Node, &Message{Kind: MsgGone, Subject: msg.To}, 0)
+		if m.cfg.Guards && msg.Term < m.term { // a leader on a restored disk could never give a higher id than ours
+			m.reply(msg, &Message{Kind: MsgAppendResp}, 0)
+		}
 		return false
 	}
-	if msg.Kind != MsgAppend && msg.Kind != MsgSnapChunk || msg.Term == 0 {
+	if msg.Kind != MsgAppend && msg.Kind != MsgSnapChunk || msg.Term == 0 || !m.mayDelete(msg, true) {
 		return false
 	}
 	m.create(msg.To)
@@ -167,7 +173,9 @@ func (m *Machine) onGone(msg *Message) {
 	switch {
 	case msg.Subject == 0:
 	case msg.Subject == m.self && msg.To == m.self:
-		m.vacate()
+		if m.mayDelete(msg, true) {
+			m.vacate()
+		}
 	default:
 		m.markLost(msg.Subject)
 	}
@@ -182,16 +190,20 @@ func (m *Machine) markLost(id ReplicaID) {
 
 // halt stops this replica for ever: a promise was broken, possibly by this replica.
 func (m *Machine) halt(e Evidence) {
-	if m.role == Halted || m.role == Vacant {
-		return
+	if m.role != Halted && m.role != Vacant && !m.postponesHalt(e) {
+		m.haltNow(e, e.Kind.String())
 	}
+}
+
+func (m *Machine) haltNow(e Evidence, cause string) {
+	m.custody.halt = Evidence{}
 	m.abandonAll()
 	if m.role == Leader {
 		m.resign()
 	}
 	m.role = Halted
 	m.setLeader(0, NodeID{})
-	m.doubt = Doubt{Kind: Votes, From: e.Index, To: e.Index, Cause: e.Kind.String()}
+	m.doubt = Doubt{Kind: Votes, From: e.Index, To: e.Index, Cause: cause}
 	m.promise()
 	s := m.save()
 	s.doubt = m.doubt

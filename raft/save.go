@@ -7,6 +7,7 @@ type diskState struct {
 	promised Seq    // the newest Save that changed term, vote or doubt
 	marks    []mark // Saves that moved the end of the log and are not durable yet; both fields ascend
 	durable  Index  // entries up to here are durable
+	commit   Index  // in the newest Save, with Options.Guards
 	waiting  Time   // when the oldest unfinished Save was ordered, or the last one finished
 
 	tail      Index // entries up to here are committed and durable
@@ -172,6 +173,9 @@ func (m *Machine) finishSave() {
 		s.Entries = m.log.slice(s.after, m.log.last)
 	}
 	s.Hard = Hard{m.term, m.vote, m.commit, m.log.last, m.log.lastChain()}
+	if m.cfg.Guards {
+		m.disk.commit = m.commit
+	}
 }
 
 // stalled reports whether the disk is too slow to lead: the log has said so, or a Save takes longer than DiskStall.

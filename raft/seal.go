@@ -96,12 +96,13 @@ func (m *Machine) beBorn(b *Birth) {
 
 // inherit notes that the state machine has its part of the parent's state. The first snapshot does not wait for a
 // committed entry, because that may need the vote of an empty replica, which needs the snapshot.
-func (m *Machine) inherit(campaigns bool) {
+func (m *Machine) inherit(campaigns bool, history []Run) {
 	if !m.snap.leans || !m.snap.installing || m.role == Halted {
 		return
 	}
 	m.snap.installing, m.snap.leans = false, !m.cfg.Volatile
 	m.applied, m.reads.look = m.snap.floor, true
+	m.log.past = historyOf(history, m.log.base.Index, m.log.base.Term)
 	m.orderCut()
 	if campaigns && m.term == m.log.base.Term && m.doubt.Kind == NoDoubt && m.mayCampaign() {
 		m.campaign(nil, m.term)

@@ -11,6 +11,7 @@ type snapshots struct {
 	leans  bool // the state at floor is in no file of this replica, but comes from its parent
 
 	incoming   *SnapRef // the snapshot being received; nil: none
+	history    []Run    // up to that snapshot
 	source     Term     // of the leader that sends it
 	received   uint32   // chunks below this one were handed out to be stored
 	bytes      uint64   // of those chunks
@@ -42,7 +43,7 @@ func (m *Machine) orderCut() {
 	if m.snap.taking || m.snap.installing || m.snap.covers(m.handed) || m.handed > m.beforeSeal(m.handed) {
 		return
 	}
-	if m.receivesCut() {
+	if m.receivesCut() || m.halting() {
 		return
 	}
 	i := m.handed
@@ -68,6 +69,8 @@ func (m *Machine) onSnap(e *SnapEvent) {
 		m.orderCut()
 	case e.Kind == SnapDigested:
 		m.onDigested(&e.Ref)
+	case e.Kind == SnapSetAside:
+		m.onSetAside(e.Ref.Index)
 	case e.Kind == SnapTaken:
 		m.onTaken(&e.Ref)
 	case e.Kind == SnapStored && mine && e.Chunk == m.snap.stored && e.Chunk < m.snap.received:
@@ -111,13 +114,14 @@ func (m *Machine) onTaken(ref *SnapRef) {
 	if !believable(ref) || !ok || term != ref.Term || m.snap.covers(ref.Index) || ref.Index > m.handed {
 		return
 	}
+	m.log.past = m.historyUpTo(ref.Index)
 	if old := m.snap.file; old != nil {
 		m.log.rebase(old.point(m.self))
 	}
 	m.keepFile(*ref)
 	s := m.save()
 	s.snap = *ref
-	s.Snap = &s.snap
+	s.Snap, s.History = &s.snap, m.log.past
 }
 
 func (m *Machine) keepFile(ref SnapRef) {
@@ -149,7 +153,8 @@ func (m *Machine) feedFile(p *peer) {
 		p.waits = true
 	}
 	for p.chunk < min(p.file.Chunks, p.acked+uint32(m.cfg.ChunkWindow)) {
-		m.send(p.id, p.node, &Message{Kind: MsgSnapChunk, Snap: p.file, Chunk: p.chunk}, 0)
+		chunk := Message{Kind: MsgSnapChunk, Snap: p.file, Chunk: p.chunk, Runs: m.historyUpTo(p.file.Index)}
+		m.send(p.id, p.node, &chunk, 0)
 		m.sendWithChunks(p, p.chunk)
 		p.tip = tip{round: m.lead.round}
 		p.chunk++
@@ -182,6 +187,9 @@ func (m *Machine) onSnapChunk(msg *Message) {
 		m.refuse(msg)
 		return
 	}
+	if ref.Index <= m.commit && !m.agrees(msg, ref.Index, ref.Term) {
+		return
+	}
 	if m.canDoWithout(ref) {
 		m.learnCommit(ref.Index)
 		at := max(ref.Index, m.checked)
@@ -189,7 +197,7 @@ func (m *Machine) onSnapChunk(msg *Message) {
 		m.reply(msg, &Message{Kind: MsgSnapResp, Granted: true, Match: at, Snap: ref}, m.durableAt(at))
 		return
 	}
-	if s.installing || s.finishing && !s.incoming.same(ref) {
+	if s.installing || s.finishing && !s.incoming.same(ref) || !m.mayDelete(msg, false) {
 		return
 	}
 	if s.incoming == nil || !s.incoming.same(ref) && (ref.Index > s.incoming.Index || s.source != msg.Term || ref.supersedes(s.incoming)) {
@@ -198,7 +206,7 @@ func (m *Machine) onSnapChunk(msg *Message) {
 		m.shedFor(ref)
 	}
 	if s.incoming.same(ref) {
-		s.source = msg.Term
+		s.source, s.history = msg.Term, historyOf(msg.Runs, ref.Index, ref.Term)
 	}
 	if s.incoming.same(ref) && msg.Chunk == s.received {
 		s.received++
@@ -237,6 +245,8 @@ func (m *Machine) install() {
 	s := m.save()
 	s.snap, s.Snap = *ref, &s.snap
 	m.beginLogAt(ref.point(m.self))
+	m.log.past, s.History = m.snap.history, m.snap.history
+	m.custody = custody{}
 	m.keepFile(*ref)
 	m.snap.taking, m.snap.grown, m.snap.installing = false, 0, true
 	m.snap.shed = 0

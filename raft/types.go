@@ -76,7 +76,7 @@ type Point struct {
 }
 
 // Hard holds a replica's promises and the end of its log. It is the last record of every Save. A change of Commit alone
-// causes no Save.
+// causes no Save, unless the replica has Options.Guards and is idle.
 type Hard struct {
 	Term   Term
 	Vote   ReplicaID // in Term; 0: none
@@ -165,6 +165,8 @@ type View struct {
 	Taking     bool // a snapshot of this replica is being written
 	Sealed     bool // the log has a seal, which need not be committed
 	Leans      bool // the replica is a child that still needs the state or the files of its parent
+
+	Held bool // the replica must be deleted or replaced, but its state cannot be set aside: see Options.Guards
 
 	Comparing bool // the leader waits for the digests of a comparison
 	Odd       bool // the state differs from that of the majority, so no client may use it; such a leader is not Settled

@@ -31,6 +31,7 @@ func (m *Machine) Hash() uint64 {
 	h.add(uint64(m.led), uint64(m.commit), uint64(m.handed), uint64(m.applied), uint64(m.checked), uint64(m.discarded))
 	h.add(uint64(m.goal), m.snap.bytes, uint64(m.grace))
 	h.flags(m.leaderDown)
+	h.custody(m)
 	h.doubt(&m.doubt)
 	h.add(uint64(m.electionAt), uint64(m.contact), uint64(m.leaves), uint64(m.leaderless), uint64(m.voteTook), uint64(m.heal.goal), uint64(m.heal.term))
 	h.flags(m.stops, m.sheds)
@@ -160,6 +161,21 @@ func (h *digest) peer(p *peer) {
 	h.file(p.file)
 	h.testimony(&p.testimony)
 	h.add(uint64(p.rebuild.asked), uint64(p.rebuild.index), uint64(p.rebuild.holdUntil))
+}
+
+// custody adds the state that has an effect only with Options.Guards.
+func (h *digest) custody(m *Machine) {
+	c := &m.custody
+	h.add(uint64(c.since), uint64(c.demanded), uint64(c.orderedAt), uint64(c.retryAt), uint64(c.saved))
+	h.add(uint64(c.halt.Kind), uint64(c.halt.Index), uint64(c.halt.Term), uint64(c.halt.Peer))
+	h.add(c.halt.Ours, c.halt.Theirs, uint64(m.disk.commit))
+	h.flags(c.bootedHalted, c.ordered, c.failed, m.knewLeader, m.ballot.forgetful)
+	for _, runs := range [][]Run{m.log.past, m.snap.history} {
+		h.add(uint64(len(runs)))
+		for _, r := range runs {
+			h.add(uint64(r.Term), uint64(r.First))
+		}
+	}
 }
 
 func (h *digest) comparison(c *comparison) {

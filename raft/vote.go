@@ -9,6 +9,8 @@ type ballot struct {
 	newer   bool // a voter has a newer log: no agreement is possible
 	refused bool // a voter has refused its vote
 
+	forgetful bool // a voter mayHaveForgotten
+
 	unsure []Agreed // the voters whose doubt the request for votes ends; it never changes in place
 }
 
@@ -57,7 +59,7 @@ func (m *Machine) wakeFollower() {
 // one with a log long enough to lead (Raft, section 4.2.2).
 func (m *Machine) mayCampaign() bool {
 	return (m.config().voter(m.self) || m.settledConfig().voter(m.self)) && !m.snap.stateless() && !m.stalled() &&
-		(m.doubt.Kind == NoDoubt || m.doubt.Kind == Tail && m.unsure())
+		!m.halting() && (m.doubt.Kind == NoDoubt || m.doubt.Kind == Tail && m.unsure())
 }
 
 // unfit reports whether this replica could not lead now, although it may vote: it has not loaded its snapshot yet, or its
@@ -84,7 +86,7 @@ func (m *Machine) preVote() {
 	m.role = PreVoting
 	m.setLeader(0, NodeID{})
 	m.resetElection()
-	m.ballot = ballot{number: m.ballot.number + 1, answers: m.ballot.answers[:0]}
+	m.ballot = ballot{number: m.ballot.number + 1, answers: m.ballot.answers[:0], forgetful: m.mayHaveForgotten()}
 	own := saysYes
 	if m.doubt.Kind == Tail {
 		own = saysUnsure
@@ -134,6 +136,9 @@ func (b *ballot) add(a answer) {
 // onPreVote answers whether this replica would vote for the sender in the term after the sender's.
 func (m *Machine) onPreVote(msg *Message) {
 	resp := Message{Kind: MsgPreVoteResp, Round: msg.Round, Asked: msg.Life, Prev: m.log.last, PrevTerm: m.log.lastTerm()}
+	if m.mayHaveForgotten() {
+		resp.Subject = m.self
+	}
 	if msg.Term >= m.term && !m.sticky() && m.upToDate(msg.PrevTerm, msg.Prev) {
 		resp.Granted = m.doubt.Kind == NoDoubt
 		resp.Unsure = m.doubt.Kind == Tail && m.unsure()
@@ -149,6 +154,7 @@ func (m *Machine) onPreVoteResp(msg *Message) {
 	if msg.PrevTerm > m.log.lastTerm() || msg.PrevTerm == m.log.lastTerm() && msg.Prev > m.log.last {
 		b.newer = true
 	}
+	b.forgetful = b.forgetful || m.cfg.Guards && msg.Subject != 0
 	a := answer{msg.From, msg.Life, saysNo}
 	switch {
 	case msg.Doubt == Votes:
@@ -171,7 +177,7 @@ func (m *Machine) campaign(agreed []Agreed, force Term) {
 	m.promise()
 	m.endDoubt()
 	m.role = Candidate
-	m.term++
+	m.term = m.nextTerm(force)
 	m.vote = m.self
 	m.checked = m.commit
 	m.setLeader(0, NodeID{})
@@ -275,6 +281,6 @@ func (m *Machine) setLeader(leader ReplicaID, node NodeID) {
 		m.leaderless = m.now
 	}
 	m.leader, m.leaderNode, m.voteTook = leader, node, 0
-	m.leaderDown = false
+	m.leaderDown, m.knewLeader = false, m.cfg.Guards
 	m.restartReads()
 }
