@@ -126,7 +126,7 @@ func (s *Space) message(c *Call, kind MessageKind, channel, message string) {
 func (s *Space) messageStore(c *Call) *store {
 	if len(c.Keys) == 0 && c.Logged.Shared {
 		shard := int(c.Logged.Shard)
-		return s.store(&Key{Shard: int32(shard), endSlot: int32(s.layout.FirstSlot(shard)) + 1})
+		return s.store(&Key{Shard: int32(shard), endSlot: int16(s.layout.FirstSlot(shard)) + 1})
 	}
 	return s.storeOf(c)
 }

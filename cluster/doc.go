@@ -104,7 +104,7 @@
 //
 // Logs:
 //
-//	logs.go                      connects each shard with its Raft group; compares replicas
+//	logs.go                      connects each shard with its Raft group; compares and guards replicas
 //	logs_transport.go            receives Raft messages, and limits the entries in flight
 //	wait.go                      counts replicas for WAIT, and syncs the log for WAITAOF
 //	recover.go                   --recover, and the entry at which each start dies

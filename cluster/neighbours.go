@@ -179,14 +179,16 @@ func (a *memberActor) greet(who *peer.Identity) {
 }
 
 // tellRemoved informs a replica of this node that the leader of its group has removed it, or that its addition was never
-// committed. A learner would not notice, because it sends nothing to which the group could answer.
+// committed. A learner would not notice, because it sends nothing to which the group could answer. A replica whose
+// group has split without it learns in the same way which node it can ask about its entries.
 func (a *memberActor) tellRemoved(from raft.NodeID, r *pulseRow) {
 	if r.highest == 0 {
 		return
 	}
 	self := a.reports[r.group].View.Self
 	overwritten := raft.Term(self>>16) < r.term // a leader of a later term has committed without it
-	if self == 0 || self == r.yours || self > r.highest && !overwritten {
+	if self == 0 && !a.reports.holdRetiredAncestor(a.shown.Layout(), r.group) ||
+		self != 0 && (self == r.yours || self > r.highest && !overwritten) {
 		return
 	}
 	fence := raft.Fence{Repl: a.m.self.Load().Repl, Group: r.group}
@@ -195,7 +197,8 @@ func (a *memberActor) tellRemoved(from raft.NodeID, r *pulseRow) {
 			return // each branch gives the same ids again
 		}
 	}
-	a.m.logs.host.Load().Receive(&raft.Message{Kind: raft.MsgGone, Fence: fence, To: self, Node: from, Subject: self})
+	gone := raft.Message{Kind: raft.MsgGone, Fence: fence, To: self, Node: from, Term: r.term, Subject: self}
+	a.m.logs.host.Load().Receive(&gone)
 }
 
 // connect keeps connections to some nodes. One may greet this node before Start has set the links. Then the next

@@ -92,6 +92,16 @@ func (reports replicaReports) retireParents(host *replica.Host, t *topology.Topo
 	}
 }
 
+// holdRetiredAncestor reports whether this node still has a replica of a group from which another one has split.
+func (reports replicaReports) holdRetiredAncestor(layout *cache.Layout, g raft.Group) bool {
+	parent, ok := lineage{layout}.Parent(g)
+	if !ok {
+		return false
+	}
+	r := &reports[parent]
+	return r.Retired && r.View.Self != 0 || reports.holdRetiredAncestor(layout, parent)
+}
+
 // mayChange reports whether the members of a group that this node leads may change. Those of a child wait for the end
 // of the split, of which the topology of a removed node does not tell.
 func (a *memberActor) mayChange(r *replica.Report) bool {

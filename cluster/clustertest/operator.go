@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"duva/cluster/node/nodetest"
+	"duva/persist/vfs"
 	"duva/raft"
 	"duva/resp"
 )
@@ -194,13 +195,21 @@ func (w *World) setBack(s *server) {
 			if s.id() != id {
 				return
 			}
-			w.struck(s, "disk set back")
-			s.crash(true)
-			s.newDisk(image)
-			s.restored = true
+			s.restore(image)
 			s.startLater()
 		})
 	})
+}
+
+// setBackFault is the label of server.restore.
+const setBackFault = "disk set back"
+
+// restore cuts the power of a server, and gives its disk an earlier content.
+func (s *server) restore(image *vfs.Image) {
+	s.w.struck(s, setBackFault)
+	s.crash(true)
+	s.newDisk(image)
+	s.restored = true
 }
 
 // whenSpared calls f as soon as the cluster can lose the content of a server's disk, unless the faults end before.

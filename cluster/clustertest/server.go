@@ -14,6 +14,7 @@ import (
 
 	"duva/actor/sim"
 	"duva/cluster"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/node"
 	"duva/cluster/origin"
 	"duva/cluster/peer"
@@ -171,6 +172,10 @@ func (s *server) start() {
 	s.packets = &packets{links: s.links}
 	s.blank = len(w.intrusion.outsiders) > 0 && !s.hasLog()
 	w.checkPremise()
+	// A restored server that has also moved may be called a copy. Its operator insists on it.
+	if _, err := s.disk.Stat(datadir.Copied); err == nil && s.restored {
+		_ = s.disk.Remove(datadir.Copied) // otherwise the start fails
+	}
 	ports := node.Ports{Logger: slog.New(logs{s}), Disk: s.disk, Cores: 1, Shutdown: func() { s.stop(nil) }}
 	if w.rows != nil {
 		ports.Origins = []origin.Origin{w.rows.port(s)}
@@ -289,6 +294,9 @@ func (l logs) WithGroup(string) slog.Handler                    { return l }
 func (l logs) Handle(_ context.Context, r slog.Record) error {
 	l.s.w.sometimes("log: " + r.Message)
 	l.s.checkAlarm(&r)
+	if strings.Contains(r.Message, "set aside") && l.s.w.labels[setBackFault] == 0 && !l.s.outsider() {
+		l.s.w.Failf("cluster:I21: no disk was set back, but %s logs: %s", l.s.name, r.Message)
+	}
 	if l.s.w.emptied == "" && !l.s.outsider() && strings.Contains(r.Message, "lost the majority") {
 		l.s.w.emptied = l.s.name + " logs: " + r.Message
 	}

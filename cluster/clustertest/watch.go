@@ -62,7 +62,7 @@ func newGhost() ghost {
 
 // look checks all servers, once in lookEvery steps. The simulator calls it between two steps.
 func (w *World) look(sim.Event) {
-	if w.ghost.steps++; w.ghost.steps%lookEvery != 0 || w.Failed() {
+	if w.ghost.steps++; w.ghost.steps%lookEvery != 0 || w.Failed() || w.forked {
 		return
 	}
 	for _, s := range w.servers {

@@ -43,6 +43,7 @@ type World struct {
 	healing      bool        // the faults have ended, and the clients send no new commands
 	labels       map[string]int
 
+	forked   bool   // any disks may have been set back, so the ghost's facts need not hold: see rollback
 	reshaped bool   // the operator has added or removed a server in memory
 	emptied  string // the first line of a log about keys that a cluster in memory has deleted; "": there is none
 

@@ -11,7 +11,7 @@ type Severity string
 
 // The severities.
 const (
-	Critical Severity = "critical" // clients receive errors, their writes do not reach an origin, or anybody can read the keys
+	Critical Severity = "critical" // clients receive errors, writes are missing, or anybody can read the keys
 	Warning  Severity = "warning"  // one more fault, or more load, will have that effect
 )
 

@@ -32,6 +32,15 @@ var causes = []struct {
 	cause       func(i int, f *Facts, s *Sample)
 }{
 	{"shard-without-leader", "0-3", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Leaderless: "0-3"} }},
+	{"replica-set-aside", "writes: set-aside/a.rdb.", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{Repairs: Repairs{SetAside: "set-aside/a.rdb"}}
+	}},
+	{"replica-set-aside", "unused replicas of shards 2", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{Repairs: Repairs{SetAside: "set-aside/a.json", Stranded: "shards 2"}}
+	}},
+	{"replica-held", "shards 2", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{Repairs: Repairs{Held: "shards 2"}}
+	}},
 	{"replicas-differ", "shards 2", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Repairs: Repairs{Disputed: "shards 2"}}
 	}},

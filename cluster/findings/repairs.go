@@ -9,7 +9,44 @@ type Repairs struct {
 	Outvoted string // their replicas here differ from the majority, and wait to be rebuilt
 	Disputed string // their replicas differ, and no majority agrees
 	Recent   string // their replicas here were rebuilt within the last hour
+	Held     string // their replicas here must be replaced, but cannot be set aside
+	Stranded string // the cluster may have forgotten their replicas here
+
+	SetAside string // the names of the files in dir with replicas that were set aside
 }
+
+// mostNameBytes limits the names of files in a finding. The rest is left out.
+const mostNameBytes = 300
+
+var replicaSetAside = rule{id: "replica-set-aside", severity: Critical,
+	when: "this node has saved a replica to set-aside in dir, because the cluster may lack some of its writes",
+	advice: "If nodes were restored from older disks, upload the RDB files to /api/restore?skip: see the page " +
+		"Recover of the manual. This finding ends when you delete the files.",
+	find: func(f *Facts, found func(string, string)) {
+		if f.Cluster == nil || f.Cluster.Repairs.SetAside == "" {
+			return
+		}
+		names := f.Cluster.Repairs.SetAside
+		if len(names) > mostNameBytes {
+			names = names[:mostNameBytes] + ".."
+		}
+		meaning := "These files in dir may have the only copy of acknowledged writes: " + names + "."
+		if stranded := f.Cluster.Repairs.Stranded; stranded != "" {
+			meaning += " So may the unused replicas of " + stranded + ": only duva --recover reads them."
+		}
+		found("", meaning)
+	}}
+
+var replicaHeld = rule{id: "replica-held", severity: Critical,
+	when: "a replica on this node may have writes that the cluster lacks, and cannot be saved to set-aside in dir",
+	advice: "Make room in dir for the keys of this node and 64 MB more. Or stop the node, move its dir away, " +
+		"start it with an empty one, and get the keys with duva --recover: see the page Recover of the manual.",
+	find: func(f *Facts, found func(string, string)) {
+		if f.Cluster != nil && f.Cluster.Repairs.Held != "" {
+			found("", "This node may have the only copy of acknowledged writes, so it does not replace its "+
+				"replicas of "+f.Cluster.Repairs.Held+".")
+		}
+	}}
 
 var replicasDiffer = rule{id: "replicas-differ", severity: Critical,
 	when: "the replicas of a shard have different keys, and no majority of them agrees",

@@ -173,7 +173,7 @@ var rules = []rule{
 				found("", "This server refuses commands, because it belongs to no cluster yet: "+f.Cluster.Waiting+".")
 			}
 		}},
-	replicasDiffer, replicaOutvoted, replicaRepaired,
+	replicaSetAside, replicaHeld, replicasDiffer, replicaOutvoted, replicaRepaired,
 	{id: "shard-emptied", severity: Warning, find: findEmptied,
 		when:   "with storage memory, a shard has lost the majority of its nodes and all its keys within 10 minutes",
 		advice: "Expect misses, and that locks and counters are gone. To avoid this, restart one node at a time, and wait for its /readyz before the next."},

@@ -26,6 +26,12 @@ type Repairs struct {
 	Odd      []raft.Group // see raft.View
 	Disputed []raft.Group
 	Recent   []raft.Group // rebuilt within the last hour
+
+	Held     []raft.Group // see raft.View
+	SetAside []string     // the files of states that were set aside
+
+	// Stranded has further replicas that may have the only copy, while there are such files: see group.stranded.
+	Stranded []raft.Group
 }
 
 // recentRepair is the time for which a group is in Repairs.Recent.
@@ -44,11 +50,14 @@ type health struct {
 }
 
 // Repairs returns the results of the comparisons, as of the last report. The caller must not change its slices.
-func (h *Host) Repairs() Repairs {
-	if r := h.repairs.Load(); r != nil {
-		return *r
+func (h *Host) Repairs() (r Repairs) {
+	if published := h.repairs.Load(); published != nil {
+		r = *published
 	}
-	return Repairs{}
+	if names := h.aside.names.Load(); names != nil {
+		r.SetAside = *names
+	}
+	return r
 }
 
 // tendReplicas begins the comparison and the repairs that are due.
@@ -149,6 +158,12 @@ func (d *driver) publishRepairs() {
 		if g.view.Odd {
 			r.Odd = append(r.Odd, g.id)
 		}
+		if g.view.Held {
+			r.Held = append(r.Held, g.id)
+		}
+		if g.stranded() {
+			r.Stranded = append(r.Stranded, g.id)
+		}
 		if g.view.Disputed {
 			r.Disputed = append(r.Disputed, g.id)
 		}
@@ -162,4 +177,6 @@ func (d *driver) publishRepairs() {
 	}
 }
 
-func (r *Repairs) namesGroups() bool { return len(r.Odd)+len(r.Disputed)+len(r.Recent) > 0 }
+func (r *Repairs) namesGroups() bool {
+	return len(r.Odd)+len(r.Disputed)+len(r.Recent)+len(r.Held)+len(r.Stranded) > 0
+}

@@ -81,6 +81,10 @@ type Judge interface {
 // receive passes a message to the machine, unless the disk has no room for it.
 func (g *group) receive(in *raft.Input) {
 	d, m := g.driver, &in.Receive
+	if len(d.parents) > 0 {
+		g.showToAncestors(in)
+	}
+	d.histories = d.histories || m.Kind == raft.MsgSnapChunk && m.Granted
 	if g.ignores(m) {
 		return
 	}

@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"fmt"
+	"path"
 
 	"duva/persist/vfs"
 )
@@ -22,11 +23,13 @@ var errNoRoomForDump = errors.New("the disk has too little room")
 // that the majority is wrong. The replica's last snapshot would not do, because the fault may be younger. Each group
 // has one such RDB file, and the next replaces it.
 //
-// A divergedDump belongs to the snapshotter, which passes it to the driver in the end.
+// It also writes the files of aside.go. A divergedDump belongs to the snapshotter, which passes it to the driver in the
+// end.
 type divergedDump struct {
 	group *group
 	file  *vfs.Replacement // nil before the first part, and after the end
 	err   error            // further parts are ignored
+	aside *asideOrder      // nil: the replica is outvoted
 }
 
 // divergedPart is the next part of a divergedDump.
@@ -47,10 +50,20 @@ func (g *group) dumpDiverged() {
 	}
 	g.health.dumping = true
 	d := &divergedDump{group: g}
-	g.state.Cut(func(p Part, next func()) { g.driver.host.tellSnaps(&divergedPart{d, p, next}) })
+	g.state.Cut(d.take)
 }
 
-func (d *divergedDump) name() string { return fmt.Sprintf("%s/group-%d.rdb", divergedDir, d.group.id) }
+// take passes the next part to the snapshotter.
+func (d *divergedDump) take(p Part, next func()) {
+	d.group.driver.host.tellSnaps(&divergedPart{d, p, next})
+}
+
+func (d *divergedDump) name() string {
+	if d.aside != nil {
+		return d.aside.name
+	}
+	return fmt.Sprintf("%s/group-%d.rdb", divergedDir, d.group.id)
+}
 
 // writeDiverged writes a part. After an error it still asks for the others, because the cut ends with the last one.
 func (s *snapshotter) writeDiverged(p *divergedPart) {
@@ -87,15 +100,18 @@ func (d *divergedDump) write(h *Host, p *Part) error {
 }
 
 func (d *divergedDump) create(h *Host) (err error) {
-	ports, needed := &h.opt.Ports, int64(divergedSpare)
+	ports, needed, copies := &h.opt.Ports, int64(divergedSpare), int64(divergedCopies)
+	if d.aside != nil {
+		needed, copies = asideSpare, 1
+	}
 	if ports.Data != nil {
-		needed += divergedCopies * ports.Data()
+		needed += copies * ports.Data()
 	}
 	free, known := vfs.Free(ports.Disk)
-	if known && free < needed || !h.HasRoomToSplit() {
+	if known && free < needed || d.aside == nil && !h.HasRoomToSplit() {
 		return errNoRoomForDump
 	}
-	if err := ports.Disk.MakeDir(divergedDir); err != nil {
+	if err := ports.Disk.MakeDir(path.Dir(d.name())); err != nil {
 		return err
 	}
 	d.file, err = vfs.Replace(ports.Disk, d.name())
@@ -105,6 +121,10 @@ func (d *divergedDump) create(h *Host) (err error) {
 // end lets the repair go on, in a turn of the driver.
 func (d *divergedDump) end() {
 	g, log := d.group, d.group.driver.host.opt.Ports.Log
+	if d.aside != nil {
+		g.endAside(d.aside, d.err)
+		return
+	}
 	g.health.dumping = false
 	if d.err != nil {
 		log.Warn("the content of the outvoted replica cannot be kept", "group", g.id, "error", d.err)

@@ -39,6 +39,7 @@
 // One frame to another node confirms the reads of all groups: see readindex.go.
 // Many writers share a sync: see groupcommit.go.
 // The groups take turns to compare their states: see compare.go.
+// A state that the group may lack is set aside before it is deleted: see aside.go, and package raft for the rule.
 //
 // One actor drives all groups. With an actor for each of them, a node with 16 groups took 1.5 times the CPU per command:
 // more goroutines started, and flushes and writes to peers were smaller.

@@ -359,6 +359,7 @@ func (a *logActor) tick() {
 	a.host.slowest.Store(int64(a.slowest))
 	a.slowest = 0
 	a.watchData()
+	a.host.aside.list(a.host.opt.Ports.Disk)
 	a.releaseOld()
 	if a.sync.running() {
 		a.sync.next = true

@@ -196,7 +196,7 @@ func (g *group) advanceSplit() {
 	case sealed:
 		g.urgeSnapshots()
 	case g.childrenBegun && legacy.Self != 0:
-		g.dropUnsealed(&legacy)
+		g.dropUnsealed(raft.Message{})
 	}
 
 	applied := sealed && g.view.Applied >= legacy.Index
@@ -223,10 +223,25 @@ func (g *group) createChildren(b *raft.Birth) {
 
 // dropUnsealed drops a replica that has missed its seal, or is damaged. Empty replicas of the children take its votes,
 // so that the death of one more node stops nothing. Damage may have hidden their earlier votes, so then they halt.
-func (g *group) dropUnsealed(empty *raft.Birth) {
+//
+// Unless the children on this node have its state, the replica stays until a message of a descendant has shown that
+// the split has included its entries.
+func (g *group) dropUnsealed(ofDescendant raft.Message) {
+	empty, sealed := g.m.Legacy()
 	damaged := g.view.Role == raft.Halted
-	g.drop() // first, so that a log with a parent and a child proves that the child began at the seal
-	g.createChildren(empty)
+	born := g.bornAt != 0 || slices.ContainsFunc(g.children, func(child *group) bool { return child.view.Self != 0 })
+	switch {
+	case sealed:
+	case born && !slices.ContainsFunc(g.children, (*group).leans):
+		g.drop()
+	default:
+		g.driver.input(raft.InSupersede).Receive = ofDescendant
+		g.step(&g.driver.in)
+	}
+	if g.view.Self != 0 {
+		return
+	}
+	g.createChildren(&empty) // last, so that a log with a parent and a child proves that the child began at the seal
 	for _, child := range g.children {
 		if damaged && child.view.Last == 0 {
 			child.damaged()
@@ -234,12 +249,30 @@ func (g *group) dropUnsealed(empty *raft.Birth) {
 	}
 }
 
+// showToAncestors passes a received message to the ancestors of its group that wait to be dropped. A probe
+// may be the question of another such ancestor, which shows nothing about the descendant.
+func (g *group) showToAncestors(in *raft.Input) {
+	d := g.driver
+	if in.Receive.Kind == raft.MsgProbe {
+		return
+	}
+	for id, ok := d.host.opt.Lineage.Parent(g.id); ok; id, ok = d.host.opt.Lineage.Parent(id) {
+		if ancestor := d.host.find(id); ancestor.childrenBegun && ancestor.view.Self != 0 {
+			received := *in // the driver has one Input for all Steps
+			ancestor.dropUnsealed(received.Receive)
+			*in = received
+		}
+	}
+}
+
+// leans reports whether a child needs the files of its parent.
+func (g *group) leans() bool { return g.view.Leans || g.saved < g.lastFileSave }
+
 // dispensable reports whether neither another node needs the seal, nor a child the files.
 func (g *group) dispensable(seal raft.Index) bool {
-	leans := func(child *group) bool { return child.view.Leans || child.saved < child.lastFileSave }
 	commits := func(child *group) bool { return child.view.Commit > seal }
 	overdue := g.driver.stepped >= g.bornAt+retireAfter && slices.ContainsFunc(g.children, commits)
-	return (g.retired || overdue) && !slices.ContainsFunc(g.children, leans)
+	return (g.retired || overdue) && !slices.ContainsFunc(g.children, (*group).leans)
 }
 
 func (g *group) drop() { g.step(g.driver.input(raft.InDrop)) }
@@ -264,6 +297,7 @@ func (g *group) handOn() {
 		switch {
 		case child.view.Leans && g.passedState:
 			d.input(raft.InInherit).Campaigns = g.view.Role == raft.Leader
+			d.in.History = g.m.History()
 			child.step(&d.in)
 		case child.view.Leans:
 			child.damaged()

@@ -68,6 +68,33 @@ func snapOf(r *raft.SnapRef) *persist.Snap {
 	}
 }
 
+// infoBytes is the length of the Info of snapOf. A history may follow, which releases before 0.6.0 refuse.
+const infoBytes = 8 + 4
+
+// appendHistory appends the term and the first index of each run, as differences from those of the run before.
+func appendHistory(info []byte, history []raft.Run) []byte {
+	var last raft.Run
+	for _, r := range history {
+		info = binary.AppendUvarint(binary.AppendUvarint(info, uint64(r.Term-last.Term)), uint64(r.First-last.First))
+		last = r
+	}
+	return info
+}
+
+// parseHistory reverses appendHistory. The log has checked the bytes, and the machine checks the result.
+func parseHistory(b []byte) (history []raft.Run) {
+	var last raft.Run
+	for {
+		terms, n := binary.Uvarint(b)
+		entries, m := binary.Uvarint(b[max(n, 0):])
+		if n <= 0 || m <= 0 {
+			return history
+		}
+		last, b = raft.Run{Term: last.Term + raft.Term(terms), First: last.First + raft.Index(entries)}, b[n+m:]
+		history = append(history, last)
+	}
+}
+
 // bootOf translates the state of a replica on disk. If the log is in doubt about the replica's votes, it may know only
 // the replica's id. Such a replica only reports its doubt, and it must not prevent the node's other groups from
 // starting.
@@ -89,6 +116,9 @@ func bootOf(st *persist.State) (b raft.Boot, err error) {
 	for _, r := range st.Runs {
 		b.Runs = append(b.Runs, raft.Run{Term: raft.Term(r.Term), First: raft.Index(r.First)})
 	}
+	if b.Doubt.Kind == raft.Votes && b.Runs == nil && st.LastTerm > st.Floor.Term { // the log has kept only this term
+		b.Runs = []raft.Run{{Term: raft.Term(st.LastTerm), First: b.Hard.Last}}
+	}
 	for _, c := range st.Configs {
 		config, err := raft.ParseConfiguration(c.Data)
 		if err != nil {
@@ -100,13 +130,14 @@ func bootOf(st *persist.State) (b raft.Boot, err error) {
 		if b.Snap, err = refOf(st.Snap); err != nil {
 			return b, err
 		}
+		b.History = parseHistory(st.Snap.Info[infoBytes:])
 	}
 	return b, nil
 }
 
 func refOf(s *persist.Snap) (*raft.SnapRef, error) {
 	config, err := raft.ParseConfiguration(s.Config)
-	if err != nil || len(s.Info) != 12 {
+	if err != nil || len(s.Info) < infoBytes {
 		return nil, fmt.Errorf("snapshot %d: configuration %v, %d bytes of info", s.Index, err, len(s.Info))
 	}
 	return &raft.SnapRef{

@@ -99,11 +99,12 @@ var Files = []File{
 	{Schemas, member, false, "a copy of the cluster's index definitions"},
 	{Settings, member, false, "a copy of a replicated cluster's shared settings"},
 	{"outvoted", member, false, "the keys of replicas before their repair"},
+	{"set-aside", member, false, "replicas that may have the only copy of some writes"},
 	{Door, member, false, "the key of the cluster port"},
 	{Databases, member, false, "the cluster's number of databases"},
 	{HadPassword, member, false, "marks a node that must not start without a password"},
 	{Vacated, member, false, "the node has left a cluster, and serves no keys alone, whatever its log"},
-	{Copied, member, false, "the log is a copy of that of a running node, so the server does not start"},
+	{Copied, member, false, "the node uses another copy of this log, so the server does not start"},
 	{Founding, member, false, "marks a cluster that is being created"},
 	{Handover, anyServer, false, "marks a standalone log that is being deleted"},
 }
