@@ -187,8 +187,7 @@ func (a *memberActor) tellRemoved(from raft.NodeID, r *pulseRow) {
 	}
 	self := a.reports[r.group].View.Self
 	overwritten := raft.Term(self>>16) < r.term // a leader of a later term has committed without it
-	if self == 0 && !a.reports.holdRetiredAncestor(a.shown.Layout(), r.group) ||
-		self != 0 && (self == r.yours || self > r.highest && !overwritten) {
+	if self == 0 && !a.outlives(r.group) || self != 0 && (self == r.yours || self > r.highest && !overwritten) {
 		return
 	}
 	fence := raft.Fence{Repl: a.m.self.Load().Repl, Group: r.group}

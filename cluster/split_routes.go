@@ -92,14 +92,24 @@ func (reports replicaReports) retireParents(host *replica.Host, t *topology.Topo
 	}
 }
 
-// holdRetiredAncestor reports whether this node still has a replica of a group from which another one has split.
-func (reports replicaReports) holdRetiredAncestor(layout *cache.Layout, g raft.Group) bool {
-	parent, ok := lineage{layout}.Parent(g)
-	if !ok {
+// holdAncestor reports whether this node still has a replica of a group from which another one has split.
+func (reports replicaReports) holdAncestor(l lineage, g raft.Group) bool {
+	parent, ok := l.Parent(g)
+	return ok && (reports[parent].View.Self != 0 || reports.holdAncestor(l, parent))
+}
+
+// outlives reports whether a group that has a leader descends from a retired replica of this node. A forgotten node
+// retires that here, because no topology tells it of the split.
+func (a *memberActor) outlives(g raft.Group) bool {
+	l := lineage{a.shown.Layout()}
+	if !a.reports.holdAncestor(l, g) {
 		return false
 	}
-	r := &reports[parent]
-	return r.Retired && r.View.Self != 0 || reports.holdRetiredAncestor(layout, parent)
+	parent, _ := l.Parent(g)
+	if !a.reports[parent].Retired && a.forgotten && !a.m.cfg.InMemory() {
+		a.m.logs.host.Load().Retire(parent)
+	}
+	return a.reports[parent].Retired
 }
 
 // mayChange reports whether the members of a group that this node leads may change. Those of a child wait for the end

@@ -358,7 +358,6 @@ func TestScenarioASurvivorSetsItsWritesAside(t *testing.T) { // cluster:I21
 			require.Equal(r.t, "+OK", r.talk(r.others(s)[0]).say("CLUSTER SPLIT FORCE"))
 			r.pass(calmTime)
 			require.False(r.t, r.others(s)[0].member.Audit().Topology.Has(0))
-			r.takeBack(s)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
