@@ -114,7 +114,11 @@ func (d *divergedDump) create(h *Host) (err error) {
 	if err := ports.Disk.MakeDir(path.Dir(d.name())); err != nil {
 		return err
 	}
-	d.file, err = vfs.Replace(ports.Disk, d.name())
+	disk := ports.Disk
+	if d.group.id == 0 { // the meta group has the hashes of the passwords
+		disk = vfs.Private(disk)
+	}
+	d.file, err = vfs.Replace(disk, d.name())
 	return err
 }
 

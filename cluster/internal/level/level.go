@@ -155,4 +155,8 @@ const (
 	Messages = 8
 
 	Budget = 8 // an entry states one bound for all its writes
+
+	// Histories are the terms of a group's earlier entries, in the records of its snapshots. Older releases ignore them
+	// in messages, so nodes send them at any level.
+	Histories = 8
 )
