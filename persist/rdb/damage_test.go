@@ -208,7 +208,22 @@ func TestOnlyLargeStringsHaveTheirOwnBuffer(t *testing.T) {
 	}
 }
 
-func TestTrailingZerosOfAPreallocatedFileAreAnError(t *testing.T) {
-	_, err := events(strings.NewReader(ended(9, "")+strings.Repeat("\x00", 4096)), Options{})
-	assert.ErrorIs(t, err, ErrTrailing)
+// Dragonfly rounds the length of a file up to a page, with whatever its buffer has from before.
+func TestOnlyPaddingMayFollowTheEnd(t *testing.T) {
+	file := ended(9, "\x00\x01k\x01v")
+	want, err := events(strings.NewReader(file), Options{})
+	assert.NoError(t, err)
+	for rest, wantErr := range map[string]error{
+		strings.Repeat("\x00", 4096-len(file)): nil,
+		strings.Repeat("\x00", 100_000):        nil,
+		strings.Repeat("x", 4096-len(file)):    nil,
+		strings.Repeat("x", 4095-len(file)):    ErrTrailing,
+		strings.Repeat("x", 8192-len(file)):    ErrTrailing,
+		strings.Repeat("\x00", 8192) + "x":     ErrTrailing,
+		file:                                   ErrTrailing,
+	} {
+		got, err := events(strings.NewReader(file+rest), Options{Size: int64(len(file + rest))})
+		assert.ErrorIs(t, err, wantErr, len(rest))
+		assert.True(t, wantErr != nil || len(got) == len(want), len(rest))
+	}
 }

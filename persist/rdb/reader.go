@@ -1,7 +1,6 @@
 package rdb
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -355,7 +354,7 @@ func (r *Reader) keepKey() {
 	}
 }
 
-// end reads the checksum and checks that no bytes follow it.
+// end reads the checksum and checks that only padding follows it.
 func (r *Reader) end() (checked bool, err error) {
 	s := &r.src
 	if r.version >= sumVersion {
@@ -373,12 +372,7 @@ func (r *Reader) end() (checked bool, err error) {
 	if r.preamble {
 		return checked, nil
 	}
-	s.begin()
-	switch err := s.need(1); {
-	case err == nil:
-		s.at = s.offset()
-		return false, ErrTrailing
-	case !errors.Is(err, ErrTruncated):
+	if err := s.skipPadding(); err != nil {
 		return false, err
 	}
 	return checked, nil

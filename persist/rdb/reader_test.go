@@ -154,7 +154,7 @@ func TestErrorsNameThePlaceOfTheDamage(t *testing.T) { // seed:D3
 		{"a checksum that is not the file's", "REDIS0009\xff\x01\x00\x00\x00\x00\x00\x00\x00",
 			"rdb: offset 10: checksum mismatch: the file has 0000000000000001, but its bytes give ", ErrChecksum},
 		{"more", ended(9, "") + "\n", "rdb: offset 18: bytes after the end", ErrTrailing},
-		{"more in version 1", ended(1, "") + sum, "rdb: offset 10: bytes after the end", ErrTrailing},
+		{"more in version 1", ended(1, "") + "checksum", "rdb: offset 10: bytes after the end", ErrTrailing},
 		{"an unknown part", "REDIS0009\xfe\x00\x64", "rdb: offset 11: unknown opcode or type 100", ErrOpcode},
 		{"a type that was never used", "REDIS0009\x08", "rdb: offset 9: unknown opcode or type 8", ErrOpcode},
 		{"a type that is too new", "REDIS0009\x1d", "rdb: offset 9: unknown opcode or type 29", ErrOpcode},

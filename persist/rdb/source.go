@@ -2,6 +2,7 @@ package rdb
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -341,4 +342,29 @@ func (s *source) direct(p []byte) (int, error) {
 	}
 	s.base += int64(k)
 	return k, err
+}
+
+// pageBytes is the unit to which Dragonfly rounds up the length of a file.
+const pageBytes = 4096
+
+// skipPadding reads the rest of the input. That may be zeros, or any bytes up to the next multiple of pageBytes,
+// because Dragonfly does not clear its buffer.
+func (s *source) skipPadding() error {
+	end, zeros := s.offset(), true
+	for zeros || s.offset()-end < pageBytes {
+		s.begin()
+		b, err := s.byte()
+		if errors.Is(err, ErrTruncated) {
+			if zeros || s.offset()%pageBytes == 0 {
+				return nil
+			}
+			break
+		}
+		if err != nil {
+			return err
+		}
+		zeros = zeros && b == 0
+	}
+	s.at = end
+	return ErrTrailing
 }
