@@ -14,6 +14,8 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"regexp"
+	"strconv"
 	"time"
 
 	"duva/cluster/internal/outbound"
@@ -78,32 +80,78 @@ type request struct {
 	from   int64 // the first byte that a GET wants
 }
 
-// call sends a request until it succeeds or fails for good, and returns the whole reply.
-func (c *client) call(ctx context.Context, r request) (header http.Header, body []byte, err error) {
-	err = c.retry(ctx, r, func() error {
-		reply, err := c.send(ctx, r)
-		if err != nil {
-			return err
-		}
-		defer reply.Body.Close()
-		header = reply.Header
-		body, err = io.ReadAll(io.LimitReader(reply.Body, maxReplyBytes))
-		refused := parseRefusal(reply, body) // the completion of an upload can fail after its status 200
-		if refused.Code != "" {
-			return refused
-		}
+// call sends a request until it succeeds or fails for good, and returns the header of the reply.
+func (c *client) call(ctx context.Context, r request) (header http.Header, err error) {
+	err = c.retry(ctx, r, func() (err error) {
+		header, _, err = c.exchange(ctx, r)
 		return err
 	})
-	return header, body, err
+	return header, err
 }
 
 // callXML is call for a reply in XML. The field XMLName of T tells such a reply from any other page.
 func callXML[T listing | uploads | begun | completed](ctx context.Context, c *client, r request) (reply T, err error) {
-	_, body, err := c.call(ctx, r)
-	if err == nil && xml.Unmarshal(body, &reply) != nil {
-		err = c.locate(r, errors.New("the reply is not one of S3: correct s3-endpoint"))
-	}
+	err = c.retry(ctx, r, func() error {
+		_, body, err := c.exchange(ctx, r)
+		if err != nil {
+			return err
+		}
+		var parsed T
+		switch err := xml.Unmarshal(withoutIllegalCharacters(body), &parsed); {
+		case err == nil:
+			reply = parsed
+			return nil
+		case isCutOff(body, err):
+			return errors.New("the reply ends too early: check s3-endpoint if that happens again")
+		}
+		return permanent{errors.New("the reply is not one of S3: correct s3-endpoint")}
+	})
 	return reply, err
+}
+
+// exchange sends a request once, and returns the whole reply.
+func (c *client) exchange(ctx context.Context, r request) (http.Header, []byte, error) {
+	reply, err := c.send(ctx, r)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer reply.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(reply.Body, maxReplyBytes))
+	if refused := parseRefusal(reply, body); refused.Code != "" { // a completion can fail after its status 200
+		err = refused
+	}
+	return reply.Header, body, err
+}
+
+// isCutOff reports whether a reply that does not parse may be the beginning of one. S3 sends the status of a completion
+// at once, and then spaces until it has the result.
+func isCutOff(body []byte, err error) bool {
+	syntax, _ := errors.AsType[*xml.SyntaxError](err)
+	body = bytes.TrimSpace(body)
+	return len(body) == 0 || body[0] == '<' && (err == io.EOF || syntax != nil && syntax.Msg == "unexpected EOF")
+}
+
+var characterReference = regexp.MustCompile(`&#(x[0-9a-fA-F]+|[0-9]+);`)
+
+// withoutIllegalCharacters replaces the characters that XML forbids by spaces. S3 lists them if a key has some, which
+// no file of a Store does.
+func withoutIllegalCharacters(body []byte) []byte {
+	legal := func(r rune) rune {
+		if r < ' ' && r != '\t' && r != '\n' && r != '\r' || r == 0xFFFE || r == 0xFFFF {
+			return ' '
+		}
+		return r
+	}
+	return characterReference.ReplaceAllFunc(bytes.Map(legal, body), func(reference []byte) []byte {
+		digits, base := reference[len("&#"):len(reference)-1], 10
+		if digits[0] == 'x' {
+			digits, base = digits[1:], 16
+		}
+		if n, err := strconv.ParseInt(string(digits), base, 32); err == nil && legal(rune(n)) == rune(n) {
+			return reference
+		}
+		return []byte{' '}
+	})
 }
 
 // retry repeats an attempt while its error is temporary, within the client's patience.

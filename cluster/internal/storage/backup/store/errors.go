@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
+	"slices"
 	"strings"
 )
 
@@ -32,6 +33,7 @@ var remedies = map[string]string{
 	"AccessDenied":                 "give the key the right to this request",
 	"AuthorizationHeaderMalformed": "correct s3-region",
 	"PermanentRedirect":            "set s3-endpoint and s3-region to those of the bucket",
+	"TemporaryRedirect":            "set s3-endpoint and s3-region to those of the bucket",
 	"RequestTimeTooSkewed":         "correct the clock of this machine",
 }
 
@@ -60,13 +62,16 @@ func temporary(err error) bool {
 		return !errors.As(err, new(permanent))
 	}
 	switch r.status {
-	case http.StatusOK, http.StatusRequestTimeout, http.StatusTooManyRequests:
+	case http.StatusOK, http.StatusTemporaryRedirect, http.StatusRequestTimeout, http.StatusTooManyRequests:
 		return true
 	case http.StatusNotImplemented, http.StatusInsufficientStorage:
 		return false
 	}
-	return r.status >= http.StatusInternalServerError || r.Code == "RequestTimeout"
+	return r.status >= http.StatusInternalServerError || slices.Contains(temporaryCodes, r.Code)
 }
+
+// temporaryCodes come with a status of 400 or 409, but AWS asks clients to repeat the request.
+var temporaryCodes = []string{"RequestTimeout", "OperationAborted", "ConditionalRequestConflict", "BadDigest"}
 
 // unlessGone returns the error of a deletion, or nil if there was nothing to delete.
 func unlessGone(err error) error {

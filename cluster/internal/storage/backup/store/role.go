@@ -113,5 +113,9 @@ func issuerError(status int, code string) error {
 	if temporary(&refusal{status: status}) || code == "Throttling" || code == "IDPCommunicationError" {
 		return err
 	}
-	return permanent{fmt.Errorf("%w: check the token, and that the role trusts it", err)}
+	err = fmt.Errorf("%w: check the token, and that the role trusts it", err)
+	if code == "InvalidIdentityToken" { // STS also says so if it cannot get the provider's keys in time
+		return err
+	}
+	return permanent{err}
 }

@@ -109,3 +109,10 @@ func TestTheErrorOfARoleHasTheCureAndNoToken(t *testing.T) {
 		}
 	})
 }
+
+// AWS documents that STS may refuse a valid token when it cannot reach the identity provider.
+func TestSomeRefusalsOfSTSAreTemporary(t *testing.T) {
+	for code, want := range map[string]bool{"InvalidIdentityToken": true, "Throttling": true, "AccessDenied": false} {
+		assert.Equal(t, want, temporary(issuerError(http.StatusBadRequest, code)), code)
+	}
+}

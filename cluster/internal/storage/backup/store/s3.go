@@ -77,7 +77,7 @@ func (s *s3Store) nameOf(key string) (name string, ok bool) {
 
 // Delete implements Store.
 func (s *s3Store) Delete(ctx context.Context, name string) error {
-	_, _, err := s.call(ctx, request{method: http.MethodDelete, key: s.prefix + name})
+	_, err := s.call(ctx, request{method: http.MethodDelete, key: s.prefix + name})
 	return unlessGone(err)
 }
 

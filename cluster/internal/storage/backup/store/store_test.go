@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/pem"
 	"errors"
+	"html"
 	"io"
 	"log"
 	"math/rand/v2"
@@ -89,8 +90,23 @@ func TestABucketIsAStore(t *testing.T) {
 
 func TestEachRequestSurvivesATemporaryFailure(t *testing.T) {
 	for name, fault := range map[string]storetest.Fault{
-		"503":     func(w http.ResponseWriter, _ *http.Request, _ http.HandlerFunc) { storetest.Refuse(w, 503, "SlowDown") },
-		"429":     func(w http.ResponseWriter, _ *http.Request, _ http.HandlerFunc) { w.WriteHeader(429) },
+		"503": func(w http.ResponseWriter, _ *http.Request, _ http.HandlerFunc) { storetest.Refuse(w, 503, "SlowDown") },
+		"429": func(w http.ResponseWriter, _ *http.Request, _ http.HandlerFunc) { w.WriteHeader(429) },
+		"409": func(w http.ResponseWriter, _ *http.Request, _ http.HandlerFunc) {
+			storetest.Refuse(w, 409, "OperationAborted")
+		},
+		"digest": func(w http.ResponseWriter, _ *http.Request, _ http.HandlerFunc) {
+			storetest.Refuse(w, 400, "BadDigest")
+		},
+		"307": func(w http.ResponseWriter, _ *http.Request, _ http.HandlerFunc) {
+			storetest.Refuse(w, 307, "TemporaryRedirect")
+		},
+		"a 200 that is cut off": func(w http.ResponseWriter, r *http.Request, serve http.HandlerFunc) {
+			if r.Method != http.MethodPost {
+				panic(http.ErrAbortHandler)
+			}
+			_, _ = io.WriteString(w, "<?xml version=\"1.0\"?>\n   ")
+		},
 		"hang-up": func(http.ResponseWriter, *http.Request, http.HandlerFunc) { panic(http.ErrAbortHandler) },
 		"error in a 200, or half a download": func(w http.ResponseWriter, r *http.Request, serve http.HandlerFunc) {
 			if r.Method != http.MethodGet {
@@ -121,9 +137,36 @@ func TestOnlyAWholeListingCounts(t *testing.T) {
 	for _, page := range []string{"", "<html>Welcome</html>", "<ListBucketResult><Contents>",
 		"<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"} {
 		mock.SetFault(func(w http.ResponseWriter, _ *http.Request, _ http.HandlerFunc) { _, _ = io.WriteString(w, page) })
-		_, err := openBucket(t, mock.Settings, 100, patient).List(t.Context())
+		_, err := openBucket(t, mock.Settings, 100, Patience{Stall: time.Minute}).List(t.Context())
 		assert.Error(t, err, page)
 	}
+}
+
+func TestTheNamesOfOthersDoNotBreakAListing(t *testing.T) {
+	mock := storetest.StartMock(t)
+	s := openBucket(t, mock.Settings, 100, patient)
+	mock.SetFault(func(w http.ResponseWriter, _ *http.Request, _ http.HandlerFunc) {
+		_, _ = io.WriteString(w, "<ListBucketResult>")
+		for _, name := range []string{"&#x1;", "&#27;", "\x02", "\xff", "&#xFFFF;", "ours&#x2e;rdb"} {
+			_, _ = io.WriteString(w, "<Contents><Key>"+html.EscapeString(s.(*s3Store).prefix)+name+"</Key></Contents>")
+		}
+		_, _ = io.WriteString(w, "</ListBucketResult>")
+	})
+	names, err := s.List(t.Context())
+	require.NoError(t, err)
+	assert.Contains(t, names, "ours.rdb")
+}
+
+func TestUploadsAreAbortedIfTheStoreListsNoneByPrefix(t *testing.T) {
+	mock := storetest.StartMock(t)
+	mock.SetFault(func(w http.ResponseWriter, r *http.Request, serve http.HandlerFunc) {
+		if query := r.URL.Query(); query.Has("uploads") && query.Get("prefix") != "" {
+			_, _ = io.WriteString(w, "<ListMultipartUploadsResult/>")
+			return
+		}
+		serve(w, r)
+	})
+	conforms(t, openBucket(t, mock.Settings, 100, patient), 100)
 }
 
 func TestASilentServerIsAnError(t *testing.T) {

@@ -110,7 +110,7 @@ func (u *upload) sendPart() error {
 		return fmt.Errorf("%s needs more than %d parts of %d bytes", u.key, maxParts, u.partBytes)
 	}
 	query := url.Values{"uploadId": {u.id}, "partNumber": {strconv.Itoa(number)}}
-	header, _, err := u.client.call(u.ctx, request{method: http.MethodPut, key: u.key, query: query, body: u.buffer})
+	header, err := u.client.call(u.ctx, request{method: http.MethodPut, key: u.key, query: query, body: u.buffer})
 	u.parts, u.buffer = append(u.parts, part{number, header.Get("ETag")}), u.buffer[:0]
 	return err
 }
@@ -120,7 +120,7 @@ func (u *upload) finish() error {
 	case u.err != nil:
 		return u.err
 	case u.id == "":
-		_, _, err := u.client.call(u.ctx, request{method: http.MethodPut, key: u.key, body: u.buffer})
+		_, err := u.client.call(u.ctx, request{method: http.MethodPut, key: u.key, body: u.buffer})
 		return err
 	}
 	size := int64(len(u.parts))*int64(u.partBytes) + int64(len(u.buffer))
@@ -148,8 +148,15 @@ func (u *upload) exists(size int64) bool {
 // Abort implements Store.
 func (s *s3Store) Abort(ctx context.Context, match func(string) bool) error {
 	r := request{method: http.MethodGet, query: url.Values{"uploads": {""}, "prefix": {s.prefix}}}
-	for range maxPages {
+	for i := range maxPages {
 		page, err := callXML[uploads](ctx, s.client, r)
+		if i == 0 && err == nil && page.Upload == nil && !page.IsTruncated && s.prefix != "" {
+			// MinIO takes the prefix for a whole key, but lists all uploads in one page without it. The rights in
+			// another store may cover only the prefix, so an error means nothing.
+			r.query.Del("prefix")
+			page, _ = callXML[uploads](ctx, s.client, r)
+			page.IsTruncated = false
+		}
 		for _, u := range page.Upload {
 			name, ok := s.nameOf(u.Key)
 			if ok && match(name) {
@@ -166,6 +173,6 @@ func (s *s3Store) Abort(ctx context.Context, match func(string) bool) error {
 }
 
 func (s *s3Store) abort(ctx context.Context, key, id string) error {
-	_, _, err := s.call(ctx, request{method: http.MethodDelete, key: key, query: url.Values{"uploadId": {id}}})
+	_, err := s.call(ctx, request{method: http.MethodDelete, key: key, query: url.Values{"uploadId": {id}}})
 	return unlessGone(err)
 }
