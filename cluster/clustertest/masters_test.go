@@ -296,7 +296,7 @@ func (t *tour) checkShard(shard int, keys []*stocked) {
 
 // read notes the keys of a dump.
 func (t *tour) read(file []byte) {
-	for r := rdb.NewReader(bytes.NewReader(file), rdb.Options{Size: int64(len(file))}); ; {
+	for r := rdb.NewReader(bytes.NewReader(file), rdb.Options{Size: int64(len(file)), Containers: true}); ; {
 		switch e, err := r.Next(); {
 		case err != nil:
 			t.w.Failf("a dump cannot be read: %v", err)
