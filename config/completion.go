@@ -21,6 +21,8 @@ func (w WantCompletion) Completion() string { return shells[string(w)]() }
 var plainFlags = []struct{ name, effect, values string }{
 	{"help", "print the usage", ""},
 	{"version", "print the version", ""},
+	{"init", "write the settings, certificates and secrets of a deployment", ""},
+	{passwordFile, "read the password from a file", ""},
 	{"healthcheck", "check whether the server with these settings responds", ""},
 	{"check", "check the settings and their files", ""},
 	{"do", "run a command on the server with these settings", ""},

@@ -194,6 +194,8 @@ type Config struct {
 	// Image is the container image of the program.
 	Image Image
 
+	// Init is nil without --init.
+	Init *Init
 	// Recovery is nil without --recover.
 	Recovery *Recovery
 	// PasswordFile is the file from which requirepass was read at the start; "": there is none.
@@ -210,6 +212,8 @@ type Config struct {
 
 	givenFactor   bool // see FirstFactor
 	givenRedirect bool // see AsReplicated
+
+	inFolder, dirInFolder bool // see relativeTo
 
 	originSource string // where the setting origin was given: see CheckWithoutLog
 

@@ -11,6 +11,11 @@ func Usage() string {
 	var b strings.Builder
 	b.WriteString(`Usage: duva [file] [--name value ...]
 
+  duva                                                       one server for this machine
+  duva --init DIR --join a:6379                              set up one server, with TLS and a password
+  duva --init DIR --replicated --join a:6379,b:6379,c:6379   set up a cluster whose nodes each have all keys
+  duva --init DIR --cluster --join a:6379,b:6379,c:6379      set up a cluster that divides the keys
+
 The file uses the syntax of redis.conf. A flag overrides the environment variable
 DUVA_<NAME>, with underscores for dashes, and a variable overrides the file.
 Times take ms, s, m, h, d, as in 1h30m; memory takes kb, mb, gb.
@@ -18,6 +23,7 @@ Times take ms, s, m, h, d, as in 1h30m; memory takes kb, mb, gb.
   -h, --help       print this text
   -v, --version    print the version
   --completion     print completions for a shell: bash, zsh or fish
+  --init DIR       write a folder for each node, and one for clients; a second run adds nodes and renews certificates
   --include FILE   read further settings from a file, or from all files that match a pattern
   --healthcheck    check whether the server with these settings responds; exit with 0 or 1
   --check          check the settings and the files, names and memory that they need; exit with 0 or 2
@@ -27,7 +33,7 @@ Times take ms, s, m, h, d, as in 1h30m; memory takes kb, mb, gb.
   --recover OUT.rdb --from DIR [--from DIR ...] [--until TIME]
                    write the keys in the directories of stopped servers to an RDB file; TIME is RFC 3339
 
-A secret may also be in a file: DUVA_REQUIREPASS_FILE=/run/secrets/password.
+A secret may also be in a file: --requirepass-file FILE, or DUVA_REQUIREPASS_FILE=/run/secrets/password.
 `)
 	group := ""
 	for i := range Settings {

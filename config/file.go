@@ -17,6 +17,7 @@ type assignment struct {
 	name   string // as given
 	words  []string
 	source string // "flag --port", "DUVA_PORT", "duva.conf:12"
+	file   string // from which a secret was read; "": none
 
 	included bool // it is in a file that another file or a flag includes
 	wrap     wrapping
@@ -32,6 +33,8 @@ type assignment struct {
 type fileReader struct {
 	read   func(string) ([]byte, error)
 	glob   func(string) ([]string, error) // see Files
+	main   string                         // the settings file; "": none, or it has been read
+	folder string                         // see relativeTo; "": the file lacks that line, or has been read
 	files  int
 	depth  int               // of the file that is being read; 0: it is not included
 	dir    string            // the latest value of the setting dir

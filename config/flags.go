@@ -13,6 +13,7 @@ type flagList struct {
 	do     []string
 	scale  []string // --scale-to
 	state  string   // --state-dir
+	init   string   // --init
 
 	recovery *Recovery
 }
@@ -78,6 +79,9 @@ func parseFlags(args []string) flagList {
 			if len(words) != 1 || !strings.HasPrefix(f.state, "/") {
 				f.faults = append(f.faults, Fault{name, f.state, "flag --state-dir", "want one absolute path"})
 			}
+			continue
+		case "init":
+			f.addInit(words)
 			continue
 		case "recover", "from", "until":
 			f.addRecovery(name, words)

@@ -21,8 +21,8 @@ func (r *fileReader) include(words []string, source string) {
 		r.faults = append(r.faults, Fault{Setting: "include", Value: strings.Join(words, " "), Source: source, Problem: "want one file"})
 		return
 	}
-	name := words[0]
-	if inDir := path.Join(r.dir, name); r.dir != "" && !path.IsAbs(name) && r.exists(inDir) {
+	name := below(r.folder, words[0])
+	if inDir := path.Join(r.dir, name); r.folder == "" && r.dir != "" && !path.IsAbs(name) && r.exists(inDir) {
 		if r.found == nil {
 			r.found = map[string]string{}
 		}
@@ -78,7 +78,7 @@ func (r *fileReader) expand(name string) ([]string, error) {
 
 // flags returns the flags, with the lines of the included files in the place of each --include.
 func (r *fileReader) flags(all []assignment) []assignment {
-	r.result = nil
+	r.result, r.main, r.folder = nil, "", ""
 	for _, a := range all {
 		r.add(a)
 	}
@@ -87,10 +87,15 @@ func (r *fileReader) flags(all []assignment) []assignment {
 
 // add adds a line or a flag to the result.
 func (r *fileReader) add(a assignment) {
-	switch name := strings.ToLower(a.name); {
+	switch name := canonical(a.name); {
 	case name == "include":
 		r.include(a.words, a.source)
 		return
+	case name == relativeTo:
+		r.enterFolder(a)
+		return
+	case name == passwordFile && len(a.words) == 1:
+		a.words = []string{below(r.folder, a.words[0])}
 	case name == "dir" && len(a.words) == 1:
 		r.dir = a.words[0]
 	}

@@ -61,14 +61,18 @@ func LoadFrom(args, env []string, files Files) (*Config, error) {
 	l := loader{config: defaults(), faults: flags.faults, given: map[*Setting]string{}, bad: map[*Setting]bool{}}
 	env = l.config.enterImage(env)
 	l.config.StateDir = flags.state
-	r := fileReader{read: files.Read, glob: files.Glob}
+	r := fileReader{read: files.Read, glob: files.Glob, main: flags.file}
 	if flags.file != "" {
 		r.file(flags.file, "command line")
 		l.config.File = flags.file
 	}
-	inFile := r.result
-	inFlags := r.flags(flags.result)
+	l.config.inFolder = r.folder != ""
+	inFile := l.readPasswords(r.result, files.Read)
+	inFlags := l.readPasswords(r.flags(flags.result), files.Read)
 	l.faults, l.config.places.found = append(l.faults, r.faults...), r.found
+	if flags.init != "" {
+		return l.loadInit(flags, inFlags)
+	}
 	l.apply(inFile, l.unknownInFile)
 	if r.signed {
 		l.rewritten = l.config.Users
@@ -77,7 +81,7 @@ func LoadFrom(args, env []string, files Files) (*Config, error) {
 	l.apply(inFlags, l.unknownFlag)
 	l.refuseOtherWords()
 	l.warnOfPasswords(env)
-	l.notePasswordFile(env)
+	l.noteFolder(inFile)
 	l.config.HealthCheck, l.config.Check, l.config.Do = flags.health, flags.check, flags.do
 	l.config.ScaleTo, l.config.Recovery = flags.scale, flags.recovery
 	l.checkPostgres(env)
@@ -174,6 +178,9 @@ func (l *loader) apply(all []assignment, unknown func(assignment)) {
 		if s.Kind == Users { // those of all sources: a flag must not remove the restrictions in the file
 			value = slices.Concat(l.withoutCopies(users), users)
 		}
+		if s.Name == "requirepass" {
+			l.config.PasswordFile = a.file
+		}
 		s.put(l.config, value)
 		l.given[s] = a.source
 	}
@@ -258,20 +265,9 @@ func (l *loader) environment(env []string, readFile func(string) ([]byte, error)
 		}
 		a := assignment{name: canonical(name), words: []string{value}, source: variable}
 		if secret := lookup(strings.TrimSuffix(a.name, "-file")); lookup(a.name) == nil && secret != nil && secret.Kind == Secret {
-			text, err := readFile(value)
-			if err != nil {
-				l.faults = append(l.faults, Fault{secret.Name, value, variable, "cannot read the file: " + err.Error()})
+			if a, ok = l.readSecret(secret, a, readFile); !ok {
 				continue
 			}
-			password, err := passwordIn(text)
-			if err != nil {
-				l.faults = append(l.faults, Fault{"file", value, variable, err.Error()})
-				continue
-			}
-			if strings.TrimSpace(password) != password {
-				l.warn("the password in %s (%s) begins or ends with a blank, which clients must send too", value, variable)
-			}
-			a = assignment{name: secret.Name, words: []string{password}, source: variable}
 		}
 		if s := lookup(a.name); s != nil {
 			other, twice := first[s]

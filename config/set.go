@@ -122,6 +122,7 @@ func (c *Config) Set(pairs ...string) (*Config, error) {
 		}
 		s.put(&next, value)
 	}
+	next.ResolvePaths()
 	if all := next.contradictions(); len(all) > 0 {
 		return nil, &SetError{all[0].Setting, all[0].Problem}
 	}

@@ -29,6 +29,9 @@ func PlaceService(cfg *config.Config, writable func(dir string) error) error {
 		cfg.Dir = filepath.Join(state, cfg.Dir)
 	}
 	dir := cfg.Dir
+	if folder := cfg.Folder(); folder != "" && hasData(cfg, folder) && !hasData(cfg, dir) { // from a start by hand
+		return errElsewhere(dir, folder)
+	}
 	switch {
 	case sameFile(dir, state):
 		if !cfg.Check {
@@ -53,10 +56,15 @@ func PlaceService(cfg *config.Config, writable func(dir string) error) error {
 		return nil
 	}
 	if !hasData(cfg, dir) {
-		return fmt.Errorf("dir: %s has no data, but %s has: move its files there, or delete them", dir, state)
+		return errElsewhere(dir, state)
 	}
 	cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("the data in %s is not used, because dir is %s", state, dir))
 	return nil
+}
+
+// errElsewhere is the error of a server that would begin without the keys in another directory.
+func errElsewhere(dir, other string) error {
+	return fmt.Errorf("dir: %s has no data, but %s has: move its files there, or delete them", dir, other)
 }
 
 // AdviseService adds to an error the steps that let the systemd service write to a directory. It leaves other errors

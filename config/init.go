@@ -1,0 +1,56 @@
+package config
+
+import (
+	"slices"
+	"strings"
+)
+
+// Init has the flag --init, and the settings that come with it.
+type Init struct {
+	Dir string
+
+	// Lines has the other flags as lines of a settings file, with the main names of their settings.
+	Lines []Pair
+}
+
+// addInit takes the flag --init.
+func (f *flagList) addInit(words []string) {
+	if len(words) != 1 || words[0] == "" || f.init != "" {
+		f.faults = append(f.faults, Fault{"init", strings.Join(words, " "), "flag --init", "want one directory"})
+		return
+	}
+	f.init = words[0]
+}
+
+// loadInit ends the loading for --init. It ignores the environment, which the nodes will not have. It checks only the
+// single values, because the flags are not the whole settings of any node.
+func (l *loader) loadInit(f flagList, inFlags []assignment) (*Config, error) {
+	if f.file != "" || f.state != "" || f.check || f.health || f.do != nil || f.scale != nil || f.recovery != nil {
+		const want = "want only settings beside it, as flags or with --include"
+		l.faults = append(l.faults, Fault{"init", f.init, "command line", want})
+	}
+	l.apply(inFlags, l.unknownFlag)
+	if len(l.faults) > 0 {
+		return nil, l.faults
+	}
+	l.config.Init = &Init{Dir: f.init}
+	for _, a := range inFlags {
+		name, words := canonical(a.name), a.words
+		if s := lookup(name); s != nil {
+			name, words = s.Name, s.lenient(words)
+		}
+		if len(words) == 0 {
+			words = []string{""}
+		}
+		l.config.Init.Lines = append(l.config.Init.Lines, Pair{name, join(words, " ", asWord)})
+	}
+	return l.config, nil
+}
+
+// asWord returns a text as one word of a settings file, in quotes only if it needs them.
+func asWord(text string) string {
+	if words, _ := splitWords(text); slices.Equal(words, []string{text}) && quoted(text) == `"`+text+`"` {
+		return text
+	}
+	return quoted(text)
+}
