@@ -81,6 +81,7 @@ type keys struct {
 	files   outbound.TLSFiles
 	checked time.Time // when the files were last checked
 	seen    []stamp   // the state of the files at that time
+	failed  bool      // the files in that state were unusable
 	good    material
 	ends    *atomic.Int64 // see node.Node.CertificateEnds; nil before the node has started
 }
@@ -125,7 +126,7 @@ func (k *keys) forClient(*tls.ClientHelloInfo) (*tls.Config, error) {
 }
 
 // current returns the keys to use now. If the files have changed and are unusable, it logs this once and
-// returns the old keys, until the files change again.
+// returns the old keys. It goes on trying the files, because a chown after a copy does not change their stamps.
 func (k *keys) current() material {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -137,13 +138,16 @@ func (k *keys) current() material {
 	}
 	k.checked = now
 	seen := k.look() // before load: a change during load is noticed at the next check
-	if slices.Equal(seen, k.seen) {
+	changed := !slices.Equal(seen, k.seen)
+	if !changed && !k.failed {
 		return k.good
 	}
-	k.seen = seen
 	m, err := k.load()
+	k.seen, k.failed = seen, err != nil
 	if err != nil {
-		k.log.Warn("cannot use the new TLS files, keeping the old ones", "error", err)
+		if changed {
+			k.log.Warn("cannot use the new TLS files, keeping the old ones", "error", err)
+		}
 		return k.good
 	}
 	k.good = m

@@ -198,6 +198,26 @@ func TestNewCertificatesAreLoadedAutomatically(t *testing.T) {
 	assert.Equal(t, 4, logged(taken))
 }
 
+// A certificate that root has copied becomes readable by a chown, which changes neither its time nor its size.
+func TestUnusableFilesAreTriedAgain(t *testing.T) {
+	files := newTLSFiles(t)
+	cfg, err := config.Load(files.settings(), nil, nil)
+	require.NoError(t, err)
+	k, err := loadKeys(cfg, slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	cert, key := authority.Issue("renewed")
+	files.write(files.key, key)
+	for _, tt := range []struct {
+		text []byte
+		want string
+	}{{make([]byte, len(cert)), "server"}, {cert, "renewed"}} {
+		require.NoError(t, os.WriteFile(files.cert, tt.text, 0o600))
+		require.NoError(t, os.Chtimes(files.cert, time.Unix(1000, 0), time.Unix(1000, 0)))
+		k.checked = time.Time{}
+		assert.Equal(t, tt.want, k.current().pair.Leaf.Subject.CommonName)
+	}
+}
+
 func TestBrokenFilesKeepAServerFromStarting(t *testing.T) {
 	for what, spoil := range map[string]func(*tlsFiles){
 		"no certificate": func(f *tlsFiles) { _ = os.Remove(f.cert) },
