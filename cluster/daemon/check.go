@@ -1,12 +1,14 @@
 package daemon
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 
 	"duva/cluster"
+	"duva/cluster/acl"
 	"duva/cluster/machine"
 	"duva/cluster/netio"
 	"duva/cluster/node"
@@ -14,21 +16,30 @@ import (
 	"duva/persist/vfs"
 )
 
+// inspect runs the checks of the directory and the users, with which both a start and --check begin. It changes no
+// file. The level of the directory must have passed cluster.CheckLevel, because inspect would misjudge newer files.
+func inspect(cfg *config.Config, disk vfs.Disk) (users *acl.Users, warnings []string, err error) {
+	users, usersFault := node.LoadUsers(cfg, findFile)
+	warnings, passwordFault := cluster.CheckPassword(cfg, users, disk)
+	filesFault := cmp.Or(cluster.CheckStorage(cfg, disk), cluster.CheckLog(*cfg, disk))
+	return users, warnings, errors.Join(usersFault, passwordFault, filesFault)
+}
+
 // check reports all faults of the settings, and of the files, names and memory that they need. err is the error of config.Load.
 func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	faults := []error{err, settle(cfg)}
-	users, err := node.LoadUsers(cfg, findFile)
-	faults = append(faults, err)
 	disk := vfs.OS(cfg.Dir)
-	if err := cluster.CheckLevel(cfg.Dir, disk); err != nil { // the other checks would misjudge its files
+	if err := cluster.CheckLevel(cfg.Dir, disk); err != nil {
 		fmt.Fprintln(stderr, errors.Join(append(faults, err)...))
 		return exitUsage
 	}
-	ofPassword, passwordFault := cluster.CheckPassword(cfg, users, disk)
+	users, warnings, err := inspect(cfg, disk)
 	ofKeys, keysFault := netio.CheckDirectory(cfg, cluster.HasKeys(disk))
-	cfg.Warnings = slices.Concat(cfg.Warnings, cluster.CheckDoor(cfg, users, disk), ofPassword, ofKeys)
-	faults = append(faults, passwordFault, keysFault, cluster.CheckLog(*cfg, disk), cluster.CheckStorage(cfg, disk))
-	faults = append(faults, netio.Check(cfg, machine.Memory())...)
+	cfg.Warnings = slices.Concat(cfg.Warnings, cluster.CheckDoor(cfg, users, disk), warnings, ofKeys)
+	if !cfg.Member() && cluster.HasMembersLog(disk) {
+		cfg.Cluster = true // the log makes it a member, which opens the cluster port
+	}
+	faults = slices.Concat(faults, []error{err, keysFault}, netio.Check(cfg, machine.Memory()))
 	for _, w := range cfg.Warnings {
 		fmt.Fprintf(stderr, "warning: %s\n", w)
 	}

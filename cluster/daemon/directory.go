@@ -79,7 +79,7 @@ func enterVolume(cfg *config.Config) error {
 func (p *process) claim(disk vfs.Disk) (release func() error, err error) {
 	cfg, log := p.cfg, p.log
 	if cfg.InMemory() { // such nodes may share a directory
-		return func() error { return nil }, cluster.CheckStorage(cfg, disk)
+		return func() error { return nil }, nil
 	}
 	release, err = disk.Lock(".")
 	if err == nil {

@@ -137,7 +137,7 @@ func TestTheProgramTakesOverTheAppendOnlyFileOfRedisOnce(t *testing.T) {
 	file := filepath.Join(dir, "appendonly.aof")
 	require.NoError(t, os.WriteFile(file, []byte("*2\r\n$6\r\nBF.ADD\r\n$1\r\nk\r\n"), 0o644))
 	var out bytes.Buffer
-	assert.Equal(t, exitUsage, run([]string{"--check", "--dir", dir}, nil, &out, &out))
+	assert.Equal(t, exitUsage, run([]string{"--check", "--port", "0", "--dir", dir}, nil, &out, &out))
 	assert.Contains(t, out.String(), `appendonly.aof: offset 0: this server cannot run ["BF.ADD" "k"]`)
 
 	require.NoError(t, os.WriteFile(file, []byte("*2\r\n$4\r\nINCR\r\n$1\r\nk\r\n"), 0o644))
@@ -192,7 +192,7 @@ func (d directory) serve(command string, args ...string) (reply, log string) {
 // check returns the output of --check.
 func (d directory) check(args ...string) string {
 	var out bytes.Buffer
-	run(append([]string{"--check", "--dir", d.path}, args...), nil, &out, &out)
+	run(append([]string{"--check", "--port", "0", "--dir", d.path}, args...), nil, &out, &out)
 	return out.String()
 }
 

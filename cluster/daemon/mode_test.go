@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
+	"duva/cluster/netio/porttest"
 )
 
 // A directory that has a log needs no setting: the server continues with it.
@@ -60,7 +61,8 @@ func TestAnInterruptedHandOverIsCompleted(t *testing.T) {
 func TestWriteBehindNeedsNoSettingInADirectoryWithALog(t *testing.T) {
 	simtest.Slow(t)
 	for _, first := range [][]string{{"--appendonly", "yes"}, {"--cluster"}} {
-		args := []string{"--dir", t.TempDir(), "--origin", "a:*", "http://127.0.0.1:1/$1", "write", "behind"}
+		down := "http://" + porttest.Address(porttest.Free(t, 1)[0]) + "/$1"
+		args := []string{"--dir", t.TempDir(), "--origin", "a:*", down, "write", "behind"}
 		t.Chdir(".")
 		var out bytes.Buffer
 		require.Equal(t, exitUsage, run(append([]string{"--port", "0"}, args...), nil, &out, &out))
@@ -70,6 +72,6 @@ func TestWriteBehindNeedsNoSettingInADirectoryWithALog(t *testing.T) {
 			assert.Contains(t, p.ask("CONFIG GET appendonly", "SHUTDOWN NOSAVE"), "yes")
 			<-p.ended
 		}
-		assert.Equal(t, 0, run(append(args, "--check"), nil, &out, &out), out.String())
+		assert.Equal(t, 0, run(append(args, "--port", "0", "--check"), nil, &out, &out), out.String())
 	}
 }

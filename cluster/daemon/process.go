@@ -84,11 +84,7 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 	if err := cluster.CheckLevel(p.cfg.Dir, disk); err != nil {
 		return err
 	}
-	users, err := node.LoadUsers(p.cfg, findFile)
-	if err != nil {
-		return err
-	}
-	warnings, err := cluster.CheckPassword(p.cfg, users, disk)
+	users, warnings, err := inspect(p.cfg, disk)
 	if err != nil {
 		return err
 	}

@@ -40,11 +40,11 @@ func TestWrongSettingsEndTheProgramBeforeAnythingIsOpened(t *testing.T) { // see
 func TestCheckReportsFaultsOfSettingsAndFilesTogether(t *testing.T) {
 	t.Chdir(t.TempDir())
 	var out, errs bytes.Buffer
-	assert.Equal(t, exitUsage, run([]string{"--check", "--prot", "1", "--cluster-secret-file", "none", "--aclfile", "nousers"}, nil, &out, &errs))
+	assert.Equal(t, exitUsage, run([]string{"--check", "--port", "0", "--prot", "1", "--cluster-secret-file", "none", "--aclfile", "nousers"}, nil, &out, &errs))
 	assert.Contains(t, errs.String(), "did you mean --port?")
 	assert.Contains(t, errs.String(), "cluster-secret-file: open none: ")
 	assert.Contains(t, errs.String(), "opening file 'nousers'")
-	assert.Equal(t, 0, run([]string{"--check", "--maxmemory", "50%"}, nil, &out, &errs), errs.String())
+	assert.Equal(t, 0, run([]string{"--check", "--port", "0", "--maxmemory", "50%"}, nil, &out, &errs), errs.String())
 	assert.Equal(t, "the settings are valid\n", out.String())
 }
 

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"duva/cluster/internal/migrate"
@@ -20,6 +21,7 @@ import (
 	"duva/cluster/internal/storage/backup/restore"
 	"duva/cluster/internal/storage/backup/schedule"
 	"duva/cluster/internal/storage/undelete"
+	"duva/cluster/origin"
 	"duva/config"
 	"duva/persist/vfs"
 )
@@ -36,10 +38,10 @@ func Check(cfg *config.Config, memory int64) (faults []error) {
 		add("dir", Writable("."))
 	}
 	if cfg.LogFile != "" {
-		add("logfile", Writable(filepath.Dir(cfg.LogFile)))
+		add("logfile", checkLogFile(cfg.LogFile))
 	}
 	if cfg.UnixSocket != "" {
-		add("unixsocket", Writable(filepath.Dir(cfg.UnixSocket)))
+		add("unixsocket", checkSocket(cfg))
 	}
 	if (cfg.TLSPort != 0 || cfg.HTTPTLS) && cfg.TLSCertFile != "" && cfg.TLSKeyFile != "" {
 		add("tls-cert-file", checkKeys(cfg, time.Now()))
@@ -50,32 +52,8 @@ func Check(cfg *config.Config, memory int64) (faults []error) {
 	}
 	_, err := ReadSecret(cfg.ClusterSecretFile)
 	faults = append(faults, err)
-	origins, err := OpenOrigins(cfg.Origins)
-	faults = append(faults, err)
-	for i, fault := range driver.Examine(origins) {
-		if fault != nil { // the server starts all the same, as it does while an origin is down
-			warning := fmt.Sprintf("origin %s cannot be followed: %v", cfg.Origins[i].Pattern, fault)
-			cfg.Warnings = append(cfg.Warnings, warning)
-		}
-	}
-	for i, o := range origins {
-		derived, warning := freshness.Dependencies(o)
-		if derived != "" {
-			cfg.Notes = append(cfg.Notes, fmt.Sprintf("origin %s: %s", cfg.Origins[i].Pattern, derived))
-		}
-		if warning != "" {
-			cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("origin %s: %s", cfg.Origins[i].Pattern, warning))
-		}
-		o.Close()
-	}
-	checked := map[string]bool{}
-	for _, e := range append(cfg.Endpoints(), cfg.HTTPEndpoints()...) {
-		host, _, _ := net.SplitHostPort(e.Address)
-		if !e.Optional && e.Network != "unix" && !checked[host] {
-			checked[host] = true
-			add("bind", ownAddress(e.Network, host))
-		}
-	}
+	faults = append(faults, checkOrigins(cfg))
+	faults = append(faults, checkPorts(cfg)...)
 	add("maxmemory", checkMemory(cfg, memory))
 	add("backup-to", schedule.CheckTarget(context.Background(), cfg))
 	add("restore-from", schedule.CheckSource(context.Background(), cfg))
@@ -106,13 +84,63 @@ func checkKeys(cfg *config.Config, now time.Time) error {
 	return nil
 }
 
-// ownAddress returns an error if this machine does not have an address. It listens there for a moment, at a free port.
-func ownAddress(network, host string) error {
-	l, err := net.Listen(network, net.JoinHostPort(host, "0"))
+// checkLogFile returns an error if the server cannot append to its log of messages.
+func checkLogFile(name string) error {
+	info, err := os.Stat(name)
+	if err != nil {
+		return Writable(filepath.Dir(name))
+	}
+	if info.Mode()&fs.ModeNamedPipe != 0 { // its reader would notice the attempt
+		return nil
+	}
+	f, err := os.OpenFile(name, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return err
 	}
-	return l.Close()
+	return f.Close()
+}
+
+// checkOrigins opens the origins, and loads one key from each. Their faults are only warnings, because a server also
+// starts while an origin is down.
+func checkOrigins(cfg *config.Config) error {
+	origins, err := OpenOrigins(cfg.Origins)
+	unfollowed := driver.Examine(origins)
+	tried := make([]chan string, len(origins))
+	for i, o := range origins {
+		tried[i] = tryOrigin(o, cfg.Origins[i].Pattern)
+	}
+	for i, o := range origins {
+		name := "origin " + cfg.Origins[i].Pattern
+		if unfollowed[i] != nil {
+			cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("%s cannot be followed: %v", name, unfollowed[i]))
+		}
+		if failure := <-tried[i]; failure != "" {
+			cfg.Warnings = append(cfg.Warnings, name+" "+failure)
+		}
+		derived, warning := freshness.Dependencies(o)
+		if derived != "" {
+			cfg.Notes = append(cfg.Notes, name+": "+derived)
+		}
+		if warning != "" {
+			cfg.Warnings = append(cfg.Warnings, name+": "+warning)
+		}
+		o.Close()
+	}
+	return err
+}
+
+// tryOrigin begins to load the key that has 0 for each star of the pattern. The key need not exist. The channel gets
+// the failure or "", within the timeout of the origin.
+func tryOrigin(o origin.Origin, pattern string) chan string {
+	stars := slices.Repeat([][]byte{[]byte("0")}, strings.Count(pattern, "*"))
+	key, result := origin.NewPattern(pattern).Key(stars), make(chan string, 1)
+	o.Load(origin.Key{Name: key, Stars: stars}, func(_ origin.Found, err error) {
+		if err != nil {
+			result <- fmt.Sprintf("cannot load the key %s: %v", key, err)
+		}
+		close(result)
+	})
+	return result
 }
 
 // checkMemory compares maxmemory with the memory in bytes that the process may use. The process takes an eighth more than maxmemory, and

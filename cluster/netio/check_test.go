@@ -4,12 +4,14 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/netio/porttest"
 	"duva/config"
 )
 
@@ -19,7 +21,7 @@ func TestCheckFindsAllFaultsAtOnce(t *testing.T) {
 	files := newTLSFiles(t)
 	empty := filepath.Join(dir, "empty")
 	require.NoError(t, os.WriteFile(empty, nil, 0o600))
-	good := append(files.settings(), "--tls-port", "1", "--maxmemory", "800mb")
+	good := append(files.settings(), "--port", "0", "--tls-port", strconv.Itoa(porttest.Free(t, 1)[0]), "--maxmemory", "800mb")
 	check := func(settings ...string) (warnings []string, faults string) {
 		cfg, err := config.Load(append(good, settings...), nil, nil)
 		require.NoError(t, err)

@@ -4,6 +4,7 @@ package netio
 
 import (
 	"io/fs"
+	"net/netip"
 	"syscall"
 )
 
@@ -15,6 +16,14 @@ const (
 
 // restrict sets the permissions of a Unix socket before it is bound.
 func restrict(fd uintptr, perm fs.FileMode) { _ = syscall.Fchmod(int(fd), uint32(perm)) }
+
+// bindOnly gives a socket an address. A socket that does not listen keeps no server from taking the same address.
+func bindOnly(fd uintptr, to netip.AddrPort) error {
+	if to.Addr().Is4() {
+		return syscall.Bind(int(fd), &syscall.SockaddrInet4{Addr: to.Addr().As4(), Port: int(to.Port())})
+	}
+	return syscall.Bind(int(fd), &syscall.SockaddrInet6{Addr: to.Addr().As16(), Port: int(to.Port())})
+}
 
 // isIPv6 reports whether a socket has an address of IPv6.
 func isIPv6(fd uintptr) bool {

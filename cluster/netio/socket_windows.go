@@ -2,6 +2,7 @@ package netio
 
 import (
 	"io/fs"
+	"net/netip"
 	"syscall"
 	"time"
 	"unsafe"
@@ -15,6 +16,9 @@ const (
 
 // restrict does nothing: the file of a Unix socket inherits the rights of its directory.
 func restrict(uintptr, fs.FileMode) {}
+
+// bindOnly does nothing: here a bound socket would keep a server from starting.
+func bindOnly(uintptr, netip.AddrPort) error { return nil }
 
 func isIPv6(uintptr) bool { panic("netio: no raw writes on this system") }
 

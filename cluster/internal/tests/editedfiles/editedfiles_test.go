@@ -161,7 +161,8 @@ func secret(file string) (string, error) {
 
 // keys uses a file as certificate, key and authority.
 func keys(file string) (string, error) {
-	cfg, err := config.Load([]string{"--tls-port", "7", "--tls-cert-file", file, "--tls-key-file", file, "--tls-ca-cert-file", file}, nil, nil)
+	flags := []string{"--tls-cert-file", file, "--tls-key-file", file, "--tls-ca-cert-file", file}
+	cfg, err := config.Load(append(flags, "--port", "0", "--http-tls"), nil, nil)
 	if err != nil {
 		return "", err
 	}

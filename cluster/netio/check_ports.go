@@ -1,0 +1,140 @@
+package netio
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"syscall"
+
+	"duva/cluster/internal/outbound"
+	"duva/config"
+)
+
+// A server may run, or be starting, at the addresses that Check tests. So Check listens only beside them: at a free
+// port of the same host, and at another file in the same directory.
+
+// checkPorts returns the reasons why a start could not open its TCP ports. A port in use is only a warning, because the
+// server that has it may be about to stop.
+func checkPorts(cfg *config.Config) (faults []error) {
+	var peers []config.Endpoint
+	if cfg.Member() {
+		peers = cfg.PeerEndpoints()
+	}
+	c := portCheck{cfg: cfg}
+	c.try("port", cfg.Endpoints())
+	if len(c.opened) == 0 && len(c.faults) == 0 && cfg.UnixSocket == "" {
+		c.add(errors.New("bind: there is no address to listen on"))
+	}
+	c.try("http-port", cfg.HTTPEndpoints())
+	c.try("cluster-port", peers)
+	c.try("sentinel-port", cfg.SentinelEndpoints())
+	return c.faults
+}
+
+// portCheck follows a start through its addresses.
+type portCheck struct {
+	cfg    *config.Config
+	opened []opening // the addresses that the start would have by now
+	faults []error
+}
+
+// opening is an address, and the setting with its port.
+type opening struct {
+	setting string
+	at      netip.AddrPort
+}
+
+// add adds a fault, unless it is known already.
+func (c *portCheck) add(fault error) {
+	if !slices.ContainsFunc(c.faults, func(known error) bool { return known.Error() == fault.Error() }) {
+		c.faults = append(c.faults, fault)
+	}
+}
+
+// try checks the addresses of one setting.
+func (c *portCheck) try(setting string, endpoints []config.Endpoint) {
+	for _, e := range endpoints {
+		if e.Network == "unix" {
+			continue
+		}
+		if err := c.open(setting, e); err != nil && !e.Optional {
+			c.add(err)
+		}
+	}
+}
+
+// open returns the error that a start would get for an address, and otherwise notes the address.
+func (c *portCheck) open(setting string, e config.Endpoint) error {
+	host, port, _ := net.SplitHostPort(e.Address)
+	if setting == "port" && e.TLS {
+		setting = "tls-port"
+	}
+	l, err := open(config.Endpoint{Network: e.Network, Address: net.JoinHostPort(host, "0")}, c.cfg, nil)
+	if err != nil {
+		return fmt.Errorf("bind: %w", refused(config.Endpoint{Address: host}, err))
+	}
+	_ = l.Close()
+	at, err := netip.ParseAddrPort(net.JoinHostPort(l.Addr().(*net.TCPAddr).IP.String(), port))
+	if err != nil {
+		return fmt.Errorf("%s: %s is no port: choose another one", setting, port)
+	}
+	for _, o := range c.opened {
+		if overlap(o.at, at) {
+			return fmt.Errorf("%s: %s uses %s already: choose another port or address", setting, o.setting, o.at)
+		}
+	}
+	c.opened = append(c.opened, opening{setting, at})
+	switch err := probe(e.Network, at); {
+	case errors.Is(err, errAddressInUse):
+		const inUse = "%s: %s is in use, so a start fails unless the program that has it stops first"
+		c.cfg.Warnings = append(c.cfg.Warnings, fmt.Sprintf(inUse, setting, at))
+	case errors.Is(err, fs.ErrPermission):
+		return fmt.Errorf("%s: this user may not listen on %s: choose a port above 1023", setting, at)
+	}
+	return nil
+}
+
+// overlap reports whether the system refuses to listen on two addresses at once. Only Linux refuses a single address
+// beside all addresses.
+func overlap(a, b netip.AddrPort) bool {
+	if a.Port() == 0 || a.Port() != b.Port() || a.Addr().Is4() != b.Addr().Is4() {
+		return false
+	}
+	return a == b || runtime.GOOS == "linux" && (a.Addr().IsUnspecified() || b.Addr().IsUnspecified())
+}
+
+// probe binds a socket to an address, and closes it without listening. It returns the error of the system.
+func probe(network string, at netip.AddrPort) (result error) {
+	lc := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
+		_ = c.Control(func(fd uintptr) { result = bindOnly(fd, at) })
+		return errors.ErrUnsupported // any error ends Listen here
+	}}
+	lc.SetMultipathTCP(false)
+	_, _ = lc.Listen(context.Background(), network, at.String())
+	return result
+}
+
+// checkSocket returns the reason why a start could not open its Unix socket.
+func checkSocket(cfg *config.Config) error {
+	path, limit := outbound.FileAddress(cfg.UnixSocket), len(syscall.RawSockaddrUnix{}.Path)
+	if len(path) >= limit {
+		return fmt.Errorf("the path is too long: want fewer than %d bytes", limit)
+	}
+	if info, err := os.Lstat(path); err == nil && info.Mode().Type() != fs.ModeSocket {
+		return fmt.Errorf("%s exists, and is no socket: move it away, or choose another path", path)
+	}
+	beside := filepath.Join(filepath.Dir(path), "~"+rand.Text())
+	l, err := open(config.Endpoint{Network: "unix", Address: beside[:min(len(beside), limit-1)]}, cfg, nil)
+	if err != nil {
+		return err
+	}
+	return l.Close()
+}
