@@ -81,6 +81,8 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 	case err != nil:
 		fmt.Fprintf(stderr, "duva: wrong settings:\n%v\n", err)
 		return exitUsage
+	case cfg.Init != nil:
+		return initialize(cfg, stdout, stderr)
 	case cfg.Recovery != nil:
 		return recoverKeys(cfg, stdout, stderr)
 	}

@@ -12,6 +12,10 @@ import (
 
 // recoverKeys carries out --recover.
 func recoverKeys(cfg *config.Config, stdout, stderr io.Writer) int {
+	if err := locate(cfg); err != nil {
+		fmt.Fprintf(stderr, "duva: %v\n", err)
+		return exitUsage
+	}
 	if cfg.ACLFile != "" && !filepath.IsAbs(cfg.ACLFile) { // it is relative to the directory of the server
 		cfg.ACLFile = filepath.Join(cfg.Recovery.From[0], cfg.ACLFile)
 	}

@@ -15,8 +15,8 @@ import (
 	"duva/persist/vfs"
 )
 
-// settle completes the settings with values that only the operating system knows.
-func settle(cfg *config.Config) error {
+// locate makes the names of the settings file, and of the files beside it, independent of the working directory.
+func locate(cfg *config.Config) error {
 	for _, name := range []*string{&cfg.File, &cfg.PasswordFile} {
 		if *name == "" {
 			continue
@@ -26,6 +26,15 @@ func settle(cfg *config.Config) error {
 			return fmt.Errorf("%s: %w", *name, err)
 		}
 		*name = file
+	}
+	cfg.ResolvePaths()
+	return nil
+}
+
+// settle completes the settings with values that only the operating system knows.
+func settle(cfg *config.Config) error {
+	if err := locate(cfg); err != nil {
+		return err
 	}
 	if err := machine.PlaceService(cfg, netio.Writable); err != nil {
 		return err

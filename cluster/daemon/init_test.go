@@ -1,0 +1,59 @@
+package daemon
+
+import (
+	"bufio"
+	"io"
+	"os"
+	"path/filepath"
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/cluster/netio/porttest"
+)
+
+// startFolder starts the program with exactly these arguments. stop ends it through --do.
+func startFolder(t *testing.T, args ...string) (stop func()) {
+	t.Chdir("/")
+	out, in := io.Pipe()
+	p := &program{ended: make(chan struct{})}
+	go func() {
+		p.status = run(args, nil, in, in)
+		_ = in.Close()
+	}()
+	lines := bufio.NewScanner(io.TeeReader(out, &p.said))
+	require.NotEmpty(t, listening(lines), p.said.String())
+	go p.read(lines)
+	return func() {
+		runOnce(t, append(args, "--do", "SHUTDOWN", "SAVE")...)
+		<-p.ended
+	}
+}
+
+func TestAFolderOfInitWorksWhereverItIsMoved(t *testing.T) {
+	made, state, port := filepath.Join(t.TempDir(), "made"), t.TempDir(), strconv.Itoa(porttest.Free(t, 1)[0])
+	status, out := runOnce(t, "--init", made, "--port", port, "--maxmemory", "50mb")
+	require.Zero(t, status, out)
+	folder := filepath.Join(t.TempDir(), "another place")
+	require.NoError(t, os.Rename(filepath.Join(made, "localhost-"+port), folder))
+	file := filepath.Join(folder, "duva.conf")
+
+	stop := startFolder(t, file, "--state-dir", state) // as the systemd unit does
+	_, out = runOnce(t, file, "--do", "CONFIG", "GET", "maxmemory")
+	assert.Contains(t, out, "52428800")
+	stop()
+	assert.NoFileExists(t, filepath.Join(folder, "dump.rdb"))
+	require.NoError(t, os.Remove(filepath.Join(state, "dump.rdb")))
+
+	startFolder(t, file)()
+	assert.FileExists(t, filepath.Join(folder, "dump.rdb"))
+	t.Chdir(filepath.Dir(folder))
+	_, out = runOnce(t, "another place/duva.conf", "--check")
+	assert.Equal(t, "the settings are valid\n", out)
+
+	status, out = runOnce(t, file, "--state-dir", state, "--check")
+	assert.Equal(t, exitUsage, status, "the service must not begin without the keys of the earlier start")
+	assert.Contains(t, out, state+" has no data, but "+folder+" has")
+}

@@ -1,0 +1,79 @@
+package setup
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// advice returns the result for each node, and the commands that the operator runs next. dir is the value of --init.
+func (p *plan) advice(dir string) string {
+	in := func(name string) string { return shellWord(path.Join(dir, name)) }
+	var text string
+	var copies, starts, updates, ports []string
+	for _, o := range p.nodes {
+		state, machine := "unchanged", o.host+":"
+		if strings.Contains(o.host, ":") {
+			machine = "[" + o.host + "]:"
+		}
+		switch {
+		case o.isNew && o.isLocal():
+			state, starts = "new", append(starts, "duva "+in(path.Join(o.folder(), settingsFile))+" &")
+		case o.isNew:
+			state, starts = "new", append(starts, "duva "+path.Join(o.folder(), settingsFile))
+			copies = append(copies, "scp -rp "+in(o.folder())+" "+shellWord(machine))
+			if p.mode != "" && !slices.Contains(ports, o.peerPort) {
+				ports = append(ports, o.peerPort)
+			}
+		case len(o.written) > 0:
+			state = "updated"
+		}
+		for _, name := range o.written {
+			if !o.isNew && !o.isLocal() && path.Base(name) != settingsFile { // the node's own may have changes
+				updates = append(updates, "scp -p "+in(name)+" "+shellWord(machine+o.folder()+"/"))
+			}
+		}
+		text += fmt.Sprintf("%s: %s, with a certificate until %s\n", path.Join(dir, o.folder()), state, date(o.ends))
+	}
+	step := func(sentence string, commands ...string) {
+		if len(commands) > 0 {
+			text += "\n" + sentence + "\n    " + strings.Join(commands, "\n    ") + "\n"
+		}
+	}
+	step("Copy these files to the folders of the nodes. A node loads a new certificate while it runs:", updates...)
+	step("Copy each new folder to its machine:", copies...)
+	if len(ports) > 0 {
+		text += "\nBetween the machines, open TCP and UDP port " + strings.Join(ports, ", ") + ".\n"
+	}
+	if len(starts) == 0 {
+		return text
+	}
+	if p.mode != "" && len(starts) == len(p.nodes) {
+		step("Start each node on its machine. A new cluster waits for all of them:", starts...)
+	} else {
+		step("Start each new server on its machine:", starts...)
+	}
+	first, redirects := p.nodes[0], ""
+	if p.mode == "cluster" {
+		redirects = " -c"
+	}
+	step("Give the folder "+path.Join(dir, clientFolder)+" to your clients, and connect:",
+		`export REDISCLI_AUTH="$(cat `+in(path.Join(clientFolder, passwordFile))+`)"`,
+		fmt.Sprintf("redis-cli%s -h %s -p %s --tls --cacert %s PING",
+			redirects, first.host, first.port, in(path.Join(clientFolder, rootsFile))))
+	step("Keep "+dir+" private, and back it up. To renew the certificates, run this in their last "+
+		fmt.Sprintf("%d days:", renewBefore/day), "duva --init "+shellWord(dir))
+	return text
+}
+
+var plainWord = regexp.MustCompile(`^[\w./:@+-]+$`)
+
+// shellWord returns a text as one word of a shell.
+func shellWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}

@@ -1,0 +1,110 @@
+package setup
+
+import (
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"time"
+)
+
+const (
+	day           = 24 * time.Hour
+	authorityLife = 30 * 365 * day // a new authority needs a change at every client
+	nodeLife      = 730 * day      // Apple's systems refuse more than 825 days
+	renewBefore   = 90 * day       // much earlier than the finding certificate-ends
+	backdating    = day            // for machines whose clocks are behind
+)
+
+// authority signs the certificates of the nodes.
+type authority struct {
+	certificate *x509.Certificate
+	key         crypto.PrivateKey
+}
+
+// newAuthority returns the content of ca.key: the key and the certificate of a new authority.
+func newAuthority(now time.Time, random io.Reader) ([]byte, error) {
+	text, err := newKey(random)
+	if err != nil {
+		return nil, err
+	}
+	key, err := parseKey(text)
+	if err != nil {
+		return nil, err
+	}
+	// The name differs between deployments, so that a client can trust several of them.
+	template := &x509.Certificate{
+		Subject:   pkix.Name{CommonName: "Duva authority " + now.UTC().Format(time.RFC3339Nano)},
+		NotBefore: now.Add(-backdating), NotAfter: now.Add(authorityLife),
+		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, BasicConstraintsValid: true, IsCA: true, MaxPathLenZero: true,
+	}
+	der, err := x509.CreateCertificate(random, template, template, key.Public(), key)
+	return append(text, certificateText(der)...), err
+}
+
+// parseAuthority parses ca.key. It returns an error unless the authority can sign a certificate now.
+func parseAuthority(text []byte, now time.Time) (authority, error) {
+	pair, err := tls.X509KeyPair(text, text)
+	if err != nil || !pair.Leaf.IsCA {
+		return authority{}, errors.New(authorityFile + " lacks the key or the certificate of an authority: restore it")
+	}
+	if c := pair.Leaf; now.Before(c.NotBefore) || now.Add(nodeLife).After(c.NotAfter) {
+		return authority{}, fmt.Errorf("the authority in %s is valid from %s to %s, and cannot sign on %s: correct "+
+			"the clock, or begin with a new directory", authorityFile, date(c.NotBefore), date(c.NotAfter), date(now))
+	}
+	return authority{pair.Leaf, pair.PrivateKey}, nil
+}
+
+// issue returns a certificate for a host. The node presents it to clients, and at both ends of connections to nodes.
+func (a authority) issue(host string, key crypto.Signer, now time.Time, random io.Reader) ([]byte, error) {
+	template := &x509.Certificate{
+		Subject:   pkix.Name{CommonName: "Duva node"},
+		NotBefore: now.Add(-backdating), NotAfter: now.Add(nodeLife),
+		KeyUsage: x509.KeyUsageDigitalSignature, BasicConstraintsValid: true,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+	}
+	if ip := net.ParseIP(host); ip != nil {
+		template.IPAddresses = []net.IP{ip}
+	} else {
+		template.DNSNames = []string{host}
+	}
+	if host == "localhost" { // the default address of most clients is 127.0.0.1
+		template.IPAddresses = []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback}
+	}
+	der, err := x509.CreateCertificate(random, template, a.certificate, key.Public(), a.key)
+	return certificateText(der), err
+}
+
+// newKey returns a new private key in PEM.
+func newKey(random io.Reader) ([]byte, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), random)
+	if err != nil {
+		return nil, err
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
+}
+
+// parseKey parses a result of newKey.
+func parseKey(text []byte) (crypto.Signer, error) {
+	if block, _ := pem.Decode(text); block != nil {
+		parsed, _ := x509.ParsePKCS8PrivateKey(block.Bytes)
+		if key, ok := parsed.(crypto.Signer); ok {
+			return key, nil
+		}
+	}
+	return nil, errors.New("it has no private key")
+}
+
+func certificateText(der []byte) []byte {
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
+}
+
+func date(t time.Time) string { return t.UTC().Format(time.DateOnly) }

@@ -1,0 +1,254 @@
+package setup
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"duva/config"
+)
+
+// deployment is the content of init.conf.
+type deployment struct {
+	mode  string // the setting "replicated" or "cluster"; "": one standalone server, or a later run does not say
+	nodes []node
+	lines []config.Pair // the further settings
+	bind  []string      // the value of bind among them; nil: each node gets its own
+}
+
+// node is an address in --join.
+type node struct {
+	host     string // a name in lower case, or an IP address in its usual form
+	port     string
+	peerPort string
+}
+
+// reserved has the settings that --init chooses itself.
+var reserved = strings.Fields(`tls-port tls-cert-file tls-key-file tls-key-file-pass tls-ca-cert-file tls-auth-clients
+	tls-cluster cluster-secret-file cluster-port cluster-announce-ip cluster-announce-port cluster-announce-hostname`)
+
+// describe returns the deployment that flags, or the lines of init.conf, ask for. first says that no earlier run has
+// named the nodes.
+func describe(cfg *config.Config, first bool) (d deployment, err error) {
+	if cfg.Replicated {
+		d.mode = "replicated"
+	} else if cfg.Cluster {
+		d.mode = "cluster"
+	}
+	hasPort := false
+	for _, line := range cfg.Init.Lines {
+		switch name := line.Name; {
+		case slices.Contains(reserved, name):
+			return d, fmt.Errorf("--init sets %s itself: remove it, and change duva.conf afterwards if you must", name)
+		case name == "requirepass" && (cfg.RequirePass == "" || strings.TrimSpace(cfg.RequirePass) != cfg.RequirePass):
+			return d, errors.New("the password is empty, or begins or ends with a blank: give another one, or none")
+		case name == "port":
+			hasPort = true
+		case name == "bind":
+			d.bind, d.lines = cfg.Bind, append(d.lines, line)
+		case !slices.Contains([]string{"replicated", "cluster", "join", "requirepass"}, name):
+			d.lines = append(d.lines, line)
+		}
+	}
+	targets := cfg.Join
+	switch alone := len(targets) == 0 && d.mode == ""; {
+	case hasPort && !alone:
+		return d, errors.New("the ports of the nodes are those in --join: remove --port")
+	case alone && (first || hasPort):
+		targets = []string{net.JoinHostPort(d.ownHost(), fmt.Sprint(cfg.Port))}
+	}
+	for _, target := range targets {
+		n, err := parseNode(target)
+		if err != nil {
+			return d, err
+		}
+		d.nodes = append(d.nodes, n)
+	}
+	return d, nil
+}
+
+// ownHost returns the host of a standalone server that --join does not name.
+func (d deployment) ownHost() string {
+	if d.bind == nil {
+		return "localhost"
+	}
+	return strings.TrimPrefix(d.bind[0], "-")
+}
+
+// hostName matches a name that a certificate can have. Its last label is no number, so it is no mistyped IP address.
+var hostName = regexp.MustCompile(`^([\w-]{1,63}\.)*[\w-]*[a-z][\w-]*$`)
+
+// parseNode parses an address of the form host:port[@cluster-port].
+func parseNode(target string) (node, error) {
+	address, _, _ := strings.Cut(target, "@")
+	host, port, _ := net.SplitHostPort(address)
+	_, peerPort, _ := net.SplitHostPort(config.PeerAddress(target))
+	host = strings.ToLower(host)
+	usable := hostName.MatchString(host)
+	if ip, err := netip.ParseAddr(host); err == nil {
+		ip = ip.Unmap()
+		host, usable = ip.String(), ip.IsGlobalUnicast() || ip.IsLoopback()
+	}
+	if !usable || port == "0" {
+		return node{}, fmt.Errorf("clients cannot connect to %s: give the name or address that they use, and the "+
+			"port, as in --join cache.example.com:6379", address)
+	}
+	return node{host, port, peerPort}, nil
+}
+
+// address returns the address for clients.
+func (n node) address() string { return net.JoinHostPort(n.host, n.port) }
+
+// hasOwnPeerPort reports whether the cluster port is not the default.
+func (n node) hasOwnPeerPort() bool {
+	return config.PeerAddress(n.address()) != net.JoinHostPort(n.host, n.peerPort)
+}
+
+// folder returns the name of the node's folder. It has no colon, which scp and Windows would misread.
+func (n node) folder() string { return strings.ReplaceAll(n.host, ":", "_") + "-" + n.port }
+
+// isLocal reports whether only its own machine can reach the node.
+func (n node) isLocal() bool { return n.host == "localhost" || net.ParseIP(n.host).IsLoopback() }
+
+// joinList returns the value of join that names some nodes.
+func joinList(nodes []node) string {
+	var all []string
+	for _, n := range nodes {
+		if n.hasOwnPeerPort() {
+			all = append(all, n.address()+"@"+n.peerPort)
+		} else {
+			all = append(all, n.address())
+		}
+	}
+	return strings.Join(all, ",")
+}
+
+// check returns an error if the nodes cannot work together.
+func (d deployment) check() error {
+	switch {
+	case len(d.nodes) == 0:
+		return errors.New("a cluster needs the addresses of all its nodes, as in --join a:6379,b:6379,c:6379")
+	case len(d.nodes) > 1 && d.mode == "":
+		return errors.New("several nodes need --replicated, with which each has all keys, or --cluster, which " +
+			"divides the keys; a standalone server needs a directory of its own")
+	}
+	first, taken := d.nodes[0], map[string]bool{}
+	everywhere := func(host string) bool { return strings.HasSuffix(host, "*") || net.ParseIP(host).IsUnspecified() }
+	for _, n := range d.nodes {
+		for _, address := range []string{n.address(), net.JoinHostPort(n.host, n.peerPort)} {
+			if taken[address] {
+				return fmt.Errorf("--join uses %s twice: each node needs a port and a cluster port of its own", address)
+			}
+			taken[address] = true
+		}
+		if n.isLocal() != first.isLocal() {
+			return fmt.Errorf("%s and %s cannot reach each other: name each node by an address that other machines "+
+				"can use", first.address(), n.address())
+		}
+		if n.host != first.host && d.bind != nil && !slices.ContainsFunc(d.bind, everywhere) {
+			return errors.New("--bind would give all machines the same address: remove it, and each node gets its own")
+		}
+	}
+	return nil
+}
+
+// extend returns the deployment after a later run. That may leave out any flag, but can change only the nodes.
+// hasFolder reports whether the directory has the folder of a node.
+func (d deployment) extend(asked deployment, hasFolder func(node) bool) (deployment, error) {
+	if asked.mode != "" && asked.mode != d.mode {
+		return d, fmt.Errorf("the first run had no --%s: remove that flag, or choose another directory", asked.mode)
+	}
+	for _, line := range asked.lines {
+		if !slices.Contains(d.lines, line) { // the value may be a secret
+			return d, fmt.Errorf("--%s differs from the first run, and a later run changes no settings: remove the "+
+				"flag, or put the setting into %s and into the %s of each node", line.Name, recordFile, settingsFile)
+		}
+	}
+	if len(asked.nodes) == 0 {
+		return d, nil
+	}
+	for _, n := range d.nodes {
+		if !slices.Contains(asked.nodes, n) && hasFolder(n) {
+			return d, fmt.Errorf("an earlier run has made %s, which is missing now: name all nodes in --join. If that "+
+				"node has left the cluster, delete its folder %s. If no node has ever run, delete the whole directory",
+				joinList([]node{n}), n.folder())
+		}
+	}
+	if len(d.common(asked)) == 0 {
+		return d, fmt.Errorf("new nodes would find no cluster: name the others in --join, too (%s)", joinList(d.nodes))
+	}
+	d.nodes = asked.nodes
+	return d, nil
+}
+
+// common returns the nodes that two deployments share.
+func (d deployment) common(other deployment) []node {
+	return slices.DeleteFunc(slices.Clone(d.nodes), func(n node) bool { return !slices.Contains(other.nodes, n) })
+}
+
+// record returns the text of init.conf.
+func (d deployment) record() []byte {
+	text := "# duva --init reads this file when it runs again, and gives these settings to new nodes.\n"
+	if d.mode != "" {
+		text += d.mode + " yes\n"
+	}
+	return []byte(text + "join " + joinList(d.nodes) + "\n" + d.furtherLines())
+}
+
+func (d deployment) furtherLines() (text string) {
+	for _, line := range d.lines {
+		text += line.Name + " " + line.Value + "\n"
+	}
+	return text
+}
+
+// settings returns the text of a node's duva.conf. The node looks for its cluster at the addresses of join.
+func (d deployment) settings(n node, join []node) []byte {
+	text := fmt.Sprintf(`# The settings of %s. "duva --help" lists all others. "duva --init" never changes this file.
+
+# The files below are in the folder of this file. So is the data, unless systemd runs the server.
+relative-to file
+
+# Clients need TLS and the password.
+%sport 0
+tls-port %s
+tls-cert-file %s
+tls-key-file %s
+tls-ca-cert-file %s
+tls-auth-clients no
+requirepass-file %s
+`, n.address(), d.bindLine(n), n.port, certificateFile, keyFile, rootsFile, passwordFile)
+	if d.mode != "" {
+		text += fmt.Sprintf(`
+# Nodes need TLS and the secret. This one announces the name in its certificate.
+%s yes
+join %s
+tls-cluster yes
+cluster-secret-file %s
+cluster-announce-ip %s
+`, d.mode, joinList(join), secretFile, n.host)
+		if n.hasOwnPeerPort() {
+			text += "cluster-port " + n.peerPort + "\n"
+		}
+	}
+	if len(d.lines) > 0 {
+		text += "\n# Further settings.\n" + d.furtherLines()
+	}
+	return []byte(text)
+}
+
+// bindLine returns the line with the addresses on which a node listens, unless the further settings have it. A node
+// with a name listens on all: on its own machine the name may stand for 127.0.1.1, or for the address of a gateway.
+func (d deployment) bindLine(n node) string {
+	switch {
+	case d.bind != nil:
+		return ""
+	case n.isLocal() || net.ParseIP(n.host) != nil:
+		return "bind " + n.host + "\n"
+	}
+	return "bind * -::*\n"
+}

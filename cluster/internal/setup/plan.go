@@ -1,0 +1,285 @@
+package setup
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"time"
+
+	"duva/config"
+)
+
+// The names of the files. None is that of a file in a server's dir, which a node's folder may be.
+const (
+	recordFile      = "init.conf"
+	authorityFile   = "ca.key"
+	passwordFile    = "password"
+	secretFile      = "cluster.secret"
+	rootsFile       = "ca.pem"
+	settingsFile    = "duva.conf"
+	certificateFile = "node.pem"
+	keyFile         = "node.key"
+	clientFolder    = "client"
+)
+
+const secretBytes = 24 // of randomness in a password or a secret
+
+// plan is the result of a run, before anything is written.
+type plan struct {
+	files    []file // in the order in which they must be written
+	mode     string
+	nodes    []outcome
+	warnings []string // about the settings
+}
+
+// file is a file to write. Its name begins at the directory of --init.
+type file struct {
+	name    string
+	content []byte
+}
+
+// outcome says what a run does for a node.
+type outcome struct {
+	node
+	isNew   bool      // no earlier run has told the operator to start it
+	written []string  // the names of its files in the plan
+	ends    time.Time // of its certificate
+}
+
+// planner makes a plan. After the first error, the rest of the plan has no meaning.
+type planner struct {
+	plan
+	dir    fs.FS
+	now    time.Time
+	random io.Reader
+	err    error
+
+	deployment deployment
+	authority  authority
+	originals  map[string][]byte // the content of the files that several folders have, by name
+}
+
+// makePlan returns the files that a directory lacks for the flags in cfg.
+func makePlan(cfg *config.Config, dir fs.FS, now time.Time, random io.Reader) (plan, error) {
+	p := &planner{dir: dir, now: now, random: random}
+	first := !p.has(recordFile)
+	earlier, err := p.settle(cfg, first)
+	if err = cmp.Or(p.err, err); err != nil {
+		return plan{}, err
+	}
+	if p.planOriginals(cfg.RequirePass, first); p.err != nil {
+		return plan{}, p.err
+	}
+	d := p.deployment
+	if first {
+		p.write(recordFile, d.record())
+	}
+	// An added node looks only for the earlier ones. If it found itself in join, it could create a second cluster
+	// while they are creating theirs.
+	join := earlier.common(d)
+	finished := p.has(path.Join(clientFolder, passwordFile))
+	for _, n := range d.nodes {
+		o := p.planNode(n, join)
+		certificate := path.Join(n.folder(), certificateFile)
+		renewed := p.has(certificate) && slices.Contains(o.written, certificate)
+		o.isNew = !finished && !renewed || !slices.Contains(join, n)
+		p.nodes = append(p.nodes, o)
+	}
+	if len(join) != len(d.nodes) || len(join) != len(earlier.nodes) {
+		p.write(recordFile, d.record())
+	}
+	p.copyOriginals(clientFolder, rootsFile, passwordFile)
+	p.mode = d.mode
+	return p.plan, p.err
+}
+
+// settle sets the deployment, and returns that of the earlier runs. For the first run, they are the same.
+func (p *planner) settle(cfg *config.Config, first bool) (earlier deployment, err error) {
+	asked, err := describe(cfg, first)
+	if err != nil {
+		return earlier, err
+	}
+	if first {
+		p.deployment = asked
+		return asked, cmp.Or(asked.check(), p.checkUnused())
+	}
+	recorded, err := config.Load([]string{"--init", ".", "--include", recordFile}, nil, p.read)
+	if err == nil {
+		earlier, err = describe(recorded, false)
+	}
+	if err != nil {
+		return earlier, fmt.Errorf("%s is wrong: %w", recordFile, err)
+	}
+	p.deployment, err = earlier.extend(asked, func(n node) bool { return p.has(n.folder()) })
+	return earlier, cmp.Or(err, p.deployment.check())
+}
+
+// unfinished matches the files that vfs.WriteFile leaves behind in a crash.
+var unfinished = regexp.MustCompile(`\.\d+\.tmp$`)
+
+// checkUnused returns an error if a directory without init.conf has more than an interrupted first run has left.
+func (p *planner) checkUnused() error {
+	entries, err := fs.ReadDir(p.dir, ".")
+	own := []string{"lost+found"}
+	if p.has(authorityFile) { // it is written first
+		own = append(own, authorityFile, passwordFile, secretFile)
+	}
+	for _, e := range entries {
+		if !slices.Contains(own, e.Name()) && !unfinished.MatchString(e.Name()) {
+			return fmt.Errorf("it has %s, but no %s of an earlier run: choose a new or empty directory, or restore "+
+				"that file", e.Name(), recordFile)
+		}
+	}
+	return err
+}
+
+// planOriginals reads the authority and the secrets. The first run makes those that are missing. password is that of
+// the flags, or "".
+func (p *planner) planOriginals(password string, first bool) {
+	original := func(name string, create func() ([]byte, error)) []byte {
+		content, err := p.read(name)
+		switch missing := errors.Is(err, fs.ErrNotExist); {
+		case missing && first:
+			content, err = create()
+			p.write(name, content)
+		case missing, err == nil && len(config.SecretIn(content)) == 0:
+			err = fmt.Errorf("%s is missing or empty, and a new one would lock out all nodes and clients: restore it "+
+				"from a backup. The nodes go on working without it until their certificates end", name)
+		}
+		p.fail(err)
+		return content
+	}
+	var err error
+	text := original(authorityFile, func() ([]byte, error) { return newAuthority(p.now, p.random) })
+	if p.authority, err = parseAuthority(text, p.now); err != nil {
+		p.fail(err)
+		return
+	}
+	p.originals = map[string][]byte{rootsFile: certificateText(p.authority.certificate.Raw)}
+	p.originals[passwordFile] = original(passwordFile, func() ([]byte, error) { return p.newSecret(password) })
+	if password != "" && password != string(bytes.TrimSpace(p.originals[passwordFile])) {
+		p.fail(errors.New("it has another password already, which --init never replaces: remove --requirepass"))
+	}
+	if p.deployment.mode != "" {
+		p.originals[secretFile] = original(secretFile, func() ([]byte, error) { return p.newSecret("") })
+	}
+}
+
+// newSecret returns the content of a file with a secret: the given one, or else a random one that fits into a URL.
+func (p *planner) newSecret(given string) ([]byte, error) {
+	if given != "" {
+		return []byte(given + "\n"), nil
+	}
+	secret := make([]byte, secretBytes)
+	_, err := io.ReadFull(p.random, secret)
+	return fmt.Appendf(nil, "%x\n", secret), err
+}
+
+// planNode completes the folder of a node. The settings come last, so that an incomplete folder starts no server.
+func (p *planner) planNode(n node, join []node) outcome {
+	folder, before := n.folder(), len(p.files)
+	o := outcome{node: n, ends: p.planCertificate(n)}
+	p.copyOriginals(folder, rootsFile, passwordFile)
+	if p.deployment.mode != "" {
+		p.copyOriginals(folder, secretFile)
+	}
+	if name := path.Join(folder, settingsFile); !p.has(name) {
+		p.write(name, p.deployment.settings(n, join))
+		cfg, err := config.Load([]string{name}, nil, p.read)
+		if err == nil {
+			p.warnings, err = cfg.Warnings, cfg.CheckWithoutLog()
+		}
+		if err != nil {
+			p.fail(fmt.Errorf("%s could not start with these settings:\n%w", n.address(), err))
+		}
+	}
+	for _, f := range p.files[before:] {
+		o.written = append(o.written, f.name)
+	}
+	return o
+}
+
+// planCertificate gives a node a key and a certificate, unless it has a pair that lasts. It returns the end of the
+// certificate.
+func (p *planner) planCertificate(n node) (ends time.Time) {
+	keyName, name := path.Join(n.folder(), keyFile), path.Join(n.folder(), certificateFile)
+	if !p.has(keyName) {
+		text, err := newKey(p.random)
+		p.fail(err)
+		p.write(keyName, text)
+	}
+	keyText, err := p.read(keyName)
+	p.fail(err)
+	if p.has(name) {
+		text, err := p.read(name)
+		p.fail(err)
+		switch pair, err := tls.X509KeyPair(text, keyText); {
+		case err != nil: // it is damaged, or its key is lost
+		case pair.Leaf.CheckSignatureFrom(p.authority.certificate) != nil:
+			p.fail(fmt.Errorf("the authority in %s has not signed %s: restore the one that was replaced", authorityFile, name))
+		case pair.Leaf.NotAfter.Sub(p.now) > renewBefore && !p.now.Before(pair.Leaf.NotBefore):
+			return pair.Leaf.NotAfter
+		}
+	}
+	key, err := parseKey(keyText)
+	if err != nil {
+		p.fail(fmt.Errorf("%s: %w: restore it, or delete it to get a new one", keyName, err))
+		return ends
+	}
+	text, err := p.authority.issue(n.host, key, p.now, p.random)
+	p.fail(err)
+	p.write(name, text)
+	return p.now.Add(nodeLife)
+}
+
+// copyOriginals gives a folder the shared files that it lacks. If the operator has changed only some copies of such a
+// file, it is unknown which one the cluster uses.
+func (p *planner) copyOriginals(folder string, names ...string) {
+	for _, name := range names {
+		if p.has(path.Join(folder, name)) {
+			continue
+		}
+		copies := []string{path.Join(clientFolder, name)}
+		for _, n := range p.deployment.nodes {
+			copies = append(copies, path.Join(n.folder(), name))
+		}
+		for _, other := range copies {
+			content, err := p.read(other)
+			if err == nil && !bytes.Equal(config.SecretIn(content), config.SecretIn(p.originals[name])) {
+				p.fail(fmt.Errorf("%s differs from its original, so %s could get a wrong one: give all copies in the "+
+					"directory the content that the nodes use", other, folder))
+			}
+		}
+		p.write(path.Join(folder, name), p.originals[name])
+	}
+}
+
+// read returns the content that a file has after the plan so far.
+func (p *planner) read(name string) ([]byte, error) {
+	name = filepath.ToSlash(name) // package config joins names as the system does
+	if i := slices.IndexFunc(p.files, func(f file) bool { return f.name == name }); i >= 0 {
+		return p.files[i].content, nil
+	}
+	return fs.ReadFile(p.dir, name)
+}
+
+// has reports whether the directory has a file or a folder. If that is unknown, the plan fails.
+func (p *planner) has(name string) bool {
+	_, err := fs.Stat(p.dir, name)
+	if !errors.Is(err, fs.ErrNotExist) {
+		p.fail(err)
+	}
+	return err == nil
+}
+
+func (p *planner) write(name string, content []byte) { p.files = append(p.files, file{name, content}) }
+
+func (p *planner) fail(err error) { p.err = cmp.Or(p.err, err) }
