@@ -21,7 +21,8 @@ func TestCheckFindsAllFaultsAtOnce(t *testing.T) {
 	files := newTLSFiles(t)
 	empty := filepath.Join(dir, "empty")
 	require.NoError(t, os.WriteFile(empty, nil, 0o600))
-	good := append(files.settings(), "--port", "0", "--tls-port", strconv.Itoa(porttest.Free(t, 1)[0]), "--maxmemory", "800mb")
+	port := strconv.Itoa(porttest.Free(t, 1)[0])
+	good := append(files.settings(), "--port", "0", "--tls-port", port, "--maxmemory", "800mb")
 	check := func(settings ...string) (warnings []string, faults string) {
 		cfg, err := config.Load(append(good, settings...), nil, nil)
 		require.NoError(t, err)

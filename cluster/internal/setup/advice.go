@@ -15,7 +15,7 @@ func (p *plan) advice(dir string) string {
 	var copies, starts, updates, ports []string
 	for _, o := range p.nodes {
 		state, machine := "unchanged", o.host+":"
-		if strings.Contains(o.host, ":") {
+		if o.isIPv6() {
 			machine = "[" + o.host + "]:"
 		}
 		switch {

@@ -43,7 +43,8 @@ func newAuthority(now time.Time, random io.Reader) ([]byte, error) {
 	template := &x509.Certificate{
 		Subject:   pkix.Name{CommonName: "Duva authority " + now.UTC().Format(time.RFC3339Nano)},
 		NotBefore: now.Add(-backdating), NotAfter: now.Add(authorityLife),
-		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, BasicConstraintsValid: true, IsCA: true, MaxPathLenZero: true,
+		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
+		IsCA:     true, BasicConstraintsValid: true, MaxPathLenZero: true,
 	}
 	der, err := x509.CreateCertificate(random, template, template, key.Public(), key)
 	return append(text, certificateText(der)...), err

@@ -114,6 +114,9 @@ func (n node) folder() string { return strings.ReplaceAll(n.host, ":", "_") + "-
 // isLocal reports whether only its own machine can reach the node.
 func (n node) isLocal() bool { return n.host == "localhost" || net.ParseIP(n.host).IsLoopback() }
 
+func (n node) isIPv4() bool { return net.ParseIP(n.host).To4() != nil }
+func (n node) isIPv6() bool { return strings.Contains(n.host, ":") }
+
 // joinList returns the value of join that names some nodes.
 func joinList(nodes []node) string {
 	var all []string
@@ -152,6 +155,10 @@ func (d deployment) check() error {
 		if n.host != first.host && d.bind != nil && !slices.ContainsFunc(d.bind, everywhere) {
 			return errors.New("--bind would give all machines the same address: remove it, and each node gets its own")
 		}
+	}
+	if d.bind == nil && slices.ContainsFunc(d.nodes, node.isIPv4) && slices.ContainsFunc(d.nodes, node.isIPv6) {
+		return errors.New("nodes that listen only on IPv4 and only on IPv6 cannot exchange UDP packets: use one kind " +
+			"of address, or add --bind '*' '::*' if each machine has both")
 	}
 	return nil
 }

@@ -224,7 +224,8 @@ func (p *planner) planCertificate(n node) (ends time.Time) {
 		switch pair, err := tls.X509KeyPair(text, keyText); {
 		case err != nil: // it is damaged, or its key is lost
 		case pair.Leaf.CheckSignatureFrom(p.authority.certificate) != nil:
-			p.fail(fmt.Errorf("the authority in %s has not signed %s: restore the one that was replaced", authorityFile, name))
+			p.fail(fmt.Errorf("the authority in %s has not signed %s: restore the one that was replaced",
+				authorityFile, name))
 		case pair.Leaf.NotAfter.Sub(p.now) > renewBefore && !p.now.Before(pair.Leaf.NotBefore):
 			return pair.Leaf.NotAfter
 		}

@@ -65,7 +65,9 @@ func (w *world) text(name string) string {
 
 // remove deletes a file or a folder.
 func (w *world) remove(name string) {
-	maps.DeleteFunc(w.dir, func(other string, _ *fstest.MapFile) bool { return other == name || path.Dir(other) == name })
+	maps.DeleteFunc(w.dir, func(other string, _ *fstest.MapFile) bool {
+		return other == name || path.Dir(other) == name
+	})
 }
 
 // start returns the settings of a node, after it has checked that a client with client/ would get in at its address.
@@ -94,7 +96,8 @@ func (w *world) start(folder, host string) *config.Config {
 }
 
 func TestEachKindOfAddressGetsAFolderThatWorks(t *testing.T) {
-	const mixed = "--cluster --join A.example.com:7000,10.0.0.2:7000,[FD00:0::3]:60000@7001"
+	const mixed = "--cluster --join A.example.com:7000,10.0.0.2:7000"
+	const six = "--cluster --join a:7000,[FD00:0::3]:60000@7001"
 	for _, tt := range []struct {
 		flags, folder, host, bind string
 		port, peerPort            int
@@ -104,7 +107,7 @@ func TestEachKindOfAddressGetsAFolderThatWorks(t *testing.T) {
 		{"--join a:7000", "a-7000", "a", "* -::*", 7000, 17000},
 		{mixed, "a.example.com-7000", "a.example.com", "* -::*", 7000, 17000},
 		{mixed, "10.0.0.2-7000", "10.0.0.2", "10.0.0.2", 7000, 17000},
-		{mixed, "fd00__3-60000", "fd00::3", "fd00::3", 60000, 7001},
+		{six, "fd00__3-60000", "fd00::3", "fd00::3", 60000, 7001},
 		{mixed + " --bind *", "10.0.0.2-7000", "10.0.0.2", "*", 7000, 17000},
 	} {
 		w := newWorld(t)
@@ -213,24 +216,25 @@ func TestTheSameCommandCompletesAnInterruptedRun(t *testing.T) {
 
 func TestWrongFlagsAreRefused(t *testing.T) {
 	for flags, want := range map[string]string{
-		"--replicated":                           "the addresses of all its nodes",
-		"--join a:1,b:1":                         "need --replicated",
-		"--cluster --join a:1,b:1,A:1":           "uses a:1 twice",
-		"--cluster --join [::1]:1,[0::1]:1":      "uses [::1]:1 twice",
-		"--cluster --join a:1,a:10001":           "uses a:10001 twice",
-		"--cluster --join localhost:1,b:1":       "cannot reach each other",
-		"--cluster --join a:1,b:1 --bind a":      "the same address",
-		"--cluster --join a:60000":               "set cluster-port",
-		"--cluster --join a:1 --port 2":          "remove --port",
-		"--join 0.0.0.0:1":                       "cannot connect to 0.0.0.0:1",
-		"--join 10.0.0.256:1":                    "cannot connect to",
-		"--join ..:1":                            "cannot connect to",
-		"--bind *":                               "cannot connect to *:6379",
-		"--port 0":                               "cannot connect to localhost:0",
-		"--tls-cluster no":                       "sets tls-cluster itself",
-		"--requirepass=":                         "the password is empty",
-		"--sentinel-port 26379":                  "want the setting replicated",
-		"--origin a:* http://db/$1 write behind": "needs a log",
+		"--replicated":                            "the addresses of all its nodes",
+		"--join a:1,b:1":                          "need --replicated",
+		"--cluster --join a:1,b:1,A:1":            "uses a:1 twice",
+		"--cluster --join [::1]:1,[0::1]:1":       "uses [::1]:1 twice",
+		"--cluster --join a:1,a:10001":            "uses a:10001 twice",
+		"--cluster --join localhost:1,b:1":        "cannot reach each other",
+		"--cluster --join a:1,b:1 --bind a":       "the same address",
+		"--cluster --join 10.0.0.1:1,[fd00::1]:1": "only on IPv4 and only on IPv6",
+		"--cluster --join a:60000":                "set cluster-port",
+		"--cluster --join a:1 --port 2":           "remove --port",
+		"--join 0.0.0.0:1":                        "cannot connect to 0.0.0.0:1",
+		"--join 10.0.0.256:1":                     "cannot connect to",
+		"--join ..:1":                             "cannot connect to",
+		"--bind *":                                "cannot connect to *:6379",
+		"--port 0":                                "cannot connect to localhost:0",
+		"--tls-cluster no":                        "sets tls-cluster itself",
+		"--requirepass=":                          "the password is empty",
+		"--sentinel-port 26379":                   "want the setting replicated",
+		"--origin a:* http://db/$1 write behind":  "needs a log",
 	} {
 		_, err := newWorld(t).plan(flags)
 		assert.ErrorContains(t, err, want, flags)
