@@ -73,7 +73,7 @@ func (w Written) follows(joins classes) bool {
 		}
 	}
 	return !slices.ContainsFunc(w.Lookup.addGuarantees(nil), func(e equality) bool {
-		return known(e[0]) && known(e[1]) && !joins.equal(meaning(e[0]), meaning(e[1]))
+		return known(e.a) && known(e.b) && !joins.equal(meaning(e.a), meaning(e.b))
 	})
 }
 
@@ -83,7 +83,7 @@ func joinedColumns(routes []*route) classes {
 	for _, r := range routes {
 		for _, class := range r.equal {
 			for _, t := range class[1:] {
-				all = append(all, equality{class[0].ofAnyScan(), t.ofAnyScan()})
+				all = append(all, equality{a: class[0].ofAnyScan(), b: t.ofAnyScan()})
 			}
 		}
 	}

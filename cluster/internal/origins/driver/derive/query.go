@@ -22,6 +22,7 @@ type Node struct {
 	Sealed bool
 
 	equalities []equality // hold for each of its rows
+	nullable   bool       // it is the side of an outer join whose columns are NULL if it has no row
 }
 
 // Scan is one use of a table. Its address is its identity.
@@ -47,14 +48,26 @@ type Column struct {
 	Logged     bool   // the changes of its table contain it
 	Searchable bool   // a lookup can read it in all rows
 	Cast       string // follows a logged value in a query that spells it as keys do; "": it needs none
+	Size       string // follows a logged value that a lookup compares with a column of another Size, as "::bigint" does
 }
 
-type equality [2]Term
+// equality says that two terms are equal. If they are the same, it only says that the term is not NULL.
+type equality struct {
+	a, b   Term
+	orNull bool // both may be NULL instead
+}
 
 // Equate notes that two terms are equal and not NULL in each row of the node. It ignores terms of different kinds.
 func (n *Node) Equate(a, b Term) {
 	if a.Kind != "" && a.Kind == b.Kind {
-		n.equalities = append(n.equalities, equality{a, b})
+		n.equalities = append(n.equalities, equality{a: a, b: b})
+	}
+}
+
+// RejectNull notes that a term is not NULL in each row of the node.
+func (n *Node) RejectNull(t Term) {
+	if t.Scan != nil {
+		n.equalities = append(n.equalities, equality{a: t, b: t})
 	}
 }
 
@@ -75,7 +88,7 @@ func Join(left, right, on *Node) *Node { return &Node{Required: []*Node{left, ri
 
 // LeftJoin returns a left outer join. on has its condition.
 func LeftJoin(left, right, on *Node) *Node {
-	return &Node{Required: []*Node{left}, Optional: []*Node{{Required: []*Node{right, on}}}}
+	return &Node{Required: []*Node{left}, Optional: []*Node{{Required: []*Node{right, on}, nullable: true}}}
 }
 
 // AddScalar adds a subquery that is one side of an equality, and returns its value. It is sealed, because a second row
@@ -99,6 +112,9 @@ func Union(left, right Query) Query {
 		for i, output := range union.Outputs {
 			n.Equate(output, branch.Output(i))
 		}
+		for i := range n.equalities {
+			n.equalities[i].orNull = true
+		}
 		union.Optional = append(union.Optional, n)
 	}
 	return union
@@ -114,23 +130,55 @@ func (q Query) Output(i int) Term {
 
 func (n *Node) children() []*Node { return slices.Concat(n.Required, n.Optional) }
 
-// contains reports whether a term is a column of a scan in the node.
-func (n *Node) contains(t Term) bool {
-	return t.Scan != nil && t.Scan == n.Scan ||
-		slices.ContainsFunc(n.children(), func(child *Node) bool { return child.contains(t) })
+// contains reports whether a scan in the node passes a test.
+func (n *Node) contains(test func(*Scan) bool) bool {
+	return n.Scan != nil && test(n.Scan) ||
+		slices.ContainsFunc(n.children(), func(child *Node) bool { return child.contains(test) })
 }
 
-// addGuarantees adds the equalities that hold for each row of the node to some others.
+// addGuarantees adds the equalities that hold for each row of the node to some others. An outer join counts as an inner
+// one if they rule out its NULLs, and its condition may then do the same for a further join.
 func (n *Node) addGuarantees(known []equality) []equality {
+	for before := -1; before < len(known); {
+		before = len(known)
+		known = n.addEqualities(known, presentScans(known))
+	}
+	return known
+}
+
+// addEqualities is one pass of addGuarantees. present are the scans that are known to have a row.
+func (n *Node) addEqualities(known []equality, present map[*Scan]bool) []equality {
 	for _, e := range n.equalities {
 		if !slices.Contains(known, e) {
 			known = append(known, e)
 		}
 	}
 	for _, child := range n.Required {
-		known = child.addGuarantees(known)
+		known = child.addEqualities(known, present)
+	}
+	for _, child := range n.Optional {
+		if child.nullable && child.contains(func(s *Scan) bool { return present[s] }) {
+			known = child.addEqualities(known, present)
+		}
 	}
 	return known
+}
+
+// presentScans returns the scans with a column that is not NULL if some equalities hold.
+func presentScans(known []equality) map[*Scan]bool {
+	all, present := classesOf(known), map[*Scan]bool{}
+	for _, e := range known {
+		if e.orNull {
+			continue
+		}
+		present[e.a.Scan] = true
+		if i := all.index(e.a); i >= 0 {
+			for _, t := range all[i] {
+				present[t.Scan] = true
+			}
+		}
+	}
+	return present
 }
 
 // classes are disjoint sets of equal terms.
@@ -138,12 +186,15 @@ type classes [][]Term
 
 func classesOf(equalities []equality) (all classes) {
 	for _, e := range equalities {
-		for _, t := range e {
+		if e.a == e.b {
+			continue
+		}
+		for _, t := range []Term{e.a, e.b} {
 			if all.index(t) < 0 {
 				all = append(all, []Term{t})
 			}
 		}
-		if i, j := all.index(e[0]), all.index(e[1]); i != j {
+		if i, j := all.index(e.a), all.index(e.b); i != j {
 			all[i] = append(all[i], all[j]...)
 			all = slices.Delete(all, j, j+1)
 		}

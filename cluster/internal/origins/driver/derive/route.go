@@ -88,7 +88,9 @@ func (n *Node) routes(stars int) []*route {
 func (n *Node) appendScans(all []*route, around []equality) []*route {
 	known := slices.Clone(around)
 	if n.Sealed {
-		known = slices.DeleteFunc(known, func(e equality) bool { return n.contains(e[0]) || n.contains(e[1]) })
+		known = slices.DeleteFunc(known, func(e equality) bool {
+			return n.contains(func(s *Scan) bool { return s == e.a.Scan || s == e.b.Scan })
+		})
 	}
 	known = n.addGuarantees(known)
 	if n.Scan != nil && n.Scan.Table != "" {
@@ -163,7 +165,13 @@ func (r *route) lookup() string {
 	if at.parent != nil {
 		from, qualifier = from+" t1", "t1."
 	}
-	where := list(r.partners, " AND ", func(i int, c Column) string { return qualifier + c.SQL + " = " + parameter(i) })
+	where := list(r.partners, " AND ", func(i int, c Column) string {
+		comparison := qualifier + c.SQL + " = " + parameter(i)
+		if size := r.columns[i].Size; size != c.Size { // the parameter would get the type of c, and might not fit
+			comparison += size
+		}
+		return comparison
+	})
 	for n := 2; at.parent != nil; n++ {
 		alias := fmt.Sprint("t", n)
 		on := list(at.partners, " AND ", func(i int, c Column) string {
