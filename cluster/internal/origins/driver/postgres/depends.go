@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"duva/cluster/internal/origins/driver"
-	"duva/cluster/internal/origins/driver/derive"
 	"duva/cluster/internal/origins/driver/postgres/catalog"
 	"duva/cluster/origin/pgwire"
 	"duva/config"
@@ -60,6 +59,10 @@ func countStars(l *driver.Line) int { return strings.Count(l.Settings.Pattern, "
 
 // Lookup implements driver.Source.
 func (m *monitor) Lookup(l *driver.Line, d *config.Dependency, rows [][][]byte) (_ [][][]byte, all bool, _ error) {
+	misreads := func(t catalog.Table) bool { return t.Name == d.Table && t.MayMisread(d.Columns) }
+	if slices.ContainsFunc(m.depended[l], misreads) || m.setPath(m.pathFor(l)) != nil {
+		return nil, true, m.broken
+	}
 	sql := catalog.LookupQuery(d.Query, countStars(l), driver.MostResults+1)
 	var statements queries
 	for i, row := range rows {
@@ -89,6 +92,7 @@ func (m *monitor) dependsFault(l *driver.Line, tables []catalog.Table) error {
 	if s.Depends == nil {
 		return nil
 	}
+	m.depended[l] = tables
 	if err := catalog.CheckDependencies(tables); err != nil {
 		return err
 	}
@@ -106,9 +110,6 @@ func (m *monitor) dependsFault(l *driver.Line, tables []catalog.Table) error {
 	}
 	if err = reads.Omission(tables); err == nil && reads.HasFormats() && s.FollowURL != "" {
 		err = m.compareFormats(l)
-	}
-	if err == nil && !slices.ContainsFunc(s.Depends, derive.IsAuto) {
-		_ = m.derive(l) // written dependencies are in force without their check
 	}
 	return err
 }

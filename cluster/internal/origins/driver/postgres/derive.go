@@ -18,7 +18,11 @@ import (
 // derivation has the dependencies of a line, and the schema for which they hold.
 type derivation struct {
 	*derive.Result
-	schema querytree.Schema
+	exact *derive.Result // the Result, unless fitTriggers has replaced that
+
+	path          string // the search_path
+	oids, calls   string // the arguments of querytree.VersionQuery
+	tables, procs string // the two parts of its result
 }
 
 // followed returns the tables of a line in the order of changes.Change.Source. That of the option table has no columns.
@@ -47,25 +51,29 @@ func (m *monitor) examineDepends(l *driver.Line) {
 	}
 }
 
-// deriveAuto calls derive if a line has "depends auto". It returns a text that changes with the schema.
-func (m *monitor) deriveAuto(l *driver.Line) (version string, err error) {
-	if !slices.ContainsFunc(l.Settings.Depends, derive.IsAuto) {
+// renew calls derive if a line has the option depends. It returns a text that changes with the functions of the query,
+// and for "depends auto" also with its relations.
+func (m *monitor) renew(l *driver.Line) (version string, err error) {
+	if l.Settings.Depends == nil {
 		return "", nil
 	}
-	if err = m.derive(l); err != nil {
+	err = m.derive(l)
+	d := m.derivations[l]
+	if !slices.ContainsFunc(l.Settings.Depends, derive.IsAuto) {
+		return d.procs, nil // written dependencies are in force without their check
+	}
+	if err != nil {
 		err = fmt.Errorf("depends auto: %w", err)
 	}
-	schema := m.derivations[l].schema
-	if err == nil && schema.Functions != "" {
-		version, err = m.text(querytree.FunctionsQuery, schema.Functions)
-	}
-	return schema.Version + version, err
+	return d.version(), err
 }
+
+func (d derivation) version() string { return d.tables + " " + d.procs }
 
 // derive renews the derivation of a line, unless the schema is still the same.
 func (m *monitor) derive(l *driver.Line) error {
-	if d, ok := m.derivations[l]; ok {
-		if version, err := m.text(querytree.VersionQuery, d.schema.OIDs); err != nil || version == d.schema.Version {
+	if d, ok := m.derivations[l]; ok && d.path == m.path {
+		if version, err := m.text(querytree.VersionQuery, d.oids, d.calls); err != nil || version == d.version() {
 			return err
 		}
 	}
@@ -83,45 +91,59 @@ func (m *monitor) derive(l *driver.Line) error {
 			written = append(written, derive.Written{Dependency: d})
 		}
 	}
-	get, schema, err := m.analyze(l.Settings.Get, countStars(l))
+	get, err := m.analyze(l.Settings.Get, countStars(l))
 	if err != nil {
 		return err
 	}
-	if schema.Secured && !m.hasRoleOfLoads(l) {
+	if get.schema.Secured && !m.hasRoleOfLoads(l) {
 		get.Unfollowed = append(get.Unfollowed, "policies, because its two URLs have different roles")
 	}
 	for i, w := range written {
 		if w.Query != "" && !auto {
-			lookup, _, _ := m.analyze(w.Query, len(w.Columns)) // dependsFault reports a query that fails
+			lookup, _ := m.analyze(w.Query, len(w.Columns)) // dependsFault reports a query that fails
 			written[i].Lookup = lookup.Query
 		}
 	}
-	m.derivations[l] = derivation{get.Resolve(&l.Settings, auto, written), schema}
+	result := get.Resolve(&l.Settings, auto, written)
+	m.derivations[l] = derivation{
+		Result: result, exact: result, path: m.path,
+		oids: get.schema.OIDs, calls: get.names.Calls, tables: get.schema.Version, procs: get.names.Version,
+	}
 	return m.broken
 }
 
-// hasRoleOfLoads reports whether the same policies apply to the monitor and to the loads of a line.
+// hasRoleOfLoads reports whether the same policies and rights apply to the monitor and to the loads of a line.
 func (m *monitor) hasRoleOfLoads(l *driver.Line) bool {
+	if l.Settings.FollowURL == "" {
+		return true
+	}
 	own := m.conn.db.target.User
 	loads, err := pgurl.Parse(l.Settings.URL, os.Getenv, own)
-	return l.Settings.FollowURL == "" || err == nil && loads.User == own
+	return err == nil && loads.User == own
+}
+
+// analysis is a derive.Analysis with the parts of the catalogue on which it rests.
+type analysis struct {
+	derive.Analysis
+	schema querytree.Schema
+	names  querytree.Names
 }
 
 // analyze asks the server for its form of a query.
-func (m *monitor) analyze(sql string, parameters int) (a derive.Analysis, schema querytree.Schema, err error) {
+func (m *monitor) analyze(sql string, parameters int) (a analysis, err error) {
 	rewrite := &pgwire.Query{SQL: querytree.Statement(sql, parameters), Args: make([]pgwire.Arg, parameters)}
 	describe := &pgwire.Query{SQL: querytree.SchemaQuery}
 	statements := queries{{SQL: querytree.Print}, rewrite, {SQL: querytree.EndPrint}, describe}
 	talk := &pgwire.Noticed{Talk: confined(statements)}
 	if err = cmp.Or(m.run(talk), statements.refusal()); err != nil {
-		return a, schema, err
+		return a, err
 	}
 	text, err := onlyValue(describe.Rows)
-	if err = cmp.Or(err, json.Unmarshal([]byte(text), &schema)); err != nil {
-		return a, schema, err
+	if err = cmp.Or(err, json.Unmarshal([]byte(text), &a.schema)); err != nil {
+		return a, err
 	}
 	tree := querytree.Parse(talk.Details)
-	names, err := ask[querytree.Names](m, querytree.NamesQuery, tree.OIDs()...)
-	schema.Functions = names.Functions
-	return tree.Analyze(&schema, &names), schema, err
+	a.names, err = ask[querytree.Names](m, querytree.NamesQuery, append(tree.OIDs(), a.schema.OIDs)...)
+	a.Analysis = tree.Analyze(&a.schema, &a.names)
+	return a, err
 }

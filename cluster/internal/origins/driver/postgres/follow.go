@@ -40,21 +40,34 @@ func (c *conn) Examine(l *driver.Line) error {
 // examineSource returns the reason why the server would not announce all changes of a line, or nil.
 func (c *conn) examineSource(l *driver.Line) error {
 	m := newMonitor(c)
+	fault := m.serverFault(l)
+	if fault == nil || !c.pooled { // behind a pooler, the search_path would pass to the application's transactions
+		fault = cmp.Or(fault, m.adoptPath(l))
+		defer m.setPath(m.ownPath) // for the next line, which also notices a failure
+	}
 	m.examineDepends(l)
+	if fault == nil {
+		fault = m.compareTables(l)
+	}
+	switch {
+	case fault != nil:
+	case l.Settings.FollowLog:
+		_, fault = m.publishedTables(l)
+	default:
+		fault = m.triggerFault(l)
+	}
+	return fault
+}
+
+// serverFault returns the reason why no changes can arrive in the way that a line wants, or nil.
+func (m *monitor) serverFault(l *driver.Line) error {
 	if !l.Settings.FollowLog {
-		if err := c.tryNotices(); err != nil {
-			return err
-		}
-		return m.triggerFault(l)
+		return m.conn.tryNotices()
 	}
 	if _, err := m.suitableServer(); err != nil {
 		return err
 	}
-	if err := c.tryStream(); err != nil {
-		return err
-	}
-	_, err := m.publishedTables(l)
-	return err
+	return m.conn.tryStream()
 }
 
 var errPooledNotices = errors.New("notices do not arrive, as behind PgBouncer in transaction mode; give the option follow a URL that leads to the database itself")

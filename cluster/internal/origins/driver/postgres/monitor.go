@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"duva/cluster/internal/origins/driver"
+	"duva/cluster/internal/origins/driver/postgres/catalog"
 	"duva/cluster/internal/origins/driver/postgres/pgoutput"
 	"duva/cluster/internal/outbound"
 	"duva/cluster/origin/pgwire"
@@ -31,6 +32,10 @@ type monitor struct {
 	inspections map[*driver.Line]inspection
 	views       map[*driver.Line]map[string]string // see catalog.Reads
 	derivations map[*driver.Line]derivation
+	depended    map[*driver.Line][]catalog.Table // those of the last dependsFault
+
+	path, ownPath string                  // the search_path now and at first; "": it has not been read
+	loaders       map[string]*loadSession // by the URLs of lines
 }
 
 // inspection is the last result of Inspect for a line.
@@ -43,6 +48,7 @@ func newMonitor(c *conn) *monitor {
 	return &monitor{
 		conn: c, names: map[string]string{}, derivations: map[*driver.Line]derivation{},
 		inspections: map[*driver.Line]inspection{}, views: map[*driver.Line]map[string]string{},
+		depended: map[*driver.Line][]catalog.Table{}, loaders: map[string]*loadSession{},
 	}
 }
 
@@ -109,7 +115,10 @@ func (m *monitor) statements(l *driver.Line) (*pgwire.Statements, error) {
 func (m *monitor) inspect(l *driver.Line, query string, diagnose func(*driver.Line) error) (driver.Status, error) {
 	before := m.inspections[l]
 	now := inspection{Status: driver.Status{Version: before.Version}}
-	now.fingerprint, now.Fault = m.deriveAuto(l)
+	pathFault := m.adoptPath(l)
+	derived, deriveFault := m.renew(l)
+	namesakes, err := m.namesakes(l)
+	now.fingerprint, now.Fault = m.path+derived+namesakes, cmp.Or(pathFault, deriveFault, err)
 	for _, d := range m.followed(l) {
 		text, err := m.text(query, d.Table)
 		now.fingerprint += text + " "
@@ -117,7 +126,7 @@ func (m *monitor) inspect(l *driver.Line, query string, diagnose func(*driver.Li
 	}
 	changed := before.Version == 0 || now.fingerprint != before.fingerprint || m.viewReplaced(l)
 	if now.Fault == nil && (changed || before.Fault != nil) {
-		now.Fault = diagnose(l)
+		now.Fault = cmp.Or(m.compareTables(l), diagnose(l))
 		changed = m.enforce(l) || changed
 	}
 	if changed || before.Fault != nil && now.Fault == nil {

@@ -27,7 +27,7 @@ func TestARefusedLookupConcernsAllKeys(t *testing.T) {
 }
 
 func TestTheVersionRisesWithEachNewFingerprint(t *testing.T) {
-	a := answers{}
+	a := answers{sessionQuery: "{}"}
 	m, l := newMonitor(scriptedConn(t, a)), &driver.Line{Settings: config.Origin{Table: "t"}}
 	var versions []uint64
 	for _, fingerprint := range []string{"a", "a", "b", "a"} {
@@ -44,11 +44,20 @@ func TestDependenciesAreDerivedAgainAfterAMigration(t *testing.T) {
 	m := newMonitor(scriptedConn(t, a))
 	l := &driver.Line{Settings: config.Origin{Depends: []config.Dependency{{Table: derive.Auto}}}}
 	for _, table := range []string{"old", "new"} {
-		a[querytree.VersionQuery] = table
+		a[querytree.VersionQuery] = table + " "
 		a[querytree.SchemaQuery] = fmt.Sprintf(`{"Version": %q, "Tables": [{"Name": %[1]q}]}`, table)
 		require.NoError(t, m.derive(l))
 		assert.Equal(t, []config.Dependency{{Table: table}}, m.followed(l))
 	}
+}
+
+func TestALookupRunsWithTheSearchPathOfItsLine(t *testing.T) {
+	m := newMonitor(scriptedConn(t, answers{"SELECT $1": "7"}))
+	m.loaders["url"] = &loadSession{session: session{Path: "acme", Reloaded: "once"}}
+	l := &driver.Line{Settings: config.Origin{URL: "url"}}
+	_, _, err := m.Lookup(l, &config.Dependency{Query: "SELECT $1"}, [][][]byte{{nil}})
+	require.NoError(t, err)
+	assert.Equal(t, "acme", m.path)
 }
 
 func TestAStreamEndsWhenCommitsWouldWaitForIt(t *testing.T) {

@@ -87,7 +87,7 @@ func (m *monitor) describe(l *driver.Line) (server catalog.Server, tables []cata
 
 // describeTables is describe without the server.
 func (m *monitor) describeTables(l *driver.Line) (tables []catalog.Table, err error) {
-	if _, err := m.deriveAuto(l); err != nil {
+	if _, err := m.renew(l); err != nil {
 		return nil, err
 	}
 	for _, d := range m.followed(l) {
@@ -124,12 +124,7 @@ func (m *monitor) publishedTables(l *driver.Line) (tables []catalog.Table, fault
 // compareFormats returns an error unless the sessions that load the keys of a line write them as this one does.
 func (m *monitor) compareFormats(l *driver.Line) error {
 	const query = "SELECT " + catalog.KeyFormats
-	loader, err := l.Dial()
-	if err != nil {
-		return err
-	}
-	defer loader.Close()
-	theirs, err := newMonitor(loader.(*conn)).text(query)
+	theirs, err := askLoader(l, func(loader *monitor) (string, error) { return loader.text(query) })
 	if err != nil {
 		return err
 	}

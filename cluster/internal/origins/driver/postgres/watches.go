@@ -37,6 +37,9 @@ func (m *monitor) watchSQL(l *driver.Line) (sql string, err error) {
 
 // watchFault is triggerFault for a line with dependencies.
 func (m *monitor) watchFault(l *driver.Line) error {
+	if err := m.fitTriggers(l); err != nil {
+		return err
+	}
 	tables, err := m.describeTables(l)
 	if err == nil {
 		err = m.dependsFault(l, tables)
@@ -51,6 +54,32 @@ func (m *monitor) watchFault(l *driver.Line) error {
 			return cmp.Or(err, fmt.Errorf("the table %s has no trigger for this line: see ORIGIN SQL", part))
 		}
 	}
+	return nil
+}
+
+// fitTriggers lets a table affect all keys for as long as it has only the trigger for that. So a line stays followed
+// when a new release or a migration makes its derived dependencies more exact.
+func (m *monitor) fitTriggers(l *driver.Line) error {
+	d, ok := m.derivations[l]
+	if !ok || !d.Derived {
+		return nil
+	}
+	fitted := *d.exact
+	fitted.Depends = slices.Clone(fitted.Depends)
+	for i, exact := range d.exact.Depends {
+		for _, choice := range []config.Dependency{exact, {Table: exact.Table}} {
+			lacking, err := m.text(pgtrigger.LackingQuery, choice.Table, watchOf(l, choice).Name(), "false")
+			if err != nil {
+				return err
+			}
+			if lacking == "" {
+				fitted.Depends[i] = choice
+				break
+			}
+		}
+	}
+	d.Result = &fitted
+	m.derivations[l] = d
 	return nil
 }
 

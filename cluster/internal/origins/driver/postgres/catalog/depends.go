@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -98,6 +99,15 @@ func (r *Reads) Omission(followed []Table) error {
 		return fmt.Errorf("the query also reads %s: add an option depends for each table", strings.Join(omitted, ", "))
 	}
 	return nil
+}
+
+// Paths returns the paths of the tables and views.
+func (r *Reads) Paths() []string {
+	paths := slices.Sorted(maps.Keys(r.Views))
+	for _, t := range r.Tables {
+		paths = append(paths, t.Path)
+	}
+	return paths
 }
 
 // Misfit returns an error unless the values of a dependency have the same text as the stars that they equal.

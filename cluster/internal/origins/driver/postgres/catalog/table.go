@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 const seeSetup = "see ORIGIN SQL"
@@ -13,6 +14,7 @@ const TableQuery = withTree + `,
 ours AS (SELECT * FROM pg_publication WHERE pubname = '` + Publication + `'),
 published AS MATERIALIZED (SELECT relid FROM ours, pg_get_publication_tables(pubname::text))
 SELECT json_build_object('Name', $1::text,
+'DateStyle', current_setting('DateStyle'), 'Rounded', current_setting('extra_float_digits')::int < 1,
 'Key', ARRAY(SELECT attname FROM pg_index, unnest(indkey::int2[]) WITH ORDINALITY k (number, place), pg_attribute
 	WHERE indrelid = to_regclass($1) AND indisprimary AND place <= indnkeyatts
 	AND attrelid = indrelid AND attnum = number ORDER BY place),
@@ -38,6 +40,9 @@ type Table struct {
 	Key     []string          // the columns of the primary key
 	Outputs map[string]string // for each column, the function that makes its text
 	Parts   []Part            // the table itself, and then its partitions or heirs; none: it does not exist
+
+	DateStyle string // of the session
+	Rounded   bool   // the session writes floats with too few digits
 
 	Watched []string // the columns from which the line makes keys; the caller sets them
 }
@@ -138,6 +143,24 @@ func (t *Table) Fault() error {
 // HasFormats reports whether the text of a watched column may depend on KeyFormats.
 func (t *Table) HasFormats() bool {
 	return slices.ContainsFunc(t.Watched, func(column string) bool { return hasFormats(t.Outputs[column]) })
+}
+
+// MayMisread reports whether the server may take its own text of one of some columns for another value. Outside the
+// style ISO it names zones, and IST is read as Israel also where it stands for India. It also reads the day and the
+// month in the order of DateStyle, although some styles write them in another.
+func (t *Table) MayMisread(columns []string) bool {
+	iso := strings.HasPrefix(t.DateStyle, "ISO")
+	ordered := []string{"SQL, DMY", "SQL, MDY", "Postgres, DMY", "Postgres, MDY", "German, DMY"}
+	return slices.ContainsFunc(columns, func(column string) bool {
+		switch output := t.Outputs[column]; output {
+		case "date_out", "timestamp_out":
+			return !iso && !slices.Contains(ordered, t.DateStyle)
+		case "timestamptz_out":
+			return !iso
+		default: // such as an array or a range, which may contain times or floats
+			return hasFormats(output) && (!iso || t.Rounded)
+		}
+	})
 }
 
 func hasFormats(output string) bool {

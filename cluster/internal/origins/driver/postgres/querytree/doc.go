@@ -8,6 +8,8 @@
 // The caller runs [Statement] and [SchemaQuery] in one transaction, passes the notice to [Parse], runs [NamesQuery],
 // and calls [Tree.Analyze]. [VersionQuery] tells when to do so again.
 //
-// The format is not documented. So an unknown expression proves no equality, and a query with an unknown clause is
-// opaque. The server also writes the tree to its log.
+// The format is not documented, so only known parts count as harmless. The tables come from a second source, the locks
+// of the statement. All of them affect all keys if the tree has an unknown node or clause, or a use of a table that the
+// translation has not reached. A relation without a lock, and a function that may read tables, are reported as
+// unfollowed. The server also writes the tree to its log.
 package querytree

@@ -2,24 +2,37 @@ package querytree
 
 import (
 	"slices"
+	"strings"
 
 	"duva/cluster/internal/origins/driver/derive"
 )
 
-// The numbers of RTEKind, JoinType, SubLinkType and ParamKind in PostgreSQL's sources.
+// The numbers of RTEKind, JoinType, SubLinkType, ParamKind and NullTestType in PostgreSQL's sources.
 const (
 	relationEntry, subqueryEntry, withEntry = 0, 1, 6
 	innerJoin, leftJoin, rightJoin          = 0, 1, 3
 	existsLink, anyLink, scalarLink         = 0, 2, 4
 	externalParameter, linkParameter        = 0, 2
+	isNotNull                               = 1
+	lastEntry                               = 9 // that of groups, in PostgreSQL 18
 )
 
 // The fields of a query that have nodes or lists.
 var (
 	sourceFields     = []string{"cteList", "rtable", "jointree", "setOperations"}
 	expressionFields = []string{"targetList", "groupClause", "havingQual", "windowClause", "distinctClause",
-		"sortClause", "limitOffset", "limitCount", "rowMarks", "constraintDeps", "rteperminfos"}
+		"sortClause", "limitOffset", "limitCount", "rowMarks", "constraintDeps", "rteperminfos", "groupingSets"}
 )
+
+// knownNodes are the types of nodes that read data only through their children, and through the functions and relations
+// in Tree.OIDs. They are written without the suffix EXPR, which depends on the server's version.
+var knownNodes = strings.Fields(`QUERY RTE RANGETBLENTRY RTEPERMISSIONINFO ALIAS RANGETBLREF RANGETBLFUNCTION FROM JOIN
+	TARGETENTRY COMMONTABLE CTESEARCHCLAUSE CTECYCLECLAUSE SETOPERATIONSTMT SORTGROUPCLAUSE GROUPINGSET WINDOWCLAUSE
+	ROWMARKCLAUSE TABLEFUNC TABLESAMPLECLAUSE VAR CONST PARAM AGGREF GROUPINGFUNC WINDOWFUNC SUBSCRIPTINGREF FUNC
+	NAMEDARG OP DISTINCT NULLIF SCALARARRAYOP BOOL SUBLINK FIELDSELECT RELABELTYPE COERCEVIAIO ARRAYCOERCE
+	CONVERTROWTYPE COLLATE CASE WHEN CASEWHEN CASETEST ARRAY ROW ROWCOMPARE COALESCE MINMAX SQLVALUEFUNCTION XML
+	NULLTEST BOOLEANTEST COERCETODOMAIN COERCETODOMAINVALUE JSON JSONFORMAT JSONRETURNING JSONVALUE JSONCONSTRUCTOR
+	JSONISPREDICATE JSONBEHAVIOR JSONTABLEPATH JSONTABLEPATHSCAN JSONTABLESIBLINGJOIN`)
 
 // translation is the work on one tree.
 type translation struct {
@@ -28,6 +41,7 @@ type translation struct {
 	entries int // of range tables, so far
 	depth   int // of the calls of column
 	failed  bool
+	reached map[*value]bool // the entries of range tables so far, each by the address of its first field
 }
 
 // scope is one level of a query.
@@ -40,9 +54,9 @@ type scope struct {
 
 // Analyze translates the tree.
 func (t Tree) Analyze(schema *Schema, names *Names) derive.Analysis {
-	top := &scope{translation: &translation{Schema: schema, Names: names}}
+	top := &scope{translation: &translation{Schema: schema, Names: names, reached: map[*value]bool{}}}
 	a := derive.Analysis{Query: top.subquery(t.query), Unfollowed: names.Unfollowed}
-	if top.failed {
+	if top.failed || top.overlooks(t.query) {
 		a.Query, a.Illegible = derive.Opaque(), errIllegible
 	}
 	if t.query.items == nil {
@@ -52,6 +66,24 @@ func (t Tree) Analyze(schema *Schema, names *Names) derive.Analysis {
 		a.Tables = append(a.Tables, table.Name)
 	}
 	return a
+}
+
+// overlooks reports whether a part of the tree has an unknown node, or a use of a table that has no scan.
+func (t *translation) overlooks(v value) bool {
+	switch {
+	case v.items == nil || v.word("cterefcount") == "0": // the server does not run a WITH query without a use
+		return false
+	case v.text != "" && !slices.Contains(knownNodes, strings.TrimSuffix(v.text, "EXPR")),
+		v.number("rtekind") > lastEntry,
+		v.number("rtekind") == relationEntry && t.table(v) >= 0 && !t.reached[&v.items[0]]:
+		return true
+	}
+	return slices.ContainsFunc(v.items, t.overlooks)
+}
+
+// table returns the index of the table in an entry of a range table, or -1.
+func (t *translation) table(entry value) int {
+	return slices.IndexFunc(t.Tables, func(table Table) bool { return table.OID == entry.word("relid") })
 }
 
 func (t *translation) fail() derive.Query {
@@ -79,8 +111,11 @@ func (s *scope) subquery(v value) derive.Query {
 	unknown := func(clause value) bool {
 		return clause.items != nil && !slices.Contains(slices.Concat(sourceFields, expressionFields), clause.name)
 	}
+	if slices.ContainsFunc(v.items, unknown) {
+		return s.fail()
+	}
 	// An aggregate without groups has a row even if its tables have none, and so have grouping sets.
-	if v.has("hasAggs", "havingQual") && !v.has("groupClause") || slices.ContainsFunc(v.items, unknown) {
+	if v.has("hasAggs", "havingQual") && !v.has("groupClause") || v.has("groupingSets") {
 		q = derive.Opaque(q.Node)
 	}
 	q.Sealed = v.has("limitCount", "limitOffset", "hasDistinctOn", "hasWindowFuncs")
@@ -136,10 +171,11 @@ func (s *scope) source(number int) derive.Query {
 	if s.entries++; s.entries > derive.MostScans || entry.number("rtekind") < 0 {
 		return s.fail()
 	}
+	s.reached[&entry.items[0]] = true
 	q := derive.Opaque()
 	switch entry.number("rtekind") {
 	case relationEntry:
-		if i := slices.IndexFunc(s.Tables, func(t Table) bool { return t.OID == entry.word("relid") }); i >= 0 {
+		if i := s.table(entry); i >= 0 {
 			q = derive.OfTable(s.Tables[i].Name, s.Tables[i].Columns)
 		}
 		q.Sealed = entry.has("tablesample")
@@ -195,6 +231,9 @@ func (s *scope) addCondition(n *derive.Node, v value) { s.addTest(n, v, derive.Q
 // addTest is addCondition for an expression that may refer to the result of the subquery behind IN.
 func (s *scope) addTest(n *derive.Node, v value, in derive.Query) {
 	args, link := v.field("args"), v.number("subLinkType")
+	for _, operand := range s.strictOperands(v) {
+		n.RejectNull(s.term(operand, in))
+	}
 	switch {
 	case v.text == "BOOLEXPR" && v.word("boolop") == "and":
 		for _, arg := range args.items {
@@ -212,6 +251,17 @@ func (s *scope) addTest(n *derive.Node, v value, in derive.Query) {
 		return
 	}
 	s.addSubqueries(n, v)
+}
+
+// strictOperands returns expressions that are not NULL if a condition is true.
+func (s *scope) strictOperands(v value) []value {
+	switch {
+	case v.text == "OPEXPR" && slices.Contains(s.Strict, v.word("opfuncid")):
+		return v.field("args").items
+	case v.text == "NULLTEST" && v.number("nulltesttype") == isNotNull:
+		return []value{v.field("arg")}
+	}
+	return []value{v}
 }
 
 // operand translates one side of an equality, and adds its subqueries to a node.

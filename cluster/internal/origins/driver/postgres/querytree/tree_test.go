@@ -36,6 +36,18 @@ func TestAnUnknownOrIncompleteTreeAffectsAllKeys(t *testing.T) {
 	}
 }
 
+func TestAnUnknownPartOfATreeAffectsAllKeys(t *testing.T) {
+	for _, tt := range []struct{ known, unknown string }{
+		{":hasAggs false", ":targetList ({TARGETENTRY :expr {NEWEXPR :arg 1}})"},
+		{":hasAggs false", ":newClause ({SORTGROUPCLAUSE :eqop 96})"},
+		{":relid 16384}", ":relid 16384} {RANGETBLENTRY :rtekind 0 :relid 16384}"},
+		{":relid 16384}", ":relid 16384} {RANGETBLENTRY :rtekind 99}"},
+	} {
+		tree := strings.Replace(example, tt.known, tt.unknown, 1)
+		assert.Equal(t, []config.Dependency{{Table: "t"}}, dependencies(tree), tt.unknown)
+	}
+}
+
 func FuzzNoTableIsLost(f *testing.F) {
 	f.Add(example)
 	f.Fuzz(func(t *testing.T, detail string) { assert.NotEmpty(t, dependencies(detail)) })
