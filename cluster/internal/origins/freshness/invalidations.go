@@ -26,9 +26,11 @@ var reasons = [Reasons]struct{ name, cause string }{
 	Connect: {"connect", "the connection for the changes is lost and restored"},
 	Schema:  {"schema", "the schema of a table changes"},
 	Unkeyed: {"unkeyed", "the database reports changes without their keys, as for TRUNCATE, a table in depends " +
-		"without columns, a logged statement, or a column that the replica identity or the row image lacks"},
-	Overflow:  {"overflow", "more than 65,536 rows or 16 MB of keys change at once"},
-	Lookup:    {"lookup", "a query of depends fails, takes a second, or concerns over 10,000 rows"},
+		"without columns, a logged statement, or a column that the replica identity or the row image lacks; " +
+		"after you add a new partition in PostgreSQL, run the statements of ORIGIN SQL again"},
+	Overflow: {"overflow", "more than 65,536 rows or 16 MB of keys change at once"},
+	Lookup: {"lookup", "a query of depends fails, takes a second, or concerns over 10,000 rows, " +
+		"or PostgreSQL may misread its parameter under this DateStyle or extra_float_digits"},
 	Recursion: {"recursion", "the rows of a recursive query keep changing during ORIGIN SYNC"},
 	Spelling:  {"spelling", "the keys that the collation takes for equal are too many, or unknown"},
 	Late:      {name: "lag"},

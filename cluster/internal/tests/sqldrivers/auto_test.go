@@ -56,6 +56,9 @@ var shopQueries = []struct{ whole, sql string }{
 		SELECT product FROM latest JOIN item ON ord = latest.id`},
 	{"", "SELECT count(*) FROM item JOIN review USING (product) WHERE ord = $1"},
 	{"", "SELECT state FROM orders o LEFT JOIN customer c ON c.id = o.customer WHERE o.id = $1"},
+	{"", "SELECT state FROM orders o LEFT JOIN customer c ON c.id = o.customer WHERE c.id = $1"},
+	{"", `SELECT product FROM item i LEFT JOIN orders o ON o.id = i.ord LEFT JOIN customer c ON c.id = o.customer
+		WHERE c.referrer = $1`},
 	{"", "SELECT price FROM item i JOIN product p ON p.id = i.product WHERE ord = $1 AND p.id = $2"},
 	{"", `SELECT count(*) + (SELECT count(*) FROM review WHERE customer = $1) AS n FROM orders WHERE customer = $1
 		AND state BETWEEN 1 AND 3`},
@@ -219,6 +222,40 @@ func dependenciesAreDerivedAgain(t *testing.T, db *database) {
 			d.expect("GET n:7", way+column)
 		}
 	}
+}
+
+func aWideIDInvalidatesOnlyItsKeys(t *testing.T, db *database) {
+	db.sql(strings.Replace(castTables, "id int", "id "+db.dialect("bigint", "bigint unsigned"), 1))
+	d := follow(db, "depends auto get", castQuery)
+	d.expect("GET n:7", "Ada")
+	db.sql("INSERT INTO actor VALUES (3000000000, 'Cy'), (" + db.dialect("-9", "18") + "000000000000000000, 'Di')")
+	d.expect("ORIGIN SYNC 30000", "OK")
+	d.expect("KEYS *", "n:7")
+	db.sql("UPDATE actor SET name = 'Eve'")
+	d.expect("ORIGIN SYNC 30000", "OK")
+	d.expect("GET n:7", "Eve")
+}
+
+func theFindingNamesTheCureForANewPartition(t *testing.T, db *database) {
+	if db.product != postgres {
+		t.Skip("only PostgreSQL has a replica identity for each partition")
+	}
+	db.sql("CREATE TABLE part (id int PRIMARY KEY, film int) PARTITION BY LIST (id)")
+	d := follow(db, "depends auto get", "SELECT id FROM part WHERE film = $1")
+	db.sql("CREATE TABLE late PARTITION OF part DEFAULT; INSERT INTO part VALUES (1, 1)")
+	update := func() (invalidations float64) {
+		d.expect("ORIGIN SYNC 30000", "OK")
+		db.sql("UPDATE part SET film = film + 1")
+		d.expect("ORIGIN SYNC 30000", "OK")
+		return d.info("invalidated_unkeyed=")
+	}
+	for range 5 {
+		update()
+	}
+	d.await("HEALTH FINDINGS", "origin-invalidated")
+	d.expectMatch("HEALTH FINDINGS", "new partition.* ORIGIN SQL again")
+	db.sql(d.do("ORIGIN", "SQL", "n:*"))
+	assert.EqualValues(t, 5, update())
 }
 
 // check returns the output of --check, without MySQL's quotes.

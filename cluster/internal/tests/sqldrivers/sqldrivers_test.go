@@ -37,6 +37,8 @@ var clauses = []struct {
 	{"DerivedKeysAreExact", derivedKeysAreExact},
 	{"UnprovenTablesInvalidateAllKeys", unprovenTablesInvalidateAllKeys},
 	{"DependenciesAreDerivedAgain", dependenciesAreDerivedAgain},
+	{"AWideIDInvalidatesOnlyItsKeys", aWideIDInvalidatesOnlyItsKeys},
+	{"TheFindingNamesTheCureForANewPartition", theFindingNamesTheCureForANewPartition},
 	{"WrongDependenciesAreReported", wrongDependenciesAreReported},
 	{"FunctionsAreReportedAndAutoMayBeATable", functionsAreReportedAndAutoMayBeATable},
 	{"SyncLeavesNoOldRead", syncLeavesNoOldRead},
