@@ -228,6 +228,8 @@ var rooms = []room{
 		may: []string{"cluster/origin", "config", "resp"}},
 	{dir: "cluster/internal/sentinel", core: true, why: "the commands of the sentinel-port; its sockets are in netio",
 		may: []string{"cache", "cluster/view", "resp"}},
+	{dir: "cluster/internal/setup", why: "--init: plans and writes the files of a deployment; starts no server",
+		may: []string{"config", "persist/vfs"}},
 	{dir: "cluster/internal/storage/backup", core: true, pure: true,
 		why: "which backups are due, kept and restored; opens no file"},
 	{dir: "cluster/internal/storage/backup/restore",
