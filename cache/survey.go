@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"duva/cache/internal/module"
+	"duva/cache/internal/streams"
 	"duva/resp"
 )
 
@@ -50,11 +51,12 @@ func (s *survey) add(key []byte, it item) (work int) {
 	work = 1
 	if it.hasElements() {
 		v := it.container()
-		elements = int64(v.Len())
-		if it.kind() == kindExpiringHash {
+		work += v.Len() >> 12 // it.memory visits each leaf
+		if it.kind() == KindStream {
+			elements = streams.Entries(&v)
+		} else {
 			elements = int64(it.row().len(&v))
 		}
-		work += int(elements >> 12) // it.memory visits each leaf
 		s.longest.add(key, it, elements, size, elements)
 	}
 	s.all.add(size, elements)

@@ -33,6 +33,12 @@ func Each(v *types.Container, rank, n int, visit func(*rdb.Element) bool) {
 // Load adds such an element, and reports whether it is valid.
 func Load(v *types.Container, _ rdb.Type, e *rdb.Element) bool { return stream.Load(v, nil, e) }
 
+// Entries returns the number of entries, as XLEN does.
+func Entries(v *types.Container) int64 {
+	st, _ := stream.Open(v, nil)
+	return st.Length
+}
+
 // Texts visits the id and the fields of each entry. The digest of Redis contains nothing else.
 func Texts(v *types.Container, visit func([]byte)) {
 	eachField(v, func(id stream.ID) {
