@@ -87,6 +87,23 @@ groups:
           summary: "{{ or $labels.cluster $labels.service $labels.job }}: {{ $labels.instance }} replies {{ $labels.err }} to clients"
           description: "OOM: maxmemory is reached. MISCONF: the disk is full, or the last dump failed. CLUSTERDOWN and UNKNOWN: a majority of nodes is missing. NOREPLICAS: min-replicas-to-write is set."
 
+      # The range is much shorter than the wait, so that a failover raises no alert. A server with hardly any requests raises none
+      # either. Choose a lower limit than 0.1 s if your applications need it, or a higher one for a slow origin.
+      - alert: DuvaSlowRequests
+        expr: |
+          histogram_quantile(0.99, rate(duva_request_duration_seconds_bucket[2m])) > 0.1
+          and rate(duva_request_duration_seconds_count[2m]) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ or $labels.cluster $labels.service $labels.job }}: {{ $labels.instance }} needs {{ humanizeDuration $value }} or more for 1 % of its requests"
+          description: >-
+            {{ $times := printf "rate(duva_request_seconds_total{job=%q,cluster=%q,namespace=%q,service=%q,instance=%q}[2m])"
+            $labels.job $labels.cluster $labels.namespace $labels.service $labels.instance -}}
+            The causes of their time are:{{ range printf "sort_desc(%s / scalar(sum(%s)) > 0.01)" $times $times | query }}
+            {{ .Labels.cause }} {{ humanizePercentage .Value }}.{{ end }}
+            The page Monitoring of the manual explains them.
+
       - alert: DuvaDumpFailed
         expr: redis_rdb_last_bgsave_status == 0
         labels: {severity: critical}

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"time"
+
 	"duva/cache"
 	"duva/cluster/replica"
 	"duva/raft"
@@ -92,4 +94,13 @@ func (l *logs) sync(done func(synced bool)) {
 		return
 	}
 	done(false)
+}
+
+// SyncTime returns the time that the syncs of the log have taken since the start. The node learns from it which part of
+// a write's time is that of the disk. Any goroutine may call it.
+func (p memberPort) SyncTime() (took time.Duration) {
+	if host := p.logs.host.Load(); host != nil {
+		_, took = host.Syncs()
+	}
+	return took
 }

@@ -23,6 +23,7 @@ func (n *Node) runInternalCommand(command []string, done func(error)) {
 	n.sys.After(0, func() {
 		o := &internalClient{client: n.Connect("self:0", "self:0"), done: done}
 		o.client.sess.Entrust(command)
+		o.client.timer.off = true
 		o.client.Open()
 		o.start()
 	})

@@ -64,8 +64,8 @@
 //	                  through its rounds; search_indexes.go has the definitions; search_cursors.go; search_expiry.go
 //	                  drops TEMPORARY indexes
 //	origins           origins.go connects package origins
-//	INFO and metrics  info.go; info_reports.go answers while a shard is busy; stats.go has CONFIG RESETSTAT;
-//	                  metrics.go has Prometheus and readiness
+//	INFO and metrics  info.go; info_reports.go answers while a shard is busy; stats.go times requests, and has
+//	                  CONFIG RESETSTAT; metrics.go has Prometheus and readiness
 //	HEALTH            health.go; samples.go collects the facts for findings; notes.go has HEALTH EVENTS
 //	diagnosis         slowlog.go has SLOWLOG and COMMANDLOG; latency.go; hotkeys.go; monitor.go; debug.go; populate.go
 //	                  has DEBUG POPULATE

@@ -2,6 +2,7 @@ package node
 
 import (
 	"math"
+	"slices"
 	"strings"
 
 	"duva/cache"
@@ -48,10 +49,11 @@ func healthSamples(a *nodeActor, _ *Client, call *cache.Call) {
 		}
 		count = min(n, count)
 	}
-	rows := a.watched.history.Seconds(int(count))
+	rows, requests := a.watched.history.Seconds(int(count)), a.requests.history.Seconds(int(count))
 	if step == 60 {
 		var age int
 		rows, age = a.watched.history.Minutes(int(count))
+		requests, _ = a.requests.history.Minutes(int(count))
 		ended -= int64(age) * 1000
 	}
 	r := call.Reply
@@ -61,13 +63,20 @@ func healthSamples(a *nodeActor, _ *Client, call *cache.Call) {
 	r.BulkString("step")
 	r.Int(step)
 	r.BulkString("names")
-	handler.AppendList(r, findings.Names[:])
+	names := slices.Clone(findings.Names[:])
+	for _, f := range requestFigures {
+		names = append(names, f.name)
+	}
+	handler.AppendList(r, names)
 	r.BulkString("rows")
 	r.Array(len(rows))
 	for i := range rows {
-		r.Array(len(rows[i]))
+		r.Array(len(names))
 		for _, n := range rows[i] {
 			r.Int(int64(math.Round(float64(n))))
+		}
+		for _, f := range requestFigures {
+			r.Int(int64(math.Round(float64(requests[i][f.column]))))
 		}
 	}
 }

@@ -273,6 +273,7 @@ func (c *Client) EmitPushed(out *resp.Reply) (reason string) {
 		in.answered, c.answered = false, true
 		if in.again != nil {
 			c.sess.Repeat(in.again.args, in.again.silent)
+			c.timer.Answer(-1) // its first round has counted it
 			in.again = nil
 		}
 	}

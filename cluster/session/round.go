@@ -171,6 +171,21 @@ func (r *Round) Calls() int {
 	return len(r.calls)
 }
 
+// Requests returns the number of the client's commands that the round answers. Those that a transaction has queued have
+// had their replies before.
+func (r *Round) Requests() int {
+	if r.exec.on {
+		return r.exec.header + 1
+	}
+	n := r.Calls()
+	for i := 0; r.txns.on && i < len(r.calls); i++ {
+		if r.continuesExec(i) {
+			n--
+		}
+	}
+	return n
+}
+
 // FinishWalk appends the reply of a walk that is done.
 func (r *Round) FinishWalk() {
 	r.walk.Finish()

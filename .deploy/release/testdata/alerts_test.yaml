@@ -172,3 +172,53 @@ tests:
           - {labels: '{alertname="DuvaAllDown",namespace="shop"}', value: 1}
           - {labels: '{alertname="DuvaAllDown",namespace="blog"}', value: 1}
           - {labels: '{alertname="DuvaDown",namespace="shop"}', value: 1}
+
+  - name: requests are slow for long at one server, after a failover at another, and rare at a third
+    interval: 30s
+    input_series:
+      - series: 'duva_request_duration_seconds_bucket{job="duva",instance="slow",le="0.067108864"}'
+        values: 0+2700x30
+      - series: 'duva_request_duration_seconds_bucket{job="duva",instance="slow",le="0.268435456"}'
+        values: 0+3000x30
+      - series: 'duva_request_duration_seconds_bucket{job="duva",instance="slow",le="+Inf"}'
+        values: 0+3000x30
+      - series: 'duva_request_duration_seconds_count{job="duva",instance="slow"}'
+        values: 0+3000x30
+      - series: 'duva_request_duration_seconds_bucket{job="duva",instance="failover",le="0.067108864"}'
+        values: 0+3000x5 15000+3000x24
+      - series: 'duva_request_duration_seconds_bucket{job="duva",instance="failover",le="0.268435456"}'
+        values: 0+3000x30
+      - series: 'duva_request_duration_seconds_bucket{job="duva",instance="failover",le="+Inf"}'
+        values: 0+3000x30
+      - series: 'duva_request_duration_seconds_count{job="duva",instance="failover"}'
+        values: 0+3000x30
+      - series: 'duva_request_duration_seconds_bucket{job="duva",instance="idle",le="0.067108864"}'
+        values: 0+0x30
+      - series: 'duva_request_duration_seconds_bucket{job="duva",instance="idle",le="0.268435456"}'
+        values: 0+3x30
+      - series: 'duva_request_duration_seconds_bucket{job="duva",instance="idle",le="+Inf"}'
+        values: 0+3x30
+      - series: 'duva_request_duration_seconds_count{job="duva",instance="idle"}'
+        values: 0+3x30
+      - series: 'duva_request_seconds_total{job="duva",instance="slow",cause="disk"}'
+        values: 0+10x30
+      - series: 'duva_request_seconds_total{job="duva",instance="slow",cause="majority"}'
+        values: 0+30x30
+      - series: 'duva_request_seconds_total{job="duva",instance="slow",cause="origin"}'
+        values: 0+0x30
+      - series: 'duva_request_seconds_total{job="duva",instance="failover",cause="origin"}'
+        values: 0+99x30
+    promql_expr_test:
+      - expr: *paging
+        eval_time: 14m
+        exp_samples: []
+    alert_rule_test:
+      - alertname: DuvaSlowRequests
+        eval_time: 9m
+      - alertname: DuvaSlowRequests
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: duva, instance: slow}
+            exp_annotations:
+              summary: "duva: slow needs 248.3ms or more for 1 % of its requests"
+              description: "The causes of their time are: majority 75%. disk 25%. The page Monitoring of the manual explains them."

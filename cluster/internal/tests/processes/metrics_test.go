@@ -56,7 +56,43 @@ func TestProcessesShowSyncsAndLatencyInMetrics(t *testing.T) {
 		assert.Equal(t, 20.0, s.scraped(0, latency+"_count"))
 		assert.Equal(t, 20.0, s.scraped(0, latency+`_bucket{le="+Inf"}`))
 		assert.Positive(t, s.scraped(0, "duva_disk_free_bytes"))
+		assert.Equal(t, 20.0, s.scraped(0, "duva_request_duration_seconds_count"))
+		assert.Positive(t, s.scraped(0, `duva_request_seconds_total{cause="disk"}`))
 		s.order(s.addresses[0], "CONFIG", "SET", "latency-tracking", "no")
 		assert.NotContains(t, string(s.get(0, "/metrics")), latency)
+	}
+}
+
+func TestProcessesTimeAForwardedRequestOnce(t *testing.T) {
+	t.Parallel()
+	s := startServers(t, 3)
+	s.order(s.addresses[0], "CONFIG", "SET", "redirect", "forward")
+	sum := func(name string) (sum float64) {
+		for i := range s.addresses {
+			sum += s.scraped(i, name)
+		}
+		return sum
+	}
+	c, before := proctest.Connect(t, "tcp", s.addresses[0]), sum("duva_request_duration_seconds_count")
+	var commands [][]string
+	for i := range 30 {
+		key := strconv.Itoa(i)
+		commands = append(commands, []string{"SET", key, "v"}, []string{"MGET", key, "a", "b"}, []string{"MULTI"}, []string{"DEL", key}, []string{"EXEC"})
+	}
+	for i := range 30 {
+		commands = append(commands, []string{"GET", strconv.Itoa(i)})
+	}
+	require.NoError(t, c.Send(commands...))
+	for range commands {
+		_, err := c.Receive()
+		require.NoError(t, err)
+	}
+	for _, command := range commands {
+		_, err := c.Do(command...)
+		require.NoError(t, err)
+	}
+	assert.EqualValues(t, 2*len(commands), sum("duva_request_duration_seconds_count")-before)
+	for _, cause := range []string{"disk", "majority", "leader"} {
+		assert.Positive(t, s.scraped(0, `duva_request_seconds_total{cause="`+cause+`"}`), cause)
 	}
 }
