@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"log/slog"
 	"math"
 	"net/http"
 	"strconv"
@@ -29,6 +30,7 @@ func (h *Handler) api(m *http.ServeMux) {
 	for pattern, f := range map[string]http.HandlerFunc{
 		"POST /api/login": h.login, "POST /api/logout": h.logout, "POST /api/unlock": h.authenticate(h.unlock), "POST /api/lock": h.lock,
 		"POST /api/run": h.authenticate(h.run), "POST /api/look": h.authenticate(h.fanOut), "POST /api/edit": h.authenticate(h.edit),
+		"POST /api/copy": h.authenticate(h.copyKey), "POST /api/delete": h.authenticate(h.deleteKeys),
 		"PUT /api/restore": h.authenticate(audited(h.restore)),
 	} {
 		m.Handle(pattern, protection.Handler(f))
@@ -183,14 +185,8 @@ func (h *Handler) runOne(ctx context.Context, v *localClient, to asker, command 
 	if v.node.Converses(args) {
 		return failure("ERR this command needs a connection of its own, for example that of redis-cli")
 	}
-	if change := v.node.Changes(args); change != "" {
-		switch {
-		case v.left == 0:
-			return failure("LOCKED the console is read-only until changes are allowed")
-		case ruinous[change] && !v.confirmed:
-			return failure("CONFIRM this command needs the name of the server, as in the address of the console")
-		}
-		h.log.Info("command of an operator", "user", v.user, "address", v.remote, "command", change)
+	if refusal := h.permit(v, args); refusal != "" {
+		return failure(refusal)
 	}
 	reply, size, err := to.ask(ctx, *left, args...)
 	switch {
@@ -205,6 +201,22 @@ func (h *Handler) runOne(ctx context.Context, v *localClient, to asker, command 
 		return failure("ERR " + err.Error())
 	}
 	return shown(value)
+}
+
+// permit returns the error for a change that the user has not allowed or confirmed. It logs other changes, with some
+// further attributes.
+func (h *Handler) permit(v *localClient, args [][]byte, more ...slog.Attr) (refusal string) {
+	switch change := v.node.Changes(args); {
+	case change == "":
+	case v.left == 0:
+		return "LOCKED the console is read-only until changes are allowed"
+	case ruinous[change] && !v.confirmed:
+		return "CONFIRM this command needs the name of the server, as in the address of the console"
+	default:
+		all := []slog.Attr{slog.String("user", v.user), slog.String("address", v.remote), slog.String("command", change)}
+		h.log.LogAttrs(context.Background(), slog.LevelInfo, "command of an operator", append(all, more...)...)
+	}
+	return ""
 }
 
 // readJSON reads the request's body, or answers it.

@@ -65,6 +65,7 @@ func (h *Handler) describe(header http.Header, v *localClient) {
 	header.Set("Duva-Version", node.Version)
 	if h.backend.HasPeers() { // also if the user may not list the other nodes
 		header.Set("Duva-Cluster", "yes")
+		header.Set("Duva-Sharded", strconv.FormatBool(!h.node.Replicated()))
 	}
 	if v.user != "" {
 		header.Set("Duva-User", url.PathEscape(v.user))
@@ -78,10 +79,15 @@ func (v *localClient) close() { v.client.Close() }
 // ask runs a command and returns the reply, in RESP3 after HELLO 3. If the reply has more than most bytes, ask returns only its size.
 // After an error, which is never a reply of the node, the localClient can only be closed.
 func (v *localClient) ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error) {
+	return v.exchange(ctx, most, resp.AppendCommand(nil, args...))
+}
+
+// exchange is ask for a pipeline. If a command ends the connection, the later replies are missing.
+func (v *localClient) exchange(ctx context.Context, most int, commands []byte) (reply []byte, size int, err error) {
 	if v.lost != nil {
 		return nil, 0, v.lost
 	}
-	v.client.Feed(resp.AppendCommand(nil, args...))
+	v.client.Feed(commands)
 	take := func() {
 		if size += v.out.Len(); size <= most {
 			reply = v.out.AppendTo(reply)

@@ -10,6 +10,8 @@
 //	POST /api/run     {"db": 0, "commands": [["GET", "k"]]}    [{"reply": "v", "us": 35}]
 //	POST /api/edit    {"key": "k", "expect": [{"command": ["GET", "k"], "reply": "v"}], "commands": [["SET", "k", "w", "KEEPTTL"]]}
 //	                                                           {}, {"unmet": 0} or {"error": "..."}; see edit
+//	POST /api/copy    {"key": "k", "to": "l", "rename": true}  {} or {"error": "..."}; see keyCopy
+//	POST /api/delete  {"keys": ["k", "l"]}                     {"deleted": 1, "failed": 1, "error": "..."}
 //
 // A request runs its commands as a client of its own, with the rights of its user. In a cluster, all nodes answer for all keys.
 // Requests with Basic authentication need neither login nor unlock:

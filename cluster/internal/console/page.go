@@ -25,7 +25,7 @@ var pageFiles = map[string][]string{
 	"GET /{$}":         {"index.html"},
 	"GET /console.css": {"console.css"},
 	"GET /console.js": {"console.js", "nodes.js", "charts.js", "curve.js", "overview.js", "keys.js", "value.js",
-		"edit.js", "documents.js", "indexes.js", "clients.js", "shell.js", "views.js"},
+		"edit.js", "manage.js", "documents.js", "indexes.js", "clients.js", "shell.js", "views.js"},
 }
 
 // console serves the page. Its files are public; only the API knows anything about the server.

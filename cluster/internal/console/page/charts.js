@@ -2,18 +2,20 @@
 
 // A span is the time that the charts cover. A slot is the number of a second or of a minute since 1970.
 const spans = {SECONDS: {title: '15 min', step: 1000, kept: 900}, MINUTES: {title: '24 h', step: 60000, kept: 1440}};
-const recorded = ['calls', 'errors', 'hits', 'misses', 'p50_usec', 'p99_usec', 'longest_usec', 'memory_bytes', 'keys', 'clients', 'blocked_clients'];
+const causes = ['disk', 'majority', 'leader', 'origin', 'other'], timeOf = cause => `request_${cause}_usec`;
+const recorded = ['requests', 'request_p50_usec', 'request_p99_usec', 'request_longest_usec', ...causes.map(timeOf), 'errors', 'hits', 'misses', 'memory_bytes', 'keys', 'clients', 'blocked_clients'];
+const formerly = {requests: 'calls', request_p50_usec: 'p50_usec', request_p99_usec: 'p99_usec', request_longest_usec: 'longest_usec'}; // for nodes of release 0.5.0
 let span = 'SECONDS';
 
 // pasts has the samples of each node by its name: {shift, SECONDS: {slot: figures}, MINUTES: {slot: figures}}. A node loses its own samples
 // when it dies, so the page keeps them until they leave the span, also through a reload.
 let pasts = {};
 try {
-  pasts = JSON.parse(sessionStorage.pasts ?? '{}');
+  pasts = JSON.parse(sessionStorage[recorded] ?? '{}');
 } catch { /* the browser allows no storage */ }
 addEventListener('pagehide', () => {
   try {
-    sessionStorage.pasts = JSON.stringify(pasts);
+    sessionStorage[recorded] = JSON.stringify(pasts); // another release may record other figures
   } catch { /* there is no room, so the next page begins with the samples of the living nodes */ }
 });
 
@@ -29,7 +31,7 @@ function collect(n, unit, {from, names, rows}) {
     const far = time => Math.abs(Date.now() - time) > 15000, shifted = end + past.shift;
     if (far(shifted) || Math.abs(shifted - 1000 * Math.round(shifted / 1000)) > 400) past.shift = 1000 * Math.round((far(end) ? Date.now() : end) / 1000) - end;
   }
-  const first = Math.round((from + past.shift) / step) + 1, columns = recorded.map(name => names.indexOf(name));
+  const first = Math.round((from + past.shift) / step) + 1, columns = recorded.map(name => names.indexOf(names.includes(name) ? name : formerly[name]));
   rows.forEach((row, i) => { past[unit][first + i] = columns.map(c => row[c] ?? 0); });
   if (rows.length !== few || isCurrent(n, unit)) n.collected = {...n.collected, [unit]: Date.now()};
   if (rows.length) n.newest = {...n.newest, [unit]: first + rows.length - 1};
@@ -126,17 +128,32 @@ function traffic() {
   let calls = slots.map(() => 0);
   const layers = names.map((name, i) => {
     const floor = calls;
-    calls = series(span, slots, 'calls', add, [pasts[name]]).map((v, j) => floor[j] + v);
+    calls = series(span, slots, 'requests', add, [pasts[name]]).map((v, j) => floor[j] + v);
     return {name: 'node' + i % 6, values: calls, floor};
   });
   $('legend').replaceChildren(...names.length < 2 ? [] : names.map((name, i) => el('em', {className: layers[i].name}, name + (nodes.some(n => n.name === name && n.alive) ? '' : ' (down)'))));
   $('slowest').hidden = names.length < 2;
   chart($('calls'), slots, linearScale(Math.max(0, ...calls)), layers, i => short(calls[i]) + '/s');
 
-  const [p50, p99, longest] = ['p50_usec', 'p99_usec', 'longest_usec'].map(name => series(span, slots, name, Math.max).map((v, i) => calls[i] || v ? v : null));
+  const [p50, p99, longest] = ['request_p50_usec', 'request_p99_usec', 'request_longest_usec'].map(name => series(span, slots, name, Math.max).map((v, i) => calls[i] || v ? v : null));
   chart($('times'), slots, timeScale(Math.max(0, ...p99, ...longest)), [{name: 'longest', values: longest}, {name: 'p50', values: p50}, {name: 'p99', values: p99}],
     i => p99[i] === null ? 'no requests' : [p50, p99, longest].map(l => micros(l[i])).join(', '));
+  drawCauses(slots, calls);
   for (const button of $('span').children) button.ariaPressed = String(button.value === span);
+}
+
+// drawCauses draws the mean time of a request, with its causes on top of each other. The legend has their shares in the whole span.
+function drawCauses(slots, requests) {
+  const times = causes.map(cause => series(span, slots, timeOf(cause))), sums = times.map(list => list.reduce(add, 0)), whole = sums.reduce(add);
+  const mean = (c, i) => times[c][i] / Math.max(1, requests[i]), seen = [...causes.keys()].filter(c => sums[c]);
+  let top = slots.map(() => 0);
+  const layers = seen.map(c => {
+    const floor = top;
+    top = floor.map((v, i) => v + mean(c, i));
+    return {name: 'for-' + causes[c], values: top, floor};
+  });
+  $('shares').replaceChildren(...seen.map(c => el('em', {className: 'for-' + causes[c]}, `${causes[c]} ${Math.round(100 * sums[c] / whole)} %`)));
+  chart($('causes'), slots, {...linearScale(Math.max(0, ...top)), label: v => v ? micros(v).replace('.0', '') : '0'}, layers, i => top[i] ? micros(top[i]) : 'no requests');
 }
 $('span').append(...Object.entries(spans).map(([value, {title}]) => el('button', {value, onclick: () => { span = value; traffic(); }}, title)));
 addEventListener('resize', traffic);

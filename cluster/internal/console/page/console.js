@@ -91,6 +91,7 @@ class Refusal extends Error {
 }
 
 let inCluster = false; // the server has other nodes
+let sharded = false; // each node leads other keys
 let cookies = 0; // how often the cookie has changed; the answer to an earlier request has outdated rights
 
 async function post(path, body) {
@@ -102,6 +103,7 @@ async function post(path, body) {
     showRights(r.headers.get('Duva-User'), r.headers.get('Duva-Changes'));
     $('version').textContent = r.headers.get('Duva-Version');
     inCluster = r.headers.has('Duva-Cluster');
+    sharded = r.headers.get('Duva-Sharded') === 'true' || sharded;
   }
   return r;
 }

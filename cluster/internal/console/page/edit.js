@@ -1,5 +1,5 @@
 // Changes of the open key. Each is a plan for /api/edit: {expect: [[command, reply, words for the user if it differs], ...], commands}. No plan
-// writes a key anew or leaves it empty for a moment, so the key keeps its TTL.
+// writes a key anew or leaves it empty for a moment, so the key keeps its TTL. A plan for another route is {path, body}.
 
 // Objection is an error that the user can mend.
 class Objection extends Error {}
@@ -7,12 +7,13 @@ class Objection extends Error {}
 const changedMeanwhile = 'Nothing was changed, because another client has changed this value since the page read it. Reload it first.';
 
 // carryOut runs a plan, and returns false if the user has left the page locked.
-async function carryOut(i, {expect = [], commands}) {
-  const key = wire(i.key), checks = [[['TYPE', key], i.type, 'Nothing was changed, because the key has expired, or another client has deleted it.'], ...expect];
-  const body = {db: i.db, key, expect: checks.map(([command, reply]) => ({command, reply})), commands};
+async function carryOut(i, plan) {
+  const otherType = i.type === 'none' ? 'Nothing was changed, because a key with this name exists already.' : 'Nothing was changed, because the key has expired, or another client has deleted it.';
+  const key = wire(i.key), checks = [[['TYPE', key], i.type, otherType], ...plan.expect ?? []];
+  const {path = 'edit', body = {db: i.db, key, expect: checks.map(([command, reply]) => ({command, reply})), commands: plan.commands}} = plan;
   if (raw(JSON.stringify(body)).length > 1 << 20) throw new Objection('The value is too long for this page. Use redis-cli.');
-  const outcome = await (await post('edit', body)).json();
-  if (outcome.error?.startsWith('LOCKED') && changes === 'locked') return await unlock() && carryOut(i, {expect, commands});
+  const outcome = await (await post(path, body)).json();
+  if (outcome.error?.startsWith('LOCKED') && changes === 'locked') return await unlock() && carryOut(i, plan);
   if (outcome.error || outcome.unmet !== undefined) throw new Objection(outcome.error ?? checks[outcome.unmet][2] ?? changedMeanwhile);
   return true;
 }
@@ -189,6 +190,7 @@ $('change').onclick = action(i => types[i.type].change ? types[i.type].change(i)
 
 // rowActions returns the buttons of a row. An element must be short enough to be sent back, unless it has a name of its own.
 function rowActions(i, row) {
+  if (layoutOf(i).fixed) return [];
   const {edit, remove} = elements[i.type], {unit} = types[i.type], key = wire(i.key), fits = v => !v.cut && !(v.length > wholeBytes);
   const name = i.type === 'zset' ? row[1] : row[0], title = `${unit} ${typeof name === 'string' ? clipped(name, 60) : text(name)}`;
   const button = (words, possible, change) => el('button', {className: 'changes', ariaLabel: `${words} ${title}`, disabled: !possible,
@@ -217,8 +219,13 @@ $('expire').onclick = action(i => {
     i.ttl >= 0 ? `It expires in ${lasting(i.ttl / 1000)}. Write “none” to keep it.` : i.ttl === -1 ? 'It has no TTL.' : '');
 });
 
-$('delete').onclick = action(async i => {
+// originWarning returns a sentence for the question before a deletion, if the server writes to an origin.
+async function originWarning() {
   const [origins] = await ask([['ORIGIN', 'LIST']]), writes = Array.isArray(origins) && origins.some(line => / writes, /.test(line));
-  const words = `${clipped(i.key, 200)} in database ${i.db} is lost for good.${writes ? ' If the server writes this key to an origin, it is deleted there, too.' : ''}`;
+  return writes ? ' If the server writes a key to an origin, it is deleted there, too.' : '';
+}
+
+$('delete').onclick = action(async i => {
+  const words = `${clipped(i.key, 200)} in database ${i.db} is lost for good.${await originWarning()}`;
   return await confirmed('Delete this key?', words, 'Delete') && carryOut(i, {commands: [['DEL', wire(i.key)]]});
 });

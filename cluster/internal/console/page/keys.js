@@ -56,6 +56,9 @@ function parseQuery(query) {
   return {pattern: part ? `*${literal(part).replace(/[a-z]/gi, c => `[${c.toLowerCase()}${c.toUpperCase()}]`)}*` : '*', part};
 }
 
+const newSearch = (query, type, db) => ({query, ...parseQuery(query), type, db, total: keysIn(db), nodes: nodes.filter(n => n.here), scan: sharded ? 'CLUSTERSCAN' : 'SCAN',
+  cursor: '0', count: 500, looked: 0, keys: new Set(), bytes: 0, about: new Map(), stale: new Map(), folders: new Map(), notes: new Set()});
+
 let typing = 0;
 
 function startSearch() {
@@ -64,9 +67,8 @@ function startSearch() {
   offerDatabases();
   const {match, type, db} = $('find').elements, old = search;
   const same = old?.query === match.value && old.type === type.value && old.db === Number(db.value);
-  search = {query: match.value, ...parseQuery(match.value), type: type.value, db: Number(db.value), total: keysIn(Number(db.value)),
-    nodes: nodes.filter(n => n.here), scan: sharded ? 'CLUSTERSCAN' : 'SCAN', cursor: '0', count: 500, looked: 0, keys: new Set(), bytes: 0,
-    about: new Map(), stale: same ? old.about : new Map(), folders: same ? old.folders : new Map(), notes: new Set(), quiet: same};
+  search = {...newSearch(match.value, type.value, Number(db.value)), ...same && {stale: old.about, folders: old.folders, quiet: true}};
+  if (!same && !purge) $('purged').textContent = '';
   return continueSearch();
 }
 $('find').onsubmit = e => { e.preventDefault(); startSearch(); };
@@ -150,6 +152,7 @@ function summarize(s) {
   $('found').textContent = line;
   $('gaps').textContent = [...s.notes].join('\n');
   $('more').hidden = complete || isFull(s) || s.busy;
+  $('purge').hidden = !purge && complete && !s.keys.size;
   $('list').ariaBusy = String(s.busy);
 }
 

@@ -4,7 +4,7 @@ let nodes = []; // {id, name, here, listed: the cluster does not call it dead, a
 
 // meet updates the list of nodes from the reply to CLUSTER NODES.
 function meet(reply) {
-  const lines = reply.error ? [] : reply.trim().split('\n').map(l => l.split(' '));
+  const lines = reply.error || reply === 'PONG' ? [] : reply.trim().split('\n').map(l => l.split(' '));
   const list = lines.map(([id, address, flags]) => ({id, name: address.split('@')[0], here: flags.includes('myself'), listed: !/fail|noaddr/.test(flags)}));
   unlisted = inCluster && !list.length;
   if (!list.length) list.push({id: '', name: location.host, here: true, listed: true});
@@ -32,8 +32,9 @@ const all = f => Promise.all(nodes.filter(n => n.alive).map(async n => {
   }
 }));
 
-let listing = 'NODES'; // or MEMBERS: a replicated server refuses CLUSTER NODES, so that libraries take it for a single Redis
-let sharded = false; // each node leads other keys
+// listing is the command that lists the nodes. A replicated server refuses CLUSTER NODES, so that libraries take it for a single Redis. A
+// standalone server would count that error as a failed request, so it gets PING.
+let listing = [];
 let unlisted = false; // the server has other nodes, but the user may not list them
 let period = 0;
 
@@ -42,14 +43,15 @@ let period = 0;
 async function look() {
   if (!nodes.length) {
     const [hello] = await ask([['HELLO', '3']]); // every user may send it
-    sharded = plain(hello).mode === 'cluster';
-    listing = inCluster && !sharded ? 'MEMBERS' : 'NODES';
-    meet((await ask([['CLUSTER', listing]]))[0]);
+    const forClusters = plain(hello).mode === 'cluster'; // a replicated server that has split still looks like one server
+    sharded ||= forClusters;
+    listing = !inCluster ? ['PING'] : ['CLUSTER', forClusters ? 'NODES' : 'MEMBERS'];
+    meet((await ask([listing]))[0]);
   }
   const asked = nodes.filter(n => n.listed || n.here), now = Math.floor(Date.now() / 5000), whole = now !== period || asked.some(n => !n.info);
   period = now;
   const samples = unit => ['HEALTH', 'SAMPLES', unit, String(lacking(asked.filter(n => n.alive !== false), unit))];
-  const commands = [['CLUSTER', listing], ['HEALTH', 'FINDINGS'], samples('SECONDS')];
+  const commands = [listing, ['HEALTH', 'FINDINGS'], samples('SECONDS')];
   if (whole) commands.push(['INFO', 'server', 'memory', 'replication', 'keyspace', 'cluster', 'backup', 'origin'], ['SLOWLOG', 'GET', '20'], ['HOTKEYS', 'GET', 'SAMPLED'], ['HEALTH', 'EVENTS', '20'], samples('MINUTES'), ['MEMORY', 'CURVE']);
   else if (nodes.length > 1) commands.push(['INFO', 'replication']);
   const answers = await (await post('look', {nodes: asked.map(n => n.here ? '' : n.id), commands})).json();
@@ -67,7 +69,6 @@ async function look() {
     if (minutes?.rows) collect(n, 'MINUTES', minutes);
     if (whole) Object.assign(n, {slow, hot, events, curve});
   });
-  sharded ||= nodes.some(n => n.info?.replicated === '0'); // it has split, but still looks like one server
   forgetOld();
   meet(answers[asked.findIndex(n => n.here)][0].reply);
   for (const n of nodes) if (!n.listed && !n.here) n.alive = false;

@@ -32,10 +32,22 @@ function overview() {
   $('cluster').hidden = nodes.length === 1;
   const merged = name => nodes.flatMap(n => n.alive && Array.isArray(n[name]) ? n[name].map(e => ({n, e})) : []);
   rows($('events').lastElementChild, latestEvents(merged('events')), 'Nothing has happened since the start.');
-  rows($('hot').lastElementChild, merged('hot').sort((a, b) => b.e.qps - a.e.qps).slice(0, 8).map(({e}) => [link(e.key, e.db), short(e.qps) + '/s']), 'No key is used often.');
+  rows($('hot').lastElementChild, hotKeys(merged('hot')), 'No key is used often.');
   rows($('slow').lastElementChild, merged('slow').sort((a, b) => b.e[2] - a.e[2]).slice(0, 8).map(({n, e}) => { const words = e[3].map(a => text(a)).join(' '); return [el('span', {title: `${clock(e[1] * 1000)}, on ${n.name}, from ${e[4]}\n${words}`}, words), micros(e[2])]; }), 'No command was slow.');
   memoryCurve();
   traffic(); // last, because the other panels decide on its size
+}
+
+// hotKeys returns the rows for some [{n, e}]. A key that several nodes serve appears once, with the sum of their requests.
+function hotKeys(reports) {
+  const keys = new Map();
+  for (const {n, e} of reports) {
+    const id = e.db + ' ' + raw(e.key), known = keys.get(id) ?? {qps: 0, at: []};
+    keys.set(id, {...e, qps: known.qps + e.qps, at: [...known.at, {name: n.name, qps: e.qps}]});
+  }
+  const place = ({db, at}) => [db && 'db' + db, nodes.length > 1 && (at.length > 1 ? plural(at.length, 'node') : at[0].name)].filter(w => w).join(', ');
+  return [...keys.values()].sort((a, b) => b.qps - a.qps).slice(0, 8)
+    .map(e => [link(e.key, e.db), el('span', {title: e.at.map(n => `${n.name}: ${short(n.qps)}/s`).join('\n')}, place(e)), short(e.qps) + '/s']);
 }
 
 // latestEvents returns the rows for some [{n, e}]. An event that several nodes report appears once. One that names no node gets the names of those nodes.
@@ -53,18 +65,33 @@ function figures() {
   const slots = slotsOf('SECONDS', 60), minute = (name, join) => series('SECONDS', slots, name, join), now = (name, join) => minute(name, join).at(-1) ?? 0;
   const misses = minute('misses'), rates = minute('hits').map((h, i) => h + misses[i] ? 100 * h / (h + misses[i]) : null), rate = rates.findLast(r => r !== null);
   const counts = [...databases().values()], keys = counts.reduce((t, d) => t + d.keys, 0), expiring = counts.reduce((t, d) => t + d.expires, 0);
-  const limit = nodes.reduce((t, n) => t + (n.alive && Number(n.info?.maxmemory) || 0), 0);
   const expiry = !keys ? 'the server is empty' : expiring ? `${expiring < keys / 100 ? '< 1' : Math.round(100 * expiring / keys)} % expire` : 'none expires';
-  const tiles = [
-    ['Requests/s', short(now('calls')), `${short(now('errors'))} failed/s`, minute('calls')],
-    ['Latency p99', now('calls') ? micros(now('p99_usec', Math.max)) : '–', now('calls') ? `p50 ${micros(now('p50_usec', Math.max))}` : 'no requests', minute('p99_usec', Math.max)],
+  const p99 = minute('request_p99_usec', Math.max), tiles = [
+    ['Requests/s', short(now('requests')), `${short(now('errors'))} failed/s`, minute('requests')],
+    ['Latency p99', p99.at(-1) ? micros(p99.at(-1)) : '–', p99.at(-1) ? `p50 ${micros(now('request_p50_usec', Math.max))}${mainCause(now)}` : 'no requests', p99],
     ['Hit rate', rate === undefined ? '–' : rate.toFixed(1) + ' %', rate === undefined ? 'no reads in the last minute' : `${short(now('misses'))} misses/s`, rates.filter(r => r !== null)],
-    ['Memory', bytes(now('memory_bytes')), limit ? `of ${bytes(limit)}` : 'no limit', minute('memory_bytes')],
+    memoryTile(slots),
     ['Keys', short(keys), expiry, minute('keys', Math.max)], // a sum would count the copies, and fall when a node dies
     ['Clients', short(now('clients')), `${short(now('blocked_clients'))} waiting`, minute('clients')],
     ...freshness(),
   ];
-  $('figures').replaceChildren(...tiles.map(([name, value, note, line]) => el('div', {}, el('span', {}, name), el('strong', {}, value), el('small', {}, note), spark(line))));
+  $('figures').replaceChildren(...tiles.map(([name, value, note, line]) => el('div', {}, el('span', {}, name), el('strong', {}, value), el('small', {title: note}, note), spark(line))));
+}
+
+// mainCause names the longest wait of the requests in the last second, if it is a quarter of their time or more.
+function mainCause(now) {
+  const times = causes.map(cause => now(timeOf(cause))), longest = Math.max(...times.slice(0, -1)), share = longest / times.reduce(add);
+  return share >= .25 ? `; ${causes[times.indexOf(longest)]} ${Math.round(100 * share)} %` : '';
+}
+
+// memoryTile shows the node that is nearest to its maxmemory, or else uses the most. A sum would count each copy of a key, and hide a full node.
+function memoryTile(slots) {
+  const [fullest] = nodes.filter(n => n.alive && n.info && pasts[n.name]).map(n => {
+    const line = series('SECONDS', slots, 'memory_bytes', add, [pasts[n.name]]), used = line.findLast(v => v !== null) ?? 0, limit = Number(n.info.maxmemory);
+    return {name: n.name, line, used, limit, share: limit ? used / limit : 0};
+  }).sort((a, b) => b.share - a.share || b.used - a.used);
+  const {name, line = [], used = 0, limit} = fullest ?? {}, note = limit ? `of ${bytes(limit)}` : 'no limit';
+  return nodes.length > 1 && name ? ['Memory, fullest node', bytes(used), `${note}, ${name}`, line] : ['Memory', bytes(used), note, line];
 }
 
 // freshness returns a tile for the origins with the option follow, or none.
@@ -107,48 +134,70 @@ const numbersIn = list => [...list.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, fi
 // map shows the shards of each node. INFO replication has a line for each: "shard3:role=leader,term=2,hwm=6,applied=6".
 function map() {
   const info = nodes.find(n => n.here).info, splitting = numbersIn(info.cluster_shards_splitting);
-  const title = `Shards ${info.cluster_shard_numbers.replaceAll('-', ' to ').replaceAll(',', ', ')}` +
-    (splitting.length ? `; shard ${info.cluster_shards_splitting} splits, see CLUSTER MOVES` : '');
+  const single = numbersIn(info.cluster_shard_numbers).length === 1; // as in a replicated cluster, whose users know no shards
+  const title = (single ? 'Copy of all keys' : `Shards ${info.cluster_shard_numbers.replaceAll('-', ' to ').replaceAll(',', ', ')}`) +
+    (splitting.length ? `; ${single ? 'it' : 'shard ' + info.cluster_shards_splitting} splits, see CLUSTER MOVES` : '');
   const head = el('tr', {}, el('th', {}, 'Node'), el('th', {}, title), el('th', {className: 'n'}, 'Requests/s'));
   $('map').replaceChildren(head, ...nodes.map(n => {
     const name = el('td', {title: `${n.name} ${n.id}`}, el('span', {className: n.alive ? 'ok' : 'critical'}, n.alive ? '● ' : '▲ '), n.name);
     if (!n.alive || !n.info) return el('tr', {}, name, el('td', {colSpan: 2, className: 'critical'}, 'does not answer'));
     const cells = numbersIn(info.cluster_shard_numbers).map(s => {
       const shard = fields((n.info['shard' + s] ?? 'role=none').split(','), '='), behind = shard.hwm - shard.applied;
-      return el('i', {className: behind > 1000 ? 'late' : shard.role, title: `shard ${s}: ${shard.role}${behind > 0 ? `, ${behind} entries behind` : ''}`});
+      return el('i', {className: behind > 1000 ? 'late' : shard.role, title: `${single ? '' : `shard ${s}: `}${shard.role}${behind > 0 ? `, ${behind} entries behind` : ''}`});
     });
-    return el('tr', {}, name, el('td', {}, el('div', {className: 'cells'}, ...cells), catchingUp(n) ? el('small', {className: 'warning'}, progressOf(n.info)) : ''), el('td', {className: 'n'}, short(pasts[n.name]?.SECONDS[n.newest?.SECONDS]?.[recorded.indexOf('calls')] ?? 0)));
+    return el('tr', {}, name, el('td', {}, el('div', {className: 'cells'}, ...cells), catchingUp(n) ? el('small', {className: 'warning'}, progressOf(n.info)) : ''), el('td', {className: 'n'}, short(pasts[n.name]?.SECONDS[n.newest?.SECONDS]?.[recorded.indexOf('requests')] ?? 0)));
   }));
 }
 
-let surveys = [], by = 'Keys'; // the reply of each node to MEMORY SURVEY, and what the panel shows of them
+let surveys = [], by = 'Keys'; // the replies to MEMORY SURVEY, each with its db, and what the panel shows of them
 
 $('survey').onclick = guarded(async () => {
   $('survey').disabled = true;
   try {
-    surveys = (await all(async n => holders().includes(n) && plain((await ask([['MEMORY', 'SURVEY']], where(n)))[0]))).filter(s => s);
+    period = 0;
+    await look(); // a database may have got its first keys since the last look
+    surveys = (await all(n => holders().includes(n) ? survey(n) : [])).flatMap(list => list ?? []);
     big();
   } finally {
     $('survey').disabled = false;
   }
 });
 
+// survey surveys each database in which a node has keys, one after the other.
+async function survey(n) {
+  const list = [];
+  for (const db of Object.keys(n.info).filter(name => /^db\d+$/.test(name)).map(name => Number(name.slice(2)))) {
+    try {
+      list.push({db, ...plain((await runAt(n, ['MEMORY', 'SURVEY'], {db})).reply)});
+    } catch (e) {
+      if (e.status !== 400) throw e;
+      list.push({db, error: e.message}); // the user may not select it
+    }
+  }
+  return list;
+}
+
 // big shows where the memory is: in which keys, in keys with which prefix, or in which types.
 function big() {
-  const summed = (list, name) => { // the nodes' sums together
+  const entries = list => surveys.flatMap(s => [s[list] ?? []].flat().map(e => ({...e, db: s.db})));
+  const summed = (list, name, byDatabase) => { // the sums of all nodes together
     const sums = new Map();
-    for (const e of surveys.flatMap(s => s[list] ?? [])) {
-      const id = text(e[name]), sum = sums.get(id) ?? {name: e[name], keys: 0, bytes: 0};
+    for (const e of entries(list)) {
+      const id = JSON.stringify([e[name], byDatabase && e.db]), sum = sums.get(id) ?? {name: e[name], db: e.db, keys: 0, bytes: 0};
       sums.set(id, {...sum, keys: sum.keys + e.keys, bytes: sum.bytes + e.bytes});
     }
     return [...sums.values()];
   };
-  const many = e => `${short(e.keys)} key${e.keys === 1 ? '' : 's'}`;
+  const many = e => `${short(e.keys)} key${e.keys === 1 ? '' : 's'}`, inDatabase = e => surveys.some(s => s.db) ? ` in db${e.db}` : '';
   const lists = {
-    Keys: () => surveys.flatMap(s => s.largest ?? []).map(e => [link(e.key), typeName(e.type), e.bytes]),
-    Prefixes: () => [...summed('prefixes', 'prefix').map(e => [el('button', {onclick: () => seek(raw(e.name) + ':', 0)}, text(e.name) + ':'), many(e), e.bytes]), ...summed('others', 'prefix').map(e => ['other keys', many(e), e.bytes])],
+    Keys: () => entries('largest').map(e => [link(e.key, e.db), typeName(e.type) + inDatabase(e), e.bytes]),
+    Prefixes: () => [...summed('prefixes', 'prefix', true).map(e => [el('button', {onclick: () => seek(raw(e.name) + ':', e.db)}, text(e.name) + ':'), many(e) + inDatabase(e), e.bytes]),
+      ...summed('others', 'prefix').map(e => ['other keys', many(e), e.bytes])],
     Types: () => summed('types', 'type').map(e => [typeName(e.name), many(e), e.bytes]),
   };
-  rows($('big').lastElementChild, lists[by]().filter(e => e[2]).sort((a, b) => b[2] - a[2]).slice(0, 8).map(([name, note, size]) => [name, note, bytes(size)]), surveys.find(s => s.error)?.error ?? 'There are no keys.');
+  const gaps = surveys.filter(s => s.error).map(s => `Keys of db${s.db} are missing: ${s.error}`);
+  if (sharded) gaps.push(...nodes.filter(n => !n.alive).map(n => `${n.name} does not answer. Keys that it still leads are missing.`));
+  $('unsurveyed').textContent = [...new Set(gaps)].join('\n');
+  rows($('big').lastElementChild, lists[by]().filter(e => e[2]).sort((a, b) => b[2] - a[2]).slice(0, 8).map(([name, note, size]) => [name, note, bytes(size)]), gaps.length ? '' : 'There are no keys.');
   $('by').replaceChildren(...Object.keys(lists).map(name => el('button', {ariaPressed: String(name === by), onclick: () => { by = name; big(); }}, name)));
 }

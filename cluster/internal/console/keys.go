@@ -1,0 +1,195 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"duva/resp"
+)
+
+const (
+	dumpBytes   = 32 << 20 // of a key that is copied to another slot; a larger one is refused
+	deletedKeys = 1000     // in a request; one with more is refused
+)
+
+const (
+	errNoKey = "ERR no such key"
+	errTaken = "ERR a key with the new name exists already, so nothing was changed"
+)
+
+// keyCopy copies or renames a key with its TTL. It never replaces another key.
+type keyCopy struct {
+	DB, ToDB int
+	Key, To  argument
+	Rename   bool
+}
+
+// copyKey runs a keyCopy with the rights of the user, under the same lock as run.
+func (h *Handler) copyKey(w http.ResponseWriter, r *http.Request, v *localClient) {
+	var in keyCopy
+	if !readJSON(w, r, &in) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), runTime)
+	defer cancel()
+	if !selectDB(ctx, w, v, in.DB) {
+		return
+	}
+	fault := in.apply(func(command ...argument) any { return h.runOne(ctx, v, v, command, new(dumpBytes)) })
+	h.describe(w.Header(), v)
+	_ = json.NewEncoder(w).Encode(editOutcome{Error: fault})
+}
+
+// apply returns "" if the copy or the new name exists, and else the reason why not.
+func (k *keyCopy) apply(run runner) (fault string) {
+	command := []argument{argument("COPY"), k.Key, k.To}
+	switch {
+	case k.Rename && k.ToDB != k.DB:
+		return "ERR a renamed key keeps its database: copy it instead"
+	case k.Rename:
+		command[0] = argument("RENAMENX")
+	case k.ToDB != k.DB:
+		command = append(command, argument("DB"), argument(strconv.Itoa(k.ToDB)))
+	}
+	reply := run(command...)
+	switch fault := faultIn(reply); {
+	case strings.HasPrefix(fault, "CROSSSLOT") && k.Rename:
+		return k.renameAcrossSlots(run)
+	case strings.HasPrefix(fault, "CROSSSLOT"):
+		return k.copyAcrossSlots(run)
+	case fault != "", reply == int64(1):
+		return fault
+	case run(argument("TYPE"), k.Key) == "none":
+		return errNoKey
+	}
+	return errTaken
+}
+
+// copyAcrossSlots copies a key of a sharded cluster to another slot, which no single command can do.
+func (k *keyCopy) copyAcrossSlots(run runner) (fault string) {
+	const why = " (the new name has another slot, so this needs DUMP, PEXPIRETIME and RESTORE)"
+	dump, deadline := run(argument("DUMP"), k.Key), run(argument("PEXPIRETIME"), k.Key)
+	if fault := faultIn([]any{dump, deadline}); fault != "" {
+		return fault + why
+	}
+	var payload argument
+	switch dump := dump.(type) {
+	case nil:
+		return errNoKey
+	case string:
+		payload = argument(dump)
+	case encoded:
+		payload = dump.Bytes
+	default:
+		return fmt.Sprintf("ERR the key has more than %d MB, which is too much for another slot: give both names the same hash tag", dumpBytes>>20)
+	}
+	switch deadline {
+	case int64(-2):
+		return errNoKey
+	case int64(-1):
+		deadline = 0
+	}
+	if k.ToDB != k.DB {
+		if fault := faultIn(run(argument("SELECT"), argument(strconv.Itoa(k.ToDB)))); fault != "" {
+			return fault
+		}
+	}
+	switch fault = faultIn(run(argument("RESTORE"), k.To, argument(fmt.Sprint(deadline)), payload, argument("ABSTTL"))); {
+	case strings.HasPrefix(fault, "BUSYKEY"):
+		return errTaken
+	case fault != "":
+		return fault + why
+	}
+	return ""
+}
+
+// renameAcrossSlots copies a key to another slot, and then deletes it unless it has changed meanwhile. So no write is lost.
+func (k *keyCopy) renameAcrossSlots(run runner) (fault string) {
+	multi, del := []argument{argument("MULTI")}, []argument{argument("DEL"), k.Key}
+	// The deletion is first queued and discarded, so that a user who may not delete the key gets no copy.
+	if _, fault := inTurn(run, multi, del, []argument{argument("DISCARD")}, []argument{argument("WATCH"), k.Key}); fault != "" {
+		return fault + " (the new name has another slot, so this needs a transaction with DEL)"
+	}
+	if fault := k.copyAcrossSlots(run); fault != "" {
+		return fault
+	}
+	switch replies, fault := inTurn(run, multi, del, []argument{argument("EXEC")}); {
+	case fault != "":
+		return "ERR the key has been copied to the new name, but the old one may still exist: " + fault
+	case replies == nil:
+		return "ERR the key has been copied to the new name, but the old one was not deleted, because it has changed meanwhile"
+	}
+	return ""
+}
+
+// inTurn runs commands until one fails, and returns the last reply.
+func inTurn(run runner, commands ...[]argument) (reply any, fault string) {
+	for _, command := range commands {
+		reply = run(command...)
+		if fault = faultIn(reply); fault != "" {
+			break
+		}
+	}
+	return reply, fault
+}
+
+// deletion is the answer of deleteKeys. A key that does not exist is neither deleted nor failed.
+type deletion struct {
+	Deleted int64  `json:"deleted"`
+	Failed  int    `json:"failed"`
+	Error   string `json:"error,omitempty"` // of the first key that has failed
+}
+
+// deleteKeys deletes keys with the rights of the user, under the same lock as run. Each key has a DEL of its own, because
+// they may be in any slots, and the user may be allowed to delete only some. As a pipeline, they share the entries of a log.
+func (h *Handler) deleteKeys(w http.ResponseWriter, r *http.Request, v *localClient) {
+	var in struct {
+		DB   int
+		Keys []argument
+	}
+	if !readJSON(w, r, &in) {
+		return
+	}
+	if len(in.Keys) == 0 || len(in.Keys) > deletedKeys {
+		http.Error(w, "a deletion needs 1 to "+strconv.Itoa(deletedKeys)+" keys", http.StatusBadRequest)
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), runTime)
+	defer cancel()
+	if !selectDB(ctx, w, v, in.DB) {
+		return
+	}
+	outcome := deletion{Failed: len(in.Keys)}
+	if outcome.Error = h.permit(v, [][]byte{[]byte("DEL"), in.Keys[0]}, slog.Int("keys", len(in.Keys))); outcome.Error == "" {
+		outcome = v.delete(ctx, in.Keys)
+	}
+	h.describe(w.Header(), v)
+	_ = json.NewEncoder(w).Encode(outcome)
+}
+
+func (v *localClient) delete(ctx context.Context, keys []argument) (d deletion) {
+	var commands []byte
+	for _, key := range keys {
+		commands = resp.AppendCommand(commands, []byte("DEL"), key)
+	}
+	replies, _, lost := v.exchange(ctx, answerBytes, commands)
+	for range keys {
+		reply, size, err := resp.Decode(replies)
+		fault := reply.Err()
+		if err != nil || size == 0 {
+			fault, size = fmt.Sprint("UNKNOWN the key may or may not have been deleted: ", cmp.Or(lost, v.lost, err)), 0
+		}
+		if replies = replies[size:]; fault != "" {
+			d.Failed, d.Error = d.Failed+1, cmp.Or(d.Error, fault)
+		} else {
+			d.Deleted += reply.Int
+		}
+	}
+	return d
+}
