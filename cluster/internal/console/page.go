@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"embed"
 	"net/http"
+	"regexp"
 	"time"
 
 	"duva/config"
@@ -28,6 +29,9 @@ var pageFiles = map[string][]string{
 		"edit.js", "manage.js", "documents.js", "indexes.js", "clients.js", "shell.js", "views.js"},
 }
 
+// commentLine matches the comments that fill a line of a script. Browsers do not get them, which keeps the page small.
+var commentLine = regexp.MustCompile(`(?m)^//.*`)
+
 // console serves the page. Its files are public; only the API knows anything about the server.
 func (h *Handler) console(m *http.ServeMux) {
 	for pattern, names := range pageFiles {
@@ -45,7 +49,7 @@ func (h *Handler) console(m *http.ServeMux) {
 			for _, name := range names {
 				text = append(text, must(page.ReadFile("page/"+name))...)
 			}
-			http.ServeContent(w, r, names[0], time.Time{}, bytes.NewReader(text))
+			http.ServeContent(w, r, names[0], time.Time{}, bytes.NewReader(commentLine.ReplaceAll(text, nil)))
 		})
 	}
 	m.HandleFunc("GET /favicon.ico", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
