@@ -2,9 +2,9 @@ package config
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -215,13 +215,22 @@ type lineFault struct {
 
 func (f *lineFault) Error() string { return f.problem }
 
-// withoutPassword hides the password in the first word of a line, which is a URL if the pattern is missing.
-func withoutPassword(pattern string) string {
-	before, rest, ok := strings.Cut(pattern, "://")
-	if at := strings.LastIndex(rest, "@"); ok && at >= 0 {
-		return before + "://xxxxx" + rest[at:]
-	}
-	return pattern
+// hidden stands for a secret in a URL.
+const hidden = "xxxxx"
+
+// These match the parts of a wrong value that may be secret: the login and the query of a URL, and the value of a
+// setting that has slipped into the same line.
+var (
+	urlLogin     = regexp.MustCompile(`(?s)(://).*(@)`)
+	urlQuery     = regexp.MustCompile(`(?s)(://[^?]*\?).+`)
+	gluedSetting = regexp.MustCompile(`(?s)((?:requirepass|masterauth|-pass|user|origin|rename-command)[ =]).+`)
+)
+
+// withoutPassword hides the secrets in a text that is in the wrong place, such as a URL instead of a pattern.
+func withoutPassword(text string) string {
+	text = urlLogin.ReplaceAllString(text, "${1}"+hidden+"${2}")
+	text = urlQuery.ReplaceAllString(text, "${1}"+hidden)
+	return gluedSetting.ReplaceAllString(text, "${1}"+hidden)
 }
 
 // splitLines returns the words of one line, or of several lines in one word: an environment variable has all of them.
@@ -248,10 +257,14 @@ func parseOrigins(words []string) (any, error) {
 		return nil, err
 	}
 	var all []Origin
-	for _, line := range joinOptions(lines) {
+	for i, line := range joinOptions(lines) {
 		o, problems := parseOrigin(line)
 		if len(problems) > 0 {
-			return nil, &lineFault{withoutPassword(line[0]), strings.Join(problems, "; ")}
+			first := withoutPassword(line[0])
+			if i > 0 && !strings.Contains(first, "*") { // it may be the rest of the line above
+				first = "(hidden)"
+			}
+			return nil, &lineFault{first, strings.Join(problems, "; ")}
 		}
 		all = append(all, o)
 	}
@@ -264,13 +277,19 @@ func parseOrigin(words []string) (o Origin, problems []string) {
 		return o, []string{"want a pattern and a URL, such as 'price:*' 'http://prices.local/v1/$1'"}
 	}
 	o = Origin{Pattern: words[0], URL: words[1], TTL: time.Minute, Absent: time.Second, Stale: time.Hour, Timeout: time.Second, Backlog: 64 << 20, Connections: 8, words: words}
-	seen := map[string]bool{}
+	seen, before := map[string]bool{}, "the URL"
 	for i := 2; i < len(words); i += 2 {
 		name := strings.ToLower(words[i])
 		set := originOptions[name]
+		if set == nil { // the word may be a part of a secret that lacks its quotes
+			if before != "" {
+				problems = append(problems, "the word after "+before+" is no option; "+optionHint(name))
+			}
+			before = ""
+			continue
+		}
+		before = "the value of " + name
 		switch {
-		case set == nil:
-			problems = append(problems, fmt.Sprintf("%s is no option; want one of %s", name, strings.Join(slices.Sorted(maps.Keys(originOptions)), ", ")))
 		case i+1 == len(words):
 			problems = append(problems, name+" has no value")
 		case seen[name] && name != "header" && name != "depends":
@@ -332,11 +351,10 @@ func (o *Origin) checkRedis() (problems []string) {
 
 // check returns the problems of the URL and of the references to the stars. It sets Shown.
 func (o *Origin) check() (problems []string) {
-	scheme, rest, ok := strings.Cut(o.URL, "://")
-	if !ok {
+	if !strings.Contains(o.URL, "://") {
 		return []string{"want a URL such as http://prices.local/v1/$1"}
 	}
-	o.Shown = scheme + "://" + withoutSecrets(rest)
+	o.Shown = withoutSecrets(o.URL)
 	if !o.Counts() && o.Expires+o.FollowURL != "" {
 		return []string{"primary, expires, and follow with a URL, are options for an SQL database"}
 	}
@@ -459,27 +477,33 @@ func (o *Origin) checkStars(text string) (problems []string) {
 	return problems
 }
 
-// withoutSecrets replaces the password in a URL without its scheme, and the values of all parameters without a star, which
-// may be secret as well.
-func withoutSecrets(rest string) string {
-	const hidden = "xxxxx"
+// withoutSecrets replaces the password in a valid URL, and all parameters without a star, which may be secret as well.
+// Web services also take a token in the place of the user.
+func withoutSecrets(address string) string {
+	scheme, rest, _ := strings.Cut(address, "://")
 	place, query, asks := strings.Cut(rest, "?")
 	if at := strings.LastIndexByte(place, '@'); at >= 0 {
-		if user, _, secret := strings.Cut(place[:at], ":"); secret {
+		user, password, hasPassword := strings.Cut(place[:at], ":")
+		isWeb := strings.HasPrefix(strings.ToLower(scheme), "http")
+		if isWeb && password == "" && !strings.Contains(user, "/") {
+			place = hidden + place[at:]
+		} else if hasPassword {
 			place = user + ":" + hidden + place[at:]
 		}
 	}
 	if !asks {
-		return place
+		return scheme + "://" + place
 	}
 	parameters := strings.Split(query, "&")
 	for i, p := range parameters {
-		name, value, _ := strings.Cut(p, "=")
-		if value != "" && !strings.Contains(value, "$") || strings.HasSuffix(name, "password") {
+		switch name, value, named := strings.Cut(p, "="); {
+		case !named && p != "" && (!parameterForm.MatchString(p) || strings.Contains(p, "@")):
+			parameters[i] = hidden
+		case value != "" && !parameterForm.MatchString(value) || strings.HasSuffix(name, "password"):
 			parameters[i] = name + "=" + hidden
 		}
 	}
-	return place + "?" + strings.Join(parameters, "&")
+	return scheme + "://" + place + "?" + strings.Join(parameters, "&")
 }
 
 // line returns the line as in a settings file, with its secrets. CONFIG REWRITE writes it.
@@ -495,8 +519,8 @@ func (o *Origin) String() string {
 			value = name + ": (hidden)"
 		}
 		isURL := strings.EqualFold(o.words[i], "follow") || strings.EqualFold(o.words[i], "primary")
-		if scheme, rest, ok := strings.Cut(value, "://"); ok && isURL {
-			value = scheme + "://" + withoutSecrets(rest)
+		if isURL && strings.Contains(value, "://") {
+			value = withoutSecrets(value)
 		}
 		shown = append(shown, o.words[i], word(value))
 	}

@@ -50,7 +50,7 @@ func TestAllFaultsOfOriginsAreReportedAtOnce(t *testing.T) { // origin:O19
 		{"d:* http://d/$1/$2", "$2 stands for a star that the pattern does not have"},
 		{"e:* ftp://e/$1", "want a URL with http, https, postgres, mysql, redis or rediss"},
 		{"f:* http://f/$1 ttl 5", "want a time with its unit, such as 500ms or 30s for ttl"},
-		{"g:* http://g/$1 tll 5s", "tll is no option"},
+		{"g:* http://g/$1 tll 5s", "the word after the URL is no option; did you mean ttl?"},
 		{"h:* http://h/$1 write later connections 0", "want no, through or behind for write; want 1 to 1000 for connections"},
 		{"i:* postgres://i/db", "want either table or get"},
 		{"i2:* postgres://i/db get $1 write through", "want write, set and del together"},

@@ -40,7 +40,7 @@ func TestAWrappedOriginKeepsItsOptions(t *testing.T) {
 func TestAWrongFurtherLineDoesNotEndTheStart(t *testing.T) {
 	for more, want := range map[string]string{
 		" stale 5\n columns id":             "origin user:* skips a wrong line (a.conf:2): want a time",
-		" tll 5s\n columns id":              "tll is no option",
+		" tll 5s\n columns id":              "its first word is no option or setting; did you mean ttl?",
 		" write behind\n columns id":        "gets no writes, because write behind needs a log",
 		" columns id\nport 1\nwrite behind": "directly below",
 	} {

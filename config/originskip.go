@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -10,14 +11,27 @@ import (
 
 const mostTypos = 2 // changed letters in the name of an option
 
-// resemblesOption reports whether an unknown name may be a mistyped option of an origin.
-func resemblesOption(name string) bool {
-	for option := range originOptions {
-		if distance(name, option) <= mostTypos {
-			return true
+// nearestOption returns the option of an origin that an unknown name may mean, or "".
+func nearestOption(name string) (nearest string) {
+	if resemblesColumns(name) {
+		return "columns"
+	}
+	least := mostTypos + 1
+	for _, option := range slices.Sorted(maps.Keys(originOptions)) {
+		if d := distance(name, option); d < least {
+			nearest, least = option, d
 		}
 	}
-	return resemblesColumns(name)
+	return nearest
+}
+
+// optionHint says what should stand in the place of an unknown name. It does not repeat the name, which may be secret.
+func optionHint(name string) string {
+	if near := nearestOption(name); near != "" {
+		return "did you mean " + near + "?"
+	}
+	return "want quotes around a value with blanks, or one of " +
+		strings.Join(slices.Sorted(maps.Keys(originOptions)), ", ")
 }
 
 func resemblesColumns(word string) bool {

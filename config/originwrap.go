@@ -1,6 +1,8 @@
 package config
 
 import (
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -24,8 +26,13 @@ type fileLine struct {
 // wrapping describes the part that a line has in a wrapped origin.
 type wrapping struct {
 	skipped  *skippedLine // nil: it is no wrong line of an origin
-	ttl      string       // the value of an origin's further line that has only ttl
+	ttl      string       // the value of an origin's last further line that has only ttl
+	ttlLine  int          // the number of that line
 	unlogged []string     // the words of an origin without those further lines that need a log; nil: it has none
+
+	// times are the wrong further lines that have only ttl or timeout, by their numbers. They have become comments,
+	// because the server has settings with these names.
+	times map[int]*skippedLine
 }
 
 // unwrap returns the lines of a file, with each origin in one line.
@@ -55,6 +62,20 @@ func (l *fileLine) indent() int { return len(l.text) - len(strings.TrimLeft(l.te
 
 func isOriginOption(name string) bool { return originOptions[strings.ToLower(name)] != nil }
 
+// isTime reports whether a line has only ttl or timeout, which are options of origins and settings of the server.
+func isTime(words []string) bool {
+	return len(words) == 2 && isOriginOption(words[0]) && lookup(words[0]) != nil
+}
+
+// timeProblem returns the reason why the words of such a line are no option, or "".
+func timeProblem(words []string) string {
+	name := canonical(words[0])
+	if want := originOptions[name](new(Origin), words[1]); want != "" {
+		return "want " + want + " for " + name
+	}
+	return ""
+}
+
 // continuesOrigin reports whether a further line of an origin may begin with a word.
 func continuesOrigin(word string) bool { return isOriginOption(word) || strings.Contains(word, "://") }
 
@@ -68,17 +89,18 @@ func (l *fileLine) continuations(next []fileLine) (more []*fileLine) {
 		}
 		name := canonical(words[0])
 		marked := next[i].indent() > l.indent() || strings.HasSuffix(strings.TrimSpace(last.text), ` \`)
+		outdented := next[i].indent() < last.indent()
 		last = &next[i]
 		switch {
-		case isOriginOption(name) && lookup(name) != nil && len(words) == 2: // timeout and ttl are settings, too
-			if marked && !amongSettings && originOptions[name](new(Origin), words[1]) == "" {
+		case isTime(words):
+			if marked && !amongSettings && (!outdented || timeProblem(words) == "") {
 				more = append(more, last)
 			}
 		case continuesOrigin(name):
 			more = append(more, last)
 		case name == "origin", name == "include":
 			return more
-		case lookup(name) == nil && lookupForeign(name) == nil && (marked || resemblesOption(name)):
+		case lookup(name) == nil && lookupForeign(name) == nil && (marked || nearestOption(name) != ""):
 			more = append(more, last)
 		case !marked:
 			return more
@@ -100,17 +122,26 @@ func (l *fileLine) absorb(more []*fileLine) {
 		l.wrap.unlogged = unlogged
 	}
 	l.text = "origin " + join(words, " ", quoted)
+	l.wrap.times = map[int]*skippedLine{}
 	for _, m := range more {
-		if refused[m] != "" {
+		option := m.words()
+		if isTime(option) && canonical(option[0]) == "ttl" {
+			l.wrap.ttl, l.wrap.ttlLine = option[1], m.number
+		}
+		switch {
+		case refused[m] == "":
+			m.text = ""
+		case isTime(option):
+			l.wrap.times[m.number] = &skippedLine{words, refused[m]}
+			m.text = garbledMark + strings.TrimSpace(m.text)
+		default:
 			m.wrap.skipped = &skippedLine{words, refused[m]}
-			continue
 		}
-		if option := m.words(); len(option) == 2 && canonical(option[0]) == "ttl" {
-			l.wrap.ttl = option[1]
-		}
-		m.text = ""
 	}
 }
+
+// unknownWord does not repeat the word, which may be the rest of a secret.
+const unknownWord = "its first word is no option or setting"
 
 // joinLines returns the words of an origin, and the problems of the lines that it has left out.
 func joinLines(first []string, more []*fileLine, logged bool) (words []string, refused map[*fileLine]string) {
@@ -127,10 +158,15 @@ func joinLines(first []string, more []*fileLine, logged bool) (words []string, r
 	words, refused = slices.Clone(first), map[*fileLine]string{}
 	var options []*fileLine
 	for _, m := range more {
-		if name := m.words()[0]; continuesOrigin(name) {
-			words, options = append(words, m.words()...), append(options, m)
-		} else {
-			refused[m] = name + " is no option or setting" + hint("", name)
+		switch line := m.words(); {
+		case isTime(line) && timeProblem(line) != "":
+			refused[m] = timeProblem(line)
+		case continuesOrigin(line[0]):
+			words, options = append(words, line...), append(options, m)
+		case nearestOption(canonical(line[0])) != "":
+			refused[m] = unknownWord + "; " + optionHint(canonical(line[0]))
+		default:
+			refused[m] = unknownWord + hint("", line[0])
 		}
 	}
 	add := func(option ...string) string {
@@ -176,8 +212,9 @@ func (l *loader) skipWrappedBehind(all []assignment) {
 }
 
 // reclaimTTL takes the last indented ttl from its origin if the server cannot start without it. In earlier releases
-// such a line was always the setting of the server.
+// such a line was always the setting of the server. It warns of the wrong times that it leaves to their origins.
 func (l *loader) reclaimTTL(all []assignment) {
+	defer l.warnOfTimes(all)
 	c := l.config
 	if c.TTL >= 3*c.Heartbeat || strings.HasPrefix(l.given[lookup("ttl")], "DUVA_") {
 		return
@@ -190,14 +227,26 @@ func (l *loader) reclaimTTL(all []assignment) {
 			continue
 		}
 		l.apply([]assignment{{name: "ttl", words: []string{a.wrap.ttl}, source: a.source, included: a.included}}, nil)
+		joined := a.wrap.times[a.wrap.ttlLine] == nil
+		delete(a.wrap.times, a.wrap.ttlLine)
 		for i, o := range c.Origins {
-			if slices.Equal(o.words, a.words) || slices.Equal(o.words, a.wrap.unlogged) {
+			if joined && (slices.Equal(o.words, a.words) || slices.Equal(o.words, a.wrap.unlogged)) {
 				c.Origins[i], _ = parseOrigin(withoutTTL(o.words)) // no other option needs it
 			}
 		}
 		l.warn("the ttl below origin %s (%s) counts for the server and not for the origin, because hf needs it: "+
 			"give the server a ttl that is not indented", withoutPassword(a.words[0]), a.source)
 		return
+	}
+}
+
+// warnOfTimes warns of the lines in wrapping.times.
+func (l *loader) warnOfTimes(all []assignment) {
+	for _, a := range all {
+		for _, number := range slices.Sorted(maps.Keys(a.wrap.times)) {
+			source := fmt.Sprint(strings.TrimRight(a.source, "0123456789"), number)
+			l.warn("%s; a setting of the server must not be indented", a.wrap.times[number].warning(source))
+		}
 	}
 }
 

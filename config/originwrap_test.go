@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestAWrongLineStillRestrictsTheColumns(t *testing.T) {
@@ -63,4 +64,25 @@ func TestATimeAmongIndentedSettingsStaysWithTheServer(t *testing.T) {
 	assert.Equal(t, 9*time.Second, c.TTL)
 	assert.Equal(t, "300", value(c, "timeout"))
 	assert.Equal(t, usersOrigin+" columns id", "origin "+c.Origins[0].String())
+}
+
+func TestAWrongTimeBelowAnOriginDoesNotReachTheServer(t *testing.T) {
+	for _, file := range []string{
+		usersOrigin + "\n  ttl 300", usersOrigin + "\n  timeout 5", usersOrigin + " ttl 60s\n  ttl 300s",
+		"origin user:*\n  ttl 300\n  postgres://db/shop table users", usersOrigin + " \\\nTTL 100",
+	} {
+		warnings := strings.Join(loadText(t, file).Warnings, "\n")
+		assert.Regexp(t, `origin user:\* skips a wrong line \(a.conf:2\): .*(ttl|timeout)`, warnings, file)
+		for range 2 {
+			c := loadText(t, file)
+			assert.Equal(t, []any{defaults().TTL, defaults().Timeout}, []any{c.TTL, c.Timeout}, file)
+			assert.Equal(t, time.Minute, c.Origins[0].TTL, file)
+			file = string(c.Rewrite([]byte(file)))
+			assert.Contains(t, file, garbledMark)
+		}
+	}
+	c := loadText(t, "hf 2s\n"+usersOrigin+" ttl 5m\n  ttl 10000")
+	assert.Equal(t, []any{10 * time.Second, 5 * time.Minute}, []any{c.TTL, c.Origins[0].TTL}, "the server needs it")
+	require.Len(t, c.Warnings, 1)
+	assert.Contains(t, c.Warnings[0], "counts for the server")
 }

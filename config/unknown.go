@@ -73,6 +73,8 @@ func (l *loader) unknownInFile(a assignment) {
 		l.warn("%s", a.wrap.skipped.warning(a.source))
 	case isOriginOption(a.name):
 		l.warn("the option %s has no effect (%s): put it directly below the line of its origin", a.name, a.source)
+	case strings.ContainsAny(a.name, "0123456789"): // few settings have digits, but most secrets do
+		l.warn("unknown setting skipped (%s)%s", a.source, hint("", a.name))
 	default:
 		l.warn("unknown setting %s skipped (%s)%s", a.name, a.source, hint("", a.name))
 	}
