@@ -319,6 +319,11 @@ func CheckPassword(cfg *config.Config, users *acl.Users, disk vfs.Disk) (warning
 		warnings = append(warnings, "requirepass has no effect, and clients need no password, because the user default has the rule nopass: "+
 			"remove that rule, or send ACL SETUSER default resetpass >password")
 	}
+	enabled := slices.Contains(users.Default().Flags(), "on")
+	if cfg.RequirePass != "" && enabled && users.Authenticate(acl.Default, []byte(cfg.RequirePass)) == nil {
+		warnings = append(warnings, "requirepass has no effect, because the user default has passwords of its own: "+
+			"to use requirepass, send ACL SETUSER default resetpass >password, and store the users")
+	}
 	_, guarded := users.Admins()
 	if member && !guarded && !stored.Has(acl.Default) && readPasswordMark(disk) == id.Repl {
 		return warnings, fmt.Errorf("this member has had a password, and without one it would open its whole cluster to any client: start it with "+

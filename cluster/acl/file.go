@@ -22,7 +22,7 @@ func (us *Users) File() string {
 // "default", this user may do everything. Clients of a user who is also in the file stay connected. The error has all faults
 // in the words of Redis, and no passwords.
 func (us *Users) Load(file, text string) (*Users, error) {
-	next := &Users{catalog: us.catalog, openChannels: us.openChannels}
+	next := &Users{catalog: us.catalog, openChannels: us.openChannels, renewal: us.renewal}
 	var faults strings.Builder
 	seen := map[string]bool{}
 	n := 0

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -45,7 +47,10 @@ func loadUsers(users *acl.Users, cfg *config.Config, files FindFile) (*acl.Users
 		return readACLFile(users, cfg, files)
 	}
 	var faults []error
-	for _, line := range cfg.Users {
+	for _, line := range withCopyMarked(cfg.Users, cfg.PasswordSource().Replaced) {
+		if line.Name == acl.Default {
+			line.Rules = renewCopy(line.Rules, cfg.RequirePass)
+		}
 		next, err := users.Set(line.Name, append([]string{"reset"}, line.Rules...)...)
 		var rule *acl.RuleError
 		if errors.As(err, &rule) {
@@ -78,11 +83,7 @@ func (n *Node) BareUsers() *acl.Users {
 // password of requirepass. Redis drops the password then, and so opens the server.
 func readACLFile(users *acl.Users, cfg *config.Config, files FindFile) (*acl.Users, error) {
 	path := cfg.ACLFile
-	disk, name, err := files(path)
-	var data []byte
-	if err == nil {
-		data, err = vfs.ReadFile(disk, name, maxACLBytes)
-	}
+	data, err := readAt(files, path)
 	var text string
 	if err == nil {
 		text, err = config.PlainText(data)
@@ -95,16 +96,35 @@ func readACLFile(users *acl.Users, cfg *config.Config, files FindFile) (*acl.Use
 		if line = strings.TrimSpace(line); strings.HasPrefix(line, "#") {
 			line = ""
 		}
+		if words := acl.Words(line); isDefault(words) {
+			namesDefault = true
+			if copyIn(words) >= 0 {
+				line = strings.Join(renewCopy(words, cfg.RequirePass), " ")
+			}
+		}
 		if what := config.Invisible(line); what != "" && !isSavedUser(users, line) {
 			return nil, fmt.Errorf("%s:%d has %s: type the line again, or give such a password by its hash", path, i+1, what)
 		}
-		words := acl.Words(line)
-		lines[i], namesDefault = line, namesDefault || len(words) > 1 && words[1] == acl.Default
+		lines[i] = line
 	}
 	if users, err = users.Load(path, strings.Join(lines, "\n")); err != nil || namesDefault {
 		return users, err
 	}
 	return acl.RequirePassword(users, cfg.RequirePass)
+}
+
+// readAt returns the content of a file with users or a password.
+func readAt(files FindFile, path string) ([]byte, error) {
+	disk, name, err := files(path)
+	if err != nil {
+		return nil, err
+	}
+	return vfs.ReadFile(disk, name, maxACLBytes)
+}
+
+// isDefault reports whether the words of a line define the user default.
+func isDefault(words []string) bool {
+	return len(words) > 1 && strings.EqualFold(words[0], "user") && words[1] == acl.Default
 }
 
 // isSavedUser reports whether a line is exactly as ACL SAVE writes it. Its names and patterns may have any characters.
@@ -127,7 +147,11 @@ func (n *Node) rewrittenUsers() ([]config.User, error) {
 			return nil, fmt.Errorf("the user %s has changed, and its line is not in this file (%s): change the line there and restart, or move it to this file", u.Name(), source)
 		}
 	}
-	return userLines(present), nil
+	password := cfg.RequirePass
+	if !cfg.PasswordSource().Rewritten {
+		password = lastingPassword(cfg, n.ports.Files)
+	}
+	return withCopyMarked(userLines(present), password), nil
 }
 
 // userLines returns the users as lines of a settings file.
@@ -168,10 +192,8 @@ func aclSave(a *nodeActor, c *Client, call *cache.Call) {
 	}
 	done := c.laterOK("ERR ")
 	n.withFiles(func() {
-		disk, name, err := n.ports.Files(path)
-		if err == nil {
-			err = vfs.WriteFile(vfs.Private(disk), name, []byte(n.Users().File()))
-		}
+		text, _ := markCopyIn(n.Users().File(), lastingPassword(n.Config(), n.ports.Files))
+		err := writePrivate(n.ports.Files, path, text)
 		if err != nil {
 			n.ports.Logger.Error("ACL SAVE failed; the file is unchanged", "error", err)
 			err = errors.New(errACLSave)
@@ -180,4 +202,126 @@ func aclSave(a *nodeActor, c *Client, call *cache.Call) {
 		}
 		done(err)
 	}, done)
+}
+
+// A stored line for the user default replaces requirepass. If that user has its password from requirepass, the line
+// must not keep it in force after the source has changed. So CONFIG REWRITE and ACL SAVE mark the hash as a copy, by
+// writing it twice, and a start replaces such a pair by requirepass:
+//
+//	user default on #5e88.. #5e88.. ~* &* +@all
+//
+// Redis and older releases read the pair as one password. So does a start without requirepass. If the line or the hash
+// were left out instead, these would open the server or lock its clients out.
+
+// hashRule returns the rule that gives a user a password by its hash.
+func hashRule(password string) string { return fmt.Sprintf("#%x", sha256.Sum256([]byte(password))) }
+
+// copyIn returns the index of the marked copy among some rules, or -1.
+func copyIn(rules []string) int {
+	for i := 1; i < len(rules); i++ {
+		if rules[i] == rules[i-1] && strings.HasPrefix(rules[i], "#") {
+			return i - 1
+		}
+	}
+	return -1
+}
+
+// unmarkedIn returns the index of a password's hash among rules that have no marked copy yet, or -1.
+func unmarkedIn(rules []string, password string) int {
+	if password == "" || copyIn(rules) >= 0 {
+		return -1
+	}
+	return slices.Index(rules, hashRule(password))
+}
+
+// renewCopy returns rules with a password in the place of their marked copy. "" keeps the copy.
+func renewCopy(rules []string, password string) []string {
+	at := copyIn(rules)
+	if at < 0 {
+		return rules
+	}
+	rule := rules[at]
+	if password != "" {
+		rule = hashRule(password)
+	}
+	return slices.Replace(slices.Clone(rules), at, at+2, rule)
+}
+
+// withCopyMarked returns users in which the hash of a password is marked, if the user default has it.
+func withCopyMarked(users []config.User, password string) []config.User {
+	users = slices.Clone(users)
+	for i, u := range users {
+		if at := unmarkedIn(u.Rules, password); at >= 0 && u.Name == acl.Default {
+			users[i].Rules = slices.Insert(slices.Clone(u.Rules), at, u.Rules[at])
+		}
+	}
+	return users
+}
+
+// markCopyIn is withCopyMarked for the text of a file. It also returns the words of the line for the user default.
+func markCopyIn(text, password string) (marked string, words []string) {
+	lines, rule := strings.Split(text, "\n"), hashRule(password)
+	for i, line := range lines {
+		if !isDefault(acl.Words(line)) {
+			continue
+		}
+		if unmarkedIn(acl.Words(line), password) >= 0 {
+			lines[i] = strings.Replace(line, rule, rule+" "+rule, 1)
+		}
+		words = acl.Words(lines[i])
+	}
+	return strings.Join(lines, "\n"), words
+}
+
+// lastingPassword returns requirepass, or "" if CONFIG SET has changed it, so that the next start gets another one.
+func lastingPassword(cfg *config.Config, files FindFile) string {
+	next := cfg.PasswordSource().Start
+	if next != cfg.RequirePass && cfg.PasswordFile != "" {
+		next, _ = cfg.ReadPassword(func(path string) ([]byte, error) { return readAt(files, path) }) // "" after an error
+	}
+	if next != cfg.RequirePass {
+		return ""
+	}
+	return next
+}
+
+// followRotation prepares the next start after the password file has changed. It marks the copy of the old password
+// that an older release has stored, and warns if the user default will keep that password all the same.
+func followRotation(n *Node, old string) {
+	cfg, log := n.Config(), n.ports.Logger
+	var rules []string // of the line for the user default; nil: there is none
+	for _, u := range withCopyMarked(cfg.Users, cfg.PasswordSource().Replaced) {
+		if u.Name == acl.Default {
+			rules = u.Rules
+		}
+	}
+	if path := cmp.Or(cfg.ACLFile, cfg.File); path != "" {
+		data, err := readAt(n.ports.Files, path)
+		text, words := markCopyIn(string(data), old)
+		if words != nil {
+			rules = words
+		}
+		if text != string(data) {
+			if err = writePrivate(n.ports.Files, path, text); err == nil {
+				log.Info("the stored password of the user default now follows requirepass", "file", path)
+			}
+		}
+		if err != nil {
+			log.Warn("this file may keep the old password in force: check its line for the user default", "error", err)
+		}
+	}
+	own := rules != nil && copyIn(rules) < 0 || n.Clustered() && n.ports.Cluster.OwnsDefault()
+	if users := n.Users(); own && !users.Default().Open() && users.Authenticate(acl.Default, []byte(old)) != nil {
+		log.Warn("the password file has changed, but after a restart only the old password will work, because the " +
+			"user default has it as its own: change it in the line of that user, or in a cluster with ACL SETUSER")
+	}
+}
+
+// writePrivate replaces a file that has the hashes of passwords.
+func writePrivate(files FindFile, path, text string) error {
+	disk, name, err := files(path)
+	if err != nil {
+		return err
+	}
+	return vfs.WriteFile(vfs.Private(disk), name, []byte(text))
 }

@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 	"slices"
@@ -185,10 +186,16 @@ func (n *Node) tryRewrite() error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if cfg.ACLFile == "" && !n.Clustered() { // a cluster keeps its users itself
+	switch {
+	case cfg.ACLFile != "":
+	case !n.Clustered():
 		if cfg.Users, err = n.rewrittenUsers(); err != nil {
 			return err
 		}
+	case cfg.PasswordFile != "" && lastingPassword(&cfg, n.ports.Files) == "":
+		return fmt.Errorf("requirepass has changed, and comes from %s: write the new password there", cfg.PasswordFile)
+	default: // a cluster keeps its users itself
+		cfg.Users = withCopyMarked(cfg.Users, cfg.PasswordSource().Replaced)
 	}
 	text := cfg.Rewrite(old)
 	if config.HasSecret(text) {

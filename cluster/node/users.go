@@ -175,5 +175,10 @@ func (n *Node) keptDenials() int { return int(n.Config().ACLLogMaxLen) }
 
 // RenewPassword lets the default user of this node log in with next as with old. Any goroutine may call it.
 func (n *Node) RenewPassword(old, next string) {
+	if n.ports.Files != nil && next != old {
+		n.withFiles(func() { followRotation(n, old) }, func(err error) {
+			n.ports.Logger.Warn("a stored user may keep the old password: send CONFIG REWRITE or ACL SAVE", "error", err)
+		})
+	}
 	_ = n.shared.UpdateUsers(func(users *acl.Users) (*acl.Users, error) { return users.Renew(old, next), nil })
 }
