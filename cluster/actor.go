@@ -106,6 +106,8 @@ type memberActor struct {
 	masterTimes []masterTime      // by shard
 	routes      session.Routes    // as published
 	ready       readiness
+	rivals      rivalSearch
+	comparison  settingsComparison
 	history     chronicle
 	bereaved
 
@@ -267,6 +269,8 @@ func (a *memberActor) beat() {
 	a.passwordMark.keep(a.m, &a.door.Texts)
 	a.databasesOnDisk.keep(a.m, a.topo.Databases)
 	a.keepSettings()
+	a.comparison.compare(a)
+	a.rivals.search(a)
 	a.register()
 	a.findLost()
 	a.replaceTwins()

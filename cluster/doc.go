@@ -120,7 +120,7 @@
 //
 // Health:
 //
-//	health.go                    whether this node is ready for clients
+//	health.go                    whether this node is ready for clients; other clusters in join
 //	health_catchup.go            whether a replica keeps up, and whether the node still loads
 //	chronicle.go, successors.go  events and log lines about changes of members and leaders
 //
@@ -128,7 +128,7 @@
 //
 //	texts.go, textsfile.go       changes it through the meta group, and keeps it in files
 //	users.go, libraries.go       ACL users, and libraries of functions
-//	indexes.go, settings.go      definitions of search indexes, and CONFIG SET in a replicated cluster
+//	indexes.go, settings.go      definitions of search indexes; shared settings, and those that differ
 //
 // Other modes:
 //

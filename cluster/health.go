@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"duva/cluster/findings"
+	"duva/cluster/internal/membership"
+	"duva/cluster/peer"
 	"duva/cluster/placement"
 	"duva/cluster/topology"
 	"duva/cluster/view"
@@ -47,6 +49,9 @@ func (a *memberActor) obstacle() string {
 		return "this node is not a member of the cluster yet: " + a.join.why
 	case me == nil:
 		return "this node is not a member of the cluster yet"
+	case a.rivals.superior != "" && len(a.topo.Members) == 1:
+		return "this node is a cluster of its own, and " + a.rivals.superior + " in join belongs to another one: " +
+			"CLUSTER MEET or an empty dir adds this node to that cluster; to keep it alone, correct join"
 	case r.once && now-r.led > lostTooLong:
 		return "no shard has a leader"
 	case r.once:
@@ -118,6 +123,61 @@ func (a *memberActor) unplaced(me *topology.Member) string {
 	return ""
 }
 
+// The times between two rounds of a rivalSearch.
+const (
+	eagerSearch = 5 * time.Second // in the first minute, and while there is a rival
+	calmSearch  = time.Minute
+)
+
+// rivalSearch asks the addresses in join which cluster they belong to. A node with a log does not join another cluster,
+// so nothing else would notice that the servers of a deployment have formed several: see membership.Rivalry.
+type rivalSearch struct {
+	next     time.Duration
+	fellows  []string // the addresses in join that have answered for this cluster; they are not asked again
+	superior string   // the address of a node that clients should use instead of this one; "": there is none
+}
+
+// search begins a round if one is due.
+func (s *rivalSearch) search(a *memberActor) {
+	if a.now() < s.next || a.topo.Member(a.self()) == nil {
+		return
+	}
+	s.next = a.now() + calmSearch
+	var nodes []peer.Address
+	for _, address := range a.joinAddresses() {
+		isMember := slices.ContainsFunc(a.topo.Members, func(m topology.Member) bool { return m.Peer == address })
+		if !isMember && !slices.Contains(s.fellows, address) && !a.reuseGuard.Vacated {
+			nodes = append(nodes, peer.Address{Peer: address})
+		}
+	}
+	gather(a.ask, nodes, question{Kind: askWho}, func(all []response) { s.judge(a, all) })
+}
+
+// judge takes the answers of a round.
+func (s *rivalSearch) judge(a *memberActor, all []response) {
+	var found findings.Rivals
+	f, join := a.facts(), a.joinAddresses()
+	s.superior = ""
+	for _, r := range all {
+		switch f.Rivalry(join, contactOf(r.to.Peer, r.from, &r.answer, r.err)) {
+		case membership.Stranger:
+			found.Strangers = append(found.Strangers, r.from.Client)
+		case membership.Superior:
+			s.superior = r.from.Client
+			fallthrough
+		case membership.Separate:
+			found.Separate = append(found.Separate, r.from.Client)
+		}
+		if r.err == nil && r.from.Repl == a.m.self.Load().Repl {
+			s.fellows = append(s.fellows, r.to.Peer)
+		}
+	}
+	if a.now() < calmSearch || len(found.Separate)+len(found.Strangers) > 0 {
+		s.next = a.now() + eagerSearch
+	}
+	a.m.rivals.Store(&found)
+}
+
 // Facts implements node.Cluster. A server that is not a member, or is leaving, has no opinion about the others.
 func (m *Member) Facts() *findings.Cluster {
 	v := m.view.Load()
@@ -129,6 +189,12 @@ func (m *Member) Facts() *findings.Cluster {
 	f.Door, f.Emptied = m.doorFacts(v.Topology), m.emptied.lately(m.sys)
 	f.Cramped = m.copiesWaiting()
 	f.Repairs = m.logs.repairs()
+	if differences := m.differences.Load(); differences != nil {
+		f.Differences = *differences
+	}
+	if rivals := m.rivals.Load(); rivals != nil {
+		f.Rivals = *rivals
+	}
 	f.Zones.Ignored = v.Topology.Version != 0 && v.Topology.Level < topology.TraitsLevel && m.Node.Config().AvailabilityZone != ""
 	return f
 }

@@ -36,7 +36,7 @@ func contactOf(address string, from peer.Identity, ans *answer, err error) *memb
 	return &membership.Contact{
 		Target: address, Peer: address, From: membership.Process(from),
 		Member: ans.Member, Free: ans.Free, Dump: ans.Dump, Claims: ans.Claims, Led: ans.Led, Removed: ans.Removed,
-		Locked: ans.Locked, Encrypted: ans.Encrypted,
+		Locked: ans.Locked, Encrypted: ans.Encrypted, Vacated: ans.Vacated,
 		Members: listOf(ans.Members), Deployment: ans.Ties, Verdict: ans.Verdict,
 	}
 }

@@ -90,6 +90,8 @@ type neighbour struct {
 
 	neighbourRate
 	sentinelPort int // see hearSentinelPort
+
+	settings heardSettings
 }
 
 // neighbour returns the record of another node, and creates it if there is none.

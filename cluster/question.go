@@ -62,6 +62,7 @@ type answer struct {
 
 	Led     bool                      // the answering node knows a leader of the meta group
 	Removed bool                      // its cluster has removed it
+	Vacated bool                      `json:",omitempty"` // Who: see membership.Contact
 	Census  *membership.ReplicaStates `json:",omitempty"` // nil: it does not belong to the cluster of the asking node
 
 	Measures measures `json:",omitzero"`
@@ -121,7 +122,7 @@ func (a *memberActor) answer(q asked) {
 		f := a.facts()
 		out.Dump, out.Free, out.Claims = !out.Member && a.m.hasDump(), f.Free() || f.Creating(), a.discovery.Claims
 		door := a.m.Door()
-		out.Locked, out.Encrypted = door.Locked, door.Encrypted
+		out.Locked, out.Encrypted, out.Vacated = door.Locked, door.Encrypted, a.reuseGuard.Vacated
 	case askCensus:
 		if a.m.cfg.InMemory() {
 			out.Census = a.answerPoll(&q.from, &r)

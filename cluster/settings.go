@@ -4,8 +4,10 @@ import (
 	"slices"
 	"time"
 
+	"duva/cluster/findings"
 	"duva/cluster/internal/crossnode/settings"
 	"duva/cluster/internal/level"
+	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/raft"
 )
@@ -160,4 +162,63 @@ func (a *memberActor) afterSettingsFile(deadline time.Duration, done func()) {
 		return
 	}
 	a.later(time.Millisecond, func(a *memberActor) { a.afterSettingsFile(deadline, done) })
+}
+
+const (
+	settingsPeriod = 3 * time.Second    // between two frames with the settings of a node
+	heardTerm      = 3 * settingsPeriod // after which the values in such a frame no longer count
+)
+
+// settingsComparison finds the settings in which other members differ from this node, in any kind of cluster.
+type settingsComparison struct{ next time.Duration }
+
+// heardSettings are the last values that another node has sent.
+type heardSettings struct {
+	values settings.Values
+	until  time.Duration
+}
+
+// hearSettings handles a frame of settingsComparison.compare.
+func (m *Member) hearSettings(from raft.NodeID, body []byte) {
+	values := settings.Parse(string(body))
+	m.fromOutside(answered{func(a *memberActor) {
+		if n := a.known[from]; n != nil {
+			n.settings = heardSettings{values, a.now() + heardTerm}
+		}
+	}})
+}
+
+// compare sends the values of this node to the other members, and compares them with theirs, once in a settingsPeriod.
+// An older release sends none, but a replicated cluster has stored the shared ones for it.
+func (c *settingsComparison) compare(a *memberActor) {
+	if a.now() < c.next {
+		return
+	}
+	c.next = a.now() + settingsPeriod
+	text := settings.Compared(a.m.Node.Config())
+	own := settings.Parse(text)
+	var all []findings.Difference
+	for _, member := range a.topo.Members {
+		n := a.known[member.ID]
+		if member.ID == a.self() || n == nil || !n.linked {
+			continue
+		}
+		var other settings.Values
+		if member.Highest < level.ComparedSettings {
+			_, other = settings.Stored(a.settings.List, a.m.lastingName(member))
+		} else if a.m.self.Load().Level >= level.ComparedSettings {
+			a.m.links.Send(member.ID, peer.Settings, []byte(text))
+		}
+		if a.now() < n.settings.until {
+			other = n.settings.values
+		}
+		for _, name := range own.Differing(other) {
+			i := slices.IndexFunc(all, func(d findings.Difference) bool { return d.Setting == name })
+			if i < 0 {
+				i, all = len(all), append(all, findings.Difference{Setting: name, Own: own[name], Other: other[name]})
+			}
+			all[i].Nodes = append(all[i].Nodes, member.Client)
+		}
+	}
+	a.m.differences.Store(&all)
 }

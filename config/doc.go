@@ -24,7 +24,8 @@
 //	file         client-write-timeout 30s
 //	default      60s
 //
-// A new setting needs a field in Config and a row in Settings, and no other change here.
+// A new setting needs a field in Config and a row in Settings, and no other change here. The row says whether the
+// nodes of a cluster must agree on the value.
 //
 // The package does not read files, the environment or the clock, and does not apply the settings. Rewrite, the core of
 // CONFIG REWRITE, converts the text of a settings file; the caller reads and writes the file.

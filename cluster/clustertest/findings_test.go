@@ -43,7 +43,8 @@ func TestScenarioShardsWithoutLeaderAreAFinding(t *testing.T) {
 		w.servers[1].crash(false)
 		last := w.talk(w.servers[2])
 		w.until(20*time.Second, func() string {
-			if text := last.do("HEALTH", "FINDINGS"); !strings.Contains(text, "neither read nor write their keys: 0-1.") || strings.Count(text, "some keys cannot be used") != 2 {
+			text := last.do("HEALTH", "FINDINGS")
+			if !strings.Contains(text, "nor write any key.") || strings.Count(text, "can use no key") != 2 {
 				return text
 			}
 			return ""

@@ -5,6 +5,7 @@ const EmptiedEvent = "emptied"
 
 func findEmptied(f *Facts, found func(string, string)) {
 	if f.Cluster != nil && f.Cluster.Emptied != "" {
-		found("", "These shards have lost the majority of their nodes within the last 10 minutes, and all their keys with it: "+f.Cluster.Emptied+".")
+		found("", "Within the last 10 minutes, most nodes of "+f.Cluster.named(f.Cluster.Emptied)+
+			" have failed, and all keys there were lost.")
 	}
 }

@@ -32,6 +32,21 @@ var causes = []struct {
 	cause       func(i int, f *Facts, s *Sample)
 }{
 	{"shard-without-leader", "0-3", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Leaderless: "0-3"} }},
+	{"shard-without-leader", "nor write any key.", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{Leaderless: "0", Unled: 1, Shards: 1}
+	}},
+	{"copies-missing", "fewer copies of the keyspace", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{Incomplete: "0", Shards: 1}
+	}},
+	{"settings-differ", "backup-to is empty here, but b at n2; 2 nodes differ", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{Differences: []Difference{{"backup-to", "", "b", []string{"n2", "n3"}}}}
+	}},
+	{"separate-clusters", "locks: n2, n3.", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{Rivals: Rivals{Separate: []string{"n2", "n3"}}}
+	}},
+	{"join-names-stranger", "might join: n2.", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{Rivals: Rivals{Strangers: []string{"n2"}}}
+	}},
 	{"replica-set-aside", "writes: set-aside/a.rdb.", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Repairs: Repairs{SetAside: "set-aside/a.rdb"}}
 	}},
@@ -50,7 +65,9 @@ var causes = []struct {
 	{"replica-repaired", "shards 2", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Repairs: Repairs{Recent: "shards 2"}}
 	}},
-	{"shard-emptied", "all their keys with it: 2.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Emptied: "2"} }},
+	{"shard-emptied", "most nodes of shard 2 have failed", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{Emptied: "2"}
+	}},
 	{"node-dead", "n3:6379 does not answer; all keys can be used, but one more failure would stop some", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Dead: []Node{{Address: "n3:6379"}}}
 	}},
@@ -58,13 +75,15 @@ var causes = []struct {
 		f.Cluster = &Cluster{Apart: []Node{{"n3:6379", "refused"}}}
 	}},
 	{"no-cluster", "no cluster yet: other secrets.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Waiting: "other secrets"} }},
-	{"copies-missing", "wanted: 2; all keys can be used, also if one more node fails.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Incomplete: "2", Spare: 1} }},
+	{"copies-missing", "of shard 2 than wanted; all keys can be used, also if one", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{Incomplete: "2", Spare: 1}
+	}},
 	{"leaders-fail", "have failed 4 times", func(i int, _ *Facts, s *Sample) {
 		if i%20 < 5 {
 			s[Elections] = 1
 		}
 	}},
-	{"zone-needed", "if the zone a failed, because it has most of their votes: 0-3.", func(_ int, f *Facts, _ *Sample) {
+	{"zone-needed", "of the zone a would stop the shards 0-3,", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Zones: Zones{Needed: []NeededZone{{"a", "0-3"}}}}
 	}},
 	{"zone-unknown", "of its own: n3:6379.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Zones: Zones{Without: []string{"n3:6379"}}} }},
@@ -121,9 +140,11 @@ var causes = []struct {
 		f.Origins = []Origin{{Pattern: "a:*", Invalidated: "it rains"}}
 	}},
 	{"origin-unfollowed", "all changes: no trigger.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Unfollowed: "no trigger"}} }},
-	{"no-room-for-copies", "a copy: 0-3", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Cramped: "0-3"} }},
+	{"no-room-for-copies", "copy of the shards 0-3", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{Cramped: "0-3"}
+	}},
 	{"split-waits", "It waits.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{WaitingSplit: "It waits."} }},
-	{"shards-cannot-split", "shards: 0-3", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Pinned: "0-3"} }},
+	{"shards-cannot-split", "the shards 0-3", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Pinned: "0-3"} }},
 	{"catch-up-stalled", "lacks 7 entries", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{CatchUp: CatchUp{Entries: 7, Stalled: time.Minute}}
 	}},

@@ -7,6 +7,6 @@ var copiesWait = rule{id: "no-room-for-copies", severity: Warning, after: 5 * ti
 	advice: "Raise maxmemory, add a node or delete keys. The replicas then move by themselves.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Cluster != nil && f.Cluster.Cramped != "" {
-			found("", "These shards wait for a node with enough memory for a copy: "+f.Cluster.Cramped+".")
+			found("", "No node has enough memory for another copy of "+f.Cluster.named(f.Cluster.Cramped)+".")
 		}
 	}}

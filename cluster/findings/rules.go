@@ -81,6 +81,10 @@ type Cluster struct {
 
 	WaitingSplit string // a sentence that says why a split waits; "": none does
 
+	Differences []Difference
+	Rivals      Rivals
+
+	Shards    int   // number of all shards
 	Leads     int   // number of shards that this node leads
 	Unled     int   // number of the shards in Leaderless
 	Elections int64 // since the start of this node: see Figure
@@ -90,6 +94,20 @@ type Cluster struct {
 	Zones     Zones
 	CatchUp   CatchUp
 	Repairs   Repairs
+}
+
+// stopped reports whether no shard has a leader.
+func (c *Cluster) stopped() bool { return c.Unled > 0 && c.Unled == c.Shards }
+
+// named names a list of shards in a sentence. The operator of a cluster with a single shard has never met its number.
+func (c *Cluster) named(shards string) string {
+	switch {
+	case c.Shards == 1:
+		return "the keyspace"
+	case strings.ContainsAny(shards, ",-"):
+		return "the shards " + shards
+	}
+	return "shard " + shards
 }
 
 // Node is another member of the cluster.
@@ -160,8 +178,13 @@ var rules = []rule{
 		when:   "a shard has had no leader for 5 s",
 		advice: "Start the nodes that do not answer, or repair the network: a majority of the nodes that hold a shard must run and reach each other. If they are lost for good, stop the others, and get their keys with duva --recover: see the page Recover of the manual.",
 		find: func(f *Facts, found func(string, string)) {
-			if f.Cluster != nil && f.Cluster.Leaderless != "" {
-				found("", "This server knows no leader of these shards, so its clients can neither read nor write their keys: "+f.Cluster.Leaderless+".")
+			switch c := f.Cluster; {
+			case c == nil || c.Leaderless == "":
+			case c.stopped():
+				found("", "This server knows no leader, so its clients can neither read nor write any key.")
+			default:
+				found("", "This server knows no leader of "+c.named(c.Leaderless)+
+					", so its clients can neither read nor write the keys there.")
 			}
 		}},
 	{id: "no-cluster", severity: Critical, after: 10 * time.Second,
@@ -173,6 +196,7 @@ var rules = []rule{
 				found("", "This server refuses commands, because it belongs to no cluster yet: "+f.Cluster.Waiting+".")
 			}
 		}},
+	separateClusters, joinNamesStranger, settingsDiffer,
 	replicaSetAside, replicaHeld, replicasDiffer, replicaOutvoted, replicaRepaired,
 	{id: "shard-emptied", severity: Warning, find: findEmptied,
 		when:   "with storage memory, a shard has lost the majority of its nodes and all its keys within 10 minutes",
@@ -215,8 +239,8 @@ var rules = []rule{
 		when:   "all nodes answer, but a shard has had fewer replicas than wanted for a minute",
 		advice: "Add nodes, or lower the number of replicas with CLUSTER FACTOR; CLUSTER MOVES shows those that are being made.",
 		find: func(f *Facts, found func(string, string)) {
-			if f.Cluster != nil && f.Cluster.Incomplete != "" && len(f.Cluster.Dead) == 0 {
-				found("", "These shards have fewer copies than wanted: "+f.Cluster.Incomplete+"; "+survives(f.Cluster)+".")
+			if c := f.Cluster; c != nil && c.Incomplete != "" && len(c.Dead) == 0 {
+				found("", "There are fewer copies of "+c.named(c.Incomplete)+" than wanted; "+survives(c)+".")
 			}
 		}},
 	{id: "zone-needed", severity: Warning, after: time.Minute, rest: 5 * time.Second,
@@ -493,8 +517,12 @@ var rules = []rule{
 // survives says what the present number of nodes means for the keys.
 func survives(c *Cluster) string {
 	switch {
+	case c.stopped():
+		return "the clients of this server can use no key"
 	case c.Leaderless != "":
 		return "some keys cannot be used"
+	case c.Spare <= 0 && c.Shards == 1:
+		return "all keys can be used, but one more failure would stop all of them"
 	case c.Spare <= 0:
 		return "all keys can be used, but one more failure would stop some of them"
 	case c.Spare == 1:

@@ -17,7 +17,7 @@ var shardsPinned = rule{id: "shards-cannot-split", severity: Warning, after: 5 *
 		"or with CLUSTER SPLIT shard FORCE. To keep them, set auto-split no.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Cluster != nil && f.Cluster.Pinned != "" {
-			found("", "The nodes have unequal shares, because a split would break clients of these shards: "+
-				f.Cluster.Pinned+".")
+			found("", "The nodes have unequal shares, because a split would break clients of "+
+				f.Cluster.named(f.Cluster.Pinned)+".")
 		}
 	}}

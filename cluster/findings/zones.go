@@ -20,7 +20,8 @@ func findNeededZones(f *Facts, found func(string, string)) {
 		return
 	}
 	for _, zone := range f.Cluster.Zones.Needed {
-		found(zone.Name, "These shards would stop if the zone "+zone.Name+" failed, because it has most of their votes: "+zone.Shards+".")
+		found(zone.Name, "A failure of the zone "+zone.Name+" would stop "+f.Cluster.named(zone.Shards)+
+			", because most votes are there.")
 	}
 }
 

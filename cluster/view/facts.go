@@ -28,7 +28,7 @@ func (v *View) Facts() *findings.Cluster {
 	f.Zones = v.zoneFacts()
 	f.WaitingSplit, f.Pinned = v.waitingSplit(), v.Pinned
 	f.CatchUp, f.Behind = v.CatchUp, int64(v.CatchUp.Entries)
-	f.Spare = len(v.nodes)
+	f.Shards, f.Spare = len(v.present), len(v.nodes)
 	for s := range v.Shards {
 		if live, all, known := v.voters(s); known {
 			f.Spare = min(f.Spare, max(0, live-(all/2+1)))

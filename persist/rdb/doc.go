@@ -97,7 +97,8 @@
 // With Options.Losses it skips such a value, and reports a [Loss].
 // It accepts any version, and refuses the first type or opcode that it does not know. Without Options.Containers it
 // also refuses one with any other container. Its error has key and type. If it left them out, they would be lost without
-// notice. Functions and the separate data of modules are events, which the caller may report. Bytes after the end are an error.
+// notice. Functions and the separate data of modules are events, which the caller may report. Bytes after the end are
+// an error.
 //
 // # Memory
 //

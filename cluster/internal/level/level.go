@@ -155,4 +155,7 @@ const (
 	Messages = 8
 
 	Budget = 8 // an entry states one bound for all its writes
+
+	// ComparedSettings change no entry's effect, so two nodes that know this level exchange them at any level.
+	ComparedSettings = 8
 )

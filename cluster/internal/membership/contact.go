@@ -15,6 +15,7 @@ type Contact struct {
 	Claims  bool // it is about to create a cluster
 	Led     bool // it knows a leader of the meta group
 	Removed bool // its cluster has removed it
+	Vacated bool // it serves no keys: see ReuseGuard
 
 	Locked, Encrypted bool // see peer.Door
 

@@ -5,6 +5,7 @@
 //	Facts            the present state of this node; its methods decide CLUSTER MEET and CLUSTER RESET
 //	Discovery        finds the cluster that a new node should join, or decides to create one
 //	Deployment       tells the clusters of this deployment from foreign ones
+//	Rivalry          the relation to a node in join that belongs to another cluster
 //	CloneCheck       a restarted node finds out whether it runs on a copy of a data directory
 //	Admission        a member accepts one process of each other node
 //	QuorumLossCheck  finds the groups in memory that have lost their majority

@@ -10,6 +10,9 @@
 // value replaces the stored one. A new node adopts the stored values. newer.go has the values that older releases do
 // not know.
 //
+// Start values can differ, and so can all values in a sharded cluster. So the nodes of any cluster send each other the
+// values on which they must agree, and report a difference: see [Compared].
+//
 // # Design
 //
 // One start value for the whole cluster would not do. It cannot tell an edited file from one that has always differed,

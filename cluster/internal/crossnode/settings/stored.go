@@ -1,19 +1,12 @@
 package settings
 
-import (
-	"strings"
+import "duva/cluster/topology"
 
-	"duva/cluster/topology"
-)
-
-// Stored returns the values with which a node of a stopped cluster had started, and those that were in force there.
+// Stored returns the values with which a node has last started, and those that are in force there. Both are empty if
+// the cluster has stored nothing about the node.
 func Stored(texts []topology.Text, self string) (start, inForce Values) {
-	n := NewNode(Values{})
+	n := NewNode(nil)
 	n.Learn(texts)
-	for line := range strings.SplitSeq(n.stored[nodePrefix+self], "\n") {
-		if name, value, ok := strings.Cut(line, "="); ok {
-			n.start[name] = value
-		}
-	}
+	n.start = Parse(n.stored[nodePrefix+self])
 	return n.start, n.InForce(self)
 }
