@@ -147,7 +147,7 @@ func growAndRollBack(i installation) {
 	grow := func() {
 		i.apply("replicas=5")
 		eventually(i.T, "each pod has a replica", func() bool {
-			return strings.Contains(i.do("INFO replication"), "connected_slaves:4")
+			return strings.Contains(i.do("INFO replication"), "replicated_copies:4")
 		})
 	}
 	i.apply("")

@@ -15,8 +15,8 @@ func TestScenarioAFollowerLooksLikeOneRedis(t *testing.T) {
 		leader, followers := w.roles()
 		c := w.talk(followers[0])
 		info := c.do("INFO")
-		for _, field := range []string{"redis_mode:standalone", "cluster_enabled:0", "role:master", "connected_slaves:2", "replicated_role:follower",
-			"replicated_leader:" + leader.client} {
+		for _, field := range []string{"redis_mode:standalone", "cluster_enabled:0", "role:master",
+			"replicated_copies:2", "replicated_role:follower", "replicated_leader:" + leader.client} {
 			assert.Contains(t, info, field)
 		}
 		assert.Contains(t, c.do("ROLE"), `["master" `)

@@ -75,6 +75,7 @@ func (v *View) leaderFields() [][2]string {
 	if v.grown() {
 		replicated = 0
 	}
-	return pairs("replicated", replicated, "replicated_role", role, "replicated_leader", address,
+	all := pairs("replicated", replicated, "replicated_role", role, "replicated_leader", address,
 		"replicated_leader_id", id)
+	return append(all, followerFields("replicated_copies", "copy", v.followers())...)
 }

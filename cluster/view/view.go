@@ -415,14 +415,7 @@ func (v *View) Replication() [][2]string {
 			"master_last_io_seconds_ago", 0, "master_sync_in_progress", syncing, "slave_read_repl_offset", n.Offset, "slave_repl_offset", n.Offset,
 			"slave_priority", 100, "slave_read_only", readOnly, "replica_announced", 1)
 	}
-	all = append(all, pairs("connected_slaves", v.Followers())...)
-	for i, f := range v.listedFollowers() {
-		state := "online"
-		if f.Health == Loading {
-			state = "wait_bgsave"
-		}
-		all = append(all, pairs(fmt.Sprint("slave", i), fmt.Sprintf("ip=%s,port=%s,state=%s,offset=%d,lag=0", f.host, f.port, state, f.Offset))...)
-	}
+	all = append(all, followerFields("connected_slaves", "slave", v.listedFollowers())...)
 	all = append(all, pairs("master_failover_state", "no-failover", "master_replid", hex(v.Repl), "master_replid2", strings.Repeat("0", 40),
 		"master_repl_offset", n.Offset, "second_repl_offset", -1, "repl_backlog_active", 0, "repl_backlog_size", 0,
 		"repl_backlog_first_byte_offset", 0, "repl_backlog_histlen", 0)...)
@@ -432,6 +425,20 @@ func (v *View) Replication() [][2]string {
 		if r, here := v.Replicas[s]; here {
 			all = append(all, pairs(fmt.Sprint("shard", s), fmt.Sprintf("role=%s,term=%d,hwm=%d,applied=%d", r.Role, r.Term, r.Commit, r.Applied))...)
 		}
+	}
+	return all
+}
+
+// followerFields returns a field with the number of some nodes, and a line in the form of Redis for each of them.
+func followerFields(count, prefix string, followers []*node) [][2]string {
+	all := pairs(count, len(followers))
+	for i, f := range followers {
+		state := "online"
+		if f.Health == Loading {
+			state = "wait_bgsave"
+		}
+		line := fmt.Sprintf("ip=%s,port=%s,state=%s,offset=%d,lag=0", f.host, f.port, state, f.Offset)
+		all = append(all, pairs(fmt.Sprint(prefix, i), line)...)
 	}
 	return all
 }
@@ -495,7 +502,7 @@ func (v *View) followers() (all []*node) {
 
 // listedFollowers returns the followers that INFO and ROLE list. Clients of a single Redis visit each listed address,
 // and some never stop if masters list each other. So a replicated node lists only those that call themselves its
-// replicas. The others only count, as they do for WAIT.
+// replicas. WAIT counts the others too, and leaderFields lists them under other names.
 func (v *View) listedFollowers() []*node {
 	if !v.Replicated {
 		return v.followers()
@@ -506,7 +513,7 @@ func (v *View) listedFollowers() []*node {
 	return slices.DeleteFunc(v.followers(), func(f *node) bool { return f.master != v.self })
 }
 
-// Followers returns connected_slaves of INFO replication.
+// Followers returns the number of other nodes that answer and have the writes of this node.
 func (v *View) Followers() int { return len(v.followers()) }
 
 // pairs returns names and values, which alternate in the list, as texts.

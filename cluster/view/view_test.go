@@ -296,12 +296,14 @@ func TestAReplicatedNodeListsOnlyNodesThatCallThemselvesReplicas(t *testing.T) {
 	s := three()
 	s.Replicated, s.Topology.Shards, s.Shards = true, s.Topology.Shards[:1], s.Shards[:1]
 	for _, s.Self = range s.Topology.Members {
-		assert.Contains(t, New(s).Replication(), [2]string{"connected_slaves", "2"})
+		assert.Contains(t, New(s).Replication(), [2]string{"connected_slaves", "0"}, "the number of the lines")
+		assert.Contains(t, New(s).Replication(), [2]string{"replicated_copies", "2"})
+		assert.Regexp(t, `copy0 ip=.*copy1 ip=10.0.0.\d,port=\d+,state=online,offset=\d+,lag=0`, New(s).Replication())
 		assert.NotContains(t, fmt.Sprint(New(s).Replication()), "slave0")
 		assert.Equal(t, `["master" :12 []]`, run(t, s, "ROLE").String())
 	}
 	s.Self, s.FollowerIsReplica = member(1), true
-	assert.Contains(t, fmt.Sprint(New(s).Replication()), "slave1")
+	assert.Regexp(t, `connected_slaves 2.*slave0 ip=.*slave1 ip=`, New(s).Replication())
 	assert.Len(t, run(t, s, "ROLE").List[2].List, 2)
 }
 
