@@ -159,4 +159,7 @@ const (
 	// Histories are the terms of a group's earlier entries, in the records of its snapshots. Older releases ignore them
 	// in messages, so nodes send them at any level.
 	Histories = 8
+
+	// ComparedSettings change no entry's effect, so two nodes that know this level exchange them at any level.
+	ComparedSettings = 8
 )
