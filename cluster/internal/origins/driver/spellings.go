@@ -30,6 +30,14 @@ func (l *Line) SetSpelling(rule spelling.Rule) {
 	l.spellings.schema.Store(&keySchema{rule, origin.NewPattern(l.Settings.Pattern), time.Now()})
 }
 
+// Spelling returns the last rule of SetSpelling, or nil.
+func (l *Line) Spelling() spelling.Rule {
+	if s := l.spellings.schema.Load(); s != nil {
+		return s.rule
+	}
+	return nil
+}
+
 // MigratedSince reports whether SetSpelling was called at or after some time.
 func (l *Line) MigratedSince(t time.Time) bool {
 	s := l.spellings.schema.Load()

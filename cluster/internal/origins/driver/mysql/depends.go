@@ -11,6 +11,7 @@ import (
 	"duva/cluster/internal/origins/driver/mysql/followed"
 	"duva/cluster/internal/origins/driver/mysql/mytable"
 	"duva/cluster/internal/origins/driver/mysql/mywire"
+	"duva/cluster/internal/origins/driver/spelling"
 	"duva/cluster/internal/outbound"
 	"duva/cluster/origin"
 	"duva/config"
@@ -38,9 +39,21 @@ func (m *monitor) lookupFault(l *driver.Line, d *config.Dependency) error {
 	return nil
 }
 
-// starColumns returns the columns from which the option depends makes keys, or nil. For each star, a number or time
-// takes precedence over a string, because it allows fewer keys. misfit means that two of them spell a key differently.
-func (c *conn) starColumns(l *driver.Line, deadline time.Time) (stars []mywire.Column, misfit, err error) {
+// starTypes describes the stars from which the option depends makes keys.
+type starTypes struct {
+	columns []mywire.Column // nil: no dependency has columns. A number or a time takes precedence over a string.
+	strings map[int]bool    // the indexes of the stars for which a dependency has a string
+	misfit  error           // two dependencies spell a key differently
+}
+
+// mixed reports whether the star with an index is a number or a time, but a query may also use it as a text.
+func (t *starTypes) mixed(i int, query string) bool {
+	return !t.columns[i].IsString() && (t.strings[i] || followed.Uses(query, i) > 1)
+}
+
+// starTypes describes the stars of a line.
+func (c *conn) starTypes(l *driver.Line, deadline time.Time) (t starTypes, err error) {
+	t.strings = map[int]bool{}
 	for _, d := range l.Depends() {
 		if d.Columns == nil {
 			continue
@@ -50,35 +63,56 @@ func (c *conn) starColumns(l *driver.Line, deadline time.Time) (stars []mywire.C
 		s, err := c.prepare(deadline, query, len(d.Columns))
 		switch {
 		case origin.IsOutage(mytable.Verdict(err)):
-			return nil, nil, err
+			return starTypes{}, err
 		case err != nil || len(s.Columns) != strings.Count(l.Settings.Pattern, "*"):
 			continue // the feed reports a wrong dependency
-		case stars == nil:
-			stars = slices.Clone(s.Columns)
+		case t.columns == nil:
+			t.columns = slices.Clone(s.Columns)
 		}
 		for i, column := range s.Columns {
 			switch {
 			case column.IsString():
-			case stars[i].IsString():
-				stars[i] = column
-			case !column.SpellsLike(&stars[i]):
-				misfit = fmt.Errorf("depends %s: %s has another type than %s, so their keys differ: "+
-					"convert it in a query with CAST", d.Table, column.Name, stars[i].Name)
+				t.strings[i] = true
+			case t.columns[i].IsString():
+				t.columns[i] = column
+			case !column.SpellsLike(&t.columns[i]):
+				t.misfit = fmt.Errorf("depends %s: %s has another type than %s, so their keys differ: "+
+					"convert it in a query with CAST", d.Table, column.Name, t.columns[i].Name)
 			}
 		}
 	}
-	return stars, misfit, nil
+	return t, nil
 }
 
-// misfit returns that result of starColumns for the tables as they are now.
-func (m *monitor) misfit(l *driver.Line) error {
+// starColumns returns the columns whose spellings the keys of a line must have, or nil. A mixed star may be any text,
+// unless the feed has found that only a number can match.
+func (c *conn) starColumns(l *driver.Line, deadline time.Time) ([]mywire.Column, error) {
+	t, err := c.starTypes(l, deadline)
+	rule := l.Spelling()
+	for i := range t.columns {
+		if t.mixed(i, l.Settings.Get) && (rule == nil || rule[i]&spelling.Coerced != 0) {
+			t.columns[i] = mywire.Column{Kind: mywire.Binary}
+		}
+	}
+	return t.columns, err
+}
+
+// fitStars adds the spellings of mixed stars to the description of a line. It returns the misfit for the tables as they
+// are now.
+func (m *monitor) fitStars(l *driver.Line, line *followed.Line) error {
 	deadline := time.Now().Add(outbound.ConnectTime)
 	m.conn.keepStatements(0, deadline) // their columns may precede a migration
-	_, misfit, err := m.conn.starColumns(l, deadline)
-	if !refusedByServer(err) {
-		m.broken = cmp.Or(m.broken, err)
+	t, err := m.conn.starTypes(l, deadline)
+	for i, column := range t.columns {
+		if !t.mixed(i, l.Settings.Get) || slices.Contains(m.numeric[l], i+1) {
+			continue
+		}
+		if line.Spelling[i] |= spelling.Coerced; !column.Spells([]byte("1")) {
+			line.Spelling[i] |= spelling.Punctuated
+		}
+		line.Fingerprint += fmt.Sprint(line.Spelling)
 	}
-	return cmp.Or(err, misfit)
+	return cmp.Or(m.noteFailure(err), t.misfit)
 }
 
 // confined runs a user's SQL with a limit on the time of each statement.

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"duva/cluster/internal/origins/driver"
 	"duva/cluster/internal/origins/driver/derive"
 	"duva/cluster/internal/origins/driver/mysql/followed"
 	"duva/cluster/internal/origins/driver/mysql/mytable"
+	"duva/cluster/internal/outbound"
 	"duva/cluster/origin"
 )
 
@@ -21,7 +23,8 @@ func (m *monitor) inspectTables(l *driver.Line) followed.Line {
 		return line
 	}
 	delete(m.derived, l)
-	result, err := m.Derive(&l.Settings, m.trace)
+	result, numeric, err := m.Derive(&l.Settings, m.trace)
+	m.numeric[l] = numeric
 	if err != nil {
 		if auto { // written dependencies are in force without their check
 			line.Fault = fmt.Errorf("depends auto: %w", err)
@@ -48,23 +51,26 @@ func (m *monitor) inspectInForce(l *driver.Line) followed.Line {
 
 // trace implements followed.Trace. Subqueries are not merged meanwhile, so that they keep their own aliases.
 func (m *monitor) trace(sql string) (trace string, refusal, err error) {
-	err = m.confined(func() error {
-		const begin = "SET optimizer_trace = 'enabled=on', optimizer_switch = 'derived_merge=off'"
-		if _, err := m.ask(0, begin); err != nil {
-			return err
-		}
-		defer m.ask(0, "SET optimizer_trace = DEFAULT, optimizer_switch = DEFAULT") // a failure shows in m.broken
-		if _, err := m.ask(0, sql); err != nil {
-			return err
-		}
-		rows, err := m.ask(1, "SELECT trace FROM information_schema.optimizer_trace")
-		if len(rows) == 1 {
-			trace = rows[0][0]
-		}
-		return err
-	})
+	if _, err = m.ask(0, "SET optimizer_trace = 'enabled=on', optimizer_switch = 'derived_merge=off'"); err == nil {
+		trace, err = m.prepareTraced(sql)
+		_, _ = m.ask(0, "SET optimizer_trace = DEFAULT, optimizer_switch = DEFAULT") // a failure shows in m.broken
+	}
 	if m.broken != nil || origin.IsOutage(mytable.Verdict(err)) {
 		return "", nil, cmp.Or(m.broken, err)
 	}
 	return trace, err, nil
+}
+
+// prepareTraced returns the trace of preparing a statement. EXPLAIN would run its subqueries of one row.
+func (m *monitor) prepareTraced(sql string) (trace string, err error) {
+	deadline := time.Now().Add(outbound.ConnectTime)
+	defer m.conn.keepStatements(0, deadline) // so that it is prepared again next time
+	if _, err := m.conn.prepare(deadline, sql, 0); err != nil {
+		return "", m.noteFailure(err)
+	}
+	rows, err := m.ask(1, "SELECT trace FROM information_schema.optimizer_trace")
+	if len(rows) == 1 {
+		trace = rows[0][0]
+	}
+	return trace, err
 }

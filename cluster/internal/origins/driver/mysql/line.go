@@ -68,7 +68,7 @@ func (c *conn) describe(l *driver.Line, age time.Duration, deadline time.Time) (
 		d.Line, err = mytable.OfTable(s.run, &l.Settings, name.Schema, name.Table)
 	default:
 		var stars []mywire.Column
-		stars, _, err = c.starColumns(l, deadline)
+		stars, err = c.starColumns(l, deadline)
 		d.Line = mytable.OfQuery(&l.Settings, stars)
 	}
 	if err != nil {

@@ -3,6 +3,7 @@ package mysql
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"duva/cluster/internal/origins/driver/mysql/followed"
 	"duva/cluster/internal/origins/driver/mysql/mytable"
 	"duva/cluster/internal/origins/driver/mysql/mywire"
+	"duva/cluster/internal/origins/driver/spelling"
 	"duva/cluster/internal/outbound"
 )
 
@@ -22,6 +24,7 @@ type monitor struct {
 	unlogged string // the result of CheckRole at the start of the stream
 
 	derived map[*driver.Line]string // the fingerprint for which the dependencies in force were derived
+	numeric map[*driver.Line][]int  // see followed.Inspector.Derive
 }
 
 // place is a position in the log, with the name of its file.
@@ -32,7 +35,7 @@ type place struct {
 
 // newMonitor takes over a connection. Its statements can neither write nor wait long for a migration.
 func newMonitor(c *conn) (*monitor, error) {
-	m := &monitor{session: session{conn: c}, derived: map[*driver.Line]string{}}
+	m := &monitor{session: session{conn: c}, derived: map[*driver.Line]string{}, numeric: map[*driver.Line][]int{}}
 	m.Ask = m.ask
 	for _, sql := range []string{"SET SESSION TRANSACTION READ ONLY", "SET lock_wait_timeout = 1"} {
 		if _, err := m.ask(0, sql); err != nil {
@@ -74,6 +77,14 @@ func (m *monitor) ask(columns int, sql string, args ...string) ([][]string, erro
 		values = append(values, []byte(arg))
 	}
 	return texts(m.queryEach(columns, sql, values))
+}
+
+// noteFailure returns the error of a request outside the session. It ends the session unless the server has sent it.
+func (m *monitor) noteFailure(err error) error {
+	if !refusedByServer(err) {
+		m.broken = cmp.Or(m.broken, err)
+	}
+	return err
 }
 
 // texts converts the result of a query.
@@ -179,8 +190,13 @@ func (m *monitor) inspect(l *driver.Line) followed.Line {
 			line.Fault = m.lookupFault(l, &d)
 		}
 	}
-	if line.Fault == nil && len(l.Depends()) > 1 {
-		line.Fault = m.misfit(l)
+	if line.Fault == nil && l.Depends() != nil {
+		line.Fault = m.fitStars(l, &line)
+	}
+	for i := range line.Spelling {
+		if line.Fault != nil && l.Depends() != nil && !slices.Contains(m.numeric[l], i+1) {
+			line.Spelling[i] |= spelling.Coerced // the star may be mixed
+		}
 	}
 	return line
 }

@@ -36,7 +36,7 @@ func TestARefusedLookupConcernsAllKeys(t *testing.T) {
 }
 
 func TestALockDoesNotMakeAQueryIllegible(t *testing.T) {
-	_, refusal, err := scriptedMonitor(t, answers{"EXPLAIN": {code: lockTimeout}}).trace("EXPLAIN SELECT 1")
+	_, refusal, err := scriptedMonitor(t, answers{"TABLE t": {code: lockTimeout, early: true}}).trace("TABLE t")
 	assert.NoError(t, refusal)
 	assert.True(t, mywire.HasCode(err, lockTimeout), err)
 }

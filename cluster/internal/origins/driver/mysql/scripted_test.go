@@ -17,6 +17,7 @@ type answer struct {
 	row      []string // the only one, with short texts
 	warnings byte
 	code     uint16 // of an error
+	early    bool   // the error comes when the statement is prepared
 	lost     bool   // the connection ends instead
 }
 
@@ -56,6 +57,10 @@ func (s *scripted) Write(p []byte) (int, error) {
 		case query:
 			s.reply(string(command[1:]), nil)
 		case prepare:
+			if s.answerTo(string(command[1:])).early {
+				s.reply(string(command[1:]), nil)
+				continue
+			}
 			parameters := bytes.Count(command, []byte("?"))
 			s.send(0, byte(len(s.prepared)), 0, 0, 0, 0, 0, byte(parameters), 0)
 			s.define(parameters)
@@ -79,15 +84,18 @@ func (s *scripted) define(columns int) {
 	s.send(0xfe, 0, 0)
 }
 
-// reply answers a statement. A row begins with head.
-func (s *scripted) reply(sql string, head []byte) {
-	var a answer
+func (s *scripted) answerTo(sql string) (a answer) {
 	for part := range s.answers {
 		if strings.Contains(sql, part) {
 			a = s.answers[part]
 		}
 	}
-	switch {
+	return a
+}
+
+// reply answers a statement. A row begins with head.
+func (s *scripted) reply(sql string, head []byte) {
+	switch a := s.answerTo(sql); {
 	case a.lost:
 	case a.code != 0 || sql == "":
 		s.send(0xff, byte(a.code), byte(a.code>>8))

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 	"fmt"
+	"regexp"
 	"slices"
 	"unicode/utf8"
 )
@@ -20,11 +21,34 @@ type Star uint8
 
 // The ways. A superfluous one only invalidates further keys.
 const (
-	Caseless Star = 1 << iota // a collation ignores case, and perhaps accents
-	Hex                       // the text is hexadecimal, and may have the dashes of a UUID
-	Decoded                   // with Hex: the value has the bytes for which the digits stand
-	Swapped                   // with Decoded: these may be in the order of UUID_TO_BIN(text, 1)
+	Caseless   Star = 1 << iota // a collation ignores case, and perhaps accents
+	Hex                         // the text is hexadecimal, and may have the dashes of a UUID
+	Decoded                     // with Hex: the value has the bytes for which the digits stand
+	Swapped                     // with Decoded: these may be in the order of UUID_TO_BIN(text, 1)
+	Coerced                     // any text is a key, and the query also reads it as a number: 7up as 7, and up as 0
+	Punctuated                  // with Coerced: that number is a time or has decimals
 )
+
+const coercions = Coerced | Punctuated
+
+var (
+	zero     = regexp.MustCompile(`^0[-0:. ]*$`)
+	integer  = regexp.MustCompile(`^(0|-?[1-9]\d*)$`)
+	noNumber = regexp.MustCompile(`^[^\x00- +\-.\d]`)
+)
+
+// coercible reports whether a text may find a value other than zero that has another text.
+func (s Star) coercible(text []byte) bool {
+	switch {
+	case s&Coerced == 0:
+		return false
+	case bytes.HasSuffix(text, []byte(" ")):
+		return true
+	case s&Punctuated != 0:
+		return bytes.ContainsAny(text, "0123456789")
+	}
+	return !integer.Match(text) && !noNumber.Match(text)
+}
 
 // Rule describes each star of a pattern.
 type Rule []Star
@@ -56,7 +80,9 @@ func (r Rule) Regular(stars [][]byte) bool { return slices.EqualFunc(r, stars, S
 // spell returns a value and its regular spellings, or nil if they are unknown.
 func (s Star) spell(value []byte) (texts [][]byte) {
 	switch {
-	case s == 0:
+	case s&Coerced != 0 && zero.Match(value):
+		return nil // each word equals it
+	case s&^coercions == 0:
 	case printable(value):
 		texts = append(texts, value)
 	case s&Caseless != 0 && utf8.Valid(value):
@@ -81,7 +107,9 @@ func (s Star) spell(value []byte) (texts [][]byte) {
 
 func (s Star) regular(text []byte) bool {
 	switch {
-	case s == 0 || !utf8.Valid(text): // the database compares bytes
+	case s.coercible(text):
+		return false
+	case s&^coercions == 0 || !utf8.Valid(text): // the database compares bytes
 		return true
 	case !printable(text):
 		return false
@@ -97,8 +125,8 @@ func (s Star) regular(text []byte) bool {
 
 // foldable reports whether a text has the same letters and digits as a regular spelling of each value that it finds.
 func (s Star) foldable(text []byte) bool {
-	if s == 0 {
-		return true
+	if coercible := s.coercible(text); coercible || s&^coercions == 0 {
+		return !coercible
 	}
 	_, padded := decode(append([]byte("0"), text...)) // as UNHEX reads an odd number of digits
 	return printable(text) && (s&Hex == 0 || !padded)

@@ -46,6 +46,11 @@ func TestAChangeInvalidatesEachSpellingAndNoOtherKey(t *testing.T) {
 		{Hex | Decoded, raw, append(uuids, raw), []string{tail + tail}},
 		{Hex | Decoded, "\x0a\xbc", []string{"0abc", "abc"}, []string{"1abc"}},
 		{Hex | Decoded | Swapped, "\x10\x26\xba\xba\x6c\xcd\x78\x0c" + tail, uuids, nil},
+		{Coerced, "7", []string{"7", "07", "7up", " 7", "+7", ".7e1"}, []string{"8", "-7", "up", "Änn"}},
+		{Coerced, "0", []string{"up"}, nil},
+		{Coerced, "up", []string{"up", "up "}, []string{"Up", "7"}},
+		{Coerced | Caseless, "up", []string{"UP", "Up"}, []string{"down", "Down", "7"}},
+		{Coerced | Punctuated, "2030-01-02", []string{"2030-01-02", "2030-1-2", "20300102"}, []string{"up"}},
 	} {
 		for _, key := range slices.Concat(tt.same, tt.other) {
 			assert.Equal(t, slices.Contains(tt.same, key), invalidates(tt.star, tt.value, key), "%q %q", tt.value, key)

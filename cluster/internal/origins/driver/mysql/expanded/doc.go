@@ -5,8 +5,9 @@
 //
 //	select actor.`name` AS `name` from (part join actor on(actor.`id` = part.actor)) where part.film = @duva_1
 //
-// So it is enough to cut this text at parentheses and a few keywords. An unknown expression proves no equality, and an
-// unknown part of a FROM clause makes the query illegible.
+// So it is enough to cut this text at parentheses and a few keywords. Only known forms prove an equality. A word that
+// is not known to be harmless makes the query illegible, and so does an unknown part of a FROM clause. The caller must
+// look for functions that read tables, with [IsBuiltIn].
 //
 // The server does not rename aliases when it merges a view or a subquery into its query. So a column counts only if
 // one table in reach has its alias.

@@ -1,16 +1,13 @@
 package expanded
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"duva/cluster/internal/origins/driver/derive"
 )
-
-var aggregates = strings.Fields(`avg bit_and bit_or bit_xor count group_concat json_arrayagg json_objectagg max min
-	st_collect std stddev stddev_pop stddev_samp sum var_pop var_samp variance`)
 
 // addCondition adds an expression that is true for each row of a node.
 func (s *scope) addCondition(n *derive.Node, p phrase) {
@@ -26,6 +23,8 @@ func (s *scope) addCondition(n *derive.Node, p phrase) {
 	switch compares := rest != nil && term != (derive.Term{}); {
 	case p.matches("<", "in_optimizer", ">", "(") && p[3].inner.matches("1", ",", "exists", "("):
 		s.addCondition(n, p[3].inner[2:])
+	case s.isFilter(p):
+		s.addSubqueries(n, p[len(p)-1].inner)
 	case p.matches("exists", "("):
 		n.Required = append(n.Required, s.query(p[1].inner).Node)
 	case compares && rest.matches("in", "(") && rest[1].isQuery():
@@ -53,20 +52,47 @@ func (s *scope) equate(n *derive.Node, a, b derive.Term) {
 	n.Equate(a, b)
 }
 
-// addSubqueries adds the subqueries in any expression to a node, and notes the aggregates.
+// addSubqueries adds the subqueries in any expression to a node, notes the aggregates, and checks all other words.
 func (s *scope) addSubqueries(n *derive.Node, p phrase) {
 	for i, next := range p {
-		if function := p.at(i - 1); next.is("(") && (function.is(aggregates...) || function.quoted()) {
-			s.noteAggregate(next.inner) // a stored function may be one, too
+		// A stored or loadable function may be an aggregate, too.
+		if p.at(i+1).is("(") && (next.is(aggregates...) || IsName(next.word) && !IsBuiltIn(next.word)) {
+			s.noteAggregate(p[i+1].inner)
 		}
 		switch {
-		case next.is(":"): // with :=, a row can affect all later ones
-			s.fail()
+		case next.is("match"):
+			s.addRanking(n, p[i+1:])
+		case !s.knows(p, i): // such as :=, with which a row can affect all later ones
+			s.unknown = cmp.Or(s.unknown, next.word)
 		case next.isQuery():
 			n.Optional = append(n.Optional, s.query(next.inner).Node)
+		case p.isLogical(i) && s.isFilter(next.inner):
+			s.addCondition(n, next.inner)
 		default:
 			s.addSubqueries(n, next.inner)
 		}
+	}
+}
+
+// isFilter reports whether a condition is a MATCH whose rank does not matter. Outside the boolean mode, the rank sorts
+// the rows of a query without ORDER BY.
+func (s *scope) isFilter(p phrase) bool {
+	_, rest := p.until("against")
+	if !p.at(0).is("match") || !rest.matches("against", "(") {
+		return false
+	}
+	text := rest[1].inner
+	return text.at(len(text)-2).is("boolean") || s.ordered && !text.has("expansion")
+}
+
+// addRanking adds the rest of a MATCH. The rank of a row depends on how rare its words are among all rows of its table.
+func (s *scope) addRanking(n *derive.Node, p phrase) {
+	columns, _ := p.until("against")
+	first, _ := columns.bare().until(",")
+	if scan := s.term(first).Scan; scan != nil && scan.Table != "" {
+		n.Optional = append(n.Optional, derive.OfTable(scan.Table, nil).Node)
+	} else {
+		s.fail()
 	}
 }
 
@@ -86,10 +112,7 @@ func (s *scope) named(alias string) []source {
 func (s *scope) term(p phrase) derive.Term {
 	switch p = p.bare(); {
 	case p.matches("@", ""):
-		number, isParameter := strings.CutPrefix(p[1].name(), Variable)
-		if star, err := strconv.Atoi(number); isParameter && err == nil {
-			return derive.Term{Star: star}
-		}
+		return derive.Term{Star: starOf(p[1])}
 	case p.matches("unhex", "("), p.matches("uuid_to_bin", "(") && !s.MariaDB:
 		return s.decoded(p[0].word, p[1].inner)
 	case p.matches("", ".", ""), p.matches("", ".", "", ".", ""):

@@ -51,7 +51,9 @@ func (s *scope) operand(p phrase) *derive.Node {
 	case p.matches("lateral", "(", ""):
 		q = s.query(p[1].inner)
 	case p.matches("json_table", "(", "") && !p.contains(item.isQuery):
+		document, _ := p[1].inner.until("columns")
 		q.Query = derive.Opaque()
+		s.addSubqueries(q.Node, document)
 	case p.matches("", ".", ""), p.matches("", ".", "", ""):
 		q = s.relation(p[0].name(), p[2].name())
 	case p.matches(""), p.matches("", ""):

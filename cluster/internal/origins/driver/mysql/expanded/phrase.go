@@ -1,6 +1,7 @@
 package expanded
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -19,7 +20,10 @@ type item struct {
 // nest returns the phrase of some words, or nil if their parentheses do not match.
 func nest(words []string) phrase {
 	open := phrase{{}}
-	for _, word := range words {
+	for i, word := range words {
+		if isQualified(words, i) {
+			word = "`" + word + "`"
+		}
 		next, top := item{word: word}, open[len(open)-1]
 		switch {
 		case len(open) > mostDepth:
@@ -36,6 +40,19 @@ func nest(words []string) phrase {
 		return nil
 	}
 	return open[0].inner
+}
+
+var plainName = regexp.MustCompile(`^[A-Za-z_$[:^ascii:]]`)
+
+// IsName reports whether a word is a keyword or a name, with or without quotes.
+func IsName(word string) bool { return plainName.MatchString(word) || item{word: word}.quoted() }
+
+// isQualified reports whether the word at an index is a part of a name with dots, and lacks quotes. MariaDB quotes only
+// its own keywords, so a column could be taken for one of MySQL's.
+func isQualified(words []string, i int) bool {
+	follows := i > 1 && words[i-1] == "." && IsName(words[i-2])
+	precedes := i+2 < len(words) && words[i+1] == "." && IsName(words[i+2])
+	return (follows || precedes) && plainName.MatchString(words[i])
 }
 
 // is reports whether the item is one of some keywords or signs.
@@ -115,6 +132,11 @@ func (p phrase) bare() phrase {
 		p = p[0].inner
 	}
 	return p
+}
+
+// isLogical reports whether the item at an index is a whole operand of AND or OR.
+func (p phrase) isLogical(i int) bool {
+	return len(p) > 1 && p.at(i-1).is("and", "or", "") && p.at(i+1).is("and", "or", "") && !p.has("between")
 }
 
 // conjuncts returns the operands of AND, or the whole expression if it has a weaker operator.

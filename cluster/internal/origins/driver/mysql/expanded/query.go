@@ -2,14 +2,19 @@ package expanded
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"duva/cluster/internal/origins/driver/derive"
 )
 
 // Variable is the beginning of the user variables that stand for the parameters. Their numbers follow.
 const Variable = "duva_"
+
+// StandIn is a user variable that marks a WITH query as the replacement of the view with the same name.
+const StandIn = Variable + "view"
 
 var errIllegible = errors.New("the server's form of the query is missing, unknown or too large")
 
@@ -41,6 +46,9 @@ type translation struct {
 	*Schema
 	operands int // of FROM clauses, so far
 	failed   bool
+	unknown  string          // the first word that is not known to be harmless
+	names    map[string]bool // of columns, results and windows, in lower case
+	compared map[*item]int   // the parameter of each comparison with a number or a time, by its first item
 }
 
 // scope is one SELECT, or one definition in a WITH clause.
@@ -53,6 +61,7 @@ type scope struct {
 	sources    []source
 	conditions []condition // of joins; they wait until all sources are known
 	aggregated bool
+	ordered    bool
 }
 
 // source is a table or a query with the names of its columns.
@@ -61,17 +70,28 @@ type source struct {
 	alias   string
 	columns []string
 	parts   []source // its own sources, if the server may merge it into another query
+	bound   []int    // see boundBy
 }
 
-// Translate translates the subquery in the words of "select ... from (subquery) ...".
-func Translate(words []string, schema *Schema) (derive.Query, error) {
-	top := &scope{translation: &translation{Schema: schema}}
-	_, rest := nest(words).until("from")
-	q := top.query(rest.at(1).inner)
-	if top.failed {
-		return derive.Opaque(), errIllegible
+// Translate translates the subquery in the words of "select ... from (subquery) ...". numeric has the parameters that
+// can find rows only as numbers or times.
+func Translate(words []string, schema *Schema) (_ derive.Query, numeric []int, _ error) {
+	t := &translation{Schema: schema, names: map[string]bool{}, compared: map[*item]int{}}
+	t.noteNames(words)
+	for _, r := range schema.Relations {
+		for _, c := range r.Columns {
+			t.names[strings.ToLower(c.Name)] = true
+		}
 	}
-	return q.Query, nil
+	_, rest := nest(words).until("from")
+	q := (&scope{translation: t}).query(rest.at(1).inner)
+	switch {
+	case t.failed:
+		return derive.Opaque(), nil, errIllegible
+	case t.unknown != "":
+		return derive.Opaque(), nil, fmt.Errorf("the effect of %q in the query is unknown", t.unknown)
+	}
+	return q.Query, t.numericStars(words, q.bound), nil
 }
 
 func (t *translation) fail() source {
@@ -89,16 +109,23 @@ func (s *scope) query(p phrase) source {
 		if len(head) == 0 || len(rest) < 2 {
 			return s.fail()
 		}
-		s = s.inner()
-		s.with, s.recursive, p = slices.Concat(head, rest[:2]), recursive, rest[2:]
+		if p = rest[2:]; !isStandIn(rest[1].inner) {
+			s = s.inner()
+			s.with, s.recursive = slices.Concat(head, rest[:2]), recursive
+		}
 	}
 	branches := p.split(setOperators...)
 	q := s.branch(branches[0])
 	for _, branch := range branches[1:] {
-		q.Query, q.parts = derive.Union(q.Query, s.branch(branch.skip("all", "distinct")).Query), nil
+		q = source{Query: derive.Union(q.Query, s.branch(branch.skip("all", "distinct")).Query), columns: q.columns}
 	}
 	q.Sealed = q.Sealed || p.has(limits...) || p.contains(func(i item) bool { return i.is("over", "rownum") })
 	return q
+}
+
+// isStandIn reports whether the body of a WITH query has the mark of a stand-in.
+func isStandIn(body phrase) bool {
+	return body.contains(func(i item) bool { return i.name() == StandIn })
 }
 
 // branch translates a query without a set operator.
@@ -107,7 +134,9 @@ func (s *scope) branch(p phrase) source {
 	case p.at(0).is("select"):
 		return s.inner().selection(p.skip("select", "distinct"))
 	case p.at(0).isQuery() && !p[1:].contains(item.isQuery):
-		return s.query(p[0].inner)
+		q := s.query(p[0].inner)
+		s.addSubqueries(q.Node, p[1:])
+		return q
 	}
 	return s.fail()
 }
@@ -118,13 +147,15 @@ func (s *scope) selection(p phrase) (q source) {
 	p, groups := p.until("group")
 	p, where := p.until("where")
 	outputs, from := p.until("from")
-	q.Node = new(derive.Node)
+	q.Node, s.ordered = new(derive.Node), last.has("order")
 	if from != nil && !from.matches("from", "dual") {
 		q.Required = append(q.Required, s.from(from[1:]))
 	}
 	for _, c := range append(s.conditions, condition{q.Node, where.skip("where")}) {
 		s.addCondition(c.node, c.phrase)
+		s.noteComparisons(c.phrase)
 	}
+	q.bound = s.boundBy(where.skip("where"))
 	for i, output := range outputs.split(",") {
 		expression, alias := output.until("as")
 		term, name := s.term(expression), alias.at(1).name()
@@ -141,7 +172,7 @@ func (s *scope) selection(p phrase) (q source) {
 	s.addSubqueries(others, slices.Concat(outputs, groups, last))
 	// An aggregate without groups has a row even if its tables have none.
 	if s.aggregated && groups == nil || groups.has("rollup", "cube", "sets") {
-		q.Query = derive.Opaque(q.Node)
+		q.Query, q.bound = derive.Opaque(q.Node), nil
 	}
 	if q.Optional = append(q.Optional, others); groups == nil {
 		q.parts = s.sources

@@ -12,8 +12,8 @@ import (
 
 var testWord = regexp.MustCompile(`'[^']*'|\w+|\S`)
 
-// dependencies returns those of an expanded query, in which $ stands for the beginning of a parameter.
-func dependencies(sql string) string {
+// translate translates an expanded query, in which $ stands for the beginning of a parameter.
+func translate(sql string) (derive.Query, []int, error) {
 	schema := &Schema{MariaDB: true, KeyKinds: map[string]bool{"integer": true, "binary(16)": true}}
 	var columns []derive.Column
 	for _, c := range [][2]string{{"id", "integer"}, {"k", "integer"}, {"u", "binary(16)"}, {"s", "loose"}} {
@@ -24,7 +24,11 @@ func dependencies(sql string) string {
 	}
 	view := testWord.FindAllString("select a.id AS id from a", -1)
 	schema.Relations = append(schema.Relations, Relation{Table: "v", Columns: columns[:1], Definition: view})
-	q, err := Translate(testWord.FindAllString("from ("+strings.ReplaceAll(sql, "$", "@"+Variable)+")", -1), schema)
+	return Translate(testWord.FindAllString("from ("+strings.ReplaceAll(sql, "$", "@"+Variable)+")", -1), schema)
+}
+
+func dependencies(sql string) string {
+	q, _, err := translate(sql)
 	if err != nil {
 		return "illegible"
 	}
@@ -61,6 +65,17 @@ var examples = []struct{ from, want string }{
 	{"v join b a where a.id = $1", "a; b"},
 	{"a right join b on(a.k = $1)", "illegible"},
 	{"unknown", "illegible"},
+	{"a where a.k = $1 and a.id novel 1", "illegible"},
+	{"a where a.k = $1 and a.qualify = 1 or a.id = 2", "a"},
+	{"a where a.k = $1 and a.id or .5e0", "a"},
+	{"(select a.k AS k,total(a.id) AS n from a) x where x.k = $1", "a"},
+	{"a join b on(b.id = a.id) where a.k = $1 order by (match b.s against ('x' in boolean mode))", "a(k); b"},
+	{"a where a.k = $1 and (a.id = 1 or (match a.s,a.u against ('x' in boolean mode)))", "a(k)"},
+	{"a where a.k = $1 and (match a.s against ('x' in boolean mode)) > 1", "a"},
+	{"a where a.k = $1 and (match a.s against ('x'))", "a"},
+	{"a where a.k = $1 and (match a.s against ('x')) order by a.id", "a(k)"},
+	{"a where a.k = $1 and (match a.s against ('x' with query expansion)) order by a.id", "a"},
+	{"(with v as (select NULL AS id from DUAL where $view) select v.id AS id from v) x where x.id = $1", "a(id)"},
 	{"a where a.k = $1 and (@n:=1)", "illegible"},
 	{"a" + strings.Repeat(" join b", derive.MostScans), "illegible"},
 }
@@ -68,6 +83,22 @@ var examples = []struct{ from, want string }{
 func TestOnlyProvenEqualitiesGiveExactKeys(t *testing.T) {
 	for _, tt := range examples {
 		assert.Equal(t, tt.want, dependencies("select 1 from "+tt.from), tt.from)
+	}
+}
+
+func TestAStarIsNumericOnlyIfNoTextCanFindARow(t *testing.T) {
+	for from, want := range map[string][]int{
+		"a where a.k = $1 and a.s = $1":                                 {1},
+		"a where a.k = $1 or (($1) <> a.id) or a.s = $2":                {1},
+		"a where a.k = $1 union select 1 from b where b.id = $1":        {1},
+		"a where a.k = $1 union select 1 from b where b.s = $1":         nil,
+		"a where a.k = $1 union select 1 from b where lcase(b.s) = $1":  nil,
+		"a left join b on(b.k = $1) where a.s = $1":                     nil,
+		"a where a.k = $1 having count(0) < (select 1 from b where $1)": nil,
+	} {
+		_, got, err := translate("select 1 from " + from)
+		assert.NoError(t, err, from)
+		assert.Equal(t, want, got, from)
 	}
 }
 

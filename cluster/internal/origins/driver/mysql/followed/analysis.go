@@ -14,17 +14,18 @@ import (
 	"duva/config"
 )
 
-var errNoTrace = errors.New("the server hides its form of the query, as it does for a function of another definer, " +
-	"or such a view that is named with its schema")
+var errNoTrace = errors.New("the server hides its form of the query, as it does for a view of another definer " +
+	"that is named with its schema")
 
-// Trace returns the optimizer's trace of a statement. refusal is an error that would occur again, and err any other.
+// Trace prepares a statement without running it, and returns the optimizer's trace. refusal is an error that would
+// occur again, and err any other.
 type Trace func(sql string) (trace string, refusal, err error)
 
-// Derive returns the dependencies of a line with get.
-func (i *Inspector) Derive(s *config.Origin, trace Trace) (*derive.Result, error) {
-	in := &inspection{Inspector: i}
+// Derive returns the dependencies of a line with get, and the stars that can find rows only as numbers or times.
+func (i *Inspector) Derive(s *config.Origin, trace Trace) (_ *derive.Result, numeric []int, _ error) {
+	in := i.begin(0)
 	auto := slices.ContainsFunc(s.Depends, derive.IsAuto) && in.value(kindQuery, TableName(derive.Auto, i.Schema)) == ""
-	get := in.analyze(s.Get, trace)
+	get, numeric := in.analyze(s.Get, trace)
 	var written []derive.Written
 	for _, d := range s.Depends {
 		if auto && derive.IsAuto(d) {
@@ -32,11 +33,12 @@ func (i *Inspector) Derive(s *config.Origin, trace Trace) (*derive.Result, error
 		}
 		w := derive.Written{Dependency: d}
 		if w.Table = i.spell(TableName(d.Table, i.Schema)); d.Query != "" && !auto && in.Fault == nil {
-			w.Lookup = in.analyze(d.Query, trace).Query
+			lookup, _ := in.analyze(d.Query, trace)
+			w.Lookup = lookup.Query
 		}
 		written = append(written, w)
 	}
-	return get.Resolve(s, auto, written), in.Fault
+	return get.Resolve(s, auto, written), numeric, in.Fault
 }
 
 // spell returns the name of a table for a dependency.
@@ -48,23 +50,49 @@ func (i *Inspector) spell(name binlog.Name) string {
 }
 
 // analyze describes a query. An error becomes the fault of the inspection.
-func (in *inspection) analyze(query string, trace Trace) (a derive.Analysis) {
+//
+// The tables come from the text, which has their schemas. The server's form of the query must agree. If that form is
+// illegible, the text counts only if it has no odd word.
+func (in *inspection) analyze(query string, trace Trace) (a derive.Analysis, numeric []int) {
 	schema := &expanded.Schema{MariaDB: in.Server.MariaDB(), KeyKinds: map[string]bool{}}
 	a.Tables = in.addRelations(schema, query)
-	a.Unfollowed = in.readingFunctions(split(query), schema.Relations)
-	text, refusal, err := trace("EXPLAIN " + in.standIns(schema.Relations) + wrapped(query))
+	text, refusal, err := trace(wrapped(query, in.standIns(schema.Relations)))
 	in.refuse(err)
 	if text == "" {
 		refusal = cmp.Or(refusal, errNoTrace)
 	}
-	a.Query, err = expanded.Translate(split(expandedQuery(text)), schema)
+	form := expandedQuery(text)
+	a.Query, numeric, err = expanded.Translate(split(form), schema)
 	a.Illegible = cmp.Or(refusal, err)
-	return a
+	in.findCalls(query, in.Schema)
+	in.findCalls(form, in.Schema)
+	in.findMissed(query, schema.Relations, form)
+	if w := split(query); !w.takeOneOf("SELECT", "WITH", "TABLE", "VALUES", "(") {
+		in.noteUnfollowed("the statement " + w.next())
+	} else if odd := oddWord(query); odd != "" && a.Illegible != nil {
+		in.noteUnfollowed("the syntax " + odd)
+	}
+	a.Unfollowed, in.unfollowed = in.unfollowed, nil
+	return a, numeric
 }
 
-var outermost = regexp.MustCompile(`"expanded_query": ("/\* select#1 \*/(?:[^"\\]|\\.)*")`)
+// findMissed notes the tables in the server's form of a query that are not in its text or in its views. That form may
+// lack schemas.
+func (in *inspection) findMissed(query string, relations []expanded.Relation, form string) {
+	names := append(sources(query, in.Schema), binlog.Name{Table: "DUAL"})
+	for _, r := range relations {
+		names = append(names, sources(strings.Join(r.Definition, " "), r.Schema)...)
+	}
+	for _, read := range sources(form, "") {
+		if !slices.ContainsFunc(names, func(n binlog.Name) bool {
+			return binlog.Name{Schema: cmp.Or(read.Schema, n.Schema), Table: read.Table}.Folded() == n.Folded()
+		}) {
+			in.noteUnfollowed("its use of " + read.Table)
+		}
+	}
+}
 
-// standIns returns a WITH clause that replaces the views of the default schema by their bare columns, or "". The server
+// standIns returns WITH queries that replace the views of the default schema by their bare columns, or "". The server
 // hides the trace if a view has another definer.
 func (i *Inspector) standIns(relations []expanded.Relation) string {
 	var all []string
@@ -76,32 +104,51 @@ func (i *Inspector) standIns(relations []expanded.Relation) string {
 		for _, c := range r.Columns {
 			columns = append(columns, "NULL AS "+c.SQL)
 		}
-		all = append(all, r.SQL+" AS (SELECT "+strings.Join(columns, ", ")+")")
+		all = append(all, r.SQL+" AS (SELECT "+strings.Join(columns, ", ")+" FROM DUAL WHERE @"+expanded.StandIn+")")
 	}
-	if all == nil {
-		return ""
-	}
-	return "WITH " + strings.Join(all, ", ") + " "
+	return strings.Join(all, ", ")
 }
 
 // wrapped returns the statement whose trace has the expanded form of a query. Only that of a subquery is complete
-// with WITH and UNION.
-func wrapped(query string) string {
-	query = word.ReplaceAllStringFunc(strings.TrimRight(query, "; \t\r\n"), func(word string) string {
-		if parameter.MatchString(word) {
-			return "@" + expanded.Variable + word[1:]
+// with WITH and UNION. Each WITH clause begins with the stand-ins, because MariaDB does not look beyond it.
+func wrapped(query, standIns string) string {
+	w, i := append(words{"("}, split(query)...), 0
+	query = word.ReplaceAllStringFunc(strings.TrimRight(query, "; \t\r\n"), func(text string) string {
+		if text != w.at(i+1) { // a comment
+			return text
 		}
-		return word
+		i++
+		is := func(at int, keyword string) bool { return strings.EqualFold(w.at(at), keyword) }
+		begins := is(i-1, "(") && is(i, "WITH") && !is(i+1, "RECURSIVE") || is(i-1, "WITH") && is(i, "RECURSIVE")
+		switch {
+		case parameter.MatchString(text):
+			return "@" + expanded.Variable + text[1:]
+		case begins && standIns != "":
+			return text + " " + standIns + ","
+		}
+		return text
 	})
-	return "SELECT 1 FROM (" + query + "\n) duva LIMIT 0"
+	if standIns != "" {
+		standIns = "WITH " + standIns + " "
+	}
+	return standIns + `SELECT '"' FROM (` + query + "\n) duva LIMIT 0"
 }
 
-// expandedQuery returns the expanded form of the statement in a trace, or "". The end of a trace may be cut off.
+// outermost matches the expanded form of the result of wrapped, and its backslash before the first quote.
+var outermost = regexp.MustCompile(`(?s)"expanded_query": "(/\* select#1 \*/ select [^"\\]*(\\?)".*?` +
+	`\) \x60?duva\x60? limit 0)"[ ,]*\n`)
+
+// expandedQuery returns the expanded form of the statement in a trace, or "". The end of a trace may be cut off, and
+// older releases of MariaDB escape nothing in it.
 func expandedQuery(trace string) (sql string) {
-	if match := outermost.FindStringSubmatch(trace); match == nil || json.Unmarshal([]byte(match[1]), &sql) != nil {
-		return ""
+	switch match := outermost.FindStringSubmatch(trace); {
+	case match == nil:
+	case match[2] == "":
+		return match[1]
+	case json.Unmarshal([]byte(`"`+match[1]+`"`), &sql) == nil:
+		return sql
 	}
-	return sql
+	return ""
 }
 
 // addRelations adds the tables and views that a query reads to a schema. It returns a name for each use of a table.
@@ -147,32 +194,4 @@ func (in *inspection) derivedColumns(name binlog.Name, keyKinds map[string]bool)
 		all = append(all, d)
 	}
 	return all
-}
-
-const functionsQuery = `SELECT routine_name, CAST(MIN(sql_data_access = 'NO SQL') AS CHAR)
-FROM information_schema.routines WHERE routine_type = 'FUNCTION' AND routine_schema <> 'sys' GROUP BY routine_name`
-
-// readingFunctions returns the stored functions in a query and its views that are not declared NO SQL. The user may not
-// see those of a view, but only they have quotes there.
-func (in *inspection) readingFunctions(query words, relations []expanded.Relation) (found []string) {
-	rows, err := in.Ask(2, functionsQuery)
-	in.refuse(err)
-	for _, r := range relations {
-		query = append(query, r.Definition...)
-	}
-	for len(query) > 1 {
-		if query.take("WITH") { // its name may have a list of columns
-			query.take("RECURSIVE")
-			query.next()
-			continue
-		}
-		reads, name := query[0][0] == '`', query.next()
-		if i := slices.IndexFunc(rows, func(row []string) bool { return strings.EqualFold(row[0], name) }); i >= 0 {
-			reads = rows[i][1] != "1"
-		}
-		if text := "the function " + name; reads && query[0] == "(" && !slices.Contains(found, text) {
-			found = append(found, text)
-		}
-	}
-	return found
 }

@@ -14,7 +14,7 @@ import (
 // Line is the interest of a line of the settings in the log.
 type Line struct {
 	Watches     map[binlog.Name][]binlog.Watch // as in binlog.Tables
-	Fingerprint string                         // changes with the definitions of its tables and views
+	Fingerprint string                         // changes with the definitions of its tables, views and functions
 	Views       string                         // the definitions of those views
 	Fault       error                          // why the log lacks some of its changes
 	Spelling    spelling.Rule
@@ -39,6 +39,17 @@ type inspection struct {
 	number int
 	tables map[binlog.Name]table
 	read   map[binlog.Name]bool // the names that the query may read
+
+	functions  map[string][][]string // see functionsOf
+	harmless   map[binlog.Name]bool  // see isHarmless
+	unfollowed []string              // as in derive.Analysis
+}
+
+func (i *Inspector) begin(number int) *inspection {
+	return &inspection{
+		Inspector: i, number: number, tables: map[binlog.Name]table{}, read: map[binlog.Name]bool{},
+		functions: map[string][][]string{}, harmless: map[binlog.Name]bool{},
+	}
 }
 
 // Inspect describes the line with a number.
@@ -46,7 +57,7 @@ func (i *Inspector) Inspect(number int, s *config.Origin) Line {
 	if i.firstGrants == nil {
 		i.firstGrants = i.Ask.triggerGrants()
 	}
-	in := &inspection{Inspector: i, number: number, tables: map[binlog.Name]table{}, read: map[binlog.Name]bool{}}
+	in := i.begin(number)
 	in.Watches = map[binlog.Name][]binlog.Watch{}
 	if s.Table != "" {
 		t := in.source(s.Table)
@@ -63,6 +74,7 @@ func (i *Inspector) Inspect(number int, s *config.Origin) Line {
 		in.watch(in.source(d.Table), binlog.Watch{Source: source}, d.Columns, check)
 	}
 	in.findOmissions(s.Get)
+	in.findCalls(s.Get, i.Schema)
 	in.findSpelling(s)
 	return in.Line
 }
@@ -144,7 +156,10 @@ func (in *inspection) sourcesOfView(view binlog.Name) []binlog.Name {
 	if definition == "" {
 		in.refuse(fmt.Errorf("the tables of a view are hidden: GRANT SELECT, SHOW VIEW ON %s to the user", view))
 	}
-	in.Fingerprint += definition
+	columns, err := in.Ask(7, columnsQuery, view.Schema, view.Table) // MySQL's definition lacks a list of their names
+	in.refuse(err)
+	in.Fingerprint += fmt.Sprintln(definition, columns)
+	in.findCalls(definition, view.Schema)
 	in.Views += definition + "\n"
 	return slices.DeleteFunc(sources(definition, ""), func(n binlog.Name) bool { return n.Schema == "" })
 }

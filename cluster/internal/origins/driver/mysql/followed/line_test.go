@@ -63,7 +63,7 @@ func TestOneCaselessDependencyMakesAStarCaseless(t *testing.T) {
 }
 
 func TestACollationWithUnknownEqualLettersNamesNoKeys(t *testing.T) {
-	in, kinds := &inspection{Inspector: shop()}, map[string]bool{}
+	in, kinds := shop().begin(0), map[string]bool{}
 	in.derivedColumns(TableName("parent", "shop"), kinds)
 	assert.True(t, kinds["utf8mb4_general_ci"])
 	assert.False(t, kinds["utf8mb4_lithuanian_ci"])

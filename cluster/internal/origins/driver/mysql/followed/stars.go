@@ -188,3 +188,6 @@ var noFunction = regexp.MustCompile(`(?i)^([-+*/%=<>(),!&|^~]|and|or|not|in|on|w
 func (w words) calls(i int) bool {
 	return i > 0 && !noFunction.MatchString(w[i-1]) || i > 1 && w[i-2] == "."
 }
+
+// Uses returns how often a query has the parameter for the star with an index.
+func Uses(query string, star int) int { return len(callsAround(query, fmt.Sprint("$", star+1))) }

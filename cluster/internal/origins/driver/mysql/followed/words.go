@@ -6,11 +6,12 @@ import (
 	"strings"
 
 	"duva/cluster/internal/origins/driver/mysql/binlog"
+	"duva/cluster/internal/origins/driver/mysql/mywire"
 )
 
 // word matches a comment as its first group, or else a quoted text, a name or a sign.
-var word = regexp.MustCompile(`(?s)(/\*M?!\d*|/\*.*?\*/|(?:#|--\s)[^\n]*)|'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.|"")*"|` +
-	"`(?:[^`]|``)*`" + `|[\w$[:^ascii:]]+|\S`)
+var word = regexp.MustCompile(`(?s)(/\*M?!\d*|/\*.*?\*/|` + mywire.LineComment + `)|` +
+	`'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.|"")*"|` + "`(?:[^`]|``)*`" + `|[\w$[:^ascii:]]+|\S`)
 
 // words is the rest of some SQL.
 type words []string
@@ -72,24 +73,27 @@ func (w *words) list() (names []string) {
 	return names
 }
 
-// sources returns the names that stand where a query has its tables. Some may be none, as in EXTRACT(DAY FROM x).
+// sources returns the names that stand where a query has its tables. Some may be none, such as those of WITH queries.
 func sources(query, schema string) (names []binlog.Name) {
-	inFrom := []bool{false} // for the query and each open parenthesis
+	type level struct{ selects, inFrom bool }
+	levels := []level{{selects: true}} // for the query and each open parenthesis
 	expected := false
 	for w := split(query); len(w) > 0; {
-		switch top := len(inFrom) - 1; {
+		switch top := &levels[len(levels)-1]; {
+		case !top.selects && w.take("FROM"): // as in EXTRACT(DAY FROM x)
+		case !top.inFrom && w.take("STRAIGHT_JOIN"): // an option of SELECT
 		case w.takeOneOf("FROM", "JOIN", "STRAIGHT_JOIN", "TABLE"):
-			inFrom[top], expected = true, true
-		case w.take("FOR"): // as in USE INDEX FOR ORDER BY
+			top.inFrom, expected = true, true
+		case w.takeOneOf("FOR", "{", "@"): // as in USE INDEX FOR ORDER BY, { OJ a LEFT JOIN b } and @limit
 			w.next()
 		case w.takeOneOf("SELECT", "WITH", "WHERE", "GROUP", "ORDER", "LIMIT"):
-			inFrom[top], expected = false, false
+			*top, expected = level{selects: true}, false
 		case w.take("("):
-			inFrom = append(inFrom, expected)
+			levels = append(levels, level{inFrom: expected})
 		case w.take(")"):
-			inFrom, expected = inFrom[:max(top, 1)], false
+			levels, expected = levels[:max(len(levels)-1, 1)], false
 		case w.take(","):
-			expected = inFrom[top]
+			expected = top.inFrom
 		case expected:
 			names, expected = append(names, w.name(schema)), false
 		default:
@@ -97,4 +101,33 @@ func sources(query, schema string) (names []binlog.Name) {
 		}
 	}
 	return names
+}
+
+// at returns the word with an index, or "".
+func (w words) at(i int) string {
+	if i < 0 || i >= len(w) {
+		return ""
+	}
+	return w[i]
+}
+
+var (
+	// usual matches a number, the beginning of a name, a string or a plain comment, or a sign of an operator.
+	usual = regexp.MustCompile(`(?is)^(\d+(e\d*)?$|0x[\da-f]+$|[a-z_$#[:^ascii:]]|['"\x60].|--|/\*([^!m]|m[^!])|` +
+		`[-+*/%=<>!&|^~(){},.;:@]$)`)
+	digits = regexp.MustCompile(`^\d`)
+)
+
+// oddWord returns the first word of a query at which the server may divide it in another way than split, or "".
+func oddWord(query string) string {
+	w := words(word.FindAllString(query, -1))
+	for i, text := range w {
+		before, after := w.at(i-1), w.at(i+1)
+		strayDot := text == "." && !digits.MatchString(after) &&
+			(digits.MatchString(before) || noFunction.MatchString(before))
+		if strayDot || !usual.MatchString(text) {
+			return text
+		}
+	}
+	return ""
 }

@@ -24,9 +24,13 @@ func Query(sql string) []byte { return append([]byte{commandQuery}, sql...) }
 // Prepare returns the command that prepares the result of Rewrite.
 func Prepare(sql string) []byte { return append([]byte{commandPrepare}, sql...) }
 
+// LineComment is a regular expression for a comment up to the end of its line. Dashes begin one only before a space or
+// a control character.
+const LineComment = `(?:#|--[\x00-\t\v- \x7f])[^\n]*|--(?m:$)`
+
 // token matches a string, a quoted name, a comment or a word.
 var token = regexp.MustCompile(`(?s)'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|\x60[^\x60]*\x60|` +
-	`/\*.*?\*/|(?:#|--[ \t])[^\n]*|[\pL\pN_$]+`)
+	`/\*.*?\*/|` + LineComment + `|[\pL\pN_$]+`)
 
 // Rewrite replaces the parameters $1, $2, ... by question marks. order has the index of the argument for each.
 func Rewrite(sql string) (rewritten string, order []int) {
