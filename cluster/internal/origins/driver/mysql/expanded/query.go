@@ -125,7 +125,7 @@ func (s *scope) query(p phrase) source {
 
 // isStandIn reports whether the body of a WITH query has the mark of a stand-in.
 func isStandIn(body phrase) bool {
-	return body.contains(func(i item) bool { return i.name() == StandIn })
+	return !body.contains(item.isQuery) && body.contains(func(i item) bool { return i.name() == StandIn })
 }
 
 // branch translates a query without a set operator.

@@ -76,6 +76,11 @@ var examples = []struct{ from, want string }{
 	{"a where a.k = $1 and (match a.s against ('x')) order by a.id", "a(k)"},
 	{"a where a.k = $1 and (match a.s against ('x' with query expansion)) order by a.id", "a"},
 	{"(with v as (select NULL AS id from DUAL where $view) select v.id AS id from v) x where x.id = $1", "a(id)"},
+	{
+		"(with w as (select x.id AS id from (with v as (select NULL AS id from DUAL where $view) " +
+			"select v.id AS id from v) x) select 1 from w where w.id = $1) y",
+		"a(id)",
+	},
 	{"a where a.k = $1 and (@n:=1)", "illegible"},
 	{"a" + strings.Repeat(" join b", derive.MostScans), "illegible"},
 }
