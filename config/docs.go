@@ -55,8 +55,8 @@ A secret may also be in a file: --requirepass-file FILE, or DUVA_REQUIREPASS_FIL
 // Table returns the list of settings in Markdown, for .docs/reference/settings.md.
 func Table() string {
 	var b strings.Builder
-	b.WriteString("| setting (and other names) | default | values | CONFIG SET | effect |\n")
-	b.WriteString("|---|---|---|---|---|\n")
+	b.WriteString("| setting (and other names) | default | values | CONFIG SET | nodes must agree | effect |\n")
+	b.WriteString("|---|---|---|---|---|---|\n")
 	for i := range Settings {
 		s := &Settings[i]
 		runtime := "-"
@@ -71,7 +71,8 @@ func Table() string {
 		if s.Later != "" {
 			effect += " (*" + s.Later + "*)"
 		}
-		row := []string{"`" + strings.Join(s.Names(), "` `") + "`", "`" + s.shownDefault() + "`", s.want(), runtime, effect}
+		row := []string{"`" + strings.Join(s.Names(), "` `") + "`", "`" + s.shownDefault() + "`", s.want(), runtime,
+			string(s.nodes), effect}
 		for j, cell := range row {
 			row[j] = strings.ReplaceAll(cell, "|", "\\|")
 		}

@@ -24,7 +24,8 @@ type Fault struct {
 }
 
 func (f Fault) Error() string {
-	return fmt.Sprintf("%s is %q (%s); %s", f.Setting, f.Value, f.Source, f.Problem)
+	shown := withoutPassword(f.Value)
+	return fmt.Sprintf("%s is %q (%s); %s", f.Setting, shown, f.Source, strings.ReplaceAll(f.Problem, f.Value, shown))
 }
 
 // Faults has all errors of the settings. The caller prints it and exits with status 2.
@@ -260,6 +261,9 @@ func (l *loader) environment(env []string, readFile func(string) ([]byte, error)
 		}
 		if strings.Contains(value, "://") && !slices.Contains(urlVariables, name) {
 			// Kubernetes sets DUVA_PORT=tcp://10.0.0.1:6379 for a service named duva.
+			if IsSecret(canonical(name)) {
+				value = "(hidden)"
+			}
 			l.warn("%s skipped: %s is not for Duva", variable, withoutPassword(value))
 			continue
 		}

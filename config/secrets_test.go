@@ -45,6 +45,8 @@ func TestNoMessageShowsTheSecretOfAWrongLine(t *testing.T) {
 		"origin a:* postgres://app:x/%@db table a", "origin a:* redis://%@db", "origin a:* redis://:%#@db",
 		"origin a:* http://%@a/$1", "origin a:* http://a/$1?%", "origin a:* http://a/$1?key=$%",
 		"origin a:* http://app:1?%@a/$1",
+		"maxmemory 1gbrequirepass %", "port 7 user app on >%", "join redis://:%@a:1", "bind redis://:%@a",
+		"s3-endpoint https://key:%@s3", "backup-to s3://key:%@bucket", "tls-key-file-pass a://%",
 		"requirepass x\n% y", "requirepass % y", "masterauth% y", "tls-key-file-pass % y",
 	} {
 		lines = strings.ReplaceAll(lines, "%", secret)
@@ -56,6 +58,7 @@ func TestNoMessageShowsTheSecretOfAWrongLine(t *testing.T) {
 			assert.NotContains(t, messages("", nil, "--"+lines), secret, "flag: %s", lines)
 		}
 	}
+	assert.NotContains(t, messages("", nil, "--hz=5", "redis://:"+secret+"@a"), secret)
 	assert.NotContains(t, messages("", []string{"DUVA_URL=redis://a?password=" + secret}), secret)
 }
 

@@ -162,7 +162,9 @@ func (c *Config) Public() (all []Pair) {
 		s := &Settings[i]
 		value := s.text(c)
 		switch s.Kind {
-		case Number, Octal, Memory, Part, Share, Seconds, Millis, YesNo, Choice, Level, Text, Name, Hosts, Targets, Points, Output, Percent,
+		case Text:
+			value = withoutPassword(value)
+		case Number, Octal, Memory, Part, Share, Seconds, Millis, YesNo, Choice, Level, Name, Hosts, Targets, Points, Output, Percent,
 			Tongues, Ciphers, Letters, Path, Address, Label, Lines: // the text of Lines has no secrets
 		default:
 			if value != "" {

@@ -244,7 +244,7 @@ func TestUsageAndTableNameEverySetting(t *testing.T) {
 		}
 	}
 	for line := range strings.Lines(table) {
-		assert.Equal(t, 6, strings.Count(line, "|")-strings.Count(line, `\|`), line)
+		assert.Equal(t, 7, strings.Count(line, "|")-strings.Count(line, `\|`), line)
 	}
 }
 

@@ -24,3 +24,7 @@ func TestEachErrorHasOneValidLabelWhateverItsBytes(t *testing.T) {
 func TestTheProgressOfACatchUpIsAMetric(t *testing.T) {
 	assert.Contains(t, metricsOf("# Replication\r\ncatch_up_entries:7\r\n", 0), "\nduva_catch_up_entries 7\n")
 }
+
+func TestTheMetricOfReplicasCountsAllCopiesOfAReplicatedNode(t *testing.T) {
+	assert.Contains(t, metricsOf("connected_slaves:0\r\nreplicated_copies:2\r\n", 0), "_connected_slaves 2\n")
+}

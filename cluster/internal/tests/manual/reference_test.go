@@ -35,7 +35,9 @@ var references = map[string]string{
 		"See also their [differences from Redis](../compatibility.md).\n" +
 		reachNote + commandTables(),
 	"settings.md": "# Settings\n\n[Start](../start.md#settings) says how to give them. The column CONFIG SET shows which can change while the server runs.\n" +
-		"It changes the [shared](nodes.md#settings) ones on all nodes of a replicated cluster.\n\n" + config.Table(),
+		"It changes the [shared](nodes.md#settings) ones on all nodes of a replicated cluster.\n" +
+		"In the column *nodes must agree*, yes means that a difference is the finding `settings-differ`.\n" +
+		"Enforced means that the cluster stores or checks the value itself.\n\n" + config.Table(),
 	"findings.md": "# Findings\n\n`HEALTH FINDINGS`, `LATENCY DOCTOR`, `MEMORY DOCTOR`, the log and the [metric](../monitoring.md) `duva_finding` report these.\n" + findings.Table(),
 }
 
