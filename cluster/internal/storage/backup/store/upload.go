@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"encoding/xml"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -152,10 +154,12 @@ func (s *s3Store) Abort(ctx context.Context, match func(string) bool) error {
 		page, err := callXML[uploads](ctx, s.client, r)
 		if i == 0 && err == nil && page.Upload == nil && !page.IsTruncated && s.prefix != "" {
 			// MinIO takes the prefix for a whole key, but lists all uploads in one page without it. The rights in
-			// another store may cover only the prefix, so an error means nothing.
+			// another store may cover only the prefix, so a refusal means nothing.
 			r.query.Del("prefix")
-			page, _ = callXML[uploads](ctx, s.client, r)
-			page.IsTruncated = false
+			page, err = callXML[uploads](ctx, s.client, r)
+			if page.IsTruncated = false; errors.Is(err, fs.ErrPermission) {
+				return nil
+			}
 		}
 		for _, u := range page.Upload {
 			name, ok := s.nameOf(u.Key)
