@@ -56,15 +56,19 @@ func (a *announcers) announceAt(s *server) {
 			sent++
 			name = fmt.Sprint(id, sent)
 			commands := [][]string{{"EVAL", announceScript, "1", announcedKey, name}}
+			watch := []string{"WATCH", "{" + announcedKey + "}.unchanged"}
 			switch {
 			case w.OneIn(3):
 				name += " plain"
 				commands = [][]string{{"PUBLISH", announcedKey, name}}
+				if w.OneIn(4) { // only its WATCH sends it to a leader
+					commands = [][]string{watch, {"MULTI"}, commands[0], {"EXEC"}}
+				}
 			case w.OneIn(2):
 				push, publish := []string{"RPUSH", announcedKey, name}, []string{"PUBLISH", announcedKey, name}
 				commands = [][]string{{"MULTI"}, push, publish, {"EXEC"}}
 				if w.OneIn(2) { // a replicated follower forwards it
-					commands = slices.Insert(commands, 0, []string{"WATCH", "{" + announcedKey + "}.unchanged"})
+					commands = slices.Insert(commands, 0, watch)
 				}
 			}
 			var all []byte

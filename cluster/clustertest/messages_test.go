@@ -365,3 +365,30 @@ func TestScenarioANodeKnowsTheLastMessageOfItsSnapshot(t *testing.T) {
 		assert.Equal(t, before, snapshot())
 	})
 }
+
+func TestScenarioAForwardedTransactionWithOnlyAMessageKeepsItsPlaceInAPipeline(t *testing.T) {
+	inBothKinds(t, 3, func(t *testing.T, w *World) {
+		var listeners []*talk
+		for _, s := range w.servers {
+			listeners = append(listeners, w.talk(s))
+			listeners[s.number].say("SUBSCRIBE " + announcedKey)
+		}
+		var want []string
+		for _, s := range w.servers {
+			var pipeline []byte
+			for range 100 {
+				n := len(want)
+				pipeline = fmt.Appendf(pipeline, "WATCH a\r\nMULTI\r\nPUBLISH %s %d\r\nEXEC\r\nPUBLISH %[1]s %[3]d\r\n",
+					announcedKey, n, n+1)
+				want = append(want, announced(strconv.Itoa(n)), announced(strconv.Itoa(n+1)))
+			}
+			w.talk(s).line.Send(pipeline)
+			for _, c := range listeners {
+				c.reply(len(want))
+			}
+		}
+		for _, c := range listeners {
+			assert.Equal(t, want, c.replies[1:])
+		}
+	})
+}

@@ -5,7 +5,6 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cache/script"
 	"duva/cluster/internal/crossnode/broadcast"
 	"duva/cluster/internal/level"
 	"duva/cluster/session"
@@ -135,7 +134,7 @@ func (c *Client) subscribeEarly(w *work) bool {
 	if !w.round.Subscribes() || w.early != nil || w.round.Together().First == nil {
 		return false
 	}
-	e, a := &earlySubscriptions{client: c, names: earlyNames(w.round)}, c.node.nodeActor
+	e, a := &earlySubscriptions{client: c, names: c.earlyNames(w.round)}, c.node.nodeActor
 	w.early, w.prefetching, w.prefetchFor = e, true, wholeRound
 	c.join.Add(1)
 	w.hold.Start(func() {
@@ -149,33 +148,15 @@ func (c *Client) subscribeEarly(w *work) bool {
 	return true
 }
 
-// earlyNames returns the channels and patterns of a transaction, without those for which its own commands could tell
-// that their subscriptions have begun too early.
-func earlyNames(r *session.Round) (names []channelName) {
-	var published [][]byte
-	wrote, shows := false, false
-	for call := range r.Queued() {
-		switch name := call.Cmd.Name; {
-		case name == "unsubscribe", name == "punsubscribe", name == "hello":
-			return nil
-		case name == "publish":
-			published = append(published, call.Args[1])
-		case name == "subscribe" && !shows, name == "psubscribe" && !shows:
-			kind := exactChannel
-			if name == "psubscribe" {
-				kind = patterns
-			}
-			for _, arg := range call.Args[1:] {
-				own := slices.ContainsFunc(published, func(channel []byte) bool {
-					return string(channel) == string(arg) || kind == patterns && cache.Match(arg, channel, false)
-				})
-				if !own && !(wrote && carriesEvents(kind, string(arg))) {
-					names = append(names, channelName{kind, string(arg)})
-				}
-			}
-		default:
-			wrote = wrote || call.Cmd.Flags&cache.ReadOnly == 0
-			shows = shows || call.Cmd.Flags&cache.PubSub != 0 || script.MayPublish(call.Cmd, call.Args)
+// earlyNames returns the channels and patterns whose subscriptions begin before a transaction.
+func (c *Client) earlyNames(r *session.Round) (names []channelName) {
+	for _, s := range c.sess.EarlySubscriptions(r) {
+		kind := exactChannel
+		if s.Pattern {
+			kind = patterns
+		}
+		if !s.AfterWrite || !carriesEvents(kind, s.Name) {
+			names = append(names, channelName{kind, s.Name})
 		}
 	}
 	return names

@@ -42,7 +42,7 @@ type exec struct {
 
 	dropsIndexes bool // see Round.TakeIndexFlush
 	searches     bool
-	invalidated  bool // see Round.TakeUntracked
+	invalidated  bool // see Session.TakeUntracked
 }
 
 // flush is a FLUSHALL or FLUSHDB in a transaction. In a cluster it becomes the command that empties the transaction's shard.
@@ -127,9 +127,10 @@ func (s *Session) beginExec(r *Round, t *transaction) {
 	if s.watches != nil {
 		e.watched, e.at = true, s.watches.at
 	}
+	relaysMessage := s.relay && e.watched && t.any&cache.PubSub != 0 // it needs a shard here as at the client's node
 	if s.whole() {
 		e.slot = 0
-	} else if t.slot == noSlot && r.routes != nil && (t.any&cache.Write != 0 || e.at != "") { // FLUSHALL: any shard can be the first to be emptied
+	} else if t.slot == noSlot && r.routes != nil && (t.any&cache.Write != 0 || e.at != "" || relaysMessage) { // FLUSHALL: any shard can be the first to be emptied
 		shard := max(0, slices.IndexFunc(r.routes.Shards, func(to Route) bool { return to.Led }))
 		if s.watches != nil {
 			shard = s.watches.shard
@@ -155,7 +156,7 @@ func (s *Session) admitQueued(r *Round, c *call, q *queued) {
 		row, c.Args, fault = s.prepare(r, q.cmd, q.args, true)
 		r.publishes = r.publishes || fault == "" && script.MayPublish(row, c.Args)
 	case cache.ScopeNode:
-		r.exec.subscribes = r.exec.subscribes || row.Name == "subscribe" || row.Name == "psubscribe"
+		r.exec.subscribes = r.exec.subscribes || row == s.shared.subscribe || row == s.shared.psubscribe
 		if r.exec.messages && s.allowsIn(c.DB, q.cmd, q.args) {
 			row = s.messageRow(r, q.cmd)
 		}
@@ -294,7 +295,7 @@ func (r *Round) restoreFlushes() {
 
 // TakeUntracked returns the commands of a transaction that has run whose keys the node has not remembered, although
 // they follow a CLIENT TRACKING or CLIENT CACHING. That has taken effect only after them. It returns them only once.
-func (r *Round) TakeUntracked() iter.Seq[*cache.Call] {
+func (s *Session) TakeUntracked(r *Round) iter.Seq[*cache.Call] {
 	return func(yield func(*cache.Call) bool) {
 		if r.exec.invalidated {
 			return
@@ -304,7 +305,7 @@ func (r *Round) TakeUntracked() iter.Seq[*cache.Call] {
 		for i := range calls {
 			c := &calls[i]
 			if c.by == own {
-				asked = asked || c.Cmd.Name == "client|tracking" || c.Cmd.Name == "client|caching"
+				asked = asked || c.Cmd == s.shared.tracking || c.Cmd == s.shared.caching
 			} else if asked && c.Marks&cache.Remembers == 0 && !yield(&c.Call) {
 				return
 			}

@@ -21,7 +21,7 @@ func (s *Session) allowsIn(db int, cmd *cache.Command, args [][]byte) bool {
 // like a Sentinel. StackExchange.Redis believes that of a server that answers SENTINEL MASTERS, unless INFO corrects
 // it. The node cannot refuse SENTINEL MASTERS instead, because redis-py finds its master with it.
 func (s *Session) mistakesForSentinel(cmd *cache.Command, args [][]byte) bool {
-	if cmd.Name != "info" || len(args) != 2 || !cache.Is(args[1], "server") {
+	if cmd != s.shared.info || len(args) != 2 || !cache.Is(args[1], "server") {
 		return false
 	}
 	if s.multi != nil || s.subscribed || s.Locked() || !s.shared.LooksStandalone() || s.allows(cmd, args) {

@@ -1,10 +1,10 @@
 package session
 
 import (
-	"iter"
 	"slices"
 
 	"duva/cache"
+	"duva/cache/script"
 	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/level"
 	"duva/resp"
@@ -149,13 +149,40 @@ func (r *Round) Withhold() {
 // Subscribes reports whether the round is a transaction with SUBSCRIBE or PSUBSCRIBE.
 func (r *Round) Subscribes() bool { return r.exec.subscribes }
 
-// Queued returns the commands of the transaction of an Exec round, and EXEC.
-func (r *Round) Queued() iter.Seq[*cache.Call] {
-	return func(yield func(*cache.Call) bool) {
-		calls := r.execCalls()
-		for i := 0; i < len(calls) && yield(&calls[i].Call); i++ {
+// Subscription is a channel or a pattern to which a transaction subscribes.
+type Subscription struct {
+	Name       string
+	Pattern    bool
+	AfterWrite bool // an earlier command of the transaction may cause keyspace events
+}
+
+// EarlySubscriptions returns the subscriptions of a transaction that may begin before it, because its own commands
+// cannot tell the difference.
+func (s *Session) EarlySubscriptions(r *Round) (all []Subscription) {
+	var published [][]byte
+	sh, calls, wrote, shows := s.shared, r.execCalls(), false, false
+	for i := range calls {
+		switch c := &calls[i]; {
+		case c.Cmd == sh.subscribe, c.Cmd == sh.psubscribe:
+			pattern := c.Cmd == sh.psubscribe
+			for _, name := range c.Args[1:] {
+				matches := func(channel []byte) bool {
+					return string(channel) == string(name) || pattern && cache.Match(name, channel, false)
+				}
+				if !shows && !slices.ContainsFunc(published, matches) {
+					all = append(all, Subscription{string(name), pattern, wrote})
+				}
+			}
+		case c.Cmd == sh.hello, c.Cmd.Flags&cache.PubSub != 0 && c.Cmd.Has(trait.Converses): // such as UNSUBSCRIBE
+			return nil
+		case c.Cmd == sh.publish:
+			published = append(published, c.Args[1])
+		default:
+			wrote = wrote || c.Cmd.Flags&cache.ReadOnly == 0
+			shows = shows || c.Cmd.Flags&cache.PubSub != 0 || script.MayPublish(c.Cmd, c.Args)
 		}
 	}
+	return all
 }
 
 // pastWord precedes the forwarded commands that may publish, from level.Messages on: PAST messages. It has no reply.

@@ -56,6 +56,8 @@ type Shared struct {
 
 	publishRows, spublishRows *messageRows
 
+	subscribe, psubscribe, hello, info, tracking, caching *cache.Command
+
 	audited []bool   // see auditlog.Audited
 	traits  []traits // by the id of a command
 
@@ -101,6 +103,9 @@ func NewShared(layout *cache.Layout, version string, catalog *acl.Catalog) *Shar
 	sh.users.Store(acl.New(catalog))
 	sh.exec, sh.selectDB, sh.watch = sh.Table.Lookup([]byte("exec")), sh.Table.Lookup([]byte("select")), sh.Table.Lookup([]byte("watch"))
 	sh.publish, sh.spublish = sh.Table.Lookup([]byte("publish")), sh.Table.Lookup([]byte("spublish"))
+	row := func(name string) *cache.Command { return sh.Table.LookupFull([]byte(name)) }
+	sh.subscribe, sh.psubscribe, sh.hello, sh.info = row("subscribe"), row("psubscribe"), row("hello"), row("info")
+	sh.tracking, sh.caching = row("client|tracking"), row("client|caching")
 	sh.publishRows, sh.spublishRows = sh.newMessageRows(sh.publish), sh.newMessageRows(sh.spublish)
 	sh.swapDB, sh.move, sh.copy = sh.Table.Lookup([]byte("swapdb")), sh.Table.Lookup([]byte("move")), sh.Table.Lookup([]byte("copy"))
 	sh.clusterScan, sh.flushSlot = sh.Table.Lookup([]byte("clusterscan")), sh.Table.LookupFull([]byte("cluster|flushslot"))
