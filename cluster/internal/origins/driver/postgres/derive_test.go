@@ -32,6 +32,11 @@ CREATE EXTENSION tablefunc; CREATE EXTENSION unaccent; CREATE EXTENSION pg_trgm;
 CREATE FUNCTION reads(int, int) RETURNS int STABLE LANGUAGE sql RETURN (SELECT max(a) FROM b);
 CREATE FUNCTION lies() RETURNS int IMMUTABLE LANGUAGE sql RETURN (SELECT max(a) FROM b);
 CREATE FUNCTION lazy(n int DEFAULT reads(1, 1)) RETURNS int IMMUTABLE LANGUAGE sql RETURN n;
+CREATE FUNCTION quoted(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT a FROM b WHERE id = $1';
+CREATE FUNCTION block() RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT max(k) FROM SHOWN); END';
+CREATE FUNCTION passes() RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT reads(1, 1)';
+CREATE FUNCTION honest(a text, b date) RETURNS text IMMUTABLE LANGUAGE sql AS $$SELECT concat(
+	public.unaccent('public.unaccent', a), extract(year FROM b), NULL IS DISTINCT FROM b) FROM unnest(ARRAY[a]) reads$$;
 CREATE AGGREGATE total(int) (sfunc = int4pl, stype = int, combinefunc = reads);
 CREATE VIEW shown AS TABLE hidden;
 CREATE ROLE reader LOGIN REPLICATION PASSWORD 'secret';
@@ -97,6 +102,10 @@ func TestFollowDerivesOnlyWhatTheTreeProves(t *testing.T) {
 		{"a, currval(id) WHERE k = $1", through + "the function currval(regclass)"},
 		{"a, pg_relation_size(id, s) WHERE k = $1", through + "the function pg_relation_size(regclass,text)"},
 		{"a, lies() WHERE k = $1", through + "the function lies()"},
+		{"a, quoted(id) WHERE k = $1", through + "the function quoted(integer)"},
+		{"a, block() WHERE k = $1", through + "the function block()"},
+		{"a, passes() WHERE k = $1", through + "the function passes()"},
+		{"a, honest(s, current_date) WHERE k = $1", "a(k)"},
 		{"a, lazy() WHERE k = $1", through + "the function reads(integer,integer)"},
 		{"(SELECT total(id) FROM a WHERE k = $1) x", through + "the function reads(integer,integer)"},
 	}
@@ -155,6 +164,34 @@ func TestFollowJudgesAReplacedFunctionAgain(t *testing.T) {
 			_, warning := w.Dependencies()
 			assert.Regexp(t, tt.warning, warning, tt.sql)
 		}
+	}
+}
+
+func TestFollowNoticesAChangeOfTextSearch(t *testing.T) {
+	db := startLogical(t)
+	db.SQL(`CREATE TEXT SEARCH CONFIGURATION my (COPY = english); CREATE TEXT SEARCH DICTIONARY own (TEMPLATE = simple);
+		CREATE FUNCTION words(text) RETURNS tsvector IMMUTABLE LANGUAGE sql AS $$SELECT to_tsvector('my', $1)$$`)
+	line := func(pattern, value string) string {
+		return pattern + ` URL follow log depends auto get "SELECT ` + value + ` FROM t WHERE id = $1"`
+	}
+	all := watch(t, db, line("a:*", "to_tsvector('my', v)"), line("b:*", "words(v)"),
+		line("c:*", "to_tsvector('english', v)"), line("d:*", "v"))
+	setUp(all...)
+	for _, change := range []string{
+		"CONFIGURATION my ALTER MAPPING FOR asciiword WITH own",
+		"DICTIONARY own (STOPWORDS = english)",
+		"CONFIGURATION my DROP MAPPING FOR asciiword",
+	} {
+		db.SQL("ALTER TEXT SEARCH " + change)
+		for i, want := range []string{"all", "all", "all", ""} {
+			assert.Equal(t, want, all[i].after(""), change)
+		}
+	}
+	db.SQL("UPDATE t SET v = 'cats' WHERE id = 1")
+	for i, want := range []string{"a:1", "b:1", "c:1", "d:1"} {
+		assert.Equal(t, want, all[i].after(""))
+		_, warning := all[i].Dependencies()
+		assert.Empty(t, warning)
 	}
 }
 

@@ -11,5 +11,5 @@
 // The format is not documented, so only known parts count as harmless. The tables come from a second source, the locks
 // of the statement. All of them affect all keys if the tree has an unknown node or clause, or a use of a table that the
 // translation has not reached. A relation without a lock, and a function that may read tables, are reported as
-// unfollowed. The server also writes the tree to its log.
+// unfollowed. So is an IMMUTABLE function whose body names a table. The server also writes the tree to its log.
 package querytree

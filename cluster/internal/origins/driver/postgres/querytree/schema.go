@@ -58,9 +58,15 @@ const version = `hashtextextended(concat(to_regclass('` + derive.Auto + `'), ARR
 	ARRAY(SELECT xmin FROM pg_policy WHERE polrelid = c.oid ORDER BY oid)) FROM used c ORDER BY c.oid)), 0)::text`
 
 // callsVersion is a hash of the definitions of all functions and operators with the names in the array calls. So it
-// also changes if a new one may take the place of another.
+// also changes if a new one may take the place of another. It includes textSearch.
 const callsVersion = `hashtextextended(concat(ARRAY(SELECT xmin FROM pg_proc WHERE proname = ANY (calls) ORDER BY oid),
-	ARRAY(SELECT xmin FROM pg_operator WHERE oprname = ANY (calls) ORDER BY oid)), 0)::text`
+	ARRAY(SELECT xmin FROM pg_operator WHERE oprname = ANY (calls) ORDER BY oid), ` + textSearch + `), 0)::text`
+
+// textSearch stands for all configurations and dictionaries of text search, if one of the calls uses them. A query may
+// choose one by a column or a setting.
+const textSearch = `CASE WHEN calls::text ~ 'to_ts(query|vector)|ts_(headline|lexize|match_t)|unaccent' THEN concat(
+	ARRAY(SELECT xmin FROM pg_ts_config ORDER BY oid), ARRAY(SELECT xmin FROM pg_ts_dict ORDER BY oid),
+	ARRAY(SELECT xmin FROM pg_ts_config_map ORDER BY mapcfg, maptokentype, mapseqno)) END`
 
 // VersionQuery returns the Version of a Schema with the OIDs $1, a space, and the Version of Names with the Calls $2.
 // It waits for no lock.
@@ -91,6 +97,7 @@ type Names struct {
 	Loose      []string          // the nondeterministic collations
 	Strict     []string          // the functions that return NULL if an argument is NULL
 	Unfollowed []string          // see derive.Analysis
+	Functions  []Function
 
 	Calls   string // the names of the functions and operators that the query may call, as an array
 	Version string // see VersionQuery; "": a function has been dropped since the server sent the tree
@@ -109,18 +116,24 @@ const tablelessBuiltIns = `^(age|date|date_.*|extract|in_range|interval_.*|make_
 // tablelessLibraries matches the extensions in C whose STABLE functions read no table.
 const tablelessLibraries = `(^|/)(btree_gist|citext|cube|fuzzystrmatch|hstore|isn|ltree|pg_trgm|unaccent)$`
 
+// usesRelation is the condition that the catalogue knows of a relation in the body of the function p.
+const usesRelation = `EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_proc'::regclass AND objid = p.oid
+	AND refclassid = 'pg_class'::regclass)`
+
+// bodyWords is an array with the words in the body of the function p.
+const bodyWords = `regexp_split_to_array(p.prosrc || ' ' || lower(p.prosrc), '[[:space:]!-#%-/:-@[]+')::name[]`
+
 // tableless is the condition that the function p is known to read no table. IMMUTABLE is its author's promise of that,
 // and counts unless the catalogue contradicts it. The support functions of a user's aggregate are judged on their own.
 const tableless = `CASE WHEN p.oid < 16384
 	THEN provolatile = 'i' OR prokind <> 'f' OR proname ~ '` + tablelessBuiltIns + `'
-WHEN EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_proc'::regclass AND objid = p.oid
-	AND refclassid = 'pg_class'::regclass) THEN false
+WHEN ` + usesRelation + ` THEN false
 ELSE provolatile = 'i' OR provolatile = 's' AND coalesce(probin, '') ~ '` + tablelessLibraries + `' END`
 
 // NamesQuery returns the Names for the arguments from Tree.OIDs, and the OIDs $4 of the Schema.
 //
 // called are the functions that the query is known to use. mentioned adds each one whose name is a word in the body of
-// another. That is a guess, so it only serves to notice replacements.
+// another. That is a guess, so it only serves to notice replacements, and to choose the bodies for Names.Functions.
 const NamesQuery = `WITH RECURSIVE called (oid) AS (
 	SELECT unnest($2::oid[] || ARRAY(SELECT unnest(ARRAY[aggtransfn, aggfinalfn])::oid FROM pg_aggregate
 		WHERE aggfnoid::oid = ANY ($2) AND aggfnoid::oid >= 16384))
@@ -129,7 +142,7 @@ const NamesQuery = `WITH RECURSIVE called (oid) AS (
 mentioned (word) AS (
 	SELECT proname FROM called JOIN pg_proc USING (oid)
 	UNION SELECT q.proname FROM mentioned JOIN pg_proc p ON p.proname = word AND p.oid >= 16384 JOIN pg_proc q
-	ON q.proname = ANY (regexp_split_to_array(p.prosrc || ' ' || lower(p.prosrc), '[[:space:]!-#%-/:-@[]+')::name[]))
+	ON q.proname = ANY (` + bodyWords + `))
 SELECT json_build_object(
 'Kinds', (SELECT json_object_agg(oid, ` + kind + `) FROM pg_type y WHERE oid = ANY ($1::oid[])),
 'Equalities', ARRAY(SELECT oid::text FROM pg_operator WHERE oprname = '=' AND oid < 16384),
@@ -140,6 +153,12 @@ SELECT json_build_object(
 	WHERE NOT ` + tableless + `
 	UNION SELECT 'the relation ' || oid::regclass FROM pg_class
 	WHERE oid = ANY ($3::oid[]) AND oid <> ALL ($4::oid[]) AND relkind <> 'v' ORDER BY 1),
+'Functions', ARRAY(SELECT json_build_object('Name', proname, 'Signature', p.oid::regprocedure, 'Body', prosrc,
+	'Promised', p.oid IN (TABLE called) AND ` + tableless + `, 'Reads', ` + usesRelation + `,
+	'Relations', ARRAY(SELECT DISTINCT relname FROM pg_class
+		WHERE relname IN (SELECT unnest(` + bodyWords + `)) AND relkind IN ('r', 'p', 'f', 'm', 'v', 'S')))
+	FROM pg_proc p WHERE proname = ANY (calls) AND p.oid >= 16384
+	AND prolang IN (SELECT oid FROM pg_language WHERE lanname IN ('sql', 'plpgsql')) ORDER BY p.oid),
 'Calls', calls::text,
 'Version', CASE WHEN NOT EXISTS (SELECT FROM called LEFT JOIN pg_proc USING (oid)
 	WHERE oid >= 16384 AND proname IS NULL) THEN ` + callsVersion + ` END)

@@ -55,7 +55,7 @@ type scope struct {
 // Analyze translates the tree.
 func (t Tree) Analyze(schema *Schema, names *Names) derive.Analysis {
 	top := &scope{translation: &translation{Schema: schema, Names: names, reached: map[*value]bool{}}}
-	a := derive.Analysis{Query: top.subquery(t.query), Unfollowed: names.Unfollowed}
+	a := derive.Analysis{Query: top.subquery(t.query), Unfollowed: append(names.brokenPromises(), names.Unfollowed...)}
 	if top.failed || top.overlooks(t.query) {
 		a.Query, a.Illegible = derive.Opaque(), errIllegible
 	}
