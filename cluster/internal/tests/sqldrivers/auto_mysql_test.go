@@ -73,9 +73,11 @@ func (f *forum) row(table, id int) string {
 		f.pick(forumSlugs...), f.pick("apple", "cherry", "apple plum", "cherry plum"), f.number())
 }
 
-// create creates the schema, and a user who is the definer of only one function.
+func (f *forum) user() string { return "u" + f.db.sql("SELECT DATABASE()") }
+
+// create creates the schema, and a user who is the definer of only the functions that declare NO SQL.
 func (f *forum) create() {
-	user := "u" + f.db.sql("SELECT DATABASE()")
+	user := f.user()
 	sql := fmt.Sprintf(`CREATE USER %s IDENTIFIED BY 'secret'; GRANT ALL ON * TO %[1]s;
 		GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO %[1]s;
 		CREATE FUNCTION peek(x int) RETURNS int READS SQL DATA RETURN (SELECT count(*) FROM t0 WHERE ref = x);
@@ -104,8 +106,8 @@ func (f *forum) view(table int) string {
 
 // function creates or replaces a function that reads no table.
 func (f *forum) function() string {
-	return fmt.Sprintf("DROP FUNCTION IF EXISTS pure; CREATE FUNCTION pure(x int) RETURNS int NO SQL RETURN x + %d;",
-		f.IntN(1000))
+	return fmt.Sprintf("DROP FUNCTION IF EXISTS pure; "+
+		"CREATE DEFINER = %s FUNCTION pure(x int) RETURNS int NO SQL RETURN x + %d;", f.user(), f.IntN(1000))
 }
 
 func (f *forum) query() (q forumQuery) {

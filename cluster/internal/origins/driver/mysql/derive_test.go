@@ -18,6 +18,15 @@ func (db *fixture) useReader() {
 	db.url = "mysql://" + user + db.url[strings.IndexByte(db.url, '@'):]
 }
 
+// showBodies lets the user of useReader see the bodies of functions, as the manual says.
+func (db *fixture) showBodies() {
+	privilege := "SHOW_ROUTINE ON *.*"
+	if db.Server.MariaDB() {
+		privilege = "SELECT ON mysql.proc"
+	}
+	db.sql("GRANT " + privilege + " TO deriver_" + db.Schema)
+}
+
 // derived returns the dependencies of a query, and after a bar the warning, if there is one.
 func (db *fixture) derived(query string) string {
 	err := db.examine(fmt.Sprintf("depends auto get %q", query))
@@ -80,6 +89,7 @@ func harmlessQueriesAreFollowedByKey(db *fixture) {
 	const byKey, joined = "a(k)", "a(k); b(id) SELECT k FROM a WHERE id = $1"
 	db.sql(posts)
 	db.useReader()
+	db.showBodies()
 	queries := [][2]string{
 		{"SELECT t FROM a\n--\n-- a comment\n--\nJOIN b USING (id) WHERE a.k = $1", joined},
 		{"SELECT t FROM { OJ a LEFT OUTER JOIN b ON b.id = a.id } WHERE a.k = $1", joined},
@@ -127,6 +137,21 @@ func otherQueriesAreFollowedAsAWholeOrReported(db *fixture) {
 	}
 }
 
+func aHiddenBodyMayReadTables(db *fixture) {
+	const wrapped = "SELECT wraps(id) FROM a WHERE k = $1"
+	db.sql(posts + "; CREATE FUNCTION wraps(x int) RETURNS int NO SQL RETURN peek(x)")
+	db.useReader()
+	assert.Equal(db, "a(k) | the hidden body of wraps", db.derived(wrapped))
+	db.follow("*", `depends auto get "SELECT pure(id) FROM a WHERE k = $1"`)
+	_, warning := db.line.Dependencies()
+	assert.Contains(db, warning, "the hidden body of pure")
+	db.showBodies()
+	db.expect("DO 0", "all")
+	_, warning = db.line.Dependencies()
+	assert.Empty(db, warning)
+	assert.Equal(db, "a(k) | the function wraps", db.derived(wrapped))
+}
+
 func derivingRunsNoPartOfTheQuery(db *fixture) {
 	db.sql(posts + "; INSERT b VALUES (1, 1)")
 	assert.Equal(db, "a(k); b", db.derived("WITH usual AS (SELECT avg(k + SLEEP(600)) AS n FROM b) "+
@@ -136,6 +161,7 @@ func derivingRunsNoPartOfTheQuery(db *fixture) {
 func aReplacedFunctionOrViewOutdatesAllKeys(db *fixture) {
 	db.sql(posts + "; CREATE VIEW w (x, y) AS SELECT id, pure(k) FROM a")
 	db.useReader()
+	db.showBodies()
 	db.follow("*", `depends auto get "SELECT y FROM w WHERE x = $1"`)
 	const replace = "DROP FUNCTION pure; CREATE FUNCTION pure(x int) RETURNS int "
 	db.expect(replace+"NO SQL RETURN 1", "all")

@@ -74,6 +74,7 @@ func TestTheDriverWithEachProduct(t *testing.T) {
 			run("auto", aReaderDerivesTheKeysOfORMs)
 			run("auto by key", harmlessQueriesAreFollowedByKey)
 			run("auto as a whole", otherQueriesAreFollowedAsAWholeOrReported)
+			run("auto with hidden bodies", aHiddenBodyMayReadTables)
 			run("auto runs nothing", derivingRunsNoPartOfTheQuery)
 			run("replacements", aReplacedFunctionOrViewOutdatesAllKeys)
 			run("slugs", aStarMayBeANumberOrASlug)

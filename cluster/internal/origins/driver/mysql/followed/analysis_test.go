@@ -64,7 +64,8 @@ func TestAStoredFunctionIsHarmlessOnlyIfAllThatIsKnownAgrees(t *testing.T) {
 		[]string{"pure", "NO SQL", "", "RETURN abs(x) + pure(1)"}, []string{"hidden", "NO SQL", "", ""},
 		[]string{"nvl", "CONTAINS SQL", "", ""}, []string{"liar", "NO SQL", "", "RETURN (SELECT 1 FROM t)"},
 		[]string{"caller", "NO SQL", "", "RETURN `liar` (1)"})
-	assert.Equal(t, "the function nvl, the function liar, the function caller, the function pure",
+	assert.Equal(t, "the hidden body of hidden, the function nvl, the function liar, the function caller, "+
+		"the function pure",
 		unfollowed(i, "SELECT pure(1), shop.hidden(1), nvl(1), liar(1), caller(1), other.pure(1)", ""))
 }
 

@@ -63,8 +63,9 @@ var (
 	innerCall   = regexp.MustCompile(`(?:([\w$[:^ascii:]]+)\x60?\s*\.\s*\x60?)?([\w$[:^ascii:]]+)\x60?\s*\(`)
 )
 
-// isHarmless reports whether a function reads no table. A stored one must declare NO SQL. The server does not enforce
-// that, so its body must agree if the user may see it. otherwise is the result if the user sees no such function.
+// isHarmless reports whether a function reads no table, as far as the user can see. A stored one must declare NO SQL.
+// The server does not enforce that, so its body must agree, and a hidden body is noted as unfollowed. otherwise is the
+// result if the user sees no such function.
 func (in *inspection) isHarmless(name binlog.Name, otherwise bool) bool {
 	all := in.functionsOf(name.Schema)
 	i := slices.IndexFunc(all, func(row []string) bool { return strings.EqualFold(row[0], name.Table) })
@@ -77,6 +78,10 @@ func (in *inspection) isHarmless(name binlog.Name, otherwise bool) bool {
 	in.Fingerprint += fmt.Sprintln(all) // a hidden body may call any of them
 	body := in.value(bodyQuery, name)
 	harmless := all[i][1] == "NO SQL" && !readsTables.MatchString(body)
+	if harmless && body == "" {
+		in.noteUnfollowed("the hidden body of " + name.Table)
+		in.Fingerprint += "hidden\n" // so that a later grant is noticed
+	}
 	in.harmless[name] = harmless // which ends a recursion
 	for _, call := range innerCall.FindAllStringSubmatch(body, -1) {
 		inner := binlog.Name{Schema: cmp.Or(call[1], name.Schema), Table: call[2]}
