@@ -244,6 +244,8 @@ func (a *memberActor) register() {
 		switch {
 		case err != nil:
 			a.waitReason(address, err.Error())
+		case ans.Led && from.Node != me.ID && membership.ProvesCopy(ans.Verdict.Refusal):
+			a.m.Replaced(ans.Verdict.Refusal) // the member may have admitted this process by an older record
 		case ans.Refusal != "":
 			j.learnLevel(ans.Refusal)
 			a.waitReason(address, ans.Refusal)
@@ -266,13 +268,13 @@ func (a *memberActor) waitReason(address, why string) {
 }
 
 // admit makes another node a member, or changes the addresses of a member. It first checks that the node can be reached,
-// since no group could use it otherwise.
+// since no group could use it otherwise. A new leader also applies its log first, which may have a move of that node.
 func (a *memberActor) admit(q *question, reply func([]byte)) {
 	if a.takesOver {
 		reply(encode(answer{Refusal: "the new cluster takes over a dump, and then accepts members"}))
 		return
 	}
-	node := q.Member
+	node, commit := q.Member, a.reports[metaGroup].View.Commit
 	a.ask(node.Peer, question{Kind: askWho}, func(from peer.Identity, _ answer, err error) {
 		if err == nil && from.Node != node.ID {
 			err = fmt.Errorf("node %s runs there", idText(from.Node))
@@ -281,7 +283,7 @@ func (a *memberActor) admit(q *question, reply func([]byte)) {
 			reply(encode(answer{Refusal: fmt.Sprintf("node %s is not reachable at %s from the cluster: %v", idText(node.ID), node.Peer, err)}))
 			return
 		}
-		a.whenJudged(from, func(verdict membership.Verdict) {
+		a.whenJudged(from, commit, func(verdict membership.Verdict) {
 			if !verdict.Accepts() {
 				reply(encode(answer{Refusal: contested}))
 				return

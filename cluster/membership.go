@@ -47,7 +47,7 @@ func (a *memberActor) heard(address string, from peer.Identity, ans *answer) {
 		a.discovery.Deployment.Observe(a.facts(), a.joinAddresses(), contactOf(address, from, ans, nil))
 		return
 	}
-	a.whenJudged(from, func(verdict membership.Verdict) {
+	a.whenJudged(from, 0, func(verdict membership.Verdict) {
 		if verdict.Accepts() {
 			a.greet(&from)
 		}

@@ -9,6 +9,7 @@ import (
 	"duva/cluster/internal/membership"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/peer"
+	"duva/cluster/topology"
 	"duva/persist"
 	"duva/persist/vfs"
 	"duva/raft"
@@ -22,6 +23,8 @@ const (
 	replayTime      = 10 * time.Second      // after which a clone check begins without the latest topology of the log
 	cloneCheckPause = 20 * time.Millisecond // before a further question of a clone check
 	verdictTime     = 5 * time.Second       // the longest wait of the member actor for a pending verdict
+
+	unconfirmedBytes = 4 << 20 // of the entries that unconfirmedRecords reads; it ignores further ones
 )
 
 // cloneCheck is the state of a restarted node until it knows that it is no copy.
@@ -40,7 +43,11 @@ func (a *memberActor) beginCloneCheck() {
 	}
 	var addresses []string
 	self := membership.Process(a.m.Self())
-	q.CloneCheck, addresses = membership.NewCloneCheck(self, listOf(a.addresses()), a.joinAddresses())
+	var recorded uint64
+	if m := a.topo.Member(self.Node); m != nil {
+		recorded = m.Life
+	}
+	q.CloneCheck, addresses = membership.NewCloneCheck(self, recorded, listOf(a.addresses()), a.joinAddresses())
 	a.continueCloneCheck(q, addresses)
 }
 
@@ -82,6 +89,25 @@ func (g *admission) use(f func(*admission)) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	f(g)
+}
+
+// unconfirmedRecords returns the members in those entries of the meta group whose commit a log has not stored.
+func unconfirmedRecords(log *persist.Log) (records []topology.Member) {
+	state := log.State(persist.Group(metaGroup))
+	if state == nil {
+		return nil
+	}
+	// The replica reads the same entries, and reports their errors.
+	entries, _, _ := log.Load(state.Group, max(state.Hard.Commit, state.Floor.Index), unconfirmedBytes)
+	for _, e := range entries {
+		if e.Kind != persist.Command {
+			continue
+		}
+		if change, err := topology.ParseEntry(e.Data); err == nil && change.Kind == topology.JoinEntry {
+			records = append(records, change.Node)
+		}
+	}
+	return records
 }
 
 // peerHandler is the peer.Handler of a Member.
@@ -149,11 +175,14 @@ func (m *Member) judge(who *peer.Identity) (verdict membership.Verdict) {
 	return verdict
 }
 
-// whenJudged calls then with the verdict on a process as soon as it is no longer pending, or after verdictTime.
-func (a *memberActor) whenJudged(who peer.Identity, then func(membership.Verdict)) {
-	var verdict membership.Verdict
+// whenJudged calls then with the verdict on a process as soon as it is no longer pending, or after verdictTime. It is
+// pending until this node has applied the log of the meta group up to an index.
+func (a *memberActor) whenJudged(who peer.Identity, index raft.Index, then func(membership.Verdict)) {
+	verdict := membership.Verdict{Pending: true}
 	a.when(func() bool {
-		verdict = a.m.judge(&who)
+		if a.reports[metaGroup].View.Applied >= index {
+			verdict = a.m.judge(&who)
+		}
 		return !verdict.Pending
 	}, a.now()+verdictTime, func() { then(verdict) })
 }

@@ -18,6 +18,8 @@ import (
 	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/cluster"
+	"duva/cluster/internal/membership"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/node/nodetest"
 	"duva/config"
 	"duva/persist/vfs"
@@ -453,4 +455,101 @@ func TestScenarioARetiredMachineStaysOut(t *testing.T) { // cluster:I22
 			})
 		})
 	}
+}
+
+// moveAndCrash moves the first server, and kills all as soon as the others show its new address. So they have the entry
+// in their logs, but have not stored its commit. It returns the old machine, which is down as well.
+func (w *World) moveAndCrash(t *testing.T) (retired *server) {
+	s := w.servers[0]
+	id := s.member.Self().Node
+	w.pass(commitStored)
+	s.crash(false)
+	retired = w.copyOf(s)
+	retired.client, retired.peer, retired.flags = s.client, s.peer, nil
+	w.pass(2 * time.Second)
+	s.relocate()
+	s.start()
+	lags := func(other *server) bool { return other.member.Audit().Topology.Member(id).Client != s.client }
+	w.RunUntil(func() bool { return !slices.ContainsFunc(w.servers[1:], lags) }, restWithin)
+	require.False(t, slices.ContainsFunc(w.servers[1:], lags))
+	for _, each := range w.servers {
+		each.crash(false)
+	}
+	return retired
+}
+
+func TestScenarioARetiredMachineDoesNotUndoAFreshMove(t *testing.T) { // cluster:I22
+	simtest.Slow(t)
+	runQuiet(t, threeReplicated, func(t *testing.T, w *World) {
+		retired := w.moveAndCrash(t)
+		retired.start()
+		w.pass(2 * time.Second)
+		for _, member := range w.servers[1:] {
+			member.start()
+		}
+		w.pass(5 * time.Second)
+		retired.start()
+		require.ErrorContains(t, retired.dying, "delete the file")
+		w.servers[0].start()
+		w.settle()
+	})
+}
+
+// A single member cannot learn that the move is committed, so it admits the old machine at last.
+func TestScenarioARetiredMachineThatHasVotedIsRefused(t *testing.T) { // cluster:I22
+	simtest.Slow(t)
+	runQuiet(t, threeReplicated, func(t *testing.T, w *World) {
+		s, member := w.servers[0], w.servers[1]
+		id, retired := s.member.Self().Node, w.moveAndCrash(t)
+		retired.start()
+		member.start()
+		w.pass(membership.PauseTimeout - time.Second)
+		require.NoError(t, retired.dying)
+		w.pass(10 * time.Second)
+		assert.ErrorContains(t, retired.dying, "this data directory is a copy")
+		assert.Equal(t, s.client, member.member.Audit().Topology.Member(id).Client)
+	})
+}
+
+func TestScenarioARetiredMachineDoesNotMarkItsSuccessor(t *testing.T) { // cluster:I22
+	simtest.Slow(t)
+	runQuiet(t, threeReplicated, func(t *testing.T, w *World) {
+		retired, s := w.moveAndCrash(t), w.servers[0]
+		retired.start()
+		w.pass(time.Second)
+		s.mayEnd = true
+		s.start()
+		w.pass(3 * time.Second)
+		_, err := s.disk.Stat(datadir.Copied)
+		require.ErrorIs(t, err, os.ErrNotExist)
+		require.ErrorContains(t, s.dying, "only the cluster can tell")
+		s.crash(false)
+		s.mayEnd = false
+
+		for _, member := range w.servers[1:] {
+			member.start()
+		}
+		w.pass(5 * time.Second)
+		s.start()
+		w.settle()
+	})
+}
+
+func TestScenarioADiskFromBeforeARestartIsToldToStartAgain(t *testing.T) {
+	runQuiet(t, threeReplicated, func(t *testing.T, w *World) {
+		s := w.servers[0]
+		image := s.disk.Durable()
+		s.crash(false)
+		s.start()
+		w.settle()
+		s.restore(image)
+		s.start()
+		w.RunUntil(func() bool { return s.dying != nil }, restWithin)
+		require.ErrorContains(t, s.dying, "was set back")
+		require.ErrorContains(t, s.dying, "further starts: 1")
+		lives := s.lives
+		w.pass(2 * time.Second) // the supervisor starts it again
+		w.settle()
+		assert.Equal(t, lives+1, s.lives)
+	})
 }

@@ -35,6 +35,9 @@ const (
 type Admission struct {
 	members []topology.Member
 	nodes   map[raft.NodeID]*knownNode
+
+	expected      []topology.Member // see Expect
+	expectedUntil time.Duration
 }
 
 // knownNode has the processes of one node.
@@ -77,6 +80,19 @@ func (p *Probe) Claimant() Process { return p.claim.proc }
 // Record sets the members of the topology. The slice must not change afterwards.
 func (a *Admission) Record(members []topology.Member) { a.members = members }
 
+// Expect sets the records at the end of a restarted member's log, which may be committed. A process that one of them
+// leaves behind waits for the topology, but at most for PauseTimeout, because the election may need its vote.
+func (a *Admission) Expect(records []topology.Member, now time.Duration) {
+	a.expected, a.expectedUntil = records, now+PauseTimeout
+}
+
+// mayBeLeftBehind reports whether a process must wait: see Expect.
+func (a *Admission) mayBeLeftBehind(proc Process, now time.Duration) bool {
+	return now < a.expectedUntil && slices.ContainsFunc(a.expected, func(m topology.Member) bool {
+		return m.ID == proc.Node && proc.isLeftBehind(Process{Life: m.Life, Peer: m.Peer})
+	})
+}
+
 // Forget forgets the processes of a removed node. It may return with a new log, whose life begins again.
 func (a *Admission) Forget(node raft.NodeID) { delete(a.nodes, node) }
 
@@ -89,10 +105,11 @@ func (a *Admission) Admit(proc Process, connected bool, now time.Duration) (Verd
 	return verdict, probe
 }
 
-// Admitted reports whether a process is the last one of its node that was admitted.
+// Admitted reports whether a process is the last one of its node that was admitted, and the record still allows it. The
+// member may have admitted it before it learned of a move.
 func (a *Admission) Admitted(proc Process) bool {
 	n := a.nodes[proc.Node]
-	return n != nil && n.admitted != nil && n.admitted.Salt == proc.Salt
+	return n != nil && n.admitted != nil && n.admitted.Salt == proc.Salt && !proc.isLeftBehind(a.recorded(proc.Node))
 }
 
 // Judge returns the verdict on a process of another node of this cluster. connected reports whether an admitted
@@ -104,9 +121,14 @@ func (a *Admission) Judge(proc Process, connected bool, now time.Duration) (Verd
 		return leftBehind(proc, record), nil
 	case a.Admitted(proc):
 		return Verdict{}, nil
+	case a.mayBeLeftBehind(proc, now):
+		return Verdict{Pending: true}, nil
 	}
 	n, earlier := a.node(proc.Node), record
 	if n.admitted != nil && !n.admitted.isLeftBehind(record) {
+		if n.admitted.Peer == proc.Peer && proc.Life <= n.admitted.Life {
+			return setBack(proc, *n.admitted), nil
+		}
 		if why := Outdates(*n.admitted, proc); why != "" {
 			return Verdict{Refusal: why + ". " + CopyAdvice}, nil
 		}

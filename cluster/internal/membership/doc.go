@@ -44,6 +44,9 @@
 // often than its successor without reaching a member. A new process knows a cluster as foreign only if a node of its
 // own deployment answers.
 //
+// A member admits a directory that was left if its log lacks the move, or if it cannot learn within PauseTimeout that
+// the move is committed. That process may vote until the member has applied the move, and is then refused as a copy.
+//
 // # Design
 //
 // All evidence comes from the question who, which every release answers. So a copy of this release spares originals of

@@ -85,6 +85,22 @@ func leftBehind(p, record Process) Verdict {
 		copyPrefix, p.Node, record.Peer, CopyAdvice)}
 }
 
+// setBack returns the verdict on a process that has the address of the known one, but no later life. Each start raises
+// its life, so the refusal does not last.
+func setBack(p, known Process) Verdict {
+	return Verdict{Refusal: fmt.Sprintf("this data directory was set back: the cluster has seen a start of the node "+
+		"%x at %s that it lacks. Start the node again until it is accepted (further starts: %d), and the cluster "+
+		"brings it up to date. If another server announces this address, start with an empty directory instead",
+		p.Node, p.Peer, known.Life-p.Life+1)}
+}
+
+// undecided returns the verdict on a process that may be a copy of another one, or its successor.
+func undecided(other Process) Verdict {
+	return Verdict{Refusal: fmt.Sprintf("the node %x also runs at %s, and only the cluster can tell which data "+
+		"directory is the copy. If the node has moved here, stop that process, and start this one again. %s",
+		other.Node, other.Client, CopyAdvice)}
+}
+
 // ProvesCopy reports whether a refusal says that the node has continued on another directory. The refused process
 // must not start again, or it would take the place of the other during its next restart.
 func ProvesCopy(refusal string) bool { return strings.HasPrefix(refusal, copyPrefix) }

@@ -190,7 +190,8 @@ func TestAnInquiryFindsTheOriginal(t *testing.T) { // cluster:I19
 		}, true},
 		"not through a stranger": {"new", map[string][]Contact{"fellow": {{Verdict: copyOf(original)}}}, false},
 	} {
-		q, open := NewCloneCheck(Process{Node: original.Node, Repl: original.Repl, Salt: 2, Peer: tt.at}, members, nil)
+		self := Process{Node: original.Node, Repl: original.Repl, Salt: 2, Peer: tt.at}
+		q, open := NewCloneCheck(self, 0, members, nil)
 		for q.Verdict().Pending {
 			c := Contact{Err: errSilent}
 			if answers := tt.answers[open[0]]; len(answers) > 0 {

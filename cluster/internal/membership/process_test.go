@@ -49,3 +49,47 @@ func TestAMemberThatHasMissedAMoveDoesNotExpelTheNode(t *testing.T) { // cluster
 	verdict, _ = member.Admit(successor, false, 0)
 	assert.True(t, verdict.Accepts())
 }
+
+func TestALaterRecordEndsAnAdmission(t *testing.T) { // cluster:I22
+	retired := Process{Life: 2, Salt: 1, Peer: "old"}
+	var member Admission
+	member.Record([]topology.Member{{Life: 1, Peer: "old"}})
+	member.Admit(retired, false, 0)
+	assert.True(t, member.Admitted(retired))
+	member.Record([]topology.Member{{Life: 2, Peer: "new"}})
+	assert.False(t, member.Admitted(retired))
+}
+
+func TestADirectoryThatWasSetBackIsToldHowOftenToStart(t *testing.T) {
+	var member Admission
+	member.Admit(Process{Life: 3, Salt: 9, Peer: "a"}, false, 0)
+	for life, starts := range map[uint64]string{2: "further starts: 2", 3: "further starts: 1"} {
+		verdict, _ := member.Admit(Process{Life: life, Salt: 1, Peer: "a"}, false, 0)
+		assert.Contains(t, verdict.Refusal, starts)
+		assert.False(t, ProvesCopy(verdict.Refusal))
+	}
+	verdict, _ := member.Admit(Process{Life: 4, Salt: 1, Peer: "a"}, false, 0)
+	assert.True(t, verdict.Accepts())
+}
+
+func TestAPossibleSuccessorStopsWithoutAMark(t *testing.T) { // cluster:I22
+	for life, copied := range map[uint64]bool{1: true, 2: false, 3: true} {
+		q, _ := NewCloneCheck(Process{Life: 3, Salt: 2, Peer: "new"}, 1, nil, []string{"old"})
+		q.Answered(&Contact{From: Process{Life: life, Salt: 1, Peer: "old"}})
+		assert.NotEmpty(t, q.Verdict().Refusal, life)
+		assert.Equal(t, copied, ProvesCopy(q.Verdict().Refusal), life)
+	}
+}
+
+func TestAnUnconfirmedMoveDelaysOnlyTheDirectoryThatWasLeft(t *testing.T) { // cluster:I22
+	var member Admission
+	member.Expect([]topology.Member{{Life: 2, Peer: "new"}}, 0)
+	for p, waits := range map[Process]bool{
+		{Life: 2, Peer: "old"}: true, {Life: 2, Peer: "new"}: false, {Life: 3, Peer: "any"}: false,
+	} {
+		verdict, _ := member.Judge(p, false, 0)
+		assert.Equal(t, Verdict{Pending: waits}, verdict, p)
+		verdict, _ = member.Judge(p, false, PauseTimeout)
+		assert.True(t, verdict.Accepts(), p)
+	}
+}
