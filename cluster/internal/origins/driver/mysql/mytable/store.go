@@ -247,7 +247,7 @@ func (s *Store) writeOwn(group []int) error {
 			return s.blame(i, err)
 		}
 		result, w := results[0], &s.Writes[i]
-		if harm := s.harm(result, results[1], w.Stars); harm != nil {
+		if harm := s.harm(result, results[1], w.Stars, true); harm != nil {
 			return s.blame(i, harm)
 		}
 		if result.Affected == 0 && result.Columns == nil && !deletes(w) {

@@ -25,17 +25,19 @@ func (l *Line) Settle(run Session, stars [][]byte) (mywire.Result, error) {
 	if err != nil {
 		return mywire.Result{}, err
 	}
-	return results[0], l.harm(results[0], results[1], stars)
+	return results[0], l.harm(results[0], results[1], stars, false)
 }
 
-// harm returns the first warning of a result that a star or a value was cut, or nil.
-func (l *Line) harm(result, warnings mywire.Result, stars [][]byte) error {
+// harm returns the first warning of a result that a star or a value was cut, or nil. A read may cut a star that
+// can be any text, because its key then has what SQL returns. A write would change the row of another key.
+func (l *Line) harm(result, warnings mywire.Result, stars [][]byte, writes bool) error {
 	if result.Warnings == 0 || len(warnings.Columns) != 3 {
 		return nil
 	}
+	anyText := slices.ContainsFunc(l.stars, func(c mywire.Column) bool { return c.Kind == mywire.Binary })
 	for _, row := range warnings.Rows {
 		switch code, _ := strconv.Atoi(string(row[1])); {
-		case code == truncated && l.stars == nil && quotesAStar(row[2], stars):
+		case code == truncated && (l.stars == nil || writes && anyText) && quotesAStar(row[2], stars):
 			return &mywire.Error{Code: code, Message: string(row[2])}
 		case limits[code] != "":
 			return refuse(fmt.Sprintf("%s; raise %s in the database, and restart Duva", row[2], limits[code]))
