@@ -5,14 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"path/filepath"
 	"slices"
 
 	"duva/cluster"
 	"duva/cluster/acl"
+	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/machine"
 	"duva/cluster/netio"
 	"duva/cluster/node"
 	"duva/config"
+	"duva/persist"
 	"duva/persist/vfs"
 )
 
@@ -39,7 +43,7 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	if !cfg.Member() && cluster.HasMembersLog(disk) {
 		cfg.Cluster = true // the log makes it a member, which opens the cluster port
 	}
-	faults = slices.Concat(faults, []error{err, keysFault}, netio.Check(cfg, machine.Memory()))
+	faults = slices.Concat(faults, []error{err, keysFault, checkRights(cfg, disk)}, netio.Check(cfg, machine.Memory()))
 	for _, w := range cfg.Warnings {
 		fmt.Fprintf(stderr, "warning: %s\n", w)
 	}
@@ -52,4 +56,28 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	}
 	fmt.Fprintln(stdout, "the settings are valid")
 	return 0
+}
+
+// checkRights returns an error if this user may not use a file of the log in the working directory. A start finds that
+// out when it opens the log, which --check must not do beside a running server.
+func checkRights(cfg *config.Config, disk vfs.Disk) error {
+	if cfg.InMemory() || !cfg.AppendOnly && !cfg.Member() && persist.Exists(disk) != nil {
+		return nil
+	}
+	for _, files := range []struct {
+		pattern string
+		written bool
+	}{
+		{"lock", true}, {datadir.Super, true}, {datadir.Log, true}, {datadir.Log + "/*.seg", false},
+		{datadir.Snap, true}, {datadir.Snap + "/*", true}, {datadir.Snap + "/*/*", false},
+	} {
+		names, _ := filepath.Glob(files.pattern) // the patterns are valid
+		for _, name := range names {
+			if errors.Is(access(name, files.written), fs.ErrPermission) {
+				return fmt.Errorf("dir: this user may not use %s: run the server as the owner of that file, or give "+
+					"the directory to this user with chown -R", filepath.Join(cfg.Dir, name))
+			}
+		}
+	}
+	return nil
 }

@@ -52,6 +52,7 @@ func TestCheckFailsWhereAStartFails(t *testing.T) {
 		{alone, "", "--replicated --origin a:* http://127.0.0.1:" + other + "/$1", "writes that its origins lack"},
 		{"", "", "--replicated --http-port " + peers, "cluster-port: http-port uses"},
 		{"", "", "--bind * 127.0.0.1", "port: port uses 0.0.0.0:" + port},
+		{"", "", "--http-bind 192.0.2.1 --http-port " + other, "http-bind: "},
 		{"", "", "--bind -192.0.2.1", "no address to listen on"},
 		{"", "", "--unixsocket s --unixsocketgroup nosuchgroup", "unixsocketgroup: "},
 		{"", "", "--unixsocket " + strings.Repeat("s", 120), "unixsocket: the path is too long"},

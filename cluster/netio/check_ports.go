@@ -79,7 +79,11 @@ func (c *portCheck) open(setting string, e config.Endpoint) error {
 	}
 	l, err := open(config.Endpoint{Network: e.Network, Address: net.JoinHostPort(host, "0")}, c.cfg, nil)
 	if err != nil {
-		return fmt.Errorf("bind: %w", refused(config.Endpoint{Address: host}, err))
+		hosts := "bind"
+		if setting == "http-port" {
+			hosts = "http-bind"
+		}
+		return fmt.Errorf("%s: %w", hosts, refused(config.Endpoint{Address: host}, err))
 	}
 	_ = l.Close()
 	at, err := netip.ParseAddrPort(net.JoinHostPort(l.Addr().(*net.TCPAddr).IP.String(), port))
