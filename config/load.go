@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -82,6 +83,9 @@ func LoadFrom(args, env []string, files Files) (*Config, error) {
 	l.apply(inFlags, l.unknownFlag)
 	l.refuseOtherWords()
 	l.warnOfPasswords(env)
+	if r.signed {
+		l.warnOfCopiedPassword(inFile)
+	}
 	l.noteFolder(inFile)
 	l.config.HealthCheck, l.config.Check, l.config.Do = flags.health, flags.check, flags.do
 	l.config.ScaleTo, l.config.Recovery = flags.scale, flags.recovery
@@ -208,6 +212,9 @@ func (s *Setting) lenient(words []string) []string {
 	return words
 }
 
+// targetLogin matches a wrong address up to an @ that has a host behind it, and not a cluster port.
+var targetLogin = regexp.MustCompile(`(?s).*(@\d*[^\d, ])`)
+
 func (l *loader) fault(s *Setting, value, source string, err error) {
 	problem := "want " + s.want()
 	if errors.Is(err, errOneValue) {
@@ -221,6 +228,9 @@ func (l *loader) fault(s *Setting, value, source string, err error) {
 	}
 	if wrong, ok := errors.AsType[*lineFault](err); ok {
 		value, problem = wrong.first, wrong.problem
+	}
+	if s.Kind == Targets {
+		value = targetLogin.ReplaceAllString(value, hidden+"${1}")
 	}
 	l.bad[s] = true
 	l.refuse(s, value, source, problem)

@@ -29,6 +29,7 @@ type wrapping struct {
 	ttl      string       // the value of an origin's last further line that has only ttl
 	ttlLine  int          // the number of that line
 	unlogged []string     // the words of an origin without those further lines that need a log; nil: it has none
+	strayTTL bool         // it is a ttl of the server that looks like an option of the origin above
 
 	// times are the wrong further lines that have only ttl or timeout, by their numbers. They have become comments,
 	// because the server has settings with these names.
@@ -95,6 +96,8 @@ func (l *fileLine) continuations(next []fileLine) (more []*fileLine) {
 		case isTime(words):
 			if marked && !amongSettings && (!outdented || timeProblem(words) == "") {
 				more = append(more, last)
+			} else {
+				last.wrap.strayTTL = name == "ttl"
 			}
 		case continuesOrigin(name):
 			more = append(more, last)
@@ -235,14 +238,19 @@ func (l *loader) reclaimTTL(all []assignment) {
 			}
 		}
 		l.warn("the ttl below origin %s (%s) counts for the server and not for the origin, because hf needs it: "+
-			"give the server a ttl that is not indented", withoutPassword(a.words[0]), a.source)
+			"give the server a ttl above the origins", withoutPassword(a.words[0]), a.source)
 		return
 	}
 }
 
-// warnOfTimes warns of the lines in wrapping.times.
+// warnOfTimes warns of the lines in wrapping.times, and of those with wrapping.strayTTL.
 func (l *loader) warnOfTimes(all []assignment) {
 	for _, a := range all {
+		if a.wrap.strayTTL {
+			l.warn("this ttl (%s) is no option of the origin above, but the time after which a silent node counts as "+
+				"dead: move it into the line of the origin with a unit, as in ttl 300s, or else above the origins",
+				a.source)
+		}
 		for _, number := range slices.Sorted(maps.Keys(a.wrap.times)) {
 			source := fmt.Sprint(strings.TrimRight(a.source, "0123456789"), number)
 			l.warn("%s; a setting of the server must not be indented", a.wrap.times[number].warning(source))

@@ -86,3 +86,16 @@ func TestAWrongTimeBelowAnOriginDoesNotReachTheServer(t *testing.T) {
 	require.Len(t, c.Warnings, 1)
 	assert.Contains(t, c.Warnings[0], "counts for the server")
 }
+
+func TestATTLOfTheServerBelowAnOriginIsAWarning(t *testing.T) {
+	for _, file := range []string{usersOrigin + "\n  maxmemory 10mb\n  ttl 300", usersOrigin + "\n\nttl 300"} {
+		c := loadText(t, file)
+		assert.Equal(t, 300*time.Millisecond, c.TTL, file)
+		assert.Contains(t, strings.Join(c.Warnings, "\n"), "this ttl (a.conf:3) is no option of the origin", file)
+	}
+	for _, file := range []string{
+		"ttl 300\n" + usersOrigin, usersOrigin + "\nhf 100\nttl 300", usersOrigin + "\n ttl 5s",
+	} {
+		assert.Empty(t, loadText(t, file).Warnings, file)
+	}
+}

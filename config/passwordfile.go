@@ -1,6 +1,10 @@
 package config
 
-import "strings"
+import (
+	"errors"
+	"io/fs"
+	"strings"
+)
 
 // passwordFile is the line or flag that gives requirepass in a file, as DUVA_REQUIREPASS_FILE does.
 const passwordFile = "requirepass-file"
@@ -28,7 +32,7 @@ func (l *loader) readSecret(s *Setting, a assignment, readFile func(string) ([]b
 	file := a.words[0]
 	text, err := readFile(file)
 	if err != nil {
-		l.faults = append(l.faults, Fault{s.Name, file, a.source, "cannot read the file: " + err.Error()})
+		l.faults = append(l.faults, unreadSecret(s, a, err))
 		return a, false
 	}
 	password, err := passwordIn(text)
@@ -41,6 +45,30 @@ func (l *loader) readSecret(s *Setting, a assignment, readFile func(string) ([]b
 	}
 	a.name, a.words, a.file = s.Name, []string{password}, file
 	return a, true
+}
+
+// unreadSecret returns the fault of a file that cannot be read. It hides a name that may be the secret itself. In a
+// settings file, that may also be an absolute one: see relativeTo.
+func unreadSecret(s *Setting, a assignment, err error) Fault {
+	const problem = "cannot read the file: "
+	file := a.words[0]
+	if errors.Is(err, fs.ErrPermission) || strings.HasPrefix(a.source, "DUVA_") && strings.HasPrefix(file, "/") {
+		return Fault{s.Name, file, a.source, problem + err.Error()}
+	}
+	if withName, ok := errors.AsType[*fs.PathError](err); ok {
+		err = withName.Err
+	}
+	return Fault{s.Name, "(hidden)", a.source, problem + err.Error() + "; want the name of a file that has the secret"}
+}
+
+// warnOfCopiedPassword warns of a requirepass in a rewritten settings file that the password file overrides.
+func (l *loader) warnOfCopiedPassword(inFile []assignment) {
+	for _, a := range inFile {
+		if l.config.PasswordFile != "" && canonical(a.name) == "requirepass" && a.file == "" && !a.included {
+			l.warn("an older release may have copied the password from its file to %s, where other users may read it: "+
+				"send CONFIG REWRITE, which removes that line, and then change the password", a.source)
+		}
+	}
 }
 
 // ReadPassword returns the password that PasswordFile has now.

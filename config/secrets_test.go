@@ -48,6 +48,8 @@ func TestNoMessageShowsTheSecretOfAWrongLine(t *testing.T) {
 		"maxmemory 1gbrequirepass %", "port 7 user app on >%", "join redis://:%@a:1", "bind redis://:%@a",
 		"s3-endpoint https://key:%@s3", "backup-to s3://key:%@bucket", "tls-key-file-pass a://%",
 		"requirepass x\n% y", "requirepass % y", "masterauth% y", "tls-key-file-pass % y",
+		"replicaof :%@10.0.0.1 6379", "join a:1,app:%@b:1", "join %@b:1@2", "requirepass-file %",
+		"relative-to file\nrequirepass-file %",
 	} {
 		lines = strings.ReplaceAll(lines, "%", secret)
 		name, value, _ := strings.Cut(lines, " ")
@@ -58,6 +60,7 @@ func TestNoMessageShowsTheSecretOfAWrongLine(t *testing.T) {
 			assert.NotContains(t, messages("", nil, "--"+lines), secret, "flag: %s", lines)
 		}
 	}
+	assert.NotContains(t, messages("", []string{"DUVA_REQUIREPASS_FILE=" + secret}), secret)
 	assert.NotContains(t, messages("", nil, "--hz=5", "redis://:"+secret+"@a"), secret)
 	assert.NotContains(t, messages("", []string{"DUVA_URL=redis://a?password=" + secret}), secret)
 }
@@ -74,4 +77,16 @@ func TestRewriteLeavesASecretInItsOwnFile(t *testing.T) {
 			assert.NotContains(t, string(c.Rewrite([]byte(file))), "k7f3a9", s.Name)
 		}
 	}
+}
+
+func TestACopyOfThePasswordFileIsAWarning(t *testing.T) {
+	warnings := func(file string, env ...string) string {
+		c, err := Load([]string{"f"}, env, disk(map[string]string{"f": file, "private": "k7f3a9"}))
+		require.NoError(t, err)
+		return strings.Join(c.Warnings, "\n")
+	}
+	const copied, inFile = signature + "\nrequirepass k7f3a9", "DUVA_REQUIREPASS_FILE=private"
+	assert.Contains(t, warnings(copied, inFile), "copied the password from its file to f:2,")
+	assert.NotContains(t, warnings(copied, inFile), "k7f3a9")
+	assert.Empty(t, warnings(copied)+warnings(signature, inFile)+warnings("requirepass-file private\n"+signature))
 }

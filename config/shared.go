@@ -3,6 +3,10 @@ package config
 import (
 	"fmt"
 	"hash/fnv"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
 )
 
 // agreement says whether the nodes of a cluster need the same value of a setting.
@@ -53,10 +57,54 @@ func (c *Config) valuesOf(wanted func(*Setting) bool) map[string]string {
 			text += "n" // the usual text omits it
 		case s.Kind == Lines && text != "": // they may be long
 			sum := fnv.New32a()
-			sum.Write([]byte(text))
+			for j := range c.Origins {
+				fmt.Fprintln(sum, meaningOf(&c.Origins[j]))
+			}
 			text = fmt.Sprintf("a list with the checksum %08x", sum.Sum32())
+		case s.Name == "backup-to" && schemePattern.MatchString(text):
+			text = strings.TrimRight(text, "/")
+		case s.Name == "backup-to" && text != "":
+			text = path.Clean(text)
 		}
 		values[s.Name] = text
 	}
 	return values
+}
+
+// meaningOf returns a text without secrets that is equal for all spellings of an origin. Nodes of different releases
+// compare it, so a new option may change it only if that option is set.
+func meaningOf(o *Origin) string {
+	texts := []string{o.Pattern, comparedURL(o.URL), comparedURL(o.FollowURL), o.Table, o.Get, o.As, o.Set, o.Del,
+		o.Expires}
+	var headers, depends []string
+	for _, header := range o.Headers {
+		name, _, _ := strings.Cut(header, ":")
+		headers = append(headers, strings.ToLower(name))
+	}
+	for _, d := range o.Depends {
+		depends = append(depends, fmt.Sprint(d.Table, d.Columns, d.Query))
+	}
+	slices.Sort(headers)
+	slices.Sort(depends)
+	return fmt.Sprintf("%q %t %d", [][]string{texts, o.Columns, headers, depends},
+		[]bool{o.Through, o.Behind, o.Follow, o.FollowLog},
+		[]int64{int64(o.Rows), o.Backlog, int64(o.Lag), int64(o.Verify), int64(o.TTL), int64(o.Absent), int64(o.Stale),
+			int64(o.Timeout), int64(o.Connections)})
+}
+
+// ownParameter matches the name of a URL's parameter whose value may be a secret, or belong to one node.
+var ownParameter = regexp.MustCompile(`(?i)key|token|secret|pass|pw|auth|sig|cred|code|session|jwt|app_?id|` +
+	`^ssl|application_name`)
+
+// comparedURL returns a URL without its password, with its parameters in order, and without the values of its own ones.
+func comparedURL(address string) string {
+	place, query, _ := strings.Cut(address, "?")
+	parameters := strings.Split(query, "&")
+	for i, p := range parameters {
+		if name, _, named := strings.Cut(p, "="); !named || ownParameter.MatchString(name) || strings.Contains(p, "@") {
+			parameters[i] = withoutSecrets("://?" + p)
+		}
+	}
+	slices.Sort(parameters)
+	return withoutSecrets(place) + "?" + strings.Join(parameters, "&")
 }
