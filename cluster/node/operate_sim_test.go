@@ -41,6 +41,22 @@ func TestCommandsOfAllActorsAreCounted(t *testing.T) { // seed:C10
 	})
 }
 
+func TestSlowlogHidesASecretAfterATypingError(t *testing.T) {
+	o := nodetest.Options{Settings: []string{"--slowlog-log-slower-than", "0"}, Seeds: 1}
+	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
+		d := w.Direct()
+		defer d.Close()
+		for command, want := range map[string]string{
+			"CONFIG SET requirpass pw":               `["CONFIG" "SET" "(redacted)" "(redacted)"]`,
+			"CONFIG SET requirepass pw1 pw2":         `["CONFIG" "SET" "requirepass" "(redacted)" "(redacted)"]`,
+			"CONFIG SET TimeOut 0 lua-time-limit 10": `["CONFIG" "SET" "TimeOut" "0" "lua-time-limit" "10"]`,
+		} {
+			d.Do(words(command)...)
+			assert.Equal(t, want, d.Do("SLOWLOG", "GET", "1").List[0].List[3].String())
+		}
+	})
+}
+
 func TestSlowlogKeepsTheNewest(t *testing.T) { // seed:C10
 	o := nodetest.Options{Settings: []string{"--slowlog-log-slower-than", "0", "--slowlog-max-len", "4"}, Seeds: 10}
 	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {

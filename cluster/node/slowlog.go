@@ -132,10 +132,8 @@ func secrets(call *cache.Call) func(i int) bool {
 		}
 	case "acl|setuser":
 		return func(i int) bool { return i > 1 } // as in Redis
-	case "config|set":
-		return func(i int) bool {
-			return i > 2 && i%2 == 1 && auditlog.SecretValue(args[i-1], args[i])
-		}
+	case "config|set", "replicaof", "slaveof", "cluster|meet":
+		return func(i int) bool { return !auditlog.Shows(call.Cmd.Name, args, i) }
 	}
 	return func(int) bool { return false }
 }

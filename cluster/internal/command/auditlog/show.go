@@ -27,7 +27,7 @@ func Show(name string, args [][]byte) string {
 	var line []byte
 	for i, arg := range args[:min(len(args), maxArgs)] {
 		line = append(line, ' ')
-		if !shows(name, args, i) {
+		if !Shows(name, args, i) {
 			line = append(line, "(redacted)"...)
 			continue
 		}
@@ -50,9 +50,9 @@ func Show(name string, args [][]byte) string {
 	return string(line[1:])
 }
 
-// shows reports whether an argument is known to be no secret. After a typing error a secret may stand anywhere, so a
+// Shows reports whether an argument is known to be no secret. After a typing error a secret may stand anywhere, so a
 // command that can have one shows only what it recognizes.
-func shows(name string, args [][]byte, i int) bool {
+func Shows(name string, args [][]byte, i int) bool {
 	if name == "replicaof" || name == "slaveof" || name == "cluster|meet" {
 		return !bytes.Contains(args[i], []byte("@")) // a URL with a password in place of the host
 	}
@@ -66,7 +66,7 @@ func shows(name string, args [][]byte, i int) bool {
 	case "config|set":
 		setting := args[i-i%2]
 		return len(setting) < maxArgBytes && config.IsSetting(string(setting)) &&
-			(i%2 == 0 || !SecretValue(setting, args[i]))
+			(i%2 == 0 || !secretValue(setting, args[i]))
 	case "import|from":
 		return i < 4 && !bytes.ContainsAny(args[i], "@ ")
 	}
@@ -89,7 +89,7 @@ func openRules(arg []byte) bool {
 	return true
 }
 
-// SecretValue reports whether a value in CONFIG SET may have a secret. A URL can have one in its user or its query.
-func SecretValue(setting, value []byte) bool {
+// secretValue reports whether a value in CONFIG SET may have a secret. A URL can have one in its user or its query.
+func secretValue(setting, value []byte) bool {
 	return config.IsSecret(string(setting)) || cache.Is(setting, "user") || bytes.ContainsAny(value, "@?")
 }
