@@ -201,6 +201,8 @@ func (w *work) awaits() (cause stopwatch.Cause, worked time.Duration) {
 		worked += b.Spent
 	}
 	switch {
+	case forOrigin && far:
+		return stopwatch.Origin, 0 // Spent has the time at the leader, which loads the keys
 	case forOrigin:
 		return stopwatch.Origin, worked
 	case far:
