@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -168,11 +169,17 @@ func (s *rivalSearch) judge(a *memberActor, all []response) {
 		case membership.Separate:
 			found.Separate = append(found.Separate, r.from.Client)
 		}
+		if refusal, ok := errors.AsType[*peer.Refusal](r.err); ok && refusal.Reason != peer.Busy {
+			if i := slices.Index(join, r.to.Peer); i >= 0 {
+				refusing := findings.Node{Address: a.discovery.Targets[i], Fault: refusal.Text}
+				found.Refusing = append(found.Refusing, refusing)
+			}
+		}
 		if r.err == nil && r.from.Repl == a.m.self.Load().Repl {
 			s.fellows = append(s.fellows, r.to.Peer)
 		}
 	}
-	if a.now() < calmSearch || len(found.Separate)+len(found.Strangers) > 0 {
+	if a.now() < calmSearch || len(found.Separate)+len(found.Strangers)+len(found.Refusing) > 0 {
 		s.next = a.now() + eagerSearch
 	}
 	a.m.rivals.Store(&found)

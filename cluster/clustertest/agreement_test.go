@@ -92,6 +92,35 @@ func TestScenarioNodesThatGetJoinTooLateAreAFinding(t *testing.T) {
 	})
 }
 
+func TestScenarioNodesInJoinWithOtherPasswordsAreAFinding(t *testing.T) {
+	p := threeAsOne
+	p.SyncMax, p.Segment, p.Snapshot = time.Millisecond, 1<<18, 1<<24
+	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
+		w := newWorld(bare, p)
+		w.forked = true
+		for _, s := range w.servers {
+			s.flags = []string{"--requirepass", s.name, "--join", s.client}
+			s.start()
+		}
+		w.pass(5 * time.Second)
+		for _, s := range w.servers {
+			s.crash(false)
+			s.flags = s.flags[:2]
+			s.start()
+		}
+		w.pass(25 * time.Second)
+		for _, s := range w.servers {
+			c := w.talk(s)
+			require.Equal(t, "+OK", c.do("AUTH", s.name))
+			text := c.do("HEALTH", "FINDINGS")
+			assert.Contains(t, text, "has a password that")
+			for _, other := range w.others(s) {
+				assert.Contains(t, text, "The node "+other.client+" in join is not in this cluster")
+			}
+		}
+	})
+}
+
 func TestScenarioAStrangerInJoinIsOnlyAWarning(t *testing.T) {
 	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
 		w.forked = true

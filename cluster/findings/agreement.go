@@ -18,6 +18,7 @@ type Difference struct {
 type Rivals struct {
 	Separate  []string // they should be in one cluster with this node
 	Strangers []string // they seem to have inherited their addresses
+	Refusing  []Node   // they refuse the handshake, for example because they have another secret
 }
 
 var settingsDiffer = rule{id: "settings-differ", severity: Warning, after: 10 * time.Second,
@@ -49,11 +50,26 @@ var separateClusters = rule{id: "separate-clusters", severity: Critical, after: 
 	}}
 
 var joinNamesStranger = rule{id: "join-names-stranger", severity: Warning, after: 6 * time.Second,
-	when:   "an address in join belongs to a node of an unrelated cluster",
-	advice: "Remove the address from join on all nodes.",
+	when: "an address in join belongs to a node of an unrelated cluster",
+	advice: "If that node should belong to this cluster, start it with join and an empty dir. Otherwise remove its " +
+		"address from join on all nodes.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Cluster != nil && len(f.Cluster.Rivals.Strangers) > 0 {
 			found("", "These nodes in join belong to another cluster, which a node with an empty dir might join: "+
 				strings.Join(f.Cluster.Rivals.Strangers, ", ")+".")
+		}
+	}}
+
+var joinRefused = rule{id: "join-refused", severity: Warning, after: 12 * time.Second,
+	when: "a node in join is no member, and has refused this node for 12 s, for example because of another secret",
+	advice: "Give all nodes the same password and cluster-secret-file, and then look for the finding " +
+		"separate-clusters. If that node belongs elsewhere, remove its address from join.",
+	find: func(f *Facts, found func(string, string)) {
+		if f.Cluster == nil {
+			return
+		}
+		for _, n := range f.Cluster.Rivals.Refusing {
+			found(n.Address, "The node "+n.Address+" in join is not in this cluster, so its clients may see other "+
+				"keys, and take the same locks. It refuses this node"+n.because()+".")
 		}
 	}}

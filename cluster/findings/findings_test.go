@@ -47,6 +47,9 @@ var causes = []struct {
 	{"join-names-stranger", "might join: n2.", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Rivals: Rivals{Strangers: []string{"n2"}}}
 	}},
+	{"join-refused", "It refuses this node: other secrets.", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{Rivals: Rivals{Refusing: []Node{{"n2", "other secrets"}}}}
+	}},
 	{"replica-set-aside", "writes: set-aside/a.rdb.", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Repairs: Repairs{SetAside: "set-aside/a.rdb"}}
 	}},
@@ -111,6 +114,8 @@ var causes = []struct {
 	{"backup-overdue", "finds no backup", func(_ int, f *Facts, _ *Sample) { f.Backups.File = "" }},
 	{"backup-overdue", "is from 1970-01-01", func(_ int, f *Facts, _ *Sample) { f.Backups.Began -= 2000 }},
 	{"secret-changed", "cluster-secret-file", func(_ int, f *Facts, _ *Sample) { f.Deployment.SecretChanged = true }},
+	{"secret-changed", "requirepass-file", func(_ int, f *Facts, _ *Sample) { f.Deployment.PasswordChanged = true }},
+	{"password-ignored", "does not work", func(_ int, f *Facts, _ *Sample) { f.Deployment.PasswordIgnored = true }},
 	{"restore-repeats", "each restart", func(_ int, f *Facts, _ *Sample) {
 		f.Deployment.Restores, f.Stores, f.Cluster = true, false, nil
 	}},

@@ -196,7 +196,7 @@ var rules = []rule{
 				found("", "This server refuses commands, because it belongs to no cluster yet: "+f.Cluster.Waiting+".")
 			}
 		}},
-	separateClusters, joinNamesStranger, settingsDiffer,
+	separateClusters, joinNamesStranger, joinRefused, settingsDiffer,
 	replicaSetAside, replicaHeld, replicasDiffer, replicaOutvoted, replicaRepaired,
 	{id: "shard-emptied", severity: Warning, find: findEmptied,
 		when:   "with storage memory, a shard has lost the majority of its nodes and all its keys within 10 minutes",
@@ -321,6 +321,7 @@ var rules = []rule{
 		when: "the file with the password or the cluster's secret has changed, and the old one still works",
 		advice: "Give a new password to the applications, and then restart the nodes one at a time. " +
 			"If Argo CD or helm template has drawn it, set auth.existingSecret in the chart."},
+	passwordIgnored,
 	{id: "restore-repeats", severity: Warning, find: findRepeatedRestore,
 		when:   "a standalone server has restore-from, but neither a log nor save points",
 		advice: "Remove restore-from (backup.restoreFrom in the chart) to restart empty, or store the keys on a disk."},

@@ -317,6 +317,20 @@ func followRotation(n *Node, old string) {
 	}
 }
 
+// ignoresPasswordFile reports whether the user default is enabled, but refuses the password in the file of requirepass.
+// changed is the present content of that file, or nil if it has that of the start.
+func ignoresPasswordFile(n *Node, changed *string) bool {
+	cfg, users := n.Config(), n.Users()
+	if cfg.PasswordFile == "" {
+		return false
+	}
+	password := cfg.PasswordSource().Start
+	if changed != nil {
+		password = *changed
+	}
+	return users.Authenticate(acl.Default, []byte(password)) == nil && slices.Contains(users.Default().Flags(), "on")
+}
+
 // writePrivate replaces a file that has the hashes of passwords.
 func writePrivate(files FindFile, path, text string) error {
 	disk, name, err := files(path)

@@ -3,6 +3,7 @@ package node_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -87,4 +88,29 @@ func TestALineForTheDefaultUserReplacesThePassword(t *testing.T) { // as redis-s
 	assert.Nil(t, users.Authenticate("default", []byte("a")))
 	assert.NotNil(t, users.Authenticate("default", []byte("b")))
 	assert.Equal(t, "resetchannels +@all", strings.Join(strings.Fields(users.Get("default").Rules())[2:], " "))
+}
+
+func TestAPasswordFileWithoutEffectIsAFinding(t *testing.T) {
+	disk := vfs.NewSim(imageOf("duva.conf", ""), vfs.Faults{}, vfs.Mildest)
+	options := nodetest.Options{Settings: words("--requirepass a --user default on >b ~* +@all"), Seeds: 1}
+	options.Node = func(sys *actor.System, cfg *config.Config, ports node.Ports) *node.Node {
+		cfg.PasswordFile = "/etc/password"
+		return withUsers(disk)(sys, cfg, ports)
+	}
+	nodetest.Run(t, options, func(t *testing.T, w *nodetest.World) {
+		d := w.Direct()
+		defer d.Close()
+		d.Do("AUTH", "b")
+		reported := func() bool {
+			w.RunFor(20 * time.Second)
+			return strings.Contains(d.Do("HEALTH", "FINDINGS").String(), "password-ignored")
+		}
+		assert.True(t, reported(), "the file has a")
+		w.Node.RenewPassword("a", "b")
+		assert.False(t, reported(), "the file has b")
+		w.Node.RenewPassword("a", "c")
+		assert.True(t, reported(), "the file has c")
+		d.Do("ACL", "SETUSER", "default", "resetpass", ">c")
+		assert.False(t, reported(), "the user has c")
+	})
 }

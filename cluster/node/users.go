@@ -175,6 +175,7 @@ func (n *Node) keptDenials() int { return int(n.Config().ACLLogMaxLen) }
 
 // RenewPassword lets the default user of this node log in with next as with old. Any goroutine may call it.
 func (n *Node) RenewPassword(old, next string) {
+	n.nodeActor.watched.secrets.inFile.Store(&next)
 	if n.ports.Files != nil && next != old {
 		n.withFiles(func() { followRotation(n, old) }, func(err error) {
 			n.ports.Logger.Warn("a stored user may keep the old password: send CONFIG REWRITE or ACL SAVE", "error", err)

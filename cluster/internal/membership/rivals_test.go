@@ -44,3 +44,24 @@ func TestAnUnrelatedNodeTakesNoKeysOutOfService(t *testing.T) {
 	f.Members = 3
 	assert.Equal(t, Stranger, f.Rivalry([]string{"b"}, &c))
 }
+
+func TestALoneNodeWithoutJoinIsASeparateCluster(t *testing.T) {
+	c := Contact{Peer: "b", From: Process{Repl: Cluster{2}}, Member: true, Led: true, Members: make([]Address, 1),
+		Deployment: &DeploymentInfo{}}
+	f := Facts{Self: Process{Repl: Cluster{1}, Peer: "a"}, Members: 2, Listed: true}
+	assert.Equal(t, Separate, f.Rivalry([]string{"a", "b", "c"}, &c))
+	c.Members = make([]Address, 3)
+	assert.Equal(t, Stranger, f.Rivalry([]string{"a", "b", "c"}, &c))
+}
+
+func TestANodeYieldsToOneWhoseJoinNamesOnlyItself(t *testing.T) {
+	join := []string{"b"}
+	c := Contact{Peer: "b", From: Process{Node: raft.NodeID{2}, Repl: Cluster{2}, Peer: "b"}, Member: true, Led: true,
+		Members: make([]Address, 1), Deployment: &DeploymentInfo{Join: join}}
+	f := Facts{Self: Process{Node: raft.NodeID{1}, Repl: Cluster{1}, Peer: "a"}, Members: 1, Listed: true, Written: true}
+	assert.Equal(t, Superior, f.Rivalry(join, &c))
+	c.Free = true
+	assert.Equal(t, Separate, f.Rivalry(join, &c), "only this node has keys")
+	c.Free, c.From.Peer = false, "c"
+	assert.Equal(t, Separate, f.Rivalry(join, &c), "the name in join may stand for all nodes")
+}
