@@ -55,14 +55,17 @@ func (c *Collector) pace(used, maxMemory int64) {
 		c.percent, c.limit = 100, math.MaxInt64
 	}
 	live, other := heapInUse()
-	// Every change stops the program for a moment, so ignore small ones.
-	if next := garbagePercent(max(used, live), maxMemory); differs(next, c.percent) && os.Getenv("GOGC") == "" {
-		c.percent = next
-		debug.SetGCPercent(int(next))
-	}
-	next := heapLimit(maxMemory, live, other)
-	if c.room > live+live/tightPart+other { // else the collector would run all the time, as for heapLimit
+	percent, next := garbagePercent(max(used, live), maxMemory), heapLimit(maxMemory, live, other)
+	switch {
+	case c.room > live+live/tightPart+other: // else the collector would run all the time, as for heapLimit
 		next = min(next, c.room)
+	case c.room != 0: // scripts and commands count on the memory beyond the room, so garbage must not fill it
+		percent = min(percent, max(100/tightPart, 100*tightGarbage/max(1, live)))
+	}
+	// Every change stops the program for a moment, so ignore small ones.
+	if differs(percent, c.percent) && os.Getenv("GOGC") == "" {
+		c.percent = percent
+		debug.SetGCPercent(int(percent))
 	}
 	if differs(next, c.limit) && os.Getenv("GOMEMLIMIT") == "" {
 		c.limit = next

@@ -48,3 +48,14 @@ func TestGarbageStaysWithinTheMemoryOfTheProcess(t *testing.T) {
 		assert.Equal(t, tt.want, debug.SetMemoryLimit(-1))
 	}
 }
+
+func TestLittleGarbageRemainsWhenTheLiveHeapExceedsItsRoom(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(100))
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
+	memory := make([]byte, 128<<20)
+	runtime.GC()
+	c := &Collector{room: 100 << 20}
+	c.pace(1, 0)
+	assert.Equal(t, 100/tightPart, debug.SetGCPercent(100))
+	runtime.KeepAlive(memory)
+}
