@@ -273,7 +273,7 @@ func (t *Thread) concat(at, n int) (Value, error) {
 		for from > 0 && joins(v[from-1]) {
 			from--
 		}
-		b := t.state.buffer[:0]
+		b := t.state.bufferFor(v[from:n])
 		for _, part := range v[from:n] {
 			b = t.state.appendValue(b, part)
 			if err := t.fits(len(b)); err != nil {
@@ -291,6 +291,22 @@ func (t *Thread) concat(at, n int) (Value, error) {
 	return v[0], nil
 }
 
+// bufferFor returns the empty buffer for a concatenation. A long one gets its memory at once, if there is room for it.
+func (s *State) bufferFor(parts []Value) []byte {
+	const numberBytes = 32
+	size := 0
+	for _, part := range parts {
+		if size += numberBytes; part.n == kindString {
+			size += len(part.str().s)
+		}
+	}
+	s.expect(2 * min(size, maxString)) // see fits
+	if size > cap(s.buffer) && size > keptBuffer && int64(size) <= min(maxString, s.bytes) {
+		return make([]byte, 0, size+size/8) // a loop may lengthen the string
+	}
+	return s.buffer[:0]
+}
+
 // appendValue appends a string or a number.
 func (s *State) appendValue(b []byte, v Value) []byte {
 	if v.n == kindString {
@@ -304,8 +320,16 @@ func (s *State) appendValue(b []byte, v Value) []byte {
 // maxString is the largest string that a script may build.
 const maxString = 64 << 20
 
-// fits returns an error if a string of n bytes is too long, or needs more memory than is left.
+// fits is fitsOnce for a string that is built in a buffer, and then copied.
 func (t *Thread) fits(n int) error {
+	if n <= maxString {
+		t.state.expect(2 * n)
+	}
+	return t.fitsOnce(n)
+}
+
+// fitsOnce returns an error if a string of n bytes is too long, or needs more memory than is left.
+func (t *Thread) fitsOnce(n int) error {
 	if n > maxString {
 		return t.state.final("script ended: a string is too long")
 	}

@@ -154,7 +154,7 @@ var stringLibrary = []Function{
 		if a.err != nil {
 			return a.err
 		}
-		if err := t.fits(len(text) * n); err != nil {
+		if err := t.fitsOnce(len(text) * n); err != nil {
 			return err
 		}
 		if err := t.state.work(len(text) * n); err != nil {
