@@ -58,6 +58,7 @@ type Call struct {
 	collected bool // see runCollected
 
 	Bound Mebibytes // the most that it may add to the keys, by its log entry; 0: any amount. See Amplifies
+	Spare Mebibytes // that its working memory and the values of a script may take beyond Bound; 16 if it is less
 	Work  int32     // that a script has done; equal on all replicas
 
 	Tally *Tally // of the writes of its entry, which share the Bound; nil: only a script has a bound, and all of it

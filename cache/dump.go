@@ -256,7 +256,7 @@ func (c *Call) longestUnpacked() int {
 	if !c.bounded() {
 		return maxStringBytes
 	}
-	return int(min(c.Bound.Bytes()+c.brings()+spareBytes, maxStringBytes))
+	return int(min(c.Bound.Bytes()+c.brings()+spareOf(c.Spare), maxStringBytes))
 }
 
 // holdsElements reports whether a payload has the type of a container.

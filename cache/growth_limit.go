@@ -14,6 +14,8 @@ import (
 //	a script       has a Gain, which counts its keys, its commands and its values in Lua
 //	the entry      has a Tally of what its commands and scripts have added so far
 //
+// Memory that is free again after the entry may exceed the bound: see Call.Spare.
+//
 // Only the content of keys counts, and never their layout in memory, so all replicas refuse the same commands. A change
 // of any number here needs a new level.
 
@@ -22,9 +24,12 @@ import (
 const budgetLevel = 8
 
 const (
-	spareBytes = 16 << 20 // that working memory may take beyond the bound; the server keeps a reserve for them
+	spareBytes = 16 << 20 // the least Call.Spare; the server keeps a reserve for them
 	indexBytes = 16       // of working memory for each member, while the index of a sorted set is built
 )
+
+// spareOf returns the bytes that a Call.Spare allows.
+func spareOf(m Mebibytes) int64 { return max(m.Bytes(), spareBytes) }
 
 // elementBytes has the memory of an element beside its text, by the kind that clients know: see package types.
 var elementBytes = [...]int{KindList: 2, KindHash: 9, KindSet: 7, KindSortedSet: 21, KindStream: 8}
@@ -206,7 +211,7 @@ func (t *Tally) limits(c *Call) claim {
 	}
 	left := c.Bound.Bytes() - t.added
 	room := max(left, min(left+gainLeast, gainSmall), 0) + c.brings()
-	return claim{room: room, total: room + spareBytes}
+	return claim{room: room, total: room + spareOf(c.Spare)}
 }
 
 // begin precedes a command, and each of its slices. It reports whether the command may run. The writes of a transaction
@@ -359,6 +364,7 @@ type Gain struct {
 	Spend func(Work)       // see Space.DoScripted
 	Spent func() int64     // returns the Work of the script so far
 	Bound func() Mebibytes // returns that of the script; 0: it has none
+	Spare Mebibytes        // of the script that begins: see Call.Spare
 
 	// Held returns the bytes of the script's values, with garbage up to a tolerance. It may be nil.
 	Held func(tolerance int64) int64
@@ -419,7 +425,7 @@ func (g *Gain) Begin(script *Call) {
 	}
 	arguments := g.arguments()
 	g.shares, g.short = true, g.bound == 1 || g.others.added > g.bound.Bytes()+gainShared
-	if g.room, g.spare = g.left()+arguments, spareBytes+arguments; g.short {
+	if g.room, g.spare = g.left()+arguments, spareOf(g.Spare)+arguments; g.short {
 		g.room = gainShort + 2*arguments
 	}
 }
@@ -522,7 +528,7 @@ func (g *Gain) run(s *Space, c *Call, cost Cost, beyond int64) bool {
 	}
 	u, room, brings := &g.own.claim, max(g.room-g.own.added, 0), int64(0)
 	if c.Cmd.Flags&DenyOOM != 0 {
-		if brings = c.brings(); brings > room+g.spare || g.short && brings > room {
+		if brings = c.brings(); brings > room && (g.short || !g.copies(brings-room)) {
 			g.own.exceeded = true
 			return false
 		}
@@ -537,7 +543,7 @@ func (g *Gain) run(s *Space, c *Call, cost Cost, beyond int64) bool {
 	if amplifies && g.Held != nil {
 		u.total = max(u.total-g.Held(u.total/4), 1)
 	}
-	c.Bound, c.Tally = g.bound, &g.own
+	c.Bound, c.Spare, c.Tally = g.bound, g.Spare, &g.own
 	s.DoScripted(c, cost, g.Spend)
 	if !u.fits() {
 		s.freeGarbage(c, u.kept)
@@ -549,6 +555,15 @@ func (g *Gain) run(s *Space, c *Call, cost Cost, beyond int64) bool {
 		g.reply *= 2
 	}
 	return true
+}
+
+// copies reports whether a command may store some bytes beyond the room. Unless they are few, they must fit beside the
+// values in Lua, of which they are a copy.
+func (g *Gain) copies(bytes int64) bool {
+	if bytes <= spareBytes || bytes <= spareBytes+g.arguments() {
+		return true
+	}
+	return g.Held != nil && bytes <= g.spare-g.Held(g.spare/4)
 }
 
 // ahead returns the room that a call needs for a string or a Bloom filter. APPEND may move its string, and the earlier

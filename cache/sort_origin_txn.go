@@ -99,7 +99,7 @@ func (p *copies) rehearse(c *Call, now Millis, origins []string) *Rehearsal {
 // trialOf returns a copy of a call whose run nobody hears of.
 func trialOf(c *Call, now Millis) *Call {
 	return &Call{Cmd: c.Cmd, Args: bytesOf(c.Args), Keys: c.Keys, DB: c.DB, Now: now, Seed: c.Seed, Bound: c.Bound,
-		Marks: c.Marks&Scripted | Unheard, Verdict: Accepted, Reply: new(resp.Reply), Tally: new(Tally)}
+		Spare: c.Spare, Marks: c.Marks&Scripted | Unheard, Verdict: Accepted, Reply: new(resp.Reply), Tally: new(Tally)}
 }
 
 // causesOf returns the calls from first up to end that are wanted, and the writes on which these may depend.

@@ -14,8 +14,9 @@ type growth struct {
 	bound cache.Mebibytes // 0: it has none
 	fault error           // ends the script; nil: it is within its bound
 
-	// The last answer of Store.Bound, the time of its call, and the work of the scripts since.
+	// The last answers of Store.Bound and Store.Spare, the time of their calls, and the work of the scripts since.
 	asked   cache.Mebibytes
+	spare   cache.Mebibytes
 	askedAt cache.Millis
 	since   int64
 }
@@ -34,12 +35,14 @@ func (e *Engine) beginGrowth() {
 	g := &e.growth
 	switch {
 	case e.logged || e.call.Level != 0 || e.store.Bound == nil:
-		g.bound = e.call.Bound
+		g.bound, g.Spare = e.call.Bound, e.call.Spare
 	case g.askedAt == e.call.Now && g.since < askWork:
-		g.bound = g.asked
+		g.bound, g.Spare = g.asked, g.spare
 	default:
-		g.bound = e.store.Bound(e.space)
-		g.asked, g.askedAt, g.since = g.bound, e.call.Now, 0
+		if g.bound, g.Spare = e.store.Bound(e.space), 0; e.store.Spare != nil {
+			g.Spare = e.store.Spare(e.space)
+		}
+		g.asked, g.spare, g.askedAt, g.since = g.bound, g.Spare, e.call.Now, 0
 	}
 	g.Begin(e.call)
 	// A longer reply ends the script. The limit lies beyond the room, so a replica that copies less of it does so too.

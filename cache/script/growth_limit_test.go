@@ -105,6 +105,32 @@ func TestTheKeysAndTheValuesOfAScriptShareItsBound(t *testing.T) {
 	}
 }
 
+func TestSpareMemoryServesTheValuesOfAScriptButNotItsKeys(t *testing.T) {
+	s := newServer()
+	s.bind(2)
+	s.store.Spare = func(*cache.Space) cache.Mebibytes { return 40 }
+	const keeps = "local page, all = ('x'):rep(1e5), {} for i = 1, ARGV[1] do all[i] = page .. i end return #all"
+	assert.Equal(t, ":300\r\n", s.eval(2, keeps, "0", "300"))
+	assert.Contains(t, s.eval(2, keeps, "0", "500"), "too little free")
+	for _, stores := range []string{
+		"local v = ('x'):rep(1e7) redis.call('MSET', 'a', v, 'b', v, 'c', v, 'd', v)",
+		"for i = 1, 100 do redis.call('SET', i, ('x'):rep(1e5)) end",
+	} {
+		assert.Contains(t, s.eval(2, stores, "0"), "more than 2 MiB")
+		assert.Less(t, s.space.Live(), 5<<20)
+	}
+}
+
+func TestAStringThatDoublesNeedsRoomForItsBuffer(t *testing.T) {
+	s := newServer()
+	s.bind(12) // 28 MiB with the spare memory
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	assert.Contains(t, s.eval(2, "local s = 'x' while true do s = s .. s end", "0"), "too little free")
+	runtime.ReadMemStats(&after)
+	assert.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(45<<20))
+}
+
 func TestGarbageAndOverwrittenFieldsDoNotCountTowardsTheBound(t *testing.T) {
 	reply, _ := repeatWithin("600", `local long = page:rep(100) call('HSET', 'hash', 1, long .. i)
 		call('ZUNIONSTORE', 'new', 1, 'zset')`)

@@ -64,6 +64,9 @@ type Store struct {
 	// 1 means that no memory is left: see cache.Gain.
 	Bound func(*cache.Space) cache.Mebibytes
 
+	// Spare returns the cache.Call.Spare that goes with Bound. nil: the least.
+	Spare func(*cache.Space) cache.Mebibytes
+
 	// InfoWords are the arguments of INFO that select a section, in lower case. nil: any word may be one.
 	InfoWords []string
 

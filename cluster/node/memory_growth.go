@@ -17,18 +17,26 @@ const (
 	mappedBytes  = 192 << 20
 )
 
-// HeapRoom returns the bytes that the heap may take under Ports.Memory and ProcessStats.DataLimit; 0: not known.
-func HeapRoom(memory, dataLimit int64) int64 {
+// heapMost returns the bytes that the heap can get under Ports.Memory and ProcessStats.DataLimit; 0: not known.
+func heapMost(memory, dataLimit int64) int64 {
 	room := max(memory-processBytes, memory/2)
 	if dataLimit == 0 {
 		return room
 	}
 	mapped := max(dataLimit-mappedBytes, dataLimit/4)
-	mapped -= mapped / 8 // for gaps, because Go never unmaps memory
 	if memory == 0 {
 		return mapped
 	}
 	return min(room, mapped)
+}
+
+// HeapRoom returns the part of heapMost that the heap may take for long.
+func HeapRoom(memory, dataLimit int64) int64 {
+	if dataLimit == 0 {
+		return heapMost(memory, 0)
+	}
+	mapped := heapMost(0, dataLimit)
+	return min(heapMost(memory, dataLimit), mapped-mapped/8) // the rest is for gaps, because Go never unmaps memory
 }
 
 // boundOf returns the most that one log entry or script may add to keys that use a part of the HeapRoom.
@@ -63,21 +71,30 @@ func boundAt(n *Node, keys int64) cache.Mebibytes {
 	return bound
 }
 
-// boundGrowth sets script.Store.Bound.
+// spareAt returns the cache.Call.Spare that goes with boundAt. Working memory and the values of a script are free again
+// at once, so they may use the reserve above the ceiling. Together with the bound they get half of what the heap can
+// still get. The other half is for their garbage, for rounding and for gaps.
+func spareAt(n *Node, keys int64) cache.Mebibytes {
+	free := n.memory.most - keys - n.memory.logs.Load()
+	return cache.Mebibytes(min(max(free/2-boundAt(n, keys).Bytes(), 0)>>20, math.MaxUint32))
+}
+
+// boundGrowth sets script.Store.Bound and script.Store.Spare.
 func (n *Node) boundGrowth() {
 	m := &n.memory
-	m.room = HeapRoom(n.ports.Memory, n.ports.Process().DataLimit)
-	n.shared.Scripts.Bound = func(s *cache.Space) cache.Mebibytes {
-		return boundAt(n, max(m.ofOwners(), int64(s.Used())))
-	}
+	dataLimit := n.ports.Process().DataLimit
+	m.room, m.most = HeapRoom(n.ports.Memory, dataLimit), heapMost(n.ports.Memory, dataLimit)
+	keys := func(s *cache.Space) int64 { return max(m.ofOwners(), int64(s.Used())) }
+	n.shared.Scripts.Bound = func(s *cache.Space) cache.Mebibytes { return boundAt(n, keys(s)) }
+	n.shared.Scripts.Spare = func(s *cache.Space) cache.Mebibytes { return spareAt(n, keys(s)) }
 }
 
 // Bound implements commit.Env. It measures the executor's own keys, because their usage may lack the last entry.
-func (a *executor) Bound() cache.Mebibytes {
+func (a *executor) Bound() (bound, spare cache.Mebibytes) {
 	m := &a.node.memory
 	used := m.ofOwners() + int64(a.space.Used())
 	for _, o := range a.owners {
 		used -= m.owners[o].bytes.Load()
 	}
-	return boundAt(a.node, used)
+	return boundAt(a.node, used), spareAt(a.node, used)
 }

@@ -41,7 +41,8 @@ func TestTheBoundOfAnEntryCountsTheKeysOfAllOwners(t *testing.T) {
 	n.memory.owners[1].bytes.Store(others)
 	own := cache.NewKeyspace(cache.Layout{Shards: 2, Owners: 2, Databases: 1}).Owned(0)
 	a := executor{node: n, space: own, owners: []int{0}}
-	assert.Equal(t, boundOf(room, others+int64(own.Used())), a.Bound())
+	bound, _ := a.Bound()
+	assert.Equal(t, boundOf(room, others+int64(own.Used())), bound)
 }
 
 func TestTheBoundIsExhaustedOnlyBeyondMaxmemory(t *testing.T) {
@@ -51,5 +52,19 @@ func TestTheBoundIsExhaustedOnlyBeyondMaxmemory(t *testing.T) {
 		n.config.Store(&config.Config{MaxMemory: maxMemory})
 		assert.Equal(t, want, boundAt(n, keys), "maxmemory %d", maxMemory)
 		assert.Equal(t, leastBound, boundAt(n, 180<<20))
+	}
+}
+
+func TestWorkingMemoryGetsHalfOfTheFreeMemoryOfAFullCache(t *testing.T) {
+	const mib = 1 << 20
+	for _, tt := range []struct{ memory, dataLimit, keys, want int64 }{
+		{0, 1400, 950, 129}, {24 << 10, 700, 420, 44}, {1400, 0, 1228, 70}, {0, 0, 950, 0},
+		{0, 512, 0, 196},   // the bound is more than half
+		{1400, 0, 1390, 2}, // nothing is free
+	} {
+		memoryBytes, dataLimit, keys := tt.memory*mib, tt.dataLimit*mib, tt.keys*mib
+		n := &Node{memory: memory{room: HeapRoom(memoryBytes, dataLimit), most: heapMost(memoryBytes, dataLimit)}}
+		n.config.Store(&config.Config{MaxMemory: keys})
+		assert.EqualValues(t, tt.want, boundAt(n, keys)+spareAt(n, keys), "%+v", tt)
 	}
 }

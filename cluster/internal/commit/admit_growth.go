@@ -15,15 +15,15 @@ import (
 // foresee gives a write for the next entry its cache.Call.Bound. It returns the bytes that the write is expected to add
 // together with the earlier ones in a Tally.
 func (p *Pipeline) foresee(c *cache.Call, earlier *cache.Tally) (adds int64) {
-	c.Bound, c.Tally = 0, nil
+	c.Bound, c.Spare, c.Tally = 0, 0, nil
 	f := &p.filling
 	if f.bound == 0 && c.Amplifies() && p.Terms.Level >= level.Bounds {
-		f.bound = p.Env.Bound()
+		f.bound, f.spare = p.Env.Bound()
 	}
 	if f.bound == 0 {
 		return 0
 	}
-	adds, c.Bound = earlier.Foresee(p.executor.space, c), f.bound
+	adds, c.Bound, c.Spare = earlier.Foresee(p.executor.space, c), f.bound, f.spare
 	if p.Terms.Level < level.Budget && adds < f.bound.Bytes() {
 		c.Bound -= cache.Mebibytes(adds >> 20)
 	}

@@ -14,7 +14,7 @@ import (
 	"duva/resp"
 )
 
-func (r *replica) Bound() cache.Mebibytes { return r.bound }
+func (r *replica) Bound() (bound, spare cache.Mebibytes) { return r.bound, r.spare }
 
 func TestAllReplicasEndAScriptAtTheBoundOfItsEntry(t *testing.T) {
 	const grow = "eval repeat(redis.call)('INCR','n')until(redis.call('RPUSH','l',('x'):rep(1e4))==800) 1 n"
@@ -263,6 +263,31 @@ func TestAllReplicasEndAScriptWhoseValuesExceedTheBound(t *testing.T) {
 		assert.Equal(t, at == level.Newest, strings.Contains(c.replies()[0], "script ended"))
 		assert.Regexp(t, want, leader.get("n"))
 		assert.Equal(t, leader.get("n"), follower.get("n"))
+	}
+}
+
+func TestAllReplicasGiveAScriptTheSpareMemoryOfItsEntry(t *testing.T) {
+	const collects = "eval local--[[]]t={}repeat(rawset)(t,#t+1,('x'):rep(1e5)..redis.call('INCR','n'))until#t==400 1 n"
+	for at, want := range map[int]string{level.Bounds: "^400$", level.Newest: "^2[6-9].$"} {
+		leader, follower := newScripted(1), newScripted(2)
+		leader.level, leader.bound, leader.spare = at, 2, 28
+		leader.send(t, collects)
+		leader.drain(follower)
+		assert.Regexp(t, want, leader.get("n"))
+		assert.Equal(t, leader.get("n"), follower.get("n"))
+	}
+}
+
+func TestSpareMemoryServesTheWorkOfACommandButNotItsResult(t *testing.T) {
+	for spare, want := range map[cache.Mebibytes]int{0: 16e6, 30: 16e6 + 1} {
+		leader, follower := newScripted(1), newScripted(2)
+		leader.send(t, "setrange long 15999999 x")
+		leader.drain(follower)
+		leader.bound, leader.spare = 2, spare
+		c := leader.sendWithKeys(t, false, "append long x", "setrange k 3000000 x")
+		leader.drain(follower)
+		assert.Equal(t, []int{want, want}, []int{len(leader.get("long")), len(follower.get("long"))})
+		assert.Regexp(t, "^OOM ", c.replies()[1])
 	}
 }
 

@@ -30,6 +30,7 @@ type replica struct {
 	term      uint64
 	level     int
 	bound     cache.Mebibytes
+	spare     cache.Mebibytes
 	proposals [][]byte // that have not ended
 	confirms  []uint64 // likewise
 	records   []string // that have been applied

@@ -36,8 +36,9 @@ type Env interface {
 	Limited() bool // the server has a maxmemory
 	RetryLater()   // asks for a call of Pipeline.Retry in a few milliseconds
 
-	// Bound returns the most memory that the writes of an entry may take now; 0: any amount. See cache.Call.Bound.
-	Bound() cache.Mebibytes
+	// Bound returns the most memory that the writes of an entry may take now; 0: any amount. See cache.Call.Bound
+	// and cache.Call.Spare.
+	Bound() (bound, spare cache.Mebibytes)
 }
 
 // Log takes the entries of a Pipeline, and decides when they are closed.

@@ -238,7 +238,7 @@ func (p *Pipeline) tooLong(length int) bool {
 // encode returns the bytes of an entry. committed.stamp counts its writes in the same order.
 func (p *Pipeline) encode(e *proposal, size int) []byte {
 	w := &p.writer
-	w.Timing, w.Bound = p.timingOf(e), p.filling.bound
+	w.Timing, w.Bound, w.Spare = p.timingOf(e), p.filling.bound, p.filling.spare
 	if w.Timing.Scripts > 0 {
 		p.listTexts(e)
 	}

@@ -75,6 +75,7 @@ type filling struct {
 	work    cache.Work // that its commands are expected to take
 
 	bound cache.Mebibytes // of its commands; 0: none has needed it yet
+	spare cache.Mebibytes // goes with bound
 	adds  int64           // bytes that they are expected to add beside their arguments
 
 	// Of the calls of the present client so far:

@@ -32,7 +32,7 @@ func (h *logHook) lacksSorted(b *cache.Batch, c *cache.Call, now cache.Millis) (
 		return cache.Unknown, ""
 	}
 	for c := range b.Unit() {
-		c.Bound = h.log.port.Bound() // for the rehearsal; the entry sets its own
+		c.Bound, c.Spare = h.log.port.Bound() // for the rehearsal; the entry sets its own
 	}
 	next, fault = space.LoadSorted(b, b.First, now)
 	if next != cache.Unknown || h.log.Terms.Level >= level.Rehearsals {

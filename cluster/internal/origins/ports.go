@@ -143,7 +143,7 @@ type LogPort interface {
 	Used() bool
 
 	// Bound returns the memory that a script or SORT in the next entry may add: see cache.Call.Bound.
-	Bound() cache.Mebibytes
+	Bound() (bound, spare cache.Mebibytes)
 
 	// Name returns the number of the log as replies show it. Any goroutine may call it.
 	Name() string

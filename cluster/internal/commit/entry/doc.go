@@ -17,6 +17,7 @@
 //	SKIP n         n scripts that only read run here on the proposer, and each takes a microsecond of the Timing
 //	CHECK          a [Checkpoint], from level 7 on; it is never inside a transaction
 //	BOUND n        the following writes may take n MiB; at level 7 only scripts and SORT: see cache.Call.Bound
+//	BOUND n spare  likewise with a cache.Call.Spare, from level 8 on
 //	BEHIND ...     the [Preamble]
 //	BACKLOG ...    a [Record]
 //	REWIND t index the only record of an entry that sets the log's clock back from t; replicas skip it at another index

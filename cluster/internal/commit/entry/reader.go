@@ -27,6 +27,7 @@ type Reader struct {
 	tick    int64  // TIME of the next script; 0: the entry has no Timing
 	db      int
 	bound   cache.Mebibytes
+	spare   cache.Mebibytes
 	terms   Terms
 	scripts scriptTable
 
@@ -140,7 +141,7 @@ func (r *Reader) write(c *cache.Call, cmd *cache.Command, args [][]byte) {
 	if r.rehearsal != nil {
 		c.Rehearsal, c.Seed, r.rehearsal = r.rehearsal, r.rehearsal.Seed, nil
 	}
-	c.Bound = r.bound
+	c.Bound, c.Spare = r.bound, r.spare
 	if r.begun {
 		c.Marks |= cache.Joined
 	}
@@ -169,9 +170,12 @@ func (r *Reader) control(cmd *cache.Command, args [][]byte, databases int) (ok b
 		r.tick += n
 		return ok && r.terms.Level >= level.Timing
 	case boundRow:
-		n, ok := cache.ParseInt(args[1])
-		r.bound = cache.Mebibytes(n)
-		return ok && int64(r.bound) == n && r.terms.Level >= level.Bounds
+		r.bound, ok = parseMebibytes(args[1])
+		if r.spare = 0; ok && len(args) > 2 {
+			r.spare, ok = parseMebibytes(args[2])
+			return ok && len(args) == 3 && r.terms.Level >= level.Budget
+		}
+		return ok && r.terms.Level >= level.Bounds
 	case selectRow:
 		db, ok := cache.ParseInt(args[1])
 		r.db = int(db)
@@ -185,6 +189,11 @@ func (r *Reader) control(cmd *cache.Command, args [][]byte, databases int) (ok b
 		return ok
 	}
 	return true
+}
+
+func parseMebibytes(text []byte) (cache.Mebibytes, bool) {
+	n, ok := cache.ParseInt(text)
+	return cache.Mebibytes(n), ok && int64(cache.Mebibytes(n)) == n
 }
 
 // resolve replaces the number of a script by its text. It reports whether the entry has such a script.

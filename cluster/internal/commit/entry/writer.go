@@ -17,7 +17,7 @@ const (
 	TxnBytes    = 64 // MULTI with an index, and EXEC
 	SkipBytes   = 32
 	selectBytes = 32
-	boundBytes  = 32
+	boundBytes  = 49
 )
 
 // Writer encodes the entries of one log, one after another. Its zero value is ready.
@@ -37,8 +37,8 @@ type Writer struct {
 	// Timing is that of the next entry, from level.Timing on. Finish clears it.
 	Timing Timing
 
-	// Bound is that of all writes in the next entry, from level.Budget on. Finish clears it.
-	Bound cache.Mebibytes
+	// Bound and Spare are those of all writes in the next entry, from level.Budget on. Finish clears them.
+	Bound, Spare cache.Mebibytes
 
 	// Known are the texts that the next entry may name by digest. If it is nil, all texts are in their calls.
 	Known *Texts
@@ -52,7 +52,7 @@ type Writer struct {
 	scripts scriptTable
 
 	args   [][]byte // memory for argsOf
-	number [10]byte // likewise
+	number [20]byte // likewise
 }
 
 // Measure returns the length of a call in the next entry, and the most that its control records may add.
@@ -110,11 +110,17 @@ func (w *Writer) Call(c *cache.Call) {
 	}
 	shared := w.terms.Level >= level.Budget
 	if shared {
-		c.Bound = w.Bound
+		c.Bound, c.Spare = w.Bound, w.Spare
 	}
 	if c.Bound != w.bound && (shared || checksBound(c)) {
 		w.bound = c.Bound
-		w.data = resp.AppendCommand(w.data, boundName, strconv.AppendInt(w.number[:0], int64(c.Bound), 10))
+		bound := strconv.AppendInt(w.number[:0], int64(c.Bound), 10)
+		if shared && w.Spare != 0 {
+			spare := strconv.AppendInt(bound[len(bound):], int64(w.Spare), 10)
+			w.data = resp.AppendCommand(w.data, boundName, bound, spare)
+		} else {
+			w.data = resp.AppendCommand(w.data, boundName, bound)
+		}
 	}
 	if c.DB != w.db {
 		w.db = c.DB
@@ -159,7 +165,7 @@ func (w *Writer) Rewind(from cache.Millis, index uint64) {
 // Finish returns the entry, or nil if none was started. The Writer forgets all calls that it has measured or written.
 func (w *Writer) Finish() []byte {
 	data := w.data
-	w.data, w.Timing, w.Bound, w.skipped = nil, Timing{}, 0, 0
+	w.data, w.Timing, w.Bound, w.Spare, w.skipped = nil, Timing{}, 0, 0, 0
 	w.scripts.reset()
 	w.listing.reset()
 	if clear(w.args[:cap(w.args)]); cap(w.args) > keptArguments {
