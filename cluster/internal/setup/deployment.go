@@ -206,11 +206,17 @@ func (d deployment) record() []byte {
 	return []byte(text + "join " + joinList(d.nodes) + "\n" + d.furtherLines())
 }
 
-func (d deployment) furtherLines() (text string) {
+// furtherLines returns the further settings. The origins come last, because a ttl below one looks like its option.
+func (d deployment) furtherLines() string {
+	var others, origins string
 	for _, line := range d.lines {
-		text += line.Name + " " + line.Value + "\n"
+		if text := line.Name + " " + line.Value + "\n"; line.Name == "origin" {
+			origins += text
+		} else {
+			others += text
+		}
 	}
-	return text
+	return others + origins
 }
 
 // settings returns the text of a node's duva.conf. The node looks for its cluster at the addresses of join.
