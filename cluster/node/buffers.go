@@ -32,7 +32,7 @@ type buffers struct {
 // roundBytes is the memory of a round with few commands and of its input. A node with a log counts it for each client
 // whose commands are under way, since thousands may wait for a log together. Any other node has one round per core.
 // TestWaitingClientsOfAMemberAreSmall measures it.
-const roundBytes = 9 << 10
+const roundBytes = 10 << 10
 
 // small returns the memory that the client is not charged for at once.
 func (c *Client) small() int64 {

@@ -60,6 +60,6 @@ func TestWaitingClientsOfAMemberAreSmall(t *testing.T) {
 		each, before = append(each, (after-before)/part), after
 	}
 	slices.Sort(each)
-	assert.InDelta(t, 9<<10, each[len(each)/2], 1<<10, "bytes per client: correct roundBytes")
+	assert.InDelta(t, 10<<10, each[len(each)/2], 1<<10, "bytes per client: correct roundBytes")
 	runtime.KeepAlive(clients)
 }
