@@ -111,7 +111,8 @@ func (ld *loader) awaitEntry(key []byte, w origin.Waiter, last bool) bool {
 	if !ld.pending.has(&k) {
 		return false
 	}
-	if last {
+	// The load of an origin that is down would fail at once, and the client would ask again without a pause.
+	if id := ld.table.Line(key); last && id >= 0 && ld.engine.origins[id].shown.Load() == nil {
 		if state, load, _ := ld.table.Ask(key, ld.engine.now()); state == origin.Begins {
 			ld.begin(load)
 			ld.table.Wait(key, w)

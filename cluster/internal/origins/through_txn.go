@@ -132,7 +132,7 @@ func (t *writeTxn) each(f func(*cache.Call)) {
 func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, sharded bool) (fault string) {
 	name := cfg.Pattern
 	t.places, t.ofCopies = map[string]int{}, map[cache.Millis]bool{}
-	length, searched := 0, false
+	length, messages, searched := 0, 0, false
 	oneSlot := sharded && (t.whole || !t.first.Cmd.Separable(t.first.Args))
 	t.each(func(c *cache.Call) {
 		searched = searched || c.Cmd.Group == "search"
@@ -140,7 +140,7 @@ func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, sharded bool
 			fault = "ORIGIN refused: a transaction that writes to " + name + " can search only after its last write"
 		}
 		if c.Cmd.Flags&cache.PubSub != 0 {
-			length += resp.CommandLen(c.Args)
+			messages += resp.CommandLen(c.Args)
 		}
 		deletes := c.Cmd.Has(cache.Deletes)
 		for i := range c.Keys {
@@ -173,8 +173,10 @@ func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, sharded bool
 		}
 	})
 	if length > mostKeyBytes {
-		return "ORIGIN refused: the keys or messages of a command or transaction that writes to " + name +
-			" are too long"
+		return "ORIGIN refused: the keys of a command or transaction that writes to " + name + " are too long"
+	}
+	if length+messages > mostKeyBytes {
+		return "ORIGIN refused: the messages of a transaction that writes to " + name + " are too long"
 	}
 	return fault
 }
