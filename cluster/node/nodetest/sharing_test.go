@@ -15,7 +15,7 @@ func TestSimulatedClientsShareRounds(t *testing.T) {
 	o := nodetest.Options{SettingsOf: nodetest.Settings, Sharing: true, Usual: 10, Part: 5}
 	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
 		style := nodetest.Style{Depth: 1, Window: 1 << 20, End: nodetest.EndClose}
-		style.Commands = 100
+		style.Commands = 200
 		var peers []*nodetest.Peer
 		for i := 1; i < w.Config.Databases; i++ {
 			name := fmt.Sprint("p", i)
