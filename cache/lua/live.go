@@ -124,7 +124,14 @@ func (s *State) setRoom(room int64) bool {
 // expect ends the script unless the room has some bytes beside its values. The budget counts only by how much a table
 // grows, and only afterwards, but its new memory exists beside the old one.
 func (s *State) expect(bytes int) {
-	if room := s.room; room != 0 && bytes > keptBuffer {
+	if bytes > keptBuffer {
+		s.expectMany(bytes)
+	}
+}
+
+// expectMany is the rare part of expect, which lets the compiler inline the rest.
+func (s *State) expectMany(bytes int) {
+	if room := s.room; room != 0 {
 		s.Confine(max(room-int64(bytes), 1))
 		s.Confine(room)
 	}

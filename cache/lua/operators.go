@@ -322,6 +322,9 @@ const maxString = 64 << 20
 
 // fits is fitsOnce for a string that is built in a buffer, and then copied.
 func (t *Thread) fits(n int) error {
+	if 2*n <= keptBuffer && int64(n) <= t.state.bytes {
+		return nil
+	}
 	if n <= maxString {
 		t.state.expect(2 * n)
 	}
