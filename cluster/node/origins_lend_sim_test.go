@@ -54,10 +54,11 @@ func TestALoanShowsNoHalfOfAWrite(t *testing.T) { // origin:O15
 			w.Origin.Slow, w.Origin.Busy = 10*time.Millisecond, 3 // these loads take 5 s
 			reader := w.Pipeline(words("MGET {a}row:1 {a}row:2"))
 			for range 2 {
-				w.RunFor(500 * time.Millisecond)
-				do("ORIGIN STALE none") // it outdates all loads
+				w.RunFor(200 * time.Millisecond)
+				do("ORIGIN STALE {a}row:1") // it outdates the load
 			}
-			w.RunFor(500 * time.Millisecond)
+			w.RunFor(200 * time.Millisecond)
+			assert.Equal(t, 3, w.Origin.Loads["{a}row:1"], "the reader would borrow the value of this load")
 			write(1)
 			assert.Equal(t, []string{`["1" "1"]`}, reader.Wait())
 		})
