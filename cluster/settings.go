@@ -95,9 +95,12 @@ func (a *memberActor) shareSettings(values settings.Values, done func(stored boo
 	})
 }
 
-// storesSettings reports whether the meta group can store settings now.
+// storesSettings reports whether the meta group can store settings, at the latest after its election. A leader of the
+// shard shows that there is a majority, and after a restart the shard may well have its leader first.
 func (a *memberActor) storesSettings() bool {
-	return a.m.cfg.Replicated && a.topo.Level >= level.Settings && a.metaLed() && a.topo.Member(a.self()) != nil
+	_, shardLed := a.leaders.of(group(0), a.now())
+	return a.m.cfg.Replicated && a.topo.Level >= level.Settings && (a.metaLed() || shardLed) &&
+		a.topo.Member(a.self()) != nil
 }
 
 func (a *memberActor) storeSettings(values settings.Values, done func(error)) {

@@ -31,3 +31,21 @@ func TestScenarioAWriteStopOutlastsTheNodes(t *testing.T) {
 		})
 	}
 }
+
+// After a restart, the shard may elect its leader before the meta group does.
+func TestScenarioAWriteStopRightAfterARestartIsStored(t *testing.T) {
+	p := threeAsOne
+	p.Servers = 1
+	runQuiet(t, p, func(t *testing.T, w *World) {
+		s := w.servers[0]
+		for round := range 20 {
+			s.crash(true)
+			s.start()
+			for s.member.Obstacle() != "" && !w.Failed() {
+				w.pass(time.Millisecond)
+			}
+			require.Equal(t, round%2 == 1, s.member.Node.Config().RefusesWrites(), "round %d", round)
+			require.Equal(t, "+OK", w.talk(s).say("CONFIG SET min-replicas-to-write "+[]string{"1000", "0"}[round%2]))
+		}
+	})
+}
