@@ -150,8 +150,9 @@ func appendSave(dst []byte, s *Save, replica uint64, doubt DoubtKind) ([]byte, i
 	return seal(appendU64(appendU64(dst, s.Hard.Chain), replica), at), n
 }
 
-// longData is the length of the steps in which appendData copies a long entry.
-const longData = 1 << 20
+// longData is the length of the steps in which appendData copies a long entry. Some processors bypass their
+// caches for longer copies, and the flush would then have to fetch the bytes again.
+const longData = 256 << 10
 
 // appendData appends the data of an entry. Go cannot interrupt a single copy, so a long one would keep the node from its heartbeats.
 // A buffer that grows for a long entry gets room for the rest of the flush, so that the entry is not copied again.

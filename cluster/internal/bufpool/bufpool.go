@@ -60,7 +60,7 @@ func Own(b []byte) []byte {
 	if len(b) == 0 || len(b) > bulk.RecycledBytes {
 		return b
 	}
-	return append(Make(len(b)), b...)
+	return bulk.Append(Make(len(b)), b)
 }
 
 // Free takes a slice that nobody uses any more. It ignores one whose capacity fits no class.

@@ -109,7 +109,12 @@ func fitted(n int) int {
 func (Values) Make(n int) []byte { return large.make(fitted(n)) }
 
 // Clone implements resp.Recycler. Unlike Make, it does not clear new memory.
-func (Values) Clone(b []byte) []byte { return append(large.take(fitted(len(b))), b...) }
+func (Values) Clone(b []byte) []byte {
+	if memory := large.take(fitted(len(b))); memory != nil {
+		return bulk.Append(memory, b)
+	}
+	return append([]byte(nil), b...)
+}
 
 // Free implements resp.Recycler.
 func (Values) Free(b []byte) (dropped int) {

@@ -1,6 +1,9 @@
 package bulk
 
-import "bytes"
+import (
+	"bytes"
+	"slices"
+)
 
 // RecycledBytes is the length of the longest entry or frame whose memory is used again. A longer one never changes, so
 // it can be shared without a copy.
@@ -25,8 +28,22 @@ func Copy(dst, src []byte) {
 //
 //go:noinline
 func step(dst, src []byte) (_, _ []byte) {
-	n := copy(dst, src[:min(len(src), stepBytes)])
+	n := copyAhead(dst, src)
+	if n == 0 {
+		n = copy(dst, src[:min(len(src), stepBytes)])
+	}
 	return dst[n:], src[n:]
+}
+
+// Append is the built-in function append, for a dst that usually has room.
+func Append(dst, src []byte) []byte {
+	if len(src) < pageBytes {
+		return append(dst, src...)
+	}
+	at := len(dst)
+	dst = slices.Grow(dst, len(src))[:at+len(src)]
+	Copy(dst[at:], src)
+	return dst
 }
 
 // Clone returns a copy of b.

@@ -3,6 +3,7 @@ package entry
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 	"strconv"
 
 	"duva/cache"
@@ -129,7 +130,20 @@ func (w *Writer) Call(c *cache.Call) {
 	if c.Rehearsal != nil {
 		w.data = appendRehearsal(w.data, c.Rehearsal)
 	}
-	w.data = resp.AppendCommand(w.data, w.argsOf(c, w.listed)...)
+	w.data = appendCommand(w.data, w.argsOf(c, w.listed))
+}
+
+// appendCommand is resp.AppendCommand with the faster copy of package bulk for large arguments.
+func appendCommand(dst []byte, args [][]byte) []byte {
+	if !slices.ContainsFunc(args, func(arg []byte) bool { return len(arg) >= resp.OwnedBytes }) {
+		return resp.AppendCommand(dst, args...)
+	}
+	dst = resp.AppendArray(dst, len(args))
+	for _, arg := range args {
+		dst = append(strconv.AppendInt(append(dst, '$'), int64(len(arg)), 10), "\r\n"...)
+		dst = append(bulk.Append(dst, arg), "\r\n"...)
+	}
+	return dst
 }
 
 var boundName = []byte(boundRow.Name)
