@@ -276,6 +276,19 @@ func (l *countedLinks) QueueParts(to raft.NodeID, kind peer.Kind, parts [][]byte
 	l.Queue(to, kind, slices.Concat(parts...))
 }
 
+// QueueWithHead is QueueParts for a caller that has the result of peer.HeadOfParts.
+func (l *countedLinks) QueueWithHead(to raft.NodeID, head [peer.HeadBytes]byte, parts [][]byte) {
+	type headLender interface {
+		QueueWithHead(raft.NodeID, [peer.HeadBytes]byte, [][]byte)
+	}
+	if lender, ok := l.Links.(headLender); ok {
+		l.sent.Add(1)
+		lender.QueueWithHead(to, head, parts)
+		return
+	}
+	l.QueueParts(to, peer.Kind(head[peer.HeadBytes-1]), parts)
+}
+
 // Congested implements peer.Gauge.
 func (l *countedLinks) Congested(to raft.NodeID) bool { return peer.Congested(l.Links, to) }
 

@@ -10,14 +10,23 @@ import (
 
 // QueueParts implements peer.Lender.
 func (p *Peers) QueueParts(to raft.NodeID, kind peer.Kind, parts [][]byte) {
+	head, _ := peer.HeadOfParts(kind, parts)
+	p.QueueWithHead(to, head, parts)
+}
+
+// QueueWithHead is QueueParts for a caller that has the result of peer.HeadOfParts.
+func (p *Peers) QueueWithHead(to raft.NodeID, head [peer.HeadBytes]byte, parts [][]byte) {
 	if l := (*p.links.Load())[to]; l != nil {
-		l.outletFor(kind).addParts(kind, parts)
+		l.outletFor(peer.Kind(head[peer.HeadBytes-1])).addParts(head, parts)
 	}
 }
 
 // addParts is add for a body in parts. It writes at once if it can, and copies only what the socket has not taken.
-func (o *outlet) addParts(kind peer.Kind, parts [][]byte) {
-	head, length := peer.HeadOfParts(kind, parts)
+func (o *outlet) addParts(head [peer.HeadBytes]byte, parts [][]byte) {
+	length := 0
+	for _, p := range parts {
+		length += len(p)
+	}
 	if !o.lockFor(length) {
 		return
 	}

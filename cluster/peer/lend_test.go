@@ -2,6 +2,7 @@ package peer
 
 import (
 	"bytes"
+	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -33,6 +34,31 @@ func TestLongEntriesAreSentWithoutACopy(t *testing.T) {
 	head, _ := HeadOfParts(RaftData, l.parts)
 	frame := append(head[:], slices.Concat(l.parts...)...)
 	assert.True(t, bytes.Equal(AppendFrame(nil, RaftData, AppendMessage(nil, m)), frame))
+}
+
+type headLendingLinks struct {
+	lendingLinks
+	frame []byte
+}
+
+func (l *headLendingLinks) QueueWithHead(_ raft.NodeID, head [HeadBytes]byte, parts [][]byte) {
+	l.frame = append(head[:], slices.Concat(parts...)...)
+}
+
+func TestTheChecksumOfAFrameFollowsFromThoseOfItsEntries(t *testing.T) {
+	var l headLendingLinks
+	s, random := Sender{Links: &l}, rand.NewChaCha8([32]byte{})
+	for _, sizes := range [][]int{{lentBytes}, {5, lentBytes + 1, 0, 100_003}, {1<<20 - 1, lentBytes, 7}} {
+		m := appendOf(len(sizes), 0)
+		for i, size := range sizes {
+			e := &m.Entries[i]
+			e.Data = make([]byte, size)
+			_, _ = random.Read(e.Data)
+			e.Sum = sum(0, e.Data)
+		}
+		s.Send(nodeB, m)
+		assert.True(t, bytes.Equal(AppendFrame(nil, RaftData, AppendMessage(nil, m)), l.frame), "%v", sizes)
+	}
 }
 
 func TestOnlyTheBuffersOfBorrowedFramesAreRecycled(t *testing.T) {
