@@ -11,15 +11,33 @@ func Usage() string {
 	var b strings.Builder
 	b.WriteString(`Usage: duva [file] [--name value ...]
 
-  duva                                                       one server for this machine
-  duva --init DIR --join a:6379                              set up one server, with TLS and a password
-  duva --init DIR --replicated --join a:6379,b:6379,c:6379   set up a cluster whose nodes each have all keys
-  duva --init DIR --cluster --join a:6379,b:6379,c:6379      set up a cluster that divides the keys
+Start a standalone server, here as a cache:
+  duva --maxmemory 1gb --maxmemory-policy allkeys-lhd
+Start the first of three replicated nodes, which each have all keys. The others differ only in --bind:
+  duva --replicated --bind 10.0.0.1 --requirepass s3cret --join 10.0.0.1:6379,10.0.0.2:6379,10.0.0.3:6379
+Start the first of three sharded nodes, which divide the keys as in Redis Cluster:
+  duva --cluster --bind 10.0.0.1 --requirepass s3cret --join 10.0.0.1:6379,10.0.0.2:6379,10.0.0.3:6379
+Write the settings and certificates of a cluster with TLS and a password into the directory prod:
+  duva --init prod --replicated --join a:6379,b:6379,c:6379
+
+The settings that most people need:
+  --port 7000                      listen on this port instead of 6379
+  --bind 10.0.0.1                  listen on this address instead of 127.0.0.1
+  --requirepass s3cret             require this password, without which other hosts are refused
+  --maxmemory 1gb                  limit the memory of keys, values and clients
+  --maxmemory-policy allkeys-lhd   evict keys at that limit instead of refusing writes
+  --dir /var/lib/duva              keep the data in this directory instead of the working directory
+  --appendonly yes                 log each write of a standalone server, so that it survives a crash
+  --join a:6379,b:6379,c:6379      name the nodes of a cluster, beside --replicated or --cluster
+  --http-port 9121                 serve the console, the metrics and the health checks on this port
+  --backup-to /mnt/backups         write a backup to this directory every hour
 
 The file uses the syntax of redis.conf. A flag overrides the environment variable
 DUVA_<NAME>, with underscores for dashes, and a variable overrides the file.
 Times take ms, s, m, h, d, as in 1h30m; memory takes kb, mb, gb.
+A secret may also be in a file: --requirepass-file FILE, or DUVA_REQUIREPASS_FILE=/run/secrets/password.
 
+Other flags:
   -h, --help       print this text
   -v, --version    print the version
   --completion     print completions for a shell: bash, zsh or fish
@@ -33,7 +51,7 @@ Times take ms, s, m, h, d, as in 1h30m; memory takes kb, mb, gb.
   --recover OUT.rdb --from DIR [--from DIR ...] [--until TIME]
                    write the keys in the directories of stopped servers to an RDB file; TIME is RFC 3339
 
-A secret may also be in a file: --requirepass-file FILE, or DUVA_REQUIREPASS_FILE=/run/secrets/password.
+All settings follow, by subject.
 `)
 	group := ""
 	for i := range Settings {
