@@ -1,6 +1,7 @@
-// Command plot draws the chart of the README from the output of BenchmarkBreadth.
+// Command plot draws a chart of the manual from the output of BenchmarkBreadth or BenchmarkMisses.
 //
 //	go run ./cluster/internal/tests/plot < .docs/breadth.txt > .docs/breadth.svg
+//	go run ./cluster/internal/tests/plot < .docs/misses.txt > .docs/misses.svg
 package main
 
 import (
@@ -24,14 +25,23 @@ func main() {
 	}
 }
 
+var errInput = errors.New("the input must be the whole output of a go test -bench Breadth or Misses that has passed")
+
 func run(in io.Reader, out io.Writer) error {
 	text, err := io.ReadAll(in)
 	if err != nil {
 		return err
 	}
-	setups, err := parse(string(text))
+	if !strings.Contains(string(text), "\nPASS") {
+		return errInput
+	}
+	draw := drawBreadth
+	if strings.Contains(string(text), "BenchmarkMisses/") {
+		draw = drawMisses
+	}
+	chart, err := draw(string(text))
 	if err == nil {
-		_, err = io.WriteString(out, draw(setups))
+		_, err = io.WriteString(out, chart)
 	}
 	return err
 }
@@ -62,8 +72,8 @@ func parse(output string) (all []setup, err error) {
 		s := &all[len(all)-1]
 		s.workloads = append(s.workloads, workload{line[2], ratio})
 	}
-	if all == nil || !strings.Contains(output, "\nPASS") {
-		return nil, errors.New("the input must be the whole output of a go test -bench Breadth that has passed")
+	if all == nil {
+		return nil, errInput
 	}
 	return all, nil
 }
@@ -102,40 +112,60 @@ const (
 	rowHeight   = 50
 )
 
-func (a axis) x(ratio float64) int {
-	return left + int(math.Round((right-left)*(math.Log2(ratio)-a.from)/(a.to-a.from)))
+func (a axis) x(value float64) int {
+	return left + int(math.Round((right-left)*(math.Log2(value)-a.from)/(a.to-a.from)))
 }
 
-// draw returns an SVG image with a dot for each workload.
-func draw(setups []setup) string {
-	var svg strings.Builder
-	text := func(x, y int, anchor, content string) {
-		fmt.Fprintf(&svg, "<text x='%d' y='%d' text-anchor='%s'>%s</text>\n", x, y, anchor, content)
+// image is an SVG image that lacks only its closing tag.
+type image struct{ strings.Builder }
+
+func newImage(height int, title string) *image {
+	svg := new(image)
+	fmt.Fprintf(svg, "<svg xmlns='http://www.w3.org/2000/svg' width='%d' height='%d' ", width, height)
+	svg.WriteString("font-family='sans-serif' font-size='13'>\n<rect width='100%' height='100%' fill='white'/>\n")
+	svg.text(width/2, 24, "middle", title)
+	return svg
+}
+
+func (svg *image) text(x, y int, anchor, content string) {
+	fmt.Fprintf(svg, "<text x='%d' y='%d' text-anchor='%s'>%s</text>\n", x, y, anchor, content)
+}
+
+// bar draws a vertical line.
+func (svg *image) bar(x, y, length, thickness int, colour string) {
+	fmt.Fprintf(svg, "<path d='M%d %dv%d' stroke-width='%d' stroke='%s'/>\n", x, y, length, thickness, colour)
+}
+
+// ticks marks each power of two on the axis with a line and a label.
+func (svg *image) ticks(a axis, bottom int, unit string) {
+	for power := a.from; power <= a.to; power++ {
+		value := math.Exp2(power)
+		svg.bar(a.x(value), top, bottom-top, 1, "#ddd")
+		svg.text(a.x(value), bottom+18, "middle", fmt.Sprint(value)+unit)
 	}
-	bar := func(x, y, length, thickness int, colour string) {
-		fmt.Fprintf(&svg, "<path d='M%d %dv%d' stroke-width='%d' stroke='%s'/>\n", x, y, length, thickness, colour)
+}
+
+// drawBreadth returns an SVG image with a dot for each workload.
+func drawBreadth(output string) (string, error) {
+	setups, err := parse(output)
+	if err != nil {
+		return "", err
 	}
 	a, bottom := axisFor(setups), top+rowHeight*len(setups)
-	fmt.Fprintf(&svg, "<svg xmlns='http://www.w3.org/2000/svg' width='%d' height='%d' ", width, bottom+30)
-	svg.WriteString("font-family='sans-serif' font-size='13'>\n<rect width='100%' height='100%' fill='white'/>\n")
-	text(width/2, 24, "middle",
+	svg := newImage(bottom+30,
 		"CPU time relative to Redis 8.8 (lower is better). Each dot is a workload, and the red bar is the mean.")
-	for power := a.from; power <= a.to; power++ {
-		ratio := math.Exp2(power)
-		bar(a.x(ratio), top, bottom-top, 1, "#ddd")
-		text(a.x(ratio), bottom+18, "middle", fmt.Sprint(ratio))
-	}
-	bar(a.x(1), top, bottom-top, 1, "black")
+	svg.ticks(a, bottom, "")
+	svg.bar(a.x(1), top, bottom-top, 1, "black")
 	for row, s := range setups {
 		y := top + row*rowHeight + rowHeight/2
-		text(left-14, y+4, "end", s.name)
+		svg.text(left-14, y+4, "end", s.name)
 		for i, w := range s.workloads {
-			fmt.Fprintf(&svg, "<circle cx='%d' cy='%d' r='3' fill='#2563eb' opacity='.6'>", a.x(w.ratio), y-12+i%7*4)
-			fmt.Fprintf(&svg, "<title>%s: %.2f</title></circle>\n", w.name, w.ratio)
+			fmt.Fprintf(svg, "<circle cx='%d' cy='%d' r='3' fill='#2563eb' opacity='.6'>", a.x(w.ratio), y-12+i%7*4)
+			fmt.Fprintf(svg, "<title>%s: %.2f</title></circle>\n", w.name, w.ratio)
 		}
-		bar(a.x(s.mean()), y-18, 36, 3, "#dc2626")
-		text(right+14, y-4, "start", fmt.Sprintf("mean %.2f", s.mean()))
-		text(right+14, y+13, "start", fmt.Sprintf("worst %.2f (%s)", s.worst().ratio, s.worst().name))
+		svg.bar(a.x(s.mean()), y-18, 36, 3, "#dc2626")
+		svg.text(right+14, y-4, "start", fmt.Sprintf("mean %.2f", s.mean()))
+		svg.text(right+14, y+13, "start", fmt.Sprintf("worst %.2f (%s)", s.worst().ratio, s.worst().name))
 	}
-	return svg.String() + "</svg>\n"
+	return svg.String() + "</svg>\n", nil
 }

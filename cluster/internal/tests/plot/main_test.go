@@ -41,12 +41,45 @@ func TestAnIncompleteRunHasNoChart(t *testing.T) {
 	}
 }
 
-func TestTheChartOfTheManualShowsItsFigures(t *testing.T) {
-	figures, err := os.ReadFile("../../../../.docs/breadth.txt")
-	require.NoError(t, err)
-	stored, err := os.ReadFile("../../../../.docs/breadth.svg")
-	require.NoError(t, err)
+const misses = `goos: linux
+BenchmarkMisses/a/real/8MB-2  	1	70.0 %exact-lru	60.0 %lhd	71.0 %lru	68.0 %redis-lfu	80.0 %redis-lru	5.4 worth
+BenchmarkMisses/a/real/32MB-2 	1	60.0 %exact-lru	52.5 %lhd	61.0 %lru	58.0 %redis-lfu	63.0 %redis-lru	4.3 worth
+PASS
+`
+
+func TestAChartOfMissesHasTheHitRateOfEachPolicyAndSize(t *testing.T) {
 	var svg strings.Builder
-	require.NoError(t, run(strings.NewReader(string(figures)), &svg))
-	assert.Equal(t, svg.String(), string(stored), "draw it again: see the comment of the package")
+	require.NoError(t, run(strings.NewReader(misses), &svg))
+	type dot struct {
+		X     int    `xml:"cx,attr"`
+		Y     int    `xml:"cy,attr"`
+		Title string `xml:"title"`
+	}
+	var chart struct {
+		Dots []dot `xml:"circle"`
+	}
+	require.NoError(t, xml.Unmarshal([]byte(svg.String()), &chart))
+	assert.Equal(t, []dot{ // the axis runs from 20 % at y = 264 to 50 % at y = 44
+		{left, 117, "Duva, allkeys-lhd, 8 MB: 40.0 %"}, {right, 62, "Duva, allkeys-lhd, 32 MB: 47.5 %"},
+		{left, 176, "Redis 8.8, allkeys-lfu, 8 MB: 32.0 %"}, {right, 103, "Redis 8.8, allkeys-lfu, 32 MB: 42.0 %"},
+		{left, 264, "Redis 8.8, allkeys-lru, 8 MB: 20.0 %"}, {right, 139, "Redis 8.8, allkeys-lru, 32 MB: 37.0 %"},
+	}, chart.Dots)
+}
+
+func TestAChartOfMissesNeedsRedisAndOneWorkload(t *testing.T) {
+	for old, wrong := range map[string]string{"PASS": "FAIL", "%redis-lfu": "%other", "a/real/32": "b/real/32"} {
+		assert.Error(t, run(strings.NewReader(strings.ReplaceAll(misses, old, wrong)), io.Discard), wrong)
+	}
+}
+
+func TestTheChartsOfTheManualShowTheirFigures(t *testing.T) {
+	for _, name := range []string{"breadth", "misses"} {
+		figures, err := os.ReadFile("../../../../.docs/" + name + ".txt")
+		require.NoError(t, err)
+		stored, err := os.ReadFile("../../../../.docs/" + name + ".svg")
+		require.NoError(t, err)
+		var svg strings.Builder
+		require.NoError(t, run(strings.NewReader(string(figures)), &svg))
+		assert.Equal(t, svg.String(), string(stored), "draw %s.svg again: see the comment of the package", name)
+	}
 }

@@ -23,35 +23,44 @@ import (
 var (
 	missesTraces = flag.String("misses.traces", "", "a folder with traces that replace the seeded workloads")
 	missesReads  = flag.Int("misses.reads", 500_000, "the most reads of each workload or trace")
+	missesMB     = flag.String("misses.mb", "24", "the memory for keys in BenchmarkMisses, as a list such as 8,16,32")
 )
 
-// missesRoom is the memory that each server of BenchmarkMisses has for keys.
+// missesRoom is the usual memory of a server for keys. It sets the size of the workloads, whatever -misses.mb says.
 const missesRoom = 24 << 20
 
 // BenchmarkMisses replays workloads as fast as it can on a standalone server with allkeys-lhd and with allkeys-lru, and
-// on Redis with allkeys-lfu if REDIS8 is set. It reports the percentage of misses of each, and that of an exact LRU.
-// The worth is the memory that the exact LRU needs to miss as rarely as allkeys-lhd, relative to missesRoom.
+// on Redis with allkeys-lru and allkeys-lfu if REDIS8 is set. It reports the percentage of misses of each, and that of
+// an exact LRU. The worth is the memory that the exact LRU needs to miss as rarely as allkeys-lhd, relative to the
+// memory of the server.
 //
 //	go test -tags processes ./cluster/internal/tests/processes -run - -bench Misses -benchtime 1x
 func BenchmarkMisses(b *testing.B) {
 	for _, w := range hitWorkloads(b) {
-		b.Run(w.Name, func(b *testing.B) {
-			replay := func(program, policy string) int {
-				_, stored := replayReads(b, startCache(b, program, policy, missesRoom), w.Keys, w.Sizes)
-				return stored
-			}
-			report := func(name string, misses int) { b.ReportMetric(100*float64(misses)/float64(len(w.Keys)), name) }
-			misses := replay(porttest.Program(b), "allkeys-lhd")
-			report("%lhd", misses)
-			report("%lru", replay(porttest.Program(b), "allkeys-lru"))
-			report("%exact-lru", w.LRUMisses(missesRoom))
-			if redis := os.Getenv("REDIS8"); redis != "" {
-				report("%redis-lfu", replay(redis, "allkeys-lfu"))
-			}
-			b.ReportMetric(w.Worth(misses, missesRoom), "worth")
-			b.ReportMetric(0, "ns/op")
-		})
+		for size := range strings.SplitSeq(*missesMB, ",") {
+			mb, err := strconv.Atoi(size)
+			require.NoError(b, err, "-misses.mb")
+			b.Run(w.Name+"/"+size+"MB", func(b *testing.B) { reportMisses(b, w, mb<<20) })
+		}
 	}
+}
+
+func reportMisses(b *testing.B, w hittest.Workload, room int) {
+	replay := func(program, policy string) int {
+		_, stored := replayReads(b, startCache(b, program, policy, room), w.Keys, w.Sizes)
+		return stored
+	}
+	report := func(name string, misses int) { b.ReportMetric(100*float64(misses)/float64(len(w.Keys)), name) }
+	misses := replay(porttest.Program(b), "allkeys-lhd")
+	report("%lhd", misses)
+	report("%lru", replay(porttest.Program(b), "allkeys-lru"))
+	report("%exact-lru", w.LRUMisses(room))
+	if redis := os.Getenv("REDIS8"); redis != "" {
+		report("%redis-lru", replay(redis, "allkeys-lru"))
+		report("%redis-lfu", replay(redis, "allkeys-lfu"))
+	}
+	b.ReportMetric(w.Worth(misses, room), "worth")
+	b.ReportMetric(0, "ns/op")
 }
 
 // BenchmarkMemoryCurve replays the same workloads, and asks for MEMORY CURVE. It reports by how many points that is
