@@ -105,6 +105,16 @@ func TestTheFrontPageIsShortAndLeadsToEachPage(t *testing.T) {
 	}
 }
 
+func TestTheManualIsShort(t *testing.T) {
+	size := 0
+	for name, text := range read(t, `^\.docs/.*\.md$`) {
+		if !strings.HasPrefix(name, ".docs/reference/") {
+			size += len(text)
+		}
+	}
+	assert.LessOrEqual(t, size, 205_000, "bytes of the pages outside .docs/reference: leave something out")
+}
+
 // TestCodeNamesPagesThatExist finds comments and messages that name a page which has moved.
 func TestCodeNamesPagesThatExist(t *testing.T) {
 	all, named := pages(t), regexp.MustCompile(`(?:\.docs|\.ci|\b(?:actor|cache|cluster|config|gossip|persist|raft|resp|testdata))/[\w/-]+\.md\b`)
