@@ -43,13 +43,14 @@ func (l *Log) Wanted(all []Group) []Group {
 	}
 	room, pressed, pause := l.Room(), l.cramped() || l.excess() > 0, l.aim()/2
 	again := (room.Full || room.Long || room.Short) && l.written == l.wanted
+	bulk := l.bulkRoom()
 	l.wanted = l.written
 	for _, m := range l.order {
 		if m.Replica == 0 || m.Doubt.Kind == Votes || m.Hard.Last == m.Floor.Index ||
 			m.asked > 0 && l.written-m.asked < pause && !again {
 			continue
 		}
-		if m.since > l.replayLimit(m) || pressed && m.oldest().number <= old {
+		if m.since > l.replayLimit(m)+bulk || pressed && m.oldest().number <= old {
 			m.asked = max(l.written, 1)
 			all = append(all, m.Group)
 		}

@@ -107,7 +107,7 @@ func (l *Log) measure(limit int64) {
 // lean returns the part of the aim that does not depend on the data. With little data, a log of leanBytes fills within seconds, and its
 // snapshots take a fifth of the processor time. So on a large disk the log also uses the room that the data may need later.
 func (l *Log) lean(total int64) int64 {
-	if l.opt.Capacity == nil || l.opt.Short {
+	if l.opt.Capacity == nil {
 		return leanBytes
 	}
 	bytes := min(roomyBytes, total/roomyPart)
@@ -196,7 +196,24 @@ func (l *Log) aim() int64 { return l.aimWith(l.bonus()) }
 
 func (l *Log) aimWith(bonus int64) int64 {
 	s := l.snapshots()
-	return min(min(l.opt.MaxBytes, l.space.lean)+2*s.all-s.largest, max(l.share(), l.least())/3*2+bonus)
+	lean := l.space.lean
+	if l.opt.Short {
+		lean = leanBytes + l.bulkRoom()
+	}
+	return min(min(l.opt.MaxBytes, lean)+2*s.all-s.largest, max(l.share(), l.least())/3*2+bonus)
+}
+
+// bulkRoom returns the bytes of long flushes that do not count towards the length of a log with Options.Short. Large
+// values fill leanBytes several times a second, and the snapshots would then take a third of the disk's bandwidth and of
+// the processor time. A start replays such entries quickly.
+func (l *Log) bulkRoom() (bytes int64) {
+	if !l.opt.Short {
+		return 0
+	}
+	for _, seg := range l.segments {
+		bytes += seg.bulky
+	}
+	return max(0, min(bytes, l.space.lean-leanBytes))
 }
 
 // Together returns the number of bytes that snapshots may have which are written at the same time. A single one may be larger.

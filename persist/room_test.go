@@ -142,6 +142,30 @@ func TestOnlyASegmentOfBulkyFlushesEndsTheZeros(t *testing.T) {
 	assert.False(t, write(1, 1), "the zeros are back after two segments")
 }
 
+func TestLongFlushesLengthenAShortLogWithinItsRoom(t *testing.T) {
+	const more = roomyBytes - leanBytes
+	for _, tt := range []struct {
+		name                        string
+		disk, capacity, bulky, want int64
+	}{
+		{name: "few", disk: 1 << 40, bulky: 3 << 20, want: 3 << 20},
+		{name: "many", disk: 1 << 40, bulky: 1 << 30, want: more},
+		{name: "a small disk", disk: 512 << 20, bulky: 1 << 30},
+		{name: "a small cache", disk: 1 << 40, capacity: 8 << 20, bulky: 1 << 30, want: 16 << 20},
+	} {
+		o := newOwner(t, 1, 100, tt.disk)
+		l := o.log
+		l.opt.Short, l.opt.MaxBytes, l.opt.Capacity = true, 1<<30, func() int64 { return tt.capacity }
+		l.Measure(0)
+		flush(t, l, o.groups[0].add("short"))
+		require.EqualValues(t, leanBytes, l.aim(), tt.name)
+		flush(t, l, o.groups[0].add(strings.Repeat("x", bulkyFlush)))
+		require.Greater(t, l.segment().bulky, int64(bulkyFlush), tt.name)
+		l.segment().bulky = tt.bulky
+		assert.Equal(t, leanBytes+tt.want, l.aim(), tt.name)
+	}
+}
+
 func TestDeletingDataEndsAFullDisk(t *testing.T) { // raft:D9
 	o := newOwner(t, 1, 900<<10, 2<<20)
 	require.True(t, o.write(4<<20), "two copies and a log do not fit")

@@ -64,6 +64,7 @@ type segment struct {
 	packed bool
 
 	flushes int64 // that this life has written to it
+	bulky   int64 // the bytes of those that have at least bulkyFlush
 }
 
 // flags returns the flags that all flushes of the segment have.
