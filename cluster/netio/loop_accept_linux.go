@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"duva/cluster/netio/internal/accept"
+	"duva/cluster/netio/turn"
 )
 
 // Some applications connect for each request. While they do, the goroutine of a listener lends it to the first loop,
@@ -21,6 +22,10 @@ const (
 
 	// turnAccepts is the number of connections that a loop accepts before it serves its clients again.
 	turnAccepts = 64
+
+	// rushPause replaces turn.PauseTime meanwhile, if the node has a log. Clients that connect for each request send it
+	// far apart, so with the usual pause nearly each read would need a confirmation of its own.
+	rushPause = 3 * turn.PauseTime
 )
 
 // loan is a listener from which a loop accepts connections.
