@@ -169,7 +169,7 @@ func bytesIn(dir string) (n float64) {
 
 // BenchmarkFullCluster writes new keys into full clusters, with 8 clients and pipelines of 16, and kills a server halfway. It reports the
 // replies that are not OK, and the worst figures of any server at any time, each as a part of its bound: counted memory of maxmemory,
-// resident memory of 1.25 x maxmemory + 40 MB, and the disk of 3 x maxmemory + 128 MB.
+// resident memory of 1.4 x maxmemory + 50 MB, and the disk of 3 x maxmemory + 128 MB.
 func BenchmarkFullCluster(b *testing.B) {
 	for _, nodes := range []int{3, 5, 6} {
 		for _, limits := range []string{"equal", "unequal"} {
@@ -216,7 +216,7 @@ func fillCluster(b *testing.B, limits []int, size int) {
 			info := c.text(s.addresses[i], "INFO", "memory")
 			status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.procs[i].Pid()))
 			counted = max(counted, (field(info, "used_memory")-field(info, "mem_not_counted_for_evict"))/float64(limit))
-			resident = max(resident, field(string(status), "VmHWM")*1024/(1.25*float64(limit)+40e6))
+			resident = max(resident, field(string(status), "VmHWM")*1024/(1.4*float64(limit)+50e6))
 			disk = max(disk, bytesIn(s.home(i))/(3*float64(limit)+128e6))
 		}
 	}

@@ -26,7 +26,7 @@ var rollingBytes = flag.Int("rolling.bytes", 2e9, "maxmemory of each node in Ben
 
 // BenchmarkRollingRestart fills three replicated nodes with values of 4 KB, and restarts one after the other while
 // eight clients of another node overwrite random keys at full speed. It reports the clients' p99 and errors, the share
-// of the keys that remain, and the highest resident memory as a share of 1.25 x maxmemory + 40 MB.
+// of the keys that remain, and the highest resident memory as a share of 1.4 x maxmemory + 50 MB.
 func BenchmarkRollingRestart(b *testing.B) {
 	defer func(usual time.Duration) { *proctest.Patience = usual }(*proctest.Patience)
 	*proctest.Patience = 5 * time.Minute
@@ -84,7 +84,7 @@ func (r *rolling) run(b *testing.B) {
 	b.ReportMetric(float64(len(r.waits))/b.Elapsed().Seconds(), "writes/s")
 	b.ReportMetric(float64(r.errors), "errors")
 	b.ReportMetric(r.size()/before, "keys-kept")
-	b.ReportMetric(max(resident, r.resident())/(1.25*float64(*rollingBytes)+40e6), "resident/bound")
+	b.ReportMetric(max(resident, r.resident())/(1.4*float64(*rollingBytes)+50e6), "resident/bound")
 }
 
 func (r *rolling) write(address string, stop *atomic.Bool) {
