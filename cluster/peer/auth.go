@@ -100,6 +100,7 @@ func (h *Handshake) admitted(proof []byte) *Refusal {
 }
 
 func noCommonKey(locked, other string) *Refusal {
-	return refuse(WrongSecret, "the %s node has a password that the %s node does not know: start that node with the password of a user who may run "+
-		"ACL SETUSER as its requirepass, or give all nodes the same cluster-secret-file", locked, other)
+	return refuse(WrongSecret, "the %s node has a password that the %s node does not know: "+
+		"start the %[2]s node with the password of a user who may run ACL SETUSER as its requirepass, or give all nodes "+
+		"the same cluster-secret-file", locked, other)
 }

@@ -43,7 +43,8 @@ func form(self raft.NodeID, mayFound bool, all []Contact) Decision {
 	case len(silent) > 0:
 		return Decision{Why: "no answer from " + strings.Join(silent, ", ")}
 	case !mayFound:
-		return Decision{Why: "no server in join belongs to a cluster: start one of them with --cluster"}
+		return Decision{Why: "no server in join belongs to a cluster: start all of them with --replicated, " +
+			"or one of them with --cluster to shard the keys"}
 	case !present:
 		return Decision{Why: "join does not name this server: add its own address to the list"}
 	case len(dumps) > 1:
