@@ -166,6 +166,15 @@ func TestLongFlushesLengthenAShortLogWithinItsRoom(t *testing.T) {
 	}
 }
 
+func TestASmallCacheWritesFewSnapshotsAtOnce(t *testing.T) {
+	l := newOwner(t, 1, 100, 0).log
+	for capacity, want := range map[int64]int64{0: 8 << 20, 16 << 20: 2 << 20, 1 << 30: 8 << 20} {
+		l.opt.MaxBytes, l.opt.Capacity = 1<<30, func() int64 { return capacity }
+		l.Measure(0)
+		assert.Equal(t, want, l.Together(), "%d bytes", capacity)
+	}
+}
+
 func TestDeletingDataEndsAFullDisk(t *testing.T) { // raft:D9
 	o := newOwner(t, 1, 900<<10, 2<<20)
 	require.True(t, o.write(4<<20), "two copies and a log do not fit")
