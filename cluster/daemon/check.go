@@ -69,7 +69,7 @@ func checkRights(cfg *config.Config, disk vfs.Disk) error {
 		written bool
 	}{
 		{"lock", true}, {datadir.Super, true}, {datadir.Log, true}, {datadir.Log + "/*.seg", false},
-		{datadir.Snap, true}, {datadir.Snap + "/*", true}, {datadir.Snap + "/*/*", false},
+		{datadir.Snap, true}, {datadir.Snap + "/[0-9]*", true}, {datadir.Snap + "/[0-9]*/*", false},
 	} {
 		names, _ := filepath.Glob(files.pattern) // the patterns are valid
 		for _, name := range names {
