@@ -169,6 +169,21 @@ func TestUploadsAreAbortedIfTheStoreListsNoneByPrefix(t *testing.T) {
 	conforms(t, openBucket(t, mock.Settings, 100, patient), 100)
 }
 
+func TestAStoreMayRefuseAllRequestsBeyondThePrefix(t *testing.T) {
+	for status, code := range map[int]string{400: "InvalidArgument", 401: "Unauthorized", 403: "AccessDenied", 404: ""} {
+		mock := storetest.StartMock(t)
+		mock.SetFault(func(w http.ResponseWriter, r *http.Request, serve http.HandlerFunc) {
+			if r.URL.Query().Has("prefix") {
+				serve(w, r)
+				return
+			}
+			storetest.Refuse(w, status, code)
+		})
+		s := openBucket(t, mock.Settings, 100, patient)
+		assert.NoError(t, s.Abort(t.Context(), func(string) bool { return true }), status)
+	}
+}
+
 func TestASilentServerIsAnError(t *testing.T) {
 	mock := storetest.StartMock(t)
 	mock.SetFault(func(_ http.ResponseWriter, r *http.Request, _ http.HandlerFunc) { <-r.Context().Done() })

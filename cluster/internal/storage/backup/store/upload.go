@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -154,12 +153,14 @@ func (s *s3Store) Abort(ctx context.Context, match func(string) bool) error {
 		page, err := callXML[uploads](ctx, s.client, r)
 		if i == 0 && err == nil && page.Upload == nil && !page.IsTruncated && s.prefix != "" {
 			// MinIO takes the prefix for a whole key, but lists all uploads in one page without it. The rights in
-			// another store may cover only the prefix, so a refusal means nothing.
+			// another store may cover only the prefix, so a refusal means nothing, whatever its code.
 			r.query.Del("prefix")
 			page, err = callXML[uploads](ctx, s.client, r)
-			if page.IsTruncated = false; errors.Is(err, fs.ErrPermission) {
+			refused, ok := errors.AsType[*refusal](err)
+			if ok && refused.status < http.StatusInternalServerError && !temporary(err) {
 				return nil
 			}
+			page.IsTruncated = false
 		}
 		for _, u := range page.Upload {
 			name, ok := s.nameOf(u.Key)
