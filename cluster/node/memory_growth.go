@@ -96,5 +96,21 @@ func (a *executor) Bound() (bound, spare cache.Mebibytes) {
 	for _, o := range a.owners {
 		used -= m.owners[o].bytes.Load()
 	}
-	return boundAt(a.node, used), spareAt(a.node, used)
+	bound, spare = boundAt(a.node, used), spareAt(a.node, used)
+	if more := min(beyondMaxMemory(a.node, used), bound+spare); more > bound {
+		return more, bound + spare - more
+	}
+	return bound, spare
+}
+
+// beyondMaxMemory returns the least bound of a log entry while maxmemory holds the keys, or else 0. A full cache may
+// always be at the ceiling, but its commands must still be able to store large results. These do not pile up, because
+// the next writes evict keys or are refused. So an entry gets a quarter of the memory beyond maxmemory.
+func beyondMaxMemory(n *Node, keys int64) cache.Mebibytes {
+	limit := n.Config().MaxMemory
+	if keys-keys/32 >= limit {
+		return 0
+	}
+	free := max(n.memory.most-max(keys, limit), 0) - n.memory.logs.Load()
+	return cache.Mebibytes(min(max(free/4, 0)>>20, math.MaxUint32))
 }

@@ -37,6 +37,7 @@ func TestScriptsThatUseUpTheirBoundsLeaveAReserve(t *testing.T) {
 func TestTheBoundOfAnEntryCountsTheKeysOfAllOwners(t *testing.T) {
 	const room, others, outdated = 1 << 30, 500 << 20, 100 << 20
 	n := &Node{memory: memory{room: room, owners: make([]usage, 2)}}
+	n.config.Store(new(config.Config))
 	n.memory.owners[0].bytes.Store(outdated)
 	n.memory.owners[1].bytes.Store(others)
 	own := cache.NewKeyspace(cache.Layout{Shards: 2, Owners: 2, Databases: 1}).Owned(0)
@@ -66,5 +67,26 @@ func TestWorkingMemoryGetsHalfOfTheFreeMemoryOfAFullCache(t *testing.T) {
 		n := &Node{memory: memory{room: HeapRoom(memoryBytes, dataLimit), most: heapMost(memoryBytes, dataLimit)}}
 		n.config.Store(&config.Config{MaxMemory: keys})
 		assert.EqualValues(t, tt.want, boundAt(n, keys)+spareAt(n, keys), "%+v", tt)
+	}
+}
+
+func TestAnEntryInAFullCacheMayStoreAQuarterOfTheMemoryBeyondMaxmemory(t *testing.T) {
+	const mib, memoryBytes = 1 << 20, 1169 << 20 // the manual's size for a standalone server with 1,024 MiB
+	for _, tt := range []struct{ maxMemory, keys, bound, spare int64 }{
+		{1024, 1024, 28, 28},
+		{1024, 1050, 21, 22},
+		{1024, 500, 395, 0},
+		{1024, 1070, 2, 31}, // maxmemory does not hold the keys
+		{0, 1024, 3, 53},
+		{2000, 1024, 3, 53}, // the machine is too small for it
+	} {
+		n := &Node{memory: memory{room: HeapRoom(memoryBytes, 0), most: heapMost(memoryBytes, 0)}}
+		n.config.Store(&config.Config{MaxMemory: tt.maxMemory * mib})
+		n.memory.owners = make([]usage, 2)
+		own := cache.NewKeyspace(cache.Layout{Shards: 2, Owners: 2, Databases: 1}).Owned(0)
+		n.memory.owners[1].bytes.Store(tt.keys*mib - int64(own.Used()))
+		a := executor{node: n, space: own, owners: []int{0}}
+		bound, spare := a.Bound()
+		assert.Equal(t, []int64{tt.bound, tt.spare}, []int64{int64(bound), int64(spare)}, "%+v", tt)
 	}
 }
