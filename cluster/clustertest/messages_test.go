@@ -392,3 +392,19 @@ func TestScenarioAForwardedTransactionWithOnlyAMessageKeepsItsPlaceInAPipeline(t
 		}
 	})
 }
+
+func TestScenarioAForwardedTransactionCountsTheSubscribersAtTheNodeOfItsClient(t *testing.T) {
+	runQuiet(t, Plan{Servers: 3, Shards: 3, Factor: 3}, func(t *testing.T, w *World) {
+		for _, s := range w.servers {
+			w.ask(s, "CONFIG", "SET", "redirect", "forward")
+		}
+		for _, s := range w.servers {
+			channel := "{a}" + strconv.Itoa(s.number)
+			w.talk(s).do("SUBSCRIBE", channel)
+			w.talk(s).do("SUBSCRIBE", channel)
+			w.talk(s).do("SSUBSCRIBE", channel)
+			reply := w.talk(s).exec("PUBLISH "+channel+" x", "SET a v", "SPUBLISH "+channel+" x", "STRLEN a")
+			assert.Equal(t, "[:2 +OK :1 :1]", reply)
+		}
+	})
+}

@@ -30,6 +30,7 @@ type exec struct {
 	next    int    // the next call that StepExec looks at
 
 	messages   bool // PUBLISH and SPUBLISH join the batch
+	countsHere bool // they reply with the subscribers of this node, even if another one runs the transaction
 	subscribes bool // see Round.Subscribes
 
 	writes bool

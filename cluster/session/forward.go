@@ -132,6 +132,10 @@ func (r *Round) AnswerExec(answer []byte) (ran bool) {
 		case isDenied(c.Cmd):
 			c.Reply = &b.Reply
 			c.Cmd.Run(nil, &c.Call)
+		case r.exec.countsHere && c.Cmd.Flags&cache.PubSub != 0 && elements[0] == ':':
+			_, elements = cutReply(elements)
+			c.Reply = &b.Reply
+			c.Cmd.Run(nil, &c.Call)
 		default:
 			last, elements = cutReply(elements)
 			b.Reply.Raw(last)

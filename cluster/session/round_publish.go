@@ -65,6 +65,13 @@ func (sh *Shared) newMessageRows(of *cache.Command) *messageRows {
 	row.FirstKey, row.LastKey, row.KeyStep = 0, 0, 0 // a shard channel only selects the slot
 	row.Run = func(space *cache.Space, c *cache.Call) {
 		switch {
+		case space == nil: // another node has sent the message: see exec.countsHere
+			sent := cache.Event{Channel: string(c.Args[1]), Message: cache.PlainMessage}
+			if shard {
+				sent.Message = cache.ShardMessage
+			}
+			c.Reply.Int(sh.Scripts.Receivers(c, &sent))
+			return
 		case shard:
 			space.ShardMessage(c, string(c.Args[1]), string(c.Args[2]))
 		case sh.Unheard != nil && sh.Unheard(c.Args[1]):
@@ -117,6 +124,7 @@ func (s *Session) messageRow(r *Round, cmd *cache.Command) *cache.Command {
 	}
 	r.publishes = true
 	if r.routes != nil {
+		r.exec.countsHere = s.shared.mode == sharded
 		return &rows.logged
 	}
 	r.need(0) // the first owner keeps the messages of calls without keys
