@@ -99,14 +99,14 @@ func (reports replicaReports) holdAncestor(l lineage, g raft.Group) bool {
 }
 
 // outlives reports whether a group that has a leader descends from a retired replica of this node. A forgotten node
-// retires that here, because no topology tells it of the split.
+// retires that here, because no topology tells it of the split. After a restart it has no topology at all.
 func (a *memberActor) outlives(g raft.Group) bool {
 	l := lineage{a.shown.Layout()}
 	if !a.reports.holdAncestor(l, g) {
 		return false
 	}
 	parent, _ := l.Parent(g)
-	if !a.reports[parent].Retired && a.forgotten && !a.m.cfg.InMemory() {
+	if !a.reports[parent].Retired && (a.forgotten || a.outsider()) && !a.m.cfg.InMemory() {
 		a.m.logs.host.Load().Retire(parent)
 	}
 	return a.reports[parent].Retired

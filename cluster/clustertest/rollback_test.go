@@ -553,3 +553,40 @@ func TestScenarioADiskFromBeforeARestartIsToldToStartAgain(t *testing.T) {
 		assert.Equal(t, lives+1, s.lives)
 	})
 }
+
+// The survivor learns that its replica of the meta group is gone, and restarts without any topology. As a
+// learner of the shard, it sends no message to which anybody could answer.
+func TestScenarioAForgottenSurvivorReportsTheKeysOfAShardThatHasSplit(t *testing.T) { // cluster:I21
+	plan := threeReplicated
+	plan.Factor = 2
+	runQuiet(t, plan, func(t *testing.T, w *World) {
+		r, ignore := newRollback(t, w), func(string) {}
+		w.pass(calmTime)
+		leader := w.leaderOf(0)
+		for _, s := range w.servers {
+			if s.report(1).View.Role != raft.Learner {
+				r.images[s] = s.disk.Durable()
+			}
+		}
+		require.True(t, r.write(w.servers, 20))
+		w.pass(commitStored)
+		restored, survivors := r.restoreAll()
+		r.isolate(survivors[0])
+		for _, s := range restored {
+			s.start()
+		}
+		w.pass(time.Second)
+		r.order(leader, ignore, "FORGET", survivors[0].id())
+		w.pass(time.Second)
+		r.order(leader, ignore, "SPLIT", "SLOT", "0", "FORCE")
+		w.pass(calmTime)
+		r.net.heal()
+		dropped := func() bool { return survivors[0].report(0).View.Self == 0 }
+		require.True(t, w.RunUntil(dropped, restWithin))
+		w.pass(20 * time.Millisecond) // for the disk
+		survivors[0].crash(false)
+		survivors[0].start()
+		r.check()
+		assert.NotEmpty(t, survivors[0].asideFiles(".rdb"))
+	})
+}
