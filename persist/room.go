@@ -219,7 +219,9 @@ func (l *Log) bulkRoom() (bytes int64) {
 
 // Together returns the number of bytes that snapshots may have which are written at the same time. A single one may be larger.
 // Their buffers may take as much memory again, so a small cache gets less.
-func (l *Log) Together() int64 { return min(l.aimWith(0), leanBytes, cmp.Or(l.space.capacity, leanBytes)) / 8 }
+func (l *Log) Together() int64 {
+	return min(l.aimWith(0), leanBytes, cmp.Or(l.space.capacity, leanBytes)) / 8
+}
 
 // segmentBytes returns the size of the next segment. The log can only delete whole segments, so it needs several of them.
 func (l *Log) segmentBytes() int64 {

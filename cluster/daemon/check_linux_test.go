@@ -17,7 +17,8 @@ func TestCheckFailsIfTheUserMayNotUseTheLog(t *testing.T) {
 	require.NoError(t, filepath.WalkDir(d.path, func(name string, _ fs.DirEntry, _ error) error {
 		return os.Chmod(name, 0o777)
 	}))
-	require.NoError(t, os.Mkdir(filepath.Join(d.path, "snap", "lost+found"), 0)) // a start does not enter it
+	// A start does not enter this folder.
+	require.NoError(t, os.Mkdir(filepath.Join(d.path, "snap", "lost+found"), 0))
 	if os.Getuid() == 0 { // root may use any file, but only the real user counts for access
 		if err := syscall.Setreuid(65534, -1); err != nil {
 			t.Skip("there is no other user than root:", err)
