@@ -29,7 +29,7 @@
 //	a node with a log
 //	  entry to flush              1       0          1
 //
-// A list copies an element twice on its way in, and once on its way out. Each snapshot copies a value twice, takes four
+// A list copies an element twice on its way in, and once on its way out. Each snapshot copies a value twice, takes six
 // checksums or hashes of it, writes it and reads it back. So persist keeps snapshots rare.
 //
 // A key could keep the memory of its argument or entry, but the client and the log go on using that, and one entry may
