@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 
@@ -46,9 +47,14 @@ func TestAHistoryShowsWhetherItHasTheCommittedEntries(t *testing.T) { // cluster
 		"begins later in the term":     {chunkOfTerm5(Run{2, 7}, Run{5, 9}), confirmed},
 		"begins in a later term":       {chunkOfTerm5(Run{3, 7}, Run{5, 9}), unconfirmed},
 		"begins in an earlier term":    {chunkOfTerm5(Run{1, 7}, Run{5, 9}), contradicted},
+		"has only heard of the term":   {Message{Kind: MsgGone, Term: 2, Commit: 9, Runs: []Run{{1, 1}}}, contradicted},
+		"a halted sender in the term":  {Message{Kind: MsgGone, Term: 2, Doubt: Votes}, unconfirmed},
+		"a descendant in the term":     {Message{Kind: MsgAppend, Term: 2, Fence: Fence{Group: 8}}, unconfirmed},
 		"ends too early":               {Message{Kind: MsgGone, Term: 5, Commit: 2, Runs: []Run{{2, 2}}}, unconfirmed},
 	} {
-		assert.Equal(t, tt.want, guarded(t).m.compareHistory(&tt.msg), name)
+		s := guarded(t)
+		tt.msg.Fence = cmp.Or(tt.msg.Fence, s.m.fence)
+		assert.Equal(t, tt.want, s.m.compareHistory(&tt.msg), name)
 	}
 }
 
@@ -116,5 +122,18 @@ func TestRestartedVotersSkipTerms(t *testing.T) { // cluster:I21
 		s.timeout()
 		s.recv(Message{Kind: MsgPreVoteResp, Round: s.m.ballot.number, Granted: true, Subject: tt.voter})
 		assert.Equal(t, tt.skips, s.m.term > 3, "%+v: term %d", tt, s.m.term)
+	}
+}
+
+// The replica that has skipped to a term may lead it on a restored disk, and choose the next term for a failover.
+func TestAReplicaThatHasHeardOfASkippedTermSkipsAsWell(t *testing.T) { // cluster:I21
+	for heard, skips := range map[Term]bool{4: false, 5000: true} {
+		s := guarded(t)
+		s.m.knewLeader = true
+		s.recv(Message{Kind: MsgAppendResp, Term: heard})
+		s.timeout()
+		s.recv(Message{Kind: MsgPreVoteResp, Round: s.m.ballot.number, Granted: true})
+		require.Equal(t, Candidate, s.m.role)
+		assert.Equal(t, skips, s.m.term > heard+1, "after term %d: term %d", heard, s.m.term)
 	}
 }

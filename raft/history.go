@@ -12,6 +12,9 @@ const (
 
 	// termSpread is the number of terms among which a candidate chooses if a voter may have forgotten some.
 	termSpread = 1 << 16
+
+	// mostFailedElections limits the distance between a replica's term and its log that failed elections explain.
+	mostFailedElections = 64
 )
 
 // History returns the runs of the committed entries, as far back as they are known. It is nil without Options.Guards.
@@ -82,7 +85,7 @@ const (
 // term or its snapshot can confirm anything.
 func (m *Machine) compareHistory(msg *Message) kinship {
 	own := m.beforeSeal(m.commit) // the children do not have the noops after a seal
-	if own == 0 || msg.Term == m.log.lastTerm() {
+	if own == 0 || m.confirmsByTerm(msg) {
 		return confirmed
 	}
 	runs, committed := historyIn(msg)
@@ -108,6 +111,15 @@ func (m *Machine) compareHistory(msg *Message) kinship {
 	return unconfirmed
 }
 
+// confirmsByTerm reports whether a message comes from the leader of the last entry, which has the whole log. Any other
+// replica may only have heard of that term, so its history decides. A Gone without a history comes from a leader, from
+// a halted replica, or from a release before 0.6.0, which has nothing better to show. The terms of a descendant are
+// those of another group.
+func (m *Machine) confirmsByTerm(msg *Message) bool {
+	hearsay := msg.Kind == MsgGone && (len(msg.Runs) > 0 || msg.Doubt == Votes)
+	return msg.Term == m.log.lastTerm() && msg.Fence.Group == m.fence.Group && !hearsay
+}
+
 // historyIn returns the history in a message, and the committed entry with which it ends.
 func historyIn(msg *Message) ([]Run, Index) {
 	switch {
@@ -126,9 +138,11 @@ func historyIn(msg *Message) ([]Run, Index) {
 func (m *Machine) mayHaveForgotten() bool { return m.cfg.Guards && m.life > 1 && !m.knewLeader }
 
 // nextTerm returns the term of a new election. Voters that have forgotten a term would elect a second leader in it, and
-// no history would show that the logs differ. So they skip a random number of terms.
+// no history would show that the logs differ. So they skip a random number of terms. So does a replica that has only
+// heard of such a term, because its leader may continue without this replica, and give the next term to another one.
 func (m *Machine) nextTerm(force Term) Term {
-	if force != 0 || !m.ballot.forgetful {
+	heardOfSkip := m.cfg.Guards && m.term > m.log.lastTerm()+mostFailedElections
+	if force != 0 || !m.ballot.forgetful && !heardOfSkip {
 		return m.term + 1
 	}
 	return m.term + 1 + Term(m.random()%termSpread)
