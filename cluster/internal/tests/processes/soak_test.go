@@ -51,7 +51,7 @@ func BenchmarkSoak(b *testing.B) {
 	db, settings := startCounters(b, "follow log verify 10")
 	backups, period := b.TempDir(), *soakTime/soakFaults
 	s := &soak{B: b, db: db, trio: newTrio(b, append(settings,
-		"--maxmemory", "64mb", "--maxmemory-policy", "volatile-lru", "--http-pprof", "yes",
+		"--maxmemory", "64mb", "--maxmemory-policy", "volatile-lhd", "--http-pprof", "yes",
 		"--backup-to", backups, "--backup-every", fmt.Sprint(1+int(period.Seconds()/2)),
 		"--backup-keep", fmt.Sprint(soakBackups), "--backup-keep-days", "0")...)}
 	b.Setenv("GOMAXPROCS", strconv.Itoa(*soakProcs))
