@@ -5,11 +5,13 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"duva/cluster/netio/internal/accept"
+	"duva/cluster/netio/turn"
 )
 
 // lentListener returns a listener of the node from which only its loop accepts.
@@ -62,4 +64,21 @@ func TestALoopRefusesOtherHostsInProtectedMode(t *testing.T) {
 	reply, err := io.ReadAll(client)
 	require.NoError(t, err)
 	assert.Contains(t, string(reply), "-DENIED")
+}
+
+func TestALoopWithALogPausesLongerWhileItAccepts(t *testing.T) {
+	for _, tt := range []struct {
+		pace turn.Pace
+		loan *loan
+		want time.Duration
+	}{
+		{turn.Pace{Logged: true}, new(loan), rushPause},
+		{turn.Pace{Logged: true}, nil, turn.PauseTime},
+		{turn.Pace{}, new(loan), turn.PauseTime},
+		{turn.Pace{Logged: true, Due: time.Microsecond}, new(loan), time.Microsecond},
+	} {
+		l := &loop{pace: tt.pace}
+		l.loan.Store(tt.loan)
+		assert.Equal(t, tt.want, l.pauseTime(), "%+v", tt)
+	}
 }
