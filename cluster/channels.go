@@ -75,6 +75,7 @@ func (m *Member) hearBroadcast(from raft.NodeID, frame []byte) {
 // showAudience tells the server which nodes receive its messages, if that has changed.
 func (a *memberActor) showAudience() {
 	now := broadcast.Audience{Self: a.self(), Member: a.topo.Member(a.self()) != nil && !a.forgotten}
+	now.Removed = a.forgotten
 	for _, m := range a.topo.Members {
 		switch {
 		case m.Highest < level.Broadcast:

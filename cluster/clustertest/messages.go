@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"duva/cluster/node/nodetest"
@@ -22,6 +23,7 @@ type series struct {
 	at                 *server
 	sent, acknowledged int
 	ended              bool
+	refused            bool // by a node that the cluster has removed; the series ends there
 }
 
 // subscriber is one connection of a subscriber.
@@ -80,6 +82,10 @@ func (m *messages) publishAt(s *server) {
 			}
 		}
 		l = w.connect(s, func(r nodetest.Reply) {
+			if p.refused = p.refused || m.refusedAsRemoved(s, r); p.refused {
+				l.Close()
+				return
+			}
 			if r.Kind != resp.KindInt {
 				w.Failf("%s replies %q to PUBLISH", s.name, r.Raw)
 			}
@@ -106,7 +112,19 @@ func (m *messages) subscribeAt(s *server) {
 	})
 }
 
+// refusedAsRemoved reports whether a reply is the refusal of a server that the operator has removed.
+func (m *messages) refusedAsRemoved(s *server, r nodetest.Reply) bool {
+	refused := r.Kind == resp.KindError && strings.HasPrefix(string(r.Text), "CLUSTERDOWN the cluster has removed")
+	if refused && !s.dismissed {
+		m.w.Failf("%s replies %q, although nobody has removed it", s.name, r.Raw)
+	}
+	return refused
+}
+
 func (m *messages) received(sub *subscriber, r nodetest.Reply) {
+	if m.refusedAsRemoved(sub.at, r) {
+		return // the connection has to end
+	}
 	if sub.due == nil {
 		sub.due = map[int]int{}
 		for id, p := range m.series {

@@ -106,6 +106,41 @@ func TestScenarioSubscribersOfEventsAreDisconnectedWhenTheReplicaGoes(t *testing
 	})
 }
 
+func TestScenarioARemovedNodeRefusesPublishersAndSubscribers(t *testing.T) { // conv:P3
+	inBothKinds(t, 4, func(t *testing.T, w *World) {
+		member, removed := w.servers[0], w.servers[3]
+		operator, publisher, listener := w.talk(member), w.talk(removed), w.talk(member)
+		listener.say("SUBSCRIBE news")
+		require.Equal(t, "+OK", operator.say("CLUSTER FORGET "+removed.id()))
+		w.pass(calmTime)
+
+		const refusal = "-CLUSTERDOWN the cluster has removed this node"
+		assert.Contains(t, publisher.say("PUBLISH news lost"), refusal)
+		for _, command := range []string{"SUBSCRIBE news", "PSUBSCRIBE n*"} {
+			subscriber := w.talk(removed)
+			assert.Contains(t, subscriber.say(command), refusal)
+			w.Await("the end of the connection", restWithin, subscriber.line.Ended)
+		}
+
+		require.Equal(t, "+OK", operator.do("CLUSTER", "MEET", removed.peer.Addr().String(), "7000"))
+		w.settle()
+		assert.Regexp(t, "^:", w.talk(removed).say("PUBLISH news next"))
+		assert.Equal(t, `["message" "news" "next"]`, listener.reply(1))
+	})
+}
+
+func TestScenarioARemovedNodePublishesAgainAfterAReset(t *testing.T) {
+	runQuiet(t, Plan{Servers: 4, Shards: 3, Factor: 3}, func(t *testing.T, w *World) {
+		removed := w.talk(w.servers[3])
+		require.Equal(t, "+OK", w.talk(w.servers[0]).say("CLUSTER FORGET "+w.servers[3].id()))
+		w.pass(calmTime)
+		require.Contains(t, removed.say("PUBLISH news lost"), "-CLUSTERDOWN")
+		w.forked = true
+		require.Equal(t, "+OK", removed.say("CLUSTER RESET"))
+		assert.Equal(t, ":0", removed.say("PUBLISH news next"))
+	})
+}
+
 func TestScenarioABurstOfMessagesIsNotLost(t *testing.T) {
 	runQuiet(t, Plan{Servers: 1, Shards: 1, Factor: 1}, func(t *testing.T, w *World) {
 		s, c := w.servers[0], w.talk(w.servers[0])

@@ -38,22 +38,23 @@ type server struct {
 	client string
 	peer   netip.AddrPort
 
-	up       bool
-	lives    int
-	stopped  int  // the last life that has got SIGTERM
-	kernel   byte // the boot id, which changes with each power cut
-	member   *cluster.Member
-	links    *links
-	packets  *packets
-	lines    []*line // connections of clients
-	level    int     // the highest level that its release knows; 0: the present one
-	retires  bool    // the operator removes the server
-	moves    int     // number of the address: the first one is 0
-	moved    bool    // the server has had another address
-	replaced bool    // its disk was replaced
-	restored bool    // its disk was set back to an earlier state
-	dying    error   // why the process must end after the present step
-	mayEnd   bool    // the test expects the process to end
+	up        bool
+	lives     int
+	stopped   int  // the last life that has got SIGTERM
+	kernel    byte // the boot id, which changes with each power cut
+	member    *cluster.Member
+	links     *links
+	packets   *packets
+	lines     []*line // connections of clients
+	level     int     // the highest level that its release knows; 0: the present one
+	retires   bool    // the operator removes the server
+	dismissed bool    // the operator has sent CLUSTER FORGET for it, at any time
+	moves     int     // number of the address: the first one is 0
+	moved     bool    // the server has had another address
+	replaced  bool    // its disk was replaced
+	restored  bool    // its disk was set back to an earlier state
+	dying     error   // why the process must end after the present step
+	mayEnd    bool    // the test expects the process to end
 
 	blank   bool          // its process has started without a log
 	stalled time.Duration // the end of its last pause

@@ -63,6 +63,12 @@ func subscribing(name string, kind channelKind, end bool) func(*nodeActor, *Clie
 			call.Reply.Error("ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client")
 			return
 		}
+		if !end && a.broadcaster.audience.Removed {
+			call.Reply.Error(errRemoved)
+			// Some libraries ignore the error, and would wait for ever.
+			c.Disconnect("it cannot get messages, because the cluster has removed this node")
+			return
+		}
 		if !end && !a.hasRoomToSubscribe(call.Args[1:]) {
 			call.Reply.Error(cache.ErrMemory)
 			return
@@ -140,6 +146,7 @@ const (
 	errSentinelChannel = "ERR this channel is reserved, because each replicated node is also a Sentinel and " +
 		"libraries trust its messages: publish on another channel"
 	errLongMessage = "ERR a message and its channel may have 64 MiB in a cluster: store the value, and publish its key"
+	errRemoved     = "CLUSTERDOWN the cluster has removed this node, so no message would arrive: connect to another node"
 )
 
 // publishing returns the function of PUBLISH channel message, or of SPUBLISH. As in Redis Cluster, the reply of a
@@ -147,7 +154,7 @@ const (
 func publishing(kind channelKind) func(*nodeActor, *Client, *cache.Call) {
 	return func(a *nodeActor, c *Client, call *cache.Call) {
 		m := broadcast.Message{Channel: call.Args[1], Text: call.Args[2], Shard: kind == shardChannel}
-		switch fault := a.node.refusesMessage(c, m); {
+		switch fault := a.refusesMessage(c, m); {
 		case fault != "":
 			call.Reply.Error(fault)
 		case c.sess.PublishesHere() && !c.inTransaction(): // the sender of a transaction has not published it
@@ -193,7 +200,7 @@ func (a *nodeActor) publishAll(w *work) {
 	for i := range w.round.Messages() {
 		call := w.round.Message(i)
 		m := broadcast.Message{Channel: call.Args[1], Text: call.Args[2]}
-		fault := cmp.Or(w.client.sess.RecheckMessage(call), a.node.refusesMessage(w.client, m))
+		fault := cmp.Or(w.client.sess.RecheckMessage(call), a.refusesMessage(w.client, m))
 		w.receipts = append(w.receipts, receipt{fault: fault})
 		if fault != "" {
 			continue
@@ -217,8 +224,10 @@ func (w *work) answerMessage(i int) {
 }
 
 // refusesMessage returns the error for a message that a client must not publish, or "".
-func (n *Node) refusesMessage(c *Client, m broadcast.Message) string {
-	switch {
+func (a *nodeActor) refusesMessage(c *Client, m broadcast.Message) string {
+	switch n := a.node; {
+	case a.broadcaster.audience.Removed:
+		return errRemoved
 	case n.reserves(m):
 		return errSentinelChannel
 	case n.Clustered() && len(m.Channel)+len(m.Text) > broadcast.MaxBytes && !c.sess.PublishesHere():

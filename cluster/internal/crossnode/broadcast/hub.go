@@ -39,11 +39,14 @@ type Audience struct {
 	Peers  []Peer // the other members that know this protocol
 	Older  bool   // some member does not know it
 	Member bool   // this node is a member, so the others send their messages to it
+
+	Removed bool // the cluster has removed this node, so no message passes between the two
 }
 
 // Equal reports whether two descriptions are the same.
 func (a Audience) Equal(b Audience) bool {
-	return a.Self == b.Self && a.Older == b.Older && a.Member == b.Member && slices.Equal(a.Peers, b.Peers)
+	return a.Self == b.Self && a.Older == b.Older && a.Member == b.Member && a.Removed == b.Removed &&
+		slices.Equal(a.Peers, b.Peers)
 }
 
 // Ports carry out the decisions of a Hub. They must call no methods of the Hub but Follow and Received.
