@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -29,6 +30,7 @@ type series struct {
 // subscriber is one connection of a subscriber.
 type subscriber struct {
 	at    *server
+	began time.Duration
 	due   map[int]int // by series: the messages after this one must arrive; nil: SUBSCRIBE has no reply yet
 	last  map[int]int // by series: the last message that has arrived
 	ended bool
@@ -71,6 +73,7 @@ func (m *messages) publishAt(s *server) {
 		p, id := &series{at: s}, len(m.series)
 		m.series = append(m.series, p)
 		var l *nodetest.Line
+		var sent time.Duration
 		send := func() {
 			if !p.ended && !w.healing {
 				var pipeline []byte
@@ -78,11 +81,12 @@ func (m *messages) publishAt(s *server) {
 					p.sent++
 					pipeline = resp.AppendCommandString(pipeline, "PUBLISH", "bell", fmt.Sprint(id, p.sent))
 				}
+				sent = w.Elapsed()
 				l.Send(pipeline)
 			}
 		}
 		l = w.connect(s, func(r nodetest.Reply) {
-			if p.refused = p.refused || m.refusedAsRemoved(s, r); p.refused {
+			if p.refused = p.refused || m.refusedAsRemoved(s, r, sent); p.refused {
 				l.Close()
 				return
 			}
@@ -103,7 +107,7 @@ func (m *messages) publishAt(s *server) {
 
 func (m *messages) subscribeAt(s *server) {
 	m.w.whenUp(s, func() {
-		sub := &subscriber{at: s, last: map[int]int{}}
+		sub := &subscriber{at: s, began: m.w.Elapsed(), last: map[int]int{}}
 		m.subscribers = append(m.subscribers, sub)
 		m.w.connect(s, func(r nodetest.Reply) { m.received(sub, r) }, func() {
 			sub.ended = true
@@ -112,17 +116,29 @@ func (m *messages) subscribeAt(s *server) {
 	})
 }
 
-// refusedAsRemoved reports whether a reply is the refusal of a server that the operator has removed.
-func (m *messages) refusedAsRemoved(s *server, r nodetest.Reply) bool {
+// noteRemoval follows the lines in which a server logs its removal and its return. That needs no CLUSTER FORGET: a
+// member also considers itself removed while the meta group takes long to replace its replica.
+func (s *server) noteRemoval(line string) {
+	switch {
+	case strings.HasPrefix(line, "the cluster has removed this node"):
+		s.removed = math.MaxInt64
+	case line == "this node is a member of the cluster again":
+		s.removed = s.w.Elapsed()
+	}
+}
+
+// refusedAsRemoved reports whether a reply is the refusal of a removed server. The test fails if the server has been a
+// member ever since the command was sent.
+func (m *messages) refusedAsRemoved(s *server, r nodetest.Reply, sent time.Duration) bool {
 	refused := r.Kind == resp.KindError && strings.HasPrefix(string(r.Text), "CLUSTERDOWN the cluster has removed")
-	if refused && !s.dismissed {
-		m.w.Failf("%s replies %q, although nobody has removed it", s.name, r.Raw)
+	if refused && (s.removed == 0 || s.removed < sent) {
+		m.w.Failf("%s replies %q, although it is a member", s.name, r.Raw)
 	}
 	return refused
 }
 
 func (m *messages) received(sub *subscriber, r nodetest.Reply) {
-	if m.refusedAsRemoved(sub.at, r) {
+	if m.refusedAsRemoved(sub.at, r, sub.began) {
 		return // the connection has to end
 	}
 	if sub.due == nil {

@@ -38,26 +38,26 @@ type server struct {
 	client string
 	peer   netip.AddrPort
 
-	up        bool
-	lives     int
-	stopped   int  // the last life that has got SIGTERM
-	kernel    byte // the boot id, which changes with each power cut
-	member    *cluster.Member
-	links     *links
-	packets   *packets
-	lines     []*line // connections of clients
-	level     int     // the highest level that its release knows; 0: the present one
-	retires   bool    // the operator removes the server
-	dismissed bool    // the operator has sent CLUSTER FORGET for it, at any time
-	moves     int     // number of the address: the first one is 0
-	moved     bool    // the server has had another address
-	replaced  bool    // its disk was replaced
-	restored  bool    // its disk was set back to an earlier state
-	dying     error   // why the process must end after the present step
-	mayEnd    bool    // the test expects the process to end
+	up       bool
+	lives    int
+	stopped  int  // the last life that has got SIGTERM
+	kernel   byte // the boot id, which changes with each power cut
+	member   *cluster.Member
+	links    *links
+	packets  *packets
+	lines    []*line // connections of clients
+	level    int     // the highest level that its release knows; 0: the present one
+	retires  bool    // the operator removes the server
+	moves    int     // number of the address: the first one is 0
+	moved    bool    // the server has had another address
+	replaced bool    // its disk was replaced
+	restored bool    // its disk was set back to an earlier state
+	dying    error   // why the process must end after the present step
+	mayEnd   bool    // the test expects the process to end
 
 	blank   bool          // its process has started without a log
 	stalled time.Duration // the end of its last pause
+	removed time.Duration // until then it has considered itself removed from the cluster; 0: never
 
 	// The state of the server at the last call of World.look.
 	applied map[int]uint64       // by shard: the latest index that the server has applied
@@ -295,6 +295,7 @@ func (l logs) WithGroup(string) slog.Handler                    { return l }
 func (l logs) Handle(_ context.Context, r slog.Record) error {
 	l.s.w.sometimes("log: " + r.Message)
 	l.s.checkAlarm(&r)
+	l.s.noteRemoval(r.Message)
 	if strings.Contains(r.Message, "set aside") && l.s.w.labels[setBackFault] == 0 && !l.s.outsider() {
 		l.s.w.Failf("cluster:I21: no disk was set back, but %s logs: %s", l.s.name, r.Message)
 	}
