@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -61,6 +62,24 @@ func TestScenarioARemovedServerServesNoKeysAfterItsReset(t *testing.T) { // clus
 		require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
 		assert.Equal(t, "+OK", c.do("SET", "k", "v"))
 	})
+}
+
+// One of the servers has created the cluster. Once removed, it has no topology, as before the creation.
+func TestScenarioEachRemovedServerCanBeResetAndJoinAgain(t *testing.T) {
+	for i := range 4 {
+		t.Run(fmt.Sprint("n", i+1), func(t *testing.T) {
+			runQuiet(t, Plan{Servers: 4, Shards: 3, Factor: 3}, func(t *testing.T, w *World) {
+				removed, operator := w.servers[i], w.talk(w.servers[(i+1)%4])
+				require.Equal(t, "+OK", operator.say("CLUSTER FORGET "+removed.id()))
+				w.pass(calmTime)
+				w.forked = true
+				require.Equal(t, "+OK", w.talk(removed).say("CLUSTER RESET"))
+				require.Equal(t, "+OK", operator.do("CLUSTER", "MEET", removed.peer.Addr().String(), "7000"))
+				w.settle()
+				assert.Len(t, w.topology().Members, 4)
+			})
+		})
+	}
 }
 
 func TestScenarioAMemberAlwaysHasALog(t *testing.T) {

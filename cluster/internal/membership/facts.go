@@ -33,8 +33,9 @@ type Facts struct {
 // Unjoined reports whether the node belongs to no cluster, and looks for one.
 func (f Facts) Unjoined() bool { return f.Self.Repl == Cluster{} }
 
-// Creating reports whether the node is creating an empty cluster, whose topology does not exist yet.
-func (f Facts) Creating() bool { return f.Created && !f.TakesOver && f.Version == 0 }
+// Creating reports whether the node is creating an empty cluster, whose topology does not exist yet. A node that has
+// been removed from the cluster that it created has no topology either.
+func (f Facts) Creating() bool { return f.Created && !f.TakesOver && f.Version == 0 && !f.Forgotten }
 
 // Alone reports whether the node is an empty cluster of its own, which it may leave.
 func (f Facts) Alone() bool {
