@@ -294,7 +294,8 @@ func TestSpareMemoryServesTheWorkOfACommandButNotItsResult(t *testing.T) {
 func TestTheBoundEndsAScriptBeforeItsFirstCommand(t *testing.T) {
 	leader, follower := newScripted(1), newScripted(2)
 	leader.bound = 2
-	const text = "local--[[]]t={}repeat(rawset)(t,#t+1,('x'):rep(1e6))until#t==30;t=nil;redis.call('INCR','n')"
+	// Each command applies the bound anew, so the script must not reach its command.
+	const text = "local--[[]]t={}repeat(rawset)(t,#t+1,('x'):rep(1e6))until#t==30;return(#t>0)or(redis.call('INCR','n'))"
 	c := leader.send(t, "eval "+text+" 1 n")
 	leader.drain(follower)
 	assert.Contains(t, c.replies()[0], "too little free")
