@@ -405,18 +405,29 @@ func TestScenarioASurvivorWithoutRoomWaitsForTheOperator(t *testing.T) { // clus
 func TestScenarioALaggingNodeSetsNothingAside(t *testing.T) { // cluster:I21
 	simtest.Slow(t)
 	plan := threeReplicated
-	plan.Snapshot = 256
+	plan.Segment, plan.Snapshot, plan.LogBytes = 16<<10, 256, 128<<10
 	runQuiet(t, plan, func(t *testing.T, w *World) {
 		r, laggard := newRollback(t, w), w.servers[0]
+		others := r.others(laggard)
 		r.write(w.servers, 5)
+		w.pass(commitStored)
 		laggard.crash(false)
+		// In each round, snapshots replace the entries of all earlier terms. After the last restart, only the stored
+		// history therefore has the term of the lagging node.
 		for range 3 {
-			for _, s := range r.others(laggard) {
+			for _, s := range others {
 				s.crash(true)
 				s.start()
 			}
 			w.pass(time.Second)
-			require.True(t, r.write(r.others(laggard), 30))
+			require.True(t, r.write(others, 1))
+			first := w.leader(1).report(1).View.Last
+			lacksSnapshot := func(s *server) bool { return s.report(1).View.Floor < first }
+			for i := 0; i < 100 && slices.ContainsFunc(others, lacksSnapshot); i++ {
+				require.True(t, r.write(others, 10))
+				w.pass(100 * time.Millisecond)
+			}
+			require.False(t, slices.ContainsFunc(others, lacksSnapshot))
 		}
 		laggard.start()
 		w.settle()
