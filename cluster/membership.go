@@ -41,6 +41,15 @@ func contactOf(address string, from peer.Identity, ans *answer, err error) *memb
 	}
 }
 
+// contactsOf returns the outcomes of gather.
+func contactsOf(all []response) []membership.Contact {
+	contacts := make([]membership.Contact, len(all))
+	for i, r := range all {
+		contacts[i] = *contactOf(r.to.Peer, r.from, &r.answer, r.err)
+	}
+	return contacts
+}
+
 // heard learns from any answer: the address of a member, or that another cluster has an address of this one.
 func (a *memberActor) heard(address string, from peer.Identity, ans *answer) {
 	if from.Repl != a.m.Self().Repl {

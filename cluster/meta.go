@@ -15,11 +15,11 @@ import (
 // council is the state of the meta group, and the requests to this node's replicas.
 //
 // Sometimes the group removes the replica of a member, and adds another one: a voter becomes a learner in this way. So this
-// node keeps its topology when it loses its replica, and considers itself removed only after renewTime.
+// node keeps its topology when it loses its replica, and considers itself removed only if other members confirm that.
 type council struct {
 	meta    topology.Topology             // as this node's replica has applied it; version 0: the replica is new
 	topo    topology.Topology             // the latest that this node knows
-	since   time.Duration                 // when meta became older than topo; 0: it is not
+	since   time.Duration                 // when meta became older than topo, or the last checkRemoval; 0: it is not older
 	refused map[raft.Index]string         // reasons for which recent entries had no effect
 	settled time.Duration                 // when the members or their properties last changed
 	watched raft.Index                    // the version of the topology that Member.watch has
@@ -105,7 +105,7 @@ func (a *memberActor) install(content io.Reader, done func(error)) {
 	done(err)
 }
 
-// renewTime is the time within which a new replica of the meta group must receive the topology.
+// renewTime is the time within which a new replica of the meta group should receive the topology.
 const renewTime = time.Second
 
 // replace replaces the state of the meta group.
@@ -125,18 +125,34 @@ func (a *memberActor) replace(t *topology.Topology) {
 	}
 }
 
-// renewed accepts an older topology if the latest one has not come within renewTime, and will not come. Either this node has no
-// new replica, or the meta group has lost entries under a weak fsync policy.
+// renewed accepts an older topology if the latest one has not come within renewTime, and will not come. Either the
+// cluster has removed this node, or the meta group has lost entries under a weak fsync policy.
 func (a *memberActor) renewed() {
 	leader := &a.elsewhere[metaGroup]
 	final := a.meta.Version == 0 || a.leadsMeta() || a.now() < leader.until && leader.topo == a.meta.Version
 	if a.m.cfg.InMemory() && !a.metaLed() { // the check for a lost majority needs the members
 		return
 	}
-	if a.since != 0 && a.now()-a.since >= renewTime && final {
+	switch {
+	case a.since == 0 || a.now()-a.since < renewTime:
+	case a.meta.Version == 0 && a.topo.Member(a.self()) != nil:
+		a.since = a.now()
+		checkRemoval(a)
+	case final:
 		a.since = 0
 		a.learn(&a.meta)
 	}
+}
+
+// checkRemoval asks the other nodes whether this one is still a member, and drops the topology if it is not.
+func checkRemoval(a *memberActor) {
+	version := a.topo.Version
+	gather(a.ask, a.kept, question{Kind: askWho}, func(all []response) {
+		if a.meta.Version == 0 && a.topo.Version == version && a.facts().RemovedBy(contactsOf(all)) {
+			a.since = 0
+			a.learn(&a.meta)
+		}
+	})
 }
 
 // learn replaces the known topology, and notes whether the cluster has removed this node.

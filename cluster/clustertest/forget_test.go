@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -89,6 +90,30 @@ func TestScenarioAServerReturnsAfterItWasForgotten(t *testing.T) {
 			return strings.TrimPrefix(w.talk(forgotten).do("GET", "bar"), "-CLUSTERDOWN The cluster is down")
 		})
 	})
+}
+
+// The meta group takes the replica of a voter away to make it a learner, and the new replica takes long to arrive.
+func TestScenarioAMemberWithoutAMetaReplicaStaysAMember(t *testing.T) {
+	simtest.Slow(t)
+	for name, delay := range map[string]func(w *World, s *server){
+		"isolated": (*World).isolate,
+		"slow":     func(w *World, s *server) { w.net.clogs[wire{w.leader(0).number, s.number}] = 5 * time.Second },
+	} {
+		t.Run(name, func(t *testing.T) {
+			runQuiet(t, Plan{Servers: 5, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+				leader := w.leader(0)
+				w.talk(leader).send("CLUSTER", "DRAIN", w.others(leader)[0].id())
+				hasNone := func(s *server) bool { return s.report(0).View.Self == 0 }
+				w.Await("a replica is removed", restWithin, func() bool { return slices.ContainsFunc(w.servers, hasNone) })
+				s := w.servers[slices.IndexFunc(w.servers, hasNone)]
+				delay(w, s)
+				w.pass(4 * time.Second)
+				require.True(t, hasNone(s))
+				require.Len(t, s.member.Audit().Topology.Members, 5)
+				require.Equal(t, ":0", w.talk(s).do("PUBLISH", "bell", "ring"))
+			})
+		})
+	}
 }
 
 // The disk of a leader is replaced. Before the others consider the old node silent, the operator lowers the number of replicas,

@@ -116,12 +116,15 @@ func (m *messages) subscribeAt(s *server) {
 	})
 }
 
-// noteRemoval follows the lines in which a server logs its removal and its return. That needs no CLUSTER FORGET: a
-// member also considers itself removed while the meta group takes long to replace its replica.
+// noteRemoval follows the lines in which a server logs its removal and its return.
 func (s *server) noteRemoval(line string) {
 	switch {
 	case strings.HasPrefix(line, "the cluster has removed this node"):
 		s.removed = math.MaxInt64
+		// Disks that were set back may have dropped the server, which then applies that before its return.
+		if !s.dismissed && !s.w.forked && s.w.topology().Member(s.member.Self().Node) != nil {
+			s.w.Failf("%s considers itself removed, although it is a member", s.name)
+		}
 	case line == "this node is a member of the cluster again":
 		s.removed = s.w.Elapsed()
 	}

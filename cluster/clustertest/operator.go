@@ -92,6 +92,7 @@ func (w *World) forget(s *server) {
 		w.After(forgetPeriod, func() { w.forget(s) })
 		return
 	}
+	s.dismissed = true
 	w.order(w.anyServer(), func(reply string) {
 		switch {
 		case reply != "+OK":

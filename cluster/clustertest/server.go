@@ -57,7 +57,9 @@ type server struct {
 
 	blank   bool          // its process has started without a log
 	stalled time.Duration // the end of its last pause
-	removed time.Duration // until then it has considered itself removed from the cluster; 0: never
+
+	dismissed bool          // the operator has sent CLUSTER FORGET for it, at any time
+	removed   time.Duration // until then it has considered itself removed from the cluster; 0: never
 
 	// The state of the server at the last call of World.look.
 	applied map[int]uint64       // by shard: the latest index that the server has applied

@@ -34,6 +34,7 @@
 //     directory, which then does not start again.
 //  6. If all earlier processes of a node have ended, the next one on its directory is accepted, at any address.
 //  7. A group is lost only if the addresses of all members have answered, twice and alike.
+//  8. A node considers itself removed only if its own topology lacks it, or that of another member.
 //
 // The model tests check 1, 2 and 4 to 6, and package clustertest checks all with whole nodes.
 //

@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"slices"
 	"time"
 
 	"duva/raft"
@@ -106,4 +107,20 @@ func (f Facts) Reset(d Duties) (_ Order, refusal string) {
 		return AwaitRelease, ""
 	}
 	return Renew, ""
+}
+
+// RemovedBy reports whether some answers prove that the cluster has removed this node. Only a member that knows a
+// leader of the meta group has a recent topology. If those disagree, one of them lags, so nothing is proved yet.
+func (f Facts) RemovedBy(contacts []Contact) (removed bool) {
+	isSelf := func(m Address) bool { return m.Node == f.Self.Node }
+	for _, c := range contacts {
+		if !c.inCluster() || c.From.Repl != f.Self.Repl || !c.Led || c.Removed || len(c.Members) == 0 {
+			continue
+		}
+		if slices.ContainsFunc(c.Members, isSelf) {
+			return false
+		}
+		removed = true
+	}
+	return removed
 }
