@@ -13,7 +13,7 @@ const (
 	// Oldest is the lowest level that a supported release creates. Entries that state no level have its effects.
 	Oldest = 3
 	// Newest is the highest level that this release knows.
-	Newest = 8
+	Newest = 9
 )
 
 // FewMembers is the largest number of members that nodes can decode which do not know ManyMembers.
@@ -163,3 +163,5 @@ const (
 	// ComparedSettings change no entry's effect, so two nodes that know this level exchange them at any level.
 	ComparedSettings = 8
 )
+
+// Level 9, of release 0.7.0.
