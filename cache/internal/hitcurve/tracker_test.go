@@ -47,6 +47,20 @@ func TestNoMemoryHelpsKeysThatWereDeletedOrHaveExpired(t *testing.T) {
 	assert.Zero(t, loop(2000, Item{Bytes: 100}, func(*Tracker, Key) {}).HitRate(1e9, 1e5), "they were flushed")
 }
 
+func TestAnEvictedKeyWouldHaveHitOnlyUntilItsDeadline(t *testing.T) {
+	for deadline, hopeless := range map[int64]bool{0: false, 1001: false, 1000: true, 999: true} {
+		var tracker Tracker
+		tracker.Init(24)
+		for _, d := range []int64{5000, deadline} { // the second life of the key must not keep the first deadline
+			tracker.Stored(keyOf(1), Item{Bytes: 100, Deadline: d})
+			tracker.Evicted(keyOf(1))
+		}
+		tracker.Missed(keyOf(1), 1000)
+		tracker.Fold(Totals{Misses: 1}, 1000)
+		assert.Equal(t, hopeless, tracker.Counts().never > 0, "a read at 1000 of a key with the deadline %d", deadline)
+	}
+}
+
 func TestAFewKeysAreNoBasisForAnEstimate(t *testing.T) {
 	assert.False(t, loop(200, Item{Bytes: 100}, (*Tracker).Evicted).Enough())
 	assert.False(t, new(Counts).Enough())

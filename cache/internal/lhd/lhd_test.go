@@ -153,3 +153,21 @@ func TestTheHistoryTakesAtMostThreePercent(t *testing.T) {
 		assert.GreaterOrEqual(t, h.Bytes(), min(tt.memory/100-1, 4*tt.keys), "%+v", tt)
 	}
 }
+
+func TestASecondWorkloadReplacesWhatTheFirstHasTaught(t *testing.T) {
+	const first, second = Cell(0), Cell(ages) // the youngest keys of two classes
+	var m Model
+	var waits Waits
+	serve := func(popular Cell, updates int) {
+		for range updates {
+			m.Saw([]Cell{first, second})
+			m.Hit(slices.Repeat([]Cell{popular}, 20))
+			m.Update(&waits)
+		}
+	}
+	serve(first, 300)
+	serve(second, 10)
+	assert.Less(t, waits[first], waits[second], "a short change must not erase the counts")
+	serve(second, 90)
+	assert.Less(t, waits[second], waits[first], "recent hits count more than three times as many old ones")
+}
