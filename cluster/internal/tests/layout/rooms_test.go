@@ -271,6 +271,7 @@ var rooms = []room{
 	{dir: "cluster/internal/tests/processes", testOnly: true, why: "clusters of real processes, seen from the outside"},
 	{dir: "cluster/internal/tests/release", testOnly: true,
 		why: "the promises of the release: exported names, stored data, upgrades"},
+	{dir: "cluster/internal/tests/releasetest", testOnly: true, why: "builds earlier releases"},
 	{dir: "cluster/internal/tests/sqldrivers", testOnly: true, why: "one suite for the drivers of all SQL databases"},
 	{dir: "cluster/liveness",
 		why: "runs gossip: sockets are in netio, and what follows from a death is decided elsewhere",

@@ -38,6 +38,8 @@ var additions = []addition{
 		[]string{"FT.SEARCH %-passing @tag:{c} NOCONTENT"}},
 	{7, []string{"EVAL redis.call('SET',KEYS[1],tostring(math.exp(1.5))) 1 %:portable"},
 		[]string{"GET %:portable"}},
+	{8, []string{"EVAL redis.call('PUBLISH','news',redis.call('INCR',KEYS[1])) 1 %:published"},
+		[]string{"GET %:published"}},
 }
 
 // keptScript has a text that a log keeps and then names by its digest. It stores the time and the seed of its entry.

@@ -49,6 +49,9 @@ var floatCommands = []string{
 
 // Each replica computes a write itself, and the nodes of a cluster may have different processors.
 func TestProcessesOnAMD64AndARM64StoreTheSameBits(t *testing.T) {
+	if testing.Short() {
+		t.Skip("the build for arm64 takes minutes")
+	}
 	_, err := exec.LookPath("qemu-aarch64")
 	require.NoError(t, err, "install the package qemu-user")
 	program := filepath.Join(t.TempDir(), "duva")

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/internal/tests/releasetest"
 	"duva/cluster/node"
 	"duva/resp/proctest"
 )
@@ -25,6 +26,11 @@ var releases = []release{
 	{"0.3.0", "337bbccd", 5},
 	{"0.4.0", "f0e9dca8", 6},
 	{"0.5.0", "336aa25e", 7},
+	{"0.6.0", "b1ba9bd3", 8},
+}
+
+func TestOtherPackagesKnowTheLastRelease(t *testing.T) {
+	assert.Equal(t, releases[len(releases)-1].commit, releasetest.Last)
 }
 
 func TestTheVersionIsNotThatOfARelease(t *testing.T) {
@@ -78,11 +84,16 @@ func (m mode) flags(all []*server) []string {
 	if m.servers == 1 {
 		return m.settings
 	}
-	var addresses []string
+	return slices.Concat(m.settings, []string{"--join", addresses(all)}, shortDelay)
+}
+
+// addresses returns the value of the setting join.
+func addresses(all []*server) string {
+	var list []string
 	for _, s := range all {
-		addresses = append(addresses, s.address())
+		list = append(list, s.address())
 	}
-	return slices.Concat(m.settings, []string{"--join", strings.Join(addresses, ",")}, shortDelay)
+	return strings.Join(list, ",")
 }
 
 var shortDelay = []string{"--shutdown-delay", "100ms"}

@@ -42,8 +42,10 @@ func newServers(t *testing.T, dir string, n int) (all []*server) {
 
 func (s *server) address() string { return porttest.Address(s.port) }
 
-func (s *server) start(program string, settings ...string) {
-	cmd := exec.Command(program, "--bind", "127.0.0.1", "--port", strconv.Itoa(s.port),
+func (s *server) start(program string, settings ...string) { s.run(exec.Command(program), settings) }
+
+func (s *server) run(cmd *exec.Cmd, settings []string) {
+	cmd.Args = append(cmd.Args, "--bind", "127.0.0.1", "--port", strconv.Itoa(s.port),
 		"--http-port", strconv.Itoa(s.web), "--dir", s.dir)
 	cmd.Args, cmd.Dir = append(cmd.Args, settings...), s.dir
 	s.process = proctest.Start(s.t, cmd)

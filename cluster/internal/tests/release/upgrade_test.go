@@ -4,8 +4,6 @@ package release
 
 import (
 	"fmt"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"sync"
@@ -18,30 +16,25 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cluster"
+	"duva/cluster/internal/tests/releasetest"
 	"duva/cluster/netio/porttest"
 	"duva/resp/proctest"
 )
 
-// buildRelease builds the program of a release from the history of the repository, and returns its path.
-func buildRelease(t *testing.T, commit string) string {
-	dir := t.TempDir()
-	for _, args := range [][]string{
-		{"git", "-C", top, "archive", "-o", filepath.Join(dir, "sources.tar"), commit},
-		{"tar", "-C", dir, "-xf", filepath.Join(dir, "sources.tar")},
-		{"go", "build", "-C", dir, "-trimpath", "-o", "duva"},
-	} {
-		out, err := exec.Command(args[0], args[1:]...).CombinedOutput()
-		require.NoError(t, err, "%v: %s\nThe test needs the commit %s: after a shallow clone, run git fetch --unshallow.", args, out, commit)
+// upgraded returns the releases from which the tests upgrade: all, or with -short only the last.
+func upgraded() []release {
+	if testing.Short() {
+		return releases[len(releases)-1:]
 	}
-	return filepath.Join(dir, "duva")
+	return releases
 }
 
 // TestProcessesUpgradeNodeByNode replaces the program of one node after the other, and then raises the level of the cluster, while
 // clients write. No acknowledged write may be lost or applied twice.
 func TestProcessesUpgradeNodeByNode(t *testing.T) {
-	for _, r := range releases {
+	for _, r := range upgraded() {
 		t.Run(r.version, func(t *testing.T) {
-			old := buildRelease(t, r.commit)
+			old := releasetest.Program(t, r.commit)
 			r.inModes(t, []mode{sharded, inMemory, replicated, afterSplit}, func(t *testing.T, m mode) {
 				upgrade(t, r, old, m)
 			})

@@ -1,0 +1,46 @@
+package releasetest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Last is the commit of the last release.
+const Last = "b1ba9bd3"
+
+// Program returns the path of the program of a commit. The first call on a machine builds it from the history of the
+// repository.
+func Program(t testing.TB, commit string) string {
+	t.Helper()
+	cache, err := os.UserCacheDir()
+	require.NoError(t, err)
+	dir := filepath.Join(cache, "duva-releases", commit+"-"+runtime.GOOS+"-"+runtime.GOARCH)
+	program := filepath.Join(dir, "duva")
+	if _, err := os.Stat(program); err == nil {
+		return program
+	}
+	require.NoError(t, os.MkdirAll(dir, 0o755))
+	sources, err := os.MkdirTemp(dir, "sources")
+	require.NoError(t, err)
+	defer os.RemoveAll(sources)
+	run := func(args ...string) string {
+		out, err := exec.Command(args[0], args[1:]...).CombinedOutput()
+		require.NoError(t, err, "%v: %s\nThe test needs the commit %s: after a shallow clone, run git fetch --unshallow.",
+			args, out, commit)
+		return strings.TrimSpace(string(out))
+	}
+	archive := filepath.Join(sources, "sources.tar")
+	run("git", "-C", run("git", "rev-parse", "--show-toplevel"), "archive", "-o", archive, commit)
+	run("tar", "-C", sources, "-xf", archive)
+	// Later runs must not inherit the race detector from the GOFLAGS of this one.
+	run("go", "build", "-C", sources, "-trimpath", "-race=false", "-buildvcs=false", "-o", "duva")
+	// Tests of several packages may build it at the same time, and none may see half a file.
+	require.NoError(t, os.Rename(filepath.Join(sources, "duva"), program))
+	return program
+}
