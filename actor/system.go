@@ -159,6 +159,8 @@ func (s *System) Stop() {
 	if s.mode.Swap(modeStopped) != modeStopped {
 		close(s.done)
 		s.workers.stop()
+		s.makeYielder.Do(func() { s.yielder = new(yielder) }) // so that a late Yield opens no descriptor
+		s.yielder.close()
 	}
 }
 

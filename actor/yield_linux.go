@@ -16,8 +16,9 @@ import (
 // Each write is a new edge, so nobody has to read. The call is raw: an ordinary system call wakes the runtime's monitor thread, which then polls
 // every 20 us for a while.
 type yielder struct {
-	mu  sync.Mutex // one goroutine at a time; the others yield while they wait for the lock
-	raw syscall.RawConn
+	mu   sync.Mutex // one goroutine at a time; the others yield while they wait for the lock
+	file *os.File
+	raw  syscall.RawConn
 
 	ring func(fd uintptr) bool // ringOnce, stored so that yield allocates nothing
 	rung bool
@@ -28,7 +29,8 @@ func newYielder() *yielder {
 	y.ring = y.ringOnce
 	fd, _, errno := syscall.RawSyscall(syscall.SYS_EVENTFD2, 0, syscall.O_NONBLOCK|syscall.O_CLOEXEC, 0)
 	if errno == 0 {
-		y.raw, _ = os.NewFile(fd, "yield").SyscallConn()
+		y.file = os.NewFile(fd, "yield")
+		y.raw, _ = y.file.SyscallConn()
 	}
 	return y
 }
@@ -42,6 +44,13 @@ func (y *yielder) yield() {
 	defer y.mu.Unlock()
 	y.rung = false
 	_ = y.raw.Read(y.ring)
+}
+
+// close releases the eventfd. Later calls of yield return at once.
+func (y *yielder) close() {
+	if y.file != nil {
+		_ = y.file.Close()
+	}
 }
 
 // ringOnce is the callback of yield. The poller calls it again when it has seen the write.

@@ -9,3 +9,5 @@ type yielder struct{}
 func newYielder() *yielder { return &yielder{} }
 
 func (*yielder) yield() { runtime.Gosched() }
+
+func (*yielder) close() {}
