@@ -129,27 +129,20 @@ func (p *Peers) Abandon(address string) {
 func (p *Peers) forward(running context.Context, address string, proto int8, command []byte, id *atomic.Int64) (answer []byte, sent bool, err error) {
 	ctx, cancel := context.WithTimeout(running, forwardTimeOf(command))
 	defer cancel()
-	r := p.takeRelay(address, proto)
-	if r == nil {
-		if r, err = p.openRelay(ctx, address, proto); err != nil {
-			return nil, false, err
-		}
-	}
+	l := line{peers: p, address: address}
+	defer l.release()
 	if id != nil {
-		if err = r.identify(ctx, id); err != nil {
-			_ = r.conn.Close()
+		if answer, _, err = l.exchange(ctx, proto, resp.AppendCommandString(nil, "CLIENT", "ID"), 1); err != nil {
 			return nil, false, err
 		}
+		v, _, err := resp.Decode(answer)
+		if err != nil {
+			return nil, false, err
+		}
+		id.Store(v.Int)
 		ctx = running
 	}
-	stop := outbound.Interrupt(ctx, r.conn)
-	answer, err = r.exchange(command, 1)
-	if err != nil || !stop() {
-		_ = r.conn.Close()
-		return answer, true, err
-	}
-	p.keepRelay(r)
-	return answer, true, nil
+	return l.exchange(ctx, proto, command, 1)
 }
 
 // unblock ends the wait of the client with an id at another node. The command may not have arrived there yet, so unblock tries
@@ -213,21 +206,6 @@ func (r *relay) speak(proto int8) error {
 	return err
 }
 
-// identify asks the other node for the number of its client.
-func (r *relay) identify(ctx context.Context, id *atomic.Int64) error {
-	stop := outbound.Interrupt(ctx, r.conn)
-	answer, err := r.exchange(resp.AppendCommandString(nil, "CLIENT", "ID"), 1)
-	if err != nil {
-		return err
-	}
-	v, _, err := resp.Decode(answer)
-	id.Store(v.Int)
-	if !stop() {
-		return ctx.Err()
-	}
-	return err
-}
-
 // line implements peer.Line.
 type line struct {
 	peers   *Peers
@@ -265,6 +243,12 @@ func (l *line) Forward(proto int8, commands []byte, n int, reply func(answer []b
 func (l *line) forward(proto int8, commands []byte, n int) (answer []byte, sent bool, err error) {
 	ctx, cancel := context.WithTimeout(l.peers.patienceWith(l.address), forwardTimeOf(commands))
 	defer cancel()
+	l.watches = n == 1
+	return l.exchange(ctx, proto, commands, n)
+}
+
+// exchange is forward until ctx ends.
+func (l *line) exchange(ctx context.Context, proto int8, commands []byte, n int) (answer []byte, sent bool, err error) {
 	if err := l.connect(ctx, proto); err != nil {
 		return nil, false, err
 	}
@@ -276,7 +260,6 @@ func (l *line) forward(proto int8, commands []byte, n int) (answer []byte, sent 
 	if err != nil || !stop() {
 		l.drop()
 	}
-	l.watches = n == 1
 	return answer, sent, err
 }
 
@@ -304,6 +287,14 @@ func (l *line) drop() {
 	l.relay, l.ended = nil, true
 }
 
+// release ends the line, and keeps its relay for other clients.
+func (l *line) release() {
+	if l.relay != nil {
+		l.peers.keepRelay(l.relay)
+	}
+	l.relay, l.ended = nil, true
+}
+
 // Close implements peer.Line. The connection may then serve other clients.
 func (l *line) Close() {
 	if l.mu.TryLock() {
@@ -323,10 +314,7 @@ func (l *line) Close() {
 		if l.relay != nil && l.watches {
 			_, _, _ = l.forward(l.relay.proto, resp.AppendCommandString(nil, "UNWATCH"), 1)
 		}
-		if l.relay != nil {
-			l.peers.keepRelay(l.relay)
-		}
-		l.relay, l.ended = nil, true
+		l.release()
 	}
 	if l.peers.running.Err() != nil {
 		end()
