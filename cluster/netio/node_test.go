@@ -22,6 +22,7 @@ import (
 	"duva/actor"
 	"duva/cluster/internal/migrate"
 	"duva/cluster/internal/outbound"
+	"duva/cluster/internal/tests/testnode"
 	"duva/cluster/node"
 	"duva/config"
 	"duva/resp"
@@ -78,36 +79,21 @@ var wallClock func() time.Time
 
 func startNodeWith(t testing.TB, network string, log *slog.Logger, settings ...string) *testNode {
 	t.Helper()
-	cfg, err := config.Load(append([]string{"--port", "0"}, settings...), nil, nil)
-	require.NoError(t, err)
+	cfg := testnode.Config(t, settings...)
 	n := &testNode{t: t, shutdown: make(chan struct{}, 1)}
-	sys := actor.New(actor.Options{Logger: log, Clock: wallClock, OnPanic: func(actor string, value any, stack []byte) {
-		t.Errorf("actor %s panicked: %v\n%s", actor, value, stack)
-	}})
 	listeners := listen(t, network, cfg, log)
 	n.addr = listeners.Addrs()[0]
 	n.network = network
 	origins, err := OpenOrigins(cfg.Origins)
 	require.NoError(t, err)
-	n.node = node.New(sys, cfg, node.Ports{Logger: log, Origins: origins, Shutdown: func() { n.shutdown <- struct{}{} }})
+	ports := node.Ports{Logger: log, Origins: origins, Shutdown: func() { n.shutdown <- struct{}{} }}
+	n.node = testnode.Start(t, cfg, ports, wallClock)
 	n.server = NewServer(n.node, listeners, log)
 	if network == "loop" {
 		n.server.fullLoad = 0 // busy loops pass clients on
 	}
-	n.turns = actor.Spawn(sys, "test", 1024, turns{})
-	served := make(chan struct{})
-	go func() {
-		n.server.Serve()
-		close(served)
-	}()
-	t.Cleanup(func() {
-		n.server.Shutdown(0)
-		<-served
-		sys.Stop()
-		for _, o := range origins {
-			o.Close()
-		}
-	})
+	n.turns = actor.Spawn(n.node.System(), "test", 1024, turns{})
+	testnode.Serve(t, n.server)
 	return n
 }
 

@@ -18,9 +18,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/actor"
+	"duva/cluster/internal/tests/testnode"
 	"duva/cluster/node"
-	"duva/config"
 	"duva/raft"
 )
 
@@ -38,12 +37,7 @@ type testNode struct {
 }
 
 func startNode(t *testing.T, settings ...string) *testNode {
-	cfg, err := config.Load(settings, nil, nil)
-	require.NoError(t, err)
-	silent := slog.New(slog.DiscardHandler)
-	sys := actor.New(actor.Options{Logger: silent})
-	t.Cleanup(sys.Stop)
-	n := &testNode{t: t, node: node.New(sys, cfg, node.Ports{Logger: silent})}
+	n := &testNode{t: t, node: testnode.Start(t, testnode.Config(t, settings...), node.Ports{}, nil)}
 	n.handler = New(n.node, n, nil, slog.New(slog.NewTextHandler(&n.log, nil)))
 	n.control = trustedClient(n.node)
 	t.Cleanup(n.control.close)

@@ -11,14 +11,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"duva/actor"
 	"duva/cluster/internal/tests/certtest"
+	"duva/cluster/internal/tests/testnode"
 	"duva/cluster/netio"
 	"duva/cluster/netio/porttest"
 	"duva/cluster/node"
@@ -57,26 +56,17 @@ func startNode(t testing.TB, network string, settings ...string) *testNode {
 	dir := must(os.MkdirTemp("", "duva")) // t.TempDir is too long for the name of a socket
 	file := must(os.Create(filepath.Join(dir, "log")))
 	n, log := &testNode{t: t, network: network, logFile: file.Name()}, slog.New(slog.NewTextHandler(file, nil))
-	cfg := must(config.Load(append([]string{"--port", "0"}, settings...), nil, nil))
-	listener := listen(t, network, dir, *cfg, log)
-	origins := must(netio.OpenOrigins(cfg.Origins))
-	sys := actor.New(actor.Options{Logger: log, Clock: wallClock})
-	n.addr, n.node = listener.Addr(), node.New(sys, cfg, node.Ports{Logger: log, Origins: origins})
-	server := netio.NewServer(n.node, netio.Listeners{listener}, log)
-	var serving sync.WaitGroup
-	serving.Go(server.Serve)
 	t.Cleanup(func() {
-		server.Shutdown(0)
-		serving.Wait()
-		sys.Stop()
-		for _, o := range origins {
-			o.Close()
-		}
 		if t.Failed() {
 			t.Logf("the node's log:\n%.20000s", n.logged())
 		}
 		_, _ = file.Close(), os.RemoveAll(dir)
 	})
+	cfg := testnode.Config(t, settings...)
+	listener := listen(t, network, dir, *cfg, log)
+	ports := node.Ports{Logger: log, Origins: must(netio.OpenOrigins(cfg.Origins))}
+	n.addr, n.node = listener.Addr(), testnode.Start(t, cfg, ports, wallClock)
+	testnode.Serve(t, netio.NewServer(n.node, netio.Listeners{listener}, log))
 	return n
 }
 
