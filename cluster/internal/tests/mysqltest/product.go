@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/resp/proctest"
 )
 
@@ -33,6 +34,9 @@ func (p Product) program(t testing.TB) string {
 	}
 	if p == MariaDB {
 		return path
+	}
+	if test, ok := t.(*testing.T); ok {
+		simtest.Slow(test) // a short run needs only MariaDB
 	}
 	path, err = exec.LookPath(os.Getenv("MYSQLD"))
 	if err != nil {

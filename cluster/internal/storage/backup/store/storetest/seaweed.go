@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/netio/porttest"
 	"duva/config"
 	"duva/resp/proctest"
@@ -18,6 +19,9 @@ import (
 // StartSeaweed starts the SeaweedFS that the variable WEED names, with Bucket. It accepts only signed requests, listens
 // only on the loopback address, and sends no telemetry.
 func StartSeaweed(t testing.TB) config.S3 {
+	if test, ok := t.(*testing.T); ok {
+		simtest.Slow(test)
+	}
 	program := os.Getenv("WEED")
 	require.NotEmpty(t, program, "set WEED to the path of the program weed of SeaweedFS")
 	dir, ports := t.TempDir(), porttest.Free(t, 4) // each service also takes the port 10,000 above its own
