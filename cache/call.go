@@ -56,6 +56,7 @@ type Call struct {
 
 	missed    bool // the call has read a key that does not exist
 	collected bool // see runCollected
+	inTxn     bool // it is in a transaction of a server without a log
 
 	Bound Mebibytes // the most that it may add to the keys, by its log entry; 0: any amount. See Amplifies
 	Spare Mebibytes // that its working memory and the values of a script may take beyond Bound; 16 if it is less
@@ -189,6 +190,7 @@ func (s *Space) runBatch(b *Batch) {
 			if c.Reply == nil {
 				c.Reply = &b.Reply
 			}
+			c.inTxn = b.Whole && !b.Known
 			switch {
 			case !origins || b.Known:
 				if origins {
@@ -256,7 +258,7 @@ func (s *Space) run(c *Call) {
 	fault := ""
 	if verdict > Accepted {
 		fault = verdict.Fault(c)
-	} else if c.Tally != nil && !c.Tally.begin(c) {
+	} else if c.Tally != nil && !c.Tally.begin(s, c) {
 		fault = errStopped
 	} else if c.Cmd.Flags&DenyOOM != 0 && s.stores[0].ceilings.long.Load() && s.overfills(c) {
 		fault = s.stores[0].ceilings.elementsFault()

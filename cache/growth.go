@@ -72,8 +72,12 @@ func (s *Space) Adds(c *Call) (bytes int64, to *Key) {
 		sources, to = c.Keys[:1], &c.Keys[1]
 	}
 	for i := range sources {
-		if it, ok := s.find(c, &sources[i]); ok {
+		switch it, ok := s.find(c, &sources[i]); {
+		case !ok:
+		case c.Below(netLevel):
 			bytes = max(bytes, it.roughly())
+		default: // the copy needs none of the room that is unused in the blocks of its source
+			bytes = max(bytes, min(it.roughly(), s.sampledWeight(c.DB, &sources[i], c.Now, deleteSamples)))
 		}
 	}
 	return bytes, to

@@ -14,7 +14,8 @@ import (
 //	a script       has a Gain, which counts its keys, its commands and its values in Lua
 //	the entry      has a Tally of what its commands and scripts have added so far
 //
-// Memory that is free again after the entry may exceed the bound: see Call.Spare.
+// Memory that is free again after the entry may exceed the bound: see Call.Spare. Memory that a script or a transaction
+// frees returns to it: see growth_net.go.
 //
 // Only the content of keys counts, and never their layout in memory, so all replicas refuse the same commands. A change
 // of any number here needs a new level.
@@ -96,6 +97,12 @@ func (c *Call) takes(working, kept int) bool {
 	u := c.claim()
 	u.working, u.kept = u.working+int64(working), u.kept+int64(kept)
 	return u.fits()
+}
+
+// affords returns how often a bounded call could take some memory.
+func (c *Call) affords(working, kept int) int64 {
+	u := c.claim()
+	return max(min((u.room-u.kept)/int64(kept), (u.total-u.kept-u.working)/int64(working+kept)), 0)
 }
 
 // fits reports whether no call of takes has failed.
@@ -180,6 +187,8 @@ type Tally struct {
 
 	claim    claim      // of the command that runs, unless it is a job
 	built    *builtKeys // may be nil
+	deleted  int64      // by the present transaction, and not freed yet
+	spent    bool       // the scripts have added a good part of the bound
 	stopped  bool       // the present transaction has exceeded the bound
 	overlong bool       // the last reply to a script has exceeded its resp.Bounds
 }
@@ -197,8 +206,8 @@ type builtKeys struct{ bytes map[gainKey]int64 }
 
 const builtFrom = 256
 
-// Exceeded reports whether the bound has ended one of the scripts.
-func (t *Tally) Exceeded() bool { return t.exceeded }
+// Exceeded reports whether further scripts need a new bound: this one has ended a script, or much of it is used up.
+func (t *Tally) Exceeded() bool { return t.exceeded || t.spent }
 
 const errStopped = "OOM command not allowed: an earlier command of the transaction has needed more than the free " +
 	"memory, so the later writes have not run"
@@ -209,19 +218,27 @@ func (t *Tally) limits(c *Call) claim {
 	if c.Bound == 0 || c.Cmd.Handler != nil || !c.Amplifies() {
 		return claim{}
 	}
-	left := c.Bound.Bytes() - t.added
+	bound, spare := c.budget()
+	left := bound.Bytes() - t.added
 	room := max(left, min(left+gainLeast, gainSmall), 0) + c.brings()
-	return claim{room: room, total: room + spareOf(c.Spare)}
+	u := claim{room: room, total: room + spareOf(spare)}
+	if k := c.replaces(); k != nil && !c.Below(netLevel) { // the old value is free as soon as the new one is complete
+		u.room += t.in(c.Target(), k)
+	}
+	return u
 }
 
 // begin precedes a command, and each of its slices. It reports whether the command may run. The writes of a transaction
 // end at a refused one, because they may delete the sources of its result.
-func (t *Tally) begin(c *Call) bool {
+func (t *Tally) begin(s *Space, c *Call) bool {
 	if c.Marks&Scripted != 0 { // its Gain has set the limits
 		return true
 	}
 	if t.stopped = t.stopped && c.Marks&Joined != 0; t.stopped {
 		return false
+	}
+	if !c.Below(netLevel) {
+		t.beginNet(s, c)
 	}
 	t.claim = t.limits(c)
 	if j := c.Job; j != nil && j.prepares { // only now is it known what the earlier commands have left
@@ -249,23 +266,23 @@ func (t *Tally) end(s *Space, c *Call) {
 	case u.kept > 0 && u.total != 0:
 		garbage += t.keep(c, max(u.kept-c.brings(), 0))
 	case t.built != nil && !(c.Cmd.Has(Transfers) && s.Exists(c.DB, &c.Keys[0], c.Now)):
-		garbage += t.follow(c)
+		if freed := t.follow(c); c.Below(netLevel) {
+			garbage += freed
+		} else {
+			t.deleted += freed
+		}
 	}
 	s.freeGarbage(c, garbage)
 }
 
 // keep counts the bytes that a command has added. It returns those of an earlier result that it has replaced.
 func (t *Tally) keep(c *Call, bytes int64) (replaced int64) {
-	last := len(c.Keys) - 1
-	switch {
-	case last == 0:
+	switch k := c.replaces(); {
+	case len(c.Keys) == 1:
 		t.put(c.DB, &c.Keys[0], t.take(c.DB, &c.Keys[0])+bytes)
-	case c.Cmd.Flags&(DenyOOM|Module) == DenyOOM: // it has built a new value, like COPY
-		if c.Alters(0) {
-			last = 0
-		}
-		replaced = t.take(c.Target(), &c.Keys[last])
-		t.put(c.Target(), &c.Keys[last], bytes)
+	case k != nil:
+		replaced = t.take(c.Target(), k)
+		t.put(c.Target(), k, bytes)
 	default:
 		t.added += bytes
 	}
@@ -322,6 +339,9 @@ func (t *Tally) put(db int, k *Key, bytes int64) {
 // Foresee counts a write that has not run yet, by the estimate of Space.Adds, and returns the sum so far. So a proposer
 // can refuse a whole transaction that would exceed its bound halfway. The Tally must not be that of an entry.
 func (t *Tally) Foresee(s *Space, c *Call) (added int64) {
+	if !c.Below(netLevel) {
+		t.noteOld(s, c)
+	}
 	if !c.Amplifies() || c.Cmd.Handler != nil {
 		if t.built != nil {
 			t.follow(c)
@@ -333,10 +353,15 @@ func (t *Tally) Foresee(s *Space, c *Call) (added int64) {
 	}
 	if bytes, to := s.Adds(c); to != nil {
 		for i := range c.Keys { // Adds sees the present values, and not those that earlier writes will leave
-			bytes = max(bytes, t.in(c.DB, &c.Keys[i]))
+			if k := &c.Keys[i]; k != c.replaces() {
+				bytes = max(bytes, t.in(c.DB, k))
+			}
 		}
+		_, spare := c.budget()
+		peak := t.added + bytes - spareOf(spare) // the old value and the new one exist side by side
 		t.take(c.Target(), to)
 		t.put(c.Target(), to, bytes)
+		return max(t.added, peak)
 	}
 	return t.added
 }
@@ -348,353 +373,4 @@ func (s *Space) freeGarbage(c *Call, bytes int64) {
 	if bytes >= sliceBytes {
 		s.eachStore(c, func(st *store) { st.freeContainers(int(bytes / sliceBytes)) })
 	}
-}
-
-// Gain counts the bytes that a script adds to the keys, less those that it removes. Like Work it follows
-// from the content of keys alone, so all replicas end a script at the same command. A change needs a new level.
-//
-// Most scripts are too short to get near their bound, so Gain begins to count only when their work and that of their
-// Tally allow for a gainSlack-th of it. It then measures each key before and after a write. That would take too long
-// for a large container, so there it adds the length of the command, and measures again when the sum exceeds the bound.
-//
-// From budgetLevel on, the keys share the bound with the claim of the running command and with the values in Lua. The
-// bound 1 then means that no memory is left. The writes of an ended script remain, so the retries of an endless one
-// would fill any reserve. Therefore each script may then write only about as much as its arguments have.
-type Gain struct {
-	Spend func(Work)       // see Space.DoScripted
-	Spent func() int64     // returns the Work of the script so far
-	Bound func() Mebibytes // returns that of the script; 0: it has none
-	Spare Mebibytes        // of the script that begins: see Call.Spare
-
-	// Held returns the bytes of the script's values, with garbage up to a tolerance. It may be nil.
-	Held func(tolerance int64) int64
-
-	gainOfScript
-}
-
-// gainOfScript is the part of a Gain that each script begins anew.
-type gainOfScript struct {
-	script *Call
-	bound  Mebibytes
-	own    Tally
-	others sums // of the scripts before it
-
-	counts  bool
-	room    int64             // that it may fill, if it counts or shares
-	large   map[gainKey]int64 // the containers that it has written, with their part of added; its steps limit them
-	written []writtenKey      // by the present command
-	guessed int64             // the part of added for large containers since they were measured
-
-	shares bool  // the script has a bound, and budgetLevel
-	short  bool  // no memory is left, so all that it writes counts, even if it replaces as much
-	spare  int64 // that its values and the working memory of its commands may take beyond room
-	reply  int64 // the buffers for the last reply
-}
-
-type gainKey struct {
-	db   int
-	name string
-}
-
-type writtenKey struct {
-	db   int
-	key  *Key
-	size int64
-}
-
-const (
-	gainSlack      = 32
-	gainFrom       = 2 << 20  // bytes that a script can add before Gain counts
-	gainSmall      = 64 << 10 // likewise with one command, or after its Tally has been exceeded
-	gainLeast      = 1 << 20  // the room of a script if others have used up the bound, but none has exceeded it
-	gainShared     = 16 << 20 // the most that gainFrom, or gainLeast, grants to all scripts of a Tally
-	gainShort      = 4 << 10  // the room of a script without memory, beside twice its arguments
-	gainHuge       = 64 << 20 // see ahead
-	gainElements   = 16       // of the largest container that is measured at each write
-	gainPerElement = 16       // bytes beside its text
-	gainPerKey     = 48       // likewise
-)
-
-// Begin prepares the Gain for the call of a script.
-func (g *Gain) Begin(script *Call) {
-	if g.script = script; script.Tally != nil {
-		g.others = script.Tally.sums
-	}
-	if g.bound = g.Bound(); g.bound == 0 || script.Below(budgetLevel) {
-		return
-	}
-	arguments := g.arguments()
-	g.shares, g.short = true, g.bound == 1 || g.others.added > g.bound.Bytes()+gainShared
-	if g.room, g.spare = g.left()+arguments, spareOf(g.Spare)+arguments; g.short {
-		g.room = gainShort + 2*arguments
-	}
-}
-
-// arguments returns the bytes of KEYS and ARGV.
-func (g *Gain) arguments() (bytes int64) {
-	for _, arg := range g.script.Args[3:] {
-		bytes += int64(len(arg))
-	}
-	return bytes
-}
-
-// left returns what the scripts and commands before this script have left to it.
-func (g *Gain) left() int64 {
-	bound := g.bound.Bytes()
-	if g.others.exceeded || g.others.added > bound+gainShared {
-		return max(bound-g.others.added, gainSmall)
-	}
-	return max(bound-g.others.added, gainLeast)
-}
-
-// Room returns the bytes that the values of the script may take now; 0: any amount.
-func (g *Gain) Room() int64 {
-	switch {
-	case !g.shares:
-		return 0
-	case g.own.overlong:
-		return 1
-	}
-	return max(max(g.room-max(g.own.added, 0), 0)+g.spare-g.reply, 1)
-}
-
-// End adds the script to its Tally, and forgets it.
-func (g *Gain) End(s *Space) {
-	if t := g.script.Tally; t != nil {
-		if !g.own.exceeded && g.own.added > g.room/gainSlack { // the estimates leave out what it has removed
-			g.measureLarge(s, g.script.Now)
-		}
-		t.added += g.own.added
-		t.uncounted += g.own.uncounted
-		t.exceeded = t.exceeded || g.own.exceeded
-		t.built = nil // the script may have moved or deleted these keys
-	}
-	g.gainOfScript = gainOfScript{}
-}
-
-// Do is Space.DoScripted for a script with a bound. It returns false if the script has to end. The call has then run
-// completely or not at all.
-func (g *Gain) Do(s *Space, c *Call, cost Cost) bool {
-	if c.Cmd.Flags&Write == 0 {
-		return g.run(s, c, cost, 0)
-	}
-	builds := cost.after != nil || cost.before != nil && len(c.Keys) > 1 || c.Cmd.Has(Transfers)
-	if cost.before != nil {
-		cost.before(meter{s, c, g.Spend})
-		cost.before = nil
-	}
-	if c.Cmd.StoreAt != 0 {
-		c.Bound = g.bound
-	}
-	ahead := g.ahead(s, c)
-	if !g.counts && (g.short || !g.begins(ahead)) {
-		fits := g.run(s, c, cost, 0)
-		if fits {
-			g.own.added += g.own.claim.kept
-		}
-		return fits
-	}
-	switch {
-	case c.Cmd.Has(KeepsSource) && !g.shares:
-		ahead = s.weight(c.DB, &c.Keys[0], c.Now)
-	case c.Cmd.Has(Swaps):
-		g.measureLarge(s, c.Now)
-		clear(g.large)
-	}
-	if !g.allows(s, c.Now, ahead) {
-		return false
-	}
-	added, replaced := g.own.added, g.before(s, c)
-	if !g.run(s, c, cost, replaced+g.guessed) {
-		return false
-	}
-	g.after(s, c, builds)
-	if c.Cmd.Has(claims) && c.Cmd.Group == "hash" { // weight leaves out the room for deadlines
-		g.own.added += g.own.claim.kept
-	}
-	s.freeGarbage(c, g.own.claim.working+g.own.claim.kept+max(added-g.own.added, 0))
-	if g.shares && g.guessed > max(g.room/8, spareBytes/4) { // or else the values in Lua would get too little
-		g.measureLarge(s, c.Now)
-	}
-	return g.allows(s, c.Now, 0)
-}
-
-// run is Space.DoScripted with a claim, and reports whether that fits. The arguments of a command that needs memory
-// count as kept. The command may keep some bytes beyond the room, because they replace as many.
-func (g *Gain) run(s *Space, c *Call, cost Cost, beyond int64) bool {
-	if !g.shares {
-		s.DoScripted(c, cost, g.Spend)
-		return true
-	}
-	u, room, brings := &g.own.claim, max(g.room-g.own.added, 0), int64(0)
-	if c.Cmd.Flags&DenyOOM != 0 {
-		if brings = c.brings(); brings > room && (g.short || !g.copies(brings-room)) {
-			g.own.exceeded = true
-			return false
-		}
-	}
-	amplifies := c.Amplifies()
-	if !amplifies && (c.Cmd.Has(Brief) || c.Cmd.Has(GetsStrings) && len(c.Keys) == 1) { // it needs no limits
-		s.DoScripted(c, cost, g.Spend)
-		u.working, u.kept, g.reply = 0, brings, int64(c.Reply.Len())
-		return true
-	}
-	*u = claim{room: room + beyond, total: room + g.spare}
-	if amplifies && g.Held != nil {
-		u.total = max(u.total-g.Held(u.total/4), 1)
-	}
-	c.Bound, c.Spare, c.Tally = g.bound, g.Spare, &g.own
-	s.DoScripted(c, cost, g.Spend)
-	if !u.fits() {
-		s.freeGarbage(c, u.kept)
-		g.own.exceeded = true
-		return false
-	}
-	u.kept = max(u.kept, brings)
-	if g.reply = int64(c.Reply.Len()); !c.Cmd.Has(GetsStrings) { // the script joins its parts, which may be copies
-		g.reply *= 2
-	}
-	return true
-}
-
-// copies reports whether a command may store some bytes beyond the room. Unless they are few, they must fit beside the
-// values in Lua, of which they are a copy.
-func (g *Gain) copies(bytes int64) bool {
-	if bytes <= spareBytes || bytes <= spareBytes+g.arguments() {
-		return true
-	}
-	return g.Held != nil && bytes <= g.spare-g.Held(g.spare/4)
-}
-
-// ahead returns the room that a call needs for a string or a Bloom filter. APPEND may move its string, and the earlier
-// places, which add up to four times its length, are too small for it. For a huge string that matters in any script.
-func (g *Gain) ahead(s *Space, c *Call) int64 {
-	if appends := c.Cmd.Has(patchesString) && c.Cmd.Reach == 0; !appends {
-		return s.padding(c)
-	}
-	switch length := int64(meter{space: s, call: c}.length(&c.Keys[0])); {
-	case !g.counts && length <= gainHuge:
-		return 0
-	case g.own.added+int64(len(c.Args[2])) <= gainSmall: // so little moves a huge string only once
-		return length
-	default:
-		return 4 * length
-	}
-}
-
-// begins reports whether the Gain has to count from now on. The next command will pad some bytes.
-func (g *Gain) begins(ahead int64) bool {
-	from := int64(gainFrom)
-	if g.others.exceeded || g.others.uncounted > gainShared {
-		from = gainSmall
-	}
-	large := ahead > gainSmall || g.shares && g.own.added > g.room/4
-	if g.own.uncounted = g.Spent() * bytesPerWork; g.own.uncounted <= from && !large {
-		return false
-	}
-	if g.bound == 0 || g.others.uncounted+g.own.uncounted <= g.left()/gainSlack && !large {
-		return false
-	}
-	g.counts, g.room = true, g.left()+g.arguments() // any command may store its arguments
-	return true
-}
-
-// allows reports whether the script may go on to add some bytes.
-func (g *Gain) allows(s *Space, now Millis, ahead int64) bool {
-	if g.own.added+ahead <= g.room+g.room/gainSlack { // so a script near its bound is not measured at each command
-		return true
-	}
-	g.measureLarge(s, now)
-	g.own.exceeded = g.own.added+ahead > g.room
-	return !g.own.exceeded
-}
-
-// measureLarge replaces the estimates for large containers by their sizes.
-func (g *Gain) measureLarge(s *Space, now Millis) {
-	for id, estimate := range g.large {
-		k := s.Layout().Key([]byte(id.name))
-		g.large[id] = s.weight(id.db, &k, now)
-		g.own.added += g.large[id] - estimate
-	}
-	g.guessed = 0
-}
-
-// before notes the keys that a call may change, with their sizes. It returns the sum of these.
-func (g *Gain) before(s *Space, c *Call) (sum int64) {
-	g.written = g.written[:0]
-	var seen map[gainKey]bool
-	note := func(db int, k *Key) {
-		if db < 0 || db >= s.Layout().Databases || seen[gainKey{db, string(k.Bytes)}] {
-			return
-		}
-		if seen != nil {
-			seen[gainKey{db, string(k.Bytes)}] = true
-		}
-		size, known := g.large[gainKey{db, string(k.Bytes)}]
-		if !known {
-			size = s.weight(db, k, c.Now)
-		}
-		g.written, sum = append(g.written, writtenKey{db, k, size}), sum+size
-	}
-	if len(c.Keys) > 1 {
-		seen = map[gainKey]bool{}
-	}
-	if c.Cmd.DatabaseAt != 0 { // the key leaves the selected database
-		note(c.DB, &c.Keys[0])
-	}
-	for i := range c.Keys {
-		if len(c.Keys) == 1 || c.Alters(i) {
-			note(c.Target(), &c.Keys[i])
-		}
-	}
-	return sum
-}
-
-// after counts the changes of these keys. builds reports whether the call may have replaced them by other values.
-func (g *Gain) after(s *Space, c *Call, builds bool) {
-	brought := int64(c.Reply.Len()) // it has the element that LMOVE has added
-	for _, arg := range c.Args[1:] {
-		brought += gainPerElement + int64(len(arg))
-	}
-	for _, w := range g.written {
-		it, exists := s.findAt(w.db, w.key, c.Now)
-		large := exists && it.slowToWeigh()
-		size := w.size + brought
-		if !large || builds {
-			size = s.weight(w.db, w.key, c.Now)
-		} else {
-			g.guessed += brought
-		}
-		g.own.added += size - w.size
-		if !large {
-			delete(g.large, gainKey{w.db, string(w.key.Bytes)})
-			continue
-		}
-		if g.large == nil {
-			g.large = map[gainKey]int64{}
-		}
-		g.large[gainKey{w.db, string(w.key.Bytes)}] = size
-		if builds && c.Cmd.Flags&DenyOOM == 0 { // a renamed value has been read only for this
-			g.Spend(Work(min(size/gainPerElement, renameWork)))
-		}
-	}
-}
-
-// slowToWeigh reports whether it may take long to measure a value.
-func (it item) slowToWeigh() bool {
-	if !it.hasElements() {
-		return false
-	}
-	v := it.container()
-	return it.kind() == KindStream || v.Len() > gainElements
-}
-
-// weight returns the size of a key for a Gain, or 0 if it does not exist.
-func (s *Space) weight(db int, k *Key, now Millis) int64 {
-	it, exists := s.findAt(db, k, now)
-	if !exists {
-		return 0
-	}
-	x := it.extent()
-	return int64(gainPerKey + len(k.Bytes) + x.bytes + x.elements*gainPerElement)
 }

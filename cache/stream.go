@@ -19,7 +19,7 @@ const ErrOtherEntry = streams.ErrOtherEntry
 func streamRun(run func(*streams.Call)) func(*Space, *Call) {
 	return func(s *Space, c *Call) {
 		m, from := s.streamCall(s.storeOf(c), c, c.Now), c.Reply.Mark()
-		m.call.Bounded = c.bounded()
+		m.call.Bounded, m.call.Rations = c.bounded(), !c.Below(netLevel)
 		run(&m.call)
 		m.end()
 		c.settleClaim(from)
@@ -53,6 +53,16 @@ func (s *Space) streamCall(st *store, c *Call, now Millis) *streamCall {
 func (m *streamCall) end() { m.c, m.call.Args, m.call.Reply = nil, nil, nil }
 
 func (m *streamCall) Takes(working, kept int) bool { return m.c.takes(working, kept) }
+
+func (m *streamCall) Affords(working, kept int) int64 { return m.c.affords(working, kept) }
+
+func (m *streamCall) Reuse(key int) {
+	st := m.s.store(&m.c.Keys[key])
+	st.slabs.FreeReleased()
+	for _, a := range st.containers.annexes.changed {
+		a.st.slabs.FreeReleased()
+	}
+}
 
 func (m *streamCall) Key(key int) []byte { return m.c.Keys[key].Bytes }
 

@@ -59,7 +59,8 @@ func (v Verdict) Fault(c *Call) string {
 			strconv.Itoa(MaxReplicated) + ", the most that is replicated"
 	}
 	if v == Outgrown {
-		return "OOM command not allowed: " + c.Bound.Exceeded()
+		bound, _ := c.budget()
+		return "OOM command not allowed: " + bound.Exceeded()
 	}
 	if v == Unloaded && c.Sent != nil {
 		return c.Sent.Fault

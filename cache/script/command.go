@@ -296,6 +296,9 @@ func (e *Engine) admitWrite(c *cache.Call) (fault string) {
 	if e.needsRoom && c.Cmd.Flags&cache.DenyOOM != 0 && e.full(c) {
 		return cache.ErrMemory
 	}
+	if !e.allowsOOM && e.growth.Refuses(e.space, c) {
+		return errCeiling
+	}
 	e.needsRoom = false
 	if !e.writes {
 		e.writes = true

@@ -21,6 +21,10 @@ type growth struct {
 	since   int64
 }
 
+// errCeiling is the error for the first write of a producer: see cache.Gain.Refuses.
+const errCeiling = "OOM command not allowed: the keys fill the memory of the server, so scripts cannot add data. " +
+	"Delete keys, set maxmemory, or give the server more memory."
+
 // askWork is the work of scripts without a log after which Store.Bound is asked again, even within a millisecond.
 const askWork = 100_000
 
@@ -44,7 +48,9 @@ func (e *Engine) beginGrowth() {
 		}
 		g.asked, g.spare, g.askedAt, g.since = g.bound, g.Spare, e.call.Now, 0
 	}
+	usable, _ := g.bound.Usable(g.Spare)
 	g.Begin(e.call)
+	g.bound = usable // for the error
 	// A longer reply ends the script. The limit lies beyond the room, so a replica that copies less of it does so too.
 	most := limits.Bytes
 	if room := g.Room(); room != 0 {
@@ -71,7 +77,7 @@ func (e *Engine) endGrowth() (result int64) {
 
 // RunsAway reports false.
 //
-// Deprecated: No script is refused because of its earlier calls. Without memory, a call can add only little.
+// Deprecated: No script is refused because of its earlier calls. Without memory, all producers are refused.
 func (s *Script) RunsAway(cache.Mebibytes) bool { return false }
 
 // runWithinBound runs a call. If the script exceeds its bound, it panics: see lua.State.Spend.
@@ -80,17 +86,8 @@ func (e *Engine) runWithinBound(space *cache.Space, c *cache.Call) {
 		e.flat = nil
 	}
 	if !e.growth.Do(space, c, e.treatments[c.Cmd.ID].cost) {
-		e.growth.fault = errors.New("script ended: " + e.growth.exceeded())
+		e.growth.fault = errors.New("script ended: " + e.growth.bound.Exceeded())
 		e.state.Check()
 	}
 	e.state.Confine(e.growth.Room())
-}
-
-// exceeded describes why the bound has ended a script.
-func (g *growth) exceeded() string {
-	if g.bound == 1 && g.Room() != 0 {
-		return "the server has no free memory, so a script may store little more than its arguments. Delete keys, " +
-			"set maxmemory, or give the server more memory"
-	}
-	return g.bound.Exceeded()
 }

@@ -77,7 +77,7 @@ func TestAScriptMayStoreItsArgumentsBeyondItsBound(t *testing.T) {
 	assert.Equal(t, "+OK\r\n", s.eval(2, "return redis.call('SET', 'k', ARGV[1])", "0", strings.Repeat("x", 8<<20)))
 }
 
-func TestWithoutMemoryAScriptMayStoreLittleMoreThanItsArguments(t *testing.T) {
+func TestAtTheCeilingTheRetriesOfAnEndlessScriptAddNothing(t *testing.T) {
 	const pushes = "for i = 1, ARGV[1] do redis.call('RPUSH', 'list', ARGV[2]) end return 1"
 	page := strings.Repeat("x", 4000)
 	_, s := repeatWithin("0", "")
@@ -85,10 +85,10 @@ func TestWithoutMemoryAScriptMayStoreLittleMoreThanItsArguments(t *testing.T) {
 	s.bind(1)
 	before := s.space.Live()
 	for range 10 {
-		assert.Contains(t, s.eval(2, pushes, "0", "1e9", page), "script ended: the server has no free memory")
-		assert.Equal(t, ":1\r\n", s.eval(2, pushes, "0", "1", page))
+		assert.Contains(t, s.eval(2, pushes, "0", "1e9", page), "-"+errCeiling)
 	}
-	assert.Less(t, s.space.Live()-before, 10*5*len(page))
+	assert.Equal(t, before, s.space.Live())
+	assert.Equal(t, ":1\r\n", s.eval(2, "#!lua flags=allow-oom\n"+pushes, "0", "1", page))
 }
 
 func TestTheKeysAndTheValuesOfAScriptShareItsBound(t *testing.T) {
@@ -97,7 +97,7 @@ func TestTheKeysAndTheValuesOfAScriptShareItsBound(t *testing.T) {
 		for i = 1, ARGV[2] do redis.call('RPUSH', 'list', page .. i) end
 		return 'done'`
 	for _, tt := range []struct{ values, elements, want string }{
-		{"250", "0", "done"}, {"0", "190", "done"}, {"400", "0", "too little free"}, {"250", "190", "too little free"},
+		{"250", "0", "done"}, {"0", "190", "done"}, {"400", "0", "too little free"}, {"320", "190", "too little free"},
 	} {
 		s := newServer()
 		s.bind(20)
@@ -150,7 +150,7 @@ func TestAShortAdditionToAHugeStringNeedsRoomForOnlyOneCopy(t *testing.T) {
 	s.eval(2, "redis.call('SETRANGE', 'huge', 70e6, 'x')", "0")
 	s.bind(100)
 	assert.Equal(t, ":70000002\r\n", s.eval(2, "return redis.call('APPEND', 'huge', 'x')", "0"))
-	const repeats = "for i = 1, 100 do redis.call('APPEND', 'huge', string.rep('x', 1000)) end"
+	const repeats = "for i = 1, 100 do redis.call('APPEND', 'huge', string.rep('x', 1e6)) end"
 	assert.Contains(t, s.eval(2, repeats, "0"), "script ended")
 }
 

@@ -25,8 +25,7 @@ type memory struct {
 	library atomic.Uint64 // number of changes to the libraries of functions and to the definitions of indexes
 	peak    atomic.Int64  // highest total so far; the node actor checks it every second
 	startup int64         // total after the start, before the first client
-	room    int64         // see HeapRoom
-	most    int64         // see heapMost
+	heap    heap
 
 	clients, strangers           atomic.Int64 // bytes of clients with and without the password: their charges (see account) and unsent pushes
 	smallClients, smallStrangers atomic.Int64 // bytes of buffers too small to be charged at once, measured once a second

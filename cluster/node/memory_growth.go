@@ -39,54 +39,65 @@ func HeapRoom(memory, dataLimit int64) int64 {
 	return min(heapMost(memory, dataLimit), mapped-mapped/8) // the rest is for gaps, because Go never unmaps memory
 }
 
-// boundOf returns the most that one log entry or script may add to keys that use a part of the HeapRoom.
-//
-// The keys have a ceiling, above which the room is for garbage and snapshots. The bound is less than the distance to
-// it, because the cache counts content, and the allocator may round that up by a quarter. Near and above the ceiling a
-// little is left, so that ordinary scripts work: maxmemory is the setting that refuses those. In the last twentieth of
-// the room the bound is exhausted.
-func boundOf(room, used int64) cache.Mebibytes {
-	if room == 0 {
-		return 0
+// heap has the limits that the machine or the container sets, in bytes. They are 0 if they are not known.
+type heap struct {
+	most    int64 // see heapMost
+	ceiling int64 // of the keys; the rest is for the runtime, for garbage and for the consumers that drain them
+}
+
+func heapOf(memory, dataLimit int64) heap {
+	room := HeapRoom(memory, dataLimit)
+	h := heap{most: heapMost(memory, dataLimit), ceiling: room - room/32}
+	if dataLimit == 0 { // on a tiny machine, processBytes would leave less than the manual promises
+		h.ceiling = max(h.ceiling, (memory-processBytes/2)/9*8)
 	}
-	if used > room-room/20 {
-		return exhausted
-	}
-	ceiling := room - room/8
-	little := min((room-used)/32, cache.MaxReplicated)
-	return cache.Mebibytes(min(max((ceiling-used)/5*4, little, leastBound.Bytes())>>20, math.MaxUint32))
+	return h
 }
 
 const (
-	exhausted  cache.Mebibytes = 1 // a script may add little more than its arguments: see cache.Gain
+	exhausted  cache.Mebibytes = 1 // the keys are at their ceiling: see cache.Mebibytes.Usable
 	leastBound cache.Mebibytes = 2 // otherwise
 )
 
-// boundAt is boundOf for a node whose keys have some bytes. It is not exhausted while maxmemory holds the keys.
-func boundAt(n *Node, keys int64) cache.Mebibytes {
-	bound := boundOf(n.memory.room, keys+n.memory.logs.Load())
-	if bound == exhausted && keys-keys/32 < n.Config().MaxMemory {
-		return leastBound
+// budget returns the cache.Call.Bound and cache.Call.Spare of a log entry, or of a script without a log. held says that
+// maxmemory holds the keys. It then evicts keys or refuses writes, so the ceiling need not.
+func (h heap) budget(used int64, held bool) (bound, spare cache.Mebibytes) {
+	free := h.most - used
+	switch {
+	case h.most == 0:
+		return 0, 0
+	case used >= h.ceiling && !held:
+		return exhausted, mebibytes(free / 2)
 	}
-	return bound
+	// The cache counts content, which the allocator may round up by a quarter. Close to the ceiling, a write that has
+	// begun must still be able to finish, so it gets a part of the reserve.
+	bound = max(mebibytes((h.ceiling-used)/4*3), mebibytes(free/4), leastBound)
+	// Working memory and the values of a script are free again at once, so they get more of the reserve.
+	return bound, mebibytes(free/2 - bound.Bytes())
 }
 
-// spareAt returns the cache.Call.Spare that goes with boundAt. Working memory and the values of a script are free again
-// at once, so they may use the reserve above the ceiling. Together with the bound they get half of what the heap can
-// still get. The other half is for their garbage, for rounding and for gaps.
-func spareAt(n *Node, keys int64) cache.Mebibytes {
-	free := n.memory.most - keys - n.memory.logs.Load()
-	return cache.Mebibytes(min(max(free/2-boundAt(n, keys).Bytes(), 0)>>20, math.MaxUint32))
+func mebibytes(bytes int64) cache.Mebibytes {
+	return cache.Mebibytes(min(max(bytes, 0)>>20, math.MaxUint32))
+}
+
+// budgetAt is heap.budget for a node whose keys have some bytes.
+func budgetAt(n *Node, keys int64) (bound, spare cache.Mebibytes) {
+	return n.memory.heap.budget(keys+n.memory.logs.Load(), keys-keys/32 < n.Config().MaxMemory)
 }
 
 // boundGrowth sets script.Store.Bound and script.Store.Spare.
 func (n *Node) boundGrowth() {
 	m := &n.memory
-	dataLimit := n.ports.Process().DataLimit
-	m.room, m.most = HeapRoom(n.ports.Memory, dataLimit), heapMost(n.ports.Memory, dataLimit)
+	m.heap = heapOf(n.ports.Memory, n.ports.Process().DataLimit)
 	keys := func(s *cache.Space) int64 { return max(m.ofOwners(), int64(s.Used())) }
-	n.shared.Scripts.Bound = func(s *cache.Space) cache.Mebibytes { return boundAt(n, keys(s)) }
-	n.shared.Scripts.Spare = func(s *cache.Space) cache.Mebibytes { return spareAt(n, keys(s)) }
+	n.shared.Scripts.Bound = func(s *cache.Space) cache.Mebibytes {
+		bound, _ := budgetAt(n, keys(s))
+		return bound
+	}
+	n.shared.Scripts.Spare = func(s *cache.Space) cache.Mebibytes {
+		_, spare := budgetAt(n, keys(s))
+		return spare
+	}
 }
 
 // Bound implements commit.Env. It measures the executor's own keys, because their usage may lack the last entry.
@@ -96,21 +107,5 @@ func (a *executor) Bound() (bound, spare cache.Mebibytes) {
 	for _, o := range a.owners {
 		used -= m.owners[o].bytes.Load()
 	}
-	bound, spare = boundAt(a.node, used), spareAt(a.node, used)
-	if more := min(beyondMaxMemory(a.node, used), bound+spare); more > bound {
-		return more, bound + spare - more
-	}
-	return bound, spare
-}
-
-// beyondMaxMemory returns the least bound of a log entry while maxmemory holds the keys, or else 0. A full cache may
-// always be at the ceiling, but its commands must still be able to store large results. These do not pile up, because
-// the next writes evict keys or are refused. So an entry gets a quarter of the memory beyond maxmemory.
-func beyondMaxMemory(n *Node, keys int64) cache.Mebibytes {
-	limit := n.Config().MaxMemory
-	if keys-keys/32 >= limit {
-		return 0
-	}
-	free := max(n.memory.most-max(keys, limit), 0) - n.memory.logs.Load()
-	return cache.Mebibytes(min(max(free/4, 0)>>20, math.MaxUint32))
+	return budgetAt(a.node, used)
 }

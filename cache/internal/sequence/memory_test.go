@@ -28,7 +28,7 @@ const (
 
 	bound      cache.Mebibytes = 6
 	spareBytes                 = 16 << 20
-	boundLevel                 = 8
+	boundLevel                 = 9
 
 	valueBytes = 3 << 20 // roughly, of the larger values
 	valueKeys  = 12      // together they are far beyond the bound

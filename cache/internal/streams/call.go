@@ -17,6 +17,7 @@ type Call struct {
 
 	MostPending int64 // limits the pending entries of all groups of a stream
 	Bounded     bool  // Keyspace.Takes can fail
+	Rations     bool  // XREADGROUP then delivers fewer entries; below level 9 it fails
 
 	Effects *effect.Writer // nil: nobody needs them
 
@@ -33,6 +34,12 @@ type Keyspace interface {
 
 	// Takes is that of module.Keyspace.
 	Takes(working, kept int) bool
+
+	// Reuse frees the old cells of the blocks that have grown in a key. Nothing may refer to their bytes any more.
+	Reuse(key int)
+
+	// Affords returns how often a Bounded call could take some memory.
+	Affords(working, kept int) int64
 }
 
 // Settings are those of cache.StreamSettings.

@@ -116,7 +116,7 @@ func (c *Call) claimIdle(g *openedGroup, o *reading) int {
 		g.touched = true
 	}
 	var few [16]stream.Pending
-	claimed := few[:0]
+	claimed, ration := few[:0], c.ration(o)
 	g.EachOldest(g.group, func(p stream.Pending) bool {
 		if c.Now-p.Time < o.idle {
 			return false
@@ -128,8 +128,9 @@ func (c *Call) claimIdle(g *openedGroup, o *reading) int {
 			claimed = append(claimed, p)
 			c.sendDelivered(g, o.consumer, p.Time, p.Count, p.ID)
 		}
-		return int64(len(claimed)) < o.count
+		return int64(len(claimed)) < min(o.count, max(ration, 1))
 	})
+	c.takeRation(o, len(claimed), ration)
 	if len(claimed) > 0 {
 		g.Deliver(g.group, c.takeConsumer(g, o.consumer, true), claimed...)
 	}

@@ -184,13 +184,15 @@ func (c *Call) deliver(g *openedGroup, o *reading, last bool) bool {
 	var few [16]stream.ID
 	ids, rest := few[:0], entryRange{to: stream.MaxID, claims: o.claims}
 	if first, _ := g.group.Last.Next(); fresh && int64(claimed) < o.count {
+		ration := c.ration(o)
 		g.Range(first, stream.MaxID, false, func(e *stream.Entry) bool {
 			if ids = append(ids, e.ID); c.Reply.Len() < most {
 				rest.appendEntry(c.Reply, e)
 				encoded++
 			}
-			return int64(claimed+len(ids)) < o.count
+			return int64(claimed+len(ids)) < o.count && int64(len(ids)) < ration
 		})
+		c.takeRation(o, len(ids), ration)
 	}
 	if claimed+len(ids) == 0 {
 		c.Reply.Truncate(start)
@@ -205,7 +207,7 @@ func (c *Call) deliver(g *openedGroup, o *reading, last bool) bool {
 		g.Advance(&g.group, id)
 	}
 	if !o.silent {
-		g.DeliverNew(g.group, consumer, ids, c.Now)
+		c.deliverNew(g, consumer, ids)
 		c.sendDelivered(g, o.consumer, c.Now, 1, ids...)
 	}
 	c.sendPosition(g.key, g.name, g.group)

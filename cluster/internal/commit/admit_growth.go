@@ -12,18 +12,49 @@ import (
 // The proposer only foresees what a command or a transaction will add at least. So it can refuse a transaction before
 // any of it runs, and a command below level.Budget, where replicas do not measure it.
 
+// setBound gives the next entry its bound at the first write that needs one.
+func (p *Pipeline) setBound(c *cache.Call) {
+	f := &p.filling
+	if f.bound != 0 || !c.Amplifies() || p.Terms.Level < level.Bounds {
+		return
+	}
+	if f.bound, f.spare = p.Env.Bound(); p.Terms.Level < level.NetGrowth {
+		f.admitProducers() // at the ceiling, the replicas would end consumers between two writes
+	}
+}
+
+// setTxnBound is setBound for all writes of a transaction, so that foresee counts the deletions among the first ones.
+func (p *Pipeline) setTxnBound(b *cache.Batch) {
+	for c := b.First; c != nil; c = c.Next {
+		if c.Cmd.Flags&cache.Write == 0 {
+			continue
+		}
+		if p.setBound(c); entry.IsScript(c) {
+			p.filling.admitProducers() // or else the other commands would run without the script
+		}
+	}
+}
+
+// admitProducers keeps the entry from stating that the keys are at their ceiling.
+func (f *filling) admitProducers() { f.bound, f.spare = f.bound.Usable(f.spare) }
+
+// room returns the bytes that the writes of the entry may add.
+func (f *filling) room() int64 {
+	bound, _ := f.bound.Usable(f.spare)
+	return bound.Bytes()
+}
+
 // foresee gives a write for the next entry its cache.Call.Bound. It returns the bytes that the write is expected to add
 // together with the earlier ones in a Tally.
 func (p *Pipeline) foresee(c *cache.Call, earlier *cache.Tally) (adds int64) {
-	c.Bound, c.Spare, c.Tally = 0, 0, nil
+	p.setBound(c)
 	f := &p.filling
-	if f.bound == 0 && c.Amplifies() && p.Terms.Level >= level.Bounds {
-		f.bound, f.spare = p.Env.Bound()
-	}
-	if f.bound == 0 {
+	if c.Bound, c.Spare, c.Tally = f.bound, f.spare, nil; f.bound == 0 {
 		return 0
 	}
-	adds, c.Bound, c.Spare = earlier.Foresee(p.executor.space, c), f.bound, f.spare
+	own := c.Level
+	c.Level = uint8(p.Terms.Level) // the forecast must follow the rules by which the replicas will count
+	adds, c.Level = max(earlier.Foresee(p.executor.space, c), 0), own
 	if p.Terms.Level < level.Budget && adds < f.bound.Bytes() {
 		c.Bound -= cache.Mebibytes(adds >> 20)
 	}
@@ -34,7 +65,7 @@ func (p *Pipeline) foresee(c *cache.Call, earlier *cache.Tally) (adds int64) {
 // next entry then waits for it, because its bound follows from the memory that this one leaves.
 func (f *filling) grows(adds int64) (long bool) {
 	f.adds += adds
-	return adds > 0 && f.adds > f.bound.Bytes()/16
+	return adds > 0 && f.adds > f.room()/16
 }
 
 // tallies has the cache.Tally of the open entry, and those of entries whose writes have yet to run: see joinNext.
@@ -59,5 +90,5 @@ func (t *tallies) share(c *cache.Call) {
 	}
 }
 
-// exceeded reports whether the bound has ended a script of the open entry.
+// exceeded reports whether further scripts of the open entry need a new bound.
 func (t *tallies) exceeded() bool { return t.ring[t.open].Exceeded() }

@@ -1,6 +1,7 @@
 package commit
 
 import (
+	"bytes"
 	"fmt"
 	"runtime"
 	"slices"
@@ -91,7 +92,7 @@ func TestManyShortScriptsShareTheBound(t *testing.T) {
 	leader.bound = 2
 	c := leader.sendWithKeys(t, true, slices.Repeat([]string{pushing("50")}, 100)...)
 	leader.drain(follower)
-	assert.Contains(t, strings.Join(c.replies(), " "), "script ended")
+	assert.Contains(t, strings.Join(c.replies(), " "), "OOM")
 	assert.Equal(t, leader.get("n"), follower.get("n"))
 }
 
@@ -133,10 +134,17 @@ func TestTheRetriesOfARunawayScriptAddLittleWithoutMemory(t *testing.T) {
 	assert.Empty(t, run(3, "100"), "a harmless call of the same script")
 	before := follower.executor.space.Used()
 	for range 20 {
-		assert.Contains(t, run(1, "1e9"), "script ended")
+		assert.Regexp(t, "^OOM ", run(1, "1e9"))
 	}
-	assert.Less(t, follower.executor.space.Used()-before, 200<<10)
-	assert.Empty(t, run(1, "1"), "a small call without memory")
+	assert.Equal(t, before, follower.executor.space.Used())
+}
+
+func TestAnEntryOfLevel8WithoutMemoryKeepsItsEffect(t *testing.T) {
+	leader, follower := newScripted(1), newScripted(2)
+	leader.level, leader.bound = level.Budget, 2
+	leader.send(t, pushing("5"))
+	follower.apply(bytes.Replace(leader.proposals[0], []byte("bound\r\n$1\r\n2"), []byte("bound\r\n$1\r\n1"), 1))
+	assert.Equal(t, "1", follower.get("n"), "it was ended at its first page")
 }
 
 // withSets returns two replicas with a bound of 3 MiB and the sorted sets s0 to s11, of half a megabyte each. The
@@ -255,12 +263,12 @@ func TestTheEntryAfterALargeCopyWaitsForItsOwnBound(t *testing.T) {
 
 func TestAllReplicasEndAScriptWhoseValuesExceedTheBound(t *testing.T) {
 	const collects = "eval local--[[]]t={}repeat(rawset)(t,#t+1,('x'):rep(1e5)..redis.call('INCR','n'))until#t==300 1 n"
-	for at, want := range map[int]string{level.Bounds: "^300$", level.Newest: "^1[56].$"} {
+	for at, want := range map[int]string{level.Bounds: "^300$", level.Budget: "^1[56].$", level.Newest: "^24.$"} {
 		leader, follower := newScripted(1), newScripted(2)
 		leader.level, leader.bound = at, 2
 		c := leader.send(t, collects)
 		leader.drain(follower)
-		assert.Equal(t, at == level.Newest, strings.Contains(c.replies()[0], "script ended"))
+		assert.Equal(t, at >= level.Budget, strings.Contains(c.replies()[0], "script ended"))
 		assert.Regexp(t, want, leader.get("n"))
 		assert.Equal(t, leader.get("n"), follower.get("n"))
 	}
@@ -268,7 +276,7 @@ func TestAllReplicasEndAScriptWhoseValuesExceedTheBound(t *testing.T) {
 
 func TestAllReplicasGiveAScriptTheSpareMemoryOfItsEntry(t *testing.T) {
 	const collects = "eval local--[[]]t={}repeat(rawset)(t,#t+1,('x'):rep(1e5)..redis.call('INCR','n'))until#t==400 1 n"
-	for at, want := range map[int]string{level.Bounds: "^400$", level.Newest: "^2[6-9].$"} {
+	for at, want := range map[int]string{level.Bounds: "^400$", level.Budget: "^2[6-9].$", level.Newest: "^35.$"} {
 		leader, follower := newScripted(1), newScripted(2)
 		leader.level, leader.bound, leader.spare = at, 2, 28
 		leader.send(t, collects)

@@ -68,11 +68,11 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 	}
 	*w = allowance{space: p.executor.space, limit: room.Limit, reach: room.Reach, ahead: under.adds, settled: p.settled() && !p.proposing(), learned: w.learned}
 	need, calls := w.need(&p.writes)
-	if need > room.Reach {
+	if need > room.Reach { // the rest will be refused, so no key is evicted for it
 		need = max(0, room.Reach)
 	}
 	short, freed := need+under.adds-under.frees-room.Credit, int64(0)
-	if short > 0 && !p.Evicting {
+	if short > 0 && !p.Evicting { // a second request would choose the same keys, and count them twice
 		if r := evict(short, calls); r != nil {
 			freed, p.Evicting = r.Frees, true
 			p.writes.pushFront(r)
@@ -87,7 +87,7 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 		w.bytes = 0 // a few writes would make the others wait for another round trip
 	}
 	p.Target = p.Ledger.Grown() + under.adds - under.frees - freed + need
-	if p.stuck != 0 && p.Env.Elapsed()-p.stuck > longestStuck && freed == 0 {
+	if p.stuck != 0 && p.Env.Elapsed()-p.stuck > longestStuck && freed == 0 { // an error is better than an endless wait
 		w.reach = 0
 	}
 	p.Terms.Full = w.reach <= 0 && w.bytes <= 0 || w.space.AtCeiling()
@@ -174,17 +174,18 @@ func (w *allowance) admit(r *Request, c *cache.Call) admission {
 	g, refusable := w.growth(c, r.Batch.Whole)
 	switch {
 	case g.Brings == 0, c.Cmd == entry.Load, r.Pop:
-	case refusable && max(g.Brings, g.Value) >= w.limit:
+	case refusable && max(g.Brings, g.Value) >= w.limit: // all keys would be evicted for it, in vain
 		return noRoom
 	case g.Brings <= w.bytes:
 	case g.Brings <= w.reach, !w.settled && (refusable || w.reach > 0):
+		// Evictions will make room, or the estimates of the writes in flight may turn out too high.
 		w.starved = true
 		return waitsForRoom
-	case refusable && (w.reach <= 0 || g.Brings >= SmallWrite):
+	case refusable && (w.reach <= 0 || g.Brings >= SmallWrite): // a script runs on, because it may only remove
 		return noRoom
 	}
 	w.bytes -= g.Most
-	if g.Unknown {
+	if g.Unknown { // it may take all the room, so later writes wait for its true size
 		w.bytes, w.unknown = min(w.bytes, 0), true
 	}
 	w.ahead, w.entry.adds, w.settled = w.ahead+g.Most, w.entry.adds+g.Most, false

@@ -45,8 +45,8 @@ func (c *committed) count(first, end *cache.Call) {
 	}
 }
 
-// overran reports whether the open entry ends at its next checkpoint. It also does if a script has exceeded the
-// bound, so that the scripts of other clients get a new one.
+// overran reports whether the open entry ends at its next checkpoint. It also does if its scripts have used
+// much of the bound, so that the scripts of other clients get a new one.
 func (c *committed) overran() bool {
 	return c.checks && (c.work >= checkpointWork || c.tallies.exceeded())
 }

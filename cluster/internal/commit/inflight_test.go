@@ -119,8 +119,8 @@ func TestEntriesUnderWayHaveLimitsBesideTheirNumber(t *testing.T) {
 	assert.Len(t, r.proposals, 2, "their bytes")
 
 	r = newDistant(4*ms, 0)
-	r.bound = 1
-	r.trickle(6, "setrange k%d 100000 x")
+	r.bound = 2
+	r.trickle(6, "setrange k%d 200000 x")
 	assert.Len(t, r.proposals, 1, "the bound of the next entry follows from the memory that this one leaves")
 
 	r = newDistant(4*ms, 0)

@@ -69,7 +69,7 @@ func (p *Pipeline) fill() (e *proposal, size int) {
 	switch {
 	case p.held || p.writes.first == nil:
 		return nil, 0
-	case !p.Proposes():
+	case !p.Proposes(): // the batches return to their sessions, which find the new leader
 		p.back.add(&p.writes)
 		p.held = true
 		return nil, 0
@@ -89,7 +89,7 @@ func (p *Pipeline) fill() (e *proposal, size int) {
 		p.filling.built, p.filling.uncounted, p.filling.copied = 0, false, 0
 		size, full = p.fitRequest(r, e, size, judge)
 		switch {
-		case size > before:
+		case size > before: // it has writes in the entry, so it waits for the commit
 			e.parts.Push(p.writes.Pop())
 			if r.until = nil; r.waits {
 				p.Hook.Forget()
@@ -97,14 +97,14 @@ func (p *Pipeline) fill() (e *proposal, size int) {
 			if r.Then != nil && !full {
 				size, full = p.addNextBatches(r, e, size, judge)
 			}
-		case r.until != nil:
+		case r.until != nil: // its first calls write nothing, and must run before the rest is judged
 			p.refused(p.writes.Pop())
-		case r.waits:
+		case r.waits: // at the head of the queue, it would make all clients wait for its origin
 			r.Batch.Waits++
 			if !p.Hook.Park(p.writes.Pop()) {
 				panic("commit: a request waits for nothing")
 			}
-		case !full:
+		case !full: // all its writes are refused; if the entry were full, it would have to keep its place
 			p.refused(p.writes.Pop())
 		}
 	}
@@ -131,7 +131,7 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 		judge = r.Judge
 	}
 	for c := r.Batch.First; c != nil; r.last, c = c, c.Next {
-		if c.Answered() {
+		if c.Answered() { // it has taken effect elsewhere, and must not run twice
 			continue
 		}
 		// A batch cannot stop within an entry, and its client may not read.
@@ -139,11 +139,13 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 			r.until = c
 			return size, false
 		}
+		// An earlier call may run for an unknown time, which a TTL in the same entry would lose.
 		if p.filling.uncounted && c.Cmd.Flags&cache.Write != 0 && script.UsesTime(c.Cmd, c.Args) {
 			r.until = c
 			return size, false
 		}
 		work := p.examine(c)
+		// A long call would delay the replies of the entry so far, and a preview must see their effects.
 		if work >= cache.LongWork && size > 0 || p.awaitsPreview(c, size) {
 			return size, true
 		}
@@ -154,17 +156,19 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 		}
 		if write && c.Verdict != cache.Unloaded {
 			switch p.allowance.admit(r, c) {
-			case waitsForRoom:
+			case waitsForRoom: // the entry ends, or else smaller writes would take the room that evictions make
 				return size, true
-			case noRoom:
+			case noRoom: // the later calls still run, because they may free memory
 				c.Verdict = cache.NoMemory
 				continue
 			}
 		}
+		// A call that waits for its origin holds back only its own client, so the entry stays open.
 		if p.Hook != nil && p.stops(r, c, judge) {
 			r.waits = true
 			return size, false
 		}
+		// The writes behind a long read need a later time than this entry has.
 		if long && !write && c.Next != nil {
 			r.until = c.Next
 			return size, false
@@ -173,6 +177,7 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 			continue
 		}
 		adds := p.foresee(c, new(cache.Tally))
+		// At these levels no replica measures a command, so only the estimate keeps it from killing all of them.
 		if adds > p.filling.bound.Bytes() && p.Terms.Level < level.Budget {
 			c.Verdict = cache.Outgrown
 			continue
@@ -184,7 +189,7 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 		if c.Verdict != cache.Accepted {
 			continue
 		}
-		if size > 0 && size+length+extra > p.most {
+		if size > 0 && size+length+extra > p.most { // an empty entry takes it anyway, or it would wait forever
 			return size, true
 		}
 		size += length + extra
@@ -192,6 +197,7 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 			p.Hook.Accept(c, p.clock)
 		}
 		size += p.Waiters.Attach(r, c, p.most-size, p.clock, judge)
+		// The next write needs a bound from the memory that this one leaves, and a time after its end.
 		if p.filling.grows(adds) || long {
 			r.last, p.filling.long = c, true
 			return size, true

@@ -60,12 +60,13 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 			verdict = cache.Unloaded
 		}
 	}
+	p.setTxnBound(b)
 	length, work, adds, expected := entry.TxnBytes, 0, int64(0), new(cache.Tally)
 	for c := b.First; c != nil; c = c.Next {
 		work = min(work+p.examine(c), cache.LongWork)
 		if c.Cmd.Flags&cache.Write != 0 {
 			adds = max(adds, p.foresee(c, expected))
-			if adds > p.filling.bound.Bytes() && verdict == cache.Accepted {
+			if adds > p.filling.room() && verdict == cache.Accepted {
 				verdict = cache.Outgrown
 			}
 			own, extra := p.writer.Measure(c)
@@ -75,22 +76,23 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 		}
 	}
 	switch {
-	case r.tries >= txnTries:
+	case r.tries >= txnTries: // a client that watches keys expects this reply, and tries again by itself
 		verdict = cache.Touched
 	case p.tooLong(length):
 		verdict = cache.TooLong
 	case verdict == cache.Outgrown:
-		b.Last.Bound = p.filling.bound // EXEC has the error of the last call
+		b.Last.Bound, b.Last.Spare = p.filling.bound, p.filling.spare // EXEC has the error of the last call
 	}
 	b.Refuse(verdict)
 	r.at = 0
 	if verdict != cache.Accepted {
 		return size, false
 	}
-	if work == cache.LongWork && size > 0 {
+	if work == cache.LongWork && size > 0 { // it would delay the replies of the entry so far
 		return size, true
 	}
 	watches := r.Sender.Watches() > 0
+	// Touched knows only the applied writes. One that is still in flight could change a watched key unnoticed.
 	if size > 0 && size+length > p.most || watches && (!p.settled() || p.besides(e) || e.changes(r.Sender)) {
 		return size, true
 	}
@@ -105,7 +107,7 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 			}
 		}
 	}
-	if r.last = b.Last; watches {
+	if r.last = b.Last; watches { // at any other index, an entry that this node does not know comes first
 		r.at = p.index + 1
 	}
 	size += length

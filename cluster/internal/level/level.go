@@ -165,3 +165,8 @@ const (
 )
 
 // Level 9, of release 0.7.0.
+//
+//   - cache.netLevel: the bound limits the net growth of a script or a transaction, and XREADGROUP delivers what fits
+const (
+	NetGrowth = 9 // the bound 1 of an entry refuses the scripts of producers before they write, and ends no other
+)
