@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/internal/level"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
@@ -263,23 +264,75 @@ func TestScenarioAMessageWaitsForAReplicaThatClientsRead(t *testing.T) {
 	})
 }
 
-func TestScenarioTheMessageOfAWriteIsNotLostInSilence(t *testing.T) {
-	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
-		leader, followers := w.roles()
-		news, other, reader := w.talk(followers[1]), w.talk(followers[1]), w.talk(leader)
-		news.say("SUBSCRIBE " + announcedKey)
-		other.say("SUBSCRIBE other")
-		w.talk(leader).announce("first")
-		require.Equal(t, announced("first"), news.reply(1))
+func TestScenarioAPausedWriterCostsNoSubscriberAtOtherNodes(t *testing.T) {
+	runQuiet(t, Plan{Servers: 4, Shards: 1, Factor: 3, Replicated: true}, func(t *testing.T, w *World) {
+		leader := w.leaderOf(0)
+		follows := func(s *server) bool { return s != leader && s.report(1).View.Last > 0 }
+		paused := w.servers[slices.IndexFunc(w.servers, follows)]
+		var listeners []*talk // one of them is at a node without a replica
+		for _, s := range w.servers {
+			if s != paused {
+				c := w.talk(s)
+				c.say("SUBSCRIBE " + announcedKey)
+				listeners = append(listeners, c)
+			}
+		}
+		var want []string
+		expect := func(texts ...string) {
+			for _, text := range texts {
+				want = append(want, announced(text))
+			}
+			for _, c := range listeners {
+				require.False(t, c.line.Ended())
+				require.Equal(t, want, c.replies[1:])
+			}
+		}
+		for range 2 { // the first message of a shard has no predecessor
+			writer, other := w.talk(paused), w.talk(paused)
+			before := leader.member.AuditLast(1)
+			writer.announce("stalled")
+			w.Await("the entry", time.Second, func() bool { return leader.member.AuditLast(1) > before })
+			paused.host.Pause(3 * time.Second)
+			other.send("PUBLISH", announcedKey, "plain")
+			w.talk(leader).announce("healthy")
+			w.pass(600 * time.Millisecond)
+			expect("stalled", "healthy")
+			w.pass(5 * time.Second)
+			expect("plain")
+		}
+	})
+}
 
-		w.talk(followers[0]).announce("last")
-		before := leader.report(1).View.Last
-		w.Await("the entry", time.Second, func() bool { return leader.report(1).View.Last > before })
-		followers[0].host.Pause(5 * time.Second)
+func TestScenarioABrokenLinkCostsOnlyTheSubscribersThatWouldSeeAWrongOrder(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		_, followers := w.roles()
+		from, to := followers[0], followers[1]
+		writer, writes, plain, both := w.talk(from), w.talk(to), w.talk(to), w.talk(to)
+		writes.say("SUBSCRIBE " + announcedKey)
+		plain.say("SUBSCRIBE another")
+		both.say("PSUBSCRIBE an*")
+		w.net.cuts[wire{from.number, to.number}], w.net.cuts[wire{to.number, from.number}] = true, true
+		writer.say("PUBLISH another first")
+		writer.announce("second")
+		w.pass(2 * time.Second)
+		w.net.heal()
 		w.pass(3 * time.Second)
-		require.Equal(t, ":2", reader.say("LLEN "+announcedKey))
-		assert.True(t, news.line.Ended() || slices.Contains(news.replies, announced("last")))
-		assert.False(t, other.line.Ended())
+		assert.Equal(t, []string{announced("second")}, writes.replies[1:])
+		assert.Equal(t, []string{`["message" "another" "first"]`}, plain.replies[1:])
+		assert.False(t, writes.line.Ended() || plain.line.Ended())
+		assert.True(t, both.line.Ended())
+		assert.NotContains(t, fmt.Sprint(both.replies), "first")
+	})
+}
+
+func TestScenarioALongResultIsStoredAndPublishedInOneTransaction(t *testing.T) {
+	simtest.Slow(t)
+	result := strings.Repeat("r", 34<<20)
+	runQuiet(t, Plan{Servers: 1, Shards: 1, Factor: 1, Replicated: true}, func(t *testing.T, w *World) {
+		c := w.talk(w.servers[0])
+		w.talk(w.servers[0]).say("SUBSCRIBE task")
+		assert.Equal(t, "[+OK :1]", c.exec("SETEX task 60 "+result, "PUBLISH task "+result))
+		assert.Equal(t, ":"+strconv.Itoa(len(result)), c.say("STRLEN task"))
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"duva/cache"
+	"duva/cluster/internal/crossnode/broadcast"
 	"duva/resp"
 )
 
@@ -94,6 +95,8 @@ type subscriptions struct {
 	bytes atomic.Int64 // memory of all subscriptions
 
 	invalidated atomic.Bool // the client has subscribed to the channel for invalidations
+
+	lead broadcast.Lead
 }
 
 // len returns the number of subscriptions of one kind. s may be nil.

@@ -156,7 +156,8 @@
 // Keyspace notifications are messages, too. The cache collects the events of a turn ([cache.Event]), and the node actor
 // publishes them before it completes the request that has caused them. The messages of scripts and transactions are
 // such events, so they have the order of their writes. In a cluster the node that has proposed the write sends them
-// with their place in the log, and each node restores that order: see broadcast.Merger.
+// with their place in the log, and each node restores that order. If the proposer stalls, the others publish them from
+// the log: see broadcast.Merger.
 //
 // # Memory
 //

@@ -5,7 +5,9 @@ import (
 	"sync/atomic"
 
 	"duva/actor"
+	"duva/cache"
 	"duva/cluster/internal/crossnode/broadcast"
+	"duva/cluster/session"
 	"duva/config"
 )
 
@@ -194,11 +196,62 @@ func (b *broadcaster) Follow(causes []broadcast.Cause, done func()) {
 // Received implements broadcast.Subscribers.
 func (b *broadcaster) Received(stream uint64) uint64 { return b.hub.Received(stream) }
 
-// applied is broadcast.Merger.Applied.
-func (b *broadcaster) applied(m broadcast.Message, foreign bool) {
-	if b.hub != nil {
-		b.merger.Applied(m, foreign)
-		b.tickLater()
+// Passed implements broadcast.Ports.
+func (b *broadcaster) Passed(p broadcast.Place) bool { return b.merger.Passed(p) }
+
+// Now implements broadcast.Subscribers.
+func (b *broadcaster) Now() int64 { return b.actor.node.now() }
+
+// applied takes the message of an event that this node's replica has noted.
+func (b *broadcaster) applied(m broadcast.Message, e *cache.Event) {
+	if b.hub == nil {
+		return
+	}
+	b.merger.Applied(m.Place)
+	if !e.Logged.Sender {
+		b.expect(m, e.Key)
+	}
+	b.tickLater()
+}
+
+// Relayed implements broadcast.Ports.
+func (b *broadcaster) Relayed(m broadcast.Message) {
+	if !b.ReadLocally(m.Place.Shard) { // otherwise subscribers might not find the write yet
+		b.expect(m, string(m.Text))
+	}
+}
+
+// expect passes the log's copy of a message to the Merger, unless it is older than this process. The Merger cannot
+// tell that if it began with a slow clock, before this node knew the time of the cluster.
+func (b *broadcaster) expect(m broadcast.Message, text string) {
+	now, elapsed := b.actor.node.clocks()
+	if m.Place.Time > now.Add(-elapsed).UnixMilli() {
+		m.Sent = elapsed
+		b.merger.Expect(m, text)
+	}
+}
+
+// PushLogged implements broadcast.Subscribers.
+func (b *broadcaster) PushLogged(m broadcast.Message) {
+	for ch := range b.actor.channels.matching(m) {
+		for _, s := range ch.subscribers {
+			s.subs.lead.Note(&m)
+		}
+	}
+	b.Push(m)
+	if b.route(m.Place.Shard).Led { // one replica is enough, and this one is never far behind
+		b.hub.Relay(m)
+	}
+}
+
+// DropAhead implements broadcast.Subscribers.
+func (b *broadcaster) DropAhead(m broadcast.Message) {
+	for ch := range b.actor.channels.matching(m) {
+		for _, s := range ch.subscribers {
+			if s.subs.lead.Overtook(&m) {
+				s.disconnect(whyOverdue)
+			}
+		}
 	}
 }
 
@@ -222,10 +275,15 @@ func (b *broadcaster) DropAll() { b.actor.dropSubscribers(missed{why: whyOverdue
 
 // ReadLocally implements broadcast.Subscribers.
 func (b *broadcaster) ReadLocally(shard uint32) bool {
-	n := b.actor.node
-	routes := n.shared.Routes()
-	return n.Config().Reads == config.ReadsLocal && routes != nil && int(shard) < len(routes.Shards) &&
-		routes.Shards[shard].Held
+	return b.actor.node.Config().Reads == config.ReadsLocal && b.route(shard).Held
+}
+
+// route returns the route of a shard, or the zero value if this node does not know the shard.
+func (b *broadcaster) route(shard uint32) session.Route {
+	if routes := b.actor.node.shared.Routes(); routes != nil && int(shard) < len(routes.Shards) {
+		return routes.Shards[shard]
+	}
+	return session.Route{}
 }
 
 // miss disconnects the subscribers that have missed messages.
@@ -255,8 +313,12 @@ func (a *nodeActor) dropSubscribers(m missed) {
 // disconnect disconnects the subscribers of a channel or pattern, which have missed a message.
 func (ch *channel) disconnect(why string) {
 	for _, s := range ch.subscribers {
-		s.client.Disconnect("it has missed messages, because " + why)
+		s.disconnect(why)
 	}
+}
+
+func (s *subscription) disconnect(why string) {
+	s.client.Disconnect("it has missed messages, because " + why)
 }
 
 // carriesEvents reports whether a subscription may receive keyspace events.

@@ -19,7 +19,7 @@ import (
 func (a *nodeActor) publishEffect(m broadcast.Message, e *cache.Event) {
 	b := &a.broadcaster
 	if m.Place != (broadcast.Place{}) {
-		b.applied(m, !e.Logged.Sender)
+		b.applied(m, e) // first, because with reads local this node's own message would wait for it
 	}
 	if !sendsMessage(e) || a.node.reserves(m) {
 		return

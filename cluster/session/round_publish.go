@@ -92,14 +92,18 @@ func (sh *Shared) newMessageRows(of *cache.Command) *messageRows {
 // the batch, like its other commands.
 func (s *Session) batchesMessages(r *Round, t *transaction) bool {
 	if t.any&cache.PubSub == 0 || s.shared.Scripts.Receivers == nil {
-		return false
+		return false // it has no message, or the batch could not count the subscribers
 	}
 	if slices.ContainsFunc(t.queue, s.shared.precedesMessages) {
-		return false
+		return false // the batch runs first, so its messages would overtake that command
 	}
 	if r.routes == nil {
-		return true
+		return true // no log has the messages of a standalone server
 	}
+	if !t.fitsEntry() {
+		return false // its writes alone may still fit, as when a long value is both stored and published
+	}
+	// Messages alone must not make a transaction need a majority, and older nodes cannot apply them.
 	needsLeader := t.any&cache.Write != 0 || s.watches != nil && !s.readOnly
 	return needsLeader && r.exec.shard != nobody && r.routes.Level >= level.Messages
 }
@@ -110,8 +114,16 @@ func (sh *Shared) precedesMessages(q queued) bool {
 	if q.cmd != sh.publish && q.cmd != sh.spublish {
 		return q.cmd.Flags&cache.PubSub != 0 && q.cmd.Has(trait.Converses)
 	}
-	reserved := q.cmd == sh.publish && sh.Scripts.Reserved != nil && sh.Scripts.Reserved(q.args[1])
-	return reserved || sh.Routes() != nil && len(q.args[1])+len(q.args[2]) > cache.MaxReplicated
+	return q.cmd == sh.publish && sh.Scripts.Reserved != nil && sh.Scripts.Reserved(q.args[1])
+}
+
+// fitsEntry reports whether a log entry has room for all commands of a transaction.
+func (t *transaction) fitsEntry() bool {
+	length := 64 << 10 // for the entry's own records
+	for i := range t.queue {
+		length += resp.CommandLen(t.queue[i].args)
+	}
+	return length <= cache.MaxReplicated
 }
 
 // messageRow returns the row with which a queued command runs if the messages of its transaction join the batch.

@@ -25,18 +25,22 @@
 //	| kind (1) | flags (1) | stream (8) | number (8) | count (8) | time (8) | [places (48)] | [causes] | channel | text |
 //
 // Numbers are little-endian. Type frame explains the fields. The places are Message.Place and Message.After, each
-// with the fields of [Place] in their order. The causes begin with their length in bytes (2): see cause.go.
+// with the fields of [Place] in their order. The causes begin with their length in bytes (2): see cause.go. The text
+// of a probe is from Hub.gapOf.
 //
 // # Limits
 //
-// If a process ends before it has reached another node, that node never learns of its last plain messages. It learns of
-// those of writes from its replica, or else from the next message of their shard.
+// If a process ends before it has reached another node, that node never learns of its last plain messages. It gets
+// those of writes from its replica, or else from the leader of their shard.
+//
+// A log does not name the client of a write. So a subscriber that has got a message from a log is disconnected if one
+// arrives for it that was already under way, although another client may have published that: see [Lead]. And if the
+// messages of two shards both come from their logs, only the times of their entries give them an order.
 //
 // # Design
 //
 // Plain messages bypass the logs. There each would cost a sync, need a majority, and miss the nodes without a replica.
 //
-// The messages of writes are in a log, so each replica could publish them by itself, like keyspace events. But they
-// could then overtake the plain messages of their client, or be overtaken by them, and other nodes would still need a
-// sender. So the log decides their order, and the streams carry them.
+// A replica could publish the messages of its log at once, like keyspace events. But they would then overtake the plain
+// messages of their client in a healthy cluster. So the log's copy waits a moment for the one in the stream.
 package broadcast

@@ -1,6 +1,7 @@
 package broadcast
 
 import (
+	"bytes"
 	"encoding/binary"
 	"time"
 )
@@ -13,6 +14,7 @@ const (
 	receipt
 	handover // from level.Messages on: see Hub.HandOver
 	takeover // its answer
+	relay    // a message outside any stream: see Hub.Relay. Release 0.6.0 ignores it
 )
 
 type flags uint8
@@ -23,6 +25,7 @@ const (
 	lacking                   // receipt: the receiver lacks messages that the probe has named
 	placed                    // message: it has its places, from level.Messages on
 	caused                    // message: it has causes, likewise
+	holding                   // message: its publisher waits for this receiver, for holdTime at least
 )
 
 // frame is the decoded form of all kinds.
@@ -49,6 +52,32 @@ const (
 	headBytes  = 1 + 1 + 4*8
 	placeBytes = 4 + 4 + 8 + 8
 )
+
+// frameOf returns a frame with the channel, the text and the places of a message.
+func frameOf(k kind, m *Message) frame {
+	f := frame{kind: k, count: uint64(len(m.Channel)), channel: m.Channel, text: m.Text}
+	if m.Shard {
+		f.flags |= sharded
+	}
+	if m.placed() {
+		f.flags, f.place, f.after = f.flags|placed, m.Place, m.After
+	}
+	return f
+}
+
+// message reverses frameOf.
+func (f frame) message() Message {
+	return Message{Channel: f.channel, Text: f.text, Shard: f.flags&sharded != 0, Place: f.place, After: f.after}
+}
+
+// withoutHolding returns an encoded frame without the flag holding. It does not change b.
+func withoutHolding(b []byte) []byte {
+	if flags(b[1])&holding != 0 {
+		b = bytes.Clone(b)
+		b[1] &^= byte(holding)
+	}
+	return b
+}
 
 func (f frame) encode() []byte {
 	b := make([]byte, 0, headBytes+2*placeBytes+2+len(f.causes)+len(f.channel)+len(f.text))
@@ -84,7 +113,7 @@ func parse(b []byte) (f frame, ok bool) {
 	word := func(i int) uint64 { return binary.LittleEndian.Uint64(b[2+8*i:]) }
 	f = frame{kind: kind(b[0]), flags: flags(b[1]), stream: word(0), number: word(1), count: word(2)}
 	f.time, f.text = time.Duration(word(3)), b[headBytes:]
-	if f.kind != message {
+	if f.kind != message && f.kind != relay {
 		return f, f.flags&(placed|caused) == 0
 	}
 	if f.flags&placed != 0 {

@@ -1,6 +1,7 @@
 package broadcast
 
 import (
+	"encoding/binary"
 	"slices"
 	"time"
 )
@@ -19,6 +20,11 @@ type Message struct {
 
 	Stream, Number uint64  // in which it travels, and its number there
 	Causes         []Cause // of a message from another node
+
+	// Sent is the earliest time at which its client can have continued, or else the time at which a log has brought it.
+	// It is zero for a message of this node.
+	Sent   time.Duration
+	logged bool // it comes from a log, and not from a stream
 }
 
 func (m *Message) placed() bool { return m.Place != Place{} }
@@ -55,6 +61,10 @@ type Ports interface {
 	Send(to NodeID, frame []byte)
 	// Deliver passes a message to the subscribers of this node, and returns their number.
 	Deliver(m Message) int
+	// Relayed takes a message of Hub.Relay.
+	Relayed(m Message)
+	// Passed is Merger.Passed.
+	Passed(p Place) bool
 	// Missed reports that messages of another node will never be delivered. It precedes all later ones.
 	Missed()
 	// Follow calls Hub.Follow and then done, when the messages have passed the Merger of this node.
@@ -74,6 +84,7 @@ type Hub struct {
 type source struct {
 	stream uint64
 	number uint64 // of the last message that was delivered or given up
+	clock  remoteClock
 }
 
 // mostSources limits the streams that a Hub remembers. It forgets the one that has been silent for longest, whose
@@ -90,6 +101,8 @@ func (h *Hub) Receive(from NodeID, body []byte, now time.Duration) {
 	case !ok:
 	case f.kind == message:
 		h.receiveMessage(from, f, now)
+	case f.kind == relay:
+		h.ports.Relayed(f.message())
 	case f.kind == probe:
 		h.receiveProbe(from, f, now)
 	case f.kind == receipt && f.stream == h.stream:
@@ -121,8 +134,11 @@ func (h *Hub) receiveMessage(from NodeID, f frame, now time.Duration) {
 		return
 	}
 	s.number++
-	m := Message{Channel: f.channel, Text: f.text, Shard: f.flags&sharded != 0}
-	m.Place, m.After, m.Stream, m.Number, m.Causes = f.place, f.after, f.stream, f.number, parseCauses(f.causes, now)
+	m := f.message()
+	m.Stream, m.Number, m.Causes, m.Sent = f.stream, f.number, parseCauses(f.causes, now), s.clock.local(f.time)
+	if f.flags&holding != 0 {
+		m.Sent += holdTime
+	}
 	n := h.ports.Deliver(m)
 	if f.flags&counted != 0 {
 		r := frame{kind: receipt, flags: counted, stream: f.stream, number: s.number, count: uint64(n), time: f.time}
@@ -132,7 +148,11 @@ func (h *Hub) receiveMessage(from NodeID, f frame, now time.Duration) {
 
 func (h *Hub) receiveProbe(from NodeID, f frame, now time.Duration) {
 	s := h.sourceOf(f, f.number, now)
-	if s.number < f.count {
+	switch {
+	case s.number >= f.count:
+	case h.hasFromLogs(s, f.text):
+		s.number = f.count
+	default:
 		h.skip(s, f.number) // no subscriber remains for the messages that could be repeated
 	}
 	r := frame{kind: receipt, stream: f.stream, number: s.number, time: f.time}
@@ -140,6 +160,19 @@ func (h *Hub) receiveProbe(from NodeID, f frame, now time.Duration) {
 		r.flags = lacking
 	}
 	h.ports.Send(from, r.encode())
+}
+
+// hasFromLogs reports whether logs have brought all messages that a stream cannot repeat. gap is from Hub.gapOf.
+func (h *Hub) hasFromLogs(s *source, gap []byte) bool {
+	if len(gap) < 8 || binary.LittleEndian.Uint64(gap) > s.number { // release 0.6.0 does not describe the gap
+		return false
+	}
+	for gap = gap[8:]; len(gap) >= placeBytes; gap = gap[placeBytes:] {
+		if !h.ports.Passed(parsePlace(gap)) {
+			return false
+		}
+	}
+	return true
 }
 
 // sourceOf returns the stream of a frame, before which so many messages were sent. If a new stream is older than this
@@ -160,6 +193,7 @@ func (h *Hub) sourceOf(f frame, before uint64, now time.Duration) *source {
 	if len(h.sources) == mostSources {
 		h.sources = slices.Delete(h.sources, 0, 1)
 	}
+	s.clock.note(f.time, now)
 	h.sources = append(h.sources, s)
 	return &h.sources[len(h.sources)-1]
 }

@@ -14,7 +14,8 @@ type end struct {
 	out [][]byte
 	got []string // the channels of the messages, and "gap"
 
-	heard []Cause // of the last message
+	heard []Cause       // of the last message
+	sent  time.Duration // likewise
 }
 
 func newEnd() *end {
@@ -34,8 +35,13 @@ func (e *end) Follow(causes []Cause, done func()) {
 
 func (e *end) Deliver(m Message) int {
 	e.got, e.heard = append(e.got, string(m.Channel)), m.Causes
+	e.sent = m.Sent
 	return 2
 }
+
+func (e *end) Passed(p Place) bool { return entryAt(3).covers(p) }
+
+func (e *end) Relayed(m Message) { e.got = append(e.got, "relayed:"+string(m.Text)) }
 
 func (e *end) publish(channels string, now time.Duration) {
 	for channel := range strings.FieldsSeq(channels) {
@@ -84,6 +90,25 @@ func TestAMessageBeyondTheLimitsLeavesAGap(t *testing.T) {
 		a.publish("next", now)
 		a.pass(b, now)
 		assert.Equal(t, []string{"gap", "next"}, b.got)
+	}
+}
+
+func TestMessagesThatALogHasBroughtLeaveNoGap(t *testing.T) {
+	for lost, want := range map[string]string{"2": "kept", "x 2": "gap", "2 4": "gap"} {
+		a, b := newEnd(), newEnd()
+		for name := range strings.FieldsSeq(lost) {
+			a.Publish(named(name), 0, nil)
+		}
+		a.Publish(named("3"), time.Second, nil)
+		a.out = nil
+		a.Tick(keptTime + 1)
+		a.pass(b, keptTime+1)
+		now := 2 * keptTime
+		a.publish("kept", now) // the sender forgets another message before the receipt arrives
+		a.out = nil
+		b.pass(a, now)
+		a.pass(b, now)
+		assert.Equal(t, []string{want}, b.got, lost)
 	}
 }
 
@@ -159,6 +184,50 @@ func TestAPastTravelsWithTheAgesOfItsCauses(t *testing.T) {
 	got := ParsePast(sent.Append(nil, time.Minute+time.Second), 0)
 	assert.Equal(t, Past{Node: NodeID{1}, Causes: []Cause{{1, 2, -time.Second}}}, got)
 	assert.Empty(t, ParsePast([]byte("short"), 0).Causes)
+}
+
+func TestARelayedMessageHasNoNumber(t *testing.T) {
+	a, b := newEnd(), newEnd()
+	a.Relay(Message{Channel: []byte("c"), Text: []byte("text"), Place: entryAt(2)})
+	a.publish("1", 0)
+	settle(t, a, b, 0)
+	assert.Equal(t, []string{"relayed:text", "1"}, b.got)
+}
+
+func TestAMessageShowsWhenItsClientCanHaveContinued(t *testing.T) {
+	a, b := newEnd(), newEnd()
+	a.publish("prompt", 0)
+	a.pass(b, time.Hour)
+	a.publish("delayed", time.Second)
+	a.pass(b, time.Hour+time.Minute)
+	assert.Equal(t, time.Hour+time.Second, b.sent)
+	a.publish("after its clock has stood still", 2*time.Second)
+	a.pass(b, time.Hour+2*time.Minute)
+	a.publish("later", 2*time.Second+keptTime)
+	a.pass(b, time.Hour+2*time.Minute+keptTime)
+	assert.Equal(t, time.Hour+2*time.Minute+keptTime, b.sent)
+}
+
+func TestAPublisherWaitsAsLongAsItsMessageSays(t *testing.T) {
+	a, b, answers := newEnd(), newEnd(), 0
+	publish := func(now time.Duration) (held time.Duration) {
+		a.Publish(Message{}, now, func(int) { answers++ })
+		a.pass(b, now)
+		return b.sent - now
+	}
+	assert.Equal(t, holdTime, publish(1))
+	assert.Zero(t, publish(Patience-1), "its wait ends with the first one")
+	a.SetPeers([]Peer{{Link: 1}})
+	assert.Zero(t, answers)
+	a.SetPeers([]Peer{{}})
+	assert.Equal(t, 2, answers)
+	assert.Zero(t, publish(Patience))
+
+	a, b = newEnd(), newEnd()
+	a.Publish(Message{}, 1, func(int) {})
+	a.out = nil
+	settle(t, a, b, 1)
+	assert.EqualValues(t, 1, b.sent, "a repetition")
 }
 
 func FuzzFrames(f *testing.F) {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // Place is the position of a message in the log of a shard. It is equal on all replicas. The zero value is no place.
@@ -50,6 +51,11 @@ type Subscribers interface {
 	Push(m Message) int
 	Count(m Message) int
 
+	// PushLogged is Push for a message from a log, and adds it to the Lead of its subscribers. DropAhead disconnects the
+	// subscribers of a message whose Lead has overtaken it.
+	PushLogged(m Message)
+	DropAhead(m Message)
+
 	// Drop disconnects the subscribers of a message that they cannot get in its order. DropAll disconnects all
 	// subscribers, because the channel of such a message is not known.
 	Drop(m Message)
@@ -60,6 +66,9 @@ type Subscribers interface {
 
 	// Received is Hub.Received.
 	Received(stream uint64) uint64
+
+	// Now returns the time of the cluster, in Unix milliseconds.
+	Now() int64
 }
 
 // Merger puts the messages of all nodes into one order for the subscribers of this node.
@@ -67,10 +76,10 @@ type Subscribers interface {
 // The message of a write travels in the stream of the node that has proposed the write, so it keeps its order with the
 // plain messages of its client. But the writes of one shard come from several nodes, whose streams overtake each other.
 // So such a message names its place in the log and that of its predecessor, and waits until the predecessor has passed.
-// Any message also waits for its causes. All later messages wait behind it, except for those that it waits for.
+// Any message also waits for its causes.
 //
-// A message may never arrive, because its node has died. The next one shows the gap, and so does this node's replica of
-// the shard. After Patience the subscribers that lack it are disconnected.
+// A stream may stall, or end with its node. So a log brings each such message a second time, and after a short grace
+// that copy is published. Only if neither copy arrives within Patience are subscribers disconnected.
 type Merger struct {
 	subscribers Subscribers
 	streams     []*stream // that have waiting messages
@@ -82,6 +91,8 @@ type Merger struct {
 
 	// overtaken has the number of the last cause in each stream that was given up. It is emptied at mostSources.
 	overtaken map[uint64]uint64
+	gaveUp    int64 // when a wait for a cause last ended without it, in Unix milliseconds
+	lead      Lead  // of all subscribers together
 }
 
 // stream has the waiting messages of one process, in their order.
@@ -90,9 +101,10 @@ type stream struct {
 	waiting []*waiting
 }
 
-// waiting is a message that has arrived too early, or one that is expected and has no text.
+// waiting is a message that has arrived too early, or the log's copy of one that is expected.
 type waiting struct {
 	Message
+	text    string // replaces Text in the log's copy, which shares it with its event
 	arrival uint64
 	since   int    // Merger.ticks
 	done    func() // is set for a call of Await, which is no message
@@ -102,17 +114,19 @@ type waiting struct {
 type logOrder struct {
 	shard    uint32
 	passed   Place      // the last message that was pushed or given up; zero: none yet
-	lost     Place      // the last message that was given up
+	settled  Place      // streams need not bring this message or earlier ones any more
 	applied  Place      // the last message that this node's replica has applied
 	waiting  []*waiting // by place
-	expected []*waiting // that this node's replica has applied, and that have not passed; by place
+	expected []*waiting // the log's copies of the messages that have not passed; by place
 }
 
 const (
 	patientTicks = int(Patience / TickPeriod)
 
-	// firstTicks is the wait for a predecessor that is older than the Merger. It may still arrive if clocks differ.
-	firstTicks = 4
+	// grace is the time that a healthy stream may need. After it, neither the log's copy of a message nor other streams
+	// wait for that stream.
+	grace      = 200 * time.Millisecond
+	graceTicks = int(grace / TickPeriod)
 
 	// mostWaitingBytes limits the memory of a Merger. Beyond it nothing waits for Patience.
 	mostWaitingBytes = 64 << 20
@@ -126,6 +140,9 @@ func NewMerger(subscribers Subscribers, now int64) *Merger {
 
 // Add takes the next message of a stream, and returns the number of its subscribers. It keeps no memory of m.
 func (g *Merger) Add(m Message) int {
+	if g.lead.sentBefore(&m) && !g.isSettled(&m) {
+		g.subscribers.DropAhead(m)
+	}
 	if len(g.streams) == 0 && g.ready(&m) {
 		return g.pass(&m)
 	}
@@ -134,11 +151,7 @@ func (g *Merger) Add(m Message) int {
 	s.waiting = append(s.waiting, w)
 	if m.placed() {
 		l := g.log(m.Place.Shard)
-		at := len(l.waiting)
-		for at > 0 && m.Place.before(l.waiting[at-1].Place) {
-			at--
-		}
-		l.waiting = slices.Insert(l.waiting, at, w)
+		l.waiting = slices.Insert(l.waiting, positionFor(l.waiting, m.Place), w)
 	}
 	n := g.subscribers.Count(m)
 	g.advance()
@@ -157,24 +170,37 @@ func (g *Merger) Await(causes []Cause, done func()) {
 	w.done, s.waiting = done, append(s.waiting, w)
 }
 
-// Applied notes that this node's replica has applied the write of a message. With foreign, another node sends it. A
-// replica also applies old entries, when it starts or catches up, and nobody sends their messages again.
-func (g *Merger) Applied(m Message, foreign bool) {
-	l := g.log(m.Place.Shard)
-	l.applied = m.Place
-	if foreign && m.Place.Time > g.began && !l.passed.covers(m.Place) {
-		m.Text = nil
-		l.expected = append(l.expected, g.keep(m))
-	}
+// Applied notes that this node's replica has applied the write of a message.
+func (g *Merger) Applied(p Place) {
+	g.log(p.Shard).applied = p
 	g.advance()
 }
+
+// Expect takes the log's copy of a message that another node has to send. It keeps no memory of m.
+func (g *Merger) Expect(m Message, text string) {
+	l := g.log(m.Place.Shard)
+	switch at := positionFor(l.expected, m.Place); {
+	case m.Place.Time <= g.began: // a replay would repeat messages that clients got on earlier connections
+	case l.passed.covers(m.Place), g.isSettled(&m): // its stream was faster
+	case at > 0 && l.expected[at-1].Place == m.Place: // both the replica and the leader have brought it
+	default:
+		m.Text, m.logged = nil, true
+		w := g.keep(m)
+		w.text, g.bytes = text, g.bytes+len(text)
+		l.expected = slices.Insert(l.expected, at, w)
+		g.advance()
+	}
+}
+
+// Passed reports whether no subscriber waits for the message at a place, or for an earlier one of its shard.
+func (g *Merger) Passed(p Place) bool { return g.log(p.Shard).passed.covers(p) }
 
 // Reset forgets all messages. Call it when all subscribers have been disconnected.
 func (g *Merger) Reset(now int64) {
 	streams := g.streams
 	g.streams, g.bytes, g.began = nil, 0, now
 	for _, l := range g.logs {
-		*l = logOrder{shard: l.shard, applied: l.applied}
+		*l = logOrder{shard: l.shard, applied: l.applied, settled: cmp.Or(l.passed, l.settled)}
 	}
 	for _, s := range streams {
 		for _, w := range s.waiting {
@@ -189,7 +215,7 @@ func (g *Merger) Reset(now int64) {
 // Busy reports whether the Merger needs another Tick.
 func (g *Merger) Busy() bool { return g.bytes > 0 }
 
-// Tick gives up the messages that have not arrived in time. Call it every TickPeriod while the Merger is Busy.
+// Tick ends the waits that have taken too long. Call it every TickPeriod while the Merger is Busy.
 func (g *Merger) Tick() {
 	g.ticks++
 	g.advance()
@@ -197,30 +223,77 @@ func (g *Merger) Tick() {
 
 // advance passes all messages that need not wait any longer.
 func (g *Merger) advance() {
-	for len(g.streams) > 0 {
-		s := g.nextStream()
-		w := s.waiting[0]
-		if !g.ready(&w.Message) {
-			if !g.overdue(w, g.patienceFor(w)) {
-				break
-			}
-			g.giveUpBefore(&w.Message)
-		}
-		if g.remove(s); w.done == nil {
-			g.pass(&w.Message)
-		} else {
-			g.overtake(&w.Message)
-			w.done()
+	for g.Busy() && g.step() {
+	}
+}
+
+// step passes one message, and reports whether it could.
+func (g *Merger) step() bool {
+	var next *stream
+	if len(g.streams) > 0 {
+		// Messages pass in the order of their arrival, because an application may publish at one node after another.
+		if next = g.nextStream(); g.firstIsReady(next) {
+			g.passFirst(next)
+			return true
 		}
 	}
-	for i := 0; i < len(g.logs) && g.bytes > 0; i++ { // the list may grow meanwhile
-		for l := g.logs[i]; len(l.expected) > 0 && g.overdue(l.expected[0], patientTicks); {
-			if e := l.expected[0]; len(l.waiting) > 0 && e.Place.covers(l.waiting[0].Place) {
-				break // it waits behind a message that may still get its predecessor
-			}
-			g.giveUpExpected(l)
+	due, other := g.dueLog(), slices.IndexFunc(g.streams, g.firstIsReady)
+	switch {
+	case due == nil && next == nil:
+		return false
+	case due == nil && g.outOfPatience(next.waiting[0]): // otherwise a lost message would stop its stream for ever
+		g.giveUpBefore(&next.waiting[0].Message)
+		g.passFirst(next)
+	case other >= 0 && (due != nil || g.overdue(next.waiting[0], graceTicks)):
+		// A sick node must not hold back this stream. Nor may the log's copy overtake it, as they may share a client.
+		g.passFirst(g.streams[other])
+	case due != nil:
+		g.passExpected(due)
+	default:
+		return false
+	}
+	return true
+}
+
+func (g *Merger) firstIsReady(s *stream) bool { return g.ready(&s.waiting[0].Message) }
+
+// passFirst ends the wait of the first message of a stream.
+func (g *Merger) passFirst(s *stream) {
+	w := s.waiting[0]
+	if g.remove(s); w.done == nil {
+		g.pass(&w.Message)
+	} else {
+		g.overtake(&w.Message)
+		w.done()
+	}
+}
+
+// dueLog returns the log whose first expected message has waited long enough for its stream, or nil.
+func (g *Merger) dueLog() (due *logOrder) {
+	for i := 0; i < len(g.logs); i++ { // the list may grow meanwhile
+		l := g.logs[i]
+		if len(l.expected) == 0 {
+			continue
+		}
+		switch e := l.expected[0]; {
+		case len(l.waiting) > 0 && e.Place.covers(l.waiting[0].Place): // a stream has brought it, or an earlier one
+		case g.lacksPredecessor(&e.Message) && !g.outOfPatience(e): // a stream may still bring what a snapshot skipped
+		case due == nil || e.Place.Time < due.expected[0].Place.Time: // one client may have written to both shards
+			due = l
 		}
 	}
+	// An earlier message of the same client may be in a stream that lacks a cause.
+	if due == nil || !g.overdue(due.expected[0], graceTicks) || slices.ContainsFunc(g.streams, g.lacksCause) {
+		return nil
+	}
+	return due
+}
+
+// lacksCause reports whether the first message of a stream still waits for a cause that has not arrived.
+func (g *Merger) lacksCause(s *stream) bool {
+	w := s.waiting[0]
+	c, waits := g.awaitedCause(&w.Message)
+	return waits && w.done == nil && g.lacks(c) && !g.outOfPatience(w)
 }
 
 // nextStream returns the stream with the oldest message, or else the one with the message that this one waits for.
@@ -291,16 +364,17 @@ func (g *Merger) overtake(m *Message) {
 // ready reports whether a message need not wait for its causes or its log.
 func (g *Merger) ready(m *Message) bool {
 	if _, waits := g.awaitedCause(m); waits {
-		return false
+		return false // its client may have published the cause through another node
 	}
 	if !m.placed() {
-		return true
+		return true // it has no write, so only its stream gives it an order
 	}
 	l := g.log(m.Place.Shard)
 	precedes := func(list []*waiting) bool { return len(list) > 0 && list[0].Place.before(m.Place) }
-	if l.passed.covers(m.Place) {
-		return true // it is too late
+	if l.passed.covers(m.Place) || l.settled.covers(m.Place) {
+		return true // it will not be pushed, so a wait would only delay its stream
 	}
+	// The lists show earlier messages even if the sender has not known its predecessor.
 	return !g.lacksPredecessor(m) && !precedes(l.expected) && !precedes(l.waiting) && g.readable(m)
 }
 
@@ -313,13 +387,18 @@ func (g *Merger) readable(m *Message) bool {
 	return g.log(m.Place.Shard).applied.covers(m.Place) || !g.subscribers.ReadLocally(m.Place.Shard)
 }
 
-// patienceFor returns the number of ticks for which a message waits.
-func (g *Merger) patienceFor(w *waiting) int {
+// outOfPatience reports whether a message has waited long enough for those before it.
+func (g *Merger) outOfPatience(w *waiting) bool {
 	_, waits := g.awaitedCause(&w.Message)
 	if !waits && g.lacksPredecessor(&w.Message) && g.historic(w.After) && g.readable(&w.Message) {
-		return firstTicks
+		return g.overdue(w, graceTicks) // the predecessor can only still arrive if clocks differ
 	}
-	return patientTicks
+	return g.overdue(w, patientTicks)
+}
+
+// isSettled reports whether a message has been published from its log, or its subscribers have been disconnected.
+func (g *Merger) isSettled(m *Message) bool {
+	return m.placed() && g.log(m.Place.Shard).settled.covers(m.Place)
 }
 
 // historic reports whether no subscriber can miss a message, because it is older than all that the Merger has seen of
@@ -337,9 +416,9 @@ func (g *Merger) pass(m *Message) int {
 	}
 	l := g.log(m.Place.Shard)
 	switch {
-	case l.lost.covers(m.Place): // its subscribers have been disconnected
-		return 0
-	case l.passed.covers(m.Place):
+	case l.settled.covers(m.Place): // a push would double it, but its publisher still wants the number
+		return g.subscribers.Count(*m)
+	case l.passed.covers(m.Place): // subscribers would take it for newer than the later write that they know
 		g.subscribers.Drop(*m)
 		return 0
 	}
@@ -359,33 +438,41 @@ func (g *Merger) push(m *Message) int {
 	return g.subscribers.Push(*m)
 }
 
-// giveUpBefore gives up all messages that precede one.
+// giveUpBefore publishes the log's copies that precede a message, and gives up all else that it waits for.
 func (g *Merger) giveUpBefore(m *Message) {
 	if _, waits := g.awaitedCause(m); waits {
-		g.subscribers.DropAll()
+		g.gaveUp = g.subscribers.Now() // the cause shows its channel if it still comes, so nobody is disconnected yet
 	}
 	if !m.placed() {
 		return
 	}
 	parent, l := g.log(m.After.Shard), g.log(m.Place.Shard)
 	for m.After != (Place{}) && len(parent.expected) > 0 && m.After.covers(parent.expected[0].Place) {
-		g.giveUpExpected(parent)
+		g.passExpected(parent)
 	}
 	for len(l.expected) > 0 && l.expected[0].Place.before(m.Place) {
-		g.giveUpExpected(l)
+		g.passExpected(l)
 	}
 	g.skipGap(m)
 }
 
-// giveUpExpected gives up the first expected message of a shard.
-func (g *Merger) giveUpExpected(l *logOrder) {
-	m := g.popExpected(l)
-	if l.passed.covers(m.Place) {
+// passExpected publishes the log's copy of the first expected message of a shard.
+func (g *Merger) passExpected(l *logOrder) {
+	w := g.popExpected(l)
+	m := &w.Message
+	if l.passed.covers(m.Place) { // it lies in a gap that was given up
 		return
 	}
 	g.skipGap(m)
-	g.subscribers.Drop(*m)
-	l.passed, l.lost = m.Place, m.Place
+	l.passed, l.settled = m.Place, m.Place
+	if m.Place.Time <= g.gaveUp { // it may be that cause, which a later message of its client has overtaken
+		g.subscribers.Drop(*m)
+		return
+	}
+	g.subscribers.DropAhead(*m)
+	m.Text = []byte(w.text)
+	g.lead.Note(m)
+	g.subscribers.PushLogged(*m)
 }
 
 // skipGap gives up the predecessor of a message, if that has not passed.
@@ -394,9 +481,9 @@ func (g *Merger) skipGap(m *Message) {
 		return
 	}
 	l := g.log(m.After.Shard)
-	if !g.historic(m.After) {
+	if !g.historic(m.After) { // no copy has shown its channel, so any subscriber may lack it
 		g.subscribers.DropAll()
-		l.lost = m.After
+		l.settled = m.After
 	}
 	l.passed = m.After
 }
@@ -411,7 +498,7 @@ func (g *Merger) keep(m Message) *waiting {
 }
 
 func (w *waiting) bytes() int {
-	return waitingOverhead + len(w.Channel) + len(w.Text) + causeBytes*len(w.Causes)
+	return waitingOverhead + len(w.Channel) + len(w.Text) + len(w.text) + causeBytes*len(w.Causes)
 }
 
 // remove removes the first message of a stream.
@@ -427,11 +514,20 @@ func (g *Merger) remove(s *stream) {
 	}
 }
 
-func (g *Merger) popExpected(l *logOrder) *Message {
+func (g *Merger) popExpected(l *logOrder) *waiting {
 	w := l.expected[0]
 	g.bytes -= w.bytes()
 	l.expected = withoutAt(l.expected, 0)
-	return &w.Message
+	return w
+}
+
+// positionFor returns the index at which a place belongs in a sorted list. It is fast near the end of the list.
+func positionFor(list []*waiting, p Place) int {
+	at := len(list)
+	for at > 0 && p.before(list[at-1].Place) {
+		at--
+	}
+	return at
 }
 
 // withoutAt removes an element. It is fast near the beginning of the list.

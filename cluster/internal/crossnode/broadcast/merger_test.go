@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 )
@@ -13,6 +14,8 @@ type listeners struct {
 	*Merger
 	got   []string
 	local bool
+	texts []string
+	ahead Lead
 
 	received [256]uint64 // by stream
 }
@@ -22,7 +25,7 @@ func newListeners() *listeners {
 	l := new(listeners)
 	l.Merger = NewMerger(l, 0)
 	l.Add(Message{Place: entryAt(1)})
-	l.got = nil
+	l.got, l.texts = nil, nil
 	return l
 }
 
@@ -34,8 +37,21 @@ func (l *listeners) ReadLocally(uint32) bool { return l.local }
 func (l *listeners) Received(stream uint64) uint64 { return l.received[stream] }
 
 func (l *listeners) Push(m Message) int {
-	l.got = append(l.got, string(m.Channel))
+	l.got, l.texts = append(l.got, string(m.Channel)), append(l.texts, string(m.Text))
 	return 1
+}
+
+func (l *listeners) Now() int64 { return 2000 }
+
+func (l *listeners) PushLogged(m Message) {
+	l.ahead.Note(&m)
+	l.Push(m)
+}
+
+func (l *listeners) DropAhead(m Message) {
+	if l.ahead.Overtook(&m) {
+		l.Drop(m)
+	}
 }
 
 func entryAt(index int) Place { return Place{Index: uint64(index), Time: 1000} }
@@ -49,7 +65,7 @@ func named(name string) Message {
 	return m
 }
 
-// play runs steps: A:2 arrives in stream A, +2 is applied by the replica, and wait lets Patience pass.
+// play runs steps: A:2 arrives in stream A, +2 is applied by the replica, and wait or grace let that time pass.
 // B:y<A1 has the first message of stream A as a cause, and <A1 awaits it.
 func (l *listeners) play(steps string) string {
 	for step := range strings.FieldsSeq(steps) {
@@ -67,8 +83,15 @@ func (l *listeners) play(steps string) string {
 			for range patientTicks {
 				l.Tick()
 			}
+		case step == "grace":
+			for range graceTicks {
+				l.Tick()
+			}
 		case step[0] == '+':
-			l.Applied(named(step[1:]), true)
+			m := named(step[1:])
+			m.Sent = time.Minute
+			l.Applied(m.Place)
+			l.Expect(m, "")
 		default:
 			m := named(step[2:])
 			l.received[step[0]]++
@@ -88,12 +111,19 @@ func TestMergerKeepsTheOrderOfTheLogAndOfEachStream(t *testing.T) {
 		"+2 +3 B:3 A:2 wait":      "2 3",
 		"A:2 +2 wait":             "2",
 		"B:3 wait A:2 A:4":        "drop 3 4",
-		"+2 +3 B:3 wait A:2":      "drop:2 3",
-		"+2 wait A:2 B:3":         "drop:2 3",
-		"+3 wait":                 "drop drop:3",
+		"+2 +3 B:3 grace A:2":     "2 3",
+		"+2 grace A:2 B:3":        "2 3",
+		"+2 +2 grace +2 wait":     "2",
+		"+2 grace reset A:2":      "2",
+		"A:2 reset +2 wait":       "2",
+		"+2 A:x A:2":              "x 2",
+		"+2 +3 B:3 A:x grace":     "x 2 3",
+		"+3 grace A:2 grace":      "2 3",
+		"+3 wait":                 "drop 3",
 		"A:4 A:2 B:3 wait":        "drop 4",
-		"+2 +3 +4 C:4 B:3 wait":   "drop:2 3 4",
-		"B:3 B:y C:z wait C:last": "drop 3 y z last",
+		"+2 +3 +4 C:4 B:3 grace":  "2 3 4",
+		"B:3 B:y C:z grace A:2":   "z 2 3 y",
+		"B:3 B:y C:z wait C:last": "z drop 3 y last",
 	} {
 		l := newListeners()
 		assert.Equal(t, want, l.play(steps), steps)
@@ -108,10 +138,13 @@ func TestMergerLetsNoMessageOvertakeItsCauses(t *testing.T) {
 		"B:2<A1 C:3 A:x":             "x 2 3",
 		"C:4 B:3<A1 B:y A:x A:2 ":    "x 2 3 4 y",
 		"A:3 B:y<A1 C:2":             "2 3 y",
-		"B:y<A1 wait B:z<A1 A:x A:w": "drop y z drop:x w",
+		"B:y<A1 wait B:z<A1 A:x A:w": "y z drop:x w",
+		"B:y<A1 +2 grace A:x":        "x y 2",
+		"+2 B:y<A1 wait A:2":         "2 y",
+		"B:y<A1 wait +2 grace":       "y drop:2",
 		"A:x <A1":                    "x done",
 		"<A1 A:3 B:2":                "2 3 done",
-		"<A1 wait A:x":               "drop done drop:x",
+		"<A1 wait A:x":               "done drop:x",
 		"<A1 reset A:x":              "done drop:x",
 	} {
 		l := newListeners()
@@ -152,6 +185,39 @@ func TestMergerFollowsASplitAndALogThatBeginsAnew(t *testing.T) {
 	assert.Equal(t, "2 child", l.play("A:2"))
 	l.Add(Message{Channel: []byte("anew"), Place: Place{Index: 1, Time: 2000}})
 	assert.Equal(t, "2 child anew", l.play(""))
+}
+
+func TestOnlyAMessageThatTheLogMayHaveOvertakenCostsItsSubscribers(t *testing.T) {
+	l := newListeners()
+	l.play("+2 grace")
+	copied := named("2")
+	copied.Sent = time.Minute
+	assert.Equal(t, 1, l.Add(copied), "its publisher counts the subscriber")
+	l.Add(Message{Channel: []byte("own")})
+	l.Add(Message{Channel: []byte("later"), Sent: time.Minute + grace})
+	l.Expect(Message{Channel: []byte("beside"), Place: Place{Shard: 1, Index: 1, Time: 999}}, "")
+	assert.Equal(t, "2 own later beside", l.play("grace"))
+
+	l.Add(Message{Channel: []byte("earlier"), Sent: time.Minute - 1})
+	l.Expect(Message{Channel: []byte("behind"), Place: Place{Shard: 2, Index: 1, Time: 1}}, "")
+	l.play("grace")
+	assert.Subset(t, l.got, []string{"drop:earlier", "drop:behind"})
+}
+
+func TestMergerKeepsNoBufferOfItsCaller(t *testing.T) {
+	l, buffer := newListeners(), make([]byte, 2)
+	inBuffer := func(name, text string) Message {
+		copy(buffer, name+text)
+		m := named(name)
+		m.Channel, m.Text, m.Stream = buffer[:1], buffer[1:], 'A'
+		return m
+	}
+	l.Expect(inBuffer("2", "a"), "a")
+	l.Add(inBuffer("3", "b"))
+	l.Add(inBuffer("x", "c"))
+	clear(buffer)
+	assert.Equal(t, "2 3 x", l.play("grace"))
+	assert.Equal(t, []string{"a", "b", "c"}, l.texts)
 }
 
 func TestAFullMergerDoesNotWait(t *testing.T) {

@@ -2,6 +2,7 @@ package broadcast
 
 import (
 	"cmp"
+	"encoding/binary"
 	"slices"
 	"time"
 )
@@ -14,7 +15,12 @@ const (
 	// it until it answers in half this time, or has caught up.
 	Patience = time.Second
 
-	// A sender can repeat messages within these limits. A node that lacks an older one disconnects its subscribers.
+	// holdTime is the wait that the flag holding promises. It is shorter, because the first wait that lasts for Patience
+	// ends the later ones, too.
+	holdTime = Patience / 2
+
+	// A sender can repeat messages within these limits. A node that lacks an older one disconnects its subscribers,
+	// unless a log has brought it.
 	keptBytes = 1 << 20
 	keptTime  = 10 * time.Second
 
@@ -30,6 +36,9 @@ type sender struct {
 	receivers []receiver
 	waits     []wait // by number; each client has one at most
 
+	lastPlain  uint64          // number of the last forgotten message without a place
+	lastPlaced []numberedPlace // the last forgotten message of each shard
+
 	causes    []Cause           // of the further messages
 	handovers []pendingHandover // each client has one at most
 }
@@ -39,11 +48,17 @@ type kept struct {
 	sent  time.Duration
 }
 
+type numberedPlace struct {
+	Place
+	number uint64 // in the stream
+}
+
 // receiver is the sender's knowledge about a peer.
 type receiver struct {
 	Peer
 	number   uint64        // of the last message that it has confirmed
 	follows  uint64        // number of the last message that it has taken over
+	holds    uint64        // number of the last message with the flag holding on the present connection
 	greeted  bool          // it has sent a receipt since the present connection began
 	late     bool          // see Patience
 	repeated time.Duration // when messages were last repeated; receipts for earlier probes are out of date
@@ -64,7 +79,9 @@ func (h *Hub) SetPeers(peers []Peer) {
 		known := h.receiverOf(p.ID)
 		if known != nil {
 			all[i] = *known
-			all[i].greeted = known.greeted && known.Link == p.Link
+			if known.Link != p.Link {
+				all[i].greeted, all[i].holds = false, 0
+			}
 		}
 		all[i].Peer = p
 	}
@@ -84,29 +101,40 @@ func (h *Hub) receiverOf(id NodeID) *receiver {
 // of subscribers at the peers that have answered.
 func (h *Hub) Publish(m Message, now time.Duration, done func(subscribers int)) {
 	h.last++
-	f := frame{kind: message, stream: h.stream, number: h.last, time: now}
-	f.count, f.channel, f.text = uint64(len(m.Channel)), m.Channel, m.Text
-	if m.Shard {
-		f.flags |= sharded
-	}
-	if m.placed() {
-		f.flags, f.place, f.after = f.flags|placed, m.Place, m.After
-	}
+	f := frameOf(message, &m)
+	f.stream, f.number, f.time = h.stream, h.last, now
 	if f.causes = appendCauses(nil, h.causes, now); f.causes != nil {
 		f.flags |= caused
 	}
 	if done != nil {
 		f.flags |= counted
+		if len(h.waits) == 0 || h.waits[0].until >= now+holdTime {
+			f.flags |= holding
+		}
 	}
 	body := f.encode()
 	h.kept = append(h.kept, kept{body, now})
 	h.bytes += len(body) + keptOverhead
 	h.forget(now)
 	for i := range h.receivers {
-		h.ports.Send(h.receivers[i].ID, body)
+		if r := &h.receivers[i]; f.flags&holding != 0 && r.Heard && !r.late {
+			r.holds = h.last
+			h.ports.Send(r.ID, body)
+		} else {
+			h.ports.Send(r.ID, withoutHolding(body))
+		}
 	}
 	if done != nil {
 		h.Await(now, done)
+	}
+}
+
+// Relay sends a message of a log that its own stream has not brought, for the peers without a replica. It is not
+// repeated: a peer that lacks it learns of the gap from the next message of the shard.
+func (h *Hub) Relay(m Message) {
+	body := frameOf(relay, &m).encode()
+	for i := range h.receivers {
+		h.ports.Send(h.receivers[i].ID, body)
 	}
 }
 
@@ -128,9 +156,36 @@ func (h *Hub) Flush(now time.Duration, done func()) {
 func (h *Hub) forget(now time.Duration) {
 	for len(h.kept) > 0 && (h.bytes > keptBytes || now-h.kept[0].sent > keptTime) {
 		h.bytes -= len(h.kept[0].frame) + keptOverhead
+		h.noteForgotten(h.kept[0].frame)
 		h.kept[0] = kept{}
 		h.kept = h.kept[1:]
 	}
+}
+
+// noteForgotten notes the oldest kept message for gapOf.
+func (h *Hub) noteForgotten(body []byte) {
+	if flags(body[1])&placed == 0 {
+		h.lastPlain = h.forgotten() + 1
+		return
+	}
+	p := numberedPlace{parsePlace(body[headBytes:]), h.forgotten() + 1}
+	if at := slices.IndexFunc(h.lastPlaced, func(q numberedPlace) bool { return q.Shard == p.Shard }); at >= 0 {
+		h.lastPlaced[at] = p
+	} else {
+		h.lastPlaced = append(h.lastPlaced, p)
+	}
+}
+
+// gapOf describes the forgotten messages that a peer has not confirmed: the number of the last plain one, and the last
+// place in each shard.
+func (h *Hub) gapOf(r *receiver) []byte {
+	gap := binary.LittleEndian.AppendUint64(nil, h.lastPlain)
+	for _, p := range h.lastPlaced {
+		if p.number > r.number {
+			gap = appendPlace(gap, p.Place)
+		}
+	}
+	return gap
 }
 
 // forgotten returns the number of the last message that cannot be repeated.
@@ -162,7 +217,8 @@ func (h *Hub) Tick(now time.Duration) {
 }
 
 func (h *Hub) probe(r *receiver, now time.Duration) {
-	h.ports.Send(r.ID, frame{kind: probe, stream: h.stream, number: h.last, count: h.forgotten(), time: now}.encode())
+	f := frame{kind: probe, stream: h.stream, number: h.last, count: h.forgotten(), time: now, text: h.gapOf(r)}
+	h.ports.Send(r.ID, f.encode())
 }
 
 func (h *Hub) receiveReceipt(from NodeID, f frame, now time.Duration) {
@@ -172,10 +228,13 @@ func (h *Hub) receiveReceipt(from NodeID, f frame, now time.Duration) {
 	}
 	r.number, r.greeted = f.number, true
 	r.late = r.late && r.number < h.last && now-f.time > Patience/2
-	if f.flags&lacking != 0 && f.time > r.repeated && r.number >= h.forgotten() {
+	if f.flags&lacking != 0 && f.time > r.repeated {
 		r.repeated = now
-		for _, k := range h.kept[r.number-h.forgotten():] {
-			h.ports.Send(from, k.frame)
+		if r.number < h.forgotten() { // under load each probe is out of date when its receipt arrives
+			h.probe(r, now)
+		}
+		for _, k := range h.kept[max(r.number, h.forgotten())-h.forgotten():] {
+			h.ports.Send(from, withoutHolding(k.frame)) // the wait has ended with the connection
 		}
 	}
 	byNumber := func(w wait, n uint64) int { return cmp.Compare(w.number, n) }
@@ -190,7 +249,7 @@ func (h *Hub) receiveReceipt(from NodeID, f frame, now time.Duration) {
 func (h *Hub) endWaits() {
 	reached := h.last
 	for _, r := range h.receivers {
-		if r.Heard && !r.late {
+		if (r.Heard || r.number < r.holds) && !r.late {
 			reached = min(reached, r.number)
 		}
 	}

@@ -1,0 +1,60 @@
+package broadcast
+
+import "time"
+
+// Lead describes the messages that a subscriber has got from a log, ahead of their streams. A log does not name the
+// client of a write, so any message that was under way at that time may be an earlier one of the same client. The
+// zero value describes no message.
+type Lead struct {
+	applied time.Duration // Message.Sent of the last one
+	place   Place         // of the latest one
+}
+
+// Note adds a message of Subscribers.PushLogged.
+func (l *Lead) Note(m *Message) {
+	l.applied = max(l.applied, m.Sent)
+	if m.Place.Time >= l.place.Time {
+		l.place = m.Place
+	}
+}
+
+// Overtook reports whether the client of a message may have published it before one of these.
+func (l *Lead) Overtook(m *Message) bool {
+	switch {
+	case m.placed() && m.Place.Shard == l.place.Shard: // the Merger keeps the order of one log
+		return false
+	case m.logged: // its replica is behind the other one. The writes that one stall has caught lie closer together
+		return m.Place.Time+grace.Milliseconds() < l.place.Time
+	}
+	return l.sentBefore(m)
+}
+
+// sentBefore reports whether a message of another node was under way when the last of these was applied. One tick
+// allows for the error of a remoteClock.
+func (l *Lead) sentBefore(m *Message) bool {
+	return l.applied > 0 && m.Sent > 0 && m.Sent < l.applied+TickPeriod
+}
+
+// remoteClock converts the times of another process to those of this one, by the fastest of its recent frames. Older
+// frames do not count, because clocks drift, and one may stand still with its computer.
+type remoteClock struct {
+	ends             time.Duration // of the present period; 0: no frame has arrived
+	present, earlier time.Duration // least difference between the clocks, in this period and in the one before
+}
+
+// note takes the time in a frame, and that of its arrival.
+func (c *remoteClock) note(sent, now time.Duration) {
+	switch difference := now - sent; {
+	case c.ends == 0:
+		*c = remoteClock{ends: now + keptTime, present: difference, earlier: difference}
+	case now >= c.ends:
+		*c = remoteClock{ends: now + keptTime, present: difference, earlier: c.present}
+	default:
+		c.present = min(c.present, difference)
+	}
+}
+
+// local returns the time at which a frame would have arrived without a delay. It is positive.
+func (c *remoteClock) local(sent time.Duration) time.Duration {
+	return max(1, sent+min(c.present, c.earlier))
+}
