@@ -260,6 +260,7 @@ var rooms = []room{
 	{dir: "cluster/internal/storage/undelete", why: "stores deleted files anew; does not know their content",
 		may: []string{"cluster/internal/storage/datadir", "persist", "persist/vfs"}},
 	{dir: "cluster/internal/tests/certtest", testOnly: true, why: "certificates"},
+	{dir: "cluster/internal/tests/drill", testOnly: true, why: "a whole application in full servers"},
 	{dir: "cluster/internal/tests/editedfiles", testOnly: true,
 		why: "the ways in which people save the files that the server reads"},
 	{dir: "cluster/internal/tests/interop", testOnly: true,
