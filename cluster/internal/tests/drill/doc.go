@@ -8,7 +8,8 @@
 //
 // The test fails for any harm. Without -short, it also runs two controls, Redis 8.8 (in the variable REDIS8) and the
 // last release, both with LRU and without further settings. It then allows the lower of their counts. Redis is always
-// one server, with an append-only file where Duva has a log. drill_test.go has the other flags.
+// one server, with an append-only file where Duva has a log. drill_test.go has the other flags. Try a policy that
+// weighs sizes also with -drill.page 30, which makes locks larger than pages.
 //
 // # The application
 //
@@ -21,8 +22,10 @@
 // with the last release, and are upgraded while one node misses an election and needs a snapshot. Then follow a
 // backlog and its draining, a paused node, a failover, a kill and a power cut, as far as the mode survives these.
 //
+// The servers read the size of their memory in /proc, and that of their disk in maxdisk. The system enforces neither.
+//
 // The modes queues and queues-log have no maxmemory, and only the queues. Their backlog nearly fills the machine. Only
-// there may a server refuse new jobs.
+// there may a server refuse new jobs. -short leaves out queues-log.
 //
 // # Design
 //

@@ -99,9 +99,9 @@ func TestProcessesDoNoHarmToAnApplication(t *testing.T) {
 			t.Parallel()
 			var results []*tally
 			run := func(s subject, accidents func(*application)) {
-				result := &tally{subject: s.name}
-				results = append(results, result)
 				t.Run(s.name, func(t *testing.T) {
+					result := &tally{subject: s.name}
+					results = append(results, result)
 					a := newApplication(newSite(t, m, s, result), libraries)
 					a.begin()
 					accidents(a)
@@ -114,6 +114,7 @@ func TestProcessesDoNoHarmToAnApplication(t *testing.T) {
 					a.round()
 				}
 			})
+			require.NotEmpty(t, results, "-run must select Duva, whose rounds the controls repeat")
 			for _, control := range controls {
 				run(control, func(a *application) {
 					for range rounds {

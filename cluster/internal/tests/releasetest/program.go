@@ -31,8 +31,8 @@ func Program(t testing.TB, commit string) string {
 	defer os.RemoveAll(sources)
 	run := func(args ...string) string {
 		out, err := exec.Command(args[0], args[1:]...).CombinedOutput()
-		require.NoError(t, err, "%v: %s\nThe test needs the commit %s: after a shallow clone, run git fetch --unshallow.",
-			args, out, commit)
+		require.NoError(t, err,
+			"%v: %s\nThe test needs the commit %s: after a shallow clone, run git fetch --unshallow.", args, out, commit)
 		return strings.TrimSpace(string(out))
 	}
 	archive := filepath.Join(sources, "sources.tar")
