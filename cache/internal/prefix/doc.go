@@ -1,0 +1,21 @@
+// Package prefix learns from a sample of key names which kinds of keys an application has.
+//
+//	table := prefix.Learn(names)
+//	class := table.Find(key)
+//
+// A prefix is shared by several keys, and ends with the last word before their names begin to differ:
+//
+//	:1:django.contrib.sessions.cache8f3k...    :1:django.contrib.sessions.cache
+//	spring:session:sessions:0b9e41c2-...       spring:session:sessions:
+//	wp:3:posts:17                              wp:3:posts:
+//	rate:10.0.3.7                              rate:
+//
+// A key belongs to the class of its longest prefix, or else to the class Rest.
+//
+// # Design
+//
+// The package is a core. Its caller supplies the samples, and a wrong table never decides a result.
+//
+// A cut at the first colon would see one class in most frameworks, because they put the name of the application first.
+// Patterns such as user:*:cart would tell more kinds apart, but Find would have to read each name to its end.
+package prefix
