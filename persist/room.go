@@ -185,6 +185,9 @@ func (l *Log) least() int64 {
 // fits reports whether the disk has room for the data and a log.
 func (l *Log) fits() bool { return l.share() >= l.least() }
 
+// Needs returns the free space below which the disk is Full, even if the log is as short as it can be.
+func (l *Log) Needs() int64 { return max(0, l.snapshots().largest+(l.least()/3+1)*8-l.Bytes()) }
+
 // FitsCopies reports whether the disk would still have room for a log with further copies of its largest snapshots.
 func (l *Log) FitsCopies(n int64) bool {
 	s := l.snapshots()

@@ -275,3 +275,14 @@ func TestALargeDiskHasALongerLogAsFarAsTheDataMayGrow(t *testing.T) {
 		assert.InDelta(t, tt.aim, l.aim(), mb, tt.name)
 	}
 }
+
+func TestOtherFilesMayTakeAllButTheSpaceThatTheLogNeeds(t *testing.T) {
+	o := newOwner(t, 1, 1<<20, 2600<<10)
+	require.False(t, o.write(1_200_000))
+	require.NotZero(t, o.snapshots)
+	for change, full := range map[int64]bool{0: false, -128 << 10: true} { // Needs leaves out a prepared segment
+		o.disk.Faults.Capacity = o.disk.Used() + o.log.Needs() + change
+		o.log.Measure(0)
+		assert.Equal(t, full, o.log.Room().Full, "with %d bytes more than %d", change, o.log.Needs())
+	}
+}

@@ -48,9 +48,11 @@ func (l *Log) BeginSync() *Syncing {
 
 // Synced ends a sync whose Run has ended. After an error its flushes may be lost, and the node must stop.
 func (l *Log) Synced(s *Syncing) error {
+	// The error stays, because a second sync may succeed although the system has dropped the pages.
 	if s.err != nil {
 		l.err = fmt.Errorf("log: %w", s.err)
 	} else {
+		// Flushes that were written during the sync may have missed it, so l.number would claim too much.
 		l.durable = s.number
 	}
 	l.syncing = Syncing{}
@@ -64,9 +66,11 @@ func (l *Log) Waits() bool {
 
 // weighs reports whether a Save changes more than the commands and the commit index of a replica.
 func (m *replica) weighs(s *Save) bool {
+	// A replica that forgets a configuration would count on another majority than the rest of its group.
 	if slices.ContainsFunc(s.Entries, func(e Entry) bool { return e.Kind == ConfigEntry }) {
 		return true
 	}
+	// A forgotten term, vote or doubt could elect a wrong leader, and the other records let Sweep delete files.
 	return s.Reset != nil || s.Snap != nil || s.Doubt != nil || s.Drop != 0 || s.Hard.Term != m.Hard.Term || s.Hard.Vote != m.Hard.Vote
 }
 

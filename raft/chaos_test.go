@@ -126,19 +126,21 @@ type faults struct {
 }
 
 func chaosConfig(r *rand.Rand) Options {
-	c := Options{Lease: r.IntN(3) == 0, Window: 1 + r.IntN(3), AppendBytes: []int{100, 300, 2000, 1 << 20}[r.IntN(4)]}
+	c := Options{Lease: r.IntN(3) == 0, Window: []int{1, 2, 3, 8}[r.IntN(4)]}
+	c.AppendBytes = []int{100, 300, 2000, 1 << 20}[r.IntN(4)]
 	c.SnapshotBytes = []int{500, 1500, 5000, 1 << 20}[r.IntN(4)]
 	c.CacheBytes = []int{1, 500, 1 << 20}[r.IntN(3)]
 	c.TailBytes = []int{2000, 1 << 20}[r.IntN(2)]
 	c.PostponedMax, c.ReadsMax = []int{1, 5, 0}[r.IntN(3)], []int{2, 10, 0}[r.IntN(3)]
-	c.RunsMax, c.RoundsMax, c.ChunkWindow = []int{1, 2, 0}[r.IntN(3)], r.IntN(4), r.IntN(4)
+	c.RunsMax, c.RoundsMax, c.ChunkWindow = []int{1, 2, 0}[r.IntN(3)], r.IntN(4), []int{1, 2, 3, 8}[r.IntN(4)]
+	c.Guards, c.Release, c.Frugal = r.IntN(4) > 0, uint64(r.IntN(2)), r.IntN(2) == 0
 	if r.IntN(3) == 0 {
 		c.Whims = Whims(r.IntN(16))
 	}
 	if r.IntN(2) == 0 {
 		c.Lag, c.Frugal, c.Announce = Time(1+r.IntN(10))*Millisecond, true, r.IntN(2) == 0
 		if !c.Announce {
-			c.BatchBytes = 500 * c.ChunkWindow
+			c.BatchBytes = 500 * r.IntN(4)
 		}
 	}
 	return c

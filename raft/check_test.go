@@ -20,7 +20,12 @@ func (w *world) check(n *node) {
 			w.checkComplete(n)
 		}
 	}
-	if m.commit > m.log.last || m.applied > m.commit || m.handed > m.commit || m.disk.durable > m.log.last || m.handed > m.disk.durable && !m.snap.installing {
+	most := m.commit
+	if w.amnesia && m.cfg.Guards && v.Role == Halted { // a state that is set aside gets all entries
+		most = m.log.last
+	}
+	if m.commit > m.log.last || m.applied > most || m.handed > most || m.disk.durable > m.log.last ||
+		m.handed > m.disk.durable && !m.snap.installing {
 		w.fail("raft:I6: n%d: applied %d, handed out %d, commit %d durable %d last %d", n.i, m.applied, m.handed, m.commit, m.disk.durable, m.log.last)
 	}
 	if len(m.disk.marks) > 0 && m.disk.marks[len(m.disk.marks)-1].last != m.log.last {
@@ -62,6 +67,9 @@ func (w *world) checkComplete(n *node) {
 
 // applies applies an entry to a node's state machine.
 func (w *world) applies(n *node, e Entry) {
+	if n.m.halting() && e.Index > n.m.commit { // it only goes into the file for the operator
+		return
+	}
 	for Index(len(w.committed)) < e.Index {
 		w.committed = append(w.committed, Entry{})
 		w.when = append(w.when, n.m.term)
@@ -175,6 +183,11 @@ func (n *node) snapOrder(o SnapOrder) {
 		})
 	}
 	switch o.Kind {
+	case SnapAside:
+		if !w.amnesia {
+			w.fail("cluster:I21: n%d sets its state aside, although the group has lost nothing", n.i)
+		}
+		say(Millisecond, SnapEvent{Kind: SnapSetAside, Ref: o.Ref})
 	case SnapDigest:
 		n.digest(o.Ref)
 	case SnapTake:

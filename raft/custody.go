@@ -6,12 +6,6 @@ package raft
 // the paths that lead here.
 
 const (
-	// confirmWithin is the time for which a removed replica asks for a history before it gives up.
-	confirmWithin = 10_000 * Millisecond
-
-	// demandTerm is the time without a further demand to delete the state after which the demands begin anew.
-	demandTerm = 2000 * Millisecond
-
 	// A failed SnapAside is repeated after retryAside, or after retryFactor times as long as it has taken.
 	retryAside  = 1000 * Millisecond
 	retryFactor = 20
@@ -21,80 +15,109 @@ const (
 
 	// setAsideCause is Doubt.Cause if the state was set aside before the replica halted. It is stored.
 	setAsideCause = "the group may lack entries of this replica, whose state is set aside"
+
+	// unsyncedCause is Doubt.Cause after a halt with Unsynced. Doubt.From is then Boot.Synced. It is stored.
+	unsyncedCause = "the group has lost the last entries before a power cut"
 )
 
 // custody is the progress of a replica that must not simply delete its state.
 type custody struct {
 	bootedHalted bool
 
-	since, demanded Time // the first and the last of a series of demands without a confirmation
+	// unsynced has the committed entries that the group may have lost in the power cut before this start.
+	unsynced Span
 
 	// halt is the reason for which the replica halts once its state is set aside; Kind 0: there is none. Until then it
-	// ignores all messages and shows as Halted, but its disk is unchanged, so a restart finds the same reason again.
+	// follows no leader and shows as Halted, but its disk is unchanged, so a restart finds the same reason again.
 	halt Evidence
 
 	ordered   bool // a SnapAside is under way
 	orderedAt Time
 	retryAt   Time
-	saved     Index // a file has the state up to here
-	failed    bool  // the state cannot be set aside
+	failed    bool // the state cannot be set aside
 }
 
 // halting reports whether the replica waits to halt: see custody.halt.
 func (m *Machine) halting() bool { return m.custody.halt.Kind != 0 }
 
+// SetOldPeers sets whether other members may run a release before 0.6.0, which cannot be asked for its history.
+func (m *Machine) SetOldPeers(may bool) { m.oldPeers = may }
+
 // mayDelete is the rule. It reports whether the log and the state may be deleted, as a message demands. If not, it
 // takes the next step towards that, and the sender repeats its demand.
-//
-// removal is false if a snapshot is to replace them. Such a replica keeps its vote unless it is contradicted, because
-// the leader may need it. One that is removed asks the sender for its history.
-func (m *Machine) mayDelete(msg *Message, removal bool) bool {
-	c := &m.custody
+func (m *Machine) mayDelete(msg *Message) bool {
 	switch {
-	case !m.cfg.Guards || m.self == 0 || m.doubt.Cause == setAsideCause:
+	case !m.cfg.Guards || m.self == 0:
 		return true
-	case m.halting():
+	case m.doubt.Cause == setAsideCause: // a halted replica gets no more entries, so the file has them all
+		return true
+	case m.halting(): // until the file is complete, the state is the only copy
+		m.measureLoss(msg)
 		return false
 	}
-	evidence := Evidence{Kind: CommittedLost, Index: m.commit, Term: m.term, Peer: msg.From}
-	switch kin := m.compareHistory(msg); {
-	case kin == confirmed || kin == unconfirmed && c.saved >= m.commit:
-		return true
-	case kin == contradicted:
-	case msg.Kind == 0: // nobody has demanded it yet
-		return false
-	case !removal:
-		c.demanded = m.now
-		m.orderAside()
-		return false
-	case m.askHistory(msg):
-		return false
-	default:
-		evidence.Kind = Unconfirmed
+	own := m.beforeSeal(m.commit)       // the children do not have the noops after a seal
+	if m.doubt.Cause == unsyncedCause { // the fsync policy has excused the later entries, but not these
+		own = min(own, m.doubt.From)
 	}
-	c.failed = c.failed || m.role == Halted // its state may be damaged, or was never loaded
-	m.halt(evidence)
-	return false
+	switch m.compareHistory(msg, own) {
+	case undecided: // no timeout ends this, because lost answers would then destroy the only copy
+		m.askHistory(msg)
+		return false
+	case contradicted:
+		m.custody.failed = m.role == Halted // its state may be damaged, or was never loaded, so its files must stay
+		m.halt(Evidence{Kind: CommittedLost, Index: m.commit, Term: m.term, Peer: msg.From})
+		m.measureLoss(msg)
+		return false
+	}
+	return true
 }
 
-// askHistory asks the sender of a demand for its history, and reports whether an answer may still come. The sender may
-// be a replica of a descendant, whose history continues that of this group. Its answer must then name no subject,
-// because a child has the ids of its parent.
-func (m *Machine) askHistory(demand *Message) bool {
+// mayExcuse reports whether the loss for which the replica waits to halt may be one that the fsync policy allows. A
+// commit since the start shows that the group still had all entries after the power cut.
+func (m *Machine) mayExcuse() bool {
 	c := &m.custody
-	if c.since == 0 || m.now > c.demanded+demandTerm {
-		c.since = m.now
+	return c.halt.Kind == CommittedLost && c.halt.Index > c.unsynced.From && m.commit == c.unsynced.To
+}
+
+// measureLoss finds out whether the group lacks more than the last entries before a power cut. The contradiction
+// itself does not show that, because the logs may part at any earlier entry.
+func (m *Machine) measureLoss(msg *Message) {
+	if !m.mayExcuse() {
+		return
 	}
-	c.demanded = m.now
-	if demand.Kind != MsgGone || len(demand.Runs) == 0 {
-		question := Message{Kind: MsgProbe}
-		if demand.Fence == m.fence {
-			question.Subject = m.self
-		}
-		m.send(0, demand.Node, &question, 0)
-		m.out.Send[len(m.out.Send)-1].Message.Fence = demand.Fence
+	switch c := &m.custody; m.compareHistory(msg, c.unsynced.From) {
+	case undecided:
+		m.askHistory(msg)
+	case contradicted: // a disk was set back, so advanceHalt sets the state aside
+		c.unsynced = Span{}
+	case compatible: // the state has the effects of the lost entries, so the replica must still be replaced
+		m.haltNow(Evidence{Kind: Unsynced, Index: c.unsynced.From, Term: m.term, Peer: msg.From}, unsyncedCause)
 	}
-	return m.now < c.since+confirmWithin
+}
+
+// receiveWhileHalting passes on the messages that speak for the group. Any other sender may be a survivor like this
+// replica, whose history has the entries that the group lacks.
+func (m *Machine) receiveWhileHalting(msg *Message) {
+	ofLeader := (msg.Kind == MsgHeartbeat || msg.Kind == MsgAppend) && msg.Term >= m.term
+	if msg.Fence == m.fence && (ofLeader || msg.Kind == MsgGone) {
+		m.measureLoss(msg)
+	}
+}
+
+// askHistory asks the sender of a demand for its history. The sender may be a replica of a descendant, whose history
+// continues that of this group.
+func (m *Machine) askHistory(demand *Message) {
+	if demand.Kind == 0 || len(demand.Runs) > 0 { // there is no sender, or it would only repeat this history
+		return
+	}
+	question := Message{Kind: MsgProbe}
+	// The answer says that its subject was removed. That is wrong of a replica that has only been contradicted, and of a
+	// child, which has the ids of its parent.
+	if demand.Fence == m.fence && !m.halting() {
+		question.Subject = m.self
+	}
+	m.send(0, demand.Node, &question, 0)
+	m.out.Send[len(m.out.Send)-1].Message.Fence = demand.Fence
 }
 
 // sendGone tells the sender of a message that a replica was removed, and adds the history with which it can check that.
@@ -125,26 +148,21 @@ func (m *Machine) postponesHalt(e Evidence) bool {
 // lastToApply returns the last entry that the state should have. That of a contradicted replica serves nobody any more,
 // so it gets all entries: a replica learns of a commit only after the client.
 func (m *Machine) lastToApply() Index {
-	if m.halting() && m.custody.halt.Kind != Unconfirmed {
+	if m.halting() && !m.mayExcuse() {
 		return m.log.last
 	}
 	return m.commit
 }
 
-// advanceHalt takes the next step of a replica that waits to halt.
+// advanceHalt orders the file of a replica that waits to halt.
 func (m *Machine) advanceHalt() {
-	switch c := &m.custody; {
-	case !m.halting():
-	case c.saved >= m.lastToApply():
-		m.haltNow(c.halt, setAsideCause)
-	default:
-		m.orderAside()
-	}
-}
-
-func (m *Machine) orderAside() {
 	c := &m.custody
-	if c.ordered || m.now < c.retryAt || m.snap.stateless() || m.handed < m.lastToApply() {
+	switch {
+	case !m.halting() || m.mayExcuse():
+		return
+	case c.ordered || m.now < c.retryAt: // each attempt reads the whole state
+		return
+	case m.snap.stateless() || m.handed < m.lastToApply(): // the file would lack writes that a client may have seen
 		return
 	}
 	c.ordered, c.orderedAt = true, m.now
@@ -158,15 +176,12 @@ func (m *Machine) onSetAside(index Index) {
 	if !c.ordered {
 		return
 	}
-	c.ordered, c.saved, c.failed = false, max(c.saved, index), index == 0
-	if c.failed {
+	c.ordered, c.failed = false, index == 0
+	if c.failed { // a halt would make the log forget the entries, and no file has them
 		c.retryAt = m.now + max(retryAside, retryFactor*(m.now-c.orderedAt))
+		return
 	}
-}
-
-// held returns View.Held.
-func (m *Machine) held() bool {
-	return m.custody.failed && (m.role == Halted || m.halting() || m.now < m.custody.demanded+demandTerm)
+	m.haltNow(c.halt, setAsideCause)
 }
 
 // saveCommit stores the commit index of a replica that has become idle. After a restart, the last entries would

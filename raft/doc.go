@@ -102,8 +102,9 @@
 // replica that still has them may have the only copy. With Options.Guards, one rule protects it (mayDelete, in
 // custody.go):
 //
-// A replica deletes its log and its state only if the replica that demands this has all its committed entries.
-// Otherwise it first sets its state aside (SnapAside). While that fails, it deletes nothing, and shows View.Held.
+// A replica sets its state aside (SnapAside) before it is deleted, if it has proof that the group lacks one of its
+// committed entries. While that fails, it deletes nothing, and shows View.Held. After a power cut under a weak fsync
+// policy, only the entries up to Boot.Synced count.
 //
 // The proof is a history of terms: see history.go. These are all paths on which a log or a snapshot is deleted or
 // overwritten, here and in the packages persist, replica and cluster:

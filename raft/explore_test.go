@@ -82,7 +82,8 @@ type explorer struct {
 	start  *cosmos
 }
 
-var exploreConfig = Options{ElectionMin: 200 * Millisecond, ElectionMax: 200 * Millisecond, Window: 1, OutcomeTimeout: Never / 2, DiskStall: Never / 2}
+var exploreConfig = Options{ElectionMin: 200 * Millisecond, ElectionMax: 200 * Millisecond, Window: 1,
+	OutcomeTimeout: Never / 2, DiskStall: Never / 2, Guards: true, Lease: true, Release: 1}
 
 func (x *explorer) begin(left budget) *cosmos {
 	c := &cosmos{now: 1000 * Millisecond, left: left}
@@ -116,6 +117,9 @@ func (x *explorer) step(c *cosmos, i int, in Input) {
 	out := &x.out
 	if out.Halt != nil {
 		x.fail(c, "n%d halts: %v", i, out.Halt.Kind)
+	}
+	if p.m.halting() {
+		x.fail(c, "n%d sets its state aside: %v", i, p.m.custody.halt.Kind)
 	}
 	if out.Save != nil {
 		p.saves = append(p.saves, out.Save.Clone())
@@ -174,11 +178,11 @@ func (x *explorer) saved(c *cosmos, i int) {
 
 // leads checks that a term has one leader, and that the leader has all committed entries.
 func (x *explorer) leads(c *cosmos, p *place) {
-	who := fmt.Sprintf("%d:%d/%d ", p.m.term, p.m.self, p.life)
+	who := fmt.Sprintf(" %d:%d/%d ", p.m.term, p.m.self, p.life)
 	if strings.Contains(c.leaders, who) {
 		return
 	}
-	if strings.Contains(c.leaders, fmt.Sprintf("%d:", p.m.term)) {
+	if strings.Contains(c.leaders, fmt.Sprintf(" %d:", p.m.term)) {
 		x.fail(c, "%s leads, and before it %s", who, c.leaders)
 	}
 	for k, l := range c.chains {

@@ -7,7 +7,7 @@ import "slices"
 // history, a replica can therefore show that it has the entries of another one, long after it has deleted them.
 
 const (
-	// mostRuns limits a history. Nobody can confirm the entries of a replica that has missed more leaders.
+	// mostRuns limits a history. A replica that has missed more leaders cannot notice that the group lacks its entries.
 	mostRuns = 128
 
 	// termSpread is the number of terms among which a candidate chooses if a voter may have forgotten some.
@@ -59,56 +59,61 @@ func termIn(runs []Run, i Index) (Term, bool) {
 	return 0, false
 }
 
-// contradicts reports whether the committed entry i has another term than the given one. Terms never fall, so an entry
-// before the history has at most the term of the log's base.
+// termsAt returns the lowest and the highest term that the committed entry i may have.
+func (m *Machine) termsAt(i Index) (least, most Term) {
+	if m.custody.bootedHalted && i > m.log.base.Index { // its log knows only the first term and the last
+		return m.log.base.Term, m.log.lastTerm()
+	}
+	term, known := m.log.term(i)
+	if !known {
+		term, known = termIn(m.log.past, i)
+	}
+	if !known { // the entry is before the history, and terms never fall
+		return 0, m.log.base.Term
+	}
+	return term, term
+}
+
+// contradicts reports whether the committed entry i has another term than the given one.
 func (m *Machine) contradicts(i Index, term Term) (ours Term, differs bool) {
-	ours, known := m.log.term(i)
-	if !known {
-		ours, known = termIn(m.log.past, i)
-	}
-	if !known {
-		return m.log.base.Term, term > m.log.base.Term
-	}
-	return ours, ours != term
+	least, most := m.termsAt(i)
+	return most, term < least || term > most
 }
 
 // kinship is the result of comparing the committed entries of this replica with those of another one.
 type kinship uint8
 
 const (
-	unconfirmed kinship = iota
-	confirmed           // the other one has them all
-	contradicted
+	undecided    kinship = iota // a later message of the other one can tell more
+	compatible                  // the other one has them all, or nothing can prove that it does not
+	contradicted                // it has committed another entry in the place of one
 )
 
-// compareHistory returns what a message shows about its sender. A release before 0.6.0 sends no history, so only its
-// term or its snapshot can confirm anything.
-func (m *Machine) compareHistory(msg *Message) kinship {
-	own := m.beforeSeal(m.commit) // the children do not have the noops after a seal
+// compareHistory returns whether the sender of a message has this replica's committed entries up to own.
+func (m *Machine) compareHistory(msg *Message, own Index) kinship {
 	if own == 0 || m.confirmsByTerm(msg) {
-		return confirmed
+		return compatible
 	}
 	runs, committed := historyIn(msg)
 	if len(runs) == 0 {
-		return unconfirmed
+		if m.oldPeers && msg.Kind != 0 { // a question may never be answered, and the upgrade would stand still
+			return compatible
+		}
+		return undecided
 	}
-	least, _ := m.log.term(own)
-	most := least
-	if m.custody.bootedHalted && own > m.log.base.Index { // its log knows only the first term and the last
-		least, most = m.log.base.Term, m.log.lastTerm()
-	}
-	theirs, known := termIn(runs, own)
-	switch first := runs[0].Term; {
-	case known && theirs > most:
+	shared := min(own, committed) // beyond its commit index, the sender's last run may end anywhere
+	least, most := m.termsAt(shared)
+	theirs, known := termIn(runs, shared)
+	switch {
+	case known && (theirs < least || theirs > most): // two leaders have each committed an entry at this index
 		return contradicted
-	case committed < own:
-		return unconfirmed
-	case known && theirs < least, !known && first < least:
+	case !known && runs[0].Term < least: // terms never fall, so the sender's entry has at most this term
 		return contradicted
-	case known || first == most || first == m.log.lastTerm():
-		return confirmed
+	case committed < own: // the sender may only lag, or may be about to commit other entries
+		return undecided
 	}
-	return unconfirmed
+	// If the history begins too late, it proves nothing. That is usual after a long absence or during an upgrade.
+	return compatible
 }
 
 // confirmsByTerm reports whether a message comes from the leader of the last entry, which has the whole log. Any other

@@ -32,6 +32,7 @@ type Machine struct {
 	room       uint64 // see SetRoom
 	sheds      bool   // see SetShedding
 	grace      Time   // see SetGrace
+	oldPeers   bool   // see SetOldPeers
 	leaderDown bool   // the connection to the leader is lost
 	knewLeader bool   // in this life, with Options.Guards
 
@@ -86,6 +87,9 @@ func New(cfg Options, boot Boot) *Machine {
 		m.log.before = boot.Hard.Chain
 	}
 	m.commit = min(max(boot.Hard.Commit, boot.Floor.Index), m.log.last)
+	if boot.Doubt.Kind == Tail && boot.Synced != 0 {
+		m.custody.unsynced = Span{boot.Synced, m.commit}
+	}
 	m.handed, m.checked = boot.Floor.Index, m.commit
 	m.disk.durable, m.disk.tail, m.disk.commit = m.log.last, m.log.last, m.commit
 	m.snap.floor, m.snap.file, m.snap.installing = boot.Floor.Index, boot.Snap, boot.Snap != nil || boot.Leans
@@ -161,7 +165,7 @@ func (m *Machine) handle(in *Input) {
 }
 
 func (m *Machine) drop(in *Input) {
-	if m.self != 0 && (in.Kind == InDrop || m.mayDelete(&in.Receive, true)) {
+	if m.self != 0 && (in.Kind == InDrop || m.mayDelete(&in.Receive)) {
 		m.vacate()
 	}
 }
@@ -292,7 +296,7 @@ func (m *Machine) View() View {
 		Refuses: m.disk.full || m.stalled(), Installing: m.snap.stateless(), Taking: m.snap.taking,
 		Sealed: m.config().Sealed, Leans: m.snap.leans && m.role != Halted,
 		Comparing: m.lead.compareAt != 0, Odd: m.odd, Disputed: m.comparison.disputed, Loading: m.loading(),
-		Held: m.held(),
+		Held: m.custody.failed,
 	}
 	if m.role == Follower && !m.config().voter(m.self) {
 		v.Role = Learner

@@ -34,8 +34,8 @@ type Options struct {
 	// their snapshots, and halt with StateDiffers. So a caller that rebuilds odd replicas must set it.
 	Release uint64
 
-	// Guards makes the replica delete its log and its state only if the group has all its committed entries, or after a
-	// SnapAside: see "The last copy" in the package documentation. It must be false with Volatile.
+	// Guards makes the replica order a SnapAside before it deletes committed entries that the group has lost: see "The
+	// last copy" in the package documentation. It must be false with Volatile.
 	Guards bool
 
 	Whims Whims // for simulations; 0 in production
@@ -117,4 +117,8 @@ type Boot struct {
 	History []Run           // the Save.History of Snap; may be nil
 	Leans   bool            // the state at Floor is part of a parent's, and InInherit follows
 	Doubt   Doubt
+
+	// Synced is the last entry that the disks of a majority must have under a weak fsync policy. In Tail doubt,
+	// Options.Guards does not protect the later ones. With 0 it protects all.
+	Synced Index
 }

@@ -163,13 +163,14 @@ const (
 	StateDiffers                          // two states of equal index have different hashes: see Options.Release
 	Damaged                               // the caller found damage in this replica's files
 	Forgotten                             // this replica lacks entries that it has acknowledged
-	Unconfirmed                           // this replica is removed, and nobody has confirmed its entries
+	Unconfirmed                           // no longer reported: entries that nobody confirms are no proof of a loss
+	Unsynced                              // a power cut has lost entries after Index, as the fsync policy allows
 )
 
 var evidenceNames = [...]string{"", "two leaders in one term", "a committed entry is contradicted",
 	"same index and term, different logs", "same index, different states", "damage on disk",
 	"acknowledged entries are missing: the disk has lost them, or was set back to an earlier state",
-	"no other replica has confirmed the committed entries"}
+	"no other replica has confirmed the committed entries", unsyncedCause}
 
 func (k EvidenceKind) String() string { return evidenceNames[k] }
 

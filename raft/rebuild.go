@@ -83,11 +83,14 @@ func (m *Machine) advanceRebuilds() {
 		switch r := &p.rebuild; {
 		case r.asked == 0:
 		case !m.settled() || m.config().Sealed || m.disk.full:
+			// This leader cannot take the snapshot, and the peer must not go without entries meanwhile.
 			p.endRebuild()
 		case p.state != streaming:
+			// The end of the peer's log is not known, or a snapshot is on its way already.
 		case r.index == 0:
 			m.beginRebuild(p)
 		case m.handed >= max(r.index, p.next-1):
+			// The snapshot replaces the peer's log, so it must include each entry that the peer may have acknowledged.
 			r.index, p.state = max(r.index, p.next-1), restoring
 			p.rewind()
 		}

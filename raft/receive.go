@@ -8,7 +8,11 @@ const (
 
 // receive handles a message from a peer.
 func (m *Machine) receive(msg *Message) {
-	if m.halting() || !m.admit(msg) {
+	if m.halting() {
+		m.receiveWhileHalting(msg)
+		return
+	}
+	if !m.admit(msg) {
 		return
 	}
 	if msg.Doubt == Votes {
@@ -118,7 +122,7 @@ func (m *Machine) readdressed(msg *Message) bool {
 		}
 		return false
 	}
-	if msg.Kind != MsgAppend && msg.Kind != MsgSnapChunk || msg.Term == 0 || !m.mayDelete(msg, true) {
+	if msg.Kind != MsgAppend && msg.Kind != MsgSnapChunk || msg.Term == 0 || !m.mayDelete(msg) {
 		return false
 	}
 	m.create(msg.To)
@@ -173,7 +177,7 @@ func (m *Machine) onGone(msg *Message) {
 	switch {
 	case msg.Subject == 0:
 	case msg.Subject == m.self && msg.To == m.self:
-		if m.mayDelete(msg, true) {
+		if m.mayDelete(msg) {
 			m.vacate()
 		}
 	default:

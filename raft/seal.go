@@ -71,6 +71,8 @@ func (m *Machine) beforeSeal(i Index) Index {
 func (m *Machine) Legacy() (b Birth, sealed bool) {
 	b = Birth{Point{Self: m.self}, m.fence.Branch}
 	c := *m.settledConfig()
+	// After a crash, children of a seal that was not durable would lack their parent's last entries. A halted
+	// replica has no state that they could trust.
 	if !c.Sealed || c.Version > m.disk.durable || m.role == Halted {
 		return b, false
 	}

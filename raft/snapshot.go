@@ -197,7 +197,7 @@ func (m *Machine) onSnapChunk(msg *Message) {
 		m.reply(msg, &Message{Kind: MsgSnapResp, Granted: true, Match: at, Snap: ref}, m.durableAt(at))
 		return
 	}
-	if s.installing || s.finishing && !s.incoming.same(ref) || !m.mayDelete(msg, false) {
+	if s.installing || s.finishing && !s.incoming.same(ref) || !m.mayDelete(msg) {
 		return
 	}
 	if s.incoming == nil || !s.incoming.same(ref) && (ref.Index > s.incoming.Index || s.source != msg.Term || ref.supersedes(s.incoming)) {

@@ -166,10 +166,10 @@ func (h *digest) peer(p *peer) {
 // custody adds the state that has an effect only with Options.Guards.
 func (h *digest) custody(m *Machine) {
 	c := &m.custody
-	h.add(uint64(c.since), uint64(c.demanded), uint64(c.orderedAt), uint64(c.retryAt), uint64(c.saved))
+	h.add(uint64(c.unsynced.From), uint64(c.unsynced.To), uint64(c.orderedAt), uint64(c.retryAt))
 	h.add(uint64(c.halt.Kind), uint64(c.halt.Index), uint64(c.halt.Term), uint64(c.halt.Peer))
 	h.add(c.halt.Ours, c.halt.Theirs, uint64(m.disk.commit))
-	h.flags(c.bootedHalted, c.ordered, c.failed, m.knewLeader, m.ballot.forgetful)
+	h.flags(c.bootedHalted, c.ordered, c.failed, m.knewLeader, m.oldPeers, m.ballot.forgetful)
 	for _, runs := range [][]Run{m.log.past, m.snap.history} {
 		h.add(uint64(len(runs)))
 		for _, r := range runs {

@@ -87,6 +87,7 @@ type image struct {
 	floor           Point
 	entries         []Entry
 	snap            *SnapRef
+	history         []Run
 	doubt           Doubt
 }
 
@@ -115,7 +116,7 @@ func (d *image) apply(s *Save) {
 	}
 	d.entries = append(d.entries, s.Entries...)
 	if s.Snap != nil {
-		d.snap = s.Snap
+		d.snap, d.history = s.Snap, s.History
 		if s.Snap.Index > d.floor.Index {
 			d.entries = slices.Clone(d.entries[s.Snap.Index-d.floor.Index:])
 			d.floor = s.Snap.point(d.self)
@@ -132,6 +133,9 @@ func (d *image) apply(s *Save) {
 
 func (d *image) boot(b Boot) Boot {
 	b.Self, b.Tombstone, b.Hard, b.Floor, b.Snap, b.Doubt = d.self, d.tombstone, d.hard, d.floor, d.snap, d.doubt
+	if d.snap != nil {
+		b.History = d.history
+	}
 	term := d.floor.Term
 	for i := range d.entries {
 		e := &d.entries[i]

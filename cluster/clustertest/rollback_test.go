@@ -288,15 +288,20 @@ func (r *rollback) bringBack(survivors []*server) {
 	}
 }
 
+// drawRollbackPlan draws a cluster with one of the given numbers of replicas.
+func drawRollbackPlan(bare *nodetest.World, factors ...int) Plan {
+	one := func(of ...int) int { return of[bare.Rand.IntN(len(of))] }
+	p := Plan{Servers: one(3, 3, 3, 4, 5), Shards: one(1, 1, 3), Factor: one(factors...),
+		SyncMax: time.Millisecond, Segment: int64(one(16, 64)) << 10, Snapshot: int64(one(256, 1024, 16<<20))}
+	p.Replicated = p.Shards == 1 && bare.OneIn(2)
+	return p
+}
+
 func TestSimulatedRestoredDisksDestroyNoWrite(t *testing.T) { // cluster:I21
 	var all tally
 	t.Run("seeds", func(t *testing.T) {
 		nodetest.Run(t, nodetest.Options{Bare: true, Usual: 100, Part: 5}, func(t *testing.T, bare *nodetest.World) {
-			one := func(of ...int) int { return of[bare.Rand.IntN(len(of))] }
-			p := Plan{Servers: one(3, 3, 3, 4, 5), Shards: one(1, 1, 3), Factor: one(2, 3, 3, 3, 5),
-				SyncMax: time.Millisecond, Segment: int64(one(16, 64)) << 10, Snapshot: int64(one(256, 1024, 16<<20))}
-			p.Replicated = p.Shards == 1 && bare.OneIn(2)
-			w := newWorld(bare, p)
+			w := newWorld(bare, drawRollbackPlan(bare, 2, 3, 3, 3, 5))
 			newRollback(t, w).run()
 			all.add(w.labels)
 		})
@@ -307,7 +312,10 @@ func TestSimulatedRestoredDisksDestroyNoWrite(t *testing.T) { // cluster:I21
 // runSurvivor sets two of three disks back by some writes, while the third server is down. f begins when the two serve.
 func runSurvivor(t *testing.T, snapshot int64, writes int, f func(t *testing.T, r *rollback, survivor *server)) {
 	plan := threeReplicated
-	plan.Snapshot = snapshot
+	if snapshot != 0 {
+		plan = shortLogs()
+		plan.Snapshot = snapshot
+	}
 	runQuiet(t, plan, func(t *testing.T, w *World) {
 		r, survivor := newRollback(t, w), w.leaderOf(0)
 		r.write(w.servers, 1)
@@ -401,34 +409,59 @@ func TestScenarioASurvivorWithoutRoomWaitsForTheOperator(t *testing.T) { // clus
 	})
 }
 
-// The leader has restarted and deleted the entries that the lagging node has, so only a stored history confirms them.
+// shortLogs returns the plan of a cluster whose snapshots soon replace its entries.
+func shortLogs() Plan {
+	plan := threeReplicated
+	plan.SyncMax, plan.Segment, plan.Snapshot, plan.LogBytes = time.Millisecond, 16<<10, 256, 128<<10
+	return plan
+}
+
+// leaveBehind stops a server, and returns it when the others have elected new leaders and deleted its entries.
+func (w *World) leaveBehind(t *testing.T) *server {
+	r, laggard := newRollback(t, w), w.servers[0]
+	r.write(w.servers, 5)
+	w.pass(commitStored)
+	laggard.crash(false)
+	r.moveOn(laggard)
+	return laggard
+}
+
+// moveOn lets the cluster continue without a server.
+func (r *rollback) moveOn(absent *server) {
+	t, w, others := r.t, r.World, r.others(absent)
+	// In each round, snapshots replace the entries of all earlier terms. After the last restart, only the stored
+	// history therefore has the term of the absent server.
+	for range 3 {
+		for _, s := range others {
+			s.crash(true)
+			s.start()
+		}
+		w.pass(time.Second)
+		require.True(t, r.write(others, 1))
+		first := w.leader(1).report(1).View.Last
+		lacksSnapshot := func(s *server) bool { return s.report(1).View.Floor < first }
+		for i := 0; i < 100 && slices.ContainsFunc(others, lacksSnapshot); i++ {
+			require.True(t, r.write(others, 10))
+			w.pass(100 * time.Millisecond)
+		}
+		require.False(t, slices.ContainsFunc(others, lacksSnapshot))
+	}
+}
+
+func TestScenarioAStoredHistoryProvesALoss(t *testing.T) { // cluster:I21
+	simtest.Slow(t)
+	runSurvivor(t, 256, 5, func(t *testing.T, r *rollback, survivor *server) {
+		r.moveOn(survivor)
+		survivor.start()
+		r.check()
+		assert.Len(t, survivor.asideFiles(".rdb"), 1)
+	})
+}
+
 func TestScenarioALaggingNodeSetsNothingAside(t *testing.T) { // cluster:I21
 	simtest.Slow(t)
-	plan := threeReplicated
-	plan.Segment, plan.Snapshot, plan.LogBytes = 16<<10, 256, 128<<10
-	runQuiet(t, plan, func(t *testing.T, w *World) {
-		r, laggard := newRollback(t, w), w.servers[0]
-		others := r.others(laggard)
-		r.write(w.servers, 5)
-		w.pass(commitStored)
-		laggard.crash(false)
-		// In each round, snapshots replace the entries of all earlier terms. After the last restart, only the stored
-		// history therefore has the term of the lagging node.
-		for range 3 {
-			for _, s := range others {
-				s.crash(true)
-				s.start()
-			}
-			w.pass(time.Second)
-			require.True(t, r.write(others, 1))
-			first := w.leader(1).report(1).View.Last
-			lacksSnapshot := func(s *server) bool { return s.report(1).View.Floor < first }
-			for i := 0; i < 100 && slices.ContainsFunc(others, lacksSnapshot); i++ {
-				require.True(t, r.write(others, 10))
-				w.pass(100 * time.Millisecond)
-			}
-			require.False(t, slices.ContainsFunc(others, lacksSnapshot))
-		}
+	runQuiet(t, shortLogs(), func(t *testing.T, w *World) {
+		laggard := w.leaveBehind(t)
 		laggard.start()
 		w.settle()
 		assert.Empty(t, laggard.asideFiles(""))

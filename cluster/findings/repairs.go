@@ -39,7 +39,7 @@ var replicaSetAside = rule{id: "replica-set-aside", severity: Critical,
 
 var replicaHeld = rule{id: "replica-held", severity: Critical,
 	when: "a replica on this node may have writes that the cluster lacks, and cannot be saved to set-aside in dir",
-	advice: "Make room in dir for the keys of this node and 64 MB more. Or stop the node, move its dir away, " +
+	advice: "Make room in dir for 2.2 times the keys of this node and 64 MB. Or stop the node, move its dir away, " +
 		"start it with an empty one, and get the keys with duva --recover: see the page Recover of the manual.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Cluster != nil && f.Cluster.Repairs.Held != "" {

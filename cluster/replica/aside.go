@@ -18,7 +18,7 @@ import (
 const (
 	asideDir = "set-aside"
 
-	// asideSpare is the room that such a file must leave for the log.
+	// asideSpare is the least room that such a file must leave for the log.
 	asideSpare = 64 << 20
 
 	heldMessage = "a replica may have writes that the cluster lacks, and cannot be set aside, so it is not replaced: " +
@@ -69,11 +69,14 @@ func (g *group) endAside(o *asideOrder, err error) {
 }
 
 func (g *group) logHalt(e *raft.Evidence) {
-	message := "a replica has halted, because a replica of its group has broken a promise of Raft"
-	if e.Kind == raft.Unconfirmed {
-		message = "a replica has halted, because its group has removed it"
+	log := g.driver.host.opt.Ports.Log
+	if e.Kind == raft.Unsynced {
+		log.Warn("the cluster has lost the last writes before a power cut, as fsync everysec and no allow; "+
+			"this node still has them, and replaces its replica", "group", g.id, "most_entries", g.view.Last-e.Index)
+		return
 	}
-	g.driver.host.opt.Ports.Log.Error(message, "group", g.id, "evidence", *e)
+	log.Error("a replica has halted, because a replica of its group has broken a promise of Raft",
+		"group", g.id, "evidence", *e)
 }
 
 // stranded reports whether the cluster may have forgotten this replica, on a node that has set others aside. Nobody

@@ -100,6 +100,7 @@ func (g *group) receive(in *raft.Input) {
 		room = 0
 	}
 	g.m.SetRoom(room)
+	g.m.SetOldPeers(!d.storesHistories())
 	g.step(in)
 }
 
@@ -116,14 +117,17 @@ func (d *driver) hasRoomFor(m *raft.Message) bool {
 		}
 	}
 	fits := func(room int64) bool { return d.unwritten+bytes <= room }
+	// Noops and configurations always pass, because a group on full disks must still elect and replace members.
 	if bytes == 0 || fits(d.room.entries) || bytes <= shortCommands && fits(d.room.follow) {
 		return true
 	}
 	g := d.host.find(m.Fence.Group)
+	// Beyond this, the next start would have no room for its election.
 	if g == nil || !fits(d.room.last) {
 		return false
 	}
 	judge, ok := g.state.(Judge)
+	// Such a state cannot be emptied, so it would never commit again if the reserve were kept for that.
 	if !ok {
 		return bytes <= shortCommands
 	}

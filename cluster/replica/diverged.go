@@ -93,6 +93,11 @@ func (d *divergedDump) write(h *Host, p *Part) error {
 			return err
 		}
 	}
+	// The file stays until an operator comes, so the next replica must fit beside it. The files of several groups grow
+	// at once, so one check at the beginning would not do.
+	if free, known := vfs.Free(h.opt.Ports.Disk); known && free-int64(len(p.Data)) < h.logNeeds.Load() {
+		return errNoRoomForDump
+	}
 	if _, err := d.file.Write(p.Data); err != nil || !p.Last {
 		return err
 	}

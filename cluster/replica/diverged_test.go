@@ -21,3 +21,13 @@ func TestTheFileOfAnOutvotedReplicaAppearsWithItsLastPart(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, "first last", string(got))
 }
+
+func TestSettingAsideLeavesTheRoomThatTheLogNeeds(t *testing.T) { // cluster:I21
+	disk, h := vfs.NewSim(nil, vfs.Faults{Capacity: 1 << 30}, vfs.Mildest), new(Host)
+	h.opt.Ports.Disk = disk
+	h.logNeeds.Store(1<<30 - 150_000)
+	d := &divergedDump{group: new(group), aside: &asideOrder{name: asideDir + "/group-0.rdb"}}
+	part := &Part{Data: make([]byte, 100_000)}
+	require.NoError(t, d.write(h, part))
+	assert.ErrorIs(t, d.write(h, part), errNoRoomForDump)
+}

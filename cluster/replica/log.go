@@ -164,6 +164,8 @@ type logActor struct {
 	syncer actor.Ref[*persist.Syncing]
 	orders []*syncOrder // wait for a sync, the oldest first
 
+	syncedIndexes syncedIndexes
+
 	allowed  allowance // the last one that the driver has got
 	watching bool      // a logWatch is on its way
 	excused  bool      // a snapshot was put off, so writes wait for it only when the log nears twice its budget
@@ -212,6 +214,8 @@ func (a *logActor) Receive(m logMessage) {
 		a.prepared(m.p)
 	case syncEnded:
 		a.synced(m.s)
+	case syncedWritten:
+		a.syncedIndexes.content, a.syncedIndexes.writing = m, false
 	case logRest:
 		a.resting = false
 		a.host.flushing.Store(a.sync.began)
@@ -362,6 +366,9 @@ func (a *logActor) tick() {
 	a.watchData()
 	a.host.aside.list(a.host.opt.Ports.Disk)
 	a.releaseOld()
+	if !a.ending {
+		a.syncedIndexes.tick(a.host, a.log)
+	}
 	if a.sync.running() {
 		a.sync.next = true
 	} else {
@@ -372,6 +379,7 @@ func (a *logActor) tick() {
 	}
 	a.log.Measure(a.host.diskLimit.Load())
 	a.tellRoom()
+	a.host.logNeeds.Store(a.log.Needs())
 	a.host.tight.Store(!a.log.FitsCopies(SplitsAtOnce))
 	a.keepHouse(a.idle == 2 || a.allowed.full)
 	if a.log.Fsync() == persist.FsyncEverySec || a.allowed.full { // on a full disk, a start has no room to write many flushes again
@@ -392,7 +400,7 @@ func (a *logActor) check(err error) bool {
 // end closes the log after the driver and the snapshotter have ended. It first waits for the syncer, and for the segmentMaker,
 // because the next owner of the directory may create a segment of the same name.
 func (a *logActor) end() {
-	if !a.ending || a.ended || a.preparing || a.sync.running() {
+	if !a.ending || a.ended || a.preparing || a.sync.running() || a.syncedIndexes.writing {
 		return
 	}
 	a.ended = true

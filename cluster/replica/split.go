@@ -190,16 +190,21 @@ func (g *group) advanceSplit() {
 	legacy, sealed := g.m.Legacy()
 	switch {
 	case sealed && g.bornAt == 0:
+		// Only a durable, committed seal may have children: a truncation would open the parent again beside them.
 		g.createChildren(&legacy)
 	case sealed && g.dispensable(legacy.Index):
+		// An earlier drop would delete the only files of a child, or a seal that another node still lacks.
 		g.drop()
 	case sealed:
+		// Without snapshots of their own, the children would keep the parent's files for ever.
 		g.urgeSnapshots()
 	case g.childrenBegun && legacy.Self != 0:
+		// The group has split without this replica, so no leader may be left to send it the seal.
 		g.dropUnsealed(raft.Message{})
 	}
 
 	applied := sealed && g.view.Applied >= legacy.Index
+	// A state that splits before it has reached the seal would leave the last writes out of the children's.
 	if g.childrenBegun && !g.ended && !g.awaits && (applied || g.view.Self == 0) {
 		g.ended, g.passedState = true, applied
 		g.state.(Splitter).Split(func() { g.driver.tell(stateSplit{g}) })
@@ -235,6 +240,7 @@ func (g *group) dropUnsealed(ofDescendant raft.Message) {
 	case born && !slices.ContainsFunc(g.children, (*group).leans):
 		g.drop()
 	default:
+		g.m.SetOldPeers(!g.driver.storesHistories())
 		g.driver.input(raft.InSupersede).Receive = ofDescendant
 		g.step(&g.driver.in)
 	}

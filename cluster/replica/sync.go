@@ -99,12 +99,15 @@ func (a *logActor) synced(s *persist.Syncing) {
 	ended := a.sync
 	a.sync = syncState{}
 	a.host.flushing.Store(0)
+	// After a failed sync the system may have dropped the pages, so no waiting flush or order may succeed.
 	if a.check(a.log.Synced(s)) {
 		return
 	}
+	// The policy comes first, so that a change to FsyncAlways also holds for the flush that has waited.
 	if ended.policy {
 		a.setPolicy()
 	}
+	// The driver has only this batch, and sends no further Save until it returns.
 	if ended.batch != nil {
 		a.batch = ended.batch
 		a.flush()
@@ -112,6 +115,7 @@ func (a *logActor) synced(s *persist.Syncing) {
 	if !a.ended {
 		a.keepHouse(true) // Clean does nothing during a sync
 	}
+	// A tick has passed meanwhile. Waiting for the next one would let a power cut lose another second.
 	if ended.next {
 		a.beginSync()
 	}

@@ -22,6 +22,9 @@ func (n *node) Stepped(id raft.Group, m *raft.Machine, in *raft.Input, out *raft
 		}
 		return
 	}
+	if v.Held || v.Role == raft.Halted && v.Doubt != raft.Votes {
+		r.fail("cluster:I21: sets its state aside, although the group has lost nothing: %+v", *v)
+	}
 	if out.Halt != nil {
 		n.say("g%d HALTS: %v %+v", id, out.Halt.Kind, *out.Halt)
 		n.w.sometimes("replica halted")

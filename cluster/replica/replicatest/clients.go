@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"duva/cluster/internal/bufpool"
 	"duva/cluster/replica"
 	"duva/raft"
 )
@@ -123,7 +124,7 @@ func (w *World) submit(op *op) bool {
 			padding = c.rand.IntN(w.Plan.Padding + 1)
 		}
 		op.data = encodeCommand(op.id, op.kind, op.key, op.value, padding)
-		ok = n.host.Propose(op.group, raft.Proposal{ID: op.id, Data: op.data, Sum: replica.Sum(op.data)})
+		ok = n.host.Propose(op.group, raft.Proposal{ID: op.id, Data: bufpool.Own(op.data), Sum: replica.Sum(op.data)})
 	case raft.OfRead:
 		ok = n.host.Read(op.group, raft.Read{ID: op.id})
 	}

@@ -99,7 +99,7 @@ func (n *network) carry(l link, to raft.NodeID, m *raft.Message) {
 	peer, number := w.nodes[l.to], n.number[l]
 	deliver := func() {
 		if peer.up && peer.id == to && !n.cut[l] {
-			peer.host.Receive(m)
+			peer.receive(m)
 		}
 	}
 	w.sim.After(at-w.now(), func() {

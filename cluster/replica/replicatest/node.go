@@ -101,8 +101,7 @@ func (n *node) start() {
 		Disk: n.disk, Log: slog.New(slog.DiscardHandler), Clock: func() time.Duration { n.yield(); return n.clock.at(w.now()) },
 		Send: func(to raft.NodeID, m *raft.Message) {
 			n.yield()
-			c := m.Clone()
-			w.net.send(n, to, &c)
+			w.net.send(n, to, copyOf(m))
 		},
 		Done:  n.done,
 		Stop:  func(err error) { n.kill("disk: "+err.Error(), false) },
@@ -114,12 +113,14 @@ func (n *node) start() {
 		n.states[g] = s
 		return s
 	}
-	log, report, err := replica.Open(n.disk, persist.Options{
+	ofLog := persist.Options{
 		New: persist.Identity{Repl: replID, Node: n.id, Shards: p.Groups}, Boot: n.boot(),
 		SegmentBytes: p.SegmentBytes, MaxBytes: p.logMax(), SnapshotBytes: p.SnapshotLog,
 		BufferBytes: p.Limits.BufferBytes, LoadBytes: int64(p.Limits.LoadBytes), Fsync: p.fsync(), Seed: p.Seed<<8 ^ uint64(n.i)<<4 ^ n.lives,
 		Packs: func() bool { return n.lives > p.Seed%3 }, // so logs have segments of both kinds
-	})
+	}
+	n.addShipped(&opt, &ofLog)
+	log, report, err := replica.Open(n.disk, ofLog)
 	if err == nil {
 		n.host, err = replica.New(n.sim.System(), log, opt)
 	}

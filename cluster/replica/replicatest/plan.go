@@ -136,6 +136,7 @@ func DrawPlan(seed uint64) Plan {
 	p.Faults = drawFaults(r, &p)
 	p.Limits = LogLimits{FlushBytes: one(0, 1, 1000, 10_000), Check: one(0, 1), BufferBytes: one(0, 1), LoadBytes: one(0, 1, 1000)}
 	p.drawLimits(r)
+	p.drawShipped(r)
 	return p
 }
 
@@ -182,6 +183,7 @@ func (p Plan) String() string {
 	c := &p.Raft
 	fmt.Fprintf(&b, "raft: lease %v, window %d, append %d, cache %d, tail %d, snapshot %d, whims %b\n", c.Lease, c.Window, c.AppendBytes, c.CacheBytes, c.TailBytes, c.SnapshotBytes, c.Whims)
 	fmt.Fprintf(&b, "postponed %d, reads %d, data %d, runs %d, rounds %d, chunks %d; %+v; yield %d\n", c.PostponedMax, c.ReadsMax, c.DataMax, c.RunsMax, c.RoundsMax, c.ChunkWindow, p.Queues, p.Yield)
+	fmt.Fprintf(&b, "options of a server %v, announce %v, lag %d\n", p.shipped(), c.Announce, c.Lag)
 	fmt.Fprintf(&b, "messages: drop %d, double %d, slow %d per mille, reorder %v; disconnect %d; sync <= %v; drift %d ppm\n", f.Drop, f.Duplicate, f.Slow, f.Reorder, f.Disconnect, f.SyncMax, f.Drift)
 	for i := range f.Events {
 		e := &f.Events[i]

@@ -56,6 +56,9 @@ func (s *register) Receive(f func()) {
 }
 
 func (s *register) Apply(entries []raft.Entry, done func()) {
+	if s.n.w.Plan.shipped() { // the slice is only lent
+		entries = slices.Clone(entries)
+	}
 	s.ref.Tell(func() {
 		for i := range entries {
 			s.run(&entries[i])

@@ -16,6 +16,7 @@ var labels = []string{
 	"ambush: snapshot", "ambush: truncation", "bit flipped", "damage found", "end of the log damaged",
 	"message lost with its connection", "narrow link full", "actor paused", "early timer", "late timer", "disk error: read", "read gone astray", "write gone astray",
 	"late answers: log", "late answers: snapshotter", "late answers: state", "two faults at a time",
+	"roll call",
 }
 
 // TestSimulatedGroupsKeepTheirPromises runs a world for each of -sim.seeds seeds. The worlds check most invariants of

@@ -100,6 +100,7 @@ var Files = []File{
 	{Settings, member, false, "a copy of a replicated cluster's shared settings"},
 	{"outvoted", member, false, "the keys of replicas before their repair"},
 	{"set-aside", member, false, "replicas that may have the only copy of some writes"},
+	{"synced", member, false, "which writes are too old to be lost in a power cut"},
 	{Door, member, false, "the key of the cluster port"},
 	{Databases, member, false, "the cluster's number of databases"},
 	{HadPassword, member, false, "marks a node that must not start without a password"},
