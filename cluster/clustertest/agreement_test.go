@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster"
 	"duva/cluster/node/nodetest"
 )
 
@@ -49,7 +48,7 @@ func TestScenarioAnOlderNodeDiffersOnlyInWhatItHasStored(t *testing.T) {
 	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
 		w := newWorld(bare, p)
 		old := w.servers[0]
-		old.level, old.flags = cluster.Level-1, []string{"--maxmemory-policy", "allkeys-lru", "--fsync", "no"}
+		old.level, old.flags = 7, []string{"--maxmemory-policy", "allkeys-lru", "--fsync", "no"}
 		for _, s := range w.servers {
 			s.start()
 		}
