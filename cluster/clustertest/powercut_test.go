@@ -94,6 +94,7 @@ func TestScenarioOnlyTheLastMomentsBeforeAPowerCutMayBeLost(t *testing.T) { // c
 				w.pass(tt.age)
 				r.write(w.servers, 5)
 				restored, _ := r.restoreAll()
+				w.pass(5 * time.Second) // the time without a majority does not count
 				whole := survivor.disk.Seen()
 				survivor.crash(tt.power)
 				survivor.newDisk(whole)
