@@ -129,13 +129,16 @@ func (g *Gain) beginNet() {
 
 // Refuses reports whether a write must fail with OOM because the keys are at their ceiling. That concerns only the
 // first write of a producer: a script that adds data before it has taken any element from a key.
-func (g *Gain) Refuses(s *Space, c *Call) bool {
+func (g *Gain) Refuses(c *Call) bool {
 	if !g.refuses || c.Cmd.Flags&DenyOOM == 0 || c.Cmd.takesOut() {
 		return false
 	}
-	renewsLock := c.Cmd.Has(setsStrings) && len(c.Keys) == 1 && s.Exists(c.DB, &c.Keys[0], c.Now)
-	return !renewsLock
+	// Workers begin some scripts by taking or renewing a lock: a short string with a lifetime or another option.
+	locks := c.Cmd.Has(setsStrings) && len(c.Keys) == 1 && len(c.Args) > 3 && c.brings() <= lockBytes
+	return !locks
 }
+
+const lockBytes = 512
 
 // takesOut reports whether a command removes data that it returns or moves, like LPOP and LMOVE.
 func (c *Command) takesOut() bool { return strings.HasPrefix(c.KeyAccess, "RW access delete") }
