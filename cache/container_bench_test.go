@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // fillContainers creates a hash, two sets, a list and a sorted set, each with n elements of the form e:123.
@@ -34,7 +36,7 @@ var hotContainerCommands = []string{
 
 func TestHotContainerCommandsAllocateNothing(t *testing.T) { // types:T18
 	sizes := []int{100, 1500}
-	if testing.Short() {
+	if simtest.Short() {
 		sizes = sizes[:1]
 	}
 	for _, n := range sizes {

@@ -112,6 +112,7 @@ func (l *limited) flood(keys, bytes int) {
 
 // The exact LRU has no tables, so it has room for a few more values than the keyspace.
 func TestLHDMissesLessThanAnExactLRU(t *testing.T) {
+	simtest.Slow(t)
 	const room, bytes = 1000, 4000
 	most := map[string]float64{"zipf": 0.92, "scans": 0.94, "loop": 0.6, "shifts": 1, "recent": 1.02, "sizes": 0.75}
 	for seed := range uint64(simtest.Rounds(3)) {
@@ -140,6 +141,7 @@ func (l *limited) hotHitRate(r *rand.Rand, prefix string, reads int) float64 {
 }
 
 func TestAScanDrivesOutNoHotKeysAndColdOnesLeave(t *testing.T) {
+	simtest.Slow(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	l := newLimited(t, LeastRecent, 4, 4<<20)
 	l.hotHitRate(r, "a:", 1000)

@@ -29,6 +29,7 @@ func divideSome(s *Space, r *rand.Rand, work int) {
 
 // The key of each operation is computed before the split that may precede it.
 func TestStorageAndCutsAgreeWithAModelWhileShardsSplit(t *testing.T) {
+	simtest.Slow(t)
 	for seed := range max(3, simtest.Rounds(*seeds)) {
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			r, shards := rand.New(rand.NewPCG(seed, 2)), 1+int(seed%3)

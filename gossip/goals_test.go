@@ -355,6 +355,7 @@ func TestCrowdedIsReportedOnce(t *testing.T) {
 }
 
 func TestALargeClusterSendsNoMoreFromEachNode(t *testing.T) {
+	simtest.Slow(t)
 	const n, stretched = 80, 4 * period
 	w := newWorld(t, n, 1)
 	w.forget()

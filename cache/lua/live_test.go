@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // garbageMakers create several times 4 MiB, and keep little of it.
@@ -33,6 +35,7 @@ func heapBytes() int64 {
 }
 
 func TestGarbageNeitherCountsNorStays(t *testing.T) { // scripts:L4
+	simtest.Slow(t)
 	for _, text := range garbageMakers {
 		_, err := runLive(t, New(), text, false)
 		assert.EqualError(t, err, errMemory, text)
@@ -63,6 +66,7 @@ func TestEachWayToKeepAValueCounts(t *testing.T) { // scripts:L4
 }
 
 func TestTheBudgetDoesNotDependOnEarlierScripts(t *testing.T) { // scripts:L4
+	simtest.Slow(t)
 	used := New()
 	used.Globals().Seal()
 	for _, p := range readPrograms(t) {

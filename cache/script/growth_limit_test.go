@@ -28,6 +28,7 @@ func repeatWithin(rounds, body string) (reply string, s *server) {
 }
 
 func TestAScriptEndsWhenItHasAddedItsBound(t *testing.T) {
+	simtest.Slow(t)
 	for body, rounds := range map[string]string{
 		`call('RPUSH', 'list', page)`:                            "5000",
 		`pcall(redis.pcall, 'SET', i, page)`:                     "5000",

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // Redis takes 8 bytes for each of these fields, and 7 for the listpack.
@@ -21,6 +23,7 @@ func TestHashOfNumbersIsAsSmallAsInRedis(t *testing.T) {
 
 // Releases without packed entries change the order of a hash when its pairs would exceed smallBytes.
 func TestHashBecomesLargeByTheSizeOfItsTexts(t *testing.T) {
+	simtest.Slow(t)
 	histories(t, 8, func(t *testing.T, r *rand.Rand, _ int) {
 		text := func() string {
 			switch r.IntN(3) {

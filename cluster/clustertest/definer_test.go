@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/node/nodetest"
 )
 
@@ -56,6 +57,7 @@ func (d *definer) unclear([]string, time.Duration, bool) { d.deletes, d.exists =
 func (d *definer) refused()                              { d.deletes = true }
 
 func TestSimulatedChangesOfDefinitionsReportTheirEffects(t *testing.T) {
+	simtest.Slow(t)
 	runSmallWorlds(t, 2, func(w *World) {
 		w.Plan.Duration = 4 * time.Second
 		for _, s := range w.servers {

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/importer"
 	psync "duva/cluster/internal/feed"
 	"duva/cluster/node"
@@ -124,6 +125,7 @@ func (w *World) followAll(last map[*server]*fullSync, pairs *[][2][]byte) {
 }
 
 func TestSimulatedFeedsLeadFromOneDumpToTheNext(t *testing.T) {
+	simtest.Slow(t)
 	var all tally
 	t.Run("seeds", func(t *testing.T) {
 		nodetest.Run(t, nodetest.Options{Bare: true, Usual: 100, Part: 8}, func(t *testing.T, bare *nodetest.World) {

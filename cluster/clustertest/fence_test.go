@@ -6,9 +6,12 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestScenarioAWriteStopOutlastsTheNodes(t *testing.T) {
+	simtest.Slow(t)
 	for _, volatile := range []bool{false, true} {
 		t.Run(fmt.Sprint("in memory ", volatile), func(t *testing.T) {
 			p := threeAsOne

@@ -5,9 +5,12 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestScenarioAFounderWithoutItsDiskGrantsNoHeldLock(t *testing.T) {
+	simtest.Slow(t)
 	for i, pause := range []time.Duration{0, 0, 0, 1300 * time.Millisecond, 2700 * time.Millisecond} {
 		runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
 			s := w.servers[i%3] // one of them leads the meta group

@@ -16,6 +16,7 @@ import (
 )
 
 func TestSimulatedRowsAreFreshAfterASync(t *testing.T) { // origin:O20
+	simtest.Slow(t)
 	runSeeds(t, 10, func(w *nodetest.World) Plan {
 		p := []func(*nodetest.World) Plan{DrawPlan, DrawSplitPlan}[w.Seed()%2](w)
 		p.Rows, p.Follow, p.Synced = 3, true, true

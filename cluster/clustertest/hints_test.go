@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // blockAt returns a new client of a server that is blocked in a command.
@@ -19,6 +21,7 @@ func (w *World) blockAt(s *server, command string) *talk {
 }
 
 func TestScenarioEvictionSeesTheReadsOfOtherNodes(t *testing.T) {
+	simtest.Slow(t)
 	for _, policy := range []string{"allkeys-lru", "allkeys-lfu", "allkeys-lhd"} {
 		t.Run(policy, func(t *testing.T) {
 			runQuiet(t, threeAsOne, func(t *testing.T, w *World) {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/internal/indexset"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
@@ -104,6 +105,7 @@ func (w *World) lagging() (first, late *server) {
 }
 
 func TestScenarioEachCommandKnowsTheFirstIndexOfAnotherServer(t *testing.T) {
+	simtest.Slow(t)
 	for _, tt := range []struct{ commands, reply, indexes string }{
 		{"FLUSHALL", "+OK", "[]"},
 		{"CONFIG SET redirect forward;FLUSHDB", "+OK", "[]"},

@@ -7,9 +7,12 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestScenarioATemporaryIndexExpiresWhenNoNodeUsesIt(t *testing.T) {
+	simtest.Slow(t)
 	for _, plan := range []Plan{threeAsOne, {Servers: 3, Shards: 3, Factor: 3}} {
 		runQuiet(t, plan, func(t *testing.T, w *World) {
 			other := w.servers[slices.IndexFunc(w.servers, func(s *server) bool { return s != w.leaderOf(0) })]

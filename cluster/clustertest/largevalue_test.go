@@ -8,10 +8,13 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // A cache of 8 MB is nearly full, and gets a value of 3 MB. There is room for 60 of the other keys.
 func TestScenarioALargeValueEvictsLittleMoreThanItsSize(t *testing.T) {
+	simtest.Slow(t)
 	const limit, keys = 8 << 20, 95
 	for name, p := range map[string]Plan{
 		"replicated":           {Shards: 1, Replicated: true},

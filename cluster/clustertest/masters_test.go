@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
@@ -332,6 +333,7 @@ func runSmallWorlds(t *testing.T, replicatedOneIn uint64, test func(w *World)) {
 }
 
 func TestSimulatedFlushesAndBackupsAreCompleteOrFail(t *testing.T) {
+	simtest.Slow(t)
 	runSmallWorlds(t, 14, func(w *World) { // no flush in a replicated world, whose bankers need their keys
 		s, backup := &stock{w: w}, w.Seed()%2 == 0
 		w.Plan.Flushes = !backup

@@ -108,6 +108,7 @@ func TestScenarioSubscribersOfEventsAreDisconnectedWhenTheReplicaGoes(t *testing
 }
 
 func TestScenarioARemovedNodeRefusesPublishersAndSubscribers(t *testing.T) { // conv:P3
+	simtest.Slow(t)
 	inBothKinds(t, 4, func(t *testing.T, w *World) {
 		member, removed := w.servers[0], w.servers[3]
 		operator, publisher, listener := w.talk(member), w.talk(removed), w.talk(member)
@@ -178,6 +179,7 @@ func TestScenarioClientsCannotSpeakForSentinel(t *testing.T) {
 }
 
 func TestScenarioMessagesPassBetweenReleases(t *testing.T) {
+	simtest.Slow(t)
 	for _, replicated := range []bool{false, true} {
 		nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
 			w := newWorld(bare, Plan{Servers: 3, Shards: 1, Factor: 3, Replicated: replicated, Think: time.Second / 4,
@@ -206,6 +208,7 @@ func TestScenarioMessagesPassBetweenReleases(t *testing.T) {
 }
 
 func TestScenarioMessagesKeepTheOrderOfTheirWrites(t *testing.T) {
+	simtest.Slow(t)
 	for _, servers := range []int{1, 3, 5} { // two of five have no replica
 		inBothKinds(t, servers, func(t *testing.T, w *World) {
 			w.healing, w.Plan.Think = false, 2*time.Millisecond
@@ -359,6 +362,7 @@ func TestScenarioAReplayPublishesNothing(t *testing.T) {
 }
 
 func TestScenarioMessagesOfWritesPassDuringAnUpgrade(t *testing.T) {
+	simtest.Slow(t)
 	for _, replicated := range []bool{false, true} {
 		nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
 			w := newWorld(bare, Plan{Servers: 3, Shards: 1, Factor: 3, Replicated: replicated,
@@ -455,6 +459,7 @@ func TestScenarioANodeKnowsTheLastMessageOfItsSnapshot(t *testing.T) {
 }
 
 func TestScenarioAForwardedTransactionWithOnlyAMessageKeepsItsPlaceInAPipeline(t *testing.T) {
+	simtest.Slow(t)
 	inBothKinds(t, 3, func(t *testing.T, w *World) {
 		var listeners []*talk
 		for _, s := range w.servers {

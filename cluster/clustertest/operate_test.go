@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // others returns all servers but one.
@@ -66,6 +68,7 @@ func TestScenarioARemovedServerServesNoKeysAfterItsReset(t *testing.T) { // clus
 
 // One of the servers has created the cluster. Once removed, it has no topology, as before the creation.
 func TestScenarioEachRemovedServerCanBeResetAndJoinAgain(t *testing.T) {
+	simtest.Slow(t)
 	for i := range 4 {
 		t.Run(fmt.Sprint("n", i+1), func(t *testing.T) {
 			runQuiet(t, Plan{Servers: 4, Shards: 3, Factor: 3}, func(t *testing.T, w *World) {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestAPipelineInTheOrderOfShardsSharesLogEntries(t *testing.T) {
@@ -28,6 +30,7 @@ func TestAPipelineInTheOrderOfShardsSharesLogEntries(t *testing.T) {
 }
 
 func TestForwardedPipelinesTakeEffectInOrder(t *testing.T) {
+	simtest.Slow(t)
 	for name, plan := range map[string]Plan{"sharded": {Shards: 3}, "replicated": {Shards: 1, Replicated: true}} {
 		plan.Servers, plan.Factor, plan.Think = 3, 3, time.Millisecond
 		t.Run(name, func(t *testing.T) {

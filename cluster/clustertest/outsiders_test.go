@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/internal/storage/datadir"
 )
 
@@ -22,6 +23,7 @@ func (w *World) keepsOut(t *testing.T, breach func() string, d time.Duration) {
 }
 
 func TestScenarioLiveNodesKeepTheirPlacesAgainstCopies(t *testing.T) { // cluster:I19
+	simtest.Slow(t)
 	for name, hinder := range map[string]func(w *World, original, copied *server){
 		"nothing":                 func(*World, *server, *server) {},
 		"cut from its original":   func(w *World, original, copied *server) { w.separate(copied, original) },
@@ -93,6 +95,7 @@ func TestScenarioARestartedMemberRefusesACopy(t *testing.T) { // cluster:I19
 }
 
 func TestScenarioAReusedAddressMergesNoClusters(t *testing.T) { // cluster:I20
+	simtest.Slow(t)
 	inMemory := threeReplicated
 	inMemory.Volatile = true
 	for _, majorityLasts := range []time.Duration{0, 5 * time.Second} {

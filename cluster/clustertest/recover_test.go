@@ -93,6 +93,7 @@ func TestAFlushIsUndoneAfterLaterWritesAndACrash(t *testing.T) {
 }
 
 func TestTheReportHasEachFlushOfAScript(t *testing.T) {
+	simtest.Slow(t)
 	runQuiet(t, Plan{Servers: 1, Shards: 1, Factor: 1, Replicated: true}, func(t *testing.T, w *World) {
 		for range 2 {
 			require.Equal(t, "+OK", w.talk(w.servers[0]).say("EVAL return(redis.call('FLUSHALL')) 0"))

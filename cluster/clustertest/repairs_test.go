@@ -47,6 +47,7 @@ func inEachStorage(t *testing.T, f func(t *testing.T, w *World)) {
 }
 
 func TestScenarioAnOddReplicaOfACalmClusterIsRebuilt(t *testing.T) {
+	simtest.Slow(t)
 	inEachStorage(t, func(t *testing.T, w *World) {
 		_, followers := w.roles()
 		odd, cacher := followers[0], w.talk(followers[0])
@@ -229,6 +230,7 @@ func TestScenarioLongDigestsAgreeWhileTheKeysChange(t *testing.T) {
 }
 
 func TestSimulatedRepairsKeepThePromises(t *testing.T) { // raft:S14
+	simtest.Slow(t)
 	runSeeds(t, 5, func(w *nodetest.World) Plan {
 		p := []func(*nodetest.World) Plan{DrawPlan, DrawPlan, DrawVolatilePlan, DrawSplitPlan}[w.Rand.IntN(4)](w)
 		p.Corrupts, p.Servers, p.Factor, p.Duration = true, max(3, p.Servers), max(3, p.Factor), 2*p.Duration

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/node/nodetest"
 )
 
@@ -154,6 +155,7 @@ func (*searcher) unclear([]string, time.Duration, bool) {}
 func (*searcher) refused()                              {}
 
 func TestSimulatedSearchesSeeAcknowledgedWrites(t *testing.T) {
+	simtest.Slow(t)
 	nodetest.Run(t, nodetest.Options{Bare: true, Usual: 100, Part: 16}, func(t *testing.T, bare *nodetest.World) {
 		one := func(of ...int) int { return of[bare.Rand.IntN(len(of))] }
 		p := Plan{Servers: one(3, 3, 4), Shards: one(2, 5), Factor: one(2, 3, 3), Keys: 1, Replicated: bare.Seed()%2 == 0, Volatile: bare.Seed()%5 == 3,

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/internal/level"
 	"duva/cluster/node/nodetest"
 )
@@ -69,6 +70,7 @@ func TestScenarioConfigSetActsForAReplicatedCluster(t *testing.T) {
 }
 
 func TestScenarioAnEditedFileReplacesASharedSetting(t *testing.T) {
+	simtest.Slow(t)
 	for _, volatile := range []bool{false, true} {
 		t.Run(fmt.Sprint("in memory ", volatile), func(t *testing.T) {
 			p := threeAsOne

@@ -71,6 +71,7 @@ func TestAWriteIsUnknownIfAnyPartFailsBesideOneThatHasRun(t *testing.T) {
 }
 
 func TestLongRepliesOfPartsAreJoined(t *testing.T) {
+	simtest.Slow(t)
 	runSideBySide(t, func(t *testing.T, _ *World, c *talk) {
 		value := strings.Repeat("x", 400<<10) + "#"
 		c.pipe(times(6, "SET k# "+value)...)
@@ -102,6 +103,7 @@ func TestReadsSideBySideAreNeverSeenOutOfOrder(t *testing.T) {
 }
 
 func TestReadsSideBySideGetTheRepliesOfSingleOnes(t *testing.T) {
+	simtest.Slow(t)
 	runSideBySide(t, func(t *testing.T, w *World, c *talk) {
 		c.pipe("ACL SETUSER some on nopass ~k* +@all", "AUTH some x", "SELECT 1", "HELLO 3")
 		c.pipe(times(10, "SET k# #", "HSET kh# f #", "SET klong# #"+strings.Repeat("x", 300<<10))...)

@@ -116,6 +116,7 @@ func TestAParentStaysUntilAMajorityIsBorn(t *testing.T) {
 }
 
 func TestChildrenWithoutSnapshotsSurviveAPowerCut(t *testing.T) {
+	simtest.Slow(t)
 	runSplit(t, Plan{Servers: 3}, func(t *testing.T, w *World) {
 		leader := w.leaderOf(0)
 		w.order(leader, func(string) {}, "SPLIT", "0")

@@ -24,6 +24,7 @@ func (w *World) restartGently(s *server) {
 
 // The server closes its connections at each moment between a push and the reply to the pop.
 func TestScenarioAJobSurvivesAnOrderlyStop(t *testing.T) {
+	simtest.Slow(t)
 	inBothKinds(t, 4, func(t *testing.T, w *World) {
 		p := w.talk(w.leaderOf(0))
 		p.say("XGROUP CREATE {bar}s g $ MKSTREAM")
@@ -112,6 +113,7 @@ func TestScenarioARollingRestartCausesNoError(t *testing.T) {
 }
 
 func TestScenarioAStoppingNodeEndsWithoutALead(t *testing.T) {
+	simtest.Slow(t)
 	inBothKinds(t, 3, func(t *testing.T, w *World) {
 		s := w.leaderOf(0)
 		w.ask(s, "CONFIG", "SET", "shutdown-delay", "8000") // longer than a preferred leader waits for its shard
@@ -123,6 +125,7 @@ func TestScenarioAStoppingNodeEndsWithoutALead(t *testing.T) {
 
 // Redisson knows only masters with slots. If one node led all shards and died, it would have no node to ask.
 func TestScenarioAStoppingNodeSpreadsItsShards(t *testing.T) {
+	simtest.Slow(t)
 	const shards = 12
 	runQuiet(t, Plan{Servers: 3, Shards: shards, Factor: 3}, func(t *testing.T, w *World) {
 		w.until(restWithin, func() string { return w.unrest() + w.uneven() })

@@ -15,6 +15,7 @@ import (
 )
 
 func TestSimulatedClustersInMemoryKeepTheirPromises(t *testing.T) { // cluster:I15, cluster:I16
+	simtest.Slow(t)
 	runSeeds(t, 10, DrawVolatilePlan)
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim"
+	"duva/actor/sim/simtest"
 	"duva/cluster/internal/level"
 	"duva/cluster/node/nodetest"
 )
@@ -52,6 +53,7 @@ func TestScenarioTwoReleasesFormACluster(t *testing.T) {
 }
 
 func TestScenarioMoreThan32ServersFormACluster(t *testing.T) {
+	simtest.Slow(t)
 	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
 		w := newWorld(bare, widePlan(34, 2))
 		w.startAll()
@@ -66,6 +68,7 @@ func TestScenarioMoreThan32ServersFormACluster(t *testing.T) {
 }
 
 func TestScenarioSlowPulsesKeepAllRoutes(t *testing.T) {
+	simtest.Slow(t)
 	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
 		const servers = 12
 		w := newWorld(bare, widePlan(servers, 2))
@@ -101,6 +104,7 @@ func TestScenarioSlowPulsesKeepAllRoutes(t *testing.T) {
 
 // Only clusters of ten or more servers have slow pulses.
 func TestLargeClustersSurviveFaults(t *testing.T) {
+	simtest.Slow(t)
 	runSeeds(t, 100, func(w *nodetest.World) Plan {
 		p := DrawPlan(w)
 		p.Servers, p.Replicated, p.Shards = 10, false, max(2, p.Shards)

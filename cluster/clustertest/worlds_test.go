@@ -3,6 +3,7 @@ package clustertest_test
 import (
 	"testing"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/clustertest"
 )
 
@@ -11,5 +12,6 @@ func TestSimulatedClustersKeepTheirPromises(t *testing.T) { // conv:M5
 }
 
 func TestSimulatedSplitsKeepThePromises(t *testing.T) { // cluster:I17 cluster:I18
+	simtest.Slow(t)
 	clustertest.Run(t, clustertest.DrawSplitPlan)
 }

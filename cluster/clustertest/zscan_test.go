@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestScenarioZScanIsCompleteAcrossAFailover(t *testing.T) {
@@ -32,6 +34,7 @@ func TestScenarioZScanIsCompleteAcrossAFailover(t *testing.T) {
 }
 
 func TestScenarioTheCursorOfAScriptSurvivesAFailoverAndARestart(t *testing.T) {
+	simtest.Slow(t)
 	const step = `local page = redis.call('SCAN', ARGV[1], 'COUNT', 100)
 		for _, key in ipairs(page[2]) do redis.call('APPEND', key, ARGV[2]) end
 		return page[1]`

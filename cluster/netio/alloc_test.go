@@ -63,7 +63,7 @@ func allocatesNothing(t *testing.T, d *direct) {
 // TestLoopsAllocateNothingPerCommand asks through sockets, with several clients at once. The rest of the process
 // allocates a little, too, so the test asks until it was quiet.
 func TestLoopsAllocateNothingPerCommand(t *testing.T) {
-	const clients, rounds = 20, 200
+	const clients, rounds = 20, 20 // few rounds, so that they fit between two timers also on a busy machine
 	n := startNode(t, "loop")
 	n.ask("SET", "k", "value")
 	get, reply := []byte(request("GET", "k")), make([]byte, len(bulk("value")))

@@ -124,6 +124,7 @@ func liveBytes() int {
 }
 
 func TestTheMemoryOfTLSIsCounted(t *testing.T) {
+	simtest.Slow(t)
 	const connections = 30
 	n := startNode(t, "tls")
 	for _, size := range []int{1, 100_000} {

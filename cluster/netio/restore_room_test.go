@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 func TestReplaceAtFullMemoryDeletesNothing(t *testing.T) {
@@ -23,6 +25,7 @@ func TestReplaceAtFullMemoryDeletesNothing(t *testing.T) {
 }
 
 func TestReplaceThatRunsOutOfMemoryWarnsOfLostKeys(t *testing.T) {
+	simtest.Slow(t)
 	filled := func(prefix string, keys int) *testNode {
 		n := startNode(t, "tcp", "--dir", t.TempDir(), "--maxmemory", "16mb", "--maxmemory-policy", "noeviction")
 		for i := range keys {

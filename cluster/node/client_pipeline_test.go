@@ -9,11 +9,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/node/nodetest"
 )
 
 // Each case has a reason for which one batch of a round may fall behind the others.
 func TestSimulatedPipelinesTakeEffectInOrder(t *testing.T) {
+	simtest.Slow(t)
 	long := []string{"SETRANGE", "long", "300000", "x"}
 	for name, c := range map[string]struct {
 		setUp, beside  []string // commands of other clients

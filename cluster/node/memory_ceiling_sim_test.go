@@ -35,6 +35,7 @@ func writeKeys(t *testing.T, w *nodetest.World, prefix string, keys, bytes int) 
 }
 
 func TestACeilingActsLikeMaxmemory(t *testing.T) {
+	simtest.Slow(t)
 	const most, written = 6000, 8000
 	member := func(sys *actor.System, cfg *config.Config, ports node.Ports) *node.Node {
 		return newFakeCluster(sys, cfg, ports, node.NewSingle).node

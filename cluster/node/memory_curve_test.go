@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/node/nodetest"
 	"duva/resp"
 )
@@ -43,6 +44,7 @@ func memoryCurve(t *testing.T, w *nodetest.World) (sizes []int64, rates []float6
 }
 
 func TestMemoryCurveShowsTheLimitAtWhichALoopFits(t *testing.T) {
+	simtest.Slow(t)
 	const limit = 4 << 20
 	withLimit(t, "allkeys-lru", func(t *testing.T, w *nodetest.World) {
 		sizes, _ := memoryCurve(t, w)

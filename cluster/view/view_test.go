@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/cluster/topology"
 	"duva/raft"
@@ -262,6 +263,7 @@ func TestANodeOutsideTheClusterShowsOnlyItself(t *testing.T) {
 }
 
 func TestSlotsAreThoseOfTheCache(t *testing.T) { // cluster:I4
+	simtest.Slow(t)
 	for shards := 1; shards <= 256; shards++ {
 		layout := cache.Layout{Shards: shards}
 		for s := range shards {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
+	"duva/actor/sim/simtest"
 	"duva/cluster"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
@@ -32,6 +33,7 @@ func logged(t *testing.T, seeds int) nodetest.Options {
 // A whole server takes a snapshot at a random point. After a restart it has loaded that file and has replayed the rest
 // of its log. Its keys must be the same, and with them the replies that scripts have stored.
 func TestExactAfterARestart(t *testing.T) {
+	simtest.Slow(t)
 	const restarts, steps = 5, 40
 	nodetest.Run(t, logged(t, 20), func(t *testing.T, w *nodetest.World) {
 		g := New(w.Seed())

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
+	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/cluster/internal/level"
 	"duva/resp"
@@ -70,6 +71,7 @@ func pushing(pages string) string {
 }
 
 func TestTheScriptsOfATransactionShareTheBound(t *testing.T) {
+	simtest.Slow(t)
 	for _, pages := range []string{"1e9", "1500"} {
 		leader, follower := newScripted(1), newScripted(2)
 		leader.bound = 20
@@ -178,6 +180,7 @@ func existing(t *testing.T, leader, follower scripted, keys ...string) (n int) {
 }
 
 func TestAUnionIsMeasuredAsItRuns(t *testing.T) {
+	simtest.Slow(t)
 	const union = "zunionstore all 12 s0 s1 s2 s3 s4 s5 s6 s7 s8 s9 s10 s11"
 	for _, tt := range []struct {
 		level, same int
@@ -228,6 +231,7 @@ func TestAChainInOneEntryEndsAtItsBound(t *testing.T) {
 }
 
 func TestATransactionMayBuildMoreThanItsBoundIfItKeepsLess(t *testing.T) {
+	simtest.Slow(t)
 	for _, form := range []string{
 		"copy FROM TO;del FROM", "zinterstore TO 1 FROM;unlink FROM", "zunionstore k12 1 s0",
 		"zrangestore new s0 0 -1;rename new k12",

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/cache/script"
 	"duva/cluster/internal/level"
@@ -58,6 +59,7 @@ func (r scripted) transaction(t *testing.T, commands ...string) *client {
 }
 
 func TestATTLBeginsAfterACommandThatWasNotExpectedToBeSlow(t *testing.T) {
+	simtest.Slow(t)
 	const lock, slow = "set lock v px 300", working + slowly
 	fill := func(replicas ...scripted) {
 		var members strings.Builder
@@ -135,6 +137,7 @@ func (r scripted) drain(follower scripted) (log []Entry) {
 }
 
 func TestEachWriteRunsOnceWhereverEntriesEnd(t *testing.T) {
+	simtest.Slow(t)
 	for seed := range uint64(20) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		leader, follower := newUnsuspecting(t, 1), newUnsuspecting(t, 2)

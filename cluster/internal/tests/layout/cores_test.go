@@ -18,12 +18,15 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // TestGoroutinesStartInFewPlaces checks go statements, because the simulator cannot control goroutines
 // outside the actor runtime. The exceptions are sockets, the log, changes of the Go runtime, and daemon, which waits
 // for signals.
 func TestGoroutinesStartInFewPlaces(t *testing.T) {
+	simtest.Slow(t)
 	shells := regexp.MustCompile(`^(actor(/sim|/logs)?|cluster/(daemon|machine|netio(/internal/.+)?)|` +
 		`cluster/internal/(storage/(backup/.+|undelete)|console|origins/driver(/.+)?|migrate|outbound))$`)
 	var elsewhere []string
@@ -104,6 +107,7 @@ func TestCoresAskForNothing(t *testing.T) {
 // TestPureCoresHaveNoHiddenOrder checks that pure cores depend neither on the order of a map nor on that of
 // goroutines. A seed must replay a run exactly.
 func TestPureCoresHaveNoHiddenOrder(t *testing.T) {
+	simtest.Slow(t)
 	all := sources(t)
 	for _, r := range rooms {
 		var files []*ast.File

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/internal/storage/datadir"
 )
 
@@ -25,6 +26,7 @@ func TestTheTableOfFilesIsFresh(t *testing.T) {
 }
 
 func TestNoMessageSpellsOutTheFilesOfTheLog(t *testing.T) {
+	simtest.Slow(t)
 	list := regexp.MustCompile(datadir.Super + "`?(,| and) `?" + datadir.Log + `\b`)
 	for name, text := range read(t, `\.(go|md)$`) {
 		assert.Empty(t, list.FindString(text), "%s: use datadir.LogFiles, or link to reference/files.md", name)

@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cluster/findings"
 	"duva/cluster/internal/storage/backup"
 	"duva/cluster/internal/storage/backup/store"
@@ -149,6 +150,7 @@ func TestOnlyAReadyLeaderTakesBackupsAndFollowersReportThem(t *testing.T) {
 
 // A killed process is one whose requests all fail from some point on.
 func TestTheNewestGoodBackupSurvivesAFailureOfEachRequest(t *testing.T) {
+	simtest.Slow(t)
 	for _, how := range []struct{ killed, takesEffect bool }{{true, false}, {false, false}, {false, true}} {
 		for at := 1; ; at++ {
 			mock, requests := storetest.StartMock(t), 0
