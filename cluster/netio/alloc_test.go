@@ -7,6 +7,7 @@ package netio
 import (
 	"io"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -41,7 +42,18 @@ func TestTrackingAllocatesNothingPerCommand(t *testing.T) {
 	d.run([]byte(request("HELLO", "3") + request("CLIENT", "TRACKING", "ON") + request("CLIENT", "NO-TOUCH", "ON")))
 	in := []byte(strings.Repeat(request("GET", "a")+request("MGET", "a", "b", "c", "none"), 50))
 	d.run(in)
-	require.Zero(t, testing.AllocsPerRun(100, func() { d.run(in) }))
+	require.Zero(t, ownAllocations(func() { d.run(in) }))
+}
+
+// ownAllocations returns the allocations of a call of f. Go counts those of the whole process, and the periodic work of
+// a node makes hundreds. They fall into few of these samples, whereas those of f are in all.
+func ownAllocations(f func()) float64 {
+	var samples [11]float64
+	for i := range samples {
+		samples[i] = testing.AllocsPerRun(10, f)
+	}
+	slices.Sort(samples[:])
+	return samples[len(samples)/2]
 }
 
 func allocatesNothing(t *testing.T, d *direct) {
@@ -54,7 +66,7 @@ func allocatesNothing(t *testing.T, d *direct) {
 			pipeline := []byte(strings.Repeat(in, depth))
 			d.run(pipeline)
 			require.NotZero(t, d.n)
-			allocs := testing.AllocsPerRun(100, func() { d.run(pipeline) })
+			allocs := ownAllocations(func() { d.run(pipeline) })
 			require.Zero(t, allocs, "%d times %.40q", depth, in)
 		}
 	}
