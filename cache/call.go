@@ -55,6 +55,7 @@ type Call struct {
 	long  bool // the command has not run yet, because it takes long: see takesLong
 
 	missed    bool // the call has read a key that does not exist
+	bringsUse bool // Space.Load sets the clock bits of the new item, which must not age the others
 	collected bool // see runCollected
 	inTxn     bool // it is in a transaction of a server without a log
 

@@ -32,6 +32,7 @@ import (
 type Cut struct {
 	parts   []cutPart // by owner; only the holder of the owner may use its part
 	version int
+	useTime UseTime
 }
 
 // Version returns the lowest version of a dump that holds the items: rdb.Version, rdb.VersionExpiring or rdb.VersionExtended. Any
@@ -45,6 +46,7 @@ type cutPart struct {
 	dicts    []*dict  // still to be walked, with the databases' numbers of that time in bases
 	bases    []uint32 // by dict.number: the number of the database, + 1; 0: the dict is not in dicts
 	position uint64   // in dicts[0]: see scanShard; pages before it have been taken
+	uses     useClock // see Cut.KeepUses
 
 	settled []placeSet // by page: the places whose items have been copied, or are new
 
@@ -68,6 +70,7 @@ type viewed struct {
 	deadline Millis
 	loaded   bool
 	firm     bool
+	use      rdb.Use
 	rank     int // of the next element to take
 }
 
@@ -236,15 +239,17 @@ func (p *cutPart) takeItem(into *Items, it item) {
 	if it.deadline() < 0 { // a stale copy
 		return
 	}
+	use := p.uses.useOf(it)
 	if it.hasElements() {
 		if v := it.container(); v.Large() {
 			m := d.st.containers
-			p.large = append(p.large, viewed{from: m, kind: it.kind(), view: m.view(d.st.value(it.s)),
+			p.large = append(p.large, viewed{from: m, kind: it.kind(), view: m.view(d.st.value(it.s)), use: use,
 				db: db, key: bytes.Clone(it.key()), deadline: it.deadline(), loaded: it.s.meta&metaLoaded != 0, firm: it.firm()})
 			p.large[len(p.large)-1].view.Hold()
 			return
 		}
 	}
+	into.Use = use
 	into.add(it, db)
 }
 
@@ -267,7 +272,7 @@ func (p *cutPart) takeLarge(into *Items, bytes int) {
 		continued = v.rank > 0
 		row := &kinds[v.kind]
 		size := row.len(&v.view)
-		into.Loaded, into.Firm = v.loaded, v.firm
+		into.Loaded, into.Firm, into.Use = v.loaded, v.firm, v.use
 		into.AddContainer(v.db, v.key, row.form(&v.view), v.rank, size, v.deadline)
 		row.each(&v.view, v.rank, size-v.rank, func(e *rdb.Element) bool {
 			into.AddElement(e)

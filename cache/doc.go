@@ -47,7 +47,8 @@
 //	SORT              sort.go; sortrows.go; order.go; sort_origin.go; sort_origin_txn.go
 //	search            index.go; index_search.go
 //	scripts           script_space.go; script_cost.go
-//	snapshots, dumps  cut.go; items.go; load.go; digest.go; dump.go has DUMP and RESTORE; dump_parts.go
+//	snapshots, dumps  cut.go; items.go; load.go; digest.go; dump.go has DUMP and RESTORE; dump_parts.go;
+//	                  uses.go keeps idle times and frequencies, and uses_replicas.go takes those of other replicas
 //	observers         watch.go; events.go has keyspace events; effects.go feeds Redis replicas
 //	origins           origin.go; origin_copy.go; origin_form.go; origin_loan.go; stale.go; draft.go; sent.go
 //

@@ -28,18 +28,20 @@ func (st *store) restartCurve(first bool) {
 }
 
 func (st *store) readTotals() hitcurve.Totals {
-	return hitcurve.Totals{Hits: st.hits + st.curveExtra.Hits, Misses: st.misses + st.curveExtra.Misses}
+	return hitcurve.Totals{Hits: st.hits, Misses: st.misses}
 }
 
 func curveKey(db int, k *Key) hitcurve.Key { return hitcurve.Key{Hash: k.Hash, DB: db} }
 
-// awaits notes that a call has not run yet, and will have to wait for the origin of a key. For the curve and the policy
-// that is one miss. INFO counts only the lookups of the call, of which the last one finds the loaded key.
-func (st *store) awaits(c *Call, k *Key) {
-	if k.awaited || c.Cmd.demand.writes {
+// Awaits notes that a call has not run yet, and will have to wait for the origin of a key. For a read that is one miss,
+// and trackRead takes back the later lookups of the call. A write counts only if it reads the key, as GETEX does.
+func (s *Space) Awaits(c *Call, k *Key) {
+	if k.awaited || c.Cmd.Flags&Write != 0 {
+		k.awaited = true
 		return
 	}
-	st.curveExtra.Misses++
+	st := s.store(k)
+	st.misses++
 	if st.curve.Tracks(k.Hash) {
 		st.trackRead(c, k, item{})
 	}
@@ -52,10 +54,15 @@ func (st *store) awaits(c *Call, k *Key) {
 // trackRead notes a read of a key that is tracked or was awaited. If it has missed, it is the zero item.
 func (st *store) trackRead(c *Call, k *Key, it item) {
 	switch key := curveKey(c.DB, k); {
+	case k.awaited && c.Cmd.Flags&Write != 0:
+		if it.ok() {
+			st.hits--
+			st.misses++
+		}
 	case k.awaited && it.ok():
-		st.curveExtra.Hits--
+		st.hits--
 	case k.awaited:
-		st.curveExtra.Misses--
+		st.misses--
 	case !it.ok():
 		st.curve.Missed(key, c.Now)
 	case !st.curve.Hit(key):

@@ -13,7 +13,7 @@ import (
 // Items carries copies of items out of a keyspace (from a Cut) or into one (to Space.Load). Large values are not
 // copied but shared, so nobody may change a value after adding it.
 //
-//	record  | klen (4) | vlen (4) | db (4) | deadline (8) | type (1) | key | value |
+//	record  | klen (4) | vlen (4) | db (4) | deadline (8) | type (1) | use (6) | key | value |
 //
 // Numbers are little-endian. If vlen is valueIsBlob, the value is not in the record: it is the next element of
 // blobs. The type is that in a dump; its two highest bits are Loaded and Firm. The value of a container is a sequence of its elements:
@@ -27,8 +27,11 @@ import (
 //
 // The zero value is empty. Items belongs to one goroutine at a time.
 type Items struct {
-	Loaded bool // the items that are added next have the values of their origins: see Space.Loaded
-	Firm   bool // ... have firm deadlines: see Space.IsFirm
+	Loaded bool    // the items that are added next have the values of their origins: see Space.Loaded
+	Firm   bool    // ... have firm deadlines: see Space.IsFirm
+	Use    rdb.Use // ... have been used like this
+
+	UseTime UseTime // of all items, for Space.Load
 
 	anyFirm bool // false: no item has one
 
@@ -41,7 +44,7 @@ type Items struct {
 }
 
 const (
-	itemHeader  = 21
+	itemHeader  = 21 + useBytes
 	partHeader  = 8 // of the value of a container
 	valueIsBlob = 1<<32 - 1
 	typeLoaded  = 0x80
@@ -109,7 +112,7 @@ func (l *Items) addAll(more *Items) {
 
 // head appends the header and the key of a record.
 func (l *Items) head(db int, key []byte, length int, deadline Millis, t rdb.Type) {
-	var h [itemHeader]byte
+	var h [itemHeader - useBytes]byte
 	binary.LittleEndian.PutUint32(h[:], uint32(len(key)))
 	binary.LittleEndian.PutUint32(h[4:], uint32(length))
 	binary.LittleEndian.PutUint32(h[8:], uint32(db))
@@ -121,7 +124,7 @@ func (l *Items) head(db int, key []byte, length int, deadline Millis, t rdb.Type
 	if l.Firm {
 		h[20], l.anyFirm = h[20]|typeFirm, true
 	}
-	l.buf = append(append(l.buf, h[:]...), key...)
+	l.buf = append(appendUse(append(l.buf, h[:]...), l.Use), key...)
 	l.n++
 }
 
@@ -198,6 +201,7 @@ type Cursor struct {
 	Value    []byte // of a string
 	Loaded   bool   // the value is that of the key's origin
 	Firm     bool   // the deadline is firm
+	Use      rdb.Use
 
 	// Only for a container or a part of one. NextElement visits the elements.
 	Rank    int         // of the next element
@@ -223,6 +227,7 @@ func (c *Cursor) Next() bool {
 	klen, vlen := binary.LittleEndian.Uint32(b), binary.LittleEndian.Uint32(b[4:])
 	c.DB, c.Deadline = int(binary.LittleEndian.Uint32(b[8:])), Millis(binary.LittleEndian.Uint64(b[12:]))
 	c.Type, c.Loaded, c.Firm = rdb.Type(b[20]&^typeMarks), b[20]&typeLoaded != 0, b[20]&typeFirm != 0
+	c.Use = parseUse(b[itemHeader-useBytes:])
 	c.Key = b[itemHeader : itemHeader+klen : itemHeader+klen]
 	b = b[itemHeader+klen:]
 	if vlen == valueIsBlob {
@@ -357,6 +362,7 @@ func (s *Space) Load(l *Items, now Millis) error {
 		case s.store(&k).overdrawn() || overdraws(i.Rank, s.store(&k).ceilings.elements):
 			return fmt.Errorf("key %q in database %d: %w", shown(i.Key, shownKey), i.DB, errOverdrawn)
 		}
+		c.bringsUse = i.Rank == 0 && s.store(&k).takesUse(i.Use)
 		if i.Type == rdb.TypeString {
 			v := s.store(&k).text(i.Value)
 			v.keep = len(i.Value) >= resp.OwnedBytes
@@ -365,6 +371,9 @@ func (s *Space) Load(l *Items, now Millis) error {
 			s.put(&c, c.DB, &k, moduleValue(i.stored), i.Deadline)
 		} else if !s.loadElements(&c, &k, &i) {
 			return fmt.Errorf("key %q in database %d: %w", shown(i.Key, shownKey), i.DB, errElement)
+		}
+		if c.bringsUse {
+			s.store(&k).setUse(s.locate(i.DB, &k).s, i.Use, l.UseTime, now)
 		}
 		if s.store(&k).curve.Tracks(k.Hash) {
 			s.trackWrite(&c, &k)

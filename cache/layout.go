@@ -83,7 +83,7 @@ type Key struct {
 	Shard int32  // when the key was computed; a Space also finds the item if that shard has split, or is not born
 
 	endSlot int16 // the slot + 1; 0 if the key is not from Layout.Key, and then Shard must be a first one
-	awaited bool  // the call has had to wait for its origin: see store.awaits
+	awaited bool  // the call has had to wait for its origin: see Space.Awaits
 }
 
 func (k *Key) slot() int {

@@ -261,10 +261,6 @@ func (s *Space) missing(b *Batch, c *Call) (ran bool) {
 	}
 	c.Reply.Truncate(c.From)
 	ran = s.fail(b, c, next, fault)
-	if b.Waits > 1 {
-		st.misses-- // the same miss as before
-		st.curveExtra.Misses++
-	}
 	c.Keys[0].awaited = !ran
 	return ran
 }
@@ -300,7 +296,7 @@ func (s *Space) lacks(c *Call) (next Absence, fault string) {
 		}
 		n, f := s.store(k).origins.Missing(k, c.Now)
 		if n == Awaited {
-			s.store(k).awaits(c, k)
+			s.Awaits(c, k)
 		}
 		if n == Awaited || next == Unknown {
 			next, fault = n, f

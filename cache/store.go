@@ -104,7 +104,6 @@ type store struct {
 	formerLHD formerLHD
 
 	curve       hitcurve.Tracker // see hitcurve.go
-	curveExtra  hitcurve.Totals  // what the curve adds to hits and misses, modulo 2^64
 	curvePeriod int64
 
 	encodings Encodings

@@ -67,7 +67,7 @@ func (s *Space) put(c *Call, db int, k *Key, v value, deadline Millis) {
 	}
 	place := d.item(pn, i).s
 	switch {
-	case ok && c.Marks&NoTouch != 0:
+	case ok && c.Marks&NoTouch != 0, c.bringsUse:
 	case d.st.lhd != nil && ok:
 		d.st.lhd.overwritten(place)
 	case d.st.lhd != nil:

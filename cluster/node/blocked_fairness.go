@@ -161,6 +161,10 @@ func (n *Node) HearHint(from [20]byte, frame []byte) {
 		n.shards[0].reads.relay.ref.Tell(heardReads{from, frame})
 		return
 	}
+	if shard, ok := clienthints.OfRecall(frame); ok {
+		n.offerRecall(shard, from, frame)
+		return
+	}
 	h := n.logOf(0).hints
 	if h == nil {
 		return

@@ -46,6 +46,7 @@
 //	eviction          evict.go chooses the keys; evict_standalone.go evicts or refuses without a log, and evict_log.go
 //	                  with one; evict_quotas.go divides maxmemory among the shards of a cluster; evict_reads.go tells
 //	                  replicas which keys are read
+//	uses of keys      uses.go keeps them through a restart; uses_idletime.go asks other nodes for OBJECT IDLETIME
 //	logs              log.go finds the log of a shard; apply.go applies entries, and has --reads; log_shard.go
 //	                  connects a Raft replica; log_submit.go has the writes of followers with --replicated; journal.go
 //	                  is the log of a standalone server; log_appendonly.go begins and ends it for CONFIG SET

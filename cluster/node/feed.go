@@ -123,7 +123,7 @@ func (f *replicaFeed) beginFullSync(s *snapshot, replica feed.Replica, attached 
 	if err != nil {
 		return err
 	}
-	cut := n.all.Cut()
+	cut := n.withUses(n.all.Cut())
 	s.version, err = fitDump(&replica, cut.Version())
 	if err != nil {
 		for _, owner := range n.owners {

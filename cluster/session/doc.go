@@ -42,7 +42,7 @@
 //	scripts                   script.go routes them; script_call.go gives them their facts
 //	routing                   routes.go decides MOVED; replicated.go hides the cluster; databases.go; flush.go;
 //	                          patterns.go has the keys of SORT
-//	forwarding                forward.go; forward_pipeline.go; parallel_read.go
+//	forwarding                forward.go; forward_pipeline.go; parallel_read.go; idletime.go
 //	commands for many shards  divide.go; divide_join.go joins the replies; divide_leaders.go; divide_slots.go;
 //	                          search.go
 //	splits                    split.go follows a shard to its children; readmit.go admits commands again

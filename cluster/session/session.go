@@ -77,6 +77,7 @@ type Shared struct {
 	watch                  *cache.Command // its keys have owners, unlike the channels of SSUBSCRIBE
 	dropIndex              *cache.Command // divided if it deletes keys: see search.go
 	publish, spublish      *cache.Command
+	idleTime               *cache.Command
 
 	Scripts        *script.Store
 	scriptLoad     *cache.Command
@@ -105,6 +106,7 @@ func NewShared(layout *cache.Layout, version string, catalog *acl.Catalog) *Shar
 	sh.publish, sh.spublish = sh.Table.Lookup([]byte("publish")), sh.Table.Lookup([]byte("spublish"))
 	row := func(name string) *cache.Command { return sh.Table.LookupFull([]byte(name)) }
 	sh.subscribe, sh.psubscribe, sh.hello, sh.info = row("subscribe"), row("psubscribe"), row("hello"), row("info")
+	sh.idleTime = row("object|idletime")
 	sh.tracking, sh.caching = row("client|tracking"), row("client|caching")
 	sh.publishRows, sh.spublishRows = sh.newMessageRows(sh.publish), sh.newMessageRows(sh.spublish)
 	sh.swapDB, sh.move, sh.copy = sh.Table.Lookup([]byte("swapdb")), sh.Table.Lookup([]byte("move")), sh.Table.Lookup([]byte("copy"))
@@ -193,6 +195,7 @@ type Session struct {
 
 	grown      bool         // the routes of the round are those of a replicated cluster that has become sharded
 	borrowed   bool         // db is that of a forwarded command: see unwrap
+	asksIdle   bool         // it has sent OBJECT IDLETIME; the rounds of other sessions are not searched for it
 	chain      *chain       // the last pipeline of another node; nil: none
 	division   *division    // the command whose parts the session runs; nil: none
 	readmitted *readmission // commands that precede the input; nil: none
@@ -413,6 +416,7 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 		if cmd = s.resolve(r, args); cmd == nil {
 			return true
 		}
+		s.asksIdle = s.asksIdle || cmd == s.shared.idleTime
 	}
 	if cmd.Scope != cache.ScopeKeys && s.audits(cmd) {
 		if r.txns.on {

@@ -18,6 +18,8 @@ type Encoder struct {
 	// does not show it, so this is for files and payloads that only this server reads.
 	ActiveTimes bool
 
+	Use Use // of the next items in a file; a payload has none
+
 	lzf  *compressor
 	open unfinished
 }
@@ -26,7 +28,7 @@ type Encoder struct {
 const compressMin = 21
 
 // AppendString appends an item with a string value. deadline is in Unix milliseconds, or 0 for none. Beside key and
-// value it appends at most 30 bytes.
+// value it appends at most 30 bytes, and 8 more for a Use.
 func (e *Encoder) AppendString(dst, key, value []byte, deadline int64) []byte {
 	dst = e.appendKey(dst, key, TypeString, deadline)
 	return e.appendString(dst, value)
@@ -68,6 +70,7 @@ func (e *Encoder) appendKey(dst, key []byte, t Type, deadline int64) []byte {
 	if deadline != 0 {
 		dst = binary.LittleEndian.AppendUint64(append(dst, opExpireMillis), uint64(deadline))
 	}
+	dst = e.Use.appendTo(dst)
 	return e.appendString(append(dst, byte(e.written(t))), key)
 }
 

@@ -56,6 +56,7 @@ type Event struct {
 	Module   *Module // belongs to the caller
 	Loss     *Loss   // likewise
 	Deadline int64   // Unix milliseconds, 0 for none; earlier deadlines than 1 become 1
+	Use      Use     // of an item
 
 	Items, Deadlines int64 // Items of a container: the announced number of its elements, -1 if unknown
 }
@@ -67,6 +68,7 @@ type Reader struct {
 	version int
 	db      int
 	due     int64 // deadline of the next item
+	use     Use   // likewise
 	ended   bool
 	key     text // key of the current item, for errors
 	err     error
@@ -247,9 +249,12 @@ func (r *Reader) hint(op byte) (err error) {
 			r.due = deadline(int64(int32(n)) * 1000)
 		}
 	case opIdle:
-		_, err = s.count()
+		var seconds int64
+		seconds, err = s.count()
+		r.use.Idle, r.use.HasIdle = uint32(min(seconds, math.MaxUint32)), true
 	case opFreq:
-		_, err = s.fixed(1)
+		n, err = s.fixed(1)
+		r.use.Freq, r.use.HasFreq = uint8(n), true
 	case opSlotInfo:
 		for range 3 {
 			if _, err = s.count(); err != nil {
@@ -341,6 +346,7 @@ func (r *Reader) item(e *Event) (err error) {
 		return fmt.Errorf("%v: %w", e.Type, ErrType)
 	}
 	e.Key = s.bytes(r.key)
+	e.Use, r.use = r.use, Use{}
 	e.Deadline = r.due
 	r.due = 0
 	return err

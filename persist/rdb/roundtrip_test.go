@@ -51,9 +51,11 @@ func TestTheReaderReturnsAllWrittenItems(t *testing.T) { // seed:D4
 				}
 				switch r.IntN(6) {
 				case 0:
-					b = appendLength(append(b, opIdle), r.Uint64N(1<<40))
+					idle := r.Uint64N(1 << 40)
+					b, e.Use = appendLength(append(b, opIdle), idle), Use{Idle: uint32(min(idle, 1<<32-1)), HasIdle: true}
 				case 1:
-					b = append(b, opFreq, byte(r.IntN(256)))
+					e.Use = Use{Freq: byte(r.IntN(256)), HasFreq: true}
+					b = append(b, opFreq, e.Use.Freq)
 				}
 				if r.IntN(5) == 0 {
 					b = append(encoders[0].AppendHead(b, e.Key, len(e.Value), e.Deadline), e.Value...)

@@ -130,7 +130,11 @@ func (h *logHook) lacks(c *cache.Call, now cache.Millis) (next cache.Absence, fa
 		if now < ld.existsUntil(k, now) {
 			continue
 		}
-		if n, s := ld.Missing(k, now); n == cache.Awaited || next == cache.Unknown {
+		n, s := ld.Missing(k, now)
+		if n == cache.Awaited {
+			ld.shard.space.Awaits(c, k)
+		}
+		if n == cache.Awaited || next == cache.Unknown {
 			next, fault = n, s
 		}
 	}

@@ -1,6 +1,6 @@
 // Package clienthints has what nodes tell each other beside the log: which keys their clients have read ([Reads]), and,
 // in a replicated cluster, for which keys their clients are blocked ([Board]). A lost hint costs a worse eviction or an
-// unfair turn, and never a wrong value.
+// unfair turn, and never a wrong value. A replica that has started asks for the reads before that ([Recall]).
 //
 // Numbers have 8 bytes and are little-endian. The first byte is the kind of the frame:
 //
@@ -9,6 +9,8 @@
 //	changes   | 3 | frame number    | queue | ticket | ...      a negative ticket has left its queue
 //	all       | 4 | frame number    | queue | ticket | ...      replaces the sender's earlier tickets
 //	missed    | 5 | 0               |                           asks for all
+//	ask uses  | 6 | shard           | cursor | time since the recall has begun |
+//	uses      | 7 | shard           | next cursor | applied index | list of cache.Space.AppendUses, or none |
 //
 // # Design
 //

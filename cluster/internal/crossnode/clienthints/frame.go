@@ -29,6 +29,8 @@ const (
 	changesFrame
 	allFrame
 	missedFrame
+	askUsesFrame
+	usesFrame
 )
 
 const headBytes = 1 + 8
@@ -46,7 +48,7 @@ func parse(frame []byte) (k kind, number uint64, body []byte) {
 	return kind(frame[0]), binary.LittleEndian.Uint64(frame[1:]), frame[headBytes:]
 }
 
-// OfReads reports whether a frame is for Reads. All others are for a Board.
+// OfReads reports whether a frame is for Reads. All others are for a Recall or a Board.
 func OfReads(frame []byte) bool {
 	k, _, _ := parse(frame)
 	return k == readsFrame || k == receiptFrame

@@ -1,0 +1,129 @@
+package cache
+
+import (
+	"encoding/binary"
+	"math"
+
+	"duva/cache/internal/lhd"
+	"duva/persist/rdb"
+)
+
+// This file converts the clock bits of an item to an rdb.Use and back, so that a restart remembers which keys are in
+// use. No digest covers them, because they differ between replicas.
+//
+//	policy    Idle                                      Freq
+//	LRU, LRM  seconds since the last use
+//	LFU                                                 the counter
+//	LHD       the age in ticks, times their duration    that of a new item, plus the hits
+
+// UseTime says how the idle times of some items were measured.
+type UseTime struct {
+	At          Millis // when they ended; 0: they end when the items are loaded, so a downtime does not count
+	TickSeconds uint32 // the duration of a tick of LHD; 0: the policy was another one
+}
+
+// useClock is an instant at which uses are measured. With the zero value, items have none.
+type useClock struct {
+	UseTime
+	model *sharedModel // nil: the policy is not LHD
+	tick  lhd.Tick
+}
+
+// longestTick keeps the idle times of all ages within 32 bits. It is in seconds.
+const longestTick = 24 * 3600
+
+func (st *store) useClock(now Millis) useClock {
+	if st.lhd == nil {
+		return useClock{UseTime: UseTime{At: now}}
+	}
+	// A tick gets whole seconds, or the ages in a busy cache would all become 0.
+	model := st.lhd.shared
+	seconds := min(math.Ceil(float64(model.tickMillis.load())/1000), longestTick)
+	return useClock{UseTime{now, uint32(seconds)}, model, model.tick()}
+}
+
+// KeepUses gives the items of a new cut their Cursor.Use. The caller still holds the owners.
+func (c *Cut) KeepUses(now Millis) {
+	for i := range c.parts {
+		if p := &c.parts[i]; !p.ended {
+			p.uses = p.store.useClock(now)
+			c.useTime = p.uses.UseTime
+		}
+	}
+}
+
+// UseTime describes the uses of the items. Any goroutine may call it.
+func (c *Cut) UseTime() UseTime { return c.useTime }
+
+// useOf returns the use of an item. An item that was used after the instant has not been idle.
+func (u *useClock) useOf(it item) rdb.Use {
+	switch st := it.d.st; {
+	case u.At == 0:
+		return rdb.Use{}
+	case st.lfu:
+		return rdb.Use{Freq: uint8(st.frequency(it.s, u.At)), HasFreq: true}
+	case st.lhd == nil:
+		return rdb.Use{Idle: uint32(it.idle(u.At)), HasIdle: true}
+	case st.lhd.shared != u.model: // the policy has changed since the instant
+		return rdb.Use{}
+	}
+	state, tagged := it.d.st.lhd.state(it.s)
+	if !tagged {
+		return rdb.Use{Idle: uint32(it.d.st.lhd.untaggedIdle(it.s, u.At) / 1000), HasIdle: true}
+	}
+	now := u.model.tick()
+	age := state.Age(now) - min(state.Age(now), uint32(now-u.tick))
+	return rdb.Use{Idle: age * u.TickSeconds, Freq: uint8(lfuInitial + state.Hits()), HasIdle: true, HasFreq: true}
+}
+
+// takesUse reports whether a use has what the policy needs.
+func (st *store) takesUse(use rdb.Use) bool {
+	return use.HasIdle && !st.lfu || use.HasFreq && (st.lfu || st.lhd != nil)
+}
+
+// setUse gives an item a use that the store takes.
+func (st *store) setUse(s *place, use rdb.Use, t UseTime, now Millis) {
+	switch {
+	case st.lfu:
+		s.setClock(uint32(now/60_000)&minuteMask<<8 | uint32(use.Freq))
+	case st.lhd != nil:
+		st.lhd.setState(s, lhd.Restored(int(use.Freq)-lfuInitial, t.ticks(use), st.lhd.shared.tick()))
+	default:
+		s.setClock(coarseStamp(t.lastUse(use, now)))
+	}
+}
+
+// lastUse returns the beginning of an idle time, as far as a stamp can hold it.
+func (t UseTime) lastUse(use rdb.Use, now Millis) Millis {
+	end := now
+	if t.At > 0 {
+		end = min(t.At, now)
+	}
+	return max(end-1000*Millis(use.Idle), now-1000*(coarseSeconds-aheadMost))
+}
+
+// ticks returns the age of an item under LHD. The pace of a cache with another policy is unknown, so then only the
+// order of the items is kept. The root fits both seconds and weeks into the range of ages.
+func (t UseTime) ticks(use rdb.Use) uint32 {
+	switch {
+	case !use.HasIdle:
+		return lhd.TurnTicks * lfuInitial / (uint32(use.Freq) + 1)
+	case t.TickSeconds == 0:
+		return uint32(4 * math.Sqrt(float64(use.Idle)))
+	}
+	return use.Idle / t.TickSeconds
+}
+
+// useBytes is the size of a use in Items and in the lists of AppendUses:
+//
+//	| Idle (4) | Freq (1) | HasIdle + 2 x HasFreq (1) |
+const useBytes = 6
+
+func appendUse(dst []byte, use rdb.Use) []byte {
+	dst = binary.LittleEndian.AppendUint32(dst, use.Idle)
+	return append(dst, use.Freq, byte(oneIf(use.HasIdle)+2*oneIf(use.HasFreq)))
+}
+
+func parseUse(b []byte) rdb.Use {
+	return rdb.Use{Idle: binary.LittleEndian.Uint32(b), Freq: b[4], HasIdle: b[5]&1 != 0, HasFreq: b[5]&2 != 0}
+}

@@ -1,0 +1,107 @@
+package cache
+
+import (
+	"encoding/binary"
+
+	"duva/cache/internal/lhd"
+	"duva/persist/rdb"
+)
+
+// A log has no reads. So a replica that has started asks another one for the uses of all keys, list by list:
+//
+//	list   | Order (1) | time (8) | item | item | ...
+//	item   | database (4) | length of key (2) | use (6) | key |
+const (
+	useListHeader = 1 + 8
+	useItemHeader = 4 + 2 + useBytes
+
+	longestListedKey = 1 << 10 // longer keys are left out, so that the items of a page fit into a frame
+	listedPages      = 64      // limits the time for a list if the pages are nearly empty
+)
+
+// AppendUses appends a list with the uses of some keys of a shard, until dst has at least so many bytes. The first
+// cursor is 0, and so is next after the last list. The lists end early if the shard splits.
+func (s *Space) AppendUses(dst []byte, shard int, cursor uint64, bytes int, now Millis) (list []byte, next uint64) {
+	sh := s.born(shard)
+	if !sh.present() || sh.division != nil {
+		return dst, 0
+	}
+	clock := sh.st.useClock(now)
+	clock.TickSeconds = 1
+	dst = binary.LittleEndian.AppendUint64(append(dst, byte(sh.st.eviction.Order)), uint64(now))
+	// The upper half of a cursor is the database, and the lower half is the position of a page.
+	for pages := 0; cursor>>32 < uint64(len(sh.dicts)); pages++ {
+		if pages > 0 && len(dst) >= bytes || pages == listedPages {
+			return dst, cursor
+		}
+		span := uint64(1) << 32
+		if d := sh.dict(int(cursor >> 32)); d != nil && d.keys > 0 {
+			pn := d.pageOf(cursor << 32)
+			span >>= d.st.head(pn).depth
+			dst = clock.appendPage(dst, d, pn)
+		}
+		cursor = cursor&^(span-1) + span
+	}
+	return dst, 0
+}
+
+func (u *useClock) appendPage(dst []byte, d *dict, pn uint32) []byte {
+	d.visitPage(pn, u.At, func(key []byte, it item) {
+		if len(key) <= longestListedKey {
+			dst = binary.LittleEndian.AppendUint32(dst, uint32(d.db))
+			dst = binary.LittleEndian.AppendUint16(dst, uint16(len(key)))
+			dst = append(appendUse(dst, u.useOf(it)), key...)
+		}
+	})
+	return dst
+}
+
+// UseMark is an instant in the time of the eviction policy.
+type UseMark uint32
+
+// UseMark returns the present one.
+func (s *Space) UseMark() UseMark { return UseMark(s.stores[0].useClock(0).tick) }
+
+// HearUses takes a list of AppendUses for which this replica has asked at some instant. It ignores the list of a
+// replica with another policy. The Space must have a single owner.
+func (s *Space) HearUses(list []byte, shard int, asked UseMark, now Millis) {
+	st := s.stores[0]
+	if len(list) < useListHeader || Order(list[0]) != st.eviction.Order || !s.born(shard).present() {
+		return
+	}
+	t := UseTime{At: Millis(binary.LittleEndian.Uint64(list[1:])), TickSeconds: 1}
+	for list = list[useListHeader:]; len(list) >= useItemHeader; {
+		db, end := int(binary.LittleEndian.Uint32(list)), useItemHeader+int(binary.LittleEndian.Uint16(list[4:]))
+		if end > len(list) || s.layout.Shard(Slot(list[useItemHeader:end])) != shard {
+			return
+		}
+		k, use := s.layout.Key(list[useItemHeader:end]), parseUse(list[6:])
+		if it := s.locate(db, &k); it.ok() && st.learnsFrom(it.s, use, t, lhd.Tick(asked), now) {
+			st.setUse(it.s, use, t, now)
+		}
+		list = list[end:]
+	}
+}
+
+// learnsFrom reports whether the use of an item at another replica replaces its own.
+func (st *store) learnsFrom(s *place, use rdb.Use, t UseTime, asked lhd.Tick, now Millis) bool {
+	switch {
+	case st.lfu:
+		return int(use.Freq) > st.frequency(s, now)
+	case st.lhd == nil:
+		return use.HasIdle && t.lastUse(use, now)/1000 > st.lastUse(s, now)/1000
+	}
+	// The own age is too low, because no hits have advanced the ticks while the log was replayed. So it counts only if
+	// the other replica may not know the last use. An item that the other one has not used under LHD has no Freq.
+	state, tagged := st.lhd.state(s)
+	tick := st.lhd.shared.tick()
+	return use.HasFreq && (!tagged || state.Age(tick) > uint32(tick-asked))
+}
+
+// HearIdleTime takes the reply of another replica to an OBJECT IDLETIME that was sent at some time.
+func (s *Space) HearIdleTime(db int, k *Key, seconds int64, asked Millis) {
+	it := s.locate(db, k)
+	if it.ok() && !it.d.st.lfu && it.d.st.lhd == nil && seconds < it.idle(asked) {
+		it.s.setClock(coarseStamp(asked - 1000*seconds))
+	}
+}

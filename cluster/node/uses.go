@@ -1,0 +1,84 @@
+package node
+
+import (
+	"slices"
+	"strconv"
+
+	"duva/cache"
+	"duva/cluster/internal/crossnode/clienthints"
+	"duva/config"
+	"duva/persist/rdb"
+)
+
+// A restart remembers which keys are in use. Dumps and snapshots have their idle times or frequencies, and a replica
+// fetches those since its snapshot from another one: see clienthints.Recall.
+
+// auxTick is the name of the field with cache.UseTime.TickSeconds.
+const auxTick = "duva-tick"
+
+// evictsByUse reports whether the policy depends on the uses of the keys.
+func evictsByUse(cfg *config.Config) bool {
+	order := evictionOf(cfg).Order
+	return cfg.MaxMemoryPolicy != config.NoEviction && order != cache.AtRandom && order != cache.NearestDeadline
+}
+
+// withUses gives a cut that has just begun the uses of its items. As in Redis, only a policy that needs them does.
+func (n *Node) withUses(cut *cache.Cut) *cache.Cut {
+	if evictsByUse(n.Config()) {
+		cut.KeepUses(n.now())
+	}
+	return cut
+}
+
+// appendTick appends auxTick, if the cut has one.
+func appendTick(dst []byte, cut *cache.Cut) []byte {
+	if seconds := cut.UseTime().TickSeconds; seconds != 0 {
+		return rdb.AppendAux(dst, auxTick, strconv.Itoa(int(seconds)))
+	}
+	return dst
+}
+
+// useRecall fetches the uses for the replica of one shard.
+type useRecall struct {
+	clienthints.Recall
+	asked cache.UseMark // when it has sent its last question
+}
+
+// recallUses sends the questions that are due.
+func (a *shardActor) recallUses() {
+	n := a.node
+	if n.ports.Hints == nil || !evictsByUse(n.Config()) {
+		return
+	}
+	for _, s := range a.ownLogs {
+		if s.recall.Ended() || s.Suspended || s.Index() == 0 {
+			continue
+		}
+		if s.recall.Ask(n.ports.Hints, s.Number, n.layout.FirstSlot(s.Number), s.Index(), n.sys.Elapsed()) {
+			s.recall.asked = a.space.UseMark()
+		}
+	}
+}
+
+// offerRecall passes a frame to the actor of its shard. Each replica has one under way. Any goroutine may call it.
+func (n *Node) offerRecall(shard int, from clienthints.NodeID, frame []byte) {
+	if n.layout.Names(shard) {
+		a := n.shards[n.layout.Owner(shard)]
+		a.schedule(func() { a.hearRecall(shard, from, frame) })
+	}
+}
+
+func (a *shardActor) hearRecall(shard int, from clienthints.NodeID, frame []byte) {
+	i := slices.IndexFunc(a.ownLogs, func(s *logState) bool { return s.Number == shard })
+	if i < 0 {
+		return
+	}
+	n, s := a.node, a.ownLogs[i]
+	uses := func(dst []byte, cursor uint64) ([]byte, uint64) {
+		bytes := clienthints.MostReadBytes / len(n.layout.Present()) // the lists share a connection with the logs
+		return a.space.AppendUses(dst, shard, cursor, bytes, n.now())
+	}
+	list := s.recall.Hear(n.ports.Hints, from, frame, s.Index(), n.sys.Elapsed(), uses)
+	a.space.HearUses(list, shard, s.recall.asked, n.now())
+	a.recallUses()
+}

@@ -1,0 +1,98 @@
+package node_test
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
+	"duva/cluster/node/nodetest"
+)
+
+// forKeys runs a command for so many keys with a prefix.
+func forKeys(w *nodetest.World, command, prefix string, keys int, more ...string) {
+	for first := 0; first < keys; first += 50 {
+		var commands [][]string
+		for i := first; i < min(first+50, keys); i++ {
+			commands = append(commands, append([]string{command, prefix + strconv.Itoa(i)}, more...))
+		}
+		w.Pipeline(commands...).Wait()
+	}
+}
+
+func saveAndRestart(t *testing.T, w *nodetest.World) {
+	require.Equal(t, "OK", w.Direct().Text("SAVE"))
+	w.PowerCut()
+	w.Restart()
+	require.NoError(t, w.LoadError)
+}
+
+func TestKeysInUseStayAfterARestart(t *testing.T) {
+	simtest.Slow(t)
+	value := strings.Repeat("v", 2000)
+	for _, policy := range []string{"allkeys-lru", "allkeys-lfu", "allkeys-lhd"} {
+		o := nodetest.Options{Seeds: 1, Settings: []string{"--maxmemory", "8mb", "--maxmemory-policy", policy}}
+		nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
+			forKeys(w, "SET", "s:", 3000, value)
+			w.RunFor(5 * time.Second)
+			forKeys(w, "STRLEN", "s:", 500)
+			saveAndRestart(t, w)
+			w.RunFor(time.Second)
+			forKeys(w, "SET", "new:", 1800, value)
+			exists := []string{"EXISTS"}
+			for i := range 500 {
+				exists = append(exists, "s:"+strconv.Itoa(i))
+			}
+			require.Less(t, w.Direct().Int("DBSIZE"), int64(4200), policy)
+			assert.GreaterOrEqual(t, w.Direct().Int(exists...), int64(485), policy)
+		})
+	}
+}
+
+// As in Redis, a dump has them only under a policy that needs them.
+func TestADumpHasTheIdleTimeOrFrequencyOfEachKindOfValue(t *testing.T) {
+	for _, tt := range []struct {
+		policy, question string
+		want             int64
+	}{{"volatile-lru", "IDLETIME", 20}, {"volatile-lfu", "FREQ", 15}, {"noeviction", "IDLETIME", 0}} {
+		o := nodetest.Options{Seeds: 1, Settings: []string{"--maxmemory-policy", tt.policy, "--lfu-log-factor", "0"}}
+		nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
+			d := w.Direct()
+			d.Do("SET", "short", "v", "EX", "1000")
+			d.Do("SET", "long", strings.Repeat("v", 200_000))
+			d.Do("HSET", "hash", "f", "v")
+			d.Do("JSON.SET", "json", "$", "{}")
+			d.Do(strings.Fields("RPUSH list" + strings.Repeat(" "+strings.Repeat("e", 100), 3000))...)
+			touch := strings.Fields("TOUCH short long hash json list")
+			for range 10 {
+				d.Do(touch...)
+			}
+			w.RunFor(20 * time.Second)
+			saveAndRestart(t, w)
+			for _, key := range touch[1:] {
+				assert.InDelta(t, tt.want, w.Direct().Int("OBJECT", tt.question, key), 2, "%s, %s", tt.policy, key)
+			}
+		})
+	}
+}
+
+func TestAReadThatGoesToAnOriginIsOneMiss(t *testing.T) {
+	for _, command := range []string{"GET", "MGET", "GETEX"} {
+		o := nodetest.Options{Node: maybeLogged, Seeds: 4, Settings: withOrigin("ttl 1h")}
+		nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
+			for i := range 20 {
+				w.Origin.Change("row:" + strconv.Itoa(i))
+			}
+			for round := range 2 {
+				forKeys(w, command, "row:", 20)
+				info := w.Direct().Text("INFO", "stats")
+				assert.EqualValues(t, 20*round, fact(t, info, "keyspace_hits"), command)
+				assert.EqualValues(t, 20, fact(t, info, "keyspace_misses"), command)
+			}
+		})
+	}
+}
