@@ -17,6 +17,9 @@ const (
 
 	// curveAging is the time after which the window of the reads that count is halved.
 	curveAging Millis = 60 * 60_000
+
+	// leastCurveRoom is the part of a size that must be left for keys which may be evicted, because it is an estimate.
+	leastCurveRoom = 0.05
 )
 
 // restartCurve discards the counts, because the hit rate so far is that of another limit or policy.
@@ -24,7 +27,9 @@ func (st *store) restartCurve(first bool) {
 	if first {
 		st.curve.Init(max(trackedKeys/st.layout.Owners, leastTrackedKeys))
 	}
-	st.curve.Restart(st.eviction.Limit/int64(st.layout.Owners), st.readTotals())
+	e := st.eviction
+	policy := hitcurve.Policy{Memory: e.Limit / int64(st.layout.Owners), Volatile: e.Volatile, ByDensity: st.lhd != nil}
+	st.curve.Restart(policy, st.readTotals())
 }
 
 func (st *store) readTotals() hitcurve.Totals {
@@ -66,7 +71,7 @@ func (st *store) trackRead(c *Call, k *Key, it item) {
 	case !it.ok():
 		st.curve.Missed(key, c.Now)
 	case !st.curve.Hit(key):
-		st.curve.Stored(key, it.tracked())
+		st.curve.Found(key, it.tracked())
 	}
 	st.foldCurveIfDue(c.Now)
 }
@@ -111,17 +116,24 @@ func (st *store) ageCurve(now Millis) {
 
 // ReadSample describes the recent reads of one owner, for HitCurve. It never changes.
 type ReadSample struct {
-	counts      hitcurve.Counts
+	counts      *hitcurve.Counts
 	items, used int // bytes, as item.memory and Space.Used count them
+	evictable   int // the part of items that the policy may evict
 }
 
 // SampleReads returns the present ReadSample. The Space must be that of one owner, and have had a call of SetEviction.
 func (s *Space) SampleReads() *ReadSample {
 	st := s.stores[0]
 	st.curve.Fold(st.readTotals(), st.sweepNow)
-	sample := &ReadSample{counts: *st.curve.Counts(), items: st.itemBytes(), used: st.used()}
+	sample := &ReadSample{counts: st.curve.Counts(), items: st.itemBytes(), used: st.used()}
+	keys, evictable := 0, 0
 	for _, d := range st.dicts {
+		keys, evictable = keys+d.keys, evictable+d.evictable()
 		sample.items += d.keys*int(unsafe.Sizeof(place{})+1) + d.expires*int(unsafe.Sizeof(Millis(0)))
+	}
+	sample.evictable = sample.items
+	if evictable < keys { // the keys that stay are not estimated themselves: the sample would miss a few long queues
+		sample.evictable = min(sample.items, int(float64(evictable)*st.curve.MeanBytes()))
 	}
 	return sample
 }
@@ -138,27 +150,32 @@ var curveFactors = [...]float64{0.25, 0.3, 0.35, 0.4, 0.5, 0.6, 0.7, 0.85, 1, 1.
 
 // HitCurve estimates the hit rates from a quarter to four times the limit, from the samples of all owners. Without a
 // limit, the sizes are relative to the memory in use. other is the part of that memory which the owners do not have.
-// The result is nil if there have been too few reads.
+// The result is nil if there have been too few reads. It leaves out the sizes that the keys which must stay would fill,
+// and those for which it has seen too few keys, but never the present one.
 func HitCurve(samples []*ReadSample, limit, other int64) (curve []CurvePoint) {
 	var counts hitcurve.Counts
-	used := 0
+	used, items, evictable := 0.0, 1.0, 1.0
 	for _, s := range samples {
-		used += s.used
+		used, items, evictable = used+float64(s.used), items+float64(s.items), evictable+float64(s.evictable)
 	}
 	for _, s := range samples {
-		counts.Add(&s.counts, float64(used)/float64(max(1, s.items)))
+		counts.Add(s.counts, float64(s.evictable+1)/evictable, used/items)
 	}
-	size, present := float64(limit), float64(limit-other)
+	fixed := float64(other) + used*(1-evictable/items)
+	size, present := float64(limit), max(1, float64(limit)-fixed)
 	if limit == 0 {
-		size, present = float64(int64(used)+other), math.Inf(1)
+		size, present = used+float64(other), math.Inf(1)
 	}
-	if !counts.Enough() || present <= 0 {
+	if !counts.Enough() {
 		return nil
 	}
 	for _, factor := range curveFactors {
 		bytes := size * factor
-		room := bytes - float64(other)
-		if factor >= 1 && limit == 0 { // all keys fit
+		room := bytes - fixed
+		if factor != 1 && (room < leastCurveRoom*bytes || !counts.Know(room)) {
+			continue
+		}
+		if factor == 1 || factor > 1 && limit == 0 { // without a limit, all keys fit
 			room = present
 		}
 		rate := math.Round(counts.HitRate(room, present)*1e4) / 1e4

@@ -1,6 +1,8 @@
 package cache
 
 import (
+	"math"
+	"math/rand/v2"
 	"strconv"
 	"testing"
 
@@ -72,6 +74,78 @@ func TestMoreMemoryDoesNotHelpKeysThatAreDeleted(t *testing.T) {
 		}
 		curve := l.curve()
 		require.Less(t, curve[1], 0.2)
+		require.Contains(t, curve, 4.0)
 		assert.Equal(t, !deletes, curve[4] > 0.9, "%v", curve)
+	}
+}
+
+func TestTheCurveKnowsThatLHDPrefersSmallKeys(t *testing.T) {
+	simtest.Slow(t)
+	const reads, limit = 140_000, 3 << 20
+	run := func(factor float64) (*limited, float64) {
+		l, r, hits := newLimited(t, LeastHitDensity, 4, int(factor*limit)), rand.New(rand.NewPCG(1, 2)), 0.0
+		for i := range reads {
+			prefix, keys, bytes := "row:", 20_000.0, 200
+			if r.IntN(100) < 7 {
+				prefix, keys, bytes = "page:", 5000, 20_000
+			}
+			if l.use(prefix+strconv.Itoa(int(keys*math.Pow(r.Float64(), 3))), bytes) && i >= reads/2 {
+				hits++
+			}
+		}
+		return l, hits / (reads / 2)
+	}
+	l, _ := run(1)
+	for _, factor := range []float64{0.5, 2, 3} {
+		_, measured := run(factor)
+		assert.InDelta(t, measured, l.curve()[factor], 0.05, "factor %v", factor)
+	}
+}
+
+func TestTheCurveLeavesRoomForKeysThatMustStay(t *testing.T) {
+	simtest.Slow(t)
+	const keys, limit = 2000, 8 << 20
+	for _, order := range []Order{LeastRecent, LeastFrequent, LeastHitDensity} {
+		for _, volatile := range []bool{false, true} {
+			l, r := newLimited(t, order, 4, limit), rand.New(rand.NewPCG(1, 2))
+			l.all.SetEviction(Eviction{Order: order, Volatile: volatile, Dense: true, Limit: limit})
+			for range 5 { // too few for the sample
+				l.flood(1, 900_000)
+			}
+			for i := range 8 * keys {
+				if i%keys == 0 {
+					l.curve() // like the reports of a node, this lets the cold start fade
+				}
+				if key := strconv.Itoa(r.IntN(keys)); !l.read(key) {
+					l.do("SET", key, string(filler[:1000]), "EX", "3600")
+				}
+			}
+			curve := l.curve()
+			assert.Greater(t, curve[1], 0.95)
+			if volatile {
+				assert.NotContains(t, curve, 0.5, "order %d", order)
+				assert.InDelta(t, 0.55, curve[0.7], 0.15, "order %d", order)
+			} else {
+				assert.Greater(t, curve[0.5], 0.9, "order %d", order)
+			}
+		}
+	}
+}
+
+func TestAYoungCurveEndsNearTheBytesThatItHasSeen(t *testing.T) {
+	simtest.Slow(t)
+	for _, order := range []Order{LeastRecent, LeastHitDensity} {
+		l, r := newLimited(t, order, 4, 1<<20), rand.New(rand.NewPCG(1, 2))
+		read := func(n int) {
+			for range n {
+				l.use(strconv.Itoa(r.IntN(8000)), 250)
+			}
+		}
+		read(5000)
+		assert.Contains(t, l.curve(), 0.5)
+		assert.Contains(t, l.curve(), 1.0)
+		assert.NotContains(t, l.curve(), 3.0)
+		read(50_000)
+		assert.Greater(t, l.curve()[3], 0.9, "order %d", order)
 	}
 }

@@ -33,7 +33,8 @@ func (l *limited) usedKeysAfterAFlood() (left int) {
 
 func TestACutCarriesTheUsesBesideItsState(t *testing.T) {
 	const lru, lfu, lhd = LeastRecent, LeastFrequent, LeastHitDensity
-	for _, orders := range [][2]Order{{lru, lru}, {lfu, lfu}, {lhd, lhd}, {lru, lhd}, {lfu, lhd}, {lhd, lru}, {lhd, lfu}} {
+	changes := [][2]Order{{lru, lru}, {lfu, lfu}, {lhd, lhd}, {lru, lhd}, {lfu, lhd}, {lhd, lru}, {lhd, lfu}}
+	for _, orders := range changes {
 		from, to := withUsedKeys(t, orders[0], 3), newLimited(t, orders[1], 1, 1200_000)
 		cut, state := from.all.Cut(), uint64(0)
 		cut.KeepUses(from.now)

@@ -1,10 +1,12 @@
 package node
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
 	"duva/cache"
+	"duva/config"
 	"duva/resp"
 )
 
@@ -22,7 +24,12 @@ func (n *Node) hitCurve() []cache.CurvePoint {
 		used, _ := n.memory.balance(limit)
 		other = max(0, used-n.memory.ofOwners())
 	}
-	return cache.HitCurve(samples, limit, other)
+	curve := cache.HitCurve(samples, limit, other)
+	if limit == 0 || n.Config().MaxMemoryPolicy != config.NoEviction {
+		return curve
+	}
+	least := min(limit, other+n.memory.ofOwners()) // with less, each write would fail
+	return slices.DeleteFunc(curve, func(p cache.CurvePoint) bool { return p.Bytes < least })
 }
 
 // memoryCurve: MEMORY CURVE. Like INFO, it does not wait for a busy shard actor.

@@ -101,3 +101,13 @@ func TestWithoutALimitMemoryCurveFollowsTheUsedMemory(t *testing.T) {
 		assert.Greater(t, rates[len(rates)-1], 0.75)
 	})
 }
+
+func TestWithoutEvictionMemoryCurveHasNoLimitBelowTheUsedMemory(t *testing.T) {
+	o := nodetest.Options{Seeds: 1, Settings: []string{"--maxmemory", "12mb", "--maxmemory-policy", "noeviction"}}
+	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
+		readInALoop(w, 3000)
+		sizes, _ := memoryCurve(t, w)
+		require.NotEmpty(t, sizes)
+		assert.InDelta(t, 7<<20, sizes[0], 1<<20)
+	})
+}

@@ -52,7 +52,8 @@ func TestTheReaderReturnsAllWrittenItems(t *testing.T) { // seed:D4
 				switch r.IntN(6) {
 				case 0:
 					idle := r.Uint64N(1 << 40)
-					b, e.Use = appendLength(append(b, opIdle), idle), Use{Idle: uint32(min(idle, 1<<32-1)), HasIdle: true}
+					b = appendLength(append(b, opIdle), idle)
+					e.Use = Use{Idle: uint32(min(idle, 1<<32-1)), HasIdle: true}
 				case 1:
 					e.Use = Use{Freq: byte(r.IntN(256)), HasFreq: true}
 					b = append(b, opFreq, e.Use.Freq)

@@ -9,38 +9,74 @@ const (
 // tolerance is the difference of hit rates that the error of the sample explains.
 const tolerance = 0.01
 
+// mostDoubt is the part of the reads whose outcome may be open at a size that the counts still Know.
+const mostDoubt = 0.05
+
 // Counts describes the recent reads of a cache. Older reads count less, so the numbers are not whole.
 type Counts struct {
 	Hits, Misses float64 // that the cache has had
 
 	// Estimates for all keys, from the sample:
-	byDistance [distanceBuckets]float64 // reads, by the bytes with which LRU would just have hit
-	never      float64                  // reads that would miss at any size
+	byDistance histogram // reads, by the bytes with which LRU would just have hit
+	never      float64   // reads that would miss at any size
+	first      histogram // those of them that have added a key, by the bytes of all keys until then
+	cells      *cells    // nil: the policy is not LHD
 
 	// The size of the sample:
 	sampled uint64
 	keys    int
 }
 
-func (c *Counts) scale(factor float64) {
-	c.Hits, c.Misses, c.never = c.Hits*factor, c.Misses*factor, c.never*factor
-	for b, reads := range c.byDistance {
+// histogram has reads by a number of bytes.
+type histogram [distanceBuckets]float64
+
+func middle(b int) float64 { return (bucketStart(b) + bucketStart(b+1)) / 2 }
+
+func (h *histogram) scale(factor float64) {
+	for b, reads := range h {
 		if reads != 0 {
-			c.byDistance[b] = reads * factor
+			h[b] = reads * factor
 		}
 	}
 }
 
-// Add adds the counts of one part of a cache. The whole cache takes stretch bytes for each byte of that part's keys.
-func (c *Counts) Add(part *Counts, stretch float64) {
-	c.Hits, c.Misses, c.never = c.Hits+part.Hits, c.Misses+part.Misses, c.never+part.never
-	c.sampled, c.keys = c.sampled+part.sampled, c.keys+part.keys
-	for b, reads := range part.byDistance {
+func (h *histogram) add(part *histogram, stretch float64) {
+	for b, reads := range part {
 		if reads != 0 {
-			middle := (bucketStart(b) + bucketStart(b+1)) / 2
-			c.byDistance[bucket(uint64(middle*stretch))] += reads
+			h[bucket(uint64(middle(b)*stretch))] += reads
 		}
 	}
+}
+
+func (c *Counts) scale(factor float64) {
+	c.Hits, c.Misses, c.never = c.Hits*factor, c.Misses*factor, c.never*factor
+	c.byDistance.scale(factor)
+	c.first.scale(factor)
+}
+
+// Add adds the counts of one part of a cache, which has a share of the bytes that may be evicted. The cache takes
+// overhead bytes for each byte of its keys.
+func (c *Counts) Add(part *Counts, share, overhead float64) {
+	c.Hits, c.Misses, c.never = c.Hits+part.Hits, c.Misses+part.Misses, c.never+part.never
+	c.sampled, c.keys = c.sampled+part.sampled, c.keys+part.keys
+	c.byDistance.add(&part.byDistance, overhead/share)
+	c.first.add(&part.first, overhead/share)
+	if part.cells != nil {
+		if c.cells == nil {
+			c.cells = new(cells)
+		}
+		c.cells.add(part.cells, overhead)
+	}
+}
+
+// Know reports whether the counts have seen enough keys for an estimate with so many bytes. The first read of a key
+// counts as a miss, but a cache that had been running for longer might have had it in the part that was not yet filled.
+func (c *Counts) Know(bytes float64) bool {
+	doubt := 0.0
+	for b := 0; b < distanceBuckets && middle(b) < bytes; b++ {
+		doubt += c.first[b] * (1 - middle(b)/bytes)
+	}
+	return doubt <= mostDoubt*(c.Hits+c.Misses)
 }
 
 // Enough reports whether the sample is large enough for HitRate.
@@ -61,16 +97,28 @@ func (c *Counts) lruMisses(bytes float64) float64 {
 	return misses / (c.Hits + c.Misses)
 }
 
+// sampleMisses is lruMisses, or the same for LHD if that is the policy.
+func (c *Counts) sampleMisses(bytes float64) float64 {
+	if c.cells == nil {
+		return c.lruMisses(bytes)
+	}
+	return (c.never + c.cells.missed(max(0, bytes))) / (c.Hits + c.Misses)
+}
+
 // HitRate estimates the hit rate with so many bytes, for a cache that has had the counts with present bytes. Both
 // may be infinite. The result is between 0 and 1, and does not fall as bytes grow. The counts must be Enough.
 func (c *Counts) HitRate(bytes, present float64) float64 {
-	misses, lru := c.Misses/(c.Hits+c.Misses), c.lruMisses(present)
+	misses, sample := c.Misses/(c.Hits+c.Misses), c.sampleMisses(present)
 	if bytes >= present {
-		// More memory avoids the same part of the avoidable misses as it would under LRU.
-		if unavoidable := c.lruMisses(reach * present); unavoidable < lru && unavoidable < misses {
-			misses -= (misses - unavoidable) * (lru - c.lruMisses(bytes)) / (lru - unavoidable)
+		// More memory avoids the same part of the avoidable misses as it does in the sample. If the cache misses less
+		// than the sample, its unavoidable misses are fewer, too.
+		if least := c.sampleMisses(reach * present); least < sample {
+			misses -= (misses - least*min(1, misses/sample)) * (sample - c.sampleMisses(bytes)) / (sample - least)
 		}
 		return min(max(0, 1-misses), 1)
+	}
+	if c.cells != nil {
+		return min(max(0, 1-misses-(c.sampleMisses(bytes)-sample)), 1)
 	}
 	// A policy that misses less is like LRU with a multiple of the memory, and loses hits as that cache would.
 	worth := 1.0

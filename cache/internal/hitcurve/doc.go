@@ -13,16 +13,20 @@
 // A read only notes how long its key was idle, which takes constant time. Now and then the tracker adds up the bytes of
 // its keys by their idle times, and so converts the times of the last reads into distances.
 //
-// A key that is new, has expired or was deleted misses at any size.
+// A key that is new, has expired or was deleted misses at any size. One that a volatile policy must keep hits at any
+// size, and adds to no distance. [Counts.Know] rejects a size that is far beyond all keys so far, while new ones come.
+//
+// LHD may miss less than LRU with ten times the memory, so it has a model of its own: see density.go.
 //
 // [Counts] holds the result of one or more trackers, and [Counts.HitRate] evaluates it. The cache knows its true hit
 // rate at its present size, so the curve is made to pass through that point. This corrects much of the error of the
-// sample, and adapts the curve of LRU to other policies.
+// sample, and adapts the curve of LRU to the remaining policies.
 //
 // # Design
 //
 // The package is a core. It knows keys by their hashes, and is used by one goroutine at a time.
 //
 // An exact order of the tracked keys would need a tree, in which each read costs several times as much. Simulating the
-// real policy at each size would cost a small cache for each point of the curve.
+// real policy at each size would cost a small cache for each point of the curve, and on many cores each would have
+// only a few keys.
 package hitcurve

@@ -34,10 +34,21 @@ type Tracker struct {
 	idle  [idleBuckets]uint32 // of keys that more memory could have kept, by their idle time
 	never uint32              // of other keys
 
-	memory int64  // of the cache; 0: it has no limit
+	policy Policy
 	totals Totals // as of the last fold
 	window uint64 // the uses that counts remembers
 	counts Counts
+
+	counted   int        // the keys of the last census, without those that were pruned
+	meanBytes float64    // see MeanBytes
+	densities *densities // nil: the curve is that of LRU
+}
+
+// Policy describes how a cache evicts.
+type Policy struct {
+	Memory    int64 // its limit, or 0
+	Volatile  bool  // keys without a deadline stay
+	ByDensity bool  // it is LHD
 }
 
 // entry is a tracked key.
@@ -45,10 +56,22 @@ type entry struct {
 	id       uint64 // 0: the entry is free
 	deadline int64  // in Unix milliseconds; 0: none
 	used     uint32 // Tracker.clock at its last use
-	bytes    uint32 // with the flag evicted
+	bytes    uint32 // | evicted 1 | hits 3 | size 28 |
 }
 
-const evicted = 1 << 31
+const (
+	evicted  = 1 << 31
+	oneHit   = 1 << 28
+	hitsMask = 7 * oneHit
+)
+
+func (e *entry) size() uint32 { return e.bytes & (oneHit - 1) }
+func (e *entry) hits() uint32 { return e.bytes & hitsMask / oneHit }
+
+// pins reports whether a key stays at any size.
+func (t *Tracker) pins(e *entry) bool { return t.policy.Volatile && e.deadline == 0 }
+
+func (t *Tracker) idleBucket(e *entry) uint8 { return uint8(bucket(uint64(t.clock - e.used))) }
 
 func (e *entry) expired(now int64) bool { return e.deadline != 0 && e.deadline <= now }
 
@@ -83,10 +106,14 @@ func (t *Tracker) capacity() int { return len(t.entries) * 3 / 4 }
 // weight returns the number of keys for which one tracked key stands.
 func (t *Tracker) weight() float64 { return (1 << 32) / float64(t.threshold) }
 
-// Restart discards all counts, because the cache has another policy or size. memory is its limit, or 0.
-func (t *Tracker) Restart(memory int64, totals Totals) {
-	t.memory, t.totals, t.window, t.counts = memory, totals, 0, Counts{}
+// Restart discards all counts, because the cache has another policy or size.
+func (t *Tracker) Restart(policy Policy, totals Totals) {
+	t.policy, t.totals, t.window, t.counts = policy, totals, 0, Counts{}
 	t.idle, t.never, t.foldedAt = [idleBuckets]uint32{}, 0, t.clock
+	t.densities = nil
+	if policy.ByDensity && policy.Memory > 0 {
+		t.densities = &densities{reads: make([]classRead, 0, len(t.entries)/2+1), unit: 1}
+	}
 }
 
 // Flushed forgets all keys, because the cache has deleted them.
@@ -99,18 +126,23 @@ func (t *Tracker) Flushed(totals Totals, now int64) {
 
 func (t *Tracker) forget() {
 	clear(t.entries)
-	t.keys, t.threshold = 0, firstThreshold
+	t.keys, t.counted, t.threshold = 0, 0, firstThreshold
 }
 
-// Hit notes a read that has found its key. It returns false if the key is unknown. Then the caller calls Stored.
+// Hit notes a read that has found its key. It returns false if the key is unknown. Then the caller calls Found.
 func (t *Tracker) Hit(k Key) (known bool) {
 	e := t.find(k.id())
 	if e.id == 0 {
-		t.idle[idleBuckets-1]++ // it was last used before all tracked keys
 		return false
 	}
 	t.reuse(e)
 	return true
+}
+
+// Found notes the read of a key that Hit does not know. It was last used before all tracked keys.
+func (t *Tracker) Found(k Key, item Item) {
+	t.Stored(k, item)
+	t.countRead(t.find(k.id()), idleBuckets-1)
 }
 
 // Missed notes a read that has not found its key. now is in Unix milliseconds.
@@ -126,9 +158,23 @@ func (t *Tracker) Missed(k Key, now int64) {
 }
 
 func (t *Tracker) reuse(e *entry) {
-	t.idle[bucket(uint64(t.clock-e.used))%idleBuckets]++
+	t.countRead(e, t.idleBucket(e))
 	t.clock++
 	e.used = t.clock
+}
+
+func (t *Tracker) countRead(e *entry, idle uint8) {
+	if t.pins(e) {
+		t.counts.sampled++
+		return
+	}
+	t.idle[idle]++
+	if d := t.densities; d != nil {
+		d.reads = append(d.reads, classRead{e.class(), idle})
+		if e.bytes&hitsMask != hitsMask {
+			e.bytes += oneHit
+		}
+	}
 }
 
 // Touched notes a use that is no read of this cache, such as a read at another replica.
@@ -146,7 +192,8 @@ func (t *Tracker) Stored(k Key, item Item) {
 		t.keys++
 	}
 	t.clock++
-	*e = entry{id: k.id(), deadline: item.Deadline, used: t.clock, bytes: uint32(min(item.Bytes, evicted-1))}
+	bytes := e.bytes&hitsMask | uint32(min(item.Bytes, oneHit-1))
+	*e = entry{id: k.id(), deadline: item.Deadline, used: t.clock, bytes: bytes}
 }
 
 // Evicted notes that the cache has given up a key which it would have kept with more memory.
@@ -175,6 +222,9 @@ func (t *Tracker) Fold(totals Totals, now int64) {
 	if uses > 0 {
 		place := float64(t.window) / float64(t.window+uses)
 		t.counts.scale(place * place)
+		if t.densities != nil {
+			t.densities.scale(place * place)
+		}
 	}
 	t.counts.Hits += float64(int64(totals.Hits - t.totals.Hits)) // a cache may take back a hit or a miss
 	t.counts.Misses += float64(int64(totals.Misses - t.totals.Misses))
@@ -184,28 +234,80 @@ func (t *Tracker) Fold(totals Totals, now int64) {
 		return
 	}
 
-	var bytes [idleBuckets]float64 // of the keys, by their idle time
+	var c census
+	t.takeCensus(&c, now)
+	t.foldReads(&c, uses, now)
+	t.makeRoom(t.beyondReach(&c), now, busy)
+}
+
+// census describes the tracked keys that have not expired, and that the policy may evict.
+type census struct {
+	bytes [idleBuckets]float64 // by their idle time
+	keys  [idleBuckets]int32   // likewise
+
+	all, resident int
+	residentBytes float64
+}
+
+func (t *Tracker) takeCensus(c *census, now int64) {
 	for i := range t.entries {
-		if e := &t.entries[i]; e.id != 0 && !e.expired(now) {
-			bytes[bucket(uint64(t.clock-e.used))%idleBuckets] += float64(e.bytes &^ evicted)
+		e := &t.entries[i]
+		if e.id == 0 || e.expired(now) || t.pins(e) {
+			continue
+		}
+		b, size := t.idleBucket(e), float64(e.size())
+		c.bytes[b] += size
+		c.keys[b]++
+		c.all++
+		if e.bytes&evicted == 0 {
+			c.resident, c.residentBytes = c.resident+1, c.residentBytes+size
 		}
 	}
-	weight, younger, beyondReach := t.weight(), 0.0, uint32(maxIdle)
-	for b, reads := range t.idle {
-		if reads > 0 {
-			t.counts.byDistance[bucket(uint64((younger+bytes[b]/2)*weight))] += float64(reads) * weight
-			t.counts.sampled += uint64(reads)
+}
+
+// foldReads converts the idle times of the reads since the last fold into distances.
+func (t *Tracker) foldReads(c *census, uses uint64, now int64) {
+	var ages [idleBuckets]uint8
+	weight, younger := t.weight(), 0.0
+	for b, reads := range &t.idle {
+		if reads == 0 && c.keys[b] == 0 {
+			continue
 		}
-		if beyondReach == maxIdle && t.memory > 0 && younger*weight > reach*float64(t.memory) {
-			beyondReach = uint32(min(bucketStart(b), maxIdle))
+		distance := (younger + c.bytes[b]/2) * weight
+		t.counts.byDistance[bucket(uint64(distance))] += float64(reads) * weight
+		t.counts.sampled += uint64(reads)
+		if t.densities != nil {
+			ages[b] = ageOf(distance, t.policy.Memory)
 		}
-		younger += bytes[b]
+		younger += c.bytes[b]
 	}
+	if t.densities != nil {
+		t.foldDensities(&ages, uses, now)
+	}
+	// Misses of keys that only replace deleted or expired ones do not make the sample grow.
+	first := min(int(t.never), c.all-t.counted)
+	t.counts.first[bucket(uint64(younger*weight))] += float64(first) * weight
 	t.counts.never += float64(t.never) * weight
 	t.counts.sampled += uint64(t.never)
 	t.counts.keys = max(t.counts.keys, t.keys)
 	t.idle, t.never = [idleBuckets]uint32{}, 0
-	t.makeRoom(beyondReach, now, busy)
+	t.counted, t.meanBytes = c.all, c.residentBytes/float64(max(1, c.resident))
+}
+
+// beyondReach returns the idle time from which on no size of the curve would have a key. LHD keeps small keys far
+// longer than LRU does, so then the number of keys counts, too.
+func (t *Tracker) beyondReach(c *census) uint32 {
+	bytes, keys := reach*float64(t.policy.Memory)/t.weight(), 0
+	if t.densities != nil {
+		keys = reach * c.resident
+	}
+	for b := 0; b < idleBuckets && t.policy.Memory > 0; b++ {
+		if bytes < 0 && keys <= 0 {
+			return uint32(min(bucketStart(b), maxIdle))
+		}
+		bytes, keys = bytes-c.bytes[b], keys-int(c.keys[b])
+	}
+	return maxIdle
 }
 
 // makeRoom adapts the threshold to the number of keys. It first forgets those that have been idle for so long.
@@ -230,6 +332,9 @@ func (t *Tracker) lowerThreshold() { t.threshold -= (t.threshold + 7) / 8 }
 func (t *Tracker) prune(idle uint32, now int64) {
 	for i := range t.entries {
 		for e := &t.entries[i]; e.id != 0 && (!t.Tracks(e.id) || t.clock-e.used >= idle || e.expired(now)); {
+			if !e.expired(now) && !t.pins(e) {
+				t.counted--
+			}
 			t.remove(i)
 		}
 	}
@@ -238,8 +343,17 @@ func (t *Tracker) prune(idle uint32, now int64) {
 // Age halves the window of the reads that count, unless it would become too short for an estimate.
 func (t *Tracker) Age() { t.window = max(t.window/2, min(t.window, leastWindow*uint64(t.capacity()))) }
 
-// Counts returns the counts as of the last Fold. They are valid until the next call of a method.
-func (t *Tracker) Counts() *Counts { return &t.counts }
+// Counts returns a copy of the counts as of the last Fold.
+func (t *Tracker) Counts() *Counts {
+	counts := t.counts
+	if t.densities != nil {
+		counts.cells = t.densities.cells()
+	}
+	return &counts
+}
+
+// MeanBytes estimates the mean size of the keys that the cache has and may evict, as of the last Fold.
+func (t *Tracker) MeanBytes() float64 { return t.meanBytes }
 
 // find returns the entry of an id, or else the free one that it would get.
 func (t *Tracker) find(id uint64) *entry { return &t.entries[t.index(id)] }

@@ -2,12 +2,15 @@
 
 // memoryCurve draws the curve of this node, or else of any other one that has had enough reads.
 function memoryCurve() {
-  const known = nodes.filter(n => n.alive && Array.isArray(n.curve) && n.curve.length);
+  const known = nodes.filter(n => n.alive && Array.isArray(n.curve) && n.curve.length > 1);
   const node = known.find(n => n.here) ?? known[0];
   $('curve').hidden = !node;
   if (!node) return;
   const points = node.curve.map(([size, rate]) => ({size: Number(size), rate: 100 * Number(rate)}));
-  const present = points.at(-1).size / 4, today = points.find(p => p.size >= present * .99);
+  const nearest = distance => points.reduce((near, p) => distance(p) < distance(near) ? p : near);
+  // The curve may lack points at both ends, but never that of the present size.
+  const memory = Number(node.info.maxmemory) || Number(node.info.used_memory);
+  const today = nearest(p => Math.abs(p.size - memory)), present = today.size;
   const svg = $('curve').querySelector('svg'), note = $('curve').querySelector('b');
   const {width, height} = svg.getBoundingClientRect(), left = 48, right = width - 28, top = 16, bottom = height - 20;
   if (right <= left) return; // the view is hidden
@@ -32,10 +35,7 @@ function memoryCurve() {
 
   $('curve').querySelector('span').textContent = 'Estimated hit rate' + (nodes.length > 1 ? ` at ${node.name}` : '');
   const describe = p => { note.textContent = `${p.rate.toFixed(1)} % with ${bytes(p.size)}`; };
-  svg.onpointermove = e => {
-    const distance = p => Math.abs(x(p.size) - (e.clientX - svg.getBoundingClientRect().left));
-    describe(points.reduce((near, p) => distance(p) < distance(near) ? p : near));
-  };
+  svg.onpointermove = e => describe(nearest(p => Math.abs(x(p.size) - (e.clientX - svg.getBoundingClientRect().left))));
   svg.onpointerleave = () => describe(today);
   if (!svg.matches(':hover')) describe(today);
 }

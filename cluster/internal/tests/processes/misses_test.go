@@ -92,6 +92,7 @@ func BenchmarkMemoryCurve(b *testing.B) {
 // estimateFor returns the hit rate of the first point of a curve that has at least some bytes.
 func estimateFor(b *testing.B, curve resp.Value, bytes int) float64 {
 	i := slices.IndexFunc(curve.List, func(point resp.Value) bool { return point.List[0].Int >= int64(bytes) })
+	require.GreaterOrEqual(b, i, 0, "the curve has seen too few keys for this size")
 	rate, err := strconv.ParseFloat(string(curve.List[i].List[1].Text), 64)
 	require.NoError(b, err)
 	return rate
