@@ -1,0 +1,34 @@
+// Package dense compresses short values one by one, with a [Dictionary] that was trained on similar values.
+//
+//	d := dense.Train(samples, 64<<10, nil)
+//	compressed, ok := encoder.Encode(d, value, len(value)*7/8)
+//	value, ok = d.Decode(make([]byte, len(value)+dense.Slack), compressed)
+//
+// The package is a core. Its format never leaves the process, so any release may change it.
+//
+// # Format
+//
+// A dictionary has a text, and one prefix code of at most 12 bits for all its symbols:
+//
+//	text   | the bytes 0 to 255 | pieces of the samples, the most useful first | frequent pairs of bytes |
+//
+// A compressed value is a series of symbols, with the highest bit first. It has no header and no end mark, because the
+// caller knows the dictionary and the length. Each symbol copies some bytes:
+//
+//	byte          | code |                                       one of the first 256 bytes of the text
+//	phrase        | code |                                       a pair, or a part of the text that is often needed
+//	match         | code | position |                            4 to 32 bytes of the text
+//	repeat        | code | distance (8, 11 or 16) |              4 to 32 earlier bytes of the value
+//	longer copy   | code | position or distance | length - 33 (6 or 12) |
+//
+// The code of a match or a repeat states its length and the width of its fields.
+//
+// # Design
+//
+// Cached values repeat each other far more than themselves: field names, class names and markup. Phrases let such a
+// name cost a few bits. Since all symbols are copies, the decoder needs one table, and moves 32 bytes whatever the
+// length is. It uses no unsafe code, so no input can make it leave its buffers.
+//
+// compress/flate with a preset dictionary takes 25 times as long, because it prepares that dictionary for each value.
+// A format like LZ4, without a prefix code, leaves values nearly half again as large.
+package dense

@@ -1,0 +1,199 @@
+package dense
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math/bits"
+	"slices"
+)
+
+const (
+	recentBits = 12
+
+	// keptBytes limits each buffer that an Encoder keeps. Longer values leave theirs to the garbage collector.
+	keptBytes = 128 << 10
+)
+
+// Encoder compresses values. It belongs to one goroutine, and its zero value is ready.
+type Encoder struct {
+	// recent has positions in the value by the hash of their first 4 bytes. Each one is compared before its use, so those
+	// of earlier values do no harm.
+	recent [1 << recentBits]uint16
+
+	out, check []byte
+	counts     []int // by symbol; only Train sets it
+}
+
+// Encode returns the compressed form of a value, which is valid until the next call. It returns false if that has more
+// than most bytes. A fault of the codec would corrupt data silently, so it also returns false unless it has decoded the
+// result to the same value.
+func (e *Encoder) Encode(d *Dictionary, value []byte, most int) (compressed []byte, ok bool) {
+	if compressed, ok = e.encode(d, value, most); !ok {
+		return nil, false
+	}
+	decoded, ok := d.Decode(reuse(&e.check, len(value)+Slack), compressed)
+	return compressed, ok && bytes.Equal(decoded, value)
+}
+
+// reuse returns a buffer of n bytes.
+func reuse(kept *[]byte, n int) []byte {
+	if n > keptBytes {
+		return make([]byte, n)
+	}
+	*kept = slices.Grow((*kept)[:0], n)
+	return (*kept)[:n]
+}
+
+func (e *Encoder) encode(d *Dictionary, value []byte, most int) (compressed []byte, ok bool) {
+	out, w := reuse(&e.out, most+8), bitWriter{}
+	m := e.find(d, value, 0)
+	for at := 0; at < len(value) && w.bytes <= most; {
+		var t token
+		if at < m.at {
+			t, at = d.literal(value[:m.at], at)
+		} else {
+			t, at = d.tokenOf(m), at+m.length
+			m = e.find(d, value, at)
+		}
+		if e.counts != nil {
+			e.counts[t.symbol]++
+		}
+		s := &d.symbols[t.symbol]
+		w = w.write(out, uint64(s.code)<<(t.bits&63)|uint64(t.fields), uint(s.bits+t.bits))
+	}
+	length := w.bytes + int(w.held+7)/8
+	return out[:min(length, most)], length <= most
+}
+
+// bitWriter is a position in a buffer. It is passed by value, so that it stays in registers.
+type bitWriter struct {
+	bytes int    // that are complete
+	word  uint64 // has the bits of the next byte at its top
+	held  uint   // their number
+}
+
+// write appends up to 56 bits. out needs room for 8 further bytes.
+func (w bitWriter) write(out []byte, value uint64, bits uint) bitWriter {
+	held := w.held + bits
+	word := w.word | value<<((64-held)&63)
+	binary.BigEndian.PutUint64(out[w.bytes:w.bytes+8], word)
+	return bitWriter{w.bytes + int(held>>3), word << (held & 56), held & 7}
+}
+
+// token is a symbol with the fields that follow its code.
+type token struct {
+	symbol int
+	fields uint32
+	bits   uint8
+}
+
+// literal returns the token for the next one or two bytes that no match covers, and the position behind them.
+func (d *Dictionary) literal(b []byte, at int) (token, int) {
+	if at+1 < len(b) {
+		if s, ok := d.symbolOf(pairOf(b[at : at+2])); ok {
+			return token{symbol: s}, at + 2
+		}
+	}
+	return token{symbol: int(b[at])}, at + 1
+}
+
+func (d *Dictionary) tokenOf(m match) token {
+	if m.mayBePhrase() {
+		if s, ok := d.symbolOf(phraseOf(m.from, m.length)); ok {
+			return token{symbol: s}
+		}
+	}
+	source, field := 0, uint32(m.from)
+	if m.from < 0 {
+		for source, field = 1, uint32(-m.from); field>>d.widths[source] != 0; {
+			source++
+		}
+	}
+	first, width, more := byteSymbols+source*lengthSymbols, d.widths[source], uint32(m.length-shortMatch-1)
+	switch {
+	case m.length <= shortMatch:
+		return token{first + m.length - shortestMatch, field, width}
+	case more < 1<<mediumBits:
+		return token{first + lengthSymbols - 2, field<<mediumBits | more, width + mediumBits}
+	}
+	return token{first + lengthSymbols - 1, field<<longBits | more, width + longBits}
+}
+
+// match is a part of a value that can be copied.
+type match struct {
+	at, length int
+	from       int // a position in the text, or a negative distance
+}
+
+func (m match) mayBePhrase() bool { return m.from >= 0 && m.length <= longestPhrase }
+
+// find returns the first match from a position on, or else an empty one at the end of the value.
+func (e *Encoder) find(d *Dictionary, value []byte, start int) match {
+	// The steps grow while nothing matches, so that random bytes take little time.
+	for at := start; at+8 <= len(value); at += 1 + (at-start)>>5 {
+		word, m := load(value, at), match{at: at}
+		h := hash(word << 32)
+		if from := int(d.short[h>>(d.shift&63)]); uint32(load(d.searched, from)) == uint32(word) {
+			m.from, m.length = d.longest(value[at:], from)
+		}
+		recent := &e.recent[h>>(64-recentBits)]
+		distance := int(uint16(at) - *recent)
+		*recent = uint16(at)
+		if uint(distance-1) < uint(at) && uint32(load(value, at-distance)) == uint32(word) {
+			// A match in the text may be a phrase, which is cheaper. So a repeat has to be clearly longer.
+			if length := common(value[at:], value[at-distance:]); length > m.length+1 {
+				m.from, m.length = -distance, length
+			}
+		}
+		if m.length >= shortestMatch {
+			return d.extendBack(m, value, start)
+		}
+	}
+	return match{at: len(value)}
+}
+
+// longest improves a match in the text. A longer one must contain the 8 bytes that end with the first mismatch.
+func (d *Dictionary) longest(rest []byte, from int) (_, length int) {
+	for length = common(rest, d.searched[from:]); length < len(rest); {
+		skip := max(length-7, 0)
+		other := int(d.long[hash(load(rest, skip))>>(d.shift&63)]) - skip
+		if other < 0 {
+			break
+		}
+		longer := common(rest, d.searched[other:])
+		if longer <= length {
+			break
+		}
+		from, length = other, longer
+	}
+	return from, length
+}
+
+// extendBack lets a match begin earlier, but not before start.
+func (d *Dictionary) extendBack(m match, value []byte, start int) match {
+	for m.at > start && m.length < longestMatch {
+		switch before := value[m.at-1]; {
+		case m.from > 0 && d.searched[m.from-1] == before:
+			m.from--
+		case m.from < 0 && m.at+m.from > 0 && value[m.at+m.from-1] == before:
+		default:
+			return m
+		}
+		m.at, m.length = m.at-1, m.length+1
+	}
+	return m
+}
+
+// common returns the number of equal bytes at the start of a and b, up to longestMatch.
+func common(a, b []byte) (n int) {
+	most := min(len(a), len(b), longestMatch)
+	for ; n+8 <= most; n += 8 {
+		if differ := load(a, n) ^ load(b, n); differ != 0 {
+			return n + bits.TrailingZeros64(differ)>>3
+		}
+	}
+	for n < most && a[n] == b[n] {
+		n++
+	}
+	return n
+}

@@ -1,0 +1,164 @@
+package training
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"duva/cache/internal/dense"
+	"duva/cache/internal/prefix"
+)
+
+// Item describes a stored value.
+type Item struct {
+	Key         []byte
+	Form        Form
+	Raw, Stored int // bytes of the value
+}
+
+// ratio returns the memory of the value relative to its length.
+func (i Item) ratio() float64 { return float64(i.Stored) / float64(i.Raw) }
+
+type pick struct {
+	Item
+	count float64 // of the values for which it stands
+}
+
+const (
+	mostPicks = 8192 // of a survey; further ones are dropped
+
+	// A prefix is a family of its own if it has so many raw bytes, and is among the largest.
+	ownFrom   = 1 << 20
+	mostOwn   = 12
+	ownPicks  = 8
+	trainFrom = 128 << 10 // fewer raw bytes cannot pay for the smallest dictionary
+
+	longestRest = 1024 // surveys between two attempts for a family that does not change
+)
+
+// Pick adds a value to the survey, which stands for a number of values like it. It copies the key.
+func (t *Trainer) Pick(item Item, count float64) {
+	if len(t.picks) < mostPicks {
+		item.Key = bytes.Clone(item.Key)
+		t.picks = append(t.picks, pick{item, count})
+	}
+}
+
+// family has the estimates of a survey for the values that share a dictionary.
+type family struct {
+	id      familyID
+	classes []int
+	picks   []pick
+
+	raw, stored float64 // bytes
+	worst       float64 // the sum of the ratios, weighted by stored bytes
+}
+
+type familyID struct {
+	prefix string // "": all that have no family of their own
+	form   Form
+}
+
+func (f *family) add(p pick) {
+	stored := float64(p.Stored) * p.count
+	f.picks = append(f.picks, p)
+	f.raw, f.stored, f.worst = f.raw+float64(p.Raw)*p.count, f.stored+stored, f.worst+p.ratio()*stored
+}
+
+// families divides the picks. The result covers all classes and forms.
+func families(prefixes *prefix.Table, picks []pick) (all []*family) {
+	single := make([]*family, prefixes.Len()*int(forms))
+	for i := range single {
+		class := i / int(forms)
+		single[i] = &family{id: familyID{prefixes.Name(class), Form(i % int(forms))}, classes: []int{class}}
+	}
+	for _, p := range picks {
+		single[prefixes.Find(p.Key)*int(forms)+int(p.Form)].add(p)
+	}
+	largestFirst := func(a, b *family) int { return cmp.Compare(b.stored, a.stored) }
+	all, single = slices.Clone(single[:forms]), single[forms:]
+	slices.SortStableFunc(single, largestFirst)
+	for _, f := range single {
+		if f.raw >= ownFrom && len(f.picks) >= ownPicks && len(all) < int(forms)+mostOwn {
+			all = append(all, f)
+			continue
+		}
+		rest := all[f.id.form]
+		rest.classes = append(rest.classes, f.classes...)
+		for _, p := range f.picks {
+			rest.add(p)
+		}
+	}
+	slices.SortStableFunc(all, largestFirst)
+	return all
+}
+
+// inherited returns the dictionary that a plan has for most of the family. Prefixes may differ between two surveys, so
+// it goes by the keys.
+func (f *family) inherited(plan *Plan) (best *dense.Dictionary) {
+	votes := map[*dense.Dictionary]float64{}
+	for _, p := range f.picks {
+		if d := plan.For(p.Form, p.Key); d != nil {
+			if votes[d] += float64(p.Raw) * p.count; votes[d] > votes[best] {
+				best = d
+			}
+		}
+	}
+	return best
+}
+
+// attempt is what the Trainer remembers of its last attempt to find a better dictionary for a family.
+type attempt struct {
+	raw       float64 // bytes of the family at that time
+	ratio     float64 // about its best one since then
+	age, rest int     // surveys since then, and until the next attempt
+}
+
+// next returns the state after a survey, and reports whether another attempt is due.
+func (a attempt) next(f *family) (_ attempt, due bool) {
+	if f.raw < trainFrom {
+		return attempt{}, false
+	}
+	switch ratio := f.stored / f.raw; {
+	case f.raw > 2*a.raw, ratio > 1.15*a.ratio: // a larger dictionary may pay now, or the values have changed
+		return attempt{raw: f.raw, ratio: ratio, rest: 2}, true
+	case a.age >= a.rest: // the last samples may have been a mixture of an old format and a new one
+		return attempt{raw: f.raw, ratio: ratio, rest: min(2*a.rest, longestRest)}, true
+	default: // the margin keeps a lucky survey from setting the standard
+		a.age, a.ratio = a.age+1, min(a.ratio, 1.1*ratio)
+		return a, false
+	}
+}
+
+// endSurvey makes a plan for the present prefixes, and lists the families that are due for an attempt.
+func (t *Trainer) endSurvey() {
+	keys := make([][]byte, len(t.picks))
+	for i, p := range t.picks {
+		keys[i] = p.Key
+	}
+	plan := &Plan{prefixes: prefix.Learn(keys), revision: t.plan.Revision()}
+	plan.classes = make([][forms]*dense.Dictionary, plan.prefixes.Len())
+	attempts := map[familyID]attempt{}
+	var usual [forms]*dense.Dictionary
+	for _, f := range families(plan.prefixes, t.picks) {
+		d := f.inherited(t.plan)
+		usual[f.id.form] = cmp.Or(usual[f.id.form], d)
+		if len(f.picks) == 0 { // keys with a new prefix may well have values of a known kind
+			d = usual[f.id.form]
+		}
+		plan.assign(f, d)
+		var due bool
+		if attempts[f.id], due = t.attempts[f.id].next(f); due {
+			t.due = append(t.due, f)
+		}
+	}
+	former := t.plan
+	t.plan, t.attempts, t.picks = plan, attempts, nil
+	t.retire(former)
+}
+
+func (p *Plan) assign(f *family, d *dense.Dictionary) {
+	for _, class := range f.classes {
+		p.classes[class][f.id.form] = d
+	}
+}

@@ -1,0 +1,200 @@
+package training
+
+import (
+	"bytes"
+	"cmp"
+	"math/bits"
+	"slices"
+
+	"duva/cache/internal/dense"
+)
+
+// Phase says what a Trainer needs from the owners of keys.
+type Phase uint8
+
+// The phases of a round.
+const (
+	Surveying Phase = iota
+	Collecting
+	Publishing
+)
+
+// MostDictionaries limits the dictionaries in use. There, none is trained until the least used one has been retired.
+const MostDictionaries = 32
+
+const (
+	leastText     = 8 << 10
+	textPart      = 48       // of the raw bytes of a family, at most, that its text may have
+	samplesByText = 16       // bytes of samples for each byte of the text
+	longestSample = 32 << 10 // a longer value contributes both its ends
+	leastSamples  = 8
+	testedPart    = 8 // of the samples, which are kept out of the training to judge its result
+)
+
+// Trainer keeps the dictionaries of a node up to date. Its zero value is ready for the first survey.
+type Trainer struct {
+	phase    Phase
+	plan     *Plan
+	attempts map[familyID]attempt
+	used     []usage // as of the last survey
+	counted  []usage // by the present one
+	picks    []pick
+
+	due       []*family // the first one is being collected
+	samples   [][]byte
+	collected int     // their bytes
+	credit    float64 // see Wants
+	trainings int
+}
+
+type usage struct {
+	dictionary *dense.Dictionary
+	raw        int // bytes of its values
+}
+
+// Phase returns the present phase.
+func (t *Trainer) Phase() Phase { return t.phase }
+
+// Plan returns the newest plan, which may be nil.
+func (t *Trainer) Plan() *Plan { return t.plan }
+
+// Trainings returns the number of collections that have ended.
+func (t *Trainer) Trainings() int { return t.trainings }
+
+// Forget drops all that the Trainer knows of the values, and ends the round. Dictionaries stay while values use them.
+func (t *Trainer) Forget() { *t = Trainer{phase: Publishing, used: t.used, trainings: t.trainings + 1} }
+
+// Uses adds to the survey that values with so many raw bytes are compressed by a dictionary.
+func (t *Trainer) Uses(d *dense.Dictionary, raw int) { t.counted = withUsage(t.counted, d, raw) }
+
+func withUsage(all []usage, d *dense.Dictionary, raw int) []usage {
+	i := slices.IndexFunc(all, func(u usage) bool { return u.dictionary == d })
+	if i < 0 {
+		return append(all, usage{d, raw})
+	}
+	all[i].raw += raw
+	return all
+}
+
+// Size returns the number of dictionaries, and their memory.
+func (t *Trainer) Size() (dictionaries, bytes int) {
+	for _, u := range t.used {
+		bytes += u.dictionary.Bytes()
+	}
+	return len(t.used), bytes
+}
+
+// retire lists the dictionaries that still exist, and lets the new plan retire those that cost more than they save.
+func (t *Trainer) retire(former *Plan) {
+	for _, u := range t.used {
+		if t.plan.Has(u.dictionary) {
+			t.Uses(u.dictionary, 0)
+		}
+	}
+	t.used, t.counted = t.counted, nil
+	slices.SortStableFunc(t.used, func(a, b usage) int { return cmp.Compare(a.raw, b.raw) })
+	for _, u := range t.used {
+		crowded := len(t.used)-len(t.plan.retired) >= MostDictionaries
+		if t.plan.Has(u.dictionary) || u.raw > 2*u.dictionary.Bytes() && !crowded {
+			continue
+		}
+		if t.plan.retired = append(t.plan.retired, u.dictionary); !former.Retires(u.dictionary) {
+			t.plan.revision++
+		}
+	}
+}
+
+// textBytes returns the size of the text that the family can pay for.
+func (f *family) textBytes() int {
+	return min(1<<(bits.Len(uint(max(f.raw/textPart, leastText)))-1), dense.MaxText)
+}
+
+// Full reports whether the collection has enough samples.
+func (t *Trainer) Full() bool {
+	return t.collected >= samplesByText*t.due[0].textBytes() && len(t.samples) >= 4*leastSamples
+}
+
+// Wants reports whether the collection needs a value. It passes over some that already shrink better than the others,
+// so that a new format has its share of the memory among the samples.
+func (t *Trainer) Wants(item Item) bool {
+	f := t.due[0]
+	if item.Form != f.id.form || !slices.Contains(f.classes, t.plan.prefixes.Find(item.Key)) {
+		return false
+	}
+	if t.credit += min(1.5*item.ratio()*f.stored/f.worst, 1); t.credit < 1 {
+		return false
+	}
+	t.credit--
+	return true
+}
+
+// Collect adds a copy of a value to the collection.
+func (t *Trainer) Collect(value []byte) {
+	sample := bytes.Clone(value[:min(len(value), longestSample)])
+	if len(value) > longestSample {
+		copy(sample[longestSample/2:], value[len(value)-longestSample/2:])
+	}
+	t.samples, t.collected = append(t.samples, sample), t.collected+len(sample)
+}
+
+// Step ends the present phase, and reports whether the round goes on. For pause see dense.Train.
+func (t *Trainer) Step(pause func()) (more bool) {
+	switch t.phase {
+	case Surveying:
+		t.endSurvey()
+	case Collecting:
+		t.train(t.due[0], pause)
+		t.due, t.samples, t.collected = t.due[1:], nil, 0
+		t.trainings++
+	case Publishing:
+		t.phase = Surveying
+		return false
+	}
+	if t.phase = Collecting; len(t.due) == 0 || len(t.used) >= MostDictionaries {
+		t.phase, t.due = Publishing, nil
+	}
+	return true
+}
+
+// train gives a family a new dictionary, if that saves more memory than it takes.
+func (t *Trainer) train(f *family, pause func()) {
+	if len(t.samples) < leastSamples {
+		return
+	}
+	tested, rest := t.samples[:len(t.samples)/testedPart], t.samples[len(t.samples)/testedPart:]
+	present, next := t.plan.classes[f.classes[0]][f.id.form], dense.Train(rest, f.textBytes(), pause)
+	before, after := ratioOf(present, tested, pause), ratioOf(next, tested, pause)
+	cost := next.Bytes()
+	plan := t.plan.clone()
+	if plan.assign(f, next); present != nil && !plan.Has(present) {
+		cost -= present.Bytes()
+	}
+	// All values of the family will be compressed anew, which a small gain does not justify.
+	if gain := 1 - after/before; gain > 0.05 && gain*min(f.stored, before*f.raw) > float64(cost) {
+		plan.revision++
+		t.plan, t.used = plan, withUsage(t.used, next, 0)
+	}
+}
+
+// Most returns the greatest compressed length for which a value is worth the time to decode it.
+func Most(raw int) int { return raw - raw/8 }
+
+// ratioOf returns the memory of some values with a dictionary, which may be nil, relative to their length.
+func ratioOf(d *dense.Dictionary, values [][]byte, pause func()) float64 {
+	if d == nil {
+		return 1
+	}
+	var e dense.Encoder
+	raw, stored := 0, 0
+	for _, value := range values {
+		compressed, ok := e.Encode(d, value, Most(len(value)))
+		if !ok {
+			compressed = value
+		}
+		if pause != nil && raw/longestSample != (raw+len(value))/longestSample {
+			pause()
+		}
+		raw, stored = raw+len(value), stored+len(compressed)
+	}
+	return float64(stored) / float64(raw)
+}
