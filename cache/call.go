@@ -291,6 +291,9 @@ func (s *Space) run(c *Call) {
 		s.dropJob(c)
 		c.Reply.Error(fault)
 	}
+	if s.stores[0].compression != nil {
+		s.endDecoding(c.Keys)
+	}
 	c.To = c.Reply.End(c.From)
 	if c.Marks&Remembers != 0 {
 		s.remember(c)
@@ -303,6 +306,9 @@ func (s *Space) settle(keys []Key) {
 		st := s.store(&keys[i])
 		if st.indexes != nil {
 			st.indexes.catchUp()
+		}
+		if st.compression != nil {
+			st.limitEdits()
 		}
 		if st.unsettled() {
 			st.containers.Store.Free(callBlocks)

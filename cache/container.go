@@ -77,7 +77,7 @@ func (it item) container() types.Container { return it.d.st.containers.Open(it.d
 
 // large reports whether the item has elements in blocks of their own.
 func (it item) large() bool {
-	if !it.hasElements() {
+	if !it.hasElements() || it.d.st.compressed(it.s) {
 		return false
 	}
 	v := it.container()
@@ -163,6 +163,9 @@ func (s *Space) closeWrite(c *Call, k *Key, o *opened, n int) {
 		s.remove(c, k)
 		n--
 	default:
+		if st.compression != nil && o.kind == KindHash && !v.Large() {
+			o.it.noteEdit()
+		}
 		o.it.disown() // if the record is replaced, the old one has no elements to free
 		o.it.d.setValue(o.it.pn, o.it.i, k.Bytes, changed)
 		o.it.adopt()

@@ -87,6 +87,7 @@ func (st *store) due(now Millis, limit int, visit func(db int, key []byte, deadl
 	st.sweepNow = now
 	st.age(now)
 	st.ageCurve(now)
+	st.tendCompression(now)
 	if st.lhd != nil && st.sweep == 0 {
 		st.lhd.catchUp(now)
 	}

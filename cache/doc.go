@@ -30,6 +30,7 @@
 //	memory            store.go; store_limits.go; keeper.go; value_reuse.go; stats.go counts it; memory.go is MEMORY
 //	                  USAGE; growth.go estimates a write; growth_limit.go measures it against the bound of its entry,
 //	                  growth_script.go measures a script, and growth_net.go subtracts what they remove
+//	compression       compress.go has the records; compress_edits.go; compress_sweep.go; compress_train.go
 //	expiry            expire.go has the commands and finds expired keys; deadline.go stores TTLs
 //	eviction          evict.go samples the key to evict; evict_coldness.go compares shards; access.go and
 //	                  evict_clock.go record the uses of a key; evict_reads.go counts reads of other replicas;

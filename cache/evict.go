@@ -73,7 +73,8 @@ func (st *store) used() int {
 	x := st.annexed()
 	allocated := st.slabs.Allocated - spare + x.allocated - x.spare
 	free := max(0, allocated-allocated/8-st.slabs.Used-x.used)
-	return st.itemBytes() + free + st.tableBytes() - st.uncountedReserve() + st.indexBytes() + st.historyBytes()
+	return st.itemBytes() + free + st.tableBytes() - st.uncountedReserve() + st.indexBytes() + st.historyBytes() +
+		st.dictionaryBytes()
 }
 
 // historyBytes returns the memory in which the policy remembers evicted keys. It differs between replicas.

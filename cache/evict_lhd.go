@@ -352,7 +352,7 @@ func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
 
 // size returns about the memory of an item. For a usual string it need not read the record, which is far away.
 func (l *lhdStore) size(pn, i uint32, s *place) int {
-	if s.meta&(metaBlob|metaKind) == uint32(KindString) {
+	if s.meta&(metaBlob|metaKind) == uint32(KindString) && !l.st.hasExternal() {
 		return l.st.slabs.Size(s.ref) + int(unsafe.Sizeof(place{})) + 1
 	}
 	return l.st.owner(pn).item(pn, i).roughMemory()

@@ -55,6 +55,8 @@ type comparison struct {
 	sliced  *cache.Restless // runs calls in short slices, and is disturbed at each pause
 	replica *cache.Space    // is replaced by a snapshot now and then, and misses some reads
 
+	compresses bool // the replica compresses each value; sliced may do so too, but plain never does
+
 	paused  int       // number of steps that wait for their next slice
 	cut     *snapshot // of sliced, under way; nil: none
 	cutWant content   // of plain when that cut began
@@ -66,6 +68,10 @@ func newComparison(t *testing.T, seed uint64) *comparison {
 	x.plain = withScripts(cache.NewKeyspace(layout).All())
 	x.sliced = cache.NewRestless(layout, 16<<10<<x.rand.IntN(6))
 	withScripts(x.sliced.Space)
+	if seed%2 == 0 {
+		x.sliced.SetCompression(cache.CompressAll)
+	}
+	x.compresses = seed%3 == 0
 	x.replaceReplica()
 	return x
 }
@@ -110,6 +116,7 @@ func (x *comparison) run() {
 		x.runStep(sequence.Step{DB: k.db, Commands: []sequence.Command{{"del", k.name}}})
 	}
 	require.Zero(x.t, x.sliced.ItemBytes(), "memory is in use without a key")
+	require.Zero(x.t, x.sliced.Compressed())
 }
 
 // runStep runs a step on all keyspaces. Now and then its client disconnects during a pause.
@@ -259,6 +266,9 @@ func (x *comparison) stepCut() {
 func (x *comparison) replaceReplica() {
 	x.tracef("the replica loads a snapshot")
 	x.replica = withScripts(cache.NewKeyspace(x.layout()).All())
+	if x.compresses {
+		x.replica.SetCompression(cache.CompressAll)
+	}
 	if x.oneIn(2) {
 		x.replica.SetEncodings(cache.Encodings{})
 		x.replica.Notify(cache.EventHash | cache.EventFields)

@@ -71,6 +71,9 @@ func (it item) length() int {
 	if it.s.meta&metaBlob != 0 {
 		return it.d.st.valueBlob(it.s).len()
 	}
+	if st := it.d.st; st.compressed(it.s) {
+		return int(st.header(it.s) & rawLengthMask)
+	}
 	if it.s.meta&metaInt == 0 {
 		return len(it.d.st.value(it.s))
 	}
@@ -122,6 +125,8 @@ func (it item) appendTo(r *resp.Reply) {
 	switch {
 	case it.s.meta&metaInt != 0:
 		r.BulkInt(it.number())
+	case it.d.st.compressed(it.s):
+		it.borrow(r.Bulk)
 	case it.s.meta&metaBlob == 0:
 		r.Bulk(it.d.st.value(it.s))
 	default:
@@ -144,7 +149,7 @@ func (it item) encoding() string {
 	switch row := it.row(); {
 	case it.s.meta&metaInt != 0:
 		return "int"
-	case it.s.meta&metaRaw != 0 || it.kind() == KindString && len(it.d.st.value(it.s)) > embeddedMax:
+	case it.s.meta&metaRaw != 0 || it.kind() == KindString && it.length() > embeddedMax:
 		return cmp.Or(row.large, row.small)
 	default:
 		return row.small

@@ -186,6 +186,13 @@ func (l *Items) addString(it item, db int, t rdb.Type) {
 		l.addBytes(db, it.key(), t, b, it.deadline())
 		return
 	}
+	if st := it.d.st; st.compressed(it.s) && it.length() >= resp.OwnedBytes {
+		l.addBytes(db, it.key(), t, st.value(it.s), it.deadline())
+		return
+	} else if st.compressed(it.s) {
+		it.borrow(func(value []byte) { l.addBytes(db, it.key(), t, value, it.deadline()) })
+		return
+	}
 	var tmp [32]byte
 	l.head(db, it.key(), it.length(), it.deadline(), t)
 	l.buf = append(l.buf, it.bytes(&tmp)...)
@@ -389,6 +396,7 @@ func (s *Space) settleAll() {
 			st.indexes.catchUp()
 		}
 		st.settleCells()
+		st.recycle()
 	}
 }
 
@@ -422,7 +430,9 @@ func (s *Space) loadElements(c *Call, k *Key, i *Cursor) bool {
 		it := d.item(pn, place)
 		it.disown()
 		d.setValue(pn, place, k.Bytes, loaded)
-		it.adopt()
+		if it.adopt(); d.st.compression != nil {
+			it.compress()
+		}
 		d.st.reindex(c.DB, k.Bytes)
 	}
 	return ok

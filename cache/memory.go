@@ -49,7 +49,7 @@ const blobOverhead = 5 * int(unsafe.Sizeof(uintptr(0)))
 // its page is not included.
 func (it item) memory() int {
 	n := it.recordMemory()
-	if it.hasElements() {
+	if it.hasElements() && !it.d.st.compressed(it.s) {
 		v := it.container()
 		n += v.Bytes()
 	}
@@ -59,7 +59,7 @@ func (it item) memory() int {
 // roughMemory estimates memory in a time that does not grow with a large container.
 func (it item) roughMemory() int {
 	n := it.recordMemory()
-	if it.hasElements() {
+	if it.hasElements() && !it.d.st.compressed(it.s) {
 		v := it.container()
 		n += v.RoughBytes()
 	}
@@ -77,6 +77,9 @@ func (it item) recordMemory() int {
 	if it.s.meta&metaBlob != 0 {
 		n += st.valueBlob(it.s).memory() + blobOverhead
 	}
+	if st.hasExternal() {
+		n += it.externalBytes()
+	}
 	if it.s.meta&metaDeadline != 0 {
 		n += int(unsafe.Sizeof(Millis(0)))
 	}
@@ -85,6 +88,7 @@ func (it item) recordMemory() int {
 
 // formerMemory is memory with the layout of containers that scripts in log entries of level 3 have seen.
 func (it item) formerMemory() int {
+	it.expand() // all replicas must give the script the same figure
 	if !it.hasElements() || it.s.meta&metaBlob != 0 {
 		return it.memory()
 	}

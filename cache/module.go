@@ -35,7 +35,12 @@ func moduleNumber(name string) int {
 func LoadsModule(name string) bool { return moduleNumber(name) >= 0 }
 
 // moduleNumber returns the index of the type of a value of kindModule.
-func (it item) moduleNumber() int { return int(it.from(0)[0]) }
+func (it item) moduleNumber() int {
+	if it.d.st.compressed(it.s) {
+		return slices.Index(moduleTypes, json.Type)
+	}
+	return int(it.from(0)[0])
+}
 
 // from returns the stored bytes of a value of kindModule from an offset on. They end with their piece if it has patches.
 func (it item) from(offset int) []byte {
@@ -342,6 +347,9 @@ func (v *openedValue) Edit(offset int) []byte {
 		v.edited = true
 	}
 	st := v.it.d.st
+	if st.compressed(v.it.s) {
+		v.it.makeEditable()
+	}
 	if v.it.s.meta&metaBlob == 0 {
 		return st.value(v.it.s)[offset+1:]
 	}
@@ -380,7 +388,9 @@ func (v *openedValue) store(b []byte, length int) {
 		v.findAgain()
 		return
 	}
-	v.it.change()
+	if v.it.change(); v.it.d.st.compression != nil && v.t == json.Type {
+		v.it.noteEdit()
+	}
 	v.it.d.setValue(v.it.pn, v.it.i, v.k.Bytes, result)
 	m.s.changed(m.c, v.k)
 }

@@ -174,6 +174,9 @@ func (w *stages) descend(all []staged) {
 		if !kind.hasElements() || kind == KindStream || kind == KindList { // no command looks up an element of these
 			continue
 		}
+		if e.d.st.compressed(e.place) { // it is small
+			continue
+		}
 		value := e.d.st.value(e.place)
 		for _, element := range w.elements[e.from:e.to] {
 			if !e.d.st.containers.Lookup(&w.ways[n], value, element) {

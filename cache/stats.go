@@ -25,10 +25,12 @@ type Stats struct {
 	Blobs     int    // large keys and values
 	BlobBytes int    // memory of the blobs; a blob that several keys share counts for each key
 
-	TableBytes int // pages, deadlines, directories and the history of LHD, as far as Used counts them
+	TableBytes int // pages, deadlines, directories, dictionaries and the history of LHD, as far as Used counts them
 	IndexBytes int // contents of search indexes
 	Bytes      int // all memory
 	Used       int // the memory in use: see Space.Used
+
+	Compression CompressionStats
 }
 
 // DatabaseStats has the counters of one database.
@@ -86,7 +88,8 @@ func (s *Space) Stats() Stats {
 			db.deadlines.addAll(d.deadlines)
 		}
 	}
-	t.Used = s.Used()
+	t.Used, t.Compression = s.Used(), s.Compressed()
+	t.TableBytes += t.Compression.DictionaryBytes
 	t.Bytes += t.SlabBytes + t.BlobBytes + t.TableBytes + t.IndexBytes
 	return t
 }
@@ -119,6 +122,7 @@ func (t *Stats) Add(o *Stats) {
 	t.IndexBytes += o.IndexBytes
 	t.Bytes += o.Bytes
 	t.Used += o.Used
+	t.Compression.add(o.Compression)
 }
 
 // Counts has the figures of a Space that are cheap enough to be measured all the time.

@@ -22,6 +22,7 @@ import (
 //
 // Numbers are little-endian. A key of 16 bytes with a value of 64 takes a cell of 88 bytes. A key or value that is
 // too large for a cell becomes a blob; the record then has the number of the blob instead of the length.
+// For a compressed value see compress.go.
 type store struct {
 	layout *Layout
 	shards []*shard // by shard number; nil if the shard has another owner, or is not born
@@ -44,6 +45,8 @@ type store struct {
 	blobs     blobPool
 	blobBytes int
 	dropped   uint64 // bytes of blobs and chunks that were left to the garbage collector
+
+	compression *compression // nil: it has never been on
 
 	recycler resp.Recycler // may be nil
 	released [][]byte      // its memory that the present call has released
@@ -163,6 +166,9 @@ func (st *store) retire() {
 	}
 	old := *st
 	old.released = nil
+	if z := st.compression; z != nil {
+		old.compression = &compression{slots: z.slots}
+	}
 	old.containers.st = &old
 	for _, c := range st.cuts {
 		c.keep(&old)
@@ -176,6 +182,7 @@ func (st *store) reset() {
 	st.curve.Flushed(st.readTotals(), st.sweepNow)
 	st.dropped += uint64(st.bytes() - st.tableBytes())
 	st.slabs.Reset()
+	st.resetCompression()
 	st.containers, st.streamCall = newContainers(st), nil
 	st.pages = pagePool{}
 	st.heads, st.minima, st.pageEnd = nil, nil, 0
@@ -328,6 +335,10 @@ func (st *store) freeBlob(n uint32) {
 
 // freeRecord frees a record and its blobs.
 func (st *store) freeRecord(r ref, meta uint32) {
+	if s := (place{ref: r, meta: meta}); st.compressed(&s) {
+		st.freeCompressed(&s)
+		return
+	}
 	b := st.slabs.At(r)
 	if klen := binary.LittleEndian.Uint32(b); klen&keyIsBlob != 0 {
 		st.freeBlob(klen &^ keyIsBlob)
@@ -358,6 +369,9 @@ func (st *store) value(s *place) []byte {
 	if s.meta&metaBlob != 0 {
 		return st.whole(st.blobs.at(vlen))
 	}
+	if vlen&isCompressed != 0 {
+		return st.decode(s.ref, vlen)
+	}
 	if klen&keyIsBlob != 0 {
 		klen = 0
 	}
@@ -374,6 +388,9 @@ func (st *store) valueBlob(s *place) *blob {
 func (st *store) recordMoved(from, to ref) {
 	if st.containers.moved(to) {
 		return
+	}
+	if st.compression != nil {
+		st.compression.last = nil // another record may get its cell
 	}
 	k := st.layout.Key(st.key(to))
 	for d := range st.shards[st.layout.firstAncestor(int(k.Shard))].home(0, &k).whole.eachDict {

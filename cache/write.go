@@ -48,7 +48,7 @@ func (s *Space) put(c *Call, db int, k *Key, v value, deadline Millis) {
 	}
 	if ok {
 		d.touchItem(pn, i)
-		if it := d.item(pn, i); it.hasElements() {
+		if it := d.item(pn, i); it.hasElements() && !d.st.compressed(it.s) {
 			d.st.containers.discard(d.st.value(it.s))
 			it.disown()
 		}
@@ -64,6 +64,11 @@ func (s *Space) put(c *Call, db int, k *Key, v value, deadline Millis) {
 	}
 	if v.flags&metaKind != 0 {
 		d.item(pn, i).adopt()
+	}
+	if d.st.compression != nil {
+		it := d.item(pn, i)
+		it.compress()
+		v.b = v.b[:len(v.b)-max(it.savedBytes(), 0)] // the policy counts the memory
 	}
 	place := d.item(pn, i).s
 	switch {
@@ -93,6 +98,7 @@ func (d *dict) setValue(pn, i uint32, key []byte, v value) {
 	old := *s
 	inline := inCell(len(key), len(v.b))
 	switch {
+	case st.compressed(s): // its record has to be freed, for the figures of its dictionary
 	case old.meta&metaBlob == 0 && inline:
 		b := st.slabs.At(old.ref)
 		at := recordHeader + inlineKey(len(key))
@@ -187,6 +193,9 @@ func (s *Space) edit(c *Call, k *Key, it item, length int) []byte {
 	it.change()
 	it.use(c)
 	st := it.d.st
+	if st.compression != nil {
+		it.makeEditable()
+	}
 	var tmp [32]byte
 	old := it.bytes(&tmp)
 	length = max(len(old), length)
@@ -317,7 +326,7 @@ func (s *Space) copyItem(c *Call, from, to *Key, toDB int) bool {
 		return true
 	}
 	var v value
-	deadline := it.deadline()
+	deadline, dictionary := it.deadline(), it.dictionary()
 	if it.large() {
 		v = s.copyContainer(it, to)
 	} else {
@@ -327,6 +336,7 @@ func (s *Space) copyItem(c *Call, from, to *Key, toDB int) bool {
 	}
 	s.replacing(c, toDB, to)
 	s.put(c, toDB, to, v, deadline)
+	s.inherit(toDB, to, dictionary)
 	return true
 }
 
@@ -366,7 +376,9 @@ func (s *Space) move(c *Call, from, to *Key, toDB int) bool {
 	if st != target {
 		v.b = it.handOver(from, target)
 	}
+	dictionary := it.dictionary()
 	s.put(c, toDB, to, v, it.deadline())
+	s.inherit(toDB, to, dictionary)
 	it, _ = s.find(c, from) // put may have moved it
 	it.disown()             // its elements belong to the other key now
 	s.remove(c, from)

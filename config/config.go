@@ -46,6 +46,7 @@ type Config struct {
 	MaxMemory        int64      // bytes; 0: no limit. Until LimitMemory, a percentage is negative
 	MaxMemoryClients MemoryPart // may be a part of MaxMemory: see ClientsLimit
 	MaxMemoryPolicy  Policy
+	Compression      bool
 	MaxMemorySamples int // keys compared for each eviction
 	LFULogFactor     int
 	LFUDecayTime     int // minutes; 0: never

@@ -188,6 +188,14 @@ func (l *Log) fits() bool { return l.share() >= l.least() }
 // Needs returns the free space below which the disk is Full, even if the log is as short as it can be.
 func (l *Log) Needs() int64 { return max(0, l.snapshots().largest+(l.least()/3+1)*8-l.Bytes()) }
 
+// Space returns the most that segments and snapshots may take together, or 0 if no limit is known.
+func (l *Log) Space() int64 {
+	if l.space.total == unlimited {
+		return 0
+	}
+	return l.space.total
+}
+
 // FitsCopies reports whether the disk would still have room for a log with further copies of its largest snapshots.
 func (l *Log) FitsCopies(n int64) bool {
 	s := l.snapshots()

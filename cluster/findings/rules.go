@@ -129,6 +129,10 @@ type Disk struct {
 	Flush time.Duration // the longest time that the log has waited for it within the last second, or waits now
 	Full  bool          // it has no room for the log
 
+	Space  int64 // bytes that the log and its snapshots may take; 0: not known
+	Needed int64 // the Space for a full cache of compressed values; 0: not known
+	Saved  int64 // bytes by which compression makes the keys smaller in memory than in a file
+
 	Syncs    int64         // of the log, since the start
 	SyncTime time.Duration // their sum
 
@@ -364,8 +368,18 @@ var rules = []rule{
 		when:   "the disk has less free space than two RDB files may need, or less than 256 MB",
 		advice: "Free space on the disk that has the directory dir, or enlarge it.",
 		find: func(f *Facts, found func(string, string)) {
-			if free := f.value(DiskFree); f.Stores && !f.Disk.Full && free > 0 && free < max(leastDisk, 2*f.value(Memory)) {
+			free, raw := f.value(DiskFree), f.value(Memory)+float64(f.Disk.Saved)
+			if f.Stores && !f.Disk.Full && free > 0 && free < max(leastDisk, 2*raw) {
 				found("", fmt.Sprintf("The disk has only %.0f MB of free space, so the server may soon fail to store the keys.", free/1e6))
+			}
+		}},
+	{id: "disk-limits-compression", severity: Warning, rest: time.Minute,
+		when:   "the disk is too small for the raw size of the values that fit into maxmemory",
+		advice: "Enlarge the disk that has the directory dir, or lower maxmemory.",
+		find: func(f *Facts, found func(string, string)) {
+			if d := &f.Disk; d.Space > 0 && d.Needed > d.Space {
+				found("", fmt.Sprintf("Snapshots are not compressed, so the server will be full before maxmemory is. "+
+					"It needs %d MB of disk, and has %d MB.", d.Needed/1e6, d.Space/1e6))
 			}
 		}},
 	diskStalled,

@@ -41,12 +41,14 @@ func (n *Node) setMemory(cfg *config.Config) {
 	if !n.HasLog() {                     // otherwise replicas and a restart need the same bytes
 		n.all.SetSketches(cache.Sketches{SparseBytes: int(max(1, cfg.SketchBytes)), Caches: true})
 	}
+	n.all.SetCompression(compressionOf(cfg, &n.ports))
 	n.garbage.limit(cfg.MaxMemory)
 	for _, a := range n.shards {
 		a.limits.bytes = cfg.MaxMemory
 		a.limits.evicts = cfg.MaxMemoryPolicy != config.NoEviction
 		a.measureAll()
 		a.publishUsage()
+		a.compressor.used = a.compressor.used || cfg.Compression // only now, because the node may not be complete yet
 	}
 	n.memory.clientsLimit.Store(cfg.ClientsLimit())
 	if cfg.MaxMemory == 0 || n.memory.counted(cfg.MaxMemory) <= cfg.MaxMemory {
@@ -144,7 +146,7 @@ func (a *shardActor) relief() {
 // free frees a slice of the memory of deleted containers and cleared databases, and reports whether there was one. Then the actor continues
 // in its next turn, and no actor evicts meanwhile.
 func (a *shardActor) free() bool {
-	freed := a.space.Free()
+	freed := a.space.Free() || a.compressFirst()
 	if freeing := &a.node.memory.owners[a.owner].freeing; freeing.Load() != freed {
 		freeing.Store(freed)
 	}

@@ -34,6 +34,8 @@ type memory struct {
 	clientsLimit                 atomic.Int64 // maxmemory-clients, for the sum of these four; 0: no limit
 	watching                     atomic.Bool  // the node actor has a message to compare that sum with clientsLimit
 
+	compression compression
+
 	replies resp.Shared // values in long replies, which count as memory of clients
 }
 
@@ -111,7 +113,7 @@ func (m *memory) balance(maxMemory int64) (used, room int64) {
 			room = min(room, ceiling-bytes)
 		}
 	}
-	return used, min(room, maxMemory-used)
+	return used, m.compression.limitRoom(used, min(room, maxMemory-used))
 }
 
 // shardBytes is a little more than the memory that a shard keeps for its table when all its keys have been evicted.
@@ -181,7 +183,9 @@ func (a *shardActor) publishUsage() {
 	} else if u.ceiling.Load() != 0 {
 		u.ceiling.Store(0)
 	}
-	a.publishHeld()
+	if a.publishHeld(); a.compressor.used {
+		a.publishCompression()
+	}
 	u.changes.Store(a.space.Changes())
 	if d := a.space.Dropped(); d != a.dropped {
 		a.node.garbage.dropped.Add(d - a.dropped)
@@ -301,6 +305,7 @@ func infoMemory(a *nodeActor, w *facts) {
 	w.add("active_defrag_running", 0)
 	w.add("lazyfree_pending_objects", 0)
 	w.add("lazyfreed_objects", 0)
+	infoCompression(w)
 }
 
 const memoryTips = "nondeterministic_output request_policy:all_shards response_policy:special"

@@ -52,6 +52,7 @@ func NewOffline(shape Shape, shard int) (*Offline, error) {
 		return nil, err
 	}
 	cfg.Shards, cfg.Databases, cfg.MaxMemory, cfg.Save = max(shape.Shards, 1), shape.Databases, 0, nil
+	cfg.Compression = true // the raw keys of a node that had it may exceed the machine
 	o := &Offline{shard: shard, panicked: make(chan error, 1)}
 	ports := Ports{Cores: 1, Disk: vfs.Discard, Witness: &o.applying}
 	switch {

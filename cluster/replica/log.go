@@ -379,6 +379,7 @@ func (a *logActor) tick() {
 	}
 	a.log.Measure(a.host.diskLimit.Load())
 	a.tellRoom()
+	a.host.logSpace.Store(a.log.Space())
 	a.host.logNeeds.Store(a.log.Needs())
 	a.host.tight.Store(!a.log.FitsCopies(SplitsAtOnce))
 	a.keepHouse(a.idle == 2 || a.allowed.full)

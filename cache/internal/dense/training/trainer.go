@@ -19,8 +19,8 @@ const (
 	Publishing
 )
 
-// MostDictionaries limits the dictionaries in use. There, none is trained until the least used one has been retired.
-const MostDictionaries = 32
+// mostDictionaries limits the dictionaries in use. There, none is trained until the least used one has been retired.
+const mostDictionaries = 32
 
 const (
 	leastText     = 8 << 10
@@ -76,12 +76,12 @@ func withUsage(all []usage, d *dense.Dictionary, raw int) []usage {
 	return all
 }
 
-// Size returns the number of dictionaries, and their memory.
-func (t *Trainer) Size() (dictionaries, bytes int) {
+// Bytes returns the memory of the dictionaries.
+func (t *Trainer) Bytes() (bytes int) {
 	for _, u := range t.used {
 		bytes += u.dictionary.Bytes()
 	}
-	return len(t.used), bytes
+	return bytes
 }
 
 // retire lists the dictionaries that still exist, and lets the new plan retire those that cost more than they save.
@@ -94,7 +94,7 @@ func (t *Trainer) retire(former *Plan) {
 	t.used, t.counted = t.counted, nil
 	slices.SortStableFunc(t.used, func(a, b usage) int { return cmp.Compare(a.raw, b.raw) })
 	for _, u := range t.used {
-		crowded := len(t.used)-len(t.plan.retired) >= MostDictionaries
+		crowded := len(t.used)-len(t.plan.retired) >= mostDictionaries
 		if t.plan.Has(u.dictionary) || u.raw > 2*u.dictionary.Bytes() && !crowded {
 			continue
 		}
@@ -150,7 +150,7 @@ func (t *Trainer) Step(pause func()) (more bool) {
 		t.phase = Surveying
 		return false
 	}
-	if t.phase = Collecting; len(t.due) == 0 || len(t.used) >= MostDictionaries {
+	if t.phase = Collecting; len(t.due) == 0 || len(t.used) >= mostDictionaries {
 		t.phase, t.due = Publishing, nil
 	}
 	return true

@@ -1,0 +1,119 @@
+package cache
+
+import (
+	"bytes"
+	"cmp"
+
+	"duva/cache/internal/dense"
+)
+
+// edits lists the values of a store that commands have changed lately. They stay raw for the moment, so that a busy
+// counter in a hash is not compressed at each HINCRBY. The list is short, so small edits of all keys need little memory.
+type edits struct {
+	list  []edited // the least recently edited one first
+	bytes int      // of their values
+}
+
+type edited struct {
+	hash       uint32 // of its place
+	fresh      bool   // it was edited since the last sweep
+	bytes      int
+	dict       *dict
+	key        []byte
+	dictionary *dense.Dictionary // that it had; may be nil
+}
+
+// Beyond these limits, the end of a call compresses the oldest values. The newest one always stays.
+const (
+	mostEdits     = 32
+	mostEditBytes = 2 << 20
+	editPart      = 128 // of the store's share of maxmemory
+)
+
+func (e *edits) index(it item) int {
+	for i := len(e.list) - 1; i >= 0; i-- {
+		if x := &e.list[i]; x.hash == it.s.hash && x.dict == it.d && bytes.Equal(x.key, it.key()) {
+			return i
+		}
+	}
+	return -1
+}
+
+func (e *edits) find(it item) *edited {
+	if i := e.index(it); i >= 0 {
+		return &e.list[i]
+	}
+	return nil
+}
+
+// remove removes an entry. It stays behind the end of the list, where the next one takes the memory of its key.
+func (e *edits) remove(i int) edited {
+	x, last := e.list[i], len(e.list)-1
+	copy(e.list[i:], e.list[i+1:])
+	e.list[last] = edited{key: x.key}
+	e.list, e.bytes = e.list[:last], e.bytes-x.bytes
+	return x
+}
+
+// noteEdit precedes a change that leaves a value raw. The store must compress.
+func (it item) noteEdit() {
+	z := it.d.st.compression
+	d, e := it.dictionary(), &z.edits
+	if d == nil && (z.plan == nil || it.kind() == KindString) { // see patchwork
+		return
+	}
+	if i := e.index(it); i >= 0 {
+		e.remove(i)
+	} else if len(e.list) >= 2*mostEdits { // one call edits many keys; the cells are freed when it ends
+		z.compressEdit()
+	}
+	x := edited{hash: it.s.hash, fresh: true, bytes: it.length(), dict: it.d, dictionary: d}
+	if n := len(e.list); n < cap(e.list) {
+		x.key = e.list[:n+1][n].key[:0]
+	}
+	x.key = append(x.key, it.key()...)
+	e.list, e.bytes = append(e.list, x), e.bytes+x.bytes
+}
+
+// makeEditable precedes a change of a value in its own memory.
+func (it item) makeEditable() {
+	it.noteEdit()
+	it.expand()
+}
+
+// limitEdits follows a call that writes.
+func (st *store) limitEdits() {
+	z, most, entries := st.compression, mostEditBytes, mostEdits
+	if limit := int(st.eviction.Limit); limit != 0 {
+		most = min(most, limit/st.layout.Owners/editPart)
+	}
+	if z.mode == CompressAll {
+		entries = 0
+	}
+	for n := len(z.edits.list); n > entries || n > 1 && z.edits.bytes > most; n-- {
+		z.compressEdit()
+	}
+}
+
+// compressEdit compresses the oldest edited value, if its key still exists. It returns the length of that value.
+func (z *compression) compressEdit() (bytes int) {
+	x := z.edits.remove(0)
+	d := x.dict
+	if d.shard == nil || d.keys == 0 {
+		return 0
+	}
+	pn, i, ok := d.find(d.st.layout.Key(x.key).Hash, x.key)
+	if !ok {
+		return 0
+	}
+	it := d.item(pn, i)
+	if form, ok := it.form(); ok && !d.st.compressed(it.s) {
+		if z.plan.Retires(x.dictionary) {
+			x.dictionary = nil
+		}
+		// The dictionary for new values may not suit this one.
+		it.compressWith(cmp.Or(x.dictionary, z.plan.For(form, x.key)))
+		z.learning.written += x.bytes
+	}
+	return x.bytes
+}
