@@ -131,6 +131,7 @@ var causes = []struct {
 	{"files-missing", "no room", func(_ int, f *Facts, _ *Sample) { f.Disk = Disk{Deleted: true, Missing: "no room"} }},
 	{"disk-full", "the server refuses writes", func(_ int, f *Facts, s *Sample) { f.Disk.Full, s[DiskFree] = true, 1e6 }},
 	{"disk-nearly-full", "only 100 MB", func(_ int, _ *Facts, s *Sample) { s[DiskFree] = 1e8 }},
+	{"disk-limits-compression", "needs 900 MB", func(_ int, f *Facts, _ *Sample) { f.Disk = Disk{Space: 3e8, Needed: 9e8} }},
 	{"disk-slow", "for up to 80 ms", func(_ int, _ *Facts, s *Sample) { s[Flush] = 80_000 }},
 	{"origin-down", "nor store writes: no answer.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Down: "no answer"}} }},
 	{"origin-unwritable", "a:* stores no writes: no right.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Unstored: "no right"}} }},

@@ -46,6 +46,7 @@
 //	eviction          evict.go chooses the keys; evict_standalone.go evicts or refuses without a log, and evict_log.go
 //	                  with one; evict_quotas.go divides maxmemory among the shards of a cluster; evict_reads.go tells
 //	                  replicas which keys are read
+//	compression       compression.go runs the training, and keeps the raw size of the keys within the disk
 //	uses of keys      uses.go keeps them through a restart; uses_idletime.go asks other nodes for OBJECT IDLETIME
 //	logs              log.go finds the log of a shard; apply.go applies entries, and has --reads; log_shard.go
 //	                  connects a Raft replica; log_submit.go has the writes of followers with --replicated; journal.go

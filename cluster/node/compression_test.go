@@ -1,0 +1,29 @@
+package node
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestTheRawSizeOfTheKeysStaysWithinTheDisk(t *testing.T) {
+	const gib = 1 << 30
+	m := &memory{owners: make([]usage, 1)}
+	roomWith := func(disk, used, saved int64) int64 {
+		m.owners[0].bytes.Store(used)
+		m.compression.saved.Store(saved)
+		m.limitRaw(disk+diskBase, 8*gib)
+		_, room := m.balance(8 * gib)
+		return room
+	}
+	assert.EqualValues(t, 6*gib, roomWith(gib, 2*gib, 0), "without compression the disk does not count")
+	assert.Zero(t, m.diskNeeded(8*gib))
+	assert.Zero(t, roomWith(24*gib, 2*gib, 6*gib), "a disk for maxmemory holds as many keys as before")
+	assert.EqualValues(t, 96*gib+diskBase, m.diskNeeded(8*gib))
+	assert.EqualValues(t, 4*gib, roomWith(96*gib, 4*gib, 12*gib))
+	assert.Zero(t, roomWith(gib, 4*gib, 12*gib), "no key is evicted because another program fills the disk")
+}
+
+func TestTheGainOfCompressionIsAMetric(t *testing.T) {
+	assert.Contains(t, metricsOf("# Memory\r\ncompression_ratio:3.50\r\n", 0), "\nduva_compression_ratio 3.5\n")
+}
