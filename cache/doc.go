@@ -36,6 +36,7 @@
 //	                  evict_clock.go record the uses of a key; evict_reads.go counts reads of other replicas;
 //	                  evict_lhd.go and evict_lhd_model.go connect the policy LHD; hitcurve.go is MEMORY CURVE
 //	any key           key.go has DEL, RENAME and COPY; object.go; encoding.go; clear.go flushes; random.go
+//	                  evict_promises.go protects keys from LHD; prefixes.go is MEMORY PREFIXES
 //	listing keys      scan.go; scan_small.go; scan_logged.go; walk.go; pattern.go; survey.go is MEMORY SURVEY
 //	strings           string.go; string_condition.go; xxh3.go; substring.go; patch.go; counter.go; lcs.go
 //	bitmaps           bitmap.go; bitmaprows.go; bitfield.go; bitop.go; hyperloglog.go; hyperloglogrows.go

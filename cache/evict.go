@@ -29,6 +29,7 @@ const (
 
 // SetEviction sets the policy. It changes the stores, so the caller must hold the tokens of all shard actors.
 func (s *Space) SetEviction(e Eviction) {
+	s.startCensus()
 	var model *sharedModel
 	if l := s.stores[0].lhd; l != nil && e.Order == LeastHitDensity {
 		model = l.shared
@@ -192,9 +193,19 @@ func (st *store) sample(only *shard, now Millis, seed uint64, limit int) []candi
 	if st.lfu {
 		clear(found.counts[:])
 	}
-	r, budget := draws(seed), duePages
-	for range found.limit * min(max(st.eviction.Samples, 1), maxSamples) {
-		pn, ok := st.samplePage(&r, &budget)
+	if st.lhd != nil {
+		st.lhd.search(now, seed)
+	} else {
+		r, budget := draws(seed), duePages
+		st.drawSamples(&r, &budget, seed, now)
+	}
+	return found.best[:found.n]
+}
+
+// drawSamples adds random items to the candidates. budget is that of samplePage.
+func (st *store) drawSamples(r *draws, budget *int, seed uint64, now Millis) {
+	for range st.found.limit * min(max(st.eviction.Samples, 1), maxSamples) {
+		pn, ok := st.samplePage(r, budget)
 		if !ok {
 			break
 		}
@@ -207,7 +218,6 @@ func (st *store) sample(only *shard, now Millis, seed uint64, limit int) []candi
 			st.sampleGroup(pn, uint32(r.below(groups)), seed, now)
 		}
 	}
-	return found.best[:found.n]
 }
 
 // samplePage returns a page with items that may be evicted: a random one or, if they are rare, the next one. budget
@@ -357,6 +367,7 @@ func (s *Space) evict(c *Call, k *Key, deadline Millis) bool {
 	st, live := it.d.st, !it.due(c.Now)
 	if live {
 		st.evicted++
+		st.countRemoval(k, it, c.Now, true)
 		s.event(c, k, EventEvicted, "evicted")
 	}
 	if live && st.curve.Tracks(k.Hash) {

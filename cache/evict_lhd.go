@@ -26,9 +26,10 @@ type lhdStore struct {
 	afterLFU bool   // items without the tag have a counter, and no time
 
 	// Counts that the shared model does not have yet. If it stays locked, further cells are dropped.
-	progress   int
-	hits, seen []lhd.Cell
-	reportAt   int // the progress at which the store adds them
+	progress     int
+	evictedBytes int64
+	hits, seen   []lhd.Cell
+	reportAt     int // the progress at which the store adds them
 
 	keys, bytes             int // its part of these sums in the shared model
 	meanBytes, tickProgress int // by these sums, as of the last tick
@@ -38,6 +39,8 @@ type lhdStore struct {
 	swept                  lhd.Tick // up to which the debts are known
 	groupDebt, historyDebt int
 	nextGroup              uint32 // over all pages
+
+	careful, resting int // the searches that are left of carefulSearches and of restedSearches
 }
 
 const (
@@ -148,15 +151,26 @@ func (l *lhdStore) heard(r *heardRead, s *place) {
 	switch {
 	case s == nil:
 		l.missed(r.db, &r.Key)
-	case r.counter != missedRead:
-		l.hit(s)
-	default: // the client has stored the key after its miss
-		if state, ok := l.history.MissedBefore(historyKey(r.db, &r.Key)); ok {
-			now := l.shared.tick()
-			l.setState(s, state.Hit(now))
-			l.countHit(state, now)
+	case r.counter == missedRead: // the client has stored the key after its miss
+		l.hitBeforeWrite(r, s)
+	default:
+		// A client that reads a session writes it back at once, and the log is faster than the list of reads.
+		state, tagged := l.state(s)
+		if !tagged || !state.JustWritten(l.shared.tick()) || !l.hitBeforeWrite(r, s) {
+			l.hit(s)
 		}
 	}
+}
+
+// hitBeforeWrite counts a read in the state that the item had before its last write, if the history has that state.
+func (l *lhdStore) hitBeforeWrite(r *heardRead, s *place) (counted bool) {
+	state, ok := l.history.MissedBefore(historyKey(r.db, &r.Key))
+	if ok {
+		now := l.shared.tick()
+		l.setState(s, state.Hit(now))
+		l.countHit(state, now)
+	}
+	return ok
 }
 
 // created gives a new item its state. bytes is the length of its value.
@@ -166,21 +180,31 @@ func (l *lhdStore) created(db int, k *Key, s *place, bytes int) {
 }
 
 // overwritten records that a command has replaced the value of an item.
-func (l *lhdStore) overwritten(s *place) {
+func (l *lhdStore) overwritten(db int, k *Key, s *place) {
 	now := l.shared.tick()
 	state, tagged := l.state(s)
 	if !tagged {
 		state = lhd.New(now - 1)
 	}
 	l.setState(s, state.Written(now))
-	if state.Age(now) != 0 {
-		l.advance(lhd.HitProgress)
+	if state.Age(now) == 0 {
+		return
 	}
+	if l.st.reads.bytes != nil { // another replica may still report a read of the old value
+		l.history.Deleted(historyKey(db, k), state)
+	}
+	l.advance(lhd.HitProgress)
 }
 
 // leaves passes the state of an item to the history, before the item is deleted or evicted.
 func (l *lhdStore) leaves(k *Key, it item, evicted bool) {
-	l.evicted = l.evicted || evicted
+	if evicted {
+		l.evicted = true
+		l.evictedBytes += int64(l.st.roughSize(it.pn, it.i, it.s))
+		if l.evictedBytes*int64(l.st.layout.Owners) >= lhd.StepBytes(l.st.eviction.Limit) {
+			l.report()
+		}
+	}
 	switch state, tagged := l.state(it.s); {
 	case !tagged:
 	case evicted:
@@ -210,8 +234,8 @@ func (l *lhdStore) report() {
 		l.beginTick(now)
 	}
 	l.sweep(now)
-	if l.shared.add(l.progress, l.hits, l.seen) {
-		l.progress, l.hits, l.seen = 0, l.hits[:0], l.seen[:0]
+	if l.shared.add(l.progress, l.hits, l.seen, l.evictedBytes, l.st.eviction.Limit) {
+		l.progress, l.hits, l.seen, l.evictedBytes = 0, l.hits[:0], l.seen[:0], 0
 	}
 }
 
@@ -315,7 +339,7 @@ func (l *lhdStore) sampleGroup(pn, from uint32, now Millis) {
 // rateGroup adds the items of a group to the candidates, and reports whether it has any that may be evicted.
 func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
 	st, p, tick := l.st, l.st.pages.at(pn), l.shared.tick()
-	best, ages := &st.found, uint32(0)
+	best, ages, protection := &st.found, uint32(0), l.shared.protection[0].Load()
 	for used := p.mask(g); used != 0; used &= used - 1 {
 		i := (g<<3 + uint32(bits.TrailingZeros64(used))>>3) & (pagePlaces - 1)
 		s := &p.places[i]
@@ -336,13 +360,16 @@ func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
 			score = expiredScore
 		case !tagged:
 			score = l.untaggedScore(s, now)
-		case state.Protected(tick):
+		case state.Age(tick) < protection:
 			score = uint64(state.Age(tick))
 		default:
-			cost := l.shared.waits[state.Cell(tick)].load() * float32(l.size(pn, i, s))
+			cost := l.shared.waits[state.Cell(tick)].load() * float32(st.roughSize(pn, i, s))
 			score = uint64(math.Float32bits(cost))<<scoreAgeBits | uint64(state.Age(tick))
 		}
 		if best.n < best.limit || score > best.best[best.n-1].score {
+			if l.careful > 0 && l.spares(candidate{score, pn, i}) {
+				score = uint64(state.Age(tick))
+			}
 			best.add(candidate{score, pn, i})
 		}
 	}
@@ -350,12 +377,15 @@ func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
 	return found
 }
 
-// size returns about the memory of an item. For a usual string it need not read the record, which is far away.
-func (l *lhdStore) size(pn, i uint32, s *place) int {
-	if s.meta&(metaBlob|metaKind) == uint32(KindString) && !l.st.hasExternal() {
-		return l.st.slabs.Size(s.ref) + int(unsafe.Sizeof(place{})) + 1
+// placeBytes is the memory of an item in its page, with its control byte.
+const placeBytes = int(unsafe.Sizeof(place{})) + 1
+
+// roughSize returns about the memory of an item. For a usual string it need not read the record, which is far away.
+func (st *store) roughSize(pn, i uint32, s *place) int {
+	if s.meta&(metaBlob|metaKind) == uint32(KindString) && !st.hasExternal() {
+		return st.slabs.Size(s.ref) + placeBytes
 	}
-	return l.st.owner(pn).item(pn, i).roughMemory()
+	return st.owner(pn).item(pn, i).roughMemory()
 }
 
 // untaggedScore rates an item that has not been used under this policy. It stands for a key of the mean size that is
@@ -377,7 +407,7 @@ func (l *lhdStore) untaggedIdle(s *place, now Millis) Millis {
 func (l *lhdStore) decisive(found []candidate) candidate {
 	bytes := len(found) * int(l.shared.meanBytes())
 	for _, c := range found {
-		if bytes -= l.size(c.pn, c.i, &l.st.pages.at(c.pn).places[c.i]); bytes <= 0 {
+		if bytes -= l.st.roughSize(c.pn, c.i, &l.st.pages.at(c.pn).places[c.i]); bytes <= 0 {
 			return c
 		}
 	}
@@ -392,9 +422,12 @@ func (l *lhdStore) decisive(found []candidate) candidate {
 // shard is at most as cold as the ages of its keys would make it under LRU. Otherwise a node that has just started
 // would get nearly all memory for the shards that it leads.
 func (l *lhdStore) coldness(score uint64) Coldness {
-	ticks := float64(score)
+	protection := float64(l.shared.protection[0].Load())
+	ticks := min(float64(score), protection)
 	if cost := math.Float32frombits(uint32(score >> scoreAgeBits)); cost != 0 {
-		ticks = lhd.ProtectedTicks + math.Sqrt(float64(cost/l.shared.meanBytes())*lhd.TurnTicks)
+		// With a third more, no protected key of another owner reaches the Floor of this one.
+		ticks = min(protection, float64(l.shared.tick())) * 4 / 3
+		ticks += math.Sqrt(float64(cost/l.shared.meanBytes()) * lhd.TurnTicks)
 	}
 	cold := int64(min(ticks*float64(l.shared.tickMillis.load()), mostAmount))
 	if found := &l.st.found; found.only != nil {

@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"cmp"
 	"math"
 	"sync"
 	"sync/atomic"
@@ -19,9 +20,11 @@ type sharedModel struct {
 	keys       atomic.Int64  // of all owners
 	bytes      atomic.Int64  // of these keys
 	waits      [lhd.Cells]atomicFloat
+	protection [lhd.Grades]atomic.Uint32 // see lhd.Turnover.Protection
 
 	mu       sync.Mutex
 	model    lhd.Model
+	turnover lhd.Turnover
 	computed lhd.Waits
 
 	began   [lhd.TurnTicks]Millis // the last ticks, in a ring
@@ -39,6 +42,7 @@ func newSharedModel() *sharedModel {
 	m := new(sharedModel)
 	m.tickMillis.store(1)
 	m.update()
+	m.publishTime()
 	return m
 }
 
@@ -50,24 +54,36 @@ func (m *sharedModel) meanBytes() float32 {
 }
 
 // add adds the counts of one owner. It returns false if another one is doing so.
-func (m *sharedModel) add(progress int, hits, seen []lhd.Cell) (added bool) {
+func (m *sharedModel) add(progress int, hits, seen []lhd.Cell, evictedBytes, limit int64) (added bool) {
 	if !m.mu.TryLock() {
 		return false
 	}
 	defer m.mu.Unlock()
 	m.model.Hit(hits)
 	m.model.Saw(seen)
+	used := m.bytes.Load()
+	stepped := m.turnover.Count(evictedBytes, used, cmp.Or(limit, used), m.model.Now())
+	progress += m.turnover.HitProgress(len(hits), m.model.Now()) - len(hits)*lhd.HitProgress
 	if m.model.Advance(progress, int(m.keys.Load())) {
 		m.update()
 	}
-	if now := m.model.Now(); now != m.tick() { // a needless store would take the cache line from all other cores
-		m.now.Store(uint32(now))
+	if stepped || m.model.Now() != m.tick() { // a needless store would take the cache line from all other cores
+		m.publishTime()
 	}
 	return true
 }
 
+// publishTime stores the tick last, so that no key seems to have outlived its protection in between.
+func (m *sharedModel) publishTime() {
+	for grade := range m.protection {
+		m.protection[grade].Store(m.turnover.Protection(grade, m.model.Now()))
+	}
+	m.now.Store(uint32(m.model.Now()))
+}
+
 func (m *sharedModel) update() {
 	m.model.Update(&m.computed)
+	m.computed.PreferRegular(m.turnover.Protection(lhd.RegularGrade, m.model.Now()))
 	for c, wait := range m.computed {
 		m.waits[c].store(wait)
 	}

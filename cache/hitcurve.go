@@ -53,6 +53,7 @@ func (s *Space) Awaits(c *Call, k *Key) {
 	if st.lhd != nil {
 		st.lhd.missedHere(c, k)
 	}
+	st.countRead(k, false)
 	k.awaited = true
 }
 

@@ -26,6 +26,7 @@ func (s *Space) locate(db int, k *Key) item {
 func (s *Space) lookupRead(c *Call, k *Key) (item, bool) {
 	it, ok := s.find(c, k)
 	st := s.store(k)
+	st.countRead(k, ok)
 	if st.curve.Tracks(k.Hash) || k.awaited {
 		st.trackRead(c, k, it)
 	}
@@ -58,6 +59,7 @@ func (s *Space) lookupRead(c *Call, k *Key) (item, bool) {
 func (s *Space) peek(c *Call, k *Key) (item, bool) {
 	it, ok := s.find(c, k)
 	st := s.store(k)
+	st.countRead(k, ok)
 	if st.curve.Tracks(k.Hash) || k.awaited {
 		st.trackRead(c, k, it)
 	}

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"duva/cache/internal/hitcurve"
+	"duva/cache/internal/prefix"
 	"duva/cache/internal/slab"
 	"duva/cache/internal/streams"
 	"duva/persist/rdb"
@@ -117,6 +118,9 @@ type store struct {
 	streams streams.Settings
 	bloom   BloomDefaults
 	spare   []byte // memory for the next value of BITOP or PFADD: see store.lend
+
+	prefixes              *prefixSampler // nil: SetEviction has not been called
+	removalPace, readPace prefix.Pace
 
 	hits, misses              uint64 // see Stats, also for the following
 	expired, evicted          uint64

@@ -74,7 +74,7 @@ func (s *Space) put(c *Call, db int, k *Key, v value, deadline Millis) {
 	switch {
 	case ok && c.Marks&NoTouch != 0, c.bringsUse:
 	case d.st.lhd != nil && ok:
-		d.st.lhd.overwritten(place)
+		d.st.lhd.overwritten(db, k, place)
 	case d.st.lhd != nil:
 		d.st.lhd.created(db, k, place, len(v.b))
 	case !d.st.lfu:
@@ -293,6 +293,7 @@ func (s *Space) dropAs(c *Call, k *Key, it item, evicted bool) {
 	}
 	if it.due(c.Now) && s.lapsed(c, c.DB, k, it) {
 		d.st.expired++
+		d.st.countRemoval(k, it, c.Now, false)
 	}
 	d.remove(it.pn, it.i)
 	d.st.changes++

@@ -32,10 +32,13 @@ func (u *User) KeyFilter(cmd *cache.Command, args [][]byte) func(key []byte) boo
 
 // WritesPrefix reports whether the user may write every key of database 0 that begins with a prefix, in a command without keys.
 func (u *User) WritesPrefix(cmd *cache.Command, args [][]byte, prefix string) bool {
-	covers := func(k keyPattern) bool { // the longer key rules out a pattern whose last * is escaped
-		return k.allows&writes != 0 && strings.HasSuffix(k.text, "*") && k.glob.Match([]byte(prefix)) && k.glob.Match([]byte(prefix+"\x00"))
-	}
+	covers := func(k keyPattern) bool { return k.allows&writes != 0 && k.covers(prefix) }
 	return slices.ContainsFunc(u.selectors, func(s selector) bool {
 		return s.check(u.catalog, 0, cmd, args).Reason == Allowed && (s.allKeys || slices.ContainsFunc(s.keys, covers))
 	})
+}
+
+// covers reports whether the pattern matches every key that begins with a prefix.
+func (k keyPattern) covers(prefix string) bool { // the longer key rules out a pattern whose last * is escaped
+	return strings.HasSuffix(k.text, "*") && k.glob.Match([]byte(prefix)) && k.glob.Match([]byte(prefix+"\x00"))
 }

@@ -163,6 +163,7 @@ func (a *shardActor) report() {
 		r.trackers, r.prefixes, r.logFailed = len(n.trackers), n.tracking.Prefixes(), n.journaled() && n.journal.failed
 	}
 	r.backlogs = a.origins.SumBacklogs()
+	a.space.SamplePrefixes()
 	a.reporter.last.Store(r)
 }
 

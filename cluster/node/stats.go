@@ -40,6 +40,7 @@ func resetStats(a *nodeActor, _ *Client, call *cache.Call) {
 	a.node.reportAll()
 	shards := a.node.reported()
 	s := &shards.stats
+	a.node.all.ResetPrefixCounts()
 	a.base = baseline{
 		totals:            a.total(),
 		connections:       a.connections,

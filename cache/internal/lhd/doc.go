@@ -27,8 +27,8 @@
 //
 // # Promises that do not depend on the model
 //
-// [State.Protected] keys are evicted only if the sample has no others: keys that were just written, so that a client
-// can read them back, and keys that were hit a short while ago, so that a large key stays while it is in use.
+// The loss of a session, a lock or a queue is worse than a miss, and no count of hits shows that. So a key is protected
+// until a part of the memory has been written after its last use. A [Turnover] converts that part to an age.
 //
 // # Time
 //

@@ -69,7 +69,7 @@ func (h *History) lookup(hash uint64) *slot {
 // Evicted remembers a key that the policy has evicted.
 func (h *History) Evicted(hash uint64, state State) { h.add(hash, state, counted) }
 
-// Deleted remembers a key that has expired or was deleted, so that it continues in its class if it returns.
+// Deleted remembers a key that has expired, or was deleted or overwritten, so that it can continue in its class.
 func (h *History) Deleted(hash uint64, state State) { h.add(hash, state, 0) }
 
 func (h *History) add(hash uint64, state State, flag slot) {
@@ -102,7 +102,7 @@ func (h *History) Returned(hash uint64, now Tick) State {
 	return s.state()&^tickMask | New(now)
 }
 
-// MissedBefore is Missed for a key that has returned already: another replica reports its misses later than the log
+// MissedBefore is Missed for a key that has returned already: another replica reports its reads later than the log
 // brings the write that followed. It returns the state that the key had at the miss, and forgets it.
 func (h *History) MissedBefore(hash uint64) (before State, ok bool) {
 	s := h.lookup(hash)

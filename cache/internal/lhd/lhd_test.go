@@ -41,11 +41,19 @@ func TestAKeyThatIsOnlyWrittenLosesItsHits(t *testing.T) {
 	assert.Equal(t, New(5).Cell(5), hot.Written(3).Written(4).Written(5).Cell(5))
 }
 
-func TestNewKeysAndKeysInUseAreProtected(t *testing.T) {
-	assert.True(t, New(7).Protected(7+youngAge-1))
-	assert.False(t, New(7).Protected(7+youngAge))
-	assert.True(t, New(0).Hit(7).Protected(7+ProtectedTicks-1))
-	assert.False(t, New(0).Hit(7).Protected(7+ProtectedTicks))
+func TestAProtectionLastsForAPartOfTheMemory(t *testing.T) {
+	const memory, ticks = 1 << 20, 1024 // in which that memory is evicted
+	var turnover Turnover
+	assert.Greater(t, turnover.Protection(0, 5), uint32(maxAge), "nothing has been evicted")
+	for now := range Tick(5 * ticks) {
+		turnover.Count(memory/ticks, memory, memory, now)
+		if now > 2*ticks {
+			require.InDelta(t, 0.26*ticks, turnover.Protection(0, now), 0.01*ticks)
+			require.InDelta(t, 1.01*ticks, turnover.Protection(Grades-1, now), 0.01*ticks)
+		}
+	}
+	assert.Equal(t, 160, turnover.HitProgress(160, 5*ticks))
+	assert.Equal(t, 10, turnover.HitProgress(160, 8*ticks), "keys age slowly while none is evicted")
 }
 
 func TestAnOldKeyNeverSeemsNew(t *testing.T) {

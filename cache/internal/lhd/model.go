@@ -47,8 +47,8 @@ func (m *Model) Now() Tick { return m.now }
 func TickProgress(keys int) int { return max(leastTick, keys*insertProgress/TurnTicks) }
 
 // InsertProgress returns the progress that a new key makes. A large key counts more. Otherwise a flood of them would
-// stay young, and so protected, until it had driven out all small keys. But no key counts more than half a tick, so
-// that the last few are always protected.
+// stay young until it had driven out all small keys. But no key counts more than half a tick, so that one huge key does
+// not make all others old.
 func InsertProgress(bytes, meanBytes, tickProgress int) int {
 	if bytes <= meanBytes {
 		return insertProgress
@@ -96,6 +96,24 @@ func (m *Model) Update(waits *Waits) {
 	}
 	for c := range Cells {
 		m.hits[c], m.exposure[c] = decayed(m.hits[c]), decayed(m.exposure[c])
+	}
+}
+
+// regularHits is the number of hits from which a key counts as read regularly.
+const regularHits = 3
+
+// PreferRegular makes a key that was read regularly, and is due again, wait less than any that was never read and is at
+// least as old. All hits of a polled key come at one age, so by the counts alone it would be hopeless as soon as it is
+// a little late. The preference ends at the age until.
+func (w *Waits) PreferRegular(until uint32) {
+	unread, last := w[ages-1], int(bucket(min(until, tickMask)))
+	for age := ages - 1; age >= 0; age-- {
+		unread = min(unread, w[age])
+		for class := regularHits * gaps; class < classes && age <= last; class++ {
+			if age >= class%gaps*gapBuckets {
+				w[class*ages+age] = min(w[class*ages+age], unread*0.9)
+			}
+		}
 	}
 }
 

@@ -23,18 +23,13 @@ const (
 	classShift = 16
 	oneHit     = 8 << classShift
 	mostHits   = 5
-	classes    = (mostHits + 1) * 8
+	classes    = (mostHits + 1) * gaps
+	gaps       = 8
+	gapBuckets = 3 // the buckets of ages in one step of the gap
 )
 
-// Ages, in ticks.
-const (
-	// ProtectedTicks is the time for which a key stays after a hit. LRU would keep it for a whole turn or longer.
-	ProtectedTicks = TurnTicks / 4
-	// youngAge is the time for which a key stays after a write. 1.5 to 3 % of the keys are written in this time.
-	youngAge = 2
-	// maxAge is the highest age that counts. Capped lowers higher ones long before the tick of a State repeats.
-	maxAge = tickMask/2 + 1
-)
+// maxAge is the highest age that counts. Capped lowers higher ones long before the tick of a State repeats.
+const maxAge = tickMask/2 + 1
 
 const (
 	ages = 28 // number of buckets
@@ -64,7 +59,7 @@ func (s State) Hit(now Tick) State {
 	if age == 0 {
 		return s&^readsMask | reads
 	}
-	hits, gap := min(s/oneHit+1, mostHits), State(min(bucket(age)/3, 7))
+	hits, gap := min(s/oneHit+1, mostHits), State(min(bucket(age)/gapBuckets, gaps-1))
 	return hits*oneHit | gap<<classShift | reads | New(now)
 }
 
@@ -80,11 +75,8 @@ func (s State) Written(now Tick) State {
 // Reread reports whether the key was hit at least twice since it was written.
 func (s State) Reread() bool { return s&readsMask >= 2*oneRead }
 
-// Protected reports whether the key was just written, or is in use.
-func (s State) Protected(now Tick) bool {
-	age := s.Age(now)
-	return age < youngAge || age < ProtectedTicks && s >= oneHit
-}
+// JustWritten reports whether the key was written in this tick, and has not been hit since.
+func (s State) JustWritten(now Tick) bool { return s.Age(now) == 0 && s&readsMask == 0 }
 
 // Capped returns the state with an age of maxAge at most. The owner of a key calls it once in each SweepTicks, because
 // an old key would otherwise seem new when the bits of its tick repeat.

@@ -12,6 +12,9 @@
 //
 // A key belongs to the class of its longest prefix, or else to the class Rest.
 //
+// A [Census] learns again and again, and keeps the figures of each prefix. They come from a [Sample] of the keys, and
+// from the reads and removals that a [Pace] selects. Its [Smallness] tells eviction which prefixes to spare.
+//
 // # Design
 //
 // The package is a core. Its caller supplies the samples, and a wrong table never decides a result.

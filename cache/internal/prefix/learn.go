@@ -19,10 +19,16 @@ const (
 
 // Learn returns the prefixes of a sample of some hundred to a few thousand key names. It neither changes nor keeps
 // them.
-func Learn(keys [][]byte) *Table {
-	sorted := slices.Clone(keys)
-	slices.SortFunc(sorted, bytes.Compare)
-	sorted = slices.CompactFunc(sorted, bytes.Equal)
+func Learn(keys [][]byte) *Table { return newTable(prefixesOf(distinct(slices.Clone(keys)))) }
+
+// distinct sorts names in place, and removes the repeated ones.
+func distinct(names [][]byte) [][]byte {
+	slices.SortFunc(names, bytes.Compare)
+	return slices.CompactFunc(names, bytes.Equal)
+}
+
+// prefixesOf returns the prefixes of a result of distinct.
+func prefixesOf(sorted [][]byte) []string {
 	root := group{keys: len(sorted)}
 	root.divide(sorted, 0)
 	found := root.collect(nil, 1, len(sorted))
@@ -31,7 +37,7 @@ func Learn(keys [][]byte) *Table {
 	for _, c := range found[:min(len(found), MaxClasses-1)] {
 		names = append(names, string(c.name))
 	}
-	return newTable(names)
+	return names
 }
 
 // group stands for the sampled keys that begin with a name.

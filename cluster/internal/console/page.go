@@ -26,7 +26,7 @@ var pageFiles = map[string][]string{
 	"GET /{$}":         {"index.html"},
 	"GET /console.css": {"console.css"},
 	"GET /console.js": {"console.js", "nodes.js", "charts.js", "curve.js", "overview.js", "keys.js", "value.js",
-		"edit.js", "manage.js", "documents.js", "indexes.js", "clients.js", "shell.js", "views.js"},
+		"edit.js", "manage.js", "documents.js", "indexes.js", "clients.js", "shell.js", "prefixes.js", "views.js"},
 }
 
 // commentLine matches the comments that fill a line of a script. Browsers do not get them, which keeps the page small.

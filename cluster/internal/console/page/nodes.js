@@ -52,13 +52,13 @@ async function look() {
   period = now;
   const samples = unit => ['HEALTH', 'SAMPLES', unit, String(lacking(asked.filter(n => n.alive !== false), unit))];
   const commands = [listing, ['HEALTH', 'FINDINGS'], samples('SECONDS')];
-  if (whole) commands.push(['INFO', 'server', 'memory', 'replication', 'keyspace', 'cluster', 'backup', 'origin'], ['SLOWLOG', 'GET', '20'], ['HOTKEYS', 'GET', 'SAMPLED'], ['HEALTH', 'EVENTS', '20'], samples('MINUTES'), ['MEMORY', 'CURVE']);
+  if (whole) commands.push(['INFO', 'server', 'memory', 'stats', 'replication', 'keyspace', 'cluster', 'backup', 'origin'], ['SLOWLOG', 'GET', '20'], ['HOTKEYS', 'GET', 'SAMPLED'], ['HEALTH', 'EVENTS', '20'], samples('MINUTES'), ['MEMORY', 'CURVE'], ['MEMORY', 'PREFIXES']);
   else if (nodes.length > 1) commands.push(['INFO', 'replication']);
   const answers = await (await post('look', {nodes: asked.map(n => n.here ? '' : n.id), commands})).json();
 
   let refusal = '';
   asked.forEach((n, i) => {
-    const [, findings, seconds, info, slow, hot, events, minutes, curve] = answers[i].error ? [] : answers[i].map(a => plain(a.reply));
+    const [, findings, seconds, info, slow, hot, events, minutes, curve, prefixes] = answers[i].error ? [] : answers[i].map(a => plain(a.reply));
     const fault = answers[i].error ?? [findings, seconds, info].find(r => r?.error)?.error;
     n.alive = n.here || !fault || fault.startsWith('NOPERM');
     if (n.here) refusal = fault;
@@ -67,7 +67,7 @@ async function look() {
     n.findings = findings;
     collect(n, 'SECONDS', seconds);
     if (minutes?.rows) collect(n, 'MINUTES', minutes);
-    if (whole) Object.assign(n, {slow, hot, events, curve});
+    if (whole) Object.assign(n, {slow, hot, events, curve, prefixes});
   });
   forgetOld();
   meet(answers[asked.findIndex(n => n.here)][0].reply);

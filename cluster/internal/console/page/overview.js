@@ -35,6 +35,7 @@ function overview() {
   rows($('hot').lastElementChild, hotKeys(merged('hot')), 'No key is used often.');
   rows($('slow').lastElementChild, merged('slow').sort((a, b) => b.e[2] - a.e[2]).slice(0, 8).map(({n, e}) => { const words = e[3].map(a => text(a)).join(' '); return [el('span', {title: `${clock(e[1] * 1000)}, on ${n.name}, from ${e[4]}\n${words}`}, words), micros(e[2])]; }), 'No command was slow.');
   memoryCurve();
+  prefixTable();
   traffic(); // last, because the other panels decide on its size
 }
 

@@ -209,3 +209,16 @@ func TestBrowserDrawsTheMemoryCurve(t *testing.T) {
 	b.picture("curve")
 	assert.Empty(t, b.faults)
 }
+
+func TestBrowserListsThePrefixes(t *testing.T) {
+	s, page := startWithPage(t, "--maxmemory", "4mb", "--maxmemory-policy", "allkeys-lhd")
+	w := hittest.Seeded(1, 10_000, 2000, 2000)[0]
+	replayReads(t, s.addresses[0], w.Keys, w.Sizes)
+	b := startBrowser(t)
+	b.open("http://"+page+"/", 1280, "light")
+	b.await(textIs("prefixes", "allkeys-lhd") + " && " + textIs("prefixes", "k evicted"))
+	b.await(textIs("prefixes", " MB") + " && " + textIs("prefixes", " %"))
+	b.eval("document.getElementById('prefixes').scrollIntoView()")
+	b.picture("prefixes")
+	assert.Empty(t, b.faults)
+}

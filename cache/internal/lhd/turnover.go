@@ -1,0 +1,76 @@
+package lhd
+
+const (
+	// memorySteps is the number of steps in which a Turnover counts as many bytes as the memory has.
+	memorySteps = 128
+	// spareSteps makes up for the step under way, and for bytes that owners report late.
+	spareSteps = 2
+	// growthSteps limits the growth that counts in a tick. More comes from a file, or was there before the policy.
+	growthSteps = 8
+
+	// Hits count half for each so many ticks that a quarter of the memory lasts, but at least 1/2^mostHalvings.
+	halvingTicks = 512
+	mostHalvings = 4
+)
+
+// Turnover tells how old a key is when some part of the memory has been written after its last use. It counts the
+// growth of a cache, and then the evicted bytes. So writes that need no room, and that would not move a key towards its
+// eviction under LRU, do not shorten a protection. The zero value is that of an empty cache.
+type Turnover struct {
+	ended [2 * memorySteps]Tick // the last steps, in a ring
+	steps int64                 // that have ended
+	bytes int64                 // of the step under way
+	hits  int                   // that HitProgress has not counted yet
+
+	peak   int64 // the most bytes that keys have used
+	peakAt Tick  // when it last rose
+}
+
+// StepBytes returns the evicted bytes that all owners together may hold back from the Turnover of so much memory.
+func StepBytes(memory int64) int64 { return max(1, memory/memorySteps) }
+
+// Count adds the bytes that a cache has evicted since the last call. Its keys have now used so many bytes of its
+// memory. Count reports whether a step has ended.
+func (t *Turnover) Count(evicted, used, memory int64, now Tick) (stepped bool) {
+	step := StepBytes(memory)
+	t.bytes += evicted
+	if used > t.peak && now != t.peakAt {
+		t.bytes += min(used-t.peak, growthSteps*step)
+		t.peak, t.peakAt = used, now
+	}
+	if t.bytes < step {
+		return false
+	}
+	for range min(t.bytes/step, int64(len(t.ended))) {
+		t.ended[t.steps%int64(len(t.ended))] = now
+		t.steps++
+	}
+	t.bytes %= step
+	return true
+}
+
+// Grades is the number of grades of protection. A key of the grade 0 stays until a quarter of the memory has been
+// written, and one of the highest grade until all of it has.
+const Grades = 7
+
+// RegularGrade is the grade with whose protection Waits.PreferRegular ends: three quarters of the memory.
+const RegularGrade = 4
+
+// Protection returns the least age at which a key of a grade may be evicted.
+func (t *Turnover) Protection(grade int, now Tick) uint32 {
+	step := t.steps - int64(memorySteps/4+grade*(memorySteps*3/4)/(Grades-1)+spareSteps)
+	if step < 0 {
+		return tickMask + 1
+	}
+	return min(uint32(now-t.ended[step%int64(len(t.ended))]), tickMask) + 1
+}
+
+// HitProgress returns the progress of some hits. It is lower in a cache that hardly evicts. Otherwise a protected key
+// would reach maxAge there, and seem as old as the oldest ones.
+func (t *Turnover) HitProgress(hits int, now Tick) int {
+	halvings := min(min(t.Protection(0, now), uint32(now))/halvingTicks, mostHalvings)
+	t.hits += hits
+	counted := t.hits >> halvings
+	t.hits -= counted << halvings
+	return counted * HitProgress
+}
