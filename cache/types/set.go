@@ -3,6 +3,7 @@ package types
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 	"sort"
 	"strconv"
 )
@@ -100,6 +101,8 @@ func (m *Set) Has(member []byte) bool {
 	return m.peek(&p, uint64(m.s.hash(member)), member)
 }
 
+func (m *Set) lacks(member []byte) bool { return !m.Has(member) }
+
 // Add adds a member, and reports whether it is new.
 func (m *Set) Add(member []byte) bool {
 	member = m.s.keep(member)
@@ -135,6 +138,10 @@ func (m *Set) Add(member []byte) bool {
 func (m *Set) AddAll(members [][]byte) (added int) {
 	for i, member := range members {
 		if m.root != 0 && len(members)-i >= manyNames {
+			// addSorted would rebuild the set in other blocks, but a caller that adds nothing keeps the old value.
+			if added == 0 && m.Len() < len(members) && !slices.ContainsFunc(members, m.lacks) {
+				return 0
+			}
 			return added + m.addSorted(members[i:])
 		}
 		if m.Add(member) {

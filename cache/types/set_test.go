@@ -189,3 +189,19 @@ func TestOnlyPrintedIntegersAreIntegers(t *testing.T) {
 		require.False(t, ok, text)
 	}
 }
+
+// A command that adds nothing does not store the value again.
+func TestAddingOnlyPresentMembersKeepsTheValueValid(t *testing.T) {
+	s, _ := newStore(0, 0)
+	var members [][]byte
+	for i := range 400 {
+		members = append(members, fmt.Appendf(nil, "m%03d", i%200))
+	}
+	m := openSet(s, nil)
+	require.Equal(t, 200, m.AddAll(members))
+	stored := slices.Clone(m.Value())
+	require.Zero(t, m.AddAll(members))
+	s.Free(100)
+	m = openSet(s, stored)
+	allFound(t, &m, 200, func(int) bool { return true })
+}
