@@ -258,6 +258,9 @@ func (m *containers) parse(c *Call, payload []byte) (value, error) {
 		return value{}, &rdb.Error{Err: fmt.Errorf("%v: %w", item.Type, rdb.ErrType)}
 	}
 	v, row, grown, n := m.begin(nil), &kinds[kind], false, 0
+	if kind == KindSet {
+		prepareSet(c, &v)
+	}
 	for err == nil {
 		var e rdb.Element
 		e, err = r.Element()

@@ -41,7 +41,7 @@
 //	strings           string.go; string_condition.go; xxh3.go; substring.go; patch.go; counter.go; lcs.go
 //	bitmaps           bitmap.go; bitmaprows.go; bitfield.go; bitop.go; hyperloglog.go; hyperloglogrows.go
 //	containers        kind.go; container.go; container_annex.go; block.go; element.go; remainder.go; blocking.go
-//	lists and sets    list.go; listrows.go; listsearch.go; set.go
+//	lists and sets    list.go; listrows.go; listsearch.go; set.go; set_legacy.go
 //	hashes            hash.go; hash_ttl.go; hash_ttl_commands.go; hash_ttl_editor.go; hash_ttl_sweep.go
 //	sorted sets       sortedset.go; sortedsetrows.go; sortedsetrange.go; sortedsetjoin.go; score.go; geo.go;
 //	                  georows.go

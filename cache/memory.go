@@ -92,6 +92,9 @@ func (it item) formerMemory() int {
 	if !it.hasElements() || it.s.meta&metaBlob != 0 {
 		return it.memory()
 	}
+	if it.isBareSet() {
+		return it.formerSetMemory()
+	}
 	v, st := it.container(), it.d.st
 	growth := v.Growth(it.kind() == KindHash)
 	record := recordHeader + len(it.key()) + len(st.value(it.s)) - growth

@@ -98,7 +98,7 @@ var setCommands = []Command{
 	{Name: "srandmember", Syntax: "key [count]", Flags: ReadOnly, KeyAccess: "RO access", Run: runSRandMember,
 		Group: "set", Since: "1.0.0", Complexity: "O(log(N)) for each member", Summary: "Returns random members of a set, each once, or with a negative count perhaps more often",
 		Tips: "nondeterministic_output"},
-	{Name: "srem", Syntax: "key member [member ...]", Flags: Write | Fast, Element: 2, KeyAccess: "RW delete", Run: removalFrom(KindSet),
+	{Name: "srem", Syntax: "key member [member ...]", Flags: Write | Fast, Element: 2, KeyAccess: "RW delete", Run: runSRem,
 		Traits: Brief, form: effect.Itself,
 		Group: "set", Since: "1.0.0", Complexity: "O(log(N)) for each member", Summary: "Removes members from a set and returns how many were there"},
 	{Name: "sscan", Syntax: "key cursor [MATCH pattern] [COUNT count]", Flags: ReadOnly, KeyAccess: "RO access", Run: runSScan,
@@ -113,12 +113,13 @@ var setCommands = []Command{
 }
 
 func runSAdd(s *Space, c *Call) {
+	s.addKeysForLegacy(c)
 	k := &c.Keys[0]
 	var o opened
 	if !s.openMany(c, k, KindSet, &o) {
 		return
 	}
-	m, n := o.AsSet(), 0
+	m, n := prepareSet(c, &o.Container), 0
 	for members := c.Args[2:]; len(members) > 0; {
 		some := c.part(members)
 		n += m.AddAll(some)
@@ -131,6 +132,13 @@ func runSAdd(s *Space, c *Call) {
 	s.closeMany(c, k, &o, n)
 	c.Reply.Int(int64(n))
 }
+
+func runSRem(s *Space, c *Call) {
+	s.addKeysForLegacy(c)
+	removeFromSet(s, c)
+}
+
+var removeFromSet = removalFrom(KindSet)
 
 func runSIsMember(s *Space, c *Call) {
 	if v, ok := s.openRead(c, &c.Keys[0], KindSet); ok {
@@ -178,6 +186,7 @@ func (s *Space) replyMembers(c *Call, m *types.Set) {
 
 // runSPop draws ranks from the call's seed, so that all replicas remove the same members.
 func runSPop(s *Space, c *Call) {
+	s.addKeysForLegacy(c)
 	if len(c.Args) > 3 {
 		c.Reply.Error(ErrSyntax)
 		return
@@ -308,6 +317,7 @@ func runSRandMember(s *Space, c *Call) {
 }
 
 func runSMove(s *Space, c *Call) {
+	s.addKeysForLegacy(c)
 	from, to, member := &c.Keys[0], &c.Keys[1], c.Args[3]
 	var source opened
 	switch {
@@ -334,7 +344,7 @@ func runSMove(s *Space, c *Call) {
 	s.closeWrite(c, from, &source, 1)
 	var destination opened
 	s.openWrite(c, to, KindSet, &destination)
-	m = destination.AsSet()
+	m = prepareSet(c, &destination.Container)
 	if m.Add(member) {
 		destination.grown = destination.grown || grownBy(s.encodings(to), m, member)
 		destination.event = "sadd"
@@ -349,6 +359,9 @@ func runSScan(s *Space, c *Call) {
 		return
 	}
 	m := v.AsSet()
+	if m.Bare() && !c.Below(loggedScanLevel) { // its encoding is compact, or else scanSmall would have answered
+		e.count = m.Len() + 1
+	}
 	visit := func(member []byte) {
 		if e.matches(member) {
 			c.Reply.Bulk(member)

@@ -2,6 +2,7 @@ package cache
 
 import (
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -90,4 +91,21 @@ func TestPoppingMostMembersFreesThem(t *testing.T) {
 	for tc.all.Free() {
 	}
 	assert.Zero(t, tc.all.Stats().SlabUsed)
+}
+
+func TestASetOf100MembersIsCompact(t *testing.T) {
+	tc := newTestClient(t)
+	for i := range 100 {
+		tc.add("SADD added $", i)
+	}
+	tc.do("RESTORE", "loaded", "0", tc.dumpOfSet("added"))
+	for _, key := range []string{"added", "loaded"} {
+		assert.Less(t, tc.all.locate(0, tc.key(key)).memory(), 100*(10+2), key)
+		assert.Equal(t, "*2\r\n$1\r\n0\r\n"+tc.do("SMEMBERS", key), tc.do("SSCAN", key, "0"))
+	}
+}
+
+func (tc *testClient) dumpOfSet(key string) string {
+	_, payload, _ := strings.Cut(tc.do("DUMP", key), "\r\n")
+	return strings.TrimSuffix(payload, "\r\n")
 }

@@ -19,8 +19,7 @@ func (t *Container) insert(p *path, k uint64, e []byte) {
 			break
 		}
 		if at.block == 0 {
-			t.root = t.alloc(len(t.run))
-			copy(t.memory().At(t.root), t.run)
+			t.moveRunToBlock()
 			at.block = t.root
 			continue
 		}
@@ -44,6 +43,12 @@ func (t *Container) insert(p *path, k uint64, e []byte) {
 	if size > t.s.leaf {
 		t.gain(size)
 	}
+}
+
+// moveRunToBlock makes a small container a tree of one leaf.
+func (t *Container) moveRunToBlock() {
+	t.root = t.alloc(len(t.run))
+	copy(t.memory().At(t.root), t.run)
 }
 
 // replace changes an element, but not its place in the order. The path is invalid afterwards.
@@ -146,7 +151,7 @@ func (t *Container) shrink(p *path, level int) {
 	b := t.at(block)
 	if level == t.height {
 		switch {
-		case t.size == 0 && t.root != 0:
+		case t.size == 0 && (t.root != 0 || t.Bare()):
 			t.Clear()
 		case level > 0 && count(b) == 1:
 			t.root = itemAt(b, 0).child

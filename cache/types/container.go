@@ -36,7 +36,7 @@ const leafWork = 10 // copying a leaf takes as long as adding so many elements
 // another store with the same functions for hashes.
 func (t *Container) CopyFrom(o *Container) {
 	t.open(t.s, append(t.run[:0], o.run...), o.form)
-	t.width, t.saved = o.width, o.saved
+	t.width, t.saved, t.outgrown = o.width, o.saved, o.outgrown
 	if o.root == 0 {
 		return
 	}
@@ -108,6 +108,9 @@ func (t *Container) as(f *form) *Container {
 	case f.packed && len(t.run) > used(t.run):
 		end := used(t.run)
 		t.run, t.saved = t.run[:end], int16(binary.LittleEndian.Uint16(t.run[end:]))
+	case *f == setForm && count(t.run) != integers && len(t.run) > used(t.run):
+		end := used(t.run)
+		t.run, t.width, t.outgrown = t.run[:end], 0, t.run[end] == 1
 	case f.small == fewBytes && len(t.run) > used(t.run):
 		t.run, t.width = t.run[:len(t.run)-1], int(f.large)
 	}

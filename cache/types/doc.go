@@ -30,6 +30,7 @@
 //	hash        arrival, up to 512 fields  hash, field           8.1, 9.4
 //	  deadlines hash, field                hash, field           30 with a deadline, 18 without
 //	set         hash, member               hash, member          6.2, 7.0
+//	  bare      hash, member, up to 128                          1, while it is small: see bare.go
 //	  integers  value, up to 512           hash, member
 //	sorted set  score, member, up to 128   score, member         20.2, 21.0, with the score and an index
 //

@@ -131,7 +131,7 @@ func (s *finder) has(r *reader) bool {
 // seek is has for a member that may be in another leaf.
 func (s *finder) seek(r *reader) bool {
 	m := s.m
-	if m.Ascending() || m.size == 0 {
+	if m.Ascending() || m.Bare() || m.size == 0 {
 		return m.Has(r.member())
 	}
 	var p path
@@ -205,7 +205,11 @@ func (r *reader) next() bool {
 		r.at = offset(r.b, m.width, 0)
 	}
 	b := r.b
-	r.hash = hashAt(b, p[0].i)
+	if m.Bare() {
+		r.hash = uint64(m.s.hash(r.member()))
+	} else {
+		r.hash = hashAt(b, p[0].i)
+	}
 	r.size = length(b, b[headBytes+m.width*count(b)+p[0].i], r.at)
 	return true
 }

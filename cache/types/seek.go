@@ -118,6 +118,9 @@ func (t *Container) find(p *path, k uint64, name []byte) bool {
 	if t.pending > 0 {
 		t.flush()
 	}
+	if t.Bare() {
+		return t.findBare(p, k, name)
+	}
 	k = t.ordered(k)
 	block, tie := t.root, false
 	for l := t.height; l > 0; l-- {
@@ -185,7 +188,7 @@ func (t *Container) bound(p *path) uint64 {
 // scan calls f for at least n elements from a cursor on, and returns the cursor at which to continue, 0 at the end. A
 // cursor is a key + 1, so it stays valid whatever else is inserted or removed. Equal keys are never separated.
 func (t *Container) scan(cursor uint64, n int, f func(k uint64, e []byte)) (next uint64) {
-	if t.root == 0 {
+	if t.root == 0 && !t.outgrown {
 		n, cursor = t.size, 0
 	}
 	rank := 0
@@ -196,6 +199,9 @@ func (t *Container) scan(cursor uint64, n int, f func(k uint64, e []byte)) (next
 	}
 	last := uint64(0)
 	t.each(rank, t.size-rank, false, func(k uint64, e []byte) bool {
+		if t.outgrown {
+			k = uint64(t.s.hash(e))
+		}
 		if n <= 0 && k != last {
 			next = k + 1
 			return false

@@ -127,6 +127,9 @@ func (m *Set) Add(member []byte) bool {
 	}
 	var p path
 	k := uint64(m.s.hash(member))
+	if added, done := m.addBare(k, member, false); done {
+		return added
+	}
 	if m.leafOf(k) != 0 && m.peek(&p, k, member) || m.find(&p, k, member) {
 		return false
 	}
@@ -137,7 +140,7 @@ func (m *Set) Add(member []byte) bool {
 // AddAll adds members, and returns how many of them are new. If there are many, it adds them in the order of the set.
 func (m *Set) AddAll(members [][]byte) (added int) {
 	for i, member := range members {
-		if m.root != 0 && len(members)-i >= manyNames {
+		if (m.root != 0 || m.outgrown) && len(members)-i >= manyNames {
 			// addSorted would rebuild the set in other blocks, but a caller that adds nothing keeps the old value.
 			if added == 0 && m.Len() < len(members) && !slices.ContainsFunc(members, m.lacks) {
 				return 0
@@ -170,6 +173,9 @@ func (m *Set) AddByHash(member []byte) bool {
 		m.convert()
 	}
 	k := uint64(m.s.hash(member))
+	if added, done := m.addBare(k, member, true); done {
+		return added
+	}
 	return m.append(k, member, member) || m.addHashed(k, member)
 }
 

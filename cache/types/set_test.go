@@ -49,7 +49,7 @@ func runSet(t *testing.T, r *rand.Rand, steps int) {
 		view Set
 		want map[string]bool
 	}
-	s, memory := newStore(60, 4)
+	s, memory := newStore(60+r.IntN(2)*100, 4) // the longer leaves have room for a set that becomes bare
 	want, value, views := map[string]bool{}, []byte(nil), []pinned(nil)
 	grow, names, texts := 60, 1+r.IntN(1000), r.IntN(2)*r.IntN(3)
 	var d drafts
@@ -60,6 +60,9 @@ func runSet(t *testing.T, r *rand.Rand, steps int) {
 		}
 		v, begins := d.open(r, s, value)
 		m := *v.AsSet()
+		if step%100 < 90 {
+			m.AllowBare()
+		}
 		if begins {
 			before = maps.Clone(want)
 		}

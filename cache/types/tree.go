@@ -26,6 +26,8 @@ type Container struct {
 	unordered bool // an element has not arrived in its order, so append does not try again
 	twice     bool // a sorted set has a member twice: see Twice
 	summed    bool // run ends with the right summary of a large ExpiringHash
+	outgrown  bool // a bare set would be large if it had keys
+	mayBeBare bool // see Set.AllowBare
 
 	saved int16 // bytes that a small hash saves by packing its entries
 }
@@ -90,6 +92,12 @@ func (t *Container) Value() []byte {
 	if t.root == 0 {
 		if t.small == fewBytes && t.width > fewBytes {
 			return append(t.run, 0) // as looks for this byte
+		}
+		if t.outgrown {
+			return append(t.run, 1)
+		}
+		if t.Bare() {
+			return append(t.run, 0)
 		}
 		if t.saved != 0 {
 			return binary.LittleEndian.AppendUint16(t.run, uint16(t.saved))
@@ -199,7 +207,7 @@ func (t *Container) dropHistory() {
 
 func (t *Container) reset() {
 	t.run = append(t.run[:0], 0, 0, headBytes, 0, 0, 0)
-	*t = Container{s: t.s, run: t.run, form: t.form, width: int(t.small)}
+	*t = Container{s: t.s, run: t.run, form: t.form, width: int(t.small), mayBeBare: t.mayBeBare}
 }
 
 // Pin returns the container as it is now, for reading. The caller must store the Value of t again, and call Release on

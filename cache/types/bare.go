@@ -1,0 +1,84 @@
+package types
+
+import (
+	"bytes"
+	"sort"
+)
+
+// A bare set is a small set whose leaf has no keys. It has the same order as others, so a search computes the hashes
+// of the members that it compares. One byte follows the leaf in the value: Container.outgrown.
+//
+// Scripts in old log entries can observe the memory of the tree that the set would be with keys, which depends on the
+// order of the changes. So without [Set.AllowBare], a set is bare only while [Set.AddByHash] gets the members in their
+// order, as from a snapshot. [Set.AddKeys] then builds exactly that tree.
+const (
+	fewestBare = 8   // members; the keys of fewer take little memory
+	mostBare   = 128 // members; a set with more gets keys
+	bareLeaves = 4   // a set that is longer than so many leaves gets keys, because each change copies the value
+)
+
+// Bare reports whether the container, whose type is known, is a bare set.
+func (t *Container) Bare() bool { return t.width == 0 && t.form == setForm }
+
+// AllowBare lets an open set become and stay bare in whatever order its members arrive.
+func (m *Set) AllowBare() { m.mayBeBare = true }
+
+// findBare is find for a bare set.
+func (t *Container) findBare(p *path, k uint64, member []byte) (found bool) {
+	p[0].block = 0
+	p[0].i = sort.Search(t.size, func(i int) bool {
+		e := entry(t.run, 0, i)
+		if hash := uint64(t.s.hash(e)); hash != k {
+			return hash > k
+		}
+		order := bytes.Compare(e, member)
+		found = found || order == 0
+		return order >= 0
+	})
+	return found
+}
+
+// addBare adds a member with the hash k if the set is or can become bare. If done is false, the set has keys, and the
+// member is still to be added. byHash says that the caller is AddByHash.
+func (m *Set) addBare(k uint64, member []byte, byHash bool) (added, done bool) {
+	if m.root != 0 || !m.Bare() && m.size < fewestBare {
+		return false, false
+	}
+	var p path
+	found := m.find(&p, k, member)
+	if found && m.mayBeBare {
+		return false, true
+	}
+	keys := m.width * m.size
+	size := used(m.run) - keys + cost(0, len(member))
+	allowed := m.mayBeBare || byHash && p[0].i == m.size
+	if !allowed || m.size >= mostBare || size > bareLeaves*m.s.leaf {
+		m.AddKeys()
+		return false, false
+	}
+	if keys > 0 {
+		m.run, m.width = append(m.run[:headBytes], m.run[headBytes+keys:]...), 0
+		setHead(m.run, m.size, len(m.run))
+	}
+	put(m.change(0, size), 0, p[0].i, 0, member)
+	m.size++
+	m.outgrown = m.outgrown || size+int(m.small)*m.size > m.s.leaf
+	return true, true
+}
+
+// AddKeys turns a bare set into one with keys. It does not write to the value that was opened.
+func (m *Set) AddKeys() {
+	if !m.Bare() {
+		return
+	}
+	old := m.Container
+	m.run = make([]byte, 0, m.s.leaf)
+	m.reset()
+	old.each(0, old.size, false, func(_ uint64, member []byte) bool {
+		k := uint64(m.s.hash(member))
+		return m.append(k, member, member) || m.addHashed(k, member)
+	})
+	if old.outgrown && m.root == 0 {
+		m.moveRunToBlock()
+	}
+}
