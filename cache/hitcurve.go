@@ -170,6 +170,7 @@ func HitCurve(samples []*ReadSample, limit, other int64) (curve []CurvePoint) {
 	if !counts.Enough() {
 		return nil
 	}
+	counts.Fit(present)
 	for _, factor := range curveFactors {
 		bytes := size * factor
 		room := bytes - fixed

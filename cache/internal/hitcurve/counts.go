@@ -1,5 +1,7 @@
 package hitcurve
 
+import "math"
+
 // An estimate needs at least so many reads of tracked keys, and so many different keys.
 const (
 	leastReads = 1000
@@ -21,6 +23,7 @@ type Counts struct {
 	never      float64   // reads that would miss at any size
 	first      histogram // those of them that have added a key, by the bytes of all keys until then
 	cells      *cells    // nil: the policy is not LHD
+	protected  float64   // see Fit
 
 	// The size of the sample:
 	sampled uint64
@@ -102,7 +105,17 @@ func (c *Counts) sampleMisses(bytes float64) float64 {
 	if c.cells == nil {
 		return c.lruMisses(bytes)
 	}
-	return (c.never + c.cells.missed(max(0, bytes))) / (c.Hits + c.Misses)
+	return (c.never + c.cells.missed(max(0, bytes), c.protected)) / (c.Hits + c.Misses)
+}
+
+// unavoidable returns the misses that no size within reach avoids, if those of the sample fall to least. A policy that
+// misses less than LRU does so at each size. The model of LHD already has the gain of its policy, so its figure counts
+// unless it would leave nearly nothing to avoid.
+func (c *Counts) unavoidable(misses, sample, least float64) float64 {
+	if c.cells == nil {
+		return min(least, misses*least/sample)
+	}
+	return min(least, misses*math.Sqrt(least/sample))
 }
 
 // HitRate estimates the hit rate with so many bytes, for a cache that has had the counts with present bytes. Both
@@ -110,10 +123,10 @@ func (c *Counts) sampleMisses(bytes float64) float64 {
 func (c *Counts) HitRate(bytes, present float64) float64 {
 	misses, sample := c.Misses/(c.Hits+c.Misses), c.sampleMisses(present)
 	if bytes >= present {
-		// More memory avoids the same part of the avoidable misses as it does in the sample. If the cache misses less
-		// than the sample, its unavoidable misses are fewer, too.
+		// More memory avoids the same part of the avoidable misses as it does in the sample.
 		if least := c.sampleMisses(reach * present); least < sample {
-			misses -= (misses - least*min(1, misses/sample)) * (sample - c.sampleMisses(bytes)) / (sample - least)
+			avoided := (sample - c.sampleMisses(bytes)) / (sample - least)
+			misses -= (misses - c.unavoidable(misses, sample, least)) * avoided
 		}
 		return min(max(0, 1-misses), 1)
 	}

@@ -18,9 +18,11 @@ const (
 	// An age is a distance. There are two for each doubling, from 1/64 of the memory to 64 times as much.
 	ages = 24
 
-	// protectedPart is the part of the memory with the youngest keys, which LHD keeps whatever they earn: the quarter
-	// that was written last, and the keys that were read meanwhile.
-	protectedPart = 0.4
+	// LHD keeps the youngest keys whatever they earn. They take at least this part of the memory: the quarter that was
+	// written last, and the keys that were read meanwhile. See Counts.Fit for the rest.
+	leastProtected = 0.4
+	mostProtected  = 0.9
+	fitSteps       = 5
 )
 
 func (e *entry) class() uint8 {
@@ -53,8 +55,8 @@ func (c *cells) add(part *cells, overhead float64) {
 	}
 }
 
-// missed returns the reads that would miss in a cache of some size.
-func (c *cells) missed(room float64) (reads float64) {
+// missed returns the reads that would miss in a cache of some size, a part of which has the youngest keys.
+func (c *cells) missed(room, protectedPart float64) (reads float64) {
 	var open [ages]float64 // the part of each age that is not protected
 	protected := protectedPart * room
 	for age := range ages {
@@ -71,6 +73,9 @@ func (c *cells) missed(room float64) (reads float64) {
 		first := len(spans)
 		for age, s := range &c[class] {
 			s = s.times(open[age])
+			if s == (cell{}) {
+				continue
+			}
 			for len(spans) > first && spans[len(spans)-1].density() <= s.density() {
 				s, spans = s.plus(spans[len(spans)-1]), spans[:len(spans)-1]
 			}
@@ -83,6 +88,21 @@ func (c *cells) missed(room float64) (reads float64) {
 		reads, room = reads+s.reads*(1-kept/(s.bytes+1)), room-kept
 	}
 	return reads
+}
+
+// Fit prepares HitRate for a cache that has had the counts with present bytes. LHD also spares small prefixes, which
+// the sample does not know, and it needs time to learn. Both make it more like LRU. So Fit raises the protected part of
+// the memory until the sample misses as often as the cache. The counts must be Enough.
+func (c *Counts) Fit(present float64) {
+	low, high := leastProtected, mostProtected
+	for step := 0; step < fitSteps && c.cells != nil; step++ {
+		if part := (low + high) / 2; c.never+c.cells.missed(present, part) < c.Misses {
+			low = part
+		} else {
+			high = part
+		}
+	}
+	c.protected = (low + high) / 2
 }
 
 // classRead is a read by the class and the bucket of the idle time that its key had.
