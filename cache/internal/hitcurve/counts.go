@@ -105,7 +105,7 @@ func (c *Counts) sampleMisses(bytes float64) float64 {
 	if c.cells == nil {
 		return c.lruMisses(bytes)
 	}
-	return (c.never + c.cells.missed(max(0, bytes), c.protected)) / (c.Hits + c.Misses)
+	return c.lhdMisses(bytes, c.protected)
 }
 
 // unavoidable returns the misses that no size within reach avoids, if those of the sample fall to least. A policy that

@@ -20,9 +20,13 @@ const (
 
 	// LHD keeps the youngest keys whatever they earn. They take at least this part of the memory: the quarter that was
 	// written last, and the keys that were read meanwhile. See Counts.Fit for the rest.
-	leastProtected = 0.4
+	leastProtected = 0.3
 	mostProtected  = 0.9
 	fitSteps       = 5
+
+	// LHD chooses among a few sampled keys, which often lack the rare large one that should leave. So it does not get
+	// this part of the gain that a perfect choice has over LRU. The value comes from caches with mixed sizes.
+	lostGain = 0.1
 )
 
 func (e *entry) class() uint8 {
@@ -90,13 +94,19 @@ func (c *cells) missed(room, protectedPart float64) (reads float64) {
 	return reads
 }
 
+// lhdMisses is lruMisses for LHD.
+func (c *Counts) lhdMisses(bytes, protectedPart float64) float64 {
+	perfect := (c.never + c.cells.missed(max(0, bytes), protectedPart)) / (c.Hits + c.Misses)
+	return perfect + lostGain*(c.lruMisses(bytes)-perfect)
+}
+
 // Fit prepares HitRate for a cache that has had the counts with present bytes. LHD also spares small prefixes, which
 // the sample does not know, and it needs time to learn. Both make it more like LRU. So Fit raises the protected part of
 // the memory until the sample misses as often as the cache. The counts must be Enough.
 func (c *Counts) Fit(present float64) {
 	low, high := leastProtected, mostProtected
 	for step := 0; step < fitSteps && c.cells != nil; step++ {
-		if part := (low + high) / 2; c.never+c.cells.missed(present, part) < c.Misses {
+		if part := (low + high) / 2; c.lhdMisses(present, part) < c.Misses/(c.Hits+c.Misses) {
 			low = part
 		} else {
 			high = part
