@@ -23,11 +23,11 @@ type edited struct {
 	dictionary *dense.Dictionary // that it had; may be nil
 }
 
-// Beyond these limits, the end of a call compresses the oldest values. The newest one always stays.
+// Beyond these limits, the end of a call compresses the oldest values.
 const (
 	mostEdits     = 32
 	mostEditBytes = 2 << 20
-	editPart      = 128 // of the store's share of maxmemory
+	editPart      = 64 // of the store's share of maxmemory
 )
 
 func (e *edits) index(it item) int {
@@ -90,7 +90,7 @@ func (st *store) limitEdits() {
 	if z.mode == CompressAll {
 		entries = 0
 	}
-	for n := len(z.edits.list); n > entries || n > 1 && z.edits.bytes > most; n-- {
+	for n := len(z.edits.list); n > entries || z.edits.bytes > most; n-- {
 		z.compressEdit()
 	}
 }

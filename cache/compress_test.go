@@ -223,3 +223,25 @@ func TestReadsAndWritesOfCompressedValuesAllocateNothing(t *testing.T) {
 		}), words[0])
 	}
 }
+
+func TestAnEditedValueDoesNotStayRawInASmallShareOfMemory(t *testing.T) {
+	c := withRows(t)
+	c.all.SetEviction(Eviction{Limit: 4 << 20})
+	c.do("SET", rowKey(1), rows.JSON(1, 4000))
+	c.do("SETRANGE", rowKey(1), "5", "x")
+	assert.Equal(t, testRows, c.all.Compressed().Values)
+}
+
+func TestPoliciesAndPrefixesCountTheCompressedSize(t *testing.T) {
+	c := withRows(t)
+	for _, fields := range []int{32, 16_000} { // in a cell, and external
+		value := rows.JSON(1, fields)
+		c.do("SET", rowKey(1), value)
+		k := c.keys.layout.Key([]byte(rowKey(1)))
+		it := c.all.locate(0, &k)
+		size := it.sizeTimes(1)
+		assert.EqualValues(t, size.Bytes, it.d.st.roughSize(it.pn, it.i, it.s))
+		assert.InDelta(t, len(value), size.Bytes+size.SavedBytes, 100)
+		assert.Greater(t, size.SavedBytes, size.Bytes)
+	}
+}

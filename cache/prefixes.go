@@ -200,6 +200,7 @@ func (p *prefixSampler) eachPage(stride uint32, visit func(pn uint32)) {
 // sizeTimes returns the size of so many items like this one.
 func (it item) sizeTimes(keys float64) prefix.Size {
 	size := prefix.Size{Keys: keys, Bytes: keys * float64(it.roughMemory())}
+	size.SavedBytes = keys * float64(it.savedBytes())
 	if !it.d.st.eviction.Volatile || it.s.meta&metaDeadline != 0 {
 		size.EvictableBytes = size.Bytes
 	}

@@ -20,6 +20,8 @@ var prefixColumns = []struct {
 		func(p cache.PrefixRow) int64 { return int64(math.Round(p.Keys)) }},
 	{"bytes", metric{name: "prefix_bytes", kind: gauge, help: "Memory of these keys, sampled"},
 		func(p cache.PrefixRow) int64 { return int64(p.Bytes) }},
+	{"raw-bytes", metric{name: "prefix_raw_bytes", kind: gauge, help: "Their memory without compression, sampled"},
+		func(p cache.PrefixRow) int64 { return int64(p.Bytes + p.SavedBytes) }},
 	{"hits", metric{name: "prefix_hits_total", kind: counter, help: "Reads that found such a key, sampled"},
 		func(p cache.PrefixRow) int64 { return p.Hits }},
 	{"misses", metric{name: "prefix_misses_total", kind: counter, help: "Reads that missed such a key, sampled"},

@@ -10,11 +10,13 @@ type Figures struct {
 type Size struct {
 	Keys, Bytes    float64
 	EvictableBytes float64 // the part of Bytes that the policy may evict
+	SavedBytes     float64 // that they would take more without compression
 }
 
 func (s *Size) add(more Size) {
 	s.Keys += more.Keys
 	s.Bytes += more.Bytes
+	s.SavedBytes += more.SavedBytes
 	s.EvictableBytes += more.EvictableBytes
 }
 

@@ -222,3 +222,13 @@ func TestBrowserListsThePrefixes(t *testing.T) {
 	b.picture("prefixes")
 	assert.Empty(t, b.faults)
 }
+
+func TestBrowserShowsTheGainOfCompression(t *testing.T) {
+	s, page := startWithPage(t, "--compression", "yes")
+	w := hittest.Seeded(1, 10_000, 2000, 2000)[0]
+	replayReads(t, s.addresses[0], w.Keys, w.Sizes)
+	b := startBrowser(t)
+	b.open("http://"+page+"/", 1280, "light")
+	b.await(textIs("prefixes", ", compressed ") + " && " + textIs("prefixes", " raw)"))
+	assert.Empty(t, b.faults)
+}
