@@ -57,7 +57,7 @@ type Call struct {
 	missed    bool // the call has read a key that does not exist
 	bringsUse bool // Space.Load sets the clock bits of the new item, which must not age the others
 	collected bool // see runCollected
-	inTxn     bool // it is in a transaction of a server without a log
+	InTxn     bool // it is in a transaction; Run sets this unless a log has done so
 
 	Bound Mebibytes // the most that it may add to the keys, by its log entry; 0: any amount. See Amplifies
 	Spare Mebibytes // that its working memory and the values of a script may take beyond Bound; 16 if it is less
@@ -191,7 +191,9 @@ func (s *Space) runBatch(b *Batch) {
 			if c.Reply == nil {
 				c.Reply = &b.Reply
 			}
-			c.inTxn = b.Whole && !b.Known
+			if !b.Known {
+				c.InTxn = b.Whole
+			}
 			switch {
 			case !origins || b.Known:
 				if origins {

@@ -113,18 +113,24 @@ type netGain struct {
 	removed int64 // before it began to count
 	copied  int64 // that the keys may exceed their room: see mayCopy
 	margin  int64 // see firstWrite
+	slack   int64 // see allows
 	longest int64 // reply
 }
 
 // beginNet is the part of Begin that belongs to netLevel.
 func (g *Gain) beginNet() {
 	// A transaction must not run in part, unless its scripts together would take all the memory.
-	full := g.bound == exhausted && !g.script.inTxn
+	full := g.bound == exhausted && !g.script.InTxn
+	noReserve := g.bound == exhausted && g.Spare == 0
 	g.bound, g.Spare = g.bound.Usable(g.Spare)
 	arguments := g.arguments()
 	g.shares, g.net, g.refuses = true, true, full || g.others.added > g.bound.Bytes()+gainShared
 	g.room, g.spare = g.left()+arguments, spareOf(g.Spare)+arguments
 	g.longest = g.room + g.spare
+	if noReserve { // an endless script may begin like a consumer, and its retries must not take the last memory
+		g.room = gainSmall + arguments
+		g.spare = g.longest - g.room
+	}
 }
 
 // Refuses reports whether a write must fail with OOM because the keys are at their ceiling. That concerns only the
@@ -147,6 +153,22 @@ func (c *Command) takesOut() bool { return strings.HasPrefix(c.KeyAccess, "RW ac
 // the few bytes that it needs afterwards.
 func (g *Gain) firstWrite() {
 	g.margin, g.refuses = g.room/8+spareBytes/2, false
+}
+
+// canHold reports whether the script has room for the elements that a call would pop. If it were ended for that reply,
+// they would be lost.
+func (g *Gain) canHold(s *Space, c *Call) bool {
+	count, ok := ParseInt(c.Args[len(c.Args)-1])
+	if !ok || count <= gainElements || len(c.Args) <= 2 || c.Cmd.Flags&(Blocking|MovableKeys) == Blocking {
+		return true // the last argument of BLPOP is its timeout
+	}
+	for i := range c.Keys {
+		if n := int64((meter{space: s, call: c}).elements(&c.Keys[i])); n > 0 {
+			bytes := s.sampledWeight(c.DB, &c.Keys[i], c.Now, int(min(count, deleteSamples))) / n * min(count, n)
+			return bytes+bytes/8 <= min(g.longest, g.Room()+g.reply) // the eighth is for the error of the sample
+		}
+	}
+	return true
 }
 
 // noteReply follows each command.

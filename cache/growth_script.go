@@ -151,6 +151,9 @@ func (g *Gain) Do(s *Space, c *Call, cost Cost) bool {
 	if g.net && g.margin == 0 {
 		g.firstWrite()
 	}
+	if g.net && c.Cmd.Has(Pops) && !g.canHold(s, c) {
+		return false
+	}
 	ahead := g.ahead(s, c)
 	if !g.counts {
 		if g.counts = g.net && g.movesMuch(s, c, builds) || !g.short && g.begins(ahead); !g.counts {
@@ -219,7 +222,8 @@ func (g *Gain) run(s *Space, c *Call, cost Cost, beyond int64) bool {
 	}
 	u.kept = max(u.kept, brings)
 	g.noteReply(c)
-	if g.reply = int64(c.Reply.Len()); !c.Cmd.Has(GetsStrings) { // the script joins its parts, which may be copies
+	// The script joins its parts, which may be copies. They count only below netLevel, because it drops them at once.
+	if g.reply = int64(c.Reply.Len()); !c.Cmd.Has(GetsStrings) && !g.net {
 		g.reply *= 2
 	}
 	return true
@@ -265,19 +269,23 @@ func (g *Gain) begins(ahead int64) bool {
 	if g.bound == 0 || g.others.uncounted+g.own.uncounted <= g.left()/gainSlack && !large {
 		return false
 	}
-	g.room = g.left() + g.arguments() // any command may store its arguments
+	if !g.net {
+		g.room = g.left() + g.arguments() // any command may store its arguments
+	}
 	return true
 }
 
 // allows reports whether the script may go on to add some bytes.
 func (g *Gain) allows(s *Space, now Millis, ahead int64) bool {
 	// With the slack, a script near its bound is not measured at each command.
-	if g.own.added+ahead <= g.room+g.copied+g.room/gainSlack {
+	if g.own.added+ahead <= g.room+g.copied+max(g.room/gainSlack, g.slack) {
 		return true
 	}
 	g.measureLarge(s, now)
 	if g.own.added+ahead > g.room {
 		g.copied = g.mayCopy()
+	} else if g.net { // it moves data, and with a tiny room it would measure a long queue again after a few jobs
+		g.slack = min(2*g.slack+gainSmall, gainFrom)
 	}
 	g.own.exceeded = g.own.added+ahead > g.room+g.copied
 	return !g.own.exceeded

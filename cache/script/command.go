@@ -349,6 +349,9 @@ func (e *Engine) replyBytes() []byte {
 		return e.reply.Buf
 	}
 	e.flat = e.reply.AppendTo(slices.Grow(e.flat[:0], e.reply.Len()))
+	if resp.Kind(e.flat[0]) != resp.KindError { // or else a long reply would be in memory three times
+		e.reply.Recycle()
+	}
 	return e.flat
 }
 

@@ -22,8 +22,9 @@ func TestTheBoundLeavesMostOfTheMemoryToAScript(t *testing.T) {
 		{memory: 512, maxMemory: 440, keys: 440, bound: 18, spare: 2}, // the manual's size
 		{memory: 64, keys: 41, bound: leastBound},                     // likewise
 		{memory: 64 << 10, keys: 60 << 10, bound: 1512, spare: 520},
-		{memory: 512, keys: 466, bound: exhausted, spare: 7},
-		{memory: 512, maxMemory: 100, keys: 466, bound: exhausted, spare: 7},
+		{memory: 512, keys: 466, bound: exhausted, spare: 6},
+		{memory: 512, keys: 472, bound: exhausted},
+		{memory: 512, maxMemory: 100, keys: 466, bound: exhausted, spare: 6},
 		{memory: 512, maxMemory: 466, keys: 466, bound: 3, spare: 4},
 	} {
 		n := &Node{memory: memory{heap: heapOf(tt.memory*mib, tt.dataLimit*mib)}}

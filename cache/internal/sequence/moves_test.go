@@ -73,7 +73,7 @@ func (g *Generator) removal() Command {
 	}
 }
 
-// The values are larger than the bound. One reply still fits into the reserve: it is in memory three times, and a script
+// The values are larger than the bound. One reply still fits into the reserve: it is in memory twice, and a script
 // for which that would kill the process has to be ended.
 func TestAScriptThatMovesOrRemovesDataIsNeverEndedAfterAWrite(t *testing.T) {
 	rounds, finished := simtest.Rounds(150), 0

@@ -19,24 +19,18 @@ func (p *Pipeline) setBound(c *cache.Call) {
 		return
 	}
 	if f.bound, f.spare = p.Env.Bound(); p.Terms.Level < level.NetGrowth {
-		f.admitProducers() // at the ceiling, the replicas would end consumers between two writes
+		f.bound, f.spare = f.bound.Usable(f.spare) // at the ceiling, replicas would end consumers between two writes
 	}
 }
 
 // setTxnBound is setBound for all writes of a transaction, so that foresee counts the deletions among the first ones.
 func (p *Pipeline) setTxnBound(b *cache.Batch) {
 	for c := b.First; c != nil; c = c.Next {
-		if c.Cmd.Flags&cache.Write == 0 {
-			continue
-		}
-		if p.setBound(c); entry.IsScript(c) {
-			p.filling.admitProducers() // or else the other commands would run without the script
+		if c.Cmd.Flags&cache.Write != 0 {
+			p.setBound(c)
 		}
 	}
 }
-
-// admitProducers keeps the entry from stating that the keys are at their ceiling.
-func (f *filling) admitProducers() { f.bound, f.spare = f.bound.Usable(f.spare) }
 
 // room returns the bytes that the writes of the entry may add.
 func (f *filling) room() int64 {

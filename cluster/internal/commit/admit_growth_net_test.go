@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/cluster/internal/level"
 )
@@ -125,4 +126,24 @@ func TestATallyThatIsUsedAgainBeginsEmpty(t *testing.T) {
 		require.Equal(t, "700001", p.run(2, "setrange next 700000 x"), "entry %d", i)
 		p.run(0, "del next")
 	}
+}
+
+func TestTheRetriesOfAnEndlessConsumerAddLittleWithoutAReserve(t *testing.T) {
+	p := newPair(t)
+	endless := eval(`redis.call('DEL','lock') while true do redis.call('RPUSH','junk',('x'):rep(6000)) end`)
+	for range 5 {
+		assert.Contains(t, p.run(1, endless), "script ended")
+		assert.Contains(t, p.run(1, "incr n", endless), "script ended")
+	}
+	assert.Less(t, p.follower.executor.space.Live(), 1<<20)
+}
+
+func TestAScriptPopsOnlyWhatItCanHold(t *testing.T) {
+	simtest.Slow(t)
+	p := newPair(t)
+	p.run(0, eval(`for i=1,4000 do redis.call('RPUSH','waiting',('x'):rep(6000)) end`))
+	const moves = `for _,job in ipairs(redis.call('LPOP','waiting',%d)) do redis.call('RPUSH','taken',job) end return 1`
+	assert.Contains(t, p.run(2, eval(fmt.Sprintf(moves, 1_000_000))), "script ended")
+	assert.Equal(t, "1", p.run(2, eval(fmt.Sprintf(moves, 2500))))
+	assert.Equal(t, "1501 2501", p.run(2, "rpush waiting x", "rpush taken x"))
 }

@@ -258,7 +258,7 @@ func (c *committed) stamp(r *Request) {
 			if r.Batch.Whole && joined {
 				call.Marks |= cache.Joined
 			}
-			joined = true
+			joined, call.InTxn = true, r.Batch.Whole
 			c.tallies.share(call)
 			c.place++
 		}

@@ -145,7 +145,7 @@ func (r *Reader) write(c *cache.Call, cmd *cache.Command, args [][]byte) {
 	if r.begun {
 		c.Marks |= cache.Joined
 	}
-	r.begun = r.txn
+	r.begun, c.InTxn = r.txn, r.txn
 }
 
 // control handles a control record that only the Reader needs. It reports whether the record is valid.
