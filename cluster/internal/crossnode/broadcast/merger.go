@@ -463,6 +463,12 @@ func (g *Merger) passExpected(l *logOrder) {
 	if l.passed.covers(m.Place) { // it lies in a gap that was given up
 		return
 	}
+	// Its index has passed, but its time is later. The log may have begun anew, or its clock was set back after this
+	// message, which a push would then double.
+	if m.Place.Index < l.passed.Index {
+		g.subscribers.Drop(*m)
+		return
+	}
 	g.skipGap(m)
 	l.passed, l.settled = m.Place, m.Place
 	if m.Place.Time <= g.gaveUp { // it may be that cause, which a later message of its client has overtaken

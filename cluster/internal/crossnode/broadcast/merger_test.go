@@ -241,3 +241,13 @@ func TestPlacesTravelWithTheirMessage(t *testing.T) {
 	assert.NoError(t, err)
 	assert.Equal(t, sent.place, stored)
 }
+
+func TestANewReplicaDoesNotRepeatAMessageFromBeforeTheClockWasSetBack(t *testing.T) {
+	l, early, next := newListeners(), named("2"), named("3")
+	early.Place.Time += time.Hour.Milliseconds()
+	next.After = early.Place
+	l.Add(early)
+	l.Add(next)
+	l.Expect(early, "")
+	assert.Equal(t, "2 3 drop:2 4", l.play("wait +3 wait A:4"))
+}
