@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"sync/atomic"
+	"time"
 
 	"duva/actor"
 	"duva/cache"
@@ -118,14 +119,20 @@ func (a *shardActor) compressSoon() {
 		return
 	}
 	a.compressor.scheduled = true
-	a.scheduleAfterInput(func() {
+	n := a.node
+	rest := sweepRest * time.Duration(len(n.shards)) / time.Duration(n.ports.Cores)
+	new(actor.Hold).StartAfter(n.sys, max(rest, sweepRest/2), func() {
 		_, more := a.space.Compress()
 		a.publishUsage()
 		if a.compressor.scheduled = false; more {
 			a.compressSoon()
 		}
-	})
+	}, n.shardRefs[a.owner].Token())
 }
+
+// sweepRest lies between two slices on one core. If the sweep kept all cores busy, requests would wait for Go's
+// scheduler, which looks at the sockets only every 10 ms then.
+const sweepRest = time.Millisecond
 
 // compressFirst compresses a slice at once if keys would otherwise be evicted, and reports whether it has freed memory.
 func (a *shardActor) compressFirst() (freed bool) {
