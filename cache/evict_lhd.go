@@ -40,6 +40,8 @@ type lhdStore struct {
 	groupDebt, historyDebt int
 	nextGroup              uint32 // over all pages
 
+	recentCost float32 // see expectsBetter
+
 	careful, resting int // the searches that are left of carefulSearches and of restedSearches
 }
 

@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"math"
 	"slices"
 
 	"duva/cache/internal/lhd"
@@ -30,17 +31,34 @@ func (l *lhdStore) search(now Millis, seed uint64) {
 			found.n = 0
 			continue
 		}
+		if round < searchRounds && l.expectsBetter(found) {
+			continue
+		}
 		switch free := slices.IndexFunc(found.best[:found.n], candidate.protected); {
 		case free > 0:
 			found.n, l.resting = free, 0
 			return
-		case free < 0, l.resting > 0:
+		case free < 0:
+			l.resting = 0
+			return
+		case l.resting > 0, round >= searchRounds && !l.evicted: // a rest from before the first eviction says nothing
 			return
 		case round >= searchRounds:
 			l.resting = restedSearches
 			return
 		}
 	}
+}
+
+// expectsBetter reports whether recent searches have found keys whose hits cost far more. A few large keys may take
+// most of the memory. With some of them protected, many samples have none, and small keys would leave instead.
+func (l *lhdStore) expectsBetter(found *candidates) bool {
+	if found.n == 0 || found.best[0].protected() || found.best[0].score == expiredScore {
+		return false
+	}
+	cost := math.Float32frombits(uint32(found.best[0].score >> scoreAgeBits))
+	l.recentCost = max(cost, l.recentCost*7/8)
+	return cost < l.recentCost/32
 }
 
 func (c candidate) protected() bool { return c.score>>scoreAgeBits == 0 }

@@ -49,6 +49,7 @@ type prefixSampler struct {
 
 	// As of the last sample of the keys.
 	keys      int
+	bytes     int
 	changes   uint64 // see prefixSampler.changed
 	sampledAt Millis
 
@@ -128,7 +129,7 @@ func (p *prefixSampler) note(k *Key, counts prefix.Counts) {
 		return
 	}
 	defer p.shared.mu.Unlock()
-	if p.changed() > max(uint64(p.keys/8), p.patience) {
+	if p.changed() > max(uint64(p.keys/8), p.patience) || p.outgrown() && p.changed() > p.patience {
 		p.patience = min(2*p.patience, mostChanges)
 		p.renew()
 	}
@@ -137,6 +138,9 @@ func (p *prefixSampler) note(k *Key, counts prefix.Counts) {
 
 // changed returns the writes and misses since the last sample of the keys. Both may bring new names.
 func (p *prefixSampler) changed() uint64 { return p.st.changes + p.st.misses - p.changes }
+
+// outgrown reports whether the memory has grown much since that sample, for which a few large keys suffice.
+func (p *prefixSampler) outgrown() bool { return p.st.itemBytes() > p.bytes+p.bytes/4 }
 
 // passEvents adds the events to the census. The caller holds the lock.
 func (p *prefixSampler) passEvents() {
@@ -153,6 +157,7 @@ func (p *prefixSampler) renew() {
 		}
 	}
 	shared.keys += keys - p.keys
+	p.bytes = st.itemBytes()
 	p.keys, p.changes, p.sampledAt = keys, p.changes+p.changed(), st.sweepNow
 	shared.census.Renew(p.owner, p.sampleKeys, &p.events, max(1, sampledNames/4/st.layout.Owners))
 	shared.small.Store(shared.census.Smallness(st.eviction.Limit))
@@ -219,7 +224,7 @@ func (s *Space) SamplePrefixes() {
 	}
 	p.shared.mu.Lock()
 	defer p.shared.mu.Unlock()
-	if n := p.changed(); n > uint64(p.keys/64) || n > 0 && asked || now-p.sampledAt >= sampleAge {
+	if n := p.changed(); n > uint64(p.keys/64) || n > 0 && (asked || p.outgrown()) || now-p.sampledAt >= sampleAge {
 		p.renew()
 	}
 	p.passEvents()
