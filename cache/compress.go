@@ -110,7 +110,10 @@ func (s *Space) Compressed() (t CompressionStats) {
 }
 
 func (t *CompressionStats) add(o CompressionStats) {
-	*t = CompressionStats{t.Values + o.Values, t.Raw + o.Raw, t.Stored + o.Stored, t.DictionaryBytes + o.DictionaryBytes}
+	t.Values += o.Values
+	t.Raw += o.Raw
+	t.Stored += o.Stored
+	t.DictionaryBytes += o.DictionaryBytes
 }
 
 // dictionaryBytes returns the store's part of the memory of the dictionaries. It differs between replicas.
@@ -288,12 +291,15 @@ func (s *Space) inherit(db int, k *Key, d *dense.Dictionary) {
 	}
 }
 
-// compressWith compresses a value with a dictionary, which may be nil, unless it is smaller as it is. Like a move by the
-// slabs, this is no change for cuts and watchers. The old record stays readable until the store settles.
+// compressWith compresses a value with a dictionary, which may be nil, unless it is smaller as it is. Like a move by
+// the slabs, this is no change for cuts and watchers. The old record stays readable until the store settles.
 func (it item) compressWith(d *dense.Dictionary) {
 	st := it.d.st
 	z, vlen := st.compression, st.header(it.s)
-	if _, ok := it.form(); !ok || d == nil || vlen == 0 && !it.promising() || vlen != 0 && z.slotOf(vlen).dictionary == d {
+	if _, ok := it.form(); !ok || d == nil {
+		return
+	}
+	if vlen == 0 && !it.promising() || vlen != 0 && z.slotOf(vlen).dictionary == d {
 		return
 	}
 	value := st.value(it.s)

@@ -8,7 +8,7 @@ import (
 )
 
 // edits lists the values of a store that commands have changed lately. They stay raw for the moment, so that a busy
-// counter in a hash is not compressed at each HINCRBY. The list is short, so small edits of all keys need little memory.
+// counter in a hash is not compressed at each HINCRBY. The list is short, so edits of all keys need little memory.
 type edits struct {
 	list  []edited // the least recently edited one first
 	bytes int      // of their values

@@ -18,8 +18,8 @@ func (st *store) beginCompressionSweep(again bool) {
 	st.compression.sweep = compressionSweep{runs: true, moves: st.splits + st.merges, again: again}
 }
 
-// Compress compresses a slice of the values that wait for it. It reports whether that has freed memory, and whether more
-// values wait. The Space must have a single owner.
+// Compress compresses a slice of the values that wait for it. It reports whether that has freed memory, and whether
+// more values wait. The Space must have a single owner.
 func (s *Space) Compress() (freed, more bool) {
 	st := s.stores[0]
 	z := st.compression

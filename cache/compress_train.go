@@ -82,8 +82,8 @@ func (t *Trainer) Step(pause func()) (more bool) {
 	return t.core.Step(pause)
 }
 
-// Visit takes the newest dictionaries from a Trainer, and gives it a slice of what it needs. The Space must have a single
-// owner.
+// Visit takes the newest dictionaries from a Trainer, and gives it a slice of what it needs. The Space must have a
+// single owner.
 func (s *Space) Visit(t *Trainer) {
 	st := s.stores[0]
 	z := st.compression
@@ -161,8 +161,8 @@ func (st *store) nextPages(n int) (pages []uint32, items, bytes int) {
 // sampledMemory returns the weight of an item in a survey. It usually need not read the record, which is far away.
 func (it item) sampledMemory() int {
 	st := it.d.st
-	if size := st.slabs.Size(it.s.ref); it.s.meta&metaBlob == 0 && !st.hasExternal() || it.length() > longestCompressed {
-		return size
+	if it.s.meta&metaBlob == 0 && !st.hasExternal() || it.length() > longestCompressed {
+		return st.slabs.Size(it.s.ref)
 	}
 	return it.recordMemory()
 }

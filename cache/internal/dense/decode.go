@@ -9,8 +9,8 @@ const Slack = shortMatch
 //
 //	| offset 18 | repeats 1 | length 8 | bits 5 |
 //
-// bits counts the code and the position or distance behind it. These bits as a number, plus the offset, are the position
-// or the distance, modulo 2^18. So the decoder need not take the code and its field apart.
+// bits counts the code and the position or distance behind it. These bits as a number, plus the offset, are the
+// position or the distance, modulo 2^18. So the decoder need not take the code and its field apart.
 type step uint32
 
 const (

@@ -16,8 +16,8 @@ const (
 
 // Encoder compresses values. It belongs to one goroutine, and its zero value is ready.
 type Encoder struct {
-	// recent has positions in the value by the hash of their first 4 bytes. Each one is compared before its use, so those
-	// of earlier values do no harm.
+	// recent has positions in the value by the hash of their first 4 bytes. Each one is compared before its use, so
+	// those of earlier values do no harm.
 	recent [1 << recentBits]uint16
 
 	out, check []byte
