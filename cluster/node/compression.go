@@ -192,7 +192,7 @@ func (n *Node) Capacity() int64 {
 	return n.Config().MaxMemory
 }
 
-// infoCompression is a part of INFO memory.
+// infoCompression is a part of INFO duva.
 func infoCompression(w *facts) {
 	c := w.stats.Compression
 	w.add("compressed_values", c.Values)

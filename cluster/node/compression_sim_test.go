@@ -32,7 +32,9 @@ func TestThreeTimesTheValuesFitAndKeepFitting(t *testing.T) {
 		d = w.Direct()
 		require.Equal(t, "OK", d.Text("CONFIG", "SET", "compression", "no"))
 		w.RunFor(2 * time.Second)
-		assert.Contains(t, d.Text("INFO", "memory"), "compressed_values:15000")
+		assert.Contains(t, d.Text("INFO"), "compressed_values:15000")
+		metrics, _ := w.Node.Metrics()
+		assert.Contains(t, metrics, "\nduva_compression_ratio 4.")
 		assert.Equal(t, records.JSON(7, 32), d.Text("GET", "row:7"))
 	})
 }

@@ -23,7 +23,3 @@ func TestTheRawSizeOfTheKeysStaysWithinTheDisk(t *testing.T) {
 	assert.EqualValues(t, 4*gib, roomWith(96*gib, 4*gib, 12*gib))
 	assert.Zero(t, roomWith(gib, 4*gib, 12*gib), "no key is evicted because another program fills the disk")
 }
-
-func TestTheGainOfCompressionIsAMetric(t *testing.T) {
-	assert.Contains(t, metricsOf("# Memory\r\ncompression_ratio:3.50\r\n", 0), "\nduva_compression_ratio 3.5\n")
-}

@@ -305,7 +305,6 @@ func infoMemory(a *nodeActor, w *facts) {
 	w.add("active_defrag_running", 0)
 	w.add("lazyfree_pending_objects", 0)
 	w.add("lazyfreed_objects", 0)
-	infoCompression(w)
 }
 
 const memoryTips = "nondeterministic_output request_policy:all_shards response_policy:special"

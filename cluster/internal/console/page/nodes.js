@@ -52,7 +52,7 @@ async function look() {
   period = now;
   const samples = unit => ['HEALTH', 'SAMPLES', unit, String(lacking(asked.filter(n => n.alive !== false), unit))];
   const commands = [listing, ['HEALTH', 'FINDINGS'], samples('SECONDS')];
-  if (whole) commands.push(['INFO', 'server', 'memory', 'stats', 'replication', 'keyspace', 'cluster', 'backup', 'origin'], ['SLOWLOG', 'GET', '20'], ['HOTKEYS', 'GET', 'SAMPLED'], ['HEALTH', 'EVENTS', '20'], samples('MINUTES'), ['MEMORY', 'CURVE'], ['MEMORY', 'PREFIXES']);
+  if (whole) commands.push(['INFO', 'server', 'memory', 'stats', 'replication', 'keyspace', 'cluster', 'backup', 'origin', 'duva'], ['SLOWLOG', 'GET', '20'], ['HOTKEYS', 'GET', 'SAMPLED'], ['HEALTH', 'EVENTS', '20'], samples('MINUTES'), ['MEMORY', 'CURVE'], ['MEMORY', 'PREFIXES']);
   else if (nodes.length > 1) commands.push(['INFO', 'replication']);
   const answers = await (await post('look', {nodes: asked.map(n => n.here ? '' : n.id), commands})).json();
 
