@@ -14,10 +14,10 @@ import (
 	"duva/resp"
 )
 
-// readInALoop reads keys of 2,000 bytes three times in a circle, and stores the missing ones.
+// readInALoop reads keys of 2,000 bytes five times in a circle, and stores the missing ones.
 func readInALoop(w *nodetest.World, keys int) {
 	value := strings.Repeat("v", 2000)
-	for first := 0; first < 3*keys; first += 100 {
+	for first := 0; first < 5*keys; first += 100 {
 		var commands [][]string
 		for i := first; i < first+100; i++ {
 			key := strconv.Itoa(i % keys)
