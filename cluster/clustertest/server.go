@@ -180,7 +180,7 @@ func (s *server) start() {
 		_ = s.disk.Remove(datadir.Copied) // otherwise the start fails
 	}
 	ports := node.Ports{Logger: slog.New(logs{s}), Disk: s.disk, Cores: 1, Shutdown: func() { s.stop(nil) }}
-	ports.CompressAll = (w.Seed()/3+uint64(s.number+s.lives))%3 == 0 // replicas with and without it must agree
+	ports.CompressAll = w.Plan.Compresses && (w.Seed()/3+uint64(s.number+s.lives))%3 == 0
 	if w.rows != nil {
 		ports.Origins = []origin.Origin{w.rows.port(s)}
 	}

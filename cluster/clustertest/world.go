@@ -79,6 +79,8 @@ type Plan struct {
 	Flushes  bool // the test deletes all keys now and then
 	Corrupts bool // the keys of single replicas change by themselves
 
+	Compresses bool // a third of the processes compress each value, and must agree with the others
+
 	Memory []int  // maxmemory of each server in a world without hoarders; nil: no limit
 	Policy string // maxmemory-policy for Memory
 
@@ -135,6 +137,7 @@ func DrawPlan(w *nodetest.World) Plan {
 	p.Scripts = w.Seed()/4%2 == 0
 	p.Distance = []time.Duration{0, 0, 3 * time.Millisecond, 20 * time.Millisecond}[w.Seed()%13%4]
 	p.Corrupts = w.Seed()%11 < 3
+	p.Compresses = true
 	if w.Seed()%4 == 1 {
 		p.Behind = int(1 + w.Seed()/4%3)
 	}
