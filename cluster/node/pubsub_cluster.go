@@ -52,6 +52,7 @@ type (
 	missed struct {
 		why        string
 		onlyEvents bool
+		last       []broadcast.Place // see broadcast.Ports.Missed
 	}
 )
 
@@ -289,13 +290,13 @@ func (b *broadcaster) route(shard uint32) session.Route {
 // miss disconnects the subscribers that have missed messages.
 func (b *broadcaster) miss(m missed) {
 	if b.actor.dropSubscribers(m); !m.onlyEvents {
-		b.merger.Reset(b.actor.node.now())
+		b.merger.Reset(b.actor.node.now(), m.last...)
 	}
 }
 
 // Missed implements broadcast.Ports.
-func (b *broadcaster) Missed() {
-	b.miss(missed{why: "this node was not connected to the node at which they were published"})
+func (b *broadcaster) Missed(last []broadcast.Place) {
+	b.miss(missed{why: "this node was not connected to the node at which they were published", last: last})
 }
 
 // dropSubscribers disconnects the clients that may have missed a message. Libraries then subscribe again, and know

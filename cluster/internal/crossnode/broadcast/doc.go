@@ -26,7 +26,7 @@
 //
 // Numbers are little-endian. Type frame explains the fields. The places are Message.Place and Message.After, each
 // with the fields of [Place] in their order. The causes begin with their length in bytes (2): see cause.go. The text
-// of a probe is from Hub.gapOf.
+// of a probe has the last place of its stream in each shard, after their number (4), and then Hub.gapOf.
 //
 // # Limits
 //

@@ -105,6 +105,22 @@ func parsePlace(b []byte) Place {
 	return Place{Shard: le.Uint32(b), Number: le.Uint32(b[4:]), Index: le.Uint64(b[8:]), Time: int64(le.Uint64(b[16:]))}
 }
 
+func parsePlaces(b []byte) (places []Place) {
+	for ; len(b) >= placeBytes; b = b[placeBytes:] {
+		places = append(places, parsePlace(b))
+	}
+	return places
+}
+
+// cutPlaces divides the text of a probe after its first list of places, which begins with their number.
+func cutPlaces(text []byte) (places, rest []byte) {
+	if len(text) < 4 { // release 0.6.0 sends no text
+		return nil, nil
+	}
+	end := min(4+placeBytes*uint64(binary.LittleEndian.Uint32(text)), uint64(len(text)))
+	return text[4:end], text[end:]
+}
+
 // parse decodes a frame. Its channel and text alias b.
 func parse(b []byte) (f frame, ok bool) {
 	if len(b) < headBytes {

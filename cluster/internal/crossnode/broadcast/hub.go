@@ -65,8 +65,9 @@ type Ports interface {
 	Relayed(m Message)
 	// Passed is Merger.Passed.
 	Passed(p Place) bool
-	// Missed reports that messages of another node will never be delivered. It precedes all later ones.
-	Missed()
+	// Missed reports that messages of another node will never be delivered. It precedes all later ones. last has
+	// the last place in each shard among them.
+	Missed(last []Place)
 	// Follow calls Hub.Follow and then done, when the messages have passed the Merger of this node.
 	Follow(causes []Cause, done func())
 }
@@ -84,6 +85,7 @@ type Hub struct {
 type source struct {
 	stream uint64
 	number uint64 // of the last message that was delivered or given up
+	older  bool   // it began before this process, and nothing of it has been delivered or given up yet
 	clock  remoteClock
 }
 
@@ -129,11 +131,11 @@ func (h *Hub) Received(stream uint64) uint64 {
 }
 
 func (h *Hub) receiveMessage(from NodeID, f frame, now time.Duration) {
-	s := h.sourceOf(f, f.number-1, now)
+	s := h.sourceOf(f, now)
 	if f.number != s.number+1 {
 		return
 	}
-	s.number++
+	s.number, s.older = f.number, false
 	m := f.message()
 	m.Stream, m.Number, m.Causes, m.Sent = f.stream, f.number, parseCauses(f.causes, now), s.clock.local(f.time)
 	if f.flags&holding != 0 {
@@ -147,13 +149,16 @@ func (h *Hub) receiveMessage(from NodeID, f frame, now time.Duration) {
 }
 
 func (h *Hub) receiveProbe(from NodeID, f frame, now time.Duration) {
-	s := h.sourceOf(f, f.number, now)
+	s := h.sourceOf(f, now)
+	last, gap := cutPlaces(f.text)
 	switch {
+	case s.older: // the process before this one may have delivered its messages to the same clients
+		h.skip(s, f.number, last)
 	case s.number >= f.count:
-	case h.hasFromLogs(s, f.text):
+	case h.hasFromLogs(s, gap):
 		s.number = f.count
 	default:
-		h.skip(s, f.number) // no subscriber remains for the messages that could be repeated
+		h.skip(s, f.number, last) // no subscriber remains for the messages that could be repeated
 	}
 	r := frame{kind: receipt, stream: f.stream, number: s.number, time: f.time}
 	if s.number < f.number {
@@ -167,28 +172,19 @@ func (h *Hub) hasFromLogs(s *source, gap []byte) bool {
 	if len(gap) < 8 || binary.LittleEndian.Uint64(gap) > s.number { // release 0.6.0 does not describe the gap
 		return false
 	}
-	for gap = gap[8:]; len(gap) >= placeBytes; gap = gap[placeBytes:] {
-		if !h.ports.Passed(parsePlace(gap)) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(parsePlaces(gap[8:]), func(p Place) bool { return !h.ports.Passed(p) })
 }
 
-// sourceOf returns the stream of a frame, before which so many messages were sent. If a new stream is older than this
-// process, these messages are given up: the process before this one may have delivered them to the same clients.
-func (h *Hub) sourceOf(f frame, before uint64, now time.Duration) *source {
+// sourceOf returns the stream of a frame.
+func (h *Hub) sourceOf(f frame, now time.Duration) *source {
 	i := len(h.sources) - 1
 	for i >= 0 && h.sources[i].stream != f.stream {
 		i--
 	}
-	s := source{stream: f.stream}
-	switch {
-	case i >= 0:
+	s := source{stream: f.stream, older: f.time > now}
+	if i >= 0 {
 		s = h.sources[i]
 		h.sources = slices.Delete(h.sources, i, i+1)
-	case f.time > now:
-		h.skip(&s, before)
 	}
 	if len(h.sources) == mostSources {
 		h.sources = slices.Delete(h.sources, 0, 1)
@@ -198,10 +194,10 @@ func (h *Hub) sourceOf(f frame, before uint64, now time.Duration) *source {
 	return &h.sources[len(h.sources)-1]
 }
 
-// skip gives up the messages of a stream up to a number.
-func (h *Hub) skip(s *source, number uint64) {
-	if number > s.number {
+// skip gives up the messages of a stream up to a number. last has their last places, encoded.
+func (h *Hub) skip(s *source, number uint64, last []byte) {
+	if s.older = false; number > s.number {
 		s.number = number
-		h.ports.Missed()
+		h.ports.Missed(parsePlaces(last))
 	}
 }

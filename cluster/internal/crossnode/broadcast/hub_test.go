@@ -16,6 +16,8 @@ type end struct {
 
 	heard []Cause       // of the last message
 	sent  time.Duration // likewise
+
+	missed []Place
 }
 
 func newEnd() *end {
@@ -26,7 +28,7 @@ func newEnd() *end {
 }
 
 func (e *end) Send(_ NodeID, frame []byte) { e.out = append(e.out, frame) }
-func (e *end) Missed()                     { e.got = append(e.got, "gap") }
+func (e *end) Missed(last []Place)         { e.got, e.missed = append(e.got, "gap"), last }
 
 func (e *end) Follow(causes []Cause, done func()) {
 	e.Hub.Follow(causes, 0)
@@ -122,6 +124,21 @@ func TestARestartedNodeRepeatsNoMessage(t *testing.T) {
 	assert.Equal(t, []string{"gap"}, after.got, "the gap comes with the connection, before most subscribers")
 	after.pass(a, time.Hour+time.Second)
 	assert.Empty(t, a.out)
+}
+
+func TestALogDoesNotBringWhatARestartedNodeHasSkipped(t *testing.T) {
+	a, restarted := newEnd(), newEnd()
+	a.Publish(named("2"), time.Hour, nil)
+	a.Publish(named("3"), time.Hour, nil)
+	a.out = nil
+	a.publish("before the probe", time.Hour)
+	a.Tick(time.Hour)
+	a.pass(restarted, 0)
+	assert.Equal(t, []string{"gap"}, restarted.got)
+
+	l := newListeners()
+	l.Reset(0, restarted.missed...) // by its slow clock, the entries are newer than the process
+	assert.Equal(t, "x 4", l.play("+2 +3 A:x +4 grace"))
 }
 
 func TestOnlyOnePublisherWaitsForASlowNode(t *testing.T) {

@@ -195,12 +195,18 @@ func (g *Merger) Expect(m Message, text string) {
 // Passed reports whether no subscriber waits for the message at a place, or for an earlier one of its shard.
 func (g *Merger) Passed(p Place) bool { return g.log(p.Shard).passed.covers(p) }
 
-// Reset forgets all messages. Call it when all subscribers have been disconnected.
-func (g *Merger) Reset(now int64) {
+// Reset forgets all messages. Call it when all subscribers have been disconnected. missed has the last places that a
+// stream has skipped: their copies in a log must not follow the later messages of that stream.
+func (g *Merger) Reset(now int64, missed ...Place) {
 	streams := g.streams
 	g.streams, g.bytes, g.began = nil, 0, now
 	for _, l := range g.logs {
 		*l = logOrder{shard: l.shard, applied: l.applied, settled: cmp.Or(l.passed, l.settled)}
+	}
+	for _, p := range missed {
+		if l := g.log(p.Shard); !l.settled.covers(p) {
+			l.settled = p
+		}
 	}
 	for _, s := range streams {
 		for _, w := range s.waiting {
@@ -379,7 +385,11 @@ func (g *Merger) ready(m *Message) bool {
 }
 
 func (g *Merger) lacksPredecessor(m *Message) bool {
-	return m.After != Place{} && !g.log(m.After.Shard).passed.covers(m.After)
+	if m.After == (Place{}) {
+		return false
+	}
+	l := g.log(m.After.Shard)
+	return !l.passed.covers(m.After) && !l.settled.covers(m.After)
 }
 
 // readable reports whether the clients of this node can read the write of a message.

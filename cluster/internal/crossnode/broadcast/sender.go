@@ -36,6 +36,7 @@ type sender struct {
 	receivers []receiver
 	waits     []wait // by number; each client has one at most
 
+	lastSent   []numberedPlace // the last message of each shard
 	lastPlain  uint64          // number of the last forgotten message without a place
 	lastPlaced []numberedPlace // the last forgotten message of each shard
 
@@ -100,7 +101,9 @@ func (h *Hub) receiverOf(id NodeID) *receiver {
 // Publish sends a copy of a message to all peers. done may be nil. Otherwise it is called as by Await, with the number
 // of subscribers at the peers that have answered.
 func (h *Hub) Publish(m Message, now time.Duration, done func(subscribers int)) {
-	h.last++
+	if h.last++; m.placed() {
+		h.lastSent = withLast(h.lastSent, numberedPlace{m.Place, h.last})
+	}
 	f := frameOf(message, &m)
 	f.stream, f.number, f.time = h.stream, h.last, now
 	if f.causes = appendCauses(nil, h.causes, now); f.causes != nil {
@@ -168,12 +171,16 @@ func (h *Hub) noteForgotten(body []byte) {
 		h.lastPlain = h.forgotten() + 1
 		return
 	}
-	p := numberedPlace{parsePlace(body[headBytes:]), h.forgotten() + 1}
-	if at := slices.IndexFunc(h.lastPlaced, func(q numberedPlace) bool { return q.Shard == p.Shard }); at >= 0 {
-		h.lastPlaced[at] = p
-	} else {
-		h.lastPlaced = append(h.lastPlaced, p)
+	h.lastPlaced = withLast(h.lastPlaced, numberedPlace{parsePlace(body[headBytes:]), h.forgotten() + 1})
+}
+
+// withLast replaces the place of a shard in a list, or adds it.
+func withLast(list []numberedPlace, p numberedPlace) []numberedPlace {
+	if at := slices.IndexFunc(list, func(q numberedPlace) bool { return q.Shard == p.Shard }); at >= 0 {
+		list[at] = p
+		return list
 	}
+	return append(list, p)
 }
 
 // gapOf describes the forgotten messages that a peer has not confirmed: the number of the last plain one, and the last
@@ -217,7 +224,12 @@ func (h *Hub) Tick(now time.Duration) {
 }
 
 func (h *Hub) probe(r *receiver, now time.Duration) {
-	f := frame{kind: probe, stream: h.stream, number: h.last, count: h.forgotten(), time: now, text: h.gapOf(r)}
+	f := frame{kind: probe, stream: h.stream, number: h.last, count: h.forgotten(), time: now}
+	f.text = binary.LittleEndian.AppendUint32(nil, uint32(len(h.lastSent)))
+	for _, p := range h.lastSent {
+		f.text = appendPlace(f.text, p.Place)
+	}
+	f.text = append(f.text, h.gapOf(r)...)
 	h.ports.Send(r.ID, f.encode())
 }
 
