@@ -54,7 +54,7 @@ func TestRecordsShrinkWithADictionaryOfOthers(t *testing.T) {
 func TestCopiesOfEachLengthAndDistanceReturn(t *testing.T) {
 	noise := randomBytes(1, 70_000)
 	d := Train(slices.Repeat([][]byte{noise[:9000]}, 12), MaxText, nil)
-	for _, length := range []int{0, 1, 3, 4, 8, 31, 32, 33, 96, 97, 253, 254, 255, 4128, 4129, 9000} {
+	for _, length := range []int{0, 1, 3, 4, 8, 31, 32, 33, 131, 132, 253, 254, 255, 4099, 4100, 9000} {
 		requireRoundTrip(t, d, d.searched[len(d.searched)-length:])
 		requireRoundTrip(t, d, d.searched[:length])
 		for _, distance := range []int{1, 2, 31, 32, 33, 255, 256, 2047, 2048, 65535, 65536} {
@@ -73,6 +73,22 @@ func TestEncodeKeepsToItsLimit(t *testing.T) {
 	for most := range length + 2 {
 		_, ok := new(Encoder).Encode(trained(), value, most)
 		assert.Equal(t, most >= length, ok, most)
+	}
+}
+
+func TestAJobCompressesInSlicesOfAnySize(t *testing.T) {
+	value := slices.Concat(append(records(1000, 9), randomBytes(1, 999))...)
+	run := func(slice, most int) (compressed []byte) {
+		e, j := new(Encoder), Job{Dictionary: trained(), Value: value, Most: most}
+		for done := false; !done; {
+			compressed, done = e.Continue(&j, slice)
+		}
+		return compressed
+	}
+	for _, slice := range []int{1, 9, 1000, len(value)} {
+		decoded, ok := trained().Decode(make([]byte, len(value)+Slack), run(slice, 2*len(value)))
+		assert.True(t, ok && bytes.Equal(value, decoded), slice)
+		assert.Nil(t, run(slice, 999))
 	}
 }
 
@@ -108,6 +124,13 @@ func FuzzDecode(f *testing.F) {
 		value, ok := trained().Decode(memory[:int(length)+Slack], src)
 		require.True(t, !ok || len(value) == int(length))
 		require.Equal(t, make([]byte, Slack), memory[int(length)+Slack:])
+
+		fast, portable := make([]byte, int(length)+Slack), make([]byte, int(length)+Slack)
+		for first := range uint(min(8*len(src), 64)) {
+			at, bit := copyShort(trained(), fast, src, uint(length)/2, first)
+			wantAt, wantBit := copyShortPortable(trained(), portable, src, uint(length)/2, first)
+			require.True(t, at == wantAt && bit == wantBit && bytes.Equal(fast, portable), first)
+		}
 	})
 }
 

@@ -14,9 +14,9 @@ const (
 
 	shortestMatch = 4
 	shortMatch    = 32 // the longest match whose code states its length
-	mediumBits    = 6
+	mediumBits    = 7
 	longBits      = 12
-	longestMatch  = shortMatch + 1<<longBits
+	longestMatch  = shortestMatch + 1<<longBits - 1
 	longestPhrase = mediumLength - 1
 
 	// The symbols are the bytes, then the lengths of each source, and then the phrases.

@@ -19,7 +19,7 @@
 //	phrase        | code |                                       a pair, or a part of the text that is often needed
 //	match         | code | position |                            4 to 32 bytes of the text
 //	repeat        | code | distance (8, 11 or 16) |              4 to 32 earlier bytes of the value
-//	longer copy   | code | position or distance | length - 33 (6 or 12) |
+//	longer copy   | code | position or distance | length - 4 (7 or 12) |    also a repeat that overlaps itself
 //
 // The code of a match or a repeat states its length and the width of its fields.
 //
@@ -27,7 +27,8 @@
 //
 // Cached values repeat each other far more than themselves: field names, class names and markup. Phrases let such a
 // name cost a few bits. Since all symbols are copies, the decoder needs one table, and moves 32 bytes whatever the
-// length is. It uses no unsafe code, so no input can make it leave its buffers.
+// length is. It checks the bounds of each copy. On amd64 its inner loop is in assembly, which saves a third of the
+// time, and a fuzz target compares that loop with the one in Go.
 //
 // compress/flate with a preset dictionary takes 25 times as long, because it prepares that dictionary for each value.
 // A format like LZ4, without a prefix code, leaves values nearly half again as large.

@@ -31,8 +31,40 @@ func (e *Encoder) Encode(d *Dictionary, value []byte, most int) (compressed []by
 	if compressed, ok = e.encode(d, value, most); !ok {
 		return nil, false
 	}
+	return compressed, e.verify(d, compressed, value)
+}
+
+func (e *Encoder) verify(d *Dictionary, compressed, value []byte) bool {
 	decoded, ok := d.Decode(reuse(&e.check, len(value)+Slack), compressed)
-	return compressed, ok && bytes.Equal(decoded, value)
+	return ok && bytes.Equal(decoded, value)
+}
+
+// Job is a call of Encode that runs in slices. Value must not change meanwhile.
+type Job struct {
+	Dictionary *Dictionary
+	Value      []byte
+	Most       int
+
+	out []byte
+	w   bitWriter
+	at  int
+}
+
+// Continue compresses the next n bytes of a job. When the job is done, it returns the result, or nil if it has failed.
+func (e *Encoder) Continue(j *Job, n int) (compressed []byte, done bool) {
+	switch {
+	case j.w.length() > j.Most:
+		return nil, true
+	case j.at < len(j.Value):
+		end := min(j.at+n, len(j.Value))
+		j.out = slices.Grow(j.out, 2*n+8) // no symbol has more than 12 bits for each of its bytes
+		j.w, j.at = e.write(j.Dictionary, j.Value[:end], j.at, j.out[:cap(j.out)], j.w), end
+		j.out = j.out[:j.w.length()]
+		return nil, false
+	case e.verify(j.Dictionary, j.out, j.Value):
+		return j.out, true
+	}
+	return nil, true
 }
 
 // reuse returns a buffer of n bytes.
@@ -45,9 +77,14 @@ func reuse(kept *[]byte, n int) []byte {
 }
 
 func (e *Encoder) encode(d *Dictionary, value []byte, most int) (compressed []byte, ok bool) {
-	out, w := reuse(&e.out, most+8), bitWriter{}
-	m := e.find(d, value, 0)
-	for at := 0; at < len(value) && w.bytes <= most; {
+	out := reuse(&e.out, most+8)
+	length := e.write(d, value, 0, out, bitWriter{}).length()
+	return out[:min(length, most)], length <= most
+}
+
+// write appends the symbols for a value from a position on. It stops when out has less than 8 bytes left.
+func (e *Encoder) write(d *Dictionary, value []byte, at int, out []byte, w bitWriter) bitWriter {
+	for m := e.find(d, value, at); at < len(value) && w.bytes+8 <= len(out); {
 		var t token
 		if at < m.at {
 			t, at = d.literal(value[:m.at], at)
@@ -61,8 +98,7 @@ func (e *Encoder) encode(d *Dictionary, value []byte, most int) (compressed []by
 		s := &d.symbols[t.symbol]
 		w = w.write(out, uint64(s.code)<<(t.bits&63)|uint64(t.fields), uint(s.bits+t.bits))
 	}
-	length := w.bytes + int(w.held+7)/8
-	return out[:min(length, most)], length <= most
+	return w
 }
 
 // bitWriter is a position in a buffer. It is passed by value, so that it stays in registers.
@@ -71,6 +107,8 @@ type bitWriter struct {
 	word  uint64 // has the bits of the next byte at its top
 	held  uint   // their number
 }
+
+func (w bitWriter) length() int { return w.bytes + int(w.held+7)/8 }
 
 // write appends up to 56 bits. out needs room for 8 further bytes.
 func (w bitWriter) write(out []byte, value uint64, bits uint) bitWriter {
@@ -109,9 +147,9 @@ func (d *Dictionary) tokenOf(m match) token {
 			source++
 		}
 	}
-	first, width, more := byteSymbols+source*lengthSymbols, d.widths[source], uint32(m.length-shortMatch-1)
+	first, width, more := byteSymbols+source*lengthSymbols, d.widths[source], uint32(m.length-shortestMatch)
 	switch {
-	case m.length <= shortMatch:
+	case m.length <= shortMatch && (m.from >= 0 || m.length <= -m.from): // copyShort cannot repeat its own output
 		return token{first + m.length - shortestMatch, field, width}
 	case more < 1<<mediumBits:
 		return token{first + lengthSymbols - 2, field<<mediumBits | more, width + mediumBits}

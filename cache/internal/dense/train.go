@@ -13,7 +13,7 @@ func Train(samples [][]byte, size int, pause func()) *Dictionary {
 	t := trainer{pause: pause}
 	// A sample that is in the text matches far better than later values will, so others must decide about the codes.
 	forText, forCodes := samples[:len(samples)*3/4], samples[len(samples)*3/4:]
-	d := newDictionary(t.selectPieces(forText, min(size, MaxText)-byteSymbols))
+	d := newDictionary(t.selectPieces(forText, min(size, MaxText-2*mostPhrases)-byteSymbols))
 	t.choosePhrases(d, forCodes)
 	t.counts = make([]int, len(d.symbols))
 	for _, sample := range forCodes {
@@ -185,7 +185,7 @@ func (d *Dictionary) assignCodes(lengths []uint8) {
 // addStep returns the step for a symbol. It appends the bytes of a pair to the text.
 func (d *Dictionary) addStep(number int) step {
 	s := d.symbols[number]
-	position, length, width, flag := s.phrase.position(), s.phrase.length(), uint8(0), step(0)
+	position, length, width, flag := s.phrase.position(), s.phrase.length(), uint8(0), uint8(0)
 	switch {
 	case number < byteSymbols:
 		position, length = number, 1
@@ -201,5 +201,5 @@ func (d *Dictionary) addStep(number int) step {
 	case length == 2:
 		position, d.text = len(d.text), append(d.text, byte(position>>8), byte(position))
 	}
-	return step(position-int(s.code)<<width)<<offsetShift | flag | step(length)<<lengthShift | step(s.bits+width)
+	return step{bits: flag | (s.bits + width), length: uint8(length), offset: uint16(position - int(s.code)<<width)}
 }
