@@ -54,6 +54,7 @@ type compression struct {
 
 	edits    edits
 	sweep    compressionSweep
+	long     *longValue // may be nil
 	learning learning
 }
 
@@ -280,6 +281,9 @@ func (it item) dictionary() *dense.Dictionary {
 	if e := z.edits.find(it); e != nil {
 		return e.dictionary
 	}
+	if z.long != nil && z.long.is(it) {
+		return z.long.Dictionary
+	}
 	return nil
 }
 
@@ -294,16 +298,25 @@ func (s *Space) inherit(db int, k *Key, d *dense.Dictionary) {
 // compressWith compresses a value with a dictionary, which may be nil, unless it is smaller as it is. Like a move by
 // the slabs, this is no change for cuts and watchers. The old record stays readable until the store settles.
 func (it item) compressWith(d *dense.Dictionary) {
+	if value, most := it.beginCompression(d); value != nil {
+		if compressed, ok := it.d.st.compression.encoder.Encode(d, value, most); ok {
+			it.storeCompressed(d, compressed, len(value))
+		}
+	}
+}
+
+// beginCompression returns the raw value and the longest result that would be a gain, or nil if none is likely.
+func (it item) beginCompression(d *dense.Dictionary) (value []byte, most int) {
 	st := it.d.st
 	z, vlen := st.compression, st.header(it.s)
 	if _, ok := it.form(); !ok || d == nil {
-		return
+		return nil, 0
 	}
 	if vlen == 0 && !it.promising() || vlen != 0 && z.slotOf(vlen).dictionary == d {
-		return
+		return nil, 0
 	}
-	value := st.value(it.s)
-	most := training.Most(len(value))
+	value = st.value(it.s)
+	most = training.Most(len(value))
 	switch {
 	case z.mode == CompressAll:
 		most = 2 * len(value)
@@ -313,9 +326,7 @@ func (it item) compressWith(d *dense.Dictionary) {
 	if z.encoder == nil {
 		z.encoder = new(dense.Encoder)
 	}
-	if compressed, ok := z.encoder.Encode(d, value, most); ok {
-		it.storeCompressed(d, compressed, len(value))
-	}
+	return value, most
 }
 
 func (it item) storeCompressed(d *dense.Dictionary, compressed []byte, length int) {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 
 	"duva/cache/internal/dense"
+	"duva/cache/internal/dense/training"
 )
 
 // edits lists the values of a store that commands have changed lately. They stay raw for the moment, so that a busy
@@ -15,12 +16,34 @@ type edits struct {
 }
 
 type edited struct {
-	hash       uint32 // of its place
-	fresh      bool   // it was edited since the last sweep
+	itemName
+	fresh      bool // it was edited since the last sweep
 	bytes      int
-	dict       *dict
-	key        []byte
 	dictionary *dense.Dictionary // that it had; may be nil
+}
+
+// itemName finds an item again, although it may have moved.
+type itemName struct {
+	hash uint32 // of its place
+	dict *dict
+	key  []byte
+}
+
+func (n *itemName) is(it item) bool {
+	return n.hash == it.s.hash && n.dict == it.d && bytes.Equal(n.key, it.key())
+}
+
+// find returns the item, if its key still exists with a value that may be compressed.
+func (n *itemName) find() (it item, form training.Form, ok bool) {
+	d := n.dict
+	if d.shard == nil || d.keys == 0 {
+		return item{}, 0, false
+	}
+	if pn, i, found := d.find(d.st.layout.Key(n.key).Hash, n.key); found {
+		it = d.item(pn, i)
+		form, ok = it.form()
+	}
+	return it, form, ok
 }
 
 // Beyond these limits, the end of a call compresses the oldest values.
@@ -32,7 +55,7 @@ const (
 
 func (e *edits) index(it item) int {
 	for i := len(e.list) - 1; i >= 0; i-- {
-		if x := &e.list[i]; x.hash == it.s.hash && x.dict == it.d && bytes.Equal(x.key, it.key()) {
+		if e.list[i].is(it) {
 			return i
 		}
 	}
@@ -50,7 +73,7 @@ func (e *edits) find(it item) *edited {
 func (e *edits) remove(i int) edited {
 	x, last := e.list[i], len(e.list)-1
 	copy(e.list[i:], e.list[i+1:])
-	e.list[last] = edited{key: x.key}
+	e.list[last] = edited{itemName: itemName{key: x.key}}
 	e.list, e.bytes = e.list[:last], e.bytes-x.bytes
 	return x
 }
@@ -65,9 +88,9 @@ func (it item) noteEdit() {
 	if i := e.index(it); i >= 0 {
 		e.remove(i)
 	} else if len(e.list) >= 2*mostEdits { // one call edits many keys; the cells are freed when it ends
-		z.compressEdit()
+		z.compressEdit(item.compressWith)
 	}
-	x := edited{hash: it.s.hash, fresh: true, bytes: it.length(), dict: it.d, dictionary: d}
+	x := edited{itemName: itemName{hash: it.s.hash, dict: it.d}, fresh: true, bytes: it.length(), dictionary: d}
 	if n := len(e.list); n < cap(e.list) {
 		x.key = e.list[:n+1][n].key[:0]
 	}
@@ -91,28 +114,19 @@ func (st *store) limitEdits() {
 		entries = 0
 	}
 	for n := len(z.edits.list); n > entries || z.edits.bytes > most; n-- {
-		z.compressEdit()
+		z.compressEdit(item.compressWith)
 	}
 }
 
 // compressEdit compresses the oldest edited value, if its key still exists. It returns the length of that value.
-func (z *compression) compressEdit() (bytes int) {
+func (z *compression) compressEdit(compress func(item, *dense.Dictionary)) (bytes int) {
 	x := z.edits.remove(0)
-	d := x.dict
-	if d.shard == nil || d.keys == 0 {
-		return 0
-	}
-	pn, i, ok := d.find(d.st.layout.Key(x.key).Hash, x.key)
-	if !ok {
-		return 0
-	}
-	it := d.item(pn, i)
-	if form, ok := it.form(); ok && !d.st.compressed(it.s) {
+	if it, form, ok := x.find(); ok && !it.d.st.compressed(it.s) {
 		if z.plan.Retires(x.dictionary) {
 			x.dictionary = nil
 		}
 		// The dictionary for new values may not suit this one.
-		it.compressWith(cmp.Or(x.dictionary, z.plan.For(form, x.key)))
+		compress(it, cmp.Or(x.dictionary, z.plan.For(form, x.key)))
 		z.learning.written += x.bytes
 	}
 	return x.bytes

@@ -1,5 +1,11 @@
 package cache
 
+import (
+	"bytes"
+
+	"duva/cache/internal/dense"
+)
+
 // compressionSweep visits all items of a store after its plan has changed, and gives each its new dictionary.
 type compressionSweep struct {
 	runs  bool
@@ -18,8 +24,8 @@ func (st *store) beginCompressionSweep(again bool) {
 	st.compression.sweep = compressionSweep{runs: true, moves: st.splits + st.merges, again: again}
 }
 
-// Compress compresses a slice of the values that wait for it. It reports whether that has freed memory, and whether
-// more values wait. The Space must have a single owner.
+// Compress compresses a slice of the values that wait for it. It reports whether that has freed memory or is about
+// to, and whether more values wait. The Space must have a single owner.
 func (s *Space) Compress() (freed, more bool) {
 	st := s.stores[0]
 	z := st.compression
@@ -28,21 +34,56 @@ func (s *Space) Compress() (freed, more bool) {
 	}
 	before := st.itemBytes()
 	for work := 0; work < compressionSlice && z.waits(); work += visitWork {
-		if z.hasStaleEdit() {
-			work += z.compressEdit()
-		} else {
+		switch {
+		case z.long != nil:
+			work += st.continueLong()
+		case z.hasStaleEdit():
+			work += z.compressEdit(item.compressInSlices)
+		default:
 			work += st.sweepPlace()
 		}
 		st.endDecoding()
 	}
 	st.settleCells()
 	st.recycle()
-	return st.itemBytes() < before, z.waits()
+	return st.itemBytes() < before || z.long != nil, z.waits()
 }
 
 func (z *compression) hasStaleEdit() bool { return len(z.edits.list) > 0 && !z.edits.list[0].fresh }
 
-func (z *compression) waits() bool { return z.sweep.runs || z.hasStaleEdit() }
+func (z *compression) waits() bool { return z.sweep.runs || z.long != nil || z.hasStaleEdit() }
+
+// longValue is a copy of a value whose compression takes several slices.
+type longValue struct {
+	itemName
+	dense.Job
+}
+
+// compressInSlices is compressWith, but it leaves a long value to the next slices.
+func (it item) compressInSlices(d *dense.Dictionary) {
+	st := it.d.st
+	if it.length() <= 2*compressionSlice {
+		it.compressWith(d)
+	} else if value, most := it.beginCompression(d); value != nil {
+		name := itemName{it.s.hash, it.d, bytes.Clone(it.key())}
+		st.compression.long = &longValue{name, dense.Job{Dictionary: d, Value: bytes.Clone(value), Most: most}}
+		st.dropped += uint64(len(value))
+	}
+}
+
+// continueLong takes the long value one slice further, and returns that work.
+func (st *store) continueLong() (work int) {
+	z, v := st.compression, st.compression.long
+	if compressed, done := z.encoder.Continue(&v.Job, compressionSlice); done {
+		z.long = nil
+		// A command may have replaced or edited the value meanwhile.
+		if it, _, ok := v.find(); ok && compressed != nil && it.length() == len(v.Value) &&
+			bytes.Equal(st.value(it.s), v.Value) {
+			it.storeCompressed(v.Dictionary, compressed, len(v.Value))
+		}
+	}
+	return compressionSlice
+}
 
 // sweepPlace takes the sweep one place further, and returns the length of the value that it has worked on.
 func (st *store) sweepPlace() (bytes int) {
@@ -79,7 +120,7 @@ func (it item) recompress() (bytes int) {
 	} else if wanted == has || wanted == nil {
 		return 0
 	}
-	it.compressWith(wanted)
+	it.compressInSlices(wanted)
 	return min(it.length(), longestCompressed)
 }
 

@@ -3,6 +3,7 @@ package cache
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -102,6 +103,32 @@ func TestLargeValuesAreCompressedUpToTheirLimit(t *testing.T) {
 		assert.Equal(t, length <= longestCompressed, memory < length/2)
 		assert.Greater(t, memory, length/20)
 		assert.True(t, asBulk(long[:length]) == c.do("GET", "row:long"))
+	}
+}
+
+func TestTheSweepCompressesALongValueInSlicesAndKeepsTheWritesBetweenThem(t *testing.T) {
+	c, long := withRows(t), rows.JSON(1, 16_000)
+	k := c.keys.layout.Key([]byte(rowKey(1)))
+	st := c.all.store(&k)
+	owner := c.keys.Owned(slices.Index(c.keys.stores, st))
+	for write, want := range map[string]string{
+		"STRLEN row:1":       asBulk(long + "!"),
+		"SETRANGE row:1 0 x": asBulk("x" + long[1:] + "!"),
+		"SET row:1 7":        asBulk("7"),
+		"DEL row:1":          "$-1\r\n",
+	} {
+		c.do("SET", rowKey(1), long)
+		c.do("APPEND", rowKey(1), "!")
+		c.now += 1000
+		st.tendCompression(c.now)
+		for range len(long) / compressionSlice {
+			_, more := owner.Compress()
+			require.True(t, more)
+		}
+		c.do(strings.Fields(write)...)
+		c.rest()
+		assert.True(t, want == c.do("GET", rowKey(1)), write)
+		assert.Equal(t, len(want) > len(long), c.all.Compressed().Values == testRows, write)
 	}
 }
 

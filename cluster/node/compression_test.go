@@ -23,3 +23,12 @@ func TestTheRawSizeOfTheKeysStaysWithinTheDisk(t *testing.T) {
 	assert.EqualValues(t, 4*gib, roomWith(96*gib, 4*gib, 12*gib))
 	assert.Zero(t, roomWith(gib, 4*gib, 12*gib), "no key is evicted because another program fills the disk")
 }
+
+// CompressedValues lets the tests outside the package look into an Offline.
+func (o *Offline) CompressedValues() (n int, err error) {
+	err = o.await(func(done func(error)) {
+		n = o.node.all.Compressed().Values
+		done(nil)
+	})
+	return n, err
+}

@@ -2,12 +2,15 @@ package node_test
 
 import (
 	"bytes"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cache"
+	"duva/cache/hittest"
 	"duva/cluster/node"
 )
 
@@ -24,4 +27,19 @@ func TestTheChildrenOfAnOfflineShardDivideItsKeys(t *testing.T) {
 		sum += int(keys)
 	}
 	assert.Equal(t, len(values), sum)
+}
+
+func TestARecoveryDoesNotHoldAllValuesRaw(t *testing.T) {
+	simtest.Slow(t)
+	values, records := map[string]string{}, hittest.NewRecords(1)
+	for i := range 15_000 {
+		values["row:"+strconv.Itoa(i)] = records.JSON(i, 32)
+	}
+	o, err := node.NewOffline(node.Shape{Shards: 1, Databases: 1}, 0)
+	require.NoError(t, err)
+	t.Cleanup(o.Close)
+	require.NoError(t, o.Install(bytes.NewReader(snapshotOf(values))))
+	compressed, err := o.CompressedValues()
+	require.NoError(t, err)
+	assert.Greater(t, compressed, len(values)/2)
 }
