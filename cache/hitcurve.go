@@ -11,7 +11,7 @@ import (
 // key outside the sample costs a command one comparison.
 
 const (
-	// The owners of a keyspace track so many keys together, in some 260 KB, but each at least leastTrackedKeys.
+	// The owners of a keyspace track so many keys together, in some 350 KB, but each at least leastTrackedKeys.
 	trackedKeys      = 8192
 	leastTrackedKeys = 128
 

@@ -149,3 +149,29 @@ func TestAYoungCurveEndsNearTheBytesThatItHasSeen(t *testing.T) {
 		assert.Greater(t, l.curve()[3], 0.9, "order %d", order)
 	}
 }
+
+func TestTheCurveForetellsTheHitsOfResultsThatAreReadOnce(t *testing.T) {
+	simtest.Slow(t)
+	const writes, limit = 40_000, 4 << 20
+	for _, order := range []Order{LeastRecent, LeastHitDensity} {
+		run := func(factor float64) *limited {
+			l, r, due := newLimited(t, order, 2, int(factor*limit)), rand.New(rand.NewPCG(1, 2)), map[int][]string{}
+			for i := range writes {
+				key, at := "result:"+strconv.Itoa(i), i+1500+r.IntN(3000)
+				l.write(key, 1000)
+				due[at] = append(due[at], key)
+				for _, key := range due[i] {
+					l.read(key)
+				}
+				if i%2000 == 0 {
+					l.curve() // like the reports of a node, this lets the cold start fade
+				}
+			}
+			return l
+		}
+		curve := run(1).curve()
+		for _, factor := range []float64{0.5, 2} {
+			assert.InDelta(t, run(factor).curve()[1], curve[factor], 0.05, "order %d, factor %v", order, factor)
+		}
+	}
+}

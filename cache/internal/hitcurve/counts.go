@@ -11,6 +11,9 @@ const (
 // tolerance is the difference of hit rates that the error of the sample explains.
 const tolerance = 0.01
 
+// lostError is the relative error of Counts.lost that the choice of the sample explains.
+const lostError = 0.05
+
 // mostDoubt is the part of the reads whose outcome may be open at a size that the counts still Know.
 const mostDoubt = 0.05
 
@@ -22,8 +25,10 @@ type Counts struct {
 	byDistance histogram // reads, by the bytes with which LRU would just have hit
 	never      float64   // reads that would miss at any size
 	first      histogram // those of them that have added a key, by the bytes of all keys until then
+	lost       float64   // reads that have missed an evicted key
+	repeated   float64   // those of them that came between another miss and the next write of their key
 	cells      *cells    // nil: the policy is not LHD
-	protected  float64   // see Fit
+	handicap   float64   // see Fit
 
 	// The size of the sample:
 	sampled uint64
@@ -53,6 +58,7 @@ func (h *histogram) add(part *histogram, stretch float64) {
 
 func (c *Counts) scale(factor float64) {
 	c.Hits, c.Misses, c.never = c.Hits*factor, c.Misses*factor, c.never*factor
+	c.lost, c.repeated = c.lost*factor, c.repeated*factor
 	c.byDistance.scale(factor)
 	c.first.scale(factor)
 }
@@ -61,6 +67,7 @@ func (c *Counts) scale(factor float64) {
 // overhead bytes for each byte of its keys.
 func (c *Counts) Add(part *Counts, share, overhead float64) {
 	c.Hits, c.Misses, c.never = c.Hits+part.Hits, c.Misses+part.Misses, c.never+part.never
+	c.lost, c.repeated = c.lost+part.lost, c.repeated+part.repeated
 	c.sampled, c.keys = c.sampled+part.sampled, c.keys+part.keys
 	c.byDistance.add(&part.byDistance, overhead/share)
 	c.first.add(&part.first, overhead/share)
@@ -87,6 +94,13 @@ func (c *Counts) Enough() bool {
 	return c.sampled >= leastReads && c.keys >= leastKeys && c.Hits+c.Misses > 0
 }
 
+// correctNever makes the misses of the sample agree with those of the cache. A few hot keys that are often deleted, or
+// that do not exist, may cause most misses, and the sample has too many of them or none. The misses of evicted keys are
+// spread over many cold keys, so their estimate is good, and no memory would avoid the rest.
+func (c *Counts) correctNever() {
+	c.never = max(0, c.Misses-c.lost*(1+lostError), min(c.never, c.Misses-c.lost*(1-lostError)))
+}
+
 // lruMisses returns the part of the reads that would miss under LRU with so many bytes. It counts the misses and not
 // the hits, because the hits depend much on whether the few hottest keys happen to be in the sample.
 func (c *Counts) lruMisses(bytes float64) float64 {
@@ -105,7 +119,7 @@ func (c *Counts) sampleMisses(bytes float64) float64 {
 	if c.cells == nil {
 		return c.lruMisses(bytes)
 	}
-	return c.lhdMisses(bytes, c.protected)
+	return c.lhdMisses(bytes, c.handicap)
 }
 
 // unavoidable returns the misses that no size within reach avoids, if those of the sample fall to least. A policy that
@@ -130,13 +144,16 @@ func (c *Counts) HitRate(bytes, present float64) float64 {
 		}
 		return min(max(0, 1-misses), 1)
 	}
+	// Each further key that a smaller cache lacks is missed as often as the present ones are, until a client stores it.
+	// The tolerance keeps a handful of misses from deciding this.
+	burst := 1 + c.repeated/max(c.lost-c.repeated, tolerance*(c.Hits+c.Misses))
 	if c.cells != nil {
-		return min(max(0, 1-misses-(c.sampleMisses(bytes)-sample)), 1)
+		return min(max(0, 1-misses-burst*(c.sampleMisses(bytes)-sample)), 1)
 	}
 	// A policy that misses less is like LRU with a multiple of the memory, and loses hits as that cache would.
 	worth := 1.0
 	for worth < reach && c.lruMisses(worth*present) > max(misses, c.lruMisses(reach*present))+tolerance {
 		worth *= 1.05
 	}
-	return min(max(0, 1-misses-(c.lruMisses(worth*bytes)-c.lruMisses(worth*present))), 1)
+	return min(max(0, 1-misses-burst*(c.lruMisses(worth*bytes)-c.lruMisses(worth*present))), 1)
 }

@@ -13,25 +13,28 @@ import (
 const (
 	sizeClasses = 14 // up to 64 bytes, and one for each doubling
 	hitClasses  = 4  // 0, 1, 2-3 and more hits
+	mostHits    = 4
 	classes     = sizeClasses * hitClasses
 
 	// An age is a distance. There are two for each doubling, from 1/64 of the memory to 64 times as much.
 	ages = 24
 
 	// LHD keeps the youngest keys whatever they earn. They take at least this part of the memory: the quarter that was
-	// written last, and the keys that were read meanwhile. See Counts.Fit for the rest.
+	// written last, and the keys that were read meanwhile.
 	leastProtected = 0.3
-	mostProtected  = 0.9
-	fitSteps       = 5
 
 	// LHD chooses among a few sampled keys, which often lack the rare large one that should leave. So it does not get
-	// this part of the gain that a perfect choice has over LRU. The value comes from caches with mixed sizes.
-	lostGain = 0.1
+	// at least this part of the gain that a perfect choice has over LRU. The value comes from caches with mixed sizes.
+	leastLostGain = 0.1
+
+	// Counts.Fit raises both parts by a handicap.
+	mostHandicap = 0.6
+	fitSteps     = 5
 )
 
 func (e *entry) class() uint8 {
-	size := min(bits.Len32(e.size()/64), sizeClasses-1)
-	return uint8(size*hitClasses + bits.Len32(e.hits()))
+	size := min(bits.Len32(e.bytes/64), sizeClasses-1)
+	return uint8(size*hitClasses + bits.Len8(e.hits))
 }
 
 func ageOf(distance float64, memory int64) uint8 {
@@ -95,16 +98,17 @@ func (c *cells) missed(room, protectedPart float64) (reads float64) {
 }
 
 // lhdMisses is lruMisses for LHD.
-func (c *Counts) lhdMisses(bytes, protectedPart float64) float64 {
-	perfect := (c.never + c.cells.missed(max(0, bytes), protectedPart)) / (c.Hits + c.Misses)
-	return perfect + lostGain*(c.lruMisses(bytes)-perfect)
+func (c *Counts) lhdMisses(bytes, handicap float64) float64 {
+	perfect := (c.never + c.cells.missed(max(0, bytes), leastProtected+handicap)) / (c.Hits + c.Misses)
+	return perfect + (leastLostGain+handicap)*(c.lruMisses(bytes)-perfect)
 }
 
 // Fit prepares HitRate for a cache that has had the counts with present bytes. LHD also spares small prefixes, which
-// the sample does not know, and it needs time to learn. Both make it more like LRU. So Fit raises the protected part of
-// the memory until the sample misses as often as the cache. The counts must be Enough.
+// the sample does not know, and it needs time to learn. Both make it more like LRU. So Fit raises the handicap until
+// the sample misses as often as the cache. The counts must be Enough.
 func (c *Counts) Fit(present float64) {
-	low, high := leastProtected, mostProtected
+	c.correctNever()
+	low, high := 0.0, mostHandicap
 	for step := 0; step < fitSteps && c.cells != nil; step++ {
 		if part := (low + high) / 2; c.lhdMisses(present, part) < c.Misses/(c.Hits+c.Misses) {
 			low = part
@@ -112,7 +116,7 @@ func (c *Counts) Fit(present float64) {
 			high = part
 		}
 	}
-	c.protected = (low + high) / 2
+	c.handicap = (low + high) / 2
 }
 
 // classRead is a read by the class and the bucket of the idle time that its key had.
@@ -164,7 +168,7 @@ func (t *Tracker) foldDensities(ageOf *[idleBuckets]uint8, uses uint64, now int6
 	weight *= float64(d.unsurveyed)
 	for i := range t.entries {
 		if e := &t.entries[i]; e.id != 0 && !e.expired(now) && !t.pins(e) {
-			d.sums[e.class()][ageOf[t.idleBucket(e)]].bytes += weight * float64(e.size())
+			d.sums[e.class()][ageOf[t.idleBucket(e)]].bytes += weight * float64(e.bytes)
 		}
 	}
 	d.surveys += d.unit * float64(d.unsurveyed)

@@ -16,6 +16,9 @@
 // A key that is new, has expired or was deleted misses at any size. One that a volatile policy must keep hits at any
 // size, and adds to no distance. [Counts.Know] rejects a size that is far beyond all keys so far, while new ones come.
 //
+// A read does not bring back an evicted key; only a write does. The tracker learns for each class of keys whether
+// clients store them again after a miss. If not, a key counts with its longest idle time since its last write.
+//
 // LHD may miss less than LRU with ten times the memory, so it has a model of its own: see density.go.
 //
 // [Counts] holds the result of one or more trackers, and [Counts.HitRate] evaluates it. The cache knows its true hit

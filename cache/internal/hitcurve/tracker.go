@@ -17,6 +17,10 @@ const (
 	leastFoldMillis = 125
 	// leastWindow is the number of uses that Age keeps at least, for each key that the table can hold.
 	leastWindow = 32
+	// mostUnfilled limits Tracker.unfilled in both directions, so that it follows a change of the clients.
+	mostUnfilled = 256
+	// mostMisses limits the weight of one key in Counts.repeated.
+	mostMisses = 16
 )
 
 // Tracker follows a sample of the keys of one table. Its caller reports only the keys that it Tracks.
@@ -33,6 +37,11 @@ type Tracker struct {
 	// The reads since the last fold:
 	idle  [idleBuckets]uint32 // of keys that more memory could have kept, by their idle time
 	never uint32              // of other keys
+	lost  uint32              // those in idle that have missed
+
+	// The evicted keys that clients have missed, less twice those that they have then stored again. If this is
+	// positive, most keys of the class stay missing.
+	unfilled [classes]int16
 
 	policy Policy
 	totals Totals // as of the last fold
@@ -56,22 +65,20 @@ type entry struct {
 	id       uint64 // 0: the entry is free
 	deadline int64  // in Unix milliseconds; 0: none
 	used     uint32 // Tracker.clock at its last use
-	bytes    uint32 // | evicted 1 | hits 3 | size 28 |
+	bytes    uint32
+	hits     uint8 // up to mostHits
+	gap      uint8 // the bucket of the longest idle time that a cache must have bridged to have the key now
+	evicted  bool
+	misses   uint8 // since its eviction, up to mostMisses
 }
-
-const (
-	evicted  = 1 << 31
-	oneHit   = 1 << 28
-	hitsMask = 7 * oneHit
-)
-
-func (e *entry) size() uint32 { return e.bytes & (oneHit - 1) }
-func (e *entry) hits() uint32 { return e.bytes & hitsMask / oneHit }
 
 // pins reports whether a key stays at any size.
 func (t *Tracker) pins(e *entry) bool { return t.policy.Volatile && e.deadline == 0 }
 
-func (t *Tracker) idleBucket(e *entry) uint8 { return uint8(bucket(uint64(t.clock - e.used))) }
+// idleBucket returns the bucket of the idle time for which a cache must keep its keys to have this one.
+func (t *Tracker) idleBucket(e *entry) uint8 {
+	return max(e.gap, uint8(bucket(uint64(t.clock-e.used))))
+}
 
 func (e *entry) expired(now int64) bool { return e.deadline != 0 && e.deadline <= now }
 
@@ -109,7 +116,7 @@ func (t *Tracker) weight() float64 { return (1 << 32) / float64(t.threshold) }
 // Restart discards all counts, because the cache has another policy or size.
 func (t *Tracker) Restart(policy Policy, totals Totals) {
 	t.policy, t.totals, t.window, t.counts = policy, totals, 0, Counts{}
-	t.idle, t.never, t.foldedAt = [idleBuckets]uint32{}, 0, t.clock
+	t.idle, t.never, t.lost, t.foldedAt = [idleBuckets]uint32{}, 0, 0, t.clock
 	t.densities = nil
 	if policy.ByDensity && policy.Memory > 0 {
 		t.densities = &densities{reads: make([]classRead, 0, len(t.entries)/2+1), unit: 1}
@@ -136,6 +143,9 @@ func (t *Tracker) Hit(k Key) (known bool) {
 		return false
 	}
 	t.reuse(e)
+	if t.unfilled[e.class()] <= 0 { // a smaller cache would have missed the key, but would get it back now
+		e.gap = 0
+	}
 	return true
 }
 
@@ -148,8 +158,13 @@ func (t *Tracker) Found(k Key, item Item) {
 // Missed notes a read that has not found its key. now is in Unix milliseconds.
 func (t *Tracker) Missed(k Key, now int64) {
 	e := t.find(k.id())
-	if e.bytes&evicted != 0 && !e.expired(now) {
+	if e.evicted && !e.expired(now) {
 		t.reuse(e)
+		t.lost++
+		if e.misses == 0 {
+			t.countUnfilled(e, 1)
+		}
+		e.misses = min(e.misses+1, mostMisses)
 		return
 	}
 	t.never++
@@ -157,8 +172,14 @@ func (t *Tracker) Missed(k Key, now int64) {
 	t.Deleted(k)
 }
 
+func (t *Tracker) countUnfilled(e *entry, change int16) {
+	count := &t.unfilled[e.class()]
+	*count = min(max(-mostUnfilled, *count+change), mostUnfilled)
+}
+
 func (t *Tracker) reuse(e *entry) {
-	t.countRead(e, t.idleBucket(e))
+	e.gap = t.idleBucket(e)
+	t.countRead(e, e.gap)
 	t.clock++
 	e.used = t.clock
 }
@@ -171,9 +192,9 @@ func (t *Tracker) countRead(e *entry, idle uint8) {
 	t.idle[idle]++
 	if d := t.densities; d != nil {
 		d.reads = append(d.reads, classRead{e.class(), idle})
-		if e.bytes&hitsMask != hitsMask {
-			e.bytes += oneHit
-		}
+	}
+	if e.misses == 0 { // Stored must find the key in the class that has counted its miss
+		e.hits = min(e.hits+1, mostHits)
 	}
 }
 
@@ -192,14 +213,18 @@ func (t *Tracker) Stored(k Key, item Item) {
 		t.keys++
 	}
 	t.clock++
-	bytes := e.bytes&hitsMask | uint32(min(item.Bytes, oneHit-1))
-	*e = entry{id: k.id(), deadline: item.Deadline, used: t.clock, bytes: bytes}
+	if e.misses > 0 {
+		t.countUnfilled(e, -2)
+		t.counts.repeated += float64(e.misses-1) * t.weight()
+	}
+	bytes := uint32(min(item.Bytes, math.MaxInt32))
+	*e = entry{id: k.id(), deadline: item.Deadline, used: t.clock, bytes: bytes, hits: e.hits}
 }
 
 // Evicted notes that the cache has given up a key which it would have kept with more memory.
 func (t *Tracker) Evicted(k Key) {
 	if e := t.find(k.id()); e.id != 0 {
-		e.bytes |= evicted
+		e.evicted = true
 	}
 }
 
@@ -255,11 +280,11 @@ func (t *Tracker) takeCensus(c *census, now int64) {
 		if e.id == 0 || e.expired(now) || t.pins(e) {
 			continue
 		}
-		b, size := t.idleBucket(e), float64(e.size())
+		b, size := t.idleBucket(e), float64(e.bytes)
 		c.bytes[b] += size
 		c.keys[b]++
 		c.all++
-		if e.bytes&evicted == 0 {
+		if !e.evicted {
 			c.resident, c.residentBytes = c.resident+1, c.residentBytes+size
 		}
 	}
@@ -288,9 +313,10 @@ func (t *Tracker) foldReads(c *census, uses uint64, now int64) {
 	first := min(int(t.never), c.all-t.counted)
 	t.counts.first[bucket(uint64(younger*weight))] += float64(first) * weight
 	t.counts.never += float64(t.never) * weight
+	t.counts.lost += float64(t.lost) * weight
 	t.counts.sampled += uint64(t.never)
 	t.counts.keys = max(t.counts.keys, t.keys)
-	t.idle, t.never = [idleBuckets]uint32{}, 0
+	t.idle, t.never, t.lost = [idleBuckets]uint32{}, 0, 0
 	t.counted, t.meanBytes = c.all, c.residentBytes/float64(max(1, c.resident))
 }
 
