@@ -18,9 +18,10 @@ const (
 
 // Census has the figures of each prefix. Several owners of keys supply its samples.
 type Census struct {
-	owners  []ownerSample
-	table   *Table
-	classes []class // by their numbers in table
+	owners   []ownerSample
+	table    *Table
+	classes  []class // by their numbers in table
+	patterns patternSizes
 }
 
 type ownerSample struct {
@@ -91,12 +92,18 @@ func (c *Census) learn() {
 	}
 	names = distinct(names)
 	c.setPrefixes(prefixesOf(names))
+	c.patterns = patternSizes{}
 	for i := range c.owners {
 		c.owners[i].fresh = false
 		for name, size := range c.owners[i].all {
-			c.classes[c.table.Find(name)].Size.add(size)
+			class := c.table.Find(name)
+			c.classes[class].Size.add(size)
+			if size.Keys > 0 {
+				c.patterns.add(c.table.pattern(class, name), size.EvictableBytes)
+			}
 		}
 	}
+	c.patterns.mergeRare(len(c.classes))
 	for i := range c.classes {
 		if k := &c.classes[i]; !k.public {
 			n := sharing(names, k.name)

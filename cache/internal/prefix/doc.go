@@ -20,5 +20,6 @@
 // The package is a core. Its caller supplies the samples, and a wrong table never decides a result.
 //
 // A cut at the first colon would see one class in most frameworks, because they put the name of the application first.
-// Patterns such as user:*:cart would tell more kinds apart, but Find would have to read each name to its end.
+// Patterns such as user:*:cart tell more kinds apart, but each name must be read to its end. So only Smallness uses
+// them, within large prefixes (pattern.go).
 package prefix

@@ -13,14 +13,25 @@ const (
 	smallSum, largeSum   = 0.21, 0.28
 )
 
-// Smallness tells which keys belong to prefixes that take little memory. It never changes.
+// Smallness tells which keys belong to prefixes or patterns that take little memory. It never changes.
 type Smallness struct {
-	table   *Table
-	degrees [MaxClasses]float32
+	table    *Table
+	degrees  [MaxClasses]float32
+	patterns map[pattern]float32
 }
 
-// Of returns 1 for a key of a small prefix, 0 for one of a large prefix, or a degree in between.
-func (s *Smallness) Of(key []byte) float32 { return s.degrees[s.table.Find(key)] }
+// Of returns 1 for a key of a small prefix or pattern, 0 if both are large, or a degree in between.
+func (s *Smallness) Of(key []byte) float32 {
+	class := s.table.Find(key)
+	if s.degrees[class] == 1 {
+		return 1
+	}
+	degree, frequent := s.patterns[s.table.pattern(class, key)]
+	if !frequent {
+		degree = s.patterns[pattern{uint32(class), rareWords}]
+	}
+	return max(degree, s.degrees[class])
+}
 
 // Smallness rates the prefixes by their evictable part of so much memory.
 func (c *Census) Smallness(memory int64) *Smallness {
@@ -36,5 +47,29 @@ func (c *Census) Smallness(memory int64) *Smallness {
 		alone, together := (largePart-part(class))/(largePart-smallPart), (largeSum-sum)/(largeSum-smallSum)
 		s.degrees[class] = float32(max(0, min(1, alone, together)))
 	}
+	s.ratePatterns(c, memory)
 	return s
+}
+
+// ratePatterns rates the patterns within the prefixes that are not small, the smallest first. Together they may take
+// as much memory as one small prefix. This limit is separate, so that they never displace such a prefix.
+func (s *Smallness) ratePatterns(c *Census, memory int64) {
+	s.patterns = make(map[pattern]float32, len(c.patterns))
+	var order []pattern
+	for p, size := range c.patterns {
+		s.patterns[p] = 0
+		// The main pattern of a prefix has been rated with it.
+		if s.degrees[p.class] < 1 && 2*size.bytes < c.classes[p.class].EvictableBytes {
+			order = append(order, p)
+		}
+	}
+	slices.SortFunc(order, func(a, b pattern) int {
+		return cmp.Or(cmp.Compare(c.patterns[a].bytes, c.patterns[b].bytes),
+			cmp.Compare(a.class, b.class), cmp.Compare(a.words, b.words))
+	})
+	sum := 0.0
+	for _, p := range order {
+		sum += c.patterns[p].bytes / float64(max(1, memory))
+		s.patterns[p] = float32(max(0, min(1, (largePart-sum)/(largePart-smallPart))))
+	}
 }
