@@ -76,13 +76,13 @@ func (l *limited) write(key string, bytes int) {
 				owner = o
 			}
 		}
-		space, victims := l.keys.Owned(owner), []string(nil)
+		space, victims := l.keys.Owned(owner), []victim(nil)
 		l.calls++
 		space.Coldest(AllShards, l.now, l.calls, l.cold[owner].Floor(), int64(l.all.Used()-l.limit), func(v Victim) {
-			victims = append(victims, string(v.Key))
+			victims = append(victims, victim{key: string(v.Key), deadline: v.Deadline})
 		})
-		for _, key := range victims {
-			l.run(&Evict, key, zero)
+		for _, v := range victims {
+			l.run(&Evict, v.key, strconv.AppendInt(nil, v.deadline, 10))
 		}
 		if victims == nil || l.calls%4 == 0 {
 			l.cold[owner] = space.Coldness(AllShards, l.now, l.calls)
