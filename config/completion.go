@@ -22,6 +22,7 @@ var plainFlags = []struct{ name, effect, values string }{
 	{"help", "print the usage", ""},
 	{"version", "print the version", ""},
 	{"init", "write the settings, certificates and secrets of a deployment", ""},
+	{"tls-names", "further names for the certificates of a deployment", ""},
 	{passwordFile, "read the password from a file", ""},
 	{"healthcheck", "check whether the server with these settings responds", ""},
 	{"check", "check the settings and their files", ""},

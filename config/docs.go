@@ -42,6 +42,7 @@ Other flags:
   -v, --version    print the version
   --completion     print completions for a shell: bash, zsh or fish
   --init DIR       write a folder for each node, and one for clients; a second run adds nodes and renews certificates
+  --tls-names LIST with --init: further names for the certificates, such as that of a load balancer
   --include FILE   read further settings from a file, or from all files that match a pattern
   --healthcheck    check whether the server with these settings responds; exit with 0 or 1
   --check          check the settings and the files, names and memory that they need; exit with 0 or 2

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -29,7 +30,16 @@ func (l *loader) loadInit(f flagList, inFlags []assignment) (*Config, error) {
 		const want = "want only settings beside it, as flags or with --include"
 		l.faults = append(l.faults, Fault{"init", f.init, "command line", want})
 	}
-	l.apply(inFlags, l.unknownFlag)
+	for i, a := range inFlags {
+		if canonical(a.name) == "join" {
+			inFlags[i].words = withPorts(a.words)
+		}
+	}
+	l.apply(inFlags, func(a assignment) {
+		if a.name != "tls-names" { // it is no setting of a server, and only goes into Lines
+			l.unknownFlag(a)
+		}
+	})
 	if len(l.faults) > 0 {
 		return nil, l.faults
 	}
@@ -45,6 +55,17 @@ func (l *loader) loadInit(f flagList, inFlags []assignment) (*Config, error) {
 		l.config.Init.Lines = append(l.config.Init.Lines, Pair{name, join(words, " ", asWord)})
 	}
 	return l.config, nil
+}
+
+var withoutPort = regexp.MustCompile(`^([^:@]+|\[.*\])(@\d+)?$`)
+
+// withPorts adds the default port to the addresses of join that have none.
+func withPorts(words []string) []string {
+	if _, err := parseTargets(words); err == nil { // the port may be a word of its own
+		return words
+	}
+	complete := func(target string) string { return withoutPort.ReplaceAllString(target, "${1}:6379${2}") }
+	return []string{join(strings.Split(strings.Join(words, ","), ","), ",", complete)}
 }
 
 // asWord returns a text as one word of a settings file, in quotes only if it needs them.

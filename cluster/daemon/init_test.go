@@ -34,26 +34,34 @@ func startFolder(t *testing.T, args ...string) (stop func()) {
 
 func TestAFolderOfInitWorksWhereverItIsMoved(t *testing.T) {
 	made, state, port := filepath.Join(t.TempDir(), "made"), t.TempDir(), strconv.Itoa(porttest.Free(t, 1)[0])
-	status, out := runOnce(t, "--init", made, "--port", port, "--maxmemory", "50mb")
+	status, out := runOnce(t, "--init", made, "--port", port, "--maxmemory", "50mb", "--http-port", "0")
 	require.Zero(t, status, out)
 	folder := filepath.Join(t.TempDir(), "another place")
 	require.NoError(t, os.Rename(filepath.Join(made, "localhost-"+port), folder))
 	file := filepath.Join(folder, "duva.conf")
+	data := filepath.Join(folder, "data")
+	status, out = runOnce(t, file, "--check")
+	assert.Zero(t, status, out)
 
 	stop := startFolder(t, file, "--state-dir", state) // as the systemd unit does
 	_, out = runOnce(t, file, "--do", "CONFIG", "GET", "maxmemory")
 	assert.Contains(t, out, "52428800")
 	stop()
-	assert.NoFileExists(t, filepath.Join(folder, "dump.rdb"))
-	require.NoError(t, os.Remove(filepath.Join(state, "dump.rdb")))
+	assert.NoDirExists(t, data)
+	require.NoError(t, os.Rename(filepath.Join(state, "dump.rdb"), filepath.Join(folder, "dump.rdb")))
+	_, out = runOnce(t, file, "--check")
+	assert.Contains(t, out, data+" has no data, but "+folder+" has", "a new duva.conf in a folder of 0.6.0")
+	_, out = runOnce(t, file, "--state-dir", state, "--check")
+	assert.Contains(t, out, state+" has no data, but "+folder+" has")
+	require.NoError(t, os.Remove(filepath.Join(folder, "dump.rdb")))
 
 	startFolder(t, file)()
-	assert.FileExists(t, filepath.Join(folder, "dump.rdb"))
+	assert.FileExists(t, filepath.Join(data, "dump.rdb"))
 	t.Chdir(filepath.Dir(folder))
 	_, out = runOnce(t, "another place/duva.conf", "--check")
 	assert.Equal(t, "the settings are valid\n", out)
 
 	status, out = runOnce(t, file, "--state-dir", state, "--check")
 	assert.Equal(t, exitUsage, status, "the service must not begin without the keys of the earlier start")
-	assert.Contains(t, out, state+" has no data, but "+folder+" has")
+	assert.Contains(t, out, state+" has no data, but "+data+" has")
 }

@@ -36,6 +36,9 @@ func settle(cfg *config.Config) error {
 	if err := locate(cfg); err != nil {
 		return err
 	}
+	if err := machine.PlaceInFolder(cfg); err != nil {
+		return err
+	}
 	if err := machine.PlaceService(cfg, netio.Writable); err != nil {
 		return err
 	}

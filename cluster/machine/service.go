@@ -12,6 +12,7 @@ import (
 
 	"duva/cluster/internal/storage/datadir"
 	"duva/config"
+	"duva/persist/vfs"
 )
 
 // pinFile keeps a service in its state directory. The units before 0.5.0 overrode dir, so the settings of such a server
@@ -29,8 +30,10 @@ func PlaceService(cfg *config.Config, writable func(dir string) error) error {
 		cfg.Dir = filepath.Join(state, cfg.Dir)
 	}
 	dir := cfg.Dir
-	if folder := cfg.Folder(); folder != "" && hasData(cfg, folder) && !hasData(cfg, dir) { // from a start by hand
-		return errElsewhere(dir, folder)
+	for _, byHand := range []string{cfg.Folder(), filepath.Join(cfg.Folder(), datadir.Subfolder)} {
+		if cfg.Folder() != "" && hasData(cfg, byHand) && !hasData(cfg, dir) {
+			return errElsewhere(dir, byHand)
+		}
 	}
 	switch {
 	case sameFile(dir, state):
@@ -59,6 +62,28 @@ func PlaceService(cfg *config.Config, writable func(dir string) error) error {
 		return errElsewhere(dir, state)
 	}
 	cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("the data in %s is not used, because dir is %s", state, dir))
+	return nil
+}
+
+// PlaceInFolder creates the dir of a node from --init, if that is missing. A service uses its state directory instead.
+func PlaceInFolder(cfg *config.Config) error {
+	folder := cfg.Folder()
+	switch {
+	case folder == "" || filepath.Base(cfg.Dir) != datadir.Subfolder:
+	case cfg.StateDir != "":
+		if cfg.Dir == datadir.Subfolder && !exists(filepath.Join(cfg.StateDir, cfg.Dir)) {
+			cfg.Dir = cfg.StateDir
+		}
+	case exists(cfg.Dir) || !sameFile(filepath.Dir(cfg.Dir), folder):
+	case cfg.Do != nil || cfg.HealthCheck || cfg.ScaleTo != nil || cfg.InMemory(): // these use no data
+		cfg.Dir = folder
+	case hasData(cfg, folder): // as the folders of 0.6.0 do
+		return errElsewhere(cfg.Dir, folder)
+	case cfg.Check: // it changes nothing
+		cfg.Dir = folder
+	default:
+		return vfs.OS(folder).MakeDir(datadir.Subfolder)
+	}
 	return nil
 }
 

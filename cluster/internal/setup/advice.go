@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 )
 
@@ -12,23 +11,33 @@ import (
 func (p *plan) advice(dir string) string {
 	in := func(name string) string { return shellWord(path.Join(dir, name)) }
 	var text string
-	var copies, starts, updates, ports []string
+	var copies, starts, updates, edits, stops, ports []string
 	for _, o := range p.nodes {
 		state, machine := "unchanged", o.host+":"
 		if o.isIPv6() {
 			machine = "[" + o.host + "]:"
 		}
+		settings := path.Join(o.folder(), settingsFile)
+		if o.isLocal() {
+			settings = in(settings)
+		}
 		switch {
 		case o.isNew && o.isLocal():
-			state, starts = "new", append(starts, "duva "+in(path.Join(o.folder(), settingsFile))+" &")
+			state, starts = "new", append(starts, "duva "+settings+" &")
 		case o.isNew:
-			state, starts = "new", append(starts, "duva "+path.Join(o.folder(), settingsFile))
+			state, starts = "new", append(starts, "duva "+settings)
 			copies = append(copies, "scp -rp "+in(o.folder())+" "+shellWord(machine))
-			if p.mode != "" && !slices.Contains(ports, o.peerPort) {
-				ports = append(ports, o.peerPort)
+			if p.mode != "" {
+				ports = union(ports, o.peerPort)
 			}
 		case len(o.written) > 0:
 			state = "updated"
+		}
+		if o.changed != "" && !o.isNew && !o.isLocal() {
+			edits = union(edits, strings.Split(o.changed, "\n")...)
+		}
+		if p.grows && !o.isNew {
+			stops = append(stops, "duva "+settings+" --do SHUTDOWN SAVE")
 		}
 		for _, name := range o.written {
 			if !o.isNew && !o.isLocal() && path.Base(name) != settingsFile { // the node's own may have changes
@@ -43,11 +52,15 @@ func (p *plan) advice(dir string) string {
 		}
 	}
 	step("Copy these files to the folders of the nodes. A node loads a new certificate while it runs:", updates...)
+	step("Append this to the "+settingsFile+" of each running server, for its next start:", edits...)
+	if p.writes(clientCertificateFile) {
+		step("Give your clients their new certificate:", in(clientCertificateFile))
+	}
 	step("Copy each new folder to its machine:", copies...)
 	if len(ports) > 0 {
 		text += "\nBetween the machines, open TCP and UDP port " + strings.Join(ports, ", ") + ".\n"
 	}
-	if len(starts) == 0 {
+	if len(starts)+len(stops) == 0 {
 		return text
 	}
 	if p.mode != "" && len(starts) == len(p.nodes) {
@@ -55,14 +68,18 @@ func (p *plan) advice(dir string) string {
 	} else {
 		step("Start each new server on its machine:", starts...)
 	}
-	first, redirects := p.nodes[0], ""
+	step("Stop the standalone server with this command, and start it again. The cluster takes over its keys:", stops...)
+	first, flags := p.nodes[0], ""
 	if p.mode == "cluster" {
-		redirects = " -c"
+		flags = " -c"
+	}
+	if p.mutual {
+		flags += " --cert " + in(clientCertificateFile) + " --key " + in(clientKeyFile)
 	}
 	step("Give the folder "+path.Join(dir, clientFolder)+" to your clients, and connect:",
 		`export REDISCLI_AUTH="$(cat `+in(path.Join(clientFolder, passwordFile))+`)"`,
 		fmt.Sprintf("redis-cli%s -h %s -p %s --tls --cacert %s PING",
-			redirects, first.host, first.port, in(path.Join(clientFolder, rootsFile))))
+			flags, first.host, first.port, in(path.Join(clientFolder, rootsFile))))
 	step("Keep "+dir+" private, and back it up. To renew the certificates, run this in their last "+
 		fmt.Sprintf("%d days:", renewBefore/day), "duva --init "+shellWord(dir))
 	return text

@@ -63,24 +63,36 @@ func parseAuthority(text []byte, now time.Time) (authority, error) {
 	return authority{pair.Leaf, pair.PrivateKey}, nil
 }
 
-// issue returns a certificate for a host. The node presents it to clients, and at both ends of connections to nodes.
-func (a authority) issue(host string, key crypto.Signer, now time.Time, random io.Reader) ([]byte, error) {
+// issue returns a certificate for some hosts. A node presents it to clients, and at both ends of connections to nodes.
+// Without hosts it is for clients, and the cluster port refuses it.
+func (a authority) issue(hosts []string, key crypto.Signer, now time.Time, random io.Reader) ([]byte, error) {
 	template := &x509.Certificate{
 		Subject:   pkix.Name{CommonName: "Duva node"},
 		NotBefore: now.Add(-backdating), NotAfter: now.Add(nodeLife),
 		KeyUsage: x509.KeyUsageDigitalSignature, BasicConstraintsValid: true,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
-	if ip := net.ParseIP(host); ip != nil {
-		template.IPAddresses = []net.IP{ip}
-	} else {
-		template.DNSNames = []string{host}
+	for _, host := range hosts {
+		if ip := net.ParseIP(host); ip != nil {
+			template.IPAddresses = append(template.IPAddresses, ip)
+		} else {
+			template.DNSNames = append(template.DNSNames, host)
+		}
 	}
-	if host == "localhost" { // the default address of most clients is 127.0.0.1
-		template.IPAddresses = []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback}
+	if len(hosts) == 0 {
+		template.Subject.CommonName, template.ExtKeyUsage = "Duva client", []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	}
 	der, err := x509.CreateCertificate(random, template, a.certificate, key.Public(), a.key)
 	return certificateText(der), err
+}
+
+// hostsIn returns the names and IP addresses of a certificate.
+func hostsIn(c *x509.Certificate) []string {
+	hosts := c.DNSNames
+	for _, ip := range c.IPAddresses {
+		hosts = union(hosts, ip.String())
+	}
+	return hosts
 }
 
 // newKey returns a new private key in PEM.

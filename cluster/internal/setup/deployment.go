@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"duva/cluster/internal/storage/datadir"
 	"duva/config"
 )
 
@@ -16,6 +17,7 @@ import (
 type deployment struct {
 	mode  string // the setting "replicated" or "cluster"; "": one standalone server, or a later run does not say
 	nodes []node
+	names []string      // further ones for the certificates
 	lines []config.Pair // the further settings
 	bind  []string      // the value of bind among them; nil: each node gets its own
 }
@@ -28,7 +30,7 @@ type node struct {
 }
 
 // reserved has the settings that --init chooses itself.
-var reserved = strings.Fields(`tls-port tls-cert-file tls-key-file tls-key-file-pass tls-ca-cert-file tls-auth-clients
+var reserved = strings.Fields(`tls-port tls-cert-file tls-key-file tls-key-file-pass tls-ca-cert-file
 	tls-cluster cluster-secret-file cluster-port cluster-announce-ip cluster-announce-port cluster-announce-hostname`)
 
 // describe returns the deployment that flags, or the lines of init.conf, ask for. first says that no earlier run has
@@ -46,6 +48,14 @@ func describe(cfg *config.Config, first bool) (d deployment, err error) {
 			return d, fmt.Errorf("--init sets %s itself: remove it, and change duva.conf afterwards if you must", name)
 		case name == "requirepass" && (cfg.RequirePass == "" || strings.TrimSpace(cfg.RequirePass) != cfg.RequirePass):
 			return d, errors.New("the password is empty, or begins or ends with a blank: give another one, or none")
+		case name == "tls-names":
+			for word := range strings.SplitSeq(strings.ReplaceAll(line.Value, " ", ","), ",") {
+				host, usable := parseHost(word)
+				if !usable && !hostName.MatchString(strings.TrimPrefix(host, "*.")) {
+					return d, fmt.Errorf("--tls-names has %q: give host names or IP addresses, without ports", word)
+				}
+				d.names = union(d.names, host)
+			}
 		case name == "port":
 			hasPort = true
 		case name == "bind":
@@ -87,17 +97,60 @@ func parseNode(target string) (node, error) {
 	address, _, _ := strings.Cut(target, "@")
 	host, port, _ := net.SplitHostPort(address)
 	_, peerPort, _ := net.SplitHostPort(config.PeerAddress(target))
-	host = strings.ToLower(host)
-	usable := hostName.MatchString(host)
-	if ip, err := netip.ParseAddr(host); err == nil {
-		ip = ip.Unmap()
-		host, usable = ip.String(), ip.IsGlobalUnicast() || ip.IsLoopback()
-	}
+	host, usable := parseHost(host)
 	if !usable || port == "0" {
 		return node{}, fmt.Errorf("clients cannot connect to %s: give the name or address that they use, and the "+
 			"port, as in --join cache.example.com:6379", address)
 	}
 	return node{host, port, peerPort}, nil
+}
+
+// parseHost returns the usual form of a name or an IP address, and whether clients can connect to it.
+func parseHost(host string) (_ string, usable bool) {
+	if ip, err := netip.ParseAddr(host); err == nil {
+		ip = ip.Unmap()
+		return ip.String(), ip.IsGlobalUnicast() || ip.IsLoopback()
+	}
+	host = strings.ToLower(host)
+	return host, hostName.MatchString(host)
+}
+
+// union returns a list with those further items that it lacks.
+func union(list []string, further ...string) []string {
+	for _, item := range further {
+		if !slices.Contains(list, item) {
+			list = append(slices.Clip(list), item)
+		}
+	}
+	return list
+}
+
+// certified returns the names in the certificate of a node. It has those of all nodes, because go-redis and Redisson
+// check each node against the first name that they were given.
+func (d deployment) certified(n node) []string {
+	names := union([]string{n.host}, d.names...)
+	for _, other := range d.nodes {
+		names = union(names, other.host)
+	}
+	if slices.Contains(names, "localhost") { // the default address of most clients is 127.0.0.1
+		names = union(names, "127.0.0.1", "::1")
+	}
+	return names
+}
+
+// neighbours returns the nodes on the machine of a node, including that one.
+func (d deployment) neighbours(n node) []node {
+	return slices.DeleteFunc(slices.Clone(d.nodes), func(o node) bool { return o.host != n.host && !n.isLocal() })
+}
+
+// given returns the value of a further setting, or "".
+func (d deployment) given(name string) (value string) {
+	for _, line := range d.lines {
+		if line.Name == name {
+			value = line.Value
+		}
+	}
+	return value
 }
 
 // address returns the address for clients.
@@ -140,7 +193,6 @@ func (d deployment) check() error {
 			"divides the keys; a standalone server needs a directory of its own")
 	}
 	first, taken := d.nodes[0], map[string]bool{}
-	everywhere := func(host string) bool { return strings.HasSuffix(host, "*") || net.ParseIP(host).IsUnspecified() }
 	for _, n := range d.nodes {
 		for _, address := range []string{n.address(), net.JoinHostPort(n.host, n.peerPort)} {
 			if taken[address] {
@@ -163,9 +215,43 @@ func (d deployment) check() error {
 	return nil
 }
 
-// extend returns the deployment after a later run. That may leave out any flag, but can change only the nodes.
-// hasFolder reports whether the directory has the folder of a node.
+// everywhere reports whether a value of bind stands for all addresses of a machine.
+func everywhere(host string) bool {
+	return strings.HasSuffix(host, "*") || net.ParseIP(host).IsUnspecified()
+}
+
+// mistakes returns warnings about the settings of a new node that are valid, but probably not meant.
+func (d deployment) mistakes(n node, cfg *config.Config) (all []string) {
+	const each = ": give each its own in its " + settingsFile
+	if len(d.nodes) > 1 && cfg.AvailabilityZone != "" {
+		all = append(all, "all nodes have the same availability-zone"+each)
+	}
+	if cfg.HTTPPort != 0 && d.given("http-port") != "" && len(d.neighbours(n)) > 1 {
+		all = append(all, "several nodes of a machine have the same http-port, so only one can start"+each)
+	}
+	public := func(host string) bool { return !node{host: strings.TrimPrefix(host, "-")}.isLocal() }
+	if cfg.HTTPPort != 0 && !cfg.HTTPTLS && slices.ContainsFunc(cfg.HTTPBind, public) {
+		all = append(all, "with this http-bind, the password crosses the network unencrypted: add http-tls yes")
+	}
+	for _, name := range d.certified(n) {
+		if strings.Contains(name, "_") {
+			all = append(all, "Java refuses the name "+name+" in TLS: use one without an underscore")
+		}
+	}
+	return all
+}
+
+// extend returns the deployment after a later run. That may leave out any flag, and can change the nodes, add
+// names, and make a standalone server replicated. hasFolder reports whether a node has its folder.
 func (d deployment) extend(asked deployment, hasFolder func(node) bool) (deployment, error) {
+	d.names = union(d.names, asked.names...)
+	if d.mode == "" && asked.mode == "replicated" && len(asked.nodes) > 0 {
+		d.mode = asked.mode
+	}
+	if d.mode == "" && asked.mode != "" {
+		return d, errors.New("a standalone server becomes a cluster with --replicated and all nodes in --join; " +
+			"CLUSTER SPLIT can shard it later")
+	}
 	if asked.mode != "" && asked.mode != d.mode {
 		return d, fmt.Errorf("the first run had no --%s: remove that flag, or choose another directory", asked.mode)
 	}
@@ -183,6 +269,9 @@ func (d deployment) extend(asked deployment, hasFolder func(node) bool) (deploym
 			return d, fmt.Errorf("an earlier run has made %s, which is missing now: name all nodes in --join. If that "+
 				"node has left the cluster, delete its folder %s. If no node has ever run, delete the whole directory",
 				joinList([]node{n}), n.folder())
+		}
+		if !slices.Contains(asked.nodes, n) { // clients may go on checking the others against its name
+			d.names = union(d.names, n.host)
 		}
 	}
 	if len(d.common(asked)) == 0 {
@@ -203,6 +292,9 @@ func (d deployment) record() []byte {
 	if d.mode != "" {
 		text += d.mode + " yes\n"
 	}
+	if len(d.names) > 0 {
+		text += "tls-names " + strings.Join(d.names, ",") + "\n"
+	}
 	return []byte(text + "join " + joinList(d.nodes) + "\n" + d.furtherLines())
 }
 
@@ -220,38 +312,48 @@ func (d deployment) furtherLines() string {
 }
 
 // settings returns the text of a node's duva.conf. The node looks for its cluster at the addresses of join.
-func (d deployment) settings(n node, join []node) []byte {
-	text := fmt.Sprintf(`# The settings of %s. "duva --help" lists all others. "duva --init" never changes this file.
+func (d deployment) settings(n node, join []node, httpPort int) []byte {
+	preset := func(comment, name, value string) string {
+		if d.given(name) != "" {
+			return ""
+		}
+		return comment + name + " " + value + "\n"
+	}
+	text := fmt.Sprintf(`# The settings of %s. "duva --help" lists all others.
+# "duva --init" keeps your changes to this file, except those to join.
 
-# The files below are in the folder of this file. So is the data, unless systemd runs the server.
+# The files below are in the folder of this file. So is dir, unless systemd runs the server.
 relative-to file
-
+%s
 # Clients need TLS and the password.
 %sport 0
 tls-port %s
 tls-cert-file %s
 tls-key-file %s
 tls-ca-cert-file %s
-tls-auth-clients no
 requirepass-file %s
-`, n.address(), d.bindLine(n), n.port, certificateFile, keyFile, rootsFile, passwordFile)
+`, n.address(), preset("", "dir", datadir.Subfolder), d.bindLine(n), n.port,
+		certificateFile, keyFile, rootsFile, passwordFile)
+	text += preset("", "tls-auth-clients", "no")
+	text += preset("\n# The console, the metrics, /readyz and backups.\n", "http-port", fmt.Sprint(httpPort))
 	if d.mode != "" {
-		text += fmt.Sprintf(`
-# Nodes need TLS and the secret. This one announces the name in its certificate.
-%s yes
-join %s
-tls-cluster yes
-cluster-secret-file %s
-cluster-announce-ip %s
-`, d.mode, joinList(join), secretFile, n.host)
-		if n.hasOwnPeerPort() {
-			text += "cluster-port " + n.peerPort + "\n"
-		}
+		text += "\n# Nodes need TLS and the secret. This one announces a name in its certificate.\n" +
+			d.clusterLines(n, join) + "\n"
 	}
 	if len(d.lines) > 0 {
 		text += "\n# Further settings.\n" + d.furtherLines()
 	}
 	return []byte(text)
+}
+
+// clusterLines returns the lines that a standalone server lacks, without the last line end.
+func (d deployment) clusterLines(n node, join []node) string {
+	text := fmt.Sprintf("%s yes\njoin %s\ntls-cluster yes\ncluster-secret-file %s\ncluster-announce-ip %s",
+		d.mode, joinList(join), secretFile, n.host)
+	if n.hasOwnPeerPort() {
+		text += "\ncluster-port " + n.peerPort
+	}
+	return text
 }
 
 // bindLine returns the line with the addresses on which a node listens, unless the further settings have it. A node

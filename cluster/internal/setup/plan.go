@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"duva/config"
@@ -28,6 +29,9 @@ const (
 	certificateFile = "node.pem"
 	keyFile         = "node.key"
 	clientFolder    = "client"
+
+	clientCertificateFile = clientFolder + "/client.pem"
+	clientKeyFile         = clientFolder + "/client.key"
 )
 
 const secretBytes = 24 // of randomness in a password or a secret
@@ -38,6 +42,8 @@ type plan struct {
 	mode     string
 	nodes    []outcome
 	warnings []string // about the settings
+	grows    bool     // a standalone server becomes a cluster
+	mutual   bool     // clients have a certificate
 }
 
 // file is a file to write. Its name begins at the directory of --init.
@@ -51,6 +57,7 @@ type outcome struct {
 	node
 	isNew   bool      // no earlier run has told the operator to start it
 	written []string  // the names of its files in the plan
+	changed string    // the lines that its existing duva.conf needs
 	ends    time.Time // of its certificate
 }
 
@@ -63,6 +70,7 @@ type planner struct {
 	err    error
 
 	deployment deployment
+	regroups   bool // the join of each node must name all present ones
 	authority  authority
 	originals  map[string][]byte // the content of the files that several folders have, by name
 }
@@ -83,18 +91,30 @@ func makePlan(cfg *config.Config, dir fs.FS, now time.Time, random io.Reader) (p
 		p.write(recordFile, d.record())
 	}
 	// An added node looks only for the earlier ones. If it found itself in join, it could create a second cluster
-	// while they are creating theirs.
-	join := earlier.common(d)
+	// while they are creating theirs. But after one of them has left, they can create no cluster with their old join.
+	stay := earlier.common(d)
+	p.regroups = p.grows || len(stay) < len(earlier.nodes) || d.mode != "" && slices.ContainsFunc(stay, p.namesStranger)
+	join := stay
+	if p.regroups {
+		join = d.nodes
+	}
 	finished := p.has(path.Join(clientFolder, passwordFile))
 	for _, n := range d.nodes {
 		o := p.planNode(n, join)
 		certificate := path.Join(n.folder(), certificateFile)
 		renewed := p.has(certificate) && slices.Contains(o.written, certificate)
-		o.isNew = !finished && !renewed || !slices.Contains(join, n)
+		o.isNew = !finished && !renewed && o.changed == "" || !slices.Contains(stay, n)
 		p.nodes = append(p.nodes, o)
 	}
-	if len(join) != len(d.nodes) || len(join) != len(earlier.nodes) {
+	if p.regroups || len(stay) != len(d.nodes) || len(d.names) != len(earlier.names) {
 		p.write(recordFile, d.record())
+	}
+	if len(d.nodes) == 2 && p.writes(recordFile) {
+		p.warn("two nodes survive no failure, because a majority needs both: name three in --join")
+	}
+	p.mutual = !strings.EqualFold(cmp.Or(d.given("tls-auth-clients"), "no"), "no")
+	if p.mutual {
+		p.planCertificate(clientKeyFile, clientCertificateFile, nil)
 	}
 	p.copyOriginals(clientFolder, rootsFile, passwordFile)
 	p.mode = d.mode
@@ -119,6 +139,10 @@ func (p *planner) settle(cfg *config.Config, first bool) (earlier deployment, er
 		return earlier, fmt.Errorf("%s is wrong: %w", recordFile, err)
 	}
 	p.deployment, err = earlier.extend(asked, func(n node) bool { return p.has(n.folder()) })
+	p.grows = p.deployment.mode != earlier.mode && len(earlier.nodes) > 0
+	if p.grows && err == nil {
+		err = p.inherit(earlier.nodes[0])
+	}
 	return earlier, cmp.Or(err, p.deployment.check())
 }
 
@@ -147,7 +171,7 @@ func (p *planner) planOriginals(password string, first bool) {
 	original := func(name string, create func() ([]byte, error)) []byte {
 		content, err := p.read(name)
 		switch missing := errors.Is(err, fs.ErrNotExist); {
-		case missing && first:
+		case missing && (first || p.grows && name == secretFile):
 			content, err = create()
 			p.write(name, content)
 		case missing, err == nil && len(config.SecretIn(content)) == 0:
@@ -186,31 +210,22 @@ func (p *planner) newSecret(given string) ([]byte, error) {
 // planNode completes the folder of a node. The settings come last, so that an incomplete folder starts no server.
 func (p *planner) planNode(n node, join []node) outcome {
 	folder, before := n.folder(), len(p.files)
-	o := outcome{node: n, ends: p.planCertificate(n)}
+	o := outcome{node: n}
+	o.ends = p.planCertificate(path.Join(folder, keyFile), path.Join(folder, certificateFile), p.deployment.certified(n))
 	p.copyOriginals(folder, rootsFile, passwordFile)
 	if p.deployment.mode != "" {
 		p.copyOriginals(folder, secretFile)
 	}
-	if name := path.Join(folder, settingsFile); !p.has(name) {
-		p.write(name, p.deployment.settings(n, join))
-		cfg, err := config.Load([]string{name}, nil, p.read)
-		if err == nil {
-			p.warnings, err = cfg.Warnings, cfg.CheckWithoutLog()
-		}
-		if err != nil {
-			p.fail(fmt.Errorf("%s could not start with these settings:\n%w", n.address(), err))
-		}
-	}
+	o.changed = p.planSettings(n, join)
 	for _, f := range p.files[before:] {
 		o.written = append(o.written, f.name)
 	}
 	return o
 }
 
-// planCertificate gives a node a key and a certificate, unless it has a pair that lasts. It returns the end of the
-// certificate.
-func (p *planner) planCertificate(n node) (ends time.Time) {
-	keyName, name := path.Join(n.folder(), keyFile), path.Join(n.folder(), certificateFile)
+// planCertificate writes a key and a certificate, unless there is a pair that lasts and has all hosts. It returns the
+// end of the certificate.
+func (p *planner) planCertificate(keyName, name string, hosts []string) (ends time.Time) {
 	if !p.has(keyName) {
 		text, err := newKey(p.random)
 		p.fail(err)
@@ -226,8 +241,13 @@ func (p *planner) planCertificate(n node) (ends time.Time) {
 		case pair.Leaf.CheckSignatureFrom(p.authority.certificate) != nil:
 			p.fail(fmt.Errorf("the authority in %s has not signed %s: restore the one that was replaced",
 				authorityFile, name))
-		case pair.Leaf.NotAfter.Sub(p.now) > renewBefore && !p.now.Before(pair.Leaf.NotBefore):
-			return pair.Leaf.NotAfter
+		default:
+			old := hostsIn(pair.Leaf)
+			hosts = union(old, hosts...) // clients may rely on any of them
+			lasts := pair.Leaf.NotAfter.Sub(p.now) > renewBefore && !p.now.Before(pair.Leaf.NotBefore)
+			if lasts && len(hosts) == len(old) {
+				return pair.Leaf.NotAfter
+			}
 		}
 	}
 	key, err := parseKey(keyText)
@@ -235,7 +255,7 @@ func (p *planner) planCertificate(n node) (ends time.Time) {
 		p.fail(fmt.Errorf("%s: %w: restore it, or delete it to get a new one", keyName, err))
 		return ends
 	}
-	text, err := p.authority.issue(n.host, key, p.now, p.random)
+	text, err := p.authority.issue(hosts, key, p.now, p.random)
 	p.fail(err)
 	p.write(name, text)
 	return p.now.Add(nodeLife)
@@ -282,5 +302,11 @@ func (p *planner) has(name string) bool {
 }
 
 func (p *planner) write(name string, content []byte) { p.files = append(p.files, file{name, content}) }
+
+func (p *plan) writes(name string) bool {
+	return slices.ContainsFunc(p.files, func(f file) bool { return f.name == name })
+}
+
+func (p *planner) warn(texts ...string) { p.warnings = union(p.warnings, texts...) }
 
 func (p *planner) fail(err error) { p.err = cmp.Or(p.err, err) }

@@ -141,8 +141,8 @@ func TestAddedNodesGetTheSettingsOfTheFirstRun(t *testing.T) {
 		w := newWorld(t)
 		w.run(three + further)
 		names, advice := w.run(second)
-		assert.Equal(t, "d-6379/node.key d-6379/node.pem d-6379/ca.pem d-6379/password d-6379/cluster.secret "+
-			"d-6379/duva.conf init.conf", strings.Join(names, " "))
+		assert.ElementsMatch(t, strings.Fields("a-6379/node.pem b-6379/node.pem c-6379/node.pem d-6379/node.key "+
+			"d-6379/node.pem d-6379/ca.pem d-6379/password d-6379/cluster.secret d-6379/duva.conf init.conf"), names)
 		assert.Contains(t, advice, "scp -rp prod/d-6379 d:\n")
 		assert.NotContains(t, advice, "a-6379/duva.conf")
 		cfg := w.start("d-6379", "d")
@@ -163,14 +163,14 @@ func TestANodeWhoseFolderIsDeletedCanBeLeftOut(t *testing.T) {
 	w.run(four)
 	w.remove("a-6379")
 	w.run("--join b:6379,c:6379,d:6379,e:6379")
-	assert.Equal(t, []string{"b:6379", "c:6379", "d:6379"}, w.start("e-6379", "e").Join)
+	assert.Equal(t, []string{"b:6379", "c:6379", "d:6379", "e:6379"}, w.start("e-6379", "e").Join)
 	names, _ := w.run("")
 	assert.Empty(t, names)
 }
 
 func TestOnlyCertificatesThatEndSoonAreRenewed(t *testing.T) {
 	w := newWorld(t)
-	w.run(three)
+	w.run(three + " --tls-names d")
 	w.now = w.now.Add(nodeLife - renewBefore - day)
 	names, _ := w.run(four)
 	assert.NotContains(t, names, "a-6379/node.pem")
@@ -232,6 +232,8 @@ func TestWrongFlagsAreRefused(t *testing.T) {
 		"--bind *":                                "cannot connect to *:6379",
 		"--port 0":                                "cannot connect to localhost:0",
 		"--tls-cluster no":                        "sets tls-cluster itself",
+		"--tls-names lb:6379":                     "without ports",
+		"--tls-names":                             "without ports",
 		"--requirepass=":                          "the password is empty",
 		"--sentinel-port 26379":                   "want the setting replicated",
 		"--origin a:* http://db/$1 write behind":  "needs a log",

@@ -36,6 +36,9 @@ const (
 	BackupOwner = "backup-owner"
 )
 
+// Subfolder is the dir in the folder that --init makes for a node.
+const Subfolder = "data"
+
 // The suffixes of an RDB file that the server has set aside instead of overwriting it.
 const (
 	RedisSuffix = ".redis"

@@ -235,7 +235,7 @@ var rooms = []room{
 	{dir: "cluster/internal/sentinel", core: true, why: "the commands of the sentinel-port; its sockets are in netio",
 		may: []string{"cache", "cluster/view", "resp"}},
 	{dir: "cluster/internal/setup", why: "--init: plans and writes the files of a deployment; starts no server",
-		may: []string{"config", "persist/vfs"}},
+		may: []string{"cluster/internal/storage/datadir", "config", "persist/vfs"}},
 	{dir: "cluster/internal/storage/backup", core: true, pure: true,
 		why: "which backups are due, kept and restored; opens no file"},
 	{dir: "cluster/internal/storage/backup/restore",
@@ -287,7 +287,7 @@ var rooms = []room{
 	{dir: "cluster/machine",
 		why: "figures and limits of the operating system and the Go runtime; the directory of a service or " +
 			"container",
-		may: []string{"cluster", "cluster/internal/storage/datadir", "cluster/node", "config"}},
+		may: []string{"cluster", "cluster/internal/storage/datadir", "cluster/node", "config", "persist/vfs"}},
 	{dir: "cluster/netio", why: "the sockets of clients and peers; reads and writes bytes, decides nothing",
 		may: []string{"actor/logs", "cluster/acl", "cluster/findings", "cluster/internal/bufpool",
 			"cluster/internal/console", "cluster/internal/feed", "cluster/internal/level", "cluster/internal/migrate",

@@ -33,7 +33,8 @@ func TestProcessesUpgradeAndGrowInTheFoldersOfInit(t *testing.T) {
 		t.Run(r.version, func(t *testing.T) {
 			old, present := releasetest.Program(t, r.commit), porttest.Program(t)
 			d, all := deployment{t, filepath.Join(t.TempDir(), "prod")}, newServers(t, t.TempDir(), 4)
-			d.init(old, all[:3], "--replicated", "--maxmemory-policy", "allkeys-lhd", "--shutdown-delay", "100ms")
+			d.init(old, all[:3], "--replicated", "--maxmemory-policy", "allkeys-lhd", "--shutdown-delay", "100ms",
+				"--http-port", "0")
 			before := checksums(t, d.dir)
 			delete(before, filepath.Join(d.dir, "init.conf")) // it gets the new node
 			d.start(old, all[:3]...)

@@ -1,0 +1,143 @@
+package setup
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"duva/config"
+)
+
+// The lines of a duva.conf that a later run reads. It does not load the file, which may name files of another machine.
+var (
+	joinLine     = regexp.MustCompile(`(?mi)^[ \t]*join[ \t]+([^\r\n]*)`)
+	httpPortLine = regexp.MustCompile(`(?mi)^[ \t]*http-port[ \t]+(\d+)`)
+	folderLine   = regexp.MustCompile(`(?mi)^[ \t]*relative-to[ \t].*`)
+	listItem     = regexp.MustCompile(`[^\s,"']+`)
+)
+
+// values returns the items in the last such line of a node's duva.conf.
+func (p *planner) values(n node, line *regexp.Regexp) (items []string) {
+	text, _ := p.read(path.Join(n.folder(), settingsFile)) // a new node has none
+	for _, match := range line.FindAllSubmatch(text, -1) {
+		items = listItem.FindAllString(string(match[1]), -1)
+	}
+	return items
+}
+
+// namesStranger reports whether the join of a node has one that has left, for which a restore would wait for ever.
+func (p *planner) namesStranger(n node) bool {
+	return slices.ContainsFunc(p.values(n, joinLine), func(target string) bool {
+		other, err := parseNode(target)
+		return err == nil && !slices.Contains(p.deployment.nodes, other)
+	})
+}
+
+// planSettings gives a node a duva.conf. In an existing one it changes only the lines that it returns.
+func (p *planner) planSettings(n node, join []node) (changed string) {
+	d, name := p.deployment, path.Join(n.folder(), settingsFile)
+	if !p.has(name) {
+		p.copyNamedFiles(n)
+		p.write(name, d.settings(n, join, p.httpPort(n)))
+		cfg, err := config.Load([]string{name}, nil, p.read)
+		if err == nil {
+			p.warn(slices.Concat(cfg.Warnings, d.mistakes(n, cfg))...)
+			err = cfg.CheckWithoutLog()
+		}
+		if err != nil {
+			p.fail(fmt.Errorf("%s could not start with these settings:\n%w", n.address(), err))
+		}
+		return ""
+	}
+	if !p.regroups {
+		return ""
+	}
+	old, err := p.read(name)
+	p.fail(err)
+	changed = "join " + joinList(join)
+	text := joinLine.ReplaceAllLiteral(old, []byte(changed))
+	if p.grows {
+		changed = d.clusterLines(n, join)
+	}
+	if !joinLine.Match(old) {
+		text = append(text, "\n"+changed+"\n"...)
+	}
+	if !bytes.Equal(text, old) {
+		p.write(name, text)
+	}
+	return changed
+}
+
+// httpPort returns a port that no other node of the machine has. It follows the port for clients, so that two
+// deployments can share a machine.
+func (p *planner) httpPort(n node) int {
+	const distance, highest = 9121 - 6379, 65000
+	var taken []string
+	for _, other := range p.deployment.neighbours(n) {
+		taken = append(append(taken, other.port, other.peerPort), p.values(other, httpPortLine)...)
+	}
+	port, _ := strconv.Atoi(n.port)
+	if port += distance; port > highest {
+		port -= 2 * distance
+	}
+	for slices.Contains(taken, strconv.Itoa(port)) {
+		port++
+	}
+	return port
+}
+
+// copyNamedFiles gives a new node the files that the further settings name, if the folder of another node has them.
+func (p *planner) copyNamedFiles(n node) {
+	for _, line := range p.deployment.lines {
+		if line.Name != "aclfile" && !strings.HasSuffix(line.Name, "-file") {
+			continue
+		}
+		in := func(n node) string { return path.Join(n.folder(), line.Value) }
+		i := slices.IndexFunc(p.deployment.nodes, func(o node) bool { return fs.ValidPath(line.Value) && p.has(in(o)) })
+		if i < 0 {
+			p.warn(fmt.Sprintf("each new node needs the %s %s: copy it to its machine", line.Name, line.Value))
+		} else if !p.has(in(n)) {
+			content, err := p.read(in(p.deployment.nodes[i]))
+			p.fail(err)
+			p.write(in(n), content)
+		}
+	}
+}
+
+// ofMachine has the settings that new nodes do not inherit from a server, beside the reserved ones.
+var ofMachine = strings.Fields(`bind port dir http-port http-bind availability-zone logfile pidfile unixsocket
+	requirepass replicated cluster join`)
+
+// inherit takes the further settings from the duva.conf of a server that becomes a cluster. Without its users and
+// limits, clients would meet other rules after a failover.
+func (p *planner) inherit(server node) error {
+	cfg, err := config.Load([]string{"--init", ".", "--include", settingsFile}, nil, func(name string) ([]byte, error) {
+		text, err := p.read(path.Join(server.folder(), name))
+		return folderLine.ReplaceAll(text, nil), err
+	})
+	if err != nil {
+		return fmt.Errorf("the new nodes need the users and settings of %s: copy the server's present %s, and the "+
+			"files that it names, into the folder %s:\n%w", server.address(), settingsFile, server.folder(), err)
+	}
+	if original, err := p.read(passwordFile); err == nil && cfg.RequirePass != string(config.SecretIn(original)) {
+		return fmt.Errorf("%s has another password than the file %s: make them equal", server.folder(), passwordFile)
+	}
+	d := &p.deployment
+	if !slices.ContainsFunc(d.bind, everywhere) {
+		d.bind = nil
+	}
+	d.lines = slices.DeleteFunc(slices.Clone(d.lines), func(line config.Pair) bool {
+		return !slices.Contains(ofMachine, line.Name) || line.Name == "bind" && d.bind == nil
+	})
+	for _, line := range cfg.Init.Lines {
+		if !slices.Contains(ofMachine, line.Name) && !slices.Contains(reserved, line.Name) {
+			d.lines = append(d.lines, line)
+		}
+	}
+	return nil
+}
