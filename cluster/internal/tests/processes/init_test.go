@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -19,22 +18,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/netio/porttest"
 	"duva/resp/proctest"
 )
-
-// example returns the indented block of a page of the manual that contains a text.
-func example(t *testing.T, page, text string) string {
-	content, err := os.ReadFile("../../../../.docs/" + page)
-	require.NoError(t, err)
-	for _, block := range regexp.MustCompile(`(?m)^    .*\n(\n?    .*\n)*`).FindAllString(string(content), -1) {
-		if strings.Contains(block, text) {
-			return regexp.MustCompile(`(?m)^    `).ReplaceAllString(block, "")
-		}
-	}
-	require.FailNow(t, "no such example", "%s: %s", page, text)
-	return ""
-}
 
 // steadyWrites continues the program of connect.md until its input ends. Each round connects anew to each node, and
 // through Sentinel, so it also sees each certificate. Any error ends the program.
@@ -49,79 +34,34 @@ while not select.select([sys.stdin], [], [], 0.1)[0]:
     print("round", flush=True)
 `
 
-// TestProcessesBecomeASecureClusterAsTheManualSays runs the commands of the manual from its text. The machines a to d
-// are network namespaces, each with a home directory, and scp copies between these directories.
+// TestProcessesBecomeASecureClusterAsTheManualSays runs the commands of the manual from its text.
 func TestProcessesBecomeASecureClusterAsTheManualSays(t *testing.T) {
 	const python = "/usr/bin/python3"
 	if out, err := exec.Command(python, "-c", "import redis").CombinedOutput(); err != nil {
 		proctest.Missing(t, "python3-redis", fmt.Sprintf("%v: %s", err, out))
 	}
-	machines := []string{"a", "b", "c", "d"}
-	n := inNetwork(t, len(machines))
-	if n == nil {
+	o := newOperator(t)
+	if o == nil {
 		return
 	}
-	desk, homes, names := t.TempDir(), t.TempDir(), "127.0.0.1 localhost\n"
-	for i, name := range machines {
-		names += host(i) + " " + name + "\n"
-		require.NoError(t, os.Mkdir(filepath.Join(homes, name), 0o700))
-	}
-	require.NoError(t, os.WriteFile(homes+"/hosts", []byte(names), 0o644))
-	n.run("mount --bind %s/hosts /etc/hosts", homes)
-	t.Setenv("PATH", filepath.Dir(porttest.Program(t))+":"+os.Getenv("PATH"))
-
-	shell := func(script string) (string, error) {
-		cmd := exec.Command("bash", "-ec", `scp() { cp "$1" "$2" "`+homes+`/${3/://}"; }`+"\n"+script)
-		cmd.Dir = desk
-		out, err := cmd.CombinedOutput()
-		return string(out), err
-	}
-	paste := func(script string) string {
-		out, err := shell(script)
-		require.NoError(t, err, "%s\n%s", script, out)
-		return out
-	}
-	var nodes []*proctest.Process
-	start := func(i int) {
-		line := strings.Replace(example(t, "cluster.md", "/duva.conf"), "a-6379", machines[i]+"-6379", 1)
-		words := append(n.enter(i), strings.Fields(line)...)
-		cmd := exec.Command(words[0], words[1:]...)
-		cmd.Dir = filepath.Join(homes, machines[i])
-		nodes = append(nodes, proctest.Start(t, cmd))
-	}
-	// cli is the example of redis-cli, with another machine and command.
-	cli := func(machine, command string) string {
-		return strings.NewReplacer("-h a", "-h "+machine, "SET greeting hello", command).
-			Replace(example(t, "cluster.md", "REDISCLI_AUTH"))
-	}
-	prints := func(script, want string) func() error {
-		return func() error {
-			if out, _ := shell(script); out != want {
-				return fmt.Errorf("%s prints %q; want %q", script, out, want)
-			}
-			return nil
-		}
-	}
-
+	machines := []string{"a", "b", "c"}
 	create, deliver, _ := strings.Cut(example(t, "cluster.md", "--init prod --replicated"), "\n")
-	paste(create)
-	endSoon(t, desk, "prod/a-6379/node.pem", "prod/b-6379/node.pem", "prod/c-6379/node.pem")
-	paste(deliver)
-	for i := range 3 {
-		start(i)
+	o.paste(create)
+	endSoon(t, o.desk, "prod/a-6379/node.pem", "prod/b-6379/node.pem", "prod/c-6379/node.pem")
+	o.paste(deliver)
+	o.start(machines...)
+	for _, machine := range machines {
+		proctest.AwaitSetUp(t, o.prints(o.cli(machine, "SET greeting hello"), "OK\n"))
 	}
-	for _, machine := range machines[:3] {
-		proctest.AwaitSetUp(t, prints(cli(machine, "SET greeting hello"), "OK\n"))
-	}
-	assert.ErrorContains(t, servesRenewed(desk, "a"), "expired")
-	out, _ := shell("redis-cli -h a --tls --cacert prod/client/ca.pem GET greeting")
+	assert.ErrorContains(t, servesRenewed(o.desk, "a"), "expired")
+	out, _ := o.shell("redis-cli -h a --tls --cacert prod/client/ca.pem GET greeting")
 	assert.Contains(t, out, "NOAUTH")
 	_, err := proctest.Ask(host(0)+":6379", "PING")
 	assert.Error(t, err, "a client without TLS")
 	assert.NotErrorAs(t, err, new(proctest.ReplyError), "it must get no reply")
 
 	cmd := exec.Command(python, "-c", example(t, "connect.md", "prod/client")+steadyWrites)
-	cmd.Dir = desk
+	cmd.Dir = o.desk
 	input, err := cmd.StdinPipe()
 	require.NoError(t, err)
 	application := proctest.Start(t, cmd)
@@ -131,21 +71,21 @@ func TestProcessesBecomeASecureClusterAsTheManualSays(t *testing.T) {
 	}
 	goesOn()
 
-	paste(example(t, "cluster.md", "d:6379"))
-	start(3)
-	proctest.Await(t, prints(cli("d", "GET greeting"), "hello\n"))
-	assert.Contains(t, paste(cli("a", "CLUSTER MEMBERS")), " d:6379")
+	o.paste(example(t, "cluster.md", "a,b,c,d"))
+	o.start("d")
+	proctest.Await(t, o.prints(o.cli("d", "GET greeting"), "hello\n"))
+	assert.Contains(t, o.paste(o.cli("a", "CLUSTER MEMBERS")), " d:6379")
 	goesOn()
 
-	endSoon(t, desk, "prod/a-6379/node.pem") // the run for d has renewed it already
-	assert.Contains(t, paste(example(t, "security.md", "node.pem")), "prod/a-6379: updated")
-	for _, machine := range machines[:3] {
-		proctest.Await(t, func() error { return servesRenewed(desk, machine) })
+	endSoon(t, o.desk, "prod/a-6379/node.pem") // the run for d has renewed it already
+	assert.Contains(t, o.paste(example(t, "security.md", "node.pem")), "prod/a-6379: updated")
+	for _, machine := range machines {
+		proctest.Await(t, func() error { return servesRenewed(o.desk, machine) })
 	}
 	goesOn()
 	require.NoError(t, input.Close())
 	assert.NoError(t, application.Wait(), application.Output())
-	for _, node := range nodes {
+	for _, node := range o.nodes {
 		assert.NotContains(t, node.Output(), "no UDP packets")
 	}
 }
