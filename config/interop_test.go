@@ -74,7 +74,8 @@ func TestRedisRefusesInTheSameWords(t *testing.T) { // seed:C7
 			continue
 		}
 		got := o.ask(append([]string{"CONFIG", "SET"}, strings.Fields(tt.pairs)...)...)
-		assert.Equal(t, []string{"-ERR " + tt.want}, got, tt.pairs)
+		want := strings.TrimSuffix(tt.want, ", volatile-lhd, allkeys-lhd") // Redis lacks these policies
+		assert.Equal(t, []string{"-ERR " + want}, got, tt.pairs)
 	}
 }
 

@@ -151,7 +151,7 @@ var refused = []struct{ pairs, want string }{
 	{"proto-max-bulk-len 1", "CONFIG SET failed (possibly related to argument 'proto-max-bulk-len') - argument must be between 1048576 and 9223372036854775807 inclusive"},
 	{"proto-max-bulk-len 99999999999999999999", "CONFIG SET failed (possibly related to argument 'proto-max-bulk-len') - argument must be between 1048576 and 9223372036854775807 inclusive"},
 	{"client-query-buffer-limit 1kb", "CONFIG SET failed (possibly related to argument 'client-query-buffer-limit') - argument must be between 1048576 and 9223372036854775807 inclusive"},
-	{"maxmemory-policy x", "CONFIG SET failed (possibly related to argument 'maxmemory-policy') - argument(s) must be one of the following: volatile-lru, volatile-lfu, volatile-random, volatile-ttl, volatile-lrm, allkeys-lru, allkeys-lfu, allkeys-random, allkeys-lrm, noeviction"},
+	{"maxmemory-policy x", "CONFIG SET failed (possibly related to argument 'maxmemory-policy') - argument(s) must be one of the following: volatile-lru, volatile-lfu, volatile-random, volatile-ttl, volatile-lrm, allkeys-lru, allkeys-lfu, allkeys-random, allkeys-lrm, noeviction, volatile-lhd, allkeys-lhd"},
 	{"maxmemory-samples 0", "CONFIG SET failed (possibly related to argument 'maxmemory-samples') - argument must be between 1 and 2147483647 inclusive"},
 	{"lfu-log-factor -1", "CONFIG SET failed (possibly related to argument 'lfu-log-factor') - argument must be between 0 and 2147483647 inclusive"},
 	{"lfu-decay-time 2147483648", "CONFIG SET failed (possibly related to argument 'lfu-decay-time') - argument must be between 0 and 2147483647 inclusive"},
@@ -337,4 +337,13 @@ func changed(old, new *Config) (names []string) {
 		}
 	}
 	return names
+}
+
+func TestTheErrorForAPolicyNamesThoseOfLHD(t *testing.T) {
+	_, err := load(t).Set("maxmemory-policy", "allkeys-ldh")
+	assert.ErrorContains(t, err, "noeviction, volatile-lhd, allkeys-lhd")
+}
+
+func TestTheDatabasesOfOpenVASAreAllowed(t *testing.T) {
+	assert.Equal(t, 1025, load(t, "--databases", "1025").Databases)
 }

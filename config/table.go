@@ -65,9 +65,6 @@ type Setting struct {
 	// skippable makes a bad value a warning at the start. Earlier releases skipped the setting, so servers may run
 	// with any value.
 	skippable bool
-
-	// notInRedis has the Values that the error of CONFIG SET leaves out, because its text is that of Redis.
-	notInRedis []string
 }
 
 const (
@@ -124,7 +121,7 @@ var Settings = []Setting{
 	{Name: "maxclients", Group: "Clients", Kind: Number, Default: "0", Min: 0, Max: math.MaxUint32, Runtime: true,
 		Effect: "largest number of connections; 0 means as many as the limit of open files allows; at the limit, clients that have not given the password are disconnected first",
 		field:  func(c *Config) any { return &c.MaxClients }, nodes: perNode},
-	{Name: "databases", Group: "Clients", Kind: Number, Default: "16", Min: 1, Max: 1024,
+	{Name: "databases", Group: "Clients", Kind: Number, Default: "16", Min: 1, Max: 16384,
 		Effect: "number of databases; all nodes of a cluster need the same number, and it cannot change later",
 		field:  func(c *Config) any { return &c.Databases }, nodes: enforced},
 	{Name: "client-query-buffer-limit", Group: "Clients", Kind: Memory, Default: "1gb", Min: 1 << 20, Max: math.MaxInt64, Runtime: true,
@@ -170,8 +167,8 @@ var Settings = []Setting{
 		field:  func(c *Config) any { return &c.MaxMemory }, nodes: perNode},
 	{Name: "maxmemory-policy", Group: "Keyspace", Kind: Choice, Default: "noeviction", Runtime: true,
 		Values: []string{"volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl", "volatile-lrm",
-			"volatile-lhd", "allkeys-lru", "allkeys-lfu", "allkeys-random", "allkeys-lrm", "allkeys-lhd", "noeviction"},
-		notInRedis: []string{"volatile-lhd", "allkeys-lhd"},
+			"allkeys-lru", "allkeys-lfu", "allkeys-random", "allkeys-lrm", "noeviction",
+			"volatile-lhd", "allkeys-lhd"}, // these come last, so that the error of CONFIG SET begins as in Redis
 		Effect: "which keys are evicted at maxmemory: those with the fewest expected hits for their size (lhd), " +
 			"the least recently used (lru), the least frequently used (lfu), " +
 			"the least recently modified (lrm), random ones, or those that expire soonest (ttl), " +

@@ -221,9 +221,7 @@ func (s *Setting) choose(text string) (any, error) {
 		text = upper
 	}
 	if !slices.Contains(s.Values, text) {
-		own := func(value string) bool { return slices.Contains(s.notInRedis, value) }
-		values := slices.DeleteFunc(slices.Clone(s.Values), own)
-		return nil, errors.New("argument(s) must be one of the following: " + strings.Join(values, ", "))
+		return nil, errors.New("argument(s) must be one of the following: " + strings.Join(s.Values, ", "))
 	}
 	if s.Kind == Level {
 		var level slog.Level

@@ -12,7 +12,7 @@ import (
 )
 
 // mostDatabases is the limit of the setting databases.
-const mostDatabases = 1024
+const mostDatabases = 16384
 
 // rebuilt is a shard in memory.
 type rebuilt struct {

@@ -62,7 +62,7 @@ func TestAbuseIsAnsweredAsRedisDoes(t *testing.T) { // seed:P2, seed:P3, seed:P4
 		} {
 			want := exchange(t, "unix", redis, in)
 			got := exchange(t, n.network, n.addr.String(), in)
-			assert.Equal(t, want, got, "%.100q", in)
+			assert.Equal(t, want, withoutOwnPolicies(got), "%.100q", in)
 			exchange(t, "unix", redis, request("FLUSHALL"))
 			n.ask("FLUSHALL")
 		}

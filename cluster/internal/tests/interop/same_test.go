@@ -68,7 +68,7 @@ var leftOpen = map[string]latitude{
 // message.
 func same(args []string, want, got string) (ok bool, want2, got2 string) {
 	if want == got || want[0] == '-' || got[0] == '-' {
-		return want == got, want, got
+		return want == withoutOwnPolicies(got), want, got
 	}
 	name := strings.ToLower(args[0])
 	if atFollower && name == "role" { // it lists the other nodes
@@ -95,6 +95,11 @@ func same(args []string, want, got string) (ok bool, want2, got2 string) {
 	}
 	want, got = o.of(want), o.of(got)
 	return want == got, want, got
+}
+
+// withoutOwnPolicies removes the policies that Redis lacks from the error that lists all of them.
+func withoutOwnPolicies(reply string) string {
+	return strings.ReplaceAll(reply, "noeviction, volatile-lhd, allkeys-lhd\r\n", "noeviction\r\n")
 }
 
 // helped has the containers whose HELP lists their subcommands. These lists differ.
