@@ -193,6 +193,22 @@ func aStarMayBeANumberOrASlug(db *fixture) {
 	assert.Equal(db, []string{"1"}, db.existing([]string{"1", "01", "1x"}))
 }
 
+func aConditionMayCompareAStarWithAnIDAndASlug(db *fixture) {
+	db.sql(`CREATE TABLE page (id int PRIMARY KEY, slug varchar(9) UNIQUE, site int, n int);
+		INSERT page VALUES (1, 'about', 5, 0), (7, '7up', 5, 0)`)
+	keys := []string{"1:5", "about:5", "7up:5", "other:5", "1:5x", "about:5x"}
+	for _, condition := range []string{"(id = $1 OR slug = $1)", "$1 IN (id, slug)"} {
+		get := `timeout 1m get "SELECT n FROM page WHERE site = $2 AND ` + condition + `"`
+		db.open("*:*", get)
+		assert.Equal(db, keys[:3], db.existing(keys), condition)
+		db.line.Close()
+		db.follow("*:*", get+" depends auto")
+		assert.Equal(db, keys[:3], db.existing(keys), condition)
+		db.expect("UPDATE page SET n = n + 1 WHERE id = 1", "all")
+		db.line.Close()
+	}
+}
+
 func aLockIsNotBlamedOnTheLookup(db *fixture) {
 	const hint = "one column for each star"
 	const line = "get 'SELECT id FROM t WHERE id = $1' depends 't(id) SELECT %s FROM t WHERE id = $1'"

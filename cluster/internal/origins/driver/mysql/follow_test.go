@@ -78,6 +78,7 @@ func TestTheDriverWithEachProduct(t *testing.T) {
 			run("auto runs nothing", derivingRunsNoPartOfTheQuery)
 			run("replacements", aReplacedFunctionOrViewOutdatesAllKeys)
 			run("slugs", aStarMayBeANumberOrASlug)
+			run("slugs in one condition", aConditionMayCompareAStarWithAnIDAndASlug)
 			run("locked lookup", aLockIsNotBlamedOnTheLookup)
 			run("ORM keys", theKeysOfORMsAreFollowedInEachSpelling)
 			run("key type", aNewTypeOfTheKeyAppliesAtOnce)

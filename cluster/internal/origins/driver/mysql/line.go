@@ -70,6 +70,11 @@ func (c *conn) describe(l *driver.Line, age time.Duration, deadline time.Time) (
 		var stars []mywire.Column
 		stars, err = c.starColumns(l, deadline)
 		d.Line = mytable.OfQuery(&l.Settings, stars)
+		for i := range strings.Count(l.Settings.Pattern, "*") {
+			if followed.Uses(l.Settings.Get, i) > 1 {
+				d.Repeated = append(d.Repeated, i)
+			}
+		}
 	}
 	if err != nil {
 		return nil, err

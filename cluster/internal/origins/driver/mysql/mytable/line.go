@@ -17,7 +17,8 @@ import (
 // Line is a line of the settings with the description of its table. Values take their columns from each result, so
 // they follow an ALTER TABLE at once.
 type Line struct {
-	Presets []string // the columns for which sqlrows.IsPreset holds
+	Presets  []string // the columns for which sqlrows.IsPreset holds
+	Repeated []int    // the indexes of the stars that get uses more than once, so perhaps as a number and as a text
 
 	settings *config.Origin
 	get      string          // with a table, its result has the key and then the value

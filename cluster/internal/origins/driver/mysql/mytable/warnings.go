@@ -36,7 +36,9 @@ func (l *Line) harm(result, warnings mywire.Result, stars [][]byte, writes bool)
 	}
 	anyText := slices.ContainsFunc(l.stars, func(c mywire.Column) bool { return c.Kind == mywire.Binary })
 	for _, row := range warnings.Rows {
+		quoted := func(star int) bool { return quotesAStar(row[2], stars[star:star+1]) }
 		switch code, _ := strconv.Atoi(string(row[1])); {
+		case code == truncated && !writes && slices.ContainsFunc(l.Repeated, quoted): // as in id = $1 OR slug = $1
 		case code == truncated && (l.stars == nil || writes && anyText) && quotesAStar(row[2], stars):
 			return &mywire.Error{Code: code, Message: string(row[2])}
 		case limits[code] != "":
