@@ -91,6 +91,22 @@ func (h *Hold) StartPatiently(s *System, run func(), on ...Token) {
 	}()
 }
 
+// TryHold calls run under the token if the actor has nothing to do, and reports whether it did. It may be called inside
+// a turn, because it neither waits nor runs a message. Under a Scheduler, which orders all turns, it always fails.
+func (t Token) TryHold(run func()) (ran bool) {
+	b := t.b
+	if b.sys.mode.Load() != modeDirect || !b.word.CompareAndSwap(nil, &runningNode) {
+		return false
+	}
+	if ran = b.booked.Load() == nil && b.agenda == nil; ran {
+		run()
+	}
+	if !b.idle() {
+		b.sys.workers.start(b)
+	}
+	return ran
+}
+
 // granted records that h now owns the token of b.
 func (h *Hold) granted(b *mailbox) {
 	b.link, h.held = h.held, b

@@ -254,3 +254,16 @@ func TestHoldMayBeStartedInsideATurnForLater(t *testing.T) {
 	}))
 	join.Wait()
 }
+
+func TestTryHoldTakesOnlyAnIdleActorAndRunsNoMessage(t *testing.T) {
+	sys := newSystem(t)
+	busy, idle := spawn(sys, "busy"), spawn(sys, "idle")
+	defer occupy(busy)()
+	assert.False(t, busy.Token().TryHold(func() { t.Error("the function ran beside a turn") }))
+	ranOn := make(chan int, 1)
+	assert.True(t, idle.Token().TryHold(func() {
+		idle.TellHere(func() { ranOn <- goid() })
+		assert.Empty(t, ranOn)
+	}))
+	assert.NotEqual(t, goid(), <-ranOn)
+}
