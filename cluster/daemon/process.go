@@ -152,18 +152,18 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 func (p *process) ports(disk vfs.Disk, level *slog.LevelVar) node.Ports {
 	collector := machine.NewCollector()
 	return node.Ports{
-		Logger:   p.log,
-		Process:  machine.Stats,
-		Shutdown: func() { notify(p.shutdown, struct{}{}) },
-		Purge:    collector.Purge,
-		Disk:     disk,
-		Files:    findFile,
-		Loaded:   func(err error) { p.loaded <- err },
-		Collect:  runtime.GC,
-		MaxOpen:  machine.MaxClients(),
-		Memory:   machine.Memory(),
-		Pace:     collector.Pace,
-		Witness:  cluster.NewWitness(disk, p.cfg.Dir, p.log),
+		Logger:    p.log,
+		Process:   machine.Stats,
+		Shutdown:  func() { notify(p.shutdown, struct{}{}) },
+		Purge:     collector.Purge,
+		Disk:      disk,
+		Files:     findFile,
+		Loaded:    func(err error) { p.loaded <- err },
+		Collect:   runtime.GC,
+		MaxOpen:   machine.MaxClients(),
+		MemoryNow: collector.Memory,
+		Pace:      collector.Pace,
+		Witness:   cluster.NewWitness(disk, p.cfg.Dir, p.log),
 		Apply: func(c *config.Config) error {
 			if err := p.server.Relisten(c); err != nil {
 				return err

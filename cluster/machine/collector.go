@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"math"
 	"os"
 	"runtime/debug"
@@ -22,17 +23,25 @@ const (
 // Collector adjusts the garbage collector. Changes of its settings wait until the present collection has ended. That takes seconds
 // on a busy machine, so they run on goroutines of their own.
 type Collector struct {
-	percent, limit  int64 // the present settings; 0: those of the start
-	room            int64 // see node.HeapRoom
+	percent, limit  int64        // the present settings; 0: those of the start
+	memory          atomic.Int64 // the last known result of the function Memory
 	purging, pacing background
 }
 
 // NewCollector returns a Collector that also keeps garbage within the memory of the process. It does so at once,
 // because a script in the log can fill the memory before the first call of Pace.
 func NewCollector() *Collector {
-	c := &Collector{room: node.HeapRoom(Memory(), dataLimit())}
+	c := new(Collector)
 	c.pace(0, 0)
 	return c
+}
+
+// Memory implements node.Ports.MemoryNow. Pace reads the limits in the background, because the kernel may be slow.
+func (c *Collector) Memory(wait bool) int64 {
+	if wait {
+		c.memory.Store(cmp.Or(Memory(), c.memory.Load()))
+	}
+	return c.memory.Load()
 }
 
 // Purge returns free memory to the operating system. It waits for the end, or else returns at once.
@@ -56,10 +65,10 @@ func (c *Collector) pace(used, maxMemory int64) {
 	}
 	live, other := heapInUse()
 	percent, next := garbagePercent(max(used, live), maxMemory), heapLimit(maxMemory, live, other)
-	switch {
-	case c.room > live+live/tightPart+other: // else the collector would run all the time, as for heapLimit
-		next = min(next, c.room)
-	case c.room != 0: // scripts and commands count on the memory beyond the room, so garbage must not fill it
+	switch room := node.HeapRoom(c.Memory(true), dataLimit()); {
+	case room > live+live/tightPart+other: // else the collector would run all the time, as for heapLimit
+		next = min(next, room)
+	case room != 0: // scripts and commands count on the memory beyond the room, so garbage must not fill it
 		percent = min(percent, max(100/tightPart, 100*tightGarbage/max(1, live)))
 	}
 	// Every change stops the program for a moment, so ignore small ones.

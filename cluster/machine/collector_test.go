@@ -30,6 +30,7 @@ func TestTheCollectorFollowsTheLiveHeap(t *testing.T) {
 	const live = 64 << 20
 	memory := make([]byte, live)
 	runtime.GC()
+	setMemory(t, 0)
 	c := new(Collector)
 	c.pace(1, 1<<20)
 	assert.Greater(t, debug.SetMemoryLimit(-1), int64(live+live/4), "the limit must be far above the live heap")
@@ -42,8 +43,13 @@ func TestGarbageStaysWithinTheMemoryOfTheProcess(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
 	c := new(Collector)
-	for _, tt := range []struct{ room, want int64 }{{1 << 30, 1 << 30}, {1, math.MaxInt64}} {
-		c.room = tt.room
+	for _, tt := range []struct{ memory, want int64 }{
+		{1<<30 + 32<<20, 1 << 30},
+		{2<<30 + 32<<20, 2 << 30},
+		{0, 2 << 30}, // the limit cannot be read for a moment
+		{2, math.MaxInt64},
+	} {
+		setMemory(t, tt.memory)
 		c.pace(1, 0)
 		assert.Equal(t, tt.want, debug.SetMemoryLimit(-1))
 	}
@@ -54,8 +60,16 @@ func TestLittleGarbageRemainsWhenTheLiveHeapExceedsItsRoom(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
 	memory := make([]byte, 128<<20)
 	runtime.GC()
-	c := &Collector{room: 100 << 20}
+	setMemory(t, 132<<20)
+	c := new(Collector)
 	c.pace(1, 0)
 	assert.Equal(t, 100/tightPart, debug.SetGCPercent(100))
 	runtime.KeepAlive(memory)
+}
+
+// setMemory changes the size of the container until the end of the test.
+func setMemory(t *testing.T, bytes int64) {
+	before := Memory
+	t.Cleanup(func() { Memory = before })
+	Memory = func() int64 { return bytes }
 }

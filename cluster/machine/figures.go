@@ -1,7 +1,8 @@
 package machine
 
 import (
-	"fmt"
+	"cmp"
+	"errors"
 	"io/fs"
 	"os"
 	"path"
@@ -9,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 
 	"duva/cluster/node"
 )
@@ -44,38 +46,48 @@ var platform = sync.OnceValue(func() string {
 })
 
 // machineBytes returns the memory of the machine, or 0 if /proc does not show it.
-var machineBytes = sync.OnceValue(func() int64 { return systemBytes(os.DirFS("/")) })
+var machineBytes = sync.OnceValue(func() int64 {
+	text, _ := os.ReadFile("/proc/meminfo")
+	return numberAfter(string(text), "MemTotal:") << 10
+})
 
-func systemBytes(root fs.FS) int64 {
-	var kilobytes int64
-	text, _ := fs.ReadFile(root, "proc/meminfo")
-	if _, err := fmt.Sscanf(string(text), "MemTotal: %d kB", &kilobytes); err != nil {
-		return 0
-	}
-	return kilobytes << 10
+// numberAfter returns the number that follows the first occurrence of a label in a text, or 0.
+func numberAfter(text, label string) int64 {
+	_, rest, _ := strings.Cut(text, label)
+	rest = strings.TrimSpace(rest)
+	n, _ := strconv.ParseInt(strings.TrimSuffix(rest, strings.TrimLeft(rest, "0123456789")), 10, 64)
+	return n
 }
 
 // Memory returns the bytes that this process may use: the memory of its container, or else of the machine. It returns 0 if neither is
-// known.
-var Memory = sync.OnceValue(func() int64 { return memoryOf(os.DirFS("/")) })
+// known. Each call reads the limits again.
+var Memory = func() int64 { return memoryOf(os.DirFS("/")) }
 
 // memoryOf returns the lowest limit among the process's control group, the groups around it, and the machine. The files are
 // described in the kernel's cgroup-v2.rst and cgroup-v1/memory.rst. In a container, the process sees only its own group, as the root.
+// The result is 0 if the process has run out of file descriptors, because the unread file may have the lowest limit.
 func memoryOf(root fs.FS) int64 {
-	least := systemBytes(root)
-	groups, _ := fs.ReadFile(root, "proc/self/cgroup")
-	for line := range strings.Lines(string(groups)) {
+	complete := true
+	read := func(name ...string) string {
+		text, err := fs.ReadFile(root, path.Join(name...))
+		complete = complete && !errors.Is(err, syscall.EMFILE) && !errors.Is(err, syscall.ENFILE)
+		return string(text)
+	}
+	least := numberAfter(read("proc/meminfo"), "MemTotal:") << 10
+	for line := range strings.Lines(read("proc/self/cgroup")) {
 		parts := strings.SplitN(strings.TrimSpace(line), ":", 3) // 0::/system.slice/duva.service or 4:memory:/docker/1a2b
 		if len(parts) < 3 || parts[1] != "" && parts[1] != "memory" {
 			continue
 		}
-		dir, file := "sys/fs/cgroup", "memory.max"
-		if parts[1] != "" {
-			dir, file = "sys/fs/cgroup/memory", "memory.limit_in_bytes"
-		}
 		for group := path.Clean("/" + parts[2]); ; group = path.Dir(group) {
-			text, _ := fs.ReadFile(root, path.Join(dir, group, file))
-			if n, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil && n > 0 && (least == 0 || n < least) {
+			var n int64
+			if dir := "sys/fs/cgroup/memory" + group; parts[1] == "" {
+				n = numberAfter(read("sys/fs/cgroup", group, "memory.max"), "")
+			} else { // only memory.stat has the limits of hidden groups, such as that of a task of Amazon ECS
+				n = cmp.Or(numberAfter(read(dir, "memory.stat"), "hierarchical_memory_limit "),
+					numberAfter(read(dir, "memory.limit_in_bytes"), ""))
+			}
+			if n > 0 && (least == 0 || n < least) {
 				least = n
 			}
 			if group == "/" {
@@ -83,27 +95,30 @@ func memoryOf(root fs.FS) int64 {
 			}
 		}
 	}
+	if !complete {
+		return 0
+	}
 	return least
 }
 
 // dataLimit returns the limit of ulimit -d in bytes, or 0. Only Linux applies it to the memory of a Go program.
-var dataLimit = sync.OnceValue(func() (bytes int64) {
+var dataLimit = sync.OnceValue(func() int64 {
 	text, _ := os.ReadFile("/proc/self/limits")
-	_, line, _ := strings.Cut(string(text), "Max data size")
-	if _, err := fmt.Sscan(line, &bytes); err != nil {
-		return 0
-	}
-	return bytes
+	return numberAfter(string(text), "Max data size")
 })
+
+// statm stays open, because opening it would take a large part of the time of INFO.
+var statm = sync.OnceValues(func() (*os.File, error) { return os.Open("/proc/self/statm") })
 
 // residentBytes returns the resident memory of this process.
 func residentBytes() int64 {
-	var total, resident int64
-	text, _ := os.ReadFile("/proc/self/statm")
-	if _, err := fmt.Sscan(string(text), &total, &resident); err != nil {
+	file, err := statm()
+	if err != nil {
 		return 0
 	}
-	return resident * int64(os.Getpagesize())
+	var text [24]byte // enough for the first two numbers, of which the second is the resident pages
+	n, _ := file.ReadAt(text[:], 0)
+	return numberAfter(string(text[:n]), " ") * int64(os.Getpagesize())
 }
 
 // BootID returns the id of the running kernel. If it has changed since the last run, the log knows that bytes that were not

@@ -1,7 +1,9 @@
 package machine
 
 import (
+	"io/fs"
 	"runtime"
+	"syscall"
 	"testing"
 	"testing/fstest"
 
@@ -29,6 +31,11 @@ func TestMemoryIsTheLowestLimit(t *testing.T) {
 			"sys/fs/cgroup/memory/memory.limit_in_bytes": "3000"}, 3000},
 		{"an old container without a limit", map[string]string{"proc/self/cgroup": "4:memory:/docker/1",
 			"sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712"}, 8 << 30},
+		{"a task of ECS", map[string]string{"proc/self/cgroup": "9:memory:/ecs/task/container",
+			"sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712",
+			"sys/fs/cgroup/memory/memory.stat":           "rss 1\nhierarchical_memory_limit 4000\ntotal_rss 1"}, 4000},
+		{"a task without a limit", map[string]string{"proc/self/cgroup": "9:memory:/ecs/task/container",
+			"sys/fs/cgroup/memory/memory.stat": "rss 1\nhierarchical_memory_limit 9223372036854771712"}, 8 << 30},
 	} {
 		root := fstest.MapFS{}
 		if tt.files != nil {
@@ -39,4 +46,20 @@ func TestMemoryIsTheLowestLimit(t *testing.T) {
 		}
 		assert.Equal(t, tt.want, memoryOf(root), tt.name)
 	}
+}
+
+// crowdedFS has no file descriptor left for the limit of the container.
+type crowdedFS struct{ fs.FS }
+
+func (c crowdedFS) Open(name string) (fs.File, error) {
+	if name == "sys/fs/cgroup/memory.max" {
+		return nil, syscall.EMFILE
+	}
+	return c.FS.Open(name)
+}
+
+func TestAnUnreadLimitIsNotTakenForNone(t *testing.T) {
+	root := fstest.MapFS{"proc/meminfo": {Data: []byte("MemTotal: 8 kB")}, "proc/self/cgroup": {Data: []byte("0::/")}}
+	assert.EqualValues(t, 8<<10, memoryOf(root))
+	assert.Zero(t, memoryOf(crowdedFS{root}))
 }

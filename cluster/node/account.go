@@ -76,6 +76,7 @@ func (c *Client) recognize() {
 	c.node.memory.accountOf(!stranger).Add(-n)
 	c.node.memory.accountOf(stranger).Add(n)
 	c.public.stranger.Store(stranger)
+	c.noteChange()
 }
 
 // chargeNames charges the client for the names in its profile.

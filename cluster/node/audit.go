@@ -54,6 +54,9 @@ func (n *Node) Audit() error {
 
 // audit checks the account of one client, and adds its subscriptions to the given counts.
 func (c *Client) audit(subscriptions *[channelKinds]int) error {
+	if now := c.sums(); c.public.counted.Load() && now != c.summed {
+		return fmt.Errorf("its figures have changed from %+v to %+v without noteChange", c.summed, now)
+	}
 	a, own, prefixes := &c.account, 0, 0
 	if subs := c.public.subs.Load(); subs != nil {
 		for kind := range channelKinds {

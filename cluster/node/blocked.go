@@ -74,7 +74,7 @@ func (c *Client) block(space *cache.Space, call *cache.Call, queues *waiting.Que
 	}
 	queues.Join(&w.Place)
 	c.waiter, c.waits, c.waitsAt = w, true, w.owner
-	c.public.blocked.Store(true)
+	c.setBlocked(true)
 	c.node.waiters.Add(1)
 	return w
 }
@@ -125,7 +125,7 @@ func (w *waiter) leave() {
 	w.forgetReminder()
 	w.client.waiter, w.left = nil, true
 	w.client.node.waiters.Add(-1)
-	w.client.public.blocked.Store(false)
+	w.client.setBlocked(false)
 }
 
 // end ends the wait and sends the reply. The caller holds the owners of the queues.

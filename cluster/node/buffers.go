@@ -57,6 +57,7 @@ func (c *Client) publishBuffers() {
 	set(&b.query, query)
 	set(&b.free, free)
 	set(&b.small, max(0, query+free-c.account.input)+max(0, kept-c.account.output))
+	c.noteChange()
 }
 
 // Waiting reports that n bytes of replies wait for a slow connection, in buffers of the given size. Both are 0 when
@@ -148,20 +149,11 @@ type recent struct {
 	next          int
 }
 
-// countClients adds up the small buffers of all clients. It returns the sizes of the largest input and output
-// buffers.
-func (a *nodeActor) countClients() (input, output int64) {
-	var small, ofStrangers int64
+// largestBuffers returns the sizes of the largest input and output buffers.
+func (a *nodeActor) largestBuffers() (input, output int64) {
 	for _, c := range a.clients {
-		if n := c.small(); c.public.stranger.Load() {
-			ofStrangers += n
-		} else {
-			small += n
-		}
 		input, output = max(input, c.input()), max(output, c.output())
 	}
-	a.node.memory.smallClients.Store(small)
-	a.node.memory.smallStrangers.Store(ofStrangers)
 	return input, output
 }
 

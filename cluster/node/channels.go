@@ -141,6 +141,7 @@ func (h *channels) addTo(subs *subscriptions, c *Client, kind channelKind, name 
 		subs.invalidated.Store(true)
 	}
 	subs.lens[kind].Add(1)
+	c.noteChange()
 	subs.bytes.Add(int64(subscriptionBytes + len(name)))
 	h.bytes += int64(subscriptionBytes + len(name))
 	return s
@@ -154,6 +155,7 @@ func (h *channels) drop(subs *subscriptions, kind channelKind, name string) {
 	}
 	delete(subs.of[kind], name)
 	subs.lens[kind].Add(-1)
+	s.client.noteChange()
 	subs.bytes.Add(-int64(subscriptionBytes + len(name)))
 	h.bytes -= int64(subscriptionBytes + len(name))
 	h.shown.Lock()

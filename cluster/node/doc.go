@@ -68,7 +68,7 @@
 //	                  drops TEMPORARY indexes
 //	origins           origins.go connects package origins
 //	INFO and metrics  info.go; info_reports.go answers while a shard is busy; stats.go times requests, and has
-//	                  CONFIG RESETSTAT; metrics.go has Prometheus and readiness
+//	                  CONFIG RESETSTAT; metrics.go has Prometheus and readiness; clients_sums.go adds up the clients
 //	HEALTH            health.go; samples.go collects the facts for findings; notes.go has HEALTH EVENTS
 //	diagnosis         slowlog.go has SLOWLOG and COMMANDLOG; latency.go; hotkeys.go; monitor.go; debug.go; populate.go
 //	                  has DEBUG POPULATE

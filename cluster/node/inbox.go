@@ -37,6 +37,7 @@ func (c *Client) Written(n int) {
 	c.long = c.long || n > longReply
 	c.public.out.Add(int64(n))
 	c.public.writes.Add(1)
+	c.noteChange()
 	if left := c.inbox.leaving.Load(); left > 0 {
 		c.inbox.leaving.Store(max(0, left-int64(n)))
 	}

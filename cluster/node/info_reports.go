@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,7 +23,7 @@ const (
 
 // report has the figures of a shard actor at one instant. It never changes.
 type report struct {
-	at    time.Duration // by actor.System.Elapsed
+	at    time.Duration // when the reads were sampled, by actor.System.Elapsed
 	stats cache.Stats   // of the shards that commands without keys see
 	reads *cache.ReadSample
 	swept time.Duration
@@ -47,9 +48,10 @@ type reporter struct {
 
 // reportRequest waits for the reports of all shard actors that are not busy.
 type reportRequest struct {
-	left atomic.Int64
-	once sync.Once
-	then func()
+	left  atomic.Int64
+	once  sync.Once
+	then  func()
+	brief bool // it needs no samples: see renewReport
 }
 
 func (q *reportRequest) answered() {
@@ -60,10 +62,24 @@ func (q *reportRequest) answered() {
 
 // requestReports renews the reports of the shard actors, and then calls a function once, perhaps in the turn of an
 // actor. That takes reportWait at most. Any goroutine may call it, also in a turn.
-func (n *Node) requestReports(then func()) {
-	q := &reportRequest{then: then}
-	q.left.Store(int64(len(n.shards)) + 1)
+func (n *Node) requestReports(then func()) { n.requestOf(n.shards, &reportRequest{then: then}) }
+
+// reportIdle renews the counters of the idle shard actors at once, if the arguments of INFO need them. That saves a
+// goroutine and a timer for each. It returns the actors that still have to be asked.
+func (n *Node) reportIdle(want []string) (busy []*shardActor) {
+	needed := slices.ContainsFunc(sections, func(s section) bool { return !s.local && s.in(want) })
 	for _, a := range n.shards {
+		if needed && !n.shardRefs[a.owner].Token().TryHold(func() { a.renewReport(false) }) {
+			busy = append(busy, a)
+		}
+	}
+	return busy
+}
+
+// requestOf is requestReports for some of the actors.
+func (n *Node) requestOf(actors []*shardActor, q *reportRequest) {
+	q.left.Store(int64(len(actors)) + 1)
+	for _, a := range actors {
 		if !a.requestReport(q) {
 			q.answered()
 		}
@@ -102,7 +118,7 @@ func (a *shardActor) answerReports() {
 	waiting := r.waiting
 	r.waiting = nil
 	r.mu.Unlock()
-	a.report()
+	a.renewReport(slices.ContainsFunc(waiting, func(q *reportRequest) bool { return !q.brief }))
 	for _, q := range waiting {
 		q.answered()
 	}
@@ -150,20 +166,28 @@ func (n *Node) reportAll() {
 }
 
 // report renews the report of the actor.
-func (a *shardActor) report() {
+func (a *shardActor) report() { a.renewReport(true) }
+
+// renewReport can leave out the samples of reads and prefixes, which take long, and which INFO does not show.
+func (a *shardActor) renewReport(samples bool) {
 	n, space := a.node, a.space
 	if routes := n.shared.Routes(); routes != nil && !n.Replicated() {
 		space = space.Only(routes.Shows)
 	}
 	r := &report{
-		at: n.sys.Elapsed(), stats: space.Stats(), reads: a.space.SampleReads(), swept: a.swept,
+		stats: space.Stats(), swept: a.swept,
 		trackedBytes: a.tracked.Bytes(), trackedKeys: a.tracked.Keys(), trackedItems: a.tracked.Items(),
 	}
 	if a.owner == 0 {
 		r.trackers, r.prefixes, r.logFailed = len(n.trackers), n.tracking.Prefixes(), n.journaled() && n.journal.failed
 	}
 	r.backlogs = a.origins.SumBacklogs()
-	a.space.SamplePrefixes()
+	if last := a.reporter.last.Load(); samples || last == nil {
+		r.at, r.reads = n.sys.Elapsed(), a.space.SampleReads()
+		a.space.SamplePrefixes()
+	} else {
+		r.at, r.reads = last.at, last.reads
+	}
 	a.reporter.last.Store(r)
 }
 

@@ -25,7 +25,7 @@ type memory struct {
 	library atomic.Uint64 // number of changes to the libraries of functions and to the definitions of indexes
 	peak    atomic.Int64  // highest total so far; the node actor checks it every second
 	startup int64         // total after the start, before the first client
-	heap    heap
+	heap    atomic.Pointer[heap]
 
 	clients, strangers           atomic.Int64 // bytes of clients with and without the password: their charges (see account) and unsent pushes
 	smallClients, smallStrangers atomic.Int64 // bytes of buffers too small to be charged at once, measured once a second
@@ -220,15 +220,15 @@ type figures struct {
 	keys                int64
 }
 
-// figures computes the figures. It uses the last reports of the shard actors.
-func (a *nodeActor) figures(s *cache.Stats, p *ProcessStats) figures {
+// figures computes the figures. tracked is report.trackedBytes of all shard actors.
+func (a *nodeActor) figures(s *cache.Stats, p *ProcessStats, tracked int) figures {
 	m := &a.node.memory
-	a.countClients()
+	a.countChanged()
 	f := figures{clients: m.ofClients() + m.ofStrangers(), uncounted: m.ofStrangers(), startup: m.startup, tables: int64(s.TableBytes), rss: p.RSS, keys: keysOf(s)}
 	if limit := a.node.Config().MaxMemory; limit > 0 {
 		f.uncounted += m.ofClients() - m.countedClients(limit)
 	}
-	f.tracked = int64(a.node.reported().trackedBytes)
+	f.tracked = int64(tracked)
 	if c := a.node.ports.Cluster; c != nil {
 		f.logs = c.Memory()
 	} else if j := a.node.ports.Journal; j != nil {
@@ -255,7 +255,7 @@ func ratio(a, b int64) float64 { return float64(a) / float64(max(1, b)) }
 
 func infoMemory(a *nodeActor, w *facts) {
 	cfg := a.node.Config()
-	f := a.figures(&w.stats, &w.process)
+	f := a.figures(&w.stats, &w.process, w.shards.trackedBytes)
 	size := func(name string, n int64) {
 		w.add(name, n)
 		w.add(name+"_human", human(n))
@@ -263,11 +263,11 @@ func infoMemory(a *nodeActor, w *facts) {
 	size("used_memory", f.used)
 	size("used_memory_rss", f.rss)
 	size("used_memory_peak", f.peak)
-	w.add("used_memory_peak_perc", fmt.Sprintf("%.2f%%", percent(f.used, f.peak)))
+	w.add("used_memory_peak_perc", twoPlaces(percent(f.used, f.peak))+"%")
 	w.add("used_memory_overhead", f.overhead())
 	w.add("used_memory_startup", f.startup)
 	w.add("used_memory_dataset", f.dataset())
-	w.add("used_memory_dataset_perc", fmt.Sprintf("%.2f%%", f.datasetPercent()))
+	w.add("used_memory_dataset_perc", twoPlaces(f.datasetPercent())+"%")
 	w.add("allocator_allocated", f.used)
 	w.add("allocator_active", f.allocated)
 	w.add("allocator_resident", f.rss)
@@ -286,13 +286,13 @@ func infoMemory(a *nodeActor, w *facts) {
 	size("used_memory_scripts", int64(scriptBytes))
 	size("maxmemory", cfg.MaxMemory)
 	w.add("maxmemory_policy", cfg.MaxMemoryPolicy)
-	w.add("allocator_frag_ratio", fmt.Sprintf("%.2f", ratio(f.allocated, f.used)))
+	w.add("allocator_frag_ratio", twoPlaces(ratio(f.allocated, f.used)))
 	w.add("allocator_frag_bytes", f.allocated-f.used)
-	w.add("allocator_rss_ratio", fmt.Sprintf("%.2f", ratio(f.rss, f.allocated)))
+	w.add("allocator_rss_ratio", twoPlaces(ratio(f.rss, f.allocated)))
 	w.add("allocator_rss_bytes", f.rss-f.allocated)
 	w.add("rss_overhead_ratio", "1.00") // the allocator's resident memory is that of the process
 	w.add("rss_overhead_bytes", 0)
-	w.add("mem_fragmentation_ratio", fmt.Sprintf("%.2f", ratio(f.rss, f.used)))
+	w.add("mem_fragmentation_ratio", twoPlaces(ratio(f.rss, f.used)))
 	w.add("mem_fragmentation_bytes", f.rss-f.used)
 	w.add("mem_not_counted_for_evict", f.uncounted)
 	w.add("mem_replication_backlog", f.logs)
@@ -339,7 +339,7 @@ var memoryCommands = []command{
 func memoryStats(a *nodeActor, _ *Client, call *cache.Call) {
 	a.node.reportAll()
 	s, p := a.node.all.Stats(), a.node.ports.Process()
-	f, r := a.figures(&s, &p), call.Reply
+	f, r := a.figures(&s, &p, a.node.reported().trackedBytes), call.Reply
 	type entry struct {
 		name  string
 		value any // int64 or float64
@@ -403,7 +403,7 @@ const (
 func memoryDoctor(a *nodeActor, _ *Client, call *cache.Call) {
 	a.node.reportAll()
 	s, p := a.node.all.Stats(), a.node.ports.Process()
-	f := a.figures(&s, &p)
+	f := a.figures(&s, &p, a.node.reported().trackedBytes)
 	found := a.advice(true)
 	if f.used < doctorFrom {
 		if len(found) == 0 {

@@ -41,13 +41,14 @@ func HeapRoom(memory, dataLimit int64) int64 {
 
 // heap has the limits that the machine or the container sets, in bytes. They are 0 if they are not known.
 type heap struct {
+	machine int64 // see Ports.Memory
 	most    int64 // see heapMost
 	ceiling int64 // of the keys; the rest is for the runtime, for garbage and for the consumers that drain them
 }
 
 func heapOf(memory, dataLimit int64) heap {
 	room := HeapRoom(memory, dataLimit)
-	h := heap{most: heapMost(memory, dataLimit), ceiling: room - room/32}
+	h := heap{machine: memory, most: heapMost(memory, dataLimit), ceiling: room - room/32}
 	if dataLimit == 0 { // on a tiny machine, processBytes would leave less than the manual promises
 		h.ceiling = max(h.ceiling, (memory-processBytes/2)/9*8)
 	}
@@ -82,13 +83,23 @@ func mebibytes(bytes int64) cache.Mebibytes {
 
 // budgetAt is heap.budget for a node whose keys have some bytes.
 func budgetAt(n *Node, keys int64) (bound, spare cache.Mebibytes) {
-	return n.memory.heap.budget(keys+n.memory.logs.Load(), keys-keys/32 < n.Config().MaxMemory)
+	return n.memory.heap.Load().budget(keys+n.memory.logs.Load(), keys-keys/32 < n.Config().MaxMemory)
+}
+
+// fitHeap adjusts the budgets to the present memory of the container, and returns that. For wait, see Ports.MemoryNow.
+func (n *Node) fitHeap(wait bool, dataLimit int64) int64 {
+	memory := n.ports.Memory
+	if n.ports.MemoryNow != nil {
+		memory = n.ports.MemoryNow(wait)
+	}
+	n.memory.heap.Store(new(heapOf(memory, dataLimit)))
+	return memory
 }
 
 // boundGrowth sets script.Store.Bound and script.Store.Spare.
 func (n *Node) boundGrowth() {
 	m := &n.memory
-	m.heap = heapOf(n.ports.Memory, n.ports.Process().DataLimit)
+	n.fitHeap(false, n.ports.Process().DataLimit)
 	keys := func(s *cache.Space) int64 { return max(m.ofOwners(), int64(s.Used())) }
 	n.shared.Scripts.Bound = func(s *cache.Space) cache.Mebibytes {
 		bound, _ := budgetAt(n, keys(s))

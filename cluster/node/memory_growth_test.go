@@ -27,7 +27,8 @@ func TestTheBoundLeavesMostOfTheMemoryToAScript(t *testing.T) {
 		{memory: 512, maxMemory: 100, keys: 466, bound: exhausted, spare: 6},
 		{memory: 512, maxMemory: 466, keys: 466, bound: 3, spare: 4},
 	} {
-		n := &Node{memory: memory{heap: heapOf(tt.memory*mib, tt.dataLimit*mib)}}
+		n := new(Node)
+		n.memory.heap.Store(new(heapOf(tt.memory*mib, tt.dataLimit*mib)))
 		n.config.Store(&config.Config{MaxMemory: tt.maxMemory * mib})
 		bound, spare := budgetAt(n, tt.keys*mib)
 		assert.Equal(t, []cache.Mebibytes{tt.bound, tt.spare}, []cache.Mebibytes{bound, spare}, "%+v", tt)
@@ -46,7 +47,8 @@ func TestScriptsThatUseUpTheirBoundsLeaveAReserve(t *testing.T) {
 
 func TestTheBoundOfAnEntryCountsTheKeysOfAllOwners(t *testing.T) {
 	const room, others, outdated = 1 << 30, 500 << 20, 100 << 20
-	n := &Node{memory: memory{heap: heapOf(room, 0), owners: make([]usage, 2)}}
+	n := &Node{memory: memory{owners: make([]usage, 2)}}
+	n.memory.heap.Store(new(heapOf(room, 0)))
 	n.config.Store(new(config.Config))
 	n.memory.owners[0].bytes.Store(outdated)
 	n.memory.owners[1].bytes.Store(others)

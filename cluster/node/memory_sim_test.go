@@ -137,3 +137,29 @@ func TestExcessResidentMemoryIsReturnedLessAndLessOften(t *testing.T) {
 		d.Close()
 	})
 }
+
+func TestPercentagesAndBudgetsFollowAResizedContainer(t *testing.T) {
+	var present, recent int64
+	o := nodetest.Options{Seeds: 1, Node: func(sys *actor.System, cfg *config.Config, ports node.Ports) *node.Node {
+		present, recent = 4<<20, 4<<20
+		ports.MemoryNow = func(wait bool) int64 {
+			if wait {
+				recent = present
+			}
+			return recent
+		}
+		return node.New(sys, cfg, ports)
+	}}
+	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
+		d := w.Direct()
+		large := []string{"EVAL", "return redis.call('SETRANGE', KEYS[1], 8000000, 'x')", "1", "k"}
+		assert.Contains(t, d.Do(large...).Err(), "too much for the free memory")
+		present, recent = 1<<30, 1<<30
+		w.RunFor(2 * time.Second)
+		assert.Empty(t, d.Do(large...).Err())
+		present = 2000 << 20
+		d.Do("CONFIG", "SET", "maxmemory", "50%")
+		assert.Contains(t, d.Text("INFO", "memory"), "maxmemory_human:1000.00M")
+		d.Close()
+	})
+}

@@ -28,3 +28,9 @@ func TestTheProgressOfACatchUpIsAMetric(t *testing.T) {
 func TestTheMetricOfReplicasCountsAllCopiesOfAReplicatedNode(t *testing.T) {
 	assert.Contains(t, metricsOf("connected_slaves:0\r\nreplicated_copies:2\r\n", 0), "_connected_slaves 2\n")
 }
+
+func TestTheUsualAlertsFindTheSettingsByWhichTheyDivide(t *testing.T) {
+	text := metricsOf("maxclients:7\r\nmaxmemory:9\r\n", 0)
+	assert.Contains(t, text, "\nredis_config_maxclients 7\n")
+	assert.Contains(t, text, "\nredis_config_maxmemory 9\n")
+}

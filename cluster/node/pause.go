@@ -61,7 +61,7 @@ func (p *pauses) postpone(c *Client, mode session.Pause) bool {
 // add notes that a client waits. The caller holds mu.
 func (p *pauses) add(c *Client, until time.Duration) {
 	c.until = until
-	if !c.public.blocked.Swap(true) {
+	if !c.setBlocked(true) {
 		p.waiting = append(p.waiting, c)
 	}
 }
@@ -72,7 +72,7 @@ func (p *pauses) take(f func(*Client) bool) (woken []*Client) {
 		if !f(c) {
 			return false
 		}
-		c.public.blocked.Store(false)
+		c.setBlocked(false)
 		woken = append(woken, c)
 		return true
 	})
@@ -221,16 +221,6 @@ func clientUnpause(a *nodeActor, c *Client, call *cache.Call) {
 	if !c.askOthers(call, join) {
 		call.Reply.OK()
 	}
-}
-
-// blocked returns the number of clients that wait for a value, for the end of a pause or for a leader.
-func (a *nodeActor) blocked() (n int) {
-	for _, c := range a.clients {
-		if c.public.blocked.Load() {
-			n++
-		}
-	}
-	return n
 }
 
 // sleep serves no client for the time d, and then replies to the DEBUG SLEEP of c. Sleeps of several clients add up,

@@ -37,6 +37,7 @@ func (c *Client) noteSubscriptions() {
 	}
 	c.charge(&c.account.subscriptions, bytes)
 	c.sess.Subscribe(c.Subscribed())
+	c.noteChange()
 }
 
 // unsubscribe ends all subscriptions after a RESET. The driver calls it. Messages already queued were meant for the

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"maps"
 	"slices"
 	"strings"
@@ -198,7 +199,7 @@ func (a *nodeActor) infoSections(want []string) (all script.InfoSections) {
 	w := a.newFacts()
 	for i, s := range sections {
 		w.Reset()
-		if text := a.writeSections(w, sections[i:i+1], want); text != "" {
+		if text := string(a.writeSections(w, sections[i:i+1], want)); text != "" {
 			all = all.With(strings.ToLower(s.name), text, !s.asked)
 		}
 	}
@@ -229,8 +230,8 @@ var scriptSections = []section{
 }
 
 func (n *Node) infoForScript(call *cache.Call) {
-	w := &facts{process: n.ports.Process()}
-	text := n.nodeActor.writeSections(w, scriptSections, words(call.Args[1:]))
+	w := &facts{Buffer: new(bytes.Buffer), process: n.ports.Process()}
+	text := string(n.nodeActor.writeSections(w, scriptSections, words(call.Args[1:])))
 	if text != "" || n.level() >= level.Briefings { // then a script has the other sections if it uses them
 		call.Reply.Verbatim("txt", text)
 		return

@@ -35,7 +35,8 @@ func configSet(a *nodeActor, c *Client, call *cache.Call) {
 		err = next.LimitClients(a.node.ports.MaxOpen)
 	}
 	if err == nil {
-		err = next.LimitMemory(a.node.ports.Memory)
+		resized := next.MaxMemory != a.node.Config().MaxMemory // then the container may just have been resized too
+		err = next.LimitMemory(a.node.fitHeap(resized, a.node.ports.Process().DataLimit))
 	}
 	if err == nil {
 		err = a.node.checkLevelOf(next)

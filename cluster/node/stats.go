@@ -42,7 +42,7 @@ func resetStats(a *nodeActor, _ *Client, call *cache.Call) {
 	s := &shards.stats
 	a.node.all.ResetPrefixCounts()
 	a.base = baseline{
-		totals:            a.total(),
+		totals:            a.countChanged().totals,
 		connections:       a.connections,
 		outputDisconnects: a.node.outputDisconnects.Load(),
 		queryDisconnects:  a.node.queryDisconnects.Load(),

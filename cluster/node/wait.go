@@ -44,7 +44,7 @@ func waitForCopies(a *nodeActor, c *Client, call *cache.Call) {
 	}
 	w := &copiesWait{cmd: call.Cmd, client: c, wanted: wanted, until: a.node.sys.Elapsed() + limit, silent: c.work.round.Silent(), relayed: c.sess.Relays(), pause: firstLook}
 	c.copies, c.waits = w, true
-	c.public.blocked.Store(true)
+	c.setBlocked(true)
 	a.node.countCopies(w)
 }
 
@@ -139,7 +139,7 @@ func (w *copiesWait) giveUp() {
 // end ends the wait with a reply.
 func (w *copiesWait) end(write func(*resp.Reply)) {
 	w.client.copies = nil
-	w.client.public.blocked.Store(false)
+	w.client.setBlocked(false)
 	var r resp.Reply
 	if !w.silent {
 		write(&r)

@@ -100,7 +100,7 @@ func waitForDisks(a *nodeActor, c *Client, call *cache.Call) {
 	}
 	w.client, w.until, w.silent = c, n.sys.Elapsed()+cmp.Or(w.until, handler.LongestWait), c.work.round.Silent()
 	c.copies, c.waits = w, true
-	c.public.blocked.Store(true)
+	c.setBlocked(true)
 	d.asking = true
 	n.countCopies(w)
 	a.watchDisks(w)
