@@ -4,6 +4,8 @@
 #
 # Targets with the same labels job, cluster, namespace and service are one cluster. So give each cluster, and each
 # standalone server, its own value for one of them. The chart's ServiceMonitor does that.
+#
+# redis_exporter has the same names for a real Redis. So each rule for redis_* also requires the metric duva_shards.
 groups:
   - name: duva
     interval: 15s
@@ -55,7 +57,7 @@ groups:
           description: "Some changes are not reported, so other keys may be old too. HEALTH FINDINGS names the last key."
 
       - alert: DuvaKeysWithoutLeader
-        expr: max by (job, cluster, namespace, service) (redis_cluster_slots_fail) > 0
+        expr: max by (job, cluster, namespace, service) (redis_cluster_slots_fail and duva_shards) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -63,7 +65,7 @@ groups:
           description: "A majority of the nodes that hold these keys is dead. Start them again, or see the page Recover of the manual. CLUSTER INFO names the shards."
 
       - alert: DuvaMemoryNearlyFull
-        expr: redis_memory_used_bytes > 0.9 * redis_memory_max_bytes and redis_memory_max_bytes > 0 and on (job, cluster, namespace, service, instance) redis_instance_info{maxmemory_policy="noeviction"}
+        expr: redis_memory_used_bytes > 0.9 * redis_memory_max_bytes and redis_memory_max_bytes > 0 and on (job, cluster, namespace, service, instance) redis_instance_info{maxmemory_policy="noeviction"} and duva_shards
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -71,7 +73,7 @@ groups:
           description: "Raise maxmemory, add nodes, or choose a maxmemory-policy that evicts keys."
 
       - alert: DuvaWithoutMemoryLimit
-        expr: redis_memory_max_bytes == 0 and redis_memory_used_rss_bytes > 0.7 * redis_total_system_memory_bytes
+        expr: redis_memory_max_bytes == 0 and redis_memory_used_rss_bytes > 0.7 * redis_total_system_memory_bytes and duva_shards
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -80,7 +82,7 @@ groups:
 
       # The range is much shorter than the wait, so that the errors of a few failovers do not add up to an alert.
       - alert: DuvaRefusesCommands
-        expr: sum by (job, cluster, namespace, service, instance, err) (rate(redis_errors_total{err=~"OOM|MISCONF|CLUSTERDOWN|UNKNOWN|NOREPLICAS"}[2m])) > 0
+        expr: sum by (job, cluster, namespace, service, instance, err) (rate(redis_errors_total{err=~"OOM|MISCONF|CLUSTERDOWN|UNKNOWN|NOREPLICAS"}[2m]) and ignoring (err) last_over_time(duva_shards[2m])) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -105,7 +107,7 @@ groups:
             The page Monitoring of the manual explains them.
 
       - alert: DuvaDumpFailed
-        expr: redis_rdb_last_bgsave_status == 0
+        expr: redis_rdb_last_bgsave_status == 0 and duva_shards
         labels: {severity: critical}
         annotations:
           summary: "{{ or $labels.cluster $labels.service $labels.job }}: {{ $labels.instance }} could not write its last dump"
@@ -120,7 +122,7 @@ groups:
           description: "HEALTH FINDINGS has the reason, for example a full disk or a wrong key."
 
       - alert: DuvaTooManyClients
-        expr: redis_connected_clients > 0.9 * redis_max_clients or rate(redis_rejected_connections_total[5m]) > 0
+        expr: (redis_connected_clients > 0.9 * redis_max_clients or rate(redis_rejected_connections_total[5m]) > 0) and last_over_time(duva_shards[5m])
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -128,7 +130,7 @@ groups:
           description: "Let the applications use a pool of connections, or raise maxclients and the limit of open files."
 
       - alert: DuvaRestarts
-        expr: changes(redis_start_time_seconds[30m]) > 2
+        expr: changes(redis_start_time_seconds[30m]) > 2 and last_over_time(duva_shards[30m])
         labels: {severity: warning}
         annotations:
           summary: "{{ or $labels.cluster $labels.service $labels.job }}: {{ $labels.instance }} restarts again and again"

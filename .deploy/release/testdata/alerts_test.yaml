@@ -13,6 +13,8 @@ tests:
         values: 1+0x20 0+0x9 1+0x9
       - series: 'redis_cluster_slots_fail{job="duva",instance="c"}'
         values: 0+0x10 16384+0x9 stale
+      - series: 'duva_shards{job="duva",instance="c"}'
+        values: 1+0x20 stale
     promql_expr_test:
       - expr: &paging count by (alertname, cluster, namespace) (ALERTS{severity="critical",alertstate="firing"})
         eval_time: 5m
@@ -95,6 +97,8 @@ tests:
         values: _x11 1+0x5
       - series: 'redis_errors_total{job="duva",instance="a",err="UNKNOWN"}'
         values: 0+0x4 1+0x3 2+0x9
+      - series: 'duva_shards{job="duva",instance="a"}'
+        values: 1+0x18
     promql_expr_test:
       - expr: *paging
         eval_time: 2m
@@ -130,6 +134,8 @@ tests:
         values: 0 9+0x14
       - series: 'redis_errors_total{job="duva",instance="a",cluster="x",err="NOREPLICAS"}'
         values: 0+5x15
+      - series: 'duva_shards{job="duva",instance="a",cluster="x"}'
+        values: 1+0x15
     promql_expr_test:
       - expr: *paging
         eval_time: 90s
@@ -222,3 +228,41 @@ tests:
             exp_annotations:
               summary: "duva: slow needs 248.3ms or more for 1 % of its requests"
               description: "The causes of their time are: majority 75%. disk 25%. The page Monitoring of the manual explains them."
+
+  - name: the same faults raise alerts for Duva, but not for a Redis in the same job
+    interval: 30s
+    input_series:
+      - {series: 'up{job="pods",app="duva"}', values: 1+0x15}
+      - {series: 'duva_shards{job="pods",service="duva",instance="a"}', values: 1+0x15}
+      - {series: 'duva_shards{job="pods",service="duva",instance="b"}', values: 1+0x15}
+      - {series: 'redis_cluster_slots_fail{job="pods",service="duva",instance="a"}', values: 9+0x15}
+      - {series: 'redis_memory_used_bytes{job="pods",service="duva",instance="a"}', values: 99+0x15}
+      - {series: 'redis_memory_max_bytes{job="pods",service="duva",instance="a"}', values: 100+0x15}
+      - {series: 'redis_instance_info{job="pods",service="duva",instance="a",maxmemory_policy="noeviction"}', values: 1+0x15}
+      - {series: 'redis_errors_total{job="pods",service="duva",instance="a",err="OOM"}', values: 0+5x15}
+      - {series: 'redis_rdb_last_bgsave_status{job="pods",service="duva",instance="a"}', values: 0+0x15}
+      - {series: 'redis_connected_clients{job="pods",service="duva",instance="a"}', values: 99+0x15}
+      - {series: 'redis_max_clients{job="pods",service="duva",instance="a"}', values: 100+0x15}
+      - {series: 'redis_start_time_seconds{job="pods",service="duva",instance="a"}', values: 0+30x15}
+      - {series: 'redis_rejected_connections_total{job="pods",service="duva",instance="b"}', values: 0+5x15}
+      - {series: 'redis_memory_max_bytes{job="pods",service="duva",instance="b"}', values: 0+0x15}
+      - {series: 'redis_memory_used_rss_bytes{job="pods",service="duva",instance="b"}', values: 99+0x15}
+      - {series: 'redis_total_system_memory_bytes{job="pods",service="duva",instance="b"}', values: 100+0x15}
+      - {series: 'redis_cluster_slots_fail{job="pods",service="redis",instance="a"}', values: 9+0x15}
+      - {series: 'redis_memory_used_bytes{job="pods",service="redis",instance="a"}', values: 99+0x15}
+      - {series: 'redis_memory_max_bytes{job="pods",service="redis",instance="a"}', values: 100+0x15}
+      - {series: 'redis_instance_info{job="pods",service="redis",instance="a",maxmemory_policy="noeviction"}', values: 1+0x15}
+      - {series: 'redis_errors_total{job="pods",service="redis",instance="a",err="OOM"}', values: 0+5x15}
+      - {series: 'redis_rdb_last_bgsave_status{job="pods",service="redis",instance="a"}', values: 0+0x15}
+      - {series: 'redis_connected_clients{job="pods",service="redis",instance="a"}', values: 99+0x15}
+      - {series: 'redis_max_clients{job="pods",service="redis",instance="a"}', values: 100+0x15}
+      - {series: 'redis_start_time_seconds{job="pods",service="redis",instance="a"}', values: 0+30x15}
+      - {series: 'redis_rejected_connections_total{job="pods",service="redis",instance="b"}', values: 0+5x15}
+      - {series: 'redis_memory_max_bytes{job="pods",service="redis",instance="b"}', values: 0+0x15}
+      - {series: 'redis_memory_used_rss_bytes{job="pods",service="redis",instance="b"}', values: 99+0x15}
+      - {series: 'redis_total_system_memory_bytes{job="pods",service="redis",instance="b"}', values: 100+0x15}
+    promql_expr_test:
+      - expr: count by (service) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{service="duva"}', value: 8}
