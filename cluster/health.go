@@ -40,12 +40,10 @@ func (a *memberActor) obstacle() string {
 	switch {
 	case a.leaving:
 		return "the server is stopping"
-	case a.forgotten:
-		return "the cluster has removed this node"
+	case a.removal() != "":
+		return a.removal()
 	case a.cloneCheck != nil:
 		return "this node first checks that no other process has its identity"
-	case a.reuseGuard.Vacated:
-		return "this node was removed from its cluster and reset, or has lost its directory: CLUSTER MEET adds it to a cluster, and CLUSTER ADDSLOTSRANGE 0 16383 lets it serve alone"
 	case me == nil && a.join.why != "":
 		return "this node is not a member of the cluster yet: " + a.join.why
 	case me == nil:
@@ -84,6 +82,18 @@ func (a *memberActor) obstacle() string {
 		return why
 	}
 	r.once = true
+	return ""
+}
+
+// removal returns the reason why this node serves no keys since it has left its cluster, or "".
+func (a *memberActor) removal() string {
+	switch {
+	case a.forgotten:
+		return "the cluster has removed this node"
+	case a.reuseGuard.Vacated && len(a.topo.Members) <= 1: // with more, publish ends that state
+		return "this node was removed from its cluster and reset, or has lost its directory: " +
+			"CLUSTER MEET adds it to a cluster, and CLUSTER ADDSLOTSRANGE 0 16383 lets it serve alone"
+	}
 	return ""
 }
 
@@ -156,7 +166,7 @@ func (s *rivalSearch) search(a *memberActor) {
 
 // judge takes the answers of a round.
 func (s *rivalSearch) judge(a *memberActor, all []response) {
-	var found findings.Rivals
+	found := findings.Rivals{Alone: len(a.topo.Members) == 1}
 	f, join := a.facts(), a.joinAddresses()
 	s.superior = ""
 	for _, r := range all {

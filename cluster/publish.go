@@ -93,6 +93,7 @@ func (a *memberActor) state() view.State {
 		LongLeaderless:    a.sentinels.longLeaderless(now),
 		CatchUp:           a.catchUps.facts(a.m, a.shown.Present(), a.reports),
 		Splits:            a.sealing.describe(&a.topo, &a.shown), Pinned: a.pinned.at(a.now()),
+		Removed: a.removal(),
 	}
 	if topo.Member(a.self()) == nil && !a.forgotten {
 		s.Waiting = a.join.why

@@ -35,12 +35,16 @@ func (m *Member) ChangeUsers(change func(*acl.Users) (*acl.Users, error), done f
 func (a *memberActor) leaveUsers() {
 	if a.users.Version != 0 {
 		a.m.ownsDefault.Store(false)
+		a.m.ownsUsers.Store(false)
 		a.m.Node.UpdateUsers(func(*acl.Users) (*acl.Users, error) { return a.m.ownUsers, nil })
 	}
 }
 
 // OwnsDefault implements node.Cluster.
 func (m *Member) OwnsDefault() bool { return m.ownsDefault.Load() }
+
+// OwnsUsers reports whether the cluster has users, so that those in the settings have no effect.
+func (m *Member) OwnsUsers() bool { return m.ownsUsers.Load() }
 
 // learnUsers puts the users of a topology in force, unless this node knows newer ones.
 func (a *memberActor) learnUsers(next topology.Texts) {
@@ -50,6 +54,7 @@ func (a *memberActor) learnUsers(next topology.Texts) {
 	first, changes := a.users.Version == 0, next.Since(&a.users.Texts)
 	a.users.Texts = next
 	a.m.ownsDefault.Store(next.Has(acl.Default))
+	a.m.ownsUsers.Store(true)
 	a.keepTexts()
 	stored := storedUsers(changes)
 	var faults []error

@@ -113,6 +113,7 @@ func TestScenarioNodesInJoinWithOtherPasswordsAreAFinding(t *testing.T) {
 			require.Equal(t, "+OK", c.do("AUTH", s.name))
 			text := c.do("HEALTH", "FINDINGS")
 			assert.Contains(t, text, "has a password that")
+			assert.Contains(t, text, `"join-refused" "severity" "critical"`)
 			for _, other := range w.others(s) {
 				assert.Contains(t, text, "The node "+other.client+" in join is not in this cluster")
 			}
@@ -157,5 +158,39 @@ func TestScenarioAnOutageOfAReplicatedClusterConcernsAllKeys(t *testing.T) {
 		w.servers[1].crash(false)
 		text := w.awaitFinding("can neither read nor write any key.", w.servers[2])
 		assert.NotRegexp(t, `: 0[.;]|some keys`, text)
+	})
+}
+
+func TestScenarioAForgottenNodeAndItsMissingReplicaAreFindings(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		w.pass(calmTime)
+		gone := w.others(w.leaderOf(0))[0]
+		member, removed := w.talk(w.leaderOf(0)), w.talk(gone)
+		assert.NotRegexp(t, "copies-missing|node-removed", member.say("HEALTH FINDINGS"))
+		require.Equal(t, "+OK", member.do("CLUSTER", "FORGET", gone.id()))
+		w.pass(10 * time.Second)
+		assert.Contains(t, member.say("HEALTH FINDINGS"), "copies-missing")
+		assert.Contains(t, removed.say("HEALTH FINDINGS"), "because the cluster has removed this node")
+		require.Equal(t, "+OK", removed.say("CLUSTER RESET"))
+		w.pass(3 * time.Second)
+		assert.Contains(t, removed.say("HEALTH FINDINGS"), "and reset")
+		assert.NotContains(t, removed.say("HEALTH FINDINGS"), "critical")
+	})
+}
+
+func TestScenarioARefusedScanOfAScriptIsAFinding(t *testing.T) {
+	runQuiet(t, Plan{Servers: 2, Shards: 2, Factor: 1}, func(t *testing.T, w *World) {
+		const flush = "for _, k in ipairs(redis.call('SCAN', 0, 'MATCH', ARGV[1])[2]) do redis.call('DEL', k) end"
+		w.pass(calmTime) // then each server leads one shard
+		w.until(restWithin, w.unrest)
+		c := w.talk(w.servers[0])
+		require.Equal(t, "+OK", c.say("CONFIG SET redirect forward"))
+		require.NotContains(t, c.do("EVAL", flush, "1", "{a}", "{a}*"), "ERR")
+		w.pass(2 * time.Second)
+		found := func() string { return c.say("HEALTH FINDINGS") + w.talk(w.servers[1]).say("HEALTH FINDINGS") }
+		assert.NotContains(t, found(), "script-scan-refused")
+		require.Contains(t, c.do("EVAL", flush, "0", "a*"), "only the keys of one shard")
+		w.pass(2 * time.Second)
+		assert.Contains(t, found(), "script-scan-refused")
 	})
 }

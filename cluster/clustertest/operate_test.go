@@ -61,7 +61,9 @@ func TestScenarioARemovedServerServesNoKeysAfterItsReset(t *testing.T) { // clus
 		require.Equal(t, "+OK", c.do("CLUSTER", "RESET"))
 		assert.Contains(t, c.do("SET", "k", "v"), "-CLUSTERDOWN")
 		assert.Contains(t, removed.member.Obstacle(), "CLUSTER MEET")
+		assert.Contains(t, c.do("CLUSTER", "INFO"), "cluster_state:fail")
 		require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
+		assert.Contains(t, c.do("CLUSTER", "INFO"), "cluster_state:ok")
 		assert.Equal(t, "+OK", c.do("SET", "k", "v"))
 	})
 }

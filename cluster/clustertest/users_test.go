@@ -192,3 +192,20 @@ func TestTheClusterDecidesAboutItsDefaultUser(t *testing.T) {
 		}
 	})
 }
+
+func TestANewPasswordWorksOnlyIfItSurvivesARestart(t *testing.T) {
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+		s := w.servers[0]
+		c := w.talk(s)
+		require.Equal(t, "+OK", c.say("CONFIG SET requirepass first"))
+		require.Equal(t, "+OK", c.say("ACL SETUSER app on"))
+		s.member.Node.RenewPassword("first", "second")
+		assert.Equal(t, "+OK", w.login(s, "default", "second"))
+		require.Equal(t, "+OK", c.say("ACL SETUSER default -flushall"))
+		s.member.Node.RenewPassword("first", "third")
+		w.pass(15 * time.Second)
+		assert.Equal(t, wrongPassword, w.login(s, "default", "third"))
+		assert.Equal(t, "+OK", w.login(s, "default", "second"), "applications may use it already")
+		assert.Contains(t, c.say("HEALTH FINDINGS"), "password-ignored")
+	})
+}

@@ -86,6 +86,7 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 	case cfg.Recovery != nil:
 		return recoverKeys(cfg, stdout, stderr)
 	}
+	next := netio.NextSettings(cfg, args, env)
 	if err := settle(cfg); err != nil {
 		fmt.Fprintf(stderr, "duva: %v\n", err)
 		return exitUsage
@@ -120,5 +121,5 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 	for _, w := range cfg.Warnings {
 		log.Warn(w)
 	}
-	return serve(cfg, log, level)
+	return serve(cfg, next, log, level)
 }

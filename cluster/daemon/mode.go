@@ -63,7 +63,7 @@ func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Lo
 	}
 	listeners, err := netio.ListenPeers(cfg, log)
 	if err != nil {
-		return nil, end, fmt.Errorf("cannot listen for other nodes: %w", err)
+		return nil, end, listenError("cannot listen for other nodes", err)
 	}
 	packets, err := netio.ListenPackets(cfg, listeners.Port(), log)
 	if err != nil {

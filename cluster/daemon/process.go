@@ -36,6 +36,8 @@ type process struct {
 	origins   []origin.Origin
 	sys       *actor.System
 
+	nextSettings func() (*config.Config, error) // see node.Ports
+
 	crowded error // why the directory must have no log; nil: no other server uses it
 
 	again    interrupts
@@ -47,9 +49,9 @@ type process struct {
 }
 
 // serve runs the server until a signal or SHUTDOWN, and returns the exit status.
-func serve(cfg *config.Config, lines *logs.Logger, level *slog.LevelVar) int {
+func serve(cfg *config.Config, next func() (*config.Config, error), lines *logs.Logger, level *slog.LevelVar) int {
 	p := &process{
-		cfg: cfg, log: lines.Logger, recent: lines.Recent,
+		cfg: cfg, log: lines.Logger, recent: lines.Recent, nextSettings: next,
 		now: time.Now, signals: make(chan os.Signal, 8), shutdown: make(chan struct{}, 1), loaded: make(chan error, 1), failed: make(chan error, 1),
 	}
 	signal.Notify(p.signals, syscall.SIGTERM, syscall.SIGINT)
@@ -100,7 +102,7 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 		err = machine.AdviseService(p.cfg, filepath.Dir(p.cfg.UnixSocket), err)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot listen: %w", err)
+		return listenError("cannot listen", err)
 	}
 	p.cfg.Port = listeners.Port()
 	if disk, err = enterDirectory(p.cfg, disk, p.log); err != nil { // only now: a Redis that still runs here has the port
@@ -115,11 +117,11 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 	web, err := netio.ListenHTTP(p.cfg, p.log)
 	if err != nil {
 		listeners.Close()
-		return fmt.Errorf("cannot listen for HTTP: %w", err)
+		return listenError("cannot listen for HTTP", err)
 	}
 	ports := p.ports(disk, level)
 	p.origins, ports.Origins = origins, origins
-	ports.Users = users
+	ports.Users, ports.NextSettings = users, p.nextSettings
 	p.node, p.mode, err = start(p.sys, p.cfg, ports, p.log, p.failed, p.crowded)
 	if err != nil {
 		listeners.Close()
@@ -172,6 +174,14 @@ func (p *process) ports(disk vfs.Disk, level *slog.LevelVar) node.Ports {
 			return nil
 		},
 	}
+}
+
+// listenError adds the failed action to an error, unless the cause is a file and not the port.
+func listenError(action string, err error) error {
+	if errors.Is(err, netio.ErrTLSFiles) {
+		return err
+	}
+	return fmt.Errorf("%s: %w", action, err)
 }
 
 // tellSupervisor reports a change of state to systemd, if it waits for that (Type=notify).

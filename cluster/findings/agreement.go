@@ -19,6 +19,7 @@ type Rivals struct {
 	Separate  []string // they should be in one cluster with this node
 	Strangers []string // they seem to have inherited their addresses
 	Refusing  []Node   // they refuse the handshake, for example because they have another secret
+	Alone     bool     // this node is the only member of its cluster
 }
 
 var settingsDiffer = rule{id: "settings-differ", severity: Warning, after: 10 * time.Second,
@@ -64,12 +65,31 @@ var joinRefused = rule{id: "join-refused", severity: Warning, after: 12 * time.S
 	when: "a node in join is no member, and has refused this node for 12 s, for example because of another secret",
 	advice: "Give all nodes the same password and cluster-secret-file, and then look for the finding " +
 		"separate-clusters. If that node belongs elsewhere, remove its address from join.",
-	find: func(f *Facts, found func(string, string)) {
-		if f.Cluster == nil {
+	find: findRefusing(false)}
+
+// refusedAlone is critical, because it is most likely separate-clusters, which the refusal hides.
+var refusedAlone = rule{id: joinRefused.id, severity: Critical, after: joinRefused.after, find: findRefusing(true),
+	when:   "likewise, and this node is a cluster of its own",
+	advice: "Give all nodes the same password and cluster-secret-file, or correct join."}
+
+func findRefusing(alone bool) func(*Facts, func(string, string)) {
+	return func(f *Facts, found func(string, string)) {
+		if f.Cluster == nil || f.Cluster.Rivals.Alone != alone {
 			return
 		}
 		for _, n := range f.Cluster.Rivals.Refusing {
 			found(n.Address, "The node "+n.Address+" in join is not in this cluster, so its clients may see other "+
 				"keys, and take the same locks. It refuses this node"+n.because()+".")
+		}
+	}
+}
+
+// nodeRemoved is only a warning, because each planned removal passes through this state.
+var nodeRemoved = rule{id: "node-removed", severity: Warning,
+	when:   "the node was removed or reset, and still runs",
+	advice: "Stop it, or add it to a cluster with CLUSTER MEET.",
+	find: func(f *Facts, found func(string, string)) {
+		if f.Cluster != nil && f.Cluster.Removed != "" {
+			found("", "This server refuses all keys, because "+f.Cluster.Removed+".")
 		}
 	}}

@@ -1,6 +1,10 @@
 package findings
 
-import "time"
+import (
+	"fmt"
+	"strings"
+	"time"
+)
 
 // Deployment describes what the next start of the server would find.
 type Deployment struct {
@@ -8,7 +12,35 @@ type Deployment struct {
 	SecretChanged   bool // likewise for cluster-secret-file
 	Restores        bool // restore-from is set
 	PasswordIgnored bool // the user default does not accept the password in the file of requirepass
+	PasswordLost    bool // it would not accept that password after a restart
+
+	StartFault  error  // the reason why a start would refuse the settings, the secrets or the users
+	TLSFault    error  // the reason why the server refuses its changed TLS files
+	UnsavedUser string // a user that a restart would add, delete or change; "": there is none
 }
+
+// fileUnusable waits, because a certificate and its key are replaced one after the other.
+var fileUnusable = rule{id: "file-unusable", severity: Warning, after: 10 * time.Second,
+	when:   "for 10 s, a file with settings, users, a secret or a certificate has been unusable",
+	advice: "Correct the file before you restart the server.",
+	find: func(f *Facts, found func(string, string)) {
+		if err := f.Deployment.StartFault; err != nil {
+			first, _, _ := strings.Cut(err.Error(), "\n")
+			found("settings", "The next start of this server would fail: "+first+".")
+		}
+		if err := f.Deployment.TLSFault; err != nil {
+			found("tls", "This server keeps its old certificate and CAs, but only until it restarts: "+err.Error()+".")
+		}
+	}}
+
+var usersUnsaved = rule{id: "users-unsaved", severity: Warning, after: time.Minute,
+	when:   "for a minute, the users have differed from those in the settings file or aclfile",
+	advice: "Store them with CONFIG REWRITE or ACL SAVE. To use the file, send ACL LOAD or restart.",
+	find: func(f *Facts, found func(string, string)) {
+		if name := f.Deployment.UnsavedUser; name != "" {
+			found("", fmt.Sprintf("A restart would add, delete or change the user %.100q.", name))
+		}
+	}}
 
 func findChangedSecrets(f *Facts, found func(string, string)) {
 	const both = " has changed. This server accepts the new one, and until its restart the old one."
@@ -21,12 +53,15 @@ func findChangedSecrets(f *Facts, found func(string, string)) {
 }
 
 var passwordIgnored = rule{id: "password-ignored", severity: Warning, after: 10 * time.Second,
-	when: "for 10 s, the user default has not accepted the password in requirepass-file or DUVA_REQUIREPASS_FILE",
-	advice: "Send ACL SETUSER default resetpass >password with the password in the file. On a standalone server, " +
-		"store the users with CONFIG REWRITE or ACL SAVE. Or write the password that is in use to the file.",
+	when: "for 10 s, the user default has refused the password in requirepass-file, or would after a restart",
+	advice: "Send ACL SETUSER default >new, and <old when no client uses it. On a standalone server, " +
+		"then send CONFIG REWRITE or ACL SAVE. Or undo the change of the file.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Deployment.PasswordIgnored {
 			found("", "The password in the file of requirepass does not work, because the user default has another one.")
+		} else if f.Deployment.PasswordLost {
+			found("", "The password in the file of requirepass will not work after a restart, because the user "+
+				"default has been stored with another one.")
 		}
 	}}
 

@@ -1,6 +1,7 @@
 package findings
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -116,6 +117,13 @@ var causes = []struct {
 	{"secret-changed", "cluster-secret-file", func(_ int, f *Facts, _ *Sample) { f.Deployment.SecretChanged = true }},
 	{"secret-changed", "requirepass-file", func(_ int, f *Facts, _ *Sample) { f.Deployment.PasswordChanged = true }},
 	{"password-ignored", "does not work", func(_ int, f *Facts, _ *Sample) { f.Deployment.PasswordIgnored = true }},
+	{"password-ignored", "after a restart", func(_ int, f *Facts, _ *Sample) { f.Deployment.PasswordLost = true }},
+	{"file-unusable", "fail: a.", func(_ int, f *Facts, _ *Sample) { f.Deployment.StartFault = errors.New("a\nb") }},
+	{"users-unsaved", `"app"`, func(_ int, f *Facts, _ *Sample) { f.Deployment.UnsavedUser = "app" }},
+	{"node-removed", "because a.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Removed: "a"} }},
+	{"script-scan-refused", "SCAN", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{RefusedScan: true, Shards: 2}
+	}},
 	{"restore-repeats", "each restart", func(_ int, f *Facts, _ *Sample) {
 		f.Deployment.Restores, f.Stores, f.Cluster = true, false, nil
 	}},
@@ -155,7 +163,7 @@ var causes = []struct {
 		f.Cluster = &Cluster{CatchUp: CatchUp{Entries: 7, Stalled: time.Minute}}
 	}},
 	{"replica-behind", "the last 50000", func(_ int, _ *Facts, s *Sample) { s[Behind] = 50_000 }},
-	{"certificate-ends", "ends in 240 h", func(_ int, f *Facts, _ *Sample) { f.Certificate = f.Date + 10*24*3600*1000 }},
+	{"certificate-ends", "expires in 240 h", func(_ int, f *Facts, _ *Sample) { f.Certificate = f.Date + 10*24*3600*1000 }},
 	{"certificate-ended", "refuse to connect", func(_ int, f *Facts, _ *Sample) { f.Certificate = f.Date - 1 }},
 	{"client-stuck", "client 7 at a:1 does not read: 5 MB have waited for it for 20 s", func(_ int, f *Facts, _ *Sample) { f.Stuck = Stuck{1, 7, "a:1", 5e6, 20 * time.Second} }},
 	{"index-not-stemmed", `"dutch"`, func(_ int, f *Facts, _ *Sample) { f.Unstemmed = []Unstemmed{{"i", "dutch"}} }},

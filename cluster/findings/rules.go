@@ -69,6 +69,8 @@ type Origin struct {
 // Cluster has the facts that only a member of a cluster knows.
 type Cluster struct {
 	Waiting    string        // the reason why this node is no member yet; "": it is one, or was removed
+	Removed    string        // the reason why it serves no keys since it has left its cluster; "": it has not
+	Shrunk     bool          // members were removed, and fewer remain than each shard should have replicas
 	Dead       []Node        // the members that do not answer
 	Apart      []Node        // those that answer other members, but not this one
 	Leaderless string        // shards without a leader, such as "0-3,7"; "": all have one
@@ -80,6 +82,7 @@ type Cluster struct {
 	Ahead      time.Duration // by which the clock of this node differs from most others
 
 	WaitingSplit string // a sentence that says why a split waits; "": none does
+	RefusedScan  bool   // in the last second, a script was refused a command on all keys
 
 	Differences []Difference
 	Rivals      Rivals
@@ -144,10 +147,11 @@ type Disk struct {
 type rule struct {
 	id       string
 	severity Severity
-	after    time.Duration // a condition must hold for this time before it is a finding
-	rest     time.Duration // ... and be absent for longer than this before the finding ends
-	memory   bool          // see Finding.Memory
-	when     string        // describes the condition in the documentation
+	after    time.Duration       // a condition must hold for this time before it is a finding
+	rest     time.Duration       // ... and be absent for longer than this before the finding ends
+	certain  func(f *Facts) bool // reports whether the condition cannot pass by itself, so after does not apply
+	memory   bool                // see Finding.Memory
+	when     string              // describes the condition in the documentation
 	advice   string
 	find     func(f *Facts, found func(subject, meaning string))
 }
@@ -200,7 +204,7 @@ var rules = []rule{
 				found("", "This server refuses commands, because it belongs to no cluster yet: "+f.Cluster.Waiting+".")
 			}
 		}},
-	separateClusters, joinNamesStranger, joinRefused, settingsDiffer,
+	separateClusters, joinNamesStranger, joinRefused, refusedAlone, nodeRemoved, settingsDiffer,
 	replicaSetAside, replicaHeld, replicasDiffer, replicaOutvoted, replicaRepaired,
 	{id: "shard-emptied", severity: Warning, find: findEmptied,
 		when:   "with storage memory, a shard has lost the majority of its nodes and all its keys within 10 minutes",
@@ -240,8 +244,9 @@ var rules = []rule{
 			}
 		}},
 	{id: "copies-missing", severity: Warning, after: time.Minute, rest: 5 * time.Second,
-		when:   "all nodes answer, but a shard has had fewer replicas than wanted for a minute",
-		advice: "Add nodes, or lower the number of replicas with CLUSTER FACTOR; CLUSTER MOVES shows those that are being made.",
+		when:    "all nodes answer, but a shard has had fewer replicas than wanted for a minute, or since CLUSTER FORGET",
+		certain: func(f *Facts) bool { return f.Cluster.Shrunk },
+		advice:  "Add nodes, or lower the number of replicas with CLUSTER FACTOR; CLUSTER MOVES shows those that are being made.",
 		find: func(f *Facts, found func(string, string)) {
 			if c := f.Cluster; c != nil && c.Incomplete != "" && len(c.Dead) == 0 {
 				found("", "There are fewer copies of "+c.named(c.Incomplete)+" than wanted; "+survives(c)+".")
@@ -253,7 +258,7 @@ var rules = []rule{
 		find:   findNeededZones},
 	{id: "zone-unknown", severity: Warning, after: time.Minute, rest: 5 * time.Second,
 		when:   "for a minute, some nodes have had an availability-zone, and the cluster has not known that of each node",
-		advice: "Set availability-zone on all nodes. After an upgrade, send CLUSTER LEVEL 4.",
+		advice: "Set availability-zone on all nodes. After an upgrade, raise CLUSTER LEVEL.",
 		find:   findUnknownZones},
 	{id: "clock-wrong", severity: Warning, after: 5 * time.Second, rest: 5 * time.Second,
 		when:   "the clock differs from those of most members by 500 ms",
@@ -277,10 +282,10 @@ var rules = []rule{
 		}},
 	{id: "cluster-port-open", severity: Critical, after: 3 * time.Second, find: findOpenPort,
 		when:   "clients need a password, or protected mode refuses them, but other nodes need neither a password nor a secret",
-		advice: "With a password, upgrade and start all nodes, and send CLUSTER LEVEL 4. Without one, set it on all nodes. Or give all nodes the same cluster-secret-file."},
+		advice: "With a password, upgrade and start all nodes, and raise CLUSTER LEVEL. Without one, set it on all nodes. Or give all nodes the same cluster-secret-file."},
 	{id: "cluster-unencrypted", severity: Warning, after: 3 * time.Second, find: findUnencrypted,
 		when:   "tls-cluster is set, but the server still talks to other nodes without TLS",
-		advice: "Start all nodes with tls-cluster and certificates of the same authority. After an upgrade, send CLUSTER LEVEL 4."},
+		advice: "Start all nodes with tls-cluster and certificates of the same CA. After an upgrade, raise CLUSTER LEVEL."},
 	{id: "memory-full", severity: Critical, memory: true, rest: 5 * time.Second,
 		when:   "maxmemory is reached, and no key may be evicted: the policy is noeviction, or needs keys with a TTL",
 		advice: "Raise maxmemory, delete keys, or choose a maxmemory-policy that evicts keys.",
@@ -324,8 +329,9 @@ var rules = []rule{
 	{id: "secret-changed", severity: Warning, find: findChangedSecrets,
 		when: "the file with the password or the cluster's secret has changed, and the old one still works",
 		advice: "Give a new password to the applications, and then restart the nodes one at a time. " +
+			"If the user default has the old one as its own, remove it with ACL SETUSER. " +
 			"If Argo CD or helm template has drawn it, set auth.existingSecret in the chart."},
-	passwordIgnored,
+	passwordIgnored, fileUnusable, usersUnsaved,
 	{id: "restore-repeats", severity: Warning, find: findRepeatedRestore,
 		when:   "a standalone server has restore-from, but neither a log nor save points",
 		advice: "Remove restore-from (backup.restoreFrom in the chart) to restart empty, or store the keys on a disk."},
@@ -447,7 +453,7 @@ var rules = []rule{
 	catchUpStalled,
 	copiesWait,
 	splitWaits,
-	shardsPinned,
+	shardsPinned, scanRefused,
 	{id: "replica-behind", severity: Warning, after: time.Minute, rest: 5 * time.Second,
 		when:   "a replica on this node has lacked more than 10,000 entries of its log for a minute",
 		advice: "Compare processor_percent and flush_usec in HEALTH SAMPLES with those of the other nodes: this one needs a faster CPU or disk.",
@@ -457,19 +463,19 @@ var rules = []rule{
 			}
 		}},
 	{id: "certificate-ends", severity: Warning,
-		when:   "the certificate for TLS ends within 14 days",
-		advice: "Renew the certificate: the server loads changed files when the next client connects.",
+		when:   "the certificate for TLS or its CA expires within 14 days",
+		advice: "Renew it: the server loads changed files by itself.",
 		find: func(f *Facts, found func(string, string)) {
 			if left := time.Duration(f.Certificate-f.Date) * time.Millisecond; f.Certificate != 0 && left > 0 && left <= renewBefore {
-				found("", "The certificate for TLS ends in "+length(left)+".")
+				found("", "The certificate for TLS or its CA expires in "+length(left)+".")
 			}
 		}},
 	{id: "certificate-ended", severity: Critical,
-		when:   "the certificate for TLS has ended",
-		advice: "Renew the certificate: the server loads changed files when the next client connects.",
+		when:   "the certificate for TLS or its CA has expired",
+		advice: "Renew it: the server loads changed files by itself.",
 		find: func(f *Facts, found func(string, string)) {
 			if f.Certificate != 0 && f.Certificate <= f.Date {
-				found("", "The certificate for TLS has ended, so clients refuse to connect.")
+				found("", "The certificate for TLS or its CA has expired, so clients refuse to connect.")
 			}
 		}},
 	{id: "slow-command", severity: Warning,

@@ -77,7 +77,7 @@ func checkKeys(cfg *config.Config, now time.Time) error {
 	case err != nil:
 		return err
 	case now.After(m.pair.Leaf.NotAfter):
-		return fmt.Errorf("the certificate ended on %s", m.pair.Leaf.NotAfter.Format(time.DateOnly))
+		return fmt.Errorf("the certificate expired on %s", m.pair.Leaf.NotAfter.Format(time.DateOnly))
 	case now.Before(m.pair.Leaf.NotBefore):
 		return fmt.Errorf("the certificate begins on %s", m.pair.Leaf.NotBefore.Format(time.DateOnly))
 	}

@@ -51,6 +51,6 @@ func TestCheckFindsACertificateThatHasEnded(t *testing.T) {
 	cfg, err := config.Load(newTLSFiles(t).settings(), nil, nil)
 	require.NoError(t, err)
 	assert.NoError(t, checkKeys(cfg, time.Now()))
-	assert.ErrorContains(t, checkKeys(cfg, time.Now().AddDate(100, 0, 0)), "the certificate ended on ")
+	assert.ErrorContains(t, checkKeys(cfg, time.Now().AddDate(100, 0, 0)), "the certificate expired on ")
 	assert.ErrorContains(t, checkKeys(cfg, time.Now().AddDate(-100, 0, 0)), "the certificate begins on ")
 }

@@ -41,6 +41,9 @@ func ListenHTTP(cfg *config.Config, log *slog.Logger) (Listeners, error) {
 // NewHTTP makes the HTTP part of a server. secret is that of the cluster; it may be empty.
 func NewHTTP(server *Server, listeners Listeners, secret []byte, log *slog.Logger) *HTTP {
 	listeners.follow(server.node)
+	server.mu.Lock()
+	server.web = listeners
+	server.mu.Unlock()
 	h := &HTTP{listeners: listeners}
 	h.web = http.Server{
 		Handler:           console.New(server.node, backend{server}, secret, log),

@@ -52,6 +52,8 @@ func openAll(endpoints []config.Endpoint, cfg *config.Config, log *slog.Logger) 
 // refused explains why the server cannot listen on an address.
 func refused(e config.Endpoint, err error) error {
 	switch {
+	case errors.Is(err, ErrTLSFiles):
+		return err
 	case errors.Is(err, errAddressInUse) && e.Network != "unix":
 		return fmt.Errorf("another program uses %s: stop it, or choose another port (%w)", e.Address, errAddressInUse)
 	case errors.Is(err, errNoSuchAddress):

@@ -69,7 +69,7 @@ func (m *material) verifyNode(chain []*x509.Certificate) error {
 		return errors.New("the other node has no certificate")
 	}
 	if err := outbound.VerifyServer(chain, m.clients); err != nil {
-		return fmt.Errorf("the certificate of a node must be valid for servers, and signed by an authority in tls-ca-cert-file: %w", err)
+		return fmt.Errorf("the certificate of a node must be valid for servers, and signed by a CA in tls-ca-cert-file: %w", err)
 	}
 	return nil
 }
@@ -104,7 +104,7 @@ func (p *Peers) dial(ctx context.Context, address string, opt peer.Options) (net
 	return conn, in, who, again
 }
 
-var errTLS = errors.New("no TLS with the node, which needs tls-cert-file, tls-key-file and tls-ca-cert-file from the same authority")
+var errTLS = errors.New("no TLS with the node, which needs tls-cert-file, tls-key-file and tls-ca-cert-file from the same CA")
 
 // tlsFailure marks the error of a handshake over TLS with errTLS, unless the other node has explained it or was only slow.
 func tlsFailure(err error) error {

@@ -6,17 +6,15 @@ import (
 	"duva/config"
 )
 
-// followSecrets puts changes of the files with the password and the cluster's secret in force, until Shutdown. cfg has
-// the settings of the start.
+// followSecrets puts changes of the files with the password, the cluster's secret and the certificates in force, until
+// Shutdown. cfg has the settings of the start.
 func (s *Server) followSecrets(cfg *config.Config) {
-	if cfg.PasswordFile == "" && cfg.ClusterSecretFile == "" {
-		return
-	}
 	known := secrets.Known{Password: cfg.RequirePass}
 	if s.peers != nil {
 		known.First = s.peers.secret
 	}
 	for outbound.Sleep(s.running, secrets.Period) {
+		s.reloadKeys()
 		next := known.Read(cfg)
 		if next.Password != known.Password {
 			s.node.RenewPassword(cfg.RequirePass, next.Password)

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"os"
@@ -23,7 +24,7 @@ import (
 var handshakeLimit = 10 * time.Second
 
 const (
-	keysPeriod = time.Second // how often to check the files for changes; only when a client connects
+	keysPeriod = time.Second // how often to check the files for changes
 
 	// tlsPiece is the maximum size of a write to a TLS connection. A TLS write cannot continue after a
 	// timeout, so each piece has its own deadline. A client that takes less than a piece within
@@ -46,6 +47,9 @@ func secure(l net.Listener, cfg *config.Config, log *slog.Logger) (*tlsListener,
 	return &tlsListener{l, k}, nil
 }
 
+// ErrTLSFiles marks the error of a listener whose certificate, key or CA cannot be read.
+var ErrTLSFiles = errors.New("cannot use the TLS files")
+
 // loadKeys reads the certificate files of the settings.
 func loadKeys(cfg *config.Config, log *slog.Logger) (*keys, error) {
 	k := &keys{
@@ -55,7 +59,7 @@ func loadKeys(cfg *config.Config, log *slog.Logger) (*keys, error) {
 	k.seen, k.checked = k.look(), k.now()
 	var err error
 	if k.good, err = k.load(); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w: %w", ErrTLSFiles, err)
 	}
 	return k, nil
 }
@@ -81,7 +85,8 @@ type keys struct {
 	files   outbound.TLSFiles
 	checked time.Time // when the files were last checked
 	seen    []stamp   // the state of the files at that time
-	failed  bool      // the files in that state were unusable
+	fault   error     // the reason why the files in that state were unusable
+	alone   bool      // the server is standalone, so tls-cluster has no effect
 	good    material
 	ends    *atomic.Int64 // see node.Node.CertificateEnds; nil before the node has started
 }
@@ -89,6 +94,7 @@ type keys struct {
 type material struct {
 	pair    tls.Certificate
 	clients *x509.CertPool // nil: no roots
+	expiry  time.Time      // of the whole chain
 }
 
 // stamp identifies a version of a file; it is zero if there is no file.
@@ -139,11 +145,14 @@ func (k *keys) current() material {
 	k.checked = now
 	seen := k.look() // before load: a change during load is noticed at the next check
 	changed := !slices.Equal(seen, k.seen)
-	if !changed && !k.failed {
+	if !changed && k.fault == nil {
 		return k.good
 	}
 	m, err := k.load()
-	k.seen, k.failed = seen, err != nil
+	if err == nil {
+		err = k.checkRenewal(&m, time.Now())
+	}
+	k.seen, k.fault = seen, err
 	if err != nil {
 		if changed {
 			k.log.Warn("cannot use the new TLS files, keeping the old ones", "error", err)
@@ -152,10 +161,52 @@ func (k *keys) current() material {
 	}
 	k.good = m
 	if k.ends != nil {
-		k.ends.Store(m.pair.Leaf.NotAfter.UnixMilli())
+		k.ends.Store(m.expiry.UnixMilli())
 	}
-	k.log.Info("loaded new TLS files", "certificate", k.config().TLSCertFile, "until", m.pair.Leaf.NotAfter)
+	k.log.Info("loaded new TLS files", "certificate", k.config().TLSCertFile, "until", m.expiry)
 	return m
+}
+
+// checkRenewal returns an error if a start would refuse changed files, or clients would refuse their dates. The dates
+// do not count if the old ones are no better: a server starts with them, and must still follow changes of its CAs.
+func (k *keys) checkRenewal(m *material, now time.Time) (err error) {
+	switch begins := m.pair.Leaf.NotBefore; {
+	case now.After(m.expiry) && !now.After(k.good.expiry):
+		err = fmt.Errorf("the certificate or its CA expired at %s", m.expiry.Format(time.RFC3339))
+	case now.Before(begins) && !now.Before(k.good.pair.Leaf.NotBefore):
+		err = fmt.Errorf("the certificate is not valid before %s", begins.Format(time.RFC3339))
+	case k.config().TLSCluster && !k.alone:
+		err = m.verifyOwn()
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", k.config().TLSCertFile, err)
+	}
+	return nil
+}
+
+// reload loads changed files, and returns the reason if they are unusable.
+func (k *keys) reload() error {
+	k.current()
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.fault
+}
+
+// reloadKeys makes the ports load changed files although nobody connects, and tells the findings of unusable ones.
+func (s *Server) reloadKeys() {
+	s.mu.Lock()
+	listeners := slices.Concat(s.listeners, s.web)
+	s.mu.Unlock()
+	var fault error
+	if s.peers != nil && s.peers.keys != nil {
+		fault = s.peers.keys.reload()
+	}
+	for _, l := range listeners {
+		if t, ok := l.(*tlsListener); ok {
+			fault = cmp.Or(fault, t.keys.reload())
+		}
+	}
+	s.node.ReportTLSFiles(fault)
 }
 
 func (k *keys) look() (seen []stamp) {
@@ -170,6 +221,9 @@ func (k *keys) look() (seen []stamp) {
 
 func (k *keys) load() (m material, err error) {
 	m.pair, m.clients, err = k.files.Server()
+	if err == nil {
+		m.expiry = k.files.Expiry(m.pair)
+	}
 	return m, inDir(err)
 }
 
@@ -186,8 +240,8 @@ func (ls Listeners) follow(n *node.Node) {
 func (k *keys) follow(n *node.Node) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.config, k.ends = n.Config, &n.CertificateEnds
-	n.CertificateEnds.Store(k.good.pair.Leaf.NotAfter.UnixMilli())
+	k.config, k.ends, k.alone = n.Config, &n.CertificateEnds, !n.Clustered()
+	n.CertificateEnds.Store(k.good.expiry.UnixMilli())
 }
 
 // followFiles makes k use the files that CONFIG SET names.
@@ -282,7 +336,7 @@ func (s *Server) shakeFailed(nc net.Conn, err error) {
 	}
 }
 
-var errCertificate = errors.New("the certificate of this server has ended: renew tls-cert-file")
+var errCertificate = errors.New("the certificate of this server or of its CA has expired: renew it")
 
 // transport returns the connection below TLS, or nc itself if it does not use TLS.
 func transport(nc net.Conn) net.Conn {

@@ -137,11 +137,13 @@ func TestNewCertificatesAreLoadedAutomatically(t *testing.T) {
 	k := n.server.listeners[0].(*tlsListener).keys
 	var clock sync.Mutex // the test and the server use the time
 	now := time.Unix(2_000_000_000, 0)
+	k.mu.Lock()
 	k.now = func() time.Time {
 		clock.Lock()
 		defer clock.Unlock()
 		return now
 	}
+	k.mu.Unlock()
 	pass := func(d time.Duration) {
 		clock.Lock()
 		defer clock.Unlock()
@@ -252,7 +254,7 @@ func TestAFailedHandshakeNamesACertificateThatHasEnded(t *testing.T) {
 	p := dial(t, "tcp", n.addr.String())
 	p.send(request("PING"))
 	p.ended()
-	n.log.wait(t, "TLS handshake failed", "the certificate of this server has ended")
+	n.log.wait(t, "TLS handshake failed", "the certificate of this server or of its CA has expired")
 }
 
 // TestUnfinishedHandshakesHoldUpNobody has clients that are silent before or during the handshake. They

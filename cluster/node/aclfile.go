@@ -192,7 +192,7 @@ func aclSave(a *nodeActor, c *Client, call *cache.Call) {
 	}
 	done := c.laterOK("ERR ")
 	n.withFiles(func() {
-		text, _ := markCopyIn(n.Users().File(), lastingPassword(n.Config(), n.ports.Files))
+		text := markCopyIn(n.Users().File(), lastingPassword(n.Config(), n.ports.Files))
 		err := writePrivate(n.ports.Files, path, text)
 		if err != nil {
 			n.ports.Logger.Error("ACL SAVE failed; the file is unchanged", "error", err)
@@ -258,19 +258,15 @@ func withCopyMarked(users []config.User, password string) []config.User {
 	return users
 }
 
-// markCopyIn is withCopyMarked for the text of a file. It also returns the words of the line for the user default.
-func markCopyIn(text, password string) (marked string, words []string) {
+// markCopyIn is withCopyMarked for the text of a file.
+func markCopyIn(text, password string) string {
 	lines, rule := strings.Split(text, "\n"), hashRule(password)
 	for i, line := range lines {
-		if !isDefault(acl.Words(line)) {
-			continue
-		}
-		if unmarkedIn(acl.Words(line), password) >= 0 {
+		if words := acl.Words(line); isDefault(words) && unmarkedIn(words, password) >= 0 {
 			lines[i] = strings.Replace(line, rule, rule+" "+rule, 1)
 		}
-		words = acl.Words(lines[i])
 	}
-	return strings.Join(lines, "\n"), words
+	return strings.Join(lines, "\n")
 }
 
 // lastingPassword returns requirepass, or "" if CONFIG SET has changed it, so that the next start gets another one.
@@ -286,21 +282,12 @@ func lastingPassword(cfg *config.Config, files FindFile) string {
 }
 
 // followRotation prepares the next start after the password file has changed. It marks the copy of the old password
-// that an older release has stored, and warns if the user default will keep that password all the same.
+// that an older release has stored.
 func followRotation(n *Node, old string) {
 	cfg, log := n.Config(), n.ports.Logger
-	var rules []string // of the line for the user default; nil: there is none
-	for _, u := range withCopyMarked(cfg.Users, cfg.PasswordSource().Replaced) {
-		if u.Name == acl.Default {
-			rules = u.Rules
-		}
-	}
 	if path := cmp.Or(cfg.ACLFile, cfg.File); path != "" {
 		data, err := readAt(n.ports.Files, path)
-		text, words := markCopyIn(string(data), old)
-		if words != nil {
-			rules = words
-		}
+		text := markCopyIn(string(data), old)
 		if text != string(data) {
 			if err = writePrivate(n.ports.Files, path, text); err == nil {
 				log.Info("the stored password of the user default now follows requirepass", "file", path)
@@ -310,23 +297,18 @@ func followRotation(n *Node, old string) {
 			log.Warn("this file may keep the old password in force: check its line for the user default", "error", err)
 		}
 	}
-	own := rules != nil && copyIn(rules) < 0 || n.Clustered() && n.ports.Cluster.OwnsDefault()
-	if users := n.Users(); own && !users.Default().Open() && users.Authenticate(acl.Default, []byte(old)) != nil {
-		log.Warn("the password file has changed, but after a restart only the old password will work, because the " +
-			"user default has it as its own: change it in the line of that user, or in a cluster with ACL SETUSER")
-	}
 }
 
 // ignoresPasswordFile reports whether the user default is enabled, but refuses the password in the file of requirepass.
-// changed is the present content of that file, or nil if it has that of the start.
-func ignoresPasswordFile(n *Node, changed *string) bool {
+// changed is nil if that file has not changed since the start.
+func ignoresPasswordFile(n *Node, changed *rotation) bool {
 	cfg, users := n.Config(), n.Users()
-	if cfg.PasswordFile == "" {
+	if cfg.PasswordFile == "" && changed == nil {
 		return false
 	}
 	password := cfg.PasswordSource().Start
 	if changed != nil {
-		password = *changed
+		password = changed.next
 	}
 	return users.Authenticate(acl.Default, []byte(password)) == nil && slices.Contains(users.Default().Flags(), "on")
 }

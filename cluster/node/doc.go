@@ -39,7 +39,8 @@
 //	                  disconnects after a gap; events.go has keyspace notifications
 //	users             users.go; aclcommands.go; aclfile.go; admit.go has protected mode; guesses.go logs wrong
 //	                  passwords; auditlog.go
-//	settings          settings.go has CONFIG, and the settings that replicated nodes share
+//	settings          settings.go has CONFIG, and the settings that replicated nodes share; nextstart.go finds
+//	                  what a restart would change
 //	memory            memory.go counts it; memory_growth.go bounds what one command may add; memory_snapshots.go
 //	                  throttles writes during a dump; garbage.go makes clients wait for Go's collector; audit.go
 //	                  checks the sums in simulations; memory_curve.go has MEMORY CURVE;

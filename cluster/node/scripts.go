@@ -23,8 +23,14 @@ import (
 // serveScripts connects the scripts with the node.
 func (n *Node) serveScripts() {
 	scripts := n.shared.Scripts
+	count := func(engine int, cmd *cache.Command, outcome script.Outcome) {
+		if outcome == script.Refused && cmd.Has(cache.AllKeys) {
+			n.nodeActor.watched.refusedScan.Store(true)
+		}
+		n.tally.CountScripted(engine, cmd, outcome)
+	}
 	scripts.CountError = n.tally.CountError
-	scripts.Count, scripts.Server, scripts.Channels = n.tally.CountScripted, n.answerScript, &n.nodeActor.channels
+	scripts.Count, scripts.Server, scripts.Channels = count, n.answerScript, &n.nodeActor.channels
 	scripts.Micros, scripts.InfoWords, scripts.Receivers = n.micros, infoWords(), n.countReceivers
 	scripts.Reserved = func(channel []byte) bool { return n.reserves(broadcast.Message{Channel: channel}) }
 	n.shared.Monitored = func() bool { return n.monitors.Load() != nil }

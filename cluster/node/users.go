@@ -173,13 +173,23 @@ func (c *Client) noteDenials() {
 // keptDenials returns the greatest length of the log.
 func (n *Node) keptDenials() int { return int(n.Config().ACLLogMaxLen) }
 
-// RenewPassword lets the default user of this node log in with next as with old. Any goroutine may call it.
+// rotation has the password of the start, and the one that its file has now.
+type rotation struct{ old, next string }
+
+// RenewPassword lets the default user of this node log in with next as with old, unless a restart would refuse next.
+// Any goroutine may call it.
 func (n *Node) RenewPassword(old, next string) {
-	n.nodeActor.watched.secrets.inFile.Store(&next)
-	if n.ports.Files != nil && next != old {
-		n.withFiles(func() { followRotation(n, old) }, func(err error) {
-			n.ports.Logger.Warn("a stored user may keep the old password: send CONFIG REWRITE or ACL SAVE", "error", err)
-		})
+	n.nodeActor.watched.secrets.rotation.Store(&rotation{old, next})
+	if n.ports.Files == nil {
+		checkNextStart(n)
+		return
 	}
-	_ = n.shared.UpdateUsers(func(users *acl.Users) (*acl.Users, error) { return users.Renew(old, next), nil })
+	n.withFiles(func() {
+		if next != old {
+			followRotation(n, old)
+		}
+		checkNextStart(n)
+	}, func(err error) {
+		n.ports.Logger.Warn("a stored user may keep the old password: send CONFIG REWRITE or ACL SAVE", "error", err)
+	})
 }

@@ -7,8 +7,8 @@ import (
 // Facts returns the facts for the findings. There are hardly any unless this node is a member. Findings about the clock do not come from
 // the view.
 func (v *View) Facts() *findings.Cluster {
-	f := new(findings.Cluster)
-	if !v.member {
+	f := &findings.Cluster{Removed: v.Removed}
+	if !v.member || v.Removed != "" {
 		f.Waiting = v.Waiting
 		return f
 	}
@@ -25,6 +25,7 @@ func (v *View) Facts() *findings.Cluster {
 		live, _, known := v.voters(s)
 		return known && live < v.Topology.Factor
 	})
+	f.Shrunk = len(v.Topology.Tombstones) > 0 && len(v.Topology.Members) < v.Topology.Factor
 	f.Zones = v.zoneFacts()
 	f.WaitingSplit, f.Pinned = v.waitingSplit(), v.Pinned
 	f.CatchUp, f.Behind = v.CatchUp, int64(v.CatchUp.Entries)

@@ -26,6 +26,7 @@ type State struct {
 	Meta     raft.NodeID           // the leader of the meta group; zero: not known
 	Have     map[int][]raft.Member // the members of the shards' groups, as far as their leaders have reported them
 	Waiting  string                // the reason why this node is no member yet; "": it is one, or the cluster has removed it
+	Removed  string                // the reason why it serves no keys since it has left its cluster; "": it has not
 	TTL      int64                 // milliseconds after which gossip reports a silent node as dead
 	Sent     int64                 // messages to other nodes
 	Received int64                 // messages from other nodes
@@ -320,7 +321,7 @@ func (v *View) electable(shard int) bool {
 func (v *View) Info() [][2]string {
 	ok, suspect, failed := v.health()
 	state := "ok"
-	if !v.member || ok < allSlots/2 {
+	if !v.member || v.Removed != "" || ok < allSlots/2 {
 		state = "fail"
 	}
 	size := 0

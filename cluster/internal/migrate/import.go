@@ -209,7 +209,7 @@ func (s *Server) importServer(source importer.Source) (*outbound.RedisServer, er
 	case err != nil:
 		return nil, err
 	case source.AnyName && c.RootCAs == nil:
-		return nil, errors.New("ANYNAME needs the authority of the source's certificate: set tls-ca-cert-file")
+		return nil, errors.New("ANYNAME needs the CA of the source's certificate: set tls-ca-cert-file")
 	case source.AnyName:
 		outbound.AcceptAnyName(c)
 	}

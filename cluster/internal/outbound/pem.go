@@ -82,5 +82,9 @@ func (f keyFiles) read() (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, fmt.Errorf("%s: %w", f.key, err)
 	}
-	return tls.X509KeyPair(certificateText, keyText)
+	pair, err := tls.X509KeyPair(certificateText, keyText)
+	if err != nil {
+		err = fmt.Errorf("want a certificate in %s, and its key in %s: %w", f.cert, f.key, err)
+	}
+	return pair, err
 }

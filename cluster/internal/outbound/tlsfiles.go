@@ -107,6 +107,38 @@ func intermediates(last *x509.Certificate, authorities []*x509.Certificate) (cha
 	return chain
 }
 
+// Expiry returns the time at which a certificate that Server has read expires, or a CA that it depends on.
+func (f TLSFiles) Expiry(pair tls.Certificate) time.Time {
+	sent, _ := x509.ParseCertificates(slices.Concat(pair.Certificate[1:]...)) // clients refuse a malformed one anyway
+	roots, _ := f.readRoots()
+	own, ofChain := pair.Leaf.NotAfter, chainExpiry(pair.Leaf, slices.Concat(sent, roots))
+	if ofChain.Before(own) {
+		// A public CA may add an expired cross-signature, which clients with the roots of the system do not need.
+		if _, err := pair.Leaf.Verify(x509.VerifyOptions{Intermediates: poolOf(sent), CurrentTime: own}); err == nil {
+			return own
+		}
+	}
+	return ofChain
+}
+
+// chainExpiry returns the earliest expiry in the chain from c upwards. Of several chains, as with a renewed CA, the one
+// that lasts longest counts.
+func chainExpiry(c *x509.Certificate, authorities []*x509.Certificate) time.Time {
+	if c.CheckSignatureFrom(c) == nil {
+		return c.NotAfter
+	}
+	var ends []time.Time
+	for _, ca := range authorities {
+		if bytes.Equal(ca.RawSubject, c.RawIssuer) && c.CheckSignatureFrom(ca) == nil {
+			ends = append(ends, chainExpiry(ca, slices.DeleteFunc(slices.Clone(authorities), ca.Equal)))
+		}
+	}
+	if ends == nil || slices.ContainsFunc(ends, c.NotAfter.Before) {
+		return c.NotAfter
+	}
+	return slices.MaxFunc(ends, time.Time.Compare)
+}
+
 func (f TLSFiles) readRoots() (all []*x509.Certificate, err error) {
 	if f.roots != "" {
 		all, err = readCertificates(f.roots)
@@ -131,7 +163,7 @@ func AcceptAnyName(c *tls.Config) {
 // falls back to the authorities of the system, which sign for anybody.
 func VerifyServer(chain []*x509.Certificate, roots *x509.CertPool) error {
 	if len(chain) == 0 || roots == nil {
-		return errors.New("there is no certificate, or no authority for it")
+		return errors.New("there is no certificate, or no CA for it")
 	}
 	_, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: poolOf(chain[1:])})
 	return err

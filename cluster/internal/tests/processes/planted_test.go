@@ -237,8 +237,9 @@ func TestARotationWarnsOfAUserThatKeepsTheOldPassword(t *testing.T) {
 	g := newGuarded(t, "user default on >first ~* +@all", passwordInFile)
 	g.write("password", "first", 0o600)
 	g.restart()
-	g.rotate("second")
-	proctest.Await(t, g.process.Printed("only the old password will work"))
+	g.write("password", "second", 0o600)
+	proctest.Await(t, g.process.Printed("password-ignored"))
+	g.requireOnly("first", "second")
 }
 
 // plantedLines are valid lines of a settings file. Each setting that may have a secret needs one.

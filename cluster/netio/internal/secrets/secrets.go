@@ -29,11 +29,11 @@ type Known struct {
 
 // Read returns what is known after another reading. A missing, empty or malformed file changes nothing.
 func (k Known) Read(cfg *config.Config) Known {
-	password, err := cfg.ReadPassword(readRegular)
+	password, err := cfg.ReadPassword(ReadRegular)
 	if err == nil {
 		k.Password = password
 	}
-	text, err := readRegular(cfg.ClusterSecretFile)
+	text, err := ReadRegular(cfg.ClusterSecretFile)
 	switch secret := config.SecretIn(text); {
 	case err != nil || len(secret) == 0 || len(k.First) == 0:
 	case bytes.Equal(secret, k.First):
@@ -45,8 +45,8 @@ func (k Known) Read(cfg *config.Config) Known {
 	return k
 }
 
-// readRegular refuses a pipe, which gives its content only once.
-func readRegular(name string) ([]byte, error) {
+// ReadRegular refuses a pipe, which gives its content only once.
+func ReadRegular(name string) ([]byte, error) {
 	info, err := os.Stat(name)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,59 @@
+package netio
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"duva/cluster/netio/internal/secrets"
+	"duva/config"
+)
+
+// NextSettings returns the value for node.Ports. cfg has the settings that the program has loaded from args and env.
+// Call it before the process changes its directory or its user.
+func NextSettings(cfg *config.Config, args, env []string) func() (*config.Config, error) {
+	dir, _ := os.Getwd() // without one, the start has found no file by a relative name
+	uid := os.Getuid()
+	absolute := func(name string) string {
+		if filepath.IsAbs(name) {
+			return name
+		}
+		return filepath.Join(dir, name)
+	}
+	// onlyAtStart reports whether an error is that of a pipe, or of a right that the process has given up.
+	onlyAtStart := func(err error) bool {
+		return errors.Is(err, errors.ErrUnsupported) || errors.Is(err, fs.ErrPermission) && os.Getuid() != uid
+	}
+	return func() (*config.Config, error) {
+		unknown := false
+		read := func(name string) ([]byte, error) {
+			text, err := secrets.ReadRegular(absolute(name))
+			unknown = unknown || onlyAtStart(err)
+			return text, err
+		}
+		glob := func(pattern string) ([]string, error) { return filepath.Glob(absolute(pattern)) }
+		next, err := config.LoadFrom(args, env, config.Files{Read: read, Glob: glob})
+		if err != nil && cfg.PasswordFile != "" { // LoadFrom hides the name of a missing file, which may be a password
+			if _, err := cfg.ReadPassword(read); err != nil && !onlyAtStart(err) {
+				return nil, fmt.Errorf("the password file %s: %w", cfg.PasswordFile, err)
+			}
+		}
+		if unknown {
+			return nil, errors.ErrUnsupported
+		}
+		if err != nil {
+			return nil, err
+		}
+		next.File = cfg.File
+		next.ResolvePaths()
+		if _, err := secrets.ReadRegular(next.ACLFile); onlyAtStart(err) {
+			return nil, errors.ErrUnsupported
+		}
+		if _, fault := secrets.ReadRegular(next.ClusterSecretFile); next.Member() && !onlyAtStart(fault) {
+			_, err = ReadSecret(next.ClusterSecretFile)
+		}
+		return next, err
+	}
+}
