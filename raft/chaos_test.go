@@ -245,6 +245,9 @@ func (w *world) mischief(r *rand.Rand, f faults) {
 	}
 	if r.IntN(2) == 0 {
 		n.read()
+		if w.cfg.Lease {
+			n.step(Input{Kind: InLease})
+		}
 	}
 	if strike(f.crash) {
 		n.crash(r.IntN(3))

@@ -40,6 +40,7 @@ func (w *world) check(n *node) {
 		}
 	}
 	w.known = max(w.known, m.commit)
+	w.checkFollowerLeases()
 	if n.out.Save != nil {
 		for i := range n.out.Save.Entries {
 			e := &n.out.Save.Entries[i]

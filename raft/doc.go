@@ -154,7 +154,7 @@
 //
 // Leases are off by default, because clocks may stop, as those of a paused virtual machine do. A read without a lease
 // needs one round of heartbeats, which all waiting reads share. Among two or three voters, a follower's request
-// replaces that round for its own reads.
+// replaces that round for its own reads. Followers can have leases, too: see lease.go.
 //
 // A leader may serve only a majority at once: see Options.Lag. It withholds the entries itself, instead of letting the network layer delay
 // messages, because many entries in one message cost the other followers one Step and one Save.

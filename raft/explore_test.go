@@ -21,8 +21,9 @@ var exploreStates = flag.Int("explore.states", 20_000, "how many states the expl
 // have.
 //
 // To keep the number of states small, time passes only with a timeout, by one second for all nodes. Pre-votes are
-// answered at once, and heartbeats are lost. TestChaos covers the rest.
-type budget struct{ timeouts, proposals, changes, crashes int }
+// answered at once, and heartbeats are lost. TestChaos covers the rest. For leases, time may also pass in shorter ticks,
+// and the clocks drift.
+type budget struct{ timeouts, proposals, changes, crashes, transfers, ticks int }
 
 // place is a node. It is copied when it steps, and otherwise shared between states.
 type place struct {
@@ -39,6 +40,7 @@ type cosmos struct {
 	wire    []Message
 	now     Time
 	left    budget
+	leases  bool    // the followers ask for them
 	leaders string  // "term:replica/life" of every leader seen
 	chains  []link  // hashes of the longest committed log, [i-1]: up to entry i
 	owned   [3]bool // nodes[i] is not shared with the previous state
@@ -63,6 +65,8 @@ const (
 	finish
 	propose
 	remove
+	handOver
+	tick
 	timeout
 	crash
 )
@@ -97,8 +101,15 @@ func (x *explorer) begin(left budget) *cosmos {
 }
 
 func (x *explorer) boot(c *cosmos, i int, p *place) *Machine {
-	return New(exploreConfig, p.disk.boot(Boot{Now: c.now - 500*Millisecond, Fence: testFence, Node: nodeID(i), Life: p.life}))
+	idle := 500 * Millisecond
+	if c.leases { // they rely on a new process refusing votes at first
+		idle = 0
+	}
+	return New(exploreConfig, p.disk.boot(Boot{Now: c.clock(i) - idle, Fence: testFence, Node: nodeID(i), Life: p.life}))
 }
+
+// clock returns the time of a node. Those of nodes 0 and 2 drift apart as fast as leases allow.
+func (c *cosmos) clock(i int) Time { return c.now + c.now/1000*Time(5-5*i) }
 
 // own copies node i of c if it is shared with the previous state.
 func (c *cosmos) own(i int) *place {
@@ -113,7 +124,7 @@ func (c *cosmos) own(i int) *place {
 
 func (x *explorer) step(c *cosmos, i int, in Input) {
 	p := c.own(i)
-	p.m.Step(c.now, &in, &x.out)
+	p.m.Step(c.clock(i), &in, &x.out)
 	out := &x.out
 	if out.Halt != nil {
 		x.fail(c, "n%d halts: %v", i, out.Halt.Kind)
@@ -124,6 +135,7 @@ func (x *explorer) step(c *cosmos, i int, in Input) {
 	if out.Save != nil {
 		p.saves = append(p.saves, out.Save.Clone())
 	}
+	x.checkFollowerLeases(c)
 	var quick []Message
 	for k := range out.Send {
 		o := &out.Send[k]
@@ -244,7 +256,8 @@ func (c *cosmos) describe(a act) string {
 	case crash:
 		return fmt.Sprintf("n%d crashes, %d of %d unfinished saves are found", a.i, a.k, len(c.nodes[a.i].saves))
 	}
-	return fmt.Sprintf("n%d %s", a.i, [...]string{finish: "finishes a save", propose: "proposes", timeout: "times out"}[a.what])
+	return fmt.Sprintf("n%d %s", a.i, [...]string{finish: "finishes a save", propose: "proposes", timeout: "times out",
+		handOver: "transfers", tick: "wakes after a tick"}[a.what])
 }
 
 func (c *cosmos) hash() uint64 {
@@ -263,6 +276,7 @@ func (c *cosmos) hash() uint64 {
 		wire += hashMessage(&c.wire[i])
 	}
 	h.add(wire, uint64(c.now), uint64(len(c.chains)), uint64(c.left.timeouts), uint64(c.left.proposals), uint64(c.left.changes), uint64(c.left.crashes))
+	h.add(uint64(c.left.transfers), uint64(c.left.ticks))
 	h.bytes([]byte(c.leaders))
 	for _, l := range c.chains {
 		h.add(l.chain, uint64(l.term))
@@ -328,6 +342,12 @@ func (c *cosmos) acts() (all []act) {
 				all = append(all, act{remove, i, uint8(k)})
 			}
 		}
+		if leads && c.left.transfers > 0 {
+			all = append(all, act{handOver, i, 0})
+		}
+		if c.left.ticks > 0 {
+			all = append(all, act{tick, i, 0})
+		}
 		if !leads && c.left.timeouts > 0 {
 			all = append(all, act{timeout, i, 0})
 		}
@@ -359,6 +379,13 @@ func (x *explorer) apply(c *cosmos, a act) *cosmos {
 		d.left.changes--
 		id := p.m.config().Members[a.k].Replica
 		x.step(&d, i, Input{Kind: InChange, Change: Change{1, p.m.config().Version, Remove, id, NodeID{}}})
+	case handOver:
+		d.left.transfers--
+		x.step(&d, i, Input{Kind: InTransfer, Transfer: Transfer{ID: 1}})
+	case tick:
+		d.left.ticks--
+		d.now += 99 * Millisecond // two of them end just after the leader's lease
+		x.step(&d, i, Input{Kind: InWake})
 	case timeout:
 		d.left.timeouts--
 		d.now += 1000 * Millisecond

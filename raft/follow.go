@@ -140,6 +140,7 @@ func (m *Machine) advanceCommit() {
 	if m.role == Leader {
 		own := m.disk.durable
 		to := Index(m.quorumOf(uint64(own), func(p *peer) uint64 { return uint64(p.match) }))
+		to = m.knownToHolders(to)
 		if term, ok := m.log.term(to); to > m.commit && ok && term == m.term {
 			m.commit = to
 			m.reads.look = true

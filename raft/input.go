@@ -23,6 +23,7 @@ const (
 	InCompare                    // none: a leader compares the states of the members, which must all know MsgCompare
 	InRebuild                    // none: an odd replica asks its leader for a new state
 	InSupersede                  // Receive, from a descendant, or none: the group has split without this replica
+	InLease                      // none: clients read at this follower, and all members know MsgLease. It counts for a second
 )
 
 // Input is one event. The machine keeps the Data of proposals and entries, which must not change any more, and no other

@@ -21,6 +21,8 @@ type leadership struct {
 	offerAt Time // on a full disk or in a replay: when the leader next offers the leadership to another voter
 	noLease bool // TimeoutNow was sent in this term: another leader may be elected at any moment
 
+	leases leasing
+
 	compareAt Time // when to ask for the missing digests again; 0: no comparison is under way
 	oddSince  Time // when this leader was outvoted
 }
@@ -47,6 +49,7 @@ func (m *Machine) becomeLeader() {
 
 // resign makes a leader a follower. The next leader may still commit the entries that it has appended.
 func (m *Machine) resign() {
+	m.stayStickyForLeases()
 	m.role = Follower
 	m.lead = leadership{peers: m.lead.peers[:0]}
 	m.resetElection()
@@ -152,7 +155,7 @@ func (m *Machine) beginRound(all bool) {
 // sendRound sends a heartbeat with the newest round.
 func (m *Machine) sendRound(p *peer) {
 	p.lag.round = m.lead.round
-	idle := len(m.reads.list) == 0 && p.match == m.log.last // nobody waits for the answer
+	idle := len(m.reads.list) == 0 && p.match == m.log.last && !m.grantsLeases() // nobody waits for the answer
 	m.send(p.id, p.node, &Message{
 		Kind: MsgHeartbeat, Round: m.lead.round, Commit: min(m.commit, p.match),
 		Prev: m.goalFor(p), Match: m.advertised(), Granted: idle,
@@ -167,6 +170,7 @@ func (m *Machine) roundAnswered(p *peer, r Round) {
 	p.round = r
 	if r+roundsKept > m.lead.round {
 		p.roundSent = m.lead.sent[r%roundsKept]
+		p.lease.trip = m.now - p.roundSent
 	}
 	m.countRounds()
 }

@@ -60,6 +60,7 @@ type replica struct {
 	heal    healing
 	replay  replay
 	custody custody
+	lease   heldLease
 
 	comparison  comparison
 	odd         bool // see View.Odd
@@ -149,6 +150,16 @@ func (m *Machine) handle(in *Input) {
 		m.onPeer(&in.Peer)
 	case InDisk:
 		m.onDisk(in.Disk)
+	case InLease:
+		m.lease.wanted = m.now + wantedFor
+	default:
+		m.handleLifeCycle(in)
+	}
+}
+
+// handleLifeCycle handles the inputs that create, repair or drop the replica.
+func (m *Machine) handleLifeCycle(in *Input) {
+	switch in.Kind {
 	case InRestart:
 		m.restart(in.Restart)
 	case InBirth:
@@ -233,6 +244,7 @@ func (m *Machine) emit() {
 		m.maybeCut()
 	}
 	m.advanceHalt()
+	m.tendLease()
 	m.saveCommit()
 	m.finishSave()
 	m.out.Wake = m.nextWake()
@@ -275,7 +287,7 @@ func (m *Machine) configAt(i Index) *Configuration {
 }
 
 func (m *Machine) nextWake() Time {
-	at := min(m.unanswered.next, m.nextReadWake(), m.transfer.deadline())
+	at := min(m.unanswered.next, m.nextReadWake(), m.nextLeaseWake(), m.transfer.deadline())
 	switch {
 	case m.role == Leader && m.lead.catchUpAt != 0:
 		at = min(at, m.lead.nextBeat, m.lead.catchUpAt)
@@ -296,7 +308,7 @@ func (m *Machine) View() View {
 		Refuses: m.disk.full || m.stalled(), Installing: m.snap.stateless(), Taking: m.snap.taking,
 		Sealed: m.config().Sealed, Leans: m.snap.leans && m.role != Halted,
 		Comparing: m.lead.compareAt != 0, Odd: m.odd, Disputed: m.comparison.disputed, Loading: m.loading(),
-		Held: m.custody.failed,
+		Held: m.custody.failed, FollowerLease: m.lease.until,
 	}
 	if m.role == Follower && !m.config().voter(m.self) {
 		v.Role = Learner

@@ -24,12 +24,14 @@ const (
 	MsgCompare       // asks for the digest of the state at Prev, in comparison Round; Asked is Options.Release
 	MsgDigest        // Cut is that digest; without one, the sender is still at work (Unsure) or abstains
 	MsgVerdict       // Cut is the digest of the majority, if there is one; Unsure: there is none, and digests differ
+	MsgLease         // asks for a lease (Granted) or returns it; Round is the sender's clock
+	MsgLeaseResp     // grants Match nanoseconds from Round on, at Commit, to life Asked; refused: recalls the lease
 	messageKindsEnd
 )
 
 var messageNames = [...]string{"", "PreVote", "PreVoteResp", "Vote", "VoteResp", "Append", "AppendResp", "Heartbeat", "HeartbeatResp",
 	"TimeoutNow", "ReadIndex", "ReadIndexResp", "SnapChunk", "SnapResp", "Probe", "ProbeResp", "Gone", "Evidence",
-	"Compare", "Digest", "Verdict"}
+	"Compare", "Digest", "Verdict", "Lease", "LeaseResp"}
 
 func (k MessageKind) String() string {
 	if k >= messageKindsEnd {
@@ -47,7 +49,7 @@ func (k MessageKind) String() string {
 //	VoteResp                                                       the term; granted: the vote
 //	Append, Heartbeat, SnapChunk, TimeoutNow                       the term: entries leave while the leader's disk writes them
 //	AppendResp                                                     all entries up to Match and the truncation before them; refused: the term
-//	HeartbeatResp, Compare, Digest, Verdict                        the term
+//	HeartbeatResp, Compare, Digest, Verdict, Lease(Resp)           the term
 //	SnapResp                                                       the term; installed: the reset
 //
 // The heartbeats of many groups travel together, so a HeartbeatResp has only the Round and flags, unless the disk is full.

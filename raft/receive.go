@@ -64,6 +64,8 @@ func (m *Machine) dispatch(msg *Message) {
 		m.onProbe(msg)
 	case MsgProbeResp:
 		m.onProbeResp(msg)
+	case MsgLease, MsgLeaseResp:
+		m.dispatchLease(msg)
 	case MsgEvidence:
 		m.onEvidence(msg)
 	case MsgCompare, MsgDigest, MsgVerdict:

@@ -60,6 +60,8 @@ type peer struct {
 	told Index // the last commit index that Options.Announce or an Append has sent
 	lag  lagging
 
+	lease grantedLease
+
 	tip tip
 	fed Time // when it last acknowledged new entries or chunks, or its stream began
 
@@ -73,6 +75,7 @@ type peer struct {
 
 // syncPeers makes a peer of every other member, and keeps the state of those that exist.
 func (m *Machine) syncPeers() {
+	m.keepLeasesOfRemoved()
 	var peers []peer
 	for _, v := range m.config().Members {
 		if v.Replica == m.self {

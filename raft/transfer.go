@@ -59,6 +59,9 @@ func (m *Machine) transferTo(in *Transfer) {
 
 func (m *Machine) beginTransfer(to ReplicaID) {
 	m.transfer = transfer{active: true, to: to, term: m.term, until: m.now + m.cfg.ElectionMax, holdAt: m.now + m.cfg.Heartbeat/2}
+	for i := range m.lead.peers {
+		m.recallLease(&m.lead.peers[i])
+	}
 }
 
 // furthest returns the voter with the longest log among those that could lead and have answered lately. Voters that did not take over
@@ -123,6 +126,9 @@ func (m *Machine) forgetOffers(next Time) {
 func (m *Machine) nudgeTarget(again bool) {
 	t := &m.transfer
 	if !t.active || m.role != Leader || t.term != m.term || t.sent && !again {
+		return
+	}
+	if m.now < m.leasesEnd() {
 		return
 	}
 	if p := m.peer(t.to); p != nil && p.match == m.log.last {

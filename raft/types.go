@@ -166,6 +166,11 @@ type View struct {
 	Sealed     bool // the log has a seal, which need not be committed
 	Leans      bool // the replica is a child that still needs the state or the files of its parent
 
+	// While the clock is below FollowerLease, this follower has all committed entries. It may answer a read that none
+	// of the entries after Applied can change. The caller must note new entries, and the end of the lease, before a
+	// message of their Step leaves. 0: there is no such lease.
+	FollowerLease Time
+
 	Held bool // the replica must be deleted or replaced, but its state cannot be set aside: see Options.Guards
 
 	Comparing bool // the leader waits for the digests of a comparison

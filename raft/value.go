@@ -32,6 +32,7 @@ func (m *Machine) Hash() uint64 {
 	h.add(uint64(m.goal), m.snap.bytes, uint64(m.grace))
 	h.flags(m.leaderDown)
 	h.custody(m)
+	h.leases(m)
 	h.doubt(&m.doubt)
 	h.add(uint64(m.electionAt), uint64(m.contact), uint64(m.leaves), uint64(m.leaderless), uint64(m.voteTook), uint64(m.heal.goal), uint64(m.heal.term))
 	h.flags(m.stops, m.sheds)
@@ -162,6 +163,21 @@ func (h *digest) peer(p *peer) {
 	h.testimony(&p.testimony)
 	h.add(uint64(p.rebuild.asked), uint64(p.rebuild.index), uint64(p.rebuild.holdUntil))
 }
+
+func (h *digest) leases(m *Machine) {
+	own, l := &m.lease, &m.lead.leases
+	h.add(uint64(own.until), uint64(own.term), uint64(own.commit), uint64(own.returned), uint64(own.wanted))
+	h.add(uint64(own.askAt), uint64(l.since), uint64(l.until), uint64(l.ofRemoved), uint64(l.wake))
+	h.stopwatch(&l.commits)
+	for i := range m.lead.peers {
+		g := &m.lead.peers[i].lease
+		h.add(uint64(g.until), uint64(g.asked), g.life, uint64(g.trip), uint64(g.asksUntil))
+		h.add(uint64(g.rest), uint64(g.restUntil))
+		h.stopwatch(&g.delay)
+	}
+}
+
+func (h *digest) stopwatch(s *stopwatch) { h.add(uint64(s.index), uint64(s.began), uint64(s.mean)) }
 
 // custody adds the state that has an effect only with Options.Guards.
 func (h *digest) custody(m *Machine) {

@@ -35,6 +35,7 @@ type world struct {
 	open      map[uint64]OutcomeOf // requests without an outcome
 	outcomes  map[uint64]Outcome
 	proposed  map[string]uint64 // data -> id
+	leased    int               // how often checkFollowerLeases has met a holder
 	nextID    uint64
 	trace     []string
 	verbose   bool

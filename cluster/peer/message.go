@@ -206,7 +206,7 @@ func ParseMessage(b []byte, from raft.NodeID, repl [20]byte) (m raft.Message, er
 
 // ParseMessageInto is ParseMessage for a message that is empty. It uses the capacity of m.Entries.
 func ParseMessageInto(m *raft.Message, b []byte, from raft.NodeID, repl *[20]byte) error {
-	if len(b) < 5 || b[0] == 0 || raft.MessageKind(b[0]) > raft.MsgVerdict {
+	if len(b) < 5 || b[0] == 0 || raft.MessageKind(b[0]) > raft.MsgLeaseResp {
 		return errMessage
 	}
 	if [4]byte(b[1:]) != [4]byte(repl[:]) {

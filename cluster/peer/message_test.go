@@ -71,7 +71,7 @@ func fill(r *rand.Rand, m *raft.Message, chance float64) {
 
 func TestEveryKindOfMessageSurvivesTheWire(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	for kind := raft.MsgPreVote; kind <= raft.MsgVerdict; kind++ {
+	for kind := raft.MsgPreVote; kind <= raft.MsgLeaseResp; kind++ {
 		for _, chance := range []float64{0, 0.2, 0.5, 0.8, 1} {
 			m := raft.Message{}
 			fill(r, &m, chance)
