@@ -66,6 +66,9 @@ backup:
 
 service:
   type: ClusterIP
+  # Connects each client to a ready pod in its own zone, if there is one. It needs Kubernetes 1.31 or later.
+  # With "reads lease-all" in config, most reads of a replicated cluster then stay in that zone.
+  preferSameZone: false
   annotations: {}
 
 # For cluster clients and Sentinel clients outside Kubernetes. With a domain, each pod gets a LoadBalancer Service of

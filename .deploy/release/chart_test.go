@@ -54,6 +54,14 @@ func TestOwnSecretsMakeTheChartReproducible(t *testing.T) {
 	assert.Contains(t, first, "kind: ServiceMonitor")
 }
 
+func TestTheChartKeepsClientsInTheirZoneOnlyOnRequest(t *testing.T) {
+	for values, want := range map[string]int{"service.preferSameZone=true": 1, "service.type=ClusterIP": 0} {
+		out, err := render(t, values)
+		require.NoError(t, err, out)
+		require.Equal(t, want, strings.Count(out, "\n  trafficDistribution: PreferClose\n"))
+	}
+}
+
 func TestTheValuesOfTheManualRender(t *testing.T) {
 	const example = "sed -n '/^```yaml/,/^```$/{/```/!p}' .docs/kubernetes.md"
 	out := must(t, "sh", "-c", example+" | helm template duva .deploy/chart -f -")

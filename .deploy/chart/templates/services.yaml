@@ -8,6 +8,9 @@ metadata:
   annotations: {{ toJson .Values.service.annotations }}
 spec:
   type: {{ .Values.service.type }}
+  {{- if .Values.service.preferSameZone }}
+  trafficDistribution: PreferClose
+  {{- end }}
   selector: {{- include "duva.selector" . | nindent 4 }}
   ports:
     - {name: client, port: 6379, targetPort: client}
