@@ -289,6 +289,7 @@ type Reads string
 const (
 	ReadsLinearizable Reads = "linearizable"
 	ReadsLease        Reads = "lease"
+	ReadsLeaseAll     Reads = "lease-all"
 	ReadsLocal        Reads = "local"
 )
 

@@ -203,7 +203,7 @@ func TestBadValuesAreRefused(t *testing.T) { // seed:S1, seed:S2, seed:S3, seed:
 		{"dbfilename", "a/b", "want a file name"},
 		{"dir", "", "want a path"},
 		{"appendonly", "maybe", "want yes or no"},
-		{"reads", "stale", "want linearizable, lease, local"},
+		{"reads", "stale", "want linearizable, lease, lease-all, local"},
 		{"loglevel", "loud", "want debug, info, warn, error"},
 		{"cluster-announce-ip", "a b", "want a name or address"},
 	} {

@@ -535,9 +535,9 @@ var Settings = []Setting{
 		Effect: "a node that stops sends its clients to other nodes for this long before it closes their connections; some libraries ask only once a second which node leads",
 		field:  func(c *Config) any { return &c.ShutdownDelay }, nodes: perNode},
 	{Name: "reads", Group: "Cluster", Kind: Choice, Default: "linearizable", Runtime: true,
-		Values: []string{"linearizable", "lease", "local"},
+		Values: []string{"linearizable", "lease", "lease-all", "local"},
 		Effect: "consistency of reads: by default a majority confirms that the value is the newest; lease relies " +
-			"on clocks instead; local may return stale values",
+			"on clocks instead, lease-all also at followers; local may return stale values",
 		field: func(c *Config) any { return &c.Reads }, nodes: perNode},
 	{Name: "redirect", Group: "Cluster", Kind: Choice, Default: "moved", Runtime: true,
 		Values: []string{"moved", "forward"},

@@ -138,6 +138,9 @@ func DrawPlan(w *nodetest.World) Plan {
 	p.Distance = []time.Duration{0, 0, 3 * time.Millisecond, 20 * time.Millisecond}[w.Seed()%13%4]
 	p.Corrupts = w.Seed()%11 < 3
 	p.Compresses = true
+	if p.Reads == "lease" && w.Seed()%17 > 2 { // a leader treats both alike
+		p.Reads = leaseAll
+	}
 	if w.Seed()%4 == 1 {
 		p.Behind = int(1 + w.Seed()/4%3)
 	}
@@ -228,6 +231,7 @@ func runSeeds(t *testing.T, part int, plan func(*nodetest.World) Plan) {
 		nodetest.Run(t, nodetest.Options{Bare: true, Usual: 100, Part: part}, func(t *testing.T, bare *nodetest.World) {
 			w := newWorld(bare, plan(bare))
 			w.run()
+			w.countFollowerReads()
 			t.Logf("%+v: %d commands, %d frames, %d steps, %v, trace %x", w.Plan, w.Commands, w.Frames, w.Steps(), w.Elapsed(), w.TraceHash())
 			all.add(w.labels)
 		})

@@ -50,7 +50,8 @@
 //	                  replicas which keys are read
 //	compression       compression.go runs the training, and keeps the raw size of the keys within the disk
 //	uses of keys      uses.go keeps them through a restart; uses_idletime.go asks other nodes for OBJECT IDLETIME
-//	logs              log.go finds the log of a shard; apply.go applies entries, and has --reads; log_shard.go
+//	logs              log.go finds the log of a shard; apply.go applies entries; log_reads.go has --reads;
+//	                  log_shard.go
 //	                  connects a Raft replica; log_submit.go has the writes of followers with --replicated; journal.go
 //	                  is the log of a standalone server; log_appendonly.go begins and ends it for CONFIG SET
 //	durability        wait.go has WAIT; wait_aof.go has WAITAOF; digest.go hashes a shard, to find a replica that

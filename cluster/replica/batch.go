@@ -91,7 +91,7 @@ const vitalPeriod = 25 * raft.Millisecond
 func (g *group) routine(m *raft.Message) bool {
 	d := g.driver
 	switch m.Kind {
-	case raft.MsgAppendResp, raft.MsgReadIndex, raft.MsgReadIndexResp:
+	case raft.MsgAppendResp, raft.MsgReadIndex, raft.MsgReadIndexResp, raft.MsgLease, raft.MsgLeaseResp:
 		return true
 	case raft.MsgHeartbeat:
 		return d.in.Kind != raft.InWake || !g.vitalDue(d.stepped)

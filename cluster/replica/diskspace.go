@@ -85,6 +85,9 @@ func (g *group) receive(in *raft.Input) {
 		g.showToAncestors(in)
 	}
 	d.histories = d.histories || m.Kind == raft.MsgSnapChunk && m.Granted
+	if m.Kind == raft.MsgLease && m.Granted && !d.usesLeases() {
+		return
+	}
 	if g.ignores(m) {
 		return
 	}

@@ -53,6 +53,12 @@ func (c *inFlightTimes) committed(took time.Duration, awaited bool) {
 	}
 }
 
+// probeDue reports whether a confirmation should measure the round trip. Reads under a lease measure nothing, so the
+// first probes follow each other closely.
+func (c *inFlightTimes) probeDue() bool {
+	return c.unprobed >= probeEvery || c.unprobed > 0 && c.trips[c.oldest] == 0
+}
+
 // asksAgain reports whether another read index may follow those in flight.
 func (c *inFlightTimes) asksAgain(underWay int, now time.Duration) bool {
 	return underWay < nearIndexes || underWay < UnderWay && c.trip > 0 && now >= c.asked+c.trip/UnderWay

@@ -25,6 +25,8 @@ type Executor struct {
 	Finished Queue // requests that have run or return to their senders; the owner completes them
 	HoldsAll bool  // the present turn may use the keys of all shards
 
+	Reads ReadCounts
+
 	space   *cache.Space
 	judge   Judge    // space.Judge
 	decoder *decoder // nil: none has been needed yet, or a Pipeline has taken it

@@ -1,11 +1,20 @@
 package commit
 
 import (
+	"sync/atomic"
 	"time"
 
 	"duva/cache"
 	"duva/cache/script"
+	"duva/cluster/internal/commit/pending"
 )
+
+// ReadCounts counts the calls of batches without writes. Any goroutine may read it.
+type ReadCounts struct {
+	Confirmed  atomic.Int64 // have waited for Cluster.Confirm
+	Local      atomic.Int64 // have run under the lease of a leader, or without any
+	AtFollower atomic.Int64 // have run under the lease of a follower
+}
 
 // readIndex is a Cluster.Confirm under way.
 type readIndex struct {
@@ -17,7 +26,7 @@ type readIndex struct {
 
 // confirm asks for confirmations while reads wait and a readIndex is free.
 func (p *Pipeline) confirm() {
-	for !p.held && (p.reads.first != nil || p.inFlight.unprobed >= probeEvery && !p.sealed) {
+	for !p.held && (p.reads.first != nil || p.inFlight.probeDue() && !p.sealed) {
 		i, underWay, now := 0, 0, p.Env.Elapsed()
 		for k := range p.indexes {
 			if p.indexes[k].open {
@@ -81,6 +90,30 @@ func hasScript(b *cache.Batch) bool {
 	return false
 }
 
+// Unaffected reports whether no pending entry can change the replies to a batch of reads.
+func (r *Request) Unaffected(by *pending.Keys) bool {
+	if by.Empty() {
+		return true
+	}
+	for c := r.Batch.First; c != nil; c = c.Next {
+		if !namesItsKeys(c) {
+			return false
+		}
+		for i := range c.Keys {
+			if by.Has(c.Keys[i].Bytes) {
+				return false
+			}
+		}
+	}
+	return !r.Batch.Whole || r.Sender.Watches() == 0
+}
+
+// namesItsKeys reports whether a call surely uses no other keys than those in its arguments.
+func namesItsKeys(c *cache.Call) bool {
+	s, _ := script.Of(c.Cmd)
+	return len(c.Keys) > 0 && c.Cmd.Scope == cache.ScopeKeys && (s == nil || s.Confined)
+}
+
 // runReady runs the batches that need no entry and no further confirmation.
 func (p *Pipeline) runReady() {
 	if p.ready.first == nil {
@@ -95,8 +128,11 @@ func (p *Pipeline) runReady() {
 			continue
 		}
 		if fails || !p.Suspended && (p.Hook == nil || !p.Hook.Withhold(r)) {
-			if sliced := p.read(r, now); r.confirmed && p.readsOn(r, sliced) {
-				continue
+			ran := r.Batch.Ran
+			if sliced := p.read(r, now); r.confirmed {
+				if p.executor.Reads.Confirmed.Add(int64(r.Batch.Ran - ran)); p.readsOn(r, sliced) {
+					continue
+				}
 			}
 		}
 		p.Finish(r)

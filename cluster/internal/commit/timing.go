@@ -22,11 +22,12 @@ func (p *Pipeline) timingOf(e *proposal) entry.Timing {
 	if p.Terms.Level < level.Timing || !p.filling.scripts && !p.filling.long {
 		return entry.Timing{}
 	}
-	t := entry.Timing{Long: p.filling.long}
+	t := entry.Timing{Long: p.filling.long, Confined: p.Terms.Level >= level.FollowerLeases}
 	for r := e.parts.first; r != nil; r = r.next {
 		for c := r.Batch.First; c != r.last.Next; c = c.Next {
 			if entry.IsScript(c) {
 				t.Scripts++
+				t.Confined = t.Confined && (namesItsKeys(c) || !proposed(c))
 			}
 		}
 	}

@@ -169,4 +169,6 @@ const (
 //   - cache.netLevel: the bound limits the net growth of a script or a transaction, and XREADGROUP delivers what fits
 const (
 	NetGrowth = 9 // the bound 1 of an entry refuses the scripts of producers before they write, and ends no other
+
+	FollowerLeases = 9 // followers ask for leases, and an entry states whether its scripts use only named keys
 )

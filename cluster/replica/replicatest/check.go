@@ -369,9 +369,23 @@ func (g *ghost) checkLeases(s *register, at raft.Index) {
 		if n.host != nil && n.host.Leased(g.id, at-1) {
 			g.w.Failf("n%d group %d: raft:I12: shows the state at %d under its lease, but n%d has applied %d", n.i, g.id, at-1, s.n.i, at)
 		}
+		if n.host != nil {
+			g.checkFollowerLease(n, at)
+		}
 	}
 	if s.n.host != nil && s.n.host.Leased(g.id, at) {
 		g.w.sometimes("state shown under a lease")
+	}
+}
+
+// checkFollowerLease checks raft:R13 for a committed entry. Like a read, it makes the node ask for a lease.
+func (g *ghost) checkFollowerLease(n *node, committed raft.Index) {
+	keys := n.host.FollowerLease(g.id)
+	if keys == nil {
+		return
+	}
+	if g.w.sometimes("a follower has a lease"); keys.Last() < uint64(committed) {
+		g.w.Failf("n%d group %d: raft:R13: has a lease, but lacks the committed entry %d", n.i, g.id, committed)
 	}
 }
 

@@ -106,6 +106,8 @@ func (n *node) start() {
 		Done:  n.done,
 		Stop:  func(err error) { n.kill("disk: "+err.Error(), false) },
 		Watch: n,
+
+		FollowerLeases: func() bool { return w.Plan.Raft.Lease },
 	}
 	opt.Ports.State = func(g raft.Group) replica.StateMachine {
 		s := &register{n: n, g: g, values: map[uint16]int64{}, results: map[uint64]int64{}, before: map[uint16]int64{}}

@@ -10,6 +10,7 @@ import (
 // labels are events that random runs must reach, each with some seed.
 var labels = []string{
 	"leader elected", "leadership handed over", "log truncated", "log begun anew", "replica dropped", "floor moved", "snapshot taken", "snapshot installed",
+	"a follower has a lease",
 	"membership changed", "change committed", "informed by the topology", "state shown under a lease", "unknown outcome", "client gone", "message doubled",
 	"old messages again", "killed", "power cut", "power cut under a weak policy", "blackout", "power cut in the middle of an operation", "torn flush", "disk error", "disk full", "empty disk",
 	"scan compared", "history judged", "entries deleted", "step of another group", "ambush: leader", "ambush: vote", "ambush: first commit",

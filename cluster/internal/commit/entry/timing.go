@@ -11,14 +11,22 @@ import (
 // Timing is the record that directly follows the terms of an entry with scripts or with a long command. Its argument
 // has a fixed length, so that a leader can change it in the entry of another node:
 //
-//	+-----------+-------------+----------+
-//	| first (8) | scripts (4) | long (1) |
-//	+-----------+-------------+----------+
+//	+-----------+-------------+-----------+
+//	| first (8) | scripts (4) | flags (1) |
+//	+-----------+-------------+-----------+
 type Timing struct {
 	First   int64  // TIME of the first script in microseconds; each further script has one more
 	Scripts uint32 // their number, including those that only read: see Writer.Skip
 	Long    bool   // the entry may take long to apply
+
+	Confined bool // its scripts use only the keys that their calls name; from level.FollowerLeases on
 }
+
+// The flags.
+const (
+	isLong = 1 << iota
+	isConfined
+)
 
 const (
 	timingHead  = "*2\r\n$6\r\ntiming\r\n$13\r\n"
@@ -67,14 +75,21 @@ func cutTiming(commands []byte) (value, rest []byte) {
 }
 
 func parseTiming(value []byte) Timing {
-	return Timing{int64(binary.LittleEndian.Uint64(value)), binary.LittleEndian.Uint32(value[8:]), value[12] != 0}
+	return Timing{
+		First: int64(binary.LittleEndian.Uint64(value)), Scripts: binary.LittleEndian.Uint32(value[8:]),
+		Long: value[12]&isLong != 0, Confined: value[12]&isConfined != 0,
+	}
 }
 
 func (t Timing) appendTo(data []byte) []byte {
 	data = binary.LittleEndian.AppendUint64(append(data, timingHead...), uint64(t.First))
 	data = binary.LittleEndian.AppendUint32(data, t.Scripts)
+	var flags byte
 	if t.Long {
-		return append(data, 1, '\r', '\n')
+		flags |= isLong
 	}
-	return append(data, 0, '\r', '\n')
+	if t.Confined {
+		flags |= isConfined
+	}
+	return append(data, flags, '\r', '\n')
 }

@@ -74,6 +74,7 @@ function figures() {
     memoryTile(slots),
     ['Keys', short(keys), expiry, minute('keys', Math.max)], // a sum would count the copies, and fall when a node dies
     ['Clients', short(now('clients')), `${short(now('blocked_clients'))} waiting`, minute('clients')],
+    ...localReads(),
     ...freshness(),
   ];
   $('figures').replaceChildren(...tiles.map(([name, value, note, line]) => el('div', {}, el('span', {}, name), el('strong', {}, value), el('small', {title: note}, note), spark(line))));
@@ -93,6 +94,13 @@ function memoryTile(slots) {
   }).sort((a, b) => b.share - a.share || b.used - a.used);
   const {name, line = [], used = 0, limit} = fullest ?? {}, note = limit ? `of ${bytes(limit)}` : 'no limit';
   return nodes.length > 1 && name ? ['Memory, fullest node', bytes(used), `${note}, ${name}`, line] : ['Memory', bytes(used), note, line];
+}
+
+// localReads returns a tile if the setting reads lets nodes answer by themselves, or none.
+function localReads() {
+  const sum = name => nodes.reduce((total, n) => total + Number(n.alive && n.info?.[name] || 0), 0);
+  const local = sum('local_reads'), share = 100 * local / (local + sum('confirmed_reads'));
+  return local ? [['Local reads', share.toFixed(1) + ' %', 'needed no other node', []]] : [];
 }
 
 // freshness returns a tile for the origins with the option follow, or none.

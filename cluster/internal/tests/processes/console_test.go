@@ -160,6 +160,15 @@ func TestBrowserCluster(t *testing.T) {
 	checkKeysOfAllNodes(b, s.addresses[0])
 	checkCommandsOfOneNode(b, s.addresses)
 
+	for _, address := range s.addresses { // one of them leads the key
+		conn, err := proctest.Dial("tcp", address)
+		require.NoError(t, err)
+		require.NoError(t, conn.Send([]string{"CONFIG", "SET", "reads", "local"}, []string{"GET", "k"}))
+		defer conn.Close()
+	}
+	b.eval("location.hash = 'overview'")
+	b.await(textIs("figures", "needed no other node"))
+
 	// Only the node that dies gets requests, so the peak in the chart is its own.
 	busy, err := proctest.Dial("tcp", s.addresses[2])
 	require.NoError(t, err)

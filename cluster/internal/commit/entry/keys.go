@@ -1,0 +1,55 @@
+package entry
+
+import (
+	"duva/cache"
+	"duva/cluster/internal/commit/pending"
+	"duva/cluster/internal/level"
+	"duva/resp"
+)
+
+// longestNoted limits the time of NoteKeys, which delays the answer to the leader. A longer entry counts for all keys.
+const longestNoted = 2 << 20
+
+// NoteKeys notes the keys that an entry may change. In any doubt, these are all.
+func NoteKeys(data []byte, to *pending.Keys) {
+	if len(data) > longestNoted || TermsOf(data).Level < level.FollowerLeases || !noteNamedKeys(data, to) {
+		to.AddAll()
+	}
+}
+
+// noteNamedKeys notes the keys that the commands name, and reports whether they change no others.
+func noteNamedKeys(data []byte, to *pending.Keys) (complete bool) {
+	args, confined := make([][]byte, 0, 32), false
+	for rest, _ := cutUsualTerms(data); len(rest) > 0; {
+		var ok bool
+		if args, rest, ok = resp.CutCommand(args[:0], rest); !ok {
+			return false
+		}
+		switch cmd := Commands.Find(args); {
+		case cmd == nil || !cmd.AllowsArity(len(args)):
+			return false
+		case cmd == timingRow:
+			confined = len(args[1]) == timingValue && parseTiming(args[1]).Confined
+		case changesNoKey(cmd):
+		case cmd.Scope == cache.ScopeScript && !confined, cmd.Scope == cache.ScopeAll:
+			return false
+		default:
+			keys, _ := cmd.CountKeys(args)
+			if keys == 0 {
+				return false
+			}
+			for i := range keys {
+				to.Add(args[cmd.KeyAt(args, i)])
+			}
+		}
+	}
+	return true
+}
+
+func changesNoKey(cmd *cache.Command) bool {
+	switch cmd {
+	case levelRow, textsRow, skipRow, rehearsedRow, boundRow, selectRow, multiRow, execRow, Checkpoint, Preamble:
+		return true
+	}
+	return cmd.Flags&cache.PubSub != 0
+}
