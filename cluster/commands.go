@@ -220,7 +220,7 @@ func (a *memberActor) forget(args []string, reply func(string)) {
 	id, ok := a.named(args[2])
 	switch {
 	case ok && a.topo.Forgotten(id): // redis-cli sends CLUSTER FORGET to every node
-		a.partLater(id, reply)
+		a.partLater(id, a.now()+forgetTime, reply)
 		return
 	case !ok || a.topo.Member(id) == nil:
 		reply("-ERR Unknown node " + args[2])
@@ -252,7 +252,7 @@ func (a *memberActor) forgetNow(id raft.NodeID, reply func(string)) {
 			reply(text)
 			return
 		}
-		a.partLater(id, reply)
+		a.partLater(id, a.now()+forgetTime, reply)
 	})
 }
 

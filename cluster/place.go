@@ -285,12 +285,16 @@ func (a *memberActor) logStep(g raft.Group, s placement.Step, o raft.Outcome) {
 }
 
 // partLater replies to CLUSTER FORGET when no group needs the node any more, so that the operator may switch it off.
-func (a *memberActor) partLater(id raft.NodeID, reply func(string)) {
+func (a *memberActor) partLater(id raft.NodeID, until time.Duration, reply func(string)) {
 	topo := a.topo.Version // a leader that follows an older topology could still make the node a voter
-	a.when(func() bool { return a.metaLeader() != "" || a.needs(id, topo) == "" }, a.now()+forgetTime, func() {
+	a.when(func() bool { return a.metaLeader() != "" || a.needs(id, topo) == "" }, until, func() {
 		switch why, leader := a.needs(id, topo), a.metaLeader(); {
 		case leader != "": // this node has led the meta group, and does not learn the members of all groups any more
 			a.runAt(leader, []string{"cluster", "forget", idText(id)}, func(text string) {
+				if text == noMetaLeader && a.now() < until { // the successor has yet to commit its first entry
+					a.later(editAgain, func(a *memberActor) { a.partLater(id, until, reply) })
+					return
+				}
 				if text == noMetaLeader {
 					text = "-TRYAGAIN the node is forgotten, but the meta group has no leader now"
 				}

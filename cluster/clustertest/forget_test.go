@@ -136,3 +136,15 @@ func TestScenarioTheOnlyWantedReplicaLosesItsDisk(t *testing.T) {
 		t.Error("the leader of the meta group leads both shards")
 	})
 }
+
+// The forgotten leader passes the command on to its successor, which may not have committed its first entry yet.
+func TestScenarioTheLeaderOfTheMetaGroupIsForgottenAtTheFirstAttempt(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		w.pass(calmTime)
+		old := w.leader(0)
+		for _, s := range w.others(old) {
+			s.slow = 20 * time.Millisecond
+		}
+		require.Equal(t, "+OK", w.talk(w.others(old)[0]).do("CLUSTER", "FORGET", old.id()))
+	})
+}
