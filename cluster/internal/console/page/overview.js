@@ -36,7 +36,16 @@ function overview() {
   rows($('slow').lastElementChild, merged('slow').sort((a, b) => b.e[2] - a.e[2]).slice(0, 8).map(({n, e}) => { const words = e[3].map(a => text(a)).join(' '); return [el('span', {title: `${clock(e[1] * 1000)}, on ${n.name}, from ${e[4]}\n${words}`}, words), micros(e[2])]; }), 'No command was slow.');
   memoryCurve();
   prefixTable();
+  explainWithheld(here);
   traffic(); // last, because the other panels decide on its size
+}
+
+// explainWithheld names the ACL rules that the user lacks for the panels about memory.
+function explainWithheld(node) {
+  const panels = {curve: 'the hit rate with more or less memory', prefixes: 'the prefixes and evictions'};
+  const refused = Object.keys(panels).filter(name => node[name]?.error?.startsWith('NOPERM'));
+  $('withheld').hidden = !refused.length;
+  $('withheld').textContent = refused.map(name => `To see ${panels[name]}, this user needs +memory|${name}.`).join(' ');
 }
 
 // hotKeys returns the rows for some [{n, e}]. A key that several nodes serve appears once, with the sum of their requests.
