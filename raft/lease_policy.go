@@ -1,15 +1,19 @@
 package raft
 
 // Each write waits for all holders of leases, so only a follower that answers about as fast as the majority gets one.
-// One that lets its lease run out has delayed the writes by that lease. It gets none for a while, and for longer each
-// time.
+// One that has kept a commit waiting for long gets none for a while, and for longer each time.
 
 const (
 	// leastTolerance is the delay that a holder may always add to a commit. It may also add half of the usual time.
 	leastTolerance = 2 * Millisecond
 
 	leastLeaseRest = 1000 * Millisecond
-	mostLeaseRest  = 64 * leastLeaseRest // a peer that has been sound for as long begins with the least again
+	mostLeaseRest  = 64 * leastLeaseRest
+	restHalvesIn   = 5000 * Millisecond // so a rare pause, as for a garbage collection, costs only the least rest
+
+	// A sample that follows the last one after rareSample weighs more. After oldSample, the mean no longer counts.
+	rareSample = 100 * Millisecond
+	oldSample  = 10_000 * Millisecond
 )
 
 // leasing is a leader's state for the leases of all peers.
@@ -23,8 +27,9 @@ type leasing struct {
 
 // promptness is a leader's knowledge of how much a peer would delay commits.
 type promptness struct {
-	trip  Time      // of the last round that it has answered
-	delay stopwatch // from the moment at which a majority has an entry until this peer has it
+	trip    Time      // of the last round that it has answered
+	farther Time      // the mean by which trip exceeds that of the majority
+	delay   stopwatch // from the moment at which a majority has an entry until this peer has it
 
 	asksUntil       Time
 	rest, restUntil Time
@@ -32,27 +37,34 @@ type promptness struct {
 
 // stopwatch measures how long one index needs to reach another, for one entry at a time.
 type stopwatch struct {
-	index Index // that it waits for, or has last waited for
-	began Time  // 0: it does not run
-	mean  Time
+	index   Index // that it waits for, or has last waited for
+	began   Time  // 0: it does not run
+	mean    Time
+	sampled Time
 }
 
 // follow takes the present values of both indexes.
 func (s *stopwatch) follow(ahead, behind Index, now Time) {
 	if s.began != 0 && behind >= s.index {
-		s.add(now - s.began)
+		s.add(now-s.began, now)
 		s.began = 0
 	}
 	if s.began == 0 && ahead > s.index {
 		if s.index = ahead; behind < ahead {
 			s.began = now
 		} else {
-			s.add(0)
+			s.add(0, now)
 		}
 	}
 }
 
-func (s *stopwatch) add(sample Time) { s.mean += (sample - s.mean) / 16 }
+func (s *stopwatch) add(sample, now Time) {
+	part := Time(16)
+	if now >= s.sampled+rareSample {
+		part = 4
+	}
+	s.mean, s.sampled = s.mean+(sample-s.mean)/part, now
+}
 
 // grantsLeases reports whether followers ask this leader for leases. If not, none has one.
 func (m *Machine) grantsLeases() bool { return m.now < m.lead.leases.until }
@@ -63,10 +75,11 @@ func (m *Machine) timePeers(majority Index) {
 	for i := range m.lead.peers {
 		p := &m.lead.peers[i]
 		g := &p.lease
-		if g.until != 0 && m.now >= g.until {
-			if g.until = 0; m.overdue(p) {
-				g.restFromLeases(m.now)
-			}
+		if m.overdue(p) && g.delay.began < g.until && m.now >= g.restUntil {
+			g.restFromLeases(m.now)
+		}
+		if m.now >= g.until {
+			g.until = 0
 		}
 		g.delay.follow(majority, p.match, m.now)
 	}
@@ -75,13 +88,11 @@ func (m *Machine) timePeers(majority Index) {
 // overdue reports whether a peer lacks an entry that the majority has had for long.
 func (m *Machine) overdue(p *peer) bool {
 	began := p.lease.delay.began
-	return began != 0 && m.now > began+m.cfg.Heartbeat/2
+	return began != 0 && m.now > began+m.cfg.Heartbeat/2+m.lead.leases.commits.mean
 }
 
 func (g *promptness) restFromLeases(now Time) {
-	if now > g.restUntil+mostLeaseRest {
-		g.rest = 0
-	}
+	g.rest >>= (now - g.restUntil) / restHalvesIn
 	g.rest = min(max(4*g.rest, leastLeaseRest), mostLeaseRest)
 	g.restUntil = now + g.rest
 }
@@ -107,10 +118,13 @@ func (m *Machine) deservesLease(p *peer) bool {
 		return uint64(Never - o.lease.trip)
 	}))
 	farther := max(g.trip-quorumTrip, 0)
-	if g.delay.add(farther); m.now >= g.asksUntil { // it may have been a spare, whose entries were withheld
-		g.delay = stopwatch{mean: farther}
+	if g.farther += (farther - g.farther) / 16; m.now >= g.asksUntil { // it may have been a spare, whose entries were withheld
+		g.delay, g.farther = stopwatch{}, farther
 	}
 	g.asksUntil = m.now + wantedFor
-	prompt := g.delay.mean <= leastTolerance+max(quorumTrip, l.commits.mean)/2 && !m.overdue(p)
+	if m.now >= g.delay.sampled+oldSample {
+		g.delay.mean = 0
+	}
+	prompt := max(g.delay.mean, g.farther) <= leastTolerance+max(quorumTrip, l.commits.mean)/2 && !m.overdue(p)
 	return prompt && m.now >= g.restUntil && m.keepsUp(p.id) && p.state == streaming
 }

@@ -259,3 +259,29 @@ func TestALeaseEndsWithTheReadsAndWithASoundState(t *testing.T) {
 	w.run(3 * wantedFor)
 	assert.False(t, w.nodes[2].holds() || w.nodes[0].m.grantsLeases())
 }
+
+func TestAFollowerThatOftenPausesBrieflyDelaysFewWrites(t *testing.T) {
+	simtest.Slow(t)
+	w, slow := withHolders(t), 0
+	for range 10 {
+		w.nodes[2].fsync = 70 * Millisecond
+		slow += len(w.slowWrites(Millisecond))
+		w.nodes[2].fsync = Millisecond / 5
+		slow += len(w.slowWrites(500 * Millisecond))
+	}
+	assert.LessOrEqual(t, slow, 2)
+}
+
+func TestASlowDiskCostsTheLeaseAlthoughWritesAreRare(t *testing.T) {
+	w, slow := withHolders(t), 0
+	w.nodes[2].fsync = 20 * Millisecond
+	for range 6 {
+		w.readEverywhere(500 * Millisecond)
+		slow += len(w.slowWrites(Millisecond))
+	}
+	assert.Equal(t, 1, slow)
+	for range 22 {
+		w.readEverywhere(500 * Millisecond)
+	}
+	assert.True(t, w.nodes[2].holds(), "without writes, its disk delays nobody")
+}

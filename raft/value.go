@@ -172,12 +172,14 @@ func (h *digest) leases(m *Machine) {
 	for i := range m.lead.peers {
 		g := &m.lead.peers[i].lease
 		h.add(uint64(g.until), uint64(g.asked), g.life, uint64(g.trip), uint64(g.asksUntil))
-		h.add(uint64(g.rest), uint64(g.restUntil))
+		h.add(uint64(g.rest), uint64(g.restUntil), uint64(g.farther))
 		h.stopwatch(&g.delay)
 	}
 }
 
-func (h *digest) stopwatch(s *stopwatch) { h.add(uint64(s.index), uint64(s.began), uint64(s.mean)) }
+func (h *digest) stopwatch(s *stopwatch) {
+	h.add(uint64(s.index), uint64(s.began), uint64(s.mean), uint64(s.sampled))
+}
 
 // custody adds the state that has an effect only with Options.Guards.
 func (h *digest) custody(m *Machine) {
