@@ -317,7 +317,7 @@ var Settings = []Setting{
 			"without one, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY apply",
 		field: func(c *Config) any { return &c.S3.CredentialsFile }, nodes: perNode},
 	{Name: "s3-ca-cert-file", Group: "Backups", Kind: Text, Default: "",
-		Effect: "authorities for the certificate of s3-endpoint; `\"\"` means those of the system",
+		Effect: "CAs for the certificate of s3-endpoint; `\"\"` means those of the system",
 		field:  func(c *Config) any { return &c.S3.CACertFile }, nodes: perNode},
 
 	{Name: "loglevel", Group: "Process", Kind: Level, Default: "info", Runtime: true,

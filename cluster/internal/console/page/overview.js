@@ -85,6 +85,7 @@ function figures() {
     ['Clients', short(now('clients')), `${short(now('blocked_clients'))} waiting`, minute('clients')],
     ...localReads(),
     ...freshness(),
+    ...certificate(),
   ];
   $('figures').replaceChildren(...tiles.map(([name, value, note, line]) => el('div', {}, el('span', {}, name), el('strong', {}, value), el('small', {title: note}, note), spark(line))));
 }
@@ -108,8 +109,14 @@ function memoryTile(slots) {
 // localReads returns a tile if the setting reads lets nodes answer by themselves, or none.
 function localReads() {
   const sum = name => nodes.reduce((total, n) => total + Number(n.alive && n.info?.[name] || 0), 0);
-  const local = sum('local_reads'), share = 100 * local / (local + sum('confirmed_reads'));
+  const local = sum('local_reads'), share = 100 * local / (local + sum('remote_reads'));
   return local ? [['Local reads', share.toFixed(1) + ' %', 'needed no other node', []]] : [];
+}
+
+// certificate returns a tile for the TLS certificate that expires first, or none.
+function certificate() {
+  const left = Math.min(...nodes.filter(n => n.info?.certificate_expiry_time).map(({info}) => info.certificate_expiry_time - info.server_time_usec / 1e6));
+  return left < Infinity ? [['Certificate', left > 0 ? lasting(left) : 'expired', left > 0 ? 'until it expires' : 'renew it', []]] : [];
 }
 
 // freshness returns a tile for the origins with the option follow, or none.

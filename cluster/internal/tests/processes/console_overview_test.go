@@ -27,7 +27,7 @@ func TestBrowserSurveysAllDatabases(t *testing.T) {
 	b := startBrowser(t)
 	b.open("http://"+page+"/", 1280, "light")
 	b.await(visible + "!!document.querySelector('#figures svg')")
-	b.click("#survey", "Look")
+	b.click("#survey", "Scan")
 	b.await(textIs("big", "report:small"))
 	require.Regexp(t, `report:huge\s+string in db1\s+9\d KB\s+report:small\s+string in db0`, b.eval("document.getElementById('big').innerText"))
 	b.click("#by button", "Prefixes")

@@ -137,6 +137,7 @@ func TestBrowserRights(t *testing.T) {
 	b.await(visible + "!!document.querySelector('#figures svg')")
 	b.eval("document.getElementById('survey').click()")
 	b.await(textIs("big", "app:stream"))
+	b.await(textIs("withheld", "+memory|curve") + " && " + textIs("withheld", "+memory|prefixes"))
 	for i, id := range []string{"overview", "keys", "clients", "shell"} {
 		b.press(strconv.Itoa(i + 1))
 		b.await("!document.getElementById('" + id + "').hidden && !" + textIs("count", "NOPERM"))
