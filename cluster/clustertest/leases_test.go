@@ -68,6 +68,8 @@ func readBesideWrites(t *testing.T, p Plan) {
 			{"SET k 2", "SORT_RO list BY nosort GET *", `["2"]`, false},
 			{"SET k 2", "EVAL return(redis.call('GET',KEYS[1])) 1 other", `"1"`, true},
 			{"SET k 2", "EVAL_RO return(redis.call('GET','k')) 1 other", `"2"`, false},
+			{"SET k 2", "MULTI GET other", `["1"]`, true},
+			{"SET k 2", "MULTI GET k", `["2"]`, false},
 			{"RENAME other k", "GET other", "nil", false},
 			{"EVAL " + named + " 1 k", "GET other", `"1"`, true},
 			{"EVAL " + named + " 1 k", "GET k", `"2"`, false},
@@ -84,7 +86,11 @@ func readBesideWrites(t *testing.T, p Plan) {
 			w.Await("the entry", time.Second, func() bool { return follower.member.AuditLast(1) > last })
 			w.net.clogs[wire{leader.number, follower.number}] = 40*time.Millisecond // it delays the commit index
 			writer.reply(written)
-			assert.Equal(t, c.want, reader.say(c.read), "%+v", c)
+			if queued, inTxn := strings.CutPrefix(c.read, "MULTI "); inTxn {
+				assert.Equal(t, c.want, reader.exec(queued), "%+v", c)
+			} else {
+				assert.Equal(t, c.want, reader.say(c.read), "%+v", c)
+			}
 			assert.Equal(t, c.alone, follower.followerReads() > before, "%+v", c)
 			w.net.heal()
 			w.pass(100 * time.Millisecond)
@@ -109,6 +115,18 @@ func TestScenarioFollowersReadAloneInEachKindOfCluster(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestScenarioAForwardedReadIsNotCountedAsLocal(t *testing.T) {
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3, Reads: leaseAll}, func(t *testing.T, w *World) {
+		leader, followers := w.roles()
+		c := w.talk(leader)
+		c.say("GET k")
+		c.say("CONFIG RESETSTAT")
+		c.say("GET k")
+		w.forwarded(followers[0], "GET", "k")
+		assert.Contains(t, c.say("INFO duva"), "local_read_ratio:0.500")
+	})
 }
 
 func TestScenarioNoFollowerHasALeaseBesideAnOlderRelease(t *testing.T) {

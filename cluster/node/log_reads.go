@@ -21,6 +21,9 @@ func (a *shardActor) readLocally(s *logState, r *request, reads config.Reads) bo
 	case !a.readLeased(s, r):
 		return false
 	}
+	if r.client != nil && r.client.sess.Relays() {
+		count = &a.commits.Reads.Remote
+	}
 	count.Add(int64(r.batch.Ran - before))
 	return true
 }
@@ -61,18 +64,29 @@ func (a *shardActor) readAtFollower(s *logState, r *request) bool {
 	return true
 }
 
+// resetReads is a part of CONFIG RESETSTAT.
+func (n *Node) resetReads() {
+	for _, a := range n.shards {
+		if x := a.commits; x != nil {
+			x.Reads.Remote.Store(0)
+			x.Reads.Local.Store(0)
+			x.Reads.AtFollower.Store(0)
+		}
+	}
+}
+
 // infoReads is a part of INFO duva in a cluster.
 func (n *Node) infoReads(w *facts) {
-	var confirmed, local, atFollower int64
+	var remote, local, atFollower int64
 	for _, a := range n.shards {
 		counts := &a.commits.Reads
-		confirmed += counts.Confirmed.Load()
+		remote += counts.Remote.Load()
 		local += counts.Local.Load()
 		atFollower += counts.AtFollower.Load()
 	}
 	local += atFollower
-	w.add("confirmed_reads", confirmed)
+	w.add("remote_reads", remote)
 	w.add("local_reads", local)
 	w.add("follower_lease_reads", atFollower)
-	w.add("local_read_ratio", fmt.Sprintf("%.3f", float64(local)/float64(max(local+confirmed, 1))))
+	w.add("local_read_ratio", fmt.Sprintf("%.3f", float64(local)/float64(max(local+remote, 1))))
 }

@@ -58,6 +58,7 @@ func resetStats(a *nodeActor, _ *Client, call *cache.Call) {
 	}
 	a.rates.samples = [rateSamples]totals{}
 	a.node.tally.Reset()
+	a.node.resetReads()
 	a.node.commandLogs[slowCommands].resetTimes()
 	a.node.denials.resetCounts()
 	a.node.feed.ResetSyncs()

@@ -11,7 +11,7 @@ import (
 
 // ReadCounts counts the calls of batches without writes. Any goroutine may read it.
 type ReadCounts struct {
-	Confirmed  atomic.Int64 // have waited for Cluster.Confirm
+	Remote     atomic.Int64 // have waited for Cluster.Confirm, or were forwarded by another node
 	Local      atomic.Int64 // have run under the lease of a leader, or without any
 	AtFollower atomic.Int64 // have run under the lease of a follower
 }
@@ -96,7 +96,7 @@ func (r *Request) Unaffected(by *pending.Keys) bool {
 		return true
 	}
 	for c := r.Batch.First; c != nil; c = c.Next {
-		if !namesItsKeys(c) {
+		if !namesItsKeys(c) && c.Cmd.Name != "exec" { // that only completes the reply of a transaction
 			return false
 		}
 		for i := range c.Keys {
@@ -130,7 +130,7 @@ func (p *Pipeline) runReady() {
 		if fails || !p.Suspended && (p.Hook == nil || !p.Hook.Withhold(r)) {
 			ran := r.Batch.Ran
 			if sliced := p.read(r, now); r.confirmed {
-				if p.executor.Reads.Confirmed.Add(int64(r.Batch.Ran - ran)); p.readsOn(r, sliced) {
+				if p.executor.Reads.Remote.Add(int64(r.Batch.Ran - ran)); p.readsOn(r, sliced) {
 					continue
 				}
 			}

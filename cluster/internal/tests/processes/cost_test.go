@@ -81,6 +81,11 @@ func BenchmarkCost(b *testing.B) {
 					ours.setReads("lease")
 					compare("-lease", readLoads)
 				}
+				if storage.name == "memory" && mode == "replicated" {
+					ours.setReads("lease-all")
+					ours.entry = ours.addresses[(slices.Index(ours.addresses, ours.entry)+1)%len(ours.addresses)]
+					compare("-at-follower", readLoads)
+				}
 			})
 		}
 	}
