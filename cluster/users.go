@@ -15,7 +15,15 @@ import (
 
 // ChangeUsers implements node.Cluster.
 func (m *Member) ChangeUsers(change func(*acl.Users) (*acl.Users, error), done func(error)) {
-	m.certainly(&edit{kind: topology.UsersEntry, done: done, changes: func(a *memberActor) ([]topology.TextChange, error) {
+	onlyTakesOver := false
+	then := func(err error) {
+		if err == nil && onlyTakesOver {
+			m.ChangeUsers(change, done)
+		} else {
+			done(err)
+		}
+	}
+	m.certainly(&edit{kind: topology.UsersEntry, done: then, changes: func(a *memberActor) ([]topology.TextChange, error) {
 		present := a.m.Node.Users()
 		next, err := change(present)
 		if err != nil {
@@ -24,10 +32,16 @@ func (m *Member) ChangeUsers(change func(*acl.Users) (*acl.Users, error), done f
 		if a.topo.Level < level.DatabaseRules && slices.ContainsFunc(next.All(), (*acl.User).LimitsDatabases) {
 			return nil, fmt.Errorf("the rules db= and resetdbs need level %d, the cluster has %d", level.DatabaseRules, a.topo.Level)
 		}
+		stored := present
 		if a.users.Version == 0 {
-			present = a.m.Node.BareUsers()
+			stored = a.m.Node.BareUsers()
 		}
-		return userChanges(present, next), nil
+		changes := userChanges(stored, next)
+		// A first change that leaves no user to store would have no effect, so the cluster takes them over before it.
+		if onlyTakesOver = len(changes) == 0 && len(userChanges(stored, present)) > 0; onlyTakesOver {
+			changes = userChanges(stored, present)
+		}
+		return changes, nil
 	}})
 }
 

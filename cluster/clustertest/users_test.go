@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"errors"
 	"strconv"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/acl"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/topology"
 )
@@ -207,5 +209,24 @@ func TestANewPasswordWorksOnlyIfItSurvivesARestart(t *testing.T) {
 		assert.Equal(t, wrongPassword, w.login(s, "default", "third"))
 		assert.Equal(t, "+OK", w.login(s, "default", "second"), "applications may use it already")
 		assert.Contains(t, c.say("HEALTH FINDINGS"), "password-ignored")
+	})
+}
+
+func TestTheFirstChangeMayUndoAllUsersOfTheSettings(t *testing.T) {
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+		for _, s := range w.servers {
+			s.member.Node.UpdateUsers(func(bare *acl.Users) (*acl.Users, error) { // as a user line does at the start
+				own, faults := bare.Restore([]acl.Stored{{Name: "app", Rules: acl.Words("on >secret")}})
+				return own, errors.Join(faults...)
+			})
+		}
+		c := w.talk(w.servers[0])
+		require.Equal(t, "+OK", w.login(w.servers[1], "app", "secret"))
+		require.Equal(t, ":1", c.say("ACL DELUSER app"))
+		w.pass(100 * time.Millisecond)
+		for _, s := range w.servers {
+			assert.Equal(t, wrongPassword, w.login(s, "app", "secret"))
+			assert.False(t, s.member.OwnsDefault(), "requirepass still counts")
+		}
 	})
 }
