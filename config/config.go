@@ -214,7 +214,7 @@ type Config struct {
 	givenFactor   bool // see FirstFactor
 	givenRedirect bool // see AsReplicated
 
-	inFolder, dirInFolder bool // see relativeTo
+	inFolder bool // see relativeTo
 
 	originSource string // where the setting origin was given: see CheckWithoutLog
 

@@ -23,13 +23,6 @@ func (r *fileReader) enterFolder(a assignment) {
 	r.folder = filepath.Dir(r.main)
 }
 
-// noteFolder records whether relative-to applies to dir. inFile has the lines of the settings file.
-func (l *loader) noteFolder(inFile []assignment) {
-	source := l.given[lookup("dir")]
-	gives := func(a assignment) bool { return a.source == source }
-	l.config.dirInFolder = source == "" || slices.ContainsFunc(inFile, gives)
-}
-
 // Folder returns the directory of the settings file if that has the line relative-to, and otherwise "".
 func (c *Config) Folder() string {
 	if !c.inFolder {
@@ -41,7 +34,7 @@ func (c *Config) Folder() string {
 // ResolvePaths puts Folder before the relative names that begin there. The caller makes File absolute first.
 func (c *Config) ResolvePaths() {
 	folder := c.Folder()
-	if c.dirInFolder && c.StateDir == "" {
+	if !c.places.outside[lookup("dir")] && c.StateDir == "" {
 		c.Dir = below(folder, c.Dir)
 	}
 	for i := range Settings {

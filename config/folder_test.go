@@ -67,3 +67,20 @@ func TestWrongLinesAboutFilesAreRefused(t *testing.T) {
 		assert.ErrorContains(t, err, tt.want, "%+v", tt)
 	}
 }
+
+func TestRewriteKeepsTheLinesOfAFolderForTheNextStart(t *testing.T) {
+	for _, tt := range []struct{ start, flags, appended, want string }{
+		{"replicated yes\njoin a:1,b:1\n", "", "join b:1,c:1\n", "\njoin b:1,c:1\n"},
+		{"", "", "replicated yes\njoin a:1,b:1\n", "\nreplicated yes\njoin a:1,b:1\n"},
+		{"dir data\n", "", "", "\ndir data\n"},
+		{"http-port 1\n", "--http-port 2", "", "\nhttp-port 2\n"},
+		{"", "", "timeout 9\n", "\ntimeout 0\n"},
+	} {
+		text := "relative-to file\n" + tt.start
+		c, err := loadFolder(text, tt.flags)
+		require.NoError(t, err)
+		rewritten := string(c.Rewrite([]byte(text + tt.appended)))
+		assert.Contains(t, rewritten, tt.want)
+		assert.NotContains(t, rewritten, "/f", "the folder can still be moved")
+	}
+}

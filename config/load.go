@@ -86,7 +86,6 @@ func LoadFrom(args, env []string, files Files) (*Config, error) {
 	if r.signed {
 		l.warnOfCopiedPassword(inFile)
 	}
-	l.noteFolder(inFile)
 	l.config.HealthCheck, l.config.Check, l.config.Do = flags.health, flags.check, flags.do
 	l.config.ScaleTo, l.config.Recovery = flags.scale, flags.recovery
 	l.checkPostgres(env)
