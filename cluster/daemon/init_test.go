@@ -3,6 +3,7 @@ package daemon
 import (
 	"bufio"
 	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -46,11 +47,17 @@ func TestAFolderOfInitWorksWhereverItIsMoved(t *testing.T) {
 	stop := startFolder(t, file, "--state-dir", state) // as the systemd unit does
 	_, out = runOnce(t, file, "--do", "CONFIG", "GET", "maxmemory")
 	assert.Contains(t, out, "52428800")
+	runOnce(t, file, "--do", "SET", "k", "kept")
 	stop()
 	assert.NoDirExists(t, data)
 	require.NoError(t, os.Rename(filepath.Join(state, "dump.rdb"), filepath.Join(folder, "dump.rdb")))
-	_, out = runOnce(t, file, "--check")
-	assert.Contains(t, out, data+" has no data, but "+folder+" has", "a new duva.conf in a folder of 0.6.0")
+	status, out = runOnce(t, file, "--check")
+	require.Zero(t, status, out)
+	assert.Contains(t, out, "dir is "+folder, "a new duva.conf in a folder of 0.6.0")
+	stop = startFolder(t, file)
+	_, out = runOnce(t, file, "--do", "GET", "k")
+	assert.Equal(t, "kept\n", out)
+	stop()
 	_, out = runOnce(t, file, "--state-dir", state, "--check")
 	assert.Contains(t, out, state+" has no data, but "+folder+" has")
 	require.NoError(t, os.Remove(filepath.Join(folder, "dump.rdb")))
@@ -64,4 +71,22 @@ func TestAFolderOfInitWorksWhereverItIsMoved(t *testing.T) {
 	status, out = runOnce(t, file, "--state-dir", state, "--check")
 	assert.Equal(t, exitUsage, status, "the service must not begin without the keys of the earlier start")
 	assert.Contains(t, out, state+" has no data, but "+data+" has")
+}
+
+func TestAFolderOfInitStartsIfItsPresetHTTPPortIsTaken(t *testing.T) {
+	exporter, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer exporter.Close()
+	port, taken := strconv.Itoa(porttest.Free(t, 1)[0]), strconv.Itoa(exporter.Addr().(*net.TCPAddr).Port)
+	settings := func(flags ...string) string {
+		made := t.TempDir()
+		status, out := runOnce(t, append(flags, "--init", made, "--port", port)...)
+		require.Zero(t, status, out)
+		return filepath.Join(made, "localhost-"+port, "duva.conf")
+	}
+	startFolder(t, settings(), "--http-port", taken)()
+
+	status, out := runOnce(t, settings("--http-port", taken))
+	assert.NotZero(t, status, "the operator has asked --init for this port")
+	assert.Contains(t, out, "another program uses")
 }

@@ -78,7 +78,8 @@ func PlaceInFolder(cfg *config.Config) error {
 	case cfg.Do != nil || cfg.HealthCheck || cfg.ScaleTo != nil || cfg.InMemory(): // these use no data
 		cfg.Dir = folder
 	case hasData(cfg, folder): // as the folders of 0.6.0 do
-		return errElsewhere(cfg.Dir, folder)
+		cfg.Warnings = append(cfg.Warnings, "dir is "+folder+", because it has data, and "+cfg.Dir+" does not exist")
+		cfg.Dir = folder
 	case cfg.Check: // it changes nothing
 		cfg.Dir = folder
 	default:

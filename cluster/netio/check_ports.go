@@ -97,7 +97,7 @@ func (c *portCheck) open(setting string, e config.Endpoint) error {
 	}
 	c.opened = append(c.opened, opening{setting, at})
 	switch err := probe(e.Network, at); {
-	case errors.Is(err, errAddressInUse):
+	case errors.Is(err, errAddressInUse) && !e.Optional:
 		const inUse = "%s: %s is in use, so a start fails unless the program that has it stops first"
 		c.cfg.Warnings = append(c.cfg.Warnings, fmt.Sprintf(inUse, setting, at))
 	case errors.Is(err, fs.ErrPermission):

@@ -336,6 +336,9 @@ requirepass-file %s
 		certificateFile, keyFile, rootsFile, passwordFile)
 	text += preset("", "tls-auth-clients", "no")
 	text += preset("\n# The console, the metrics, /readyz and backups.\n", "http-port", fmt.Sprint(httpPort))
+	if d.given("http-port") == "" { // redis_exporter has the same default
+		text += preset("# With the dash, the server also starts if that port is taken.\n", "http-bind", "-127.0.0.1")
+	}
 	if d.mode != "" {
 		text += "\n# Nodes need TLS and the secret. This one announces a name in its certificate.\n" +
 			d.clusterLines(n, join) + "\n"

@@ -173,7 +173,7 @@ func TestEachNodeOfAMachineGetsItsOwnHTTPPortAndDataFolder(t *testing.T) {
 			folder := address[1] + "-" + address[2]
 			cfg := w.start(folder, address[1])
 			assert.Equal(t, want[i], cfg.HTTPPort, join)
-			assert.Equal(t, []string{"127.0.0.1"}, cfg.HTTPBind)
+			assert.Equal(t, "127.0.0.1", strings.TrimPrefix(strings.Join(cfg.HTTPBind, " "), "-"))
 			assert.Equal(t, folder+"/data", cfg.Dir)
 		}
 	}
