@@ -209,6 +209,12 @@ func aConditionMayCompareAStarWithAnIDAndASlug(db *fixture) {
 	}
 }
 
+func aStarThatMeetsOnlyNumbersIsNotCut(db *fixture) {
+	db.sql(`CREATE TABLE message (sender int, receiver int, n int); INSERT message VALUES (42, 7, 1), (0, 8, 2)`)
+	db.open("*", `timeout 1m get "SELECT n FROM message WHERE sender = $1 OR receiver = $1"`)
+	assert.Equal(db, []string{"42", "7"}, db.existing([]string{"42", "7", "42x", "undefined"}))
+}
+
 func aLockIsNotBlamedOnTheLookup(db *fixture) {
 	const hint = "one column for each star"
 	const line = "get 'SELECT id FROM t WHERE id = $1' depends 't(id) SELECT %s FROM t WHERE id = $1'"

@@ -79,6 +79,7 @@ func TestTheDriverWithEachProduct(t *testing.T) {
 			run("replacements", aReplacedFunctionOrViewOutdatesAllKeys)
 			run("slugs", aStarMayBeANumberOrASlug)
 			run("slugs in one condition", aConditionMayCompareAStarWithAnIDAndASlug)
+			run("two numbers", aStarThatMeetsOnlyNumbersIsNotCut)
 			run("locked lookup", aLockIsNotBlamedOnTheLookup)
 			run("ORM keys", theKeysOfORMsAreFollowedInEachSpelling)
 			run("key type", aNewTypeOfTheKeyAppliesAtOnce)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"duva/cluster/internal/origins/driver/mysql/followed"
 	"duva/cluster/internal/origins/driver/mysql/mytable"
 	"duva/cluster/internal/origins/driver/mysql/mywire"
+	"duva/config"
 )
 
 // A description is read again at these ages, and after an error. Loads use only the primary key in it.
@@ -26,6 +28,7 @@ const leastPatience = 10 * time.Second
 type describedLine struct {
 	*mytable.Line
 	read, serverTime time.Time // at the same moment
+	knowsRepeated    bool      // see findRepeated
 }
 
 // now returns the server's time, by which rows expire.
@@ -70,17 +73,36 @@ func (c *conn) describe(l *driver.Line, age time.Duration, deadline time.Time) (
 		var stars []mywire.Column
 		stars, err = c.starColumns(l, deadline)
 		d.Line = mytable.OfQuery(&l.Settings, stars)
-		for i := range strings.Count(l.Settings.Pattern, "*") {
-			if followed.Uses(l.Settings.Get, i) > 1 {
-				d.Repeated = append(d.Repeated, i)
-			}
-		}
 	}
 	if err != nil {
 		return nil, err
 	}
 	c.described[l] = d
 	return d, nil
+}
+
+// findRepeated sets mytable.Line.Repeated, without the stars that the query compares only with numbers. That takes
+// several statements, so it waits until a result is in doubt.
+func (c *conn) findRepeated(d *describedLine, settings *config.Origin) (err error) {
+	var stars, numeric []int
+	for i := range strings.Count(settings.Pattern, "*") {
+		if followed.Uses(settings.Get, i) > 1 {
+			stars = append(stars, i)
+		}
+	}
+	if stars != nil {
+		m := &monitor{session: session{conn: c}}
+		m.Ask, m.Schema = m.ask, c.db.target.Database
+		if m.Server, err = m.Ask.DescribeServer(); err == nil {
+			numeric = m.NumericStars(settings.Get, m.trace)
+		}
+		if m.broken != nil {
+			return m.broken
+		}
+	}
+	d.Repeated = slices.DeleteFunc(stars, func(i int) bool { return slices.Contains(numeric, i+1) })
+	d.knowsRepeated = true
+	return nil
 }
 
 // limitStatements returns the statement after which the server gives up queries that no line waits for any longer.

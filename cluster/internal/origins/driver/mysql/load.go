@@ -124,6 +124,11 @@ func (c *conn) complete(line *describedLine, load *driver.Load, result mywire.Re
 
 // settle completes a doubtful load, unless the connection fails.
 func (c *conn) settle(line *describedLine, load *driver.Load) error {
+	if !line.knowsRepeated {
+		if err := c.findRepeated(line, &load.Line.Settings); err != nil {
+			return err
+		}
+	}
 	s := &session{conn: c, deadline: load.Deadline}
 	if result, err := line.Settle(s.run, load.Key.Stars); s.broken == nil {
 		c.complete(line, load, result, err)

@@ -49,6 +49,12 @@ func (i *Inspector) spell(name binlog.Name) string {
 	return name.String()
 }
 
+// NumericStars returns the second result of Derive for a query. It is empty if the query cannot be analyzed.
+func (i *Inspector) NumericStars(query string, trace Trace) []int {
+	_, numeric := i.begin(0).analyze(query, trace)
+	return numeric
+}
+
 // analyze describes a query. An error becomes the fault of the inspection.
 //
 // The tables come from the text, which has their schemas. The server's form of the query must agree. If that form is
