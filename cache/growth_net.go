@@ -141,10 +141,16 @@ func (g *Gain) Refuses(c *Call) bool {
 	}
 	// Workers begin some scripts by taking or renewing a lock: a short string with a lifetime or another option.
 	locks := c.Cmd.Has(setsStrings) && len(c.Keys) == 1 && len(c.Args) > 3 && c.brings() <= lockBytes
-	return !locks
+	// Rate limiters, sessions and reentrant locks write little to a few keys. The producers of BullMQ name more.
+	keys, _ := ParseInt(g.script.Args[2])
+	small := c.Cmd.Categories&(CategoryString|CategoryHash) != 0 && c.brings() <= gainShort
+	return !locks && !(small && keys >= 1 && keys <= fewKeys)
 }
 
-const lockBytes = 512
+const (
+	lockBytes = 512
+	fewKeys   = 3
+)
 
 // takesOut reports whether a command removes data that it returns or moves, like LPOP and LMOVE.
 func (c *Command) takesOut() bool { return strings.HasPrefix(c.KeyAccess, "RW access delete") }

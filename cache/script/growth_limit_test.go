@@ -92,6 +92,20 @@ func TestAtTheCeilingTheRetriesOfAnEndlessScriptAddNothing(t *testing.T) {
 	assert.Equal(t, ":1\r\n", s.eval(2, "#!lua flags=allow-oom\n"+pushes, "0", "1", page))
 }
 
+func TestAtTheCeilingLocksSessionsAndRateLimitersGoOn(t *testing.T) {
+	for text, want := range map[string]string{
+		"redis.call('INCR', KEYS[1]) return redis.call('EXPIRE', KEYS[1], 60)":       ":1",
+		"redis.call('HINCRBY', KEYS[1], 'me', -1) return redis.call('DEL', KEYS[1])": ":1",
+		"return redis.call('SETEX', KEYS[1], 600, ('x'):rep(1000))":                  "+OK",
+		"return redis.call('SETEX', KEYS[1], 600, ('x'):rep(9000))":                  errCeiling,
+		"return redis.call('RPUSH', KEYS[1], 'job')":                                 errCeiling,
+	} {
+		s := newServer()
+		s.bind(1)
+		assert.Contains(t, s.eval(2, text, "1", "k"), want, text)
+	}
+}
+
 func TestTheKeysAndTheValuesOfAScriptShareItsBound(t *testing.T) {
 	const text = `local page, all = ('x'):rep(1e5), {}
 		for i = 1, ARGV[1] do all[i] = page .. i end
