@@ -216,3 +216,12 @@ func TestTheCertificateForClientsIsNotThatOfANode(t *testing.T) {
 	_, advice := w.run("")
 	assert.Contains(t, advice, "prod/client/client.pem")
 }
+
+func TestAJoinWithTheOperatorsOwnNamesStays(t *testing.T) {
+	w := newWorld(t)
+	w.run(three)
+	edited := strings.ReplaceAll(w.text("a-6379/duva.conf"), "a:6379,b:6379,c:6379", "a.lan:6379,b.lan:6379,c.lan:6379")
+	w.set("a-6379/duva.conf", edited)
+	w.run(three)
+	assert.Equal(t, edited, w.text("a-6379/duva.conf"))
+}

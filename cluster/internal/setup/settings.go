@@ -32,10 +32,14 @@ func (p *planner) values(n node, line *regexp.Regexp) (items []string) {
 
 // namesStranger reports whether the join of a node has one that has left, for which a restore would wait for ever.
 func (p *planner) namesStranger(n node) bool {
-	return slices.ContainsFunc(p.values(n, joinLine), func(target string) bool {
-		other, err := parseNode(target)
-		return err == nil && !slices.Contains(p.deployment.nodes, other)
-	})
+	present, absent := false, false
+	for _, target := range p.values(n, joinLine) {
+		if other, err := parseNode(target); err == nil {
+			known := slices.Contains(p.deployment.nodes, other)
+			present, absent = present || known, absent || !known
+		}
+	}
+	return present && absent // if all names are unknown, the operator has chosen other ones
 }
 
 // planSettings gives a node a duva.conf. In an existing one it changes only the lines that it returns.
