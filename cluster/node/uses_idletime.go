@@ -9,8 +9,9 @@ import (
 // runs, the node asks the others for the idle times of these keys, and adopts the lowest. A node that does not answer
 // is left out.
 
-// idleTimeWave is the number of keys for which a round asks at once. Those of a longer transaction wait.
-const idleTimeWave = 128
+// idleTimeWave is the number of keys for which a round asks at once. Those of a longer transaction wait. Each
+// takes a connection to each peer, and with more, these would be opened anew for each wave.
+const idleTimeWave = 16
 
 // prefetchIdleTimes begins to fetch the idle times for a round, and reports whether it needs any. Emit then calls
 // endPrefetch.
