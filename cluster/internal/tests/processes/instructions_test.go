@@ -1,0 +1,105 @@
+//go:build processes
+
+package processes
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"duva/cache/script"
+	"duva/cluster/internal/tests/releasetest"
+	"duva/cluster/netio/porttest"
+	"duva/resp/proctest"
+)
+
+var instructionsBeside = flag.String("instructions.beside", releasetest.Last, "the commit to compare with")
+
+const (
+	instructionRequests = 64_000
+	mostInstructions    = 1.02 // relative to the other release
+
+	limiterScript = "local n = redis.call('INCR', KEYS[1]) redis.call('PEXPIRE', KEYS[1], ARGV[1]) return n"
+)
+
+// BenchmarkInstructions counts the instructions of a standalone server for one command in a pipeline of 16, beside
+// those of the last release. Times are too noisy to show a single percent. It needs Valgrind, and leaves out the
+// kernel, the garbage collector and periodicWork.
+//
+//	go test -tags processes ./cluster/internal/tests/processes -run - -benchtime 1x -bench Instructions
+func BenchmarkInstructions(b *testing.B) {
+	programs := []string{porttest.Program(b), releasetest.Program(b, *instructionsBeside)}
+	setUp := []float64{countInstructions(b, programs[0], nil), countInstructions(b, programs[1], nil)}
+	value := strings.Repeat("v", 64)
+	for _, command := range [][]string{
+		{"GET", "key:#"},
+		{"SET", "key:#", value},
+		{"XADD", "events", "MAXLEN", "~", "1000", "*", "kind", "click", "data", value},
+		{"PFADD", "visitors", "user:#"},
+		{"EVALSHA", script.Digest([]byte(limiterScript)), "1", "rate:#", "600000"},
+	} {
+		b.Run(command[0], func(b *testing.B) {
+			ours := (countInstructions(b, programs[0], command) - setUp[0]) / instructionRequests
+			theirs := (countInstructions(b, programs[1], command) - setUp[1]) / instructionRequests
+			b.ReportMetric(0, "ns/op")
+			b.ReportMetric(ours, "instructions")
+			b.ReportMetric(ours/theirs, "of-the-release")
+			if ours > theirs*mostInstructions {
+				b.Errorf("%.0f instructions, where release %s takes %.0f", ours, *instructionsBeside, theirs)
+			}
+		})
+	}
+}
+
+// periodicWork matches the functions that sample the keys. Their work goes by the clock, so under Valgrind it would
+// count some 40 times too much.
+var periodicWork = regexp.MustCompile(`prefixSampler|sampleRead|internal/(prefix|hitcurve)\.|CmpFunc|cmpbody|Compare`)
+
+// countInstructions runs a server from its start to its end. In the command, which may be nil, # stands for a number.
+func countInstructions(b *testing.B, program string, command []string) (sum float64) {
+	const keys, pipeline = 10_000, 16
+	port, dir := porttest.Free(b, 1)[0], b.TempDir()
+	counts := filepath.Join(dir, "counts")
+	cmd := exec.Command("valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file="+counts,
+		program, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--dir", dir, "--save", "")
+	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=off", "GODEBUG=asyncpreemptoff=1")
+	server := proctest.StartServer(b, cmd)
+	p := newPiper(b, porttest.Address(port))
+	repeat := func(n int, words ...string) {
+		for first := 0; first < n && words != nil; first += pipeline {
+			commands := make([][]string, pipeline)
+			for i := range commands {
+				for _, word := range words {
+					commands[i] = append(commands[i], strings.Replace(word, "#", strconv.Itoa((first+i)%keys), 1))
+				}
+			}
+			require.NotRegexp(b, "^-", p.run(commands)[0])
+		}
+	}
+	repeat(1, "SCRIPT", "LOAD", limiterScript)
+	repeat(keys, "SET", "key:#", strings.Repeat("v", 64))
+	repeat(instructionRequests, command...)
+	require.NoError(b, server.Stop(syscall.SIGTERM))
+	text, err := os.ReadFile(counts)
+	require.NoError(b, err)
+	periodic := false
+	for line := range strings.Lines(string(text)) {
+		var sourceLine, instructions int64
+		if name, ok := strings.CutPrefix(line, "fn="); ok {
+			periodic = periodicWork.MatchString(name)
+		} else if _, err := fmt.Sscan(line, &sourceLine, &instructions); err == nil && !periodic {
+			sum += float64(instructions)
+		}
+	}
+	require.Positive(b, sum)
+	return sum
+}
