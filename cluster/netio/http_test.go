@@ -178,6 +178,8 @@ func TestOperatorsMayUseTLS(t *testing.T) {
 	require.Len(t, r.Cookies(), 1)
 	assert.True(t, r.Cookies()[0].Secure, "the browser must not send the password without TLS")
 	assert.NotZero(t, n.node.CertificateEnds.Load())
+	metrics, _ := n.node.Metrics()
+	assert.Contains(t, metrics, "\nduva_certificate_expiry_time ")
 	status, _ := w.get("/healthz")
 	assert.Equal(t, http.StatusBadRequest, status, "without TLS")
 }

@@ -1,4 +1,4 @@
-// Command plot draws a chart of the manual from the output of BenchmarkBreadth or BenchmarkMisses.
+// Command plot draws a chart of the manual from the output of BenchmarkBreadth or BenchmarkResident.
 //
 //	go run ./cluster/internal/tests/plot < .docs/breadth.txt > .docs/breadth.svg
 //	go run ./cluster/internal/tests/plot < .docs/misses.txt > .docs/misses.svg
@@ -25,7 +25,7 @@ func main() {
 	}
 }
 
-var errInput = errors.New("the input must be the whole output of a go test -bench Breadth or Misses that has passed")
+var errInput = errors.New("the input must be the whole output of a go test -bench Breadth or Resident that has passed")
 
 func run(in io.Reader, out io.Writer) error {
 	text, err := io.ReadAll(in)
@@ -36,7 +36,7 @@ func run(in io.Reader, out io.Writer) error {
 		return errInput
 	}
 	draw := drawBreadth
-	if strings.Contains(string(text), "BenchmarkMisses/") {
+	if strings.Contains(string(text), "BenchmarkResident/") {
 		draw = drawMisses
 	}
 	chart, err := draw(string(text))

@@ -42,8 +42,12 @@ func TestAnIncompleteRunHasNoChart(t *testing.T) {
 }
 
 const misses = `goos: linux
-BenchmarkMisses/a/real/8MB-2  	1	70.0 %exact-lru	60.0 %lhd	71.0 %lru	68.0 %redis-lfu	80.0 %redis-lru	5.4 worth
-BenchmarkMisses/a/real/32MB-2 	1	60.0 %exact-lru	52.5 %lhd	61.0 %lru	58.0 %redis-lfu	63.0 %redis-lru	4.3 worth
+BenchmarkResident/duva-lhd/4MB-2	1	40.0 %hits	8.0 resident-MB
+BenchmarkResident/duva-lhd/16MB-2	1	47.5 %hits	32.0 resident-MB
+BenchmarkResident/redis-lfu/4MB-2	1	32.0 %hits	8.0 resident-MB
+BenchmarkResident/redis-lfu/16MB-2	1	42.0 %hits	32.0 resident-MB
+BenchmarkResident/redis-lru/4MB-2	1	20.0 %hits	8.0 resident-MB
+BenchmarkResident/redis-lru/16MB-2	1	37.0 %hits	32.0 resident-MB
 PASS
 `
 
@@ -60,14 +64,14 @@ func TestAChartOfMissesHasTheHitRateOfEachPolicyAndSize(t *testing.T) {
 	}
 	require.NoError(t, xml.Unmarshal([]byte(svg.String()), &chart))
 	assert.Equal(t, []dot{ // the axis runs from 20 % at y = 264 to 50 % at y = 44
-		{left, 117, "Duva, allkeys-lhd, 8 MB: 40.0 %"}, {right, 62, "Duva, allkeys-lhd, 32 MB: 47.5 %"},
-		{left, 176, "Redis 8.8, allkeys-lfu, 8 MB: 32.0 %"}, {right, 103, "Redis 8.8, allkeys-lfu, 32 MB: 42.0 %"},
-		{left, 264, "Redis 8.8, allkeys-lru, 8 MB: 20.0 %"}, {right, 139, "Redis 8.8, allkeys-lru, 32 MB: 37.0 %"},
+		{left, 117, "Duva, LHD, compression, 8 MB: 40.0 %"}, {right, 62, "Duva, LHD, compression, 32 MB: 47.5 %"},
+		{left, 176, "Redis 8.8, LFU, 8 MB: 32.0 %"}, {right, 103, "Redis 8.8, LFU, 32 MB: 42.0 %"},
+		{left, 264, "Redis 8.8, LRU, 8 MB: 20.0 %"}, {right, 139, "Redis 8.8, LRU, 32 MB: 37.0 %"},
 	}, chart.Dots)
 }
 
-func TestAChartOfMissesNeedsRedisAndOneWorkload(t *testing.T) {
-	for old, wrong := range map[string]string{"PASS": "FAIL", "%redis-lfu": "%other", "a/real/32": "b/real/32"} {
+func TestAChartOfMissesNeedsAllServersAndTwoSizes(t *testing.T) {
+	for old, wrong := range map[string]string{"PASS": "FAIL", "redis-lfu": "other", "lhd/4MB": "lru/4MB"} {
 		assert.Error(t, run(strings.NewReader(strings.ReplaceAll(misses, old, wrong)), io.Discard), wrong)
 	}
 }

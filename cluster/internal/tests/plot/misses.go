@@ -8,53 +8,48 @@ import (
 	"strconv"
 )
 
-// policies are the lines of the chart of hit rates, in the order of the groups of missesResult.
-var policies = []struct{ name, colour string }{
-	{"Duva, allkeys-lhd", "#2563eb"}, {"Redis 8.8, allkeys-lfu", "#dc2626"}, {"Redis 8.8, allkeys-lru", "#6b7280"},
+// servers are the lines of the chart of hit rates.
+var servers = []struct{ id, name, colour string }{
+	{"duva-lhd", "Duva, LHD, compression", "#2563eb"},
+	{"redis-lfu", "Redis 8.8, LFU", "#dc2626"}, {"redis-lru", "Redis 8.8, LRU", "#6b7280"},
 }
 
-// missesResult matches a line with a workload, the memory in MB, and the percentage of misses of each policy.
-var missesResult = regexp.MustCompile(
-	`(?m)^BenchmarkMisses/([\w./-]+)/(\d+)MB.*\s([\d.]+) %lhd.*\s([\d.]+) %redis-lfu.*\s([\d.]+) %redis-lru`)
+// missesResult matches a line with a server, its hit rate and its resident memory.
+var missesResult = regexp.MustCompile(`(?m)^BenchmarkResident/([\w-]+)/.*\s([\d.]+) %hits\s+([\d.]+) resident-MB`)
 
-// drawMisses returns an SVG image with the hit rate of each policy against the memory.
+// drawMisses returns an SVG image with the hit rate of each server against its memory.
 func drawMisses(output string) (string, error) {
-	lines := missesResult.FindAllStringSubmatch(output, -1)
-	if len(lines) < 2 || lines[0][1] != lines[len(lines)-1][1] {
-		return "", errors.New("run the benchmark with REDIS8, one workload, and several sizes in -misses.mb")
-	}
 	const bottom, step = 264, 5 // step is the distance between the horizontal lines, in percentage points
-	a, low, high := axis{math.Inf(1), 0}, 100.0, 0.0
-	sizes, hits := []float64{}, make([][]float64, len(policies))
-	for _, line := range lines {
-		size, _ := strconv.ParseFloat(line[2], 64) // missesResult admits only numbers
-		sizes = append(sizes, size)
+	type run struct{ rate, size float64 }
+	a, low, high, runs := axis{math.Inf(1), 0}, 100.0, 0.0, map[string][]run{}
+	for _, line := range missesResult.FindAllStringSubmatch(output, -1) {
+		rate, _ := strconv.ParseFloat(line[2], 64) // missesResult admits only numbers
+		size, _ := strconv.ParseFloat(line[3], 64)
+		runs[line[1]] = append(runs[line[1]], run{rate, size})
 		a = axis{min(a.from, math.Floor(math.Log2(size))), max(a.to, math.Ceil(math.Log2(size)))}
-		for i := range policies {
-			misses, _ := strconv.ParseFloat(line[3+i], 64)
-			rate := 100 - misses
-			hits[i] = append(hits[i], rate)
-			low, high = min(low, step*math.Floor(rate/step)), max(high, step*math.Floor(rate/step)+step)
-		}
+		low, high = min(low, step*math.Floor(rate/step)), max(high, step*math.Floor(rate/step)+step)
 	}
 	y := func(rate float64) int { return bottom - int(math.Round((bottom-top)*(rate-low)/(high-low))) }
 
-	svg := newImage(bottom+30, "Hit rate against memory (higher is better)")
+	svg := newImage(bottom+30, "Hit rate against resident memory (higher is better)")
 	svg.ticks(a, bottom, " MB")
 	for rate := low; rate <= high; rate += step {
 		fmt.Fprintf(svg, "<path d='M%d %dH%d' stroke='#ddd'/>\n", left, y(rate), right)
 		svg.text(left-14, y(rate)+4, "end", fmt.Sprint(rate, " %"))
 	}
-	for i, policy := range policies {
-		points := ""
-		for j, size := range sizes {
-			points += fmt.Sprintf("%d,%d ", a.x(size), y(hits[i][j]))
-			fmt.Fprintf(svg, "<circle cx='%d' cy='%d' r='4' fill='%s'>", a.x(size), y(hits[i][j]), policy.colour)
-			fmt.Fprintf(svg, "<title>%s, %v MB: %.1f %%</title></circle>\n", policy.name, size, hits[i][j])
+	for i, server := range servers {
+		if len(runs[server.id]) < 2 {
+			return "", errors.New("run the benchmark for all servers, with several sizes in -misses.mb")
 		}
-		fmt.Fprintf(svg, "<polyline points='%s' fill='none' stroke-width='2' stroke='%s'/>\n", points, policy.colour)
-		svg.bar(right+26, top+22*i, 12, 12, policy.colour)
-		svg.text(right+40, top+22*i+11, "start", policy.name)
+		points := ""
+		for _, r := range runs[server.id] {
+			points += fmt.Sprintf("%d,%d ", a.x(r.size), y(r.rate))
+			fmt.Fprintf(svg, "<circle cx='%d' cy='%d' r='4' fill='%s'>", a.x(r.size), y(r.rate), server.colour)
+			fmt.Fprintf(svg, "<title>%s, %.0f MB: %.1f %%</title></circle>\n", server.name, r.size, r.rate)
+		}
+		fmt.Fprintf(svg, "<polyline points='%s' fill='none' stroke-width='2' stroke='%s'/>\n", points, server.colour)
+		svg.bar(right+26, top+22*i, 12, 12, server.colour)
+		svg.text(right+40, top+22*i+11, "start", server.name)
 	}
 	return svg.String() + "</svg>\n", nil
 }
