@@ -65,7 +65,7 @@ func (s *Session) ordersShards() bool {
 
 // keepsOrder reports whether a command for a target can join the round, and notes its traits if so.
 func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]byte) bool {
-	if !s.keepsTTLs(r, target, cmd, args) {
+	if (cmd.Handler != nil || r.traits&unbounded != 0) && !s.keepsTTLs(r, target, cmd, args) {
 		return false
 	}
 	if r.routes != nil {

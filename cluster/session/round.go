@@ -509,14 +509,6 @@ func (r *Round) need(target int) int {
 	return r.addTarget(target)
 }
 
-// batchFor returns the number of the batch that takes the next command of a Spread round for a target.
-func (r *Round) batchFor(target int) int {
-	if r.txns.on && r.batches[len(r.targets)-1].Whole {
-		return r.addTarget(target)
-	}
-	return r.need(target)
-}
-
 // takesMore reports whether another command may join the round.
 func (r *Round) takesMore() bool {
 	shared := r.kind < Walk || r.messages == len(r.calls)
@@ -586,6 +578,9 @@ const argumentFraming = 16
 // Sized calls f for each command that has run since the last call, if the command has at least leastRequest bytes, or its reply at least
 // leastReply. f gets both sizes, but one that is below its limit may be 0. Call Sized before each Emit.
 func (r *Round) Sized(leastRequest, leastReply int64, f func(c *cache.Call, request, reply int64)) {
+	if r.sized == 0 && len(r.calls) > 1 && r.Complete() && r.smallerThan(leastRequest, leastReply) {
+		r.sized = len(r.calls)
+	}
 	for ; r.sized < len(r.calls); r.sized++ {
 		c, src := &r.calls[r.sized], &r.mine
 		if c.by != own {
@@ -611,17 +606,33 @@ func (r *Round) Sized(leastRequest, leastReply int64, f func(c *cache.Call, requ
 		case int64(src.Len()) >= leastReply:
 			reply = int64(src.Span(c.From, c.To))
 		}
-		most := argumentFraming * (1 + len(c.Args))
-		for _, arg := range c.Args {
-			most += len(arg)
-		}
-		if int64(most) >= leastRequest {
+		if c.mostBytes() >= leastRequest {
 			request = int64(resp.CommandLen(c.Args))
 		}
 		if request >= leastRequest || reply >= leastReply {
 			f(&c.Call, request, reply)
 		}
 	}
+}
+
+// smallerThan reports whether the requests of a complete round are below a limit in sum, and the replies too.
+func (r *Round) smallerThan(requests, replies int64) bool {
+	for i := range r.used() {
+		replies -= int64(r.batches[i].Reply.Len())
+	}
+	for i := range r.calls {
+		requests -= r.calls[i].mostBytes()
+	}
+	return requests > 0 && replies > int64(r.mine.Len())
+}
+
+// mostBytes returns an upper bound for the length of the request.
+func (c *call) mostBytes() int64 {
+	most := argumentFraming * (1 + len(c.Args))
+	for _, arg := range c.Args {
+		most += len(arg)
+	}
+	return int64(most)
 }
 
 func (c *call) addReplied(n int) { c.replied = uint32(min(int64(c.replied)+int64(n), math.MaxUint32)) }

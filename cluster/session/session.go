@@ -629,9 +629,10 @@ func (s *Session) admitData(r *Round, cmd *cache.Command, args [][]byte, seed ui
 	if target == several || r.kind == Hold || blocks && r.routes == nil {
 		s.hold(r, cmd, keys)
 		c.by = 0
+	} else if r.txns.on && r.batches[len(r.targets)-1].Whole { // a transaction has a batch to itself
+		r.kind, c.by = Spread, r.addTarget(target)
 	} else {
-		r.kind = Spread
-		c.by = r.batchFor(target)
+		r.kind, c.by = Spread, r.need(target)
 	}
 	r.batch(c, s.proto)
 	if blocks {

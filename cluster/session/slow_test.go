@@ -63,3 +63,29 @@ func TestSlowReportsTheCommandsThatKeptOthersWaiting(t *testing.T) {
 		assert.Equal(t, tt.want, strings.Join(slow(tt.limit, tt.each, tt.in), ", "), "%s: %v of %v", tt.in, tt.each, tt.limit)
 	}
 }
+
+func TestSizedFindsTheLargeCommandsOfAPipeline(t *testing.T) {
+	value := strings.Repeat("x", 1000)
+	for _, tt := range []struct {
+		request, reply int64
+		in, want       string
+	}{
+		{5000, 5000, "SET a # / GET a / ECHO #", ""},
+		{1029, 5000, "GET a / SET a #", "set"},
+		{1030, 5000, "SET a # / SET a #", ""},
+		{5000, 1009, "SET a # / GET a", "get"},
+		{5000, 1010, "SET a # / GET a / GET a", ""},
+		{5000, 1009, "GET a / ECHO #", "echo"},
+		{0, 0, "GET a / PING", "get ping"},
+	} {
+		var names []string
+		note := func(call *cache.Call, _, _ int64) { names = append(names, call.Cmd.Name) }
+		c := newWorld().connect()
+		c.Filled(copy(c.Buffer(), lines(strings.ReplaceAll(tt.in, "#", value))))
+		for c.step() {
+			c.round.Sized(tt.request, tt.reply, note)
+			c.flush()
+		}
+		assert.Equal(t, tt.want, strings.Join(names, " "), "%+v", tt)
+	}
+}

@@ -213,16 +213,16 @@ func (r *Round) Count(t *Tally, id int64) {
 // countAlike counts a successful call and the calls of the same command that follow it. For a pipeline of
 // one command this takes two atomic additions in all, and one for each batch if histograms are kept.
 func (r *Round) countAlike(counter *counter, cmd *cache.Command, tracking bool) {
-	calls, lowest, highest := int64(0), r.used(), own
-	for ; r.counted < len(r.calls); r.counted++ {
-		c := &r.calls[r.counted]
-		if reply, ran := r.ran(c); !ran || c.Cmd != cmd || !c.fine(reply) {
+	rest, calls, lowest, highest := r.calls[r.counted:], 0, r.used(), own
+	for ; calls < len(rest); calls++ {
+		c := &rest[calls]
+		if reply, ran := r.ran(c); !ran || c.Cmd != cmd || c.refused || reply.Failed(c.From, c.To) {
 			break
 		}
 		r.alike[c.by+1]++
 		lowest, highest = min(lowest, c.by), max(highest, c.by)
-		calls++
 	}
+	r.counted += calls
 	nanos := int64(0)
 	for by := lowest; by <= highest; by++ {
 		n := r.alike[by+1]
@@ -236,7 +236,7 @@ func (r *Round) countAlike(counter *counter, cmd *cache.Command, tracking bool) 
 			counter.time(n, share)
 		}
 	}
-	counter.calls.Add(calls)
+	counter.calls.Add(int64(calls))
 	counter.nanos.Add(nanos)
 }
 
