@@ -118,7 +118,8 @@ func Open(v *types.Container, memory *Memory) (s Stream, exists bool) {
 	if !exists {
 		return s, false
 	}
-	n := func(i int) uint64 { return binary.LittleEndian.Uint64(b[8*i:]) }
+	head := (*[headBytes]byte)(b)
+	n := func(i int) uint64 { return binary.LittleEndian.Uint64(head[8*i:]) }
 	s.Head = Head{int64(n(0)), ID{n(1), n(2)}, ID{n(3), n(4)}, ID{n(5), n(6)}, int64(n(7)), int(uint32(n(8))), uint32(n(9))}
 	s.idempotent, s.released = n(8)>>32 != 0, uint32(n(9)>>32)
 	return s, true
@@ -145,7 +146,7 @@ func (s *Stream) Save() {
 	}
 	for i, n := range [...]uint64{uint64(h.Length), h.Last.Ms, h.Last.Seq, h.First.Ms, h.First.Seq, h.Deleted.Ms, h.Deleted.Seq, uint64(h.Added),
 		idempotent<<32 | uint64(h.Nodes), uint64(s.released)<<32 | uint64(h.Groups)} {
-		binary.LittleEndian.PutUint64(b[8*i:], n)
+		binary.LittleEndian.PutUint64(b[8*i:8*i+8], n)
 	}
 }
 

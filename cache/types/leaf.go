@@ -46,6 +46,9 @@ func length(b []byte, short byte, at int) int {
 // offset returns the position of entry i, or the end of the last one if i is n.
 func offset(b []byte, width, i int) int {
 	n := count(b)
+	if i == 0 {
+		return headBytes + (width+1)*n
+	}
 	lengths := b[headBytes+width*n:][:n]
 	if n-i < i {
 		if size, ok := sum(lengths[i:]); ok {

@@ -82,7 +82,7 @@ func (l *Lookup) Touch() {
 // Find reads the beginning of the element.
 func (l *Lookup) Find() {
 	if b := l.b; !l.sorted {
-		*l.store.knownAt(l.key) = knownLeaf{l.store.version, l.annex, l.root, l.block, l.key}
+		*l.store.knownAt(l.key) = knownLeaf{l.store.version, l.annex, l.root, l.block, 0, l.key}
 		i := min(lastBelow(b[headBytes:], l.width(), count(b), l.key)+1, count(b))
 		l.sum += b[min(offset(b, l.width(), i), len(b)-1)]
 	}
@@ -129,6 +129,7 @@ type knownLeaf struct {
 	annex   uint32
 	root    uint32
 	leaf    uint32
+	place   uint32 // where Map.get last found the key in the leaf; it may have moved since
 	key     uint64
 }
 

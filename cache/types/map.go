@@ -16,19 +16,26 @@ func (m *Map) Rank(k uint64, name []byte) (rank int, ok bool) {
 	return m.rank(&p), ok
 }
 
-// get finds a key, and remembers its leaf for the next time. Streams read a few keys again and again.
+// get finds a key, and remembers its place for the next time. Streams read a few keys again and again.
 func (m *Map) get(p *path, k uint64, name []byte) bool {
 	if !m.peek(p, k, name) {
 		return false
 	}
 	if leaf := p[0].block; leaf != 0 && m.view == nil {
-		*m.s.knownAt(k) = knownLeaf{m.s.version, m.annex, m.root, leaf, k}
+		*m.s.knownAt(k) = knownLeaf{m.s.version, m.annex, m.root, leaf, uint32(p[0].i), k}
 	}
 	return true
 }
 
 // Get returns the value of a key. It is valid until the next change of any container.
 func (m *Map) Get(k uint64, name []byte) (value []byte, ok bool) {
+	if leaf := m.leafOf(k); leaf != 0 {
+		if b, i := m.at(leaf), int(m.s.knownAt(k).place); i < count(b) && key(b, m.width, i) == k {
+			if found, value := pair(entry(b, m.width, i)); string(found) == string(name) {
+				return value, true
+			}
+		}
+	}
 	var p path
 	if !m.get(&p, k, name) {
 		return nil, false
@@ -39,6 +46,9 @@ func (m *Map) Get(k uint64, name []byte) (value []byte, ok bool) {
 
 // Edit is Get for a caller that changes the bytes of the value.
 func (m *Map) Edit(k uint64, name []byte) (value []byte, ok bool) {
+	if m.history == 0 && m.view == nil { // no view shares a leaf
+		return m.Get(k, name)
+	}
 	var p path
 	if !m.get(&p, k, name) {
 		return nil, false
@@ -148,8 +158,7 @@ func (m *Map) Extend(rank int, more func(k uint64, name, value []byte) int) (val
 		b[short] += byte(n)
 	}
 	setHead(b, count(b), all+n)
-	_, value = pair(entry(b, m.width, i))
-	return value
+	return b[end-len(value) : end+n : end+n]
 }
 
 // Fit gives back the memory that Extend has reserved for the value with a rank.
