@@ -97,7 +97,7 @@ func (m *containers) place(block uint32, n int) {
 // At implements types.Memory.
 func (m *containers) At(block uint32) []byte {
 	cell := m.st.slabs.At(*m.cells.at(block - 1))
-	if n := binary.LittleEndian.Uint32(cell[4:]) &^ blockMark; n != 0 {
+	if n := binary.LittleEndian.Uint32(cell[4:8]) &^ blockMark; n != 0 {
 		return cell[blockHeader : blockHeader+n]
 	}
 	return m.st.blobs.at(binary.LittleEndian.Uint32(cell[blockHeader:])).b

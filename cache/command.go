@@ -269,6 +269,9 @@ func (c *Command) CountKeys(args [][]byte) (n int, valid bool) {
 	if c.FirstKey == 0 {
 		return 0, true
 	}
+	if c.HasOneKey() && len(args) > 1 { // most commands need no division
+		return 1, true
+	}
 	if c.storedAt(args) != 0 {
 		return 2, true
 	}

@@ -2,11 +2,8 @@ package cache
 
 import "math/bits"
 
-// deadline returns the deadline of an item, 0 if it has none.
+// deadline returns the deadline of an item, which must have one.
 func (st *store) deadline(pn, i uint32) Millis {
-	if st.pages.at(pn).places[i&(pagePlaces-1)].meta&metaDeadline == 0 {
-		return 0
-	}
 	return st.deadlines.at(st.head(pn).deadlines - 1)[i&(pagePlaces-1)]
 }
 

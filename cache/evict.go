@@ -175,7 +175,8 @@ type candidates struct {
 func (s *Space) Victims(now Millis, seed uint64, limit int, visit func(db int, key []byte, deadline Millis)) (n int) {
 	for _, st := range s.stores {
 		for _, c := range st.sample(nil, now, seed, limit) {
-			visit(st.owner(c.pn).db, st.key(st.pages.at(c.pn).places[c.i].ref), st.deadline(c.pn, c.i))
+			it := st.owner(c.pn).item(c.pn, c.i)
+			visit(it.d.db, it.key(), it.deadline())
 			n++
 		}
 	}

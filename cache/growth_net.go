@@ -203,8 +203,8 @@ func hasElement(c *Call) bool {
 // much data that it only moves or replaces.
 func (g *Gain) movesMuch(s *Space, c *Call, builds bool) bool {
 	moved := g.read + g.removed
-	if k := c.replaces(); builds && k != nil {
-		moved += s.sampledWeight(c.Target(), k, c.Now, deleteSamples)
+	if builds && c.replaces() != nil {
+		moved += s.sampledWeight(c.Target(), c.replaces(), c.Now, deleteSamples)
 	}
 	return moved > g.room/4
 }

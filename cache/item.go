@@ -32,7 +32,12 @@ func (it item) ok() bool { return it.d != nil }
 func (it item) key() []byte { return it.d.st.key(it.s.ref) }
 
 // deadline returns the deadline of the item, 0 if it has none.
-func (it item) deadline() Millis { return it.d.st.deadline(it.pn, it.i) }
+func (it item) deadline() Millis {
+	if it.s.meta&metaDeadline == 0 {
+		return 0
+	}
+	return it.d.st.deadline(it.pn, it.i)
+}
 
 // setDeadline changes the deadline of the item; 0 removes it.
 func (it item) setDeadline(at Millis) {
@@ -63,7 +68,7 @@ func (it item) passed(now Millis) bool {
 
 // keyDue reports whether the deadline of the key has passed.
 func (it item) keyDue(now Millis) bool {
-	return it.s.meta&metaDeadline != 0 && it.deadline() <= now
+	return it.s.meta&metaDeadline != 0 && it.d.st.deadline(it.pn, it.i) <= now
 }
 
 // length returns the length of the string in bytes. For a number that is the number of its digits and its sign.

@@ -32,7 +32,8 @@ type (
 
 // at returns the value with this number, which must be in use.
 func (p *pool[T, A]) at(n uint32) *T {
-	return &unsafe.Slice(p.arrays[int(n)/len(p.each)], len(p.each))[int(n)%len(p.each)]
+	first := p.arrays[n/uint32(len(p.each))]
+	return (*T)(unsafe.Add(unsafe.Pointer(first), uintptr(n)%uintptr(len(p.each))*unsafe.Sizeof(*first)))
 }
 
 // inUse reports whether a number is in use.

@@ -198,7 +198,7 @@ func (s *Space) covering(number int) *shard {
 // first returns the first shard that has the slot of a key.
 func (s *Space) first(k *Key) *shard {
 	if uint(k.Shard) < uint(len(s.shards)) {
-		return s.shards[k.Shard]
+		return s.shards[uint(k.Shard)]
 	}
 	return s.shards[(int(k.endSlot)*len(s.shards)-1)>>slotBits]
 }

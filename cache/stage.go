@@ -151,7 +151,7 @@ func (w *stages) walk() {
 	for i := range all { // records: the header
 		e := &all[i]
 		e.record = e.d.st.slabs.At(e.place.ref)
-		e.klen, e.vlen = binary.LittleEndian.Uint32(e.record), binary.LittleEndian.Uint32(e.record[4:])
+		e.klen, e.vlen = binary.LittleEndian.Uint32(e.record), binary.LittleEndian.Uint32(e.record[4:8])
 	}
 	for i := range all { // records: what follows, up to a few lines
 		e := &all[i]

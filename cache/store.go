@@ -369,7 +369,7 @@ func (st *store) key(r ref) []byte {
 // value returns the bytes of the value, which are 8 for a number. They alias the store.
 func (st *store) value(s *place) []byte {
 	b := st.slabs.At(s.ref)
-	klen, vlen := binary.LittleEndian.Uint32(b), binary.LittleEndian.Uint32(b[4:])
+	klen, vlen := binary.LittleEndian.Uint32(b), binary.LittleEndian.Uint32(b[4:8])
 	if s.meta&metaBlob != 0 {
 		return st.whole(st.blobs.at(vlen))
 	}

@@ -96,7 +96,7 @@ func (s *Space) Judge(c *Call) Verdict {
 	if s.fences(c) {
 		return NoReplicas
 	}
-	if c.Cmd.Level != 0 && s.lasting(c) {
+	if c.Cmd.Level != 0 && s.HasOrigins() && s.lasting(c) {
 		return Lasting
 	}
 	needs := c.Cmd.Flags&DenyOOM != 0

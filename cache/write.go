@@ -10,7 +10,11 @@ import (
 // set stores a string under a key. A string that looks like an integer is stored as a number. v is copied unless it
 // is longer than resp.RecycledBytes; then set keeps it.
 func (s *Space) set(c *Call, k *Key, v []byte, deadline Millis) {
-	s.overwrite(c, k, s.store(k).text(v), deadline)
+	if st := s.store(k); st.notify == 0 {
+		s.put(c, c.DB, k, st.text(v), deadline)
+	} else {
+		s.overwrite(c, k, st.text(v), deadline)
+	}
 }
 
 // text converts a string to a value: see Space.set.
@@ -102,9 +106,9 @@ func (d *dict) setValue(pn, i uint32, key []byte, v value) {
 	case old.meta&metaBlob == 0 && inline:
 		b := st.slabs.At(old.ref)
 		at := recordHeader + inlineKey(len(key))
-		have, want := at+int(binary.LittleEndian.Uint32(b[4:])), at+len(v.b)
+		have, want := at+int(binary.LittleEndian.Uint32(b[4:8])), at+len(v.b)
 		if have == want || st.slabs.Suits(old.ref, want) {
-			binary.LittleEndian.PutUint32(b[4:], uint32(len(v.b)))
+			binary.LittleEndian.PutUint32(b[4:8], uint32(len(v.b)))
 			copy(b[at:], v.b)
 			s.meta = old.meta&^metaValue | v.flags
 			return

@@ -32,6 +32,9 @@ func errExpectedBulk(got byte) *ProtocolError {
 // zero, no "-0", no blank.
 func ParseInt(arg []byte) (n int64, ok bool) {
 	const longest = len("-9223372036854775808")
+	if len(arg) == 1 && arg[0]-'0' <= 9 { // most numbers of keys, and many replies to scripts
+		return int64(arg[0] - '0'), true
+	}
 	if len(arg) == 0 || len(arg) > longest {
 		return 0, false
 	}

@@ -66,7 +66,7 @@ func (f *facts) addName(form []lua.Piece, site lua.Site) {
 
 // may reports whether a call of the script may have a habit.
 func (f *facts) may(h habits, args [][]byte) bool {
-	return f.habits&h != 0 || slices.ContainsFunc(f.named, func(form []lua.Piece) bool {
+	return f.habits&h != 0 || len(f.named) > 0 && slices.ContainsFunc(f.named, func(form []lua.Piece) bool {
 		names := inputOf(args).elements(form[0])
 		return len(names) > 0 && habitsOf(f.store.Table.Lookup(names[0]), true)&h != 0
 	})
