@@ -84,7 +84,7 @@ func readBesideWrites(t *testing.T, p Plan) {
 			written := len(writer.replies)
 			writer.send(strings.Fields(c.write)...)
 			w.Await("the entry", time.Second, func() bool { return follower.member.AuditLast(1) > last })
-			w.net.clogs[wire{leader.number, follower.number}] = 40*time.Millisecond // it delays the commit index
+			w.net.clogs[wire{leader.number, follower.number}] = 40 * time.Millisecond // it delays the commit index
 			writer.reply(written)
 			if queued, inTxn := strings.CutPrefix(c.read, "MULTI "); inTxn {
 				assert.Equal(t, c.want, reader.exec(queued), "%+v", c)
