@@ -141,16 +141,10 @@ func (g *Gain) Refuses(c *Call) bool {
 	}
 	// Workers begin some scripts by taking or renewing a lock: a short string with a lifetime or another option.
 	locks := c.Cmd.Has(setsStrings) && len(c.Keys) == 1 && len(c.Args) > 3 && c.brings() <= lockBytes
-	// Rate limiters, sessions and reentrant locks write little to a few keys. The producers of BullMQ name more.
-	keys, _ := ParseInt(g.script.Args[2])
-	small := c.Cmd.Categories&(CategoryString|CategoryHash) != 0 && c.brings() <= gainShort
-	return !locks && !(small && keys >= 1 && keys <= fewKeys)
+	return !locks
 }
 
-const (
-	lockBytes = 512
-	fewKeys   = 3
-)
+const lockBytes = 512
 
 // takesOut reports whether a command removes data that it returns or moves, like LPOP and LMOVE.
 func (c *Command) takesOut() bool { return strings.HasPrefix(c.KeyAccess, "RW access delete") }

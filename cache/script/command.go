@@ -296,7 +296,7 @@ func (e *Engine) admitWrite(c *cache.Call) (fault string) {
 	if e.needsRoom && c.Cmd.Flags&cache.DenyOOM != 0 && e.full(c) {
 		return cache.ErrMemory
 	}
-	if !e.allowsOOM && e.growth.Refuses(c) {
+	if e.growth.Refuses(c) && !e.passesCeiling() {
 		return errCeiling
 	}
 	e.needsRoom = false

@@ -54,8 +54,8 @@ type Engine struct {
 	running string      // the name of the function; "": a script
 	long    longRun     // without a call: it has not run for long
 
-	logged     bool        // a log repeats it
-	allowsOOM  bool        // the script has the flag allow-oom
+	logged     bool // a log repeats it
+	script     *Script
 	needsRoom  bool        // it has not written yet, so a command that needs memory fails if none is left
 	hasRead    bool        // it has run a command that only reads, for a client that keeps copies
 	invocation *Invocation // nil: it has none
@@ -215,7 +215,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	e.marks = c.Marks&^cache.Remembers | cache.Scripted | cache.Unlimited // see admitWrite
 	e.logged = e.logged && !e.reads
 	e.writes, e.needsRoom, e.hasRead = e.logged, script.flags&declared == 0, false
-	e.allowsOOM = script.flags&allowOOM != 0
+	e.script = script
 	e.guard = e.guardOf(&e.conditions)
 	e.countsLater = e.countsForReply(script)
 	e.reply.Proto, e.mayCount = 2, script.facts.queries != nil && !e.countsLater

@@ -97,7 +97,7 @@ func TestAtTheCeilingLocksSessionsAndRateLimitersGoOn(t *testing.T) {
 		"redis.call('INCR', KEYS[1]) return redis.call('EXPIRE', KEYS[1], 60)":       ":1",
 		"redis.call('HINCRBY', KEYS[1], 'me', -1) return redis.call('DEL', KEYS[1])": ":1",
 		"return redis.call('SETEX', KEYS[1], 600, ('x'):rep(1000))":                  "+OK",
-		"return redis.call('SETEX', KEYS[1], 600, ('x'):rep(9000))":                  errCeiling,
+		"for i = 1, 9 do redis.call('SET', i, 'v') end":                              errCeiling,
 		"return redis.call('RPUSH', KEYS[1], 'job')":                                 errCeiling,
 	} {
 		s := newServer()
