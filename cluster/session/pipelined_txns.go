@@ -27,13 +27,15 @@ type pipelinedTxns struct {
 }
 
 // execHeader is the row of the first call of a pipelined transaction. Its reply is the first line of that to EXEC.
-var execHeader = &cache.Command{Name: "exec", Run: func(_ *cache.Space, c *cache.Call) {
+var execHeader = &cache.Command{Name: "exec", Categories: cache.CategoryTransaction, Run: runExecHeader}
+
+func runExecHeader(_ *cache.Space, c *cache.Call) {
 	queued := 0
 	for next := c.Next; next.Next != nil; next = next.Next { // the last call is EXEC
 		queued++
 	}
 	c.Reply.Array(queued)
-}}
+}
 
 // Convoy reports whether a Spread round has pipelined transactions.
 func (r *Round) Convoy() bool { return r.txns.on }

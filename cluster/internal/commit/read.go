@@ -96,7 +96,7 @@ func (r *Request) Unaffected(by *pending.Keys) bool {
 		return true
 	}
 	for c := r.Batch.First; c != nil; c = c.Next {
-		if !namesItsKeys(c) && c.Cmd.Name != "exec" { // that only completes the reply of a transaction
+		if !namesItsKeys(c) && c.Cmd.Categories&cache.CategoryTransaction == 0 { // EXEC only completes the reply
 			return false
 		}
 		for i := range c.Keys {
