@@ -14,9 +14,9 @@ type compressionSweep struct {
 	again bool   // it is the second pass, for the items that have moved to visited pages
 }
 
-// The work of a slice, in bytes of values, takes about 0.3 ms.
+// The work of a slice, in bytes of values, takes about 0.2 ms.
 const (
-	compressionSlice = 24 << 10
+	compressionSlice = 12 << 10
 	visitWork        = 16 // to look at an item
 )
 
