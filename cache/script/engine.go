@@ -243,7 +243,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	if e.long.call != nil {
 		e.store.runs.end(e)
 	}
-	e.running, e.tooNew = "", ""
+	e.script, e.running, e.tooNew = nil, "", ""
 	e.release()
 }
 
