@@ -118,7 +118,8 @@ func (m *Machine) deservesLease(p *peer) bool {
 		return uint64(Never - o.lease.trip)
 	}))
 	farther := max(g.trip-quorumTrip, 0)
-	if g.farther += (farther - g.farther) / 16; m.now >= g.asksUntil { // it may have been a spare, whose entries were withheld
+	g.farther += (farther - g.farther) / 16
+	if m.now >= g.asksUntil { // it may have been a spare, whose entries were withheld
 		g.delay, g.farther = stopwatch{}, farther
 	}
 	g.asksUntil = m.now + wantedFor

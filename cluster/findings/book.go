@@ -51,7 +51,8 @@ func (b *Book) Update(f *Facts) (began, ended []Finding) {
 	kept := b.open[:0]
 	for _, e := range b.open {
 		switch {
-		case e.held == f.Now && !e.shown && (f.Now-e.since >= e.rule.after || e.rule.certain != nil && e.rule.certain(f)):
+		case e.held == f.Now && !e.shown &&
+			(f.Now-e.since >= e.rule.after || e.rule.certain != nil && e.rule.certain(f)):
 			e.shown = true
 			began = append(began, e.Finding)
 		case e.held != f.Now && !e.shown:

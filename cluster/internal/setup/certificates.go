@@ -80,7 +80,8 @@ func (a authority) issue(hosts []string, key crypto.Signer, now time.Time, rando
 		}
 	}
 	if len(hosts) == 0 {
-		template.Subject.CommonName, template.ExtKeyUsage = "Duva client", []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
+		template.Subject.CommonName = "Duva client"
+		template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	}
 	der, err := x509.CreateCertificate(random, template, a.certificate, key.Public(), a.key)
 	return certificateText(der), err

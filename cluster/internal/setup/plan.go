@@ -211,7 +211,8 @@ func (p *planner) newSecret(given string) ([]byte, error) {
 func (p *planner) planNode(n node, join []node) outcome {
 	folder, before := n.folder(), len(p.files)
 	o := outcome{node: n}
-	o.ends = p.planCertificate(path.Join(folder, keyFile), path.Join(folder, certificateFile), p.deployment.certified(n))
+	o.ends = p.planCertificate(path.Join(folder, keyFile), path.Join(folder, certificateFile),
+		p.deployment.certified(n))
 	p.copyOriginals(folder, rootsFile, passwordFile)
 	if p.deployment.mode != "" {
 		p.copyOriginals(folder, secretFile)

@@ -38,7 +38,9 @@ func BenchmarkResident(b *testing.B) {
 	}
 	keys := hitWorkloads(b)[0].Keys
 	for _, server := range []struct{ name, program, policy string }{
-		{"duva", porttest.Program(b), "lhd"}, {"redis", redistest.Redis(b), "lfu"}, {"redis", redistest.Redis(b), "lru"},
+		{"duva", porttest.Program(b), "lhd"},
+		{"redis", redistest.Redis(b), "lfu"},
+		{"redis", redistest.Redis(b), "lru"},
 	} {
 		for size := range strings.SplitSeq(*missesMB, ",") {
 			b.Run(server.name+"-"+server.policy+"/"+size+"MB", func(b *testing.B) {
@@ -52,7 +54,8 @@ func BenchmarkResident(b *testing.B) {
 				replayWithValues(b, c, keys[:half], prefixes, values)
 				misses := replayWithValues(b, c, keys[half:], prefixes, values)
 				b.ReportMetric(100-100*float64(misses)/float64(len(keys)-half), "%hits")
-				b.ReportMetric(float64(field(textOf(address, "INFO", "memory"), "used_memory_rss"))/(1<<20), "resident-MB")
+				resident := field(textOf(address, "INFO", "memory"), "used_memory_rss")
+				b.ReportMetric(float64(resident)/(1<<20), "resident-MB")
 				b.ReportMetric(0, "ns/op")
 			})
 		}
