@@ -1,5 +1,11 @@
 package prefix
 
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
 // pattern stands for the keys of a class that have the same words behind the prefix, whatever ids lie between them.
 // It tells user:17:session from user:17:profile, and also the prefixes for which the Table has no room or too few keys.
 type pattern struct {
@@ -58,16 +64,23 @@ func (s patternSizes) add(p pattern, bytes float64) {
 	s[p] = patternSize{s[p].names + 1, s[p].bytes + bytes}
 }
 
+// sorted returns the patterns in a fixed order.
+func (s patternSizes) sorted() []pattern {
+	return slices.SortedFunc(maps.Keys(s), func(a, b pattern) int {
+		return cmp.Or(cmp.Compare(a.class, b.class), cmp.Compare(a.words, b.words))
+	})
+}
+
 // mergeRare replaces the rare patterns of each of so many classes by one, which also stands for the unsampled ones.
 func (s patternSizes) mergeRare(classes int) {
-	rare := make([]int64, classes) // a sum of floats would depend on the order of the map
-	for p, size := range s {
-		if size.names < leastKeys {
-			rare[p.class] += int64(size.bytes)
+	rare := make([]float64, classes)
+	for _, p := range s.sorted() {
+		if size := s[p]; size.names < leastKeys {
+			rare[p.class] += size.bytes
 			delete(s, p)
 		}
 	}
 	for class, bytes := range rare {
-		s.add(pattern{uint32(class), rareWords}, float64(bytes))
+		s.add(pattern{uint32(class), rareWords}, bytes)
 	}
 }

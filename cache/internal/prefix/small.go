@@ -56,17 +56,14 @@ func (c *Census) Smallness(memory int64) *Smallness {
 func (s *Smallness) ratePatterns(c *Census, memory int64) {
 	s.patterns = make(map[pattern]float32, len(c.patterns))
 	var order []pattern
-	for p, size := range c.patterns {
+	for _, p := range c.patterns.sorted() {
 		s.patterns[p] = 0
 		// The main pattern of a prefix has been rated with it.
-		if s.degrees[p.class] < 1 && 2*size.bytes < c.classes[p.class].EvictableBytes {
+		if s.degrees[p.class] < 1 && 2*c.patterns[p].bytes < c.classes[p.class].EvictableBytes {
 			order = append(order, p)
 		}
 	}
-	slices.SortFunc(order, func(a, b pattern) int {
-		return cmp.Or(cmp.Compare(c.patterns[a].bytes, c.patterns[b].bytes),
-			cmp.Compare(a.class, b.class), cmp.Compare(a.words, b.words))
-	})
+	slices.SortStableFunc(order, func(a, b pattern) int { return cmp.Compare(c.patterns[a].bytes, c.patterns[b].bytes) })
 	sum := 0.0
 	for _, p := range order {
 		sum += c.patterns[p].bytes / float64(max(1, memory))
