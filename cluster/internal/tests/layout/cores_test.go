@@ -110,14 +110,16 @@ func TestPureCoresHaveNoHiddenOrder(t *testing.T) {
 	simtest.Slow(t)
 	all := sources(t)
 	for _, r := range rooms {
-		var files []*ast.File
-		for _, s := range all {
-			if s.dir == r.dir && !s.test && r.pure {
-				files = append(files, s.tree(t))
+		for _, arch := range []string{"amd64", "arm64"} { // with assembly, and with its portable version
+			var files []*ast.File
+			for _, s := range all {
+				if s.dir == r.dir && !s.test && r.pure && isBuilt(s.name, arch, nil) {
+					files = append(files, s.tree(t))
+				}
 			}
-		}
-		if len(files) > 0 {
-			assert.Empty(t, hiddenOrder(t, r.dir, files))
+			if len(files) > 0 {
+				assert.Empty(t, hiddenOrder(t, r.dir, files))
+			}
 		}
 	}
 }

@@ -19,16 +19,18 @@ import (
 	"duva/actor/sim/simtest"
 )
 
-// testFunc is a test, an example or a fuzz target. Its file is relative to the top directory.
+// testFunc is a test, an example, a fuzz target or a benchmark. Its file is relative to the top directory.
 type testFunc struct{ file, name string }
+
+func (f testFunc) isBenchmark() bool { return strings.HasPrefix(f.name, "Benchmark") }
 
 // testCommand is a go test command of .ci/run.
 type testCommand struct {
-	line      string
-	short     bool
-	packages  []string
-	tags      []string
-	run, skip *regexp.Regexp // nil: the flag is not set
+	line             string
+	short            bool
+	packages         []string
+	tags             []string
+	run, bench, skip *regexp.Regexp // nil: the flag is not set
 }
 
 // parseTestCommand reads a line of a dry run, and reports whether it has a go test command.
@@ -52,6 +54,8 @@ func parseTestCommand(line string) (c testCommand, ok bool) {
 			c.tags = append(c.tags, strings.Split(value, ",")...)
 		case flag == "-run":
 			c.run = regexp.MustCompile(value)
+		case flag == "-bench":
+			c.bench = regexp.MustCompile(value)
 		case flag == "-skip":
 			c.skip = regexp.MustCompile(value)
 		}
@@ -67,12 +71,21 @@ func (c testCommand) selects(test testFunc) bool {
 		}
 		return path.Dir(test.file) == pattern
 	})
-	if !inPackage || c.run != nil && !c.run.MatchString(test.name) || c.skip != nil && c.skip.MatchString(test.name) {
+	named := c.run == nil || c.run.MatchString(test.name)
+	if test.isBenchmark() {
+		named = c.bench != nil && c.bench.MatchString(test.name)
+	}
+	if !inPackage || !named || c.skip != nil && c.skip.MatchString(test.name) {
 		return false
 	}
+	return isBuilt(test.file, "amd64", c.tags)
+}
+
+// isBuilt reports whether a build for an architecture includes a file, which is relative to the top directory.
+func isBuilt(file, arch string, tags []string) bool {
 	target := build.Default
-	target.GOARCH, target.BuildTags = "amd64", c.tags
-	built, err := target.MatchFile(filepath.Join(root, path.Dir(test.file)), path.Base(test.file))
+	target.GOARCH, target.BuildTags = arch, tags
+	built, err := target.MatchFile(filepath.Join(root, path.Dir(file)), path.Base(file))
 	return built && err == nil
 }
 
@@ -104,8 +117,8 @@ func TestEachTestBelongsToAStepOfCI(t *testing.T) {
 		t.Skip(".ci/run needs a clone")
 	}
 	var tests []testFunc
-	found := output(t, "git", "grep", "--untracked", "--no-line-number", "-oE", `^func (Test|Example|Fuzz)\w*`, "--",
-		"*_test.go", ":!*testdata/*")
+	found := output(t, "git", "grep", "--untracked", "--no-line-number", "-oE", `^func (Test|Example|Fuzz|Benchmark)\w*`,
+		"--", "*_test.go", ":!*testdata/*")
 	for line := range strings.Lines(found) {
 		if file, name, _ := strings.Cut(strings.TrimSpace(line), ":func "); name != "TestMain" {
 			tests = append(tests, testFunc{file, name})
@@ -113,6 +126,9 @@ func TestEachTestBelongsToAStepOfCI(t *testing.T) {
 	}
 	release := commandsOf(t, "release")
 	for _, test := range tests {
+		if test.isBenchmark() {
+			continue
+		}
 		// A short run does not count, because the test may skip itself there.
 		if !slices.ContainsFunc(release, func(c testCommand) bool { return !c.short && c.selects(test) }) {
 			t.Errorf("%s: no step of .ci/run release runs %s: add it to one", test.file, test.name)
