@@ -146,8 +146,8 @@ func (s *Server) includeShard(ctx context.Context, shard int, wanted node.Backup
 			return 0, errHasSplit
 		case here:
 			err = s.copyShard(shard, wanted, into)
-		case address != "" && s.peers != nil:
-			err = s.peers.fetch(s.running, address, request, into)
+		case address != "" && s.peers.Load() != nil:
+			err = s.peers.Load().fetch(s.running, address, request, into)
 		}
 		if err == nil {
 			return into.Version(), into.Close()

@@ -49,7 +49,7 @@ const (
 
 // SetServer sets the server that runs the commands of other nodes' clients. Until then such connections are refused.
 func (p *Peers) SetServer(s *Server) {
-	s.peers = p
+	s.peers.Store(p)
 	p.server.Store(s)
 	if p.keys != nil && p.prefersTLS.Load() {
 		p.keys.follow(s.node)
@@ -406,12 +406,12 @@ func (s *Server) dialShard(ctx context.Context, shard int) (net.Conn, error) {
 	switch {
 	case here:
 		return s.dialSelf()
-	case address == "" || s.peers == nil:
+	case address == "" || s.peers.Load() == nil:
 		return nil, fmt.Errorf("no leader of shard %d is known", shard)
 	}
 	ctx, cancel := context.WithTimeout(ctx, outbound.ConnectTime)
 	defer cancel()
-	return s.peers.dialClient(ctx, address)
+	return s.peers.Load().dialClient(ctx, address)
 }
 
 // dialSelf connects this process with its own server.

@@ -85,13 +85,14 @@ func (h *HTTP) Shutdown(grace time.Duration) {
 type backend struct{ *Server }
 
 func (b backend) Running() context.Context { return b.running }
-func (b backend) HasPeers() bool           { return b.peers != nil }
+func (b backend) HasPeers() bool           { return b.peers.Load() != nil }
 
 func (b backend) Dial(ctx context.Context, id string) (net.Conn, error) {
-	if b.peers == nil || b.peers.addressOf(id) == "" {
+	peers := b.peers.Load()
+	if peers == nil || peers.addressOf(id) == "" {
 		return nil, errors.New("the cluster has no other node " + id)
 	}
-	return b.peers.dialClient(ctx, b.peers.addressOf(id))
+	return peers.dialClient(ctx, peers.addressOf(id))
 }
 
 func (b backend) Restore(ctx context.Context, dump io.Reader, how migrate.Existing, may node.Rights) (migrate.Restored, error) {
@@ -102,7 +103,7 @@ func (b backend) Diagnose(ctx context.Context, address string, key []byte, w io.
 	if address == "" {
 		return console.Diagnose(ctx, b.node, b.RecentLog, key, w)
 	}
-	return b.peers.fetch(ctx, address, key, w)
+	return b.peers.Load().fetch(ctx, address, key, w)
 }
 
 // bounded is a listener that allows httpConns open connections.

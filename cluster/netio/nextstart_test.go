@@ -57,7 +57,8 @@ func operate(t *testing.T, settings string) *operated {
 	cfg, log := must(config.Load(o.args, nil, os.ReadFile)), logger(o.log)
 	n := testnode.Start(t, cfg, node.Ports{Cores: 1, Logger: log, Files: findFile,
 		Users: must(node.LoadUsers(cfg, findFile)), NextSettings: NextSettings(cfg, o.args, nil)}, nil)
-	o.server = &Server{node: n, log: log, running: t.Context(), peers: &Peers{keys: must(peerKeys(cfg, log))}}
+	o.server = &Server{node: n, log: log, running: t.Context()}
+	o.server.peers.Store(&Peers{keys: must(peerKeys(cfg, log))})
 	go o.server.followSecrets(cfg)
 	o.client = n.Connect("127.0.0.1:1", "127.0.0.1:2")
 	o.client.OnWake(func() {})
@@ -102,7 +103,7 @@ func (o *operated) findingsAfter(d time.Duration) string {
 
 // keysInUse returns the certificates of the server without making it look at their files.
 func (o *operated) keysInUse() material {
-	k := o.server.peers.keys
+	k := o.server.peers.Load().keys
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.good

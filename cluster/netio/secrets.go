@@ -10,17 +10,18 @@ import (
 // Shutdown. cfg has the settings of the start.
 func (s *Server) followSecrets(cfg *config.Config) {
 	known := secrets.Known{Password: cfg.RequirePass}
-	if s.peers != nil {
-		known.First = s.peers.secret
-	}
 	for outbound.Sleep(s.running, secrets.Period) {
+		peers := s.peers.Load() // SetServer may come after Serve
+		if peers != nil {
+			known.First = peers.secret
+		}
 		s.reloadKeys()
 		next := known.Read(cfg)
 		if next.Password != known.Password {
 			s.node.RenewPassword(cfg.RequirePass, next.Password)
 		}
-		if s.peers != nil {
-			s.peers.later.Store(&next.Later)
+		if peers != nil {
+			peers.later.Store(&next.Later)
 		}
 		oldWorks := s.node.Users().Authenticate("default", []byte(cfg.RequirePass)) != nil
 		s.node.ReportSecrets(next.Password != cfg.RequirePass && oldWorks, next.Later != nil)

@@ -198,8 +198,8 @@ func (s *Server) reloadKeys() {
 	listeners := slices.Concat(s.listeners, s.web)
 	s.mu.Unlock()
 	var fault error
-	if s.peers != nil && s.peers.keys != nil {
-		fault = s.peers.keys.reload()
+	if peers := s.peers.Load(); peers != nil && peers.keys != nil {
+		fault = peers.keys.reload()
 	}
 	for _, l := range listeners {
 		if t, ok := l.(*tlsListener); ok {
@@ -259,7 +259,7 @@ func (s *Server) checkNewKeys(cfg *config.Config) error {
 	}
 	_, err := files.Client()
 	err = cmp.Or(err, checkKeys(cfg, time.Now()))
-	if err == nil && s.peers != nil {
+	if err == nil && s.peers.Load() != nil {
 		_, err = peerKeys(cfg, s.log)
 	}
 	if err != nil {
