@@ -13,15 +13,14 @@ import (
 type tail struct {
 	keys, lengths, entries []byte
 	last                   int // where the last entry begins
+	lastKey                uint64
 	leaf                   []byte
 }
 
 func (a *tail) size() int { return headBytes + len(a.keys) + len(a.lengths) + len(a.entries) }
 
 func (a *tail) add(width int, k uint64, e []byte) {
-	var key [8]byte
-	binary.LittleEndian.PutUint64(key[:], k)
-	a.keys = append(a.keys, key[:width]...)
+	a.keys, a.lastKey = binary.LittleEndian.AppendUint64(a.keys, k)[:len(a.keys)+width], k
 	a.lengths = append(a.lengths, byte(min(len(e), long)))
 	if len(e) >= long {
 		a.entries = binary.LittleEndian.AppendUint32(a.entries, uint32(len(e)))
@@ -69,9 +68,7 @@ func (t *Container) last(k uint64, name []byte) bool {
 	switch {
 	case t.pending > 0:
 		a := &t.s.tail
-		var last [8]byte
-		copy(last[:], a.keys[len(a.keys)-t.width:])
-		if c = cmp.Compare(t.ordered(binary.LittleEndian.Uint64(last[:])), t.ordered(k)); c == 0 && !t.keyed {
+		if c = cmp.Compare(t.ordered(a.lastKey), t.ordered(k)); c == 0 && !t.keyed {
 			c = bytes.Compare(t.name(a.entries[a.last:]), name)
 		}
 	case t.size == 0:

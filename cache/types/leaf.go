@@ -1,6 +1,9 @@
 package types
 
-import "encoding/binary"
+import (
+	"bytes"
+	"encoding/binary"
+)
 
 // A leaf holds n elements, each with a key of 0, 1, 4, 6 or 8 bytes (the width):
 //
@@ -99,6 +102,26 @@ func entryAt(b []byte, short byte, at int) (e []byte, next int) {
 func entry(b []byte, width, i int) []byte {
 	e, _ := entryAt(b, b[headBytes+width*count(b)+i], offset(b, width, i))
 	return e
+}
+
+// search returns the first of the entries from i to j that equals e, or -1. The entries of a container often begin
+// alike, so it compares their last four bytes first.
+func search(b []byte, width, i, j int, e []byte) int {
+	var ending, mask uint32
+	for _, c := range e[max(len(e)-4, 0):] {
+		ending, mask = ending>>8|uint32(c)<<24, mask>>8|0xff<<24
+	}
+	at := offset(b, width, i)
+	for n, short := range b[headBytes+width*count(b):][i:j] {
+		end := at + length(b, short, at)
+		if binary.LittleEndian.Uint32(b[end-4:end])&mask == ending { // the head precedes even a short entry
+			if other, _ := entryAt(b, short, at); bytes.Equal(other, e) {
+				return i + n
+			}
+		}
+		at = end
+	}
+	return -1
 }
 
 func key(b []byte, width, i int) uint64 {

@@ -54,13 +54,24 @@ func (l *List) Each(rank, n int, back bool, f func(e []byte) bool) {
 // or backwards from it. f must not change the list.
 func (l *List) Search(e []byte, rank, n int, back bool, f func(rank int) bool) {
 	e = l.entry(e)
-	step := 1
-	if back {
-		step = -1
+	if back || n <= 0 {
+		l.each(rank, n, back, func(_ uint64, other []byte) bool {
+			ok := !bytes.Equal(e, other) || f(rank)
+			rank--
+			return ok
+		})
+		return
 	}
-	l.each(rank, n, back, func(_ uint64, other []byte) bool {
-		ok := !bytes.Equal(e, other) || f(rank)
-		rank += step
-		return ok
-	})
+	var p path
+	for l.seek(&p, rank); n > 0 && l.next(&p); {
+		b, from := l.at(p[0].block), p[0].i
+		passed := min(count(b)-from, n)
+		if i := search(b, l.width, from, from+passed, e); i >= 0 {
+			passed = i + 1 - from
+			if !l.s.visit(func([]byte) bool { return f(rank + i - from) }, e) {
+				return
+			}
+		}
+		p[0].i, rank, n = from+passed, rank+passed, n-passed
+	}
 }

@@ -3,6 +3,7 @@ package types
 import (
 	"bytes"
 	"encoding/binary"
+	"math/bits"
 )
 
 // Lookup follows the way to one element of a large container before the command that needs it. If a caller takes the lookups
@@ -113,10 +114,9 @@ func lastBelow(b []byte, width, n int, k uint64) int {
 		default:
 			key = binary.LittleEndian.Uint64(b[width*(at+half):])
 		}
-		next := at + half
-		if key < k {
-			at = next
-		}
+		// The compiler turns no condition into a conditional move if an address depends on it.
+		_, isBelow := bits.Sub64(key, k, 0)
+		at += half & -int(isBelow)
 		n -= half
 	}
 	return at

@@ -32,18 +32,17 @@ func Union(sets []Set, rest func(members int), f func(member []byte) bool) {
 		}
 		r := h[0]
 		member := r.member()
-		if n == 0 || r.hash != hash || !bytes.Equal(member, last) {
-			hash, last = r.hash, append(last[:0], member...)
-			if !r.m.s.visit(f, member) {
-				return
-			}
-		}
-		r.b = nil
+		isNew := n == 0 || r.hash != hash || !bytes.Equal(member, last)
+		hash, last = r.hash, append(last[:0], member...)
+		// The reader moves on before f runs, because it has just located its leaf.
 		if !r.next() {
 			h[0] = h[len(h)-1]
 			h = h[:len(h)-1]
 		}
 		h.down(0)
+		if isNew && !r.m.s.visit(f, last) {
+			return
+		}
 	}
 }
 
@@ -153,7 +152,7 @@ type reader struct {
 	text   [20]byte
 	length int
 	path   path
-	b      []byte // the leaf that next has read; nil: it may have moved
+	b      []byte // the leaf that next or member has read; nil: it may have moved
 	at     int    // position of the entry in the leaf
 	size   int    // of the entry, with its length
 }
@@ -219,8 +218,8 @@ func (r *reader) member() []byte {
 	if r.order != nil {
 		return r.text[:r.length]
 	}
-	b := r.m.at(r.path[0].block)
-	e, _ := entryAt(b, b[headBytes+r.m.width*count(b)+r.path[0].i], r.at)
+	r.b = r.m.at(r.path[0].block)
+	e, _ := entryAt(r.b, r.b[headBytes+r.m.width*count(r.b)+r.path[0].i], r.at)
 	return e
 }
 

@@ -65,11 +65,13 @@ func (t *Container) next(p *path) bool {
 		return true
 	}
 	for l := 1; l <= t.height; l++ {
-		if p[l].i+1 == count(t.at(p[l].block)) {
+		b := t.at(p[l].block)
+		if p[l].i+1 == count(b) {
 			continue
 		}
 		p[l].i++
-		for ; l > 0; l-- {
+		p[l-1].block, p[l-1].i = itemAt(b, p[l].i).child, 0
+		for l--; l > 0; l-- {
 			p[l-1].block, p[l-1].i = itemAt(t.at(p[l].block), p[l].i).child, 0
 		}
 		return true

@@ -126,23 +126,8 @@ func (t *Container) gone(p *path, n int) {
 	t.closeIndex(&x)
 }
 
-// in returns the position of a member in a leaf, or -1. Members of one set often begin alike, so it compares the last byte
-// first.
-func (z *SortedSet) in(b, member []byte) int {
-	n, size := count(b), len(member)
-	lengths := b[headBytes+z.width*n:][:n]
-	at := offset(b, z.width, 0)
-	for i, short := range lengths {
-		end := at + length(b, short, at)
-		if int(short) == min(size, long) && (size == 0 || b[end-1] == member[size-1]) {
-			if e, _ := entryAt(b, short, at); bytes.Equal(e, member) {
-				return i
-			}
-		}
-		at = end
-	}
-	return -1
-}
+// in returns the position of a member in a leaf, or -1.
+func (z *SortedSet) in(b, member []byte) int { return search(b, z.width, 0, count(b), member) }
 
 // spot is the place of a member: a leaf, the position in it, and in a large set the path to its entry in the index. For a
 // missing member, the path leads to the place for an entry.
