@@ -15,11 +15,11 @@ import "bytes"
 // matches only the empty pattern and the pattern "*", not even "**", because Redis looks at the pattern only while
 // the key has bytes.
 //
-// Most patterns are a literal with a star on one or both sides. For these, a match is one call of bytes.HasPrefix,
-// HasSuffix or Contains.
+// Most patterns have one star, or a literal between two. These need only functions of package bytes.
 type Pattern struct {
 	kind    globKind
 	literal []byte // for all kinds except globAll and globAny
+	suffix  []byte // for globEnds
 	pattern []byte // for globAny
 }
 
@@ -29,8 +29,7 @@ const (
 	globAny      globKind = iota // any other pattern: see match
 	globAll                      // *
 	globExact                    // abc
-	globPrefix                   // abc*
-	globSuffix                   // *abc
+	globEnds                     // abc*, *abc and ab*c
 	globContains                 // *abc*
 )
 
@@ -39,29 +38,19 @@ func All() Pattern { return Pattern{kind: globAll} }
 
 // New compiles a pattern. It keeps the slice.
 func New(pattern []byte) Pattern {
-	if len(pattern) == 1 && pattern[0] == '*' {
-		return Pattern{kind: globAll}
+	prefix, suffix, hasStar := bytes.Cut(pattern, []byte("*"))
+	switch second := bytes.IndexByte(suffix, '*'); {
+	case string(pattern) == "*":
+		return All()
+	case bytes.ContainsAny(pattern, `?[\`):
+	case !hasStar:
+		return Pattern{kind: globExact, literal: pattern}
+	case second < 0:
+		return Pattern{kind: globEnds, literal: prefix, suffix: suffix}
+	case len(prefix) == 0 && second > 0 && second == len(suffix)-1:
+		return Pattern{kind: globContains, literal: suffix[:second]}
 	}
-	literal, before, after := pattern, false, false
-	if len(literal) > 0 && literal[0] == '*' {
-		literal, before = literal[1:], true
-	}
-	if n := len(literal); n > 0 && literal[n-1] == '*' {
-		literal, after = literal[:n-1], true
-	}
-	if (before || after) && len(literal) == 0 || bytes.ContainsAny(literal, `*?[\`) {
-		return Pattern{kind: globAny, pattern: pattern}
-	}
-	kind := globExact
-	switch {
-	case before && after:
-		kind = globContains
-	case before:
-		kind = globSuffix
-	case after:
-		kind = globPrefix
-	}
-	return Pattern{kind: kind, literal: literal}
+	return Pattern{kind: globAny, pattern: pattern}
 }
 
 // Match reports whether s matches the pattern.
@@ -71,10 +60,9 @@ func (g *Pattern) Match(s []byte) bool {
 		return true
 	case globExact:
 		return bytes.Equal(s, g.literal)
-	case globPrefix:
-		return bytes.HasPrefix(s, g.literal)
-	case globSuffix:
-		return bytes.HasSuffix(s, g.literal)
+	case globEnds:
+		rest, ok := bytes.CutPrefix(s, g.literal)
+		return ok && bytes.HasSuffix(rest, g.suffix)
 	case globContains:
 		return bytes.Contains(s, g.literal)
 	}
@@ -95,7 +83,7 @@ func Match(pattern, s []byte, fold bool) bool {
 
 // First returns the byte with which all strings begin that match, or -1 if they differ.
 func (g *Pattern) First() int {
-	if (g.kind == globExact || g.kind == globPrefix) && len(g.literal) > 0 {
+	if (g.kind == globExact || g.kind == globEnds) && len(g.literal) > 0 {
 		return int(g.literal[0])
 	}
 	return -1
