@@ -11,19 +11,23 @@ import (
 // A node is a listpack with entries: see rdb.StreamEntryDeleted. Whoever loads one has checked it, so the functions here do not.
 
 // Text is an item of a listpack: bytes, or a number that stands for its text.
+// It has only 32 bytes, so that the compiler keeps it in registers.
 type Text struct {
-	text   []byte
-	n      int64
-	number bool
+	text []byte // has no spare capacity, unless it is numberMark
+	n    int64
 }
 
+var numberMark [1]byte
+
+func numberText(n int64) Text { return Text{numberMark[:0], n} }
+
 // Number returns the number whose text this is, if it is stored as one.
-func (t *Text) Number() (n int64, ok bool) { return t.n, t.number }
+func (t *Text) Number() (n int64, ok bool) { return t.n, cap(t.text) > len(t.text) }
 
 // Bytes returns the text. That of a number is appended to space.
 func (t *Text) Bytes(space []byte) []byte {
-	if t.number {
-		return strconv.AppendInt(space, t.n, 10)
+	if n, ok := t.Number(); ok {
+		return strconv.AppendInt(space, n, 10)
 	}
 	return t.text
 }
@@ -38,13 +42,13 @@ func itemAt(b []byte, at int) (i Text, next int) {
 	c := b[at]
 	switch {
 	case c < 0x80:
-		return Text{n: int64(c), number: true}, at + 2
+		return numberText(int64(c)), at + 2
 	case c < 0xc0:
 		end := at + 1 + int(c&0x3f)
 		return Text{text: b[at+1 : end : end]}, end + 1
 	case c < 0xe0:
 		n := int64(c&0x1f)<<8 | int64(b[at+1])
-		return Text{n: n << 51 >> 51, number: true}, at + 3
+		return numberText(n << 51 >> 51), at + 3
 	case c < 0xf1:
 		from, size := at+2, int(c&0x0f)<<8|int(b[at+1])
 		if c == 0xf0 {
@@ -53,13 +57,13 @@ func itemAt(b []byte, at int) (i Text, next int) {
 		end := from + size
 		return Text{text: b[from:end:end]}, end + backBytes(end-at, b[end])
 	case c == 0xf1:
-		return Text{n: int64(int16(binary.LittleEndian.Uint16(b[at+1:]))), number: true}, at + 4
+		return numberText(int64(int16(binary.LittleEndian.Uint16(b[at+1:])))), at + 4
 	case c == 0xf2:
-		return Text{n: int64(b[at+1]) | int64(b[at+2])<<8 | int64(int8(b[at+3]))<<16, number: true}, at + 5
+		return numberText(int64(b[at+1]) | int64(b[at+2])<<8 | int64(int8(b[at+3]))<<16), at + 5
 	case c == 0xf3:
-		return Text{n: int64(int32(binary.LittleEndian.Uint32(b[at+1:]))), number: true}, at + 6
+		return numberText(int64(int32(binary.LittleEndian.Uint32(b[at+1:])))), at + 6
 	}
-	return Text{n: int64(binary.LittleEndian.Uint64(b[at+1:])), number: true}, at + 10
+	return numberText(int64(binary.LittleEndian.Uint64(b[at+1:]))), at + 10
 }
 
 // backBytes returns the length of the number at the end of an item of n bytes, by which the item is found from its end. first is its
