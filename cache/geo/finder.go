@@ -7,8 +7,8 @@ import "math"
 type Finder struct {
 	shape                Shape
 	from                 centre
-	south, north         uint32 // the parts of latitudes that can be in the shape
-	west, width          uint32 // the same for longitudes: the first part, and the number of the others
+	south, north         uint64 // the parts of latitudes that can be in the shape, spread as in a score
+	west, width          uint64 // the same for longitudes: the first part, and the number of the others
 	radius, beside, over reach
 	measures             bool
 }
@@ -31,13 +31,13 @@ func NewFinder(s Shape, measures bool) Finder {
 	const parts = 1 << most
 	up /= earthRadius * radian // now in degrees
 	nearest := math.Abs(s.Centre.Latitude) + up + right/(earthRadius*radian)
-	f.north, f.width = parts-1, parts-1
+	f.north, f.width = spread(parts-1), spread(parts-1)
 	if nearest < 89 {
-		f.south = uint32(max(0, (s.Centre.Latitude-up+MaxLatitude)/(2*MaxLatitude)*parts-2))
-		f.north = uint32(min(parts-1, max(0, (s.Centre.Latitude+up+MaxLatitude)/(2*MaxLatitude)*parts+2)))
+		f.south = spread(uint32(max(0, (s.Centre.Latitude-up+MaxLatitude)/(2*MaxLatitude)*parts-2)))
+		f.north = spread(uint32(min(parts-1, max(0, (s.Centre.Latitude+up+MaxLatitude)/(2*MaxLatitude)*parts+2))))
 		if right /= earthRadius * radian * Cos(nearest*radian); right < 179 {
-			f.west = uint32(int64(math.Floor((s.Centre.Longitude-right+MaxLongitude)/(2*MaxLongitude)*parts))-2) & (parts - 1)
-			f.width = uint32(2*right/(2*MaxLongitude)*parts) + 6
+			f.west = spread(uint32(int64(math.Floor((s.Centre.Longitude-right+MaxLongitude)/(2*MaxLongitude)*parts))-2) & (parts - 1))
+			f.width = spread(uint32(2*right/(2*MaxLongitude)*parts) + 6)
 		}
 	}
 	return f
@@ -45,8 +45,10 @@ func NewFinder(s Shape, measures bool) Finder {
 
 // far reports whether the place with these bits is outside for certain.
 func (f *Finder) far(bits uint64) bool {
-	latitude := gather(bits)
-	return latitude < f.south || latitude > f.north || (gather(bits>>1)-f.west)&(1<<most-1) > f.width
+	const everyOther = (1<<(2*most) - 1) / 3
+	// Spread numbers keep their order, and a borrow passes through their gaps.
+	latitude, longitude := bits&everyOther, bits>>1&everyOther
+	return latitude < f.south || latitude > f.north || (longitude-f.west)&everyOther > f.width
 }
 
 // Find reports whether the place for a score is in the shape, and returns its distance from the centre in metres.
