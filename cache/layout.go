@@ -53,7 +53,7 @@ func (l *Layout) Shard(slot int) int {
 
 // Owner returns the number of the shard actor that owns a shard. Children stay with the owner of their parent,
 // whose slabs have their records.
-func (l *Layout) Owner(shard int) int { return int(uint(l.firstAncestor(shard)) % uint(l.Owners)) }
+func (l *Layout) Owner(shard int) int { return int(uint32(l.firstAncestor(shard)) % uint32(l.Owners)) }
 
 // firstAncestor returns the first shard that has the slots of a shard.
 func (l *Layout) firstAncestor(shard int) int {

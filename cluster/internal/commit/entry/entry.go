@@ -64,7 +64,7 @@ func row(name string) *cache.Command { return Commands.Lookup([]byte(name)) }
 // HasScript reports whether an entry may run a script. It reads at most *words arguments and subtracts their number. It reports true for an
 // entry that has more, or is damaged.
 func HasScript(data []byte, words *int) bool {
-	var room [8][]byte
+	var room [128][]byte // only a longer command allocates
 	for rest, _ := cutUsualTerms(data); len(rest) > 0; {
 		args, after, ok := resp.CutCommand(room[:0], rest)
 		if *words -= len(args); !ok || *words < 0 || bytes.HasPrefix(args[0], []byte("eval")) || bytes.HasPrefix(args[0], []byte("fcall")) {
