@@ -78,14 +78,20 @@ func (e *Engine) endGrowth() (result int64) {
 
 // fillingWords matches the text of a script that may fill a queue, or repeat its writes. It decides how an entry is
 // applied, so it cannot use the facts of the script, and a change needs a new level.
-var fillingWords = regexp.MustCompile(`(?i)push|[sxz]add|\b(for|while|repeat|function)\b`)
+var fillingWords = regexp.MustCompile(`(?i)\b([lr]pushx?|[sxz]add|for|while|repeat|function)\b`)
+
+// comments matches the comments of Lua, whose words must not count.
+var comments = regexp.MustCompile(`--(\[\[(?s:.*?)\]\]|.*)`)
 
 // passesCeiling reports whether the running script may write although it begins like a producer. Locks, sessions and
 // rate limiters begin so too, but add no more than a few commands, which the ceiling does not refuse either. In a
 // transaction, a refusal means that the earlier scripts have used up the bound.
 func (e *Engine) passesCeiling() bool {
 	s := e.script
-	return s.flags&allowOOM != 0 || !e.call.InTxn && s.library == nil && !fillingWords.Match(s.Text)
+	if s.flags&allowOOM != 0 {
+		return true
+	}
+	return !e.call.InTxn && s.library == nil && !fillingWords.Match(comments.ReplaceAll(s.Text, []byte(" ")))
 }
 
 // RunsAway reports false.

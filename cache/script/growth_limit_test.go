@@ -97,6 +97,10 @@ func TestAtTheCeilingLocksSessionsAndRateLimitersGoOn(t *testing.T) {
 		"redis.call('INCR', KEYS[1]) return redis.call('EXPIRE', KEYS[1], 60)":       ":1",
 		"redis.call('HINCRBY', KEYS[1], 'me', -1) return redis.call('DEL', KEYS[1])": ":1",
 		"return redis.call('SETEX', KEYS[1], 600, ('x'):rep(1000))":                  "+OK",
+		"-- one for each user\nreturn redis.call('INCR', KEYS[1])":                   ":1",
+		"--[[ counts\nfor a while ]] return redis.call('INCR', KEYS[1])":             ":1",
+		"return redis.call('HINCRBY', KEYS[1], 'pushes', 1)":                         ":1",
+		"--[[ a ]] redis.call('INCR', 'id') redis.call('lpush', 'q', 1) --[[ b ]]":   errCeiling,
 		"for i = 1, 9 do redis.call('SET', i, 'v') end":                              errCeiling,
 		"return redis.call('RPUSH', KEYS[1], 'job')":                                 errCeiling,
 	} {
