@@ -75,6 +75,15 @@ func (it item) counter() (n int64, ok bool) {
 	return ParseInt(it.bytes(&tmp)) // APPEND and INCRBYFLOAT store integers as text
 }
 
+// floatCounter is counter for a floating point number.
+func (it item) floatCounter() (n *big.Float, ok bool) {
+	if !it.ok() {
+		return new(big.Float), true
+	}
+	var tmp [32]byte
+	return longdouble.Parse(it.bytes(&tmp))
+}
+
 // runIncrByFloat stores the sum as text even if it is an integer. Redis does the same, and OBJECT ENCODING shows
 // it.
 func runIncrByFloat(s *Space, c *Call) {
@@ -83,17 +92,9 @@ func runIncrByFloat(s *Space, c *Call) {
 	if !ok {
 		return
 	}
-	old, deadline := new(big.Float), Millis(0)
-	if it.ok() {
-		var tmp [32]byte
-		if old, ok = longdouble.Parse(it.bytes(&tmp)); !ok {
-			c.Reply.Error(errNotFloat)
-			return
-		}
-		deadline = it.deadline()
-	}
+	old, isNumber := it.floatCounter()
 	n, ok := longdouble.Parse(c.Args[2])
-	if !ok {
+	if !isNumber || !ok {
 		c.Reply.Error(errNotFloat)
 		return
 	}
@@ -103,7 +104,7 @@ func runIncrByFloat(s *Space, c *Call) {
 		return
 	}
 	text := longdouble.Append(nil, sum)
-	s.setText(c, k, text, deadline)
+	s.setText(c, k, text, it.keptDeadline())
 	s.event(c, k, EventString, "incrbyfloat")
 	c.Reply.Bulk(text)
 }
@@ -272,14 +273,10 @@ func (o *increment) addInteger(s *Space, c *Call, it item) {
 
 // addFloat is addInteger for BYFLOAT. It computes like INCRBYFLOAT.
 func (o *increment) addFloat(s *Space, c *Call, it item) {
-	old := new(big.Float)
-	if it.ok() {
-		var tmp [32]byte
-		var ok bool
-		if old, ok = longdouble.Parse(it.bytes(&tmp)); !ok {
-			c.Reply.Error(errNotFloat)
-			return
-		}
+	old, ok := it.floatCounter()
+	if !ok {
+		c.Reply.Error(errNotFloat)
+		return
 	}
 	if old.IsInf() {
 		c.Reply.Error(errInfiniteValue)
@@ -315,10 +312,7 @@ func (o *increment) addFloat(s *Space, c *Call, it item) {
 
 // store replaces the value of the key, and changes its deadline as the options say.
 func (o *increment) store(s *Space, c *Call, it item, v value, event string) {
-	k, old := &c.Keys[0], Millis(0)
-	if it.ok() {
-		old = it.deadline()
-	}
+	k, old := &c.Keys[0], it.keptDeadline()
 	deadline, renews := old, o.deadline != 0 && (old == 0 || !o.keeps)
 	switch {
 	case renews && o.deadline <= c.Now:

@@ -47,11 +47,7 @@ func (it item) sketch(c *Call) (b []byte, ok bool) {
 
 // putSketch replaces the value of a key and keeps its deadline. it is the present item.
 func (s *Space) putSketch(c *Call, k *Key, it item, b []byte) {
-	deadline := Millis(0)
-	if it.ok() {
-		deadline = it.deadline()
-	}
-	s.put(c, c.DB, k, value{b: b, flags: metaRaw}, deadline)
+	s.put(c, c.DB, k, value{b: b, flags: metaRaw}, it.keptDeadline())
 }
 
 func runPFAdd(s *Space, c *Call) {

@@ -39,6 +39,14 @@ func (it item) deadline() Millis {
 	return it.d.st.deadline(it.pn, it.i)
 }
 
+// keptDeadline returns the deadline for a new value that keeps the TTL of its key. It is 0 if the key is missing.
+func (it item) keptDeadline() Millis {
+	if !it.ok() {
+		return 0
+	}
+	return it.deadline()
+}
+
 // setDeadline changes the deadline of the item; 0 removes it.
 func (it item) setDeadline(at Millis) {
 	it.change()

@@ -47,43 +47,34 @@ func runType(s *Space, c *Call) {
 	}
 }
 
-func runRename(s *Space, c *Call) {
-	if _, found := s.find(c, &c.Keys[0]); !found {
+func runRename(s *Space, c *Call)   { renameKey(s, c, false) }
+func runRenameNX(s *Space, c *Call) { renameKey(s, c, true) }
+
+// renameKey gives the first key the name of the second. With nx, that name must be free.
+func renameKey(s *Space, c *Call, nx bool) {
+	from, to := &c.Keys[0], &c.Keys[1]
+	if _, found := s.find(c, from); !found {
 		c.Reply.Error(errNoKey)
 		return
 	}
-	old := s.occupant(c, c.DB, &c.Keys[1])
-	if s.move(c, &c.Keys[0], &c.Keys[1], c.DB) {
-		s.renamed(c, old)
-		c.Reply.OK()
-	} else {
-		c.Reply.Error(errCrowded)
+	if nx && s.Exists(c.DB, to, c.Now) { // also if both names are the same
+		c.Reply.Int(0)
+		return
 	}
-}
-
-// renamed notes the events of a RENAME. old is the occupant of the new name.
-func (s *Space) renamed(c *Call, old string) {
-	if from, to := &c.Keys[0], &c.Keys[1]; !bytes.Equal(from.Bytes, to.Bytes) {
+	old := s.occupant(c, c.DB, to)
+	if !s.move(c, from, to, c.DB) {
+		c.Reply.Error(errCrowded)
+		return
+	}
+	if !bytes.Equal(from.Bytes, to.Bytes) {
 		s.event(c, from, EventGeneric, "rename_from")
 		s.event(c, to, EventGeneric, "rename_to")
 		s.overwrote(c, c.DB, to, old)
 	}
-}
-
-func runRenameNX(s *Space, c *Call) {
-	if _, found := s.find(c, &c.Keys[0]); !found {
-		c.Reply.Error(errNoKey)
-		return
-	}
-	if _, taken := s.find(c, &c.Keys[1]); taken { // also if both names are the same
-		c.Reply.Int(0)
-		return
-	}
-	if s.move(c, &c.Keys[0], &c.Keys[1], c.DB) {
-		s.renamed(c, "")
+	if nx {
 		c.Reply.Int(1)
 	} else {
-		c.Reply.Error(errCrowded)
+		c.Reply.OK()
 	}
 }
 
@@ -185,23 +176,15 @@ func runRandomKey(s *Space, c *Call) {
 
 func runDBSize(s *Space, c *Call) { c.Reply.Int(int64(s.count(c.DB))) }
 
-func runFlushDB(s *Space, c *Call) {
-	if !AllowsFlush(c.Args) {
-		c.Reply.Error(ErrSyntax)
-		return
-	}
-	s.flush(c.DB)
-	s.noteWiped()
-	s.noteFlush(c)
-	c.Reply.OK()
-}
+func runFlushDB(s *Space, c *Call)  { flushWith(s, c, func() { s.flush(c.DB) }) }
+func runFlushAll(s *Space, c *Call) { flushWith(s, c, s.Clear) }
 
-func runFlushAll(s *Space, c *Call) {
+func flushWith(s *Space, c *Call, wipe func()) {
 	if !AllowsFlush(c.Args) {
 		c.Reply.Error(ErrSyntax)
 		return
 	}
-	s.Clear()
+	wipe()
 	s.noteWiped()
 	s.noteFlush(c)
 	c.Reply.OK()

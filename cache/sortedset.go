@@ -260,7 +260,7 @@ func popScores(s *Space, c *Call, highest bool) {
 	}
 	form := flatPairs
 	if len(c.Args) == 3 {
-		form = withScores(c)
+		form = formOfMembers(c, true)
 	}
 	k := &c.Keys[0]
 	var o opened
@@ -343,9 +343,12 @@ const (
 	barePair                      // a member and its score, without a header
 )
 
-// withScores returns the form of members with scores, which depends on the protocol.
-func withScores(c *Call) memberForm {
-	if c.Reply.Proto == 3 {
+// formOfMembers returns the form of members with or without scores. The first depends on the protocol.
+func formOfMembers(c *Call, withScores bool) memberForm {
+	switch {
+	case !withScores:
+		return membersOnly
+	case c.Reply.Proto == 3:
 		return nestedPairs
 	}
 	return flatPairs
@@ -407,10 +410,7 @@ func runZRandMember(s *Space, c *Call) {
 		return
 	}
 	z := v.AsSortedSet()
-	form := membersOnly
-	if p.pairs {
-		form = withScores(c)
-	}
+	form := formOfMembers(c, p.pairs)
 	p.run(s, c, z.Len(), func(rank, n int) { form.encode(c.Reply, z, rank, n, false, math.MaxInt) })
 }
 

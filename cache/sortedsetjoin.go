@@ -437,10 +437,7 @@ func appendJoined(s *Space, c *Call, kind joinKind) {
 	if !ok {
 		return
 	}
-	form := membersOnly
-	if r.scores {
-		form = withScores(c)
-	}
+	form := formOfMembers(c, r.scores)
 	result := r.run()
 	if !c.fits() {
 		c.refuse()

@@ -200,10 +200,7 @@ func appendRange(s *Space, c *Call, order rangeOrder, back bool) {
 		return
 	}
 	z := v.AsSortedSet()
-	form := membersOnly
-	if r.scores {
-		form = withScores(c)
-	}
+	form := formOfMembers(c, r.scores)
 	rank, n := r.find(c, z)
 	if r.back {
 		rank = z.Len() - 1 - rank

@@ -375,10 +375,8 @@ func runMSetEX(s *Space, c *Call) {
 		k := &c.Keys[i]
 		s.reach(c, i)
 		if o.keep {
-			deadline = 0
-			if it, found := s.find(c, k); found {
-				deadline = it.deadline()
-			}
+			it, _ := s.find(c, k)
+			deadline = it.keptDeadline()
 		}
 		if !s.putString(c, k, c.Args[3+2*i], deadline) {
 			continue
