@@ -221,9 +221,7 @@ func (d *Definition) parseOption(a *arguments) {
 func (d *Definition) parseField(a *arguments) {
 	f := field{name: a.text("SCHEMA"), weight: 1}
 	f.location = d.locate(a, f.name)
-	if a.take("AS") {
-		f.name = a.text("AS")
-	}
+	f.name = a.alias(f.name)
 	switch typ := a.keyword("the field " + quoted(f.name)); typ {
 	case "TAG":
 		f.typ = tagField

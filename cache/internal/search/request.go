@@ -243,11 +243,7 @@ func (q *request) sortBy(a *arguments, name string) {
 func (q *request) chooseColumns(a *arguments, returned [][]byte) {
 	a.within(returned, func(a *arguments) {
 		source := a.text("RETURN")
-		if a.take("AS") {
-			q.addColumn(a, source, a.text("AS"))
-		} else {
-			q.addColumn(a, source, strings.TrimPrefix(source, "@"))
-		}
+		q.addColumn(a, source, a.alias(strings.TrimPrefix(source, "@")))
 	})
 	if len(returned) > 0 || a.err != nil {
 		return
