@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"sync/atomic"
 
 	"duva/cache/types"
@@ -45,12 +46,7 @@ func (s *Space) LimitKeys(keys int) { s.stores[0].ceilings.keys = min(keys, most
 
 // AtCeiling reports whether some owner refuses the commands that need memory, however much memory is left.
 func (s *Space) AtCeiling() bool {
-	for _, st := range s.stores {
-		if st.atCeiling() {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.stores, (*store).atCeiling)
 }
 
 func (st *store) atCeiling() bool {

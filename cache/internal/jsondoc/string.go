@@ -2,6 +2,7 @@ package jsondoc
 
 import (
 	"bytes"
+	"encoding/hex"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -52,8 +53,8 @@ func appendByte(dst []byte, b byte) []byte {
 	if i := strings.IndexByte(escapedBytes, b); i >= 0 {
 		return append(dst, '\\', escapeLetters[i])
 	}
-	const hex = "0123456789abcdef"
-	return append(dst, '\\', 'u', '0', '0', hex[b>>4], hex[b&15])
+	const digits = "0123456789abcdef"
+	return append(dst, '\\', 'u', '0', '0', digits[b>>4], digits[b&15])
 }
 
 // appendRune appends one character of the content of a string in compact form.
@@ -89,19 +90,13 @@ func unescape(text []byte) (r rune, size int) {
 }
 
 // codeUnit returns the number of the escape \uXXXX at the start of text, or -1.
-func codeUnit(text []byte) (r rune) {
+func codeUnit(text []byte) rune {
 	if len(text) < 6 || text[0] != '\\' || text[1] != 'u' {
 		return -1
 	}
-	for _, b := range text[2:6] {
-		switch lower := b | 0x20; {
-		case isDigit(b):
-			r = r<<4 | rune(b-'0')
-		case 'a' <= lower && lower <= 'f':
-			r = r<<4 | rune(lower-'a'+10)
-		default:
-			return -1
-		}
+	var unit [2]byte
+	if _, err := hex.Decode(unit[:], text[2:6]); err != nil {
+		return -1
 	}
-	return r
+	return rune(unit[0])<<8 | rune(unit[1])
 }
