@@ -31,11 +31,7 @@ func (c *container) expiringField(s *source) (e Element, err error) {
 			e.Deadline = max(1, int64(min(distance, math.MaxInt64/2)+min(c.first, math.MaxInt64/2))-1)
 		}
 	}
-	name, err := s.text(&c.textSpace)
-	if err != nil {
-		return Element{}, err
-	}
-	value, err := s.text(&c.valueSpace)
+	name, value, err := c.field(s)
 	if err != nil {
 		return Element{}, err
 	}

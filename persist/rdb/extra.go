@@ -4,13 +4,8 @@ import "bytes"
 
 // function reads a library of functions.
 func (r *Reader) function() (name, code []byte, err error) {
-	s := &r.src
-	t, err := s.text(&r.valueSpace)
-	if err != nil {
-		return nil, nil, err
-	}
-	code = s.bytes(t)
-	return LibraryName(code), code, nil
+	code, err = r.nextString()
+	return LibraryName(code), code, err
 }
 
 // LibraryName returns the name of a library of functions, which is in the first line of its source: #!lua name=mylib.
