@@ -196,7 +196,7 @@ func (t *Table) appendDocs(names [][]byte, r *resp.Reply) {
 
 // AppendDocs appends the documentation of a command.
 func AppendDocs(r *resp.Reply, c *Command) {
-	args := c.Arguments()
+	args := parseSyntax(c.Syntax)
 	r.Map(4 + countTrue(c.Internal, c.ReplacedBy != "", c.ReplacedBy != "", c.ReplacedBy != "", len(args) > 0, len(c.Sub) > 0))
 	appendTextField(r, "summary", c.Summary)
 	appendTextField(r, "since", c.Since)

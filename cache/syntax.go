@@ -19,9 +19,6 @@ type Argument struct {
 	Args []Argument // the alternatives of a oneof, or the parts of a block
 }
 
-// Arguments returns the parsed Syntax.
-func (c *Command) Arguments() []Argument { return parseSyntax(c.Syntax) }
-
 // parseSyntax reads the Syntax of a row, which is written as in a manual:
 //
 //	key              an argument: a name in lower case
@@ -53,7 +50,7 @@ func (c *Command) derive(container *Command) {
 	if c.Handler != nil {
 		c.Scope = cmp.Or(c.Scope, ScopeSession)
 	}
-	args, at := c.Arguments(), 1+strings.Count(c.Name, "|")
+	args, at := parseSyntax(c.Syntax), 1+strings.Count(c.Name, "|")
 	switch {
 	case c.Sub != nil:
 		c.Arity, c.Complexity = cmp.Or(c.Arity, -2), cmp.Or(c.Complexity, "Depends on subcommand.")

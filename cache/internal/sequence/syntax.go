@@ -25,7 +25,9 @@ var table = sync.OnceValue(func() *cache.Table { return cache.NewTable(cache.Com
 var rows = sync.OnceValue(func() (all []*row) {
 	for _, cmd := range table().All() {
 		if cmd.Run != nil {
-			all = append(all, &row{cmd, cmd.Arguments()})
+			var docs resp.Reply
+			cache.AppendDocs(&docs, cmd)
+			all = append(all, &row{cmd, argumentOf(decode(&docs)).Args})
 		}
 	}
 	return all
@@ -47,6 +49,30 @@ func decode(r *resp.Reply) resp.Value {
 		panic("sequence: " + err.Error())
 	}
 	return v
+}
+
+// argumentOf reads a command or an argument in the reply to COMMAND DOCS.
+func argumentOf(docs resp.Value) (a cache.Argument) {
+	for pair := range slices.Chunk(docs.List, 2) {
+		switch v := pair[1]; string(pair[0].Text) {
+		case "name":
+			a.Name = string(v.Text)
+		case "type":
+			a.Type = string(v.Text)
+		case "token":
+			a.Token = string(v.Text)
+		case "flags":
+			has := func(flag string) bool {
+				return slices.ContainsFunc(v.List, func(f resp.Value) bool { return string(f.Text) == flag })
+			}
+			a.Optional, a.Multiple, a.MultipleToken = has("optional"), has("multiple"), has("multiple_token")
+		case "arguments":
+			for _, part := range v.List {
+				a.Args = append(a.Args, argumentOf(part))
+			}
+		}
+	}
+	return a
 }
 
 // builder makes one call of a command.
