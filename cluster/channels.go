@@ -169,6 +169,9 @@ func (m *Member) Line(shard int) node.Line {
 	return nil
 }
 
+// LineTo returns a Line to the member at an address of session.Routes.Peers.
+func (p memberPort) LineTo(peer string) node.Line { return p.links.Line(peer) }
+
 // lastLeader returns the last known leader of a shard, or nil. The shard may be one of a cluster that the node has
 // left.
 func lastLeader(v *view.View, shard int) *topology.Member {

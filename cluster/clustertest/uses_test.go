@@ -75,3 +75,32 @@ func TestScenarioARollingRestartKeepsTheIdleTimes(t *testing.T) {
 		})
 	}
 }
+
+func TestScenarioAPipelineAsksForItsIdleTimesTogether(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		const keys = 1100 // more than one wave
+		leader, followers := w.roles()
+		reader := w.talk(followers[0])
+		reader.say("CONFIG SET maxmemory-policy noeviction")
+		set, get, questions := []string{"MSET"}, []string{"MGET"}, []string{"OBJECT IDLETIME missing"}
+		for i := range keys {
+			key := strconv.Itoa(i)
+			set, questions = append(set, key, "v"), append(questions, "OBJECT IDLETIME "+key)
+			if i%3 == 0 {
+				get = append(get, key)
+			}
+		}
+		reader.do(set...)
+		w.pass(10 * time.Second)
+		reader.do(get...)
+		forwarded := func() int { return w.labels["command forwarded"] + w.labels["transaction forwarded"] }
+		before := forwarded()
+		replies := w.talk(leader).pipe(questions...)
+		require.Less(t, forwarded()-before, keys/4)
+		for i, reply := range replies[1:] {
+			idle, err := strconv.Atoi(reply[1:])
+			require.NoError(t, err)
+			require.Equal(t, i%3 == 0, idle < 9, "key %d", i)
+		}
+	})
+}

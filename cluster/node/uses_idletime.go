@@ -9,9 +9,11 @@ import (
 // runs, the node asks the others for the idle times of these keys, and adopts the lowest. A node that does not answer
 // is left out.
 
-// idleTimeWave is the number of keys for which a round asks at once. Those of a longer transaction wait. Each
-// takes a connection to each peer, and with more, these would be opened anew for each wave.
-const idleTimeWave = 16
+// idleTimeWave limits the keys in one pipeline to a peer, whose replies are read only after all of it has been sent.
+const idleTimeWave = 1024
+
+// peerLines is a Cluster that has a Line to each address of session.Routes.Peers.
+type peerLines interface{ LineTo(peer string) Line }
 
 // prefetchIdleTimes begins to fetch the idle times for a round, and reports whether it needs any. Emit then calls
 // endPrefetch.
@@ -20,37 +22,47 @@ func (c *Client) prefetchIdleTimes(w *work) bool {
 	if calls == nil || w.askedIdle || !c.node.Replicated() {
 		return false
 	}
+	lines, ok := c.node.ports.Cluster.(peerLines)
+	peers := w.round.Routes().Peers
+	if !ok || len(peers) == 0 {
+		return false
+	}
 	w.askedIdle, w.prefetching, w.prefetchFor = true, true, wholeRound
-	c.join.Add(1)
-	c.fetchIdleTimes(calls)
+	c.join.Add(len(peers))
+	for _, peer := range peers {
+		c.fetchIdleTimes(lines.LineTo(peer), calls)
+	}
 	return true
 }
 
-func (c *Client) fetchIdleTimes(calls []*cache.Call) {
+// fetchIdleTimes asks one peer, wave by wave, and then closes the line.
+func (c *Client) fetchIdleTimes(line Line, calls []*cache.Call) {
 	if len(calls) == 0 {
+		line.Close()
 		c.join.Done()
 		return
 	}
 	wave, asked, owner := calls[:min(len(calls), idleTimeWave)], c.node.now(), c.node.shards[0]
-	replies, missing := make([][]peerReply, len(wave)), len(wave)
-	adopt := func() {
-		for i, call := range wave {
-			for _, r := range replies[i] {
-				if v := r.value(); v.Kind == resp.KindInt && c.node.Replicated() { // the shard may have split
+	var commands []byte
+	for _, call := range wave {
+		args := [][]byte{[]byte("object"), []byte("idletime"), call.Keys[0].Bytes}
+		commands = c.sess.AppendForwarded(commands, call.DB, args)
+	}
+	// A line takes a single command for a WATCH, and would need a further round trip to undo it.
+	commands = resp.AppendCommandString(commands, "ping")
+	line.Forward(2, commands, len(wave)+1, func(answer []byte, _ bool, _ error) {
+		owner.schedule(func() {
+			for _, call := range wave {
+				v, n, err := resp.Decode(answer)
+				if err != nil || !c.node.Replicated() { // the line may have failed, or the shard may have split
+					break
+				}
+				answer = answer[n:]
+				if v.Kind == resp.KindInt {
 					owner.space.HearIdleTime(call.DB, &call.Keys[0], v.Int, asked)
 				}
 			}
-		}
-		c.fetchIdleTimes(calls[len(wave):])
-	}
-	for i, call := range wave {
-		args := [][]byte{[]byte("object"), []byte("idletime"), call.Keys[0].Bytes}
-		c.node.gather(gathering{command: c.sess.AppendForwarded(nil, call.DB, args)}, func(all []peerReply) {
-			replies[i] = all
-			missing--
-			if missing == 0 {
-				owner.schedule(adopt)
-			}
+			c.fetchIdleTimes(line, calls[len(wave):])
 		})
-	}
+	})
 }

@@ -101,6 +101,7 @@ func Congested(links Links, to raft.NodeID) bool {
 type Line interface {
 	// Forward sends a WATCH, or all n commands of a transaction from MULTI to EXEC. answer has the replies to all of them. reply is called
 	// as by Links.Forward, and the next call of Forward must come after it. After an error, all further calls fail.
+	// It also takes a pipeline of at least two commands that leave no state behind.
 	Forward(proto int8, commands []byte, n int, reply func(answer []byte, sent bool, err error))
 	// Close ends the WATCH. It may be called while Forward is under way.
 	Close()
