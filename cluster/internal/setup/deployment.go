@@ -174,10 +174,9 @@ func (n node) isIPv6() bool { return strings.Contains(n.host, ":") }
 func joinList(nodes []node) string {
 	var all []string
 	for _, n := range nodes {
+		all = append(all, n.address())
 		if n.hasOwnPeerPort() {
-			all = append(all, n.address()+"@"+n.peerPort)
-		} else {
-			all = append(all, n.address())
+			all[len(all)-1] += "@" + n.peerPort
 		}
 	}
 	return strings.Join(all, ",")
@@ -320,7 +319,7 @@ func (d deployment) settings(n node, join []node, httpPort int) []byte {
 		return comment + name + " " + value + "\n"
 	}
 	text := fmt.Sprintf(`# The settings of %s. "duva --help" lists all others.
-# "duva --init" keeps your changes to this file, except those to join.
+# "duva --init" keeps your changes to this file. It corrects join when a node leaves.
 
 # The files below are in the folder of this file. So is dir, unless systemd runs the server.
 relative-to file

@@ -73,10 +73,6 @@ func TestAfterAReplacementAllFoldersNameThePresentNodes(t *testing.T) {
 	for name, replace := range map[string]func(*world){
 		"in one run":  func(*world) {},
 		"in two runs": func(w *world) { w.run(four) },
-		"by release 0.6.0": func(w *world) {
-			w.run(four)
-			w.set("init.conf", "replicated yes\njoin "+present+"\n")
-		},
 	} {
 		w := newWorld(t)
 		w.run(three)
@@ -217,11 +213,37 @@ func TestTheCertificateForClientsIsNotThatOfANode(t *testing.T) {
 	assert.Contains(t, advice, "prod/client/client.pem")
 }
 
-func TestAJoinWithTheOperatorsOwnNamesStays(t *testing.T) {
+func TestAJoinKeepsTheOperatorsOwnNames(t *testing.T) {
+	for own, kept := range map[string]string{
+		"a.lan:6379 b.lan:6379":    "a.lan:6379,b.lan:6379",
+		"a:6379,b.lan:6379,c:6379": "b.lan:6379",
+		`C:6379 "b:6379@7000"`:     "b:6379@7000",
+		"b.lan 6379":               "b.lan:6379",
+	} {
+		w := newWorld(t)
+		w.run(three)
+		edited := strings.Replace(w.text("a-6379/duva.conf"), "a:6379,b:6379,c:6379", own, 1)
+		w.set("a-6379/duva.conf", edited)
+		w.settled()
+		w.run(four)
+		assert.Equal(t, edited, w.text("a-6379/duva.conf"))
+		w.remove("c-6379")
+		_, advice := w.run("--join a,b,d")
+		assert.Equal(t, strings.Replace(edited, own, "a:6379,b:6379,d:6379,"+kept, 1), w.text("a-6379/duva.conf"))
+		assert.Equal(t, 1, strings.Count(advice, "\n    join "), "the other nodes must not get the edited line")
+		w.settled()
+	}
+}
+
+// Release 0.6.0 kept no record of a removed node, so its name looks like one that the operator has chosen.
+func TestAJoinWithAnUnknownNodeGetsAWarning(t *testing.T) {
 	w := newWorld(t)
 	w.run(three)
-	edited := strings.ReplaceAll(w.text("a-6379/duva.conf"), "a:6379,b:6379,c:6379", "a.lan:6379,b.lan:6379,c.lan:6379")
-	w.set("a-6379/duva.conf", edited)
-	w.run(three)
-	assert.Equal(t, edited, w.text("a-6379/duva.conf"))
+	w.run(four)
+	w.remove("c-6379")
+	w.set("init.conf", "replicated yes\njoin a:6379,b:6379,d:6379\n")
+	p, err := w.plan("")
+	require.NoError(t, err)
+	require.Len(t, p.warnings, 3)
+	assert.Contains(t, p.warnings[0], "a-6379/duva.conf names c:6379,")
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io/fs"
+	"net"
 	"path"
 	"regexp"
 	"slices"
@@ -30,16 +31,16 @@ func (p *planner) values(n node, line *regexp.Regexp) (items []string) {
 	return items
 }
 
-// namesStranger reports whether the join of a node has one that has left, for which a restore would wait for ever.
-func (p *planner) namesStranger(n node) bool {
-	present, absent := false, false
-	for _, target := range p.values(n, joinLine) {
-		if other, err := parseNode(target); err == nil {
-			known := slices.Contains(p.deployment.nodes, other)
-			present, absent = present || known, absent || !known
-		}
+// ownTargets returns the addresses in the join of a node that neither this run nor the last one has named.
+func (p *planner) ownTargets(n node) []string {
+	targets := p.values(n, joinLine)
+	if len(targets) == 2 && !strings.Contains(targets[1], ":") { // a host and a port, as in replicaof
+		targets = []string{net.JoinHostPort(targets[0], targets[1])}
 	}
-	return present && absent // if all names are unknown, the operator has chosen other ones
+	return slices.DeleteFunc(targets, func(target string) bool {
+		other, _ := parseNode(target)
+		return slices.Contains(p.known, other)
+	})
 }
 
 // planSettings gives a node a duva.conf. In an existing one it changes only the lines that it returns.
@@ -58,13 +59,18 @@ func (p *planner) planSettings(n node, join []node) (changed string) {
 		}
 		return ""
 	}
+	own := p.ownTargets(n)
+	if len(own) > 0 {
+		p.warn(fmt.Sprintf("the join in %s names %s, which --init does not know. Keep your own names on that machine, "+
+			"too, but remove any node that has left, or a restore waits for it", name, strings.Join(own, " ")))
+	}
 	if !p.regroups {
 		return ""
 	}
 	old, err := p.read(name)
 	p.fail(err)
-	changed = "join " + joinList(join)
-	text := joinLine.ReplaceAllLiteral(old, []byte(changed))
+	changed = "join " + joinList(join) // it may name a node twice, but without one, a restore could form two clusters
+	text := joinLine.ReplaceAllLiteral(old, []byte(strings.Join(union([]string{changed}, own...), ",")))
 	if p.grows {
 		changed = d.clusterLines(n, join)
 	}
