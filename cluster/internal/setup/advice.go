@@ -2,7 +2,6 @@ package setup
 
 import (
 	"fmt"
-	"net"
 	"path"
 	"regexp"
 	"strings"
@@ -14,7 +13,10 @@ func (p *plan) advice(dir string) string {
 	var text string
 	var copies, starts, updates, edits, stops, ports []string
 	for _, o := range p.nodes {
-		state, machine := "unchanged", net.JoinHostPort(o.host, "")
+		state, machine := "unchanged", o.host+":"
+		if o.isIPv6() {
+			machine = "[" + o.host + "]:"
+		}
 		settings := path.Join(o.folder(), settingsFile)
 		if o.isLocal() {
 			settings = in(settings)

@@ -174,9 +174,10 @@ func (n node) isIPv6() bool { return strings.Contains(n.host, ":") }
 func joinList(nodes []node) string {
 	var all []string
 	for _, n := range nodes {
-		all = append(all, n.address())
 		if n.hasOwnPeerPort() {
-			all[len(all)-1] += "@" + n.peerPort
+			all = append(all, n.address()+"@"+n.peerPort)
+		} else {
+			all = append(all, n.address())
 		}
 	}
 	return strings.Join(all, ",")

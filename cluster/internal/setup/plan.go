@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -95,7 +94,8 @@ func makePlan(cfg *config.Config, dir fs.FS, now time.Time, random io.Reader) (p
 	// An added node looks only for the earlier ones. If it found itself in join, it could create a second cluster
 	// while they are creating theirs. But after one of them has left, they can create no cluster with their old join.
 	stay := earlier.common(d)
-	p.known, p.regroups = slices.Concat(earlier.nodes, d.nodes), p.grows || len(stay) < len(earlier.nodes)
+	p.known = slices.Concat(earlier.nodes, d.nodes)
+	p.regroups = p.grows || len(stay) < len(earlier.nodes)
 	join := stay
 	if p.regroups {
 		join = d.nodes
@@ -114,11 +114,12 @@ func makePlan(cfg *config.Config, dir fs.FS, now time.Time, random io.Reader) (p
 	if len(d.nodes) == 2 && p.writes(recordFile) {
 		p.warn("two nodes survive no failure, because a majority needs both: name three in --join")
 	}
-	p.mode, p.mutual = d.mode, !strings.EqualFold(cmp.Or(d.given("tls-auth-clients"), "no"), "no")
+	p.mutual = !strings.EqualFold(cmp.Or(d.given("tls-auth-clients"), "no"), "no")
 	if p.mutual {
 		p.planCertificate(clientKeyFile, clientCertificateFile, nil)
 	}
 	p.copyOriginals(clientFolder, rootsFile, passwordFile)
+	p.mode = d.mode
 	return p.plan, p.err
 }
 
@@ -211,9 +212,13 @@ func (p *planner) newSecret(given string) ([]byte, error) {
 // planNode completes the folder of a node. The settings come last, so that an incomplete folder starts no server.
 func (p *planner) planNode(n node, join []node) outcome {
 	folder, before := n.folder(), len(p.files)
-	o, hosts := outcome{node: n}, p.deployment.certified(n)
-	o.ends = p.planCertificate(path.Join(folder, keyFile), path.Join(folder, certificateFile), hosts)
-	p.copyOriginals(folder, slices.Sorted(maps.Keys(p.originals))...)
+	o := outcome{node: n}
+	o.ends = p.planCertificate(path.Join(folder, keyFile), path.Join(folder, certificateFile),
+		p.deployment.certified(n))
+	p.copyOriginals(folder, rootsFile, passwordFile)
+	if p.deployment.mode != "" {
+		p.copyOriginals(folder, secretFile)
+	}
 	o.changed = p.planSettings(n, join)
 	for _, f := range p.files[before:] {
 		o.written = append(o.written, f.name)
