@@ -1,6 +1,10 @@
 package origin
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"duva/cluster/internal/cursor"
+)
 
 // A Backlog is a sequence of records in a snapshot. The first one has its own numbers:
 //
@@ -90,25 +94,26 @@ func appendText(out, text []byte) []byte {
 
 // Restore adds a record to a new Backlog. It returns false if the record is damaged. The record must not change later.
 func (b *Backlog) Restore(record []byte, pattern Pattern) (ok bool) {
-	r := recordReader{record, true}
+	r := recordReader{cursor.At(record)}
 	if b.names == nil {
-		b.Stored, b.Last, b.leader = r.number(), r.number(), r.number()
-		for r.ok && len(r.rest) > 0 {
-			n := Name{r.number(), r.number()}
+		b.Stored, b.Last, b.leader = r.Uvarint(), r.Uvarint(), r.Uvarint()
+		for len(r.Rest) > 0 {
+			n := Name{r.Uvarint(), r.Uvarint()}
 			if n.After < closed {
 				b.names = append(b.names, n)
 			} else {
-				b.former = append(b.former, formerName{Name{n.Name, n.After - closed}, r.number()})
+				b.former = append(b.former, formerName{Name{n.Name, n.After - closed}, r.Uvarint()})
 			}
 		}
-		return r.ok && b.names != nil
+		return !r.Bad && b.names != nil
 	}
 	if len(record) == 0 {
 		return false
 	}
 	flags := record[0]
-	r.rest = record[1:]
-	u := &Owed{Number: r.number(), At: int64(r.number()), Effect: Effect{Deadline: int64(r.number())}, Joined: flags&flagJoined != 0}
+	r.Rest = record[1:]
+	u := &Owed{Number: r.Uvarint(), At: int64(r.Uvarint()), Effect: Effect{Deadline: int64(r.Uvarint())},
+		Joined: flags&flagJoined != 0}
 	u.Reason = string(r.text())
 	u.Delete, u.Keep = flags&flagDelete != 0, flags&flagKeep != 0
 	u.Name = r.text()
@@ -126,7 +131,7 @@ func (b *Backlog) Restore(record []byte, pattern Pattern) (ok bool) {
 		u.Fields = r.texts()
 	}
 	var fits bool
-	if u.Stars, fits = pattern.Match(nil, u.Name); !fits || !r.ended() {
+	if u.Stars, fits = pattern.Match(nil, u.Name); !fits || !r.Done() {
 		return false
 	}
 	if flags&flagRefused != 0 {
@@ -142,39 +147,15 @@ func (b *Backlog) Restore(record []byte, pattern Pattern) (ok bool) {
 	return true
 }
 
-// recordReader reads a record. After a fault it returns zeros.
-type recordReader struct {
-	rest []byte
-	ok   bool
-}
+// recordReader reads a record.
+type recordReader struct{ cursor.Cursor }
 
-func (r *recordReader) ended() bool { return r.ok && len(r.rest) == 0 }
-
-func (r *recordReader) number() uint64 {
-	n, size := binary.Uvarint(r.rest)
-	if size <= 0 {
-		r.ok = false
-		return 0
-	}
-	r.rest = r.rest[size:]
-	return n
-}
-
-func (r *recordReader) text() []byte {
-	n := r.number()
-	if n > uint64(len(r.rest)) {
-		r.ok = false
-		return nil
-	}
-	text := r.rest[:n:n]
-	r.rest = r.rest[n:]
-	return text
-}
+func (r *recordReader) text() []byte { return r.Take(r.Uvarint()) }
 
 func (r *recordReader) texts() [][]byte {
-	n := r.number()
-	if n > uint64(len(r.rest)) {
-		r.ok = false
+	n := r.Uvarint()
+	if n > uint64(len(r.Rest)) {
+		r.Fail()
 		return nil
 	}
 	all := make([][]byte, n)

@@ -68,7 +68,7 @@ func (t *Topology) appendBranch(dst []byte, s *Shard) []byte {
 func (d *decoder) shard(level int) Shard {
 	s := Shard{Want: d.want()}
 	if level >= BranchLevel {
-		s.Branch = uint32(d.uvarint())
+		s.Branch = uint32(d.Uvarint())
 		for range d.length(raft.MaxMembers) {
 			s.Founders = append(s.Founders, d.id())
 		}

@@ -7,6 +7,7 @@ import (
 	"hash/fnv"
 
 	"duva/cache"
+	"duva/cluster/internal/cursor"
 	"duva/raft"
 )
 
@@ -93,9 +94,10 @@ func AppendEntry(dst []byte, e *Entry) []byte {
 
 // ParseEntry decodes the output of AppendEntry. The entry does not share memory with b.
 func ParseEntry(b []byte) (Entry, error) {
-	d := decoder{rest: b}
+	d := decoder{cursor.At(b)}
 	kind := d.byte()
-	e := Entry{Kind: Kind(kind &^ withTraits), Time: d.varint(), Node: d.member(), Meet: d.bool(), Number: int(d.varint()), Base: raft.Index(d.uvarint())}
+	e := Entry{Kind: Kind(kind &^ withTraits), Time: d.varint(), Node: d.member(), Meet: d.bool(),
+		Number: int(d.varint()), Base: raft.Index(d.Uvarint())}
 	for range d.length(cache.ShardNumbers) {
 		e.Places = append(e.Places, Place{Shard: int(d.varint()), Want: d.want()})
 	}
@@ -159,15 +161,15 @@ func (t *Topology) encodeNodes() []byte {
 
 // LevelOf returns the level of an encoded topology, even if only a newer release can decode the rest.
 func LevelOf(b []byte) int {
-	d := decoder{rest: b}
-	d.uvarint() // the version
+	d := decoder{cursor.At(b)}
+	d.Uvarint() // the version
 	return int(d.varint())
 }
 
 // Decode decodes the output of Encode.
 func Decode(b []byte) (*Topology, error) {
-	d := decoder{rest: b}
-	t := &Topology{Version: raft.Index(d.uvarint()), Level: int(d.varint()), Factor: int(d.varint())}
+	d := decoder{cursor.At(b)}
+	t := &Topology{Version: raft.Index(d.Uvarint()), Level: int(d.varint()), Factor: int(d.varint())}
 	for range d.length(raft.MaxMembers) {
 		t.Members = append(t.Members, d.member())
 	}
@@ -234,7 +236,7 @@ func AppendTexts(dst []byte, u *Texts) []byte {
 
 // ParseTexts decodes the output of AppendTexts. The texts are those that entries of the kind change.
 func ParseTexts(b []byte, kind Kind) (Texts, error) {
-	d := decoder{rest: b}
+	d := decoder{cursor.At(b)}
 	u := d.texts()
 	if err := d.end(); err != nil {
 		return Texts{}, err
@@ -267,69 +269,46 @@ func appendBool(dst []byte, b bool) []byte {
 	return append(dst, 0)
 }
 
-// decoder reads fields from the front of rest. After the first invalid field all others are zero.
-type decoder struct {
-	rest    []byte
-	invalid bool
-}
+// decoder reads the fields of entries and snapshots.
+type decoder struct{ cursor.Cursor }
 
 func (d *decoder) end() error {
-	if d.invalid || len(d.rest) > 0 {
+	if !d.Done() {
 		return ErrFormat
 	}
 	return nil
 }
 
-func (d *decoder) fail() {
-	d.invalid = true
-	d.rest = nil
-}
-
-func (d *decoder) take(n int) []byte {
-	if n > len(d.rest) {
-		d.fail()
-		return make([]byte, n)
-	}
-	b := d.rest[:n]
-	d.rest = d.rest[n:]
-	return b
-}
-
-func (d *decoder) uvarint() uint64 {
-	v, n := binary.Uvarint(d.rest)
-	if n <= 0 {
-		d.fail()
-		return 0
-	}
-	d.rest = d.rest[n:]
-	return v
-}
-
 // varint reads a signed number, which binary.AppendVarint has written as 2n, or as -2n-1 if it is negative.
 func (d *decoder) varint() int64 {
-	u := d.uvarint()
+	u := d.Uvarint()
 	return int64(u>>1) ^ -int64(u&1)
 }
 
 // length reads the length of a list or string, which is at most limit. Each element has at least one byte.
 func (d *decoder) length(limit int) int {
-	n := d.uvarint()
-	if n > uint64(min(limit, len(d.rest))) {
-		d.fail()
+	n := d.Uvarint()
+	if n > uint64(min(limit, len(d.Rest))) {
+		d.Fail()
 		return 0
 	}
 	return int(n)
 }
 
-func (d *decoder) byte() byte      { return d.take(1)[0] }
-func (d *decoder) bool() bool      { return d.byte() != 0 }
-func (d *decoder) id() raft.NodeID { return raft.NodeID(d.take(len(raft.NodeID{}))) }
+func (d *decoder) byte() byte { return byte(d.Little(1)) }
+func (d *decoder) bool() bool { return d.byte() != 0 }
+
+func (d *decoder) id() (id raft.NodeID) {
+	copy(id[:], d.Take(uint64(len(id))))
+	return id
+}
 
 // text reads a string of at most limit bytes.
-func (d *decoder) text(limit int) string { return string(d.take(d.length(limit))) }
+func (d *decoder) text(limit int) string { return string(d.Take(uint64(d.length(limit)))) }
 
 func (d *decoder) member() Member {
-	return Member{ID: d.id(), Life: d.uvarint(), Highest: int(d.varint()), Client: d.text(maxAddress), Peer: d.text(maxAddress), Draining: d.bool()}
+	return Member{ID: d.id(), Life: d.Uvarint(), Highest: int(d.varint()), Client: d.text(maxAddress),
+		Peer: d.text(maxAddress), Draining: d.bool()}
 }
 
 func (d *decoder) traits() Traits { return Traits{Zone: d.text(maxZone), Databases: int(d.varint())} }
@@ -337,7 +316,7 @@ func (d *decoder) traits() Traits { return Traits{Zone: d.text(maxZone), Databas
 func (d *decoder) named() Text { return Text{Name: d.text(MaxUserBytes), Body: d.text(maxTextsBytes)} }
 
 func (d *decoder) texts() (u Texts) {
-	u.Version = raft.Index(d.uvarint())
+	u.Version = raft.Index(d.Uvarint())
 	for range d.length(MaxUsers) {
 		u.List = append(u.List, d.named())
 	}

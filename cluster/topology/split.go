@@ -132,7 +132,7 @@ func (d *decoder) splits(t *Topology) {
 	if t.Level < level.Splits {
 		return
 	}
-	t.SizedFor = int(d.uvarint())
+	t.SizedFor = int(d.Uvarint())
 	l := (&cache.Layout{Shards: d.length(MaxShards)}).Fork()
 	for i := 0; i < len(t.Shards) && l.Shards > 0; i++ {
 		t.Shards[i].Splitting = d.bool()
@@ -142,6 +142,6 @@ func (d *decoder) splits(t *Topology) {
 		}
 	}
 	if l.Numbers() != len(t.Shards) {
-		d.fail()
+		d.Fail()
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"duva/cluster/internal/cursor"
 	"duva/config/pgurl"
 )
 
@@ -102,9 +103,9 @@ const (
 )
 
 func (l *Login) authenticate(body, out []byte) ([]byte, error) {
-	f := fields{b: body}
+	f := fields{cursor.At(body)}
 	method := f.int32()
-	if f.bad {
+	if f.Bad {
 		return out, f.err(kindAuthentication)
 	}
 	if err := l.allow(method); err != nil {
@@ -123,8 +124,8 @@ func (l *Login) authenticate(body, out []byte) ([]byte, error) {
 	case authCleartext:
 		return l.appendPassword(out, l.Password), nil
 	case authMD5:
-		salt := f.bytes(4)
-		if f.bad {
+		salt := f.Take(4)
+		if f.Bad {
 			return out, f.err(kindAuthentication)
 		}
 		return l.appendPassword(out, "md5"+md5Text(md5Text(l.Password+l.Target.User)+string(salt))), nil
@@ -135,9 +136,9 @@ func (l *Login) authenticate(body, out []byte) ([]byte, error) {
 			return out, errors.New("the server continued an authentication that had not begun")
 		}
 		if method == authSASLFinal {
-			return out, l.scram.check(string(f.b))
+			return out, l.scram.check(string(f.Rest))
 		}
-		answer, err := l.scram.answer(string(f.b))
+		answer, err := l.scram.answer(string(f.Rest))
 		return l.appendPassword(out, answer), err
 	}
 	return out, fmt.Errorf("the server wants the authentication method %d (GSSAPI or SSPI); want password, md5 or scram-sha-256", method)

@@ -1,10 +1,11 @@
 package pgwire
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
 	"strings"
+
+	"duva/cluster/internal/cursor"
 )
 
 // Kinds of messages from the server.
@@ -63,49 +64,19 @@ func scan(b []byte, limit int) (kind byte, body []byte, n int, err error) {
 	return b[0], b[headerBytes:n:n], n, nil
 }
 
-// fields reads the fields of a message. After the first fault all results are zero and bad is set.
-type fields struct {
-	b   []byte
-	bad bool
-}
+// fields reads the fields of a message.
+type fields struct{ cursor.Cursor }
 
-func (f *fields) bytes(n int) []byte {
-	if n < 0 || n > len(f.b) {
-		f.b, f.bad = nil, true
-		return nil
-	}
-	b := f.b[:n:n]
-	f.b = f.b[n:]
-	return b
-}
+func (f *fields) int16() int { return int(f.Big(2)) }
 
-func (f *fields) int16() int {
-	if b := f.bytes(2); b != nil {
-		return int(binary.BigEndian.Uint16(b))
-	}
-	return 0
-}
-
-func (f *fields) int32() int32 {
-	if b := f.bytes(4); b != nil {
-		return int32(binary.BigEndian.Uint32(b))
-	}
-	return 0
-}
+func (f *fields) int32() int32 { return int32(f.Big(4)) }
 
 // text reads a text that ends with a zero byte.
-func (f *fields) text() string {
-	b := f.bytes(bytes.IndexByte(f.b, 0) + 1)
-	if len(b) == 0 {
-		f.b, f.bad = nil, true
-		return ""
-	}
-	return string(b[:len(b)-1])
-}
+func (f *fields) text() string { return string(f.Terminated()) }
 
 // err returns an error if the message was malformed.
 func (f *fields) err(kind byte) error {
-	if f.bad {
+	if f.Bad {
 		return fmt.Errorf("the server sent a malformed message %q", kind)
 	}
 	return nil
@@ -128,10 +99,10 @@ func (e *Error) Error() string { return e.Message + " (SQLSTATE " + e.Code + ")"
 
 // parseError reads an ErrorResponse: fields of a byte for their kind and a text, and a zero byte.
 func parseError(body []byte) error {
-	e, f := &Error{}, fields{b: body}
+	e, f := &Error{}, fields{cursor.At(body)}
 	for {
-		kind := f.bytes(1)
-		if f.bad {
+		kind := f.Take(1)
+		if f.Bad {
 			return f.err(kindError)
 		}
 		if kind[0] == 0 {
@@ -181,7 +152,7 @@ const (
 
 // parseColumns reads a RowDescription.
 func parseColumns(body []byte) ([]column, error) {
-	f := fields{b: body}
+	f := fields{cursor.At(body)}
 	n := f.int16()
 	var all []column
 	for range n {
@@ -192,7 +163,7 @@ func parseColumns(body []byte) ([]column, error) {
 		f.int16() // size
 		f.int32() // modifier
 		f.int16() // format
-		if f.bad {
+		if f.Bad {
 			break
 		}
 		all = append(all, c)
@@ -202,10 +173,10 @@ func parseColumns(body []byte) ([]column, error) {
 
 // parseParameters reads a ParameterDescription: the OIDs of the parameters' types.
 func parseParameters(body []byte) ([]int32, error) {
-	f := fields{b: body}
+	f := fields{cursor.At(body)}
 	n := f.int16()
 	var all []int32
-	for i := 0; i < n && !f.bad; i++ {
+	for i := 0; i < n && !f.Bad; i++ {
 		all = append(all, f.int32())
 	}
 	return all, f.err(kindParameters)
@@ -213,14 +184,14 @@ func parseParameters(body []byte) ([]int32, error) {
 
 // parseRow appends the values of a DataRow to row. They point into body. NULL is nil.
 func parseRow(row [][]byte, body []byte) ([][]byte, error) {
-	f := fields{b: body}
-	for n := f.int16(); n > 0 && !f.bad; n-- {
+	f := fields{cursor.At(body)}
+	for n := f.int16(); n > 0 && !f.Bad; n-- {
 		size := f.int32()
 		if size == -1 {
 			row = append(row, nil)
 			continue
 		}
-		row = append(row, f.bytes(int(size)))
+		row = append(row, f.Take(uint64(size))) // a negative size fails as too long
 	}
 	return row, f.err(kindDataRow)
 }

@@ -1,5 +1,7 @@
 package pgwire
 
+import "duva/cluster/internal/cursor"
+
 // Noticed is a Talk that also keeps the details of the server's notices.
 type Noticed struct {
 	Talk
@@ -10,9 +12,9 @@ type Noticed struct {
 const mostDetailBytes = 4 << 20
 
 func (n *Noticed) notice(body []byte) {
-	for f := (fields{b: body}); len(body) <= mostDetailBytes; {
-		kind, text := f.bytes(1), f.text()
-		if f.bad {
+	for f := (fields{cursor.At(body)}); len(body) <= mostDetailBytes; {
+		kind, text := f.Take(1), f.text()
+		if f.Bad {
 			return
 		}
 		if kind[0] == 'D' {

@@ -4,6 +4,8 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
+
+	"duva/cluster/internal/cursor"
 )
 
 // ID identifies the lookup for one changed row on all nodes.
@@ -90,50 +92,40 @@ var errFrame = errors.New("the result of a lookup is damaged")
 
 // Parse decodes a frame, to which the result then refers.
 func Parse(frame []byte) (*Result, error) {
-	f := fields{rest: frame, damaged: len(frame) > MostBytes}
-	r := &Result{Line: f.number(), All: f.number() != 0}
-	for ids := f.bytes(f.number() * len(ID{})); len(ids) > 0; ids = ids[len(ID{}):] {
+	if len(frame) > MostBytes {
+		return nil, errFrame
+	}
+	f := fields{cursor.At(frame)}
+	r := &Result{Line: int(f.number()), All: f.number() != 0}
+	for ids := f.Take(f.number() * uint64(len(ID{}))); len(ids) > 0; ids = ids[len(ID{}):] {
 		r.IDs = append(r.IDs, ID(ids))
 	}
-	for left := f.number(); left > 0 && !f.damaged; left-- {
+	for left := f.number(); left > 0 && !f.Bad; left-- {
 		r.Stars = append(r.Stars, f.row())
 	}
-	if f.damaged || len(f.rest) > 0 {
+	if !f.Done() {
 		return nil, errFrame
 	}
 	return r, nil
 }
 
-// fields reads a frame. After a fault, its methods return zero values.
-type fields struct {
-	rest    []byte
-	damaged bool
-}
+// fields reads a frame.
+type fields struct{ cursor.Cursor }
 
-func (f *fields) number() int {
-	number, n := binary.Uvarint(f.rest)
-	if f.damaged || n <= 0 || number > MostBytes {
-		f.damaged = true
+func (f *fields) number() uint64 {
+	n := f.Uvarint()
+	if n > MostBytes {
+		f.Fail()
 		return 0
 	}
-	f.rest = f.rest[n:]
-	return int(number)
-}
-
-func (f *fields) bytes(n int) (b []byte) {
-	if f.damaged || n > len(f.rest) {
-		f.damaged = true
-		return nil
-	}
-	b, f.rest = f.rest[:n:n], f.rest[n:]
-	return b
+	return n
 }
 
 func (f *fields) row() (row [][]byte) {
-	for left := f.number(); left > 0 && !f.damaged; left-- {
+	for left := f.number(); left > 0 && !f.Bad; left-- {
 		var value []byte
 		if n := f.number(); n > 0 {
-			value = f.bytes(n - 1)
+			value = f.Take(n - 1)
 		}
 		row = append(row, value)
 	}

@@ -9,6 +9,7 @@ import (
 	"math"
 	"strings"
 
+	"duva/cluster/internal/cursor"
 	"duva/cluster/internal/origins/driver/changes"
 )
 
@@ -88,7 +89,7 @@ func (d *Decoder) Decode(event []byte, tables *Tables) (Transaction, error) {
 	if len(event) < headerBytes+crc32.Size && (d.checksums || len(event) < headerBytes) {
 		return Transaction{}, fmt.Errorf("an event of the binlog has only %d bytes", len(event))
 	}
-	kind, size, end := event[4], littleEndian(event[9:13]), littleEndian(event[13:17])
+	kind, size, end := event[4], cursor.LittleEndian(event[9:13]), cursor.LittleEndian(event[13:17])
 	whole := size == uint64(len(event))
 	switch {
 	case kind == heartbeat1 || kind == heartbeat2:
@@ -108,9 +109,9 @@ func (d *Decoder) Decode(event []byte, tables *Tables) (Transaction, error) {
 	if kind == anonymous {
 		return Transaction{}, ErrNoGTID
 	}
-	f := &fields{rest: event[headerBytes:]}
+	f := &fields{cursor.At(event[headerBytes:])}
 	t := d.step(kind, f, whole, tables)
-	if f.short {
+	if f.Bad {
 		return Transaction{}, fmt.Errorf("the event of kind %d that ends at %d in the binlog is damaged", kind, end)
 	}
 	if d.open == nil {
@@ -132,7 +133,7 @@ func (d *Decoder) rotate(event []byte) error {
 	if !d.described {
 		return nil
 	}
-	if n := len(event) - crc32.Size; uint64(crc32.ChecksumIEEE(event[:n])) == littleEndian(event[n:]) {
+	if n := len(event) - crc32.Size; uint64(crc32.ChecksumIEEE(event[:n])) == cursor.LittleEndian(event[n:]) {
 		event = event[:n]
 	}
 	position, err := Position(string(event[min(len(event), headerBytes+8):]), "0")
@@ -167,14 +168,14 @@ func (d *Decoder) begin(kind byte, f *fields) {
 	d.open = t
 	switch kind {
 	case gtid:
-		f.bytes(1) // flags
-		t.ID = gtidBase(hex.EncodeToString(f.bytes(16)), "") + f.fixed(8)
+		f.Take(1) // flags
+		t.ID = gtidBase(hex.EncodeToString(f.Take(16)), "") + f.Little(8)
 	case taggedGTID:
 		t.ID = taggedID(f)
 	case mariaGTID:
 		const standalone = 1
-		f.bytes(12) // sequence number and domain
-		t.several = f.fixed(1)&standalone == 0
+		f.Take(12) // sequence number and domain
+		t.several = f.Little(1)&standalone == 0
 	}
 }
 
@@ -190,7 +191,7 @@ func taggedID(f *fields) uint64 {
 	f.varying()
 	number := f.varying() >> 1 // without its sign
 	f.varying()
-	return gtidBase(hex.EncodeToString(uuid[:]), string(f.bytes(f.varying()))) + number
+	return gtidBase(hex.EncodeToString(uuid[:]), string(f.Take(f.varying()))) + number
 }
 
 // extend adds an event to the open transaction, and reports whether it is the last one.
@@ -200,7 +201,7 @@ func (d *Decoder) extend(kind byte, f *fields, whole bool, tables *Tables) (last
 	case xid:
 		return true
 	case xaPrepare:
-		if onePhase := f.fixed(1) != 0; !onePhase {
+		if onePhase := f.Little(1) != 0; !onePhase {
 			d.prepare()
 		}
 		return true
@@ -239,12 +240,12 @@ func (d *Decoder) prepare() {
 
 // statement is extend for an event with SQL.
 func (d *Decoder) statement(f *fields, tables *Tables) (last bool) {
-	f.bytes(8) // thread and duration
-	length := f.fixed(1)
-	f.bytes(2)          // error code
-	f.bytes(f.fixed(2)) // settings of the session
+	f.Take(8) // thread and duration
+	length := f.Little(1)
+	f.Take(2)           // error code
+	f.Take(f.Little(2)) // settings of the session
 	schema := f.name(length)
-	t, sql := d.open, string(f.rest)
+	t, sql := d.open, string(f.Rest)
 	begins := func(words string) bool { return strings.HasPrefix(sql, words) }
 	lastWord := sql[strings.LastIndexByte(sql, ' ')+1:]
 	switch {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"duva/cluster/internal/cursor"
 )
 
 // Position returns a place in the log as a number: that of the file in the upper half, and the offset in the lower.
@@ -33,7 +35,7 @@ func Dump(file string, position uint64, serverID uint32) []byte {
 // servers and tags lie far apart, because they are hashes.
 func gtidBase(hexUUID, tag string) uint64 {
 	sum := sha256.Sum256([]byte(strings.ToLower(hexUUID + tag)))
-	return littleEndian(sum[:8])
+	return cursor.LittleEndian(sum[:8])
 }
 
 // Executed is a set of MySQL's transactions.

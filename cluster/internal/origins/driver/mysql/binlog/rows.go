@@ -27,12 +27,12 @@ type cell struct {
 }
 
 func (t *openTransaction) mapTable(f *fields, tables *Tables) {
-	id := f.fixed(6)
-	f.bytes(2) // flags
-	name := Name{f.name(f.fixed(1)), f.name(f.fixed(1))}
+	id := f.Little(6)
+	f.Take(2) // flags
+	name := Name{f.name(f.Little(1)), f.name(f.Little(1))}
 	m := &mappedTable{watches: tables.Watches[name.Folded()]}
 	if m.watches != nil {
-		m.layout = layoutOf(f.bytes(f.packed()), f.bytes(f.packed()))
+		m.layout = layoutOf(f.Take(f.Packed()), f.Take(f.Packed()))
 	}
 	if len(t.mapped) == mostMapped {
 		clear(t.mapped)
@@ -42,7 +42,7 @@ func (t *openTransaction) mapTable(f *fields, tables *Tables) {
 
 // addRows adds the changes in an event with rows. Unless it is legible, only its table is known.
 func (t *openTransaction) addRows(kind byte, f *fields, legible bool) {
-	switch m := t.mapped[f.fixed(6)]; {
+	switch m := t.mapped[f.Little(6)]; {
 	case m == nil:
 		t.All = everyLine
 	case !legible || m.layout == nil || !m.decode(kind, *f, &t.Commit):
@@ -54,13 +54,13 @@ func (t *openTransaction) addRows(kind byte, f *fields, legible bool) {
 
 // decode adds the changes of rows to a commit, and reports whether it could read them all.
 func (m *mappedTable) decode(kind byte, f fields, c *changes.Commit) bool {
-	f.bytes(2) // flags
+	f.Take(2) // flags
 	if kind >= writeRows2 {
-		f.bytes(f.fixed(2) - 2) // the partition
+		f.Take(f.Little(2) - 2) // the partition
 		kind -= writeRows2 - writeRows1
 	}
 	n := len(m.layout)
-	if f.packed() != uint64(n) {
+	if f.Packed() != uint64(n) {
 		return false
 	}
 	var before, after []cell
@@ -71,16 +71,16 @@ func (m *mappedTable) decode(kind byte, f fields, c *changes.Commit) bool {
 		after = newImage(f.bitmap(n), n)
 	}
 	for {
-		left := len(f.rest)
+		left := len(f.Rest)
 		m.read(&f, before)
 		m.read(&f, after)
-		if f.short || len(f.rest) == left {
+		if f.Bad || len(f.Rest) == left {
 			return false
 		}
 		for _, w := range m.watches {
 			m.report(w, before, after, c)
 		}
-		if len(f.rest) == 0 {
+		if len(f.Rest) == 0 {
 			return true
 		}
 	}
@@ -107,7 +107,7 @@ func (m *mappedTable) read(f *fields, image []cell) {
 		if c, s := &image[i], m.layout[i]; c.logged {
 			c.value = nil
 			if !nulls.has(at) {
-				c.value = f.bytes(s.size + f.fixed(s.prefix))
+				c.value = f.Take(s.size + f.Little(s.prefix))
 			}
 			at++
 		}

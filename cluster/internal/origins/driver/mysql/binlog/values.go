@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"duva/cluster/internal/cursor"
 	"duva/cluster/internal/origins/driver/spelling"
 )
 
@@ -33,10 +34,10 @@ type storage struct {
 
 // layoutOf returns the columns with some types and their parameters, or nil if one is unknown.
 func layoutOf(kinds, parameters []byte) (layout []storage) {
-	f := &fields{rest: parameters}
+	f := &fields{cursor.At(parameters)}
 	for _, kind := range kinds {
 		s := storageOf(kind, f)
-		if s.size+s.prefix == 0 || f.short || len(layout) == mostColumns {
+		if s.size+s.prefix == 0 || f.Bad || len(layout) == mostColumns {
 			return nil
 		}
 		layout = append(layout, s)
@@ -48,22 +49,22 @@ func storageOf(kind byte, f *fields) storage {
 	s := storage{kind: kind, size: uint64(fixedSizes[kind])}
 	switch kind {
 	case typeFloat, typeDouble:
-		s.size = f.fixed(1)
+		s.size = f.Little(1)
 	case typeTime, typeTimestamp, typeDatetime:
-		s.digits = min(f.fixed(1), 6)
+		s.digits = min(f.Little(1), 6)
 		s.size += (s.digits + 1) / 2
 	case typeBit:
-		s.size = min(f.fixed(1), 1) + f.fixed(1)
+		s.size = min(f.Little(1), 1) + f.Little(1)
 	case typeDecimal: // nine digits take four bytes, on each side of the point
 		size := func(digits uint64) uint64 { return digits/9*4 + (digits%9+1)/2 }
-		precision, scale := f.fixed(1), f.fixed(1)
+		precision, scale := f.Little(1), f.Little(1)
 		s.size = size(precision-scale) + size(scale)
 	case typeBlob, typeJSON, typeGeometry, typeVector:
-		s.prefix = f.fixed(1)
+		s.prefix = f.Little(1)
 	case typeVarchar:
-		s.prefix = 1 + min(f.fixed(2)>>8, 1)
+		s.prefix = 1 + min(f.Little(2)>>8, 1)
 	case typeChar:
-		switch actual, length := f.fixed(1), f.fixed(1); actual {
+		switch actual, length := f.Little(1), f.Little(1); actual {
 		case typeEnum, typeSet:
 			s.kind, s.size = byte(actual), length
 		case typeChar:
@@ -90,10 +91,10 @@ func (c Column) keyText(s storage, value []byte) []byte {
 	switch s.kind {
 	case typeTiny, typeShort, typeMedium, typeLong, typeLongLong:
 		if c.Unsigned {
-			return strconv.AppendUint(nil, littleEndian(value), 10)
+			return strconv.AppendUint(nil, cursor.LittleEndian(value), 10)
 		}
 		spare := 64 - 8*len(value)
-		return strconv.AppendInt(nil, int64(littleEndian(value))<<spare>>spare, 10)
+		return strconv.AppendInt(nil, int64(cursor.LittleEndian(value))<<spare>>spare, 10)
 	case typeChar, typeVarchar, typeBlob:
 		if c.UUID {
 			var id [16]byte
@@ -110,16 +111,16 @@ func (c Column) keyText(s storage, value []byte) []byte {
 		copy(text, value)
 		return text
 	case typeDate:
-		n := littleEndian(value)
+		n := cursor.LittleEndian(value)
 		return fmt.Appendf(nil, "%04d-%02d-%02d", n>>9, n>>5&15, n&31)
 	case typeDatetime:
-		n := bigEndian(value[:5])
+		n := cursor.BigEndian(value[:5])
 		months := n >> 22 & (1<<17 - 1)
 		text := fmt.Appendf(nil, "%04d-%02d-%02d", months/13, months%13, n>>17&31)
 		text = fmt.Appendf(text, " %02d:%02d:%02d", n>>12&31, n>>6&63, n&63)
 		return s.appendFraction(text, value[5:])
 	case typeTimestamp:
-		if seconds := int64(bigEndian(value[:4])); seconds != 0 {
+		if seconds := int64(cursor.BigEndian(value[:4])); seconds != 0 {
 			return s.appendFraction(time.Unix(seconds, 0).UTC().AppendFormat(nil, time.DateTime), value[4:])
 		}
 	}
@@ -131,5 +132,5 @@ func (s storage) appendFraction(text, fraction []byte) []byte {
 	if s.digits == 0 {
 		return text
 	}
-	return fmt.Appendf(text, ".%0*d", 2*len(fraction), bigEndian(fraction))[:len(text)+1+int(s.digits)]
+	return fmt.Appendf(text, ".%0*d", 2*len(fraction), cursor.BigEndian(fraction))[:len(text)+1+int(s.digits)]
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+
+	"duva/cluster/internal/cursor"
 )
 
 // The types of the protocol that are not plain strings, and two that are.
@@ -63,8 +65,8 @@ func (c *Column) read(f *fields, extended bool) {
 	c.Name = string(f.text())
 	f.text() // the name without AS
 	isJSON := extended && bytes.HasSuffix(f.text(), []byte("\x01\x04json"))
-	_, collation, _ := f.number(), f.fixed(2), f.fixed(4)
-	c.code, c.unsigned, c.decimals = byte(f.fixed(1)), f.fixed(2)&unsignedFlag != 0, byte(f.fixed(1))
+	_, collation, _ := f.Packed(), f.Little(2), f.Little(4)
+	c.code, c.unsigned, c.decimals = byte(f.Little(1)), f.Little(2)&unsignedFlag != 0, byte(f.Little(1))
 	switch {
 	case isJSON || c.code == typeJSON:
 		c.Kind = JSON
@@ -87,46 +89,42 @@ func (c *Column) read(f *fields, extended bool) {
 func (c *Column) value(f *fields) []byte {
 	switch size := integerBytes[c.code]; {
 	case size > 0 && c.unsigned:
-		return strconv.AppendUint(nil, f.fixed(size), 10)
+		return strconv.AppendUint(nil, f.Little(size), 10)
 	case size > 0:
 		unused := 64 - 8*size
-		return strconv.AppendInt(nil, int64(f.fixed(size))<<unused>>unused, 10)
+		return strconv.AppendInt(nil, int64(f.Little(size))<<unused>>unused, 10)
 	case c.code == typeFloat:
-		return formatFloat(float64(math.Float32frombits(uint32(f.fixed(4)))), 32)
+		return formatFloat(float64(math.Float32frombits(uint32(f.Little(4)))), 32)
 	case c.code == typeDouble:
-		return formatFloat(math.Float64frombits(f.fixed(8)), 64)
+		return formatFloat(math.Float64frombits(f.Little(8)), 64)
 	}
 	text := f.text()
-	parts := fields{rest: text} // a time leaves out its last parts if they are zero
+	parts := fields{cursor.At(text)} // a time leaves out its last parts if they are zero
 	switch c.code {
 	case typeBit:
-		var n uint64
-		for _, b := range text {
-			n = n<<8 | uint64(b)
-		}
-		return strconv.AppendUint(nil, n, 10)
+		return strconv.AppendUint(nil, cursor.BigEndian(text), 10)
 	case typeDecimal:
 		for len(text) > 1 && text[0] == '0' && text[1] != '.' { // ZEROFILL
 			text = text[1:]
 		}
 	case typeDate, typeDateTime, typeTimestamp:
-		text = fmt.Appendf(nil, "%04d-%02d-%02d", parts.fixed(2), parts.fixed(1), parts.fixed(1))
+		text = fmt.Appendf(nil, "%04d-%02d-%02d", parts.Little(2), parts.Little(1), parts.Little(1))
 		if c.code != typeDate {
 			return c.appendClock(append(text, ' '), 0, &parts)
 		}
 	case typeTime:
-		sign := []byte("-")[:parts.fixed(1)&1]
-		return c.appendClock(sign, parts.fixed(4), &parts)
+		sign := []byte("-")[:parts.Little(1)&1]
+		return c.appendClock(sign, parts.Little(4), &parts)
 	}
 	return text
 }
 
 func (c *Column) appendClock(out []byte, days uint64, f *fields) []byte {
-	out = fmt.Appendf(out, "%02d:%02d:%02d", 24*days+f.fixed(1), f.fixed(1), f.fixed(1))
+	out = fmt.Appendf(out, "%02d:%02d:%02d", 24*days+f.Little(1), f.Little(1), f.Little(1))
 	if c.decimals == 0 {
 		return out
 	}
-	return fmt.Appendf(out, ".%06d", f.fixed(4))[:len(out)+1+int(min(c.decimals, 6))]
+	return fmt.Appendf(out, ".%06d", f.Little(4))[:len(out)+1+int(min(c.decimals, 6))]
 }
 
 // formatFloat returns the shortest text that stands for the same number.

@@ -4,11 +4,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/cluster/internal/cursor"
 )
 
 func TestIntegersKeepTheirSign(t *testing.T) {
 	for want, c := range map[string]Column{"-2": {code: typeLong}, "4294967294": {code: typeLong, unsigned: true}} {
-		assert.Equal(t, want, string(c.value(&fields{rest: []byte{0xfe, 0xff, 0xff, 0xff}})))
+		assert.Equal(t, want, string(c.value(&fields{cursor.At([]byte{0xfe, 0xff, 0xff, 0xff})})))
 	}
 }
 

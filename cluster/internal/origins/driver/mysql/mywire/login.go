@@ -11,6 +11,8 @@ import (
 	"fmt"
 	"io"
 	"slices"
+
+	"duva/cluster/internal/cursor"
 )
 
 // Capabilities.
@@ -49,23 +51,23 @@ func ParseGreeting(payload []byte) (g Greeting, err error) {
 	if err := ParseError(payload); err != nil {
 		return g, err
 	}
-	f := fields{rest: payload}
-	protocol := f.fixed(1)
-	g.Version, g.ID = f.name(), f.fixed(4)
-	first := f.take(8)
-	f.take(1)
-	g.TLS = f.fixed(2)&withTLS != 0
-	f.take(12) // collation, status, further capabilities, the length of the nonce, and filler
-	g.extensions = uint32(f.fixed(4)) & extendedMetadata
-	g.nonce = slices.Concat(first, f.take(nonceBytes-8))
-	f.take(1)
+	f := fields{cursor.At(payload)}
+	protocol := f.Little(1)
+	g.Version, g.ID = f.name(), f.Little(4)
+	first := f.Take(8)
+	f.Take(1)
+	g.TLS = f.Little(2)&withTLS != 0
+	f.Take(12) // collation, status, further capabilities, the length of the nonce, and filler
+	g.extensions = uint32(f.Little(4)) & extendedMetadata
+	g.nonce = slices.Concat(first, f.Take(nonceBytes-8))
+	f.Take(1)
 	if g.plugin = f.name(); g.plugin != sha2Plugin {
 		g.plugin = nativePlugin // the server asks for another one if the user needs it
 	}
 	if protocol != 10 {
 		return g, errMalformed
 	}
-	return g, f.err
+	return g, f.err()
 }
 
 // Login answers a Greeting.
@@ -110,7 +112,7 @@ func (l *Login) Receive(payload []byte) (answer []byte, done bool, err error) {
 	case markOK:
 		return nil, true, nil
 	case markEnd:
-		answer, err = l.switchPlugin(fields{rest: payload[1:]})
+		answer, err = l.switchPlugin(fields{cursor.At(payload[1:])})
 	case markMore:
 		answer, err = l.continueSHA2(payload[1:])
 	default:
@@ -125,8 +127,8 @@ func (l *Login) switchPlugin(f fields) ([]byte, error) {
 		return nil, fmt.Errorf("the server wants the login method %.40q; check the name of the user, "+
 			"or give it %s or %s with ALTER USER", g.plugin, sha2Plugin, nativePlugin)
 	}
-	g.nonce = slices.Clone(f.take(nonceBytes))
-	return l.proof(), f.err
+	g.nonce = slices.Clone(f.Take(nonceBytes))
+	return l.proof(), f.err()
 }
 
 // continueSHA2 sends the password if the server has not cached its hash, as after a restart.

@@ -15,6 +15,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"duva/cluster/internal/cursor"
 )
 
 // The limits of a packet. A larger one ends its connection.
@@ -90,61 +92,35 @@ func HasCode(err error, codes ...int) bool {
 
 // ParseError returns the *Error in a packet, or nil if the packet is of another kind.
 func ParseError(payload []byte) error {
-	f := fields{rest: payload}
-	if f.fixed(1) != markError {
-		return f.err
+	f := fields{cursor.At(payload)}
+	if f.Little(1) != markError {
+		return f.err()
 	}
-	e := &Error{Code: int(f.fixed(2))}
-	if len(f.rest) >= 6 && f.rest[0] == '#' {
-		e.State = string(f.take(6)[1:])
+	e := &Error{Code: int(f.Little(2))}
+	if len(f.Rest) >= 6 && f.Rest[0] == '#' {
+		e.State = string(f.Take(6)[1:])
 	}
-	e.Message = string(f.rest)
+	e.Message = string(f.Rest)
 	return e
 }
 
-// fields reads the parts of a packet. Beyond its end, they are zero and err is set.
-type fields struct {
-	rest []byte
-	err  error
-}
+// fields reads the parts of a packet.
+type fields struct{ cursor.Cursor }
 
-func (f *fields) take(n uint64) (part []byte) {
-	if n > uint64(len(f.rest)) {
-		f.rest, f.err = nil, errMalformed
-		return nil
+// err returns an error if a part was missing.
+func (f *fields) err() error {
+	if f.Bad {
+		return errMalformed
 	}
-	part, f.rest = f.rest[:n:n], f.rest[n:]
-	return part
-}
-
-// fixed reads a number with a known size.
-func (f *fields) fixed(size uint64) (n uint64) {
-	for i, b := range f.take(size) {
-		n |= uint64(b) << (8 * i)
-	}
-	return n
-}
-
-// number reads a length-encoded integer.
-func (f *fields) number() uint64 {
-	switch first := f.fixed(1); first {
-	case 0xfc:
-		return f.fixed(2)
-	case 0xfd:
-		return f.fixed(3)
-	case 0xfe:
-		return f.fixed(8)
-	default:
-		return first
-	}
+	return nil
 }
 
 // text reads a length-encoded string.
-func (f *fields) text() []byte { return f.take(f.number()) }
+func (f *fields) text() []byte { return f.Take(f.Packed()) }
 
 // name reads a string that ends with a zero byte or with the packet.
 func (f *fields) name() string {
-	name, rest, _ := bytes.Cut(f.rest, []byte{0})
-	f.rest = rest
+	name, rest, _ := bytes.Cut(f.Rest, []byte{0})
+	f.Rest = rest
 	return string(name)
 }

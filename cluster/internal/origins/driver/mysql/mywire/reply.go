@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+
+	"duva/cluster/internal/cursor"
 )
 
 // mostColumns is the limit of the protocol for a prepared statement. A result with more ends the connection.
@@ -32,15 +34,15 @@ func (r *Reader) next() (fields, error) {
 	if err != nil {
 		return fields{}, err
 	}
-	return fields{rest: payload}, ParseError(payload)
+	return fields{cursor.At(payload)}, ParseError(payload)
 }
 
 // Statement reads the reply to Prepare. order is the result of Rewrite. If the statement has further parameters, it is
 // returned beside an *Error, so that the caller can close it.
 func (r *Reader) Statement(order []int) (*Statement, error) {
 	f, err := r.next()
-	mark, id, columns, parameters := f.fixed(1), f.fixed(4), f.fixed(2), f.fixed(2)
-	if err != nil || f.err != nil || mark != markOK {
+	mark, id, columns, parameters := f.Little(1), f.Little(4), f.Little(2), f.Little(2)
+	if err != nil || f.Bad || mark != markOK {
 		return nil, cmp.Or(err, errMalformed)
 	}
 	s := &Statement{id: uint32(id), order: order}
@@ -70,15 +72,15 @@ func (r *Reader) columns(n uint64, expected []Column) ([]Column, error) {
 		if err != nil {
 			return nil, err
 		}
-		if all[i].definition == string(f.rest) {
+		if all[i].definition == string(f.Rest) {
 			continue
 		}
 		if shared {
 			all, shared = slices.Clone(all), false
 		}
-		all[i].definition = string(f.rest)
-		if all[i].read(&f, r.Greeting.extensions != 0); f.err != nil {
-			return nil, f.err
+		all[i].definition = string(f.Rest)
+		if all[i].read(&f, r.Greeting.extensions != 0); f.Bad {
+			return nil, f.err()
 		}
 	}
 	if f, err := r.next(); err != nil || !f.ends() {
@@ -88,7 +90,7 @@ func (r *Reader) columns(n uint64, expected []Column) ([]Column, error) {
 }
 
 // ends reports whether the packet is the end of a list.
-func (f *fields) ends() bool { return f.rest[0] == markEnd && len(f.rest) < 9 }
+func (f *fields) ends() bool { return f.Rest[0] == markEnd && len(f.Rest) < 9 }
 
 // Result reads the reply to a prepared statement, or to a Query if s is nil. It skips all rows after the first most.
 // If those have more than PacketBytes, the result is an *Error.
@@ -97,13 +99,13 @@ func (r *Reader) Result(s *Statement, most int) (result Result, err error) {
 	if err != nil {
 		return result, err
 	}
-	mark := f.rest[0]
-	n := f.number()
+	mark := f.Rest[0]
+	n := f.Packed()
 	switch {
 	case mark == markOK:
-		result.Affected = f.number()
-		_, _, result.Warnings = f.number(), f.fixed(2), f.fixed(2) // after the last id and the status
-		return result, f.err
+		result.Affected = f.Packed()
+		_, _, result.Warnings = f.Packed(), f.Little(2), f.Little(2) // after the last id and the status
+		return result, f.err()
 	case mark == markNull || n == 0 || n > mostColumns: // the first asks for a local file
 		return result, errMalformed
 	}
@@ -124,13 +126,13 @@ func (r *Reader) Result(s *Statement, most int) (result Result, err error) {
 		case f.ends() && size > PacketBytes:
 			return Result{}, &Error{Message: "the rows of the query have more than 1 GB"}
 		case f.ends():
-			_, result.Warnings = f.fixed(1), f.fixed(2)
+			_, result.Warnings = f.Little(1), f.Little(2)
 			return result, nil
 		case len(result.Rows) < most && size <= PacketBytes:
-			size += int64(len(f.rest))
-			f.rest = slices.Clone(f.rest)
-			if result.Rows = append(result.Rows, read(&f, result.Columns)); f.err != nil {
-				return Result{}, f.err
+			size += int64(len(f.Rest))
+			f.Rest = slices.Clone(f.Rest)
+			if result.Rows = append(result.Rows, read(&f, result.Columns)); f.Bad {
+				return Result{}, f.err()
 			}
 		}
 	}
@@ -139,8 +141,8 @@ func (r *Reader) Result(s *Statement, most int) (result Result, err error) {
 func (f *fields) textRow(columns []Column) [][]byte {
 	row := make([][]byte, len(columns))
 	for i := range row {
-		if bytes.HasPrefix(f.rest, []byte{markNull}) {
-			f.take(1)
+		if bytes.HasPrefix(f.Rest, []byte{markNull}) {
+			f.Take(1)
 		} else {
 			row[i] = f.text()
 		}
@@ -151,8 +153,8 @@ func (f *fields) textRow(columns []Column) [][]byte {
 func (f *fields) binaryRow(columns []Column) [][]byte {
 	const firstBit = 10 // of the bitmap of NULLs, after a mark and two unused bits
 	row := make([][]byte, len(columns))
-	nulls := f.take(uint64(firstBit+len(row)+7) / 8)
-	for i := 0; i < len(row) && f.err == nil; i++ {
+	nulls := f.Take(uint64(firstBit+len(row)+7) / 8)
+	for i := 0; i < len(row) && !f.Bad; i++ {
 		if bit := firstBit + i; nulls[bit/8]>>(bit%8)&1 == 0 {
 			row[i] = columns[i].value(f)
 		}

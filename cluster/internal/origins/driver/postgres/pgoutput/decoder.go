@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"duva/cluster/internal/cursor"
 	"duva/cluster/internal/origins/driver/changes"
 	"duva/cluster/origin/pgwire"
 )
@@ -41,7 +42,7 @@ func (d *Decoder) Decode(in []byte, tables *Tables) (commits []changes.Commit, u
 		switch {
 		case n == 0 || err != nil || kind == kindNotice || kind == kindParameterStatus:
 		case kind == kindCopyData:
-			err = d.copyData(&fields{rest: body})
+			err = d.copyData(&fields{cursor.At(body)})
 		default:
 			err = errEnded
 		}
@@ -53,23 +54,23 @@ func (d *Decoder) Decode(in []byte, tables *Tables) (commits []changes.Commit, u
 }
 
 func (d *Decoder) copyData(f *fields) error {
-	kind := f.number(1)
+	kind := f.Big(1)
 	switch kind {
 	case 'k':
-		position := f.number(8)
-		f.bytes(8 + 1)
+		position := f.Big(8)
+		f.Take(8 + 1)
 		if d.open.ID == 0 {
 			d.done = append(d.done, changes.Commit{End: position})
 		}
 	case 'w':
-		f.bytes(8 + 8 + 8)
-		kind = f.number(1)
+		f.Take(8 + 8 + 8)
+		kind = f.Big(1)
 		d.message(kind, f)
 	default:
-		f.fail()
+		f.Fail()
 	}
 	switch {
-	case f.bad:
+	case f.Bad:
 		return fmt.Errorf("the stream of changes has a malformed or unexpected message %q", byte(kind))
 	case d.columns > mostColumns:
 		return fmt.Errorf("the stream of changes has described more than %d columns", mostColumns)
@@ -80,17 +81,17 @@ func (d *Decoder) copyData(f *fields) error {
 // message reads a message of the plugin.
 func (d *Decoder) message(kind uint64, f *fields) {
 	if between := d.open.ID == 0; kind != 'M' && between != (kind == 'B') {
-		f.fail()
+		f.Fail()
 		return
 	}
 	switch kind {
 	case 'B':
-		f.bytes(8 + 8)
-		d.open = changes.Commit{ID: f.number(4)}
+		f.Take(8 + 8)
+		d.open = changes.Commit{ID: f.Big(4)}
 	case 'C':
-		f.bytes(1 + 8)
-		d.commit(f.number(8))
-		f.bytes(8)
+		f.Take(1 + 8)
+		d.commit(f.Big(8))
+		f.Take(8)
 	case 'R':
 		d.relation(f)
 	case 'I', 'U', 'D':
@@ -98,14 +99,14 @@ func (d *Decoder) message(kind uint64, f *fields) {
 	case 'T':
 		d.truncate(f)
 	case 'M':
-		f.bytes(1 + 8)
-		prefix, text := f.name(), f.bytes(f.number(4))
+		f.Take(1 + 8)
+		prefix, text := f.Terminated(), f.Take(f.Big(4))
 		if string(prefix) == Prefix && len(text) <= tokenBytes {
 			d.open.Token = string(text)
 		}
 	case 'O', 'Y': // the origin of a replicated transaction, and the name of a type
 	default:
-		f.fail()
+		f.Fail()
 	}
 }
 
@@ -120,16 +121,16 @@ func (d *Decoder) commit(end uint64) {
 
 // relation reads the description of a table. The server sends it before the first row, and after each migration.
 func (d *Decoder) relation(f *fields) {
-	oid := f.number(4)
-	f.name()
-	f.name()
-	f.bytes(1)
+	oid := f.Big(4)
+	f.Terminated()
+	f.Terminated()
+	f.Take(1)
 	var layout []attribute
-	for n := f.number(2); n > 0 && !f.bad; n-- {
-		flags, name := f.number(1), f.name()
-		f.bytes(4 + 4)
+	for n := f.Big(2); n > 0 && !f.Bad; n-- {
+		flags, name := f.Big(1), f.Terminated()
+		f.Take(4 + 4)
 		if len(name) > nameBytes {
-			f.fail()
+			f.Fail()
 		}
 		layout = append(layout, attribute{name: string(name), identity: flags&1 != 0})
 	}
@@ -151,10 +152,10 @@ func (d *Decoder) watches(oid uint64) []Watch {
 }
 
 func (d *Decoder) truncate(f *fields) {
-	n := f.number(4)
-	f.bytes(1)
-	for ; n > 0 && !f.bad; n-- {
-		for _, w := range d.watches(f.number(4)) {
+	n := f.Big(4)
+	f.Take(1)
+	for ; n > 0 && !f.Bad; n-- {
+		for _, w := range d.watches(f.Big(4)) {
 			d.open.Add(changes.Change{Line: w.Line})
 		}
 	}
@@ -162,13 +163,13 @@ func (d *Decoder) truncate(f *fields) {
 
 // row reads an insertion, an update or a deletion.
 func (d *Decoder) row(kind uint64, f *fields) {
-	oid := f.number(4)
+	oid := f.Big(4)
 	layout, known := d.layouts[oid]
 	if !known {
-		f.fail()
+		f.Fail()
 	}
 	before, after := d.versions(kind, f, len(layout))
-	if f.bad {
+	if f.Bad {
 		return
 	}
 	for _, w := range d.watches(oid) {
@@ -188,12 +189,12 @@ func (d *Decoder) row(kind uint64, f *fields) {
 
 // versions reads the old and the new row. If the message has only one, it returns that row twice.
 func (d *Decoder) versions(kind uint64, f *fields, columns int) (before, after []cell) {
-	isNew := f.number(1) == 'N'
+	isNew := f.Big(1) == 'N'
 	d.before = f.row(d.before[:0], columns)
 	if kind != 'U' || isNew {
 		return d.before, d.before
 	}
-	f.bytes(1)
+	f.Take(1)
 	d.after = f.row(d.after[:0], columns)
 	for i, c := range d.after {
 		if c.unchanged {
