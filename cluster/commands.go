@@ -9,6 +9,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/level"
+	"duva/cluster/internal/lists"
 	"duva/cluster/peer"
 	"duva/cluster/placement"
 	"duva/cluster/topology"
@@ -27,10 +28,7 @@ func (m *Member) Run(call *cache.Call, later func() (reply func(write func(*resp
 		}
 		return
 	}
-	args := make([]string, len(call.Args))
-	for i, arg := range call.Args {
-		args[i] = string(arg)
-	}
+	args := lists.Strings(call.Args)
 	if len(args) > 1 {
 		args[1] = strings.ToLower(args[1])
 	}

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"duva/cluster/internal/lists"
 	"duva/cluster/internal/membership"
 	"duva/cluster/peer"
 	"duva/config"
@@ -43,11 +44,9 @@ func contactOf(address string, from peer.Identity, ans *answer, err error) *memb
 
 // contactsOf returns the outcomes of gather.
 func contactsOf(all []response) []membership.Contact {
-	contacts := make([]membership.Contact, len(all))
-	for i, r := range all {
-		contacts[i] = *contactOf(r.to.Peer, r.from, &r.answer, r.err)
-	}
-	return contacts
+	return lists.Map(all, func(r response) membership.Contact {
+		return *contactOf(r.to.Peer, r.from, &r.answer, r.err)
+	})
 }
 
 // heard learns from any answer: the address of a member, or that another cluster has an address of this one.
@@ -75,27 +74,15 @@ func (a *memberActor) recordMembers() {
 
 // joinAddresses returns the addresses for other nodes of the servers at which this node looks for its cluster.
 func (a *memberActor) joinAddresses() []string {
-	all := make([]string, len(a.discovery.Targets))
-	for i, target := range a.discovery.Targets {
-		all[i] = config.PeerAddress(target)
-	}
-	return all
+	return lists.Map(a.discovery.Targets, config.PeerAddress)
 }
 
 func listOf(members []peer.Address) []membership.Address {
-	all := make([]membership.Address, len(members))
-	for i, m := range members {
-		all[i] = membership.Address(m)
-	}
-	return all
+	return lists.Map(members, func(m peer.Address) membership.Address { return membership.Address(m) })
 }
 
 func addressesOf(members []membership.Address) []peer.Address {
-	all := make([]peer.Address, len(members))
-	for i, m := range members {
-		all[i] = peer.Address(m)
-	}
-	return all
+	return lists.Map(members, func(m membership.Address) peer.Address { return peer.Address(m) })
 }
 
 // storageMark returns membership.MemoryMark or 0, as the settings require.

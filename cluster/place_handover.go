@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"duva/cluster/internal/lists"
 	"duva/cluster/peer"
 	"duva/cluster/placement"
 	"duva/raft"
@@ -133,10 +134,7 @@ func (a *memberActor) proveFreshness(g raft.Group, then func()) {
 		then()
 		return
 	}
-	var replicas []raft.NodeID
-	for _, m := range a.reports[g].Config.Members {
-		replicas = append(replicas, m.Node)
-	}
+	replicas := lists.Map(a.reports[g].Config.Members, func(m raft.Member) raft.NodeID { return m.Node })
 	q := question{Kind: askRecord, Group: g, Token: a.m.sys.Uint64()}
 	a.askReplicas(replicas, q, func(recording []raft.NodeID) {
 		h.Prove(shardOf(g), proofTime, func(patterns []string) {

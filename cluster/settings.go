@@ -7,6 +7,7 @@ import (
 	"duva/cluster/findings"
 	"duva/cluster/internal/crossnode/settings"
 	"duva/cluster/internal/level"
+	"duva/cluster/internal/lists"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/raft"
@@ -31,10 +32,7 @@ func (s *settingTexts) values(m *Member) *settings.Node {
 
 // changes returns the texts that a cluster with these members has to store for this node and for some new values.
 func (s *settingTexts) changes(m *Member, members []topology.Member, values settings.Values) []topology.TextChange {
-	var names []string
-	for _, member := range members {
-		names = append(names, m.lastingName(member))
-	}
+	names := lists.Map(members, m.lastingName)
 	return s.values(m).Changes(m.ownLastingName(), names, values)
 }
 

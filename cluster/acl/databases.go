@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"duva/cache"
+	"duva/cluster/internal/lists"
 )
 
 // everyDatabase stands for the number of a database where all are needed.
@@ -39,11 +40,7 @@ func (s *selector) databaseRules() string {
 	case len(s.databases) == 0:
 		return "resetdbs"
 	}
-	numbers := make([]string, len(s.databases))
-	for i, db := range s.databases {
-		numbers[i] = strconv.Itoa(db)
-	}
-	return "db=" + strings.Join(numbers, ",")
+	return "db=" + lists.Join(s.databases, ",", strconv.Itoa)
 }
 
 // Databases returns the rule for databases of each of the Selectors. It is "" for one that allows all.

@@ -9,6 +9,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/findings"
+	"duva/cluster/internal/lists"
 	"duva/cluster/session"
 	"duva/resp"
 )
@@ -17,7 +18,7 @@ import (
 type echoCluster struct{ Cluster }
 
 func (echoCluster) Run(call *cache.Call, later func() func(func(*resp.Reply))) {
-	text := strings.Join(words(call.Args), " ")
+	text := strings.Join(lists.Strings(call.Args), " ")
 	later()(func(r *resp.Reply) { r.Simple(text) })
 }
 

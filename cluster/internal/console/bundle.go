@@ -20,6 +20,7 @@ import (
 	"sync"
 	"time"
 
+	"duva/cluster/internal/lists"
 	"duva/cluster/internal/outbound"
 	"duva/cluster/node"
 	"duva/resp"
@@ -58,7 +59,7 @@ func (h *Handler) bundle(w http.ResponseWriter, r *http.Request, v *localClient)
 	}
 	for _, f := range bundledReplies {
 		for _, command := range f.commands {
-			if !v.client.Rights()(words(strings.Fields(command))) {
+			if !v.client.Rights()(lists.Bytes(strings.Fields(command)...)) {
 				http.Error(w, "this needs the right to run "+command, http.StatusForbidden)
 				return
 			}
@@ -282,19 +283,13 @@ func (c *cover) slowlog(w io.Writer, list resp.Value) {
 		if len(e.List) < 4 {
 			continue
 		}
-		args := make([][]byte, len(e.List[3].List))
-		for i := range args {
-			args[i] = e.List[3].List[i].Text
-		}
+		args := lists.Map(e.List[3].List, func(v resp.Value) []byte { return v.Text })
 		fmt.Fprintf(w, "%d %s %dus %s\n", e.List[0].Int, time.Unix(e.List[1].Int, 0).UTC().Format(time.RFC3339), e.List[2].Int, strings.Join(c.command(args), " "))
 	}
 }
 
 func (c *cover) command(args [][]byte) []string {
-	words := make([]string, len(args))
-	for i, arg := range args {
-		words[i] = "(" + strconv.Itoa(len(arg)) + " bytes)"
-	}
+	words := lists.Map(args, func(arg []byte) string { return "(" + strconv.Itoa(len(arg)) + " bytes)" })
 	cmd := c.commands.Commands().Find(args)
 	if cmd == nil {
 		return words

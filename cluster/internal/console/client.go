@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"strconv"
 
+	"duva/cluster/internal/lists"
 	"duva/cluster/internal/outbound"
 	"duva/cluster/node"
 	"duva/resp"
@@ -153,7 +154,7 @@ func (v *localClient) wait() bool {
 
 // answer runs a short command and decodes the reply.
 func answer(ctx context.Context, to asker, args ...string) (value resp.Value, err error) {
-	reply, _, err := to.ask(ctx, answerBytes, words(args)...)
+	reply, _, err := to.ask(ctx, answerBytes, lists.Bytes(args...)...)
 	if err == nil {
 		value, _, err = resp.Decode(reply)
 	}
@@ -167,14 +168,6 @@ func succeed(ctx context.Context, to asker, args ...string) error {
 		err = errors.New(reply.Err())
 	}
 	return err
-}
-
-func words(args []string) [][]byte {
-	list := make([][]byte, len(args))
-	for i, arg := range args {
-		list[i] = []byte(arg)
-	}
-	return list
 }
 
 // remoteClient is a localClient of another node of the cluster: there it has the rights of the same user.

@@ -1,6 +1,10 @@
 package membership
 
-import "slices"
+import (
+	"slices"
+
+	"duva/cluster/internal/lists"
+)
 
 // Contact is the answer of an address to the question who, or the reason why there is none.
 type Contact struct {
@@ -46,9 +50,5 @@ func (c *Contact) knows(address string) bool {
 }
 
 func peersOf(members []Address) []string {
-	all := make([]string, len(members))
-	for i, m := range members {
-		all[i] = m.Peer
-	}
-	return all
+	return lists.Map(members, func(m Address) string { return m.Peer })
 }

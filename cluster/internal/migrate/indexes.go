@@ -10,6 +10,7 @@ import (
 
 	"duva/cluster/importer"
 	"duva/cluster/internal/indexset"
+	"duva/cluster/internal/lists"
 	"duva/cluster/internal/outbound"
 	"duva/persist/rdb"
 	"duva/resp"
@@ -139,11 +140,7 @@ func definition(name string, info resp.Value) [][]byte {
 	for _, field := range fact(info, "attributes").List {
 		words = append(words, fieldDefinition(field)...)
 	}
-	args := make([][]byte, len(words))
-	for i, word := range words {
-		args[i] = []byte(word)
-	}
-	return args
+	return lists.Bytes(words...)
 }
 
 // fieldDefinition returns the words for one of the attributes of FT.INFO. That has names with values, and then flags.

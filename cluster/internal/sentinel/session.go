@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"duva/cache"
+	"duva/cluster/internal/lists"
 	"duva/cluster/view"
 	"duva/resp"
 )
@@ -231,10 +232,7 @@ func (s *Session) subscribe(list *[]string, r *request) {
 
 // unsubscribe: UNSUBSCRIBE [channel ...] and PUNSUBSCRIBE [pattern ...]
 func (s *Session) unsubscribe(list *[]string, r *request) {
-	var names []string
-	for _, arg := range r.args[1:] {
-		names = append(names, string(arg))
-	}
+	names := lists.Strings(r.args[1:])
 	if len(names) == 0 {
 		names = slices.Clone(*list)
 	}

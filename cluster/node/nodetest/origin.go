@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"duva/cluster/internal/lists"
 	"duva/cluster/origin"
 	"duva/resp"
 )
@@ -131,10 +132,7 @@ func (o *Origin) fault(key string) error {
 // List implements origin.Origin. A page has two keys.
 func (o *Origin) List(_ string, after []byte, done func([][]byte, []byte, error)) {
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(o.rows)), func(key string) bool { return key <= string(after) })
-	var page [][]byte
-	for _, key := range keys[:min(len(keys), 2)] {
-		page = append(page, []byte(key))
-	}
+	page := lists.Bytes(keys[:min(len(keys), 2)]...)
 	var next []byte
 	if len(keys) > 2 {
 		next = page[1]

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"duva/cluster/internal/lists"
 	"duva/cluster/internal/origins/driver/sqlrows"
 )
 
@@ -55,10 +56,7 @@ func (p *Prepare) queryOf(get string, d description) (q *query, err error) {
 		}
 		get = onlyCanonical(get, d.params)
 	}
-	var names []string
-	for _, c := range d.columns {
-		names = append(names, c.name)
-	}
+	names := lists.Map(d.columns, func(c column) string { return c.name })
 	if s.Rows > 0 {
 		return shapeRows(get, sqlrows.Form{As: s.As, Most: s.Rows}, names)
 	}

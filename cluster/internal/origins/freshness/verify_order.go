@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"duva/cluster/internal/lists"
 )
 
 // Unordered prevents false alarms of the option verify. A query without ORDER BY may return the same rows in another
@@ -46,10 +48,7 @@ func (u Unordered) Digest(text []byte, elements [][2][]byte) Digest {
 	if text != nil && (!u.Rows || json.Unmarshal(text, &rows) != nil) {
 		rows = []json.RawMessage{text}
 	}
-	var parts []string
-	for _, row := range rows {
-		parts = append(parts, string(u.normal(row)))
-	}
+	parts := lists.Map(rows, func(row json.RawMessage) string { return string(u.normal(row)) })
 	for _, e := range elements {
 		parts = append(parts, fmt.Sprintf("%q%q", u.normal(e[0]), u.normal(e[1])))
 	}

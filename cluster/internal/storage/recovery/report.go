@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"duva/cache"
+	"duva/cluster/internal/lists"
 	"duva/cluster/node"
 )
 
@@ -47,11 +48,7 @@ func (r *report) problem(format string, args ...any) {
 }
 
 func appendOnce(lines []string, format string, args ...any) []string {
-	line := fmt.Sprintf(format, args...)
-	if slices.Contains(lines, line) {
-		return lines
-	}
-	return append(lines, line)
+	return lists.AppendNew(lines, fmt.Sprintf(format, args...))
 }
 
 func (r *report) keys() (n int64) {

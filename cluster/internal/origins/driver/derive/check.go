@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"duva/cluster/internal/lists"
 	"duva/config"
 )
 
@@ -25,9 +26,7 @@ func (q Query) Check(stars int, written []Written) (warnings []string) {
 			continue
 		}
 		warning := "depends for " + r.Table + " does not match the query, which needs " + spell(r.dependency())
-		if !slices.Contains(warnings, warning) {
-			warnings = append(warnings, warning)
-		}
+		warnings = lists.AppendNew(warnings, warning)
 	}
 	return warnings
 }

@@ -1,6 +1,10 @@
 package derive
 
-import "slices"
+import (
+	"slices"
+
+	"duva/cluster/internal/lists"
+)
 
 // MostScans limits the scans that a driver makes of a query, in which each use of a view or a WITH query counts anew.
 // Beyond it, all tables affect all keys.
@@ -148,11 +152,7 @@ func (n *Node) addGuarantees(known []equality) []equality {
 
 // addEqualities is one pass of addGuarantees. present are the scans that are known to have a row.
 func (n *Node) addEqualities(known []equality, present map[*Scan]bool) []equality {
-	for _, e := range n.equalities {
-		if !slices.Contains(known, e) {
-			known = append(known, e)
-		}
-	}
+	known = lists.AppendNew(known, n.equalities...)
 	for _, child := range n.Required {
 		known = child.addEqualities(known, present)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"duva/cluster/internal/lists"
 	"duva/config"
 )
 
@@ -57,10 +58,7 @@ func (r *Result) Options() string {
 	if !r.Derived {
 		return ""
 	}
-	var options []string
-	for _, d := range r.Depends {
-		options = append(options, spell(d))
-	}
+	options := lists.Map(r.Depends, spell)
 	if r.Remark != "" {
 		options = append(options, "("+r.Remark+")")
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"duva/cluster/internal/lists"
 	"duva/cluster/internal/origins/driver"
 	"duva/cluster/internal/origins/driver/mysql/mytable"
 	"duva/cluster/internal/origins/driver/mysql/mywire"
@@ -35,10 +36,7 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	if len(rest) > 1 && line.HasTable() {
 		rest, err = c.loadTogether(line, rest)
 	}
-	requests := make([]mytable.Request, len(rest))
-	for i, load := range rest {
-		requests[i] = line.Get(load.Key.Stars)
-	}
+	requests := lists.Map(rest, func(load *driver.Load) mytable.Request { return line.Get(load.Key.Stars) })
 	var doubts, again []*driver.Load
 	for len(rest) > 0 && err == nil {
 		_, err = c.pipeline(requests[len(requests)-len(rest):], rest[0].Deadline, func(r mywire.Result, refusal error) {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"duva/cluster/internal/lists"
 	"duva/cluster/internal/origins/driver"
 	"duva/cluster/internal/origins/driver/mysql/binlog"
 	"duva/cluster/internal/origins/driver/mysql/followed"
@@ -72,11 +73,7 @@ func (m *monitor) queryEach(columns int, sql string, args ...[][]byte) (rows [][
 
 // ask implements followed.Ask.
 func (m *monitor) ask(columns int, sql string, args ...string) ([][]string, error) {
-	var values [][]byte
-	for _, arg := range args {
-		values = append(values, []byte(arg))
-	}
-	return texts(m.queryEach(columns, sql, values))
+	return texts(m.queryEach(columns, sql, lists.Bytes(args...)))
 }
 
 // noteFailure returns the error of a request outside the session. It ends the session unless the server has sent it.
@@ -89,13 +86,7 @@ func (m *monitor) noteFailure(err error) error {
 
 // texts converts the result of a query.
 func texts(rows [][][]byte, err error) ([][]string, error) {
-	texts := make([][]string, len(rows))
-	for i, row := range rows {
-		for _, value := range row {
-			texts[i] = append(texts[i], string(value))
-		}
-	}
-	return texts, err
+	return lists.Map(rows, lists.Strings), err
 }
 
 // row returns the only row of a statement. After an error, its columns are empty.

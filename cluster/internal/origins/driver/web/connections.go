@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"duva/cluster/internal/lists"
 )
 
 // Package net/http keeps a connection as long as it has requests, so an origin would never notice that the name of its
@@ -66,9 +68,7 @@ func (c *connections) note(dialed string, remote net.Addr) {
 	e := endpoint{host, plain(at.Addr())}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !slices.Contains(c.reached, e) {
-		c.reached = append(c.reached, e)
-	}
+	c.reached = lists.AppendNew(c.reached, e)
 }
 
 // plain returns the form in which addresses are compared.

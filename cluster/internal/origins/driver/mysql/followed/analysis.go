@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"duva/cluster/internal/lists"
 	"duva/cluster/internal/origins/driver/derive"
 	"duva/cluster/internal/origins/driver/mysql/binlog"
 	"duva/cluster/internal/origins/driver/mysql/expanded"
@@ -106,11 +107,8 @@ func (i *Inspector) standIns(relations []expanded.Relation) string {
 		if r.Definition == nil || r.Schema != i.Schema {
 			continue
 		}
-		var columns []string
-		for _, c := range r.Columns {
-			columns = append(columns, "NULL AS "+c.SQL)
-		}
-		all = append(all, r.SQL+" AS (SELECT "+strings.Join(columns, ", ")+" FROM DUAL WHERE @"+expanded.StandIn+")")
+		columns := lists.Join(r.Columns, ", ", func(c derive.Column) string { return "NULL AS " + c.SQL })
+		all = append(all, r.SQL+" AS (SELECT "+columns+" FROM DUAL WHERE @"+expanded.StandIn+")")
 	}
 	return strings.Join(all, ", ")
 }

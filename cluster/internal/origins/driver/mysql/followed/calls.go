@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"duva/cluster/internal/lists"
 	"duva/cluster/internal/origins/driver/mysql/binlog"
 	"duva/cluster/internal/origins/driver/mysql/expanded"
 )
@@ -23,9 +24,7 @@ WHERE routine_type = 'FUNCTION' AND routine_schema = $1 AND routine_name = $2`
 
 // noteUnfollowed notes a way in which the query may read further tables.
 func (in *inspection) noteUnfollowed(way string) {
-	if !slices.Contains(in.unfollowed, way) {
-		in.unfollowed = append(in.unfollowed, way)
-	}
+	in.unfollowed = lists.AppendNew(in.unfollowed, way)
 }
 
 // findCalls notes the sequences in some SQL, and the functions that are not known to be harmless. schema is the

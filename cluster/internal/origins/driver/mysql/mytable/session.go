@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"duva/cluster/internal/lists"
 	"duva/cluster/internal/origins/driver/mysql/mywire"
 	"duva/cluster/origin"
 )
@@ -95,13 +96,7 @@ func misconfigured(reason string) error { return origin.Unreadable{Reason: reaso
 func quote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 
 // QuoteAll returns the names of columns as a list in SQL.
-func QuoteAll(names []string) string {
-	quoted := make([]string, len(names))
-	for i, name := range names {
-		quoted[i] = quote(name)
-	}
-	return strings.Join(quoted, ", ")
-}
+func QuoteAll(names []string) string { return lists.Join(names, ", ", quote) }
 
 // parameter returns the expression for the n-th argument as a value of a column.
 func parameter(c *mywire.Column, n int) string {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"duva/cluster/internal/lists"
 )
 
 // The log has the old values only of the columns in a table's replica identity. The cheapest identity with the watched
@@ -52,7 +54,7 @@ END`
 func (s *script) identify(p *Part, watched []string) {
 	wanted := slices.Clone(p.Identity)
 	for _, column := range watched {
-		wanted = appendNew(wanted, column)
+		wanted = lists.AppendNew(wanted, column)
 	}
 	existing := slices.IndexFunc(p.Indexes, func(i Index) bool {
 		return !slices.ContainsFunc(wanted, func(column string) bool { return !slices.Contains(i.Columns, column) })
@@ -69,7 +71,7 @@ func (s *script) identify(p *Part, watched []string) {
 }
 
 func (s *script) useIndex(p *Part, i Index) {
-	columns := "ARRAY[" + list(i.Columns, literal) + "]"
+	columns := "ARRAY[" + lists.Join(i.Columns, ", ", literal) + "]"
 	outdated := "RAISE 'the replica identity has changed: run ORIGIN SQL again'"
 	if p.mayBeFull() {
 		outdated = "RAISE WARNING 'another line has changed the replica identity, so the WAL now gets whole rows';" +
@@ -91,12 +93,4 @@ func identifier(name string) string { return `"` + strings.ReplaceAll(name, `"`,
 
 func literal(text string) string {
 	return "E'" + strings.NewReplacer(`'`, `''`, `\`, `\\`).Replace(text) + "'"
-}
-
-func list(names []string, quote func(string) string) string {
-	quoted := make([]string, len(names))
-	for i, name := range names {
-		quoted[i] = quote(name)
-	}
-	return strings.Join(quoted, ", ")
 }

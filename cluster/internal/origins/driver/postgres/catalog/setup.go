@@ -1,8 +1,9 @@
 package catalog
 
 import (
-	"slices"
 	"strings"
+
+	"duva/cluster/internal/lists"
 )
 
 const (
@@ -40,14 +41,7 @@ func Setup(s *Server, tables []Table) (string, error) {
 // script has the statements of a transaction, each of them once.
 type script []string
 
-func (s *script) add(statement string) { *s = appendNew(*s, statement) }
-
-func appendNew(texts []string, text string) []string {
-	if slices.Contains(texts, text) {
-		return texts
-	}
-	return append(texts, text)
-}
+func (s *script) add(statement string) { *s = lists.AppendNew(*s, statement) }
 
 func (s *script) publish(t *Table, watched map[uint64][]string) {
 	root := t.Parts[0]
