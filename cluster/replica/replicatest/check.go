@@ -3,7 +3,9 @@ package replicatest
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 
+	"duva/cluster/internal/lists"
 	"duva/persist"
 	"duva/raft"
 )
@@ -160,26 +162,14 @@ func (r *replicaGhost) termAt(i raft.Index) raft.Term {
 }
 
 // votersApart counts the voters that only one of two configurations has.
-func votersApart(a, b raft.Configuration) (n int) {
-	has := func(c raft.Configuration, id raft.ReplicaID) bool {
-		for _, m := range c.Members {
-			if m.Replica == id {
-				return m.Voter
-			}
-		}
-		return false
-	}
-	for _, m := range a.Members {
-		if m.Voter && !has(b, m.Replica) {
-			n++
-		}
-	}
-	for _, m := range b.Members {
-		if m.Voter && !has(a, m.Replica) {
-			n++
-		}
-	}
-	return n
+func votersApart(a, b raft.Configuration) int { return votersOnlyIn(a, b) + votersOnlyIn(b, a) }
+
+// votersOnlyIn counts the voters of a that do not vote in b.
+func votersOnlyIn(a, b raft.Configuration) int {
+	return lists.Count(a.Members, func(m raft.Member) bool {
+		sameVoter := func(o raft.Member) bool { return o.Voter && o.Replica == m.Replica }
+		return m.Voter && !slices.ContainsFunc(b.Members, sameVoter)
+	})
 }
 
 // leads checks raft:I1 and raft:I4 when a replica becomes leader.

@@ -297,16 +297,12 @@ func (w *World) canLose(n *node) bool {
 			return false
 		}
 		v, c := l.view(raft.Group(g)), l.ghosts[g].m.Configuration()
-		voters := 0
 		for _, m := range c.Members {
-			if m.Voter {
-				voters++
-			}
 			if !w.sound(raft.Group(g), m) {
 				return false
 			}
 		}
-		if voters < 3 || v.Version != v.Committed || !v.Settled {
+		if votersOf(c) < 3 || v.Version != v.Committed || !v.Settled {
 			return false
 		}
 	}

@@ -2,7 +2,9 @@ package replicatest
 
 import (
 	"math/rand/v2"
+	"slices"
 
+	"duva/cluster/internal/lists"
 	"duva/raft"
 )
 
@@ -47,12 +49,7 @@ func (w *World) sound(g raft.Group, m raft.Member) bool {
 
 // canSpare reports whether a majority of the other voters is sound. Otherwise the group could never elect a leader without this voter.
 func (w *World) canSpare(g raft.Group, c raft.Configuration, voter raft.Member) bool {
-	sound := 0
-	for _, m := range c.Members {
-		if m.Voter && m != voter && w.sound(g, m) {
-			sound++
-		}
-	}
+	sound := lists.Count(c.Members, func(m raft.Member) bool { return m.Voter && m != voter && w.sound(g, m) })
 	return sound > (votersOf(c)-1)/2
 }
 
@@ -76,21 +73,11 @@ func (w *World) tellRemoved(l *node, g raft.Group, c raft.Configuration) {
 }
 
 func isMember(c raft.Configuration, id raft.ReplicaID) bool {
-	for _, m := range c.Members {
-		if m.Replica == id {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.Members, func(m raft.Member) bool { return m.Replica == id })
 }
 
-func votersOf(c raft.Configuration) (n int) {
-	for _, m := range c.Members {
-		if m.Voter {
-			n++
-		}
-	}
-	return n
+func votersOf(c raft.Configuration) int {
+	return lists.Count(c.Members, func(m raft.Member) bool { return m.Voter })
 }
 
 func (w *World) operation(n *node, g raft.Group, of raft.OutcomeOf) *op {

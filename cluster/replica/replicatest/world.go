@@ -1,7 +1,9 @@
 package replicatest
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -30,15 +32,14 @@ type World struct {
 	net    network
 	faults *rand.Rand
 
-	clients  []*client
-	operator *rand.Rand
-	ops      map[uint64]*op // waiting for an outcome
-	lastOp   uint64
-	moment   uint64   // counts calls and answers
-	healing  bool     // the faults have ended
-	dark     bool     // all nodes have lost power under a weak policy, so committed entries may be lost
-	rotted   *node    // the node whose disk may contain damage; nil: none
-	ambush   []ambush // in order of their arrival
+	clients []*client
+	ops     map[uint64]*op // waiting for an outcome
+	lastOp  uint64
+	moment  uint64   // counts calls and answers
+	healing bool     // the faults have ended
+	dark    bool     // all nodes have lost power under a weak policy, so committed entries may be lost
+	rotted  *node    // the node whose disk may contain damage; nil: none
+	ambush  []ambush // in order of their arrival
 
 	Tally    Tally
 	labels   map[string]int
@@ -77,7 +78,6 @@ const (
 	ofNetwork
 	ofFaults
 	ofClients
-	ofOperator
 	ofDisk   = 1000 // + node
 	ofActors = 2000 // + node
 )
@@ -86,7 +86,7 @@ const (
 func NewWorld(p Plan, tracing bool) *World {
 	w := &World{Plan: p, sim: sim.New(p.Seed), ops: map[uint64]*op{}, labels: map[string]int{}}
 	w.timeline.on = tracing
-	w.faults, w.operator = w.stream(ofFaults), w.stream(ofOperator)
+	w.faults = w.stream(ofFaults)
 	w.net.init(w)
 	for g := range p.Groups {
 		w.ghosts = append(w.ghosts, newGhost(w, raft.Group(g)))
@@ -146,9 +146,7 @@ func (w *World) until(cond func() bool, limit time.Duration) bool {
 		}
 		w.Tally.Events++
 		for _, n := range w.nodes {
-			if n.dying != "" {
-				n.end()
-			}
+			n.endNow()
 		}
 	}
 	return w.fault == ""
@@ -165,12 +163,7 @@ func (w *World) leader(g raft.Group) (best *node) {
 }
 
 func (w *World) sortedOps() []*op {
-	var all []*op
-	for _, op := range w.ops {
-		all = append(all, op)
-	}
-	slices.SortFunc(all, func(a, b *op) int { return int(int64(a.id) - int64(b.id)) })
-	return all
+	return slices.SortedFunc(maps.Values(w.ops), func(a, b *op) int { return cmp.Compare(a.id, b.id) })
 }
 
 // Digest returns a hash of the run, which is equal for equal runs.
