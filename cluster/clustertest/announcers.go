@@ -71,12 +71,8 @@ func (a *announcers) announceAt(s *server) {
 					commands = slices.Insert(commands, 0, watch)
 				}
 			}
-			var all []byte
-			for _, args := range commands {
-				all = resp.AppendCommandString(all, args...)
-			}
 			awaited = len(commands)
-			l.Send(all)
+			l.SendCommands(commands...)
 		}
 		l = w.connect(s, func(r nodetest.Reply) {
 			if awaited--; awaited > 0 {

@@ -47,7 +47,7 @@ func (c *copier) next() {
 		l.line = w.Line(s.host, s.member.Node, w.net.delay, l.replied, end)
 		s.lines = append(s.lines, &line{to: s, line: l.line, orphan: func(string) { end() }})
 		c.lines[s] = l
-		l.line.Send(append(resp.AppendCommandString(nil, "HELLO", "3"), resp.AppendCommandString(nil, "CLIENT", "TRACKING", "ON")...))
+		l.line.SendCommands([]string{"HELLO", "3"}, []string{"CLIENT", "TRACKING", "ON"})
 	}
 	if _, known := l.values[key]; known || l.reading != "" || l.ready < 2 {
 		return

@@ -78,12 +78,8 @@ func (c *incrementer) next() {
 }
 
 func (l *increments) send(commands ...[]string) {
-	var all []byte
-	for _, args := range commands {
-		all = resp.AppendCommandString(all, args...)
-	}
 	l.waiting, l.failed = len(commands), false
-	l.line.Send(all)
+	l.line.SendCommands(commands...)
 }
 
 func (l *increments) replied(r nodetest.Reply) {

@@ -93,10 +93,6 @@ func (c *orderer) send(s *server, commands [][]string, done func(replies []strin
 	}, end)
 	opened.Forward()
 	s.lines = append(s.lines, &line{to: s, line: opened, orphan: func(string) { end() }})
-	var all []byte
-	for _, args := range commands {
-		all = resp.AppendCommandString(all, args...)
-	}
 	c.inFlight++
-	opened.Send(all)
+	opened.SendCommands(commands...)
 }

@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"slices"
 	"strings"
 
 	"duva/cluster/node/nodetest"
@@ -66,30 +67,18 @@ func (c *client) drawForm(args []string) (f form) {
 // sendForm sends the client's command in its form.
 func (l *line) sendForm() {
 	f, args := l.c.form, l.c.args
-	if f.behind != nil {
-		b := resp.AppendCommandString(resp.AppendCommandString(nil, "MULTI"), args...)
-		for _, args := range f.behind {
-			b = resp.AppendCommandString(b, args...)
+	if f.eval != nil {
+		args = f.eval
+		if f.digest {
+			args = nodetest.ByDigest(args)
 		}
-		l.parts, l.refusal = 3+len(f.behind), ""
-		l.line.Send(resp.AppendCommandString(b, "EXEC"))
-		return
 	}
-	if f.eval == nil {
-		l.line.Send(resp.AppendCommandString(nil, args...))
-		return
+	commands := [][]string{args}
+	if f.behind != nil || f.eval != nil && f.multi {
+		commands = slices.Concat([][]string{{"MULTI"}, args}, f.behind, [][]string{{"EXEC"}})
+		l.parts, l.refusal = len(commands), ""
 	}
-	args = f.eval
-	if f.digest {
-		args = nodetest.ByDigest(args)
-	}
-	if !f.multi {
-		l.line.Send(resp.AppendCommandString(nil, args...))
-		return
-	}
-	l.parts, l.refusal = 3, ""
-	b := resp.AppendCommandString(nil, "MULTI")
-	l.line.Send(resp.AppendCommandString(resp.AppendCommandString(b, args...), "EXEC"))
+	l.line.SendCommands(commands...)
 }
 
 // unwrap receives the replies to MULTI, a script and EXEC. It returns that of the script at the end.

@@ -6,6 +6,7 @@ import (
 
 	"duva/actor/sim"
 	"duva/cluster/node"
+	"duva/resp"
 )
 
 // Line is a connection between a client that the test drives itself and any node in the world.
@@ -40,6 +41,15 @@ func (l *Line) Client() *node.Client { return l.conn.client }
 
 // Send sends bytes to the node.
 func (l *Line) Send(b []byte) { l.conn.up.send(b) }
+
+// SendCommands sends commands as one pipeline.
+func (l *Line) SendCommands(commands ...[]string) {
+	var all []byte
+	for _, args := range commands {
+		all = resp.AppendCommandString(all, args...)
+	}
+	l.Send(all)
+}
 
 // Cut ends the connection at once, as if the node had died. Neither function of World.Line is called any more.
 func (l *Line) Cut() {
