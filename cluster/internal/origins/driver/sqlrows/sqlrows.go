@@ -18,6 +18,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"duva/cluster/origin"
 	"duva/persist/rdb"
@@ -157,4 +158,13 @@ func (v *Value) Found() (origin.Found, error) {
 
 func refuse(format string, args ...any) error {
 	return origin.Refused{Reason: fmt.Sprintf(format, args...)}
+}
+
+// Numbered returns a list of n expressions, in which # stands for 1, 2, and so on.
+func Numbered(n int, expression string) string {
+	all := make([]string, n)
+	for i := range all {
+		all[i] = strings.ReplaceAll(expression, "#", fmt.Sprint(i+1))
+	}
+	return strings.Join(all, ", ")
 }

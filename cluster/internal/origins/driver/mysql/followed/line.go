@@ -8,6 +8,7 @@ import (
 
 	"duva/cluster/internal/origins/driver/mysql/binlog"
 	"duva/cluster/internal/origins/driver/spelling"
+	"duva/cluster/internal/origins/driver/sqlrows"
 	"duva/config"
 )
 
@@ -188,21 +189,12 @@ func (ask Ask) CheckLookup(query string, stars int) error {
 
 // LookupQuery returns a query for the first different results of a dependency's query, as keys spell them.
 func LookupQuery(query string, stars, most int) string {
-	columns := numbered(stars, "IF(CHARSET(star#) = 'binary', CONCAT(star#), RTRIM(star#))")
+	columns := sqlrows.Numbered(stars, "IF(CHARSET(star#) = 'binary', CONCAT(star#), RTRIM(star#))")
 	return fmt.Sprint(with(query, stars), "DISTINCT ", columns, " FROM duva_stars LIMIT ", most)
 }
 
 // with begins a statement that selects from a user's query, which may end with a semicolon or a comment.
 func with(query string, stars int) string {
 	query = strings.TrimRight(query, "; \t\r\n")
-	return "WITH duva_stars (" + numbered(stars, "star#") + ") AS (" + query + "\n) SELECT "
-}
-
-// numbered returns a list of n expressions, in which # stands for 1, 2, and so on.
-func numbered(n int, expression string) string {
-	all := make([]string, n)
-	for i := range all {
-		all[i] = strings.ReplaceAll(expression, "#", fmt.Sprint(i+1))
-	}
-	return strings.Join(all, ", ")
+	return "WITH duva_stars (" + sqlrows.Numbered(stars, "star#") + ") AS (" + query + "\n) SELECT "
 }

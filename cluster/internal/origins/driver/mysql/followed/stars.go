@@ -9,6 +9,7 @@ import (
 
 	"duva/cluster/internal/origins/driver/mysql/mywire"
 	"duva/cluster/internal/origins/driver/spelling"
+	"duva/cluster/internal/origins/driver/sqlrows"
 	"duva/config"
 )
 
@@ -50,7 +51,7 @@ func (ask Ask) resultTypes(query string, stars int) (types []keyType, err error)
 		probe     = "CONCAT(COALESCE(MAX(star#), REPEAT('0', 32)))"
 		ofAColumn = "2" // the coercibility; numbers and dates have another one
 	)
-	columns := numbered(stars, "COLLATION(MAX(star#)), CAST(COERCIBILITY(MAX(star#)) AS CHAR), "+probe)
+	columns := sqlrows.Numbered(stars, "COLLATION(MAX(star#)), CAST(COERCIBILITY(MAX(star#)) AS CHAR), "+probe)
 	rows, err := ask(3*stars, with(query, stars)+columns+" FROM duva_stars WHERE FALSE")
 	const wrongListInMySQL, wrongListInMariaDB = 1353, 4002
 	if e, ok := errors.AsType[*mywire.Error](err); ok && (e.Code == wrongListInMySQL || e.Code == wrongListInMariaDB) {

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"duva/cluster/internal/origins/driver/sqlrows"
 )
 
 // Reads describes the query of a line with the option depends.
@@ -26,15 +28,6 @@ type Star struct {
 // subquery returns a user's query in parentheses. It may end with a semicolon or a comment.
 func subquery(sql string) string { return "(" + strings.TrimRight(sql, "; \t\r\n") + "\n)" }
 
-// numbered returns a list of n expressions, in which # stands for 1, 2, and so on.
-func numbered(n int, expression string) string {
-	all := make([]string, n)
-	for i := range all {
-		all[i] = strings.ReplaceAll(expression, "#", fmt.Sprint(i+1))
-	}
-	return strings.Join(all, ", ")
-}
-
 // starOf returns an expression for the Star of a value.
 func starOf(value string) string {
 	return `(SELECT json_build_object('Type', oid::regtype,
@@ -55,7 +48,7 @@ SELECT json_build_object(
 	WHERE relkind IN ('r', 'p', 'f', 'm') ORDER BY path),
 'Views', (SELECT json_object_agg(path, ` + viewVersion + `) FROM used WHERE relkind = 'v'),
 'SQL', (SELECT string_agg(pg_get_viewdef(oid), ' ') FROM used WHERE relkind = 'v'),
-'Stars', json_build_array(` + numbered(stars, starOf("$#")) + `))`
+'Stars', json_build_array(` + sqlrows.Numbered(stars, starOf("$#")) + `))`
 }
 
 const viewVersion = "(SELECT xmin::text FROM pg_rewrite WHERE ev_class = to_regclass(path) AND rulename = '_RETURN')"
@@ -74,8 +67,9 @@ WHERE attrelid = to_regclass($1::text) AND attname = $2::text::name`
 // ResultQuery returns a query whose only row has the Stars that the query of a dependency returns, and then a NULL for
 // each of its columns. It checks the rights, but reads no row.
 func ResultQuery(query string, stars int) string {
-	return "SELECT json_build_array(" + numbered(stars, starOf("star#")) + "), q.* FROM (SELECT) one " +
-		"LEFT JOIN (SELECT * FROM " + subquery(query) + " q LIMIT 0) q (" + numbered(stars, "star#") + ") ON true"
+	return "SELECT json_build_array(" + sqlrows.Numbered(stars, starOf("star#")) + "), q.* FROM (SELECT) one " +
+		"LEFT JOIN (SELECT * FROM " + subquery(query) + " q LIMIT 0) q (" +
+		sqlrows.Numbered(stars, "star#") + ") ON true"
 }
 
 // LookupQuery returns a query for the first different results of a dependency's query, as keys spell them.
@@ -83,7 +77,7 @@ func LookupQuery(query string, stars, most int) string {
 	const text = `CASE WHEN pg_typeof(coalesce(star#, NULL)) = 'numeric'::regtype
 THEN regexp_replace(star#::text, '[.]0*$|(?<=[.][0-9]*[1-9])0+$', '') ELSE star#::text END`
 	return fmt.Sprintf("SELECT DISTINCT %s FROM %s q (%s) LIMIT %d",
-		numbered(stars, text), subquery(query), numbered(stars, "star#"), most)
+		sqlrows.Numbered(stars, text), subquery(query), sqlrows.Numbered(stars, "star#"), most)
 }
 
 // Omission returns an error if the query reads a table that is not among the followed ones.
