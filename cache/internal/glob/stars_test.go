@@ -23,7 +23,7 @@ func TestCompiledPatternsAgreeWithTheClearMatcher(t *testing.T) {
 				t.Fatalf("%q matches %q: want %v", pattern, s, want)
 			}
 			if first := compiled.First(); want && first >= 0 && int(s[0]) != first {
-				t.Fatalf("%q matches %q, but its first byte is %q", pattern, s, first)
+				t.Fatalf("%q matches %q, but its first byte is %q", pattern, s, byte(first))
 			}
 		}
 	}
