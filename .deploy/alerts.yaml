@@ -5,7 +5,7 @@
 # Targets with the same labels job, cluster, namespace and service are one cluster. So give each cluster, and each
 # standalone server, its own value for one of them. The chart's ServiceMonitor does that.
 #
-# redis_exporter has the same names for a real Redis. So each rule for redis_* also requires the metric duva_shards.
+# The exporter of a real Redis has the same names. So each rule for redis_* also requires the metric duva_shards.
 groups:
   - name: duva
     interval: 15s
