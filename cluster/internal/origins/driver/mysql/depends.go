@@ -48,7 +48,7 @@ type starTypes struct {
 
 // mixed reports whether the star with an index is a number or a time, but a query may also use it as a text.
 func (t *starTypes) mixed(i int, query string) bool {
-	return !t.columns[i].IsString() && (t.strings[i] || followed.Uses(query, i) > 1)
+	return !t.columns[i].IsString() && (t.strings[i] || followed.Uses(query, i, true) > 1)
 }
 
 // starTypes describes the stars of a line.

@@ -198,12 +198,16 @@ func aConditionMayCompareAStarWithAnIDAndASlug(db *fixture) {
 		INSERT page VALUES (1, 'about', 5, 0), (7, '7up', 5, 0)`)
 	keys := []string{"1:5", "about:5", "7up:5", "other:5", "1:5x", "about:5x"}
 	for _, condition := range []string{"(id = $1 OR slug = $1)", "$1 IN (id, slug)"} {
+		found := keys[:3]
+		if condition[0] == '$' && !db.Server.MariaDB() { // MySQL would return the same row for every slug
+			found = keys[:1]
+		}
 		get := `timeout 1m get "SELECT n FROM page WHERE site = $2 AND ` + condition + `"`
 		db.open("*:*", get)
-		assert.Equal(db, keys[:3], db.existing(keys), condition)
+		assert.Equal(db, found, db.existing(keys), condition)
 		db.line.Close()
 		db.follow("*:*", get+" depends auto")
-		assert.Equal(db, keys[:3], db.existing(keys), condition)
+		assert.Equal(db, found, db.existing(keys), condition)
 		db.expect("UPDATE page SET n = n + 1 WHERE id = 1", "all")
 		db.line.Close()
 	}

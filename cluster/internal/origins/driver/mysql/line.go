@@ -81,12 +81,15 @@ func (c *conn) describe(l *driver.Line, age time.Duration, deadline time.Time) (
 	return d, nil
 }
 
+func (c *conn) isMariaDB() bool { return strings.Contains(c.greeting.Version, "MariaDB") }
+
 // findRepeated sets mytable.Line.Repeated, without the stars that the query compares only with numbers. That takes
 // several statements, so it waits until a result is in doubt.
 func (c *conn) findRepeated(d *describedLine, settings *config.Origin) (err error) {
 	var stars, numeric []int
 	for i := range strings.Count(settings.Pattern, "*") {
-		if followed.Uses(settings.Get, i) > 1 {
+		// For $1 IN (id, slug), MySQL reads the slugs as numbers too, so any text would find the first row.
+		if followed.Uses(settings.Get, i, c.isMariaDB()) > 1 {
 			stars = append(stars, i)
 		}
 	}
@@ -110,7 +113,7 @@ func (c *conn) limitStatements(l *driver.Line) string {
 	c.patience = min(max(c.patience, l.Settings.Timeout), 24*time.Hour)
 	locks := fmt.Sprintf("SET lock_wait_timeout = %d, innodb_lock_wait_timeout = %[1]d", c.patience/time.Second+1)
 	seconds := int64(max(c.patience, leastPatience)/time.Second) + 1
-	if strings.Contains(c.greeting.Version, "MariaDB") {
+	if c.isMariaDB() {
 		return fmt.Sprintf("%s, max_statement_time = %d", locks, seconds)
 	}
 	return fmt.Sprintf("%s, max_execution_time = %d", locks, 1000*seconds)

@@ -190,12 +190,12 @@ func (w words) calls(i int) bool {
 	return i > 0 && !noFunction.MatchString(w[i-1]) || i > 1 && w[i-2] == "."
 }
 
-// Uses returns how often a query has the parameter for the star with an index. Before IN it counts twice, because the
-// list may have values of several types.
-func Uses(query string, star int) (n int) {
+// Uses returns how often a query has the parameter for the star with an index. With lists, it counts twice before
+// IN, whose values may have several types.
+func Uses(query string, star int, lists bool) (n int) {
 	w, name := split(query), fmt.Sprint("$", star+1)
 	for i := range w {
-		if w[i] == name || i > 0 && w[i-1] == name && strings.EqualFold(w[i], "IN") {
+		if w[i] == name || lists && i > 0 && w[i-1] == name && strings.EqualFold(w[i], "IN") {
 			n++
 		}
 	}
