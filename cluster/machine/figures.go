@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 
 	"duva/cluster/node"
 )
@@ -21,7 +22,7 @@ func Stats() node.ProcessStats {
 	p.UserCPU, p.SystemCPU = cpuTime()
 	p.RSS = residentBytes()
 	p.Platform, p.DataLimit = platform(), dataLimit()
-	p.DiskFree = freeBytes()
+	p.DiskFree = recentFreeBytes()
 	if os.Getenv("NOTIFY_SOCKET") != "" {
 		p.Supervisor = "systemd"
 	}
@@ -107,18 +108,21 @@ var dataLimit = sync.OnceValue(func() int64 {
 	return numberAfter(string(text), "Max data size")
 })
 
-// statm stays open, because opening it would take a large part of the time of INFO.
-var statm = sync.OnceValues(func() (*os.File, error) { return os.Open("/proc/self/statm") })
+// freeSpace is the last result of freeBytes. INFO does not show it, so it should not ask the file system each time.
+var freeSpace struct {
+	sync.Mutex
+	bytes int64
+	at    time.Time
+}
 
-// residentBytes returns the resident memory of this process.
-func residentBytes() int64 {
-	file, err := statm()
-	if err != nil {
-		return 0
+// recentFreeBytes is freeBytes as of the last 10 ms.
+func recentFreeBytes() int64 {
+	freeSpace.Lock()
+	defer freeSpace.Unlock()
+	if time.Since(freeSpace.at) > 10*time.Millisecond {
+		freeSpace.bytes, freeSpace.at = freeBytes(), time.Now()
 	}
-	var text [24]byte // enough for the first two numbers, of which the second is the resident pages
-	n, _ := file.ReadAt(text[:], 0)
-	return numberAfter(string(text[:n]), " ") * int64(os.Getpagesize())
+	return freeSpace.bytes
 }
 
 // BootID returns the id of the running kernel. If it has changed since the last run, the log knows that bytes that were not

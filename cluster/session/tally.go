@@ -26,6 +26,7 @@ import (
 type Tally struct {
 	table    *cache.Table
 	stripes  [tallyStripes][]counter // by Command.ID
+	used     []atomic.Bool           // by Command.ID: INFO skips the counters of the other commands
 	tracking atomic.Bool             // whether to keep histograms
 
 	mu     sync.Mutex
@@ -68,7 +69,7 @@ type ErrorCount struct {
 
 // NewTally makes a tally for the commands of a table. It keeps no histograms until Track(true).
 func NewTally(table *cache.Table) *Tally {
-	t := &Tally{table: table, errors: map[string]int64{}}
+	t := &Tally{table: table, used: make([]atomic.Bool, len(table.All())), errors: map[string]int64{}}
 	for i := range t.stripes {
 		t.stripes[i] = make([]counter, len(table.All()))
 	}
@@ -95,9 +96,20 @@ func (t *Tally) Reset() {
 	clear(t.errors)
 }
 
+// counter returns the counter of a command in a stripe, for a change.
+func (t *Tally) counter(stripe []counter, cmd *cache.Command) *counter {
+	if used := &t.used[cmd.ID]; !used.Load() { // a store each time would move the flag between the processors
+		used.Store(true)
+	}
+	return &stripe[cmd.ID]
+}
+
 // Commands returns the figures of all commands that were called or refused, in the order of the table.
 func (t *Tally) Commands() (list []Count) {
 	for id, cmd := range t.table.All() {
+		if !t.used[id].Load() {
+			continue
+		}
 		sum := Count{Command: cmd}
 		for i := range t.stripes {
 			c := &t.stripes[i][id]
@@ -160,13 +172,13 @@ func (t *Tally) CountUnblocked(cmd *cache.Command, reply *resp.Reply) {
 	var start resp.Mark
 	if reply.Failed(start, reply.Mark()) {
 		t.CountError(reply.Code(start))
-		t.stripes[0][cmd.ID].failed.Add(1)
+		t.counter(t.stripes[0], cmd).failed.Add(1)
 	}
 }
 
 // CountScripted counts a command of a script. Its time is a part of the script's. Each engine that runs scripts has a number of its own.
 func (t *Tally) CountScripted(engine int, cmd *cache.Command, outcome script.Outcome) {
-	n := &t.stripes[engine&(tallyStripes-1)][cmd.ID]
+	n := t.counter(t.stripes[engine&(tallyStripes-1)], cmd)
 	switch outcome {
 	case script.Refused:
 		n.refused.Add(1)
@@ -201,7 +213,7 @@ func (r *Round) Count(t *Tally, id int64) {
 		case !ran:
 			return
 		case c.fine(reply):
-			r.countAlike(&stripe[c.Cmd.ID], c.Cmd, tracking)
+			r.countAlike(t.counter(stripe, c.Cmd), c.Cmd, tracking)
 		default:
 			r.counted++
 			share, measured := r.share(c.by)
@@ -277,7 +289,7 @@ func (t *Tally) countFailure(stripe []counter, c *call, reply *resp.Reply, share
 	if c.Cmd == nil {
 		return
 	}
-	n := &stripe[c.Cmd.ID]
+	n := t.counter(stripe, c.Cmd)
 	if c.refused || string(code) == "OOM" {
 		n.refused.Add(1)
 		return
