@@ -34,7 +34,12 @@ func TestSimulatedDisksGiveTheKeysBack(t *testing.T) {
 		w := newWorld(bare, draw(bare))
 		w.run()
 		if !w.Failed() && !w.servers[0].member.Node.Config().InMemory() {
-			require.Equal(t, w.leadersValues(t), w.recoveredValues(t))
+			want, got := w.leadersValues(t), w.recoveredValues(t)
+			// No entry has written a planted key, so the disks lack it even if no majority could repair the leader.
+			if planted := fmt.Sprint(plantedDB, " ", plantedKey); w.corruption.hash != 0 && got[planted] == "" {
+				delete(want, planted)
+			}
+			require.Equal(t, want, got)
 		}
 	})
 }
