@@ -49,6 +49,7 @@ func TestConsumersDrainAtTheCeiling(t *testing.T) {
 		for _, text := range []string{
 			`redis.call('ZADD','taken',1,redis.call('LPOP','waiting'))`,
 			`redis.call('HSET','notes','job',redis.call('RPOPLPUSH','waiting','active'))`,
+			`redis.call('ZADD','taken',2,redis.call('RPOPLPUSH','waiting','active'))`,
 			`local j=redis.call('ZRANGE','later',0,0)[1] redis.call('RPUSH','waiting',j) redis.call('ZREM','later',j)`,
 			`redis.call('SET','stalled-check',1,'PX',30000)`,
 			`redis.call('DEL','lock') redis.call('ZADD','completed',1,'job')`,
