@@ -54,24 +54,30 @@ func (l *List) Each(rank, n int, back bool, f func(e []byte) bool) {
 // or backwards from it. f must not change the list.
 func (l *List) Search(e []byte, rank, n int, back bool, f func(rank int) bool) {
 	e = l.entry(e)
-	if back || n <= 0 {
-		l.each(rank, n, back, func(_ uint64, other []byte) bool {
-			ok := !bytes.Equal(e, other) || f(rank)
-			rank--
-			return ok
-		})
-		return
+	step := 1
+	if back {
+		step = -1
+	} else if n > 0 { // only up to the first match, because a new search after each of many would be slower
+		skipped := l.unequal(e, rank, n)
+		rank, n = rank+skipped, n-skipped
 	}
+	l.each(rank, n, back, func(_ uint64, other []byte) bool {
+		ok := !bytes.Equal(e, other) || f(rank)
+		rank += step
+		return ok
+	})
+}
+
+// unequal returns how many of n entries from a rank on precede the first one that equals e.
+func (l *List) unequal(e []byte, rank, n int) (passed int) {
 	var p path
-	for l.seek(&p, rank); n > 0 && l.next(&p); {
+	for l.seek(&p, rank); passed < n && l.next(&p); {
 		b, from := l.at(p[0].block), p[0].i
-		passed := min(count(b)-from, n)
-		if i := search(b, l.width, from, from+passed, e); i >= 0 {
-			passed = i + 1 - from
-			if !l.s.visit(func([]byte) bool { return f(rank + i - from) }, e) {
-				return
-			}
+		to := min(count(b), from+n-passed)
+		if i := search(b, l.width, from, to, e); i >= 0 {
+			return passed + i - from
 		}
-		p[0].i, rank, n = from+passed, rank+passed, n-passed
+		p[0].i, passed = to, passed+to-from
 	}
+	return passed
 }
