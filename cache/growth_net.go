@@ -141,10 +141,22 @@ func (g *Gain) Refuses(c *Call) bool {
 	}
 	// Workers begin some scripts by taking or renewing a lock: a short string with a lifetime or another option.
 	locks := c.Cmd.Has(setsStrings) && len(c.Keys) == 1 && len(c.Args) > 3 && c.brings() <= lockBytes
-	return !locks
+	return !locks && !c.decrements()
 }
 
 const lockBytes = 512
+
+// decrements reports whether a call lowers a counter, as the release of a reentrant lock does.
+func (c *Call) decrements() bool {
+	amount, _ := ParseInt(c.Args[len(c.Args)-1])
+	switch c.Cmd.Name {
+	case "incrby", "hincrby":
+		return amount < 0
+	case "decrby":
+		return amount > 0
+	}
+	return c.Cmd.Name == "decr"
+}
 
 // takesOut reports whether a command removes data that it returns or moves, like LPOP and LMOVE.
 func (c *Command) takesOut() bool { return strings.HasPrefix(c.KeyAccess, "RW access delete") }

@@ -80,8 +80,9 @@ func (e *Engine) endGrowth() (result int64) {
 // applied, so it cannot use the facts of the script, and a change needs a new level.
 var fillingWords = regexp.MustCompile(`(?i)\b([lr]pushx?|[sxz]add|for|while|repeat|function)\b`)
 
-// comments matches the comments of Lua, whose words must not count.
-var comments = regexp.MustCompile(`--(\[\[(?s:.*?)\]\]|.*)`)
+// prose matches the comments and strings of Lua, whose words must not count. Its first group is a string of a single
+// word, which may name a command.
+var prose = regexp.MustCompile(`('\w+'|"\w+")|'(\\.|[^'\\])*'|"(\\.|[^"\\])*"|--(\[=*\[(?s:.*?)\]=*\]|.*)`)
 
 // passesCeiling reports whether the running script may write although it begins like a producer. Locks, sessions and
 // rate limiters begin so too, but add no more than a few commands, which the ceiling does not refuse either. In a
@@ -91,7 +92,7 @@ func (e *Engine) passesCeiling() bool {
 	if s.flags&allowOOM != 0 {
 		return true
 	}
-	return !e.call.InTxn && s.library == nil && !fillingWords.Match(comments.ReplaceAll(s.Text, []byte(" ")))
+	return !e.call.InTxn && s.library == nil && !fillingWords.Match(prose.ReplaceAll(s.Text, []byte(" $1")))
 }
 
 // RunsAway reports false.

@@ -100,13 +100,19 @@ func TestAtTheCeilingLocksSessionsAndRateLimitersGoOn(t *testing.T) {
 		"-- one for each user\nreturn redis.call('INCR', KEYS[1])":                   ":1",
 		"--[[ counts\nfor a while ]] return redis.call('INCR', KEYS[1])":             ":1",
 		"return redis.call('HINCRBY', KEYS[1], 'pushes', 1)":                         ":1",
+		"--[==[ counts\nfor a while ]==] return redis.call('INCR', KEYS[1])":         ":1",
+		`return redis.call('HINCRBY', KEYS[1], "wait \"for\" it", 1)`:                ":1",
+		"redis.call('HINCRBY', KEYS[1], 'me', -1) for i = 1, 2 do end return 1":      ":1",
+		"redis.call('DECR', KEYS[1]) return redis.call('RPUSH', 'waiters', 1)":       ":1",
+		"redis.call('INCR', 'a--b') redis.call('LPUSH', 'q', 1)":                     errCeiling,
 		"--[[ a ]] redis.call('INCR', 'id') redis.call('lpush', 'q', 1) --[[ b ]]":   errCeiling,
 		"for i = 1, 9 do redis.call('SET', i, 'v') end":                              errCeiling,
 		"return redis.call('RPUSH', KEYS[1], 'job')":                                 errCeiling,
 	} {
 		s := newServer()
 		s.bind(1)
-		assert.Contains(t, s.eval(2, text, "1", "k"), want, text)
+		reply := strings.TrimPrefix(s.eval(2, text, "1", "k"), "-")
+		assert.True(t, strings.HasPrefix(reply, want), "%s: %s", text, reply)
 	}
 }
 
