@@ -1,6 +1,9 @@
 package cache
 
-import "unsafe"
+import (
+	"slices"
+	"unsafe"
+)
 
 // Stats has the counters and sizes of a Space. Sizes are in bytes.
 type Stats struct {
@@ -53,8 +56,15 @@ func (d *DatabaseStats) AverageTTL(now Millis) Millis {
 
 // Stats collects the counters. Databases counts only the keys in the shards of the view. The cost grows with the number of
 // shards and databases, not of keys.
-func (s *Space) Stats() Stats {
-	t := Stats{Databases: make([]DatabaseStats, s.layout.Databases)}
+func (s *Space) Stats() (t Stats) {
+	s.ReadStats(&t)
+	return t
+}
+
+// ReadStats is Stats without an allocation: it overwrites t, and reuses its Databases.
+func (s *Space) ReadStats(t *Stats) {
+	*t = Stats{Databases: slices.Grow(t.Databases[:0], s.layout.Databases)[:s.layout.Databases]}
+	clear(t.Databases)
 	for _, st := range s.stores {
 		t.Hits += st.hits
 		t.Misses += st.misses
@@ -91,7 +101,6 @@ func (s *Space) Stats() Stats {
 	t.Used, t.Compression = s.Used(), s.Compressed()
 	t.TableBytes += t.Compression.DictionaryBytes
 	t.Bytes += t.SlabBytes + t.BlobBytes + t.TableBytes + t.IndexBytes
-	return t
 }
 
 // Add adds the counters of other shards. Both have the same number of databases.

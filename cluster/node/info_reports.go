@@ -21,7 +21,7 @@ const (
 	unreadyTime = 30 * time.Second       // a node is not ready while an actor has been busy for so long
 )
 
-// report has the figures of a shard actor at one instant. It never changes.
+// report has the figures of a shard actor at one instant.
 type report struct {
 	at    time.Duration // when the reads were sampled, by actor.System.Elapsed
 	stats cache.Stats   // of the shards that commands without keys see
@@ -36,11 +36,12 @@ type report struct {
 	logFailed          bool
 }
 
+func (r *report) isZero() bool { return r.stats.Databases == nil }
+
 // reporter passes the reports of a shard actor to other goroutines.
 type reporter struct {
-	last atomic.Pointer[report]
-
 	mu      sync.Mutex
+	last    report // only the holder of the actor writes it; zero before the first turn
 	hold    actor.Hold
 	since   time.Duration    // when hold was started
 	waiting []*reportRequest // empty: hold has not been started. It does not grow while the actor is busy
@@ -153,7 +154,7 @@ func (n *Node) RunsScript() bool { return n.shared.Scripts.Busy() }
 
 // reportWhenDue renews the report of the actor if it is old.
 func (a *shardActor) reportWhenDue() {
-	if last := a.reporter.last.Load(); last == nil || a.node.sys.Elapsed()-last.at >= reportAge {
+	if last := &a.reporter.last; last.isZero() || a.node.sys.Elapsed()-last.at >= reportAge {
 		a.report()
 	}
 }
@@ -174,32 +175,36 @@ func (a *shardActor) renewReport(samples bool) {
 	if routes := n.shared.Routes(); routes != nil && !n.Replicated() {
 		space = space.Only(routes.Shows)
 	}
-	r := &report{
-		stats: space.Stats(), swept: a.swept,
+	last := &a.reporter.last
+	r := report{
+		at: last.at, reads: last.reads, stats: last.stats, swept: a.swept,
 		trackedBytes: a.tracked.Bytes(), trackedKeys: a.tracked.Keys(), trackedItems: a.tracked.Items(),
 	}
 	if a.owner == 0 {
 		r.trackers, r.prefixes, r.logFailed = len(n.trackers), n.tracking.Prefixes(), n.journaled() && n.journal.failed
 	}
 	r.backlogs = a.origins.SumBacklogs()
-	if last := a.reporter.last.Load(); samples || last == nil {
+	if samples || last.isZero() {
 		r.at, r.reads = n.sys.Elapsed(), a.space.SampleReads()
 		a.space.SamplePrefixes()
-	} else {
-		r.at, r.reads = last.at, last.reads
 	}
-	a.reporter.last.Store(r)
+	a.reporter.mu.Lock()
+	defer a.reporter.mu.Unlock()
+	*last = r
+	space.ReadStats(&last.stats)
 }
 
 // reported returns the sum of the last reports.
-func (n *Node) reported() (sum report) {
-	sum.stats.Databases = make([]cache.DatabaseStats, n.layout.Databases)
+func (n *Node) reported() report { return n.reportedIn(nil) }
+
+// reportedIn is reported, but reuses the Databases of an earlier result.
+func (n *Node) reportedIn(databases []cache.DatabaseStats) (sum report) {
+	sum.stats.Databases = slices.Grow(databases[:0], n.layout.Databases)[:n.layout.Databases]
+	clear(sum.stats.Databases)
 	sum.backlogs = make([]origins.BacklogSum, n.origins.Len())
 	for _, a := range n.shards {
-		r := a.reporter.last.Load()
-		if r == nil { // the actor has had no turn yet
-			continue
-		}
+		a.reporter.mu.Lock()
+		r := &a.reporter.last
 		sum.stats.Add(&r.stats)
 		sum.swept += r.swept
 		sum.trackedBytes += r.trackedBytes
@@ -211,6 +216,7 @@ func (n *Node) reported() (sum report) {
 		if a.owner == 0 {
 			sum.trackers, sum.prefixes, sum.logFailed = r.trackers, r.prefixes, r.logFailed
 		}
+		a.reporter.mu.Unlock()
 	}
 	return sum
 }

@@ -18,6 +18,7 @@ func TestInfoHasEachFieldOnce(t *testing.T) {
 	n := oneShard(t)
 	var text string
 	require.True(t, n.holdAllAndWait(func() { text = string(n.nodeActor.info([]string{"all"})) }))
+	assert.NotContains(t, text, " Value>", "a field is neither an integer nor a string")
 	seen := map[string]bool{}
 	for line := range strings.Lines(text) {
 		if name, _, ok := strings.Cut(line, ":"); ok && name != "module" { // Redis has such a line for each module, and clients expect that
@@ -64,10 +65,10 @@ func TestInfoNeitherSamplesTheReadsNorPutsThatOff(t *testing.T) {
 	n.holdAllAndWait(func() {
 		a := n.shards[0]
 		a.report()
-		before := a.reporter.last.Load()
+		before := a.reporter.last
 		a.renewReport(false)
-		assert.Same(t, before.reads, a.reporter.last.Load().reads)
-		assert.Equal(t, before.at, a.reporter.last.Load().at)
+		assert.Same(t, before.reads, a.reporter.last.reads)
+		assert.Equal(t, before.at, a.reporter.last.at)
 	})
 }
 
@@ -78,4 +79,15 @@ func oneShard(t *testing.T) *Node {
 	sys := actor.New(actor.Options{})
 	t.Cleanup(sys.Stop)
 	return New(sys, cfg, Ports{})
+}
+
+// PHP sites send INFO for each page, and each garbage collection visits all their connections.
+func TestTheFiguresOfInfoAllocateNothing(t *testing.T) {
+	n := oneShard(t)
+	n.holdAllAndWait(func() {
+		assert.Zero(t, testing.AllocsPerRun(100, func() {
+			n.shards[0].renewReport(false)
+			n.nodeActor.info([]string{"server", "clients", "keyspace"})
+		}))
+	})
 }

@@ -15,9 +15,11 @@ import (
 func (n *Node) hitCurve() []cache.CurvePoint {
 	var samples []*cache.ReadSample
 	for _, a := range n.shards {
-		if r := a.reporter.last.Load(); r != nil {
+		a.reporter.mu.Lock()
+		if r := &a.reporter.last; !r.isZero() {
 			samples = append(samples, r.reads)
 		}
+		a.reporter.mu.Unlock()
 	}
 	limit, other := n.Config().MaxMemory, n.memory.ofClients()
 	if limit != 0 {

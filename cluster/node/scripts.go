@@ -1,7 +1,6 @@
 package node
 
 import (
-	"bytes"
 	"maps"
 	"slices"
 	"strings"
@@ -237,7 +236,7 @@ var scriptSections = []section{
 }
 
 func (n *Node) infoForScript(call *cache.Call) {
-	w := &facts{Buffer: new(bytes.Buffer), process: n.ports.Process()}
+	w := &facts{process: n.ports.Process()}
 	text := string(n.nodeActor.writeSections(w, scriptSections, lists.Strings(call.Args[1:])))
 	if text != "" || n.level() >= level.Briefings { // then a script has the other sections if it uses them
 		call.Reply.Verbatim("txt", text)
