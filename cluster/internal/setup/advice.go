@@ -27,11 +27,11 @@ func (p *plan) advice(dir string) string {
 		case o.isNew:
 			state, starts = "new", append(starts, "duva "+settings)
 			copies = append(copies, "scp -rp "+in(o.folder())+" "+shellWord(machine))
-			if p.mode != "" {
-				ports = union(ports, o.peerPort)
-			}
 		case len(o.written) > 0:
 			state = "updated"
+		}
+		if p.mode != "" && (o.isNew || p.grows) && !o.isLocal() {
+			ports = union(ports, o.peerPort)
 		}
 		if o.changed != "" && !o.isNew && !o.isLocal() {
 			edits = union(edits, strings.Split(o.changed, "\n")...)

@@ -247,3 +247,10 @@ func TestAJoinWithAnUnknownNodeGetsAWarning(t *testing.T) {
 	require.Len(t, p.warnings, 3)
 	assert.Contains(t, p.warnings[0], "a-6379/duva.conf names c:6379,")
 }
+
+func TestAServerThatBecomesANodeNeedsItsClusterPortOpened(t *testing.T) {
+	w := newWorld(t)
+	w.run("--join a:6379")
+	_, advice := w.run("--replicated --join a:6379,b:7000,c:7000")
+	assert.Contains(t, advice, "open TCP and UDP port 16379, 17000.")
+}
