@@ -479,8 +479,9 @@ var rules = []rule{
 			}
 		}},
 	{id: "slow-command", severity: Warning,
-		when:   "a command took 100 ms or longer in the last minute",
-		advice: "Use commands that work in steps: SCAN for KEYS, HSCAN for HGETALL, SSCAN for SMEMBERS, shorter ranges; SLOWLOG GET has the arguments.",
+		when: "a command took 100 ms or longer in the last minute",
+		advice: "Use commands that work in steps: SCAN for KEYS, HSCAN for HGETALL, SSCAN for SMEMBERS, shorter ranges; SLOWLOG GET has the arguments. " +
+			"A forwarded command may only have waited for a leader.",
 		find: func(f *Facts, found func(string, string)) {
 			if f.Slow.Name != "" {
 				found("", fmt.Sprintf("The command %s took %s.", f.Slow.Name, length(f.Slow.Took)))
