@@ -65,6 +65,17 @@ func (s *pausedSource) serve(c net.Conn) {
 	}
 }
 
+// importInto serves a dump with one key, and returns when the node follows.
+func (s *pausedSource) importInto(t *testing.T, n *testNode) {
+	s.dump, s.replica = dumpWith(t, rdb.Header{}, "1"), make(chan net.Conn, 1)
+	s.keyspace = "db0:keys=1,expires=0\r\n"
+	l := listenAnywhere(t)
+	go acceptAll(l, func() bool { return false }, func(c net.Conn) { go s.serve(c) }, func(error) {})
+	host, port, _ := net.SplitHostPort(l.Addr().String())
+	require.Equal(t, "+OK\r\n", n.ask("IMPORT", "FROM", host, port))
+	n.log.wait(t, "import follows")
+}
+
 func TestFinishNeedsForceIfAnythingIsMissing(t *testing.T) {
 	simtest.Slow(t)
 	var many strings.Builder
@@ -75,14 +86,24 @@ func TestFinishNeedsForceIfAnythingIsMissing(t *testing.T) {
 		{last: request("TS.ADD", "series", "*", "1"), want: "does not support some writes of the source (ts.add 1)"},
 		{stream: many.String(), want: "keys were evicted here"},
 	} {
-		s := &pausedSource{dump: dumpWith(t, rdb.Header{}, "1"), stream: tt.stream, last: tt.last, replica: make(chan net.Conn, 1)}
-		l := listenAnywhere(t)
-		go acceptAll(l, func() bool { return false }, func(c net.Conn) { go s.serve(c) }, func(error) {})
 		n := startNode(t, "tcp", "--maxmemory", "10mb", "--maxmemory-policy", "allkeys-lru")
-		host, port, _ := net.SplitHostPort(l.Addr().String())
-		require.Equal(t, "+OK\r\n", n.ask("IMPORT", "FROM", host, port))
-		n.log.wait(t, "import follows")
+		(&pausedSource{stream: tt.stream, last: tt.last}).importInto(t, n)
 		assert.Contains(t, n.ask("IMPORT", "FINISH", "60000"), tt.want)
 		assert.Contains(t, n.ask("IMPORT", "FINISH", "60000", "FORCE"), "copied_at_the_end")
+	}
+}
+
+// Each master of a Redis Cluster has the same libraries, and gets the same changes of them.
+func TestAnImportAcceptsAChangeOfLibrariesThatIsAlreadyDone(t *testing.T) {
+	const library = "#!lua name=lib\nredis.register_function('f', function() return 1 end)"
+	for stream, want := range map[string]string{
+		request("function", "load", library):           "copied_at_the_end",
+		request("function", "delete", "gone"):          "copied_at_the_end",
+		request("function", "load", library+" -- new"): "(function|load 1)",
+	} {
+		n := startNode(t, "tcp")
+		n.ask("FUNCTION", "LOAD", library)
+		(&pausedSource{stream: stream}).importInto(t, n)
+		assert.Contains(t, n.ask("IMPORT", "FINISH", "60000"), want)
 	}
 }

@@ -196,6 +196,9 @@ func (m *importing) apply() error {
 
 // replied handles the end of a command in a lane. For an EXISTS without a fault, the key exists.
 func (m *importing) replied(job *laneJob, fault string) {
+	if fault != "" && m.skips == nil && m.repeatsLibraryChange(job, fault) {
+		return
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var err error

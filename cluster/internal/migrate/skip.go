@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"regexp"
 	"strings"
 
 	"duva/cluster/internal/indexset"
@@ -25,8 +24,6 @@ type skipping struct {
 
 	names liveNames // before the first attempt; only the goroutine of load uses this
 }
-
-var libraryExists = regexp.MustCompile(`^ERR Library '\w+' already exists$`)
 
 // settles counts the reply to a command, and reports whether the command has done all that it should.
 func (s *skipping) settles(command []byte, fault string) bool {
