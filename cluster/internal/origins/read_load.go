@@ -95,7 +95,7 @@ func (ld *loader) Missing(k *cache.Key, now cache.Millis) (next cache.Absence, f
 			return cache.Awaited, ""
 		}
 		return cache.Unknown, ""
-	case ld.pending.has(k):
+	case ld.pending.has(k) && ld.table.Line(k.Bytes) >= 0: // an entry without keys counts as a write of each key
 		ld.asked = append(ld.asked, k.Bytes)
 		return cache.Awaited, ""
 	}
