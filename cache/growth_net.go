@@ -141,21 +141,15 @@ func (g *Gain) Refuses(c *Call) bool {
 	}
 	// Workers begin some scripts by taking or renewing a lock: a short string with a lifetime or another option.
 	locks := c.Cmd.Has(setsStrings) && len(c.Keys) == 1 && len(c.Args) > 3 && c.brings() <= lockBytes
-	return !locks && !c.decrements()
+	return !locks && !c.lowersCounter()
 }
 
 const lockBytes = 512
 
-// decrements reports whether a call lowers a counter, as the release of a reentrant lock does.
-func (c *Call) decrements() bool {
+// lowersCounter reports whether a call lowers a counter, as the release of a reentrant lock does.
+func (c *Call) lowersCounter() bool {
 	amount, _ := ParseInt(c.Args[len(c.Args)-1])
-	switch c.Cmd.Name {
-	case "incrby", "hincrby":
-		return amount < 0
-	case "decrby":
-		return amount > 0
-	}
-	return c.Cmd.Name == "decr"
+	return c.Cmd.Has(increments) && amount < 0 || c.Cmd.Has(decrements) && (amount > 0 || len(c.Args) == 2)
 }
 
 // takesOut reports whether a command removes data that it returns or moves, like LPOP and LMOVE.

@@ -60,7 +60,7 @@ var plainHashCommands = []Command{
 	{Name: "hgetall", Syntax: "key", Flags: ReadOnly, KeyAccess: "RO access", Run: runHGetAll,
 		Group: "hash", Since: "2.0.0", Complexity: "O(N)", Summary: "Returns all fields of a hash with their values", Tips: "nondeterministic_output_order"},
 	{Name: "hincrby", Syntax: "key field increment", Flags: Write | DenyOOM | Fast, Element: 2, KeyAccess: "RW access update", Run: runHIncrBy,
-		Traits: Brief, form: effect.Fields, fate: Kept,
+		Traits: Brief | increments, form: effect.Fields, fate: Kept,
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N))", Summary: "Increments the integer value of a field by a number"},
 	{Name: "hincrbyfloat", Syntax: "key field increment:double", Traits: Brief, form: effect.Fields, cost: floatCost,
 		fate: Kept, Flags: Write | DenyOOM | Fast, Element: 2, KeyAccess: "RW access update", Run: runHIncrByFloat,

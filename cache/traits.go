@@ -48,6 +48,8 @@ const (
 	sorts         // it has the options of SORT
 	borrows       // see Command.Borrows
 	loadsDump     // it creates the keys of a dump, so it may travel in parts: see RestoreParts
+	increments    // it adds its last argument to an integer
+	decrements    // it subtracts its last argument from an integer, or 1 if that is its key
 	inTable       // NewTable has completed the row: see traits.go
 )
 

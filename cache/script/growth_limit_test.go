@@ -104,6 +104,7 @@ func TestAtTheCeilingLocksSessionsAndRateLimitersGoOn(t *testing.T) {
 		`return redis.call('HINCRBY', KEYS[1], "wait \"for\" it", 1)`:                ":1",
 		"redis.call('HINCRBY', KEYS[1], 'me', -1) for i = 1, 2 do end return 1":      ":1",
 		"redis.call('DECR', KEYS[1]) return redis.call('RPUSH', 'waiters', 1)":       ":1",
+		"redis.call('INCRBY', KEYS[1], 1) return redis.call('RPUSH', 'q', 1)":        errCeiling,
 		"redis.call('INCR', 'a--b') redis.call('LPUSH', 'q', 1)":                     errCeiling,
 		"--[[ a ]] redis.call('INCR', 'id') redis.call('lpush', 'q', 1) --[[ b ]]":   errCeiling,
 		"for i = 1, 9 do redis.call('SET', i, 'v') end":                              errCeiling,
