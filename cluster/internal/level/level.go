@@ -13,7 +13,7 @@ const (
 	// Oldest is the lowest level that a supported release creates. Entries that state no level have its effects.
 	Oldest = 3
 	// Newest is the highest level that this release knows.
-	Newest = 9
+	Newest = 10
 )
 
 // FewMembers is the largest number of members that nodes can decode which do not know ManyMembers.
@@ -172,3 +172,5 @@ const (
 
 	FollowerLeases = 9 // followers ask for leases, and an entry states whether its scripts use only named keys
 )
+
+// Level 10, of release 0.8.0.
