@@ -1,7 +1,6 @@
 // Package manual has the tests of README.md and of the manual in .docs. It has no code of its own.
 //
 //   - Each link leads to a file and a heading, and README.md leads to each page.
-//   - README.md and the pages outside .docs/reference stay within their sizes.
 //   - Most pages in .docs/reference come from the program's tables. The flag -update writes them.
 //   - A table explains each id that the code cites.
 //   - The examples of README.md print what it says, and stop what they start. This test needs the build tag processes.

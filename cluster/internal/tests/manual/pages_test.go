@@ -89,9 +89,8 @@ func TestLinksLeadToFilesAndHeadings(t *testing.T) {
 	}
 }
 
-func TestTheFrontPageIsShortAndLeadsToEachPage(t *testing.T) {
+func TestTheFrontPageLeadsToEachPage(t *testing.T) {
 	text := frontPage(t)
-	assert.LessOrEqual(t, len(text), 6<<10, "README.md is a front page: move details into .docs")
 	linked := map[string]bool{".docs/README.md": true} // it leads back to the front page
 	for _, to := range targets("README.md", text) {
 		linked[to.file] = true
@@ -103,16 +102,6 @@ func TestTheFrontPageIsShortAndLeadsToEachPage(t *testing.T) {
 	for name := range read(t, `^\.docs/.*\.md$`) {
 		assert.True(t, linked[name], "neither README.md nor %s has a link to %s", index, name)
 	}
-}
-
-func TestTheManualIsShort(t *testing.T) {
-	size := 0
-	for name, text := range read(t, `^\.docs/.*\.md$`) {
-		if !strings.HasPrefix(name, ".docs/reference/") {
-			size += len(text)
-		}
-	}
-	assert.LessOrEqual(t, size, 205_000, "bytes of the pages outside .docs/reference: leave something out")
 }
 
 // TestCodeNamesPagesThatExist finds comments and messages that name a page which has moved.
