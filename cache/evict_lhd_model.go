@@ -31,6 +31,8 @@ type sharedModel struct {
 	known   lhd.Tick              // the entries of began that are set
 	timed   lhd.Tick              // the last of these ticks
 	timedAt Millis                // the last call of measureTicks; 0: there was none
+
+	times tickTimes // for the idle times in dumps
 }
 
 type atomicFloat struct{ bits atomic.Uint32 }
@@ -97,6 +99,7 @@ func (m *sharedModel) measureTicks(now Millis) {
 	}
 	defer m.mu.Unlock()
 	tick := m.model.Now()
+	m.times.endBefore(tick, now)
 	if m.timedAt == 0 {
 		m.timed, m.timedAt = tick-1, now
 	}
