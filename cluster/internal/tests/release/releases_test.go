@@ -27,6 +27,7 @@ var releases = []release{
 	{"0.4.0", "f0e9dca8", 6},
 	{"0.5.0", "336aa25e", 7},
 	{"0.6.0", "b1ba9bd3", 8},
+	{"0.7.0", "b877204d", 9},
 }
 
 func TestOtherPackagesKnowTheLastRelease(t *testing.T) {
