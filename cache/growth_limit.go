@@ -14,8 +14,9 @@ import (
 //	a script       has a Gain, which counts its keys, its commands and its values in Lua
 //	the entry      has a Tally of what its commands and scripts have added so far
 //
-// Memory that is free again after the entry may exceed the bound: see Call.Spare. Memory that a script or a transaction
-// frees returns to it: see growth_net.go.
+// The part of the bound that is left for one command or script is its room. Memory that is free again after the entry
+// may exceed the room by the spare memory: see Call.Spare. Memory that a script or a transaction frees returns to its
+// room: see growth_net.go.
 //
 // Only the content of keys counts, and never their layout in memory, so all replicas refuse the same commands. A change
 // of any number here needs a new level.
@@ -43,6 +44,27 @@ type Mebibytes uint32
 
 // Bytes returns the amount in bytes.
 func (m Mebibytes) Bytes() int64 { return int64(m) << 20 }
+
+// exhausted is no size, but the form in which a log entry states that the keys have reached their ceiling. Its
+// Call.Spare is then what remains of the server's reserve. Usable turns both into sizes.
+const exhausted Mebibytes = 1
+
+// Usable returns the Call.Bound and Call.Spare within which the writes of a server run. They differ from the given ones
+// only for the bound 1, which says that the keys have reached their ceiling.
+func (m Mebibytes) Usable(spare Mebibytes) (Mebibytes, Mebibytes) {
+	if m != exhausted {
+		return m, spare
+	}
+	return max(spare/2, exhausted+1), spare / 2
+}
+
+// budget returns the bound and the spare memory within which a call runs.
+func (c *Call) budget() (bound, spare Mebibytes) {
+	if c.Bound != exhausted || c.Below(netLevel) {
+		return c.Bound, c.Spare
+	}
+	return c.Bound.Usable(c.Spare)
+}
 
 // Exceeded describes why a command or a script with this bound has failed.
 func (m Mebibytes) Exceeded() string {
@@ -220,7 +242,7 @@ func (t *Tally) limits(c *Call) claim {
 	}
 	bound, spare := c.budget()
 	left := bound.Bytes() - t.added
-	room := max(left, min(left+gainLeast, gainSmall), 0) + c.brings()
+	room := max(left, min(left+leastRoom, smallRoom), 0) + c.brings()
 	u := claim{room: room, total: room + spareOf(spare)}
 	if k := c.replaces(); k != nil && !c.Below(netLevel) { // the old value is free as soon as the new one is complete
 		u.room += t.in(c.Target(), k)
@@ -348,7 +370,7 @@ func (t *Tally) Foresee(s *Space, c *Call) (added int64) {
 		}
 		return t.added
 	}
-	if c.Cmd.Reach != 0 && c.Reach() < gainSmall { // saves the lookup for most calls of SETBIT
+	if c.Cmd.Reach != 0 && c.Reach() < smallRoom { // saves the lookup for most calls of SETBIT
 		return t.added
 	}
 	if bytes, to := s.Adds(c); to != nil {

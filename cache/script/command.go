@@ -296,7 +296,7 @@ func (e *Engine) admitWrite(c *cache.Call) (fault string) {
 	if e.needsRoom && c.Cmd.Flags&cache.DenyOOM != 0 && e.full(c) {
 		return cache.ErrMemory
 	}
-	if e.growth.Refuses(c) && !e.passesCeiling() {
+	if e.growth.Refuses(c) && !e.passesCeiling() { // only in an entry of level 9
 		return errCeiling
 	}
 	e.needsRoom = false

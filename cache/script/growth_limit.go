@@ -2,7 +2,6 @@ package script
 
 import (
 	"errors"
-	"regexp"
 
 	"duva/cache"
 	"duva/cache/lua"
@@ -21,10 +20,6 @@ type growth struct {
 	askedAt cache.Millis
 	since   int64
 }
-
-// errCeiling is the error for the first write of a producer: see cache.Gain.Refuses.
-const errCeiling = "OOM command not allowed: the keys fill the memory of the server, so scripts cannot add data. " +
-	"Delete keys, set maxmemory, or give the server more memory."
 
 // askWork is the work of scripts without a log after which Store.Bound is asked again, even within a millisecond.
 const askWork = 100_000
@@ -75,30 +70,6 @@ func (e *Engine) endGrowth() (result int64) {
 	g.fault = nil
 	return result
 }
-
-// fillingWords matches the text of a script that may fill a queue, or repeat its writes. It decides how an entry is
-// applied, so it cannot use the facts of the script, and a change needs a new level.
-var fillingWords = regexp.MustCompile(`(?i)\b([lr]pushx?|[sxz]add|for|while|repeat|function)\b`)
-
-// prose matches the comments and strings of Lua, whose words must not count. Its first group is a string of a single
-// word, which may name a command.
-var prose = regexp.MustCompile(`('\w+'|"\w+")|'(\\.|[^'\\])*'|"(\\.|[^"\\])*"|--(\[=*\[(?s:.*?)\]=*\]|.*)`)
-
-// passesCeiling reports whether the running script may write although it begins like a producer. Locks, sessions and
-// rate limiters begin so too, but add no more than a few commands, which the ceiling does not refuse either. In a
-// transaction, a refusal means that the earlier scripts have used up the bound.
-func (e *Engine) passesCeiling() bool {
-	s := e.script
-	if s.flags&allowOOM != 0 {
-		return true
-	}
-	return !e.call.InTxn && s.library == nil && !fillingWords.Match(prose.ReplaceAll(s.Text, []byte(" $1")))
-}
-
-// RunsAway reports false.
-//
-// Deprecated: No script is refused because of its earlier calls. Without memory, all producers are refused.
-func (s *Script) RunsAway(cache.Mebibytes) bool { return false }
 
 // runWithinBound runs a call. If the script exceeds its bound, it panics: see lua.State.Spend.
 func (e *Engine) runWithinBound(space *cache.Space, c *cache.Call) {

@@ -78,21 +78,19 @@ func TestAScriptMayStoreItsArgumentsBeyondItsBound(t *testing.T) {
 	assert.Equal(t, "+OK\r\n", s.eval(2, "return redis.call('SET', 'k', ARGV[1])", "0", strings.Repeat("x", 8<<20)))
 }
 
-func TestAtTheCeilingTheRetriesOfAnEndlessScriptAddNothing(t *testing.T) {
+func TestAtTheCeilingTheRetriesOfAnEndlessScriptAddLittle(t *testing.T) {
 	const pushes = "for i = 1, ARGV[1] do redis.call('RPUSH', 'list', ARGV[2]) end return 1"
 	page := strings.Repeat("x", 4000)
-	_, s := repeatWithin("0", "")
-	assert.Contains(t, s.eval(2, pushes, "0", "1e9", page), "script ended")
+	s := newServer()
 	s.bind(1)
-	before := s.space.Live()
 	for range 10 {
-		assert.Contains(t, s.eval(2, pushes, "0", "1e9", page), "-"+errCeiling)
+		assert.Contains(t, s.eval(2, pushes, "0", "1e9", page), "script ended")
 	}
-	assert.Equal(t, before, s.space.Live())
-	assert.Equal(t, ":1\r\n", s.eval(2, "#!lua flags=allow-oom\n"+pushes, "0", "1", page))
+	assert.Less(t, s.space.Live(), 1<<20)
+	assert.Equal(t, ":1\r\n", s.eval(2, pushes, "0", "1", page))
 }
 
-func TestAtTheCeilingLocksSessionsAndRateLimitersGoOn(t *testing.T) {
+func TestTheCeilingRefusesScriptsOnlyInEntriesOfLevel9(t *testing.T) {
 	for text, want := range map[string]string{
 		"redis.call('INCR', KEYS[1]) return redis.call('EXPIRE', KEYS[1], 60)":       ":1",
 		"redis.call('HINCRBY', KEYS[1], 'me', -1) return redis.call('DEL', KEYS[1])": ":1",
@@ -109,12 +107,36 @@ func TestAtTheCeilingLocksSessionsAndRateLimitersGoOn(t *testing.T) {
 		"--[[ a ]] redis.call('INCR', 'id') redis.call('lpush', 'q', 1) --[[ b ]]":   errCeiling,
 		"for i = 1, 9 do redis.call('SET', i, 'v') end":                              errCeiling,
 		"return redis.call('RPUSH', KEYS[1], 'job')":                                 errCeiling,
+		"redis.call('ZADD', 'workers', 1, 'me') return redis.call('LPOP', 'q')":      errCeiling,
+		"redis.call('HSET', 'job', 'done', 1) redis.call('XADD', 'e', '*', 1, 1)":    errCeiling,
 	} {
 		s := newServer()
 		s.bind(1)
-		reply := strings.TrimPrefix(s.eval(2, text, "1", "k"), "-")
+		assert.NotRegexp(t, "^-", s.eval(2, text, "1", "k"), text)
+		assert.NotRegexp(t, "^-", newServer().apply(&cache.Call{Level: 10, Bound: 1}, text, "k"), text)
+		reply := strings.TrimPrefix(newServer().apply(&cache.Call{Level: 9, Bound: 1}, text, "k"), "-")
 		assert.True(t, strings.HasPrefix(reply, want), "%s: %s", text, reply)
 	}
+}
+
+func TestAtTheCeilingAScriptMayStoreALargeResultTwice(t *testing.T) {
+	const finish = `redis.call('HSET', 'job', 'result', ARGV[1]) redis.call('XADD', 'events', '*', 'result', ARGV[1])
+		return redis.call('ZADD', 'completed', 1, 'job')`
+	s := newServer()
+	s.bind(1)
+	assert.Equal(t, ":1\r\n", s.eval(2, finish, "0", strings.Repeat("x", 500_000)))
+}
+
+func TestAnOverdrawnEntryRunsOnlyScriptsThatAddLittle(t *testing.T) {
+	s, tally := newServer(), new(cache.Tally)
+	run := func(text string) string { return s.apply(&cache.Call{Level: 10, Bound: 2, Tally: tally}, text) }
+	run("redis.call('RPUSH', 'waiting', ('x'):rep(1e5))")
+	for range 40 {
+		run("redis.call('SET', redis.call('INCR', 'n'), ('x'):rep(1e6))")
+	}
+	assert.Less(t, s.space.Live(), 25<<20)
+	assert.Equal(t, ":1\r\n", run(`redis.call('ZADD', 'workers', 1, 'me')
+		return redis.call('RPUSH', 'active', redis.call('LPOP', 'waiting'))`))
 }
 
 func TestTheKeysAndTheValuesOfAScriptShareItsBound(t *testing.T) {

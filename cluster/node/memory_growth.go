@@ -67,7 +67,7 @@ func (h heap) budget(used int64, held bool) (bound, spare cache.Mebibytes) {
 	switch {
 	case h.most == 0:
 		return 0, 0
-	case used >= h.ceiling && !held: // consumers may use the first half of the reserve
+	case used >= h.ceiling && !held: // writes may use the first half of the reserve
 		return exhausted, mebibytes(free - (h.most-h.ceiling)/2)
 	}
 	// The cache counts content, which the allocator may round up by a quarter. Close to the ceiling, a write that has

@@ -28,7 +28,7 @@ const (
 
 	bound      cache.Mebibytes = 6
 	spareBytes                 = 16 << 20
-	boundLevel                 = 9
+	boundLevel                 = 10
 
 	valueBytes = 3 << 20 // roughly, of the larger values
 	valueKeys  = 12      // together they are far beyond the bound

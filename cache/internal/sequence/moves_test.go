@@ -93,7 +93,7 @@ func TestAScriptThatMovesOrRemovesDataIsNeverEndedAfterAWrite(t *testing.T) {
 		if reply := r.run(b)[0]; reply == ":1" {
 			finished++
 		} else {
-			require.Regexp(t, "^-OOM|script ended", reply, "seed %d: %s", seed, eval[1])
+			require.Regexp(t, "script ended", reply, "seed %d: %s", seed, eval[1])
 			require.Equal(t, changes, r.space.Changes(), "seed %d: %s: %s", seed, eval[1], reply)
 		}
 	}

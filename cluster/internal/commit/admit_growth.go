@@ -18,8 +18,11 @@ func (p *Pipeline) setBound(c *cache.Call) {
 	if f.bound != 0 || !c.Amplifies() || p.Terms.Level < level.Bounds {
 		return
 	}
-	if f.bound, f.spare = p.Env.Bound(); p.Terms.Level < level.NetGrowth {
-		f.bound, f.spare = f.bound.Usable(f.spare) // at the ceiling, replicas would end consumers between two writes
+	f.bound, f.spare = p.Env.Bound()
+	// If an entry of an earlier level stated that the keys are at their ceiling, its replicas would end or refuse the
+	// scripts of workers.
+	if p.Terms.Level < level.AdmittedScripts {
+		f.bound, f.spare = f.bound.Usable(f.spare)
 	}
 }
 

@@ -43,7 +43,7 @@ func withJobs(t *testing.T) pair {
 }
 
 func TestConsumersDrainAtTheCeiling(t *testing.T) {
-	for _, at := range []int{level.Budget, level.Newest} {
+	for _, at := range []int{level.Budget, level.NetGrowth, level.Newest} {
 		p := withJobs(t)
 		p.leader.level = at
 		for _, text := range []string{
@@ -51,6 +51,8 @@ func TestConsumersDrainAtTheCeiling(t *testing.T) {
 			`redis.call('HSET','notes','job',redis.call('RPOPLPUSH','waiting','active'))`,
 			`redis.call('ZADD','taken',2,redis.call('RPOPLPUSH','waiting','active'))`,
 			`local j=redis.call('ZRANGE','later',0,0)[1] redis.call('RPUSH','waiting',j) redis.call('ZREM','later',j)`,
+			`redis.call('ZADD','workers',1,'me') redis.call('LPOP','waiting')`,
+			`redis.call('HSET','job','progress',10) redis.call('XADD','events','*','progress',10)`,
 			`redis.call('SET','stalled-check',1,'PX',30000)`,
 			`redis.call('DEL','lock') redis.call('ZADD','completed',1,'job')`,
 		} {
@@ -59,12 +61,10 @@ func TestConsumersDrainAtTheCeiling(t *testing.T) {
 	}
 }
 
-func TestOnlyTheCeilingRefusesAProducer(t *testing.T) {
+func TestTheCeilingRefusesNoProducer(t *testing.T) {
 	p, produce := newPair(t), eval(`return redis.call('RPUSH','waiting',redis.call('INCR','id'))`)
-	assert.Regexp(t, "^OOM ", p.run(1, produce))
-	assert.Empty(t, p.follower.get("id"))
-	assert.Equal(t, "1", p.run(2, produce))
-	assert.Equal(t, "2 3 3", p.run(1, produce, "incr id", produce), "a transaction does not run in part")
+	assert.Equal(t, "1", p.run(1, produce))
+	assert.Equal(t, "2 3 3", p.run(1, produce, "incr id", produce))
 }
 
 func TestAScriptMayAddWhatItHasRemoved(t *testing.T) {

@@ -94,7 +94,8 @@ func TestManyShortScriptsShareTheBound(t *testing.T) {
 	leader.bound = 2
 	c := leader.sendWithKeys(t, true, slices.Repeat([]string{pushing("50")}, 100)...)
 	leader.drain(follower)
-	assert.Contains(t, strings.Join(c.replies(), " "), "OOM")
+	assert.Contains(t, c.replies()[99], "script ended")
+	assert.Less(t, follower.executor.space.Live(), 25<<20)
 	assert.Equal(t, leader.get("n"), follower.get("n"))
 }
 
@@ -136,9 +137,9 @@ func TestTheRetriesOfARunawayScriptAddLittleWithoutMemory(t *testing.T) {
 	assert.Empty(t, run(3, "100"), "a harmless call of the same script")
 	before := follower.executor.space.Used()
 	for range 20 {
-		assert.Regexp(t, "^OOM ", run(1, "1e9"))
+		assert.Contains(t, run(1, "1e9"), "script ended")
 	}
-	assert.Equal(t, before, follower.executor.space.Used())
+	assert.Less(t, follower.executor.space.Used()-before, 2<<20)
 }
 
 func TestAnEntryOfLevel8WithoutMemoryKeepsItsEffect(t *testing.T) {

@@ -174,3 +174,8 @@ const (
 )
 
 // Level 10, of release 0.8.0.
+//
+//   - cache.admittedLevel: the budget refuses no script, and leaves a tiny room to those of an overdrawn entry
+const (
+	AdmittedScripts = 10 // the bound 1 of an entry only makes the room of its scripts small
+)

@@ -1,0 +1,215 @@
+package cache
+
+// This file has the budgets of scripts in entries below admittedLevel. Stored logs and the replicas of earlier releases
+// depend on each of their decisions, so these never change. The logs in testdata/release pin them.
+
+// frozenBudgets has the memory for the budget of each level, so that a script allocates none.
+type frozenBudgets struct {
+	level7 level7Budget
+	level8 level8Budget
+	level9 level9Budget
+}
+
+func (f *frozenBudgets) of(script *Call) budgetRules {
+	switch {
+	case script.Below(budgetLevel):
+		return &f.level7
+	case script.Below(netLevel):
+		return &f.level8
+	}
+	return &f.level9
+}
+
+// level7Budget limits only the keys that a script adds once it is measured.
+type level7Budget struct{ scriptUsage }
+
+func (b *level7Budget) begin(g *Gain, script *Call, bound Mebibytes) { b.start(g, script, bound) }
+
+func (b *level7Budget) luaRoom() int64 { return 0 }
+
+func (b *level7Budget) end(s *Space) {
+	if t := b.script.Tally; t != nil {
+		b.correctEstimates(s)
+		b.addTo(t)
+	}
+	*b = level7Budget{}
+}
+
+func (b *level7Budget) do(s *Space, c *Call, cost Cost) bool {
+	if c.Cmd.Flags&Write == 0 {
+		s.DoScripted(c, cost, b.gain.Spend)
+		return true
+	}
+	builds := b.prepareWrite(s, c, &cost)
+	padding := b.padding(s, c)
+	b.measured = b.measured || b.needsMeasuring(padding > smallRoom)
+	if !b.measured {
+		s.DoScripted(c, cost, b.gain.Spend)
+		return true
+	}
+	if c.Cmd.Has(KeepsSource) {
+		padding = s.weight(c.DB, &c.Keys[0], c.Now)
+	}
+	b.followSwap(s, c)
+	addedBefore := b.own.added
+	if !b.allows(s, c.Now, padding) {
+		return false
+	}
+	b.before(s, c)
+	s.DoScripted(c, cost, b.gain.Spend)
+	b.after(s, c, builds)
+	b.freeGarbage(s, c, addedBefore)
+	return b.allows(s, c.Now, 0)
+}
+
+// padding returns the room that a call needs for a string or a Bloom filter. APPEND may move its string, and the
+// earlier places add up to four times its length. For a huge string that matters in any script.
+func (b *level7Budget) padding(s *Space, c *Call) int64 {
+	const hugeBytes = 64 << 20
+	if !c.Cmd.appends() {
+		return s.padding(c)
+	}
+	length := int64(meter{space: s, call: c}.length(&c.Keys[0]))
+	switch {
+	case !b.measured && length <= hugeBytes:
+		return 0
+	case b.own.added+int64(len(c.Args[2])) <= smallRoom: // so little moves a huge string only once
+		return length
+	}
+	return 4 * length
+}
+
+// allows reports whether the script may go on to add some bytes.
+func (b *level7Budget) allows(s *Space, now Millis, bytes int64) bool {
+	if b.own.added+bytes <= b.room+b.room/negligiblePart {
+		return true
+	}
+	b.measureLarge(s, now)
+	b.own.exceeded = b.own.added+bytes > b.room
+	return !b.own.exceeded
+}
+
+// level8Budget also limits the values in Lua and the working memory of commands. What a script removes before it is
+// measured does not return to its room.
+type level8Budget struct {
+	level7Budget
+	full bool // no memory is left, so all that the script writes counts, even if it replaces as much
+}
+
+func (b *level8Budget) begin(g *Gain, script *Call, bound Mebibytes) {
+	b.start(g, script, bound)
+	b.full = bound == exhausted || b.entryIsOverdrawn()
+	if b.full {
+		b.room = tinyRoom + 2*b.arguments
+	}
+}
+
+func (b *level8Budget) luaRoom() int64 {
+	if b.own.overlong {
+		return 1
+	}
+	unused := max(b.room-max(b.own.added, 0), 0)
+	return max(unused+b.spare-b.reply, 1)
+}
+
+func (b *level8Budget) do(s *Space, c *Call, cost Cost) bool {
+	if c.Cmd.Flags&Write == 0 {
+		return b.run(s, c, cost, 0)
+	}
+	builds := b.prepareWrite(s, c, &cost)
+	padding := b.padding(s, c)
+	if !b.measured && !b.full {
+		b.measured = b.needsMeasuring(padding > smallRoom || b.own.added > b.room/4)
+	}
+	if !b.measured {
+		fits := b.run(s, c, cost, 0)
+		if fits {
+			b.own.added += b.own.claim.kept
+		}
+		return fits
+	}
+	b.followSwap(s, c)
+	addedBefore := b.own.added
+	if !b.allows(s, c.Now, padding) {
+		return false
+	}
+	replaced := b.before(s, c)
+	if !b.run(s, c, cost, replaced+b.estimated) {
+		return false
+	}
+	b.after(s, c, builds)
+	b.limitEstimates(s, c.Now)
+	b.freeGarbage(s, c, addedBefore)
+	return b.allows(s, c.Now, 0)
+}
+
+func (b *level8Budget) run(s *Space, c *Call, cost Cost, replaced int64) bool {
+	if !b.runClaimed(s, c, cost, replaced, b.full) {
+		return false
+	}
+	if !c.needsNoClaim() && !c.Cmd.Has(GetsStrings) { // the script joins the parts of the reply, which may be copies
+		b.reply *= 2
+	}
+	return true
+}
+
+// level9Budget differs from scriptBudget at the ceiling of the keys, and in an overdrawn entry. There it refuses the
+// first write of a script that looks like a producer: one that adds data before it has read any element of a key.
+type level9Budget struct {
+	scriptBudget
+	refuses bool
+}
+
+func (b *level9Budget) begin(g *Gain, script *Call, bound Mebibytes) {
+	reserveIsUsedUp := b.takeShare(g, script, bound)
+	if reserveIsUsedUp {
+		b.shrinkRoom(smallRoom + b.arguments)
+	}
+	atCeiling := bound == exhausted && !script.InTxn // a transaction must not run in part
+	b.refuses = atCeiling || b.entryIsOverdrawn()
+}
+
+func (b *level9Budget) end(s *Space) {
+	b.scriptBudget.end(s)
+	b.refuses = false
+}
+
+func (b *level9Budget) do(s *Space, c *Call, cost Cost) bool {
+	fits := b.scriptBudget.do(s, c, cost)
+	if b.refuses && fits && !b.own.overlong && c.returnedElement() {
+		b.refuses = false
+	}
+	return fits
+}
+
+// returnedElement reports whether a call on a possible queue has returned more than a number, nil or an empty list.
+func (c *Call) returnedElement() bool {
+	const queues = CategoryList | CategorySet | CategorySortedSet | CategoryStream
+	if len(c.Keys) == 0 || c.Cmd.Categories&queues == 0 {
+		return false
+	}
+	return c.Reply.HasParts() || c.Reply.Len() > len("$-1\r\n") && c.Reply.Buf[0] != ':' && c.Reply.Buf[0] != '-'
+}
+
+// Refuses reports whether a write must fail with OOM because the keys are at their ceiling. That concerns only scripts
+// in log entries of level 9.
+func (g *Gain) Refuses(c *Call) bool {
+	return g.frozen.level9.refuses && !g.frozen.level9.wrote && c.produces()
+}
+
+// produces reports whether level 9 takes a script that begins with this write for a producer.
+func (c *Call) produces() bool {
+	const lockBytes = 512
+	if c.Cmd.Flags&DenyOOM == 0 || c.Cmd.takesOut() {
+		return false
+	}
+	// Workers begin some scripts by taking or renewing a lock: a short string with a lifetime or another option.
+	locks := c.Cmd.Has(setsStrings) && len(c.Keys) == 1 && len(c.Args) > 3 && c.brings() <= lockBytes
+	return !locks && !c.lowersCounter()
+}
+
+// lowersCounter reports whether a call lowers a counter, as the release of a reentrant lock does.
+func (c *Call) lowersCounter() bool {
+	amount, _ := ParseInt(c.Args[len(c.Args)-1])
+	return c.Cmd.Has(increments) && amount < 0 || c.Cmd.Has(decrements) && (amount > 0 || len(c.Args) == 2)
+}
