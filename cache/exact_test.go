@@ -21,7 +21,16 @@ import (
 
 // TestExactInSlicesAndAfterSnapshots runs random sequences on the three keyspaces of a comparison.
 func TestExactInSlicesAndAfterSnapshots(t *testing.T) {
-	first, n := *simtest.FirstSeed, simtest.Seeds(110)
+	compareSeeds(t, simtest.Seeds(110), sequence.New)
+}
+
+func TestExactWithThousandsOfArguments(t *testing.T) {
+	const types = 11 // successive seeds take them in turn
+	compareSeeds(t, max(simtest.Seeds(5*types), types), sequence.NewBulk)
+}
+
+func compareSeeds(t *testing.T, n int, generator func(seed uint64) *sequence.Generator) {
+	first := *simtest.FirstSeed
 	if *simtest.OneSeed != 0 {
 		first, n = *simtest.OneSeed, 1
 	}
@@ -36,7 +45,9 @@ func TestExactInSlicesAndAfterSnapshots(t *testing.T) {
 					t.Logf("repeat with: %s%d", simtest.ReplayCommand(t), seed)
 				}
 			}()
-			newComparison(t, seed).run()
+			x := newComparison(t, seed)
+			x.steps = generator(seed)
+			x.run()
 		})
 	}
 }

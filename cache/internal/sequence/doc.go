@@ -8,6 +8,8 @@
 //		// ... run step.Commands in both ways
 //	}
 //
+// [NewBulk] adds commands with thousands of arguments, in which elements repeat.
+//
 // Another test runs each write on large values, and compares the growth of the heap with the bound of its log entry.
 //
 // # Design

@@ -62,12 +62,15 @@ type Generator struct {
 	texts  int      // one of so many elements is no integer; 0: all are integers
 	suffix string   // of those elements
 
+	sendsBulk bool // see NewBulk
+
 	choices map[string]string // replaces rows of wordsByName; it may be nil
 
 	now    cache.Millis
-	prefix string // of the keys of the present step
-	group  string // of the present step
-	pinned string // the only key of the present step; "": it has several
+	prefix string  // of the keys of the present step
+	group  string  // of the present step
+	pinned string  // the only key of the present step; "": it has several
+	series *series // of the long lists in the present step; nil: it has none
 }
 
 // New returns the generator of a seed.
@@ -100,6 +103,11 @@ func (g *Generator) step(now cache.Millis, prefix string) (s Step) {
 		s.DB = 1
 	}
 	switch n := g.rand.IntN(100); {
+	case g.sendsBulk && g.oneIn(5):
+		s.Commands, s.Transaction = g.bulk(), g.oneIn(3)
+		if g.oneIn(6) {
+			s.Commands = []Command{script(s.Commands)}
+		}
 	case n < 15:
 		s.Commands = g.renew(g.keyOf(g.group))
 	case n < 18:
@@ -192,6 +200,8 @@ func (g *Generator) keyOf(group string) string {
 // key returns a key for a command. It may be missing, or have another type.
 func (g *Generator) key(r *row) string {
 	switch {
+	case g.series != nil && !r.HasOneKey():
+		return g.keyInList()
 	case g.pinned != "":
 		return g.pinned
 	case g.oneIn(8):

@@ -38,3 +38,24 @@ func TestASeedDeterminesItsSteps(t *testing.T) {
 		assert.Equal(t, a.Next(1000), b.Next(1000))
 	}
 }
+
+func TestEachTypeGetsWritesWithThousandsOfArguments(t *testing.T) {
+	for seed, group := range groups() {
+		g, longest := NewBulk(uint64(seed)), 0
+		space := cache.NewKeyspace(cache.Layout{Shards: 1, Owners: 1, Databases: Databases}).All()
+		g.group = group
+		for attempt := 0; attempt < 200 && longest < 4000; attempt++ {
+			for _, c := range g.bulk() {
+				if table().Find(c.Args()) == nil { // a part of an import
+					continue
+				}
+				call, before := c.Call(table(), space.Layout()), space.Changes()
+				space.Do(call)
+				if call.Cmd.Group == group && space.Changes() > before {
+					longest = max(longest, len(c))
+				}
+			}
+		}
+		assert.GreaterOrEqual(t, longest, 4000, group)
+	}
+}

@@ -90,6 +90,9 @@ func (g *Generator) command(r *row) Command {
 	if r.HasOneKey() && r.Group != generic && r.Group != "json" && g.pinned == "" && g.oneIn(3) {
 		b.repeats = 1 + g.skewed(g.size)
 	}
+	if g.series != nil {
+		b.repeats = g.series.count
+	}
 	switch {
 	case strings.Contains(r.Syntax, "BYLEX"):
 		b.order = pick(g, "", "BYSCORE", "BYLEX")
@@ -119,6 +122,9 @@ func (b *builder) addAll(arguments []cache.Argument) {
 // add adds an argument with its token and its repetitions.
 func (b *builder) add(a cache.Argument) {
 	for i := 0; i == 0 || a.Multiple && i < b.repeats; i++ {
+		if a.Multiple && b.series != nil {
+			b.series.moveTo(b.Generator, i)
+		}
 		if a.Token != "" && (i == 0 || a.MultipleToken) {
 			b.words = append(b.words, a.Token)
 		}

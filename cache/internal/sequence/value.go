@@ -109,7 +109,7 @@ func (b *builder) valueInGroup(a cache.Argument) string {
 	case is("stream", "end") && b.oneIn(2):
 		return "+"
 	case is("stream", "id start end lastid last-id stream-id max-deleted-id"):
-		return itoa(b.skewed(b.size)) + "-1"
+		return itoa(b.number(b.size)) + "-1"
 	}
 	return ""
 }
@@ -138,7 +138,15 @@ func (g *Generator) score() string {
 func (g *Generator) degrees() string { return fmt.Sprintf("10.%04d", g.rand.IntN(10_000)) }
 
 // element returns an element that a large container probably has.
-func (g *Generator) element() string { return g.elementAt(g.skewed(g.size + g.size/4)) }
+func (g *Generator) element() string { return g.elementAt(g.number(g.size + g.size/4)) }
+
+// number returns the number of an element: the present one in a long list, or else one from 0 to most.
+func (g *Generator) number(most int) int {
+	if g.series != nil {
+		return g.series.number
+	}
+	return g.skewed(most)
+}
 
 // elementAt returns the element with a number. Some are longer than a leaf of a container, or than a cell.
 func (g *Generator) elementAt(n int) string {
