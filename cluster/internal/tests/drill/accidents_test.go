@@ -30,6 +30,7 @@ func (a *application) phase(name string, run func()) {
 func (a *application) begin() {
 	a.bull.order("work")
 	if a.mode.onlyQueues {
+		a.dramatiq.order("work")
 		return
 	}
 	a.phase("filling", func() {
@@ -221,10 +222,15 @@ func (a *application) fillMachine() {
 		return used > a.memoryBytes()*88/100
 	}
 	a.bull.withoutWorker(func() {
-		a.bull.add(600)
-		a.bull.wait()
-		a.queue.pushDelayed(batch, a.content(largeJobBytes), a.now)
-		for !full() && a.queue.push(batch, a.content(largeJobBytes)) {
-		}
+		a.dramatiq.withoutWorker(func() {
+			a.bull.add(600)
+			a.dramatiq.add(200)
+			a.bull.wait()
+			a.dramatiq.wait()
+			a.queue.pushDelayed(batch, a.content(largeJobBytes), a.now)
+			for !full() && a.queue.push(batch, a.content(largeJobBytes)) {
+			}
+		})
+		a.dramatiq.settle() // before other workers make room
 	})
 }

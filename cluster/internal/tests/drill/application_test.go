@@ -37,17 +37,21 @@ type application struct {
 	now    int    // the number of the step
 
 	queue    *scriptQueue
-	bull     *bullQueue
+	bull     *libraryQueue
+	dramatiq *libraryQueue // only in the modes with queues alone
 	channel  *channel
 	sessions map[string]string // the content of those whose users will return
 	locks    map[string]bool   // those that are held
 	requests [cycle]int64      // the least that each counter of the rate limiter must have
 }
 
-func newApplication(s *site, libraries string) *application {
+func newApplication(s *site, installed libraries) *application {
 	a := &application{site: s, random: rand.New(rand.NewPCG(1, 2)), queue: newScriptQueue(s),
-		bull: startBullMQ(s, libraries), channel: newChannel(s),
+		bull: startBullMQ(s, installed.bullMQ), channel: newChannel(s),
 		sessions: map[string]string{}, locks: map[string]bool{}}
+	if s.mode.onlyQueues {
+		a.dramatiq = startDramatiq(s, installed.dramatiq)
+	}
 	noise := make([]byte, 1<<20+2**pageBytes)
 	for i := range noise {
 		noise[i] = byte('a' + a.random.IntN(26))

@@ -1,5 +1,5 @@
 // Package drill runs a whole application in full servers, through the accidents of ordinary operation, and counts the
-// harm that the application would notice. It has only tests, which need Linux, Node.js with npm, and a build tag:
+// harm that the application would notice. It has only tests, which need Linux, npm, pip and a build tag:
 //
 //	go test -tags processes ./cluster/internal/tests/drill -v -short
 //	go test -tags processes ./cluster/internal/tests/drill -v -timeout 30m
@@ -14,7 +14,8 @@
 // # The application
 //
 // A page cache keeps the server full. Beside it are sessions, locks, a rate limiter, a subscriber at each node, and
-// two queues with delayed jobs: real BullMQ, and scripts like those of Laravel. The clients use all nodes.
+// two queues with delayed jobs: real BullMQ, whose jobs report their progress, and scripts like those of Laravel. The
+// clients use all nodes.
 //
 // # The modes
 //
@@ -24,8 +25,9 @@
 //
 // The servers read the size of their memory in /proc, and that of their disk in maxdisk. The system enforces neither.
 //
-// The modes queues and queues-log have no maxmemory, and only the queues. Their backlog nearly fills the machine. Only
-// there may a server refuse new jobs. -short leaves out queues-log.
+// The modes queues and queues-log have no maxmemory, and only the queues. Their backlog nearly fills the machine. They
+// also run real Dramatiq, which does not repeat a job whose reply an outage has lost. -short leaves out
+// queues-log.
 //
 // # Design
 //

@@ -82,7 +82,7 @@ func underTest(t *testing.T) subject {
 }
 
 func TestProcessesDoNoHarmToAnApplication(t *testing.T) {
-	libraries, duva := installBullMQ(t), underTest(t)
+	libraries, duva := installLibraries(t), underTest(t)
 	var controls []subject
 	if !testing.Short() {
 		redis, last := redistest.Redis(t), releasetest.Program(t, releasetest.Last)

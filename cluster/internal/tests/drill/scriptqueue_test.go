@@ -8,7 +8,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/stretchr/testify/require"
 )
@@ -73,13 +72,10 @@ func (q *scriptQueue) produce(n int, data string, command ...string) (accepted b
 	}
 	before := len(q.pending)
 	for _, v := range q.try(q.at(q.next), commands...) {
-		switch {
-		case v.Err() == "":
+		if v.Err() == "" {
 			q.tally.add(jobs, 1)
 			q.pending[q.next] = true
-		case q.mode.onlyQueues && strings.HasPrefix(v.Err(), "OOM "):
-			q.tally.add(refusedJobs, 1)
-		default:
+		} else {
 			q.tally.harm(failures, "a new job: "+v.Err())
 		}
 		q.next++

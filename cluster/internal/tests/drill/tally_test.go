@@ -18,6 +18,7 @@ type count string
 const (
 	lostJobs           count = "lost jobs of scripts"
 	lostBullJobs       count = "lost jobs of BullMQ"
+	lostDramatiqJobs   count = "lost jobs of Dramatiq"
 	logouts            count = "logouts"
 	doubleLocks        count = "locks with two holders"
 	forgottenLimits    count = "forgotten rate limits"
@@ -26,22 +27,22 @@ const (
 	lostMessages       count = "lost messages"
 	criticalFindings   count = "critical findings"
 
-	jobs        count = "jobs of scripts"
-	bullJobs    count = "jobs of BullMQ"
-	refusedJobs count = "refused jobs"
-	visits      count = "visits with a session"
-	locks       count = "locks"
-	messages    count = "messages"
-	hits        count = "page hits"
-	misses      count = "page misses"
-	retries     count = "retries in outages"
-	peakMemory  count = "peak memory, % of RAM"
+	jobs         count = "jobs of scripts"
+	bullJobs     count = "jobs of BullMQ"
+	dramatiqJobs count = "jobs of Dramatiq"
+	visits       count = "visits with a session"
+	locks        count = "locks"
+	messages     count = "messages"
+	hits         count = "page hits"
+	misses       count = "page misses"
+	retries      count = "retries in outages"
+	peakMemory   count = "peak memory, % of RAM"
 )
 
 var (
-	harms = []count{lostJobs, lostBullJobs, logouts, doubleLocks, forgottenLimits, failures, droppedSubscribers,
-		lostMessages, criticalFindings}
-	figures = []count{jobs, bullJobs, refusedJobs, visits, locks, messages, hits, misses, retries, peakMemory}
+	harms = []count{lostJobs, lostBullJobs, lostDramatiqJobs, logouts, doubleLocks, forgottenLimits, failures,
+		droppedSubscribers, lostMessages, criticalFindings}
+	figures = []count{jobs, bullJobs, dramatiqJobs, visits, locks, messages, hits, misses, retries, peakMemory}
 )
 
 // tally has the counts of one subject in one mode. Any goroutine may add to it.

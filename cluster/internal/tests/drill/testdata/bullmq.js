@@ -46,12 +46,24 @@ async function addJob() {
   else pending.delete(number)
 }
 
+// A job fails if the server refuses its progress, but not for an outage.
+async function runJob(job) {
+  try {
+    await job.updateProgress(50)
+    await job.log('half is sent')
+  } catch (error) {
+    note(error)
+    if (refusal(error)) throw error
+  }
+  pending.delete(job.data.number)
+}
+
 const orders = {
   add: (count) => Promise.all(Array.from({ length: Number(count) }, addJob)),
 
   // The short intervals bring back soon a job whose reply was lost in an accident.
   async work() {
-    worker = new Worker('mail', async (job) => pending.delete(job.data.number), {
+    worker = new Worker('mail', runJob, {
       connection, concurrency: 4, drainDelay: 1, runRetryDelay: 50,
       lockDuration: 2000, stalledInterval: 500, maxStalledCount: 1000,
     }).on('error', note)
