@@ -197,11 +197,9 @@ func aConditionMayCompareAStarWithAnIDAndASlug(db *fixture) {
 	db.sql(`CREATE TABLE page (id int PRIMARY KEY, slug varchar(9) UNIQUE, site int, n int);
 		INSERT page VALUES (1, 'about', 5, 0), (7, '7up', 5, 0)`)
 	keys := []string{"1:5", "about:5", "7up:5", "other:5", "1:5x", "about:5x"}
-	for _, condition := range []string{"(id = $1 OR slug = $1)", "$1 IN (id, slug)"} {
+	for _, condition := range []string{"(id = $1 OR slug = $1)", "$1 IN (id, slug)", "lower($1) IN (id, slug)",
+		"($1, $2) IN ((id, site), (slug, site))"} {
 		found := keys[:3]
-		if condition[0] == '$' && !db.Server.MariaDB() { // MySQL would return the same row for every slug
-			found = keys[:1]
-		}
 		get := `timeout 1m get "SELECT n FROM page WHERE site = $2 AND ` + condition + `"`
 		db.open("*:*", get)
 		assert.Equal(db, found, db.existing(keys), condition)
@@ -217,6 +215,10 @@ func aStarThatMeetsOnlyNumbersIsNotCut(db *fixture) {
 	db.sql(`CREATE TABLE message (sender int, receiver int, n int); INSERT message VALUES (42, 7, 1), (0, 8, 2)`)
 	db.open("*", `timeout 1m get "SELECT n FROM message WHERE sender = $1 OR receiver = $1"`)
 	assert.Equal(db, []string{"42", "7"}, db.existing([]string{"42", "7", "42x", "undefined"}))
+	db.line.Close()
+	db.sql(`ALTER TABLE message MODIFY sender bigint; INSERT message VALUES (9007199254740992, 9, 3)`)
+	db.open("*", `timeout 1m get "SELECT n FROM message WHERE $1 IN (sender, receiver)"`)
+	assert.Equal(db, []string{"42", "7"}, db.existing([]string{"42", "7", "42x", "undefined", "9007199254740993"}))
 }
 
 func aLockIsNotBlamedOnTheLookup(db *fixture) {

@@ -72,7 +72,9 @@ func (c *conn) describe(l *driver.Line, age time.Duration, deadline time.Time) (
 	default:
 		var stars []mywire.Column
 		stars, err = c.starColumns(l, deadline)
-		d.Line = mytable.OfQuery(&l.Settings, stars)
+		settings := l.Settings
+		settings.Get = followed.ExpandLists(settings.Get)
+		d.Line = mytable.OfQuery(&settings, stars)
 	}
 	if err != nil {
 		return nil, err
@@ -87,9 +89,10 @@ func (c *conn) isMariaDB() bool { return strings.Contains(c.greeting.Version, "M
 // several statements, so it waits until a result is in doubt.
 func (c *conn) findRepeated(d *describedLine, settings *config.Origin) (err error) {
 	var stars, numeric []int
+	query := followed.ExpandLists(settings.Get)
 	for i := range strings.Count(settings.Pattern, "*") {
-		// For $1 IN (id, slug), MySQL reads the slugs as numbers too, so any text would find the first row.
-		if followed.Uses(settings.Get, i, c.isMariaDB()) > 1 {
+		// In a list that remains, MySQL may read texts as numbers too, so any text would find the first row.
+		if followed.Uses(query, i, c.isMariaDB()) > 1 {
 			stars = append(stars, i)
 		}
 	}
@@ -97,7 +100,7 @@ func (c *conn) findRepeated(d *describedLine, settings *config.Origin) (err erro
 		m := &monitor{session: session{conn: c}}
 		m.Ask, m.Schema = m.ask, c.db.target.Database
 		if m.Server, err = m.Ask.DescribeServer(); err == nil {
-			numeric = m.NumericStars(settings.Get, m.trace)
+			numeric = m.NumericStars(query, m.trace)
 		}
 		if m.broken != nil {
 			return m.broken
