@@ -247,6 +247,14 @@ func (s *Space) Prefixes() []PrefixRow {
 	return shared.census.Rows()
 }
 
+// PrefixesFor is Prefixes for a reader who may see only some prefixes. The others count for the empty prefix.
+func (s *Space) PrefixesFor(visible func(prefix string) bool) []PrefixRow {
+	shared := s.stores[0].prefixes.shared
+	shared.mu.Lock()
+	defer shared.mu.Unlock()
+	return shared.census.RowsFor(visible)
+}
+
 // ResetPrefixCounts sets the counts of Prefixes to zero. The caller must hold the tokens of all shard actors.
 func (s *Space) ResetPrefixCounts() {
 	for _, st := range s.stores {

@@ -82,6 +82,9 @@ serviceMonitor:
   enabled: false
   interval: 30s
   labels: {}
+  # A Secret with the keys username and password. Prometheus then gets and stores the key prefixes that this user may
+  # read, with any API keys or e-mail addresses in them. Without it, Prometheus gets only their totals.
+  basicAuthSecret: ""
 
 # The alerts for this release. They need the ServiceMonitor.
 prometheusRule:

@@ -27,6 +27,7 @@ func TestValuesReachThePodsAndTheNotes(t *testing.T) {
 		{`"1d12h"`, claim + "backup.to=/backup,backup.every=1d12h", ""},
 		{"deleted keys return", restore + ",storage=memory", restore},
 		{"set auth.existingSecret", "auth.password=p", "auth.existingSecret=a"},
+		{"basicAuth:", "serviceMonitor.enabled=true,serviceMonitor.basicAuthSecret=s", "serviceMonitor.enabled=true"},
 		{"set tls.existingSecret", "tls.enabled=true", ""},
 	} {
 		assert.Contains(t, preview(t, tt.with), tt.text)

@@ -92,11 +92,20 @@ func (a *nodeActor) advice(memory bool) (list []string) {
 }
 
 // writeFindings writes the findings in the text format of Prometheus.
-func (a *nodeActor) writeFindings(b *strings.Builder) {
+func (a *nodeActor) writeFindings(b *strings.Builder, sees labelRights) {
 	m := metric{name: "finding", kind: gauge, help: "1: the server or the cluster needs attention; HEALTH FINDINGS explains it"}
 	m.head(b, "duva_")
+	written := map[string]bool{}
 	for _, f := range a.watched.book.Findings() {
-		m.sample(b, "duva_", "id="+quoted(f.ID)+",severity="+quoted(string(f.Severity))+",subject="+quoted(f.Subject), 1)
+		// Applications name their indexes, often like their keys. All other subjects come from the operator.
+		if f.ID == "index-not-stemmed" && !sees("", "HEALTH", "FINDINGS") {
+			f.Subject = ""
+		}
+		labels := "id=" + quoted(f.ID) + ",severity=" + quoted(string(f.Severity)) + ",subject=" + quoted(f.Subject)
+		if !written[labels] {
+			written[labels] = true
+			m.sample(b, "duva_", labels, 1)
+		}
 	}
 }
 

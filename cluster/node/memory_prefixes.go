@@ -63,10 +63,12 @@ func replyPrefix(r *resp.Reply, p cache.PrefixRow) {
 	r.Int(1)
 }
 
-// writePrefixes writes the metrics of MEMORY PREFIXES. It leaves out binary prefixes: two of them could get the same
-// label, and Prometheus would refuse that.
-func (n *Node) writePrefixes(b *strings.Builder) {
-	rows := slices.DeleteFunc(n.all.Prefixes(), func(p cache.PrefixRow) bool { return !utf8.ValidString(p.Prefix) })
+// writePrefixes writes the metrics of MEMORY PREFIXES. Binary prefixes count for the empty one, like those that the
+// reader may not see: two of them could get the same label, and Prometheus would refuse that.
+func (n *Node) writePrefixes(b *strings.Builder, sees labelRights) {
+	rows := n.all.PrefixesFor(func(prefix string) bool {
+		return utf8.ValidString(prefix) && sees(prefix, "MEMORY", "PREFIXES")
+	})
 	for _, column := range prefixColumns {
 		column.metric.head(b, "duva_")
 		for _, p := range rows {

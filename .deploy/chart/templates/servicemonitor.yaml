@@ -15,6 +15,11 @@ spec:
   endpoints:
     - port: http
       interval: {{ .Values.serviceMonitor.interval }}
+      {{- with .Values.serviceMonitor.basicAuthSecret }}
+      basicAuth:
+        username: {name: {{ quote . }}, key: username}
+        password: {name: {{ quote . }}, key: password}
+      {{- end }}
       {{- if .Values.tls.enabled }}
       scheme: https
       tlsConfig:

@@ -2,17 +2,14 @@ package prefix
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 )
 
 const (
-	// A prefix is public once so many keys have shared it, of which the sample had publicNames.
+	// A prefix is public, and so has a Row, once so many keys have shared it, of which the sample had publicNames.
 	publicKeys  = 50
 	publicNames = 8
-	// A prefix with so many digits may contain a token, or the number of a person.
-	secretDigits = 5
-	// A public prefix that the samples lack keeps its counts for so many calls of learn, if the table has room.
+	// A public prefix that the samples lack keeps its Row for so many calls of learn, if the table has room.
 	keptRounds = 1000
 )
 
@@ -21,6 +18,7 @@ type Census struct {
 	owners   []ownerSample
 	table    *Table
 	classes  []class // by their numbers in table
+	retired  []Row   // the public prefixes that have left table, the oldest first
 	patterns patternSizes
 }
 
@@ -76,6 +74,7 @@ func (c *Census) Count(events *Sample[Counts]) {
 
 // ResetCounts sets all Counts to zero.
 func (c *Census) ResetCounts() {
+	c.retired = nil
 	for i := range c.classes {
 		c.classes[i].Counts = Counts{}
 	}
@@ -107,9 +106,7 @@ func (c *Census) learn() {
 	for i := range c.classes {
 		if k := &c.classes[i]; !k.public {
 			n := sharing(names, k.name)
-			many := n >= publicKeys || n >= publicNames && k.Keys >= publicKeys
-			// What most keys begin with belongs to the application and to none of its users, as a salt does.
-			k.public = many && 2*sharing(names, k.name[:secretEnd(k.name)]) > len(names)
+			k.public = n >= publicKeys || n >= publicNames && k.Keys >= publicKeys
 		}
 	}
 }
@@ -124,21 +121,8 @@ func sharing(names [][]byte, prefix string) (n int) {
 	return n
 }
 
-// secretEnd returns the end of the last part of a prefix that looks like a token or an address, or 0.
-func secretEnd(prefix string) (end int) {
-	digits := 0
-	for i, b := range []byte(prefix) {
-		if b-'0' <= 9 {
-			digits++
-		}
-		if b == '@' || digits == secretDigits {
-			end, digits = i+1, 0
-		}
-	}
-	return end
-}
-
-// setPrefixes replaces the table. The counts of a class that ends pass to the class that gets its keys.
+// setPrefixes replaces the table. The counts of a class that ends pass to the class that gets its keys, unless
+// they have had a Row.
 func (c *Census) setPrefixes(prefixes []string) {
 	old := c.classes
 	slices.SortStableFunc(old, func(a, b class) int { return a.absent - b.absent })
@@ -156,36 +140,16 @@ func (c *Census) setPrefixes(prefixes []string) {
 	for i := range c.classes {
 		c.classes[i].name = c.table.Name(i)
 	}
+	c.reinstate()
 	for _, k := range old {
 		heir := &c.classes[c.table.Find([]byte(k.name))]
+		if k.public && heir.name != k.name {
+			c.retire(k)
+			continue
+		}
 		heir.Counts.add(k.Counts)
 		if heir.name == k.name {
 			heir.public, heir.absent = k.public, k.absent
 		}
 	}
-}
-
-// Row has the figures of the keys that begin with a prefix, and with that of no longer Row.
-type Row struct {
-	Prefix string
-	Figures
-}
-
-// Rows returns the prefixes that many keys share, and Rest, with the most bytes first. It leaves out empty rows.
-func (c *Census) Rows() []Row {
-	if slices.ContainsFunc(c.owners, func(o ownerSample) bool { return o.fresh }) {
-		c.learn()
-	}
-	rows := make([]Row, len(c.classes))
-	for i, k := range c.classes {
-		for i != Rest && !c.classes[i].public {
-			i = int(c.table.shorter[i])
-		}
-		rows[i].Prefix = c.table.Name(i)
-		rows[i].Size.add(k.Size)
-		rows[i].Counts.add(k.Counts)
-	}
-	rows = slices.DeleteFunc(rows, func(r Row) bool { return r.Figures == Figures{} })
-	slices.SortStableFunc(rows, func(a, b Row) int { return cmp.Compare(b.Bytes, a.Bytes) })
-	return rows
 }

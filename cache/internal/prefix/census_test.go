@@ -2,9 +2,13 @@ package prefix
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // renew gives a census so many keys of one byte for each prefix.
@@ -19,14 +23,41 @@ func renew(c *Census, keys map[string]int) *Census {
 	return c
 }
 
-func TestNoRowShowsATokenOrAnAddress(t *testing.T) {
-	for _, salt := range []string{"", "9f86d081884c:"} {
-		keys := map[string]float64{}
-		for _, row := range renew(NewCensus(1), map[string]int{salt + "row:": 500, salt + "reset:qwertz:": 20,
-			salt + "mail:ann@example.com:": 100, salt + "token:5e884898da28:item:": 100}).Rows() {
-			keys[row.Prefix] = row.Keys
+func TestEachPrefixOfManyKeysHasARow(t *testing.T) {
+	keys := map[string]float64{}
+	for _, row := range renew(NewCensus(1), map[string]int{"row:": 500, "reset:": 20, "v20260101:page:": 100}).Rows() {
+		keys[row.Prefix] = row.Keys
+	}
+	assert.Equal(t, map[string]float64{"row:": 500, "v20260101:page:": 100, "": 20}, keys)
+}
+
+// hit counts one hit for each prefix.
+func hit(c *Census, keys map[string]int) {
+	var events Sample[Counts]
+	for prefix := range keys {
+		events.Add([]byte(prefix+"1"), Counts{Hits: 1})
+	}
+	c.Count(&events)
+}
+
+// word returns a different prefix of letters for each number.
+func word(n int) string { return fmt.Sprintf("%c%c%c:", 'g'+n%20, 'g'+n/20%20, 'g'+n/400) }
+
+func TestCountsNeitherFallNorJumpWhilePrefixesComeAndGo(t *testing.T) {
+	c, r, last := NewCensus(1), rand.New(rand.NewPCG(1, 1)), map[string]int64{}
+	for round := range 30 {
+		keys := map[string]int{}
+		for range 15 {
+			keys[word(r.IntN(2*MaxClasses))] = 30 + r.IntN(60)
 		}
-		assert.Equal(t, map[string]float64{salt + "row:": 500, "": 220}, keys)
+		hit(renew(c, keys), keys)
+		var news int64
+		for _, row := range c.Rows() {
+			require.GreaterOrEqual(t, row.Hits, last[row.Prefix], "%q in round %d", row.Prefix, round)
+			news += row.Hits - last[row.Prefix]
+			last[row.Prefix] = row.Hits
+		}
+		require.EqualValues(t, len(keys), news, "round %d", round)
 	}
 }
 
@@ -61,4 +92,19 @@ func TestAPaceTakesFewEventsOfARushAndIgnoresTheirPattern(t *testing.T) {
 	for _, n := range events {
 		assert.InEpsilon(t, 250_000, n, 0.05) // five standard deviations
 	}
+}
+
+func TestTheTotalsKeepTheCountsOfForgottenPrefixes(t *testing.T) {
+	simtest.Slow(t)
+	c, none := NewCensus(1), func(string) bool { return false }
+	for n := range mostRetired + 2*MaxClasses {
+		keys := map[string]int{word(n): publicKeys}
+		hit(renew(c, keys), keys)
+	}
+	assert.Len(t, c.retired, mostRetired)
+	rows := c.RowsFor(none)
+	require.Len(t, rows, 1)
+	assert.EqualValues(t, mostRetired+2*MaxClasses, rows[0].Hits)
+	c.ResetCounts()
+	assert.Zero(t, c.RowsFor(none)[0].Hits)
 }

@@ -10,6 +10,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
 	"regexp"
@@ -20,6 +21,8 @@ import (
 	"sync"
 	"time"
 
+	"duva/actor/logs"
+	"duva/cluster/internal/command/errorcode"
 	"duva/cluster/internal/lists"
 	"duva/cluster/internal/outbound"
 	"duva/cluster/node"
@@ -199,6 +202,9 @@ func Diagnose(ctx context.Context, n *node.Node, recentLog func() []byte, key []
 			}
 			fmt.Fprintf(&text, "> %s\n", command)
 			switch f.name {
+			case "info.txt":
+				reply.Text = []byte(errorcode.HideOthers(string(reply.Text)))
+				_ = outbound.Print(&text, reply)
 			case "slowlog.txt":
 				cover.slowlog(&text, reply)
 			case "findings.txt":
@@ -306,13 +312,29 @@ func (c *cover) command(args [][]byte) []string {
 	return words
 }
 
-// loggedKeys finds keys in the log: in the attributes key and command, as text and as JSON, and in errors such as: key "user:42" is damaged.
-var loggedKeys = regexp.MustCompile(`\b(?:key|command)=(?:"(?:[^"\\]|\\.)*"|\S+)|"(?:key|command)":"(?:[^"\\]|\\.)*"|\bkey \\".*?\\"`)
+// attribute matches the name and the value of an attribute in the log, as text or as JSON.
+var attribute = regexp.MustCompile(`(\w+=|"\w+":)("(?:[^"\\\n]|\\.)*")|(\w+=)(\S+)`)
 
-// log returns lines of the log with hashes instead of keys.
+// log returns lines of the log with hashes instead of the names that applications choose, and without their other data.
 func (c *cover) log(lines string) string {
-	return loggedKeys.ReplaceAllStringFunc(lines, func(found string) string {
-		end := strings.IndexAny(found, "=: ")
-		return found[:end+1] + c.hash([]byte(strings.Trim(found[end+1:], `\"`)))
+	return attribute.ReplaceAllStringFunc(lines, func(found string) string {
+		m := attribute.FindStringSubmatch(found)
+		head, value := m[1]+m[3], m[2]+m[4]
+		if unquoted, err := strconv.Unquote(m[2]); err == nil {
+			value = unquoted
+		}
+		if covered := c.attribute(strings.Trim(head, `":=`), value); covered != value {
+			return head + strconv.Quote(covered)
+		}
+		return found
 	})
+}
+
+// attribute returns the value that an attribute of the log has in a bundle.
+func (c *cover) attribute(name, value string) string {
+	isSearchIndex := name == "index" && strings.Trim(value, "0123456789") != "" // a number is an index of Raft
+	if name == "key" || name == "command" || name == "script" || isSearchIndex {
+		return c.hash([]byte(value))
+	}
+	return logs.HideUserData(nil, slog.String(name, value)).Value.String()
 }

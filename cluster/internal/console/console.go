@@ -1,5 +1,5 @@
 // Package console has the routes of the HTTP port. /metrics shows the figures of INFO in Prometheus's text format, and /healthz and /readyz
-// whether the node is alive and ready. They need no password.
+// whether the node is alive and ready. They need no password, but some labels of the metrics do (Handler.scraper).
 //
 // The rest is for operators, who log in with the name and the password of a client (Handler.authenticate):
 //
@@ -94,16 +94,6 @@ func New(n *node.Node, backend Backend, secret []byte, log *slog.Logger) *Handle
 		})
 	}
 	return h
-}
-
-func (h *Handler) metrics(w http.ResponseWriter, _ *http.Request) {
-	text, ok := h.node.Metrics()
-	if !ok {
-		http.Error(w, "stopped", http.StatusServiceUnavailable)
-		return
-	}
-	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-	_, _ = io.WriteString(w, text)
 }
 
 // programName replaces pprof.Cmdline, which would show all flags, and a password may be among them.

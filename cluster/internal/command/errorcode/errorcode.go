@@ -1,0 +1,38 @@
+// Package errorcode tells the server's own error codes from those of scripts. A code is the first word of an error, so
+// that of a script may be a key or a value, as in redis.error_reply(KEYS[1] .. " is locked").
+package errorcode
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// own lists the codes of the server and of Redis.
+var own = strings.Fields(`ASK BUSY BUSYGROUP BUSYKEY CLUSTERDOWN CROSSSLOT DENIED ERR EXECABORT INPROG INVALIDOBJ IOERR
+	LOADING MASTERDOWN MISCONF MOVED NOAUTH NOGOODSLAVE NOGROUP NOMASTERLINK NOPERM NOPROTO NOQUORUM NOREPLICAS NOSCRIPT
+	NOTBUSY OOM ORIGIN READONLY TESTFAILED TRYAGAIN UNBLOCKED UNKILLABLE UNKNOWN WRONGPASS WRONGTYPE`)
+
+// HideOthers returns a text of INFO in which the line errorstat_other has the sum of all codes but the server's own.
+func HideOthers(info string) string {
+	const start, middle = "errorstat_", ":count="
+	var lines []string
+	var sum int64
+	sumLine := -1
+	for line := range strings.Lines(info) {
+		rest, isCount := strings.CutPrefix(line, start)
+		end := strings.LastIndex(rest, middle)
+		if !isCount || end < 0 || slices.Contains(own, rest[:end]) {
+			lines = append(lines, line)
+			continue
+		}
+		if sumLine < 0 {
+			sumLine = len(lines)
+			lines = append(lines, "")
+		}
+		count, _ := strconv.ParseInt(strings.TrimSpace(rest[end+len(middle):]), 10, 64)
+		sum += count
+		lines[sumLine] = start + "other" + middle + strconv.FormatInt(sum, 10) + "\r\n"
+	}
+	return strings.Join(lines, "")
+}
