@@ -7,7 +7,6 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -97,16 +96,6 @@ func cpuTime(b *testing.B) (stop func(n int)) {
 		}
 		runtime.UnlockOSThread()
 	}
-}
-
-// threadTime returns the processor time of the thread, or 0 if the system is not Linux.
-func threadTime() time.Duration {
-	const thread = 1 // RUSAGE_THREAD
-	var u syscall.Rusage
-	if syscall.Getrusage(thread, &u) != nil {
-		return 0
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 var (

@@ -27,3 +27,17 @@ jobs:
         if: github.ref_type != 'tag'
       - run: .ci/run release
         if: github.ref_type == 'tag'
+
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - run: go vet ./... && go test ./...
+      - run: GOOS=windows GOARCH=amd64 go vet ./...

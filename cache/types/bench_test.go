@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strconv"
-	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -124,15 +123,6 @@ func TestBytesCountsAllBlocks(t *testing.T) {
 	for s.Free(100) {
 	}
 	require.Equal(t, memory.bytes, z.Bytes())
-}
-
-// cpu returns the time that the process has computed: other work on the machine does not count.
-func cpu() float64 {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		panic(err)
-	}
-	return float64(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // measure runs f as a benchmark and reports the CPU time of a call, and the memory for an element.

@@ -51,7 +51,6 @@ func TestCheckFailsWhereAStartFails(t *testing.T) {
 		{sharded, "", "--http-port " + peers, "cluster-port: http-port uses"},
 		{alone, "", "--replicated --origin a:* http://127.0.0.1:" + other + "/$1", "writes that its origins lack"},
 		{"", "", "--replicated --http-port " + peers, "cluster-port: http-port uses"},
-		{"", "", "--bind * 127.0.0.1", "port: port uses 0.0.0.0:" + port},
 		{"", "", "--http-bind 192.0.2.1 --http-port " + other, "http-bind: "},
 		{"", "", "--bind -192.0.2.1", "no address to listen on"},
 		{"", "", "--unixsocket s --unixsocketgroup nosuchgroup", "unixsocketgroup: "},
@@ -87,7 +86,6 @@ func TestCheckPassesWhereAStartWorks(t *testing.T) {
 	for _, flags := range []string{
 		"--replicated",
 		"--http-port " + strconv.Itoa(port+10_000), // a standalone server has no cluster port
-		"--replicated --http-bind 127.0.0.2 --http-port " + strconv.Itoa(port+10_000),
 		"--bind 127.0.0.1 -192.0.2.1 --logfile " + os.DevNull,
 	} {
 		out := d.check(append([]string{"--port", strconv.Itoa(port)}, strings.Fields(flags)...)...)

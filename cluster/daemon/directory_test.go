@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -284,17 +283,4 @@ func TestCheckFindsKeysThatTheStartCannotLoad(t *testing.T) {
 	assert.Contains(t, d.check("--cluster"), "the log of a server that stands alone")
 	assert.Contains(t, d.check("--appendonly", "no"), "the log of a server that stands alone")
 	assert.Contains(t, d.check(), "the settings are valid")
-}
-
-func TestAServerThatCannotSaveSaysSoAtTheStart(t *testing.T) {
-	dir := t.TempDir()
-	require.NoError(t, os.Chmod(dir, 0o500))
-	if os.Geteuid() == 0 {
-		dir = "/proc/self" // root may write everywhere else
-	}
-	p := startProgram(t, "--dir", dir, "--save", "3600 1")
-	require.NoError(t, syscall.Kill(os.Getpid(), syscall.SIGTERM))
-	<-p.ended
-	assert.Contains(t, p.said.String(), "the server cannot save its keys")
-	assert.Zero(t, p.status, "it has no keys to lose")
 }

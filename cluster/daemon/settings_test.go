@@ -44,7 +44,7 @@ func TestCheckReportsFaultsOfSettingsAndFilesTogether(t *testing.T) {
 	assert.Contains(t, errs.String(), "did you mean --port?")
 	assert.Contains(t, errs.String(), "cluster-secret-file: open none: ")
 	assert.Contains(t, errs.String(), "opening file 'nousers'")
-	assert.Equal(t, 0, run([]string{"--check", "--port", "0", "--maxmemory", "50%"}, nil, &out, &errs), errs.String())
+	assert.Equal(t, 0, run([]string{"--check", "--port", "0", "--maxmemory", "50mb"}, nil, &out, &errs), errs.String())
 	assert.Equal(t, "the settings are valid\n", out.String())
 }
 

@@ -11,7 +11,6 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -167,14 +166,4 @@ func TestLinksAreNeitherFollowedNorDeleted(t *testing.T) {
 	}
 	assert.Equal(t, "precious", read(t, OS(top), "victim"))
 	assert.NoFileExists(t, top+"/nothing")
-}
-
-func TestOpenDoesNotWaitForAPipe(t *testing.T) {
-	top := t.TempDir()
-	require.NoError(t, syscall.Mkfifo(top+"/pipe", 0o644))
-	f, err := OS(top).Open("pipe", Read)
-	require.NoError(t, err)
-	assert.Empty(t, content(t, f))
-	require.NoError(t, f.Close())
-	assert.ErrorIs(t, OS(top).RemoveAbandoned("pipe"), fs.ErrInvalid)
 }

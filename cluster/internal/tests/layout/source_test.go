@@ -2,6 +2,7 @@ package layout
 
 import (
 	"go/ast"
+	"go/build"
 	"go/parser"
 	"go/token"
 	"io/fs"
@@ -74,6 +75,14 @@ var parsed = sync.OnceValues(func() (all []source, err error) {
 	})
 	return all, err
 })
+
+// isBuilt reports whether a build for an architecture includes a file, which is relative to the top directory.
+func isBuilt(file, arch string, tags []string) bool {
+	target := build.Default
+	target.GOARCH, target.BuildTags = arch, tags
+	built, err := target.MatchFile(filepath.Join(root, path.Dir(file)), path.Base(file))
+	return built && err == nil
+}
 
 func at(n ast.Node) string { return positions.Position(n.Pos()).String() }
 

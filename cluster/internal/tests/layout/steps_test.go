@@ -3,7 +3,6 @@
 package layout
 
 import (
-	"go/build"
 	"os"
 	"os/exec"
 	"path"
@@ -79,14 +78,6 @@ func (c testCommand) selects(test testFunc) bool {
 		return false
 	}
 	return isBuilt(test.file, "amd64", c.tags)
-}
-
-// isBuilt reports whether a build for an architecture includes a file, which is relative to the top directory.
-func isBuilt(file, arch string, tags []string) bool {
-	target := build.Default
-	target.GOARCH, target.BuildTags = arch, tags
-	built, err := target.MatchFile(filepath.Join(root, path.Dir(file)), path.Base(file))
-	return built && err == nil
 }
 
 // output runs a program in the top directory, without the variables of a run of CI that may be under way.

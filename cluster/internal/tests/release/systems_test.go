@@ -1,8 +1,11 @@
 package release
 
 import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
 	"go/ast"
-	"go/build"
 	"go/parser"
 	"go/token"
 	"go/types"
@@ -11,66 +14,95 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
 )
 
-// crossImporter checks the types of the program for another system. That takes seconds, and compiling it takes a minute.
-type crossImporter struct {
-	context   build.Context
-	positions *token.FileSet
-	checked   map[string]*types.Package
-	faults    []error
+// crossPackage is a package as go list describes it for another system.
+type crossPackage struct {
+	ImportPath, Dir, ForTest           string
+	DepOnly                            bool // it belongs to another module or to the standard library
+	GoFiles, TestGoFiles, XTestGoFiles []string
+
+	checker *types.Checker // nil: the package has not been checked
+	types   *types.Package
 }
 
-// Import implements types.Importer. It reads the sources, and skips the bodies of functions in the standard library.
-func (c *crossImporter) Import(path string) (*types.Package, error) {
-	if p := c.checked[path]; p != nil {
-		return p, nil
+// crossImporter checks types for another system. That takes seconds, and go vet takes minutes.
+type crossImporter struct {
+	t         *testing.T
+	positions *token.FileSet
+	packages  map[string]*crossPackage
+}
+
+// list reads the packages that the module and its tests need on a system, and returns those of the module.
+func (c *crossImporter) list(system, arch string) (own []*crossPackage) {
+	list := exec.Command("go", "list", "-deps", "-test",
+		"-json=ImportPath,Dir,ForTest,DepOnly,GoFiles,TestGoFiles,XTestGoFiles", "./...")
+	list.Dir, list.Stderr = top, c.t.Output()
+	list.Env = append(list.Environ(), "GOOS="+system, "GOARCH="+arch, "CGO_ENABLED=0")
+	out, err := list.Output()
+	require.NoError(c.t, err)
+	for decoder := json.NewDecoder(bytes.NewReader(out)); decoder.More(); {
+		p := new(crossPackage)
+		require.NoError(c.t, decoder.Decode(p))
+		c.packages[p.ImportPath] = p
+		generated := p.ForTest != "" || strings.HasSuffix(p.ImportPath, ".test")
+		if !p.DepOnly && !generated {
+			own = append(own, p)
+		}
 	}
+	require.NotEmpty(c.t, own)
+	return own
+}
+
+// Import implements types.Importer.
+func (c *crossImporter) Import(path string) (*types.Package, error) {
 	if path == "unsafe" {
 		return types.Unsafe, nil
 	}
-	dir, own := strings.CutPrefix(path+"/", "duva/")
-	switch {
-	case own:
-		dir = filepath.Join(top, dir)
-	case strings.HasPrefix(path, "golang.org/"):
-		dir = filepath.Join(c.context.GOROOT, "src", "vendor", path)
-	default:
-		dir = filepath.Join(c.context.GOROOT, "src", path)
+	p := cmp.Or(c.packages[path], c.packages["vendor/"+path])
+	if p == nil {
+		return nil, fmt.Errorf("go list has not named the package %s", path)
 	}
-	found, err := c.context.ImportDir(dir, 0)
-	if err != nil {
-		return nil, err
+	if p.checker == nil {
+		c.check(p, p.GoFiles)
 	}
-	var files []*ast.File
-	for _, name := range found.GoFiles {
-		file, err := parser.ParseFile(c.positions, filepath.Join(dir, name), nil, parser.SkipObjectResolution)
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, file)
-	}
-	checker := types.Config{Importer: c, IgnoreFuncBodies: !own, Error: func(err error) { c.faults = append(c.faults, err) }}
-	c.checked[path], _ = checker.Check(path, c.positions, files, nil) // the errors are in faults
-	return c.checked[path], nil
+	return p.types, nil
 }
 
-func TestTheProgramCompilesForWindowsAndMacOS(t *testing.T) {
+// check adds files to a package, and fails the test for each error. It skips the function bodies of other modules.
+func (c *crossImporter) check(p *crossPackage, names []string) {
+	if p.checker == nil {
+		config := &types.Config{Importer: c, IgnoreFuncBodies: p.DepOnly, Error: func(err error) { c.t.Error(err) }}
+		p.types = types.NewPackage(p.ImportPath, "")
+		p.checker = types.NewChecker(config, c.positions, p.types, nil)
+	}
+	var files []*ast.File
+	for _, name := range names {
+		file, err := parser.ParseFile(c.positions, filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
+		require.NoError(c.t, err)
+		files = append(files, file)
+	}
+	_ = p.checker.Files(files) // config.Error has reported the errors
+}
+
+func TestEachPackageCompilesForWindowsAndMacOSWithItsTests(t *testing.T) {
 	simtest.Slow(t)
-	goroot, err := exec.Command("go", "env", "GOROOT").Output() // a binary that was built with -trimpath does not know it
-	require.NoError(t, err)
 	for system, arch := range map[string]string{"windows": "amd64", "darwin": "arm64"} {
 		t.Run(system, func(t *testing.T) {
-			t.Parallel()
-			c := &crossImporter{positions: token.NewFileSet(), checked: map[string]*types.Package{},
-				context: build.Context{GOOS: system, GOARCH: arch, GOROOT: strings.TrimSpace(string(goroot)), Compiler: "gc", ReleaseTags: build.Default.ReleaseTags}}
-			_, err := c.Import("duva")
-			require.NoError(t, err)
-			assert.Empty(t, c.faults)
+			c := &crossImporter{t: t, positions: token.NewFileSet(), packages: map[string]*crossPackage{}}
+			own := c.list(system, arch)
+			for _, p := range own {
+				_, err := c.Import(p.ImportPath)
+				require.NoError(t, err)
+			}
+			// The tests come last, so that the program cannot use their names.
+			for _, p := range own {
+				c.check(p, p.TestGoFiles)
+				c.check(&crossPackage{ImportPath: p.ImportPath + "_test", Dir: p.Dir}, p.XTestGoFiles)
+			}
 		})
 	}
 }
