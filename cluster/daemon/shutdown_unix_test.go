@@ -22,7 +22,8 @@ func TestNoKeyIsLostByASignal(t *testing.T) {
 		assert.Equal(t, "$1\r\nv\r\n", ask("GET k"), "after %s", s)
 	}
 	require.NoError(t, log.Close())
-	assert.Equal(t, "+OK\r\n+OK\r\n$1\r\nv\r\n", ask("SAVE", "SET l w", "GET k"), "the server must work although nobody reads the line about the dump")
+	assert.Equal(t, "+OK\r\n+OK\r\n$1\r\nv\r\n", ask("SAVE", "SET l w", "GET k"),
+		"the server must work although nobody reads the line about the dump")
 	require.NoError(t, p.Process.Signal(syscall.SIGTERM))
 	_ = p.Process.Signal(syscall.SIGTERM)
 	assert.NoError(t, p.Wait())

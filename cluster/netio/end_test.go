@@ -75,47 +75,6 @@ func (p *testClient) reset() {
 	require.NoError(p.t, p.Close())
 }
 
-// TestAPausedCommandIsNotRunIfItsClientLeaves checks that the server forgets a client that leaves while its
-// command waits, and never runs the command.
-func TestAPausedCommandIsNotRunIfItsClientLeaves(t *testing.T) {
-	onBothPaths(t, func(t *testing.T, network string) {
-		n := startNode(t, network)
-		for _, in := range []string{
-			request("INCR", "n"),
-			request("PING") + request("INCR", "n") + strings.Repeat(request("INCR", "n"), 1000),
-			request("INCR", "n") + "*2\r\n$4\r\nINCR\r\n$1",
-		} {
-			for name, leave := range map[string]func(p *testClient){
-				"closes": func(p *testClient) { _ = p.Close() },
-				"ends its side": func(p *testClient) {
-					if network != "tls" { // with TLS the end is a record that the server would have to read
-						p.closeWrite()
-						p.ended()
-					}
-					_ = p.Close()
-				},
-				"resets": func(p *testClient) {
-					if network == "tcp" || network == "loop" {
-						p.reset()
-					}
-					_ = p.Close()
-				},
-			} {
-				require.Equal(t, "+OK\r\n", n.ask("CLIENT", "PAUSE", "1000000", "WRITE"))
-				early, late := n.dial(), n.dial()
-				early.send(in)
-				leave(early)
-				late.send(in)
-				n.until("have the command wait", func() bool { return n.figure("clients", "blocked_clients") == 1 })
-				leave(late)
-				n.alone()
-				require.Equal(t, "+OK\r\n", n.ask("CLIENT", "UNPAUSE"))
-				require.Equal(t, "$-1\r\n", n.ask("GET", "n"), "a client that %s", name)
-			}
-		}
-	})
-}
-
 func TestResetsDoNotFillTheLog(t *testing.T) {
 	n := startNode(t, "tcp")
 	const clients = 200

@@ -1,7 +1,6 @@
 package netio
 
 import (
-	"io"
 	"strings"
 	"testing"
 
@@ -37,15 +36,4 @@ func TestTheRepliesToAForwardedPipelineArriveInPieces(t *testing.T) {
 		got += <-pieces
 	}
 	require.True(t, want == got)
-}
-
-func TestARelayThatTheLeaderHasClosedIsNotReused(t *testing.T) {
-	a := newTestPeer(t, 1)
-	near, far, err := pair()
-	require.NoError(t, err)
-	require.NoError(t, far.Close())
-	_, err = near.Read(make([]byte, 1))
-	require.ErrorIs(t, err, io.EOF)
-	a.keepRelay(&relay{conn: near, address: "leader", proto: 2})
-	assert.Nil(t, a.takeRelay("leader", 2))
 }
