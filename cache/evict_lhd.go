@@ -3,6 +3,7 @@ package cache
 import (
 	"math"
 	"math/bits"
+	"sync/atomic"
 	"unsafe"
 
 	"duva/cache/internal/lhd"
@@ -30,6 +31,7 @@ type lhdStore struct {
 	evictedBytes int64
 	hits, seen   []lhd.Cell
 	reportAt     int // the progress at which the store adds them
+	reportUsesAt int // replaces reportAt for keys that exist
 
 	keys, bytes             int // its part of these sums in the shared model
 	meanBytes, tickProgress int // by these sums, as of the last tick
@@ -43,6 +45,9 @@ type lhdStore struct {
 	recentCost float32 // see expectsBetter
 
 	careful, resting int // the searches that are left of carefulSearches and of restedSearches
+
+	oldest candidates    // of the present search, with their ages as scores: see replaceCollections
+	oldAge atomic.Uint32 // the lowest of these ages in the last search
 }
 
 const (
@@ -52,6 +57,9 @@ const (
 	reportedCells = 512
 	// sweptReports limits the work of one periodic sweep. It only has any if other stores have all the traffic.
 	sweptReports = 32
+
+	// A cache is far from full while its keys take less than this part of the memory.
+	emptyPart = 16
 
 	// untaggedGap is the idle time, in ticks, that is assumed when an item without the tag is hit.
 	untaggedGap = 32
@@ -65,6 +73,7 @@ func (st *store) setLHD(shared *sharedModel) {
 			hits: make([]lhd.Cell, 0, reportedCells), seen: make([]lhd.Cell, 0, reportedCells)}
 		st.formerLHD = formerLHD{}
 		st.lhd.publishSize()
+		shared.stores = append(shared.stores, st.lhd)
 	case l != nil && shared == nil:
 		st.lhd, st.unaged = nil, st.pageEnd
 		st.formerLHD = formerLHD{l.tag, l.shared.tick(), st.sweepNow, l.shared.tickMillis.load()}
@@ -114,6 +123,9 @@ func (l *lhdStore) hit(s *place) {
 	if !tagged {
 		l.setState(s, lhd.New(now-untaggedGap).Hit(now))
 		l.advance(lhd.HitProgress)
+		return
+	}
+	if state.Age(now) == 0 && state.Reread() { // a further hit changes nothing
 		return
 	}
 	l.setState(s, state.Hit(now))
@@ -178,7 +190,10 @@ func (l *lhdStore) hitBeforeWrite(r *heardRead, s *place) (counted bool) {
 // created gives a new item its state. bytes is the length of its value.
 func (l *lhdStore) created(db int, k *Key, s *place, bytes int) {
 	l.setState(s, l.history.Returned(historyKey(db, k), l.shared.tick()))
-	l.advance(lhd.InsertProgress(recordHeader+len(k.Bytes)+bytes, l.meanBytes, l.tickProgress))
+	l.progress += lhd.InsertProgress(recordHeader+len(k.Bytes)+bytes, l.meanBytes, l.tickProgress)
+	if l.progress >= l.reportAt {
+		l.report()
+	}
 }
 
 // overwritten records that a command has replaced the value of an item.
@@ -224,7 +239,7 @@ func (l *lhdStore) reread(s *place) bool {
 
 func (l *lhdStore) advance(progress int) {
 	l.progress += progress
-	if l.progress >= l.reportAt {
+	if l.progress >= l.reportUsesAt {
 		l.report()
 	}
 }
@@ -263,6 +278,11 @@ func (l *lhdStore) publishSize() {
 	l.meanBytes, l.tickProgress = int(l.shared.meanBytes()), lhd.TickProgress(int(all))
 	// Together the stores hold back half a tick at most. Each report has room for the sweep of its progress.
 	l.reportAt = min(max(1, l.tickProgress/l.st.layout.Owners/2), reportedCells/4)
+	l.reportUsesAt = l.reportAt
+	// With few keys, nearly each use would take the shared lock. A cache that is far from full needs no such fine ages.
+	if !l.evicted && l.shared.bytes.Load() < l.st.eviction.Limit/emptyPart {
+		l.reportUsesAt = reportedCells / 4
+	}
 }
 
 // fitHistory gives the history its size, which is 0 until memory is short.
@@ -351,10 +371,16 @@ func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
 		found = true
 		best.samples++
 		state, tagged := l.state(s)
+		age := uint64(state.Age(tick))
 		if tagged {
 			ages += state.Age(tick)
 		} else {
-			best.idle += l.untaggedIdle(s, now)
+			idle := l.untaggedIdle(s, now)
+			best.idle += idle
+			age = untaggedAge + uint64(idle)
+		}
+		if old := &l.oldest; age >= uint64(protection) && (old.n < old.limit || age > old.best[old.n-1].score) {
+			old.add(candidate{age, pn, i})
 		}
 		var score uint64
 		switch {
@@ -365,7 +391,7 @@ func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
 		case state.Age(tick) < protection:
 			score = uint64(state.Age(tick))
 		default:
-			cost := l.shared.waits[state.Cell(tick)].load() * float32(st.roughSize(pn, i, s))
+			cost := l.shared.waits[state.Cell(tick)].load() * float32(l.ratedSize(pn, i, s))
 			score = uint64(math.Float32bits(cost))<<scoreAgeBits | uint64(state.Age(tick))
 		}
 		if best.n < best.limit || score > best.best[best.n-1].score {
@@ -416,6 +442,10 @@ func (l *lhdStore) decisive(found []candidate) candidate {
 	return found[len(found)-1]
 }
 
+// ownerStretch widens the range of ages in which the owners of a standalone node compare their protected keys.
+// Collections and the keys of small prefixes stay beyond the usual protection, and must still leave by their age.
+const ownerStretch = 8
+
 // coldness converts a score to milliseconds, in which nodes compare their shards, also with nodes that use LRU. It is
 // the geometric mean of the time for a hit and the time in which LRU replaces all keys. The root also keeps the chance
 // of a sample from making one shard seem far colder than its equals.
@@ -425,11 +455,16 @@ func (l *lhdStore) decisive(found []candidate) candidate {
 // would get nearly all memory for the shards that it leads.
 func (l *lhdStore) coldness(score uint64) Coldness {
 	protection := float64(l.shared.protection[0].Load())
-	ticks := min(float64(score), protection)
+	stretch := 1.0
+	if l.st.found.only == nil {
+		stretch = ownerStretch
+	}
+	ticks := min(float64(score), protection*stretch)
 	if cost := math.Float32frombits(uint32(score >> scoreAgeBits)); cost != 0 {
 		// With a third more, no protected key of another owner reaches the Floor of this one.
 		ticks = min(protection, float64(l.shared.tick())) * 4 / 3
 		ticks += math.Sqrt(float64(cost/l.shared.meanBytes()) * lhd.TurnTicks)
+		ticks *= stretch
 	}
 	cold := int64(min(ticks*float64(l.shared.tickMillis.load()), mostAmount))
 	if found := &l.st.found; found.only != nil {

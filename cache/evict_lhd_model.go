@@ -21,6 +21,7 @@ type sharedModel struct {
 	bytes      atomic.Int64  // of these keys
 	waits      [lhd.Cells]atomicFloat
 	protection [lhd.Grades]atomic.Uint32 // see lhd.Turnover.Protection
+	stores     []*lhdStore               // complete before any of them searches
 
 	mu       sync.Mutex
 	model    lhd.Model

@@ -24,6 +24,8 @@ const (
 func (l *lhdStore) search(now Millis, seed uint64) {
 	found, r, budget := &l.st.found, draws(seed), duePages
 	l.careful, l.resting = max(0, l.careful-1), max(0, l.resting-1)
+	l.oldest.n, l.oldest.limit = 0, found.limit
+	defer l.replaceCollections()
 	for round := 1; ; round++ {
 		l.st.drawSamples(&r, &budget, seed, now)
 		// A name is far away in memory. So while small prefixes are rare, only the names of the winners are read.
