@@ -114,7 +114,7 @@ func runJSONGet(s *Space, c *Call) {
 	default:
 		var head [24]byte
 		c.Reply.Raw(append(strconv.AppendInt(append(head[:0], '$'), int64(len(text)+2), 10), "\r\n["...))
-		c.Reply.Raw(text)
+		c.Reply.BulkPiece(text)
 		c.Reply.Raw([]byte("]\r\n"))
 	}
 }

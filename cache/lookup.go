@@ -40,6 +40,9 @@ func (s *Space) lookupRead(c *Call, k *Key) (item, bool) {
 		return it, false
 	}
 	st.hits++
+	if st.compression != nil && c.Reply != nil && c.Reply.HasParts() {
+		it.offerDictionary(c.Reply)
+	}
 	switch { // a copy of item.look, which the compiler does not inline
 	case c.Marks&NoTouch != 0:
 	case st.reads.bytes != nil:

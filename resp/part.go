@@ -36,8 +36,8 @@ func (b *Bounds) piece() int {
 // part is a sequence of bytes in a reply.
 type part struct {
 	bytes  []byte
-	held   int  // if this is the last part in its buffer: the number of bytes in the buffer; otherwise 0
-	shared bool // its buffer is a value of Bounds.Shared
+	held   int          // if this is the last part in its buffer: the number of bytes in the buffer; otherwise 0
+	shared *sharedValue // its buffer, if that is a value of Bounds.Shared
 }
 
 // need makes room in Buf for n more bytes.
@@ -69,8 +69,13 @@ func (r *Reply) grow(n int) {
 	}
 }
 
-// tooLong reports whether n more bytes would exceed Bounds.Most.
+// tooLong reports whether n more bytes would exceed Bounds.Most or Shared.Room. It notes the latter.
 func (r *Reply) tooLong(n int) bool {
+	long := r.held+len(r.parts)*referenceBytes/2 >= crowdedFrom // parts with tiny packed values add up, too
+	if long && !r.Bounds.Shared.Fits(int64(r.held-r.Shared()+n)) {
+		r.crowded = true
+		return true
+	}
 	most := r.Bounds.Most.Load()
 	return most != 0 && int64(r.held+n) > most
 }
@@ -104,6 +109,7 @@ func (r *Reply) resetParts() {
 		r.parts = nil
 	}
 	r.from, r.length, r.held, r.long, r.over = 0, 0, 0, false, false
+	r.crowded = false
 }
 
 // Recycle prepares the reply for another use: it is Reset, but keeps at most the memory of one piece.
@@ -117,18 +123,26 @@ func (r *Reply) Recycle() {
 // Expect announces that the current reply will copy at least n more bytes. If these exceed Bounds.Most, the reply is Over at once, before
 // memory is spent on it.
 func (r *Reply) Expect(n int64) {
-	if r.Bounds == nil || r.over {
+	if r.Bounds == nil || r.over || r.packs() { // packed bytes take less than n
 		return
 	}
 	piece := r.Bounds.piece()
 	if most := r.Bounds.Most.Load(); most == 0 || n <= most+int64(piece-r.Held()) {
 		return
 	}
+	r.overflow()
+}
+
+// overflow makes the reply Over.
+func (r *Reply) overflow() {
+	if r.over {
+		return
+	}
 	if len(r.Buf) > 0 {
 		r.held += len(r.Buf)
 		r.seal(len(r.Buf))
 	}
-	r.Buf, r.from, r.over = make([]byte, 0, piece), 0, true
+	r.Buf, r.from, r.over = make([]byte, 0, r.Bounds.piece()), 0, true
 }
 
 // Over reports whether the current reply is longer than Bounds.Most. Everything that is appended to it is discarded.
@@ -137,13 +151,25 @@ func (r *Reply) Over() bool { return r.over }
 // End completes the reply to one command, which began at the mark from, and returns the mark of its end. If the reply
 // was longer than Bounds.Most, End replaces it by an error.
 func (r *Reply) End(from Mark) Mark {
-	if r.over {
+	if r.over || r.crowded {
 		r.refuse(from)
 	}
 	return r.Mark()
 }
 
+const errCrowded = "ERR the command was executed, but its reply needs more memory than the machine has left: " +
+	"read fewer values at once"
+
 func (r *Reply) refuse(from Mark) {
+	if r.crowded {
+		// The remaining commands of a transaction still run, and their replies must not fill the memory either.
+		if r.over || r.Span(from, r.Mark()) > len(errCrowded) {
+			r.Truncate(from)
+			r.Error(errCrowded)
+			r.over = false // the error is complete even if it has begun a new buffer
+		}
+		return
+	}
 	r.Truncate(from)
 	r.Error("ERR the command was executed, but its reply needs more than " + strconv.FormatInt(r.Bounds.Most.Load(), 10) +
 		" bytes of memory: see client-output-buffer-limit")
@@ -174,9 +200,9 @@ func (r *Reply) Truncate(m Mark) {
 		return
 	}
 	r.Buf = r.Buf[:r.from]
-	left := r.parts[m.part].bytes[:m.offset]
+	left := slices.Clone(r.parts[m.part].bytes[:m.offset]) // so that it does not keep its whole buffer
 	for _, p := range r.parts[m.part:] {
-		r.length -= len(p.bytes)
+		r.length -= p.length()
 		r.held -= p.held
 	}
 	r.unshare(nil, r.parts[m.part:])
@@ -194,7 +220,7 @@ func (r *Reply) Truncate(m Mark) {
 func (r *Reply) Free(m Mark) {
 	i := m.part - 1
 	for ; i >= 0 && r.parts[i].bytes != nil; i-- {
-		r.length -= len(r.parts[i].bytes)
+		r.length -= r.parts[i].length()
 		r.held -= r.parts[i].held
 	}
 	r.unshare(r.parts[i+1:m.part], nil)

@@ -20,18 +20,19 @@ func (r *Reply) bytes(i int) []byte {
 }
 
 // next returns the bytes from m to the end of its part, but at most to the mark to. It moves m behind them. It returns
-// no bytes when m has reached to.
-func (r *Reply) next(m *Mark, to Mark) []byte {
+// no bytes when m has reached to. If the bytes are packed, it also returns their value.
+func (r *Reply) next(m *Mark, to Mark) (_ []byte, packed *sharedValue) {
 	for m.part < to.part {
-		b := r.parts[m.part].bytes[m.offset:]
+		p := &r.parts[m.part]
+		b := p.bytes[m.offset:]
 		*m = Mark{part: m.part + 1}
 		if len(b) > 0 {
-			return b
+			return b, p.packed()
 		}
 	}
 	b := r.bytes(to.part)[m.offset:to.offset]
 	m.offset = to.offset
-	return b
+	return b, nil
 }
 
 // Failed reports whether the reply between two marks is an error. An empty reply is not.
@@ -43,28 +44,32 @@ func (r *Reply) Failed(from, to Mark) bool {
 }
 
 func (r *Reply) failedPart(from, to Mark) bool {
-	b := r.next(&from, to)
+	b, _ := r.next(&from, to)
 	return len(b) > 0 && b[0] == '-'
 }
 
 // Code returns the first word of the error that begins at m, for example "ERR" or "WRONGTYPE". It aliases the
 // reply.
 func (r *Reply) Code(m Mark) []byte {
-	text := r.next(&m, r.Mark())[1:]
+	text, _ := r.next(&m, r.Mark())
+	text = text[1:]
 	return text[:max(0, bytes.IndexAny(text, " \r"))]
 }
 
 // Span returns the number of bytes between two marks.
 func (r *Reply) Span(from, to Mark) (n int) {
-	for b := r.next(&from, to); len(b) > 0; b = r.next(&from, to) {
-		n += len(b)
+	for i := from.part; i < to.part; i++ {
+		n += r.parts[i].length()
 	}
-	return n
+	return n - from.offset + to.offset
 }
 
 // Range calls f for the bytes between two marks, part by part. They alias the reply.
 func (r *Reply) Range(from, to Mark, f func([]byte)) {
-	for b := r.next(&from, to); len(b) > 0; b = r.next(&from, to) {
+	for b, packed := r.next(&from, to); len(b) > 0; b, packed = r.next(&from, to) {
+		if packed != nil {
+			b = packed.unpack(nil)
+		}
 		f(b)
 	}
 }
@@ -74,8 +79,11 @@ func (r *Reply) Range(from, to Mark, f func([]byte)) {
 // copyBelow bytes. It refers to larger ones, so src must not change until the reply is written.
 func (r *Reply) Join(src *Reply, from, to Mark, copyBelow, full int) (rest Mark) {
 	for from != to && r.Len() < full {
-		b := src.next(&from, to)
-		if len(b) < copyBelow {
+		b, packed := src.next(&from, to)
+		if packed != nil {
+			r.need(packed.length + unpackSlack)
+			r.Buf = packed.unpack(r.Buf)
+		} else if len(b) < copyBelow {
 			r.need(len(b))
 			r.Buf = append(r.Buf, b...)
 		} else if len(b) > 0 {
@@ -112,8 +120,15 @@ func (r *Reply) AppendTo(dst []byte) []byte { return r.AppendRange(dst, Mark{}, 
 
 // AppendRange appends a copy of the bytes between two marks to dst.
 func (r *Reply) AppendRange(dst []byte, from, to Mark) []byte {
-	for b := r.next(&from, to); len(b) > 0; b = r.next(&from, to) {
-		dst = append(dst, b...)
+	if !r.long {
+		return append(dst, r.Buf[from.offset:to.offset]...)
+	}
+	for b, packed := r.next(&from, to); len(b) > 0; b, packed = r.next(&from, to) {
+		if packed != nil {
+			dst = packed.unpack(dst)
+		} else {
+			dst = append(dst, b...)
+		}
 	}
 	return dst
 }

@@ -14,11 +14,12 @@ const BlobBytes = OwnedBytes
 // Replies are appended to Buf. Large values are not copied. When Buf is full, the reply continues in another buffer. A
 // long reply is therefore a list of parts, and Buf contains the last one. Use Join, Range or Segments to send the reply.
 type Reply struct {
-	Buf    []byte  // Buf[from:] is the last part: the whole reply if HasParts returns false
-	Bounds *Bounds // limits for memory; nil: the defaults
-	Proto  int8    // 3: RESP3; otherwise RESP2
-	long   bool    // parts is not empty
-	over   bool    // the current reply is longer than Bounds.Most: it is discarded
+	Buf     []byte  // Buf[from:] is the last part: the whole reply if HasParts returns false
+	Bounds  *Bounds // limits for memory; nil: the defaults
+	Proto   int8    // 3: RESP3; otherwise RESP2
+	long    bool    // parts is not empty
+	over    bool    // the current reply is longer than Bounds.Most: it is discarded
+	crowded bool    // a reply since the last Reset has exceeded Shared.Room
 
 	from   int    // start of the last part in Buf
 	parts  []part // the earlier parts, in order

@@ -18,7 +18,10 @@ const (
 	sharedFrom = 256
 
 	// The memory of a shared value beside its bytes, and that of each reference to it.
-	valueOverhead, referenceBytes = 96, 64
+	valueOverhead, referenceBytes = 112, 96
+
+	// crowdedFrom is the memory of a reply from which Shared.Room applies. The process has a reserve for shorter ones.
+	crowdedFrom = 16 << 20
 )
 
 // Shared lets long replies keep one copy of equal values. So clients that do not read take no more memory for their
@@ -27,8 +30,13 @@ type Shared struct {
 	// WhenGarbage arranges a call of f when an object has become unreachable, like runtime.AddCleanup. It must be set.
 	WhenGarbage func(object *byte, f func()) (stop func())
 
+	// Room returns the memory that the machine has for the shared values and one long reply. A reply that needs more is
+	// replaced by an error. Room may be nil.
+	Room func() int64
+
 	private atomic.Int64 // see privateBytes
 	bytes   atomic.Int64
+	packed  atomic.Int64 // see PackedBytes
 
 	mu     sync.Mutex
 	values map[uint64]*sharedValue // by the hash of the value
@@ -38,6 +46,7 @@ type sharedValue struct {
 	bulk       []byte // encoded; it never changes
 	hash       uint64
 	references int
+	packing
 }
 
 // hashValue needs no secret, because a value whose hash is taken is only copied.
@@ -47,24 +56,36 @@ func hashValue(b []byte) (hash uint64) {
 		high, low := bits.Mul64(x^0x9e3779b97f4a7c15, y^hash^0xc2b2ae3d27d4eb4f)
 		return high ^ low
 	}
-	last := b[len(b)-16:] // it has at least sharedFrom bytes
+	var last [16]byte
+	copy(last[:], b[max(0, len(b)-16):])
 	for ; len(b) > 16; b = b[16:] {
 		hash = mix(hash, b)
 	}
-	return mix(hash, last)
+	return mix(hash, last[:])
 }
 
 // Bytes returns the memory of the shared values.
 func (s *Shared) Bytes() int64 { return s.bytes.Load() }
 
+// PackedBytes returns the part of Bytes that is packed by a Codec.
+func (s *Shared) PackedBytes() int64 { return s.packed.Load() }
+
+// Fits reports whether Room allows a reply that has so many bytes beside the shared values. s may be nil.
+func (s *Shared) Fits(bytes int64) bool {
+	if s == nil || s.Room == nil {
+		return true
+	}
+	return bytes+s.Bytes() <= max(s.Room(), crowdedFrom)
+}
+
 // acquire returns a reference to a bulk string with a copy of b, or nil if another value has the same hash. If owned
 // is not nil, it has the bytes of b, and becomes the value without a copy or a header. It is a parameter of its own so
-// that b does not escape to the heap.
-func (s *Shared) acquire(b, owned []byte) *sharedValue {
+// that b does not escape to the heap. Packed bytes are copied without a header.
+func (s *Shared) acquire(b, owned []byte, p packing) *sharedValue {
 	var room [headBytes]byte
 	var head []byte
 	length := len(b)
-	if owned == nil {
+	if owned == nil && p.codec == nil {
 		head = appendNumber(room[:0], '$', int64(len(b)))
 		length += len(head) + 2
 	}
@@ -77,13 +98,16 @@ func (s *Shared) acquire(b, owned []byte) *sharedValue {
 		if s.values == nil {
 			s.values = map[uint64]*sharedValue{}
 		}
-		v = &sharedValue{bulk: owned, hash: hash}
-		if owned == nil {
+		v = &sharedValue{bulk: owned, hash: hash, packing: p}
+		if p.codec != nil {
+			v.bulk = append(make([]byte, 0, length), b...)
+			s.packed.Add(int64(length))
+		} else if owned == nil {
 			v.bulk = append(append(append(make([]byte, 0, length), head...), b...), '\r', '\n')
 		}
 		s.values[hash] = v
 		s.bytes.Add(int64(length + valueOverhead))
-	case len(v.bulk) != length || !bytes.Equal(v.bulk[len(head):][:len(b)], b):
+	case len(v.bulk) != length || v.packing != p || !bytes.Equal(v.bulk[len(head):][:len(b)], b):
 		return nil
 	}
 	v.references++
@@ -98,6 +122,7 @@ type claim struct {
 	left    int            // the bytes of that part that the reply has not used yet
 	values  []*sharedValue // one for each shared part of the reply, in their order
 	bytes   int            // of these values
+	codec   Codec          // see Reply.PackWith; may be nil
 }
 
 // claimant ends its claim when it becomes garbage, because the reply of an abandoned command gets no Reset.
@@ -135,6 +160,9 @@ func (c *claim) keep(from, to int) {
 			if v.references == 0 {
 				delete(s.values, v.hash)
 				freed += len(v.bulk) + valueOverhead
+				if v.codec != nil {
+					s.packed.Add(-int64(len(v.bulk)))
+				}
 			}
 		}
 		clear(released)
@@ -175,29 +203,51 @@ func (r *Reply) Owned(parts ...[]byte) {
 
 // share appends the result of Shared.acquire. It appends nothing and returns false if the reply has to keep b itself.
 func (r *Reply) share(b, owned []byte) bool {
-	if r.Bounds == nil || r.Bounds.Shared == nil || r.over || r.tooLong(len(r.Buf)+len(b)) {
+	if !r.canShare() {
 		return false
 	}
-	if r.claim == nil {
-		r.claim = &claimant{claim: &claim{of: r.Bounds.Shared}}
-		r.claim.stop = r.claim.of.WhenGarbage(&r.claim.anchor, r.claim.claim.end)
+	if r.tooLong(len(r.Buf) + len(b)) {
+		if r.crowded {
+			r.overflow()
+		}
+		return r.over
 	}
-	c := r.claim
+	c := r.claimed()
 	defer runtime.KeepAlive(c)
 	if c.copies(len(b)) {
 		return false
 	}
-	v := c.of.acquire(b, owned)
+	if r.packs() && r.pack(b, owned == nil) {
+		return true
+	}
+	v := c.of.acquire(b, owned, packing{})
 	if v == nil {
 		return false
 	}
+	r.referShared(v)
+	return true
+}
+
+func (r *Reply) canShare() bool { return r.Bounds != nil && r.Bounds.Shared != nil && !r.over }
+
+// claimed returns the claim of a reply that can share.
+func (r *Reply) claimed() *claimant {
+	if r.claim == nil {
+		r.claim = &claimant{claim: &claim{of: r.Bounds.Shared}}
+		r.claim.stop = r.claim.of.WhenGarbage(&r.claim.anchor, r.claim.claim.end)
+	}
+	return r.claim
+}
+
+// referShared appends a result of Shared.acquire.
+func (r *Reply) referShared(v *sharedValue) {
 	r.refer(v.bulk)
-	last := &r.parts[len(r.parts)-1]
-	last.held, last.shared = len(v.bulk), true
+	last, c := &r.parts[len(r.parts)-1], r.claim
+	last.held, last.shared = len(v.bulk), v
 	r.held += len(v.bulk)
 	c.values = append(c.values, v)
 	c.bytes += len(v.bulk)
-	return true
+	runtime.KeepAlive(c)
 }
 
 // unshare releases the values of some parts at the beginning and at the end of the reply.
@@ -210,7 +260,7 @@ func (r *Reply) unshare(first, last []part) {
 
 func countShared(parts []part) (n int) {
 	for i := range parts {
-		if parts[i].shared {
+		if parts[i].shared != nil {
 			n++
 		}
 	}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"math"
 	"runtime"
 	"sync/atomic"
 	"time"
@@ -82,6 +83,23 @@ func (n *Node) shareReplies() {
 	n.memory.replies.WhenGarbage = func(object *byte, f func()) (stop func()) {
 		return runtime.AddCleanup(object, func(f func()) { f() }, f).Stop
 	}
+	n.memory.replies.Room = n.memory.roomForReplies
+}
+
+// roomForReplies implements resp.Shared.Room. Only compressed values can add up to more than the machine has.
+func (m *memory) roomForReplies() int64 {
+	h := m.heap.Load()
+	if h == nil || h.most == 0 || m.compression.saved.Load() <= 0 {
+		return math.MaxInt64
+	}
+	free := h.most - m.ofOwners() - m.logs.Load()
+	return free - free/8 // the rest is for garbage
+}
+
+// uncountedReplies returns the packed values of replies for which no key is evicted. A reply would not have copied
+// large values at all if they were raw. The limit is within the manual's rule for RAM.
+func (m *memory) uncountedReplies(maxMemory int64) int64 {
+	return min(m.replies.PackedBytes(), maxMemory/8+24<<20)
 }
 
 // noteUnwritten notes the bytes of the replies that remain in the round, and the part of them that is shared.

@@ -52,14 +52,23 @@ func (m *memory) accountOf(stranger bool) *atomic.Int64 {
 type usage struct {
 	bytes   atomic.Int64  // shardActor.used
 	ceiling atomic.Int64  // the value of bytes at which cache.Space.Headroom ends; 0: no ceiling is near
-	changes atomic.Uint64 // cache.Space.Changes
 	cold    atomic.Uint64 // the cache.Coldness of its keys, if the node stands alone
 	victim  atomic.Bool   // shardActor.evictable
 	freeing atomic.Bool   // shardActor.free has more to do
 	crowded atomic.Bool   // shardActor.crowded
 	asked   atomic.Bool   // a relief message is in the actor's mailbox
+	_       [24]byte      // fills the cache line that all actors read in each round
+
+	changes atomic.Uint64 // cache.Space.Changes
 	held    int64         // cache.Space.Held; only the actor uses it
-	_       [8]byte       // fills a cache line, so that actors do not slow each other down
+	_       [48]byte      // fills a cache line, so that actors do not slow each other down
+}
+
+// setFlag is set for a flag.
+func setFlag(to *atomic.Bool, on bool) {
+	if to.Load() != on {
+		to.Store(on)
+	}
 }
 
 // changes returns the number of changes to the keyspace, as of each shard actor's last usage.
@@ -133,7 +142,7 @@ func (n *Node) CountLogs(bytes int64) { n.memory.logs.Store(bytes) }
 func (m *memory) countedLogs(maxMemory int64) int64 { return min(m.logs.Load(), maxMemory/8) }
 
 func (m *memory) countedClients(maxMemory int64) int64 {
-	return min(max(0, m.ofClients()-m.storing.Load()), maxMemory/2)
+	return min(max(0, m.ofClients()-m.storing.Load()-m.uncountedReplies(maxMemory)), maxMemory/2)
 }
 
 // evictable reports whether some key of the node may be evicted.
@@ -177,7 +186,7 @@ func (a *shardActor) used() int64 { return int64(a.space.Used() + a.tracked.Byte
 // publishUsage publishes the memory that the actor uses.
 func (a *shardActor) publishUsage() {
 	u := &a.node.memory.owners[a.owner]
-	u.bytes.Store(a.used())
+	set(&u.bytes, int(a.used()))
 	if room, near := a.space.Headroom(); near {
 		u.ceiling.Store(u.bytes.Load() + room)
 	} else if u.ceiling.Load() != 0 {
@@ -196,8 +205,8 @@ func (a *shardActor) publishUsage() {
 		if evictable != (u.cold.Load() != 0) && !a.node.Clustered() {
 			a.measureAll()
 		}
-		u.victim.Store(evictable)
-		u.crowded.Store(a.crowded())
+		setFlag(&u.victim, evictable)
+		setFlag(&u.crowded, a.crowded())
 	}
 	if a.heard != nil {
 		for s := range a.logs {

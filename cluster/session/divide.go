@@ -251,11 +251,20 @@ func (s *Session) Spill(l *Leg, out *resp.Reply) (unused []byte, starved bool) {
 	return l.Spill(out)
 }
 
+const (
+	// dividedCopies is the memory for each byte of a divided reply: in its part, in the joined reply, and as garbage.
+	dividedCopies = 3
+	// longDivided is the length from which that memory must fit into the machine.
+	longDivided = 4 << 20
+)
+
 // collect takes the bytes that a round has emitted. All replies together have the limit of a single one.
 func (d *division) collect(r *Round) {
 	d.bytes += int64(d.emitted.Len())
 	if bounds := r.sizes.Bounds; bounds != nil && bounds.Most.Load() != 0 && d.bytes > bounds.Most.Load() {
 		d.fault = "ERR the reply needs more than " + strconv.FormatInt(bounds.Most.Load(), 10) + " bytes of memory: see client-output-buffer-limit"
+	} else if bounds != nil && d.bytes > longDivided && !bounds.Shared.Fits(dividedCopies*d.bytes) {
+		d.fault = "ERR the reply needs more memory than the machine has left: read fewer values at once"
 	} else if d.parallel == nil || len(d.reply) <= maxParallelBytes {
 		d.reply = d.emitted.AppendTo(d.reply)
 	}

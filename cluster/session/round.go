@@ -204,7 +204,8 @@ func (r *Round) FinishNode() {
 // out alias the round.
 func (r *Round) Emit(out *resp.Reply) (more bool) {
 	if r.emitted == 0 && !r.halfway && out.Len() == 0 {
-		if src := r.only(); src != nil && src.Held() <= r.sizes.Batch {
+		// Shared values may be packed, and must then be unpacked one by one.
+		if src := r.only(); src != nil && src.Held() <= r.sizes.Batch && src.Shared() == 0 {
 			out.Swap(src)
 			r.emitted = len(r.calls)
 			return out.Len() >= r.sizes.Emit

@@ -148,19 +148,23 @@ func (r *Round) Close(sh *Shared) Kind {
 	return r.kind
 }
 
+// longAnswer is the length from which Answer should not unpack a reply at once.
+const longAnswer = 1 << 20
+
 // Settle finds the commands of a shared round that their sessions have to run alone, because the batch has stopped before them: at
 // a pause, for example, or when its replies were long. They have had no effect. A read whose reply has a remainder runs again, too,
-// because only a round of its own can send a reply in parts.
+// because only a round of its own can send a reply in parts. So does one whose reply is long and may be packed.
 func (r *Round) Settle() {
 	b := &r.batches[0]
-	if b.First == nil && b.Rests == 0 {
+	if b.First == nil && b.Rests == 0 && b.Reply.Shared() == 0 {
 		return
 	}
 	stopped := false
 	for i := range r.calls {
 		c := &r.calls[i]
 		stopped = stopped || &c.Call == b.First
-		if stopped || c.Remainder != nil {
+		reads := c.Cmd.Flags&cache.ReadOnly != 0 && c.Cmd.Handler == nil
+		if stopped || c.Remainder != nil || reads && b.Reply.Shared() > 0 && b.Reply.Span(c.From, c.To) > longAnswer {
 			c.refused, c.From, c.To = true, resp.Mark{}, resp.Mark{} // the reply may have been removed
 		}
 	}

@@ -223,10 +223,10 @@ func (c *call) bulk(parts ...[]byte) {
 	c.Reply.Raw(append(strconv.AppendInt(append(header[:0], '$'), int64(n), 10), "\r\n"...))
 	for _, part := range parts {
 		for ; len(part) > step; part = part[step:] {
-			c.Reply.Raw(part[:step])
+			c.Reply.BulkPiece(part[:step])
 			c.w.Spend(step / 4)
 		}
-		c.Reply.Raw(part)
+		c.Reply.BulkPiece(part)
 	}
 	c.Reply.Raw(lineEnd)
 	c.w.Spend(16 + n%step/4)
