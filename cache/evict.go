@@ -103,6 +103,18 @@ func (s *Space) Evictable() (n int) {
 	return n
 }
 
+// HasEvictable reports whether Evictable is positive. It need not visit all shards.
+func (s *Space) HasEvictable() bool {
+	for _, st := range s.stores {
+		for _, d := range st.dicts {
+			if d.led() && d.evictable() > 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 func (st *store) evictable() (n int) {
 	for _, d := range st.dicts {
 		if d.led() {

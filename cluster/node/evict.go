@@ -177,7 +177,7 @@ func (a *shardActor) hasRoom(c *cache.Call) bool {
 // evictable reports whether the policy allows the eviction of some item of the actor, here or by the leader of its shard.
 func (a *shardActor) evictable() bool {
 	if !a.node.Clustered() {
-		return a.limits.evicts && a.space.Evictable() > 0
+		return a.limits.evicts && a.space.HasEvictable()
 	}
 	for s := range a.logs {
 		follows := !s.Leads() && a.ownReport != nil && a.node.quotas.rowOf(a.ownReport, s.Number) != nil

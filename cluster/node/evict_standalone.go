@@ -15,7 +15,8 @@ const slackPart = 64
 // runWithin runs a batch by calls of run, and keeps to maxmemory. The caller holds the owners. It returns false if the rest of the batch
 // needs all shard actors.
 func (n *Node) runWithin(b *cache.Batch, owners []int, run func(*cache.Batch)) (ok bool) {
-	if n.shards[owners[0]].limits.bytes == 0 {
+	limit := n.shards[owners[0]].limits.bytes
+	if limit == 0 {
 		run(b)
 		return true
 	}
@@ -24,23 +25,90 @@ func (n *Node) runWithin(b *cache.Batch, owners []int, run func(*cache.Batch)) (
 		if !ok {
 			return false
 		}
-		last := b.First
-		for last.Next != rest {
-			last = last.Next
-		}
-		last.Next = nil
-		n.refuse(owners, refused)
-		run(b)
-		n.refuse(owners, false)
-		stopped := b.First != nil
-		if last.Next = rest; !stopped {
-			b.First = rest
+		var stopped bool
+		switch {
+		case refused:
+			n.refuse(owners, true)
+			stopped = runPiece(b, rest, run)
+			n.refuse(owners, false)
+		case rest != nil && n.room(limit, n.evicts()) > 2*unsettledBytes*int64(len(n.shards)):
+			stopped = n.runSmallPieces(b, rest, owners, run)
+		default:
+			stopped = runPiece(b, rest, run)
 		}
 		for _, o := range owners {
 			n.shards[o].settle()
 		}
 		if stopped {
 			break
+		}
+	}
+	return true
+}
+
+// runPiece runs the calls of a batch that precede rest, and reports whether the batch has stopped among them.
+func runPiece(b *cache.Batch, rest *cache.Call, run func(*cache.Batch)) (stopped bool) {
+	if rest == nil {
+		run(b)
+		return b.First != nil
+	}
+	last := b.First
+	for last.Next != rest {
+		last = last.Next
+	}
+	last.Next = nil
+	run(b)
+	last.Next = rest
+	if b.First != nil {
+		return true
+	}
+	b.First = rest
+	return false
+}
+
+// unsettledBytes is the growth after which runSmallPieces returns, so that the node counts its memory again.
+const unsettledBytes = 16 << 10
+
+// runSmallPieces is runPiece for a node with room. It also runs the following pieces, for as long as they add little.
+// Each script ends a piece, and counting all memory after it would add a fifth to the work of a short one.
+func (n *Node) runSmallPieces(b *cache.Batch, rest *cache.Call, owners []int, run func(*cache.Batch)) (stopped bool) {
+	most := n.liveBytes(owners) + unsettledBytes
+	for rest != b.First {
+		if runPiece(b, rest, run) {
+			return true
+		}
+		left := min(most-n.liveBytes(owners), unsettledBytes)
+		rest = n.fitting(b, left, unsettledBytes)
+	}
+	return false
+}
+
+func (n *Node) liveBytes(owners []int) (bytes int64) {
+	for _, o := range owners {
+		bytes += int64(n.shards[o].space.Live())
+	}
+	return bytes
+}
+
+// evicts reports whether the node can evict keys now.
+func (n *Node) evicts() bool { return n.memory.evictable() && !n.pauses.still() }
+
+// room returns the bytes that calls may bring before the node has to evict keys or to refuse them.
+func (n *Node) room(limit int64, evicts bool) int64 {
+	if evicts {
+		return limit + limit/slackPart - n.memory.counted(limit)
+	}
+	return limit - n.memory.counted(limit)
+}
+
+// mayGrow reports whether a call may have a cache.Growth.
+func mayGrow(c *cache.Call) bool { return c.Cmd.Flags&(cache.Write|cache.DenyOOM) != 0 }
+
+// onlyReads reports whether no call of a batch may grow.
+func onlyReads(b *cache.Batch) bool {
+	for c := b.First; c != nil; c = c.Next {
+		if mayGrow(c) {
+			return false
 		}
 	}
 	return true
@@ -56,15 +124,12 @@ func (n *Node) refuse(owners []int, refusing bool) {
 // piece makes room for the next piece of a batch, and returns the first call behind it. If refused is true, there is no memory for the
 // piece. ok is false if the room can only be made while all shard actors are held.
 func (n *Node) piece(b *cache.Batch, owners []int) (rest *cache.Call, refused, ok bool) {
-	limit := n.shards[owners[0]].limits.bytes
-	evicts, largest := n.memory.evictable() && !n.pauses.still(), n.forOneValue(limit)
-	room := func() int64 {
-		if evicts {
-			return limit + limit/slackPart - n.memory.counted(limit)
-		}
-		return limit - n.memory.counted(limit)
+	if onlyReads(b) {
+		return nil, false, true
 	}
-	if rest = n.fitting(b, room(), largest); rest != b.First {
+	limit := n.shards[owners[0]].limits.bytes
+	evicts, largest := n.evicts(), n.forOneValue(limit)
+	if rest = n.fitting(b, n.room(limit, evicts), largest); rest != b.First {
 		return rest, false, true
 	}
 	if rest = nil; !b.Whole {
@@ -78,7 +143,7 @@ func (n *Node) piece(b *cache.Batch, owners []int) (rest *cache.Call, refused, o
 		return rest, false, true
 	}
 	freed := n.evictAmong(owners, max(first.Brings, min(n.growth(b.First, nil).Brings, limit/slackPart)), evicts)
-	if next := n.fitting(b, max(room(), freed/2), largest); next != b.First { // after maxmemory was lowered, writes continue
+	if next := n.fitting(b, max(n.room(limit, evicts), freed/2), largest); next != b.First { // after maxmemory was lowered, writes continue
 		return next, false, true
 	}
 	if evicts && len(owners) < len(n.shards) {
@@ -101,6 +166,9 @@ func (n *Node) fitting(b *cache.Batch, bytes, largest int64) *cache.Call {
 	}
 	spent := int64(0)
 	for c := b.First; c != nil; c = c.Next {
+		if !mayGrow(c) {
+			continue
+		}
 		g := n.all.Growth(c)
 		switch {
 		case g.Brings == 0:
