@@ -18,32 +18,41 @@ import (
 
 	"duva/cache/script"
 	"duva/cluster/internal/tests/releasetest"
+	"duva/cluster/internal/tests/testnode"
 	"duva/cluster/netio/porttest"
 	"duva/resp/proctest"
 )
 
 var instructionsBeside = flag.String("instructions.beside", releasetest.Last, "the commit to compare with")
 
+var instructionsWith = flag.String("instructions.with", strings.Join(testnode.RecommendedFlags(), " "),
+	"the settings to compare with the defaults")
+
 const (
 	instructionRequests = 64_000
 	mostInstructions    = 1.02 // relative to the other release
+	mostWithSettings    = 1.25 // relative to the defaults
+
+	shortValue = "vvvvvvvvvvvvvvvvvvvvvvvv" // is not compressed, so no training adds to the counts
 
 	limiterScript = "local n = redis.call('INCR', KEYS[1]) redis.call('PEXPIRE', KEYS[1], ARGV[1]) return n"
 )
 
 // BenchmarkInstructions counts the instructions of a standalone server for one command in a pipeline of 16, beside
 // those of the last release. Times are too noisy to show a single percent. It needs Valgrind, and leaves out the
-// kernel, the garbage collector and periodicWork.
+// kernel, the garbage collector and periodicWork. It also counts what the recommended settings add to commands that
+// compress nothing. -instructions.with chooses other settings, such as only maxmemory.
 //
 //	go test -tags processes ./cluster/internal/tests/processes -run - -benchtime 1x -bench Instructions
 func BenchmarkInstructions(b *testing.B) {
 	programs := []string{porttest.Program(b), releasetest.Program(b, *instructionsBeside)}
 	setUp := []float64{countInstructions(b, programs[0], nil), countInstructions(b, programs[1], nil)}
-	value := strings.Repeat("v", 64)
+	settings := strings.Fields(*instructionsWith)
+	setUpWith := countInstructions(b, programs[0], nil, settings...)
 	for _, command := range [][]string{
 		{"GET", "key:#"},
-		{"SET", "key:#", value},
-		{"XADD", "events", "MAXLEN", "~", "1000", "*", "kind", "click", "data", value},
+		{"SET", "key:#", shortValue},
+		{"XADD", "events", "MAXLEN", "~", "1000", "*", "kind", "click", "data", strings.Repeat("v", 64)},
 		{"PFADD", "visitors", "user:#"},
 		{"EVALSHA", script.Digest([]byte(limiterScript)), "1", "rate:#", "600000"},
 	} {
@@ -56,21 +65,28 @@ func BenchmarkInstructions(b *testing.B) {
 			if ours > theirs*mostInstructions {
 				b.Errorf("%.0f instructions, where release %s takes %.0f", ours, *instructionsBeside, theirs)
 			}
+			with := (countInstructions(b, programs[0], command, settings...) - setUpWith) / instructionRequests
+			b.ReportMetric(with/ours, "with-settings")
+			if with > ours*mostWithSettings {
+				b.Errorf("%.0f instructions with %s, where the defaults take %.0f", with, *instructionsWith, ours)
+			}
 		})
 	}
 }
 
 // periodicWork matches the functions that sample the keys. Their work goes by the clock, so under Valgrind it would
 // count some 40 times too much.
-var periodicWork = regexp.MustCompile(`prefixSampler|sampleRead|internal/(prefix|hitcurve)\.|CmpFunc|cmpbody|Compare`)
+var periodicWork = regexp.MustCompile(`prefixSampler|sampleRead|internal/(prefix|hitcurve)\.|CmpFunc|cmpbody|Compare|` +
+	`SampleReads|rateGroup|ratedSize|drawSamples|samplePage|randomPage|hasVictims|candidates|survey`)
 
 // countInstructions runs a server from its start to its end. In the command, which may be nil, # stands for a number.
-func countInstructions(b *testing.B, program string, command []string) (sum float64) {
+func countInstructions(b *testing.B, program string, command []string, settings ...string) (sum float64) {
 	const keys, pipeline = 10_000, 16
 	port, dir := porttest.Free(b, 1)[0], b.TempDir()
 	counts := filepath.Join(dir, "counts")
 	cmd := exec.Command("valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file="+counts,
 		program, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--dir", dir, "--save", "")
+	cmd.Args = append(cmd.Args, settings...)
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=off", "GODEBUG=asyncpreemptoff=1")
 	server := proctest.StartServer(b, cmd)
 	p := newPiper(b, porttest.Address(port))
@@ -86,7 +102,7 @@ func countInstructions(b *testing.B, program string, command []string) (sum floa
 		}
 	}
 	repeat(1, "SCRIPT", "LOAD", limiterScript)
-	repeat(keys, "SET", "key:#", strings.Repeat("v", 64))
+	repeat(keys, "SET", "key:#", shortValue)
 	repeat(instructionRequests, command...)
 	require.NoError(b, server.Stop(syscall.SIGTERM))
 	text, err := os.ReadFile(counts)
