@@ -166,6 +166,10 @@ func (p *process) ports(disk vfs.Disk, level *slog.LevelVar) node.Ports {
 		MemoryNow: collector.Memory,
 		Pace:      collector.Pace,
 		Witness:   cluster.NewWitness(disk, p.cfg.Dir, p.log),
+
+		// The few short values of most tests would never get a dictionary.
+		CompressAll: p.cfg.Compression && os.Getenv("TEST_COMPRESS_ALL") != "",
+
 		Apply: func(c *config.Config) error {
 			if err := p.server.Relisten(c); err != nil {
 				return err

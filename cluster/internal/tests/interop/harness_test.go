@@ -62,9 +62,9 @@ func startNode(t testing.TB, network string, settings ...string) *testNode {
 		}
 		_, _ = file.Close(), os.RemoveAll(dir)
 	})
-	cfg := testnode.Config(t, settings...)
+	cfg := testnode.Config(t, recommended.Flags(t, settings)...)
 	listener := listen(t, network, dir, *cfg, log)
-	ports := node.Ports{Logger: log, Origins: must(netio.OpenOrigins(cfg.Origins))}
+	ports := node.Ports{Logger: log, Origins: must(netio.OpenOrigins(cfg.Origins)), CompressAll: recommended.Has(t)}
 	n.addr, n.node = listener.Addr(), testnode.Start(t, cfg, ports, wallClock)
 	testnode.Serve(t, netio.NewServer(n.node, netio.Listeners{listener}, log))
 	return n

@@ -38,6 +38,7 @@ func startProcess(t testing.TB, settings ...string) *process {
 	}
 	cmd := exec.Command(porttest.Program(t),
 		append([]string{"--port", strconv.Itoa(port), "--dir", t.TempDir()}, settings...)...)
+	cmd.Env = recommended.Environment(t)
 	p, await := proctest.Start(t, cmd), proctest.AwaitSetUp
 	if slices.Contains(settings, "--dir") { // it may have data, and a server that does not load it breaks a promise
 		await = proctest.Await

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/internal/tests/testnode"
 	"duva/persist/rdb"
 	"duva/resp/redistest"
 )
@@ -24,8 +25,11 @@ import (
 // TestProcessesBackup takes a backup of four servers, none of which has all keys, while clients write. Then redis-server and new
 // clusters of one, three and five servers load it, and a running cluster restores it.
 func TestProcessesBackup(t *testing.T) {
-	s := startServers(t, 4)
+	s := newServers(t, 4)
+	s.settings = testnode.RecommendedFlags() // these servers learn their dictionaries
+	s.form(4)
 	s.fill(5) // so that a cut takes some time
+	s.await(func() bool { return field(s.reply(1, "INFO", "duva"), "compressed_values") > 0 }, "nothing is compressed")
 	l := startLoad(s, *rate)
 	l.awaitProgress()
 	before := l.written()
@@ -59,6 +63,9 @@ func TestProcessesBackup(t *testing.T) {
 	assert.Equal(t, strconv.Itoa(len(keys)), redisLoads(t, file))
 	for _, n := range []int{1, 3, 5} {
 		restored := newServers(t, n)
+		if n == 3 {
+			restored.settings = s.settings
+		}
 		require.NoError(t, os.WriteFile(filepath.Join(restored.home(n-1), "dump.rdb"), file, 0o600))
 		restored.join(n)
 		assert.Equal(t, total, l.read(restored, saved), "%d servers", n)

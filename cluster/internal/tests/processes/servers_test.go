@@ -149,7 +149,9 @@ func (s *servers) start(i int, settings ...string) {
 
 // spawn starts a program that logs to the file messages in the directory of a server.
 func (s *servers) spawn(i int, args []string) *proctest.Process {
-	return proctest.Start(s.owner, exec.Command(args[0], args[1:]...), filepath.Join(s.home(i), "messages"))
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Env = recommended.Environment(s.owner)
+	return proctest.Start(s.owner, cmd, filepath.Join(s.home(i), "messages"))
 }
 
 // startStandalone starts a server that belongs to no cluster.

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/internal/tests/testnode"
 	"duva/cluster/netio/porttest"
 	"duva/resp"
 	"duva/resp/proctest"
@@ -35,12 +36,17 @@ func (db *database) line(pattern, options string, more ...string) []string {
 	return slices.Concat([]string{"--origin", pattern, db.url, "timeout", "30s"}, strings.Fields(options), more)
 }
 
+// recommended has about half of the clauses for each product, and each clause for some product.
+var recommended = testnode.Recommend(`Contract/PostgreSQL/[A-E]`, `Contract/M\w*/[F-Z]`)
+
 func start(t testing.TB, flags ...[]string) *duva { return startIn(t, t.TempDir(), flags...) }
 
 func startIn(t testing.TB, dir string, flags ...[]string) *duva {
 	port := porttest.Free(t, 1)[0]
 	args := append([]string{"--port", strconv.Itoa(port), "--dir", dir}, slices.Concat(flags...)...)
-	process := proctest.StartServer(t, exec.Command(porttest.Program(t), args...))
+	cmd := exec.Command(porttest.Program(t), args...)
+	cmd.Env = recommended.Environment(t)
+	process := proctest.StartServer(t, cmd)
 	return duva{Process: process, t: t, address: porttest.Address(port)}.connect()
 }
 
