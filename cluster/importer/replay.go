@@ -58,7 +58,7 @@ func (r *Replay) Read(file io.ReaderAt, size int64) (left int64, err error) {
 			return 0, err
 		}
 	}
-	complete, err := r.readCommands(io.NewSectionReader(file, from, size-from), from)
+	complete, err := r.readCommands(file, from, size)
 	return size - complete, err
 }
 
@@ -83,7 +83,8 @@ func (r *Replay) readDump(in io.Reader, size int64) (length int64, err error) {
 }
 
 // readCommands runs commands that begin at an offset of their file. It returns the offset up to which they are complete.
-func (r *Replay) readCommands(in io.Reader, offset int64) (complete int64, err error) {
+func (r *Replay) readCommands(file io.ReaderAt, offset, size int64) (complete int64, err error) {
+	in := io.NewSectionReader(file, offset, size-offset)
 	var p resp.Parser
 	s := commandStream{replay: r}
 	for read, complete := offset, offset; ; {
@@ -92,27 +93,36 @@ func (r *Replay) readCommands(in io.Reader, offset int64) (complete int64, err e
 			return 0, err
 		}
 		if n == 0 {
-			return complete, nil
+			return complete, checkEnd(file, offset, size)
 		}
 		p.Filled(n)
 		read += int64(n)
 		for {
 			args, err := p.Next()
 			if err != nil {
-				return 0, fmt.Errorf("offset %d: the file is damaged (%w); redis-check-aof --fix cuts it there", offset, err)
+				return 0, errDamaged(offset, err)
 			}
 			if args == nil {
 				break
 			}
+			// The parser also accepts inline commands and empty lines. Here they are the rest of a damaged value.
+			end := read - int64(p.Buffered())
+			if !isNote(args) && end-offset != int64(resp.CommandLen(args)) {
+				return 0, errDamaged(offset, errForm)
+			}
 			if err := s.take(args); err != nil {
 				return 0, fmt.Errorf("offset %d: %w", offset, err)
 			}
-			if offset = read - int64(p.Buffered()); !s.inside {
+			offset = end
+			if !s.inside {
 				complete = offset
 			}
 		}
 	}
 }
+
+// isNote reports whether a line of a file is a note, such as the time.
+func isNote(args [][]byte) bool { return bytes.HasPrefix(args[0], []byte("#")) }
 
 // commandStream has the state that the commands of a file change, like those of a connection.
 type commandStream struct {
@@ -124,7 +134,7 @@ type commandStream struct {
 
 func (s *commandStream) take(args [][]byte) error {
 	switch name := args[0]; {
-	case bytes.HasPrefix(name, []byte("#")): // a note, such as the time
+	case isNote(args):
 	case cache.Is(name, "multi"):
 		s.inside = true
 	case cache.Is(name, "exec"):

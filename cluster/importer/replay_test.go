@@ -103,3 +103,35 @@ func FuzzReplay(f *testing.F) {
 	f.Add(dump(f))
 	f.Fuzz(func(t *testing.T, file []byte) { _, _, _ = replayed(t, file) })
 }
+
+func TestADamagedEndIsNoIncompleteWrite(t *testing.T) {
+	first := appendOnly("SET a 1")
+	for _, rest := range []string{
+		strings.ReplaceAll(string(appendOnly("SELECT 0; SET b 1")), "\r\n", "\n"),
+		"*3\r\n$3\nSET\n",
+		"*3\r\n$3\r\nSET\r\nnonsense",
+		"*3\r\n$3\r\nSET..$1",
+		"*x",
+		"nonsense",
+		"\x00\x00\x00\x00",
+	} {
+		_, _, err := replayed(t, slices.Concat(first, []byte(rest)))
+		assert.ErrorContains(t, err, "offset 27: the file is damaged", "%q", rest)
+	}
+}
+
+func TestAnIncompleteWriteMayHaveAnyValue(t *testing.T) {
+	rest := resp.AppendCommandString([]byte("#TS:1700000000\r\n"), "MSET", "", "*1\n$3\r\n\x00lines\n", "b", "")
+	for n := range len(rest) {
+		_, _, err := replayed(t, slices.Concat(appendOnly("SET a 1"), rest[:n]))
+		assert.NoError(t, err, "%q", rest[:n])
+	}
+}
+
+func TestAValueWithAChangedLineEndIsRefused(t *testing.T) {
+	const changed = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$3\r\na\r\nb\r\n" // the value was a, LF, b
+	for _, rest := range [][]byte{nil, appendOnly("SET b 1")} {
+		_, _, err := replayed(t, append([]byte(changed), rest...))
+		assert.ErrorContains(t, err, "the file is damaged")
+	}
+}
