@@ -53,8 +53,7 @@ func (m *importing) check(dump *io.SectionReader) (indexes [][][]byte, err error
 		if m.source.Replace || m.skips != nil {
 			return nil
 		}
-		exists := [][]byte{[]byte("EXISTS"), key}
-		return m.laneFor(exists).put(laneJob{db: db, offset: m.first, checks: true}, exists)
+		return m.checkAbsent(db, key)
 	}
 	keys, left, err := importer.CheckLosses(rewound(dump), dump.Size(), m.target, absent, m.lose)
 	if err == nil {
@@ -86,6 +85,17 @@ func (m *importing) check(dump *io.SectionReader) (indexes [][][]byte, err error
 		m.plan.Leave(name)
 	}
 	return indexes, cmp.Or(m.obstacle, err)
+}
+
+// checkAbsent sends a command that replies with a positive number if a key exists. Unlike EXISTS, MEMORY USAGE counts
+// no miss. But it would load the key from its origin.
+func (m *importing) checkAbsent(db int, key []byte) error {
+	args := [][]byte{[]byte("EXISTS"), key}
+	lane := m.laneFor(args)
+	if m.target.Origins.Of(db, key) == nil {
+		args = [][]byte{[]byte("MEMORY"), []byte("USAGE"), key}
+	}
+	return lane.put(laneJob{db: db, offset: m.first, checks: true}, args)
 }
 
 // create passes the commands of a dump to put, and its binary JSON documents to early, unless that is nil.
@@ -194,7 +204,7 @@ func (m *importing) apply() error {
 	}
 }
 
-// replied handles the end of a command in a lane. For an EXISTS without a fault, the key exists.
+// replied handles the end of a command in a lane. For a check without a fault, the key exists.
 func (m *importing) replied(job *laneJob, fault string) {
 	if fault != "" && m.skips == nil && m.repeatsLibraryChange(job, fault) {
 		return
@@ -209,7 +219,8 @@ func (m *importing) replied(job *laneJob, fault string) {
 	switch {
 	case job.checks && fault == "":
 		args, _, _ := resp.CutCommand(nil, job.command)
-		m.obstacle = fmt.Errorf("the key %.100q exists here already; the option replace overwrites it, and a restore with skip keeps it", args[1])
+		key := args[len(args)-1]
+		m.obstacle = fmt.Errorf("the key %.100q exists here already; the option replace overwrites it, and a restore with skip keeps it", key)
 	case job.checks:
 		m.obstacle = fmt.Errorf("the keys of this server cannot be checked: %s", fault)
 	case m.skips != nil && m.skips.settles(command, fault):

@@ -47,7 +47,7 @@ type laneJob struct {
 	db      int
 	offset  int64  // the stream is applied up to here while the command runs
 	queued  int64  // when it entered the lane, as a Unix time in milliseconds
-	checks  bool   // it is an EXISTS, which must find nothing
+	checks  bool   // it must find nothing: see checkAbsent
 	selects bool   // it is a SELECT for the following jobs
 	slot    int    // of its keys, once it has been refused
 	command []byte // in the form of resp.AppendCommand
