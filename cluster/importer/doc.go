@@ -14,7 +14,7 @@
 //
 // Some commands of the stream cannot run here: the keys belong to several slots of a cluster, or there was no leader at that moment. Others
 // come late: a key has expired here, but the source still had it. A Plan then puts their keys aside, and those of later commands that
-// use them. IMPORT FINISH copies these keys with DUMP, when the source accepts no more writes. So
+// use them. IMPORT FINISH copies these keys with DUMP before it pauses the source, and the last ones in the pause. So
 // later commands for them may run or fail: their values do not matter. If they are many, the import copies most of
 // them earlier: see [Plan.NextCopies].
 //

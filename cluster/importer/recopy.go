@@ -49,6 +49,16 @@ func (p *Plan) NeedsCopies() bool {
 	return late > max(copyBatch, r.floor)
 }
 
+// CopyAll begins a pass over all keys that are aside, however few they are. It includes those whose commands have
+// failed, which other passes leave out: the later such a key is copied, the surer its command cannot take effect.
+func (p *Plan) CopyAll() {
+	for key, until := range p.aside {
+		p.aside[key] = min(until, untilRecopied)
+	}
+	p.failed = 0
+	p.recopy.queue, p.recopy.began = slices.Collect(maps.Keys(p.aside)), 0
+}
+
 // NextCopies returns the keys to copy now, perhaps none. All commands must have Ended. The caller then calls either
 // PassedEarlyCopies or CopiesFailed.
 func (p *Plan) NextCopies() []Key {

@@ -4,20 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
 	"duva/cluster/importer"
 	"duva/cluster/internal/outbound"
-	"duva/cluster/origin"
-	"duva/persist/rdb"
 	"duva/resp"
-)
-
-const (
-	copiedAtOnce = 128    // keys
-	refuseWrites = "1000" // replicas without which the source accepts no write: more than it can have
 )
 
 // CatchUpTime is how long FINISH waits without progress while the source still accepts writes. The tests raise it.
@@ -29,7 +21,6 @@ type finished struct {
 	skipped      int64 // keys of the dump that origins own
 	paused       time.Duration
 	users        []string // of the source, which this server lacks
-	undo         string   // the value of min-replicas-to-write that allows writes at the source again
 }
 
 func (f finished) write(to *resp.Reply) {
@@ -65,27 +56,9 @@ func (m *importing) finish(most time.Duration, force bool) (done finished, err e
 	if state != importFollows {
 		return done, fmt.Errorf("the state of the import is %q, so it cannot finish", state)
 	}
-	c, err := m.dial()
-	if err == nil {
-		users := m.missingUsers(c)
-		if done, err = m.takeOver(c, most, force); err == nil {
-			if err = m.srv.Node.Preserve(); err != nil {
-				err = c.allowWrites(done.undo, fmt.Errorf("the keys cannot be saved here: %w", err))
-			}
-		}
-		done.users = users
-		_ = c.Close()
-	}
-	if err != nil {
+	if done, err = m.attempt(most, force); err != nil {
 		m.enter(importFollows)
 		return done, err
-	}
-	m.mu.Lock()
-	done.skipped = m.skipped
-	m.result = done
-	m.mu.Unlock()
-	if !m.end(importFinished, nil) {
-		return done, errors.New("the import has ended meanwhile: see IMPORT STATUS. CONFIG SET min-replicas-to-write 0 at the source allows writes again")
 	}
 	m.srv.Log.Info("import finished: the source refuses writes now", "source", m.server.Address, "keys", done.keys, "paused", done.paused)
 	if len(done.users) > 0 {
@@ -94,99 +67,208 @@ func (m *importing) finish(most time.Duration, force bool) (done finished, err e
 	return done, nil
 }
 
-// takeOver makes the source refuse writes, and completes the keys here. First the writes wait there, so that their clients get no
-// error for an attempt that fails.
-func (m *importing) takeOver(c *sourceConn, most time.Duration, force bool) (done finished, err error) {
-	if err := m.approach(c); err != nil {
-		return done, err
+// finishing is one attempt of FINISH. It does all that can fail before the source refuses writes, because Redis sends
+// that refusal even during a pause:
+//
+//	the source accepts writes    catch up, and copy the keys that are aside
+//	the writes wait              do both for the last writes, and compare the keys
+//	the source refuses writes    check that none has slipped in, and save the keys
+type finishing struct {
+	m      *importing
+	source *sourceConn
+	force  bool
+	before writeSettings
+	done   finished
+}
+
+// attempt makes one attempt, in which writes wait for some time at most.
+func (m *importing) attempt(most time.Duration, force bool) (finished, error) {
+	if err := m.trySave(); err != nil {
+		return finished{}, err
 	}
-	m.copier.Lock()
-	defer m.copier.Unlock()
-	if !force { // spare the source a pause in vain
-		if err := m.missing(importer.Count{}); err != nil {
-			return done, err
-		}
-	}
-	if done.undo, err = c.setting("min-replicas-to-write"); err != nil {
-		return done, err
-	}
-	began := time.Now()
-	until := began.Add(most)
-	// Redis before 6.2 cannot postpone writes alone. It refuses them at once instead.
-	if _, err := c.Ask("CLIENT", "PAUSE", strconv.FormatInt(most.Milliseconds(), 10), "WRITE"); err == nil {
-		defer func() {
-			_, _ = c.Ask("CLIENT", "UNPAUSE") // otherwise the pause ends by itself
-			done.paused = time.Since(began)
-		}()
-	}
-	if _, err = m.catchUp(c, until); err != nil {
-		return done, err
-	}
-	if err = c.refuseWrites(); err == nil {
-		// A write may have slipped in before, if the pause was over. There can be none from now on.
-		var source importer.Count
-		if source, err = m.catchUp(c, until); err == nil {
-			done.copied, err = m.copyAside(c, until, force)
-		}
-		if done.keys = source.All; err == nil && !force {
-			err = m.missing(source)
-		}
-		if err == nil && (force || m.target.SkipUnknown || m.target.Origins.OwnsAny()) {
-			if here, unknown := m.askTargetStats(); unknown == nil {
-				done.keys = min(source.All, here.keys.All)
-			}
-		}
-	}
+	c, err := m.dial()
 	if err != nil {
-		err = c.allowWrites(done.undo, err)
+		return finished{}, err
 	}
-	return done, err
+	defer c.Close()
+	f := finishing{m: m, source: c, force: force, done: finished{users: m.missingUsers(c)}}
+	if err := f.prepare(); err != nil {
+		return finished{}, err
+	}
+	if err := f.takeOver(most); err != nil {
+		return finished{}, err
+	}
+	if err := f.end(); err != nil {
+		return finished{}, m.undoRefusal(c, f.before, err)
+	}
+	return f.done, nil
 }
 
-// allowWrites undoes refuseWrites because of an error, which it returns.
-func (c *sourceConn) allowWrites(replicas string, cause error) error {
-	if _, err := c.Ask("CONFIG", "SET", "min-replicas-to-write", replicas); err != nil {
-		return fmt.Errorf("%w; the source may refuse writes until you send CONFIG SET min-replicas-to-write %s there", cause, replicas)
+// trySave saves the keys once in advance. The last save takes too long for the pause, so if only that one found a full
+// or read-only disk, the source would have refused writes in vain.
+func (m *importing) trySave() error {
+	if m.canSave {
+		return nil
 	}
-	return cause
+	return m.save()
 }
 
-// catchUp waits until everything has taken effect here that the source has written until now. It returns the number of keys there.
-func (m *importing) catchUp(c *sourceConn, until time.Time) (keys importer.Count, err error) {
-	offset, keys, err := m.position(c)
-	if err == nil {
-		err = m.await(until, func() bool { return m.applied() >= offset })
+func (m *importing) save() error {
+	err := m.srv.Node.Preserve()
+	m.canSave = err == nil
+	if err != nil {
+		return fmt.Errorf("the keys cannot be saved here: %w", err)
 	}
-	return keys, err
+	return nil
 }
 
-// approach is catchUp for as long as there is progress. It also waits for the recopier, so that the pause is short. It
-// polls, because the recopier uses await.
-func (m *importing) approach(c *sourceConn) error {
-	const period = 2 * time.Millisecond
-	offset, _, err := m.position(c)
+// prepare does what it can while the source accepts writes, so that the pause is short, and not in vain.
+func (f *finishing) prepare() (err error) {
+	if f.before, err = f.source.writeSettings(); err != nil {
+		return err
+	}
+	if err := f.approach(); err != nil {
+		return err
+	}
+	if !f.force {
+		if err := f.m.missing(importer.Count{}); err != nil {
+			return err
+		}
+	}
+	if err := f.copyAside(time.Time{}); err != nil {
+		return err
+	}
+	return f.approach()
+}
+
+// approach waits until all has taken effect here that the source has written until now, and the recopier rests.
+func (f *finishing) approach() error {
+	m := f.m
+	offset, _, err := m.position(f.source)
 	if err != nil {
 		return err
 	}
+	return m.poll(time.Time{}, func() bool { return m.applied() >= offset && !m.recopies.Load() })
+}
+
+// takeOver completes the keys here, and makes the source refuse writes.
+func (f *finishing) takeOver(most time.Duration) error {
+	c, began := f.source, time.Now()
+	completed := int64(-1) // the offset at which the keys were complete
+	millis := strconv.FormatInt(most.Milliseconds(), 10)
+	reply, err := c.Do(began.Add(outbound.ConnectTime), "CLIENT", "PAUSE", millis, "WRITE")
+	if err != nil {
+		return err
+	}
+	// Redis before 6.2 cannot postpone writes alone. It refuses them at once instead.
+	if reply.Err() == "" {
+		defer func() {
+			_, _ = c.Ask("CLIENT", "UNPAUSE") // otherwise the pause ends by itself
+			f.done.paused = time.Since(began)
+		}()
+		if completed, err = f.complete(completed, began.Add(most)); err != nil {
+			return err
+		}
+		if time.Since(began) > most {
+			return errLate
+		}
+	}
+	err = c.refuseWrites(f.before)
+	if err == nil {
+		// A write may have slipped in, if the pause has just ended. There can be none from now on.
+		_, err = f.complete(completed, time.Now().Add(most))
+	}
+	if err != nil {
+		return f.m.undoRefusal(c, f.before, err)
+	}
+	return nil
+}
+
+// complete makes the keys here equal to those of a source that runs no writes, and returns its offset. There is nothing
+// to do if that is still the offset of an earlier call.
+func (f *finishing) complete(earlier int64, until time.Time) (offset int64, err error) {
+	m := f.m
+	offset, keys, err := m.position(f.source)
+	if err != nil || offset == earlier {
+		return offset, err
+	}
+	if err := m.poll(until, func() bool { return m.applied() >= offset }); err != nil {
+		return 0, err
+	}
+	if err := f.copyAside(until); err != nil {
+		return 0, err
+	}
+	m.mu.Lock()
+	left, lastError := m.plan.Count(), m.plan.LastError()
+	m.mu.Unlock()
+	if left > 0 {
+		return 0, fmt.Errorf("%d keys cannot be copied: %s", left, lastError)
+	}
+	f.done.keys = keys.All
+	if f.force {
+		return offset, nil
+	}
+	return offset, m.missing(keys)
+}
+
+// copyAside lets the recopier copy the keys whose commands could not run here, and waits for it as poll does.
+func (f *finishing) copyAside(until time.Time) error {
+	m, request := f.m, &copyRequest{force: f.force}
+	m.copyRequest.Store(request)
+	m.stream.wake()
+	if err := m.poll(until, request.answered.Load); err != nil {
+		m.copyRequest.Store(nil)
+		return err
+	}
+	f.done.copied += request.copied
+	return request.err
+}
+
+// end saves the complete keys, and ends the import.
+func (f *finishing) end() error {
+	m := f.m
+	if f.force || m.target.SkipUnknown || m.target.Origins.OwnsAny() {
+		if here, unknown := m.askTargetStats(); unknown == nil {
+			f.done.keys = min(f.done.keys, here.keys.All)
+		}
+	}
+	if err := m.save(); err != nil {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	f.done.skipped = m.skipped
+	m.result = f.done
+	if !m.endLocked(importFinished, nil) {
+		return errors.New("the import has ended meanwhile: see IMPORT STATUS")
+	}
+	return nil
+}
+
+// poll waits until done returns true. until is the latest time; if it is zero, poll waits for as long as the import
+// makes progress. It cannot use await, because the recopier does.
+func (m *importing) poll(until time.Time, done func() bool) error {
+	const period = 500 * time.Microsecond
 	type progress struct {
 		applied int64
 		aside   int
 	}
-	var last progress
-	for moved := time.Now(); outbound.Sleep(m.running, period); {
+	last, moved := progress{}, time.Now()
+	for !done() {
 		m.mu.Lock()
 		now := progress{m.appliedLocked(), m.plan.Count()}
 		m.mu.Unlock()
-		switch {
-		case now.applied >= offset && !m.recopies.Load():
-			return nil
-		case now != last:
+		if now != last {
 			last, moved = now, time.Now()
-		case time.Since(moved) > CatchUpTime:
+		}
+		if time.Now().After(cmp.Or(until, moved.Add(CatchUpTime))) {
 			return errLate
 		}
+		if !outbound.Sleep(m.running, period) {
+			return m.running.Err()
+		}
 	}
-	return m.running.Err()
+	return nil
 }
 
 // position returns the present offset of the source's stream, and the number of its keys.
@@ -226,117 +308,4 @@ func (c *sourceConn) setting(name string) (string, error) {
 		return "", err
 	}
 	return string(v.List[1].Text), nil
-}
-
-// refuseWrites makes the source refuse all writes with -NOREPLICAS.
-func (c *sourceConn) refuseWrites() error {
-	lag, err := c.setting("min-replicas-max-lag")
-	if err == nil && lag == "0" { // this turns the other setting off
-		_, err = c.Ask("CONFIG", "SET", "min-replicas-max-lag", "10")
-	}
-	if err == nil {
-		_, err = c.Ask("CONFIG", "SET", "min-replicas-to-write", refuseWrites)
-	}
-	return err
-}
-
-// copyAside copies the keys whose commands could not run here: see importer.Plan. With force it leaves a key as it is here if
-// this server cannot hold its value.
-func (m *importing) copyAside(c *sourceConn, until time.Time, force bool) (copied int64, err error) {
-	m.mu.Lock()
-	keys := m.plan.Aside()
-	m.mu.Unlock()
-	for part := range slices.Chunk(keys, copiedAtOnce) {
-		if err := m.copyKeys(c, readDump, part, until, force); err != nil {
-			return copied, err
-		}
-		copied += int64(len(part))
-	}
-	if err := m.idleBy(until); err != nil {
-		return copied, err
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if n := m.plan.Count(); n > 0 {
-		return copied, fmt.Errorf("%d keys cannot be copied: %s", n, m.plan.LastError())
-	}
-	return copied, nil
-}
-
-// copyKeys copies the present values of some keys. read is readDump or readText. If until is zero, the source has
-// sourceSilence for each key.
-func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, until time.Time, force bool) error {
-	c.Out = c.Out[:0]
-	for _, key := range keys {
-		c.Out = resp.AppendCommandString(c.Out, "SELECT", strconv.Itoa(key.DB))
-		c.Out = outbound.AppendFetch(c.Out, read, []byte(key.Name))
-	}
-	deadline := func() time.Time { return cmp.Or(until, time.Now().Add(sourceSilence)) }
-	if err := c.Send(c.Out, deadline()); err != nil {
-		return err
-	}
-	var documents []importer.Key // that need readText
-	for _, key := range keys {
-		if err := c.Until(deadline()); err != nil {
-			return err
-		}
-		if _, err := c.Reply(); err != nil {
-			return err
-		}
-		found, fault, err := c.ReadFetch()
-		if err != nil {
-			return err
-		}
-		if read == readText {
-			found, fault = asDump(found, fault)
-		}
-		if err = fault; err == nil {
-			err = m.copyKey(key, found)
-		}
-		if errors.Is(err, rdb.ErrType) && m.target.SkipUnknown {
-			err = m.leaveOut(key)
-		}
-		switch {
-		case errors.Is(err, importer.ErrBinaryJSON):
-			documents = append(documents, key)
-		case errors.Is(err, rdb.ErrType) && force:
-			m.srv.Log.Warn("import leaves out the last writes of a key", "key", key.Name, "error", err)
-			m.copied(key)
-		case errors.Is(err, rdb.ErrType):
-			return fmt.Errorf("key %.100q: %w; FINISH FORCE leaves out its last writes", key.Name, errors.Unwrap(err))
-		case err != nil:
-			return fmt.Errorf("key %.100q: %w", key.Name, err)
-		}
-	}
-	c.Tidy()
-	if len(documents) > 0 {
-		return m.copyKeys(c, readText, documents, until, force)
-	}
-	return nil
-}
-
-// copyKey gives a key the value that it has at the source.
-func (m *importing) copyKey(key importer.Key, found origin.Found) error {
-	name := []byte(key.Name)
-	if !found.Exists {
-		m.copied(key)
-		return m.put(key.DB, [][]byte{[]byte("DEL"), name})
-	}
-	deadline := int64(0)
-	if found.TTL > 0 {
-		deadline = time.Now().Add(found.TTL).UnixMilli()
-	}
-	d, err := importer.NewCopy(key.DB, name, found.Dump, deadline)
-	if err != nil {
-		return err
-	}
-	m.copied(key)
-	return m.create(d, m.put, nil)
-}
-
-// copied takes a key from those that are aside. Call it before the commands that copy the key: if they fail, it returns there.
-func (m *importing) copied(key importer.Key) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.plan.Copied(key)
 }

@@ -75,7 +75,9 @@ type importing struct {
 	read     atomic.Int64          // position of the present pass over the dump
 	only     map[importer.Key]bool // the keys that a further pass of a restore writes; nil: all
 	recopies atomic.Bool           // the recopier has further batches
-	copier   sync.Mutex            // held by FINISH, and by the recopier during a batch
+
+	copyRequest atomic.Pointer[copyRequest] // that the recopier has yet to take
+	canSave     bool                        // see trySave; it belongs to FINISH
 
 	mu       sync.Mutex
 	state    importState

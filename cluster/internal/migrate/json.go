@@ -3,7 +3,6 @@ package migrate
 import (
 	"errors"
 	"strings"
-	"time"
 
 	"duva/cluster/importer"
 	"duva/cluster/origin"
@@ -38,7 +37,7 @@ func (e *earlyCopies) flush() (err error) {
 		e.m.plan.CopiedEarly(key)
 	}
 	e.m.mu.Unlock()
-	err = e.m.copyKeys(e.source, readText, e.waiting, time.Time{}, false)
+	err = e.m.copyKeys(e.source, readText, e.waiting, false)
 	e.waiting = e.waiting[:0]
 	return err
 }

@@ -45,6 +45,7 @@ type Spool struct {
 	files   []spoolFile // the oldest first
 	waiting int64       // bytes to read
 	allowed int64       // bytes that may be written before fits is asked again
+	woken   bool        // see wake
 	closed  bool
 }
 
@@ -106,11 +107,15 @@ func (s *Spool) grow() error {
 func (s *Spool) Read(b []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for s.waiting == 0 && !s.closed {
+	for s.waiting == 0 && !s.closed && !s.woken {
 		s.more.Wait()
 	}
 	if s.closed {
 		return 0, io.EOF
+	}
+	s.woken = false
+	if s.waiting == 0 {
+		return 0, nil
 	}
 	f := &s.files[0]
 	n, err := f.ReadAt(b[:min(int64(len(b)), f.written-f.read)], f.read)
@@ -125,6 +130,14 @@ func (s *Spool) Read(b []byte) (int, error) {
 		f.read, f.written = 0, 0
 	}
 	return n, err
+}
+
+// wake makes the present or next Read return even if there are no bytes.
+func (s *Spool) wake() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.woken = true
+	s.more.Signal()
 }
 
 // Len returns the number of bytes that wait.
