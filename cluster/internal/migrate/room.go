@@ -23,6 +23,8 @@ const longestNumber = 20
 type demand struct {
 	key   string // any key in one of the shards that the server leads
 	bytes int64  // a lower bound
+
+	compressible int64 // the part of bytes of which compression may leave next to nothing
 }
 
 // checkRoom returns an error if a load would replace keys or indexes at a server that is known to lack room for them.
@@ -45,7 +47,7 @@ func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error 
 	for _, create := range creates {
 		demandFor(create[1])
 	}
-	_, err := m.liveKeys(dump, func(in *rdb.Reader, e rdb.Event) { demandFor(e.Key).bytes += leastBytes(in, &e) })
+	_, err := m.liveKeys(dump, func(in *rdb.Reader, e rdb.Event) { demandFor(e.Key).add(in, &e) })
 	for _, d := range demands {
 		if err == nil {
 			err = m.askRoom(d)
@@ -54,7 +56,16 @@ func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error 
 	return err
 }
 
-// leastBytes returns a lower bound for the memory of the item that a reader of a checked dump has just returned.
+// add counts the item that a reader of a checked dump has just returned.
+func (d *demand) add(in *rdb.Reader, e *rdb.Event) {
+	bytes := leastBytes(in, e)
+	d.bytes += bytes
+	if shape := e.Type.Shape(); shape != rdb.Set && shape != rdb.SortedSet {
+		d.compressible += bytes - int64(len(e.Key))
+	}
+}
+
+// leastBytes returns a lower bound for the memory of that item without compression.
 func leastBytes(in *rdb.Reader, e *rdb.Event) int64 {
 	sum := int64(len(e.Key))
 	add := func(text []byte) {
@@ -91,8 +102,12 @@ func (m *importing) askRoom(d *demand) error {
 	if limit == 0 {
 		return nil
 	}
-	if d.bytes > limit && facts["maxmemory_policy"] == "noeviction" {
-		return fmt.Errorf("the keys need at least %d bytes at %s, whose maxmemory is %d: raise it", d.bytes, c.Name, limit)
+	least := d.bytes
+	if compression, _ := (&sourceConn{c}).setting("compression"); compression == "yes" { // older releases lack it
+		least -= d.compressible
+	}
+	if least > limit && facts["maxmemory_policy"] == "noeviction" {
+		return fmt.Errorf("the keys need at least %d bytes at %s, whose maxmemory is %d: raise it", least, c.Name, limit)
 	}
 	// A full server refuses to queue a write. The transaction ends with the connection, and never runs.
 	_, err = c.Ask("MULTI")
