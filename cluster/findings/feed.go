@@ -1,11 +1,16 @@
 package findings
 
+import "fmt"
+
 // Feed describes the replicas that follow this server with PSYNC.
 type Feed struct {
 	Gaps   []FeedGap
 	Failed string // the address of a replica that could not follow within the last minute; "": none
 	Cause  string
 	Fenced bool // min-replicas-to-write refuses all writes
+
+	// The memory that the keys take here, and would take without compression; 0: no Redis or Valkey follows.
+	KeyBytes, RawBytes int64
 }
 
 // FeedGap describes a kind of writes that a replica may have skipped.
@@ -32,6 +37,21 @@ var feedFailureRule = rule{id: "replica-cannot-follow", severity: Warning,
 	find: func(f *Facts, found func(string, string)) {
 		if f.Feed != nil && f.Feed.Failed != "" {
 			found(f.Feed.Failed, "The replica "+f.Feed.Failed+" cannot follow this server: "+f.Feed.Cause+".")
+		}
+	}}
+
+var feedMemoryRule = rule{id: "replica-needs-more-memory", severity: Warning,
+	when: "a Redis or Valkey follows this server, and the keys take an eighth more memory without compression",
+	advice: "Before you promote the replica, make sure that its maxmemory is 0 or above the used_memory in its INFO, " +
+		"and that its machine has that much. A replica ignores maxmemory, and evicts keys only when it is promoted.",
+	find: func(f *Facts, found func(string, string)) {
+		const mb = 1e6
+		if f.Feed == nil {
+			return
+		}
+		if here, raw := f.Feed.KeyBytes, f.Feed.RawBytes; raw-here > max(here/8, mb) {
+			found("", fmt.Sprintf("Redis does not compress values, so the replica needs about %d MB or more for the "+
+				"keys that take %d MB here.", raw/mb, here/mb))
 		}
 	}}
 

@@ -168,6 +168,8 @@ var causes = []struct {
 	{"client-stuck", "client 7 at a:1 does not read: 5 MB have waited for it for 20 s", func(_ int, f *Facts, _ *Sample) { f.Stuck = Stuck{1, 7, "a:1", 5e6, 20 * time.Second} }},
 	{"index-not-stemmed", `"dutch"`, func(_ int, f *Facts, _ *Sample) { f.Unstemmed = []Unstemmed{{"i", "dutch"}} }},
 	{"replica-may-lack-writes", "JSON", func(_ int, f *Facts, _ *Sample) { f.Feed.Gaps = []FeedGap{{"json", "JSON"}} }},
+	{"replica-needs-more-memory", "about 100 MB or more for the keys that take 30 MB",
+		func(_ int, f *Facts, _ *Sample) { f.Feed.KeyBytes, f.Feed.RawBytes = 30e6, 100e6 }},
 	{"replica-cannot-follow", "a:1 cannot follow", func(_ int, f *Facts, _ *Sample) { f.Feed.Failed = "a:1" }},
 	{"writes-stopped", "NOREPLICAS", func(_ int, f *Facts, _ *Sample) { f.Feed.Fenced = true }},
 	{"slow-command", "keys took 200 ms", func(_ int, f *Facts, _ *Sample) { f.Slow = SlowCommand{"keys", 200 * time.Millisecond} }},
@@ -190,7 +192,7 @@ func TestEachFindingAppearsOnceForItsCause(t *testing.T) {
 		b, began, ended := seconds(1800, func(i int, f *Facts, s *Sample) {
 			f.Cluster, f.Open, f.Evicts, f.SaveFailed, f.Slow, f.Hot, f.MaxMemory, f.Certificate, f.Disk, f.Stuck = nil, false, false, false, SlowCommand{}, HotKey{}, 1000, 0, Disk{}, Stuck{}
 			f.Origins, f.Backups = nil, Backups{Every: time.Minute, File: "a.rdb", Began: f.Date - 119_000}
-			f.Unstemmed, f.Feed, f.Deployment = nil, new(Feed), Deployment{}
+			f.Unstemmed, f.Feed, f.Deployment = nil, &Feed{KeyBytes: 100e6, RawBytes: 105e6}, Deployment{}
 			if i >= 700 && i < 900 {
 				c.cause(i, f, s)
 			}

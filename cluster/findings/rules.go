@@ -516,6 +516,7 @@ var rules = []rule{
 			}
 		}},
 	feedGapRule,
+	feedMemoryRule,
 	feedFailureRule,
 	fenceRule,
 	{id: "clients-nearly-full", severity: Warning, after: 5 * time.Second, rest: time.Minute,

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -256,6 +257,9 @@ func (f *replicaFeed) facts() *findings.Feed {
 	s, facts := f.State(), &findings.Feed{Fenced: f.node.Config().RefusesWrites()}
 	for _, gap := range s.Gaps {
 		facts.Gaps = append(facts.Gaps, findings.FeedGap(gap))
+	}
+	if slices.ContainsFunc(s.Links, func(l feed.Link) bool { return l.Server != feed.Duva }) {
+		facts.KeyBytes, facts.RawBytes = f.node.memory.ofOwners(), f.node.memory.raw()
 	}
 	if s.Failure.Cause != nil {
 		facts.Failed = net.JoinHostPort(s.Failure.Host, strconv.Itoa(s.Failure.Port))
