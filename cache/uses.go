@@ -11,15 +11,15 @@ import (
 // This file converts the clock bits of an item to an rdb.Use and back, so that a restart remembers which keys are in
 // use. No digest covers them, because they differ between replicas.
 //
-//	policy    Idle                                      Freq
+//	policy    Idle                          Freq                                Ticks
 //	LRU, LRM  seconds since the last use
-//	LFU                                                 the counter
-//	LHD       the age in ticks, times their duration    that of a new item, plus the hits
+//	LFU                                     the counter
+//	LHD       seconds since its tick ended  that of a new item, plus the hits   the age
 
 // UseTime says how the idle times of some items were measured.
 type UseTime struct {
 	At          Millis // when they ended; 0: they end when the items are loaded, so a downtime does not count
-	TickSeconds uint32 // the duration of a tick of LHD; 0: the policy was another one
+	TickSeconds uint32 // unless 0, the idle times are ages under LHD times this factor, as in files of 0.7.0
 }
 
 // useClock is an instant at which uses are measured. With the zero value, items have none.
@@ -29,17 +29,11 @@ type useClock struct {
 	tick  lhd.Tick
 }
 
-// longestTick keeps the idle times of all ages within 32 bits. It is in seconds.
-const longestTick = 24 * 3600
-
 func (st *store) useClock(now Millis) useClock {
 	if st.lhd == nil {
 		return useClock{UseTime: UseTime{At: now}}
 	}
-	// A tick gets whole seconds, or the ages in a busy cache would all become 0.
-	model := st.lhd.shared
-	seconds := min(math.Ceil(float64(model.tickMillis.load())/1000), longestTick)
-	return useClock{UseTime{now, uint32(seconds)}, model, model.tick()}
+	return useClock{UseTime{At: now}, st.lhd.shared, st.lhd.shared.tick()}
 }
 
 // KeepUses gives the items of a new cut their Cursor.Use. The caller still holds the owners.
@@ -69,12 +63,31 @@ func (u *useClock) useOf(it item) rdb.Use {
 	}
 	state, tagged := it.d.st.lhd.state(it.s)
 	if !tagged {
-		return rdb.Use{Idle: uint32(it.d.st.lhd.untaggedIdle(it.s, u.At) / 1000), HasIdle: true}
+		return u.untaggedUse(it)
 	}
 	now := u.model.tick()
 	age := state.Age(now) - min(state.Age(now), uint32(now-u.tick))
-	return rdb.Use{Idle: age * u.TickSeconds, Freq: uint8(lfuInitial + state.Hits()), HasIdle: true, HasFreq: true}
+	return rdb.Use{
+		Idle: u.model.times.idle(u.tick-lhd.Tick(age), u.At), HasIdle: true,
+		Freq: uint8(lfuInitial + state.Hits()), HasFreq: true,
+		Ticks: uint16(age), HasTicks: true,
+	}
 }
+
+// untaggedUse is useOf for an item that has not been used since the policy has become LHD.
+func (u *useClock) untaggedUse(it item) rdb.Use {
+	l := it.d.st.lhd
+	rated := l.untaggedIdle(it.s, u.At)
+	idle := uint32(rated / 1000)
+	if l.afterLFU { // then the rating is no time, and only the minute of the last use is known
+		idle = uint32(max(0, it.s.unusedMinutes(u.At)-1) * 60)
+	}
+	ticks := min(float32(rated)/u.model.tickMillis.load(), oldestTick)
+	return rdb.Use{Idle: idle, HasIdle: true, Ticks: uint16(ticks), HasTicks: true}
+}
+
+// oldestTick is the highest age that LHD keeps.
+const oldestTick = timedTicks / 2
 
 // takesUse reports whether a use has what the policy needs.
 func (st *store) takesUse(use rdb.Use) bool {
@@ -87,7 +100,14 @@ func (st *store) setUse(s *place, use rdb.Use, t UseTime, now Millis) {
 	case st.lfu:
 		s.setClock(uint32(now/60_000)&minuteMask<<8 | uint32(use.Freq))
 	case st.lhd != nil:
-		st.lhd.setState(s, lhd.Restored(int(use.Freq)-lfuInitial, t.ticks(use), st.lhd.shared.tick()))
+		model, usedAt := st.lhd.shared, now
+		if t.TickSeconds == 0 {
+			usedAt -= 1000 * Millis(use.Idle)
+		}
+		tick := model.tick()
+		state := lhd.Restored(int(use.Freq)-lfuInitial, t.ticks(use), tick)
+		st.lhd.setState(s, state)
+		model.times.note(tick-lhd.Tick(state.Age(tick)), usedAt)
 	default:
 		s.setClock(coarseStamp(t.lastUse(use, now)))
 	}
@@ -106,6 +126,8 @@ func (t UseTime) lastUse(use rdb.Use, now Millis) Millis {
 // order of the items is kept. The root fits both seconds and weeks into the range of ages.
 func (t UseTime) ticks(use rdb.Use) uint32 {
 	switch {
+	case use.HasTicks:
+		return uint32(use.Ticks)
 	case !use.HasIdle:
 		return lhd.TurnTicks * lfuInitial / (uint32(use.Freq) + 1)
 	case t.TickSeconds == 0:
@@ -114,16 +136,35 @@ func (t UseTime) ticks(use rdb.Use) uint32 {
 	return use.Idle / t.TickSeconds
 }
 
-// useBytes is the size of a use in Items and in the lists of AppendUses:
+// The sizes of a use in Items, and in the lists of AppendUses, where it ends before Ticks:
 //
-//	| Idle (4) | Freq (1) | HasIdle + 2 x HasFreq (1) |
-const useBytes = 6
+//	| Idle (4) | Freq (1) | HasIdle + 2 x HasFreq (1) | Ticks + 1, or 0 (2) |
+const (
+	listedUseBytes = 6
+	useBytes       = listedUseBytes + 2
+)
 
 func appendUse(dst []byte, use rdb.Use) []byte {
+	ticks := uint16(0)
+	if use.HasTicks {
+		ticks = min(use.Ticks, oldestTick) + 1
+	}
+	return binary.LittleEndian.AppendUint16(appendListedUse(dst, use), ticks)
+}
+
+func parseUse(b []byte) rdb.Use {
+	use := parseListedUse(b)
+	if ticks := binary.LittleEndian.Uint16(b[listedUseBytes:]); ticks > 0 {
+		use.Ticks, use.HasTicks = ticks-1, true
+	}
+	return use
+}
+
+func appendListedUse(dst []byte, use rdb.Use) []byte {
 	dst = binary.LittleEndian.AppendUint32(dst, use.Idle)
 	return append(dst, use.Freq, byte(oneIf(use.HasIdle)+2*oneIf(use.HasFreq)))
 }
 
-func parseUse(b []byte) rdb.Use {
+func parseListedUse(b []byte) rdb.Use {
 	return rdb.Use{Idle: binary.LittleEndian.Uint32(b), Freq: b[4], HasIdle: b[5]&1 != 0, HasFreq: b[5]&2 != 0}
 }

@@ -13,7 +13,7 @@ import (
 //	item   | database (4) | length of key (2) | use (6) | key |
 const (
 	useListHeader = 1 + 8
-	useItemHeader = 4 + 2 + useBytes
+	useItemHeader = 4 + 2 + listedUseBytes
 
 	longestListedKey = 1 << 10 // longer keys are left out, so that the items of a page fit into a frame
 	listedPages      = 64      // limits the time for a list if the pages are nearly empty
@@ -27,7 +27,6 @@ func (s *Space) AppendUses(dst []byte, shard int, cursor uint64, bytes int, now 
 		return dst, 0
 	}
 	clock := sh.st.useClock(now)
-	clock.TickSeconds = 1
 	dst = binary.LittleEndian.AppendUint64(append(dst, byte(sh.st.eviction.Order)), uint64(now))
 	// The upper half of a cursor is the database, and the lower half is the position of a page.
 	for pages := 0; cursor>>32 < uint64(len(sh.dicts)); pages++ {
@@ -50,7 +49,11 @@ func (u *useClock) appendPage(dst []byte, d *dict, pn uint32) []byte {
 		if len(key) <= longestListedKey {
 			dst = binary.LittleEndian.AppendUint32(dst, uint32(d.db))
 			dst = binary.LittleEndian.AppendUint16(dst, uint16(len(key)))
-			dst = append(appendUse(dst, u.useOf(it)), key...)
+			use := u.useOf(it)
+			if use.HasTicks { // a list has room for only one of them
+				use.Idle = uint32(use.Ticks)
+			}
+			dst = append(appendListedUse(dst, use), key...)
 		}
 	})
 	return dst
@@ -75,7 +78,7 @@ func (s *Space) HearUses(list []byte, shard int, asked UseMark, now Millis) {
 		if end > len(list) || s.layout.Shard(Slot(list[useItemHeader:end])) != shard {
 			return
 		}
-		k, use := s.layout.Key(list[useItemHeader:end]), parseUse(list[6:])
+		k, use := s.layout.Key(list[useItemHeader:end]), parseListedUse(list[6:])
 		if it := s.locate(db, &k); it.ok() && st.learnsFrom(it.s, use, t, lhd.Tick(asked), now) {
 			st.setUse(it.s, use, t, now)
 		}

@@ -69,3 +69,62 @@ func TestAReplicaRecallsTheUsesOfAnotherOne(t *testing.T) {
 		assert.True(t, to.read("100"), "order %d: the other replica did not know this read", order)
 	}
 }
+
+// copyTo loads a cut into another keyspace at the same time, and returns the idle times that the cut has.
+func (l *limited) copyTo(t *testing.T, to *limited) map[string]uint32 {
+	cut, idle := l.all.Cut(), map[string]uint32{}
+	cut.KeepUses(l.now)
+	to.now = l.now
+	for done := false; !done; {
+		var items Items
+		done = cut.Step(0, &items)
+		for c := items.Cursor(); c.Next(); {
+			idle[string(c.Key)] = c.Use.Idle
+		}
+		require.NoError(t, to.all.Load(&items, to.now))
+	}
+	return idle
+}
+
+func TestIdleTimesUnderLHDAreSecondsAtAnyPace(t *testing.T) {
+	l, written := newLimited(t, LeastHitDensity, 1, 8<<20), map[string]Millis{}
+	for i, pause := range []Millis{0, 3600_000, 0, 20_000, 0} {
+		key := strconv.Itoa(i)
+		written[key] = l.now
+		l.write(key, 10)
+		l.flood(1000, 10)
+		l.sweep()
+		l.now += pause
+		l.sweep()
+	}
+	for restarts := range 2 {
+		next := newLimited(t, LeastHitDensity, 1, 8<<20)
+		idle := l.copyTo(t, next)
+		for key, at := range written {
+			want := uint32(l.now/1000 - at/1000)
+			assert.LessOrEqual(t, idle[key], want, "key %s after %d restarts", key, restarts)
+			assert.InDelta(t, want, idle[key], 2, "key %s after %d restarts", key, restarts)
+		}
+		l = next
+	}
+}
+
+func TestResumeUsesKeepsWhatALogDoesKnow(t *testing.T) {
+	for _, tt := range []struct {
+		order        Order
+		early, later Millis // the times for which the keys are unused in the end
+	}{{LeastRecent, 120_000, 60_000}, {LeastFrequent, 120_000, 60_000}, {LeastModified, 720_000, 60_000}} {
+		l := newLimited(t, tt.order, 1, 1<<20)
+		l.now -= l.now % 60_000
+		start := l.now + 600_000
+		l.write("early", 1)
+		l.now = start + 60_000
+		l.write("after the start", 1)
+		l.all.ResumeUses(AllShards, 0, start)
+		for key, want := range map[string]Millis{"early": tt.early, "after the start": tt.later} {
+			k := l.all.layout.Key([]byte(key))
+			unused := l.all.store(&k).unusedFor(l.all.locate(0, &k).s, start+120_000)
+			assert.Equal(t, want, unused, "order %d, %s", tt.order, key)
+		}
+	}
+}

@@ -2,18 +2,16 @@ package node
 
 import (
 	"slices"
-	"strconv"
 
 	"duva/cache"
 	"duva/cluster/internal/crossnode/clienthints"
 	"duva/config"
-	"duva/persist/rdb"
 )
 
 // A restart remembers which keys are in use. Dumps and snapshots have their idle times or frequencies, and a replica
 // fetches those since its snapshot from another one: see clienthints.Recall.
 
-// auxTick is the name of the field with cache.UseTime.TickSeconds.
+// auxTick is the name of the field with cache.UseTime.TickSeconds, which only files of 0.7.0 have.
 const auxTick = "duva-tick"
 
 // evictsByUse reports whether the policy depends on the uses of the keys.
@@ -30,18 +28,23 @@ func (n *Node) withUses(cut *cache.Cut) *cache.Cut {
 	return cut
 }
 
-// appendTick appends auxTick, if the cut has one.
-func appendTick(dst []byte, cut *cache.Cut) []byte {
-	if seconds := cut.UseTime().TickSeconds; seconds != 0 {
-		return rdb.AppendAux(dst, auxTick, strconv.Itoa(int(seconds)))
-	}
-	return dst
-}
-
 // useRecall fetches the uses for the replica of one shard.
 type useRecall struct {
 	clienthints.Recall
 	asked cache.UseMark // when it has sent its last question
+
+	snapshotAt cache.Millis // when the uses of its snapshot were measured; 0: it has installed none
+	resumed    bool         // the uses are no longer just those that the snapshot and the log have left
+}
+
+// resumeUses corrects the uses of a replica that has learned none from others, as after a restart of all nodes.
+func (a *shardActor) resumeUses(s *logState) {
+	start := 1000 * a.node.nodeActor.began
+	replayed := s.Leads() || s.AppliedTime() >= start
+	if s.recall.Ended() && !s.recall.resumed && replayed {
+		s.recall.resumed = true
+		a.space.ResumeUses(s.Number, s.recall.snapshotAt, start)
+	}
 }
 
 // recallUses sends the questions that are due.
@@ -51,6 +54,7 @@ func (a *shardActor) recallUses() {
 		return
 	}
 	for _, s := range a.ownLogs {
+		a.resumeUses(s)
 		if s.recall.Ended() || s.Suspended || s.Index() == 0 {
 			continue
 		}
@@ -79,6 +83,7 @@ func (a *shardActor) hearRecall(shard int, from clienthints.NodeID, frame []byte
 		return a.space.AppendUses(dst, shard, cursor, bytes, n.now())
 	}
 	list := s.recall.Hear(n.ports.Hints, from, frame, s.Index(), n.sys.Elapsed(), uses)
+	s.recall.resumed = s.recall.resumed || len(list) > 0
 	a.space.HearUses(list, shard, s.recall.asked, n.now())
 	a.recallUses()
 }

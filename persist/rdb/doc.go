@@ -63,7 +63,7 @@
 // The Reader also reads these parts, which no Writer writes:
 //
 //	item       [FD 4 bytes] ...         deadline in seconds
-//	           [F8 idle | F9 freq] ...  hints for eviction, which it skips
+//	           [F8 idle | F9 freq] ...  hints for eviction: see Use
 //	MODULE     F7 id values             lengths, each after the number of its form
 //	SLOT       F4 slot items deadlines  lengths, hints of Valkey
 //

@@ -28,7 +28,7 @@ type Encoder struct {
 const compressMin = 21
 
 // AppendString appends an item with a string value. deadline is in Unix milliseconds, or 0 for none. Beside key and
-// value it appends at most 30 bytes, and 8 more for a Use.
+// value it appends at most 30 bytes, and 14 more for a Use.
 func (e *Encoder) AppendString(dst, key, value []byte, deadline int64) []byte {
 	dst = e.appendKey(dst, key, TypeString, deadline)
 	return e.appendString(dst, value)

@@ -251,6 +251,7 @@ func (r *Reader) hint(op byte) (err error) {
 	case opIdle:
 		var seconds int64
 		seconds, err = s.count()
+		r.use.Ticks, r.use.HasTicks = uint16(min(r.use.Idle, math.MaxUint16)), r.use.HasIdle
 		r.use.Idle, r.use.HasIdle = uint32(min(seconds, math.MaxUint32)), true
 	case opFreq:
 		n, err = s.fixed(1)

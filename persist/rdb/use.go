@@ -7,10 +7,18 @@ type Use struct {
 	Freq uint8  // the counter of OBJECT FREQ
 
 	HasIdle, HasFreq bool
+
+	// Ticks is the age under an LHD policy, for which seconds are too coarse. It needs HasIdle. A file has it as a
+	// further idle time before the true one, because Redis takes the last.
+	Ticks    uint16
+	HasTicks bool
 }
 
 // appendTo appends the parts that lie between the deadline and the type of an item.
 func (u Use) appendTo(dst []byte) []byte {
+	if u.HasIdle && u.HasTicks {
+		dst = appendLength(append(dst, opIdle), uint64(u.Ticks))
+	}
 	if u.HasIdle {
 		dst = appendLength(append(dst, opIdle), uint64(u.Idle))
 	}

@@ -27,6 +27,9 @@ func (p *Pipeline) Time() cache.Millis {
 	return max(now, p.clock)
 }
 
+// AppliedTime returns the latest time of an entry that has been applied.
+func (p *Pipeline) AppliedTime() cache.Millis { return p.logged }
+
 // idle reports whether no entry that this Pipeline knows is in flight.
 func (p *Pipeline) idle() bool { return len(p.guests) == 0 && !p.proposing() && p.settled() }
 
