@@ -23,9 +23,11 @@ func TestImportsAndRestoresCountNoReads(t *testing.T) {
 
 func TestTheCheckForExistingKeysLoadsNoneFromAnOrigin(t *testing.T) {
 	origin := startNode(t, "tcp")
-	origin.accepts(t, "SET k new")
+	origin.accepts(t, "MSET k new k2 new")
 	n := startNode(t, "tcp", "--dir", t.TempDir(), "--origin", "k*", "redis://"+origin.addr.String(), "timeout", "1m")
 	_, text := startHTTP(t, n).put("/api/restore", dumpWith(t, rdb.Header{}, "old"))
 	assert.Contains(t, text, "restored 1")
 	assert.Contains(t, origin.ask("INFO", "stats"), "keyspace_hits:0\r\n")
+	assert.Contains(t, n.ask("INFO", "stats"), "keyspace_misses:0\r\n")
+	assert.Equal(t, bulk("new"), n.ask("GET", "k2"), "the origin works")
 }

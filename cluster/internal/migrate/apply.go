@@ -88,13 +88,10 @@ func (m *importing) check(dump *io.SectionReader) (indexes [][][]byte, err error
 }
 
 // checkAbsent sends a command that replies with a positive number if a key exists. Unlike EXISTS, MEMORY USAGE counts
-// no miss. But it would load the key from its origin.
+// no miss.
 func (m *importing) checkAbsent(db int, key []byte) error {
-	args := [][]byte{[]byte("EXISTS"), key}
-	lane := m.laneFor(args)
-	if m.target.Origins.Of(db, key) == nil {
-		args = [][]byte{[]byte("MEMORY"), []byte("USAGE"), key}
-	}
+	args := [][]byte{[]byte("MEMORY"), []byte("USAGE"), key}
+	lane := m.laneFor(args[1:]) // it expects the key in the second word
 	return lane.put(laneJob{db: db, offset: m.first, checks: true}, args)
 }
 
