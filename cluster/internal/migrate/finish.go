@@ -166,11 +166,12 @@ func (f *finishing) takeOver(most time.Duration) error {
 			_, _ = c.Ask("CLIENT", "UNPAUSE") // otherwise the pause ends by itself
 			f.done.paused = time.Since(began)
 		}()
-		if completed, err = f.complete(completed, began.Add(most)); err != nil {
-			return err
-		}
-		if time.Since(began) > most {
+		completed, err = f.complete(completed, began.Add(most))
+		if time.Since(began) > most { // writes have run again, so the comparison proves nothing
 			return errLate
+		}
+		if err != nil {
+			return err
 		}
 	}
 	err = c.refuseWrites(f.before)
