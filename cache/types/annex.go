@@ -10,7 +10,7 @@ import (
 // has become so large that a copy would soon take long, and returns when it has shrunk.
 type Annexes interface {
 	New() Memory
-	Bytes(annex Memory) int // of its blocks
+	Bytes(annex Memory) int // of its blocks, without compression
 
 	// Take moves a long block to another memory without a copy, and returns its number there. The old block has no
 	// content then, but is still to be freed. Take returns 0 if the block has to be copied.
@@ -59,7 +59,10 @@ func annexOf(value []byte) uint32 {
 func (t *Container) memory() Memory { return t.s.memories[t.annex] }
 
 // gain adds to the weight, which estimates the bytes of a container from above. Only weigh lowers it.
-func (t *Container) gain(bytes int) { t.weight = uint32(min(int64(t.weight)+int64(bytes), inAnnex-1)) }
+func (t *Container) gain(bytes int) {
+	t.weight = uint32(min(int64(t.weight)+int64(bytes), inAnnex-1))
+	t.changes.Raw = true
+}
 
 // weigh measures a container whose weight has reached the limit, and moves it to an annex if it is nearly that large.
 func (t *Container) weigh() (moved bool) {
@@ -124,7 +127,7 @@ func (e ended) holds(annex uint32) bool { return e.annex == annex && e.held && l
 
 // moveBlocks copies all blocks to another memory. Views keep the old ones.
 func (t *Container) moveBlocks(to *Store, annex uint32) {
-	m := mover{from: t.memory(), to: to.memories[annex]}
+	m := mover{source: t.s, from: t.memory(), to: to.memories[annex]}
 	if t.newest() == nil {
 		m.annexes = to.annexes
 	}
@@ -142,6 +145,7 @@ func (t *Container) moveBlocks(to *Store, annex uint32) {
 
 // mover copies trees from one memory to another. Its methods return the new number of a block.
 type mover struct {
+	source   *Store
 	from, to Memory
 	annexes  Annexes           // takes the long leaves; nil: they are copied, too
 	leaves   map[uint32]uint32 // of a sorted set: their new numbers by the old ones
@@ -182,4 +186,4 @@ func (m *mover) indexLeaf(block uint32) uint32 {
 	return copied
 }
 
-func (m *mover) copy(block uint32) uint32 { return copyBlock(m.to, m.from, block) }
+func (m *mover) copy(block uint32) uint32 { return m.source.copyBlock(m.to, m.from, block) }

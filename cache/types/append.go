@@ -162,6 +162,7 @@ const restWork = 4000 // takes some 0.2 ms
 
 // Append is Insert behind all elements. It is faster if many are appended one after the other.
 func (l *List) Append(e []byte) {
+	l.changes.note(l.Len())
 	e = l.entry(e)
 	if !l.append(0, nil, e) {
 		var p path

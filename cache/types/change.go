@@ -108,6 +108,9 @@ func (t *Container) follow(p *path, level int, it item) {
 	if level == t.height {
 		t.root = t.alloc(headBytes + 2*itemBytes)
 		t.height++
+		if t.height == longHeight { // its leaves have stayed raw until now
+			t.changes.From, t.changes.To = 0, uint32(t.Len())
+		}
 		p[up].block, p[up].i = t.root, 0
 		putItem(t.memory().At(t.root), 0, item{child: p[level].block, below: uint32(t.size)})
 	}
@@ -183,11 +186,14 @@ func (t *Container) shrink(p *path, level int) {
 		up.i--
 	}
 	left, right := itemAt(parent, up.i), itemAt(parent, up.i+1)
-	size := used(t.at(left.child)) + used(t.at(right.child)) - headBytes
+	size := t.usedBy(left.child) + t.usedBy(right.child) - headBytes
 	if size > limit {
 		return
 	}
 	to := t.change(left.child, size)
+	if t.s.isCompressed(t.memory(), t.resolve(right.child)) {
+		t.changes.Raw, t.changes.Expanded = true, true
+	}
 	from := t.at(right.child)
 	n := count(to)
 	if level == 0 {

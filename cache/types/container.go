@@ -50,9 +50,14 @@ func (t *Container) CopyFrom(o *Container) {
 	o.seek(&p, 0)
 	for more := true; more; more = o.next(&p) {
 		size := used(o.at(p[0].block))
-		leaf := t.alloc(size)
-		b := t.memory().At(leaf)
-		copy(b, o.at(p[0].block)[:size])
+		leaf := o.s.copyCompressed(t.memory(), o.memory(), o.resolve(p[0].block))
+		if leaf != 0 {
+			t.gain(max(size, t.s.leaf))
+		} else {
+			leaf = t.alloc(size)
+			copy(t.memory().At(leaf), o.at(p[0].block)[:size])
+		}
+		b := o.at(p[0].block)
 		p[0].i = count(b)
 		t.addLeaf(leaf, key(b, t.width, 0), count(b))
 		if o.index.root != 0 {

@@ -30,9 +30,12 @@ func (t *Container) own(block uint32) uint32 {
 }
 
 // clone returns a new block with the same content.
-func (t *Container) clone(block uint32) uint32 { return copyBlock(t.memory(), t.memory(), block) }
+func (t *Container) clone(block uint32) uint32 { return t.s.copyBlock(t.memory(), t.memory(), block) }
 
-func copyBlock(to, from Memory, block uint32) uint32 {
+func (s *Store) copyBlock(to, from Memory, block uint32) uint32 {
+	if copied := s.copyCompressed(to, from, block); copied != 0 {
+		return copied
+	}
 	size := used(from.At(block))
 	copied := to.Alloc(size)
 	copy(to.At(copied), from.At(block)[:size])

@@ -16,7 +16,8 @@ type end struct {
 	below  [len(path{})][]byte // on each level, the number of elements of the child
 }
 
-// seekEnd finds the first or the last leaf. It returns false if the list is small, or if a view may need its blocks.
+// seekEnd finds the first or the last leaf. It returns false if the list is small, if a view may need its blocks,
+// or if the leaf is compressed.
 func (s *Store) seekEnd(p *end, value []byte, first bool) bool {
 	if len(value) != largeBytes || count(value) != large {
 		return false
@@ -37,7 +38,7 @@ func (s *Store) seekEnd(p *end, value []byte, first bool) bool {
 		p.block = binary.LittleEndian.Uint32(it[8:])
 		p.leaf = p.memory.At(p.block)
 	}
-	return true
+	return s.compressor == nil || !s.isCompressed(p.memory, p.block)
 }
 
 // grow changes the numbers of elements in the value and on the way. It returns that of the list.

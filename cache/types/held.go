@@ -43,5 +43,6 @@ func (s *Store) sizeOf(annex, block uint32) int {
 	if block == 0 {
 		return 0
 	}
-	return len(s.memories[annex].At(block))
+	_, stored := s.sizesOf(s.memories[annex], block)
+	return stored
 }

@@ -15,6 +15,7 @@ func (l *List) Get(rank int) []byte {
 
 // Insert adds an element before the one with the rank, or at the end if the rank is Len.
 func (l *List) Insert(rank int, e []byte) {
+	l.changes.note(rank)
 	e = l.entry(e)
 	var p path
 	l.seekGap(&p, rank)
@@ -28,6 +29,7 @@ func (l *List) entry(e []byte) []byte {
 
 // Set replaces the element with a rank.
 func (l *List) Set(rank int, e []byte) {
+	l.changes.note(rank)
 	var p path
 	l.seek(&p, rank)
 	l.replace(&p, 0, l.entry(e))
@@ -35,6 +37,7 @@ func (l *List) Set(rank int, e []byte) {
 
 // Take calls f for the element with a rank, and then removes it. f must not change the list.
 func (l *List) Take(rank int, f func(e []byte)) {
+	l.noteRemoval(rank, 1)
 	var p path
 	l.seek(&p, rank)
 	f(unpack(&l.s.number, entry(l.at(p[0].block), 0, p[0].i)))
@@ -42,7 +45,10 @@ func (l *List) Take(rank int, f func(e []byte)) {
 }
 
 // Remove deletes n elements from a rank on. The time hardly depends on n.
-func (l *List) Remove(rank, n int) { l.removeRange(rank, n) }
+func (l *List) Remove(rank, n int) {
+	l.noteRemoval(rank, n)
+	l.removeRange(rank, n)
+}
 
 // Each calls f for n elements from a rank on, or backwards from it, until f returns false. f must not change the
 // list, and e is valid until it returns.

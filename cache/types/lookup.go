@@ -38,6 +38,9 @@ func (s *Store) Lookup(l *Lookup, value, element []byte) bool {
 	if len(value) < largeBytes || count(value) != large || value[2] < lowest {
 		return false
 	}
+	if s.compressor != nil && int(binary.LittleEndian.Uint32(value[12:])) <= s.fields { // a leaf may have to be decoded
+		return false
+	}
 	root := binary.LittleEndian.Uint32(value[4:])
 	*l = Lookup{store: s, annex: annexOf(value), root: root, block: root, height: int(value[2])}
 	if index := binary.LittleEndian.Uint32(value[16:]); index != 0 {

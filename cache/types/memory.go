@@ -42,6 +42,8 @@ type Store struct {
 	Pause func(Container)
 	work  int // since the last call of Pause
 
+	compressor Compressor // nil: no leaf is compressed
+
 	visits int // under way: see Visiting
 
 	ended []ended

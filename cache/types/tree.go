@@ -30,6 +30,8 @@ type Container struct {
 	mayBeBare bool // see Set.AllowBare
 
 	saved int16 // bytes that a small hash saves by packing its entries
+
+	changes Changes
 }
 
 // form says how the elements of a type lie in leaves.
@@ -124,17 +126,24 @@ func (t *Container) Value() []byte {
 // Len returns the number of elements.
 func (t *Container) Len() int { return t.size + t.pending }
 
-// Bytes returns the memory that the container takes outside its value. It reads inner blocks only, so it takes
-// some nanoseconds for each leaf.
+// Bytes returns the memory that the container takes outside its value, as if no leaf were compressed. It reads inner
+// blocks only, so it takes some nanoseconds for each leaf.
 func (t *Container) Bytes() int {
+	raw, _ := t.Sizes()
+	return raw
+}
+
+// Sizes returns Bytes, and the memory that the blocks take with their compression.
+func (t *Container) Sizes() (raw, stored int) {
 	if t.root == 0 {
-		return 0
+		return 0, 0
 	}
-	size := t.blockBytes(t.root, t.height)
-	if t.index.root != 0 {
-		size += t.blockBytes(t.index.root, t.index.height)
+	raw, stored = t.blockSizes(t.root, t.height)
+	if t.index.root == 0 {
+		return raw, stored
 	}
-	return size
+	index, _ := t.blockSizes(t.index.root, t.index.height)
+	return raw + index, stored + index
 }
 
 // Growth returns by how many bytes the value is longer than it would be without annexes and packed hashes.
@@ -151,29 +160,39 @@ func (t *Container) Growth(isHash bool) int {
 
 // RoughBytes estimates Bytes from one path to a leaf. It is exact if all blocks of a level are alike.
 func (t *Container) RoughBytes() int {
+	raw, _ := t.RoughSizes()
+	return raw
+}
+
+// RoughSizes estimates Sizes in the same way.
+func (t *Container) RoughSizes() (raw, stored int) {
 	if t.root == 0 {
-		return 0
+		return 0, 0
 	}
-	b, leaves := t.at(t.root), 1
+	block, leaves := t.root, 1
 	for range t.height {
+		b := t.at(block)
 		leaves *= count(b)
-		b = t.at(itemAt(b, (count(b)-1)/2).child)
+		block = itemAt(b, (count(b)-1)/2).child
 	}
 	if t.index.root != 0 {
 		leaves *= 2
 	}
-	return leaves * len(b)
+	raw, stored = t.blockSizes(block, 0)
+	return leaves * raw, leaves * stored
 }
 
-func (t *Container) blockBytes(block uint32, height int) int {
-	b := t.at(block)
-	size := len(b)
-	if height > 0 {
-		for i := range count(b) {
-			size += t.blockBytes(itemAt(b, i).child, height-1)
-		}
+func (t *Container) blockSizes(block uint32, height int) (raw, stored int) {
+	if height == 0 {
+		return t.s.sizesOf(t.memory(), t.resolve(block))
 	}
-	return size
+	b := t.at(block)
+	raw, stored = len(b), len(b)
+	for i := range count(b) {
+		childRaw, childStored := t.blockSizes(itemAt(b, i).child, height-1)
+		raw, stored = raw+childRaw, stored+childStored
+	}
+	return raw, stored
 }
 
 // Clear removes all elements in constant time. [Store.Free] frees their memory. A draft becomes an empty container that is no draft.
@@ -253,6 +272,14 @@ func (t *Container) at(block uint32) []byte {
 	return t.memory().At(block)
 }
 
+// resolve returns the block that has the content of another one for a view or a draft.
+func (t *Container) resolve(block uint32) uint32 {
+	if t.view != nil {
+		return t.view.find(block)
+	}
+	return block
+}
+
 // change returns a block for writing, with room for the given number of bytes.
 func (t *Container) change(block uint32, size int) []byte {
 	if block == 0 {
@@ -270,6 +297,9 @@ func (t *Container) change(block uint32, size int) []byte {
 			v.save(t.s, block, t.clone(block))
 		}
 	}
+	if t.s.compressor != nil {
+		t.expand(block)
+	}
 	b := m.At(block)
 	if size > len(b) || size < len(b)/8*7 {
 		m.Resize(block, size)
@@ -280,11 +310,13 @@ func (t *Container) change(block uint32, size int) []byte {
 
 // edit returns a block for a change that does not make it longer.
 func (t *Container) edit(block uint32) []byte {
-	b := t.at(block)
 	if block != 0 && (t.history != 0 || t.view != nil) {
-		return t.change(block, used(b))
+		return t.change(block, used(t.at(block)))
 	}
-	return b
+	if block != 0 && t.s.compressor != nil {
+		t.expand(block)
+	}
+	return t.at(block)
 }
 
 func (t *Container) newest() *view {
