@@ -17,6 +17,7 @@ import (
 //	               where a record has the length of its value, which is never so large
 //
 // A block that is too large for a cell is a blob. Its cell has no bytes, but the number of the blob.
+// For a compressed leaf see compress_blocks.go.
 //
 // After FLUSHALL the store gets other containers, and the views of the old ones keep the old memory: see store.retire.
 type containers struct {
@@ -28,6 +29,8 @@ type containers struct {
 	views int     // number of views that have not been released
 
 	annexes annexes
+	annex   *annex // nil unless these are the blocks of an annex
+	leaves  compressedCells
 
 	remainders []*Remainder // of long replies
 	job        *Job         // whose slice runs; nil: no job runs
@@ -40,6 +43,7 @@ type containers struct {
 const (
 	blockHeader = 8
 	blockMark   = 1 << 31
+	blockTried  = 1 << 28   // beside blockMark in a raw block: it has not shrunk enough
 	keptRun     = 256 << 10 // a longer buffer for a value or an element is dropped after its use
 	keptRanks   = 16 << 10
 )
@@ -97,8 +101,12 @@ func (m *containers) place(block uint32, n int) {
 // At implements types.Memory.
 func (m *containers) At(block uint32) []byte {
 	cell := m.st.slabs.At(*m.cells.at(block - 1))
-	if n := binary.LittleEndian.Uint32(cell[4:8]) &^ blockMark; n != 0 {
+	n := binary.LittleEndian.Uint32(cell[4:8]) &^ (blockMark | blockTried)
+	if n > 0 && n < isCompressed {
 		return cell[blockHeader : blockHeader+n]
+	}
+	if n != 0 {
+		return m.decode(block)
 	}
 	return m.st.blobs.at(binary.LittleEndian.Uint32(cell[blockHeader:])).b
 }
@@ -129,7 +137,10 @@ func (m *containers) Swap(a, b uint32) {
 }
 
 func (m *containers) release(r ref) {
-	if cell := m.st.slabs.At(r); binary.LittleEndian.Uint32(cell[4:]) == blockMark {
+	cell := m.st.slabs.At(r)
+	if vlen := binary.LittleEndian.Uint32(cell[4:]); vlen&isCompressed != 0 {
+		m.releaseCompressed(r, vlen)
+	} else if vlen&^blockTried == blockMark {
 		m.st.freeBlob(binary.LittleEndian.Uint32(cell[blockHeader:]))
 	}
 	m.st.slabs.Release(r)
@@ -167,6 +178,9 @@ func (m *containers) beginIn(v *types.Container, value []byte) {
 func (m *containers) end(v *types.Container) []byte {
 	m.st.ceilings.noteLength(v.Len())
 	m.run = v.Settle()
+	if z := m.st.compression; z != nil {
+		z.changes.Changes = v.Changes()
+	}
 	return m.run
 }
 

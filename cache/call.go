@@ -309,7 +309,7 @@ func (s *Space) settle(keys []Key) {
 		if st.indexes != nil {
 			st.indexes.catchUp()
 		}
-		if st.compression != nil {
+		if z := st.compression; z != nil && z.edit.debt > 0 {
 			st.limitEdits()
 		}
 		if st.unsettled() {

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
+	"sync/atomic"
 
 	"duva/cache/internal/dense"
 	"duva/cache/internal/dense/training"
 	"duva/cache/internal/json"
-	"duva/resp"
 )
 
 // Compression is a private layout of one node's records. store.value decodes a value, so commands, cuts and digests see
@@ -42,23 +42,33 @@ const (
 type compression struct {
 	mode    Compression
 	plan    *training.Plan
-	slots   []dictionarySlot // by the number in a record
-	encoder *dense.Encoder   // nil: it was not needed yet
+	encoder *dense.Encoder // nil: it was not needed yet
 
-	values, external int // numbers of compressed values
-	raw, stored      int // their bytes
+	compressedCells // the records
+	decoding
 
-	arena   []byte // has the values that the present call has decoded
-	last    []byte // the last of these, or nil
-	lastRef ref
+	warm    warmValues
+	edit    edit
+	changes leafChanges
 
-	edits    edits
-	sweep    compressionSweep
-	long     *longValue // may be nil
-	learning learning
+	sweep      compressionSweep
+	leafSweeps []leafSweep
+	long       *longValue // may be nil
+	learning   learning
 }
 
-// dictionarySlot keeps a dictionary for the records of one store.
+// compressedCells has the dictionaries and the figures of some compressed records or leaves.
+type compressedCells struct {
+	slots            []dictionarySlot // by the number in a cell
+	values, external int              // numbers of cells
+	raw, stored      int              // their bytes
+}
+
+func (c *compressedCells) stats() CompressionStats {
+	return CompressionStats{Values: c.values, Raw: c.raw, Stored: c.stored}
+}
+
+// dictionarySlot keeps a dictionary for the cells that need it.
 type dictionarySlot struct {
 	dictionary *dense.Dictionary // nil: the slot is free
 	raw        int               // bytes of its values
@@ -66,9 +76,10 @@ type dictionarySlot struct {
 
 // SetCompression sets which values are compressed. The caller holds all owners of the Space.
 func (s *Space) SetCompression(mode Compression) {
+	warmBytes := new(atomic.Int64)
 	for _, st := range s.stores {
 		if st.compression == nil && mode != CompressNone {
-			st.compression = new(compression)
+			st.compression = &compression{warm: warmValues{total: warmBytes}}
 		}
 		if z := st.compression; z != nil && z.mode != mode {
 			z.begin(mode)
@@ -88,23 +99,29 @@ func (z *compression) begin(mode Compression) {
 func (st *store) resetCompression() {
 	if z := st.compression; z != nil {
 		mode := z.mode
-		*z = compression{}
+		z.warm.total.Add(-int64(z.warm.published))
+		*z = compression{warm: warmValues{total: z.warm.total}}
 		z.begin(mode)
 	}
 }
 
 // CompressionStats describes the compressed values of a Space.
 type CompressionStats struct {
-	Values          int
+	Values          int // each leaf of a large container is one
 	Raw, Stored     int // their bytes
 	DictionaryBytes int
+	WarmBytes       int // that values in repeated use take beyond Space.Used
 }
 
 // Compressed returns the figures of compression.
 func (s *Space) Compressed() (t CompressionStats) {
 	for _, st := range s.stores {
 		if z := st.compression; z != nil {
-			t.add(CompressionStats{z.values, z.raw, z.stored, z.learning.bytes})
+			t.add(z.stats())
+			t.add(st.containers.leaves.stats())
+			t.add(st.annexed().compressed)
+			t.DictionaryBytes += z.learning.bytes
+			t.WarmBytes += z.warm.spared + z.warm.outside
 		}
 	}
 	return t
@@ -115,6 +132,7 @@ func (t *CompressionStats) add(o CompressionStats) {
 	t.Raw += o.Raw
 	t.Stored += o.Stored
 	t.DictionaryBytes += o.DictionaryBytes
+	t.WarmBytes += o.WarmBytes
 }
 
 // dictionaryBytes returns the store's part of the memory of the dictionaries. It differs between replicas.
@@ -129,7 +147,9 @@ func (st *store) dictionaryBytes() int {
 func (st *store) hasExternal() bool { return st.compression != nil && st.compression.external > 0 }
 
 // compressed reports whether the value in a place is compressed.
-func (st *store) compressed(s *place) bool { return st.compression != nil && st.header(s) != 0 }
+func (st *store) compressed(s *place) bool {
+	return st.compression != nil && st.compression.values > 0 && st.header(s) != 0
+}
 
 // header returns the vlen of a compressed record, or else 0.
 func (st *store) header(s *place) uint32 {
@@ -139,10 +159,13 @@ func (st *store) header(s *place) uint32 {
 	return 0
 }
 
-// payload returns the compressed bytes of a record, which any bytes may follow, and their memory.
+// payload returns the compressed bytes of a record or leaf, which any bytes may follow, and their memory.
 func (st *store) payload(r ref, vlen uint32) (b []byte, memory int) {
 	b = st.slabs.At(r)
-	at := recordHeader + int(binary.LittleEndian.Uint32(b))
+	at := leafHeader
+	if vlen&blockMark == 0 {
+		at = recordHeader + int(binary.LittleEndian.Uint32(b))
+	}
 	if vlen&isExternal == 0 {
 		return b[at:], st.slabs.Size(r) - at
 	}
@@ -150,81 +173,11 @@ func (st *store) payload(r ref, vlen uint32) (b []byte, memory int) {
 	return b, cap(b)
 }
 
-func (z *compression) slotOf(vlen uint32) *dictionarySlot {
-	return &z.slots[uint8(vlen>>dictionaryShift)]
+func (c *compressedCells) slotOf(vlen uint32) *dictionarySlot {
+	return &c.slots[uint8(vlen>>dictionaryShift)]
 }
 
-// arenaBytes is the size of an arena. A call that decodes more takes a new one, and leaves this one to the garbage
-// collector. So decoded bytes stay valid, but a long MGET does not keep them all.
-const arenaBytes = 32 << 10
-
-// decode returns the raw bytes of a compressed record. They are valid until the end of the call. Like those of a blob,
-// resp.OwnedBytes or more have memory of their own.
-func (st *store) decode(r ref, vlen uint32) []byte {
-	z, length := st.compression, int(vlen&rawLengthMask)
-	if z.last != nil && z.lastRef == r {
-		return z.last
-	}
-	var buffer []byte
-	if size := length + dense.Slack; length >= resp.OwnedBytes {
-		buffer = make([]byte, size)
-		st.dropped += uint64(size)
-	} else {
-		if cap(z.arena)-len(z.arena) < size {
-			z.arena = make([]byte, 0, arenaBytes)
-		}
-		buffer, z.arena = z.arena[len(z.arena):][:size], z.arena[:len(z.arena)+length]
-	}
-	z.last, z.lastRef = st.decodeInto(buffer, r, vlen), r
-	return z.last
-}
-
-func (st *store) decodeInto(buffer []byte, r ref, vlen uint32) []byte {
-	compressed, _ := st.payload(r, vlen)
-	value, ok := st.compression.slotOf(vlen).dictionary.Decode(buffer, compressed)
-	if !ok { // it was decoded before it was stored
-		panic("cache: a compressed value is damaged in memory")
-	}
-	return value
-}
-
-// borrow passes the raw bytes of a compressed item to a function that does not keep them. It leaves no garbage.
-func (it item) borrow(use func(value []byte)) {
-	st := it.d.st
-	z, vlen := st.compression, st.header(it.s)
-	if length := int(vlen & rawLengthMask); length >= resp.OwnedBytes && st.recycler != nil {
-		buffer := st.recycler.Make(length + dense.Slack)[:length+dense.Slack]
-		use(st.decodeInto(buffer, it.s.ref, vlen))
-		st.dropped += uint64(st.recycler.Free(buffer))
-		return
-	}
-	z.last = nil // an earlier result may still be in use
-	value := st.decode(it.s.ref, vlen)
-	use(value)
-	if z.last = nil; len(value) < resp.OwnedBytes {
-		z.arena = z.arena[:len(z.arena)-len(value)]
-	}
-}
-
-// endDecoding lets the next call use the arenas of some keys again.
-func (s *Space) endDecoding(keys []Key) {
-	for i := range keys {
-		s.store(&keys[i]).endDecoding()
-	}
-}
-
-func (st *store) endDecoding() {
-	z := st.compression
-	if z == nil || len(st.jobs) > 0 { // a job may have paused with decoded bytes
-		return
-	}
-	if z.mode == CompressAll {
-		clear(z.arena)
-	}
-	z.arena, z.last = z.arena[:0], nil
-}
-
-// form returns the form of a value for its dictionary, and reports whether it may be compressed.
+// form returns the form of a value for its dictionary, and reports whether it or its leaves may be compressed.
 func (it item) form() (_ training.Form, ok bool) {
 	if it.s.meta&metaInt != 0 || len(it.key()) > bigKey {
 		return 0, false
@@ -233,7 +186,9 @@ func (it item) form() (_ training.Form, ok bool) {
 	case KindString:
 		return training.String, true
 	case KindHash:
-		return training.Hash, !it.large()
+		return training.Hash, true
+	case KindList:
+		return training.List, it.large()
 	case kindModule:
 		return training.Document, it.holds(json.Type)
 	}
@@ -243,8 +198,8 @@ func (it item) form() (_ training.Form, ok bool) {
 // promising reports whether a raw value may be worth compressing.
 func (it item) promising() bool {
 	st := it.d.st
-	all, length := st.compression.mode == CompressAll, it.length()
-	if length == 0 || length > longestCompressed || length < shortestCompressed && !all {
+	all := st.compression.mode == CompressAll
+	if !st.compression.covers(it.length()) {
 		return false
 	}
 	// PFCOUNT writes into its HyperLogLog, although it is a read.
@@ -252,20 +207,49 @@ func (it item) promising() bool {
 	return !bytes.HasPrefix(value, []byte("HYLL")) && (all || dense.Promising(value))
 }
 
-// patchwork reports whether commands like APPEND and SETBIT have built a raw string. More of them will follow.
-func (it item) patchwork() bool {
-	return it.s.meta&(metaKind|metaRaw) == uint32(KindString)|metaRaw && !it.d.st.compressed(it.s)
+// covers reports whether values of a length are compressed.
+func (z *compression) covers(length int) bool {
+	return length <= longestCompressed && (length >= shortestCompressed || length > 0 && z.mode == CompressAll)
 }
 
-// compress compresses a value that has just been stored.
-func (it item) compress() {
+// gain says by how much a value has to shrink.
+type gain uint8
+
+const (
+	clearGain  gain = iota // enough to be worth decoding
+	formerGain             // less, because the value was compressed, and a small edit must not make it larger
+)
+
+// most returns the longest compressed form of a raw value that is a gain.
+func (z *compression) most(length int, least gain) int {
+	switch {
+	case z.mode == CompressAll:
+		return 2 * length
+	case least == formerGain:
+		return length - length/8
+	}
+	return training.Most(length)
+}
+
+func (z *compression) needEncoder() *dense.Encoder {
+	if z.encoder == nil {
+		z.encoder = new(dense.Encoder)
+	}
+	return z.encoder
+}
+
+// compress compresses a value that has just been stored with so many bytes in its record.
+func (it item) compress(length int) {
 	z := it.d.st.compression
-	z.learning.written += it.length()
-	if z.plan == nil || it.patchwork() {
+	z.learning.written += length
+	if z.plan == nil || !it.hasElements() && !z.covers(length) {
 		return
 	}
-	if form, ok := it.form(); ok {
-		it.compressWith(z.plan.For(form, it.key()))
+	if form, ok := it.form(); ok && form == training.List {
+		v := it.container()
+		it.compressChanges(&v)
+	} else if ok {
+		it.compressWith(z.plan.For(form, it.key()), clearGain)
 	}
 }
 
@@ -278,8 +262,8 @@ func (it item) dictionary() *dense.Dictionary {
 	if vlen := it.d.st.header(it.s); vlen != 0 {
 		return z.slotOf(vlen).dictionary
 	}
-	if e := z.edits.find(it); e != nil {
-		return e.dictionary
+	if warm := it.rawWarm(); warm != nil {
+		return warm.dictionary
 	}
 	if z.long != nil && z.long.is(it) {
 		return z.long.Dictionary
@@ -291,22 +275,27 @@ func (it item) dictionary() *dense.Dictionary {
 // badly, or not exist, and no budget expects such a command to need memory.
 func (s *Space) inherit(db int, k *Key, d *dense.Dictionary) {
 	if d != nil {
-		s.locate(db, k).compressWith(d)
+		s.locate(db, k).compressWith(d, formerGain)
 	}
 }
 
 // compressWith compresses a value with a dictionary, which may be nil, unless it is smaller as it is. Like a move by
 // the slabs, this is no change for cuts and watchers. The old record stays readable until the store settles.
-func (it item) compressWith(d *dense.Dictionary) {
-	if value, most := it.beginCompression(d); value != nil {
-		if compressed, ok := it.d.st.compression.encoder.Encode(d, value, most); ok {
+func (it item) compressWith(d *dense.Dictionary, least gain) {
+	if d == nil {
+		return
+	}
+	if it.large() {
+		it.compressFields(d, least)
+	} else if value, most := it.beginCompression(d, least); value != nil {
+		if compressed, ok := it.d.st.compression.needEncoder().Encode(d, value, most); ok {
 			it.storeCompressed(d, compressed, len(value))
 		}
 	}
 }
 
 // beginCompression returns the raw value and the longest result that would be a gain, or nil if none is likely.
-func (it item) beginCompression(d *dense.Dictionary) (value []byte, most int) {
+func (it item) beginCompression(d *dense.Dictionary, least gain) (value []byte, most int) {
 	st := it.d.st
 	z, vlen := st.compression, st.header(it.s)
 	if _, ok := it.form(); !ok || d == nil {
@@ -316,15 +305,9 @@ func (it item) beginCompression(d *dense.Dictionary) (value []byte, most int) {
 		return nil, 0
 	}
 	value = st.value(it.s)
-	most = training.Most(len(value))
-	switch {
-	case z.mode == CompressAll:
-		most = 2 * len(value)
-	case vlen != 0: // the cell has a margin, so an equally good dictionary wins, and the old one can be retired
+	most = z.most(len(value), least)
+	if vlen != 0 { // the cell has a margin, so an equally good dictionary wins, and the old one can be retired
 		_, most = st.payload(it.s.ref, vlen)
-	}
-	if z.encoder == nil {
-		z.encoder = new(dense.Encoder)
 	}
 	return value, most
 }
@@ -354,32 +337,39 @@ func (it item) storeCompressed(d *dense.Dictionary, compressed []byte, length in
 }
 
 // numberOf returns the slot of a dictionary, or gives it a free one.
-func (z *compression) numberOf(d *dense.Dictionary) (number int, ok bool) {
+func (c *compressedCells) numberOf(d *dense.Dictionary) (number int, ok bool) {
 	for _, wanted := range [...]*dense.Dictionary{d, nil} {
-		if i := slices.IndexFunc(z.slots, func(s dictionarySlot) bool { return s.dictionary == wanted }); i >= 0 {
-			z.slots[i].dictionary = d
+		if i := slices.IndexFunc(c.slots, func(s dictionarySlot) bool { return s.dictionary == wanted }); i >= 0 {
+			c.slots[i].dictionary = d
 			return i, true
 		}
 	}
-	if len(z.slots) == dictionarySlots {
+	if len(c.slots) == dictionarySlots {
 		return 0, false
 	}
-	z.slots = append(z.slots, dictionarySlot{dictionary: d})
-	return len(z.slots) - 1, true
+	c.slots = append(c.slots, dictionarySlot{dictionary: d})
+	return len(c.slots) - 1, true
 }
 
 // countCompressed adds a record to the figures, or subtracts it if the sign is -1.
 func (st *store) countCompressed(r ref, vlen uint32, sign int) {
-	z, length := st.compression, sign*int(vlen&rawLengthMask)
-	_, memory := st.payload(r, vlen)
-	z.values, z.raw, z.stored = z.values+sign, z.raw+length, z.stored+sign*memory
+	if _, memory := st.payload(r, vlen); st.compression.add(vlen, memory, sign) {
+		st.compression.learning.changed = true
+	}
+}
+
+// add adds a cell to the figures, or subtracts it if the sign is -1. It reports whether that frees a dictionary's slot.
+func (c *compressedCells) add(vlen uint32, memory, sign int) (freed bool) {
+	length := sign * int(vlen&rawLengthMask)
+	c.values, c.raw, c.stored = c.values+sign, c.raw+length, c.stored+sign*memory
 	if vlen&isExternal != 0 {
-		z.external += sign
+		c.external += sign
 	}
-	slot := z.slotOf(vlen)
+	slot := c.slotOf(vlen)
 	if slot.raw += length; slot.raw == 0 {
-		slot.dictionary, z.learning.changed = nil, true
+		slot.dictionary = nil
 	}
+	return slot.raw == 0
 }
 
 // freeCompressed is freeRecord for a compressed record.
@@ -389,7 +379,8 @@ func (st *store) freeCompressed(s *place) {
 	if vlen&isExternal != 0 {
 		st.freeBlob(binary.LittleEndian.Uint32(st.slabs.At(s.ref)[recordHeader+len(st.key(s.ref)):]))
 	}
-	st.compression.last = nil // another record may get this cell
+	st.compression.forgetDecoded()
+	st.forgetWarm(cellID(s.ref))
 	st.slabs.Release(s.ref)
 }
 
@@ -412,6 +403,10 @@ func (it item) externalBytes() int {
 
 // savedBytes returns how much more memory a value would take raw.
 func (it item) savedBytes() int {
+	if it.d.st.compression != nil && it.large() {
+		raw, stored := it.containerSizes()
+		return raw - stored
+	}
 	if !it.d.st.compressed(it.s) {
 		return 0
 	}

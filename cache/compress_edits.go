@@ -1,133 +1,232 @@
 package cache
 
 import (
-	"bytes"
-	"cmp"
-
 	"duva/cache/internal/dense"
-	"duva/cache/internal/dense/training"
+	"duva/cache/types"
 )
 
-// edits lists the values of a store that commands have changed lately. They stay raw for the moment, so that a busy
-// counter in a hash is not compressed at each HINCRBY. The list is short, so edits of all keys need little memory.
-type edits struct {
-	list  []edited // the least recently edited one first
-	bytes int      // of their values
+// An edit leaves its value raw and warm, so that a busy counter in a hash is not compressed at each HINCRBY. Each edit
+// lies between beginEdit and endEdit, which carry the warm value over to the new record.
+
+// edit is the state of a value before the present edit.
+type edit struct {
+	warmValue      // its dictionary is nil unless the value was warm or compressed
+	rawLength  int // -1 unless it was raw and warm
+	debt, hand int // see limitEdits
 }
 
-type edited struct {
-	itemName
-	fresh      bool // it was edited since the last sweep
-	bytes      int
-	dictionary *dense.Dictionary // that it had; may be nil
-}
+// longEdit is the length from which a raw value is not compressed just because the pool has no room for its edits.
+const longEdit = 16 << 10
 
-// itemName finds an item again, although it may have moved.
-type itemName struct {
-	hash uint32 // of its place
-	dict *dict
-	key  []byte
-}
-
-func (n *itemName) is(it item) bool {
-	return n.hash == it.s.hash && n.dict == it.d && bytes.Equal(n.key, it.key())
-}
-
-// find returns the item, if its key still exists with a value that may be compressed.
-func (n *itemName) find() (it item, form training.Form, ok bool) {
-	d := n.dict
-	if d.shard == nil || d.keys == 0 {
-		return item{}, 0, false
+// rawWarm returns the warm value of a raw item, or nil.
+func (it item) rawWarm() *warmValue {
+	z := it.d.st.compression
+	if z == nil || z.warm.records == 0 {
+		return nil
 	}
-	if pn, i, found := d.find(d.st.layout.Key(n.key).Hash, n.key); found {
-		it = d.item(pn, i)
-		form, ok = it.form()
-	}
-	return it, form, ok
-}
-
-// Beyond these limits, the end of a call compresses the oldest values.
-const (
-	mostEdits     = 32
-	mostEditBytes = 2 << 20
-	editPart      = 64 // of the store's share of maxmemory
-)
-
-func (e *edits) index(it item) int {
-	for i := len(e.list) - 1; i >= 0; i-- {
-		if e.list[i].is(it) {
-			return i
-		}
-	}
-	return -1
-}
-
-func (e *edits) find(it item) *edited {
-	if i := e.index(it); i >= 0 {
-		return &e.list[i]
+	if v := z.warm.find(cellID(it.s.ref)); v != nil && v.copy == nil {
+		return v
 	}
 	return nil
 }
 
-// remove removes an entry. It stays behind the end of the list, where the next one takes the memory of its key.
-func (e *edits) remove(i int) edited {
-	x, last := e.list[i], len(e.list)-1
-	copy(e.list[i:], e.list[i+1:])
-	e.list[last] = edited{itemName: itemName{key: x.key}}
-	e.list, e.bytes = e.list[:last], e.bytes-x.bytes
-	return x
+// beginEdit precedes a change that leaves a value raw. The store must compress.
+func (it item) beginEdit() {
+	st := it.d.st
+	z, e := st.compression, &st.compression.edit
+	e.dictionary, e.rawLength = nil, -1
+	if st.compressed(it.s) {
+		e.warmValue = warmValue{cell: cellID(it.s.ref), dictionary: z.slotOf(st.header(it.s)).dictionary,
+			length: int32(it.length()), memory: int32(it.valueMemory()), spared: int32(max(it.savedBytes(), 0))}
+	} else if v := it.rawWarm(); v != nil {
+		z.warm.use(v)
+		e.warmValue, e.rawLength = *v, it.length()
+	}
 }
 
-// noteEdit precedes a change that leaves a value raw. The store must compress.
-func (it item) noteEdit() {
-	z := it.d.st.compression
-	d, e := it.dictionary(), &z.edits
-	if d == nil && (z.plan == nil || it.kind() == KindString) { // see patchwork
-		return
+// valueMemory returns the memory of the cell and of the value's blob.
+func (it item) valueMemory() int {
+	st := it.d.st
+	if it.s.meta&metaBlob != 0 {
+		return st.slabs.Size(it.s.ref) + st.valueBlob(it.s).memory()
 	}
-	if i := e.index(it); i >= 0 {
-		e.remove(i)
-	} else if len(e.list) >= 2*mostEdits { // one call edits many keys; the cells are freed when it ends
-		z.compressEdit(item.compressWith)
-	}
-	x := edited{itemName: itemName{hash: it.s.hash, dict: it.d}, fresh: true, bytes: it.length(), dictionary: d}
-	if n := len(e.list); n < cap(e.list) {
-		x.key = e.list[:n+1][n].key[:0]
-	}
-	x.key = append(x.key, it.key()...)
-	e.list, e.bytes = append(e.list, x), e.bytes+x.bytes
+	return st.slabs.Size(it.s.ref) + max(it.externalBytes()-blobOverhead, 0)
 }
 
-// makeEditable precedes a change of a value in its own memory.
+// makeEditable is beginEdit for a change of a value in its own memory.
 func (it item) makeEditable() {
-	it.noteEdit()
+	it.beginEdit()
 	it.expand()
 }
 
-// limitEdits follows a call that writes.
-func (st *store) limitEdits() {
-	z, most, entries := st.compression, mostEditBytes, mostEdits
-	if limit := int(st.eviction.Limit); limit != 0 {
-		most = min(most, limit/st.layout.Owners/editPart)
+// endEdit follows the change of a value that is no large container.
+func (it item) endEdit() {
+	st := it.d.st
+	z, e := st.compression, &st.compression.edit
+	if e.dictionary == nil && z.plan == nil {
+		return
 	}
-	if z.mode == CompressAll {
-		entries = 0
+	length := it.length()
+	if length == e.rawLength && e.cell == cellID(it.s.ref) {
+		return
 	}
-	for n := len(z.edits.list); n > entries || z.edits.bytes > most; n-- {
-		z.compressEdit(item.compressWith)
+	if !z.covers(length) {
+		st.forgetEdit()
+		return
+	}
+	if e.dictionary == nil && !it.beginWarmth(length) {
+		return
+	}
+	memory, spared := it.valueMemory(), 0
+	if e.memory != 0 { // what commands have added counts in full
+		spared = max(memory-int(e.memory)-max(length-int(e.length), 0), 0)
+	}
+	it.keepEdit(memory, spared)
+}
+
+// endHashEdit is endEdit for a hash, which may be large or have got field TTLs.
+func (it item) endHashEdit(v *types.Container) {
+	st := it.d.st
+	changes := st.compression.takeChanges()
+	switch {
+	case it.kind() != KindHash, v.Large() && changes.Raw && !hasFewFields(v):
+		st.forgetEdit()
+	case !v.Large():
+		it.endEdit()
+	case changes.Raw:
+		it.endLargeEdit(v, changes.expandedBy)
 	}
 }
 
-// compressEdit compresses the oldest edited value, if its key still exists. It returns the length of that value.
-func (z *compression) compressEdit(compress func(item, *dense.Dictionary)) (bytes int) {
-	x := z.edits.remove(0)
-	if it, form, ok := x.find(); ok && !it.d.st.compressed(it.s) {
-		if z.plan.Retires(x.dictionary) {
-			x.dictionary = nil
-		}
-		// The dictionary for new values may not suit this one.
-		compress(it, cmp.Or(x.dictionary, z.plan.For(form, x.key)))
-		z.learning.written += x.bytes
+func (it item) endLargeEdit(v *types.Container, expandedBy int) {
+	z, e := it.d.st.compression, &it.d.st.compression.edit
+	_, memory := v.Sizes()
+	if e.dictionary == nil {
+		e.warmValue = warmValue{dictionary: z.leafDictionary}
 	}
-	return x.bytes
+	if e.dictionary == nil && !it.beginWarmth(0) {
+		return
+	}
+	e.length, e.memory = 0, 0
+	it.keepEdit(memory, min(max(int(e.spared)+expandedBy, 0), memory))
+}
+
+// beginWarmth prepares the warm value of an item that was raw and cold, and reports whether it needs one.
+func (it item) beginWarmth(length int) bool {
+	st := it.d.st
+	form, ok := it.form()
+	if !ok || length >= longEdit && length > st.warmRoom() {
+		return false
+	}
+	d := st.compression.plan.For(form, it.key())
+	st.compression.edit.warmValue = warmValue{dictionary: d}
+	return d != nil
+}
+
+// forgetEdit removes the warm value that the edited item had.
+func (st *store) forgetEdit() {
+	if e := &st.compression.edit; e.rawLength >= 0 {
+		st.forgetWarm(e.cell)
+	}
+}
+
+func (it item) keepEdit(memory, spared int) {
+	st, e := it.d.st, &it.d.st.compression.edit
+	if e.cell != cellID(it.s.ref) {
+		st.forgetEdit()
+	}
+	e.debt += max(memory+warmOverhead-int(e.bytes), 0)
+	e.cell, e.bytes, e.spared, e.marked = cellID(it.s.ref), int32(memory+warmOverhead), int32(spared), true
+	st.keepWarm(&e.warmValue)
+}
+
+// beginOverwrite precedes the replacement of a value. If the key is in repeated use, that is an edit.
+func (it item) beginOverwrite() (isEdit bool) {
+	st := it.d.st
+	z := st.compression
+	if st.compressed(it.s) {
+		isEdit = z.plan != nil && st.warms(it.s.hash, it.length())
+	} else if it.rawWarm() != nil {
+		if isEdit = z.plan != nil && !it.large(); !isEdit {
+			st.forgetWarm(cellID(it.s.ref))
+		}
+	}
+	if isEdit {
+		it.beginEdit()
+	}
+	return isEdit
+}
+
+// endOverwrite follows a beginOverwrite that has returned true.
+func (it item) endOverwrite() {
+	if _, ok := it.form(); ok && !it.large() {
+		it.endEdit()
+		return
+	}
+	it.d.st.forgetEdit()
+	it.compress(it.length())
+}
+
+// mostPassed limits the values in use that limitEdits passes over. Beyond it, they cool too.
+const mostPassed = 16
+
+// limitEdits follows a call that has added bytes to the pool, which are its debt. If the pool is full, as many bytes
+// of the store's values cool.
+func (st *store) limitEdits() {
+	w, e, pool := &st.compression.warm, &st.compression.edit, st.warmPool()
+	most := max(w.bytes-e.debt, pool/ownPart/st.layout.Owners)
+	e.debt = 0
+	if v := w.find(e.cell); v != nil && int(v.bytes) > pool { // it would displace all others in vain
+		st.cool(v, item.compressWith)
+	}
+	for passed := 0; w.bytes > most && st.warmRoom() < 0; {
+		e.hand = (e.hand + 1) % len(w.all)
+		if v := &w.all[e.hand]; v.marked && passed < mostPassed {
+			v.marked = false
+			passed++
+		} else {
+			st.cool(v, item.compressWith)
+		}
+	}
+}
+
+// cool drops the copy of a warm value, or compresses its record. It returns the work.
+func (st *store) cool(v *warmValue, compress func(item, *dense.Dictionary, gain)) (work int) {
+	z, cell, d := st.compression, v.cell, v.dictionary
+	var it item
+	if v.copy == nil {
+		it = st.itemOf(ref(cell))
+	}
+	if !it.ok() {
+		st.forgetWarm(cell)
+		return visitWork
+	}
+	work, least := int(v.bytes), clearGain
+	if v.spared > 0 {
+		least = formerGain
+	}
+	z.learning.written += work
+	form, _ := it.form()
+	planned, long := z.plan.For(form, it.key()), z.long
+	if !z.plan.Retires(d) { // the dictionary for new values may not suit this one
+		compress(it, d, least)
+	}
+	if planned != d && z.long == long {
+		compress(it, planned, least)
+	}
+	if z.long == long { // otherwise continueLong ends its warmth
+		st.forgetWarm(cell)
+	}
+	return work
+}
+
+// itemOf returns the item of a record, or the zero item if its database has been flushed.
+func (st *store) itemOf(r ref) item {
+	k := st.layout.Key(st.key(r))
+	for d := range st.shards[st.layout.firstAncestor(int(k.Shard))].home(0, &k).whole.eachDict {
+		if pn, i, ok := d.find(k.Hash, k.Bytes); ok && d.item(pn, i).s.ref == r {
+			return d.item(pn, i)
+		}
+	}
+	return item{}
 }

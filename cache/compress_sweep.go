@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"duva/cache/internal/dense"
+	"duva/cache/internal/dense/training"
 )
 
 // compressionSweep visits all items of a store after its plan has changed, and gives each its new dictionary.
@@ -33,25 +34,53 @@ func (s *Space) Compress() (freed, more bool) {
 		return false, false
 	}
 	before := st.itemBytes()
+	z.warm.blind = true
 	for work := 0; work < compressionSlice && z.waits(); work += visitWork {
 		switch {
 		case z.long != nil:
 			work += st.continueLong()
-		case z.hasStaleEdit():
-			work += z.compressEdit(item.compressInSlices)
+		case z.warm.unchecked > 0:
+			work += st.checkWarm()
+		case len(z.leafSweeps) > 0:
+			work += st.continueLeaves()
 		default:
 			work += st.sweepPlace()
 		}
 		st.endDecoding()
 	}
+	z.warm.blind = false
 	st.settleCells()
 	st.recycle()
 	return st.itemBytes() < before || z.long != nil, z.waits()
 }
 
-func (z *compression) hasStaleEdit() bool { return len(z.edits.list) > 0 && !z.edits.list[0].fresh }
+func (z *compression) waits() bool {
+	return z.sweep.runs || z.long != nil || z.warm.unchecked > 0 || len(z.leafSweeps) > 0
+}
 
-func (z *compression) waits() bool { return z.sweep.runs || z.long != nil || z.hasStaleEdit() }
+// itemName finds an item again, although it may have moved.
+type itemName struct {
+	hash uint32 // of its place
+	dict *dict
+	key  []byte
+}
+
+func (n *itemName) is(it item) bool {
+	return n.hash == it.s.hash && n.dict == it.d && bytes.Equal(n.key, it.key())
+}
+
+// find returns the item, if its key still exists with a value that may be compressed.
+func (n *itemName) find() (it item, form training.Form, ok bool) {
+	d := n.dict
+	if d.shard == nil || d.keys == 0 {
+		return item{}, 0, false
+	}
+	if pn, i, found := d.find(d.st.layout.Key(n.key).Hash, n.key); found {
+		it = d.item(pn, i)
+		form, ok = it.form()
+	}
+	return it, form, ok
+}
 
 // longValue is a copy of a value whose compression takes several slices.
 type longValue struct {
@@ -60,11 +89,11 @@ type longValue struct {
 }
 
 // compressInSlices is compressWith, but it leaves a long value to the next slices.
-func (it item) compressInSlices(d *dense.Dictionary) {
+func (it item) compressInSlices(d *dense.Dictionary, least gain) {
 	st := it.d.st
 	if it.length() <= 2*compressionSlice {
-		it.compressWith(d)
-	} else if value, most := it.beginCompression(d); value != nil {
+		it.compressWith(d, least)
+	} else if value, most := it.beginCompression(d, least); value != nil {
 		name := itemName{it.s.hash, it.d, bytes.Clone(it.key())}
 		st.compression.long = &longValue{name, dense.Job{Dictionary: d, Value: bytes.Clone(value), Most: most}}
 		st.dropped += uint64(len(value))
@@ -74,13 +103,22 @@ func (it item) compressInSlices(d *dense.Dictionary) {
 // continueLong takes the long value one slice further, and returns that work.
 func (st *store) continueLong() (work int) {
 	z, v := st.compression, st.compression.long
-	if compressed, done := z.encoder.Continue(&v.Job, compressionSlice); done {
-		z.long = nil
-		// A command may have replaced or edited the value meanwhile.
-		if it, _, ok := v.find(); ok && compressed != nil && it.length() == len(v.Value) &&
-			bytes.Equal(st.value(it.s), v.Value) {
-			it.storeCompressed(v.Dictionary, compressed, len(v.Value))
-		}
+	compressed, done := z.needEncoder().Continue(&v.Job, compressionSlice)
+	if !done {
+		return compressionSlice
+	}
+	z.long = nil
+	// A command may have replaced or edited the value meanwhile.
+	it, form, ok := v.find()
+	if !ok || it.length() != len(v.Value) || !bytes.Equal(st.value(it.s), v.Value) {
+		return compressionSlice
+	}
+	st.forgetWarm(cellID(it.s.ref))
+	if compressed != nil {
+		it.storeCompressed(v.Dictionary, compressed, len(v.Value))
+	}
+	if planned := z.plan.For(form, v.key); planned != v.Dictionary {
+		it.compressInSlices(planned, clearGain)
 	}
 	return compressionSlice
 }
@@ -110,17 +148,26 @@ func (st *store) hasItems(pn uint32) bool { return st.pages.inUse(pn) && st.owne
 // recompress follows the present plan for an item, and returns the length of its value if that was work.
 func (it item) recompress() (bytes int) {
 	form, ok := it.form()
-	if !ok || it.patchwork() {
+	if !ok || it.rawWarm() != nil {
+		return 0
+	}
+	if it.large() {
+		st, v := it.d.st, it.container()
+		if it.coversLeaves(&v) || st.containers.leaves.values+st.annexed().compressed.Values > 0 {
+			it.sweepLeaves(0)
+		}
 		return 0
 	}
 	plan := it.d.st.compression.plan
 	has, wanted := it.dictionary(), plan.For(form, it.key())
+	least := clearGain
 	if plan.Retires(has) {
+		least = formerGain
 		it.expand()
 	} else if wanted == has || wanted == nil {
 		return 0
 	}
-	it.compressInSlices(wanted)
+	it.compressInSlices(wanted, least)
 	return min(it.length(), longestCompressed)
 }
 
@@ -133,8 +180,6 @@ func (st *store) tendCompression(now Millis) {
 	st.endDecoding()
 	if second := now / 1000; second != z.learning.second {
 		z.learning.everySecond(st, second)
-		for i := range z.edits.list {
-			z.edits.list[i].fresh = false
-		}
+		z.warm.everySecond()
 	}
 }

@@ -28,25 +28,30 @@ func newCompressing(t testing.TB) compressing {
 	return c
 }
 
-// rest lets seconds pass in which the owners do what a node has them do, until nothing is left.
+// rest lets seconds pass until nothing is left to do, and all values have cooled.
 func (c compressing) rest() {
-	for busy := true; busy; {
-		busy, c.now = false, c.now+1000
-		for o := range c.keys.stores {
-			s := c.keys.Owned(o)
-			s.Due(c.now, 1, func(int, []byte, Millis) {})
-			for more := s.WantsTraining(); more; more = c.trainer.Step(nil) {
-				for other := range c.keys.stores {
-					c.keys.Owned(other).Visit(c.trainer)
-				}
-				busy = true
+	for c.passSecond() {
+	}
+}
+
+// passSecond lets the owners do what a node has them do in a second, and reports whether there was anything.
+func (c compressing) passSecond() (busy bool) {
+	c.now += 1000
+	for o := range c.keys.stores {
+		s := c.keys.Owned(o)
+		s.Due(c.now, 1, func(int, []byte, Millis) {})
+		for more := s.WantsTraining(); more; more = c.trainer.Step(nil) {
+			for other := range c.keys.stores {
+				c.keys.Owned(other).Visit(c.trainer)
 			}
-			for s.stores[0].compression.waits() {
-				s.Compress()
-				busy = true
-			}
+			busy = true
+		}
+		for s.stores[0].compression.waits() {
+			s.Compress()
+			busy = true
 		}
 	}
+	return busy
 }
 
 const testRows = 1000
@@ -97,6 +102,7 @@ func TestLargeValuesAreCompressedUpToTheirLimit(t *testing.T) {
 	c := withRows(t)
 	long := rows.JSON(1, 50_000)
 	for _, length := range []int{resp.OwnedBytes, 400_000, longestCompressed, longestCompressed + 1} {
+		c.do("DEL", "row:long")
 		c.do("SET", "row:long", long[:length])
 		k := c.keys.layout.Key([]byte("row:long"))
 		memory := c.all.locate(0, &k).roughMemory()
@@ -119,8 +125,10 @@ func TestTheSweepCompressesALongValueInSlicesAndKeepsTheWritesBetweenThem(t *tes
 	} {
 		c.do("SET", rowKey(1), long)
 		c.do("APPEND", rowKey(1), "!")
-		c.now += 1000
-		st.tendCompression(c.now)
+		for range longWarmth {
+			c.now += 1000
+			st.tendCompression(c.now)
+		}
 		for range len(long) / compressionSlice {
 			_, more := owner.Compress()
 			require.True(t, more)
@@ -137,10 +145,11 @@ func TestSmallEditsAndNewNamesLeaveValuesCompressed(t *testing.T) {
 		c := withRows(t)
 		c.all.SetCompression(mode)
 		c.rest()
+		c.all.SetEviction(Eviction{Limit: 2 << 20})
 		for i := range testRows {
 			c.do("APPEND", rowKey(i), "!")
 		}
-		assert.GreaterOrEqual(t, c.all.Compressed().Values, testRows-mostEdits*len(c.keys.stores))
+		assert.GreaterOrEqual(t, c.all.Compressed().Values, testRows*9/10)
 		for i := range testRows {
 			c.do("SETRANGE", rowKey(i), "0", "[")
 			c.do("RENAME", rowKey(i), "old"+rowKey(i))
@@ -231,6 +240,7 @@ func TestFlushAllDropsTheDictionariesButACutKeepsThem(t *testing.T) {
 
 func TestReadsAndWritesOfCompressedValuesAllocateNothing(t *testing.T) {
 	c := withRows(t)
+	c.all.SetEviction(Eviction{Limit: 256 << 10}) // a few values become warm, and the others stay cold
 	many := []string{"MGET"}
 	for i := range 200 { // more than the arenas hold
 		many = append(many, rowKey(i))
@@ -242,6 +252,9 @@ func TestReadsAndWritesOfCompressedValuesAllocateNothing(t *testing.T) {
 			args = append(args, []byte(word))
 		}
 		call := c.call(c.table.Find(args), args, &resp.Reply{Buf: make([]byte, 0, resp.PieceBytes)})
+		for range 2 * hotUses {
+			c.do(words...)
+		}
 		assert.Zero(t, testing.AllocsPerRun(5, func() {
 			for range 200/len(args) + 1 {
 				call.Reply.Buf = call.Reply.Buf[:0]
@@ -253,7 +266,7 @@ func TestReadsAndWritesOfCompressedValuesAllocateNothing(t *testing.T) {
 
 func TestAnEditedValueDoesNotStayRawInASmallShareOfMemory(t *testing.T) {
 	c := withRows(t)
-	c.all.SetEviction(Eviction{Limit: 4 << 20})
+	c.all.SetEviction(Eviction{Limit: 2 << 20})
 	c.do("SET", rowKey(1), rows.JSON(1, 4000))
 	c.do("SETRANGE", rowKey(1), "5", "x")
 	assert.Equal(t, testRows, c.all.Compressed().Values)
@@ -263,6 +276,7 @@ func TestPoliciesAndPrefixesCountTheCompressedSize(t *testing.T) {
 	c := withRows(t)
 	for _, fields := range []int{32, 16_000} { // in a cell, and external
 		value := rows.JSON(1, fields)
+		c.do("DEL", rowKey(1))
 		c.do("SET", rowKey(1), value)
 		k := c.keys.layout.Key([]byte(rowKey(1)))
 		it := c.all.locate(0, &k)

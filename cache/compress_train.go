@@ -18,7 +18,8 @@ import (
 // The zero value is ready. It belongs to one goroutine at a time.
 type Trainer struct {
 	core    training.Trainer
-	scanned bool // some owner has looked for samples since the last Step
+	scanned bool // some owner has asked for another visit since the last Step
+	steps   int  // of core
 	forget  bool
 }
 
@@ -34,18 +35,19 @@ type learning struct {
 	surveyed int  // store.itemBytes at that time
 	second   int64
 
-	page       uint32 // where the search for picks and samples goes on
-	collection int    // training.Trainer.Trainings of the present one
-	scanned    int    // places, for that collection
-	place      uint32
+	survey valueSurvey
+	first  pageWalk // as that survey began
+
+	// The search for samples visits the pages in the same order, so it finds what the survey has found.
+	collection int // Trainer.steps of the present one
+	walk       pageWalk
+	place      uint32 // the next one in the page of the walk
 }
 
 // Limits for all owners together.
 const (
-	surveyBytes    = 256 << 10 // the least growth or writes between two surveys
-	surveyPages    = 128
-	pickEvery      = 8       // items of the mean size
-	collectionScan = 1 << 20 // places; with fewer samples by then, the training makes do with them
+	surveyBytes     = 256 << 10 // the least growth or writes between two surveys
+	collectionPages = 8192      // or those of the survey; the training makes do with the samples found by then
 )
 
 // WantsTraining reports whether the values have changed enough for a round. The Space must have a single owner.
@@ -76,9 +78,10 @@ func (t *Trainer) Step(pause func()) (more bool) {
 		t.forget = false
 		t.core.Forget()
 		return true
-	case t.core.Phase() == training.Collecting && scanned && !t.core.Full():
+	case scanned && (t.core.Phase() == training.Surveying || !t.core.Full()):
 		return true
 	}
+	t.steps++
 	return t.core.Step(pause)
 }
 
@@ -106,100 +109,64 @@ func (s *Space) Visit(t *Trainer) {
 	l.bytes = t.core.Bytes() / st.layout.Owners
 	switch t.core.Phase() {
 	case training.Surveying:
-		st.surveyValues(&t.core)
+		t.scanned = st.surveyValues(t) || t.scanned
 	case training.Collecting:
-		t.scanned = st.collectValues(&t.core) || t.scanned
+		z.warm.blind = true
+		t.scanned = st.collectValues(t) || t.scanned
+		z.warm.blind = false
 	}
-}
-
-// surveyValues reports the dictionaries in use, and picks values of some pages in proportion to their memory.
-func (st *store) surveyValues(t *training.Trainer) {
-	z, l := st.compression, &st.compression.learning
-	l.due, l.changed, l.written, l.surveyed = false, false, 0, st.itemBytes()
-	for _, slot := range z.slots {
-		if slot.dictionary != nil {
-			t.Uses(slot.dictionary, slot.raw)
-		}
-	}
-	if z.mode != CompressLearned {
-		return
-	}
-	pages, items, bytes := st.nextPages(max(surveyPages/st.layout.Owners, 1))
-	// With few items, each is a pick.
-	stride := max(bytes/max(items, 1)*min(1+items*st.layout.Owners/1024, pickEvery), 1)
-	scale, sum := float64(stride)*float64(st.pages.live)/float64(max(len(pages), 1)), 0
-	for _, pn := range pages {
-		for i := range st.pages.at(pn).each {
-			it := st.owner(pn).item(pn, i)
-			memory := it.sampledMemory()
-			if sum += memory; sum < stride {
-				continue
-			}
-			if described, ok := it.describe(); ok {
-				t.Pick(described, float64(sum/stride)*scale/float64(memory))
-			}
-			sum %= stride
-		}
-	}
-}
-
-// nextPages returns up to n pages for a survey, with the number of their items and their memory.
-func (st *store) nextPages(n int) (pages []uint32, items, bytes int) {
-	l := &st.compression.learning
-	for left := min(st.pageEnd, duePages); left > 0 && len(pages) < n; left-- {
-		if l.page = (l.page + 1) % st.pageEnd; !st.hasItems(l.page) {
-			continue
-		}
-		pages = append(pages, l.page)
-		for i := range st.pages.at(l.page).each {
-			items, bytes = items+1, bytes+st.owner(l.page).item(l.page, i).sampledMemory()
-		}
-	}
-	return pages, items, bytes
-}
-
-// sampledMemory returns the weight of an item in a survey. It usually need not read the record, which is far away.
-func (it item) sampledMemory() int {
-	st := it.d.st
-	if it.s.meta&metaBlob == 0 && !st.hasExternal() || it.length() > longestCompressed {
-		return st.slabs.Size(it.s.ref)
-	}
-	return it.recordMemory()
-}
-
-// describe returns an item for the training, and reports whether a dictionary could be of use to it.
-func (it item) describe() (_ training.Item, ok bool) {
-	form, ok := it.form()
-	if !ok || it.patchwork() || !it.d.st.compressed(it.s) && !it.promising() {
-		return training.Item{}, false
-	}
-	return training.Item{Key: it.key(), Form: form, Raw: it.length(), Stored: it.length() - it.savedBytes()}, true
 }
 
 // collectValues looks for a slice of samples. It returns false if it has seen enough of the store.
-func (st *store) collectValues(t *training.Trainer) (scanned bool) {
+func (st *store) collectValues(t *Trainer) (scanned bool) {
 	l := &st.compression.learning
-	if l.collection != t.Trainings() {
-		l.collection, l.scanned = t.Trainings(), 0
+	if l.collection != t.steps {
+		l.collection, l.walk, l.place = t.steps, l.first, pagePlaces
 	}
-	// A value that is among the samples twice would seem to recur.
-	most := min(int(st.pageEnd)*pagePlaces, collectionScan/st.layout.Owners)
-	for work := 0; work < compressionSlice && l.scanned < most && !t.Full(); work += 2 * visitWork {
-		if l.place = (l.place + 1) % pagePlaces; l.place == 0 || l.page >= st.pageEnd {
-			l.page = (l.page + 1) % st.pageEnd
+	most := max(uint32(collectionPages/st.layout.Owners), l.survey.walk.visited)
+	for work := 0; work < compressionSlice && !t.core.Full(); work += 2 * visitWork {
+		if l.place == pagePlaces {
+			if l.walk.ended() || l.walk.visited >= most { // a value that is among the samples twice would seem to recur
+				break
+			}
+			l.walk.next()
+			l.place = 0
 		}
-		l.scanned, scanned = l.scanned+1, true
-		if !st.hasItems(l.page) || !st.pages.at(l.page).used(l.place) {
-			continue
-		}
-		it := st.owner(l.page).item(l.page, l.place)
-		if described, ok := it.describe(); ok && t.Wants(described) {
-			t.Collect(st.value(it.s))
-			st.endDecoding()
-			work += described.Raw / 8 // decoding is that much faster than encoding
+		pn, i := l.walk.at, l.place
+		l.place, scanned = l.place+1, true
+		if st.hasItems(pn) && st.pages.at(pn).used(i) {
+			work += st.owner(pn).item(pn, i).collect(&t.core) / 8 // decoding is that much faster than encoding
 		}
 	}
 	return scanned
+}
+
+// collect adds a value, or some of its leaves, to the samples if they are wanted. It returns their length.
+func (it item) collect(t *training.Trainer) (bytes int) {
+	described, ok := it.describe()
+	if !ok || !t.Wants(described) {
+		return 0
+	}
+	st := it.d.st
+	if !it.large() {
+		t.Collect(st.value(it.s))
+		st.endDecoding()
+		return described.Raw
+	}
+	v, step := it.container(), 1
+	if described.Form == training.List { // one list may have to supply all samples, or be one of thousands
+		step = t.Spacing()
+	}
+	for rank := 0; rank < v.Len() && !t.Full(); {
+		leaf := v.LeafAt(rank)
+		if sample := leaf.Bytes(); len(sample) >= shortestLeaf {
+			t.Collect(sample)
+			bytes += len(sample)
+		}
+		st.endDecoding()
+		rank = leaf.From + step*(leaf.To-leaf.From)
+	}
+	return bytes
 }
 
 // testPlan returns the plan for CompressAll.

@@ -163,12 +163,18 @@ func (s *Space) closeWrite(c *Call, k *Key, o *opened, n int) {
 		s.remove(c, k)
 		n--
 	default:
-		if st.compression != nil && o.kind == KindHash && !v.Large() {
-			o.it.noteEdit()
+		edits := st.compression != nil && (o.kind == KindHash || o.it.kind() == KindHash)
+		if edits {
+			o.it.beginEdit()
 		}
 		o.it.disown() // if the record is replaced, the old one has no elements to free
 		o.it.d.setValue(o.it.pn, o.it.i, k.Bytes, changed)
 		o.it.adopt()
+		if edits {
+			o.it.endHashEdit(v)
+		} else if st.compression != nil && o.kind == KindList {
+			o.it.compressChanges(v)
+		}
 		if o.quiet {
 			s.changedQuietly(c.DB, k)
 		} else {

@@ -17,12 +17,15 @@ type annexes struct {
 	home    *containers
 	changed []*annex // since the last call of settle; each is there once
 	total   footprint
+	all     []*annex
+	lastID  uint32
 }
 
 // annex is a store without keys, for the blocks of one container. RENAME hands it to another owner.
 type annex struct {
 	containers // only its blocks are used
 	owner      *annexes
+	id         uint32    // among the annexes that its owner has had; never 0
 	counted    footprint // its part of annexes.total
 	changed    bool
 }
@@ -33,6 +36,8 @@ type footprint struct {
 	chunks, blobs                             int
 	exhausted                                 int // number of annexes that must not grow
 	overdrawn                                 int // number of those that end a load
+
+	compressed CompressionStats
 }
 
 // add adds another footprint, or subtracts it if the sign is -1.
@@ -46,6 +51,9 @@ func (f *footprint) add(o footprint, sign int) {
 	f.blobs += sign * o.blobs
 	f.exhausted += sign * o.exhausted
 	f.overdrawn += sign * o.overdrawn
+	f.compressed.Values += sign * o.compressed.Values
+	f.compressed.Raw += sign * o.compressed.Raw
+	f.compressed.Stored += sign * o.compressed.Stored
 }
 
 // annexed returns the memory of the store's annexes at the end of the last call.
@@ -53,24 +61,36 @@ func (st *store) annexed() *footprint { return &st.containers.annexes.total }
 
 // New implements types.Annexes.
 func (x *annexes) New() types.Memory {
-	a := &annex{owner: x}
+	a := new(annex)
+	a.annex = a
+	x.add(a)
 	a.st = &store{containers: &a.containers, recycler: x.home.st.recycler}
 	a.st.slabs.Init(a.st.recordMoved)
 	a.st.slabs.SetDense(true) // so it grows in small steps
 	return a
 }
 
+func (x *annexes) add(a *annex) {
+	x.lastID = max(x.lastID+1, 1)
+	a.owner, a.id = x, x.lastID
+	x.all = append(x.all, a)
+}
+
+func (x *annexes) remove(a *annex) {
+	x.all = slices.DeleteFunc(x.all, func(other *annex) bool { return other == a })
+}
+
 // Bytes implements types.Annexes.
 func (x *annexes) Bytes(m types.Memory) int {
-	st := blocksOf(m).st
-	return st.slabs.Used + st.blobBytes
+	blocks := blocksOf(m)
+	return blocks.st.slabs.Used + blocks.st.blobBytes + blocks.leaves.raw - blocks.leaves.stored
 }
 
 // Take implements types.Annexes for a block that is a blob.
 func (x *annexes) Take(to, from types.Memory, block uint32) uint32 {
 	source := blocksOf(from)
 	cell := source.st.slabs.At(*source.cells.at(block - 1))
-	if binary.LittleEndian.Uint32(cell[4:]) != blockMark {
+	if binary.LittleEndian.Uint32(cell[4:])&^blockTried != blockMark {
 		return 0
 	}
 	b := source.st.blobs.at(binary.LittleEndian.Uint32(cell[blockHeader:]))
@@ -122,6 +142,7 @@ func (x *annexes) settle() {
 		} else {
 			x.home.st.dropped += uint64(a.counted.allocated)
 			x.home.DropAnnex(a)
+			x.remove(a)
 		}
 	}
 	clear(x.changed)
@@ -144,7 +165,7 @@ func (a *annex) settle(home *store) {
 	a.counted = footprint{allocated: slabs.Allocated, spare: spare, used: slabs.Used, blobBytes: st.blobBytes,
 		tables: st.tableBytes() + int(unsafe.Sizeof(*a)+unsafe.Sizeof(*st)),
 		chunks: chunks, blobs: st.blobs.live, exhausted: int(oneIf(slabs.Exhausted())),
-		overdrawn: int(oneIf(st.chunksOverdrawn()))}
+		overdrawn: int(oneIf(st.chunksOverdrawn())), compressed: a.leaves.stats()}
 }
 
 // adopt takes an annex from another store.
@@ -152,7 +173,12 @@ func (x *annexes) adopt(a *annex) {
 	old := a.owner
 	old.total.add(a.counted, -1)
 	old.changed = slices.DeleteFunc(old.changed, func(other *annex) bool { return other == a })
-	a.owner, a.counted, a.changed = x, footprint{}, false
+	old.remove(a)
+	x.add(a)
+	a.counted, a.changed = footprint{}, false
+	if a.leaves.values > 0 {
+		x.home.UseCompressor(leafCompressor{})
+	}
 	a.st.recycler = x.home.st.recycler
 	a.change()
 }

@@ -427,10 +427,11 @@ func (st *store) heldInPlace() int {
 	return n
 }
 
-// itemBytes returns the memory of the cells and blobs, without that which only cuts need.
+// itemBytes returns the memory of the cells and blobs, without that which only cuts need, or warm values add.
 func (st *store) itemBytes() int {
 	x := st.annexed()
-	return st.slabs.Used + x.used + st.blobBytes + x.blobBytes - st.heldInPlace()
+	n := st.slabs.Used + x.used + st.blobBytes + x.blobBytes - st.heldInPlace()
+	return n - min(st.sparedBytes(), max(n, 0)) // a warm value of a flushed database may be held, too
 }
 
 // measureCleared adds some pages to cleared.held, while cuts need all cleared dicts. It reports whether there were any.

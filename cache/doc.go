@@ -29,11 +29,15 @@
 //	the hash table    keyhash.go; dict.go; page.go; item.go; record.go; pool.go; lookup.go; write.go
 //	memory            store.go; store_limits.go; keeper.go; value_reuse.go; stats.go counts it; memory.go is MEMORY
 //	                  USAGE; growth.go estimates a write; growth_limit.go measures it against the bound of its entry,
-//	                  growth_script.go measures a script, and growth_net.go subtracts what they remove
-//	compression       compress.go has the records; compress_edits.go; compress_sweep.go; compress_train.go
+//	                  growth_script.go has the budget of a script, growth_usage.go counts for it, and growth_net.go
+//	                  subtracts what writes remove; growth_frozen.go has the budgets of earlier levels
+//	compression       compress.go has the records; compress_decode.go; compress_blocks.go and compress_leaves.go
+//	                  for large containers; compress_warm.go and compress_edits.go for values in repeated use;
+//	                  compress_index.go; compress_sweep.go; compress_train.go; compress_survey.go; reply_packed.go
 //	expiry            expire.go has the commands and finds expired keys; deadline.go stores TTLs
 //	eviction          evict.go samples the key to evict; evict_coldness.go compares shards; access.go and
 //	                  evict_clock.go record the uses of a key; evict_reads.go counts reads of other replicas;
+//	                  evict_collections.go; uses_ticks.go;
 //	                  evict_lhd.go and evict_lhd_model.go connect the policy LHD; hitcurve.go is MEMORY CURVE
 //	any key           key.go has DEL, RENAME and COPY; object.go; encoding.go; clear.go flushes; random.go
 //	                  evict_promises.go protects keys from LHD; prefixes.go is MEMORY PREFIXES

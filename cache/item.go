@@ -139,9 +139,7 @@ func (it item) appendTo(r *resp.Reply) {
 	case it.s.meta&metaInt != 0:
 		r.BulkInt(it.number())
 	case it.d.st.compressed(it.s):
-		if !r.HasParts() || !it.appendPacked(r) {
-			it.borrow(r.Bulk)
-		}
+		it.appendCompressed(r)
 	case it.s.meta&metaBlob == 0:
 		r.Bulk(it.d.st.value(it.s))
 	default:

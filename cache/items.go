@@ -431,7 +431,7 @@ func (s *Space) loadElements(c *Call, k *Key, i *Cursor) bool {
 		it.disown()
 		d.setValue(pn, place, k.Bytes, loaded)
 		if it.adopt(); d.st.compression != nil {
-			it.compress()
+			it.compress(len(loaded.b))
 		}
 		d.st.reindex(c.DB, k.Bytes)
 	}

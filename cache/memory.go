@@ -51,7 +51,8 @@ func (it item) memory() int {
 	n := it.recordMemory()
 	if it.hasElements() && !it.d.st.compressed(it.s) {
 		v := it.container()
-		n += v.Bytes()
+		_, stored := v.Sizes()
+		n += stored
 	}
 	return n
 }
@@ -60,8 +61,11 @@ func (it item) memory() int {
 func (it item) roughMemory() int {
 	n := it.recordMemory()
 	if it.hasElements() && !it.d.st.compressed(it.s) {
-		v := it.container()
-		n += v.RoughBytes()
+		_, stored := it.containerSizes()
+		n += stored
+	}
+	if warm := it.rawWarm(); warm != nil {
+		n = max(n-int(warm.spared), placeBytes)
 	}
 	return n
 }
@@ -98,8 +102,9 @@ func (it item) formerMemory() int {
 	v, st := it.container(), it.d.st
 	growth := v.Growth(it.kind() == KindHash)
 	record := recordHeader + len(it.key()) + len(st.value(it.s)) - growth
+	raw := it.recordMemory() + v.Bytes()
 	if growth == 0 || record > slab.MaxCell {
-		return it.memory()
+		return raw
 	}
-	return it.memory() - st.slabs.Size(it.s.ref) + slab.CellFor(record)
+	return raw - st.slabs.Size(it.s.ref) + slab.CellFor(record)
 }

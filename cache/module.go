@@ -349,6 +349,9 @@ func (v *openedValue) Edit(offset int) []byte {
 	st := v.it.d.st
 	if st.compressed(v.it.s) {
 		v.it.makeEditable()
+		v.it.endEdit()
+	} else if warm := v.it.rawWarm(); warm != nil {
+		st.compression.warm.use(warm)
 	}
 	if v.it.s.meta&metaBlob == 0 {
 		return st.value(v.it.s)[offset+1:]
@@ -388,10 +391,15 @@ func (v *openedValue) store(b []byte, length int) {
 		v.findAgain()
 		return
 	}
-	if v.it.change(); v.it.d.st.compression != nil && v.t == json.Type {
-		v.it.noteEdit()
+	v.it.change()
+	edits := v.it.d.st.compression != nil && v.t == json.Type
+	if edits {
+		v.it.beginEdit()
 	}
 	v.it.d.setValue(v.it.pn, v.it.i, v.k.Bytes, result)
+	if edits {
+		v.it.endEdit()
+	}
 	m.s.changed(m.c, v.k)
 }
 

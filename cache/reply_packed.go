@@ -8,6 +8,8 @@ import "duva/resp"
 func (it item) offerDictionary(r *resp.Reply) {
 	if st := it.d.st; st.compressed(it.s) {
 		r.PackWith(st.compression.slotOf(st.header(it.s)).dictionary)
+	} else if d := it.leafDictionary(); d != nil {
+		r.PackWith(d)
 	}
 }
 

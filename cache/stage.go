@@ -156,10 +156,18 @@ func (w *stages) walk() {
 	for i := range all { // records: what follows, up to a few lines
 		e := &all[i]
 		end := min(int(e.klen)+int(e.vlen)+recordHeader, len(e.record), stageBytes)
+		if e.vlen&isCompressed != 0 { // vlen is not the length in the cell
+			end = min(end, e.d.st.slabs.Size(e.place.ref))
+		}
 		for at := lineBytes; at < end; at += lineBytes {
 			w.sum += uint32(e.record[at])
 		}
 		w.sum += uint32(e.record[end-1])
+	}
+	if len(all) > 1 {
+		if z := all[0].d.st.compression; z != nil && len(z.warm.all) > 0 {
+			w.fetchWarm(all)
+		}
 	}
 	w.descend(all)
 	w.n, w.asked = 0, 0

@@ -86,6 +86,9 @@ func (s *Space) ReadStats(t *Stats) {
 		t.BlobBytes += st.blobBytes + x.blobBytes
 		t.TableBytes += st.tableBytes() - st.uncountedReserve() + st.historyBytes()
 		t.Bytes += st.uncountedReserve()
+		if z := st.compression; z != nil {
+			t.Bytes += z.warm.outside
+		}
 		t.IndexBytes += st.indexBytes()
 		for _, d := range st.dicts {
 			if d.shard == nil || !s.shows(d.shard.number) { // it is unused, or not part of the view

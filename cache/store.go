@@ -171,7 +171,7 @@ func (st *store) retire() {
 	old := *st
 	old.released = nil
 	if z := st.compression; z != nil {
-		old.compression = &compression{slots: z.slots}
+		old.compression = &compression{compressedCells: z.compressedCells, warm: warmValues{blind: true}}
 	}
 	old.containers.st = &old
 	for _, c := range st.cuts {
@@ -343,6 +343,9 @@ func (st *store) freeRecord(r ref, meta uint32) {
 		st.freeCompressed(&s)
 		return
 	}
+	if z := st.compression; z != nil && z.warm.records > 0 {
+		st.forgetWarm(cellID(r))
+	}
 	b := st.slabs.At(r)
 	if klen := binary.LittleEndian.Uint32(b); klen&keyIsBlob != 0 {
 		st.freeBlob(klen &^ keyIsBlob)
@@ -374,7 +377,7 @@ func (st *store) value(s *place) []byte {
 		return st.whole(st.blobs.at(vlen))
 	}
 	if vlen&isCompressed != 0 {
-		return st.decode(s.ref, vlen)
+		return st.decodeRecord(s, vlen)
 	}
 	if klen&keyIsBlob != 0 {
 		klen = 0
@@ -390,11 +393,12 @@ func (st *store) valueBlob(s *place) *blob {
 // recordMoved updates the item whose record was moved by the slabs, or the place of a block. This does not count as a change of the page,
 // because key and value stay the same.
 func (st *store) recordMoved(from, to ref) {
+	if z := st.containers.home().compression; z != nil {
+		z.forgetDecoded()
+		z.warm.moved(st.containers.cellID(from), st.containers.cellID(to))
+	}
 	if st.containers.moved(to) {
 		return
-	}
-	if st.compression != nil {
-		st.compression.last = nil // another record may get its cell
 	}
 	k := st.layout.Key(st.key(to))
 	for d := range st.shards[st.layout.firstAncestor(int(k.Shard))].home(0, &k).whole.eachDict {

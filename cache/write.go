@@ -50,8 +50,10 @@ func (s *Space) put(c *Call, db int, k *Key, v value, deadline Millis) {
 			s.eventIn(c, db, k, EventNew, "new")
 		}
 	}
+	isEdit := false
 	if ok {
 		d.touchItem(pn, i)
+		isEdit = d.st.compression != nil && d.item(pn, i).beginOverwrite()
 		if it := d.item(pn, i); it.hasElements() && !d.st.compressed(it.s) {
 			d.st.containers.discard(d.st.value(it.s))
 			it.disown()
@@ -69,10 +71,14 @@ func (s *Space) put(c *Call, db int, k *Key, v value, deadline Millis) {
 	if v.flags&metaKind != 0 {
 		d.item(pn, i).adopt()
 	}
-	if d.st.compression != nil {
+	if isEdit {
+		d.item(pn, i).endOverwrite()
+	} else if d.st.compression != nil {
 		it := d.item(pn, i)
-		it.compress()
-		v.b = v.b[:len(v.b)-max(it.savedBytes(), 0)] // the policy counts the memory
+		it.compress(len(v.b))
+		if !ok && d.st.compressed(it.s) {
+			v.b = v.b[:len(v.b)-max(it.savedBytes(), 0)] // the policy counts the memory
+		}
 	}
 	place := d.item(pn, i).s
 	switch {
@@ -142,6 +148,9 @@ func (s *Space) appendString(c *Call, k *Key, it item, v []byte) int {
 	}
 	it.change()
 	st := it.d.st
+	if st.compression != nil {
+		it.beginEdit()
+	}
 	b := st.valueBlob(it.s)
 	st.whole(b)
 	before := cap(b.b)
@@ -152,6 +161,9 @@ func (s *Space) appendString(c *Call, k *Key, it item, v []byte) int {
 	b.b = append(b.b, v...) // others may share the old part, but not the bytes behind it
 	st.blobBytes += cap(b.b) - before
 	it.s.meta |= metaRaw
+	if st.compression != nil {
+		it.endEdit()
+	}
 	it.use(c)
 	s.changed(c, k)
 	return len(b.b)
@@ -178,6 +190,10 @@ func (s *Space) setRange(c *Call, k *Key, it item, off int, v []byte) int {
 func (s *Space) patch(c *Call, k *Key, it item, b *blob, off int, v []byte) int {
 	it.change()
 	it.use(c)
+	if it.d.st.compression != nil {
+		it.beginEdit()
+		defer it.endEdit()
+	}
 	for n := 0; n < len(v); {
 		n += copy(it.d.st.writable(b, off+n), v[n:])
 	}
@@ -221,6 +237,9 @@ func (s *Space) edit(c *Call, k *Key, it item, length int) []byte {
 		b = st.value(it.s)
 	}
 	it.s.meta = it.s.meta&^metaInt | metaRaw
+	if st.compression != nil {
+		it.endEdit()
+	}
 	return b
 }
 

@@ -182,7 +182,7 @@ var Settings = []Setting{
 		Effect: "samples of up to 8 keys for each key that is evicted, at most 64; more samples find better candidates and take longer",
 		field:  func(c *Config) any { return &c.MaxMemorySamples }, nodes: shared},
 	{Name: "compression", Group: "Keyspace", Kind: YesNo, Default: "no", Runtime: true,
-		Effect: "compress strings, JSON documents and small hashes in memory",
+		Effect: "compress strings, JSON documents, hashes with few fields and long lists in memory",
 		field:  func(c *Config) any { return &c.Compression }, nodes: shared},
 	{Name: "lfu-log-factor", Group: "Keyspace", Kind: Number, Default: "10", Min: 0, Max: math.MaxInt32, Runtime: true,
 		Effect: "with an lfu policy: how much slower a key's usage counter grows the higher it is",

@@ -30,6 +30,7 @@ func TestLongRepliesKeepTheirValuesCompressed(t *testing.T) {
 		{"SET %s", "MULTI\r\n", "GETRANGE %s 0 -1\r\n", "EXEC", "%s"},
 		{"SET %s", "SORT ids GET *", "%.0s", "", "%s"},
 		{"HSET %s page", "MULTI\r\n", "HGET %s page\r\n", "EXEC", "%s"},
+		{"HSET %s other " + strings.Repeat("x", 7000) + " page", "MULTI\r\n", "HGET %s page\r\n", "EXEC", "%s"},
 		{"JSON.SET %s $", "JSON.MGET", " %s", " $", "[%s]"},
 		{"JSON.SET %s $", "MULTI\r\n", "JSON.GET %s $\r\n", "EXEC", "[%s]"},
 	} {

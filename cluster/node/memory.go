@@ -245,7 +245,8 @@ func (a *nodeActor) figures(s *cache.Stats, p *ProcessStats, tracked int) figure
 	}
 	f.uncounted += max(0, f.logs-m.countedLogs(a.node.Config().MaxMemory))
 	f.pooled = m.countedPool()
-	f.used = int64(s.Used) + f.tracked + f.clients + f.logs + f.pooled
+	f.uncounted += int64(s.Compression.WarmBytes)
+	f.used = int64(s.Used+s.Compression.WarmBytes) + f.tracked + f.clients + f.logs + f.pooled
 	f.allocated = int64(s.Bytes) + f.tracked + f.clients + f.logs + f.pooled
 	m.saw(f.used)
 	f.peak = m.peak.Load()

@@ -33,6 +33,7 @@ const (
 	String Form = iota
 	Hash
 	Document
+	List
 	forms
 )
 
@@ -46,7 +47,7 @@ type Plan struct {
 
 // Uniform returns a plan with one dictionary for all values.
 func Uniform(d *dense.Dictionary) *Plan {
-	return &Plan{classes: [][forms]*dense.Dictionary{{d, d, d}}, revision: 1}
+	return &Plan{classes: [][forms]*dense.Dictionary{{d, d, d, d}}, revision: 1}
 }
 
 // For returns the dictionary for a value, or nil.

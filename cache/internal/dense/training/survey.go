@@ -1,7 +1,6 @@
 package training
 
 import (
-	"bytes"
 	"cmp"
 	"slices"
 
@@ -36,10 +35,9 @@ const (
 	longestRest = 1024 // surveys between two attempts for a family that does not change
 )
 
-// Pick adds a value to the survey, which stands for a number of values like it. It copies the key.
+// Pick adds a value to the survey, which stands for a number of values like it. It keeps the key.
 func (t *Trainer) Pick(item Item, count float64) {
 	if len(t.picks) < mostPicks {
-		item.Key = bytes.Clone(item.Key)
 		t.picks = append(t.picks, pick{item, count})
 	}
 }
@@ -130,8 +128,33 @@ func (a attempt) next(f *family) (_ attempt, due bool) {
 	}
 }
 
+// recall adds picks of earlier surveys for each dictionary of whose values this one has missed the most. Values that
+// shrink well take little memory, so they are easy to miss, but would take much more without their dictionary.
+func (t *Trainer) recall() {
+	seen, examples := map[*dense.Dictionary]float64{}, map[*dense.Dictionary][]pick{}
+	for _, p := range t.picks {
+		d := t.plan.For(p.Form, p.Key)
+		seen[d] += float64(p.Raw) * p.count
+		if len(examples[d]) < 2*ownPicks {
+			examples[d] = append(examples[d], p)
+		}
+	}
+	for _, u := range t.counted {
+		missed, former := float64(u.raw)-seen[u.dictionary], t.examples[u.dictionary]
+		if missed <= float64(u.raw)/2 || len(former) == 0 || !t.plan.Has(u.dictionary) {
+			continue
+		}
+		examples[u.dictionary] = former
+		for _, p := range former {
+			t.picks = append(t.picks, pick{p.Item, missed / float64(len(former)) / float64(p.Raw)})
+		}
+	}
+	t.examples = examples
+}
+
 // endSurvey makes a plan for the present prefixes, and lists the families that are due for an attempt.
 func (t *Trainer) endSurvey() {
+	t.recall()
 	keys := make([][]byte, len(t.picks))
 	for i, p := range t.picks {
 		keys[i] = p.Key

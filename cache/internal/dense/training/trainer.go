@@ -39,6 +39,7 @@ type Trainer struct {
 	used     []usage // as of the last survey
 	counted  []usage // by the present one
 	picks    []pick
+	examples map[*dense.Dictionary][]pick // see recall
 
 	due       []*family // the first one is being collected
 	samples   [][]byte
@@ -128,6 +129,12 @@ func (t *Trainer) Wants(item Item) bool {
 	return true
 }
 
+// Spacing returns n such that every nth part of the family's values makes about twice the samples that are needed.
+func (t *Trainer) Spacing() int {
+	f := t.due[0]
+	return max(int(f.raw/float64(2*samplesByText*f.textBytes())), 1)
+}
+
 // Collect adds a copy of a value to the collection.
 func (t *Trainer) Collect(value []byte) {
 	sample := bytes.Clone(value[:min(len(value), longestSample)])
@@ -173,11 +180,17 @@ func (t *Trainer) train(f *family, pause func()) {
 	if gain := 1 - after/before; gain > 0.05 && gain*min(f.stored, before*f.raw) > float64(cost) {
 		plan.revision++
 		t.plan, t.used = plan, withUsage(t.used, next, 0)
+		t.examples[next] = slices.Clone(f.picks[:min(len(f.picks), 2*ownPicks)])
 	}
 }
 
 // Most returns the greatest compressed length for which a value is worth the time to decode it.
-func Most(raw int) int { return raw - raw/8 }
+func Most(raw int) int {
+	if raw > longestSample { // a command that wants one byte of it waits for all of them
+		return raw / 2
+	}
+	return raw - raw/4
+}
 
 // ratioOf returns the memory of some values with a dictionary, which may be nil, relative to their length.
 func ratioOf(d *dense.Dictionary, values [][]byte, pause func()) float64 {

@@ -1,0 +1,178 @@
+package cache
+
+import (
+	"bytes"
+	"encoding/binary"
+
+	"duva/cache/internal/dense"
+	"duva/cache/types"
+)
+
+// A compressed leaf has the vlen of a compressed record, with the length of its used part:
+//
+//	+------------+----------------------+-----------+==========================================+
+//	| number (4) | blockMark | vlen (4) | bytes (4) | compressed bytes, or the number of a blob |
+//	+------------+----------------------+-----------+==========================================+
+//
+// bytes is the size of the raw block. Each annex numbers its dictionaries itself, so it can pass to another owner.
+const leafHeader = blockHeader + 4
+
+// home returns the store that owns the blocks.
+func (m *containers) home() *store {
+	if m.annex != nil {
+		return m.annex.owner.home.st
+	}
+	return m.st
+}
+
+func (m *containers) cellID(r ref) cellID {
+	if m.annex != nil {
+		return cellID(m.annex.id)<<32 | cellID(r)
+	}
+	return cellID(r)
+}
+
+// header returns the cell of a block, and its word with blockMark.
+func (m *containers) header(block uint32) (r ref, vlen uint32) {
+	r = *m.cells.at(block - 1)
+	return r, binary.LittleEndian.Uint32(m.st.slabs.At(r)[4:])
+}
+
+// rawBytes returns the size that a compressed leaf had as a raw block.
+func (m *containers) rawBytes(r ref) int {
+	return int(binary.LittleEndian.Uint32(m.st.slabs.At(r)[blockHeader:]))
+}
+
+// dictionary returns the dictionary of a leaf, or nil if it is raw.
+func (m *containers) dictionary(block uint32) *dense.Dictionary {
+	if _, vlen := m.header(block); vlen&isCompressed != 0 {
+		return m.leaves.slotOf(vlen).dictionary
+	}
+	return nil
+}
+
+// decode is At for a compressed leaf.
+func (m *containers) decode(block uint32) []byte {
+	r, vlen := m.header(block)
+	home, id := m.home(), m.cellID(r)
+	home.compression.leafDictionary = m.leaves.slotOf(vlen).dictionary
+	// A queue soon uses the number and the cell of a leaf again, so the name includes some of its bytes.
+	name := block + vlen*binary.LittleEndian.Uint32(m.st.slabs.At(r)[leafHeader:])
+	return home.decode(&compressedCell{m.st, &m.leaves, id, vlen, name})
+}
+
+// compressLeaf compresses a leaf with a dictionary, unless it is about as small as it is. It returns the length of the
+// leaf if that was work.
+func compressLeaf(leaf types.Leaf, d *dense.Dictionary, least gain) (work int) {
+	m := blocksOf(leaf.Memory)
+	if d == nil || m.dictionary(leaf.Block) == d {
+		return 0
+	}
+	z, value := m.home().compression, leaf.Bytes()
+	if len(value) > longestLeaf || len(value) < shortestLeaf && z.mode != CompressAll {
+		return 0
+	}
+	r, vlen := m.header(leaf.Block)
+	raw, most := len(m.At(leaf.Block)), z.most(len(value), least)
+	if vlen&isCompressed != 0 {
+		raw = m.rawBytes(r)
+		_, most = m.st.payload(r, vlen)
+	} else {
+		binary.LittleEndian.PutUint32(m.st.slabs.At(r)[4:], vlen|blockTried)
+	}
+	if z.mode != CompressAll && !dense.Promising(value) {
+		return visitWork
+	}
+	compressed, ok := z.needEncoder().Encode(d, value, most)
+	if ok && m.placeCompressed(leaf.Block, d, compressed, len(value), raw) {
+		m.release(r)
+	}
+	return len(value)
+}
+
+// placeCompressed gives a block a new cell with compressed bytes. It returns false if there are too many dictionaries.
+func (m *containers) placeCompressed(block uint32, d *dense.Dictionary, compressed []byte, length, raw int) bool {
+	number, ok := m.leaves.numberOf(d)
+	if !ok {
+		return false
+	}
+	st, vlen := m.st, blockMark|isCompressed|uint32(number<<dictionaryShift|length)
+	if !inCell(leafHeader-blockHeader, len(compressed)) {
+		vlen |= isExternal
+		compressed = binary.LittleEndian.AppendUint32(st.digits[:0], st.newBlob(blob{b: bytes.Clone(compressed)}))
+	}
+	r := st.slabs.Alloc(leafHeader + len(compressed))
+	cell := st.slabs.At(r)
+	binary.LittleEndian.PutUint32(cell, block)
+	binary.LittleEndian.PutUint32(cell[4:], vlen)
+	binary.LittleEndian.PutUint32(cell[blockHeader:], uint32(raw))
+	copy(cell[leafHeader:], compressed)
+	*m.cells.at(block - 1) = r
+	m.countCompressed(r, vlen, 1)
+	m.home().containers.UseCompressor(leafCompressor{})
+	return true
+}
+
+// countCompressed adds a leaf to the figures, or subtracts it if the sign is -1.
+func (m *containers) countCompressed(r ref, vlen uint32, sign int) {
+	if m.annex != nil {
+		m.annex.change()
+	}
+	if _, memory := m.st.payload(r, vlen); m.leaves.add(vlen, memory, sign) {
+		m.home().compression.learning.changed = true
+	}
+}
+
+// releaseCompressed frees all of a compressed leaf but its cell.
+func (m *containers) releaseCompressed(r ref, vlen uint32) {
+	m.countCompressed(r, vlen, -1)
+	if vlen&isExternal != 0 {
+		m.st.freeBlob(binary.LittleEndian.Uint32(m.st.slabs.At(r)[leafHeader:]))
+	}
+	m.home().compression.forgetDecoded()
+	m.home().forgetWarm(m.cellID(r))
+}
+
+// leafCompressor implements types.Compressor.
+type leafCompressor struct{}
+
+func (leafCompressor) Measure(memory types.Memory, block uint32) (used, raw, stored int) {
+	m := blocksOf(memory)
+	r, vlen := m.header(block)
+	if vlen&isCompressed == 0 {
+		return 0, 0, 0
+	}
+	_, stored = m.st.payload(r, vlen)
+	return int(vlen & rawLengthMask), m.rawBytes(r), stored + leafHeader - blockHeader
+}
+
+func (c leafCompressor) Expand(memory types.Memory, block uint32) bool {
+	_, raw, stored := c.Measure(memory, block)
+	if raw == 0 {
+		return false
+	}
+	m := blocksOf(memory)
+	r, value := *m.cells.at(block - 1), m.decode(block)
+	m.place(block, raw)
+	copy(m.At(block), value)
+	m.release(r)
+	m.home().compression.changes.expandedBy += raw - stored
+	return true
+}
+
+func (leafCompressor) Copy(to, from types.Memory, block uint32) uint32 {
+	source, target := blocksOf(from), blocksOf(to)
+	r, vlen := source.header(block)
+	if vlen&isCompressed == 0 || target.home().compression == nil {
+		return 0
+	}
+	compressed, memory := source.st.payload(r, vlen)
+	compressed = compressed[:min(memory, len(compressed))]
+	copied := target.cells.take() + 1
+	length := int(vlen & rawLengthMask)
+	if !target.placeCompressed(copied, source.dictionary(block), compressed, length, source.rawBytes(r)) {
+		target.cells.give(copied - 1)
+		return 0
+	}
+	return copied
+}

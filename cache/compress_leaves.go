@@ -1,0 +1,180 @@
+package cache
+
+import (
+	"bytes"
+	"slices"
+
+	"duva/cache/internal/dense"
+	"duva/cache/internal/dense/training"
+	"duva/cache/types"
+)
+
+// Large containers are compressed leaf by leaf: all leaves of a hash with few fields, and those of a long list except
+// for the first and the last. This file decides when; compress_blocks.go has the bytes.
+const (
+	fewFields    = 512 // as many as a small hash can have
+	shortestLeaf = 256
+	longestLeaf  = longestCompressed + 4<<10 // with the name of a field
+
+	// mostLeafSweeps limits the containers that wait for their compression. Beyond it, a sweep has to find them.
+	mostLeafSweeps = 64
+)
+
+// leafChanges describes the last container that a command has changed or built.
+type leafChanges struct {
+	types.Changes
+	expandedBy int // bytes
+}
+
+func (z *compression) takeChanges() leafChanges {
+	changes := z.changes
+	z.changes = leafChanges{}
+	return changes
+}
+
+// hasFewFields reports whether a large hash is to be compressed.
+func hasFewFields(v *types.Container) bool { return v.Len() <= fewFields && v.Bytes() <= longestLeaf }
+
+// coversLeaves reports whether the raw leaves of a large hash or list are to be compressed.
+func (it item) coversLeaves(v *types.Container) bool {
+	if it.kind() == KindHash {
+		return hasFewFields(v)
+	}
+	return v.Long() || it.d.st.compression.mode == CompressAll
+}
+
+// isEnd reports whether pushes and pops work on a leaf.
+func isEnd(leaf types.Leaf, list *types.Container) bool {
+	return leaf.From == 0 || leaf.To == list.Len()
+}
+
+// compressNewLeaf is compressLeaf for a leaf that is raw, and has not been tried since its size last changed.
+func compressNewLeaf(leaf types.Leaf, d *dense.Dictionary, least gain) (work int) {
+	if _, vlen := blocksOf(leaf.Memory).header(leaf.Block); vlen&(isCompressed|blockTried) != 0 {
+		return 0
+	}
+	return compressLeaf(leaf, d, least)
+}
+
+// compressFields compresses the raw leaves of a large hash.
+func (it item) compressFields(d *dense.Dictionary, least gain) {
+	v := it.container()
+	if it.kind() != KindHash || d == nil || !hasFewFields(&v) {
+		return
+	}
+	for rank := 0; rank < v.Len(); {
+		leaf := v.LeafAt(rank)
+		it.d.st.compression.learning.written += compressNewLeaf(leaf, d, least)
+		rank = leaf.To
+	}
+}
+
+// compressChanges compresses the leaves of a list that a command has added or expanded.
+func (it item) compressChanges(v *types.Container) {
+	z := it.d.st.compression
+	changes := z.takeChanges()
+	if !changes.Raw || changes.To == 0 || !v.Large() || !changes.Expanded && !it.coversLeaves(v) {
+		return
+	}
+	d, least := z.plan.For(training.List, it.key()), clearGain
+	if changes.Expanded && z.leafDictionary != nil && !z.plan.Retires(z.leafDictionary) {
+		d, least = z.leafDictionary, formerGain
+	}
+	if d == nil {
+		return
+	}
+	// The leaves on both sides may have been split off, or have been an end until now.
+	rank := max(v.LeafAt(min(int(changes.From), v.Len()-1)).From-1, 0)
+	for work, behind := 0, false; rank < v.Len() && !behind; {
+		if work > longestCompressed && !changes.Expanded { // the budget of the command has counted new leaves raw
+			it.sweepLeaves(rank)
+			return
+		}
+		leaf := v.LeafAt(rank)
+		if !isEnd(leaf, v) {
+			length := compressNewLeaf(leaf, d, least)
+			work += length
+			z.learning.written += length
+		}
+		rank, behind = leaf.To, leaf.From >= int(changes.To)
+	}
+}
+
+// leafSweep gives the leaves of a container the dictionary of the plan, in slices.
+type leafSweep struct {
+	itemName
+	rank   int
+	gained bool // in this pass; pops shift the ranks, so another pass has to follow
+}
+
+// sweepLeaves leaves the compression of a large container from a rank on to the next slices.
+func (it item) sweepLeaves(rank int) {
+	z := it.d.st.compression
+	i := slices.IndexFunc(z.leafSweeps, func(s leafSweep) bool { return s.is(it) })
+	switch {
+	case i >= 0:
+		z.leafSweeps[i].gained = true
+	case len(z.leafSweeps) < mostLeafSweeps:
+		name := itemName{it.s.hash, it.d, bytes.Clone(it.key())}
+		z.leafSweeps = append(z.leafSweeps, leafSweep{itemName: name, rank: rank})
+	default:
+		it.d.st.beginCompressionSweep(false)
+	}
+}
+
+// continueLeaves takes the first leafSweep a slice further, and returns that work.
+func (st *store) continueLeaves() (work int) {
+	z, s := st.compression, &st.compression.leafSweeps[0]
+	if it, form, ok := s.find(); ok && it.large() && it.rawWarm() == nil {
+		v := it.container()
+		covered, d := it.coversLeaves(&v), z.plan.For(form, s.key)
+		for ; s.rank < v.Len() && work < compressionSlice; work += visitWork {
+			leaf := v.LeafAt(s.rank)
+			m := blocksOf(leaf.Memory)
+			had := m.dictionary(leaf.Block)
+			if z.plan.Retires(had) {
+				leafCompressor{}.Expand(leaf.Memory, leaf.Block)
+			}
+			if had != nil {
+				work += compressLeaf(leaf, d, formerGain)
+			} else if covered && (form == training.Hash || !isEnd(leaf, &v)) {
+				work += compressLeaf(leaf, d, clearGain)
+			}
+			s.rank, s.gained = leaf.To, s.gained || m.dictionary(leaf.Block) != had
+		}
+		z.takeChanges()
+		if s.rank >= v.Len() && s.gained && form == training.List {
+			s.rank, s.gained = 0, false
+		}
+		if s.rank < v.Len() {
+			return work
+		}
+	}
+	z.leafSweeps = slices.Delete(z.leafSweeps, 0, 1)
+	return work
+}
+
+// leafDictionary returns the dictionary of one of the first leaves of a large hash or list, or nil.
+func (it item) leafDictionary() (d *dense.Dictionary) {
+	if _, ok := it.form(); !ok || !it.large() {
+		return nil
+	}
+	v := it.container()
+	for rank, left := 0, 4; rank < v.Len() && left > 0 && d == nil; left-- {
+		leaf := v.LeafAt(rank)
+		d, rank = blocksOf(leaf.Memory).dictionary(leaf.Block), leaf.To
+	}
+	return d
+}
+
+// containerSizes returns about the memory of a container's blocks without compression, and as they are.
+func (it item) containerSizes() (raw, stored int) {
+	v := it.container()
+	// The leaves of a hash that wraps a page differ too much for an estimate from one of them.
+	if it.d.st.compression != nil && it.kind() == KindHash && v.Len() <= wrapperFields {
+		return v.Sizes()
+	}
+	return v.RoughSizes()
+}
+
+const wrapperFields = 32

@@ -1,0 +1,192 @@
+package cache
+
+import (
+	"bytes"
+	"math"
+
+	"duva/cache/internal/dense/training"
+)
+
+// valueSurvey picks values of a store in proportion to their memory. It reads some pages, and then goes on until these
+// explain the memory of the store. So it finds even a single large list among millions of counters.
+type valueSurvey struct {
+	number int // Trainer.steps + 1; 0: there was none
+	ended  bool
+
+	walk   pageWalk
+	pages  int // that were in use
+	bytes  int // of their items
+	stride int // bytes from one pick to the next
+	passed int // bytes since the last pick
+	picks  []surveyPick
+}
+
+type surveyPick struct {
+	training.Item
+	memory, strides int
+}
+
+// Limits for all owners together.
+const (
+	surveyPages = 128  // at least
+	surveyPicks = 1400 // usually; at three times as many, every other one is dropped
+)
+
+// pageWalk visits each page once. A page has the keys of one database and shard, and the pages of these often arise
+// together. So it takes steps of the golden ratio, with which any part of the walk spreads evenly over all pages.
+type pageWalk struct{ at, step, end, visited uint32 }
+
+func newPageWalk(from, end uint32) pageWalk {
+	w := pageWalk{at: from, step: uint32(float64(end) / math.Phi), end: end}
+	for !coprime(w.step, end) {
+		w.step++
+	}
+	return w
+}
+
+func coprime(a, b uint32) bool {
+	for b != 0 {
+		a, b = b, a%b
+	}
+	return a == 1
+}
+
+func (w *pageWalk) ended() bool { return w.visited == w.end }
+
+func (w *pageWalk) next() (pn uint32) {
+	w.at = (w.at + w.step) % w.end
+	w.visited++
+	return w.at
+}
+
+// surveyValues takes a survey one slice further, and reports whether it needs another.
+func (st *store) surveyValues(t *Trainer) (more bool) {
+	z, s := st.compression, &st.compression.learning.survey
+	least := max(surveyPages/st.layout.Owners, 1)
+	if s.number != t.steps+1 {
+		st.beginSurvey(t.steps+1, least)
+	}
+	if s.ended {
+		return false
+	}
+	for pages := 0; z.mode == CompressLearned && !s.walk.ended(); pages++ {
+		if s.pages >= least && st.surveyExplainsMemory() {
+			break
+		}
+		if pages == surveyPages/2 {
+			return true
+		}
+		st.surveyPage(s.walk.next())
+	}
+	for _, p := range s.picks {
+		t.core.Pick(p.Item, float64(p.strides)*float64(s.stride)*st.surveyScale()/float64(p.memory))
+	}
+	s.picks, s.ended = nil, true
+	z.reportUses(&t.core)
+	st.containers.leaves.reportUses(&t.core)
+	for _, a := range st.containers.annexes.all {
+		a.leaves.reportUses(&t.core)
+	}
+	return false
+}
+
+func (st *store) beginSurvey(number, pages int) {
+	l := &st.compression.learning
+	l.due, l.changed, l.written, l.surveyed = false, false, 0, st.itemBytes()
+	l.first = newPageWalk(l.survey.walk.at, st.pageEnd)
+	expected := l.surveyed / max(st.pages.live, pages) * pages
+	l.survey = valueSurvey{number: number, walk: l.first, stride: max(expected/st.usualPicks(), 1)}
+}
+
+func (st *store) usualPicks() int { return max(surveyPicks/st.layout.Owners, 8) }
+
+// surveyScale returns the number of pages for which each surveyed one stands.
+func (st *store) surveyScale() float64 {
+	return float64(st.pages.live) / float64(st.compression.learning.survey.pages)
+}
+
+func (st *store) surveyExplainsMemory() bool {
+	estimate := float64(st.compression.learning.survey.bytes) * st.surveyScale()
+	actual := float64(st.itemBytes() + st.sparedBytes())
+	return math.Abs(estimate-actual) <= actual/8
+}
+
+func (st *store) surveyPage(pn uint32) {
+	if !st.hasItems(pn) {
+		return
+	}
+	s := &st.compression.learning.survey
+	s.pages++
+	for i := range st.pages.at(pn).each {
+		it := st.owner(pn).item(pn, i)
+		memory := it.sampledMemory()
+		s.bytes += memory
+		if s.passed += memory; s.passed < s.stride {
+			continue
+		}
+		if described, ok := it.describe(); ok {
+			described.Key = bytes.Clone(described.Key)
+			s.picks = append(s.picks, surveyPick{described, memory, s.passed / s.stride})
+		}
+		s.passed %= s.stride
+	}
+	for len(s.picks) > 3*st.usualPicks() {
+		s.doubleStride()
+	}
+}
+
+// doubleStride keeps the picks that a stride of twice the length would have found.
+func (s *valueSurvey) doubleStride() {
+	kept, strides := s.picks[:0], 0
+	for _, p := range s.picks {
+		strides += p.strides
+		if p.strides = strides / 2; p.strides > 0 {
+			kept = append(kept, p)
+		}
+		strides %= 2
+	}
+	s.picks, s.stride = kept, 2*s.stride
+}
+
+func (c *compressedCells) reportUses(t *training.Trainer) {
+	for _, slot := range c.slots {
+		if slot.dictionary != nil {
+			t.Uses(slot.dictionary, slot.raw)
+		}
+	}
+}
+
+// sampledMemory returns the weight of an item in a survey. For a usual string it need not read the record, which is far
+// away.
+func (it item) sampledMemory() int {
+	st := it.d.st
+	switch {
+	case it.s.meta&(metaBlob|metaKind) == uint32(KindString) && !st.hasExternal():
+		return st.slabs.Size(it.s.ref)
+	case it.large():
+		_, stored := it.containerSizes()
+		return it.valueMemory() + stored
+	}
+	return it.valueMemory()
+}
+
+// describe returns an item for the training, and reports whether a dictionary could be of use to it.
+func (it item) describe() (described training.Item, ok bool) {
+	if described.Form, ok = it.form(); !ok {
+		return described, false
+	}
+	if described.Key = it.key(); it.large() {
+		v := it.container()
+		ok = it.coversLeaves(&v)
+		described.Raw, described.Stored = it.containerSizes()
+	} else {
+		ok = it.d.st.compressed(it.s) || it.promising()
+		described.Raw, described.Stored = it.length(), it.length()-it.savedBytes()
+	}
+	if v := it.rawWarm(); v != nil && v.memory != 0 { // it must not seem to shrink badly
+		described.Stored = min(int(v.memory)-recordHeader-len(described.Key), described.Raw)
+	} else if v != nil {
+		described.Stored = max(described.Stored-int(v.spared), 1)
+	}
+	return described, ok
+}
