@@ -37,10 +37,9 @@
 //	expiry            expire.go has the commands and finds expired keys; deadline.go stores TTLs
 //	eviction          evict.go samples the key to evict; evict_coldness.go compares shards; access.go and
 //	                  evict_clock.go record the uses of a key; evict_reads.go counts reads of other replicas;
-//	                  evict_collections.go; uses_ticks.go;
 //	                  evict_lhd.go and evict_lhd_model.go connect the policy LHD; hitcurve.go is MEMORY CURVE
 //	any key           key.go has DEL, RENAME and COPY; object.go; encoding.go; clear.go flushes; random.go
-//	                  evict_promises.go protects keys from LHD; prefixes.go is MEMORY PREFIXES
+//	                  evict_promises.go and evict_collections.go protect keys from LHD; prefixes.go is MEMORY PREFIXES
 //	listing keys      scan.go; scan_small.go; scan_logged.go; walk.go; pattern.go; survey.go is MEMORY SURVEY
 //	strings           string.go; string_condition.go; xxh3.go; substring.go; patch.go; counter.go; lcs.go
 //	bitmaps           bitmap.go; bitmaprows.go; bitfield.go; bitop.go; hyperloglog.go; hyperloglogrows.go
@@ -54,7 +53,8 @@
 //	search            index.go; index_search.go
 //	scripts           script_space.go; script_cost.go
 //	snapshots, dumps  cut.go; items.go; load.go; digest.go; dump.go has DUMP and RESTORE; dump_parts.go;
-//	                  uses.go keeps idle times and frequencies, and uses_replicas.go takes those of other replicas
+//	                  uses.go keeps idle times and frequencies, and uses_replicas.go takes those of other replicas;
+//	                  uses_ticks.go has their times under LHD, and uses_resume.go corrects them after a restart
 //	observers         watch.go; events.go has keyspace events; effects.go feeds Redis replicas
 //	origins           origin.go; origin_copy.go; origin_form.go; origin_loan.go; stale.go; draft.go; sent.go
 //
