@@ -13,8 +13,8 @@ import (
 // recommended leaves some tests of each subject to the defaults.
 var recommended = testnode.Recommend(
 	"Processes(Killed|ComeAndGo|InMemory|AreKilledDuringSplits|LoseNoJob|Import|OfSelectedTests)",
-	"Processes(BackupOfDocuments|BackUpAShard|TakeBackups|ServeNoPartOfARestore)",
-	"ProcessesRecover(FromALostMajority|FromAFlush|FromADisaster)",
+	"Processes(BackupOfDocuments|BackUpAShard|TakeBackups)",
+	"ProcessesRecover(FromALostMajority|FromAFlush|FromRestoredSnapshots)",
 	"Processes(KeepJoins|RunEachLookup|HandOverTheirRows)",
 	"ApplicationsTake", "ClusterClients($|/)", "LibrariesForDocuments",
 )
