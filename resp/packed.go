@@ -104,6 +104,14 @@ func (p *part) packed() *sharedValue {
 	return nil
 }
 
+// packedBefore returns the value of the bytes behind which next has moved a mark, or nil if they are not packed.
+func (r *Reply) packedBefore(m Mark, b []byte) *sharedValue {
+	if m.offset != 0 || len(b) == 0 {
+		return nil
+	}
+	return r.parts[m.part-1].packed()
+}
+
 // length returns the number of bytes that the client gets for a part.
 func (p *part) length() int {
 	if v := p.packed(); v != nil {

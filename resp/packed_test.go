@@ -61,3 +61,15 @@ func TestAReplyWithPackedPartsEqualsAPlainOne(t *testing.T) {
 		assert.Zero(t, shared.PackedBytes())
 	}
 }
+
+func TestAReplyBeyondTheRoomDoesNotAffectTheNextOne(t *testing.T) {
+	r := &Reply{Bounds: &Bounds{Shared: &Shared{Room: func() int64 { return 0 }}}}
+	value := make([]byte, 200)
+	for range 2 * crowdedFrom / len(value) {
+		r.Bulk(value)
+	}
+	next := r.End(Mark{})
+	r.Bulk(value)
+	r.End(next)
+	assert.Equal(t, AppendBulk(AppendError(nil, errCrowded), value), r.Bytes())
+}

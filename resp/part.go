@@ -64,6 +64,7 @@ func (r *Reply) grow(n int) {
 			r.held += len(r.Buf)
 			r.seal(len(r.Buf))
 			r.over = r.Bounds != nil && r.tooLong(n)
+			r.suspect = r.suspect || r.over
 		}
 		r.Buf, r.from = make([]byte, 0, max(piece, n)), 0
 	}
@@ -143,6 +144,7 @@ func (r *Reply) overflow() {
 		r.seal(len(r.Buf))
 	}
 	r.Buf, r.from, r.over = make([]byte, 0, r.Bounds.piece()), 0, true
+	r.suspect = true
 }
 
 // Over reports whether the current reply is longer than Bounds.Most. Everything that is appended to it is discarded.
@@ -151,7 +153,7 @@ func (r *Reply) Over() bool { return r.over }
 // End completes the reply to one command, which began at the mark from, and returns the mark of its end. If the reply
 // was longer than Bounds.Most, End replaces it by an error.
 func (r *Reply) End(from Mark) Mark {
-	if r.over || r.crowded {
+	if r.suspect {
 		r.refuse(from)
 	}
 	return r.Mark()
@@ -160,6 +162,7 @@ func (r *Reply) End(from Mark) Mark {
 const errCrowded = "ERR the command was executed, but its reply needs more memory than the machine has left: " +
 	"read fewer values at once"
 
+// refuse replaces the current reply by an error if it is too long.
 func (r *Reply) refuse(from Mark) {
 	if r.crowded {
 		// The remaining commands of a transaction still run, and their replies must not fill the memory either.
@@ -168,6 +171,10 @@ func (r *Reply) refuse(from Mark) {
 			r.Error(errCrowded)
 			r.over = false // the error is complete even if it has begun a new buffer
 		}
+		return
+	}
+	r.suspect = false
+	if !r.over {
 		return
 	}
 	r.Truncate(from)
@@ -205,6 +212,7 @@ func (r *Reply) Truncate(m Mark) {
 		r.length -= p.length()
 		r.held -= p.held
 	}
+	r.crowded = r.crowded && r.held >= crowdedFrom/2
 	r.unshare(nil, r.parts[m.part:])
 	clear(r.parts[m.part:])
 	r.parts = r.parts[:m.part]

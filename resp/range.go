@@ -20,19 +20,18 @@ func (r *Reply) bytes(i int) []byte {
 }
 
 // next returns the bytes from m to the end of its part, but at most to the mark to. It moves m behind them. It returns
-// no bytes when m has reached to. If the bytes are packed, it also returns their value.
-func (r *Reply) next(m *Mark, to Mark) (_ []byte, packed *sharedValue) {
+// no bytes when m has reached to. The bytes may be packed: see packedBefore.
+func (r *Reply) next(m *Mark, to Mark) []byte {
 	for m.part < to.part {
-		p := &r.parts[m.part]
-		b := p.bytes[m.offset:]
+		b := r.parts[m.part].bytes[m.offset:]
 		*m = Mark{part: m.part + 1}
 		if len(b) > 0 {
-			return b, p.packed()
+			return b
 		}
 	}
 	b := r.bytes(to.part)[m.offset:to.offset]
 	m.offset = to.offset
-	return b, nil
+	return b
 }
 
 // Failed reports whether the reply between two marks is an error. An empty reply is not.
@@ -44,15 +43,14 @@ func (r *Reply) Failed(from, to Mark) bool {
 }
 
 func (r *Reply) failedPart(from, to Mark) bool {
-	b, _ := r.next(&from, to)
+	b := r.next(&from, to)
 	return len(b) > 0 && b[0] == '-'
 }
 
 // Code returns the first word of the error that begins at m, for example "ERR" or "WRONGTYPE". It aliases the
 // reply.
 func (r *Reply) Code(m Mark) []byte {
-	text, _ := r.next(&m, r.Mark())
-	text = text[1:]
+	text := r.next(&m, r.Mark())[1:]
 	return text[:max(0, bytes.IndexAny(text, " \r"))]
 }
 
@@ -66,8 +64,8 @@ func (r *Reply) Span(from, to Mark) (n int) {
 
 // Range calls f for the bytes between two marks, part by part. They alias the reply.
 func (r *Reply) Range(from, to Mark, f func([]byte)) {
-	for b, packed := r.next(&from, to); len(b) > 0; b, packed = r.next(&from, to) {
-		if packed != nil {
+	for b := r.next(&from, to); len(b) > 0; b = r.next(&from, to) {
+		if packed := r.packedBefore(from, b); packed != nil {
 			b = packed.unpack(nil)
 		}
 		f(b)
@@ -79,8 +77,8 @@ func (r *Reply) Range(from, to Mark, f func([]byte)) {
 // copyBelow bytes. It refers to larger ones, so src must not change until the reply is written.
 func (r *Reply) Join(src *Reply, from, to Mark, copyBelow, full int) (rest Mark) {
 	for from != to && r.Len() < full {
-		b, packed := src.next(&from, to)
-		if packed != nil {
+		b := src.next(&from, to)
+		if packed := src.packedBefore(from, b); packed != nil {
 			r.need(packed.length + unpackSlack)
 			r.Buf = packed.unpack(r.Buf)
 		} else if len(b) < copyBelow {
@@ -123,8 +121,8 @@ func (r *Reply) AppendRange(dst []byte, from, to Mark) []byte {
 	if !r.long {
 		return append(dst, r.Buf[from.offset:to.offset]...)
 	}
-	for b, packed := r.next(&from, to); len(b) > 0; b, packed = r.next(&from, to) {
-		if packed != nil {
+	for b := r.next(&from, to); len(b) > 0; b = r.next(&from, to) {
+		if packed := r.packedBefore(from, b); packed != nil {
 			dst = packed.unpack(dst)
 		} else {
 			dst = append(dst, b...)

@@ -19,7 +19,8 @@ type Reply struct {
 	Proto   int8    // 3: RESP3; otherwise RESP2
 	long    bool    // parts is not empty
 	over    bool    // the current reply is longer than Bounds.Most: it is discarded
-	crowded bool    // a reply since the last Reset has exceeded Shared.Room
+	crowded bool    // the replies have exceeded Shared.Room, and are still long
+	suspect bool    // over or crowded may be set; with one flag, End is inlined
 
 	from   int    // start of the last part in Buf
 	parts  []part // the earlier parts, in order
