@@ -52,8 +52,8 @@ func BenchmarkInstructions(b *testing.B) {
 	for _, command := range [][]string{
 		{"GET", "key:#"},
 		{"SET", "key:#", shortValue},
-		{"XADD", "events", "MAXLEN", "~", "1000", "*", "kind", "click", "data", strings.Repeat("v", 64)},
-		{"PFADD", "visitors", "user:#"},
+		{"XADD", "events:%", "MAXLEN", "~", "100", "*", "kind", "click", "data", strings.Repeat("v", 64)},
+		{"PFADD", "visitors:%", "user:#"},
 		{"EVALSHA", script.Digest([]byte(limiterScript)), "1", "rate:#", "600000"},
 	} {
 		b.Run(command[0], func(b *testing.B) {
@@ -79,9 +79,10 @@ func BenchmarkInstructions(b *testing.B) {
 var periodicWork = regexp.MustCompile(`prefixSampler|sampleRead|internal/(prefix|hitcurve)\.|CmpFunc|cmpbody|Compare|` +
 	`SampleReads|rateGroup|ratedSize|drawSamples|samplePage|randomPage|hasVictims|candidates|survey`)
 
-// countInstructions runs a server from its start to its end. In the command, which may be nil, # stands for a number.
+// countInstructions runs a server from its start to its end. In the command, which may be nil, # stands for a number,
+// and % for one of a few. The cost of a single key would depend on whether MEMORY CURVE happens to sample it.
 func countInstructions(b *testing.B, program string, command []string, settings ...string) (sum float64) {
-	const keys, pipeline = 10_000, 16
+	const keys, few, pipeline = 10_000, 200, 16
 	port, dir := porttest.Free(b, 1)[0], b.TempDir()
 	counts := filepath.Join(dir, "counts")
 	cmd := exec.Command("valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file="+counts,
@@ -95,6 +96,7 @@ func countInstructions(b *testing.B, program string, command []string, settings 
 			commands := make([][]string, pipeline)
 			for i := range commands {
 				for _, word := range words {
+					word = strings.Replace(word, "%", strconv.Itoa((first+i)%few), 1)
 					commands[i] = append(commands[i], strings.Replace(word, "#", strconv.Itoa((first+i)%keys), 1))
 				}
 			}
