@@ -253,7 +253,7 @@ func (s *Session) Spill(l *Leg, out *resp.Reply) (unused []byte, starved bool) {
 
 const (
 	// dividedCopies is the memory for each byte of a divided reply: in its part, in the joined reply, and as garbage.
-	dividedCopies = 3
+	dividedCopies = 5
 	// longDivided is the length from which that memory must fit into the machine.
 	longDivided = 4 << 20
 )
