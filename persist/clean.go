@@ -29,19 +29,19 @@ func (l *Log) Overfull() bool { return l.Bytes() >= 2*l.Budget() }
 // cramped reports whether the disk is full, so that the log should delete all that it can.
 func (l *Log) cramped() bool { return l.noRoom || !l.fits() }
 
-// excess returns the number of bytes by which the log exceeds three quarters of its aim.
-func (l *Log) excess() int64 { return l.Bytes() - l.aim()/4*3 }
+// excess returns the number of bytes by which the log exceeds three quarters of its goal.
+func (l *Log) excess() int64 { return l.Bytes() - l.goal()/4*3 }
 
 // Wanted appends the groups that should take a snapshot now: those whose entries would take long to replay and,
-// when the log nears its aim, those with entries in its oldest quarter. Wanted does not name a group again before
-// the log has written another half of its aim. But if the log is too long or the disk is full, clients cannot write,
+// when the log nears its goal, those with entries in its oldest quarter. Wanted does not name a group again before
+// the log has written another half of its goal. But if the log is too long or the disk is full, clients cannot write,
 // and Wanted names the group again at the next call.
 func (l *Log) Wanted(all []Group) []Group {
 	old := l.segments[max(1, len(l.segments)/4)-1].number
 	if l.usesBonus() { // the log keeps no entries for peers at the price of earlier snapshots
 		old = l.segments[0].number
 	}
-	room, pressed, pause := l.Room(), l.cramped() || l.excess() > 0, l.aim()/2
+	room, pressed, pause := l.Room(), l.cramped() || l.excess() > 0, l.goal()/2
 	again := (room.Full || room.Long || room.Short) && l.written == l.wanted
 	bulk := l.bulkRoom()
 	l.wanted = l.written
@@ -67,7 +67,7 @@ func (l *Log) replayLimit(m *replica) int64 {
 	return max(l.opt.SnapshotBytes, 2*int64(m.Snap.Bytes))
 }
 
-// Clean deletes the oldest segments while the log nears its aim, or always with Options.Short, if no replica needs them. A replica needs the
+// Clean deletes the oldest segments while the log nears its goal, or always with Options.Short, if no replica needs them. A replica needs the
 // entries above its floor; the rest of its state is in the table of each later segment. A replica in Votes doubt keeps
 // all segments, as evidence. After a crash at any point the log can still be opened. Clean syncs three times, however many segments it
 // deletes: with two syncs for each, the log of a slow disk would stand still for seconds.

@@ -390,22 +390,26 @@ func TestALogWithoutSegmentsIsDamaged(t *testing.T) {
 	assert.EqualError(t, err, "log: damage at offset 0, flush 9, segments: expected flushes up to 9, found none")
 }
 
+// A start reads the last flush twice, because it writes it again.
 func TestADiskThatReturnsOtherBytesStopsTheStart(t *testing.T) {
-	image, _, _ := someLog(t, FsyncAlways)
+	first, l, a := oneReplica(t)
+	segment, last := segmentName(l.segment().number), int(l.segment().end)
+	flush(t, l, a.add("last"))
+	image := first.Seen()
 	for _, off := range []int{9, flushHeader + 10, flushHeader + recordHeader + 1} { // in the flush header, a record header, and the data of a record
 		disk := simOf(image)
 		reads := 0
 		disk.Watch = func(_ int, op, name string) {
-			if op == "read" && name == "log/2.seg" {
+			if op == "read" && name == segment {
 				if reads++; reads == 2 {
-					disk.Flip(name, blockBytes+off, 1)
+					disk.Flip(name, last+off, 1)
 				}
 			}
 		}
 		_, _, err := Open(disk, small(2))
 		var d *Damage
 		require.ErrorAs(t, err, &d)
-		assert.Equal(t, "log/2.seg", d.File)
+		assert.Equal(t, segment, d.File)
 	}
 }
 

@@ -23,6 +23,7 @@
 // The owner also calls Prepare to create the next segment in advance, Sync or BeginSync every second under FsyncEverySec, Mark
 // after a second without writes, and Sweep to delete old snapshots. It calls Measure every second, and appends only the entries
 // that Room allows: so the log follows the size of the data and of the disk, and always has room for its snapshots.
+// With Tick, the log is shorter while neither fast writers nor peers need a long one: see pace.go.
 //
 // Inspect reads the files of a stopped node as an Archive, whatever their damage. Keep preserves old files for it.
 //

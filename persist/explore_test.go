@@ -332,7 +332,7 @@ func TestAnErrorOfTheDiskEndsTheLife(t *testing.T) { // raft:D8, raft:D9, raft:L
 func TestMisdirectedAndDamagedBytesAreFound(t *testing.T) { // raft:D7
 	found := 0
 	for _, kind := range []vfs.Kind{vfs.Misdirect, vfs.Rot} {
-		for seed := range uint64(simtest.Rounds(*histories)) {
+		for seed := range uint64(simtest.Rounds(*histories) + 2) {
 			steps := slices.DeleteFunc(history(vfs.Seeded(seed)), func(s step) bool { return s.what == "kill" || s.what == "close" })
 			run := func(disk *vfs.Sim) (p *player, l *Log, reported bool) {
 				p = &player{disk: disk, opt: small(1)}

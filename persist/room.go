@@ -119,7 +119,7 @@ func (l *Log) lean(total int64) int64 {
 }
 
 // Stale reports whether the log has written so much since the last Measure that it is time for the next one, and for Wanted and Clean.
-func (l *Log) Stale() bool { return l.written-l.measured >= l.aim()/16 }
+func (l *Log) Stale() bool { return l.written-l.measured >= l.goal()/16 }
 
 // sizeOfDir returns the size of the files in and below a directory. Files that cannot be listed do not count, which is the safe side.
 func (l *Log) sizeOfDir(dir string) (bytes int64) {
@@ -236,7 +236,7 @@ func (l *Log) Together() int64 {
 
 // segmentBytes returns the size of the next segment. The log can only delete whole segments, so it needs several of them.
 func (l *Log) segmentBytes() int64 {
-	return min(l.opt.SegmentBytes, max(l.aimWith(0)/8, leastSegment)) &^ (blockBytes - 1)
+	return min(l.opt.SegmentBytes, max(min(l.aimWith(0), l.goal())/8, leastSegment)) &^ (blockBytes - 1)
 }
 
 // spare returns the space that stays free for the snapshots of empty shards.

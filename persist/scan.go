@@ -18,6 +18,9 @@ type scan struct {
 	buf  []byte // the bytes read last; each read uses it again
 	held region // the place of buf, if reread has filled it
 
+	outlined int64  // memory of the outlines
+	unfolded []byte // the result of recordsOf; each call uses it again
+
 	weak   bool // the last life may have had a weak policy
 	closed bool // it has ended with Close
 
@@ -38,7 +41,8 @@ type found struct {
 	off    int64
 	damage *Damage // nil if the whole flush is intact
 
-	unfinished bool // zeros are in the place of its last checksums
+	outline    []byte // see outline.go; nil: the flush must be read again
+	unfinished bool   // zeros are in the place of its last checksums
 }
 
 type region struct {
@@ -55,6 +59,7 @@ func (s *scan) read(bad int) error {
 		return &Damage{File: "log", Flush: w, Record: "segments", Expected: fmt.Sprintf("flushes up to %d", w), Found: "none"}
 	}
 	owner := bad < 2
+	s.reserve()
 	for _, seg := range l.segments {
 		if seg.number < l.super.oldest {
 			continue // an earlier life was about to delete it
@@ -76,6 +81,17 @@ func (s *scan) read(bad int) error {
 		s.durable = max(s.durable, f.number-min(f.number, uint64(f.synced)))
 	}
 	return nil
+}
+
+// reserve allocates one buffer for all segments, because fresh memory costs more than the reads.
+func (s *scan) reserve() {
+	largest := int64(0)
+	for _, seg := range s.l.segments {
+		if seg.size <= s.l.opt.SegmentBytes {
+			largest = max(largest, seg.size)
+		}
+	}
+	s.buf = make([]byte, 0, largest)
 }
 
 // segment scans one segment. owner reports whether l.super has the owner of the log, and known whether the header of
@@ -187,6 +203,7 @@ func (s *scan) add(f found, p []byte) (end int64) {
 	if f.damage == nil {
 		s.rep.Flushes++
 		s.rep.Bytes += f.size()
+		f.outline = s.outline(p[f.off+flushHeader:][:f.bytes])
 	}
 	s.flushes = append(s.flushes, f)
 	return end
@@ -310,7 +327,7 @@ func (s *scan) reread(f *found) ([]byte, error) {
 
 // flush applies an intact flush.
 func (s *scan) flush(f *found) error {
-	records, err := s.reread(f)
+	records, err := s.recordsOf(f)
 	if err != nil {
 		return err
 	}
