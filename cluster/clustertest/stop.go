@@ -42,6 +42,12 @@ func (s *server) terminate() {
 	w := s.w
 	w.struck(s, "SIGTERM")
 	s.stopped = s.lives
+	s.member.Node.PrepareRestart(0, s.leave)
+}
+
+// leave is the part of a stop that follows the last snapshots.
+func (s *server) leave() {
+	w := s.w
 	w.rush()
 	s.member.BeginLeave(func() {
 		w.rush()

@@ -54,19 +54,26 @@ func (p *process) wait() (status int) {
 
 // save writes the last dump, if the settings require one. If it fails, the server continues to run, as
 // Redis does. SHUTDOWN NOSAVE stops it nevertheless, and so does a signal after CONFIG SET save "".
+// The last snapshots follow the dump, and get the time that it has left.
 func save(n *node.Node, s os.Signal, log *slog.Logger) (done bool) {
 	setting := n.Config().ShutdownOnSigterm
 	if s == syscall.SIGINT {
 		setting = n.Config().ShutdownOnSigint
 	}
-	if !n.SavesOnSignal(setting) {
-		return true
+	began := time.Now()
+	if n.SavesOnSignal(setting) {
+		if err := n.SaveAtEnd(); err != nil {
+			log.Error("cannot save the dump, so the server continues to run; SHUTDOWN NOSAVE stops it without a dump",
+				"error", err)
+			return false
+		}
 	}
-	err := n.SaveAtEnd()
-	if err != nil {
-		log.Error("cannot save the dump, so the server continues to run; SHUTDOWN NOSAVE stops it without a dump", "error", err)
+	if setting != "nosave" {
+		prepared := make(chan struct{})
+		n.PrepareRestart(time.Since(began), func() { close(prepared) })
+		<-prepared
 	}
-	return err == nil
+	return true
 }
 
 // stop closes the connections, the node and its log, and returns the exit status.

@@ -382,7 +382,8 @@ func (a *logActor) tick() {
 	a.host.logSpace.Store(a.log.Space())
 	a.host.logNeeds.Store(a.log.Needs())
 	a.host.tight.Store(!a.log.FitsCopies(SplitsAtOnce))
-	a.keepHouse(a.idle == 2 || a.allowed.full)
+	shorter := a.log.Tick(a.host.logUsage())
+	a.keepHouse(a.idle == 2 || a.allowed.full || shorter)
 	if a.log.Fsync() == persist.FsyncEverySec || a.allowed.full { // on a full disk, a start has no room to write many flushes again
 		a.beginSync()
 	}

@@ -54,6 +54,6 @@ func (g *group) countReplayCost() {
 	d := g.driver
 	state, timed := g.state.(timedState)
 	if timed && d.host.volatile == nil && g.replayCost.add(state.Spent(), len(d.groups)) && !g.view.Taking {
-		d.cuts.add(&snapRequests{all: []snapRequest{{g, g.replayCost.bytes}}, together: d.cuts.together})
+		g.requestSnapshot()
 	}
 }

@@ -88,11 +88,22 @@ type cutQueue struct {
 func (q *cutQueue) add(m *snapRequests) {
 	q.together, q.rewrite = m.together, q.rewrite || m.rewrite
 	for _, w := range m.all {
-		same := func(other snapRequest) bool { return other.group == w.group }
-		if !slices.ContainsFunc(q.waiting, same) && !slices.ContainsFunc(q.running, same) {
+		if !q.has(w.group) {
 			q.waiting = append(q.waiting, w)
 		}
 	}
+}
+
+// has reports whether a group waits for its turn, or has it.
+func (q *cutQueue) has(g *group) bool {
+	same := func(w snapRequest) bool { return w.group == g }
+	return slices.ContainsFunc(q.waiting, same) || slices.ContainsFunc(q.running, same)
+}
+
+// requestSnapshot adds the group to the queue.
+func (g *group) requestSnapshot() {
+	q := &g.driver.cuts
+	q.add(&snapRequests{all: []snapRequest{{g, g.replayCost.bytes}}, together: q.together})
 }
 
 // hasRoom reports whether a snapshot of this size may begin.

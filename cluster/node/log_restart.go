@@ -1,0 +1,27 @@
+package node
+
+import "time"
+
+// stopSnapshotTime is the time from the beginning of a stop after which it waits for no snapshot. Docker kills a server
+// after 10 s, which is the shortest grace period, and the server has yet to hand over its shards and finish its replies.
+const stopSnapshotTime = 5 * time.Second
+
+// PrepareRestart is the part of a stop that takes snapshots, if these make the restart shorter. spent is the time that
+// the stop has taken so far. PrepareRestart calls done within a few seconds, on any goroutine.
+func (n *Node) PrepareRestart(spent time.Duration, done func()) {
+	if !n.preparesRestart() || spent >= stopSnapshotTime {
+		done()
+		return
+	}
+	n.ports.PrepareRestart(stopSnapshotTime-spent, done)
+}
+
+// preparesRestart reports whether a stop may take snapshots. It must not wait for a script.
+func (n *Node) preparesRestart() bool {
+	return n.ports.PrepareRestart != nil && n.HasLog() && !n.incomplete() && !n.RunsScript()
+}
+
+// ReplaysSlowly reports whether a replay of the log would spend most of its time on compressing values.
+func (n *Node) ReplaysSlowly() bool {
+	return n.Config().Compression && n.memory.compression.saved.Load() > n.memory.ofOwners()/2
+}
