@@ -24,6 +24,9 @@ type Options struct {
 	// Losses means that an array, an unwanted value of a module or the like is a KindLoss, and no error.
 	Losses bool
 
+	// Stored allows TypeStored and TypeStoredPart, which have a Value; otherwise they are an error.
+	Stored bool
+
 	// Rest, if set, is called after each 64 KiB of a payload whose checksum is computed. The caller may do other work meanwhile.
 	Rest func()
 }
@@ -77,6 +80,7 @@ type Reader struct {
 	preamble   bool
 	containers bool
 	losses     bool
+	stored     bool
 	modules    func(name string) bool
 	elements   container // those of the last item
 
@@ -93,6 +97,7 @@ func NewReader(r io.Reader, o Options) *Reader {
 		preamble:   o.Preamble,
 		containers: o.Containers,
 		losses:     o.Losses,
+		stored:     o.Stored,
 		modules:    o.Modules,
 		elements:   container{seen: seen{seed: o.Seed}},
 	}
@@ -307,7 +312,12 @@ func (r *Reader) item(e *Event) (err error) {
 	s := &r.src
 	inDialect := e.Type.ordinary(r.version) != e.Type
 	lacked, isLacked := r.lacked(e.Type)
-	if !r.knows(e.Type) && !inDialect && !isLacked {
+	isStored := e.Type.Stored() && !r.payload && r.version <= MaxVersion
+	if isStored && !r.stored {
+		s.at = e.Offset
+		return fmt.Errorf("%w %d: %s", ErrOpcode, e.Type, storedAdvice)
+	}
+	if !r.knows(e.Type) && !inDialect && !isLacked && !isStored {
 		if r.version > MaxVersion && !r.payload && e.Type < leastOpcode { // not damage, but a new type: its key comes next
 			r.key, _ = s.text(&r.keySpace)
 		}
@@ -326,6 +336,8 @@ func (r *Reader) item(e *Event) (err error) {
 			return err
 		}
 		e.Value = s.bytes(value)
+	case isStored:
+		err = r.storedItem(e)
 	case isLacked:
 		err = r.lose(e, lacked)
 	case inDialect && r.containers:

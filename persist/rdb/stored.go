@@ -1,0 +1,57 @@
+package rdb
+
+import (
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+)
+
+// These types are private to the snapshots of Duva. They hold a value as its memory does, in bytes that this package
+// does not interpret:
+//
+//	| type | key | value, as a string | CRC-32C of the key and the value, which begins with the type (4) |
+//
+// One wrong bit can change all of a compressed value. Each item has a checksum, so that the items before the damage
+// of a file can still be recovered.
+const (
+	TypeStoredPart Type = 62 // the next item continues the value
+	TypeStored     Type = 63 // a whole value, or its last part
+)
+
+const storedAdvice = "only a snapshot in the write-ahead log of Duva has such compressed values; " +
+	"make a dump of that data directory with duva --recover"
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// Stored reports whether the type is TypeStored or TypeStoredPart.
+func (t Type) Stored() bool { return t == TypeStored || t == TypeStoredPart }
+
+func storedSum(t Type, key, value []byte) uint32 {
+	return crc32.Update(crc32.Update(uint32(t), castagnoli, key), castagnoli, value)
+}
+
+// AppendStored appends an item of a Stored type, whose value consists of a head and a body.
+func (e *Encoder) AppendStored(dst, key []byte, t Type, head, body []byte, deadline int64) []byte {
+	dst = appendLength(e.appendKey(dst, key, t, deadline), uint64(len(head)+len(body)))
+	from := len(dst)
+	dst = append(append(dst, head...), body...)
+	return binary.LittleEndian.AppendUint32(dst, storedSum(t, key, dst[from:]))
+}
+
+// storedItem reads the rest of an item of a Stored type, after its key.
+func (r *Reader) storedItem(e *Event) error {
+	s := &r.src
+	value, err := s.text(&r.valueSpace)
+	if err != nil {
+		return err
+	}
+	sum, err := s.fixed(crc32.Size)
+	if err != nil {
+		return err
+	}
+	e.Value = s.bytes(value)
+	if uint32(sum) != storedSum(e.Type, s.bytes(r.key), e.Value) {
+		return fmt.Errorf("%w in a compressed value", ErrChecksum)
+	}
+	return nil
+}
