@@ -68,7 +68,7 @@ func (s *Space) SetIndexKey(key [2]uint64) {
 	}
 }
 
-// elementHash gives the order of large hashes and sets. It is part of no file, but replicas with different versions of the
+// elementHash gives the order of large hashes and sets. Snapshots hold it, and replicas with different versions of the
 // program must agree, so it never changes.
 func elementHash(b []byte) uint32 { return uint32(hash(b, [2]uint64{})) }
 

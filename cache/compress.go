@@ -4,14 +4,14 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
-	"sync/atomic"
 
 	"duva/cache/internal/dense"
 	"duva/cache/internal/dense/training"
 	"duva/cache/internal/json"
+	"duva/cache/internal/stored"
 )
 
-// Compression is a private layout of one node's records. store.value decodes a value, so commands, cuts and digests see
+// Compression is a private layout of one node's records. store.value decodes a value, so commands and digests see
 // the raw bytes, and replicas may differ in the setting. The vlen of a compressed record is:
 //
 //	| 0 | 1 | external 1 | dictionary 8 | raw length 21 |
@@ -55,6 +55,9 @@ type compression struct {
 	leafSweeps []leafSweep
 	long       *longValue // may be nil
 	learning   learning
+
+	arriving   stored.Piece // if it is compressed, Space.put creates its key with it
+	loadBuffer []byte       // see rawPiece
 }
 
 // compressedCells has the dictionaries and the figures of some compressed records or leaves.
@@ -76,11 +79,10 @@ type dictionarySlot struct {
 
 // SetCompression sets which values are compressed. The caller holds all owners of the Space.
 func (s *Space) SetCompression(mode Compression) {
-	warmBytes := new(atomic.Int64)
+	if mode != CompressNone {
+		s.AcceptCompressed()
+	}
 	for _, st := range s.stores {
-		if st.compression == nil && mode != CompressNone {
-			st.compression = &compression{warm: warmValues{total: warmBytes}}
-		}
 		if z := st.compression; z != nil && z.mode != mode {
 			z.begin(mode)
 		}
@@ -313,10 +315,19 @@ func (it item) beginCompression(d *dense.Dictionary, least gain) (value []byte, 
 }
 
 func (it item) storeCompressed(d *dense.Dictionary, compressed []byte, length int) {
-	st, key := it.d.st, it.key()
+	st := it.d.st
+	if r, ok := st.newCompressed(it.key(), d, compressed, length); ok {
+		old := *it.s
+		it.s.ref, it.s.meta = r, old.meta&^metaBlob
+		st.freeRecord(old.ref, old.meta)
+	}
+}
+
+// newCompressed writes a compressed record. It returns false if there are too many dictionaries.
+func (st *store) newCompressed(key []byte, d *dense.Dictionary, compressed []byte, length int) (_ ref, ok bool) {
 	number, ok := st.compression.numberOf(d)
 	if !ok {
-		return
+		return 0, false
 	}
 	vlen := uint32(isCompressed | number<<dictionaryShift | length)
 	if !inCell(len(key), len(compressed)) {
@@ -328,12 +339,17 @@ func (it item) storeCompressed(d *dense.Dictionary, compressed []byte, length in
 	cell := st.slabs.At(r)
 	binary.LittleEndian.PutUint32(cell, uint32(len(key)))
 	binary.LittleEndian.PutUint32(cell[4:], vlen)
-	copy(cell[recordHeader+copy(cell[recordHeader:], key):], compressed)
+	copy(cell[recordHeader:], key)
+	st.fillCell(r, recordHeader+len(key), compressed)
 	st.countCompressed(r, vlen, 1)
+	return r, true
+}
 
-	old := *it.s
-	it.s.ref, it.s.meta = r, old.meta&^metaBlob
-	st.freeRecord(old.ref, old.meta)
+// fillCell writes compressed bytes from a position on, and zeros behind them. A snapshot takes the whole cell, which
+// would otherwise end with bytes of a deleted value.
+func (st *store) fillCell(r ref, at int, compressed []byte) {
+	rest := st.slabs.At(r)[at:st.slabs.Size(r)]
+	clear(rest[copy(rest, compressed):])
 }
 
 // numberOf returns the slot of a dictionary, or gives it a free one.

@@ -106,7 +106,7 @@ func (m *containers) placeCompressed(block uint32, d *dense.Dictionary, compress
 	binary.LittleEndian.PutUint32(cell, block)
 	binary.LittleEndian.PutUint32(cell[4:], vlen)
 	binary.LittleEndian.PutUint32(cell[blockHeader:], uint32(raw))
-	copy(cell[leafHeader:], compressed)
+	st.fillCell(r, leafHeader, compressed)
 	*m.cells.at(block - 1) = r
 	m.countCompressed(r, vlen, 1)
 	m.home().containers.UseCompressor(leafCompressor{})

@@ -132,6 +132,10 @@ func (st *store) continueLeaves() (work int) {
 			leaf := v.LeafAt(s.rank)
 			m := blocksOf(leaf.Memory)
 			had := m.dictionary(leaf.Block)
+			if z.keeps(had) {
+				s.rank = leaf.To
+				continue
+			}
 			if z.plan.Retires(had) {
 				leafCompressor{}.Expand(leaf.Memory, leaf.Block)
 			}

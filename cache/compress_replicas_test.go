@@ -41,7 +41,8 @@ type replicaPair struct {
 
 	cut      *Cut // of packed; nil: none is under way
 	cutOwner int
-	cutLeft  uint64 // the state of plain when the cut began, less that of the items so far
+	loaded   *Keyspace // gets the items of the cut if they stay compressed; otherwise nil
+	cutLeft  uint64    // the state of plain when the cut began, less that of the items so far
 }
 
 func (p *replicaPair) run() {
@@ -188,20 +189,28 @@ func (p *replicaPair) stepCut() {
 	var items Items
 	if p.cut == nil {
 		p.cut, p.cutOwner = p.packed.all.Cut(), 0
-		whole := p.plain.all.Cut()
-		for o := range p.plain.keys.stores {
-			for done := false; !done; items.Reset() {
-				done = whole.Step(o, &items)
-				p.cutLeft += items.State()
+		if p.loaded = nil; p.rand.IntN(2) == 0 {
+			p.cut.KeepCompressed()
+			p.loaded = newCompressing(p.t).keys
+			for _, st := range p.loaded.stores {
+				st.containers.UseAnnexes(&st.containers.annexes, 200<<10)
 			}
 		}
+		p.cutLeft = stateOfAll(p.plain.keys)
 		return
 	}
 	if p.cut.Step(p.cutOwner, &items) {
 		p.cutOwner++
 	}
-	p.cutLeft -= items.State()
+	if p.loaded == nil {
+		p.cutLeft -= items.State()
+	} else {
+		require.NoError(p.t, p.loaded.All().Load(&items, p.plain.now))
+	}
 	if p.cutOwner == len(p.packed.keys.stores) {
+		if p.loaded != nil {
+			p.cutLeft -= stateOfAll(p.loaded)
+		}
 		require.Zero(p.t, p.cutLeft, "the cut differs")
 		p.cut = nil
 	}

@@ -2,6 +2,7 @@ package cache
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 
 	"duva/cache/internal/dense/training"
@@ -82,6 +83,10 @@ func (st *store) surveyValues(t *Trainer) (more bool) {
 		t.core.Pick(p.Item, float64(p.strides)*float64(s.stride)*st.surveyScale()/float64(p.memory))
 	}
 	s.picks, s.ended = nil, true
+	if l := &z.learning; l.loading > 0 {
+		t.core.Loading(l.arrived)
+		l.arrived = false
+	}
 	z.reportUses(&t.core)
 	st.containers.leaves.reportUses(&t.core)
 	for _, a := range st.containers.annexes.all {
@@ -126,6 +131,7 @@ func (st *store) surveyPage(pn uint32) {
 		}
 		if described, ok := it.describe(); ok {
 			described.Key = bytes.Clone(described.Key)
+			described.Dictionary = cmp.Or(it.dictionary(), it.leafDictionary())
 			s.picks = append(s.picks, surveyPick{described, memory, s.passed / s.stride})
 		}
 		s.passed %= s.stride

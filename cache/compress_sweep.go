@@ -160,6 +160,9 @@ func (it item) recompress() (bytes int) {
 	}
 	plan := it.d.st.compression.plan
 	has, wanted := it.dictionary(), plan.For(form, it.key())
+	if it.d.st.compression.keeps(has) {
+		return 0
+	}
 	least := clearGain
 	if plan.Retires(has) {
 		least = formerGain
@@ -169,6 +172,11 @@ func (it item) recompress() (bytes int) {
 	}
 	it.compressInSlices(wanted, least)
 	return min(it.length(), longestCompressed)
+}
+
+// keeps reports whether a sweep passes over the values of a dictionary. During a load, the plan may be older than they.
+func (z *compression) keeps(d *dense.Dictionary) bool {
+	return z.plan.Keeps(d) || d.Loaded() && z.learning.loading > 0
 }
 
 // tendCompression is the part of the periodic sweep.
@@ -181,5 +189,6 @@ func (st *store) tendCompression(now Millis) {
 	if second := now / 1000; second != z.learning.second {
 		z.learning.everySecond(st, second)
 		z.warm.everySecond()
+		z.loadBuffer = nil
 	}
 }

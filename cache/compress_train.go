@@ -35,6 +35,9 @@ type learning struct {
 	surveyed int  // store.itemBytes at that time
 	second   int64
 
+	loading int  // seconds for which further compressed values of snapshots are expected
+	arrived bool // some have been loaded since the last survey
+
 	survey valueSurvey
 	first  pageWalk // as that survey began
 
@@ -67,7 +70,17 @@ func (l *learning) everySecond(st *store, second int64) {
 	size := st.itemBytes()
 	turned := st.compression.mode == CompressLearned && l.written > size/4+surveyBytes/st.layout.Owners
 	l.second, l.due = second, l.due || l.changed || turned || size < l.surveyed/2
+	if l.loading > 0 {
+		l.loading--
+		l.due = l.due || l.loading == 0
+	}
 }
+
+// loadPause is the number of seconds that may pass between the snapshots of two shards. After it, rare dictionaries are
+// retired.
+const loadPause = 10
+
+func (l *learning) noteLoad() { l.loading, l.arrived = loadPause, true }
 
 // Step ends a visit of all owners, and reports whether the round needs another. It may compute for 50 ms, and calls
 // pause after about every 0.2 ms.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"duva/cache/internal/dense"
 	"duva/cache/types"
 	"duva/persist/rdb"
 	"duva/resp"
@@ -58,6 +59,8 @@ type cutPart struct {
 	taken   int // number of items taken from pages
 	total   int // number of items at the beginning
 	ended   bool
+
+	keepsCompressed bool
 }
 
 // viewed is a large container as it was at the beginning of a cut.
@@ -72,6 +75,9 @@ type viewed struct {
 	firm     bool
 	use      rdb.Use
 	rank     int // of the next element to take
+
+	byLeaves bool              // see chooseLeaves
+	sparing  *dense.Dictionary // see item.sparingDictionary
 }
 
 const (
@@ -240,16 +246,22 @@ func (p *cutPart) takeItem(into *Items, it item) {
 		return
 	}
 	use := p.uses.useOf(it)
+	into.Use = use
+	if p.keepsCompressed && d.st.compression != nil && !it.large() && into.addCompressed(it, db) {
+		return
+	}
 	if it.hasElements() {
 		if v := it.container(); v.Large() {
 			m := d.st.containers
 			p.large = append(p.large, viewed{from: m, kind: it.kind(), view: m.view(d.st.value(it.s)), use: use,
 				db: db, key: bytes.Clone(it.key()), deadline: it.deadline(), loaded: it.s.meta&metaLoaded != 0, firm: it.firm()})
 			p.large[len(p.large)-1].view.Hold()
+			if p.keepsCompressed {
+				p.large[len(p.large)-1].chooseLeaves(it)
+			}
 			return
 		}
 	}
-	into.Use = use
 	into.add(it, db)
 }
 
@@ -259,6 +271,9 @@ func (p *cutPart) stringBytes(d *dict, pn uint32) (n int) {
 	for i := range d.st.pages.at(pn).each {
 		if it := d.item(pn, i); !p.isSettled(pn, i) && !it.hasElements() && it.length() < resp.OwnedBytes {
 			n += itemHeader + len(it.key()) + it.length()
+			if p.keepsCompressed {
+				n -= it.savedBytes()
+			}
 		}
 	}
 	return n
@@ -273,18 +288,28 @@ func (p *cutPart) takeLarge(into *Items, bytes int) {
 		row := &kinds[v.kind]
 		size := row.len(&v.view)
 		into.Loaded, into.Firm, into.Use = v.loaded, v.firm, v.use
-		into.AddContainer(v.db, v.key, row.form(&v.view), v.rank, size, v.deadline)
-		row.each(&v.view, v.rank, size-v.rank, func(e *rdb.Element) bool {
-			into.AddElement(e)
-			v.rank++
-			return into.Bytes() < bytes
-		})
+		if v.byLeaves {
+			v.takeLeaves(into, bytes)
+		} else {
+			v.takeElements(into, size, bytes)
+		}
 		if v.rank == size {
 			v.from.leave(&v.view)
 			p.large[0] = viewed{}
 			p.large = p.large[1:]
 		}
 	}
+}
+
+// takeElements takes the next of size elements, until the items have so many bytes.
+func (v *viewed) takeElements(into *Items, size, bytes int) {
+	row := &kinds[v.kind]
+	into.AddContainer(v.db, v.key, row.form(&v.view), v.rank, size, v.deadline)
+	row.each(&v.view, v.rank, size-v.rank, func(e *rdb.Element) bool {
+		into.AddElement(e)
+		v.rank++
+		return into.Bytes() < bytes
+	})
 }
 
 // fetch reads a byte of each record of a page. These reads do not depend on one another, so the processor waits for

@@ -284,7 +284,11 @@ func (x *comparison) replaceReplica() {
 		x.replica.SetEncodings(cache.Encodings{})
 		x.replica.Notify(cache.EventHash | cache.EventFields)
 	}
-	for _, items := range beginSnapshot(x.sliced.Space).finish().parts {
+	s := beginSnapshot(x.sliced.Space)
+	if x.compresses && x.oneIn(2) {
+		s.cut.KeepCompressed()
+	}
+	for _, items := range s.finish().parts {
 		require.NoError(x.t, x.replica.Load(items, x.now))
 	}
 }

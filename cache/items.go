@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"duva/cache/internal/dense"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -41,6 +42,9 @@ type Items struct {
 	bytes int        // of blobs and parts
 	n     int
 	last  int // index of the last record in buf, if it is a container
+
+	dictionaries []*dense.Dictionary // see stored_cut.go
+	rawBytes     int                 // of the values from a StoredReader, which Load has to check
 }
 
 const (
@@ -62,8 +66,8 @@ func (l *Items) Len() int { return l.n }
 // Bytes returns the memory of the items, shared values included.
 func (l *Items) Bytes() int { return len(l.buf) + l.bytes }
 
-// Full reports whether the items take 64 KiB or more. It is then time to send them.
-func (l *Items) Full() bool { return len(l.buf)+l.bytes >= itemsBytes }
+// Full reports whether the items take 64 KiB or more, or 1 MiB when decoded. It is then time to send them.
+func (l *Items) Full() bool { return len(l.buf)+l.bytes >= itemsBytes || l.rawBytes >= longSlice }
 
 // Add adds an item. It keeps a value of resp.OwnedBytes or more without copying it, so that value must not change
 // any more.
@@ -105,6 +109,7 @@ func (l *Items) addAll(more *Items) {
 	l.buf = append(l.buf, more.buf...)
 	l.blobs = append(l.blobs, more.blobs...)
 	l.parts = append(l.parts, more.parts...)
+	l.dictionaries = append(l.dictionaries, more.dictionaries...)
 	l.bytes += more.bytes
 	l.n += more.n
 	l.anyFirm = l.anyFirm || more.anyFirm
@@ -215,15 +220,19 @@ type Cursor struct {
 	Size    int         // elements in the whole container
 	Element rdb.Element // the current one
 
-	stored   []byte // the value of a module, as the cache stores it
+	stored   []byte // the value of a module, as the cache stores it, or the body of a Stored type
 	elements []byte // the rest
 	buf      []byte
 	blobs    [][]byte
 	parts    [][][]byte
+
+	pieces, dictionaries []*dense.Dictionary // of the current item, and of the next ones
 }
 
 // Cursor returns a cursor before the first item. It is valid until the next Reset.
-func (l *Items) Cursor() Cursor { return Cursor{buf: l.buf, blobs: l.blobs, parts: l.parts} }
+func (l *Items) Cursor() Cursor {
+	return Cursor{buf: l.buf, blobs: l.blobs, parts: l.parts, dictionaries: l.dictionaries}
+}
 
 // Next moves to the next item. It returns false after the last one.
 func (c *Cursor) Next() bool {
@@ -248,6 +257,8 @@ func (c *Cursor) Next() bool {
 	c.Rank, c.Size, c.Element = 0, 0, rdb.Element{}
 	if c.Type == rdb.TypeModule {
 		c.stored, c.Value = c.Value, nil
+	} else if c.Type.Stored() {
+		c.openStored()
 	} else if c.Type != rdb.TypeString {
 		c.Rank, c.Size = int(binary.LittleEndian.Uint32(c.Value)), int(binary.LittleEndian.Uint32(c.Value[4:]))
 		c.elements, c.Value = c.Value[partHeader:], nil
@@ -348,7 +359,8 @@ func (l *Items) Reset() {
 func (l *Items) Clear() {
 	clear(l.blobs)
 	clear(l.parts)
-	*l = Items{buf: l.buf[:0], blobs: l.blobs[:0], parts: l.parts[:0]}
+	clear(l.dictionaries)
+	*l = Items{buf: l.buf[:0], blobs: l.blobs[:0], parts: l.parts[:0], dictionaries: l.dictionaries[:0]}
 }
 
 // Load creates the items in the Space, whose owner calls it. It keeps the large values. A key that exists already
@@ -376,6 +388,10 @@ func (s *Space) Load(l *Items, now Millis) error {
 			s.overwrite(&c, &k, v, i.Deadline)
 		} else if i.Type == rdb.TypeModule {
 			s.put(&c, c.DB, &k, moduleValue(i.stored), i.Deadline)
+		} else if i.Type.Stored() {
+			if err := s.loadStored(&c, &k, &i); err != nil {
+				return fmt.Errorf("key %q in database %d: %w", shown(i.Key, shownKey), i.DB, damagedValue(err))
+			}
 		} else if !s.loadElements(&c, &k, &i) {
 			return fmt.Errorf("key %q in database %d: %w", shown(i.Key, shownKey), i.DB, errElement)
 		}
@@ -407,35 +423,42 @@ func (s *Space) loadElements(c *Call, k *Key, i *Cursor) bool {
 	if !known {
 		panic(fmt.Sprintf("cache: %v in Items", i.Type))
 	}
-	d := s.first(k).home(c.DB, k).need(c.DB)
-	first, old := i.Rank == 0, value{}
-	pn, place, _ := d.find(k.Hash, k.Bytes)
-	if !first {
-		d.touchItem(pn, place)
-		it := d.item(pn, place)
-		old.b, old.flags = d.st.value(it.s), it.s.meta&metaRaw
-	}
-	v, row, ok := d.st.containers.begin(old.b), &kinds[kind], true
+	st, it := s.store(k), s.locate(c.DB, k)
+	old := it.beginPart()
+	v, row, ok := st.containers.begin(old.b), &kinds[kind], true
 	for ok && i.NextElement() {
 		ok = row.add(&v, i.Type, &i.Element)
-		if ok && old.flags == 0 && row.grown != nil && row.grown(&d.st.encodings, i.Type, i.Rank, &i.Element) {
+		if ok && old.flags == 0 && row.grown != nil && row.grown(&st.encodings, i.Type, i.Rank, &i.Element) {
 			old.flags = metaRaw
 		}
 	}
 	ok = ok && !v.Twice()
-	loaded := value{b: d.st.containers.end(&v), flags: uint32(kind) | old.flags}
-	if first {
-		s.put(c, c.DB, k, loaded, i.Deadline)
-	} else {
-		it := d.item(pn, place)
-		it.disown()
-		d.setValue(pn, place, k.Bytes, loaded)
-		if it.adopt(); d.st.compression != nil {
-			it.compress(len(loaded.b))
-		}
-		d.st.reindex(c.DB, k.Bytes)
-	}
+	s.endPart(c, k, it, value{b: st.containers.end(&v), flags: uint32(kind) | old.flags}, i.Deadline)
 	return ok
+}
+
+// beginPart returns the value to which the next part of a container is added. For the first part, the item is zero.
+func (it item) beginPart() value {
+	if !it.ok() {
+		return value{}
+	}
+	it.d.touchItem(it.pn, it.i)
+	return value{b: it.d.st.value(it.s), flags: it.s.meta & metaRaw}
+}
+
+// endPart stores a container after beginPart.
+func (s *Space) endPart(c *Call, k *Key, it item, loaded value, deadline Millis) {
+	if !it.ok() {
+		s.put(c, c.DB, k, loaded, deadline)
+		return
+	}
+	d := it.d
+	it.disown()
+	d.setValue(it.pn, it.i, k.Bytes, loaded)
+	if it.adopt(); d.st.compression != nil {
+		it.compress(len(loaded.b))
+	}
+	d.st.reindex(c.DB, k.Bytes)
 }
 
 const shownKey = 128 // bytes of a key that an error shows

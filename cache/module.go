@@ -12,8 +12,8 @@ import (
 	"duva/resp"
 )
 
-// moduleTypes has the types whose values are of kindModule. The first byte of such a value is the index of its type, which is part of no
-// file. A new type needs an entry here, and one for its rows in moduleCommands.
+// moduleTypes has the types whose values are of kindModule. The first byte of such a value is the index of its type, and snapshots
+// hold that of JSON. A new type needs an entry here, and one for its rows in moduleCommands.
 var moduleTypes = checkedTypes(json.Type, bloom.Type)
 
 // checkedTypes panics if the name of a type does not fit into a dump. So the program stops at its start, and not at its first snapshot.

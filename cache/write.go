@@ -65,15 +65,19 @@ func (s *Space) put(c *Call, db int, k *Key, v value, deadline Millis) {
 		}
 		pn, i = d.insert(k.Hash)
 		place := d.item(pn, i).s
-		r, flags := d.st.newRecord(k.Bytes, v)
-		place.ref, place.meta = r, flags
+		if z := d.st.compression; z != nil && z.arriving.Compressed {
+			place.ref, _ = d.st.newCompressed(k.Bytes, z.arriving.Dictionary, v.b, z.arriving.RawLength)
+			place.meta = v.flags
+		} else {
+			place.ref, place.meta = d.st.newRecord(k.Bytes, v)
+		}
 	}
 	if v.flags&metaKind != 0 {
 		d.item(pn, i).adopt()
 	}
 	if isEdit {
 		d.item(pn, i).endOverwrite()
-	} else if d.st.compression != nil {
+	} else if z := d.st.compression; z != nil && !z.arriving.Compressed {
 		it := d.item(pn, i)
 		it.compress(len(v.b))
 		if !ok && d.st.compressed(it.s) {

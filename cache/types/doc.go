@@ -39,6 +39,8 @@
 // A full leaf is split in the middle. If elements arrive at one end, it stays full, and a new leaf begins. A leaf that
 // is less than a third full is merged with a neighbour if both fit into one.
 //
+// Snapshots hold the leaves of lists and hashes as they are, so their bytes are a stored format: see stored.go.
+//
 // # Long operations
 //
 // Removing a range detaches whole subtrees, and deleting a container takes constant time. [Store.Free] frees their

@@ -28,11 +28,12 @@ const (
 	phraseBits    = 13 // of their hash table
 )
 
-// Dictionary never changes after Train, so all goroutines can share it.
+// Dictionary never changes after Train or Parse, so all goroutines can share it.
 type Dictionary struct {
 	text     []byte // ends with Slack bytes that no symbol needs
 	searched []byte // the part of text in which the encoder finds matches
 	widths   [sources]uint8
+	loaded   bool
 
 	short, long []uint16 // positions in the text, by the hash of their first 4 and 8 bytes
 	shift       uint8    // turns a hash into an index of these

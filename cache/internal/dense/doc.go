@@ -4,7 +4,7 @@
 //	compressed, ok := encoder.Encode(d, value, len(value)*7/8)
 //	value, ok = d.Decode(make([]byte, len(value)+dense.Slack), compressed)
 //
-// The package is a core. Its format never leaves the process, so any release may change it.
+// The package is a core. Snapshots hold its format, so a change needs a new stored.Version.
 //
 // # Format
 //
@@ -22,6 +22,13 @@
 //	longer copy   | code | position or distance | length - 4 (7 or 12) |    also a repeat that overlaps itself
 //
 // The code of a match or a repeat states its length and the width of its fields.
+//
+// A stored dictionary has little-endian numbers:
+//
+//	| number of phrases (2) | bits of each symbol's code (1) | each phrase (4) | pieces of the samples |
+//
+// The symbols are the 256 bytes, 31 lengths for a match and for each width of a repeat, and the phrases. Codes are
+// assigned by their length, and then in that order.
 //
 // # Design
 //

@@ -42,6 +42,7 @@ type Plan struct {
 	prefixes *prefix.Table
 	classes  [][forms]*dense.Dictionary
 	retired  []*dense.Dictionary
+	drained  []*dense.Dictionary
 	revision int
 }
 
@@ -79,5 +80,6 @@ func (p *Plan) Revision() int {
 func (p *Plan) clone() *Plan {
 	next := *p
 	next.classes = slices.Clone(p.classes)
+	next.drained = slices.Clone(p.drained)
 	return &next
 }

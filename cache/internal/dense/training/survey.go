@@ -13,6 +13,8 @@ type Item struct {
 	Key         []byte
 	Form        Form
 	Raw, Stored int // bytes of the value
+
+	Dictionary *dense.Dictionary // nil: the value is raw
 }
 
 // ratio returns the memory of the value relative to its length.
@@ -91,12 +93,12 @@ func families(prefixes *prefix.Table, picks []pick) (all []*family) {
 	return all
 }
 
-// inherited returns the dictionary that a plan has for most of the family. Prefixes may differ between two surveys, so
+// inherited returns the dictionary for which most of the family votes. Prefixes may differ between two surveys, so
 // it goes by the keys.
-func (f *family) inherited(plan *Plan) (best *dense.Dictionary) {
+func (f *family) inherited(choice func(Item) *dense.Dictionary) (best *dense.Dictionary) {
 	votes := map[*dense.Dictionary]float64{}
 	for _, p := range f.picks {
-		if d := plan.For(p.Form, p.Key); d != nil {
+		if d := choice(p.Item); d != nil {
 			if votes[d] += float64(p.Raw) * p.count; votes[d] > votes[best] {
 				best = d
 			}
@@ -164,20 +166,25 @@ func (t *Trainer) endSurvey() {
 	attempts := map[familyID]attempt{}
 	var usual [forms]*dense.Dictionary
 	for _, f := range families(plan.prefixes, t.picks) {
-		d := f.inherited(t.plan)
+		d := f.inherited(t.choiceOf)
+		if t.arrived && d != nil && !t.plan.Has(d) { // the snapshot may have had values that were not compressed yet
+			plan.revision++
+		}
 		usual[f.id.form] = cmp.Or(usual[f.id.form], d)
 		if len(f.picks) == 0 { // keys with a new prefix may well have values of a known kind
 			d = usual[f.id.form]
 		}
 		plan.assign(f, d)
 		var due bool
-		if attempts[f.id], due = t.attempts[f.id].next(f); due {
+		if attempts[f.id], due = t.lastAttempt(f, d).next(f); due {
 			t.due = append(t.due, f)
 		}
 	}
 	former := t.plan
 	t.plan, t.attempts, t.picks = plan, attempts, nil
 	t.retire(former)
+	t.drain(former)
+	t.loading, t.arrived = false, false
 }
 
 func (p *Plan) assign(f *family, d *dense.Dictionary) {

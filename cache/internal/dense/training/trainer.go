@@ -19,7 +19,8 @@ const (
 	Publishing
 )
 
-// mostDictionaries limits the dictionaries in use. There, none is trained until the least used one has been retired.
+// mostDictionaries limits the trained dictionaries in use. There, none is trained until the least used one has been
+// retired. For loaded ones see drain.
 const mostDictionaries = 32
 
 const (
@@ -40,6 +41,8 @@ type Trainer struct {
 	counted  []usage // by the present one
 	picks    []pick
 	examples map[*dense.Dictionary][]pick // see recall
+
+	loading, arrived bool // see Loading
 
 	due       []*family // the first one is being collected
 	samples   [][]byte
@@ -94,10 +97,18 @@ func (t *Trainer) retire(former *Plan) {
 	}
 	t.used, t.counted = t.counted, nil
 	slices.SortStableFunc(t.used, func(a, b usage) int { return cmp.Compare(a.raw, b.raw) })
+	trained := t.trained()
 	for _, u := range t.used {
-		crowded := len(t.used)-len(t.plan.retired) >= mostDictionaries
+		// A node may have hundreds of loaded dictionaries, so the retirement of one must never take memory.
+		if u.dictionary.Loaded() && (t.loading || u.raw > u.dictionary.Bytes()) {
+			continue
+		}
+		crowded := trained >= mostDictionaries && !u.dictionary.Loaded()
 		if t.plan.Has(u.dictionary) || u.raw > 2*u.dictionary.Bytes() && !crowded {
 			continue
+		}
+		if !u.dictionary.Loaded() {
+			trained--
 		}
 		if t.plan.retired = append(t.plan.retired, u.dictionary); !former.Retires(u.dictionary) {
 			t.plan.revision++
@@ -157,7 +168,7 @@ func (t *Trainer) Step(pause func()) (more bool) {
 		t.phase = Surveying
 		return false
 	}
-	if t.phase = Collecting; len(t.due) == 0 || len(t.used) >= mostDictionaries {
+	if t.phase = Collecting; len(t.due) == 0 || t.trained() >= mostDictionaries {
 		t.phase, t.due = Publishing, nil
 	}
 	return true
@@ -175,6 +186,7 @@ func (t *Trainer) train(f *family, pause func()) {
 	plan := t.plan.clone()
 	if plan.assign(f, next); present != nil && !plan.Has(present) {
 		cost -= present.Bytes()
+		plan.drained = append(plan.drained, present)
 	}
 	// All values of the family will be compressed anew, which a small gain does not justify.
 	if gain := 1 - after/before; gain > 0.05 && gain*min(f.stored, before*f.raw) > float64(cost) {

@@ -1,0 +1,102 @@
+package stored
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"weak"
+
+	"duva/cache/internal/dense"
+)
+
+// Version is the version of the format.
+const Version = 1
+
+// Writer writes the heads of one file. Its zero value is ready.
+type Writer struct {
+	numbers map[*dense.Dictionary]int
+	head    []byte
+}
+
+// Head returns the head for pieces with these dictionaries. It is valid until the next call.
+func (w *Writer) Head(dictionaries []*dense.Dictionary) []byte {
+	if w.numbers == nil {
+		w.numbers = map[*dense.Dictionary]int{nil: 0}
+	}
+	b := binary.AppendUvarint(append(w.head[:0], Version), uint64(len(dictionaries)))
+	for _, d := range dictionaries {
+		if number, ok := w.numbers[d]; ok {
+			b = binary.AppendUvarint(b, uint64(number))
+			continue
+		}
+		number, text := len(w.numbers), d.Append(nil)
+		w.numbers[d] = number
+		b = binary.AppendUvarint(b, uint64(number))
+		b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
+	}
+	w.head = b
+	return b
+}
+
+// Reader reads the heads of one file after the other. Equal dictionaries of several files become one. Its zero value is
+// ready.
+type Reader struct {
+	inFile []*dense.Dictionary
+	known  map[[sha256.Size]byte]weak.Pointer[dense.Dictionary] // weak, so that a retired dictionary is freed
+}
+
+// Head appends the dictionaries of a value's pieces to a slice, and returns the body.
+func (r *Reader) Head(to []*dense.Dictionary, value []byte) (_ []*dense.Dictionary, body []byte, err error) {
+	in := input{rest: value}
+	if version := in.number(math.MaxInt); version != Version {
+		return nil, nil, fmt.Errorf("its format has version %d, and this release reads version %d", version, Version)
+	}
+	for range in.number(len(value)) {
+		number := in.number(len(r.inFile) + 1)
+		if in.failed {
+			return nil, nil, errors.New("its dictionary is not in the file")
+		}
+		if number > len(r.inFile) {
+			if err := r.define(in.bytes(in.number(len(value)))); err != nil {
+				return nil, nil, err
+			}
+		}
+		if number == 0 {
+			to = append(to, nil)
+		} else {
+			to = append(to, r.inFile[number-1])
+		}
+	}
+	if in.failed {
+		return nil, nil, errLength
+	}
+	return to, in.rest, nil
+}
+
+// define adds the next dictionary of the file.
+func (r *Reader) define(text []byte) (err error) {
+	sum := sha256.Sum256(text)
+	d := r.known[sum].Value()
+	if d == nil {
+		if d, err = dense.Parse(text); err != nil {
+			return err
+		}
+		if r.known == nil {
+			r.known = map[[sha256.Size]byte]weak.Pointer[dense.Dictionary]{}
+		}
+		r.known[sum] = weak.Make(d)
+	}
+	r.inFile = append(r.inFile, d)
+	return nil
+}
+
+// EndFile prepares the Reader for another file.
+func (r *Reader) EndFile() {
+	r.inFile = nil
+	maps.DeleteFunc(r.known, func(_ [sha256.Size]byte, p weak.Pointer[dense.Dictionary]) bool {
+		return p.Value() == nil
+	})
+}

@@ -1,0 +1,148 @@
+package cache
+
+import (
+	"encoding/binary"
+
+	"duva/cache/internal/dense"
+	"duva/cache/internal/dense/training"
+	"duva/cache/internal/stored"
+	"duva/persist/rdb"
+)
+
+// A cut for a snapshot takes compressed values as they are: see package stored. In Items, such a value is
+//
+//	| number of pieces (4) | body |
+//
+// and Items.dictionaries has an element for each piece.
+const storedHeader = 4
+
+// KeepCompressed gives the compressed values of the cut the types rdb.TypeStored and rdb.TypeStoredPart. Only a
+// StoredWriter and Space.Load can use such items. The caller still holds the owners with which it began the cut.
+func (c *Cut) KeepCompressed() {
+	for i := range c.parts {
+		c.parts[i].keepsCompressed = true
+	}
+}
+
+// StoredWriter encodes the compressed values of one snapshot. Its zero value is ready.
+type StoredWriter struct{ heads stored.Writer }
+
+// Append appends the item of a cursor, whose type is Stored, and the dictionaries that the file still lacks for it.
+func (w *StoredWriter) Append(dst []byte, enc *rdb.Encoder, c *Cursor) []byte {
+	return enc.AppendStored(dst, c.Key, c.Type, w.heads.Head(c.pieces), c.stored, c.Deadline)
+}
+
+var recordForms = [...]stored.Form{
+	training.String: stored.String, training.Hash: stored.SmallHash, training.Document: stored.Document,
+}
+
+// addCompressed adds an item that is no large container, if it is compressed or counts as such. It reports whether it
+// has done so.
+func (l *Items) addCompressed(it item, db int) bool {
+	st := it.d.st
+	var p stored.Piece
+	if st.compressed(it.s) {
+		p = st.pieceOf(&st.compression.compressedCells, it.s.ref, st.header(it.s))
+	} else if d := it.sparingDictionary(); d != nil {
+		p = stored.Piece{Dictionary: d, Bytes: st.value(it.s), RawLength: it.length()}
+	} else {
+		return false
+	}
+	form, ok := it.form()
+	if !ok {
+		return false
+	}
+	l.Loaded, l.Firm = it.s.meta&metaLoaded != 0, it.firm()
+	l.beginStored(db, it.key(), it.deadline())
+	l.buf = stored.AppendBody(l.buf, recordForms[form], 0)
+	l.addPiece(&p)
+	l.endStored(rdb.TypeStored, 0, 1)
+	return true
+}
+
+// sparingDictionary returns the dictionary of a warm value that is raw but counts as compressed, or else nil.
+func (it item) sparingDictionary() *dense.Dictionary {
+	if v := it.rawWarm(); v != nil && v.spared > 0 {
+		return v.dictionary
+	}
+	return nil
+}
+
+// pieceOf returns a compressed record or leaf. A cell does not know where its compressed bytes end, so the piece
+// includes the zeros behind them.
+func (st *store) pieceOf(cells *compressedCells, r ref, vlen uint32) stored.Piece {
+	b, memory := st.payload(r, vlen)
+	return stored.Piece{Dictionary: cells.slotOf(vlen).dictionary, Bytes: b[:min(memory, len(b))],
+		RawLength: int(vlen & rawLengthMask), Compressed: true}
+}
+
+// chooseLeaves lets the cut take the container of an item leaf by leaf, if any leaf in its memory is compressed. To
+// look at its own leaves would take too long.
+func (v *viewed) chooseLeaves(it item) {
+	if _, ok := it.form(); ok {
+		v.sparing = it.sparingDictionary()
+		v.byLeaves = v.sparing != nil || blocksOf(v.view.LeafAt(0).Memory).leaves.values > 0
+	}
+}
+
+// takeLeaves takes the next leaves, until the items have so many bytes.
+func (v *viewed) takeLeaves(into *Items, bytes int) {
+	form, first, pieces := stored.List, v.rank, 0
+	if v.kind == KindHash {
+		form = stored.LargeHash
+	}
+	into.beginStored(v.db, v.key, v.deadline)
+	into.buf = stored.AppendBody(into.buf, form, first)
+	for raw, full := 0, false; v.rank < v.view.Len() && !full; pieces++ {
+		leaf := v.view.LeafAt(v.rank)
+		m, p := blocksOf(leaf.Memory), stored.Piece{Dictionary: v.sparing}
+		if r, vlen := m.header(leaf.Block); vlen&isCompressed != 0 {
+			p = m.st.pieceOf(&m.leaves, r, vlen)
+		} else {
+			p.Bytes = leaf.Bytes()
+			p.RawLength = len(p.Bytes)
+		}
+		into.addPiece(&p)
+		v.rank = leaf.To
+		raw += p.RawLength
+		full = into.Bytes() >= bytes || raw >= longSlice // the loader decodes a part in one turn
+	}
+	if v.rank < v.view.Len() {
+		into.endStored(rdb.TypeStoredPart, first, pieces)
+	} else {
+		into.endStored(rdb.TypeStored, first, pieces)
+	}
+}
+
+// beginStored begins a record. The caller appends a body, and calls endStored.
+func (l *Items) beginStored(db int, key []byte, deadline Millis) {
+	l.last = len(l.buf)
+	l.head(db, key, 0, deadline, 0)
+	l.buf = append(l.buf, make([]byte, storedHeader)...)
+}
+
+func (l *Items) addPiece(p *stored.Piece) {
+	l.buf = p.Append(l.buf)
+	l.dictionaries = append(l.dictionaries, p.Dictionary)
+}
+
+// endStored completes the header of the last record. rank is that of its first element.
+func (l *Items) endStored(t rdb.Type, rank, pieces int) {
+	record := l.buf[l.last:]
+	value := record[itemHeader+binary.LittleEndian.Uint32(record):]
+	binary.LittleEndian.PutUint32(record[4:], uint32(len(value)))
+	record[20] |= byte(t)
+	binary.LittleEndian.PutUint32(value, uint32(pieces))
+	if rank > 0 {
+		l.n--
+	}
+}
+
+// openStored is the part of Next for an item whose type is Stored.
+func (c *Cursor) openStored() {
+	pieces := binary.LittleEndian.Uint32(c.Value)
+	c.pieces, c.dictionaries = c.dictionaries[:pieces], c.dictionaries[pieces:]
+	c.stored, c.Value = c.Value[storedHeader:], nil
+	body, _ := stored.OpenBody(c.stored, c.pieces) // it is from a cut, or StoredReader has opened it before
+	c.Rank = body.Rank
+}
