@@ -255,7 +255,7 @@ var Settings = []Setting{
 		Effect: "after a failed save, refuse writes until a save succeeds, if there are save points",
 		field:  func(c *Config) any { return &c.StopWrites }, nodes: perNode},
 	{Name: "rdbcompression", Group: "Files", Kind: YesNo, Default: "yes", Runtime: true,
-		Effect: "compress strings of more than 20 bytes in RDB files",
+		Effect: "compress strings of more than 20 bytes in RDB files, and up to 4 MiB in backups",
 		field:  func(c *Config) any { return &c.RDBCompression }, nodes: perNode},
 	{Name: "rdbchecksum", Group: "Files", Kind: YesNo, Default: "yes",
 		Effect: "add a checksum to RDB files; loading always verifies an existing one",

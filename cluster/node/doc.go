@@ -51,7 +51,7 @@
 //	compression       compression.go runs the training, and keeps the raw size of the keys within the disk
 //	uses of keys      uses.go keeps them through a restart; uses_idletime.go asks other nodes for OBJECT IDLETIME
 //	logs              log.go finds the log of a shard; apply.go applies entries; log_reads.go has --reads;
-//	                  log_shard.go
+//	                  log_restart.go; log_shard.go
 //	                  connects a Raft replica; log_submit.go has the writes of followers with --replicated; journal.go
 //	                  is the log of a standalone server; log_appendonly.go begins and ends it for CONFIG SET
 //	durability        wait.go has WAIT; wait_aof.go has WAITAOF; digest.go hashes a shard, to find a replica that
@@ -60,7 +60,8 @@
 //	                  for leaders; split.go splits a shard, and notes the uses that a split would break
 //	other nodes       forward.go sends a command to its leader, and forward_pipeline.go a pipeline; gather.go asks all
 //	                  members
-//	dumps             save.go decides when to save, and has SHUTDOWN; dumpsaver.go writes; load.go reads; takeover.go
+//	dumps             save.go decides when to save, and has SHUTDOWN; dumpsaver.go writes; load.go reads;
+//	                  load_stored.go reads compressed values; takeover.go
 //	                  fills a new cluster from a dump; snapshot.go makes and installs those of shards; backup.go
 //	                  streams backups, and shows their state; import.go has IMPORT
 //	Redis replicas    feed.go streams writes to them; feed_sync.go has SYNC, PSYNC and REPLCONF; feed_definitions.go

@@ -52,7 +52,8 @@ func NewOffline(shape Shape, shard int) (*Offline, error) {
 		return nil, err
 	}
 	cfg.Shards, cfg.Databases, cfg.MaxMemory, cfg.Save = max(shape.Shards, 1), shape.Databases, 0, nil
-	cfg.Compression = true // the raw keys of a node that had it may exceed the machine
+	cfg.Compression = true     // the raw keys of a node that had it may exceed the machine
+	cfg.RDBCompression = false // it would prolong the outage
 	o := &Offline{shard: shard, panicked: make(chan error, 1)}
 	ports := Ports{Cores: 1, Disk: vfs.Discard, Witness: &o.applying}
 	switch {

@@ -39,7 +39,7 @@ type asideOrder struct {
 
 // setAside carries out the order of the machine, whose index the state has reached.
 func (g *group) setAside() {
-	ref, cut, suffix := *g.aside, g.state.Cut, "rdb"
+	ref, cut, suffix := *g.aside, g.dump, "rdb"
 	if e, ok := g.state.(Exporter); ok {
 		cut, suffix = e.Export, "json"
 	}

@@ -50,7 +50,22 @@ func (g *group) dumpDiverged() {
 	}
 	g.health.dumping = true
 	d := &divergedDump{group: g}
-	g.state.Cut(d.take)
+	g.dump(d.take)
+}
+
+// dumper is a StateMachine whose cuts only Install can read.
+type dumper interface {
+	// Dump is like Cut, but passes a file that an operator can restore.
+	Dump(to func(p Part, next func()))
+}
+
+// dump passes on the present state for an operator.
+func (g *group) dump(to func(p Part, next func())) {
+	if d, ok := g.state.(dumper); ok {
+		d.Dump(to)
+	} else {
+		g.state.Cut(to)
+	}
 }
 
 // take passes the next part to the snapshotter.

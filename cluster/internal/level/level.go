@@ -178,4 +178,6 @@ const (
 //   - cache.admittedLevel: the budget refuses no script, and leaves a tiny room to those of an overdrawn entry
 const (
 	AdmittedScripts = 10 // the bound 1 of an entry only makes the room of its scripts small
+
+	CompressedSnapshots = 10 // snapshots hold compressed values as memory does, and have no state hash
 )

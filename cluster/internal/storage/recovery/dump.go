@@ -35,8 +35,9 @@ func openDump(file vfs.File, err error) (dump, error) {
 func (d dump) whole() io.Reader { return io.NewSectionReader(d, 0, d.size) }
 
 // readable returns an RDB file with the keys before the first damage, their number, and that damage, if there is any.
-func (d dump) readable(p *progress) (content io.Reader, keys int64, damage error) {
-	in := rdb.NewReader(p.reading(d.whole()), rdb.Options{Size: d.size, Containers: true, Modules: cache.LoadsModule})
+func (d dump) readable(p *progress, isSnapshot bool) (content io.Reader, keys int64, damage error) {
+	options := rdb.Options{Size: d.size, Containers: true, Modules: cache.LoadsModule, Stored: isSnapshot}
+	in := rdb.NewReader(p.reading(d.whole()), options)
 	intact := int64(0)
 	for {
 		kind, err := skipPart(in)
@@ -58,6 +59,11 @@ func (d dump) readable(p *progress) (content io.Reader, keys int64, damage error
 // skipPart reads the next part of a file, with all its elements.
 func skipPart(in *rdb.Reader) (rdb.Kind, error) {
 	e, err := in.Next()
+	for err == nil && e.Type == rdb.TypeStoredPart {
+		if e, err = in.Next(); err == nil && !e.Type.Stored() {
+			err = fmt.Errorf("offset %d: a compressed value lacks its last part", e.Offset)
+		}
+	}
 	for err == nil && e.Kind == rdb.KindItem && e.Type.Shape() != rdb.NoContainer {
 		_, err = in.Element()
 	}
@@ -118,7 +124,7 @@ func (r *recovery) copyDump(d *directory, out *output) error {
 	case r.until < began:
 		return r.outOfReach(began)
 	}
-	content, keys, damage := file.readable(&r.progress)
+	content, keys, damage := file.readable(&r.progress, false)
 	if damage != nil {
 		r.problem("%s has a damaged file, so keys may be missing or wrong: %s: %v", d.path, name, damage)
 	}

@@ -115,7 +115,7 @@ func (r *recovery) install(s *rebuilt, h *history, b base) error {
 	defer file.Close()
 	content := file.whole()
 	if b.Damaged {
-		content, _, _ = file.readable(&r.progress) // the archive has reported the damage
+		content, _, _ = file.readable(&r.progress, true) // the archive has reported the damage
 	}
 	s.lastWrite, s.roughly = b.latest, h.firstWrite == 0 || h.firstWrite > b.latest
 	return s.Install(r.progress.reading(content))
