@@ -180,7 +180,7 @@ func (s *server) start() {
 		_ = s.disk.Remove(datadir.Copied) // otherwise the start fails
 	}
 	ports := node.Ports{Logger: slog.New(logs{s}), Disk: s.disk, Cores: 1, Shutdown: func() { s.stop(nil) }}
-	ports.CompressAll = w.Plan.Compresses && (w.Seed()/3+uint64(s.number+s.lives))%3 == 0
+	ports.CompressAll = s.compressesAll()
 	if w.rows != nil {
 		ports.Origins = []origin.Origin{w.rows.port(s)}
 	}
@@ -299,6 +299,7 @@ func (l logs) Handle(_ context.Context, r slog.Record) error {
 	l.s.w.sometimes("log: " + r.Message)
 	l.s.checkAlarm(&r)
 	l.s.noteRemoval(r.Message)
+	l.s.noteCompressedLoad(r.Message)
 	if strings.Contains(r.Message, "set aside") && l.s.w.labels[setBackFault] == 0 && !l.s.outsider() {
 		l.s.w.Failf("cluster:I21: no disk was set back, but %s logs: %s", l.s.name, r.Message)
 	}

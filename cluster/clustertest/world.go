@@ -80,6 +80,7 @@ type Plan struct {
 	Corrupts bool // the keys of single replicas change by themselves
 
 	Compresses bool // a third of the processes compress each value, and must agree with the others
+	Upgrades   bool // servers with disks begin with the level before the newest
 
 	Memory []int  // maxmemory of each server in a world without hoarders; nil: no limit
 	Policy string // maxmemory-policy for Memory
@@ -138,6 +139,7 @@ func DrawPlan(w *nodetest.World) Plan {
 	p.Distance = []time.Duration{0, 0, 3 * time.Millisecond, 20 * time.Millisecond}[w.Seed()%13%4]
 	p.Corrupts = w.Seed()%11 < 3
 	p.Compresses = true
+	p.Upgrades = w.Seed()%19 < 4
 	if p.Reads == "lease" && w.Seed()%17 > 2 { // a leader treats both alike
 		p.Reads = leaseAll
 	}
@@ -303,6 +305,7 @@ func (w *World) millis(at time.Duration) int64 { return w.Millis() - (w.Elapsed(
 func (w *World) run() {
 	w.planStops()
 	w.planCorruption()
+	w.planUpgrade()
 	for _, s := range w.servers {
 		w.After(w.upTo(500*time.Millisecond), s.start)
 	}
