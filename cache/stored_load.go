@@ -29,6 +29,9 @@ type StoredReader struct {
 	key        []byte
 }
 
+// Sibling returns a reader for a snapshot that takes turns with others. They share equal dictionaries.
+func (r *StoredReader) Sibling() StoredReader { return StoredReader{heads: r.heads.Sibling()} }
+
 // Add adds an item whose type is Stored. Space.Load checks its pieces.
 func (r *StoredReader) Add(to *Items, e *rdb.Event) error {
 	dictionaries, b, err := r.heads.Head(to.dictionaries, e.Value)

@@ -61,6 +61,7 @@ func (m *Member) runVolatile(founder raft.NodeID) {
 		v := m.view.Load()
 		return g != metaGroup && v != nil && v.Topology.Level >= level.Shedding
 	}
+	opt.InstallsEarly = func(g raft.Group) bool { return g != metaGroup }
 	report := opt.Ports.Report
 	var lasting quota.Lasting
 	opt.Ports.Report = func(all []replica.Report) {

@@ -13,7 +13,7 @@ import (
 func (a *dumpLoader) storedItem(e *rdb.Event) error {
 	l := a.load
 	p, owner := l.partFor(e)
-	if err := a.stored.Add(p, e); err != nil {
+	if err := l.stored.Add(p, e); err != nil {
 		return fmt.Errorf("offset %d: key %q: %w", e.Offset, e.Key[:min(len(e.Key), 128)], err)
 	}
 	if e.Type == rdb.TypeStored {
@@ -48,7 +48,7 @@ func (a *dumpLoader) prepareShardActors() (pauses bool) {
 // after a round of training, so that the entries after the snapshot are compressed with its dictionaries.
 func (a *dumpLoader) endStored() (waits bool) {
 	l := a.load
-	if err := a.stored.EndFile(); err != nil {
+	if err := l.stored.EndFile(); err != nil {
 		l.fail(err)
 	}
 	if !l.compressed || l.result.err != nil {

@@ -1,18 +1,18 @@
 package replica
 
 import (
-	"io"
 	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"duva/actor"
+	"duva/cluster/internal/storage/inflow"
 	"duva/raft"
 )
 
 // streamer replaces the snapshotter in a volatile Host. It sends the parts of a cut as the peer takes them, so a sender holds only a few
-// chunks. A receiver collects a whole stream before it installs it, and frees each chunk when the state machine has read it.
+// chunks. A receiver frees each chunk when the state machine has read it: see volatile_early.go.
 //
 // The data of a chunk ends with one more byte, which is 1 in the last chunk of a stream and 0 in the others.
 //
@@ -20,7 +20,7 @@ import (
 type streamer struct {
 	*volatile
 	out      outflow
-	in       map[raft.Group]*inflow
+	in       map[raft.Group]*incoming
 	sweeping bool // a streamSweep is on its way
 	ended    bool
 }
@@ -35,31 +35,41 @@ type outflow struct {
 	waiting []*snapTask
 }
 
-// inflow is a stream that this node receives.
-type inflow struct {
+// incoming is a stream that this node receives.
+type incoming struct {
 	last *snapTask // that has stored a chunk
 	idle bool      // none has come since the last sweep
-	chunkReader
+	inflow.Queue
+
+	chunks     uint32      // that have arrived
+	unanswered []*snapTask // of the last ones; the window of the sender limits them
+	paced      atomic.Bool // the state machine reads the chunks already
 }
 
 type (
 	streamEnded struct{} // volatile.current has changed
-	streamSweep struct{} // it is time to drop the inflows that have stopped
+	streamSweep struct{} // it is time to drop the incoming streams that have stopped
 )
 
+func (*incoming) toSnapshotter()   {} // a chunk has been read
 func (streamEnded) toSnapshotter() {}
 func (streamSweep) toSnapshotter() {}
 
-// sweepPeriod is the time without a chunk after which an inflow is dropped, at the earliest.
+// sweepPeriod is the time without a chunk after which an incoming stream is dropped, at the earliest.
 const sweepPeriod = 10 * time.Second
 
-func newStreamer(v *volatile) *streamer { return &streamer{volatile: v, in: map[raft.Group]*inflow{}} }
+func newStreamer(v *volatile) *streamer {
+	return &streamer{volatile: v, in: map[raft.Group]*incoming{}}
+}
 
 // Receive implements actor.Receiver.
 func (s *streamer) Receive(m snapMessage) {
 	if _, ends := m.(ending); ends {
 		s.ended = true
 		s.current.Store(0)
+		for _, g := range slices.Sorted(maps.Keys(s.in)) {
+			s.drop(g)
+		}
 		actor.After(s.host.sys, 0, s.host.log, logMessage(ending{}))
 	}
 	if number := s.current.Load(); number != s.out.number {
@@ -72,6 +82,10 @@ func (s *streamer) Receive(m snapMessage) {
 	case *snapTask:
 		if !s.ended {
 			s.do(m)
+		}
+	case *incoming:
+		if !s.ended && s.in[m.last.group.id] == m {
+			m.answer()
 		}
 	case streamSweep:
 		s.sweep()
@@ -168,23 +182,38 @@ func (o *outflow) end(buffered *atomic.Int64) {
 	*o = outflow{}
 }
 
-// store adds a chunk to its inflow. Chunk 0 begins a new one.
-func (s *streamer) store(in *inflow, t *snapTask) {
+// store adds a chunk to its stream. Chunk 0 begins a new one.
+func (s *streamer) store(in *incoming, t *snapTask) {
 	g, data := t.group.id, t.order.Data
 	if t.order.Chunk == 0 {
 		s.drop(g)
-		in = &inflow{last: t, chunkReader: chunkReader{buffered: &s.buffered}}
+		in = &incoming{last: t}
+		in.Buffered = &s.buffered
+		in.Taken = func() { s.host.tellSnaps(in) }
 		s.in[g] = in
 		s.sweepLater()
 	}
-	if in == nil || len(data) == 0 || int(t.order.Chunk) != len(in.chunks) {
+	if in == nil || len(data) == 0 || t.order.Chunk != in.chunks {
 		t.failed()
 		return
 	}
-	n := len(data) - 1
-	in.last, in.idle, in.chunks = t, false, append(in.chunks, data[:n])
-	s.buffered.Add(int64(n))
-	t.tell(raft.SnapEvent{Kind: raft.SnapStored, Ref: t.order.Ref, Chunk: t.order.Chunk, Last: data[n] == 1})
+	in.last, in.idle, in.unanswered = t, false, append(in.unanswered, t)
+	in.chunks++
+	in.Add(data[:len(data)-1])
+	if early := s.host.opt.InstallsEarly; in.chunks == earlyChunks && early != nil && early(g) {
+		t.group.driver.tell(&earlyInstall{group: t.group, epoch: t.epoch, ref: t.order.Ref, stream: in})
+	}
+	in.answer()
+}
+
+// answer reports the chunks as stored, unless too many earlier ones wait for the state machine.
+func (in *incoming) answer() {
+	for len(in.unanswered) > 0 && (!in.paced.Load() || in.Len()-len(in.unanswered) < earlyChunks) {
+		t := in.unanswered[0]
+		in.unanswered = slices.Delete(in.unanswered, 0, 1)
+		last := t.order.Data[len(t.order.Data)-1] == 1
+		t.tell(raft.SnapEvent{Kind: raft.SnapStored, Ref: t.order.Ref, Chunk: t.order.Chunk, Last: last})
+	}
 }
 
 func (s *streamer) drop(g raft.Group) {
@@ -201,7 +230,7 @@ func (s *streamer) sweepLater() {
 	}
 }
 
-// sweep drops the inflows whose senders have given up.
+// sweep drops the incoming streams whose senders have given up.
 func (s *streamer) sweep() {
 	for _, g := range slices.Sorted(maps.Keys(s.in)) {
 		in := s.in[g]
@@ -213,34 +242,4 @@ func (s *streamer) sweep() {
 	}
 	s.sweeping = false
 	s.sweepLater()
-}
-
-// chunkReader reads chunks one after the other, and frees those that it has read.
-type chunkReader struct {
-	chunks   [][]byte
-	buffered *atomic.Int64 // includes their bytes
-}
-
-// Read implements io.Reader.
-func (r *chunkReader) Read(p []byte) (int, error) {
-	for len(r.chunks) > 0 && len(r.chunks[0]) == 0 {
-		r.chunks[0] = nil
-		r.chunks = r.chunks[1:]
-	}
-	if len(r.chunks) == 0 {
-		return 0, io.EOF
-	}
-	n := copy(p, r.chunks[0])
-	r.chunks[0] = r.chunks[0][n:]
-	r.buffered.Add(-int64(n))
-	return n, nil
-}
-
-// Close implements io.Closer.
-func (r *chunkReader) Close() error {
-	for _, chunk := range r.chunks {
-		r.buffered.Add(-int64(len(chunk)))
-	}
-	r.chunks = nil
-	return nil
 }

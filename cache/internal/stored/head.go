@@ -84,13 +84,23 @@ func (r *Reader) define(text []byte) (err error) {
 		if d, err = dense.Parse(text); err != nil {
 			return err
 		}
-		if r.known == nil {
-			r.known = map[[sha256.Size]byte]weak.Pointer[dense.Dictionary]{}
-		}
+		r.makeKnown()
 		r.known[sum] = weak.Make(d)
 	}
 	r.inFile = append(r.inFile, d)
 	return nil
+}
+
+func (r *Reader) makeKnown() {
+	if r.known == nil {
+		r.known = map[[sha256.Size]byte]weak.Pointer[dense.Dictionary]{}
+	}
+}
+
+// Sibling returns a Reader for another file, which shares equal dictionaries with r. Both have the same owner.
+func (r *Reader) Sibling() Reader {
+	r.makeKnown()
+	return Reader{known: r.known}
 }
 
 // EndFile prepares the Reader for another file.
