@@ -24,7 +24,7 @@ resources:
     memory: 1Gi
 
 persistence:
-  # In whole Mi, Gi or Ti: at least three times maxmemory plus 128 MB.
+  # In whole Mi, Gi or Ti: at least three times maxmemory plus 128 MB, with or without compression.
   size: 8Gi
   storageClass: ""
 

@@ -205,7 +205,7 @@ func (s *server) start() {
 			opt.MaxBytes = cmp.Or(w.Plan.LogBytes, 64<<20)
 			return opt
 		},
-		ComparePeriod: w.corruption.period, Clock: s.driftingClock(),
+		ComparePeriod: w.corruption.period, Clock: s.driftingClock(), ChunkBytes: w.Plan.ChunkBytes,
 	})
 	switch {
 	case err == nil:

@@ -19,6 +19,12 @@ func DrawVolatilePlan(w *nodetest.World) Plan {
 	one := func(of ...int) int { return of[w.Rand.IntN(len(of))] }
 	p := DrawPlan(w)
 	p.Volatile, p.Behind, p.SyncMax, p.Duration = true, 0, 0, p.Duration*3/2
+	if w.Seed()%2 == 1 { // these snapshots are loaded while they arrive
+		p.ChunkBytes = 32
+		if p.Hoarders > 0 {
+			p.ChunkBytes = 8 << 10
+		}
+	}
 	if w.OneIn(3) {
 		p.Servers, p.Factor = max(3, p.Servers), max(3, p.Factor)
 		return p
@@ -26,7 +32,7 @@ func DrawVolatilePlan(w *nodetest.World) Plan {
 	return Plan{
 		Volatile: true, Reckless: true, Servers: one(1, 2, 3, 3, 4, 5, 5, 5, 6), Shards: p.Shards, Factor: one(1, 2, 3, 3, 3, 5), Replicated: p.Replicated,
 		Keys: 3, Copiers: p.Copiers, Reads: p.Reads, Think: max(p.Think, 100*time.Millisecond), Patience: p.Patience, Loss: p.Loss, Duration: p.Duration, Faults: p.Faults,
-		Corrupts: p.Corrupts, Compresses: p.Compresses,
+		Corrupts: p.Corrupts, Compresses: p.Compresses, ChunkBytes: p.ChunkBytes,
 	}
 }
 

@@ -97,6 +97,8 @@ type Plan struct {
 	Faults    int
 	Splits    int  // that the operator orders
 	AutoSplit bool // the setting
+
+	ChunkBytes int // of a snapshot between nodes; 0: the default
 }
 
 // busyOneIn is the share of busy worlds. Each of them takes five times the processor time of another world.

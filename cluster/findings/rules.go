@@ -380,8 +380,8 @@ var rules = []rule{
 			}
 		}},
 	{id: "disk-limits-compression", severity: Warning, rest: time.Minute,
-		when:   "the disk is too small for the raw size of the values that fit into maxmemory",
-		advice: "Enlarge the disk that has the directory dir, or lower maxmemory.",
+		when:   "below level 10, the disk is too small for the raw size of the values that fit into maxmemory",
+		advice: "Finish the upgrade with CLUSTER LEVEL, or enlarge the disk that has the directory dir.",
 		find: func(f *Facts, found func(string, string)) {
 			if d := &f.Disk; d.Space > 0 && d.Needed > d.Space {
 				found("", fmt.Sprintf("Snapshots are not compressed, so the server will be full before maxmemory is. "+

@@ -11,11 +11,12 @@ import (
 )
 
 // compression connects the compression of values with the node. The cache decides what to compress: see
-// cache/compress.go. This file runs the training, and keeps the raw size of the keys within the disk.
+// cache/compress.go. This file runs the training.
 type compression struct {
 	trainer actor.Ref[trainerMessage]
-	visit   func()      // begins a round
-	busy    atomic.Bool // a round is under way
+	visit   func()      // see trainerActor.begin
+	busy    atomic.Bool // a round or a fitting is under way
+	fitting fitting
 
 	saved    atomic.Int64 // bytes that the values would take more without compression
 	rawLimit atomic.Int64 // see limitRaw; 0: there is none
@@ -31,12 +32,15 @@ type trainerActor struct {
 }
 
 // trainerMessage is a part that has been loaded. Without one, it says that all shard actors have been visited.
-type trainerMessage struct{ part *loadPart }
+type trainerMessage struct {
+	part  *loadPart
+	swept bool // the visit was that of awaitSweep
+}
 
 func (c *compression) start(n *Node) {
 	a := &trainerActor{node: n}
 	c.trainer = actor.Spawn(n.sys, "trainer", 1+loadAhead*n.layout.Owners, a)
-	c.visit = func() { a.visit(0) }
+	c.visit = a.begin
 }
 
 // compressionOf translates the setting to the cache.
@@ -48,6 +52,15 @@ func compressionOf(cfg *config.Config, ports *Ports) cache.Compression {
 		return cache.CompressLearned
 	}
 	return cache.CompressNone
+}
+
+// begin begins a round. A fitting first completes the present sweep, which may make the round needless.
+func (a *trainerActor) begin() {
+	if a.node.memory.compression.fitting.runs.Load() {
+		a.awaitSweep(0)
+	} else {
+		a.visit(0)
+	}
 }
 
 // visit passes the trainer to the shard actors from one on, and then back to this actor.
@@ -73,8 +86,10 @@ func (a *trainerActor) Receive(m trainerMessage) {
 		if a.parts = append(a.parts, m.part); busy.Load() {
 			return
 		}
-	case a.trainer.Step(a.node.sys.Yield):
+	case !m.swept && a.trainer.Step(a.node.sys.Yield):
 		a.visit(0)
+		return
+	case a.continueFitting(m.swept):
 		return
 	default:
 		busy.Store(false)
@@ -88,7 +103,9 @@ func (a *trainerActor) Receive(m trainerMessage) {
 // returnPart returns a part to the loader. During a round the loader has to wait, or else it would fill the memory with
 // raw values that fit only compressed.
 func (a *shardActor) returnPart(p *loadPart) {
-	if c := &a.node.memory.compression; !c.busy.Load() || !c.trainer.Tell(trainerMessage{p}) {
+	c := &a.node.memory.compression
+	c.fitting.rest.Add(-int64(p.items.Bytes()))
+	if !c.busy.Load() || !c.trainer.Tell(trainerMessage{part: p}) {
 		a.node.loaderRef.Tell(p)
 	}
 }
@@ -108,7 +125,8 @@ func (a *shardActor) publishCompression() {
 		a.compressor.saved += more
 		c.saved.Add(more)
 	}
-	if a.space.WantsTraining() && c.busy.CompareAndSwap(false, true) {
+	due := a.wantsFitting() || a.space.WantsTraining()
+	if due && c.busy.CompareAndSwap(false, true) {
 		c.visit()
 	}
 }
@@ -140,56 +158,6 @@ func (a *shardActor) compressFirst() (freed bool) {
 		freed, _ = a.space.Compress()
 	}
 	return freed
-}
-
-// The manual's rule for the disk of a log is diskFactor times the data, and diskBase.
-const (
-	diskFactor = 3
-	diskBase   = 128 << 20
-)
-
-// limitRaw derives the most raw data from the space of the log. Snapshots have the raw size, and on a disk that they
-// have outgrown, all writes would fail. So at this limit the node acts as it does at maxmemory.
-func (m *memory) limitRaw(space, maxMemory int64) {
-	c := &m.compression
-	if space == 0 || maxMemory == 0 {
-		c.rawLimit.Store(0)
-		return
-	}
-	// Another program may fill the disk for a moment, for which no key that fitted before is evicted.
-	fitted := min(c.rawLimit.Load(), m.raw())
-	c.rawLimit.Store(max(maxMemory, (space-diskBase)/diskFactor, fitted))
-}
-
-// raw returns the memory that the keys would take without compression.
-func (m *memory) raw() int64 { return m.ofOwners() + m.compression.saved.Load() }
-
-// limitRoom lowers the room below maxmemory to that below the raw limit, counted in compressed bytes.
-func (c *compression) limitRoom(used, room int64) int64 {
-	saved := c.saved.Load()
-	if saved <= 0 || c.rawLimit.Load() == 0 {
-		return room
-	}
-	raw := float64(used + saved)
-	return min(room, int64((float64(c.rawLimit.Load())-raw)*float64(used)/raw))
-}
-
-// diskNeeded returns the space that the log needs when maxmemory is full of values like the present ones, or 0 if that
-// cannot be told yet.
-func (m *memory) diskNeeded(maxMemory int64) int64 {
-	used := m.ofOwners()
-	if m.compression.saved.Load() <= max(used/8, maxMemory/32) || maxMemory == 0 {
-		return 0
-	}
-	return int64(float64(m.raw())/float64(used)*float64(maxMemory))*diskFactor + diskBase
-}
-
-// Capacity returns the most that the snapshots of all keys can take, or 0 if nothing limits them.
-func (n *Node) Capacity() int64 {
-	if c := &n.memory.compression; n.Config().Compression || c.saved.Load() > 0 {
-		return c.rawLimit.Load()
-	}
-	return n.Config().MaxMemory
 }
 
 // infoCompression is a part of INFO duva.

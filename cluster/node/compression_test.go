@@ -4,6 +4,10 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"duva/cache"
+	"duva/cluster/internal/level"
+	"duva/cluster/session"
 )
 
 func TestTheRawSizeOfTheKeysStaysWithinTheDisk(t *testing.T) {
@@ -22,6 +26,19 @@ func TestTheRawSizeOfTheKeysStaysWithinTheDisk(t *testing.T) {
 	assert.EqualValues(t, 96*gib+diskBase, m.diskNeeded(8*gib))
 	assert.EqualValues(t, 4*gib, roomWith(96*gib, 4*gib, 12*gib))
 	assert.Zero(t, roomWith(gib, 4*gib, 12*gib), "no key is evicted because another program fills the disk")
+}
+
+func TestTheRawLimitEndsWithTheLevelEvenWhileARestartedNodeHasOldRoutes(t *testing.T) {
+	const before, from = level.CompressedSnapshots - 1, level.CompressedSnapshots
+	for _, tt := range []struct {
+		routes, log int
+		want        bool
+	}{{before, before, false}, {from, before, true}, {0, from, true}} {
+		n := &Node{ports: Ports{LevelAtStart: func() int { return tt.log }}}
+		n.shared = &session.Shared{Layout: new(cache.Layout)}
+		n.shared.SetRoutes(&session.Routes{Layout: n.shared.Layout, Level: tt.routes})
+		assert.Equal(t, tt.want, n.compressesSnapshots(), tt)
+	}
 }
 
 // CompressedValues lets the tests outside the package look into an Offline.

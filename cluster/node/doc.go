@@ -48,7 +48,8 @@
 //	eviction          evict.go chooses the keys; evict_standalone.go evicts or refuses without a log, and evict_log.go
 //	                  with one; evict_quotas.go divides maxmemory among the shards of a cluster; evict_reads.go tells
 //	                  replicas which keys are read
-//	compression       compression.go runs the training, and keeps the raw size of the keys within the disk
+//	compression       compression.go runs the training; compression_fit.go compresses loaded values before any key is
+//	                  evicted; compression_rawlimit.go keeps raw snapshots of old levels within the disk
 //	uses of keys      uses.go keeps them through a restart; uses_idletime.go asks other nodes for OBJECT IDLETIME
 //	logs              log.go finds the log of a shard; apply.go applies entries; log_reads.go has --reads;
 //	                  log_restart.go; log_shard.go
@@ -61,7 +62,7 @@
 //	other nodes       forward.go sends a command to its leader, and forward_pipeline.go a pipeline; gather.go asks all
 //	                  members
 //	dumps             save.go decides when to save, and has SHUTDOWN; dumpsaver.go writes; load.go reads;
-//	                  load_stored.go reads compressed values; takeover.go
+//	                  load_stored.go reads compressed values; load_inflow.go waits for the network; takeover.go
 //	                  fills a new cluster from a dump; snapshot.go makes and installs those of shards; backup.go
 //	                  streams backups, and shows their state; import.go has IMPORT
 //	Redis replicas    feed.go streams writes to them; feed_sync.go has SYNC, PSYNC and REPLCONF; feed_definitions.go

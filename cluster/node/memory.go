@@ -148,8 +148,10 @@ func (m *memory) countedClients(maxMemory int64) int64 {
 // evictable reports whether some key of the node may be evicted.
 func (m *memory) evictable() bool { return m.some(func(u *usage) bool { return u.victim.Load() }) }
 
-// freeing reports whether some actor is freeing the memory of deleted keys.
-func (m *memory) freeing() bool { return m.some(func(u *usage) bool { return u.freeing.Load() }) }
+// freeing reports whether some actor is freeing the memory of deleted keys, or a fitting runs.
+func (m *memory) freeing() bool {
+	return m.compression.fitting.runs.Load() || m.some(func(u *usage) bool { return u.freeing.Load() })
+}
 
 // shrinking reports whether some actor can free memory without an eviction.
 func (m *memory) shrinking() bool {
