@@ -250,6 +250,8 @@ func (s *Space) run(c *Call) {
 		return
 	}
 	c.From = c.Reply.Mark()
+	// A write may return jobs that it has removed. SORT returns values only if it writes nothing.
+	c.Reply.Vital = c.Cmd.Flags&Write != 0 && c.Cmd.StoreAt == 0
 	if c.Remainder != nil { // the call runs again, because its first reply was not allowed to leave
 		c.Remainder.Abandon()
 		c.Remainder = nil
@@ -297,6 +299,7 @@ func (s *Space) run(c *Call) {
 		s.endDecoding(c.Keys)
 	}
 	c.To = c.Reply.End(c.From)
+	c.Reply.Vital = false
 	if c.Marks&Remembers != 0 {
 		s.remember(c)
 	}

@@ -239,6 +239,9 @@ func containerPayload(kind Kind, v *types.Container, now Millis, enc *rdb.Encode
 		if rank+part < n {
 			p = rest(p)
 		}
+		if p == nil { // rest has given up
+			return nil
+		}
 	}
 	return p
 }

@@ -31,7 +31,7 @@ func runDump(s *Space, c *Call) {
 		return
 	}
 	valkey := it.d.st.valkeyDumps && c.Marks&Scripted == 0 // the settings of replicas may differ
-	if c.Job != nil && it.hasElements() {
+	if c.Job != nil && it.hasElements() || c.Marks&Scripted == 0 && it.isCompressedList() {
 		s.dumpSlowly(c, it, valkey)
 		return
 	}
@@ -50,15 +50,24 @@ func runDump(s *Space, c *Call) {
 func (s *Space) dumpSlowly(c *Call, it item, valkey bool) {
 	const partBytes = 64 << 10
 	var parts [][]byte
+	length, compressed := 0, it.isCompressedList()
 	enc, v := &rdb.Encoder{Compress: true, Valkey: valkey}, s.source(c, it) // other calls use the encoder of the store meanwhile
 	last := containerPayload(it.kind(), &v, c.Now, enc, func(p []byte) []byte {
 		if len(p) >= partBytes {
+			length += len(p)
+			if compressed && !c.machineHolds(length) {
+				return nil
+			}
 			parts = append(parts, p)
 			p = make([]byte, 0, partBytes+partBytes/4)
 		}
 		s.pause(c, 2*dumpedElements)
 		return p
 	})
+	if last == nil {
+		c.Reply.Error(errDecoded)
+		return
+	}
 	c.Reply.Owned(append(parts, last)...)
 }
 

@@ -1,6 +1,9 @@
 package cache
 
-import "duva/resp"
+import (
+	"duva/cache/types"
+	"duva/resp"
+)
 
 // A long reply keeps compressed values in that form until the client reads them: see resp.Codec.
 
@@ -19,4 +22,35 @@ func (it item) appendPacked(r *resp.Reply) bool {
 	vlen := st.header(it.s)
 	packed, memory := st.payload(it.s.ref, vlen)
 	return r.Packed(st.compression.slotOf(vlen).dictionary, packed[:min(len(packed), memory)], it.length())
+}
+
+const errDecoded = "OOM command not allowed: the list is compressed, and a raw copy of it needs more memory than the " +
+	"machine has left. Read it in parts with LRANGE"
+
+// machineHolds reports whether a call may keep so many decoded bytes. A write in a log has its bound instead, because
+// all replicas must decide alike.
+func (c *Call) machineHolds(bytes int) bool {
+	inLog := c.Level != 0 || c.Marks&Legacy != 0
+	if inLog && c.Cmd.Flags&Write != 0 || c.Reply.Bounds == nil {
+		return true
+	}
+	return c.Reply.Bounds.Shared.Fits(int64(bytes))
+}
+
+// isCompressedList reports whether a value is a list that would take far more memory raw.
+func (it item) isCompressedList() bool {
+	return it.kind() == KindList && it.savedBytes() > longestCompressed
+}
+
+// canDecode reports whether the machine holds a raw copy of n elements of a list from a rank on. It may pause.
+func (s *Space) canDecode(c *Call, list *types.Container, rank, n int) bool {
+	bytes := n * listedBytes
+	for done := 0; done < n && c.machineHolds(bytes); done += dumpedElements {
+		list.AsList().Each(rank+done, min(dumpedElements, n-done), false, func(element []byte) bool {
+			bytes += len(element)
+			return true
+		})
+		s.pause(c, dumpedElements)
+	}
+	return c.machineHolds(bytes)
 }

@@ -139,8 +139,9 @@ func (s *Space) sortResult(c *Call, r *sortRequest, it item) (list [][]byte, fau
 	if it.kind() != KindList && it.kind() != KindSet && it.kind() != KindSortedSet {
 		return nil, errWrongType
 	}
+	kind, compressed := it.kind(), c.Marks&Scripted == 0 && it.isCompressedList() // a script has its budget
 	v := s.source(c, it)
-	if it.kind() == KindSet && r.unsorted && (r.stores || c.Marks&Scripted != 0) {
+	if kind == KindSet && r.unsorted && (r.stores || c.Marks&Scripted != 0) {
 		r.unsorted, r.alpha, r.by = false, true, nil // the order of the result must not depend on that of the set
 	}
 	from := int(min(max(r.offset, 0), int64(v.Len())))
@@ -148,14 +149,17 @@ func (s *Space) sortResult(c *Call, r *sortRequest, it item) (list [][]byte, fau
 	if r.count >= 0 {
 		n = int(min(int64(n), r.count))
 	}
+	if first, copied := r.copies(v.Len(), from, n); compressed && !s.canDecode(c, &v, first, copied) {
+		return nil, errDecoded
+	}
 	switch {
-	case r.unsorted && it.kind() != KindSet && r.descending:
-		list = s.elements(c, it.kind(), &v, v.Len()-1-from, n, true)
+	case r.unsorted && kind != KindSet && r.descending:
+		list = s.elements(c, kind, &v, v.Len()-1-from, n, true)
 	case r.unsorted:
-		list = s.elements(c, it.kind(), &v, from, n, false)
+		list = s.elements(c, kind, &v, from, n, false)
 	default:
 		var ok bool
-		if list = s.elements(c, it.kind(), &v, 0, v.Len(), false); !c.takes(len(list)*orderedBytes, 0) {
+		if list = s.elements(c, kind, &v, 0, v.Len(), false); !c.takes(len(list)*orderedBytes, 0) {
 			return nil, ""
 		}
 		if fault = s.unloadedFault(c, r, list, r.by); fault != "" {
@@ -169,6 +173,17 @@ func (s *Space) sortResult(c *Call, r *sortRequest, it item) (list [][]byte, fau
 		return nil, ""
 	}
 	return list, s.unloadedFault(c, r, list, r.get...)
+}
+
+// copies returns the elements of a list that SORT copies to return n of them from a position on.
+func (r *sortRequest) copies(length, from, n int) (rank, count int) {
+	switch {
+	case !r.unsorted:
+		return 0, length
+	case r.descending:
+		return length - from - n, n
+	}
+	return from, n
 }
 
 // The working memory of SORT for an element, beside its bytes.

@@ -73,7 +73,7 @@ func (r *Reply) grow(n int) {
 // tooLong reports whether n more bytes would exceed Bounds.Most or Shared.Room. It notes the latter.
 func (r *Reply) tooLong(n int) bool {
 	long := r.held+len(r.parts)*referenceBytes/2 >= crowdedFrom // parts with tiny packed values add up, too
-	if long && !r.Bounds.Shared.Fits(int64(r.held-r.Shared()+n)) {
+	if long && !r.Vital && !r.Bounds.Shared.Fits(int64(r.held-r.Shared()+n)) {
 		r.crowded = true
 		return true
 	}
@@ -164,7 +164,7 @@ const errCrowded = "ERR the command was executed, but its reply needs more memor
 
 // refuse replaces the current reply by an error if it is too long.
 func (r *Reply) refuse(from Mark) {
-	if r.crowded {
+	if r.crowded && !r.Vital {
 		// The remaining commands of a transaction still run, and their replies must not fill the memory either.
 		if r.over || r.Span(from, r.Mark()) > len(errCrowded) {
 			r.Truncate(from)
@@ -173,7 +173,7 @@ func (r *Reply) refuse(from Mark) {
 		}
 		return
 	}
-	r.suspect = false
+	r.suspect = r.crowded
 	if !r.over {
 		return
 	}

@@ -17,6 +17,7 @@ type Reply struct {
 	Buf     []byte  // Buf[from:] is the last part: the whole reply if HasParts returns false
 	Bounds  *Bounds // limits for memory; nil: the defaults
 	Proto   int8    // 3: RESP3; otherwise RESP2
+	Vital   bool    // the current reply may have the only copy of its values, so Shared.Room does not limit it
 	long    bool    // parts is not empty
 	over    bool    // the current reply is longer than Bounds.Most: it is discarded
 	crowded bool    // the replies have exceeded Shared.Room, and are still long

@@ -3,6 +3,7 @@ package node
 import (
 	"bytes"
 	"fmt"
+	"math/rand/v2"
 	"strconv"
 	"strings"
 	"testing"
@@ -82,4 +83,45 @@ func TestAReplyThatOutgrowsTheMachineIsRefused(t *testing.T) {
 	assert.Less(t, len(refused), 25<<20)
 	assert.False(t, bytes.Contains(replyWith(Ports{Memory: 100 << 20, CompressAll: true}, "yes"), fault))
 	assert.False(t, bytes.Contains(replyWith(Ports{Memory: 50 << 20}, "no"), fault))
+}
+
+// withBacklog returns a client of a server whose list q takes 30 MB raw.
+func withBacklog(t *testing.T, machineBytes int64) *Client {
+	c := connectTo(t, startOn(t, Ports{Memory: machineBytes, CompressAll: true}, "--compression", "yes"))
+	for i := range 3000 {
+		exchange(t, c, fmt.Appendf(nil, "RPUSH q %d%s\r\n", i, strings.Repeat("v", 10_000)))
+	}
+	return c
+}
+
+func TestTheReplyToAWriteIsNeverDroppedForLackOfMemory(t *testing.T) {
+	simtest.Slow(t)
+	c := withBacklog(t, 50<<20)
+	const pops = "EVAL \"return redis.call('LPOP', KEYS[1], 500)\" 1 q\r\n"
+	reply, _ := exchange(t, c, []byte("MULTI\r\n"+strings.Repeat(pops, 6)+"EXEC\r\n"))
+	assert.Equal(t, 3000, bytes.Count(reply, []byte("v\r\n")))
+}
+
+func TestACopyOfACompressedListMustFitIntoTheMachine(t *testing.T) {
+	simtest.Slow(t)
+	refuses := func(c *Client, command string) bool {
+		reply, _ := exchange(t, c, []byte(command+"\r\n"))
+		return bytes.HasPrefix(reply, []byte("-OOM"))
+	}
+	small, large := withBacklog(t, 50<<20), withBacklog(t, 100<<20)
+	for _, command := range []string{"SORT q ALPHA LIMIT 0 1", "SORT_RO q ALPHA LIMIT 0 1", "SORT q BY nosort STORE r"} {
+		assert.True(t, refuses(small, command), command)
+		assert.False(t, refuses(large, command), command)
+	}
+	assert.False(t, refuses(small, "SORT q BY nosort LIMIT 0 10"))
+	assert.False(t, refuses(small, "DUMP q"), "the payload is short, because its elements repeat one byte")
+
+	text := make([]byte, 10_000)
+	for i, random := 0, rand.New(rand.NewPCG(1, 2)); i < len(text); i++ {
+		text[i] = byte('a' + random.IntN(26))
+	}
+	for range 2000 {
+		exchange(t, small, fmt.Appendf(nil, "RPUSH q %s\r\n", text))
+	}
+	assert.True(t, refuses(small, "DUMP q"))
 }
