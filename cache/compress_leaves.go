@@ -9,8 +9,8 @@ import (
 	"duva/cache/types"
 )
 
-// Large containers are compressed leaf by leaf: all leaves of a hash with few fields, and those of a long list except
-// for the first and the last. This file decides when; compress_blocks.go has the bytes.
+// Large containers are compressed leaf by leaf: all leaves of a hash with few fields, and those of a list except for
+// the first and the last. This file decides when; compress_blocks.go has the bytes.
 const (
 	fewFields    = 512 // as many as a small hash can have
 	shortestLeaf = 256
@@ -35,13 +35,9 @@ func (z *compression) takeChanges() leafChanges {
 // hasFewFields reports whether a large hash is to be compressed.
 func hasFewFields(v *types.Container) bool { return v.Len() <= fewFields && v.Bytes() <= longestLeaf }
 
-// coversLeaves reports whether the raw leaves of a large hash or list are to be compressed.
-func (it item) coversLeaves(v *types.Container) bool {
-	if it.kind() == KindHash {
-		return hasFewFields(v)
-	}
-	return v.Long() || it.d.st.compression.mode == CompressAll
-}
+// coversLeaves reports whether the raw leaves of a large hash or list are to be compressed. Lists have no least length,
+// because one that has been drained would then need more memory after a restart.
+func (it item) coversLeaves(v *types.Container) bool { return it.kind() == KindList || hasFewFields(v) }
 
 // isEnd reports whether pushes and pops work on a leaf.
 func isEnd(leaf types.Leaf, list *types.Container) bool {
@@ -73,7 +69,7 @@ func (it item) compressFields(d *dense.Dictionary, least gain) {
 func (it item) compressChanges(v *types.Container) {
 	z := it.d.st.compression
 	changes := z.takeChanges()
-	if !changes.Raw || changes.To == 0 || !v.Large() || !changes.Expanded && !it.coversLeaves(v) {
+	if !changes.Raw || changes.To == 0 || !v.Large() {
 		return
 	}
 	d, least := z.plan.For(training.List, it.key()), clearGain

@@ -52,11 +52,18 @@ func TestWaitingJobsShrinkAndReturnUnchanged(t *testing.T) {
 		require.Equal(t, asBulk(job(i)), c.do("RPOP", "queue"))
 	}
 	assert.InEpsilon(t, memory, c.item("queue").memory(), 0.1)
+}
 
-	for i := range 100 {
-		c.do("LPUSH", "short", job(i))
+// Otherwise the queues of a full server would not fit into it after a restart.
+func TestADrainedListTakesAsMuchMemoryAsANewOne(t *testing.T) {
+	c := withQueue(t)
+	c.do("LTRIM", "queue", "0", "59")
+	drained := c.item("queue").memory()
+	c.do("DEL", "queue")
+	for i := range 60 {
+		c.do("LPUSH", "queue", job(testJobs-60+i))
 	}
-	assert.Zero(t, c.item("short").savedBytes())
+	assert.InEpsilon(t, drained, c.item("queue").memory(), 0.25)
 }
 
 func TestEditsAndCopiesLeaveAListCompressed(t *testing.T) {

@@ -108,9 +108,6 @@ func (t *Container) follow(p *path, level int, it item) {
 	if level == t.height {
 		t.root = t.alloc(headBytes + 2*itemBytes)
 		t.height++
-		if t.height == longHeight { // its leaves have stayed raw until now
-			t.changes.From, t.changes.To = 0, uint32(t.Len())
-		}
 		p[up].block, p[up].i = t.root, 0
 		putItem(t.memory().At(t.root), 0, item{child: p[level].block, below: uint32(t.size)})
 	}

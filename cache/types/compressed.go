@@ -85,12 +85,6 @@ func (l *List) noteRemoval(rank, n int) {
 	}
 }
 
-// longHeight is the height of a tree that has outgrown one inner block, which takes some 64 KiB of elements.
-const longHeight = 2
-
-// Long reports whether the container has dozens of leaves or more.
-func (t *Container) Long() bool { return t.height >= longHeight }
-
 // Leaf is a block with the elements of a large container from one rank up to another.
 type Leaf struct {
 	Memory   Memory
