@@ -1,0 +1,117 @@
+package release
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
+	"duva/cache/hittest"
+	"duva/cluster/internal/tests/releasetest"
+	"duva/cluster/netio/porttest"
+)
+
+// rawSnapshots is the commit of 0.7.0, the last release that reads no compressed snapshot.
+const rawSnapshots = "b877204d"
+
+const (
+	compressedRows = 1000
+	compressedJobs = 5000
+)
+
+// withCompressedSnapshot returns a server that has been killed, the path of its snapshot, and the digest of its keys.
+// Most of the snapshot is one list.
+func withCompressedSnapshot(t *testing.T) (s *server, snapshot, digest string) {
+	s = newServers(t, t.TempDir(), 1)[0]
+	s.restart("--appendonly", "yes", "--compression", "yes", "--enable-debug-command", "yes")
+	c, records := s.client(), hittest.NewRecords(1)
+	defer c.Close()
+	rows, jobs := []string{"MSET"}, []string{"RPUSH", "{a}queue"}
+	for i := range compressedJobs {
+		jobs = append(jobs, records.JSON(i, 32))
+		if i < compressedRows {
+			rows = append(rows, fmt.Sprint("{a}row:", i), records.JSON(i, 32))
+		}
+	}
+	for _, command := range [][]string{rows, jobs} {
+		_, err := c.Do(command...)
+		require.NoError(t, err)
+	}
+	s.awaitText([]string{"INFO", "duva"}, fmt.Sprint("compressed_values:", compressedRows+compressedJobs-2))
+	s.awaitText([]string{"BGREWRITEAOF"}, "started")
+	s.awaitText([]string{"INFO", "persistence"}, "aof_rewrite_in_progress:0")
+	s.await(func() error {
+		names, _ := filepath.Glob(filepath.Join(s.dir, "snap/*/*.rdb"))
+		if len(names) != 1 {
+			return fmt.Errorf("the snapshots are %v", names)
+		}
+		snapshot = names[0]
+		return nil
+	})
+	digest = s.says("DEBUG DIGEST")
+	s.stop(syscall.SIGKILL)
+	return s, snapshot, digest
+}
+
+// refusal returns the output of a start that must fail.
+func (s *server) refusal(program string, settings ...string) string {
+	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, program, append(settings, "--bind", "127.0.0.1", "--port", strconv.Itoa(s.port),
+		"--http-port", strconv.Itoa(s.web), "--dir", s.dir)...)
+	out, _ := cmd.CombinedOutput()
+	require.Positive(s.t, cmd.ProcessState.ExitCode(), "%s", out)
+	return string(out)
+}
+
+func TestAServerWithCompressedSnapshotsIsRolledBack(t *testing.T) {
+	simtest.Slow(t)
+	old := releasetest.Program(t, rawSnapshots)
+	s, _, digest := withCompressedSnapshot(t)
+	before := checksums(t, s.dir)
+	assert.Contains(t, s.refusal(old, "--appendonly", "yes"), "a newer release of Duva has written data")
+	assert.Contains(t, s.refusal(old), "a newer release of Duva has written data")
+	assert.Contains(t, s.refusal(old, "--appendonly", "no"), "log")
+	assert.Equal(t, before, checksums(t, s.dir))
+
+	s.restart("--appendonly", "yes")
+	require.Contains(t, s.says("CONFIG SET appendonly no"), "OK")
+	s.stop(syscall.SIGTERM)
+	s.start(old, "--appendonly", "yes", "--compression", "yes", "--enable-debug-command", "yes")
+	awaitReady(s)
+	assert.Equal(t, digest, s.says("DEBUG DIGEST"))
+}
+
+func TestACompressedSnapshotIsRecoveredButNotRestored(t *testing.T) {
+	simtest.Slow(t)
+	s, snapshot, digest := withCompressedSnapshot(t)
+	fresh := func() *server { return newServers(t, t.TempDir(), 1)[0] }
+	for _, skips := range []string{"no", "yes"} {
+		refusal := fresh().refusal(porttest.Program(t), "--restore-from", snapshot, "--skip-unknown-types", skips)
+		assert.Contains(t, refusal, "duva --recover")
+	}
+	recovered := func(status int) *server {
+		out, next := filepath.Join(t.TempDir(), "all.rdb"), fresh()
+		recoverIn(t, s.dir, status, out, "--from", s.dir)
+		next.restart("--restore-from", out, "--enable-debug-command", "yes")
+		return next
+	}
+	assert.Equal(t, digest, recovered(0).says("DEBUG DIGEST"))
+
+	content, err := os.ReadFile(snapshot)
+	require.NoError(t, err)
+	content[len(content)*2/3] ^= 1
+	require.NoError(t, os.WriteFile(snapshot, content, 0o600))
+	rest := recovered(4)
+	assert.Equal(t, ":0", rest.says("EXISTS {a}queue"), "no part of the damaged list")
+	assert.NotEqual(t, ":0", rest.says("DBSIZE"))
+}
