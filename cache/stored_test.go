@@ -189,6 +189,17 @@ func TestSurveysBetweenTheSnapshotsOfShardsCompressNothingAgain(t *testing.T) {
 	}
 }
 
+func TestALoadRepeatsNoTraining(t *testing.T) {
+	c := newCompressing(t)
+	c.useDictionary(dictionaryFor(rows, 0))
+	for i := range testRows {
+		c.do("SET", rowKey(i), rows.JSON(i, 32))
+	}
+	next := c.restarted(CompressLearned)
+	next.restAfterLoad()
+	assert.Equal(t, 1, next.trainer.core.Trainings(), "SetCompression counts as one")
+}
+
 func TestASecondDatabaseKeepsItsLoadedDictionary(t *testing.T) {
 	simtest.Slow(t)
 	c := withRows(t)
@@ -285,9 +296,11 @@ func TestTheDictionariesOfManyLeadersAreReducedWithoutGrowth(t *testing.T) {
 		next := c.restarted(CompressLearned)
 		require.Len(t, next.dictionaries(), leaders)
 		next.passSecond()
-		before := next.all.Live()
+		before := next.all.Compressed()
 		next.restAfterLoad()
-		assert.LessOrEqual(t, next.all.Live(), before)
+		after := next.all.Compressed()
+		assert.Equal(t, before.Raw, after.Raw, "no value becomes raw")
+		assert.LessOrEqual(t, after.Stored+after.DictionaryBytes, before.Stored+before.DictionaryBytes)
 		assert.Equal(t, alike, len(next.dictionaries()) < leaders-4)
 		assert.Equal(t, c.state(), next.state())
 	}

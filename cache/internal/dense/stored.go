@@ -69,28 +69,27 @@ func (d *Dictionary) canHave(p phrase) bool {
 // Loaded reports whether the dictionary, which may be nil, is from Parse.
 func (d *Dictionary) Loaded() bool { return d != nil && d.loaded }
 
-// TextBytes returns the length of the text.
-func (d *Dictionary) TextBytes() int { return len(d.text) }
-
 // Check reports whether src begins with a compressed value of a raw length, and returns its bytes. Decode then always
 // succeeds with the same result. Decode itself is no such check: for speed, it accepts some repeats of bytes that it
 // has not written yet.
 func (d *Dictionary) Check(src []byte, rawLength int) (compressed []byte, ok bool) {
 	at, bit, textEnd := 0, uint(0), len(d.text)-Slack
-	for at < rawLength {
-		var word uint64
+	for word := peek(src, 0); at < rawLength; {
+		// The rest of the last word has the next code, so the step and the new word need not wait for each other.
+		s := &d.steps[word>>(64-codeBits)]
 		if bit>>3+8 <= uint(len(src)) {
 			word = wordAt(src, bit)
 		} else {
 			word = peek(src, bit)
 		}
-		s := &d.steps[word>>(64-codeBits)]
 		field, length := int(s.field(word)), int(s.length)
+		word <<= s.bits & 63
 		bit += uint(s.bits & 63)
 		nearest := length
 		if length >= mediumLength {
 			width := uint(mediumBits + (length-mediumLength)*(longBits-mediumBits))
-			length = shortestMatch + int(word<<(s.bits&63)>>(-width&63))
+			length = shortestMatch + int(word>>(-width&63))
+			word <<= width & 63
 			bit += width
 			nearest = 1 // only a longer copy may overlap itself
 		}

@@ -36,11 +36,11 @@ func (t *Trainer) choiceOf(item Item) *dense.Dictionary {
 }
 
 // lastAttempt returns the last attempt for a family with a dictionary, which may be nil. The training by the writer of
-// a snapshot counts as one, unless most values were raw there, or its text is far too short for them.
+// a snapshot counts as one, unless most values were raw there.
 func (t *Trainer) lastAttempt(f *family, d *dense.Dictionary) attempt {
 	last := t.attempts[f.id]
 	isNew := t.arrived || last == attempt{}
-	if d == nil || !isNew || 3*d.TextBytes() < f.textBytes() {
+	if d == nil || !isNew {
 		return last
 	}
 	loaded := 0.0
@@ -53,6 +53,11 @@ func (t *Trainer) lastAttempt(f *family, d *dense.Dictionary) attempt {
 		return last
 	}
 	return attempt{raw: f.raw, ratio: 1.1 * f.stored / f.raw, rest: adoptedRest}
+}
+
+// hasRaw reports whether the survey has found a raw value of the family.
+func (f *family) hasRaw() bool {
+	return slices.ContainsFunc(f.picks, func(p pick) bool { return p.Dictionary == nil })
 }
 
 // drain lets the new plan drain the least used of too many loaded dictionaries. To retire them could evict keys.

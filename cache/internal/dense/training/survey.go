@@ -167,7 +167,7 @@ func (t *Trainer) endSurvey() {
 	var usual [forms]*dense.Dictionary
 	for _, f := range families(plan.prefixes, t.picks) {
 		d := f.inherited(t.choiceOf)
-		if t.arrived && d != nil && !t.plan.Has(d) { // the snapshot may have had values that were not compressed yet
+		if t.arrived && d != nil && !t.plan.Has(d) && f.hasRaw() { // the snapshot was taken before or during a sweep
 			plan.revision++
 		}
 		usual[f.id.form] = cmp.Or(usual[f.id.form], d)
