@@ -27,6 +27,9 @@ func (w *World) planUpgrade() {
 	}
 	w.After(w.upTo(w.Plan.Duration/2), w.continueUpgrade)
 	w.After(w.upTo(w.Plan.Duration), w.strikeSnapshot)
+	if w.Plan.Corrupts {
+		w.After(w.Plan.Duration-time.Millisecond, w.upgradeForRepairs)
+	}
 }
 
 // continueUpgrade upgrades the next server, or else raises the level. If the faults end first, the levels stay mixed.
@@ -48,10 +51,27 @@ func (w *World) continueUpgrade() {
 	}
 	// A server that is no member yet might create the cluster with its new level.
 	if s := w.servers[next]; s.up && s.member.Audit().Topology.Version > 0 {
-		w.struck(s, "upgraded")
+		s.upgrade()
+	}
+}
+
+// upgrade gives the server the newest release, and restarts it if it runs.
+func (s *server) upgrade() {
+	s.level = 0
+	if s.up {
+		s.w.struck(s, "upgraded")
 		s.crash(false)
-		s.level = 0
 		s.start()
+	}
+}
+
+// upgradeForRepairs upgrades the remaining servers when the faults end. Only replicas of one release are compared (see
+// raft.Options.Release), so a corrupted one could not be repaired otherwise.
+func (w *World) upgradeForRepairs() {
+	for _, s := range w.servers {
+		if s.level != 0 {
+			s.upgrade()
+		}
 	}
 }
 
