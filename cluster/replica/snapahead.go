@@ -15,11 +15,14 @@ import (
 // leastSaving is the time of entries that is not worth a snapshot.
 const leastSaving = 50 * time.Millisecond
 
-// savesTime reports whether a snapshot would probably take less time than the entries since the last one. The replay
-// may repair an odd state, and a state that still loads has not reached the index of its snapshot.
-func (g *group) savesTime() bool {
+// fillWeight is the cost of entries for a new replica, in replays: they are also sent, and written to its log.
+const fillWeight = 3
+
+// savesTime reports whether a snapshot would probably take less time than the entries since the last one, times a
+// weight. The replay may repair an odd state, and a state that still loads has not reached the index of its snapshot.
+func (g *group) savesTime(weight time.Duration) bool {
 	cost, v := &g.replayCost, &g.view
-	return cost.entries > cost.snapshot+leastSaving && !v.Taking && !v.Odd && !v.Loading
+	return weight*cost.entries > cost.snapshot+leastSaving && !v.Taking && !v.Odd && !v.Loading
 }
 
 // preparation is a call of Host.PrepareRestart.
@@ -51,7 +54,7 @@ func (d *driver) prepareRestart(c *preparation) {
 	left := c.limit
 	for _, g := range d.groups {
 		// A new snapshot would make a peer that is being filled begin again.
-		helps := g.view.Taking || g.savesTime() && !g.m.Fills()
+		helps := g.view.Taking || g.savesTime(1) && !g.m.Fills()
 		if !helps || g.replayCost.snapshot > left {
 			continue
 		}
@@ -82,7 +85,7 @@ func (g *group) stepCall(in *raft.Input) {
 	g.step(in)
 	added := in.Kind == raft.InChange && in.Change.Kind == raft.AddLearner && g.view.Version != version
 	// Without an earlier snapshot, the replica gets the whole log in any case.
-	if !added || g.view.Floor == 0 || !g.savesTime() {
+	if !added || g.view.Floor == 0 || !g.savesTime(fillWeight) {
 		return
 	}
 	beginsNow := len(d.cuts.waiting) == 0 && d.cuts.hasRoom(g.replayCost.bytes) && !g.m.Fills()

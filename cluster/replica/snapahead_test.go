@@ -57,6 +57,8 @@ func TestAStopAbandonsASnapshotThatTakesTooLong(t *testing.T) {
 	ended := false
 	b.host.PrepareRestart(5*time.Second, func() { b.host.End("test", func(error) { ended = true }) })
 	require.False(t, b.w.RunUntil(func() bool { return ended }, 4900*time.Millisecond))
+	running, _ := b.host.Rewriting()
+	assert.True(t, running, "INFO also shows a snapshot that no client has asked for")
 	require.True(t, b.w.RunUntil(func() bool { return ended }, 200*time.Millisecond))
 	b.again(1, 1)
 	b.w.RunFor(time.Second)
@@ -70,7 +72,7 @@ func (b *bench) addLearner(g *group) {
 }
 
 func TestASnapshotPrecedesANewReplicaOnlyIfThatSavesTime(t *testing.T) {
-	for entries, want := range map[time.Duration]bool{time.Second / 2: false, 2 * time.Second: true} {
+	for entries, want := range map[time.Duration]bool{time.Second / 4: false, time.Second / 2: true} {
 		b, g := benchWithReplay(t, time.Second, entries)
 		last := g.view.Commit
 		b.addLearner(g)

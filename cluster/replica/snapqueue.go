@@ -63,8 +63,11 @@ func (h *Host) Rewrite() bool {
 	return true
 }
 
-// Rewriting reports whether the snapshots of Rewrite have yet to end, and whether the latest snapshot has failed.
-func (h *Host) Rewriting() (running, failed bool) { return h.rewriting.Load(), h.cutFailed.Load() }
+// Rewriting reports whether snapshots for Rewrite or for the log have yet to end, and whether the latest snapshot has
+// failed.
+func (h *Host) Rewriting() (running, failed bool) {
+	return h.rewriting.Load() || h.cutting.Load(), h.cutFailed.Load()
+}
 
 // logRewrite is a call of Host.Rewrite.
 type logRewrite struct{}
