@@ -40,15 +40,17 @@ const smallCache = "--maxmemory 4mb --maxmemory-policy allkeys-lru --compression
 // The counters come first in the dump, and leave too little room for the raw values of the second database.
 func TestKeysInSeveralDatabasesKeepFittingAfterARestart(t *testing.T) {
 	simtest.Slow(t)
-	o := nodetest.Options{Seeds: 1, Settings: strings.Fields(smallCache + " --key-load-delay 200")}
+	o := nodetest.Options{Seeds: 1, Settings: strings.Fields(smallCache)}
 	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
-		writeSlowly(t, w, "1", "row:", 1500, rowValues())
-		writeSlowly(t, w, "0", "hits:", 60_000, func(int) string { return "1" })
+		writeSlowly(t, w, "1", "row:", 1000, rowValues())
+		writeSlowly(t, w, "0", "hits:", 66_000, func(int) string { return "1" })
 		before := w.Direct().Text("INFO", "keyspace")
-		require.Contains(t, before, "keys=1500,")
+		require.Contains(t, before, "keys=1000,")
 		require.Equal(t, "OK", w.Direct().Text("SAVE"))
 		w.PowerCut()
 		w.Restart()
+		// A simulated training takes no time, but a real one would come too late if the keys did not fit by now.
+		assert.Less(t, w.Node.DataBytes(), int64(4<<20))
 		w.RunFor(3 * time.Second)
 		assert.Equal(t, before, w.Direct().Text("INFO", "keyspace"))
 	})
