@@ -64,7 +64,7 @@ func TestABackupNeedsAPassword(t *testing.T) {
 
 // TestOnlyOneBackupAtATime begins a backup whose first part nobody takes.
 func TestOnlyOneBackupAtATime(t *testing.T) {
-	n := startNode(t, "tcp")
+	n := startNode(t, "tcp", "--rdbcompression", "no") // so that the first part is not the last one
 	n.ask("SET", "k", strings.Repeat("v", 1<<20))
 	blocked, release := make(chan struct{}), make(chan struct{})
 	ended := make(chan error)
