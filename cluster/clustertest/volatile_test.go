@@ -214,7 +214,8 @@ func TestScenarioARestartedFounderIsCalledBack(t *testing.T) {
 	})
 }
 
-// A restarted node receives 16 MB while a client writes. The leader holds a small part of them at a time, and nothing in the end.
+// A restarted node receives 16 MB while a client writes. It and the leader hold a small part of them at a time, and
+// nothing in the end.
 func TestScenarioASnapshotInMemoryIsStreamed(t *testing.T) {
 	simtest.Slow(t)
 	runQuiet(t, Plan{Volatile: true, Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
@@ -234,7 +235,8 @@ func TestScenarioASnapshotInMemoryIsStreamed(t *testing.T) {
 			sender, receiver = max(sender, voters[0].member.Memory()), max(receiver, voters[1].member.Memory())
 		}
 		assert.Less(t, sender, int64(5<<20), "two windows of eight chunks")
-		assert.Greater(t, receiver, int64(8<<20))
+		assert.Positive(t, receiver)
+		assert.Less(t, receiver, int64(5<<20), "it loads the chunks while they arrive")
 		w.compare()
 		w.pass(time.Second)
 		for _, s := range w.servers {
