@@ -75,6 +75,10 @@ func (g *group) logHalt(e *raft.Evidence) {
 			"this node still has them, and replaces its replica", "group", g.id, "most_entries", g.view.Last-e.Index)
 		return
 	}
+	if e.Kind == raft.Damaged {
+		log.Error("a replica has halted, because its files are damaged", "group", g.id, "evidence", *e)
+		return
+	}
 	log.Error("a replica has halted, because a replica of its group has broken a promise of Raft",
 		"group", g.id, "evidence", *e)
 }

@@ -139,3 +139,16 @@ func (r *recovery) copyDump(d *directory, out *output) error {
 		return err
 	}, &r.progress)
 }
+
+// mentionDump tells the operator of a dump beside a damaged log. Only the operator can choose between the two, because
+// the dump may have keys that were changed or deleted later.
+func (r *recovery) mentionDump(d *directory) {
+	file, err := openDump(d.disk.Open(r.Config.DBFilename, vfs.Read))
+	if err != nil {
+		return
+	}
+	defer file.Close()
+	began, _ := headOf(file.whole())
+	r.note("%s also has %s, which was not used, and may have the missing keys. Its time: %s.",
+		d.path, r.Config.DBFilename, row{lastWrite: began}.lastWriteText())
+}

@@ -120,6 +120,9 @@ func (r *recovery) replayLogs(out *output) error {
 			return err
 		}
 	}
+	if standalone := r.shape.Shards == 0; standalone && len(r.problems) > 0 {
+		r.mentionDump(r.dirs[0])
+	}
 	return nil
 }
 

@@ -115,7 +115,11 @@ func (r *recovery) install(s *rebuilt, h *history, b base) error {
 	defer file.Close()
 	content := file.whole()
 	if b.Damaged {
-		content, _, _ = file.readable(&r.progress, true) // the archive has reported the damage
+		intact, keys, damage := file.readable(&r.progress, true)
+		if damage != nil {
+			r.problem("only the first %d keys of %s in %s can be read: %v", keys, b.Name, h.dir.path, damage)
+		}
+		content = intact
 	}
 	s.lastWrite, s.roughly = b.latest, h.firstWrite == 0 || h.firstWrite > b.latest
 	return s.Install(r.progress.reading(content))

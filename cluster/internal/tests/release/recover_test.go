@@ -87,6 +87,18 @@ func TestRecoverSavesTheRestOfDamagedFiles(t *testing.T) {
 	}
 }
 
+func TestRecoverNamesTheDumpBesideADamagedSnapshot(t *testing.T) {
+	simtest.Slow(t)
+	dir := unpack(t, filepath.Join(top, "testdata/release/0.3.0/log.zip"))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "1/dump.rdb"), []byte("REDIS"), 0o600))
+	assert.NotContains(t, recoverIn(t, dir, 0, "all.rdb", "--from", "1"), "dump.rdb")
+
+	require.NoError(t, os.Truncate(filepath.Join(dir, "1/snap/257/225-1.rdb"), 999))
+	report := recoverIn(t, dir, 4, "all.rdb", "--from", "1")
+	assert.Regexp(t, `only the first \d+ keys of .*225-1.rdb .*can be read: .*offset [1-9]`, report)
+	assert.Contains(t, report, "also has dump.rdb")
+}
+
 func TestRecoverRefusesMistakesAndWritesNothing(t *testing.T) {
 	simtest.Slow(t)
 	dir := unpack(t, filepath.Join(top, "testdata/release/0.3.0/split.zip"))
