@@ -4,7 +4,7 @@
 #   docker build -t duva -f .deploy/Dockerfile .
 #   docker run -p 127.0.0.1:6379:6379 -v duva:/data -e DUVA_REQUIREPASS=secret duva
 #
-# Pass settings as DUVA_ variables, because the health check needs them, too. Set a password: clients from outside the
+# Pass settings as DUVA_ variables, so that "docker exec" with --do has them. Set a password: clients from outside the
 # container do not come from the loopback address, and without a password protected mode refuses them.
 #
 # The target compose takes the place of the image of Redis in an existing service. It starts as root, takes over /data,

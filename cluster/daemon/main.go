@@ -64,7 +64,9 @@ func isSettingsFile(arg string) bool {
 
 // run starts the node, waits for a signal or SHUTDOWN, and stops the node. It returns the exit status.
 func run(args, env []string, stdout, stderr io.Writer) int {
-	cfg, err := config.LoadFrom(args, env, config.Files{Read: os.ReadFile, Glob: filepath.Glob})
+	files := config.Files{Read: os.ReadFile, Glob: filepath.Glob}
+	args = withContainerSettings(args, env, files)
+	cfg, err := config.LoadFrom(args, env, files)
 	var completion config.WantCompletion
 	switch {
 	case errors.Is(err, config.ErrHelp):
