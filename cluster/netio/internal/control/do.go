@@ -39,7 +39,7 @@ func Do(cfg *config.Config, out io.Writer) error {
 	case reply.Err() != "":
 		return errors.New(reply.Err())
 	}
-	return outbound.Print(out, reply)
+	return printReply(out, cfg.Do, reply)
 }
 
 // movedTo returns the address in a reply, if that is the error MOVED.
