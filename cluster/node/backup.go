@@ -109,11 +109,22 @@ type backupStatus struct {
 	node      *Node
 	scheduled atomic.Pointer[findings.Backups] // see Node.ReportBackups
 	restore   atomic.Pointer[findings.Restore] // see Node.ShowRestore
+	importing atomic.Pointer[string]           // see Node.ReportImport
 }
 
 // ReportBackups publishes the state of the scheduled backups for INFO, the metrics and the findings. Any goroutine may
 // call it.
 func (n *Node) ReportBackups(state findings.Backups) { n.backups.scheduled.Store(&state) }
+
+// ReportImport publishes the state of the latest import or restore for INFO. Any goroutine may call it.
+func (n *Node) ReportImport(state string) { n.backups.importing.Store(&state) }
+
+func (s *backupStatus) importState() string {
+	if state := s.importing.Load(); state != nil {
+		return *state
+	}
+	return "none"
+}
 
 // state returns the last report.
 func (s *backupStatus) state() (state findings.Backups) {
@@ -139,6 +150,7 @@ func infoBackup(a *nodeActor, w *facts) {
 	w.add("backup_last_bytes", b.Bytes)
 	w.add("backup_last_duration_ms", b.Took.Milliseconds())
 	w.add("backup_before_loss_file", b.BeforeLoss)
+	w.add("import_state", a.node.backups.importState())
 }
 
 // writeMetrics writes the metrics of the scheduled backups.

@@ -149,7 +149,7 @@ func (m *importing) apply() error {
 		}
 		m.mu.Lock()
 		if m.state == importCatches && !m.recopies.Load() && m.received-handled <= nearBytes {
-			m.state = importFollows
+			m.enterLocked(importFollows)
 			m.srv.Log.Info("import follows the source", "source", m.server.Address)
 		}
 		m.mu.Unlock()

@@ -50,7 +50,7 @@ func (m *importing) finish(most time.Duration, force bool) (done finished, err e
 	m.mu.Lock()
 	state := m.state
 	if state == importFollows {
-		m.state = importFinishes
+		m.enterLocked(importFinishes)
 	}
 	m.mu.Unlock()
 	if state != importFollows {

@@ -193,6 +193,7 @@ func (s *Server) newImport(source importer.Source, server *outbound.RedisServer,
 		m.cancel()
 		return nil, errors.New("another import is under way: see IMPORT STATUS")
 	}
+	m.enter(state) // only now may INFO show it
 	return m, nil
 }
 
@@ -293,7 +294,8 @@ func (m *importing) endLocked(state importState, err error) bool {
 	if m.over() {
 		return false
 	}
-	m.state, m.fault = state, m.warnOfLossLocked(err)
+	m.fault = m.warnOfLossLocked(err)
+	m.enterLocked(state)
 	m.cancel()
 	if state == importFailed {
 		m.srv.Log.Error("import failed", "source", m.server.Address, "error", err)
@@ -317,8 +319,14 @@ func (m *importing) enter(state importState) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.over() {
-		m.state = state
+		m.enterLocked(state)
 	}
+}
+
+// enterLocked sets the state, and shows it in INFO.
+func (m *importing) enterLocked(state importState) {
+	m.state = state
+	m.srv.Node.ReportImport(string(state))
 }
 
 func (m *importing) stop() error {
