@@ -1,16 +1,28 @@
 // The overview: findings, figures, the map of the cluster, and lists.
 
-// gather returns the findings of all nodes, the critical ones first, each with the names of the nodes that report it. Nodes that describe the
-// same other node share a finding even if their words differ.
+// gather returns the findings of all nodes, the critical ones first, each with the names of the nodes that report it. Nodes share a
+// finding even if their words differ, as their figures do. It then has the words of the first, and reports has those of each.
 function gather() {
   const problems = new Map();
   for (const n of nodes.filter(n => n.alive)) {
     for (const f of n.findings ?? []) {
-      const id = JSON.stringify([f.id, f.subject, f.id === 'node-dead' || f.meaning]);
-      problems.set(id, {...f, nodes: [...problems.get(id)?.nodes ?? [], n.name]});
+      const id = JSON.stringify([f.id, f.subject, f.severity]);
+      const problem = problems.get(id) ?? {...f, nodes: [], reports: []};
+      problem.nodes.push(n.name);
+      problem.reports.push(`${n.name}: ${f.meaning}`);
+      problem.varies ||= f.meaning !== problem.meaning;
+      problems.set(id, problem);
     }
   }
   return [...problems.values()].sort((a, b) => (b.severity === 'critical') - (a.severity === 'critical'));
+}
+
+// findingItem shows a finding from gather.
+function findingItem(p) {
+  const source = p.varies ? `As reported by ${p.nodes[0]}. ` : '';
+  const since = p.since ? `Since ${clock(p.since)}. ` : '';
+  return el('li', {title: p.varies ? p.reports.join('\n') : ''}, el('span', {className: p.severity}, '▲ '),
+    el('b', {}, `On ${p.nodes.join(', ')}: `), p.meaning, el('small', {}, source + since + p.advice));
 }
 
 function overview() {
@@ -24,10 +36,11 @@ function overview() {
   else say('ok', nodes.length > 1 ? `Healthy: all ${nodes.length} nodes answer, and ${here.info.replicated === '1' ? here.info.replicated_leader + ' leads' : `all ${here.info.cluster_shards} shards have a leader`}` : `Healthy, up for ${lasting(Number(here.info.uptime_in_seconds))}`);
   $('attention').hidden = !problems.length;
   $('attention').className = 'all ' + (worst === 'critical' ? worst : '');
-  $('attention').lastElementChild.replaceChildren(...problems.map(p => el('li', {}, el('span', {className: p.severity}, '▲ '), el('b', {}, `On ${p.nodes.join(', ')}: `), p.meaning, el('small', {}, (p.since ? `Since ${clock(p.since)}. ` : '') + p.advice))));
+  $('attention').lastElementChild.replaceChildren(...problems.map(findingItem));
 
   figures();
   lastBackup();
+  imports();
   if (nodes.length > 1) map();
   $('cluster').hidden = nodes.length === 1;
   const merged = name => nodes.flatMap(n => n.alive && Array.isArray(n[name]) ? n[name].map(e => ({n, e})) : []);
@@ -87,7 +100,9 @@ function figures() {
     ...freshness(),
     ...certificate(),
   ];
-  $('figures').replaceChildren(...tiles.map(([name, value, note, line]) => el('div', {}, el('span', {}, name), el('strong', {}, value), el('small', {title: note}, note), spark(line))));
+  $('figures').replaceChildren(...tiles.map(([name, value, note, line, gain]) => el('div', {},
+    el('span', {}, name), el('strong', {}, value), el('small', {title: note}, note),
+    gain ? el('b', {className: 'ok'}, gain) : '', spark(line))));
 }
 
 // mainCause names the longest wait of the requests in the last second, if it is a quarter of their time or more.
@@ -100,10 +115,11 @@ function mainCause(now) {
 function memoryTile(slots) {
   const [fullest] = nodes.filter(n => n.alive && n.info && pasts[n.name]).map(n => {
     const line = series('SECONDS', slots, 'memory_bytes', add, [pasts[n.name]]), used = line.findLast(v => v !== null) ?? 0, limit = Number(n.info.maxmemory);
-    return {name: n.name, line, used, limit, share: limit ? used / limit : 0};
+    const gain = n.info.compressed_values > 0 ? `compressed ${Number(n.info.compression_ratio).toFixed(1)}×` : '';
+    return {name: n.name, line, used, limit, gain, share: limit ? used / limit : 0};
   }).sort((a, b) => b.share - a.share || b.used - a.used);
-  const {name, line = [], used = 0, limit} = fullest ?? {}, note = limit ? `of ${bytes(limit)}` : 'no limit';
-  return nodes.length > 1 && name ? ['Memory, fullest node', bytes(used), `${note}, ${name}`, line] : ['Memory', bytes(used), note, line];
+  const {name, line = [], used = 0, limit, gain} = fullest ?? {}, note = limit ? `of ${bytes(limit)}` : 'no limit';
+  return nodes.length > 1 && name ? ['Memory, fullest node', bytes(used), `${note}, ${name}`, line, gain] : ['Memory', bytes(used), note, line, gain];
 }
 
 // localReads returns a tile if the setting reads lets nodes answer by themselves, or none.
@@ -141,6 +157,15 @@ function lastBackup() {
   const files = [[info.backup_last_file, `${age} ago: ${size}`], [info.backup_before_loss_file, 'before a loss of keys']];
   const list = files.filter(([name]) => name).map(([name, note]) => [el('span', {title: name}, name), note]);
   rows($('backup').lastElementChild, list, 'There is none yet.');
+}
+
+// imports lists the nodes whose latest import or restore runs or has failed. Older releases do not report that.
+function imports() {
+  const quiet = [undefined, 'none', 'finished', 'stopped'];
+  const shown = nodes.filter(n => n.alive && !quiet.includes(n.info?.import_state));
+  $('imports').hidden = !shown.length;
+  rows($('imports').querySelector('table'), shown.map(({name, info}) =>
+    [name, el('b', {className: info.import_state === 'failed' ? 'critical' : 'ok'}, info.import_state)]));
 }
 
 const catchingUp = n => n.info?.catch_up_shards > 0;

@@ -7,7 +7,6 @@ function prefixTable() {
   $('prefixes').hidden = !node?.prefixes.length;
   if (!node) return;
   $('policy').textContent = `${node.info.maxmemory_policy}, ${short(Number(node.info.evicted_keys))} evicted` +
-    (node.info.compressed_values > 0 ? `, compressed ${node.info.compression_ratio} times` : '') +
     (nodes.length > 1 ? ` at ${node.name}` : '');
   rows($('prefixes').querySelector('tbody'), node.prefixes.map(p => {
     const sum = name => all.filter(o => raw(o.prefix) === raw(p.prefix)).reduce((total, o) => total + o[name], 0);

@@ -69,5 +69,24 @@ func TestBrowserSumsUpReplicatedNodes(t *testing.T) {
 	assert.EqualValues(t, 1, b.eval("document.querySelectorAll('#hot tr').length"))
 	assert.Regexp(t, `majority [1-9]\d* %`, b.eval("document.getElementById('causes').innerText"))
 	b.picture("replicated")
+
+	const findingOfAll = `nodes.forEach((n, i) => n.findings = [{id: 'full', meaning: 90 + i + ' %', advice: ''}]);
+		overview();
+		[...document.querySelectorAll('#attention li')].map(item => item.title.match(/9\d %/g)).join('|')`
+	assert.Equal(t, "90 %,91 %,92 %", b.eval(findingOfAll), "one item has the figures of all nodes")
+	assert.Empty(t, b.faults)
+}
+
+func TestBrowserShowsARunningImport(t *testing.T) {
+	source := startStandalone(t)
+	s, page := startWithPage(t)
+	c := dialBackstage(t, s.addresses[0])
+	host, port, _ := strings.Cut(source.addresses[0], ":")
+	c.do("IMPORT", "FROM", host, port)
+	b := startBrowser(t)
+	b.open("http://"+page+"/", 1280, "light")
+	b.await(textIs("imports", "following") + " && !document.getElementById('imports').hidden")
+	c.do("IMPORT", "STOP")
+	b.await("document.getElementById('imports').hidden")
 	assert.Empty(t, b.faults)
 }

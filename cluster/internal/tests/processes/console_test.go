@@ -239,6 +239,10 @@ func TestBrowserShowsTheGainOfCompression(t *testing.T) {
 	replayReads(t, s.addresses[0], w.Keys, w.Sizes)
 	b := startBrowser(t)
 	b.open("http://"+page+"/", 1280, "light")
-	b.await(textIs("prefixes", ", compressed ") + " && " + textIs("prefixes", " raw)"))
+	b.await(textIs("figures", "compressed ") + " && " + textIs("prefixes", " raw)"))
+	assert.Regexp(t, `compressed \d+\.\d×`, b.eval(tileText("Memory")))
+	b.open("http://"+page+"/", 390, "light")
+	b.await(textIs("prefixes", " raw)") + " && " + whole)
+	assert.Equal(t, true, b.eval("document.querySelector('#prefixes td').clientWidth > 140"), "room for a prefix")
 	assert.Empty(t, b.faults)
 }
