@@ -12,7 +12,7 @@ func Usage() string {
 	b.WriteString(`Usage: duva [file] [--name value ...]
 
 Start a standalone server, here as a cache:
-  duva --maxmemory 1gb --maxmemory-policy allkeys-lhd
+  duva --maxmemory 1gb --maxmemory-policy allkeys-lhd --compression yes
 Start the first of three replicated nodes, which each have all keys. The others differ only in --bind:
   duva --replicated --bind 10.0.0.1 --requirepass s3cret --join 10.0.0.1:6379,10.0.0.2:6379,10.0.0.3:6379
 Start the first of three sharded nodes, which divide the keys as in Redis Cluster:
@@ -26,9 +26,9 @@ The settings that most people need:
   --requirepass s3cret             require this password, without which other hosts are refused
   --maxmemory 1gb                  limit the memory of keys, values and clients
   --maxmemory-policy allkeys-lhd   evict keys at that limit instead of refusing writes
+  --compression yes                keep values compressed, so that more of them fit into memory
   --dir /var/lib/duva              keep the data in this directory instead of the working directory
   --appendonly yes                 log each write of a standalone server, so that it survives a crash
-  --join a:6379,b:6379,c:6379      name the nodes of a cluster, beside --replicated or --cluster
   --http-port 9121                 serve the console, the metrics and the health checks on this port
   --backup-to /mnt/backups         write a backup to this directory every hour
 

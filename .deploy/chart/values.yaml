@@ -44,7 +44,8 @@ tls:
   # Also encrypts the traffic between the pods.
   cluster: true
 
-# Further settings in the syntax of redis.conf, such as "maxmemory-policy allkeys-lhd". They are stored in a Secret.
+# Further settings in the syntax of redis.conf. They are stored in a Secret.
+# For a cache, give the lines "maxmemory-policy allkeys-lhd" and "compression yes".
 config: ""
 
 backup:
