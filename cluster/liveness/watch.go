@@ -230,7 +230,8 @@ func (g *gossiper) report(e gossip.Event) {
 	case gossip.Clone:
 		g.ports.Log.Error("two processes use the same node id", "node", id, "address", e.Address, "other", e.Other)
 	case gossip.Silent:
-		g.ports.Log.Warn("no UDP packets of a node arrive: check the firewall for the cluster port", "node", id, "address", address)
+		g.ports.Log.Warn("no UDP packets of a node arrive: check the firewall for the cluster port, "+
+			"or finish the change of cluster-secret-file", "node", id, "address", address)
 	case gossip.Crowded:
 		g.ports.Log.Warn("the cluster has more nodes than its failure detector was designed for")
 	}
