@@ -150,21 +150,18 @@ func (d *initDrill) changePassword() {
 }
 
 func (d *initDrill) changeAuthority() {
-	lines := strings.Split(strings.TrimSpace(example(d.t, "security.md", "--init next")), "\n")
-	require.Len(d.t, lines, 3)
-	step := func(line string) {
-		d.paste(line)
-		d.paste("for host in a b c; do scp -p prod/$host-6379/*.pem $host:$host-6379/; done")
+	step := func(text string) {
+		d.paste(example(d.t, "security.md", text))
 		d.order(sentinelURL)
 		d.goesOn()
 	}
-	step(lines[0])
-	step(lines[1])
+	step("--init next")
+	step("next/ca.key")
 	for m := range d.nodes {
 		trustsOnlyNew := strings.Replace(d.cli(m, "PING"), "prod/client/ca.pem", "next/client/ca.pem", 1)
 		proctest.Await(d.t, d.prints(trustsOnlyNew, "PONG\n"))
 	}
-	step(lines[2])
+	step("tee prod/")
 	d.paste("cmp prod/client/ca.pem next/client/ca.pem")
 }
 
