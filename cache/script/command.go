@@ -101,6 +101,9 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 	}
 	r := reader{t: t, rest: e.replyBytes(), modern: e.reply.Proto == 3}
 	v := r.value(0)
+	if cap(e.flat) > resp.PieceBytes { // the next reply or the result of the script needs that memory
+		e.flat = nil
+	}
 	if r.err != nil {
 		return r.err
 	}

@@ -5,7 +5,6 @@ import (
 
 	"duva/cache"
 	"duva/cache/lua"
-	"duva/resp"
 )
 
 // growth limits the memory of the running script.
@@ -73,9 +72,6 @@ func (e *Engine) endGrowth() (result int64) {
 
 // runWithinBound runs a call. If the script exceeds its bound, it panics: see lua.State.Spend.
 func (e *Engine) runWithinBound(space *cache.Space, c *cache.Call) {
-	if cap(e.flat) > resp.PieceBytes { // the Gain counts only the buffers of the last reply
-		e.flat = nil
-	}
 	if !e.growth.Do(space, c, e.treatments[c.Cmd.ID].cost) {
 		e.growth.fault = errors.New("script ended: " + e.growth.bound.Exceeded())
 		e.state.Check()

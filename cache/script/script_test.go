@@ -261,3 +261,16 @@ func TestTheLengthOfAListInTheResultCountsAsWork(t *testing.T) { // scripts:L4
 	appendResult(state, &reply, results[0], false, 2*limits.Bytes)
 	assert.Less(t, levels, 20)
 }
+
+func TestAScriptKeepsALongReplyOnlyAsItsValues(t *testing.T) {
+	s, kept := newServer(), -1
+	e := (*s.space.Attachment(new(cache.Call))).(*Engine)
+	s.store.Log = func(int, string) { kept = cap(e.flat) }
+	job := strings.Repeat("j", resp.PieceBytes)
+	reply := s.eval(2, `redis.call('RPUSH', KEYS[1], ARGV[1], ARGV[1])
+		local jobs = redis.call('LPOP', KEYS[1], 2)
+		redis.log(redis.LOG_WARNING, 'popped')
+		return jobs`, "1", "queue", job)
+	assert.Equal(t, 2, strings.Count(reply, job))
+	assert.Zero(t, kept)
+}
