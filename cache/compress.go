@@ -233,9 +233,9 @@ func (z *compression) most(length int, least gain) int {
 	return training.Most(length)
 }
 
-func (z *compression) needEncoder() *dense.Encoder {
+func (z *compression) needEncoder(pool dense.Pool) *dense.Encoder {
 	if z.encoder == nil {
-		z.encoder = new(dense.Encoder)
+		z.encoder = &dense.Encoder{Pool: pool}
 	}
 	return z.encoder
 }
@@ -290,7 +290,7 @@ func (it item) compressWith(d *dense.Dictionary, least gain) {
 	if it.large() {
 		it.compressFields(d, least)
 	} else if value, most := it.beginCompression(d, least); value != nil {
-		if compressed, ok := it.d.st.compression.needEncoder().Encode(d, value, most); ok {
+		if compressed, ok := it.d.st.compression.needEncoder(it.d.st.recycler).Encode(d, value, most); ok {
 			it.storeCompressed(d, compressed, len(value))
 		}
 	}

@@ -83,7 +83,7 @@ func compressLeaf(leaf types.Leaf, d *dense.Dictionary, least gain) (work int) {
 	if z.mode != CompressAll && !dense.Promising(value) {
 		return visitWork
 	}
-	compressed, ok := z.needEncoder().Encode(d, value, most)
+	compressed, ok := z.needEncoder(m.st.recycler).Encode(d, value, most)
 	if ok && m.placeCompressed(leaf.Block, d, compressed, len(value), raw) {
 		m.release(r)
 	}

@@ -103,7 +103,7 @@ func (it item) compressInSlices(d *dense.Dictionary, least gain) {
 // continueLong takes the long value one slice further, and returns that work.
 func (st *store) continueLong() (work int) {
 	z, v := st.compression, st.compression.long
-	compressed, done := z.needEncoder().Continue(&v.Job, compressionSlice)
+	compressed, done := z.needEncoder(st.recycler).Continue(&v.Job, compressionSlice)
 	if !done {
 		return compressionSlice
 	}

@@ -12,10 +12,22 @@ const (
 
 	// keptBytes limits each buffer that an Encoder keeps. Longer values leave theirs to the garbage collector.
 	keptBytes = 128 << 10
+
+	// pooledFrom takes the place of keptBytes for an Encoder with a Pool.
+	pooledFrom = 24 << 10
 )
+
+// Pool lends buffers, as resp.Recycler does.
+type Pool interface {
+	Make(n int) []byte
+	Free(b []byte) (dropped int)
+}
 
 // Encoder compresses values. It belongs to one goroutine, and its zero value is ready.
 type Encoder struct {
+	// Pool has the buffers for long values, so that the Encoders of many cores need not keep their own. It may be nil.
+	Pool Pool
+
 	// recent has positions in the value by the hash of their first 4 bytes. Each one is compared before its use, so
 	// those of earlier values do no harm.
 	recent [1 << recentBits]uint16
@@ -35,7 +47,14 @@ func (e *Encoder) Encode(d *Dictionary, value []byte, most int) (compressed []by
 }
 
 func (e *Encoder) verify(d *Dictionary, compressed, value []byte) bool {
-	decoded, ok := d.Decode(reuse(&e.check, len(value)+Slack), compressed)
+	var buffer []byte
+	if n := len(value) + Slack; e.borrows(n) {
+		buffer = e.Pool.Make(n)[:n]
+		defer e.Pool.Free(buffer)
+	} else {
+		buffer = reuse(&e.check, n)
+	}
+	decoded, ok := d.Decode(buffer, compressed)
 	return ok && bytes.Equal(decoded, value)
 }
 
@@ -67,6 +86,9 @@ func (e *Encoder) Continue(j *Job, n int) (compressed []byte, done bool) {
 	return nil, true
 }
 
+// borrows reports whether a buffer of n bytes comes from the Pool.
+func (e *Encoder) borrows(n int) bool { return n >= pooledFrom && e.Pool != nil }
+
 // reuse returns a buffer of n bytes.
 func reuse(kept *[]byte, n int) []byte {
 	if n > keptBytes {
@@ -77,7 +99,23 @@ func reuse(kept *[]byte, n int) []byte {
 }
 
 func (e *Encoder) encode(d *Dictionary, value []byte, most int) (compressed []byte, ok bool) {
-	out := reuse(&e.out, most+8)
+	n := most + 8
+	if !e.borrows(n) {
+		return e.encodeInto(reuse(&e.out, n), d, value, most)
+	}
+	out := e.Pool.Make(n)[:n]
+	defer e.Pool.Free(out)
+	if compressed, ok = e.encodeInto(out, d, value, most); !ok {
+		return nil, false
+	}
+	if len(compressed) >= pooledFrom {
+		return bytes.Clone(compressed), true
+	}
+	e.out = append(e.out[:0], compressed...)
+	return e.out, true
+}
+
+func (e *Encoder) encodeInto(out []byte, d *Dictionary, value []byte, most int) (compressed []byte, ok bool) {
 	length := e.write(d, value, 0, out, bitWriter{}).length()
 	return out[:min(length, most)], length <= most
 }
