@@ -174,20 +174,27 @@ const mostPassed = 16
 // of the store's values cool.
 func (st *store) limitEdits() {
 	w, e, pool := &st.compression.warm, &st.compression.edit, st.warmPool()
-	most := max(w.bytes-e.debt, pool/ownPart/st.layout.Owners)
+	most := max(w.bytes-e.debt, st.ownWarmBytes())
 	e.debt = 0
 	if v := w.find(e.cell); v != nil && int(v.bytes) > pool { // it would displace all others in vain
 		st.cool(v, item.compressWith)
 	}
 	for passed := 0; w.bytes > most && st.warmRoom() < 0; {
-		e.hand = (e.hand + 1) % len(w.all)
-		if v := &w.all[e.hand]; v.marked && passed < mostPassed {
-			v.marked = false
-			passed++
-		} else {
-			st.cool(v, item.compressWith)
-		}
+		st.coolNext(&passed)
 	}
+}
+
+// coolNext cools the next warm value and returns the work, or else passes over that value because it is in use.
+func (st *store) coolNext(passed *int) (work int) {
+	w, e := &st.compression.warm, &st.compression.edit
+	e.hand = (e.hand + 1) % len(w.all)
+	v := &w.all[e.hand]
+	if v.marked && *passed < mostPassed {
+		v.marked = false
+		*passed++
+		return 0
+	}
+	return st.cool(v, item.compressWith)
 }
 
 // cool drops the copy of a warm value, or compresses its record. It returns the work.

@@ -12,13 +12,13 @@ import (
 //   - A value that is written stays raw, and is compressed when it cools: see compress_edits.go.
 //
 // The memory that this adds does not count towards maxmemory, so it causes neither an eviction nor an OOM error.
-// Instead, all owners share a pool, which the two exceptions below can exceed by a half in all. Beyond it, a read keeps
-// no copy, and an edit cools other values.
+// Instead, all owners share a pool. It has a share of maxmemory, which the two exceptions below can exceed by a half in
+// all, and a loan: see compress_loan.go. Beyond the pool, a read keeps no copy, and an edit cools other values.
 const (
 	poolPart     = 32       // of maxmemory
 	mostPool     = 64 << 20 // for each owner; without maxmemory, for all
-	ownPart      = 4        // of the pool, which is divided among the owners, so that each can keep its last edits
-	hotPart      = 4        // of the pool, which hot values may add
+	ownPart      = 4        // of the share, which is divided among the owners, so that each can keep its last edits
+	hotPart      = 4        // of the share, which hot values may add
 	warmOverhead = 128      // bytes of a warmValue and its place in the index
 	shortestCopy = 192      // a shorter value is decoded as fast as its copy is found
 
@@ -62,6 +62,7 @@ type warmValues struct {
 
 	total     *atomic.Int64 // about the bytes of all owners
 	published int           // the store's part of total
+	loan      int           // see LendToWarmValues
 
 	second    uint32
 	unchecked int  // the values below this index are still to be checked in this second
@@ -124,7 +125,13 @@ func (w *warmValues) moved(from, to cellID) {
 }
 
 // warmPool returns the size of the pool.
-func (st *store) warmPool() int {
+func (st *store) warmPool() int { return st.warmShare() + st.compression.warm.loan }
+
+// ownWarmBytes returns the bytes that a store may keep in a full pool.
+func (st *store) ownWarmBytes() int { return st.warmShare() / ownPart / st.layout.Owners }
+
+// warmShare returns the size of the pool without the loan.
+func (st *store) warmShare() int {
 	switch {
 	case st.compression.mode == CompressAll:
 		return 0
@@ -152,7 +159,7 @@ func (st *store) warms(name uint32, length int) bool {
 	}
 	room := st.warmRoom()
 	if uses == hotUses {
-		room += st.warmPool() / hotPart
+		room += st.warmShare() / hotPart
 	}
 	return length+warmOverhead <= room
 }
@@ -209,7 +216,7 @@ func (w *warmValues) count(v *warmValue, sign int) {
 // publishWarm updates the total. Small changes wait, because all owners write to it.
 func (st *store) publishWarm() {
 	w := &st.compression.warm
-	if more := w.bytes - w.published; max(more, -more)*st.layout.Owners > st.warmPool()/64 {
+	if more := w.bytes - w.published; max(more, -more)*st.layout.Owners > st.warmShare()/64 {
 		w.total.Add(int64(more))
 		w.published = w.bytes
 	}
@@ -229,7 +236,7 @@ func (w *warmValues) everySecond() {
 // checkWarm checks the next few values until one has to cool, and returns the work.
 func (st *store) checkWarm() (work int) {
 	w, room, pool := &st.compression.warm, st.warmRoom(), st.warmPool()
-	full, shrunk := room < pool/16, room < -pool*3/5 // only a lower maxmemory causes the latter
+	full, shrunk := room < pool/16, st.poolOverdrawn()
 	for ; w.unchecked > 0 && work < 4*visitWork; work++ {
 		w.unchecked--
 		v := &w.all[w.unchecked]

@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"math"
 	"sync/atomic"
 	"time"
 
@@ -140,6 +141,9 @@ func (a *shardActor) compressSoon() {
 	n := a.node
 	rest := sweepRest * time.Duration(len(n.shards)) / time.Duration(n.ports.Cores)
 	new(actor.Hold).StartAfter(n.sys, max(rest, sweepRest/2), func() {
+		if a.limits.bytes == 0 { // then no round calls compressFirst
+			a.lendMemory(math.MaxInt64)
+		}
 		_, more := a.space.Compress()
 		a.publishUsage()
 		if a.compressor.scheduled = false; more {
@@ -153,9 +157,49 @@ func (a *shardActor) compressSoon() {
 const sweepRest = time.Millisecond
 
 // compressFirst compresses a slice at once if keys would otherwise be evicted, and reports whether it has freed memory.
+// It also adjusts the warm values to the free memory.
 func (a *shardActor) compressFirst() (freed bool) {
-	if limit := a.limits.bytes; a.compressor.used && limit != 0 && a.counted() > limit-limit/slackPart*2 {
-		freed, _ = a.space.Compress()
+	limit := a.limits.bytes
+	if !a.compressor.used {
+		return false
+	}
+	if limit == 0 {
+		a.lendMemory(math.MaxInt64)
+		return false
+	}
+	room := limit - a.counted()
+	cooled := a.lendMemory(room)
+	if room >= limit/slackPart*2 {
+		return false
+	}
+	freed, _ = a.space.Compress()
+	return freed || cooled
+}
+
+// Warm values may borrow these parts of the free memory.
+const (
+	lentRoomPart = 2 // below maxmemory; the rest takes the writes that arrive while values cool
+	lentHeapPart = 8 // of the machine; heap.budget and roomForReplies count on the rest
+)
+
+// warmLoan returns the bytes that warm values may borrow. room is that below maxmemory, or math.MaxInt64 without one.
+func (m *memory) warmLoan(room int64) int64 {
+	held := m.cuts.Load()
+	loan := (room - held) / lentRoomPart
+	if h := m.heap.Load(); loan > 0 && h != nil && h.most != 0 {
+		loan = min(loan, (h.most-m.ofOwners()-m.logs.Load()-held)/lentHeapPart)
+	} else if room == math.MaxInt64 { // nothing tells how much is free
+		return 0
+	}
+	return max(loan, 0)
+}
+
+// lendMemory lends free memory to the warm values, or takes it back. It reports whether the keys now count for less.
+func (a *shardActor) lendMemory(room int64) (freed bool) {
+	loan := min(a.node.memory.warmLoan(room), math.MaxInt/2)
+	freed, more := a.space.LendToWarmValues(int(loan))
+	if more {
+		a.node.askRelief(a.owner)
 	}
 	return freed
 }

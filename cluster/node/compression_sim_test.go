@@ -1,7 +1,9 @@
 package node_test
 
 import (
+	"math/rand/v2"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -36,5 +38,40 @@ func TestThreeTimesTheValuesFitAndKeepFitting(t *testing.T) {
 		metrics, _ := w.Node.Metrics()
 		assert.Contains(t, metrics, "\nduva_compression_ratio 4.")
 		assert.Equal(t, records.JSON(7, 32), d.Text("GET", "row:7"))
+	})
+}
+
+func TestValuesThatAreEditedInTurnBorrowFreeMemoryAndReturnIt(t *testing.T) {
+	const keys, limit = 40, 8 << 20
+	records := hittest.NewRecords(1)
+	settings := []string{"--maxmemory", "8mb", "--compression", "yes"}
+	nodetest.Run(t, nodetest.Options{Seeds: 1, Settings: settings}, func(t *testing.T, w *nodetest.World) {
+		d := w.Direct()
+		figure := func(name string) int {
+			_, rest, _ := strings.Cut(d.Text("INFO"), "\n"+name+":")
+			n, err := strconv.Atoi(strings.Fields(rest)[0])
+			require.NoError(t, err)
+			return n
+		}
+		for i := range keys {
+			d.Do("SET", "row:"+strconv.Itoa(i), records.JSON(i, 2000))
+		}
+		w.RunFor(5 * time.Second)
+		require.Equal(t, keys, figure("compressed_values"))
+		for i := range 2 * keys {
+			d.Do("SETBIT", "row:"+strconv.Itoa(i%keys), "7", strconv.Itoa(i/keys))
+		}
+		require.Zero(t, figure("compressed_values"))
+		require.Greater(t, figure("mem_not_counted_for_evict"), limit/10)
+
+		noise, random := make([]byte, 32<<10), rand.NewChaCha8([32]byte{})
+		for i, reply := 0, "OK"; reply == "OK"; i++ {
+			_, _ = random.Read(noise)
+			reply = d.Text("SET", "noise:"+strconv.Itoa(i), string(noise))
+		}
+		uncounted := figure("mem_not_counted_for_evict")
+		assert.Less(t, uncounted, limit/20)
+		assert.InEpsilon(t, limit, figure("used_memory")-uncounted, 0.02, "no write is refused early")
+		assert.Equal(t, records.JSON(7, 2000), d.Text("GET", "row:7"))
 	})
 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"math"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -48,4 +49,16 @@ func (o *Offline) CompressedValues() (n int, err error) {
 		done(nil)
 	})
 	return n, err
+}
+
+func TestWarmValuesBorrowOnlyWhatBothMaxmemoryAndTheMachineLeaveFree(t *testing.T) {
+	m := &memory{owners: make([]usage, 1)}
+	assert.Zero(t, m.warmLoan(math.MaxInt64), "no limit is known")
+	m.heap.Store(&heap{most: 1000})
+	m.owners[0].bytes.Store(200)
+	for room, want := range map[int64]int64{-10: 0, 80: 40, 5000: 100, math.MaxInt64: 100} {
+		assert.Equal(t, want, m.warmLoan(room), room)
+	}
+	m.cuts.Store(80)
+	assert.Zero(t, m.warmLoan(80), "a snapshot needs the room")
 }
