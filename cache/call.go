@@ -282,7 +282,7 @@ func (s *Space) run(c *Call) {
 		if c.Job != nil {
 			return
 		}
-		if c.Cmd.Flags&Write != 0 {
+		if c.Cmd.Flags&Write != 0 && c.Cmd.Handler == nil { // the commands of a script have tracked their own keys
 			s.trackWrites(c)
 		}
 		if s.record != nil {

@@ -58,8 +58,7 @@ func (e *Engine) readArguments(values []lua.Value) (fault string) {
 	if len(values) == 0 {
 		return "ERR " + errNoArguments
 	}
-	clear(e.args)
-	e.args, e.digits = e.args[:0], e.digits[:0]
+	e.args, e.digits = emptiedFor(e.args, len(values)), e.digits[:0]
 	for _, v := range values {
 		if text, ok := v.Text(); ok {
 			e.state.Spend(lua.Step + len(text))
@@ -71,10 +70,20 @@ func (e *Engine) readArguments(values []lua.Value) (fault string) {
 			e.digits = appendArgument(e.digits, f, e.legacy)
 			e.args = append(e.args, e.digits[from:])
 		} else {
+			clear(e.args[:min(len(values), cap(e.args))])
 			return "ERR " + errArgumentType
 		}
 	}
 	return ""
+}
+
+// emptiedFor returns a list without its elements, to which the caller appends n others. It clears only the elements
+// that these will not overwrite, because clearing pointers is slow.
+func emptiedFor[T any](list []T, n int) []T {
+	if n < len(list) {
+		clear(list[n:])
+	}
+	return list[:0]
 }
 
 // command runs a command of the script.
@@ -253,11 +262,11 @@ func (e *Engine) trace(cmd *cache.Command, args [][]byte) {
 // newCall returns the call of a command. It returns an error if a key is elsewhere, or a cluster does not allow the command.
 func (e *Engine) newCall(cmd *cache.Command, args [][]byte) (c *cache.Call, fault string) {
 	n, _ := cmd.CountKeys(args)
-	clear(e.keys)
-	e.keys = e.keys[:0]
+	e.keys = emptiedFor(e.keys, n)
 	for i := range n {
 		key := e.key(args[cmd.KeyAt(args, i)])
 		if !e.space.Has(&key) || e.bounded && !e.inShard(&key) {
+			clear(e.keys[:min(n, cap(e.keys))])
 			return nil, "ERR " + errNotLocal
 		}
 		e.keys = append(e.keys, key)
