@@ -66,6 +66,7 @@
 // The member:
 //
 //	member.go                    Start, the ports, and the frames of other nodes
+//	ports.go                     the optional methods that package node expects
 //	actor.go                     the messages of memberActor, and its periodic work
 //	meta.go                      the meta group: applies and proposes changes of the topology
 //	publish.go                   the routes and the CLUSTER replies that clients see

@@ -7,6 +7,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/commit"
+	"duva/cluster/internal/nodeports"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/session"
 	"duva/cluster/waiting"
@@ -39,7 +40,7 @@ const appendOnlyFailed = "CONFIG SET failed (possibly related to argument 'appen
 // refusesAppendOnly returns the reason why the setting appendonly cannot change now, with another way, or nil.
 func (a *nodeActor) refusesAppendOnly(begin bool) error {
 	var reason string
-	_, ends := a.node.ports.Journal.(endingJournal)
+	_, ends := a.node.ports.Journal.(nodeports.EndingJournal)
 	switch n := a.node; {
 	case n.Clustered():
 		reason = "a member of a cluster always has a log. With CONFIG SET fsync no, writes do not wait for the disk"
@@ -135,29 +136,17 @@ func dropSlices(b *cache.Batch) {
 //  3. When no entry is in flight, writes resume without the journal. It returns the rounds that were planned before.
 //  4. When no snapshot is being written, the log is closed and deleted, and the command replies.
 
-// endingJournal is a Journal that can end while its node runs. The node calls the methods in this order.
-type endingJournal interface {
-	// Void makes the next start ignore the log. It waits for the disk. After an error the log is still valid.
-	Void() error
-	// Retire allows no further snapshot, and reports whether the last one has ended.
-	Retire() bool
-	// End closes the log, and then calls done in a turn of any actor.
-	End(done func())
-	// Delete deletes the files. It waits for the disk.
-	Delete() error
-}
-
 // logEnd is one run through these steps.
 type logEnd struct {
 	*nodeActor
-	log   endingJournal
+	log   nodeports.EndingJournal
 	reply func(error)
 }
 
 // endLog begins the steps, and calls reply with their result.
 func (a *nodeActor) endLog(reply func(error)) {
 	a.logStart.ending = true
-	e := &logEnd{a, a.node.ports.Journal.(endingJournal), reply}
+	e := &logEnd{a, a.node.ports.Journal.(nodeports.EndingJournal), reply}
 	a.saveSoon(func(err error) {
 		if err != nil {
 			e.keep(err)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"duva/cluster/acl"
+	"duva/cluster/internal/nodeports"
 	"duva/cluster/internal/storage/datadir"
 	"duva/config"
 )
@@ -82,7 +83,7 @@ func usersAtNextStart(n *Node, present *acl.Users) (*acl.Users, error) {
 		return nil, err
 	}
 	users, err := loadUsers(present, cfg, n.ports.Files)
-	cluster, ok := n.ports.Cluster.(interface{ OwnsUsers() bool })
+	cluster, ok := n.ports.Cluster.(nodeports.UsersOwner)
 	switch {
 	case err != nil:
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"duva/cache"
 	"duva/cluster/findings"
 	"duva/cluster/internal/command/trait"
+	"duva/cluster/internal/nodeports"
 	"duva/cluster/node/internal/stopwatch"
 	"duva/cluster/session"
 	"duva/config"
@@ -109,12 +110,9 @@ type requestTimer struct {
 	writing bool          // the driver writes the first replies of a round, for which it may wait for the client
 }
 
-// syncTimer is a Cluster that knows the time which the syncs of its log have taken since the start.
-type syncTimer interface{ SyncTime() time.Duration }
-
 // syncTime returns that time, or 0 on a standalone server.
 func syncTime(n *Node) time.Duration {
-	if log, ok := n.ports.Cluster.(syncTimer); ok {
+	if log, ok := n.ports.Cluster.(nodeports.SyncTimer); ok {
 		return log.SyncTime()
 	}
 	return 0

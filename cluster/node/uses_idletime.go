@@ -2,6 +2,7 @@ package node
 
 import (
 	"duva/cache"
+	"duva/cluster/internal/nodeports"
 	"duva/resp"
 )
 
@@ -12,9 +13,6 @@ import (
 // idleTimeWave limits the keys in one pipeline to a peer, whose replies are read only after all of it has been sent.
 const idleTimeWave = 1024
 
-// peerLines is a Cluster that has a Line to each address of session.Routes.Peers.
-type peerLines interface{ LineTo(peer string) Line }
-
 // prefetchIdleTimes begins to fetch the idle times for a round, and reports whether it needs any. Emit then calls
 // endPrefetch.
 func (c *Client) prefetchIdleTimes(w *work) bool {
@@ -22,7 +20,7 @@ func (c *Client) prefetchIdleTimes(w *work) bool {
 	if calls == nil || w.askedIdle || !c.node.Replicated() {
 		return false
 	}
-	lines, ok := c.node.ports.Cluster.(peerLines)
+	lines, ok := c.node.ports.Cluster.(nodeports.PeerLines[Line])
 	peers := w.round.Routes().Peers
 	if !ok || len(peers) == 0 {
 		return false
