@@ -45,3 +45,8 @@ func AppendNew[T comparable](list []T, elements ...T) []T {
 	}
 	return list
 }
+
+// Padded appends zero values to a list until it has at least n elements.
+func Padded[T any](list []T, n int) []T {
+	return append(list, make([]T, max(0, n-len(list)))...)
+}

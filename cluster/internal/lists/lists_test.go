@@ -20,3 +20,8 @@ func TestCountIncludesRepeatedElements(t *testing.T) {
 func TestAppendNewAddsEachElementOnce(t *testing.T) {
 	assert.Equal(t, []int{2, 3, 1}, AppendNew([]int{2}, 3, 2, 1, 3))
 }
+
+func TestPaddedNeverShortensAList(t *testing.T) {
+	assert.Equal(t, []int{7, 0, 0}, Padded([]int{7}, 3))
+	assert.Equal(t, []int{7, 8}, Padded([]int{7, 8}, 1))
+}
