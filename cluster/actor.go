@@ -3,10 +3,18 @@ package cluster
 import (
 	"io"
 	"log/slog"
-	"slices"
 	"time"
 
 	"duva/actor"
+	"duva/cluster/internal/crossnode/broadcast"
+	"duva/cluster/internal/indexset"
+	"duva/cluster/internal/member/groups"
+	"duva/cluster/internal/member/health"
+	"duva/cluster/internal/member/moves"
+	"duva/cluster/internal/member/neighbours"
+	"duva/cluster/internal/member/processors"
+	"duva/cluster/internal/member/splits"
+	"duva/cluster/internal/member/texts"
 	"duva/cluster/internal/membership"
 	"duva/cluster/peer"
 	"duva/cluster/replica"
@@ -22,12 +30,12 @@ type (
 	begin    struct{ member bool } // the server has started; member: its log names its cluster
 	reported struct {              // by the replicas' driver
 		all    []replica.Report
-		serves []serving
+		serves []groups.Serving
 	}
 	outside struct{ memberMessage } // caused by another node: see Member.fromOutside
 	pulsed  struct {
-		from raft.NodeID
-		pulse
+		from  raft.NodeID
+		pulse neighbours.Pulse
 	}
 	met    struct{ who peer.Identity } // another node has opened a connection
 	linked struct {
@@ -84,8 +92,8 @@ const (
 	forgetTime   = 5 * time.Second        // ... beyond which CLUSTER FORGET waits for the groups
 )
 
-// memberActor owns the topology, and everything else that this node knows about the cluster. It publishes the replies to
-// clients' questions about the cluster, and the routes of their commands.
+// memberActor receives the events of a member, asks the owner of their subject, and carries out its decision. The
+// owners are in the packages below internal/member, and in internal/membership. They cannot reach the actor.
 type memberActor struct {
 	m   *Member
 	log *slog.Logger
@@ -93,63 +101,70 @@ type memberActor struct {
 	nextBeat time.Duration // the earliest time of the next beat
 	beats    int           // since the start
 
-	council    // the meta group
-	roster     // the users and the libraries of functions
-	neighbours // the other nodes
-	moves      // changes of the members of groups
-	journey    // joining, creating and leaving a cluster
+	// The knowledge about the cluster, which all subjects read: see known.
+	topo       topology.Topology // the latest that this node knows
+	groups     groups.Table
+	neighbours neighbours.Table
 
-	leaders     leaders           // of all groups
-	shown       topology.Topology // for clients: topo with the splits that have not ended yet
-	reports     replicaReports    // by group
-	serves      []serving         // by shard
-	masterTimes []masterTime      // by shard
-	routes      session.Routes    // as published
-	ready       readiness
-	rivals      rivalSearch
-	comparison  settingsComparison
-	history     chronicle
-	bereaved
+	// The requests to this node's replicas.
+	meta    metaReplica
+	waiting map[uint64]func(raft.Outcome) // those under way, by id
+	pausing []uint64                      // ids of the transfers that wait for origins, each for storesTime at most
 
-	catchUps  catchUps // by shard
-	sentinels sentinelEvents
+	// Joining and leaving.
+	life       lifecycle
+	join       joining
+	restore    restoring
+	discovery  membership.Discovery
+	reuseGuard membership.ReuseGuard
+	quorumLoss membership.QuorumLossCheck // of a cluster in memory
+	former     formerShape                // of the cluster in memory that this node has left
+	cloneCheck *cloneCheck                // nil: this node has passed it, or has started without a log
 
-	crew crew // see employ
-
+	// The shared texts, and the files beside the log.
+	texts           texts.Store
+	edits           texts.Queue
+	indexes         *indexset.Set // the definitions that this version can read
+	settings        sharedSettings
+	nextDemands     time.Duration // the earliest time of the next proposal: see proposeDemands
+	passwordMark    passwordMark
 	databasesOnDisk keptDatabases
 
-	clocks []int64 // see compareClocks
+	// Moves and splits.
+	mover       moves.Mover
+	summary     moves.Summary
+	survey      moves.Survey
+	afterSurvey []func() // wait for the survey under way: one for each command, and one for the beat
+	splits      splits.Coordinator
+	sealer      splits.Sealer
+	pinned      moves.Notice // the shards that do not split by themselves: see splitLargeShards
 
-	restore   restoring
-	sealing   sealing
-	splitting splitting
-	pinned    waitingCopies // do not split by themselves: see splitLargeShards
+	// Health and load.
+	readiness   health.Readiness
+	firstCopies health.FirstCopies
+	rivals      health.RivalSearch
+	chronicle   health.Chronicle
+	governor    processors.Governor
+
+	// The last values that other parts have got.
+	routes    session.Routes
+	audience  broadcast.Audience
+	watched   raft.Index // the version of the topology that Member.watch has
+	sentinels sentinelEvents
 }
-
-// replicaReports has the latest report of each of this node's replicas, by group.
-type replicaReports []replica.Report
 
 func newMemberActor(m *Member) *memberActor {
-	shards := m.cfg.Shards
-	a := &memberActor{
-		m: m, log: m.log, shown: *topology.New(shards),
-		council:    council{meta: *topology.New(shards), topo: *topology.New(shards), refused: map[raft.Index]string{}, waiting: map[uint64]func(raft.Outcome){}},
-		neighbours: neighbours{known: map[raft.NodeID]*neighbour{}},
-		journey: journey{
-			discovery: membership.Discovery{Targets: m.cfg.Join, MayFound: m.cfg.Cluster || m.cfg.Replicated},
-		},
-		sealing:   sealing{attempts: map[int]*sealAttempt{}, waits: map[int]splitWait{}},
-		splitting: splitting{ledAt: map[int]time.Duration{}},
+	cfg := m.cfg
+	return &memberActor{
+		m:         m,
+		log:       m.log,
+		topo:      *topology.New(cfg.Shards),
+		groups:    groups.NewTable(cfg.Shards),
+		meta:      metaReplica{applied: *topology.New(cfg.Shards), refused: map[raft.Index]string{}},
+		waiting:   map[uint64]func(raft.Outcome){},
+		discovery: membership.Discovery{Targets: cfg.Join, MayFound: cfg.Cluster || cfg.Replicated},
+		readiness: health.Readiness{Replicated: cfg.Replicated, InMemory: cfg.InMemory()},
 	}
-	a.extend(shards)
-	return a
-}
-
-func (a *memberActor) now() time.Duration { return a.m.sys.Elapsed() }
-
-// later calls then in a turn of the actor, after the time d.
-func (a *memberActor) later(d time.Duration, then func(*memberActor)) {
-	actor.After(a.m.sys, d, a.m.ref, memberMessage(answered{then}))
 }
 
 // Receive implements actor.Receiver.
@@ -166,60 +181,13 @@ func (a *memberActor) Receive(msg memberMessage) {
 			a.later(aloneTime, (*memberActor).warnAlone)
 		}
 	case reported:
-		host := a.m.logs.host.Load()
-		if host == nil { // the replicas have ended, or start just now and will report again
-			return
-		}
-		a.note(msg.all, msg.serves)
-		host.Recycle(msg.all)
-		a.beat()
-		if a.idle != nil {
-			a.idle()
-		}
+		a.hearReplicas(msg)
 	case pulsed:
-		if msg.repl != a.m.self.Load().Repl {
-			return
-		}
-		n := a.neighbour(msg.from)
-		n.heard, n.slack, n.offset, n.origins = a.now(), msg.slack(), msg.offset, msg.origins
-		n.clock = time.UnixMilli(msg.clock).UnixNano() - int64(n.heard)
-		if !a.topo.Forgotten(msg.from) {
-			n.until = a.now() + partTime
-		}
-		news := false
-		n.led = n.led[:0]
-		for _, r := range msg.rows {
-			news = a.noteBegun(r.group) || news
-			if int(r.group) >= len(a.leaders) {
-				continue
-			}
-			if a.shown.Has(shardOf(r.group)) {
-				n.led = append(n.led, r.group)
-			}
-			news = a.leaders.heard(r.group, r.term, msg.from, a.now()) || news
-			a.leaders.prolong(r.group, r.term, n.slack)
-			a.tellRemoved(msg.from, &r)
-			if len(r.members) > 0 {
-				a.elsewhere[r.group] = groupMembers{r.members, r.highest != 0, msg.topo, a.now() + reportTerm}
-			}
-		}
-		if news {
-			a.publish()
-		}
+		a.hearPulse(msg.from, &msg.pulse)
 	case met:
 		a.greet(&msg.who)
 	case linked:
-		n := a.neighbour(msg.node)
-		defer a.showAudience()
-		if n.linked = msg.up; msg.up {
-			n.links++
-			a.m.tellSentinelPort(msg.node)
-			return
-		}
-		a.lose(msg.node, n)
-		if a.leaders.lost(msg.node) {
-			a.publish() // clients wait for the next leader instead of being sent to this node
-		}
+		a.noteLink(msg.node, msg.up)
 	case asked:
 		a.answer(msg)
 	case ended:
@@ -233,16 +201,31 @@ func (a *memberActor) Receive(msg memberMessage) {
 		a.leaveAll(msg.done)
 	case command:
 		a.command(msg.args, msg.reply)
-	case *edit:
-		a.queueEdit(msg)
 	case applied:
 		a.apply(msg.entries, msg.done)
 	case cut:
-		msg.to(content(&a.meta), func() {})
+		msg.to(content(&a.meta.applied), func() {})
 	case install:
 		a.install(msg.content, msg.done)
 	case reset:
 		a.replace(topology.New(a.m.cfg.Shards))
+	}
+}
+
+// hearReplicas handles the reports of this node's replicas. Clients and other nodes learn of a new leader at once.
+func (a *memberActor) hearReplicas(msg reported) {
+	host := a.m.logs.host.Load()
+	if host == nil { // the replicas have ended, or start just now and will report again
+		return
+	}
+	if a.groups.Note(msg.all, msg.serves, a.self(), a.now()) {
+		a.pulse(true)
+		a.publish()
+	}
+	host.Recycle(msg.all)
+	a.beat()
+	if a.life.idle != nil {
+		a.life.idle()
 	}
 }
 
@@ -257,79 +240,64 @@ func (a *memberActor) beat() {
 		return
 	}
 	a.nextBeat = a.now() + beatPeriod*9/10
+
+	// This node and its neighbours.
 	a.renewed()
 	a.keepTexts()
-	a.employ()
+	a.m.ports.Processors.adjust(&a.governor, a.now(), a.m.handlesLargeValue())
 	a.compareClocks()
-	a.compareOrigins()
+	a.m.noteOrigins(a.neighbours.OtherOrigins(a.m.origins, a.now()))
 	a.pulse(false)
+
+	// The state that the cluster and the directory still lack.
 	a.found()
-	a.proposeDoorTexts()
+	a.proposeDemands()
 	a.keepRestore()
-	a.passwordMark.keep(a.m, &a.door.Texts)
+	a.passwordMark.keep(a.m, a.texts.Of(texts.Demands))
 	a.databasesOnDisk.keep(a.m, a.topo.Databases)
 	a.keepSettings()
-	a.comparison.compare(a)
-	a.rivals.search(a)
+
+	// The members.
+	a.compareSettings()
+	a.searchRivals()
 	a.register()
 	a.findLost()
-	a.replaceTwins()
-	a.reports.retireParents(a.m.logs.host.Load(), &a.topo)
+	a.removeReplaced()
+
+	// The groups. Only one proposal is under way at a time, so an earlier line takes precedence.
 	a.endSplits()
 	a.splitLargeShards()
 	a.plan()
 	a.sealMarked()
 	a.raise()
 	a.checkQuorumLoss()
-	a.catchUps.watch(a.m, a.shown.Present(), a.reports)
-	if a.leaving || a.outsider() {
+	a.watchReplicas()
+	if a.life.leaving || a.known().Outsider() {
 		a.m.logs.host.Load().Peer(raft.PeerEvent{Kind: raft.PeerLeaves, Node: a.self()})
 	}
-	if a.leaving {
+	if a.life.leaving {
 		a.keepLeaving()
 	} else {
 		a.step()
 	}
-	if a.beats++; a.beats%4 == 0 { // every 200 ms; news is published at once
+
+	a.beats++
+	if a.beats%4 == 0 { // every 200 ms; news is published at once
 		a.publish()
 	}
 }
 
-// note records the reports of this node's replicas. If a leader has changed, it informs the other nodes and the
-// clients. It also does so when this node may serve a shard that it has led for some milliseconds: clients wait for that.
-func (a *memberActor) note(all []replica.Report, serves []serving) {
-	a.extend(len(serves))
-	serves = padded(serves, len(a.serves))
-	now, news := a.now(), !slices.Equal(a.serves, serves)
-	a.serves = serves
-	self := a.self()
-	for i := range all {
-		r := &all[i]
-		news = news || r.View.Odd != a.reports[r.Group].View.Odd
-		news = news || r.View.Loading != a.reports[r.Group].View.Loading
-		a.reports[r.Group] = *r
-		if r.View.Self != 0 {
-			news = a.noteBegun(r.Group) || news
-		}
-		v, l := &r.View, &a.leaders[r.Group]
-		switch {
-		case leads(v):
-			news = a.leaders.heard(r.Group, v.Term, self, now) || news
-		case v.Term > l.term && v.Leader != 0 && v.Leader != v.Self: // the pulse of the next leader comes later
-			news = a.leaders.heard(r.Group, v.Term, v.Node, now) || news
-		case v.Term > l.term: // an election has begun
-			news = a.leaders.resigned(r.Group, l.node) || news
-		default:
-			news = a.leaders.resigned(r.Group, self) || news
-		}
-	}
-	if news {
-		a.pulse(true)
-		a.publish()
-	}
+func (a *memberActor) now() time.Duration { return a.m.sys.Elapsed() }
+
+// later calls then in a turn of the actor, after the time d.
+func (a *memberActor) later(d time.Duration, then func(*memberActor)) {
+	actor.After(a.m.sys, d, a.m.ref, memberMessage(answered{then}))
 }
 
 func (a *memberActor) self() raft.NodeID { return a.m.self.Load().Node }
+
+// known returns the present knowledge about the groups. A callback must ask again.
+func (a *memberActor) known() groups.Facts { return a.groups.Facts(a.self(), &a.topo, a.now()) }
 
 // member returns this node as a member of the topology.
 func (a *memberActor) member() topology.Member {

@@ -32,8 +32,8 @@ func (m *Member) Met(who peer.Identity, from netip.Addr) {
 }
 
 // health returns the state of a member as the failure detector sees it, or view.Online while the detector does not run.
-func (a *memberActor) health(id raft.NodeID) view.Health {
-	w := a.m.watch.Load()
+func (m *Member) health(id raft.NodeID) view.Health {
+	w := m.watch.Load()
 	if w == nil {
 		return view.Online
 	}
@@ -46,9 +46,12 @@ func (a *memberActor) health(id raft.NodeID) view.Health {
 	return view.Online
 }
 
+// dead reports whether the failure detector has given a member up.
+func (m *Member) dead(id raft.NodeID) bool { return m.health(id) == view.Dead }
+
 // effectiveTTL returns the time after which the failure detector reports a silent member as dead.
-func (a *memberActor) effectiveTTL() time.Duration {
-	return gossip.Options{Period: a.m.cfg.Heartbeat, TTL: a.m.cfg.TTL}.EffectiveTTL(len(a.topo.Members))
+func effectiveTTL(cfg *config.Config, members int) time.Duration {
+	return gossip.Options{Period: cfg.Heartbeat, TTL: cfg.TTL}.EffectiveTTL(members)
 }
 
 // datagrams is the port for gossip. A node that moves to another cluster starts another liveness.Watch. The port passes

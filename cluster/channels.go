@@ -8,7 +8,6 @@ import (
 
 	"duva/actor"
 	"duva/cluster/internal/crossnode/broadcast"
-	"duva/cluster/internal/level"
 	"duva/cluster/node"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
@@ -74,20 +73,7 @@ func (m *Member) hearBroadcast(from raft.NodeID, frame []byte) {
 
 // showAudience tells the server which nodes receive its messages, if that has changed.
 func (a *memberActor) showAudience() {
-	now := broadcast.Audience{Self: a.self(), Member: a.topo.Member(a.self()) != nil && !a.forgotten}
-	now.Removed = a.forgotten
-	for _, m := range a.topo.Members {
-		switch {
-		case m.Highest < level.Broadcast:
-			now.Older = true
-		case m.ID != a.self():
-			p, n := broadcast.Peer{ID: m.ID}, a.neighbour(m.ID)
-			if n.linked {
-				p.Link, p.Heard = n.links, n.silence(a.now()) < silentTime
-			}
-			now.Peers = append(now.Peers, p)
-		}
-	}
+	now := a.neighbours.Audience(a.known(), a.life.forgotten, silentTime)
 	if !now.Equal(a.audience) {
 		a.audience = now
 		a.m.Node.SetAudience(now)

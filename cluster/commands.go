@@ -10,6 +10,8 @@ import (
 	"duva/cache"
 	"duva/cluster/internal/level"
 	"duva/cluster/internal/lists"
+	"duva/cluster/internal/member/groups"
+	"duva/cluster/internal/member/moves"
 	"duva/cluster/peer"
 	"duva/cluster/placement"
 	"duva/cluster/topology"
@@ -90,6 +92,9 @@ func (a *memberActor) command(args []string, reply func(text string)) {
 	}
 }
 
+// retryPause is the time between two attempts to reach the leader of the meta group.
+const retryPause = 20 * time.Millisecond
+
 // leaderTime is the time for which a subcommand of changes waits for a leader of the meta group.
 const leaderTime = 3 * time.Second
 
@@ -105,7 +110,7 @@ func (a *memberActor) runAtLeader(args []string, until time.Duration, reply func
 			reply(strings.Replace(text, noMetaLeader, noMetaLeader+adviceLost, 1))
 			return
 		}
-		a.later(editAgain, func(a *memberActor) { a.runAtLeader(args, until, reply) })
+		a.later(retryPause, func(a *memberActor) { a.runAtLeader(args, until, reply) })
 	}
 	leader := a.metaLeader()
 	if leader == "" {
@@ -165,7 +170,7 @@ func (a *memberActor) run(args []string, reply func(text string)) {
 		reply("-ERR wrong number of arguments")
 		return
 	}
-	if !a.leadsMeta() {
+	if !a.groups.LeadsMeta() {
 		reply(noMetaLeader)
 		return
 	}
@@ -225,23 +230,13 @@ func (a *memberActor) forget(args []string, reply func(string)) {
 		return
 	}
 	asked := a.now()
-	a.when(func() bool { return a.heardSince(asked, id) }, asked+silentAfter, func() { a.forgetNow(id, reply) })
-}
-
-// heardSince reports whether all members but one have either sent a pulse since a time, or count as silent. Until then, a
-// member that has just died would count as a voter.
-func (a *memberActor) heardSince(since time.Duration, but raft.NodeID) bool {
-	silent := a.placing().Silent
-	return !slices.ContainsFunc(a.topo.Members, func(m topology.Member) bool {
-		return m.ID != but && m.ID != a.self() && a.neighbour(m.ID).heard <= since && !slices.Contains(silent, m.ID)
-	})
+	heard := func() bool { return a.moveFacts().HeardSince(asked, id) }
+	a.when(heard, asked+moves.SilentAfter, func() { a.forgetNow(id, reply) })
 }
 
 // forgetNow forgets a member, unless a group would lose its majority.
 func (a *memberActor) forgetNow(id raft.NodeID, reply func(string)) {
-	// A silent node in memory brings no vote back, and the check for a lost majority may wait for it.
-	ended := a.m.cfg.InMemory() && slices.Contains(a.placing().Silent, id)
-	if why := placement.CheckForget(a.placing(), id, a.have); why != "" && !ended {
+	if why := a.moveFacts().CheckForget(id); why != "" {
 		reply("-ERR " + why)
 		return
 	}
@@ -267,14 +262,14 @@ func (a *memberActor) drain(args []string, reply func(string)) {
 		a.change(e, reply)
 		return
 	}
-	a.survey.until = 0 // the operator may just have made room
+	a.survey.Expire() // the operator may just have made room
 	a.surveyed(func(in *placement.Input) {
 		var stranded []int
-		if a.topo.Member(id) != nil && a.survey.complete {
+		if a.topo.Member(id) != nil && a.survey.Complete {
 			stranded = placement.Stranded(*in, id)
 		}
 		if len(stranded) > 0 {
-			reply("-ERR the other nodes have no room for shards " + a.shardList(stranded) + " of " + args[2] +
+			reply("-ERR the other nodes have no room for shards " + groups.ShardList(stranded) + " of " + args[2] +
 				": raise their maxmemory, add a node or delete keys")
 			return
 		}
@@ -285,7 +280,7 @@ func (a *memberActor) drain(args []string, reply func(string)) {
 // rebalance: CLUSTER REBALANCE.
 func (a *memberActor) rebalance(_ []string, reply func(string)) {
 	a.surveyed(func(in *placement.Input) {
-		if !a.leadsMeta() {
+		if !a.groups.LeadsMeta() {
 			reply(noMetaLeader)
 			return
 		}

@@ -13,6 +13,28 @@
 //	                                                                              |
 //	other nodes <--- Raft messages, pulses, questions ---> peer.Links ------------+
 //
+// # Owners
+//
+// The memberActor receives all events, asks the owner of their subject, and carries out its decision. The owners are
+// packages below internal/member. Each keeps its own state, takes facts, and returns what to propose, send or report.
+// An arrow means "reads":
+//
+//	splits --> moves --+
+//	                   +--> neighbours --> groups
+//	          health --+
+//
+//	groups      this node's replicas, and the leader and the members of each group
+//	neighbours  the other nodes: their addresses, connections and pulses
+//	moves       when replicas and leaders move, and whether a node has room for them
+//	splits      when the split of a shard begins, proceeds and ends
+//	health      whether this node is ready; the events of the cluster
+//	texts       the users, libraries, indexes and settings that all nodes share, and their changes
+//	peerauth    the key and the TLS that this node demands on its cluster port
+//	clock       the time at which keys expire; notices a suspended computer
+//	processors  whether the process uses one processor or all
+//
+// memberActor.beat shows the order of the periodic work.
+//
 // # Groups
 //
 // Group 0 is the meta group. Its state is the topology: the members, their addresses, and the nodes that should hold
@@ -22,18 +44,13 @@
 //
 // Twenty times a second each node sends every other one a pulse: a message with the groups that the sender leads. So
 // every node can redirect clients, even while the meta group has no leader. In a large cluster most pairs of nodes
-// exchange only two pulses a second: see pulse_rate.go.
+// exchange only two pulses a second: see package neighbours.
 //
 // # Placement
 //
 // The leader of the meta group computes which nodes should hold each shard (placement.Plan), and proposes the result as
 // an entry. The leader of each shard's group then changes its members one by one until they are as wanted
 // (placement.NextStep). No node coordinates a move, so none has to survive it.
-//
-// # Splits
-//
-// split.go begins and ends the split of a shard, split_seal.go has the part of its leader, and split_routes.go that of
-// all nodes.
 //
 // # A replicated server
 //
@@ -71,9 +88,9 @@
 //	meta.go                      the meta group: applies and proposes changes of the topology
 //	publish.go                   the routes and the CLUSTER replies that clients see
 //	commands.go                  CLUSTER FAILOVER, FORGET, DRAIN, REBALANCE, FACTOR and LEVEL
-//	flushscope.go                which shards FLUSHALL, FLUSHDB and SYNC cover on this node
 //	level.go                     which logs this release opens, and which level it announces
-//	processors.go                whether the process uses one processor or all
+//	processors.go                sets the number of processors
+//	health.go                    the facts for readiness and findings; other clusters in join
 //	audit.go                     the state that simulations compare
 //
 // Joining and leaving:
@@ -90,16 +107,13 @@
 //
 // Other nodes:
 //
-//	neighbours.go                their addresses and connections; sends the pulses
-//	lost.go                      looks for members whose addresses have changed
+//	neighbours.go                keeps the connections, sends and receives pulses, and looks for lost members
+//	links.go                     counts the messages that this node sends
 //	alive.go                     starts the failure detector
-//	pulse.go                     the format of a pulse, and the known leader of each group
-//	pulse_rate.go                which nodes of a large cluster get fewer pulses
 //	question.go                  requests between nodes, and their answers
-//	peerauth.go                  passwords, keys and TLS on the cluster port; encrypts gossip
+//	peerauth.go                  proposes the demands on the cluster port, and keeps their files
 //	channels.go                  Pub/Sub between nodes, and forwarded commands
 //	crossnode.go                 client hints, shared lookups and memory reports
-//	clock.go                     the time at which keys expire; notices a suspended computer
 //	largevalue.go                longer timeouts while a large value is in flight
 //	origins.go                   warns if the nodes have different origins
 //
@@ -112,18 +126,11 @@
 //
 // Placement and splits:
 //
-//	place.go                     plans where replicas belong, and moves them step by step
-//	place_memory.go              whether a node has room for another replica
+//	place.go                     proposes plans, and passes the steps of moves to the replicas
+//	place_memory.go              asks the nodes for their memory
 //	place_handover.go            ends the writes in flight before a leader or a replica moves
-//	split.go                     CLUSTER SPLIT, and which shards split by themselves
-//	split_seal.go                when the leader of a shard appends the entry that splits it
-//	split_routes.go              how all nodes learn of a split
-//
-// Health:
-//
-//	health.go                    whether this node is ready for clients; other clusters in join
-//	health_catchup.go            whether a replica keeps up, and whether the node still loads
-//	chronicle.go, successors.go  events and log lines about changes of members and leaders
+//	split.go                     CLUSTER SPLIT; proposes the beginning and the end of a split
+//	split_seal.go                prepares and appends the entry that splits a shard
 //
 // State that all nodes share:
 //

@@ -4,13 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
 	"strings"
-	"time"
 
 	"duva/cluster/internal/storage/datadir"
-	"duva/cluster/placement"
-	"duva/cluster/view"
 	"duva/persist/vfs"
 	"duva/raft"
 )
@@ -70,80 +66,19 @@ func (m *Member) founded() error {
 	return m.ports.Disk.SyncDir(".")
 }
 
-// copyTime is the time that a new cluster waits for copies that make no progress. Then it accepts commands in any case.
-const copyTime = 10 * time.Second
-
-// firstCopies follows the copies of one group of a new cluster.
-type firstCopies struct {
-	goal    raft.Index // the end of the log when the first other member came. Later entries must not prolong the wait
-	entries raft.Index // up to goal, of all members together
-}
-
-// advance records the members of a group whose log ends at last, and reports whether they have got more of it.
-func (c *firstCopies) advance(last raft.Index, members []raft.MemberStatus) bool {
-	if c.goal == 0 && len(members) > 1 {
-		c.goal = last
-	}
-	before, entries := c.entries, raft.Index(0)
-	for _, m := range members {
-		entries += min(m.Match, c.goal)
-	}
-	c.entries = max(before, entries)
-	return entries > before
-}
-
-// copiesAdvance reports whether a new cluster still takes over its dump, or its copies have grown since the last call.
-// A snapshot that is being written counts, too, because the copies wait for it.
-func (a *memberActor) copiesAdvance() bool {
-	fills := func(m raft.MemberStatus) bool { return m.Filling && a.health(m.Node) != view.Dead }
-	moves := a.takesOver
-	for _, g := range a.shown.Groups() {
-		r, c := &a.reports[g], a.copies[g]
-		if c.advance(r.View.Last, r.Members) || r.View.Taking || slices.ContainsFunc(r.Members, fills) {
-			moves = true
-		}
-		a.copies[g] = c
-	}
-	return moves
-}
-
-// awaitCopies sets founders to 0 when the servers that form a new cluster have their copies, or copyTime is over. Clients wait until
-// then. Otherwise an acknowledged write would be on one disk only.
-func (a *memberActor) awaitCopies() {
-	if a.founders == 0 {
-		return
-	}
-	if a.copiesAdvance() {
-		a.copied = a.now() + copyTime
-	}
-	servers := min(a.founders, max(len(a.topo.Members), a.founders-len(a.topo.Tombstones))) // a forgotten server gets no copy
-	enough := (min(servers, a.topo.Factor) - 1) | 1                                         // an odd number of replicas votes
-	for _, g := range a.shown.Groups() {
-		if a.topo.Version > 0 && voters(a.have(g)) >= enough {
-			continue
-		}
-		if a.now() < a.copied {
-			return
-		}
-		a.log.Warn("the new cluster accepts commands although a server has no copy yet: a write may be on too few disks", "of", placement.Name(g))
-		break
-	}
-	a.founders = 0
-}
-
 // bringKeys begins the takeover or the restore of a new cluster, if it has one.
 func (a *memberActor) bringKeys(f founding) {
 	if f.dump {
 		a.takeOver()
 	} else if f.restore {
-		a.takesOver = true // no member joins until the cluster has stored the mark of the restore
+		a.life.takesOver = true // no member joins until the cluster has stored the mark of the restore
 		a.restore.begin(a.m)
 	}
 }
 
 // takeOver begins to take over the dump. If that fails, the process must end.
 func (a *memberActor) takeOver() {
-	a.takesOver = true
+	a.life.takesOver = true
 	m := a.m
 	m.Node.TakeOver(foundingMark, func(err error) {
 		if err != nil {
@@ -151,7 +86,7 @@ func (a *memberActor) takeOver() {
 			return
 		}
 		m.certainly(answered{func(a *memberActor) {
-			a.takesOver = false
+			a.life.takesOver = false
 			a.publish()
 		}})
 	})

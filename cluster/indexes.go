@@ -2,37 +2,22 @@ package cluster
 
 import (
 	"duva/cluster/internal/indexset"
+	"duva/cluster/internal/member/texts"
 	"duva/cluster/topology"
 )
-
-// indexTexts are the definitions of the cluster's search indexes on this node.
-type indexTexts struct {
-	texts
-	set *indexset.Set // those that this version can read
-}
 
 // indexPort is the node's port to the definitions.
 type indexPort struct{ m *Member }
 
 // Change implements indexset.Cluster.
 func (p indexPort) Change(change indexset.Change, done func(error)) {
-	e := &edit{kind: topology.IndexesEntry, done: done}
-	e.changes = func(a *memberActor) ([]topology.TextChange, error) {
-		next, err := change(a.indexes.set)
+	p.m.editTexts(texts.Indexes, done, func(a *memberActor) ([]topology.TextChange, error) {
+		next, err := change(a.indexes)
 		if err != nil {
 			return nil, err
 		}
-		return definitionTexts(next).Since(definitionTexts(a.indexes.set)), nil
-	}
-	p.m.certainly(e)
-}
-
-func definitionTexts(set *indexset.Set) *topology.Texts {
-	var texts topology.Texts
-	for _, d := range set.All() {
-		texts.List = append(texts.List, topology.Text{Name: d.Name(), Body: d.Text})
-	}
-	return &texts
+		return texts.OfIndexes(next).Since(texts.OfIndexes(a.indexes)), nil
+	})
 }
 
 // Refresh implements indexset.Cluster.
@@ -40,28 +25,13 @@ func (p indexPort) Refresh(done func(error)) {
 	p.m.certainly(answered{func(a *memberActor) { a.readMeta(done) }})
 }
 
-// learnIndexes puts the definitions of a topology in force, unless this node knows newer ones.
-func (a *memberActor) learnIndexes(next topology.Texts) {
-	if next.Version <= a.indexes.Version {
-		return
+// applyIndexes puts the definitions of the cluster in force instead of the present ones, and returns them.
+func (m *Member) applyIndexes(present *indexset.Set, next *topology.Texts) *indexset.Set {
+	set, faults := texts.UpdateIndexes(present, next)
+	for _, err := range faults {
+		m.log.Error("this version cannot read the definition of an index of the cluster: "+
+			"the index does not exist on this node", "error", err)
 	}
-	a.indexes.Texts = next
-	a.keepTexts()
-	set := a.indexes.set
-	for _, c := range next.Since(definitionTexts(set)) {
-		if rest, err := set.Without(c.Name); err == nil {
-			set = rest
-		}
-		if c.Delete {
-			continue
-		}
-		more, err := set.WithText([]byte(c.Body))
-		if err != nil {
-			a.log.Error("this version cannot read the definition of an index of the cluster: the index does not exist on this node", "error", err)
-			continue
-		}
-		set = more
-	}
-	a.indexes.set = set
-	a.m.Node.SetIndexes(set)
+	m.Node.SetIndexes(set)
+	return set
 }

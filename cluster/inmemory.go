@@ -2,16 +2,12 @@ package cluster
 
 import (
 	"fmt"
-	"slices"
-	"time"
 
 	"duva/cluster/internal/crossnode/quota"
 	"duva/cluster/internal/level"
+	"duva/cluster/internal/member/groups"
 	"duva/cluster/internal/membership"
-	"duva/cluster/placement"
 	"duva/cluster/replica"
-	"duva/cluster/topology"
-	"duva/cluster/view"
 	"duva/config"
 	"duva/persist"
 	"duva/persist/vfs"
@@ -59,9 +55,9 @@ func (m *Member) runVolatile(founder raft.NodeID) {
 	opt.Ports.Data = m.Node.DataBytes
 	opt.Ports.Sheds = func(g raft.Group) bool {
 		v := m.view.Load()
-		return g != metaGroup && v != nil && v.Topology.Level >= level.Shedding
+		return g != groups.Meta && v != nil && v.Topology.Level >= level.Shedding
 	}
-	opt.InstallsEarly = func(g raft.Group) bool { return g != metaGroup }
+	opt.InstallsEarly = func(g raft.Group) bool { return g != groups.Meta }
 	report := opt.Ports.Report
 	var lasting quota.Lasting
 	opt.Ports.Report = func(all []replica.Report) {
@@ -71,7 +67,7 @@ func (m *Member) runVolatile(founder raft.NodeID) {
 	id := persist.Identity{Repl: self.Repl, Node: self.Node, Shards: self.Shards}
 	host := replica.NewVolatile(m.sys, id, opt, m.maxMemory)
 	if founder == (raft.NodeID{}) {
-		host.Restart(metaGroup, raft.Restart{Branch: membership.FirstBranch})
+		host.Restart(groups.Meta, raft.Restart{Branch: membership.FirstBranch})
 	} else {
 		for _, g := range opt.Groups {
 			host.Restart(g, raft.Restart{Branch: membership.FirstBranch, Founders: []raft.NodeID{founder}})
@@ -84,51 +80,18 @@ func (m *Member) runVolatile(founder raft.NodeID) {
 // followBranches moves the replicas of this node to the branches of the topology. It repeats an order until a report shows its effect.
 func (a *memberActor) followBranches() {
 	host := a.m.logs.host.Load()
-	for g := range a.reports {
+	reports := a.known().Reports
+	for g := range reports {
 		next := raft.Restart{Branch: membership.DissolvedBranch}
 		if !a.quorumLoss.Dissolved {
-			if !a.topo.Has(shardOf(raft.Group(g))) || a.topo.Version == 0 {
+			if !a.topo.Has(groups.Shard(raft.Group(g))) || a.topo.Version == 0 {
 				continue
 			}
-			s := &a.topo.Shards[shardOf(raft.Group(g))]
+			s := &a.topo.Shards[groups.Shard(raft.Group(g))]
 			next = raft.Restart{Branch: s.Branch + membership.FirstBranch, Founders: s.Founders}
 		}
-		if a.reports[g].Standing.Branch < next.Branch {
+		if reports[g].Standing.Branch < next.Branch {
 			host.Restart(raft.Group(g), next)
 		}
 	}
 }
-
-// uncopied returns the reason why the loss of one more node could empty a shard, or "". A new node in memory is not ready until then, so
-// that a rolling restart loses nothing. If a member stays dead, the node waits no longer than the cluster needs to replace that member.
-func (a *memberActor) uncopied() string {
-	const copyTime = 10 * time.Second
-	dead := slices.ContainsFunc(a.topo.Members, func(m topology.Member) bool { return a.health(m.ID) == view.Dead })
-	if !a.m.cfg.InMemory() || dead && a.now() > a.quorumLoss.Entered+a.m.Node.Config().ReplaceAfter+copyTime {
-		return ""
-	}
-	for _, g := range a.shown.Groups() {
-		have, live := a.have(g), 0
-		for _, m := range have {
-			if m.Voter && a.topo.Member(m.Node) != nil && (m.Node == a.self() || a.neighbour(m.Node).silence(a.now()) < callAfter) {
-				live++
-			}
-		}
-		wanted := 1
-		if g != metaGroup {
-			wanted = len(slices.DeleteFunc(slices.Clone(a.shown.Shards[shardOf(g)].Want), func(w topology.Want) bool { return !w.Voter }))
-		}
-		settled := a.elsewhere[g].settled
-		if v := &a.reports[g].View; leads(v) {
-			settled = v.Version == v.Committed
-		}
-		if live < max(wanted, voters(have)) || !settled {
-			return placement.Name(g) + " does not have all its copies yet"
-		}
-	}
-	return ""
-}
-
-// callAfter is the time without a pulse after which members call the address of another: see
-// membership.Discovery.Called.
-const callAfter = 400 * time.Millisecond

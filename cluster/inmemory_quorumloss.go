@@ -1,19 +1,14 @@
 package cluster
 
 import (
-	"slices"
-	"sync/atomic"
-	"time"
-
-	"duva/actor"
 	"duva/cluster/findings"
 	"duva/cluster/internal/crossnode/settings"
+	"duva/cluster/internal/member/groups"
+	"duva/cluster/internal/member/neighbours"
 	"duva/cluster/internal/membership"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
-	"duva/cluster/view"
 	"duva/config"
-	"duva/raft"
 )
 
 // A group in memory whose majority has restarted can never elect a leader again. membership.QuorumLossCheck decides
@@ -29,7 +24,7 @@ func (a *memberActor) checkQuorumLoss() {
 	a.followBranches()
 	if f := a.facts(); a.quorumLoss.Due(f) {
 		a.splitAgain()
-		a.runQuorumTask(a.quorumLoss.Next(f, a.someShardUnled()))
+		a.runQuorumTask(a.quorumLoss.Next(f, a.known().SomeShardUnled()))
 	}
 }
 
@@ -38,7 +33,7 @@ func (a *memberActor) runQuorumTask(task membership.Task) {
 	switch task {
 	case membership.CallSilent:
 		for _, p := range a.addresses() {
-			if p.Node != a.self() && a.neighbour(p.Node).silence(a.now()) > callAfter {
+			if p.Node != a.self() && a.neighbours.Of(p.Node).Silence(a.now()) > neighbours.CallAfter {
 				a.ask(p.Peer, question{Kind: askCensus}, func(peer.Identity, answer, error) {})
 			}
 		}
@@ -47,7 +42,7 @@ func (a *memberActor) runQuorumTask(task membership.Task) {
 	case membership.TellSilent:
 		a.tellSilent(a.quorumLoss.Silent())
 	case membership.RenewShards:
-		if e := a.quorumLoss.Renewal(&a.topo, a.now()); e != nil && !a.busyProposing {
+		if e := a.quorumLoss.Renewal(&a.topo, a.now()); e != nil && !a.meta.busy {
 			a.proposeOwn(e)
 		}
 	case membership.Dissolve:
@@ -56,19 +51,6 @@ func (a *memberActor) runQuorumTask(task membership.Task) {
 	case membership.StartOver:
 		a.startOver()
 	}
-}
-
-func (a *memberActor) someShardUnled() bool {
-	return slices.ContainsFunc(a.topo.Present(), func(s int) bool { return a.now() >= a.leaders[group(s)].until })
-}
-
-// states returns the answer of this node to a poll. version is that of its topology.
-func (reports replicaReports) states(version raft.Index) *membership.ReplicaStates {
-	s := &membership.ReplicaStates{Version: version, Groups: make([]raft.Standing, len(reports))}
-	for g := range s.Groups {
-		s.Groups[g] = reports[g].Standing
-	}
-	return s
 }
 
 // answerPoll handles the question of a member, and returns the replica states of this node, or nil if it has none for
@@ -83,12 +65,12 @@ func (a *memberActor) answerPoll(from *peer.Identity, q *question) *membership.R
 	case q.Dissolved && a.facts().Follows():
 		defer a.startOver()
 	}
-	return a.reports.states(a.topo.Version)
+	return a.known().Reports.States(a.topo.Version)
 }
 
 // pollMembers begins a poll.
 func (a *memberActor) pollMembers() {
-	poll, others := a.quorumLoss.NewPoll(a.facts(), listOf(a.addresses()), *a.reports.states(a.topo.Version))
+	poll, others := a.quorumLoss.NewPoll(a.facts(), listOf(a.addresses()), *a.known().Reports.States(a.topo.Version))
 	q := question{Kind: askCensus, Dissolved: a.quorumLoss.Dissolved}
 	gather(a.ask, addressesOf(others), q, func(all []response) {
 		for i, r := range all {
@@ -104,7 +86,7 @@ func (a *memberActor) pollMembers() {
 // tellSilent names the addresses that keep the polls from having a result.
 func (a *memberActor) tellSilent(list string) {
 	advice := "if they are gone for good, restart all nodes without them in join, which deletes all keys"
-	if a.leadsMeta() {
+	if a.groups.LeadsMeta() {
 		advice = "if they are gone for good, send CLUSTER FORGET for each, which deletes the keys of these shards"
 	}
 	a.log.Warn("shards or the cluster have no leader, and wait for nodes that do not answer: start them, or repair the network; "+advice, "addresses", list)
@@ -113,7 +95,7 @@ func (a *memberActor) tellSilent(list string) {
 // dissolve drops all replicas of this node, and with them all keys.
 func (a *memberActor) dissolve() {
 	if !a.quorumLoss.Dissolved && a.topo.Version != 0 {
-		a.m.emptied.record(a.m, &a.topo, a.topo.Present())
+		a.m.noteEmptied(&a.topo, a.topo.Present())
 	}
 	a.quorumLoss.Dissolved = true
 	a.followBranches()
@@ -125,7 +107,7 @@ func (a *memberActor) startOver() {
 	newID := a.quorumLoss.NeedsNewID(a.facts())
 	next := a.discovery.ForNextCluster()
 	a.dissolve()
-	a.abandoned = true
+	a.life.abandoned = true
 	a.publish()
 	a.later(0, func(a *memberActor) { // the rest of this turn may need the replicas
 		a.abandon(newID, func() {
@@ -180,52 +162,9 @@ func (a *memberActor) splitAgain() {
 	}
 }
 
-// emptiedShards remembers which shards have lost their keys together with their majority. Clients get no error that
-// shows this loss: they only miss the keys. So the log and the events name the shards, and a finding does so for
-// emptiedTerm.
-type emptiedShards struct {
-	until atomic.Pointer[[]time.Duration] // by shard: the end of its finding; nil: none has lost its keys
-}
-
-// emptiedTerm is the time for which a finding tells of an emptied shard.
-const emptiedTerm = 10 * time.Minute
-
-// compare tells the operator about the shards that lose their keys between the known topology and the next one.
-func (e *emptiedShards) compare(m *Member, known, next *topology.Topology) {
-	closings := func(t *topology.Topology, s int) uint32 { return (t.Shards[s].Branch + 1) / 2 }
-	var shards []int
-	for _, s := range next.Present() {
-		before := known.Layout().Shard(next.Layout().FirstSlot(s))
-		if known.Version != 0 && closings(next, s) > closings(known, before) {
-			shards = append(shards, s)
-		}
-	}
-	if len(shards) > 0 {
-		m.log.Error("shards have lost the majority of their nodes: their keys are deleted, and they begin anew",
-			"of", listed(shards))
-		e.record(m, known, shards)
-	}
-}
-
-// record records the loss of the keys of some shards for the events and the findings.
-func (e *emptiedShards) record(m *Member, known *topology.Topology, shards []int) {
-	until := make([]time.Duration, max(len(known.Shards), slices.Max(shards)+1))
-	if before := e.until.Load(); before != nil {
-		copy(until, *before)
-	}
-	for _, s := range shards {
-		until[s] = m.sys.Elapsed() + emptiedTerm
-	}
-	e.until.Store(&until)
+// noteEmptied records the loss of the keys of some shards for the events and the findings.
+func (m *Member) noteEmptied(known *topology.Topology, shards []int) {
+	m.emptied.Store(m.emptied.Load().With(known, shards, m.sys.Elapsed()))
 	m.Node.Note(findings.EmptiedEvent,
-		"A majority of the nodes has ended, so all keys of "+listed(shards)+" are deleted.")
-}
-
-// lately returns the shards that have lost their keys within emptiedTerm, such as "0-3,7". Any goroutine may call it.
-func (e *emptiedShards) lately(sys *actor.System) string {
-	until := e.until.Load()
-	if until == nil {
-		return ""
-	}
-	return view.List(len(*until), func(s int) bool { return sys.Elapsed() < (*until)[s] })
+		"A majority of the nodes has ended, so all keys of "+groups.ShardPhrase(shards)+" are deleted.")
 }

@@ -10,37 +10,31 @@ import (
 	"strings"
 	"time"
 
+	"duva/cluster/internal/member/groups"
+	"duva/cluster/internal/member/health"
+	"duva/cluster/internal/member/moves"
 	"duva/cluster/internal/membership"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/config"
 	"duva/persist/vfs"
-	"duva/raft"
 )
 
-// journey is the state of this node while it joins, creates or leaves a cluster.
-type journey struct {
-	join      joining
-	joined    bool          // this run of the node has been a member
-	takesOver bool          // the new cluster takes over a dump, and has no other member until that is complete
-	founders  int           // number of servers that form the cluster, until they have copies; 0: this node has not just created it
-	copied    time.Duration // when the cluster accepts commands without these copies, unless they make progress
-	forgotten bool          // the cluster has removed this node
-	abandoned bool          // this node leaves its cluster, to join another one
-	created   bool          // it has created its cluster in this run
-	restarted bool          // an earlier process at its address was a member, perhaps with another id
-	leaving   bool          // the process is about to end
-	idle      func()        // called after each report; may be nil
-	arrival   *arrival      // publish looks at it, at least 5 times a second; may be nil
-
-	copies map[raft.Group]firstCopies // in use while founders is above 0
-
-	discovery  membership.Discovery
-	reuseGuard membership.ReuseGuard
-	quorumLoss membership.QuorumLossCheck // of a cluster in memory
-	former     formerShape                // of the cluster in memory that this node has left
-	cloneCheck *cloneCheck                // nil: this node has passed it, or has started without a log
+// lifecycle is the state of this node while it joins, creates or leaves a cluster.
+type lifecycle struct {
+	joined    bool     // this run of the node has been a member
+	takesOver bool     // the new cluster takes over a dump, and has no other member until that is complete
+	forgotten bool     // the cluster has removed this node
+	abandoned bool     // this node leaves its cluster, to join another one
+	created   bool     // it has created its cluster in this run
+	restarted bool     // an earlier process at its address was a member, perhaps with another id
+	leaving   bool     // the process is about to end
+	idle      func()   // called after each report; may be nil
+	arrival   *arrival // publish looks at it, at least 5 times a second; may be nil
 }
+
+// ends reports whether this node is about to stop or to leave its cluster.
+func (l *lifecycle) ends() bool { return l.leaving || l.abandoned }
 
 // joining is a new server's search for its cluster, and any member's attempts to tell the cluster its addresses.
 type joining struct {
@@ -140,8 +134,7 @@ func (a *memberActor) decide(contacts []membership.Contact) {
 			return
 		}
 		a.join.commonLevel = d.Level
-		a.founders, a.copied = d.Founders, a.now()+copyTime
-		a.copies = map[raft.Group]firstCopies{}
+		a.firstCopies = health.AwaitFirstCopies(d.Founders, a.now())
 		a.create(a.m.hasDump())
 	case membership.Join:
 		a.enter(d.Through)
@@ -158,12 +151,12 @@ func (a *memberActor) decide(contacts []membership.Contact) {
 // create creates a cluster whose only member is this node. If dump is true, the cluster takes over this node's dump.
 func (a *memberActor) create(dump bool) {
 	self := *a.m.self.Load()
-	self.Repl, a.created = randomID(a.m.sys), true
+	self.Repl, a.life.created = randomID(a.m.sys), true
 	a.m.self.Store(&self)
-	if a.founders < 2 && !a.joined { // after CLUSTER RESET it knows its past
+	if a.firstCopies.Founders() < 2 && !a.life.joined { // after CLUSTER RESET it knows its past
 		a.listen()
 	}
-	a.m.presumeDemands(a.m.wantsLock(), true)
+	a.m.peerAuth.Presume(a.m.peerAuth.WantsKey(), true)
 	a.quorumLoss.Enter(a.now())
 	restore := dump && a.restoresDump()
 	f := founding{self.Node, dump && !restore, restore}
@@ -188,7 +181,7 @@ func (a *memberActor) enter(to *membership.Contact) {
 	if a.m.cfg.Backup.RestoreFrom != "" {
 		a.log.Info("restore-from fetches no backup here, because another node has created the cluster")
 	}
-	a.m.presumeDemands(to.Locked, to.Encrypted)
+	a.m.peerAuth.Presume(to.Locked, to.Encrypted)
 	a.quorumLoss.Enter(a.now())
 	self.Repl = to.From.Repl
 	a.m.self.Store(&self)
@@ -198,8 +191,9 @@ func (a *memberActor) enter(to *membership.Contact) {
 	}
 	a.join.door = to.Peer
 	a.join.first = a.join.door
-	a.restarted = slices.ContainsFunc(to.Members, func(p membership.Address) bool { return p.Peer == self.Peer })
-	a.introduce(addressesOf(to.Members))
+	a.life.restarted = slices.ContainsFunc(to.Members, func(p membership.Address) bool { return p.Peer == self.Peer })
+	a.neighbours.Introduce(addressesOf(to.Members), a.now())
+	a.keep()
 	a.log.Info("joining the cluster", "node", idText(self.Node), "through", to.Target)
 }
 
@@ -212,11 +206,11 @@ func (a *memberActor) register() {
 			return
 		}
 	}
-	if a.now() < j.again || a.forgotten {
+	if a.now() < j.again || a.life.forgotten {
 		return
 	}
 	j.again = a.now() + registerTime
-	if a.leadsMeta() {
+	if a.groups.LeadsMeta() {
 		a.propose(&topology.Entry{Kind: topology.JoinEntry, Node: me}, func(string, error) {})
 		return
 	}
@@ -239,7 +233,8 @@ func (a *memberActor) register() {
 	a.ask(address, q, func(from peer.Identity, ans answer, err error) {
 		j.door = ""
 		if a.topo.Version == 0 && from.Repl == a.m.self.Load().Repl {
-			a.introduce(ans.Members)
+			a.neighbours.Introduce(ans.Members, a.now())
+			a.keep()
 		}
 		switch {
 		case err != nil:
@@ -270,11 +265,11 @@ func (a *memberActor) waitReason(address, why string) {
 // admit makes another node a member, or changes the addresses of a member. It first checks that the node can be reached,
 // since no group could use it otherwise. A new leader also applies its log first, which may have a move of that node.
 func (a *memberActor) admit(q *question, reply func([]byte)) {
-	if a.takesOver {
+	if a.life.takesOver {
 		reply(encode(answer{Refusal: "the new cluster takes over a dump, and then accepts members"}))
 		return
 	}
-	node, commit := q.Member, a.reports[metaGroup].View.Commit
+	node, commit := q.Member, a.groups.Report(groups.Meta).View.Commit
 	a.ask(node.Peer, question{Kind: askWho}, func(from peer.Identity, _ answer, err error) {
 		if err == nil && from.Node != node.ID {
 			err = fmt.Errorf("node %s runs there", idText(from.Node))
@@ -308,7 +303,7 @@ func (a *memberActor) ask(address string, q question, then func(peer.Identity, a
 	case askMeet:
 		timeout += meetTime
 	case askRun:
-		timeout += silentAfter + forgetTime
+		timeout += moves.SilentAfter + forgetTime
 	}
 	a.m.links.Ask(address, encode(q), timeout, func(from peer.Identity, b []byte, err error) {
 		var ans answer

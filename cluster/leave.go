@@ -1,12 +1,11 @@
 package cluster
 
 import (
-	"slices"
 	"sync"
 	"time"
 
 	"duva/actor"
-	"duva/cluster/placement"
+	"duva/cluster/internal/member/moves"
 	"duva/raft"
 )
 
@@ -48,27 +47,15 @@ func (m *Member) flushMessages(done func()) {
 
 // leaveAll begins to transfer the leadership of all groups.
 func (a *memberActor) leaveAll(done func()) {
-	a.leaving = true
+	a.life.leaving = true
 	a.publish() // the node is no longer ready
-	a.passLeads(a.passable(), 0, done)
-}
-
-// passable returns the groups that this node leads, and that have other voters.
-func (a *memberActor) passable() (led []raft.Group) {
-	for i := range a.reports {
-		r := &a.reports[i]
-		others := slices.ContainsFunc(r.Config.Members, func(m raft.Member) bool { return m.Voter && m.Node != a.self() })
-		if others && r.View.Role == raft.Leader && !a.shown.HasSplit(shardOf(r.Group)) {
-			led = append(led, r.Group)
-		}
-	}
-	return led
+	a.passLeads(moves.Transferable(a.known()), 0, done)
 }
 
 // keepLeaving runs at each beat of a stopping node. It keeps other leaders from handing their groups to this node. It
 // also passes on one group that is still here, because its transfer has failed or this node has won an election.
 func (a *memberActor) keepLeaving() {
-	host, led := a.m.logs.host.Load(), a.passable()
+	host, led := a.m.logs.host.Load(), moves.Transferable(a.known())
 	host.Peer(raft.PeerEvent{Kind: raft.PeerStops, Node: a.self()})
 	if len(led) > 0 && len(a.pausing) == 0 {
 		a.passOn(led[a.beats%len(led)])
@@ -88,28 +75,16 @@ func (a *memberActor) passLeads(led []raft.Group, i int, done func()) {
 	a.later(min(passPeriod, leaveTime/2/time.Duration(len(led))), func(a *memberActor) { a.passLeads(led, i+1, done) })
 }
 
-// passOn transfers the leadership of a group. One of several shards goes to its placement.Heir. Any other group, and a
-// shard without an heir, goes to the voter with the longest log. After a failure, keepLeaving tries again.
+// passOn transfers the leadership of a group. After a failure, keepLeaving tries again.
 func (a *memberActor) passOn(g raft.Group) {
-	var heir raft.ReplicaID
-	if present := a.shown.Present(); g != metaGroup && len(present) > 1 {
-		shares := map[raft.NodeID]int{}
-		for _, s := range present {
-			leader, _ := a.leaders.of(group(s), a.now())
-			shares[leader]++
-		}
-		seen, r := &a.groups[g], &a.reports[g]
-		seen.Observe(raft.Time(a.now()), r.View.Self, seen.Want, r.Members) // a restarted node may just have caught up
-		heir = placement.Heir(seen, shares).Replica
-	}
-	a.transfer(g, heir, a.await(func(raft.Outcome) {}))
+	a.transfer(g, a.mover.Successor(a.known(), g), a.await(func(raft.Outcome) {}))
 }
 
 // whenLeft calls done when other nodes lead the groups and this node has redirected its clients for some time. It does not
 // wait for the other nodes after the time until.
 func (a *memberActor) whenLeft(passed []raft.Group, until time.Duration, done func()) {
 	for _, g := range passed {
-		if next, known := a.leaders.of(g, a.now()); (!known || next == a.self()) && a.now() < until {
+		if next, known := a.known().Leader(g); (!known || next == a.self()) && a.now() < until {
 			a.later(10*time.Millisecond, func(a *memberActor) { a.whenLeft(passed, until, done) })
 			return
 		}

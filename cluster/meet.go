@@ -13,7 +13,6 @@ import (
 	"duva/cache"
 	"duva/cluster/internal/membership"
 	"duva/cluster/peer"
-	"duva/cluster/placement"
 	"duva/cluster/replica"
 	"duva/cluster/topology"
 	"duva/config"
@@ -38,7 +37,9 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 		switch order, refusal := a.facts().Meet(other); order {
 		case membership.Readmit:
 			// If the two nodes have only now learned each other's new address, they first have to elect one.
-			led := func() bool { return ans.Leader != "" || !ans.lists(a.self()) || a.metaLeader() != "" || a.leadsMeta() }
+			led := func() bool {
+				return ans.Leader != "" || !ans.lists(a.self()) || a.metaLeader() != "" || a.groups.LeadsMeta()
+			}
 			a.when(led, a.now()+meetTime, func() {
 				leader := cmp.Or(a.metaLeader(), ans.Leader, address)
 				met := memberOf(&from)
@@ -115,7 +116,7 @@ func (a *memberActor) readmit(node topology.Member, leader string, fail func(str
 			then()
 		}
 	}
-	if !a.leadsMeta() {
+	if !a.groups.LeadsMeta() {
 		a.ask(leader, q, ended)
 		return
 	}
@@ -149,7 +150,7 @@ func (a *memberActor) moveTo(target string, reply func(string)) {
 	}
 	a.withdraw(reply, func() {
 		if !a.facts().Alone() { // a write was under way, and its client has the reply OK
-			a.abandoned = false
+			a.life.abandoned = false
 			a.publish()
 			reply(notFree)
 			return
@@ -177,21 +178,21 @@ type arrival struct {
 
 // expect makes a command wait until this node is a member. An earlier one that still waits gets an error.
 func (a *memberActor) expect(next *arrival) {
-	if a.arrival != nil {
-		a.arrival.reply("-ERR a later CLUSTER MEET or RESET has replaced this command")
+	if a.life.arrival != nil {
+		a.life.arrival.reply("-ERR a later CLUSTER MEET or RESET has replaced this command")
 	}
-	a.arrival = next
+	a.life.arrival = next
 }
 
 // arrive replies to the command that waits, if this node is a member or the time is over.
 func (a *memberActor) arrive(member bool) {
-	switch w := a.arrival; {
+	switch w := a.life.arrival; {
 	case w == nil:
 	case member:
-		a.arrival = nil
+		a.life.arrival = nil
 		w.reply("OK")
 	case w.target != "" && a.now() > w.until:
-		a.arrival = nil
+		a.life.arrival = nil
 		w.reply(fmt.Sprintf("-ERR this node is not a member of the cluster of %s yet: %s", w.target, a.join.why))
 	}
 }
@@ -203,7 +204,10 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 		reply("-ERR syntax error")
 		return
 	}
-	duties := membership.Duties{Holds: a.holds(), Votes: a.vote() != "", Awaited: a.arrival != nil}
+	voterIn := func() string { return a.known().Reports.VoterIn() }
+	duties := membership.Duties{
+		Holds: a.known().Reports.HoldShard(), Votes: voterIn() != "", Awaited: a.life.arrival != nil,
+	}
 	switch order, refusal := a.facts().Reset(duties); order {
 	case membership.AwaitCreation:
 		a.whenCreated(reply, func() { a.reset(args, reply) })
@@ -217,13 +221,13 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 				reply(text)
 				return
 			}
-			a.forgotten = true
+			a.life.forgotten = true
 			a.reset(args, reply)
 		})
 		return
 	case membership.AwaitRelease: // the groups remove the node within moments, unless they need it
-		a.when(func() bool { return a.vote() == "" }, a.now()+forgetTime, func() {
-			if group := a.vote(); group != "" {
+		a.when(func() bool { return voterIn() == "" }, a.now()+forgetTime, func() {
+			if group := voterIn(); group != "" {
 				reply("-TRYAGAIN " + group + " may still need the vote of this node: start the other nodes of its cluster. " +
 					"If they have removed it, stop this server and empty its directory")
 				return
@@ -232,7 +236,7 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 		})
 		return
 	}
-	vacated := a.forgotten || a.reuseGuard.Vacated
+	vacated := a.life.forgotten || a.reuseGuard.Vacated
 	if vacated {
 		if err := a.m.markVacated(); err != nil {
 			reply("-ERR the node cannot write to its directory, so it is not reset: " + err.Error())
@@ -251,31 +255,11 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 	a.withdraw(reply, func() { a.abandon(hard, create) })
 }
 
-// vote returns the name of a group in which a replica of this node votes, or "".
-func (a *memberActor) vote() string {
-	for g := range a.reports {
-		if votes(&a.reports[g]) {
-			return placement.Name(raft.Group(g))
-		}
-	}
-	return ""
-}
-
-// holds reports whether this node has a replica of a shard.
-func (a *memberActor) holds() bool {
-	for s := range a.serves {
-		if a.reports[group(s)].View.Self != 0 {
-			return true
-		}
-	}
-	return false
-}
-
 // abandon ends all replicas of this node, deletes its log and resets the state of the actor. Afterwards it calls then.
 func (a *memberActor) abandon(newID bool, then func()) {
 	a.m.watch.Load().Leave()
 	host := a.m.logs.host.Swap(nil)
-	clear(a.reports) // this node has no replicas from now on
+	a.groups.DropReplicas()
 	a.m.endHost(host, func(err error) {
 		remove := func() {
 			if err == nil {
@@ -293,7 +277,7 @@ func (a *memberActor) abandon(newID bool, then func()) {
 				then()
 			})
 		}
-		a.m.certainly(answered{func(a *memberActor) { a.when(a.textsAtRest, math.MaxInt64, remove) }})
+		a.m.certainly(answered{func(a *memberActor) { a.when(a.texts.AtRest, math.MaxInt64, remove) }})
 	})
 }
 
@@ -310,19 +294,19 @@ func (m *Member) endHost(host *replica.Host, done func(error)) {
 // withdraw stops serving clients, and calls then when no write is under way in a log of this node. A report is 50 ms old at
 // most. If another command has begun to do so, withdraw only replies with an error.
 func (a *memberActor) withdraw(reply func(string), then func()) {
-	if a.abandoned {
+	if a.life.abandoned {
 		reply("-TRYAGAIN this node is leaving its cluster")
 		return
 	}
-	a.abandoned = true
+	a.life.abandoned = true
 	a.publish() // clients get CLUSTERDOWN from now on
-	a.idle = func() {
-		for i := range a.reports {
-			if v := &a.reports[i].View; v.Applied < v.Last && v.Role == raft.Leader {
+	a.life.idle = func() {
+		for _, r := range a.known().Reports {
+			if v := &r.View; v.Applied < v.Last && v.Role == raft.Leader {
 				return
 			}
 		}
-		a.idle = nil
+		a.life.idle = nil
 		then()
 	}
 }
@@ -331,7 +315,7 @@ func (a *memberActor) withdraw(reply func(string), then func()) {
 func (a *memberActor) emptyShards(then func(*memberActor)) {
 	m := a.m
 	for _, s := range m.Node.Layout().Present() {
-		if s < len(m.logs.serves) && m.logs.serves[s].leads {
+		if s < len(m.logs.serves) && m.logs.serves[s].Leads() {
 			m.Node.Lead(s, false)
 		}
 		m.Node.ResetShard(s)
@@ -353,10 +337,11 @@ func (a *memberActor) renew(newID bool) {
 		a.waiting[id](raft.Outcome{Result: raft.Unknown})
 	}
 	fresh := newMemberActor(a.m)
-	fresh.routes, fresh.kept, fresh.joined, fresh.crew = a.routes, a.kept, a.joined, a.crew
-	fresh.audience = a.audience
-	fresh.extend(len(a.serves)) // for the answers that are still on their way
-	fresh.reuseGuard.Vacated, fresh.survey.clients = a.reuseGuard.Vacated, a.survey.clients
+	fresh.routes, fresh.audience = a.routes, a.audience
+	fresh.life.joined, fresh.reuseGuard.Vacated = a.life.joined, a.reuseGuard.Vacated
+	fresh.governor, fresh.afterSurvey = a.governor, a.afterSurvey
+	fresh.neighbours.Keep(a.neighbours.Kept())
+	fresh.groups.Extend(a.groups.Shards()) // for the answers that are still on their way
 	*a = *fresh
 	a.m.admission.use(func(g *admission) { g.Admission, g.closed = membership.Admission{}, false })
 	a.connect(nil)

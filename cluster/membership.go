@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"duva/cluster/internal/lists"
+	"duva/cluster/internal/member/groups"
 	"duva/cluster/internal/membership"
 	"duva/cluster/peer"
 	"duva/config"
@@ -12,13 +13,15 @@ import (
 
 // facts describes this node.
 func (a *memberActor) facts() membership.Facts {
-	meta := &a.reports[metaGroup]
+	meta := a.groups.Report(groups.Meta)
 	return membership.Facts{
 		Self: membership.Process(a.m.Self()), Now: a.now(),
 		Version: a.topo.Version, Members: len(a.topo.Members), Listed: a.topo.Member(a.self()) != nil,
-		Led: a.metaLed(), Leads: a.leadsMeta(), Votes: votes(meta), Promised: meta.View.Last > 0,
-		Created: a.created, TakesOver: a.takesOver, Restoring: a.restore.mark.Running(), Written: a.m.Node.Written(),
-		Forgotten: a.forgotten, Abandoned: a.abandoned, Stopping: a.leaving,
+		Led: a.known().Led(groups.Meta), Leads: a.groups.LeadsMeta(),
+		Votes: groups.Votes(meta), Promised: meta.View.Last > 0,
+		Created: a.life.created, TakesOver: a.life.takesOver, Restoring: a.restore.mark.Running(),
+		Written:   a.m.Node.Written(),
+		Forgotten: a.life.forgotten, Abandoned: a.life.abandoned, Stopping: a.life.leaving,
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"duva/cluster/internal/member/groups"
 	"duva/cluster/internal/membership"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/peer"
@@ -36,7 +37,7 @@ type cloneCheck struct {
 
 // beginCloneCheck begins the clone check as soon as this node knows the members that its log has.
 func (a *memberActor) beginCloneCheck() {
-	q, v := a.cloneCheck, &a.reports[metaGroup].View
+	q, v := a.cloneCheck, &a.groups.Report(groups.Meta).View
 	replays := v.Role != raft.Halted && (v.Installing || v.Applied < v.Commit)
 	if q.CloneCheck != nil || replays && a.now() < q.begins {
 		return
@@ -93,7 +94,7 @@ func (g *admission) use(f func(*admission)) {
 
 // unconfirmedRecords returns the members in those entries of the meta group whose commit a log has not stored.
 func unconfirmedRecords(log *persist.Log) (records []topology.Member) {
-	state := log.State(persist.Group(metaGroup))
+	state := log.State(persist.Group(groups.Meta))
 	if state == nil {
 		return nil
 	}
@@ -180,7 +181,7 @@ func (m *Member) judge(who *peer.Identity) (verdict membership.Verdict) {
 func (a *memberActor) whenJudged(who peer.Identity, index raft.Index, then func(membership.Verdict)) {
 	verdict := membership.Verdict{Pending: true}
 	a.when(func() bool {
-		if a.reports[metaGroup].View.Applied >= index {
+		if a.groups.Report(groups.Meta).View.Applied >= index {
 			verdict = a.m.judge(&who)
 		}
 		return !verdict.Pending

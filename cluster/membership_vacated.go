@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 
+	"duva/cluster/internal/member/groups"
 	"duva/cluster/internal/membership"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/peer"
@@ -22,9 +23,6 @@ func (a *memberActor) listen() {
 	a.reuseGuard.Listen(a.now())
 	a.later(membership.ListenTime, (*memberActor).publish)
 }
-
-// listening reports whether this node still waits for the call of an earlier cluster.
-func (a *memberActor) listening() bool { return a.reuseGuard.Listening(len(a.topo.Members), a.now()) }
 
 // wasVacated reports whether the node was vacated when its last run ended.
 func wasVacated(disk vfs.Disk) bool {
@@ -60,8 +58,8 @@ func (a *memberActor) claimSlots() {
 
 // callMissing tells the servers at the addresses of missing members that their cluster still runs.
 func (a *memberActor) callMissing(addresses []string, linked int) {
-	leader, known := a.leaders.of(metaGroup, a.now())
-	led := known && a.known[leader] != nil && a.known[leader].linked
+	leader, known := a.known().Leader(groups.Meta)
+	led := known && a.neighbours.Linked(leader)
 	if !a.reuseGuard.Calls(a.facts(), linked, led) {
 		return
 	}

@@ -7,25 +7,23 @@ import (
 	"strconv"
 	"time"
 
+	"duva/cluster/internal/member/groups"
+	"duva/cluster/internal/member/health"
 	"duva/cluster/replica"
 	"duva/cluster/topology"
 	"duva/raft"
 )
 
-// council is the state of the meta group, and the requests to this node's replicas.
+// metaReplica is the state of this node's replica of the meta group.
 //
 // Sometimes the group removes the replica of a member, and adds another one: a voter becomes a learner in this way. So this
 // node keeps its topology when it loses its replica, and considers itself removed only if other members confirm that.
-type council struct {
-	meta    topology.Topology             // as this node's replica has applied it; version 0: the replica is new
-	topo    topology.Topology             // the latest that this node knows
-	since   time.Duration                 // when meta became older than topo, or the last checkRemoval; 0: it is not older
-	refused map[raft.Index]string         // reasons for which recent entries had no effect
-	settled time.Duration                 // when the members or their properties last changed
-	watched raft.Index                    // the version of the topology that Member.watch has
-	waiting map[uint64]func(raft.Outcome) // requests under way, by id
-
-	busyProposing bool // an entry of this actor's own is under way
+type metaReplica struct {
+	applied topology.Topology     // version 0: the replica is new
+	since   time.Duration         // when applied fell behind memberActor.topo, or the last checkRemoval; 0: it has not
+	refused map[raft.Index]string // reasons for which recent entries had no effect
+	settled time.Duration         // when the members or their properties last changed
+	busy    bool                  // an entry of proposeOwn is under way
 }
 
 // metaState is the state machine of the meta group: the topology, which the member actor owns.
@@ -57,10 +55,10 @@ func (s metaState) Reset() { s.tell(reset{}) }
 
 // apply applies committed entries of the meta group. It calls done unless they need a newer release.
 func (a *memberActor) apply(entries []raft.Entry, done func()) {
-	next := a.meta
+	next := a.meta.applied
 	for i := range entries {
 		e := &entries[i]
-		delete(a.refused, e.Index-1000) // no request waits for so long
+		delete(a.meta.refused, e.Index-1000) // no request waits for so long
 		if e.Kind != raft.Command {
 			continue
 		}
@@ -70,15 +68,13 @@ func (a *memberActor) apply(entries []raft.Entry, done func()) {
 			continue
 		}
 		if reason := next.Apply(e.Index, &change); reason != "" {
-			a.refused[e.Index] = reason
+			a.meta.refused[e.Index] = reason
 		} else if change.Kind == topology.SplitEntry || change.Kind == topology.SplitDoneEntry {
-			a.splitting.next, a.splitting.moved = 0, a.now()
+			a.splits.Applied(a.now())
 		} else if next.Version == e.Index && change.Kind != topology.PlaceEntry {
-			a.settled = a.now()
+			a.meta.settled = a.now()
 		} else {
-			latest := max(next.Users.Version, next.Libraries.Version, next.Door.Version, next.Indexes.Version,
-				next.Settings.Version)
-			a.settleOffer(&change, latest == e.Index)
+			a.edits.Applied(&change, e.Index, &next)
 		}
 		if !a.m.levels.Admits(next.Level) {
 			return
@@ -110,47 +106,43 @@ const renewTime = time.Second
 
 // replace replaces the state of the meta group.
 func (a *memberActor) replace(t *topology.Topology) {
-	a.meta = *t
-	a.learnUsers(t.Users)
-	a.learnLibraries(t.Libraries)
-	a.learnDoor(t.Door)
-	a.learnIndexes(t.Indexes)
-	a.learnSettings(t.Settings)
+	a.meta.applied = *t
+	a.learnTexts(t)
 	switch {
 	case t.Version >= a.topo.Version:
-		a.since = 0
+		a.meta.since = 0
 		a.learn(t)
-	case a.since == 0:
-		a.since = a.now()
+	case a.meta.since == 0:
+		a.meta.since = a.now()
 	}
 }
 
 // renewed accepts an older topology if the latest one has not come within renewTime, and will not come. Either the
 // cluster has removed this node, or the meta group has lost entries under a weak fsync policy.
 func (a *memberActor) renewed() {
-	leader := &a.elsewhere[metaGroup]
-	final := a.meta.Version == 0 || a.leadsMeta() || a.now() < leader.until && leader.topo == a.meta.Version
-	if a.m.cfg.InMemory() && !a.metaLed() { // the check for a lost majority needs the members
+	version := a.meta.applied.Version
+	final := version == 0 || a.groups.LeadsMeta() || a.known().MetaLeaderHas(version)
+	if a.m.cfg.InMemory() && !a.known().Led(groups.Meta) { // the check for a lost majority needs the members
 		return
 	}
 	switch {
-	case a.since == 0 || a.now()-a.since < renewTime:
-	case a.meta.Version == 0 && a.topo.Member(a.self()) != nil:
-		a.since = a.now()
+	case a.meta.since == 0 || a.now()-a.meta.since < renewTime:
+	case a.meta.applied.Version == 0 && a.topo.Member(a.self()) != nil:
+		a.meta.since = a.now()
 		checkRemoval(a)
 	case final:
-		a.since = 0
-		a.learn(&a.meta)
+		a.meta.since = 0
+		a.learn(&a.meta.applied)
 	}
 }
 
 // checkRemoval asks the other nodes whether this one is still a member, and drops the topology if it is not.
 func checkRemoval(a *memberActor) {
 	version := a.topo.Version
-	gather(a.ask, a.kept, question{Kind: askWho}, func(all []response) {
-		if a.meta.Version == 0 && a.topo.Version == version && a.facts().RemovedBy(contactsOf(all)) {
-			a.since = 0
-			a.learn(&a.meta)
+	gather(a.ask, a.neighbours.Kept(), question{Kind: askWho}, func(all []response) {
+		if a.meta.applied.Version == 0 && a.topo.Version == version && a.facts().RemovedBy(contactsOf(all)) {
+			a.meta.since = 0
+			a.learn(&a.meta.applied)
 		}
 	})
 }
@@ -158,20 +150,24 @@ func checkRemoval(a *memberActor) {
 // learn replaces the known topology, and notes whether the cluster has removed this node.
 func (a *memberActor) learn(t *topology.Topology) {
 	was, version := a.topo.Member(a.self()) != nil, a.topo.Version
-	a.m.emptied.compare(a.m, &a.topo, t)
+	if shards := health.EmptiedBetween(&a.topo, t); len(shards) > 0 {
+		a.log.Error("shards have lost the majority of their nodes: their keys are deleted, and they begin anew",
+			"of", groups.ShardPhrase(shards))
+		a.m.noteEmptied(&a.topo, shards)
+	}
 	a.topo = *t
 	a.recordMembers()
-	a.showTopology()
+	a.groups.Show(&a.topo)
 	if t.Version != version {
 		a.m.Node.Publish(versionChannel, strconv.AppendUint(nil, uint64(t.Version), 10))
 	}
 	if is := a.topo.Member(a.self()) != nil; is {
-		if a.forgotten {
+		if a.life.forgotten {
 			a.log.Info("this node is a member of the cluster again")
 		}
-		a.forgotten = false
+		a.life.forgotten = false
 	} else if was {
-		a.forgotten = true
+		a.life.forgotten = true
 		a.log.Warn("the cluster has removed this node, and it serves no keys any more; CLUSTER MEET takes it back")
 	}
 	a.publish()
@@ -185,7 +181,7 @@ func (a *memberActor) propose(e *topology.Entry, then func(refusal string, err e
 	id := a.await(func(o raft.Outcome) {
 		switch o.Result {
 		case raft.Committed:
-			then(a.refused[o.Index], nil)
+			then(a.meta.refused[o.Index], nil)
 		case raft.Unknown:
 			then("", errUnknown)
 		default:
@@ -193,7 +189,7 @@ func (a *memberActor) propose(e *topology.Entry, then func(refusal string, err e
 		}
 	})
 	host := a.m.logs.host.Load() // nil: the node belongs to no cluster yet
-	if host == nil || !host.Propose(metaGroup, raft.Proposal{ID: id, Data: data, Sum: replica.Sum(data)}) {
+	if host == nil || !host.Propose(groups.Meta, raft.Proposal{ID: id, Data: data, Sum: replica.Sum(data)}) {
 		delete(a.waiting, id)
 		then("", errBusy)
 	}
@@ -219,7 +215,7 @@ var errNoRefresh = errors.New("the leader of the cluster does not answer")
 // readMeta calls done when this node has every acknowledged entry of the meta group, or with errNoRefresh.
 func (a *memberActor) readMeta(done func(error)) {
 	id := a.await(func(o raft.Outcome) {
-		if o.Result != raft.Committed || a.meta.Version == 0 { // without a version, the cluster is being founded
+		if o.Result != raft.Committed || a.meta.applied.Version == 0 { // 0: the cluster is being founded
 			done(errNoRefresh)
 			return
 		}
@@ -231,21 +227,18 @@ func (a *memberActor) readMeta(done func(error)) {
 			done(errNoRefresh)
 		}
 	}
-	if host := a.m.logs.host.Load(); host == nil || !host.Read(metaGroup, raft.Read{ID: id}) {
+	if host := a.m.logs.host.Load(); host == nil || !host.Read(groups.Meta, raft.Read{ID: id}) {
 		giveUp(a)
 		return
 	}
 	a.later(refreshTime, giveUp)
 }
 
-// leadsMeta reports whether this node leads the meta group.
-func (a *memberActor) leadsMeta() bool { return leads(&a.reports[metaGroup].View) }
-
-// proposeOwn proposes an entry for which no client waits. Only one of them is under way at a time: see busyProposing.
+// proposeOwn proposes an entry for which no client waits. Only one of them is under way at a time.
 func (a *memberActor) proposeOwn(e *topology.Entry) {
-	a.busyProposing = true
+	a.meta.busy = true
 	a.propose(e, func(refusal string, err error) {
-		a.busyProposing = false
+		a.meta.busy = false
 		if e.Kind == topology.PlaceEntry && (refusal != "" || err != nil) {
 			a.log.Debug("new places for replicas were not accepted", "reason", refusal, "error", err)
 		}
@@ -254,13 +247,8 @@ func (a *memberActor) proposeOwn(e *topology.Entry) {
 
 // found proposes the first entry of the meta group, which creates the topology.
 func (a *memberActor) found() {
-	if a.topo.Version == 0 && a.leadsMeta() && !a.busyProposing {
-		a.proposeOwn(&topology.Entry{Kind: topology.CreateEntry, Node: a.founder(), Number: a.m.cfg.FirstFactor(a.founders)})
+	if a.topo.Version == 0 && a.groups.LeadsMeta() && !a.meta.busy {
+		factor := a.m.cfg.FirstFactor(a.firstCopies.Founders())
+		a.proposeOwn(&topology.Entry{Kind: topology.CreateEntry, Node: a.founder(), Number: factor})
 	}
-}
-
-// metaLed reports whether this node knows a leader of the meta group.
-func (a *memberActor) metaLed() bool {
-	_, known := a.leaders.of(metaGroup, a.now())
-	return known
 }

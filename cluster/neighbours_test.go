@@ -7,6 +7,8 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/member/groups"
+	"duva/cluster/internal/member/neighbours"
 	"duva/cluster/peer"
 	"duva/config"
 	"duva/raft"
@@ -51,13 +53,8 @@ func TestANodeMayBeGreetedWhileItsLinksOpen(t *testing.T) {
 	assert.Equal(t, []peer.Address{{Node: other, Peer: "10.0.0.2:17000"}}, links.kept)
 }
 
-// The groups in neighbour.led are used as indexes when the connection ends.
 func TestAPulseCannotNameAGroupThatDoesNotExist(t *testing.T) {
-	sys := actor.New(actor.Options{})
-	defer sys.Stop()
-	m := &Member{sys: sys, cfg: &config.Config{Shards: 2}}
-	m.self.Store(&peer.Identity{Node: raft.NodeID{1}})
-	a, other := newMemberActor(m), raft.NodeID{2}
-	a.Receive(pulsed{other, pulse{rows: []pulseRow{{group: group(cache.ShardNumbers), term: 1}}}})
-	assert.Empty(t, a.neighbour(other).led)
+	a, g := idleActor(t), groups.Of(cache.ShardNumbers)
+	a.Receive(pulsed{raft.NodeID{2}, neighbours.Pulse{Claims: []groups.Claim{{Group: g, Term: 1, Highest: 1}}}})
+	assert.False(t, a.groups.Has(g))
 }

@@ -18,20 +18,16 @@ func hashOrigins(lines []config.Origin) uint32 {
 	return h.Sum32()
 }
 
-// compareOrigins writes a line to the log when the origins of this node begin or cease to differ from those of another member.
-func (a *memberActor) compareOrigins() {
-	other := ""
-	for _, n := range a.known {
-		if n.heard != 0 && a.now() < n.heard+clockTerm && n.origins != a.m.origins && n.address > other {
-			other = n.address
-		}
-	}
-	switch before := a.m.differs.Swap(&other); {
+// noteOrigins writes a line to the log when the origins of this node begin or cease to differ from those of another
+// member. other is the address of such a member, or "".
+func (m *Member) noteOrigins(other string) {
+	switch before := m.differs.Swap(&other); {
 	case before == nil && other == "", before != nil && *before == other:
 	case other == "":
-		a.log.Info("the lines of the setting origin are the same on all nodes again")
+		m.log.Info("the lines of the setting origin are the same on all nodes again")
 	default:
-		a.log.Warn("the lines of the setting origin differ from those of another node: each key is loaded and written by the settings of the node that leads its shard", "node", other)
+		m.log.Warn("the lines of the setting origin differ from those of another node: "+
+			"each key is loaded and written by the settings of the node that leads its shard", "node", other)
 	}
 }
 

@@ -1,69 +1,35 @@
 package cluster
 
 import (
-	"slices"
-	"strings"
 	"time"
 
+	"duva/cluster/internal/member/groups"
+	"duva/cluster/internal/member/moves"
+	"duva/cluster/peer"
 	"duva/cluster/placement"
 	"duva/cluster/topology"
-	"duva/cluster/view"
 	"duva/raft"
 )
 
-const (
-	silentAfter = time.Second            // a member without a pulse for this long gets no further replicas
-	absentAfter = 5 * time.Second        // ... and for this long, loses the places for which it has no data yet
-	calmTime    = 5 * time.Second        // after this time without a change of members, the nodes get equal shares
-	leadPeriod  = 100 * time.Millisecond // between two transfers of a lead, so that each of them ends quickly
-	levelTime   = 24 * time.Hour         // after this time without a change or restart of members, the level rises: no node can return to the release before
-)
+// Packages placement and moves decide where replicas belong and when they move. This file proposes their plans, and
+// passes their orders to the replicas.
 
-// moves is the state of the changes to the members of groups.
-type moves struct {
-	steps     []time.Duration   // by group: the time until which a change of members or a transfer may be under way
-	groups    []placement.Group // by group: the members, if this node leads it
-	elsewhere []groupMembers    // by group: the members, if another node leads it
-	releases  []release         // by group
-	pausing   []uint64          // ids of the transfers that wait for origins, each for storesTime at most
-	nextLead  time.Duration     // the earliest time of the next transfer
-	news      []news            // steps that the log does not have yet
-	survey    survey
-}
-
-// placing returns everything on which the places of replicas depend.
-func (a *memberActor) placing() *placement.Input {
-	even := a.now()-a.settled >= calmTime && !a.splitting.proceeds(a.topo.Shards, a.now())
-	in := &placement.Input{Topology: &a.topo, Even: even, Have: a.have}
-	for i := range a.topo.Members {
-		id := a.topo.Members[i].ID
-		heard := a.neighbour(id).heard
-		if heard == 0 { // this node has started later
-			heard = a.settled
-		}
-		silent := a.now() - heard - a.neighbour(id).slack
-		if id == a.self() {
-			silent = 0
-		}
-		if silent > silentAfter {
-			in.Silent = append(in.Silent, id)
-		}
-		if silent > absentAfter {
-			in.Absent = append(in.Absent, id)
-		}
-		if silent > a.m.Node.Config().ReplaceAfter && a.health(id) == view.Dead {
-			in.Dead = append(in.Dead, id)
-		}
+// moveFacts returns the present knowledge on which moves depend.
+func (a *memberActor) moveFacts() moves.Facts {
+	known := a.known()
+	return moves.Facts{
+		Facts: known, Neighbours: &a.neighbours, Dead: a.m.dead,
+		Life: a.m.self.Load().Life, Changed: a.meta.settled, Splitting: a.splits.Proceeds(known),
+		ReplaceAfter: a.m.Node.Config().ReplaceAfter, InMemory: a.m.cfg.InMemory(),
 	}
-	return in
 }
 
 // plan proposes new places for the shards' replicas, if this node leads the meta group.
 func (a *memberActor) plan() {
-	if !a.mayPlan() || len(a.survey.clients) > 0 {
+	if !a.mayPlan() || len(a.afterSurvey) > 0 {
 		return
 	}
-	places := placement.Plan(a.placing())
+	places := placement.Plan(a.moveFacts().Input())
 	copied := placement.Copied(&a.topo, places)
 	if len(copied) == 0 {
 		a.m.waitingCopies.Store(nil)
@@ -76,14 +42,16 @@ func (a *memberActor) plan() {
 			return
 		}
 		places := placement.Plan(in)
-		if len(places) == 0 && a.survey.complete {
-			a.m.noteCopiesWaiting(a.shardList(copied))
+		if len(places) == 0 && a.survey.Complete {
+			a.m.noteCopiesWaiting(groups.ShardList(copied))
 		}
 		a.proposePlaces(places)
 	})
 }
 
-func (a *memberActor) mayPlan() bool { return a.leadsMeta() && a.topo.Version != 0 && !a.busyProposing }
+func (a *memberActor) mayPlan() bool {
+	return a.groups.LeadsMeta() && a.topo.Version != 0 && !a.meta.busy
+}
 
 func (a *memberActor) proposePlaces(places []topology.Place) {
 	if len(places) > 0 {
@@ -91,9 +59,13 @@ func (a *memberActor) proposePlaces(places []topology.Place) {
 	}
 }
 
+// levelTime is the time without a change or restart of members after which the level rises. Then no node can return to
+// the release before.
+const levelTime = 24 * time.Hour
+
 // raise proposes the next level if all members have known it for levelTime.
 func (a *memberActor) raise() {
-	if !a.leadsMeta() || a.busyProposing || a.topo.Version == 0 || a.now()-a.settled < levelTime {
+	if !a.mayPlan() || a.now()-a.meta.settled < levelTime {
 		return
 	}
 	next := a.topo.NextLevel()
@@ -104,195 +76,81 @@ func (a *memberActor) raise() {
 	a.proposeOwn(&topology.Entry{Kind: topology.LevelEntry, Number: next})
 }
 
-// replaceTwins forgets a silent member if a new member has the same address. The disk of that server was emptied or
-// replaced, so the server has a new id. The cluster then copies the data to the new member at once, and does not wait
-// for replace-after. A member that has run before has only moved to that address, as containers do, and the silent one will
-// return with another address.
-func (a *memberActor) replaceTwins() {
-	if !a.leadsMeta() || a.busyProposing {
+// removeReplaced removes a silent member if a new member has the same address.
+func (a *memberActor) removeReplaced() {
+	if !a.mayPlan() {
 		return
 	}
-	at := map[string]int{} // the number of members, by address
-	for i := range a.topo.Members {
-		at[a.topo.Members[i].Peer]++
+	if e := a.moveFacts().RemoveReplaced(); e != nil {
+		a.log.Info("another node runs at the address of a silent member: the cluster removes the silent member",
+			"node", idText(e.Node.ID), "address", a.topo.Member(e.Node.ID).Peer)
+		a.proposeOwn(e)
 	}
-	for i := range a.topo.Members {
-		old := &a.topo.Members[i]
-		if at[old.Peer] == 1 {
-			continue
-		}
-		if !slices.ContainsFunc(a.topo.Members, func(m topology.Member) bool { return m.Peer == old.Peer && m.ID != old.ID && a.runsFirstLife(&m) }) {
-			continue
-		}
-		in := a.placing()
-		if !slices.Contains(in.Silent, old.ID) || placement.CheckForget(in, old.ID, a.have) != "" {
-			continue
-		}
-		e := topology.Entry{Kind: topology.ForgetEntry, Node: topology.Member{ID: old.ID}}
-		if a.topo.Alone(old.ID) {
-			if old.Draining {
-				continue // plan finds other places first
-			}
-			e.Kind, e.Node.Draining = topology.DrainEntry, true
-		}
-		a.log.Info("another node runs at the address of a silent member: the cluster removes the silent member", "node", idText(old.ID), "address", old.Peer)
-		a.proposeOwn(&e)
-		return
-	}
-}
-
-// runsFirstLife reports whether a member has never restarted, and answers right now. Of two silent members at one address, either may
-// be the new one.
-func (a *memberActor) runsFirstLife(m *topology.Member) bool {
-	if m.ID == a.self() {
-		return a.member().Life == 1
-	}
-	n := a.known[m.ID] // it may know of a restart that the topology lacks
-	return m.Life == 1 && n != nil && n.life <= 1 && n.heard != 0 && n.silence(a.now()) < leadTerm
-}
-
-// outsider reports whether the cluster has removed this node, although some of its replicas may still have a vote.
-func (a *memberActor) outsider() bool {
-	return a.reports[metaGroup].View.Self == 0 || a.topo.Version != 0 && a.topo.Member(a.self()) == nil
 }
 
 // step takes the next step towards the wanted members, in each group that this node leads.
 func (a *memberActor) step() {
-	forgotten := a.outsider()
-	if a.topo.Version == 0 && !forgotten {
-		return
-	}
-	now := raft.Time(a.now())
-	for i := range a.reports {
-		r, g := &a.reports[i], &a.groups[i]
-		if !leads(&r.View) || !a.mayChange(r) {
-			*g = placement.Group{}
-			continue
-		}
-		var want []topology.Want
-		next := placement.NextStep
-		switch {
-		case forgotten:
-			next = placement.HandOver
-			for _, m := range a.topo.Members {
-				want = append(want, topology.Want{Node: m.ID})
-			}
-		case r.Group == metaGroup:
-			want = placement.Meta(a.placing(), a.self(), r.Config.Members)
-		default:
-			want = a.topo.Shards[shardOf(r.Group)].Want
-		}
-		g.Observe(now, r.View.Self, want, r.Members)
-		for j := range g.Members {
-			g.Members[j].MayReturn = a.m.cfg.InMemory() && a.topo.Member(g.Members[j].Node) != nil
-		}
-		if a.now() >= a.steps[i] && r.View.Version == r.View.Committed {
-			a.take(r.Group, r.View.Version, next(g))
+	f := a.moveFacts()
+	for g := range raft.Group(len(f.Reports)) {
+		switch order := a.mover.Next(f, g); {
+		case order.ReleaseFirst:
+			resume := func(peer.Identity, answer, error) { a.mover.Resume(g) }
+			a.ask(a.neighbours.Of(order.Node).Address, question{Kind: askRelease, Group: g}, resume)
+		case order.Kind != placement.None:
+			a.take(order)
 		}
 	}
 }
 
-// take carries out a step.
-func (a *memberActor) take(g raft.Group, base raft.Index, s placement.Step) {
-	if s.Kind == placement.None || s.Kind == placement.Transfer && a.now() < a.nextLead || a.awaitsRelease(g, s) {
-		return
-	}
-	if s.Kind == placement.Transfer {
-		a.nextLead = a.now() + leadPeriod
-	}
-	a.steps[g] = a.now() + 2*time.Second // in case that the outcome never comes
+// take passes an order to the replica of its group.
+func (a *memberActor) take(order moves.Order) {
 	id := a.await(func(o raft.Outcome) {
-		a.steps[g] = 0
-		if o.Result != raft.Committed {
-			a.steps[g] = a.now() + 100*time.Millisecond // before the next attempt
-		}
-		a.logStep(g, s, o)
+		a.mover.Ended(order.Group, o.Result, a.now())
+		a.logStep(order, o)
 	})
-	host, sent := a.m.logs.host.Load(), false
-	switch s.Kind {
-	case placement.AddLearner:
-		sent = host.Change(g, raft.Change{ID: id, Base: base, Kind: raft.AddLearner, Node: s.Node})
-	case placement.Promote:
-		sent = host.Change(g, raft.Change{ID: id, Base: base, Kind: raft.Promote, Replica: s.Replica})
-	case placement.Remove:
-		sent = host.Change(g, raft.Change{ID: id, Base: base, Kind: raft.Remove, Replica: s.Replica})
-	case placement.Transfer:
-		sent = a.transfer(g, s.Replica, id)
+	var sent bool
+	if order.Kind == placement.Transfer {
+		sent = a.transfer(order.Group, order.Replica, id)
+	} else {
+		sent = a.m.logs.host.Load().Change(order.Group, order.Change(id))
 	}
 	if !sent {
 		delete(a.waiting, id)
-		a.steps[g] = 0
+		a.mover.Resume(order.Group)
 	}
-}
-
-// stepNews are the messages for the log about steps that are done.
-var stepNews = [...]string{
-	placement.AddLearner: "a node receives a copy", placement.Promote: "a copy is complete and votes",
-	placement.Remove: "a copy is no longer needed", placement.Transfer: "another node leads, so that each leads its share",
-}
-
-// news has the groups that have taken the same step for the same node within newsTime. They share a line of the log, because
-// a new node takes such a step for each shard.
-type news struct {
-	kind   placement.StepKind
-	node   raft.NodeID
-	groups []raft.Group
-}
-
-const newsTime = time.Second
-
-// noteStep adds a step that is done to the news.
-func (a *memberActor) noteStep(g raft.Group, s placement.Step) {
-	same := func(n news) bool { return n.kind == s.Kind && n.node == s.Node }
-	if i := slices.IndexFunc(a.news, same); i >= 0 {
-		a.news[i].groups = append(a.news[i].groups, g)
-		return
-	}
-	a.news = append(a.news, news{s.Kind, s.Node, []raft.Group{g}})
-	a.later(newsTime, func(a *memberActor) {
-		i := slices.IndexFunc(a.news, same)
-		if i < 0 {
-			return // this node has left the cluster meanwhile
-		}
-		a.log.Info(stepNews[s.Kind], "of", groupNames(a.news[i].groups, len(a.topo.Shards)), "node", idText(s.Node))
-		a.news = slices.Delete(a.news, i, i+1)
-	})
-}
-
-// groupNames returns the names of groups, such as "the meta group, shards 0-3,7".
-func groupNames(groups []raft.Group, shards int) string {
-	var names []string
-	if slices.Contains(groups, metaGroup) {
-		names = append(names, placement.Name(metaGroup))
-	}
-	if list := view.List(shards, func(s int) bool { return slices.Contains(groups, group(s)) }); list != "" {
-		names = append(names, "shards "+list)
-	}
-	return strings.Join(names, ", ")
 }
 
 // logStep logs the end of a step.
-func (a *memberActor) logStep(g raft.Group, s placement.Step, o raft.Outcome) {
-	if o.Result == raft.Committed {
-		a.noteStep(g, s)
+func (a *memberActor) logStep(order moves.Order, o raft.Outcome) {
+	if o.Result != raft.Committed {
+		why := o.Why.String()
+		if o.Result == raft.Unknown {
+			why = "the outcome is not known yet"
+		}
+		a.log.Info("copies or leaders could not change yet; this node tries again",
+			"of", placement.Name(order.Group), "step", order.Kind, "node", idText(order.Node), "reason", why)
 		return
 	}
-	why := o.Why.String()
-	if o.Result == raft.Unknown {
-		why = "the outcome is not known yet"
+	if !a.summary.Add(order) {
+		return
 	}
-	a.log.Info("copies or leaders could not change yet; this node tries again", "of", placement.Name(g), "step", s.Kind, "node", idText(s.Node), "reason", why)
+	a.later(moves.SummaryTime, func(a *memberActor) {
+		message, of := a.summary.Take(order)
+		if len(of) > 0 { // otherwise this node has left the cluster meanwhile
+			a.log.Info(message, "of", groups.Names(of, len(a.topo.Shards)), "node", idText(order.Node))
+		}
+	})
 }
 
 // partLater replies to CLUSTER FORGET when no group needs the node any more, so that the operator may switch it off.
 func (a *memberActor) partLater(id raft.NodeID, until time.Duration, reply func(string)) {
 	topo := a.topo.Version // a leader that follows an older topology could still make the node a voter
-	a.when(func() bool { return a.metaLeader() != "" || a.needs(id, topo) == "" }, until, func() {
-		switch why, leader := a.needs(id, topo), a.metaLeader(); {
+	a.when(func() bool { return a.metaLeader() != "" || a.known().Needs(id, topo) == "" }, until, func() {
+		switch why, leader := a.known().Needs(id, topo), a.metaLeader(); {
 		case leader != "": // this node has led the meta group, and does not learn the members of all groups any more
 			a.runAt(leader, []string{"cluster", "forget", idText(id)}, func(text string) {
 				if text == noMetaLeader && a.now() < until { // the successor has yet to commit its first entry
-					a.later(editAgain, func(a *memberActor) { a.partLater(id, until, reply) })
+					a.later(retryPause, func(a *memberActor) { a.partLater(id, until, reply) })
 					return
 				}
 				if text == noMetaLeader {
@@ -307,41 +165,3 @@ func (a *memberActor) partLater(id raft.NodeID, until time.Duration, reply func(
 		}
 	})
 }
-
-// needs returns the reason why a forgotten node may not stop yet, or "".
-func (a *memberActor) needs(id raft.NodeID, topo raft.Index) string {
-	for _, i := range a.shown.Groups() {
-		r, h := &a.reports[i], a.elsewhere[i]
-		if leads(&r.View) {
-			h = groupMembers{r.Config.Members, r.View.Version == r.View.Committed, a.topo.Version, a.now() + reportTerm}
-		}
-		switch {
-		case a.now() >= h.until:
-			return placement.Name(i) + " has no leader now"
-		case !h.settled || h.topo < topo || slices.ContainsFunc(h.members, func(m raft.Member) bool { return m.Node == id && m.Voter }):
-			return placement.Name(i) + " may still need its vote"
-		}
-	}
-	return ""
-}
-
-// have returns the members of a group as its leader has reported them, or nil if no leader has.
-func (a *memberActor) have(g raft.Group) []raft.Member {
-	if r := &a.reports[g]; leads(&r.View) {
-		return r.Config.Members
-	}
-	if h := &a.elsewhere[g]; a.now() < h.until {
-		return h.members
-	}
-	return nil
-}
-
-// groupMembers has the members of a group that another node leads.
-type groupMembers struct {
-	members []raft.Member
-	settled bool          // no change of them is under way
-	topo    raft.Index    // the version of the topology that the leader follows
-	until   time.Duration // the report is too old from then on
-}
-
-const reportTerm = 3 * time.Second // for which a report about members is valid

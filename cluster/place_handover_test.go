@@ -12,6 +12,7 @@ import (
 	"duva/actor"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
+	"duva/config"
 	"duva/raft"
 )
 
@@ -28,7 +29,7 @@ func (l answeringLinks) Ask(address string, _ []byte, _ time.Duration, reply fun
 
 func TestOnlyReplicasThatHaveAgreedTakePartInAHandover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := holderOfAShard(t, true)
+		a := idleActor(t)
 		links := answeringLinks{at: map[string]response{}}
 		a.m.links, a.m.ref = &countedLinks{Links: links}, actor.Spawn[memberMessage](a.m.sys, "member", 16, a)
 		var asked []raft.NodeID
@@ -48,4 +49,13 @@ func TestOnlyReplicasThatHaveAgreedTakePartInAHandover(t *testing.T) {
 		})
 		assert.Equal(t, []raft.NodeID{{2}}, <-agreed)
 	})
+}
+
+// idleActor returns the actor of a node with one shard. It receives no messages.
+func idleActor(t *testing.T) *memberActor {
+	sys := actor.New(actor.Options{})
+	t.Cleanup(sys.Stop)
+	m := &Member{sys: sys, cfg: &config.Config{Shards: 1}}
+	m.self.Store(&peer.Identity{Node: raft.NodeID{1}})
+	return newMemberActor(m)
 }

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"duva/cache"
+	"duva/cluster/internal/member/groups"
+	"duva/cluster/internal/member/health"
 	"duva/cluster/peer"
 	"duva/cluster/session"
 	"duva/cluster/view"
@@ -21,81 +24,102 @@ func (a *memberActor) publish() {
 	a.m.view.Store(v)
 	a.sentinels.show(a.m, v)
 	a.showAudience()
-	if a.topo.Member(a.self()) != nil && !a.leaving {
-		a.logSuccessors()
-		a.history.compare(v, a.now(), a.m.Node.Note)
-		a.m.failed.Store(a.history.failed)
+	if a.known().IsMember() && !a.life.leaving {
+		a.recordEvents(v)
 	}
-	a.awaitCopies()
+	if lacking := a.firstCopies.Update(a.known(), a.m.dead, a.life.takesOver); lacking != "" {
+		a.log.Warn("the new cluster accepts commands although a server has no copy yet: "+
+			"a write may be on too few disks", "of", lacking)
+	}
 	if len(a.topo.Members) > 1 {
 		a.unvacate()
 	}
-	obstacle := a.obstacle()
-	a.m.obstacle.Store(&obstacle)
-	r := session.Routes{
-		Member: a.topo.Member(a.self()) != nil && !a.abandoned, Replica: v.Replica() && !v.Replicated,
-		Level: a.topo.Level, Databases: a.databasesOnDisk.inForce(a.m.self.Load().Repl, a.topo.Databases),
-		Shards: make([]session.Route, len(a.shown.Shards)),
-	}
-	r.Loading = a.loading()
-	if l := a.shown.Layout(); l.Numbers() > l.Shards {
-		r.Layout = a.routedLayout()
-	}
-	for _, s := range a.shown.Present() {
-		if a.founders > 0 || a.reuseGuard.Vacated || a.listening() || a.cloneCheck != nil {
-			continue // commands wait as if the shard had no leader
-		}
-		loads := r.Loading && !a.serves[s].leads && a.reports[group(s)].View.Loading
-		r.Shards[s] = session.Route{Led: a.serves[s].leads, Held: a.usable(s) && !loads}
-		if a.bypasses(s) {
-			r.Shards[s].Held = false
-		}
-		if !r.Shards[s].Led {
-			r.Shards[s].Address = v.Address(s)
-			if leader := v.Topology.Member(v.Shards[s].Leader); leader != nil {
-				r.Shards[s].Peer = leader.Peer
-			}
-		}
-	}
-	r.ShowsReplica = v.ShowsReplica()
-	a.markFlushScope(r.Shards)
-	for _, m := range a.topo.Members {
-		if m.ID != a.self() && a.neighbour(m.ID).linked && a.neighbour(m.ID).silence(a.now()) < a.m.silentTime() {
-			r.Peers = append(r.Peers, m.Peer)
-		} else if m.ID != a.self() {
-			r.Absent++
-		}
-	}
-	if r.ShowsReplica != a.routes.ShowsReplica || r.Absent != a.routes.Absent || r.Layout != a.routes.Layout ||
-		r.Loading != a.routes.Loading ||
-		!slices.Equal(r.Peers, a.routes.Peers) || r.Member != a.routes.Member || r.Replica != a.routes.Replica || r.Level != a.routes.Level || r.Databases != a.routes.Databases || !slices.Equal(r.Shards, a.routes.Shards) {
+
+	f := a.healthFacts()
+	a.m.obstacle.Store(new(a.readiness.Obstacle(f)))
+	r := a.route(v, f)
+	if !sameRoutes(r, &a.routes) {
 		a.abandonSilent(r.Peers)
-		a.routes = r
-		a.m.Node.SetRoutes(&r)
+		a.routes = *r
+		a.m.Node.SetRoutes(r)
 	}
-	starting := a.cloneCheck != nil || a.listening() || a.takesOver || a.restore.mark.Running()
-	if r.Member && !a.joined && !starting && a.m.ports.Node.Loaded != nil && !a.awaitsOwnShards(&r) {
-		a.joined = true
+	starting := f.ChecksClone || f.Listening || a.life.takesOver || a.restore.mark.Running()
+	if r.Member && !a.life.joined && !starting && a.m.ports.Node.Loaded != nil && !a.readiness.AwaitsOwnShards(f, r) {
+		a.life.joined = true
 		a.m.ports.Node.Loaded(nil)
 	}
 	a.arrive(r.Member)
 	a.keep()
 }
 
+// route returns the present routes of commands.
+func (a *memberActor) route(v *view.View, f *health.Facts) *session.Routes {
+	r := &session.Routes{
+		Member:       f.IsMember() && !a.life.abandoned,
+		Replica:      v.Replica() && !v.Replicated,
+		ShowsReplica: v.ShowsReplica(),
+		Level:        a.topo.Level,
+		Databases:    a.databasesOnDisk.inForce(a.m.self.Load().Repl, a.topo.Databases),
+		Loading:      a.readiness.Loading(f),
+		Layout:       routedLayout(f.Shown.Layout(), a.routes.Layout, a.m.Node.Layout()),
+		Shards:       make([]session.Route, len(f.Shown.Shards)),
+	}
+	r.Peers, r.Absent = a.neighbours.Answering(f.Facts, a.m.silentTime())
+	for _, s := range f.Shown.Present() {
+		route := &r.Shards[s]
+		route.Flushed, route.Dumped = a.groups.NoteScope(s, f.Self, f.Restarted, f.Now)
+		if f.Founding || f.Vacated || f.Listening || f.ChecksClone {
+			continue // commands wait as if the shard had no leader
+		}
+		route.Led = f.Serves(s)
+		loads := r.Loading && !route.Led && f.Reports[groups.Of(s)].View.Loading
+		route.Held = a.usable(f.Facts, s) && !loads && !a.readiness.Bypasses(f.Facts, s)
+		if !route.Led {
+			route.Address = v.Address(s)
+			if leader := lastLeader(v, s); leader != nil {
+				route.Peer = leader.Peer
+			}
+		}
+	}
+	return r
+}
+
+// routedLayout returns the server's own layout with the splits of shown, or nil if there are none. It returns the last
+// result again if that has the same shards.
+func routedLayout(shown, last, own *cache.Layout) *cache.Layout {
+	switch {
+	case shown.Numbers() <= shown.Shards:
+		return nil
+	case last != nil && slices.Equal(last.Present(), shown.Present()):
+		return last
+	}
+	l := *shown
+	l.Owners, l.Databases, l.HashKey = own.Owners, own.Databases, own.HashKey
+	return &l
+}
+
+func sameRoutes(x, y *session.Routes) bool {
+	return x.Member == y.Member && x.Replica == y.Replica && x.ShowsReplica == y.ShowsReplica &&
+		x.Level == y.Level && x.Databases == y.Databases && x.Loading == y.Loading && x.Layout == y.Layout &&
+		x.Absent == y.Absent && slices.Equal(x.Peers, y.Peers) && slices.Equal(x.Shards, y.Shards)
+}
+
 // state returns the present knowledge about the cluster.
 func (a *memberActor) state() view.State {
-	now, topo := a.now(), a.shown
+	f := a.known()
+	now, topo := f.Now, *f.Shown
 	s := view.State{
-		Topology: &topo, Self: a.member(), Repl: a.shownID(), TTL: a.effectiveTTL().Milliseconds(),
+		Topology: &topo, Self: a.member(), Repl: a.shownID(),
+		TTL:    effectiveTTL(a.m.cfg, len(a.topo.Members)).Milliseconds(),
 		Shards: make([]view.Shard, len(topo.Shards)), Nodes: make(map[raft.NodeID]view.Node, len(topo.Members)), Replicas: map[int]raft.View{}, Have: map[int][]raft.Member{},
 		Replicated: a.looksStandalone(), MasterName: a.m.cfg.SentinelMasterName,
 		FollowerIsReplica: a.m.Node.Config().FollowerRole == "slave",
 		LongLeaderless:    a.sentinels.longLeaderless(now),
-		CatchUp:           a.catchUps.facts(a.m, a.shown.Present(), a.reports),
-		Splits:            a.sealing.describe(&a.topo, &a.shown), Pinned: a.pinned.at(a.now()),
-		Removed: a.removal(),
+		CatchUp:           a.readiness.Progress(f),
+		Splits:            a.sealer.Describe(f), Pinned: a.pinned.At(a.now()),
+		Removed: a.healthFacts().Removal(),
 	}
-	if topo.Member(a.self()) == nil && !a.forgotten {
+	if topo.Member(a.self()) == nil && !a.life.forgotten {
 		s.Waiting = a.join.why
 	}
 	if a.m.links != nil { // they open after the first publish
@@ -107,19 +131,19 @@ func (a *memberActor) state() view.State {
 		}
 	}
 	for i := range s.Shards {
-		g := group(i)
-		s.Shards[i].Leader, s.Shards[i].Led = a.leaders.of(g, now)
+		g := groups.Of(i)
+		s.Shards[i].Leader, s.Shards[i].Led = f.Leader(g)
 		if !topo.Has(i) {
 			s.Shards[i].Led = false
 			continue
 		}
-		s.Have[i] = a.have(g)
-		if own := &a.reports[g].View; own.Self != 0 {
+		s.Have[i] = f.Members(g)
+		if own := &f.Reports[g].View; own.Self != 0 {
 			s.Replicas[i] = *own
 			s.Offset += int64(own.Applied)
 		}
 	}
-	if id, known := a.leaders.of(metaGroup, now); known {
+	if id, known := f.Leader(groups.Meta); known {
 		s.Meta = id
 	}
 	for i := range topo.Members {
@@ -127,13 +151,14 @@ func (a *memberActor) state() view.State {
 		if id == a.self() {
 			continue
 		}
-		n, fault := a.neighbour(id), ""
-		if !n.linked && a.m.links != nil {
+		n, fault := a.neighbours.Of(id), ""
+		if !n.Linked && a.m.links != nil {
 			fault = a.m.links.Fault(id)
 		}
 		s.Nodes[id] = view.Node{
-			Health: a.health(id), Linked: n.linked, Fault: fault, Heard: a.m.sys.NowMillis() - (now - n.heard).Milliseconds(), Offset: n.offset,
-			SentinelPort: n.sentinelPort,
+			Health: a.m.health(id), Linked: n.Linked, Fault: fault,
+			Heard: a.m.sys.NowMillis() - (now - n.Heard).Milliseconds(), Offset: n.Offset,
+			SentinelPort: n.SentinelPort,
 		}
 	}
 	return s

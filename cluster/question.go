@@ -6,6 +6,8 @@ import (
 	"errors"
 	"slices"
 
+	"duva/cluster/internal/member/groups"
+	"duva/cluster/internal/member/moves"
 	"duva/cluster/internal/membership"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
@@ -20,7 +22,7 @@ type question struct {
 	Member topology.Member // Join: the node that wants to join, or has a new address
 	Meet   bool            // Join: because of CLUSTER MEET
 	Args   []string        // Run: a CLUSTER command
-	Entry  []byte          // Texts: an entry of a kind in textFiles
+	Entry  []byte          // Texts: an entry that changes texts
 
 	Dissolved bool `json:",omitempty"` // Census: the asking node has found the meta group lost
 	Missed    bool `json:",omitempty"` // Who: its cluster misses a member that has had this address
@@ -65,7 +67,7 @@ type answer struct {
 	Vacated bool                      `json:",omitempty"` // Who: see membership.Contact
 	Census  *membership.ReplicaStates `json:",omitempty"` // nil: it does not belong to the cluster of the asking node
 
-	Measures measures `json:",omitzero"`
+	Measures moves.Measures `json:",omitzero"`
 
 	Ties    *membership.DeploymentInfo `json:",omitempty"` // only for a node of another cluster, or of none
 	Verdict membership.Verdict         `json:",omitzero"`  // on the asking process, if it belongs to the same cluster
@@ -103,7 +105,8 @@ func (a *memberActor) answer(q asked) {
 		q.reply(encode(answer{Refusal: "the question cannot be read: the nodes run different versions"}))
 		return
 	}
-	out := answer{Member: !a.homeless(), Members: a.addresses(), Leader: a.metaLeader(), Led: a.metaLed(), Removed: a.forgotten}
+	out := answer{Member: !a.homeless(), Members: a.addresses(), Leader: a.metaLeader(), Removed: a.life.forgotten}
+	out.Led = a.known().Led(groups.Meta)
 	out.Verdict = a.m.judge(&q.from)
 	foreign := q.from.Repl != a.m.self.Load().Repl
 	stranger := foreign || !out.Verdict.Accepts()
@@ -128,7 +131,7 @@ func (a *memberActor) answer(q asked) {
 			out.Census = a.answerPoll(&q.from, &r)
 		}
 	case askRelease:
-		if !stranger && r.Group != metaGroup && int(r.Group) < len(a.releases) {
+		if !stranger && r.Group != groups.Meta && a.groups.Has(r.Group) {
 			a.release(r.Group, func() { q.reply(encode(answer{})) })
 			return
 		}
@@ -137,8 +140,8 @@ func (a *memberActor) answer(q asked) {
 			break
 		}
 		a.m.noteCopiesWaiting(r.Waiting)
-		a.pinned = waitingCopies{r.Pinned, a.now() + waitingTerm}
-		a.measure(func(own measures) { q.reply(encode(answer{Member: true, Measures: own})) })
+		a.pinned = moves.NewNotice(r.Pinned, a.now())
+		a.measure(func(own moves.Measures) { q.reply(encode(answer{Member: true, Measures: own})) })
 		return
 	case askDivide:
 		out = answer{Member: !stranger}
@@ -154,7 +157,7 @@ func (a *memberActor) answer(q asked) {
 	case askSplitWaits:
 		out = answer{}
 		if !stranger {
-			a.sealing.noteWait(a.m, &a.topo, shardOf(r.Group), r.Waiting)
+			a.sealer.NoteWait(a.known(), groups.Shard(r.Group), r.Waiting)
 		}
 	case askSettings:
 		if !stranger {
@@ -180,7 +183,7 @@ func (a *memberActor) answer(q asked) {
 			out.Refusal = contested
 			break
 		}
-		if out.Leader == "" && a.leadsMeta() {
+		if out.Leader == "" && a.groups.LeadsMeta() {
 			a.admit(&r, q.reply)
 			return
 		}
@@ -247,18 +250,4 @@ func gather(ask askFunc, nodes []peer.Address, q question, then func([]response)
 		}
 		ask(to.Peer, q, record)
 	}
-}
-
-// otherMembers returns all members but this node, for gather. The absent ones have no address.
-func (a *memberActor) otherMembers(absent func(raft.NodeID) bool) (others []peer.Address) {
-	for _, member := range a.addresses() {
-		if member.Node == a.self() {
-			continue
-		}
-		if absent(member.Node) {
-			member.Peer = ""
-		}
-		others = append(others, member)
-	}
-	return others
 }

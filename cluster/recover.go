@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 
 	"duva/cluster/acl"
+	"duva/cluster/internal/member/groups"
+	"duva/cluster/internal/member/texts"
 	"duva/cluster/internal/storage/crashloop"
 	"duva/cluster/internal/storage/recovery"
 	"duva/cluster/node"
@@ -31,21 +33,21 @@ func readMember(disk vfs.Disk, id persist.Identity) (m recovery.Member, err erro
 	if id.Shards == replicatedShards {
 		m.Shards, m.Replicated = 1, true
 	}
-	read := func(name string, kind topology.Kind) topology.Texts {
-		texts, fault := readTexts(disk, id.Repl, name, kind)
+	read := func(kind texts.Kind) topology.Texts {
+		stored, fault := readTexts(disk, id.Repl, kind)
 		if fault != nil {
 			err = errors.Join(err, fault)
 			return topology.Texts{}
 		}
-		return texts
+		return stored
 	}
 	m.Texts = topology.Topology{
-		Users:     read(usersFile, topology.UsersEntry),
-		Libraries: read(librariesFile, topology.LibrariesEntry),
-		Indexes:   read(indexesFile, topology.IndexesEntry),
-		Settings:  read(settingsFile, topology.SettingsEntry),
+		Users:     read(texts.Users),
+		Libraries: read(texts.Libraries),
+		Indexes:   read(texts.Indexes),
+		Settings:  read(texts.Settings),
 	}
-	for _, text := range read(doorFile, topology.DoorEntry).List {
+	for _, text := range read(texts.Demands).List {
 		m.Restoring = m.Restoring || text.Name == restoreText && parseRestoreMark(text.Body).Running()
 	}
 	return m, err
@@ -79,7 +81,7 @@ func watchReplay(n *node.Node, log *persist.Log) {
 	for _, g := range log.Groups() {
 		s, shard := log.State(g), node.Whole
 		if n.Clustered() {
-			shard = shardOf(raft.Group(g))
+			shard = groups.Shard(raft.Group(g))
 		}
 		if shard >= 0 && s.Hard.Last > s.Floor.Index {
 			logs = append(logs, crashloop.Log{Shard: shard, Floor: s.Floor.Index, Last: s.Hard.Last})

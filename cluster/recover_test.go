@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/internal/storage/datadir"
 	"duva/persist"
 	"duva/persist/vfs"
 )
@@ -14,7 +15,7 @@ func TestARecoveryNamesEachDamagedFileOfAMember(t *testing.T) {
 	disk, id := vfs.NewSim(nil, vfs.Faults{}, vfs.Mildest), persist.Identity{Repl: [20]byte{1}, Shards: 2}
 	_, err := readMember(disk, id)
 	require.NoError(t, err)
-	files := []string{usersFile, librariesFile, indexesFile, settingsFile, doorFile}
+	files := []string{datadir.Users, datadir.Libraries, datadir.Schemas, datadir.Settings, datadir.Door}
 	for _, name := range files {
 		require.NoError(t, vfs.WriteFile(disk, name, append(id.Repl[:], "damage"...)))
 	}

@@ -9,6 +9,7 @@ import (
 
 	"duva/cluster/internal/bufpool"
 	"duva/cluster/internal/bufpool/bulk"
+	"duva/cluster/internal/member/groups"
 	"duva/cluster/internal/membership"
 	"duva/cluster/node"
 	"duva/cluster/peer"
@@ -40,7 +41,7 @@ func (m *Member) noteTermLeader(reports []replica.Report) {
 	for i := range reports {
 		v := &reports[i].View
 		switch known := m.termLeader.Load(); {
-		case !m.cfg.Replicated || reports[i].Group != group(0):
+		case !m.cfg.Replicated || reports[i].Group != groups.Of(0):
 		case v.Leader == 0:
 			m.termLeader.Store(nil)
 		case known == nil || known.term != v.Term:
@@ -120,7 +121,7 @@ func (s submitter) Decline(to [20]byte, id uint64, end node.End) {
 // Committed implements node.Submitter.
 func (s submitter) Committed() uint64 {
 	if h := s.logs.host.Load(); h != nil {
-		return uint64(h.Committed(group(0)))
+		return uint64(h.Committed(groups.Of(0)))
 	}
 	return 0
 }
@@ -164,12 +165,9 @@ func (m *Member) receiveSubmit(from raft.NodeID, f peer.Frame) {
 	}
 }
 
-// servesAll reports whether each replica of a shard runs the commands of its own clients. The children of a replicated
-// cluster's only shard do not: there the leader runs them.
-func (m *Member) servesAll(shard int) bool { return m.cfg.Replicated && shard == 0 }
-
 // looksStandalone reports whether clients see one server with Sentinels. A replicated cluster that has become sharded
 // keeps that look for as long as it forwards commands.
 func (a *memberActor) looksStandalone() bool {
-	return a.m.cfg.Replicated && (len(a.shown.Shards) <= 1 || a.m.Node.Config().Redirect == config.RedirectForward)
+	sharded := len(a.known().Shown.Shards) > 1
+	return a.m.cfg.Replicated && (!sharded || a.m.Node.Config().Redirect == config.RedirectForward)
 }

@@ -8,12 +8,11 @@ import (
 
 	"duva/cluster/findings"
 	"duva/cluster/internal/level"
+	"duva/cluster/internal/member/texts"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/node"
-	"duva/cluster/placement"
 	"duva/cluster/topology"
 	"duva/persist/vfs"
-	"duva/raft"
 )
 
 // A new cluster may begin with a dump that is too large for one node, where a takeover would put all keys. A restore
@@ -83,19 +82,19 @@ func (r *restoring) leave(n *node.Node) {
 
 // restoresDump reports whether the cluster that this node creates gets its dump by a restore, and not by a takeover.
 func (a *memberActor) restoresDump() bool {
-	m := a.m
+	m, founders := a.m, a.firstCopies.Founders()
 	switch {
 	case m.ports.Restore == nil || cmp.Or(a.join.commonLevel, Level) < level.Restores:
 		return false
 	case a.join.fetched && m.fileSize(datadir.Manifest) > 0:
 		return true
-	case a.founders < 2 || len(m.cfg.Origins) > 0: // only a takeover keeps the values with write behind
+	case founders < 2 || len(m.cfg.Origins) > 0: // only a takeover keeps the values with write behind
 		return false
 	case m.cfg.MaxMemory <= 0:
 		return m.fileSize(m.cfg.DBFilename) > largeDumpBytes
 	}
 	// The file is compressed, so even a short one may have more keys than one node holds.
-	return a.founders > m.cfg.FirstFactor(a.founders) || m.fileSize(m.cfg.DBFilename) > m.cfg.MaxMemory/4
+	return founders > m.cfg.FirstFactor(founders) || m.fileSize(m.cfg.DBFilename) > m.cfg.MaxMemory/4
 }
 
 // fileSize returns the length of a file, or 0 if it cannot be read.
@@ -113,20 +112,15 @@ func (m *Member) fileSize(name string) int64 {
 func (a *memberActor) keepRestore() {
 	r := &a.restore
 	switch {
-	case !r.mark.Running() || r.started || len(a.edits) > 0 || a.topo.Member(a.self()) == nil:
+	case !r.mark.Running() || r.started || a.edits.Busy() || a.topo.Member(a.self()) == nil:
 	case r.founds:
-		a.editRestore(r.mark.change, a.endFounding)
+		a.queueEdit(ownEdit(texts.Demands, r.mark.change, a.endFounding))
 	case a.restores() && a.m.ports.Restore != nil:
 		r.started = true
 		a.m.ports.Restore()
-	case a.leadsMeta() && a.replaceRestorer() != nil && !a.m.hasDump(): // a dump of this node has other keys
-		a.editRestore(a.replaceRestorer, func(error) {})
+	case a.groups.LeadsMeta() && a.replaceRestorer() != nil && !a.m.hasDump(): // a dump of this node has other keys
+		a.queueEdit(ownEdit(texts.Demands, a.replaceRestorer, func(error) {}))
 	}
-}
-
-func (a *memberActor) editRestore(change func() []topology.TextChange, done func(error)) {
-	changes := func(*memberActor) ([]topology.TextChange, error) { return change(), nil }
-	a.queueEdit(&edit{kind: topology.DoorEntry, changes: changes, done: done})
 }
 
 // endFounding completes step 1, unless the text could not be stored.
@@ -139,12 +133,12 @@ func (a *memberActor) endFounding(unstored error) {
 		a.m.ports.Stop(fmt.Errorf("the cluster cannot be created: %w", err))
 		return
 	}
-	a.takesOver, a.restore.founds = false, false
+	a.life.takesOver, a.restore.founds = false, false
 }
 
 // restores reports whether this node is the restorer of a running restore.
 func (a *memberActor) restores() bool {
-	return a.restore.mark.Running() && a.restore.mark.restorer == idText(a.self()) && !a.forgotten
+	return a.restore.mark.Running() && a.restore.mark.restorer == idText(a.self()) && !a.life.forgotten
 }
 
 // replaceRestorer returns the change that makes this node the restorer if the cluster has removed the last one, as
@@ -164,13 +158,14 @@ func (a *memberActor) replaceRestorer() []topology.TextChange {
 func (m *Member) ReportRestore(r findings.Restore, done func(restores bool, err error)) {
 	m.certainly(answered{func(a *memberActor) {
 		restores := false
-		a.editRestore(func() []topology.TextChange {
+		report := func() []topology.TextChange {
 			restores = a.restores()
 			if !restores {
 				return nil
 			}
 			return restoreMark{r, a.restore.mark.restorer}.change()
-		}, func(err error) { done(restores, err) })
+		}
+		a.queueEdit(ownEdit(texts.Demands, report, func(err error) { done(restores, err) }))
 	}})
 }
 
@@ -179,29 +174,9 @@ func (m *Member) Factor() int { return m.view.Load().Topology.Factor }
 
 // Settled tells done, on any goroutine, whether the nodes have joined, and no shard is about to split or move.
 func (m *Member) Settled(done func(bool)) {
-	m.certainly(answered{func(a *memberActor) { done(a.hasSettled()) }})
-}
-
-func (a *memberActor) hasSettled() bool {
-	in, sharded := a.placing(), len(a.topo.Shards) > 1
-	switch {
-	case a.founders > 0 || a.topo.Version == 0:
-		return false
-	case !in.Even && (sharded || len(a.topo.Members) < len(a.m.cfg.Join)):
-		return false
-	case len(placement.Plan(in)) > 0 || a.m.Node.Config().AutoSplit && len(placement.Outgrown(in)) > 0:
-		return false
-	}
-	for _, s := range a.topo.Present() {
-		shard, have := &a.topo.Shards[s], a.have(group(s))
-		leader, led := a.leaders.of(group(s), a.now())
-		unwanted := func(m raft.Member) bool { return !shard.Wants(m.Node) }
-		moves := len(have) != len(shard.Want) || slices.ContainsFunc(have, unwanted)
-		if shard.Splitting || moves || !led || sharded && leader != shard.Preferred() {
-			return false
-		}
-	}
-	return true
+	m.certainly(answered{func(a *memberActor) {
+		done(!a.firstCopies.Pending() && a.moveFacts().AtRest(m.Node.Config().AutoSplit, len(m.cfg.Join)))
+	}})
 }
 
 // fetchesBackup reports whether the creation of the cluster has to wait for the backup of restore-from, and begins to

@@ -10,7 +10,7 @@ import (
 )
 
 func TestANodeRestoresOnlyWhileTheMarkAsksItTo(t *testing.T) {
-	a := holderOfAShard(t, true)
+	a := idleActor(t)
 	restores := func(restorer raft.NodeID, r findings.Restore) bool {
 		a.restore.mark = parseRestoreMark(restoreMark{r, idText(restorer)}.change()[0].Body)
 		return a.restores()

@@ -4,26 +4,26 @@ import (
 	"slices"
 	"time"
 
-	"duva/cluster/findings"
 	"duva/cluster/internal/crossnode/settings"
 	"duva/cluster/internal/level"
 	"duva/cluster/internal/lists"
+	"duva/cluster/internal/member/groups"
+	"duva/cluster/internal/member/texts"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/raft"
 )
 
-// settingTexts are the settings that the nodes of a replicated cluster share: see package settings. Clients see one
+// sharedSettings are the settings that the nodes of a replicated cluster share: see package settings. Clients see one
 // server there, so a CONFIG SET on one node must hold on all, also after a failover. The meta group therefore stores
 // the values as texts.
-type settingTexts struct {
-	texts
+type sharedSettings struct {
 	view    *settings.Node // nil: see values
 	settled bool           // the cluster has stored all that this node has to tell it
 }
 
 // values returns this node's values and those of its cluster. It begins with those with which the node has started.
-func (s *settingTexts) values(m *Member) *settings.Node {
+func (s *sharedSettings) values(m *Member) *settings.Node {
 	if s.view == nil {
 		s.view = settings.NewNode(settings.Of(m.cfg))
 	}
@@ -31,18 +31,25 @@ func (s *settingTexts) values(m *Member) *settings.Node {
 }
 
 // changes returns the texts that a cluster with these members has to store for this node and for some new values.
-func (s *settingTexts) changes(m *Member, members []topology.Member, values settings.Values) []topology.TextChange {
+func (s *sharedSettings) changes(m *Member, members []topology.Member, values settings.Values) []topology.TextChange {
 	names := lists.Map(members, m.lastingName)
 	return s.values(m).Changes(m.ownLastingName(), names, values)
 }
 
 // show passes the values to the server. done is called on any goroutine when they are in force.
-func (s *settingTexts) show(m *Member, done func()) {
+func (s *sharedSettings) show(m *Member, done func()) {
 	m.Node.AdoptSettings(s.values(m).InForce(m.ownLastingName()), done)
 }
 
+// learn puts the values of the cluster in force.
+func (s *sharedSettings) learn(m *Member, stored []topology.Text) {
+	s.settled = false
+	s.values(m).Learn(stored)
+	s.show(m, func() {})
+}
+
 // leave returns to the values with which this node has started.
-func (s *settingTexts) leave(m *Member) {
+func (s *sharedSettings) leave(m *Member) {
 	if s.view != nil {
 		s.view = nil
 		s.show(m, func() {})
@@ -96,21 +103,19 @@ func (a *memberActor) shareSettings(values settings.Values, done func(stored boo
 // storesSettings reports whether the meta group can store settings, at the latest after its election. A leader of the
 // shard shows that there is a majority, and after a restart the shard may well have its leader first.
 func (a *memberActor) storesSettings() bool {
-	_, shardLed := a.leaders.of(group(0), a.now())
-	return a.m.cfg.Replicated && a.topo.Level >= level.Settings && (a.metaLed() || shardLed) &&
-		a.topo.Member(a.self()) != nil
+	f := a.known()
+	led := f.Led(groups.Meta) || f.Led(groups.Of(0))
+	return a.m.cfg.Replicated && a.topo.Level >= level.Settings && led && f.IsMember()
 }
 
 func (a *memberActor) storeSettings(values settings.Values, done func(error)) {
-	changes := func(a *memberActor) ([]topology.TextChange, error) {
-		return a.settings.changes(a.m, a.topo.Members, values), nil
-	}
-	a.queueEdit(&edit{kind: topology.SettingsEntry, changes: changes, done: done})
+	changes := func() []topology.TextChange { return a.settings.changes(a.m, a.topo.Members, values) }
+	a.queueEdit(ownEdit(texts.Settings, changes, done))
 }
 
 // keepSettings stores the start values of this node, and the values that CONFIG SET could not store.
 func (a *memberActor) keepSettings() {
-	if a.settings.settled || len(a.edits) > 0 || !a.storesSettings() {
+	if a.settings.settled || a.edits.Busy() || !a.storesSettings() {
 		return
 	}
 	a.settings.settled = len(a.settings.changes(a.m, a.topo.Members, nil)) == 0
@@ -123,26 +128,15 @@ func (a *memberActor) keepSettings() {
 // A missing answer is no error: the settings are stored, and such a member gets them from the meta group.
 func (a *memberActor) awaitOthersSettings(then func()) {
 	absent := func(id raft.NodeID) bool { return !slices.Contains(a.routes.Peers, a.topo.Member(id).Peer) }
-	q := question{Kind: askSettings, Version: a.settings.Version}
-	gather(a.ask, a.otherMembers(absent), q, func([]response) { then() })
+	q := question{Kind: askSettings, Version: a.texts.Of(texts.Settings).Version}
+	gather(a.ask, a.neighbours.Others(a.known(), absent), q, func([]response) { then() })
 }
 
 // answerSettings answers askSettings.
 func (a *memberActor) answerSettings(q *question, reply func([]byte)) {
-	a.awaitTexts(topology.SettingsEntry, q.Version, a.now()+settingsTime, func(error) {
+	a.awaitTexts(texts.Settings, q.Version, a.now()+settingsTime, func(error) {
 		a.afterSettings(func() { reply(encode(answer{})) })
 	})
-}
-
-// learnSettings puts the settings of a topology in force, unless this node knows newer ones.
-func (a *memberActor) learnSettings(next topology.Texts) {
-	if next.Version <= a.settings.Version {
-		return
-	}
-	a.settings.Texts, a.settings.settled = next, false
-	a.keepTexts()
-	a.settings.values(a.m).Learn(next.List)
-	a.settings.show(a.m, func() {})
 }
 
 // afterSettings calls done when the values are in force, and the replies about the cluster follow redirect.
@@ -158,68 +152,35 @@ func (a *memberActor) afterSettings(done func()) {
 
 // afterSettingsFile calls done when a restart would begin with the present values, or at a deadline if the disk is slow.
 func (a *memberActor) afterSettingsFile(deadline time.Duration, done func()) {
-	if !a.settings.file.writing || a.now() >= deadline {
+	if !a.texts.Writing(texts.Settings) || a.now() >= deadline {
 		done()
 		return
 	}
 	a.later(time.Millisecond, func(a *memberActor) { a.afterSettingsFile(deadline, done) })
 }
 
-const (
-	settingsPeriod = 3 * time.Second    // between two frames with the settings of a node
-	heardTerm      = 3 * settingsPeriod // after which the values in such a frame no longer count
-)
-
-// settingsComparison finds the settings in which other members differ from this node, in any kind of cluster.
-type settingsComparison struct{ next time.Duration }
-
-// heardSettings are the last values that another node has sent.
-type heardSettings struct {
-	values settings.Values
-	until  time.Duration
-}
-
-// hearSettings handles a frame of settingsComparison.compare.
-func (m *Member) hearSettings(from raft.NodeID, body []byte) {
-	values := settings.Parse(string(body))
-	m.fromOutside(answered{func(a *memberActor) {
-		if n := a.known[from]; n != nil {
-			n.settings = heardSettings{values, a.now() + heardTerm}
-		}
-	}})
-}
-
-// compare sends the values of this node to the other members, and compares them with theirs, once in a settingsPeriod.
-// An older release sends none, but a replicated cluster has stored the shared ones for it.
-func (c *settingsComparison) compare(a *memberActor) {
-	if a.now() < c.next {
+// compareSettings sends the settings of this node to the other members, and compares them with theirs, if that is due.
+// It does so in any kind of cluster.
+func (a *memberActor) compareSettings() {
+	if !a.neighbours.ComparisonDue(a.now()) {
 		return
 	}
-	c.next = a.now() + settingsPeriod
-	text := settings.Compared(a.m.Node.Config())
-	own := settings.Parse(text)
-	var all []findings.Difference
-	for _, member := range a.topo.Members {
-		n := a.known[member.ID]
-		if member.ID == a.self() || n == nil || !n.linked {
-			continue
-		}
-		var other settings.Values
-		if member.Highest < level.ComparedSettings {
-			_, other = settings.Stored(a.settings.List, a.m.lastingName(member))
-		} else if a.m.self.Load().Level >= level.ComparedSettings {
-			a.m.links.Send(member.ID, peer.Settings, []byte(text))
-		}
-		if a.now() < n.settings.until {
-			other = n.settings.values
-		}
-		for _, name := range own.Differing(other) {
-			i := slices.IndexFunc(all, func(d findings.Difference) bool { return d.Setting == name })
-			if i < 0 {
-				i, all = len(all), append(all, findings.Difference{Setting: name, Own: own[name], Other: other[name]})
-			}
-			all[i].Nodes = append(all[i].Nodes, member.Client)
+	stored := func(member topology.Member) settings.Values {
+		_, values := settings.Stored(a.texts.Of(texts.Settings).List, a.m.lastingName(member))
+		return values
+	}
+	own := settings.Compared(a.m.Node.Config())
+	c := a.neighbours.CompareSettings(a.known(), settings.Parse(own), stored)
+	if a.m.self.Load().Level >= level.ComparedSettings {
+		for _, to := range c.Receivers {
+			a.m.links.Send(to, peer.Settings, []byte(own))
 		}
 	}
-	a.m.differences.Store(&all)
+	a.m.differences.Store(&c.Differences)
+}
+
+// hearSettings handles a frame of compareSettings.
+func (m *Member) hearSettings(from raft.NodeID, body []byte) {
+	values := settings.Parse(string(body))
+	m.fromOutside(answered{func(a *memberActor) { a.neighbours.HearSettings(from, values, a.now()) }})
 }

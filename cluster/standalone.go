@@ -7,6 +7,7 @@ import (
 	"io/fs"
 
 	"duva/actor"
+	"duva/cluster/internal/member/groups"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/node"
 	"duva/config"
@@ -101,7 +102,7 @@ func (p journalPort) Retire() bool {
 func (p journalPort) End(done func()) {
 	p.logs.host.Swap(nil).End("appendonly is turned off", func(error) { // nobody needs its last entries
 		p.complete, p.opened, p.taking = false, false, false
-		p.serving, p.floor = serving{}, 0
+		p.serving, p.floor = groups.Serving{}, 0
 		p.leads.Store(false)
 		p.retired.Store(false)
 		p.failed.Store(false)

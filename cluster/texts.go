@@ -1,255 +1,168 @@
 package cluster
 
 import (
-	"errors"
-	"slices"
 	"time"
 
+	"duva/cluster/internal/member/texts"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/raft"
 )
 
-// The topology has texts that are the same on all nodes: the rules of the users, the libraries of functions, the definitions of search
-// indexes, and those of peerauth.go and settings.go.
+// Package texts has the texts that all members share, and decides the steps of a change. This file carries these steps
+// out, and puts new texts in force.
 
-const (
-	editTime  = 5 * time.Second       // after which a client that changes texts gets an error
-	editAgain = 20 * time.Millisecond // between two attempts
-)
-
-// roster has the texts of the cluster on this node.
-type roster struct {
-	users, libraries, door texts
-	indexes                indexTexts
-	settings               settingTexts
-	doorAgain              time.Duration // the earliest time of the next proposal for door
-	passwordMark           passwordMark
-	edits                  []*edit // changes for which clients wait, at most one for each client. The first one is under way
-}
-
-// texts are the users or the libraries.
-type texts struct {
-	topology.Texts         // the latest version that this node has ever seen: it does not return to an older one
-	file           keeping // of the same texts
-}
-
-// of returns the texts that entries of a kind change, and their name.
-func (r *roster) of(kind topology.Kind) (*texts, string) {
-	switch kind {
-	case topology.LibrariesEntry:
-		return &r.libraries, "libraries"
-	case topology.DoorEntry:
-		return &r.door, "demands"
-	case topology.IndexesEntry:
-		return &r.indexes.texts, "indexes"
-	case topology.SettingsEntry:
-		return &r.settings.texts, "settings"
-	}
-	return &r.users, "users"
-}
-
-// edit is a change of texts.
-type edit struct {
-	kind    topology.Kind
-	changes func(*memberActor) ([]topology.TextChange, error) // that have the effect now
-	done    func(error)
-	until   time.Duration
-	current bool   // this node has all texts that the cluster had when the change arrived
-	offer   *offer // nil: no entry of the change can take effect
-}
-
-// offer is an entry of a change. It takes effect only on its base version of the texts, so it does so once at most,
-// however often it is proposed. Its fields Node and Number tell it from the entries of other changes.
-type offer struct {
-	topology.Entry
-	unanswered bool // a proposal may have succeeded although its answer is missing
-	applied    bool // this node has seen the entry take effect
-	overtaken  bool // this node has seen another entry replace the base version
-}
-
-func (*edit) toMember() {}
-
-// queueEdit begins a change when all earlier ones on this node have ended.
-func (a *memberActor) queueEdit(e *edit) {
-	e.until = a.now() + editTime
-	a.edits = append(a.edits, e)
-	if len(a.edits) == 1 {
-		a.edit(e)
-	}
-}
-
-// edit takes the next step of a change. It computes the new texts from those that this node knows. If the cluster has
-// newer ones, it refuses the entry, and this node computes the texts again: but only if it is certain that the newer
-// ones are not the effect of that entry.
-func (a *memberActor) edit(e *edit) {
-	if len(a.edits) == 0 || a.edits[0] != e {
-		return // this node has left its cluster: see leaveTexts
-	}
-	known, name := a.of(e.kind)
-	open := e.offer != nil && e.offer.unanswered && !e.offer.overtaken
-	switch {
-	case open && e.offer.applied:
-		a.completeEdit(e, known.Version)
-	case open && a.now() >= e.until:
-		a.edited(e, errMayChange(name))
-	case open:
-		a.proposeOffer(e)
-	case a.now() >= e.until:
-		a.edited(e, errors.New("the cluster has no leader that could change "+name+"; nothing has changed"))
-	default:
-		a.computeOffer(e)
-	}
-}
-
-func errMayChange(name string) error {
-	return errors.New("UNKNOWN no answer from the cluster: the " + name + " may still change")
-}
-
-func (a *memberActor) editLater(e *edit) { a.later(editAgain, func(a *memberActor) { a.edit(e) }) }
-
-// computeOffer computes the entry of a change, and proposes it. If the change fails or needs no entry, the reason may
-// be that this node has old texts. So it reads the meta group before it says so.
-func (a *memberActor) computeOffer(e *edit) {
-	e.offer = nil
-	changes, err := e.changes(a)
-	if err != nil || len(changes) == 0 {
-		if e.current {
-			a.edited(e, err)
-			return
+// learnTexts puts the texts of a topology in force, unless this node knows newer ones.
+func (a *memberActor) learnTexts(t *topology.Topology) {
+	for kind := range texts.Kinds {
+		next := kind.In(t)
+		before, newer := a.texts.Learn(kind, *next)
+		if !newer {
+			continue
 		}
-		a.readMeta(func(err error) {
-			if err != nil {
-				a.editLater(e)
-				return
+		a.keepTexts()
+		switch kind {
+		case texts.Users:
+			a.m.applyUsers(&before, next)
+		case texts.Libraries:
+			a.m.applyLibraries(next)
+		case texts.Demands:
+			a.restore.learn(a.m.Node, next.List)
+			tls := a.m.peerAuth.Learn(next)
+			if tls && a.m.links != nil {
+				a.m.links.Keep(a.neighbours.Kept()) // closes the connections without TLS
 			}
-			e.current = true
-			a.edit(e)
-		})
-		return
-	}
-	known, _ := a.of(e.kind)
-	e.offer = &offer{Entry: topology.Entry{
-		Kind: e.kind, Base: known.Version, Texts: changes,
-		Node: topology.Member{ID: a.self()}, Number: int(int32(a.m.sys.Uint64())),
-	}}
-	refusal := e.offer.CheckTexts()
-	if refusal != "" {
-		a.edited(e, errors.New(refusal))
-		return
-	}
-	a.proposeOffer(e)
-}
-
-// proposeOffer proposes the entry of a change.
-func (a *memberActor) proposeOffer(e *edit) {
-	a.submit(&e.offer.Entry, func(o editOutcome) {
-		switch {
-		case o.err == nil && o.refusal == "":
-			a.completeEdit(e, o.version)
-		case o.refusal != "" && o.version == e.offer.Base && !e.offer.unanswered:
-			a.edited(e, errors.New(o.refusal))
-		case o.err == nil && o.version > e.offer.Base:
-			// Each refused offer is one more entry that this node must receive, perhaps behind a snapshot.
-			a.awaitTexts(e.kind, o.version, a.now()+time.Second, func(error) { a.editLater(e) })
-		default:
-			e.offer.unanswered = e.offer.unanswered || o.err == errUnknown
-			a.editLater(e)
+		case texts.Indexes:
+			a.indexes = a.m.applyIndexes(a.indexes, next)
+		case texts.Settings:
+			a.settings.learn(a.m, next.List)
 		}
-	})
-}
-
-// settleOffer compares an entry that the topology has accepted with that of the change under way. changed reports
-// whether the entry has made a new version of texts.
-func (r *roster) settleOffer(e *topology.Entry, changed bool) {
-	if len(r.edits) == 0 || r.edits[0].offer == nil {
-		return
-	}
-	switch o := r.edits[0].offer; {
-	case e.Kind != o.Kind || e.Base != o.Base || o.applied:
-	case e.Node.ID == o.Node.ID && e.Number == o.Number:
-		o.applied = true
-	case changed:
-		o.overtaken = true
 	}
 }
 
-// completeEdit ends a change that has taken effect, as soon as this node has that version of the texts.
-func (a *memberActor) completeEdit(e *edit, version raft.Index) {
-	for _, waiting := range a.edits {
-		waiting.until = max(waiting.until, a.now()+editTime) // the cluster works, however long the queue is
-	}
-	a.awaitTexts(e.kind, version, a.now()+time.Second, func(err error) { a.edited(e, err) })
-}
-
-// edited ends a change, and begins the next one.
-func (a *memberActor) edited(e *edit, err error) {
-	if len(a.edits) == 0 || a.edits[0] != e {
-		return
-	}
-	a.edits = a.edits[1:]
-	e.done(err)
-	if len(a.edits) > 0 {
-		next := a.edits[0]
-		a.later(0, func(a *memberActor) { a.edit(next) })
-	}
-}
-
-// leaveTexts ends all changes, because this node leaves its cluster.
+// leaveTexts ends all changes and takes the texts out of force, because this node leaves its cluster.
 func (a *memberActor) leaveTexts() {
-	for _, e := range a.edits {
-		_, name := a.of(e.kind)
-		e.done(errMayChange(name))
+	for _, e := range a.edits.Clear() {
+		e.Done(e.Unanswered())
 	}
-	a.edits = nil
-	a.leaveUsers()
-	a.leaveLibraries()
+	if a.texts.Of(texts.Users).Version != 0 {
+		a.m.leaveUsers()
+	}
+	if a.texts.Of(texts.Libraries).Version != 0 {
+		a.m.Node.SetLibraries(nil)
+	}
 	a.m.Node.SetIndexes(nil)
 	a.settings.leave(a.m)
 	a.restore.leave(a.m.Node)
-	a.m.presumeDemands(true, true)
+	a.m.peerAuth.Presume(true, true)
 }
 
-// editOutcome is the end of a proposal of texts. err is errUnknown if the proposal may still take effect.
-type editOutcome struct {
-	refusal string
-	version raft.Index // of the texts on the leader of the meta group
-	err     error
+// editTexts queues the change of a client. Any goroutine may call it.
+func (m *Member) editTexts(
+	kind texts.Kind, done func(error), change func(*memberActor) ([]topology.TextChange, error),
+) {
+	m.certainly(answered{func(a *memberActor) {
+		changes := func() ([]topology.TextChange, error) { return change(a) }
+		a.queueEdit(&texts.Edit{Kind: kind, Changes: changes, Done: done})
+	}})
+}
+
+// ownEdit returns a change of this node's own, whose computation cannot fail.
+func ownEdit(kind texts.Kind, change func() []topology.TextChange, done func(error)) *texts.Edit {
+	changes := func() ([]topology.TextChange, error) { return change(), nil }
+	return &texts.Edit{Kind: kind, Changes: changes, Done: done}
+}
+
+// queueEdit begins a change when all earlier ones on this node have ended.
+func (a *memberActor) queueEdit(e *texts.Edit) {
+	if a.edits.Add(e, a.now()) {
+		a.continueEdit(e)
+	}
+}
+
+// continueEdit takes the next step of a change.
+func (a *memberActor) continueEdit(e *texts.Edit) {
+	f := texts.Facts{Self: a.self(), Now: a.now(), Version: a.texts.Of(e.Kind).Version, Random: a.m.sys.Uint64}
+	a.takeEditStep(e, a.edits.Next(e, f))
+}
+
+// takeEditStep carries out a step of a change.
+func (a *memberActor) takeEditStep(e *texts.Edit, step texts.Step) {
+	retry := func() { a.later(retryPause, func(a *memberActor) { a.continueEdit(e) }) }
+	switch step.Action {
+	case texts.Propose:
+		a.submit(e.Kind, step.Entry, func(o texts.Outcome) { a.takeEditStep(e, a.edits.Proposed(e, o, a.now())) })
+	case texts.Refresh:
+		a.readMeta(func(err error) {
+			if err != nil {
+				retry()
+				return
+			}
+			e.Refreshed()
+			a.continueEdit(e)
+		})
+	case texts.Retry:
+		retry()
+	case texts.CatchUp:
+		a.awaitTexts(e.Kind, step.Version, a.now()+time.Second, func(error) { retry() })
+	case texts.Complete:
+		a.awaitTexts(e.Kind, step.Version, a.now()+time.Second, func(err error) { a.endEdit(e, err) })
+	case texts.End:
+		a.endEdit(e, step.Err)
+	}
+}
+
+// endEdit ends a change, and begins the next one.
+func (a *memberActor) endEdit(e *texts.Edit, err error) {
+	if !a.edits.Remove(e) {
+		return
+	}
+	e.Done(err)
+	if next := a.edits.First(); next != nil {
+		a.later(0, func(a *memberActor) { a.continueEdit(next) })
+	}
 }
 
 // submit proposes an entry with texts, or lets the leader of the meta group do so.
-func (a *memberActor) submit(e *topology.Entry, then func(editOutcome)) {
+func (a *memberActor) submit(kind texts.Kind, e *topology.Entry, then func(texts.Outcome)) {
 	leader := a.metaLeader()
 	if leader == "" {
-		a.propose(e, func(refusal string, err error) {
-			known, _ := a.of(e.Kind)
-			then(editOutcome{refusal, known.Version, err})
-		})
+		a.proposeTexts(kind, e, func(ans answer) { then(outcomeOf(&ans, nil)) })
 		return
 	}
-	a.ask(leader, question{Kind: askTexts, Entry: topology.AppendEntry(nil, e)}, func(_ peer.Identity, ans answer, err error) {
-		switch {
-		case err != nil || ans.Reply == noOutcome:
-			err = errUnknown
-		case ans.Reply != "" || ans.Leader != "":
-			err = errors.New(ans.Reply)
-		}
-		then(editOutcome{ans.Refusal, ans.Version, err})
-	})
+	q := question{Kind: askTexts, Entry: topology.AppendEntry(nil, e)}
+	a.ask(leader, q, func(_ peer.Identity, ans answer, err error) { then(outcomeOf(&ans, err)) })
 }
 
 const noOutcome = "noOutcome" // the Reply to askTexts if the entry may still take effect
 
+// outcomeOf translates the answer to askTexts.
+func outcomeOf(ans *answer, err error) texts.Outcome {
+	o := texts.Outcome{Result: raft.Committed, Refusal: ans.Refusal, Version: ans.Version}
+	switch {
+	case err != nil || ans.Reply == noOutcome:
+		o.Result = raft.Unknown
+	case ans.Reply != "" || ans.Leader != "":
+		o.Result = raft.NotExecuted
+	}
+	return o
+}
+
 // answerTexts proposes an entry with texts for another node.
 func (a *memberActor) answerTexts(entry []byte, reply func(answer)) {
 	e, err := topology.ParseEntry(entry)
-	if err != nil || !slices.ContainsFunc(textFiles, func(f textFile) bool { return f.kind == e.Kind }) {
+	kind, ok := texts.KindOf(&e)
+	if err != nil || !ok {
 		reply(answer{Refusal: "the change cannot be read: the nodes run different versions"})
 		return
 	}
-	a.propose(&e, func(refusal string, err error) {
-		known, _ := a.of(e.Kind)
-		ans := answer{Refusal: refusal, Version: known.Version}
+	a.proposeTexts(kind, &e, reply)
+}
+
+// proposeTexts proposes an entry with texts at this node's replica.
+func (a *memberActor) proposeTexts(kind texts.Kind, e *topology.Entry, reply func(answer)) {
+	a.propose(e, func(refusal string, err error) {
+		ans := answer{Refusal: refusal, Version: a.texts.Of(kind).Version}
 		if err == errUnknown {
 			ans.Reply = noOutcome
 		} else if err != nil {
@@ -261,14 +174,7 @@ func (a *memberActor) answerTexts(entry []byte, reply func(answer)) {
 
 // awaitTexts calls then when this node has the version of the texts in force and on disk. At the time until, it no longer
 // waits for the disk, and then gets an error if the version has not come.
-func (a *memberActor) awaitTexts(kind topology.Kind, version raft.Index, until time.Duration, then func(error)) {
-	known, name := a.of(kind)
-	switch {
-	case known.file.version >= version || a.now() >= until && known.Version >= version:
-		then(nil)
-	case a.now() >= until:
-		then(errors.New("UNKNOWN the cluster has changed the " + name + ", but this node does not know it yet"))
-	default:
-		a.later(5*time.Millisecond, func(a *memberActor) { a.awaitTexts(kind, version, until, then) })
-	}
+func (a *memberActor) awaitTexts(kind texts.Kind, version raft.Index, until time.Duration, then func(error)) {
+	durable := func() bool { return a.texts.Durable(kind, version) }
+	a.when(durable, until, func() { then(a.texts.Check(kind, version)) })
 }

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"duva/cache"
+	"duva/cluster/internal/lists"
+	"duva/cluster/internal/member/groups"
 	"duva/cluster/replica"
 	"duva/raft"
 )
@@ -35,8 +37,8 @@ func (m *Member) Acknowledged(marks []uint64, done func(marks []uint64, nodes in
 func commitMarks(reports []replica.Report, shards int) []uint64 {
 	marks := make([]uint64, shards)
 	for i := range reports {
-		if r := &reports[i]; r.Group != metaGroup && shardOf(r.Group) < shards && r.View.Role == raft.Leader {
-			marks[shardOf(r.Group)] = uint64(r.View.Commit)
+		if r := &reports[i]; r.Group != groups.Meta && groups.Shard(r.Group) < shards && r.View.Role == raft.Leader {
+			marks[groups.Shard(r.Group)] = uint64(r.View.Commit)
 		}
 	}
 	return marks
@@ -48,12 +50,12 @@ func acknowledgedBy(reports []replica.Report, marks []uint64) (least int, comple
 	least, complete = -1, true
 	for i := range reports {
 		r := &reports[i]
-		if r.Group == metaGroup || shardOf(r.Group) >= len(marks) || marks[shardOf(r.Group)] == 0 {
+		if r.Group == groups.Meta || groups.Shard(r.Group) >= len(marks) || marks[groups.Shard(r.Group)] == 0 {
 			continue
 		}
 		reached := 0
 		for _, member := range r.Members {
-			if member.Replica != r.View.Self && uint64(member.Match) >= marks[shardOf(r.Group)] {
+			if member.Replica != r.View.Self && uint64(member.Match) >= marks[groups.Shard(r.Group)] {
 				reached++
 			}
 		}
@@ -68,12 +70,12 @@ func acknowledgedBy(reports []replica.Report, marks []uint64) (least int, comple
 // inheritMarks passes the marks of shards that have split on to their children, whose logs continue their indexes.
 func inheritMarks(marks []uint64, reports []replica.Report, layout *cache.Layout) []uint64 {
 	for i := range reports {
-		shard := shardOf(reports[i].Group)
+		shard := groups.Shard(reports[i].Group)
 		if !reports[i].Retired || shard >= len(marks) || marks[shard] == 0 {
 			continue
 		}
 		for _, child := range layout.Children(shard) {
-			marks = padded(marks, child+1)
+			marks = lists.Padded(marks, child+1)
 			marks[child] = max(marks[child], marks[shard])
 		}
 		marks[shard] = 0

@@ -24,7 +24,7 @@
 // The first line should also name the directory and the test that finds the mutant, because that is much cheaper: only
 // this package is compiled, and only this test runs. The test must pass without the mutant.
 //
-//	== name cluster/health_catchup.go cluster TestName
+//	== name cluster/question.go cluster TestName
 //
 // Any other mutant runs with its suites in suites_test.go. The fast tests run first, then those with random seeds,
 // then the slow ones, until one fails. With -mutants.bases the tests with seeds run in any case, from several first

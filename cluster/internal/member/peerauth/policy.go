@@ -1,0 +1,180 @@
+package peerauth
+
+import (
+	"crypto/rand"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"duva/cluster/acl"
+	"duva/cluster/findings"
+	"duva/cluster/peer"
+	"duva/cluster/topology"
+	"duva/raft"
+)
+
+// The names of the texts in topology.Topology.Door.
+const (
+	keyText = "key" // the key of the cluster
+	tlsText = "tls" // all members have accepted TLS; the text is empty
+)
+
+// Policy computes the demands of one node. Handshakes run outside the member actor and cannot wait for it, so its state
+// consists of immutable values behind atomic pointers. Only the member actor calls Presume and Learn, and Presume must
+// be the first call.
+type Policy struct {
+	Secret bool              // the node has a cluster-secret-file
+	TLS    bool              // it has the setting tls-cluster
+	Level  int               // the highest level that it knows
+	Users  func() *acl.Users // returns its present users
+
+	state      atomic.Pointer[state]
+	lastAdmins atomic.Pointer[admins]
+}
+
+// state has the demands that the cluster allows.
+type state struct {
+	key                    *peer.Key // nil: the cluster has none, or this node does not know it yet
+	mayLock, mayRequireTLS bool      // the node demands a key if it has a password, and TLS if it has tls-cluster
+}
+
+// admins is the result of acl.Users.Admins.
+type admins struct {
+	of        *acl.Users
+	passwords []peer.Key
+	guarded   bool
+}
+
+func (p *Policy) admins() *admins {
+	users, known := p.Users(), p.lastAdmins.Load()
+	if known == nil || known.of != users {
+		known = &admins{of: users}
+		known.passwords, known.guarded = users.Admins()
+		p.lastAdmins.Store(known)
+	}
+	return known
+}
+
+// WantsKey reports whether this node has a password, and no secret that protects its cluster port.
+func (p *Policy) WantsKey() bool { return !p.Secret && p.admins().guarded }
+
+// Demands returns the present demands, and the keys that meet them.
+func (p *Policy) Demands() peer.Door {
+	s := p.state.Load()
+	d := peer.Door{Locked: s.mayLock && p.WantsKey(), Encrypted: s.mayRequireTLS && p.TLS}
+	if s.key != nil {
+		d.Keys = append(d.Keys, *s.key)
+	}
+	passwords := p.admins().passwords
+	d.Keys = append(d.Keys, passwords[:min(len(passwords), peer.MaxKeys)]...)
+	return d
+}
+
+// Presume sets the demands that this node may make until it learns those of its cluster.
+func (p *Policy) Presume(key, tls bool) {
+	knows := p.Level >= peer.DoorLevel
+	p.state.Store(&state{mayLock: key && knows, mayRequireTLS: tls && knows})
+}
+
+// Learn puts the texts of the cluster in force. It reports whether all members have accepted TLS.
+func (p *Policy) Learn(stored *topology.Texts) (tls bool) {
+	s := *p.state.Load()
+	if i := slices.IndexFunc(stored.List, func(t topology.Text) bool { return t.Name == keyText }); i >= 0 {
+		s.key, s.mayLock = new(sha256.Sum256([]byte(stored.List[i].Body))), true
+	}
+	tls = stored.Has(tlsText)
+	s.mayRequireTLS = s.mayRequireTLS || tls
+	p.state.Store(&s)
+	return tls
+}
+
+// PasswordMark returns the id that the file datadir.HadPassword should have instead of present; zero means no file. The
+// file appears when a node of the cluster is protected, and disappears when it has no password any more.
+func (p *Policy) PasswordMark(present, cluster [20]byte, stored *topology.Texts) [20]byte {
+	switch {
+	case !p.admins().guarded:
+		return [20]byte{}
+	case p.Secret || stored.Has(keyText):
+		return cluster
+	}
+	return present
+}
+
+// Cluster describes the members that would have to meet a demand.
+type Cluster struct {
+	Self        raft.NodeID
+	Topology    *topology.Topology
+	Connections func() []peer.Connection // of this node; it is called only while a demand is missing
+}
+
+// Changes returns the texts that are missing, as far as they would shut out no member. A connected member learns the
+// key over its connection. When no member uses TLS any more, the changes delete tlsText, so that TLS can be turned on
+// node by node once more.
+func (p *Policy) Changes(c Cluster, stored *topology.Texts) (changes []topology.TextChange) {
+	needsKey := !p.Secret && !stored.Has(keyText) && (p.TLS || p.WantsKey())
+	tlsDiffers := p.TLS != stored.Has(tlsText)
+	mayPropose := c.Topology.Level >= topology.DoorLevel && c.Topology.Member(c.Self) != nil
+	if !mayPropose || !needsKey && !tlsDiffers {
+		return nil
+	}
+	absent, plain := c.unready()
+	if len(absent) > 0 {
+		return nil
+	}
+	if needsKey {
+		changes = append(changes, topology.TextChange{Text: topology.Text{Name: keyText, Body: rand.Text()}})
+	}
+	allAgree := p.TLS && len(plain) == 0 || !p.TLS && len(plain) == len(c.Topology.Members)-1
+	if tlsDiffers && allAgree {
+		changes = append(changes, topology.TextChange{Text: topology.Text{Name: tlsText}, Delete: !p.TLS})
+	}
+	return changes
+}
+
+// unready returns the addresses of the members to which this node has no connection, and of those to which it has one
+// without TLS.
+func (c Cluster) unready() (absent, plain []string) {
+	all := c.Connections()
+	for _, member := range c.Topology.Members {
+		to := func(link peer.Connection) bool { return link.To && link.Node == member.ID }
+		switch {
+		case member.ID == c.Self:
+		case !slices.ContainsFunc(all, to):
+			absent = append(absent, member.Client)
+		case slices.ContainsFunc(all, func(link peer.Connection) bool { return to(link) && !link.Encrypted }):
+			plain = append(plain, member.Client)
+		}
+	}
+	return absent, plain
+}
+
+// Findings describes the demands that this node should make and does not.
+func (p *Policy) Findings(c Cluster) (f findings.Door) {
+	d := p.Demands()
+	f.Unguarded = !p.Secret && !d.Locked && !d.Encrypted
+	unlocked, unencrypted := p.WantsKey() && !d.Locked, p.TLS && !d.Encrypted
+	if !unlocked && !unencrypted {
+		return f
+	}
+	why := "the cluster has no leader, or has not accepted this node"
+	switch t := c.Topology; {
+	case t.Version == 0:
+	case t.Level < topology.DoorLevel:
+		why = fmt.Sprintf("the cluster has level %d, and needs level %d", t.Level, topology.DoorLevel)
+	default:
+		if absent, plain := c.unready(); len(absent) > 0 {
+			why = "it has no connection to " + strings.Join(absent, ", ")
+		} else if len(plain) > 0 && unencrypted {
+			why = "these nodes do not accept its TLS: " + strings.Join(plain, ", ")
+		}
+	}
+	if unlocked {
+		f.Unlocked = why
+	}
+	if unencrypted {
+		f.Unencrypted = why
+	}
+	return f
+}
