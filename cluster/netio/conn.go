@@ -193,6 +193,8 @@ func (c *conn) loop() { // seed:A6
 		case c.out.sealed && c.mayJoin():
 			c.rest()
 			c.member.joins = true
+		case c.client.Delayed():
+			err = c.awaitWake()
 		default:
 			err = c.readPlain()
 		}
@@ -276,7 +278,10 @@ func (c *conn) readable(fd uintptr) bool {
 		if c.hasAhead() {
 			return true
 		}
-		n, more, errno := recvFD(fd, c.client.Buffer())
+		if c.client.Delayed() {
+			return c.park()
+		}
+		n, more, errno := recvFD(fd, c.client.LimitRead(c.client.Buffer()))
 		switch {
 		case errno == syscall.EINTR:
 		case errno == syscall.EAGAIN:
@@ -313,6 +318,16 @@ func (c *conn) left(fd uintptr) bool {
 	return c.park()
 }
 
+// awaitWake waits without a read until the node wakes the client. It returns the error of a read that is woken.
+func (c *conn) awaitWake() error {
+	c.rest()
+	woken := make(chan struct{}, 1)
+	c.client.OnWake(func() { outbound.Signal(woken) })
+	<-woken
+	c.client.OnWake(c.waker())
+	return os.ErrDeadlineExceeded
+}
+
 // rest frees the buffers before a wait.
 func (c *conn) rest() {
 	c.client.Release()
@@ -332,7 +347,7 @@ func (c *conn) readPlain() error {
 			return err
 		}
 	}
-	buffer := c.client.Buffer()
+	buffer := c.client.LimitRead(c.client.Buffer())
 	copy(buffer, c.first[:n])
 	more, err := c.nc.Read(buffer[n:])
 	if n += more; n > 0 {

@@ -35,6 +35,7 @@ func (l *loop) readAhead(events []syscall.EpollEvent) {
 		if t.FD = int(e.Fd); t.Bytes == nil {
 			t.Bytes = make([]byte, inputBytes)
 		}
+		t.Bytes = c.client.LimitRead(t.Bytes[:inputBytes])
 		n++
 	}
 	b.unread = b.reads[:n]
@@ -60,7 +61,7 @@ func (l *loop) receive(c *conn) (input []byte, shares, more bool, err error) {
 	if !shares {
 		input, m.buffers = c.client.Buffer(), true
 	}
-	n, more, err := m.read(input)
+	n, more, err := m.read(c.client.LimitRead(input))
 	return input[:n], shares, more, err
 }
 

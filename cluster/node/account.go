@@ -61,6 +61,7 @@ func (c *Client) closeAccount() {
 		c.work.repay()
 	}
 	c.noteStoring(0)
+	c.leaveGate()
 	c.node.memory.accountOf(c.public.stranger.Load()).Add(-c.public.charged.Swap(0))
 	c.account = account{}
 }

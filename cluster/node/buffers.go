@@ -68,6 +68,7 @@ func (c *Client) Waiting(n, memory int) {
 	if n == 0 && b.waiting.Load() == 0 {
 		return
 	}
+	c.endRequest() // a client that does not read must not delay others
 	set(&b.waiting, n)
 	set(&b.kept, memory)
 	if memory < chargedFrom {

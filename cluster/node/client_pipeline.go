@@ -148,7 +148,11 @@ type Input interface {
 }
 
 // ReadOn follows Filled if there may be more input. In a cluster, Start then reads it for a long pipeline.
-func (c *Client) ReadOn(in Input) { c.source, c.readable = in, longInput }
+func (c *Client) ReadOn(in Input) {
+	if !c.admission.probes {
+		c.source, c.readable = in, longInput
+	}
+}
 
 func (w *work) Readable() int { return int(w.client.readable) }
 

@@ -37,6 +37,8 @@ type memory struct {
 	compression compression
 
 	replies resp.Shared // values in long replies, which count as memory of clients
+
+	backpressure backpressure
 }
 
 // accountOf returns the sum that includes the charges of a client. A stranger has not given the password yet.

@@ -116,11 +116,12 @@ func (w *work) showMonitors(list []*Client) {
 	}
 }
 
-// exempt reports whether the client is exempt from the timeout of idle clients: during a pause, as a monitor and as a
-// subscriber.
+// exempt reports whether the client is exempt from the timeout of idle clients: during a pause, under backpressure,
+// as a monitor and as a subscriber.
 func (c *Client) exempt() bool {
 	p := c.public.profile.Load()
-	return c.public.blocked.Load() || p != nil && p.monitor || c.Subscribed() || c.public.follows.Load()
+	waits := c.public.blocked.Load() || c.admission.delayed.Load()
+	return waits || p != nil && p.monitor || c.Subscribed() || c.public.follows.Load()
 }
 
 // pooledLines bounds the memory for lines that a work keeps when it returns to the pool.

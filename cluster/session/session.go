@@ -240,6 +240,17 @@ func (s *Session) Release() {
 	}
 }
 
+// Shelve is Release before a long wait within a command: see resp.Parser.Shelve.
+func (s *Session) Shelve() {
+	s.Release()
+	if s.held == nil {
+		s.parser.Shelve()
+	}
+}
+
+// Expected estimates the whole length of the incomplete command: see resp.Parser.Expected.
+func (s *Session) Expected() int { return s.parser.Expected() }
+
 // Buffered returns the number of bytes that have been read but not run.
 func (s *Session) Buffered() int { return s.parser.Buffered() }
 

@@ -1,0 +1,35 @@
+package resp
+
+// ShelvedBytes is the length of the longest input for which Shelve frees the buffers.
+const ShelvedBytes = smallBytes
+
+const (
+	// optionArgs is the number of arguments behind a value that Expected takes for short options, as in SET.
+	optionArgs = 6
+
+	// guessedBytes limits the part of Expected that no header has announced.
+	guessedBytes = 1 << 20
+)
+
+// Expected estimates the whole length of the incomplete command, after Next has asked for more input. If many
+// arguments are still to come, it assumes that they resemble the earlier ones.
+func (p *Parser) Expected() int {
+	known := p.Buffered()
+	if p.state == inBulk || p.state == inOwned {
+		known = p.past - len(p.own) + p.bulk
+	}
+	if later := p.left - 1; later > optionArgs {
+		average := known / (len(p.args) - p.first + 1)
+		known += int(min(int64(average)*int64(later), guessedBytes))
+	}
+	return known
+}
+
+// Shelve is Release for a caller that will not read for a while. It frees the buffers even if the input ends with the
+// beginning of a large argument.
+func (p *Parser) Shelve() {
+	if p.state == inOwned && p.own == nil && p.in.block != nil && p.Buffered() <= ShelvedBytes {
+		p.state = inBulk // the bytes are still in the block, and Release makes the parser read the header again
+	}
+	p.Release()
+}
