@@ -98,13 +98,7 @@ func (s *Store) Library(text []byte) (*Library, error) {
 	}
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	if !s.compiled.fits(len(text)) { // those that clients can call remain in Libraries
-		clear(s.libraries)
-		clear(s.bySum)
-		s.compiled = pool{}
-	}
-	s.compiled.add(len(text))
-	s.libraries[library.Text], s.bySum[library.source.Sum] = library, library
+	s.addLibrary(library)
 	return library, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha1"
 	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"slices"
 	"sync"
@@ -42,8 +43,7 @@ type Script struct {
 	suspected atomic.Int32 // the short runs that must follow until MayRunLong is false
 	lastSteps atomic.Int32 // see Foresee
 
-	used atomic.Int64 // Store.added at its last use
-	kept bool         // it is in the pool Store.kept; the mutex of the store guards it
+	entry atomic.Pointer[entry] // nil: the store has never had it
 }
 
 // Store has the scripts of a server. Any number of goroutines may use it.
@@ -100,13 +100,17 @@ type Store struct {
 	functions atomic.Pointer[Libraries] // that clients can call
 
 	mutex     sync.RWMutex
-	byText    map[string]*Script
-	byName    map[string]*Script  // by digest
-	libraries map[string]*Library // by text
-	evicted   int64               // see Evicted
-	kept      pool                // the scripts of SCRIPT LOAD
-	passing   pool                // the other scripts
-	compiled  pool                // the libraries
+	byText    map[string]*entry
+	byName    map[[sha1.Size]byte]*entry // by digest
+	libraries map[string]*Library        // by text
+	evicted   int64                      // see Evicted
+	kept      pool                       // the scripts of SCRIPT LOAD
+	passing   pool                       // the other scripts
+
+	programs             programs
+	programLimit         atomic.Int64 // see LimitPrograms
+	libraryBytes         int          // of libraries
+	callableLibraryBytes int          // the part that stayed when addLibrary last forgot the others
 
 	bySum map[[sha256.Size]byte]*Library // the same as libraries, by Source.Sum
 
@@ -145,9 +149,10 @@ func (s *Store) SetLibraries(l *Libraries) { s.functions.Store(l) }
 func (s *Store) Flush() {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	s.byText, s.byName, s.libraries = map[string]*Script{}, map[string]*Script{}, map[string]*Library{}
+	s.byText, s.byName, s.libraries = map[string]*entry{}, map[[sha1.Size]byte]*entry{}, map[string]*Library{}
 	s.bySum = map[[sha256.Size]byte]*Library{}
-	s.kept, s.passing, s.compiled = pool{}, pool{}, pool{}
+	s.kept, s.passing, s.programs = pool{}, pool{}, programs{}
+	s.libraryBytes, s.callableLibraryBytes = 0, 0
 	s.forgetRecent()
 }
 
@@ -157,11 +162,11 @@ func (s *Store) forgetRecent() {
 	}
 }
 
-// Size returns the number of scripts and the length of their texts.
+// Size returns the number of scripts and the memory of all texts and compiled programs.
 func (s *Store) Size() (scripts, bytes int) {
 	s.mutex.RLock()
 	defer s.mutex.RUnlock()
-	return len(s.byText), s.kept.bytes + s.passing.bytes + s.compiled.bytes
+	return len(s.byText), s.kept.bytes + s.passing.bytes + len(s.byText)*entryBytes + s.programs.bytes + s.libraryBytes
 }
 
 // Evicted returns the number of scripts that the store has forgotten because of its limits.
@@ -180,27 +185,33 @@ func (s *Store) ResetEvicted() {
 
 // Find returns the script with a digest, or nil. Letters of either case are equal.
 func (s *Store) Find(digest []byte) *Script {
-	var lower [2 * sha1.Size]byte
-	if len(digest) != len(lower) {
+	if len(digest) != 2*sha1.Size {
 		return nil
 	}
 	recent := &s.recent[digest[0]&15|digest[1]&3<<4]
 	if script := recent.Load(); script != nil && script.Digest == string(digest) {
-		s.touch(script)
+		s.touch(script.entry.Load())
 		return script
 	}
-	for i, c := range digest {
-		if c-'A' < 26 {
-			c += 'a' - 'A'
-		}
-		lower[i] = c
+	var sum [sha1.Size]byte
+	if _, err := hex.Decode(sum[:], digest); err != nil {
+		return nil
 	}
+	return s.lookUp(recent, func() *entry { return s.byName[sum] })
+}
+
+// lookUp returns the script of the entry that a function finds under the lock, or nil. It notes the script in recent.
+func (s *Store) lookUp(recent *atomic.Pointer[Script], find func() *entry) (script *Script) {
 	s.mutex.RLock()
-	defer s.mutex.RUnlock()
-	script := s.byName[string(lower[:])]
-	if script != nil {
-		s.touch(script)
+	e := find()
+	if e != nil && e.script != nil {
+		script = e.script
+		s.touch(e)
 		recent.Store(script)
+	}
+	s.mutex.RUnlock()
+	if e != nil && script == nil {
+		return s.recompile(e)
 	}
 	return script
 }
@@ -215,38 +226,24 @@ func (s *Store) Keep(text []byte) (*Script, error) { return s.load(text, true) }
 func (s *Store) withText(text []byte) *Script {
 	recent := &s.recent[len(text)%len(s.recent)]
 	if script := recent.Load(); script != nil && bytes.Equal(script.Text, text) {
+		s.touch(script.entry.Load())
 		return script
 	}
-	s.mutex.RLock()
-	defer s.mutex.RUnlock()
-	script := s.byText[string(text)]
-	if script != nil {
-		recent.Store(script)
-	}
-	return script
+	return s.lookUp(recent, func() *entry { return s.byText[string(text)] })
 }
 
-func (s *Store) load(text []byte, keep bool) (*Script, error) {
-	if known := s.withText(text); known != nil {
-		if keep {
-			return s.add(known, true), nil
+func (s *Store) load(text []byte, keep bool) (_ *Script, err error) {
+	script := s.withText(text)
+	if script != nil && !keep {
+		return script, nil
+	}
+	own := string(text) // the entry and the names in the program share it
+	if script == nil {
+		if script, err = s.compileScript(own); err != nil {
+			return nil, err
 		}
-		s.touch(known)
-		return known, nil
 	}
-	f, rest, err := parseShebang(string(text))
-	if err != nil {
-		return nil, err
-	}
-	program, err := lua.Compile("@user_script", rest)
-	if err != nil {
-		return nil, errors.New("ERR Error compiling script (new function): " + err.Error())
-	}
-	outline := lua.Examine(rest, tableNames, false)
-	script := &Script{Text: bytes.Clone(text), Digest: Digest(text), program: program, flags: f}
-	script.facts = s.factsOf(outline)
-	script.examine(s.Table, outline.Calls, outline.Complete)
-	return s.add(script, keep), nil
+	return s.add(own, script, keep), nil
 }
 
 // Sent returns the first argument with which a log repeats a call of the script, because other nodes may not know its digest or its
