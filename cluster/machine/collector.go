@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"math"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"sync"
 	"sync/atomic"
+	"weak"
 
 	"duva/cluster/node"
 )
@@ -16,16 +19,17 @@ const (
 	leastGarbage = 16 << 20 // bytes; collecting less is not worth the time
 	tightGarbage = 4 << 20  // ... unless maxmemory is so low that leastGarbage would be a large part of the process
 	garbagePart  = 8        // an eighth of the memory in use
-	tightPart    = 32       // ... or a 32nd, if the process has no room for more
-	heapMargin   = 12 << 20 // bytes beyond maxmemory for the process's own data, and free cells between records
 )
 
 // Collector adjusts the garbage collector. Changes of its settings wait until the present collection has ended. That takes seconds
 // on a busy machine, so they run on goroutines of their own.
 type Collector struct {
-	percent, limit  int64        // the present settings; 0: those of the start
 	memory          atomic.Int64 // the last known result of the function Memory
 	purging, pacing background
+
+	mutex           sync.Mutex // guards the rest
+	used, maxMemory int64      // the last arguments of Pace
+	percent, limit  int64      // the present settings; 0: those of the start
 }
 
 // NewCollector returns a Collector that also keeps garbage within the memory of the process. It does so at once,
@@ -33,7 +37,21 @@ type Collector struct {
 func NewCollector() *Collector {
 	c := new(Collector)
 	c.pace(0, 0)
+	adjustAfterCollections(weak.Make(c))
 	return c
+}
+
+// adjustAfterCollections calls adjust after each collection, for as long as the Collector is in use. Once a second is
+// too seldom: a live heap that has grown to the limit would keep the collector running until then.
+func adjustAfterCollections(collector weak.Pointer[Collector]) {
+	adjust := func() {
+		if c := collector.Value(); c != nil {
+			c.adjust()
+			adjustAfterCollections(collector)
+		}
+	}
+	// The next collection frees this object. It has a pointer, because Go frees tiny objects without one in groups.
+	runtime.AddCleanup(new(*byte), func(struct{}) { go adjust() }, struct{}{})
 }
 
 // Memory implements node.Ports.MemoryNow. Pace reads the limits in the background, because the kernel may be slow.
@@ -60,25 +78,28 @@ func (c *Collector) Pace(used, maxMemory int64) {
 }
 
 func (c *Collector) pace(used, maxMemory int64) {
-	if c.percent == 0 {
-		c.percent, c.limit = 100, math.MaxInt64
-	}
+	c.Memory(true)
+	c.mutex.Lock()
+	c.used, c.maxMemory = used, maxMemory
+	c.mutex.Unlock()
+	c.adjust()
+}
+
+// adjust derives the settings from the result of the last collection.
+func (c *Collector) adjust() {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
 	live, other := heapInUse()
-	percent, next := garbagePercent(max(used, live), maxMemory), heapLimit(maxMemory, live, other)
-	switch room := node.HeapRoom(c.Memory(true), dataLimit()); {
-	case room > live+live/tightPart+other: // else the collector would run all the time, as for heapLimit
-		next = min(next, room)
-	case room != 0: // scripts and commands count on the memory beyond the room, so garbage must not fill it
-		percent = min(percent, max(100/tightPart, 100*tightGarbage/max(1, live)))
-	}
+	percent := garbagePercent(max(c.used, live), c.maxMemory)
+	limit := memoryLimit(c.Memory(false), dataLimit(), live+other)
 	// Every change stops the program for a moment, so ignore small ones.
-	if differs(percent, c.percent) && os.Getenv("GOGC") == "" {
+	if differs(percent, c.percent, 0.1) && os.Getenv("GOGC") == "" {
 		c.percent = percent
 		debug.SetGCPercent(int(percent))
 	}
-	if differs(next, c.limit) && os.Getenv("GOMEMLIMIT") == "" {
-		c.limit = next
-		debug.SetMemoryLimit(next)
+	if differs(limit, c.limit, 0.005) && os.Getenv("GOMEMLIMIT") == "" {
+		c.limit = limit
+		debug.SetMemoryLimit(limit)
 	}
 }
 
@@ -95,8 +116,10 @@ func (b *background) run(task func()) {
 	}
 }
 
-// differs reports whether two numbers differ by more than a tenth.
-func differs(a, b int64) bool { return math.Abs(float64(a)-float64(b)) > float64(b)/10 }
+// differs reports whether a differs from b by more than a share of b.
+func differs(a, b int64, share float64) bool {
+	return math.Abs(float64(a)-float64(b)) > float64(b)*share
+}
 
 // garbageFor returns the least garbage that may accumulate under a setting maxmemory.
 func garbageFor(maxMemory int64) int64 {
@@ -113,18 +136,29 @@ func garbagePercent(used, maxMemory int64) int64 {
 	return min(100, max(100/garbagePart, 100*garbageFor(maxMemory)/max(1, used)))
 }
 
-// heapLimit returns the size at which the collector runs regardless of the percentage. It keeps the process
-// near maxmemory if more garbage is made within a second than the percentage expects.
+// The memory of a container that Go does not get. It is for page tables, sockets and the code that runs.
+const (
+	systemPart  = 50
+	systemBytes = 6 << 20
+)
+
+// headroomPart keeps the limit a sixteenth above the needed memory. Go aims 3 % below its limit, so half of that is for
+// garbage.
+const headroomPart = 16
+
+// memoryLimit returns the size at which Go collects garbage regardless of the percentage, and returns free pages to the
+// system. It follows from the memory of the container and from ulimit -d, each of which is 0 if it is not known.
 //
-// With a limit below the live heap, the collector would run all the time without effect. So there is no
-// limit if the live heap comes close to it; the percentage suffices then. live is the size that the last
-// collection found in use. other is the memory of the process beside the heap.
-func heapLimit(maxMemory, live, other int64) int64 {
-	limit := maxMemory + maxMemory/8 + heapMargin
-	if maxMemory == 0 || maxMemory >= 1<<60 || limit < live+live/garbagePart+garbageFor(maxMemory)+other {
-		return math.MaxInt64
+// needed is the memory that no collection can free. The limit stays above it, or the collector would run without pause.
+func memoryLimit(memory, dataLimit, needed int64) int64 {
+	limit := int64(math.MaxInt64)
+	if memory != 0 {
+		limit = memory - memory/systemPart - systemBytes
 	}
-	return limit
+	if dataLimit != 0 {
+		limit = min(limit, node.HeapRoom(0, dataLimit))
+	}
+	return max(limit, needed+max(needed/headroomPart, tightGarbage))
 }
 
 // heapInUse returns the bytes that the last collection found in use, and the bytes that the runtime needs

@@ -5,38 +5,23 @@ import (
 	"runtime"
 	"runtime/debug"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 )
 
-func TestTheLimitOfTheHeapIsFarAboveTheLiveHeap(t *testing.T) {
+func TestTheLimitIsBelowTheContainerAndAboveTheNeededMemory(t *testing.T) {
 	const mb = 1 << 20
-	for _, tt := range []struct{ maxMemory, live, other, want int64 }{
-		{0, 500 * mb, 0, math.MaxInt64},
-		{math.MaxInt64, 500 * mb, 0, math.MaxInt64},
-		{800 * mb, 10 * mb, 5 * mb, 912 * mb},
-		{800 * mb, 800 * mb, 5 * mb, math.MaxInt64},
-		{100 * mb, 400 * mb, 20 * mb, math.MaxInt64}, // for example because of clients that have not authenticated
+	for _, tt := range []struct{ memory, dataLimit, needed, want int64 }{
+		{0, 0, 500 * mb, math.MaxInt64},
+		{1000 * mb, 0, 10 * mb, 974 * mb},
+		{1000 * mb, 0, 900 * mb, 974 * mb},
+		{1000 * mb, 0, 960 * mb, 1020 * mb},
+		{1000 * mb, 992 * mb, 10 * mb, 700 * mb},
+		{2, 0, 10 * mb, 14 * mb},
 	} {
-		got := heapLimit(tt.maxMemory, tt.live, tt.other)
-		assert.Equal(t, tt.want, got)
-		assert.Greater(t, float64(got), float64(tt.live)*(1+float64(garbagePercent(tt.live, tt.maxMemory))/100)+float64(tt.other), "the percentage must start a collection before the limit does: %v", tt)
+		assert.Equal(t, tt.want, memoryLimit(tt.memory, tt.dataLimit, tt.needed), "%+v", tt)
 	}
-}
-
-func TestTheCollectorFollowsTheLiveHeap(t *testing.T) {
-	defer debug.SetGCPercent(debug.SetGCPercent(100))
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
-	const live = 64 << 20
-	memory := make([]byte, live)
-	runtime.GC()
-	setMemory(t, 0)
-	c := new(Collector)
-	c.pace(1, 1<<20)
-	assert.Greater(t, debug.SetMemoryLimit(-1), int64(live+live/4), "the limit must be far above the live heap")
-	runtime.KeepAlive(memory)
-	c.pace(1, 0)
-	assert.Equal(t, int64(math.MaxInt64), debug.SetMemoryLimit(-1))
 }
 
 func TestGarbageStaysWithinTheMemoryOfTheProcess(t *testing.T) {
@@ -44,10 +29,9 @@ func TestGarbageStaysWithinTheMemoryOfTheProcess(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
 	c := new(Collector)
 	for _, tt := range []struct{ memory, want int64 }{
-		{1<<30 + 32<<20, 1 << 30},
-		{2<<30 + 32<<20, 2 << 30},
-		{0, 2 << 30}, // the limit cannot be read for a moment
-		{2, math.MaxInt64},
+		{1000 << 20, 974 << 20},
+		{2000 << 20, 1954 << 20},
+		{0, 1954 << 20}, // the limit cannot be read for a moment
 	} {
 		setMemory(t, tt.memory)
 		c.pace(1, 0)
@@ -55,16 +39,19 @@ func TestGarbageStaysWithinTheMemoryOfTheProcess(t *testing.T) {
 	}
 }
 
-func TestLittleGarbageRemainsWhenTheLiveHeapExceedsItsRoom(t *testing.T) {
+func TestTheLimitFollowsALiveHeapThatOutgrowsIt(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(-1))
+	setMemory(t, 100<<20)
+	c := NewCollector()
 	memory := make([]byte, 128<<20)
-	runtime.GC()
-	setMemory(t, 132<<20)
-	c := new(Collector)
-	c.pace(1, 0)
-	assert.Equal(t, 100/tightPart, debug.SetGCPercent(100))
+	assert.Eventually(t, func() bool {
+		runtime.GC()
+		return debug.SetMemoryLimit(-1) > 136<<20
+	}, time.Minute, time.Millisecond)
+	assert.Less(t, debug.SetMemoryLimit(-1), int64(170<<20))
 	runtime.KeepAlive(memory)
+	c.mutex.Lock() // for good, so that it changes no setting during later tests
 }
 
 // setMemory changes the size of the container until the end of the test.
