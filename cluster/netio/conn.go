@@ -260,7 +260,8 @@ func (c *conn) deliver() bool {
 // emit is the callback of RawConn.Control.
 func (c *conn) emit(fd uintptr) {
 	c.client.EmitPushed(c.out.get())
-	c.passed = c.out.try(fd) && !c.client.Resume(c.unread || c.ahead != nil && c.ahead.bytes > 0) && !c.calmed()
+	all := c.out.try(fd) && c.client.Backlog() == 0
+	c.passed = all && !c.client.Resume(c.unread || c.ahead != nil && c.ahead.bytes > 0) && !c.calmed()
 }
 
 // readable is the callback of RawConn.Read. It serves the client until nothing is left to read, and returns
@@ -397,9 +398,18 @@ func (c *conn) emitEarlier() {
 	}
 }
 
+// writeBacklog writes the messages that EmitPushed has left in the inbox, in parts. It may block.
+func (c *conn) writeBacklog() {
+	for left := c.client.Backlog(); left > 0; {
+		left = c.client.EmitBacklog(c.out.get(), left)
+		c.out.flush()
+	}
+}
+
 func (c *conn) runInput() {
 	if c.phase == between {
 		c.emitEarlier()
+		c.writeBacklog()
 	}
 	for c.phase != between || c.client.Start() == node.Running {
 		more := c.phase == emitting
@@ -421,6 +431,7 @@ func (c *conn) runInput() {
 				c.srv.node.Yield()
 			}
 		}
+		c.writeBacklog()
 		if c.out.err != nil {
 			c.client.Hangup()
 		}
@@ -458,6 +469,7 @@ func awaitRound(n *node.Node, client *node.Client) bool {
 // woken sends pushed messages, and ends the connection if the client was cut off or the server stops.
 func (c *conn) woken() {
 	cut := c.client.EmitPushed(c.out.get())
+	c.writeBacklog()
 	c.out.flush()
 	switch {
 	case cut != "":

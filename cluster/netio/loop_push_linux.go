@@ -21,6 +21,8 @@ func (l *loop) tell(c *conn) turn.Event {
 		c.send()
 		c.err = cutOff(cut)
 		return turn.Ended
+	case c.client.Backlog() > 0:
+		return turn.Special
 	case l.srv.stopping.Load():
 		if !c.send() || !c.client.Withdraw() || sending(uintptr(c.member.seat.fd)) {
 			return turn.Special

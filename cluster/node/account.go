@@ -112,7 +112,7 @@ func (n *Node) watchClients() {
 	}
 }
 
-// tooManyBytes asks the node actor to check maxmemory-clients.
+// tooManyBytes asks the node actor to check maxmemory-clients and the inboxes.
 type tooManyBytes struct{}
 
 func (tooManyBytes) toNode() {}

@@ -66,11 +66,11 @@ func TestClientsLeaveHalfOfMaxmemoryToKeys(t *testing.T) {
 		for i := range 4000 {
 			d.Do("SET", fmt.Sprint("k", i), strings.Repeat("v", 2000))
 		}
-		for range 4 {
-			w.Direct().Do("SUBSCRIBE", "c")
+		for i := range 4 {
+			w.Direct().Do("SUBSCRIBE", fmt.Sprint("c", i)) // those of one channel would share the messages
 		}
-		for range 40 {
-			d.Do("PUBLISH", "c", strings.Repeat("m", 100_000))
+		for i := range 4 * 40 {
+			d.Do("PUBLISH", fmt.Sprint("c", i%4), strings.Repeat("m", 100_000))
 			require.Equal(t, "OK", d.Text("SET", "k", "v"))
 		}
 		w.RunFor(time.Second)

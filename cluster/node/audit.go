@@ -6,6 +6,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/commit/entry"
+	"duva/cluster/node/internal/backlog"
 )
 
 // Audit adds up all memory again and compares the results with the sums that the node maintains. It returns an error
@@ -14,6 +15,7 @@ import (
 func (n *Node) Audit() error {
 	var charged, small [2]int64 // of authenticated clients, then of the others
 	var pushed int64
+	messages := map[*backlog.Message]bool{}
 	var subscriptions, subscribers [channelKinds]int
 	for _, c := range n.nodeActor.clients {
 		if err := c.audit(&subscriptions); err != nil {
@@ -25,7 +27,9 @@ func (n *Node) Audit() error {
 		}
 		charged[who] += c.public.charged.Load()
 		small[who] += c.small()
-		pushed += c.queued()
+		c.inbox.mu.Lock()
+		pushed += int64(c.inbox.pushed.Audit(messages))
+		c.inbox.mu.Unlock()
 	}
 	for kind := range channelKinds {
 		for _, ch := range n.nodeActor.channels.of[kind].list {
@@ -34,7 +38,8 @@ func (n *Node) Audit() error {
 	}
 	m := &n.memory
 	sums := []sum{
-		{"clients", m.clients.Load(), charged[0] + pushed},
+		{"clients", m.clients.Load(), charged[0]},
+		{"inboxes", m.inboxes.Load(), pushed},
 		{"clients without the password", m.strangers.Load(), charged[1]},
 		{"small buffers", m.smallClients.Load(), small[0]},
 		{"small buffers of clients without the password", m.smallStrangers.Load(), small[1]},

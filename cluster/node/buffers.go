@@ -146,7 +146,7 @@ func (c *Client) queued() int64 {
 	}
 	c.inbox.mu.Lock()
 	defer c.inbox.mu.Unlock()
-	return int64(c.inbox.pushed.bytes)
+	return int64(c.inbox.pushed.Len())
 }
 
 // input returns the size of the client's input buffers.

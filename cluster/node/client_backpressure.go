@@ -80,7 +80,7 @@ func (b *backpressure) figures() intake.Figures {
 	return b.gate.Figures()
 }
 
-// EnableBackpressure declares that the driver obeys Delayed and LimitRead.
+// EnableBackpressure declares that the driver obeys Delayed, LimitRead and Backlog.
 func (c *Client) EnableBackpressure() {
 	c.admission.enabled = true
 	c.admission.ticket.Client = c

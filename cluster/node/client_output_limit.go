@@ -28,7 +28,7 @@ func (c *Client) within(n int, now time.Duration) bool {
 	if class == config.OutputNormal {
 		limit.Hard = cmp.Or(limit.Hard, pushedMax)
 	}
-	queued := in.leaving.Load() + int64(in.pushed.bytes+n)
+	queued := in.leaving.Load() + int64(in.pushed.Len()+n)
 	switch {
 	case in.reason != "":
 		return false

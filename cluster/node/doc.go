@@ -26,7 +26,8 @@
 //	                  rounds; sharing.go joins the rounds of many; client_shutdown.go ends it when the server stops;
 //	                  client_internal.go sends commands of the node itself
 //	its buffers       account.go has maxmemory-clients; buffers.go; inbox.go has pushed messages, and
-//	                  messenger.go writes them; client_output_limit.go has client-output-buffer-limit
+//	                  messenger.go writes them; client_output_limit.go has client-output-buffer-limit;
+//	                  inbox_backlog.go has slow subscribers; client_backpressure.go delays large requests
 //	CLIENT            clients.go has LIST and KILL; clients_remote.go reaches those of other nodes; pause.go has
 //	                  PAUSE; tracking.go has client-side caching
 //	blocked clients   blocked.go has BLPOP and its like; poppers.go serves them through a log; blocked_fairness.go

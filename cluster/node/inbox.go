@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"duva/cluster/node/internal/backlog"
 	"duva/resp"
 )
 
@@ -18,7 +19,7 @@ import (
 // client would not notice that it has missed one.
 type inbox struct {
 	mu      sync.Mutex
-	pushed  pieces
+	pushed  backlog.Queue
 	over    time.Duration // since when the inbox has exceeded the soft limit, by actor.System.Elapsed; 0: it does not
 	reason  string        // why the connection must be closed; "" if it need not be
 	wake    func()        // interrupts the driver's wait for input
@@ -44,15 +45,22 @@ func (c *Client) Written(n int) {
 }
 
 // Push sends b, one or more complete RESP messages, to the client between the replies of two rounds. The inbox keeps b, which
-// must not change, so that many clients can share it. Push never blocks and must be called in a turn. It returns false if the
+// must not change. Push never blocks and must be called in a turn. It returns false if the
 // client is being disconnected.
-func (c *Client) Push(b []byte) (ok bool) {
+func (c *Client) Push(b []byte) (ok bool) { return c.push(b, nil) }
+
+// push is Push. If other clients get b too, shared is their common message.
+func (c *Client) push(b []byte, shared *backlog.Message) (ok bool) {
 	c.node.woken.Add(1)
 	now := c.node.sys.Elapsed() // not under the lock: a simulation may run other steps here, which need the lock
 	c.send(func(in *inbox) {
-		if ok = c.within(len(b), now); ok && !in.shut {
-			in.pushed.share(b)
-			c.node.countPushed(len(b))
+		ok = c.within(len(b), now)
+		switch {
+		case !ok || in.shut:
+		case shared != nil:
+			c.node.countPushed(in.pushed.Share(shared))
+		default:
+			c.node.countPushed(in.pushed.Keep(b))
 		}
 	})
 	return ok
@@ -64,8 +72,7 @@ func (c *Client) answer(reply []byte) {
 	c.send(func(in *inbox) {
 		in.answered = true
 		if in.reason == "" {
-			in.pushed.share(reply)
-			c.node.countPushed(len(reply))
+			c.node.countPushed(in.pushed.Keep(reply))
 		}
 	})
 }
@@ -84,11 +91,12 @@ func (c *Client) repeat(r repeated) {
 	c.answer(nil)
 }
 
-// countPushed adds to the number of bytes in all inboxes. They always count towards maxmemory, even if the subscriber
+// countPushed adds to the memory of all inboxes. They always count towards maxmemory, even if the subscriber
 // has not authenticated, because only authenticated clients cause messages.
 func (n *Node) countPushed(bytes int) {
-	n.memory.clients.Add(int64(bytes))
+	now := n.memory.inboxes.Add(int64(bytes))
 	if bytes > 0 {
+		n.watchInboxes(now-int64(bytes), now)
 		n.watchClients()
 	}
 }
@@ -99,53 +107,7 @@ func (c *Client) shut(on bool) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.shut = on
-	c.node.countPushed(-in.pushed.bytes)
-	in.pushed = pieces{}
-}
-
-// pieceBytes is the size of a new piece for small messages.
-const pieceBytes = 64 << 10
-
-// pieces is a queue of messages. Each message lies within one piece. A full piece is never moved to a larger one: an
-// inbox may hold 64 MB, and whoever pushes a message would have to wait for the copy.
-type pieces struct {
-	list  [][]byte // a shared message is a piece without room
-	bytes int
-}
-
-// sharedPieces is the number of messages that an inbox refers to. It copies further ones, which then take less memory.
-const sharedPieces = 16
-
-// share appends b, which must not change, without a copy if few other messages wait.
-func (p *pieces) share(b []byte) {
-	if len(p.list) >= sharedPieces {
-		p.add(b)
-		return
-	}
-	p.list, p.bytes = append(p.list, slices.Clip(b)), p.bytes+len(b)
-}
-
-// reset empties the queue. It keeps a short list for the next messages.
-func (p *pieces) reset() {
-	clear(p.list)
-	p.list, p.bytes = p.list[:0], 0
-	if cap(p.list) > 2*sharedPieces {
-		p.list = nil
-	}
-}
-
-// add appends a copy of b.
-func (p *pieces) add(b []byte) {
-	last, room := len(p.list)-1, 0
-	if last >= 0 {
-		room = cap(p.list[last])
-	}
-	if last < 0 || room-len(p.list[last]) < len(b) {
-		p.list = append(p.list, make([]byte, 0, max(len(b), min(2*room, pieceBytes))))
-		last++
-	}
-	p.list[last] = append(p.list[last], b...)
-	p.bytes += len(b)
+	c.node.countPushed(-in.pushed.Clear())
 }
 
 // RESP3 messages that do not exist in RESP2, and messages that exist there as arrays. The latter are without their
@@ -190,9 +152,9 @@ func (c *Client) closeInbox() {
 	in := &c.inbox
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	c.node.countPushed(-in.pushed.bytes)
+	c.node.countPushed(-in.pushed.Clear())
 	in.leaving.Store(0)
-	in.pushed, in.wake, in.write = pieces{}, nil, nil
+	in.wake, in.write = nil, nil
 }
 
 // Disconnect closes the connection after the round under way; no later command runs. The log and the driver see the reason.
@@ -249,23 +211,28 @@ func (c *Client) DisconnectReason() string {
 	return c.inbox.reason
 }
 
-// EmitPushed appends the messages of the inbox to out. The driver calls it between rounds, and UNSUBSCRIBE while the
-// driver waits. It returns why the connection must be closed, or "".
-func (c *Client) EmitPushed(out *resp.Reply) (reason string) {
+// EmitPushed appends the messages of the inbox to out, unless they are a Backlog. The driver calls it between rounds.
+// It returns why the connection must be closed, or "".
+func (c *Client) EmitPushed(out *resp.Reply) (reason string) { return c.emitPushed(out, false) }
+
+// emitPushed is EmitPushed. UNSUBSCRIBE, which calls it while the driver waits, needs a backlog too.
+func (c *Client) emitPushed(out *resp.Reply, withBacklog bool) (reason string) {
 	in := &c.inbox
 	if !in.full.Load() {
 		return ""
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if in.pushed.bytes > 0 {
-		out.Buf = slices.Grow(out.Buf, in.pushed.bytes)
-		for _, piece := range in.pushed.list {
+	if !withBacklog && c.backlog() > 0 {
+		return in.reason
+	}
+	if in.pushed.Len() > 0 {
+		out.Buf = slices.Grow(out.Buf, in.pushed.Len())
+		for piece := range in.pushed.Pieces() {
 			out.Buf = append(out.Buf, c.adapt(piece)...)
 		}
-		c.node.countPushed(-in.pushed.bytes)
+		c.node.countPushed(-in.pushed.Clear())
 		in.leaving.Store(int64(out.Len()))
-		in.pushed.reset()
 		if c.sess.Subscribed() {
 			c.noteSubscriptions() // the node may have ended some: see channels.dropShards
 		}

@@ -27,11 +27,12 @@ type memory struct {
 	startup int64         // total after the start, before the first client
 	heap    atomic.Pointer[heap]
 
-	clients, strangers           atomic.Int64 // bytes of clients with and without the password: their charges (see account) and unsent pushes
+	clients, strangers           atomic.Int64 // bytes of clients with and without the password: their charges (see account)
+	inboxes                      atomic.Int64 // bytes of unsent pushes: see Node.countPushed
 	smallClients, smallStrangers atomic.Int64 // bytes of buffers too small to be charged at once, measured once a second
 	storing                      atomic.Int64 // the part of clients that their commands are about to store: see Client.noteStoring
 	longRounds                   atomic.Int64 // the part of storing that work.Lend has allowed
-	clientsLimit                 atomic.Int64 // maxmemory-clients, for the sum of these four; 0: no limit
+	clientsLimit                 atomic.Int64 // maxmemory-clients, for the sum of ofClients and ofStrangers; 0: no limit
 	watching                     atomic.Bool  // the node actor has a message to compare that sum with clientsLimit
 
 	compression compression
@@ -98,7 +99,7 @@ func (m *memory) ofOwners() (n int64) {
 
 // ofClients returns the memory of clients that have given the password, if one is set.
 func (m *memory) ofClients() int64 {
-	return m.clients.Load() + m.smallClients.Load() + m.replies.Bytes()
+	return m.clients.Load() + m.inboxes.Load() + m.smallClients.Load() + m.replies.Bytes()
 }
 
 // ofStrangers returns the memory of clients that have not given the password yet. No key is evicted for them.
@@ -313,6 +314,7 @@ func infoMemory(a *nodeActor, w *facts) {
 	w.add("mem_total_replication_buffers", f.logs)
 	w.zeros("mem_clients_slaves")
 	w.add("mem_clients_normal", f.clients)
+	w.add("mem_unread_messages", a.node.memory.inboxes.Load())
 	w.add("mem_cluster_links", 0)
 	w.add("mem_aof_buffer", 0)
 	w.add("mem_allocator", "go")

@@ -133,9 +133,8 @@ func (c *Client) addLines(b []byte, now time.Duration) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if in.watching && c.within(len(b), now) {
-		in.pushed.add(b)
 		in.full.Store(true)
-		c.node.countPushed(len(b))
+		c.node.countPushed(in.pushed.Copy(b))
 	}
 }
 

@@ -3,6 +3,7 @@ package node
 import (
 	"bytes"
 	"runtime"
+	"slices"
 	"sync"
 	"testing"
 
@@ -30,7 +31,7 @@ func TestAllMonitorsGetTheirLinesInTheSameOrder(t *testing.T) {
 	push("b", first, last)
 	busy.inbox.mu.Unlock()
 	clients.Wait()
-	lines := func(c *Client) string { return string(bytes.Join(c.inbox.pushed.list, nil)) }
+	lines := func(c *Client) string { return string(bytes.Join(slices.Collect(c.inbox.pushed.Pieces()), nil)) }
 	assert.Len(t, lines(first), 2)
 	assert.Equal(t, lines(first), lines(last))
 }

@@ -77,7 +77,7 @@ func subscribing(name string, kind channelKind, end bool) func(*nodeActor, *Clie
 		}
 		c.work.round.Unmute()
 		if end && !c.inTransaction() {
-			c.EmitPushed(call.Reply) // behind the confirmation, a message would pass for the next reply
+			c.emitPushed(call.Reply, true) // behind the confirmation, a message would pass for the next reply
 		}
 		channels := lists.Strings(call.Args[1:])
 		if subs := c.public.subs.Load(); end && len(channels) == 0 && subs != nil {

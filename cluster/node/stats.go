@@ -20,6 +20,7 @@ type baseline struct {
 	connections, rejected                 int64
 	outputDisconnects, queryDisconnects   int64
 	evictedClients                        int64
+	evictedSubscribers, delayedRequests   int64
 	swept                                 time.Duration
 	hits, misses, expired, evicted, moved uint64
 	expiredFields                         uint64
@@ -57,6 +58,8 @@ func resetStats(a *nodeActor, _ *Client, call *cache.Call) {
 		evicted:           s.Evicted,
 		moved:             s.Moved,
 	}
+	a.base.evictedSubscribers = a.evictedSubscribers
+	a.base.delayedRequests = a.node.memory.backpressure.figures().Delays
 	a.rates.samples = [rateSamples]totals{}
 	a.node.tally.Reset()
 	a.node.resetReads()

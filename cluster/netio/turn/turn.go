@@ -23,7 +23,7 @@ const (
 	Done     // after Waits: the commands are complete
 	Answered // Run, Tell: everything is done and written
 	Special  // Run, Tell: the client needs a goroutine of its own
-	Deferred // Read: the client is blocked, so its input stays in the socket until the next Tell
+	Deferred // Read: the client is blocked or delayed, so its input stays in the socket until the next Tell
 	Resumed  // Tell: the client is no longer blocked, and has further commands
 )
 
