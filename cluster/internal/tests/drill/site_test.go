@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"duva/cluster/netio/porttest"
@@ -172,6 +173,7 @@ func (s *site) setHealthy(n *node, healthy bool) {
 func (s *site) disturb(signal syscall.Signal, nodes ...*node) {
 	for _, n := range nodes {
 		s.measure(n)
+		s.checkSafeguards(n)
 		s.setHealthy(n, false)
 		n.accidents++
 		n.disconnect()
@@ -203,6 +205,14 @@ func (s *site) measure(n *node) {
 	}
 }
 
+// checkSafeguards fails the test if the node has delayed a request or evicted a subscriber since its start. Redis and
+// earlier releases lack these counters.
+func (s *site) checkSafeguards(n *node) {
+	for _, counter := range []string{"backpressure_delayed_requests", "evicted_subscribers"} {
+		assert.Contains(s.t, []string{"0", ""}, n.info("stats", counter), "%s at %s", counter, n.address())
+	}
+}
+
 // roles returns the leader and a healthy follower. A single server is both.
 func (s *site) roles() (leader, follower *node) {
 	all, at := s.healthy(), 0
@@ -222,6 +232,7 @@ func (s *site) inspect() {
 	s.tally.enter("afterwards")
 	for _, n := range s.nodes {
 		s.measure(n)
+		s.checkSafeguards(n)
 		var critical []string
 		eventually(func() bool {
 			critical = s.criticalFindings(n)
