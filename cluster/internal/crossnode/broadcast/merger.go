@@ -201,6 +201,9 @@ func (g *Merger) Reset(now int64, missed ...Place) {
 	streams := g.streams
 	g.streams, g.bytes, g.began = nil, 0, now
 	for _, l := range g.logs {
+		if n := len(l.waiting); n > 0 { // their streams skip these, too
+			missed = append(slices.Clip(missed), l.waiting[n-1].Place)
+		}
 		*l = logOrder{shard: l.shard, applied: l.applied, settled: cmp.Or(l.passed, l.settled)}
 	}
 	for _, p := range missed {

@@ -251,3 +251,9 @@ func TestANewReplicaDoesNotRepeatAMessageFromBeforeTheClockWasSetBack(t *testing
 	l.Expect(early, "")
 	assert.Equal(t, "2 3 drop:2 4", l.play("wait +3 wait A:4"))
 }
+
+func TestALogDoesNotBringWhatAResetHasDiscarded(t *testing.T) {
+	l := newListeners()
+	assert.Empty(t, l.play("A:3 reset"))
+	assert.Equal(t, "x 4", l.play("+2 +3 A:x +4 grace"), "3 precedes x in its stream")
+}
