@@ -111,6 +111,9 @@ var causes = []struct {
 		f.Evicts, s[Evicted], s[Hits], s[Misses] = true, 100, 5000, 5000
 	}},
 	{"memory-unlimited", "75 % of the machine's memory", func(_ int, f *Facts, s *Sample) { f.MaxMemory, s[Resident] = 0, 0.75*(1<<30) }},
+	{"machine-too-small", "needs up to 1100 MB and has 1024 MB", func(_ int, f *Facts, s *Sample) {
+		f.NeededRAM, s[Resident] = 1100<<20, 1000<<20
+	}},
 	{"backup-failed", "has failed: wrong key.", func(_ int, f *Facts, _ *Sample) { f.Backups.Fault = "wrong key" }},
 	{"backup-overdue", "finds no backup", func(_ int, f *Facts, _ *Sample) { f.Backups.File = "" }},
 	{"backup-overdue", "is from 1970-01-01", func(_ int, f *Facts, _ *Sample) { f.Backups.Began -= 2000 }},
@@ -261,4 +264,11 @@ func TestAHistoryHasADay(t *testing.T) {
 	_, age = h.Minutes(1)
 	assert.Equal(t, 30, age)
 	assert.Less(t, (keptSeconds+keptMinutes)*int(figures)*4, 256<<10)
+}
+
+func TestAMachineIsNotTooSmallIfItFollowsTheRuleOrHasRoom(t *testing.T) {
+	for needed, resident := range map[int64]float32{1024 << 20: 1000 << 20, 2048 << 20: 500 << 20} {
+		_, began, _ := seconds(100, func(_ int, f *Facts, s *Sample) { f.NeededRAM, s[Resident] = needed, resident })
+		assert.Empty(t, began)
+	}
 }

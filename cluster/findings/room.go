@@ -1,6 +1,23 @@
 package findings
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
+
+// mostResident is the share of the machine's memory from which a server with too little RAM is in danger.
+const mostResident = 0.9
+
+var machineTooSmall = rule{id: "machine-too-small", severity: Warning, memory: true, rest: time.Minute,
+	when:   "maxmemory needs more RAM than the machine or container has, and the process uses more than 90 % of that",
+	advice: "Lower maxmemory, or give the server more memory.",
+	find: func(f *Facts, found func(string, string)) {
+		tooSmall := f.Machine > 0 && f.NeededRAM > f.Machine
+		if tooSmall && f.value(Resident) > mostResident*float64(f.Machine) {
+			found("", fmt.Sprintf("The server needs up to %d MB and has %d MB, so the system may kill it.",
+				f.NeededRAM>>20, f.Machine>>20))
+		}
+	}}
 
 var copiesWait = rule{id: "no-room-for-copies", severity: Warning, after: 5 * time.Second, rest: 2 * time.Second,
 	when:   "a shard should get a replica on another node, but it fits into the maxmemory of none, even after evictions",

@@ -17,6 +17,7 @@ type Facts struct {
 	Evicts      bool  // maxmemory-policy is not noeviction
 	NoVictims   bool  // no key is left that the policy may evict
 	Machine     int64 // memory of the container or machine; 0: not known
+	NeededRAM   int64 // see config.Config.NeededRAM
 	MaxClients  int
 	Certificate int64 // the end of the certificate for TLS, as a Unix time in milliseconds; 0: there is none
 	Open        bool  // anybody who reaches the server may use it
@@ -320,6 +321,7 @@ var rules = []rule{
 				found("", fmt.Sprintf("The server uses %.0f %% of the machine's memory and has no limit, so the system may kill it.", 100*used/float64(f.Machine)))
 			}
 		}},
+	machineTooSmall,
 	{id: "backup-failed", severity: Warning, find: findFailedBackup,
 		when:   "the last attempt to find, take or prune scheduled backups failed",
 		advice: "Remove the cause, and the server tries again by itself; duva --check tests backup-to and its key."},

@@ -2,6 +2,7 @@ package netio
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -143,16 +145,19 @@ func tryOrigin(o origin.Origin, pattern string) chan string {
 	return result
 }
 
-// checkMemory compares maxmemory with the memory in bytes that the process may use. The process takes an eighth more than maxmemory, and
-// some megabytes for itself.
+// checkMemory compares the rule for RAM with the memory in bytes that the process may use. It only warns as long as a
+// steady load fits, because many servers run well with that.
 func checkMemory(cfg *config.Config, memory int64) error {
-	const own = 15 << 20
-	switch need := cfg.MaxMemory + cfg.MaxMemory/8 + own; {
+	need := cfg.NeededRAM(cmp.Or(cfg.Threads, runtime.GOMAXPROCS(0)))
+	shortage := fmt.Sprintf("the server needs up to %d MB, and the container or machine has %d MB", need>>20, memory>>20)
+	switch steady := cfg.MaxMemory + cfg.MaxMemory/8 + 15<<20; {
 	case memory == 0 || cfg.MaxMemory < 0:
 	case cfg.MaxMemory == 0:
 		cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("maxmemory is not set: the system may kill the server when it needs more than %d MB", memory>>20))
+	case steady > memory:
+		return errors.New(shortage)
 	case need > memory:
-		return fmt.Errorf("the server needs up to %d MB, and the container or machine has %d MB", need>>20, memory>>20)
+		cfg.Warnings = append(cfg.Warnings, "maxmemory: "+shortage+"; lower maxmemory, or the system may kill it")
 	}
 	return nil
 }

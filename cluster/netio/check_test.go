@@ -22,7 +22,7 @@ func TestCheckFindsAllFaultsAtOnce(t *testing.T) {
 	empty := filepath.Join(dir, "empty")
 	require.NoError(t, os.WriteFile(empty, nil, 0o600))
 	port := strconv.Itoa(porttest.Free(t, 1)[0])
-	good := append(files.settings(), "--port", "0", "--tls-port", port, "--maxmemory", "800mb")
+	good := append(files.settings(), "--port", "0", "--tls-port", port, "--maxmemory", "700mb", "--threads", "2")
 	check := func(settings ...string) (warnings []string, faults string) {
 		cfg, err := config.Load(append(good, settings...), nil, nil)
 		require.NoError(t, err)
@@ -39,9 +39,13 @@ func TestCheckFindsAllFaultsAtOnce(t *testing.T) {
 	assert.Len(t, left, 1, "Check must leave no files")
 
 	_, faults = check("--tls-key-file", empty, "--cluster-secret-file", empty, "--logfile", "none/log", "--bind", "192.0.2.1", "--maxmemory", "1000mb")
-	for _, want := range []string{"tls-cert-file: ", "cluster-secret-file: ", "logfile: ", "bind: ", "maxmemory: the server needs up to 1140 MB, and the container or machine has 1024 MB"} {
+	for _, want := range []string{"tls-cert-file: ", "cluster-secret-file: ", "logfile: ", "bind: ", "maxmemory: the server needs up to 1275 MB, and the container or machine has 1024 MB"} {
 		assert.Contains(t, faults, want)
 	}
+	warnings, faults = check("--maxmemory", "880mb")
+	assert.Empty(t, faults)
+	require.Len(t, warnings, 1)
+	assert.Contains(t, warnings[0], "needs up to 1125 MB")
 	warnings, faults = check("--maxmemory", "0", "--join", "name.invalid:1", "--port", "0")
 	assert.Empty(t, faults)
 	assert.Len(t, warnings, 2)
