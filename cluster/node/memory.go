@@ -19,7 +19,7 @@ import (
 type memory struct {
 	unsent  atomic.Int64  // bytes of the writes that origins do not have yet, or have refused: see origins.Options
 	logs    atomic.Int64  // see Node.CountLogs
-	pooled  atomic.Int64  // see trimPool
+	pooled  atomic.Int64  // see trimPool and Node.countedScripts
 	cuts    atomic.Int64  // the sum of usage.held
 	owners  []usage       // one for each shard actor
 	library atomic.Uint64 // number of changes to the libraries of functions and to the definitions of indexes
