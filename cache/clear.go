@@ -109,7 +109,7 @@ func (s *Space) clearSlot(shard, slot int) {
 		for slice, done := (scan{shard: shard, db: db, limit: sliceWork}), false; !done; {
 			var keys []Key
 			slice.from, done = s.scanShard(slice, func(key []byte, _ item) {
-				if Slot(key) == slot {
+				if s.layout.Slot(key) == slot {
 					keys = append(keys, s.layout.Key(slices.Clone(key)))
 				}
 			})

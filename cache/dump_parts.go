@@ -46,12 +46,15 @@ func Partable(args [][]byte) bool {
 
 // InParts returns short commands that together have the effect of a long one, which must be Partable. Their keys have the slot of its
 // key. Only the last one changes that key, and it fails if another one has failed. They share the memory of args.
-func InParts(args [][]byte) (commands [][][]byte) {
+func InParts(args [][]byte) (commands [][][]byte) { return new(Layout).InParts(args) }
+
+// InParts is the function InParts for the slots of this layout.
+func (l *Layout) InParts(args [][]byte) (commands [][][]byte) {
 	parts, digest := partsOf(args), sha256.New()
 	for _, part := range parts {
 		digest.Write(part)
 	}
-	name := []byte(hashTagFor(Slot(args[1])) + "duva:parts:" + hex.EncodeToString(digest.Sum(nil)[:16]))
+	name := []byte(l.TagFor(l.Slot(args[1])) + "duva:parts:" + hex.EncodeToString(digest.Sum(nil)[:16]))
 	for i, part := range parts {
 		commands = append(commands, [][]byte{[]byte("HSET"), name, []byte(strconv.Itoa(i)), part}, [][]byte{[]byte("PEXPIRE"), name, []byte(partsTime)})
 	}
@@ -71,15 +74,6 @@ func partsOf(args [][]byte) (parts [][]byte) {
 		short = append(short, "\r\n"...)
 	}
 	return append(parts, short)
-}
-
-// hashTagFor returns a hash tag with a slot.
-func hashTagFor(slot int) string {
-	for n := 0; ; n++ {
-		if tag := "{" + strconv.Itoa(n) + "}"; Slot([]byte(tag)) == slot {
-			return tag
-		}
-	}
 }
 
 // runRestoreParts runs the command in the parts, and deletes them. It needs no room, because the value takes their place.

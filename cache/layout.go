@@ -23,6 +23,7 @@ type Layout struct {
 	Owners    int       // A, 1..S: number of shard actors; shard s belongs to owner s mod A
 	Databases int       // number of databases
 	HashKey   [2]uint64 // random key of the hash that places items in pages; see hash for its secrecy
+	Spread    *Spread   // the keys that have their usual slots; nil: all
 
 	splits *atomic.Pointer[partition] // see Fork
 }
@@ -71,7 +72,7 @@ func (l *Layout) Key(b []byte) (k Key) {
 
 // SetKey is Key with the result in place. The copy of a Key that has just been written stalls the processor.
 func (l *Layout) SetKey(k *Key, b []byte) {
-	slot := Slot(b)
+	slot := l.Slot(b)
 	k.Bytes, k.Hash, k.Shard, k.endSlot = b, hash(b, l.HashKey), int32(l.Shard(slot)), int16(slot+1)
 	k.awaited = false
 }
@@ -86,9 +87,9 @@ type Key struct {
 	awaited bool  // the call has had to wait for its origin: see Space.Awaits
 }
 
-func (k *Key) slot() int {
+func (k *Key) slot(l *Layout) int {
 	if k.endSlot == 0 {
-		return Slot(k.Bytes)
+		return l.Slot(k.Bytes)
 	}
 	return int(k.endSlot - 1)
 }

@@ -34,7 +34,7 @@ func (s *Space) scanShard(r scan, visit func(key []byte, it item)) (next uint64,
 	}
 	first, end := s.layout.FirstSlot(r.shard), s.layout.EndSlot(r.shard)
 	return sh.scan(r, func(key []byte, it item) {
-		if slot := Slot(key); first <= slot && slot < end {
+		if slot := s.layout.Slot(key); first <= slot && slot < end {
 			visit(key, it)
 		}
 	})

@@ -163,6 +163,7 @@ const (
 )
 
 // rename counts a copy unless both names have the same slot, because they may have different owners on some node.
+// It ignores spread-keys, in which replicas may differ before the first split.
 func (m meter) rename() {
 	keys := m.call.Keys
 	switch it, ok := m.space.find(m.call, &keys[0]); {

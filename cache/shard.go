@@ -208,7 +208,7 @@ func (s *Space) store(k *Key) *store { return s.first(k).st }
 
 // Has reports whether the view has the shard of a key.
 func (s *Space) Has(k *Key) bool {
-	return s.first(k) != nil && (s.shown == nil || s.shows(s.layout.Shard(k.slot())))
+	return s.first(k) != nil && (s.shown == nil || s.shows(s.layout.Shard(k.slot(s.layout))))
 }
 
 // Layout returns the layout.

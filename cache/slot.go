@@ -16,13 +16,30 @@ const (
 
 // Slot returns the cluster slot of a key, 0 to 16383. It is the CRC-16/XMODEM of the key modulo 16384. If the key
 // contains a non-empty {tag}, only the bytes between the first { and the next } count.
-func Slot(key []byte) int {
-	if open := bytes.IndexByte(key, '{'); open >= 0 {
+// The setting spread-keys changes the slots of a cluster: see Layout.Slot.
+func Slot(key []byte) int { return slotBy(nil, key) }
+
+// slotBy returns the slot of a key under a list.
+func slotBy(s *Spread, key []byte) int {
+	if list := s.load(); list != nil && !list.names(key) {
+		return homeSlot
+	}
+	if open := bytes.IndexByte(key, '{'); open >= 0 { // this is hashedText, which the compiler does not inline
 		if length := bytes.IndexByte(key[open+1:], '}'); length > 0 {
 			key = key[open+1 : open+1+length]
 		}
 	}
 	return int(crc16(key)) & (slots - 1)
+}
+
+// hashedText returns the hash tag of a key, or the key if it has none.
+func hashedText(key []byte) []byte {
+	if open := bytes.IndexByte(key, '{'); open >= 0 {
+		if length := bytes.IndexByte(key[open+1:], '}'); length > 0 {
+			return key[open+1 : open+1+length]
+		}
+	}
+	return key
 }
 
 // crcTables[0][b] is the CRC of byte b, and crcTables[k][b] is the CRC of b followed by k zero bytes. With them

@@ -49,7 +49,7 @@ func (sh *shard) descend(db int, k *Key) *shard {
 		sh = named
 	}
 	for v := sh.division; v != nil; v = sh.division {
-		i := v.child(k.slot())
+		i := v.child(k.slot(sh.st.layout))
 		if v.split {
 			sh = v.children[i]
 			continue
@@ -149,7 +149,7 @@ func (sh *shard) dividePage(d *dict, most int) (work int) {
 	for i, s := range p.each {
 		key := st.key(s.ref)
 		work += sortedWork + len(key)
-		if child := v.child(Slot(key)); child > 0 {
+		if child := v.child(st.layout.Slot(key)); child > 0 {
 			leaving = append(leaving, uint64(s.hash)<<32|uint64(child)<<8|uint64(i))
 		}
 	}

@@ -124,9 +124,13 @@ func (l *Layout) partition() *partition {
 }
 
 // Fork returns a layout with the same present shards, which split independently from now on. Only such a layout can
-// split. Plain copies of it share its splits, and all goroutines may use them.
+// split. Plain copies of it share its splits, and all goroutines may use them. It shares the Spread of l, or has
+// a new one without a list.
 func (l *Layout) Fork() *Layout {
 	fork := *l
+	if fork.Spread == nil {
+		fork.Spread = new(Spread)
+	}
 	fork.splits = new(atomic.Pointer[partition])
 	fork.splits.Store(l.partition())
 	return &fork

@@ -75,7 +75,7 @@ func (s *Space) HearUses(list []byte, shard int, asked UseMark, now Millis) {
 	t := UseTime{At: Millis(binary.LittleEndian.Uint64(list[1:])), TickSeconds: 1}
 	for list = list[useListHeader:]; len(list) >= useItemHeader; {
 		db, end := int(binary.LittleEndian.Uint32(list)), useItemHeader+int(binary.LittleEndian.Uint16(list[4:]))
-		if end > len(list) || s.layout.Shard(Slot(list[useItemHeader:end])) != shard {
+		if end > len(list) || s.layout.Shard(s.layout.Slot(list[useItemHeader:end])) != shard {
 			return
 		}
 		k, use := s.layout.Key(list[useItemHeader:end]), parseListedUse(list[6:])

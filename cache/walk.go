@@ -253,10 +253,10 @@ func (w *Walk) Step(s *Space) {
 			return
 		}
 		if w.census != nil {
-			w.census.keys[Slot(key)]++
+			w.census.keys[s.layout.Slot(key)]++
 			return
 		}
-		if w.slots && (Slot(key) != w.slot || int64(w.found) == w.most) {
+		if w.slots && (s.layout.Slot(key) != w.slot || int64(w.found) == w.most) {
 			return
 		}
 		if w.count {

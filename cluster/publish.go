@@ -95,6 +95,7 @@ func routedLayout(shown, last, own *cache.Layout) *cache.Layout {
 	}
 	l := *shown
 	l.Owners, l.Databases, l.HashKey = own.Owners, own.Databases, own.HashKey
+	l.Spread = own.Spread
 	return &l
 }
 

@@ -176,6 +176,7 @@ type Config struct {
 	MoreEvents          MoreEvents // of the same setting
 	Reads               Reads
 	Redirect            Redirect
+	SpreadKeys          string // as given: see SpreadList
 	PipelineOrder       PipelineOrder
 
 	// File is the name of the settings file as given, or "".

@@ -318,6 +318,7 @@ func (l *loader) finish() {
 		c.ReplaceAfter = replaceInMemory
 	}
 	c.TLSCluster = c.TLSCluster || c.TLSReplication
+	c.forwardForSpread()
 	l.skipUnkeptReplicas()
 	for _, f := range c.contradictions() {
 		s := lookup(f.Setting)
@@ -374,6 +375,7 @@ func (c *Config) contradictions() []Fault {
 	all = append(all, c.unkeptReplicas()...)
 	all = append(all, c.tlsFaults()...)
 	all = append(all, c.replicatedFaults()...)
+	all = append(all, c.spreadFaults()...)
 	all = append(all, c.storageFaults()...)
 	all = append(all, c.backupFaults()...)
 	if c.TLSCluster && c.Member() && c.TLSCACertFile == "" && c.TLSCACertDir == "" {

@@ -539,10 +539,14 @@ var Settings = []Setting{
 		Effect: "consistency of reads: by default a majority confirms that the value is the newest; lease relies " +
 			"on clocks instead, lease-all also at followers; local may return stale values",
 		field: func(c *Config) any { return &c.Reads }, nodes: perNode},
+	{Name: "spread-keys", Group: "Cluster", Kind: Text, Default: "",
+		Effect: "prefixes of the keys that are spread over the shards, such as `cache:*,page:*`; all other keys stay " +
+			"together in one shard; the first split or the founding of a sharded cluster fixes the list",
+		field: func(c *Config) any { return &c.SpreadKeys }, nodes: enforced},
 	{Name: "redirect", Group: "Cluster", Kind: Choice, Default: "moved", Runtime: true,
 		Values: []string{"moved", "forward"},
 		Effect: "how to handle a key on another node: moved replies `-MOVED`, for cluster clients; forward " +
-			"proxies the command, for plain clients, and is the default with replicated",
+			"proxies the command, for plain clients, and is the default with replicated or spread-keys",
 		field: func(c *Config) any { return &c.Redirect }, nodes: shared},
 	{Name: "pipeline-order", Group: "Cluster", Kind: Choice, Default: "client", Runtime: true,
 		Values: []string{"client", "shard"},

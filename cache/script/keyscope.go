@@ -31,9 +31,10 @@ func (e *Engine) strays(c *cache.Call) bool {
 	default:
 		first = e.keyNames[0]
 	}
+	layout := e.space.Layout()
 	for i := range c.Keys {
 		key := c.Keys[i].Bytes
-		if !bytes.Equal(key, first) && cache.Slot(key) != cache.Slot(first) {
+		if !bytes.Equal(key, first) && layout.Slot(key) != layout.Slot(first) {
 			return true
 		}
 	}

@@ -65,7 +65,7 @@ func keySlot(e *Engine, args [][]byte, out *resp.Reply) {
 		return
 	}
 	e.spend(2 * len(args[2]))
-	out.Int(int64(cache.Slot(args[2])))
+	out.Int(int64(e.space.Layout().Slot(args[2])))
 }
 
 // wait: WAIT numreplicas timeout. A script cannot wait, and no other node has acknowledged its writes yet.

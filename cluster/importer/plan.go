@@ -142,7 +142,7 @@ func (p *Plan) route(name string, args [][]byte, to []Job) ([]Job, error) {
 		return to, nil
 	case len(keys) == 0:
 		return append(to, Job{Args: args}), nil
-	case together(keys):
+	case together(p.target.Layout, keys):
 		return append(to, Job{Lane: p.target.Lane(keys[0]), DB: p.db, Args: args}), nil
 	}
 	if parts := byKey(cmd, args); parts != nil {
@@ -191,9 +191,9 @@ func keysOf(cmd *cache.Command, args [][]byte) (keys [][]byte) {
 }
 
 // together reports whether keys belong to the same slot.
-func together(keys [][]byte) bool {
-	slot := cache.Slot(keys[0])
-	return !slices.ContainsFunc(keys[1:], func(key []byte) bool { return cache.Slot(key) != slot })
+func together(layout *cache.Layout, keys [][]byte) bool {
+	slot := layout.Slot(keys[0])
+	return !slices.ContainsFunc(keys[1:], func(key []byte) bool { return layout.Slot(key) != slot })
 }
 
 // setAside makes the import copy keys.

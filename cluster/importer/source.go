@@ -33,7 +33,7 @@ func (to Target) Lanes() int {
 // Lane returns the lane for the commands of a key.
 func (to Target) Lane(key []byte) int {
 	if to.Cluster {
-		return to.Shard(cache.Slot(key))
+		return to.Shard(to.Slot(key))
 	}
 	return 0
 }

@@ -184,9 +184,9 @@ func (h *channels) leave(subs *subscriptions) {
 
 // dropShards ends the subscriptions to the shard channels of slots that this node no longer leads. As in Redis, their
 // clients receive the push that would answer SUNSUBSCRIBE, and subscribe again at the new leader.
-func (h *channels) dropShards(leads func(slot int) bool) {
+func (h *channels) dropShards(layout *cache.Layout, leads func(shard int) bool) {
 	for _, ch := range slices.Clone(h.of[shardChannel].list) {
-		if leads(cache.Slot([]byte(ch.name))) {
+		if leads(layout.Shard(layout.Slot([]byte(ch.name)))) {
 			continue
 		}
 		for _, s := range slices.Clone(ch.subscribers) {

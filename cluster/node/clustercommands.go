@@ -121,7 +121,7 @@ func clusterCommand(a *nodeActor, c *Client, call *cache.Call) {
 	case cache.Is(call.Args[1], "help"):
 		containerHelp(a, c, call)
 	case cache.Is(call.Args[1], "keyslot"):
-		call.Reply.Int(int64(cache.Slot(call.Args[2])))
+		call.Reply.Int(int64(a.node.layout.Slot(call.Args[2])))
 	default:
 		a.node.ports.Cluster.Run(call, c.later)
 	}

@@ -158,7 +158,7 @@ func (r *readRelay) byPeer(lists [][]byte) map[clienthints.NodeID][]byte {
 	for len(lists) > 0 {
 		for i, list := range lists {
 			read, key, rest := cache.CutRead(list)
-			slot := cache.Slot(key)
+			slot := layout.Slot(key)
 			shard := layout.Shard(slot)
 			for len(holders) <= shard {
 				holders = append(holders, nil)
@@ -200,7 +200,7 @@ func (r *readRelay) distribute(list []byte) {
 	if layout.Owners > 1 {
 		parts = make([][]byte, layout.Owners)
 		for read, key, rest := cache.CutRead(list); read != nil; read, key, rest = cache.CutRead(rest) {
-			owner := layout.Owner(layout.Shard(cache.Slot(key)))
+			owner := layout.Owner(layout.Shard(layout.Slot(key)))
 			if parts[owner] == nil {
 				parts[owner] = make([]byte, 0, len(list)/max(1, layout.Owners/(ledPart+1)))
 			}

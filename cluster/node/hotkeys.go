@@ -121,6 +121,7 @@ type hotSurvey struct {
 	shown    int           // number of keys in the report
 	ratio    uint64        // one in so many commands counts for its keys
 	slots    map[int]bool  // only their keys count; nil: all do
+	layout   *cache.Layout // gives the keys their slots
 	limit    time.Duration // after which the survey ends; 0: none
 
 	began surveyMark
@@ -171,7 +172,7 @@ func (s *hotSurvey) add(m hotMetric, call *cache.Call, amount int64) {
 	defer s.mu.Unlock()
 	sums := &s.sums[m]
 	sums.all += amount
-	if len(call.Keys) == 0 || s.slots != nil && !s.slots[cache.Slot(call.Keys[0].Bytes)] {
+	if len(call.Keys) == 0 || s.slots != nil && !s.slots[s.layout.Slot(call.Keys[0].Bytes)] {
 		return
 	}
 	sums.selected += amount
@@ -191,7 +192,7 @@ func hotKeysStart(a *nodeActor, _ *Client, call *cache.Call) {
 		call.Reply.Error("ERR hotkey tracking session already in progress")
 		return
 	}
-	s := &hotSurvey{shown: 10, ratio: 1}
+	s := &hotSurvey{shown: 10, ratio: 1, layout: n.layout}
 	options, fault := s.parseMetrics(call.Args[2:])
 	for len(options) > 0 && fault == "" {
 		options, fault = s.parseOption(n, options)

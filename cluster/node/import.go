@@ -150,5 +150,5 @@ func (n *Node) InParts(args [][]byte) [][][]byte {
 	if int64(resp.CommandLen(args)) <= most || !cache.Partable(args) {
 		return nil
 	}
-	return cache.InParts(args)
+	return n.layout.InParts(args)
 }

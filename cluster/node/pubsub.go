@@ -285,7 +285,7 @@ func (leadsMoved) toNode() {}
 // dropShardChannels ends the subscriptions to shard channels that other nodes now lead.
 func (a *nodeActor) dropShardChannels() {
 	if routes := a.node.shared.Routes(); routes != nil && !a.node.shared.Spreads(routes) {
-		a.channels.dropShards(func(slot int) bool { return routes.Keeps(routes.Layout.Shard(slot)) })
+		a.channels.dropShards(routes.Layout, routes.Keeps)
 	}
 }
 

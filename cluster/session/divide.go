@@ -341,7 +341,7 @@ func ShardOf(layout *cache.Layout, cmd *cache.Command, args [][]byte) int {
 	if keys, _ := cmd.CountKeys(args); keys == 0 { // only a replicated cluster forwards such a command
 		return layout.Shard(0)
 	}
-	return layout.Shard(cache.Slot(args[cmd.KeyAt(args, 0)]))
+	return layout.Shard(layout.Slot(args[cmd.KeyAt(args, 0)]))
 }
 
 // hearsAll reports whether the session may subscribe to the shard channels of all slots: the leaders then pass their messages on.

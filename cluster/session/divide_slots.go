@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"strconv"
 	"strings"
-	"sync"
 
 	"duva/cache"
 	"duva/resp"
@@ -93,7 +92,7 @@ func newSlotScanning(layout *cache.Layout, args [][]byte) (_ joiner, fault strin
 	if _, err := strconv.ParseUint(string(position), 10, 64); err != nil || !found || !bytes.Contains(args[1], []byte("-{")) {
 		return nil, "ERR Invalid cursor"
 	}
-	s.slot, s.position, s.runs = cache.Slot(args[1]), position, true
+	s.slot, s.position, s.runs = layout.Slot(args[1]), position, true
 	if s.only != noSlot && s.only != s.slot {
 		return nil, "ERR Cursor slot mismatch with SLOT argument"
 	}
@@ -155,23 +154,10 @@ func (s *slotScanning) join(to *resp.Reply) {
 	if s.slot == noSlot {
 		to.BulkString("0")
 	} else {
-		to.BulkString("0-{" + strconv.Itoa(int(slotTags()[s.slot])) + "}-" + string(s.position))
+		to.BulkString("0-" + s.layout.TagFor(s.slot) + "-" + string(s.position))
 	}
 	to.Array(len(s.keys))
 	for _, key := range s.keys {
 		to.Bulk(key.Text)
 	}
 }
-
-// slotTags returns for each slot the lowest positive number whose digits have that slot. The first call takes some milliseconds.
-var slotTags = sync.OnceValue(func() *[16384]int32 {
-	tags := new([16384]int32)
-	var digits []byte
-	for n, missing := int32(1), len(tags); missing > 0; n++ {
-		digits = strconv.AppendInt(digits[:0], int64(n), 10)
-		if slot := cache.Slot(digits); tags[slot] == 0 {
-			tags[slot], missing = n, missing-1
-		}
-	}
-	return tags
-})

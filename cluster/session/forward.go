@@ -77,7 +77,7 @@ func (s *Session) Forwarded(r *Round, ran bool) {
 		}
 		s.Repeat(c.Args, c.silent)
 	case isWatch && s.watches == nil && !r.mine.Failed(c.From, c.To):
-		slot := cache.Slot(c.Args[1])
+		slot := s.shared.Layout.Slot(c.Args[1])
 		shard := r.routes.Layout.Shard(slot)
 		s.watches = &watches{shard: shard, slot: slot, at: r.routes.Shards[shard].Address}
 	}

@@ -160,7 +160,7 @@ func (s *Session) enqueue(r *Round, cmd *cache.Command, args [][]byte) {
 		return
 	}
 	if r.routes != nil {
-		t.locate(cmd, args, s.whole())
+		t.locate(s.shared.Layout, cmd, args, s.whole())
 	}
 	t.add(queued{cmd, args, s.db}, flags)
 	if cmd == s.shared.selectDB {
@@ -192,14 +192,14 @@ const (
 
 // locate notes the slot of a command's keys. redirect has refused commands with keys of several slots, unless the
 // cluster is replicated. It may be sharded by the time of EXEC.
-func (t *transaction) locate(cmd *cache.Command, args [][]byte, replicated bool) {
-	if replicated && (cmd.Has(cache.AllKeys) || cmd.Group == searchGroup || spansSlots(cmd, args)) {
+func (t *transaction) locate(layout *cache.Layout, cmd *cache.Command, args [][]byte, replicated bool) {
+	if replicated && (cmd.Has(cache.AllKeys) || cmd.Group == searchGroup || spansSlots(layout, cmd, args)) {
 		t.slot = manySlots
 	}
 	if n, _ := cmd.CountKeys(args); n == 0 {
 		return
 	}
-	switch slot := cache.Slot(args[cmd.KeyAt(args, 0)]); t.slot {
+	switch slot := layout.Slot(args[cmd.KeyAt(args, 0)]); t.slot {
 	case noSlot:
 		t.slot = slot
 	case slot:

@@ -57,7 +57,8 @@ func (s *Session) readsInParallel(cmd *cache.Command, args [][]byte) bool {
 	}
 	keys, _ := cmd.CountKeys(args)
 	reads := cmd.Flags&cache.ReadOnly != 0 && s.shared.traits[cmd.ID]&acts == 0 && !cmd.Blocks(args)
-	return reads && cmd.Scope == cache.ScopeKeys && keys > 0 && !spansSlots(cmd, args) && s.allows(cmd, args)
+	return reads && cmd.Scope == cache.ScopeKeys && keys > 0 && !spansSlots(s.shared.Layout, cmd, args) &&
+		s.allows(cmd, args)
 }
 
 // joinsParallelRead reports whether a command may join a round for another shard, because the round will become a

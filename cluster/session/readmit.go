@@ -144,7 +144,7 @@ func (s *Session) reopen(calls []call, db int) *transaction {
 	for i := range calls {
 		c := &calls[i]
 		cmd := s.shared.Table.Find(c.Args)
-		t.locate(cmd, c.Args, true)
+		t.locate(s.shared.Layout, cmd, c.Args, true)
 		t.add(queued{cmd, c.Args, c.DB}, s.flagsOf(cmd, c.Args))
 	}
 	return t
@@ -158,14 +158,14 @@ func cloneArgs(args [][]byte) (copies [][]byte) {
 }
 
 // spansSlots reports whether the keys of a command are in several slots.
-func spansSlots(cmd *cache.Command, args [][]byte) bool {
+func spansSlots(layout *cache.Layout, cmd *cache.Command, args [][]byte) bool {
 	keys, _ := cmd.CountKeys(args)
 	if keys < 2 {
 		return false
 	}
-	slot := cache.Slot(args[cmd.KeyAt(args, 0)])
+	slot := layout.Slot(args[cmd.KeyAt(args, 0)])
 	for i := 1; i < keys; i++ {
-		if cache.Slot(args[cmd.KeyAt(args, i)]) != slot {
+		if layout.Slot(args[cmd.KeyAt(args, i)]) != slot {
 			return true
 		}
 	}

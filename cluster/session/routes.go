@@ -58,7 +58,7 @@ func (to *Routes) Uncounted() bool {
 
 // leader returns the address of the node that leads the shard of a key.
 func (to *Routes) leader(key []byte) string {
-	return to.Shards[to.Layout.Shard(cache.Slot(key))].Address
+	return to.Shards[to.Layout.Shard(to.Layout.Slot(key))].Address
 }
 
 // Errors of redis src/cluster.c, db.c and server.c.
@@ -219,9 +219,9 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 	if s.hearsAll(to, cmd) {
 		return "", false
 	}
-	slot := cache.Slot(args[cmd.KeyAt(args, 0)])
+	slot := to.Layout.Slot(args[cmd.KeyAt(args, 0)])
 	for i := 1; i < keys; i++ {
-		if !s.together(to.Layout, cmd, slot, cache.Slot(args[cmd.KeyAt(args, i)])) {
+		if !s.together(to.Layout, cmd, slot, to.Layout.Slot(args[cmd.KeyAt(args, i)])) {
 			return errCrossSlot, false
 		}
 	}

@@ -23,9 +23,11 @@ func (sh *Shared) complete(to, before *Routes) {
 	switch live := sh.Layout; {
 	case to.Layout == nil:
 		to.Layout = live.First()
-	case to.Layout.HashKey != live.HashKey || to.Layout.Owners != live.Owners:
+	case to.Layout.HashKey != live.HashKey || to.Layout.Owners != live.Owners,
+		live.Spread != nil && to.Layout.Spread != live.Spread:
 		own := *to.Layout
 		own.HashKey, own.Owners, own.Databases = live.HashKey, live.Owners, live.Databases
+		own.Spread = live.Spread
 		to.Layout = &own
 	}
 	if before == nil || !to.Member || !to.HasSplit() && sh.Layout.Numbers() == sh.Layout.Shards {
@@ -155,7 +157,7 @@ func (s *Session) answerAlone(r *Round, c *call, parent int, proto int8) {
 // rekey gives keys their shards in a layout. It returns the shard of all of them, or several, also if there is no key.
 func rekey(l *cache.Layout, keys []cache.Key) int {
 	for i := range keys {
-		keys[i].Shard = int32(l.Shard(cache.Slot(keys[i].Bytes)))
+		keys[i].Shard = int32(l.Shard(l.Slot(keys[i].Bytes)))
 	}
 	if slices.ContainsFunc(keys, func(k cache.Key) bool { return k.Shard != keys[0].Shard }) {
 		return several
@@ -222,7 +224,7 @@ func (s *Session) moveExec(r *Round) {
 func partition[T any](l *cache.Layout, all []T, key func(T) []byte) (groups [][]T) {
 	numbers := map[int]int{}
 	for _, thing := range all {
-		shard := l.Shard(cache.Slot(key(thing)))
+		shard := l.Shard(l.Slot(key(thing)))
 		n, known := numbers[shard]
 		if !known {
 			n, numbers[shard] = len(groups), len(groups)
@@ -247,7 +249,7 @@ func (s *Session) noteUnsharded(cmd *cache.Command, args [][]byte) {
 		s.noteHazard(splitcheck.SwapDB, 0)
 	case cmd.Scope == cache.ScopePatterns && cmd.Patterns(args) != "":
 		s.noteHazard(splitcheck.Patterns, 0)
-	case cmd.HasOneKey(), cmd.Flags&cache.PubSub != 0, !spansSlots(cmd, args):
+	case cmd.HasOneKey(), cmd.Flags&cache.PubSub != 0, !spansSlots(s.shared.Layout, cmd, args):
 	case cmd == s.shared.watch:
 		s.noteHazard(splitcheck.Watch, 0)
 	case cmd.Scope == cache.ScopeScript:

@@ -25,7 +25,7 @@ func (s *Session) admitWatch(r *Round, c *call) {
 	s.need(r, c.Cmd, c.Keys)
 	slices.Sort(r.targets)
 	if s.watches == nil {
-		s.watches = &watches{shard: int(c.Keys[0].Shard), slot: cache.Slot(c.Args[1])}
+		s.watches = &watches{shard: int(c.Keys[0].Shard), slot: s.shared.Layout.Slot(c.Args[1])}
 	}
 	for i := range c.Keys {
 		if int(c.Keys[i].Shard) != s.watches.shard {
@@ -45,11 +45,11 @@ func (s *Session) answerWatch(r *Round, cmd *cache.Command, args [][]byte, at st
 	switch {
 	case s.watches == nil:
 		return false
-	case r.routes != nil && s.watchesBeside(cache.Slot(args[1])):
+	case r.routes != nil && s.watchesBeside(s.shared.Layout.Slot(args[1])):
 		s.refuse(r, cmd, errWatchBeside)
 		return true
 	case s.watches.at == at && !s.watchesSplit(r.routes):
-		s.noteSlot(cache.Slot(args[1]))
+		s.noteSlot(s.shared.Layout.Slot(args[1]))
 		return false
 	}
 	s.watches.at = nowhere

@@ -180,4 +180,6 @@ const (
 	AdmittedScripts = 10 // the bound 1 of an entry only makes the room of its scripts small
 
 	CompressedSnapshots = 10 // snapshots hold compressed values as memory does, and have no state hash
+
+	Spread = 10 // the meta group stores spread-keys, and the keys that this list omits have slot 0
 )

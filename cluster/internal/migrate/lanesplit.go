@@ -3,7 +3,6 @@ package migrate
 import (
 	"slices"
 
-	"duva/cache"
 	"duva/resp"
 )
 
@@ -21,7 +20,7 @@ func (m *importing) slotOf(args [][]byte) int {
 	}
 	keys, valid := cmd.CountKeys(args)
 	for i := 0; valid && i < keys; i++ {
-		next := cache.Slot(args[cmd.KeyAt(args, i)])
+		next := m.srv.Node.Layout().Slot(args[cmd.KeyAt(args, i)])
 		if i > 0 && next != slot {
 			return anySlot
 		}

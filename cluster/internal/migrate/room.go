@@ -38,7 +38,7 @@ func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error 
 		leaders[shard], _ = m.srv.Node.Leader(shard)
 	}
 	demandFor := func(key []byte) *demand {
-		leader := leaders[layout.Shard(cache.Slot(key))]
+		leader := leaders[layout.Shard(layout.Slot(key))]
 		if demands[leader] == nil {
 			demands[leader] = &demand{key: string(key)}
 		}
@@ -91,7 +91,8 @@ func leastBytes(in *rdb.Reader, e *rdb.Event) int64 {
 // askRoom returns an error if a server is full, or could not meet a demand even if it were empty. A server that does
 // not answer passes, because the lanes wait for the next leader.
 func (m *importing) askRoom(d *demand) error {
-	c, err := m.dialLeader(m.srv.Node.RoutedLayout().Shard(cache.Slot([]byte(d.key))))
+	layout := m.srv.Node.RoutedLayout()
+	c, err := m.dialLeader(layout.Shard(layout.Slot([]byte(d.key))))
 	if err != nil {
 		return nil
 	}

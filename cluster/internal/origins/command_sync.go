@@ -43,7 +43,7 @@ func originSync(e *Engine, c Caller, call *cache.Call) {
 		return
 	case !e.clustered:
 	case w.key != nil:
-		w.shards = []int{routes.Layout.Shard(cache.Slot(w.key))}
+		w.shards = []int{routes.Layout.Shard(e.layout.Slot(w.key))}
 	default:
 		w.shards = slices.DeleteFunc(slices.Clone(routes.Layout.Present()), func(shard int) bool {
 			return !routes.Keeps(shard) && !e.server.Replicated()
@@ -174,7 +174,7 @@ func (w *syncWait) postponed(s *Shard, log int) map[string]*origin.Owed {
 	writes := map[string]*origin.Owed{}
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(s.loader.postponed)), maps.Keys(s.loader.following.unloading))
 	for _, key := range keys {
-		if (w.key == nil || key == string(w.key)) && w.covers(log, cache.Slot([]byte(key))) {
+		if (w.key == nil || key == string(w.key)) && w.covers(log, w.engine.layout.Slot([]byte(key))) {
 			writes[key] = w.engine.backlogOf([]byte(key)).Newest([]byte(key))
 		}
 	}

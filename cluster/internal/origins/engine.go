@@ -145,7 +145,7 @@ func (e *Engine) hasLog() bool { return e.clustered || e.shared.Logged() }
 
 // inLog reports whether a key belongs to the log of a shard. The log Whole has all keys.
 func (e *Engine) inLog(shard int, key []byte) bool {
-	return shard == Whole || e.layout.Shard(cache.Slot(key)) == shard
+	return shard == Whole || e.layout.Shard(e.layout.Slot(key)) == shard
 }
 
 // logPosition returns the position of a shard's log in its owner's lists of update queues and write queues.

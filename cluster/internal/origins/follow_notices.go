@@ -169,7 +169,7 @@ func (s *Shard) noticed(m *notice) {
 	}
 	for _, key := range m.keys {
 		if s.loader.table.Line(key) == m.originID {
-			f.recordings.Changed(m.originID, cache.Slot(key), key)
+			f.recordings.Changed(m.originID, s.engine.layout.Slot(key), key)
 			s.touchMissing(key, now)
 			left++
 			s.unload(key, now, ended)

@@ -129,7 +129,7 @@ func (t *writeTxn) each(f func(*cache.Call)) {
 
 // collect finds all keys of the writeTxn. In a sharded cluster they must share a slot, because a split may part others.
 // That does no harm to a separable call, which the session divides anew.
-func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, sharded bool) (fault string) {
+func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, layout *cache.Layout, sharded bool) (fault string) {
 	name := cfg.Pattern
 	t.places, t.ofCopies = map[string]int{}, map[cache.Millis]bool{}
 	length, messages, searched := 0, 0, false
@@ -151,7 +151,7 @@ func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, sharded bool
 					" cannot use other databases"
 			case table.Line(k.Bytes) != t.originID, c.PatternsOverlap("*"):
 				fault = "ORIGIN refused: a command or transaction that writes to " + name + " cannot use other keys"
-			case fault == "" && oneSlot && cache.Slot(k.Bytes) != cache.Slot(t.key.Bytes):
+			case fault == "" && oneSlot && layout.Slot(k.Bytes) != layout.Slot(t.key.Bytes):
 				fault = "CROSSSLOT the keys of a command or transaction that writes to " + name + " must share a {tag}"
 			}
 			at, known := t.places[string(k.Bytes)]
@@ -189,7 +189,7 @@ const mostKeyBytes = cache.MaxReplicated / 2
 func (ld *loader) send(t *writeTxn) (next cache.Absence, fault string) {
 	qs, cfg, now := ld.queues, ld.engine.origins[t.originID].cfg, t.first.Now
 	q := qs.of(t.originID, t.key)
-	if fault = t.collect(ld.table, cfg, ld.engine.sharded()); fault != "" {
+	if fault = t.collect(ld.table, cfg, ld.engine.layout, ld.engine.sharded()); fault != "" {
 		return cache.Failed, fault
 	}
 	if t.whole {

@@ -1,0 +1,78 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// maxSpreadBytes limits spread-keys, because each key is compared with the list, and the topology stores it.
+const maxSpreadBytes = 1024
+
+// SpreadList returns spread-keys in a form that is equal for all lists that name the same keys: the patterns are
+// sorted and separated by commas, and none of them covers another one.
+func (c *Config) SpreadList() string {
+	var prefixes, kept []string
+	for _, pattern := range c.spreadPatterns() {
+		prefixes = append(prefixes, strings.TrimSuffix(pattern, "*"))
+	}
+	slices.Sort(prefixes)
+	for _, prefix := range prefixes {
+		if len(kept) == 0 || !strings.HasPrefix(prefix, kept[len(kept)-1]) {
+			kept = append(kept, prefix)
+		}
+	}
+	if len(kept) == 0 {
+		return ""
+	}
+	return strings.Join(kept, "*,") + "*"
+}
+
+func (c *Config) spreadPatterns() []string {
+	return strings.FieldsFunc(c.SpreadKeys, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
+}
+
+// hasHome reports whether spread-keys gives some keys another slot than cluster clients compute.
+func (c *Config) hasHome() bool {
+	list := c.SpreadList()
+	return list != "" && list != "*"
+}
+
+// forwardForSpread replaces the default of redirect beside a list, which is meant for plain clients.
+func (c *Config) forwardForSpread() {
+	if c.SpreadList() != "" && !c.givenRedirect {
+		c.Redirect = RedirectForward
+	}
+}
+
+// spreadFaults returns the faults of spread-keys, and its contradictions with other settings.
+func (c *Config) spreadFaults() (all []Fault) {
+	if problem := c.spreadProblem(); problem != "" {
+		return []Fault{{Setting: "spread-keys", Value: c.SpreadKeys, Problem: problem}}
+	}
+	if c.hasHome() && c.Redirect == RedirectMoved {
+		all = append(all, Fault{Setting: "redirect", Value: string(c.Redirect), Problem: "want forward beside " +
+			"spread-keys, because cluster clients compute other slots for the keys that the list does not name"})
+	}
+	return all
+}
+
+func (c *Config) spreadProblem() string {
+	if len(c.SpreadKeys) > maxSpreadBytes {
+		return fmt.Sprintf("want at most %d bytes", maxSpreadBytes)
+	}
+	for _, pattern := range c.spreadPatterns() {
+		prefix, starred := strings.CutSuffix(pattern, "*")
+		switch {
+		case !utf8.ValidString(prefix), strings.ContainsFunc(prefix, unicode.IsControl):
+			return "want printable text"
+		case strings.ContainsAny(prefix, "{}"):
+			return "want no braces: a prefix applies to the hash tag of a key that has one, so cache* names {cache}:1"
+		case !starred, strings.ContainsAny(prefix, `*?[\`):
+			return "want prefixes that end in * and have no other wildcard, such as cache:*,page:*"
+		}
+	}
+	return ""
+}
