@@ -98,6 +98,8 @@ type Plan struct {
 	Splits    int  // that the operator orders
 	AutoSplit bool // the setting
 
+	SpreadKeys string // the setting
+
 	ChunkBytes int // of a snapshot between nodes; 0: the default
 }
 
@@ -175,6 +177,9 @@ func (w *World) settings(of *server) []string {
 	}
 	if p.Volatile {
 		all = append(all, "--storage", "memory")
+	}
+	if p.SpreadKeys != "" {
+		all = append(all, "--spread-keys", p.SpreadKeys)
 	}
 	if of.outsider() { // its flags replace join
 		return all
@@ -389,6 +394,10 @@ func (w *World) run() {
 	if w.Seed()%5 >= 3 && !losesKeys {
 		announcers = w.newAnnouncers()
 	}
+	var batches *batcher
+	if w.Plan.SpreadKeys != "" && !losesKeys {
+		batches = w.newBatcher()
+	}
 	consumers := &consumers{w: w, acked: map[string]acks{}}
 	for i := range w.Plan.Consumers {
 		name := "consumer" + strconv.Itoa(i)
@@ -410,6 +419,9 @@ func (w *World) run() {
 		w.Failf("%s", why)
 	}
 	w.registers.judge()
+	if batches != nil && !w.Failed() {
+		batches.check()
+	}
 	if w.Plan.Incrementers > 0 && !w.Failed() {
 		w.checkIncrements()
 	}

@@ -29,6 +29,8 @@ import (
 
 const errWholeQueued = "ERR a transaction runs on one shard, so it cannot have a command for the keys or subscribers of all nodes: send the command by itself"
 
+const errOutcomeUnknown = "UNKNOWN the outcome of this command is not known"
+
 // division is a divided command that is under way.
 type division struct {
 	cmd      *cache.Command
@@ -40,6 +42,7 @@ type division struct {
 	layout   cache.Layout // by which the joiner has planned the present part
 	joiner
 	parallel *parallelRead // replaces the command and its joiner; may be nil
+	txn      *dividedTxn   // replaces the joiner of EXEC; may be nil
 
 	peer    string     // the node that runs the present part; "": the part decides
 	routes  *Routes    // by which the last part has run
@@ -76,6 +79,8 @@ func (d *division) wave() wave {
 		return nil
 	case d.parallel != nil:
 		return d.parallel
+	case d.txn != nil:
+		return d.txn
 	}
 	w, _ := d.joiner.(wave)
 	return w
@@ -84,7 +89,7 @@ func (d *division) wave() wave {
 // admitWave adds further parts to a round that has the first one. Those that cannot join it get a later one.
 func (s *Session) admitWave(r *Round, w wave, seed uint64) {
 	for r.kind == Spread && r.hasRoom(1) {
-		part := w.beside(len(r.calls))
+		part := w.beside(r.Requests())
 		if part == nil || !s.admit(r, part, seed) {
 			break
 		}
@@ -187,7 +192,11 @@ func (s *Session) nextPart() {
 	d := s.division
 	if d.fault == "" {
 		d.layout = *s.shared.layoutOf(s.shared.Routes())
-		s.held, d.peer = d.next()
+		if d.txn != nil {
+			s.held = d.txn.next()
+		} else {
+			s.held, d.peer = d.next()
+		}
 	}
 	if d.ended = s.held == nil; d.ended {
 		s.held = d.args
@@ -197,6 +206,10 @@ func (s *Session) nextPart() {
 // concludeDivision adds the reply to a divided command to the round.
 func (s *Session) concludeDivision(r *Round) {
 	d := s.division
+	if d.txn != nil {
+		s.concludeTxn(r)
+		return
+	}
 	c := s.addOwn(r)
 	c.Cmd, c.Args, c.silent, r.silence = d.cmd, d.args, d.silent, d.silent
 	switch {
@@ -226,6 +239,9 @@ func (s *Session) PartPeer() string {
 // EmitPart is Round.Emit for parts: the session keeps the replies.
 func (s *Session) EmitPart(r *Round) (more bool) {
 	d := s.division
+	if r.txns.parts {
+		r.ConcludeConvoy()
+	}
 	more = r.Emit(&d.emitted)
 	d.collect(r)
 	if d.parallel != nil {
@@ -234,8 +250,12 @@ func (s *Session) EmitPart(r *Round) (more bool) {
 	if more {
 		return true
 	}
-	for i := range r.Calls() {
-		s.endPart(r, r.calls[i].Cmd)
+	if d.txn != nil {
+		d.endTxnParts(r.Requests())
+	} else {
+		for i := range r.Calls() {
+			s.endPart(r, r.calls[i].Cmd)
+		}
 	}
 	d.reply = nil // the joiner may keep parts of it
 	s.nextPart()
@@ -278,7 +298,7 @@ func (s *Session) endPart(r *Round, part *cache.Command) {
 	writes := part != nil &&
 		(part.Name == cache.ClearShard.Name || part.Has(cache.PerKey) && d.cmd.Flags&cache.Write != 0)
 	if err != nil || len(d.reply) == 0 { // the replies are too long, or the client is being disconnected
-		d.fault = cmp.Or(d.fault, "UNKNOWN the outcome of this command is not known")
+		d.fault = cmp.Or(d.fault, errOutcomeUnknown)
 		d.changed = d.changed || writes
 		return
 	}
@@ -318,19 +338,19 @@ func partlyDone(fault string) string {
 	return "UNKNOWN only a part of the command has taken effect, so send it again: " + fault
 }
 
-// part returns the row of a command in cache.Parts, or nil if the session may not run it or it names no shard.
+// part returns the row of a command in partRows, or nil if the session may not run it or it names no shard.
 func (s *Session) part(args [][]byte) *cache.Command {
-	i := slices.IndexFunc(cache.Parts, func(row *cache.Command) bool { return cache.Is(args[0], row.Name) && row.AllowsArity(len(args)) })
+	i := slices.IndexFunc(partRows, func(row *cache.Command) bool { return cache.Is(args[0], row.Name) && row.AllowsArity(len(args)) })
 	if i < 0 || !s.trusted() && s.division == nil || s.multi != nil {
 		return nil
 	}
 	if shard, ok := cache.ParseInt(args[1]); !ok || !s.shared.Layout.Names(int(shard)) {
 		return nil
 	}
-	return cache.Parts[i]
+	return partRows[i]
 }
 
-func isPart(cmd *cache.Command) bool { return slices.Contains(cache.Parts, cmd) }
+func isPart(cmd *cache.Command) bool { return slices.Contains(partRows, cmd) }
 
 // ShardOf returns the shard of a command for one shard: that of its first key, or the one that a part names.
 func ShardOf(layout *cache.Layout, cmd *cache.Command, args [][]byte) int {

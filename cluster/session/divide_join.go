@@ -179,12 +179,15 @@ func splitKeys(layout *cache.Layout, cmd *cache.Command, args [][]byte) *splitti
 	for place := range all {
 		all[place] = place
 	}
-	s := &splitting{layout: layout, cmd: cmd, args: args, places: [][]int{all}, counts: cmd.Name != "msetex"}
+	s := &splitting{layout: layout, cmd: cmd, args: args, places: [][]int{all}, counts: countsKeys(cmd)}
 	if cmd.Has(cache.GetsStrings) {
 		s.values = make([]resp.Value, keys)
 	}
 	return s
 }
+
+// countsKeys reports whether an integer in the reply to a Separable command is a number of keys.
+func countsKeys(cmd *cache.Command) bool { return cmd.Name != "msetex" }
 
 func (s *splitting) next() ([][]byte, string) {
 	if s.done == len(s.places) {

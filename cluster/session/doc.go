@@ -43,6 +43,7 @@
 //	routing                   routes.go decides MOVED; replicated.go hides the cluster; databases.go; flush.go;
 //	                          patterns.go has the keys of SORT
 //	forwarding                forward.go; forward_pipeline.go; parallel_read.go; idletime.go
+//	divided transactions      divide_txn.go plans and joins the parts; divide_txn_part.go runs one
 //	commands for many shards  divide.go; divide_join.go joins the replies; divide_leaders.go; divide_slots.go;
 //	                          search.go
 //	splits                    split.go follows a shard to its children; readmit.go admits commands again

@@ -72,12 +72,15 @@ func (s *Session) admitExec(r *Round, cmd *cache.Command, args [][]byte, seed ui
 		s.refuse(r, cmd, cache.ErrMemory)
 		return true
 	}
+	if s.dividesTxn(r.routes) {
+		return s.divideTxn(r, args)
+	}
 	if shard != nobody {
 		s.addPipelinedTxn(r, shard, args, seed)
 		return true
 	}
 	silent := s.addOwn(r).silent // the header
-	s.noteSlot(t.slot)
+	s.noteTxn()
 	s.beginExec(r, t)
 	r.exec.messages = s.batchesMessages(r, t)
 	db := s.db

@@ -59,7 +59,7 @@ func (r *Round) LegOf(n int) *Leg {
 // joinsLeg reports whether a command for another node can travel with others. If not, it gets a Forward round.
 func (s *Session) joinsLeg(to *Routes, cmd *cache.Command, args [][]byte) bool {
 	plain := cmd.Scope == cache.ScopeScript || cmd.Scope == cache.ScopeKeys && cmd.HasKeys() && !cmd.Blocks(args)
-	plain = plain || s.Glancing()
+	plain = plain || s.Glancing() || isTxnPart(cmd)
 	return plain && to.Level >= level.Pipelines && (s.division == nil || s.division.wave() != nil) && s.tracking == 0
 }
 

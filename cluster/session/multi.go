@@ -162,6 +162,9 @@ func (s *Session) enqueue(r *Round, cmd *cache.Command, args [][]byte) {
 	if r.routes != nil {
 		t.locate(s.shared.Layout, cmd, args, s.whole())
 	}
+	if s.shared.Layout.HasSpread() && cmd.Has(cache.PerKey) && spansSlots(s.shared.Layout, cmd, args) {
+		t.slot = manySlots // EXEC divides the transaction, or refuses it
+	}
 	t.add(queued{cmd, args, s.db}, flags)
 	if cmd == s.shared.selectDB {
 		if db, fault := s.chosen(args); fault == "" {

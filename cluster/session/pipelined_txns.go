@@ -22,9 +22,13 @@ const maxTxnBatches = 256
 // pipelinedTxns is the state of a round that has pipelined transactions, or may get some.
 type pipelinedTxns struct {
 	on        bool
+	parts     bool // it has parts of divided transactions instead, which are for different shards
 	barred    bool // a command has changed the session, so that earlier ones could not be admitted anew
 	concluded int  // calls that ConcludeConvoy has looked at
 }
+
+// present reports whether some batches are transactions.
+func (t *pipelinedTxns) present() bool { return t.on || t.parts }
 
 // execHeader is the row of the first call of a pipelined transaction. Its reply is the first line of that to EXEC.
 var execHeader = &cache.Command{Name: "exec", Categories: cache.CategoryTransaction, Run: runExecHeader}
@@ -69,7 +73,15 @@ func (s *Session) needsExecRound(q queued) bool {
 
 // addPipelinedTxn adds the open transaction to the round as a batch for a shard. args are those of EXEC.
 func (s *Session) addPipelinedTxn(r *Round, shard int, args [][]byte, seed uint64) {
-	r.kind, r.txns.on = Spread, true
+	r.txns.on = true
+	s.addTxnBatch(r, shard, s.multi.queue, args, seed)
+	s.noteTxn()
+	s.endMulti()
+}
+
+// addTxnBatch adds a batch that runs some commands as a transaction. args are those of EXEC.
+func (s *Session) addTxnBatch(r *Round, shard int, queue []queued, args [][]byte, seed uint64) {
+	r.kind = Spread
 	first := s.add(r)
 	by, silent := r.addTarget(shard), first.silent
 	place := func(c *call, cmd *cache.Command, args [][]byte) {
@@ -78,15 +90,13 @@ func (s *Session) addPipelinedTxn(r *Round, shard int, args [][]byte, seed uint6
 		r.batch(c, s.proto)
 	}
 	place(first, execHeader, args)
-	for _, q := range s.multi.queue {
+	for _, q := range queue {
 		c := r.addCall()
 		place(c, q.cmd, q.args)
 		s.locateQueued(r, c, q.cmd, q.args)
 	}
 	place(r.addCall(), s.shared.exec, args)
 	r.batches[by].Whole, r.batches[by].Full = true, 0
-	s.noteSlot(s.multi.slot)
-	s.endMulti()
 }
 
 // batchAt returns the calls from position i up to the end of their transaction.
@@ -118,15 +128,21 @@ func (r *Round) ConcludeConvoy() {
 		}
 		header.Cmd, header.From = last.Cmd, reply.Mark()
 		header.refused = refuseExec(reply, &last.Call)
-		header.To, r.silence = reply.Mark(), true
-		for i := 1; i < len(calls); i++ {
-			calls[i] = call{by: header.by, silent: true}
-		}
+		header.To = reply.Mark()
+		r.dropReplies(calls[1:])
+	}
+}
+
+// dropReplies empties the calls behind the header of a transaction that has not run.
+func (r *Round) dropReplies(calls []call) {
+	r.silence = true
+	for i := range calls {
+		calls[i] = call{by: calls[i].by, silent: true}
 	}
 }
 
 // continuesExec reports whether the reply to call i is the rest of that to a pipelined transaction.
 func (r *Round) continuesExec(i int) bool {
 	by := r.calls[i].by
-	return r.txns.on && by != own && r.batches[by].Whole && i > 0 && r.calls[i-1].by == by
+	return r.txns.present() && by != own && r.batches[by].Whole && i > 0 && r.calls[i-1].by == by
 }

@@ -178,7 +178,7 @@ func (r *Round) Requests() int {
 		return r.exec.header + 1
 	}
 	n := r.Calls()
-	for i := 0; r.txns.on && i < len(r.calls); i++ {
+	for i := 0; r.txns.present() && i < len(r.calls); i++ {
 		if r.continuesExec(i) {
 			n--
 		}
@@ -437,15 +437,15 @@ func (r *Round) Reset() {
 		r.shorten()
 	}
 	r.tables.empty(maxCalls)
+	if r.exec.on || r.txns.parts {
+		r.resetExec()
+	}
 	r.kind, r.heldKeys, r.emitted, r.messages, r.txns = Idle, 0, 0, 0, pipelinedTxns{}
 	r.halfway, r.tail, r.at = false, false, resp.Mark{}
 	r.counted, r.shown, r.sized, r.spent, r.silence = 0, 0, 0, 0, false
 	r.traits, r.fetched, r.parallelReads, r.publishes = 0, 0, false, false
 	clear(r.reported)
 	r.targets, r.walk, r.routes = r.targets[:0], nil, nil
-	if r.exec.on {
-		r.resetExec()
-	}
 	if len(r.legs.all)+len(r.legs.regrouped) > 0 {
 		r.legs.reset()
 	}

@@ -101,6 +101,10 @@ func (s *Session) Reroute(r *Round, n int, giveUp bool) (waits, forward bool) {
 		}
 		return false, false
 	}
+	if r.hasTxnPart(n) {
+		s.pause.misses = false
+		return s.rerouteTxnPart(r, n, giveUp)
+	}
 	if r.routes != nil && r.batches[n].First != nil && !r.routes.Layout.Has(r.targets[n]) {
 		s.followSplit(r, n)
 	}
@@ -183,6 +187,9 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 		return text, false
 	}
 	if cmd == s.shared.exec && s.multi != nil {
+		if s.dividesTxn(to) {
+			return "", false
+		}
 		return s.redirectExec(to, s.multi.slot, s.multi.any&cache.Write != 0, s.watches != nil)
 	}
 	if cmd.FirstKey == 0 && to.Member && isPart(cmd) && !to.Layout.Has(ShardOf(to.Layout, cmd, args)) {
@@ -222,6 +229,9 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 	slot := to.Layout.Slot(args[cmd.KeyAt(args, 0)])
 	for i := 1; i < keys; i++ {
 		if !s.together(to.Layout, cmd, slot, to.Layout.Slot(args[cmd.KeyAt(args, i)])) {
+			if s.mayDivideTxn(to) && s.shared.divisible(cmd, args) {
+				break
+			}
 			return errCrossSlot, false
 		}
 	}

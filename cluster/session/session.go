@@ -436,6 +436,9 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 		s.beginAudit(r, cmd)
 	}
 	if r.routes != nil || s.restricted() {
+		if r.txns.parts && !isTxnPart(cmd) {
+			return false
+		}
 		if s.bound && s.mistakesForSentinel(cmd, args) {
 			s.addMode(r, cmd, args)
 			return true
@@ -453,6 +456,8 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 			return true
 		case waits:
 			return false
+		case isTxnPart(cmd):
+			return s.admitTxnPart(r, cmd, args, seed)
 		}
 	}
 	if cmd == s.shared.swapDB {

@@ -256,8 +256,15 @@ func (s *Session) noteUnsharded(cmd *cache.Command, args [][]byte) {
 		s.noteHazard(splitcheck.Script, 0)
 	case !cmd.Separable(args):
 		s.noteHazard(splitcheck.Command, 0)
-	case cmd.Flags&cache.DenyOOM != 0: // it stores values
+	case cmd.Flags&cache.DenyOOM != 0 && !s.shared.divisible(cmd, args): // it stores values
 		s.noteHazard(splitcheck.MultiSet, 0)
+	}
+}
+
+// noteTxn takes the open transaction, which the cluster accepts.
+func (s *Session) noteTxn() {
+	if !s.divisibleTxn() {
+		s.noteSlot(s.multi.slot)
 	}
 }
 

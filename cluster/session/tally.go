@@ -201,6 +201,9 @@ func (r *Round) Spend(d time.Duration) {
 // Count counts the commands of the round that have been run, for the client with this id. Call it before
 // each Emit, while all replies are still in the round.
 func (r *Round) Count(t *Tally, id int64) {
+	if r.txns.parts {
+		r.ConcludeConvoy()
+	}
 	stripe, tracking := t.stripes[id&(tallyStripes-1)], t.tracking.Load()
 	for r.counted < len(r.calls) {
 		c := &r.calls[r.counted]
