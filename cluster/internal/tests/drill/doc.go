@@ -36,7 +36,7 @@
 // by rights. Only publishers and the workers of BullMQ run on their own, so that accidents meet requests in flight.
 //
 // A client repeats a request after an outage, as libraries do. The table shows how often, but the test does not judge
-// that. Nor does it judge the peak memory, which depends on when the garbage collector gets a processor.
+// that. With maxmemory, a peak above the RAM is a harm. The peak leaves out mapped files, which the kernel can drop.
 //
 // Redis with an append-only file forgets in a restart which keys were in use, and then evicts at random. So the drill
 // deletes some pages before it restarts all servers, and does not test the first evictions after that.

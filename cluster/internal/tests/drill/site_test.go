@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cluster/netio/porttest"
+	"duva/config"
 	"duva/resp/proctest"
 )
 
@@ -79,13 +81,12 @@ func (s *site) replicated() bool { return len(s.nodes) > 1 }
 
 // memoryBytes returns the size of a machine. With maxmemory, it follows "Size a machine" in .docs/deploy.md.
 func (s *site) memoryBytes() int {
-	switch {
-	case s.mode.onlyQueues:
+	if s.mode.onlyQueues {
 		return 8 * maxMemory()
-	case s.mode.logged:
-		return maxMemory()*14/10 + 50<<20
 	}
-	return maxMemory()*9/8 + 17<<20
+	cfg := config.Config{MaxMemory: int64(maxMemory()), AppendOnly: s.mode.logged,
+		Compression: strings.Contains(*settingsFlag, "compression yes")}
+	return int(cfg.NeededRAM(runtime.GOMAXPROCS(0)))
 }
 
 func (s *site) flags(n *node) (args []string) {
@@ -193,15 +194,18 @@ func (s *site) stop(signal syscall.Signal, nodes ...*node) {
 	}
 }
 
-// measure updates peakBytes.
+// measure updates peakBytes. It leaves out mapped files, whose pages the kernel can drop.
 func (s *site) measure(n *node) {
 	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.process.Pid()))
-	_, rest, _ := strings.Cut(string(status), "VmHWM:")
-	var kibibytes int
-	_, err := fmt.Sscan(rest, &kibibytes)
-	require.NoError(s.t, err, "the server at %s has ended", n.address())
-	if !n.earlier {
-		s.peakBytes = max(s.peakBytes, kibibytes<<10)
+	bytes := func(field string) int {
+		_, rest, _ := strings.Cut(string(status), field+":")
+		var kibibytes int
+		_, err := fmt.Sscan(rest, &kibibytes)
+		require.NoError(s.t, err, "the server at %s has ended", n.address())
+		return kibibytes << 10
+	}
+	if peak := bytes("VmHWM") - bytes("RssFile"); !n.earlier {
+		s.peakBytes = max(s.peakBytes, peak)
 	}
 }
 
@@ -227,7 +231,7 @@ func (s *site) roles() (leader, follower *node) {
 	return all[at], all[(at+1)%len(all)]
 }
 
-// inspect counts the critical findings that do not end by themselves, and notes the peak memory.
+// inspect counts the critical findings that do not end by themselves, and judges the peak memory.
 func (s *site) inspect() {
 	s.tally.enter("afterwards")
 	for _, n := range s.nodes {
@@ -243,6 +247,9 @@ func (s *site) inspect() {
 		}
 	}
 	s.tally.add(peakMemory, 100*s.peakBytes/s.memoryBytes())
+	if !s.mode.onlyQueues && s.peakBytes > s.memoryBytes() {
+		s.tally.harm(exceededRAM, fmt.Sprintf("%d of %d MiB", s.peakBytes>>20, s.memoryBytes()>>20))
+	}
 }
 
 func (s *site) criticalFindings(n *node) (critical []string) {

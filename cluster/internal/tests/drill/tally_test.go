@@ -26,6 +26,7 @@ const (
 	droppedSubscribers count = "dropped subscribers"
 	lostMessages       count = "lost messages"
 	criticalFindings   count = "critical findings"
+	exceededRAM        count = "peaks above the RAM"
 
 	jobs         count = "jobs of scripts"
 	bullJobs     count = "jobs of BullMQ"
@@ -41,7 +42,7 @@ const (
 
 var (
 	harms = []count{lostJobs, lostBullJobs, lostDramatiqJobs, logouts, doubleLocks, forgottenLimits, failures,
-		droppedSubscribers, lostMessages, criticalFindings}
+		droppedSubscribers, lostMessages, criticalFindings, exceededRAM}
 	figures = []count{jobs, bullJobs, dramatiqJobs, visits, locks, messages, hits, misses, retries, peakMemory}
 )
 
