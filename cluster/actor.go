@@ -255,6 +255,7 @@ func (a *memberActor) beat() {
 	a.keepRestore()
 	a.passwordMark.keep(a.m, a.texts.Of(texts.Demands))
 	a.databasesOnDisk.keep(a.m, a.topo.Databases)
+	a.keepSpread()
 	a.keepSettings()
 
 	// The members.

@@ -42,7 +42,8 @@ type joining struct {
 	turn  int    // counts the targets at which this node has tried to register
 	why   string // the last reason for waiting
 
-	commonLevel int // the highest level that all nodes know with which this one creates a cluster; 0: it is alone
+	commonLevel  int    // the highest level that all nodes know with which this one creates a cluster; 0: it is alone
+	commonSpread string // their list of spread-keys
 
 	fetched bool // fetchesBackup has begun its work
 
@@ -124,7 +125,13 @@ func (a *memberActor) decide(contacts []membership.Contact) {
 	if !a.homeless() {
 		return
 	}
-	switch d := a.discovery.Decide(a.facts(), contacts); d.Step {
+	d := a.discovery.Decide(a.facts(), contacts)
+	if d.Step == membership.Found {
+		if obstacle := a.agreeOnSpread(contacts); obstacle != "" {
+			d = membership.Decision{Step: membership.Wait, Why: obstacle, Pause: time.Second}
+		}
+	}
+	switch d.Step {
 	case membership.Stop:
 		a.m.ports.Stop(errors.New(d.Why))
 	case membership.Confirm:
@@ -160,7 +167,10 @@ func (a *memberActor) create(dump bool) {
 	a.quorumLoss.Enter(a.now())
 	restore := dump && a.restoresDump()
 	f := founding{self.Node, dump && !restore, restore}
-	err := a.m.markFounding(f)
+	err := a.foundSpread(restore)
+	if err == nil {
+		err = a.m.markFounding(f)
+	}
 	if err == nil {
 		a.bringKeys(f)
 		err = a.m.begin(f)
@@ -174,6 +184,10 @@ func (a *memberActor) create(dump bool) {
 
 // enter begins to join the cluster of a node that has answered.
 func (a *memberActor) enter(to *membership.Contact) {
+	if err := a.m.takeSpread(to.Spread); err != nil {
+		a.m.ports.Stop(fmt.Errorf("this server cannot join the cluster of %s: %w", to.Target, err))
+		return
+	}
 	self := *a.m.self.Load()
 	if a.m.cfg.Replicated && a.m.hasDump() {
 		a.log.Warn("this server joins nodes that have formed already, so they do not take over its dump: send it to /api/restore if you need its keys", "file", a.m.cfg.DBFilename)
@@ -287,7 +301,7 @@ func (a *memberActor) admit(q *question, reply func([]byte)) {
 				if err != nil {
 					refusal = err.Error()
 				}
-				reply(encode(answer{Refusal: refusal, Members: a.addresses()}))
+				reply(encode(answer{Refusal: refusal, Members: a.addresses(), Spread: a.offeredSpread()}))
 			})
 		})
 	})

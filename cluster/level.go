@@ -86,15 +86,22 @@ func (m *Member) traits(t *topology.Topology) topology.Traits {
 	if t.Version != 0 && t.Level < topology.TraitsLevel {
 		return topology.Traits{}
 	}
-	return topology.Traits{Zone: m.Node.Config().AvailabilityZone, Databases: m.cfg.Databases}
+	own := topology.Traits{Zone: m.Node.Config().AvailabilityZone, Databases: m.cfg.Databases}
+	if t.Version == 0 || t.Level >= level.Spread {
+		own.SpreadKeys = m.spreadList()
+	}
+	return own
 }
 
 // hideTraits removes the traits from an entry unless all members of a cluster at that level can read them.
-func hideTraits(e *topology.Entry, level int) {
+func hideTraits(e *topology.Entry, present int) {
 	if e.Kind == topology.CreateEntry {
-		level = e.Node.Highest
+		present = e.Node.Highest
 	}
-	if level < topology.TraitsLevel {
+	if present < level.Spread {
+		e.Node.SpreadKeys = ""
+	}
+	if present < topology.TraitsLevel {
 		e.Node.Traits = topology.Traits{}
 	}
 }

@@ -49,9 +49,14 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 		case membership.AwaitCreation:
 			a.whenCreated(reply, func() { a.meet(args, reply) })
 		case membership.Move:
+			if err := a.m.refuseSpread(other.Spread); err != nil {
+				reply("-ERR " + err.Error())
+				return
+			}
 			a.moveTo(target, reply)
 		case membership.Invite:
-			a.ask(address, question{Kind: askMeet, Args: []string{ownTarget(a.m.self.Load())}}, func(_ peer.Identity, ans answer, err error) {
+			q := question{Kind: askMeet, Args: []string{ownTarget(a.m.self.Load())}, Spread: a.offeredSpread().Choice}
+			a.ask(address, q, func(_ peer.Identity, ans answer, err error) {
 				if err != nil {
 					ans.Reply = mayJoin + err.Error()
 				}
@@ -257,6 +262,7 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 
 // abandon ends all replicas of this node, deletes its log and resets the state of the actor. Afterwards it calls then.
 func (a *memberActor) abandon(newID bool, then func()) {
+	a.m.spread.resumeSplits() // the replicas cannot end before
 	a.m.watch.Load().Leave()
 	host := a.m.logs.host.Swap(nil)
 	a.groups.DropReplicas()

@@ -40,7 +40,7 @@ func contactOf(address string, from peer.Identity, ans *answer, err error) *memb
 	return &membership.Contact{
 		Target: address, Peer: address, From: membership.Process(from),
 		Member: ans.Member, Free: ans.Free, Dump: ans.Dump, Claims: ans.Claims, Led: ans.Led, Removed: ans.Removed,
-		Locked: ans.Locked, Encrypted: ans.Encrypted, Vacated: ans.Vacated,
+		Locked: ans.Locked, Encrypted: ans.Encrypted, Vacated: ans.Vacated, Spread: ans.Spread.Choice,
 		Members: listOf(ans.Members), Deployment: ans.Ties, Verdict: ans.Verdict,
 	}
 }
@@ -58,6 +58,7 @@ func (a *memberActor) heard(address string, from peer.Identity, ans *answer) {
 		a.discovery.Deployment.Observe(a.facts(), a.joinAddresses(), contactOf(address, from, ans, nil))
 		return
 	}
+	a.hearSpread(ans.Spread)
 	a.whenJudged(from, 0, func(verdict membership.Verdict) {
 		if verdict.Accepts() {
 			a.greet(&from)

@@ -158,6 +158,7 @@ func (a *memberActor) learn(t *topology.Topology) {
 	a.topo = *t
 	a.recordMembers()
 	a.groups.Show(&a.topo)
+	a.keepSpread()
 	if t.Version != version {
 		a.m.Node.Publish(versionChannel, strconv.AppendUint(nil, uint64(t.Version), 10))
 	}
@@ -175,6 +176,10 @@ func (a *memberActor) learn(t *topology.Topology) {
 
 // propose proposes an entry of the meta group. then gets the reason why it had no effect, or an error.
 func (a *memberActor) propose(e *topology.Entry, then func(refusal string, err error)) {
+	if refusal := a.stateSpread(e); refusal != "" {
+		then(refusal, nil)
+		return
+	}
 	e.Time = a.m.sys.NowMillis()
 	hideTraits(e, a.topo.Level)
 	data := topology.AppendEntry(nil, e)

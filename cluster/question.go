@@ -8,6 +8,7 @@ import (
 
 	"duva/cluster/internal/member/groups"
 	"duva/cluster/internal/member/moves"
+	"duva/cluster/internal/member/spreading"
 	"duva/cluster/internal/membership"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
@@ -32,6 +33,8 @@ type question struct {
 	Pinned  string     `json:",omitempty"` // Measures: the shards that do not split by themselves
 	Version raft.Index `json:",omitempty"` // Settings
 	Token   uint64     `json:",omitempty"` // Record, Vouch
+
+	Spread spreading.Choice `json:",omitzero"` // Meet: the list of the asking node
 }
 
 type questionKind string
@@ -67,7 +70,8 @@ type answer struct {
 	Vacated bool                      `json:",omitempty"` // Who: see membership.Contact
 	Census  *membership.ReplicaStates `json:",omitempty"` // nil: it does not belong to the cluster of the asking node
 
-	Measures moves.Measures `json:",omitzero"`
+	Measures moves.Measures   `json:",omitzero"`
+	Spread   spreading.Record `json:",omitzero"` // Who, Join
 
 	Ties    *membership.DeploymentInfo `json:",omitempty"` // only for a node of another cluster, or of none
 	Verdict membership.Verdict         `json:",omitzero"`  // on the asking process, if it belongs to the same cluster
@@ -119,6 +123,7 @@ func (a *memberActor) answer(q asked) {
 	}
 	switch r.Kind {
 	case askWho:
+		out.Spread = a.offeredSpread()
 		if r.Missed && foreign {
 			a.missed(&q.from)
 		}
@@ -171,10 +176,15 @@ func (a *memberActor) answer(q asked) {
 				reply(notFree)
 				return
 			}
+			if err := a.m.refuseSpread(r.Spread); err != nil {
+				reply("-ERR the other node refuses: " + err.Error())
+				return
+			}
 			a.moveTo(r.Args[0], reply)
 		})
 		return
 	case askJoin:
+		out.Spread = a.offeredSpread()
 		if foreign { // a restarted node asks the addresses in join while its own cluster has no leader
 			out.Refusal = "the node belongs to another cluster: use CLUSTER RESET and CLUSTER MEET to move it"
 			break

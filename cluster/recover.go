@@ -33,6 +33,8 @@ func readMember(disk vfs.Disk, id persist.Identity) (m recovery.Member, err erro
 	if id.Shards == replicatedShards {
 		m.Shards, m.Replicated = 1, true
 	}
+	spread, err := readSpread(disk, id.Repl)
+	m.SpreadKeys = spread.List
 	read := func(kind texts.Kind) topology.Texts {
 		stored, fault := readTexts(disk, id.Repl, kind)
 		if fault != nil {

@@ -85,9 +85,6 @@ func (a *memberActor) outlives(g raft.Group) bool {
 	return f.Reports[parent].Retired
 }
 
-// Split implements replica.Splitter.
-func (s shardState) Split(done func()) { s.node.SplitShard(s.shard, done) }
-
 // splitHazards returns, by shard, what clients of this node have used that a split would break.
 func (m *Member) splitHazards(shards []int) map[int][]string {
 	all := map[int][]string{}

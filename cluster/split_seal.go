@@ -67,6 +67,8 @@ func (a *memberActor) divide(g raft.Group) string {
 		return name + " has no complete replica"
 	}
 	switch {
+	case a.m.spread.unsure.Load():
+		return name + a.m.spreadObstacle()
 	case splits.Backlogged(f, g):
 		return name + " writes the snapshots of an earlier split"
 	case !host.HasRoomToSplit():

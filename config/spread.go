@@ -30,6 +30,18 @@ func (c *Config) SpreadList() string {
 	return strings.Join(kept, "*,") + "*"
 }
 
+// WithSpread returns a copy that has the list of a cluster, or an error if the other settings contradict that list.
+func (c *Config) WithSpread(list string) (*Config, error) {
+	next := *c
+	next.SpreadKeys = list
+	next.forwardForSpread()
+	if faults := next.spreadFaults(); len(faults) > 0 {
+		return nil, fmt.Errorf("the cluster has spread-keys %q, and %s is %s; %s",
+			list, faults[0].Setting, faults[0].Value, faults[0].Problem)
+	}
+	return &next, nil
+}
+
 func (c *Config) spreadPatterns() []string {
 	return strings.FieldsFunc(c.SpreadKeys, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 }

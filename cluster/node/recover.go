@@ -24,6 +24,7 @@ type Shape struct {
 	Shards     int // with which the cluster began; 0: the server is standalone, and its only shard is Whole
 	Replicated bool
 	Databases  int
+	SpreadKeys string // the list that the cluster has fixed
 }
 
 // Offline rebuilds one shard from a snapshot and entries, with the code that a start uses. It is a node without
@@ -65,6 +66,9 @@ func NewOffline(shape Shape, shard int) (*Offline, error) {
 		ports.Cluster = noPeers{}
 	}
 	o.node = New(actor.New(actor.Options{OnPanic: o.notePanic}), cfg, ports)
+	if shape.SpreadKeys != "" {
+		o.node.layout.Spread.Set(shape.SpreadKeys)
+	}
 	o.node.lazy.Store(true)
 	o.applying.node = o.node
 	return o, nil

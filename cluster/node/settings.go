@@ -260,6 +260,9 @@ func (n *Node) AdoptSettings(values settings.Values, done func()) {
 		defer done()
 		values, before := maps.Clone(*latest.Load()), settings.Of(n.Config())
 		maps.DeleteFunc(values, func(name, value string) bool { return before[name] == value })
+		if n.layout.HasHome() { // the cluster may have stored moved before this node got its list
+			delete(values, "redirect")
+		}
 		if len(values) == 0 {
 			return
 		}

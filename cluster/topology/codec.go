@@ -43,6 +43,8 @@ type Entry struct {
 	Base   raft.Index   // Place: the version of the topology from which the places were computed; Users, Libraries, Door, Indexes: that of the texts
 	Places []Place      // Place
 	Texts  []TextChange // Users, Libraries, Door, Indexes: each name once
+
+	SpreadKeys string // Create, Split, SplitDone: the list to fix
 }
 
 // Place changes the wanted replicas of one shard.
@@ -70,6 +72,9 @@ func AppendEntry(dst []byte, e *Entry) []byte {
 	if e.Node.Traits != (Traits{}) {
 		kind |= withTraits
 	}
+	if e.SpreadKeys != "" || e.Node.SpreadKeys != "" {
+		kind |= withSpread
+	}
 	dst = append(dst, kind)
 	dst = binary.AppendVarint(dst, e.Time)
 	dst = appendMember(dst, &e.Node)
@@ -89,6 +94,9 @@ func AppendEntry(dst []byte, e *Entry) []byte {
 	if kind&withTraits != 0 {
 		dst = appendTraits(dst, e.Node.Traits)
 	}
+	if kind&withSpread != 0 {
+		dst = appendString(appendString(dst, e.SpreadKeys), e.Node.SpreadKeys)
+	}
 	return dst
 }
 
@@ -96,7 +104,7 @@ func AppendEntry(dst []byte, e *Entry) []byte {
 func ParseEntry(b []byte) (Entry, error) {
 	d := decoder{cursor.At(b)}
 	kind := d.byte()
-	e := Entry{Kind: Kind(kind &^ withTraits), Time: d.varint(), Node: d.member(), Meet: d.bool(),
+	e := Entry{Kind: Kind(kind &^ (withTraits | withSpread)), Time: d.varint(), Node: d.member(), Meet: d.bool(),
 		Number: int(d.varint()), Base: raft.Index(d.Uvarint())}
 	for range d.length(cache.ShardNumbers) {
 		e.Places = append(e.Places, Place{Shard: int(d.varint()), Want: d.want()})
@@ -108,6 +116,9 @@ func ParseEntry(b []byte) (Entry, error) {
 	}
 	if kind&withTraits != 0 {
 		e.Node.Traits = d.traits()
+	}
+	if kind&withSpread != 0 {
+		e.SpreadKeys, e.Node.SpreadKeys = d.text(maxSpread), d.text(maxSpread)
 	}
 	return e, d.end()
 }
@@ -130,7 +141,7 @@ func (t *Topology) Encode() []byte {
 	if t.Level >= settingsLevel {
 		dst = AppendTexts(dst, &t.Settings)
 	}
-	return dst
+	return t.appendSpread(dst)
 }
 
 // encodeNodes returns the encoding without the texts.
@@ -201,6 +212,7 @@ func Decode(b []byte) (*Topology, error) {
 	if t.Level >= settingsLevel {
 		t.Settings = d.texts()
 	}
+	d.spread(t)
 	if err := d.end(); err != nil {
 		return nil, err
 	}

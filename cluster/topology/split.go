@@ -67,6 +67,9 @@ func (t *Topology) beginSplits(e *Entry) (refusal string) {
 		if refusal = t.CheckSplit(p.Shard); refusal != "" {
 			return refusal
 		}
+		if refusal = t.fixSpread(e.SpreadKeys); refusal != "" {
+			return refusal
+		}
 		t.Shards[p.Shard].Splitting = true
 	}
 	return ""
@@ -77,6 +80,9 @@ func (t *Topology) endSplits(e *Entry) (refusal string) {
 	for _, p := range e.Places {
 		if refusal = t.CheckSplit(p.Shard); refusal != "" {
 			return refusal
+		}
+		if !t.FixesSpread() {
+			t.SpreadKeys = e.SpreadKeys
 		}
 		if len(t.Shards) == 1 { // the operator has chosen to grow
 			t.SizedFor = 0

@@ -45,6 +45,9 @@ type Topology struct {
 	// shards split by themselves, so an upgrade does not.
 	SizedFor int
 
+	// SpreadKeys is the list by which the keys are divided: see FixesSpread.
+	SpreadKeys string
+
 	layout *cache.Layout // nil: no shard has split
 }
 
@@ -64,6 +67,8 @@ type Member struct {
 type Traits struct {
 	Zone      string // its availability-zone; "": it has none
 	Databases int
+
+	SpreadKeys string `json:",omitempty"` // the list in force; empty below level.Spread
 }
 
 // Tombstone names a member that was removed.
@@ -160,8 +165,11 @@ func (t *Topology) Apply(index raft.Index, e *Entry) (refusal string) {
 	if refusal := next.change(e); refusal != "" {
 		return refusal
 	}
+	if refusal := next.checkSpreadLevel(); refusal != "" {
+		return refusal
+	}
 	next.agreeOnDatabases()
-	if !bytes.Equal(next.encodeNodes(), t.encodeNodes()) {
+	if !bytes.Equal(next.appendSpread(next.encodeNodes()), t.appendSpread(t.encodeNodes())) {
 		next.Version = index
 	}
 	if !slices.Equal(next.Users.List, t.Users.List) {
@@ -236,6 +244,7 @@ func (t *Topology) change(e *Entry) (refusal string) {
 
 func (t *Topology) create(e *Entry) (refusal string) {
 	t.Level = e.Node.Highest
+	t.SpreadKeys = e.SpreadKeys
 	t.Factor = e.Number
 	if e.Number < 1 || e.Number > MaxFactor {
 		return fmt.Sprintf("the replication factor must be 1 to %d", MaxFactor)
@@ -294,6 +303,9 @@ func (t *Topology) update(i int, m Member) (refusal string) {
 	}
 	if t.Databases != 0 && m.Databases != 0 && m.Databases != t.Databases {
 		return fmt.Sprintf("the cluster has %d databases, and node %x has %d: start it again with --databases %d", t.Databases, m.ID, m.Databases, t.Databases)
+	}
+	if refusal := t.checkSpread(&m); refusal != "" {
+		return refusal
 	}
 	m.Draining = old.Draining
 	*old = m

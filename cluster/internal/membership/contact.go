@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"duva/cluster/internal/lists"
+	"duva/cluster/internal/member/spreading"
 )
 
 // Contact is the answer of an address to the question who, or the reason why there is none.
@@ -22,6 +23,8 @@ type Contact struct {
 	Vacated bool // it serves no keys: see ReuseGuard
 
 	Locked, Encrypted bool // see peer.Door
+
+	Spread spreading.Choice // its list of spread-keys
 
 	Members    []Address
 	Deployment *DeploymentInfo // nil: its release is older

@@ -19,6 +19,8 @@ type Setup struct {
 	Split       bool `json:"split,omitempty"`        // a replicated cluster has become sharded
 	Factor      int  `json:"factor,omitempty"`       // the replication factor; 0: the keys were not sharded
 	StartFactor int  `json:"start_factor,omitempty"` // the setting replication-factor
+
+	SpreadKeys string `json:"spread_keys,omitempty"` // the list by which the keys were divided
 }
 
 // Item is a user or a setting. A user who does not exist has an empty text.

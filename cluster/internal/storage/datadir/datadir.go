@@ -22,6 +22,7 @@ const (
 	Settings    = "shared-settings"
 	Door        = "door"
 	Databases   = "databases"
+	SpreadKeys  = "spread-keys"
 	HadPassword = "had-password"
 	Founding    = "founding"
 	Handover    = "handover"
@@ -82,6 +83,7 @@ var Files = []File{
 	{Snap, anyServer, true, "the snapshots that replace older writes"},
 	{Functions, standalone, true, "the function libraries"},
 	{Indexes, standalone, true, "the index definitions"},
+	{SpreadKeys, member, true, "the list by which the cluster has divided its keys"},
 	{"lock", anyServer, false, "keeps a second server from opening the log"},
 	{"kept", anyServer, false, "which files from before a flush stay in `log` and `snap`, with the suffix `.kept`"},
 	{DroppedIndexes, standalone, false, "the index definitions from before the last flush"},

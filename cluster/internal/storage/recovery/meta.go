@@ -27,6 +27,7 @@ func (r *recovery) readCluster() {
 			r.shape, *t = m.Shape, *topology.New(m.Shards)
 		}
 		r.shape.Databases = cmp.Or(r.shape.Databases, m.Databases)
+		r.shape.SpreadKeys = cmp.Or(r.shape.SpreadKeys, m.SpreadKeys)
 		unfinished = unfinished && (m.Restoring || d.has(datadir.Founding))
 		r.learn(&m.Texts)
 	}
@@ -35,6 +36,7 @@ func (r *recovery) readCluster() {
 	}
 	r.replayMetaGroup()
 	r.shape.Databases = cmp.Or(t.Databases, r.shape.Databases)
+	r.shape.SpreadKeys = cmp.Or(t.SpreadKeys, r.shape.SpreadKeys)
 	r.setup.indexes = r.withIndexes(nil, t.Indexes)
 	for _, library := range t.Libraries.List {
 		r.setup.libraries = append(r.setup.libraries, []byte(library.Body))

@@ -125,6 +125,7 @@ func (r *recovery) manifestSetup() (s backup.Setup) {
 	if s.StoredUsers {
 		r.note("The cluster had its own users. They replace those in the settings of the new servers.")
 	}
+	s.SpreadKeys = r.shape.SpreadKeys
 	if len(t.Present()) > 1 || len(r.rows) > 1 {
 		s.Split, s.Factor, s.StartFactor = r.shape.Replicated, t.Factor, r.Config.ReplicationFactor
 	}

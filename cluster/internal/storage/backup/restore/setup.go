@@ -22,6 +22,9 @@ func (r *Restorer) Setup() backup.Setup {
 	if r.Cluster != nil && r.sharded() {
 		s.Split, s.Factor, s.StartFactor = r.Config.Replicated, r.Cluster.Factor(), r.Config.ReplicationFactor
 	}
+	if r.Cluster != nil && (r.sharded() || !r.Config.Replicated) {
+		s.SpreadKeys = r.Node.Layout().Spread.String()
+	}
 	return s
 }
 

@@ -1,0 +1,279 @@
+package cluster
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"duva/cluster/internal/level"
+	"duva/cluster/internal/member/groups"
+	"duva/cluster/internal/member/spreading"
+	"duva/cluster/internal/membership"
+	"duva/cluster/internal/storage/backup"
+	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/topology"
+	"duva/persist"
+	"duva/persist/vfs"
+	"duva/raft"
+)
+
+// Package spreading decides which list of spread-keys a node uses. This file puts the list in force, keeps its record
+// in the directory, and holds back the first split until that record has the cluster's list.
+
+// spreadState belongs to the member actor, but outlasts its cluster.
+type spreadState struct {
+	given   string           // by the settings
+	cluster spreading.Choice // zero: the node does not know of a fixed list
+	stored  spreading.Record // zero: the directory has none for this cluster
+	again   time.Duration    // the earliest time of the next attempt to store it
+	splits  []func()         // wait until unsure is false; only the first shard of a replicated cluster can
+
+	unsure atomic.Bool // the list in force may be wrong, so no table may be divided. Any goroutine may read it
+}
+
+// spreadList returns the list in force.
+func (m *Member) spreadList() string { return m.Node.Layout().Spread.String() }
+
+// readSpread returns the record in a directory, or zero if there is none for the cluster with the given id.
+func readSpread(disk vfs.Disk, repl [20]byte) (r spreading.Record, err error) {
+	text, err := vfs.ReadFile(disk, datadir.SpreadKeys, spreading.MaxRecordBytes)
+	if err == nil {
+		r, err = spreading.ParseRecord(text)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return r, fmt.Errorf("the file %s cannot be read: %w; copy it from another node", datadir.SpreadKeys, err)
+	}
+	if r.Cluster != idText(repl) {
+		return spreading.Record{}, nil
+	}
+	return r, nil
+}
+
+// storeSpread writes the record of a node with some list in force, unless the directory has it or needs none.
+func (m *Member) storeSpread(list string) error {
+	s := &m.spread
+	want := spreading.Record{Cluster: idText(m.self.Load().Repl), Choice: s.cluster}
+	needed := list != "" || s.cluster.List != "" || s.stored != spreading.Record{}
+	if needed && want != s.stored {
+		s.unsure.Store(true)
+		m.directory.Lock()
+		defer m.directory.Unlock()
+		if m.directory.left {
+			return nil
+		}
+		if err := m.writeSpread(want); err != nil {
+			return fmt.Errorf("the file %s cannot be created: %w", datadir.SpreadKeys, err)
+		}
+		s.stored = want
+	}
+	s.unsure.Store(needed && s.cluster != spreading.Choice{List: list, Fixed: true})
+	return nil
+}
+
+func (m *Member) writeSpread(r spreading.Record) error {
+	if m.cfg.InMemory() {
+		return nil
+	}
+	return vfs.WriteFile(m.ports.Disk, datadir.SpreadKeys, r.Encode())
+}
+
+// resumeSpread completes the settings of a server that starts with a log, before it has a node.
+func (m *Member) resumeSpread(log *persist.Log) (err error) {
+	s := &m.spread
+	s.stored, err = readSpread(m.ports.Disk, log.Identity().Repl)
+	if err != nil {
+		return err
+	}
+	s.cluster = s.stored.Choice
+	if s.stored == (spreading.Record{}) {
+		all := log.Groups()
+		hasChildren := len(all) > 0 && raft.Group(slices.Max(all)) > groups.Of(0)
+		s.cluster.Fixed = !m.cfg.Replicated || hasChildren
+	}
+	own, err := spreading.Choose(s.given, s.cluster)
+	if err != nil {
+		return err
+	}
+	if own.List != s.given {
+		next, err := m.cfg.WithSpread(own.List)
+		if err != nil {
+			return err
+		}
+		m.cfg.SpreadKeys, m.cfg.Redirect = next.SpreadKeys, next.Redirect
+	}
+	return m.storeSpread(own.List)
+}
+
+// takeSpread chooses the list of a node without keys that enters a cluster. Member.begin stores it.
+func (m *Member) takeSpread(cluster spreading.Choice) error {
+	s := &m.spread
+	cluster.Fixed = cluster.Fixed || !m.cfg.Replicated
+	own, err := spreading.Choose(s.given, cluster)
+	if err != nil {
+		return err
+	}
+	s.cluster, s.stored = spreading.Choice{}, spreading.Record{}
+	if own.Fixed {
+		s.cluster = own
+	}
+	if own.List != s.given {
+		m.log.Info("this node takes the spread-keys of its cluster", "list", own.List)
+	}
+	return m.Node.AdoptSpread(own.List)
+}
+
+// agreeOnSpread notes the list of the servers that are about to form a cluster, or returns the reason why they wait.
+func (a *memberActor) agreeOnSpread(contacts []membership.Contact) (obstacle string) {
+	var all []spreading.Founder
+	for _, c := range contacts {
+		if c.Err == nil && !c.Member {
+			all = append(all, spreading.Founder{Address: c.Target, List: c.Spread.List, Level: c.From.Level})
+		}
+	}
+	a.join.commonSpread, obstacle = spreading.Agree(all)
+	if a.m.cfg.Replicated { // its first split demands the agreement
+		return ""
+	}
+	return obstacle
+}
+
+// foundSpread chooses the list of the cluster that this node creates. The settings win over the manifest of a backup.
+func (a *memberActor) foundSpread(restores bool) error {
+	m := a.m
+	first := spreading.Choice{List: cmp.Or(m.spread.given, a.join.commonSpread), Fixed: !m.cfg.Replicated}
+	if restores {
+		old, err := m.fetchedSetup()
+		if err != nil {
+			return err
+		}
+		if first.Fixed || old.Split {
+			first.List = cmp.Or(first.List, old.SpreadKeys)
+			first.Fixed = first.Fixed || first.List != "" // the restore splits at once
+		}
+	}
+	if first.Fixed && first.List != "" && a.founder().Highest < level.Spread {
+		return fmt.Errorf("the new cluster needs spread-keys %q, which the release of a server in join does not "+
+			"know: upgrade all servers", first.List)
+	}
+	return m.takeSpread(first)
+}
+
+// fetchedSetup returns the setup in the manifest of restore-from, or zero if there is none.
+func (m *Member) fetchedSetup() (backup.Setup, error) {
+	var fetched backup.Choice
+	text, err := vfs.ReadFile(m.ports.Disk, datadir.Manifest, 2*backup.MaxManifestBytes)
+	if err == nil {
+		err = json.Unmarshal(text, &fetched)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return backup.Setup{}, fmt.Errorf("the file %s: %w", datadir.Manifest, err)
+	}
+	return fetched.Setup, nil
+}
+
+// offeredSpread returns the list for a node that may join this one.
+func (a *memberActor) offeredSpread() spreading.Record {
+	if fixed := a.m.spread.cluster; fixed.Fixed && !a.homeless() {
+		return spreading.Record{Cluster: idText(a.m.self.Load().Repl), Choice: fixed}
+	}
+	return spreading.Record{Choice: spreading.Choice{List: a.m.spreadList()}}
+}
+
+// refuseSpread returns an error if this node could not join a cluster that offers some list.
+func (m *Member) refuseSpread(offered spreading.Choice) error {
+	own, err := spreading.Choose(m.spread.given, offered)
+	if err == nil {
+		_, err = m.Node.Config().WithSpread(own.List)
+	}
+	return err
+}
+
+// hearSpread learns the fixed list from the answer of another node. A node that the cluster refuses has no topology.
+func (a *memberActor) hearSpread(offered spreading.Record) {
+	if s := &a.m.spread; offered.Fixed && !s.cluster.Fixed && offered.Cluster == idText(a.m.self.Load().Repl) {
+		s.cluster = offered.Choice
+		a.keepSpread()
+	}
+}
+
+// keepSpread stores the list once the cluster has fixed it. Then the first split continues if this node has that list.
+// A member with another list serves until the shard splits, because slots place nothing before.
+func (a *memberActor) keepSpread() {
+	m, s := a.m, &a.m.spread
+	if fixed := spreading.InTopology(&a.topo, m.cfg.Replicated); fixed.Fixed {
+		s.cluster = fixed
+	}
+	settled := !s.unsure.Load() && s.cluster.List == m.spreadList()
+	if settled || !s.cluster.Fixed || a.homeless() || a.now() < s.again {
+		return
+	}
+	if err := m.storeSpread(m.spreadList()); err != nil {
+		a.log.Warn("the shard cannot split on this node; the node tries again", "error", err)
+		s.again = a.now() + time.Second
+	}
+	unsplit := m.cfg.Replicated && len(s.splits) == 0 && a.topo.Version != 0 && a.known().Shown.Has(0)
+	switch {
+	case !s.unsure.Load():
+		s.resumeSplits()
+	case s.cluster.List != m.spreadList() && !unsplit:
+		m.ports.Stop(spreading.Mismatch(m.spreadList(), s.cluster.List))
+	}
+}
+
+func (s *spreadState) resumeSplits() {
+	for _, split := range s.splits {
+		split()
+	}
+	s.splits = nil
+}
+
+// spreadObstacle says why an unsure node does not divide its tables, in words that follow its name.
+func (m *Member) spreadObstacle() string {
+	if fixed := m.spread.cluster; fixed.Fixed && fixed.List != m.spreadList() {
+		return " has other spread-keys than the split has fixed: start it again without the setting"
+	}
+	return " has not stored spread-keys yet"
+}
+
+// stateSpread puts the list into an entry that may fix it. It returns the reason why the entry cannot have it, or "".
+func (a *memberActor) stateSpread(e *topology.Entry) (refusal string) {
+	list := a.m.spreadList()
+	splits := e.Kind == topology.SplitEntry || e.Kind == topology.SplitDoneEntry
+	switch {
+	case e.Kind == topology.CreateEntry:
+		e.SpreadKeys = a.m.spread.cluster.List
+	case splits && a.topo.Level >= level.Spread:
+		e.SpreadKeys = list
+	case e.Kind == topology.SplitEntry && list != "":
+		return fmt.Sprintf("a split with spread-keys needs level %d: upgrade all nodes, and send CLUSTER LEVEL %[1]d",
+			level.Spread)
+	}
+	return ""
+}
+
+// memberShard is the state of a shard in a cluster.
+type memberShard struct {
+	shardState
+	m *Member
+}
+
+// Split implements replica.Splitter. A node that has missed the beginning of the first split waits for the list.
+func (s memberShard) Split(done func()) {
+	spread := &s.m.spread
+	split := func() { s.node.SplitShard(s.shard, done) }
+	if !spread.unsure.Load() {
+		split()
+		return
+	}
+	s.m.certainly(answered{func(a *memberActor) {
+		spread.splits = append(spread.splits, split)
+		if !spread.unsure.Load() || a.life.abandoned {
+			spread.resumeSplits()
+		}
+	}})
+}
