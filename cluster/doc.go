@@ -103,6 +103,7 @@
 //	membership.go                translates for package internal/membership, which decides
 //	membership_clones.go         refuses a server on a copy of a data directory
 //	membership_vacated.go        keeps an empty node from serving the clients of its old cluster
+//	spread.go                    the list of spread-keys, and its record in the directory
 //	databases.go                 the number of databases on which the members have agreed
 //
 // Other nodes:

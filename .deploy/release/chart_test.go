@@ -62,6 +62,17 @@ func TestTheChartKeepsClientsInTheirZoneOnlyOnRequest(t *testing.T) {
 	}
 }
 
+func TestTheChartPassesSpreadKeysToACluster(t *testing.T) {
+	for values, want := range map[string]string{
+		"spreadKeys={cache:*,:1:*}":      `{name: DUVA_SPREAD_KEYS, value: "cache:*,:1:*"}`,
+		"spreadKeys={cache:}":            "match pattern",
+		"mode=standalone,spreadKeys={*}": "needs a cluster",
+	} {
+		out, _ := render(t, values)
+		assert.Contains(t, out, want, values)
+	}
+}
+
 func TestTheValuesOfTheManualRender(t *testing.T) {
 	const example = "sed -n '/^```yaml/,/^```$/{/```/!p}' .docs/kubernetes.md"
 	out := must(t, "sh", "-c", example+" | helm template duva .deploy/chart -f -")

@@ -42,6 +42,9 @@ cluster-secret-file: /secrets/auth/cluster-secret
 cluster-announce-ip: $(POD_NAME).{{ include "duva.podDomain" . }}
 availability-zone: $(POD_ZONE)
 shutdown-delay: {{ .Values.shutdownDelaySeconds }}s
+{{- with .Values.spreadKeys }}
+spread-keys: {{ join "," . | quote }}
+{{- end }}
 {{- with .Values.external.domain }}
 cluster-announce-hostname: $(POD_NAME).{{ . }}
 cluster-preferred-endpoint-type: hostname

@@ -18,6 +18,9 @@
 {{- if and (not $cluster) (or $v.external.domain (not (has (int $v.replicas) (list 1 3)))) }}
   {{- fail "replicas and external.domain need a cluster: a standalone server is one pod behind its Service" }}
 {{- end }}
+{{- if and (not $cluster) $v.spreadKeys }}
+  {{- fail "spreadKeys needs a cluster: a standalone server has all keys" }}
+{{- end }}
 {{- if and $v.auth.password $v.auth.existingSecret }}
   {{- fail "set only one of auth.password and auth.existingSecret" }}
 {{- end }}
