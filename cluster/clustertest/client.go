@@ -263,8 +263,8 @@ func (l *line) replied(r nodetest.Reply) {
 func (c *client) moved(slot, address string) {
 	w := c.w
 	w.sometimes("reply: MOVED")
-	if w.Plan.Replicated {
-		w.Failf("%s: a replicated server replies MOVED to %q", c.name, c.args)
+	if w.Plan.servesAll() {
+		w.Failf("%s: a server for plain clients replies MOVED to %q", c.name, c.args)
 	}
 	if slot != strconv.Itoa(c.slot()) {
 		w.Failf("%s: MOVED names slot %s, but %q has slot %d", c.name, slot, c.args, c.slot())

@@ -59,7 +59,7 @@ func (w *World) corrupt(s *server, db int, key, value string) bool {
 	if !s.up || s.member == nil {
 		return false
 	}
-	shard := s.member.Node.Layout().Shard(cache.Slot([]byte(key)))
+	shard := s.member.Node.Layout().Shard(s.w.slotOf(key))
 	g := raft.Group(shard + 1)
 	if s.report(g).View.Self == 0 || !s.member.Node.AuditCorrupt(db, key, value) {
 		return false
@@ -106,7 +106,7 @@ func (w *World) awaitRepairs() {
 		if why := w.unsettled() + w.uneven(); why != "" {
 			return why
 		}
-		return w.unrepaired(w.topology().Layout().Shard(cache.Slot([]byte(plantedKey))))
+		return w.unrepaired(w.topology().Layout().Shard(w.slotOf(plantedKey)))
 	})
 }
 

@@ -54,7 +54,7 @@ func (w *World) jobsIn(key string) (elements []string) {
 		for _, e := range v.List {
 			elements = append(elements, string(e.Text))
 		}
-		if w.Plan.Replicated {
+		if w.Plan.servesAll() {
 			break // each server has all elements
 		}
 	}

@@ -301,7 +301,7 @@ func (w *World) checkRoutes() {
 		name, value, moved := "r"+strconv.Itoa(key), "", ""
 		for _, s := range w.servers {
 			text := w.ask(s, "GET", name)
-			if w.Plan.Replicated && (value == "" || text == value) && !strings.HasPrefix(text, "-") { // each node serves all keys
+			if w.Plan.servesAll() && (value == "" || text == value) && !strings.HasPrefix(text, "-") { // each node serves all keys
 				value = text
 				continue
 			}

@@ -52,7 +52,7 @@ type sealOf struct {
 // planSplits orders the splits. Half of them name the slot of a shared key, so its shard splits again and again.
 func (w *World) planSplits() {
 	for range w.Plan.Splits {
-		slot := cache.Slot([]byte("r0"))
+		slot := w.slotOf("r0")
 		if w.OneIn(2) {
 			slot = w.Rand.IntN(cache.MaxShards)
 		}

@@ -144,6 +144,7 @@ func DrawPlan(w *nodetest.World) Plan {
 	p.Corrupts = w.Seed()%11 < 3
 	p.Compresses = true
 	p.Upgrades = w.Seed()%19 < 4
+	p.drawSpread(w.Seed())
 	if p.Reads == "lease" && w.Seed()%17 > 2 { // a leader treats both alike
 		p.Reads = leaseAll
 	}
@@ -178,7 +179,7 @@ func (w *World) settings(of *server) []string {
 	if p.Volatile {
 		all = append(all, "--storage", "memory")
 	}
-	if p.SpreadKeys != "" {
+	if p.SpreadKeys != "" && !of.takesSpread() {
 		all = append(all, "--spread-keys", p.SpreadKeys)
 	}
 	if of.outsider() { // its flags replace join
@@ -584,5 +585,8 @@ func (w *World) isolate(s *server) {
 
 // forwards reports whether the nodes of a replicated server pass on commands instead of entries: with origins, or without a copy.
 func (p *Plan) forwards() bool {
-	return p.Replicated && (p.Rows > 0 || p.Behind > 0 || p.Through > 0 || p.Servers > p.Factor || p.Splits > 0)
+	if !p.Replicated {
+		return p.SpreadKeys != "" // with a list, sharded nodes do so, too
+	}
+	return p.Rows > 0 || p.Behind > 0 || p.Through > 0 || p.Servers > p.Factor || p.Splits > 0
 }

@@ -29,7 +29,8 @@ func (t *Topology) fixSpread(list string) (refusal string) {
 	for _, m := range t.Members {
 		if m.SpreadKeys != list {
 			return fmt.Sprintf("the first split fixes spread-keys, but %s has %q, and the leader has %q: "+
-				"restart the nodes one by one with the same list", m.Client, m.SpreadKeys, list)
+				"restart the nodes one by one with the same list, and try again after some seconds",
+				m.Client, m.SpreadKeys, list)
 		}
 	}
 	t.SpreadKeys = list

@@ -27,18 +27,18 @@ func TestTraitsCountFromTheirLevelOn(t *testing.T) {
 	create := join(1, Traits{})
 	create.Kind, create.Number, create.Node.Highest = CreateEntry, 3, TraitsLevel-1
 	require.Empty(t, apply(create))
-	require.Empty(t, apply(join(1, Traits{"a", 16})))
-	require.Empty(t, apply(join(2, Traits{"b", 8})))
+	require.Empty(t, apply(join(1, Traits{Zone: "a", Databases: 16})))
+	require.Empty(t, apply(join(2, Traits{Zone: "b", Databases: 8})))
 	assert.Zero(t, top.Members[0].Traits)
 
 	require.Empty(t, apply(Entry{Kind: LevelEntry, Number: TraitsLevel}))
-	require.Empty(t, apply(join(1, Traits{"a", 16})))
-	require.Empty(t, apply(join(2, Traits{"b", 8})))
+	require.Empty(t, apply(join(1, Traits{Zone: "a", Databases: 16})))
+	require.Empty(t, apply(join(2, Traits{Zone: "b", Databases: 8})))
 	assert.Zero(t, top.Databases, "the members differ")
-	require.Empty(t, apply(join(2, Traits{"b", 16})))
+	require.Empty(t, apply(join(2, Traits{Zone: "b", Databases: 16})))
 	assert.Equal(t, 16, top.Databases)
 
-	assert.Contains(t, apply(join(3, Traits{"c", 8})), "start it again with --databases 16")
+	assert.Contains(t, apply(join(3, Traits{Zone: "c", Databases: 8})), "start it again with --databases 16")
 	require.Empty(t, apply(join(2, Traits{})))
-	assert.Equal(t, Traits{"b", 16}, top.Members[1].Traits, "an entry without traits keeps them")
+	assert.Equal(t, Traits{Zone: "b", Databases: 16}, top.Members[1].Traits, "an entry without traits keeps them")
 }
