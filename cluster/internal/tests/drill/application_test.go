@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -35,6 +36,8 @@ type application struct {
 	random *rand.Rand
 	noise  string // the source of all content
 	now    int    // the number of the step
+
+	wrapsPages bool // in most steps the pipeline of pages is a transaction, as by default in redis-py
 
 	queue    *scriptQueue
 	bull     *libraryQueue
@@ -108,6 +111,9 @@ func (a *application) browse() {
 		}
 		if len(found) == 0 { // the error is counted
 			return
+		}
+		if a.wrapsPages && a.now%(2*cycle) != 1 {
+			writes = slices.Concat([][]string{{"MULTI"}}, writes, [][]string{{"EXEC"}})
 		}
 		a.pipeline(n, writes...)
 	}

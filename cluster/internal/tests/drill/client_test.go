@@ -96,7 +96,8 @@ func errorIn(v resp.Value) string {
 
 // awaitCopies waits until the healthy nodes have all writes, so that none falls behind for lack of a processor.
 func (s *site) awaitCopies() {
-	if others := len(s.healthy()) - 1; others > 0 {
+	down := len(s.nodes) - len(s.healthy()) // after a growth, all of these may have replicas of one shard
+	if others := min(len(s.nodes), s.mode.nodes) - down - 1; others > 0 {
 		proctest.Await(s.t, func() error {
 			if s.do(s.at(0), "WAIT", strconv.Itoa(others), "1000").Int < int64(others) {
 				return errors.New("a healthy node does not catch up")

@@ -29,6 +29,9 @@
 // also run real Dramatiq, which does not repeat a job whose reply an outage has lost. -short leaves out
 // queues-log.
 //
+// Without -short, a further test splits a replicated cluster with spread-keys, adds three nodes, and kills the leader
+// of the home. Six nodes must then hold at least 1.6 times the pages of three. It has no controls.
+//
 // # Design
 //
 // The counts must not depend on the speed of the machine. So the application advances in steps, each of which writes

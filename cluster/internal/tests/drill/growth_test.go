@@ -28,6 +28,7 @@ func TestProcessesGrowACacheBesideAnUnchangedApplication(t *testing.T) {
 	result := &tally{subject: duva.name}
 	defer func() { t.Log("\n" + table([]*tally{result})) }()
 	a := newApplication(newSite(t, mode{name: "growth", nodes: 3, logged: true}, duva, result), installLibraries(t))
+	a.wrapsPages = true // otherwise each page waits for the commit of the one before it, which is in another shard
 	a.begin()
 
 	var before, after int

@@ -63,10 +63,7 @@ func newSite(t *testing.T, m mode, of subject, result *tally) *site {
 	if of.redis {
 		m.nodes = 1
 	}
-	for ports := range slices.Chunk(porttest.Free(t, 2*m.nodes), 2) {
-		s.nodes = append(s.nodes, &node{dir: t.TempDir(), port: ports[0], web: ports[1],
-			machine: proctest.Boot(t, s.memoryBytes()), earlier: of.earlier != "" && !m.onlyQueues})
-	}
+	s.addNodes(m.nodes)
 	s.balancer = porttest.NewProxy(t, s.nodes[0].address())
 	t.Cleanup(func() {
 		for _, n := range s.nodes {
@@ -75,6 +72,15 @@ func newSite(t *testing.T, m mode, of subject, result *tally) *site {
 	})
 	s.start(proctest.AwaitSetUp, s.nodes...)
 	return s
+}
+
+// addNodes adds nodes that do not run yet, and returns them.
+func (s *site) addNodes(count int) []*node {
+	for ports := range slices.Chunk(porttest.Free(s.t, 2*count), 2) {
+		s.nodes = append(s.nodes, &node{dir: s.t.TempDir(), port: ports[0], web: ports[1],
+			machine: proctest.Boot(s.t, s.memoryBytes()), earlier: s.subject.earlier != "" && !s.mode.onlyQueues})
+	}
+	return s.nodes[len(s.nodes)-count:]
 }
 
 func (s *site) replicated() bool { return len(s.nodes) > 1 }
@@ -125,8 +131,8 @@ func (s *site) flags(n *node) (args []string) {
 	return args
 }
 
-// start starts nodes, and waits until they are ready.
-func (s *site) start(await func(testing.TB, func() error), nodes ...*node) {
+// launch starts the processes of nodes.
+func (s *site) launch(nodes ...*node) {
 	for _, n := range nodes {
 		program := s.subject.program
 		if n.earlier {
@@ -134,6 +140,11 @@ func (s *site) start(await func(testing.TB, func() error), nodes ...*node) {
 		}
 		n.process = proctest.Start(s.t, n.machine.Command(program, s.flags(n)...))
 	}
+}
+
+// start starts nodes, and waits until they are ready.
+func (s *site) start(await func(testing.TB, func() error), nodes ...*node) {
+	s.launch(nodes...)
 	for _, n := range nodes {
 		await(s.t, func() error { return s.ready(n) })
 		s.setHealthy(n, true)
@@ -153,7 +164,8 @@ func (s *site) ready(n *node) error {
 	if reply.StatusCode != http.StatusOK {
 		return fmt.Errorf("/readyz of %s: %s", n.address(), reply.Status)
 	}
-	if n.info("cluster", "cluster_known_nodes") != "3" || n.info("cluster", "cluster_moves") != "0" {
+	knowsAll := n.info("cluster", "cluster_known_nodes") == strconv.Itoa(len(s.nodes))
+	if !knowsAll || n.info("cluster", "cluster_moves") != "0" {
 		return errors.New("the cluster lacks a replica")
 	}
 	return nil
