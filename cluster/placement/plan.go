@@ -26,7 +26,7 @@ type Input struct {
 // Plan returns the shards whose wanted replicas should change, in ascending order.
 func Plan(in *Input) []topology.Place {
 	present := in.Topology.Present()
-	places := planDense(in.dense(present))
+	places := planDense(in.dense(present), len(present) < len(in.Topology.Shards))
 	for i := range places {
 		places[i].Shard = present[places[i].Shard]
 	}
@@ -51,7 +51,7 @@ func (in Input) dense(present []int) *Input {
 	return &in
 }
 
-func planDense(in *Input) []topology.Place {
+func planDense(in *Input, hasSplit bool) []topology.Place {
 	p := newPlan(in)
 	for s := range p.shards {
 		p.complete(in.Topology, s)
@@ -69,6 +69,9 @@ func planDense(in *Input) []topology.Place {
 	if in.Even {
 		p.spreadLeaders(false)
 		p.spreadLeaders(true)
+	}
+	if in.Even && !hasSplit {
+		p.orderLeaders(in)
 	}
 	return p.changes(in.Topology)
 }
