@@ -2,6 +2,7 @@ package control
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -26,10 +27,9 @@ func Do(cfg *config.Config, out io.Writer) error {
 		return err
 	}
 	reply, err := doAt(nc, cfg)
-	// With TLS the command stays on this host, because ownTLS does not verify the certificates of others.
-	if address, moved := movedTo(reply); moved && cfg.Port != 0 {
-		if nc, err = net.DialTimeout("tcp", address, outbound.ConnectTime); err != nil {
-			return err
+	if address, moved := movedTo(reply); moved {
+		if nc, err = dialOther(cfg, address); err != nil {
+			return fmt.Errorf("follow the redirect to %s: %w", address, err)
 		}
 		reply, err = doAt(nc, cfg)
 	}
@@ -40,6 +40,19 @@ func Do(cfg *config.Config, out io.Writer) error {
 		return errors.New(reply.Err())
 	}
 	return printReply(out, cfg.Do, reply)
+}
+
+// dialOther connects to another node. With TLS it verifies the certificate, because that node will get the password.
+func dialOther(cfg *config.Config, address string) (net.Conn, error) {
+	d := net.Dialer{Timeout: outbound.ConnectTime}
+	if cfg.Port != 0 && cfg.AnnouncedPort() != cfg.TLSPort {
+		return d.Dial("tcp", address)
+	}
+	settings, err := outbound.TLSFilesOf(cfg).Client()
+	if err != nil {
+		return nil, err
+	}
+	return tls.DialWithDialer(&d, "tcp", address, settings)
 }
 
 // movedTo returns the address in a reply, if that is the error MOVED.

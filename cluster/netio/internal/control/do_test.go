@@ -20,7 +20,7 @@ import (
 // serveTLS starts a server that sends each client the same reply.
 func serveTLS(t *testing.T, reply string) (port int, certificate []byte) {
 	signer := certtest.NewSigner("server")
-	own := tls.Certificate{Certificate: [][]byte{signer.Cert.Raw}, PrivateKey: signer.Key}
+	own := certtest.Must(tls.X509KeyPair(signer.Issue("localhost")))
 	l, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{own}})
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = l.Close() })
@@ -34,12 +34,18 @@ func serveTLS(t *testing.T, reply string) (port int, certificate []byte) {
 	return l.Addr().(*net.TCPAddr).Port, signer.PEM()
 }
 
-func TestWithTLSDoFollowsNoRedirection(t *testing.T) {
-	other, _ := serveTLS(t, "+OK")
-	moved := fmt.Sprint("MOVED 7 127.0.0.1:", other)
-	port, _ := serveTLS(t, "-"+moved)
-	cfg := &config.Config{Bind: []string{"127.0.0.1"}, TLSPort: port, Do: []string{"GET", "k"}}
-	assert.EqualError(t, Do(cfg, io.Discard), moved)
+func TestWithTLSDoFollowsARedirectionOnlyToATrustedNode(t *testing.T) {
+	trusted, certificate := serveTLS(t, "+OK")
+	stranger, _ := serveTLS(t, "+OK")
+	file := filepath.Join(t.TempDir(), "ca.pem")
+	require.NoError(t, os.WriteFile(file, certificate, 0o600))
+	follow := func(to int) error {
+		port, _ := serveTLS(t, fmt.Sprint("-MOVED 7 127.0.0.1:", to))
+		cfg := &config.Config{Bind: []string{"127.0.0.1"}, TLSPort: port, TLSCACertFile: file, Do: []string{"GET", "k"}}
+		return Do(cfg, io.Discard)
+	}
+	assert.NoError(t, follow(trusted))
+	assert.ErrorContains(t, follow(stranger), "unknown authority")
 }
 
 func TestCLITrustsOnlyTheGivenAuthority(t *testing.T) {
