@@ -13,8 +13,12 @@ const (
 
 // checkBounds returns the error for a command that a script in a cluster must not run, or "".
 func (e *Engine) checkBounds(c *cache.Call) string {
-	if (e.conditions.ExpectsAll || e.conditions.anchored) && e.missesKeys(c) {
+	switch {
+	case e.sweeps() && isScan(c.Cmd), !e.missesKeys(c):
+	case e.conditions.ExpectsAll || e.conditions.anchored:
 		return errSomeKeys
+	case len(e.call.Keys) > 0 && c.Cmd.Group != "cluster":
+		e.noteMissedKeys(false)
 	}
 	if c.Cmd.Has(cache.AllKeys) && c.Cmd.Flags&cache.Write != 0 {
 		return errOtherShards

@@ -98,7 +98,9 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 	}
 	e.reply.Reset()
 	fault := e.check(cmd, args)
-	if fault == "" {
+	if fault == "" && e.sweep != nil {
+		fault = e.doSweeping(cmd, args)
+	} else if fault == "" {
 		fault = e.do(cmd, args)
 	}
 	if fault != "" {
@@ -109,6 +111,9 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 		return err
 	}
 	r := reader{t: t, rest: e.replyBytes(), modern: e.reply.Proto == 3}
+	if e.sweep != nil && isScan(cmd) {
+		e.sweep.noteScan(cmd, r.rest)
+	}
 	v := r.value(0)
 	if cap(e.flat) > resp.PieceBytes { // the next reply or the result of the script needs that memory
 		e.flat = nil
@@ -224,7 +229,7 @@ func (e *Engine) do(cmd *cache.Command, args [][]byte) (fault string) {
 		return ""
 	}
 	if e.bounded && cmd.Scope == cache.ScopePatterns {
-		if option := cmd.Patterns(args); option != "" {
+		if option := e.deniedPatterns(cmd, args); option != "" {
 			e.reply.Error(cache.ErrorOfPatterns(option))
 			return ""
 		}
@@ -292,7 +297,7 @@ func (e *Engine) newCall(cmd *cache.Command, args [][]byte) (c *cache.Call, faul
 	if r := e.call.Rehearsal; r != nil {
 		r.Supply(c)
 	}
-	if e.mayStray && e.strays(c) {
+	if e.mayStray && e.straysOrScans(c) {
 		e.stray()
 	}
 	return c, ""

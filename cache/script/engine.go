@@ -14,6 +14,10 @@ import (
 
 // Engine runs scripts, one after the other. The owner of some keys has one.
 type Engine struct {
+	// MissedKeys is called for a script whose scans have not covered all shards. failed reports whether its client gets
+	// an error. It may be nil.
+	MissedKeys func(failed bool)
+
 	store   *Store
 	state   *lua.State
 	sharded bool // scripts are bounded even if no shard has split
@@ -68,6 +72,9 @@ type Engine struct {
 	bounded  bool // it may only use keys in the shard of its first key
 	mayStray bool // see Store.Strayed
 	mayCount bool // it may use the reply to PUBLISH
+
+	sweep  *sweepPart // nil: it is no sweep
+	tagged []byte     // its Plan.Pattern, once straysOrScans has asked for it
 
 	countsLater bool // see countsForReply
 
@@ -221,12 +228,19 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	e.reply.Proto, e.mayCount = 2, script.facts.queries != nil && !e.countsLater
 	e.keyNames, e.arguments, e.micros, e.removed = keys, arguments, 0, 0
 	e.bound(script)
+	e.beginSweep()
 	e.beginGrowth()
 	results, err := e.execute(script)
 	longest := e.endGrowth()
 	script.ran(c, limits.Steps-e.state.StepsLeft()+e.removed*removalSteps) // the reply's work depends on the client
+	fault := ""
+	if e.sweep != nil {
+		fault = e.endSweep(err != nil)
+	}
 	from := c.Reply.Mark()
-	if err != nil {
+	if fault != "" {
+		c.Reply.Error(fault)
+	} else if err != nil {
 		c.Reply.Error(cmp.Or(e.tooNew, failure(err.(*lua.Error), script.Digest)))
 	} else if len(results) == 0 {
 		c.Reply.Null()

@@ -22,7 +22,7 @@ func (e *Engine) strays(c *cache.Call) bool {
 	var first []byte
 	switch scope := c.Cmd.Scope; {
 	case scope == cache.ScopeAll, scope == cache.ScopeWalk,
-		scope == cache.ScopePatterns && c.Cmd.Patterns(c.Args) != "":
+		scope == cache.ScopePatterns && e.deniedPatterns(c.Cmd, c.Args) != "":
 		return true
 	case e.conditions.anchored:
 		first = e.call.Keys[0].Bytes

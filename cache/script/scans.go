@@ -14,20 +14,54 @@ func (e *Engine) missesKeys(c *cache.Call) bool {
 	if !c.Cmd.Has(cache.AllKeys) || c.Cmd.Flags&cache.Write != 0 {
 		return false
 	}
+	hashed, fixed := hashedPart(patternOf(c.Cmd, c.Args))
+	key := e.space.Layout().Key(hashed)
+	return !fixed || !e.inShard(&key)
+}
+
+// noteMissedKeys calls MissedKeys at the node whose client has sent the script.
+func (e *Engine) noteMissedKeys(failed bool) {
+	if e.MissedKeys != nil && e.marks&cache.Unheard == 0 {
+		e.MissedKeys(failed)
+	}
+}
+
+func isScan(cmd *cache.Command) bool { return cmd.Name == "keys" || cmd.Name == "scan" }
+
+// patternOf returns the pattern of the keys that a command for all keys reads.
+func patternOf(cmd *cache.Command, args [][]byte) []byte {
 	pattern := []byte("*")
-	switch c.Cmd.Name {
+	switch cmd.Name {
 	case "keys":
-		pattern = c.Args[1]
+		pattern = args[1]
 	case "scan":
-		for i := 2; i+1 < len(c.Args); i += 2 {
-			if cache.Is(c.Args[i], "match") {
-				pattern = c.Args[i+1]
+		for i := 2; i+1 < len(args); i += 2 {
+			if cache.Is(args[i], "match") {
+				pattern = args[i+1]
 			}
 		}
 	}
-	hashed, fixed := hashedPart(pattern)
-	key := e.space.Layout().Key(hashed)
-	return !fixed || !e.inShard(&key)
+	return pattern
+}
+
+// cursorOf returns the cursor at which KEYS or SCAN begins.
+func cursorOf(cmd *cache.Command, args [][]byte) string {
+	if cmd.Name == "scan" {
+		return string(args[1])
+	}
+	return "0"
+}
+
+// leadingTag returns the hash tag that a pattern has before its first special character, or nil. All matching keys then
+// have the slot of the pattern itself.
+func leadingTag(pattern []byte) []byte {
+	if special := bytes.IndexAny(pattern, `*?[\`); special >= 0 {
+		pattern = pattern[:special]
+	}
+	if tag, ok := hashTag(pattern); ok {
+		return tag
+	}
+	return nil
 }
 
 // hashedPart returns the text that decides the slot of the keys that match a pattern: its hash tag, or the only key.

@@ -3,6 +3,7 @@ package script
 import (
 	"slices"
 
+	"duva/cache"
 	"duva/cache/lua"
 )
 
@@ -36,4 +37,27 @@ func (s *Script) SortPatterns(args [][]byte) (words []string) {
 		}
 	}
 	return words
+}
+
+// taggedSortLevel is the first level on which a sharded cluster allows patterns of SORT in the slot of its key.
+const taggedSortLevel = 10
+
+// deniedPatterns returns the option of a SORT that the script cannot use in a sharded cluster, or "".
+func (e *Engine) deniedPatterns(cmd *cache.Command, args [][]byte) string {
+	if e.call.Below(taggedSortLevel) {
+		return cmd.Patterns(args)
+	}
+	return e.conditions.Origins.DeniedPatterns(e.space.Layout(), e.db, cmd, args)
+}
+
+// DeniedPatterns returns the option of a SORT that a sharded cluster with these origins refuses, or "". Such a cluster
+// loads no keys for patterns.
+func (o Origins) DeniedPatterns(l *cache.Layout, db int, cmd *cache.Command, args [][]byte) string {
+	call := cache.Call{Cmd: cmd, Args: args, DB: db}
+	for line := range records(string(o)) {
+		if call.PatternsOverlap(string(line[0])) {
+			return cmd.Patterns(args)
+		}
+	}
+	return cmd.PatternsOutside(l, args)
 }

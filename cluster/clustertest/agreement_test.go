@@ -189,7 +189,7 @@ func TestScenarioARefusedScanOfAScriptIsAFinding(t *testing.T) {
 		w.pass(2 * time.Second)
 		found := func() string { return c.say("HEALTH FINDINGS") + w.talk(w.servers[1]).say("HEALTH FINDINGS") }
 		assert.NotContains(t, found(), "script-scan-refused")
-		require.Contains(t, c.do("EVAL", flush, "0", "a*"), "only the keys of one shard")
+		require.Contains(t, c.do("EVAL", flush, "1", "a", "a*"), "only the keys of one shard")
 		w.pass(2 * time.Second)
 		assert.Contains(t, found(), "script-scan-refused")
 	})

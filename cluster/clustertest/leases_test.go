@@ -124,6 +124,7 @@ func TestScenarioAForwardedReadIsNotCountedAsLocal(t *testing.T) {
 		c.say("GET k")
 		c.say("CONFIG RESETSTAT")
 		c.say("GET k")
+		w.talk(followers[0]).say("CONFIG SET reads lease") // or else it would read its own replica
 		w.forwarded(followers[0], "GET", "k")
 		assert.Contains(t, c.say("INFO duva"), "local_read_ratio:0.500")
 	})

@@ -124,6 +124,12 @@ var causes = []struct {
 	{"file-unusable", "fail: a.", func(_ int, f *Facts, _ *Sample) { f.Deployment.StartFault = errors.New("a\nb") }},
 	{"users-unsaved", `"app"`, func(_ int, f *Facts, _ *Sample) { f.Deployment.UnsavedUser = "app" }},
 	{"node-removed", "because a.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Removed: "a"} }},
+	{"script-scan-partial", "SCAN", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{PartialScan: true, Leads: 2}
+	}},
+	{"redisson-shard-channels", "Redisson", func(_ int, f *Facts, _ *Sample) {
+		f.Cluster = &Cluster{RedissonProbe: true}
+	}},
 	{"script-scan-refused", "SCAN", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{RefusedScan: true, Shards: 2}
 	}},

@@ -84,6 +84,9 @@ type Cluster struct {
 
 	WaitingSplit string // a sentence that says why a split waits; "": none does
 	RefusedScan  bool   // in the last second, a script was refused a command on all keys
+	PartialScan  bool   // ... or has run one that has seen only its own shard
+
+	RedissonProbe bool // in the last day, a client has sent PUBSUB SHARDNUMSUB 0
 
 	Differences []Difference
 	Rivals      Rivals
@@ -455,7 +458,7 @@ var rules = []rule{
 	catchUpStalled,
 	copiesWait,
 	splitWaits,
-	shardsPinned, scanRefused,
+	shardsPinned, scanRefused, scanPartial, redissonChannels,
 	{id: "replica-behind", severity: Warning, after: time.Minute, rest: 5 * time.Second,
 		when:   "a replica on this node has lacked more than 10,000 entries of its log for a minute",
 		advice: "Compare processor_percent and flush_usec in HEALTH SAMPLES with those of the other nodes: this one needs a faster CPU or disk.",

@@ -24,7 +24,7 @@ var shardsPinned = rule{id: "shards-cannot-split", severity: Warning, after: 5 *
 
 var scanRefused = rule{id: "script-scan-refused", severity: Warning, rest: 10 * time.Minute,
 	when:   "in the last 10 minutes, a sharded cluster has refused SCAN, KEYS or the like in a script",
-	advice: "Scan outside of scripts, or use replicated mode. For WordPress, set WP_REDIS_DISABLE_GROUP_FLUSH.",
+	advice: "Scan outside of scripts, or use a script without keys that scans to the end and only deletes.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Cluster != nil && f.Cluster.RefusedScan && f.Cluster.Shards > 1 {
 			found("", "A script was refused a command on all keys, such as SCAN. If the application hides the error, "+

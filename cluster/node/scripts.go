@@ -40,6 +40,19 @@ func (n *Node) serveScripts() {
 	}
 }
 
+// newEngine returns the engine of a shard actor, which reports to the findings: see script.NewEngine.
+func (n *Node) newEngine(bounded bool) *script.Engine {
+	engine := script.NewEngine(n.shared.Scripts, bounded)
+	engine.MissedKeys = func(failed bool) {
+		if failed {
+			n.nodeActor.watched.refusedScan.Store(true)
+		} else {
+			n.nodeActor.watched.partialScan.Store(true)
+		}
+	}
+	return engine
+}
+
 // setScripts puts the settings for scripts in force.
 func (n *Node) setScripts(cfg *config.Config) {
 	settings := session.ScriptSettings{DebugLocal: cfg.DebugCommand != config.AllowedNo}

@@ -293,6 +293,9 @@ func (d *division) collect(r *Round) {
 
 // endPart passes the next reply of a complete round to the joiner.
 func (s *Session) endPart(r *Round, part *cache.Command) {
+	if r.invoked > 0 && part != nil { // a part of a sweep has a round to itself
+		r.noteDenials(&r.calls[0])
+	}
 	d := s.division
 	reply, n, err := resp.Decode(d.reply)
 	writes := part != nil &&

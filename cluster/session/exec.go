@@ -185,7 +185,7 @@ func (s *Session) admitQueued(r *Round, c *call, q *queued) {
 	}
 	r.exec.writes = r.exec.writes || row.Flags&cache.Write != 0
 	r.exec.dropsIndexes = r.exec.dropsIndexes || s.shared.dropsIndexes(row, c.DB) && cache.AllowsFlush(q.args)
-	if s.sharded(r.routes) && row.Scope != cache.ScopeKeys && row.Scope != cache.ScopePatterns {
+	if s.sharded(r.routes) && row.Scope != cache.ScopeKeys && q.cmd.Scope != cache.ScopePatterns {
 		r.exec.wide = true
 		if row.Flags&cache.Write != 0 && cache.AllowsFlush(q.args) {
 			db := flushedDatabase(r.routes, row, c.DB)

@@ -1,20 +1,31 @@
 package session
 
-import "duva/cache"
+import (
+	"duva/cache"
+	"duva/cluster/internal/level"
+)
 
 // open returns the row and the arguments with which a command runs whose options may have patterns of keys, or the error. Such
-// patterns are not possible in a cluster, because the keys are in many shards.
+// patterns must keep to the slot of the command in a sharded cluster.
 func (s *Session) open(db int, cmd *cache.Command, args [][]byte, routes *Routes) (row *cache.Command, fault string) {
 	option := cmd.Patterns(args)
 	switch {
 	case option == "":
 		return cmd, ""
-	case s.sharded(routes):
-		return nil, cache.ErrorOfPatterns(option)
+	case s.sharded(routes) && s.deniedPatterns(routes, db, cmd, args) != "":
+		return nil, cache.ErrorOfPatterns(s.deniedPatterns(routes, db, cmd, args))
 	case s.bound && !s.user.AllowsAllKeysIn(db, cmd):
 		return nil, "ERR " + option + " option of SORT denied due to insufficient ACL permissions."
 	}
 	return cmd.Open, ""
+}
+
+// deniedPatterns returns the option of such a command that a sharded cluster refuses, or "".
+func (s *Session) deniedPatterns(to *Routes, db int, cmd *cache.Command, args [][]byte) string {
+	if to == nil || to.Level < level.TaggedSorts {
+		return cmd.Patterns(args)
+	}
+	return s.shared.scriptSettings.Load().Origins.DeniedPatterns(to.Layout, db, cmd, args)
 }
 
 // admitPatterns adds such a command to the round, or returns false if it has to wait for the next round.

@@ -128,6 +128,9 @@ func (s *Session) Reroute(r *Round, n int, giveUp bool) (waits, forward bool) {
 		if r.routes != nil { // else the node has left the cluster
 			text, waits = s.redirectInOrder(r.routes, c.Cmd, c.Args)
 		}
+		if s.forwards(text) && s.continuesAtReplica(r.routes, b) {
+			text = ""
+		}
 		s.pause.misses = false
 		forward = s.forwards(text) || r.kind == Flush && strings.HasPrefix(text, "MOVED ")
 		if giveUp && (text == "" || forward) {
@@ -223,7 +226,7 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 		}
 		return "", false
 	}
-	if s.hearsAll(to, cmd) {
+	if s.hearsAll(to, cmd) || cmd.Name == "sunsubscribe" { // that command concerns only its connection
 		return "", false
 	}
 	slot := to.Layout.Slot(args[cmd.KeyAt(args, 0)])

@@ -161,22 +161,13 @@ func (s *Session) mayBegin(p *script.Script, args [][]byte, routes *Routes) bool
 // anchors reports whether scripts without KEYS get anchors: see script.Store.Anchored.
 func (s *Session) anchors(to *Routes) bool { return s.sharded(to) && to.Level >= level.Anchors }
 
-// anchored returns the command that replaces a script without KEYS, or nil if the command stays as it is.
-func (s *Session) anchored(to *Routes, cmd *cache.Command, args [][]byte) [][]byte {
-	if cmd.Scope != cache.ScopeScript || string(args[2]) != "0" || s.relay || !s.anchors(to) {
-		return nil
-	}
-	p, fault := s.scriptOf(cmd, args)
-	if fault != "" {
-		return nil
-	}
-	return s.shared.Scripts.Anchored(p, args, s.micros)
-}
-
 // admitScript adds EVAL or a similar command to the round, or returns false if it has to wait for the next round.
 func (s *Session) admitScript(r *Round, cmd *cache.Command, args [][]byte, seed uint64) bool {
-	if anchored := s.anchored(r.routes, cmd, args); anchored != nil {
+	switch anchored, sweep := s.placeScript(r.routes, cmd, args); {
+	case anchored != nil:
 		return s.admit(r, anchored, seed)
+	case sweep != nil:
+		return s.beginSweep(r, cmd, args, sweep)
 	}
 	row, args, fault := s.prepare(r, cmd, args, false)
 	if fault != "" {

@@ -71,6 +71,8 @@ type Shared struct {
 	byShard  atomic.Bool            // see OrderByShard
 	fixed    atomic.Bool            // see FixDatabase
 
+	readsReplicas atomic.Bool // see ReadReplicas
+
 	swapDB, move, copy     *cache.Command // restricted in a cluster
 	clusterScan, flushSlot *cache.Command // divided in a sharded cluster: see divide_slots.go
 	exec, selectDB         *cache.Command // special in transactions
@@ -446,6 +448,8 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 		switch text, waits := s.restriction(r.routes, cmd, args); {
 		case r.routes != nil && !waits && s.divides(r.routes, cmd, args, text):
 			return s.divide(r, cmd, args, true)
+		case text != "" && len(r.legs.all) == 0 && s.forwards(text) && s.readsReplica(r.routes, cmd, args):
+			// It runs here. Behind forwarded commands it travels with them instead, so that the round need not end.
 		case text == "" && !waits && s.PartPeer() != "", text != "" && s.multi == nil && s.shared.travels(cmd) && s.forwards(text):
 			if s.refusesPatterns(r, cmd, args) {
 				return true
@@ -470,7 +474,7 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 		if cmd == s.shared.exec {
 			return s.admitExec(r, cmd, args, seed)
 		}
-		if anchored := s.anchored(r.routes, cmd, args); anchored != nil {
+		if anchored, _ := s.placeScript(r.routes, cmd, args); anchored != nil {
 			return s.admit(r, anchored, seed)
 		}
 		s.enqueue(r, cmd, args)

@@ -247,7 +247,7 @@ func (s *Session) noteUnsharded(cmd *cache.Command, args [][]byte) {
 	switch {
 	case cmd == s.shared.swapDB:
 		s.noteHazard(splitcheck.SwapDB, 0)
-	case cmd.Scope == cache.ScopePatterns && cmd.Patterns(args) != "":
+	case cmd.Scope == cache.ScopePatterns && s.deniedPatterns(s.shared.Routes(), s.nextDatabase(), cmd, args) != "":
 		s.noteHazard(splitcheck.Patterns, 0)
 	case cmd.HasOneKey(), cmd.Flags&cache.PubSub != 0, !spansSlots(s.shared.Layout, cmd, args):
 	case cmd == s.shared.watch:

@@ -63,7 +63,7 @@ func (w *splitWorld) runBatch(n int) {
 	}
 	for c := b.First; c != nil; c = c.Next {
 		for _, k := range c.Keys {
-			require.Equal(w.t, shard, w.layout.Shard(cache.Slot(k.Bytes)), "%q", c.Args)
+			require.Equal(w.t, shard, w.layout.Shard(w.layout.Slot(k.Bytes)), "%q", c.Args)
 		}
 	}
 	w.space.Run(b)

@@ -175,9 +175,15 @@ const (
 
 // Level 10, of release 0.8.0.
 //
+//   - script.sweepLevel: a part of a sweep scans its shard, and reports what it has done
+//   - script.taggedSortLevel: SORT in a script of a sharded cluster can have patterns in the slot of its key
 //   - cache.admittedLevel: the budget refuses no script, and leaves a tiny room to those of an overdrawn entry
 const (
 	AdmittedScripts = 10 // the bound 1 of an entry only makes the room of its scripts small
+
+	Sweeps = 10 // a script without KEYS that scans and deletes runs once in each shard
+
+	TaggedSorts = 10 // a sharded cluster allows patterns of SORT in the slot of its key
 
 	CompressedSnapshots = 10 // snapshots hold compressed values as memory does, and have no state hash
 

@@ -52,7 +52,7 @@ func (h *logHook) lacksSorted(b *cache.Batch, c *cache.Call, now cache.Millis) (
 	return next, fault
 }
 
-// Patterns returns those of the origins, unless the cluster is sharded and so allows no patterns in SORT.
+// Patterns returns those of the origins, unless the cluster is sharded and so refuses a SORT by their keys.
 func (ld *loader) Patterns() (all []string) {
 	if ld.engine.sharded() {
 		return nil

@@ -1,0 +1,224 @@
+package clustertest
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/cluster/internal/level"
+	"duva/cluster/node/nodetest"
+)
+
+// runThreeMasters is runQuiet for three servers that lead two shards each.
+func runThreeMasters(t *testing.T, f func(t *testing.T, w *World)) {
+	runQuiet(t, Plan{Servers: 3, Shards: 6, Factor: 3}, func(t *testing.T, w *World) {
+		w.pass(calmTime)
+		w.until(restWithin, w.unrest)
+		f(t, w)
+	})
+}
+
+// plainClient makes a server forward commands, and connects to it.
+func (w *World) plainClient(at *server) *talk {
+	c := w.talk(at)
+	c.say("CONFIG SET redirect forward")
+	return c
+}
+
+// storeGroup stores n keys with a prefix.
+func (c *talk) storeGroup(t *testing.T, prefix string, n int) {
+	command := []string{"MSET"}
+	for i := range n {
+		command = append(command, prefix+strconv.Itoa(i), "1")
+	}
+	require.Equal(t, "+OK", c.do(command...))
+}
+
+// forEachKey returns a script that runs some statements for each key k that matches ARGV[1].
+func forEachKey(statements, result string) string {
+	return "local n, all = 0, redis.call('KEYS', ARGV[1]) for _, k in ipairs(all) do " + statements + " end " + result
+}
+
+const countAndDelete = "n = n + redis.call('DEL', k)"
+
+func TestASweepOfAClusterClientCoversItsMaster(t *testing.T) {
+	runThreeMasters(t, func(t *testing.T, w *World) {
+		fill := func() {
+			c := w.plainClient(w.servers[0])
+			c.storeGroup(t, "wp:", 60)
+			c.say("CONFIG SET redirect moved")
+		}
+		sweepAt := func(masters ...*server) (sum int) {
+			for _, s := range masters {
+				n, err := strconv.Atoi(w.talk(s).do("EVAL", sweepByScan, "0", "wp:*")[1:])
+				require.NoError(t, err)
+				assert.Equal(t, ":0", w.talk(s).say("DBSIZE"))
+				sum += n
+			}
+			return sum
+		}
+		fill()
+		for _, s := range w.servers { // scripts that use no key see the master as a whole
+			c := w.talk(s)
+			assert.Equal(t, strconv.Quote(c.say("DBSIZE")),
+				c.do("EVAL", "return ':' .. #redis.call(ARGV[1], '*')", "0", "KEYS"))
+			assert.Regexp(t, `^\["[1-9]`, c.do("EVAL", callScript, "0", "SCAN", "0", "COUNT", "1"))
+			assert.Equal(t, "[]", c.do("EVAL", callScript, "0", "KEYS", "{a}*"))
+		}
+		assert.Equal(t, 60, sweepAt(w.servers...))
+
+		fill()
+		heir, leaving, third := w.servers[0], w.servers[1], w.servers[2]
+		sum := sweepAt(heir, third)
+		leaving.crash(false)
+		w.pass(time.Second)
+		leaving.start()
+		w.await(t, "a member", func() bool { return leaving.member.Node.HasAllDatabases() })
+		w.pass(200 * time.Millisecond)
+		assert.Equal(t, 60, sum+sweepAt(leaving), "a master also sweeps the shards that it has just lost")
+	})
+}
+
+func TestASweepJoinsTheRepliesOfAllShards(t *testing.T) {
+	runThreeMasters(t, func(t *testing.T, w *World) {
+		c := w.plainClient(w.servers[1])
+		c.say("SELECT 2")
+		c.storeGroup(t, "other:", 30)
+		for _, tt := range []struct {
+			script string
+			keys   int
+			want   string
+		}{
+			{sweepByScan, 200, "^:200$"},
+			{sweepByKeys, 3, "^:3$"}, // it fails in the empty shards
+			{forEachKey(countAndDelete, "return true"), 20, "^:1$"},
+			{forEachKey(countAndDelete, ""), 20, "^nil$"},
+			{forEachKey(countAndDelete, "if n > 0 then return 'done' end"), 3, `^"done"$`},
+			{forEachKey(countAndDelete, "return all"), 3, `^\[("k:\d" ?){3}\]$`},
+			{forEachKey(countAndDelete, "return {'gone', n}"), 20, `^\["gone" :20\]$`},
+			{forEachKey("n = n + redis.call('EXPIRE', k, 0)", "return n"), 20, "^:20$"},
+			{forEachKey(countAndDelete, "return all[1]"), 20, "^-UNKNOWN .*replies differ"},
+		} {
+			c.storeGroup(t, "k:", tt.keys)
+			assert.Regexp(t, tt.want, c.do("EVAL", tt.script, "0", "k:*"), tt.script)
+			require.Equal(t, ":30", c.say("DBSIZE"), tt.script)
+		}
+		assert.Equal(t, ":0", c.do("EVAL", sweepByScan, "0", "k:*"))
+		assert.Contains(t, c.do("EVAL", sweepByKeys, "0", "k:*"), "-ERR Wrong number of args", "as in Redis")
+		assert.Equal(t, ":0", c.do("EVAL", forEachKey("if k == '' then "+countAndDelete+" end", "return n"), "0", "*"))
+
+		c.storeGroup(t, "{cart}:", 5)
+		assert.Equal(t, ":10", c.do("EVAL", forEachKey("n = n + redis.call('INCR', k)", "return n"), "0", "{cart}:*"))
+		assert.Equal(t, ":5", c.do("EVAL", sweepByKeys, "0", "{cart}:*"))
+
+		c.storeGroup(t, "k:", 20)
+		c.do("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function(_, ARGV) "+sweepByScan+" end)")
+		c.say("ACL SETUSER app on nopass ~k:* +@all")
+		w.pass(time.Second)
+		c.say("AUTH app any")
+		assert.Equal(t, []string{"+OK", ":21", ":0"}, c.pipe("SET k:last 1", "FCALL f 0 k:*", "EXISTS k:last"))
+		assert.Contains(t, c.say("FCALL f 0 other:*"), "-ERR ACL failure")
+		assert.Contains(t, c.say("ACL LOG"), "other:")
+		w.servers[2].crash(false)
+		w.servers[2].start()
+		w.until(restWithin, w.unrest)
+		w.compare()
+	})
+}
+
+func TestASweepThatCannotBeDoneWholeFails(t *testing.T) {
+	const onePage = `local page = redis.call('SCAN', 0, 'MATCH', ARGV[1], 'COUNT', 1)
+		for _, k in ipairs(page[2]) do redis.call('PERSIST', k) end`
+	runThreeMasters(t, func(t *testing.T, w *World) {
+		c := w.plainClient(w.servers[1])
+		c.storeGroup(t, "k:", 600)
+		for _, tt := range []struct{ script, want string }{
+			{onePage, "^-UNKNOWN .*until its cursor is 0"},
+			{forEachKey("redis.call('INCR', k)", ""), "^-ERR .*can only delete"},
+			{forEachKey("redis.pcall('INCR', k) redis.pcall('DEL', k)", ""), "^-ERR .*can only delete"},
+			{forEachKey("redis.call('PUBLISH', 'gone', k) "+countAndDelete, ""), "^-ERR .*can only delete"},
+			{forEachKey("redis.pcall('DEL', 'copy:' .. k)", ""), "^-.*non local key"},
+			{forEachKey("redis.call('PERSIST', k)", "if all[1] then redis.call('KEYS', all[1]) end"), "same patterns"},
+			{forEachKey(countAndDelete, "redis.call('INCR', 'sweeps')"), "^-ERR .*only the keys of one shard"},
+			{forEachKey("n = math.max(n, redis.call('GET', k))", "return n"), "^-ERR .*only the keys of one shard"},
+		} {
+			assert.Regexp(t, tt.want, c.do("EVAL", tt.script, "0", "k:*"), tt.script)
+			require.Equal(t, []string{":600", `"1"`}, c.pipe("DBSIZE", "GET k:7"), tt.script)
+		}
+		c.say("MULTI")
+		c.do("EVAL", sweepByScan, "0", "k:*")
+		assert.Contains(t, c.say("EXEC"), "only the keys of one shard")
+
+		c.say("SET rare 1")
+		const twoPatterns = "for _, p in ipairs(ARGV) do redis.call('DEL', unpack(redis.call('KEYS', p))) end"
+		assert.Contains(t, c.do("EVAL", twoPatterns, "0", "rare*", "k:*"), "-UNKNOWN", "most shards end before k:*")
+
+		c.say("RPUSH k:{" + firstTag + "} 1")
+		c.say("SET k:{a} 1")
+		assert.Regexp(t, "^-UNKNOWN .*WRONGTYPE", c.do("EVAL", forEachKey("redis.call('GETDEL', k)", ""), "0", "k:*"))
+		assert.Equal(t, ":0", c.say("EXISTS k:{a}"), "the shards after the error are swept")
+	})
+}
+
+func TestASweepFollowsSplitsAndDoesNotPreventThem(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		c := w.talk(w.servers[1])
+		sweep := func() {
+			for _, prefix := range []string{"k:", "{a}"} {
+				c.storeGroup(t, prefix, 30)
+				require.Equal(t, ":30", c.do("EVAL", sweepByScan, "0", prefix+"*"))
+			}
+		}
+		for _, shard := range []int{0, 3} {
+			sweep()
+			for _, s := range w.servers {
+				hazards := strings.Join(s.member.Node.SplitHazards(shard), " ")
+				require.NotContains(t, hazards, "script")
+			}
+			w.splitBeside(t, shard, sweep)
+			w.until(restWithin, w.unrest)
+		}
+		sweeper := w.newSweeper()
+		w.await(t, "checked sweeps", func() bool { return sweeper.checked > 3 })
+	})
+}
+
+func TestAScanThatCannotBecomeASweepPreventsASplit(t *testing.T) {
+	for _, script := range []string{
+		forEachKey("redis.call('INCR', k)", ""),
+		forEachKey("redis.call('DEL', 'copy:' .. k)", ""),
+		forEachKey("redis.call('DEL', k) redis.call('PUBLISH', 'gone', k)", ""),
+		forEachKey("", "return all"),
+		sweepByScan, // in a transaction
+	} {
+		runQuiet(t, Plan{Servers: 1, Shards: 1, Factor: 1, Replicated: true}, func(t *testing.T, w *World) {
+			c := w.talk(w.servers[0])
+			c.say("SET k:1 1")
+			if script == sweepByScan {
+				c.say("MULTI")
+			}
+			c.do("EVAL", script, "0", "k:*")
+			assert.Contains(t, strings.Join(w.servers[0].member.Node.SplitHazards(0), " "), "script", script)
+		})
+	}
+}
+
+func TestSweepsAndTaggedSortsWaitForTheirLevel(t *testing.T) {
+	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
+		plan := Plan{Servers: 1, Shards: 2, Factor: 1, SyncMax: time.Millisecond, Segment: 1 << 18, Snapshot: 1 << 24}
+		w := newWorld(bare, plan)
+		w.servers[0].level = level.AdmittedScripts - 1
+		w.servers[0].start()
+		w.until(restWithin, w.unrest)
+		c := w.talk(w.servers[0])
+		c.say("RPUSH a 1")
+		assert.Contains(t, c.do("EVAL", sweepByScan, "0", "*"), "non local key")
+		assert.Contains(t, c.do("EVAL", "\x7f"+sweepByScan, "1", "\x7fsweep{a}", "*"), "only the keys of one shard")
+		assert.Contains(t, c.say("SORT a BY {a}*"), "denied in Cluster mode")
+		assert.Contains(t, c.do("EVAL", callScript, "1", "a", "SORT", "a", "BY", "{a}*"), "denied in Cluster mode")
+	})
+}

@@ -1,0 +1,113 @@
+package session
+
+import (
+	"duva/cache"
+	"duva/cache/script"
+	"duva/cluster/internal/command/splitcheck"
+	"duva/cluster/internal/level"
+	"duva/resp"
+)
+
+// A script without KEYS that begins with a scan expects all keys of its server, but each shard has a log of its own. So
+// the session runs it in each shard that FLUSHALL would empty, one after another: see script.Sweep.
+
+const errSweepLevel = "TRYAGAIN a node has yet to learn the new level of the cluster: send the script again"
+
+// placeScript decides where a script without KEYS runs in a sharded cluster. It returns the command that replaces it,
+// or its sweep, or neither if the command stays as it is.
+func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (anchored [][]byte, _ *script.Sweep) {
+	if cmd.Scope != cache.ScopeScript || string(args[2]) != "0" || s.relay || s.division != nil {
+		return nil, nil
+	}
+	queuedBeforeSplit := s.multi != nil && s.whole()
+	if !s.anchors(to) && !queuedBeforeSplit {
+		return nil, nil
+	}
+	p, fault := s.scriptOf(cmd, args)
+	if fault != "" {
+		return nil, nil
+	}
+	plan := s.shared.Scripts.Plan(p, args, s.micros, s.proto)
+	switch {
+	case queuedBeforeSplit:
+		if plan.Sweep != nil && plan.Pattern == nil { // the engine cannot tell that a transaction prevents the sweep
+			s.noteHazard(splitcheck.Script, 0)
+		}
+		return nil, nil
+	case plan.Anchor != nil:
+		return script.WithAnchor(args, plan.Anchor), nil
+	case to.Level < level.Sweeps || !to.Member || to.Replica && !s.sweepsAll():
+		return nil, nil
+	case plan.Pattern != nil:
+		// A cluster client sends the script to each master, and expects no redirect from those that lack the tag.
+		reaches := s.sweepsAll() || s.multi == nil && to.Keeps(to.Layout.Shard(to.Layout.Slot(plan.Pattern)))
+		if anchored = script.WithAnchor(args, plan.Pattern); reaches && s.allows(cmd, anchored) {
+			return anchored, nil
+		}
+	}
+	if cmd.Flags&cache.ReadOnly != 0 {
+		return nil, nil
+	}
+	return nil, plan.Sweep
+}
+
+// sweepsAll reports whether the sweeps of the session cover the whole cluster.
+func (s *Session) sweepsAll() bool { return s.seesWhole() || s.forward }
+
+// beginSweep begins a divided script. It returns false if the round has other commands.
+func (s *Session) beginSweep(r *Round, cmd *cache.Command, args [][]byte, sweep *script.Sweep) bool {
+	if len(r.calls) > 0 {
+		return false
+	}
+	d := &division{cmd: cmd, args: cloneArgs(args), forwards: true, silent: s.mute.next()}
+	d.joiner = &sweeping{division: d, sweep: sweep, routes: r.routes, all: s.sweepsAll(),
+		seesAll: !s.expectsMoreKeys(r.routes, script.Pure)}
+	s.division = d
+	s.nextPart()
+	return true
+}
+
+// sweeping is the joiner of a sweep.
+type sweeping struct {
+	division *division
+	sweep    *script.Sweep
+	routes   *Routes // at its beginning; they decide which slots it covers, unless it covers all
+	all      bool
+	seesAll  bool // the undivided script would see all keys that its client expects
+
+	slot      int         // the first one that it has yet to visit
+	undivided *resp.Value // the reply of a script that has turned out to be no sweep
+}
+
+func (w *sweeping) next() ([][]byte, string) {
+	for l := w.routes.Layout; w.slot < slots; w.slot = l.EndSlot(l.Shard(w.slot)) {
+		if w.all || w.routes.Flushes(l.Shard(w.slot)) {
+			return w.sweep.Part(w.division.args, l.TagFor(w.slot)), ""
+		}
+	}
+	if w.undivided == nil && w.sweep.OnlyScanned(w.seesAll) {
+		return w.division.args, ""
+	}
+	return nil, ""
+}
+
+func (w *sweeping) add(reply resp.Value) {
+	if w.slot == slots {
+		w.undivided = &reply
+		return
+	}
+	end, ok := w.sweep.Add(reply)
+	if !ok {
+		w.division.fault = errSweepLevel
+	}
+	w.slot = end
+	w.division.changed = w.sweep.Wrote()
+}
+
+func (w *sweeping) join(to *resp.Reply) {
+	if w.undivided != nil {
+		to.Value(*w.undivided)
+		return
+	}
+	w.sweep.Join(to)
+}
