@@ -50,7 +50,7 @@
 //	sorted sets       sortedset.go; sortedsetrows.go; sortedsetrange.go; sortedsetjoin.go; score.go; geo.go;
 //	                  georows.go
 //	other types       stream.go; streamrows.go; module.go is the seam of json.go and bloom.go
-//	SORT              sort.go; sortrows.go; order.go; sort_origin.go; sort_origin_txn.go
+//	SORT              sort.go; sortrows.go; order.go; sort_origin.go; sort_origin_txn.go; sort_slots.go
 //	search            index.go; index_search.go
 //	scripts           script_space.go; script_cost.go
 //	snapshots, dumps  cut.go; items.go; load.go; digest.go; dump.go has DUMP and RESTORE; dump_parts.go;
