@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/resp"
 )
 
 func TestOnlyNamedKeysHaveTheirUsualSlots(t *testing.T) {
@@ -51,4 +53,20 @@ func TestThePartsOfAValueHaveItsSlotUnderAList(t *testing.T) {
 			assert.Equal(t, l.Slot([]byte(key)), l.Slot(args[1]), "%s", args)
 		}
 	}
+}
+
+// Replicas have different lists during the rolling restart that adds one, and must end a script at the same place.
+func TestTheWorkOfRenameDoesNotDependOnTheList(t *testing.T) {
+	work := func(list string) (sum Work) {
+		s := NewKeyspace(Layout{Shards: 1, Owners: 1, Databases: 1, Spread: NewSpread(list)}).All()
+		args := bytes.Fields([]byte("RPUSH a x y z"))
+		c := &Call{Cmd: NewTable(Commands).Find(args), Args: args, Keys: []Key{s.layout.Key(args[1])}, Now: 1}
+		c.Reply = new(resp.Reply)
+		c.Cmd.Run(s, c)
+		c.Keys = append(c.Keys, s.layout.Key([]byte("b")))
+		meter{space: s, call: c, spend: func(w Work) { sum += w }}.rename()
+		return sum
+	}
+	require.Positive(t, work(""))
+	assert.Equal(t, work(""), work("cache:*"))
 }

@@ -96,6 +96,10 @@ func (m *Member) resumeSpread(log *persist.Log) (err error) {
 		s.cluster.Fixed = !m.cfg.Replicated || hasChildren
 	}
 	own, err := spreading.Choose(s.given, s.cluster)
+	if err != nil && s.stored == (spreading.Record{}) {
+		return fmt.Errorf("%w. But if other nodes have a file %s, this one has lost it: copy it here first",
+			err, datadir.SpreadKeys)
+	}
 	if err != nil {
 		return err
 	}
