@@ -24,7 +24,7 @@
 //	                  what a command needs of a cluster
 //	running a call    call.go; argument.go; reply.go; errors.go; verdict.go; prepare.go; stage.go looks up the keys of
 //	                  a batch; job.go runs in slices; runtime_estimate.go
-//	slots and shards  slot.go; layout.go; shard.go; lead.go; split.go; split_numbers.go; shard_commands.go;
+//	slots and shards  slot.go; spread.go; layout.go; shard.go; lead.go; split.go; split_numbers.go; shard_commands.go;
 //	                  shard_stamp.go
 //	the hash table    keyhash.go; dict.go; page.go; item.go; record.go; pool.go; lookup.go; write.go
 //	memory            store.go; store_limits.go; keeper.go; value_reuse.go; stats.go counts it; memory.go is MEMORY

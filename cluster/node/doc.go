@@ -59,7 +59,8 @@
 //	durability        wait.go has WAIT; wait_aof.go has WAITAOF; digest.go hashes a shard, to find a replica that
 //	                  differs; recover.go rebuilds a shard for --recover
 //	the cluster       cluster.go is its port; clustercommands.go has the rows of CLUSTER and SENTINEL; routes.go waits
-//	                  for leaders; split.go splits a shard, and notes the uses that a split would break
+//	                  for leaders; split.go splits a shard, and notes the uses that a split would break;
+//	                  spread.go takes the spread-keys of a cluster
 //	other nodes       forward.go sends a command to its leader, and forward_pipeline.go a pipeline; gather.go asks all
 //	                  members
 //	dumps             save.go decides when to save, and has SHUTDOWN; dumpsaver.go writes; load.go reads;
