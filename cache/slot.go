@@ -170,7 +170,7 @@ func (n *slotCensus) parseOrder(metric []byte, options [][]byte) (fault string) 
 	return ""
 }
 
-// nextDatabase moves a census to the next database of its shard that has items. If there is none, it reports that the shard is complete.
+// nextDatabase moves a walk to the next database of its shard that has items. If there is none, it reports that the shard is complete.
 func (w *Walk) nextDatabase(s *Space) (complete bool) {
 	homes := s.covering(w.shard).homes
 	for w.db, w.position = w.db+1, 0; w.db < w.layout.Databases; w.db++ {
@@ -179,6 +179,9 @@ func (w *Walk) nextDatabase(s *Space) (complete bool) {
 		}
 	}
 	n := w.census
+	if n == nil { // a survey of the home, which ends with this shard
+		return true
+	}
 	for slot := max(n.first, w.layout.FirstSlot(w.shard)); slot < min(w.end, w.layout.EndSlot(w.shard)); slot++ {
 		n.visited = append(n.visited, slot)
 	}

@@ -13,6 +13,7 @@ import (
 // survey adds up the memory of all keys of a database for MEMORY SURVEY. It is part of a Walk, so other commands run between its
 // slices.
 type survey struct {
+	home     bool // only the keys that spread-keys does not name count, but those of all databases
 	all      surveyed
 	types    []surveyed // by typeNumber
 	prefixes map[string]*surveyed
@@ -38,10 +39,21 @@ const (
 	surveyKey      = 1 << 10 // bytes of a key in the reply; the end of a longer one is left out
 )
 
-// WalkSurvey starts MEMORY SURVEY.
+const errNoHome = "ERR there is no home: the node must belong to a cluster, and spread-keys must name only some keys"
+
+// WalkSurvey starts MEMORY SURVEY [HOME].
 func WalkSurvey(l *Layout, c *Call) *Walk {
 	w := newWalk(l, c)
 	w.survey = &survey{types: make([]surveyed, typeCount()), prefixes: map[string]*surveyed{}}
+	switch {
+	case len(c.Args) <= 2:
+	case len(c.Args) > 3 || !Is(c.Args[2], "home"):
+		return w.fail(ErrSyntax)
+	case !l.HasHome():
+		return w.fail(errNoHome)
+	default:
+		w.survey.home, w.db, w.end = true, 0, homeSlot+1
+	}
 	return w
 }
 

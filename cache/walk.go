@@ -249,7 +249,9 @@ func (w *Walk) Step(s *Space) {
 		visited++
 		work += glob.Work(&w.globs, key)
 		if w.survey != nil {
-			work += w.survey.add(key, it)
+			if !w.survey.home || !w.layout.Spreads(key) {
+				work += w.survey.add(key, it)
+			}
 			return
 		}
 		if w.census != nil {
@@ -274,7 +276,7 @@ func (w *Walk) Step(s *Space) {
 		w.left = 0
 	}
 	w.position = next
-	if done && w.census != nil {
+	if done && (w.census != nil || w.survey != nil && w.survey.home) {
 		done = w.nextDatabase(s)
 	}
 	if done {

@@ -25,7 +25,7 @@ func (a *memberActor) split(args []string, reply func(string)) {
 	a.survey.Expire()
 	a.surveyed(func(*placement.Input) {
 		if objection := r.Check(&a.survey, a.topo.Members); objection != "" {
-			reply("-" + objection)
+			reply("-" + r.Explain(objection, &a.survey, &a.topo))
 			return
 		}
 		a.change(splits.Mark(r.Shard), reply)
@@ -83,6 +83,17 @@ func (a *memberActor) outlives(g raft.Group) bool {
 		a.m.logs.host.Load().Retire(parent)
 	}
 	return f.Reports[parent].Retired
+}
+
+// splitExamples names, by shard, two keys of such a use as splitHazards returns.
+func (m *Member) splitExamples(shards []int) map[int]string {
+	all := map[int]string{}
+	for _, shard := range shards {
+		if keys := m.Node.SplitExample(shard); keys != "" {
+			all[shard] = keys
+		}
+	}
+	return all
 }
 
 // splitHazards returns, by shard, what clients of this node have used that a split would break.

@@ -2,6 +2,7 @@ package script
 
 import (
 	"bytes"
+	"slices"
 
 	"duva/cache"
 )
@@ -27,7 +28,9 @@ func (e *Engine) strays(c *cache.Call) bool {
 	case e.conditions.anchored:
 		first = e.call.Keys[0].Bytes
 	case len(e.keyNames) == 0:
-		return len(c.Keys) > 0
+		layout := e.space.Layout()
+		outsideHome := func(k cache.Key) bool { return !layout.HasHome() || layout.Spreads(k.Bytes) }
+		return slices.ContainsFunc(c.Keys, outsideHome)
 	default:
 		first = e.keyNames[0]
 	}
@@ -35,6 +38,9 @@ func (e *Engine) strays(c *cache.Call) bool {
 	for i := range c.Keys {
 		key := c.Keys[i].Bytes
 		if !bytes.Equal(key, first) && layout.Slot(key) != layout.Slot(first) {
+			if e.store.StrayedKeys != nil {
+				e.store.StrayedKeys(int(c.Keys[i].Shard), first, key, e.call.Now)
+			}
 			return true
 		}
 	}

@@ -80,8 +80,12 @@ type Store struct {
 	// Strayed is called for a script that uses other slots than that of its first key, so that a split of its shard
 	// may break it. It may be nil.
 	Strayed func(shard int, at cache.Millis)
-	Server  func(args [][]byte, out *resp.Reply) (known bool)     // answers a command that describes the server
-	Count   func(engine int, cmd *cache.Command, outcome Outcome) // gets each command of a script; each engine has a number of its own
+
+	// StrayedKeys gets two keys of such a script, which are in different slots. It must copy them, and may be nil.
+	StrayedKeys func(shard int, one, other []byte, at cache.Millis)
+
+	Server func(args [][]byte, out *resp.Reply) (known bool)     // answers a command that describes the server
+	Count  func(engine int, cmd *cache.Command, outcome Outcome) // gets each command of a script; each engine has a number of its own
 
 	// CountError gets the first word of each error of a command that a script does not pass on. It may be nil.
 	CountError func(code []byte)

@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -126,5 +127,27 @@ func TestAQueueAndACacheOutlastASplitWithoutForce(t *testing.T) {
 		w.splitBeside(t, 3, work)
 		w.until(restWithin, w.unrest)
 		work()
+	})
+}
+
+func TestADividedTransactionLoadsAndWritesThrough(t *testing.T) {
+	plan := threeWithList
+	plan.Through = 1
+	runQuiet(t, plan, func(t *testing.T, w *World) {
+		w.through.reliable, w.through.values["now:{a}"] = true, "1000"
+		w.spreadLeaders(t)
+		n := 0
+		count := func() {
+			for _, s := range w.servers {
+				n++
+				reply := w.talk(s).exec("INCR now:{a}", "INCR now:{b}", "INCR c")
+				require.Equal(t, fmt.Sprintf("[:%d :%d :%d]", 1000+n, n, n), reply)
+				require.Equal(t, fmt.Sprint(1000+n), w.through.values["now:{a}"])
+				require.Len(t, w.through.history["now:{b}"], n)
+			}
+		}
+		count()
+		w.splitBeside(t, 2, count)
+		count()
 	})
 }

@@ -167,6 +167,7 @@ var causes = []struct {
 		f.Cluster = &Cluster{Cramped: "0-3"}
 	}},
 	{"split-waits", "It waits.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{WaitingSplit: "It waits."} }},
+	{"home-too-large", "take 60 %", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{HomeBytes: 600} }},
 	{"shards-cannot-split", "the shards 0-3", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Pinned: "0-3"} }},
 	{"catch-up-stalled", "lacks 7 entries", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{CatchUp: CatchUp{Entries: 7, Stalled: time.Minute}}

@@ -88,6 +88,8 @@ type Cluster struct {
 
 	RedissonProbe bool // in the last day, a client has sent PUBSUB SHARDNUMSUB 0
 
+	HomeBytes int64 // the memory of this node's keys that spread-keys does not name; 0: it is small, or not known
+
 	Differences []Difference
 	Rivals      Rivals
 
@@ -458,7 +460,7 @@ var rules = []rule{
 	catchUpStalled,
 	copiesWait,
 	splitWaits,
-	shardsPinned, scanRefused, scanPartial, redissonChannels,
+	shardsPinned, homeTooLarge, scanRefused, scanPartial, redissonChannels,
 	{id: "replica-behind", severity: Warning, after: time.Minute, rest: 5 * time.Second,
 		when:   "a replica on this node has lacked more than 10,000 entries of its log for a minute",
 		advice: "Compare processor_percent and flush_usec in HEALTH SAMPLES with those of the other nodes: this one needs a faster CPU or disk.",

@@ -122,6 +122,8 @@ func clusterCommand(a *nodeActor, c *Client, call *cache.Call) {
 		containerHelp(a, c, call)
 	case cache.Is(call.Args[1], "keyslot"):
 		call.Reply.Int(int64(a.node.layout.Slot(call.Args[2])))
+	case cache.Is(call.Args[1], "split") && !c.ReadsAllKeys():
+		a.node.ports.Cluster.Run(call, c.laterWithoutKeys)
 	default:
 		a.node.ports.Cluster.Run(call, c.later)
 	}

@@ -60,6 +60,7 @@
 //	                  differs; recover.go rebuilds a shard for --recover
 //	the cluster       cluster.go is its port; clustercommands.go has the rows of CLUSTER and SENTINEL; routes.go waits
 //	                  for leaders; split.go splits a shard, and notes the uses that a split would break;
+//	                  split_example.go names two of their keys;
 //	                  spread.go takes the spread-keys of a cluster
 //	other nodes       forward.go sends a command to its leader, and forward_pipeline.go a pipeline; gather.go asks all
 //	                  members
@@ -75,7 +76,8 @@
 //	origins           origins.go connects package origins
 //	INFO and metrics  info.go; info_reports.go answers while a shard is busy; stats.go times requests, and has
 //	                  CONFIG RESETSTAT; metrics.go has Prometheus and readiness; clients_sums.go adds up the clients
-//	HEALTH            health.go; samples.go collects the facts for findings; notes.go has HEALTH EVENTS
+//	HEALTH            health.go; samples.go collects the facts for findings; notes.go has HEALTH EVENTS;
+//	                  home_size.go measures the keys that are not spread
 //	diagnosis         slowlog.go has SLOWLOG and COMMANDLOG; latency.go; hotkeys.go; monitor.go; debug.go; populate.go
 //	                  has DEBUG POPULATE
 //

@@ -346,7 +346,9 @@ var memoryCommands = []command{
 	{run: memoryStats, shards: true, Command: cache.Command{Name: "memory|stats", Tips: memoryTips, Complexity: "O(1)",
 		Traits: trait.ThisNode | trait.Inspects, Summary: "Shows how the memory is used."}},
 	{Command: cache.Command{Name: "memory|survey", Flags: cache.ReadOnly, Categories: cache.CategoryDangerous, Tips: memoryTips, Since: "7.0.0", Complexity: "O(N) where N is the number of keys in the database", Scope: cache.ScopeWalk,
-		Traits: trait.ThisNode, Walk: cache.WalkSurvey, Run: cache.RunWalk, Summary: "Returns the memory of all keys of the database by type and prefix, and the largest keys. Other commands run meanwhile."}},
+		Traits: trait.ThisNode, Walk: cache.WalkSurvey, Run: cache.RunWalk, Syntax: "[HOME]",
+		Summary: "Returns the memory of all keys of the database by type and prefix, and the largest keys. " +
+			"HOME covers the keys of all databases that spread-keys does not name. Other commands run meanwhile."}},
 	{Command: cache.Command{Name: "memory|usage", Flags: cache.ReadOnly, FirstKey: 2, LastKey: 2, KeyStep: 1, KeyAccess: "RO",
 		Complexity: "O(1)", Run: cache.MemoryUsage,
 		Summary: "Returns the memory that a key and its value use.", Syntax: "key [SAMPLES count]"}},

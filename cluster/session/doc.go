@@ -47,7 +47,8 @@
 //	divided transactions      divide_txn.go plans and joins the parts; divide_txn_part.go runs one
 //	commands for many shards  divide.go; divide_join.go joins the replies; divide_leaders.go; divide_slots.go;
 //	                          search.go
-//	splits                    split.go follows a shard to its children; readmit.go admits commands again
+//	splits                    split.go follows a shard to its children; readmit.go admits commands again;
+//	                          split_example.go finds two keys that a split would separate
 //	client-side caching       tracking.go
 //	statistics                tally.go; histogram.go; slow.go; sample.go; monitor.go
 //

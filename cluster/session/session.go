@@ -42,6 +42,9 @@ type Shared struct {
 	// Hazard notes the use of a feature that a split of the shard would break. It may be nil.
 	Hazard func(kind splitcheck.Kind, shard int)
 
+	// HazardKeys notes two keys of such a use, which are in different slots. It must copy them, and may be nil.
+	HazardKeys func(shard int, one, other []byte)
+
 	// Zone returns the availability zone of the server for HELLO, or "". nil: it has none.
 	Zone func() string
 

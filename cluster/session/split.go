@@ -251,14 +251,20 @@ func (s *Session) noteUnsharded(cmd *cache.Command, args [][]byte) {
 		s.noteHazard(splitcheck.Patterns, 0)
 	case cmd.HasOneKey(), cmd.Flags&cache.PubSub != 0, !spansSlots(s.shared.Layout, cmd, args):
 	case cmd == s.shared.watch:
-		s.noteHazard(splitcheck.Watch, 0)
+		s.noteCommand(splitcheck.Watch, cmd, args)
 	case cmd.Scope == cache.ScopeScript:
-		s.noteHazard(splitcheck.Script, 0)
+		s.noteCommand(splitcheck.Script, cmd, args)
 	case !cmd.Separable(args):
-		s.noteHazard(splitcheck.Command, 0)
+		s.noteCommand(splitcheck.Command, cmd, args)
 	case cmd.Flags&cache.DenyOOM != 0 && !s.shared.divisible(cmd, args): // it stores values
-		s.noteHazard(splitcheck.MultiSet, 0)
+		s.noteCommand(splitcheck.MultiSet, cmd, args)
 	}
+}
+
+// noteCommand is noteHazard for a command of a replicated cluster whose keys are in several slots.
+func (s *Session) noteCommand(kind splitcheck.Kind, cmd *cache.Command, args [][]byte) {
+	s.noteHazard(kind, 0)
+	s.noteKeys(queued{cmd: cmd, args: args})
 }
 
 // noteTxn takes the open transaction, which the cluster accepts.
@@ -273,6 +279,7 @@ func (s *Session) noteSlot(slot int) {
 	switch {
 	case slot == manySlots:
 		s.noteHazard(splitcheck.Transaction, 0)
+		s.noteKeys(s.multi.queue...)
 	case slot != noSlot && s.watches != nil && s.watches.slot != slot:
 		s.noteHazard(splitcheck.Watch, s.watches.shard)
 	}

@@ -58,6 +58,8 @@ type use struct {
 type Notes struct {
 	mu   sync.RWMutex
 	last map[use]cache.Millis
+
+	examples map[int]example // the last one of each shard
 }
 
 // Note records a use in a shard.

@@ -28,6 +28,8 @@ type Measures struct {
 
 	Fixed   bool             `json:",omitempty"` // auto-split is off
 	Hazards map[int][]string `json:",omitempty"` // by shard: see node.Node.SplitHazards
+
+	Examples map[int]string `json:",omitempty"` // by shard: see node.Node.SplitExample
 }
 
 // Survey has the answers of the members. The zero value is not valid.
@@ -35,6 +37,7 @@ type Survey struct {
 	Complete bool             // all members that were asked have answered
 	Fixed    bool             // a member has turned auto-split off
 	Hazards  map[int][]string // of all members
+	Examples map[int]string   // of one member for each shard
 
 	sizes   []int64 // as in placement.Input
 	limits  map[raft.NodeID]int64
@@ -45,7 +48,7 @@ type Survey struct {
 // NewSurvey returns the result of a survey that has begun at a version of the topology.
 func NewSurvey(f groups.Facts, version raft.Index, answers map[raft.NodeID]Measures, complete bool) Survey {
 	s := Survey{
-		Complete: complete, Hazards: map[int][]string{},
+		Complete: complete, Hazards: map[int][]string{}, Examples: map[int]string{},
 		limits: map[raft.NodeID]int64{}, version: version, until: f.Now + surveyTerm,
 	}
 	for id, m := range answers {
@@ -54,6 +57,7 @@ func NewSurvey(f groups.Facts, version raft.Index, answers map[raft.NodeID]Measu
 		for shard, used := range m.Hazards {
 			s.Hazards[shard] = lists.AppendNew(s.Hazards[shard], used...)
 			slices.Sort(s.Hazards[shard])
+			s.Examples[shard] = max(s.Examples[shard], m.Examples[shard])
 		}
 	}
 	for shard := range f.Topology.Shards {

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"duva/cache"
+	"duva/cluster/internal/command/splitcheck"
+	"duva/cluster/internal/level"
 	"duva/cluster/internal/member/moves"
 	"duva/cluster/topology"
 )
@@ -49,6 +51,23 @@ func namedShard(t *topology.Topology, args []string) (shard int, refusal string)
 		return 0, "syntax error: use CLUSTER SPLIT [shard | SLOT slot] [FORCE]"
 	}
 	return shard, ""
+}
+
+const adviceSpread = ". Keys that are used together need no change if the setting spread-keys names only other keys, " +
+	"such as those of a cache: see the page Grow of the manual"
+
+// Explain completes an error of Check with advice, and with two keys that clients have used together.
+func (r Request) Explain(objection string, s *moves.Survey, t *topology.Topology) string {
+	if len(s.Hazards[r.Shard]) == 0 {
+		return objection
+	}
+	if len(t.Shards) == 1 { // the first split fixes the setting
+		objection += adviceSpread
+	}
+	if t.Level < level.Spread { // a node of an older release would show the keys to any user
+		return objection
+	}
+	return splitcheck.WithExample(objection, s.Examples[r.Shard])
 }
 
 // Check returns the error, with its code, for a split that may break the clients of some member. Otherwise it returns
