@@ -31,6 +31,8 @@ type conn struct {
 	place    *list.Element // in Server.strangers, if the client is a stranger
 	replaced bool          // under Server.mu: the connection was closed to make room for another client
 
+	subscriber bool // the client counts in Server.subscribers
+
 	first [1]byte // see readPlain
 
 	// side guards client and out. The goroutine of the connection owns it, but for the time when it waits for input. Then a
@@ -436,6 +438,7 @@ func (c *conn) runInput() {
 			c.client.Hangup()
 		}
 	}
+	c.noticeSubscriber()
 	c.out.flush()
 	if c.stranger {
 		c.meet()

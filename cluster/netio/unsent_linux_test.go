@@ -1,0 +1,36 @@
+package netio
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestTheSocketsOfStalledSubscribersHoldFewMessages(t *testing.T) {
+	const subscribers, messages, length = 8, 150, 10_000
+	n := startNode(t, "tcp", "--maxmemory", "32mb")
+	var last *testClient
+	for range subscribers {
+		last = n.dial()
+		last.do("SUBSCRIBE", "c")
+	}
+	publisher, text := n.dial(), strings.Repeat("m", length)
+	for range messages {
+		publisher.do("PUBLISH", "c", text)
+	}
+	assert.Greater(t, n.infoNumber("mem_unread_messages"), messages*length/2)
+	for i := range messages {
+		require.True(t, last.read() == request("message", "c", text), "message %d", i)
+	}
+	n.ask("CLIENT", "KILL", "TYPE", "pubsub")
+}
+
+func TestOnlyManySubscribersOfASmallCacheGetSmallerSockets(t *testing.T) {
+	assert.Zero(t, unsentLimit(0, 1000), "without maxmemory")
+	assert.Zero(t, unsentLimit(256<<20, 1))
+	assert.Zero(t, unsentLimit(8<<30, 50))
+	assert.Equal(t, 1<<20, unsentLimit(256<<20, 8))
+	assert.Equal(t, leastUnsent, unsentLimit(256<<20, 1000))
+}
