@@ -7,6 +7,9 @@ mode: replicated
 storage: disk
 # The number of pods of a cluster: 3 to 9 if it is replicated, and up to 250 if it is sharded.
 replicas: 3
+# The prefixes of the keys that are spread over the shards, such as ["cache:*"]. All other keys stay in one shard.
+# The list cannot change after the first split, or after the installation with mode sharded.
+spreadKeys: []
 
 image:
   # Required: the repository to which you have pushed the image, such as registry.example.com/duva.
