@@ -56,6 +56,9 @@ func (s *Server) starter(l net.Listener) func(net.Conn) {
 
 // loopsAccept reports whether a loop may accept the next connection. Strangers and full servers need Server.start.
 func (s *Server) loopsAccept() bool {
+	if s.node.Congested() { // see acceptPace
+		return false
+	}
 	most := int64(s.node.Config().MaxClients)
 	return (most <= 0 || s.count.Load() < most) && s.node.Users().Default().Open() && !s.node.RunsScript()
 }

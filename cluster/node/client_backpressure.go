@@ -80,6 +80,17 @@ func (b *backpressure) figures() intake.Figures {
 	return b.gate.Figures()
 }
 
+// Congested reports whether so many requests wait in their sockets that the machine may run out of memory. Any
+// goroutine may call it.
+func (n *Node) Congested() bool {
+	b := &n.memory.backpressure
+	if !b.shut.Load() {
+		return false
+	}
+	most := n.memory.heap.Load().most
+	return most != 0 && b.figures().Congested(most-n.Config().MaxMemory)
+}
+
 // EnableBackpressure declares that the driver obeys Delayed, LimitRead and Backlog.
 func (c *Client) EnableBackpressure() {
 	c.admission.enabled = true

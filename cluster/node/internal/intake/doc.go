@@ -13,7 +13,7 @@
 //
 // A request in flight may depend on one that waits: a single thread may write to both connections. So no request
 // counts for ever. An upload lapses after a tenth of a second, and all requests lapse if none has ended for a second.
-// A request that has lapsed continues, but does not count.
+// A request that has lapsed continues, but does not count. While it runs, others take longer to lapse.
 //
 // The gate counts ticks and reads no clock, so nothing lapses while the whole process stands still.
 package intake

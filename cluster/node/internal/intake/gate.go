@@ -15,6 +15,10 @@ const (
 	slowTicks  = 4  // after so many, an upload lapses
 	stallTicks = 40 // after so many without the end of a request, all requests lapse
 
+	// stallTicks doubles for each share that has lapsed in this way and still runs, but at most so often. Otherwise a
+	// slow disk or slow scripts would let in another share in each second.
+	mostDoublings = 4
+
 	// overheadBytes is the memory of a request beside its arguments: a buffer for input, and its round.
 	overheadBytes = 40 << 10
 )
@@ -33,6 +37,7 @@ const (
 	idle state = iota
 	waiting
 	lapsed
+	overdue  // it has lapsed while it ran
 	admitted // this state and the following ones count
 	uploading
 	running
@@ -71,6 +76,7 @@ type Gate[C any] struct {
 	// if the gate is full, so that such requests cannot starve it.
 	owed int64
 
+	overdue int64 // bytes of the overdue tickets
 	stalled int   // ticks since a running request has ended
 	delays  int64 // see Figures
 }
@@ -84,6 +90,12 @@ type Figures struct {
 
 // Figures returns the present figures.
 func (g *Gate[C]) Figures() Figures { return Figures{g.held, g.queue.Len(), g.delays} }
+
+// Congested reports whether the sockets of the waiting requests may take over a quarter of a machine's spare bytes.
+func (f Figures) Congested(spare int64) bool {
+	const socketBytes, leastSpare = 64 << 10, 32 << 20 // Linux holds about that much of a request that nobody reads
+	return int64(f.Waiting)*socketBytes > max(spare, leastSpare)/4
+}
 
 // Active reports whether any request counts or waits.
 func (g *Gate[C]) Active() bool {
@@ -110,6 +122,7 @@ func (g *Gate[C]) Ask(t *Ticket[C], length int) {
 	switch {
 	case t.state >= admitted:
 		g.hold(t, t.state, bytes, t.slow)
+	case t.state == overdue: // it keeps the bytes that Gate.overdue has
 	case t.state != idle:
 		t.bytes = bytes
 	case g.Shut():
@@ -153,11 +166,11 @@ func (g *Gate[C]) Run(t *Ticket[C], length int, slow bool) {
 
 // Leave reports that a request has ended, or has begun a wait that may take any time.
 func (g *Gate[C]) Leave(t *Ticket[C]) {
-	if t.state == running {
+	if t.state == running || t.state == overdue {
 		g.stalled = 0
-		if !t.asked {
-			g.owed += t.bytes
-		}
+	}
+	if t.state == running && !t.asked {
+		g.owed += t.bytes
 	}
 	g.remove(t, idle)
 	t.asked = false
@@ -168,6 +181,7 @@ func (g *Gate[C]) Tick() {
 	copy(g.lapses[1:], g.lapses[:])
 	g.lapses[0] = 0
 	g.stalled++
+	stalled := g.stalled >= stallTicks<<min(g.overdue/max(g.Share, 1), mostDoublings)
 	for i := len(g.holders) - 1; i >= 0; i-- { // backwards, because remove moves the last ticket
 		t := g.holders[i]
 		if t.slow {
@@ -177,7 +191,10 @@ func (g *Gate[C]) Tick() {
 		case t.slow && t.ticks >= slowTicks:
 			g.lapses[0] += t.bytes
 			g.remove(t, lapsed)
-		case g.stalled >= stallTicks:
+		case stalled && t.state == running:
+			g.remove(t, overdue)
+			g.overdue += t.bytes
+		case stalled:
 			g.remove(t, lapsed)
 		}
 	}
@@ -204,6 +221,8 @@ func (g *Gate[C]) remove(t *Ticket[C], next state) {
 	case t.state == waiting:
 		g.queue.Remove(t.place)
 		t.place = nil
+	case t.state == overdue:
+		g.overdue -= t.bytes
 	case t.state >= admitted:
 		last := len(g.holders) - 1
 		g.holders[t.index] = g.holders[last]

@@ -127,7 +127,7 @@ func TestTimeAloneEmptiesTheGateAfterAnyHistory(t *testing.T) {
 			}
 			admitAll(g)
 		}
-		for range len(tickets) * stallTicks {
+		for range len(tickets) * stallTicks << mostDoublings {
 			g.Tick()
 			admitAll(g)
 		}
@@ -135,4 +135,30 @@ func TestTimeAloneEmptiesTheGateAfterAnyHistory(t *testing.T) {
 		require.Zero(t, g.held, "seed %d", seed)
 		require.Zero(t, g.slow, "seed %d", seed)
 	}
+}
+
+func TestAServerThatEndsRequestsSeldomHoldsFewShares(t *testing.T) {
+	g := &Gate[int]{Share: share}
+	running := ask(g, 400, quarter)[:4:4]
+	for _, ticket := range running {
+		g.Run(ticket, quarter, false)
+	}
+	for tick := 1; tick < 60*stallTicks; tick++ {
+		g.Tick()
+		if tick%(3*stallTicks) == 0 {
+			g.Leave(running[0])
+			running = running[1:]
+		}
+		for ticket := g.Admit(); ticket != nil; ticket = g.Admit() {
+			g.Run(ticket, quarter, false)
+			running = append(running, ticket)
+		}
+		require.LessOrEqual(t, len(running), 16, "after %d ticks", tick)
+	}
+}
+
+func TestOnlyManyWaitingRequestsCongestATightMachine(t *testing.T) {
+	assert.True(t, Figures{Waiting: 500}.Congested(70<<20))
+	assert.False(t, Figures{Waiting: 500}.Congested(1<<30))
+	assert.False(t, Figures{Waiting: 100}.Congested(-1<<20))
 }
