@@ -104,6 +104,7 @@
 //	membership_clones.go         refuses a server on a copy of a data directory
 //	membership_vacated.go        keeps an empty node from serving the clients of its old cluster
 //	spread.go                    the list of spread-keys, and its record in the directory
+//	spread_logged.go             finds that list in the log, if the record is lost
 //	databases.go                 the number of databases on which the members have agreed
 //
 // Other nodes:

@@ -86,7 +86,7 @@ func (a *memberActor) apply(entries []raft.Entry, done func()) {
 
 // install replaces the topology by a snapshot. It calls done unless that needs a newer release.
 func (a *memberActor) install(content io.Reader, done func(error)) {
-	b, err := io.ReadAll(io.LimitReader(content, 16<<20))
+	b, err := io.ReadAll(io.LimitReader(content, maxTopologyBytes))
 	if err != nil {
 		done(err)
 		return

@@ -65,7 +65,7 @@ func (a *memberActor) measure(then func(moves.Measures)) {
 			}
 			then(moves.Measures{
 				Limit: m.maxMemory(), Sizes: sizes,
-				Fixed: !m.Node.Config().AutoSplit, Hazards: m.splitHazards(a.known().Shown.Present()),
+				Fixed: !m.Node.Config().AutoSplit, Hazards: a.splitHazards(a.known().Shown.Present()),
 				Examples: m.splitExamples(a.known().Shown.Present()),
 			})
 		}})

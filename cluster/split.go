@@ -97,10 +97,14 @@ func (m *Member) splitExamples(shards []int) map[int]string {
 }
 
 // splitHazards returns, by shard, what clients of this node have used that a split would break.
-func (m *Member) splitHazards(shards []int) map[int][]string {
+func (a *memberActor) splitHazards(shards []int) map[int][]string {
 	all := map[int][]string{}
 	for _, shard := range shards {
-		if used := m.Node.SplitHazards(shard); len(used) > 0 {
+		used := a.m.Node.SplitHazards(shard)
+		if objection := a.earlySpread(); objection != "" { // an older leader knows no other kind of objection
+			used = append(used, objection)
+		}
+		if len(used) > 0 {
 			all[shard] = used
 		}
 	}

@@ -94,9 +94,12 @@ func (m *Member) resumeSpread(log *persist.Log) (err error) {
 		all := log.Groups()
 		hasChildren := len(all) > 0 && raft.Group(slices.Max(all)) > groups.Of(0)
 		s.cluster.Fixed = !m.cfg.Replicated || hasChildren
+		if s.cluster.Fixed {
+			s.cluster.List = loggedSpread(m.ports.Disk, log, m.cfg.Shards)
+		}
 	}
 	own, err := spreading.Choose(s.given, s.cluster)
-	if err != nil && s.stored == (spreading.Record{}) {
+	if err != nil && s.stored == (spreading.Record{}) && s.cluster.List == "" {
 		return fmt.Errorf("%w. But if other nodes have a file %s, this one has lost it: copy it here first",
 			err, datadir.SpreadKeys)
 	}
@@ -254,10 +257,19 @@ func (a *memberActor) stateSpread(e *topology.Entry) (refusal string) {
 	case splits && a.topo.Level >= level.Spread:
 		e.SpreadKeys = list
 	case e.Kind == topology.SplitEntry && list != "":
-		return fmt.Sprintf("a split with spread-keys needs level %d: upgrade all nodes, and send CLUSTER LEVEL %[1]d",
-			level.Spread)
+		return a.earlySpread()
 	}
 	return ""
+}
+
+// earlySpread returns the reason why this node objects to a split below the level of its list, or "". The leader of
+// the meta group does not know of that list, and would fix an empty one for good.
+func (a *memberActor) earlySpread() (objection string) {
+	if a.m.spreadList() == "" || a.topo.Version == 0 || a.topo.Level >= level.Spread {
+		return ""
+	}
+	return fmt.Sprintf("a split with spread-keys needs level %d: upgrade all nodes, and send CLUSTER LEVEL %[1]d",
+		level.Spread)
 }
 
 // memberShard is the state of a shard in a cluster.

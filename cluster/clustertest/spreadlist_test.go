@@ -268,3 +268,48 @@ func TestSpreadListLetsATransactionWriteThroughInTheHome(t *testing.T) {
 			MGET now:a now:b now:spread1 now:spread2 => ["1" "1" "1" "1"]`)
 	})
 }
+
+func TestSpreadListOutlastsTheLossOfItsFiles(t *testing.T) {
+	split := threeAsOne
+	split.SpreadKeys = "cache:*"
+	for _, p := range []Plan{shardedWithList, split} {
+		runQuiet(t, p, func(t *testing.T, w *World) {
+			if p.Replicated {
+				w.splitAndSpread(t)
+			}
+			keys := w.writeMixedKeys(t)
+			w.talk(w.servers[1]).do("BGREWRITEAOF")
+			w.pass(time.Second)
+			for _, s := range w.servers {
+				s.crash(false)
+				s.disk.Watch = nil
+				require.NoError(t, s.disk.Remove("spread-keys"))
+			}
+			for i, list := range []string{"", "", "cache:*"} {
+				w.servers[i].startWithList(list)
+				require.Equal(t, "cache:*", w.servers[i].member.Node.Layout().Spread.String())
+			}
+			w.checkMixedKeys(t, keys)
+		})
+	}
+}
+
+func TestSpreadListOfOneNodeHoldsUpASplitDuringAnUpgrade(t *testing.T) {
+	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 2}, func(t *testing.T, bare *nodetest.World) {
+		p := threeAsOne
+		p.Segment, p.Snapshot = 256<<10, 16<<20
+		w := newWorld(bare, p)
+		for _, s := range w.servers {
+			s.level = level.Spread - 1
+			s.start()
+		}
+		w.settle()
+		upgraded := w.servers[0]
+		upgraded.level = 0
+		upgraded.startWithList("cache:*")
+		w.settle()
+		require.Contains(t, w.talk(upgraded).say("CLUSTER SPLIT FORCE"), "needs level 10")
+		require.Contains(t, w.talk(w.servers[1]).say("CLUSTER SPLIT"), "needs level 10")
+		require.False(t, w.topology().Shards[0].Splitting)
+	})
+}
