@@ -235,7 +235,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	script.ran(c, limits.Steps-e.state.StepsLeft()+e.removed*removalSteps) // the reply's work depends on the client
 	fault := ""
 	if e.sweep != nil {
-		fault = e.endSweep(err != nil)
+		fault = e.endSweep(results, err != nil)
 	}
 	from := c.Reply.Mark()
 	if fault != "" {

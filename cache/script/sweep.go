@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"duva/cache"
+	"duva/cache/lua"
 	"duva/resp"
 )
 
@@ -47,6 +48,7 @@ type sweepPart struct {
 	// forecast is set in a cluster that has yet to split. The rules then only decide whether a split would break the
 	// script, and refuse nothing.
 	forecast bool
+	blank    []byte // for a forecast: the text of Sweep.blank
 
 	patterns [][]byte // for which it has scanned
 	cursor   string   // with which it has to continue its scan; "": none is unfinished
@@ -142,13 +144,13 @@ func (p *sweepPart) noteScan(cmd *cache.Command, reply []byte) {
 
 // endSweep appends the report of a part up to its result. It returns the error that replaces the result, or "".
 // failed reports whether the script has ended with an error.
-func (e *Engine) endSweep(failed bool) (fault string) {
+func (e *Engine) endSweep(results []lua.Value, failed bool) (fault string) {
 	p, out := e.sweep, e.call.Reply
 	if p.cursor != "" && !failed {
 		p.fault = cmp.Or(p.fault, errSweepCursor)
 	}
 	if p.forecast {
-		if e.mayStray && (p.fault != "" || p.found && !p.used) {
+		if e.mayStray && (p.fault != "" || p.found && !p.used || p.textDependsOnKeys(results)) {
 			e.stray()
 		}
 		return ""
@@ -166,6 +168,16 @@ func (e *Engine) endSweep(failed bool) (fault string) {
 	return p.fault
 }
 
+// textDependsOnKeys reports whether a script has returned another text than it does without keys. The texts of several
+// shards could not be joined.
+func (p *sweepPart) textDependsOnKeys(results []lua.Value) bool {
+	if len(results) == 0 {
+		return false
+	}
+	text, isText := results[0].Text()
+	return isText && text != string(p.blank)
+}
+
 // straysOrScans is Engine.strays, but knows which scans of a call without KEYS still work after a split.
 func (e *Engine) straysOrScans(c *cache.Call) bool {
 	undecided := e.sweep == nil && e.tagged == nil
@@ -173,7 +185,7 @@ func (e *Engine) straysOrScans(c *cache.Call) bool {
 		plan := e.store.scout(e.script, e.arguments, e.call.Now*1000, 2)
 		e.tagged = plan.Pattern
 		if e.tagged == nil && plan.Sweep != nil && !e.bounded {
-			e.sweep = &sweepPart{forecast: true}
+			e.sweep = &sweepPart{forecast: true, blank: plan.Sweep.blank.Text}
 			e.sweep.fault = e.sweep.admit(c.Cmd, c.Args)
 		}
 	}

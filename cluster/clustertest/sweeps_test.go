@@ -172,6 +172,8 @@ func TestASweepFollowsSplitsAndDoesNotPreventThem(t *testing.T) {
 				c.storeGroup(t, prefix, 30)
 				require.Equal(t, ":30", c.do("EVAL", sweepByScan, "0", prefix+"*"))
 			}
+			c.storeGroup(t, "k:", 3)
+			require.Equal(t, `"done"`, c.do("EVAL", forEachKey("redis.call('DEL', k)", "return 'done'"), "0", "k:*"))
 		}
 		for _, shard := range []int{0, 3} {
 			sweep()
@@ -193,6 +195,7 @@ func TestAScanThatCannotBecomeASweepPreventsASplit(t *testing.T) {
 		forEachKey("redis.call('DEL', 'copy:' .. k)", ""),
 		forEachKey("redis.call('DEL', k) redis.call('PUBLISH', 'gone', k)", ""),
 		forEachKey("", "return all"),
+		forEachKey("redis.call('DEL', k)", "return #all .. ' gone'"),
 		sweepByScan, // in a transaction
 	} {
 		runQuiet(t, Plan{Servers: 1, Shards: 1, Factor: 1, Replicated: true}, func(t *testing.T, w *World) {
