@@ -172,7 +172,7 @@ func (e *Engine) scoutScan(cmd *cache.Command, args [][]byte) {
 	tag := leadingTag(pattern)
 	seen.scattered = seen.scattered || tag == nil || !bytes.Equal(tag, leadingTag(seen.pattern))
 	seen.resumes = seen.resumes || cursorOf(cmd, args) != "0"
-	if cmd.Name == "scan" {
+	if hasCursor(cmd) {
 		e.reply.Array(2)
 		e.reply.BulkString("0")
 	}

@@ -47,7 +47,7 @@ func (e *Engine) inShard(k *cache.Key) bool {
 // runLegacy runs a call of a script below level 4. Only KEYS and ZSCAN have steady replies there, and only in a cluster.
 func (e *Engine) runLegacy(c *cache.Call) {
 	switch {
-	case e.bounded && c.Cmd.Name == "keys" && len(e.call.Keys) > 0:
+	case e.bounded && listsAllKeys(c.Cmd) && len(e.call.Keys) > 0:
 		sortedKeys(e, c)
 	case e.bounded && c.Cmd.Name == "zscan" && !e.reads:
 		e.scanAll(c)

@@ -250,7 +250,7 @@ func (e *Engine) do(cmd *cache.Command, args [][]byte) (fault string) {
 	switch {
 	case e.legacy:
 		e.runLegacy(c)
-	case treatment.steady != nil && (e.logged || e.bounded && cmd.Name == "keys" && len(e.call.Keys) > 0):
+	case treatment.steady != nil && (e.logged || e.bounded && listsAllKeys(cmd) && len(e.call.Keys) > 0):
 		treatment.steady(e, c)
 	default:
 		e.runOnKeys(c)

@@ -26,7 +26,11 @@ func (e *Engine) noteMissedKeys(failed bool) {
 	}
 }
 
-func isScan(cmd *cache.Command) bool { return cmd.Name == "keys" || cmd.Name == "scan" }
+func isScan(cmd *cache.Command) bool { return listsAllKeys(cmd) || hasCursor(cmd) }
+
+func listsAllKeys(cmd *cache.Command) bool { return cmd.Name == "keys" }
+
+func hasCursor(cmd *cache.Command) bool { return cmd.Name == "scan" }
 
 // patternOf returns the pattern of the keys that a command for all keys reads.
 func patternOf(cmd *cache.Command, args [][]byte) []byte {
@@ -46,7 +50,7 @@ func patternOf(cmd *cache.Command, args [][]byte) []byte {
 
 // cursorOf returns the cursor at which KEYS or SCAN begins.
 func cursorOf(cmd *cache.Command, args [][]byte) string {
-	if cmd.Name == "scan" {
+	if hasCursor(cmd) {
 		return string(args[1])
 	}
 	return "0"

@@ -132,7 +132,7 @@ func (p *sweepPart) noteScan(cmd *cache.Command, reply []byte) {
 		return
 	}
 	p.cursor = ""
-	if cmd.Name == "scan" {
+	if hasCursor(cmd) {
 		lines := bytes.SplitN(reply, []byte("\r\n"), 4) // two headers, the cursor, and the list of keys
 		if string(lines[2]) != "0" {
 			p.cursor = string(lines[2])

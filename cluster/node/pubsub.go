@@ -371,7 +371,7 @@ var pubsubCommands = []command{
 	{run: subscribing("ssubscribe", shardChannel, false), Command: cache.Command{Name: "ssubscribe", Flags: subscribeFlags, FirstKey: 1, LastKey: -1, KeyStep: 1, KeyAccess: "not_key", Group: "pubsub", Since: "7.0.0", Complexity: "O(N) where N is the number of shard channels to subscribe to.",
 		Traits: subscribeTraits, Summary: "Subscribes to shard channels. In a cluster the leader of their slot serves them.", Syntax: "shardchannel [shardchannel ...]"}},
 	{run: subscribing("sunsubscribe", shardChannel, true), Command: cache.Command{Name: "sunsubscribe", Flags: subscribeFlags, FirstKey: 1, LastKey: -1, KeyStep: 1, KeyAccess: "not_key", Group: "pubsub", Since: "7.0.0", Complexity: "O(N) where N is the number of clients already subscribed to a shard channel.",
-		Traits: subscribeTraits, Summary: "Unsubscribes from some shard channels, or from all.",
+		Traits: subscribeTraits | trait.Unrouted, Summary: "Unsubscribes from some shard channels, or from all.",
 		Syntax: "[shardchannel [shardchannel ...]]"}},
 	{run: publishing(shardChannel), Command: cache.Command{Name: "spublish", Flags: pubsubFlags | cache.Fast | cache.MayReplicate, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "not_key", Group: "pubsub", Since: "7.0.0", Complexity: "O(N) where N is the number of clients subscribed to the receiving shard channel.",
 		Traits: trait.AllNodes, Summary: "Sends a message to a shard channel.", Syntax: "shardchannel message"}},

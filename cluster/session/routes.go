@@ -226,7 +226,7 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 		}
 		return "", false
 	}
-	if s.hearsAll(to, cmd) || cmd.Name == "sunsubscribe" { // that command concerns only its connection
+	if s.hearsAll(to, cmd) || cmd.Has(trait.Unrouted) {
 		return "", false
 	}
 	slot := to.Layout.Slot(args[cmd.KeyAt(args, 0)])

@@ -23,6 +23,7 @@ const (
 	Unqueued        // after MULTI, it does not wait for EXEC
 	Readmittable    // the session runs it, and can undo its effect to admit earlier commands again
 	WhileSubscribed // a subscriber may send it in RESP2, which does not distinguish messages from replies
+	Unrouted        // it concerns only its connection, so each node runs it, whatever the slots of its channels are
 
 	AsksSubscribers // its reply covers the subscribers of all nodes
 	ChangesScripts  // it changes the script cache
