@@ -314,7 +314,6 @@ func infoMemory(a *nodeActor, w *facts) {
 	w.add("mem_total_replication_buffers", f.logs)
 	w.zeros("mem_clients_slaves")
 	w.add("mem_clients_normal", f.clients)
-	w.add("mem_unread_messages", a.node.memory.inboxes.Load())
 	w.add("mem_cluster_links", 0)
 	w.add("mem_aof_buffer", 0)
 	w.add("mem_allocator", "go")
