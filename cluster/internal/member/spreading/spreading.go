@@ -6,7 +6,7 @@
 //
 // The topology has the fixed list. But a node needs it before it reads its log, so its directory has a [Record]:
 //
-//	no record        the node has never had a list in this cluster, so that cannot have fixed one
+//	no record        the node has never had a list in this cluster, or has lost the file and searches its log
 //	an open record   the node has had a list, and divides no table until it knows the fixed one
 //	a fixed record   the node starts only with this list, and takes it if it is given none
 //
