@@ -12,6 +12,7 @@ import (
 
 	"duva/cluster/internal/level"
 	"duva/cluster/internal/member/groups"
+	"duva/cluster/internal/member/splits"
 	"duva/cluster/internal/member/spreading"
 	"duva/cluster/internal/membership"
 	"duva/cluster/internal/storage/backup"
@@ -250,11 +251,11 @@ func (m *Member) spreadObstacle() string {
 // stateSpread puts the list into an entry that may fix it. It returns the reason why the entry cannot have it, or "".
 func (a *memberActor) stateSpread(e *topology.Entry) (refusal string) {
 	list := a.m.spreadList()
-	splits := e.Kind == topology.SplitEntry || e.Kind == topology.SplitDoneEntry
+	isSplit := e.Kind == topology.SplitEntry || e.Kind == topology.SplitDoneEntry
 	switch {
 	case e.Kind == topology.CreateEntry:
 		e.SpreadKeys = a.m.spread.cluster.List
-	case splits && a.topo.Level >= level.Spread:
+	case isSplit && a.topo.Level >= level.Spread:
 		e.SpreadKeys = list
 	case e.Kind == topology.SplitEntry && list != "":
 		return a.earlySpread()
@@ -268,8 +269,7 @@ func (a *memberActor) earlySpread() (objection string) {
 	if a.m.spreadList() == "" || a.topo.Version == 0 || a.topo.Level >= level.Spread {
 		return ""
 	}
-	return fmt.Sprintf("a split with spread-keys needs level %d: upgrade all nodes, and send CLUSTER LEVEL %[1]d",
-		level.Spread)
+	return splits.EarlySpread
 }
 
 // memberShard is the state of a shard in a cluster.

@@ -304,12 +304,21 @@ func TestSpreadListOfOneNodeHoldsUpASplitDuringAnUpgrade(t *testing.T) {
 			s.start()
 		}
 		w.settle()
-		upgraded := w.servers[0]
-		upgraded.level = 0
-		upgraded.startWithList("cache:*")
-		w.settle()
-		require.Contains(t, w.talk(upgraded).say("CLUSTER SPLIT FORCE"), "needs level 10")
-		require.Contains(t, w.talk(w.servers[1]).say("CLUSTER SPLIT"), "needs level 10")
-		require.False(t, w.topology().Shards[0].Splitting)
+		for _, s := range w.servers[:2] { // so that the leader of the meta group lacks the list at least once
+			s.level = 0
+			s.startWithList("cache:*")
+			w.settle()
+			for _, asked := range w.servers {
+				require.Contains(t, w.talk(asked).say("CLUSTER SPLIT"), "needs level 10")
+				require.Contains(t, w.talk(asked).say("CLUSTER SPLIT FORCE"), "needs level 10")
+			}
+			require.False(t, w.topology().Shards[0].Splitting)
+			s.startWithList("")
+			w.settle()
+		}
+		w.talk(w.servers[1]).converse(t, `
+			MSETNX a 1 b 1 => :1
+			CLUSTER SPLIT => -ERR the split would break
+			CLUSTER SPLIT FORCE => +OK`)
 	})
 }

@@ -2,6 +2,8 @@ package splits
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -16,7 +18,13 @@ import (
 type Request struct {
 	Shard       int
 	NeedsSurvey bool // the split may begin only if Check finds no objection
+
+	forced bool
 }
+
+// EarlySpread is the objection of a node that has a list of spread-keys which the level of its cluster cannot store.
+var EarlySpread = fmt.Sprintf(
+	"a split with spread-keys needs level %d: upgrade all nodes, and send CLUSTER LEVEL %[1]d", level.Spread)
 
 // ParseRequest reads the arguments after SPLIT. refusal is the text of an error, without its code.
 func ParseRequest(t *topology.Topology, args []string) (r Request, refusal string) {
@@ -29,7 +37,9 @@ func ParseRequest(t *topology.Topology, args []string) (r Request, refusal strin
 	if refusal != "" {
 		return Request{}, refusal
 	}
-	return Request{Shard: shard, NeedsSurvey: !force && !t.Shards[shard].Splitting}, ""
+	// Below its level, the topology does not show the lists of the members, so even FORCE has to ask them.
+	mayMissList := t.Level < level.Spread && !t.FixesSpread()
+	return Request{Shard: shard, NeedsSurvey: mayMissList || !force && !t.Shards[shard].Splitting, forced: force}, ""
 }
 
 // namedShard returns the shard that the arguments of CLUSTER SPLIT name.
@@ -58,7 +68,7 @@ const adviceSpread = ". Keys that are used together need no change if the settin
 
 // Explain completes an error of Check with advice, and with two keys that clients have used together.
 func (r Request) Explain(objection string, s *moves.Survey, t *topology.Topology) string {
-	if len(s.Hazards[r.Shard]) == 0 {
+	if used := s.Hazards[r.Shard]; len(used) == 0 || slices.Contains(used, EarlySpread) {
 		return objection
 	}
 	if len(t.Shards) == 1 { // the first split fixes the setting
@@ -73,6 +83,12 @@ func (r Request) Explain(objection string, s *moves.Survey, t *topology.Topology
 // Check returns the error, with its code, for a split that may break the clients of some member. Otherwise it returns
 // "".
 func (r Request) Check(s *moves.Survey, members []topology.Member) string {
+	if slices.Contains(s.Hazards[r.Shard], EarlySpread) {
+		return "ERR " + EarlySpread
+	}
+	if r.forced {
+		return ""
+	}
 	if used := s.Hazards[r.Shard]; len(used) > 0 {
 		return "ERR the split would break what clients have used within the last day: " + strings.Join(used, "; ") +
 			". Change these clients, or add FORCE"

@@ -57,7 +57,9 @@ func TestASplitEndsSomeTimeAfterAChildHasALeader(t *testing.T) {
 }
 
 func TestOnlyAForcedRequestSkipsTheSurvey(t *testing.T) {
-	for args, want := range map[string]Request{"1": {1, true}, "SLOT 16383 force": {1, false}, "FORCE": {}, "9": {}} {
+	for args, want := range map[string]Request{
+		"1": {Shard: 1, NeedsSurvey: true}, "SLOT 16383 force": {Shard: 1, forced: true}, "FORCE": {}, "9": {},
+	} {
 		got, refusal := ParseRequest(groupstest.NewNode(2).Topology, strings.Fields(args))
 		assert.Equal(t, want, got, args)
 		assert.Equal(t, want == Request{}, refusal != "", args)
