@@ -469,8 +469,8 @@ const (
 )
 
 // trimPool limits and counts the pooled memory. It runs once a second: if each freed value counted at once, an
-// eviction would seem to free nothing.
-func (m *memory) trimPool(maxMemory int64) {
+// eviction would seem to free nothing. For mostCounted, see mostCountedPool.
+func (m *memory) trimPool(maxMemory, mostCounted int64) {
 	if maxMemory == 0 {
 		bufpool.Trim(maxPooledBytes)
 		m.pooled.Store(0)
@@ -480,7 +480,16 @@ func (m *memory) trimPool(maxMemory int64) {
 	if !m.evictable() { // the pooled memory must not be the reason why a write is refused
 		limit = min(limit, max(0, maxMemory-m.counted(maxMemory)))
 	}
-	m.pooled.Store(int64(bufpool.Trim(int(limit))))
+	m.pooled.Store(min(mostCounted, int64(bufpool.Trim(int(limit)))))
+}
+
+// mostCountedPool returns the most pooled memory for which keys give way. In a cluster, the entries of the log fill the
+// pool, and the rule for RAM has room for these beside maxmemory. So only what the machine lacks of that rule counts.
+func mostCountedPool(cfg *config.Config, machine int64, cores int) int64 {
+	if !cfg.Member() {
+		return maxPooledBytes
+	}
+	return max(0, cfg.NeededRAM(cores)-machine)
 }
 
 // countedPool returns the pooled memory for which keys are evicted. If there are none, it gives way to the data.
