@@ -6,6 +6,7 @@ import (
 
 	"duva/cluster/node/internal/intake"
 	"duva/cluster/session"
+	"duva/config"
 	"duva/resp"
 )
 
@@ -68,10 +69,16 @@ func (n *Node) tickGate() {
 	})
 }
 
-// limitRequests derives the memory for large requests from maxmemory.
-func (n *Node) limitRequests(maxMemory int64) {
-	n.memory.backpressure.on.Store(maxMemory != 0)
-	n.changeGate(func(g *intake.Gate[*Client]) { g.Share = intake.Share(maxMemory) })
+// limitRequests derives the memory for large requests from maxmemory and from the present size of the machine.
+func (n *Node) limitRequests(cfg *config.Config) {
+	n.memory.backpressure.on.Store(cfg.MaxMemory != 0)
+	share := intake.Share(cfg.MaxMemory, n.spareRAM(cfg))
+	n.changeGate(func(g *intake.Gate[*Client]) { g.Share = share })
+}
+
+// spareRAM returns the memory that the machine has beyond the rule for RAM, or 0 if that is not known.
+func (n *Node) spareRAM(cfg *config.Config) int64 {
+	return max(0, n.memory.heap.Load().machine-cfg.NeededRAM(n.ports.Cores))
 }
 
 func (b *backpressure) figures() intake.Figures {

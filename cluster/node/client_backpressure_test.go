@@ -39,7 +39,7 @@ func TestABurstOfWritesTakesOnlyItsShare(t *testing.T) {
 		buffers += c.input()
 		writers = append(writers, c)
 	}
-	assert.Less(t, buffers, intake.Share(100<<20))
+	assert.Less(t, buffers, intake.Share(100<<20, 0))
 	last := writers[len(writers)-1]
 	require.True(t, last.Delayed())
 	assert.True(t, last.exempt(), "the timeout of idle clients must not end it")
@@ -86,4 +86,30 @@ func TestOnlyLargeRequestsCountAndOnlyWhileTheyRun(t *testing.T) {
 		assert.Equal(t, tt.counts, counted, name)
 		assert.Zero(t, n.memory.backpressure.figures().Bytes, name)
 	}
+}
+
+func TestSpareRAMLetsMoreWritersProceed(t *testing.T) {
+	for machine, delays := range map[int64]bool{0: true, 275 << 20: true, 1 << 30: false} {
+		n := startOn(t, Ports{Memory: machine, Cores: 2}, "--maxmemory", "200mb")
+		n.changeGate(func(*intake.Gate[*Client]) { n.memory.backpressure.ticking = true })
+		for range 50 {
+			converse(obedientClient(t, n), setOf("k", 100_000)[:100])
+		}
+		assert.Equal(t, delays, n.memory.backpressure.figures().Delays > 0, machine)
+	}
+}
+
+func TestClientsWaitForACollectionWithoutTheirBuffers(t *testing.T) {
+	var c *Client
+	var holds []bool
+	n := startOn(t, Ports{Collect: func() { holds = append(holds, c.work != nil) }}, "--maxmemory", "100mb")
+	n.changeGate(func(*intake.Gate[*Client]) { n.memory.backpressure.ticking = true })
+	begun := setOf("k", 2<<20)[:100] // two such requests take the whole share
+	for _, input := range []string{setOf("k", 3000), begun, begun, begun} {
+		c = obedientClient(t, n)
+		converse(c, input)
+		n.garbage.dropped.Add(100 << 20)
+		c.MakeWay()
+	}
+	assert.Equal(t, []bool{false, true, true, false}, holds, "only admitted uploads keep them")
 }

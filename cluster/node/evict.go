@@ -43,7 +43,7 @@ func (n *Node) setMemory(cfg *config.Config) {
 	}
 	n.all.SetCompression(compressionOf(cfg, &n.ports))
 	n.garbage.limit(cfg.MaxMemory)
-	n.limitRequests(cfg.MaxMemory)
+	n.limitRequests(cfg)
 	for _, a := range n.shards {
 		a.limits.bytes = cfg.MaxMemory
 		a.limits.evicts = cfg.MaxMemoryPolicy != config.NoEviction

@@ -24,11 +24,14 @@ const (
 )
 
 // Share returns the memory for large requests under a value of maxmemory. 0 means no limit in both.
-func Share(maxMemory int64) int64 {
+//
+// Delays cost CPU time, so the share grows with the RAM that the machine has to spare. It stays a small part of
+// maxmemory, because keys are evicted for the buffers of clients.
+func Share(maxMemory, spare int64) int64 {
 	if maxMemory == 0 {
 		return 0
 	}
-	return max(4<<20, maxMemory/64)
+	return max(4<<20, min(maxMemory/64+spare/8, maxMemory/16))
 }
 
 type state uint8

@@ -39,7 +39,7 @@ func TestRequestsBeyondTheShareWaitInTheirOrder(t *testing.T) {
 	g.Leave(tickets[1])
 	assert.True(t, ask(g, 1, LargeBytes)[0].Waits(), "a new request must not overtake")
 	assert.Equal(t, []int{4, 6}, admitAll(g))
-	g.Share = Share(0)
+	g.Share = Share(0, 0)
 	assert.Len(t, admitAll(g), 1)
 }
 
