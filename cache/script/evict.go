@@ -21,6 +21,7 @@ type pool struct{ texts, bytes int }
 func (p *pool) fits(bytes int) bool { return p.texts < maxScripts && p.bytes+bytes <= maxTexts }
 func (p *pool) add(bytes int)       { p.texts, p.bytes = p.texts+1, p.bytes+bytes }
 func (p *pool) remove(bytes int)    { p.texts, p.bytes = p.texts-1, p.bytes-bytes }
+func (p *pool) memory() int64       { return int64(p.bytes + p.texts*entryBytes) }
 
 // entry is a script that clients can call. The mutex of the store guards kept, script and scriptBytes.
 type entry struct {
@@ -61,16 +62,44 @@ func (s *Store) add(text string, script *Script, keep bool) *Script {
 		p = &s.kept
 	}
 	if !p.fits(len(text)) {
-		s.evict(p, len(text))
+		s.evict(p, func() bool { return p.texts <= maxScripts/2 && p.bytes <= maxTexts/2 && p.fits(len(text)) })
 	}
+	s.trimTexts()
 	p.add(len(text))
 	e.kept = keep
 	s.byText[e.text], s.byName[e.digest] = e, e
 	return s.attach(e, script)
 }
 
-// evict makes room in a pool for a text of some length. The caller holds the lock.
-func (s *Store) evict(p *pool, length int) {
+// leastScripts is the number of scripts from EVAL that stay under any limit of LimitTexts. Redis keeps as many.
+const leastScripts = 500
+
+// LimitTexts limits the memory of the texts that have not come by SCRIPT LOAD; 0: only the limits of the pool apply.
+// Beyond it, the store evicts the eighth that was used least recently, but keeps 500 scripts.
+func (s *Store) LimitTexts(bytes int64) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.textLimit = bytes
+	s.trimTexts()
+}
+
+// LimitedBytes returns the memory of the texts that are within the limit of LimitTexts.
+func (s *Store) LimitedBytes() int64 {
+	s.mutex.RLock()
+	defer s.mutex.RUnlock()
+	return min(s.passing.memory(), s.textLimit)
+}
+
+// trimTexts carries out LimitTexts. The caller holds the lock.
+func (s *Store) trimTexts() {
+	within := func(bytes int64) bool { return s.passing.texts <= leastScripts || s.passing.memory() <= bytes }
+	if s.textLimit != 0 && !within(s.textLimit) {
+		s.evict(&s.passing, func() bool { return within(s.textLimit - s.textLimit/8) })
+	}
+}
+
+// evict forgets the least recently used scripts of a pool until that is enough. The caller holds the lock.
+func (s *Store) evict(p *pool, enough func() bool) {
 	all := make([]*entry, 0, p.texts)
 	for _, e := range s.byText {
 		if e.kept == (p == &s.kept) {
@@ -79,7 +108,7 @@ func (s *Store) evict(p *pool, length int) {
 	}
 	sortByLastUse(all)
 	for _, e := range all {
-		if p.texts <= maxScripts/2 && p.bytes <= maxTexts/2 && p.fits(length) {
+		if enough() {
 			break
 		}
 		delete(s.byText, e.text)

@@ -1,6 +1,7 @@
 package script
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -17,4 +18,18 @@ func TestAScriptCountsInOnePool(t *testing.T) {
 		assert.Zero(t, s.passing)
 		assert.Equal(t, one, s.kept)
 	}
+}
+
+func TestTheLastScriptsStayUnderAnyLimit(t *testing.T) {
+	s := NewStore(nil)
+	var digests []string
+	for i := range 600 {
+		script, _ := s.Load(fmt.Append(nil, "return ", i))
+		digests = append(digests, script.Digest)
+	}
+	s.LimitTexts(1)
+	for i, digest := range digests {
+		assert.Equal(t, i >= 100, s.Find([]byte(digest)) != nil, i)
+	}
+	assert.EqualValues(t, 1, s.LimitedBytes(), "the rest counts towards maxmemory")
 }

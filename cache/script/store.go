@@ -110,6 +110,7 @@ type Store struct {
 	evicted   int64                      // see Evicted
 	kept      pool                       // the scripts of SCRIPT LOAD
 	passing   pool                       // the other scripts
+	textLimit int64                      // see LimitTexts
 
 	programs             programs
 	programLimit         atomic.Int64 // see LimitPrograms

@@ -19,17 +19,41 @@ func TestScriptsCountOnlyIfTheMachineHasNoRoomForThem(t *testing.T) {
 	}{
 		{"allkeys-lru", 45 << 20, 130, 4 << 20},
 		{"allkeys-lru", 30 << 20, 30, 0},
-		{"allkeys-lru", 70 << 20, 130, 0},
+		{"allkeys-lru", 90 << 20, 130, 0},
 		{"allkeys-lru", 0, 130, 0},
 		{"noeviction", 45 << 20, 130, 0},
 	} {
 		ports := Ports{Memory: tt.machine, Cores: 2, Purge: func(bool) {}}
 		n := startOn(t, ports, "--maxmemory", "16mb", "--maxmemory-policy", tt.policy)
 		for i := range tt.scripts {
-			_, err := n.shared.Scripts.Load(fmt.Append(nil, comment, i))
+			_, err := n.shared.Scripts.Keep(fmt.Append(nil, comment, i))
 			require.NoError(t, err)
 		}
 		require.Equal(t, "+OK\r\n+OK\r\n", converse(connectTo(t, n), "SET k v\r\nMEMORY PURGE\r\n"))
 		assert.Equal(t, tt.counted, n.memory.countedPool(), "%+v", tt)
+	}
+}
+
+func TestGeneratedScriptsGiveWayBeforeSessions(t *testing.T) {
+	comment := strings.Repeat("-", 10_000)
+	for machine, keepsAll := range map[int64]bool{45 << 20: false, 100 << 20: true, 0: true} {
+		ports := Ports{Memory: machine, Cores: 2, Purge: func(bool) {}}
+		n := startOn(t, ports, "--maxmemory", "16mb", "--maxmemory-policy", "volatile-lru")
+		n.fitScripts()
+		scripts := n.shared.Scripts
+		loaded, _ := scripts.Keep([]byte("return 1"))
+		inUse, _ := scripts.Load([]byte("return 2"))
+		for i := range 1500 {
+			_, err := scripts.Load(fmt.Append(nil, comment, i))
+			require.NoError(t, err)
+			if i%400 == 0 {
+				require.NotNil(t, scripts.Find([]byte(inUse.Digest)))
+			}
+		}
+		require.Equal(t, "+OK\r\n+OK\r\n", converse(connectTo(t, n), "SETEX session 1000 v\r\nMEMORY PURGE\r\n"))
+		assert.Zero(t, n.memory.countedPool(), machine)
+		assert.Equal(t, keepsAll, scripts.Evicted() == 0, machine)
+		assert.NotNil(t, scripts.Find([]byte(loaded.Digest)))
+		assert.NotNil(t, scripts.Find([]byte(inUse.Digest)))
 	}
 }
