@@ -40,12 +40,14 @@ func (p *acceptPace) waits(congested bool, open int64) bool {
 	return false
 }
 
-// paced returns a function that calls start, and returns when the listener may accept the next connection.
-func (s *Server) paced(start func(net.Conn)) func(net.Conn) {
+// paced returns a function that serves a connection, and returns when the listener may accept the next one.
+func (s *Server) paced(l net.Listener, congested func() bool) func(net.Conn) {
 	var pace acceptPace
+	start := s.starter(l)
 	return func(nc net.Conn) {
 		start(nc)
-		for pace.waits(s.node.Congested(), s.count.Load()) {
+		for pace.waits(congested(), s.count.Load()) {
+			s.serveLoopback(l, congested)
 			time.Sleep(acceptPause)
 		}
 	}

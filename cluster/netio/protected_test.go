@@ -34,7 +34,7 @@ func TestProtectedModeRefusesOtherHosts(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	assert.NoError(t, err)
 	far := &farListener{Listener: l}
-	go n.server.accept(far)
+	go n.server.accept(far, n.node.Congested)
 	defer l.Close()
 	refused := func() string { return dial(t, "tcp", l.Addr().String()).rest() } // sends nothing, because unread input would cause a reset
 	ping := func() string { return dial(t, "tcp", l.Addr().String()).do("PING") }

@@ -28,6 +28,7 @@ func (s *Server) Relisten(cfg *config.Config) error {
 	added, err := openAll(missing, cfg, s.log)
 	if errors.Is(err, errAddressInUse) && !sameBind {
 		// An old listener may occupy the port, because 127.0.0.1 and * overlap. Close the old ones first.
+		s.loopbacks.closeFor(surplus)
 		surplus.Close()
 		if added, err = openAll(missing, cfg, s.log); err != nil {
 			_, _, missing = kept.match(old.Endpoints())
@@ -43,6 +44,7 @@ func (s *Server) Relisten(cfg *config.Config) error {
 		}
 		return &config.SetError{Name: "bind", Reason: "Failed to bind to specified addresses."}
 	}
+	s.loopbacks.closeFor(surplus)
 	surplus.Close()
 	s.serveAll(added)
 	s.listeners = append(kept, added...)

@@ -1,0 +1,48 @@
+package netio
+
+import (
+	"net"
+	"slices"
+
+	"duva/cluster/netio/internal/accept"
+)
+
+// loopbacks has a second listener for each one on all addresses that has had to pause. It takes the connections to the
+// loopback address, so that the health check of a container does not wait in the backlog behind other hosts' clients.
+// A value is nil if there can be no such listener.
+type loopbacks map[net.Listener]net.Listener
+
+// serveLoopback opens the second listener for l, unless it has tried that before.
+func (s *Server) serveLoopback(l net.Listener, congested func() bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, tried := s.loopbacks[l]; tried || s.stopping.Load() || !slices.Contains(s.listeners, l) {
+		return
+	}
+	if s.loopbacks == nil {
+		s.loopbacks = loopbacks{}
+	}
+	second, err := accept.ListenOnLoopback(plain(l))
+	s.loopbacks[l] = second
+	if err != nil {
+		s.log.Warn("cannot listen on the loopback address; health checks may wait behind other new clients",
+			"address", l.Addr().String(), "error", err)
+	}
+	if second == nil {
+		return
+	}
+	if t, ok := l.(*tlsListener); ok {
+		second = &tlsListener{second, t.keys}
+	}
+	s.accepting.Go(func() { s.accept(second, congested) })
+}
+
+// closeFor closes the second listeners of some listeners.
+func (all loopbacks) closeFor(listeners Listeners) {
+	for _, l := range listeners {
+		if second := all[l]; second != nil {
+			_ = second.Close()
+		}
+		delete(all, l)
+	}
+}
