@@ -14,8 +14,10 @@ func (c *Config) NeededRAM(cores int) int64 {
 	if c.Compression {
 		need += limit / 20 // values in repeated use stay raw
 	}
-	if c.Member() || c.AppendOnly { // the entries and snapshots of a log need memory, too
-		need = max(need, limit*7/5+50<<20)
+	withLog := limit*7/5 + 50<<20 // the entries and snapshots of a log need memory, too
+	if c.Member() || c.AppendOnly {
+		return max(need, withLog)
 	}
-	return need
+	// The buffers of a burst or of stalled readers are no smaller in a small cache.
+	return max(need, min(limit+60<<20, withLog))
 }

@@ -20,6 +20,8 @@ func TestTheRuleForRAM(t *testing.T) {
 	}{
 		{"", 2, 0},
 		{"--maxmemory 70%", 2, 0},
+		{"--maxmemory 10mb", 2, 64},
+		{"--maxmemory 32mb", 2, 92},
 		{"--maxmemory 200mb", 2, 275},
 		{"--maxmemory 200mb --compression yes", 32, 300},
 		{"--maxmemory 200mb --appendonly yes", 2, 330},
