@@ -138,6 +138,9 @@ func (h *Hub) receiveMessage(from NodeID, f frame, now time.Duration) {
 	s.number, s.older = f.number, false
 	m := f.message()
 	m.Stream, m.Number, m.Causes, m.Sent = f.stream, f.number, parseCauses(f.causes, now), s.clock.local(f.time)
+	if r := h.receiverOf(from); r != nil {
+		m.Sent = max(1, m.Sent-r.trip.clockError(now))
+	}
 	if f.flags&holding != 0 {
 		m.Sent += holdTime
 	}

@@ -261,3 +261,17 @@ func FuzzFrames(f *testing.F) {
 		}
 	})
 }
+
+func TestAMessageIsNotTakenForNewBecauseAllFramesOfItsLinkAreSlow(t *testing.T) {
+	const delay, published = 700 * time.Millisecond, time.Minute
+	for _, answered := range []bool{false, true} {
+		a, b := newEnd(), newEnd()
+		b.Tick(published)
+		if answered {
+			b.pass(a, published)
+		}
+		a.publish("1", published)
+		a.pass(b, published+delay)
+		assert.Equal(t, published+TickPeriod, b.sent, "answered: %v", answered)
+	}
+}

@@ -35,6 +35,49 @@ func (l *Lead) sentBefore(m *Message) bool {
 	return l.applied > 0 && m.Sent > 0 && m.Sent < l.applied+TickPeriod
 }
 
+// dropAhead disconnects the subscribers of a message to which a log may have brought a later one of its client.
+func (g *Merger) dropAhead(m *Message) {
+	if g.lead.sentBefore(m) && !g.isSettled(m) {
+		g.subscribers.DropAhead(*m)
+	}
+}
+
+// dropAheadOfStalled follows the push of a log's copy. If a stream has waited in vain for a cause, that copy may have
+// been the cause, but also a later message. So the waiting messages count as if they had arrived after it.
+func (g *Merger) dropAheadOfStalled() {
+	for _, s := range g.streams {
+		if _, waits := g.awaitedCause(&s.waiting[0].Message); !waits || !g.outOfPatience(s.waiting[0]) {
+			continue
+		}
+		for _, w := range s.waiting {
+			g.dropAhead(&w.Message)
+		}
+	}
+}
+
+// roundTrip measures the present connection to a peer. A remoteClock cannot see a delay that all frames have, but that
+// delay is part of each round trip.
+type roundTrip struct {
+	asked   time.Duration // the time of the first probe; 0: there was none
+	fastest time.Duration // 0: no receipt has arrived
+}
+
+// note takes the time of a frame, and that of the arrival of its receipt.
+func (r *roundTrip) note(sent, now time.Duration) {
+	if took := max(1, now-sent); r.fastest == 0 || took < r.fastest {
+		r.fastest = took
+	}
+}
+
+// clockError returns by how much a remoteClock may be late, beyond the tick that a Lead allows for.
+func (r *roundTrip) clockError(now time.Duration) time.Duration {
+	delay := r.fastest
+	if delay == 0 && r.asked > 0 {
+		delay = now - r.asked
+	}
+	return max(0, delay-TickPeriod)
+}
+
 // remoteClock converts the times of another process to those of this one, by the fastest of its recent frames. Older
 // frames do not count, because clocks drift, and one may stand still with its computer.
 type remoteClock struct {

@@ -140,9 +140,7 @@ func NewMerger(subscribers Subscribers, now int64) *Merger {
 
 // Add takes the next message of a stream, and returns the number of its subscribers. It keeps no memory of m.
 func (g *Merger) Add(m Message) int {
-	if g.lead.sentBefore(&m) && !g.isSettled(&m) {
-		g.subscribers.DropAhead(m)
-	}
+	g.dropAhead(&m)
 	if len(g.streams) == 0 && g.ready(&m) {
 		return g.pass(&m)
 	}
@@ -258,6 +256,7 @@ func (g *Merger) step() bool {
 		g.passFirst(g.streams[other])
 	case due != nil:
 		g.passExpected(due)
+		g.dropAheadOfStalled()
 	default:
 		return false
 	}

@@ -257,3 +257,11 @@ func TestALogDoesNotBringWhatAResetHasDiscarded(t *testing.T) {
 	assert.Empty(t, l.play("A:3 reset"))
 	assert.Equal(t, "x 4", l.play("+2 +3 A:x +4 grace"), "3 precedes x in its stream")
 }
+
+func TestALogOvertakesNoMessageThatWaitsForItsCause(t *testing.T) {
+	for sent, dropped := range map[time.Duration]bool{time.Minute - 1: true, time.Minute + grace: false} {
+		l := newListeners()
+		l.Add(Message{Channel: []byte("y"), Stream: 'B', Causes: []Cause{{Stream: 'A', Number: 1}}, Sent: sent})
+		assert.Equal(t, dropped, strings.HasPrefix(l.play("+2 wait"), "2 drop:y"), sent)
+	}
+}

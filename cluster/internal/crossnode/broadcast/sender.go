@@ -63,6 +63,7 @@ type receiver struct {
 	greeted  bool          // it has sent a receipt since the present connection began
 	late     bool          // see Patience
 	repeated time.Duration // when messages were last repeated; receipts for earlier probes are out of date
+	trip     roundTrip
 }
 
 // wait is a caller that waits until the peers have a message.
@@ -81,7 +82,7 @@ func (h *Hub) SetPeers(peers []Peer) {
 		if known != nil {
 			all[i] = *known
 			if known.Link != p.Link {
-				all[i].greeted, all[i].holds = false, 0
+				all[i].greeted, all[i].holds, all[i].trip = false, 0, roundTrip{}
 			}
 		}
 		all[i].Peer = p
@@ -224,6 +225,7 @@ func (h *Hub) Tick(now time.Duration) {
 }
 
 func (h *Hub) probe(r *receiver, now time.Duration) {
+	r.trip.asked = cmp.Or(r.trip.asked, now)
 	f := frame{kind: probe, stream: h.stream, number: h.last, count: h.forgotten(), time: now}
 	f.text = binary.LittleEndian.AppendUint32(nil, uint32(len(h.lastSent)))
 	for _, p := range h.lastSent {
@@ -239,6 +241,7 @@ func (h *Hub) receiveReceipt(from NodeID, f frame, now time.Duration) {
 		return
 	}
 	r.number, r.greeted = f.number, true
+	r.trip.note(f.time, now)
 	r.late = r.late && r.number < h.last && now-f.time > Patience/2
 	if f.flags&lacking != 0 && f.time > r.repeated {
 		r.repeated = now
