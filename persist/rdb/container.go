@@ -114,13 +114,13 @@ func (c *container) next(s *source) (e Element, err error) {
 	if c.typ == TypeExpiringHash || c.typ == typeValkeyHash {
 		return c.expiringField(s)
 	}
-	name, err := s.text(&c.textSpace)
+	name, err := s.value(&c.textSpace)
 	if err != nil {
 		return Element{}, err
 	}
 	switch {
 	case c.shape == Hash:
-		value, err := s.text(&c.valueSpace)
+		value, err := s.value(&c.valueSpace)
 		if err != nil {
 			return Element{}, err
 		}
@@ -190,6 +190,12 @@ func (c *container) unpack(s *source) error {
 		}
 	}
 	c.at = s.offset()
+	if c.shape == List && c.nodes && s.skipAbove > 0 {
+		if skipped, err := s.skipLong(); skipped || err != nil {
+			c.packed = packed{} // so the node counts as one plain element
+			return err
+		}
+	}
 	t, err := s.text(&c.space)
 	if err != nil {
 		return err

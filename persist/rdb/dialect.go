@@ -96,7 +96,7 @@ func (c *container) supplied() (Element, error) {
 func (c *container) field(s *source) (name, value text, err error) {
 	s.begin()
 	if name, err = s.text(&c.textSpace); err == nil {
-		value, err = s.text(&c.valueSpace)
+		value, err = s.value(&c.valueSpace)
 	}
 	return name, value, err
 }

@@ -171,7 +171,7 @@ func (r *Reader) moduleField(name string, form uint64) (f ModuleField, err error
 		f.Number, err = s.fixed(8)
 	case ModuleString:
 		var t text
-		t, err = s.text(&r.valueSpace)
+		t, err = s.value(&r.valueSpace)
 		f.Bytes = s.bytes(t)
 	default:
 		f.Number, err = s.length()

@@ -27,6 +27,11 @@ type Options struct {
 	// Stored allows TypeStored and TypeStoredPart, which have a Value; otherwise they are an error.
 	Stored bool
 
+	// SkipAbove, if set, is for a caller that only measures a file. A value, an element, a node of a list or a string of
+	// a module that has more bytes takes no memory: it is returned empty, and Reader.Skipped grows by its length. No
+	// hash is held whole either, so the TTLs that KeyDB gives its fields are a Loss.
+	SkipAbove uint64
+
 	// Rest, if set, is called after each 64 KiB of a payload whose checksum is computed. The caller may do other work meanwhile.
 	Rest func()
 }
@@ -92,7 +97,7 @@ type Reader struct {
 // NewReader returns a Reader that reads r to its end. r must contain nothing after the file.
 func NewReader(r io.Reader, o Options) *Reader {
 	return &Reader{
-		src: source{r: r, buf: make([]byte, bufferBytes), size: o.Size, unchecked: o.Unchecked},
+		src: source{r: r, buf: make([]byte, bufferBytes), size: o.Size, unchecked: o.Unchecked, skipAbove: o.SkipAbove},
 
 		preamble:   o.Preamble,
 		containers: o.Containers,
@@ -331,7 +336,7 @@ func (r *Reader) item(e *Event) (err error) {
 	}
 	switch {
 	case e.Type == TypeString:
-		value, err := s.text(&r.valueSpace)
+		value, err := s.value(&r.valueSpace)
 		if err != nil {
 			return err
 		}
@@ -348,7 +353,8 @@ func (r *Reader) item(e *Event) (err error) {
 			return err
 		}
 		e.Type = e.Type.plain()
-		if r.version == versionForks && !r.payload && e.Type.Shape() == Hash && e.Type != TypeExpiringHash {
+		wantsDeadlines := r.version == versionForks && !r.payload && s.skipAbove == 0
+		if wantsDeadlines && e.Type.Shape() == Hash && e.Type != TypeExpiringHash {
 			err = r.readAhead(e)
 		}
 	case e.Type == TypeModule && r.modules != nil:

@@ -44,6 +44,9 @@ type source struct {
 	sum       uint64
 	summed    int // the bytes of buf before this index are in sum
 	unchecked bool
+
+	skipAbove uint64 // see Options.SkipAbove
+	skipped   int64
 }
 
 // text is a string in the input: a part of the buffer, or other bytes.
