@@ -21,6 +21,7 @@ func (w WantCompletion) Completion() string { return shells[string(w)]() }
 var plainFlags = []struct{ name, effect, values string }{
 	{"help", "print the usage", ""},
 	{"version", "print the version", ""},
+	{"assess", "estimate what Duva would save on a Redis or an RDB file", ""},
 	{"init", "write the settings, certificates and secrets of a deployment", ""},
 	{"tls-names", "further names for the certificates of a deployment", ""},
 	{passwordFile, "read the password from a file", ""},

@@ -196,6 +196,8 @@ type Config struct {
 	// Image is the container image of the program.
 	Image Image
 
+	// Assess is the URL or the file of --assess.
+	Assess string
 	// Init is nil without --init.
 	Init *Init
 	// Recovery is nil without --recover.

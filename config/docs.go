@@ -32,6 +32,8 @@ The settings that most people need:
   --http-port 9121                 serve the console, the metrics and the health checks on this port
   --backup-to /mnt/backups         write a backup to this directory every hour
 
+To see what Duva would save on your Redis, run: duva --assess redis://127.0.0.1:6379
+
 The file uses the syntax of redis.conf. A flag overrides the environment variable
 DUVA_<NAME>, with underscores for dashes, and a variable overrides the file.
 Times take ms, s, m, h, d, as in 1h30m; memory takes kb, mb, gb.
@@ -41,6 +43,8 @@ Other flags:
   -h, --help       print this text
   -v, --version    print the version
   --completion     print completions for a shell: bash, zsh or fish
+  --assess URL|RDB estimate the memory of Duva for the keys of a Redis or an RDB file; it only reads
+                   with a user and TLS: --assess 'rediss://user@host:6379?cacert=ca.pem' --requirepass-file FILE
   --init DIR       write a folder for each node, and one for clients; a second run adds nodes and renews certificates
   --tls-names LIST with --init: further names for the certificates, such as that of a load balancer
   --include FILE   read further settings from a file, or from all files that match a pattern

@@ -14,6 +14,7 @@ type flagList struct {
 	scale  []string // --scale-to
 	state  string   // --state-dir
 	init   string   // --init
+	assess string   // --assess
 
 	recovery *Recovery
 }
@@ -79,6 +80,9 @@ func parseFlags(args []string) flagList {
 			if len(words) != 1 || !strings.HasPrefix(f.state, "/") {
 				f.faults = append(f.faults, Fault{name, f.state, "flag --state-dir", "want one absolute path"})
 			}
+			continue
+		case "assess":
+			f.addAssess(words)
 			continue
 		case "init":
 			f.addInit(words)

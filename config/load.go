@@ -72,6 +72,9 @@ func LoadFrom(args, env []string, files Files) (*Config, error) {
 	inFile := l.readPasswords(r.result, files.Read)
 	inFlags := l.readPasswords(r.flags(flags.result), files.Read)
 	l.faults, l.config.places.found = append(l.faults, r.faults...), r.found
+	if flags.assess != "" {
+		return l.loadAssess(flags, inFlags, env)
+	}
 	if flags.init != "" {
 		return l.loadInit(flags, inFlags)
 	}

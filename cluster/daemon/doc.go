@@ -12,6 +12,6 @@
 //	mode.go       starts the node: standalone, standalone with a log, or as a member of a cluster
 //	shutdown.go   waits for a signal or SHUTDOWN, saves the last dump, and closes all in order
 //
-// init.go, check.go and recover.go are the tools --init, --check and --recover. A start shares its first checks with
-// --check.
+// assess.go, init.go, check.go and recover.go are the tools --assess, --init, --check and --recover. A start shares its
+// first checks with --check.
 package daemon

@@ -83,6 +83,8 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 	case err != nil:
 		fmt.Fprintf(stderr, "duva: wrong settings:\n%v\n", err)
 		return exitUsage
+	case cfg.Assess != "":
+		return assessSource(cfg, stdout, stderr)
 	case cfg.Init != nil:
 		return initialize(cfg, stdout, stderr)
 	case cfg.Recovery != nil:

@@ -1,0 +1,24 @@
+package daemon
+
+import (
+	"fmt"
+	"io"
+	"runtime/debug"
+
+	"duva/cluster/internal/assess"
+	"duva/config"
+)
+
+// assessBytes is the memory near which --assess collects garbage more often. It may run beside a Redis that fills the
+// machine.
+const assessBytes = 160 << 20
+
+// assessSource carries out --assess.
+func assessSource(cfg *config.Config, stdout, stderr io.Writer) int {
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(assessBytes))
+	if err := assess.Run(cfg.Assess, cfg.RequirePass, stdout, stderr); err != nil {
+		fmt.Fprintf(stderr, "duva: %v\n", err)
+		return exitFailed
+	}
+	return 0
+}

@@ -1,0 +1,124 @@
+package assess
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"duva/cluster/internal/outbound"
+	"duva/resp"
+)
+
+const (
+	// replyTime is the longest wait for the replies to a pipeline. After it, the assessment fails.
+	replyTime = 20 * time.Second
+	// mostReplies limits the bytes of these replies. Longer ones are dropped, with errTooLong.
+	mostReplies = 16 << 20
+	// mostCredit limits how much a pause that was too long shortens the next ones.
+	mostCredit = 2 * time.Millisecond
+)
+
+var errTooLong = errors.New("the server's reply is too long; assess an RDB file of it")
+
+// unavailable lists the error codes of a server that does not work at the moment.
+var unavailable = []string{"LOADING", "MASTERDOWN", "CLUSTERDOWN", "BUSY"}
+
+// conn sends pipelines to a node, and leaves it alone for half of the time.
+type conn struct {
+	*outbound.RedisConn
+	selected int
+	queued   int       // commands in Out
+	rested   time.Time // the end of the pause
+}
+
+// queue adds a command to the next pipeline.
+func (c *conn) queue(args ...string) {
+	c.Out = resp.AppendCommandString(c.Out, args...)
+	c.queued++
+}
+
+// flush sends the pipeline, and returns its replies. Only errors that concern a single key are among these.
+func (c *conn) flush() ([]resp.Value, error) {
+	replies := make([]resp.Value, c.queued)
+	if len(replies) == 0 {
+		return nil, nil
+	}
+	answer, err := c.exchange()
+	if err != nil {
+		return nil, err
+	}
+	for i := range replies {
+		reply, n, err := resp.Decode(answer)
+		if err != nil {
+			return nil, explain(c.Name, outbound.ErrUnexpected)
+		}
+		if text := reply.Err(); text != "" && !concernsKey(text) {
+			return nil, explain(c.Name, errors.New(text))
+		}
+		replies[i] = reply
+		answer = answer[n:]
+	}
+	return replies, nil
+}
+
+func (c *conn) exchange() ([]byte, error) {
+	time.Sleep(time.Until(c.rested))
+	began := time.Now()
+	_ = c.SetDeadline(began.Add(replyTime))
+	answer, size, err := outbound.Exchange(c.Conn, c.Out, c.queued, mostReplies)
+	c.rested = pauseEnd(c.rested, began, time.Now())
+	c.Out = c.Out[:0]
+	c.queued = 0
+	switch {
+	case err != nil:
+		return nil, explain(c.Name, outbound.Reason(err))
+	case size > mostReplies:
+		return nil, errTooLong
+	}
+	return answer, nil
+}
+
+// pauseEnd returns the end of the pause after a pipeline that was due at some time. Timers are too coarse for pauses
+// below a millisecond, so a late start counts as a part of the pause.
+func pauseEnd(due, began, ended time.Time) time.Time {
+	return ended.Add(ended.Sub(began) - min(began.Sub(due), mostCredit))
+}
+
+// concernsKey reports whether an error reply leaves the command usable for other keys.
+func concernsKey(text string) bool {
+	code, _, _ := strings.Cut(text, " ")
+	if code == "NOPERM" {
+		return strings.Contains(text, "to access")
+	}
+	return slices.Contains([]string{"WRONGTYPE", "MOVED", "ASK", "TRYAGAIN"}, code)
+}
+
+// do sends one command on a key. The reply may be an error about that key.
+func (c *conn) do(args ...string) (resp.Value, error) {
+	c.queue(args...)
+	replies, err := c.flush()
+	if err != nil {
+		return resp.Value{}, err
+	}
+	return replies[0], nil
+}
+
+// ask sends one command that has to succeed.
+func (c *conn) ask(args ...string) (resp.Value, error) {
+	reply, err := c.do(args...)
+	if reply.Err() != "" {
+		err = explain(c.Name, errors.New(reply.Err()))
+	}
+	return reply, err
+}
+
+// use selects a database.
+func (c *conn) use(db int) (err error) {
+	if db != c.selected {
+		_, err = c.ask("SELECT", strconv.Itoa(db))
+		c.selected = db
+	}
+	return err
+}

@@ -1,0 +1,227 @@
+package assess
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"duva/cluster/internal/assess/estimate"
+	"duva/cluster/internal/outbound"
+	"duva/resp"
+)
+
+// server reads a server, or one node for each shard of a cluster.
+type server struct {
+	url       *url.URL
+	conns     []*conn
+	databases map[*estimate.Database]*database
+
+	source estimate.Source
+	survey *estimate.Survey
+
+	began    time.Time
+	times    schedule
+	progress *progress
+}
+
+// parseURL completes a URL with the password. Its errors do not quote the URL.
+func parseURL(text, password string) (*url.URL, error) {
+	u, err := url.Parse(text)
+	// A slash or the like in a password ends the address early, and errors would then show a part of the password.
+	if err != nil || strings.Contains(u.Path+u.RawQuery+u.Fragment, "@") {
+		return nil, errors.New("the URL is wrong; write it as redis://user@host:6379, " +
+			"and give a password with special characters by --requirepass-file")
+	}
+	if u.Scheme != "redis" && u.Scheme != "rediss" {
+		return nil, errors.New("the URL must begin with redis://, or for TLS with rediss://")
+	}
+	if u.Scheme == "redis" && (u.Query().Has("cacert") || u.Query().Has("cert")) {
+		return nil, errors.New("the URL names a certificate, so it must begin with rediss://")
+	}
+	if _, given := u.User.Password(); !given && (password != "" || u.User.Username() != "") {
+		u.User = url.UserPassword(u.User.Username(), password)
+	}
+	u.Path = "" // all databases count, as they do in used_memory
+	return u, nil
+}
+
+func (s *server) connect(text, password string) (err error) {
+	if s.url, err = parseURL(text, password); err != nil {
+		return err
+	}
+	first, info, err := s.dial(s.url.Host)
+	if err != nil {
+		return err
+	}
+	if !info.Clustered() {
+		return s.addNode(first, info)
+	}
+	slots, err := first.ask("CLUSTER", "SLOTS")
+	if err != nil {
+		return err
+	}
+	addresses := chooseNodes(slots, first.RemoteAddr().String(), info.Replica() && !info.Duva())
+	if len(addresses) == 0 {
+		return fmt.Errorf("%s knows no node with slots; give a node of a working cluster", first.Name)
+	}
+	for _, address := range addresses {
+		c, info, err := s.dial(address)
+		if err != nil {
+			return fmt.Errorf("each shard of the cluster must be readable: %w", err)
+		}
+		if err := s.addNode(c, info); err != nil {
+			return err
+		}
+	}
+	if info.Duva() {
+		return s.mergeIfForwarding()
+	}
+	return nil
+}
+
+// mergeIfForwarding reads only one node of a Duva with redirect forward. There INFO counts the keys of the node, whereas
+// DBSIZE and SCAN cover those of all nodes.
+func (s *server) mergeIfForwarding() error {
+	var shown int64
+	for _, db := range s.databases {
+		if err := db.conn.use(db.Number); err != nil {
+			return err
+		}
+		size, err := db.conn.ask("DBSIZE")
+		if err != nil {
+			return err
+		}
+		shown += size.Int
+	}
+	if shown > s.source.Keys()*3/2 {
+		s.source.Merge()
+	}
+	return nil
+}
+
+// chooseNodes returns an address for each shard in a reply to CLUSTER SLOTS, which the node at asked has sent. A user
+// who names a replica wants to spare the masters, so atReplicas chooses a replica wherever there is one.
+func chooseNodes(slots resp.Value, asked string, atReplicas bool) (chosen []string) {
+	askedHost, _, _ := net.SplitHostPort(asked)
+	masters := map[string]bool{}
+	for _, slotRange := range slots.List {
+		var nodes []string // the master is the first
+		for _, n := range slotRange.List {
+			if len(n.List) >= 2 {
+				host := cmp.Or(string(n.List[0].Text), askedHost)
+				nodes = append(nodes, net.JoinHostPort(host, strconv.FormatInt(n.List[1].Int, 10)))
+			}
+		}
+		if len(nodes) == 0 || masters[nodes[0]] {
+			continue
+		}
+		masters[nodes[0]] = true
+		choice := 0
+		if atReplicas && len(nodes) > 1 {
+			choice = max(1, slices.Index(nodes, asked))
+		}
+		chosen = append(chosen, nodes[choice])
+	}
+	return chosen
+}
+
+// dial connects to a node with the user and the certificates of the URL, and reads its INFO.
+func (s *server) dial(address string) (*conn, estimate.Info, error) {
+	u := *s.url
+	u.Host = address
+	// A cluster usually announces IP addresses, while its certificates have the name that the user gave.
+	keepsName := net.ParseIP(u.Hostname()) != nil && net.ParseIP(s.url.Hostname()) == nil
+	if keepsName {
+		u.Host = s.url.Host
+	}
+	target, err := outbound.ParseRedisURL(u.String())
+	if err != nil {
+		return nil, nil, err
+	}
+	if keepsName {
+		target.Address = address
+	}
+	redis, err := target.Dial(context.Background())
+	if err != nil {
+		return nil, nil, explain(target.Address, err)
+	}
+	c := &conn{RedisConn: redis}
+	s.conns = append(s.conns, c)
+	reply, err := c.ask("INFO", "all")
+	if err != nil {
+		return nil, nil, err
+	}
+	info := estimate.ParseInfo(string(reply.Text))
+	switch {
+	case info["sentinel_masters"] != "":
+		err = fmt.Errorf("%s is a Sentinel; give the address of its master or of a replica", c.Name)
+	case !strings.Contains(string(reply.Text), "# Keyspace"):
+		err = fmt.Errorf("%s does not list its databases in INFO; give the server behind it, or an RDB file", c.Name)
+	case info["loading"] == "1" || info["master_sync_in_progress"] == "1":
+		err = fmt.Errorf("%s is still loading its keys; try again later", c.Name)
+	}
+	return c, info, err
+}
+
+func (s *server) addNode(c *conn, info estimate.Info) error {
+	if info.Clustered() && info.Replica() {
+		if _, err := c.ask("READONLY"); err != nil {
+			return err
+		}
+	}
+	// Redis has this command from 7.2 on. If the connection has failed instead, the next command reports that.
+	if _, err := c.ask("CLIENT", "NO-TOUCH", "ON"); err != nil {
+		s.source.Touched = true
+	}
+	for _, db := range s.source.AddNode(info) {
+		s.databases[db] = &database{Database: db, conn: c, position: position{cursor: "0"}}
+	}
+	return nil
+}
+
+func (s *server) close() {
+	for _, c := range s.conns {
+		_ = c.Close()
+	}
+}
+
+// explain adds the address and the remedy to the error of a connection, or to an error reply.
+func explain(address string, err error) error {
+	// The reply to an unknown command repeats its arguments, which may be the password or a key.
+	cause, _, _ := strings.Cut(err.Error(), ", with args")
+	quoted := strconv.Quote(address + ": " + strings.TrimSuffix(cause, "."))
+	return fmt.Errorf("%s; %s", quoted[1:len(quoted)-1], remedy(err))
+}
+
+func remedy(err error) string {
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	_, unknownHost := errors.AsType[*net.DNSError](err)
+	text := err.Error()
+	switch code, _, _ := strings.Cut(text, " "); {
+	case code == "NOAUTH", code == "WRONGPASS":
+		return "name the user as in redis://user@host, and give its password by --requirepass-file FILE"
+	case code == "NOPERM":
+		return "give the user these rights: ACL SETUSER name %R~* +@read +@connection +info +cluster|slots"
+	case strings.Contains(text, "without any password configured"):
+		return "leave out the password, or name its user as in redis://user@host"
+	case code == "ERR", code == "DENIED":
+		return "if the server cannot allow this, assess an RDB file of it"
+	case slices.Contains(unavailable, code):
+		return "try again when the server works"
+	case untrusted:
+		return "use the name in the certificate, and for a private CA add ?cacert=FILE to the URL"
+	case strings.Contains(text, "certificate"):
+		return "if the server wants a client certificate, add cert=FILE&key=FILE to the URL's parameters"
+	case unknownHost, outbound.NobodyListens(err):
+		return "check the host and the port, and that the server runs"
+	}
+	return "check the address and the network; a port with TLS needs rediss://, and any other redis://"
+}

@@ -1,0 +1,99 @@
+package estimate
+
+import (
+	"io"
+	"strings"
+
+	"duva/cache"
+	"duva/persist/rdb"
+)
+
+// recordBytes is about the memory of a key beside its name and its value.
+const recordBytes = 16
+
+// fileSurvey adds the parts of an RDB file to a survey.
+type fileSurvey struct {
+	*Survey
+	reader    *rdb.Reader
+	builder   Builder
+	databases map[int]*Database
+}
+
+// SurveyFile reads an RDB file to its end, and returns a survey whose sample has its values. size is 0 if it is
+// unknown. Keys that have expired since count too, because the file's figure for the memory of Redis includes them.
+func SurveyFile(in io.Reader, size int64) (*Survey, error) {
+	s := NewSurvey(&Source{product: "Redis"})
+	return s, s.readFile(in, size)
+}
+
+func (s *Survey) readFile(in io.Reader, size int64) error {
+	o := rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule, Losses: true, SkipAbove: LongestString}
+	f := fileSurvey{Survey: s, reader: rdb.NewReader(in, o), databases: map[int]*Database{}}
+	for {
+		skipped := f.reader.Skipped()
+		e, err := f.reader.Next()
+		if err != nil {
+			return err
+		}
+		switch e.Kind {
+		case rdb.KindEnd:
+			return nil
+		case rdb.KindAux:
+			f.addFact(string(e.Key), string(e.Value))
+		case rdb.KindModule:
+			s.source.search = s.source.search || strings.HasPrefix(string(e.Key), "ft_")
+		case rdb.KindLoss:
+			if !e.Loss.Partial {
+				s.addLacked(e.Loss.What)
+			}
+		case rdb.KindItem:
+			if err := f.builder.read(f.reader, &e, skipped); err != nil {
+				return err
+			}
+			f.addItem(&e)
+		}
+	}
+}
+
+func (f *fileSurvey) addFact(name, value string) {
+	switch name {
+	case "used-mem":
+		f.source.used = Info{name: value}.number(name)
+	case "valkey-ver":
+		f.source.product = "Valkey"
+	}
+}
+
+// addItem adds the item that the builder has read.
+func (f *fileSurvey) addItem(item *rdb.Event) {
+	k := Key{DB: f.database(item.DB), Name: string(item.Key), Type: coreTypes[item.Type.Shape()]}
+	k.Size = recordBytes + int64(len(k.Name)) + f.builder.bytes + f.builder.long
+	if item.Module != nil {
+		k.Type = item.Module.Name
+	}
+	k.DB.keys++
+	if item.Deadline != 0 {
+		k.DB.expiring++
+	}
+	sampled := f.add(k)
+	if sampled == nil {
+		return
+	}
+	var err error
+	sampled.Memory = k.Size
+	sampled.Value, err = f.builder.valueOf(sampled, item)
+	if err != nil {
+		f.addLacked("an unknown form of the type " + k.Type)
+	}
+}
+
+func (f *fileSurvey) database(number int) *Database {
+	number = min(number, cache.MaxDatabases) // Duva has none from there on, so these need not be told apart
+	db := f.databases[number]
+	if db == nil {
+		db = &Database{Number: number, Complete: true}
+		f.databases[number] = db
+		f.source.Databases = append(f.source.Databases, db)
+	}
+	return db
+}

@@ -1,0 +1,100 @@
+package estimate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"duva/cache"
+)
+
+var (
+	// The table has these commands, but they return an error.
+	refusedCommands = []string{"replicaof", "slaveof", "failover"}
+	refusedByLHD    = []string{"object|idletime", "object|freq"}
+
+	// Duva has the commands of these modules, except for vectorset. Each Redis 8 has that one, so only its keys and its
+	// commands say that it is in use.
+	harmlessModules = []string{"rejson", "json", "search", "searchlight", "bf", "lua", "vectorset"}
+)
+
+// The limits in "Sizes" of .docs/reference/limits.md.
+const (
+	longestValue       = 512 << 20
+	longestLoggedWrite = 64 << 20
+)
+
+// obstacles returns a sentence for each thing that would not work. table has all commands of a server.
+func (r *Result) obstacles(table *cache.Table) (lines []string) {
+	source := r.survey.source
+	list := func(format string, names []string) {
+		if len(names) > 0 {
+			lines = append(lines, fmt.Sprintf(format, enumerate(names)))
+		}
+	}
+	list("Duva lacks these commands: %s.",
+		source.commandsThat(func(name string) bool { return table.LookupFull([]byte(name)) == nil }))
+	list("Duva has its own replication, and refuses %s.",
+		source.commandsThat(func(name string) bool { return slices.Contains(refusedCommands, name) }))
+	list("With an LHD eviction policy, Duva refuses %s.",
+		source.commandsThat(func(name string) bool { return slices.Contains(refusedByLHD, name) }))
+	list("Duva lacks these loaded modules: %s.", source.lackedModules())
+
+	var lacked []string
+	for _, reason := range slices.Sorted(maps.Keys(r.survey.lacked)) {
+		lacked = append(lacked, keyCount(float64(r.survey.lacked[reason]))+" with "+printable(reason))
+	}
+	list("Duva cannot hold these keys, and its figures leave them out: %s.", lacked)
+
+	if n := r.keysAbove(longestValue); n > 0 {
+		lines = append(lines, fmt.Sprintf("A value above %s cannot be written: %s.", memory(longestValue), keyCount(n)))
+	}
+	if n := r.keysAbove(longestLoggedWrite); n > 0 {
+		lines = append(lines, fmt.Sprintf("In a cluster or with appendonly, one command cannot write a value above %s: %s.",
+			memory(longestLoggedWrite), keyCount(n)))
+	}
+	if source.policy != "" && !hasPolicy(source.policy) {
+		lines = append(lines, fmt.Sprintf("Duva lacks the eviction policy %s.", printable(source.policy)))
+	}
+	return lines
+}
+
+// commandsThat returns some of the commands that the source has run, as a user writes them.
+func (s *Source) commandsThat(match func(name string) bool) (names []string) {
+	for _, name := range s.commands {
+		if match(name) {
+			names = append(names, printable(strings.ToUpper(strings.ReplaceAll(name, "|", " "))))
+		}
+	}
+	return names
+}
+
+func (s *Source) lackedModules() (names []string) {
+	for _, name := range s.modules {
+		if !slices.Contains(harmlessModules, strings.ToLower(name)) {
+			names = append(names, printable(name))
+		}
+	}
+	return names
+}
+
+// keysAbove returns the number of keys with a string or an element of more than some bytes.
+func (r *Result) keysAbove(bytes int64) (keys float64) {
+	for _, p := range r.picks {
+		if p.Value.longest > bytes {
+			keys += p.weight
+		}
+	}
+	return keys
+}
+
+// enumerate joins the different names. Of very many it counts the last ones, so that the report fits a screen.
+func enumerate(names []string) string {
+	const most = 30
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	if len(names) > most {
+		names = append(names[:most], fmt.Sprintf("and %d more", len(names)-most))
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,141 @@
+package estimate
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// row has the figures of the keys with one prefix, or of the other keys of one type.
+type row struct {
+	size
+	label        string
+	keys, memory float64
+	byReason     [len(reasons)]float64 // the raw bytes
+}
+
+// reason says why compression may gain nothing.
+type reason int
+
+const (
+	littleInCommon reason = iota
+	notRead
+	rawType
+	tooLarge
+	tooShort
+	randomBytes
+)
+
+var reasons = [...]string{
+	littleInCommon: "too little repeats",
+	notRead:        "not read",
+	rawType:        "this type stays raw",
+	tooLarge:       "too large to compress",
+	tooShort:       "too short to compress",
+	randomBytes:    "already compressed or encrypted",
+}
+
+// rowsOf groups the picks by the longest of some prefixes.
+func rowsOf(picks []*pick, prefixes []string) (rows []*row) {
+	prefixes = slices.DeleteFunc(prefixes, func(prefix string) bool { return prefix == "" })
+	slices.SortFunc(prefixes, func(a, b string) int { return len(b) - len(a) })
+	labels := make([]string, len(prefixes))
+	for i, prefix := range prefixes {
+		labels[i] = printable(withoutIDs(prefix))
+	}
+	byLabel := map[string]*row{}
+	for _, p := range picks {
+		if p.weight == 0 {
+			continue
+		}
+		label := "(other " + p.Type + " keys)"
+		if i := slices.IndexFunc(prefixes, func(s string) bool { return strings.HasPrefix(p.Name, s) }); i >= 0 {
+			label = labels[i]
+		}
+		r := byLabel[label]
+		if r == nil {
+			r = &row{label: label}
+			byLabel[label] = r
+			rows = append(rows, r)
+		}
+		r.keys += p.weight
+		r.memory += p.weight * float64(p.Memory)
+		r.add(p.size, p.weight)
+		r.byReason[p.reason()] += p.weight * p.raw
+	}
+	return rows
+}
+
+// mainReason returns the reason that applies to the most bytes.
+func (r *row) mainReason() string {
+	return reasons[slices.Index(r.byReason[:], slices.Max(r.byReason[:]))]
+}
+
+// reason explains a pick that has not shrunk, by the rules in .docs/compression.md. It decides no figure.
+func (p *pick) reason() reason {
+	const shortestValue, shortestList, mostFields = 32, 3 << 10, 512
+	c := p.Value.items.Cursor()
+	c.Next()
+	longest, bytes, elements := c.Value, len(c.Value), 0
+	for ; c.NextElement(); elements++ {
+		for _, text := range [][]byte{c.Element.Text, c.Element.Value} {
+			bytes += len(text)
+			if len(text) > len(longest) {
+				longest = text
+			}
+		}
+	}
+	switch {
+	case p.Value.unread > p.raw/2:
+		return notRead
+	case !slices.Contains([]string{"string", "hash", "list", "ReJSON-RL"}, p.Type):
+		return rawType
+	case p.Value.long > p.raw/2, !p.mayShrink(), p.Type != "list" && (elements > mostFields || bytes > LongestString):
+		return tooLarge
+	case looksRandom(longest):
+		return randomBytes
+	case p.Type != "ReJSON-RL" && bytes < shortestValue, p.Type == "list" && bytes < shortestList:
+		return tooShort
+	}
+	return littleInCommon
+}
+
+// looksRandom reports whether a value is no text, and few bytes in its middle repeat.
+func looksRandom(value []byte) bool {
+	const window = 48
+	if len(value) < window || utf8.Valid(value) {
+		return false
+	}
+	middle := slices.Sorted(slices.Values(value[(len(value)-window)/2:][:window]))
+	return len(slices.Compact(middle)) >= window*3/4
+}
+
+var (
+	mailAddress = regexp.MustCompile(`[^:/|{]*@[^:/|}]*`)
+	segment     = regexp.MustCompile(`[A-Za-z0-9_+=-]{8,}`)
+	idSign      = regexp.MustCompile(`(\d.*){3}|\d[A-Za-z]+\d|[A-Za-z0-9]{20}|([a-z][A-Z].*){4}`)
+)
+
+// withoutIDs replaces the parts of a prefix that look like an API key or an e-mail address. Many keys may share these,
+// and people pass the report on.
+func withoutIDs(prefix string) string {
+	return segment.ReplaceAllStringFunc(mailAddress.ReplaceAllString(prefix, "*"), func(part string) string {
+		if idSign.MatchString(part) {
+			return "*"
+		}
+		return part
+	})
+}
+
+// printable escapes the control characters in a name from the source, and leaves out the middle of a long one.
+func printable(name string) string {
+	const half = 19
+	quoted := []rune(strconv.Quote(name))
+	text := quoted[1 : len(quoted)-1]
+	if len(text) > 2*half+3 {
+		return string(text[:half]) + "..." + string(text[len(text)-half:])
+	}
+	return string(text)
+}

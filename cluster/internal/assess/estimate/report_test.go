@@ -1,0 +1,70 @@
+package estimate
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/config"
+	"duva/persist/rdb"
+)
+
+func TestThePlannedServerEvictsOnlyIfTheSourceDoes(t *testing.T) {
+	for info, want := range map[string]string{
+		"maxmemory:9 maxmemory_policy:noeviction":   "",
+		"maxmemory:0 maxmemory_policy:allkeys-lru":  "",
+		"maxmemory:9 maxmemory_policy:;reboot":      "",
+		"maxmemory:9 maxmemory_policy:volatile-ttl": " --maxmemory-policy volatile-ttl",
+		"aof_enabled:1 db20:keys=1":                 " --appendonly yes --databases 21",
+	} {
+		s, _ := partialSurvey(0, strings.ReplaceAll(info, " ", "\n"))
+		p := estimate(t, fetch(s)).plan(2)
+		assert.Equal(t, "--maxmemory 160mb"+want, strings.Join(p.flags, " "), info)
+		cfg, err := config.LoadFrom(p.flags, nil, config.Files{})
+		require.NoError(t, err)
+		assert.EqualValues(t, cfg.NeededRAM(2), p.ram)
+	}
+}
+
+func TestObstaclesAreOnlyThoseInUse(t *testing.T) {
+	s, db := partialSurvey(0, `cmdstat_get:calls=9
+		cmdstat_TS.ADD:calls=1
+		cmdstat_vadd:calls=0,rejected_calls=1
+		cmdstat_object|freq:calls=1
+		module:name=timeseries,ver=1
+		module:name=ReJSON,ver=1`)
+	s.Add(Key{DB: db, Name: "cpu", Type: "TSDB-TYPE", Size: 4000})
+	s.Add(Key{DB: db, Name: "doc", Type: "ReJSON-RL", Size: 4000})
+	assert.Equal(t, []string{
+		"Duva lacks these commands: TS.ADD.",
+		"With an LHD eviction policy, Duva refuses OBJECT FREQ.",
+		"Duva lacks these loaded modules: timeseries.",
+		"Duva cannot hold these keys, and its figures leave them out: 1 key with the type TSDB-TYPE.",
+	}, estimate(t, fetch(s)).obstacles(commands()))
+}
+
+func TestAFileWithTheValueOfAModuleIsAssessed(t *testing.T) {
+	var d dataSet
+	document := []rdb.ModuleField{{Form: rdb.ModuleString, Bytes: job(1)}}
+	d.body = d.encoder.AppendModule(d.body, []byte("a"), &rdb.Module{Name: "TSDB-TYPE"}, 0)
+	d.body = d.encoder.AppendModule(d.body, []byte("b"), &rdb.Module{Name: "ReJSON-RL", Version: 3, Fields: document}, 0)
+	r := d.estimate(t)
+	assert.Equal(t, map[string]int64{"a module value of the type TSDB-TYPE": 1}, r.survey.lacked)
+	assert.Greater(t, r.total.raw, float64(len(job(1))))
+}
+
+func TestPrefixesShowNeitherSecretsNorControlCharacters(t *testing.T) {
+	for prefix, want := range map[string]string{
+		":1:django.contrib.sessions.cache":   ":1:django.contrib.sessions.cache",
+		"laravel_database_laravel_cache_:":   "laravel_database_laravel_cache_:",
+		"wp:3:i18n:größe:":                   "wp:3:i18n:größe:",
+		"rate:key_4eC39HqLyjWDarjtT1:calls:": "rate:*:calls:",
+		"token:qwhfkzuvbnxmeoplrtsa:uses:":   "token:*:uses:",
+		"inbox:ann.lee@example.com:mail:":    "inbox:*:mail:",
+		"a\x1b[2J\n\t\xff\u202e:":            `a\x1b[2J\n\t\xff\u202e:`,
+	} {
+		assert.Equal(t, want, printable(withoutIDs(prefix)))
+	}
+}

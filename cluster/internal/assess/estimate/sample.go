@@ -1,0 +1,124 @@
+package estimate
+
+import (
+	"cmp"
+	"container/heap"
+	"math"
+	"math/rand/v2"
+	"slices"
+)
+
+const (
+	// SampleBytes limits the memory of the sample. There, the keys with the lowest priorities leave it.
+	SampleBytes = 48 << 20
+	// keyBytes is about the memory of a Key with an empty Value, and of its measurement.
+	keyBytes = 700
+
+	// WholeBytes is the greatest size of a key that is read whole. Duva compresses strings and hashes of up to
+	// LongestString, and the allocator of Redis adds up to a quarter.
+	WholeBytes = LongestString*5/4 + 4096
+	// LongestString is the greatest length of a string or element that is read. Longer ones stay raw in Duva, so their
+	// length is all that counts.
+	LongestString = 1 << 20
+
+	// The parts of a larger container have so many bytes together. With mostPart, a single list earns a dictionary of
+	// the full size.
+	leastPart, mostPart = 512 << 10, 4 << 20
+)
+
+// ReadBytes returns how many bytes of its value the sample should have.
+func (k *Key) ReadBytes() int64 {
+	size := cmp.Or(k.Memory, k.Size)
+	if size <= WholeBytes {
+		return size
+	}
+	return k.partBytes(size)
+}
+
+func (k *Key) partBytes(size int64) int64 {
+	switch k.Type {
+	case "string":
+		return 0
+	case "list":
+		return min(max(size/8, leastPart), mostPart)
+	}
+	return leastPart
+}
+
+// cost returns about the memory of the key in the sample.
+func (k *Key) cost() int64 {
+	value := k.Size
+	if value > WholeBytes {
+		value = k.partBytes(value)
+	}
+	return keyBytes + int64(len(k.Name)) + value
+}
+
+// importance is proportional to the key's chance. The first term gives each kind of keys the share of the sample that
+// it has of the source, so that small values suffice for their dictionary. The second one prefers large keys, of which
+// the sample would otherwise have too few.
+func (k *Key) importance() float64 {
+	const balance = 64 << 10 // the cost at which the terms are equal
+	size, cost := float64(max(k.Size, 1)), float64(k.cost())
+	return size/cost + size/math.Sqrt(cost*balance)
+}
+
+// sample keeps the keys with the highest priorities. A priority is the key's importance, divided by a random number up
+// to 1. This is known as priority sampling.
+type sample struct {
+	keys      keyHeap
+	room      int64   // in bytes
+	threshold float64 // the highest priority of the keys that are left out
+	random    *rand.Rand
+}
+
+// newSample uses a fixed seed, so that a file always gets the same report.
+func newSample() sample { return sample{room: SampleBytes, random: rand.New(rand.NewPCG(1, 2))} }
+
+// offer returns the sample's copy of the key, or nil if it has not entered.
+func (s *sample) offer(k Key) *Key {
+	k.priority = k.importance() / (1 - s.random.Float64())
+	if k.priority <= s.threshold {
+		return nil
+	}
+	kept := new(k)
+	heap.Push(&s.keys, kept)
+	s.room -= k.cost()
+	for s.room < 0 {
+		lowest := heap.Pop(&s.keys).(*Key)
+		s.room += lowest.cost()
+		s.threshold = lowest.priority
+	}
+	return kept
+}
+
+// chance returns the probability that a seen key is in the sample.
+func (s *sample) chance(k *Key) float64 { return min(1, k.importance()/s.threshold) }
+
+// sorted returns the keys with the highest priority first. No offer may follow.
+func (s *sample) sorted() []*Key {
+	slices.SortFunc(s.keys, func(a, b *Key) int { return cmp.Compare(b.priority, a.priority) })
+	return s.keys
+}
+
+func (s *sample) shorten(n int) {
+	if n < len(s.keys) {
+		s.threshold = s.keys[n].priority
+		s.keys = s.keys[:n]
+	}
+}
+
+// keyHeap implements heap.Interface, with the lowest priority first.
+type keyHeap []*Key
+
+func (h keyHeap) Len() int           { return len(h) }
+func (h keyHeap) Less(i, j int) bool { return h[i].priority < h[j].priority }
+func (h keyHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
+func (h *keyHeap) Push(k any)        { *h = append(*h, k.(*Key)) }
+
+func (h *keyHeap) Pop() any {
+	last := len(*h) - 1
+	k := (*h)[last]
+	*h = slices.Delete(*h, last, last+1)
+	return k
+}

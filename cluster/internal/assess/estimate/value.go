@@ -1,0 +1,254 @@
+package estimate
+
+import (
+	"errors"
+	"io"
+
+	"duva/cache"
+	"duva/persist/rdb"
+	"duva/resp"
+)
+
+// Value is what is known of the value of a sampled key.
+type Value struct {
+	items cache.Items // the key with its value or with parts of it; it may be empty
+	scale float64     // the size of the whole, relative to items
+	part  bool        // items has less than the whole value
+
+	long    float64 // further bytes, in strings of more than LongestString
+	longest int64   // of these strings
+	unread  float64 // further bytes of the server's memory, whose content is unknown
+}
+
+// Bytes returns the memory that the value takes in the sample.
+func (v *Value) Bytes() int { return v.items.Bytes() }
+
+// LongString returns a string of which only the length is known.
+func LongString(length int64) *Value { return &Value{scale: 1, long: float64(length), longest: length} }
+
+// Unread returns the value of a key that cannot be read, or not without harm.
+func Unread(k *Key) *Value { return &Value{scale: 1, unread: float64(k.Memory)} }
+
+// FromPayload returns the value in a reply to DUMP. It is Unread if Duva cannot decode that.
+func FromPayload(k *Key, payload []byte) *Value {
+	r, err := rdb.NewPayloadReader(payload, mostPart, rdb.Options{Modules: cache.LoadsModule})
+	if err != nil {
+		return Unread(k)
+	}
+	item, err := r.Next()
+	if err != nil {
+		return Unread(k)
+	}
+	var b Builder
+	if err := b.read(r, &item, 0); err != nil {
+		return Unread(k)
+	}
+	v, err := b.valueOf(k, &item)
+	if err != nil {
+		return Unread(k)
+	}
+	return v
+}
+
+// FromEntries returns a stream of some length from a part of its entries, as XRANGE returns them.
+func FromEntries(k *Key, entries []resp.Value, length int64) *Value {
+	e := newEngine(1)
+	for _, entry := range entries {
+		if len(entry.List) != 2 || len(entry.List[1].List) < 2 {
+			return Unread(k)
+		}
+		args := [][]byte{entry.List[0].Text}
+		for _, text := range entry.List[1].List {
+			args = append(args, text.Text)
+		}
+		e.do(0, "XADD", k.Name, args...)
+	}
+	v := FromPayload(k, e.do(0, "DUMP", k.Name).Text)
+	if v.unread == 0 {
+		v.extend(k, int64(len(entries)), length)
+	}
+	return v
+}
+
+// extend lets some elements stand for all of a container. If the server needs far more memory than such elements would,
+// the container has a few huge ones or many pending entries, and the difference counts as unread.
+func (v *Value) extend(k *Key, elements, length int64) {
+	times := max(1, float64(length)/float64(elements))
+	v.part = true
+	v.scale *= times
+	v.long *= times
+
+	overhead := 128.0 // the most that the server needs for an element beside its bytes
+	if k.Type == "list" || k.Type == "stream" {
+		overhead = 8
+	}
+	explained := float64(v.Bytes())*v.scale + v.long + overhead*float64(length)
+	if float64(k.Memory) > 1.5*explained && times > 1 {
+		v.unread = float64(k.Memory) - explained
+	}
+}
+
+// Builder collects the elements of a container. Beyond mostPart it keeps only evenly spaced runs of them. It keeps
+// runs, because Duva compresses the neighbours in a list together.
+type Builder struct {
+	kind    rdb.Type
+	runs    []run // every stride-th one
+	stride  int
+	current run
+	ended   int // the number of runs before current
+
+	elements      int64
+	bytes, kept   int64 // of all elements that are not long, and of those in runs
+	long, longest int64
+}
+
+type run struct {
+	items cache.Items
+	bytes int64
+}
+
+const (
+	runBytes     = 16 << 10
+	elementBytes = 8 // about what an element takes beside its strings
+)
+
+// Begin begins a container.
+func (b *Builder) Begin(kind rdb.Type) {
+	b.current.items.Reset()
+	*b = Builder{kind: kind, stride: 1, current: run{items: b.current.items}}
+}
+
+// Add adds a copy of an element.
+func (b *Builder) Add(e *rdb.Element) {
+	if b.current.bytes == 0 {
+		b.current.items.AddContainer(0, nil, b.kind, 0, 0, 0)
+	}
+	size := int64(len(e.Text) + len(e.Value) + elementBytes)
+	b.current.items.AddElement(e)
+	b.current.bytes += size
+	b.bytes += size
+	b.elements++
+	if b.current.bytes >= runBytes {
+		b.endRun()
+	}
+}
+
+// AddLong adds an element of more than LongestString bytes.
+func (b *Builder) AddLong(length int64) {
+	b.elements++
+	b.long += length
+	b.longest = max(b.longest, length)
+}
+
+func (b *Builder) endRun() {
+	// The parts of a stream refer to earlier ones, so none may follow a gap.
+	afterGap := b.kind.Shape() == rdb.Stream && b.stride > 1
+	if b.ended%b.stride == 0 && !afterGap {
+		b.runs = append(b.runs, b.current)
+		b.kept += b.current.bytes
+		b.current = run{}
+		b.thin(2 * mostPart)
+	}
+	b.current.items.Reset()
+	b.current.bytes = 0
+	b.ended++
+}
+
+// thin drops half of the runs until the others have at most some bytes, or one is left.
+func (b *Builder) thin(most int64) {
+	for b.kept > most && len(b.runs) > 1 {
+		var half []run
+		for i, r := range b.runs {
+			stays := i%2 == 0
+			if b.kind.Shape() == rdb.Stream {
+				stays = i < len(b.runs)/2
+			}
+			if stays {
+				half = append(half, r)
+			} else {
+				b.kept -= r.bytes
+			}
+		}
+		b.runs = half
+		b.stride *= 2
+	}
+}
+
+// Part returns a container of some length, for whose elements the added ones stand.
+func (b *Builder) Part(k *Key, length int64) *Value {
+	if b.elements == 0 {
+		return Unread(k)
+	}
+	v := b.container(k)
+	v.extend(k, b.elements, length)
+	return v
+}
+
+func (b *Builder) container(k *Key) *Value {
+	if b.current.bytes > 0 {
+		b.endRun()
+	}
+	if b.bytes+b.long > WholeBytes {
+		b.thin(k.ReadBytes() * 3 / 2) // half of that may be left
+	}
+	v := &Value{scale: 1, long: float64(b.long), longest: b.longest, part: b.kept < b.bytes+b.long}
+	if b.kept == 0 {
+		return v
+	}
+	v.scale = float64(b.bytes) / float64(b.kept)
+	v.items.AddContainer(k.DB.Number, []byte(k.Name), b.kind, 0, 0, 0)
+	for _, r := range b.runs {
+		c := r.items.Cursor()
+		for c.Next(); c.NextElement(); {
+			v.items.AddElement(&c.Element)
+		}
+	}
+	return v
+}
+
+var errTwice = errors.New("a container has an element twice")
+
+// read takes the value of any item that a reader has just returned. skipped is Reader.Skipped before that item.
+func (b *Builder) read(r *rdb.Reader, item *rdb.Event, skipped int64) error {
+	b.Begin(item.Type)
+	b.bytes = int64(len(item.Value))
+	if item.Module != nil {
+		for _, field := range item.Module.Fields {
+			b.bytes += int64(len(field.Bytes) + elementBytes)
+		}
+	}
+	if r.Skipped() > skipped {
+		b.AddLong(r.Skipped() - skipped)
+	}
+	for {
+		skipped = r.Skipped()
+		e, err := r.Element()
+		switch {
+		case err == io.EOF:
+			return nil
+		case err != nil:
+			return err
+		case e.Twice:
+			return errTwice
+		case r.Skipped() > skipped:
+			b.AddLong(r.Skipped() - skipped)
+		default:
+			b.Add(&e)
+		}
+	}
+}
+
+// valueOf returns the value after read. It fails for the value of a module that Duva cannot hold.
+func (b *Builder) valueOf(k *Key, item *rdb.Event) (*Value, error) {
+	v := &Value{scale: 1}
+	switch {
+	case item.Type.Shape() != rdb.NoContainer:
+		return b.container(k), nil
+	case b.long > 0 || b.bytes > WholeBytes:
+		return LongString(b.long + b.bytes), nil
+	case item.Module != nil:
+		return v, v.items.AddModule(k.DB.Number, []byte(k.Name), item.Module, 0)
+	}
+	v.items.Add(k.DB.Number, []byte(k.Name), item.Value, 0)
+	return v, nil
+}

@@ -1,0 +1,38 @@
+package config
+
+import (
+	"slices"
+	"strings"
+)
+
+// addAssess takes the flag --assess. Its faults do not show the value, which may have a password.
+func (f *flagList) addAssess(words []string) {
+	if len(words) != 1 || words[0] == "" || f.assess != "" {
+		const want = "want one RDB file, or one URL such as redis://user@host:6379"
+		f.faults = append(f.faults, Fault{"assess", "", "flag --assess", want})
+		return
+	}
+	f.assess = words[0]
+}
+
+// loadAssess ends the loading for --assess, whose only setting is the password. It takes the variable of redis-cli, and
+// ignores those of Duva, so that the password of a Duva on this machine is not sent to another server.
+func (l *loader) loadAssess(f flagList, inFlags []assignment, env []string) (*Config, error) {
+	otherTool := f.init != "" || f.check || f.health || f.do != nil || f.scale != nil || f.recovery != nil
+	otherSetting := slices.ContainsFunc(inFlags, func(a assignment) bool { return canonical(a.name) != "requirepass" })
+	if otherTool || otherSetting || f.file != "" || f.state != "" {
+		const want = "want only --requirepass-file beside it; the URL has the rest: rediss://user@host:6379?cacert=FILE"
+		return nil, append(l.faults, Fault{"assess", "", "command line", want})
+	}
+	for _, variable := range env {
+		if password, ok := strings.CutPrefix(variable, "REDISCLI_AUTH="); ok {
+			l.config.RequirePass = password
+		}
+	}
+	l.apply(inFlags, l.unknownFlag)
+	if len(l.faults) > 0 {
+		return nil, l.faults
+	}
+	l.config.Assess = f.assess
+	return l.config, nil
+}
