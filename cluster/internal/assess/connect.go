@@ -87,8 +87,8 @@ func (s *server) connect(text, password string) (err error) {
 	return nil
 }
 
-// mergeIfForwarding reads only one node of a Duva with redirect forward. There INFO counts the keys of the node, whereas
-// DBSIZE and SCAN cover those of all nodes.
+// mergeIfForwarding reads only one node of a Duva with redirect forward. There INFO counts the keys of the node,
+// whereas DBSIZE and SCAN cover those of all nodes.
 func (s *server) mergeIfForwarding() error {
 	var shown int64
 	for _, db := range s.databases {

@@ -64,7 +64,8 @@ func TestRedisAndValkeyAreAssessedWithoutTouchingAKey(t *testing.T) {
 func TestAllShardsOfARedisClusterAreAssessed(t *testing.T) {
 	buses := porttest.Free(t, 2)
 	start := func(bus int) (int, *proctest.Client) {
-		return startRedis(t, redistest.Redis(t), "--port", "--cluster-enabled", "yes", "--cluster-port", fmt.Sprint(bus))
+		return startRedis(t, redistest.Redis(t), "--port",
+			"--cluster-enabled", "yes", "--cluster-port", fmt.Sprint(bus))
 	}
 	port, low := start(buses[0])
 	_, high := start(buses[1])

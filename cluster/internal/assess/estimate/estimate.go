@@ -47,8 +47,8 @@ type pick struct {
 
 const (
 	// A dictionary has pieces of the values from which it was trained, so these shrink more than those outside the
-	// sample. Therefore one of so many small keys is held out, and only that one is measured. Larger keys are too few for
-	// that, and a dictionary holds too little of them to matter.
+	// sample. Therefore one of so many small keys is held out, and only that one is measured. Larger keys are
+	// too few for that, and a dictionary holds too little of them to matter.
 	heldOutPart  = 3
 	heldOutBytes = 16 << 10
 

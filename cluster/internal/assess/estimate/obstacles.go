@@ -51,8 +51,8 @@ func (r *Result) obstacles(table *cache.Table) (lines []string) {
 		lines = append(lines, fmt.Sprintf("A value above %s cannot be written: %s.", memory(longestValue), keyCount(n)))
 	}
 	if n := r.keysAbove(longestLoggedWrite); n > 0 {
-		lines = append(lines, fmt.Sprintf("In a cluster or with appendonly, one command cannot write a value above %s: %s.",
-			memory(longestLoggedWrite), keyCount(n)))
+		const format = "In a cluster or with appendonly, one command cannot write a value above %s: %s."
+		lines = append(lines, fmt.Sprintf(format, memory(longestLoggedWrite), keyCount(n)))
 	}
 	if source.policy != "" && !hasPolicy(source.policy) {
 		lines = append(lines, fmt.Sprintf("Duva lacks the eviction policy %s.", printable(source.policy)))

@@ -46,7 +46,8 @@ func (r *Result) summary() []string {
 	lines := []string{fmt.Sprintf("%s Duva would use %s with compression, and %s without.",
 		present, memory(r.total.packed), memory(r.total.raw))}
 	if guess := r.guessed.packed + r.unread; guess > r.total.packed/100 {
-		lines = append(lines, fmt.Sprintf("Of the %s, %s are a guess: see below.", memory(r.total.packed), memory(guess)))
+		lines = append(lines,
+			fmt.Sprintf("Of the %s, %s are a guess: see below.", memory(r.total.packed), memory(guess)))
 	}
 	if len(r.survey.lacked) > 0 {
 		lines = append(lines, "That leaves out the keys that Duva cannot hold.")
@@ -142,9 +143,11 @@ func (r *Result) sourceNotes() (lines []string) {
 	case len(source.commands) == 0:
 		lines = append(lines, "Commands were not checked, because INFO commandstats lists none.")
 	case source.replica:
-		lines = append(lines, "A replica does not count the reads at its master. To check those commands, assess the master.")
+		lines = append(lines,
+			"A replica does not count the reads at its master. To check those commands, assess the master.")
 	default:
-		lines = append(lines, "Only the names of commands were checked, since the last restart or reset of the statistics.")
+		lines = append(lines,
+			"Only the names of commands were checked, since the last restart or reset of the statistics.")
 	}
 	if source.search {
 		lines = append(lines, "Duva's figures leave out search indexes.")
@@ -163,10 +166,12 @@ func (r *Result) advice(p plan) []string {
 	}
 	lines := []string{"The server below needs " + needs + ". Add disk space for an RDB file."}
 	if source.policy == "" || !hasPolicy(source.policy) {
-		lines = append(lines, "The keys can grow by a quarter. It evicts nothing, so it refuses writes when it is full.")
+		lines = append(lines,
+			"The keys can grow by a quarter. It evicts nothing, so it refuses writes when it is full.")
 	}
 	if source.cluster {
-		lines = append(lines, "It holds one copy of all shards. Cluster clients need a sharded cluster: see .docs/cluster.md.")
+		lines = append(lines,
+			"It holds one copy of all shards. Cluster clients need a sharded cluster: see .docs/cluster.md.")
 	}
 	return append(lines, "To move the data, see .docs/migrate.md.")
 }

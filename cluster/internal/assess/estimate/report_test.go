@@ -49,7 +49,8 @@ func TestAFileWithTheValueOfAModuleIsAssessed(t *testing.T) {
 	var d dataSet
 	document := []rdb.ModuleField{{Form: rdb.ModuleString, Bytes: job(1)}}
 	d.body = d.encoder.AppendModule(d.body, []byte("a"), &rdb.Module{Name: "TSDB-TYPE"}, 0)
-	d.body = d.encoder.AppendModule(d.body, []byte("b"), &rdb.Module{Name: "ReJSON-RL", Version: 3, Fields: document}, 0)
+	json := &rdb.Module{Name: "ReJSON-RL", Version: 3, Fields: document}
+	d.body = d.encoder.AppendModule(d.body, []byte("b"), json, 0)
 	r := d.estimate(t)
 	assert.Equal(t, map[string]int64{"a module value of the type TSDB-TYPE": 1}, r.survey.lacked)
 	assert.Greater(t, r.total.raw, float64(len(job(1))))
