@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 
+	"duva/cache/internal/slab"
 	"duva/cache/types"
 )
 
@@ -28,6 +29,7 @@ type stages struct {
 	asked    int
 	elements [stageKeys][]byte       // to look up in the values if they are containers
 	ways     [stageKeys]types.Lookup // to the elements of large containers
+	blocks   [stageKeys]stagedBlock  // the next ones on these ways
 	sum      uint32                  // sum of the bytes read, so that the compiler does not remove the reads
 }
 
@@ -193,22 +195,63 @@ func (w *stages) descend(all []staged) {
 			n++
 		}
 	}
-	ways := w.ways[:n]
-	for more := n > 0; more; {
+	if n > 0 {
+		w.follow(w.ways[:n])
+	}
+}
+
+// follow takes lookups from the roots of their containers to their elements.
+func (w *stages) follow(ways []types.Lookup) {
+	for more := true; more; {
 		for i := range ways {
 			ways[i].Read()
+		}
+		for i := range ways {
+			ways[i].Touch()
 		}
 		more = false
 		for i := range ways {
 			more = ways[i].Descend() || more
 		}
-	}
-	for i := range ways {
-		ways[i].Touch()
+		if more {
+			w.fetchBlocks(ways)
+		}
 	}
 	for i := range ways {
 		ways[i].Find()
 	}
+	for i := range ways {
+		ways[i].Touch()
+	}
+}
+
+// stagedBlock is a block of a container on its way through the reads of containers.At.
+type stagedBlock struct {
+	slabs *slab.Allocator
+	place *ref
+	ref   ref
+	cell  []byte
+}
+
+// fetchBlocks reads the beginning of the next block of each lookup. Each loop follows one pointer, and is so short that
+// the processor begins many of its reads before the first one ends.
+func (w *stages) fetchBlocks(ways []types.Lookup) {
+	all := w.blocks[:len(ways)]
+	for i := range all {
+		memory, block := ways[i].Next()
+		m := blocksOf(memory)
+		all[i].slabs, all[i].place = &m.st.slabs, m.cells.at(block-1)
+	}
+	for i := range all {
+		all[i].ref = *all[i].place
+	}
+	for i := range all {
+		all[i].cell = all[i].slabs.At(all[i].ref)
+	}
+	for i := range all {
+		w.sum += uint32(all[i].cell[0])
+	}
+	clear(all) // they would keep the memory of a deleted container alive
 }
 
 // addKey is stages.add for a key that belongs to no call.

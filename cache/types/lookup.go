@@ -11,9 +11,10 @@ import (
 // after the other. Afterwards the leaves are in the processor's cache, and the store remembers them: see leafOf.
 //
 //	for all: l.Read()
-//	for all: more = l.Descend() || more       until it returns false for all
 //	for all: l.Touch()
+//	for all: more = l.Descend() || more       these three until it returns false for all
 //	for all: l.Find()
+//	for all: l.Touch()
 type Lookup struct {
 	store  *Store
 	annex  uint32
@@ -26,11 +27,20 @@ type Lookup struct {
 	index  bool   // the lookup is in its index, whose leaf names the leaf with the member
 	b      []byte // the last block
 	sum    byte   // of the bytes read, so that the compiler does not remove the reads
+
+	low, high uint64 // the range of hashes that the block covers
+	guess     int    // the item of an inner block that should be near the key
+	wanted    []byte // the part of b that the next step needs
 }
 
 // lowest is the height from which on a tree is so large that the processor has to wait for its memory: that of some 3000
 // elements.
 const lowest = 2
+
+const (
+	hashes     = 1 << 32 // the number of different hashes
+	guessError = 2       // items by which a guess is usually wrong at most
+)
 
 // Lookup begins a lookup in a container with a stored value. It returns false if the container has few elements, so that a
 // lookup ahead would take more time than it saves.
@@ -42,7 +52,7 @@ func (s *Store) Lookup(l *Lookup, value, element []byte) bool {
 		return false
 	}
 	root := binary.LittleEndian.Uint32(value[4:])
-	*l = Lookup{store: s, annex: annexOf(value), root: root, block: root, height: int(value[2])}
+	*l = Lookup{store: s, annex: annexOf(value), root: root, block: root, height: int(value[2]), high: hashes}
 	if index := binary.LittleEndian.Uint32(value[16:]); index != 0 {
 		l.block, l.height, l.key = index, int(value[3]), uint64(s.secret(element))
 		l.sorted, l.index = true, true
@@ -52,10 +62,23 @@ func (s *Store) Lookup(l *Lookup, value, element []byte) bool {
 	return true
 }
 
+// Next returns the block that Read will read, so that the owner of the memory can fetch those of all lookups together.
+func (l *Lookup) Next() (Memory, uint32) { return l.store.memories[l.annex], l.block }
+
 // Read reads the beginning of the next block.
 func (l *Lookup) Read() {
-	l.b = l.store.memories[l.annex].At(l.block)
-	l.sum += l.b[0]
+	b := l.store.memories[l.annex].At(l.block)
+	l.b = b
+	n := count(b)
+	if l.height == 0 {
+		l.wanted = b[:min(len(b), headBytes+(l.width()+1)*n)]
+		return
+	}
+	// Hashes are spread evenly, so the place of the key follows from its value. A binary search would wait for one line
+	// of the block after the other.
+	share := float32(int64(l.key-l.low)) / float32(int64(l.high-l.low))
+	l.guess = min(int(share*float32(n)), n-1)
+	l.wanted = b[headBytes:][itemBytes*max(l.guess-guessError, 0) : itemBytes*min(l.guess+guessError+2, n)]
 }
 
 // Descend chooses the next block. It returns false at the leaf that should have the element.
@@ -64,11 +87,11 @@ func (l *Lookup) Descend() bool {
 	switch {
 	case l.height > 0:
 		l.height--
-		l.block = itemAt(b, lastBelow(b[headBytes:], itemBytes, count(b), l.key)).child
+		l.block = l.child()
 		return true
 	case l.index:
 		l.index = false
-		if i := min(lastBelow(b[headBytes:], 4, count(b), l.key)+1, count(b)-1); i >= 0 {
+		if i := min(firstFrom(b, 4, count(b), l.key), count(b)-1); i >= 0 {
 			l.block = leafAt(b, i)
 			return true
 		}
@@ -76,19 +99,48 @@ func (l *Lookup) Descend() bool {
 	return false
 }
 
-// Touch reads the keys and the lengths of the leaf.
+// child returns the last child of an inner block whose key is not above that of the lookup, and narrows the range to it.
+func (l *Lookup) child() uint32 {
+	b, i := l.b, l.guess
+	for i > 0 && itemAt(b, i).key > l.key {
+		i--
+	}
+	for ; i+1 < count(b); i++ {
+		if next := itemAt(b, i+1).key; next > l.key {
+			l.high = min(next, hashes) // an ExpiringHash also has keys that are no hashes
+			break
+		}
+	}
+	it := itemAt(b, i)
+	if i > 0 {
+		l.low = it.key
+	}
+	return it.child
+}
+
+// Touch reads the bytes that the next step needs: some items of an inner block, the keys and the lengths of a leaf, or
+// after Find the element. It does nothing else, because the processor looks only some 200 instructions ahead.
 func (l *Lookup) Touch() {
-	for at := lineBytes; at < min(len(l.b), headBytes+(l.width()+1)*count(l.b)); at += lineBytes {
-		l.sum += l.b[at]
+	for at := 0; at < len(l.wanted); at += lineBytes {
+		l.sum += l.wanted[at]
+	}
+	if n := len(l.wanted); n > 0 {
+		l.sum += l.wanted[n-1]
 	}
 }
 
-// Find reads the beginning of the element.
+// Find finds the place of the element in its leaf.
 func (l *Lookup) Find() {
-	if b := l.b; !l.sorted {
-		*l.store.knownAt(l.key) = knownLeaf{l.store.version, l.annex, l.root, l.block, 0, l.key}
-		i := min(lastBelow(b[headBytes:], l.width(), count(b), l.key)+1, count(b))
-		l.sum += b[min(offset(b, l.width(), i), len(b)-1)]
+	l.wanted = nil
+	if l.sorted {
+		return
+	}
+	*l.store.knownAt(l.key) = knownLeaf{l.store.version, l.annex, l.root, l.block, 0, l.key}
+	b, width, n := l.b, l.width(), count(l.b)
+	if i := firstFrom(b, width, n, l.key); i < n {
+		from := min(offset(b, width, i), len(b))
+		// The length byte suffices, because the processor prefetches the rest of a long entry by itself.
+		l.wanted = b[from:min(from+int(b[headBytes+width*n+i]), len(b))]
 	}
 }
 

@@ -43,16 +43,15 @@ func TestLookupsAheadChangeNothing(t *testing.T) { // types:T3
 				more = false
 				for _, l := range ways {
 					l.Read()
+					l.Touch()
 				}
 				for _, l := range ways {
 					more = l.Descend() || more
 				}
 			}
 			for _, l := range ways {
-				l.Touch()
-			}
-			for _, l := range ways {
 				l.Find()
+				l.Touch()
 			}
 			draft.Merge(&m.Container)
 			m, members = draft, setMembers(&draft)
@@ -89,4 +88,25 @@ func TestLookupsAheadChangeNothing(t *testing.T) { // types:T3
 		z.Clear()
 		memory.empty(t, s)
 	})
+}
+
+// The first element of a leaf has the same key as the item that leads to the leaf.
+func TestALookupEndsInTheLeafOfItsElement(t *testing.T) {
+	s, _ := newStore(0, 0)
+	h := openHash(s, nil)
+	const fields = 2000
+	for i := range fields {
+		h.Set(fmt.Append(nil, i), make([]byte, 100))
+	}
+	for i := range fields {
+		field := fmt.Append(nil, i)
+		var l Lookup
+		require.True(t, s.Lookup(&l, h.Value(), field))
+		for l.Read(); l.Descend(); l.Read() {
+		}
+		l.Find()
+		var p path
+		k, _ := h.find(&p, field)
+		require.Equal(t, p[0].block, h.leafOf(k), "field %d", i)
+	}
 }
