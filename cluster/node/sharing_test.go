@@ -209,6 +209,19 @@ func TestBriefScriptsOfSeveralClientsShareARound(t *testing.T) {
 	assert.False(t, d.add(all[0], 0, draw), "a shared round does not check the rights of a user")
 }
 
+func TestScriptsOfASharedRoundSeeDifferentTimes(t *testing.T) {
+	d := newSharer(t)
+	all := []*node.Client{d.connect(), d.connect(), d.connect()}
+	stamp := request("EVAL", "local t = redis.call('time') return redis.call('sadd', KEYS[1], t[1] .. t[2])", "1", "k")
+	for _, c := range all {
+		d.do(c, stamp)
+	}
+	for i, c := range all {
+		require.True(t, d.add(c, i, stamp))
+	}
+	assert.Equal(t, []string{":1\r\n", ":1\r\n", ":1\r\n"}, d.replies(all...))
+}
+
 func TestClientsOfAClusterShareRounds(t *testing.T) {
 	cfg, err := config.Load([]string{"--cluster"}, nil, nil)
 	require.NoError(t, err)

@@ -29,6 +29,8 @@ const (
 	fetches                      // its reply is a string value
 	asksFetch                    // it fetches if it has the option GET
 	unbounded                    // see script.Unbounded
+	getsField                    // its reply is the value of one field
+	glances                      // it is a fast read of keys or of the clock, although it may not be brief
 )
 
 const (
@@ -45,8 +47,14 @@ func traitsOf(table *cache.Table) []traits {
 			all[id] = fetches
 		case cmd.Name == "set":
 			all[id] = asksFetch
+		case cmd.Name == "hget":
+			all[id] = lasts | getsField
 		case !cmd.Has(cache.Brief):
 			all[id] = lasts
+		}
+		const fastRead = cache.Fast | cache.ReadOnly
+		if cmd.Flags&fastRead == fastRead && cmd.HasOneKey() || cmd.Name == "time" {
+			all[id] |= glances
 		}
 		if cmd.Flags&(cache.Write|cache.MayReplicate) != 0 || cmd.Scope == cache.ScopeScript { // any script may publish
 			all[id] |= acts
@@ -121,7 +129,11 @@ func (sh *Shared) scriptTraits(p *script.Script) traits {
 	}
 	t := acts
 	for _, cmd := range p.Commands {
-		t |= sh.traits[cmd.ID]
+		if sh.traits[cmd.ID]&getsField != 0 { // a script copies a string, too, so HGET costs no more than GET
+			t |= fetches
+		} else {
+			t |= sh.traits[cmd.ID]
+		}
 	}
 	if t&asksFetch != 0 {
 		return t&^asksFetch | fetches

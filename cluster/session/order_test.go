@@ -1,6 +1,7 @@
 package session
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -106,9 +107,31 @@ func TestScriptsOfBriefCommandsShareARound(t *testing.T) {
 	}
 }
 
+func TestOnlyQuickScriptsJoinTheRoundOfOtherClients(t *testing.T) {
+	for text, want := range map[string]bool{
+		"redis.call([[hget]],KEYS[1],1)":             true,
+		"redis.call([[hmget]],KEYS[1],1,2)":          true,
+		"redis.call([[time]])":                       true,
+		"redis.call([[hgetall]],KEYS[1])":            false,
+		"redis.call([[spop]],KEYS[1],9)":             false,
+		"redis.call([[publish]],[[c]],[[x]])":        false,
+		"repeat(type)(1)until(redis.call([[time]]))": false,
+	} {
+		c := newWorld().connect()
+		call := fmt.Appendf(nil, "*4\r\n$4\r\nEVAL\r\n$%d\r\n%s\r\n$1\r\n1\r\n$1\r\na\r\n", len(text), text)
+		assert.False(t, c.Aim(new(Single), call), "%s has never run", text)
+		c.do(lines("EVAL " + text + " 1 a"))
+		assert.Equal(t, want, c.Aim(new(Single), call), text)
+	}
+}
+
 func TestOnlyScriptsThatMayReturnValuesShortenARound(t *testing.T) {
-	for command, want := range map[string][]int{"incr": {40}, "get": {briefFetches, 40 - briefFetches}} {
-		c, call := newWorld().connect(), "EVAL redis.call([["+command+"]],KEYS[1]) 1 "
+	for command, want := range map[string][]int{
+		"[[incr]],KEYS[1]":   {40},
+		"[[get]],KEYS[1]":    {briefFetches, 40 - briefFetches},
+		"[[hget]],KEYS[1],1": {briefFetches, 40 - briefFetches},
+	} {
+		c, call := newWorld().connect(), "EVAL redis.call("+command+") 1 "
 		two := call + "a / " + call + "bar"
 		c.do(lines(two))
 		assert.Equal(t, want, roundLengths(c, two+strings.Repeat(" / "+two, 19)), command)

@@ -30,15 +30,23 @@ func (s *Session) prepare(r *Round, cmd *cache.Command, sent [][]byte, queued bo
 	if fault != "" {
 		return nil, args, fault
 	}
+	row, fault = s.prepareScript(r, p, cmd, args, &forwarded, queued)
+	return row, args, fault
+}
+
+// prepareScript is prepare for a script that has been found. For c see rowOf.
+func (s *Session) prepareScript(
+	r *Round, p *script.Script, cmd *cache.Command, args [][]byte, c *script.Conditions, queued bool,
+) (row *cache.Command, fault string) {
 	routes, bounded := r.routes, s.sharded(r.routes)
 	if fault = p.Refuses(cmd, bounded); fault != "" {
-		return nil, args, fault
+		return nil, fault
 	}
 	if p.NeedsMemory() && !queued && !r.legs.admitting && s.shared.full() {
-		return nil, args, cache.ErrMemory
+		return nil, cache.ErrMemory
 	}
 	if !s.mayBegin(p, args, routes) {
-		return nil, args, errOpenScript
+		return nil, errOpenScript
 	}
 	form := script.All
 	switch {
@@ -51,7 +59,7 @@ func (s *Session) prepare(r *Round, cmd *cache.Command, sent [][]byte, queued bo
 	case bounded:
 		form = script.Shard
 	}
-	return s.rowOf(r, p, cmd, form, args, forwarded), args, ""
+	return s.rowOf(r, p, cmd, form, args, c), ""
 }
 
 // full reports whether the node exceeds maxmemory and cannot evict anything.
@@ -117,7 +125,9 @@ func (s *Session) ForwardArgs(cmd *cache.Command, args [][]byte) [][]byte {
 		args[0], args[1] = []byte(strings.Replace(cmd.Name, "sha", "", 1)), p.TextFor(args)
 	}
 	if hasConditions(s.shared.Routes()) {
-		args[1] = s.clientConditions(p, args).Seal(args[1])
+		var c script.Conditions
+		s.setClientConditions(&c, p, args)
+		args[1] = c.Seal(args[1])
 	}
 	return args
 }

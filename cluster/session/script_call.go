@@ -38,7 +38,7 @@ func (sh *Shared) loadsKeys(row *cache.Command) bool {
 func (s *Session) SetLocal(yes bool) { s.local = yes }
 
 // unsealed returns the arguments of a script as its client has sent them. If another node has forwarded the script, it also returns the
-// result of clientConditions on that node.
+// result of setClientConditions on that node.
 func (s *Session) unsealed(args [][]byte) (_ [][]byte, forwarded script.Conditions) {
 	if !s.trusted() {
 		return args, forwarded
@@ -51,8 +51,8 @@ func (s *Session) unsealed(args [][]byte) (_ [][]byte, forwarded script.Conditio
 	return args, forwarded
 }
 
-// clientConditions returns the conditions that depend on the client.
-func (s *Session) clientConditions(p *script.Script, args [][]byte) (c script.Conditions) {
+// setClientConditions sets the conditions that depend on the client.
+func (s *Session) setClientConditions(c *script.Conditions, p *script.Script, args [][]byte) {
 	if names := s.shared.Names; names != nil && s.user != nil {
 		c.User, c.Rules = s.user.Name(), s.user.PermissionsWith(names.Rules())
 	} else if s.bound {
@@ -61,7 +61,6 @@ func (s *Session) clientConditions(p *script.Script, args [][]byte) (c script.Co
 	if settings := s.shared.scriptSettings.Load(); settings.DebugRemote || settings.DebugLocal && s.local {
 		c.Debug = p.MayDebug(args)
 	}
-	return c
 }
 
 // invoked is an invocation in a round.
@@ -73,11 +72,13 @@ type invoked struct {
 	briefing briefing // that it still needs
 }
 
-// rowOf returns the row that runs a script for the client.
-func (s *Session) rowOf(r *Round, p *script.Script, cmd *cache.Command, form script.Form, args [][]byte, c script.Conditions) *cache.Command {
+// rowOf returns the row that runs a script for the client. It completes c, the conditions from unsealed.
+func (s *Session) rowOf(
+	r *Round, p *script.Script, cmd *cache.Command, form script.Form, args [][]byte, c *script.Conditions,
+) *cache.Command {
 	row := p.Row(cmd, form)
 	if !s.trusted() {
-		c = s.clientConditions(p, args)
+		s.setClientConditions(c, p, args)
 	}
 	settings := s.shared.scriptSettings.Load()
 	c.Origins, c.Followed = settings.Origins, settings.Followed
@@ -90,11 +91,12 @@ func (s *Session) rowOf(r *Round, p *script.Script, cmd *cache.Command, form scr
 	tracks, traces := s.remembers(), s.shared.Monitored != nil && s.shared.Monitored()
 	refusable := !hasConditions(r.routes) && p.Grows && row.Flags&cache.Write != 0 // nothing can be refused inside the script
 	briefing := s.briefingFor(r, needs)
-	if c == (script.Conditions{}) && !briefing.needed() && !tracks && !traces && !refusable && !s.shared.auditsScript(p) {
+	needsFacts := *c != script.Conditions{} || briefing.needed()
+	if !needsFacts && !tracks && !traces && !refusable && !s.shared.auditsScript(p) {
 		return row
 	}
 	in := r.invoke()
-	in.session, in.Script, in.Conditions, in.Tracks, in.Traces = s, p, c, tracks, traces
+	in.session, in.Script, in.Conditions, in.Tracks, in.Traces = s, p, *c, tracks, traces
 	in.Audits, in.user, in.briefing = s.shared.audited, s.userName(), briefing
 	if row = in.Row(cmd, form); refusable {
 		row.Flags |= cache.DenyOOM

@@ -2,6 +2,7 @@ package session
 
 import (
 	"duva/cache"
+	"duva/cache/script"
 	"duva/resp"
 )
 
@@ -73,20 +74,32 @@ func (s *Session) Aim(a *Single, input []byte) bool {
 	return a.Target != several && len(a.keys) > 0
 }
 
-// sharedRow returns the row of a script that is brief and needs no facts of its client. Otherwise it returns cmd.
+// sharedRow returns the row of a script that is quick and needs no facts of its client. Otherwise it returns cmd.
 func (s *Session) sharedRow(trial *Round, cmd *cache.Command, args [][]byte) *cache.Command {
 	if s.bound || s.trusted() {
 		return cmd
 	}
-	if p, fault := s.scriptOf(cmd, args); fault != "" || s.shared.scriptTraits(p)&lasts != 0 {
+	p, fault := s.scriptOf(cmd, args)
+	if fault != "" || !s.shared.isQuick(p) {
 		return cmd
 	}
-	row, _, fault := s.prepare(trial, cmd, args, false)
+	row, fault := s.prepareScript(trial, p, cmd, args, new(script.Conditions), false)
 	if fault != "" || trial.invoked > 0 {
 		trial.resetInvocations()
 		return cmd
 	}
 	return row
+}
+
+// isQuick reports whether the other clients of a shared round can wait for a script. It need not be brief, because
+// such a round has only one batch: it can stop after a long reply, and TIME rises in the order of its calls.
+func (sh *Shared) isQuick(p *script.Script) bool {
+	for _, cmd := range p.Commands {
+		if t := sh.traits[cmd.ID]; t&lasts != 0 && t&glances == 0 {
+			return false
+		}
+	}
+	return p.Straight()
 }
 
 // Full reports whether no other session can join the shared round.
