@@ -214,21 +214,17 @@ func (z *compression) covers(length int) bool {
 	return length <= longestCompressed && (length >= shortestCompressed || length > 0 && z.mode == CompressAll)
 }
 
-// gain says by how much a value has to shrink.
-type gain uint8
-
-const (
-	clearGain  gain = iota // enough to be worth decoding
-	formerGain             // less, because the value was compressed, and a small edit must not make it larger
-)
+// patchwork reports whether commands like APPEND and SETBIT have built a string that was not compressed before. It
+// stays raw, because more of them will follow, and a full cache can keep only few values warm.
+func (it item) patchwork() bool {
+	edited := it.s.meta&(metaKind|metaRaw) == uint32(KindString)|metaRaw
+	return edited && it.dictionary() == nil
+}
 
 // most returns the longest compressed form of a raw value that is a gain.
-func (z *compression) most(length int, least gain) int {
-	switch {
-	case z.mode == CompressAll:
+func (z *compression) most(length int) int {
+	if z.mode == CompressAll {
 		return 2 * length
-	case least == formerGain:
-		return length - length/8
 	}
 	return training.Most(length)
 }
@@ -250,8 +246,8 @@ func (it item) compress(length int) {
 	if form, ok := it.form(); ok && form == training.List {
 		v := it.container()
 		it.compressChanges(&v)
-	} else if ok {
-		it.compressWith(z.plan.For(form, it.key()), clearGain)
+	} else if ok && !it.patchwork() {
+		it.compressWith(z.plan.For(form, it.key()))
 	}
 }
 
@@ -277,19 +273,19 @@ func (it item) dictionary() *dense.Dictionary {
 // badly, or not exist, and no budget expects such a command to need memory.
 func (s *Space) inherit(db int, k *Key, d *dense.Dictionary) {
 	if d != nil {
-		s.locate(db, k).compressWith(d, formerGain)
+		s.locate(db, k).compressWith(d)
 	}
 }
 
 // compressWith compresses a value with a dictionary, which may be nil, unless it is smaller as it is. Like a move by
 // the slabs, this is no change for cuts and watchers. The old record stays readable until the store settles.
-func (it item) compressWith(d *dense.Dictionary, least gain) {
+func (it item) compressWith(d *dense.Dictionary) {
 	if d == nil {
 		return
 	}
 	if it.large() {
-		it.compressFields(d, least)
-	} else if value, most := it.beginCompression(d, least); value != nil {
+		it.compressFields(d)
+	} else if value, most := it.beginCompression(d); value != nil {
 		if compressed, ok := it.d.st.compression.needEncoder(it.d.st.recycler).Encode(d, value, most); ok {
 			it.storeCompressed(d, compressed, len(value))
 		}
@@ -297,7 +293,7 @@ func (it item) compressWith(d *dense.Dictionary, least gain) {
 }
 
 // beginCompression returns the raw value and the longest result that would be a gain, or nil if none is likely.
-func (it item) beginCompression(d *dense.Dictionary, least gain) (value []byte, most int) {
+func (it item) beginCompression(d *dense.Dictionary) (value []byte, most int) {
 	st := it.d.st
 	z, vlen := st.compression, st.header(it.s)
 	if _, ok := it.form(); !ok || d == nil {
@@ -307,7 +303,7 @@ func (it item) beginCompression(d *dense.Dictionary, least gain) (value []byte, 
 		return nil, 0
 	}
 	value = st.value(it.s)
-	most = z.most(len(value), least)
+	most = z.most(len(value))
 	if vlen != 0 { // the cell has a margin, so an equally good dictionary wins, and the old one can be retired
 		_, most = st.payload(it.s.ref, vlen)
 	}

@@ -63,7 +63,7 @@ func (m *containers) decode(block uint32) []byte {
 
 // compressLeaf compresses a leaf with a dictionary, unless it is about as small as it is. It returns the length of the
 // leaf if that was work.
-func compressLeaf(leaf types.Leaf, d *dense.Dictionary, least gain) (work int) {
+func compressLeaf(leaf types.Leaf, d *dense.Dictionary) (work int) {
 	m := blocksOf(leaf.Memory)
 	if d == nil || m.dictionary(leaf.Block) == d {
 		return 0
@@ -73,7 +73,7 @@ func compressLeaf(leaf types.Leaf, d *dense.Dictionary, least gain) (work int) {
 		return 0
 	}
 	r, vlen := m.header(leaf.Block)
-	raw, most := len(m.At(leaf.Block)), z.most(len(value), least)
+	raw, most := len(m.At(leaf.Block)), z.most(len(value))
 	if vlen&isCompressed != 0 {
 		raw = m.rawBytes(r)
 		_, most = m.st.payload(r, vlen)

@@ -115,7 +115,7 @@ func (it item) endLargeEdit(v *types.Container, expandedBy int) {
 func (it item) beginWarmth(length int) bool {
 	st := it.d.st
 	form, ok := it.form()
-	if !ok || length >= longEdit && length > st.warmRoom() {
+	if !ok || it.patchwork() || length >= longEdit && length > st.warmRoom() {
 		return false
 	}
 	d := st.compression.plan.For(form, it.key())
@@ -198,7 +198,7 @@ func (st *store) coolNext(passed *int) (work int) {
 }
 
 // cool drops the copy of a warm value, or compresses its record. It returns the work.
-func (st *store) cool(v *warmValue, compress func(item, *dense.Dictionary, gain)) (work int) {
+func (st *store) cool(v *warmValue, compress func(item, *dense.Dictionary)) (work int) {
 	z, cell, d := st.compression, v.cell, v.dictionary
 	var it item
 	if v.copy == nil {
@@ -208,18 +208,15 @@ func (st *store) cool(v *warmValue, compress func(item, *dense.Dictionary, gain)
 		st.forgetWarm(cell)
 		return visitWork
 	}
-	work, least := int(v.bytes), clearGain
-	if v.spared > 0 {
-		least = formerGain
-	}
+	work = int(v.bytes)
 	z.learning.written += work
 	form, _ := it.form()
 	planned, long := z.plan.For(form, it.key()), z.long
 	if !z.plan.Retires(d) { // the dictionary for new values may not suit this one
-		compress(it, d, least)
+		compress(it, d)
 	}
 	if planned != d && z.long == long {
-		compress(it, planned, least)
+		compress(it, planned)
 	}
 	if z.long == long { // otherwise continueLong ends its warmth
 		st.forgetWarm(cell)

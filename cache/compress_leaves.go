@@ -45,22 +45,22 @@ func isEnd(leaf types.Leaf, list *types.Container) bool {
 }
 
 // compressNewLeaf is compressLeaf for a leaf that is raw, and has not been tried since its size last changed.
-func compressNewLeaf(leaf types.Leaf, d *dense.Dictionary, least gain) (work int) {
+func compressNewLeaf(leaf types.Leaf, d *dense.Dictionary) (work int) {
 	if _, vlen := blocksOf(leaf.Memory).header(leaf.Block); vlen&(isCompressed|blockTried) != 0 {
 		return 0
 	}
-	return compressLeaf(leaf, d, least)
+	return compressLeaf(leaf, d)
 }
 
 // compressFields compresses the raw leaves of a large hash.
-func (it item) compressFields(d *dense.Dictionary, least gain) {
+func (it item) compressFields(d *dense.Dictionary) {
 	v := it.container()
 	if it.kind() != KindHash || d == nil || !hasFewFields(&v) {
 		return
 	}
 	for rank := 0; rank < v.Len(); {
 		leaf := v.LeafAt(rank)
-		it.d.st.compression.learning.written += compressNewLeaf(leaf, d, least)
+		it.d.st.compression.learning.written += compressNewLeaf(leaf, d)
 		rank = leaf.To
 	}
 }
@@ -72,9 +72,9 @@ func (it item) compressChanges(v *types.Container) {
 	if !changes.Raw || changes.To == 0 || !v.Large() {
 		return
 	}
-	d, least := z.plan.For(training.List, it.key()), clearGain
+	d := z.plan.For(training.List, it.key())
 	if changes.Expanded && z.leafDictionary != nil && !z.plan.Retires(z.leafDictionary) {
-		d, least = z.leafDictionary, formerGain
+		d = z.leafDictionary
 	}
 	if d == nil {
 		return
@@ -88,7 +88,7 @@ func (it item) compressChanges(v *types.Container) {
 		}
 		leaf := v.LeafAt(rank)
 		if !isEnd(leaf, v) {
-			length := compressNewLeaf(leaf, d, least)
+			length := compressNewLeaf(leaf, d)
 			work += length
 			z.learning.written += length
 		}
@@ -135,10 +135,9 @@ func (st *store) continueLeaves() (work int) {
 			if z.plan.Retires(had) {
 				leafCompressor{}.Expand(leaf.Memory, leaf.Block)
 			}
-			if had != nil {
-				work += compressLeaf(leaf, d, formerGain)
-			} else if covered && (form == training.Hash || !isEnd(leaf, &v)) {
-				work += compressLeaf(leaf, d, clearGain)
+			eligible := covered && (form == training.Hash || !isEnd(leaf, &v))
+			if had != nil || eligible {
+				work += compressLeaf(leaf, d)
 			}
 			s.rank, s.gained = leaf.To, s.gained || m.dictionary(leaf.Block) != had
 		}

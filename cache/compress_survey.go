@@ -178,7 +178,7 @@ func (it item) sampledMemory() int {
 
 // describe returns an item for the training, and reports whether a dictionary could be of use to it.
 func (it item) describe() (described training.Item, ok bool) {
-	if described.Form, ok = it.form(); !ok {
+	if described.Form, ok = it.form(); !ok || it.patchwork() {
 		return described, false
 	}
 	if described.Key = it.key(); it.large() {

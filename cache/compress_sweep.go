@@ -89,11 +89,11 @@ type longValue struct {
 }
 
 // compressInSlices is compressWith, but it leaves a long value to the next slices.
-func (it item) compressInSlices(d *dense.Dictionary, least gain) {
+func (it item) compressInSlices(d *dense.Dictionary) {
 	st := it.d.st
 	if it.length() <= 2*compressionSlice {
-		it.compressWith(d, least)
-	} else if value, most := it.beginCompression(d, least); value != nil {
+		it.compressWith(d)
+	} else if value, most := it.beginCompression(d); value != nil {
 		name := itemName{it.s.hash, it.d, bytes.Clone(it.key())}
 		st.compression.long = &longValue{name, dense.Job{Dictionary: d, Value: bytes.Clone(value), Most: most}}
 		st.dropped += uint64(len(value))
@@ -118,7 +118,7 @@ func (st *store) continueLong() (work int) {
 		it.storeCompressed(v.Dictionary, compressed, len(v.Value))
 	}
 	if planned := z.plan.For(form, v.key); planned != v.Dictionary {
-		it.compressInSlices(planned, clearGain)
+		it.compressInSlices(planned)
 	}
 	return compressionSlice
 }
@@ -148,7 +148,7 @@ func (st *store) hasItems(pn uint32) bool { return st.pages.inUse(pn) && st.owne
 // recompress follows the present plan for an item, and returns the length of its value if that was work.
 func (it item) recompress() (bytes int) {
 	form, ok := it.form()
-	if !ok || it.rawWarm() != nil {
+	if !ok || it.rawWarm() != nil || it.patchwork() {
 		return 0
 	}
 	if it.large() {
@@ -163,14 +163,12 @@ func (it item) recompress() (bytes int) {
 	if it.d.st.compression.keeps(has) {
 		return 0
 	}
-	least := clearGain
 	if plan.Retires(has) {
-		least = formerGain
 		it.expand()
 	} else if wanted == has || wanted == nil {
 		return 0
 	}
-	it.compressInSlices(wanted, least)
+	it.compressInSlices(wanted)
 	return min(it.length(), longestCompressed)
 }
 

@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"encoding/base64"
 	"math/rand/v2"
 	"strconv"
 	"testing"
@@ -19,19 +20,37 @@ func (c compressing) isCompressed(key string) bool {
 	return it.d.st.compressed(it.s)
 }
 
-func TestABitmapIsRawWhileItIsEditedHoweverItCameToBe(t *testing.T) {
-	c, bits := withRows(t), rows.JSON(1, 4000)
+func TestACompressedBitmapIsRawWhileItIsEdited(t *testing.T) {
+	c := withRows(t)
 	c.all.SetEviction(Eviction{Limit: 8 << 20})
-	c.do("SET", "row:loaded", bits)
-	c.do("SETRANGE", "row:built", "0", bits)
-	for _, key := range []string{"row:loaded", "row:built"} {
-		c.rest()
+	c.do("SET", "row:loaded", rows.JSON(1, 4000))
+	assert.True(t, c.isCompressed("row:loaded"))
+	for i := range 30 {
+		c.do("SETBIT", "row:loaded", "7", strconv.Itoa(i%2))
+		c.passSecond()
+		require.False(t, c.isCompressed("row:loaded"))
+	}
+	c.rest()
+	assert.True(t, c.isCompressed("row:loaded"))
+}
+
+// A full cache has no room to keep many of them warm, and would compress one at each edit.
+func TestStringsThatEditsHaveBuiltStayRaw(t *testing.T) {
+	c, text := withRows(t), rows.JSON(1, 1000)
+	c.do("SETRANGE", "row:bits", "0", text)
+	c.do("SETBIT", "row:bits", "7", "0")
+	c.do("BITOP", "OR", "row:union", "row:bits", "row:bits")
+	c.do("APPEND", "row:log", "first")
+	c.do("APPEND", "row:log", text)
+	c.rest()
+	for _, st := range c.keys.stores {
+		st.beginCompressionSweep(false)
+	}
+	c.rest()
+	for _, key := range []string{"row:bits", "row:union", "row:log"} {
+		assert.False(t, c.isCompressed(key), key)
+		c.do("SET", key, text)
 		assert.True(t, c.isCompressed(key), key)
-		for i := range 30 {
-			c.do("SETBIT", key, "7", strconv.Itoa(i%2))
-			c.passSecond()
-			require.False(t, c.isCompressed(key), key)
-		}
 	}
 }
 
@@ -100,12 +119,19 @@ func TestAHotValueFindsRoomInAFullPool(t *testing.T) {
 	assert.Greater(t, c.all.Compressed().WarmBytes, full+len(long))
 }
 
-func TestALongValueThatShrinksLittleStaysRaw(t *testing.T) {
+// Release 0.7.0 compressed these, so a full server needs that after its upgrade.
+func TestValuesThatShrinkLittleAreCompressed(t *testing.T) {
 	c, text := withRows(t), []byte(rows.JSON(1, 4000))
-	_, _ = rand.NewChaCha8([32]byte{}).Read(text[:len(text)/3])
+	random := rand.NewChaCha8([32]byte{})
+	_, _ = random.Read(text[:len(text)/3])
 	c.do("SET", "row:noisy", string(text))
-	assert.False(t, c.isCompressed("row:noisy"))
-	it := c.item("row:noisy")
-	it.compressWith(c.item(rowKey(1)).dictionary(), formerGain)
-	assert.True(t, c.isCompressed("row:noisy"), "it does shrink")
+	assert.True(t, c.isCompressed("row:noisy"))
+
+	c, encrypted := newCompressing(t), make([]byte, 1500)
+	for i := range 2 * testRows {
+		_, _ = random.Read(encrypted)
+		c.do("SET", rowKey(i), base64.StdEncoding.EncodeToString(encrypted))
+	}
+	c.rest()
+	assert.Equal(t, 2*testRows, c.all.Compressed().Values)
 }

@@ -244,7 +244,7 @@ func (st *store) loadLeaf(v *types.Container, body *stored.Body) (grown bool, er
 	switch r, _ := m.header(leaf.Block); {
 	case !m.leaves.takes(p.Dictionary):
 	case !p.Compressed:
-		compressLeaf(leaf, p.Dictionary, formerGain)
+		compressLeaf(leaf, p.Dictionary)
 	case m.placeCompressed(leaf.Block, p.Dictionary, p.Bytes, p.RawLength, len(m.At(leaf.Block))):
 		m.release(r)
 	}

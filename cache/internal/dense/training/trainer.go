@@ -197,12 +197,8 @@ func (t *Trainer) train(f *family, pause func()) {
 }
 
 // Most returns the greatest compressed length for which a value is worth the time to decode it.
-func Most(raw int) int {
-	if raw > longestSample { // a command that wants one byte of it waits for all of them
-		return raw / 2
-	}
-	return raw - raw/4
-}
+// A stricter limit would make the keys of a full server outgrow maxmemory at an upgrade.
+func Most(raw int) int { return raw - raw/8 }
 
 // ratioOf returns the memory of some values with a dictionary, which may be nil, relative to their length.
 func ratioOf(d *dense.Dictionary, values [][]byte, pause func()) float64 {
