@@ -30,6 +30,7 @@ func (c *conn) noticeSubscriber() {
 	c.subscriber = true
 	if limit := unsentLimit(c.srv.node.Config().MaxMemory, c.srv.subscribers.Add(1)); limit != 0 {
 		c.limitUnsent(limit)
+		c.client.ExemptUnsent(usualUnsent - limit)
 	}
 }
 

@@ -27,6 +27,20 @@ func TestTheSocketsOfStalledSubscribersHoldFewMessages(t *testing.T) {
 	n.ask("CLIENT", "KILL", "TYPE", "pubsub")
 }
 
+func TestASmallerSocketDoesNotShortenTheBurstThatASubscriberSurvives(t *testing.T) {
+	n := startNode(t, "tcp", "--maxmemory", "8mb", "--client-output-buffer-limit", "pubsub 1mb 0 0")
+	subscriber, publisher, text := n.dial(), n.dial(), strings.Repeat("m", 100_000)
+	subscriber.do("SUBSCRIBE", "c")
+	for range 30 {
+		publisher.do("PUBLISH", "c", text)
+	}
+	require.Zero(t, n.infoNumber("client_output_buffer_limit_disconnections"))
+	for range 100 {
+		publisher.do("PUBLISH", "c", text)
+	}
+	assert.Equal(t, 1, n.infoNumber("client_output_buffer_limit_disconnections"))
+}
+
 func TestOnlyManySubscribersOfASmallCacheGetSmallerSockets(t *testing.T) {
 	assert.Zero(t, unsentLimit(0, 1000), "without maxmemory")
 	assert.Zero(t, unsentLimit(256<<20, 1))

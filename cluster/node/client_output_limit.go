@@ -17,6 +17,14 @@ const (
 	overSoft = "it does not read its messages fast enough: soft limit of client-output-buffer-limit"
 )
 
+// ExemptUnsent reports that the driver has shrunk the client's socket by some bytes. As many bytes of the inbox do not
+// count towards client-output-buffer-limit, because those in a socket do not either.
+func (c *Client) ExemptUnsent(bytes int) {
+	c.inbox.mu.Lock()
+	defer c.inbox.mu.Unlock()
+	c.inbox.exempt = int32(bytes)
+}
+
 // within reports whether n more bytes fit into the inbox, and disconnects the client if they do not. The caller holds
 // inbox.mu.
 func (c *Client) within(n int, now time.Duration) bool {
@@ -28,7 +36,7 @@ func (c *Client) within(n int, now time.Duration) bool {
 	if class == config.OutputNormal {
 		limit.Hard = cmp.Or(limit.Hard, pushedMax)
 	}
-	queued := in.leaving.Load() + int64(in.pushed.Len()+n)
+	queued := in.leaving.Load() + int64(in.pushed.Len()+n) - int64(in.exempt)
 	switch {
 	case in.reason != "":
 		return false

@@ -26,6 +26,7 @@ type inbox struct {
 	write   func() bool   // writes the messages while the driver waits: see OnMessage
 	leaving atomic.Int64  // bytes of the last output with pushed messages that are not written yet; only the driver changes it
 	full    atomic.Bool
+	exempt  int32 // see Client.ExemptUnsent
 
 	answered bool      // pushed has the reply for which the client has waited: see waiter
 	again    *repeated // the client has waited, and its session must run the command again
