@@ -93,7 +93,7 @@ func (m *memory) roomForReplies() int64 {
 	if h == nil || h.most == 0 || m.compression.saved.Load() <= 0 {
 		return math.MaxInt64
 	}
-	free := h.most - m.ofOwners() - m.logs.Load()
+	free := h.peak - m.ofOwners() - m.logs.Load()
 	return free - free/8 // the rest is for garbage
 }
 

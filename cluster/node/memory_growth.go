@@ -15,6 +15,8 @@ import (
 const (
 	processBytes = 32 << 20
 	mappedBytes  = 192 << 20
+
+	leastProcessBytes = 14 << 20 // processBytes without its margin
 )
 
 // heapMost returns the bytes that the heap can get under Ports.Memory and ProcessStats.DataLimit; 0: not known.
@@ -43,14 +45,17 @@ func HeapRoom(memory, dataLimit int64) int64 {
 type heap struct {
 	machine int64 // see Ports.Memory
 	most    int64 // see heapMost
+	peak    int64 // that the heap may reach for a moment, as for a long reply
 	ceiling int64 // of the keys; the rest is for the runtime, for garbage and for the consumers that drain them
 }
 
 func heapOf(memory, dataLimit int64) heap {
 	room := HeapRoom(memory, dataLimit)
 	h := heap{machine: memory, most: heapMost(memory, dataLimit), ceiling: room - room/32}
+	h.peak = h.most
 	if dataLimit == 0 { // on a tiny machine, processBytes would leave less than the manual promises
 		h.ceiling = max(h.ceiling, (memory-processBytes/2)/9*8)
+		h.peak = max(h.peak, memory-leastProcessBytes)
 	}
 	return h
 }

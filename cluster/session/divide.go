@@ -273,7 +273,7 @@ func (s *Session) Spill(l *Leg, out *resp.Reply) (unused []byte, starved bool) {
 
 const (
 	// dividedCopies is the memory for each byte of a divided reply: in its part, in the joined reply, and as garbage.
-	dividedCopies = 5
+	dividedCopies = 4
 	// longDivided is the length from which that memory must fit into the machine.
 	longDivided = 4 << 20
 )
