@@ -99,7 +99,7 @@ func surveyFile(name string, p *progress) (*estimate.Survey, error) {
 	case err == nil:
 		return survey, nil
 	case in.read == 0 || errors.Is(err, rdb.ErrMagic):
-		return nil, fmt.Errorf("%s is not an RDB file; %s", name, want)
+		return nil, fmt.Errorf("%s is not an RDB file; unpack it if it is compressed, or else %s", name, want)
 	}
 	return nil, fmt.Errorf("read %s: %s; copy or save the file again, or assess the server", name, withoutData(err))
 }

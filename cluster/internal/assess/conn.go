@@ -2,6 +2,7 @@ package assess
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +29,7 @@ var unavailable = []string{"LOADING", "MASTERDOWN", "CLUSTERDOWN", "BUSY"}
 // conn sends pipelines to a node, and leaves it alone for half of the time.
 type conn struct {
 	*outbound.RedisConn
+	answered bool // the node has replied before, so its address is right
 	selected int
 	queued   int       // commands in Out
 	rested   time.Time // the end of the pause
@@ -72,11 +74,14 @@ func (c *conn) exchange() ([]byte, error) {
 	c.Out = c.Out[:0]
 	c.queued = 0
 	switch {
+	case err != nil && c.answered:
+		return nil, fmt.Errorf("%s: %w; check that the server still runs, and try again", c.Name, outbound.Reason(err))
 	case err != nil:
 		return nil, explain(c.Name, outbound.Reason(err))
 	case size > mostReplies:
 		return nil, errTooLong
 	}
+	c.answered = true
 	return answer, nil
 }
 

@@ -181,7 +181,11 @@ func (s *server) addNode(c *conn, info estimate.Info) error {
 	if _, err := c.ask("CLIENT", "NO-TOUCH", "ON"); err != nil {
 		s.source.Touched = true
 	}
-	for _, db := range s.source.AddNode(info) {
+	databases := s.source.AddNode(info)
+	if len(databases) == 0 && info.LinkDown() {
+		return fmt.Errorf("%s is a replica with no keys and no link to its master; assess the master", c.Name)
+	}
+	for _, db := range databases {
 		s.databases[db] = &database{Database: db, conn: c, position: position{cursor: "0"}}
 	}
 	return nil
@@ -209,7 +213,8 @@ func remedy(err error) string {
 	case code == "NOAUTH", code == "WRONGPASS":
 		return "name the user as in redis://user@host, and give its password by --requirepass-file FILE"
 	case code == "NOPERM":
-		return "give the user these rights: ACL SETUSER name %R~* +@read +@connection +info +cluster|slots"
+		// Redis refuses a further key pattern for a user who has all keys.
+		return "give the user these rights: ACL SETUSER name +@read +@connection +info +cluster|slots"
 	case strings.Contains(text, "without any password configured"):
 		return "leave out the password, or name its user as in redis://user@host"
 	case code == "ERR", code == "DENIED":
@@ -223,5 +228,7 @@ func remedy(err error) string {
 	case unknownHost, outbound.NobodyListens(err):
 		return "check the host and the port, and that the server runs"
 	}
-	return "check the address and the network; a port with TLS needs rediss://, and any other redis://"
+	// A server that misses a client certificate may reset the connection before its alert is read.
+	return "check the address and the network; a port with TLS needs rediss://, and any other redis://; " +
+		"for a client certificate, add cert=FILE&key=FILE to the URL's parameters"
 }

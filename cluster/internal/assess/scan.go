@@ -104,7 +104,7 @@ func (s *server) surveyKeys() error {
 		s.progress.show("Asking for sizes", s.survey.Seen(), s.source.Keys())
 	}
 	if s.survey.AllRefused() {
-		return explain(s.conns[0].Name, errors.New("NOPERM the user may read none of the keys"))
+		return errors.New("the user may read none of the keys; give it this right: ACL SETUSER name %R~*")
 	}
 	return nil
 }

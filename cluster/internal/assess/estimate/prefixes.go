@@ -115,7 +115,7 @@ func looksRandom(value []byte) bool {
 var (
 	mailAddress = regexp.MustCompile(`[^:/|{]*@[^:/|}]*`)
 	segment     = regexp.MustCompile(`[A-Za-z0-9_+=-]{8,}`)
-	idSign      = regexp.MustCompile(`(\d.*){3}|\d[A-Za-z]+\d|[A-Za-z0-9]{20}|([a-z][A-Z].*){4}`)
+	idSign      = regexp.MustCompile(`(\d.*){3}|\d[A-Za-z]+\d|[A-Za-z0-9]{20}|([a-z][A-Z].*){4}|([a-z][A-Z]{2}.*){2}`)
 )
 
 // withoutIDs replaces the parts of a prefix that look like an API key or an e-mail address. Many keys may share these,

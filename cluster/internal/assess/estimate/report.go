@@ -53,7 +53,11 @@ func (r *Result) summary() []string {
 		lines = append(lines, "That leaves out the keys that Duva cannot hold.")
 	}
 	const emptyServer = 1 << 20 // Redis counts that much without any key
-	saved := float64(source.used-emptyServer) - r.total.packed
+	if source.beside > max(2*emptyServer, source.used/10) {
+		const format = "Of the %s, %s are not in keys but in buffers and the like. Duva's figures leave these out."
+		lines = append(lines, fmt.Sprintf(format, memory(float64(source.used)), memory(float64(source.beside))))
+	}
+	saved := float64(source.used-max(emptyServer, source.beside)) - r.total.packed
 	switch {
 	case source.used > 0 && saved <= 0:
 		lines = append(lines, "Duva would save nothing.")
@@ -120,6 +124,7 @@ func (r *Result) sampleNotes() (lines []string) {
 	}
 	note(r.total.packed > 0, fmt.Sprintf("The sample has %s of %s, with %s. Its result is uncertain by about %s.",
 		count(float64(r.sampledKeys)), keyCount(float64(s.source.Keys())), memory(float64(r.sampledBytes)), margin))
+	note(r.total.packed > 0, "The figures are for the server below. With a higher maxmemory or none, it may use more.")
 	note(!s.complete(), fmt.Sprintf("The types and sizes of only %s were checked. To check all, assess an RDB file.",
 		keyCount(float64(s.Seen()))))
 	note(s.refused > 0, fmt.Sprintf("The server refused to show %s. A user needs the right %%R~* to read all keys.",
@@ -149,6 +154,9 @@ func (r *Result) sourceNotes() (lines []string) {
 		lines = append(lines,
 			"Only the names of commands were checked, since the last restart or reset of the statistics.")
 	}
+	if source.linkDown {
+		lines = append(lines, "A replica has no link to its master, so its keys may be out of date.")
+	}
 	if source.search {
 		lines = append(lines, "Duva's figures leave out search indexes.")
 	}
@@ -168,6 +176,10 @@ func (r *Result) advice(p plan) []string {
 	if source.policy == "" || !hasPolicy(source.policy) {
 		lines = append(lines,
 			"The keys can grow by a quarter. It evicts nothing, so it refuses writes when it is full.")
+	}
+	if limit := float64(source.limit); limit > growth*float64(source.used) {
+		const format = "The plan is for today's keys, but your server may grow to %s. For that room, raise maxmemory."
+		lines = append(lines, fmt.Sprintf(format, memory(limit)))
 	}
 	if source.cluster {
 		lines = append(lines,

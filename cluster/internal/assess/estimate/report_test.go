@@ -1,6 +1,7 @@
 package estimate
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -63,9 +64,44 @@ func TestPrefixesShowNeitherSecretsNorControlCharacters(t *testing.T) {
 		"wp:3:i18n:größe:":                   "wp:3:i18n:größe:",
 		"rate:key_4eC39HqLyjWDarjtT1:calls:": "rate:*:calls:",
 		"token:qwhfkzuvbnxmeoplrtsa:uses:":   "token:*:uses:",
+		"token:sk_live_abcDEFghiJKLmnoPQR:":  "token:*:",
+		"app:getUserByID:":                   "app:getUserByID:",
 		"inbox:ann.lee@example.com:mail:":    "inbox:*:mail:",
 		"a\x1b[2J\n\t\xff\u202e:":            `a\x1b[2J\n\t\xff\u202e:`,
 	} {
 		assert.Equal(t, want, printable(withoutIDs(prefix)))
 	}
+}
+
+// reportOn returns the report, without its line breaks, on a server whose only key takes 100 MB there and in Duva.
+func reportOn(t *testing.T, usedMB int, info string) string {
+	var source Source
+	db := source.AddNode(ParseInfo(fmt.Sprintf("used_memory:%d\ndb0:keys=1\n%s", usedMB<<20, info)))[0]
+	s := NewSurvey(&source)
+	s.Add(Key{DB: db, Name: "model", Type: "string", Size: 100 << 20})
+	return strings.Join(strings.Fields(estimate(t, fetch(s)).Report(commands(), 2)), " ")
+}
+
+func TestMemoryBesideTheKeysIsNoSaving(t *testing.T) {
+	for _, field := range []string{"mem_replication_backlog", "mem_clients_normal", "used_memory_startup"} {
+		text := reportOn(t, 200, field+":104857600")
+		assert.Contains(t, text, "Of the 200 MB, 100 MB are not in keys")
+		assert.Contains(t, text, "Duva would save nothing")
+	}
+	assert.NotContains(t, reportOn(t, 101, "used_memory_startup:1048576"), "not in keys")
+}
+
+func TestThePlanNamesALimitThatTheSourceHasNotReached(t *testing.T) {
+	const policy = "maxmemory_policy:allkeys-lru\n"
+	assert.Contains(t, reportOn(t, 100, policy+"maxmemory:1073741824"), "may grow to 1024 MB")
+	assert.NotContains(t, reportOn(t, 100, policy+"maxmemory:110000000"), "may grow to")
+}
+
+func TestAReplicaWithoutItsMasterMayBeOutOfDate(t *testing.T) {
+	assert.Contains(t, reportOn(t, 100, "role:slave\nmaster_link_status:down"), "out of date")
+	assert.NotContains(t, reportOn(t, 100, "role:slave\nmaster_link_status:up"), "out of date")
+}
+
+func TestTheReportSaysForWhichServerItsFiguresHold(t *testing.T) {
+	assert.Contains(t, reportOn(t, 100, ""), "With a higher maxmemory or none")
 }

@@ -18,6 +18,10 @@ type Source struct {
 	used    int64 // 0: unknown
 	tables  int64 // the part of used in hash tables
 	data    int64 // the part of used that MEMORY USAGE should find; 0: unknown
+	beside  int64 // the part of used that belongs to no key
+	limit   int64 // maxmemory; 0: none
+
+	linkDown bool // a replica has lost its master
 
 	policy                               string // "": it evicts nothing
 	cluster, replica, appendOnly, search bool
@@ -84,6 +88,9 @@ func (i Info) Clustered() bool { return i["cluster_enabled"] == "1" }
 // Replica reports whether the server follows a master.
 func (i Info) Replica() bool { return i["role"] == "slave" }
 
+// LinkDown reports whether the server is a replica that does not reach its master.
+func (i Info) LinkDown() bool { return i["master_link_status"] == "down" }
+
 // Duva reports whether the server is a Duva.
 func (i Info) Duva() bool { return i["duva_version"] != "" }
 
@@ -106,6 +113,9 @@ func (s *Source) AddNode(info Info) []*Database {
 	s.nodes++
 	s.product = info.product()
 	s.used += info.number("used_memory")
+	s.beside += info.number("used_memory") - info.keyBytes()
+	s.limit += info.number("maxmemory")
+	s.linkDown = s.linkDown || info.LinkDown()
 	s.cluster = info.Clustered()
 	s.replica = s.replica || info.Replica()
 	s.appendOnly = s.appendOnly || info["aof_enabled"] == "1"
