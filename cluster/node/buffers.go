@@ -93,7 +93,10 @@ func (m *memory) roomForReplies() int64 {
 	if h == nil || h.most == 0 || m.compression.saved.Load() <= 0 {
 		return math.MaxInt64
 	}
-	free := h.peak - m.ofOwners() - m.logs.Load()
+	keys := m.ofOwners()
+	used := keys + m.logs.Load()
+	// A cache without compression would serve a reply of the size of its keys, so such a one may use the margin, too.
+	free := max(h.most-used, min(h.peak-used, keys))
 	return free - free/8 // the rest is for garbage
 }
 
