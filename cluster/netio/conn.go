@@ -32,6 +32,7 @@ type conn struct {
 	replaced bool          // under Server.mu: the connection was closed to make room for another client
 
 	subscriber bool // the client counts in Server.subscribers
+	narrow     bool // noticeSubscriber has limited the socket; readAhead may change this while a write blocks
 
 	first [1]byte // see readPlain
 
@@ -362,6 +363,7 @@ func (c *conn) readPlain() error {
 // run runs the commands that the last n bytes have completed, and writes the replies.
 func (c *conn) run(n int) {
 	c.srv.loops.stir()
+	c.restoreSocket()
 	c.out.wrote = false
 	c.client.Filled(n)
 	if c.unread {

@@ -50,7 +50,7 @@ func (c *conn) beginAhead() (begun bool) {
 	if c.ahead == nil {
 		a := &readAhead{wake: make(chan struct{}, 1), stopped: make(chan struct{}, 1)}
 		a.timer = time.AfterFunc(time.Hour, func() {
-			a.read(c.client)
+			a.read(c.client, c.restoreSocket)
 			a.stopped <- struct{}{}
 		})
 		c.ahead = a
@@ -91,7 +91,8 @@ type timedReader interface {
 }
 
 // read takes input until the write has ended. It ignores the end of the input and errors, which the driver meets again.
-func (a *readAhead) read(client *node.Client) {
+// It calls arrived whenever it has input.
+func (a *readAhead) read(client *node.Client, arrived func()) {
 	var from timedReader = a.source
 	if a.busy != nil {
 		fd := duplicate(a.busy)
@@ -105,6 +106,9 @@ func (a *readAhead) read(client *node.Client) {
 		from = f
 	}
 	for {
+		if a.bytes > 0 {
+			arrived()
+		}
 		_ = from.SetReadDeadline(time.Time{}) // before the look at ending, because endAhead does both in the opposite order
 		if a.ending.Load() {
 			return

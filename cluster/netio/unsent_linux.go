@@ -29,8 +29,18 @@ func (c *conn) noticeSubscriber() {
 	}
 	c.subscriber = true
 	if limit := unsentLimit(c.srv.node.Config().MaxMemory, c.srv.subscribers.Add(1)); limit != 0 {
+		c.narrow = true
 		c.limitUnsent(limit)
 		c.client.ExemptUnsent(usualUnsent - limit)
+	}
+}
+
+// restoreSocket follows input, and lifts the limit for good. No command runs while a write blocks, so with a small
+// socket a further SUBSCRIBE would soon come too late for its messages.
+func (c *conn) restoreSocket() {
+	if c.narrow {
+		c.narrow = false
+		c.limitUnsent(0) // the default of the system
 	}
 }
 

@@ -3,6 +3,7 @@ package netio
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -39,6 +40,20 @@ func TestASmallerSocketDoesNotShortenTheBurstThatASubscriberSurvives(t *testing.
 		publisher.do("PUBLISH", "c", text)
 	}
 	assert.Equal(t, 1, n.infoNumber("client_output_buffer_limit_disconnections"))
+}
+
+// Celery subscribes to the result of each new task, and reads only when it needs a result.
+func TestASubscriberWithUnreadMessagesCanSubscribeAgain(t *testing.T) {
+	n := startNode(t, "tcp", "--maxmemory", "8mb")
+	subscriber, publisher, text := n.dial(), n.dial(), strings.Repeat("m", 100_000)
+	subscriber.do("SUBSCRIBE", "first")
+	for range 12 {
+		publisher.do("PUBLISH", "first", text)
+	}
+	subscriber.send(request("SUBSCRIBE", "second"))
+	subscribed := func() bool { return n.ask("PUBLISH", "second", "result") == ":1\r\n" }
+	assert.Eventually(t, subscribed, 10*time.Second, time.Millisecond)
+	n.ask("CLIENT", "KILL", "TYPE", "pubsub")
 }
 
 func TestOnlyManySubscribersOfASmallCacheGetSmallerSockets(t *testing.T) {
