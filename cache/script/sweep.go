@@ -55,6 +55,7 @@ type sweepPart struct {
 	found    bool     // a scan has returned a key
 	used     bool     // it has tried to use a key
 	wrote    bool
+	spared   int64  // the keys that its scans have returned, less those that it has tried to write
 	fault    string // the first rule that it has broken; redis.pcall does not hide it
 }
 
@@ -104,6 +105,9 @@ func (p *sweepPart) admit(cmd *cache.Command, args [][]byte) (fault string) {
 	publishes := cmd.Flags&cache.PubSub != 0 && cmd.Flags&cache.MayReplicate != 0
 	if keys, _ := cmd.CountKeys(args); keys > 0 && !publishes {
 		p.used = true
+		if cmd.Flags&cache.Write != 0 {
+			p.spared -= int64(keys)
+		}
 	}
 	if publishes || cmd.Flags&cache.Write != 0 && !slices.Contains(repeatableWrites, cmd.Name) {
 		return errSweepWrites
@@ -139,7 +143,10 @@ func (p *sweepPart) noteScan(cmd *cache.Command, reply []byte) {
 		}
 		reply = lines[3]
 	}
-	p.found = p.found || string(reply) != "*0\r\n"
+	header, _, _ := bytes.Cut(reply, []byte("\r\n"))
+	keys, _ := resp.ParseInt(header[1:])
+	p.found = p.found || keys > 0
+	p.spared += keys
 }
 
 // endSweep appends the report of a part up to its result. It returns the error that replaces the result, or "".
@@ -150,7 +157,8 @@ func (e *Engine) endSweep(results []lua.Value, failed bool) (fault string) {
 		p.fault = cmp.Or(p.fault, errSweepCursor)
 	}
 	if p.forecast {
-		if e.mayStray && (p.fault != "" || p.found && !p.used || p.textDependsOnKeys(results)) {
+		// A script that spares keys may choose them by comparing or counting, which a part cannot do across shards.
+		if e.mayStray && (p.fault != "" || p.spared > 0 || p.textDependsOnKeys(results)) {
 			e.stray()
 		}
 		return ""

@@ -196,11 +196,12 @@ func TestAScanThatCannotBecomeASweepPreventsASplit(t *testing.T) {
 		forEachKey("redis.call('DEL', k) redis.call('PUBLISH', 'gone', k)", ""),
 		forEachKey("", "return all"),
 		forEachKey("redis.call('DEL', k)", "return #all .. ' gone'"),
+		forEachKey("n = n + 1 if n > 1 then redis.call('DEL', k) end", ""), // it would keep a key in each shard
 		sweepByScan, // in a transaction
 	} {
 		runQuiet(t, Plan{Servers: 1, Shards: 1, Factor: 1, Replicated: true}, func(t *testing.T, w *World) {
 			c := w.talk(w.servers[0])
-			c.say("SET k:1 1")
+			c.pipe("SET k:1 1", "SET k:2 1")
 			if script == sweepByScan {
 				c.say("MULTI")
 			}
