@@ -25,6 +25,9 @@ func BenchmarkBreadth(b *testing.B) {
 		duva, redis []string
 	}{
 		{"standalone", "alone", nil, nil},
+		{"cache", "alone",
+			[]string{"--maxmemory", "4gb", "--maxmemory-policy", "allkeys-lhd", "--compression", "yes"},
+			[]string{"--maxmemory", "4gb", "--maxmemory-policy", "allkeys-lru"}},
 		{"log", "alone", everysec.duva, everysec.redis},
 		{"replicated", "replicated", always.duva, always.redis},
 		{"in-memory", "replicated", memory.duva, memory.redis},

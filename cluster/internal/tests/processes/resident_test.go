@@ -23,7 +23,8 @@ var missesValues = flag.String("misses.values", "", "a folder of folders, in whi
 
 // BenchmarkResident replays the first trace of -misses.traces with real values, and reports the hit rate in the second
 // half of the reads, and the resident memory of the whole process at their end. Each key gets a random one of the
-// values, and the name of its folder as a prefix. It needs REDIS8.
+// values, and the name of its folder as a prefix. A server ends at the first size at which all keys fit, and that size
+// has no result, because it says nothing about eviction. It needs REDIS8.
 func BenchmarkResident(b *testing.B) {
 	files, err := filepath.Glob(filepath.Join(*missesValues, "*", "*"))
 	if require.NoError(b, err); *missesValues == "" {
@@ -42,7 +43,11 @@ func BenchmarkResident(b *testing.B) {
 		{"redis", redistest.Redis(b), "lfu"},
 		{"redis", redistest.Redis(b), "lru"},
 	} {
+		allFit := false
 		for size := range strings.SplitSeq(*missesMB, ",") {
+			if allFit {
+				break
+			}
 			b.Run(server.name+"-"+server.policy+"/"+size+"MB", func(b *testing.B) {
 				mb, err := strconv.Atoi(size)
 				require.NoError(b, err, "-misses.mb")
@@ -53,6 +58,9 @@ func BenchmarkResident(b *testing.B) {
 				}
 				replayWithValues(b, c, keys[:half], prefixes, values)
 				misses := replayWithValues(b, c, keys[half:], prefixes, values)
+				if allFit = field(textOf(address, "INFO", "stats"), "evicted_keys") == 0; allFit {
+					b.SkipNow()
+				}
 				b.ReportMetric(100-100*float64(misses)/float64(len(keys)-half), "%hits")
 				resident := field(textOf(address, "INFO", "memory"), "used_memory_rss")
 				b.ReportMetric(float64(resident)/(1<<20), "resident-MB")
