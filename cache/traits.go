@@ -34,6 +34,8 @@ const (
 	ByDigest      // it names its script by the SHA-1 digest
 	CallsFunction // it names a function of a library
 
+	GetsField // its reply is the value of one field
+
 	retimesKey    // it changes only the deadline of its key
 	retimesFields // it changes only the deadlines of fields
 	describesItem // it concerns an item of the cache or its lifetime there, and no origin unless that is entire

@@ -33,7 +33,7 @@ var Commands = []cache.Command{
 		Traits: trait.ThisNode | trait.Readmittable, DatabaseAt: 1, Syntax: "index",
 		Summary: "Selects the database of the connection"},
 	{Name: "time", Handler: handler(serverTime), Flags: always | cache.Fast, Group: "server", Since: "2.6.0", Complexity: "O(1)",
-		Traits: trait.ThisNode, Tips: "nondeterministic_output",
+		Traits: trait.ThisNode | trait.TellsTime, Tips: "nondeterministic_output",
 		Summary: "Returns the server's time in seconds and microseconds"},
 
 	{Name: "lolwut", Handler: handler(lolwut), Flags: cache.ReadOnly | cache.Fast, Group: "server", Since: "5.0.0", Complexity: "O(1)",

@@ -5,6 +5,7 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
+	"duva/cluster/internal/command/trait"
 )
 
 // Other clients must see the commands of a pipeline take effect in their order. Rounds run one after another, and so do
@@ -29,7 +30,6 @@ const (
 	fetches                      // its reply is a string value
 	asksFetch                    // it fetches if it has the option GET
 	unbounded                    // see script.Unbounded
-	getsField                    // its reply is the value of one field
 	glances                      // it is a fast read of keys or of the clock, although it may not be brief
 )
 
@@ -47,13 +47,11 @@ func traitsOf(table *cache.Table) []traits {
 			all[id] = fetches
 		case cmd.Name == "set":
 			all[id] = asksFetch
-		case cmd.Name == "hget":
-			all[id] = lasts | getsField
 		case !cmd.Has(cache.Brief):
 			all[id] = lasts
 		}
 		const fastRead = cache.Fast | cache.ReadOnly
-		if cmd.Flags&fastRead == fastRead && cmd.HasOneKey() || cmd.Name == "time" {
+		if cmd.Flags&fastRead == fastRead && cmd.HasOneKey() || cmd.Has(trait.TellsTime) {
 			all[id] |= glances
 		}
 		if cmd.Flags&(cache.Write|cache.MayReplicate) != 0 || cmd.Scope == cache.ScopeScript { // any script may publish
@@ -129,7 +127,7 @@ func (sh *Shared) scriptTraits(p *script.Script) traits {
 	}
 	t := acts
 	for _, cmd := range p.Commands {
-		if sh.traits[cmd.ID]&getsField != 0 { // a script copies a string, too, so HGET costs no more than GET
+		if cmd.Has(cache.GetsField) { // a script copies a string, too, so HGET costs no more than GET
 			t |= fetches
 		} else {
 			t |= sh.traits[cmd.ID]

@@ -28,6 +28,7 @@ const (
 	AsksSubscribers // its reply covers the subscribers of all nodes
 	ChangesScripts  // it changes the script cache
 	TakesDialect    // Args[2] is a query, and the option DIALECT may follow
+	TellsTime       // its reply is the time of the server
 
 	OnOrigins    // it concerns the keys or writes of origins, so the leaders run it
 	AwaitsOrigin // it may wait for an origin for any length of time
