@@ -12,7 +12,8 @@ import (
 	"duva/resp"
 )
 
-// CatchUpTime is how long FINISH waits without progress while the source still accepts writes. The tests raise it.
+// CatchUpTime is how long FINISH waits without progress while the source still accepts writes, unless it may pause the
+// source for longer. The tests raise it.
 var CatchUpTime = 10 * time.Second
 
 // finished is the result of IMPORT FINISH.
@@ -77,6 +78,7 @@ type finishing struct {
 	m      *importing
 	source *sourceConn
 	force  bool
+	pause  time.Duration // the longest that the operator allows
 	before writeSettings
 	done   finished
 }
@@ -91,7 +93,7 @@ func (m *importing) attempt(most time.Duration, force bool) (finished, error) {
 		return finished{}, err
 	}
 	defer c.Close()
-	f := finishing{m: m, source: c, force: force, done: finished{users: m.missingUsers(c)}}
+	f := finishing{m: m, source: c, force: force, pause: most, done: finished{users: m.missingUsers(c)}}
 	if err := f.prepare(); err != nil {
 		return finished{}, err
 	}
@@ -148,7 +150,7 @@ func (f *finishing) approach() error {
 	if err != nil {
 		return err
 	}
-	return m.poll(time.Time{}, func() bool { return m.applied() >= offset && !m.recopies.Load() })
+	return f.poll(time.Time{}, func() bool { return m.applied() >= offset && !m.recopies.Load() })
 }
 
 // takeOver completes the keys here, and makes the source refuse writes.
@@ -193,7 +195,7 @@ func (f *finishing) complete(earlier int64, until time.Time) (offset int64, err 
 	if err != nil || offset == earlier {
 		return offset, err
 	}
-	if err := m.poll(until, func() bool { return m.applied() >= offset }); err != nil {
+	if err := f.poll(until, func() bool { return m.applied() >= offset }); err != nil {
 		return 0, err
 	}
 	if err := f.copyAside(until); err != nil {
@@ -217,7 +219,7 @@ func (f *finishing) copyAside(until time.Time) error {
 	m, request := f.m, &copyRequest{force: f.force}
 	m.copyRequest.Store(request)
 	m.stream.wake()
-	if err := m.poll(until, request.answered.Load); err != nil {
+	if err := f.poll(until, request.answered.Load); err != nil {
 		m.copyRequest.Store(nil)
 		return err
 	}
@@ -248,12 +250,14 @@ func (f *finishing) end() error {
 
 // poll waits until done returns true. until is the latest time; if it is zero, poll waits for as long as the import
 // makes progress. It cannot use await, because the recopier does.
-func (m *importing) poll(until time.Time, done func() bool) error {
+func (f *finishing) poll(until time.Time, done func() bool) error {
 	const period = 500 * time.Microsecond
 	type progress struct {
 		applied int64
 		aside   int
 	}
+	m := f.m
+	patience := max(CatchUpTime, f.pause) // the copy of one large key shows no progress until it ends
 	last, moved := progress{}, time.Now()
 	for !done() {
 		m.mu.Lock()
@@ -262,7 +266,7 @@ func (m *importing) poll(until time.Time, done func() bool) error {
 		if now != last {
 			last, moved = now, time.Now()
 		}
-		if time.Now().After(cmp.Or(until, moved.Add(CatchUpTime))) {
+		if time.Now().After(cmp.Or(until, moved.Add(patience))) {
 			return errLate
 		}
 		if !outbound.Sleep(m.running, period) {
