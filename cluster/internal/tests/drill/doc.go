@@ -30,7 +30,8 @@
 // queues-log.
 //
 // Without -short, a further test splits a replicated cluster with spread-keys, adds three nodes, and kills the leader
-// of the home. Six nodes must then hold at least 1.6 times the pages of three. It has no controls.
+// of the home. Six nodes must then hold at least 1.6 times the pages of three. It has no controls. With
+// -drill.duration, the six nodes go through backlogs, pauses and kills for that long.
 //
 // # Design
 //

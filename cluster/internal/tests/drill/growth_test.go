@@ -37,6 +37,12 @@ func TestProcessesGrowACacheBesideAnUnchangedApplication(t *testing.T) {
 	a.phase("growth", a.grow)
 	a.phase("larger cache", func() { a.fillCache() })
 	a.phase("kill", a.kill)
+	for end := time.Now().Add(*duration); time.Now().Before(end); {
+		a.phase("full cache", a.keepFull)
+		a.phase("backlog", a.backlog)
+		a.phase("pause", a.pause)
+		a.phase("kill", a.kill)
+	}
 	a.phase("full cache again", func() { after = a.fillCache() })
 	a.inspect()
 
