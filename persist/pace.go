@@ -4,10 +4,12 @@ package persist
 // while that has a use: it spares fast writers frequent snapshots, and it lets an absent peer catch up without one.
 // Otherwise it follows the size of the snapshots. Only the aim makes writes wait, so the shorter goal never does.
 
-const (
-	calmBytes   = 16 << 20 // the least part of the goal that does not depend on the data
-	paceSeconds = 8        // over which the log measures the rate of its writes
-)
+// calmBytes is the least part of the goal that does not depend on the data.
+const calmBytes = 16 << 20
+
+// paceSeconds is the time over which the log measures the rate of its writes. Steady writers cause a snapshot about
+// that often, and so does each longer pause between bursts. A few seconds would cost noticeable CPU time.
+const paceSeconds = 60
 
 // Usage is what the owner of a log knows about its entries.
 type Usage struct {

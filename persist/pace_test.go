@@ -15,8 +15,8 @@ func TestTheLogIsLongOnlyForFastWritersAndLaggingPeers(t *testing.T) {
 		usage           Usage
 		perSecond, want int64
 	}{
-		{"slow writers", Usage{}, mb / 2, 16 * mb},
-		{"faster ones", Usage{}, 4 * mb, 64 * mb},
+		{"slow writers", Usage{}, mb / 8, 16 * mb},
+		{"faster ones", Usage{}, mb / 2, 60 * mb},
 		{"the fastest", Usage{}, 100 * mb, 256 * mb},
 		{"compressed values", Usage{SlowReplay: true}, 100 * mb, 16 * mb},
 		{"a peer is absent", Usage{SlowReplay: true, PeerLags: true}, mb, 256 * mb},
@@ -51,6 +51,17 @@ func TestALogShrinksAfterABurstOfWrites(t *testing.T) {
 	}
 	assert.EqualValues(t, 1, o.snapshots)
 	assert.Less(t, l.Bytes(), int64(calmBytes))
+}
+
+func TestALogStaysLongBetweenBurstsOfWrites(t *testing.T) {
+	l := newOwner(t, 1, 100, 1<<40).log
+	l.opt.MaxBytes, l.opt.Capacity = 1<<30, func() int64 { return 0 }
+	l.Measure(0)
+	l.Tick(Usage{})
+	l.written += 50 << 20
+	for second := range 30 {
+		require.False(t, l.Tick(Usage{}), "after %d seconds", second)
+	}
 }
 
 func TestOpenReadsEachSegmentOnce(t *testing.T) {
