@@ -64,6 +64,18 @@ func TestALogStaysLongBetweenBurstsOfWrites(t *testing.T) {
 	}
 }
 
+func TestTheNextSegmentDoesNotGrowWithEachWrite(t *testing.T) {
+	l := newOwner(t, 1, 100, 1<<40).log
+	l.opt.SegmentBytes, l.opt.MaxBytes, l.opt.Capacity = 64<<20, 1<<30, func() int64 { return 0 }
+	l.Measure(0)
+	l.Tick(Usage{})
+	sizes := map[int64]bool{}
+	for ; l.written < 200<<20; l.written += 64 << 10 {
+		sizes[l.segmentBytes()] = true
+	}
+	assert.Equal(t, 16, len(sizes), "from 2 to 32 MiB")
+}
+
 func TestOpenReadsEachSegmentOnce(t *testing.T) {
 	disk, l, a := oneReplica(t)
 	for range 20 {

@@ -236,7 +236,12 @@ func (l *Log) Together() int64 {
 
 // segmentBytes returns the size of the next segment. The log can only delete whole segments, so it needs several of them.
 func (l *Log) segmentBytes() int64 {
-	return min(l.opt.SegmentBytes, max(min(l.aimWith(0), l.goal())/8, leastSegment)) &^ (blockBytes - 1)
+	length := l.aimWith(0)
+	if goal := l.goal(); goal < length {
+		// The goal can rise with each write. Unless it is rounded, Prepare extends and syncs the next segment as often.
+		length = goal / calmBytes * calmBytes
+	}
+	return min(l.opt.SegmentBytes, max(length/8, leastSegment)) &^ (blockBytes - 1)
 }
 
 // spare returns the space that stays free for the snapshots of empty shards.
