@@ -30,3 +30,7 @@ func TestATableGivesRowsTheFactsOfTheirNames(t *testing.T) {
 	assert.Equal(t, 3, call("move k 3").Target())
 	assert.Equal(t, Created, call("incr k").Fate(0))
 }
+
+func TestTraitsLeaveTheUpperBitsToOtherPackages(t *testing.T) {
+	assert.Less(t, inTable, Traits(1)<<40, "move the first trait of package trait up before you add one here")
+}
