@@ -423,8 +423,7 @@ func (s *Space) loadElements(c *Call, k *Key, i *Cursor) bool {
 	if !known {
 		panic(fmt.Sprintf("cache: %v in Items", i.Type))
 	}
-	st, it := s.store(k), s.locate(c.DB, k)
-	old := it.beginPart()
+	st, old := s.store(k), s.locate(c.DB, k).beginPart()
 	v, row, ok := st.containers.begin(old.b), &kinds[kind], true
 	for ok && i.NextElement() {
 		ok = row.add(&v, i.Type, &i.Element)
@@ -433,7 +432,8 @@ func (s *Space) loadElements(c *Call, k *Key, i *Cursor) bool {
 		}
 	}
 	ok = ok && !v.Twice()
-	s.endPart(c, k, it, value{b: st.containers.end(&v), flags: uint32(kind) | old.flags}, i.Deadline)
+	loaded := value{b: st.containers.end(&v), flags: uint32(kind) | old.flags}
+	s.endPart(c, k, s.locate(c.DB, k), loaded, i.Deadline) // no item may be kept across Twice: see Job
 	return ok
 }
 
