@@ -35,7 +35,9 @@ type waitingPart struct {
 
 func newFullCache(t *testing.T, disk vfs.Disk, write string) *fullCache {
 	simtest.Slow(t)
-	cfg, err := config.Load(strings.Fields("--maxmemory 32mb --maxmemory-policy allkeys-lru"), nil, nil)
+	// A compressed dump of these values would be so short that no reader could stall it.
+	flags := strings.Fields("--maxmemory 32mb --maxmemory-policy allkeys-lru --rdbcompression no")
+	cfg, err := config.Load(flags, nil, nil)
 	require.NoError(t, err)
 	sys, loaded := actor.New(actor.Options{}), make(chan error, 1)
 	t.Cleanup(sys.Stop)
