@@ -240,7 +240,10 @@ func (b *broadcaster) PushLogged(m broadcast.Message) {
 		}
 	}
 	b.Push(m)
-	if b.route(m.Place.Shard).Led { // one replica is enough, and this one is never far behind
+	// The leader may have died, so each replica relays the message, unless it is far behind.
+	route := b.route(m.Place.Shard)
+	current := route.Held && b.Now()-m.Place.Time < broadcast.Patience.Milliseconds()
+	if route.Led || current {
 		b.hub.Relay(m)
 	}
 }

@@ -31,7 +31,7 @@
 // # Limits
 //
 // If a process ends before it has reached another node, that node never learns of its last plain messages. It gets
-// those of writes from its replica, or else from the leader of their shard.
+// those of writes from its replica, or else from other nodes: see relay.go.
 //
 // A log does not name the client of a write. So a subscriber that has got a message from a log is disconnected if one
 // arrives for it that was already under way, although another client may have published that: see [Lead]. And if the

@@ -96,13 +96,13 @@ const mostSources = 1024
 // New returns a Hub without peers. stream is a random number.
 func New(stream uint64, ports Ports) *Hub { return &Hub{ports: ports, sender: sender{stream: stream}} }
 
-// Receive handles a frame of another Hub. It ignores one that it cannot read.
+// Receive handles a frame of another Hub. It may keep the frame, and ignores one that it cannot read.
 func (h *Hub) Receive(from NodeID, body []byte, now time.Duration) {
 	f, ok := parse(body)
 	switch {
 	case !ok:
 	case f.kind == message:
-		h.receiveMessage(from, f, now)
+		h.receiveMessage(from, f, body, now)
 	case f.kind == relay:
 		h.ports.Relayed(f.message())
 	case f.kind == probe:
@@ -130,7 +130,7 @@ func (h *Hub) Received(stream uint64) uint64 {
 	return 0
 }
 
-func (h *Hub) receiveMessage(from NodeID, f frame, now time.Duration) {
+func (h *Hub) receiveMessage(from NodeID, f frame, body []byte, now time.Duration) {
 	s := h.sourceOf(f, now)
 	if f.number != s.number+1 {
 		return
@@ -140,6 +140,9 @@ func (h *Hub) receiveMessage(from NodeID, f frame, now time.Duration) {
 	m.Stream, m.Number, m.Causes, m.Sent = f.stream, f.number, parseCauses(f.causes, now), s.clock.local(f.time)
 	if r := h.receiverOf(from); r != nil {
 		m.Sent = max(1, m.Sent-r.trip.clockError(now))
+		if m.placed() && r.Heard {
+			r.recent.add(body, now)
+		}
 	}
 	if f.flags&holding != 0 {
 		m.Sent += holdTime

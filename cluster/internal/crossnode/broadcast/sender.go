@@ -64,6 +64,7 @@ type receiver struct {
 	late     bool          // see Patience
 	repeated time.Duration // when messages were last repeated; receipts for earlier probes are out of date
 	trip     roundTrip
+	recent   recentFrames
 }
 
 // wait is a caller that waits until the peers have a message.
@@ -130,15 +131,6 @@ func (h *Hub) Publish(m Message, now time.Duration, done func(subscribers int)) 
 	}
 	if done != nil {
 		h.Await(now, done)
-	}
-}
-
-// Relay sends a message of a log that its own stream has not brought, for the peers without a replica. It is not
-// repeated: a peer that lacks it learns of the gap from the next message of the shard.
-func (h *Hub) Relay(m Message) {
-	body := frameOf(relay, &m).encode()
-	for i := range h.receivers {
-		h.ports.Send(h.receivers[i].ID, body)
 	}
 }
 
@@ -218,6 +210,9 @@ func (h *Hub) Tick(now time.Duration) {
 		r.late = r.late || r.number < overdue
 		if h.needsProbe(*r) {
 			h.probe(r, now)
+		}
+		if !r.Heard {
+			h.relayRecent(r, now)
 		}
 	}
 	h.tickHandovers(now)
