@@ -129,3 +129,9 @@ func (w *World) unrepaired(shard int) string {
 	}
 	return fmt.Sprintf("%d of %d replicas of shard %d differ from the leader", others, len(holders), shard)
 }
+
+// corruptionIsDisputed reports whether the replicas of the planted key's shard still differ, without a majority.
+func (w *World) corruptionIsDisputed() bool {
+	g := raft.Group(w.topology().Layout().Shard(w.slotOf(plantedKey)) + 1)
+	return w.corruption.hash != 0 && w.leader(g).report(g).View.Disputed
+}

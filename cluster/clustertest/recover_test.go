@@ -35,9 +35,14 @@ func TestSimulatedDisksGiveTheKeysBack(t *testing.T) {
 		w.run()
 		if !w.Failed() && !w.servers[0].member.Node.Config().InMemory() {
 			want, got := w.leadersValues(t), w.recoveredValues(t)
+			planted := fmt.Sprint(plantedDB, " ", plantedKey)
 			// No entry has written a planted key, so the disks lack it even if no majority could repair the leader.
-			if planted := fmt.Sprint(plantedDB, " ", plantedKey); w.corruption.hash != 0 && got[planted] == "" {
+			if w.corruption.hash != 0 && got[planted] == "" {
 				delete(want, planted)
+			}
+			// A follower that no majority could repair keeps the key in its snapshots. The recovery may use those.
+			if want[planted] == "" && w.corruptionIsDisputed() {
+				delete(got, planted)
 			}
 			require.Equal(t, want, got)
 		}
