@@ -60,6 +60,7 @@ const losesTopics = "Redisson"
 //	go test ./cluster/internal/tests/processes -tags processes,clients -run StepOfTheDrill -v
 func TestClusterClientsWorkAfterEachStepOfTheDrill(t *testing.T) { // cluster:C3
 	d := startClientDrill(t)
+	defer d.showNodes() // a cleanup would run after those that stop the restarted servers
 	d.awaitLibraries("start")
 
 	for i := range 3 {
@@ -204,6 +205,16 @@ func (d *clientDrill) report() {
 		}
 	}
 	d.t.Logf("seconds until a library works again:\n%s |", table)
+}
+
+// showNodes logs after a failure what each server tells its clients about the nodes. That shows whether a library has
+// kept a dead node by itself.
+func (d *clientDrill) showNodes() {
+	for i, process := range d.procs {
+		if process != nil && d.t.Failed() {
+			d.t.Logf("CLUSTER NODES at %s:\n%s", d.addresses[i], textOf(d.addresses[i], "CLUSTER", "NODES"))
+		}
+	}
 }
 
 // cells returns a library's part of the report. A dash means that it was excused, or has not worked again.
