@@ -69,7 +69,12 @@ func flood(n *testNode, p *testClient, id int64, in string, times int) (sent int
 	for still, last := 0, -1; still < 300; still++ {
 		select {
 		case sent := <-taken:
-			return sent, false
+			if sent == times {
+				return sent, false
+			}
+			// On a slow machine this loop takes longer than fullWait, so the node has disconnected the client.
+			n.until("the reason in the log", func() bool { return strings.Contains(n.log.String(), overfull) })
+			return sent, true
 		default:
 		}
 		if now := n.field(id, "tot-net-in") + n.field(id, "tot-net-out"); now != last {
