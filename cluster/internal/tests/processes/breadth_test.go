@@ -9,6 +9,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"duva/cluster/netio/porttest"
 	"duva/resp/redistest"
 )
@@ -55,6 +57,9 @@ func compareUsage(b *testing.B, u usage, ours, theirs *deployment) float64 {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // the clients take one core, as those of redis-benchmark
 	for _, d := range []*deployment{ours, theirs} {
 		u.prepare(b, d)
+		if policy := d.startedWith("--maxmemory-policy"); policy != "" {
+			require.Contains(b, textOf(d.entry, "INFO", "memory"), "maxmemory_policy:"+policy)
+		}
 		u.measure(b, d, *costTime/2)
 	}
 	var micros, times, rates []float64

@@ -5,11 +5,13 @@ package processes
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"io"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -41,7 +43,8 @@ type cast struct {
 	reconnects bool                           // each conversation has a new connection
 }
 
-// prepare replaces the keys of a deployment.
+// prepare replaces the keys of a deployment. A usage may set a memory limit and a policy of its own, which end with
+// it. A deployment that was started with a policy keeps that one.
 func (u usage) prepare(t testing.TB, d *deployment) {
 	c, err := d.dial()
 	require.NoError(t, err)
@@ -50,11 +53,25 @@ func (u usage) prepare(t testing.TB, d *deployment) {
 		_, err := c.Do("SCRIPT", "LOAD", text)
 		require.NoError(t, err)
 	}
-	require.NoError(t, newStencil("CONFIG SET maxmemory 0 maxmemory-policy noeviction / FLUSHALL").exchange(c, 0))
+	send := func(pipeline string) { require.NoError(t, newStencil(pipeline).exchange(c, 0)) }
+	limit, policy := d.startedWith("--maxmemory"), d.startedWith("--maxmemory-policy")
+	send("CONFIG SET maxmemory " + cmp.Or(limit, "0") + " maxmemory-policy " + cmp.Or(policy, "noeviction"))
+	send("FLUSHALL")
 	const together = 100
 	for data := u.data; len(data) > 0; data = data[min(together, len(data)):] {
-		require.NoError(t, newStencil(strings.Join(data[:min(together, len(data))], " / ")).exchange(c, 0))
+		send(strings.Join(data[:min(together, len(data))], " / "))
 	}
+	if policy != "" {
+		send("CONFIG SET maxmemory-policy " + policy)
+	}
+}
+
+// startedWith returns the value of a flag of the servers, or "" if they lack it.
+func (d *deployment) startedWith(flag string) string {
+	if i := slices.Index(d.settings, flag); i >= 0 {
+		return d.settings[i+1]
+	}
+	return ""
 }
 
 // dial connects to the entry of a deployment.
