@@ -21,22 +21,27 @@ import (
 
 var missesValues = flag.String("misses.values", "", "a folder of folders, in which each file is a value")
 
-// BenchmarkResident replays the first trace of -misses.traces with real values, and reports the hit rate in the second
-// half of the reads, and the resident memory of the whole process at their end. Each key gets a random one of the
-// values, and the name of its folder as a prefix. A server ends at the first size at which all keys fit, and that size
-// has no result, because it says nothing about eviction. It needs REDIS8.
-func BenchmarkResident(b *testing.B) {
+// realValues returns the files of -misses.values in a random but fixed order, each with a prefix for its key.
+func realValues(b *testing.B) (prefixes, values []string) {
 	files, err := filepath.Glob(filepath.Join(*missesValues, "*", "*"))
 	if require.NoError(b, err); *missesValues == "" {
 		b.Skip("it needs -misses.values")
 	}
 	require.NotEmpty(b, files, "-misses.values")
-	var prefixes, values []string
 	for _, i := range rand.New(rand.NewPCG(1, 1)).Perm(len(files)) {
 		value, err := os.ReadFile(files[i])
 		require.NoError(b, err)
 		prefixes, values = append(prefixes, filepath.Base(filepath.Dir(files[i]))+":"), append(values, string(value))
 	}
+	return prefixes, values
+}
+
+// BenchmarkResident replays the first trace of -misses.traces with real values, and reports the hit rate in the second
+// half of the reads, and the resident memory of the whole process at their end. Each key gets a random one of the
+// values, and the name of its folder as a prefix. A server ends at the first size at which all keys fit, and that size
+// has no result, because it says nothing about eviction. It needs REDIS8.
+func BenchmarkResident(b *testing.B) {
+	prefixes, values := realValues(b)
 	keys := hitWorkloads(b)[0].Keys
 	for _, server := range []struct{ name, program, policy string }{
 		{"duva", porttest.Program(b), "lhd"},
