@@ -68,13 +68,14 @@ func compareUsage(b *testing.B, u usage, ours, theirs *deployment) float64 {
 		micros = append(micros, our.micros)
 		times, rates = append(times, our.micros/their.micros), append(rates, our.rate/their.rate)
 	}
-	median := func(all []float64) float64 { return slices.Sorted(slices.Values(all))[len(all)/2] }
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(median(micros), "cpu-us")
 	b.ReportMetric(median(times), "cpu/redis")
 	b.ReportMetric(median(rates), "rate/redis")
 	return median(times)
 }
+
+func median(all []float64) float64 { return slices.Sorted(slices.Values(all))[len(all)/2] }
 
 func summarizeRatios(b *testing.B, ratios []float64) {
 	if len(ratios) == 0 {

@@ -61,7 +61,7 @@ func (u usage) prepare(t testing.TB, d *deployment) {
 	for data := u.data; len(data) > 0; data = data[min(together, len(data)):] {
 		send(strings.Join(data[:min(together, len(data))], " / "))
 	}
-	if policy != "" {
+	if policy != "" { // the data of a usage may have set another one
 		send("CONFIG SET maxmemory-policy " + policy)
 	}
 }

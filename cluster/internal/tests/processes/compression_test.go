@@ -4,7 +4,6 @@ package processes
 
 import (
 	"math/rand/v2"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -54,8 +53,8 @@ func BenchmarkCompression(b *testing.B) {
 				micros, ratios = append(micros, with), append(ratios, with/without)
 			}
 			b.ReportMetric(0, "ns/op")
-			b.ReportMetric(slices.Sorted(slices.Values(micros))[len(micros)/2], "cpu-us")
-			b.ReportMetric(slices.Sorted(slices.Values(ratios))[len(ratios)/2], "cpu/raw")
+			b.ReportMetric(median(micros), "cpu-us")
+			b.ReportMetric(median(ratios), "cpu/raw")
 		})
 	}
 }
