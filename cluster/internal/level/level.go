@@ -13,7 +13,7 @@ const (
 	// Oldest is the lowest level that a supported release creates. Entries that state no level have its effects.
 	Oldest = 3
 	// Newest is the highest level that this release knows.
-	Newest = 10
+	Newest = 11
 )
 
 // FewMembers is the largest number of members that nodes can decode which do not know ManyMembers.
@@ -189,3 +189,5 @@ const (
 
 	Spread = 10 // the meta group stores spread-keys, and the keys that this list omits have slot 0
 )
+
+// Level 11, of release 0.9.0.
