@@ -13,7 +13,7 @@ var bitmapCommands = []Command{
 	{Name: "bitfield_ro", Syntax: "key [GET encoding offset [GET encoding offset ...]]", Flags: ReadOnly | Fast, KeyAccess: "RO access", Run: runBitFieldRO,
 		Group: "bitmap", Since: "6.0.0", Complexity: "O(1) for each operation", Summary: "Reads integers of any width in a string"},
 	{Name: "bitop", Syntax: "<AND|OR|XOR|NOT|DIFF|DIFF1|ANDOR|ONE> destkey:key key [key ...]", OptionLevel: bitOpLevel,
-		Long: true, Flags: Write | DenyOOM, Level: 3, KeyAccess: "OW update|RO access", Run: runBitOp, Traits: unites,
+		Long: true, Flags: Write | DenyOOM, Level: 3, KeyAccess: "OW update|RO access", Run: runBitOp, private: unites,
 		cost:  bitOpCost,
 		Group: "bitmap", Since: "2.6.0", Complexity: "O(N) where N is the length of all strings", Summary: "Stores the result of an operation such as AND or XOR between the bits of strings"},
 	{Name: "bitpos", Syntax: "key bit:integer [start [end [BYTE|BIT]]]", Long: true, Flags: ReadOnly, KeyAccess: "RO access", Run: runBitPos,

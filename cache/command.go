@@ -16,6 +16,8 @@ type Command struct {
 	Flags  Flags
 	Traits Traits // 0: NewTable takes those of the row in Commands with the same name
 
+	private privateTraits
+
 	// NewTable derives Arity and the positions of the keys from Syntax, Categories from Group, and Group and Since of a subcommand from its
 	// container. A row only sets values that differ: see derive.
 	Arity      int        // number of arguments, the name included; negative: the minimum

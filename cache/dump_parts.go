@@ -36,7 +36,9 @@ var RestoreParts = Command{
 }
 
 // partable has the commands that may travel in parts.
-var partable = NewTable(slices.DeleteFunc(slices.Clone(Commands), func(c Command) bool { return !c.Has(loadsDump) }))
+var partable = NewTable(slices.DeleteFunc(slices.Clone(Commands), func(c Command) bool {
+	return !c.hasPrivate(loadsDump)
+}))
 
 // Partable reports whether InParts can divide a command.
 func Partable(args [][]byte) bool {

@@ -365,7 +365,7 @@ func (f *candidates) add(c candidate) {
 // issues this command; clients cannot. It deletes the key only if the deadline is unchanged. Otherwise a PERSIST or
 // SET has changed the key in between, and the policy may no longer allow its eviction.
 var Evict = Command{
-	Name: "evict", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete", Traits: upkeep,
+	Name: "evict", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete", private: upkeep,
 	Run: func(s *Space, c *Call) {
 		deadline, ok := ParseInt(c.Args[2])
 		c.Reply.Int(oneIf(ok && s.evict(c, &c.Keys[0], deadline)))

@@ -149,7 +149,7 @@ func runPersist(s *Space, c *Call) {
 // the deadline again, because a SET, PERSIST or EXPIRE may have changed it in between.
 var ExpireDue = Command{
 	Name: "expiredue", Arity: 2, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete",
-	Traits: upkeep, fate: Kept,
+	private: upkeep, fate: Kept,
 	Run: func(s *Space, c *Call) {
 		c.Reply.Int(oneIf(s.removeDue(c, &c.Keys[0]) || s.removeDueFields(c, &c.Keys[0])))
 	},

@@ -61,7 +61,7 @@ func (s *Space) Growth(c *Call) (g Growth) {
 // Adds estimates from the present values the least that a call adds to a key, in bytes beside its arguments. Replicas
 // may disagree on that, so only a proposer uses it: see Tally.Foresee.
 func (s *Space) Adds(c *Call) (bytes int64, to *Key) {
-	if !c.Cmd.Has(KeepsSource | unites) {
+	if !c.Cmd.Has(KeepsSource) && !c.Cmd.hasPrivate(unites) {
 		if bytes = s.padding(c); bytes > 0 {
 			to = &c.Keys[0]
 		}

@@ -204,12 +204,12 @@ func (c *Call) produces() bool {
 		return false
 	}
 	// Workers begin some scripts by taking or renewing a lock: a short string with a lifetime or another option.
-	locks := c.Cmd.Has(setsStrings) && len(c.Keys) == 1 && len(c.Args) > 3 && c.brings() <= lockBytes
+	locks := c.Cmd.hasPrivate(setsStrings) && len(c.Keys) == 1 && len(c.Args) > 3 && c.brings() <= lockBytes
 	return !locks && !c.lowersCounter()
 }
 
 // lowersCounter reports whether a call lowers a counter, as the release of a reentrant lock does.
 func (c *Call) lowersCounter() bool {
 	amount, _ := ParseInt(c.Args[len(c.Args)-1])
-	return c.Cmd.Has(increments) && amount < 0 || c.Cmd.Has(decrements) && (amount > 0 || len(c.Args) == 2)
+	return c.Cmd.hasPrivate(increments) && amount < 0 || c.Cmd.hasPrivate(decrements) && (amount > 0 || len(c.Args) == 2)
 }

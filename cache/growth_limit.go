@@ -75,7 +75,7 @@ func (m Mebibytes) Exceeded() string {
 // Amplifies reports whether a write may add much more than its arguments. Only such a call needs a Bound.
 func (c *Call) Amplifies() bool {
 	cmd := c.Cmd
-	return cmd.Handler != nil || cmd.Long || cmd.growth != nil || cmd.Reach != 0 || cmd.Has(claims) ||
+	return cmd.Handler != nil || cmd.Long || cmd.growth != nil || cmd.Reach != 0 || cmd.hasPrivate(claims) ||
 		cmd.Categories&CategoryBitmap != 0
 }
 

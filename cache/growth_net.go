@@ -57,7 +57,7 @@ func (t *Tally) noteOld(s *Space, c *Call) {
 			t.added -= bytes
 		}
 	}
-	if c.Cmd.Has(Deletes) && !c.Cmd.Has(upkeep) {
+	if c.Cmd.Has(Deletes) && !c.Cmd.hasPrivate(upkeep) {
 		for i := range c.Keys {
 			note(c.DB, &c.Keys[i])
 		}

@@ -98,7 +98,7 @@ func (u *scriptUsage) prepareWrite(s *Space, c *Call, cost *Cost) (builds bool) 
 	return combinesKeys || cost.after != nil || c.Cmd.Has(Transfers)
 }
 
-func (c *Command) appends() bool { return c.Has(patchesString) && c.Reach == 0 }
+func (c *Command) appends() bool { return c.hasPrivate(patchesString) && c.Reach == 0 }
 
 // needsMeasuring notes how much the work of the script may have added, and reports whether that is too much for an
 // estimate. large says that the caller knows so already.
@@ -260,7 +260,7 @@ func (u *scriptUsage) after(s *Space, c *Call, builds bool) {
 			u.gain.Spend(Work(min(size/gainPerElement, renameWork)))
 		}
 	}
-	if c.Cmd.Has(claims) && c.Cmd.Group == "hash" { // weight leaves out the room for deadlines
+	if c.Cmd.hasPrivate(claims) && c.Cmd.Group == "hash" { // weight leaves out the room for deadlines
 		u.own.added += u.own.claim.kept
 	}
 }

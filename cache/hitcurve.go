@@ -92,7 +92,7 @@ func (s *Space) trackWrite(c *Call, k *Key) {
 	if it := s.locate(c.DB, k); it.ok() {
 		st.curve.Stored(curveKey(c.DB, k), it.tracked())
 		st.foldCurveIfDue(c.Now)
-	} else if c.Cmd != nil && !c.Cmd.Has(upkeep) {
+	} else if c.Cmd != nil && !c.Cmd.hasPrivate(upkeep) {
 		st.curve.Deleted(curveKey(c.DB, k))
 	}
 }

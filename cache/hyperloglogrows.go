@@ -14,8 +14,8 @@ var hyperLogLogCommands = []Command{
 		Group: "hyperloglog", Since: "2.8.9", Complexity: "N/A", Summary: "Returns details of a HyperLogLog for tests"},
 	{Name: "pfmerge", Syntax: "destkey:key [sourcekey:key ...]", FirstKey: 1, LastKey: -1, KeyStep: 1,
 		Flags: Write | DenyOOM, Level: 3, KeyAccess: "RW access insert|RO access", Run: runPFMerge, cost: registersCost,
-		Traits: claims,
-		Group:  "hyperloglog", Since: "2.8.9", Complexity: "O(N) where N is the number of keys", Summary: "Stores the union of HyperLogLogs"},
+		private: claims,
+		Group:   "hyperloglog", Since: "2.8.9", Complexity: "O(N) where N is the number of keys", Summary: "Stores the union of HyperLogLogs"},
 	{Name: "pfselftest", Flags: Admin, Internal: true, Run: runPFSelfTest, cost: selfTestCost,
 		Group: "hyperloglog", Since: "2.8.9", Complexity: "N/A", Summary: "Tests the implementation of HyperLogLogs"},
 }

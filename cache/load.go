@@ -10,7 +10,7 @@ import (
 // clients cannot. If the cache cannot have the value, the key does not exist afterwards. See also FirmPrefix.
 var Load = Command{
 	Name: "load", Arity: -5, Flags: Write | DenyOOM, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "OW update",
-	Traits: upkeep | unrecorded,
+	private: upkeep | unrecorded,
 	Run: func(s *Space, c *Call) {
 		k, from, inner := &c.Keys[0], c.Reply.Mark(), *c
 		deadline := ownNumber(c, 2)
@@ -46,7 +46,7 @@ var Load = Command{
 // clients cannot.
 var Unload = Command{
 	Name: "unload", Arity: 2, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete", Run: runDel,
-	Traits: unrecorded,
+	private: unrecorded,
 }
 
 var zero, replace = []byte("0"), []byte("replace")
@@ -65,7 +65,7 @@ func (c *Call) Fate(i int) Fate {
 	switch cmd := c.Cmd; {
 	case cmd.Has(TakesLifetime) && len(c.Args) > 3:
 		return Unclear // an option may be wrong
-	case cmd.Has(retimesKey) && cmd.Has(TakesSeconds|TakesMillis) && !cmd.Has(TakesUnixTime):
+	case cmd.hasPrivate(retimesKey) && cmd.Has(TakesSeconds|TakesMillis) && !cmd.Has(TakesUnixTime):
 		if n, ok := ParseInt(c.Args[2]); ok && n > 0 {
 			return Kept
 		}

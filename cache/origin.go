@@ -55,8 +55,8 @@ type demand struct {
 // setDemand sets the demand of a new row in a Table.
 func (c *Command) setDemand() {
 	switch {
-	case c.KeyAccess == "" || c.Has(upkeep):
-	case c.Has(describesItem):
+	case c.KeyAccess == "" || c.hasPrivate(upkeep):
+	case c.hasPrivate(describesItem):
 		entire := *c
 		entire.demand, entire.fate = demandOf(c), Unclear
 		c.entire = &entire
@@ -86,7 +86,7 @@ func demandOf(c *Command) (a demand) {
 	a.writes = c.Flags&Write != 0
 	for list := range strings.SplitSeq(c.KeyAccess, "|") {
 		if strings.HasPrefix(list, "R") && !strings.HasPrefix(list, "RM") || strings.Contains(list, "insert") ||
-			c.Has(needsReplace|conditional) {
+			c.hasPrivate(needsReplace|conditional) {
 			a.needs |= 1 << a.lists
 		}
 		if !strings.HasPrefix(list, "RO") {
@@ -133,7 +133,7 @@ func (c *Call) needsKey(i int) bool {
 	if a.needs>>c.Cmd.UseOf(i, int(a.lists))&1 == 0 {
 		return false
 	}
-	if c.Cmd.Has(needsReplace) && i == len(c.Keys)-1 {
+	if c.Cmd.hasPrivate(needsReplace) && i == len(c.Keys)-1 {
 		return !slices.ContainsFunc(c.Args[3:], func(option []byte) bool { return Is(option, "replace") })
 	}
 	return !c.Cmd.hasSetOptions() || readsOld(c.SetOptions())

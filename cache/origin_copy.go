@@ -74,7 +74,7 @@ func (d *Draft) IsFirm(k *Key) bool { return d.space.IsFirm(k) }
 // Retimes reports whether a call sets or removes the deadline of its key, and does not change the value.
 func (c *Call) Retimes() bool {
 	cmd := c.Cmd.facts()
-	return cmd.Has(retimesKey) || cmd.Has(MayRetime) && len(c.Args) > 2
+	return cmd.hasPrivate(retimesKey) || cmd.Has(MayRetime) && len(c.Args) > 2
 }
 
 // SomeLoaded returns the keys of about n values from origins. They lie next to each other, at a place that the seed

@@ -51,7 +51,7 @@ func (f OriginForm) allows(s *Space, c *Call, i int) bool {
 		return s == nil || i < len(c.Keys)-1 || c.Target() != 0 || f.holdsSource(s, c)
 	case c.Cmd.Has(TakesPayload):
 		return f.holdsPayload(c.Args[3])
-	case c.Cmd.Has(sorts) && i == 0, c.Cmd.Flags&DenyOOM == 0 && c.Cmd.Name != "smove": // it creates no value
+	case c.Cmd.hasPrivate(sorts) && i == 0, c.Cmd.Flags&DenyOOM == 0 && c.Cmd.Name != "smove": // it creates no value
 		return true
 	case group == "hash":
 		return f&HoldsHashes != 0
@@ -99,12 +99,12 @@ func isObject(text []byte) bool { return json.Valid(text) && bytes.TrimSpace(tex
 // leavesObject reports whether a command for strings gives its i-th key a JSON object.
 func leavesObject(s *Space, c *Call, i int) bool {
 	switch {
-	case c.Cmd.Has(setsStrings):
+	case c.Cmd.hasPrivate(setsStrings):
 		at := c.Cmd.KeyAt(c.Args, i) + 1
 		return at >= len(c.Args) || isObject(c.Args[at])
 	case c.Cmd.Has(TakesSeconds | TakesMillis):
 		return isObject(c.Args[3])
-	case c.Cmd.Has(patchesString):
+	case c.Cmd.hasPrivate(patchesString):
 		return s == nil || patchesObject(s, c)
 	}
 	return false

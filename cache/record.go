@@ -48,7 +48,7 @@ func (r *record) begin(s *Space, c *Call) (fault string) {
 	if c.Cmd.Flags&Write != 0 && c.Marks&Joined == 0 {
 		r.to.Begins()
 	}
-	r.active = c.Cmd.demand.writes && c.Marks&Loaded == 0 && !c.Cmd.Has(unrecorded)
+	r.active = c.Cmd.demand.writes && c.Marks&Loaded == 0 && !c.Cmd.hasPrivate(unrecorded)
 	retimes := c.Retimes() && c.DB == 0 && r.formOf(c, &c.Keys[0])&HoldsDeadlines != 0
 	r.keys, r.active = r.keys[:0], r.active || retimes
 	if !r.active {

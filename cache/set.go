@@ -63,7 +63,7 @@ func loadedSetGrown(limits *Encodings, _ rdb.Type, size int, e *rdb.Element) boo
 
 var setCommands = []Command{
 	{Name: "sadd", Syntax: "key member [member ...]", Flags: Write | DenyOOM | Fast, Element: 2, KeyAccess: "RW insert", Run: runSAdd,
-		Traits: Brief | loadsDump | borrows, form: effect.Itself, cost: argumentsCost, fate: Created,
+		Traits: Brief, private: loadsDump | borrows, form: effect.Itself, cost: argumentsCost, fate: Created,
 		Group: "set", Since: "1.0.0", Complexity: "O(log(N)) for each member", Summary: "Adds members to a set and returns how many of them are new"},
 	{Name: "scard", Syntax: "key", Flags: ReadOnly | Fast, KeyAccess: "RO", Run: lengthOf(KindSet), Traits: Brief,
 		Group: "set", Since: "1.0.0", Complexity: "O(1)", Summary: "Returns the number of members in a set"},
@@ -108,7 +108,7 @@ var setCommands = []Command{
 		cost: unionCost, Group: "set", Since: "1.0.0", Complexity: "O(N) where N is the number of members in all sets",
 		Summary: "Returns the members that at least one of the sets has", Tips: "nondeterministic_output_order"},
 	{Name: "sunionstore", Syntax: "destination key [key ...]", Long: true, Flags: Write | DenyOOM, KeyAccess: "OW update|RO access", Run: runSUnionStore,
-		Traits: unites, cost: unionCost,
+		private: unites, cost: unionCost,
 		Group: "set", Since: "1.0.0", Complexity: "O(N) where N is the number of members in all sets", Summary: "Stores the members that at least one of the sets has"},
 }
 

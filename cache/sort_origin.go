@@ -236,7 +236,7 @@ func (s *Space) trySort(trial *Call, lacks func(Key) bool) {
 
 // sortPatterns returns the values of BY and GET if a call is a valid SORT, and else nil.
 func (c *Call) sortPatterns() [][]byte {
-	if !c.Cmd.facts().Has(sorts) {
+	if !c.Cmd.facts().hasPrivate(sorts) {
 		return nil
 	}
 	r, text := parseSort(c.Cmd, c.Args)

@@ -14,7 +14,7 @@ var sortedSetCommands = []Command{
 		Group: "sorted-set", Since: "5.0.0", Complexity: "O(log(N))", Summary: "Removes and returns the member with the lowest score from the first sorted set that exists, or waits until there is one"},
 	{Name: "zadd", Syntax: "key [NX|XX] [GT|LT] [CH] [INCR] score member [score member ...]",
 		Flags: Write | DenyOOM | Fast, Element: 3, KeyAccess: "RW update", Run: runZAdd,
-		Traits: Brief | loadsDump | borrows, form: effect.Itself, cost: argumentsCost, fate: Kept,
+		Traits: Brief, private: loadsDump | borrows, form: effect.Itself, cost: argumentsCost, fate: Kept,
 		Group: "sorted-set", Since: "1.2.0", Complexity: "O(log(N)) for each member", Summary: "Adds members to a sorted set, or changes their scores"},
 	{Name: "zcard", Syntax: "key", Flags: ReadOnly | Fast, KeyAccess: "RO", Run: lengthOf(KindSortedSet), Traits: Brief,
 		Group: "sorted-set", Since: "1.2.0", Complexity: "O(1)", Summary: "Returns the number of members in a sorted set"},
@@ -108,6 +108,6 @@ var sortedSetCommands = []Command{
 		Group: "sorted-set", Since: "6.2.0", Complexity: "O(N*log(N)) where N is the number of members in all sets", Summary: "Returns the members that at least one of the sorted sets has, with combined scores"},
 	{Name: "zunionstore", Syntax: "destination numkeys key [key ...] [WEIGHTS weight:integer [weight:integer ...]] [AGGREGATE <SUM|MIN|MAX|COUNT>]", OptionLevel: aggregateLevel(2),
 		Long: true, Flags: Write | DenyOOM | MovableKeys, KeyAccess: "OW update|RO access", Run: runZUnionStore,
-		Traits: unites, cost: scoredUnionCost,
+		private: unites, cost: scoredUnionCost,
 		Group: "sorted-set", Since: "2.0.0", Complexity: "O(N*log(N)) where N is the number of members in all sets", Summary: "Stores the members that at least one of the sorted sets has, with combined scores"},
 }

@@ -41,7 +41,8 @@ const overwrittenLevel = 6
 
 // overwritten notes that a call has changed a key in database 0. A value with another TTL is still that of its origin.
 func (s *Space) overwritten(c *Call, k *Key) {
-	if c.Cmd == nil || !c.Cmd.demand.writes || c.Retimes() || c.Cmd.Has(retimesFields) || c.Below(overwrittenLevel) {
+	if c.Cmd == nil || !c.Cmd.demand.writes || c.Retimes() || c.Cmd.hasPrivate(retimesFields) ||
+		c.Below(overwrittenLevel) {
 		return
 	}
 	it := s.locate(0, k)
@@ -128,7 +129,7 @@ func (s *Space) Outdate(k *Key, now, end Millis) {
 // command; clients cannot.
 var Outdate = Command{
 	Name: "outdate", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete",
-	Traits: upkeep | unrecorded,
+	private: upkeep | unrecorded,
 	Run: func(s *Space, c *Call) {
 		s.Outdate(&c.Keys[0], c.Now, ownNumber(c, 2))
 		s.changed(c, &c.Keys[0])
@@ -140,7 +141,7 @@ var Outdate = Command{
 // which is deleted at the time end. Any other value stays as it is, because a client may have written it meanwhile. The shard actor issues
 // this command from level 4 on; clients cannot.
 var Spare = Command{
-	Name: "spare", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete", Traits: upkeep,
+	Name: "spare", Arity: 3, Flags: Write, FirstKey: 1, LastKey: 1, KeyStep: 1, KeyAccess: "RM delete", private: upkeep,
 	fate: Kept,
 	Run: func(s *Space, c *Call) {
 		k, end := &c.Keys[0], ownNumber(c, 2)

@@ -390,7 +390,7 @@ func runMSetEX(s *Space, c *Call) {
 }
 
 // hasSetOptions reports whether the options of SET follow the keys and their new strings.
-func (c *Command) hasSetOptions() bool { return c.Has(setsStrings) && c.Has(TakesLifetime) }
+func (c *Command) hasSetOptions() bool { return c.hasPrivate(setsStrings) && c.Has(TakesLifetime) }
 
 // SetOptions returns the options of SET or MSETEX, and nil for other commands.
 func (c *Call) SetOptions() [][]byte {

@@ -36,7 +36,15 @@ const (
 
 	GetsField // its reply is the value of one field
 
-	retimesKey    // it changes only the deadline of its key
+	inTable // NewTable has completed the row, so its Traits are not 0
+)
+
+// privateTraits are the traits that no other package states or asks for.
+type privateTraits uint32
+
+const (
+	retimesKey privateTraits = 1 << iota // it changes only the deadline of its key
+
 	retimesFields // it changes only the deadlines of fields
 	describesItem // it concerns an item of the cache or its lifetime there, and no origin unless that is entire
 	upkeep        // the shard actor issues it, and it never needs a key of an origin
@@ -52,11 +60,13 @@ const (
 	loadsDump     // it creates the keys of a dump, so it may travel in parts: see RestoreParts
 	increments    // it adds its last argument to an integer
 	decrements    // it subtracts its last argument from an integer, or 1 if that is its key
-	inTable       // NewTable has completed the row: see traits.go
 )
 
 // Has reports whether the command has at least one of the traits.
 func (c *Command) Has(traits Traits) bool { return c.Traits&traits != 0 }
+
+// hasPrivate reports whether the command has at least one of the private traits.
+func (c *Command) hasPrivate(traits privateTraits) bool { return c.private&traits != 0 }
 
 // Empties reports whether the command flushes the database db if a client has selected the given one.
 func (c *Command) Empties(db, selected int) bool {
@@ -89,7 +99,7 @@ func addNamesakes(rows ...*Command) {
 
 // facts returns the row with the facts about a command. For a row of a Table, that is the row itself.
 func (c *Command) facts() *Command {
-	if c.Traits == 0 {
+	if c.Traits == 0 && c.private == 0 {
 		if known := namesakes[c.Name]; known != nil {
 			return known
 		}
@@ -101,6 +111,7 @@ func (c *Command) facts() *Command {
 func (c *Command) inherit() {
 	from := c.facts()
 	c.Traits, c.DatabaseAt = from.Traits|inTable, from.DatabaseAt
+	c.private = from.private
 	c.form, c.fate, c.event = from.form, from.fate, from.event
 	c.reach, c.access = from.reach, from.access
 	c.cost, c.foresee = from.cost, from.foresee

@@ -24,7 +24,7 @@ func (s *Space) SetRecycler(r resp.Recycler) {
 // Borrows reports whether the command treats a large argument like a short one: neither the keyspace nor the reply
 // refers to it after the call.
 func (c *Command) Borrows(arg []byte) bool {
-	return recyclable(len(arg)) && c.facts().Has(borrows)
+	return recyclable(len(arg)) && c.facts().hasPrivate(borrows)
 }
 
 func recyclable(length int) bool { return length >= resp.OwnedBytes && length <= resp.RecycledBytes }
