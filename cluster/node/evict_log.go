@@ -36,6 +36,7 @@ const proposedText = 256 << 10
 // that this node has left. choose adds victims with the given bytes to the evictions, up to a number of items, and returns their bytes.
 func (a *executor) allow(s *logState, room quota.Room, free int64, choose func(bytes int64, items int) int64) {
 	if room != quota.Unlimited {
+		room.Slack = a.node.slackOfLog(room.Limit)
 		room.Limit = a.node.forOneValue(room.Limit)
 	}
 	s.Allow(room, free, func(bytes int64, writes int) *commit.Request {
@@ -51,6 +52,12 @@ func (a *executor) allow(s *logState, room quota.Room, free int64, choose func(b
 		s.request = request{batch: &s.evictions.batch, shard: s.Number, evicts: s, turn: commit.Request{Frees: freed}}
 		return s.request.ordered()
 	})
+}
+
+// slackOfLog returns quota.Room.Slack under a limit. The logs of a node share the slack of a node without a log.
+func (n *Node) slackOfLog(limit int64) int64 {
+	logs := int64(max(1, len(n.logs.present())))
+	return min(max(limit/slackPart/logs, commit.SmallWrite), commit.EntryBytes)
 }
 
 // evictionsEnded notes that the evictions of a log have been applied, or have not.

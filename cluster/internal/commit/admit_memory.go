@@ -11,19 +11,22 @@ import (
 
 // allowance decides which writes may enter the next entry of a log while memory is limited. They run later and on several nodes, so it
 // works with estimates: see cache.Growth. If the estimate of a write is high, the writes behind it wait until it has been applied and
-// its true size is known. Pipeline.Allow renews it before each entry. The zero value admits all writes.
+// its true size is known. An estimate only delays: keys are evicted, and writes are refused, for the measured memory
+// and for the bytes that writes bring. Pipeline.Allow renews it before each entry. The zero value admits all writes.
 type allowance struct {
 	space *cache.Space // nil: memory is not limited
 
-	bytes   int64 // that the entry may still add
-	reach   int64 // that a write can get by waiting
-	limit   int64 // a value of this size cannot stay on some node that holds the keys
-	ahead   int64 // that the writes add which have been admitted, but not applied
-	settled bool  // no such write exists, so reach is exact
+	bytes    int64 // that the writes of the entry may still bring
+	headroom int64 // likewise, if all admitted writes add as much as their estimates
+	reach    int64 // that a write can get by waiting
+	limit    int64 // a value of this size cannot stay on some node that holds the keys
+	ahead    int64 // that the writes add at most which have been admitted, but not applied
+	settled  bool  // no such write exists, so reach is exact
 
-	entry   balance // of the entry that is being closed
-	starved bool    // the next write waits for room
-	unknown bool    // the entry has a write whose growth is unknown
+	entry   balance      // of the entry that is being closed
+	last    cache.Growth // of the last admitted write
+	starved bool         // the next write waits for room
+	unknown bool         // the entry has a write whose growth is unknown
 
 	// learned has the bytes that calls with an unknown growth have added lately, by their row. Each script has rows of its own. The map
 	// is emptied when it has learnedRows.
@@ -35,6 +38,7 @@ const SmallWrite = 64 << 10
 
 const (
 	learnedRows  = 256
+	mostCopied   = 1 << 50         // more than any memory; estimates double with each copy, and stop here
 	longestStuck = 5 * time.Second // after this time without progress, for example for lack of other leaders, writes get an OOM error
 	freedAtOnce  = 64              // slices of cache.Space.Free after an entry: some 6 ms for 32 MB of deleted containers
 )
@@ -64,21 +68,23 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 		return
 	}
 	for i := range p.entries {
-		under.adds, under.frees = under.adds+p.entries[i].adds, under.frees+p.entries[i].frees
+		under.add(p.entries[i].balance)
 	}
 	*w = allowance{space: p.executor.space, limit: room.Limit, reach: room.Reach, ahead: under.adds, settled: p.settled() && !p.proposing(), learned: w.learned}
 	need, calls := w.need(&p.writes)
 	if need > room.Reach { // the rest will be refused, so no key is evicted for it
 		need = max(0, room.Reach)
 	}
-	short, freed := need+under.adds-under.frees-room.Credit, int64(0)
-	if short > 0 && !p.Evicting { // a second request would choose the same keys, and count them twice
-		if r := evict(short, calls); r != nil {
+	short, freed := need+under.net()-room.Credit, int64(0)
+	if bytes := p.toEvict(room, under, need, short); bytes > 0 {
+		if r := evict(bytes, calls); r != nil {
 			freed, p.Evicting = r.Frees, true
 			p.writes.pushFront(r)
 		}
 	}
-	w.bytes = min(room.Credit, free) - under.adds + under.frees + freed
+	credit := min(room.Credit, free)
+	left := credit - under.net() + freed
+	w.bytes = left
 	if freed >= short {
 		w.bytes = max(w.bytes, min(need, freed))
 	} else if freed > 0 {
@@ -86,11 +92,32 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 	} else if p.Evicting {
 		w.bytes = 0 // a few writes would make the others wait for another round trip
 	}
-	p.Target = p.Ledger.Grown() + under.adds - under.frees - freed + need
+	// Without the slack, each script of a full cache would need an entry of its own. Later evictions must be able to
+	// make up for it.
+	w.headroom = max(w.bytes, left+min(room.Slack, room.Reach-credit)) - under.estimated()
+	p.Target = p.Ledger.Grown() + under.net() - freed + need
 	if p.stuck != 0 && p.Env.Elapsed()-p.stuck > longestStuck && freed == 0 { // an error is better than an endless wait
 		w.reach = 0
 	}
 	p.Terms.Full = w.reach <= 0 && w.bytes <= 0 || w.space.AtCeiling()
+}
+
+// toEvict returns the bytes that the next entry should evict. Its writes bring need bytes. Together with the entries
+// under way, they exceed the credit by short bytes.
+func (p *Pipeline) toEvict(room quota.Room, under balance, need, short int64) int64 {
+	switch {
+	case p.Evicting: // a second request would choose the same keys, and count them twice
+		return 0
+	case under.estimated() > room.Slack: // the writes wait for the true size, and then share an entry with evictions
+		return 0
+	}
+	// An entry under way may only replace values, and a node that is ahead has counted it in its report already.
+	unsure := max(0, under.net()) + room.Twice
+	short -= max(0, unsure-room.Slack)
+	if !p.leads { // all nodes see the same excess, so followers leave it to the leader
+		return min(short, need+room.Slack)
+	}
+	return short
 }
 
 // Freeing returns the bytes of the evictions in the entry that is being applied. The memory shows some of them already.
@@ -109,7 +136,7 @@ func (p *Pipeline) Ease(free int64) {
 func (p *Pipeline) starves() bool {
 	w := &p.allowance
 	switch {
-	case w.entry != balance{} || w.bytes > 0 && !w.starved:
+	case w.entry != balance{} || w.ahead > 0 || w.bytes > 0 && !w.starved:
 		p.stuck = 0
 	case w.starved && p.stuck == 0:
 		p.stuck = p.Env.Elapsed()
@@ -128,8 +155,24 @@ func (p *Pipeline) weigh() int64 {
 	return int64(space.Live())
 }
 
-// balance is the estimated effect of an entry on memory, in bytes.
-type balance struct{ adds, frees int64 }
+// balance is the expected effect of entries on memory, in bytes.
+type balance struct {
+	brings int64 // the sum of cache.Growth.Brings
+	adds   int64 // the sum of cache.Growth.Most
+	frees  int64 // by evictions
+}
+
+func (b *balance) add(other balance) {
+	b.brings += other.brings
+	b.adds += other.adds
+	b.frees += other.frees
+}
+
+// net returns the growth without any estimate.
+func (b *balance) net() int64 { return b.brings - b.frees }
+
+// estimated returns the most that the writes add beyond their arguments.
+func (b *balance) estimated() int64 { return b.adds - b.brings }
 
 // admission is the decision about a write.
 type admission uint8
@@ -145,7 +188,7 @@ func (w *allowance) growth(first *cache.Call, whole bool) (sum cache.Growth, ref
 	for c := first; c != nil; c = c.Next {
 		g := w.space.Growth(c)
 		if g.Copies {
-			g.Most += w.ahead + sum.Most
+			g.Most += max(0, min(w.ahead+sum.Most, mostCopied-sum.Most))
 		}
 		if known, ok := w.learned[script.Shared(c.Cmd)]; g.Unknown && ok {
 			g.Most = max(g.Most, known)
@@ -176,23 +219,31 @@ func (w *allowance) admit(r *Request, c *cache.Call) admission {
 	case g.Brings == 0, c.Cmd == entry.Load, r.Pop:
 	case refusable && max(g.Brings, g.Value) >= w.limit: // all keys would be evicted for it, in vain
 		return noRoom
-	case g.Brings <= w.bytes:
-	case g.Brings <= w.reach, !w.settled && (refusable || w.reach > 0):
+	case g.Brings <= min(w.bytes, w.headroom):
+	case g.Brings <= max(w.bytes, w.reach), !w.settled && (refusable || w.reach > 0):
 		// Evictions will make room, or the estimates of the writes in flight may turn out too high.
 		w.starved = true
 		return waitsForRoom
 	case refusable && (w.reach <= 0 || g.Brings >= SmallWrite): // a script runs on, because it may only remove
 		return noRoom
 	}
-	w.bytes -= g.Most
+	w.last = g
+	w.bytes -= g.Brings
+	w.headroom -= g.Most
 	if g.Unknown { // it may take all the room, so later writes wait for its true size
-		w.bytes, w.unknown = min(w.bytes, 0), true
+		w.headroom, w.unknown = min(w.headroom, 0), true
 	}
-	w.ahead, w.entry.adds, w.settled = w.ahead+g.Most, w.entry.adds+g.Most, false
+	w.ahead, w.settled = w.ahead+g.Most, false
 	return admitted
 }
 
-// need returns the bytes that the first writes in a queue need, as far as they fit into one entry, and the number of these writes.
+// enter notes that the entry has taken the last admitted write. One that waits for the next entry must not count twice.
+func (w *allowance) enter() {
+	w.entry.brings += w.last.Brings
+	w.entry.adds += w.last.Most
+}
+
+// need returns the bytes that the first writes in a queue bring, as far as they fit into one entry, and the number of these writes.
 func (w *allowance) need(writes *Queue) (bytes int64, calls int) {
 	for r := writes.first; r != nil; r = r.next {
 		for c := r.Batch.First; c != nil; c = c.Next {
@@ -201,7 +252,7 @@ func (w *allowance) need(writes *Queue) (bytes int64, calls int) {
 				if bytes > 0 && bytes+g.Brings > EntryBytes {
 					return bytes, calls
 				}
-				bytes += max(g.Brings, min(g.Most, SmallWrite))
+				bytes += g.Brings
 				calls++
 			}
 			if r.Batch.Whole {

@@ -193,6 +193,7 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 			return size, true
 		}
 		size += length + extra
+		p.allowance.enter()
 		if p.Hook != nil {
 			p.Hook.Accept(c, p.clock)
 		}

@@ -111,6 +111,7 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 		r.at = p.index + 1
 	}
 	size += length
+	p.allowance.enter()
 	long := p.filling.add(work) || p.filling.grows(adds)
 	p.filling.long = p.filling.long || long
 	return size + p.Waiters.Attach(r, b.First, p.most-size, p.clock, judge), long

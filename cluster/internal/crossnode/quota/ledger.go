@@ -54,7 +54,8 @@ type Grant struct {
 	Ceiling int64 // as the node allows now
 	Free    int64 // if the shard got all free memory of the node
 
-	next uint64 // the entry after that of the report, until Review has seen it applied
+	next  uint64 // the entry after that of the report, until Review has seen it applied
+	twice int64  // by which Review has raised Free, but not Ceiling
 }
 
 // Grant translates the row of a report. A row without an index counts from now: the snapshot of its node includes the
@@ -76,6 +77,7 @@ func (l *Ledger) Review(g *Grant) {
 		return
 	}
 	if free := max(l.At(g.next-1), l.At(g.next)) + g.Report.Free; free > g.Free+negligible {
+		g.twice += free - g.Free
 		g.Free = free
 	}
 	if l.mark(0).index >= g.next {
@@ -89,6 +91,8 @@ type Room struct {
 	Floor  cache.Coldness // of the keys that may be evicted for more credit
 	Reach  int64          // by which it may grow after all possible evictions
 	Limit  int64          // the lowest maxmemory
+	Twice  int64          // by which Credit may be too low, because entries count twice: see Ledger.Review
+	Slack  int64          // by which it may miss its credit for a moment, so that writes need not wait for exact figures
 }
 
 // Unlimited is the Room of a shard on nodes without maxmemory.
@@ -100,9 +104,12 @@ const boundless = 1 << 60
 // Within returns the room that is left if a grant holds too. evicts reports whether the policy of the leader evicts, and own whether the
 // shard has keys for that.
 func (r Room) Within(g Grant, grown int64, evicts, own bool) Room {
-	if credit := g.Ceiling - grown; credit < r.Credit {
+	credit := g.Ceiling - grown
+	highest := min(r.Credit+r.Twice, credit+g.twice)
+	if credit < r.Credit {
 		r.Credit, r.Floor = credit, g.Report.Floor
 	}
+	r.Twice = highest - r.Credit
 	if !own && !(evicts && g.Report.Evicts) {
 		r.Reach = min(r.Reach, g.Free-grown)
 	}
