@@ -12,15 +12,13 @@ import (
 //   - A value that is written stays raw, and is compressed when it cools: see compress_edits.go.
 //
 // The memory that this adds does not count towards maxmemory, so it causes neither an eviction nor an OOM error.
-// Instead, all owners share a pool. It has a share of maxmemory, which the two exceptions below can exceed by a half in
-// all, and a loan: see compress_loan.go. Beyond the pool, a read keeps no copy, and an edit cools other values.
+// Instead, all owners share a pool, which the two exceptions below can exceed by a half in all: see compress_pool.go.
+// Beyond the pool, a read keeps no copy, and an edit cools other values.
 const (
-	poolPart     = 32       // of maxmemory
-	mostPool     = 64 << 20 // for each owner; without maxmemory, for all
-	ownPart      = 4        // of the share, which is divided among the owners, so that each can keep its last edits
-	hotPart      = 4        // of the share, which hot values may add
-	warmOverhead = 128      // bytes of a warmValue and its place in the index
-	shortestCopy = 192      // a shorter value is decoded as fast as its copy is found
+	ownPart      = 4   // of the pool, which is divided among the owners, so that each can keep its last edits
+	hotPart      = 4   // of the pool, which hot values may add
+	warmOverhead = 128 // bytes of a warmValue and its place in the index
+	shortestCopy = 192 // a shorter value is decoded as fast as its copy is found
 
 	// Numbers of recent uses.
 	warmUses = 2
@@ -62,7 +60,7 @@ type warmValues struct {
 
 	total     *atomic.Int64 // about the bytes of all owners
 	published int           // the store's part of total
-	loan      int           // see LendToWarmValues
+	pool      int           // see LimitWarmValues; 0: it has not been called
 
 	second    uint32
 	unchecked int  // the values below this index are still to be checked in this second
@@ -124,22 +122,8 @@ func (w *warmValues) moved(from, to cellID) {
 	}
 }
 
-// warmPool returns the size of the pool.
-func (st *store) warmPool() int { return st.warmShare() + st.compression.warm.loan }
-
 // ownWarmBytes returns the bytes that a store may keep in a full pool.
-func (st *store) ownWarmBytes() int { return st.warmShare() / ownPart / st.layout.Owners }
-
-// warmShare returns the size of the pool without the loan.
-func (st *store) warmShare() int {
-	switch {
-	case st.compression.mode == CompressAll:
-		return 0
-	case st.eviction.Limit == 0:
-		return mostPool
-	}
-	return int(min(int64(st.eviction.Limit)/poolPart, mostPool*int64(st.layout.Owners)))
-}
+func (st *store) ownWarmBytes() int { return st.warmPool() / ownPart / st.layout.Owners }
 
 // warmRoom returns the free bytes of the pool, which may be negative.
 func (st *store) warmRoom() int {
@@ -159,7 +143,7 @@ func (st *store) warms(name uint32, length int) bool {
 	}
 	room := st.warmRoom()
 	if uses == hotUses {
-		room += st.warmShare() / hotPart
+		room += st.warmPool() / hotPart
 	}
 	return length+warmOverhead <= room
 }
@@ -216,7 +200,7 @@ func (w *warmValues) count(v *warmValue, sign int) {
 // publishWarm updates the total. Small changes wait, because all owners write to it.
 func (st *store) publishWarm() {
 	w := &st.compression.warm
-	if more := w.bytes - w.published; max(more, -more)*st.layout.Owners > st.warmShare()/64 {
+	if more := w.bytes - w.published; max(more, -more)*st.layout.Owners > st.warmPool()/64 {
 		w.total.Add(int64(more))
 		w.published = w.bytes
 	}
