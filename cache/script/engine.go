@@ -131,6 +131,7 @@ func (e *Engine) start() {
 		if e.growth.fault != nil {
 			return e.growth.fault
 		}
+		e.reportGrowth()
 		return e.store.runs.look(e)
 	}
 }

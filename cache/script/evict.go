@@ -85,9 +85,17 @@ func (s *Store) LimitTexts(bytes int64) {
 
 // LimitedBytes returns the memory of the texts that are within the limit of LimitTexts.
 func (s *Store) LimitedBytes() int64 {
+	_, limited, _ := s.Memory()
+	return limited
+}
+
+// Memory divides the bytes of Size. limited is LimitedBytes, programs is what LimitPrograms limits, and kept is the rest.
+func (s *Store) Memory() (kept, limited, programs int64) {
 	s.mutex.RLock()
 	defer s.mutex.RUnlock()
-	return min(s.passing.memory(), s.textLimit)
+	limited = min(s.passing.memory(), s.textLimit)
+	kept = s.kept.memory() + s.passing.memory() - limited + int64(s.libraryBytes)
+	return kept, limited, int64(s.programs.bytes)
 }
 
 // trimTexts carries out LimitTexts. The caller holds the lock.

@@ -2,6 +2,7 @@ package script
 
 import (
 	"errors"
+	"math"
 
 	"duva/cache"
 	"duva/cache/lua"
@@ -12,6 +13,9 @@ type growth struct {
 	cache.Gain
 	bound cache.Mebibytes // 0: it has none
 	fault error           // ends the script; nil: it is within its bound
+
+	mostRoom int64 // the highest Gain.Room that was seen in this script
+	reported int64 // the last argument of Store.Grown
 
 	// The last answers of Store.Bound and Store.Spare, the time of their calls, and the work of the scripts since.
 	asked   cache.Mebibytes
@@ -48,11 +52,31 @@ func (e *Engine) beginGrowth() {
 	g.bound = usable // for the error
 	// A longer reply ends the script. The limit lies beyond the room, so a replica that copies less of it does so too.
 	most := limits.Bytes
-	if room := g.Room(); room != 0 {
-		most = min((room>>20+2)<<20, most)
+	g.mostRoom, g.reported = g.Room(), 0
+	if g.mostRoom != 0 {
+		most = min((g.mostRoom>>20+2)<<20, most)
 	}
 	if bounds := e.reply.Bounds; bounds.Most.Load() != most {
 		bounds.Most.Store(most)
+	}
+}
+
+// reportedGrowth is the growth of a script between two calls of Store.Grown.
+const reportedGrowth = 4 << 20
+
+// reportGrowth calls Store.Grown if that is due. It changes nothing that the script can see.
+func (e *Engine) reportGrowth() {
+	g := &e.growth
+	if g.mostRoom == 0 || e.store.Grown == nil {
+		return
+	}
+	room := g.Room()
+	g.mostRoom = max(g.mostRoom, room) // the first write adds to the room
+	// With this tolerance, Held does not count the values again, which would cost the script steps.
+	taken := g.mostRoom - room + e.state.Held(math.MaxInt64)
+	if taken >= g.reported+reportedGrowth {
+		g.reported = taken
+		e.store.Grown(taken)
 	}
 }
 
@@ -66,7 +90,7 @@ func (e *Engine) endGrowth() (result int64) {
 		g.since += g.Spent()
 	}
 	g.End(e.space)
-	g.fault = nil
+	g.fault, g.mostRoom = nil, 0
 	return result
 }
 

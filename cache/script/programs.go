@@ -25,9 +25,24 @@ type programs struct {
 	bytes   int
 }
 
-// LimitPrograms limits the memory of compiled scripts to between 4 and 64 MiB, from the next compilation on. The limit
-// is 4 MiB at first. It does not change which scripts clients can call.
-func (s *Store) LimitPrograms(bytes int64) { s.programLimit.Store(min(bytes, mostPrograms)) }
+// LimitPrograms limits the memory of compiled scripts to between 4 and 64 MiB. The limit is 4 MiB at first. It does not
+// change which scripts clients can call.
+func (s *Store) LimitPrograms(bytes int64) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.programLimit.Store(min(bytes, mostPrograms))
+	if len(s.programs.entries) > 1 { // like attach, it keeps a single script of any size
+		s.trimPrograms(0)
+	}
+}
+
+// trimPrograms makes room for some more bytes within the limit. The caller holds the lock.
+func (s *Store) trimPrograms(more int) {
+	if room := s.roomForPrograms(); s.programs.bytes+more > room {
+		sortByLastUse(s.programs.entries)
+		s.dropPrograms(func(*entry) bool { return s.programs.bytes > min(room/2, room-more) })
+	}
+}
 
 func (s *Store) roomForPrograms() int { return int(max(s.programLimit.Load(), leastPrograms)) }
 
@@ -70,10 +85,7 @@ func (s *Store) attach(e *entry, script *Script) *Script {
 	}
 	script.entry.Store(e)
 	e.script, e.scriptBytes = script, script.bytes()
-	if room := s.roomForPrograms(); s.programs.bytes+e.scriptBytes > room {
-		sortByLastUse(s.programs.entries)
-		s.dropPrograms(func(*entry) bool { return s.programs.bytes > min(room/2, room-e.scriptBytes) })
-	}
+	s.trimPrograms(e.scriptBytes)
 	s.programs.entries = append(s.programs.entries, e)
 	s.programs.bytes += e.scriptBytes
 	return script

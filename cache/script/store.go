@@ -67,6 +67,10 @@ type Store struct {
 	// Spare returns the cache.Call.Spare that goes with Bound. nil: the least.
 	Spare func(*cache.Space) cache.Mebibytes
 
+	// Grown gets the memory that a running script with a bound has taken, each time that it has taken some more
+	// mebibytes. It may lower the limits of the store, and may be nil.
+	Grown func(bytes int64)
+
 	// InfoWords are the arguments of INFO that select a section, in lower case. nil: any word may be one.
 	InfoWords []string
 
