@@ -1,6 +1,7 @@
 package findings
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -14,6 +15,7 @@ type Facts struct {
 	History *History      // with the sample of the last second
 
 	MaxMemory   int64 // maxmemory; 0: no limit
+	Counted     int64 // the memory that counts towards MaxMemory; 0: the figure Memory
 	Evicts      bool  // maxmemory-policy is not noeviction
 	NoVictims   bool  // no key is left that the policy may evict
 	Machine     int64 // memory of the container or machine; 0: not known
@@ -604,7 +606,7 @@ func (f *Facts) memory() float64 {
 	if f.MaxMemory == 0 {
 		return 0
 	}
-	return f.value(Memory) / float64(f.MaxMemory)
+	return cmp.Or(float64(f.Counted), f.value(Memory)) / float64(f.MaxMemory)
 }
 
 // untilFull says when the memory will be full if it grows as in the last minutes, or returns "".

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"weak"
 
-	"duva/cluster/node"
+	"duva/cluster/internal/ledger"
 )
 
 // Limits of the garbage that the process keeps.
@@ -136,12 +136,6 @@ func garbagePercent(used, maxMemory int64) int64 {
 	return min(100, max(100/garbagePart, 100*garbageFor(maxMemory)/max(1, used)))
 }
 
-// The memory of a container that Go does not get. It is for page tables, sockets and the code that runs.
-const (
-	systemPart  = 50
-	systemBytes = 6 << 20
-)
-
 // headroomPart keeps the limit a sixteenth above the needed memory. Go aims 3 % below its limit, so half of that is for
 // garbage.
 const headroomPart = 16
@@ -151,13 +145,7 @@ const headroomPart = 16
 //
 // needed is the memory that no collection can free. The limit stays above it, or the collector would run without pause.
 func memoryLimit(memory, dataLimit, needed int64) int64 {
-	limit := int64(math.MaxInt64)
-	if memory != 0 {
-		limit = memory - memory/systemPart - systemBytes
-	}
-	if dataLimit != 0 {
-		limit = min(limit, node.HeapRoom(0, dataLimit))
-	}
+	limit := ledger.Machine{RAM: memory, DataLimit: dataLimit}.RuntimeLimit()
 	return max(limit, needed+max(needed/headroomPart, tightGarbage))
 }
 

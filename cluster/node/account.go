@@ -138,7 +138,7 @@ func (a *nodeActor) evictClients() {
 		if c.DisconnectReason() != "" {
 			continue // it is already being disconnected
 		}
-		bytes := c.memory()
+		bytes := c.memory() - c.exemptBytes()
 		total += bytes
 		if p := c.public.profile.Load(); p == nil || !p.noEvict {
 			sizes = append(sizes, size{c, bytes})

@@ -14,7 +14,7 @@ import (
 // updated only once a second.
 func (n *Node) Audit() error {
 	var charged, small [2]int64 // of authenticated clients, then of the others
-	var pushed int64
+	var pushed, exemptUnsent, exemptOutput, cuts int64
 	messages := map[*backlog.Message]bool{}
 	var subscriptions, subscribers [channelKinds]int
 	for _, c := range n.nodeActor.clients {
@@ -29,6 +29,8 @@ func (n *Node) Audit() error {
 		small[who] += c.small()
 		c.inbox.mu.Lock()
 		pushed += int64(c.inbox.pushed.Audit(messages))
+		exemptUnsent += int64(c.inbox.counted)
+		exemptOutput += int64(c.inbox.output)
 		c.inbox.mu.Unlock()
 	}
 	for kind := range channelKinds {
@@ -40,6 +42,8 @@ func (n *Node) Audit() error {
 	sums := []sum{
 		{"clients", m.clients.Load(), charged[0]},
 		{"inboxes", m.inboxes.Load(), pushed},
+		{"exemptions of subscribers", m.exemptUnsent.Load(), exemptUnsent},
+		{"exempt output", m.exemptOutput.Load(), exemptOutput},
 		{"clients without the password", m.strangers.Load(), charged[1]},
 		{"small buffers", m.smallClients.Load(), small[0]},
 		{"small buffers of clients without the password", m.smallStrangers.Load(), small[1]},
@@ -49,12 +53,13 @@ func (n *Node) Audit() error {
 		{"clients with copies", int64(n.tracking.Len()), int64(len(n.trackers))},
 	}
 	for o, s := range n.shards {
+		cuts += m.owners[o].held
 		sums = append(sums, sum{fmt.Sprintf("bytes of shard actor %d", o), m.owners[o].bytes.Load(), s.used()})
 		if s.tracked.Keys() == 0 || len(n.trackers) == 0 {
 			sums = append(sums, sum{fmt.Sprintf("bytes of copies of shard actor %d", o), int64(s.tracked.Bytes()), 0})
 		}
 	}
-	return compare(sums)
+	return compare(append(sums, sum{"old values for snapshots", m.cuts.Load(), cuts}))
 }
 
 // audit checks the account of one client, and adds its subscriptions to the given counts.

@@ -71,7 +71,10 @@ func (c *Client) Waiting(n, memory int) {
 	c.endRequest() // a client that does not read must not delay others
 	set(&b.waiting, n)
 	set(&b.kept, memory)
-	if memory < chargedFrom {
+	switch {
+	case c.inbox.exempt != 0:
+		c.exemptOutput(memory)
+	case memory < chargedFrom:
 		memory = 0
 	}
 	c.charge(&c.account.output, memory)
@@ -89,21 +92,10 @@ func (n *Node) shareReplies() {
 
 // roomForReplies implements resp.Shared.Room. Only compressed values can add up to more than the machine has.
 func (m *memory) roomForReplies() int64 {
-	h := m.heap.Load()
-	if h == nil || h.most == 0 || m.compression.saved.Load() <= 0 {
+	if m.compression.saved.Load() <= 0 {
 		return math.MaxInt64
 	}
-	keys := m.ofOwners()
-	used := keys + m.logs.Load()
-	// A cache without compression would serve a reply of the size of its keys, so such a one may use the margin, too.
-	free := max(h.most-used, min(h.peak-used, keys))
-	return free - free/8 // the rest is for garbage
-}
-
-// uncountedReplies returns the packed values of replies for which no key is evicted. A reply would not have copied
-// large values at all if they were raw. The limit is within the manual's rule for RAM.
-func (m *memory) uncountedReplies(maxMemory int64) int64 {
-	return min(m.replies.PackedBytes(), maxMemory/8+24<<20)
+	return m.sheet().RoomForReplies()
 }
 
 // noteUnwritten notes the bytes of the replies that remain in the round, and the part of them that is shared.

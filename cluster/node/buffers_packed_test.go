@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
+	"duva/cluster/internal/ledger"
 	"duva/resp"
 )
 
@@ -49,7 +50,7 @@ func TestLongRepliesKeepTheirValuesCompressed(t *testing.T) {
 			out := new(resp.Reply)
 			c := askUnread(t, n, string(command)+tt.end+"\r\n", out)
 			assert.Less(t, n.memory.ofClients(), int64(len(want)/2))
-			assert.Less(t, n.memory.countedClients(1<<30), n.memory.ofClients(), "packed values evict no keys")
+			assert.Less(t, n.memory.sheet().Bytes[ledger.Clients], n.memory.ofClients(), "packed values evict no keys")
 
 			exchange(t, writer, []byte("FLUSHALL\r\n"))
 			got := make([]byte, 0, len(want)+len(command))

@@ -8,6 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/ledger"
 	"duva/config"
 )
 
@@ -142,7 +143,7 @@ func (a *shardActor) compressSoon() {
 	rest := sweepRest * time.Duration(len(n.shards)) / time.Duration(n.ports.Cores)
 	new(actor.Hold).StartAfter(n.sys, max(rest, sweepRest/2), func() {
 		if a.limits.bytes == 0 { // then no round calls compressFirst
-			a.lendMemory(math.MaxInt64)
+			a.limitWarmValues(a.node.memory.sheet())
 		}
 		_, more := a.space.Compress()
 		a.publishUsage()
@@ -164,11 +165,12 @@ func (a *shardActor) compressFirst() (freed bool) {
 		return false
 	}
 	if limit == 0 {
-		a.lendMemory(math.MaxInt64)
+		a.limitWarmValues(a.node.memory.sheet())
 		return false
 	}
-	room := limit - a.counted()
-	cooled := a.lendMemory(room)
+	var sheet ledger.Sheet
+	_, room := a.node.memory.balanceOn(&sheet, limit)
+	cooled := a.limitWarmValues(&sheet)
 	if room >= limit/slackPart*2 {
 		return false
 	}
@@ -176,28 +178,9 @@ func (a *shardActor) compressFirst() (freed bool) {
 	return freed || cooled
 }
 
-// Warm values may borrow these parts of the free memory.
-const (
-	lentRoomPart = 2 // below maxmemory; the rest takes the writes that arrive while values cool
-	lentHeapPart = 8 // of the machine; heap.budget and roomForReplies count on the rest
-)
-
-// warmLoan returns the bytes that warm values may borrow. room is that below maxmemory, or math.MaxInt64 without one.
-func (m *memory) warmLoan(room int64) int64 {
-	held := m.cuts.Load()
-	loan := (room - held) / lentRoomPart
-	if h := m.heap.Load(); loan > 0 && h != nil && h.most != 0 {
-		loan = min(loan, (h.most-m.ofOwners()-m.logs.Load()-held)/lentHeapPart)
-	} else if room == math.MaxInt64 { // nothing tells how much is free
-		return 0
-	}
-	return max(loan, 0)
-}
-
-// lendMemory lends free memory to the warm values, or takes it back. It reports whether the keys now count for less.
-func (a *shardActor) lendMemory(room int64) (freed bool) {
-	loan := min(a.node.memory.warmLoan(room), math.MaxInt/2)
-	freed, more := a.space.LendToWarmValues(int(loan))
+// limitWarmValues adjusts the pool of warm values to the free memory. It reports whether the keys now count for less.
+func (a *shardActor) limitWarmValues(sheet *ledger.Sheet) (freed bool) {
+	freed, more := a.space.LimitWarmValues(int(min(sheet.RoomForWarm(), math.MaxInt/4)))
 	if more {
 		a.node.askRelief(a.owner)
 	}
@@ -211,6 +194,7 @@ func infoCompression(w *facts) {
 	w.add("compressed_raw_bytes", c.Raw)
 	w.add("compressed_bytes", c.Stored)
 	w.add("compression_dictionary_bytes", c.DictionaryBytes)
+	w.add("compression_warm_bytes", c.WarmBytes)
 	w.add("compression_ratio", fmt.Sprintf("%.2f", ratio(int64(max(w.stats.Used+c.Raw-c.Stored-c.DictionaryBytes, 1)),
 		int64(w.stats.Used))))
 }

@@ -62,7 +62,7 @@ func TestValuesThatAreEditedInTurnBorrowFreeMemoryAndReturnIt(t *testing.T) {
 			d.Do("SETBIT", "row:"+strconv.Itoa(i%keys), "7", strconv.Itoa(i/keys))
 		}
 		require.Zero(t, figure("compressed_values"))
-		require.Greater(t, figure("mem_not_counted_for_evict"), limit/10)
+		require.Greater(t, figure("compression_warm_bytes"), limit/10)
 
 		noise, random := make([]byte, 32<<10), rand.NewChaCha8([32]byte{})
 		for i, reply := 0, "OK"; reply == "OK"; i++ {
@@ -70,7 +70,7 @@ func TestValuesThatAreEditedInTurnBorrowFreeMemoryAndReturnIt(t *testing.T) {
 			reply = d.Text("SET", "noise:"+strconv.Itoa(i), string(noise))
 		}
 		uncounted := figure("mem_not_counted_for_evict")
-		assert.Less(t, uncounted, limit/20)
+		assert.Less(t, uncounted+figure("compression_warm_bytes"), limit/20)
 		assert.InEpsilon(t, limit, figure("used_memory")-uncounted, 0.02, "no write is refused early")
 		assert.Equal(t, records.JSON(7, 2000), d.Text("GET", "row:7"))
 	})

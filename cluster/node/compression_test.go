@@ -1,7 +1,6 @@
 package node
 
 import (
-	"math"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -9,11 +8,12 @@ import (
 	"duva/cache"
 	"duva/cluster/internal/level"
 	"duva/cluster/session"
+	"duva/config"
 )
 
 func TestTheRawSizeOfTheKeysStaysWithinTheDisk(t *testing.T) {
 	const gib = 1 << 30
-	m := &memory{owners: make([]usage, 1)}
+	m := memoryOn(0, config.Config{MaxMemory: 8 * gib})
 	roomWith := func(disk, used, saved int64) int64 {
 		m.owners[0].bytes.Store(used)
 		m.compression.saved.Store(saved)
@@ -49,16 +49,4 @@ func (o *Offline) CompressedValues() (n int, err error) {
 		done(nil)
 	})
 	return n, err
-}
-
-func TestWarmValuesBorrowOnlyWhatBothMaxmemoryAndTheMachineLeaveFree(t *testing.T) {
-	m := &memory{owners: make([]usage, 1)}
-	assert.Zero(t, m.warmLoan(math.MaxInt64), "no limit is known")
-	m.heap.Store(&heap{most: 1000})
-	m.owners[0].bytes.Store(200)
-	for room, want := range map[int64]int64{-10: 0, 80: 40, 5000: 100, math.MaxInt64: 100} {
-		assert.Equal(t, want, m.warmLoan(room), room)
-	}
-	m.cuts.Store(80)
-	assert.Zero(t, m.warmLoan(80), "a snapshot needs the room")
 }

@@ -42,7 +42,8 @@
 //	                  passwords; auditlog.go
 //	settings          settings.go has CONFIG, and the settings that replicated nodes share; nextstart.go finds
 //	                  what a restart would change
-//	memory            memory.go counts it; memory_growth.go bounds what one command may add; memory_snapshots.go
+//	memory            memory.go counts it, and memory_ledger.go passes the counts to package ledger;
+//	                  memory_growth.go bounds what one command may add; memory_snapshots.go
 //	                  throttles writes during a dump; garbage.go makes clients wait for Go's collector; audit.go
 //	                  checks the sums in simulations; memory_curve.go has MEMORY CURVE;
 //	                  memory_prefixes.go has MEMORY PREFIXES; memory_scripts.go fits the scripts to the machine

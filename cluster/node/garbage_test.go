@@ -66,10 +66,10 @@ func TestGarbageOfLargeValuesStaysBelowItsLimit(t *testing.T) {
 		require.Equal(t, "+OK\r\n", converse(c, setOf(fmt.Sprint("k", i), size)))
 		converse(c, fmt.Sprintf("GET k%d\r\n", i)) // otherwise the memory of the value is used again
 		waiting := int64(n.garbage.dropped.Load() - n.garbage.taken.Load())
-		assert.LessOrEqual(t, waiting, int64(limit/garbagePart), "after %d", i)
+		assert.LessOrEqual(t, waiting, int64(limit/16), "after %d", i)
 	}
 	gone := values*size - limit
-	assert.InDelta(t, gone/(limit/garbagePart), collected.Load(), float64(gone/(limit/garbagePart))/3, "one collection for each sixteenth of maxmemory")
+	assert.InDelta(t, gone/(limit/16), collected.Load(), float64(gone/(limit/16))/3, "one collection for each sixteenth of maxmemory")
 
 	before := collected.Load()
 	require.Equal(t, "+OK\r\n", converse(c, "CONFIG SET maxmemory 0\r\n"))

@@ -24,7 +24,7 @@ type homeMeter struct {
 
 // poll continues the survey, and returns the last result. It returns 0 while the home cannot be too large.
 func (m *homeMeter) poll(n *Node) int64 {
-	limit := cmp.Or(n.Config().MaxMemory, n.memory.heap.Load().machine)
+	limit := cmp.Or(n.Config().MaxMemory, n.memory.plan.Load().RAM)
 	if !n.layout.HasHome() || n.layout.Numbers() == 1 || limit == 0 || 2*n.memory.total() < limit {
 		if !m.busy.Load() {
 			m.walk = nil

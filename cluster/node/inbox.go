@@ -26,7 +26,9 @@ type inbox struct {
 	write   func() bool   // writes the messages while the driver waits: see OnMessage
 	leaving atomic.Int64  // bytes of the last output with pushed messages that are not written yet; only the driver changes it
 	full    atomic.Bool
-	exempt  int32 // see Client.ExemptUnsent
+	exempt  int32 // see Client.ExemptUnsent; only the driver changes it
+	counted int32 // the part of exempt that is in memory.exemptUnsent
+	output  int32 // see Client.exemptOutput; only the driver uses it
 
 	answered bool      // pushed has the reply for which the client has waited: see waiter
 	again    *repeated // the client has waited, and its session must run the command again
@@ -56,6 +58,10 @@ func (c *Client) push(b []byte, shared *backlog.Message) (ok bool) {
 	now := c.node.sys.Elapsed() // not under the lock: a simulation may run other steps here, which need the lock
 	c.send(func(in *inbox) {
 		ok = c.within(len(b), now)
+		if in.counted != in.exempt {
+			c.node.memory.exemptUnsent.Add(int64(in.exempt - in.counted))
+			in.counted = in.exempt
+		}
 		switch {
 		case !ok || in.shut:
 		case shared != nil:
@@ -92,7 +98,7 @@ func (c *Client) repeat(r repeated) {
 	c.answer(nil)
 }
 
-// countPushed adds to the memory of all inboxes. They always count towards maxmemory, even if the subscriber
+// countPushed adds to the memory of all inboxes. They count as memory of clients, even if the subscriber
 // has not authenticated, because only authenticated clients cause messages.
 func (n *Node) countPushed(bytes int) {
 	now := n.memory.inboxes.Add(int64(bytes))
@@ -154,6 +160,8 @@ func (c *Client) closeInbox() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	c.node.countPushed(-in.pushed.Clear())
+	c.node.memory.exemptUnsent.Add(-int64(in.counted))
+	in.counted, in.exempt = 0, 0
 	in.leaving.Store(0)
 	in.wake, in.write = nil, nil
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"duva/actor"
-	"duva/cluster/node/internal/backlog"
 	"duva/resp"
 )
 
@@ -57,25 +56,35 @@ func (c *Client) EmitBacklog(out *resp.Reply, bytes int) (left int) {
 	return bytes - step
 }
 
-// inboxesEndanger reports whether unread messages are about to exhaust the memory of the machine.
-func (n *Node) inboxesEndanger() bool {
-	m := &n.memory
-	h := m.heap.Load()
-	if h == nil {
-		return false
-	}
-	return backlog.Usage{
-		Queues:    m.inboxes.Load(),
-		Total:     m.total() + m.logs.Load(),
-		MaxMemory: n.Config().MaxMemory,
-		Heap:      h.most,
-	}.Endangered()
+// exemptOutput notes the buffer that waits for the small socket of a subscriber. Like the inbox, it has messages that
+// a socket of the usual size would have taken: see ledger.Messages.
+func (c *Client) exemptOutput(bytes int) {
+	in := &c.inbox
+	output := int32(min(bytes, int(in.exempt)))
+	c.node.memory.exemptOutput.Add(int64(output - in.output))
+	in.output = output
 }
 
-// watchInboxes calls the node actor if the inboxes have grown to a dangerous size. It looks once for each mebibyte.
+// exemptBytes returns the part of the client's memory that a socket of the usual size would have taken.
+func (c *Client) exemptBytes() int64 {
+	output := c.output()
+	c.inbox.mu.Lock()
+	defer c.inbox.mu.Unlock()
+	return min(output, int64(c.inbox.exempt))
+}
+
+// inboxesEndanger reports whether unread messages are about to exhaust the memory of the machine.
+func (n *Node) inboxesEndanger() bool { return n.memory.sheet().EndangeredBy(n.memory.inboxes.Load()) }
+
+// watchInboxes calls the node actor if the inboxes need memory that the machine does not have free. It looks once for
+// each mebibyte.
 func (n *Node) watchInboxes(before, now int64) {
-	looks := now > backlog.HarmlessBytes && now>>20 != before>>20
-	if looks && n.inboxesEndanger() && n.memory.watching.CompareAndSwap(false, true) {
+	if now>>20 == before>>20 {
+		return
+	}
+	n.sampleScripts()
+	sheet := n.memory.sheet()
+	if (sheet.Overdrawn() || sheet.EndangeredBy(now)) && n.memory.watching.CompareAndSwap(false, true) {
 		actor.After(n.sys, 0, n.nodeRef, nodeMessage(tooManyBytes{}))
 	}
 }
@@ -85,7 +94,7 @@ const furthestBehind = "unread messages are about to exhaust the machine's memor
 
 // evictSubscribers disconnects the subscribers that are furthest behind, until the process is out of danger.
 func (a *nodeActor) evictSubscribers() {
-	if a.node.memory.inboxes.Load() <= backlog.HarmlessBytes || !a.node.inboxesEndanger() {
+	if !a.node.inboxesEndanger() {
 		return
 	}
 	type lag struct {

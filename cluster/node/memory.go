@@ -10,17 +10,20 @@ import (
 	"duva/cache"
 	"duva/cluster/internal/bufpool"
 	"duva/cluster/internal/command/trait"
+	"duva/cluster/internal/ledger"
 	"duva/config"
 	"duva/resp"
 )
 
-// memory adds up the memory in use. Each shard actor publishes its share in owners, and clients add their charges. All
-// actors read the sums to keep to maxmemory; INFO shows them.
+// memory has the counters of the memory in use. Each shard actor publishes its share in owners, and clients add their
+// charges. memory_ledger.go passes them to package ledger, which has the sums and the limits.
 type memory struct {
-	unsent  atomic.Int64  // bytes of the writes that origins do not have yet, or have refused: see origins.Options
-	logs    atomic.Int64  // see Node.CountLogs
-	pooled  atomic.Int64  // see trimPool and Node.countedScripts
-	cuts    atomic.Int64  // the sum of usage.held
+	plan    atomic.Pointer[ledger.Plan]
+	sampled sampledUses
+
+	unsent  atomic.Int64  // ledger.Unsent: see origins.Options
+	logs    atomic.Int64  // ledger.Logs: see Node.CountLogs
+	cuts    atomic.Int64  // ledger.Snapshots: the sum of usage.held
 	owners  []usage       // one for each shard actor
 	library atomic.Uint64 // number of changes to the libraries of functions and to the definitions of indexes
 	peak    atomic.Int64  // highest total so far; the node actor checks it every second
@@ -34,6 +37,9 @@ type memory struct {
 	longRounds                   atomic.Int64 // the part of storing that work.Lend has allowed
 	clientsLimit                 atomic.Int64 // maxmemory-clients, for the sum of ofClients and ofStrangers; 0: no limit
 	watching                     atomic.Bool  // the node actor has a message to compare that sum with clientsLimit
+
+	exemptUnsent atomic.Int64 // the sum of inbox.exempt
+	exemptOutput atomic.Int64 // the sum of inbox.output
 
 	compression compression
 
@@ -83,13 +89,6 @@ func (m *memory) changes() uint64 {
 	return n
 }
 
-// total returns the memory in use, as of each shard actor's last usage.
-func (m *memory) total() int64 {
-	n := m.ofOwners() + m.unsent.Load() + m.ofClients() + m.ofStrangers()
-	m.saw(n)
-	return n
-}
-
 func (m *memory) ofOwners() (n int64) {
 	for i := range m.owners {
 		n += m.owners[i].bytes.Load()
@@ -105,29 +104,6 @@ func (m *memory) ofClients() int64 {
 // ofStrangers returns the memory of clients that have not given the password yet. No key is evicted for them.
 func (m *memory) ofStrangers() int64 { return m.strangers.Load() + m.smallStrangers.Load() }
 
-// counted returns the memory that is compared with maxmemory. Clients count for at most half of maxmemory. Without this
-// bound, a few subscribers that do not read their messages would cause the eviction of all keys.
-//
-// If an actor has less room below a ceiling of the cache than the node has below maxmemory, the difference counts too.
-// So the node evicts or refuses at a ceiling as it does at maxmemory.
-func (m *memory) counted(maxMemory int64) int64 {
-	_, room := m.balance(maxMemory)
-	return maxMemory - room
-}
-
-// balance returns the memory in use that counts, and the room below maxmemory and all ceilings, which may be negative.
-func (m *memory) balance(maxMemory int64) (used, room int64) {
-	used, room = m.unsent.Load()+m.countedClients(maxMemory)+m.countedLogs(maxMemory)+m.countedPool(), maxMemory
-	for i := range m.owners {
-		bytes, ceiling := m.owners[i].bytes.Load(), m.owners[i].ceiling.Load()
-		used += bytes
-		if ceiling != 0 {
-			room = min(room, ceiling-bytes)
-		}
-	}
-	return used, m.compression.limitRoom(used, min(room, maxMemory-used))
-}
-
 // shardBytes is a little more than the memory that a shard keeps for its table when all its keys have been evicted.
 const shardBytes = 40 << 10
 
@@ -139,14 +115,6 @@ func (n *Node) forOneValue(limit int64) int64 {
 
 // CountLogs reports the memory of the entries and snapshots of a node without a disk, which counts towards maxmemory. Any goroutine may call it.
 func (n *Node) CountLogs(bytes int64) { n.memory.logs.Store(bytes) }
-
-// countedLogs returns the part of these bytes that counts. Without a bound, a node that receives a snapshot of all its keys would have
-// them evicted.
-func (m *memory) countedLogs(maxMemory int64) int64 { return min(m.logs.Load(), maxMemory/8) }
-
-func (m *memory) countedClients(maxMemory int64) int64 {
-	return min(max(0, m.ofClients()-m.storing.Load()-m.uncountedReplies(maxMemory)), maxMemory/2)
-}
 
 // evictable reports whether some key of the node may be evicted.
 func (m *memory) evictable() bool { return m.some(func(u *usage) bool { return u.victim.Load() }) }
@@ -226,10 +194,10 @@ type figures struct {
 	clients             int64 // connections, their buffers and subscriptions
 	uncounted           int64 // the part of used that maxmemory does not count
 	tables              int64 // pages, deadlines, directories
-	tracked             int64 // the tables for CLIENT TRACKING
 	logs                int64 // entries of the replicated logs, for other nodes; they count towards maxmemory only without a disk
-	pooled              int64 // see memory.countedPool
-	allocated           int64 // used, and the free cells of the allocator that used leaves out
+	dataset             int64 // the part of used that is keys and values
+	freeCells           int64 // see ledger.FreeCells
+	allocated           int64 // used, and the free cells and warm values that it leaves out
 	rss                 int64
 	keys                int64
 }
@@ -238,31 +206,31 @@ type figures struct {
 func (a *nodeActor) figures(s *cache.Stats, p *ProcessStats, tracked int) figures {
 	m := &a.node.memory
 	a.countChanged()
-	f := figures{clients: m.ofClients() + m.ofStrangers(), uncounted: m.ofStrangers(), startup: m.startup, tables: int64(s.TableBytes), rss: p.RSS, keys: keysOf(s)}
-	if limit := a.node.Config().MaxMemory; limit > 0 {
-		f.uncounted += m.ofClients() - m.countedClients(limit)
+	a.node.sampleUses(s)
+	sheet := m.sheet()
+	sheet.Bytes[ledger.Keys] = int64(s.Used + tracked) // the reports are newer than the counters
+	used := sheet.Shown()
+	m.saw(used)
+	return figures{
+		used:      used,
+		peak:      m.peak.Load(),
+		startup:   m.startup,
+		clients:   sheet.OfClients(),
+		uncounted: sheet.Uncounted(),
+		tables:    int64(s.TableBytes),
+		logs:      sheet.OfLogs(),
+		dataset:   int64(max(0, s.Used-s.TableBytes)),
+		freeCells: sheet.Bytes[ledger.FreeCells],
+		allocated: used + int64(s.Bytes-s.Used),
+		rss:       p.RSS,
+		keys:      keysOf(s),
 	}
-	f.tracked = int64(tracked)
-	if c := a.node.ports.Cluster; c != nil {
-		f.logs = c.Memory()
-	} else if j := a.node.ports.Journal; j != nil {
-		f.logs = j.Facts().Memory
-	}
-	f.uncounted += max(0, f.logs-m.countedLogs(a.node.Config().MaxMemory))
-	f.pooled = m.countedPool()
-	f.uncounted += int64(s.Compression.WarmBytes)
-	f.used = int64(s.Used+s.Compression.WarmBytes) + f.tracked + f.clients + f.logs + f.pooled
-	f.allocated = int64(s.Bytes) + f.tracked + f.clients + f.logs + f.pooled
-	m.saw(f.used)
-	f.peak = m.peak.Load()
-	return f
 }
 
-func (f *figures) overhead() int64 { return f.tables + f.tracked + f.clients + f.logs + f.pooled }
-func (f *figures) dataset() int64  { return max(0, f.used-f.overhead()) }
+func (f *figures) overhead() int64 { return f.used - f.dataset }
 
 // datasetPercent returns the share of keys and values in the memory that was added since the start.
-func (f *figures) datasetPercent() float64 { return percent(f.dataset(), max(1, f.used-f.startup)) }
+func (f *figures) datasetPercent() float64 { return percent(f.dataset, max(1, f.used-f.startup)) }
 
 func percent(part, whole int64) float64 { return min(100, 100*float64(part)/float64(max(1, whole))) }
 
@@ -281,7 +249,7 @@ func infoMemory(a *nodeActor, w *facts) {
 	w.add("used_memory_peak_perc", twoPlaces(percent(f.used, f.peak))+"%")
 	w.add("used_memory_overhead", f.overhead())
 	w.add("used_memory_startup", f.startup)
-	w.add("used_memory_dataset", f.dataset())
+	w.add("used_memory_dataset", f.dataset)
 	w.add("used_memory_dataset_perc", twoPlaces(f.datasetPercent())+"%")
 	w.add("allocator_allocated", f.used)
 	w.add("allocator_active", f.allocated)
@@ -378,7 +346,7 @@ func memoryStats(a *nodeActor, _ *Client, call *cache.Call) {
 	}
 	after := []entry{
 		{"overhead.total", f.overhead()}, {"keys.count", f.keys}, {"keys.bytes-per-key", perKey},
-		{"dataset.bytes", f.dataset()}, {"dataset.percentage", f.datasetPercent()}, {"peak.percentage", percent(f.used, f.peak)},
+		{"dataset.bytes", f.dataset}, {"dataset.percentage", f.datasetPercent()}, {"peak.percentage", percent(f.used, f.peak)},
 		{"allocator.allocated", f.used}, {"allocator.active", f.allocated}, {"allocator.resident", f.rss},
 		{"allocator-fragmentation.ratio", ratio(f.allocated, f.used)}, {"allocator-fragmentation.bytes", f.allocated - f.used},
 		{"allocator-rss.ratio", ratio(f.rss, f.allocated)}, {"allocator-rss.bytes", f.rss - f.allocated},
@@ -433,7 +401,7 @@ func memoryDoctor(a *nodeActor, _ *Client, call *cache.Call) {
 		found = append(found, fmt.Sprintf("Peak memory: %s were in use at the peak, %s are now. Free memory returns to the operating system slowly, or at once with MEMORY PURGE.",
 			human(f.peak), human(f.used)))
 	}
-	if free := f.allocated - f.used; free > doctorFree && ratio(f.allocated, f.used) > 1.1 {
+	if free := f.freeCells; free > doctorFree && ratio(free, f.used) > 0.1 {
 		found = append(found, fmt.Sprintf("Fragmentation: %s are free between records. Later deletions and overwrites make the records compact again.",
 			human(free)))
 	}
@@ -461,43 +429,10 @@ func memoryMallocStats(_ *nodeActor, _ *Client, call *cache.Call) {
 		m.HeapInuse, m.HeapIdle, m.HeapReleased, m.HeapObjects, m.TotalAlloc, m.Mallocs, m.StackInuse, m.Sys, m.NumGC, m.PauseTotalNs, m.NextGC))
 }
 
-// Package bufpool keeps freed buffers for the next large values and entries, which saves work for the garbage
-// collector. This pooled memory is RAM that maxmemory has to cover, so it has limits.
-const (
-	maxPooledBytes = 32 << 20
-	pooledPart     = 32 // of maxmemory
-)
-
-// trimPool limits and counts the pooled memory. It runs once a second: if each freed value counted at once, an
-// eviction would seem to free nothing. For mostCounted, see mostCountedPool.
-func (m *memory) trimPool(maxMemory, mostCounted int64) {
-	if maxMemory == 0 {
-		bufpool.Trim(maxPooledBytes)
-		m.pooled.Store(0)
-		return
-	}
-	limit := min(maxPooledBytes, maxMemory/pooledPart)
-	if !m.evictable() { // the pooled memory must not be the reason why a write is refused
-		limit = min(limit, max(0, maxMemory-m.counted(maxMemory)))
-	}
-	m.pooled.Store(min(mostCounted, int64(bufpool.Trim(int(limit)))))
-}
-
-// mostCountedPool returns the most pooled memory for which keys give way. In a cluster, the entries of the log fill the
-// pool, and the rule for RAM has room for these beside maxmemory. So only what the machine lacks of that rule counts.
-func mostCountedPool(cfg *config.Config, machine int64, cores int) int64 {
-	if !cfg.Member() {
-		return maxPooledBytes
-	}
-	return max(0, cfg.NeededRAM(cores)-machine)
-}
-
-// countedPool returns the pooled memory for which keys are evicted. If there are none, it gives way to the data.
-func (m *memory) countedPool() int64 {
-	if spare := m.pooled.Load(); spare != 0 && m.evictable() {
-		return spare
-	}
-	return 0
+// trimPool limits and counts the freed buffers that package bufpool keeps for the next large values and entries. It
+// runs once a second: if each freed value counted at once, an eviction would seem to free nothing.
+func (m *memory) trimPool() {
+	m.sampled.pool.Store(int64(bufpool.Trim(int(m.sheet().RoomForPool()))))
 }
 
 // argumentRecycler is the resp.Recycler of the sessions. It counts the buffers for which the pool has no room as

@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"duva/actor"
+	"duva/cluster/internal/ledger"
 	"duva/cluster/node/internal/spill"
 )
 
 // cutPressure says what a node does about the memory of its dumps and snapshots. Like the fork of Redis, a cache.Cut
 // keeps the old values of the keys that change until they are written: see cache.Space.Held. With many writes and a
-// slow reader, this memory could double that of the keys. No key is evicted for it. Cuts may use the free part of
-// maxmemory, and each step beyond that raises the pressure: first snapshots move to the disk, and then writes are
-// throttled.
+// slow reader, this memory could double that of the keys. No key is evicted for it. Instead, snapshots first move
+// to the disk, and then writes are throttled: see ledger.Sheet.RoomForSnapshots.
 type cutPressure int64
 
 const (
@@ -23,29 +23,25 @@ const (
 )
 
 const (
-	// A step is a sixteenth of maxmemory and 4 MiB, so two of them fit into the RAM that the manual asks for.
-	cutStepPart  = 16
-	cutStepBytes = 4 << 20
-
 	// At cutsFull, a client waits after each round with a write, for so many pauses at most. So a stalled disk or
 	// follower does not stop the writes.
 	cutPause  = time.Millisecond
 	cutPauses = 50
 )
 
-// cutPressure returns the present pressure. Without maxmemory, the steps depend on the memory of the keys, and nothing
-// fails or waits. Any goroutine may call it.
+// cutPressure returns the present pressure. Any goroutine may call it.
 func (n *Node) cutPressure() cutPressure {
 	held := n.memory.cuts.Load()
-	if held < cutStepBytes { // nearly always
+	if held < ledger.LeastSnapshots { // nearly always
 		return cutsFit
 	}
-	limit := n.Config().MaxMemory
-	if limit == 0 {
-		return min(cutsSpill, cutPressure(held/(n.memory.ofOwners()/cutStepPart+cutStepBytes)))
+	switch spillFrom, throttleFrom := n.memory.sheet().RoomForSnapshots(); {
+	case held >= throttleFrom:
+		return cutsFull
+	case held >= spillFrom:
+		return cutsSpill
 	}
-	excess := max(0, held-max(0, limit-n.memory.counted(limit)))
-	return min(cutsFull, cutPressure(excess/(limit/cutStepPart+cutStepBytes)))
+	return cutsFit
 }
 
 // cutsPress tells the dumpSaver that the pressure is above cutsFit. At most one is in its mailbox.

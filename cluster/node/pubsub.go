@@ -124,7 +124,7 @@ func (a *nodeActor) hasRoomToSubscribe(names [][]byte) bool {
 	case bytes <= limit/2:
 		return !a.node.full()
 	default:
-		return m.counted(limit)-m.countedClients(limit)+bytes <= limit
+		return m.counted(limit)-m.sheet().CountedClients()+bytes <= limit
 	}
 }
 

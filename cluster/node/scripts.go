@@ -34,6 +34,7 @@ func (n *Node) serveScripts() {
 	scripts.Micros, scripts.InfoWords, scripts.Receivers = n.micros, infoWords(), n.countReceivers
 	scripts.Reserved = func(channel []byte) bool { return n.reserves(broadcast.Message{Channel: channel}) }
 	n.shared.Monitored = func() bool { return n.monitors.Load() != nil }
+	scripts.Grown = n.fitScripts
 	n.boundGrowth()
 	if n.Clustered() {
 		n.startSplitCheck()

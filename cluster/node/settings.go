@@ -37,7 +37,7 @@ func configSet(a *nodeActor, c *Client, call *cache.Call) {
 	}
 	if err == nil {
 		resized := next.MaxMemory != a.node.Config().MaxMemory // then the container may just have been resized too
-		err = next.LimitMemory(a.node.fitHeap(resized, a.node.ports.Process().DataLimit))
+		err = next.LimitMemory(a.node.measureMachine(a.node.Config(), resized, a.node.ports.Process().DataLimit))
 	}
 	if err == nil {
 		err = a.node.checkLevelOf(next)
@@ -113,6 +113,7 @@ func (n *Node) apply(cfg *config.Config) {
 	n.shared.FixDatabase(slices.ContainsFunc(cfg.Origins, func(o config.Origin) bool { return o.Writes() }))
 	n.ports.Replies.Bounds.Most.Store(cmp.Or(cfg.OutputLimits[config.OutputNormal].Hard, replyMax))
 	n.tally.Track(cfg.LatencyTracking)
+	n.memory.configure(cfg)
 	n.setMemory(cfg)
 	n.setTracking(cfg)
 	n.setEvents(cfg)

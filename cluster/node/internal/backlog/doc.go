@@ -2,5 +2,4 @@
 // subscribers refer to one Message, whose memory counts once, until the last of them has passed it on.
 //
 // Each method that changes a queue returns the memory that it has taken or freed, and the caller keeps the sum.
-// Usage says when that sum endangers the process.
 package backlog

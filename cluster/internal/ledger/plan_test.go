@@ -1,0 +1,77 @@
+package ledger
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/config"
+)
+
+// pressures has, in the order of rank, the most that each use can hold beside a full cache without an eviction.
+var pressures = []struct {
+	use  Use
+	most func(*Sheet) int64
+}{
+	{FreeCells, func(s *Sheet) int64 { return s.Bytes[Keys] / 7 }},
+	{Messages, (*Sheet).freeReserve},
+	{Scripts, func(s *Sheet) int64 { return s.freeReserve() - s.Bytes[Messages] }},
+	{Snapshots, func(s *Sheet) int64 {
+		_, throttle := s.RoomForSnapshots()
+		return throttle
+	}},
+	{Texts, (*Sheet).RoomForTexts},
+	{Programs, (*Sheet).RoomForPrograms},
+	{Warm, func(s *Sheet) int64 { return s.RoomForWarm() * 8 / 5 }},
+}
+
+// besideTheUses returns the RAM that no use holds: that of the process, the garbage at the runtime's limit, and sockets.
+func besideTheUses(s *Sheet) int64 {
+	return leastProcessBytes + s.above(uses)/32 + SocketsShare(s.Plan.MaxMemory)
+}
+
+// forEachPlan calls f for many sizes in each mode, on machines that have the RAM of the rule and more.
+func forEachPlan(f func(*config.Config, *Plan)) {
+	for _, cfg := range []config.Config{{}, {Compression: true}, {AppendOnly: true}, {Cluster: true, Compression: true}} {
+		for cfg.MaxMemory = mib; cfg.MaxMemory < 1<<40; cfg.MaxMemory += cfg.MaxMemory / 8 {
+			for _, spare := range []int64{0, 100 * mib} {
+				f(&cfg, NewPlan(Machine{RAM: cfg.NeededRAM(1) + spare, Cores: 1}, &cfg))
+			}
+		}
+	}
+}
+
+func TestAllSharesTogetherFitIntoTheRuleForRAM(t *testing.T) {
+	forEachPlan(func(_ *config.Config, p *Plan) {
+		for subset := range 1 << len(pressures) {
+			s := &Sheet{Plan: p, Evictable: true}
+			s.Bytes[Keys] = p.MaxMemory
+			for i, pressure := range pressures {
+				if subset&(1<<i) != 0 {
+					s.Bytes[pressure.use] = pressure.most(s)
+				}
+			}
+			require.Equal(t, p.MaxMemory, s.Counted())
+			require.LessOrEqual(t, s.above(uses)+besideTheUses(s), p.RAM, "%+v", s)
+		}
+	})
+}
+
+// Packed lasts only until a reply is sent, and no key is evicted for it because of another use.
+func TestPackedRepliesFitBesideAFullCache(t *testing.T) {
+	forEachPlan(func(cfg *config.Config, p *Plan) {
+		if cfg.Compression {
+			s := &Sheet{Plan: p}
+			s.Bytes[Keys], s.Bytes[Packed] = p.MaxMemory, p.exemptPacked
+			require.LessOrEqual(t, s.above(uses)+leastProcessBytes+s.above(uses)/32, p.RAM, "%+v", s)
+		}
+	})
+}
+
+func TestTheShareOfRequestsGrowsWithTheMachine(t *testing.T) {
+	assert.Zero(t, sheetOf(4096*mib, 0).Plan.RequestsShare())
+	assert.EqualValues(t, 4*mib, sheetOf(4096*mib, 16*mib).Plan.RequestsShare())
+	assert.EqualValues(t, 16*mib, sheetOf(1305*mib, 1024*mib).Plan.RequestsShare())
+	assert.EqualValues(t, 64*mib, sheetOf(4096*mib, 1024*mib).Plan.RequestsShare())
+}

@@ -1,0 +1,134 @@
+package node
+
+import (
+	"math"
+	"sync/atomic"
+
+	"duva/cache"
+	"duva/cluster/internal/ledger"
+	"duva/config"
+)
+
+// This file connects the counters of a node with package ledger.
+
+// sampledUses has the uses that are measured about once a second, because they change slowly or are dear to measure.
+type sampledUses struct {
+	cells atomic.Int64 // ledger.Keys and ledger.FreeCells, whose sum stays when keys come and go
+	logs  atomic.Int64 // ledger.Logs and ledger.LogCache
+
+	scripts, texts, programs, pool, warm atomic.Int64
+}
+
+// sampleUses measures the logs, and takes the rest from the reports of the shard actors.
+func (n *Node) sampleUses(s *cache.Stats) {
+	sampled := &n.memory.sampled
+	sampled.cells.Store(int64(s.Bytes - s.Compression.WarmBytes))
+	sampled.warm.Store(int64(s.Compression.WarmBytes))
+	switch {
+	case n.ports.Cluster != nil:
+		sampled.logs.Store(n.ports.Cluster.Memory())
+	case n.ports.Journal != nil:
+		sampled.logs.Store(n.ports.Journal.Facts().Memory)
+	default:
+		sampled.logs.Store(0)
+	}
+}
+
+// measureMachine renews the plan for the present memory of the container, and returns that. For wait, see
+// Ports.MemoryNow. The caller holds the node actor.
+func (n *Node) measureMachine(cfg *config.Config, wait bool, dataLimit int64) int64 {
+	machine := ledger.Machine{RAM: n.ports.Memory, DataLimit: dataLimit, Cores: n.ports.Cores}
+	if n.ports.MemoryNow != nil {
+		machine.RAM = n.ports.MemoryNow(wait)
+	}
+	n.memory.plan.Store(ledger.NewPlan(machine, cfg))
+	n.memory.heap.Store(&heap{machine: machine.RAM, most: machine.Heap()})
+	return machine.RAM
+}
+
+// heap has the limits of the machine for client_backpressure.go.
+type heap struct{ machine, most int64 }
+
+// configure renews the plan for new settings. The caller holds the node actor.
+func (m *memory) configure(cfg *config.Config) {
+	m.plan.Store(ledger.NewPlan(m.plan.Load().Machine, cfg))
+}
+
+// HeapRoom returns the bytes that the heap may take for long under Ports.Memory and ProcessStats.DataLimit, or 0 if
+// that is not known.
+func HeapRoom(memory, dataLimit int64) int64 {
+	return ledger.Machine{RAM: memory, DataLimit: dataLimit}.HeapWithoutGaps()
+}
+
+// sheet returns the present memory of the node. Any goroutine may call it. It is inlined, so it does not allocate.
+func (m *memory) sheet() *ledger.Sheet {
+	s := new(ledger.Sheet)
+	m.fill(s)
+	return s
+}
+
+// fill reads all counters. It returns the least room that an actor has below a ceiling of the cache, or
+// math.MaxInt64 if none is near.
+func (m *memory) fill(s *ledger.Sheet) (room int64) {
+	s.Plan = m.plan.Load()
+	room = math.MaxInt64
+	keys, owners := int64(0), m.owners
+	for i := range owners {
+		bytes, ceiling := owners[i].bytes.Load(), owners[i].ceiling.Load()
+		keys += bytes
+		if ceiling != 0 {
+			room = min(room, ceiling-bytes)
+		}
+	}
+	s.Evictable = m.evictable()
+
+	b, sampled := &s.Bytes, &m.sampled
+	b[ledger.Keys] = keys
+	b[ledger.Logs] = m.logs.Load()
+	b[ledger.LogCache] = max(0, sampled.logs.Load()-b[ledger.Logs])
+	b[ledger.FreeCells] = max(0, sampled.cells.Load()-keys)
+	b[ledger.Unsent] = m.unsent.Load()
+
+	b[ledger.Strangers] = m.ofStrangers()
+	b[ledger.Storing] = m.storing.Load()
+	b[ledger.Packed] = m.replies.PackedBytes()
+	b[ledger.Messages] = min(m.inboxes.Load()+m.exemptOutput.Load(), m.exemptUnsent.Load())
+	b[ledger.Clients] = max(0, m.ofClients()-b[ledger.Storing]-b[ledger.Packed]-b[ledger.Messages])
+
+	b[ledger.Scripts] = sampled.scripts.Load()
+	b[ledger.Snapshots] = m.cuts.Load()
+	b[ledger.Texts] = sampled.texts.Load()
+	b[ledger.Programs] = sampled.programs.Load()
+	b[ledger.Pool] = sampled.pool.Load()
+	b[ledger.Warm] = sampled.warm.Load()
+	return room
+}
+
+// total returns used_memory without the logs, as of each shard actor's last usage.
+func (m *memory) total() int64 {
+	sheet := m.sheet()
+	m.saw(sheet.Shown())
+	return sheet.Shown() - sheet.OfLogs()
+}
+
+// counted returns the memory that is compared with maxmemory: see ledger.Sheet.Counted.
+//
+// If an actor has less room below a ceiling of the cache than the node has below maxmemory, the difference counts too.
+// So the node evicts or refuses at a ceiling as it does at maxmemory.
+func (m *memory) counted(maxMemory int64) int64 {
+	_, room := m.balance(maxMemory)
+	return maxMemory - room
+}
+
+// balance returns the memory in use that counts, and the room below maxmemory and all ceilings, which may be negative.
+func (m *memory) balance(maxMemory int64) (used, room int64) {
+	var sheet ledger.Sheet
+	return m.balanceOn(&sheet, maxMemory)
+}
+
+// balanceOn is balance for a caller that needs the sheet too.
+func (m *memory) balanceOn(sheet *ledger.Sheet, maxMemory int64) (used, room int64) {
+	room = m.fill(sheet)
+	used = sheet.Counted()
+	return used, m.compression.limitRoom(used, min(room, maxMemory-used))
+}
