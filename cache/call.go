@@ -54,10 +54,11 @@ type Call struct {
 	stops bool // the batch may stop there
 	long  bool // the command has not run yet, because it takes long: see takesLong
 
-	missed    bool // the call has read a key that does not exist
-	bringsUse bool // Space.Load sets the clock bits of the new item, which must not age the others
-	collected bool // see runCollected
-	InTxn     bool // it is in a transaction; Run sets this unless a log has done so
+	missed     bool // the call has read a key that does not exist
+	bringsUse  bool // Space.Load sets the clock bits of the new item, which must not age the others
+	collected  bool // see runCollected
+	amidWrites bool // it is in a transaction that writes: see vital
+	InTxn      bool // it is in a transaction; Run sets this unless a log has done so
 
 	Bound Mebibytes // the most that it may add to the keys, by its log entry; 0: any amount. See Amplifies
 	Spare Mebibytes // that its working memory and the values of a script may take beyond Bound; 16 if it is less
@@ -164,6 +165,9 @@ func (s *Space) runBatch(b *Batch) {
 	if b.now != nil {
 		b.retime(b.First)
 	}
+	if b.Whole {
+		b.noteWrites()
+	}
 	origins := s.HasOrigins()
 	if origins && !b.Known && b.Borrows() {
 		s.borrow(b)
@@ -250,8 +254,7 @@ func (s *Space) run(c *Call) {
 		return
 	}
 	c.From = c.Reply.Mark()
-	// A write may return jobs that it has removed. SORT returns values only if it writes nothing.
-	c.Reply.Vital = c.Cmd.Flags&Write != 0 && c.Cmd.StoreAt == 0
+	c.Reply.Vital = c.vital()
 	if c.Remainder != nil { // the call runs again, because its first reply was not allowed to leave
 		c.Remainder.Abandon()
 		c.Remainder = nil

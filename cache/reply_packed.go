@@ -24,14 +24,29 @@ func (it item) appendPacked(r *resp.Reply) bool {
 	return r.Packed(st.compression.slotOf(vlen).dictionary, packed[:min(len(packed), memory)], it.length())
 }
 
+// vital reports whether the reply to a call may have the only copy of its values. A write may return jobs that it has
+// removed, and a transaction may delete what it has read. SORT returns values only if it writes nothing.
+func (c *Call) vital() bool { return c.amidWrites || c.Cmd.Flags&Write != 0 && c.Cmd.StoreAt == 0 }
+
+// noteWrites makes all replies of a transaction vital if one of its calls writes.
+func (b *Batch) noteWrites() {
+	writes := false
+	for c := b.First; c != nil && !writes; c = c.Next {
+		writes = c.Cmd.Flags&Write != 0 && (c.Cmd.StoreAt == 0 || len(c.Keys) > 1)
+	}
+	for c := b.First; c != nil; c = c.Next {
+		c.amidWrites = writes
+	}
+}
+
 const errDecoded = "OOM command not allowed: the list is compressed, and a raw copy of it needs more memory than the " +
 	"machine has left. Read it in parts with LRANGE"
 
 // machineHolds reports whether a call may keep so many decoded bytes. A write in a log has its bound instead, because
-// all replicas must decide alike.
+// all replicas must decide alike. A transaction that writes may go on to delete the value, so it gets its copy.
 func (c *Call) machineHolds(bytes int) bool {
 	inLog := c.Level != 0 || c.Marks&Legacy != 0
-	if inLog && c.Cmd.Flags&Write != 0 || c.Reply.Bounds == nil {
+	if inLog && c.Cmd.Flags&Write != 0 || c.amidWrites || c.Reply.Bounds == nil {
 		return true
 	}
 	return c.Reply.Bounds.Shared.Fits(int64(bytes))

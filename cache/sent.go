@@ -19,12 +19,14 @@ func (c *Call) Answered() bool { return c.Sent != nil && c.Sent.Ended }
 // Complete appends the reply of an Answered call.
 func (c *Call) Complete() {
 	c.From = c.Reply.Mark()
+	c.Reply.Vital = c.vital()
 	if c.Sent.Fault != "" {
 		c.Reply.Error(c.Sent.Fault)
 	} else {
 		c.Reply.Raw(c.Sent.Reply)
 	}
 	c.To = c.Reply.End(c.From)
+	c.Reply.Vital = false
 	c.Sent, c.Count = nil, c.Sent.Count
 }
 

@@ -74,7 +74,7 @@ func TestAReplyThatOutgrowsTheMachineIsRefused(t *testing.T) {
 		for field := range 50 {
 			exchange(t, c, fmt.Appendf(nil, "HSET h %d %s\r\n", field, strings.Repeat("v", 200)))
 		}
-		reply, _ := exchange(t, c, []byte("MULTI\r\n"+strings.Repeat("HVALS h\r\n", reads)+"INCR n\r\nEXEC\r\n"))
+		reply, _ := exchange(t, c, []byte("MULTI\r\n"+strings.Repeat("HVALS h\r\n", reads)+"EXISTS h\r\nEXEC\r\n"))
 		require.True(t, bytes.HasSuffix(reply, []byte("\r\n:1\r\n")), "a short reply stays")
 		return reply
 	}

@@ -39,6 +39,7 @@ type division struct {
 	forwards bool         // parts for other nodes are forwarded, also if the client follows redirections
 	whole    bool         // it has begun in a replicated cluster
 	serial   bool         // the driver takes one part at a time: see Round.Supply
+	vital    bool         // it is a transaction that writes: see resp.Reply.Vital
 	layout   cache.Layout // by which the joiner has planned the present part
 	joiner
 	parallel *parallelRead // replaces the command and its joiner; may be nil
@@ -283,7 +284,7 @@ func (d *division) collect(r *Round) {
 	d.bytes += int64(d.emitted.Len())
 	if bounds := r.sizes.Bounds; bounds != nil && bounds.Most.Load() != 0 && d.bytes > bounds.Most.Load() {
 		d.fault = "ERR the reply needs more than " + strconv.FormatInt(bounds.Most.Load(), 10) + " bytes of memory: see client-output-buffer-limit"
-	} else if bounds != nil && d.bytes > longDivided && !bounds.Shared.Fits(dividedCopies*d.bytes) {
+	} else if bounds != nil && !d.vital && d.bytes > longDivided && !bounds.Shared.Fits(dividedCopies*d.bytes) {
 		d.fault = "ERR the reply needs more memory than the machine has left: read fewer values at once"
 	} else if d.parallel == nil || len(d.reply) <= maxParallelBytes {
 		d.reply = d.emitted.AppendTo(d.reply)

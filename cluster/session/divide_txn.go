@@ -108,6 +108,7 @@ func (s *Session) divideTxn(r *Round, args [][]byte) bool {
 		}
 	}
 	t.parts = [][]txnKey{all}
+	d.vital = slices.ContainsFunc(all, txnKey.writes)
 	s.endMulti()
 	d.txn, d.silent, s.division = t, s.mute.next(), d
 	s.nextPart()
@@ -250,6 +251,7 @@ func (s *Session) concludeTxn(r *Round) {
 		c.Cmd, c.Args, c.DB, c.silent, c.To = cmd, args, s.db, d.silent, r.mine.End(c.From)
 		return c
 	}
+	r.mine.Vital = d.vital
 	if d.fault != "" && d.changed {
 		d.fault = errPartlyRun + strings.TrimPrefix(strings.TrimPrefix(d.fault, "UNKNOWN "), errDiscarded)
 	}
@@ -265,5 +267,6 @@ func (s *Session) concludeTxn(r *Round) {
 		}
 		answer(d.cmd, d.args, func(*resp.Reply) {})
 	}
+	r.mine.Vital = false
 	r.silence, s.division, s.last = d.silent, nil, d.cmd
 }

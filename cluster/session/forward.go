@@ -120,6 +120,7 @@ func (r *Round) AnswerExec(answer []byte) (ran bool) {
 		return true
 	}
 	_, elements, _ := bytes.Cut(last, []byte("\n"))
+	b.Reply.Vital = r.exec.writes
 	for c := range r.awayCalls() {
 		if c.by == own { // TIME
 			last, elements = cutReply(elements)
@@ -143,6 +144,7 @@ func (r *Round) AnswerExec(answer []byte) (ran bool) {
 		c.To = b.Reply.End(c.From)
 		b.Ran++
 	}
+	b.Reply.Vital = false
 	b.First = nil
 	return true
 }
