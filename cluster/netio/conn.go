@@ -197,7 +197,8 @@ func (c *conn) loop() { // seed:A6
 			c.rest()
 			c.member.joins = true
 		case c.client.Delayed():
-			err = c.awaitWake()
+			c.rest()
+			err = raw.Read(func(fd uintptr) bool { return !c.delayed(fd) })
 		default:
 			err = c.readPlain()
 		}
@@ -282,7 +283,7 @@ func (c *conn) readable(fd uintptr) bool {
 		if c.hasAhead() {
 			return true
 		}
-		if c.client.Delayed() {
+		if c.delayed(fd) {
 			return c.park()
 		}
 		n, more, errno := recvFD(fd, c.client.LimitRead(c.client.Buffer()))
@@ -322,14 +323,15 @@ func (c *conn) left(fd uintptr) bool {
 	return c.park()
 }
 
-// awaitWake waits without a read until the node wakes the client. It returns the error of a read that is woken.
-func (c *conn) awaitWake() error {
-	c.rest()
-	woken := make(chan struct{}, 1)
-	c.client.OnWake(func() { outbound.Signal(woken) })
-	<-woken
-	c.client.OnWake(c.waker())
-	return os.ErrDeadlineExceeded
+// delayed reports whether the client's request must stay in the socket. The delay ends when the client leaves.
+func (c *conn) delayed(fd uintptr) bool {
+	if !c.client.Delayed() {
+		return false
+	}
+	if hungUp(fd) {
+		c.client.EndDelay()
+	}
+	return c.client.Delayed()
 }
 
 // rest frees the buffers before a wait.

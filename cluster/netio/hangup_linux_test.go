@@ -1,7 +1,9 @@
 package netio
 
 import (
+	"crypto/tls"
 	"io"
+	"net"
 	"strings"
 	"testing"
 
@@ -61,4 +63,22 @@ func TestARelayThatTheLeaderHasClosedIsNotReused(t *testing.T) {
 	require.ErrorIs(t, err, io.EOF)
 	a.keepRelay(&relay{conn: near, address: "leader", proto: 2})
 	assert.Nil(t, a.takeRelay("leader", 2))
+}
+
+func TestADelayedRequestRunsWhenItsClientLeaves(t *testing.T) {
+	onBothPaths(t, func(t *testing.T, network string) {
+		n := startNode(t, network, "--maxmemory", "100mb")
+		value := strings.Repeat("v", 15_000)
+		n.until("run the requests while earlier ones wait", func() bool { // those stop waiting as time passes
+			leaver := n.dial()
+			n.stallUploads()
+			leaver.send(request("SET", "k", value) + request("APPEND", "k", value))
+			leaver.closeWrite()
+			if sealed, ok := leaver.Conn.(*tls.Conn); ok {
+				require.NoError(t, sealed.NetConn().(*net.TCPConn).CloseWrite())
+			}
+			require.Equal(t, "+OK\r\n:30000\r\n", leaver.rest())
+			return n.infoNumber("backpressure_waiting_clients") > 0
+		})
+	})
 }

@@ -25,6 +25,7 @@ type backpressure struct {
 type admission struct {
 	enabled bool // see Client.EnableBackpressure
 	probes  bool // Client.LimitRead has shortened the last read
+	left    bool // see Client.EndDelay
 	stage   requestStage
 	delayed atomic.Bool // the ticket waited when the driver last looked
 	length  int         // as the gate knows it
@@ -111,7 +112,7 @@ func (c *Client) gated() bool {
 }
 
 // Delayed reports whether the rest of a large request must stay in the socket until the client is woken. The driver
-// ignores the end of the input meanwhile, because some clients send a request and leave.
+// watches the connection meanwhile, and calls EndDelay if the client leaves.
 func (c *Client) Delayed() bool { return c.admission.delayed.Load() && c.stillDelayed() }
 
 func (c *Client) stillDelayed() bool {
@@ -124,6 +125,19 @@ func (c *Client) stillDelayed() bool {
 		c.admission.delayed.Store(false)
 	}
 	return waits
+}
+
+// EndDelay reports that a Delayed client has closed its side of the connection. The driver then reads the request.
+func (c *Client) EndDelay() {
+	c.admission.left = true
+	c.node.changeGate(func(g *intake.Gate[*Client]) { g.Abandon(&c.admission.ticket) })
+}
+
+// chargeAbandoned charges a client that has left for its input. No key is evicted for that, because it has only moved
+// here from the socket.
+func (c *Client) chargeAbandoned(held int) {
+	c.charge(&c.account.input, held)
+	c.noteStoring(held)
 }
 
 // LimitRead returns the part of a buffer that the next read may fill. While large requests have to wait, the first read

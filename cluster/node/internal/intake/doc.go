@@ -7,6 +7,7 @@
 //	idle --> waiting --------> admitted --------> uploading ------> running ------> idle
 //
 // Run and Leave may follow any state, because a request can arrive in one read, and a connection can end at any time.
+// Abandon takes the place of Admit if the client leaves while it waits.
 // The caller calls Admit after each change, and Tick once in each TickTime while the Gate is Active.
 //
 // # Design

@@ -50,13 +50,14 @@ const (
 type Ticket[C any] struct {
 	Client C
 
-	bytes int64
-	place *list.Element // in Gate.queue, while it waits
-	index int32         // in Gate.holders, while it counts
-	state state
-	slow  bool  // it depends on a client or on another server, and lapses after slowTicks
-	ticks uint8 // since it became slow
-	asked bool  // the request has passed through the queue, or has found room
+	bytes     int64
+	abandoned int64         // its part of Gate.abandoned
+	place     *list.Element // in Gate.queue, while it waits
+	index     int32         // in Gate.holders, while it counts
+	state     state
+	slow      bool  // it depends on a client or on another server, and lapses after slowTicks
+	ticks     uint8 // since it became slow
+	asked     bool  // the request has passed through the queue, or has found room
 }
 
 // Waits reports whether the server must not read the rest of the request yet.
@@ -79,25 +80,28 @@ type Gate[C any] struct {
 	// if the gate is full, so that such requests cannot starve it.
 	owed int64
 
-	overdue int64 // bytes of the overdue tickets
-	stalled int   // ticks since a running request has ended
-	delays  int64 // see Figures
+	abandoned int64 // see Figures
+	overdue   int64 // bytes of the overdue tickets
+	stalled   int   // ticks since a running request has ended
+	delays    int64 // see Figures
 }
 
 // Figures describe a Gate.
 type Figures struct {
-	Bytes   int64 // of the requests that count
-	Waiting int   // requests
-	Delays  int64 // requests that have had to wait so far
+	Bytes     int64 // of the requests that count
+	Waiting   int   // requests
+	Delays    int64 // requests that have had to wait so far
+	Abandoned int64 // bytes of the requests that Abandon has admitted, until they end
 }
 
 // Figures returns the present figures.
-func (g *Gate[C]) Figures() Figures { return Figures{g.held, g.queue.Len(), g.delays} }
+func (g *Gate[C]) Figures() Figures { return Figures{g.held, g.queue.Len(), g.delays, g.abandoned} }
 
-// Congested reports whether the sockets of the waiting requests may take over a quarter of a machine's spare bytes.
+// Congested reports whether the sockets of the waiting requests and the abandoned requests may take over a quarter of a
+// machine's spare bytes.
 func (f Figures) Congested(spare int64) bool {
 	const socketBytes, leastSpare = 64 << 10, 32 << 20 // Linux holds about that much of a request that nobody reads
-	return int64(f.Waiting)*socketBytes > max(spare, leastSpare)/4
+	return int64(f.Waiting)*socketBytes+f.Abandoned > max(spare, leastSpare)/4
 }
 
 // Active reports whether any request counts or waits.
@@ -153,6 +157,16 @@ func (g *Gate[C]) Admit() *Ticket[C] {
 	return t
 }
 
+// Abandon admits a waiting request whose client has closed its connection. The client takes the request for past, so it
+// must not run after the commands that the application sends next. Only Figures.Congested limits such requests.
+func (g *Gate[C]) Abandon(t *Ticket[C]) {
+	if t.state == waiting {
+		t.abandoned = t.bytes
+		g.abandoned += t.bytes
+		g.hold(t, admitted, t.bytes, false)
+	}
+}
+
 // Upload reports that the server is ready for the rest of an admitted request, so that any delay is the client's.
 func (g *Gate[C]) Upload(t *Ticket[C]) {
 	if t.state == admitted {
@@ -177,6 +191,8 @@ func (g *Gate[C]) Leave(t *Ticket[C]) {
 	}
 	g.remove(t, idle)
 	t.asked = false
+	g.abandoned -= t.abandoned
+	t.abandoned = 0
 }
 
 // Tick lets the requests lapse that take too long.

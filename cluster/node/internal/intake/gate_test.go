@@ -162,3 +162,22 @@ func TestOnlyManyWaitingRequestsCongestATightMachine(t *testing.T) {
 	assert.False(t, Figures{Waiting: 500}.Congested(1<<30))
 	assert.False(t, Figures{Waiting: 100}.Congested(-1<<20))
 }
+
+func TestAbandonedRequestsProceedAndCongestUntilTheyEnd(t *testing.T) {
+	g := &Gate[int]{Share: share}
+	tickets := ask(g, 20, quarter)
+	for _, ticket := range tickets[5:] {
+		g.Abandon(ticket)
+		assert.False(t, ticket.Waits())
+		g.Run(ticket, quarter, false)
+	}
+	assert.True(t, tickets[4].Waits())
+	for range stallTicks {
+		g.Tick()
+	}
+	assert.True(t, g.Figures().Congested(0))
+	for _, ticket := range tickets {
+		g.Leave(ticket)
+	}
+	assert.Equal(t, Figures{Delays: 16}, g.Figures())
+}
