@@ -8,7 +8,6 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/ledger"
 	"duva/config"
 )
 
@@ -116,6 +115,8 @@ func (a *shardActor) returnPart(p *loadPart) {
 type compressor struct {
 	used      bool  // the setting has been on
 	scheduled bool  // see compressSoon
+	cooling   bool  // the warm values exceed their pool
+	room      int64 // below maxmemory, when compressFirst last adjusted that pool
 	saved     int64 // its part of compression.saved
 }
 
@@ -142,9 +143,7 @@ func (a *shardActor) compressSoon() {
 	n := a.node
 	rest := sweepRest * time.Duration(len(n.shards)) / time.Duration(n.ports.Cores)
 	new(actor.Hold).StartAfter(n.sys, max(rest, sweepRest/2), func() {
-		if a.limits.bytes == 0 { // then no round calls compressFirst
-			a.limitWarmValues(a.node.memory.sheet())
-		}
+		a.limitWarmValues()
 		_, more := a.space.Compress()
 		a.publishUsage()
 		if a.compressor.scheduled = false; more {
@@ -165,12 +164,15 @@ func (a *shardActor) compressFirst() (freed bool) {
 		return false
 	}
 	if limit == 0 {
-		a.limitWarmValues(a.node.memory.sheet())
+		a.limitWarmValues()
 		return false
 	}
-	var sheet ledger.Sheet
-	_, room := a.node.memory.balanceOn(&sheet, limit)
-	cooled := a.limitWarmValues(&sheet)
+	room, cooled := limit-a.counted(), false
+	// Small changes wait for the next sweep, because this runs in each round.
+	if change := room - a.compressor.room; a.compressor.cooling || max(change, -change) > limit>>10 {
+		a.compressor.room = room
+		cooled = a.limitWarmValues()
+	}
 	if room >= limit/slackPart*2 {
 		return false
 	}
@@ -179,9 +181,10 @@ func (a *shardActor) compressFirst() (freed bool) {
 }
 
 // limitWarmValues adjusts the pool of warm values to the free memory. It reports whether the keys now count for less.
-func (a *shardActor) limitWarmValues(sheet *ledger.Sheet) (freed bool) {
-	freed, more := a.space.LimitWarmValues(int(min(sheet.RoomForWarm(), math.MaxInt/4)))
-	if more {
+func (a *shardActor) limitWarmValues() (freed bool) {
+	pool := min(a.node.memory.sheet().RoomForWarm(), math.MaxInt/4)
+	freed, a.compressor.cooling = a.space.LimitWarmValues(int(pool))
+	if a.compressor.cooling {
 		a.node.askRelief(a.owner)
 	}
 	return freed

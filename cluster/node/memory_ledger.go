@@ -123,12 +123,7 @@ func (m *memory) counted(maxMemory int64) int64 {
 // balance returns the memory in use that counts, and the room below maxmemory and all ceilings, which may be negative.
 func (m *memory) balance(maxMemory int64) (used, room int64) {
 	var sheet ledger.Sheet
-	return m.balanceOn(&sheet, maxMemory)
-}
-
-// balanceOn is balance for a caller that needs the sheet too.
-func (m *memory) balanceOn(sheet *ledger.Sheet, maxMemory int64) (used, room int64) {
-	room = m.fill(sheet)
+	room = m.fill(&sheet)
 	used = sheet.Counted()
 	return used, m.compression.limitRoom(used, min(room, maxMemory-used))
 }
