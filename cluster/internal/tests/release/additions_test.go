@@ -40,6 +40,10 @@ var additions = []addition{
 		[]string{"GET %:portable"}},
 	{8, []string{"EVAL redis.call('PUBLISH','news',redis.call('INCR',KEYS[1])) 1 %:published"},
 		[]string{"GET %:published"}},
+	{10, []string{
+		"SET %:swept:1 a", "SET %:swept:2 b", "SET %:swept:3 c", "SET %:swept:kept d",
+		"EVAL for+_,key+in+ipairs(redis.call('KEYS',ARGV[1]))+do+redis.call('DEL',key)+end 0 %:swept:?",
+	}, []string{"GET %:swept:1", "GET %:swept:2", "GET %:swept:3", "GET %:swept:kept"}},
 }
 
 // keptScript has a text that a log keeps and then names by its digest. It stores the time and the seed of its entry.

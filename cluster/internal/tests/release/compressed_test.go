@@ -2,6 +2,7 @@ package release
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"os"
 	"os/exec"
@@ -28,12 +29,9 @@ const (
 	compressedJobs = 5000
 )
 
-// withCompressedSnapshot returns a server that has been killed, the path of its snapshot, and the digest of its keys.
-// Most of the snapshot is one list.
-func withCompressedSnapshot(t *testing.T) (s *server, snapshot, digest string) {
-	s = newServers(t, t.TempDir(), 1)[0]
-	s.restart("--appendonly", "yes", "--compression", "yes", "--enable-debug-command", "yes")
-	c, records := s.client(), hittest.NewRecords(1)
+// snapshotRecords writes rows and a queue, and makes each server take a snapshot once it has compressed them.
+func snapshotRecords(all ...*server) {
+	c, records := all[0].client(), hittest.NewRecords(1)
 	defer c.Close()
 	rows, jobs := []string{"MSET"}, []string{"RPUSH", "{a}queue"}
 	for i := range compressedJobs {
@@ -43,12 +41,33 @@ func withCompressedSnapshot(t *testing.T) (s *server, snapshot, digest string) {
 		}
 	}
 	for _, command := range [][]string{rows, jobs} {
-		_, err := c.Do(command...)
-		require.NoError(t, err)
+		all[0].must(c, command...)
 	}
-	s.awaitText([]string{"INFO", "duva"}, fmt.Sprint("compressed_values:", compressedRows+compressedJobs-2))
-	s.awaitText([]string{"BGREWRITEAOF"}, "started")
-	s.awaitText([]string{"INFO", "persistence"}, "aof_rewrite_in_progress:0")
+	for _, s := range all {
+		s.awaitText([]string{"INFO", "duva"}, fmt.Sprint("compressed_values:", compressedRows+compressedJobs-2))
+		s.awaitText([]string{"BGREWRITEAOF"}, "started")
+		s.awaitText([]string{"INFO", "persistence"}, "aof_rewrite_in_progress:0")
+	}
+}
+
+// digestOfRecords returns a line for all values that snapshotRecords has written.
+func (s *server) digestOfRecords() (line string) {
+	s.await(func() error { // leaders may change meanwhile
+		r := reading{ClusterClient: s.client()}
+		defer r.Close()
+		all := text(r.get(words("MGET", compressedRows, "{a}row:%d")...)) + r.value("list", "{a}queue")
+		line = fmt.Sprintf("records: %d bytes, %.8x", len(all), sha256.Sum256([]byte(all)))
+		return r.err
+	})
+	return line
+}
+
+// withCompressedSnapshot returns a server that has been killed, the path of its snapshot, and the digest of its keys.
+// Most of the snapshot is one list.
+func withCompressedSnapshot(t *testing.T) (s *server, snapshot, digest string) {
+	s = newServers(t, t.TempDir(), 1)[0]
+	s.restart("--appendonly", "yes", "--compression", "yes", "--enable-debug-command", "yes")
+	snapshotRecords(s)
 	s.await(func() error {
 		names, _ := filepath.Glob(filepath.Join(s.dir, "snap/*/*.rdb"))
 		if len(names) != 1 {

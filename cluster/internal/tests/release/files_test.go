@@ -19,6 +19,8 @@ import (
 
 var filesProgram = flag.String("release.files", "", "write the files of this program's release to testdata/release")
 
+var storedModes = []mode{withDump, withLog, sharded, replicated, afterSplit, compressed, withHome}
+
 var rounds = []string{"first", "second"}
 
 const contentsFile = "contents.txt" // the contents as the release has shown them
@@ -28,7 +30,7 @@ func TestFilesOfTheReleaseOpenWhole(t *testing.T) {
 	for _, r := range releases {
 		t.Run(r.version, func(t *testing.T) {
 			t.Parallel()
-			r.inModes(t, []mode{withDump, withLog, sharded, replicated, afterSplit}, func(t *testing.T, m mode) {
+			r.inModes(t, storedModes, func(t *testing.T, m mode) {
 				files := stored{r, m}
 				if *filesProgram != "" && r.is(t, *filesProgram) {
 					files.write(t, *filesProgram)
@@ -91,7 +93,7 @@ func (f stored) open(t *testing.T) {
 	check := func() {
 		f.start(all, porttest.Program(t), settings...)
 		for _, s := range all {
-			require.Equal(t, want, s.contents(f.release, rounds, f.databases...))
+			require.Equal(t, want, f.contents(s, f.release, rounds))
 			if f.hasSettings() {
 				require.Contains(t, s.says("CONFIG GET maxmemory-policy"), "volatile-lfu")
 			}
@@ -132,7 +134,7 @@ func (f stored) write(t *testing.T, program string) {
 		settings = append(settings, "--maxdisk", "32mb") // for early snapshots and small files
 	}
 	f.start(all, program, settings...)
-	s.fill(f.release, rounds[0], f.databases...)
+	f.fillFirst(f.release, all)
 	if f.splits {
 		split(all, 3) // unsent writes would hold it up
 	}
@@ -146,7 +148,7 @@ func (f stored) write(t *testing.T, program string) {
 	if f.servers == 1 {
 		s.says("ACL SAVE")
 	}
-	contents := strings.Join(s.contents(f.release, rounds, f.databases...), "\n")
+	contents := strings.Join(f.contents(s, f.release, rounds), "\n")
 	f.stop(all)
 	f.pack(t, dir, contents)
 }

@@ -23,7 +23,7 @@ func TestFilesOfTheReleaseAreRecoveredWhole(t *testing.T) {
 	for _, r := range releases {
 		t.Run(r.version, func(t *testing.T) {
 			t.Parallel()
-			r.inModes(t, []mode{withDump, withLog, sharded, replicated, afterSplit}, func(t *testing.T, m mode) {
+			r.inModes(t, storedModes, func(t *testing.T, m mode) {
 				stored{r, m}.recoverWhole(t)
 			})
 		})
@@ -45,7 +45,7 @@ func (f stored) recoverWhole(t *testing.T) {
 	s.restart("--restore-from", out)
 	want, err := os.ReadFile(filepath.Join(dir, contentsFile))
 	require.NoError(t, err)
-	assert.Equal(t, strings.Split(string(want), "\n"), s.contents(f.release, rounds, f.databases...))
+	assert.Equal(t, strings.Split(string(want), "\n"), f.contents(s, f.release, rounds))
 	if f.hasSettings() {
 		assert.Contains(t, s.says("CONFIG GET maxmemory-policy"), "volatile-lfu")
 	}

@@ -28,6 +28,7 @@ var releases = []release{
 	{"0.5.0", "336aa25e", 7},
 	{"0.6.0", "b1ba9bd3", 8},
 	{"0.7.0", "b877204d", 9},
+	{"0.8.0", "c24a0471", 10},
 }
 
 func TestOtherPackagesKnowTheLastRelease(t *testing.T) {
@@ -43,12 +44,13 @@ func TestTheVersionIsNotThatOfARelease(t *testing.T) {
 
 // mode is a way to run servers.
 type mode struct {
-	name      string
-	level     int // of the first release that has it
-	servers   int
-	settings  []string
-	databases []string // that get keys
-	splits    bool     // the replicated cluster becomes a sharded one
+	name       string
+	level      int // of the first release that has it
+	servers    int
+	settings   []string
+	databases  []string // that get keys
+	splits     bool     // the replicated cluster becomes a sharded one
+	compresses bool     // the servers also get records, which their snapshots hold compressed
 }
 
 var (
@@ -66,6 +68,11 @@ var (
 		settings: []string{"--replicated"}}
 	afterSplit = mode{name: "split", level: 5, servers: 3, databases: twoDatabases,
 		settings: []string{"--replicated"}, splits: true}
+	compressed = mode{name: "compressed", level: 10, servers: 1, databases: twoDatabases,
+		settings: withLog.settings, compresses: true}
+	withHome = mode{name: "spread", level: 10, servers: 3, databases: twoDatabases,
+		settings: []string{"--replicated", "--spread-keys", "first:1*,second:1*,second:swept:*,unsent:*"},
+		splits:   true, compresses: true}
 )
 
 // inModes runs a parallel subtest for each of the modes that the release has.
@@ -83,9 +90,33 @@ func (r release) inModes(t *testing.T, modes []mode, test func(*testing.T, mode)
 // flags returns the settings of each server. With them, those of a cluster also find each other at new addresses.
 func (m mode) flags(all []*server) []string {
 	if m.servers == 1 {
-		return m.settings
+		return slices.Concat(m.settings, m.compression())
 	}
-	return slices.Concat(m.settings, []string{"--join", addresses(all)}, shortDelay)
+	return slices.Concat(m.settings, m.compression(), []string{"--join", addresses(all)}, shortDelay)
+}
+
+func (m mode) compression() []string {
+	if m.compresses {
+		return []string{"--compression", "yes"}
+	}
+	return nil
+}
+
+// fillFirst writes the values of the first round, and the records of a mode that compresses.
+func (m mode) fillFirst(of release, all []*server) {
+	if m.compresses {
+		snapshotRecords(all...)
+	}
+	all[0].fill(of, rounds[0], m.databases...)
+}
+
+// contents returns the lines for the values of some rounds, and for the records of a mode that compresses.
+func (m mode) contents(s *server, of release, rounds []string) []string {
+	lines := s.contents(of, rounds, m.databases...)
+	if m.compresses {
+		lines = append(lines, s.digestOfRecords())
+	}
+	return lines
 }
 
 // addresses returns the value of the setting join.

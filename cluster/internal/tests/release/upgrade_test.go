@@ -35,7 +35,7 @@ func TestProcessesUpgradeNodeByNode(t *testing.T) {
 	for _, r := range upgraded() {
 		t.Run(r.version, func(t *testing.T) {
 			old := releasetest.Program(t, r.commit)
-			r.inModes(t, []mode{sharded, inMemory, replicated, afterSplit}, func(t *testing.T, m mode) {
+			r.inModes(t, []mode{sharded, inMemory, replicated, afterSplit, withHome}, func(t *testing.T, m mode) {
 				upgrade(t, r, old, m)
 			})
 		})
@@ -46,13 +46,13 @@ func TestProcessesUpgradeNodeByNode(t *testing.T) {
 func upgrade(t *testing.T, from release, old string, m mode) {
 	all := newServers(t, t.TempDir(), m.servers)
 	m.start(all, old)
-	all[0].fill(from, rounds[0], m.databases...)
-	contents := func(s *server) []string { return s.contents(from, rounds[:1], m.databases...) }
+	m.fillFirst(from, all)
+	contents := func(s *server) []string { return m.contents(s, from, rounds[:1]) }
 	want := contents(all[0])
 	if m.splits {
 		split(all, 3)
 	}
-	settings := shortDelay // a node finds its cluster and its mode on its disk
+	settings := append(m.compression(), shortDelay...) // a node finds its cluster and its mode on its disk
 	if m.name == inMemory.name {
 		settings = m.flags(all)
 	}
