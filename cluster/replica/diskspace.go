@@ -150,13 +150,20 @@ func (a *logActor) tellRoom() {
 // shrinkBytes is the least amount by which the data must shrink before the snapshots are replaced for that reason.
 const shrinkBytes = 8 << 20
 
-// watchData asks for new snapshots after a quarter of the data has been deleted, so that the files shrink, too.
-func (a *logActor) watchData() {
+// measureData returns the size of the data, or 0 if it is unknown, and notes its peak.
+func (a *logActor) measureData() int64 {
 	if a.host.opt.Ports.Data == nil {
-		return
+		return 0
 	}
 	data := a.host.opt.Ports.Data()
-	if a.peak = max(a.peak, data); data < a.peak-a.peak/4-shrinkBytes {
+	a.peak = max(a.peak, data)
+	return data
+}
+
+// watchData asks for new snapshots after a quarter of the data has been deleted, so that the files shrink, too.
+func (a *logActor) watchData() {
+	data := a.measureData()
+	if data < a.peak-a.peak/4-shrinkBytes {
 		a.peak = data
 		hasNone := func(g persist.Group) bool { return a.log.State(g).Snap == nil }
 		a.requestSnapshots(slices.DeleteFunc(a.log.Groups(), hasNone))

@@ -4,7 +4,6 @@ package processes
 
 import (
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 )
@@ -15,7 +14,6 @@ func TestProcessesLogAnEarlyReleaseOfTheFilesFromBeforeAFlush(t *testing.T) {
 	s := startStandalone(t, "--appendonly", "yes", "--rdbcompression", "no")
 	s.reply(0, "SETRANGE", "ballast", "12000000", "x") // its loss makes the server replace its snapshot
 	s.rewrite()
-	pause(1500 * time.Millisecond) // it looks at its size once a second
 	s.order(s.addresses[0], "FLUSHALL")
 	s.await(func() bool { return s.keptSnapshots() > 0 }, "no snapshot is kept")
 	assert.Equal(t, []int{0}, s.timesLogged(line))

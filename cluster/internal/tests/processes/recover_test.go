@@ -50,7 +50,6 @@ func TestProcessesRecoverFromAFlush(t *testing.T) {
 	inRecoveryModes(t, "standalone replicated sharded", func(t *testing.T, mode string, s *servers) {
 		s.reply(0, "SETRANGE", "ballast", "12000000", "x") // its loss makes the servers replace their snapshots
 		s.rewrite()
-		pause(1500 * time.Millisecond) // they look at their size once a second
 		s.reply(0, "SET", "{pair}a", "odd")
 		s.reply(0, "EVAL", "return redis.call('SET', KEYS[1], 'odd')", "1", "{pair}b")
 		pause(2 * time.Millisecond)
