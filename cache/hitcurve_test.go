@@ -27,7 +27,7 @@ func (l *limited) curve() map[float64]float64 {
 }
 
 func TestTheCurveForetellsTheHitRateOfOtherLimits(t *testing.T) {
-	simtest.Slow(t)
+	simtest.Long(t)
 	const reads, room, bytes = 100_000, 3000, 1000
 	all := hittest.Seeded(1, reads, room, bytes)
 	for _, w := range []hittest.Workload{all[0], all[1], all[len(all)-1]} {

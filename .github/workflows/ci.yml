@@ -5,14 +5,39 @@ on:
   push:
     branches: [main]
     tags: ["v*"]
+  schedule:
+    - cron: "17 2 * * *"
 
 permissions:
   contents: read
 
 jobs:
-  checks:
+  # Each change runs the gate. Each night and each tag also run the steps of a release, each in a job of its own.
+  plan:
     runs-on: ubuntu-latest
-    timeout-minutes: 190 # .ci/run has shorter limits of its own
+    outputs:
+      runs: ${{ steps.list.outputs.runs }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: list
+        shell: bash
+        run: |
+          echo gate >runs
+          if [[ $GITHUB_EVENT_NAME == schedule || $GITHUB_REF_TYPE == tag ]]; then
+            .ci/run release list | sed 's/^/release tools /' >>runs
+          fi
+          echo "runs=$(jq -Rnc '[inputs]' runs)" >>"$GITHUB_OUTPUT"
+
+  checks:
+    needs: plan
+    strategy:
+      fail-fast: false
+      matrix:
+        run: ${{ fromJSON(needs.plan.outputs.runs) }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
     container:
       image: golang:1.26-bookworm # the tests use the servers of Debian 12
       options: --init --privileged # some tests create network namespaces
@@ -23,10 +48,7 @@ jobs:
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v2
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
-        if: github.ref_type != 'tag'
-      - run: .ci/run release
-        if: github.ref_type == 'tag'
+      - run: .ci/run ${{ matrix.run }}
 
   macos:
     runs-on: macos-latest

@@ -92,7 +92,7 @@ func TestTheBudgetsOfReleasedLevelsNeverChange(t *testing.T) {
 		assert.Equal(t, sum, budgetChecksum(level, 30), "level %d", level)
 	}
 	t.Run("many entries", func(t *testing.T) {
-		simtest.Slow(t)
+		simtest.Long(t)
 		for level, sum := range map[uint8]string{7: "9e2d5a8d", 8: "776ece8a", 9: "733ac616"} {
 			assert.Equal(t, sum, budgetChecksum(level, 600), "level %d", level)
 		}

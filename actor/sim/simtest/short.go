@@ -19,9 +19,18 @@ func Rounds[N int | uint64](n N) N {
 	return n
 }
 
-// Slow skips a test in a short run, unless the command line asks for seeds. It is for tests that take more than some
-// 0.1 s and cannot shrink, because they need large values, real time or the compiler.
+// Slow is for tests that take more than some 0.1 s and cannot shrink, because they need large values, real time or the
+// compiler. It skips them as Long does, but not with TEST_LENGTH=medium, which each change must pass.
 func Slow(t *testing.T) {
+	t.Helper()
+	if os.Getenv("TEST_LENGTH") != "medium" {
+		Long(t)
+	}
+}
+
+// Long skips a test in a short run, unless the command line asks for seeds. It is for tests that take more than a few
+// seconds.
+func Long(t *testing.T) {
 	t.Helper()
 	if Short() && *seeds == 0 && *OneSeed == 0 {
 		t.Skip("too slow for a short run: set TEST_LENGTH=long")

@@ -45,7 +45,7 @@ type shape struct {
 var shapes = []shape{{"words", 10_000, 1, 100}, {"integers", 100_000, 0, 0}, {"pages", 700, 1, 4000}}
 
 func TestTheHeapStaysNearTheBoundOfAnEntry(t *testing.T) {
-	simtest.Slow(t)
+	simtest.Long(t)
 	for seed, group := range groups() {
 		shapes := shapes
 		if slices.Contains([]string{"string", "bitmap", "bloom", "hyperloglog"}, group) {

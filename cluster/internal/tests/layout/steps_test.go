@@ -102,6 +102,8 @@ func commandsOf(t *testing.T, level string) (all []testCommand) {
 	return all
 }
 
+var testName = regexp.MustCompile(`\bTest\w+`)
+
 func TestEachTestBelongsToAStepOfCI(t *testing.T) {
 	simtest.Slow(t)
 	if _, err := os.Stat(filepath.Join(root, ".git")); err != nil {
@@ -128,6 +130,11 @@ func TestEachTestBelongsToAStepOfCI(t *testing.T) {
 	for _, c := range append(commandsOf(t, "gate"), release...) {
 		if !slices.ContainsFunc(tests, c.selects) {
 			t.Errorf("this command of .ci/run selects no test: %.300s", c.line)
+		}
+		for _, name := range testName.FindAllString(c.line, -1) {
+			if name != "TestMain" && !slices.ContainsFunc(tests, func(f testFunc) bool { return f.name == name }) {
+				t.Errorf(".ci/run names %s, which does not exist", name)
+			}
 		}
 	}
 	t.Logf("%d tests", len(tests))
