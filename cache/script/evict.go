@@ -89,7 +89,8 @@ func (s *Store) LimitedBytes() int64 {
 	return limited
 }
 
-// Memory divides the bytes of Size. limited is LimitedBytes, programs is what LimitPrograms limits, and kept is the rest.
+// Memory divides the bytes of Size. limited is LimitedBytes, programs is what LimitPrograms limits, and kept is the
+// rest.
 func (s *Store) Memory() (kept, limited, programs int64) {
 	s.mutex.RLock()
 	defer s.mutex.RUnlock()

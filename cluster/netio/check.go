@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"duva/cluster/internal/ledger"
 	"duva/cluster/internal/migrate"
 	"duva/cluster/internal/origins/driver"
 	"duva/cluster/internal/origins/freshness"
@@ -148,13 +149,14 @@ func tryOrigin(o origin.Origin, pattern string) chan string {
 // checkMemory compares the rule for RAM with the memory in bytes that the process may use. It only warns as long as a
 // steady load fits, because many servers run well with that.
 func checkMemory(cfg *config.Config, memory int64) error {
-	need := cfg.NeededRAM(cmp.Or(cfg.Threads, runtime.GOMAXPROCS(0)))
+	plan := ledger.NewPlan(ledger.Machine{RAM: memory, Cores: cmp.Or(cfg.Threads, runtime.GOMAXPROCS(0))}, cfg)
+	need := plan.NeededRAM
 	shortage := fmt.Sprintf("the server needs up to %d MB, and the container or machine has %d MB", need>>20, memory>>20)
-	switch steady := cfg.MaxMemory + cfg.MaxMemory/8 + 15<<20; {
+	switch {
 	case memory == 0 || cfg.MaxMemory < 0:
 	case cfg.MaxMemory == 0:
 		cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("maxmemory is not set: the system may kill the server when it needs more than %d MB", memory>>20))
-	case steady > memory:
+	case plan.LeastRAM() > memory:
 		return errors.New(shortage)
 	case need > memory:
 		cfg.Warnings = append(cfg.Warnings, "maxmemory: "+shortage+"; lower maxmemory, or the system may kill it")

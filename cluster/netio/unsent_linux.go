@@ -1,12 +1,15 @@
 package netio
 
-import "syscall"
+import (
+	"syscall"
+
+	"duva/cluster/internal/ledger"
+)
 
 // Linux lets the socket of a stalled subscriber fill with megabytes of messages, and charges them to the container.
 // So the more subscribers there are, the less a new one may leave unsent in its socket. Further messages wait in its
 // inbox, which shares them with the others. Bytes on their way do not count, so distant subscribers keep their rate.
 const (
-	unsentPart  = 32 // of maxmemory, which is divided by the number of subscribers
 	leastUnsent = 128 << 10
 	usualUnsent = 4 << 20 // the default of net.ipv4.tcp_wmem allows no more
 
@@ -15,7 +18,7 @@ const (
 
 // unsentLimit returns the limit for the newest of so many subscribers, or 0 if it needs none.
 func unsentLimit(maxMemory, subscribers int64) int {
-	share := maxMemory / unsentPart / subscribers
+	share := ledger.SocketsShare(maxMemory) / subscribers
 	if maxMemory == 0 || share >= usualUnsent {
 		return 0
 	}

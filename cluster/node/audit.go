@@ -29,7 +29,7 @@ func (n *Node) Audit() error {
 		small[who] += c.small()
 		c.inbox.mu.Lock()
 		pushed += int64(c.inbox.pushed.Audit(messages))
-		exemptUnsent += int64(c.inbox.counted)
+		exemptUnsent += int64(c.inbox.exempt)
 		exemptOutput += int64(c.inbox.output)
 		c.inbox.mu.Unlock()
 	}

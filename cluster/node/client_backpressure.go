@@ -6,7 +6,6 @@ import (
 
 	"duva/cluster/node/internal/intake"
 	"duva/cluster/session"
-	"duva/config"
 	"duva/resp"
 )
 
@@ -70,16 +69,11 @@ func (n *Node) tickGate() {
 	})
 }
 
-// limitRequests derives the memory for large requests from maxmemory and from the present size of the machine.
-func (n *Node) limitRequests(cfg *config.Config) {
-	n.memory.backpressure.on.Store(cfg.MaxMemory != 0)
-	share := intake.Share(cfg.MaxMemory, n.spareRAM(cfg))
+// limitRequests gives large requests their share of the present plan.
+func (n *Node) limitRequests() {
+	share := n.memory.plan.Load().RequestsShare()
+	n.memory.backpressure.on.Store(share != 0)
 	n.changeGate(func(g *intake.Gate[*Client]) { g.Share = share })
-}
-
-// spareRAM returns the memory that the machine has beyond the rule for RAM, or 0 if that is not known.
-func (n *Node) spareRAM(cfg *config.Config) int64 {
-	return max(0, n.memory.heap.Load().machine-cfg.NeededRAM(n.ports.Cores))
 }
 
 func (b *backpressure) figures() intake.Figures {
@@ -92,11 +86,7 @@ func (b *backpressure) figures() intake.Figures {
 // goroutine may call it.
 func (n *Node) Congested() bool {
 	b := &n.memory.backpressure
-	if !b.shut.Load() {
-		return false
-	}
-	most := n.memory.heap.Load().most
-	return most != 0 && b.figures().Congested(most-n.Config().MaxMemory)
+	return b.shut.Load() && b.figures().Congested(n.memory.plan.Load().WaitingShare())
 }
 
 // EnableBackpressure declares that the driver obeys Delayed, LimitRead and Backlog.

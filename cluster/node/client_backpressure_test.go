@@ -39,7 +39,7 @@ func TestABurstOfWritesTakesOnlyItsShare(t *testing.T) {
 		buffers += c.input()
 		writers = append(writers, c)
 	}
-	assert.Less(t, buffers, intake.Share(100<<20, 0))
+	assert.Less(t, buffers, int64(4<<20))
 	last := writers[len(writers)-1]
 	require.True(t, last.Delayed())
 	assert.True(t, last.exempt(), "the timeout of idle clients must not end it")

@@ -42,8 +42,7 @@ func (n *Node) setMemory(cfg *config.Config) {
 		n.all.SetSketches(cache.Sketches{SparseBytes: int(max(1, cfg.SketchBytes)), Caches: true})
 	}
 	n.all.SetCompression(compressionOf(cfg, &n.ports))
-	n.garbage.limit(cfg.MaxMemory)
-	n.limitRequests(cfg)
+	n.planMemory(cfg)
 	for _, a := range n.shards {
 		a.limits.bytes = cfg.MaxMemory
 		a.limits.evicts = cfg.MaxMemoryPolicy != config.NoEviction
@@ -244,7 +243,10 @@ const leastCrowded = 64 << 10
 // crowded reports whether the table for CLIENT TRACKING exceeds its part of maxmemory.
 func (a *shardActor) crowded() bool {
 	bytes, limit := int64(a.tracked.Bytes()), a.limits.bytes
-	return bytes > leastCrowded && bytes > (limit-min(a.node.memory.ofClients(), limit/2))/int64(len(a.node.shards))/copiesPart
+	if bytes <= leastCrowded {
+		return false
+	}
+	return bytes > (limit-a.node.memory.sheet().CountedClients())/int64(len(a.node.shards))/copiesPart
 }
 
 // askCrowded asks all actors with a crowded table for CLIENT TRACKING to shrink it, and reports whether there are any.

@@ -27,7 +27,6 @@ type inbox struct {
 	leaving atomic.Int64  // bytes of the last output with pushed messages that are not written yet; only the driver changes it
 	full    atomic.Bool
 	exempt  int32 // see Client.ExemptUnsent; only the driver changes it
-	counted int32 // the part of exempt that is in memory.exemptUnsent
 	output  int32 // see Client.exemptOutput; only the driver uses it
 
 	answered bool      // pushed has the reply for which the client has waited: see waiter
@@ -58,10 +57,6 @@ func (c *Client) push(b []byte, shared *backlog.Message) (ok bool) {
 	now := c.node.sys.Elapsed() // not under the lock: a simulation may run other steps here, which need the lock
 	c.send(func(in *inbox) {
 		ok = c.within(len(b), now)
-		if in.counted != in.exempt {
-			c.node.memory.exemptUnsent.Add(int64(in.exempt - in.counted))
-			in.counted = in.exempt
-		}
 		switch {
 		case !ok || in.shut:
 		case shared != nil:
@@ -156,12 +151,11 @@ func (c *Client) adapt(pushed []byte) []byte {
 // closeInbox drops all unwritten messages and refuses new ones.
 func (c *Client) closeInbox() {
 	c.Disconnect("the connection has ended")
+	c.ExemptUnsent(0)
 	in := &c.inbox
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	c.node.countPushed(-in.pushed.Clear())
-	c.node.memory.exemptUnsent.Add(-int64(in.counted))
-	in.counted, in.exempt = 0, 0
 	in.leaving.Store(0)
 	in.wake, in.write = nil, nil
 }

@@ -28,7 +28,6 @@ type memory struct {
 	library atomic.Uint64 // number of changes to the libraries of functions and to the definitions of indexes
 	peak    atomic.Int64  // highest total so far; the node actor checks it every second
 	startup int64         // total after the start, before the first client
-	heap    atomic.Pointer[heap]
 
 	clients, strangers           atomic.Int64 // bytes of clients with and without the password: their charges (see account)
 	inboxes                      atomic.Int64 // bytes of unsent pushes: see Node.countPushed

@@ -42,16 +42,15 @@ func (n *Node) measureMachine(cfg *config.Config, wait bool, dataLimit int64) in
 		machine.RAM = n.ports.MemoryNow(wait)
 	}
 	n.memory.plan.Store(ledger.NewPlan(machine, cfg))
-	n.memory.heap.Store(&heap{machine: machine.RAM, most: machine.Heap()})
 	return machine.RAM
 }
 
-// heap has the limits of the machine for client_backpressure.go.
-type heap struct{ machine, most int64 }
-
-// configure renews the plan for new settings. The caller holds the node actor.
-func (m *memory) configure(cfg *config.Config) {
-	m.plan.Store(ledger.NewPlan(m.plan.Load().Machine, cfg))
+// planMemory renews the plan for new settings. The caller holds the node actor.
+func (n *Node) planMemory(cfg *config.Config) {
+	plan := ledger.NewPlan(n.memory.plan.Load().Machine, cfg)
+	n.memory.plan.Store(plan)
+	n.garbage.most.Store(plan.GarbageShare())
+	n.limitRequests()
 }
 
 // HeapRoom returns the bytes that the heap may take for long under Ports.Memory and ProcessStats.DataLimit, or 0 if

@@ -113,7 +113,6 @@ func (n *Node) apply(cfg *config.Config) {
 	n.shared.FixDatabase(slices.ContainsFunc(cfg.Origins, func(o config.Origin) bool { return o.Writes() }))
 	n.ports.Replies.Bounds.Most.Store(cmp.Or(cfg.OutputLimits[config.OutputNormal].Hard, replyMax))
 	n.tally.Track(cfg.LatencyTracking)
-	n.memory.configure(cfg)
 	n.setMemory(cfg)
 	n.setTracking(cfg)
 	n.setEvents(cfg)

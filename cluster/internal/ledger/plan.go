@@ -151,13 +151,17 @@ func (p *Plan) RequestsShare() int64 {
 	return max(4<<20, min(p.MaxMemory/64+p.spareRAM()/8, p.MaxMemory/16))
 }
 
+// WaitingShare returns the memory for the requests beyond RequestsShare: those in sockets, and those whose clients have
+// left. Beyond it, new connections have to wait.
+func (p *Plan) WaitingShare() int64 { return max(8<<20, (p.heap-p.MaxMemory)/4) }
+
 // GarbageShare returns the freed values from which clients wait for a collection; 0: no limit. A collection takes only
 // a millisecond or two, because records contain no pointers. Near RuntimeLimit, Go collects earlier by itself.
-func GarbageShare(maxMemory int64) int64 {
-	if maxMemory == 0 {
+func (p *Plan) GarbageShare() int64 {
+	if p.MaxMemory == 0 {
 		return 0
 	}
-	return max(4<<20, maxMemory/16)
+	return max(4<<20, p.MaxMemory/16)
 }
 
 // SocketsShare returns the memory that is divided among the sockets of subscribers; 0: no limit.

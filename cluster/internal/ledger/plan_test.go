@@ -26,14 +26,16 @@ var pressures = []struct {
 	{Warm, func(s *Sheet) int64 { return s.RoomForWarm() * 8 / 5 }},
 }
 
-// besideTheUses returns the RAM that no use holds: that of the process, the garbage at the runtime's limit, and sockets.
+// besideTheUses returns the RAM that no use holds: that of the process, the garbage at the runtime's limit, and
+// sockets.
 func besideTheUses(s *Sheet) int64 {
 	return leastProcessBytes + s.above(uses)/32 + SocketsShare(s.Plan.MaxMemory)
 }
 
 // forEachPlan calls f for many sizes in each mode, on machines that have the RAM of the rule and more.
 func forEachPlan(f func(*config.Config, *Plan)) {
-	for _, cfg := range []config.Config{{}, {Compression: true}, {AppendOnly: true}, {Cluster: true, Compression: true}} {
+	modes := []config.Config{{}, {Compression: true}, {AppendOnly: true}, {Cluster: true, Compression: true}}
+	for _, cfg := range modes {
 		for cfg.MaxMemory = mib; cfg.MaxMemory < 1<<40; cfg.MaxMemory += cfg.MaxMemory / 8 {
 			for _, spare := range []int64{0, 100 * mib} {
 				f(&cfg, NewPlan(Machine{RAM: cfg.NeededRAM(1) + spare, Cores: 1}, &cfg))
@@ -74,4 +76,10 @@ func TestTheShareOfRequestsGrowsWithTheMachine(t *testing.T) {
 	assert.EqualValues(t, 4*mib, sheetOf(4096*mib, 16*mib).Plan.RequestsShare())
 	assert.EqualValues(t, 16*mib, sheetOf(1305*mib, 1024*mib).Plan.RequestsShare())
 	assert.EqualValues(t, 64*mib, sheetOf(4096*mib, 1024*mib).Plan.RequestsShare())
+}
+
+func TestWaitingRequestsGetAQuarterOfTheHeapBeyondMaxmemory(t *testing.T) {
+	assert.EqualValues(t, 25*mib, sheetOf(232*mib, 100*mib).Plan.WaitingShare())
+	assert.EqualValues(t, 8*mib, sheetOf(100*mib, 100*mib).Plan.WaitingShare())
+	assert.Greater(t, sheetOf(0, 100*mib).Plan.WaitingShare(), int64(1<<50), "the machine is not known")
 }

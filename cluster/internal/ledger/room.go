@@ -62,7 +62,8 @@ const harmlessUnread = 8 << 20
 func (s *Sheet) EndangeredBy(unread int64) bool {
 	p := s.Plan
 	messagesMatter := unread > max(harmlessUnread, p.heap/32)
-	evictionsFail := s.Bytes[Keys]+s.Bytes[Logs]+s.Bytes[Unsent]+s.OfClients() > p.MaxMemory+p.MaxMemory/16
+	exempt := min(s.Bytes[Messages], s.freeReserve()) // no eviction has tried to make room for these
+	evictionsFail := s.data()+s.Bytes[Unsent]+s.OfClients()-exempt > p.MaxMemory+p.MaxMemory/16
 	return messagesMatter && evictionsFail && s.room(Snapshots) < 0
 }
 

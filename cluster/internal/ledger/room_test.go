@@ -68,7 +68,7 @@ func TestWarmValuesTakeOnlyWhatBothMaxmemoryAndTheMachineLeave(t *testing.T) {
 func TestNoSubscriberIsDisconnectedForALowerRank(t *testing.T) {
 	for u := range uses {
 		s := sheetOf(256*mib, 100*mib)
-		s.Bytes[Keys], s.Bytes[Messages] = 100*mib, 60*mib
+		s.Bytes[Keys], s.Bytes[Clients] = 100*mib, 60*mib
 		s.Bytes[u] += 60 * mib
 		assert.Equal(t, u < Snapshots, s.EndangeredBy(60*mib), "use %d", u)
 		assert.False(t, s.EndangeredBy(harmlessUnread), "use %d", u)
@@ -86,5 +86,34 @@ func TestAUseThatIsAloneGetsItsWholeShare(t *testing.T) {
 			assert.GreaterOrEqual(t, s.RoomForTexts(), s.Plan.scriptsShare(), "%+v", s.Plan)
 			assert.Equal(t, s.Plan.warmShare(), s.RoomForWarm(), "%+v", s.Plan)
 		}
+	}
+}
+
+func TestOnlyUnreadMessagesThatFillTheMachineEndangerIt(t *testing.T) {
+	for _, tt := range []struct {
+		name                         string
+		ram, maxMemory, keys, unread int64
+		want                         bool
+	}{
+		{"a full machine", 190, 100, 50, 110, true},
+		{"no maxmemory", 190, 0, 50, 110, true},
+		{"a machine with room", 1000, 100, 50, 110, false},
+		{"an unknown machine", 0, 100, 50, 110, false},
+		{"the keys fill the machine", 1000, 0, 950, 20, false},
+		{"evictions keep to maxmemory", 120, 100, 60, 40, false},
+	} {
+		s := sheetOf(tt.ram*mib, tt.maxMemory*mib)
+		s.Bytes[Keys], s.Bytes[Clients] = tt.keys*mib, tt.unread*mib
+		assert.Equal(t, tt.want, s.EndangeredBy(tt.unread*mib), tt.name)
+	}
+}
+
+func TestTheReserveForMessagesNeverCausesADisconnection(t *testing.T) {
+	for ram := int64(40 * mib); ram < 400*mib; ram += mib {
+		s := sheetOf(ram, 32*mib)
+		s.Bytes[Keys] = 16 * mib // the others have been evicted for the messages
+		s.Bytes[Messages] = 16*mib + s.freeReserve()
+		assert.Equal(t, s.Plan.MaxMemory, s.Counted())
+		assert.False(t, s.EndangeredBy(s.Bytes[Messages]), ram/mib)
 	}
 }

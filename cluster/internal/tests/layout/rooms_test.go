@@ -356,6 +356,7 @@ var rooms = []room{
 			"config", "persist/vfs"}},
 	{dir: "cluster/netio", why: "the sockets of clients and peers; reads and writes bytes, decides nothing",
 		may: []string{"actor/logs", "cluster/acl", "cluster/findings", "cluster/internal/bufpool",
+			"cluster/internal/ledger",
 			"cluster/internal/console", "cluster/internal/feed", "cluster/internal/level", "cluster/internal/migrate",
 			"cluster/internal/origins/driver", "cluster/internal/origins/driver/mysql",
 			"cluster/internal/origins/driver/postgres", "cluster/internal/origins/driver/redis",

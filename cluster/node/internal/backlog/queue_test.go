@@ -60,16 +60,3 @@ func TestQueuesKeepTheOrderAndCountEachMessageOnce(t *testing.T) {
 	}
 	assert.Equal(t, memory, queues[0].Clear()+queues[1].Clear())
 }
-
-func TestOnlyQueuesThatFillTheMachineAreADanger(t *testing.T) {
-	const mb = 1 << 20
-	assert.True(t, Usage{Queues: 100 * mb, Total: 150 * mb, MaxMemory: 100 * mb, Heap: 158 * mb}.Endangered())
-	for why, u := range map[string]Usage{
-		"a large machine":    {Queues: 900 * mb, Total: 950 * mb, MaxMemory: 100 * mb, Heap: 4000 * mb},
-		"an unknown machine": {Queues: 900 * mb, Total: 950 * mb, MaxMemory: 100 * mb},
-		"evictions suffice":  {Queues: 30 * mb, Total: 101 * mb, MaxMemory: 100 * mb, Heap: 100 * mb},
-		"short queues":       {Queues: 7 * mb, Total: 158 * mb, MaxMemory: 100 * mb, Heap: 158 * mb},
-	} {
-		assert.False(t, u.Endangered(), why)
-	}
-}

@@ -23,17 +23,6 @@ const (
 	overheadBytes = 40 << 10
 )
 
-// Share returns the memory for large requests under a value of maxmemory. 0 means no limit in both.
-//
-// Delays cost CPU time, so the share grows with the RAM that the machine has to spare. It stays a small part of
-// maxmemory, because keys are evicted for the buffers of clients.
-func Share(maxMemory, spare int64) int64 {
-	if maxMemory == 0 {
-		return 0
-	}
-	return max(4<<20, min(maxMemory/64+spare/8, maxMemory/16))
-}
-
 type state uint8
 
 const (
@@ -65,7 +54,7 @@ func (t *Ticket[C]) Waits() bool { return t.state == waiting }
 
 // Gate counts the large requests of one server. The zero value admits all of them.
 type Gate[C any] struct {
-	Share int64 // see the function Share
+	Share int64 // the memory for large requests; 0: no limit
 
 	queue   list.List    // of *Ticket; at most one for each client
 	holders []*Ticket[C] // the tickets that count
@@ -97,11 +86,10 @@ type Figures struct {
 // Figures returns the present figures.
 func (g *Gate[C]) Figures() Figures { return Figures{g.held, g.queue.Len(), g.delays, g.abandoned} }
 
-// Congested reports whether the sockets of the waiting requests and the abandoned requests may take over a quarter of a
-// machine's spare bytes.
-func (f Figures) Congested(spare int64) bool {
-	const socketBytes, leastSpare = 64 << 10, 32 << 20 // Linux holds about that much of a request that nobody reads
-	return int64(f.Waiting)*socketBytes+f.Abandoned > max(spare, leastSpare)/4
+// Congested reports whether the sockets of the waiting requests and the abandoned requests may exceed a share.
+func (f Figures) Congested(share int64) bool {
+	const socketBytes = 64 << 10 // Linux holds about that much of a request that nobody reads
+	return int64(f.Waiting)*socketBytes+f.Abandoned > share
 }
 
 // Active reports whether any request counts or waits.

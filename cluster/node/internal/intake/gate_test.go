@@ -39,7 +39,7 @@ func TestRequestsBeyondTheShareWaitInTheirOrder(t *testing.T) {
 	g.Leave(tickets[1])
 	assert.True(t, ask(g, 1, LargeBytes)[0].Waits(), "a new request must not overtake")
 	assert.Equal(t, []int{4, 6}, admitAll(g))
-	g.Share = Share(0, 0)
+	g.Share = 0
 	assert.Len(t, admitAll(g), 1)
 }
 
@@ -158,9 +158,9 @@ func TestAServerThatEndsRequestsSeldomHoldsFewShares(t *testing.T) {
 }
 
 func TestOnlyManyWaitingRequestsCongestATightMachine(t *testing.T) {
-	assert.True(t, Figures{Waiting: 500}.Congested(70<<20))
-	assert.False(t, Figures{Waiting: 500}.Congested(1<<30))
-	assert.False(t, Figures{Waiting: 100}.Congested(-1<<20))
+	assert.True(t, Figures{Waiting: 500}.Congested(17<<20))
+	assert.False(t, Figures{Waiting: 500}.Congested(256<<20))
+	assert.False(t, Figures{Waiting: 100}.Congested(8<<20))
 }
 
 func TestAbandonedRequestsProceedAndCongestUntilTheyEnd(t *testing.T) {
@@ -175,7 +175,7 @@ func TestAbandonedRequestsProceedAndCongestUntilTheyEnd(t *testing.T) {
 	for range stallTicks {
 		g.Tick()
 	}
-	assert.True(t, g.Figures().Congested(0))
+	assert.True(t, g.Figures().Congested(8<<20))
 	for _, ticket := range tickets {
 		g.Leave(ticket)
 	}
