@@ -71,7 +71,7 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 		under.add(p.entries[i].balance)
 	}
 	*w = allowance{space: p.executor.space, limit: room.Limit, reach: room.Reach, ahead: under.adds, settled: p.settled() && !p.proposing(), learned: w.learned}
-	need, calls := w.need(&p.writes)
+	need, calls := w.need(&p.writes, min(EntryBytes, neededSlacks*room.Slack))
 	if need > room.Reach { // the rest will be refused, so no key is evicted for it
 		need = max(0, room.Reach)
 	}
@@ -243,13 +243,18 @@ func (w *allowance) enter() {
 	w.entry.adds += w.last.Most
 }
 
-// need returns the bytes that the first writes in a queue bring, as far as they fit into one entry, and the number of these writes.
-func (w *allowance) need(writes *Queue) (bytes int64, calls int) {
+// neededSlacks limits the writes for which one entry evicts keys, in units of quota.Room.Slack. They may only replace
+// values, so a small cache must not give up a whole entry for each of its shards. Further writes wait.
+const neededSlacks = 4
+
+// need returns the bytes that the first writes in a queue bring, and the number of these writes. Only a single one may
+// exceed most.
+func (w *allowance) need(writes *Queue, most int64) (bytes int64, calls int) {
 	for r := writes.first; r != nil; r = r.next {
 		for c := r.Batch.First; c != nil; c = c.Next {
 			g, _ := w.growth(c, r.Batch.Whole)
 			if max(g.Brings, g.Value) < w.limit { // no key is evicted for a value that cannot fit
-				if bytes > 0 && bytes+g.Brings > EntryBytes {
+				if bytes > 0 && bytes+g.Brings > most {
 					return bytes, calls
 				}
 				bytes += g.Brings

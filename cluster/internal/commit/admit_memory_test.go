@@ -154,3 +154,9 @@ func TestEstimatesShareAnEntryWithinTheSlack(t *testing.T) {
 		assert.Equal(t, entries, l.drain(), "reach %d", reach)
 	}
 }
+
+func TestASmallCacheEvictsLittleForWritesThatMayOnlyReplace(t *testing.T) {
+	l := withCredit(0)
+	l.send(slices.Repeat([]string{"set report " + strings.Repeat("v", 30_000)}, 35)...)
+	assert.InDelta(t, 4*l.room.Slack, l.evicted, 30_000)
+}
