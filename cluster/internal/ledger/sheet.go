@@ -94,6 +94,8 @@ func (s *Sheet) countedCaches() int64 {
 // freeReserve returns what Messages and Scripts may hold together before they count. It leaves out the uses that last
 // only for a command, and those of strangers, because no key may be evicted for these.
 func (s *Sheet) freeReserve() int64 {
-	cells := max(0, s.Bytes[Keys]+s.Bytes[FreeCells]-s.Plan.MaxMemory)
+	// Only keys can fill free cells. So those that evictions for other uses have left take RAM beyond maxmemory.
+	forKeys := max(0, s.Plan.MaxMemory-s.data()-s.Bytes[Unsent]-s.Bytes[Clients])
+	cells := max(0, s.Bytes[FreeCells]-forKeys)
 	return max(leastReserve, s.Plan.reserve-s.Bytes[LogCache]-cells)
 }

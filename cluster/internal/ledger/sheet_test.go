@@ -58,3 +58,11 @@ func TestMessagesAndScriptsShareOneReserve(t *testing.T) {
 	s.Bytes[Strangers] = 100 * mib
 	assert.EqualValues(t, 30*mib, s.Counted(), "no key is evicted for strangers")
 }
+
+func TestFreeCellsTakeTheReserveUnlessKeysMayFillThem(t *testing.T) {
+	s := sheetOf(512*mib, 320*mib)
+	s.Bytes[Keys], s.Bytes[FreeCells] = 290*mib, 30*mib
+	assert.EqualValues(t, 100*mib, s.freeReserve())
+	s.Bytes[Clients] = 30 * mib
+	assert.EqualValues(t, 70*mib, s.freeReserve())
+}
