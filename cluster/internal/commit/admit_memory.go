@@ -20,13 +20,13 @@ type allowance struct {
 	headroom int64 // likewise, if all admitted writes add as much as their estimates
 	reach    int64 // that a write can get by waiting
 	limit    int64 // a value of this size cannot stay on some node that holds the keys
-	ahead    int64 // that the writes add at most which have been admitted, but not applied
+	ahead    int64 // estimate.content of the writes which have been admitted, but not applied
 	settled  bool  // no such write exists, so reach is exact
 
-	entry   balance      // of the entry that is being closed
-	last    cache.Growth // of the last admitted write
-	starved bool         // the next write waits for room
-	unknown bool         // the entry has a write whose growth is unknown
+	entry   balance  // of the entry that is being closed
+	last    estimate // of the last admitted write
+	starved bool     // the next write waits for room
+	unknown bool     // the entry has a write whose growth is unknown
 
 	// learned has the bytes that calls with an unknown growth have added lately, by their row. Each script has rows of its own. The map
 	// is emptied when it has learnedRows.
@@ -38,7 +38,7 @@ const SmallWrite = 64 << 10
 
 const (
 	learnedRows  = 256
-	mostCopied   = 1 << 50         // more than any memory; estimates double with each copy, and stop here
+	mostCopied   = 1 << 50         // more than any memory; the estimate of a huge transaction must not overflow
 	longestStuck = 5 * time.Second // after this time without progress, for example for lack of other leaders, writes get an OOM error
 	freedAtOnce  = 64              // slices of cache.Space.Free after an entry: some 6 ms for 32 MB of deleted containers
 )
@@ -70,7 +70,7 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 	for i := range p.entries {
 		under.add(p.entries[i].balance)
 	}
-	*w = allowance{space: p.executor.space, limit: room.Limit, reach: room.Reach, ahead: under.adds, settled: p.settled() && !p.proposing(), learned: w.learned}
+	*w = allowance{space: p.executor.space, limit: room.Limit, reach: room.Reach, ahead: under.content, settled: p.settled() && !p.proposing(), learned: w.learned}
 	need, calls := w.need(&p.writes, min(EntryBytes, neededSlacks*room.Slack))
 	if need > room.Reach { // the rest will be refused, so no key is evicted for it
 		need = max(0, room.Reach)
@@ -157,14 +157,16 @@ func (p *Pipeline) weigh() int64 {
 
 // balance is the expected effect of entries on memory, in bytes.
 type balance struct {
-	brings int64 // the sum of cache.Growth.Brings
-	adds   int64 // the sum of cache.Growth.Most
-	frees  int64 // by evictions
+	brings  int64 // the sum of cache.Growth.Brings
+	adds    int64 // the sum of cache.Growth.Most
+	content int64 // the sum of estimate.content
+	frees   int64 // by evictions
 }
 
 func (b *balance) add(other balance) {
 	b.brings += other.brings
 	b.adds += other.adds
+	b.content += other.content
 	b.frees += other.frees
 }
 
@@ -183,12 +185,21 @@ const (
 	noRoom // the write fails with an OOM error
 )
 
+// estimate is the growth of a call or a transaction that follows other writes.
+type estimate struct {
+	cache.Growth
+
+	// content is Most by the present values. A later copy may get all of it, but only once, because a union has no
+	// element twice.
+	content int64
+}
+
 // growth returns the estimate for a call, or for all calls of a transaction. refusable is false if these run without memory too.
-func (w *allowance) growth(first *cache.Call, whole bool) (sum cache.Growth, refusable bool) {
+func (w *allowance) growth(first *cache.Call, whole bool) (sum estimate, refusable bool) {
 	for c := first; c != nil; c = c.Next {
 		g := w.space.Growth(c)
 		if g.Copies {
-			g.Most += max(0, min(w.ahead+sum.Most, mostCopied-sum.Most))
+			sum.Most = min(sum.Most+w.ahead+sum.content, mostCopied)
 		}
 		if known, ok := w.learned[script.Shared(c.Cmd)]; g.Unknown && ok {
 			g.Most = max(g.Most, known)
@@ -196,13 +207,14 @@ func (w *allowance) growth(first *cache.Call, whole bool) (sum cache.Growth, ref
 			sum.Unknown = true
 		}
 		sum.Brings, sum.Most, sum.Value = sum.Brings+g.Brings, sum.Most+g.Most, max(sum.Value, g.Value)
+		sum.content += g.Most
 		refusable = refusable || c.Cmd.Flags&cache.DenyOOM != 0
 		if !whole {
 			break
 		}
 	}
 	if sum.Brings > cache.MaxReplicated {
-		return cache.Growth{}, false // no log accepts it
+		return estimate{}, false // no log accepts it
 	}
 	return sum, refusable
 }
@@ -233,7 +245,7 @@ func (w *allowance) admit(r *Request, c *cache.Call) admission {
 	if g.Unknown { // it may take all the room, so later writes wait for its true size
 		w.headroom, w.unknown = min(w.headroom, 0), true
 	}
-	w.ahead, w.settled = w.ahead+g.Most, false
+	w.ahead, w.settled = w.ahead+g.content, false
 	return admitted
 }
 
@@ -241,6 +253,7 @@ func (w *allowance) admit(r *Request, c *cache.Call) admission {
 func (w *allowance) enter() {
 	w.entry.brings += w.last.Brings
 	w.entry.adds += w.last.Most
+	w.entry.content += w.last.content
 }
 
 // neededSlacks limits the writes for which one entry evicts keys, in units of quota.Room.Slack. They may only replace

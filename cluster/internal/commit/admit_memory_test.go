@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
 	"duva/cluster/internal/commit/entry"
 	"duva/cluster/internal/crossnode/quota"
@@ -82,13 +81,18 @@ func TestAnEstimateEvictsNothing(t *testing.T) {
 	}
 }
 
-func TestTheEstimateOfManyCopiesDoesNotOverflow(t *testing.T) {
-	l := withCredit(0)
-	w := allowance{space: l.executor.space}
-	for n := 40; n < 80; n++ {
-		g, _ := w.growth(l.request(slices.Repeat([]string{"copy page other"}, n)...).Batch.First, true)
-		require.Greater(t, g.Most, int64(1<<40), "%d copies", n)
-	}
+func TestManyCopiesShareAnEntry(t *testing.T) {
+	l := withCredit(1 << 30)
+	l.add(l.request(slices.Repeat([]string{"sinterstore s a b"}, 100)...))
+	assert.Equal(t, 1, l.drain())
+}
+
+func TestACopyOfACopyInFlightCounts(t *testing.T) {
+	l := withCredit(120_000)
+	l.room.Reach = l.room.Credit
+	c := l.add(l.request("copy page a", "copy a b", "copy b c", "copy c d"))
+	l.commit()
+	assert.Len(t, c.replies(), 3)
 }
 
 func TestASlowEntryRefusesNothingForAnEstimate(t *testing.T) {
