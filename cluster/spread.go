@@ -40,6 +40,17 @@ type spreadState struct {
 // spreadList returns the list in force.
 func (m *Member) spreadList() string { return m.Node.Layout().Spread.String() }
 
+// chooseSpread returns the list with which this node continues in a cluster, or joins it.
+func (m *Member) chooseSpread(cluster spreading.Choice) (spreading.Choice, error) {
+	given := m.spread.given
+	if cluster.Fixed && cluster.List != "" && cluster.List != given && cluster.List == m.cfg.LastSpreadList() {
+		m.log.Warn("the cluster has fixed only the last line of spread-keys, so the keys of the other lines stay in "+
+			"the home: remove those lines", "setting", given, "cluster", cluster.List)
+		return cluster, nil
+	}
+	return spreading.Choose(given, cluster)
+}
+
 // readSpread returns the record in a directory, or zero if there is none for the cluster with the given id.
 func readSpread(disk vfs.Disk, repl [20]byte) (r spreading.Record, err error) {
 	text, err := vfs.ReadFile(disk, datadir.SpreadKeys, spreading.MaxRecordBytes)
@@ -99,7 +110,7 @@ func (m *Member) resumeSpread(log *persist.Log) (err error) {
 			s.cluster.List = loggedSpread(m.ports.Disk, log, m.cfg.Shards)
 		}
 	}
-	own, err := spreading.Choose(s.given, s.cluster)
+	own, err := m.chooseSpread(s.cluster)
 	if err != nil && s.stored == (spreading.Record{}) && s.cluster.List == "" {
 		return fmt.Errorf("%w. But if other nodes have a file %s, this one has lost it: copy it here first",
 			err, datadir.SpreadKeys)
@@ -121,7 +132,7 @@ func (m *Member) resumeSpread(log *persist.Log) (err error) {
 func (m *Member) takeSpread(cluster spreading.Choice) error {
 	s := &m.spread
 	cluster.Fixed = cluster.Fixed || !m.cfg.Replicated
-	own, err := spreading.Choose(s.given, cluster)
+	own, err := m.chooseSpread(cluster)
 	if err != nil {
 		return err
 	}
@@ -194,7 +205,7 @@ func (a *memberActor) offeredSpread() spreading.Record {
 
 // refuseSpread returns an error if this node could not join a cluster that offers some list.
 func (m *Member) refuseSpread(offered spreading.Choice) error {
-	own, err := spreading.Choose(m.spread.given, offered)
+	own, err := m.chooseSpread(offered)
 	if err == nil {
 		_, err = m.Node.Config().WithSpread(own.List)
 	}

@@ -220,6 +220,7 @@ type Config struct {
 	inFolder bool // see relativeTo
 
 	originSource string // where the setting origin was given: see CheckWithoutLog
+	lastSpread   string // see LastSpreadList
 
 	foreignValues map[string]string // of settings that only Redis has, by name; a change replaces the map
 	places        places
@@ -312,6 +313,7 @@ type PipelineOrder string
 const (
 	OrderOfClient PipelineOrder = "client"
 	OrderOfShard  PipelineOrder = "shard"
+	OrderOfHome   PipelineOrder = "home"
 )
 
 // Console says whether the server offers the console, and for which commands.

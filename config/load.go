@@ -146,10 +146,11 @@ func (l *loader) withoutCopies(given []User) []User {
 }
 
 // apply sets the values from one source, in order. A later value replaces an earlier one, but the lines of
-// save add up, as in Redis, and so do those of origin.
+// save add up, as in Redis, and so do those of origin and spread-keys.
 func (l *loader) apply(all []assignment, unknown func(assignment)) {
 	var points []SavePoint
 	var origins []Origin
+	var lists []string
 	for _, a := range all {
 		s := lookup(canonical(a.name))
 		if s == nil {
@@ -188,9 +189,13 @@ func (l *loader) apply(all []assignment, unknown func(assignment)) {
 		if s.Name == "requirepass" {
 			l.config.PasswordFile = a.file
 		}
+		if s.Name == "spread-keys" {
+			lists = append(lists, value.(string))
+		}
 		s.put(l.config, value)
 		l.given[s] = a.source
 	}
+	l.addUpSpread(lists)
 }
 
 // lenient accepts forms that CONFIG SET does not: true and false, and no value, which means yes. It also accepts
@@ -201,6 +206,9 @@ func (s *Setting) lenient(words []string) []string {
 	}
 	if strings.HasPrefix(s.Name, "shutdown-on-") {
 		return shutdownWords(words)
+	}
+	if s.Name == "spread-keys" && len(words) > 1 {
+		return []string{strings.Join(words, " ")}
 	}
 	if s.Kind != YesNo || len(words) > 1 {
 		return words

@@ -120,6 +120,9 @@ func (r *rewriter) setting(s *Setting, c *Config) {
 	if s.Kind == renames { // they cannot change, and a copy of a line would fail at the next start
 		return
 	}
+	if s.Name == "spread-keys" && c.lastSpread != "" && !c.places.outside[s] {
+		return // a cluster that has fixed only the last line would refuse their sum in one line
+	}
 	if c.hasOwnFile(s) {
 		r.moveToEnd(s, nil)
 		return

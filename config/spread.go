@@ -30,6 +30,35 @@ func (c *Config) SpreadList() string {
 	return strings.Join(kept, "*,") + "*"
 }
 
+// LastSpreadList returns the last of several lines of spread-keys in the form of SpreadList, or "" if there is only
+// one. Release 0.8.0 ignored the other lines, so a cluster may have fixed this list.
+func (c *Config) LastSpreadList() string { return c.lastSpread }
+
+// addUpSpread takes all values of spread-keys in one source, and adds the earlier ones to the last, which is in force.
+// An empty value cancels those before it. A wrong one is only skipped, because release 0.8.0 starts with it.
+func (l *loader) addUpSpread(lists []string) {
+	if len(lists) == 0 {
+		return
+	}
+	c := l.config
+	last := c.SpreadList()
+	c.lastSpread = ""
+	if last == "" || c.spreadProblem() != "" {
+		return
+	}
+	for _, list := range slices.Backward(lists[:len(lists)-1]) {
+		if list == "" {
+			return
+		}
+		sum := Config{SpreadKeys: list + "," + c.SpreadKeys}
+		if problem := sum.spreadProblem(); problem != "" {
+			l.warn("spread-keys %q skipped: %s", list, problem)
+			continue
+		}
+		c.SpreadKeys, c.lastSpread = sum.SpreadKeys, last
+	}
+}
+
 // WithSpread returns a copy that has the list of a cluster, or an error if the other settings contradict that list.
 func (c *Config) WithSpread(list string) (*Config, error) {
 	next := *c

@@ -549,9 +549,10 @@ var Settings = []Setting{
 			"proxies the command, for plain clients, and is the default with replicated or spread-keys",
 		field: func(c *Config) any { return &c.Redirect }, nodes: shared},
 	{Name: "pipeline-order", Group: "Cluster", Kind: Choice, Default: "client", Runtime: true,
-		Values: []string{"client", "shard"},
-		Effect: "with `redirect forward`, the commands of a pipeline take effect in the order of the client, " +
-			"or keep that order only within each shard, which is faster",
+		Values: []string{"client", "shard", "home"},
+		Effect: "with `redirect forward`, the commands of a pipeline take effect in the order of the client; " +
+			"shard keeps that order only within each shard, which is faster; home does so only for consecutive " +
+			"writes of spread keys",
 		field: func(c *Config) any { return &c.PipelineOrder }, skippable: true, nodes: perNode},
 }
 

@@ -73,6 +73,19 @@ func TestTheChartPassesSpreadKeysToACluster(t *testing.T) {
 	}
 }
 
+func TestTheChartSetsThePipelineOrderOnlyOfANewClusterWithAList(t *testing.T) {
+	const install = "template duva .deploy/chart --set image.repository=duva"
+	for flags, want := range map[string]bool{
+		"":                              false,
+		",spreadKeys={a*}":              true,
+		",spreadKeys={a*} --is-upgrade": false,
+		",spreadKeys={a*},config='pipeline-order client'": false,
+	} {
+		out := must(t, "sh", "-c", "helm "+install+flags)
+		assert.Equal(t, want, strings.Contains(out, `{name: DUVA_PIPELINE_ORDER, value: "home"}`), flags)
+	}
+}
+
 func TestTheValuesOfTheManualRender(t *testing.T) {
 	const example = "sed -n '/^```yaml/,/^```$/{/```/!p}' .docs/kubernetes.md"
 	out := must(t, "sh", "-c", example+" | helm template duva .deploy/chart -f -")

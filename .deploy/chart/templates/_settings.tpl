@@ -25,6 +25,17 @@ tls-cluster: "yes"
 {{- end }}
 {{- end }}
 
+{{/* A new cluster with a list gets the order home, unless the user sets one. An upgrade changes no order. */}}
+{{- define "duva.pipelineOrder" -}}
+{{- $pod := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "duva.name" .) | dig "spec" "template" dict }}
+{{- $had := contains `"DUVA_PIPELINE_ORDER","value":"home"` (toJson $pod) }}
+{{- $inConfig := regexMatch `(?mi)^\s*pipeline[-_]order\s` .Values.config }}
+{{- $inEnv := contains "DUVA_PIPELINE_ORDER" (toJson .Values.extraEnv) }}
+{{- if and (or .Release.IsInstall $had) (not $inConfig) (not $inEnv) }}
+pipeline-order: home
+{{- end }}
+{{- end }}
+
 {{/* The settings of a server. */}}
 {{- define "duva.settings" -}}
 {{ include "duva.access" . }}
@@ -44,6 +55,7 @@ availability-zone: $(POD_ZONE)
 shutdown-delay: {{ .Values.shutdownDelaySeconds }}s
 {{- with .Values.spreadKeys }}
 spread-keys: {{ join "," . | quote }}
+{{ include "duva.pipelineOrder" $ }}
 {{- end }}
 {{- with .Values.external.domain }}
 cluster-announce-hostname: $(POD_NAME).{{ . }}

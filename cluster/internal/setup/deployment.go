@@ -64,6 +64,9 @@ func describe(cfg *config.Config, first bool) (d deployment, err error) {
 			d.lines = append(d.lines, line)
 		}
 	}
+	if first && d.mode != "" && cfg.SpreadList() != "" && d.given("pipeline-order") == "" {
+		d.lines = append(d.lines, config.Pair{Name: "pipeline-order", Value: string(config.OrderOfHome)})
+	}
 	targets := cfg.Join
 	switch alone := len(targets) == 0 && d.mode == ""; {
 	case hasPort && !alone:
