@@ -109,6 +109,7 @@ func (n *Node) apply(cfg *config.Config) {
 	n.shared.ForwardCommands(cfg.Redirect == config.RedirectForward)
 	n.shared.ReadReplicas(cfg.Reads == config.ReadsLeaseAll)
 	n.shared.OrderByShard(cfg.PipelineOrder == config.OrderOfShard)
+	n.shared.OrderByHome(cfg.PipelineOrder == config.OrderOfHome)
 	n.shared.LimitBulk(int(cfg.MaxBulkLen))
 	n.shared.FixDatabase(slices.ContainsFunc(cfg.Origins, func(o config.Origin) bool { return o.Writes() }))
 	n.ports.Replies.Bounds.Most.Store(cmp.Or(cfg.OutputLimits[config.OutputNormal].Hard, replyMax))

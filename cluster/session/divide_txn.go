@@ -20,14 +20,37 @@ import (
 
 const errPartlyRun = "UNKNOWN the transaction may have taken effect in only some of its shards: "
 
+// keyTest reports whether a key is of some sort under the list of a layout.
+type keyTest func(l *cache.Layout, key []byte) bool
+
+// cachedKey reports whether the list names a key, or would name it without its hash tag. Braces in the key of a cache
+// often come from the text of a user, as in cache:search:{x}. They put the key into the home, but it may be in a batch.
+func cachedKey(l *cache.Layout, key []byte) bool {
+	untagged, _, _ := bytes.Cut(key, []byte("{"))
+	return l.Spreads(untagged) || l.Spreads(key)
+}
+
+// divisibleKeys returns the test for the keys that the leaders accept in a divided transaction.
+func (sh *Shared) divisibleKeys() keyTest {
+	if to := sh.Routes(); to != nil && to.Level >= level.BracedBatches {
+		return cachedKey
+	}
+	return (*cache.Layout).Spreads
+}
+
 // divisible reports whether a command may be in a divided transaction.
 func (sh *Shared) divisible(cmd *cache.Command, args [][]byte) bool {
+	return sh.separableOn(cmd, args, sh.divisibleKeys())
+}
+
+// separableOn reports whether a command has only keys that pass a test, and each shard can run its share by itself.
+func (sh *Shared) separableOn(cmd *cache.Command, args [][]byte, passes keyTest) bool {
 	if !sh.Layout.HasSpread() || cmd.Scope != cache.ScopeKeys || sh.audited[cmd.ID] {
 		return false
 	}
 	keys, _ := cmd.CountKeys(args)
 	for i := range keys {
-		if !sh.Layout.Spreads(args[cmd.KeyAt(args, i)]) {
+		if !passes(sh.Layout, args[cmd.KeyAt(args, i)]) {
 			return false
 		}
 	}

@@ -49,7 +49,8 @@ func (s *Session) admitTxnPart(r *Round, cmd *cache.Command, args [][]byte, seed
 	return true
 }
 
-// parseTxnPart returns the commands in the words of a part, or nil if they are not valid for the shard.
+// parseTxnPart returns the commands in the words of a part, or nil if they are not valid for the shard. It ignores
+// the level, of which the sender may have learnt first.
 func (sh *Shared) parseTxnPart(shard int, words [][]byte) (queue []queued) {
 	for len(words) > 0 {
 		n, _ := cache.ParseInt(words[0])
@@ -58,7 +59,7 @@ func (sh *Shared) parseTxnPart(shard int, words [][]byte) (queue []queued) {
 		}
 		args := words[1 : 1+n : 1+n]
 		cmd := sh.Table.Find(args)
-		if cmd == nil || !cmd.AllowsArity(len(args)) || !sh.divisible(cmd, args) {
+		if cmd == nil || !cmd.AllowsArity(len(args)) || !sh.separableOn(cmd, args, cachedKey) {
 			return nil
 		}
 		keys, _ := cmd.CountKeys(args)
@@ -105,10 +106,6 @@ func (s *Session) rerouteTxnPart(r *Round, n int, giveUp bool) (waits, forward b
 	}
 	calls := r.batchAt(r.Number(b.First))
 	b.Abandon()
-	header := &calls[0]
-	header.Cmd, header.refused, header.From = s.shared.exec, true, b.Reply.Mark()
-	b.Reply.Error(s.worded(text))
-	header.To = b.Reply.Mark()
-	r.dropReplies(calls[1:])
+	r.failTxn(calls, s.shared.exec, s.worded(text))
 	return false, false
 }

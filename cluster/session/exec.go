@@ -57,7 +57,7 @@ func runExec(*cache.Space, *cache.Call) {}
 
 // admitExec fills the round with the transaction, or returns false if it has to wait for the next round.
 func (s *Session) admitExec(r *Round, cmd *cache.Command, args [][]byte, seed uint64) bool {
-	shard := s.pipelinedTxnShard(r)
+	shard, away := s.pipelinedTxnShard(r)
 	if r.kind > Replied && shard == nobody {
 		return false
 	}
@@ -76,7 +76,7 @@ func (s *Session) admitExec(r *Round, cmd *cache.Command, args [][]byte, seed ui
 		return s.divideTxn(r, args)
 	}
 	if shard != nobody {
-		s.addPipelinedTxn(r, shard, args, seed)
+		s.addPipelinedTxn(r, shard, away, args, seed)
 		return true
 	}
 	silent := s.addOwn(r).silent // the header
@@ -374,7 +374,7 @@ func (s *Session) conclude(r *Round) {
 	e.next++
 	switch {
 	case e.fault != "":
-		r.mine.Error(e.fault)
+		r.mine.Error(s.breakChainOf(e.shard, e.fault))
 		header.refused = true
 	case last.Verdict <= cache.Accepted:
 		r.mine.Array(len(r.calls) - e.header - 2)
@@ -437,10 +437,7 @@ func (r *Round) execBegan(admitted int64) int64 {
 func (r *Round) awayCalls() iter.Seq[*call] {
 	return func(yield func(*call) bool) {
 		calls := r.execCalls()
-		scripts := slices.ContainsFunc(calls, func(c call) bool {
-			p, _ := script.Of(c.Cmd)
-			return p != nil
-		})
+		scripts := slices.ContainsFunc(calls, func(c call) bool { return runsScript(c.Cmd) })
 		for i := range calls {
 			if c := &calls[i]; (c.by != own || scripts && c.Cmd.Name == "time") && !yield(c) {
 				return

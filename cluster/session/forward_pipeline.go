@@ -13,7 +13,7 @@ import (
 
 // A forwarded pipeline stays a pipeline. Commands for the shards of other nodes join a Spread round like local ones,
 // with one batch for each shard. All commands for one leader form a leg, which travels on one connection in the
-// client's order. A round has several shards only with pipeline-order shard (see order.go), or as a wave.
+// client's order. A round has several shards only if pipeline-order allows it (see order.go), or as a wave.
 //
 // The replies of a leg are read in pieces, and only when the client has taken the earlier ones. So a client that does
 // not read costs this node one piece for each leg, and the leader treats the connection as a slow client of its own.
@@ -35,6 +35,7 @@ type Leg struct {
 	buffer   []byte       // first the commands, then the bytes of replies that no batch has taken yet
 	spilling bool         // the client has got the beginning of the next reply
 	scanner  resp.Scanner // finds the end of that reply
+	refusal  string       // the first error for a queued command of the next transaction
 }
 
 // legs tracks which batches of a round run on other nodes.
@@ -67,7 +68,7 @@ func (s *Session) joinsLeg(to *Routes, cmd *cache.Command, args [][]byte) bool {
 func (s *Session) admitToLeg(r *Round, cmd *cache.Command, args [][]byte, seed uint64) (admitted bool) {
 	r.legs.admitting = true
 	if cmd.Scope == cache.ScopeScript {
-		admitted = s.admitScript(r, cmd, args, seed)
+		admitted = !r.txns.on && s.admitScript(r, cmd, args, seed) // see forward_txns.go
 	} else {
 		admitted = s.admitData(r, cmd, args, seed)
 	}
@@ -76,11 +77,26 @@ func (s *Session) admitToLeg(r *Round, cmd *cache.Command, args [][]byte, seed u
 		return false
 	}
 	s.last = cmd
-	if n := r.calls[len(r.calls)-1].by; n != own {
-		leg := r.legFor(n)
-		leg.calls = append(leg.calls, len(r.calls)-1)
-	}
+	r.forwardFrom(len(r.calls) - 1)
 	return true
+}
+
+// forwardFrom adds the calls from a position on to the legs of their batches.
+func (r *Round) forwardFrom(first int) {
+	for i := first; i < len(r.calls); i++ {
+		if n := r.calls[i].by; n != own {
+			leg := r.legFor(n)
+			leg.calls = append(leg.calls, i)
+		}
+	}
+}
+
+// leaveLeg removes batch n from its leg. The batches of pipelined transactions have one shard, so all of them leave.
+func (r *Round) leaveLeg(n int) {
+	r.legs.byBatch[n] = nil
+	if r.txns.on {
+		clear(r.legs.byBatch)
+	}
 }
 
 // mixes reports whether the command that is being admitted would make the batch of a shard partly local.
@@ -170,7 +186,11 @@ func (l *Leg) Commands(s *Session) (request []byte, n int, proto int8) {
 	request = l.appendChain(l.buffer)
 	for _, i := range l.calls {
 		c := &l.round.calls[i]
-		request = s.AppendForwarded(request, c.DB, s.ForwardArgs(c.Cmd, c.Args))
+		args := multiArgs
+		if c.Cmd != execHeader {
+			args = s.ForwardArgs(c.Cmd, c.Args)
+		}
+		request = s.AppendForwarded(request, c.DB, args)
 	}
 	return request, len(l.calls), l.round.batches[l.round.calls[l.calls[0]].by].Reply.Proto
 }
@@ -199,11 +219,15 @@ func (l *Leg) answer(reply []byte, spent time.Duration) {
 	if r.LegOf(c.by) != l {
 		return
 	}
-	if string(reply) == "-"+errChainBroken+"\r\n" {
-		r.legs.byBatch[c.by] = nil
+	b := &r.batches[c.by]
+	if b.Whole {
+		l.answerTxn(l.calls[l.next-1], reply, spent)
 		return
 	}
-	b := &r.batches[c.by]
+	if string(reply) == "-"+errChainBroken+"\r\n" {
+		r.leaveLeg(c.by)
+		return
+	}
 	c.From = b.Reply.Mark()
 	b.Reply.Raw(reply)
 	c.To = b.Reply.End(c.From)
@@ -220,11 +244,12 @@ func (l *Leg) Spill(out *resp.Reply) (unused []byte, starved bool) {
 			r.recycle(n)
 		}
 	}
-	if !l.spilling && (len(l.buffer) < r.sizes.Batch || l.buffer[0] == '-') {
+	if !l.spilling && (len(l.buffer) < r.sizes.Batch || l.buffer[0] == '-' || r.precedesExec(l.calls[l.next])) {
 		return l.buffer, true
 	}
 	n, done, _ := l.scanner.Scan(l.buffer)
-	if l.calls[l.next] == r.emitted && !r.calls[r.emitted].silent {
+	due := l.calls[l.next] == r.emitted || r.continuesExec(l.calls[l.next]) // the reply to EXEC begins at its header
+	if due && !r.calls[r.emitted].silent {
 		out.Raw(l.buffer[:n])
 	}
 	l.buffer, l.spilling = slices.Delete(l.buffer, 0, n), !done
@@ -243,6 +268,9 @@ func (l *Leg) Fail(sent bool) (lost bool) {
 	r := l.round
 	lost = l.spilling || sent && slices.ContainsFunc(l.calls[l.next:], func(i int) bool {
 		c := &r.calls[i]
+		if b := &r.batches[c.by]; b.Whole {
+			return !r.precedesExec(i) && txnWrites(b)
+		}
 		return c.Cmd.Flags&cache.ReadOnly == 0 && r.LegOf(c.by) == l
 	})
 	for n, leg := range r.legs.byBatch {
@@ -326,6 +354,12 @@ func (s *Session) beginsChain(args [][]byte) bool {
 func (s *Session) redirectInOrder(to *Routes, cmd *cache.Command, args [][]byte) (text string, waits bool) {
 	text, waits = s.redirect(to, cmd, args)
 	if !s.chained() || text == "" && len(s.chain.broken) == 0 && !to.HasSplit() {
+		return text, waits
+	}
+	if cmd == s.shared.exec && s.multi != nil && len(s.multi.queue) > 0 {
+		cmd, args = s.multi.queue[0].cmd, s.multi.queue[0].args
+	}
+	if cmd.Scope == cache.ScopeSession { // it has no shard, and a refused MULTI would let its commands run singly
 		return text, waits
 	}
 	l, shard := to.Layout, ShardOf(to.Layout, cmd, args)

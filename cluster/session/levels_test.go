@@ -29,3 +29,14 @@ func TestATransactionTakesASearchOnlyIfEachLeaderCanRunIt(t *testing.T) {
 		assert.Equal(t, want, got, "level %d", at)
 	}
 }
+
+func TestAnOlderLeaderGetsNoChainedTransactionAndNoPartWithBraces(t *testing.T) {
+	for at, want := range map[int]bool{level.Spread: false, level.ChainedTxns: true} {
+		w := newWorldWithList(t, Route{Address: "10.0.0.2:7000"}, at)
+		w.begin("MULTI / INCR job / EXEC / PING")
+		assert.Equal(t, want, w.round.forwardsTxns(), "level %d", at)
+		sh, args := w.world.shared, argsOf("DEL", "a{x}")
+		assert.Equal(t, want, sh.divisible(sh.Table.Find(args), args), "level %d", at)
+		assert.NotNil(t, sh.parseTxnPart(0, argsOf("2", "DEL", "a{x}")), "the sender may know a higher level")
+	}
+}

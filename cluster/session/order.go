@@ -12,7 +12,7 @@ import (
 // the commands of a batch. That leaves the Spread rounds with several batches.
 //
 // Shards of a cluster have no common order, so there a round has one batch, unless the client is meant to know shards.
-// For reads see parallel_read.go.
+// For reads see parallel_read.go, and for the writes of a cache see joinsSpreadWrites.
 //
 // On a standalone server the driver lets all batches take effect at one instant. But a batch may stop halfway, at long
 // replies or at a long command, when others have run later commands. So such a round is of one of two sorts:
@@ -31,6 +31,7 @@ const (
 	asksFetch                    // it fetches if it has the option GET
 	unbounded                    // see script.Unbounded
 	glances                      // it is a fast read of keys or of the clock, although it may not be brief
+	unordered                    // the round writes only spread keys, of several shards: see joinsSpreadWrites
 )
 
 const (
@@ -64,6 +65,9 @@ func traitsOf(table *cache.Table) []traits {
 // OrderByShard sets whether forwarded pipelines keep their order only within each shard, which is faster.
 func (sh *Shared) OrderByShard(on bool) { sh.byShard.Store(on) }
 
+// OrderByHome sets whether consecutive writes of spread keys keep their order only within each shard.
+func (sh *Shared) OrderByHome(on bool) { sh.byHome.Store(on) }
+
 // ordersShards reports whether the session's commands for different shards of a cluster must run one after another.
 func (s *Session) ordersShards() bool {
 	return (s.forward || s.shared.forwards.Load()) && !s.relay && !s.shared.byShard.Load() && s.division == nil
@@ -78,7 +82,8 @@ func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]
 		if r.publishes && r.spreadsWith(target) && script.MayPublish(cmd, args) {
 			return false // the messages of a client keep their order
 		}
-		return !r.spreadsWith(target) || !r.txns.on && (!s.ordersShards() || s.joinsParallelRead(r, cmd, args))
+		return !r.spreadsWith(target) ||
+			!r.txns.on && (!s.ordersShards() || s.joinsSpreadWrites(r, cmd, args) || s.joinsParallelRead(r, cmd, args))
 	}
 	t := s.shared.traits[cmd.ID]
 	if t&lasts != 0 {
@@ -101,6 +106,26 @@ func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]
 	}
 	r.traits = t
 	return true
+}
+
+// joinsSpreadWrites reports whether a command may join a round for another shard, because it and all earlier ones write
+// spread keys. Any other command waits for the next round, so a job never overtakes the values before it.
+func (s *Session) joinsSpreadWrites(r *Round, cmd *cache.Command, args [][]byte) bool {
+	if !s.shared.byHome.Load() || !s.shared.writesSpreadKeys(cmd, args) {
+		return false
+	}
+	keepsPlace := func(c call) bool { return c.by != own && !s.shared.writesSpreadKeys(c.Cmd, c.Args) }
+	if r.traits&unordered == 0 && slices.ContainsFunc(r.calls, keepsPlace) {
+		return false
+	}
+	r.traits |= unordered
+	return true
+}
+
+// writesSpreadKeys reports whether a command is a plain write of named keys. A key that its hash tag keeps in the home
+// does not count, because it may be a queue.
+func (sh *Shared) writesSpreadKeys(cmd *cache.Command, args [][]byte) bool {
+	return cmd.Flags&cache.Write != 0 && !runsScript(cmd) && sh.separableOn(cmd, args, (*cache.Layout).Spreads)
 }
 
 // keepsTTLs is keepsOrder for a command whose TTL could run out while an earlier script runs on another target. In a

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/internal/level"
 	"duva/resp"
 )
 
@@ -135,5 +136,23 @@ func TestOnlyScriptsThatMayReturnValuesShortenARound(t *testing.T) {
 		two := call + "a / " + call + "bar"
 		c.do(lines(two))
 		assert.Equal(t, want, roundLengths(c, two+strings.Repeat(" / "+two, 19)), command)
+	}
+}
+
+func TestOnlyConsecutiveWritesOfSpreadKeysShareARound(t *testing.T) {
+	const script = "EVAL return(redis.call('INCR',KEYS[1])) 1 "
+	for _, route := range []Route{{Address: "10.0.0.2:7000"}, {Led: true}} {
+		w := newWorldWithList(t, route, level.Spread)
+		assert.Equal(t, []int{1, 1}, roundLengths(w.client, "INCR a / INCR b"), "by default")
+		w.world.shared.OrderByHome(true)
+		for pipeline, want := range map[string][]int{
+			"INCR a / PING / INCR b / DEL c / INCR job / INCR a / INCR c": {4, 1, 2},
+			"INCR job / INCR b / INCR a":                                  {2, 1},
+			"INCR a / INCR c / GET a / INCR c":                            {2, 1, 1},
+			"INCR a / INCR a{queue}":                                      {1, 1},
+			"INCR a / " + script + "c / INCR a":                           {1, 1, 1},
+		} {
+			assert.Equal(t, want, roundLengths(w.client, pipeline), pipeline)
+		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 //
 // The driver sends only the first batch that has not run. The shard runs as many of the later ones with it as it can,
 // in their order. If the routes change meanwhile, the session readmits the rest: see readmit.go.
+// For a shard of another node see forward_txns.go.
 
 // maxTxnBatches limits the batches of a round. The next transaction begins another round.
 const maxTxnBatches = 256
@@ -41,29 +42,34 @@ func runExecHeader(_ *cache.Space, c *cache.Call) {
 	c.Reply.Array(queued)
 }
 
-// Convoy reports whether a Spread round has pipelined transactions.
-func (r *Round) Convoy() bool { return r.txns.on }
+// Convoy reports whether a Spread round has pipelined transactions for this node.
+func (r *Round) Convoy() bool { return r.txns.on && !r.forwardsTxns() }
 
 // pipelinedTxnShard returns the shard of the open transaction if the round can take it as a batch, or else nobody.
-func (s *Session) pipelinedTxnShard(r *Round) int {
+// away reports whether another node has to run it.
+func (s *Session) pipelinedTxnShard(r *Round) (shard int, away bool) {
 	t := s.multi
 	pipelined := r.kind == Spread || r.kind <= Replied && s.parser.Buffered() > 0
-	if r.routes == nil || !s.shared.SharesTrips || !pipelined || r.txns.barred || len(r.legs.all) > 0 {
-		return nobody
+	if r.routes == nil || !s.shared.SharesTrips || !pipelined || r.txns.barred || s.relay && !s.chained() {
+		return nobody, false
 	}
-	plain := s.watches == nil && s.readmitted == nil && s.audit == nil && !s.relay && s.tracking&cachingSaid == 0
+	plain := s.watches == nil && s.readmitted == nil && s.audit == nil && s.tracking&cachingSaid == 0
 	if !plain || len(t.queue) == 0 || slices.ContainsFunc(t.queue, s.needsExecRound) {
-		return nobody
+		return nobody, false
 	}
 	text, waits := s.redirectExec(r.routes, t.slot, t.any&cache.Write != 0, false)
-	if text != "" || waits || t.slot == noSlot || s.shared.full() { // earlier commands may free memory
-		return nobody
+	away = s.forwards(text) && s.chainsTxn(r)
+	if text != "" && !away || waits || t.slot == noSlot || s.shared.full() { // earlier commands may free memory
+		return nobody, false
 	}
-	shard := r.routes.Layout.Shard(max(t.slot, 0)) // only a replicated cluster allows manySlots
+	if r.kind == Spread && away != (len(r.legs.all) > 0) { // a READONLY client reads here, and writes at the leader
+		return nobody, false
+	}
+	shard = r.routes.Layout.Shard(max(t.slot, 0)) // only a replicated cluster allows manySlots
 	if r.spreadsWith(shard) || len(r.targets) >= maxTxnBatches || !r.hasRoom(len(t.queue)+2) {
-		return nobody
+		return nobody, false
 	}
-	return shard
+	return shard, away
 }
 
 // needsExecRound reports whether a queued command is anything but a permitted command on keys.
@@ -72,9 +78,13 @@ func (s *Session) needsExecRound(q queued) bool {
 }
 
 // addPipelinedTxn adds the open transaction to the round as a batch for a shard. args are those of EXEC.
-func (s *Session) addPipelinedTxn(r *Round, shard int, args [][]byte, seed uint64) {
+func (s *Session) addPipelinedTxn(r *Round, shard int, away bool, args [][]byte, seed uint64) {
 	r.txns.on = true
+	first := len(r.calls)
 	s.addTxnBatch(r, shard, s.multi.queue, args, seed)
+	if away {
+		r.forwardFrom(first)
+	}
 	s.noteTxn()
 	s.endMulti()
 }
@@ -131,6 +141,16 @@ func (r *Round) ConcludeConvoy() {
 		header.To = reply.Mark()
 		r.dropReplies(calls[1:])
 	}
+}
+
+// failTxn replaces the replies to the calls of a transaction by one error. exec is the row of EXEC.
+func (r *Round) failTxn(calls []call, exec *cache.Command, text string) {
+	header := &calls[0]
+	reply := &r.batches[header.by].Reply
+	header.Cmd, header.refused, header.From = exec, true, reply.Mark()
+	reply.Error(text)
+	header.To = reply.Mark()
+	r.dropReplies(calls[1:])
 }
 
 // dropReplies empties the calls behind the header of a transaction that has not run.

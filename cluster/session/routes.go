@@ -96,7 +96,7 @@ func (s *Session) Reroute(r *Round, n int, giveUp bool) (waits, forward bool) {
 	before := r.routes
 	r.routes = s.adopt()
 	if r.txns.on {
-		if giveUp || r.routes != before {
+		if giveUp || r.routes != before || r.forwardsTxns() {
 			s.readmit(r)
 		}
 		return false, false

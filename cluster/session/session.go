@@ -72,6 +72,7 @@ type Shared struct {
 	logged   atomic.Bool            // see SetLogged
 	forwards atomic.Bool            // see ForwardCommands
 	byShard  atomic.Bool            // see OrderByShard
+	byHome   atomic.Bool            // see OrderByHome
 	fixed    atomic.Bool            // see FixDatabase
 
 	readsReplicas atomic.Bool // see ReadReplicas

@@ -106,7 +106,7 @@ func (s *Session) followSplit(r *Round, n int) {
 func (s *Session) regroup(r *Round, n int) {
 	parent, proto, byShard := r.targets[n], r.batches[n].Reply.Proto, map[int]int{}
 	r.batches[n].First = nil
-	ordered := s.ordersShards()
+	ordered := s.ordersShards() && r.traits&unordered == 0
 	for i := r.emitted; i < len(r.calls); i++ {
 		c := &r.calls[i]
 		if c.by != n {

@@ -6,7 +6,7 @@ func (s *Session) noteKeys(commands ...queued) {
 	if s.shared.HazardKeys == nil {
 		return
 	}
-	l := s.shared.Layout
+	l, divisible := s.shared.Layout, s.shared.divisibleKeys()
 	var first, other []byte
 	for _, q := range commands {
 		keys, _ := q.cmd.CountKeys(q.args)
@@ -15,7 +15,7 @@ func (s *Session) noteKeys(commands ...queued) {
 			case first == nil:
 				first = key
 			case l.Slot(key) == l.Slot(first):
-			case !l.Spreads(first) || !l.Spreads(key):
+			case !divisible(l, first) || !divisible(l, key):
 				s.shared.HazardKeys(0, first, key)
 				return
 			default:

@@ -191,3 +191,8 @@ const (
 )
 
 // Level 11, of release 0.9.0.
+const (
+	ChainedTxns = 11 // a forwarded pipeline may have transactions
+
+	BracedBatches = 11 // a divided transaction may have keys that begin with a named prefix, whatever their hash tag
+)
