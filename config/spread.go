@@ -30,8 +30,8 @@ func (c *Config) SpreadList() string {
 	return strings.Join(kept, "*,") + "*"
 }
 
-// LastSpreadList returns the last of several lines of spread-keys in the form of SpreadList, or "" if there is only
-// one. Release 0.8.0 ignored the other lines, so a cluster may have fixed this list.
+// LastSpreadList returns the last of several lines of spread-keys in the form of SpreadList, or "" if the others add
+// nothing. Release 0.8.0 ignored the other lines, so a cluster may have fixed this list.
 func (c *Config) LastSpreadList() string { return c.lastSpread }
 
 // addUpSpread takes all values of spread-keys in one source, and adds the earlier ones to the last, which is in force.
@@ -55,7 +55,9 @@ func (l *loader) addUpSpread(lists []string) {
 			l.warn("spread-keys %q skipped: %s", list, problem)
 			continue
 		}
-		c.SpreadKeys, c.lastSpread = sum.SpreadKeys, last
+		if sum.SpreadList() != c.SpreadList() {
+			c.SpreadKeys, c.lastSpread = sum.SpreadKeys, last
+		}
 	}
 }
 
