@@ -73,19 +73,6 @@ func TestTheChartPassesSpreadKeysToACluster(t *testing.T) {
 	}
 }
 
-func TestTheChartSetsThePipelineOrderOnlyOfANewClusterWithAList(t *testing.T) {
-	const install = "template duva .deploy/chart --set image.repository=duva"
-	for flags, want := range map[string]bool{
-		"":                              false,
-		",spreadKeys={a*}":              true,
-		",spreadKeys={a*} --is-upgrade": false,
-		",spreadKeys={a*},config='pipeline-order client'": false,
-	} {
-		out := must(t, "sh", "-c", "helm "+install+flags)
-		assert.Equal(t, want, strings.Contains(out, `{name: DUVA_PIPELINE_ORDER, value: "home"}`), flags)
-	}
-}
-
 func TestTheValuesOfTheManualRender(t *testing.T) {
 	const example = "sed -n '/^```yaml/,/^```$/{/```/!p}' .docs/kubernetes.md"
 	out := must(t, "sh", "-c", example+" | helm template duva .deploy/chart -f -")
@@ -101,7 +88,7 @@ type installation struct {
 
 func TestTheChartInKubernetes(t *testing.T) {
 	startControlPlane(t)
-	image := unpack(t, runtime.GOARCH)
+	t.Run("order", onlyANewClusterGetsAPipelineOrder)
 	for name, scenario := range map[string]func(installation){
 		"restart":    rollingRestart,
 		"shrink":     shrinkInMemory,
@@ -111,8 +98,25 @@ func TestTheChartInKubernetes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			scenario(installation{t, startKubelet(t, name, image)})
+			scenario(installation{t, startKubelet(t, name, unpack(t, runtime.GOARCH))})
 		})
+	}
+}
+
+func onlyANewClusterGetsAPipelineOrder(t *testing.T) {
+	for _, tt := range []struct {
+		command, values string
+		want            bool
+	}{
+		{"template unknown", ",spreadKeys={a*}", false},
+		{"install old -o json", "", false},
+		{"upgrade old -o json", ",spreadKeys={a*}", false},
+		{"install new -o json", ",spreadKeys={a*}", true},
+		{"upgrade new -o json", ",spreadKeys={a*}", true},
+		{"install own -o json", ",spreadKeys={a*},config='pipeline-order client'", false},
+	} {
+		out := must(t, "sh", "-c", "helm "+tt.command+" .deploy/chart --no-hooks --set image.repository=duva"+tt.values)
+		assert.Equal(t, tt.want, strings.Contains(out, "name: DUVA_PIPELINE_ORDER"), tt.command)
 	}
 }
 

@@ -31,7 +31,9 @@ tls-cluster: "yes"
 {{- $had := contains `"DUVA_PIPELINE_ORDER","value":"home"` (toJson $pod) }}
 {{- $inConfig := regexMatch `(?mi)^\s*pipeline[-_]order\s` .Values.config }}
 {{- $inEnv := contains "DUVA_PIPELINE_ORDER" (toJson .Values.extraEnv) }}
-{{- if and (or .Release.IsInstall $had) (not $inConfig) (not $inEnv) }}
+{{- /* helm template takes each cluster for new, but gets no list. Helm itself needs the right to list Secrets. */}}
+{{- $new := and .Release.IsInstall (lookup "v1" "Secret" .Release.Namespace "") }}
+{{- if and (or $new $had) (not $inConfig) (not $inEnv) }}
 pipeline-order: home
 {{- end }}
 {{- end }}
