@@ -179,7 +179,8 @@ func (s *server) start() {
 	if _, err := s.disk.Stat(datadir.Copied); err == nil && s.restored {
 		_ = s.disk.Remove(datadir.Copied) // otherwise the start fails
 	}
-	ports := node.Ports{Logger: slog.New(logs{s}), Disk: s.disk, Cores: 1, Shutdown: func() { s.stop(nil) }}
+	ports := node.Ports{Logger: slog.New(logs{s}), Disk: s.disk, Shutdown: func() { s.stop(nil) }}
+	ports.Cores, ports.Memory = max(1, w.Plan.Cores), w.Plan.RAM
 	ports.CompressAll = s.compressesAll()
 	if w.rows != nil {
 		ports.Origins = []origin.Origin{w.rows.port(s)}

@@ -17,11 +17,7 @@ import (
 func runQuiet(t *testing.T, p Plan, f func(t *testing.T, w *World)) {
 	p.SyncMax, p.Segment, p.Snapshot = time.Millisecond, cmp.Or(p.Segment, 256<<10), cmp.Or(p.Snapshot, 16<<20)
 	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 2}, func(t *testing.T, bare *nodetest.World) {
-		w := newWorld(bare, p)
-		for _, s := range w.servers {
-			s.start()
-		}
-		w.until(restWithin, w.unrest)
+		w := StartQuiet(bare, p)
 		if !w.Failed() {
 			f(t, w)
 		}

@@ -85,6 +85,9 @@ type Plan struct {
 	Memory []int  // maxmemory of each server in a world without hoarders; nil: no limit
 	Policy string // maxmemory-policy for Memory
 
+	Cores int   // of each machine; 0: one
+	RAM   int64 // of each machine; 0: the servers do not know it
+
 	Patience          time.Duration // after which half of the clients close a connection without a reply; 0: never
 	Think             time.Duration // the longest time between a reply and the next command, outside of a rush: see pace
 	SyncMax           time.Duration // the longest time that a disk needs to sync

@@ -8,7 +8,8 @@
 //		// ... run step.Commands in both ways
 //	}
 //
-// [NewBulk] adds commands with thousands of arguments, in which elements repeat.
+// [NewBulk] adds commands with thousands of arguments, in which elements repeat. A [Tenant] shares a server with
+// other clients, and keeps to its own keys and to a number of bytes.
 //
 // Another test runs each write on large values, and compares the growth of the heap with the bound of its log entry.
 //

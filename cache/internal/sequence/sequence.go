@@ -181,8 +181,11 @@ end
 return replies`
 
 // script returns an EVAL that runs commands.
-func script(commands []Command) Command {
-	eval := Command{"eval", recorder, "1", "replies"}
+func script(commands []Command) Command { return Eval(recorder, "replies", commands) }
+
+// Eval returns an EVAL of a text with one key. Its arguments are the commands, each behind its number of words.
+func Eval(text, key string, commands []Command) Command {
+	eval := Command{"eval", text, "1", key}
 	for _, c := range commands {
 		eval = append(append(eval, strconv.Itoa(len(c))), c...)
 	}

@@ -25,7 +25,7 @@ type conn struct {
 	client   *node.Client
 	up, down *pipe
 	peer     *Peer       // the client; nil: the other end is a Line
-	replied  func(Reply) // receives each reply that the node emits
+	replied  func(Reply) // receives each reply that the node emits; nil: the other end is a Socket
 	over     func()      // the node has closed the connection
 
 	next       func() // step, as a value that is allocated once
@@ -103,6 +103,8 @@ func (c *conn) step() {
 		switch {
 		case c.woken || c.client.Called():
 			c.wake()
+		case c.client.Delayed():
+			c.client.Release()
 		case !c.client.Postponed():
 			c.read()
 		case c.up.state != open:
@@ -118,6 +120,9 @@ func (c *conn) step() {
 func (c *conn) deliver() bool {
 	if c.state != reading || c.lost || c.up.state == broken {
 		return true // step looks at Called
+	}
+	if c.client.Backlog() > 0 {
+		return false
 	}
 	from := c.reply.Mark()
 	c.client.EmitPushed(&c.reply)
@@ -142,7 +147,7 @@ func (c *conn) wake() {
 	from := c.reply.Mark()
 	cut := c.client.EmitPushed(&c.reply)
 	c.judge(from)
-	c.flush(func() {
+	c.flushBacklog(c.client.Backlog(), func() {
 		switch {
 		case cut != "", c.stopping && c.client.Withdraw():
 			c.end()
@@ -170,7 +175,7 @@ func (c *conn) read() {
 			return
 		}
 	}
-	buf := c.client.Buffer()
+	buf := c.client.LimitRead(c.client.Buffer())
 	n := c.up.read(buf)
 	switch {
 	case n > 0:
@@ -246,6 +251,9 @@ func (c *conn) emit() {
 
 // judge passes the replies that were emitted since from to the peer's checks, before they are written.
 func (c *conn) judge(from resp.Mark) {
+	if c.replied == nil {
+		return
+	}
 	before := len(c.emitted)
 	add := func(b []byte) { c.emitted = append(c.emitted, b...) }
 	c.reply.Range(from, c.reply.Mark(), add)
@@ -294,6 +302,15 @@ func (c *conn) flush(next func()) {
 	c.state, c.afterWrite = writing, next
 	c.unwritten = c.reply.Segments(c.unwritten[:0])
 	c.pump()
+}
+
+// flushBacklog is flush, but also writes so many bytes of a subscriber's backlog, in parts.
+func (c *conn) flushBacklog(bytes int, next func()) {
+	if bytes == 0 {
+		c.flush(next)
+		return
+	}
+	c.flush(func() { c.flushBacklog(c.client.EmitBacklog(&c.reply, bytes), next) })
 }
 
 // pump writes as many bytes as the network has room for.

@@ -10,6 +10,7 @@
 //	Plan     the clients and the disturbances of a run; Load runs it and checks the final state
 //	Copies   clients that cache values with CLIENT TRACKING, and others that write
 //	Pipeline a fixed list of commands on one connection, with their replies and times
+//	Socket   a connection that the test reads when it likes, and whose replies nobody else checks
 //	Direct   a client for the test function itself
 //
 // # Use

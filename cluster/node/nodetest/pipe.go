@@ -1,6 +1,9 @@
 package nodetest
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // pipe is one direction of a virtual connection. Bytes arrive in order, each piece after a delay of its own, and wait
 // until the receiver reads them:
@@ -61,7 +64,11 @@ func (p *pipe) arrive() {
 	if p.state == broken {
 		return
 	}
-	p.arrived = append(p.arrived, x.bytes...)
+	if len(p.arrived) == 0 {
+		p.arrived = slices.Clip(x.bytes)
+	} else {
+		p.arrived = append(p.arrived, x.bytes...)
+	}
 	if x.state != open {
 		p.state = x.state
 	}
