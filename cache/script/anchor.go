@@ -45,6 +45,9 @@ type Plan struct {
 	Anchor  []byte // the first key, if the script does not scan before it
 	Pattern []byte // can be the anchor, because all scans are for its hash tag
 	Sweep   *Sweep // is set if the script may write, but does nothing unless its scans find keys
+	Scans   bool   // the script begins with a scan, so it can become a SingleSweep
+
+	publishes bool
 }
 
 var errScouted = errors.New("the scout has ended")
@@ -137,6 +140,8 @@ func (e *Engine) plan(script *Script, arguments [][]byte, micros int64, proto in
 	if seen.pattern == nil {
 		return Plan{Anchor: seen.anchor}
 	}
+	plan.Scans = !seen.resumes
+	plan.publishes = seen.publishes
 	complete := !seen.ended && e.state.StepsLeft() > 0
 	if !seen.scattered && (complete || seen.anchor != nil) {
 		plan.Pattern = seen.pattern

@@ -14,7 +14,9 @@ const (
 // checkBounds returns the error for a command that a script in a cluster must not run, or "".
 func (e *Engine) checkBounds(c *cache.Call) string {
 	switch {
-	case e.sweeps() && isScan(c.Cmd), !e.missesKeys(c):
+	case !e.missesKeys(c), e.mayScanShard(c):
+	case e.anchoredBy(slotAnchor):
+		return errUnlisted
 	case e.conditions.ExpectsAll || e.conditions.anchored:
 		return errSomeKeys
 	case len(e.call.Keys) > 0 && c.Cmd.Group != "cluster":

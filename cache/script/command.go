@@ -222,6 +222,14 @@ func (e *Engine) do(cmd *cache.Command, args [][]byte) (fault string) {
 		e.scoutCommand(cmd, args)
 		return ""
 	}
+	if e.trial != nil {
+		return e.trial.do(cmd, args)
+	}
+	return e.perform(cmd, args)
+}
+
+// perform is do on the keys of the engine's space.
+func (e *Engine) perform(cmd *cache.Command, args [][]byte) (fault string) {
 	treatment := &e.treatments[cmd.ID]
 	if treatment.own != nil {
 		e.trace(cmd, args)

@@ -34,6 +34,7 @@ type Engine struct {
 	spender    func(cache.Work) // spend, stored so that a command allocates nothing
 
 	scout *scout // nil: the engine really runs its scripts
+	trial *trial // nil: its keys are real
 
 	lastList parsedList // see channels
 
@@ -130,6 +131,9 @@ func (e *Engine) start() {
 		}
 		if e.growth.fault != nil {
 			return e.growth.fault
+		}
+		if e.trial != nil {
+			return e.trial.checkSteps()
 		}
 		e.reportGrowth()
 		return e.store.runs.look(e)
@@ -234,6 +238,9 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	results, err := e.execute(script)
 	longest := e.endGrowth()
 	script.ran(c, limits.Steps-e.state.StepsLeft()+e.removed*removalSteps) // the reply's work depends on the client
+	if e.trial != nil {
+		e.trial.end(err)
+	}
 	fault := ""
 	if e.sweep != nil {
 		fault = e.endSweep(results, err != nil)

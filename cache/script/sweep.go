@@ -11,8 +11,9 @@ import (
 	"duva/resp"
 )
 
-// A sweep is a call without KEYS that scans for keys and deletes them. A sharded cluster runs it once in each shard.
-// Each such part is an ordinary call with an anchor, whose name begins with sweepAnchor:
+// A sweep is a call without KEYS that scans for keys and deletes them. On level 10, a sharded cluster runs it once in
+// each shard; for later levels see sweep_single.go. Each such part is an ordinary call with an anchor, whose name
+// begins with sweepAnchor:
 //
 //	EVAL text 0 page:*   ->   EVAL \x7ftext 1 \x7fsweep{3560} page:*, ...
 //
@@ -50,6 +51,11 @@ type sweepPart struct {
 	forecast bool
 	blank    []byte // for a forecast: the text of Sweep.blank
 
+	// single is set if the forecast is for a SingleSweep, which fails only if both of the flags below are set.
+	single    *cache.Layout
+	needsSlot bool // see the function
+	spread    bool // it has found or used a key outside the home
+
 	patterns [][]byte // for which it has scanned
 	cursor   string   // with which it has to continue its scan; "": none is unfinished
 	found    bool     // a scan has returned a key
@@ -80,6 +86,7 @@ func (e *Engine) beginSweep() {
 	if bytes.HasPrefix(e.call.Keys[0].Bytes, []byte(sweepAnchor)) {
 		e.sweep = new(sweepPart)
 	}
+	e.beginRequest()
 }
 
 // sweeps reports whether the script runs as a part of a sweep.
@@ -102,7 +109,11 @@ func (e *Engine) doSweeping(cmd *cache.Command, args [][]byte) (fault string) {
 
 // admit notes a command, and returns the error if it breaks a rule.
 func (p *sweepPart) admit(cmd *cache.Command, args [][]byte) (fault string) {
-	publishes := cmd.Flags&cache.PubSub != 0 && cmd.Flags&cache.MayReplicate != 0
+	if p.single != nil {
+		p.needsSlot = p.needsSlot || needsSlot(cmd, args)
+		return ""
+	}
+	publishes := isPublish(cmd)
 	if keys, _ := cmd.CountKeys(args); keys > 0 && !publishes {
 		p.used = true
 		if cmd.Flags&cache.Write != 0 {
@@ -130,6 +141,15 @@ func (p *sweepPart) admit(cmd *cache.Command, args [][]byte) (fault string) {
 	return ""
 }
 
+func isPublish(cmd *cache.Command) bool {
+	return cmd.Flags&cache.PubSub != 0 && cmd.Flags&cache.MayReplicate != 0
+}
+
+// noteKey takes a key that the script of a forecast for a SingleSweep has found or used.
+func (p *sweepPart) noteKey(key []byte) {
+	p.spread = p.spread || !p.single.HasHome() || p.single.Spreads(key)
+}
+
 // noteScan takes the reply to KEYS or SCAN.
 func (p *sweepPart) noteScan(cmd *cache.Command, reply []byte) {
 	if resp.Kind(reply[0]) == resp.KindError {
@@ -143,6 +163,12 @@ func (p *sweepPart) noteScan(cmd *cache.Command, reply []byte) {
 		}
 		reply = lines[3]
 	}
+	if p.single != nil && !p.spread {
+		found, _, _ := resp.Decode(reply)
+		for _, key := range found.List {
+			p.noteKey(key.Text)
+		}
+	}
 	header, _, _ := bytes.Cut(reply, []byte("\r\n"))
 	keys, _ := resp.ParseInt(header[1:])
 	p.found = p.found || keys > 0
@@ -155,6 +181,12 @@ func (e *Engine) endSweep(results []lua.Value, failed bool) (fault string) {
 	p, out := e.sweep, e.call.Reply
 	if p.cursor != "" && !failed {
 		p.fault = cmp.Or(p.fault, errSweepCursor)
+	}
+	if p.single != nil {
+		if e.mayStray && p.needsSlot && (p.spread || p.fault != "") { // a cursor does not outlast a SingleSweep
+			e.stray()
+		}
+		return ""
 	}
 	if p.forecast {
 		// A script that spares keys may choose them by comparing or counting, which a part cannot do across shards.
@@ -192,7 +224,11 @@ func (e *Engine) straysOrScans(c *cache.Call) bool {
 	if undecided && len(e.keyNames) == 0 && isScan(c.Cmd) && !e.call.Below(sweepLevel) {
 		plan := e.store.scout(e.script, e.arguments, e.call.Now*1000, 2)
 		e.tagged = plan.Pattern
-		if e.tagged == nil && plan.Sweep != nil && !e.bounded {
+		switch {
+		case e.tagged != nil, e.bounded:
+		case plan.Scans && e.logged && !e.call.Below(singleSweepLevel): // only an entry tells the level of the cluster
+			e.sweep = &sweepPart{forecast: true, single: e.space.Layout(), needsSlot: plan.publishes}
+		case plan.Sweep != nil:
 			e.sweep = &sweepPart{forecast: true, blank: plan.Sweep.blank.Text}
 			e.sweep.fault = e.sweep.admit(c.Cmd, c.Args)
 		}
@@ -204,6 +240,11 @@ func (e *Engine) straysOrScans(c *cache.Call) bool {
 		return e.tagged != nil && !e.inTaggedSlot(patternOf(c.Cmd, c.Args))
 	case c.Cmd.Has(cache.AllKeys), c.Cmd.Scope == cache.ScopePatterns:
 		return true
+	case e.sweep != nil && e.sweep.single != nil:
+		for i := range c.Keys {
+			e.sweep.noteKey(c.Keys[i].Bytes)
+		}
+		return false
 	}
 	return slices.ContainsFunc(c.Keys, func(k cache.Key) bool { return !e.scansFor(k.Bytes) })
 }

@@ -18,6 +18,15 @@ const (
 		until at == '0'
 		return gone`
 	sweepByKeys = "return redis.call('DEL', unpack(redis.call('KEYS', ARGV[1])))"
+
+	sweepByValue = `local all, gone = redis.call('KEYS', ARGV[1]), 0
+		for _, key in ipairs(all) do
+			if redis.call('GET', key) == '1' then gone = gone + redis.call('DEL', key) end
+		end
+		return gone`
+
+	// sweepAllOrNone does nothing unless it sees ARGV[2] keys, so it must run only once.
+	sweepAllOrNone = "if #redis.call('KEYS', ARGV[1]) ~= tonumber(ARGV[2]) then return 0 end " + sweepByValue
 )
 
 // sweptKeys is the number of keys that a sweeper deletes at a time.
@@ -78,8 +87,12 @@ func (c *sweeper) draw() (request []byte, commands int) {
 	for _, key := range keys {
 		request = resp.AppendCommandString(request, "SET", key, "1")
 	}
-	script := []string{sweepByScan, sweepByKeys}[c.w.Rand.IntN(2)]
-	request = resp.AppendCommandString(request, "EVAL", script, "0", prefix+":*")
+	scripts := []string{sweepByScan, sweepByKeys, sweepByValue}
+	if !c.w.Plan.Upgrades { // the level before runs a script in each shard
+		scripts = append(scripts, sweepAllOrNone)
+	}
+	script := scripts[c.w.Rand.IntN(len(scripts))]
+	request = resp.AppendCommandString(request, "EVAL", script, "0", prefix+":*", strconv.Itoa(sweptKeys))
 	for _, key := range keys {
 		request = resp.AppendCommandString(request, "DEL", key)
 	}

@@ -15,12 +15,29 @@ import (
 
 // runThreeMasters is runQuiet for three servers that lead two shards each.
 func runThreeMasters(t *testing.T, f func(t *testing.T, w *World)) {
-	runQuiet(t, Plan{Servers: 3, Shards: 6, Factor: 3}, func(t *testing.T, w *World) {
+	runQuiet(t, sixShardsOnThree, func(t *testing.T, w *World) {
 		w.pass(calmTime)
 		w.until(restWithin, w.unrest)
 		f(t, w)
 	})
 }
+
+// runAtLevel runs a test in a calm cluster whose servers know no higher level.
+func runAtLevel(t *testing.T, known int, p Plan, f func(t *testing.T, w *World)) {
+	p.SyncMax, p.Segment, p.Snapshot = time.Millisecond, 1<<18, 1<<24
+	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
+		w := newWorld(bare, p)
+		for _, s := range w.servers {
+			s.level = known
+			s.start()
+		}
+		w.pass(calmTime)
+		w.until(restWithin, w.unrest)
+		f(t, w)
+	})
+}
+
+var sixShardsOnThree = Plan{Servers: 3, Shards: 6, Factor: 3}
 
 // plainClient makes a server forward commands, and connects to it.
 func (w *World) plainClient(at *server) *talk {
@@ -84,7 +101,12 @@ func TestASweepOfAClusterClientCoversItsMaster(t *testing.T) {
 }
 
 func TestASweepJoinsTheRepliesOfAllShards(t *testing.T) {
-	runThreeMasters(t, func(t *testing.T, w *World) {
+	t.Run("in each shard", func(t *testing.T) { checkRepliesOfSweeps(t, level.Sweeps, "^-UNKNOWN .*replies differ") })
+	t.Run("once", func(t *testing.T) { checkRepliesOfSweeps(t, level.SingleSweeps, `^"k:0"$`) })
+}
+
+func checkRepliesOfSweeps(t *testing.T, known int, firstKey string) {
+	runAtLevel(t, known, sixShardsOnThree, func(t *testing.T, w *World) {
 		c := w.plainClient(w.servers[1])
 		c.say("SELECT 2")
 		c.storeGroup(t, "other:", 30)
@@ -101,7 +123,7 @@ func TestASweepJoinsTheRepliesOfAllShards(t *testing.T) {
 			{forEachKey(countAndDelete, "return all"), 3, `^\[("k:\d" ?){3}\]$`},
 			{forEachKey(countAndDelete, "return {'gone', n}"), 20, `^\["gone" :20\]$`},
 			{forEachKey("n = n + redis.call('EXPIRE', k, 0)", "return n"), 20, "^:20$"},
-			{forEachKey(countAndDelete, "return all[1]"), 20, "^-UNKNOWN .*replies differ"},
+			{forEachKey(countAndDelete, "return all[1]"), 20, firstKey},
 		} {
 			c.storeGroup(t, "k:", tt.keys)
 			assert.Regexp(t, tt.want, c.do("EVAL", tt.script, "0", "k:*"), tt.script)
@@ -117,7 +139,7 @@ func TestASweepJoinsTheRepliesOfAllShards(t *testing.T) {
 
 		c.storeGroup(t, "k:", 20)
 		c.do("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function(_, ARGV) "+sweepByScan+" end)")
-		c.say("ACL SETUSER app on nopass ~k:* +@all")
+		c.say("ACL SETUSER app on nopass ~k:* +@all -select -eval")
 		w.pass(time.Second)
 		c.say("AUTH app any")
 		assert.Equal(t, []string{"+OK", ":21", ":0"}, c.pipe("SET k:last 1", "FCALL f 0 k:*", "EXISTS k:last"))
@@ -133,7 +155,7 @@ func TestASweepJoinsTheRepliesOfAllShards(t *testing.T) {
 func TestASweepThatCannotBeDoneWholeFails(t *testing.T) {
 	const onePage = `local page = redis.call('SCAN', 0, 'MATCH', ARGV[1], 'COUNT', 1)
 		for _, k in ipairs(page[2]) do redis.call('PERSIST', k) end`
-	runThreeMasters(t, func(t *testing.T, w *World) {
+	runAtLevel(t, level.Sweeps, sixShardsOnThree, func(t *testing.T, w *World) {
 		c := w.plainClient(w.servers[1])
 		c.storeGroup(t, "k:", 600)
 		for _, tt := range []struct{ script, want string }{
@@ -161,6 +183,40 @@ func TestASweepThatCannotBeDoneWholeFails(t *testing.T) {
 		c.say("SET k:{a} 1")
 		assert.Regexp(t, "^-UNKNOWN .*WRONGTYPE", c.do("EVAL", forEachKey("redis.call('GETDEL', k)", ""), "0", "k:*"))
 		assert.Equal(t, ":0", c.say("EXISTS k:{a}"), "the shards after the error are swept")
+	})
+}
+
+func TestASweepThatRunsOnceIsRefusedBeforeAChange(t *testing.T) {
+	runAtLevel(t, level.SingleSweeps, sixShardsOnThree, func(t *testing.T, w *World) {
+		c := w.plainClient(w.servers[1])
+		c.storeGroup(t, "k:", 60)
+		for _, command := range []string{"'INCR', k", "'PUBLISH', 'gone', k", "'DBSIZE'", "'INFO'", "'SCAN', 7"} {
+			script := forEachKey(countAndDelete+" redis.pcall("+command+")", "")
+			assert.Contains(t, c.do("EVAL", script, "0", "k:*"), "-ERR nothing has changed", command)
+		}
+		assert.Equal(t, ":60", c.do("EVAL_RO", forEachKey("n = n + redis.call('GET', k)", "return n"), "0", "k:*"))
+		w.pass(2 * time.Second)
+		assert.Contains(t, c.say("HEALTH FINDINGS"), "script-scan-refused")
+
+		listener := w.talk(w.servers[0])
+		listener.say("SUBSCRIBE gone")
+		c.do("EVAL", forEachKey(countAndDelete+" redis.call('PUBLISH', 'gone', k)", ""), "0", "k:7")
+		assert.Contains(t, listener.reply(1), "k:7", "a script with one slot really runs")
+	})
+}
+
+func TestASweepThatRunsOncePreventsASplitOnlyIfItWouldBeRefused(t *testing.T) {
+	p := Plan{Servers: 1, Shards: 1, Factor: 1, Replicated: true, SpreadKeys: "k:*"}
+	runAtLevel(t, level.SingleSweeps, p, func(t *testing.T, w *World) {
+		c := w.talk(w.servers[0])
+		hazardsAfter := func(statements, pattern string) string {
+			c.pipe("SET k:1 1", "SET k:2 1", "SET job:1 1")
+			c.do("EVAL", forEachKey(statements, "return n .. ' gone'"), "0", pattern)
+			return strings.Join(w.servers[0].member.Node.SplitHazards(0), " ")
+		}
+		assert.NotContains(t, hazardsAfter("if n < 1 then "+countAndDelete+" end", "k:*"), "script")
+		assert.NotContains(t, hazardsAfter("redis.call('RPUSH', 'waiting', k)", "job:*"), "script")
+		assert.Contains(t, hazardsAfter("redis.call('RPUSH', 'waiting', k)", "k:*"), "script")
 	})
 }
 
@@ -199,7 +255,8 @@ func TestAScanThatCannotBecomeASweepPreventsASplit(t *testing.T) {
 		forEachKey("n = n + 1 if n > 1 then redis.call('DEL', k) end", ""), // it would keep a key in each shard
 		sweepByScan, // in a transaction
 	} {
-		runQuiet(t, Plan{Servers: 1, Shards: 1, Factor: 1, Replicated: true}, func(t *testing.T, w *World) {
+		p := Plan{Servers: 1, Shards: 1, Factor: 1, Replicated: true}
+		runAtLevel(t, level.Sweeps, p, func(t *testing.T, w *World) {
 			c := w.talk(w.servers[0])
 			c.pipe("SET k:1 1", "SET k:2 1")
 			if script == sweepByScan {
@@ -212,12 +269,7 @@ func TestAScanThatCannotBecomeASweepPreventsASplit(t *testing.T) {
 }
 
 func TestSweepsAndTaggedSortsWaitForTheirLevel(t *testing.T) {
-	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
-		plan := Plan{Servers: 1, Shards: 2, Factor: 1, SyncMax: time.Millisecond, Segment: 1 << 18, Snapshot: 1 << 24}
-		w := newWorld(bare, plan)
-		w.servers[0].level = level.AdmittedScripts - 1
-		w.servers[0].start()
-		w.until(restWithin, w.unrest)
+	runAtLevel(t, level.Sweeps-1, Plan{Servers: 1, Shards: 2, Factor: 1}, func(t *testing.T, w *World) {
 		c := w.talk(w.servers[0])
 		c.say("RPUSH a 1")
 		assert.Contains(t, c.do("EVAL", sweepByScan, "0", "*"), "non local key")

@@ -350,9 +350,7 @@ func (w *World) run() {
 	if w.Plan.Hoarders == 0 && !w.Plan.Reckless && !w.Plan.Flushes { // in other worlds keys may vanish
 		w.newOrderer()
 		w.newBulker("bulker")
-		if !w.Plan.Upgrades { // the level before has no sweeps
-			w.newSweeper()
-		}
+		w.newSweeper()
 	}
 	for range w.Plan.Copiers {
 		w.newCopier()

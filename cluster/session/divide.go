@@ -294,7 +294,7 @@ func (d *division) collect(r *Round) {
 
 // endPart passes the next reply of a complete round to the joiner.
 func (s *Session) endPart(r *Round, part *cache.Command) {
-	if r.invoked > 0 && part != nil { // a part of a sweep has a round to itself
+	if r.invoked > 0 && part != nil { // the script of a sweep has a round to itself
 		r.noteDenials(&r.calls[0])
 	}
 	d := s.division
@@ -310,6 +310,8 @@ func (s *Session) endPart(r *Round, part *cache.Command) {
 	d.changed = d.changed || writes && (reply.Kind != resp.KindError || bytes.HasPrefix(reply.Text, []byte("UNKNOWN")))
 	switch {
 	case d.fault != "":
+	case d.singleSweeping() != nil:
+		d.add(reply)
 	case reply.Kind == resp.KindError && string(reply.Text) == errSplit:
 		if w, ok := d.joiner.(*splitting); ok {
 			w.skip()

@@ -9,13 +9,14 @@ import (
 )
 
 // A script without KEYS that begins with a scan expects all keys of its server, but each shard has a log of its own. So
-// the session runs it in each shard that FLUSHALL would empty, one after another: see script.Sweep.
+// the session divides its commands among the shards that FLUSHALL would empty: see script.SingleSweep. On level 10, it
+// runs the script in each of them, one after another: see script.Sweep.
 
 const errSweepLevel = "TRYAGAIN a node has yet to learn the new level of the cluster: send the script again"
 
 // placeScript decides where a script without KEYS runs in a sharded cluster. It returns the command that replaces it,
 // or its sweep, or neither if the command stays as it is.
-func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (anchored [][]byte, _ *script.Sweep) {
+func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (anchored [][]byte, _ *script.SweepCall) {
 	if cmd.Scope != cache.ScopeScript || string(args[2]) != "0" || s.relay || s.division != nil {
 		return nil, nil
 	}
@@ -30,7 +31,7 @@ func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (an
 	plan := s.shared.Scripts.Plan(p, args, s.micros, s.proto)
 	switch {
 	case queuedBeforeSplit:
-		if plan.Sweep != nil && plan.Pattern == nil { // the engine cannot tell that a transaction prevents the sweep
+		if plan.Scans && plan.Pattern == nil { // the engine cannot tell that a transaction prevents the sweep
 			s.noteHazard(splitcheck.Script, 0)
 		}
 		return nil, nil
@@ -46,28 +47,46 @@ func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (an
 		}
 	}
 	if cmd.Flags&cache.ReadOnly != 0 {
+		plan.Sweep = nil
+	}
+	// The master of a cluster client runs a script that only reads by itself. A trial cannot track keys.
+	reads := p.Row(cmd, script.Shard).Flags&cache.Write == 0
+	plan.Scans = plan.Scans && to.Level >= level.SingleSweeps && p.Refuses(cmd, true) == "" &&
+		(!reads || s.sweepsAll() && s.tracking == 0)
+	if plan.Sweep == nil && !plan.Scans {
 		return nil, nil
 	}
-	return nil, plan.Sweep
+	return nil, &script.SweepCall{
+		Script: p, Plan: plan, Cmd: cmd, DB: s.db, Level: to.Level, Proto: s.proto, Micros: s.micros,
+	}
 }
 
 // sweepsAll reports whether the sweeps of the session cover the whole cluster.
 func (s *Session) sweepsAll() bool { return s.seesWhole() || s.forward }
 
 // beginSweep begins a divided script. It returns false if the round has other commands.
-func (s *Session) beginSweep(r *Round, cmd *cache.Command, args [][]byte, sweep *script.Sweep) bool {
+func (s *Session) beginSweep(r *Round, cmd *cache.Command, args [][]byte, call *script.SweepCall, seed uint64) bool {
 	if len(r.calls) > 0 {
 		return false
 	}
 	d := &division{cmd: cmd, args: cloneArgs(args), forwards: true, silent: s.mute.next()}
-	d.joiner = &sweeping{division: d, sweep: sweep, routes: r.routes, all: s.sweepsAll(),
+	d.serial = !r.supplied()
+	perShard := &sweeping{division: d, sweep: call.Plan.Sweep, routes: r.routes, all: s.sweepsAll(),
 		seesAll: !s.expectsMoreKeys(r.routes, script.Pure)}
+	d.joiner = perShard
+	if call.Plan.Scans {
+		call.Seed = seed
+		d.joiner = s.newSingleSweeping(r, *call, perShard)
+	}
+	if call.Script.NeedsMemory() && call.Plan.Scans && s.shared.full() {
+		d.fault = cache.ErrMemory
+	}
 	s.division = d
 	s.nextPart()
 	return true
 }
 
-// sweeping is the joiner of a sweep.
+// sweeping is the joiner of a sweep whose script runs in each shard.
 type sweeping struct {
 	division *division
 	sweep    *script.Sweep
@@ -79,9 +98,11 @@ type sweeping struct {
 	undivided *resp.Value // the reply of a script that has turned out to be no sweep
 }
 
+func (w *sweeping) covers(shard int) bool { return w.all || w.routes.Flushes(shard) }
+
 func (w *sweeping) next() ([][]byte, string) {
 	for l := w.routes.Layout; w.slot < slots; w.slot = l.EndSlot(l.Shard(w.slot)) {
-		if w.all || w.routes.Flushes(l.Shard(w.slot)) {
+		if w.covers(l.Shard(w.slot)) {
 			return w.sweep.Part(w.division.args, l.TagFor(w.slot)), ""
 		}
 	}

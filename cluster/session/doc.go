@@ -44,7 +44,7 @@
 //	                          patterns.go has the keys of SORT
 //	forwarding                forward.go; forward_pipeline.go; parallel_read.go; replica_reads.go; idletime.go;
 //	                          forward_txns.go has pipelined transactions
-//	scripts that scan         divide_sweep.go
+//	scripts that scan         divide_sweep.go, divide_sweep_single.go
 //	divided transactions      divide_txn.go plans and joins the parts; divide_txn_part.go runs one
 //	commands for many shards  divide.go; divide_join.go joins the replies; divide_leaders.go; divide_slots.go;
 //	                          search.go

@@ -177,7 +177,7 @@ func (s *Session) admitScript(r *Round, cmd *cache.Command, args [][]byte, seed 
 	case anchored != nil:
 		return s.admit(r, anchored, seed)
 	case sweep != nil:
-		return s.beginSweep(r, cmd, args, sweep)
+		return s.beginSweep(r, cmd, args, sweep, seed)
 	}
 	row, args, fault := s.prepare(r, cmd, args, false)
 	if fault != "" {

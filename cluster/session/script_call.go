@@ -53,6 +53,9 @@ func (s *Session) unsealed(args [][]byte) (_ [][]byte, forwarded script.Conditio
 
 // setClientConditions sets the conditions that depend on the client.
 func (s *Session) setClientConditions(c *script.Conditions, p *script.Script, args [][]byte) {
+	if w := s.division.singleSweeping(); w != nil && w.sweep.Privileged() {
+		return
+	}
 	if names := s.shared.Names; names != nil && s.user != nil {
 		c.User, c.Rules = s.user.Name(), s.user.PermissionsWith(names.Rules())
 	} else if s.bound {
@@ -140,8 +143,13 @@ func (r *Round) noteDenials(c *call) {
 		return
 	}
 	s := r.invocations[0].session // only a shared round has several sessions, and it has no invocations
-	for _, d := range in.Denials {
-		denial := acl.NewDenial(denialReasons[d.Of], false, []byte(d.Object), string([]byte(in.Conditions.User)))
+	s.noteScriptDenials(in.Denials, in.Conditions.User)
+}
+
+// noteScriptDenials notes the commands that a user's script was not allowed to run.
+func (s *Session) noteScriptDenials(denials []script.Denial, user string) {
+	for _, d := range denials {
+		denial := acl.NewDenial(denialReasons[d.Of], false, []byte(d.Object), string([]byte(user)))
 		denial.Scripted = true
 		s.noteDenial(denial)
 	}

@@ -191,7 +191,11 @@ const (
 )
 
 // Level 11, of release 0.9.0.
+//
+//   - script.singleSweepLevel: the anchors of a sweep that runs once allow the scans of one shard
 const (
+	SingleSweeps = 11 // a script without KEYS that scans runs once, and its commands are divided among the shards
+
 	ChainedTxns = 11 // a forwarded pipeline may have transactions
 
 	BracedBatches = 11 // a divided transaction may have keys that begin with a named prefix, whatever their hash tag

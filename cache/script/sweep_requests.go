@@ -1,0 +1,379 @@
+package script
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"duva/resp"
+)
+
+// The requests of a SingleSweep are scripts with anchors. So they wait for leaders, travel and are logged like any
+// other script, and they can select a database. Each copes with a shard that has split since it was planned.
+
+// Estimates of the memory of a sweep.
+const (
+	sweptKeyBytes = 320 // for each key, in the tables of the sweep and its trial
+	sweptCopies   = 4   // for each byte of a name or a value
+)
+
+// Limits of requests. The rest follows in further ones.
+const (
+	maxSweepWave    = 16 // requests side by side
+	maxRequestKeys  = 1000
+	maxRequestBytes = 128 << 10
+)
+
+// listScript takes its room, and the three fields of each query. It returns whether it has had room for all keys, and
+// a list for each query that it has begun.
+var listScript = fmt.Appendf(nil, `local room, lists = tonumber(ARGV[1]), {}
+for i = 2, #ARGV, 3 do
+	local keys, cursor, kind = {}, '0', {}
+	if ARGV[i + 2] ~= '' then kind = {'type', string.sub(ARGV[i + 2], 2)} end
+	lists[#lists + 1] = keys
+	redis.call('select', ARGV[i])
+	repeat
+		local page = redis.call('scan', cursor, 'match', ARGV[i + 1], 'count', 1000, unpack(kind))
+		for _, key in ipairs(page[2]) do
+			keys[#keys + 1] = key
+			room = room - %d - %d * #key
+			if room < 0 then return {0, lists} end
+		end
+		cursor = page[1]
+	until cursor == '0'
+end
+return {1, lists}`, sweptKeyBytes, sweptCopies)
+
+// keyFunctions begins the scripts for lists of keys.
+const keyFunctions = `local selected
+local function choose(db)
+	if db ~= selected then redis.call('select', db) end
+	selected = db
+end
+local function failed(reply) return type(reply) == 'table' and reply.err end
+local function moved(reply) return failed(reply) == 'ERR ` + errNotLocal + `' end
+`
+
+// readScript takes its room, and for each key the database, the name, and whether the content is wanted. It returns a
+// row for each key until the room ends: the type, the deadline, and perhaps the memory and the DUMP. The row of a key
+// of another shard is empty. TYPE fails for an absent key with an origin.
+var readScript = fmt.Appendf(nil, keyFunctions+`local room, rows = tonumber(ARGV[1]), {}
+for i = 2, #ARGV, 3 do
+	choose(ARGV[i])
+	local key, row = ARGV[i + 1], {'none', -2}
+	local kind = redis.pcall('type', key)
+	if moved(kind) then
+		row = {}
+	elseif kind.ok and kind.ok ~= 'none' then
+		row = {kind.ok, redis.call('pexpiretime', key)}
+		if ARGV[i + 2] == 'true' then
+			row[3] = %d * (kind.ok == 'string' and redis.call('strlen', key) or redis.call('memory', 'usage', key))
+			room = room - row[3]
+			if room < 0 then break end
+			row[4] = redis.call('dump', key)
+		end
+	end
+	rows[#rows + 1] = row
+end
+return rows`, sweptCopies)
+
+// writeScript takes for each key the database, the name, the expected state, and the number of writes. Each write
+// follows as its number of words and these. It returns a letter for each key: see keyWritten.
+var writeScript = []byte(keyFunctions + writeFunctions() + `local function check(key, expected)
+	local kind = redis.pcall('type', key)
+	if moved(kind) then return 'm' end
+	if failed(kind) or kind.ok == 'none' then return 'v' end
+	local state = string.format('%s %.0f ', kind.ok, redis.call('pexpiretime', key))
+	if #expected > #state then state = state .. redis.sha1hex(redis.call('dump', key)) end
+	return state == expected and 'w' or 'c'
+end
+local at, letters = 1, {}
+while at <= #ARGV do
+	choose(ARGV[at])
+	local key, expected, count = ARGV[at + 1], ARGV[at + 2], tonumber(ARGV[at + 3])
+	local letter = expected == '' and 'w' or check(key, expected)
+	at = at + 4
+	for n = 1, count do
+		local last = at + ARGV[at]
+		if letter == 'w' then
+			local reply = writes[ARGV[at + 1]](key, unpack(ARGV, at + 2, last))
+			if moved(reply) then letter = 'm'
+			elseif failed(reply) then return {reply}
+			elseif reply == 0 and n == 1 and expected == '' then letter = 'v' end
+		end
+		at = last + 1
+	end
+	letters[#letters + 1] = letter
+end
+return table.concat(letters)`)
+
+// The letters of writeScript.
+const (
+	keyWritten  = 'w'
+	keyVanished = 'v'
+	keyChanged  = 'c'
+	keyMoved    = 'm' // to another shard
+)
+
+// writeFunctions returns a table of Lua with a function for each write. A computed name would cost more: see Needs.
+func writeFunctions() string {
+	text := "local writes = {}\n"
+	for _, name := range repeatableWrites {
+		text += fmt.Sprintf("writes.%s = function(...) return redis.pcall('%[1]s', ...) end\n", name)
+	}
+	return text
+}
+
+type requestKind uint8
+
+const (
+	listKeys requestKind = iota
+	readKeys
+	writeKeys
+	runCall // the client's own script
+)
+
+// request is a part of a SingleSweep.
+type request struct {
+	kind  requestKind
+	alone bool // its share of the room was too small, so it gets all of it
+
+	from, end int         // the slots of listKeys
+	queries   []keyQuery  // of listKeys
+	keys      []*sweptKey // of readKeys and writeKeys
+	args      [][]byte    // of runCall
+}
+
+func (s *SingleSweep) requestLists(queries []keyQuery) {
+	s.queries = append(s.queries, queries...)
+	for _, q := range queries {
+		s.lists[q] = nil
+	}
+	for _, shard := range s.call.Shards {
+		from, end := s.call.Layout.FirstSlot(shard), s.call.Layout.EndSlot(shard)
+		s.requests = append(s.requests, request{kind: listKeys, from: from, end: end, queries: queries})
+	}
+}
+
+// requestKeys asks for the details that a trial has lacked. A made-up reply may end each trial at its first unknown
+// key, so from the second time on, it asks for the same detail of all listed keys.
+func (s *SingleSweep) requestKeys(t *trial) {
+	var keys []*sweptKey
+	want := func(k *sweptKey, d detail) {
+		if k.known >= d {
+			return
+		}
+		if k.wanted <= k.known {
+			keys = append(keys, k)
+		}
+		k.wanted = max(k.wanted, d)
+	}
+	most := noDetail
+	for _, k := range t.order {
+		want(k, t.needs[k])
+		if k.exists && k.known < t.needs[k] {
+			most = max(most, t.needs[k])
+		}
+	}
+	if s.hasRead {
+		for _, k := range s.withListed(nil) {
+			want(k, most)
+		}
+	}
+	s.hasRead = true
+	s.requestFor(readKeys, keys)
+}
+
+// requestFor adds requests for keys, each for those of one shard.
+func (s *SingleSweep) requestFor(kind requestKind, keys []*sweptKey) {
+	type filling struct{ place, bytes int }
+	open := map[int]*filling{}
+	for _, k := range keys {
+		shard := s.call.Layout.Shard(k.slot)
+		f := open[shard]
+		if f == nil || f.bytes > maxRequestBytes || len(s.requests[f.place].keys) == maxRequestKeys {
+			f = &filling{place: len(s.requests)}
+			open[shard] = f
+			s.requests = append(s.requests, request{kind: kind})
+		}
+		s.requests[f.place].keys = append(s.requests[f.place].keys, k)
+		f.bytes += len(k.name)
+		if kind == writeKeys {
+			f.bytes += len(s.chosen.writes[k])
+		}
+	}
+}
+
+// Privileged reports whether the present parts run with all rights, because the trial checks those of the user.
+func (s *SingleSweep) Privileged() bool { return len(s.requests) > 0 && s.requests[0].kind != runCall }
+
+// Part returns the command that is i places behind the next one, or nil if none can run beside those before it.
+func (s *SingleSweep) Part(i int) [][]byte {
+	if i >= min(len(s.requests), maxSweepWave) || i > 0 && (s.requests[0].alone || s.requests[i].alone) {
+		return nil
+	}
+	r, room := s.requests[i], s.room-s.held
+	if !r.alone {
+		room /= int64(min(len(s.requests), maxSweepWave))
+	}
+	eval := func(text []byte, anchor string, slot int) [][]byte {
+		return WithAnchor([][]byte{[]byte("eval"), text, nil}, []byte(anchor+s.call.Layout.TagFor(slot)))
+	}
+	args := r.args
+	switch r.kind {
+	case listKeys:
+		args = append(eval(listScript, askAnchor, r.from), decimal(room))
+		for _, q := range r.queries {
+			args = append(args, decimal(q.db), []byte(q.pattern), []byte(q.kind))
+		}
+	case readKeys:
+		args = append(eval(readScript, askAnchor, r.keys[0].slot), decimal(room))
+		for _, k := range r.keys {
+			args = append(args, decimal(k.db), []byte(k.name), fmt.Append(nil, k.wanted == wholeContent))
+		}
+	case writeKeys:
+		args = eval(writeScript, writeAnchor, r.keys[0].slot)
+		for _, k := range r.keys {
+			args = s.chosen.appendWrites(args, k)
+		}
+	}
+	return args
+}
+
+// appendWrites appends the arguments of writeScript for a key.
+func (t *trial) appendWrites(args [][]byte, k *sweptKey) [][]byte {
+	expected := []byte{}
+	if t.needs[k] >= typeAndTTL {
+		expected = fmt.Appendf(expected, "%s %d ", k.kind, k.deadline)
+	}
+	if t.needs[k] == wholeContent {
+		expected = append(expected, Digest(k.dump)...)
+	}
+	writes := slices.Collect(records(string(t.writes[k])))
+	args = append(args, decimal(k.db), []byte(k.name), expected, decimal(len(writes)))
+	for _, words := range writes {
+		args = append(append(args, decimal(len(words))), words...)
+	}
+	return args
+}
+
+// Skip replaces Add for a part that has not run, and has to be sent again.
+func (s *SingleSweep) Skip() { s.requests = append(s.requests[1:], s.requests[0]) }
+
+// Add takes the reply to the next part. After an error it returns false, and the caller must send no further part.
+func (s *SingleSweep) Add(reply resp.Value) bool {
+	r := s.requests[0]
+	s.requests = s.requests[1:]
+	switch {
+	case strings.HasPrefix(reply.Err(), "ERR "+errSomeKeys) && s.call.Plan.Sweep != nil:
+		// A leader that has yet to learn the level refuses the first scan, before the script has used a key.
+		s.Outcome.PerShard = true
+		return false
+	case r.kind == runCall:
+		s.Outcome.Reply = reply
+	case reply.Err() != "":
+		s.Outcome.Fault = reply.Err()
+		s.Outcome.Wrote = s.Outcome.Wrote || r.kind == writeKeys && mayHaveRun(reply.Err())
+		return false
+	case r.kind == writeKeys:
+		s.addLetters(r, reply)
+	case len(reply.List) != 2 || reply.List[0].Kind != resp.KindInt || reply.List[1].Err() != "":
+		s.exceeded = true // the request has run out of steps or memory
+		s.unlisted = s.unlisted || r.kind == listKeys
+	case r.kind == listKeys:
+		s.addLists(r, int(reply.List[0].Int), reply.List[1].List)
+	default:
+		s.addRows(r, reply.List[1].List)
+	}
+	return true
+}
+
+// mayHaveRun reports whether a script that has got an error may have begun.
+func mayHaveRun(fault string) bool {
+	return strings.HasPrefix(fault, "UNKNOWN") || strings.HasPrefix(fault, "ERR")
+}
+
+// addLists takes the result of listScript from a shard that ends before a slot.
+func (s *SingleSweep) addLists(r request, end int, result []resp.Value) {
+	if end < r.end { // it precedes the repeated requests, so that each shard is asked before the room can end
+		at := slices.IndexFunc(s.requests, func(r request) bool { return r.alone })
+		if at < 0 {
+			at = len(s.requests)
+		}
+		s.requests = slices.Insert(s.requests, at, request{kind: listKeys, from: end, end: r.end, queries: r.queries})
+		r.end = end
+	}
+	for i, names := range result[1].List {
+		q := r.queries[i]
+		for _, name := range names.List {
+			k := s.key(q.db, name.Text)
+			if !k.exists {
+				*k = sweptKey{keyName: k.keyName, slot: k.slot, known: existence, exists: true}
+			}
+			s.lists[q] = append(s.lists[q], k)
+			s.held += 8 // a pointer
+		}
+	}
+	if result[0].Int == 0 {
+		s.repeatAlone(r)
+	}
+}
+
+// repeatAlone follows a request that has lacked room.
+func (s *SingleSweep) repeatAlone(r request) {
+	s.exceeded = s.exceeded || r.alone
+	r.alone = true
+	s.requests = append(s.requests, r)
+}
+
+// addRows takes the result of readScript.
+func (s *SingleSweep) addRows(r request, rows []resp.Value) {
+	var moved []*sweptKey
+	for i, row := range rows {
+		k, fields := r.keys[i], row.List
+		if len(fields) == 0 {
+			moved = append(moved, k)
+			continue
+		}
+		k.kind = string(fields[0].Text)
+		k.deadline = fields[1].Int
+		k.exists = k.kind != "none"
+		k.known = wholeContent
+		if len(fields) > 2 {
+			s.held += fields[2].Int
+			k.dump = fields[3].Text
+		} else if k.exists {
+			k.known = typeAndTTL
+		}
+	}
+	s.requestFor(readKeys, moved)
+	r.keys = r.keys[len(rows):]
+	if len(r.keys) > 0 {
+		s.repeatAlone(r)
+	}
+}
+
+// addLetters takes the result of writeScript. The first key has the slot of the anchor, so each request makes progress.
+func (s *SingleSweep) addLetters(r request, reply resp.Value) {
+	if len(reply.List) > 0 { // a write has failed
+		s.Outcome.Fault = reply.List[0].Err()
+		s.Outcome.Wrote = true
+		return
+	}
+	var moved []*sweptKey
+	for i, letter := range reply.Text {
+		switch letter {
+		case keyWritten:
+			s.Outcome.Wrote = true
+		case keyVanished:
+			r.keys[i].vanished = true
+			s.vanished = true
+		case keyChanged:
+			s.Outcome.Fault = cmp.Or(s.Outcome.Fault, errSweepChanged)
+		case keyMoved:
+			moved = append(moved, r.keys[i])
+		}
+	}
+	s.requestFor(writeKeys, moved)
+}

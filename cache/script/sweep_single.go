@@ -1,0 +1,303 @@
+package script
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+
+	"duva/cache"
+	"duva/resp"
+)
+
+// From level 11 on, a sweep divides the commands of its script instead of the script:
+//
+//  1. A trial runs the script on the client's node, without an effect. It notes which lists and keys it has lacked.
+//  2. The shards supply these, and step 1 is repeated until a trial lacks nothing.
+//  3. If all keys have one slot, the script really runs there. Otherwise the shards get the writes of the trial, and
+//     the client gets its reply. Anything else is refused before a change.
+//
+// Two kinds of calls still run in each shard, as in sweep.go, because they would otherwise fail where level 10 is
+// right: see SingleSweep.choose and SingleSweep.chooseBeyondLimits.
+
+// Limits of the trials that collect lists and keys. Beyond them, see SingleSweep.chooseBeyondLimits.
+const (
+	maxTrials     = maxSweepPatterns + 16
+	maxTrialSteps = 50_000_000 // of all together; the last one still has its whole budget
+)
+
+const (
+	errSweepRefused = "ERR nothing has changed, because a script that scans without KEYS "
+	errSweepSlots   = errSweepRefused + "can only read, delete and set TTLs if its keys have several slots: " +
+		"send other commands outside of the script"
+	errSweepAllKeys = errSweepRefused + "cannot use DBSIZE, FLUSHDB or the like, nor the cursor of another call: " +
+		"send these outside of the script"
+	errSweepLarge = errSweepRefused + "must fit the limits of one node for memory and steps: " +
+		"use a narrower pattern, or scan outside of the script"
+	errSweepChanged = "TRYAGAIN another client has changed a key since the script read it, so that key was not written"
+)
+
+// SweepCall is a call without KEYS whose Plan has Scans, with the facts of its client.
+type SweepCall struct {
+	Script     *Script
+	Plan       Plan
+	Cmd        *cache.Command
+	Args       [][]byte
+	Conditions Conditions
+	DB, Level  int
+	Proto      int8
+	Micros     int64
+	Seed       uint64
+
+	Layout  *cache.Layout // which the caller keeps up to date
+	Shards  []int         // that the scans cover
+	SeesAll bool          // the undivided script would see all keys that its client expects
+}
+
+// SweepOutcome is the end of a SingleSweep.
+type SweepOutcome struct {
+	Reply    resp.Value
+	Fault    string   // replaces Reply
+	Wrote    bool     // a key may have changed
+	PerShard bool     // nothing has changed, and the caller has to continue with Plan.Sweep
+	Denials  []Denial // see Invocation
+}
+
+// SingleSweep plans the commands of a sweep. Its caller repeats Advance, Part and Add until there is no part.
+type SingleSweep struct {
+	Outcome SweepOutcome
+
+	call   SweepCall
+	store  *Store
+	engine *Engine // for trials
+
+	queries []keyQuery // in the order in which the script has asked for them
+	lists   map[keyQuery][]*sweptKey
+	keys    map[keyName]*sweptKey
+
+	room, held  int64 // bytes that the lists and keys may take, and an estimate of those that they do
+	trials      int
+	steps       int64 // of all trials
+	hasRead     bool  // the shards have been asked for keys
+	onePage     bool  // SCAN ignores its COUNT
+	pagesByCall bool  // the script would otherwise return a cursor
+	exceeded    bool  // the sweep has reached a limit
+	unlisted    bool  // a shard has failed to list any keys
+
+	requests []request // without a reply
+	decided  bool      // the remaining requests end the sweep
+	chosen   *trial    // whose writes the shards get; nil: none
+	vanished bool      // see sweptKey
+}
+
+// NewSweep begins a sweep. Any goroutine may call it.
+func (s *Store) NewSweep(call SweepCall) *SingleSweep {
+	return &SingleSweep{
+		call:   call,
+		store:  s,
+		engine: NewEngine(&Store{Table: s.Table, Rights: s.Rights}, true),
+		lists:  map[keyQuery][]*sweptKey{},
+		keys:   map[keyName]*sweptKey{},
+	}
+}
+
+// Advance plans further parts if all have their replies. room is the memory that the sweep may take, in bytes.
+func (s *SingleSweep) Advance(room int64) {
+	s.room = room
+	if s.exceeded && !s.decided {
+		s.requests = nil
+	}
+	for len(s.requests) == 0 && !s.decided {
+		s.explore()
+	}
+	if len(s.requests) == 0 && s.chosen != nil {
+		s.finish()
+	}
+}
+
+// explore runs a trial, and requests the facts that it has lacked. If there are none, it decides how the sweep ends.
+func (s *SingleSweep) explore() {
+	for q, keys := range s.lists {
+		slices.SortFunc(keys, func(a, b *sweptKey) int { return cmp.Compare(a.name, b.name) })
+		s.lists[q] = slices.Compact(keys)
+	}
+	t := s.try(view{})
+	// The keys that are missing from an incomplete list may be those that the script would write.
+	onlyScans := len(t.order) == 0 && !t.lacks() && (!s.exceeded || s.call.Plan.Sweep == nil || t.cursor != 0)
+	spent := s.exceeded || s.trials >= maxTrials || s.steps >= maxTrialSteps || s.held > s.room
+	switch {
+	case s.call.SeesAll && onlyScans && (len(s.keys) > 0 || t.needsSlot || t.needsAll):
+		s.runScript(s.call.Args) // it only scans, and a cursor in its reply must be a real one
+	case s.exceeded, t.exhausted && !t.lacks(), t.lacks() && spent, len(s.queries)+len(t.missing) > maxSweepPatterns:
+		s.chooseBeyondLimits(t)
+	case len(t.missing) > 0:
+		s.requestLists(t.missing)
+	case t.guessed:
+		s.requestKeys(t)
+	case t.shortened, t.returnsCursor():
+		// The script relies on a large COUNT, or on a later call, which could not continue. COUNT is only a hint.
+		s.pagesByCall = t.returnsCursor()
+		s.onePage = true
+	default:
+		s.choose(t)
+	}
+}
+
+// choose decides how a sweep ends whose trial has lacked nothing.
+func (s *SingleSweep) choose(t *trial) {
+	slot, single := s.commonSlot(t)
+	single = single && !s.pagesByCall // a real SCAN would obey its COUNT
+	switch {
+	case t.needsAll, t.needsSlot && s.pagesByCall:
+		s.refuse(errSweepAllKeys)
+	case single && (t.needsSlot || len(t.order) > 0):
+		s.runInSlot(slot)
+	case t.needsSlot:
+		s.refuse(errSweepSlots)
+	case t.judges && len(t.written()) > 0 && s.sameInEachShard(t):
+		// Each shard then reads and writes in one step. A conditional write would always fail for a busy counter.
+		s.decided = true
+		s.Outcome.PerShard = true
+	default:
+		s.decided = true
+		s.chosen = t
+		s.requestFor(writeKeys, t.written())
+	}
+}
+
+// chooseBeyondLimits decides how a sweep ends that this node cannot try as a whole. It runs as on level 10, unless the
+// known keys show that to be wrong. t is a trial with these keys.
+func (s *SingleSweep) chooseBeyondLimits(t *trial) {
+	slot, single := s.commonSlot(t)
+	switch {
+	case t.needsAll:
+		s.refuse(errSweepAllKeys)
+	case single && len(t.missing) == 0 && !s.unlisted:
+		s.runInSlot(slot)
+	case t.needsSlot, s.call.Plan.Sweep == nil, s.failsInParts(t):
+		s.refuse(errSweepLarge)
+	default:
+		s.decided = true
+		s.Outcome.PerShard = true
+	}
+}
+
+// commonSlot returns the slot of the listed keys and those that a trial has used, and reports whether it is only one.
+func (s *SingleSweep) commonSlot(t *trial) (slot int, single bool) {
+	keys := s.withListed(t.order)
+	if len(keys) == 0 {
+		return 0, true
+	}
+	slot = keys[0].slot
+	return slot, !slices.ContainsFunc(keys, func(k *sweptKey) bool { return k.slot != slot })
+}
+
+// withListed returns some keys, followed by those of all lists. A key may occur several times.
+func (s *SingleSweep) withListed(keys []*sweptKey) []*sweptKey {
+	keys = slices.Clone(keys)
+	for _, q := range s.queries {
+		keys = append(keys, s.lists[q]...)
+	}
+	return keys
+}
+
+func (s *SingleSweep) runInSlot(slot int) {
+	anchor := []byte(slotAnchor + s.call.Layout.TagFor(slot))
+	for _, q := range s.queries {
+		anchor = append(anchor, q.digest()...)
+	}
+	s.runScript(WithAnchor(s.call.Args, anchor))
+}
+
+func (s *SingleSweep) runScript(args [][]byte) {
+	s.decided = true
+	s.requests = []request{{kind: runCall, args: args}}
+}
+
+// refuse ends a sweep that has changed nothing. It counts as a refused SCAN, so that the operator gets a finding.
+func (s *SingleSweep) refuse(fault string) {
+	s.decided = true
+	s.Outcome.Fault = fault
+	if s.store.Count != nil {
+		s.store.Count(0, s.store.Table.Lookup([]byte("scan")), Refused)
+	}
+}
+
+// sameInEachShard reports whether a run in each shard has the writes and the reply of a trial with all keys.
+func (s *SingleSweep) sameInEachShard(whole *trial) bool {
+	if s.call.Plan.Sweep == nil {
+		return false
+	}
+	var parts []view
+	for _, shard := range s.call.Shards {
+		from, end := s.call.Layout.FirstSlot(shard), s.call.Layout.EndSlot(shard)
+		parts = append(parts, view{shard: true, has: func(k *sweptKey) bool { return from <= k.slot && k.slot < end }})
+	}
+	reply, same := s.tryParts(whole, parts...)
+	if !same || equal(reply, whole.reply) {
+		return same
+	}
+	return reply.Kind == resp.KindArray && equal(reply, s.try(view{byShard: true}).reply) // Redis has no order of keys
+}
+
+// failsInParts reports whether the known keys prove that the script cannot run once for each part of its keys. One of
+// the parts has a single key, which is below any limit that the script may have.
+func (s *SingleSweep) failsInParts(whole *trial) bool {
+	if whole.guessed { // only the keys whose details have arrived can prove anything
+		for q, keys := range s.lists {
+			s.lists[q] = slices.DeleteFunc(keys, func(k *sweptKey) bool { return k.known < k.wanted })
+		}
+		whole = s.try(view{})
+	}
+	keys := s.withListed(nil)
+	if len(keys) == 0 {
+		return false
+	}
+	first := view{has: func(k *sweptKey) bool { return k == keys[0] }}
+	if whole.exhausted || whole.lacks() {
+		t := s.try(first)
+		return t.exhausted && !t.lacks()
+	}
+	reply, same := s.tryParts(whole, first, view{has: func(k *sweptKey) bool { return k != keys[0] }})
+	return !same || reply.Kind != resp.KindArray && !equal(reply, whole.reply)
+}
+
+// tryParts tries the script as level 10 runs it. It returns the joined reply, and reports whether the parts together
+// have the writes of whole. It gives up when they have taken more than maxTrialSteps.
+func (s *SingleSweep) tryParts(whole *trial, parts ...view) (reply resp.Value, same bool) {
+	joiner := Sweep{blank: s.call.Plan.Sweep.blank}
+	writes := map[*sweptKey][]byte{}
+	most := s.steps + maxTrialSteps
+	for _, part := range parts {
+		t := s.try(part)
+		_, reported := joiner.Add(t.reply)
+		if !reported || t.lacks() || t.exhausted || s.steps > most {
+			return reply, false
+		}
+		maps.Copy(writes, t.writes)
+	}
+	out := resp.Reply{Proto: s.call.Proto}
+	joiner.Join(&out)
+	reply, _, _ = resp.Decode(out.AppendTo(nil))
+	return reply, maps.EqualFunc(writes, whole.writes, bytes.Equal)
+}
+
+// finish follows the writes of the chosen trial. If some keys were gone by then, the script must not count them, or two
+// clients could claim the same key. So another trial gives the reply, provided that it has the writes that were made.
+func (s *SingleSweep) finish() {
+	t := s.chosen
+	s.chosen = nil
+	if s.vanished {
+		maps.DeleteFunc(t.writes, func(k *sweptKey, _ []byte) bool { return k.vanished })
+		again := s.try(view{})
+		complete := !again.lacks() && !again.needsSlot && again.reply.Err() == t.reply.Err()
+		if complete && maps.EqualFunc(again.writes, t.writes, bytes.Equal) {
+			t = again
+		}
+	}
+	s.Outcome.Reply = t.reply
+	s.Outcome.Denials = t.invocation.Denials
+	for _, line := range t.logs {
+		s.store.Log(line.level, line.text)
+	}
+}

@@ -1,0 +1,426 @@
+package script
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+
+	"duva/cache"
+	"duva/cache/lua"
+	"duva/resp"
+)
+
+// A trial runs the script of a SingleSweep in a private keyspace, so its commands have their usual replies and checks.
+// A key is copied there at its first use, but only with the detail that the script needs.
+
+// detail says how much is known about a key, or how much a command needs to know.
+type detail uint8
+
+const (
+	noDetail     detail = iota
+	existence           // a scan has returned it
+	typeAndTTL          // or that it does not exist
+	wholeContent        // its DUMP, too
+)
+
+// detailOfCommands has the commands that do not need wholeContent.
+var detailOfCommands = map[string]detail{
+	"del": existence, "unlink": existence,
+	"expire": existence, "pexpire": existence, "expireat": existence, "pexpireat": existence,
+	"exists": typeAndTTL, "type": typeAndTTL, "persist": typeAndTTL,
+	"ttl": typeAndTTL, "pttl": typeAndTTL, "expiretime": typeAndTTL, "pexpiretime": typeAndTTL,
+}
+
+// detailFor returns the detail of its keys on which the reply and the effect of a command depend.
+func detailFor(cmd *cache.Command, args [][]byte) detail {
+	needed, listed := detailOfCommands[cmd.Name]
+	switch {
+	case !listed:
+		return wholeContent
+	case cmd.HasOneKey() && len(args) > 3: // EXPIRE has a condition
+		return typeAndTTL
+	}
+	return needed
+}
+
+type keyName struct {
+	db   int
+	name string
+}
+
+// sweptKey is a key as its shard has reported it.
+type sweptKey struct {
+	keyName
+	slot          int
+	known, wanted detail
+	exists        bool
+	vanished      bool // it was gone when its writes arrived
+
+	kind     string // the reply to TYPE
+	deadline int64  // the reply to PEXPIRETIME
+	dump     []byte
+}
+
+// key returns the key with a name, and adds it if it is new.
+func (s *SingleSweep) key(db int, name []byte) *sweptKey {
+	k := s.keys[keyName{db, string(name)}]
+	if k == nil {
+		k = &sweptKey{keyName: keyName{db, string(name)}, slot: s.call.Layout.Slot(name)}
+		s.keys[k.keyName] = k
+		s.held += sweptKeyBytes + sweptCopies*int64(len(name))
+	}
+	return k
+}
+
+// view says which keys a trial finds. The zero value has all, in the order of their names.
+type view struct {
+	has     func(*sweptKey) bool // if it is set, the trial is a part by the rules of sweep.go
+	shard   bool                 // the part cannot use other keys, and each SCAN takes several steps
+	byShard bool                 // the keys of each shard come together
+}
+
+// trial is one run of a script without an effect.
+type trial struct {
+	view
+	sweep      *SingleSweep
+	invocation Invocation
+	lists      map[keyQuery][]*sweptKey // in the view
+	scratch    resp.Reply
+	heldBefore int64 // SingleSweep.held at its beginning
+
+	order  []*sweptKey // those that the script has used
+	needs  map[*sweptKey]detail
+	writes map[*sweptKey][]byte // its commands in RESP, without the key
+	reply  resp.Value
+	logs   []logLine
+	noted  int64 // bytes of writes and logs; beyond the room of the sweep, the trial is exhausted
+
+	missing   []keyQuery // that it has answered without keys
+	guessed   bool       // it has lacked a detail of a key, and has continued only to find further such keys
+	judges    bool       // it needs more than the lists
+	needsSlot bool       // a command can only run in the script itself
+	needsAll  bool       // a command cannot even run there
+	exhausted bool       // it has run out of steps or memory
+	shortened bool       // its last SCAN has not reached the end only because of maxTrialPage
+	cursor    int64      // that its last SCAN has returned
+}
+
+type logLine struct {
+	level int
+	text  string
+}
+
+// try runs a trial. All trials of a sweep have the same time and the same random numbers.
+func (s *SingleSweep) try(v view) *trial {
+	call, e := &s.call, s.engine
+	t := &trial{
+		view:       v,
+		sweep:      s,
+		heldBefore: s.held,
+		lists:      map[keyQuery][]*sweptKey{},
+		needs:      map[*sweptKey]detail{},
+		writes:     map[*sweptKey][]byte{},
+	}
+	layout := cache.Layout{
+		Shards: 1, Owners: 1, Databases: call.Layout.Databases, HashKey: call.Layout.HashKey, Spread: call.Layout.Spread,
+	}
+	out := resp.Reply{Proto: call.Proto}
+	c := &cache.Call{
+		Cmd: call.Cmd, Args: call.Args, Keys: []cache.Key{layout.Key([]byte(sweepAnchor))}, DB: call.DB, Reply: &out,
+		Now: call.Micros / 1000, Tick: call.Micros, Seed: call.Seed, Level: uint8(call.Level),
+		Bound: cache.Mebibytes(max(s.room>>20, 2)),
+	}
+	if s.store.Log != nil {
+		e.store.Log = t.log
+	}
+	e.trial = t
+	e.logged = true
+	e.invocation = &t.invocation
+	e.conditions = call.Conditions
+	e.conditions.anchored = v.has != nil
+	e.run(cache.NewKeyspace(layout).All(), c, call.Script, nil, call.Args[3:])
+
+	reply, _, err := resp.Decode(out.AppendTo(nil))
+	t.reply = reply
+	t.exhausted = t.exhausted || err != nil
+	s.trials++
+	s.steps += limits.Steps - e.state.StepsLeft()
+	return t
+}
+
+// end takes the error of the script, which may be nil.
+func (t *trial) end(err error) {
+	if err == nil {
+		return
+	}
+	// The keys of each shard may fit into unpack, although all together do not.
+	text := errorText(err.(*lua.Error))
+	if strings.Contains(text, "script ended: ") || strings.Contains(text, "too many results to unpack") {
+		t.exhausted = true
+	}
+}
+
+var errTried = errors.New("the trial has ended")
+
+// A trial delays the other clients of its thread, so its steps follow from the amount of its keys. It never has more
+// than any script.
+const (
+	leastTrialSteps   = 2_000_000
+	trialStepsPerByte = 16 // of SingleSweep.held
+)
+
+// checkSteps returns an error if the trial has used up its steps.
+func (t *trial) checkSteps() error {
+	if limits.Steps-t.sweep.engine.state.StepsLeft() <= leastTrialSteps+trialStepsPerByte*t.heldBefore {
+		return nil
+	}
+	t.exhausted = true
+	return errTried
+}
+
+// stop ends the script with a panic, which redis.pcall does not hide.
+func (t *trial) stop() {
+	e := t.sweep.engine
+	e.growth.fault = errTried
+	e.state.Check()
+}
+
+// note counts memory that the trial keeps. Lists may fill the room, so other keys of the script get as much again.
+func (t *trial) note(bytes int) {
+	t.noted += int64(bytes)
+	if s := t.sweep; t.noted > s.room || s.held-t.heldBefore > s.room {
+		t.exhausted = true
+		t.stop()
+	}
+}
+
+func (t *trial) log(level int, text string) {
+	const overhead = 32
+	t.logs = append(t.logs, logLine{level, text})
+	t.note(overhead + len(text))
+}
+
+// lacks reports whether the trial has made up a reply, so that its result does not count.
+func (t *trial) lacks() bool { return t.guessed || len(t.missing) > 0 }
+
+// written returns the keys that have writes.
+func (t *trial) written() []*sweptKey {
+	return slices.DeleteFunc(slices.Clone(t.order), func(k *sweptKey) bool { return t.writes[k] == nil })
+}
+
+// do stands in for Engine.do.
+func (t *trial) do(cmd *cache.Command, args [][]byte) (fault string) {
+	e := t.sweep.engine
+	t.needsSlot = t.needsSlot || needsSlot(cmd, args)
+	switch keys, _ := cmd.CountKeys(args); {
+	case isScan(cmd):
+		t.scan(cmd, args)
+	case cmd.Has(cache.AllKeys):
+		t.needsAll = true
+		t.stop()
+	case isPublish(cmd):
+		e.reply.Int(0)
+	case keys > 0:
+		return t.doOnKeys(cmd, args, keys)
+	case needsSlot(cmd, args): // the reply needs a server
+		t.stop()
+	default:
+		return e.perform(cmd, args)
+	}
+	return ""
+}
+
+// selfContained are the commands without keys that need no server.
+var selfContained = []string{"ping", "echo", "time", "wait", "select", "cluster|keyslot"}
+
+// needsSlot reports whether a sweep can run a command only if all its keys have one slot.
+func needsSlot(cmd *cache.Command, args [][]byte) bool {
+	switch keys, _ := cmd.CountKeys(args); {
+	case keys == 0:
+		return !isScan(cmd) && !slices.Contains(selfContained, cmd.Name)
+	case cmd.Flags&cache.Write != 0:
+		return !slices.Contains(repeatableWrites, cmd.Name)
+	}
+	return isPublish(cmd) || cmd.Scope == cache.ScopePatterns && cmd.Patterns(args) != ""
+}
+
+func (t *trial) doOnKeys(cmd *cache.Command, args [][]byte, keys int) (fault string) {
+	e := t.sweep.engine
+	var present []*sweptKey
+	for i := range keys {
+		k := t.sweep.key(e.db, args[cmd.KeyAt(args, i)])
+		if t.shard && !t.has(k) {
+			return "ERR " + errNotLocal
+		}
+		t.use(k, detailFor(cmd, args))
+		if t.finds(k) {
+			present = append(present, k)
+		}
+	}
+	if cmd.Name == "type" && len(present) == 1 && present[0].known == typeAndTTL { // its copy is a string
+		e.reply.Simple(present[0].kind)
+		return ""
+	}
+	fault = e.perform(cmd, args)
+	if fault != "" || cmd.Flags&cache.Write == 0 || t.needsSlot || e.reply.Failed(resp.Mark{}, e.reply.Mark()) {
+		return fault
+	}
+	write := resp.AppendCommand(nil, append([][]byte{[]byte(cmd.Name)}, args[1+keys:]...)...)
+	for _, k := range present { // no repeatable write creates a key
+		t.writes[k] = append(t.writes[k], write...)
+		t.note(len(write))
+	}
+	return ""
+}
+
+// use prepares a key for a command.
+func (t *trial) use(k *sweptKey, needed detail) {
+	if t.needs[k] == noDetail {
+		t.copyIn(k)
+		t.order = append(t.order, k)
+		t.note(len(k.name))
+	}
+	t.needs[k] = max(t.needs[k], needed)
+	t.guessed = t.guessed || k.known < needed
+	t.judges = t.judges || needed > existence || k.known > existence
+}
+
+// copyIn creates a key in the private keyspace. Without its content it is a string, whose value suits most scripts.
+func (t *trial) copyIn(k *sweptKey) {
+	if !k.exists || k.vanished {
+		return
+	}
+	name, zero := []byte(k.name), []byte("0")
+	if k.dump == nil {
+		t.prepare(k, []byte("set"), name, zero)
+	} else {
+		t.prepare(k, []byte("restore"), name, zero, k.dump)
+	}
+	if k.deadline > 0 { // the key exists, even if the clock of this node is ahead of its leader's
+		t.prepare(k, []byte("pexpireat"), name, decimal(max(k.deadline, t.sweep.engine.call.Now+1)))
+	}
+}
+
+// prepare runs a command on a key that the script does not see.
+func (t *trial) prepare(k *sweptKey, args ...[]byte) {
+	e := t.sweep.engine
+	t.scratch.Reset()
+	c := &e.inner
+	*c = cache.Call{
+		Cmd: e.store.Table.Lookup(args[0]), Args: args, Keys: []cache.Key{e.key(args[1])},
+		DB: k.db, Now: e.call.Now, Marks: e.marks, Reply: &t.scratch,
+	}
+	e.space.Do(c)
+	if t.scratch.Failed(c.From, c.To) {
+		t.exhausted = true
+		t.stop()
+	}
+}
+
+// finds reports whether a key exists at this point of the script.
+func (t *trial) finds(k *sweptKey) bool {
+	if t.needs[k] == noDetail {
+		return k.exists
+	}
+	e := t.sweep.engine
+	key := e.key([]byte(k.name))
+	return e.space.Exists(k.db, &key, e.call.Now)
+}
+
+const (
+	// maxTrialPage limits the keys of a SCAN, because unpack takes only 8,000. A script may rely on rare matches.
+	maxTrialPage = 4000
+
+	// The cursors of a trial are positions in a list, counted from firstTrialCursor. Lua prints 14 digits exactly.
+	firstTrialCursor = 73_915_280_000_000
+)
+
+// scan answers KEYS or SCAN from the lists.
+func (t *trial) scan(cmd *cache.Command, args [][]byte) {
+	e := t.sweep.engine
+	if hasCursor(cmd) && !t.acceptsOptions(cmd, args) {
+		return
+	}
+	keys := t.list(scanQuery(e.db, cmd, args))
+	if hasCursor(cmd) {
+		keys, t.cursor = t.page(keys, args)
+		e.reply.Array(2)
+		e.reply.BulkInt(t.cursor)
+	}
+	e.spend(stepWork * len(keys))
+	keys = slices.DeleteFunc(slices.Clone(keys), func(k *sweptKey) bool { return !t.finds(k) })
+	e.reply.Array(len(keys))
+	for _, k := range keys {
+		e.reply.BulkString(k.name)
+	}
+}
+
+// acceptsOptions reports whether a SCAN has valid options. Otherwise it appends the error.
+func (t *trial) acceptsOptions(cmd *cache.Command, args [][]byte) bool {
+	e := t.sweep.engine
+	c := &cache.Call{Cmd: cmd, Args: slices.Clone(args), Reply: &e.reply}
+	c.Args[1] = []byte("0")
+	walk := cmd.Walk(e.space.Layout(), c)
+	if !walk.Done() {
+		return true
+	}
+	walk.Finish()
+	return false
+}
+
+// list returns the keys of the view that matched a query when the shards were asked.
+func (t *trial) list(q keyQuery) []*sweptKey {
+	keys, known := t.lists[q]
+	if known {
+		return keys
+	}
+	keys, known = t.sweep.lists[q]
+	switch l := t.sweep.call.Layout; {
+	case !known:
+		t.missing = append(t.missing, q)
+		t.note(sweptKeyBytes + len(q.pattern))
+	case t.has != nil:
+		keys = slices.DeleteFunc(slices.Clone(keys), func(k *sweptKey) bool { return !t.has(k) })
+	case t.byShard:
+		keys = slices.SortedStableFunc(slices.Values(keys), func(a, b *sweptKey) int {
+			return l.FirstSlot(l.Shard(a.slot)) - l.FirstSlot(l.Shard(b.slot))
+		})
+	}
+	t.lists[q] = keys
+	return keys
+}
+
+// page returns the keys and the cursor for the reply to a SCAN.
+func (t *trial) page(all []*sweptKey, args [][]byte) (keys []*sweptKey, next int64) {
+	from, ok := cache.ParseInt(args[1])
+	begins := ok && from == 0
+	if !begins {
+		from -= firstTrialCursor
+	}
+	if !ok || from < 0 || from > int64(len(all)) {
+		t.needsAll = true
+		t.stop()
+	}
+	keys = all[from:]
+	count, left := scanCount(args[2:]), int64(len(keys))
+	size := min(count, left, maxTrialPage)
+	if t.sweep.onePage {
+		size = left
+	}
+	t.shortened = size < left && count >= left
+	if size == left && !(t.shard && begins) { // the other keys of a real shard may need a further step
+		return keys, 0
+	}
+	return keys[:size], firstTrialCursor + from + size
+}
+
+// returnsCursor reports whether the reply has the cursor of an unfinished SCAN.
+func (t *trial) returnsCursor() bool { return t.cursor != 0 && t.showsCursor(t.reply) }
+
+func (t *trial) showsCursor(v resp.Value) bool {
+	return v.Int == t.cursor || bytes.Contains(v.Text, decimal(t.cursor)) || slices.ContainsFunc(v.List, t.showsCursor)
+}
+
+func decimal[N int | int64](n N) []byte { return strconv.AppendInt(nil, int64(n), 10) }
