@@ -21,7 +21,7 @@ const (
 // Limits of requests. The rest follows in further ones.
 const (
 	maxSweepWave    = 16 // requests side by side
-	maxRequestKeys  = 1000
+	maxRequestKeys  = 256
 	maxRequestBytes = 128 << 10
 )
 

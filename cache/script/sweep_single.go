@@ -17,7 +17,7 @@ import (
 //  3. If all keys have one slot, the script really runs there. Otherwise the shards get the writes of the trial, and
 //     the client gets its reply. Anything else is refused before a change.
 //
-// Two kinds of calls still run in each shard, as in sweep.go, because they would otherwise fail where level 10 is
+// Some calls still run in each shard, as in sweep.go, because they would otherwise fail or be slow where level 10 is
 // right: see SingleSweep.choose and SingleSweep.chooseBeyondLimits.
 
 // Limits of the trials that collect lists and keys. Beyond them, see SingleSweep.chooseBeyondLimits.
@@ -25,6 +25,9 @@ const (
 	maxTrials     = maxSweepPatterns + 16
 	maxTrialSteps = 50_000_000 // of all together; the last one still has its whole budget
 )
+
+// manyWrites is the number of keys from which a run in each shard is much cheaper than logging each write.
+const manyWrites = 10_000
 
 const (
 	errSweepRefused = "ERR nothing has changed, because a script that scans without KEYS "
@@ -123,7 +126,8 @@ func (s *SingleSweep) explore() {
 	}
 	t := s.try(view{})
 	// The keys that are missing from an incomplete list may be those that the script would write.
-	onlyScans := len(t.order) == 0 && !t.lacks() && (!s.exceeded || s.call.Plan.Sweep == nil || t.cursor != 0)
+	mayWriteLater := s.call.Plan.Sweep != nil && (t.exhausted || s.exceeded && t.cursor == 0)
+	onlyScans := len(t.order) == 0 && !t.lacks() && !mayWriteLater
 	spent := s.exceeded || s.trials >= maxTrials || s.steps >= maxTrialSteps || s.held > s.room
 	switch {
 	case s.call.SeesAll && onlyScans && (len(s.keys) > 0 || t.needsSlot || t.needsAll):
@@ -154,7 +158,7 @@ func (s *SingleSweep) choose(t *trial) {
 		s.runInSlot(slot)
 	case t.needsSlot:
 		s.refuse(errSweepSlots)
-	case t.judges && len(t.written()) > 0 && s.sameInEachShard(t):
+	case (t.judges && len(t.writes) > 0 || len(t.writes) > manyWrites) && s.sameInEachShard(t):
 		// Each shard then reads and writes in one step. A conditional write would always fail for a busy counter.
 		s.decided = true
 		s.Outcome.PerShard = true
@@ -256,7 +260,7 @@ func (s *SingleSweep) failsInParts(whole *trial) bool {
 	first := view{has: func(k *sweptKey) bool { return k == keys[0] }}
 	if whole.exhausted || whole.lacks() {
 		t := s.try(first)
-		return t.exhausted && !t.lacks()
+		return (t.exhausted || s.engine.sweep.fault == errSweepWrites) && !t.lacks()
 	}
 	reply, same := s.tryParts(whole, first, view{has: func(k *sweptKey) bool { return k != keys[0] }})
 	return !same || reply.Kind != resp.KindArray && !equal(reply, whole.reply)

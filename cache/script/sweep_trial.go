@@ -164,8 +164,8 @@ func (t *trial) end(err error) {
 
 var errTried = errors.New("the trial has ended")
 
-// A trial delays the other clients of its thread, so its steps follow from the amount of its keys. It never has more
-// than any script.
+// The first trial delays the other clients of its thread, and nobody can kill any. So the steps of a trial follow from
+// the amount of its keys. It never has more than any script.
 const (
 	leastTrialSteps   = 2_000_000
 	trialStepsPerByte = 16 // of SingleSweep.held

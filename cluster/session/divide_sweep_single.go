@@ -9,7 +9,7 @@ import (
 
 // The memory of a script.SingleSweep. It gets less than the most if the machine or the client's replies have less room.
 const (
-	mostSweepBytes  = 128 << 20
+	mostSweepBytes  = 64 << 20
 	leastSweepBytes = 8 << 20
 )
 
@@ -54,6 +54,10 @@ func (d *division) singleSweeping() *singleSweeping {
 	w, _ := d.joiner.(*singleSweeping)
 	return w
 }
+
+// Sweeping reports whether EmitPart may run a script for long. An event loop must leave that to another goroutine, or
+// it would delay the entries of other nodes.
+func (s *Session) Sweeping() bool { return s.division.singleSweeping() != nil }
 
 // room returns the memory that the sweep may take now.
 func (w *singleSweeping) room() int64 {

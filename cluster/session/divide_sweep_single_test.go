@@ -122,6 +122,7 @@ const (
 func TestASweepObeysItsGuard(t *testing.T) {
 	w := newSweepWorld(t)
 	w.fill("c:", 240)
+	w.before["ask"] = func() { assert.True(t, w.Sweeping(), "the trial must not run in an event loop") }
 	assert.Equal(t, ":-1", w.eval(findKeys+guardKeys+deleteKeys+"return n", "c:*"))
 	assert.Equal(t, ":240", w.other("DBSIZE"))
 	assert.Equal(t, ":1", w.eval(findKeys+deleteKeys+"return n > 0", "c:*"))
