@@ -37,6 +37,8 @@ const (
 		"send these outside of the script"
 	errSweepLarge = errSweepRefused + "must fit the limits of one node for memory and steps: " +
 		"use a narrower pattern, or scan outside of the script"
+	errSweepUse = errSweepRefused + "cannot use OBJECT IDLETIME or FREQ if its keys have several slots: " +
+		"send these outside of the script"
 	errSweepChanged = "TRYAGAIN another client has changed a key since the script read it, so that key was not written"
 )
 
@@ -113,7 +115,7 @@ func (s *SingleSweep) Advance(room int64) {
 	for len(s.requests) == 0 && !s.decided {
 		s.explore()
 	}
-	if len(s.requests) == 0 && s.chosen != nil {
+	for len(s.requests) == 0 && s.chosen != nil {
 		s.finish()
 	}
 }
@@ -126,17 +128,17 @@ func (s *SingleSweep) explore() {
 	}
 	t := s.try(view{})
 	// The keys that are missing from an incomplete list may be those that the script would write.
-	mayWriteLater := s.call.Plan.Sweep != nil && (t.exhausted || s.exceeded && t.cursor == 0)
+	mayWriteLater := s.call.Plan.Sweep != nil && (t.exhausted || t.asksServer || s.exceeded && t.cursor == 0)
 	onlyScans := len(t.order) == 0 && !t.lacks() && !mayWriteLater
 	spent := s.exceeded || s.trials >= maxTrials || s.steps >= maxTrialSteps || s.held > s.room
 	switch {
-	case s.call.SeesAll && onlyScans && (len(s.keys) > 0 || t.needsSlot || t.needsAll):
+	case s.call.SeesAll && onlyScans && (len(s.keys) > 0 || t.needsSlot || t.needsAll || t.asksServer):
 		s.runScript(s.call.Args) // it only scans, and a cursor in its reply must be a real one
 	case s.exceeded, t.exhausted && !t.lacks(), t.lacks() && spent, len(s.queries)+len(t.missing) > maxSweepPatterns:
 		s.chooseBeyondLimits(t)
 	case len(t.missing) > 0:
 		s.requestLists(t.missing)
-	case t.guessed:
+	case t.guessed && !t.asksUse: // fetching a value would count as a use of its key
 		s.requestKeys(t)
 	case t.shortened, t.returnsCursor():
 		// The script relies on a large COUNT, or on a later call, which could not continue. COUNT is only a hint.
@@ -154,10 +156,15 @@ func (s *SingleSweep) choose(t *trial) {
 	switch {
 	case t.needsAll, t.needsSlot && s.pagesByCall:
 		s.refuse(errSweepAllKeys)
-	case single && (t.needsSlot || len(t.order) > 0):
+	case single && (t.needsSlot || t.asksServer || len(t.order) > 0):
 		s.runInSlot(slot)
-	case t.needsSlot:
+	case t.asksUse:
+		s.refuse(errSweepUse)
+	case t.needsSlot, t.asksServer && !s.sameInEachShard(t):
 		s.refuse(errSweepSlots)
+	case t.asksServer: // only a real run gets the true replies
+		s.decided = true
+		s.Outcome.PerShard = true
 	case (t.judges && len(t.writes) > 0 || len(t.writes) > manyWrites) && s.sameInEachShard(t):
 		// Each shard then reads and writes in one step. A conditional write would always fail for a busy counter.
 		s.decided = true
@@ -286,22 +293,39 @@ func (s *SingleSweep) tryParts(whole *trial, parts ...view) (reply resp.Value, s
 	return reply, maps.EqualFunc(writes, whole.writes, bytes.Equal)
 }
 
-// finish follows the writes of the chosen trial. If some keys were gone by then, the script must not count them, or two
-// clients could claim the same key. So another trial gives the reply, provided that it has the writes that were made.
+// finish follows the writes of the chosen trial. If some keys were gone by then, the script must neither count nor
+// return them, or two clients could claim the same key. So a trial without them takes its place.
 func (s *SingleSweep) finish() {
 	t := s.chosen
 	s.chosen = nil
-	if s.vanished {
-		maps.DeleteFunc(t.writes, func(k *sweptKey, _ []byte) bool { return k.vanished })
-		again := s.try(view{})
-		complete := !again.lacks() && !again.needsSlot && again.reply.Err() == t.reply.Err()
-		if complete && maps.EqualFunc(again.writes, t.writes, bytes.Equal) {
-			t = again
-		}
+	if s.vanished && s.Outcome.Fault == "" {
+		s.replace(t)
+		return
 	}
 	s.Outcome.Reply = t.reply
 	s.Outcome.Denials = t.invocation.Denials
 	for _, line := range t.logs {
 		s.store.Log(line.level, line.text)
 	}
+}
+
+// replace chooses a trial without the vanished keys, and requests its further writes. The sweep fails if that trial
+// lacks any write that done has made, or needs further writes beyond the limits of trials.
+func (s *SingleSweep) replace(done *trial) {
+	s.vanished = false
+	for q, keys := range s.lists {
+		s.lists[q] = slices.DeleteFunc(keys, func(k *sweptKey) bool { return k.vanished })
+	}
+	t := s.try(view{})
+	valid := !t.lacks() && !t.needsSlot && !t.asksServer && !t.needsAll && !t.exhausted && !t.returnsCursor()
+	for k, writes := range done.writes {
+		valid = valid && (k.vanished || bytes.Equal(t.writes[k], writes))
+	}
+	further := slices.DeleteFunc(t.written(), func(k *sweptKey) bool { return done.writes[k] != nil })
+	if !valid || len(further) > 0 && (s.trials >= maxTrials || s.steps >= maxTrialSteps) {
+		s.Outcome.Fault = errSweepChanged
+		return
+	}
+	s.chosen = t
+	s.requestFor(writeKeys, further)
 }

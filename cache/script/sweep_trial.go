@@ -29,6 +29,7 @@ const (
 var detailOfCommands = map[string]detail{
 	"del": existence, "unlink": existence,
 	"expire": existence, "pexpire": existence, "expireat": existence, "pexpireat": existence,
+	"object|idletime": existence, "object|freq": existence, // see trial.asksUse and unknownUsage
 	"exists": typeAndTTL, "type": typeAndTTL, "persist": typeAndTTL,
 	"ttl": typeAndTTL, "pttl": typeAndTTL, "expiretime": typeAndTTL, "pexpiretime": typeAndTTL,
 }
@@ -105,6 +106,9 @@ type trial struct {
 	exhausted bool       // it has run out of steps or memory
 	shortened bool       // its last SCAN has not reached the end only because of maxTrialPage
 	cursor    int64      // that its last SCAN has returned
+
+	asksServer bool // it has got the replies of an empty server: see isBriefed
+	asksUse    bool // a read-only script asks when or how often a key was used, which its copy cannot tell
 }
 
 type logLine struct {
@@ -213,7 +217,14 @@ func (t *trial) written() []*sweptKey {
 // do stands in for Engine.do.
 func (t *trial) do(cmd *cache.Command, args [][]byte) (fault string) {
 	e := t.sweep.engine
-	t.needsSlot = t.needsSlot || needsSlot(cmd, args)
+	if isBriefed(cmd) {
+		t.asksServer = true
+		return e.perform(cmd, args)
+	}
+	if cmd.Name == "object|idletime" || cmd.Name == "object|freq" {
+		t.asksUse = e.reads || e.script.reads
+	}
+	t.needsSlot = t.needsSlot || t.asksUse || needsSlot(cmd, args)
 	switch keys, _ := cmd.CountKeys(args); {
 	case isScan(cmd):
 		t.scan(cmd, args)
@@ -230,6 +241,11 @@ func (t *trial) do(cmd *cache.Command, args [][]byte) (fault string) {
 		return e.perform(cmd, args)
 	}
 	return ""
+}
+
+// isBriefed reports whether a command gets its reply from Conditions that only a real run has.
+func isBriefed(cmd *cache.Command) bool {
+	return cmd.Name == "info" || cmd.Name == "lastsave" || strings.HasPrefix(cmd.Name, "pubsub|")
 }
 
 // selfContained are the commands without keys that need no server.

@@ -25,11 +25,15 @@ type sweepWorld struct {
 	before  map[string]func() // runs once, before the first such round
 }
 
-// sweepCatalog has the one command of a node that sweeps need.
+// sweepCatalog has the commands of a node that sweeps need.
 var sweepCatalog = sync.OnceValue(func() *acl.Catalog {
 	usage := &cache.Command{Name: "memory|usage", Syntax: "key", Flags: cache.ReadOnly, KeyAccess: "RO",
 		Run: cache.MemoryUsage}
-	return acl.NewCatalog(NewTable([]cache.Command{{Name: "memory", Group: "server", Sub: []*cache.Command{usage}}}))
+	numsub := &cache.Command{Name: "pubsub|numsub", Syntax: "[channel ...]", Scope: cache.ScopeNode}
+	return acl.NewCatalog(NewTable([]cache.Command{
+		{Name: "memory", Group: "server", Sub: []*cache.Command{usage}},
+		{Name: "pubsub", Group: "pubsub", Sub: []*cache.Command{numsub}},
+	}))
 })
 
 func newSweepWorld(t *testing.T) *sweepWorld {
@@ -175,6 +179,43 @@ func TestASweepCountsOnlyTheKeysThatItHasDeleted(t *testing.T) {
 	w.before["write"] = func() { w.other("DEL c:7 / SET c:8 2 / SET c:new 1") }
 	assert.Equal(t, ":49", w.eval(findKeys+deleteKeys+"return n", "c:*"))
 	assert.Equal(t, ":1 :1", w.other("EXISTS c:new / DBSIZE"))
+}
+
+func TestASweepClaimsNoKeyThatAnotherClientHasTaken(t *testing.T) {
+	w := newSweepWorld(t)
+	w.fill("c:", 10)
+	w.before["write"] = func() { w.other("DEL c:0 / DEL c:1") }
+	const claim = "for _, k in ipairs(all) do if redis.call('DEL', k) == 1 then return k end end"
+	assert.Equal(t, `"c:2"`, w.eval(findKeys+claim, "c:*"))
+
+	w.before["write"] = func() { w.other("DEL c:3") }
+	assert.Equal(t, `"c:4c:5"`, w.eval(findKeys+"redis.call('DEL', all[1], all[2]) return all[1] .. all[2]", "c:*"))
+	assert.Equal(t, ":4", w.other("DBSIZE"))
+
+	w.before["write"] = func() { w.other("DEL c:6") }
+	assert.Regexp(t, "^-UNKNOWN ", w.eval(findKeys+"if #all == 4 then "+deleteKeys+"end return n", "c:*"))
+}
+
+func TestASweepTakesNoIdleTimeFromACopy(t *testing.T) {
+	const sum = `for _, k in ipairs(all) do
+		n = n + redis.call('OBJECT', 'IDLETIME', k) + redis.call('STRLEN', k) end return n`
+	w := newSweepWorld(t)
+	w.fill("c:", 10)
+	w.fill("job:", 10)
+	assert.Contains(t, w.eval(findKeys+sum, "c:*"), "cannot use OBJECT IDLETIME")
+	assert.Equal(t, ":10", w.eval(findKeys+sum, "job:*"))
+	assert.Equal(t, []string{"ask", "slot"}, w.anchors, "no value is fetched, which would end its idle time")
+}
+
+func TestASweepThatAsksTheServerRunsInEachShardUnlessThatIsWrong(t *testing.T) {
+	const deleteUnheard = `for _, k in ipairs(all) do
+		if redis.call('PUBSUB', 'NUMSUB', k)[2] == 0 and n < ARGV[2] + 0 then n = n + redis.call('DEL', k) end
+	end return n`
+	w := newSweepWorld(t)
+	w.fill("c:", 50)
+	assert.Contains(t, w.eval(findKeys+deleteUnheard, "c:*", "5"), "nothing has changed")
+	assert.Equal(t, ":50", w.eval(findKeys+deleteUnheard, "c:*", "100"))
+	assert.Contains(t, w.anchors, "sweep")
 }
 
 func TestASweepFollowsASplitAtEachStep(t *testing.T) {
