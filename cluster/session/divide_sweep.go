@@ -37,7 +37,7 @@ func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (an
 		return nil, nil
 	case plan.Anchor != nil:
 		return script.WithAnchor(args, plan.Anchor), nil
-	case to.Level < level.Sweeps || !to.Member || to.Replica && !s.sweepsAll():
+	case to.Level < level.Sweeps || (!to.Member || to.Replica) && !s.sweepsAll():
 		return nil, nil
 	case plan.Pattern != nil:
 		// A cluster client sends the script to each master, and expects no redirect from those that lack the tag.

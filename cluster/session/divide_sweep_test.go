@@ -29,3 +29,14 @@ func TestSweepsAndTaggedPatternsFollowSpreadKeys(t *testing.T) {
 		assert.Equal(t, tt.want, w.pipe(tt.in), tt.in)
 	}
 }
+
+func TestASweepFailsAtANodeThatHasLeftItsCluster(t *testing.T) {
+	for _, at := range []int{level.Sweeps, level.SingleSweeps} {
+		w := newSweepWorld(t)
+		routes := w.route(Route{})
+		routes.Level = at
+		routes.Member = false
+		reply := w.value("EVAL", "for _, k in ipairs(redis.call('keys', 'c:*')) do redis.call('del', k) end", "0")
+		assert.Equal(t, errNoMember, reply.Err(), "level %d", at)
+	}
+}
