@@ -190,7 +190,7 @@ func TestASweepThatRunsOnceIsRefusedBeforeAChange(t *testing.T) {
 	runAtLevel(t, level.SingleSweeps, sixShardsOnThree, func(t *testing.T, w *World) {
 		c := w.plainClient(w.servers[1])
 		c.storeGroup(t, "k:", 60)
-		for _, command := range []string{"'INCR', k", "'PUBLISH', 'gone', k", "'DBSIZE'", "'INFO'", "'SCAN', 7"} {
+		for _, command := range []string{"'INCR', k", "'PUBLISH', 'gone', k", "'DBSIZE'", "'SCAN', 7"} {
 			script := forEachKey(countAndDelete+" redis.pcall("+command+")", "")
 			assert.Contains(t, c.do("EVAL", script, "0", "k:*"), "-ERR nothing has changed", command)
 		}
@@ -202,6 +202,9 @@ func TestASweepThatRunsOnceIsRefusedBeforeAChange(t *testing.T) {
 		listener.say("SUBSCRIBE gone")
 		c.do("EVAL", forEachKey(countAndDelete+" redis.call('PUBLISH', 'gone', k)", ""), "0", "k:7")
 		assert.Contains(t, listener.reply(1), "k:7", "a script with one slot really runs")
+
+		asksServer := forEachKey(countAndDelete+" redis.pcall('INFO')", "return n")
+		assert.Equal(t, ":59", c.do("EVAL", asksServer, "0", "k:*"), "level 10 does not refuse it either")
 	})
 }
 
