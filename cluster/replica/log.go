@@ -199,6 +199,9 @@ func (a *logActor) Receive(m logMessage) {
 		a.keepBefore(m)
 		for i := range m.saves {
 			a.log.Append(&m.saves[i])
+			if m.saves[i].Snap != nil {
+				a.measureData() // the snapshot holds the data, even if that is deleted before the next tick
+			}
 		}
 		if a.batch = m; m.inline && a.log.Waits() {
 			m.inline = false

@@ -75,7 +75,6 @@ type logRewrite struct{}
 func (logRewrite) toLog() {}
 
 func (a *logActor) rewrite() {
-	a.measureData() // the snapshots will hold this much, even if it is deleted before the next tick
 	m := a.requestsFor(a.log.Groups())
 	m.rewrite = true
 	a.host.driver.tell(m)

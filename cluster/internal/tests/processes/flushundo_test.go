@@ -12,8 +12,7 @@ func TestProcessesLogAnEarlyReleaseOfTheFilesFromBeforeAFlush(t *testing.T) {
 	t.Parallel()
 	const line = "the files from before a flush were deleted early"
 	s := startStandalone(t, "--appendonly", "yes", "--rdbcompression", "no")
-	s.reply(0, "SETRANGE", "ballast", "12000000", "x") // its loss makes the server replace its snapshot
-	s.rewrite()
+	s.snapshotBallast()
 	s.order(s.addresses[0], "FLUSHALL")
 	s.await(func() bool { return s.keptSnapshots() > 0 }, "no snapshot is kept")
 	assert.Equal(t, []int{0}, s.timesLogged(line))

@@ -48,8 +48,7 @@ func TestProcessesRecoverFromALostMajority(t *testing.T) {
 
 func TestProcessesRecoverFromAFlush(t *testing.T) {
 	inRecoveryModes(t, "standalone replicated sharded", func(t *testing.T, mode string, s *servers) {
-		s.reply(0, "SETRANGE", "ballast", "12000000", "x") // its loss makes the servers replace their snapshots
-		s.rewrite()
+		s.snapshotBallast()
 		s.reply(0, "SET", "{pair}a", "odd")
 		s.reply(0, "EVAL", "return redis.call('SET', KEYS[1], 'odd')", "1", "{pair}b")
 		pause(2 * time.Millisecond)
@@ -200,6 +199,17 @@ func (s *servers) rewrite() {
 	}
 }
 
+// snapshotBallast stores a key whose deletion makes the servers replace their snapshots, and waits until these have it.
+func (s *servers) snapshotBallast() {
+	rewrites := func() string { return submatch(s.t, `aof_rewrites:(\d+)`, s.reply(0, "INFO", "persistence")) }
+	s.reply(0, "SETRANGE", "ballast", "12000000", "x")
+	before := rewrites()
+	s.rewrite()
+	if len(s.procs) == 1 { // a standalone server shows a rewrite only when it has begun
+		s.await(func() bool { return rewrites() != before }, "BGREWRITEAOF takes no snapshot")
+	}
+}
+
 func (s *servers) keptSnapshots() int {
 	kept, err := filepath.Glob(filepath.Join(s.dir, "*", "snap", "*", "*.kept"))
 	require.NoError(s.t, err)
@@ -224,7 +234,7 @@ func (s *servers) recoverFrom(status int, args ...string) string {
 	return string(out)
 }
 
-func submatch(t *testing.T, pattern, text string) string {
+func submatch(t testing.TB, pattern, text string) string {
 	found := regexp.MustCompile(pattern).FindStringSubmatch(text)
 	require.NotNil(t, found, "no %s in %s", pattern, text)
 	return found[1]
