@@ -93,7 +93,7 @@ func (s *server) refusal(program string, settings ...string) string {
 }
 
 func TestAServerWithCompressedSnapshotsIsRolledBack(t *testing.T) {
-	simtest.Slow(t)
+	simtest.Long(t) // it builds an old release
 	old := releasetest.Program(t, rawSnapshots)
 	s, _, digest := withCompressedSnapshot(t)
 	before := checksums(t, s.dir)

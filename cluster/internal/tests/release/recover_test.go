@@ -19,7 +19,7 @@ import (
 )
 
 func TestFilesOfTheReleaseAreRecoveredWhole(t *testing.T) {
-	simtest.Slow(t)
+	simtest.Long(t)
 	for _, r := range releases {
 		t.Run(r.version, func(t *testing.T) {
 			t.Parallel()

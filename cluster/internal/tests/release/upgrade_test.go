@@ -32,10 +32,14 @@ func upgraded() []release {
 // TestProcessesUpgradeNodeByNode replaces the program of one node after the other, and then raises the level of the cluster, while
 // clients write. No acknowledged write may be lost or applied twice.
 func TestProcessesUpgradeNodeByNode(t *testing.T) {
+	modes := []mode{withHome}
+	if !testing.Short() {
+		modes = append(modes, sharded, inMemory, replicated, afterSplit)
+	}
 	for _, r := range upgraded() {
 		t.Run(r.version, func(t *testing.T) {
 			old := releasetest.Program(t, r.commit)
-			r.inModes(t, []mode{sharded, inMemory, replicated, afterSplit, withHome}, func(t *testing.T, m mode) {
+			r.inModes(t, modes, func(t *testing.T, m mode) {
 				upgrade(t, r, old, m)
 			})
 		})
