@@ -141,8 +141,13 @@ func TestAStopDuringFinishRestoresTheSettingsOfTheSource(t *testing.T) {
 	n := startNode(t, "tcp", "--dir", t.TempDir())
 	s, operator := importWatched(t, n), n.dial()
 	s.accepts(t, "CONFIG SET min-replicas-max-lag 0")
-	s.before("CLIENT UNPAUSE", func() { operator.do("IMPORT", "STOP") })
-	assert.Contains(t, n.ask("IMPORT", "FINISH", "60000"), "the source has refused writes")
+	stopped := make(chan struct{})
+	s.before("CLIENT UNPAUSE", func() {
+		defer close(stopped)
+		operator.do("IMPORT", "STOP")
+	})
+	require.Contains(t, n.ask("IMPORT", "FINISH", "60000"), "the source has refused writes")
+	<-stopped // its reply may follow that of FINISH, and the end of the test closes its connection
 	for _, name := range []string{"min-replicas-to-write", "min-replicas-max-lag"} {
 		assert.Equal(t, request(name, "0"), s.ask("CONFIG", "GET", name))
 	}
