@@ -11,9 +11,26 @@ import (
 // have 16 times as many. Train calls pause after about every 0.2 ms of work; it may be nil.
 func Train(samples [][]byte, size int, pause func()) *Dictionary {
 	t := trainer{pause: pause}
-	// A sample that is in the text matches far better than later values will, so others must decide about the codes.
-	forText, forCodes := samples[:len(samples)*3/4], samples[len(samples)*3/4:]
-	d := newDictionary(t.selectPieces(forText, min(size, MaxText-2*mostPhrases)-byteSymbols))
+	forText, forCodes := divide(samples)
+	return t.complete(t.selectPieces(forText, min(size, MaxText-2*mostPhrases)-byteSymbols), forCodes)
+}
+
+// Shortened returns a dictionary with the first size bytes of the text, which are the most useful ones. It needs the
+// samples that Train has had.
+func (d *Dictionary) Shortened(samples [][]byte, size int, pause func()) *Dictionary {
+	t := trainer{pause: pause}
+	_, forCodes := divide(samples)
+	return t.complete(d.searched[byteSymbols:min(size, len(d.searched))], forCodes)
+}
+
+// divide sets samples aside for the codes, because one that is in the text matches far better than later values will.
+func divide(samples [][]byte) (forText, forCodes [][]byte) {
+	return samples[:len(samples)*3/4], samples[len(samples)*3/4:]
+}
+
+// complete returns the dictionary for the pieces of a text.
+func (t *trainer) complete(pieces []byte, forCodes [][]byte) *Dictionary {
+	d := newDictionary(pieces)
 	t.choosePhrases(d, forCodes)
 	t.counts = make([]int, len(d.symbols))
 	for _, sample := range forCodes {

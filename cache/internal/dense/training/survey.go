@@ -192,3 +192,6 @@ func (p *Plan) assign(f *family, d *dense.Dictionary) {
 		p.classes[class][f.id.form] = d
 	}
 }
+
+// of returns the dictionary of a family, or nil.
+func (p *Plan) of(f *family) *dense.Dictionary { return p.classes[f.classes[0]][f.id.form] }

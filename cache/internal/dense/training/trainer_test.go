@@ -1,0 +1,48 @@
+package training
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+// catalogue returns a source of values, each of which names some of so many articles.
+func catalogue(seed uint64, articles int) func() []byte {
+	r := rand.New(rand.NewPCG(seed, 0))
+	return func() (value []byte) {
+		for range 8 {
+			name := rand.NewPCG(seed, uint64(r.IntN(articles)))
+			value = fmt.Appendf(value, "%x%x%x=%d,", name.Uint64(), name.Uint64(), name.Uint64(), r.Uint32())
+		}
+		return value
+	}
+}
+
+var testKey = []byte("key")
+
+// runRound runs a round for a cache with so many values, which all have the planned dictionary.
+func runRound(t *Trainer, next func() []byte, values int) {
+	d := t.Plan().For(String, testKey)
+	const picks = 64
+	for range picks {
+		value := next()
+		stored := int(ratioOf(d, [][]byte{value}, nil) * float64(len(value)))
+		t.Pick(Item{Key: testKey, Raw: len(value), Stored: stored, Dictionary: d}, float64(values)/picks)
+	}
+	for t.Step(nil) {
+		for t.Phase() == Collecting && !t.Full() {
+			t.Collect(next())
+		}
+	}
+}
+
+func TestATextIsOnlyLargeIfThatSavesMemory(t *testing.T) {
+	for _, articles := range []int{10, 800} {
+		var trainer Trainer
+		runRound(&trainer, catalogue(1, articles), 1e6)
+		stored := trainer.Plan().For(String, testKey).Append(nil)
+		assert.Equal(t, articles == 800, len(stored) > 2*smallText, "%d articles", articles)
+	}
+}
