@@ -209,7 +209,7 @@ func (st *store) cool(v *warmValue, compress func(item, *dense.Dictionary)) (wor
 		return visitWork
 	}
 	work = int(v.bytes)
-	z.learning.written += work
+	z.learning.written += work - int(v.spared)
 	form, _ := it.form()
 	planned, long := z.plan.For(form, it.key()), z.long
 	if !z.plan.Retires(d) { // the dictionary for new values may not suit this one

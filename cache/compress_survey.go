@@ -65,6 +65,8 @@ func (st *store) surveyValues(t *Trainer) (more bool) {
 	z, s := st.compression, &st.compression.learning.survey
 	least := max(surveyPages/st.layout.Owners, 1)
 	if s.number != t.steps+1 {
+		size := st.itemBytes()
+		t.core.Changed(size, z.learning.written+max(z.learning.surveyed-size, 0))
 		st.beginSurvey(t.steps+1, least)
 	}
 	if s.ended {

@@ -31,7 +31,7 @@ type learning struct {
 	due      bool
 	forget   bool // the keys were flushed, or the mode has changed
 	changed  bool // a sweep has ended, or a dictionary has lost its last value here
-	written  int  // bytes since the last survey
+	written  int  // bytes since the last survey, after their compression
 	surveyed int  // store.itemBytes at that time
 	second   int64
 
@@ -49,7 +49,8 @@ type learning struct {
 
 // Limits for all owners together.
 const (
-	surveyBytes     = 256 << 10 // the least growth or writes between two surveys
+	surveyBytes     = 256 << 10 // the least growth between two surveys
+	surveyWrites    = 32 << 10  // or the least bytes of writes
 	collectionPages = 8192      // or those of the survey; the training makes do with the samples found by then
 )
 
@@ -68,7 +69,7 @@ func (s *Space) WantsTraining() bool {
 // everySecond checks the reasons for a round that could hold all the time.
 func (l *learning) everySecond(st *store, second int64) {
 	size := st.itemBytes()
-	turned := st.compression.mode == CompressLearned && l.written > size/4+surveyBytes/st.layout.Owners
+	turned := st.compression.mode == CompressLearned && l.written > size/4+surveyWrites/st.layout.Owners
 	l.second, l.due = second, l.due || l.changed || turned || size < l.surveyed/2
 	if l.loading > 0 {
 		l.loading--

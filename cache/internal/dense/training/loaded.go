@@ -10,8 +10,8 @@ import (
 // values, and the others keep theirs. A survey during a load sees only some of the values, so it must not conclude
 // that a dictionary is rare, or that a family has outgrown it.
 
-// adoptedRest is the number of surveys after a load until the first attempt for a family that does not change.
-const adoptedRest = 16
+// adoptedRest is the number of turns after a load until the first attempt for a family that does not change.
+const adoptedRest = 4
 
 // Loading adds to the survey that more values may be loaded soon, and whether some have arrived since the last one.
 func (t *Trainer) Loading(arrived bool) {

@@ -33,9 +33,23 @@ const (
 	mostOwn   = 12
 	ownPicks  = 8
 	trainFrom = 128 << 10 // fewer raw bytes cannot pay for the smallest dictionary
-
-	longestRest = 1024 // surveys between two attempts for a family that does not change
 )
+
+// The time between two attempts for a family that does not change is counted in turns. In one turn, clients write or
+// delete as many bytes as the node has.
+const (
+	changedRest = 0.5 // after the values have changed; each further rest adds as much, up to usualRest
+	usualRest   = 2
+	restFactor  = 4 // from then on
+	longestRest = 256
+	leastTurns  = 1.0 / 32 // of a survey, because some edits are not counted
+)
+
+// Changed adds to the survey that an owner has so many bytes, and how many were written or deleted since the last one.
+func (t *Trainer) Changed(bytes, changed int) {
+	t.bytes += bytes
+	t.changed += changed
+}
 
 // Pick adds a value to the survey, which stands for a number of values like it. It keeps the key.
 func (t *Trainer) Pick(item Item, count float64) {
@@ -111,21 +125,27 @@ func (f *family) inherited(choice func(Item) *dense.Dictionary) (best *dense.Dic
 type attempt struct {
 	raw       float64 // bytes of the family at that time
 	ratio     float64 // about its best one since then
-	age, rest int     // surveys since then, and until the next attempt
+	age, rest float64 // turns since then, and until the next attempt
 }
 
-// next returns the state after a survey, and reports whether another attempt is due.
-func (a attempt) next(f *family) (_ attempt, due bool) {
+// next returns the state after some further turns, and reports whether another attempt is due.
+func (a attempt) next(f *family, turns float64) (_ attempt, due bool) {
 	if f.raw < trainFrom {
 		return attempt{}, false
 	}
+	a.age += turns
+	grown := f.raw > 2*a.raw || f.raw > 1.25*a.raw && f.textBytes() > textFor(a.raw)
 	switch ratio := f.stored / f.raw; {
-	case f.raw > 2*a.raw, ratio > 1.15*a.ratio: // a larger dictionary may pay now, or the values have changed
-		return attempt{raw: f.raw, ratio: ratio, rest: 2}, true
-	case a.age >= a.rest: // the last samples may have been a mixture of an old format and a new one
-		return attempt{raw: f.raw, ratio: ratio, rest: min(2*a.rest, longestRest)}, true
+	case a.raw > 0 && ratio > 1.15*a.ratio: // the values have changed
+		return attempt{raw: f.raw, ratio: ratio, rest: changedRest}, true
+	case grown: // a larger dictionary may pay now
+		return attempt{raw: f.raw, ratio: ratio, rest: min(cmp.Or(a.rest, usualRest), usualRest)}, true
+	case a.age >= a.rest && a.rest < usualRest: // the last samples may have had an old format beside the new one
+		return attempt{raw: f.raw, ratio: ratio, rest: a.rest + changedRest}, true
+	case a.age >= a.rest:
+		return attempt{raw: f.raw, ratio: ratio, rest: min(restFactor*a.rest, longestRest)}, true
 	default: // the margin keeps a lucky survey from setting the standard
-		a.age, a.ratio = a.age+1, min(a.ratio, 1.1*ratio)
+		a.ratio = min(a.ratio, 1.1*ratio)
 		return a, false
 	}
 }
@@ -164,6 +184,8 @@ func (t *Trainer) endSurvey() {
 	plan := &Plan{prefixes: prefix.Learn(keys), revision: t.plan.Revision()}
 	plan.classes = make([][forms]*dense.Dictionary, plan.prefixes.Len())
 	attempts := map[familyID]attempt{}
+	turns := max(float64(t.changed)/float64(max(t.bytes, 1)), leastTurns)
+	t.bytes, t.changed = 0, 0
 	var usual [forms]*dense.Dictionary
 	for _, f := range families(plan.prefixes, t.picks) {
 		d := f.inherited(t.choiceOf)
@@ -176,7 +198,7 @@ func (t *Trainer) endSurvey() {
 		}
 		plan.assign(f, d)
 		var due bool
-		if attempts[f.id], due = t.lastAttempt(f, d).next(f); due {
+		if attempts[f.id], due = t.lastAttempt(f, d).next(f, turns); due {
 			t.due = append(t.due, f)
 		}
 	}

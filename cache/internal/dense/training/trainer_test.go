@@ -22,7 +22,8 @@ func catalogue(seed uint64, articles int) func() []byte {
 
 var testKey = []byte("key")
 
-// runRound runs a round for a cache with so many values, which all have the planned dictionary.
+// runRound runs a round for a cache with so many values, which all have the planned dictionary. A quarter of
+// them is new.
 func runRound(t *Trainer, next func() []byte, values int) {
 	d := t.Plan().For(String, testKey)
 	const picks = 64
@@ -31,6 +32,7 @@ func runRound(t *Trainer, next func() []byte, values int) {
 		stored := int(ratioOf(d, [][]byte{value}, nil) * float64(len(value)))
 		t.Pick(Item{Key: testKey, Raw: len(value), Stored: stored, Dictionary: d}, float64(values)/picks)
 	}
+	t.Changed(4, 1)
 	for t.Step(nil) {
 		for t.Phase() == Collecting && !t.Full() {
 			t.Collect(next())
@@ -45,4 +47,17 @@ func TestATextIsOnlyLargeIfThatSavesMemory(t *testing.T) {
 		stored := trainer.Plan().For(String, testKey).Append(nil)
 		assert.Equal(t, articles == 800, len(stored) > 2*smallText, "%d articles", articles)
 	}
+}
+
+func TestTrainingsCeaseWhileTheValuesStayAlike(t *testing.T) {
+	var trainer Trainer
+	next := catalogue(1, 10)
+	for range 80 {
+		runRound(&trainer, next, 1000)
+	}
+	assert.LessOrEqual(t, trainer.Trainings(), 3)
+	assert.Equal(t, 1, trainer.Plan().Revision())
+
+	runRound(&trainer, catalogue(2, 10), 1000)
+	assert.Equal(t, 2, trainer.Plan().Revision(), "a new format gets its dictionary at once")
 }
