@@ -1,6 +1,7 @@
 package script
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -14,30 +15,38 @@ import (
 
 // Estimates of the memory of a sweep.
 const (
-	sweptKeyBytes = 320 // for each key, in the tables of the sweep and its trial
-	sweptCopies   = 4   // for each byte of a name or a value
+	sweptKeyBytes  = 112 // for each key, in the tables of the sweep and its trial
+	copiedKeyBytes = 208 // in addition, if a key is read or a trial copies it
+	sweptCopies    = 4   // for each byte of a name or a value
 )
 
 // Limits of requests. The rest follows in further ones.
 const (
-	maxSweepWave    = 16 // requests side by side
-	maxRequestKeys  = 256
-	maxRequestBytes = 128 << 10
+	maxSweepWave     = 16 // requests side by side
+	maxRequestKeys   = 2048
+	maxRequestGroups = 256 // see writeScript; each key of readScript counts as one
+	maxRequestBytes  = 128 << 10
 )
 
 // listScript takes its room, and the three fields of each query. It returns whether it has had room for all keys, and
-// a list for each query that it has begun.
+// a list for each query that it has begun. A list has two texts for each page: the joined names, and their lengths with
+// blanks between them. A reply for each name would take many times the memory.
 var listScript = fmt.Appendf(nil, `local room, lists = tonumber(ARGV[1]), {}
 for i = 2, #ARGV, 3 do
-	local keys, cursor, kind = {}, '0', {}
+	local pages, sizes, cursor, kind = {}, {}, '0', {}
 	if ARGV[i + 2] ~= '' then kind = {'type', string.sub(ARGV[i + 2], 2)} end
-	lists[#lists + 1] = keys
+	lists[#lists + 1] = pages
 	redis.call('select', ARGV[i])
 	repeat
 		local page = redis.call('scan', cursor, 'match', ARGV[i + 1], 'count', 1000, unpack(kind))
-		for _, key in ipairs(page[2]) do
-			keys[#keys + 1] = key
-			room = room - %d - %d * #key
+		local keys, n = page[2], 0
+		while n < #keys and (n == 0 or room >= 0) do
+			n = n + 1
+			sizes[n] = #keys[n]
+			room = room - %d - %d * sizes[n]
+		end
+		if n > 0 then
+			pages[#pages + 1] = {table.concat(keys, '', 1, n), table.concat(sizes, ' ', 1, n)}
 			if room < 0 then return {0, lists} end
 		end
 		cursor = page[1]
@@ -78,8 +87,9 @@ for i = 2, #ARGV, 3 do
 end
 return rows`, sweptCopies)
 
-// writeScript takes for each key the database, the name, the expected state, and the number of writes. Each write
-// follows as its number of words and these. It returns a letter for each key: see keyWritten.
+// writeScript takes groups of keys that get the same writes. A group has the database, the expected state, the numbers
+// of keys and of writes, and the names. Each write follows as its number of words and these. The script returns a
+// letter for each key: see keyWritten.
 var writeScript = []byte(keyFunctions + writeFunctions() + `local function check(key, expected)
 	local kind = redis.pcall('type', key)
 	if moved(kind) then return 'm' end
@@ -88,23 +98,28 @@ var writeScript = []byte(keyFunctions + writeFunctions() + `local function check
 	if #expected > #state then state = state .. redis.sha1hex(redis.call('dump', key)) end
 	return state == expected and 'w' or 'c'
 end
-local at, letters = 1, {}
-while at <= #ARGV do
-	choose(ARGV[at])
-	local key, expected, count = ARGV[at + 1], ARGV[at + 2], tonumber(ARGV[at + 3])
-	local letter = expected == '' and 'w' or check(key, expected)
-	at = at + 4
+local args, at, letters, done = ARGV, 1, {}, 0
+while at <= #args do
+	choose(args[at])
+	local expected, keys, count, names = args[at + 1], tonumber(args[at + 2]), tonumber(args[at + 3]), at + 3
+	for i = 1, keys do letters[done + i] = expected == '' and 'w' or check(args[names + i], expected) end
+	at = names + keys + 1
 	for n = 1, count do
-		local last = at + ARGV[at]
-		if letter == 'w' then
-			local reply = writes[ARGV[at + 1]](key, unpack(ARGV, at + 2, last))
-			if moved(reply) then letter = 'm'
-			elseif failed(reply) then return {reply}
-			elseif reply == 0 and n == 1 and expected == '' then letter = 'v' end
+		local write, last = writes[args[at + 1]], at + args[at]
+		for i = 1, keys do
+			if letters[done + i] == 'w' then
+				local reply = write(args[names + i], unpack(args, at + 2, last))
+				if reply == 0 then
+					if n == 1 and expected == '' then letters[done + i] = 'v' end
+				elseif reply ~= 1 and failed(reply) then
+					if not moved(reply) then return {reply} end
+					letters[done + i] = 'm'
+				end
+			end
 		end
 		at = last + 1
 	end
-	letters[#letters + 1] = letter
+	done = done + keys
 end
 return table.concat(letters)`)
 
@@ -166,43 +181,61 @@ func (s *SingleSweep) requestKeys(t *trial) {
 		}
 		if k.wanted <= k.known {
 			keys = append(keys, k)
+			s.charge(k)
 		}
 		k.wanted = max(k.wanted, d)
 	}
 	most := noDetail
 	for _, k := range t.order {
-		want(k, t.needs[k])
-		if k.exists && k.known < t.needs[k] {
-			most = max(most, t.needs[k])
+		want(k, t.useOf(k).needs)
+		if k.exists && k.known < t.useOf(k).needs {
+			most = max(most, t.useOf(k).needs)
 		}
 	}
 	if s.hasRead {
-		for _, k := range s.withListed(nil) {
+		for k := range s.withListed(nil) {
 			want(k, most)
 		}
 	}
 	s.hasRead = true
+	s.exceeded = s.exceeded || s.held > s.room
+	if s.exceeded {
+		return
+	}
 	s.requestFor(readKeys, keys)
 }
 
 // requestFor adds requests for keys, each for those of one shard.
 func (s *SingleSweep) requestFor(kind requestKind, keys []*sweptKey) {
-	type filling struct{ place, bytes int }
+	type filling struct{ place, groups, bytes int }
 	open := map[int]*filling{}
 	for _, k := range keys {
-		shard := s.call.Layout.Shard(k.slot)
+		shard := s.call.Layout.Shard(int(k.slot))
 		f := open[shard]
-		if f == nil || f.bytes > maxRequestBytes || len(s.requests[f.place].keys) == maxRequestKeys {
+		if f == nil || f.bytes > maxRequestBytes || f.groups == maxRequestGroups ||
+			len(s.requests[f.place].keys) == maxRequestKeys {
 			f = &filling{place: len(s.requests)}
 			open[shard] = f
 			s.requests = append(s.requests, request{kind: kind})
 		}
-		s.requests[f.place].keys = append(s.requests[f.place].keys, k)
+		r := &s.requests[f.place]
+		if kind == readKeys || len(r.keys) == 0 || !s.chosen.sameGroup(r.keys[len(r.keys)-1], k) {
+			f.groups++
+		}
+		r.keys = append(r.keys, k)
 		f.bytes += len(k.name)
-		if kind == writeKeys {
-			f.bytes += len(s.chosen.writes[k])
+		if kind == writeKeys { // the shard runs each write for each key, even if they share a group
+			for w := s.chosen.useOf(k).writes; w != nil; w = w.earlier {
+				f.bytes += w.size()
+			}
 		}
 	}
+}
+
+// sameGroup reports whether two keys can share a group of writeScript.
+func (t *trial) sameGroup(a, b *sweptKey) bool {
+	first, second := *t.useOf(a), *t.useOf(b)
+	return a.db == b.db && max(first.needs, second.needs) == existence && first.writes.equal(second.writes)
 }
 
 // Privileged reports whether the present parts run with all rights, because the trial checks those of the user.
@@ -228,31 +261,43 @@ func (s *SingleSweep) Part(i int) [][]byte {
 			args = append(args, decimal(q.db), []byte(q.pattern), []byte(q.kind))
 		}
 	case readKeys:
-		args = append(eval(readScript, askAnchor, r.keys[0].slot), decimal(room))
+		args = append(eval(readScript, askAnchor, int(r.keys[0].slot)), decimal(room))
 		for _, k := range r.keys {
-			args = append(args, decimal(k.db), []byte(k.name), fmt.Append(nil, k.wanted == wholeContent))
+			args = append(args, decimal(int(k.db)), []byte(k.name), fmt.Append(nil, k.wanted == wholeContent))
 		}
 	case writeKeys:
-		args = eval(writeScript, writeAnchor, r.keys[0].slot)
-		for _, k := range r.keys {
-			args = s.chosen.appendWrites(args, k)
+		args = eval(writeScript, writeAnchor, int(r.keys[0].slot))
+		for keys := r.keys; len(keys) > 0; {
+			n := 1
+			for n < len(keys) && s.chosen.sameGroup(keys[0], keys[n]) {
+				n++
+			}
+			args = s.chosen.appendWrites(args, keys[:n])
+			keys = keys[n:]
 		}
 	}
 	return args
 }
 
-// appendWrites appends the arguments of writeScript for a key.
-func (t *trial) appendWrites(args [][]byte, k *sweptKey) [][]byte {
-	expected := []byte{}
-	if t.needs[k] >= typeAndTTL {
+// appendWrites appends the arguments of writeScript for a group.
+func (t *trial) appendWrites(args [][]byte, group []*sweptKey) [][]byte {
+	k, expected := group[0], []byte{}
+	if t.useOf(k).needs >= typeAndTTL {
 		expected = fmt.Appendf(expected, "%s %d ", k.kind, k.deadline)
 	}
-	if t.needs[k] == wholeContent {
+	if t.useOf(k).needs == wholeContent {
 		expected = append(expected, Digest(k.dump)...)
 	}
-	writes := slices.Collect(records(string(t.writes[k])))
-	args = append(args, decimal(k.db), []byte(k.name), expected, decimal(len(writes)))
-	for _, words := range writes {
+	var writes [][][]byte
+	for w := t.useOf(k).writes; w != nil; w = w.earlier {
+		writes = append(writes, w.words())
+	}
+	args = append(args, decimal(int(k.db)), expected, decimal(len(group)), decimal(len(writes)))
+	args = slices.Grow(args, len(group)+1+len(writes[0]))
+	for _, k := range group {
+		args = append(args, []byte(k.name))
+	}
+	for _, words := range slices.Backward(writes) {
 		args = append(append(args, decimal(len(words))), words...)
 	}
 	return args
@@ -304,20 +349,32 @@ func (s *SingleSweep) addLists(r request, end int, result []resp.Value) {
 		s.requests = slices.Insert(s.requests, at, request{kind: listKeys, from: end, end: r.end, queries: r.queries})
 		r.end = end
 	}
-	for i, names := range result[1].List {
-		q := r.queries[i]
-		for _, name := range names.List {
-			k := s.key(q.db, name.Text)
-			if !k.exists {
-				*k = sweptKey{keyName: k.keyName, slot: k.slot, known: existence, exists: true}
-			}
-			s.lists[q] = append(s.lists[q], k)
-			s.held += 8 // a pointer
+	for i, pages := range result[1].List {
+		for _, page := range pages.List {
+			s.addPage(r.queries[i], page.List[0].Text, page.List[1].Text)
 		}
 	}
 	if result[0].Int == 0 {
 		s.repeatAlone(r)
 	}
+}
+
+// addPage takes a page of listScript.
+func (s *SingleSweep) addPage(q keyQuery, names, sizes []byte) {
+	list := s.lists[q]
+	for digits := range bytes.SplitSeq(sizes, []byte(" ")) {
+		size, _ := resp.ParseInt(digits)
+		k := s.key(q.db, names[:size])
+		names = names[size:]
+		if !k.exists {
+			k.keyContent = nil
+			k.known, k.wanted = existence, noDetail
+			k.exists = true
+		}
+		list = append(list, k)
+		s.held += 8 // a pointer
+	}
+	s.lists[q] = list
 }
 
 // repeatAlone follows a request that has lacked room.
@@ -336,8 +393,7 @@ func (s *SingleSweep) addRows(r request, rows []resp.Value) {
 			moved = append(moved, k)
 			continue
 		}
-		k.kind = string(fields[0].Text)
-		k.deadline = fields[1].Int
+		k.keyContent = &keyContent{kind: string(fields[0].Text), deadline: fields[1].Int}
 		k.exists = k.kind != "none"
 		k.known = wholeContent
 		if len(fields) > 2 {

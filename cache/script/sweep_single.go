@@ -1,10 +1,9 @@
 package script
 
 import (
-	"bytes"
-	"cmp"
-	"maps"
+	"iter"
 	"slices"
+	"strings"
 
 	"duva/cache"
 	"duva/resp"
@@ -17,8 +16,8 @@ import (
 //  3. If all keys have one slot, the script really runs there. Otherwise the shards get the writes of the trial, and
 //     the client gets its reply. Anything else is refused before a change.
 //
-// Some calls still run in each shard, as in sweep.go, because they would otherwise fail or be slow where level 10 is
-// right: see SingleSweep.choose and SingleSweep.chooseBeyondLimits.
+// Some calls still run in each shard, as in sweep.go, because they would otherwise fail where level 10 is right:
+// see SingleSweep.choose and SingleSweep.chooseBeyondLimits.
 
 // Limits of the trials that collect lists and keys. Beyond them, see SingleSweep.chooseBeyondLimits.
 const (
@@ -26,8 +25,8 @@ const (
 	maxTrialSteps = 50_000_000 // of all together; the last one still has its whole budget
 )
 
-// manyWrites is the number of keys from which a run in each shard is much cheaper than logging each write.
-const manyWrites = 10_000
+// maxPartSteps limits the trials of SingleSweep.tryParts together.
+const maxPartSteps = 3 * maxTrialSteps
 
 const (
 	errSweepRefused = "ERR nothing has changed, because a script that scans without KEYS "
@@ -78,7 +77,7 @@ type SingleSweep struct {
 
 	queries []keyQuery // in the order in which the script has asked for them
 	lists   map[keyQuery][]*sweptKey
-	keys    map[keyName]*sweptKey
+	keys    keyTable
 
 	room, held  int64 // bytes that the lists and keys may take, and an estimate of those that they do
 	trials      int
@@ -102,7 +101,6 @@ func (s *Store) NewSweep(call SweepCall) *SingleSweep {
 		store:  s,
 		engine: NewEngine(&Store{Table: s.Table, Rights: s.Rights}, true),
 		lists:  map[keyQuery][]*sweptKey{},
-		keys:   map[keyName]*sweptKey{},
 	}
 }
 
@@ -123,16 +121,20 @@ func (s *SingleSweep) Advance(room int64) {
 // explore runs a trial, and requests the facts that it has lacked. If there are none, it decides how the sweep ends.
 func (s *SingleSweep) explore() {
 	for q, keys := range s.lists {
-		slices.SortFunc(keys, func(a, b *sweptKey) int { return cmp.Compare(a.name, b.name) })
+		slices.SortFunc(keys, func(a, b *sweptKey) int { return strings.Compare(a.name, b.name) })
 		s.lists[q] = slices.Compact(keys)
 	}
 	t := s.try(view{})
+	if t.exhausted && s.shortenLists() { // a trial that reaches the end of the script tells more about it
+		s.exceeded = true
+		t = s.try(view{})
+	}
 	// The keys that are missing from an incomplete list may be those that the script would write.
 	mayWriteLater := s.call.Plan.Sweep != nil && (t.exhausted || t.asksServer || s.exceeded && t.cursor == 0)
 	onlyScans := len(t.order) == 0 && !t.lacks() && !mayWriteLater
 	spent := s.exceeded || s.trials >= maxTrials || s.steps >= maxTrialSteps || s.held > s.room
 	switch {
-	case s.call.SeesAll && onlyScans && (len(s.keys) > 0 || t.needsSlot || t.needsAll || t.asksServer):
+	case s.call.SeesAll && onlyScans && (s.keys.count > 0 || t.needsSlot || t.needsAll || t.asksServer):
 		s.runScript(s.call.Args) // it only scans, and a cursor in its reply must be a real one
 	case s.exceeded, t.exhausted && !t.lacks(), t.lacks() && spent, len(s.queries)+len(t.missing) > maxSweepPatterns:
 		s.chooseBeyondLimits(t)
@@ -147,6 +149,25 @@ func (s *SingleSweep) explore() {
 	default:
 		s.choose(t)
 	}
+}
+
+// shortenLists drops the keys for whose copies there is no room, and reports whether there were any. A list with
+// several slots keeps at least two, for commonSlot.
+func (s *SingleSweep) shortenLists() (shortened bool) {
+	if int64(s.keys.count)*(sweptKeyBytes+copiedKeyBytes) <= s.room {
+		return false
+	}
+	for q, keys := range s.lists {
+		room, seen := s.room/int64(len(s.lists)), map[int16]bool{}
+		s.lists[q] = slices.DeleteFunc(keys, func(k *sweptKey) bool {
+			room -= sweptKeyBytes + copiedKeyBytes + sweptCopies*int64(len(k.name))
+			dropped := room < 0 && (seen[k.slot] || len(seen) > 1)
+			seen[k.slot] = true
+			return dropped
+		})
+		shortened = shortened || len(s.lists[q]) < len(keys)
+	}
+	return shortened
 }
 
 // choose decides how a sweep ends whose trial has lacked nothing.
@@ -165,7 +186,7 @@ func (s *SingleSweep) choose(t *trial) {
 	case t.asksServer: // only a real run gets the true replies
 		s.decided = true
 		s.Outcome.PerShard = true
-	case (t.judges && len(t.writes) > 0 || len(t.writes) > manyWrites) && s.sameInEachShard(t):
+	case t.judges && t.last != nil && s.sameInEachShard(t):
 		// Each shard then reads and writes in one step. A conditional write would always fail for a busy counter.
 		s.decided = true
 		s.Outcome.PerShard = true
@@ -195,21 +216,31 @@ func (s *SingleSweep) chooseBeyondLimits(t *trial) {
 
 // commonSlot returns the slot of the listed keys and those that a trial has used, and reports whether it is only one.
 func (s *SingleSweep) commonSlot(t *trial) (slot int, single bool) {
-	keys := s.withListed(t.order)
-	if len(keys) == 0 {
-		return 0, true
+	found := false
+	for k := range s.withListed(t.order) {
+		if found && int(k.slot) != slot {
+			return slot, false
+		}
+		slot, found = int(k.slot), true
 	}
-	slot = keys[0].slot
-	return slot, !slices.ContainsFunc(keys, func(k *sweptKey) bool { return k.slot != slot })
+	return slot, true
 }
 
-// withListed returns some keys, followed by those of all lists. A key may occur several times.
-func (s *SingleSweep) withListed(keys []*sweptKey) []*sweptKey {
-	keys = slices.Clone(keys)
+// withListed yields some keys, followed by those of all lists. A key may occur several times.
+func (s *SingleSweep) withListed(keys []*sweptKey) iter.Seq[*sweptKey] {
+	lists := [][]*sweptKey{keys}
 	for _, q := range s.queries {
-		keys = append(keys, s.lists[q]...)
+		lists = append(lists, s.lists[q])
 	}
-	return keys
+	return func(yield func(*sweptKey) bool) {
+		for _, list := range lists {
+			for _, k := range list {
+				if !yield(k) {
+					return
+				}
+			}
+		}
+	}
 }
 
 func (s *SingleSweep) runInSlot(slot int) {
@@ -241,7 +272,7 @@ func (s *SingleSweep) sameInEachShard(whole *trial) bool {
 	}
 	var parts []view
 	for _, shard := range s.call.Shards {
-		from, end := s.call.Layout.FirstSlot(shard), s.call.Layout.EndSlot(shard)
+		from, end := int16(s.call.Layout.FirstSlot(shard)), int16(s.call.Layout.EndSlot(shard))
 		parts = append(parts, view{shard: true, has: func(k *sweptKey) bool { return from <= k.slot && k.slot < end }})
 	}
 	reply, same := s.tryParts(whole, parts...)
@@ -260,10 +291,11 @@ func (s *SingleSweep) failsInParts(whole *trial) bool {
 		}
 		whole = s.try(view{})
 	}
-	keys := s.withListed(nil)
-	if len(keys) == 0 {
+	at := slices.IndexFunc(s.queries, func(q keyQuery) bool { return len(s.lists[q]) > 0 })
+	if at < 0 {
 		return false
 	}
+	keys := s.lists[s.queries[at]]
 	first := view{has: func(k *sweptKey) bool { return k == keys[0] }}
 	if whole.exhausted || whole.lacks() {
 		t := s.try(first)
@@ -274,23 +306,30 @@ func (s *SingleSweep) failsInParts(whole *trial) bool {
 }
 
 // tryParts tries the script as level 10 runs it. It returns the joined reply, and reports whether the parts together
-// have the writes of whole. It gives up when they have taken more than maxTrialSteps.
+// have the writes of whole. It gives up when they have taken more than maxPartSteps.
 func (s *SingleSweep) tryParts(whole *trial, parts ...view) (reply resp.Value, same bool) {
 	joiner := Sweep{blank: s.call.Plan.Sweep.blank}
-	writes := map[*sweptKey][]byte{}
-	most := s.steps + maxTrialSteps
+	together := trial{uses: make([]keyUse, s.keys.count)}
+	most := s.steps + maxPartSteps
 	for _, part := range parts {
 		t := s.try(part)
 		_, reported := joiner.Add(t.reply)
 		if !reported || t.lacks() || t.exhausted || s.steps > most {
 			return reply, false
 		}
-		maps.Copy(writes, t.writes)
+		for _, k := range t.written() {
+			together.useOf(k).writes = t.useOf(k).writes
+		}
 	}
 	out := resp.Reply{Proto: s.call.Proto}
 	joiner.Join(&out)
 	reply, _, _ = resp.Decode(out.AppendTo(nil))
-	return reply, maps.EqualFunc(writes, whole.writes, bytes.Equal)
+	for number := range int32(s.keys.count) {
+		if k := s.keys.at(number); !together.useOf(k).writes.equal(whole.useOf(k).writes) {
+			return reply, false
+		}
+	}
+	return reply, true
 }
 
 // finish follows the writes of the chosen trial. If some keys were gone by then, the script must neither count nor
@@ -318,10 +357,10 @@ func (s *SingleSweep) replace(done *trial) {
 	}
 	t := s.try(view{})
 	valid := !t.lacks() && !t.needsSlot && !t.asksServer && !t.needsAll && !t.exhausted && !t.returnsCursor()
-	for k, writes := range done.writes {
-		valid = valid && (k.vanished || bytes.Equal(t.writes[k], writes))
+	for _, k := range done.written() {
+		valid = valid && (k.vanished || t.useOf(k).writes.equal(done.useOf(k).writes))
 	}
-	further := slices.DeleteFunc(t.written(), func(k *sweptKey) bool { return done.writes[k] != nil })
+	further := slices.DeleteFunc(t.written(), func(k *sweptKey) bool { return done.useOf(k).writes != nil })
 	if !valid || len(further) > 0 && (s.trials >= maxTrials || s.steps >= maxTrialSteps) {
 		s.Outcome.Fault = errSweepChanged
 		return

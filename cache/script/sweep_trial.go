@@ -13,7 +13,8 @@ import (
 )
 
 // A trial runs the script of a SingleSweep in a private keyspace, so its commands have their usual replies and checks.
-// A key is copied there at its first use, but only with the detail that the script needs.
+// A key is copied there at its first use, but only with the detail that the script needs. A key that is only
+// deleted needs no copy.
 
 // detail says how much is known about a key, or how much a command needs to know.
 type detail uint8
@@ -46,35 +47,6 @@ func detailFor(cmd *cache.Command, args [][]byte) detail {
 	return needed
 }
 
-type keyName struct {
-	db   int
-	name string
-}
-
-// sweptKey is a key as its shard has reported it.
-type sweptKey struct {
-	keyName
-	slot          int
-	known, wanted detail
-	exists        bool
-	vanished      bool // it was gone when its writes arrived
-
-	kind     string // the reply to TYPE
-	deadline int64  // the reply to PEXPIRETIME
-	dump     []byte
-}
-
-// key returns the key with a name, and adds it if it is new.
-func (s *SingleSweep) key(db int, name []byte) *sweptKey {
-	k := s.keys[keyName{db, string(name)}]
-	if k == nil {
-		k = &sweptKey{keyName: keyName{db, string(name)}, slot: s.call.Layout.Slot(name)}
-		s.keys[k.keyName] = k
-		s.held += sweptKeyBytes + sweptCopies*int64(len(name))
-	}
-	return k
-}
-
 // view says which keys a trial finds. The zero value has all, in the order of their names.
 type view struct {
 	has     func(*sweptKey) bool // if it is set, the trial is a part by the rules of sweep.go
@@ -90,13 +62,18 @@ type trial struct {
 	lists      map[keyQuery][]*sweptKey // in the view
 	scratch    resp.Reply
 	heldBefore int64 // SingleSweep.held at its beginning
+	mostSteps  int64
 
-	order  []*sweptKey // those that the script has used
-	needs  map[*sweptKey]detail
-	writes map[*sweptKey][]byte // its commands in RESP, without the key
-	reply  resp.Value
-	logs   []logLine
-	noted  int64 // bytes of writes and logs; beyond the room of the sweep, the trial is exhausted
+	present []*sweptKey // those keys of the running command that exist
+	command []byte      // a buffer for its words in RESP
+	options []byte      // of the last valid SCAN, in RESP
+
+	order []*sweptKey // those that the script has used
+	uses  []keyUse    // by sweptKey.number
+	last  *keyWrite   // nil: it has not written
+	reply resp.Value
+	logs  []logLine
+	noted int64 // bytes of writes and logs; beyond the room of the sweep, the trial is exhausted
 
 	missing   []keyQuery // that it has answered without keys
 	guessed   bool       // it has lacked a detail of a key, and has continued only to find further such keys
@@ -124,8 +101,8 @@ func (s *SingleSweep) try(v view) *trial {
 		sweep:      s,
 		heldBefore: s.held,
 		lists:      map[keyQuery][]*sweptKey{},
-		needs:      map[*sweptKey]detail{},
-		writes:     map[*sweptKey][]byte{},
+		uses:       make([]keyUse, s.keys.count),
+		mostSteps:  leastTrialSteps + trialStepsPerByte*(s.held+copiedKeyBytes*int64(s.keys.count)),
 	}
 	layout := cache.Layout{
 		Shards: 1, Owners: 1, Databases: call.Layout.Databases, HashKey: call.Layout.HashKey, Spread: call.Layout.Spread,
@@ -172,12 +149,12 @@ var errTried = errors.New("the trial has ended")
 // the amount of its keys. It never has more than any script.
 const (
 	leastTrialSteps   = 2_000_000
-	trialStepsPerByte = 16 // of SingleSweep.held
+	trialStepsPerByte = 16 // of the keys and their copies
 )
 
 // checkSteps returns an error if the trial has used up its steps.
 func (t *trial) checkSteps() error {
-	if limits.Steps-t.sweep.engine.state.StepsLeft() <= leastTrialSteps+trialStepsPerByte*t.heldBefore {
+	if limits.Steps-t.sweep.engine.state.StepsLeft() <= t.mostSteps {
 		return nil
 	}
 	t.exhausted = true
@@ -211,7 +188,15 @@ func (t *trial) lacks() bool { return t.guessed || len(t.missing) > 0 }
 
 // written returns the keys that have writes.
 func (t *trial) written() []*sweptKey {
-	return slices.DeleteFunc(slices.Clone(t.order), func(k *sweptKey) bool { return t.writes[k] == nil })
+	return slices.DeleteFunc(slices.Clone(t.order), func(k *sweptKey) bool { return t.useOf(k).writes == nil })
+}
+
+// useOf returns the use of any key of the sweep. The pointer is valid until the next call.
+func (t *trial) useOf(k *sweptKey) *keyUse {
+	for int(k.number) >= len(t.uses) {
+		t.uses = append(t.uses, keyUse{})
+	}
+	return &t.uses[k.number]
 }
 
 // do stands in for Engine.do.
@@ -264,57 +249,97 @@ func needsSlot(cmd *cache.Command, args [][]byte) bool {
 
 func (t *trial) doOnKeys(cmd *cache.Command, args [][]byte, keys int) (fault string) {
 	e := t.sweep.engine
-	var present []*sweptKey
+	needed, deletes := detailFor(cmd, args), cmd.Name == "del" || cmd.Name == "unlink"
+	present := t.present[:0]
 	for i := range keys {
 		k := t.sweep.key(e.db, args[cmd.KeyAt(args, i)])
 		if t.shard && !t.has(k) {
 			return "ERR " + errNotLocal
 		}
-		t.use(k, detailFor(cmd, args))
+		t.use(k, needed)
+		if !deletes {
+			t.copyIn(k)
+		}
 		if t.finds(k) {
 			present = append(present, k)
 		}
 	}
+	t.present = present
 	if cmd.Name == "type" && len(present) == 1 && present[0].known == typeAndTTL { // its copy is a string
 		e.reply.Simple(present[0].kind)
 		return ""
 	}
 	fault = e.perform(cmd, args)
-	if fault != "" || cmd.Flags&cache.Write == 0 || t.needsSlot || e.reply.Failed(resp.Mark{}, e.reply.Mark()) {
+	if fault != "" || cmd.Flags&cache.Write == 0 || e.reply.Failed(resp.Mark{}, e.reply.Mark()) {
 		return fault
 	}
-	write := resp.AppendCommand(nil, append([][]byte{[]byte(cmd.Name)}, args[1+keys:]...)...)
-	for _, k := range present { // no repeatable write creates a key
-		t.writes[k] = append(t.writes[k], write...)
-		t.note(len(write))
+	if deletes {
+		t.deleteUncopied()
+	}
+	if !t.needsSlot {
+		t.noteWrite(cmd, args[1+keys:])
 	}
 	return ""
 }
 
-// use prepares a key for a command.
+// deleteUncopied follows a DEL or UNLINK in the private keyspace. It adds the keys without a copy to its reply.
+func (t *trial) deleteUncopied() {
+	reply := &t.sweep.engine.reply
+	deleted, _ := resp.ParseInt(bytes.TrimSpace(reply.Buf[1:]))
+	for _, k := range t.present {
+		if use := t.useOf(k); !use.local {
+			use.local = true
+			deleted++
+		}
+	}
+	reply.Reset()
+	reply.Int(deleted)
+}
+
+// noteWrite adds the running command to the writes of its present keys. No repeatable write creates a key.
+func (t *trial) noteWrite(cmd *cache.Command, rest [][]byte) {
+	t.command = resp.AppendCommand(t.command[:0], rest...)
+	for _, k := range t.present {
+		use := t.useOf(k)
+		if w := t.last; w == nil || w.earlier != use.writes || w.cmd != cmd || w.rest != string(t.command) {
+			t.last = &keyWrite{cmd: cmd, rest: string(t.command), earlier: use.writes}
+		}
+		use.writes = t.last
+		t.note(t.last.size())
+	}
+}
+
+// use notes that a command needs a key.
 func (t *trial) use(k *sweptKey, needed detail) {
-	if t.needs[k] == noDetail {
-		t.copyIn(k)
+	use := t.useOf(k)
+	if use.needs == noDetail {
 		t.order = append(t.order, k)
 		t.note(len(k.name))
 	}
-	t.needs[k] = max(t.needs[k], needed)
+	use.needs = max(use.needs, needed)
 	t.guessed = t.guessed || k.known < needed
 	t.judges = t.judges || needed > existence || k.known > existence
 }
 
 // copyIn creates a key in the private keyspace. Without its content it is a string, whose value suits most scripts.
 func (t *trial) copyIn(k *sweptKey) {
+	use := t.useOf(k)
+	if use.local {
+		return
+	}
+	use.local = true
+	t.sweep.charge(k)
 	if !k.exists || k.vanished {
 		return
 	}
 	name, zero := []byte(k.name), []byte("0")
-	if k.dump == nil {
+	if k.keyContent == nil || k.dump == nil {
 		t.prepare(k, []byte("set"), name, zero)
 	} else {
 		t.prepare(k, []byte("restore"), name, zero, k.dump)
 	}
-	if k.deadline > 0 { // the key exists, even if the clock of this node is ahead of its leader's
+	// The key exists, even if the clock of this node is ahead of its leader's.
+	if k.keyContent != nil && k.deadline > 0 {
 		t.prepare(k, []byte("pexpireat"), name, decimal(max(k.deadline, t.sweep.engine.call.Now+1)))
 	}
 }
@@ -326,7 +351,7 @@ func (t *trial) prepare(k *sweptKey, args ...[]byte) {
 	c := &e.inner
 	*c = cache.Call{
 		Cmd: e.store.Table.Lookup(args[0]), Args: args, Keys: []cache.Key{e.key(args[1])},
-		DB: k.db, Now: e.call.Now, Marks: e.marks, Reply: &t.scratch,
+		DB: int(k.db), Now: e.call.Now, Marks: e.marks, Reply: &t.scratch,
 	}
 	e.space.Do(c)
 	if t.scratch.Failed(c.From, c.To) {
@@ -337,12 +362,12 @@ func (t *trial) prepare(k *sweptKey, args ...[]byte) {
 
 // finds reports whether a key exists at this point of the script.
 func (t *trial) finds(k *sweptKey) bool {
-	if t.needs[k] == noDetail {
-		return k.exists
+	if !t.useOf(k).local {
+		return k.exists && !k.vanished
 	}
 	e := t.sweep.engine
 	key := e.key([]byte(k.name))
-	return e.space.Exists(k.db, &key, e.call.Now)
+	return e.space.Exists(int(k.db), &key, e.call.Now)
 }
 
 const (
@@ -366,7 +391,8 @@ func (t *trial) scan(cmd *cache.Command, args [][]byte) {
 		e.reply.BulkInt(t.cursor)
 	}
 	e.spend(stepWork * len(keys))
-	keys = slices.DeleteFunc(slices.Clone(keys), func(k *sweptKey) bool { return !t.finds(k) })
+	t.present = append(t.present[:0], keys...)
+	keys = slices.DeleteFunc(t.present, func(k *sweptKey) bool { return !t.finds(k) })
 	e.reply.Array(len(keys))
 	for _, k := range keys {
 		e.reply.BulkString(k.name)
@@ -376,10 +402,15 @@ func (t *trial) scan(cmd *cache.Command, args [][]byte) {
 // acceptsOptions reports whether a SCAN has valid options. Otherwise it appends the error.
 func (t *trial) acceptsOptions(cmd *cache.Command, args [][]byte) bool {
 	e := t.sweep.engine
+	t.command = resp.AppendCommand(t.command[:0], args[2:]...)
+	if bytes.Equal(t.command, t.options) {
+		return true
+	}
 	c := &cache.Call{Cmd: cmd, Args: slices.Clone(args), Reply: &e.reply}
 	c.Args[1] = []byte("0")
 	walk := cmd.Walk(e.space.Layout(), c)
 	if !walk.Done() {
+		t.options = append(t.options[:0], t.command...)
 		return true
 	}
 	walk.Finish()
@@ -401,10 +432,11 @@ func (t *trial) list(q keyQuery) []*sweptKey {
 		keys = slices.DeleteFunc(slices.Clone(keys), func(k *sweptKey) bool { return !t.has(k) })
 	case t.byShard:
 		keys = slices.SortedStableFunc(slices.Values(keys), func(a, b *sweptKey) int {
-			return l.FirstSlot(l.Shard(a.slot)) - l.FirstSlot(l.Shard(b.slot))
+			return l.FirstSlot(l.Shard(int(a.slot))) - l.FirstSlot(l.Shard(int(b.slot)))
 		})
 	}
 	t.lists[q] = keys
+	t.order = slices.Grow(t.order, len(keys))
 	return keys
 }
 

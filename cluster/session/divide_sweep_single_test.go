@@ -36,7 +36,7 @@ var sweepCatalog = sync.OnceValue(func() *acl.Catalog {
 	}))
 })
 
-func newSweepWorld(t *testing.T) *sweepWorld {
+func newSweepWorld(t testing.TB) *sweepWorld {
 	layout := (&cache.Layout{Shards: 12, Owners: 1, Databases: 16, Spread: cache.NewSpread("c:*")}).Fork()
 	shared, space := NewShared(layout, "7.2.4", sweepCatalog()), cache.NewKeyspace(*layout).All()
 	*space.Attachment(new(cache.Call)) = script.NewEngine(shared.Scripts, true)

@@ -20,7 +20,7 @@ import (
 // splitWorld is a member that leads all shards, and splits those of one round just before it runs.
 type splitWorld struct {
 	*client
-	t    *testing.T
+	t    testing.TB
 	fuse int // rounds with batches until the split
 }
 
