@@ -243,7 +243,10 @@ func (s *SingleSweep) Privileged() bool { return len(s.requests) > 0 && s.reques
 
 // Part returns the command that is i places behind the next one, or nil if none can run beside those before it.
 func (s *SingleSweep) Part(i int) [][]byte {
-	if i >= min(len(s.requests), maxSweepWave) || i > 0 && (s.requests[0].alone || s.requests[i].alone) {
+	if i >= min(len(s.requests), maxSweepWave) {
+		return nil
+	}
+	if i > 0 && (s.requests[0].alone || s.requests[i].alone || s.overloads(i)) {
 		return nil
 	}
 	r, room := s.requests[i], s.room-s.held
@@ -277,6 +280,22 @@ func (s *SingleSweep) Part(i int) [][]byte {
 		}
 	}
 	return args
+}
+
+// overloads reports whether a request would give its shard more than maxRequestKeys in one wave. It would then wait
+// behind a long script, and a write fails if it waits too long for its log.
+func (s *SingleSweep) overloads(i int) bool {
+	if s.requests[i].kind != writeKeys {
+		return false
+	}
+	shardOf := func(r request) int { return s.call.Layout.Shard(int(r.keys[0].slot)) }
+	keys := 0
+	for _, r := range s.requests[:i+1] {
+		if shardOf(r) == shardOf(s.requests[i]) {
+			keys += len(r.keys)
+		}
+	}
+	return keys > maxRequestKeys
 }
 
 // appendWrites appends the arguments of writeScript for a group.

@@ -59,6 +59,14 @@ func TestASweepListsAnyNameAndCountsEachKeyOnce(t *testing.T) {
 	assert.Equal(t, ":0", w.other("DBSIZE"))
 }
 
+func TestASweepGivesAShardOneLongRequestAtATime(t *testing.T) {
+	w := newSweepWorld(t)
+	w.fill("job:", 5000)
+	w.fill("c:", 1)
+	assert.Equal(t, ":5001", w.eval(flushGroup, "*"))
+	assert.Equal(t, []string{"ask", "write", "write", "write"}, w.anchors)
+}
+
 func BenchmarkLargeSweep(b *testing.B) {
 	for _, keys := range []int{100_000, 420_000} {
 		for _, at := range []int{level.Sweeps, level.SingleSweeps} {
