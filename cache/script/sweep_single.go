@@ -25,6 +25,9 @@ const (
 	maxTrialSteps = 50_000_000 // of all together; the last one still has its whole budget
 )
 
+// manyWrites is the number of keys from which a run in each shard is preferred, because it needs fewer log entries.
+const manyWrites = 10_000
+
 // maxPartSteps limits the trials of SingleSweep.tryParts together.
 const maxPartSteps = 3 * maxTrialSteps
 
@@ -186,7 +189,7 @@ func (s *SingleSweep) choose(t *trial) {
 	case t.asksServer: // only a real run gets the true replies
 		s.decided = true
 		s.Outcome.PerShard = true
-	case t.judges && t.last != nil && s.sameInEachShard(t):
+	case (t.judges && t.last != nil || len(t.written()) > manyWrites) && s.sameInEachShard(t):
 		// Each shard then reads and writes in one step. A conditional write would always fail for a busy counter.
 		s.decided = true
 		s.Outcome.PerShard = true

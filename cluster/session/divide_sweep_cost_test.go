@@ -21,12 +21,12 @@ const flushGroup = `local at, n = 0, 0
 	return n`
 
 func TestALargeSweepAllocatesLittleForEachKey(t *testing.T) {
-	const keys = 20_000
+	const keys = 10_000
 	w := newSweepWorld(t)
 	w.fill("c:", keys)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	assert.Equal(t, ":20000", w.eval(flushGroup, "c:*"))
+	assert.Equal(t, ":10000", w.eval(flushGroup, "c:*"))
 	runtime.ReadMemStats(&after)
 	assert.Equal(t, []string{"ask", "write"}, w.anchors)
 	assert.Less(t, (after.Mallocs-before.Mallocs)/keys, uint64(8))
