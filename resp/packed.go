@@ -60,9 +60,15 @@ func (r *Reply) packs() bool { return r.claim != nil && r.claim.codec != nil && 
 
 var packBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// pack is appendPacked for plain bytes. The codec gets a copy, because otherwise all arguments of Bulk would escape to
-// the heap.
+// pack is appendPacked for plain bytes.
 func (r *Reply) pack(b []byte, whole bool) bool {
+	p := packing{r.claim.codec, len(b)}
+	return r.withPacked(b, func(packed []byte) bool { return r.appendPacked(packed, p, whole) })
+}
+
+// withPacked lends the packed form of b to use, and returns its result, or false if b has no such form. The codec gets
+// a copy, because otherwise all arguments of Bulk would escape to the heap.
+func (r *Reply) withPacked(b []byte, use func(packed []byte) bool) bool {
 	if len(b) > longestPacked {
 		return false
 	}
@@ -70,7 +76,7 @@ func (r *Reply) pack(b []byte, whole bool) bool {
 	defer packBuffers.Put(buffer)
 	*buffer = r.claim.codec.Pack(append((*buffer)[:0], b...))
 	packed := (*buffer)[len(b):]
-	return len(packed) > 0 && r.appendPacked(packed, packing{r.claim.codec, len(b)}, whole)
+	return len(packed) > 0 && use(packed)
 }
 
 // appendPacked appends a packed part, and makes it a whole bulk string if whole is set. It reports whether the reply
@@ -116,6 +122,9 @@ func (r *Reply) packedBefore(m Mark, b []byte) *sharedValue {
 func (p *part) length() int {
 	if v := p.packed(); v != nil {
 		return v.length
+	}
+	if p.piece != nil {
+		return p.piece.length
 	}
 	return len(p.bytes)
 }

@@ -38,6 +38,7 @@ type part struct {
 	bytes  []byte
 	held   int          // if this is the last part in its buffer: the number of bytes in the buffer; otherwise 0
 	shared *sharedValue // its buffer, if that is a value of Bounds.Shared
+	piece  *packing     // nil unless the bytes are a packed piece: see packLastPiece
 }
 
 // need makes room in Buf for n more bytes.
@@ -63,6 +64,7 @@ func (r *Reply) grow(n int) {
 		if len(r.Buf) > 0 && !r.over {
 			r.held += len(r.Buf)
 			r.seal(len(r.Buf))
+			r.packLastPiece()
 			r.over = r.Bounds != nil && r.tooLong(n)
 			r.suspect = r.suspect || r.over
 		}
@@ -207,7 +209,7 @@ func (r *Reply) Truncate(m Mark) {
 		return
 	}
 	r.Buf = r.Buf[:r.from]
-	left := slices.Clone(r.parts[m.part].bytes[:m.offset]) // so that it does not keep its whole buffer
+	left := slices.Clone(r.partBytes(m.part)[:m.offset]) // so that it does not keep its whole buffer
 	for _, p := range r.parts[m.part:] {
 		r.length -= p.length()
 		r.held -= p.held
@@ -255,9 +257,11 @@ func (r *Reply) Insert(m Mark, head []byte) {
 	}
 	r.need(len(head))
 	if m.part < len(r.parts) {
+		r.unpackPiece(m.part)
 		p := r.parts[m.part]
 		r.parts = slices.Replace(r.parts, m.part, m.part+1,
-			part{bytes: p.bytes[:m.offset]}, part{bytes: slices.Clone(head)}, part{p.bytes[m.offset:], p.held, p.shared})
+			part{bytes: p.bytes[:m.offset]}, part{bytes: slices.Clone(head)},
+			part{bytes: p.bytes[m.offset:], held: p.held, shared: p.shared})
 		r.length += len(head)
 		return
 	}

@@ -14,7 +14,7 @@ func (r *Reply) Mark() Mark { return Mark{len(r.parts), len(r.Buf) - r.from} }
 // bytes returns part i.
 func (r *Reply) bytes(i int) []byte {
 	if i < len(r.parts) {
-		return r.parts[i].bytes
+		return r.partBytes(i)
 	}
 	return r.Buf[r.from:]
 }
@@ -23,7 +23,7 @@ func (r *Reply) bytes(i int) []byte {
 // no bytes when m has reached to. The bytes may be packed: see packedBefore.
 func (r *Reply) next(m *Mark, to Mark) []byte {
 	for m.part < to.part {
-		b := r.parts[m.part].bytes[m.offset:]
+		b := r.partBytes(m.part)[m.offset:]
 		*m = Mark{part: m.part + 1}
 		if len(b) > 0 {
 			return b

@@ -123,6 +123,8 @@ type claim struct {
 	values  []*sharedValue // one for each shared part of the reply, in their order
 	bytes   int            // of these values
 	codec   Codec          // see Reply.PackWith; may be nil
+
+	unpacked unpackedPiece
 }
 
 // claimant ends its claim when it becomes garbage, because the reply of an abandoned command gets no Reset.
