@@ -8,8 +8,11 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
+	"duva/cache"
+	"duva/resp"
 )
 
 func TestATransactionThatWritesKeepsAllItsReplies(t *testing.T) {
@@ -44,5 +47,28 @@ func TestATransactionThatDeletesACompressedListCanCopyIt(t *testing.T) {
 		assert.True(t, bytes.HasPrefix(reply, []byte("-OOM")), "%s alone", read)
 		reply, _ = exchange(t, c, []byte("MULTI\r\n"+read+"\r\nDEL q\r\nEXEC\r\n"))
 		assert.Greater(t, len(reply), 16<<20, "%s: %.100q", read, reply)
+	}
+}
+
+func TestATransactionKeepsNoRemainderThatItHasSent(t *testing.T) {
+	const reads = 200
+	c := connectTo(t, startOn(t, Ports{}))
+	exchange(t, c, []byte("RPUSH q"+strings.Repeat(" "+strings.Repeat("v", 200), 100)+"\r\n"))
+	exchange(t, c, []byte("MULTI\r\n"+strings.Repeat("LRANGE q 0 -1\r\n", reads)))
+	c.Filled(copy(c.Buffer(), "EXEC\r\n"))
+	require.Equal(t, Running, c.Start())
+	for done := false; !done; done = c.Finished() {
+		require.True(t, c.Wait())
+	}
+	remainders := map[*cache.Remainder]bool{}
+	for out := new(resp.Reply); c.Emit(out); out.Reset() {
+		require.True(t, c.Wait())
+		if c.work != nil && c.work.part.rest != nil {
+			remainders[c.work.part.rest] = true
+		}
+	}
+	require.Greater(t, len(remainders), reads/2)
+	for sent := range remainders {
+		require.Zero(t, cap(sent.Part.Buf))
 	}
 }

@@ -277,6 +277,8 @@ func (r *Round) emitRemainder(out *resp.Reply) (more bool) {
 	if r.at != end || !rest.Done() {
 		return true
 	}
+	r.calls[r.emitted].addReplied(rest.Part.Len())
+	rest.Part = resp.Reply{} // a transaction may have thousands, whose last parts would add up
 	r.tail = false
 	r.emitted++
 	return out.Len() >= r.sizes.Emit
