@@ -578,7 +578,7 @@ func (r *reserved) Forward(proto int8, commands []byte, n int, reply func([]byte
 		commands = append(resp.AppendCommandString(nil, "HELLO", strconv.Itoa(int(proto))), commands...)
 	}
 	r.line.line.Send(commands)
-	if r.piped {
+	if r.piped && !strings.Contains(r.commands, "\r\nMULTI\r\n") {
 		w.sometimes("command forwarded")
 	} else {
 		w.sometimes("transaction forwarded")

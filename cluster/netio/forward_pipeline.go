@@ -25,6 +25,10 @@ func (l *line) Send(proto int8, commands []byte, n int, received func(piece []by
 			return err
 		}
 		defer outbound.Interrupt(ctx, l.relay.conn)()
+		if err := l.relay.speak(proto); err != nil { // the client may have changed it since its WATCH
+			l.drop()
+			return err
+		}
 		l.unread = outbound.Replies{Left: n}
 		_, err = l.relay.conn.Write(commands)
 		return err

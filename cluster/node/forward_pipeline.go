@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"duva/cluster/internal/command/pieces"
 	"duva/cluster/session"
 	"duva/resp"
 )
@@ -16,6 +17,30 @@ type pipelinedLine interface {
 	Send(proto int8, commands []byte, n int, received func(piece []byte, sent bool, err error))
 	// Receive appends the next piece to a buffer.
 	Receive(buffer []byte, received func(piece []byte, sent bool, err error))
+}
+
+// answerPieceBytes is the size of the buffers for a long answer. It is a little more than a line reads at a time.
+const answerPieceBytes = 72 << 10
+
+// forwardInPieces is Line.Forward for commands whose replies may be too long for one buffer.
+func forwardInPieces(line Line, proto int8, commands []byte, n int,
+	reply func(answer *pieces.Replies, sent bool, err error)) {
+	pipe, piped := line.(pipelinedLine)
+	answer := new(pieces.Replies)
+	var received func(piece []byte, sent bool, err error)
+	received = func(piece []byte, sent bool, err error) {
+		answer.Add(piece)
+		if piped && err == nil && answer.Complete() < n {
+			pipe.Receive(make([]byte, 0, answerPieceBytes), received)
+			return
+		}
+		reply(answer, sent, err)
+	}
+	if piped {
+		pipe.Send(proto, commands, n, received)
+	} else {
+		line.Forward(proto, commands, n, received)
+	}
 }
 
 // forwarder sends the commands of a pipeline to the node that leads their shards, and brings the replies back. To

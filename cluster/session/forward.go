@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"duva/cache"
+	"duva/cluster/internal/command/pieces"
 	"duva/resp"
 )
 
@@ -98,11 +99,23 @@ func (s *Session) AppendExec(to []byte, r *Round) (_ []byte, n int) {
 // AnswerExec takes over the replies of another node to the commands of AppendExec. It returns false if that node has not run the
 // transaction because it does not lead the shard.
 func (r *Round) AnswerExec(answer []byte) (ran bool) {
+	var whole pieces.Replies
+	whole.Add(answer)
+	return r.AnswerExecFrom(&whole)
+}
+
+// AnswerExecFrom is AnswerExec for an answer that has arrived in pieces.
+func (r *Round) AnswerExecFrom(answer *pieces.Replies) (ran bool) {
 	var last []byte
 	refusal, queued := "", false
-	for len(answer) > 0 {
-		if last, answer = cutReply(answer); last[0] == '-' && refusal == "" {
-			refusal, queued = string(bytes.TrimSpace(last[1:])), len(answer) > 0
+	for left := answer.Complete() - 1; left >= 0; left-- {
+		if left > 0 {
+			last = answer.Next()
+		} else {
+			last = answer.Line() // the elements of EXEC stay
+		}
+		if last[0] == '-' && refusal == "" {
+			refusal, queued = string(bytes.TrimSpace(last[1:])), left > 0
 		}
 	}
 	b := &r.batches[0]
@@ -119,12 +132,10 @@ func (r *Round) AnswerExec(answer []byte) (ran bool) {
 		r.Touch()
 		return true
 	}
-	_, elements, _ := bytes.Cut(last, []byte("\n"))
 	b.Reply.Vital = r.exec.writes
 	for c := range r.awayCalls() {
 		if c.by == own { // TIME
-			last, elements = cutReply(elements)
-			c.Tick = tickIn(last)
+			c.Tick = tickIn(answer.Next())
 			continue
 		}
 		c.From = b.Reply.Mark()
@@ -133,13 +144,12 @@ func (r *Round) AnswerExec(answer []byte) (ran bool) {
 		case isDenied(c.Cmd):
 			c.Reply = &b.Reply
 			c.Cmd.Run(nil, &c.Call)
-		case r.exec.countsHere && c.Cmd.Flags&cache.PubSub != 0 && elements[0] == ':':
-			_, elements = cutReply(elements)
+		case r.exec.countsHere && c.Cmd.Flags&cache.PubSub != 0 && answer.Kind() == resp.KindInt:
+			answer.Next()
 			c.Reply = &b.Reply
 			c.Cmd.Run(nil, &c.Call)
 		default:
-			last, elements = cutReply(elements)
-			b.Reply.Raw(last)
+			answer.MoveNext(&b.Reply)
 		}
 		c.To = b.Reply.End(c.From)
 		b.Ran++

@@ -14,10 +14,15 @@ type Replies struct {
 	scanner resp.Scanner
 }
 
+// leastRead is the room that a buffer must have for a read.
+const leastRead = 512
+
 // Append reads once, and appends the bytes to a buffer. After an error it has appended nothing.
 func (r *Replies) Append(to []byte, from io.Reader) ([]byte, error) {
 	old := len(to)
-	to = slices.Grow(to, max(512, old))
+	if cap(to)-old < leastRead {
+		to = slices.Grow(to, max(leastRead, old))
+	}
 	got, err := from.Read(to[old:cap(to)])
 	if got == 0 {
 		if err == io.EOF {

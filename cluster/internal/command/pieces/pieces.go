@@ -1,0 +1,109 @@
+// Package pieces holds the replies of another node in the pieces in which they have arrived.
+//
+// One buffer would have to grow by copies, and would stay whole until its last reply has been passed on. So a long
+// answer would take about four times its size. Here each piece becomes garbage as soon as it has been read.
+package pieces
+
+import (
+	"bytes"
+
+	"duva/resp"
+)
+
+// Replies is a queue of well-formed replies. Its reader must not go beyond the complete ones.
+type Replies struct {
+	first    []byte // the unread bytes of the first piece; most answers have no other
+	later    [][]byte
+	scanner  resp.Scanner
+	complete int
+}
+
+// Add appends a piece, which may end anywhere, and keeps its memory.
+func (r *Replies) Add(piece []byte) {
+	if len(r.first) == 0 {
+		r.first = piece
+	} else {
+		r.later = append(r.later, piece)
+	}
+	for len(piece) > 0 {
+		n, done := scan(&r.scanner, piece)
+		piece = piece[n:]
+		if done {
+			r.complete++
+		}
+	}
+}
+
+func scan(s *resp.Scanner, piece []byte) (n int, done bool) {
+	n, done, err := s.Scan(piece)
+	if err != nil {
+		panic("pieces: the connection has let a malformed reply pass: " + err.Error())
+	}
+	return n, done
+}
+
+// Complete returns the number of whole replies that have been added.
+func (r *Replies) Complete() int { return r.complete }
+
+// Kind returns the kind of the next reply or element.
+func (r *Replies) Kind() resp.Kind { return resp.Kind(r.first[0]) }
+
+// Line removes the next line, such as an error or the header of an array, and returns it with its line end.
+func (r *Replies) Line() (line []byte) {
+	for {
+		if end := bytes.IndexByte(r.first, '\n'); end >= 0 {
+			return join(line, r.take(end+1))
+		}
+		line = join(line, r.take(len(r.first)))
+	}
+}
+
+// Next removes the next reply or element, and returns it.
+func (r *Replies) Next() (reply []byte) {
+	r.visitNext(func(part []byte) { reply = join(reply, part) })
+	return reply
+}
+
+// MoveNext removes the next reply or element, and appends it to another reply.
+func (r *Replies) MoveNext(to *resp.Reply) {
+	if r.Kind() == resp.KindError { // resp.Reply.Code needs it in one part
+		to.Raw(r.Next())
+		return
+	}
+	r.visitNext(to.Raw)
+}
+
+// visitNext removes the next reply or element, and calls visit with its part of each piece.
+func (r *Replies) visitNext(visit func(part []byte)) {
+	var s resp.Scanner
+	for {
+		n, done := scan(&s, r.first)
+		visit(r.take(n))
+		if done {
+			return
+		}
+	}
+}
+
+// take removes n bytes of the first piece.
+func (r *Replies) take(n int) []byte {
+	if len(r.first) == 0 {
+		panic("pieces: a reply is incomplete")
+	}
+	taken := r.first[:n:n]
+	r.first = r.first[n:]
+	for len(r.first) == 0 && len(r.later) > 0 {
+		r.first = r.later[0]
+		r.later[0] = nil
+		r.later = r.later[1:]
+	}
+	return taken
+}
+
+// join is append, but does not copy a part that is the only one.
+func join(earlier, part []byte) []byte {
+	if earlier == nil {
+		return part
+	}
+	return append(earlier, part...)
+}
