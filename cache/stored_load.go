@@ -59,6 +59,13 @@ func (r *StoredReader) Add(to *Items, e *rdb.Event) error {
 	return nil
 }
 
+// Skip notes that an item is left out, because it is damaged or Add has refused it. From then on, Add refuses the other
+// parts of its container, and the values that need a dictionary in that item.
+func (r *StoredReader) Skip() {
+	r.incomplete = false
+	r.heads.Skip()
+}
+
 // EndFile must follow each snapshot, even after an error. It returns an error if a container lacks its last part.
 func (r *StoredReader) EndFile() error {
 	r.heads.EndFile()

@@ -27,6 +27,9 @@ type Options struct {
 	// Stored allows TypeStored and TypeStoredPart, which have a Value; otherwise they are an error.
 	Stored bool
 
+	// SkipDamaged means that such an item with a wrong checksum is a KindLoss, and no error.
+	SkipDamaged bool
+
 	// SkipAbove, if set, is for a caller that only measures a file. A value, an element, a node of a list or a string of
 	// a module that has more bytes takes no memory: it is returned empty, and Reader.Skipped grows by its length. No
 	// hash is held whole either, so the TTLs that KeyDB gives its fields are a Loss.
@@ -48,7 +51,7 @@ const (
 	KindModule               // Key: the name of a module, whose data the Reader has skipped
 	KindItem                 // Type, DB, Key, Value, Deadline; instead of Value, a container has Items, and TypeModule has Module
 	KindEnd                  // Checked
-	KindLoss                 // Loss; only with Options.Losses
+	KindLoss                 // Loss; only with Options.Losses or Options.SkipDamaged
 )
 
 // Event is one part of a file. Key and Value are valid until the next call of Next. If they have OwnedBytes or more,
@@ -86,6 +89,7 @@ type Reader struct {
 	containers bool
 	losses     bool
 	stored     bool
+	skips      bool // see Options.SkipDamaged
 	modules    func(name string) bool
 	elements   container // those of the last item
 
@@ -103,6 +107,7 @@ func NewReader(r io.Reader, o Options) *Reader {
 		containers: o.Containers,
 		losses:     o.Losses,
 		stored:     o.Stored,
+		skips:      o.SkipDamaged,
 		modules:    o.Modules,
 		elements:   container{seen: seen{seed: o.Seed}},
 	}

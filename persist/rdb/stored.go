@@ -11,8 +11,8 @@ import (
 //
 //	| type | key | value, as a string | CRC-32C of the key and the value, which begins with the type (4) |
 //
-// One wrong bit can change all of a compressed value. Each item has a checksum, so that the items before the damage
-// of a file can still be recovered.
+// One wrong bit can change all of a compressed value. Each item has a checksum, so that the other items of a
+// damaged file can still be recovered.
 const (
 	TypeStoredPart Type = 62 // the next item continues the value
 	TypeStored     Type = 63 // a whole value, or its last part
@@ -50,8 +50,13 @@ func (r *Reader) storedItem(e *Event) error {
 		return err
 	}
 	e.Value = s.bytes(value)
-	if uint32(sum) != storedSum(e.Type, s.bytes(r.key), e.Value) {
+	if uint32(sum) == storedSum(e.Type, s.bytes(r.key), e.Value) {
+		return nil
+	}
+	if !r.skips {
 		return fmt.Errorf("%w in a compressed value", ErrChecksum)
 	}
+	e.Kind, e.Value = KindLoss, nil
+	e.Loss = &Loss{offset: e.Offset, DB: e.DB, Key: string(s.bytes(r.key)), What: "damaged"}
 	return nil
 }

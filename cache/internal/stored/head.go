@@ -44,7 +44,8 @@ func (w *Writer) Head(dictionaries []*dense.Dictionary) []byte {
 // Reader reads the heads of one file after the other. Equal dictionaries of several files become one. Its zero value is
 // ready.
 type Reader struct {
-	inFile []*dense.Dictionary
+	inFile []*dense.Dictionary                                  // nil for one in a skipped item
+	gap    int                                                  // the most dictionaries that skipped items may have had
 	known  map[[sha256.Size]byte]weak.Pointer[dense.Dictionary] // weak, so that a retired dictionary is freed
 }
 
@@ -55,12 +56,13 @@ func (r *Reader) Head(to []*dense.Dictionary, value []byte) (_ []*dense.Dictiona
 		return nil, nil, fmt.Errorf("its format has version %d, and this release reads version %d", version, Version)
 	}
 	for range in.number(len(value)) {
-		number := in.number(len(r.inFile) + 1)
-		if in.failed {
+		number := in.number(len(r.inFile) + r.gap + 1)
+		skipped := 0 < number && number <= len(r.inFile) && r.inFile[number-1] == nil
+		if in.failed || skipped {
 			return nil, nil, errors.New("its dictionary is not in the file")
 		}
 		if number > len(r.inFile) {
-			if err := r.define(in.bytes(in.number(len(value)))); err != nil {
+			if err := r.define(number, in.bytes(in.number(len(value)))); err != nil {
 				return nil, nil, err
 			}
 		}
@@ -76,8 +78,15 @@ func (r *Reader) Head(to []*dense.Dictionary, value []byte) (_ []*dense.Dictiona
 	return to, in.rest, nil
 }
 
+// mostSkipped limits the consecutive dictionaries in skipped items. Beyond it, the later ones are lost too.
+const mostSkipped = 256
+
+// Skip notes that the head of an item is not read. A reference to one of its dictionaries then looks like the first
+// use, and fails because no dictionary follows.
+func (r *Reader) Skip() { r.gap = mostSkipped }
+
 // define adds the next dictionary of the file.
-func (r *Reader) define(text []byte) (err error) {
+func (r *Reader) define(number int, text []byte) (err error) {
 	sum := sha256.Sum256(text)
 	d := r.known[sum].Value()
 	if d == nil {
@@ -87,7 +96,8 @@ func (r *Reader) define(text []byte) (err error) {
 		r.makeKnown()
 		r.known[sum] = weak.Make(d)
 	}
-	r.inFile = append(r.inFile, d)
+	r.inFile = append(r.inFile, make([]*dense.Dictionary, number-len(r.inFile))...)
+	r.inFile[number-1] = d
 	return nil
 }
 
@@ -105,7 +115,7 @@ func (r *Reader) Sibling() Reader {
 
 // EndFile prepares the Reader for another file.
 func (r *Reader) EndFile() {
-	r.inFile = nil
+	r.inFile, r.gap = nil, 0
 	maps.DeleteFunc(r.known, func(_ [sha256.Size]byte, p weak.Pointer[dense.Dictionary]) bool {
 		return p.Value() == nil
 	})

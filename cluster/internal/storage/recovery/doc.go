@@ -5,6 +5,7 @@
 //	cut.go        finds the flush that --until means, even if a clock was set back
 //	plan.go       lists the routes to each shard, the best first; it only computes
 //	replay.go     follows a route in a node.Offline, and the next one if that fails
+//	salvage.go    saves as much of a damaged snapshot or dump as possible
 //	setup.go      finds the users, settings, functions and indexes
 //	output.go     joins the dumps of the shards
 //

@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"strconv"
@@ -17,7 +16,8 @@ import (
 // dump is an open RDB file.
 type dump struct {
 	vfs.File
-	size int64
+	size       int64
+	isSnapshot bool // it may have compressed values
 }
 
 // openDump takes the results of an Open.
@@ -29,49 +29,10 @@ func openDump(file vfs.File, err error) (dump, error) {
 	if err != nil {
 		file.Close()
 	}
-	return dump{file, size}, err
+	return dump{File: file, size: size}, err
 }
 
 func (d dump) whole() io.Reader { return io.NewSectionReader(d, 0, d.size) }
-
-// readable returns an RDB file with the keys before the first damage, their number, and that damage, if there is any.
-func (d dump) readable(p *progress, isSnapshot bool) (content io.Reader, keys int64, damage error) {
-	options := rdb.Options{Size: d.size, Containers: true, Modules: cache.LoadsModule, Stored: isSnapshot}
-	in := rdb.NewReader(p.reading(d.whole()), options)
-	intact := int64(0)
-	for {
-		kind, err := skipPart(in)
-		if err != nil || kind == rdb.KindEnd {
-			var end bytes.Buffer
-			if intact == 0 {
-				end.Write(rdb.AppendHeader(nil, node.DumpHeader(0)))
-			}
-			_ = rdb.NewWriter(&end, false).Finish() // a bytes.Buffer never fails
-			return io.MultiReader(io.NewSectionReader(d, 0, intact), &end), keys, err
-		}
-		intact = in.Offset()
-		if kind == rdb.KindItem {
-			keys++
-		}
-	}
-}
-
-// skipPart reads the next part of a file, with all its elements.
-func skipPart(in *rdb.Reader) (rdb.Kind, error) {
-	e, err := in.Next()
-	for err == nil && e.Type == rdb.TypeStoredPart {
-		if e, err = in.Next(); err == nil && !e.Type.Stored() {
-			err = fmt.Errorf("offset %d: a compressed value lacks its last part", e.Offset)
-		}
-	}
-	for err == nil && e.Kind == rdb.KindItem && e.Type.Shape() != rdb.NoContainer {
-		_, err = in.Element()
-	}
-	if err == io.EOF {
-		err = nil
-	}
-	return e.Kind, err
-}
 
 // mostFields is the number of fields among which headOf looks. Snapshots may have any number of further ones.
 const mostFields = 16
@@ -124,20 +85,22 @@ func (r *recovery) copyDump(d *directory, out *output) error {
 	case r.until < began:
 		return r.outOfReach(began)
 	}
-	content, keys, damage := file.readable(&r.progress, false)
-	if damage != nil {
-		r.problem("%s has a damaged file, so keys may be missing or wrong: %s: %v", d.path, name, damage)
-	}
 	r.note("%s has no log, so the keys are those of its last save.", d.path)
-	r.rows = []row{{shard: node.Whole, slots: allSlots, from: d.path, keys: keys, unsent: unsent, lastWrite: began,
-		roughly: true}}
 	if err := out.begin(rdb.AppendHeader(nil, node.DumpHeader(time.Now().UnixMilli()))); err != nil {
 		return err
 	}
-	return out.include(func(w io.Writer) error {
-		_, err := io.Copy(w, content)
-		return err
-	}, &r.progress)
+	found, err := r.salvage(file, name+" in "+d.path, func(content io.Reader) error {
+		return out.include(func(w io.Writer) error {
+			_, err := io.Copy(w, content)
+			return err
+		}, &r.progress)
+	})
+	if !found.intact() {
+		r.problem("%s has a damaged file, so keys may be missing or wrong", d.path)
+	}
+	r.rows = []row{{shard: node.Whole, slots: allSlots, from: d.path, keys: found.usable.keys, unsent: unsent,
+		lastWrite: began, roughly: true}}
+	return err
 }
 
 // mentionDump tells the operator of a dump beside a damaged log. Only the operator can choose between the two, because

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"runtime/debug"
 
 	"duva/cluster/internal/level/downgrade"
@@ -18,6 +19,7 @@ const mostDatabases = 16384
 type rebuilt struct {
 	*node.Offline
 	row
+	corrected bool // its snapshot had only a flipped bit
 }
 
 // recoverShard writes a shard by the first route that works. It returns only the errors of the output, and a
@@ -35,7 +37,7 @@ func (r *recovery) recoverShard(p plan, out *output) error {
 		}
 		defer shard.Close()
 		switch {
-		case route.base.Damaged:
+		case route.base.Damaged && !shard.corrected:
 			r.problem("slots %s come from a damaged snapshot, so keys may be missing or wrong", p.slots)
 		case route.behind:
 			r.problem("slots %s may lack writes, because their best replica is damaged, or had not caught up", p.slots)
@@ -78,7 +80,7 @@ func (r *recovery) rebuild(p plan, route route, shape node.Shape) (*rebuilt, err
 	if err != nil {
 		return nil, err
 	}
-	s := &rebuilt{offline, row{shard: p.shard, slots: p.slots, from: route.final().dir.path}}
+	s := &rebuilt{Offline: offline, row: row{shard: p.shard, slots: p.slots, from: route.final().dir.path}}
 	if err := r.follow(s, route); err != nil {
 		s.Close()
 		return nil, err
@@ -113,16 +115,15 @@ func (r *recovery) install(s *rebuilt, h *history, b base) error {
 		return err
 	}
 	defer file.Close()
-	content := file.whole()
-	if b.Damaged {
-		intact, keys, damage := file.readable(&r.progress, true)
-		if damage != nil {
-			r.problem("only the first %d keys of %s in %s can be read: %v", keys, b.Name, h.dir.path, damage)
-		}
-		content = intact
-	}
 	s.lastWrite, s.roughly = b.latest, h.firstWrite == 0 || h.firstWrite > b.latest
-	return s.Install(r.progress.reading(content))
+	load := func(content io.Reader) error { return s.Install(r.progress.reading(content)) }
+	if !b.Damaged {
+		return load(file.whole())
+	}
+	file.isSnapshot = true
+	found, err := r.salvage(file, b.Name+" in "+h.dir.path, load)
+	s.corrected = found.corrected
+	return err
 }
 
 func (r *recovery) apply(s *rebuilt, l leg, committed uint64) error {
