@@ -38,6 +38,9 @@ type containers struct {
 	element []byte // see hold
 	streams stream.Memory
 	ranks   []uint32 // scratch memory of LREM
+
+	prefix  []byte // see leafCompressor.Prefix
+	decoded int    // bytes that have been read from compressed leaves; tests measure work by it
 }
 
 const (

@@ -3,19 +3,29 @@ package cache
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 
 	"duva/cache/internal/dense"
+	"duva/cache/internal/slab"
 	"duva/cache/types"
 )
 
 // A compressed leaf has the vlen of a compressed record, with the length of its used part:
 //
-//	+------------+----------------------+-----------+==========================================+
-//	| number (4) | blockMark | vlen (4) | bytes (4) | compressed bytes, or the number of a blob |
-//	+------------+----------------------+-----------+==========================================+
+//	+------------+----------------------+-----------+------------+===========================================+========+
+//	| number (4) | blockMark | vlen (4) | bytes (3) | length (1) | compressed bytes, or the number of a blob | filter |
+//	+------------+----------------------+-----------+------------+===========================================+========+
 //
 // bytes is the size of the raw block. Each annex numbers its dictionaries itself, so it can pass to another owner.
-const leafHeader = blockHeader + 4
+// length is that of the filter, which only a leaf of a list has, and only as far as its cell has room left.
+const (
+	leafHeader     = blockHeader + 4
+	filterLengthAt = leafHeader - 1
+	rawBytesMask   = 1<<24 - 1
+)
+
+// sharedLeaf is the length up to which a leaf may have several elements.
+const sharedLeaf = 1 << 10
 
 // home returns the store that owns the blocks.
 func (m *containers) home() *store {
@@ -40,7 +50,7 @@ func (m *containers) header(block uint32) (r ref, vlen uint32) {
 
 // rawBytes returns the size that a compressed leaf had as a raw block.
 func (m *containers) rawBytes(r ref) int {
-	return int(binary.LittleEndian.Uint32(m.st.slabs.At(r)[blockHeader:]))
+	return int(binary.LittleEndian.Uint32(m.st.slabs.At(r)[blockHeader:]) & rawBytesMask)
 }
 
 // dictionary returns the dictionary of a leaf, or nil if it is raw.
@@ -51,19 +61,32 @@ func (m *containers) dictionary(block uint32) *dense.Dictionary {
 	return nil
 }
 
-// decode is At for a compressed leaf.
-func (m *containers) decode(block uint32) []byte {
+// filter returns the filter in the cell of a compressed leaf.
+func (m *containers) filter(r ref) []byte {
+	cell := m.st.slabs.At(r)[:m.st.slabs.Size(r)]
+	return cell[len(cell)-int(cell[filterLengthAt]):]
+}
+
+// readCell returns a compressed leaf that is about to be decoded.
+func (m *containers) readCell(block uint32) compressedCell {
 	r, vlen := m.header(block)
-	home, id := m.home(), m.cellID(r)
-	home.compression.leafDictionary = m.leaves.slotOf(vlen).dictionary
+	z := m.home().compression
+	z.leafDictionary, z.begun = m.leaves.slotOf(vlen).dictionary, true
 	// A queue soon uses the number and the cell of a leaf again, so the name includes some of its bytes.
 	name := block + vlen*binary.LittleEndian.Uint32(m.st.slabs.At(r)[leafHeader:])
-	return home.decode(&compressedCell{m.st, &m.leaves, id, vlen, name})
+	return compressedCell{m.st, &m.leaves, m.cellID(r), vlen, name}
+}
+
+// decode is At for a compressed leaf.
+func (m *containers) decode(block uint32) []byte {
+	home, c := m.home(), m.readCell(block)
+	home.containers.decoded += c.length()
+	return home.decode(&c)
 }
 
 // compressLeaf compresses a leaf with a dictionary, unless it is about as small as it is. It returns the length of the
 // leaf if that was work.
-func compressLeaf(leaf types.Leaf, d *dense.Dictionary) (work int) {
+func compressLeaf(kind Kind, leaf types.Leaf, d *dense.Dictionary) (work int) {
 	m := blocksOf(leaf.Memory)
 	if d == nil || m.dictionary(leaf.Block) == d {
 		return 0
@@ -83,11 +106,27 @@ func compressLeaf(leaf types.Leaf, d *dense.Dictionary) (work int) {
 	if z.mode != CompressAll && !dense.Promising(value) {
 		return visitWork
 	}
-	compressed, ok := z.needEncoder(m.st.recycler).Encode(d, value, most)
-	if ok && m.placeCompressed(leaf.Block, d, compressed, len(value), raw) {
-		m.release(r)
+	if compressed, ok := z.needEncoder(m.st.recycler).Encode(d, value, most); ok {
+		replaceLeaf(kind, leaf, d, compressed, value, raw)
 	}
 	return len(value)
+}
+
+// replaceLeaf stores the compressed form of a leaf with the bytes of value, unless there are too many dictionaries.
+func replaceLeaf(kind Kind, leaf types.Leaf, d *dense.Dictionary, compressed, value []byte, raw int) {
+	m := blocksOf(leaf.Memory)
+	old, _ := m.header(leaf.Block)
+	if !m.placeCompressed(leaf.Block, d, compressed, len(value), raw) {
+		return
+	}
+	if kind == KindList {
+		r, vlen := m.header(leaf.Block)
+		if vlen&isExternal == 0 {
+			m.st.slabs.At(r)[filterLengthAt] = byte(min(m.st.slabs.Size(r)-leafHeader-len(compressed), math.MaxUint8))
+		}
+		m.home().containers.BuildFilters(leaf, value, m.filter(r))
+	}
+	m.release(old)
 }
 
 // placeCompressed gives a block a new cell with compressed bytes. It returns false if there are too many dictionaries.
@@ -174,5 +213,43 @@ func (leafCompressor) Copy(to, from types.Memory, block uint32) uint32 {
 		target.cells.give(copied - 1)
 		return 0
 	}
+	target.st.slabs.At(*target.cells.at(copied - 1))[filterLengthAt] = byte(len(source.filter(r)))
 	return copied
+}
+
+func (leafCompressor) Prefix(memory types.Memory, block uint32, need func([]byte) int) []byte {
+	m := blocksOf(memory)
+	home, c := m.home(), m.readCell(block)
+	if c.length() <= sharedLeaf { // to read the name of a long value is no use of that value
+		if whole := home.warmCopy(&c); whole != nil {
+			home.containers.decoded += len(whole)
+			return whole
+		}
+	}
+	compressed, _ := m.st.payload(ref(c.id), c.vlen)
+	prefix := m.leaves.slotOf(c.vlen).dictionary.DecodePrefix(home.containers.prefix, compressed, c.length(), need)
+	if cap(prefix) <= arenaBytes {
+		home.containers.prefix = prefix
+	}
+	home.containers.decoded += len(prefix)
+	return prefix
+}
+
+func (leafCompressor) Filter(memory types.Memory, block uint32) []byte {
+	m := blocksOf(memory)
+	if r, vlen := m.header(block); vlen&isCompressed != 0 {
+		return m.filter(r)
+	}
+	return nil
+}
+
+func (leafCompressor) Fit(memory types.Memory, block uint32) {
+	m := blocksOf(memory)
+	r, vlen := m.header(block)
+	raw := int(vlen & rawLengthMask)
+	if blockHeader+raw <= slab.MaxCell {
+		raw = slab.CellFor(blockHeader+raw) - blockHeader
+	}
+	word := m.st.slabs.At(r)[blockHeader:]
+	binary.LittleEndian.PutUint32(word, binary.LittleEndian.Uint32(word)&^rawBytesMask|uint32(raw))
 }

@@ -33,7 +33,13 @@ func (z *compression) takeChanges() leafChanges {
 }
 
 // hasFewFields reports whether a large hash is to be compressed.
-func hasFewFields(v *types.Container) bool { return v.Len() <= fewFields && v.Bytes() <= longestLeaf }
+func hasFewFields(v *types.Container) bool { return visitIfFewFields(v, func(types.Leaf) {}) }
+
+// visitIfFewFields is hasFewFields for a caller that also needs the raw leaves, which saves a pass over all leaves. It
+// may visit some even if it returns false.
+func visitIfFewFields(v *types.Container, visit func(types.Leaf)) bool {
+	return v.Len() <= fewFields && v.RawLeaves(visit) <= longestLeaf
+}
 
 // coversLeaves reports whether the raw leaves of a large hash or list are to be compressed. Lists have no least length,
 // because one that has been drained would then need more memory after a restart.
@@ -45,23 +51,51 @@ func isEnd(leaf types.Leaf, list *types.Container) bool {
 }
 
 // compressNewLeaf is compressLeaf for a leaf that is raw, and has not been tried since its size last changed.
-func compressNewLeaf(leaf types.Leaf, d *dense.Dictionary) (work int) {
+func compressNewLeaf(kind Kind, leaf types.Leaf, d *dense.Dictionary) (work int) {
 	if _, vlen := blocksOf(leaf.Memory).header(leaf.Block); vlen&(isCompressed|blockTried) != 0 {
 		return 0
 	}
-	return compressLeaf(leaf, d)
+	return compressLeaf(kind, leaf, d)
 }
 
 // compressFields compresses the raw leaves of a large hash.
 func (it item) compressFields(d *dense.Dictionary) {
 	v := it.container()
-	if it.kind() != KindHash || d == nil || !hasFewFields(&v) {
+	raw := make([]types.Leaf, 0, wrapperFields)
+	if it.kind() != KindHash || d == nil || !visitIfFewFields(&v, func(leaf types.Leaf) { raw = append(raw, leaf) }) {
 		return
 	}
-	for rank := 0; rank < v.Len(); {
-		leaf := v.LeafAt(rank)
-		it.d.st.compression.learning.written += compressNewLeaf(leaf, d)
-		rank = leaf.To
+	for _, leaf := range raw {
+		it.d.st.compression.learning.written += compressNewLeaf(KindHash, leaf, d)
+	}
+}
+
+// endFieldEdit is endEdit for a hash, which may be large or have got field TTLs.
+func (it item) endFieldEdit(v *types.Container) {
+	switch changes := it.d.st.compression.takeChanges(); {
+	case it.kind() != KindHash:
+		it.d.st.forgetEdit()
+	case !v.Large():
+		it.endEdit()
+	case changes.Raw:
+		it.keepRawLeaves(v, changes.expandedBy)
+	}
+}
+
+// keepRawLeaves makes a large hash warm. Only its raw leaves take room in the pool.
+func (it item) keepRawLeaves(v *types.Container, expandedBy int) {
+	z, memory := it.d.st.compression, 0
+	if !visitIfFewFields(v, func(leaf types.Leaf) { memory += len(leaf.Memory.At(leaf.Block)) }) {
+		it.d.st.forgetEdit()
+		return
+	}
+	e := &z.edit
+	if e.dictionary == nil {
+		e.warmValue = warmValue{dictionary: z.leafDictionary}
+	}
+	if e.dictionary != nil || it.beginWarmth(0) {
+		e.length, e.memory = 0, 0
+		it.keepEdit(memory, min(max(int(e.spared)+expandedBy, 0), memory))
 	}
 }
 
@@ -88,7 +122,7 @@ func (it item) compressChanges(v *types.Container) {
 		}
 		leaf := v.LeafAt(rank)
 		if !isEnd(leaf, v) {
-			length := compressNewLeaf(leaf, d)
+			length := compressNewLeaf(KindList, leaf, d)
 			work += length
 			z.learning.written += length
 		}
@@ -137,7 +171,7 @@ func (st *store) continueLeaves() (work int) {
 			}
 			eligible := covered && (form == training.Hash || !isEnd(leaf, &v))
 			if had != nil || eligible {
-				work += compressLeaf(leaf, d)
+				work += compressLeaf(it.kind(), leaf, d)
 			}
 			s.rank, s.gained = leaf.To, s.gained || m.dictionary(leaf.Block) != had
 		}

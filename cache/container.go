@@ -171,7 +171,7 @@ func (s *Space) closeWrite(c *Call, k *Key, o *opened, n int) {
 		o.it.d.setValue(o.it.pn, o.it.i, k.Bytes, changed)
 		o.it.adopt()
 		if edits {
-			o.it.endHashEdit(v)
+			o.it.endFieldEdit(v)
 		} else if st.compression != nil && o.kind == KindList {
 			o.it.compressChanges(v)
 		}

@@ -148,7 +148,7 @@ func runHSetNX(s *Space, c *Call) {
 	if !s.openWrite(c, k, KindHash, &o) {
 		return
 	}
-	if _, _, taken := getField(&o.Container, c.Args[2], c.Now); taken {
+	if _, _, taken := measureField(&o.Container, c.Args[2], c.Now); taken {
 		c.Reply.Int(0)
 		return
 	}
@@ -203,14 +203,14 @@ func runHMGet(s *Space, c *Call) {
 
 func runHStrLen(s *Space, c *Call) {
 	if v, ok := s.openRead(c, &c.Keys[0], KindHash); ok {
-		value, _, _ := getField(&v, c.Args[2], c.Now)
-		c.Reply.Int(int64(len(value)))
+		length, _, _ := measureField(&v, c.Args[2], c.Now)
+		c.Reply.Int(int64(length))
 	}
 }
 
 func runHExists(s *Space, c *Call) {
 	if v, ok := s.openRead(c, &c.Keys[0], KindHash); ok {
-		_, _, found := getField(&v, c.Args[2], c.Now)
+		_, _, found := measureField(&v, c.Args[2], c.Now)
 		c.Reply.Int(oneIf(found))
 	}
 }
@@ -264,6 +264,9 @@ func (p hashPart) append(r *resp.Reply, field, value []byte) {
 
 // encode is an encoder.
 func (p hashPart) encode(r *resp.Reply, v *types.Container, rank, n, most int) (done int) {
+	if p == onlyFields {
+		v.AsHash().SkipValues()
+	}
 	v.AsHash().Each(rank, n, func(field, value []byte) bool {
 		p.append(r, field, value)
 		done++
@@ -362,6 +365,9 @@ func runHRandField(s *Space, c *Call) {
 		return
 	}
 	h := v.AsHash()
+	if !p.pairs {
+		h.SkipValues()
+	}
 	p.run(s, c, h.Len(), func(rank, n int) {
 		h.Each(rank, n, func(field, value []byte) bool {
 			p.appendField(c.Reply, field, value)
@@ -401,5 +407,8 @@ func runHScan(s *Space, c *Call) {
 		return
 	}
 	h := v.AsHash()
+	if e.namesOnly {
+		h.SkipValues()
+	}
 	e.run(s, c, func(cursor uint64, n int) uint64 { return h.Scan(cursor, n, visit) })
 }

@@ -79,6 +79,16 @@ func getField(v *types.Container, field []byte, now Millis) (value []byte, deadl
 	return value, deadline, ok
 }
 
+// measureField is getField for a caller that needs at most the length of the value.
+func measureField(v *types.Container, field []byte, now Millis) (length int, deadline Millis, ok bool) {
+	if !v.Expiring() {
+		length, ok = v.AsHash().ValueLength(field)
+		return length, 0, ok
+	}
+	value, deadline, ok := getField(v, field, now)
+	return len(value), deadline, ok
+}
+
 // countFields returns the number of living fields of either kind of hash.
 func countFields(v *types.Container, now Millis) int {
 	if !v.Expiring() {

@@ -173,7 +173,7 @@ func appendFieldDeadlines(s *Space, c *Call, unit, base Millis) {
 	}
 	c.Reply.Array(len(fields))
 	for _, field := range fields {
-		switch _, deadline, ok := getField(&v, field, c.Now); {
+		switch _, deadline, ok := measureField(&v, field, c.Now); {
 		case !ok:
 			c.Reply.Int(fieldMissing)
 		case deadline == 0:

@@ -60,8 +60,8 @@ func (s *Space) copiedStrings(c *Call, keys []Key) (bytes int64) {
 // copiedFields returns the bytes of the values of some fields. It calls rest after each field, with its work.
 func copiedFields(v *types.Container, fields [][]byte, now Millis, rest func(work int)) (bytes int64) {
 	for _, field := range fields {
-		value, _, _ := getField(v, field, now)
-		bytes += int64(len(value))
+		length, _, _ := measureField(v, field, now)
+		bytes += int64(length)
 		rest(findWork)
 	}
 	return bytes

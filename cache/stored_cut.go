@@ -98,6 +98,7 @@ func (v *viewed) takeLeaves(into *Items, bytes int) {
 		m, p := blocksOf(leaf.Memory), stored.Piece{Dictionary: v.sparing}
 		if r, vlen := m.header(leaf.Block); vlen&isCompressed != 0 {
 			p = m.st.pieceOf(&m.leaves, r, vlen)
+			p.Bytes = p.Bytes[:len(p.Bytes)-len(m.filter(r))]
 		} else {
 			p.Bytes = leaf.Bytes()
 			p.RawLength = len(p.Bytes)

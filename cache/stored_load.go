@@ -217,7 +217,7 @@ func (s *Space) loadLeaves(c *Call, k *Key, body *stored.Body, deadline Millis) 
 	}
 	for body.More() && err == nil {
 		var grown bool
-		if grown, err = st.loadLeaf(&v, body); grown {
+		if grown, err = st.loadLeaf(kind, &v, body); grown {
 			old.flags = metaRaw
 		}
 	}
@@ -228,14 +228,15 @@ func (s *Space) loadLeaves(c *Call, k *Key, body *stored.Body, deadline Millis) 
 }
 
 // loadLeaf appends the next piece to a container. For grown see kindRow.
-func (st *store) loadLeaf(v *types.Container, body *stored.Body) (grown bool, err error) {
+func (st *store) loadLeaf(kind Kind, v *types.Container, body *stored.Body) (grown bool, err error) {
 	p, err := body.Next()
 	if err != nil {
 		return false, err
 	}
 	var leaf types.Leaf
 	var ok bool
-	if raw := st.compression.rawPiece(&p); body.Form == stored.List {
+	raw := st.compression.rawPiece(&p)
+	if kind == KindList {
 		leaf, ok = v.AsList().AppendLeaf(raw)
 	} else {
 		fields := v.Len()
@@ -248,12 +249,12 @@ func (st *store) loadLeaf(v *types.Container, body *stored.Body) (grown bool, er
 		return false, errStoredLeaf
 	}
 	m := blocksOf(leaf.Memory)
-	switch r, _ := m.header(leaf.Block); {
+	switch {
 	case !m.leaves.takes(p.Dictionary):
 	case !p.Compressed:
-		compressLeaf(leaf, p.Dictionary)
-	case m.placeCompressed(leaf.Block, p.Dictionary, p.Bytes, p.RawLength, len(m.At(leaf.Block))):
-		m.release(r)
+		compressLeaf(kind, leaf, p.Dictionary)
+	default:
+		replaceLeaf(kind, leaf, p.Dictionary, p.Bytes, raw, len(m.At(leaf.Block)))
 	}
 	return grown, nil
 }

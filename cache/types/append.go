@@ -76,7 +76,7 @@ func (t *Container) last(k uint64, name []byte) bool {
 	default:
 		var p path
 		t.seek(&p, t.size-1)
-		c = t.compare(t.at(p[0].block), p[0].i, k, name)
+		c = t.compare(t.names(p[0].block), p[0].i, k, name)
 	}
 	return c < 0 || c == 0 && t.keyed
 }
@@ -100,7 +100,8 @@ func (t *Container) flushTail() {
 	if t.size > 0 {
 		t.seek(&p, t.size-1)
 	}
-	if all := used(t.at(p[0].block)) + len(leaf) - headBytes; all <= t.s.leaf {
+	if all := t.usedBy(p[0].block) + len(leaf) - headBytes; all <= t.s.leaf {
+		t.dropFilter(&p)
 		join(t.change(p[0].block, all), leaf, t.width, 0, n)
 		t.add(&p, 1, n)
 		return

@@ -5,12 +5,11 @@ package types
 // insert adds an element at a path, which then leads to it.
 func (t *Container) insert(p *path, k uint64, e []byte) {
 	size := cost(t.width, len(e))
-	var all int // bytes of the leaf
+	var n, all int // elements and bytes of the leaf
 	for {
 		at := &p[0]
-		b := t.at(at.block)
-		n, i := count(b), at.i
-		all = used(b)
+		i := at.i
+		n, all = t.head(p)
 		most := t.s.leaf
 		if at.block == 0 {
 			most = max(most, int(t.most))
@@ -32,12 +31,17 @@ func (t *Container) insert(p *path, k uint64, e []byte) {
 		case big:
 			m = i
 		}
+		if (m == 0 || m == n) && t.compressedLength(at.block) != 0 {
+			t.splitAtEdge(p, k)
+			continue
+		}
 		right := t.split(p, m, k)
 		if i > m || m == n {
 			at.block, at.i = right, i-m
 			p[1].i++
 		}
 	}
+	t.dropFilter(p)
 	put(t.change(p[0].block, all+size), t.width, p[0].i, k, e)
 	t.add(p, 1, 1)
 	if size > t.s.leaf {
@@ -53,6 +57,7 @@ func (t *Container) moveRunToBlock() {
 
 // replace changes an element, but not its place in the order. The path is invalid afterwards.
 func (t *Container) replace(p *path, k uint64, e []byte) {
+	t.dropFilter(p)
 	b := t.edit(p[0].block)
 	i := p[0].i
 	if old := entry(b, t.width, i); len(old) == len(e) {
@@ -138,6 +143,12 @@ func (t *Container) follow(p *path, level int, it item) {
 
 // remove deletes n elements of a leaf. The path is invalid afterwards.
 func (t *Container) remove(p *path, n int) {
+	if t.height > 0 && t.compressedLength(p[0].block) != 0 && n == int(t.leafItem(p).below) {
+		t.add(p, 1, -n)
+		t.free(p[0].block)
+		t.drop(p, 1)
+		return
+	}
 	b := t.edit(p[0].block)
 	cut(b, t.width, p[0].i, p[0].i+n)
 	t.fit(p[0].block)
@@ -148,13 +159,12 @@ func (t *Container) remove(p *path, n int) {
 // shrink deletes a block that has become empty, and merges one that is less than a third full with a neighbour.
 func (t *Container) shrink(p *path, level int) {
 	block := p[level].block
-	b := t.at(block)
 	if level == t.height {
 		switch {
 		case t.size == 0 && (t.root != 0 || t.Bare()):
 			t.Clear()
-		case level > 0 && count(b) == 1:
-			t.root = itemAt(b, 0).child
+		case level > 0 && count(t.at(block)) == 1:
+			t.root = itemAt(t.at(block), 0).child
 			t.height--
 			t.free(block)
 			p[level-1].block = t.root
@@ -162,7 +172,7 @@ func (t *Container) shrink(p *path, level int) {
 		}
 		return
 	}
-	up := &p[level+1]
+	b, up := t.at(block), &p[level+1]
 	limit := t.s.leaf
 	if level > 0 {
 		limit = headBytes + t.s.children*itemBytes
@@ -196,13 +206,14 @@ func (t *Container) shrink(p *path, level int) {
 	if level == 0 {
 		join(to, from, t.width, 0, count(from))
 		t.moved(right.child, left.child, n)
+		t.dropFilter(p)
 	} else {
 		for i := range count(from) {
 			putItem(to, n+i, itemAt(from, i))
 		}
-		first := itemAt(to, n)
-		first.key = right.key
-		setItem(to, n, first)
+		if t.width > 0 { // in a list, the key is the child's own filter
+			setKey(to, n, right.key)
+		}
 	}
 	addBelow(t.edit(up.block), up.i, int(right.below))
 	t.free(right.child)
@@ -238,7 +249,8 @@ func (t *Container) removeRange(rank, n int) {
 		for (many || t.index.root == 0) && top < t.height && p[top].i == 0 && below(t.at(p[top+1].block), p[top+1].i) <= n {
 			top++
 		}
-		d := min(n, count(t.at(p[0].block))-p[0].i)
+		inLeaf, _ := t.head(&p)
+		d := min(n, inLeaf-p[0].i)
 		if top > 0 {
 			d = below(t.at(p[top].block), p[top].i)
 		}

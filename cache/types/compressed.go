@@ -11,6 +11,16 @@ type Compressor interface {
 
 	// Copy returns a new block with the compressed bytes of another one, or 0 if the caller has to copy raw bytes.
 	Copy(to, from Memory, block uint32) uint32
+
+	// Prefix decodes the start of a compressed leaf, until it has as many bytes as need returns for those so far. The
+	// result is valid until the next call. The caller may change it, unless it is the whole leaf.
+	Prefix(m Memory, block uint32, need func(prefix []byte) int) []byte
+
+	// Filter returns the bytes that Store.BuildFilters has filled for a leaf. A raw leaf has none.
+	Filter(m Memory, block uint32) []byte
+
+	// Fit lowers the raw size of a compressed leaf to that of a new block for its bytes.
+	Fit(m Memory, block uint32)
 }
 
 // UseCompressor must be called when the store gets a compressed leaf.
@@ -52,12 +62,73 @@ func (t *Container) expand(block uint32) {
 	}
 }
 
+// compressedLength returns the used bytes of a leaf if it is compressed, and otherwise 0.
+func (t *Container) compressedLength(block uint32) int {
+	if t.s.compressor == nil {
+		return 0
+	}
+	return t.measureLength(block)
+}
+
+// measureLength is apart from compressedLength, so that the compiler inlines that.
+func (t *Container) measureLength(block uint32) (used int) {
+	if block != 0 && (t.width == 0 || t.pairs) {
+		used, _, _ = t.s.compressor.Measure(t.memory(), t.resolve(block))
+	}
+	return used
+}
+
+// decodePrefix is Compressor.Prefix.
+func (t *Container) decodePrefix(block uint32, need func(prefix []byte) int) []byte {
+	return t.s.compressor.Prefix(t.memory(), t.resolve(block), need)
+}
+
 // usedBy returns the used bytes of a block without decoding it.
 func (t *Container) usedBy(block uint32) int {
-	if n, _, _ := t.s.measure(t.memory(), t.resolve(block)); n != 0 {
+	if n := t.compressedLength(block); n != 0 {
 		return n
 	}
 	return used(t.at(block))
+}
+
+// head returns the number of elements and the used bytes of the leaf on a path, without decoding it.
+func (t *Container) head(p *path) (n, bytes int) {
+	if bytes = t.compressedLength(p[0].block); bytes != 0 {
+		return int(t.leafItem(p).below), bytes
+	}
+	b := t.at(p[0].block)
+	return count(b), used(b)
+}
+
+// leafItem returns what the parent knows about the leaf on a path. A leaf without a parent has the key 0.
+func (t *Container) leafItem(p *path) item {
+	if t.height == 0 {
+		return item{child: t.root, below: uint32(t.size)}
+	}
+	return itemAt(t.at(p[1].block), p[1].i)
+}
+
+// keyFor returns the key that the leaf on a path needs in another place.
+func (t *Container) keyFor(p *path) uint64 {
+	if t.width == 0 {
+		return t.leafItem(p).key
+	}
+	return key(t.outline(p[0].block), t.width, 0)
+}
+
+// splitAtEdge is split for a path to the start or the end of a compressed leaf, which stays compressed. The path then
+// leads to the empty leaf.
+func (t *Container) splitAtEdge(p *path, k uint64) {
+	old, empty := t.leafItem(p), t.alloc(headBytes)
+	if p[0].i > 0 {
+		t.follow(p, 0, item{key: k, child: empty})
+		p[1].i++
+	} else {
+		t.s.compressor.Fit(t.memory(), t.resolve(old.child)) // Bytes must not depend on compression
+		t.follow(p, 0, item{t.keyFor(p), old.child, old.below})
+		setItem(t.edit(p[1].block), p[1].i, item{key: old.key, child: empty})
+	}
+	p[0].block, p[0].i = empty, 0
 }
 
 // Changes says which leaves may be worth compressing after a container has changed.
@@ -90,6 +161,9 @@ type Leaf struct {
 	Memory   Memory
 	Block    uint32
 	From, To int
+
+	parent uint32 // 0: the leaf is the root
+	place  int    // in the parent
 }
 
 // Bytes returns the used part of the leaf, for reading.
@@ -102,9 +176,28 @@ func (l Leaf) Bytes() []byte {
 func (t *Container) LeafAt(rank int) Leaf {
 	var p path
 	t.seek(&p, rank)
-	from, n := rank-p[0].i, t.size
-	if t.height > 0 {
-		n = below(t.at(p[1].block), p[1].i)
+	return t.leafOn(&p, rank-p[0].i)
+}
+
+// leafOn returns the leaf on a path, whose first element has a rank.
+func (t *Container) leafOn(p *path, rank int) Leaf {
+	end := rank + int(t.leafItem(p).below)
+	return Leaf{t.memory(), t.resolve(p[0].block), rank, end, t.resolve(p[1].block), p[1].i}
+}
+
+// RawLeaves passes the leaves of a large container that are not compressed to f. It returns the memory that all leaves
+// would take raw.
+func (t *Container) RawLeaves(f func(Leaf)) (bytes int) {
+	var p path
+	t.seek(&p, 0)
+	m := t.memory()
+	for more := true; more; more = t.nextLeaf(&p) {
+		_, raw, _ := t.s.measure(m, t.resolve(p[0].block))
+		if raw == 0 {
+			raw = len(t.at(p[0].block))
+			f(t.leafOn(&p, t.rank(&p)))
+		}
+		bytes += raw
 	}
-	return Leaf{t.memory(), t.resolve(p[0].block), from, from + n}
+	return bytes
 }

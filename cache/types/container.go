@@ -48,8 +48,8 @@ func (t *Container) CopyFrom(o *Container) {
 	}
 	var p path
 	o.seek(&p, 0)
-	for more := true; more; more = o.next(&p) {
-		size := used(o.at(p[0].block))
+	for more := true; more; more = o.nextLeaf(&p) {
+		n, size := o.head(&p)
 		leaf := o.s.copyCompressed(t.memory(), o.memory(), o.resolve(p[0].block))
 		if leaf != 0 {
 			t.gain(max(size, t.s.leaf))
@@ -57,9 +57,7 @@ func (t *Container) CopyFrom(o *Container) {
 			leaf = t.alloc(size)
 			copy(t.memory().At(leaf), o.at(p[0].block)[:size])
 		}
-		b := o.at(p[0].block)
-		p[0].i = count(b)
-		t.addLeaf(leaf, key(b, t.width, 0), count(b))
+		t.addLeaf(leaf, o.keyFor(&p), n)
 		if o.index.root != 0 {
 			t.unindexed = t.size
 		}

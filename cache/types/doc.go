@@ -40,6 +40,7 @@
 // is less than a third full is merged with a neighbour if both fit into one.
 //
 // Snapshots hold the leaves of lists and hashes as they are, so their bytes are a stored format: see stored.go.
+// These leaves may be compressed. Commands then decode only those that they need: see outline.go and filter.go.
 //
 // # Long operations
 //

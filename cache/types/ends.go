@@ -13,7 +13,7 @@ type end struct {
 	block  uint32 // the leaf
 	leaf   []byte
 	height int
-	below  [len(path{})][]byte // on each level, the number of elements of the child
+	items  [len(path{})][]byte // of the inner blocks on the way, from the root down
 }
 
 // seekEnd finds the first or the last leaf. It returns false if the list is small, if a view may need its blocks,
@@ -27,23 +27,25 @@ func (s *Store) seekEnd(p *end, value []byte, first bool) bool {
 	}
 	p.memory, p.height = s.memories[annexOf(value)], int(value[2])
 	p.block = binary.LittleEndian.Uint32(value[4:])
-	p.leaf = p.memory.At(p.block)
 	for l := range p.height {
-		at := headBytes
+		inner, at := p.memory.At(p.block), headBytes
 		if !first {
-			at += itemBytes * (count(p.leaf) - 1)
+			at += itemBytes * (count(inner) - 1)
 		}
-		it := p.leaf[at:][:itemBytes]
-		p.below[l] = it[12:]
-		p.block = binary.LittleEndian.Uint32(it[8:])
-		p.leaf = p.memory.At(p.block)
+		p.items[l] = inner[at:][:itemBytes]
+		p.block = binary.LittleEndian.Uint32(p.items[l][8:])
 	}
-	return s.compressor == nil || !s.isCompressed(p.memory, p.block)
+	if s.compressor != nil && s.isCompressed(p.memory, p.block) {
+		return false
+	}
+	p.leaf = p.memory.At(p.block)
+	return true
 }
 
 // grow changes the numbers of elements in the value and on the way. It returns that of the list.
 func (p *end) grow(value []byte, d int) (size int) {
-	for _, b := range p.below[:p.height] {
+	for _, it := range p.items[:p.height] {
+		b := it[12:]
 		binary.LittleEndian.PutUint32(b, uint32(int(binary.LittleEndian.Uint32(b))+d))
 	}
 	size = int(binary.LittleEndian.Uint32(value[12:])) + d
@@ -82,6 +84,9 @@ func (s *Store) PushEnd(value, e []byte, first bool) (size int) {
 		b[entries] = byte(len(e))
 	}
 	setHead(b, n+1, all)
+	if p.height > 0 {
+		binary.LittleEndian.PutUint64(p.items[p.height-1], 0) // as dropFilter does
+	}
 	return p.grow(value, 1)
 }
 

@@ -79,15 +79,19 @@ func (h *Hash) find(p *path, field []byte) (k uint64, ok bool) {
 	return k, false
 }
 
+// locate is find for reading: see peek.
+func (h *Hash) locate(p *path, field []byte) bool {
+	if h.root != 0 {
+		return h.peek(p, uint64(h.s.hash(field)), field)
+	}
+	_, ok := h.find(p, field)
+	return ok
+}
+
 // Get returns the value of a field. It is valid until the next change of any container, but see [Store.ReuseDigits].
 func (h *Hash) Get(field []byte) (value []byte, ok bool) {
 	var p path
-	if h.root != 0 {
-		ok = h.peek(&p, uint64(h.s.hash(field)), field)
-	} else {
-		_, ok = h.find(&p, field)
-	}
-	if !ok {
+	if !h.locate(&p, field) {
 		return nil, false
 	}
 	_, value = h.parts(entry(h.at(p[0].block), h.width, p[0].i))

@@ -36,7 +36,7 @@ func runHash(t *testing.T, r *rand.Rand, steps int) {
 		view Hash
 		want map[string]string
 	}
-	s, memory := newStore(60, 4)
+	s, memory := newMarkingStore(60, 4)
 	want, order, value, views := map[string]string{}, []string{}, []byte(nil), []pinned(nil)
 	grow, names := 60, 1+r.IntN(600)
 	var d drafts
@@ -46,6 +46,7 @@ func runHash(t *testing.T, r *rand.Rand, steps int) {
 		if step%200 == 0 {
 			grow = 30 + r.IntN(50) // per cent of insertions
 		}
+		memory.compressSome(r, value, step/50%3*4, false)
 		v, begins := d.open(r, s, value)
 		h := *v.AsHash()
 		if begins {
@@ -115,6 +116,7 @@ func runHash(t *testing.T, r *rand.Rand, steps int) {
 		h.valid(t)
 		if step%20 == 0 {
 			require.Equal(t, want, fields(&h), "step %d", step)
+			requireOutlined(t, &h, want)
 		}
 		if h.root == 0 {
 			i := 0

@@ -215,7 +215,7 @@ func join(b, other []byte, width, i, j int) {
 //	| n 2 | bytes 4 | { key 8 | child 4 | elements below 4 } x n |
 //
 // The key is at most the key of each element in the child, and at least that of each element before. The key of the
-// first child has no meaning.
+// first child has no meaning. Lists use the keys of their leaves otherwise: see filter.go.
 const itemBytes = 16
 
 type item struct {
@@ -243,6 +243,10 @@ func setItem(b []byte, i int, it item) {
 	binary.LittleEndian.PutUint64(at, it.key)
 	binary.LittleEndian.PutUint32(at[8:], it.child)
 	binary.LittleEndian.PutUint32(at[12:], it.below)
+}
+
+func setKey(b []byte, i int, key uint64) {
+	binary.LittleEndian.PutUint64(b[headBytes+itemBytes*i:], key)
 }
 
 func putItem(b []byte, i int, it item) {

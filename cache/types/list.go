@@ -1,6 +1,9 @@
 package types
 
-import "bytes"
+import (
+	"bytes"
+	"math"
+)
 
 // List is a list of byte strings, each with a rank from 0. LPUSH is Insert(0, e), RPUSH is Insert(l.Len(), e), and a
 // pop is Take. Store.PushEnd and Store.TakeEnd do the same in half the time, but not always.
@@ -59,31 +62,54 @@ func (l *List) Each(rank, n int, back bool, f func(e []byte) bool) {
 // Search calls f with the rank of each element that equals e, until f returns false. It compares n elements from a rank on,
 // or backwards from it. f must not change the list.
 func (l *List) Search(e []byte, rank, n int, back bool, f func(rank int) bool) {
+	if n == 0 {
+		return
+	}
 	e = l.entry(e)
-	step := 1
+	q, step, more := l.s.probeOf(e), 1, true
 	if back {
 		step = -1
-	} else if n > 0 { // only up to the first match, because a new search after each of many would be slower
-		skipped := l.unequal(e, rank, n)
-		rank, n = rank+skipped, n-skipped
 	}
-	l.each(rank, n, back, func(_ uint64, other []byte) bool {
-		ok := !bytes.Equal(e, other) || f(rank)
-		rank += step
-		return ok
-	})
+	var p path
+	for l.seek(&p, rank); more; more = more && n > 0 && l.neighbour(&p, back) {
+		leaf, start := l.leafItem(&p), p[0].i
+		from, to := start, min(int(leaf.below), start+n)
+		if back {
+			from, to = max(start+1-n, 0), start+1
+		}
+		at := rank
+		rank, n = rank+step*(to-from), n-(to-from)
+		if !l.admits(leaf, q) {
+			continue
+		}
+		first := search(l.searched(leaf.child), 0, from, to, e)
+		if first < 0 {
+			continue
+		}
+		if !back {
+			p[0].i, at = first, at+first-start
+		}
+		// A new search after each of many matches would be slower.
+		l.eachFrom(&p, to-first, back, func(_ uint64, other []byte) bool {
+			more = !bytes.Equal(e, other) || f(at)
+			at += step
+			return more
+		})
+	}
 }
 
-// unequal returns how many of n entries from a rank on precede the first one that equals e.
-func (l *List) unequal(e []byte, rank, n int) (passed int) {
-	var p path
-	for l.seek(&p, rank); passed < n && l.next(&p); {
-		b, from := l.at(p[0].block), p[0].i
-		to := min(count(b), from+n-passed)
-		if i := search(b, l.width, from, to, e); i >= 0 {
-			return passed + i - from
-		}
-		p[0].i, passed = to, passed+to-from
+// neighbour moves a path to the nearest element of the next leaf, or of the one before.
+func (l *List) neighbour(p *path, back bool) bool {
+	if back {
+		return l.before(p)
 	}
-	return passed
+	return l.nextLeaf(p)
+}
+
+// searched returns a leaf until the next call. So a search through many short compressed leaves makes no garbage.
+func (l *List) searched(block uint32) []byte {
+	if n := l.compressedLength(block); n == 0 || n > l.s.leaf {
+		return l.at(block)
+	}
+	return l.decodePrefix(block, func([]byte) int { return math.MaxInt })
 }

@@ -13,13 +13,14 @@ func TestSearchFindsExactlyTheEqualElements(t *testing.T) {
 	words := []string{"", "\x00", "a", "aa", "aaaa", "baaaa", "caaaa", "7", "70000", long, "b" + long, "c" + long}
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, size := range []int{1, 5, 3000} {
-		s, _ := newStore(0, 0)
+		s, memory := newMarkingStore(0, 0)
 		l, model := openList(s, nil), make([]string, size)
 		for i := range model {
 			model[i] = words[r.IntN(len(words))]
 			l.Append([]byte(model[i]))
 		}
 		for range 300 {
+			memory.compressSome(r, l.Value(), 1, true)
 			word, from, most := words[r.IntN(len(words))], r.IntN(size), 1+r.IntN(100)
 			step, n := 1, r.IntN(size-from+1)
 			if r.IntN(2) == 0 {

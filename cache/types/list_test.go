@@ -36,7 +36,7 @@ func FuzzList(f *testing.F) {
 }
 
 func runList(t *testing.T, r *rand.Rand, steps int) {
-	s, memory := newStore(60, 4)
+	s, memory := newMarkingStore(60, 4)
 	want, value, views := []string{}, []byte(nil), listViews{}
 	grow := 60
 	var d drafts
@@ -45,6 +45,7 @@ func runList(t *testing.T, r *rand.Rand, steps int) {
 		if step%200 == 0 {
 			grow = 35 + r.IntN(40) // per cent of insertions
 		}
+		memory.compressSome(r, value, step/50%3, true)
 		v, begins := d.open(r, s, value)
 		l := *v.AsList()
 		if begins {
@@ -113,6 +114,7 @@ func runList(t *testing.T, r *rand.Rand, steps int) {
 			if len(views) > 0 {
 				i := r.IntN(len(views))
 				require.Equal(t, views[i].want, elements(&views[i].view), "step %d, view %d", step, i)
+				requireSearchable(t, &views[i].view, views[i].want)
 				views[i].view.Release()
 				views = slices.Delete(views, i, i+1)
 			}
@@ -133,6 +135,7 @@ func runList(t *testing.T, r *rand.Rand, steps int) {
 		if step%20 == 0 {
 			require.Equal(t, want, elements(&l), "step %d", step)
 		}
+		requireSearchable(t, &l, want)
 		var lost bool
 		value, lost = d.close(r, &l.Container, value, func(old Container) { require.Equal(t, before, elements(old.AsList()), "step %d: draft", step) })
 		if lost {

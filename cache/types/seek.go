@@ -61,9 +61,12 @@ func (t *Container) rank(p *path) int {
 
 // next moves a path from the end of a leaf to the start of the next one. It returns false at the end of the tree.
 func (t *Container) next(p *path) bool {
-	if p[0].i < count(t.at(p[0].block)) {
-		return true
-	}
+	n, _ := t.head(p)
+	return p[0].i < n || t.nextLeaf(p)
+}
+
+// nextLeaf is next from any place in a leaf.
+func (t *Container) nextLeaf(p *path) bool {
 	for l := 1; l <= t.height; l++ {
 		b := t.at(p[l].block)
 		if p[l].i+1 == count(b) {
@@ -86,10 +89,12 @@ func (t *Container) before(p *path) bool {
 			continue
 		}
 		p[l].i--
-		for ; l > 0; l-- {
+		for ; l > 1; l-- {
 			child := itemAt(t.at(p[l].block), p[l].i).child
 			p[l-1].block, p[l-1].i = child, count(t.at(child))-1
 		}
+		leaf := t.leafItem(p)
+		p[0].block, p[0].i = leaf.child, int(leaf.below)-1
 		return true
 	}
 	return false
@@ -141,7 +146,7 @@ func (t *Container) find(p *path, k uint64, name []byte) bool {
 		p[l].block, p[l].i = block, low
 		block = itemAt(b, low).child
 	}
-	b := t.at(block)
+	b := t.names(block)
 	n := count(b)
 	i := firstFrom(b, t.width, n, k)
 	order := 1
@@ -160,7 +165,7 @@ func (t *Container) find(p *path, k uint64, name []byte) bool {
 	}
 	if tie {
 		next := *p
-		if t.next(&next) && t.compare(t.at(next[0].block), 0, k, name) == 0 {
+		if t.nextLeaf(&next) && t.compare(t.names(next[0].block), 0, k, name) == 0 {
 			*p = next
 			return true
 		}
@@ -168,13 +173,12 @@ func (t *Container) find(p *path, k uint64, name []byte) bool {
 	return false
 }
 
-// firstLeaf returns the first leaf of the subtree that begins at a block of some height.
+// firstLeaf returns the first leaf of the subtree that begins at a block of some height, as names does.
 func (t *Container) firstLeaf(block uint32, height int) []byte {
-	b := t.at(block)
 	for range height {
-		b = t.at(itemAt(b, 0).child)
+		block = itemAt(t.at(block), 0).child
 	}
-	return b
+	return t.names(block)
 }
 
 // bound returns the key from which on find chooses a leaf behind the one on a path. If there is none, bound returns the greatest key.
@@ -231,7 +235,7 @@ func (t *Container) eachFrom(p *path, n int, back bool, f func(k uint64, e []byt
 	t.s.visits++
 leaves:
 	for more := true; more; {
-		b, i := t.at(p[0].block), p[0].i
+		b, i := t.visited(p[0].block), p[0].i
 		if back {
 			for ; i >= 0; i-- {
 				if !f(key(b, t.width, i), entry(b, t.width, i)) {
@@ -258,7 +262,7 @@ leaves:
 			}
 		}
 		p[0].i = all
-		more = t.next(p)
+		more = t.nextLeaf(p)
 	}
 	t.s.visits--
 }

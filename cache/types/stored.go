@@ -140,5 +140,5 @@ func (t *Container) appendLeaf(b []byte) Leaf {
 	block, from := t.alloc(len(b)), t.size
 	copy(t.memory().At(block), b)
 	t.addLeaf(block, key(b, t.width, 0), count(b))
-	return Leaf{t.memory(), block, from, t.size}
+	return t.LeafAt(from)
 }

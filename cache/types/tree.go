@@ -29,6 +29,8 @@ type Container struct {
 	outgrown  bool // a bare set would be large if it had keys
 	mayBeBare bool // see Set.AllowBare
 
+	skipsValues bool // see Hash.SkipValues
+
 	saved int16 // bytes that a small hash saves by packing its entries
 
 	changes Changes
