@@ -5,10 +5,12 @@ import (
 	"strings"
 )
 
+const assessPassword = "Give the password in REDISCLI_AUTH."
+
 // addAssess takes the flag --assess. Its faults do not show the value, which may have a password.
 func (f *flagList) addAssess(words []string) {
 	if len(words) != 1 || words[0] == "" || f.assess != "" {
-		const want = "want one RDB file, or one URL such as redis://user@host:6379"
+		const want = "want one RDB file, or one URL such as redis://user@host:6379. " + assessPassword
 		f.faults = append(f.faults, Fault{"assess", "", "flag --assess", want})
 		return
 	}
@@ -20,9 +22,11 @@ func (f *flagList) addAssess(words []string) {
 func (l *loader) loadAssess(f flagList, inFlags []assignment, env []string) (*Config, error) {
 	otherTool := f.init != "" || f.check || f.health || f.do != nil || f.scale != nil || f.recovery != nil
 	otherSetting := slices.ContainsFunc(inFlags, func(a assignment) bool { return canonical(a.name) != "requirepass" })
-	if otherTool || otherSetting || f.file != "" || f.state != "" {
+	// A stray argument may be the password after the -a of redis-cli, so its fault is not shown.
+	isStray := func(f Fault) bool { return f.Setting == "argument" }
+	if otherTool || otherSetting || slices.ContainsFunc(l.faults, isStray) || f.file != "" || f.state != "" {
 		const want = "want only --requirepass-file beside it; the URL has the rest: rediss://user@host:6379?cacert=FILE"
-		return nil, append(l.faults, Fault{"assess", "", "command line", want})
+		return nil, Faults{{"assess", "", "command line", want + ". " + assessPassword}}
 	}
 	for _, variable := range env {
 		if password, ok := strings.CutPrefix(variable, "REDISCLI_AUTH="); ok {

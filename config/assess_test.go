@@ -29,3 +29,11 @@ func TestAssessRefusesWhatItWouldIgnore(t *testing.T) {
 		assert.NotContains(t, err.Error(), "s3cret")
 	}
 }
+
+func TestAssessSaysWhereAPasswordBelongs(t *testing.T) {
+	for _, line := range []string{"--assess h:1 -a s3cret", "--assess h:1 --password s3cret", "-a s3cret --assess h:1"} {
+		_, err := LoadFrom(strings.Fields(line), nil, Files{})
+		require.ErrorContains(t, err, "REDISCLI_AUTH", line)
+		assert.NotRegexp(t, `s3cret|is ""`, err.Error())
+	}
+}

@@ -450,7 +450,8 @@ type Endpoint struct {
 // Redis, "*" means all IPv4 addresses and "::*" all IPv6 addresses.
 func (c *Config) Endpoints() []Endpoint {
 	var all []Endpoint
-	if c.Port != 0 || c.TLSPort == 0 {
+	socketSuffices := c.UnixSocket != "" && !c.Member() // the nodes of a cluster know each other by their ports
+	if c.Port != 0 || c.TLSPort == 0 && !socketSuffices {
 		all = endpoints(c.Bind, c.Port, false)
 	}
 	if c.TLSPort != 0 {

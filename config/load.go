@@ -25,6 +25,9 @@ type Fault struct {
 }
 
 func (f Fault) Error() string {
+	if f.Setting == "assess" && f.Value == "" { // the value is left out, because it may have a password
+		return "--assess: " + f.Problem
+	}
 	shown := withoutPassword(f.Value)
 	return fmt.Sprintf("%s is %q (%s); %s", f.Setting, shown, f.Source, strings.ReplaceAll(f.Problem, f.Value, shown))
 }
@@ -344,8 +347,8 @@ func (l *loader) finish() {
 	if c.Daemonize {
 		l.warn("the server runs in the foreground, although daemonize is yes")
 	}
-	if c.Port == 0 && c.TLSPort == 0 && c.UnixSocket != "" {
-		l.warn("port 0 opens a free port beside the Unix socket; Redis would open none")
+	if c.Port == 0 && c.TLSPort == 0 && c.UnixSocket != "" && c.Member() {
+		l.warn("port 0 opens a free port beside the Unix socket, because a node of a cluster needs one")
 	}
 	if c.Member() && !c.Replicated && c.Port != 0 && c.TLSPort != 0 && c.ClusterAnnouncePort == 0 {
 		l.warn("the cluster redirects clients to port %d, which has no TLS: for clients with TLS, set port 0 or cluster-announce-port %d", c.Port, c.TLSPort)

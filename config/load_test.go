@@ -275,7 +275,7 @@ func TestPackagedRedisConfLoads(t *testing.T) {
 }
 
 func TestPortZeroBesideASocketGivesAWarning(t *testing.T) { // seed:S1
-	assert.Len(t, load(t, "--port", "0", "--unixsocket", "s").Warnings, 1)
+	assert.Empty(t, load(t, "--port", "0", "--unixsocket", "s").Warnings)
 	assert.Empty(t, load(t, "--port", "1", "--unixsocket", "s").Warnings)
 	assert.Empty(t, load(t, "--port", "0").Warnings)
 }
@@ -318,6 +318,7 @@ func TestEndpoints(t *testing.T) { // seed:S2
 		want []Endpoint
 	}{
 		{"--port 0", []Endpoint{{"tcp4", "127.0.0.1:0", false, false}}},
+		{"--port 0 --unixsocket s", []Endpoint{{"unix", "s", false, false}}},
 		{"--port 0 --tls-port 8", []Endpoint{{"tcp4", "127.0.0.1:8", false, true}}},
 		{"--port 7 --tls-port 8", []Endpoint{{"tcp4", "127.0.0.1:7", false, false}, {"tcp4", "127.0.0.1:8", false, true}}},
 	} {

@@ -224,12 +224,14 @@ var (
 	urlLogin     = regexp.MustCompile(`(?s)(://).*(@)`)
 	urlQuery     = regexp.MustCompile(`(?s)(://[^?]*\?).+`)
 	gluedSetting = regexp.MustCompile(`(?s)((?:requirepass|masterauth|-pass|user|origin|rename-command)[ =]).+`)
+	hostPassword = regexp.MustCompile(`(?is)([,;] *(?:password|pwd)=).+`)
 )
 
 // withoutPassword hides the secrets in a text that is in the wrong place, such as a URL instead of a pattern.
 func withoutPassword(text string) string {
 	text = urlLogin.ReplaceAllString(text, "${1}"+hidden+"${2}")
 	text = urlQuery.ReplaceAllString(text, "${1}"+hidden)
+	text = hostPassword.ReplaceAllString(text, "${1}"+hidden)
 	return gluedSetting.ReplaceAllString(text, "${1}"+hidden)
 }
 
@@ -328,7 +330,7 @@ func validPort(u *url.URL) bool {
 // checkRedis returns the problems of a line with a Redis server.
 func (o *Origin) checkRedis() (problems []string) {
 	u, err := url.Parse(o.URL)
-	if err != nil || strings.Contains(o.URL, "$") {
+	if err != nil || strings.Contains(o.URL, "$") || strings.Contains(u.Host, "=") {
 		return []string{"want a URL such as redis://user:password@host:6379/0"}
 	}
 	if _, secret := u.User.Password(); u.User != nil && !secret {

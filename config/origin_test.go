@@ -134,3 +134,23 @@ func TestFollowMayHaveAURLOfItsOwn(t *testing.T) {
 		assert.Contains(t, faults(t, []string{"--origin " + line}, nil, nil)[0].Problem, want)
 	}
 }
+
+func TestAPasswordInThePlaceOfAHostOrUserIsNotShown(t *testing.T) {
+	for _, line := range []string{
+		"* redis://h,password=s3cret", "* redis://s3cret@h", "* h,password=s3cret", "h,password=s3cret *",
+		"redis://s3cret@h *", "* postgres://h;Password=s3cret/db table t", "* mysql://u@h;pwd=s3cret/db table t",
+	} {
+		_, err := LoadFrom([]string{"--origin " + line}, nil, Files{})
+		if assert.Error(t, err, line) {
+			assert.NotContains(t, err.Error(), "s3cret")
+		}
+	}
+}
+
+func TestARedisOriginWarnsOnlyOfParametersWithoutAnEffect(t *testing.T) {
+	for url, want := range map[string]int{
+		"redis://h?cacert=f": 1, "rediss://h?cacert=f&password=p": 1, "rediss://h?cacert=f&cert=c&key=k": 0,
+	} {
+		assert.Len(t, load(t, "--origin", "*", url).Warnings, want, url)
+	}
+}

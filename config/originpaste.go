@@ -33,11 +33,18 @@ var (
 // redisSecurity matches a URL of Redis with a parameter that concerns TLS or the login.
 var redisSecurity = regexp.MustCompile(`(?i)^rediss?://.*[?&][\w.-]*(ssl|tls|cert|verify|password)[\w.-]*=`)
 
+// redisTLSFile matches the parameters among these that have an effect with rediss://.
+var redisTLSFile = regexp.MustCompile(`[?&](ca)?cert=[^&]*`)
+
 // warnOfOrigins warns of lines that are valid, but cannot do what their writer means.
 func (l *loader) warnOfOrigins() {
 	for i := range l.config.Origins {
 		o := &l.config.Origins[i]
-		if redisSecurity.MatchString(o.URL) {
+		ignored := o.URL
+		if strings.HasPrefix(strings.ToLower(o.URL), "rediss:") {
+			ignored = redisTLSFile.ReplaceAllString(o.URL, "")
+		}
+		if redisSecurity.MatchString(ignored) {
 			l.warn("origin %s: the parameters of a Redis URL have no effect: for TLS begin it with rediss://, and put "+
 				"a password before the @", o.Pattern)
 		}

@@ -81,7 +81,7 @@ var Settings = []Setting{
 		Effect: "addresses to listen on: names, IP addresses, `*` (all of IPv4) or `::*` (all of IPv6); `-` before an address makes it optional",
 		field:  func(c *Config) any { return &c.Bind }, nodes: perNode},
 	{Name: "port", Group: "Network", Kind: Number, Default: "6379", Runtime: true, Min: 0, Max: 65535,
-		Effect: "client port; 0 takes a free port, or means no such port if tls-port is set",
+		Effect: "client port; 0 takes a free port, or means none beside tls-port or (except in a cluster) unixsocket",
 		field:  func(c *Config) any { return &c.Port }, nodes: perNode},
 	{Name: "unixsocket", Group: "Network", Kind: Text, Default: "",
 		Effect: "path of a Unix socket to listen on as well; `\"\"` means none; the socket of a dead server is replaced",

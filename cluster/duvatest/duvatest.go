@@ -78,7 +78,7 @@ func (s *Server) start(t testing.TB, cfg *config.Config) error {
 		return err
 	}
 	log := slog.New(slog.DiscardHandler)
-	listeners, err := netio.Listen(cfg, log)
+	listeners, err := listen(cfg, log)
 	if err != nil {
 		return err
 	}
@@ -100,6 +100,22 @@ func (s *Server) start(t testing.TB, cfg *config.Config) error {
 	server = netio.NewServer(n, listeners, log)
 	context.AfterFunc(running, testnode.Serve(t, server))
 	return nil
+}
+
+// listen opens a free port even beside a Unix socket, because Addr promises one.
+func listen(cfg *config.Config, log *slog.Logger) (netio.Listeners, error) {
+	listeners, err := netio.Listen(cfg, log)
+	if err != nil || listeners[0].Addr().Network() != "unix" {
+		return listeners, err
+	}
+	withoutSocket := *cfg
+	withoutSocket.UnixSocket = ""
+	ports, err := netio.Listen(&withoutSocket, log)
+	if err != nil {
+		listeners.Close()
+		return nil, err
+	}
+	return append(ports, listeners...), nil
 }
 
 // checkSupported refuses settings that would have no effect, so that a test does not pass without what it asks for.

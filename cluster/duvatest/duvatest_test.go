@@ -168,3 +168,12 @@ func TestAServerLeavesNoGoroutineAndNoDescriptor(t *testing.T) {
 		return nil
 	})
 }
+
+func TestAServerWithAUnixSocketAlsoHasItsPort(t *testing.T) {
+	t.Chdir(t.TempDir())
+	s := Run(t, "--unixsocket", "s")
+	for network, address := range map[string]string{"tcp": s.Addr(), "unix": "s"} {
+		_, err := proctest.Connect(t, network, address).Do("PING")
+		assert.NoError(t, err, network)
+	}
+}

@@ -2,11 +2,13 @@ package netio
 
 import (
 	"net"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/netio/porttest"
 	"duva/config"
 )
 
@@ -36,7 +38,8 @@ func TestHealthCheckReportsTheServersReply(t *testing.T) {
 
 func TestHealthCheckOfAUnixSocket(t *testing.T) {
 	path := socketPath(t)
-	n := startNode(t, "tcp", "--unixsocket", path)
+	port := strconv.Itoa(porttest.Free(t, 1)[0])
+	n := startNode(t, "tcp", "--port", port, "--unixsocket", path)
 	assert.NoError(t, HealthCheck(healthSettings(t, nil, "--port", "0", "--unixsocket", path)))
 	assert.Error(t, HealthCheck(healthSettings(t, nil, "--port", "0", "--unixsocket", path+"x")))
 	n.server.Shutdown(0) // a port could belong to another server by now

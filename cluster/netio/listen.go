@@ -20,7 +20,7 @@ import (
 // Listeners are the open sockets of a server that accept connections.
 type Listeners []net.Listener
 
-// Listen opens all addresses of the configuration. If port is 0, the system chooses a free one: see Port.
+// Listen opens all addresses of the configuration. If one has port 0, the system chooses a free one: see Port.
 func Listen(cfg *config.Config, log *slog.Logger) (Listeners, error) {
 	ls, err := openAll(cfg.Endpoints(), cfg, log)
 	if err == nil && len(ls) == 0 {

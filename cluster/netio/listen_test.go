@@ -6,12 +6,14 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/netio/porttest"
 	"duva/config"
 )
 
@@ -25,7 +27,8 @@ func socketPath(t testing.TB) string {
 
 func TestUnixSocketIsServedBesideThePort(t *testing.T) {
 	path := socketPath(t)
-	n := startNode(t, "tcp", "--unixsocket", path, "--unixsocketperm", "600")
+	port := strconv.Itoa(porttest.Free(t, 1)[0])
+	n := startNode(t, "tcp", "--port", port, "--unixsocket", path, "--unixsocketperm", "600")
 	assert.Equal(t, "+PONG\r\n", n.ask("PING"))
 	p := dial(t, "unix", path)
 	assert.Equal(t, "+OK\r\n", p.do("SET", "k", "v"))

@@ -57,7 +57,7 @@ var parameters = []parameter{
 	{"sslkey", "PGSSLKEY", text(func(t *Target, v string) { t.Key = v })},
 	{"sslpassword", "", nil}, // a key that needs it is refused when it is read
 	{"sslcertmode", "PGSSLCERTMODE", oneOf(func(t *Target, v string) { t.CertificateMode = v }, "disable", "allow", "require")},
-	{"sslsni", "PGSSLSNI", text(func(t *Target, v string) { t.NoServerName = v[0] != '1' })},
+	{"sslsni", "PGSSLSNI", text(func(t *Target, v string) { t.NoServerName = !isOn(v) })},
 	{"sslcompression", "PGSSLCOMPRESSION", nil}, // no server supports it
 	{"ssl_min_protocol_version", "PGSSLMINPROTOCOLVERSION", version(func(t *Target, v uint16) { t.LeastTLS = v })},
 	{"ssl_max_protocol_version", "PGSSLMAXPROTOCOLVERSION", version(func(t *Target, v uint16) { t.MostTLS = v })},
@@ -73,6 +73,11 @@ var parameters = []parameter{
 
 func known(name string) bool {
 	return slices.ContainsFunc(parameters, func(p parameter) bool { return p.name == name })
+}
+
+// isOn reads a switch. libpq takes only a 1 for on, so that true would mean its opposite.
+func isOn(value string) bool {
+	return strings.HasPrefix(value, "1") || slices.Contains([]string{"true", "yes", "on"}, strings.ToLower(value))
 }
 
 func text(set func(*Target, string)) setter {

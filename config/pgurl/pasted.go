@@ -184,7 +184,7 @@ func (t *translation) settleTLS() {
 	switch {
 	case t.ssl && t.jdbc && v["sslmode"] == "":
 		t.mode = "verify-full"
-	case t.ssl, v["requiressl"] == "1":
+	case t.ssl, isOn(v["requiressl"]):
 		t.mode = stricter(t.mode, "require")
 	}
 	if own, _ := url.PathUnescape(v["sslmode"]); own == "" || slices.Contains(modes, own) { // Parse refuses the others

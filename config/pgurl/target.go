@@ -146,7 +146,7 @@ func parse(text string, defaults map[string]string, getenv func(string) string, 
 	}
 	t.Application = cmp.Or(t.Application, values["fallback_application_name"])
 	t.TimeZone, t.DateStyle = unlessDefault(getenv("PGTZ")), unlessDefault(getenv("PGDATESTYLE"))
-	if t.TLS == "" && values["requiressl"] == "1" {
+	if t.TLS == "" && isOn(values["requiressl"]) {
 		t.TLS = "require"
 	}
 	return t, t.complete(account)
@@ -212,6 +212,9 @@ func splitHosts(place string) (names, ports string) {
 // setHosts sets the hosts from the parameters host, hostaddr and port, which are lists with commas.
 func (t *Target) setHosts(names, addresses, ports string) error {
 	for name := range strings.SplitSeq(cmp.Or(names, addresses, strings.Join(localHosts, ",")), ",") {
+		if strings.Contains(name, "=") && !strings.ContainsAny(name[:1], "/@") { // errors would show its password
+			return errors.New("the URL has a parameter in its host; write parameters after a ?")
+		}
 		t.Hosts = append(t.Hosts, Host{Name: cmp.Or(name, "localhost")})
 	}
 	if addresses != "" {

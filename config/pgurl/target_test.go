@@ -133,3 +133,12 @@ func TestAServiceStandsBetweenTheURLAndTheEnvironment(t *testing.T) {
 	_, err = ParseService("postgres://", "none", files, environment(), "account")
 	assert.ErrorContains(t, err, "no service file has the section [none]")
 }
+
+func TestTrueDoesNotTurnAnOptionOff(t *testing.T) {
+	for value, on := range map[string]bool{"1": true, "true": true, "0": false, "false": false} {
+		target, err := Parse("postgres://h?sslsni="+value+"&requiressl="+value, func(string) string { return "" }, "u")
+		require.NoError(t, err)
+		assert.Equal(t, on, target.TLS == "require", value)
+		assert.Equal(t, on, !target.NoServerName, value)
+	}
+}

@@ -21,16 +21,17 @@ import (
 
 // RedisServer is a Redis server, or another one with its protocol.
 type RedisServer struct {
-	Address string
-	login   [][]string  // the commands that begin a connection
-	tls     *tls.Config // nil: no TLS
+	Address  string
+	Database int
+	login    [][]string  // the commands that begin a connection
+	tls      *tls.Config // nil: no TLS
 }
 
 // ParseRedisURL parses a URL like that of redis-cli: redis://user:password@host:port/database. With rediss the connection
 // has TLS, and the parameters cacert, cert, key and insecure mean the same as the options of redis-cli.
 func ParseRedisURL(text string) (*RedisServer, error) {
 	u, err := url.Parse(text)
-	if err != nil {
+	if err != nil || strings.Contains(u.Host, "=") { // as in host,password=secret
 		return nil, errors.New("the URL is wrong") // err would show its password
 	}
 	host, port := cmp.Or(u.Hostname(), "127.0.0.1"), cmp.Or(u.Port(), "6379")
@@ -42,12 +43,13 @@ func ParseRedisURL(text string) (*RedisServer, error) {
 	}
 	if db := strings.Trim(u.Path, "/"); db != "" {
 		s.login = append(s.login, []string{"SELECT", db})
+		s.Database, _ = strconv.Atoi(db) // the server refuses any other text
 	}
 	if !strings.EqualFold(u.Scheme, "rediss") {
 		return s, nil
 	}
 	q := u.Query()
-	s.tls = &tls.Config{MinVersion: tls.VersionTLS12, ServerName: host, InsecureSkipVerify: q.Has("insecure")}
+	s.tls = &tls.Config{MinVersion: tls.VersionTLS12, ServerName: host, InsecureSkipVerify: isOn(q["insecure"])}
 	if name := q.Get("cacert"); name != "" {
 		s.tls.RootCAs, err = ReadRoots(name)
 	}
@@ -56,6 +58,17 @@ func ParseRedisURL(text string) (*RedisServer, error) {
 		s.tls.Certificates[0], err = ReadKeyPair(name, q.Get("key"))
 	}
 	return s, err
+}
+
+// isOn reports whether a URL has a parameter, and each time either alone or with a word for yes.
+func isOn(values []string) bool {
+	yes := []string{"", "1", "t", "true", "y", "yes", "on", "enable", "enabled"}
+	for _, value := range values {
+		if !slices.Contains(yes, strings.ToLower(value)) {
+			return false
+		}
+	}
+	return len(values) > 0
 }
 
 // Dial opens a connection and logs in. All waits of the connection end when running ends.
