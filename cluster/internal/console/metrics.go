@@ -17,7 +17,11 @@ const failedLoginTime = time.Second
 
 // metrics serves GET /metrics. It refuses nobody, but only a user with rights gets the labels that come from data.
 func (h *Handler) metrics(w http.ResponseWriter, r *http.Request) {
-	text, ok := h.node.MetricsFor(h.scraper(r))
+	metricsFor := h.node.MetricsFor
+	if name, password, _ := r.BasicAuth(); name == "" && password == "" {
+		metricsFor = h.node.AnonymousMetrics
+	}
+	text, ok := metricsFor(h.scraper(r))
 	if !ok {
 		http.Error(w, "stopped", http.StatusServiceUnavailable)
 		return

@@ -109,3 +109,17 @@ func TestReadinessNamesNoKeyOfAFailedRestore(t *testing.T) {
 	assert.Equal(t, http.StatusServiceUnavailable, w.Code)
 	assert.NotContains(t, w.Body.String(), `"ann"`)
 }
+
+func TestAScrapeWithoutCredentialsHidesWhatLooksLikeASecret(t *testing.T) {
+	n := startNode(t)
+	for _, command := range []string{"INCR", "GET"} {
+		for i := range 60 {
+			for _, prefix := range []string{"page:", "api:qwhfkzuvbnxmeoplrtsa:", "inbox:ann@example.com:"} {
+				n.ask(command, prefix+strconv.Itoa(i))
+			}
+		}
+		n.ask("MEMORY", "PREFIXES")
+	}
+	assert.Equal(t, map[string]string{"page:": "60", "": "120"}, hitsIn(n.scrape("127.0.0.1", "localhost")))
+	assert.Contains(t, hitsIn(n.scrape("127.0.0.1", "default:any@localhost")), "inbox:ann@example.com:")
+}
