@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"regexp"
 	"runtime"
 	"strings"
 	"time"
@@ -32,8 +33,8 @@ var usualSchedule = schedule{
 	fetch:       52 * time.Second,
 }
 
-// Run assesses the server at a URL or an RDB file, and prints the report. password serves if the URL has none. If
-// stderr is a terminal, it shows the progress.
+// Run assesses an RDB file, or the server at a URL or an address, and prints the report. password serves if the URL has
+// none. If stderr is a terminal, it shows the progress.
 func Run(target, password string, stdout, stderr io.Writer) error {
 	p := newProgress(stderr)
 	report, err := assess(target, password, usualSchedule, p)
@@ -45,7 +46,12 @@ func Run(target, password string, stdout, stderr io.Writer) error {
 	return err
 }
 
+var hostAndPort = regexp.MustCompile(`^([\w.-]+|\[[\w:.]+\]):\d{1,5}$`)
+
 func assess(target, password string, times schedule, p *progress) (report string, err error) {
+	if _, err := os.Stat(target); err != nil && hostAndPort.MatchString(target) {
+		target = "redis://" + target
+	}
 	var survey *estimate.Survey
 	if strings.Contains(target, "://") {
 		survey, err = surveyServer(target, password, times, p)
@@ -77,13 +83,17 @@ func surveyServer(url, password string, times schedule, p *progress) (*estimate.
 	if err := s.searchHugeKeys(); err != nil {
 		return nil, err
 	}
-	return s.survey, s.fetchSample()
+	if err := s.fetchSample(); err != nil {
+		return nil, err
+	}
+	s.readSettings()
+	return s.survey, nil
 }
 
 func surveyFile(name string, p *progress) (*estimate.Survey, error) {
 	const want = "give an RDB file, or a URL such as redis://user@host:6379"
 	file, err := os.Open(name)
-	if failure, ok := errors.AsType[*fs.PathError](err); ok && strings.ContainsAny(name, "@:") {
+	if failure, ok := errors.AsType[*fs.PathError](err); ok && strings.ContainsAny(name, "@:=") {
 		err = failure.Err // the name may be a mistyped URL with a password
 	}
 	if err != nil {

@@ -139,6 +139,8 @@ func TestErrorsNameTheRemedyAndNoSecret(t *testing.T) {
 		"redis://:s3cret@" + unused:          "refused; check the host",
 		"redis://u:s3cret/x@" + address:      "the URL is wrong",
 		"http://u:s3cret@" + address:         "must begin with redis://",
+		"localhost,password=s3cret":          "or a URL such as",
+		"redis://localhost,password=s3cret":  "the URL is wrong",
 		"u:s3cret@" + address:                "or a URL such as",
 		file([]byte("s3cret")):               "is not an RDB file",
 		file(truncated):                      "ends too early; copy",
@@ -179,4 +181,26 @@ func TestProgressOverwritesItsLine(t *testing.T) {
 	p.show("Read", 501, 1000)
 	p.clear()
 	assert.Equal(t, "Read: 50 %\r          \r", out.String())
+}
+
+func TestAnAddressNeedsNoSchemeOfRedis(t *testing.T) {
+	address, _ := startDuva(t)
+	for _, scheme := range []string{"", "valkey://"} {
+		assert.Contains(t, report(t, scheme+address, patient), "It has no keys")
+	}
+}
+
+func TestALoneWordInAURLIsAPasswordOrAUser(t *testing.T) {
+	address, c := startDuva(t)
+	do(t, c, "ACL SETUSER admin on >other ~* +@all")
+	do(t, c, "ACL SETUSER guest on nopass ~* +@all")
+	assert.NotContains(t, report(t, "redis://guest@"+address, patient), "--requirepass-file")
+	do(t, c, "CONFIG SET requirepass s3cret")
+	for _, login := range [][2]string{{"s3cret", ""}, {"s3cret", "s3cret"}, {"admin", "other"}} {
+		var out strings.Builder
+		require.NoError(t, Run("redis://"+login[0]+"@"+address, login[1], &out, &out), login)
+		assert.Regexp(t, "duva .*--requirepass-file", out.String())
+		assert.Empty(t, do(t, c, "ACL LOG").List, login)
+	}
+	assert.Contains(t, report(t, "redis://guest@"+address, patient), "It has no keys")
 }

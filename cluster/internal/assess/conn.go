@@ -3,6 +3,7 @@ package assess
 import (
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -76,6 +77,9 @@ func (c *conn) exchange() ([]byte, error) {
 	switch {
 	case err != nil && c.answered:
 		return nil, fmt.Errorf("%s: %w; check that the server still runs, and try again", c.Name, outbound.Reason(err))
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return nil, fmt.Errorf("%s closed the connection after INFO. Is it a proxy? Then give the server behind it, "+
+			"or an RDB file. If not, it probably needs rediss://, or cert=FILE&key=FILE", c.Name)
 	case err != nil:
 		return nil, explain(c.Name, outbound.Reason(err))
 	case size > mostReplies:

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,32 +33,30 @@ type server struct {
 	progress *progress
 }
 
-// parseURL completes a URL with the password. Its errors do not quote the URL.
-func parseURL(text, password string) (*url.URL, error) {
+// parseURL checks a URL. Its errors do not quote it.
+func parseURL(text string) (*url.URL, error) {
 	u, err := url.Parse(text)
 	// A slash or the like in a password ends the address early, and errors would then show a part of the password.
-	if err != nil || strings.Contains(u.Path+u.RawQuery+u.Fragment, "@") {
+	if err != nil || strings.Contains(u.Path+u.RawQuery+u.Fragment, "@") || strings.Contains(u.Host, "=") {
 		return nil, errors.New("the URL is wrong; write it as redis://user@host:6379, " +
 			"and give a password with special characters by --requirepass-file")
 	}
+	u.Scheme = strings.Replace(u.Scheme, "valkey", "redis", 1)
 	if u.Scheme != "redis" && u.Scheme != "rediss" {
 		return nil, errors.New("the URL must begin with redis://, or for TLS with rediss://")
 	}
 	if u.Scheme == "redis" && (u.Query().Has("cacert") || u.Query().Has("cert")) {
 		return nil, errors.New("the URL names a certificate, so it must begin with rediss://")
 	}
-	if _, given := u.User.Password(); !given && (password != "" || u.User.Username() != "") {
-		u.User = url.UserPassword(u.User.Username(), password)
-	}
 	u.Path = "" // all databases count, as they do in used_memory
 	return u, nil
 }
 
 func (s *server) connect(text, password string) (err error) {
-	if s.url, err = parseURL(text, password); err != nil {
+	if s.url, err = parseURL(text); err != nil {
 		return err
 	}
-	first, info, err := s.dial(s.url.Host)
+	first, info, err := s.logIn(password)
 	if err != nil {
 		return err
 	}
@@ -85,6 +84,51 @@ func (s *server) connect(text, password string) (err error) {
 		return s.mergeIfForwarding()
 	}
 	return nil
+}
+
+// logIn makes the first connection, and leaves the login that has worked in the URL.
+func (s *server) logIn(password string) (c *conn, info estimate.Info, err error) {
+	for _, login := range logins(s.url.User, password) {
+		s.url.User = login
+		c, info, err = s.dial(s.url.Host)
+		if err == nil || !refusedLogin.MatchString(err.Error()) {
+			break
+		}
+	}
+	password, _ = s.url.User.Password()
+	s.source.Password = password != ""
+	s.source.TLS = s.url.Scheme == "rediss"
+	return c, info, err
+}
+
+var refusedLogin = regexp.MustCompile(`WRONGPASS|without any password configured`)
+
+// logins returns the logins to try for that of a URL, and a password from elsewhere.
+func logins(inURL *url.Userinfo, password string) []*url.Userinfo {
+	word := inURL.Username()
+	if _, complete := inURL.Password(); complete || word+password == "" {
+		return []*url.Userinfo{inURL}
+	}
+	asUser := url.UserPassword(word, password)
+	if password != "" && password != word {
+		return []*url.Userinfo{asUser}
+	}
+	// For redis-cli a lone word is the password, but it may also be a user who needs none. The password comes first,
+	// because ACL LOG shows the user of a failed login.
+	return []*url.Userinfo{url.UserPassword("", word), asUser}
+}
+
+// readSettings asks for the settings that INFO lacks. It is the last step, because a managed server may refuse CONFIG
+// in any way, even by closing the connection.
+func (s *server) readSettings() {
+	s.source.Settings = estimate.Info{}
+	for _, name := range []string{"save", "appendfsync", "databases"} {
+		reply, err := s.conns[0].ask("CONFIG", "GET", name)
+		if err != nil || len(reply.List) != 2 {
+			return
+		}
+		s.source.Settings[name] = string(reply.List[1].Text)
+	}
 }
 
 // mergeIfForwarding reads only one node of a Duva with redirect forward. There INFO counts the keys of the node,

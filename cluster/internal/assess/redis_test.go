@@ -101,3 +101,11 @@ func TestARedisWithAPrivateCAIsAssessed(t *testing.T) {
 	assert.ErrorContains(t, Run(url, "s3cret", &out, io.Discard), "add ?cacert=FILE")
 	assert.ErrorContains(t, Run(readerURL(port), "", &out, io.Discard), "needs rediss://")
 }
+
+func TestTheCommandKeepsThePersistenceThatConfigShows(t *testing.T) {
+	for _, flags := range []string{`--save ""`, "--appendonly yes --appendfsync always --save 60 1 --databases 32"} {
+		port, _ := startRedis(t, redistest.Redis(t), "--port", strings.Split(strings.Trim(flags, `"`), " ")...)
+		assert.Contains(t, report(t, "redis://"+porttest.Address(port), patient), "duva "+flags+"\n")
+		assert.Contains(t, report(t, readerURL(port), patient), "did not answer CONFIG GET")
+	}
+}

@@ -68,3 +68,7 @@ func TestACompressedBackupIsToBeUnpacked(t *testing.T) {
 	require.NoError(t, os.WriteFile(name, []byte("\x1f\x8b\x08 and so on"), 0o600))
 	assert.Contains(t, failure(t, name), "unpack it")
 }
+
+func TestAProxyIsNamedAsACauseOfAClosedConnection(t *testing.T) {
+	assert.Contains(t, failure(t, "redis://"+dyingServer(t, "")), "closed the connection after INFO. Is it a proxy?")
+}

@@ -59,6 +59,9 @@ func (f *fileSurvey) addFact(name, value string) {
 	switch name {
 	case "used-mem":
 		f.source.used = Info{name: value}.number(name)
+	case "aof-base", "aof-preamble":
+		f.source.aofBase = value == "1"
+		f.source.appendOnly = f.source.aofBase
 	case "valkey-ver":
 		f.source.product = "Valkey"
 	}

@@ -11,8 +11,13 @@ import (
 
 var (
 	// The table has these commands, but they return an error.
-	refusedCommands = []string{"replicaof", "slaveof", "failover"}
+	refusedCommands = []string{"failover"}
 	refusedByLHD    = []string{"object|idletime", "object|freq"}
+
+	// Duva lacks or refuses these commands too, but they hardly ever come from an application.
+	topologyCommands = []string{"replicaof", "slaveof", "migrate", "restore-asking", "cluster|setslot"}
+	// The strings that these commands build stay raw.
+	buildingCommands = []string{"append", "setrange", "setbit", "bitfield"}
 
 	// Duva has the commands of these modules, except for vectorset. Each Redis 8 has that one, so only its keys and its
 	// commands say that it is in use.
@@ -33,12 +38,11 @@ func (r *Result) obstacles(table *cache.Table) (lines []string) {
 			lines = append(lines, fmt.Sprintf(format, enumerate(names)))
 		}
 	}
-	list("Duva lacks these commands: %s.",
-		source.commandsThat(func(name string) bool { return table.LookupFull([]byte(name)) == nil }))
-	list("Duva has its own replication, and refuses %s.",
-		source.commandsThat(func(name string) bool { return slices.Contains(refusedCommands, name) }))
-	list("With an LHD eviction policy, Duva refuses %s.",
-		source.commandsThat(func(name string) bool { return slices.Contains(refusedByLHD, name) }))
+	list("Duva lacks these commands: %s.", source.commandsThat(func(name string) bool {
+		return table.LookupFull([]byte(name)) == nil && !slices.Contains(topologyCommands, name)
+	}))
+	list("Duva has its own replication, and refuses %s.", source.commandsAmong(refusedCommands))
+	list("With an LHD eviction policy, Duva refuses %s.", source.commandsAmong(refusedByLHD))
 	list("Duva lacks these loaded modules: %s.", source.lackedModules())
 
 	var lacked []string
@@ -68,6 +72,10 @@ func (s *Source) commandsThat(match func(name string) bool) (names []string) {
 		}
 	}
 	return names
+}
+
+func (s *Source) commandsAmong(names []string) []string {
+	return s.commandsThat(func(name string) bool { return slices.Contains(names, name) })
 }
 
 func (s *Source) lackedModules() (names []string) {

@@ -1,16 +1,21 @@
 package estimate
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"regexp"
 	"strconv"
 
+	"duva/cache"
 	"duva/config"
 )
 
-// plan is a standalone server for the keys, by "Size a machine" in .docs/deploy.md. Sizes are in bytes.
+// plan is a server for the keys, by "Size a machine" in .docs/deploy.md. Sizes are in bytes.
 type plan struct {
-	flags           []string
+	flags           []string // as words of a shell
+	keys, room      float64  // the upper end of the estimate, and a maxmemory that suits it
+	replicated      bool
 	ram             float64
 	loggedRAM, disk float64 // with a write-ahead log
 }
@@ -19,37 +24,60 @@ const (
 	growth           = 1.25 // the room that maxmemory leaves beyond the upper end of the estimate
 	memoryStep       = 32 << 20
 	defaultDatabases = 16
+	defaultSave      = "3600 1 300 100 60 10000"
+	passwordFile     = "password.txt"
 )
 
-// plan keeps the eviction policy and the durability of the source, because applications rely on them.
+// plan keeps the limit, the eviction policy and the durability of the source, because applications rely on them. The
+// keys of one moment do not tell which limit a busy night needs.
 func (r *Result) plan(cores int) plan {
 	source := r.survey.source
-	cfg := config.Config{Compression: r.total.gains(), AppendOnly: source.appendOnly}
-	most := r.total.raw
-	if cfg.Compression {
-		most = r.total.packed
+	p := plan{keys: r.total.raw, replicated: source.hasReplicas && !source.cluster}
+	cfg := config.Config{Compression: r.total.gains(), AppendOnly: source.appendOnly, Replicated: p.replicated}
+	if cfg.Compression && source.commandsAmong(buildingCommands) == nil {
+		p.keys = r.total.packed
 	}
-	most += r.margin + r.stray + max(0, r.missing-r.guessed.packed)
-	cfg.MaxMemory = memoryStep * int64(max(1, math.Ceil(growth*most/memoryStep)))
+	p.keys += r.margin + r.stray + max(0, r.missing-r.guessed.packed)
+	p.room = memoryStep * max(1, math.Ceil(growth*p.keys/memoryStep))
+	cfg.MaxMemory = cmp.Or(source.limit, int64(p.room))
 
-	p := plan{flags: []string{"--maxmemory", fmt.Sprintf("%dmb", cfg.MaxMemory>>20)}}
-	if source.policy != "" && hasPolicy(source.policy) {
-		p.flags = append(p.flags, "--maxmemory-policy", source.policy)
+	add := func(applies bool, words ...string) {
+		if applies {
+			p.flags = append(p.flags, words...)
+		}
 	}
-	if cfg.Compression {
-		p.flags = append(p.flags, "--compression", "yes")
-	}
-	if cfg.AppendOnly {
-		p.flags = append(p.flags, "--appendonly", "yes")
-	}
-	if n := source.neededDatabases(); n > defaultDatabases {
-		p.flags = append(p.flags, "--databases", strconv.Itoa(n))
-	}
+	add(source.limit > 0, "--maxmemory", exactSize(source.limit))
+	add(source.policy != "" && hasPolicy(source.policy), "--maxmemory-policy", source.policy)
+	add(cfg.Compression, "--compression", "yes")
+	add(cfg.AppendOnly, "--appendonly", "yes")
+	fsync := source.Settings["appendfsync"]
+	add(cfg.AppendOnly && !p.replicated && (fsync == "always" || fsync == "no"), "--appendfsync", fsync)
+	save, known := source.Settings["save"]
+	add(known && save != defaultSave && savePoints.MatchString(save), "--save", cmp.Or(save, `""`))
+	databases := max(source.neededDatabases(), int(min(source.Settings.number("databases"), cache.MaxDatabases)))
+	add(databases > defaultDatabases, "--databases", strconv.Itoa(databases))
+	add(source.Password, "--requirepass-file", passwordFile)
+	add(p.replicated, "--replicated")
+
 	p.ram = float64(cfg.NeededRAM(cores))
 	cfg.AppendOnly = true
 	p.loggedRAM = float64(cfg.NeededRAM(cores))
 	p.disk = float64(3*cfg.MaxMemory + 128<<20)
 	return p
+}
+
+// savePoints matches a value of save. No other text from a server may reach the user's shell.
+var savePoints = regexp.MustCompile(`^[\d ]*$`)
+
+// exactSize formats a value of maxmemory without rounding it.
+func exactSize(bytes int64) string {
+	switch {
+	case bytes%(1<<30) == 0:
+		return fmt.Sprintf("%dgb", bytes>>30)
+	case bytes%(1<<20) == 0:
+		return fmt.Sprintf("%dmb", bytes>>20)
+	}
+	return strconv.FormatInt(bytes, 10)
 }
 
 // hasPolicy reports whether Duva has an eviction policy.

@@ -1,11 +1,12 @@
 package estimate
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"duva/cluster/internal/redact"
 )
 
 // row has the figures of the keys with one prefix, or of the other keys of one type.
@@ -43,7 +44,7 @@ func rowsOf(picks []*pick, prefixes []string) (rows []*row) {
 	slices.SortFunc(prefixes, func(a, b string) int { return len(b) - len(a) })
 	labels := make([]string, len(prefixes))
 	for i, prefix := range prefixes {
-		labels[i] = printable(withoutIDs(prefix))
+		labels[i] = printable(redact.Prefix(prefix))
 	}
 	byLabel := map[string]*row{}
 	for _, p := range picks {
@@ -110,23 +111,6 @@ func looksRandom(value []byte) bool {
 	}
 	middle := slices.Sorted(slices.Values(value[(len(value)-window)/2:][:window]))
 	return len(slices.Compact(middle)) >= window*3/4
-}
-
-var (
-	mailAddress = regexp.MustCompile(`[^:/|{]*@[^:/|}]*`)
-	segment     = regexp.MustCompile(`[A-Za-z0-9_+=-]{8,}`)
-	idSign      = regexp.MustCompile(`(\d.*){3}|\d[A-Za-z]+\d|[A-Za-z0-9]{20}|([a-z][A-Z].*){4}|([a-z][A-Z]{2}.*){2}`)
-)
-
-// withoutIDs replaces the parts of a prefix that look like an API key or an e-mail address. Many keys may share these,
-// and people pass the report on.
-func withoutIDs(prefix string) string {
-	return segment.ReplaceAllStringFunc(mailAddress.ReplaceAllString(prefix, "*"), func(part string) string {
-		if idSign.MatchString(part) {
-			return "*"
-		}
-		return part
-	})
 }
 
 // printable escapes the control characters in a name from the source, and leaves out the middle of a long one.

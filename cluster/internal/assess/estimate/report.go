@@ -40,11 +40,22 @@ func (r *Result) summary() []string {
 	if source.used == 0 {
 		present = "The memory of " + source.product + " is unknown."
 	}
+	const onlyBase = "This base file lacks the later writes. Assess the server, or a file from its BGSAVE."
 	if source.Keys() == 0 && len(r.survey.lacked) == 0 {
+		if source.aofBase {
+			return []string{onlyBase}
+		}
 		return []string{present + " It has no keys, so Duva would save nothing."}
 	}
 	lines := []string{fmt.Sprintf("%s Duva would use %s with compression, and %s without.",
 		present, memory(r.total.packed), memory(r.total.raw))}
+	if source.aofBase {
+		lines = append(lines, onlyBase)
+	}
+	if names := source.commandsAmong(buildingCommands); names != nil && r.total.gains() {
+		const format = "The gain may not last: strings that you build with %s stay uncompressed."
+		lines = append(lines, fmt.Sprintf(format, enumerate(names)))
+	}
 	if guess := r.guessed.packed + r.unread; guess > r.total.packed/100 {
 		lines = append(lines,
 			fmt.Sprintf("Of the %s, %s are a guess: see below.", memory(r.total.packed), memory(guess)))
@@ -124,7 +135,8 @@ func (r *Result) sampleNotes() (lines []string) {
 	}
 	note(r.total.packed > 0, fmt.Sprintf("The sample has %s of %s, with %s. Its result is uncertain by about %s.",
 		count(float64(r.sampledKeys)), keyCount(float64(s.source.Keys())), memory(float64(r.sampledBytes)), margin))
-	note(r.total.packed > 0, "The figures are for the server below. With a higher maxmemory or none, it may use more.")
+	note(r.total.packed > 0,
+		"The figures are for a server that these keys fill. With a higher maxmemory or none, it may use more.")
 	note(!s.complete(), fmt.Sprintf("The types and sizes of only %s were checked. To check all, assess an RDB file.",
 		keyCount(float64(s.Seen()))))
 	note(s.refused > 0, fmt.Sprintf("The server refused to show %s. A user needs the right %%R~* to read all keys.",
@@ -154,6 +166,10 @@ func (r *Result) sourceNotes() (lines []string) {
 		lines = append(lines,
 			"Only the names of commands were checked, since the last restart or reset of the statistics.")
 	}
+	if names := source.commandsAmong(topologyCommands); names != nil {
+		lines = append(lines, "The server has run "+enumerate(names)+". Sentinel and resharding send these. "+
+			"Duva has its own ways for both, so only an application that sends them has to change.")
+	}
 	if source.linkDown {
 		lines = append(lines, "A replica has no link to its master, so its keys may be out of date.")
 	}
@@ -166,25 +182,48 @@ func (r *Result) sourceNotes() (lines []string) {
 	return lines
 }
 
-func (r *Result) advice(p plan) []string {
+// memoryAdvice says what the machine needs, and what the limit means.
+func (r *Result) memoryAdvice(p plan) []string {
 	source := r.survey.source
 	needs := fmt.Sprintf("%s of RAM and %s of disk", memory(p.loggedRAM), memory(p.disk))
-	if !source.appendOnly {
+	if !source.appendOnly && !p.replicated {
 		needs = fmt.Sprintf("%s of RAM. With appendonly or as a replicated node, it needs %s", memory(p.ram), needs)
 	}
-	lines := []string{"The server below needs " + needs + ". Add disk space for an RDB file."}
-	if source.policy == "" || !hasPolicy(source.policy) {
-		lines = append(lines,
-			"The keys can grow by a quarter. It evicts nothing, so it refuses writes when it is full.")
+	needs += ". Add disk space for an RDB file."
+	if source.limit > 0 {
+		lines := []string{"The server below keeps your maxmemory. When it is full, it needs " + needs}
+		if p.keys > float64(source.limit) {
+			const format = "Today's keys may not fit into that limit. To keep them all, raise it to %s."
+			lines = append(lines, fmt.Sprintf(format, exactSize(int64(p.room))))
+		}
+		return lines
 	}
-	if limit := float64(source.limit); limit > growth*float64(source.used) {
-		const format = "The plan is for today's keys, but your server may grow to %s. For that room, raise maxmemory."
-		lines = append(lines, fmt.Sprintf(format, memory(limit)))
+	lines := []string{"The source shows no maxmemory, so the server below has none. " +
+		"For today's keys and a quarter more, it needs " + needs}
+	if peak := float64(source.peak); peak > max(memoryStep, growth*float64(source.used)) {
+		lines = append(lines, "Your server has used up to "+memory(peak)+", so plan more than for today's keys.")
 	}
-	if source.cluster {
-		lines = append(lines,
-			"It holds one copy of all shards. Cluster clients need a sharded cluster: see .docs/cluster.md.")
+	return lines
+}
+
+func (r *Result) advice(p plan) []string {
+	source, lines := r.survey.source, r.memoryAdvice(p)
+	note := func(applies bool, text string) {
+		if applies {
+			lines = append(lines, text)
+		}
 	}
+	_, knowsSave := source.Settings["save"]
+	note(source.policy == "" || !hasPolicy(source.policy), "It evicts nothing, so it refuses writes when it is full.")
+	note(source.nodes == 0, "A file has no settings. Add your limit, eviction policy, persistence and password.")
+	note(source.nodes > 0 && !knowsSave,
+		"Your server did not answer CONFIG GET. If you have changed save, appendfsync or databases, add them.")
+	note(source.replica, "The settings are those of a replica, so compare them with those of its master.")
+	note(source.Password, "Write the password for your clients into "+passwordFile+". Other users are not copied.")
+	note(source.TLS, "Your server has TLS. To set that up, see .docs/security.md.")
+	note(p.replicated, "Your data has replicas, so run three such nodes with --replicated: see .docs/cluster.md.")
+	note(source.cluster,
+		"It holds one copy of all shards. Cluster clients need a sharded cluster: see .docs/cluster.md.")
 	return append(lines, "To move the data, see .docs/migrate.md.")
 }
 

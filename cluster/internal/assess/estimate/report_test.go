@@ -1,6 +1,7 @@
 package estimate
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -8,24 +9,30 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/internal/redact"
 	"duva/config"
 	"duva/persist/rdb"
 )
 
-func TestThePlannedServerEvictsOnlyIfTheSourceDoes(t *testing.T) {
+func TestThePlannedServerKeepsTheSettingsOfTheSource(t *testing.T) {
 	for info, want := range map[string]string{
-		"maxmemory:9 maxmemory_policy:noeviction":   "",
-		"maxmemory:0 maxmemory_policy:allkeys-lru":  "",
-		"maxmemory:9 maxmemory_policy:;reboot":      "",
-		"maxmemory:9 maxmemory_policy:volatile-ttl": " --maxmemory-policy volatile-ttl",
-		"aof_enabled:1 db20:keys=1":                 " --appendonly yes --databases 21",
+		"maxmemory:1073741824 maxmemory_policy:volatile-lru": "--maxmemory 1gb --maxmemory-policy volatile-lru",
+		"maxmemory:1000000000 maxmemory_policy:noeviction":   "--maxmemory 1000000000",
+		"maxmemory:209715200 maxmemory_policy:;reboot":       "--maxmemory 200mb",
+		"maxmemory:0 maxmemory_policy:allkeys-lfu":           "--maxmemory-policy allkeys-lfu",
+		"aof_enabled:1 db20:keys=1":                          "--appendonly yes --databases 21",
+		"connected_slaves:1 maxmemory:209715200":             "--maxmemory 200mb --replicated",
+		"replicated:1":                                       "--replicated",
+		"role:slave":                                         "--replicated",
+		"connected_slaves:1 cluster_enabled:1":               "",
 	} {
 		s, _ := partialSurvey(0, strings.ReplaceAll(info, " ", "\n"))
 		p := estimate(t, fetch(s)).plan(2)
-		assert.Equal(t, "--maxmemory 160mb"+want, strings.Join(p.flags, " "), info)
+		assert.Equal(t, want, strings.Join(p.flags, " "), info)
 		cfg, err := config.LoadFrom(p.flags, nil, config.Files{})
 		require.NoError(t, err)
-		assert.EqualValues(t, cfg.NeededRAM(2), p.ram)
+		cfg.MaxMemory = cmp.Or(cfg.MaxMemory, 160<<20)
+		assert.EqualValues(t, cfg.NeededRAM(2), p.ram, info)
 	}
 }
 
@@ -65,11 +72,12 @@ func TestPrefixesShowNeitherSecretsNorControlCharacters(t *testing.T) {
 		"rate:key_4eC39HqLyjWDarjtT1:calls:": "rate:*:calls:",
 		"token:qwhfkzuvbnxmeoplrtsa:uses:":   "token:*:uses:",
 		"token:sk_live_abcDEFghiJKLmnoPQR:":  "token:*:",
+		"inbox:ann%40example.com:":           "inbox:*:",
 		"app:getUserByID:":                   "app:getUserByID:",
 		"inbox:ann.lee@example.com:mail:":    "inbox:*:mail:",
 		"a\x1b[2J\n\t\xff\u202e:":            `a\x1b[2J\n\t\xff\u202e:`,
 	} {
-		assert.Equal(t, want, printable(withoutIDs(prefix)))
+		assert.Equal(t, want, printable(redact.Prefix(prefix)))
 	}
 }
 
@@ -91,10 +99,36 @@ func TestMemoryBesideTheKeysIsNoSaving(t *testing.T) {
 	assert.NotContains(t, reportOn(t, 101, "used_memory_startup:1048576"), "not in keys")
 }
 
-func TestThePlanNamesALimitThatTheSourceHasNotReached(t *testing.T) {
-	const policy = "maxmemory_policy:allkeys-lru\n"
-	assert.Contains(t, reportOn(t, 100, policy+"maxmemory:1073741824"), "may grow to 1024 MB")
-	assert.NotContains(t, reportOn(t, 100, policy+"maxmemory:110000000"), "may grow to")
+func TestThePlanSaysWhenTodaysKeysAreNoMeasure(t *testing.T) {
+	assert.Contains(t, reportOn(t, 100, "maxmemory:100000000"), "may not fit")
+	assert.NotContains(t, reportOn(t, 100, "maxmemory:1073741824"), "may not fit")
+	assert.Contains(t, reportOn(t, 100, "used_memory_peak:1073741824"), "has used up to 1024 MB")
+}
+
+func TestTheCommandsOfSentinelAndReshardingAreNoObstacles(t *testing.T) {
+	text := reportOn(t, 100, "cmdstat_slaveof:calls=1\ncmdstat_migrate:calls=1\ncmdstat_restore-asking:calls=1")
+	assert.NotRegexp(t, "Duva lacks|refuses SLAVEOF", text)
+	assert.Contains(t, text, "MIGRATE, RESTORE-ASKING, SLAVEOF. Sentinel and resharding send these")
+}
+
+func TestTheGainIsNotPromisedForAppendedStrings(t *testing.T) {
+	s, _ := partialSurvey(0, "cmdstat_append:calls=1")
+	r := estimate(t, fetch(s))
+	assert.NotContains(t, r.Report(commands(), 2), "APPEND", "there is no gain to lose")
+	raw := r.plan(2).ram
+	r.total.packed = r.total.raw / 4
+	assert.Contains(t, r.Report(commands(), 2), "APPEND")
+	assert.GreaterOrEqual(t, r.plan(2).ram, raw)
+}
+
+func TestTheBaseOfAnAppendOnlyFileIsNotCalledAnEmptyServer(t *testing.T) {
+	for value, isBase := range map[string]bool{"0": false, "1": true} {
+		s, err := SurveyFile(strings.NewReader("REDIS0011\xfa\x08aof-base\x01"+value+"\xff"+string(make([]byte, 8))), 0)
+		require.NoError(t, err)
+		text := estimate(t, s).Report(commands(), 2)
+		assert.Equal(t, isBase, strings.Contains(text, "This base file lacks the later writes."), text)
+		assert.Equal(t, !isBase, strings.Contains(text, "It has no keys"), text)
+	}
 }
 
 func TestAReplicaWithoutItsMasterMayBeOutOfDate(t *testing.T) {

@@ -10,8 +10,10 @@ import (
 
 // Source describes a server, all shards of a cluster, or an RDB file. Sizes are in bytes.
 type Source struct {
-	Databases []*Database
-	Touched   bool // reads change the idle times of keys
+	Databases     []*Database
+	Touched       bool // reads change the idle times of keys
+	Password, TLS bool // the connection has needed these
+	Settings      Info // from CONFIG GET, if the server allows that
 
 	product string
 	nodes   int   // 0: it is a file
@@ -20,8 +22,11 @@ type Source struct {
 	data    int64 // the part of used that MEMORY USAGE should find; 0: unknown
 	beside  int64 // the part of used that belongs to no key
 	limit   int64 // maxmemory; 0: none
+	peak    int64 // of used
 
-	linkDown bool // a replica has lost its master
+	linkDown    bool // a replica has lost its master
+	hasReplicas bool
+	aofBase     bool // the file is only the first part of an append-only file
 
 	policy                               string // "": it evicts nothing
 	cluster, replica, appendOnly, search bool
@@ -114,12 +119,18 @@ func (s *Source) AddNode(info Info) []*Database {
 	s.product = info.product()
 	s.used += info.number("used_memory")
 	s.beside += info.number("used_memory") - info.keyBytes()
-	s.limit += info.number("maxmemory")
+	if limit := info.number("maxmemory"); limit > 0 && (s.nodes == 1 || s.limit > 0) {
+		s.limit += limit
+	} else {
+		s.limit = 0 // one shard without a limit leaves the cluster without one
+	}
+	s.peak += info.number("used_memory_peak")
+	s.hasReplicas = s.hasReplicas || info.Replica() || info.number("connected_slaves") > 0 || info["replicated"] == "1"
 	s.linkDown = s.linkDown || info.LinkDown()
 	s.cluster = info.Clustered()
 	s.replica = s.replica || info.Replica()
 	s.appendOnly = s.appendOnly || info["aof_enabled"] == "1"
-	if policy := info["maxmemory_policy"]; info.number("maxmemory") > 0 && policy != "noeviction" {
+	if policy := info["maxmemory_policy"]; policy != "noeviction" {
 		s.policy = policy
 	}
 	first := len(s.Databases)
