@@ -27,6 +27,8 @@ type removal struct {
 	losses int64         // the result of Engine.losses at the beginning
 	until  time.Duration // by actor.System.Elapsed; 0: the wait for the writes has not begun
 	done   func(error)
+
+	searched bool // the databaseSearch has begun
 }
 
 const removePause = time.Millisecond // between two looks at the number of changes in flight
@@ -85,8 +87,87 @@ func (r *removal) beginFill() {
 			r.end(keptBecause(err))
 			return
 		}
-		r.finish()
+		server, ok := r.origin.port.(databases)
+		if !ok || r.searched {
+			r.finish()
+			return
+		}
+		r.searched = true
+		search := &databaseSearch{removal: r, server: server}
+		search.begin()
 	})
+}
+
+// databases is an origin whose server has more databases than the one that it serves. Any goroutine may call done.
+type databases interface {
+	OtherDatabases(done func(numbers []int, err error))
+	ListIn(db int, glob string, after []byte, done func(keys [][]byte, next []byte, err error))
+}
+
+// databaseSearch looks for missing keys in the other databases of a removal's server. No fill loads these, and they are
+// lost if the operator deletes that server after the removal.
+type databaseSearch struct {
+	*removal
+	server  databases
+	pending []int    // the present one is the first
+	lacked  []string // those with missing keys, as INFO names them
+}
+
+func (s *databaseSearch) begin() {
+	s.server.OtherDatabases(func(numbers []int, err error) {
+		s.resume(err, func() {
+			s.pending = numbers
+			s.next(nil)
+		})
+	})
+}
+
+// resume runs a step while all actors are held, or ends the removal after an error.
+func (s *databaseSearch) resume(err error, step func()) {
+	if err != nil {
+		step = func() { s.end(keptBecause(err)) }
+	}
+	s.engine.server.After(0, func() { s.engine.server.HoldAll(0, step) })
+}
+
+// next checks a page of the present database, or ends the search.
+func (s *databaseSearch) next(after []byte) {
+	if len(s.pending) == 0 {
+		s.conclude()
+		return
+	}
+	db := s.pending[0]
+	s.server.ListIn(db, globOf(s.origin.cfg.Pattern), after, func(keys [][]byte, next []byte, err error) {
+		if err != nil {
+			err = fmt.Errorf("database %d: %w", db, err)
+		}
+		s.resume(err, func() {
+			if slices.ContainsFunc(keys, func(key []byte) bool { return !s.has(db, key) }) {
+				s.lacked = append(s.lacked, fmt.Sprint("db", db))
+				next = nil
+			}
+			if next == nil {
+				s.pending = s.pending[1:]
+			}
+			s.next(next)
+		})
+	})
+}
+
+// has reports whether the cache has a key of another database. Its own database 0 has the keys from that of the URL.
+func (s *databaseSearch) has(db int, key []byte) bool {
+	e := s.engine
+	k := e.layout.Key(key)
+	return db > 0 && db < e.layout.Databases && e.all.Exists(db, &k, e.now())
+}
+
+func (s *databaseSearch) conclude() {
+	if s.lacked == nil {
+		s.finish()
+		return
+	}
+	s.end(fmt.Errorf("the line stays, because an origin moves only one database, and the cache lacks keys of %.200s; "+
+		"move them as in .docs/migrate.md, or add FORCE to go on without them", strings.Join(s.lacked, ", ")))
 }
 
 // globOf returns the glob pattern for the keys that fit the pattern of an origin.

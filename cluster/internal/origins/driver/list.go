@@ -2,6 +2,7 @@ package driver
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -13,21 +14,65 @@ import (
 func (l *Line) List(glob string, after []byte, done func(keys [][]byte, next []byte, err error)) {
 	var keys [][]byte
 	var next []byte
-	var refused error
 	list := func(c Conn, deadline time.Time) (err error) {
 		keys, next, err = c.List(l, glob, after, deadline)
-		if !origin.IsOutage(err) || errors.Is(err, origin.ErrNoList) || errors.As(err, &origin.Unnamed{}) {
-			refused, err = err, nil
-		}
 		return err
 	}
-	l.addTask(max(l.Settings.Timeout, leastListTime), list, func(err error) {
+	l.addListing(list, func(refused, err error) {
 		if err != nil {
 			done(nil, nil, err)
 		} else {
 			done(keys, next, refused)
 		}
 	})
+}
+
+// addListing runs a task that the origin may refuse without harm to the connection.
+func (l *Line) addListing(list func(Conn, time.Time) error, done func(refused, err error)) {
+	var refused error
+	task := func(c Conn, deadline time.Time) error {
+		err := list(c, deadline)
+		if !origin.IsOutage(err) || errors.Is(err, origin.ErrNoList) || errors.As(err, &origin.Unnamed{}) {
+			refused, err = err, nil
+		}
+		return err
+	}
+	l.addTask(max(l.Settings.Timeout, leastListTime), task, func(err error) {
+		if err != nil {
+			done(nil, err)
+		} else {
+			done(refused, nil)
+		}
+	})
+}
+
+// databasesConn is a Conn to a server with numbered databases, of which a line serves only one.
+type databasesConn interface {
+	OtherDatabases(deadline time.Time) ([]int, error)
+	ListIn(db int, glob string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error)
+}
+
+// OtherDatabases returns the numbers of the server's databases that may have keys, except for that of the line.
+func (l *Line) OtherDatabases(done func(numbers []int, err error)) {
+	var numbers []int
+	list := func(c Conn, deadline time.Time) (err error) {
+		if server, ok := c.(databasesConn); ok {
+			numbers, err = server.OtherDatabases(deadline)
+		}
+		return err
+	}
+	l.addListing(list, func(refused, err error) { done(numbers, cmp.Or(err, refused)) })
+}
+
+// ListIn is List for one of the OtherDatabases.
+func (l *Line) ListIn(db int, glob string, after []byte, done func(keys [][]byte, next []byte, err error)) {
+	var keys [][]byte
+	var next []byte
+	list := func(c Conn, deadline time.Time) (err error) {
+		keys, next, err = c.(databasesConn).ListIn(db, glob, after, deadline)
+		return err
+	}
+	l.addListing(list, func(refused, err error) { done(keys, next, cmp.Or(err, refused)) })
 }
 
 // leastListTime is the time for a page of keys if the timeout is shorter. A table that is not in memory takes longer than one key.

@@ -21,12 +21,15 @@ func Driver(running context.Context, url string) (driver.Dialer, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &conn{c}, nil
+		return &conn{c, s.Database}, nil
 	}, err
 }
 
 // conn implements driver.Conn.
-type conn struct{ *outbound.RedisConn }
+type conn struct {
+	*outbound.RedisConn
+	database int // of the URL
+}
 
 // Triggers implements driver.Conn.
 func (*conn) Triggers(*driver.Line) (string, error) { return "", origin.ErrNoTriggers }

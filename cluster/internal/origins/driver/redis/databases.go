@@ -1,0 +1,73 @@
+package redis
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"duva/cluster/internal/outbound"
+	"duva/cluster/origin"
+)
+
+// mostProbed limits the search for databases without INFO. Those with higher numbers stay unknown.
+const mostProbed = 16
+
+// OtherDatabases serves driver.Line.OtherDatabases.
+func (c *conn) OtherDatabases(deadline time.Time) (numbers []int, err error) {
+	info, err := c.Do(deadline, "INFO", "keyspace")
+	if err != nil {
+		return nil, err
+	}
+	if info.Err() != "" {
+		return c.probeDatabases(deadline)
+	}
+	for line := range strings.Lines(string(info.Text)) {
+		var db, keys int
+		_, err := fmt.Sscanf(line, "db%d:keys=%d", &db, &keys)
+		if err == nil && keys > 0 && db != c.database {
+			numbers = append(numbers, db)
+		}
+	}
+	return numbers, nil
+}
+
+// probeDatabases is OtherDatabases for a user without INFO. It leaves out those that the user cannot select.
+func (c *conn) probeDatabases(deadline time.Time) (numbers []int, err error) {
+	for db := range mostProbed {
+		keys, next, err := c.ListIn(db, "*", nil, deadline)
+		if origin.IsOutage(err) {
+			return nil, err
+		}
+		if db != c.database && (keys != nil || next != nil) {
+			numbers = append(numbers, db)
+		}
+	}
+	return numbers, nil
+}
+
+// ListIn serves driver.Line.ListIn.
+func (c *conn) ListIn(db int, glob string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error) {
+	if err := c.use(db, deadline); err != nil {
+		return nil, nil, err
+	}
+	keys, next, err = c.List(nil, glob, after, deadline)
+	if origin.IsOutage(err) {
+		return nil, nil, err
+	}
+	if err := c.use(c.database, deadline); err != nil {
+		// Even a refusal has to count as an outage, so that the pool closes this connection to the wrong database.
+		return nil, nil, errors.New(err.Error())
+	}
+	return keys, next, err
+}
+
+// use selects a database.
+func (c *conn) use(db int, deadline time.Time) error {
+	reply, err := c.Do(deadline, "SELECT", strconv.Itoa(db))
+	if err == nil && reply.Err() != "" {
+		return outbound.RedisError(reply.Err())
+	}
+	return err
+}
