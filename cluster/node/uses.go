@@ -1,11 +1,13 @@
 package node
 
 import (
+	"math"
 	"slices"
 
 	"duva/cache"
 	"duva/cluster/internal/crossnode/clienthints"
 	"duva/config"
+	"duva/persist/rdb"
 )
 
 // A restart remembers which keys are in use. Dumps and snapshots have their idle times or frequencies, and a replica
@@ -26,6 +28,33 @@ func (n *Node) withUses(cut *cache.Cut) *cache.Cut {
 		cut.KeepUses(n.now())
 	}
 	return cut
+}
+
+// portableUse returns either the idle time or the frequency of a use. Under LHD it has both and an age, but Redis
+// writes only one opcode before a key, and some readers rely on that. A load under LHD takes the hits from a frequency,
+// and an age that falls as the frequency rises. So the frequencies below and above the range of hits can keep an age.
+func portableUse(use rdb.Use) rdb.Use {
+	const (
+		newKeyFreq = 5  // as in Redis; each hit adds one
+		topFreq    = 10 // LHD counts no further hits
+		turnTicks  = 64 // about one turnover of the cache
+		shortIdle  = 10 // seconds
+	)
+	if !use.HasTicks {
+		return use
+	}
+	freq, age := int(use.Freq), int(use.Ticks)
+	repeated := age < (freq-newKeyFreq)*turnTicks
+	switch byAge := newKeyFreq * turnTicks / (age + 1); {
+	case repeated && freq >= topFreq:
+		freq = min(max(byAge, topFreq), math.MaxUint8)
+	case repeated:
+	case age >= turnTicks/4 && use.Idle < shortIdle: // in such a busy cache, seconds would make an old key look new
+		freq = min(byAge, newKeyFreq)
+	default:
+		return rdb.Use{Idle: use.Idle, HasIdle: true}
+	}
+	return rdb.Use{Freq: uint8(freq), HasFreq: true}
 }
 
 // useRecall fetches the uses for the replica of one shard.

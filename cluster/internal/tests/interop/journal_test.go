@@ -160,5 +160,6 @@ func TestAnUnfitLogEndsTheStart(t *testing.T) {
 		return string(out)
 	}
 	assert.Contains(t, said("--appendonly", "no"), "start it with --appendonly yes")
+	assert.Regexp(t, "dump that you have copied here, move .* away, and run no SAVE", said("--appendonly", "no"))
 	assert.Contains(t, said("--cluster"), "run SAVE there")
 }
