@@ -37,5 +37,5 @@
 // mode of the keyspace on which all replicas of a cluster agree, and which ends even if the importing node dies.
 //
 // The keys of the dump are created by ordinary commands, not by RESTORE. So a large list does not delay other clients, and the
-// source may be a later version of Redis.
+// source may be a later version of Redis. A large key that must appear at once grows under a temporary name: see [Staging].
 package importer

@@ -84,6 +84,7 @@ type Dump struct {
 	replace  bool
 	spares   bool // see SpareExisting
 	origins  *originkeys.Lines
+	staging  *Staging   // may be nil
 	copied   *rdb.Event // the key and the deadline of a DUMP payload, which has none; nil: in is a file
 	item     rdb.Event  // the container under way
 	elements bool       // it has further elements
@@ -195,7 +196,7 @@ func (d *Dump) take() (args [][]byte, err error) {
 	case d.spares && e.Type.Shape() == rdb.NoContainer:
 		return d.restore(new(rdb.Encoder).AppendPayload(nil, e.Value)), nil
 	case d.spares, e.Type.Shape() == rdb.Stream, e.Type.Shape() != rdb.NoContainer && d.origins.Of(e.DB, e.Key) != nil:
-		return d.whole()
+		return d.whole(d.in, d.mayStage())
 	case e.Type.Shape() != rdb.NoContainer:
 		d.elements, d.expires = true, e.Deadline != 0
 		if d.replace {
@@ -212,10 +213,11 @@ func (d *Dump) take() (args [][]byte, err error) {
 
 // whole returns one command that creates a container. A stream needs that, because only RESTORE can create all of its
 // parts. So does a key with an origin: any other command would load the origin's elements, and add to them.
-func (d *Dump) whole() ([][]byte, error) {
+// With mayStage, a large container goes to the Staging instead.
+func (d *Dump) whole(in *rdb.Reader, mayStage bool) ([][]byte, error) {
 	var all []rdb.Element
-	for {
-		e, err := d.in.Element()
+	for size := 0; ; {
+		e, err := in.Element()
 		if err == io.EOF {
 			break
 		}
@@ -224,6 +226,10 @@ func (d *Dump) whole() ([][]byte, error) {
 		}
 		e.Text, e.Value, e.Deadline = bytes.Clone(e.Text), bytes.Clone(e.Value), min(e.Deadline, lastFieldDeadline)
 		all = append(all, e)
+		size += elementBytes + len(e.Text) + len(e.Value)
+		if mayStage && size > d.staging.Above {
+			return d.inPieces(all)
+		}
 	}
 	typ := d.item.Type.Writable()
 	if d.item.Type.Shape() == rdb.Stream {

@@ -33,7 +33,7 @@ func (m *importing) load(dump *io.SectionReader) error {
 	}
 	early := &earlyCopies{m: m}
 	defer early.close()
-	if err := m.create(importer.NewDump(rewound(dump), dump.Size(), m.source.Replace), m.put, early); err != nil {
+	if err := m.create(m.commandsOf(rewound(dump), m.source.Replace), m.put, early); err != nil {
 		return err
 	}
 	if m.early, err = early.finish(); err != nil {
@@ -214,6 +214,8 @@ func (m *importing) replied(job *laneJob, fault string) {
 		command = job.standsFor
 	}
 	switch {
+	case job.staged != nil:
+		job.staged.fault, job.staged.number = cmp.Or(job.staged.fault, keyFault(fault)), job.number
 	case job.checks && fault == "":
 		args, _, _ := resp.CutCommand(nil, job.command)
 		key := args[len(args)-1]

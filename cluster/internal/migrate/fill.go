@@ -80,7 +80,7 @@ func (m *importing) fill(dump *io.SectionReader, progress func(int64)) error {
 		}
 		return err
 	}
-	if err := m.create(importer.NewDump(dump, dump.Size(), true), put, nil); err != nil {
+	if err := m.create(m.commandsOf(dump, true), put, nil); err != nil {
 		return err
 	}
 	return m.confirm()

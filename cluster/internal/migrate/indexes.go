@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"duva/cluster/importer"
 	"duva/cluster/internal/indexset"
 	"duva/cluster/internal/lists"
 	"duva/cluster/internal/outbound"
@@ -192,7 +191,7 @@ func counted(option string, list resp.Value) (words []string) {
 // dumpIndexes returns an FT.CREATE for each index in a dump of Duva, which importer.Check has accepted.
 // They come before all keys.
 func dumpIndexes(dump *io.SectionReader) (creates [][][]byte) {
-	for d := importer.NewDump(rewound(dump), dump.Size(), false); ; {
+	for d := smallCommandsOf(dump); ; {
 		_, args, err := d.Next()
 		switch {
 		case err == nil && string(args[0]) == "FT.CREATE":

@@ -53,6 +53,9 @@ type laneJob struct {
 	command []byte // in the form of resp.AppendCommand
 
 	standsFor []byte // the command whose result this job's reply is, if that is another one: see putParts
+
+	staged *stagedKey // gets the result, unless it is nil
+	number int64      // in the reply
 }
 
 // dialLeader connects to the leader of a shard.
@@ -253,6 +256,7 @@ func (l *lane) read(c *outbound.RedisConn) {
 		}
 		// A job stays in the lane until its result is recorded: see importing.appliedLocked.
 		job, fault := sent[0], v.Err()
+		job.number = v.Int
 		moved := strings.HasPrefix(fault, "MOVED ")
 		if moved {
 			job.slot = l.m.slotOf(job.args())

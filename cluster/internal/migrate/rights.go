@@ -27,7 +27,7 @@ func (m *importing) checkRights(dump *io.SectionReader, indexed bool) error {
 		return ofIndexes
 	}
 	// They may follow the keys.
-	for d := importer.NewDump(rewound(dump), dump.Size(), false).For(m.target); ; {
+	for d := smallCommandsOf(dump).For(m.target); ; {
 		switch _, args, err := d.Next(); {
 		case err == io.EOF:
 			return nil

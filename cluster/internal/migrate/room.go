@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strconv"
@@ -8,6 +9,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/importer"
+	"duva/cluster/internal/assess/estimate"
 	"duva/persist/rdb"
 )
 
@@ -22,14 +24,15 @@ const longestNumber = 20
 // demand is what a dump needs from one server.
 type demand struct {
 	key   string // any key in one of the shards that the server leads
-	bytes int64  // a lower bound
+	bytes int64  // a lower bound without compression
 
-	compressible int64 // the part of bytes of which compression may leave next to nothing
+	has func(key []byte) bool // reports whether the server leads the shard of a key
 }
 
-// checkRoom returns an error if a load would replace keys or indexes at a server that is known to lack room for them.
+// checkRoom returns an error if a server is known to lack room for a load that would replace keys or indexes, or for an
+// import. Other restores change no existing key, and are undone or can be continued.
 func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error {
-	if !m.source.Replace {
+	if !m.source.Replace && !m.target.Live {
 		return nil
 	}
 	layout := m.srv.Node.RoutedLayout()
@@ -37,35 +40,44 @@ func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error 
 	for _, shard := range layout.Present() {
 		leaders[shard], _ = m.srv.Node.Leader(shard)
 	}
+	leaderOf := func(key []byte) string { return leaders[layout.Shard(layout.Slot(key))] }
 	demandFor := func(key []byte) *demand {
-		leader := leaders[layout.Shard(layout.Slot(key))]
+		leader := leaderOf(key)
 		if demands[leader] == nil {
-			demands[leader] = &demand{key: string(key)}
+			demands[leader] = &demand{key: string(key), has: func(k []byte) bool { return leaderOf(k) == leader }}
 		}
 		return demands[leader]
 	}
 	for _, create := range creates {
 		demandFor(create[1])
 	}
-	_, err := m.liveKeys(dump, func(in *rdb.Reader, e rdb.Event) { demandFor(e.Key).add(in, &e) })
+	_, err := m.liveKeys(dump, func(in *rdb.Reader, e rdb.Event) { demandFor(e.Key).bytes += leastBytes(in, &e) })
 	for _, d := range demands {
 		if err == nil {
-			err = m.askRoom(d)
+			err = m.askRoom(dump, d)
 		}
 	}
 	return err
 }
 
-// add counts the item that a reader of a checked dump has just returned.
-func (d *demand) add(in *rdb.Reader, e *rdb.Event) {
-	bytes := leastBytes(in, e)
-	d.bytes += bytes
-	if shape := e.Type.Shape(); shape != rdb.Set && shape != rdb.SortedSet {
-		d.compressible += bytes - int64(len(e.Key))
+// leastCompressed measures a sample of the keys of a demand with the codec, and returns the lower end of its estimate.
+func (m *importing) leastCompressed(dump *io.SectionReader, d *demand, limit int64) (int64, error) {
+	const sampleShare = 16 // of maxmemory
+	gauge := estimate.NewGauge(limit / sampleShare)
+	var damage error
+	_, err := m.liveKeys(dump, func(in *rdb.Reader, e rdb.Event) {
+		if d.has(e.Key) {
+			damage = cmp.Or(damage, gauge.Add(in, &e))
+		}
+	})
+	if err := cmp.Or(err, damage); err != nil {
+		return 0, err
 	}
+	return gauge.LeastCompressed()
 }
 
-// leastBytes returns a lower bound for the memory of that item without compression.
+// leastBytes returns a lower bound for the memory, without compression, of the item that a reader of a checked dump has
+// just returned.
 func leastBytes(in *rdb.Reader, e *rdb.Event) int64 {
 	sum := int64(len(e.Key))
 	add := func(text []byte) {
@@ -74,7 +86,11 @@ func leastBytes(in *rdb.Reader, e *rdb.Event) int64 {
 		}
 	}
 	switch shape := e.Type.Shape(); {
-	case e.Module != nil, shape == rdb.Stream:
+	case e.Module != nil:
+	case shape == rdb.Stream:
+		for el, err := in.Element(); err == nil; el, err = in.Element() {
+			eachStreamValue(&el, add)
+		}
 	case shape == rdb.NoContainer:
 		add(e.Value)
 	default:
@@ -88,9 +104,21 @@ func leastBytes(in *rdb.Reader, e *rdb.Event) int64 {
 	return sum
 }
 
+// eachStreamValue visits the values in an element of a stream. The names of the fields may be stored only once.
+func eachStreamValue(el *rdb.Element, visit func([]byte)) {
+	if el.Text[0] != rdb.StreamNode {
+		return
+	}
+	for entry := range rdb.StreamEntries(el) {
+		for i := 2; i < len(entry); i += 2 {
+			visit(entry[i])
+		}
+	}
+}
+
 // askRoom returns an error if a server is full, or could not meet a demand even if it were empty. A server that does
 // not answer passes, because the lanes wait for the next leader.
-func (m *importing) askRoom(d *demand) error {
+func (m *importing) askRoom(dump *io.SectionReader, d *demand) error {
 	layout := m.srv.Node.RoutedLayout()
 	c, err := m.dialLeader(layout.Shard(layout.Slot([]byte(d.key))))
 	if err != nil {
@@ -103,12 +131,18 @@ func (m *importing) askRoom(d *demand) error {
 	if limit == 0 {
 		return nil
 	}
-	least := d.bytes
-	if compression, _ := (&sourceConn{c}).setting("compression"); compression == "yes" { // older releases lack it
-		least -= d.compressible
+	if least := d.bytes; least > limit && facts["maxmemory_policy"] == "noeviction" {
+		if compression, _ := (&sourceConn{c}).setting("compression"); compression == "yes" { // older releases lack it
+			if least, err = m.leastCompressed(dump, d, limit); err != nil {
+				return err
+			}
+		}
+		if least > limit {
+			return fmt.Errorf("the keys need at least %d bytes at %s, whose maxmemory is %d: raise it", least, c.Name, limit)
+		}
 	}
-	if least > limit && facts["maxmemory_policy"] == "noeviction" {
-		return fmt.Errorf("the keys need at least %d bytes at %s, whose maxmemory is %d: raise it", least, c.Name, limit)
+	if !m.source.Replace {
+		return nil
 	}
 	// A full server refuses to queue a write. The transaction ends with the connection, and never runs.
 	_, err = c.Ask("MULTI")

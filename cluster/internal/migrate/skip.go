@@ -17,8 +17,8 @@ const (
 	Skip                    // the server wins, even if a client creates the key during the restore
 )
 
-// skipping is the state of a restore with Skip. It sends one RESTORE without REPLACE for each key, so it can be
-// repeated, and it deletes nothing after a failure.
+// skipping is the state of a restore with Skip. It creates each key at once, and only if it is missing. So it can
+// be repeated, and it deletes nothing after a failure.
 type skipping struct {
 	created int64 // keys, in all attempts; importing.mu guards it
 

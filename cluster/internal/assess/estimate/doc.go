@@ -17,6 +17,7 @@
 //	reconcile.go  the memory that the survey does not explain, and where to look for it
 //	value.go      a value, or parts of a huge one
 //	file.go       the survey of an RDB file
+//	gauge.go      the same for the keys of a restore
 //	engine.go     measures values and tables in a keyspace
 //	estimate.go   extrapolates to all keys
 //	prefixes.go   the rows of the report

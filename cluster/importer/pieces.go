@@ -1,0 +1,225 @@
+package importer
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"strconv"
+
+	"duva/persist/rdb"
+)
+
+// elementBytes is about the memory of an rdb.Element.
+const elementBytes = 80
+
+// Staging lets a Dump create large containers that must appear at once. They grow under a temporary name.
+type Staging struct {
+	File    *io.SectionReader       // that of the Dump, which reads these containers again
+	Above   int                     // bytes up to which a container gets one RESTORE
+	Longest int                     // bytes of an element that a command can add; a longer one needs RESTORE
+	Name    func(key []byte) []byte // returns the temporary name
+	Create  func(*Pieces) error     // is called by Dump.Next, which returns no command for that key
+
+	elements, groups *rdb.Reader // they follow the reader of the Dump; nil: not needed yet
+}
+
+// Stage makes the Dump use a Staging, and returns it.
+func (d *Dump) Stage(s Staging) *Dump {
+	d.staging = &s
+	return d
+}
+
+// seek advances a reader to the item at an offset. If in is nil, it begins a new one.
+func (s *Staging) seek(in *rdb.Reader, offset int64) (*rdb.Reader, error) {
+	if in == nil {
+		in = NewReader(io.NewSectionReader(s.File, 0, s.File.Size()), s.File.Size())
+	}
+	for {
+		if e, err := in.Next(); err != nil || e.Kind == rdb.KindItem && e.Offset == offset {
+			return in, err
+		}
+	}
+}
+
+// Pieces is a large container.
+type Pieces struct {
+	Item    rdb.Event
+	Name    []byte // the temporary one
+	Replace bool   // it replaces a key that exists
+	Length  int64  // the reply to Count, if no piece is missing
+
+	staging *Staging
+	longest int // element
+
+	// These describe a stream.
+	head     []byte // the Value of its rdb.StreamHead
+	nodes    int
+	parts    int
+	extended bool
+}
+
+// The numbers in the Value of an rdb.StreamHead. An id has two.
+const (
+	headLength  = 0
+	headLast    = 1
+	headDeleted = 5
+	headAdded   = 7
+	headGroups  = 8
+)
+
+// mayStage reports whether the present container may come in pieces. If fields expire, no count can prove that it is
+// complete.
+func (d *Dump) mayStage() bool {
+	e := &d.item
+	return d.staging != nil && e.Type != rdb.TypeExpiringHash && d.origins.Of(e.DB, e.Key) == nil
+}
+
+// inPieces is whole for a large container, whose first elements have been read.
+func (d *Dump) inPieces(first []rdb.Element) (args [][]byte, err error) {
+	s := d.staging
+	p := &Pieces{Item: d.item, Name: s.Name(d.item.Key), Replace: d.replace, staging: s}
+	for i := range first {
+		p.note(&first[i])
+	}
+	err = eachElement(d.in, func(e *rdb.Element) error {
+		p.note(e)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if p.suitsCommands() && d.origins.Of(d.item.DB, p.Name) == nil {
+		return nil, s.Create(p)
+	}
+	if s.elements, err = s.seek(s.elements, d.item.Offset); err != nil {
+		return nil, err
+	}
+	return d.whole(s.elements, false)
+}
+
+func eachElement(in *rdb.Reader, visit func(*rdb.Element) error) (err error) {
+	for e := new(rdb.Element); err == nil; {
+		if *e, err = in.Element(); err == io.EOF {
+			return nil
+		}
+		if err == nil {
+			err = visit(e)
+		}
+	}
+	return err
+}
+
+func (p *Pieces) isStream() bool { return p.Item.Type.Shape() == rdb.Stream }
+
+// note counts an element.
+func (p *Pieces) note(e *rdb.Element) {
+	p.longest = max(p.longest, len(e.Text)+len(e.Value))
+	if !p.isStream() {
+		p.Length++
+		return
+	}
+	p.parts++
+	switch part := e.Text[0]; {
+	case part == rdb.StreamNode:
+		p.nodes++
+	case part == rdb.StreamHead:
+		p.head, p.Length = bytes.Clone(e.Value), int64(rdb.Number(e.Value, headLength))
+	case part >= rdb.StreamReleased:
+		p.extended = true
+	}
+}
+
+// suitsCommands is false if only RESTORE can create the container. Old versions of Redis allow counters of a stream
+// that XSETID refuses.
+func (p *Pieces) suitsCommands() bool {
+	if p.isStream() {
+		n := func(i int) uint64 { return rdb.Number(p.head, i) }
+		deletedLater := n(headDeleted) > n(headLast) || n(headDeleted) == n(headLast) && n(headDeleted+1) > n(headLast+1)
+		if deletedLater || n(headAdded) < n(headLength) {
+			return false
+		}
+	}
+	return p.longest <= p.staging.Longest
+}
+
+var counters = [...]string{rdb.List: "LLEN", rdb.Set: "SCARD", rdb.Hash: "HLEN", rdb.SortedSet: "ZCARD", rdb.Stream: "XLEN"}
+
+// Count returns the command that counts the elements under the temporary name.
+func (p *Pieces) Count() [][]byte { return command(counters[p.Item.Type.Shape()], p.Name) }
+
+// Send passes the commands to put that create the container under its temporary name, without its deadline.
+func (p *Pieces) Send(put func(args [][]byte) error) (err error) {
+	s := p.staging
+	if s.elements, err = s.seek(s.elements, p.Item.Offset); err != nil {
+		return err
+	}
+	if p.isStream() {
+		return p.sendStream(put)
+	}
+	d := Dump{in: s.elements, item: rdb.Event{Type: p.Item.Type, Key: p.Name}, elements: true}
+	for d.elements && err == nil {
+		var args [][]byte
+		if args, err = d.chunk(); args != nil {
+			err = put(args)
+		}
+	}
+	return err
+}
+
+// sendStream restores the stream without entries, and then adds these. XGROUP and XCLAIM could not create the times of
+// the consumers, nor a pending entry that has been deleted.
+func (p *Pieces) sendStream(put func(args [][]byte) error) error {
+	payload, err := p.withoutEntries()
+	if err != nil {
+		return err
+	}
+	if err := put(command("RESTORE", p.Name, []byte("0"), payload)); err != nil {
+		return err
+	}
+	add := command("XADD", p.Name, []byte("NOMKSTREAM"))
+	err = eachElement(p.staging.elements, func(e *rdb.Element) error {
+		if e.Text[0] != rdb.StreamNode {
+			return nil
+		}
+		for entry := range rdb.StreamEntries(e) {
+			add = append(add[:3], entry...)
+			if err := put(add); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	id := func(i int) []byte { return fmt.Appendf(nil, "%d-%d", rdb.Number(p.head, i), rdb.Number(p.head, i+1)) }
+	added := strconv.AppendUint(nil, rdb.Number(p.head, headAdded), 10)
+	return put(command("XSETID", p.Name, id(headLast), []byte("ENTRIESADDED"), added,
+		[]byte("MAXDELETEDID"), id(headDeleted)))
+}
+
+// withoutEntries returns the payload of an empty stream with the groups and producers of this one.
+func (p *Pieces) withoutEntries() (payload []byte, err error) {
+	s, typ, enc := p.staging, rdb.TypeStream, rdb.Encoder{ActiveTimes: true}
+	if p.extended {
+		typ = rdb.TypeStreamExtended
+	}
+	if s.groups, err = s.seek(s.groups, p.Item.Offset); err != nil {
+		return nil, err
+	}
+	payload = enc.AppendContainerPayload(nil, typ, p.parts-p.nodes)
+	err = eachElement(s.groups, func(e *rdb.Element) error {
+		switch e.Text[0] {
+		case rdb.StreamNode:
+			return nil
+		case rdb.StreamStart:
+			e.Value = rdb.AppendNumbers(nil, 0)
+		case rdb.StreamHead:
+			empty := []uint64{headAdded: rdb.Number(p.head, headAdded), headGroups: rdb.Number(p.head, headGroups)}
+			e.Value = rdb.AppendNumbers(nil, empty...)
+		}
+		payload = enc.AppendElement(payload, e)
+		return nil
+	})
+	return payload, err
+}

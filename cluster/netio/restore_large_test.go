@@ -1,0 +1,103 @@
+package netio
+
+import (
+	"crypto/rand"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
+	"duva/cache/hittest"
+)
+
+// repeats runs a command 500 times. Its Lua arguments can use the counter i, and a text of 10 kB.
+func (n *testNode) repeats(t *testing.T, args string) {
+	script := "for i = 1, 500 do local text = i .. ARGV[1]; redis.call(" + args + ") end return 1"
+	require.Equal(t, ":1\r\n", n.ask("EVAL", script, "0", strings.Repeat("v", 10_000)))
+}
+
+func TestALargeStreamArrivesInPiecesWithItsGroups(t *testing.T) {
+	simtest.Slow(t)
+	source := startNode(t, "tcp", "--dir", t.TempDir())
+	source.askAll("XADD s 0-1 a 1;XADD s 0-2 a 2;XADD s 0-3 b -3 b 04;XADD s 0-4 a 4")
+	source.repeats(t, "'XADD', 's', i, 'body', text")
+	require.NotContains(t, source.askAll("XGROUP CREATE s g 0;XGROUP CREATE s late $;XGROUP CREATECONSUMER s g idle;"+
+		"XREADGROUP GROUP g ann COUNT 2 STREAMS s >;XREADGROUP GROUP g bob COUNT 2 STREAMS s >;XDEL s 0-2 500-0;"+
+		"XNACK s g FAIL IDS 1 0-4;XIDMPRECORD s producer message 7-0;PEXPIREAT s 7000000000000"), "-ERR")
+	state := func(n *testNode) string {
+		_, info, _ := strings.Cut(n.ask("XINFO", "STREAM", "s", "FULL", "COUNT", "3"), "last-generated-id")
+		return info + n.askAll("KEYS *;PEXPIRETIME s")
+	}
+	_, file := startHTTP(t, source).get("/api/backup")
+	n := startNode(t, "tcp", "--dir", t.TempDir())
+	require.Contains(t, n.importsNode(t, source, ""), "state:following")
+	n.accepts(t, "IMPORT STOP")
+	assert.Contains(t, n.ask("INFO", "commandstats"), "cmdstat_xadd:calls=502,")
+	assert.Equal(t, state(source), state(n))
+
+	n.ask("XADD", "s", "*", "wrong", "entry")
+	_, text := startHTTP(t, n).put("/api/restore?replace", file)
+	require.Equal(t, "restored 1 keys\n", text)
+	assert.Equal(t, state(source), state(n))
+	assert.True(t, source.ask("XRANGE", "s", "-", "+") == n.ask("XRANGE", "s", "-", "+"))
+}
+
+func TestSkipRestoresLargeContainersInPiecesButNeverInPart(t *testing.T) {
+	simtest.Slow(t)
+	source := startNode(t, "tcp")
+	for _, args := range []string{"'RPUSH', 'list', text", "'HSET', 'hash', i, text", "'SADD', 'kept', text"} {
+		source.repeats(t, args)
+	}
+	_, file := startHTTP(t, source).get("/api/backup")
+	n := startNode(t, "tcp", "--dir", t.TempDir(), "--maxmemory", "3mb")
+	web := startHTTP(t, n)
+	for _, policy := range []string{"allkeys-lru", "noeviction"} {
+		n.accepts(t, "CONFIG SET maxmemory-policy "+policy)
+		_, text := web.put("/api/restore?skip", file)
+		assert.Contains(t, text, "maxmemory")
+		assert.Equal(t, array(), n.ask("KEYS", "*"), policy)
+	}
+
+	n.accepts(t, "CONFIG SET maxmemory 0;SADD kept live")
+	_, text := web.put("/api/restore?skip", file)
+	require.Equal(t, "restored 2 keys\nskipped 1 keys, because they exist\n", text)
+	assert.NotContains(t, n.ask("INFO", "commandstats"), "cmdstat_restore:")
+	assert.Equal(t, ":3\r\n:1\r\n", n.askAll("DBSIZE;SCARD kept"))
+	const values = "LRANGE list 0 -1;HLEN hash;HGET hash 500;TTL list"
+	assert.True(t, source.askAll(values) == n.askAll(values))
+}
+
+func TestTheRoomForAFileIsMeasuredWithTheCodec(t *testing.T) {
+	simtest.Slow(t)
+	source := startNode(t, "tcp", "--dir", t.TempDir())
+	backup := func(value func(i int) string) string {
+		args := []string{"MSET"}
+		for i, bytes := 0, 0; bytes < 12<<20; i++ {
+			args = append(args, "row:"+strconv.Itoa(i), value(i))
+			bytes += len(args[len(args)-1])
+		}
+		source.ask("FLUSHALL")
+		source.ask(args...)
+		_, file := startHTTP(t, source).get("/api/backup")
+		return file
+	}
+	encrypted := backup(func(int) string {
+		value := make([]byte, 4000)
+		rand.Read(value)
+		return string(value)
+	})
+	n := startNode(t, "tcp", "--dir", t.TempDir(), "--maxmemory", "8mb", "--compression", "yes")
+	require.Regexp(t, "no key has changed: the keys need", n.importsNode(t, source, ""))
+	n.accepts(t, "SET row:1 live")
+	web := startHTTP(t, n)
+	_, text := web.put("/api/restore?replace", encrypted)
+	assert.Contains(t, text, "no key has changed: the keys need")
+	assert.Equal(t, ":1\r\n:4\r\n", n.askAll("DBSIZE;STRLEN row:1"))
+
+	records := hittest.NewRecords(1)
+	_, text = web.put("/api/restore?replace", backup(func(i int) string { return records.JSON(i, 32) }))
+	assert.NotContains(t, text, "no key has changed")
+}
