@@ -46,13 +46,15 @@ type Call struct {
 	Slow      bool          // the script has taken so long that the next call needs a new time: see Batch.Follow
 	Clocked   bool          // the script has set Tick from the clock, and does so again if the call runs again
 	Checked   bool          // its log entry ends before it if earlier scripts have run long
-	Spent     time.Duration // by a call of a transaction: see Batch.Clock
+	Spent     time.Duration // its own time; 0: it has none. See Batch.Clock
 	Remainder *Remainder
 
 	// Job is set while the call runs in slices. Its batch stops at the call until the last slice has run.
 	Job   *Job
 	stops bool // the batch may stop there
 	long  bool // the command has not run yet, because it takes long: see takesLong
+
+	laborious bool // it needs a time of its own, although it may seem quick: see call_timing.go
 
 	missed     bool // the call has read a key that does not exist
 	bringsUse  bool // Space.Load sets the clock bits of the new item, which must not age the others
@@ -100,8 +102,9 @@ type Batch struct {
 	// Known means that Run does not ask origins for missing keys: the shard actor has done so before it wrote the calls to a log.
 	Known bool
 
-	// Clock makes Run measure the time of each call of a transaction, except for those with the flag Fast. It may be nil.
-	Clock func() time.Duration
+	// Clock makes Run measure the time of each call that can be slow, unless it is the only one. It may be nil.
+	Clock  func() time.Duration
+	Timing Timing
 
 	Discards bool // nobody reads the replies, so Run may drop them between the calls
 
@@ -116,7 +119,7 @@ type Batch struct {
 	Rests int           // number of calls that have a Remainder
 	Waits int           // number of times that the batch has stopped at First because of a missing key: see Origins
 	Spent time.Duration // time that these calls took; measured by the caller of Run
-	Slice time.Duration // the longest part of Spent in which no other batch ran; 0: not measured
+	Slice time.Duration // the longest part of Spent in which no other batch ran; a node does not measure it
 }
 
 // Add appends a call.
@@ -134,6 +137,7 @@ func (b *Batch) Add(c *Call) {
 func (b *Batch) Reset() {
 	b.First, b.Last = nil, nil
 	b.Ran, b.Waits, b.Spent, b.Slice = 0, 0, 0, 0
+	b.Timing = Timing{}
 	b.Reply.Reset()
 }
 
@@ -168,19 +172,15 @@ func (s *Space) runBatch(b *Batch) {
 	if b.Whole {
 		b.noteWrites()
 	}
-	origins := s.HasOrigins()
+	origins, watch := s.HasOrigins(), b.stopwatch()
 	if origins && !b.Known && b.Borrows() {
 		s.borrow(b)
 	}
 	if origins && b.Whole && !b.Known && b.First != nil && !s.loadWhole(b) {
 		return
 	}
-	if b.Whole && b.Pauses && !origins && !s.prepare(b) {
+	if b.Whole && b.Pauses && !origins && !s.prepare(b, &watch) {
 		return
-	}
-	timed, last := b.Whole && b.Clock != nil, time.Duration(0)
-	if timed {
-		last = b.Clock()
 	}
 	for c := b.First; c != nil; {
 		end := s.stage(c)
@@ -198,6 +198,10 @@ func (s *Space) runBatch(b *Batch) {
 			if !b.Known {
 				c.InTxn = b.Whole
 			}
+			if !c.seemsQuick() {
+				c.laborious = true
+				watch.start()
+			}
 			switch {
 			case !origins || b.Known:
 				if origins {
@@ -211,6 +215,7 @@ func (s *Space) runBatch(b *Batch) {
 				c.stops = b.Full != 0 || b.Pauses && !b.Whole
 				s.run(c)
 				if c.Job != nil {
+					watch.pause(c)
 					b.First = c
 					return
 				}
@@ -221,11 +226,13 @@ func (s *Space) runBatch(b *Batch) {
 					return
 				}
 			case !s.runLoaded(b, c):
+				if c.laborious || c.Job != nil {
+					watch.pause(c)
+				}
 				return
 			}
-			if timed && c.Cmd.Flags&Fast == 0 {
-				now := b.Clock()
-				c.Spent, last = now-last, now
+			if c.laborious || c.Remainder != nil || c.Reply.Span(c.From, c.To) >= quickBytes {
+				watch.stop(c)
 			}
 			if (c.Slow || c.Cmd.Long) && b.now != nil && !b.Whole {
 				b.time = b.now()
@@ -278,6 +285,9 @@ func (s *Space) run(c *Call) {
 			s.runLong(c)
 		} else if c.Cmd.Run(s, c); c.long {
 			s.runLong(c)
+		}
+		if c.Cmd.pace == mostlyQuick {
+			s.noteLabor(c)
 		}
 		if c.Cmd.Flags&Write != 0 {
 			s.settle(c.Keys)

@@ -99,6 +99,7 @@ type Command struct {
 
 	ID     int    // index in Table.All; set by NewTable
 	demand demand // likewise
+	pace   pace   // likewise
 
 	form    effect.Form // how a Redis replica receives the write; NewTable sets it for the commands of modules
 	fate    Fate        // of all its keys, unless the arguments are wrong

@@ -27,7 +27,7 @@ const mostPrepared = 16
 const preparedPart = 4
 
 // prepare runs the next slice of a transaction that has not begun. It returns true if there is none, so the transaction can begin.
-func (s *Space) prepare(b *Batch) (ready bool) {
+func (s *Space) prepare(b *Batch, watch *stopwatch) (ready bool) {
 	p := preparation{next: b.First}
 	if b.prepared != nil {
 		p = *b.prepared
@@ -56,8 +56,10 @@ func (s *Space) prepare(b *Batch) (ready bool) {
 			}
 		}
 		if j := c.Job; !j.ready && !j.ended && !s.inVain(c) {
+			watch.start()
 			s.runSlice(c)
 			s.settle(c.Keys)
+			watch.pause(c)
 			p.slices++
 			if b.prepared == nil {
 				b.prepared = new(preparation)

@@ -106,6 +106,8 @@ func (m *streamCall) Close(key int, change module.Change) {
 
 func (m *streamCall) Event(key int, name string) { m.s.event(m.c, &m.c.Keys[key], EventStream, name) }
 func (m *streamCall) Spend(work Work)            { m.s.examined(m.c, work) }
+func (m *streamCall) Labor()                     { m.c.laborious = true }
+func (m *streamCall) Below(level int) bool       { return m.c.Below(level) }
 func (m *streamCall) Most() int                  { return m.c.most() }
 func (m *streamCall) Wait(args [][]byte)         { m.c.Args, m.c.Empty = args, true }
 

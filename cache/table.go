@@ -69,6 +69,7 @@ func (t *Table) copyRow(row, container *Command) *Command {
 	if c.Flags&Module != 0 { // the commands of modules use neither time nor chance
 		c.form = effect.Itself
 	}
+	c.pace = c.derivePace()
 	c.setDemand()
 	c.deriveLegacy()
 	if c.Scope == ScopePatterns {

@@ -39,7 +39,12 @@ func (r *Reply) Failed(from, to Mark) bool {
 	if r.long {
 		return r.failedPart(from, to)
 	}
-	return from.offset < to.offset && r.Buf[from.offset] == '-'
+	return r.MayHaveFailed(from, to)
+}
+
+// MayHaveFailed is Failed, but always true if the reply HasParts. The compiler inlines it, so it suits a hot loop.
+func (r *Reply) MayHaveFailed(from, to Mark) bool {
+	return r.long || from.offset < to.offset && r.Buf[from.offset] == '-'
 }
 
 func (r *Reply) failedPart(from, to Mark) bool {

@@ -40,6 +40,9 @@ func (n *Node) Suspend(d time.Duration) {
 	l.wakes = wakes
 }
 
+// Elapse advances only System.Elapsed of the node, at once. So a turn can seem to take time.
+func (n *Node) Elapse(d time.Duration) { n.life.slept -= d }
+
 // Delay holds back the messages from one actor of the node to another, until release is called or the node crashes. All
 // other messages are still delivered.
 func (n *Node) Delay(from, to string) (release func()) {

@@ -64,6 +64,11 @@ func TestSlowCommandsAreLatencyEvents(t *testing.T) {
 	sys := actor.New(actor.Options{})
 	defer sys.Stop()
 	n := New(sys, cfg, Ports{})
+	looks := time.Duration(0)
+	n.elapsed = func() time.Duration { // only the first call with a time of its own takes any
+		looks++
+		return min(looks, 2) * 6 * time.Millisecond
+	}
 	c := n.Connect("a", "b")
 	pieces := 0
 	run := func(took time.Duration, lines ...string) {

@@ -35,12 +35,13 @@ func (a *shardActor) readLeased(s *logState, r *request) bool {
 	if !cluster.Leased(s.Number, s.Index()) || s.origins.CleansUp() {
 		return false
 	}
-	first, ran, mark := b.First, b.Ran, b.Reply.Mark()
+	first, ran, timed, mark := b.First, b.Ran, b.Timing.Calls, b.Reply.Mark()
 	s.Read(r.ordered(), s.Time())
 	if cluster.Leased(s.Number, s.Index()) {
 		return true
 	}
 	b.First, b.Ran = first, ran
+	b.Timing.Calls = timed
 	b.Reply.Truncate(mark)
 	if s.Hook != nil {
 		s.Hook.Forget()

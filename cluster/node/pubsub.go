@@ -200,6 +200,7 @@ func (a *nodeActor) publishAll(w *work) {
 		}
 	}
 	w.receipts = w.receipts[:0]
+	last := began
 	for i := range w.round.Messages() {
 		call := w.round.Message(i)
 		m := broadcast.Message{Channel: call.Args[1], Text: call.Args[2]}
@@ -213,8 +214,10 @@ func (a *nodeActor) publishAll(w *work) {
 			w.receipts[i].subscribers = subscribers
 			arrived()
 		})
+		now := a.node.sys.Elapsed()
+		call.Spent, last = max(now-last, 1), now
 	}
-	w.round.Spend(a.node.sys.Elapsed() - began)
+	w.round.Spend(last - began)
 	arrived()
 }
 

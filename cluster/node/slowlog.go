@@ -56,7 +56,7 @@ const (
 func (w *work) noteSlow() {
 	cfg := w.node.Config()
 	if limit := cfg.SlowlogSlowerThan; limit >= 0 {
-		w.round.Slow(time.Duration(min(limit, math.MaxInt64/1000))*time.Microsecond, w.slow)
+		w.logSlowerThan(limit)
 	}
 	limit := findings.SlowFrom
 	if threshold := cfg.LatencyThreshold; threshold > 0 {
@@ -64,6 +64,17 @@ func (w *work) noteSlow() {
 	}
 	w.round.Slow(limit, w.late)
 	w.noteSizes(cfg)
+}
+
+// noteSlowPart adds the slow parts of a divided command to SLOWLOG. The limit 0 shows only the whole command.
+func (w *work) noteSlowPart() {
+	if limit := w.node.Config().SlowlogSlowerThan; limit > 0 {
+		w.logSlowerThan(limit)
+	}
+}
+
+func (w *work) logSlowerThan(micros int64) {
+	w.round.Slow(time.Duration(min(micros, math.MaxInt64/1000))*time.Microsecond, w.slow)
 }
 
 func (w *work) recordSlow(call *cache.Call, spent time.Duration) {

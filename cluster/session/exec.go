@@ -356,7 +356,7 @@ func (s *Session) StepExec(r *Round) (node bool) {
 			r.mine.Error(errAlone)
 			c.To = r.mine.Mark()
 		default:
-			c.Cmd.Handler.(handler)(s, c.Args, &r.mine)
+			s.runOwn(r, c)
 			s.mute.lift = false
 			c.DB = s.db
 			c.To = r.mine.End(c.From)

@@ -193,6 +193,7 @@ func (r *Round) Serialize() {
 			c.Remainder.Abandon()
 		}
 		c.by, c.Reply, c.Remainder = 0, nil, nil
+		c.Spent = 0
 		if i >= r.emitted {
 			r.batches[0].Add(&c.Call)
 		}

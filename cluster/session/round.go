@@ -50,20 +50,22 @@ type call struct {
 type Round struct {
 	kind Kind
 	tables
-	heldKeys int       // keys of the Hold round so far
-	traits   traits    // of all calls: see keepsOrder
-	fetched  int       // calls that return a string value
-	silence  bool      // there may be calls with silent set
-	emitted  int       // calls whose replies have been emitted
-	halfway  bool      // part of the next reply has been emitted as well:
-	at       resp.Mark // the bytes before this mark
-	tail     bool      // the next reply has been emitted but for its remainder
-	counted  int       // calls that Count has counted
-	alike    []int64   // scratch space of Count: calls by own, then by batch; all zero between its calls
-	shown    int       // calls that Ran has passed to f
-	sized    int       // calls that Sized has looked at
-	reported []bool    // whether Slow has reported the calls by own, then by batch
+	heldKeys int        // keys of the Hold round so far
+	traits   traits     // of all calls: see keepsOrder
+	fetched  int        // calls that return a string value
+	silence  bool       // there may be calls with silent set
+	emitted  int        // calls whose replies have been emitted
+	halfway  bool       // part of the next reply has been emitted as well:
+	at       resp.Mark  // the bytes before this mark
+	tail     bool       // the next reply has been emitted but for its remainder
+	counted  int        // calls that Count has counted
+	alike    alikeCalls // scratch space of Count
+	shown    int        // calls that Ran has passed to f
+	sized    int        // calls that Sized has looked at
+	reported []bool     // whether Slow has reported the calls by own, then by batch
 	spent    time.Duration
+	timing   roundTiming
+	clock    func() time.Duration // see SetClock; it may be nil
 
 	routes  *Routes       // where the round's commands run; nil: the node stands alone
 	targets []int         // see Targets
@@ -139,8 +141,9 @@ func (r *Round) batch(c *call, proto int8) {
 
 // addBatch makes room for the batch of one more target.
 func (r *Round) addBatch() {
-	r.batches = append(r.batches, cache.Batch{Full: r.sizes.Batch, Reply: resp.Reply{Bounds: r.sizes.Bounds}})
-	r.alike = make([]int64, 1+len(r.batches))
+	reply := resp.Reply{Bounds: r.sizes.Bounds}
+	r.batches = append(r.batches, cache.Batch{Full: r.sizes.Batch, Reply: reply, Clock: r.clock})
+	r.alike.calls = make([]int64, 1+len(r.batches))
 	r.reported = append(r.reported, make([]bool, 1+len(r.batches)-len(r.reported))...)
 }
 
@@ -337,8 +340,11 @@ func (r *Round) Resume() (n int, ok bool) {
 		return 0, false
 	}
 	r.recycle(c.by)
-	if c.Job == nil { // the time of a job is the sum of its slices
-		r.batches[c.by].Spent = 0
+	switch b := &r.batches[c.by]; {
+	case c.Spent != 0: // the batch keeps only the time of the call that has begun
+		b.Spent, b.Timing.Spent = c.Spent, c.Spent
+	case c.Job == nil: // the time of a job is the sum of its slices
+		b.Spent = 0
 	}
 	return c.by, true
 }
@@ -347,6 +353,7 @@ func (r *Round) Resume() (n int, ok bool) {
 func (r *Round) recycle(n int) {
 	r.batches[n].Reply.Recycle()
 	r.batches[n].Ran, r.reported[n+1] = 0, false
+	r.batches[n].Timing = cache.Timing{}
 }
 
 // Working reports whether the next command to answer runs in slices, and is not complete.
@@ -429,6 +436,7 @@ func (r *Round) Reset() {
 		b.Abandon()
 		b.Last, b.Full, b.Whole = nil, r.sizes.Batch, false
 		b.Ran, b.Rests, b.Waits, b.Spent, b.Slice = 0, 0, 0, 0, 0
+		b.Timing = cache.Timing{}
 		b.Reply.Recycle()
 	}
 	for _, target := range r.targets {
@@ -446,6 +454,7 @@ func (r *Round) Reset() {
 	r.halfway, r.tail, r.at = false, false, resp.Mark{}
 	r.counted, r.shown, r.sized, r.spent, r.silence = 0, 0, 0, 0, false
 	r.traits, r.fetched, r.parallelReads, r.publishes = 0, 0, false, false
+	r.timing = roundTiming{}
 	clear(r.reported)
 	r.targets, r.walk, r.routes = r.targets[:0], nil, nil
 	if len(r.legs.all)+len(r.legs.regrouped) > 0 {

@@ -538,7 +538,7 @@ func (s *Session) admitForSession(r *Round, cmd *cache.Command, args [][]byte) b
 	}
 	c := s.addOwn(r)
 	c.Cmd, c.Args = cmd, args
-	cmd.Handler.(handler)(s, args, &r.mine)
+	s.runOwn(r, c)
 	c.DB = s.db
 	if s.mute.lift {
 		c.silent, s.mute.lift = false, false

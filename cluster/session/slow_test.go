@@ -50,17 +50,82 @@ func TestSlowReportsTheCommandsThatKeptOthersWaiting(t *testing.T) {
 	}{
 		{10 * ms, 9 * ms, "GET a / GET b / KEYS * / PING", ""},
 		{10 * ms, 10 * ms, "GET a", "get a 10ms"},
-		{10 * ms, 15 * ms, fmt.Sprintf("GET %s / %s / GET %s", k, long, k), "append " + strings.Repeat("x", 100) + " 15ms"},
-		{10 * ms, 30 * ms, fmt.Sprintf("GET %s / GET x{%s} / GET %s", k, k, k), fmt.Sprintf("get %s 10ms, get x{%s} 10ms, get %s 10ms", k, k, k)},
+		{10 * ms, 15 * ms, fmt.Sprintf("GET %s / %s / GET %s", k, long, k), ""}, // no command has a time of its own
+		{10 * ms, 30 * ms, fmt.Sprintf("GET %s / GET x{%s} / GET %s", k, k, k), ""},
 		{10 * ms, 12 * ms, "KEYS *", "keys * 12ms"},
 		{10 * ms, 12 * ms, "CONFIG GET dir", "config|get dir 12ms"},
-		{10 * ms, 12 * ms, "PING x / ECHO xx", "echo xx 12ms"},
+		{10 * ms, 12 * ms, "PING x / ECHO xx", ""},
 		{10 * ms, 12 * ms, "MGET a b c d e", "mget e 12ms"},
 		{0, 0, "GET / foo / GET a / PING x", "ping x 0s, get a 0s"}, // PING does not keep an actor busy
 		{1, 1, "GET a / PING x", "get a 1ns"},
 		{0, 0, "PING x / PING y", "ping x 0s, ping y 0s"},
 	} {
 		assert.Equal(t, tt.want, strings.Join(slow(tt.limit, tt.each, tt.in), ", "), "%s: %v of %v", tt.in, tt.each, tt.limit)
+	}
+}
+
+// timedRounds runs a pipeline with a clock that each look advances by a second, as does each part of a long reply. It
+// returns the slow commands, and the times in the statistics.
+func timedRounds(c *client, tally *Tally, text string) (reported []string, counted map[string]time.Duration) {
+	now := time.Second
+	c.round.SetClock(func() time.Duration {
+		now += time.Second
+		return now
+	})
+	run := func(b *cache.Batch) {
+		began := now
+		b.Timing.Began = began
+		c.space.Run(b)
+		b.Spent += now - began
+	}
+	c.Filled(copy(c.Buffer(), lines(text)))
+	for ; c.Next(c.round, micros, 1) != Idle; c.round.Reset() {
+		for i := range c.round.used() {
+			run(c.round.Batch(i))
+		}
+		for more := true; more; c.out.Reset() {
+			if i, ok := c.round.Resume(); ok {
+				run(c.round.Batch(i))
+			} else if rest := c.round.Remainder(); rest != nil {
+				rest.Next()
+				c.round.SpendOnPart(time.Second)
+			}
+			c.round.Count(tally, 1)
+			c.round.Slow(time.Millisecond, func(call *cache.Call, spent time.Duration) {
+				reported = append(reported, fmt.Sprint(call.Cmd.Name, " ", spent))
+			})
+			more = c.round.Emit(&c.out)
+			c.round.Noted()
+		}
+	}
+	counted = map[string]time.Duration{}
+	for _, count := range tally.Commands() {
+		counted[count.Command.Name] = count.Spent
+	}
+	return reported, counted
+}
+
+func TestASlowCommandIsReportedOnceWithAllItsSlicesAndParts(t *testing.T) {
+	w := newWorld()
+	members := []string{"SADD", "{a}set"}
+	for i := range 30_000 {
+		members = append(members, fmt.Sprintf("%030d", i))
+	}
+	w.connect().do(request(members...))
+	for _, tt := range []struct {
+		in, name string
+		least    time.Duration
+	}{
+		{"GET a / HGETALL a / GET a", "hgetall", time.Second},
+		{"GET a / COMMAND COUNT / PING", "command|count", time.Second},
+		{"PING / COMMAND COUNT / PING", "command|count", time.Second},
+		{"GET a / SINTERCARD 2 {a}set {a}set / GET a", "sintercard", 2 * time.Second},
+		{"GET a / SMEMBERS {a}set / GET a", "smembers", 2 * time.Second},
+		{"SMEMBERS {a}set", "smembers", 2 * time.Second},
+	} {
+		reported, counted := timedRounds(w.connect(), NewTally(w.shared.Table), tt.in)
+		assert.Equal(t, []string{fmt.Sprint(tt.name, " ", counted[tt.name])}, reported, tt.in)
+		assert.GreaterOrEqual(t, counted[tt.name], tt.least, tt.in)
 	}
 }
 

@@ -19,10 +19,9 @@ import (
 // counters exist in several copies (stripes), and each client uses one of them, so that these additions
 // rarely collide.
 //
-// Times are measured for each batch and divided evenly among its calls. So a GET beside a long MGET in one
-// pipeline seems slower than it is, but the sum is exact. The time of commands that the session runs itself
-// includes parsing. It is known only if the round has no other commands; otherwise these commands are
-// missing in the histograms.
+// Commands that can be slow count with their own times, and quick ones with a share: see slow.go. The share of commands
+// that the session runs itself includes parsing. It is known only if the round has no other commands; otherwise these
+// commands are missing in the histograms.
 type Tally struct {
 	table    *cache.Table
 	stripes  [tallyStripes][]counter // by Command.ID
@@ -190,14 +189,6 @@ func (t *Tally) CountScripted(engine int, cmd *cache.Command, outcome script.Out
 	}
 }
 
-// Spend adds to the time taken by the session's own commands, by the walk, or by the node.
-func (r *Round) Spend(d time.Duration) {
-	r.spent += d
-	if r.kind == Exec {
-		r.calls[r.alone].Spent += d
-	}
-}
-
 // Count counts the commands of the round that have been run, for the client with this id. Call it before
 // each Emit, while all replies are still in the round.
 func (r *Round) Count(t *Tally, id int64) {
@@ -205,6 +196,10 @@ func (r *Round) Count(t *Tally, id int64) {
 		r.ConcludeConvoy()
 	}
 	stripe, tracking := t.stripes[id&(tallyStripes-1)], t.tracking.Load()
+	if d := r.timing.uncounted; d != 0 {
+		t.counter(stripe, r.calls[r.emitted].Cmd).nanos.Add(int64(d))
+		r.timing.uncounted = 0
+	}
 	for r.counted < len(r.calls) {
 		c := &r.calls[r.counted]
 		reply, ran := r.ran(c)
@@ -219,7 +214,7 @@ func (r *Round) Count(t *Tally, id int64) {
 			r.countAlike(t.counter(stripe, c.Cmd), c.Cmd, tracking)
 		default:
 			r.counted++
-			share, measured := r.share(c.by)
+			share, measured := r.timeOf(c)
 			t.countFailure(stripe, c, reply, share, tracking && measured)
 		}
 	}
@@ -228,23 +223,33 @@ func (r *Round) Count(t *Tally, id int64) {
 // countAlike counts a successful call and the calls of the same command that follow it. For a pipeline of
 // one command this takes two atomic additions in all, and one for each batch if histograms are kept.
 func (r *Round) countAlike(counter *counter, cmd *cache.Command, tracking bool) {
-	rest, calls, lowest, highest := r.calls[r.counted:], 0, r.used(), own
+	rest, calls, nanos := r.calls[r.counted:], 0, int64(0)
+	r.alike.lowest, r.alike.highest = r.used(), own
 	for ; calls < len(rest); calls++ {
+		calls += r.addQuick(rest[calls:], cmd)
+		if calls == len(rest) {
+			break
+		}
 		c := &rest[calls]
 		if reply, ran := r.ran(c); !ran || c.Cmd != cmd || c.refused || reply.Failed(c.From, c.To) {
 			break
 		}
-		r.alike[c.by+1]++
-		lowest, highest = min(lowest, c.by), max(highest, c.by)
+		if c.Spent == 0 {
+			r.alike.add(c.by)
+			continue
+		}
+		nanos += int64(c.Spent)
+		if tracking {
+			counter.time(1, c.Spent)
+		}
 	}
 	r.counted += calls
-	nanos := int64(0)
-	for by := lowest; by <= highest; by++ {
-		n := r.alike[by+1]
+	for by := r.alike.lowest; by <= r.alike.highest; by++ {
+		n := r.alike.calls[by+1]
 		if n == 0 {
 			continue
 		}
-		r.alike[by+1] = 0
+		r.alike.calls[by+1] = 0
 		share, measured := r.share(by)
 		nanos += n * int64(share)
 		if tracking && measured {
@@ -253,6 +258,36 @@ func (r *Round) countAlike(counter *counter, cmd *cache.Command, tracking bool) 
 	}
 	counter.calls.Add(int64(calls))
 	counter.nanos.Add(nanos)
+}
+
+// addQuick is the usual case of countAlike, in a loop that calls no function. It adds the first calls to r.alike while
+// they have the command, a short and successful reply from a batch, and no time of their own. It returns their number.
+func (r *Round) addQuick(calls []call, cmd *cache.Command) int {
+	for i := range calls {
+		c := &calls[i]
+		if c.Cmd != cmd || c.by == own || c.refused || c.Spent != 0 {
+			return i
+		}
+		if b := &r.batches[c.by]; b.First == &c.Call || b.Reply.MayHaveFailed(c.From, c.To) {
+			return i
+		}
+		r.alike.add(c.by)
+	}
+	return len(calls)
+}
+
+// alikeCalls counts the neighbouring calls of one command that have only a share of some time.
+type alikeCalls struct {
+	calls           []int64 // by own, then by batch; all zero outside countAlike
+	lowest, highest int     // of the batches that have calls
+}
+
+func (a *alikeCalls) add(by int) {
+	n := &a.calls[by+1]
+	if *n == 0 {
+		a.lowest, a.highest = min(a.lowest, by), max(a.highest, by)
+	}
+	*n++
 }
 
 // ran returns the reply that contains the reply to a call, and reports whether the call has been run.
@@ -267,19 +302,6 @@ func (r *Round) ran(c *call) (reply *resp.Reply, ran bool) {
 // fine reports whether a call was run and did not return an error.
 func (c *call) fine(reply *resp.Reply) bool {
 	return c.Cmd != nil && !c.refused && !reply.Failed(c.From, c.To)
-}
-
-// share returns the average time of a call in a batch, or of a call that the session or the node ran.
-// measured reports whether that time is known.
-func (r *Round) share(by int) (share time.Duration, measured bool) {
-	switch {
-	case by != own:
-		b := &r.batches[by]
-		return b.Spent / time.Duration(max(1, b.Ran)), true
-	case r.kind == Replied || r.kind >= Walk:
-		return r.spent / time.Duration(len(r.calls)), true
-	}
-	return 0, false
 }
 
 // countFailure counts a call that was refused or returned an error.

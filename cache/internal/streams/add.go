@@ -207,6 +207,9 @@ func AdditionLevel(adds bool) func([][]byte) (int, string) {
 	}
 }
 
+// quickTrim is the number of entries that XADD can remove without becoming slow.
+const quickTrim = 200
+
 // trimStream removes the oldest entries, and returns their number.
 func (c *Call) trimStream(o *openedStream, a *addition) int64 {
 	how := a.how
@@ -214,6 +217,9 @@ func (c *Call) trimStream(o *openedStream, a *addition) int64 {
 		how.Limit = c.Settings.Nodes.TrimLimit()
 	}
 	removed, lookups := c.trimAndSend(o, how, a.references)
+	if removed+int64(lookups) > quickTrim {
+		c.Labor()
+	}
 	if a.newOption != "" {
 		c.Spend(module.NodeWork + int(o.Groups)*module.CopyWork + lookups*module.KeyWork)
 	}

@@ -32,6 +32,12 @@ type Keyspace interface {
 	// Memory returns the working memory for a key. It remembers positions in streams, so each owner of keys has its own.
 	Memory(key int) *stream.Memory
 
+	// Below is that of cache.Call.
+	Below(level int) bool
+
+	// Labor reports that the call has done more than its arguments suggest, so that SLOWLOG needs its time.
+	Labor()
+
 	// Takes is that of module.Keyspace.
 	Takes(working, kept int) bool
 

@@ -282,6 +282,7 @@ func (c *committed) nextPosition() cache.Logged {
 // them, or of one that takes long: see cache.Job.
 func (p *Pipeline) runPart(r *Request) (ended bool) {
 	b, first := r.Batch, r.Batch.First
+	b.Timing.Began = p.lapped
 	for {
 		last, pops := p.committed.section(r)
 		if !p.runSection(r, last, pops) || last != r.last && !(p.committed.checks && b.First.Checked) {

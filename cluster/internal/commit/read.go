@@ -215,13 +215,13 @@ func (p *Pipeline) lap() time.Duration {
 
 // spend adds the time of a slice to its batch.
 func (p *Pipeline) spend(b *cache.Batch) {
-	slice := p.lap()
-	b.Spent, b.Slice = b.Spent+slice, max(b.Slice, slice)
+	b.Spent += p.lap()
 }
 
 // read runs a batch, and reports whether it has stopped only because its slice has ended.
 func (p *Pipeline) read(r *Request, now cache.Millis) (sliced bool) {
 	b, first := r.Batch, r.Batch.First
+	b.Timing.Began = p.lapped
 	if r.until == nil && r.last == nil && !b.Whole && p.Cluster != nil {
 		r.until = nextSlice(b)
 		sliced = r.until != nil
