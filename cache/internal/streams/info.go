@@ -118,7 +118,7 @@ func XInfoStream(c *Call) {
 	r.Map(fieldsOf(&st, 10-min(1, len(options)), 6))
 	module.AppendIntField(r, "length", st.Length)
 	module.AppendIntField(r, "radix-tree-keys", st.Nodes)
-	module.AppendIntField(r, "radix-tree-nodes", st.RadixNodes())
+	module.AppendIntField(r, "radix-tree-nodes", c.radixNodes(&st))
 	r.BulkString("last-generated-id")
 	appendStreamID(r, st.Last)
 	r.BulkString("max-deleted-entry-id")
@@ -151,6 +151,21 @@ func XInfoStream(c *Call) {
 			r.Null()
 		}
 	}
+}
+
+const (
+	radixSample = 128 // nodes that XINFO STREAM looks at, however long the stream is
+
+	// radixSampleLevel is the first level with that limit. A script in an older entry may have stored the number.
+	radixSampleLevel = 11
+)
+
+// radixNodes returns the field radix-tree-nodes, which describes a structure that only Redis has.
+func (c *Call) radixNodes(st *stream.Stream) int {
+	if c.Below(radixSampleLevel) {
+		return st.RadixNodes()
+	}
+	return st.EstimateRadixNodes(radixSample)
 }
 
 // appendFull appends the entries and groups of a stream, with at most count entries in each list.

@@ -193,6 +193,7 @@ const (
 // Level 11, of release 0.9.0.
 //
 //   - script.singleSweepLevel: the anchors of a sweep that runs once allow the scans of one shard
+//   - streams.radixSampleLevel: XINFO STREAM derives radix-tree-nodes from the first 128 nodes
 const (
 	SingleSweeps = 11 // a script without KEYS that scans runs once, and its commands are divided among the shards
 
