@@ -43,6 +43,7 @@ func TestCommandsBesideALongFieldDoNotDecodeIt(t *testing.T) {
 		require.Greater(t, c.decodedBy("HVALS", rowKey(i)), 16<<10)
 		for _, line := range []string{"HMGET key absexp sldexp absent", "HEXISTS key data", "HSTRLEN key data",
 			"HKEYS key", "HSCAN key 0 NOVALUES", "HRANDFIELD key 3", "HTTL key FIELDS 1 data", "HSETNX key data x",
+			"HPERSIST key FIELDS 1 data", "HSETEX key FNX FIELDS 1 data x",
 			"HDEL key absexp sldexp", "HINCRBY key hits 1", "HSET key state done", "COPY key copy REPLACE",
 			"HDEL key data", "HGETALL key"} {
 			assert.Less(t, c.decodedBy(strings.Fields(names.Replace(line))...), 500, line)

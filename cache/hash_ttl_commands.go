@@ -110,7 +110,7 @@ func (e *fieldEditor) expireFields(c *Call, unit, base Millis) {
 	}
 	c.Reply.Array(len(fields))
 	for _, field := range fields {
-		switch _, old, ok := e.get(field); {
+		switch old, ok := e.deadlineOf(field); {
 		case !ok:
 			c.Reply.Int(fieldMissing)
 		case !condition.allows(old, deadline):
@@ -200,7 +200,7 @@ func (e *fieldEditor) persistFields(c *Call) {
 	}
 	c.Reply.Array(len(fields))
 	for _, field := range fields {
-		switch _, deadline, ok := e.get(field); {
+		switch deadline, ok := e.deadlineOf(field); {
 		case !ok:
 			c.Reply.Int(fieldMissing)
 		case deadline == 0:
@@ -352,7 +352,7 @@ func (e *fieldEditor) setAndExpire(c *Call, o *fieldOptions) {
 	for i := 0; i < len(o.fields); i += 2 {
 		field, deadline := o.fields[i], o.deadline
 		if o.other {
-			_, deadline, _ = e.get(field)
+			deadline, _ = e.deadlineOf(field)
 		} else if passed {
 			deadline = 0
 		}

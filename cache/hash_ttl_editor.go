@@ -62,6 +62,13 @@ func (e *fieldEditor) get(field []byte) (value []byte, deadline Millis, ok bool)
 	return getField(&e.Container, field, e.c.Now)
 }
 
+// deadlineOf is get without the value, which might have to be decoded.
+func (e *fieldEditor) deadlineOf(field []byte) (deadline Millis, ok bool) {
+	e.Rest(findWork)
+	_, deadline, ok = measureField(&e.Container, field, e.c.Now)
+	return deadline, ok
+}
+
 // allowDeadlines converts a plain hash to an expiring one. The command must not have changed a field or replied yet, and must set a
 // deadline afterwards. If the result is false, the hash is large: the command returns at once, and runs again as a job,
 // or has been refused.
@@ -209,7 +216,7 @@ func (e *fieldEditor) setAll(pairs [][]byte) (added int) {
 // deleteAll is HDEL: it deletes fields, and returns how many of them existed.
 func (e *fieldEditor) deleteAll(fields [][]byte) (deleted int) {
 	for _, field := range fields {
-		if _, _, ok := e.get(field); ok {
+		if _, ok := e.deadlineOf(field); ok {
 			e.delete(field)
 			deleted++
 		}
@@ -220,7 +227,7 @@ func (e *fieldEditor) deleteAll(fields [][]byte) (deleted int) {
 // anyField reports whether one of some fields exists. They are step arguments apart.
 func (e *fieldEditor) anyField(fields [][]byte, step int) bool {
 	for i := 0; i < len(fields); i += step {
-		if _, _, ok := e.get(fields[i]); ok {
+		if _, ok := e.deadlineOf(fields[i]); ok {
 			return true
 		}
 	}
@@ -230,7 +237,7 @@ func (e *fieldEditor) anyField(fields [][]byte, step int) bool {
 // allFields reports whether each of some fields exists. They are step arguments apart.
 func (e *fieldEditor) allFields(fields [][]byte, step int) bool {
 	for i := 0; i < len(fields); i += step {
-		if _, _, ok := e.get(fields[i]); !ok {
+		if _, ok := e.deadlineOf(fields[i]); !ok {
 			return false
 		}
 	}
