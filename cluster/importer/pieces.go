@@ -18,7 +18,10 @@ type Staging struct {
 	Above   int                     // bytes up to which a container gets one RESTORE
 	Longest int                     // bytes of an element that a command can add; a longer one needs RESTORE
 	Name    func(key []byte) []byte // returns the temporary name
-	Create  func(*Pieces) error     // is called by Dump.Next, which returns no command for that key
+
+	// Create is called by Dump.Next. Unless it declines, Next returns no command for that key. It may only decline
+	// before Pieces.Send.
+	Create func(*Pieces) (declined bool, err error)
 
 	elements, groups *rdb.Reader // they follow the reader of the Dump; nil: not needed yet
 }
@@ -47,6 +50,7 @@ type Pieces struct {
 	Name    []byte // the temporary one
 	Replace bool   // it replaces a key that exists
 	Length  int64  // the reply to Count, if no piece is missing
+	Bytes   int64  // of its texts, without those that may be stored as numbers
 
 	staging *Staging
 	longest int // element
@@ -89,7 +93,9 @@ func (d *Dump) inPieces(first []rdb.Element) (args [][]byte, err error) {
 		return nil, err
 	}
 	if p.suitsCommands() && d.origins.Of(d.item.DB, p.Name) == nil {
-		return nil, s.Create(p)
+		if declined, err := s.Create(p); !declined {
+			return nil, err
+		}
 	}
 	if s.elements, err = s.seek(s.elements, d.item.Offset); err != nil {
 		return nil, err
@@ -114,6 +120,11 @@ func (p *Pieces) isStream() bool { return p.Item.Type.Shape() == rdb.Stream }
 // note counts an element.
 func (p *Pieces) note(e *rdb.Element) {
 	p.longest = max(p.longest, len(e.Text)+len(e.Value))
+	for _, text := range [...][]byte{e.Text, e.Value} {
+		if len(text) > len("-9223372036854775808") {
+			p.Bytes += int64(len(text))
+		}
+	}
 	if !p.isStream() {
 		p.Length++
 		return

@@ -11,6 +11,7 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cache/hittest"
+	"duva/cluster/machine"
 )
 
 // repeats runs a command 500 times. Its Lua arguments can use the counter i, and a text of 10 kB.
@@ -19,8 +20,16 @@ func (n *testNode) repeats(t *testing.T, args string) {
 	require.Equal(t, ":1\r\n", n.ask("EVAL", script, "0", strings.Repeat("v", 10_000)))
 }
 
+// setRAM changes the size of the machine until the end of the test.
+func setRAM(t *testing.T, bytes int64) {
+	before := machine.Memory
+	t.Cleanup(func() { machine.Memory = before })
+	machine.Memory = func() int64 { return bytes }
+}
+
 func TestALargeStreamArrivesInPiecesWithItsGroups(t *testing.T) {
 	simtest.Slow(t)
+	setRAM(t, 64<<20)
 	source := startNode(t, "tcp", "--dir", t.TempDir())
 	source.askAll("XADD s 0-1 a 1;XADD s 0-2 a 2;XADD s 0-3 b -3 b 04;XADD s 0-4 a 4")
 	source.repeats(t, "'XADD', 's', i, 'body', text")
@@ -43,16 +52,48 @@ func TestALargeStreamArrivesInPiecesWithItsGroups(t *testing.T) {
 	require.Equal(t, "restored 1 keys\n", text)
 	assert.Equal(t, state(source), state(n))
 	assert.True(t, source.ask("XRANGE", "s", "-", "+") == n.ask("XRANGE", "s", "-", "+"))
+
+	setRAM(t, 1<<30)
+	n.accepts(t, "CONFIG RESETSTAT")
+	_, text = startHTTP(t, n).put("/api/restore?replace", file)
+	require.Equal(t, "restored 1 keys\n", text)
+	assert.NotContains(t, n.ask("INFO", "commandstats"), "cmdstat_xadd:", "with RAM to spare, one RESTORE is faster")
+}
+
+func TestALargeStreamWithoutRoomCostsNoLiveKey(t *testing.T) {
+	simtest.Slow(t)
+	setRAM(t, 64<<20)
+	source := startNode(t, "tcp")
+	source.repeats(t, "'XADD', 's', i, 'body', text")
+	_, file := startHTTP(t, source).get("/api/backup")
+	n := startNode(t, "tcp", "--dir", t.TempDir())
+	web := startHTTP(t, n)
+	n.repeats(t, "'SET', i, text:sub(1, 4000)")
+	n.accepts(t, "XADD s 1 live entry")
+	for _, limit := range []string{"6mb maxmemory-policy volatile-lru", "4mb maxmemory-policy allkeys-lru"} {
+		n.accepts(t, "CONFIG SET maxmemory "+limit)
+		_, text := web.put("/api/restore?replace", file)
+		assert.Contains(t, text, "maxmemory")
+		assert.Equal(t, ":501\r\n:1\r\n", n.askAll("DBSIZE;XLEN s"), limit)
+	}
+
+	n.accepts(t, "CONFIG SET maxmemory 10mb maxmemory-policy noeviction")
+	for range 2 { // the second time, it fits only in place of the old value
+		_, text := web.put("/api/restore?replace", file)
+		assert.Equal(t, "restored 1 keys\n", text)
+		assert.Equal(t, ":501\r\n:500\r\n", n.askAll("DBSIZE;XLEN s"))
+	}
 }
 
 func TestSkipRestoresLargeContainersInPiecesButNeverInPart(t *testing.T) {
 	simtest.Slow(t)
+	setRAM(t, 64<<20)
 	source := startNode(t, "tcp")
 	for _, args := range []string{"'RPUSH', 'list', text", "'HSET', 'hash', i, text", "'SADD', 'kept', text"} {
 		source.repeats(t, args)
 	}
 	_, file := startHTTP(t, source).get("/api/backup")
-	n := startNode(t, "tcp", "--dir", t.TempDir(), "--maxmemory", "3mb")
+	n := startNode(t, "tcp", "--dir", t.TempDir(), "--maxmemory", "4900kb") // just above the texts of a key
 	web := startHTTP(t, n)
 	for _, policy := range []string{"allkeys-lru", "noeviction"} {
 		n.accepts(t, "CONFIG SET maxmemory-policy "+policy)

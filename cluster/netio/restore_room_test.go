@@ -24,10 +24,29 @@ func TestReplaceAtFullMemoryDeletesNothing(t *testing.T) {
 	}
 }
 
+func TestAFileThatCannotFitBesideTheLiveKeysChangesNothing(t *testing.T) {
+	simtest.Slow(t)
+	source, n := startNode(t, "tcp", "--dir", t.TempDir()), startNode(t, "tcp", "--dir", t.TempDir(), "--maxmemory", "8mb")
+	source.repeats(t, "'SET', 'old' .. i, text")
+	n.repeats(t, "'SET', 'live' .. i, text")
+	_, file := startHTTP(t, source).get("/api/backup")
+	web := startHTTP(t, n)
+	_, own := web.get("/api/backup")
+	for _, option := range []string{"replace", "skip"} {
+		_, text := web.put("/api/restore?"+option, file)
+		assert.Contains(t, text, "no key has changed: the keys need")
+		_, text = web.put("/api/restore?"+option, own)
+		assert.Regexp(t, "^restored", text, "keys that exist need no further room")
+	}
+	assert.Contains(t, n.importsNode(t, source, ""), "no key has changed: the keys need")
+	assert.Equal(t, ":500\r\n", n.ask("DBSIZE"))
+}
+
+// Under a volatile policy, the room is not known in advance.
 func TestReplaceThatRunsOutOfMemoryWarnsOfLostKeys(t *testing.T) {
 	simtest.Slow(t)
 	filled := func(prefix string, keys int) *testNode {
-		n := startNode(t, "tcp", "--dir", t.TempDir(), "--maxmemory", "16mb", "--maxmemory-policy", "noeviction")
+		n := startNode(t, "tcp", "--dir", t.TempDir(), "--maxmemory", "16mb", "--maxmemory-policy", "volatile-lru")
 		for i := range keys {
 			n.accepts(t, "SETRANGE "+prefix+strconv.Itoa(i)+" 200000 x")
 		}

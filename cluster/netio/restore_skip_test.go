@@ -53,7 +53,7 @@ func TestAFailedRestoreWithSkipKeepsTheKeysOfClientsAndCanBeRepeated(t *testing.
 		from.ask("SET", strconv.Itoa(i), strings.Repeat("v", 1_200_000))
 	}
 	_, file := startHTTP(t, from).get("/api/backup")
-	to := startNode(t, "tcp", "--dir", t.TempDir(), "--maxmemory", "4mb", "--maxmemory-policy", "noeviction",
+	to := startNode(t, "tcp", "--dir", t.TempDir(), "--maxmemory", "4mb", "--maxmemory-policy", "volatile-lru",
 		"--proto-max-bulk-len", "1mb")
 	to.ask("SET", "3", "new")
 	web := startHTTP(t, to)

@@ -214,8 +214,8 @@ func (m *importing) replied(job *laneJob, fault string) {
 		command = job.standsFor
 	}
 	switch {
-	case job.staged != nil:
-		job.staged.fault, job.staged.number = cmp.Or(job.staged.fault, keyFault(fault)), job.number
+	case job.result != nil:
+		job.result(job.number, fault)
 	case job.checks && fault == "":
 		args, _, _ := resp.CutCommand(nil, job.command)
 		key := args[len(args)-1]

@@ -16,6 +16,10 @@ const (
 	laneBytes = 64 << 10 // bytes of commands that may wait in a lane before the import waits
 	laneJobs  = 256      // commands, likewise; each is also the limit for commands without a reply
 	laneAgain = 100 * time.Millisecond
+
+	// wideLane multiplies these limits for the pieces of a large key, which cannot use several stripes. A round of them
+	// then about fills a log entry. Only one such key is on its way at a time.
+	wideLane = 16
 )
 
 // lane carries commands in pipelines to the server that runs them: the leader of a shard, or this server if it stands alone. If
@@ -39,6 +43,8 @@ type lane struct {
 	sentBytes int // of sent
 	lastBytes int // of the last write; the next one probably needs as many
 
+	wide bool // of the last job
+
 	children []*lane // that have taken over: see lanesplit.go
 }
 
@@ -54,8 +60,9 @@ type laneJob struct {
 
 	standsFor []byte // the command whose result this job's reply is, if that is another one: see putParts
 
-	staged *stagedKey // gets the result, unless it is nil
-	number int64      // in the reply
+	wide   bool                             // see wideLane
+	result func(number int64, fault string) // handles the reply under importing.mu, unless it is nil
+	number int64                            // in the reply
 }
 
 // dialLeader connects to the leader of a shard.
@@ -105,7 +112,7 @@ func (l *lane) put(job laneJob, args [][]byte) error {
 func (l *lane) offer(job laneJob, args [][]byte) (child *lane, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for !l.ended && (len(l.out) >= laneBytes || len(l.next) >= laneJobs) {
+	for !l.ended && l.exceeds(len(l.next), len(l.out)) {
 		l.moved.Wait()
 	}
 	if l.ended {
@@ -114,7 +121,7 @@ func (l *lane) offer(job laneJob, args [][]byte) (child *lane, err error) {
 	if l.children != nil {
 		return l.childFor(args), nil
 	}
-	job.queued = l.m.srv.Node.Now()
+	job.queued, l.wide = l.m.srv.Node.Now(), job.wide
 	l.enqueue(job, args)
 	if l.sendable() {
 		l.moved.Broadcast()
@@ -232,8 +239,16 @@ func (l *lane) sendable() bool {
 	if len(l.sent) == 0 {
 		return len(l.next) > 0
 	}
-	many := len(l.next) >= laneJobs/2 || len(l.out) >= laneBytes/2
-	return many && len(l.sent) < laneJobs && l.sentBytes < laneBytes
+	many := l.exceeds(2*len(l.next), 2*len(l.out))
+	return many && !l.exceeds(len(l.sent), l.sentBytes)
+}
+
+// exceeds reports whether so many commands or bytes reach a limit of the lane. The caller holds l.mu.
+func (l *lane) exceeds(jobs, bytes int) bool {
+	if l.wide {
+		jobs, bytes = jobs/wideLane, bytes/wideLane
+	}
+	return jobs >= laneJobs || bytes >= laneBytes
 }
 
 // errLaneLost is recorded for commands whose reply was lost.

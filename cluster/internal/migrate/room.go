@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -23,16 +24,18 @@ const longestNumber = 20
 
 // demand is what a dump needs from one server.
 type demand struct {
-	key   string // any key in one of the shards that the server leads
-	bytes int64  // a lower bound without compression
+	key   string  // any key in one of the shards that the server leads
+	bytes int64   // a lower bound without compression
+	freed int64   // the memory of the values that it replaces; see countExisting
+	kept  []int64 // the offsets of the items that it skips; likewise
 
 	has func(key []byte) bool // reports whether the server leads the shard of a key
 }
 
-// checkRoom returns an error if a server is known to lack room for a load that would replace keys or indexes, or for an
-// import. Other restores change no existing key, and are undone or can be continued.
+// checkRoom returns an error if a server is known to lack room for a load. A restore with Refuse needs no check,
+// because it is undone after a failure.
 func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error {
-	if !m.source.Replace && !m.target.Live {
+	if !m.source.Replace && !m.target.Live && m.skips == nil {
 		return nil
 	}
 	layout := m.srv.Node.RoutedLayout()
@@ -52,21 +55,94 @@ func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error 
 		demandFor(create[1])
 	}
 	_, err := m.liveKeys(dump, func(in *rdb.Reader, e rdb.Event) { demandFor(e.Key).bytes += leastBytes(in, &e) })
+	if err != nil {
+		return err
+	}
+	scarce := map[*demand]room{}
 	for _, d := range demands {
-		if err == nil {
-			err = m.askRoom(dump, d)
+		r := m.roomFor([]byte(d.key))
+		if r.full && m.source.Replace {
+			return fmt.Errorf("%s is out of memory (OOM): raise maxmemory, or delete keys", r.server)
+		}
+		if r.limit > 0 && r.policy == "noeviction" && d.bytes > r.free {
+			scarce[d] = r
 		}
 	}
-	return err
+	if len(scarce) == 0 || m.changes { // a further attempt writes only some keys
+		return nil
+	}
+	if err := m.countExisting(dump, demandFor); err != nil {
+		return err
+	}
+	for d, r := range scarce {
+		for _, other := range demands {
+			if other != d { // the server may follow shards that shrink
+				r.free += max(0, other.freed-other.bytes)
+			}
+		}
+		if err := m.checkDemand(dump, d, r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// usageCommand returns the command that measures a key. Unlike EXISTS, it counts no miss.
+func usageCommand(key []byte) [][]byte {
+	return [][]byte{[]byte("MEMORY"), []byte("USAGE"), key, []byte("SAMPLES"), []byte("0")}
+}
+
+// countExisting corrects the demands for the keys that the load replaces or skips. A key about which its server gives
+// no answer counts as existing, with the same size.
+func (m *importing) countExisting(dump *io.SectionReader, demandFor func(key []byte) *demand) error {
+	if !m.source.Replace && m.skips == nil {
+		return nil
+	}
+	var ended error
+	_, err := m.liveKeys(dump, func(in *rdb.Reader, e rdb.Event) {
+		d, offset, bytes := demandFor(e.Key), e.Offset, leastBytes(in, &e)
+		count := func(old int64, fault string) {
+			if fault != "" {
+				old = bytes
+			}
+			if m.skips == nil {
+				d.freed += old
+			} else if old > 0 {
+				d.bytes, d.kept = d.bytes-bytes, append(d.kept, offset)
+			}
+		}
+		args := usageCommand(e.Key)
+		ended = cmp.Or(ended, m.laneFor(args[1:]).put(laneJob{db: e.DB, offset: m.first, result: count}, args))
+	})
+	return cmp.Or(err, ended, m.idle())
+}
+
+// checkDemand returns an error if a demand clearly exceeds the room of a server that evicts nothing.
+func (m *importing) checkDemand(dump *io.SectionReader, d *demand, r room) error {
+	const doubtShare = 16 // of maxmemory; clients, indexes and keys that expire may free some memory meanwhile
+	available := min(r.limit, r.free+d.freed)
+	least, most := d.bytes, min(r.limit, available+r.limit/doubtShare)
+	if least > most && r.compresses {
+		var err error
+		if least, err = m.leastCompressed(dump, d, r.limit); err != nil {
+			return err
+		}
+	}
+	if least <= most {
+		return nil
+	}
+	return fmt.Errorf("the keys need at least %d bytes at %s, whose maxmemory is %d and leaves %d for them: raise it",
+		least, r.server, r.limit, available)
 }
 
 // leastCompressed measures a sample of the keys of a demand with the codec, and returns the lower end of its estimate.
 func (m *importing) leastCompressed(dump *io.SectionReader, d *demand, limit int64) (int64, error) {
 	const sampleShare = 16 // of maxmemory
 	gauge := estimate.NewGauge(limit / sampleShare)
+	slices.Sort(d.kept)
 	var damage error
 	_, err := m.liveKeys(dump, func(in *rdb.Reader, e rdb.Event) {
-		if d.has(e.Key) {
+		if _, kept := slices.BinarySearch(d.kept, e.Offset); !kept && d.has(e.Key) {
 			damage = cmp.Or(damage, gauge.Add(in, &e))
 		}
 	})
@@ -116,43 +192,45 @@ func eachStreamValue(el *rdb.Element, visit func([]byte)) {
 	}
 }
 
-// askRoom returns an error if a server is full, or could not meet a demand even if it were empty. A server that does
-// not answer passes, because the lanes wait for the next leader.
-func (m *importing) askRoom(dump *io.SectionReader, d *demand) error {
+// room describes the memory of a server.
+type room struct {
+	server      string
+	limit, free int64 // maxmemory, and its unused part
+	policy      string
+	compresses  bool
+	full        bool // it refuses writes; only a load that replaces asks for this
+}
+
+// roomFor asks the leader of a key. One that does not answer has no limit, because the lanes wait for the next leader.
+func (m *importing) roomFor(key []byte) room {
 	layout := m.srv.Node.RoutedLayout()
-	c, err := m.dialLeader(layout.Shard(layout.Slot([]byte(d.key))))
+	c, err := m.dialLeader(layout.Shard(layout.Slot(key)))
 	if err != nil {
-		return nil
+		return room{}
 	}
 	defer c.Close()
 	info, _ := c.Ask("INFO", "memory")
 	facts := importer.Facts(string(info.Text))
-	limit, _ := strconv.ParseInt(facts["maxmemory"], 10, 64)
-	if limit == 0 {
-		return nil
+	figure := func(name string) int64 {
+		n, _ := strconv.ParseInt(facts[name], 10, 64) // 0 without an answer
+		return n
 	}
-	if least := d.bytes; least > limit && facts["maxmemory_policy"] == "noeviction" {
-		if compression, _ := (&sourceConn{c}).setting("compression"); compression == "yes" { // older releases lack it
-			if least, err = m.leastCompressed(dump, d, limit); err != nil {
-				return err
-			}
-		}
-		if least > limit {
-			return fmt.Errorf("the keys need at least %d bytes at %s, whose maxmemory is %d: raise it", least, c.Name, limit)
-		}
+	r := room{server: c.Name, limit: figure("maxmemory"), policy: facts["maxmemory_policy"]}
+	if r.limit == 0 {
+		return r
 	}
+	r.free = max(0, r.limit-figure("used_memory")+figure("mem_not_counted_for_evict"))
+	compression, _ := (&sourceConn{c}).setting("compression") // older releases lack it
+	r.compresses = compression == "yes"
 	if !m.source.Replace {
-		return nil
+		return r
 	}
 	// A full server refuses to queue a write. The transaction ends with the connection, and never runs.
-	_, err = c.Ask("MULTI")
-	if err == nil {
-		_, err = c.Ask("SETRANGE", d.key, "0", "")
+	if _, err = c.Ask("MULTI"); err == nil {
+		_, err = c.Ask("SETRANGE", string(key), "0", "")
 	}
-	if err != nil && strings.Contains(err.Error(), cache.ErrMemory) {
-		return fmt.Errorf("%s is out of memory (OOM): raise maxmemory, or delete keys", c.Name)
-	}
-	return nil
+	r.full = err != nil && strings.Contains(err.Error(), cache.ErrMemory)
+	return r
 }
 
 // warnOfLossLocked adds mayBeLost to an error of an IMPORT with REPLACE, some of whose writes have found no room. The

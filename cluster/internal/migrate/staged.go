@@ -10,10 +10,13 @@ import (
 	"math"
 	"os"
 	"strconv"
+	"strings"
 
 	"duva/cache"
 	"duva/cluster/importer"
 	"duva/cluster/internal/outbound"
+	"duva/cluster/machine"
+	"duva/persist/rdb"
 	"duva/resp"
 )
 
@@ -24,15 +27,16 @@ import (
 // the greater of these limits.
 const (
 	wholeBytes = 4 << 20
-	wholeShare = 32 // of maxmemory
+	wholeShare = 32 // of maxmemory, or of the RAM that a full server leaves unused
 )
 
 // commandsOf returns the commands of a dump. It creates the large containers itself.
 func (m *importing) commandsOf(dump *io.SectionReader, replace bool) *importer.Dump {
 	cfg := m.srv.Node.Config()
+	unused := machine.Memory() - 2*cfg.MaxMemory
 	return importer.NewDump(dump, dump.Size(), replace).Stage(importer.Staging{
 		File:    dump,
-		Above:   int(max(wholeBytes, cfg.MaxMemory/wholeShare)),
+		Above:   int(max(wholeBytes, cfg.MaxMemory/wholeShare, unused/wholeShare)),
 		Longest: int(min(cfg.MaxBulkLen, cache.MaxReplicated/2)),
 		Name:    m.temporaryName,
 		Create:  m.createStaged,
@@ -46,7 +50,7 @@ func smallCommandsOf(dump *io.SectionReader) *importer.Dump {
 		Above:   wholeBytes,
 		Longest: math.MaxInt,
 		Name:    func(key []byte) []byte { return key },
-		Create:  func(*importer.Pieces) error { return nil },
+		Create:  func(*importer.Pieces) (bool, error) { return false, nil },
 	})
 }
 
@@ -66,6 +70,8 @@ func (f keyFault) Error() string { return string(f) }
 
 const errExists keyFault = "BUSYKEY Target key name already exists."
 
+var errNeedsRestore = errors.New("only one RESTORE can replace the key safely")
+
 // stagedKey is a large container on its way.
 type stagedKey struct {
 	*importer.Pieces
@@ -78,23 +84,26 @@ type stagedKey struct {
 }
 
 // createStaged creates a large container. Its result counts like that of one RESTORE.
-func (m *importing) createStaged(p *importer.Pieces) error {
+func (m *importing) createStaged(p *importer.Pieces) (declined bool, err error) {
 	restore := [][]byte{[]byte("RESTORE"), p.Item.Key, strconv.AppendInt(nil, p.Item.Deadline, 10), nil, []byte("ABSTTL")}
 	if m.written(p.Item.DB, restore) {
-		return nil
+		return false, nil
 	}
 	job := laneJob{db: p.Item.DB, queued: m.srv.Node.Now(), command: resp.AppendCommand(nil, restore...)}
 	k := &stagedKey{Pieces: p, m: m, lane: m.laneFor(restore)}
-	err := k.create()
+	err = k.create()
+	if err == errNeedsRestore {
+		return true, nil
+	}
 	if err != nil {
 		k.discard()
 	}
 	fault, concernsKey := errors.AsType[keyFault](err)
 	if err != nil && !concernsKey {
-		return err
+		return false, err
 	}
 	m.replied(&job, string(fault))
-	return nil
+	return false, nil
 }
 
 func (k *stagedKey) create() error {
@@ -114,19 +123,41 @@ func (k *stagedKey) create() error {
 	return k.publish()
 }
 
-// prepare ensures that the new value does not take memory beside an old one.
+// prepare returns an error if the container must not or cannot be created.
 func (k *stagedKey) prepare() error {
 	if _, err := k.ask([]byte("DEL"), k.Name); err != nil {
 		return err
 	}
-	if k.Replace {
-		_, err := k.ask([]byte("DEL"), k.Item.Key)
+	old, err := k.ask(usageCommand(k.Item.Key)...)
+	if err != nil {
 		return err
 	}
-	bytes, err := k.ask([]byte("MEMORY"), []byte("USAGE"), k.Item.Key) // unlike EXISTS, it counts no miss
-	if err == nil && bytes > 0 {
+	if old > 0 && !k.Replace {
 		return errExists
 	}
+	return k.makeRoom(old)
+}
+
+// makeRoom keeps the old value, which has so many bytes, for its clients and for the case of a failure. It deletes that
+// value only if the new one has room in its place, but not beside it. If even that is in doubt, the server must
+// decide about the whole value.
+func (k *stagedKey) makeRoom(old int64) error {
+	r, shape := k.m.roomFor(k.Name), k.Item.Type.Shape()
+	if r.limit == 0 || r.compresses && (shape == rdb.List || shape == rdb.Hash) {
+		return nil
+	}
+	if k.Bytes > r.limit { // it would evict all other keys in vain
+		return keyFault(cache.ErrMemory)
+	}
+	most := k.Bytes * 3 / 2 // with the unused parts of its blocks
+	if old == 0 || most <= r.free {
+		return nil
+	}
+	usual := k.Bytes * 9 / 8
+	if usual > r.free+old && !(strings.HasPrefix(r.policy, "allkeys-") && most <= r.limit) {
+		return errNeedsRestore
+	}
+	_, err := k.ask([]byte("DEL"), k.Item.Key)
 	return err
 }
 
@@ -157,7 +188,11 @@ func (k *stagedKey) put(args [][]byte) error {
 	if _, err := k.result(); err != nil {
 		return err
 	}
-	return k.lane.put(laneJob{db: k.Item.DB, offset: k.m.first, staged: k}, args)
+	return k.lane.put(laneJob{db: k.Item.DB, offset: k.m.first, wide: true, result: k.note}, args)
+}
+
+func (k *stagedKey) note(number int64, fault string) {
+	k.number, k.fault = number, cmp.Or(k.fault, keyFault(fault))
 }
 
 // ask is put, and returns the number in the reply.
