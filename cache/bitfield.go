@@ -219,20 +219,23 @@ func (o *fieldOperation) run(c *Call, old int64) (value int64, writes bool) {
 // A field window has the bytes of a string in which a field lies. A field of 64 bits may need 9 of them.
 type fieldWindow [9]byte
 
+// bytes returns the number of bytes in which the field lies.
+func (o *fieldOperation) bytes() int { return (o.at%8 + o.bits + 7) / 8 }
+
 // read returns the value of the field. The item may be zero. Behind the end of its string all bits are 0.
 func (o *fieldOperation) read(it item) int64 {
 	var w fieldWindow
 	if it.ok() {
-		it.read(w[:], o.at/8)
+		it.read(w[:o.bytes()], o.at/8)
 	}
 	return o.value(w.field(o.at%8, o.bits))
 }
 
 func (s *Space) writeField(c *Call, k *Key, it item, o *fieldOperation, value int64) {
 	var w fieldWindow
-	it.read(w[:], o.at/8)
+	it.read(w[:o.bytes()], o.at/8)
 	w.set(o.at%8, o.bits, uint64(value))
-	s.setRange(c, k, it, o.at/8, w[:(o.at%8+o.bits+7)/8])
+	s.setRange(c, k, it, o.at/8, w[:o.bytes()])
 }
 
 // value returns the number that the lowest bits of x are in this type.

@@ -65,9 +65,12 @@ func runSetBit(s *Space, c *Call) {
 
 // keep is edit for a command that turns out to change nothing. As in Redis, OBJECT ENCODING is raw afterwards.
 func (s *Space) keep(c *Call, k *Key, it item) {
-	if it.s.meta&(metaInt|metaRaw) == metaRaw {
+	switch {
+	case it.s.meta&(metaInt|metaRaw) == metaRaw:
 		it.use(c)
-	} else {
+	case it.d.st.compressed(it.s):
+		it.markEdited(c)
+	default:
 		s.edit(c, k, it, 0)
 	}
 }
@@ -198,6 +201,9 @@ const bitmapBytes = 256
 // nextBits returns bytes with the beginning of the bits from..to of a string, and the range of these bits within
 // the bytes. See item.bytes for tmp.
 func (it item) nextBits(tmp *[32]byte, from, to int) (b []byte, first, last int) {
+	if b := it.fewBytes(from/8, (to+7)/8); b != nil {
+		return b, from % 8, to - from&^7
+	}
 	b, at := it.part(tmp, from/8)
 	return b, from - 8*at, min(to-8*at, 8*len(b), from-8*at+8*pieceBytes)
 }
@@ -219,6 +225,9 @@ func runBitCount(s *Space, c *Call) {
 	}
 	c.Reply.Int(int64(total))
 }
+
+// BITPOS looks at nearBits first, because a compressed string need not be decoded for them.
+const nearBits = 64
 
 func runBitPos(s *Space, c *Call) {
 	bit, ok := parseInteger(c, c.Args[2])
@@ -243,9 +252,9 @@ func runBitPos(s *Space, c *Call) {
 	if bit == 0 && from < to && len(c.Args) < 5 {
 		at = to // all bits behind the string are 0
 	}
-	for from < to {
+	for end := min(from+nearBits, to); from < to; end = to {
 		it = s.pauseWith(c, k, it, pieceBytes/bitmapBytes)
-		b, first, last := it.nextBits(&tmp, from, to)
+		b, first, last := it.nextBits(&tmp, from, end)
 		if found := findBit(b, first, last, bit == 1); found >= 0 {
 			at = from + found - first
 			from = at

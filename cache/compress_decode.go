@@ -41,8 +41,12 @@ func (c *compressedCell) length() int { return int(c.vlen & rawLengthMask) }
 
 // decodeInto needs a buffer with room for the value and dense.Slack.
 func (c *compressedCell) decodeInto(buffer []byte) []byte {
+	if c.slot().edited {
+		v := c.value()
+		return v.Decode(buffer, c.length())
+	}
 	compressed, _ := c.in.payload(ref(c.id), c.vlen)
-	value, ok := c.cells.slotOf(c.vlen).dictionary.Decode(buffer[:c.length()+dense.Slack], compressed)
+	value, ok := c.slot().dictionary.Decode(buffer[:c.length()+dense.Slack], compressed)
 	if !ok { // it was decoded before it was stored
 		panic("cache: a compressed value is damaged in memory")
 	}
@@ -58,10 +62,8 @@ func (st *store) decodeRecord(s *place, vlen uint32) []byte {
 // resp.OwnedBytes or more have memory of their own.
 func (st *store) decode(c *compressedCell) []byte {
 	z, length := st.compression, c.length()
-	for i := range min(z.count, len(z.last)) {
-		if z.last[i].cell == c.id {
-			return z.last[i].value
-		}
+	if value := z.decoded(c.id); value != nil {
+		return value
 	}
 	value := st.warmCopy(c)
 	switch {
@@ -77,6 +79,16 @@ func (st *store) decode(c *compressedCell) []byte {
 	z.count++
 	z.begun = true
 	return value
+}
+
+// decoded returns the raw bytes of a cell if the call has just decoded it, or else nil.
+func (d *decoding) decoded(cell cellID) []byte {
+	for i := range min(d.count, len(d.last)) {
+		if d.last[i].cell == cell {
+			return d.last[i].value
+		}
+	}
+	return nil
 }
 
 // arenaRoom returns the free part of an arena, which suffices to decode a short value.
@@ -127,14 +139,20 @@ func (it item) appendCompressed(r *resp.Reply) {
 func (it item) borrow(use func(value []byte)) {
 	st := it.d.st
 	c := st.compressedRecord(it.s, st.header(it.s))
-	switch length := c.length(); {
+	st.withBuffer(c.length(), func(buffer []byte) { use(c.decodeInto(buffer)) })
+}
+
+// withBuffer lends the room to decode a value to a function that decodes no other.
+func (st *store) withBuffer(length int, use func(buffer []byte)) {
+	switch {
 	case length < resp.OwnedBytes:
-		use(c.decodeInto(st.arenaRoom(length)))
+		use(st.arenaRoom(length))
 	case st.recycler == nil:
-		use(st.decode(&c))
+		use(make([]byte, length+dense.Slack))
+		st.dropped += uint64(length)
 	default:
 		buffer := st.recycler.Make(length + dense.Slack)[:length+dense.Slack]
-		use(c.decodeInto(buffer))
+		use(buffer)
 		st.dropped += uint64(st.recycler.Free(buffer))
 	}
 }

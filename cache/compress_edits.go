@@ -1,18 +1,17 @@
 package cache
 
-import (
-	"duva/cache/internal/dense"
-	"duva/cache/types"
-)
+import "duva/cache/internal/dense"
 
 // An edit leaves its value raw and warm, so that a busy counter in a hash is not compressed at each HINCRBY. Each edit
-// lies between beginEdit and endEdit, which carry the warm value over to the new record.
+// lies between beginEdit and endEdit, which carry the warm value over to the new record. Most small edits of a long
+// compressed string need none of this: see compress_parts.go.
 
 // edit is the state of a value before the present edit.
 type edit struct {
 	warmValue      // its dictionary is nil unless the value was warm or compressed
 	rawLength  int // -1 unless it was raw and warm
 	debt, hand int // see limitEdits
+	extensions int // see mostExtensions
 }
 
 // longEdit is the length from which a raw value is not compressed just because the pool has no room for its edits.
@@ -82,33 +81,6 @@ func (it item) endEdit() {
 		spared = max(memory-int(e.memory)-max(length-int(e.length), 0), 0)
 	}
 	it.keepEdit(memory, spared)
-}
-
-// endHashEdit is endEdit for a hash, which may be large or have got field TTLs.
-func (it item) endHashEdit(v *types.Container) {
-	st := it.d.st
-	changes := st.compression.takeChanges()
-	switch {
-	case it.kind() != KindHash, v.Large() && changes.Raw && !hasFewFields(v):
-		st.forgetEdit()
-	case !v.Large():
-		it.endEdit()
-	case changes.Raw:
-		it.endLargeEdit(v, changes.expandedBy)
-	}
-}
-
-func (it item) endLargeEdit(v *types.Container, expandedBy int) {
-	z, e := it.d.st.compression, &it.d.st.compression.edit
-	_, memory := v.Sizes()
-	if e.dictionary == nil {
-		e.warmValue = warmValue{dictionary: z.leafDictionary}
-	}
-	if e.dictionary == nil && !it.beginWarmth(0) {
-		return
-	}
-	e.length, e.memory = 0, 0
-	it.keepEdit(memory, min(max(int(e.spared)+expandedBy, 0), memory))
 }
 
 // beginWarmth prepares the warm value of an item that was raw and cold, and reports whether it needs one.

@@ -38,6 +38,7 @@ type replicaPair struct {
 	plans  []*training.Plan
 	packed compressing
 	plain  *testClient
+	edited int // commands that have left a compressed string with edits
 
 	cut      *Cut // of packed; nil: none is under way
 	cutOwner int
@@ -53,6 +54,7 @@ func (p *replicaPair) run() {
 		for range 1 + p.rand.IntN(2) {
 			p.both(command...)
 		}
+		p.useParts()
 		p.disturb()
 		warm += p.packed.all.Compressed().WarmBytes
 		for _, st := range p.packed.keys.stores {
@@ -61,6 +63,7 @@ func (p *replicaPair) run() {
 	}
 	require.Positive(p.t, leaves)
 	require.Positive(p.t, warm)
+	require.Positive(p.t, p.edited)
 	for p.cut != nil {
 		p.stepCut()
 	}
@@ -130,6 +133,7 @@ func (p *replicaPair) command() []string {
 			{"HSET", key, field, value}, {"HSET", key, "absexp", "-1", field, value}, {"HINCRBY", key, "n", "9"},
 			append([]string{oneOf("HSET", "HDEL"), key}, many...), {"HDEL", key, field}, {"HGETALL", key},
 			{"HMGET", key, "n", field, "f0"}, {"HRANDFIELD", key, "-5", "WITHVALUES"}, {"HSCAN", key, "0"},
+			{oneOf("HSTRLEN", "HEXISTS"), key, field}, {"HKEYS", key}, {"HSCAN", key, "0", "NOVALUES"},
 			{oneOf("HTTL", "HGETDEL"), key, "FIELDS", "1", field}, {"HEXPIRE", key, "9999", "FIELDS", "1", field},
 		}...)
 	default:
@@ -140,6 +144,33 @@ func (p *replicaPair) command() []string {
 		}...)
 	}
 	return all[p.rand.IntN(len(all))]
+}
+
+// useParts reads and edits a few bytes of a string.
+func (p *replicaPair) useParts() {
+	key := "s" + strconv.Itoa(p.rand.IntN(3))
+	length := 0
+	if it := p.packed.item(key); it.ok() && it.kind() == KindString {
+		length = it.length()
+	}
+	if length < shortestInParts && p.rand.IntN(8) == 0 {
+		p.both("SET", key, p.value(150_000))
+	}
+	for range min(length, 3) {
+		at := p.rand.IntN(length + 50)
+		from, to := strconv.Itoa(at), strconv.Itoa(at+p.rand.IntN(1<<p.rand.IntN(16)))
+		bit := strconv.Itoa(8*at + p.rand.IntN(8))
+		all := [][]string{
+			{"APPEND", key, p.value(9)}, {"APPEND", key, p.value(900)}, {"SETRANGE", key, from, p.value(40)},
+			{"SETBIT", key, bit, "1"}, {"BITFIELD", key, "INCRBY", "i64", bit, to, "GET", "u9", bit},
+			{"GETRANGE", key, from, to}, {"GETRANGE", key, "-300", "-1"}, {"BITCOUNT", key, from, to, "BIT"},
+			{"BITPOS", key, "1", bit, "-1", "BIT"},
+		}
+		p.both(all[p.rand.IntN(len(all))]...)
+		if c, ok := p.packed.item(key).inParts(); ok && c.slot().edited {
+			p.edited++
+		}
+	}
 }
 
 // both runs a command on both replicas, and compares its reply and what it counts for the budgets of scripts.
@@ -191,6 +222,7 @@ func (p *replicaPair) stepCut() {
 		p.cut, p.cutOwner = p.packed.all.Cut(), 0
 		if p.loaded = nil; p.rand.IntN(2) == 0 {
 			p.cut.KeepCompressed()
+			p.cut.UseLevel(editedStringLevel - p.rand.IntN(2))
 			p.loaded = newCompressing(p.t).keys
 			for _, st := range p.loaded.stores {
 				st.containers.UseAnnexes(&st.containers.annexes, 200<<10)

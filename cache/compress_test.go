@@ -124,7 +124,7 @@ func TestTheSweepCompressesALongValueInSlicesAndKeepsTheWritesBetweenThem(t *tes
 		"DEL row:1":          "$-1\r\n",
 	} {
 		c.do("SET", rowKey(1), long)
-		c.do("APPEND", rowKey(1), "!")
+		c.do("SETRANGE", rowKey(1), "0", long+"!")
 		for range longWarmth {
 			c.now += 1000
 			st.tendCompression(c.now)
@@ -241,12 +241,14 @@ func TestFlushAllDropsTheDictionariesButACutKeepsThem(t *testing.T) {
 func TestReadsAndWritesOfCompressedValuesAllocateNothing(t *testing.T) {
 	c := withRows(t)
 	c.all.SetEviction(Eviction{Limit: 256 << 10}) // a few values become warm, and the others stay cold
+	c.do("SET", "row:log", testLog())
+	c.do("SET", "row:page", testLog()[:9000])
 	many := []string{"MGET"}
 	for i := range 200 { // more than the arenas hold
 		many = append(many, rowKey(i))
 	}
 	for _, words := range [][]string{{"GET", "row:1"}, {"GETRANGE", "row:1", "0", "9"}, many,
-		{"SET", "row:1", rows.JSON(1, 32)}} {
+		{"SET", "row:1", rows.JSON(1, 32)}, {"GETRANGE", "row:log", "900", "909"}, {"GETBIT", "row:page", "50000"}} {
 		var args [][]byte
 		for _, word := range words {
 			args = append(args, []byte(word))

@@ -55,8 +55,10 @@ type warmValues struct {
 	found cellSlot // of the last result of find
 
 	bytes, spared int // sums
-	outside       int // bytes of the copies, and the overhead
+	outside       int // bytes of the copies and seekIndexes, and the overhead
 	records       int // number of values without a copy
+
+	seekIndexes map[cellID]dense.Index // they take no part of the pool, and stay as long as their records
 
 	total     *atomic.Int64 // about the bytes of all owners
 	published int           // the store's part of total
@@ -115,6 +117,7 @@ func (w *warmValues) use(v *warmValue) {
 
 // moved follows a cell that the slabs have moved.
 func (w *warmValues) moved(from, to cellID) {
+	w.moveSeekIndex(from, to)
 	if v := w.find(from); v != nil {
 		w.index.remove(w.found)
 		w.index.add(cellSlot{to.hash(), w.found.at})

@@ -25,6 +25,9 @@ func TestACompressedBitmapIsRawWhileItIsEdited(t *testing.T) {
 	c.all.SetEviction(Eviction{Limit: 8 << 20})
 	c.do("SET", "row:loaded", rows.JSON(1, 4000))
 	assert.True(t, c.isCompressed("row:loaded"))
+	for i := range hotUses {
+		c.do("SETBIT", "row:loaded", "7", strconv.Itoa(i%2))
+	}
 	for i := range 30 {
 		c.do("SETBIT", "row:loaded", "7", strconv.Itoa(i%2))
 		c.passSecond()
@@ -111,8 +114,9 @@ func TestAHotValueFindsRoomInAFullPool(t *testing.T) {
 	for i := range testRows * warmUses {
 		c.do("GETRANGE", rowKey(i/warmUses), "0", "9")
 	}
+	c.do("GETRANGE", "row:long", "0", "9") // builds its index
 	full := c.all.Compressed().WarmBytes
-	for range hotUses {
+	for range hotUses - 1 {
 		assert.Equal(t, full, c.all.Compressed().WarmBytes)
 		c.do("GETRANGE", "row:long", "0", "9")
 	}

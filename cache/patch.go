@@ -145,6 +145,10 @@ func (it item) part(tmp *[32]byte, at int) (part []byte, from int) {
 
 // read copies a part of the string. Behind the end of the string, to stays as it is.
 func (it item) read(to []byte, at int) {
+	if c, ok := it.inParts(); ok {
+		it.d.st.readPart(&c, to, at)
+		return
+	}
 	var tmp [32]byte
 	for len(to) > 0 {
 		part, from := it.part(&tmp, at)

@@ -19,9 +19,8 @@ func (it item) offerDictionary(r *resp.Reply) {
 // appendPacked appends a compressed string without decoding it, and reports whether the reply has accepted that.
 func (it item) appendPacked(r *resp.Reply) bool {
 	st := it.d.st
-	vlen := st.header(it.s)
-	packed, memory := st.payload(it.s.ref, vlen)
-	return r.Packed(st.compression.slotOf(vlen).dictionary, packed[:min(len(packed), memory)], it.length())
+	p := st.pieceOf(&st.compression.compressedCells, it.s.ref, st.header(it.s))
+	return r.Packed(p.Codec(), p.Bytes, p.RawLength)
 }
 
 // vital reports whether the reply to a call may have the only copy of its values. A write may return jobs that it has

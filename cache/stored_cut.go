@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"bytes"
 	"encoding/binary"
 
 	"duva/cache/internal/dense"
@@ -24,6 +25,16 @@ func (c *Cut) KeepCompressed() {
 	}
 }
 
+// UseLevel follows KeepCompressed, and allows the stored forms of a level. Without it, a cut has those of level 10.
+func (c *Cut) UseLevel(level int) {
+	for i := range c.parts {
+		c.parts[i].level = level
+	}
+}
+
+// editedStringLevel is the first level with stored.EditedString.
+const editedStringLevel = 11
+
 // StoredWriter encodes the compressed values of one snapshot. Its zero value is ready.
 type StoredWriter struct{ heads stored.Writer }
 
@@ -38,7 +49,7 @@ var recordForms = [...]stored.Form{
 
 // addCompressed adds an item that is no large container, if it is compressed or counts as such. It reports whether it
 // has done so.
-func (l *Items) addCompressed(it item, db int) bool {
+func (l *Items) addCompressed(it item, db, level int) bool {
 	st := it.d.st
 	var p stored.Piece
 	if st.compressed(it.s) {
@@ -52,12 +63,33 @@ func (l *Items) addCompressed(it item, db int) bool {
 	if !ok {
 		return false
 	}
+	storedForm := recordForms[form]
+	if p.Edited && level >= editedStringLevel {
+		storedForm = stored.EditedString
+	} else if p.Edited {
+		p = st.withEditsApplied(&p)
+	}
 	l.Loaded, l.Firm = it.s.meta&metaLoaded != 0, it.firm()
 	l.beginStored(db, it.key(), it.deadline())
-	l.buf = stored.AppendBody(l.buf, recordForms[form], 0)
+	l.buf = stored.AppendBody(l.buf, storedForm, 0)
 	l.addPiece(&p)
 	l.endStored(rdb.TypeStored, 0, 1)
 	return true
+}
+
+// withEditsApplied converts a piece for a level that lacks stored.EditedString.
+func (st *store) withEditsApplied(p *stored.Piece) stored.Piece {
+	z, v := st.compression, dense.Edited(p.Bytes).Value(p.Dictionary)
+	plain := stored.Piece{Dictionary: p.Dictionary, RawLength: p.RawLength}
+	st.withBuffer(p.RawLength, func(buffer []byte) {
+		value := v.Decode(buffer, p.RawLength)
+		plain.Bytes, plain.Compressed = z.needEncoder(st.recycler).EncodeRest(&v, v.Unchanged(), value, len(value))
+		if !plain.Compressed {
+			plain.Bytes = bytes.Clone(value)
+		}
+	})
+	st.dropped += uint64(cap(plain.Bytes))
+	return plain
 }
 
 // sparingDictionary returns the dictionary of a warm value that is raw but counts as compressed, or else nil.
@@ -72,8 +104,12 @@ func (it item) sparingDictionary() *dense.Dictionary {
 // includes the zeros behind them.
 func (st *store) pieceOf(cells *compressedCells, r ref, vlen uint32) stored.Piece {
 	b, memory := st.payload(r, vlen)
-	return stored.Piece{Dictionary: cells.slotOf(vlen).dictionary, Bytes: b[:min(memory, len(b))],
-		RawLength: int(vlen & rawLengthMask), Compressed: true}
+	slot := cells.slotOf(vlen)
+	if slot.edited {
+		b = b[:dense.Edited(b).Size()]
+	}
+	return stored.Piece{Dictionary: slot.dictionary, Bytes: b[:min(memory, len(b))],
+		RawLength: int(vlen & rawLengthMask), Compressed: true, Edited: slot.edited}
 }
 
 // chooseLeaves lets the cut take the container of an item leaf by leaf, if any leaf in its memory is compressed. To

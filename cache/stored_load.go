@@ -100,13 +100,17 @@ func (s *Space) AdoptDictionaries() {
 const loadedSlots = dictionarySlots - 32
 
 // takes reports whether loaded cells can keep a dictionary.
-func (c *compressedCells) takes(d *dense.Dictionary) bool {
+func (c *compressedCells) takes(d *dense.Dictionary) bool { return c.takesUse(slotUse{dictionary: d}) }
+
+func slotUseOf(p *stored.Piece) slotUse { return slotUse{p.Dictionary, p.Edited} }
+
+func (c *compressedCells) takesUse(use slotUse) bool {
 	if len(c.slots) < loadedSlots {
 		return true
 	}
 	used := 0
 	for _, slot := range c.slots {
-		if slot.dictionary == d {
+		if slot.slotUse == use {
 			return true
 		}
 		if slot.dictionary != nil {
@@ -141,7 +145,7 @@ func (z *compression) rawPiece(p *stored.Piece) []byte {
 	if !p.Compressed {
 		return p.Bytes
 	}
-	z.loadBuffer = p.Dictionary.Unpack(z.loadBuffer[:0], p.Bytes, p.RawLength)
+	z.loadBuffer = p.Codec().Unpack(z.loadBuffer[:0], p.Bytes, p.RawLength)
 	return z.loadBuffer
 }
 
@@ -158,7 +162,7 @@ func (s *Space) loadRecord(c *Call, k *Key, body *stored.Body, deadline Millis) 
 		return err
 	}
 	fits := z.takes(p.Dictionary) && len(k.Bytes) <= bigKey
-	if p.Compressed && fits {
+	if p.Compressed && fits && z.takesUse(slotUseOf(&p)) {
 		z.arriving = p
 		s.put(c, c.DB, k, value{b: p.Bytes, flags: flags}, deadline)
 		z.arriving = stored.Piece{}

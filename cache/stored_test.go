@@ -244,7 +244,7 @@ func TestValuesInUseTakeNoMoreMemoryAfterALoad(t *testing.T) {
 	for i := range 30 {
 		page := strings.Repeat(rows.JSON(i, 32), 30)
 		c.do("SET", rowKey(i), page)
-		c.do("APPEND", rowKey(i), "x")
+		c.do("SETRANGE", rowKey(i), "0", page+"x")
 		c.do("HSET", "h"+rowKey(i), "data", page)
 		c.do("HSET", "h"+rowKey(i), "data", page+"x")
 	}

@@ -86,6 +86,10 @@ func (it item) appendRange(r *resp.Reply, from, to int) {
 		r.Blobs(cutParts(b.parts(), from, to))
 		return
 	}
+	if b := it.fewBytes(from, to); b != nil {
+		r.Bulk(b)
+		return
+	}
 	if to-from >= resp.BlobBytes {
 		if b := it.shared(); b != nil {
 			r.Blob(b[from:to])

@@ -19,10 +19,11 @@ const (
 	SmallHash
 	List
 	LargeHash
+	EditedString
 )
 
 // HasLeaves reports whether a value of the form may have several pieces and parts.
-func (f Form) HasLeaves() bool { return f >= List }
+func (f Form) HasLeaves() bool { return f == List || f == LargeHash }
 
 // longestCompressed is the greatest raw length of a compressed piece. It limits the memory that one can claim.
 const longestCompressed = 1<<21 - 1
@@ -35,6 +36,22 @@ type Piece struct {
 	Bytes      []byte
 	RawLength  int
 	Compressed bool
+	Edited     bool // Bytes is a dense.Edited
+}
+
+// Codec is a dense.Dictionary or a dense.WithEdits.
+type Codec interface {
+	Pack(value []byte) []byte
+	Unpack(dst, packed []byte, length int) []byte
+	Check(src []byte, rawLength int) (compressed []byte, ok bool)
+}
+
+// Codec returns the codec for the bytes of a compressed piece.
+func (p *Piece) Codec() Codec {
+	if p.Edited {
+		return dense.WithEdits{Dictionary: p.Dictionary}
+	}
+	return p.Dictionary
 }
 
 // AppendBody begins a body. Its pieces must follow.
@@ -65,7 +82,7 @@ type Body struct {
 // OpenBody begins to read a body that has a piece for each element of dictionaries.
 func OpenBody(b []byte, dictionaries []*dense.Dictionary) (Body, error) {
 	body := Body{in: input{rest: b}, dictionaries: dictionaries}
-	body.Form = Form(body.in.number(int(LargeHash)))
+	body.Form = Form(body.in.number(int(EditedString)))
 	body.Rank = body.in.number(math.MaxInt)
 	if body.in.failed {
 		return Body{}, errors.New("the form or the rank is out of range")
@@ -93,7 +110,7 @@ func (b *Body) Next() (Piece, error) {
 		return Piece{}, errors.New("compressed bytes have no dictionary")
 	}
 	var ok bool
-	if p.Bytes, ok = p.Dictionary.Check(p.Bytes, p.RawLength); !ok {
+	if p.Bytes, ok = p.Codec().Check(p.Bytes, p.RawLength); !ok {
 		return Piece{}, errors.New("compressed bytes do not suit their dictionary")
 	}
 	return p, nil
@@ -104,6 +121,7 @@ func (b *Body) next() Piece {
 	b.dictionaries = b.dictionaries[1:]
 	length := b.in.number(math.MaxInt)
 	p.Compressed = length > 0
+	p.Edited = p.Compressed && b.Form == EditedString
 	if !p.Compressed {
 		length = p.RawLength
 	} else if p.RawLength > longestCompressed {

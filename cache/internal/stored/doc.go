@@ -26,6 +26,9 @@
 //	List         a leaf: see types/leaf.go and integer.go                      one piece for each leaf
 //	LargeHash    a leaf of pairs: see types/leaf.go and hash.go                one piece for each leaf
 //
+// EditedString, from level 11 on, is a String whose compressed bytes are a dense.Edited. Such a further Form needs a
+// level, but no new Version.
+//
 // A change of any of these needs a new Version and a new level, and the old version must stay readable. The files in
 // cache/testdata/stored guard that.
 //

@@ -194,6 +194,7 @@ const (
 //
 //   - script.singleSweepLevel: the anchors of a sweep that runs once allow the scans of one shard
 //   - streams.radixSampleLevel: XINFO STREAM derives radix-tree-nodes from the first 128 nodes
+//   - cache.editedStringLevel: snapshots hold a compressed string with its list of edits
 const (
 	SingleSweeps = 11 // a script without KEYS that scans runs once, and its commands are divided among the shards
 
