@@ -286,7 +286,7 @@ func (s *Space) run(c *Call) {
 		} else if c.Cmd.Run(s, c); c.long {
 			s.runLong(c)
 		}
-		if c.Cmd.pace == mostlyQuick {
+		if c.Cmd.pace == mostlyQuick && c.Step == 0 { // a script has one time for all its commands
 			s.noteLabor(c)
 		}
 		if c.Cmd.Flags&Write != 0 {

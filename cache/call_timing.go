@@ -46,11 +46,14 @@ func (c *Command) derivePace() pace {
 
 // seemsQuick reports whether a call that has not run yet is quick as far as its request tells.
 func (c *Call) seemsQuick() bool {
+	if c.Cmd.pace == anyPace {
+		return false
+	}
 	bytes := 0
 	for i := 2; i < len(c.Args); i++ {
 		bytes += argumentBytes + len(c.Args[i])
 	}
-	return bytes < quickBytes && c.Cmd.pace != anyPace
+	return bytes < quickBytes
 }
 
 // noteLabor sets Call.laborious for a command that is mostlyQuick and has just run.

@@ -226,7 +226,9 @@ func (r *Round) countAlike(counter *counter, cmd *cache.Command, tracking bool) 
 	rest, calls, nanos := r.calls[r.counted:], 0, int64(0)
 	r.alike.lowest, r.alike.highest = r.used(), own
 	for ; calls < len(rest); calls++ {
-		calls += r.addQuick(rest[calls:], cmd)
+		if rest[calls].Spent == 0 {
+			calls += r.addQuick(rest[calls:], cmd)
+		}
 		if calls == len(rest) {
 			break
 		}
