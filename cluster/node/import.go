@@ -111,6 +111,12 @@ func (n *Node) Leader(shard int) (address string, here bool) {
 	return route.Peer, route.Led
 }
 
+// HoldsSlot reports whether this node has a complete copy of the keys of a slot.
+func (n *Node) HoldsSlot(slot int) bool {
+	r := n.shared.Routes()
+	return r == nil || r.Shards[r.Layout.Shard(slot)].Held
+}
+
 // RoutedLayout returns the layout with the shards whose leaders Leader knows now. Unlike Layout, it never splits.
 func (n *Node) RoutedLayout() *cache.Layout {
 	if r := n.shared.Routes(); r != nil {

@@ -22,45 +22,28 @@ const mayBeLost = "keys and indexes that were being replaced may be lost"
 // longestNumber is the length up to which a text may be stored as a number, in fewer bytes.
 const longestNumber = 20
 
-// demand is what a dump needs from one server.
-type demand struct {
-	key   string  // any key in one of the shards that the server leads
-	bytes int64   // a lower bound without compression
-	freed int64   // the memory of the values that it replaces; see countExisting
-	kept  []int64 // the offsets of the items that it skips; likewise
-
-	has func(key []byte) bool // reports whether the server leads the shard of a key
-}
-
 // checkRoom returns an error if a server is known to lack room for a load. A restore with Refuse needs no check,
 // because it is undone after a failure.
 func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error {
 	if !m.source.Replace && !m.target.Live && m.skips == nil {
 		return nil
 	}
-	layout := m.srv.Node.RoutedLayout()
-	leaders, demands := make([]string, layout.Numbers()), map[string]*demand{}
-	for _, shard := range layout.Present() {
-		leaders[shard], _ = m.srv.Node.Leader(shard)
-	}
-	leaderOf := func(key []byte) string { return leaders[layout.Shard(layout.Slot(key))] }
-	demandFor := func(key []byte) *demand {
-		leader := leaderOf(key)
-		if demands[leader] == nil {
-			demands[leader] = &demand{key: string(key), has: func(k []byte) bool { return leaderOf(k) == leader }}
-		}
-		return demands[leader]
-	}
+	demands := newDemands(m.srv.Node)
 	for _, create := range creates {
-		demandFor(create[1])
+		demands.of(create[1])
 	}
-	_, err := m.liveKeys(dump, func(in *rdb.Reader, e rdb.Event) { demandFor(e.Key).bytes += leastBytes(in, &e) })
+	_, err := m.liveKeys(dump, func(in *rdb.Reader, e rdb.Event) {
+		bytes := leastBytes(in, &e)
+		for _, d := range demands.of(e.Key) {
+			d.bytes += bytes
+		}
+	})
 	if err != nil {
 		return err
 	}
 	scarce := map[*demand]room{}
-	for _, d := range demands {
-		r := m.roomFor([]byte(d.key))
+	for _, d := range demands.written {
+		r := m.roomFor(d.key)
 		if r.full && m.source.Replace {
 			return fmt.Errorf("%s is out of memory (OOM): raise maxmemory, or delete keys", r.server)
 		}
@@ -71,11 +54,11 @@ func (m *importing) checkRoom(dump *io.SectionReader, creates [][][]byte) error 
 	if len(scarce) == 0 || m.changes { // a further attempt writes only some keys
 		return nil
 	}
-	if err := m.countExisting(dump, demandFor); err != nil {
+	if err := m.countExisting(dump, demands); err != nil {
 		return err
 	}
 	for d, r := range scarce {
-		for _, other := range demands {
+		for _, other := range demands.written {
 			if other != d { // the server may follow shards that shrink
 				r.free += max(0, other.freed-other.bytes)
 			}
@@ -94,21 +77,23 @@ func usageCommand(key []byte) [][]byte {
 
 // countExisting corrects the demands for the keys that the load replaces or skips. A key about which its server gives
 // no answer counts as existing, with the same size.
-func (m *importing) countExisting(dump *io.SectionReader, demandFor func(key []byte) *demand) error {
+func (m *importing) countExisting(dump *io.SectionReader, demands *demands) error {
 	if !m.source.Replace && m.skips == nil {
 		return nil
 	}
 	var ended error
 	_, err := m.liveKeys(dump, func(in *rdb.Reader, e rdb.Event) {
-		d, offset, bytes := demandFor(e.Key), e.Offset, leastBytes(in, &e)
+		servers, offset, bytes := demands.of(e.Key), e.Offset, leastBytes(in, &e)
 		count := func(old int64, fault string) {
 			if fault != "" {
 				old = bytes
 			}
-			if m.skips == nil {
-				d.freed += old
-			} else if old > 0 {
-				d.bytes, d.kept = d.bytes-bytes, append(d.kept, offset)
+			for _, d := range servers {
+				if m.skips == nil {
+					d.freed += old
+				} else if old > 0 {
+					d.bytes, d.kept = d.bytes-bytes, append(d.kept, offset)
+				}
 			}
 		}
 		args := usageCommand(e.Key)
