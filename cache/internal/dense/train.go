@@ -166,21 +166,26 @@ func (t *trainer) choosePhrases(d *Dictionary, samples [][]byte) {
 // codeLengths returns the bits for each symbol. A code takes a share of the decoder's table, which doubles with each
 // bit that it loses. All begin with one entry, and the one that gains most for its share doubles until none is free.
 func (t *trainer) codeLengths() (lengths []uint8) {
-	shares := slices.Repeat([]int{1}, len(t.counts))
-	for free := 1<<codeBits - len(shares); free > 0; {
-		best := -1 // the smallest share divides all others, so it always fits
-		for s, share := range shares {
-			// The 1 spreads the table evenly over symbols that no sample has.
-			if share <= free && (best < 0 || (8*t.counts[s]+1)*shares[best] > (8*t.counts[best]+1)*share) {
-				best = s
+	// The 1 spreads the table evenly over symbols that no sample has.
+	gain := func(s int) uint64 { return 8*uint64(t.counts[s]) + 1 }
+	// A doubling halves the gain. So among the gains of one magnitude, the symbols always have the same order.
+	digits := func(s int) uint64 { return gain(s) << bits.LeadingZeros64(gain(s)) }
+	order := make([]int, len(t.counts))
+	for s := range order {
+		order[s] = s
+	}
+	slices.SortFunc(order, func(a, b int) int { return cmp.Or(cmp.Compare(digits(b), digits(a)), a-b) })
+	lengths = slices.Repeat([]uint8{codeBits}, len(order))
+	free := 1<<codeBits - len(order)
+	for magnitude := 64; free > 0; magnitude-- { // the smallest share divides all others, so it always fits
+		for _, s := range order {
+			if share := 1 << (codeBits - lengths[s]); bits.Len64(gain(s)) >= magnitude && share <= free {
+				free -= share
+				lengths[s]--
 			}
 		}
-		free, shares[best] = free-shares[best], 2*shares[best]
-		t.did(len(shares) / 4)
 	}
-	for _, share := range shares {
-		lengths = append(lengths, uint8(codeBits-bits.TrailingZeros(uint(share))))
-	}
+	t.did(pauseWork)
 	return lengths
 }
 
