@@ -102,6 +102,11 @@ func (s *Allocator) chunkBytes(ci int) int {
 // newChunk returns the memory for a chunk with cells of a size. Instead of a large one, it may return a spare one of
 // another size.
 func (s *Allocator) newChunk(size, cell int) []byte {
+	// Go would round each size in this range to that of the chunk, so it wastes no more than a new one.
+	fits := func(e extent) bool { return int(e.size-e.size%e.cell) <= size && size <= int(e.size) }
+	if i := slices.IndexFunc(s.small, fits); i >= 0 {
+		return s.takeSmall(i)
+	}
 	large := func(bytes int) bool { return bytes > s.Full/2 && bytes <= min(s.Full, maxCells*cell) }
 	i := slices.IndexFunc(s.spare, func(m []byte) bool { return len(m) == size })
 	if i < 0 && large(size) {

@@ -31,6 +31,7 @@ const (
 	reserveChunks = 1 << 18
 
 	spareChunks = 4        // large empty chunks that are kept for reuse, 1 MiB at most
+	smallChunks = 32       // likewise for small ones, under maxmemory
 	keptChunk   = 32 << 10 // a class keeps its last chunk when it becomes empty, unless the chunk is larger than this
 )
 
@@ -53,9 +54,11 @@ type Allocator struct {
 	chunks  []chunk  // by chunk number
 	numbers []uint32 // free chunk numbers, a stack
 	spare   [][]byte
-	classes []class // classCount regular ones, and then the fitted ones
+	small   []extent // further spare chunks: see keepSmall
+	classes []class  // classCount regular ones, and then the fitted ones
 
 	spareBytes int
+	smallBytes int
 	released   Ref // first released cell that waits for Settle; noRef: none
 
 	// The caller only reads these.
@@ -174,11 +177,12 @@ func (s *Allocator) Size(r Ref) int { return int(s.memory[r>>indexBits].cell) }
 
 // Chunks returns the number of chunks, and the bytes of the spare ones among them.
 func (s *Allocator) Chunks() (n, spareBytes int) {
-	return s.Numbered() + len(s.spare), s.spareBytes
+	return s.Numbered() + len(s.spare) + len(s.small), s.spareBytes + s.smallBytes
 }
 
 // LimitSpare drops spare chunks until they have at most so many bytes.
 func (s *Allocator) LimitSpare(bytes int) {
+	s.limitSmall(max(bytes-s.spareBytes, 0))
 	for s.spareBytes > bytes {
 		size := len(s.spare[0])
 		s.spare = slices.Delete(s.spare, 0, 1)
@@ -379,6 +383,9 @@ func (s *Allocator) empty(number int32) {
 		s.spareBytes += size
 		s.spare = append(s.spare, s.memory[number].bytes())
 		s.LimitSpare(min(spareChunks*s.Full, s.share/sparePart))
+	} else if most := min(s.Full, s.share/smallPart); s.share != unlimited && size <= min(largeObject, most/4) {
+		// In a full cache, the classes with few records gain and lose chunks all the time.
+		s.keepSmall(s.memory[number], most)
 	} else {
 		s.Allocated -= size
 		s.Dropped += uint64(size)
@@ -387,6 +394,28 @@ func (s *Allocator) empty(number int32) {
 	s.numbers = append(s.numbers, uint32(number))
 	k.bytes -= size
 	k.cells -= int(c.cells)
+}
+
+// keepSmall adds a small chunk to the spare ones. The oldest small ones are dropped beyond so many bytes.
+func (s *Allocator) keepSmall(memory extent, most int) {
+	s.small = append(s.small, memory)
+	s.smallBytes += int(memory.size)
+	s.limitSmall(most)
+}
+
+func (s *Allocator) limitSmall(bytes int) {
+	for s.smallBytes > bytes || len(s.small) > smallChunks {
+		size := len(s.takeSmall(0))
+		s.Allocated -= size
+		s.Dropped += uint64(size)
+	}
+}
+
+func (s *Allocator) takeSmall(i int) []byte {
+	memory := s.small[i].bytes()
+	s.small = slices.Delete(s.small, i, i+1)
+	s.smallBytes -= len(memory)
+	return memory
 }
 
 // list adds a chunk to the ring, in front. So the next cells come from the chunk where a cell has just been freed,

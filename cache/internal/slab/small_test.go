@@ -1,0 +1,34 @@
+package slab
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestRareLargeRecordsOfAFullCacheLeaveNoGarbage(t *testing.T) {
+	const share = 4 << 20
+	var s Allocator
+	s.Init(func(_, _ Ref) {})
+	s.SetDense(true)
+	s.SetShare(share)
+	comeAndGo := func(records int) {
+		for range records {
+			r := s.Alloc(20_000)
+			clear(s.At(r)[:8])
+			s.Release(r)
+		}
+		s.Settle()
+	}
+	for range 100 {
+		comeAndGo(3)
+	}
+	assert.Zero(t, s.Dropped)
+
+	comeAndGo(12)
+	_, spare := s.Chunks()
+	assert.Equal(t, s.Allocated, spare)
+	assert.LessOrEqual(t, spare, share/smallPart)
+	s.LimitSpare(0)
+	assert.Zero(t, s.Allocated)
+}
