@@ -231,7 +231,7 @@ func (a *shardActor) evict(ahead int64) (freed int64) {
 		j.reset()
 		bytes := int64(0)
 		if floor := n.memory.floor(); cache.Coldness(n.memory.owners[a.owner].cold.Load()) >= floor {
-			bytes = a.choose(j, cache.AllShards, floor, excess, searchedKeys)
+			bytes = a.choose(j, cache.AllShards, floor, max(excess, a.limits.leastEvicted()), searchedKeys)
 		} else {
 			measured = true // the next sweep is early enough
 		}
@@ -257,3 +257,6 @@ func (a *shardActor) evict(ahead int64) (freed int64) {
 
 // searchedKeys is the number of keys after which evict deletes those that it has found, so that it does not find them again.
 const searchedKeys = 16
+
+// leastEvicted returns the bytes that one search frees at least. So the next few writes need none, and wake no actor.
+func (l limits) leastEvicted() int64 { return min(l.bytes/2048, 8<<10) }
