@@ -65,8 +65,7 @@ func (st *store) surveyValues(t *Trainer) (more bool) {
 	z, s := st.compression, &st.compression.learning.survey
 	least := max(surveyPages/st.layout.Owners, 1)
 	if s.number != t.steps+1 {
-		size := st.itemBytes()
-		t.core.Changed(size, z.learning.written+max(z.learning.surveyed-size, 0))
+		t.core.Observe(st.activity())
 		st.beginSurvey(t.steps+1, least)
 	}
 	if s.ended {
@@ -97,9 +96,15 @@ func (st *store) surveyValues(t *Trainer) (more bool) {
 	return false
 }
 
+func (st *store) activity() training.Activity {
+	l, size := &st.compression.learning, st.itemBytes()
+	return training.Activity{Bytes: size, Changed: l.written + max(l.surveyed-size, 0), Evicts: st.evicted > 0}
+}
+
 func (st *store) beginSurvey(number, pages int) {
 	l := &st.compression.learning
 	l.due, l.changed, l.written, l.surveyed = false, false, 0, st.itemBytes()
+	l.saved = st.compression.raw - st.compression.stored
 	l.first = newPageWalk(l.survey.walk.at, st.pageEnd)
 	expected := l.surveyed / max(st.pages.live, pages) * pages
 	l.survey = valueSurvey{number: number, walk: l.first, stride: max(expected/st.usualPicks(), 1)}
@@ -169,7 +174,7 @@ func (c *compressedCells) reportUses(t *training.Trainer) {
 func (it item) sampledMemory() int {
 	st := it.d.st
 	switch {
-	case it.s.meta&(metaBlob|metaKind) == uint32(KindString) && !st.hasExternal():
+	case it.s.meta&(metaBlob|metaKind) == uint32(KindString) && !st.mayBeExternal(it.s):
 		return st.slabs.Size(it.s.ref)
 	case it.large():
 		_, stored := it.containerSizes()

@@ -135,6 +135,9 @@ func (st *store) sweepPlace() (bytes int) {
 	case !st.hasItems(pn):
 		z.sweep.next += uint64(pagePlaces - i)
 	default:
+		if i == 0 {
+			st.fetch(st.pages.at(pn))
+		}
 		if z.sweep.next++; st.pages.at(pn).used(i) {
 			return st.owner(pn).item(pn, i).recompress()
 		}

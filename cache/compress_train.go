@@ -33,6 +33,7 @@ type learning struct {
 	changed  bool // a sweep has ended, or a dictionary has lost its last value here
 	written  int  // bytes since the last survey, after their compression
 	surveyed int  // store.itemBytes at that time
+	saved    int  // by the compression of records, at that time
 	second   int64
 
 	loading int  // seconds for which further compressed values of snapshots are expected
@@ -62,8 +63,11 @@ func (s *Space) WantsTraining() bool {
 		return false
 	}
 	l := &z.learning
-	grown := z.mode == CompressLearned && st.itemBytes() > l.surveyed+l.surveyed/2+surveyBytes/st.layout.Owners
-	return l.due || l.forget || grown
+	least := surveyBytes / st.layout.Owners
+	grown := st.itemBytes() > l.surveyed+l.surveyed/2+least
+	// In a full cache, new values without a dictionary can evict most of the others within a second.
+	displaced := l.written > l.surveyed/16+least && z.raw-z.stored < l.saved-l.saved/16
+	return l.due || l.forget || z.mode == CompressLearned && (grown || displaced)
 }
 
 // everySecond checks the reasons for a round that could hold all the time.
@@ -145,6 +149,9 @@ func (st *store) collectValues(t *Trainer) (scanned bool) {
 			}
 			l.walk.next()
 			l.place = 0
+			if st.hasItems(l.walk.at) {
+				st.fetch(st.pages.at(l.walk.at))
+			}
 		}
 		pn, i := l.walk.at, l.place
 		l.place, scanned = l.place+1, true

@@ -154,6 +154,7 @@ func (s *Space) Live() (n int) {
 const (
 	maxVictims  = 16 // per call of Victims
 	maxSamples  = 64 // samples for each victim
+	sampleBatch = 20 // samples that are read together
 	pageTries   = 4  // random pages to try before searching the pages in order
 	deadlineRun = 16 // neighbouring pages to compare for the nearest deadline
 )
@@ -212,25 +213,64 @@ func (st *store) sample(only *shard, now Millis, seed uint64, limit int) []candi
 		r, budget := draws(seed), duePages
 		st.drawSamples(&r, &budget, seed, now)
 	}
+	for _, c := range found.best[:found.n] { // the processor waits for all their records at once
+		st.fetched |= st.slabs.At(st.pages.at(c.pn).places[c.i].ref)[0]
+	}
 	return found.best[:found.n]
 }
 
 // drawSamples adds random items to the candidates. budget is that of samplePage.
 func (st *store) drawSamples(r *draws, budget *int, seed uint64, now Millis) {
+	var drawn [sampleBatch]pageGroup
+	batch := drawn[:0]
 	for range st.found.limit * min(max(st.eviction.Samples, 1), maxSamples) {
 		pn, ok := st.samplePage(r, budget)
 		if !ok {
 			break
 		}
-		switch st.eviction.Order {
-		case NearestDeadline:
+		if st.eviction.Order == NearestDeadline {
 			st.sampleDeadlines(pn, now)
-		case LeastHitDensity:
-			st.lhd.sampleGroup(pn, uint32(r.below(groups)), now)
-		default:
-			st.sampleGroup(pn, uint32(r.below(groups)), seed, now)
+			continue
+		}
+		batch = append(batch, pageGroup{st.pages.at(pn), pn, uint32(r.below(groups))})
+		if len(batch) == sampleBatch {
+			st.sampleGroups(batch, seed, now)
+			batch = batch[:0]
 		}
 	}
+	st.sampleGroups(batch, seed, now)
+}
+
+// pageGroup is a group of a page.
+type pageGroup struct {
+	page  *page
+	pn, g uint32
+}
+
+// sampleGroups adds the items of some groups. It first reads a little of each, so that the processor waits for the
+// memory of all of them at once.
+func (st *store) sampleGroups(batch []pageGroup, seed uint64, now Millis) {
+	var sum uint32
+	for _, b := range batch {
+		places := b.page.places[b.g%groups*8:][:8]
+		sum += uint32(b.page.mask(b.g)) + places[0].hash + places[7].meta
+	}
+	for _, b := range batch {
+		if st.lhd == nil && st.head(b.pn).deadlines != 0 {
+			sum += uint32(st.deadline(b.pn, b.g*8))
+		}
+	}
+	st.fetched = byte(sum)
+	if st.lhd == nil {
+		for _, b := range batch {
+			st.sampleGroup(b.pn, b.g, seed, now)
+		}
+		return
+	}
+	for _, b := range batch {
+		st.lhd.sampleGroup(b.pn, b.g, now)
+	}
+	st.lhd.addProposed()
 }
 
 // samplePage returns a page with items that may be evicted: a random one or, if they are rare, the next one. budget

@@ -44,7 +44,8 @@ type lhdStore struct {
 
 	recentCost float32 // see expectsBetter
 
-	careful, resting int // the searches that are left of carefulSearches and of restedSearches
+	careful, resting int         // the searches that are left of carefulSearches and of restedSearches
+	proposed         []candidate // see propose
 
 	oldest candidates    // of the present search, with their ages as scores: see replaceCollections
 	oldAge atomic.Uint32 // the lowest of these ages in the last search
@@ -395,10 +396,7 @@ func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
 			score = uint64(math.Float32bits(cost))<<scoreAgeBits | uint64(state.Age(tick))
 		}
 		if best.n < best.limit || score > best.best[best.n-1].score {
-			if l.careful > 0 && l.spares(candidate{score, pn, i}) {
-				score = uint64(state.Age(tick))
-			}
-			best.add(candidate{score, pn, i})
+			l.propose(candidate{score, pn, i})
 		}
 	}
 	best.idle += Millis(float32(ages) * l.shared.tickMillis.load())
@@ -410,7 +408,7 @@ const placeBytes = int(unsafe.Sizeof(place{})) + 1
 
 // roughSize returns about the memory of an item. For a usual string it need not read the record, which is far away.
 func (st *store) roughSize(pn, i uint32, s *place) int {
-	if s.meta&(metaBlob|metaKind) == uint32(KindString) && !st.hasExternal() {
+	if s.meta&(metaBlob|metaKind) == uint32(KindString) && !st.mayBeExternal(s) {
 		return st.slabs.Size(s.ref) + placeBytes
 	}
 	return st.owner(pn).item(pn, i).roughMemory()

@@ -65,6 +65,37 @@ func (l *lhdStore) expectsBetter(found *candidates) bool {
 
 func (c candidate) protected() bool { return c.score>>scoreAgeBits == 0 }
 
+// propose adds a candidate to the search. In a careful one it waits for addProposed, which follows each batch.
+func (l *lhdStore) propose(c candidate) {
+	if l.careful > 0 && !c.protected() {
+		l.proposed = append(l.proposed, c)
+	} else {
+		l.st.found.add(c)
+	}
+}
+
+// addProposed adds the candidates that wait, the best first. So it need not read the names of the others.
+func (l *lhdStore) addProposed() {
+	found := &l.st.found
+	for rest := l.proposed; len(rest) > 0; rest = rest[1:] {
+		at, c := 0, rest[0]
+		for i, other := range rest {
+			if other.score > c.score {
+				at, c = i, other
+			}
+		}
+		if found.n == found.limit && c.score <= found.best[found.n-1].score {
+			break
+		}
+		if l.spares(c) {
+			c.score &= 1<<scoreAgeBits - 1
+		}
+		found.add(c)
+		copy(rest[1:], rest[:at])
+	}
+	l.proposed = l.proposed[:0]
+}
+
 // spares reports whether a candidate is protected only because its prefix is small. If so, searches become careful.
 func (l *lhdStore) spares(c candidate) bool {
 	s := &l.st.pages.at(c.pn).places[c.i]

@@ -40,6 +40,7 @@ type staged struct {
 	pn    uint32
 	page  *page
 	word  uint64 // first the control word, then the matches in it
+	i     uint32 // of the place
 	place *place // valid if there are matches
 
 	record     []byte
@@ -133,7 +134,8 @@ func (w *stages) findPlaces() []staged {
 			m = matches(e.page.control[g], tagOf(e.hash))
 		}
 		e.word = m
-		e.place = &e.page.places[(g<<3+uint32(bits.TrailingZeros64(m))>>3)&(pagePlaces-1)]
+		e.i = (g<<3 + uint32(bits.TrailingZeros64(m))>>3) & (pagePlaces - 1)
+		e.place = &e.page.places[e.i]
 	}
 	n := 0
 	for i := range all { // slots
@@ -150,10 +152,13 @@ func (w *stages) findPlaces() []staged {
 // walk takes all collected keys through the other steps.
 func (w *stages) walk() {
 	all := w.findPlaces()
-	for i := range all { // records: the header
+	for i := range all { // records: the header, and the deadline
 		e := &all[i]
 		e.record = e.d.st.slabs.At(e.place.ref)
 		e.klen, e.vlen = binary.LittleEndian.Uint32(e.record), binary.LittleEndian.Uint32(e.record[4:8])
+		if e.place.meta&metaDeadline != 0 {
+			w.sum += uint32(e.d.st.deadline(e.pn, e.i))
+		}
 	}
 	for i := range all { // records: what follows, up to a few lines
 		e := &all[i]

@@ -82,9 +82,12 @@ func (c *Census) ResetCounts() {
 
 // learn renews the classes and their sizes from the samples.
 func (c *Census) learn() {
-	var names [][]byte
+	all := 0
 	for _, o := range c.owners {
-		names = slices.Grow(names, o.Len())
+		all += o.Len()
+	}
+	names := make([][]byte, 0, all)
+	for _, o := range c.owners {
 		for name := range o.all {
 			names = append(names, name)
 		}

@@ -33,22 +33,46 @@ const (
 	mostOwn   = 12
 	ownPicks  = 8
 	trainFrom = 128 << 10 // fewer raw bytes cannot pay for the smallest dictionary
+
+	poorRatio = 0.5 // above it, values probably lack a dictionary for their kind
 )
 
 // The time between two attempts for a family that does not change is counted in turns. In one turn, clients write or
 // delete as many bytes as the node has.
 const (
-	changedRest = 0.5 // after the values have changed; each further rest adds as much, up to usualRest
-	usualRest   = 2
+	changedRest = 0.5 // after the values have changed; each further rest adds as much, up to mixedRest
+	mixedRest   = 1.5
+	usualRest   = 8
 	restFactor  = 4 // from then on
 	longestRest = 256
 	leastTurns  = 1.0 / 32 // of a survey, because some edits are not counted
 )
 
-// Changed adds to the survey that an owner has so many bytes, and how many were written or deleted since the last one.
-func (t *Trainer) Changed(bytes, changed int) {
-	t.bytes += bytes
-	t.changed += changed
+// Activity describes the memory of an owner, or of all of them.
+type Activity struct {
+	Bytes   int
+	Changed int  // bytes that were written or deleted since the last survey
+	Evicts  bool // it has evicted keys
+}
+
+// Observe adds the activity of an owner to the survey.
+func (t *Trainer) Observe(a Activity) {
+	t.activity.Bytes += a.Bytes
+	t.activity.Changed += a.Changed
+	t.activity.Evicts = t.activity.Evicts || a.Evicts
+}
+
+func (a Activity) turns() float64 {
+	return max(float64(a.Changed)/float64(max(a.Bytes, 1)), leastTurns)
+}
+
+// smallGain returns the bytes up to which a gain waits for the next regular attempt. A new dictionary costs a sweep
+// over all keys, and in a cache that evicts anyway, a little more room brings hardly any hit.
+func (a Activity) smallGain() float64 {
+	if !a.Evicts {
+		return 0
+	}
+	return float64(a.Bytes) / 32
 }
 
 // Pick adds a value to the survey, which stands for a number of values like it. It keeps the key.
@@ -126,21 +150,25 @@ type attempt struct {
 	raw       float64 // bytes of the family at that time
 	ratio     float64 // about its best one since then
 	age, rest float64 // turns since then, and until the next attempt
+	smallGain float64 // bytes that it has to save
+	fullGrown bool    // it had the largest text, and no dictionary was too costly
 }
 
-// next returns the state after some further turns, and reports whether another attempt is due.
-func (a attempt) next(f *family, turns float64) (_ attempt, due bool) {
+// next returns the state after a survey, and reports whether another attempt is due.
+func (a attempt) next(f *family, node Activity) (_ attempt, due bool) {
 	if f.raw < trainFrom {
 		return attempt{}, false
 	}
-	a.age += turns
-	grown := f.raw > 2*a.raw || f.raw > 1.25*a.raw && f.textBytes() > textFor(a.raw)
+	a.age += node.turns()
 	switch ratio := f.stored / f.raw; {
-	case a.raw > 0 && ratio > 1.15*a.ratio: // the values have changed
+	case a.raw == 0:
+		return attempt{raw: f.raw, ratio: ratio, rest: usualRest}, true
+	case ratio > 1.5*a.ratio, ratio > 1.15*a.ratio && f.stored-a.ratio*f.raw > node.smallGain(): // the values differ
 		return attempt{raw: f.raw, ratio: ratio, rest: changedRest}, true
-	case grown: // a larger dictionary may pay now
-		return attempt{raw: f.raw, ratio: ratio, rest: min(cmp.Or(a.rest, usualRest), usualRest)}, true
-	case a.age >= a.rest && a.rest < usualRest: // the last samples may have had an old format beside the new one
+	case a.outgrownBy(f) && (ratio > poorRatio || f.stored/6 > node.smallGain()):
+		// A larger text seldom saves more than a sixth.
+		return attempt{raw: f.raw, ratio: ratio, rest: min(a.rest, usualRest), smallGain: node.smallGain()}, true
+	case a.age >= a.rest && a.rest < mixedRest: // the last samples may have had an old format beside the new one
 		return attempt{raw: f.raw, ratio: ratio, rest: a.rest + changedRest}, true
 	case a.age >= a.rest:
 		return attempt{raw: f.raw, ratio: ratio, rest: min(restFactor*a.rest, longestRest)}, true
@@ -148,6 +176,14 @@ func (a attempt) next(f *family, turns float64) (_ attempt, due bool) {
 		a.ratio = min(a.ratio, 1.1*ratio)
 		return a, false
 	}
+}
+
+// outgrownBy reports whether a family has grown so much that another dictionary may pay.
+func (a attempt) outgrownBy(f *family) bool {
+	if a.fullGrown {
+		return f.raw > 8*a.raw // its first values may not be typical
+	}
+	return f.raw > 2*a.raw || f.raw > 1.25*a.raw && f.textBytes() > textFor(a.raw)
 }
 
 // recall adds picks of earlier surveys for each dictionary of whose values this one has missed the most. Values that
@@ -184,8 +220,6 @@ func (t *Trainer) endSurvey() {
 	plan := &Plan{prefixes: prefix.Learn(keys), revision: t.plan.Revision()}
 	plan.classes = make([][forms]*dense.Dictionary, plan.prefixes.Len())
 	attempts := map[familyID]attempt{}
-	turns := max(float64(t.changed)/float64(max(t.bytes, 1)), leastTurns)
-	t.bytes, t.changed = 0, 0
 	var usual [forms]*dense.Dictionary
 	for _, f := range families(plan.prefixes, t.picks) {
 		d := f.inherited(t.choiceOf)
@@ -198,12 +232,13 @@ func (t *Trainer) endSurvey() {
 		}
 		plan.assign(f, d)
 		var due bool
-		if attempts[f.id], due = t.lastAttempt(f, d).next(f, turns); due {
+		if attempts[f.id], due = t.lastAttempt(f, d).next(f, t.activity); due {
 			t.due = append(t.due, f)
 		}
 	}
 	former := t.plan
 	t.plan, t.attempts, t.picks = plan, attempts, nil
+	t.activity = Activity{}
 	t.retire(former)
 	t.drain(former)
 	t.loading, t.arrived = false, false

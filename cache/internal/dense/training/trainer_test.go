@@ -32,7 +32,7 @@ func runRound(t *Trainer, next func() []byte, values int) {
 		stored := int(ratioOf(d, [][]byte{value}, nil) * float64(len(value)))
 		t.Pick(Item{Key: testKey, Raw: len(value), Stored: stored, Dictionary: d}, float64(values)/picks)
 	}
-	t.Changed(4, 1)
+	t.Observe(Activity{Bytes: 4, Changed: 1})
 	for t.Step(nil) {
 		for t.Phase() == Collecting && !t.Full() {
 			t.Collect(next())
@@ -55,9 +55,28 @@ func TestTrainingsCeaseWhileTheValuesStayAlike(t *testing.T) {
 	for range 80 {
 		runRound(&trainer, next, 1000)
 	}
-	assert.LessOrEqual(t, trainer.Trainings(), 3)
+	assert.LessOrEqual(t, trainer.Trainings(), 2)
 	assert.Equal(t, 1, trainer.Plan().Revision())
 
 	runRound(&trainer, catalogue(2, 10), 1000)
 	assert.Equal(t, 2, trainer.Plan().Revision(), "a new format gets its dictionary at once")
+}
+
+func TestACacheThatEvictsPutsOffSmallGains(t *testing.T) {
+	last := attempt{raw: 1e6, ratio: 0.2, rest: usualRest}
+	for name, tt := range map[string]struct {
+		family family
+		node   Activity
+		due    bool
+	}{
+		"growth with room":         {family{raw: 3e6, stored: 6e5}, Activity{Bytes: 1e8}, true},
+		"growth of a small family": {family{raw: 3e6, stored: 6e5}, Activity{Bytes: 1e8, Evicts: true}, false},
+		"growth of a large family": {family{raw: 3e6, stored: 6e5}, Activity{Bytes: 1e6, Evicts: true}, true},
+		"a slightly worse ratio":   {family{raw: 1e6, stored: 25e4}, Activity{Bytes: 1e8, Evicts: true}, false},
+		"a new format":             {family{raw: 1e6, stored: 4e5}, Activity{Bytes: 1e8, Evicts: true}, true},
+		"the regular attempt":      {family{raw: 1e6, stored: 2e5}, Activity{1e8, usualRest * 1e8, true}, true},
+	} {
+		_, due := last.next(&tt.family, tt.node)
+		assert.Equal(t, tt.due, due, name)
+	}
 }
