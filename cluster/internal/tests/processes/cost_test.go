@@ -175,16 +175,21 @@ func deployDuva(t testing.TB, mode string, settings []string) *deployment {
 }
 
 func deployRedis(t testing.TB, mode string, settings []string) *deployment {
+	return deployPeer(t, redistest.Redis(t), mode, settings)
+}
+
+// deployPeer starts the program of Redis or Valkey.
+func deployPeer(t testing.TB, program, mode string, settings []string) *deployment {
 	d := &deployment{servers: newServers(t, map[string]int{"sharded": 9, "replicated": 3, "alone": 1}[mode]), sharded: mode == "sharded"}
 	d.settings, d.entry = slices.Concat(settings, []string{"--save", "", "--repl-diskless-sync-delay", "0"}), d.addresses[0]
 	for i, address := range d.addresses {
 		switch {
 		case d.sharded:
-			d.launch(i, redistest.Redis(t), "--cluster-enabled", "yes")
+			d.launch(i, program, "--cluster-enabled", "yes")
 		case i > 0:
-			d.launch(i, redistest.Redis(t), "--replicaof", strings.Replace(d.entry, ":", " ", 1))
+			d.launch(i, program, "--replicaof", strings.Replace(d.entry, ":", " ", 1))
 		default:
-			d.launch(i, redistest.Redis(t))
+			d.launch(i, program)
 		}
 		d.awaitText(address, "PONG", 1, "PING")
 	}
