@@ -23,14 +23,11 @@ import (
 func BenchmarkFullCache(b *testing.B) {
 	prefixes, values := realValues(b)
 	keys := hitWorkloads(b)[0].Keys
-	for _, setup := range []struct {
-		name, mode string
-		copies     int
-	}{{"standalone", "alone", 1}, {"standalone", "alone", 10}, {"replicated", "replicated", 1}} {
-		mb := 12 * setup.copies
-		b.Run(fmt.Sprintf("%s-%dMB", setup.name, mb), func(b *testing.B) {
-			caches := deployFullCaches(b, setup.mode, mb)
-			compareFullCaches(b, caches, lookAside{keys: keys, copies: setup.copies, prefixes: prefixes, values: values})
+	for _, copies := range []int{1, 10} {
+		mb := 12 * copies
+		b.Run(strconv.Itoa(mb)+"MB", func(b *testing.B) {
+			reads := lookAside{keys: keys, copies: copies, prefixes: prefixes, values: values}
+			compareFullCaches(b, deployFullCaches(b, mb), reads)
 		})
 	}
 }
@@ -134,16 +131,13 @@ type fullCache struct {
 }
 
 // deployFullCaches starts all products. Redis is the first.
-func deployFullCaches(b *testing.B, mode string, mb int) []*fullCache {
+func deployFullCaches(b *testing.B, mb int) []*fullCache {
 	lru := []string{"--maxmemory", strconv.Itoa(mb) + "mb", "--maxmemory-policy", "allkeys-lru"}
 	recommended := slices.Concat(lru[:2], []string{"--maxmemory-policy", "allkeys-lhd", "--compression", "yes"})
-	theirs := lru
-	if mode == "replicated" {
-		theirs = slices.Concat(lru, []string{"--appendonly", "yes", "--appendfsync", "always"})
-	}
+	const mode = "alone"
 	caches := []*fullCache{
-		{name: "redis", deployment: deployRedis(b, mode, theirs)},
-		{name: "valkey", deployment: deployPeer(b, redistest.Valkey(b), mode, theirs)},
+		{name: "redis", deployment: deployRedis(b, mode, lru)},
+		{name: "valkey", deployment: deployPeer(b, redistest.Valkey(b), mode, lru)},
 		{name: "duva", deployment: deployDuva(b, mode, recommended)},
 		{name: "duva-raw", deployment: deployDuva(b, mode, lru)},
 	}
