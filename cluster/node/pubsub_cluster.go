@@ -7,6 +7,7 @@ import (
 	"duva/actor"
 	"duva/cache"
 	"duva/cluster/internal/crossnode/broadcast"
+	"duva/cluster/internal/level"
 	"duva/cluster/session"
 	"duva/config"
 )
@@ -38,6 +39,7 @@ type (
 	}
 	audienceChanged broadcast.Audience
 	broadcastTick   struct{}
+	snapshotLoaded  broadcast.Place // has the last message of a replica's snapshot
 	broadcastFlush  struct{ done func() }
 	broadcastFollow struct {
 		causes []broadcast.Cause
@@ -62,6 +64,7 @@ func (broadcastTick) toNode()     {}
 func (broadcastFlush) toNode()    {}
 func (broadcastFollow) toNode()   {}
 func (broadcastHandover) toNode() {}
+func (snapshotLoaded) toNode()    {}
 func (missed) toNode()            {}
 
 // SetAudience replaces the receivers of a member's messages. The calls must follow each other.
@@ -154,6 +157,8 @@ func (b *broadcaster) receive(m nodeMessage) {
 		b.Follow(m.causes, m.done)
 	case broadcastHandover:
 		b.hub.HandOver(m.to, now, m.done)
+	case snapshotLoaded:
+		b.merger.Applied(broadcast.Place(m))
 	case broadcastTick:
 		b.ticking = false
 		b.merger.Tick()
@@ -200,6 +205,27 @@ func (b *broadcaster) Received(stream uint64) uint64 { return b.hub.Received(str
 // Passed implements broadcast.Ports.
 func (b *broadcaster) Passed(p broadcast.Place) bool { return b.merger.Passed(p) }
 
+// Coming implements broadcast.Ports.
+func (b *broadcaster) Coming(p broadcast.Place) bool { return b.merger.Coming(p) }
+
+// Replicates implements broadcast.Subscribers. Older nodes do not name their causes for as long as the wait for a
+// replica may last.
+func (b *broadcaster) Replicates(shard uint32) bool {
+	routes := b.actor.node.shared.Routes()
+	if routes == nil || routes.Level < level.Pasts || int(shard) >= len(routes.Shards) {
+		return false
+	}
+	log := b.actor.node.logOf(int(shard))
+	return routes.Shards[shard].Held || log != nil && log.used.Load()
+}
+
+// skipMessages reports that a replica has loaded a snapshot, so that nothing waits for the messages of its entries.
+func (n *Node) skipMessages(last broadcast.Place) {
+	if last != (broadcast.Place{}) {
+		n.pubsubQueue.put(snapshotLoaded(last))
+	}
+}
+
 // Now implements broadcast.Subscribers.
 func (b *broadcaster) Now() int64 { return b.actor.node.now() }
 
@@ -208,10 +234,10 @@ func (b *broadcaster) applied(m broadcast.Message, e *cache.Event) {
 	if b.hub == nil {
 		return
 	}
-	b.merger.Applied(m.Place)
 	if !e.Logged.Sender {
 		b.expect(m, e.Key)
 	}
+	b.merger.Applied(m.Place)
 	b.tickLater()
 }
 

@@ -198,6 +198,8 @@ const (
 const (
 	SingleSweeps = 11 // a script without KEYS that scans runs once, and its commands are divided among the shards
 
+	Pasts = 11 // the messages of writes name those that they follow, and nodes wait for their replicas to bring them
+
 	ChainedTxns = 11 // a forwarded pipeline may have transactions
 
 	BracedBatches = 11 // a divided transaction may have keys that begin with a named prefix, whatever their hash tag

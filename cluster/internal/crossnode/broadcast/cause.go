@@ -28,7 +28,7 @@ type Cause struct {
 
 const (
 	// causeTime is how long messages name a cause. Long before its end, a node has the message, or cannot get it any more.
-	causeTime = 3 * keptTime
+	causeTime = logTime + 3*keptTime
 
 	// mostCauses limits the streams that a node follows. Beyond it, it forgets the one that it has followed first.
 	mostCauses = 1024

@@ -63,8 +63,9 @@ type Ports interface {
 	Deliver(m Message) int
 	// Relayed takes a message of Hub.Relay.
 	Relayed(m Message)
-	// Passed is Merger.Passed.
+	// Passed and Coming are those of the Merger.
 	Passed(p Place) bool
+	Coming(p Place) bool
 	// Missed reports that messages of another node will never be delivered. It precedes all later ones. last has
 	// the last place in each shard among them.
 	Missed(last []Place)
@@ -161,8 +162,10 @@ func (h *Hub) receiveProbe(from NodeID, f frame, now time.Duration) {
 	case s.older: // the process before this one may have delivered its messages to the same clients
 		h.skip(s, f.number, last)
 	case s.number >= f.count:
-	case h.hasFromLogs(s, gap):
+	case s.lacksOnly(gap, h.ports.Passed):
 		s.number = f.count
+	case s.lacksOnly(gap, func(p Place) bool { return h.ports.Passed(p) || h.ports.Coming(p) }):
+		return // the stream continues with the first probe after the logs have closed the gap
 	default:
 		h.skip(s, f.number, last) // no subscriber remains for the messages that could be repeated
 	}
@@ -173,12 +176,13 @@ func (h *Hub) receiveProbe(from NodeID, f frame, now time.Duration) {
 	h.ports.Send(from, r.encode())
 }
 
-// hasFromLogs reports whether logs have brought all messages that a stream cannot repeat. gap is from Hub.gapOf.
-func (h *Hub) hasFromLogs(s *source, gap []byte) bool {
+// lacksOnly reports whether all messages that a stream cannot repeat have places, of which the last in each shard is
+// selected. gap is from Hub.gapOf.
+func (s *source) lacksOnly(gap []byte, selects func(Place) bool) bool {
 	if len(gap) < 8 || binary.LittleEndian.Uint64(gap) > s.number { // release 0.6.0 does not describe the gap
 		return false
 	}
-	return !slices.ContainsFunc(parsePlaces(gap[8:]), func(p Place) bool { return !h.ports.Passed(p) })
+	return !slices.ContainsFunc(parsePlaces(gap[8:]), func(p Place) bool { return !selects(p) })
 }
 
 // sourceOf returns the stream of a frame.

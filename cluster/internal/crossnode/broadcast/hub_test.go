@@ -43,6 +43,8 @@ func (e *end) Deliver(m Message) int {
 
 func (e *end) Passed(p Place) bool { return entryAt(3).covers(p) }
 
+func (e *end) Coming(p Place) bool { return p == entryAt(5) }
+
 func (e *end) Relayed(m Message) { e.got = append(e.got, "relayed:"+string(m.Text)) }
 
 func (e *end) publish(channels string, now time.Duration) {
@@ -112,6 +114,17 @@ func TestMessagesThatALogHasBroughtLeaveNoGap(t *testing.T) {
 		a.pass(b, now)
 		assert.Equal(t, []string{want}, b.got, lost)
 	}
+}
+
+func TestAStreamWaitsForALogThatWillCloseItsGap(t *testing.T) {
+	a, b := newEnd(), newEnd()
+	a.Publish(named("5"), 0, nil)
+	a.out = nil
+	a.publish("later", 2*keptTime)
+	a.Tick(2 * keptTime)
+	a.pass(b, 2*keptTime)
+	assert.Empty(t, b.got)
+	assert.True(t, a.Busy())
 }
 
 func TestARestartedNodeRepeatsNoMessage(t *testing.T) {
@@ -197,8 +210,8 @@ func TestANodeThatHasTakenOverNamesTheCauseForAWhile(t *testing.T) {
 }
 
 func TestAPastTravelsWithTheAgesOfItsCauses(t *testing.T) {
-	sent := Past{Node: NodeID{1}, Causes: []Cause{{1, 2, time.Minute}, {3, 4, 0}}}
-	got := ParsePast(sent.Append(nil, time.Minute+time.Second), 0)
+	sent := Past{Node: NodeID{1}, Causes: []Cause{{1, 2, time.Hour}, {3, 4, 0}}}
+	got := ParsePast(sent.Append(nil, time.Hour+time.Second), 0)
 	assert.Equal(t, Past{Node: NodeID{1}, Causes: []Cause{{1, 2, -time.Second}}}, got)
 	assert.Empty(t, ParsePast([]byte("short"), 0).Causes)
 }

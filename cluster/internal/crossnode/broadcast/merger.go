@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 	"time"
 )
 
@@ -63,6 +64,9 @@ type Subscribers interface {
 
 	// ReadLocally reports whether clients may read this node's replica of a shard even if it is behind.
 	ReadLocally(shard uint32) bool
+
+	// Replicates reports whether this node has a replica of a shard, however far that is behind.
+	Replicates(shard uint32) bool
 
 	// Received is Hub.Received.
 	Received(stream uint64) uint64
@@ -128,6 +132,11 @@ const (
 	grace      = 200 * time.Millisecond
 	graceTicks = int(grace / TickPeriod)
 
+	// logTime limits the wait for a replica, because a log that has begun anew never brings its old messages. After the
+	// same time, a replica of Redis gives up its link.
+	logTime  = time.Minute
+	logTicks = int(logTime / TickPeriod)
+
 	// mostWaitingBytes limits the memory of a Merger. Beyond it nothing waits for Patience.
 	mostWaitingBytes = 64 << 20
 	waitingOverhead  = 192 // bytes of memory for a waiting message, beside its channel and text
@@ -168,7 +177,8 @@ func (g *Merger) Await(causes []Cause, done func()) {
 	w.done, s.waiting = done, append(s.waiting, w)
 }
 
-// Applied notes that this node's replica has applied the write of a message.
+// Applied notes that this node's replica has applied the write of a message. It follows Expect, or else the message
+// counts as one that a snapshot has skipped.
 func (g *Merger) Applied(p Place) {
 	g.log(p.Shard).applied = p
 	g.advance()
@@ -192,6 +202,17 @@ func (g *Merger) Expect(m Message, text string) {
 
 // Passed reports whether no subscriber waits for the message at a place, or for an earlier one of its shard.
 func (g *Merger) Passed(p Place) bool { return g.log(p.Shard).passed.covers(p) }
+
+// Coming reports whether the message at a place has not passed yet, but will even without its stream.
+func (g *Merger) Coming(p Place) bool {
+	expected := g.log(p.Shard).expected
+	return !g.Passed(p) && (g.willApply(p) || len(expected) > 0 && expected[len(expected)-1].Place.covers(p))
+}
+
+// willApply reports whether this node's replica has yet to reach a place.
+func (g *Merger) willApply(p Place) bool {
+	return g.log(p.Shard).applied.before(p) && g.subscribers.Replicates(p.Shard)
+}
 
 // Reset forgets all messages. Call it when all subscribers have been disconnected. missed has the last places that a
 // stream has skipped: their copies in a log must not follow the later messages of that stream.
@@ -405,6 +426,10 @@ func (g *Merger) outOfPatience(w *waiting) bool {
 	if !waits && g.lacksPredecessor(&w.Message) && g.historic(w.After) && g.readable(&w.Message) {
 		return g.overdue(w, graceTicks) // the predecessor can only still arrive if clocks differ
 	}
+	if !waits && (g.lacksPredecessor(&w.Message) && g.willApply(w.After) || w.placed() && !g.readable(&w.Message) &&
+		g.willApply(w.Place)) {
+		return g.overdue(w, logTicks)
+	}
 	return g.overdue(w, patientTicks)
 }
 
@@ -539,13 +564,9 @@ func (g *Merger) popExpected(l *logOrder) *waiting {
 	return w
 }
 
-// positionFor returns the index at which a place belongs in a sorted list. It is fast near the end of the list.
+// positionFor returns the index at which a place belongs in a sorted list.
 func positionFor(list []*waiting, p Place) int {
-	at := len(list)
-	for at > 0 && p.before(list[at-1].Place) {
-		at--
-	}
-	return at
+	return sort.Search(len(list), func(i int) bool { return p.before(list[i].Place) })
 }
 
 // withoutAt removes an element. It is fast near the beginning of the list.

@@ -14,6 +14,7 @@ type listeners struct {
 	*Merger
 	got   []string
 	local bool
+	holds bool
 	texts []string
 	ahead Lead
 
@@ -32,6 +33,7 @@ func newListeners() *listeners {
 func (l *listeners) Count(Message) int       { return 1 }
 func (l *listeners) Drop(m Message)          { l.got = append(l.got, "drop:"+string(m.Channel)) }
 func (l *listeners) DropAll()                { l.got = append(l.got, "drop") }
+func (l *listeners) Replicates(uint32) bool  { return l.holds }
 func (l *listeners) ReadLocally(uint32) bool { return l.local }
 
 func (l *listeners) Received(stream uint64) uint64 { return l.received[stream] }
@@ -90,8 +92,8 @@ func (l *listeners) play(steps string) string {
 		case step[0] == '+':
 			m := named(step[1:])
 			m.Sent = time.Minute
-			l.Applied(m.Place)
 			l.Expect(m, "")
+			l.Applied(m.Place)
 		default:
 			m := named(step[2:])
 			l.received[step[0]]++
@@ -165,6 +167,15 @@ func TestMergerWaitsForAReplicaThatClientsRead(t *testing.T) {
 	assert.Empty(t, l.play("A:2 A:x"))
 	assert.Equal(t, "2 x", l.play("+2"))
 	assert.Equal(t, "2 x drop:3", l.play("A:3 wait"))
+}
+
+func TestMergerWaitsForWhatItsLogWillBring(t *testing.T) {
+	l := newListeners()
+	l.holds = true
+	assert.Empty(t, l.play("B:3 B:y wait wait"))
+	assert.Equal(t, "2 3 y", l.play("+2 +3 grace"))
+	l.Applied(entryAt(5))
+	assert.Equal(t, "2 3 y drop 5", l.play("B:5 wait"), "a snapshot has skipped 4")
 }
 
 func TestMergerMissesNoMessageThatIsOlderThanItself(t *testing.T) {
