@@ -74,6 +74,9 @@ func (m *Member) hearBroadcast(from raft.NodeID, frame []byte) {
 // showAudience tells the server which nodes receive its messages, if that has changed.
 func (a *memberActor) showAudience() {
 	now := a.neighbours.Audience(a.known(), a.life.forgotten, silentTime)
+	for i, p := range now.Peers {
+		now.Peers[i].Dead = p.Link == 0 && a.m.dead(p.ID) // a process that stands still keeps its connections
+	}
 	if !now.Equal(a.audience) {
 		a.audience = now
 		a.m.Node.SetAudience(now)

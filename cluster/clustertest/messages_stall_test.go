@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
 )
 
 // stallBetween cuts the link between two servers until the network heals.
@@ -33,5 +35,44 @@ func TestScenarioAFollowerKeepsItsSubscribersUntilItsLogArrives(t *testing.T) {
 			require.False(t, listener.line.Ended() || quiet.line.Ended())
 			require.Equal(t, want, listener.replies[1:])
 		}
+	})
+}
+
+func TestScenarioAStallOfAnyLinkOnlyDelaysMessagesOfBothKinds(t *testing.T) {
+	simtest.Slow(t)
+	inBothKinds(t, 4, func(t *testing.T, w *World) { // one server has no replica
+		w.healing, w.Plan.Think = false, 200*time.Millisecond
+		writes, plain := w.newAnnouncers(), w.newMessages()
+		w.pass(2 * time.Second)
+		for i, a := range w.servers {
+			for _, b := range w.servers[:i] {
+				w.stallBetween(a, b)
+				w.pass(5 * time.Second)
+				w.net.heal()
+				w.pass(3 * time.Second)
+				require.Equal(t, 2*len(w.servers), len(writes.listeners)+len(plain.subscribers),
+					"connections of subscribers after the stall between %s and %s", a.name, b.name)
+			}
+		}
+		w.healing = true
+		w.pass(time.Second)
+		require.Empty(t, writes.disorder()+plain.missing(true))
+		for _, l := range writes.listeners {
+			require.Equal(t, writes.listeners[0].last, l.last)
+		}
+	})
+}
+
+func TestScenarioAStreamWithOnlyWritesNeverDelaysTheLog(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		_, followers := w.roles()
+		writer, listener := w.talk(followers[0]), w.talk(followers[1])
+		listener.say("SUBSCRIBE " + announcedKey)
+		writer.say("PUBLISH another plain")
+		w.stallBetween(followers[0], followers[1])
+		writer.exec("SET k v", "PUBLISH "+announcedKey+" first")
+		writer.announce("second")
+		w.pass(time.Second / 2)
+		require.Equal(t, []string{announced("first"), announced("second")}, listener.replies[1:])
 	})
 }

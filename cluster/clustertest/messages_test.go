@@ -306,7 +306,7 @@ func TestScenarioAPausedWriterCostsNoSubscriberAtOtherNodes(t *testing.T) {
 	})
 }
 
-func TestScenarioABrokenLinkCostsOnlyTheSubscribersThatWouldSeeAWrongOrder(t *testing.T) {
+func TestScenarioTheMessageOfAWriteWaitsForAPlainOneBehindABrokenLink(t *testing.T) {
 	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
 		_, followers := w.roles()
 		from, to := followers[0], followers[1]
@@ -322,9 +322,8 @@ func TestScenarioABrokenLinkCostsOnlyTheSubscribersThatWouldSeeAWrongOrder(t *te
 		w.pass(3 * time.Second)
 		assert.Equal(t, []string{announced("second")}, writes.replies[1:])
 		assert.Equal(t, []string{`["message" "another" "first"]`}, plain.replies[1:])
-		assert.False(t, writes.line.Ended() || plain.line.Ended())
-		assert.True(t, both.line.Ended())
-		assert.NotContains(t, fmt.Sprint(both.replies), "first")
+		assert.False(t, writes.line.Ended() || plain.line.Ended() || both.line.Ended())
+		assert.Regexp(t, "first.*second", fmt.Sprint(both.replies))
 	})
 }
 

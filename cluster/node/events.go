@@ -18,8 +18,11 @@ type happened struct {
 	places []messagePlace // one for each of them that hasPlace
 }
 
-// messagePlace has broadcast.Message.Place and After.
-type messagePlace struct{ place, after broadcast.Place }
+// messagePlace has broadcast.Message.Place and After, and the past of its entry.
+type messagePlace struct {
+	place, after broadcast.Place
+	past         []byte
+}
 
 // completed completes a request after the events before it have been published.
 type completed struct{ done *actor.Join }
@@ -76,12 +79,15 @@ func (n *Node) announce(owners []int) (events bool) {
 // nodes might not notice that. Their clients wait until they are published.
 func (n *Node) queueEvents(all []cache.Event) {
 	h, bytes, sends := happened{events: all}, 0, false
+	var pasts entryPasts
 	for i := range all {
 		e := &all[i]
 		if n.hasPlace(e) {
 			last := &n.logOf(int(e.Logged.Shard)).lastMessage
 			next := last.Next(uint32(e.Logged.Shard), e.Logged.Index, e.Time)
-			h.places, *last = append(h.places, messagePlace{next, *last}), next
+			h.places, *last = append(h.places, messagePlace{next, *last, pasts.of(n, e)}), next
+		} else if e.Logged.Shared {
+			pasts.omit(n, e)
 		}
 		sends = sends || sendsMessage(e)
 		bytes += queuedOverhead + len(e.Key) + len(e.Fields) + len(e.Channel)
@@ -126,6 +132,7 @@ func (a *nodeActor) publishEvents(h happened) {
 		if e.Message != cache.NoMessage {
 			m := messageOf(&e)
 			if a.node.hasPlace(&e) {
+				a.broadcaster.setPast(&m, h.places[0])
 				m.Place, m.After, h.places = h.places[0].place, h.places[0].after, h.places[1:]
 			}
 			a.publishEffect(m, &e)

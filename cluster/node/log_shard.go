@@ -68,6 +68,9 @@ func (a *shardActor) startLog(s *logState) {
 	}
 	replicated := ports.Submitter != nil && s.Number == 0
 	s.shardLog, s.Cluster = l, l
+	if b := &a.node.nodeActor.broadcaster; b.hub != nil {
+		s.AppendPast = b.appendPast
+	}
 	s.Slotless = a.node.beganReplicated()
 	s.Publishes = replicated // each node publishes all keyspace events
 	// Only the leader knows which loads from origins its writes overtake, so the other nodes forward their writes then.

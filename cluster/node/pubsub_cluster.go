@@ -2,6 +2,7 @@ package node
 
 import (
 	"strings"
+	"sync"
 	"sync/atomic"
 
 	"duva/actor"
@@ -23,11 +24,13 @@ type broadcaster struct {
 	hub      *broadcast.Hub
 	merger   *broadcast.Merger
 	audience broadcast.Audience
-	ticking  bool // a broadcastTick is on its way
+	followed []broadcast.Cause // see broadcast.Hub.Follow
+	ticking  bool              // a broadcastTick is on its way
 
 	// Any goroutine may read the following: see Client.withPast.
 	stream uint64
-	sent   atomic.Uint64 // number of the last message
+	sent   broadcast.Tail
+	sentMu sync.Mutex // the node actor reads sent without it
 	past   atomic.Pointer[broadcast.Past]
 }
 
@@ -96,7 +99,10 @@ func (b *broadcaster) numbers() bool { return b.hub != nil && !b.audience.Older 
 // publish passes a message to the subscribers of all nodes, and returns the number of those here. done may be nil.
 // Otherwise it gets the number at all nodes: see broadcast.Hub.Publish.
 func (b *broadcaster) publish(m broadcast.Message, done func(subscribers int)) (here int) {
-	m.Stream, m.Number = b.stream, b.sent.Load()+1
+	m.Stream, m.Number = b.stream, b.sent.Last+1
+	if m.Causes = b.followed; len(m.Causes) > 0 { // they may not have passed here yet
+		m.Sent = b.actor.node.sys.Elapsed()
+	}
 	here = b.Deliver(m)
 	if done == nil {
 		b.send(m, nil)
@@ -113,7 +119,9 @@ func (b *broadcaster) send(m broadcast.Message, done func(subscribers int)) {
 	switch {
 	case !n.Clustered(), m.Shard && !b.spreadsShards():
 	case b.numbers():
-		b.sent.Add(1)
+		b.sentMu.Lock()
+		b.sent.Add(&m)
+		b.sentMu.Unlock()
 		b.hub.Publish(m, n.sys.Elapsed(), done)
 		b.tickLater()
 		return
@@ -194,10 +202,14 @@ func (b *broadcaster) Deliver(m broadcast.Message) int {
 // Follow implements broadcast.Ports.
 func (b *broadcaster) Follow(causes []broadcast.Cause, done func()) {
 	b.merger.Await(causes, func() {
-		b.past.Store(&broadcast.Past{Node: b.audience.Self, Causes: b.hub.Follow(causes, b.actor.node.sys.Elapsed())})
+		b.followed = b.hub.Follow(causes, b.actor.node.sys.Elapsed())
+		b.past.Store(&broadcast.Past{Node: b.audience.Self, Causes: b.followed})
 		done()
 	})
 }
+
+// Lives implements broadcast.Subscribers.
+func (b *broadcaster) Lives(stream uint64) bool { return b.hub.Lives(stream) }
 
 // Received implements broadcast.Subscribers.
 func (b *broadcaster) Received(stream uint64) uint64 { return b.hub.Received(stream) }
@@ -234,7 +246,7 @@ func (b *broadcaster) applied(m broadcast.Message, e *cache.Event) {
 	if b.hub == nil {
 		return
 	}
-	if !e.Logged.Sender {
+	if !e.Logged.Sender && !b.merger.Passed(m.Place) {
 		b.expect(m, e.Key)
 	}
 	b.merger.Applied(m.Place)

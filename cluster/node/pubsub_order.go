@@ -48,6 +48,46 @@ func (n *Node) countReceivers(c *cache.Call, e *cache.Event) int64 {
 	return int64(h.count(m))
 }
 
+// tail returns the end of this node's stream. Any goroutine may call it.
+func (b *broadcaster) tail() broadcast.Tail {
+	b.sentMu.Lock()
+	defer b.sentMu.Unlock()
+	return b.sent
+}
+
+// appendPast implements commit.Ports.AppendPast.
+func (b *broadcaster) appendPast(to []byte, shard int) []byte {
+	return b.tail().AppendPast(to, b.stream, uint32(shard), b.past.Load().Causes, b.actor.node.sys.Elapsed())
+}
+
+// entryPasts finds the pasts for the messages among some events. Those of one entry share theirs.
+type entryPasts struct {
+	entry cache.Logged
+	past  []byte
+}
+
+func (p *entryPasts) of(n *Node, e *cache.Event) []byte {
+	if e.Logged.Index != p.entry.Index || e.Logged.Shard != p.entry.Shard {
+		p.entry, p.past = e.Logged, n.logOf(int(e.Logged.Shard)).Past(e.Logged.Index)
+	}
+	return p.past
+}
+
+// omit takes an event without a place. If the proposer sends it in its stream, the past of the entry is incomplete for
+// the further messages.
+func (p *entryPasts) omit(n *Node, e *cache.Event) {
+	if e.Message == cache.ShardMessage && n.nodeActor.broadcaster.spreadsShards() {
+		p.entry, p.past = e.Logged, nil
+	}
+}
+
+// setPast gives a message the past of its entry, unless its stream has been faster.
+func (b *broadcaster) setPast(m *broadcast.Message, at messagePlace) {
+	if at.past != nil && !b.merger.Passed(at.place) {
+		m.SetPast(at.past, b.actor.node.sys.Elapsed())
+	}
+}
+
 // withPast prepends this node's broadcast.Past to commands for another node, if they may publish.
 func (c *Client) withPast(commands []byte) []byte {
 	b, r := &c.node.nodeActor.broadcaster, c.work.round
@@ -55,7 +95,7 @@ func (c *Client) withPast(commands []byte) []byte {
 		return commands
 	}
 	past, now := *b.past.Load(), c.node.sys.Elapsed()
-	if sent := b.sent.Load(); sent > 0 {
+	if sent := b.tail().Last; sent > 0 {
 		past.Causes = append(slices.Clip(past.Causes), broadcast.Cause{Stream: b.stream, Number: sent, Noted: now})
 	}
 	return slices.Insert(commands, 0, session.AppendPast(nil, past.Append(nil, now))...)

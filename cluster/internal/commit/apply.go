@@ -58,6 +58,7 @@ func (p *Pipeline) Begin(entries []Entry) { p.applying, p.committed.entries = tr
 
 // End follows when Apply has returned Done.
 func (p *Pipeline) End() {
+	p.pasts.read = slices.Delete(p.pasts.read, 0, len(p.pasts.read))
 	p.spent.Store(int64(p.committed.spent))
 	p.applying, p.committed.entries, p.committed.spent = false, nil, 0
 }

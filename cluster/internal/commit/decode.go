@@ -97,6 +97,9 @@ func (p *Pipeline) decode(d *decoder) {
 			d.record = c
 		default:
 			c.Logged = p.committed.nextPosition()
+			if reader.Past != nil {
+				p.pasts.read, reader.Past = append(p.pasts.read, readPast{c.Logged.Index, reader.Past}), nil
+			}
 			p.committed.tallies.share(c)
 			d.add(c, layout)
 			d.batch.Whole = d.batch.Whole || reader.InTxn()

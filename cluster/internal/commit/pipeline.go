@@ -84,6 +84,7 @@ type Pipeline struct {
 
 	applying  bool // between Begin and End
 	committed committed
+	pasts     pasts
 	spent     atomic.Int64 // see Spent
 }
 

@@ -10,6 +10,9 @@ import (
 type Ports struct {
 	Make func(n int) []byte // see entry.Writer
 
+	// AppendPast appends the argument of the record PAST, for an entry of a shard that may publish. It may be nil.
+	AppendPast func(b []byte, shard int) []byte
+
 	Number int // of the shard
 
 	Env     Env

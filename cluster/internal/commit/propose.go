@@ -253,6 +253,7 @@ func (p *Pipeline) encode(e *proposal, size int) []byte {
 	if checks {
 		p.placeCheckpoints(e)
 	}
+	w.Past = p.pastOf(e)
 	w.Start(p.clock, e.id, p.Terms, p.preamble, size)
 	for r := e.parts.first; r != nil; r = r.next {
 		txn := r.Batch.Whole && (!r.follows || HasWrite(r.Batch))

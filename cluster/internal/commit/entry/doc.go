@@ -19,6 +19,7 @@
 //	BOUND n        the following writes may take n MiB; at level 7 only scripts and SORT: see cache.Call.Bound
 //	BOUND n spare  likewise with a cache.Call.Spare, from level 8 on
 //	BEHIND ...     the [Preamble]
+//	PAST bytes     the messages that those of the entry follow, from level 11 on; package broadcast knows their form
 //	BACKLOG ...    a [Record]
 //	REWIND t index the only record of an entry that sets the log's clock back from t; replicas skip it at another index
 //	REHEARSED ..   the cache.Rehearsal of the next write, from level 7 on: seed, n, n patterns, and absent keys

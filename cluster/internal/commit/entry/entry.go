@@ -38,6 +38,7 @@ var Commands = cache.NewTable(cache.Commands, script.Commands, cache.Messages,
 		{Name: "select", Arity: 2},
 		{Name: "multi", Arity: -1},
 		{Name: "exec", Arity: 1},
+		{Name: "past", Arity: 2},
 	})
 
 // Rows of Commands. This package does not know the meaning of the arguments of Preamble and Record.
@@ -53,6 +54,7 @@ var (
 	timingRow = row("timing")
 	textsRow  = row("texts")
 	boundRow  = row("bound")
+	pastRow   = row("past")
 	skipRow   = row("skip")
 	selectRow = row("select")
 	multiRow  = row("multi")

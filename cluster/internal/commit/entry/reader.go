@@ -18,6 +18,9 @@ type Reader struct {
 	// Listed is the result of Texts.Apply for the entry. The caller sets it after Open.
 	Listed []*script.Source
 
+	// Past is the argument of the record PAST, once Next has read it.
+	Past []byte
+
 	rest  []byte
 	index uint64
 	time  cache.Millis
@@ -78,7 +81,7 @@ func (r *Reader) Next(c *cache.Call, room [][]byte, databases int) ([][]byte, er
 			return room, ErrDamaged
 		}
 		switch cmd {
-		case levelRow, timingRow, textsRow, skipRow, rehearsedRow, boundRow, selectRow, multiRow, execRow:
+		case levelRow, timingRow, textsRow, skipRow, rehearsedRow, boundRow, selectRow, multiRow, execRow, pastRow:
 			if !r.control(cmd, args, databases) {
 				return room, ErrDamaged
 			}
@@ -165,6 +168,9 @@ func (r *Reader) control(cmd *cache.Command, args [][]byte, databases int) (ok b
 	case rehearsedRow:
 		r.rehearsal = parseRehearsal(args)
 		return r.rehearsal != nil && r.terms.Level >= level.Rehearsals
+	case pastRow:
+		r.Past = args[1]
+		return r.terms.Level >= level.Pasts
 	case skipRow:
 		n, ok := cache.ParseInt(args[1])
 		r.tick += n

@@ -19,6 +19,7 @@ const (
 	SkipBytes   = 32
 	selectBytes = 32
 	boundBytes  = 49
+	pastBytes   = 32 // without its argument
 )
 
 // Writer encodes the entries of one log, one after another. Its zero value is ready.
@@ -40,6 +41,9 @@ type Writer struct {
 
 	// Bound and Spare are those of all writes in the next entry, from level.Budget on. Finish clears them.
 	Bound, Spare cache.Mebibytes
+
+	// Past is that of the next entry, from level.Pasts on, or nil. Finish clears it.
+	Past []byte
 
 	// Known are the texts that the next entry may name by digest. If it is nil, all texts are in their calls.
 	Known *Texts
@@ -79,6 +83,9 @@ func (w *Writer) Start(at cache.Millis, id uint64, terms Terms, preamble []byte,
 	if w.Bound != 0 {
 		size += boundBytes
 	}
+	if w.Past != nil {
+		size += pastBytes + len(w.Past)
+	}
 	timed := w.Timing != Timing{}
 	if timed {
 		size += timingBytes
@@ -91,6 +98,9 @@ func (w *Writer) Start(at cache.Millis, id uint64, terms Terms, preamble []byte,
 		data = w.appendTexts(w.Timing.appendTo(data))
 	}
 	w.data, w.terms, w.db = append(data, preamble...), terms, 0
+	if w.Past != nil {
+		w.data = resp.AppendCommand(w.data, pastName, w.Past)
+	}
 	w.bound = 0
 	w.scripts.reset()
 }
@@ -146,7 +156,7 @@ func appendCommand(dst []byte, args [][]byte) []byte {
 	return dst
 }
 
-var boundName = []byte(boundRow.Name)
+var boundName, pastName = []byte(boundRow.Name), []byte(pastRow.Name)
 
 // checksBound reports whether a call below level.Budget looks at its Bound when it runs.
 func checksBound(c *cache.Call) bool { return c.Cmd.StoreAt != 0 || IsScript(c) }
@@ -179,7 +189,7 @@ func (w *Writer) Rewind(from cache.Millis, index uint64) {
 // Finish returns the entry, or nil if none was started. The Writer forgets all calls that it has measured or written.
 func (w *Writer) Finish() []byte {
 	data := w.data
-	w.data, w.Timing, w.Bound, w.Spare, w.skipped = nil, Timing{}, 0, 0, 0
+	w.data, w.Timing, w.Bound, w.Spare, w.skipped, w.Past = nil, Timing{}, 0, 0, 0, nil
 	w.scripts.reset()
 	w.listing.reset()
 	if clear(w.args[:cap(w.args)]); cap(w.args) > keptArguments {

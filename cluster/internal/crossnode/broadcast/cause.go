@@ -16,7 +16,8 @@ import (
 //	                           ------------------->  takeover
 //	                           <-------------------  the reply
 //
-// A node follows a message only when that has passed its own Merger. So no two messages wait for each other.
+// A node follows a message when that has passed its own Merger, so that no two messages wait for each other. If a link
+// stalls, it follows after Patience. Then its messages wait instead of its clients.
 
 // Cause is a message of another stream that a message must not overtake.
 type Cause struct {
@@ -53,11 +54,16 @@ func appendCauses(b []byte, causes []Cause, now time.Duration) []byte {
 
 // parseCauses reverses appendCauses.
 func parseCauses(b []byte, now time.Duration) (causes []Cause) {
-	for le := binary.LittleEndian; len(b) >= causeBytes; b = b[causeBytes:] {
-		age := time.Duration(min(le.Uint64(b[16:]), uint64(causeTime)))
-		causes = append(causes, Cause{Stream: le.Uint64(b), Number: le.Uint64(b[8:]), Noted: now - age})
+	for ; len(b) >= causeBytes; b = b[causeBytes:] {
+		causes = append(causes, parseCause(b, now))
 	}
 	return causes
+}
+
+func parseCause(b []byte, now time.Duration) Cause {
+	le := binary.LittleEndian
+	age := time.Duration(min(le.Uint64(b[16:]), uint64(causeTime)))
+	return Cause{Stream: le.Uint64(b), Number: le.Uint64(b[8:]), Noted: now - age}
 }
 
 // Past has the messages that those of a forwarded command must follow.
@@ -77,8 +83,8 @@ func ParsePast(b []byte, now time.Duration) (p Past) {
 	return p
 }
 
-// Follow makes the further messages of this node follow some that have passed its Merger. It returns all causes of
-// these further messages, in a list that never changes.
+// Follow makes the further messages of this node follow some others. It returns all causes of these further messages,
+// in a list that never changes.
 func (h *Hub) Follow(causes []Cause, now time.Duration) []Cause {
 	all := slices.DeleteFunc(slices.Clone(h.causes), func(c Cause) bool { return now-c.Noted >= causeTime })
 	for _, c := range causes {

@@ -33,14 +33,15 @@
 // If a process ends before it has reached another node, that node never learns of its last plain messages. It gets
 // those of writes from its replica, or else from other nodes: see relay.go.
 //
-// A log does not name the client of a write. So a subscriber that has got a message from a log is disconnected if one
-// arrives for it that was already under way, although another client may have published that: see [Lead]. And if the
-// messages of two shards both come from their logs, only the times of their entries give them an order.
+// An entry names the earlier messages of its node, and not those of its client: see past.go. So a stalled plain message
+// also delays the writes' messages of other clients. Below level.Pasts it names none, and a subscriber is disconnected
+// if a log may have overtaken a stream: see [Lead].
 //
 // # Design
 //
 // Plain messages bypass the logs. There each would cost a sync, need a majority, and miss the nodes without a replica.
 //
-// A replica could publish the messages of its log at once, like keyspace events. But they would then overtake the plain
-// messages of their client in a healthy cluster. So the log's copy waits a moment for the one in the stream.
+// The message of a write could come from the log alone. But its copy in the stream also reaches the nodes without a
+// replica, orders the later messages of its node, and counts the subscribers. A count after the push would miss those
+// that have left on receipt. So the log's copy waits a moment for the one in the stream.
 package broadcast

@@ -53,9 +53,12 @@ const (
 	placeBytes = 4 + 4 + 8 + 8
 )
 
-// frameOf returns a frame with the channel, the text and the places of a message.
-func frameOf(k kind, m *Message) frame {
+// frameOf returns a frame with the channel, the text and the places of a message, and with some causes.
+func frameOf(k kind, m *Message, causes []Cause, now time.Duration) frame {
 	f := frame{kind: k, count: uint64(len(m.Channel)), channel: m.Channel, text: m.Text}
+	if f.causes = appendCauses(nil, causes, now); f.causes != nil {
+		f.flags |= caused
+	}
 	if m.Shard {
 		f.flags |= sharded
 	}
@@ -65,9 +68,10 @@ func frameOf(k kind, m *Message) frame {
 	return f
 }
 
-// message reverses frameOf.
-func (f frame) message() Message {
-	return Message{Channel: f.channel, Text: f.text, Shard: f.flags&sharded != 0, Place: f.place, After: f.after}
+// message returns the message of a frame.
+func (f frame) message(now time.Duration) Message {
+	return Message{Channel: f.channel, Text: f.text, Shard: f.flags&sharded != 0, Place: f.place, After: f.after,
+		Stream: f.stream, Number: f.number, Causes: parseCauses(f.causes, now)}
 }
 
 // withoutHolding returns an encoded frame without the flag holding. It does not change b.

@@ -18,11 +18,13 @@ type Message struct {
 	// log, or in the log of the shard's parent. It is zero for the first one.
 	Place, After Place
 
-	Stream, Number uint64  // in which it travels, and its number there
-	Causes         []Cause // of a message from another node
+	// Stream is the one in which it travels, and Number is its number there. The copy from a log has the last number
+	// before its entry instead, or neither: see SetPast.
+	Stream, Number uint64
+	Causes         []Cause
 
 	// Sent is the earliest time at which its client can have continued, or else the time at which a log has brought it.
-	// It is zero for a message of this node.
+	// It is zero for a message of this node that has no causes.
 	Sent   time.Duration
 	logged bool // it comes from a log, and not from a stream
 }
@@ -37,6 +39,7 @@ type Peer struct {
 	ID    NodeID
 	Link  uint64 // differs for each new connection to it; 0: there is none
 	Heard bool   // it is connected and has sent a pulse lately, so publishers may wait for it
+	Dead  bool   // it has no link, and the failure detector, which also asks the other members, has given it up
 }
 
 // Audience describes the receivers of a node's messages.
@@ -55,7 +58,7 @@ func (a Audience) Equal(b Audience) bool {
 		slices.Equal(a.Peers, b.Peers)
 }
 
-// Ports carry out the decisions of a Hub. They must call no methods of the Hub but Follow and Received.
+// Ports carry out the decisions of a Hub. They must call no methods of the Hub but Follow, Lives and Received.
 type Ports interface {
 	// Send sends a frame, which never changes. Frames to one node may be lost, but usually keep their order.
 	Send(to NodeID, frame []byte)
@@ -69,7 +72,7 @@ type Ports interface {
 	// Missed reports that messages of another node will never be delivered. It precedes all later ones. last has
 	// the last place in each shard among them.
 	Missed(last []Place)
-	// Follow calls Hub.Follow and then done, when the messages have passed the Merger of this node.
+	// Follow calls Hub.Follow and then done, at the end of Merger.Await.
 	Follow(causes []Cause, done func())
 }
 
@@ -105,7 +108,7 @@ func (h *Hub) Receive(from NodeID, body []byte, now time.Duration) {
 	case f.kind == message:
 		h.receiveMessage(from, f, body, now)
 	case f.kind == relay:
-		h.ports.Relayed(f.message())
+		h.ports.Relayed(f.message(now))
 	case f.kind == probe:
 		h.receiveProbe(from, f, now)
 	case f.kind == receipt && f.stream == h.stream:
@@ -131,14 +134,22 @@ func (h *Hub) Received(stream uint64) uint64 {
 	return 0
 }
 
+// Lives reports whether a stream may belong to a running peer, so that its missing messages can still come.
+func (h *Hub) Lives(stream uint64) bool {
+	known := slices.ContainsFunc(h.sources, func(s source) bool { return s.stream == stream })
+	return slices.ContainsFunc(h.receivers, func(r receiver) bool {
+		return !r.Dead && (r.stream == stream || r.stream == 0 || !known && !r.Heard)
+	})
+}
+
 func (h *Hub) receiveMessage(from NodeID, f frame, body []byte, now time.Duration) {
 	s := h.sourceOf(f, now)
 	if f.number != s.number+1 {
 		return
 	}
 	s.number, s.older = f.number, false
-	m := f.message()
-	m.Stream, m.Number, m.Causes, m.Sent = f.stream, f.number, parseCauses(f.causes, now), s.clock.local(f.time)
+	m := f.message(now)
+	m.Sent = s.clock.local(f.time)
 	if r := h.receiverOf(from); r != nil {
 		m.Sent = max(1, m.Sent-r.trip.clockError(now))
 		if m.placed() && r.Heard {
@@ -157,6 +168,9 @@ func (h *Hub) receiveMessage(from NodeID, f frame, body []byte, now time.Duratio
 
 func (h *Hub) receiveProbe(from NodeID, f frame, now time.Duration) {
 	s := h.sourceOf(f, now)
+	if r := h.receiverOf(from); r != nil {
+		r.stream = f.stream
+	}
 	last, gap := cutPlaces(f.text)
 	switch {
 	case s.older: // the process before this one may have delivered its messages to the same clients

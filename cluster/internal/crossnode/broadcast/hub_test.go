@@ -288,3 +288,16 @@ func TestAMessageIsNotTakenForNewBecauseAllFramesOfItsLinkAreSlow(t *testing.T) 
 		assert.Equal(t, published+TickPeriod, b.sent, "answered: %v", answered)
 	}
 }
+
+func TestAStreamEndsWithItsProcess(t *testing.T) {
+	a, b := newEnd(), newEnd()
+	settle(t, a, b, 0)
+	assert.False(t, b.Lives(8))
+	b.SetPeers([]Peer{{}})
+	assert.True(t, b.Lives(7), "only its link has stalled")
+	assert.True(t, b.Lives(8), "it may have restarted meanwhile")
+	b.Receive(NodeID{}, frame{kind: probe, stream: 8}.encode(), 0)
+	assert.False(t, b.Lives(7))
+	b.SetPeers([]Peer{{Dead: true}})
+	assert.False(t, b.Lives(8))
+}

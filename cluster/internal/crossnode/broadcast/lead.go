@@ -2,6 +2,9 @@ package broadcast
 
 import "time"
 
+// This file guesses the order of a log's copy whose entry has no past: see past.go. It serves clusters below
+// level.Pasts, and entries between whose messages their proposer sends plain ones.
+
 // Lead describes the messages that a subscriber has got from a log, ahead of their streams. A log does not name the
 // client of a write, so any message that was under way at that time may be an earlier one of the same client. The
 // zero value describes no message.
@@ -10,8 +13,11 @@ type Lead struct {
 	place   Place         // of the latest one
 }
 
-// Note adds a message of Subscribers.PushLogged.
+// Note adds a message of Subscribers.PushLogged, unless that has waited for its past.
 func (l *Lead) Note(m *Message) {
+	if m.hasPast() {
+		return
+	}
 	l.applied = max(l.applied, m.Sent)
 	if m.Place.Time >= l.place.Time {
 		l.place = m.Place
@@ -100,4 +106,11 @@ func (c *remoteClock) note(sent, now time.Duration) {
 // local returns the time at which a frame would have arrived without a delay. It is positive.
 func (c *remoteClock) local(sent time.Duration) time.Duration {
 	return max(1, sent+min(c.present, c.earlier))
+}
+
+// lacksCause reports whether the first message of a stream still waits for a cause that has not arrived.
+func (g *Merger) lacksCause(s *stream) bool {
+	w := s.waiting[0]
+	c, waits := g.awaitedCause(&w.Message)
+	return waits && g.lacks(c) && !g.outOfPatience(w)
 }

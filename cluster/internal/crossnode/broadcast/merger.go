@@ -68,7 +68,8 @@ type Subscribers interface {
 	// Replicates reports whether this node has a replica of a shard, however far that is behind.
 	Replicates(shard uint32) bool
 
-	// Received is Hub.Received.
+	// Lives and Received are those of the Hub.
+	Lives(stream uint64) bool
 	Received(stream uint64) uint64
 
 	// Now returns the time of the cluster, in Unix milliseconds.
@@ -83,11 +84,12 @@ type Subscribers interface {
 // Any message also waits for its causes.
 //
 // A stream may stall, or end with its node. So a log brings each such message a second time, and after a short grace
-// that copy is published. Only if neither copy arrives within Patience are subscribers disconnected.
+// that copy is published as soon as the past of its entry has passed. For the end of all waits see giveup.go.
 type Merger struct {
 	subscribers Subscribers
 	streams     []*stream // that have waiting messages
 	logs        []*logOrder
+	callers     []caller
 	began       int64  // in Unix milliseconds. The messages of earlier entries are probably not on their way any more
 	arrivals    uint64 // number of messages that have had to wait
 	ticks       int    // calls of Tick. Unlike a clock they stand still while the process does
@@ -110,8 +112,13 @@ type waiting struct {
 	Message
 	text    string // replaces Text in the log's copy, which shares it with its event
 	arrival uint64
-	since   int    // Merger.ticks
-	done    func() // is set for a call of Await, which is no message
+	since   int // Merger.ticks
+}
+
+// caller is a call of Await. Each client has one at most.
+type caller struct {
+	*waiting
+	done func()
 }
 
 // logOrder is the state of the messages of one shard.
@@ -125,19 +132,12 @@ type logOrder struct {
 }
 
 const (
-	patientTicks = int(Patience / TickPeriod)
-
 	// grace is the time that a healthy stream may need. After it, neither the log's copy of a message nor other streams
 	// wait for that stream.
 	grace      = 200 * time.Millisecond
 	graceTicks = int(grace / TickPeriod)
 
-	// logTime limits the wait for a replica, because a log that has begun anew never brings its old messages. After the
-	// same time, a replica of Redis gives up its link.
-	logTime  = time.Minute
-	logTicks = int(logTime / TickPeriod)
-
-	// mostWaitingBytes limits the memory of a Merger. Beyond it nothing waits for Patience.
+	// mostWaitingBytes limits the memory of a Merger. Beyond it all waits end.
 	mostWaitingBytes = 64 << 20
 	waitingOverhead  = 192 // bytes of memory for a waiting message, beside its channel and text
 )
@@ -150,7 +150,7 @@ func NewMerger(subscribers Subscribers, now int64) *Merger {
 // Add takes the next message of a stream, and returns the number of its subscribers. It keeps no memory of m.
 func (g *Merger) Add(m Message) int {
 	g.dropAhead(&m)
-	if len(g.streams) == 0 && g.ready(&m) {
+	if len(g.streams) == 0 && len(g.callers) == 0 && g.ready(&m) {
 		return g.pass(&m)
 	}
 	w := g.keep(m)
@@ -165,16 +165,14 @@ func (g *Merger) Add(m Message) int {
 	return n
 }
 
-// Await calls done when some messages have passed, or have been given up. It may do so at once.
+// Await calls done when some messages have passed, or after Patience. It may do so at once.
 func (g *Merger) Await(causes []Cause, done func()) {
 	m := Message{Causes: causes}
 	if _, waits := g.awaitedCause(&m); !waits {
-		g.overtake(&m)
 		done()
 		return
 	}
-	w, s := g.keep(m), g.streamOf(m.Stream)
-	w.done, s.waiting = done, append(s.waiting, w)
+	g.callers = append(g.callers, caller{g.keep(m), done})
 }
 
 // Applied notes that this node's replica has applied the write of a message. It follows Expect, or else the message
@@ -187,15 +185,15 @@ func (g *Merger) Applied(p Place) {
 // Expect takes the log's copy of a message that another node has to send. It keeps no memory of m.
 func (g *Merger) Expect(m Message, text string) {
 	l := g.log(m.Place.Shard)
-	switch at := positionFor(l.expected, m.Place); {
+	switch {
 	case m.Place.Time <= g.began: // a replay would repeat messages that clients got on earlier connections
 	case l.passed.covers(m.Place), g.isSettled(&m): // its stream was faster
-	case at > 0 && l.expected[at-1].Place == m.Place: // both the replica and the leader have brought it
+	case l.expects(m.Place): // both the replica and the leader have brought it
 	default:
 		m.Text, m.logged = nil, true
 		w := g.keep(m)
 		w.text, g.bytes = text, g.bytes+len(text)
-		l.expected = slices.Insert(l.expected, at, w)
+		l.expected = slices.Insert(l.expected, positionFor(l.expected, m.Place), w)
 		g.advance()
 	}
 }
@@ -205,20 +203,19 @@ func (g *Merger) Passed(p Place) bool { return g.log(p.Shard).passed.covers(p) }
 
 // Coming reports whether the message at a place has not passed yet, but will even without its stream.
 func (g *Merger) Coming(p Place) bool {
-	expected := g.log(p.Shard).expected
-	return !g.Passed(p) && (g.willApply(p) || len(expected) > 0 && expected[len(expected)-1].Place.covers(p))
+	return !g.Passed(p) && (g.log(p.Shard).expects(p) || g.willApply(p))
 }
 
-// willApply reports whether this node's replica has yet to reach a place.
-func (g *Merger) willApply(p Place) bool {
-	return g.log(p.Shard).applied.before(p) && g.subscribers.Replicates(p.Shard)
+func (l *logOrder) expects(p Place) bool {
+	at := positionFor(l.expected, p)
+	return at > 0 && l.expected[at-1].Place == p
 }
 
 // Reset forgets all messages. Call it when all subscribers have been disconnected. missed has the last places that a
 // stream has skipped: their copies in a log must not follow the later messages of that stream.
 func (g *Merger) Reset(now int64, missed ...Place) {
-	streams := g.streams
-	g.streams, g.bytes, g.began = nil, 0, now
+	callers := g.callers
+	g.streams, g.callers, g.bytes, g.began = nil, nil, 0, now
 	for _, l := range g.logs {
 		if n := len(l.waiting); n > 0 { // their streams skip these, too
 			missed = append(slices.Clip(missed), l.waiting[n-1].Place)
@@ -230,13 +227,8 @@ func (g *Merger) Reset(now int64, missed ...Place) {
 			l.settled = p
 		}
 	}
-	for _, s := range streams {
-		for _, w := range s.waiting {
-			if w.done != nil {
-				g.overtake(&w.Message)
-				w.done()
-			}
-		}
+	for _, c := range callers {
+		c.done()
 	}
 }
 
@@ -249,35 +241,45 @@ func (g *Merger) Tick() {
 	g.advance()
 }
 
-// advance passes all messages that need not wait any longer.
+// advance passes all messages that need not wait any longer, and ends the calls of Await for them.
 func (g *Merger) advance() {
 	for g.Busy() && g.step() {
+	}
+	for len(g.callers) > 0 && (g.ready(&g.callers[0].Message) || g.overdue(g.callers[0].waiting, patientTicks)) {
+		c := g.callers[0]
+		g.callers[0] = caller{}
+		g.callers, g.bytes = g.callers[1:], g.bytes-c.bytes()
+		c.done()
 	}
 }
 
 // step passes one message, and reports whether it could.
 func (g *Merger) step() bool {
 	var next *stream
+	var circular bool
 	if len(g.streams) > 0 {
 		// Messages pass in the order of their arrival, because an application may publish at one node after another.
-		if next = g.nextStream(); g.firstIsReady(next) {
+		if next, circular = g.nextStream(); g.firstIsReady(next) {
 			g.passFirst(next)
 			return true
 		}
 	}
 	due, other := g.dueLog(), slices.IndexFunc(g.streams, g.firstIsReady)
 	switch {
+	case due == nil && g.giveUpCause():
 	case due == nil && next == nil:
 		return false
-	case due == nil && g.outOfPatience(next.waiting[0]): // otherwise a lost message would stop its stream for ever
+	case due == nil && (g.outOfPatience(next.waiting[0]) || circular && g.overdue(next.waiting[0], patientTicks)):
 		g.giveUpBefore(&next.waiting[0].Message)
 		g.passFirst(next)
 	case other >= 0 && (due != nil || g.overdue(next.waiting[0], graceTicks)):
 		// A sick node must not hold back this stream. Nor may the log's copy overtake it, as they may share a client.
 		g.passFirst(g.streams[other])
 	case due != nil:
-		g.passExpected(due)
-		g.dropAheadOfStalled()
+		guessed := !due.expected[0].hasPast()
+		if g.passExpected(due); guessed {
+			g.dropAheadOfStalled()
+		}
 	default:
 		return false
 	}
@@ -289,12 +291,8 @@ func (g *Merger) firstIsReady(s *stream) bool { return g.ready(&s.waiting[0].Mes
 // passFirst ends the wait of the first message of a stream.
 func (g *Merger) passFirst(s *stream) {
 	w := s.waiting[0]
-	if g.remove(s); w.done == nil {
-		g.pass(&w.Message)
-	} else {
-		g.overtake(&w.Message)
-		w.done()
-	}
+	g.remove(s)
+	g.pass(&w.Message)
 }
 
 // dueLog returns the log whose first expected message has waited long enough for its stream, or nil.
@@ -304,37 +302,37 @@ func (g *Merger) dueLog() (due *logOrder) {
 		if len(l.expected) == 0 {
 			continue
 		}
-		switch e := l.expected[0]; {
+		e := l.expected[0]
+		switch _, waits := g.awaitedCause(&e.Message); {
+		case waits:
 		case len(l.waiting) > 0 && e.Place.covers(l.waiting[0].Place): // a stream has brought it, or an earlier one
 		case g.lacksPredecessor(&e.Message) && !g.outOfPatience(e): // a stream may still bring what a snapshot skipped
 		case due == nil || e.Place.Time < due.expected[0].Place.Time: // one client may have written to both shards
 			due = l
 		}
 	}
-	// An earlier message of the same client may be in a stream that lacks a cause.
-	if due == nil || !g.overdue(due.expected[0], graceTicks) || slices.ContainsFunc(g.streams, g.lacksCause) {
+	if due == nil || !g.overdue(due.expected[0], graceTicks) {
 		return nil
+	}
+	if !due.expected[0].hasPast() && slices.ContainsFunc(g.streams, g.lacksCause) {
+		return nil // an earlier message of the same client may be in that stream
 	}
 	return due
 }
 
-// lacksCause reports whether the first message of a stream still waits for a cause that has not arrived.
-func (g *Merger) lacksCause(s *stream) bool {
-	w := s.waiting[0]
-	c, waits := g.awaitedCause(&w.Message)
-	return waits && w.done == nil && g.lacks(c) && !g.outOfPatience(w)
-}
-
 // nextStream returns the stream with the oldest message, or else the one with the message that this one waits for.
-func (g *Merger) nextStream() *stream {
-	s := g.streams[0]
+// circular reports that streams wait for each other.
+func (g *Merger) nextStream() (s *stream, circular bool) {
+	s = g.streams[0]
 	for _, other := range g.streams[1:] {
 		if other.waiting[0].arrival < s.waiting[0].arrival {
 			s = other
 		}
 	}
-	for range g.streams { // streams may wait for each other
+	before := s
+	for range g.streams { // without a circle, the last step stays at its stream
 		w := s.waiting[0]
+		before = s
 		if g.ready(&w.Message) {
 			break
 		}
@@ -348,7 +346,7 @@ func (g *Merger) nextStream() *stream {
 		}
 		s = g.streamOf(first.Stream)
 	}
-	return s
+	return s, s != before
 }
 
 // awaitedCause returns a cause of a message that has not passed. A message need not wait for one from before this
@@ -375,19 +373,6 @@ func (g *Merger) streamWith(c Cause) *stream {
 // lacks reports whether a cause has neither arrived nor been given up.
 func (g *Merger) lacks(c Cause) bool {
 	return g.subscribers.Received(c.Stream) < c.Number && g.overtaken[c.Stream] < c.Number
-}
-
-// overtake gives up the causes of a message that have not passed. If one comes later, its subscribers are disconnected.
-func (g *Merger) overtake(m *Message) {
-	for _, c := range m.Causes {
-		if g.streamWith(c) == nil && !g.lacks(c) {
-			continue
-		}
-		if g.overtaken == nil || len(g.overtaken) == mostSources {
-			g.overtaken = map[uint64]uint64{}
-		}
-		g.overtaken[c.Stream] = c.Number
-	}
 }
 
 // ready reports whether a message need not wait for its causes or its log.
@@ -420,30 +405,9 @@ func (g *Merger) readable(m *Message) bool {
 	return g.log(m.Place.Shard).applied.covers(m.Place) || !g.subscribers.ReadLocally(m.Place.Shard)
 }
 
-// outOfPatience reports whether a message has waited long enough for those before it.
-func (g *Merger) outOfPatience(w *waiting) bool {
-	_, waits := g.awaitedCause(&w.Message)
-	if !waits && g.lacksPredecessor(&w.Message) && g.historic(w.After) && g.readable(&w.Message) {
-		return g.overdue(w, graceTicks) // the predecessor can only still arrive if clocks differ
-	}
-	if !waits && (g.lacksPredecessor(&w.Message) && g.willApply(w.After) || w.placed() && !g.readable(&w.Message) &&
-		g.willApply(w.Place)) {
-		return g.overdue(w, logTicks)
-	}
-	return g.overdue(w, patientTicks)
-}
-
 // isSettled reports whether a message has been published from its log, or its subscribers have been disconnected.
 func (g *Merger) isSettled(m *Message) bool {
 	return m.placed() && g.log(m.Place.Shard).settled.covers(m.Place)
-}
-
-// historic reports whether no subscriber can miss a message, because it is older than all that the Merger has seen of
-// its shard, and than the Merger itself.
-func (g *Merger) historic(p Place) bool { return p.Time <= g.began && g.log(p.Shard).passed == Place{} }
-
-func (g *Merger) overdue(w *waiting, ticks int) bool {
-	return g.ticks-w.since >= ticks || g.bytes > mostWaitingBytes
 }
 
 // pass pushes a message whose turn it is, and returns the number of its subscribers.
@@ -475,24 +439,6 @@ func (g *Merger) push(m *Message) int {
 	return g.subscribers.Push(*m)
 }
 
-// giveUpBefore publishes the log's copies that precede a message, and gives up all else that it waits for.
-func (g *Merger) giveUpBefore(m *Message) {
-	if _, waits := g.awaitedCause(m); waits {
-		g.gaveUp = g.subscribers.Now() // the cause shows its channel if it still comes, so nobody is disconnected yet
-	}
-	if !m.placed() {
-		return
-	}
-	parent, l := g.log(m.After.Shard), g.log(m.Place.Shard)
-	for m.After != (Place{}) && len(parent.expected) > 0 && m.After.covers(parent.expected[0].Place) {
-		g.passExpected(parent)
-	}
-	for len(l.expected) > 0 && l.expected[0].Place.before(m.Place) {
-		g.passExpected(l)
-	}
-	g.skipGap(m)
-}
-
 // passExpected publishes the log's copy of the first expected message of a shard.
 func (g *Merger) passExpected(l *logOrder) {
 	w := g.popExpected(l)
@@ -508,7 +454,9 @@ func (g *Merger) passExpected(l *logOrder) {
 	}
 	g.skipGap(m)
 	l.passed, l.settled = m.Place, m.Place
-	if m.Place.Time <= g.gaveUp { // it may be that cause, which a later message of its client has overtaken
+	g.overtake(m)
+	// It may be a cause that was given up, and that a later message of its client has overtaken.
+	if m.Number < g.overtaken[m.Stream] || !m.hasPast() && m.Place.Time <= g.gaveUp {
 		g.subscribers.Drop(*m)
 		return
 	}
@@ -516,19 +464,6 @@ func (g *Merger) passExpected(l *logOrder) {
 	m.Text = []byte(w.text)
 	g.lead.Note(m)
 	g.subscribers.PushLogged(*m)
-}
-
-// skipGap gives up the predecessor of a message, if that has not passed.
-func (g *Merger) skipGap(m *Message) {
-	if !g.lacksPredecessor(m) {
-		return
-	}
-	l := g.log(m.After.Shard)
-	if !g.historic(m.After) { // no copy has shown its channel, so any subscriber may lack it
-		g.subscribers.DropAll()
-		l.settled = m.After
-	}
-	l.passed = m.After
 }
 
 // keep returns a copy of a message, and counts its memory.

@@ -15,10 +15,11 @@ type listeners struct {
 	got   []string
 	local bool
 	holds bool
+	lives bool
 	texts []string
 	ahead Lead
 
-	received [256]uint64 // by stream
+	received ['D']uint64 // by stream
 }
 
 // newListeners returns a Merger that has passed the message of entry 1.
@@ -34,6 +35,7 @@ func (l *listeners) Count(Message) int       { return 1 }
 func (l *listeners) Drop(m Message)          { l.got = append(l.got, "drop:"+string(m.Channel)) }
 func (l *listeners) DropAll()                { l.got = append(l.got, "drop") }
 func (l *listeners) Replicates(uint32) bool  { return l.holds }
+func (l *listeners) Lives(uint64) bool       { return l.lives }
 func (l *listeners) ReadLocally(uint32) bool { return l.local }
 
 func (l *listeners) Received(stream uint64) uint64 { return l.received[stream] }
@@ -82,7 +84,7 @@ func (l *listeners) play(steps string) string {
 		case step == "reset":
 			l.Reset(0)
 		case step == "wait":
-			for range patientTicks {
+			for range keptTicks {
 				l.Tick()
 			}
 		case step == "grace":
@@ -146,8 +148,8 @@ func TestMergerLetsNoMessageOvertakeItsCauses(t *testing.T) {
 		"B:y<A1 wait +2 grace":       "y drop:2",
 		"A:x <A1":                    "x done",
 		"<A1 A:3 B:2":                "2 3 done",
-		"<A1 wait A:x":               "done drop:x",
-		"<A1 reset A:x":              "done drop:x",
+		"<A1 wait A:x":               "done x",
+		"<A1 reset A:x":              "done x",
 	} {
 		l := newListeners()
 		assert.Equal(t, want, l.play(steps), steps)

@@ -12,7 +12,9 @@ const (
 // Relay sends a message of a log that its own stream may not bring, for the peers without a replica. It is not
 // repeated: a peer that lacks it learns of the gap from the next message of the shard.
 func (h *Hub) Relay(m Message) {
-	body := frameOf(relay, &m).encode()
+	f := frameOf(relay, &m, m.Causes, m.Sent)
+	f.stream, f.number = m.Stream, m.Number
+	body := f.encode()
 	for i := range h.receivers {
 		h.ports.Send(h.receivers[i].ID, body)
 	}
@@ -38,9 +40,17 @@ func (r *recentFrames) add(body []byte, now time.Duration) {
 // relayRecent relays the last messages of a peer that has fallen silent. It may have died after it had reached the
 // replicas, which then publish nothing from their logs, but before it had reached the other nodes.
 func (h *Hub) relayRecent(r *receiver, now time.Duration) {
+	var tail Tail
 	for _, k := range r.recent.all {
-		if f, ok := parse(k.frame); ok && now-k.sent <= recentTime {
-			h.Relay(f.message())
+		f, _ := parse(k.frame) // Receive has checked it
+		m := f.message(now)
+		if tail.Last != m.Number-1 {
+			tail = Tail{Last: m.Number - 1, other: m.Number - 1}
+		}
+		m.Sent = now
+		m.SetPast(tail.AppendPast(nil, m.Stream, m.Place.Shard, m.Causes, now), now)
+		if tail.Add(&m); now-k.sent <= recentTime {
+			h.Relay(m)
 		}
 	}
 	r.recent = recentFrames{}

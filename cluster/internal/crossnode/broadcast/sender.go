@@ -57,6 +57,7 @@ type numberedPlace struct {
 // receiver is the sender's knowledge about a peer.
 type receiver struct {
 	Peer
+	stream   uint64        // of its last probe, with which each connection begins; 0: none has come
 	number   uint64        // of the last message that it has confirmed
 	follows  uint64        // number of the last message that it has taken over
 	holds    uint64        // number of the last message with the flag holding on the present connection
@@ -106,11 +107,8 @@ func (h *Hub) Publish(m Message, now time.Duration, done func(subscribers int)) 
 	if h.last++; m.placed() {
 		h.lastSent = withLast(h.lastSent, numberedPlace{m.Place, h.last})
 	}
-	f := frameOf(message, &m)
+	f := frameOf(message, &m, h.causes, now)
 	f.stream, f.number, f.time = h.stream, h.last, now
-	if f.causes = appendCauses(nil, h.causes, now); f.causes != nil {
-		f.flags |= caused
-	}
 	if done != nil {
 		f.flags |= counted
 		if len(h.waits) == 0 || h.waits[0].until >= now+holdTime {

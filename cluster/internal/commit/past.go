@@ -1,0 +1,55 @@
+package commit
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"duva/cache"
+	"duva/cache/script"
+	"duva/cluster/internal/level"
+)
+
+// pasts has the records PAST of a log, which give its messages an order with those of other ways: see Ports.AppendPast.
+type pasts struct {
+	next []byte     // memory for that of the next entry
+	read []readPast // since Begin, by index
+}
+
+type readPast struct {
+	index uint64
+	past  []byte // a part of the entry
+}
+
+// pastOf returns the past that an entry has to state, or nil.
+func (p *Pipeline) pastOf(e *proposal) []byte {
+	if p.AppendPast == nil || p.Terms.Level < level.Pasts {
+		return nil
+	}
+	publishes := false
+	for r := e.parts.first; r != nil; r = r.next {
+		for c := r.Batch.First; c != r.last.Next; c = c.Next {
+			if c.Cmd.Flags&cache.PubSub == 0 && (c.Cmd.Handler == nil || !script.MayPublish(c.Cmd, c.Args)) {
+				continue
+			}
+			if c.Cmd.Flags&(cache.Write|cache.ReadOnly) == 0 {
+				return nil // its messages are neither in the entry, nor have they been sent yet
+			}
+			publishes = publishes || proposed(c)
+		}
+	}
+	if !publishes {
+		return nil
+	}
+	p.pasts.next = p.AppendPast(p.pasts.next[:0], p.Number)
+	return p.pasts.next
+}
+
+// Past returns a copy of the past of an entry that has been decoded since Begin, or nil.
+func (p *Pipeline) Past(index uint64) []byte {
+	byIndex := func(r readPast, index uint64) int { return cmp.Compare(r.index, index) }
+	if at, found := slices.BinarySearchFunc(p.pasts.read, index, byIndex); found {
+		return bytes.Clone(p.pasts.read[at].past)
+	}
+	return nil
+}

@@ -1,0 +1,140 @@
+package broadcast
+
+import "time"
+
+// A Merger waits for a message as long as that can still come. The end of a wait never changes an order: the Merger
+// notes what it has given up, and disconnects the subscribers that would get it late, or may lack it.
+
+const (
+	// logTime limits the wait for a replica, because a log that has begun anew never brings its old messages. After the
+	// same time, a replica of Redis gives up its link.
+	logTime = time.Minute
+
+	logTicks     = int(logTime / TickPeriod)
+	keptTicks    = int(keptTime / TickPeriod)
+	patientTicks = int(Patience / TickPeriod)
+)
+
+// outOfPatience reports whether a message has waited long enough for those before it.
+func (g *Merger) outOfPatience(w *waiting) bool { return g.overdue(w, g.patience(&w.Message)) }
+
+// patience returns the number of ticks for which a message waits.
+func (g *Merger) patience(m *Message) int {
+	c, waits := g.awaitedCause(m)
+	switch {
+	case waits && g.streamWith(c) != nil: // the wait of that stream has its own end
+		return logTicks
+	case waits && (!g.subscribers.Lives(c.Stream) || g.overtaken[c.Stream] > g.subscribers.Received(c.Stream)):
+		return patientTicks // its sender has died, or has brought nothing since the last wait for it has ended
+	case waits:
+		return keptTicks
+	case !g.readable(m) && g.willApply(m.Place):
+		return logTicks
+	case g.lacksPredecessor(m) && g.historic(m.After) && g.readable(m):
+		return graceTicks // the predecessor can only still arrive if clocks differ
+	case g.lacksPredecessor(m) && g.Coming(m.After):
+		return logTicks
+	}
+	return keptTicks
+}
+
+// giveUpCause makes one step towards the end of a wait for a cause that has taken too long, if there is such a wait.
+func (g *Merger) giveUpCause() bool {
+	for _, s := range g.streams {
+		if g.giveUpCauseOf(s.waiting[0]) {
+			return true
+		}
+	}
+	for i := 0; i < len(g.logs); i++ { // the list may grow meanwhile
+		if l := g.logs[i]; len(l.expected) > 0 && g.giveUpCauseOf(l.expected[0]) {
+			return true
+		}
+	}
+	return false
+}
+
+func (g *Merger) giveUpCauseOf(w *waiting) bool {
+	c, waits := g.awaitedCause(&w.Message)
+	if !waits || g.streamWith(c) != nil || !g.outOfPatience(w) {
+		return false
+	}
+	g.gaveUp = g.subscribers.Now()
+	if l := g.proposedBefore(c); l != nil { // it may be the cause, and would cost its subscribers afterwards
+		g.passExpected(l)
+	} else { // the cause shows its channel if it still comes, so nobody is disconnected yet
+		g.overtake(&Message{Causes: []Cause{c}})
+	}
+	return true
+}
+
+// proposedBefore returns the log whose next message has the earliest entry among those that the sender of a cause has
+// proposed before it, or nil.
+func (g *Merger) proposedBefore(c Cause) (first *logOrder) {
+	for i := 0; i < len(g.logs); i++ {
+		l := g.logs[i]
+		if len(l.expected) == 0 {
+			continue
+		}
+		if e := l.expected[0]; e.Stream == c.Stream && e.Number < c.Number && !g.lacksPredecessor(&e.Message) {
+			first, c.Number = l, e.Number
+		}
+	}
+	return first
+}
+
+// willApply reports whether this node's replica has yet to reach a place.
+func (g *Merger) willApply(p Place) bool {
+	return g.log(p.Shard).applied.before(p) && g.subscribers.Replicates(p.Shard)
+}
+
+// historic reports whether no subscriber can miss a message, because it is older than all that the Merger has seen of
+// its shard, and than the Merger itself.
+func (g *Merger) historic(p Place) bool { return p.Time <= g.began && g.log(p.Shard).passed == Place{} }
+
+func (g *Merger) overdue(w *waiting, ticks int) bool {
+	return g.ticks-w.since >= ticks || g.bytes > mostWaitingBytes
+}
+
+// overtake gives up the causes of a message that have not passed. If one comes later, its subscribers are disconnected.
+func (g *Merger) overtake(m *Message) {
+	for _, c := range m.Causes {
+		if g.streamWith(c) == nil && !g.lacks(c) {
+			continue
+		}
+		if g.overtaken == nil || len(g.overtaken) == mostSources {
+			g.overtaken = map[uint64]uint64{}
+		}
+		g.overtaken[c.Stream] = c.Number
+	}
+}
+
+// giveUpBefore publishes the log's copies that precede a message, and gives up all else that it waits for.
+func (g *Merger) giveUpBefore(m *Message) {
+	if _, waits := g.awaitedCause(m); waits {
+		g.gaveUp = g.subscribers.Now()
+	}
+	if !m.placed() {
+		return
+	}
+	parent, l := g.log(m.After.Shard), g.log(m.Place.Shard)
+	for m.After != (Place{}) && len(parent.expected) > 0 && m.After.covers(parent.expected[0].Place) {
+		g.passExpected(parent)
+	}
+	for len(l.expected) > 0 && l.expected[0].Place.before(m.Place) {
+		g.passExpected(l)
+	}
+	g.skipGap(m)
+}
+
+// skipGap gives up the predecessor of a message, if that has not passed.
+func (g *Merger) skipGap(m *Message) {
+	if !g.lacksPredecessor(m) {
+		return
+	}
+	l := g.log(m.After.Shard)
+	if !g.historic(m.After) { // no copy has shown its channel, so any subscriber may lack it
+		g.subscribers.DropAll()
+		l.settled = m.After
+	}
+	l.passed = m.After
+}
