@@ -37,6 +37,7 @@ func TestRoundTripsOfAReplicatedCluster(t *testing.T) {
 		{"20 transactions", times(20, "MULTI", "INCR n", "EXEC", "GET n"), writes},
 		{"20 that only read", times(20, "MULTI", "GET n", "EXEC"), reads},
 		{"20 PUBLISH", times(20, "PUBLISH news #"), reads},
+		{"150 SET and PUBLISH", times(150, "SET k# v", "PUBLISH news #"), tripLimits{{2.3, 2.8}, {3.4, 4}}},
 	})
 }
 
