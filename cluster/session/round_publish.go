@@ -12,6 +12,7 @@ import (
 
 // Where PUBLISH counts the subscribers of all nodes, it waits for a round trip. So consecutive ones share a Node round.
 // Messages bypass the log, so no other command joins them. Only an error may follow, which ends the round.
+// For those behind a write see round_trailing.go.
 
 // Messages returns the number of PUBLISH commands with which a Node round begins, if they may share it. For other
 // rounds see MessagesDue.

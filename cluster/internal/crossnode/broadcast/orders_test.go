@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"duva/actor/sim/simtest"
 )
 
 // history has some messages of the nodes 1 and 2 on their ways to a third one: in two streams, and in two logs.
@@ -105,6 +107,7 @@ func (h *history) fault(got []string, mayDrop bool) string {
 }
 
 func TestAllOrdersOfArrivalKeepThePromises(t *testing.T) {
+	simtest.Slow(t)
 	for number := range 2 * 6 * 6 * 6 {
 		h := newHistory(number/2, number%2 == 0)
 		check := func(order []Message, stall int, lives, mayDrop bool) {
@@ -118,7 +121,7 @@ func TestAllOrdersOfArrivalKeepThePromises(t *testing.T) {
 		}
 		eachOrder(h.ways, nil, func(order []Message) {
 			check(order, 0, true, false)
-			check(order, keptTicks/len(order), true, false)
+			check(order, int(keptTime/TickPeriod)/len(order), true, false)
 			check(order, keptTicks, true, true)
 			check(order, patientTicks, false, true) // the nodes are wrongly taken for dead
 		})
