@@ -2,12 +2,9 @@ package broadcast
 
 import "time"
 
-// A Hub can relay the last messages of each peer's writes within these limits. If the peer dies, a node that has no
-// replica and lacks an earlier one disconnects its subscribers.
-const (
-	recentBytes = 64 << 10
-	recentTime  = 2 * Patience
-)
+// recentBytes and keptTime limit the last messages of each peer's writes that a Hub can relay. If the peer dies, a node
+// that has no replica and lacks an earlier one disconnects its subscribers.
+const recentBytes = 64 << 10
 
 // Relay sends a message of a log that its own stream may not bring, for the peers without a replica. It is not
 // repeated: a peer that lacks it learns of the gap from the next message of the shard.
@@ -49,7 +46,7 @@ func (h *Hub) relayRecent(r *receiver, now time.Duration) {
 		}
 		m.Sent = now
 		m.SetPast(tail.AppendPast(nil, m.Stream, m.Place.Shard, m.Causes, now), now)
-		if tail.Add(&m); now-k.sent <= recentTime {
+		if tail.Add(&m); now-k.sent <= keptTime {
 			h.Relay(m)
 		}
 	}

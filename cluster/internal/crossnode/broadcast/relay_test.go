@@ -14,8 +14,8 @@ func TestOnlyTheRecentWritesOfASilentPeerAreRelayed(t *testing.T) {
 		want []string
 	}{
 		"it is heard":       {Peer{Link: 1, Heard: true}, Patience, nil},
-		"it has died":       {Peer{}, Patience, []string{"relayed:last"}},
-		"it was idle first": {Peer{}, 2 * recentTime, nil},
+		"it has died":       {Peer{}, keptTime, []string{"relayed:last"}},
+		"it was idle first": {Peer{}, 2 * keptTime, nil},
 	} {
 		a, b, c := newEnd(), newEnd(), newEnd()
 		a.Publish(Message{Text: make([]byte, recentBytes), Place: entryAt(1)}, 0, nil)
