@@ -11,6 +11,11 @@ type Compressor interface {
 
 	// Copy returns a new block with the compressed bytes of another one, or 0 if the caller has to copy raw bytes.
 	Copy(to, from Memory, block uint32) uint32
+}
+
+// partialCompressor is a Compressor with which most commands need not decode a whole leaf.
+type partialCompressor interface {
+	Compressor
 
 	// Prefix decodes the start of a compressed leaf, until it has as many bytes as need returns for those so far. The
 	// result is valid until the next call. The caller may change it, unless it is the whole leaf.
@@ -23,8 +28,21 @@ type Compressor interface {
 	Fit(m Memory, block uint32)
 }
 
+// wholeLeaves makes a partialCompressor of any Compressor.
+type wholeLeaves struct{ Compressor }
+
+func (wholeLeaves) Prefix(m Memory, block uint32, _ func([]byte) int) []byte { return m.At(block) }
+func (wholeLeaves) Filter(Memory, uint32) []byte                             { return nil }
+func (wholeLeaves) Fit(Memory, uint32)                                       {}
+
 // UseCompressor must be called when the store gets a compressed leaf.
-func (s *Store) UseCompressor(c Compressor) { s.compressor = c }
+func (s *Store) UseCompressor(c Compressor) {
+	partial, ok := c.(partialCompressor)
+	if !ok && c != nil {
+		partial = wholeLeaves{c}
+	}
+	s.compressor = partial
+}
 
 func (s *Store) measure(m Memory, block uint32) (used, raw, stored int) {
 	if s.compressor == nil {
@@ -78,7 +96,7 @@ func (t *Container) measureLength(block uint32) (used int) {
 	return used
 }
 
-// decodePrefix is Compressor.Prefix.
+// decodePrefix is partialCompressor.Prefix.
 func (t *Container) decodePrefix(block uint32, need func(prefix []byte) int) []byte {
 	return t.s.compressor.Prefix(t.memory(), t.resolve(block), need)
 }

@@ -27,7 +27,7 @@ func bitOf(filter []byte, position uint16) (b *byte, mask byte) {
 }
 
 // BuildFilters must follow the compression of a leaf of a list. b has its raw bytes, and filter has the zeros that
-// Compressor.Filter returns for it.
+// partialCompressor.Filter returns for it.
 func (s *Store) BuildFilters(l Leaf, b, filter []byte) {
 	key, at := uint64(0), offset(b, 0, 0)
 	for _, short := range b[headBytes:at] {

@@ -42,7 +42,7 @@ type Store struct {
 	Pause func(Container)
 	work  int // since the last call of Pause
 
-	compressor Compressor // nil: no leaf is compressed
+	compressor partialCompressor // nil: no leaf is compressed
 
 	visits int // under way: see Visiting
 
