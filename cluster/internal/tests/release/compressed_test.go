@@ -130,6 +130,10 @@ func TestACompressedSnapshotIsRecoveredButNotRestored(t *testing.T) {
 	require.NoError(t, err)
 	content[len(content)*2/3] ^= 1
 	require.NoError(t, os.WriteFile(snapshot, content, 0o600))
+	assert.Equal(t, digest, recovered(4).says("DEBUG DIGEST"), "one bit is corrected")
+
+	content[len(content)*2/3+1] ^= 1
+	require.NoError(t, os.WriteFile(snapshot, content, 0o600))
 	rest := recovered(4)
 	assert.Equal(t, ":0", rest.says("EXISTS {a}queue"), "no part of the damaged list")
 	assert.NotEqual(t, ":0", rest.says("DBSIZE"))
