@@ -35,8 +35,9 @@ func (it item) beginEdit() {
 	z, e := st.compression, &st.compression.edit
 	e.dictionary, e.rawLength = nil, -1
 	if st.compressed(it.s) {
+		memory := it.valueMemory() - st.grownForNotes(it.s.ref, st.header(it.s))
 		e.warmValue = warmValue{cell: cellID(it.s.ref), dictionary: z.slotOf(st.header(it.s)).dictionary,
-			length: int32(it.length()), memory: int32(it.valueMemory()), spared: int32(max(it.savedBytes(), 0))}
+			length: int32(it.length()), memory: int32(memory), spared: int32(max(it.savedBytes(), 0))}
 	} else if v := it.rawWarm(); v != nil {
 		z.warm.use(v)
 		e.warmValue, e.rawLength = *v, it.length()

@@ -1,9 +1,11 @@
 package cache
 
 import (
+	"bytes"
 	"encoding/binary"
 
 	"duva/cache/internal/dense"
+	"duva/cache/internal/slab"
 	"duva/resp"
 )
 
@@ -12,7 +14,8 @@ import (
 //   - A read finds its symbols with a dense.Index, which the first one builds. It changes no record, and an index does
 //     not count towards maxmemory.
 //   - An edit is noted behind the compressed bytes: see dense.Edited and slotUse. Only when the record
-//     has no room for more is the string decoded, and then all its edits share that cost.
+//     has no room for more is the string decoded, and then all its edits share that cost. What a record grows
+//     for its notes does not count towards maxmemory either, or a full server would refuse writes because of them.
 const (
 	shortestInParts = 2 << 10 // a shorter string is compressed again in a few microseconds
 
@@ -22,6 +25,12 @@ const (
 	// With fewer compressed bytes, each read builds its own index. So the kept ones take at most a 32nd of these bytes.
 	keptIndexFrom = 4 << 10
 	indexOverhead = 64
+
+	// Indexes and the growth for notes may add this part to the pool of warm values, and notes may take half of it.
+	// With the other exceptions, that makes the three fifths that a node allows for. Beyond it, each read builds its
+	// own index, and edits get only the unused bytes of their records.
+	allowancePart  = 10
+	leastAllowance = 512 << 10 // bytes for all owners
 
 	// After so many calls of extend, a string becomes raw instead. So a busy one gets into a full pool.
 	mostExtensions = 15
@@ -90,7 +99,7 @@ func (st *store) readPart(c *compressedCell, to []byte, at int) {
 	case len(v.Compressed) < keptIndexFrom:
 		index = v.AppendIndex(short[:0], at+len(to))
 	default:
-		index = w.needSeekIndex(c.id, &v)
+		index = st.seekIndex(c.id, &v, at+len(to))
 	}
 	if v.Seek(to, at, index) {
 		st.countPartialRead(c)
@@ -116,17 +125,42 @@ func (st *store) countPartialRead(c *compressedCell) {
 // poolHolds reports whether the pool has room for a raw string that grows.
 func (st *store) poolHolds(length int) bool { return length+length/4+warmOverhead <= st.warmRoom() }
 
-func (w *warmValues) needSeekIndex(cell cellID, v *dense.Value) dense.Index {
-	index := w.seekIndexes[cell]
-	if index == nil {
-		index = v.AppendIndex(make(dense.Index, 0, len(v.Compressed)/dense.IndexedBytes+1), v.Length)
-		if w.seekIndexes == nil {
-			w.seekIndexes = map[cellID]dense.Index{}
-		}
-		w.seekIndexes[cell] = index
-		w.outside += seekIndexBytes(index)
+// seekIndex returns an index for at least the bytes before a position. It keeps a new one if there is room.
+func (st *store) seekIndex(cell cellID, v *dense.Value, end int) dense.Index {
+	w := &st.compression.warm
+	if index := w.seekIndexes[cell]; index != nil {
+		return index
 	}
+	index := make(dense.Index, 0, len(v.Compressed)/dense.IndexedBytes+1)
+	if seekIndexBytes(index) > st.seekIndexRoom() {
+		w.indexRefused = true
+		st.dropped += uint64(seekIndexBytes(index))
+		return v.AppendIndex(index, end)
+	}
+	if w.seekIndexes == nil {
+		w.seekIndexes = map[cellID]dense.Index{}
+	}
+	index = v.AppendIndex(index, v.Length)
+	w.seekIndexes[cell] = index
+	w.indexBytes += seekIndexBytes(index)
+	w.outside += seekIndexBytes(index)
 	return index
+}
+
+// partsAllowance returns the bytes that the indexes and notes of a store may take beside a pool of a size.
+func (st *store) partsAllowance(pool int) int {
+	return max(pool/allowancePart, leastAllowance) / st.layout.Owners
+}
+
+// seekIndexRoom returns the bytes that further indexes may take, which may be negative.
+func (st *store) seekIndexRoom() int {
+	w := &st.compression.warm
+	return st.partsAllowance(st.warmPool()) - w.noteBytes - w.indexBytes
+}
+
+func (w *warmValues) dropSeekIndexes() {
+	w.outside -= w.indexBytes
+	w.seekIndexes, w.indexBytes, w.indexRefused = nil, 0, false
 }
 
 func seekIndexBytes(index dense.Index) int { return 4*cap(index) + indexOverhead }
@@ -140,6 +174,7 @@ func (w *warmValues) moveSeekIndex(from, to cellID) {
 
 func (w *warmValues) forgetSeekIndex(cell cellID) {
 	if index := w.seekIndexes[cell]; index != nil {
+		w.indexBytes -= seekIndexBytes(index)
 		w.outside -= seekIndexBytes(index)
 		delete(w.seekIndexes, cell)
 	}
@@ -193,6 +228,41 @@ func (it item) noteInPlace(c *compressedCell, e dense.Edit, length int) bool {
 	return true
 }
 
+// grownForNotes returns how much less memory a compressed record would take without its edits. It depends only on the
+// record, so it is the same after a restart.
+func (st *store) grownForNotes(r ref, vlen uint32) int {
+	if !st.compression.slotOf(vlen).edited {
+		return 0
+	}
+	b, memory := st.payload(r, vlen)
+	key, compressed := len(st.key(r)), len(dense.Edited(b).Value(nil).Compressed)
+	if !inCell(key, compressed) {
+		return max(memory-heapBytes(compressed), 0)
+	}
+	if vlen&isExternal == 0 {
+		memory = 0 // it is part of the cell
+	}
+	return max(st.slabs.Size(r)+memory-slab.CellFor(recordHeader+key+compressed), 0)
+}
+
+// heapBytes returns the memory that Go allocates for a value of at least resp.OwnedBytes.
+func heapBytes(length int) int {
+	for _, class := range [...]int{24576, 27264, 28672} {
+		if length <= class {
+			return class
+		}
+	}
+	const page = 8 << 10
+	return (length + page - 1) / page * page
+}
+
+// countNotes adds the growth of a record for its notes to the sums, or subtracts it if the sign is -1.
+func (st *store) countNotes(r ref, vlen uint32, sign int) {
+	w, grown := &st.compression.warm, sign*st.grownForNotes(r, vlen)
+	w.noteBytes += grown
+	w.spared += grown
+}
+
 // noteInCopy writes a new record with a further edit. It returns false if the edits would take too much memory.
 func (it item) noteInCopy(c *compressedCell, e dense.Edit, length int) bool {
 	st, z, v := c.in, c.in.compression, c.value()
@@ -200,14 +270,19 @@ func (it item) noteInCopy(c *compressedCell, e dense.Edit, length int) bool {
 	if z.mode == CompressAll {
 		most += shortestCompressed
 	}
+	// Notes cannot give way when the cache fills, so they borrow no free memory.
+	mayGrow := z.warm.noteBytes < st.partsAllowance(st.firstWarmPool())/2
+	if !mayGrow { // unused bytes are zeros, so this estimate saves most copies that would not fit
+		most = len(v.Compressed) - len(bytes.TrimRight(v.Compressed, "\x00"))
+	}
 	if len(v.Edits)+e.Size() > most || !z.takesUse(use) {
 		return false
 	}
 	edited, ok := v.With(e)
-	if !ok {
+	st.dropped += uint64(len(edited))
+	if !ok || !mayGrow && len(edited) > len(c.memory()) {
 		return false
 	}
-	st.dropped += uint64(len(edited))
 	old := *it.s
 	it.s.ref, _ = st.newCompressed(it.key(), use, edited, length)
 	z.warm.moveSeekIndex(c.id, cellID(it.s.ref))

@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"bytes"
 	"math/rand/v2"
 	"os"
 	"strconv"
@@ -10,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"duva/resp"
 )
 
 const (
@@ -179,4 +182,56 @@ func TestWithFreeMemoryABitmapIsRawFromItsSecondUseOn(t *testing.T) {
 		c.do("SETBIT", rowKey(0), strconv.Itoa(800+8*i), "1")
 	}
 	assert.False(t, c.isCompressed(rowKey(0)))
+}
+
+func TestNotedEditsTakeNoMemoryFromTheKeys(t *testing.T) {
+	for _, taken := range []int{0, leastAllowance} { // by the notes of other strings
+		c, grown := withRows(t), 0
+		c.all.SetEviction(Eviction{Limit: 1 << 10})
+		st := c.item(rowKey(0)).d.st
+		st.compression.warm.noteBytes = taken
+		for length := 20_000; length <= testLogBytes; length += 18_000 {
+			c.do("SET", rowKey(0), testLog()[:length])
+			counted := st.itemBytes()
+			for at := range 12 {
+				c.do("SETRANGE", rowKey(0), strconv.Itoa(at), testLog()[at:at+100])
+				require.Equal(t, counted, st.itemBytes(), "length %d, edit %d", length, at)
+				grown += c.all.Compressed().WarmBytes
+			}
+			c.do("DEL", rowKey(0))
+			require.Zero(t, c.all.Compressed().WarmBytes)
+		}
+		assert.Equal(t, taken == 0, grown > 0)
+	}
+}
+
+func TestHeapBytesAgreesWithGo(t *testing.T) {
+	zeros := make([]byte, 70_000)
+	for length := resp.OwnedBytes; length < len(zeros); length += 128 {
+		require.Equal(t, cap(bytes.Clone(zeros[:length])), heapBytes(length))
+	}
+}
+
+func TestSeekIndexesStayWithinTheirAllowanceAndGiveWayToNewOnes(t *testing.T) {
+	const room = 2000
+	c, key := withRows(t), ""
+	c.all.SetEviction(Eviction{Limit: 1 << 10})
+	for _, st := range c.all.stores {
+		st.compression.warm.noteBytes = st.partsAllowance(0) - room
+	}
+	read := func() {
+		require.Equal(t, asBulk(testLog()[150_000:150_010]), c.do("GETRANGE", key, "150000", "150009"))
+	}
+	for i := range testLogs {
+		key = "row:{log}" + strconv.Itoa(i)
+		c.do("SET", key, testLog())
+		read()
+	}
+	assert.LessOrEqual(t, c.all.Compressed().WarmBytes, room)
+	for range longWarmth {
+		c.passSecond()
+	}
+	assert.Zero(t, c.all.Compressed().WarmBytes)
+	read()
+	assert.Positive(t, c.all.Compressed().WarmBytes)
 }

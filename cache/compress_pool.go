@@ -50,6 +50,9 @@ func (s *Space) LimitWarmValues(bytes int) (freed, more bool) {
 	if z.warm.bytes != z.warm.published { // a smaller pool needs a more exact total
 		st.publishWarm()
 	}
+	if st.seekIndexRoom() < 0 {
+		z.warm.dropSeekIndexes()
+	}
 	if !st.mustCool() {
 		return false, false
 	}

@@ -58,7 +58,10 @@ type warmValues struct {
 	outside       int // bytes of the copies and seekIndexes, and the overhead
 	records       int // number of values without a copy
 
-	seekIndexes map[cellID]dense.Index // they take no part of the pool, and stay as long as their records
+	seekIndexes  map[cellID]dense.Index // see allowancePart
+	indexBytes   int                    // of them all
+	indexRefused bool                   // one has found no room
+	noteBytes    int                    // the part of spared that is the sum of grownForNotes
 
 	total     *atomic.Int64 // about the bytes of all owners
 	published int           // the store's part of total
@@ -212,6 +215,9 @@ func (st *store) publishWarm() {
 // everySecond begins a check of all values, unless the last one is still under way.
 func (w *warmValues) everySecond() {
 	w.second++
+	if w.indexRefused && w.second%longWarmth == 0 { // those that nobody reads any more have to give way
+		w.dropSeekIndexes()
+	}
 	if w.unchecked == 0 {
 		w.unchecked = len(w.all)
 	}
@@ -235,7 +241,7 @@ func (st *store) checkWarm() (work int) {
 	return work
 }
 
-// sparedBytes returns the part of the cells and blobs that warm values take only because they are raw.
+// sparedBytes returns the part of the cells and blobs that values take only because they are warm, or have notes.
 func (st *store) sparedBytes() int {
 	if st.compression == nil {
 		return 0

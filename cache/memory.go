@@ -66,6 +66,8 @@ func (it item) roughMemory() int {
 	}
 	if warm := it.rawWarm(); warm != nil {
 		n = max(n-int(warm.spared), placeBytes)
+	} else if st := it.d.st; st.compressed(it.s) {
+		n -= st.grownForNotes(it.s.ref, st.header(it.s))
 	}
 	return n
 }
