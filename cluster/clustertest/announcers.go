@@ -13,7 +13,7 @@ import (
 // their names to one list and publish them in the same step, with plain messages in between. So the list shows in which
 // order each subscriber must get these names.
 type announcers struct {
-	w         *World
+	disconnections
 	series    int            // connections of publishers so far
 	places    map[string]int // in the list, from 1, as the replies have shown them
 	listeners []*listener
@@ -24,6 +24,9 @@ type listener struct {
 	at    *server
 	heard []string    // names
 	last  map[int]int // by series: the number of the last message, with the plain ones
+
+	open bool // its subscription is confirmed, and has not ended
+	due  int  // the index of the first message in announcers.sent that must arrive
 }
 
 const (
@@ -34,7 +37,7 @@ const (
 
 // newAnnouncers starts a publisher and a subscriber at each server.
 func (w *World) newAnnouncers() *announcers {
-	a := &announcers{w: w, places: map[string]int{}}
+	a := &announcers{disconnections: w.newDisconnections(), places: map[string]int{}}
 	for _, s := range w.servers {
 		a.announceAt(s)
 		a.listenAt(s)
@@ -54,6 +57,7 @@ func (a *announcers) announceAt(s *server) {
 				return
 			}
 			sent++
+			a.noteSent(s, id, sent)
 			name = fmt.Sprint(id, sent)
 			commands := [][]string{{"EVAL", announceScript, "1", announcedKey, name}}
 			watch := []string{"WATCH", "{" + announcedKey + "}.unchanged"}
@@ -107,8 +111,14 @@ func (a *announcers) listenAt(s *server) {
 		a.w.connect(s, func(r nodetest.Reply) {
 			if len(r.List) == 3 && string(r.List[0].Text) == "message" {
 				a.received(l, string(r.List[2].Text))
+			} else if len(r.List) == 3 {
+				l.open, l.due = true, len(a.sent)
 			}
-		}, func() { a.listenAt(s) }).Send(resp.AppendCommandString(nil, "SUBSCRIBE", announcedKey))
+		}, func() {
+			l.open = false
+			a.judge(s)
+			a.listenAt(s)
+		}).Send(resp.AppendCommandString(nil, "SUBSCRIBE", announcedKey))
 	})
 }
 
@@ -118,10 +128,24 @@ func (a *announcers) received(l *listener, name string) {
 		a.w.Failf("a subscriber at %s gets message %q after message %d of the same client", l.at.name, name, l.last[id])
 	}
 	l.last[id] = n
+	a.noteHeard(l.at, id, n)
 	if !isPlain(name) {
 		l.heard = append(l.heard, name)
 		a.w.sometimes("message of a write received")
 	}
+}
+
+// missing describes the message of an acknowledged write that a connected subscriber lacks, or returns "".
+func (a *announcers) missing() string {
+	for _, l := range a.listeners {
+		for _, m := range a.sent[l.due:] {
+			name := fmt.Sprint(m.series, m.number)
+			if l.open && !m.olderLevel && a.places[name] > 0 && !slices.Contains(l.heard, name) {
+				return fmt.Sprintf("a subscriber at %s is still connected, and lacks message %q", l.at.name, name)
+			}
+		}
+	}
+	return ""
 }
 
 // disorder describes a subscriber whose messages are not in the order of their writes, or that lacks one between

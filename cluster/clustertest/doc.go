@@ -20,8 +20,8 @@
 //
 // The replies to clients with keys of their own are predicted to the byte. The replies about shared keys must be
 // linearizable. Subscribers must get the messages of transactions and scripts in the order of their writes: see
-// announcers. After the faults have ended, all nodes must come to rest with the same topology, and each shard must have
-// its wanted replicas and one leader.
+// announcers. They may lose their connections only for a cause: see disconnections. After the faults have ended, all
+// nodes must come to rest with the same topology, and each shard must have its wanted replicas and one leader.
 //
 // No node may set a replica aside unless a disk was set back. If that happens to several disks, most of the checks
 // above cannot hold, so these worlds have a run of their own: see rollback_test.go.

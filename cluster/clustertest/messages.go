@@ -14,7 +14,7 @@ import (
 // publisher sends a series of numbered messages. Only the last ones of a series may be missing, and only if the
 // publisher's process has ended or has left the cluster.
 type messages struct {
-	w           *World
+	disconnections
 	series      []*series
 	subscribers []*subscriber
 }
@@ -38,7 +38,7 @@ type subscriber struct {
 
 // newMessages starts a publisher and a subscriber at each server.
 func (w *World) newMessages() *messages {
-	m := &messages{w: w}
+	m := &messages{disconnections: w.newDisconnections()}
 	for _, s := range w.servers {
 		m.publishAt(s)
 		m.subscribeAt(s)
@@ -79,6 +79,7 @@ func (m *messages) publishAt(s *server) {
 				var pipeline []byte
 				for more := true; more; more = w.OneIn(3) {
 					p.sent++
+					m.noteSent(s, id, p.sent)
 					pipeline = resp.AppendCommandString(pipeline, "PUBLISH", "bell", fmt.Sprint(id, p.sent))
 				}
 				sent = w.Elapsed()
@@ -111,6 +112,7 @@ func (m *messages) subscribeAt(s *server) {
 		m.subscribers = append(m.subscribers, sub)
 		m.w.connect(s, func(r nodetest.Reply) { m.received(sub, r) }, func() {
 			sub.ended = true
+			m.judge(s)
 			m.subscribeAt(s)
 		}).Send(resp.AppendCommandString(nil, "SUBSCRIBE", "bell"))
 	})
@@ -158,6 +160,7 @@ func (m *messages) received(sub *subscriber, r nodetest.Reply) {
 			sub.at.name, n, m.series[id].at.name, sub.due[id])
 	}
 	sub.last[id], sub.due[id] = n, max(n, sub.due[id])
+	m.noteHeard(sub.at, id, n)
 	m.w.sometimes("message received")
 }
 

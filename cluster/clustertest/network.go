@@ -60,6 +60,7 @@ func (n *network) open(a, b int) bool { return !n.cuts[wire{a, b}] && !n.cuts[wi
 type links struct {
 	s       *server
 	life    int
+	process *process
 	handler peer.Handler
 	outs    map[raft.NodeID]*out
 }
@@ -367,6 +368,7 @@ func (s *stream) arrive(frame []byte) {
 			w.Failf("%s: a frame from %s cannot be read: %v", to.s.name, from.name, err)
 			return
 		}
+		to.s.noteFrame(s.out.links.process, peer.Frame{Kind: kind, Body: body})
 		to.handler.Receive(node, []peer.Frame{{Kind: kind, Body: body}})
 	})
 }

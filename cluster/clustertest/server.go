@@ -43,6 +43,7 @@ type server struct {
 	stopped  int  // the last life that has got SIGTERM
 	kernel   byte // the boot id, which changes with each power cut
 	member   *cluster.Member
+	process  *process
 	links    *links
 	packets  *packets
 	lines    []*line // connections of clients
@@ -171,7 +172,8 @@ func (s *server) start() {
 	if err != nil {
 		panic("clustertest: settings: " + err.Error())
 	}
-	s.links = &links{s: s, life: s.lives, outs: map[raft.NodeID]*out{}}
+	s.process = &process{began: w.Elapsed(), reached: map[*process]time.Duration{}}
+	s.links = &links{s: s, life: s.lives, process: s.process, outs: map[raft.NodeID]*out{}}
 	s.packets = &packets{links: s.links}
 	s.blank = len(w.intrusion.outsiders) > 0 && !s.hasLog()
 	w.checkPremise()
@@ -268,6 +270,8 @@ func (s *server) crash(power bool) {
 	w := s.w
 	w.Tracef("%s crashes; power cut: %v", s.name, power)
 	s.up = false
+	s.process.ended = true
+	w.lastDeath = w.Elapsed()
 	s.host.Crash()
 	if power {
 		s.kernel++

@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"runtime/debug"
@@ -46,6 +47,9 @@ type World struct {
 	forked   bool   // any disks may have been set back, so the ghost's facts need not hold: see rollback
 	reshaped bool   // the operator has added or removed a server in memory
 	emptied  string // the first line of a log about keys that a cluster in memory has deleted; "": there is none
+
+	subscribes bool          // clients subscribe, so the check of disconnections needs to know of snapshots
+	lastDeath  time.Duration // when a process last ended
 
 	Commands, Answered, Frames int
 }
@@ -408,6 +412,9 @@ func (w *World) run() {
 		name := "consumer" + strconv.Itoa(i)
 		w.newClient(name, &consumer{consumers: consumers, name: name, adds: i < 2})
 	}
+	if w.subscribes {
+		w.planStalls()
+	}
 	w.planSplits()
 	w.planIntrusions()
 	for range w.Plan.Faults {
@@ -420,7 +427,8 @@ func (w *World) run() {
 	w.peace()
 	w.lookAtLosses()
 	w.soon(func() string { return messages.missing(false) })
-	if why := announcers.disorder(); why != "" {
+	w.soon(announcers.missing)
+	if why := cmp.Or(announcers.disorder(), announcers.needless, messages.needless); why != "" {
 		w.Failf("%s", why)
 	}
 	w.registers.judge()

@@ -64,6 +64,17 @@ func inNetwork(t testing.TB, hosts int) *network {
 	return n
 }
 
+// prepare chooses the addresses of a server on each host, but does not start them.
+func (n *network) prepare() *servers {
+	s := prepare(n.t, n.hosts)
+	s.network, s.settings = n, []string{"--http-bind", "0.0.0.0"}
+	for i := range n.hosts {
+		s.addresses = append(s.addresses, host(i)+":6379")
+		s.web = append(s.web, host(i)+":8080")
+	}
+	return s
+}
+
 func host(i int) string     { return fmt.Sprintf("10.0.0.%d", 1+i) }
 func hardware(i int) string { return fmt.Sprintf("02:00:00:00:00:%02x", 1+i) }
 
@@ -128,12 +139,7 @@ func TestProcessesKeepTheirPromisesInANetwork(t *testing.T) { // cluster:K2, clu
 	if n == nil {
 		return
 	}
-	s := prepare(t, n.hosts)
-	s.network, s.settings = n, []string{"--http-bind", "0.0.0.0"}
-	for i := range n.hosts {
-		s.addresses = append(s.addresses, host(i)+":6379")
-		s.web = append(s.web, host(i)+":8080")
-	}
+	s := n.prepare()
 	s.form(n.hosts)
 	s.keepPromises(*faulty)
 }

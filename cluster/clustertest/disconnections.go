@@ -1,0 +1,145 @@
+package clustertest
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"duva/cluster/internal/level"
+	"duva/cluster/peer"
+	"duva/raft"
+)
+
+// disconnections checks that a server disconnects a subscriber only for a cause. Either the server ends or leaves the
+// cluster, or it lacks a message that may be gone. The check uses what has happened to the processes and the network,
+// and ignores the reason that the server gives. Stalls, pauses and failovers are no cause, because the faults of a
+// world are too short to fill a buffer.
+type disconnections struct {
+	w        *World
+	sent     []sentMessage
+	heard    map[seriesAt]int // the number of the last message that a subscriber has got
+	needless string           // describes the first disconnection without cause; "": there is none
+}
+
+// sentMessage is a message that a client has sent.
+type sentMessage struct {
+	series, number int
+	from           *process
+	at             time.Duration
+	olderLevel     bool // the rules of older levels may give it up after a timeout
+}
+
+// seriesAt names the messages of one publisher at one receiver.
+type seriesAt struct {
+	series int
+	at     *process
+}
+
+// process is the history of one life of a server.
+type process struct {
+	began    time.Duration
+	ended    bool
+	snapshot time.Duration              // when the last part of a snapshot arrived; 0: never
+	reached  map[*process]time.Duration // when the first data of another process arrived
+}
+
+// longestStall is the longest time for which planStalls cuts a link.
+const longestStall = 5 * time.Second
+
+// planStalls lets single links stall in both directions during the faults.
+func (w *World) planStalls() {
+	for range min(w.Plan.Faults, 2) {
+		w.After(w.upTo(w.Plan.Duration), func() {
+			a, b := w.anyServer(), w.anyServer()
+			if w.healing || a == b {
+				return
+			}
+			w.struck(a, "link stalled")
+			w.cutLink(a, b)
+			w.rush()
+			w.After(w.upTo(longestStall), w.net.heal)
+		})
+	}
+}
+
+// cutLink cuts both wires between two servers.
+func (w *World) cutLink(a, b *server) {
+	w.Tracef("%s and %s do not reach each other", a.name, b.name)
+	w.net.cuts[wire{a.number, b.number}] = true
+	w.net.cuts[wire{b.number, a.number}] = true
+}
+
+// noteFrame notes a frame that the process of a server receives.
+func (s *server) noteFrame(from *process, f peer.Frame) {
+	if f.Kind.Purpose() == peer.Data && s.process.reached[from] == 0 {
+		s.process.reached[from] = s.w.Elapsed()
+	}
+	if !s.w.subscribes || f.Kind.Purpose() != peer.Data {
+		return
+	}
+	all := peer.Messages{Frames: []peer.Frame{f}}
+	for body, ok := all.Next(); ok; body, ok = all.Next() {
+		m, err := peer.ParseMessage(body, raft.NodeID{}, s.links.handler.Self().Repl)
+		if err == nil && m.Kind == raft.MsgSnapChunk {
+			s.process.snapshot = s.w.Elapsed()
+		}
+	}
+}
+
+func (w *World) newDisconnections() disconnections {
+	w.subscribes = true
+	return disconnections{w: w, heard: map[seriesAt]int{}}
+}
+
+// hasOlderLevel reports whether a server has yet to learn that its cluster has the newest level.
+func (s *server) hasOlderLevel() bool { return s.member.Audit().Topology.Level < level.Newest }
+
+// noteSent notes that a client has sent a message to a server.
+func (d *disconnections) noteSent(s *server, series, number int) {
+	d.sent = append(d.sent, sentMessage{series, number, s.process, d.w.Elapsed(), s.hasOlderLevel()})
+}
+
+// noteHeard notes that a subscriber at a server has got a message.
+func (d *disconnections) noteHeard(s *server, series, number int) {
+	d.heard[seriesAt{series, s.process}] = number
+}
+
+// judge checks the end of a subscriber's connection to a server.
+func (d *disconnections) judge(s *server) {
+	if !s.up || s.stopping() || s.dying != nil || s.dismissed {
+		return
+	}
+	if cause := d.cause(s); cause != "" {
+		d.w.sometimes("subscriber disconnected: " + cause)
+		return
+	}
+	d.w.Tracef("%s disconnects a subscriber without cause", s.name)
+	if d.needless == "" {
+		d.needless = fmt.Sprintf("conv:P3: %s disconnects a subscriber at %v, although no message is gone",
+			s.name, d.w.Elapsed())
+	}
+}
+
+// cause returns the reason why a running member may disconnect its subscribers now, or "".
+func (d *disconnections) cause(s *server) string {
+	if s.hasOlderLevel() {
+		return "older level"
+	}
+	here := s.process
+	removal := slices.ContainsFunc(d.w.servers, func(s *server) bool { return s.dismissed })
+	for _, m := range d.sent {
+		switch {
+		case m.number <= d.heard[seriesAt{m.series, here}]:
+		case m.at <= here.snapshot:
+			return "a snapshot may have replaced a message"
+		case m.at <= here.reached[m.from] && !m.from.ended:
+			return "a message is older than the first link"
+		case m.at < here.began:
+		case m.olderLevel:
+			return "a message is of an older level"
+		case m.at <= d.w.lastDeath || removal:
+			return "a message may be gone with a node"
+		}
+	}
+	return ""
+}
