@@ -208,9 +208,17 @@ func (e *Event) EachField() iter.Seq[string] {
 // Hear makes calls with the mark Unheard note their keyspace events all the same, or ends that. Their messages remain unheard.
 func (s *Space) Hear(on bool) { s.hearing = on }
 
+// HearHome is Hear for the keys of the home alone.
+func (s *Space) HearHome(on bool) { s.hearHome = on }
+
+// hears reports whether a call notes the events of a key.
+func (s *Space) hears(c *Call, k *Key) bool {
+	return c.Marks&Unheard == 0 || s.hearing || s.hearHome && !s.layout.Spreads(k.Bytes)
+}
+
 // eventIn is event for another database. The owner of the first key keeps all events of a call, so they stay in order.
 func (s *Space) eventIn(c *Call, db int, k *Key, class EventClass, name string) {
-	if s.store(k).notify&class != 0 && (c.Marks&Unheard == 0 || s.hearing) {
+	if s.store(k).notify&class != 0 && s.hears(c, k) {
 		st := s.store(&c.Keys[0])
 		e := Event{Name: name, DB: db, Key: string(k.Bytes), Seed: c.Seed, Step: c.Step}
 		e.Logged.Index, e.Logged.Call = c.Logged.Index, c.Logged.Call

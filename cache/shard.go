@@ -122,6 +122,7 @@ type Space struct {
 	stores   []*store
 	sweeping int  // index of the store where Due continues
 	hearing  bool // see Hear
+	hearHome bool // see HearHome
 
 	halvings uint8 // of jobFrom and the other limits of jobs, on which no result may depend; only tests set it
 

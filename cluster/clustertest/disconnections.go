@@ -24,7 +24,6 @@ type disconnections struct {
 // sentMessage is a message that a client has sent.
 type sentMessage struct {
 	series, number int
-	from           *process
 	at             time.Duration
 	olderLevel     bool // the rules of older levels may give it up after a timeout
 }
@@ -38,10 +37,13 @@ type seriesAt struct {
 // process is the history of one life of a server.
 type process struct {
 	began    time.Duration
-	ended    bool
+	paused   time.Duration              // when its last pause began
 	snapshot time.Duration              // when the last part of a snapshot arrived; 0: never
-	reached  map[*process]time.Duration // when the first data of another process arrived
+	greeted  map[*process]time.Duration // when the first probe of another process arrived
 }
+
+// closeTime is the longest time until a client notices that a running server has closed its connection.
+const closeTime = 100 * time.Millisecond
 
 // longestStall is the longest time for which planStalls cuts a link.
 const longestStall = 5 * time.Second
@@ -71,8 +73,9 @@ func (w *World) cutLink(a, b *server) {
 
 // noteFrame notes a frame that the process of a server receives.
 func (s *server) noteFrame(from *process, f peer.Frame) {
-	if f.Kind.Purpose() == peer.Data && s.process.reached[from] == 0 {
-		s.process.reached[from] = s.w.Elapsed()
+	const probe = 2 // the first byte of the frame with which package broadcast begins on a link
+	if f.Kind == peer.Broadcast && f.Body[0] == probe && s.process.greeted[from] == 0 {
+		s.process.greeted[from] = s.w.Elapsed()
 	}
 	if !s.w.subscribes || f.Kind.Purpose() != peer.Data {
 		return
@@ -94,9 +97,17 @@ func (w *World) newDisconnections() disconnections {
 // hasOlderLevel reports whether a server has yet to learn that its cluster has the newest level.
 func (s *server) hasOlderLevel() bool { return s.member.Audit().Topology.Level < level.Newest }
 
+// runsAfter returns a time, or the end of the server's last pause if that began right after it.
+func (s *server) runsAfter(t time.Duration) time.Duration {
+	if s.process.paused <= t+closeTime {
+		return max(t, s.stalled)
+	}
+	return t
+}
+
 // noteSent notes that a client has sent a message to a server.
 func (d *disconnections) noteSent(s *server, series, number int) {
-	d.sent = append(d.sent, sentMessage{series, number, s.process, d.w.Elapsed(), s.hasOlderLevel()})
+	d.sent = append(d.sent, sentMessage{series, number, d.w.Elapsed(), s.hasOlderLevel()})
 }
 
 // noteHeard notes that a subscriber at a server has got a message.
@@ -120,20 +131,24 @@ func (d *disconnections) judge(s *server) {
 	}
 }
 
-// cause returns the reason why a running member may disconnect its subscribers now, or "".
+// cause returns the reason why a running member may disconnect a subscriber now, or "".
 func (d *disconnections) cause(s *server) string {
 	if s.hasOlderLevel() {
 		return "older level"
 	}
 	here := s.process
+	for _, greeted := range here.greeted {
+		// A new process cannot tell which of the earlier messages its clients have got from the process before it.
+		if d.w.Elapsed() <= s.runsAfter(greeted)+closeTime {
+			return "the first link to a process"
+		}
+	}
 	removal := slices.ContainsFunc(d.w.servers, func(s *server) bool { return s.dismissed })
 	for _, m := range d.sent {
 		switch {
 		case m.number <= d.heard[seriesAt{m.series, here}]:
 		case m.at <= here.snapshot:
 			return "a snapshot may have replaced a message"
-		case m.at <= here.reached[m.from] && !m.from.ended:
-			return "a message is older than the first link"
 		case m.at < here.began:
 		case m.olderLevel:
 			return "a message is of an older level"

@@ -172,7 +172,7 @@ func (s *server) start() {
 	if err != nil {
 		panic("clustertest: settings: " + err.Error())
 	}
-	s.process = &process{began: w.Elapsed(), reached: map[*process]time.Duration{}}
+	s.process = &process{began: w.Elapsed(), greeted: map[*process]time.Duration{}}
 	s.links = &links{s: s, life: s.lives, process: s.process, outs: map[raft.NodeID]*out{}}
 	s.packets = &packets{links: s.links}
 	s.blank = len(w.intrusion.outsiders) > 0 && !s.hasLog()
@@ -270,7 +270,6 @@ func (s *server) crash(power bool) {
 	w := s.w
 	w.Tracef("%s crashes; power cut: %v", s.name, power)
 	s.up = false
-	s.process.ended = true
 	w.lastDeath = w.Elapsed()
 	s.host.Crash()
 	if power {

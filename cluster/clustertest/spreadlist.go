@@ -10,10 +10,13 @@ var spreadLists = []string{
 	"spread:*,r1*,i1*,private*,row:*,later:*,now:*,jobs*,bulker*,documenter*,planted*",
 }
 
-// drawSpread gives a third of the worlds a list. The release before an upgrade does not know the setting.
+// drawSpread gives a third of the worlds a list. Most of those with a home publish keyspace events.
 func (p *Plan) drawSpread(seed uint64) {
-	if n := int(seed % 23); n < 10 && !p.Upgrades {
+	if n := int(seed % 23); n < 10 {
 		p.SpreadKeys = spreadLists[(n+2)%len(spreadLists)]
+	}
+	if p.SpreadKeys != "" && p.SpreadKeys != "*" && seed%29 < 20 {
+		p.Events = sessionEvents
 	}
 }
 

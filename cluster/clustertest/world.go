@@ -106,6 +106,7 @@ type Plan struct {
 	AutoSplit bool // the setting
 
 	SpreadKeys string // the setting
+	Events     string // the setting notify-keyspace-events
 
 	ChunkBytes int // of a snapshot between nodes; 0: the default
 }
@@ -191,6 +192,9 @@ func (w *World) settings(of *server) []string {
 	}
 	if of.outsider() { // its flags replace join
 		return all
+	}
+	if p.Events != "" {
+		all = append(all, "--notify-keyspace-events", p.Events)
 	}
 	if p.AutoSplit {
 		all = append(all, "--auto-split", "yes")
@@ -403,6 +407,10 @@ func (w *World) run() {
 	if w.Seed()%5 >= 3 && !losesKeys {
 		announcers = w.newAnnouncers()
 	}
+	sessions := &sessions{w: w}
+	if w.Plan.Events != "" && !losesKeys {
+		sessions = w.newSessions()
+	}
 	var batches *batcher
 	if w.Plan.SpreadKeys != "" && !losesKeys {
 		batches = w.newBatcher()
@@ -432,6 +440,9 @@ func (w *World) run() {
 		w.Failf("%s", why)
 	}
 	w.registers.judge()
+	if !w.Failed() {
+		w.soon(sessions.missing)
+	}
 	if batches != nil && !w.Failed() {
 		batches.check()
 	}
@@ -531,6 +542,9 @@ func (w *World) strike() {
 
 // stall stops a server for d. In half of the cases its monotonic clock stops too.
 func (w *World) stall(s *server, d time.Duration) {
+	if s.up && s.stalled < w.Elapsed() {
+		s.process.paused = w.Elapsed()
+	}
 	s.stalled = max(s.stalled, w.Elapsed()+d)
 	if w.OneIn(2) {
 		w.struck(s, "paused")

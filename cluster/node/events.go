@@ -50,6 +50,7 @@ func (n *Node) setEvents(cfg *config.Config) {
 		classes |= cache.EventFields
 	}
 	n.all.Notify(classes)
+	n.nodeActor.home.configure(classes != 0)
 }
 
 // announce sends the invalidations and the events that some shard actors have caused together. The caller holds their
@@ -91,6 +92,7 @@ func (n *Node) queueEvents(all []cache.Event) {
 		}
 		sends = sends || sendsMessage(e)
 		bytes += queuedOverhead + len(e.Key) + len(e.Fields) + len(e.Channel)
+		n.nodeActor.home.noteQueued(e)
 	}
 	if sends {
 		n.pubsubQueue.put(h)
@@ -124,10 +126,8 @@ func (n *Node) complete(done *actor.Join, events bool) {
 	}
 }
 
-// publishEvents publishes events to the subscribers of this node. In a cluster, clients subscribe on each master.
+// publishEvents publishes events to the subscribers of this node.
 func (a *nodeActor) publishEvents(h happened) {
-	cfg := a.node.Config()
-	which := cfg.Events
 	for _, e := range h.events {
 		if e.Message != cache.NoMessage {
 			m := messageOf(&e)
@@ -138,16 +138,24 @@ func (a *nodeActor) publishEvents(h happened) {
 			a.publishEffect(m, &e)
 			continue
 		}
-		db := strconv.Itoa(e.DB)
-		if which&config.ByKey != 0 {
-			a.channels.publish("__keyspace@"+db+"__:"+e.Key, []byte(e.Name))
+		if !a.home.take(&e) {
+			a.publishEvent(&e)
 		}
-		if which&config.ByName != 0 {
-			a.channels.publish("__keyevent@"+db+"__:"+e.Name, []byte(e.Key))
-		}
-		if e.Fields != "" {
-			a.publishFields(&e, db, cfg.MoreEvents)
-		}
+	}
+}
+
+// publishEvent publishes a keyspace event on the channels that notify-keyspace-events selects.
+func (a *nodeActor) publishEvent(e *cache.Event) {
+	cfg := a.node.Config()
+	which, db := cfg.Events, strconv.Itoa(e.DB)
+	if which&config.ByKey != 0 {
+		a.channels.publish("__keyspace@"+db+"__:"+e.Key, []byte(e.Name))
+	}
+	if which&config.ByName != 0 {
+		a.channels.publish("__keyevent@"+db+"__:"+e.Name, []byte(e.Key))
+	}
+	if e.Fields != "" {
+		a.publishFields(e, db, cfg.MoreEvents)
 	}
 }
 

@@ -78,7 +78,17 @@ func (p *Pipeline) setBack(from cache.Millis) {
 	if p.leads || p.Publishes {
 		marks = 0
 	}
-	p.executor.space.ExpireAll(shard, from, marks)
+	space, rewind := p.executor.space, &cache.Call{Logged: p.committed.logged}
+	earlier := len(space.Events(rewind))
+	space.HearHome(p.HearsHome)
+	space.ExpireAll(shard, from, marks)
+	space.HearHome(false)
+	if p.HearsHome { // other nodes ask for events by the index of their entry
+		events := space.Events(rewind)[earlier:]
+		for i := range events {
+			events[i].Logged.Index = rewind.Logged.Index
+		}
+	}
 	p.clock, p.logged, p.tick = p.committed.time, p.committed.time, 0
 }
 

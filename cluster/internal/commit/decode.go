@@ -47,8 +47,10 @@ func (p *Pipeline) runDecoded() (ended bool) {
 		p.decode(d)
 	}
 	x.space.Hear(p.Publishes)
+	x.space.HearHome(p.HearsHome)
 	x.space.Run(&d.batch)
 	x.space.Hear(false)
+	x.space.HearHome(false)
 	if d.batch.First != nil {
 		if c.decoded == nil {
 			c.decoded, x.decoder = d, nil // the other pipelines take a new one

@@ -25,6 +25,7 @@ type Ports struct {
 
 	Submits   bool // followers close entries too, and the leader appends them: see Pipeline.Receive
 	Publishes bool // entries of other nodes cause keyspace events here, too
+	HearsHome bool // the same, but only for the keys of the home
 	Slotless  bool // clients may know no slots, so errors mention none
 }
 

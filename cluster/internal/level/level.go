@@ -200,6 +200,9 @@ const (
 
 	Pasts = 11 // the messages of writes name those that they follow, and nodes wait for their replicas to bring them
 
+	// HomeEvents change no entry's effect, so two nodes that know this level exchange them at any level.
+	HomeEvents = 11
+
 	ChainedTxns = 11 // a forwarded pipeline may have transactions
 
 	BracedBatches = 11 // a divided transaction may have keys that begin with a named prefix, whatever their hash tag

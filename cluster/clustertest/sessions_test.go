@@ -1,0 +1,165 @@
+package clustertest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/actor/sim/simtest"
+	"duva/cluster/internal/level"
+)
+
+var (
+	replicatedWithHome = Plan{Servers: 3, Shards: 1, Factor: 3, Replicated: true, SpreadKeys: "cache:*"}
+	homeOnThreeOfFour  = Plan{Servers: 4, Shards: 1, Factor: 3, SpreadKeys: "cache:*", Events: sessionEvents}
+)
+
+func (w *World) homeShard() int { return w.topology().Layout().Shard(0) }
+
+// withoutHome returns a server that has no replica of the only shard.
+func (w *World) withoutHome() *server {
+	return w.servers[slices.IndexFunc(w.servers, func(s *server) bool { return s.report(1).View.Last == 0 })]
+}
+
+func (w *World) listen(at *server, pattern string) *talk {
+	c := w.talk(at)
+	c.do("PSUBSCRIBE", pattern)
+	return c
+}
+
+// check ends the writes, and checks that so many listeners have connected, and lack no event.
+func (e *sessions) check(t *testing.T, listeners int) {
+	e.w.pass(time.Second)
+	e.w.healing = true
+	e.w.soon(e.missing)
+	require.Positive(t, e.acknowledged)
+	require.Equal(t, listeners, len(e.listeners))
+}
+
+func TestAListenerHearsExpiredSessionsAtEachNodeAfterASplit(t *testing.T) { // conv:P4
+	runQuiet(t, replicatedWithHome, func(t *testing.T, w *World) {
+		w.splitBeside(t, 0, func() {})
+		w.newServer().start()
+		w.settle()
+		const channel = "__keyevent@0__:expired"
+		var listeners []*talk
+		for _, s := range w.servers {
+			listeners = append(listeners, w.listen(s, channel))
+		}
+		c := w.talk(w.servers[0])
+		c.say("CONFIG SET notify-keyspace-events Ex")
+		var want []string
+		for _, s := range w.servers {
+			w.ask(s, "CLUSTER", "FAILOVER")
+			require.Equal(t, "+OK", c.do("SET", s.name, "ann", "PX", "50"))
+			want = append(want, fmt.Sprintf(`["pmessage" %q %[1]q %q]`, channel, s.name))
+			w.pass(500 * time.Millisecond)
+		}
+		for _, l := range listeners {
+			assert.Equal(t, want, l.replies[1:])
+		}
+	})
+}
+
+func TestScenarioListenersStayThroughSplitsFailoversAndMoves(t *testing.T) { // conv:P4
+	simtest.Slow(t)
+	for _, factor := range []int{1, 3} {
+		p := replicatedWithHome
+		p.Servers, p.Factor, p.Events, p.Think = factor, factor, sessionEvents, 50*time.Millisecond
+		p.Snapshot = 4 << 10
+		runQuiet(t, p, func(t *testing.T, w *World) {
+			e := w.newSessions()
+			for range 2 {
+				w.pass(500 * time.Millisecond)
+				w.splitBeside(t, w.homeShard(), func() { require.False(t, w.Failed()) })
+				w.settle()
+			}
+			added := w.newServer()
+			added.start()
+			w.settle()
+			e.listenAt(added)
+			drained := w.leaderOf(w.homeShard())
+			require.Equal(t, "+OK", w.talk(added).say("CLUSTER DRAIN "+drained.id()))
+			w.settle()
+			require.NotSame(t, drained, w.leaderOf(w.homeShard()))
+			if factor > 1 {
+				w.cutLink(drained, w.leaderOf(w.homeShard()))
+				w.pass(longestStall)
+				w.leaderOf(w.homeShard()).crash(true)
+			}
+			e.check(t, len(w.servers))
+		})
+	}
+}
+
+func TestOnlyTheLeaderPublishesEventsOfSpreadKeysBesideTheHome(t *testing.T) {
+	runQuiet(t, homeOnThreeOfFour, func(t *testing.T, w *World) {
+		for _, s := range w.servers {
+			l := w.listen(s, "__keyspace@0__:*")
+			w.talk(s).pipe("SET cache:1 v", "SET job v", "DEL cache:1", "DEL job")
+			w.pass(100 * time.Millisecond)
+			heard := fmt.Sprint(l.replies)
+			assert.Equal(t, 1, strings.Count(heard, "job"))
+			assert.Equal(t, s == w.leaderOf(0), strings.Contains(heard, "cache:1"))
+		}
+	})
+}
+
+func TestScenarioOnlyListenersOfTheHomeAreDisconnectedWhenItsEventsAreGone(t *testing.T) {
+	simtest.Slow(t)
+	runQuiet(t, homeOnThreeOfFour, func(t *testing.T, w *World) {
+		far, c := w.withoutHome(), w.talk(w.leaderOf(0))
+		gone := []*talk{w.listen(far, "__keyspace@0__:*"), w.listen(far, "__keyevent@0__:del")}
+		stay := []*talk{w.listen(far, "__keyspace@*__:cache:*"), w.listen(far, "news")}
+		w.isolate(far)
+		c.do("EVAL", "for i = 1, 300 do redis.call('SET', KEYS[1], '') redis.call('DEL', KEYS[1]) end",
+			"1", strings.Repeat("k", 32<<10))
+		w.net.heal()
+		w.pass(3 * time.Second)
+		for i := range gone {
+			assert.True(t, gone[i].line.Ended())
+			assert.False(t, stay[i].line.Ended())
+		}
+		w.Plan.Think = 100 * time.Millisecond
+		w.newSessions().check(t, len(w.servers))
+	})
+}
+
+func TestScenarioARestartPublishesNoEventOfTheHomeAgain(t *testing.T) { // conv:P4
+	runAtLevel(t, level.HomeEvents-1, homeOnThreeOfFour, func(t *testing.T, w *World) {
+		w.talk(w.servers[0]).pipe("SET job v", "DEL job")
+		for _, s := range w.servers {
+			s.upgrade()
+			early := w.listen(s, "__keyspace@0__:*")
+			w.settle()
+			assert.Len(t, early.replies, 1)
+		}
+		w.Plan.Think = 100 * time.Millisecond
+		w.newSessions().check(t, len(w.servers))
+	})
+}
+
+func TestScenarioListenersHearAHomeThatBeginsAnew(t *testing.T) {
+	simtest.Slow(t)
+	for _, servers := range []int{3, 5} { // the whole cluster begins anew, or only the shard
+		p := homeOnThreeOfFour
+		p.Servers, p.Volatile, p.Reckless, p.Think = servers, true, true, 20*time.Millisecond
+		runQuiet(t, p, func(t *testing.T, w *World) {
+			w.until(restWithin, w.unsettled)
+			w.newSessions().check(t, servers)
+			for _, s := range w.holders(w.leaderOf(0).report(1))[:2] {
+				s.crash(false)
+				s.start()
+			}
+			w.pass(calmTime)
+			w.until(restWithin, w.unsettled)
+			w.healing, w.Plan.Think = false, 200*time.Millisecond
+			w.newSessions().check(t, servers)
+		})
+	}
+}

@@ -1,0 +1,39 @@
+package cluster
+
+import (
+	"duva/cluster/internal/crossnode/homeevents"
+	"duva/cluster/internal/level"
+	"duva/cluster/peer"
+	"duva/raft"
+)
+
+// homeEventsPort implements homeevents.Cluster.
+type homeEventsPort struct{ m *Member }
+
+func (p homeEventsPort) Send(to homeevents.NodeID, frame []byte) {
+	p.m.links.Send(to, peer.HomeEvents, frame)
+}
+
+func (p homeEventsPort) Leader() homeevents.NodeID {
+	v := p.m.view.Load()
+	if leader := lastLeader(v, v.Topology.Layout().Shard(0)); leader != nil {
+		return leader.ID
+	}
+	return homeevents.NodeID{}
+}
+
+func (p homeEventsPort) Knows(id homeevents.NodeID) bool {
+	member := p.m.view.Load().Topology.Member(id)
+	return member != nil && member.Highest >= level.HomeEvents
+}
+
+func (homeEventsPort) Origin(term uint64) homeevents.Position {
+	return homeevents.Origin(raft.BranchOf(raft.Term(term)))
+}
+
+// hearHomeEvents handles a frame of homeEventsPort.Send. If this node cannot answer yet, the sender asks again.
+func (m *Member) hearHomeEvents(from raft.NodeID, frame []byte) {
+	if m.linked.Load() && m.view.Load().Topology.Member(from) != nil {
+		m.Node.HearHomeEvents(from, frame)
+	}
+}
