@@ -58,6 +58,7 @@ func (a *announcers) announceAt(s *server) {
 			}
 			sent++
 			a.noteSent(s, id, sent)
+			a.excuseNonMembers()
 			name = fmt.Sprint(id, sent)
 			commands := [][]string{{"EVAL", announceScript, "1", announcedKey, name}}
 			watch := []string{"WATCH", "{" + announcedKey + "}.unchanged"}
@@ -132,6 +133,15 @@ func (a *announcers) received(l *listener, name string) {
 	if !isPlain(name) {
 		l.heard = append(l.heard, name)
 		a.w.sometimes("message of a write received")
+	}
+}
+
+// excuseNonMembers expects none of the messages so far at servers that are still waiting to join the cluster.
+func (a *announcers) excuseNonMembers() {
+	for _, l := range a.listeners {
+		if m := l.at.member; l.open && m.Audit().Topology.Member(m.Self().Node) == nil {
+			l.due = len(a.sent)
+		}
 	}
 }
 
