@@ -115,6 +115,7 @@
 //	question.go                  requests between nodes, and their answers
 //	peerauth.go                  proposes the demands on the cluster port, and keeps their files
 //	channels.go                  Pub/Sub between nodes, and forwarded commands
+//	homeevents.go                carries the keyspace events of the home between nodes
 //	crossnode.go                 client hints, shared lookups and memory reports
 //	largevalue.go                longer timeouts while a large value is in flight
 //	origins.go                   warns if the nodes have different origins
