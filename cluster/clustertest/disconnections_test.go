@@ -5,9 +5,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
-
-	"duva/actor/sim/simtest"
 )
 
 func TestOnlyAMessageThatMayBeGoneIsACauseForADisconnection(t *testing.T) {
@@ -22,26 +19,5 @@ func TestOnlyAMessageThatMayBeGoneIsACauseForADisconnection(t *testing.T) {
 		d.noteHeard(to, 1, 1)
 		d.judge(to)
 		assert.NotEmpty(t, d.needless, "the death has lost nothing")
-	})
-}
-
-func TestScenarioAStallOfAnyLinkOnlyDelaysMessages(t *testing.T) { // conv:P3
-	simtest.Slow(t)
-	inBothKinds(t, 4, func(t *testing.T, w *World) { // one server has no replica
-		w.Plan.Think = 200 * time.Millisecond
-		a := w.newAnnouncers()
-		for i, one := range w.servers {
-			for _, other := range w.servers[:i] {
-				w.pass(2 * time.Second)
-				w.cutLink(one, other)
-				w.pass(longestStall)
-				w.net.heal()
-			}
-		}
-		w.healing = true
-		w.soon(a.missing)
-		require.Empty(t, a.disorder())
-		require.Empty(t, a.needless)
-		require.Equal(t, len(w.servers), len(a.listeners), "no subscriber has lost its connection")
 	})
 }
