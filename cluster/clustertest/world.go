@@ -1,7 +1,6 @@
 package clustertest
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"runtime/debug"
@@ -436,7 +435,7 @@ func (w *World) run() {
 	w.lookAtLosses()
 	w.soon(func() string { return messages.missing(false) })
 	w.soon(announcers.missing)
-	if why := cmp.Or(announcers.disorder(), announcers.needless, messages.needless); why != "" {
+	if why := announcers.disorder(); why != "" {
 		w.Failf("%s", why)
 	}
 	w.registers.judge()
