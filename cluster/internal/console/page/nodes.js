@@ -69,6 +69,7 @@ async function look() {
     if (minutes?.rows) collect(n, 'MINUTES', minutes);
     if (whole) Object.assign(n, {slow, hot, events, curve, prefixes});
   });
+  if (whole) await all(askImportSource);
   forgetOld();
   meet(answers[asked.findIndex(n => n.here)][0].reply);
   for (const n of nodes) if (!n.listed && !n.here) n.alive = false;

@@ -159,13 +159,25 @@ function lastBackup() {
   rows($('backup').lastElementChild, list, 'There is none yet.');
 }
 
-// imports lists the nodes whose latest import or restore runs or has failed. Older releases do not report that.
+// showsImport reports whether the latest import or restore of a node runs or has failed. Older releases do not say.
+const showsImport = n => n.alive && ![undefined, 'none', 'finished', 'stopped'].includes(n.info?.import_state);
+
+// askImportSource notes where the import of a node comes from. That stays unknown to a user without IMPORT STATUS.
+async function askImportSource(n) {
+  if (!showsImport(n)) return;
+  const {reply} = await runAt(n, ['IMPORT', 'STATUS']);
+  n.importSource = typeof reply === 'string' ? reply.match(/^source:(.*)/m)?.[1] : undefined;
+}
+
+// imports lists the source and the state of each import or restore. Among several nodes, it also names the receiver.
 function imports() {
-  const quiet = [undefined, 'none', 'finished', 'stopped'];
-  const shown = nodes.filter(n => n.alive && !quiet.includes(n.info?.import_state));
+  const shown = nodes.filter(showsImport);
   $('imports').hidden = !shown.length;
-  rows($('imports').querySelector('table'), shown.map(({name, info}) =>
-    [name, el('b', {className: info.import_state === 'failed' ? 'critical' : 'ok'}, info.import_state)]));
+  rows($('imports').querySelector('table'), shown.map(({name, info, importSource}) => {
+    const from = importSource ? `from ${importSource} ` : '';
+    const to = nodes.length > 1 ? `to ${name}` : 'to this server';
+    return [from + to, el('b', {className: info.import_state === 'failed' ? 'critical' : 'ok'}, info.import_state)];
+  }));
 }
 
 const catchingUp = n => n.info?.catch_up_shards > 0;

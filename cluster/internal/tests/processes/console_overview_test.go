@@ -86,6 +86,8 @@ func TestBrowserShowsARunningImport(t *testing.T) {
 	b := startBrowser(t)
 	b.open("http://"+page+"/", 1280, "light")
 	b.await(textIs("imports", "following") + " && !document.getElementById('imports').hidden")
+	b.await(textIs("imports", "from "+source.addresses[0]+" to this server"))
+	assert.NotContains(t, b.eval("document.getElementById('imports').textContent"), page)
 	c.do("IMPORT", "STOP")
 	b.await("document.getElementById('imports').hidden")
 	assert.Empty(t, b.faults)
