@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"duva/cluster/node/nodetest"
 	"duva/resp"
@@ -143,6 +144,20 @@ func (a *announcers) excuseNonMembers() {
 			l.due = len(a.sent)
 		}
 	}
+}
+
+// revealGaps publishes again if a subscriber lacks a message, and a process has ended. A node without a replica notices
+// only by the next message of a shard that the last one has died with its sender.
+func (a *announcers) revealGaps() {
+	const gapTime = 10 * time.Second // for which a node waits for the message before that one
+	if a.missing() == "" || a.w.lastDeath == 0 {
+		return
+	}
+	for _, s := range a.w.servers { // those that do not lead may redirect
+		a.series++
+		a.w.ask(s, "EVAL", announceScript, "1", announcedKey, fmt.Sprint(a.series, 1))
+	}
+	a.w.pass(gapTime)
 }
 
 // missing describes the message of an acknowledged write that a connected subscriber lacks, or returns "".

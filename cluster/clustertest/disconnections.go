@@ -15,10 +15,15 @@ import (
 // and ignores the reason that the server gives. Stalls, pauses and failovers are no cause, because the faults of a
 // world are too short to fill a buffer.
 type disconnections struct {
-	w        *World
-	sent     []sentMessage
-	heard    map[seriesAt]int // the number of the last message that a subscriber has got
-	needless string           // describes the first disconnection without cause; "": there is none
+	w     *World
+	sent  []sentMessage
+	heard map[seriesAt]int // the number of the last message that a subscriber has got
+
+	// heardOlder has the processes that have delivered a message from before their start. The next messages may be
+	// gone with the process before, because a restart publishes none again.
+	heardOlder map[*process]bool
+
+	needless string // describes the first disconnection without cause; "": there is none
 }
 
 // sentMessage is a message that a client has sent.
@@ -91,7 +96,7 @@ func (s *server) noteFrame(from *process, f peer.Frame) {
 
 func (w *World) newDisconnections() disconnections {
 	w.subscribes = true
-	return disconnections{w: w, heard: map[seriesAt]int{}}
+	return disconnections{w: w, heard: map[seriesAt]int{}, heardOlder: map[*process]bool{}}
 }
 
 // hasOlderLevel reports whether a server has yet to learn that its cluster has the newest level.
@@ -113,6 +118,12 @@ func (d *disconnections) noteSent(s *server, series, number int) {
 // noteHeard notes that a subscriber at a server has got a message.
 func (d *disconnections) noteHeard(s *server, series, number int) {
 	d.heard[seriesAt{series, s.process}] = number
+	for _, m := range slices.Backward(d.sent) {
+		if m.series == series && m.number == number {
+			d.heardOlder[s.process] = d.heardOlder[s.process] || m.at < s.process.began
+			return
+		}
+	}
 }
 
 // judge checks the end of a subscriber's connection to a server.
@@ -149,7 +160,7 @@ func (d *disconnections) cause(s *server) string {
 		case m.number <= d.heard[seriesAt{m.series, here}]:
 		case m.at <= here.snapshot:
 			return "a snapshot may have replaced a message"
-		case m.at < here.began:
+		case m.at < here.began && !d.heardOlder[here]: // no subscriber here can see a gap
 		case m.olderLevel:
 			return "a message is of an older level"
 		case m.at <= d.w.lastDeath || removal:

@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"runtime/debug"
@@ -434,8 +435,9 @@ func (w *World) run() {
 	w.peace()
 	w.lookAtLosses()
 	w.soon(func() string { return messages.missing(false) })
+	announcers.revealGaps()
 	w.soon(announcers.missing)
-	if why := announcers.disorder(); why != "" {
+	if why := cmp.Or(announcers.disorder(), announcers.needless, messages.needless); why != "" {
 		w.Failf("%s", why)
 	}
 	w.registers.judge()
