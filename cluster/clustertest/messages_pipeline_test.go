@@ -85,3 +85,36 @@ func TestScenarioAPipelinedMessageStaysAPlainOne(t *testing.T) {
 		assert.Contains(t, listener.reply(5), "alone")
 	})
 }
+
+func TestScenarioAPipelinedMessageHasTheRightsOfItsOwnUser(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		for _, login := range []string{"AUTH mute secret", "HELLO 2 AUTH mute secret"} {
+			c := w.talk(w.servers[0])
+			c.say("ACL SETUSER mute on >secret ~* +@all resetchannels")
+			replies := c.inOnePipeline("SET a 1", "PUBLISH news x", login, "PUBLISH news y")
+			assert.Equal(t, ":0", replies[1])
+			assert.Contains(t, replies[3], "NOPERM")
+		}
+	})
+}
+
+func TestScenarioAPipelineRemovesNothingBeforeItsMessageHasLeft(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		const script = `EVAL "return redis.call('DEL', KEYS[1])" 1 jobs`
+		for _, removal := range []string{"DEL jobs", "RPOPLPUSH jobs done", script, "MULTI\r\nLPOP jobs\r\nEXEC"} {
+			leader, followers := w.roles()
+			worker, other, listener := w.talk(followers[0]), w.talk(leader), w.talk(leader)
+			listener.say("SUBSCRIBE news")
+			worker.say("RPUSH jobs x")
+			w.net.cuts[wire{leader.number, followers[0].number}] = true // the worker's node learns of no commit
+			worker.line.Send([]byte("SET result 1\r\nPUBLISH news done\r\n" + removal + "\r\n"))
+			w.pass(100 * time.Millisecond)
+			require.Empty(t, listener.replies[1:])
+			assert.Equal(t, []string{":1", ":1"}, other.inOnePipeline("DEL result", "EXISTS jobs"), removal)
+			w.net.heal()
+			w.pass(3 * time.Second)
+			assert.Contains(t, listener.reply(1), "done")
+			assert.Equal(t, []string{":0"}, other.inOnePipeline("EXISTS jobs"))
+		}
+	})
+}

@@ -79,7 +79,7 @@ func (s *Session) keepsOrder(r *Round, target int, cmd *cache.Command, args [][]
 		return false
 	}
 	if r.routes != nil {
-		if (r.trailing != nil || r.publishes && r.spreadsWith(target)) && script.MayPublish(cmd, args) {
+		if r.publishes && r.spreadsWith(target) && script.MayPublish(cmd, args) {
 			return false // the messages of a client keep their order
 		}
 		return !r.spreadsWith(target) ||

@@ -1,13 +1,16 @@
 package session
 
 import (
+	"strings"
+
 	"duva/cache"
+	"duva/cluster/internal/command/trait"
 	"duva/resp"
 )
 
 // In a cluster, a PUBLISH behind a write joins the round of that write, so that SET and PUBLISH in turns share a
 // commit. Such a message trails: it is in no batch, and the driver sends it when all commands before it have their
-// outcome. So it needs neither a majority nor the disk. Later commands may run before it leaves, unless they publish.
+// outcome. So it needs neither a majority nor the disk. Some later commands may run before it leaves.
 
 // trailing has the trailing messages of a round.
 type trailing struct {
@@ -24,6 +27,21 @@ func (s *Session) trails(r *Round) bool {
 		return false
 	}
 	return r.trailing != nil || r.writes() && s.shared.Trails()
+}
+
+// joinsTrailing reports whether a command may join a round with trailing messages, and so run before these leave.
+func (s *Session) joinsTrailing(cmd *cache.Command) bool {
+	switch {
+	case cmd.Scope == cache.ScopeSession: // the messages must leave with the rights of the present user
+		return cmd.Has(trait.Readmittable) || cmd == s.shared.exec
+	case cmd.Scope == cache.ScopeScript: // it may publish, or remove something
+		return false
+	case cmd.Flags&cache.Write == 0, cmd.Name == "expire", cmd.Name == "pexpire":
+		return true
+	}
+	// A removal may acknowledge a job, whose message nobody would repeat if this node died. Or it releases a lock, and
+	// the message of the next holder could come first.
+	return cmd.Flags&cache.DenyOOM != 0 && !strings.Contains(cmd.KeyAccess, "delete")
 }
 
 // addTrailing adds a trailing PUBLISH.

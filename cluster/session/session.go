@@ -438,6 +438,9 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 		}
 		s.asksIdle = s.asksIdle || cmd == s.shared.idleTime
 	}
+	if r.trailing != nil && !s.joinsTrailing(cmd) {
+		return false
+	}
 	if cmd.Scope != cache.ScopeKeys && s.audits(cmd) {
 		if r.txns.on {
 			return false // its record needs a place that does not change
