@@ -26,19 +26,23 @@ func (p *Pipeline) pastOf(e *proposal) []byte {
 	if p.AppendPast == nil || p.Terms.Level < level.Pasts {
 		return nil
 	}
-	publishes := false
+	publishes, complete := false, true
 	for r := e.parts.first; r != nil; r = r.next {
 		for c := r.Batch.First; c != r.last.Next; c = c.Next {
 			if c.Cmd.Flags&cache.PubSub == 0 && (c.Cmd.Handler == nil || !script.MayPublish(c.Cmd, c.Args)) {
 				continue
 			}
 			if c.Cmd.Flags&(cache.Write|cache.ReadOnly) == 0 {
-				return nil // its messages are neither in the entry, nor have they been sent yet
+				r.sendsPlain = true // its messages are neither in the entry, nor have they been sent yet
 			}
 			publishes = publishes || proposed(c)
 		}
+		complete = complete && !r.sendsPlain
+		if r.sendsPlain && r.Then != nil {
+			r.Then.sendsPlain = true
+		}
 	}
-	if !publishes {
+	if !publishes || !complete {
 		return nil
 	}
 	p.pasts.next = p.AppendPast(p.pasts.next[:0], p.Number)

@@ -23,7 +23,8 @@ type Request struct {
 	replies int  // bytes of those to the earlier batches that share its confirmation
 	ran     int  // calls of those batches in the present turn
 
-	confirmed bool // it may read
+	confirmed  bool // it may read
+	sendsPlain bool // it publishes outside the log, perhaps only after its rest has been proposed: see pastOf
 
 	next  *Request
 	last  *cache.Call // the last call that runs with the entry; nil: not in an entry, and the batch may stop when it is full
