@@ -65,6 +65,7 @@ func TestScenarioAStalledFollowerIsUnreadyUntilItHasCaughtUp(t *testing.T) {
 			runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
 				leader, followers := w.roles()
 				sick := followers[0]
+				w.pass(time.Second) // otherwise the stall may hit the last, short write of the formation instead
 				stall(sick)
 				w.storeBulk(t, leader, bulkBytes)
 				w.pass(100 * time.Millisecond)
