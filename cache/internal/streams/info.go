@@ -118,7 +118,7 @@ func XInfoStream(c *Call) {
 	r.Map(fieldsOf(&st, 10-min(1, len(options)), 6))
 	module.AppendIntField(r, "length", st.Length)
 	module.AppendIntField(r, "radix-tree-keys", st.Nodes)
-	module.AppendIntField(r, "radix-tree-nodes", c.radixNodes(&st))
+	module.AppendIntField(r, "radix-tree-nodes", c.radixNodes(&st, count))
 	r.BulkString("last-generated-id")
 	appendStreamID(r, st.Last)
 	r.BulkString("max-deleted-entry-id")
@@ -160,9 +160,10 @@ const (
 	radixSampleLevel = 11
 )
 
-// radixNodes returns the field radix-tree-nodes, which describes a structure that only Redis has.
-func (c *Call) radixNodes(st *stream.Stream) int {
-	if c.Below(radixSampleLevel) {
+// radixNodes returns the field radix-tree-nodes, which describes a structure that only Redis has. shown limits the
+// entries in the reply. A reply with many of them is long anyway, so a small sample would save little.
+func (c *Call) radixNodes(st *stream.Stream, shown int64) int {
+	if c.Below(radixSampleLevel) || shown >= int64(st.Nodes) {
 		return st.RadixNodes()
 	}
 	return st.EstimateRadixNodes(radixSample)
