@@ -12,8 +12,8 @@ import (
 
 // disconnections checks that a server disconnects a subscriber only for a cause. Either the server ends or leaves the
 // cluster, or it lacks a message that may be gone. The check uses what has happened to the processes and the network,
-// and ignores the reason that the server gives. Stalls, pauses and failovers are no cause, because the faults of a
-// world are too short to fill a buffer.
+// and ignores the reason that the server gives. Stalls, pauses and failovers are no cause, unless together they
+// keep two processes apart for longer than a sender keeps its messages.
 type disconnections struct {
 	w     *World
 	sent  []sentMessage
@@ -45,7 +45,12 @@ type process struct {
 	paused   time.Duration              // when its last pause began
 	snapshot time.Duration              // when the last part of a snapshot arrived; 0: never
 	greeted  map[*process]time.Duration // when the first probe of another process arrived
+	reached  map[*process]time.Duration // when the last frame of another process arrived
+	expired  time.Duration              // a sender has been unable to repeat its messages up to this time; 0: never
 }
+
+// repeatTime is the time for which the manual says that a sender can repeat a message.
+const repeatTime = 10 * time.Second
 
 // closeTime is the longest time until a client notices that a running server has closed its connection.
 const closeTime = 100 * time.Millisecond
@@ -76,8 +81,20 @@ func (w *World) cutLink(a, b *server) {
 	w.net.cuts[wire{b.number, a.number}] = true
 }
 
+// noteReached notes that a process handles a frame of another one.
+func (p *process) noteReached(from *process, now time.Duration) {
+	if p.reached == nil {
+		p.reached = map[*process]time.Duration{}
+	}
+	if last, met := p.reached[from]; met && now-last >= repeatTime {
+		p.expired = now - repeatTime
+	}
+	p.reached[from] = now
+}
+
 // noteFrame notes a frame that the process of a server receives.
 func (s *server) noteFrame(from *process, f peer.Frame) {
+	s.process.noteReached(from, s.w.Elapsed())
 	const probe = 2 // the first byte of the frame with which package broadcast begins on a link
 	if f.Kind == peer.Broadcast && f.Body[0] == probe && s.process.greeted[from] == 0 {
 		s.process.greeted[from] = s.w.Elapsed()
@@ -161,6 +178,8 @@ func (d *disconnections) cause(s *server) string {
 		case m.at <= here.snapshot:
 			return "a snapshot may have replaced a message"
 		case m.at < here.began && !d.heardOlder[here]: // no subscriber here can see a gap
+		case m.at <= here.expired:
+			return "a link was down for longer than a message is kept"
 		case m.olderLevel:
 			return "a message is of an older level"
 		case m.at <= d.w.lastDeath || removal:
