@@ -11,13 +11,14 @@ import (
 	"duva/resp"
 )
 
-func TestXInfoStreamLooksAtAllNodesOnlyInOldLogEntries(t *testing.T) {
-	tc, filling := newTestClient(t), strings.Repeat("x", 5000) // each entry has a node
-	for i := range 256 {
+func TestXInfoStreamEstimatesOnlyInOldLogEntries(t *testing.T) {
+	tc, filling := newTestClient(t), strings.Repeat("x", 2200) // each entry has a node
+	for i := range 10_000 {
 		tc.do("XADD", "events", "1-"+strconv.Itoa(i), "a", filling)
 	}
-	// The tree has a node for the common bytes, one that branches, and one for each id.
-	for level, nodes := range map[uint8]int{10: 2 + 256, 11: 2 * (2 + 128), 0: 2 * (2 + 128)} {
+	tc.do("XADD", "events", "2-0", "a", filling)
+	// The first ids have a node for their common bytes, 41 that branch, and one each. The last id adds four.
+	for level, nodes := range map[uint8]int{10: 10_043, 11: 10_046, 0: 10_046} {
 		var r resp.Reply
 		args := bytes.Fields([]byte("XINFO STREAM events"))
 		c := tc.call(tc.table.Resolve(args, &r), args, &r)

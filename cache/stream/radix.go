@@ -6,14 +6,11 @@ import "slices"
 const mostCounted = 10_000
 
 // RadixNodes returns the number of nodes that the radix tree of Redis has for this stream. Only XINFO shows it.
-func (s *Stream) RadixNodes() int { return s.EstimateRadixNodes(mostCounted) }
-
-// EstimateRadixNodes is RadixNodes by a sample of the first nodes. It is exact if the stream has no others.
-func (s *Stream) EstimateRadixNodes(sample int) int {
+func (s *Stream) RadixNodes() int {
 	if s.Nodes == 0 {
 		return 1
 	}
-	n := min(s.Nodes, max(sample, 1))
+	n := min(s.Nodes, mostCounted)
 	ids := make([][idBytes]byte, 0, n)
 	s.m.Each(1, n, false, func(k uint64, name, _ []byte) bool {
 		ids = append(ids, [idBytes]byte(appendID(nil, idOf(k, name, idBits, seqBits))))

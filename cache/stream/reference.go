@@ -110,8 +110,7 @@ func (s *Stream) TrimEach(t Trim, how References, visit func([]ID)) (removed int
 		visit(ids)
 		// Only the first node may be empty: see Add.
 		if int64(len(gone)) == n.live && (entire || rank > 1) {
-			s.m.Remove(rank, 1)
-			s.Nodes--
+			s.removeNode(rank)
 		} else if rank++; len(gone) > 0 {
 			s.mark(&n, gone)
 		}

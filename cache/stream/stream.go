@@ -21,9 +21,10 @@ type Stream struct {
 	// It is not stored.
 	Legacy bool
 
-	// These two are stored with the head.
+	// These are stored with the head.
 	released   uint32 // pending entries of all groups that have no consumer
 	idempotent bool   // the stream has keys for XADD IDMP
+	radix      int    // see ExactRadixNodes
 
 	messages Idempotence // see idempotence
 }
@@ -121,7 +122,7 @@ func Open(v *types.Container, memory *Memory) (s Stream, exists bool) {
 	head := (*[headBytes]byte)(b)
 	n := func(i int) uint64 { return binary.LittleEndian.Uint64(head[8*i:]) }
 	s.Head = Head{int64(n(0)), ID{n(1), n(2)}, ID{n(3), n(4)}, ID{n(5), n(6)}, int64(n(7)), int(uint32(n(8))), uint32(n(9))}
-	s.idempotent, s.released = n(8)>>32 != 0, uint32(n(9)>>32)
+	s.radix, s.idempotent, s.released = int(n(8)>>33), n(8)>>32&1 != 0, uint32(n(9)>>32)
 	return s, true
 }
 
@@ -145,7 +146,7 @@ func (s *Stream) Save() {
 		idempotent = 1
 	}
 	for i, n := range [...]uint64{uint64(h.Length), h.Last.Ms, h.Last.Seq, h.First.Ms, h.First.Seq, h.Deleted.Ms, h.Deleted.Seq, uint64(h.Added),
-		idempotent<<32 | uint64(h.Nodes), uint64(s.released)<<32 | uint64(h.Groups)} {
+		uint64(s.radix)<<33 | idempotent<<32 | uint64(h.Nodes), uint64(s.released)<<32 | uint64(h.Groups)} {
 		binary.LittleEndian.PutUint64(b[8*i:8*i+8], n)
 	}
 }
@@ -164,8 +165,7 @@ func (s *Stream) Add(id ID, fields [][]byte) {
 	}
 	if s.Length == 0 && s.Nodes > 0 && !s.nodeAt(s.Nodes).id.Less(id) {
 		// Trim has left a node with deleted entries only, and XSETID has lowered Last. The ids of the nodes must ascend.
-		s.m.Remove(1, s.Nodes)
-		s.Nodes = 0
+		s.removeFirstNodes(s.Nodes)
 	}
 	if s.Nodes == 0 || !s.extend(id, fields, size) {
 		if s.Nodes > 0 {
@@ -174,7 +174,7 @@ func (s *Stream) Add(id ID, fields [][]byte) {
 		s.memory.text = appendNode(s.memory.text[:0], id, fields)
 		k := nodeKey(id)
 		s.m.Set(k.k, k.name(), s.memory.text)
-		s.Nodes++
+		s.countAddedNode()
 	}
 	s.Length++
 	s.Added = min(s.Added, math.MaxInt64-1) + 1 // XSETID can set any number, and a dump with a negative one is invalid
@@ -368,8 +368,7 @@ func (s *Stream) Delete(id ID) bool {
 	rank := s.locate(id)
 	n := s.nodeAt(rank)
 	if n.live == 1 {
-		s.m.Remove(rank, 1)
-		s.Nodes--
+		s.removeNode(rank)
 	} else {
 		s.mark(&n, []int{e.from})
 	}
@@ -452,8 +451,7 @@ func (s *Stream) Trim(t Trim) (removed int64) {
 		break
 	}
 	if nodes > 0 {
-		s.m.Remove(1, nodes)
-		s.Nodes -= nodes
+		s.removeFirstNodes(nodes)
 	}
 	s.Length = length
 	if removed > 0 {

@@ -72,6 +72,7 @@ func (m *model) check(t *testing.T, s *Stream) {
 	})
 	require.Equal(t, m.ids, ids)
 	require.EqualValues(t, len(ids), s.Length)
+	require.Equal(t, s.RadixNodes(), s.ExactRadixNodes())
 	if len(ids) > 0 {
 		require.Equal(t, []ID{ids[0], ids[len(ids)-1]}, []ID{s.First, s.LastEntry()})
 	}

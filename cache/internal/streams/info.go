@@ -118,7 +118,7 @@ func XInfoStream(c *Call) {
 	r.Map(fieldsOf(&st, 10-min(1, len(options)), 6))
 	module.AppendIntField(r, "length", st.Length)
 	module.AppendIntField(r, "radix-tree-keys", st.Nodes)
-	module.AppendIntField(r, "radix-tree-nodes", c.radixNodes(&st, count))
+	module.AppendIntField(r, "radix-tree-nodes", c.radixNodes(&st))
 	r.BulkString("last-generated-id")
 	appendStreamID(r, st.Last)
 	r.BulkString("max-deleted-entry-id")
@@ -153,20 +153,16 @@ func XInfoStream(c *Call) {
 	}
 }
 
-const (
-	radixSample = 128 // nodes that XINFO STREAM looks at, however long the stream is
+// exactRadixLevel is the first level on which radix-tree-nodes is exact for a very long stream, too. A script in an
+// older entry may have stored the estimate.
+const exactRadixLevel = 11
 
-	// radixSampleLevel is the first level with that limit. A script in an older entry may have stored the number.
-	radixSampleLevel = 11
-)
-
-// radixNodes returns the field radix-tree-nodes, which describes a structure that only Redis has. shown limits the
-// entries in the reply. A reply with many of them is long anyway, so a small sample would save little.
-func (c *Call) radixNodes(st *stream.Stream, shown int64) int {
-	if c.Below(radixSampleLevel) || shown >= int64(st.Nodes) {
+// radixNodes returns the field radix-tree-nodes, which describes a structure that only Redis has.
+func (c *Call) radixNodes(st *stream.Stream) int {
+	if c.Below(exactRadixLevel) {
 		return st.RadixNodes()
 	}
-	return st.EstimateRadixNodes(radixSample)
+	return st.ExactRadixNodes()
 }
 
 // appendFull appends the entries and groups of a stream, with at most count entries in each list.
