@@ -45,6 +45,8 @@ type joining struct {
 	commonLevel  int    // the highest level that all nodes know with which this one creates a cluster; 0: it is alone
 	commonSpread string // their list of spread-keys
 
+	bans membership.Bans // of the other nodes that ask this one
+
 	fetched bool // fetchesBackup has begun its work
 
 	refusals int    // attempts to register that have failed
@@ -295,6 +297,10 @@ func (a *memberActor) admit(q *question, reply func([]byte)) {
 		a.whenJudged(from, commit, func(verdict membership.Verdict) {
 			if !verdict.Accepts() {
 				reply(encode(answer{Refusal: contested}))
+				return
+			}
+			if refusal := a.join.bans.Refusal(node.ID, a.now()); refusal != "" && !q.Meet {
+				reply(encode(answer{Refusal: refusal, Members: a.addresses(), Spread: a.offeredSpread()}))
 				return
 			}
 			a.propose(&topology.Entry{Kind: topology.JoinEntry, Node: node, Meet: q.Meet}, func(refusal string, err error) {

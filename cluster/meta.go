@@ -156,6 +156,7 @@ func (a *memberActor) learn(t *topology.Topology) {
 		a.m.noteEmptied(&a.topo, shards)
 	}
 	a.topo = *t
+	a.join.bans.Learn(t, a.now())
 	a.recordMembers()
 	a.groups.Show(&a.topo)
 	a.keepSpread()

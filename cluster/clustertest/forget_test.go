@@ -92,6 +92,25 @@ func TestScenarioAServerReturnsAfterItWasForgotten(t *testing.T) {
 	})
 }
 
+// A forgotten server starts again, and does not know of its removal. The wall clocks say that an hour has passed.
+func TestScenarioAWrongClockDoesNotEndABan(t *testing.T) { // cluster:N4
+	simtest.Slow(t)
+	runQuiet(t, Plan{Servers: 4, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+		w.pass(calmTime)
+		leader := w.leader(0)
+		forgotten := w.others(leader)[0]
+		id := forgotten.id()
+		forgotten.crash(false)
+		w.remove(forgotten)
+		w.until(restWithin, func() string { return strings.TrimPrefix(w.talk(leader).do("CLUSTER", "FORGET", id), "+OK") })
+		leader.host.Ahead = time.Hour
+		w.servers = append(w.servers, forgotten)
+		forgotten.start()
+		w.pass(10 * time.Second)
+		require.Len(t, leader.member.Audit().Topology.Members, 3)
+	})
+}
+
 // The meta group takes the replica of a voter away to make it a learner, and the new replica takes long to arrive.
 func TestScenarioAMemberWithoutAMetaReplicaStaysAMember(t *testing.T) {
 	simtest.Slow(t)

@@ -8,6 +8,7 @@
 //	Rivalry          the relation to a node in join that belongs to another cluster
 //	CloneCheck       a restarted node finds out whether it runs on a copy of a data directory
 //	Admission        a member accepts one process of each other node
+//	Bans             keeps a forgotten node out for a minute, whatever the wall clocks say
 //	QuorumLossCheck  finds the groups in memory that have lost their majority
 //	ReuseGuard       keeps a new cluster of one from serving the clients of an earlier one at its address
 //
