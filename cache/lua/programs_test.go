@@ -121,7 +121,11 @@ func FuzzRun(f *testing.F) {
 	for _, p := range readPrograms(f) {
 		f.Add(p.text)
 	}
+	for text := range purges {
+		f.Add(text)
+	}
 	f.Fuzz(func(t *testing.T, text string) {
+		IsPurge(text)
 		s := New()
 		s.Globals().Seal()
 		script, err := Compile("@user_script", text)

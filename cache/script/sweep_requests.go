@@ -259,6 +259,9 @@ func (s *SingleSweep) Part(i int) [][]byte {
 	args := r.args
 	switch r.kind {
 	case listKeys:
+		if s.purge {
+			room = min(room, maxPurgeRoom)
+		}
 		args = append(eval(listScript, askAnchor, r.from), decimal(room))
 		for _, q := range r.queries {
 			args = append(args, decimal(q.db), []byte(q.pattern), []byte(q.kind))
@@ -282,18 +285,15 @@ func (s *SingleSweep) Part(i int) [][]byte {
 	return args
 }
 
-// overloads reports whether a request would give its shard more than maxRequestKeys in one wave. It would then wait
-// behind a long script, and a write fails if it waits too long for its log.
+// overloads reports whether a request would make a wave write more than maxRequestKeys. Shards share their cores, so it
+// and other clients would wait behind long scripts, and a write fails if it waits too long for its log.
 func (s *SingleSweep) overloads(i int) bool {
 	if s.requests[i].kind != writeKeys {
 		return false
 	}
-	shardOf := func(r request) int { return s.call.Layout.Shard(int(r.keys[0].slot)) }
 	keys := 0
 	for _, r := range s.requests[:i+1] {
-		if shardOf(r) == shardOf(s.requests[i]) {
-			keys += len(r.keys)
-		}
+		keys += len(r.keys)
 	}
 	return keys > maxRequestKeys
 }
@@ -345,6 +345,9 @@ func (s *SingleSweep) Add(reply resp.Value) bool {
 	case len(reply.List) != 2 || reply.List[0].Kind != resp.KindInt || reply.List[1].Err() != "":
 		s.exceeded = true // the request has run out of steps or memory
 		s.unlisted = s.unlisted || r.kind == listKeys
+	case r.kind == listKeys && s.purge && reply.List[1].List[0].Int == 0: // the shard has more keys
+		s.Outcome.PerShard = true
+		return false
 	case r.kind == listKeys:
 		s.addLists(r, int(reply.List[0].Int), reply.List[1].List)
 	default:

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"duva/cache"
+	"duva/cache/lua"
 	"duva/resp"
 )
 
@@ -17,7 +18,7 @@ import (
 //     the client gets its reply. Anything else is refused before a change.
 //
 // Some calls still run in each shard, as in sweep.go, because they would otherwise fail where level 10 is right:
-// see SingleSweep.choose and SingleSweep.chooseBeyondLimits.
+// see SingleSweep.choose and SingleSweep.chooseBeyondLimits. So does a large purge, whose text proves that right.
 
 // Limits of the trials that collect lists and keys. Beyond them, see SingleSweep.chooseBeyondLimits.
 const (
@@ -27,6 +28,12 @@ const (
 
 // manyWrites is the number of keys from which a run in each shard is preferred, because it needs fewer log entries.
 const manyWrites = 10_000
+
+// A purge needs no trial: see lua.IsPurge. Listing its keys only pays if they are few, so that no replica has to scan.
+const (
+	maxPurgeRoom = 32 << 10 // for the list of a shard, about 200 keys; beyond it, the script runs in each shard
+	maxPurgeText = 4 << 10  // a longer script counts as no purge, because each call parses it
+)
 
 // maxPartSteps limits the trials of SingleSweep.tryParts together.
 const maxPartSteps = 3 * maxTrialSteps
@@ -77,6 +84,7 @@ type SingleSweep struct {
 	call   SweepCall
 	store  *Store
 	engine *Engine // for trials
+	purge  bool    // see lua.IsPurge
 
 	queries []keyQuery // in the order in which the script has asked for them
 	lists   map[keyQuery][]*sweptKey
@@ -99,10 +107,12 @@ type SingleSweep struct {
 
 // NewSweep begins a sweep. Any goroutine may call it.
 func (s *Store) NewSweep(call SweepCall) *SingleSweep {
+	text := call.Script.Text
 	return &SingleSweep{
 		call:   call,
 		store:  s,
 		engine: NewEngine(&Store{Table: s.Table, Rights: s.Rights}, true),
+		purge:  call.Plan.Sweep != nil && len(text) <= maxPurgeText && lua.IsPurge(string(text)),
 		lists:  map[keyQuery][]*sweptKey{},
 	}
 }

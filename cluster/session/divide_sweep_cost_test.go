@@ -2,7 +2,9 @@ package session
 
 import (
 	"runtime"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -20,15 +22,35 @@ const flushGroup = `local at, n = 0, 0
 	until at == 0
 	return n`
 
+// guardedFlush needs a trial, because its text does not prove that it deletes all its keys.
+var guardedFlush = strings.Replace(flushGroup, "until at == 0", "until at == 0 or n > 500000", 1)
+
+func TestALargeSweepWithoutAConditionNeedsNoTrial(t *testing.T) {
+	const keys = 9000
+	w := newSweepWorld(t)
+	w.fill("c:", keys)
+	w.fill("job:", 10)
+	assert.Equal(t, ":9000", w.eval(flushGroup, "c:*"))
+	assert.Equal(t, []string{"ask", "sweep"}, slices.Compact(w.anchors))
+	assert.Equal(t, ":10", w.other("DBSIZE"))
+
+	w.fill("c:", 1000)
+	assert.Equal(t, ":1000", w.eval(flushGroup, "c:*"))
+	assert.Equal(t, []string{"ask", "write"}, w.anchors, "for a few keys, the replicas need not scan")
+
+	w.fill("c:", keys)
+	assert.Equal(t, ":-1", w.eval(findKeys+"if #all > 8999 then return -1 end "+deleteKeys+"return n", "c:*"))
+}
+
 func TestALargeSweepAllocatesLittleForEachKey(t *testing.T) {
 	const keys = 10_000
 	w := newSweepWorld(t)
 	w.fill("c:", keys)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	assert.Equal(t, ":10000", w.eval(flushGroup, "c:*"))
+	assert.Equal(t, ":10000", w.eval(guardedFlush, "c:*"))
 	runtime.ReadMemStats(&after)
-	assert.Equal(t, []string{"ask", "write"}, w.anchors)
+	assert.Equal(t, []string{"ask", "write"}, slices.Compact(w.anchors))
 	assert.Less(t, (after.Mallocs-before.Mallocs)/keys, uint64(8))
 	assert.Less(t, (after.TotalAlloc-before.TotalAlloc)/keys, uint64(1000))
 }
@@ -59,12 +81,15 @@ func TestASweepListsAnyNameAndCountsEachKeyOnce(t *testing.T) {
 	assert.Equal(t, ":0", w.other("DBSIZE"))
 }
 
-func TestASweepGivesAShardOneLongRequestAtATime(t *testing.T) {
+func TestASweepLimitsTheWritesThatItSendsAtOnce(t *testing.T) {
 	w := newSweepWorld(t)
 	w.fill("job:", 5000)
 	w.fill("c:", 1)
-	assert.Equal(t, ":5001", w.eval(flushGroup, "*"))
-	assert.Equal(t, []string{"ask", "write", "write", "write"}, w.anchors)
+	assert.Equal(t, ":5001", w.eval(guardedFlush, "*"))
+	assert.Equal(t, []string{"ask", "write", "write", "write", "write"}, w.anchors)
+	w.fill("c:", 5500)
+	assert.Equal(t, ":5500", w.eval(guardedFlush, "*"))
+	assert.Equal(t, []string{"ask", "write", "write", "write"}, w.anchors, "shards share their cores")
 }
 
 func BenchmarkLargeSweep(b *testing.B) {

@@ -265,7 +265,7 @@ func TestASweepBeyondItsMemoryRunsInEachShardUnlessThatIsWrong(t *testing.T) {
 	w.fill("job:", 1000)
 	w.bounds.Most.Store(64 << 10)
 	assert.Contains(t, w.eval(findKeys+guardKeys+deleteKeys+"return n", "c:*"), "nothing has changed")
-	assert.Equal(t, ":1000", w.eval(findKeys+deleteKeys+"return n", "c:*"))
+	assert.Equal(t, ":1000", w.eval(findKeys+deleteKeys+"return math.max(n, 0)", "c:*"))
 	assert.Contains(t, w.anchors, "sweep")
 	assert.Equal(t, ":1000", w.eval(findKeys+requeue+"return #all", "job:*"))
 }
