@@ -85,15 +85,16 @@ func budgetChecksum(level uint8, entries int) string {
 	return fmt.Sprintf("%08x", sum.Sum32())
 }
 
-// Release 0.7.0 has computed these checksums. If one changes, a stored log no longer replays to the same keys.
+// Release 0.7.0 has computed these checksums, and 0.8.0 those of level 10. If one changes, a stored log no longer
+// replays to the same keys.
 func TestTheBudgetsOfReleasedLevelsNeverChange(t *testing.T) {
-	want := map[uint8]string{7: "380b9e03", 8: "0b473849", 9: "49ccfbdb"}
+	want := map[uint8]string{7: "380b9e03", 8: "0b473849", 9: "49ccfbdb", 10: "3469f2d6"}
 	for level, sum := range want {
 		assert.Equal(t, sum, budgetChecksum(level, 30), "level %d", level)
 	}
 	t.Run("many entries", func(t *testing.T) {
 		simtest.Long(t)
-		for level, sum := range map[uint8]string{7: "9e2d5a8d", 8: "776ece8a", 9: "733ac616"} {
+		for level, sum := range map[uint8]string{7: "9e2d5a8d", 8: "776ece8a", 9: "733ac616", 10: "7e038b84"} {
 			assert.Equal(t, sum, budgetChecksum(level, 600), "level %d", level)
 		}
 	})
