@@ -173,7 +173,7 @@ func (c *conn) loop() { // seed:A6
 		c.end(err)
 		return
 	}
-	direct := haveRaw && !c.out.sealed
+	direct := !c.srv.portable && !c.out.sealed
 	if direct {
 		_ = raw.Control(tellRest)
 		c.socket = raw
@@ -191,9 +191,11 @@ func (c *conn) loop() { // seed:A6
 			continue
 		case direct:
 			err = raw.Read(c.readable)
+		case c.client.Postponed() && c.srv.portable:
+			err = c.watchByReading(raw)
 		case c.client.Postponed():
 			err = raw.Read(c.left)
-		case c.out.sealed && c.mayJoin():
+		case c.out.sealed && !c.srv.portable && c.mayJoin():
 			c.rest()
 			c.member.joins = true
 		case c.client.Delayed():

@@ -346,10 +346,14 @@ func (p *Peers) takeRelay(address string, proto int8) *relay {
 // run it.
 func (r *relay) hungUp() (end bool) {
 	raw, err := transport(r.conn).(syscall.Conn).SyscallConn()
-	if err != nil || !haveRaw {
-		return err != nil
+	if err != nil {
+		return true
 	}
 	err = raw.Read(func(fd uintptr) bool {
+		if !haveRaw {
+			end = !silent(fd)
+			return true
+		}
 		_, _, errno := recvFD(fd, make([]byte, 1))
 		end = errno != syscall.EAGAIN
 		return true

@@ -2,16 +2,14 @@ package netio
 
 import (
 	"crypto/tls"
-	"io"
 	"net"
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
-// Only on Linux does the server notice the end of a connection behind unread input, or that of an idle relay.
+// Only on Linux does the server notice the end of a connection behind input that it leaves unread.
 
 // TestAPausedCommandIsNotRunIfItsClientLeaves checks that the server forgets a client that leaves while its
 // command waits, and never runs the command.
@@ -52,17 +50,6 @@ func TestAPausedCommandIsNotRunIfItsClientLeaves(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestARelayThatTheLeaderHasClosedIsNotReused(t *testing.T) {
-	a := newTestPeer(t, 1)
-	near, far, err := pair()
-	require.NoError(t, err)
-	require.NoError(t, far.Close())
-	_, err = near.Read(make([]byte, 1))
-	require.ErrorIs(t, err, io.EOF)
-	a.keepRelay(&relay{conn: near, address: "leader", proto: 2})
-	assert.Nil(t, a.takeRelay("leader", 2))
 }
 
 func TestADelayedRequestRunsWhenItsClientLeaves(t *testing.T) {

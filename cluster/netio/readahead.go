@@ -47,21 +47,27 @@ func (c *conn) beginAhead() (begun bool) {
 	if c.stranger && c.client.Locked() {
 		return false
 	}
-	if c.ahead == nil {
-		a := &readAhead{wake: make(chan struct{}, 1), stopped: make(chan struct{}, 1)}
-		a.timer = time.AfterFunc(time.Hour, func() {
-			a.read(c.client, c.restoreSocket)
-			a.stopped <- struct{}{}
-		})
-		c.ahead = a
-	}
-	a := c.ahead
+	a := c.needAhead()
 	if a.source, a.busy = c.nc, nil; c.out.raw {
 		a.busy = c.socket
 	}
 	a.ending.Store(false)
 	a.timer.Reset(aheadAfter)
 	return true
+}
+
+// needAhead returns c.ahead, which it makes at the first call.
+func (c *conn) needAhead() *readAhead {
+	if c.ahead == nil {
+		a := &readAhead{wake: make(chan struct{}, 1), stopped: make(chan struct{}, 1)}
+		a.timer = time.AfterFunc(time.Hour, func() {
+			a.read(c.client, c.restoreSocket)
+			a.stopped <- struct{}{}
+		})
+		a.timer.Stop()
+		c.ahead = a
+	}
+	return c.ahead
 }
 
 // endAhead is called after the write. It may leave a deadline for reading behind, which wakes the driver once for nothing.
@@ -144,6 +150,28 @@ func (a *readAhead) awaitEnd(client *node.Client) {
 	case <-late.C:
 		client.DisconnectForInput(overfull)
 	}
+}
+
+const (
+	watchedInput = 4 * aheadChunk // the limit of watchByReading; about as much as a socket holds
+	watchedChunk = 128            // its first buffer is small, because most clients send nothing while they wait
+)
+
+// watchByReading waits once for input while the client's command is postponed, and keeps that input for later. Not all
+// systems report the end of a connection behind unread input, and a TLS client sends a record before it closes. At
+// watchedInput, further input stays in the socket, and conn.left watches that.
+func (c *conn) watchByReading(raw syscall.RawConn) error {
+	c.rest()
+	a := c.needAhead()
+	if a.bytes >= watchedInput || c.client.Locked() || !c.client.ReadAhead(a.bytes) {
+		return raw.Read(c.left)
+	}
+	if len(a.chunks) == 0 {
+		a.chunks = append(a.chunks, make([]byte, 0, watchedChunk))
+	}
+	err := a.fill(c.nc)
+	c.client.ReadAhead(a.bytes)
+	return err
 }
 
 // hasAhead reports whether input has been read ahead that the client can run now.

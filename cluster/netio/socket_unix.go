@@ -31,3 +31,9 @@ func isIPv6(fd uintptr) bool {
 	_, v6 := own.(*syscall.SockaddrInet6)
 	return v6
 }
+
+// silent reports whether a socket is open and has no input. It does not wait, and consumes nothing.
+func silent(fd uintptr) bool {
+	_, _, err := syscall.Recvfrom(int(fd), make([]byte, 1), syscall.MSG_PEEK)
+	return err == syscall.EAGAIN
+}

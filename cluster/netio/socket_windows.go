@@ -40,12 +40,21 @@ const (
 // would keep a processor busy.
 const unreadPause = 10 * time.Millisecond
 
-// hungUp reports whether the other end has closed the connection.
-func hungUp(fd uintptr) bool {
+// pollEvents returns the present events of a socket.
+func pollEvents(fd uintptr) uint16 {
 	p := pollFD{socket: fd, wanted: pollInput}
 	_, _, _ = wsaPoll.Call(uintptr(unsafe.Pointer(&p)), 1, 0) // after an error there are no events
-	if p.events == pollInput {
+	return p.events
+}
+
+// hungUp reports whether the other end has closed the connection.
+func hungUp(fd uintptr) bool {
+	events := pollEvents(fd)
+	if events == pollInput {
 		time.Sleep(unreadPause)
 	}
-	return p.events&pollEnded != 0
+	return events&pollEnded != 0
 }
+
+// silent reports whether a socket is open and has no input. It does not wait, and consumes nothing.
+func silent(fd uintptr) bool { return pollEvents(fd) == 0 }
