@@ -223,7 +223,7 @@ func TestManyChangesOfThePolicyDoNotStopTheLog(t *testing.T) {
 	assert.Equal(t, before+5, b.host.driver.groups[0].view.Commit)
 }
 
-// Each BGREWRITEAOF asks for a snapshot, and the driver may not get a processor meanwhile.
+// A caller may ask for a snapshot again and again, and the driver may not get a processor meanwhile.
 func TestWishesForASnapshotDoNotFillTheMailbox(t *testing.T) {
 	b := newBench(t, 1, 1)
 	b.leads()

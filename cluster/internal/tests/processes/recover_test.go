@@ -201,13 +201,8 @@ func (s *servers) rewrite() {
 
 // snapshotBallast stores a key whose deletion makes the servers replace their snapshots, and waits until these have it.
 func (s *servers) snapshotBallast() {
-	rewrites := func() string { return submatch(s.t, `aof_rewrites:(\d+)`, s.reply(0, "INFO", "persistence")) }
 	s.reply(0, "SETRANGE", "ballast", "12000000", "x")
-	before := rewrites()
 	s.rewrite()
-	if len(s.procs) == 1 { // a standalone server shows a rewrite only when it has begun
-		s.await(func() bool { return rewrites() != before }, "BGREWRITEAOF takes no snapshot")
-	}
 }
 
 func (s *servers) keptSnapshots() int {

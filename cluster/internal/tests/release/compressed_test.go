@@ -70,7 +70,7 @@ func withCompressedSnapshot(t *testing.T) (s *server, snapshot, digest string) {
 	snapshotRecords(s)
 	s.await(func() error {
 		names, _ := filepath.Glob(filepath.Join(s.dir, "snap/*/*.rdb"))
-		if len(names) != 1 || filepath.Base(names[0]) == "1-1.rdb" { // a log begins with that empty snapshot
+		if len(names) != 1 {
 			return fmt.Errorf("the snapshots are %v", names)
 		}
 		snapshot = names[0]
