@@ -29,10 +29,31 @@ func (h *Host) FollowerLease(id raft.Group) *pending.Keys {
 	if wanted := &g.followerLease.wanted; !wanted.Load() {
 		wanted.Store(true)
 	}
-	if l := g.followerLease.held.Load(); l != nil && raft.Time(l.until.Load()) > h.now() {
+	if l := g.followerLease.held.Load(); l != nil && raft.Time(l.until.Load()) > h.leaseNow() {
 		return &l.keys
 	}
 	return nil
+}
+
+// leaseNow returns the time to compare with the end of a lease that this node holds. The machines never see it: as
+// voters, and as leaders that wait for a holder, they must not count time that may not have passed.
+func (h *Host) leaseNow() raft.Time {
+	slept := h.slept() // first, because it forgets a suspend when the clock has passed the leases from before
+	return h.now() + slept
+}
+
+func (h *Host) slept() raft.Time {
+	if slept := h.opt.Ports.Slept; slept != nil {
+		return raft.Time(slept())
+	}
+	return 0
+}
+
+// shortenGrant limits a lease that the present Step grants to what remains of the leader's own. The machine still waits
+// for the holder as if that had the whole length.
+func (d *driver) shortenGrant(grant *raft.Message) {
+	passed := max(0, d.host.leaseNow()-d.stepped)
+	grant.Match -= min(grant.Match, raft.Index(passed))
 }
 
 func (d *driver) usesLeases() bool {
@@ -42,6 +63,7 @@ func (d *driver) usesLeases() bool {
 
 // askForLeases tells the machines for which clients have looked for a lease.
 func (d *driver) askForLeases() {
+	d.host.slept() // or else the first read after a quiet time would take all steps of the clock since for one
 	for _, g := range d.groups {
 		if wanted := &g.followerLease.wanted; wanted.Load() && d.usesLeases() {
 			wanted.Store(false)
