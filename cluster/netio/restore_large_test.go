@@ -29,7 +29,7 @@ func setRAM(t *testing.T, bytes int64) {
 
 func TestALargeStreamArrivesInPiecesWithItsGroups(t *testing.T) {
 	simtest.Slow(t)
-	setRAM(t, 64<<20)
+	setRAM(t, 48<<20)
 	source := startNode(t, "tcp", "--dir", t.TempDir())
 	source.askAll("XADD s 0-1 a 1;XADD s 0-2 a 2;XADD s 0-3 b -3 b 04;XADD s 0-4 a 4")
 	source.repeats(t, "'XADD', 's', i, 'body', text")
@@ -53,8 +53,8 @@ func TestALargeStreamArrivesInPiecesWithItsGroups(t *testing.T) {
 	assert.Equal(t, state(source), state(n))
 	assert.True(t, source.ask("XRANGE", "s", "-", "+") == n.ask("XRANGE", "s", "-", "+"))
 
-	setRAM(t, 1<<30)
-	n.accepts(t, "CONFIG RESETSTAT")
+	setRAM(t, 160<<20) // a full server would have nothing to spare
+	n.accepts(t, "CONFIG SET maxmemory 100mb;CONFIG RESETSTAT")
 	_, text = startHTTP(t, n).put("/api/restore?replace", file)
 	require.Equal(t, "restored 1 keys\n", text)
 	assert.NotContains(t, n.ask("INFO", "commandstats"), "cmdstat_xadd:", "with RAM to spare, one RESTORE is faster")
@@ -62,7 +62,7 @@ func TestALargeStreamArrivesInPiecesWithItsGroups(t *testing.T) {
 
 func TestALargeStreamWithoutRoomCostsNoLiveKey(t *testing.T) {
 	simtest.Slow(t)
-	setRAM(t, 64<<20)
+	setRAM(t, 48<<20)
 	source := startNode(t, "tcp")
 	source.repeats(t, "'XADD', 's', i, 'body', text")
 	_, file := startHTTP(t, source).get("/api/backup")
@@ -87,7 +87,7 @@ func TestALargeStreamWithoutRoomCostsNoLiveKey(t *testing.T) {
 
 func TestSkipRestoresLargeContainersInPiecesButNeverInPart(t *testing.T) {
 	simtest.Slow(t)
-	setRAM(t, 64<<20)
+	setRAM(t, 48<<20)
 	source := startNode(t, "tcp")
 	for _, args := range []string{"'RPUSH', 'list', text", "'HSET', 'hash', i, text", "'SADD', 'kept', text"} {
 		source.repeats(t, args)

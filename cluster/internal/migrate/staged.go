@@ -24,7 +24,7 @@ import (
 // So no client can write between its pieces, and a failure leaves no part that the next restore would skip.
 
 // One RESTORE is much faster than pieces, but takes about three times the memory of its value. So it is for values up to
-// the greater of these limits.
+// the greater of these limits, and for a larger one while the server is far from full: see fitsWhole.
 const (
 	wholeBytes = 4 << 20
 	wholeShare = 32 // of maxmemory, or of the RAM that a full server leaves unused
@@ -70,7 +70,7 @@ func (f keyFault) Error() string { return string(f) }
 
 const errExists keyFault = "BUSYKEY Target key name already exists."
 
-var errNeedsRestore = errors.New("only one RESTORE can replace the key safely")
+var errNeedsRestore = errors.New("one RESTORE has to create the key")
 
 // stagedKey is a large container on its way.
 type stagedKey struct {
@@ -143,6 +143,9 @@ func (k *stagedKey) prepare() error {
 // decide about the whole value.
 func (k *stagedKey) makeRoom(old int64) error {
 	r, shape := k.m.roomFor(k.Name), k.Item.Type.Shape()
+	if k.fitsWhole(r) {
+		return errNeedsRestore
+	}
 	if r.limit == 0 || r.compresses && (shape == rdb.List || shape == rdb.Hash) {
 		return nil
 	}
@@ -159,6 +162,24 @@ func (k *stagedKey) makeRoom(old int64) error {
 	}
 	_, err := k.ask([]byte("DEL"), k.Item.Key)
 	return err
+}
+
+// fitsWhole reports whether one RESTORE fits into the present free memory of this node and of the key's leader. No
+// other key of the dump is on its way.
+func (k *stagedKey) fitsWhole(leader room) bool {
+	const (
+		copies       = 8  // of the value, with those in a log and the garbage
+		elementBytes = 32 // that Pieces.Bytes leaves out
+	)
+	bytes := k.Bytes
+	if k.Item.Type.Shape() != rdb.Stream { // whose entries stay packed
+		bytes += elementBytes * k.Length
+	}
+	free := machine.Memory()/4*3 - k.m.srv.Node.DataBytes()
+	if leader.limit != 0 {
+		free = min(free, leader.free)
+	}
+	return copies*bytes <= free
 }
 
 // publish gives the complete container its deadline and its name.
