@@ -98,7 +98,12 @@ func (st *store) surveyValues(t *Trainer) (more bool) {
 
 func (st *store) activity() training.Activity {
 	l, size := &st.compression.learning, st.itemBytes()
-	return training.Activity{Bytes: size, Changed: l.written + max(l.surveyed-size, 0), Evicts: st.evicted > 0}
+	return training.Activity{
+		Bytes:   size,
+		Changed: l.written + max(l.surveyed-size, 0),
+		Evicts:  st.evicted > 0,
+		AllKeys: st.eviction.AllKeys,
+	}
 }
 
 func (st *store) beginSurvey(number, pages int) {

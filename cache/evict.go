@@ -6,6 +6,7 @@ import "math/bits"
 type Eviction struct {
 	Order    Order
 	Volatile bool // evict only items with a deadline
+	AllKeys  bool // the caller evicts any item before it refuses a write, so compression may trade memory for speed
 
 	Samples      int // number of samples for each item to evict
 	LogFactor    int // for LeastFrequent: see access.go

@@ -82,6 +82,7 @@ func evictionOf(cfg *config.Config) cache.Eviction {
 		config.VolatileLHD:
 		e.Volatile = true
 	}
+	e.AllKeys = !e.Volatile && cfg.MaxMemoryPolicy != config.NoEviction
 	return e
 }
 

@@ -53,6 +53,7 @@ type Activity struct {
 	Bytes   int
 	Changed int  // bytes that were written or deleted since the last survey
 	Evicts  bool // it has evicted keys
+	AllKeys bool // it may evict any key, so larger values cause no refusal
 }
 
 // Observe adds the activity of an owner to the survey.
@@ -60,6 +61,7 @@ func (t *Trainer) Observe(a Activity) {
 	t.activity.Bytes += a.Bytes
 	t.activity.Changed += a.Changed
 	t.activity.Evicts = t.activity.Evicts || a.Evicts
+	t.prefersSpeed = a.AllKeys
 }
 
 func (a Activity) turns() float64 {

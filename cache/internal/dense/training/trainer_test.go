@@ -24,7 +24,7 @@ var testKey = []byte("key")
 
 // runRound runs a round for a cache with so many values, which all have the planned dictionary. A quarter of
 // them is new.
-func runRound(t *Trainer, next func() []byte, values int) {
+func runRound(t *Trainer, next func() []byte, values int, allKeys bool) {
 	d := t.Plan().For(String, testKey)
 	const picks = 64
 	for range picks {
@@ -32,7 +32,7 @@ func runRound(t *Trainer, next func() []byte, values int) {
 		stored := int(ratioOf(d, [][]byte{value}, nil) * float64(len(value)))
 		t.Pick(Item{Key: testKey, Raw: len(value), Stored: stored, Dictionary: d}, float64(values)/picks)
 	}
-	t.Observe(Activity{Bytes: 4, Changed: 1})
+	t.Observe(Activity{Bytes: 4, Changed: 1, AllKeys: allKeys})
 	for t.Step(nil) {
 		for t.Phase() == Collecting && !t.Full() {
 			t.Collect(next())
@@ -43,9 +43,26 @@ func runRound(t *Trainer, next func() []byte, values int) {
 func TestATextIsOnlyLargeIfThatSavesMemory(t *testing.T) {
 	for _, articles := range []int{10, 800} {
 		var trainer Trainer
-		runRound(&trainer, catalogue(1, articles), 1e6)
+		runRound(&trainer, catalogue(1, articles), 1e6, true)
 		stored := trainer.Plan().For(String, testKey).Append(nil)
 		assert.Equal(t, articles == 800, len(stored) > 2*smallText, "%d articles", articles)
+	}
+}
+
+func TestAServerThatMayRefuseWritesGivesUpNoMemoryForSpeed(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 0))
+	common, rare := catalogue(1, 10), catalogue(2, 300)
+	next := func() []byte {
+		if r.IntN(100) == 0 {
+			return rare()
+		}
+		return common()
+	}
+	for _, allKeys := range []bool{true, false} {
+		var trainer Trainer
+		runRound(&trainer, next, 1e6, allKeys)
+		stored := trainer.Plan().For(String, testKey).Append(nil)
+		assert.Equal(t, !allKeys, len(stored) > 2*smallText, "%d bytes", len(stored))
 	}
 }
 
@@ -53,12 +70,12 @@ func TestTrainingsCeaseWhileTheValuesStayAlike(t *testing.T) {
 	var trainer Trainer
 	next := catalogue(1, 10)
 	for range 80 {
-		runRound(&trainer, next, 1000)
+		runRound(&trainer, next, 1000, true)
 	}
 	assert.LessOrEqual(t, trainer.Trainings(), 2)
 	assert.Equal(t, 1, trainer.Plan().Revision())
 
-	runRound(&trainer, catalogue(2, 10), 1000)
+	runRound(&trainer, catalogue(2, 10), 1000, true)
 	assert.Equal(t, 2, trainer.Plan().Revision(), "a new format gets its dictionary at once")
 }
 
@@ -74,7 +91,7 @@ func TestACacheThatEvictsPutsOffSmallGains(t *testing.T) {
 		"growth of a large family": {family{raw: 3e6, stored: 6e5}, Activity{Bytes: 1e6, Evicts: true}, true},
 		"a slightly worse ratio":   {family{raw: 1e6, stored: 25e4}, Activity{Bytes: 1e8, Evicts: true}, false},
 		"a new format":             {family{raw: 1e6, stored: 4e5}, Activity{Bytes: 1e8, Evicts: true}, true},
-		"the regular attempt":      {family{raw: 1e6, stored: 2e5}, Activity{1e8, usualRest * 1e8, true}, true},
+		"the regular attempt":      {family{raw: 1e6, stored: 2e5}, Activity{1e8, usualRest * 1e8, true, true}, true},
 	} {
 		_, due := last.next(&tt.family, tt.node)
 		assert.Equal(t, tt.due, due, name)
