@@ -47,3 +47,23 @@ func TestScenarioAReplicaRelaysAMessageWhileItsShardHasNoLeader(t *testing.T) {
 		require.Equal(t, []string{announced("last")}, listener.replies[1:])
 	})
 }
+
+func TestScenarioAMessageThatIsGoneDelaysTheNextForASecond(t *testing.T) {
+	runQuiet(t, Plan{Servers: 4, Shards: 1, Factor: 3, Replicated: true}, func(t *testing.T, w *World) {
+		leader, spare := w.leaderOf(0), w.withoutHome()
+		listener := w.talk(spare)
+		listener.say("SUBSCRIBE " + announcedKey)
+		w.isolate(spare)
+		w.talk(leader).announce("gone")
+		w.pass(100 * time.Millisecond)
+		leader.crash(false)
+		leader.start()
+		w.pass(3 * time.Second) // the connections break, and lose what the replicas relay
+		w.net.heal()
+		w.pass(3 * time.Second)
+		require.False(t, listener.line.Ended())
+		w.talk(w.leaderOf(0)).announce("next")
+		w.pass(1200 * time.Millisecond)
+		require.True(t, listener.line.Ended())
+	})
+}

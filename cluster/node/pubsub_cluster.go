@@ -1,9 +1,11 @@
 package node
 
 import (
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"duva/actor"
 	"duva/cache"
@@ -26,6 +28,7 @@ type broadcaster struct {
 	audience broadcast.Audience
 	followed []broadcast.Cause // see broadcast.Hub.Follow
 	ticking  bool              // a broadcastTick is on its way
+	began    time.Duration     // the age of the process at the last Reset of the Merger
 
 	// Any goroutine may read the following: see Client.withPast.
 	stream uint64
@@ -85,7 +88,7 @@ func (n *Node) FlushMessages(done func()) { n.pubsubQueue.put(broadcastFlush{don
 
 // start prepares the broadcaster of a node actor.
 func (b *broadcaster) start(a *nodeActor) {
-	b.actor, b.merger = a, broadcast.NewMerger(b, a.node.sys.NowMillis())
+	b.actor, b.merger = a, broadcast.NewMerger(b)
 	if a.node.ports.Broadcast != nil {
 		b.stream = a.node.sys.Uint64()
 		b.hub = broadcast.New(b.stream, b)
@@ -208,6 +211,12 @@ func (b *broadcaster) Follow(causes []broadcast.Cause, done func()) {
 	})
 }
 
+// Ask implements broadcast.Subscribers.
+func (b *broadcaster) Ask() time.Duration { return b.hub.Ask(b.actor.node.sys.Elapsed()) }
+
+// Drained implements broadcast.Subscribers.
+func (b *broadcaster) Drained(asked time.Duration) bool { return b.hub.Drained(asked) }
+
 // Lives implements broadcast.Subscribers.
 func (b *broadcaster) Lives(stream uint64) bool { return b.hub.Lives(stream) }
 
@@ -241,6 +250,18 @@ func (n *Node) skipMessages(last broadcast.Place) {
 // Now implements broadcast.Subscribers.
 func (b *broadcaster) Now() int64 { return b.actor.node.now() }
 
+// Began implements broadcast.Subscribers.
+func (b *broadcaster) Began() int64 {
+	now, elapsed := b.actor.node.clocks()
+	return now.Add(b.began - elapsed).UnixMilli()
+}
+
+// Alone implements broadcast.Subscribers.
+func (b *broadcaster) Alone() bool {
+	linked := func(p broadcast.Peer) bool { return p.Link != 0 }
+	return b.actor.channels.bytes == 0 && !slices.ContainsFunc(b.audience.Peers, linked)
+}
+
 // applied takes the message of an event that this node's replica has noted.
 func (b *broadcaster) applied(m broadcast.Message, e *cache.Event) {
 	if b.hub == nil {
@@ -260,14 +281,10 @@ func (b *broadcaster) Relayed(m broadcast.Message) {
 	}
 }
 
-// expect passes the log's copy of a message to the Merger, unless it is older than this process. The Merger cannot
-// tell that if it began with a slow clock, before this node knew the time of the cluster.
+// expect passes the log's copy of a message to the Merger.
 func (b *broadcaster) expect(m broadcast.Message, text string) {
-	now, elapsed := b.actor.node.clocks()
-	if m.Place.Time > now.Add(-elapsed).UnixMilli() {
-		m.Sent = elapsed
-		b.merger.Expect(m, text)
-	}
+	m.Sent = b.actor.node.sys.Elapsed()
+	b.merger.Expect(m, text)
 }
 
 // PushLogged implements broadcast.Subscribers.
@@ -331,7 +348,8 @@ func (b *broadcaster) route(shard uint32) session.Route {
 // miss disconnects the subscribers that have missed messages.
 func (b *broadcaster) miss(m missed) {
 	if b.actor.dropSubscribers(m); !m.onlyEvents {
-		b.merger.Reset(b.actor.node.now(), m.last...)
+		b.began = b.actor.node.sys.Elapsed()
+		b.merger.Reset(m.last...)
 	}
 }
 

@@ -37,6 +37,8 @@
 // also delays the writes' messages of other clients. Below level.Pasts it names none, and a subscriber is disconnected
 // if a log may have overtaken a stream: see [Lead].
 //
+// The times of entries decide where no fact is known: see Merger.historic and Place.before.
+//
 // # Design
 //
 // Plain messages bypass the logs. There each would cost a sync, need a majority, and miss the nodes without a replica.

@@ -38,7 +38,8 @@ type frame struct {
 	// takeover).
 	number uint64
 	// count is the length of the channel (message), the number of messages that cannot be repeated (probe), or the
-	// number of subscribers (receipt).
+	// number of subscribers (counted receipt). In another receipt it is the number of the last message that its own node
+	// has sent. Releases before 0.9.0 send 0 there, and ignore it.
 	count uint64
 	// time is the age of the stream's process when it sent the message or probe. A receipt returns it.
 	time time.Duration

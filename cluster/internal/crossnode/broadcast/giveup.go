@@ -16,10 +16,11 @@ const (
 )
 
 // outOfPatience reports whether a message has waited long enough for those before it.
-func (g *Merger) outOfPatience(w *waiting) bool { return g.overdue(w, g.patience(&w.Message)) }
+func (g *Merger) outOfPatience(w *waiting) bool { return g.overdue(w, g.patience(w)) }
 
 // patience returns the number of ticks for which a message waits.
-func (g *Merger) patience(m *Message) int {
+func (g *Merger) patience(w *waiting) int {
+	m := &w.Message
 	c, waits := g.awaitedCause(m)
 	switch {
 	case waits && g.streamWith(c) != nil: // the wait of that stream has its own end
@@ -34,8 +35,18 @@ func (g *Merger) patience(m *Message) int {
 		return graceTicks // the predecessor can only still arrive if clocks differ
 	case g.lacksPredecessor(m) && g.Coming(m.After):
 		return logTicks
+	case g.lacksPredecessor(m) && g.overdue(w, patientTicks) && g.isGone(w): // the replicas have had time to relay it
+		return patientTicks
 	}
 	return keptTicks
+}
+
+// isGone reports whether the peers have confirmed that no stream has the predecessor of a message. It asks them once.
+func (g *Merger) isGone(w *waiting) bool {
+	if w.asked == 0 {
+		w.asked = g.subscribers.Ask()
+	}
+	return g.subscribers.Drained(w.asked)
 }
 
 // giveUpCause makes one step towards the end of a wait for a cause that has taken too long, if there is such a wait.
@@ -87,9 +98,24 @@ func (g *Merger) willApply(p Place) bool {
 	return g.log(p.Shard).applied.before(p) && g.subscribers.Replicates(p.Shard)
 }
 
-// historic reports whether no subscriber can miss a message, because it is older than all that the Merger has seen of
-// its shard, and than the Merger itself.
-func (g *Merger) historic(p Place) bool { return p.Time <= g.began && g.log(p.Shard).passed == Place{} }
+// historic reports whether no subscriber can miss a message, because it is older than they are. Once a message of its
+// shard has passed, they would see the gap. Only if no fact is known does the time of its entry decide: a node that was
+// not running has no other way to tell when a dead one has published.
+func (g *Merger) historic(p Place) bool {
+	l := g.log(p.Shard)
+	return l.passed == Place{} && (l.replayed.covers(p) || p.Time <= g.subscribers.Began())
+}
+
+// skipReplay reports whether nobody needs the log's copy of a message. That message then stays historic, whatever
+// happens to the clocks.
+func (g *Merger) skipReplay(p Place) bool {
+	l := g.log(p.Shard)
+	skips := l.passed == Place{} && (g.subscribers.Alone() || g.historic(p))
+	if skips && !l.replayed.covers(p) {
+		l.replayed = p
+	}
+	return skips
+}
 
 func (g *Merger) overdue(w *waiting, ticks int) bool {
 	return g.ticks-w.since >= ticks || g.bytes > mostWaitingBytes

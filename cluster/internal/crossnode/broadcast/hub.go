@@ -58,7 +58,8 @@ func (a Audience) Equal(b Audience) bool {
 		slices.Equal(a.Peers, b.Peers)
 }
 
-// Ports carry out the decisions of a Hub. They must call no methods of the Hub but Follow, Lives and Received.
+// Ports carry out the decisions of a Hub. They must call no methods of the Hub but Follow, and those that
+// Subscribers names.
 type Ports interface {
 	// Send sends a frame, which never changes. Frames to one node may be lost, but usually keep their order.
 	Send(to NodeID, frame []byte)
@@ -142,6 +143,26 @@ func (h *Hub) Lives(stream uint64) bool {
 	})
 }
 
+// Ask lets the next ticks probe all peers until they have answered. It returns the argument for Drained.
+func (h *Hub) Ask(now time.Duration) time.Duration {
+	h.asked = now
+	return now
+}
+
+// Drained reports whether this node has all messages that the living peers had sent at a call of Ask. A node that takes
+// most members for dead cannot tell, because it may be cut off itself.
+func (h *Hub) Drained(asked time.Duration) bool {
+	dead := 0
+	for _, r := range h.receivers {
+		if r.Dead {
+			dead++
+		} else if r.answered < asked || h.Received(r.stream) < r.last {
+			return false
+		}
+	}
+	return 2*dead <= len(h.receivers)
+}
+
 func (h *Hub) receiveMessage(from NodeID, f frame, body []byte, now time.Duration) {
 	s := h.sourceOf(f, now)
 	if f.number != s.number+1 {
@@ -183,7 +204,7 @@ func (h *Hub) receiveProbe(from NodeID, f frame, now time.Duration) {
 	default:
 		h.skip(s, f.number, last) // no subscriber remains for the messages that could be repeated
 	}
-	r := frame{kind: receipt, stream: f.stream, number: s.number, time: f.time}
+	r := frame{kind: receipt, stream: f.stream, number: s.number, count: h.last, time: f.time}
 	if s.number < f.number {
 		r.flags = lacking
 	}

@@ -150,7 +150,7 @@ func TestALogDoesNotBringWhatARestartedNodeHasSkipped(t *testing.T) {
 	assert.Equal(t, []string{"gap"}, restarted.got)
 
 	l := newListeners()
-	l.Reset(0, restarted.missed...) // by its slow clock, the entries are newer than the process
+	l.Reset(restarted.missed...) // by its slow clock, the entries are newer than the process
 	assert.Equal(t, "x 4", l.play("+2 +3 A:x +4 grace"))
 }
 
@@ -300,4 +300,24 @@ func TestAStreamEndsWithItsProcess(t *testing.T) {
 	assert.False(t, b.Lives(7))
 	b.SetPeers([]Peer{{Dead: true}})
 	assert.False(t, b.Lives(8))
+}
+
+func TestAHubIsDrainedWhenItHasAllMessagesOfTheLivingPeers(t *testing.T) {
+	a, b := newEnd(), newEnd()
+	b.stream = 8
+	settle(t, a, b, 0)
+	settle(t, b, a, 0)
+	a.publish("lost", time.Second)
+	a.out = nil
+	asked := b.Ask(time.Second)
+	assert.False(t, b.Drained(asked), "the peer has not answered")
+	settle(t, b, a, time.Second)
+	assert.False(t, b.Drained(asked), "the peer has yet to repeat a message")
+	settle(t, a, b, 2*time.Second)
+	assert.True(t, b.Drained(asked))
+
+	b.SetPeers([]Peer{{Link: 1}, {ID: NodeID{1}, Dead: true}})
+	assert.True(t, b.Drained(asked))
+	b.SetPeers([]Peer{{Dead: true}, {ID: NodeID{1}, Dead: true}})
+	assert.False(t, b.Drained(asked), "this node may be cut off")
 }

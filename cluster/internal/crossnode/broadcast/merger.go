@@ -68,12 +68,19 @@ type Subscribers interface {
 	// Replicates reports whether this node has a replica of a shard, however far that is behind.
 	Replicates(shard uint32) bool
 
-	// Lives and Received are those of the Hub.
+	// These four methods are those of the Hub.
+	Ask() time.Duration
+	Drained(asked time.Duration) bool
 	Lives(stream uint64) bool
 	Received(stream uint64) uint64
 
-	// Now returns the time of the cluster, in Unix milliseconds.
+	// Alone reports whether this node has no subscriber, and no link over which it could relay a message.
+	Alone() bool
+
+	// Now returns the time of the cluster, in Unix milliseconds. Began returns that of the start or the last Reset. It
+	// counts back from Now, because a node learns the time of the cluster only after its start.
 	Now() int64
+	Began() int64
 }
 
 // Merger puts the messages of all nodes into one order for the subscribers of this node.
@@ -90,7 +97,6 @@ type Merger struct {
 	streams     []*stream // that have waiting messages
 	logs        []*logOrder
 	callers     []caller
-	began       int64  // in Unix milliseconds. The messages of earlier entries are probably not on their way any more
 	arrivals    uint64 // number of messages that have had to wait
 	ticks       int    // calls of Tick. Unlike a clock they stand still while the process does
 	bytes       int    // memory of the waiting and the expected messages
@@ -112,7 +118,8 @@ type waiting struct {
 	Message
 	text    string // replaces Text in the log's copy, which shares it with its event
 	arrival uint64
-	since   int // Merger.ticks
+	since   int           // Merger.ticks
+	asked   time.Duration // see Merger.isGone; 0: the peers have not been asked
 }
 
 // caller is a call of Await. Each client has one at most.
@@ -127,6 +134,7 @@ type logOrder struct {
 	passed   Place      // the last message that was pushed or given up; zero: none yet
 	settled  Place      // streams need not bring this message or earlier ones any more
 	applied  Place      // the last message that this node's replica has applied
+	replayed Place      // the last message that was found to be historic
 	waiting  []*waiting // by place
 	expected []*waiting // the log's copies of the messages that have not passed; by place
 }
@@ -142,10 +150,8 @@ const (
 	waitingOverhead  = 192 // bytes of memory for a waiting message, beside its channel and text
 )
 
-// NewMerger returns an empty Merger. now is the time in Unix milliseconds.
-func NewMerger(subscribers Subscribers, now int64) *Merger {
-	return &Merger{subscribers: subscribers, began: now}
-}
+// NewMerger returns an empty Merger.
+func NewMerger(subscribers Subscribers) *Merger { return &Merger{subscribers: subscribers} }
 
 // Add takes the next message of a stream, and returns the number of its subscribers. It keeps no memory of m.
 func (g *Merger) Add(m Message) int {
@@ -178,6 +184,7 @@ func (g *Merger) Await(causes []Cause, done func()) {
 // Applied notes that this node's replica has applied the write of a message. It follows Expect, or else the message
 // counts as one that a snapshot has skipped.
 func (g *Merger) Applied(p Place) {
+	g.skipReplay(p)
 	g.log(p.Shard).applied = p
 	g.advance()
 }
@@ -186,7 +193,8 @@ func (g *Merger) Applied(p Place) {
 func (g *Merger) Expect(m Message, text string) {
 	l := g.log(m.Place.Shard)
 	switch {
-	case m.Place.Time <= g.began: // a replay would repeat messages that clients got on earlier connections
+	case g.skipReplay(m.Place): // a replay would repeat messages that clients got on earlier connections
+	case m.Place.Index < l.passed.Index && m.Place.Time <= g.subscribers.Began(): // likewise, after a clock was set back
 	case l.passed.covers(m.Place), g.isSettled(&m): // its stream was faster
 	case l.expects(m.Place): // both the replica and the leader have brought it
 	default:
@@ -213,14 +221,17 @@ func (l *logOrder) expects(p Place) bool {
 
 // Reset forgets all messages. Call it when all subscribers have been disconnected. missed has the last places that a
 // stream has skipped: their copies in a log must not follow the later messages of that stream.
-func (g *Merger) Reset(now int64, missed ...Place) {
+func (g *Merger) Reset(missed ...Place) {
 	callers := g.callers
-	g.streams, g.callers, g.bytes, g.began = nil, nil, 0, now
+	g.streams, g.callers, g.bytes = nil, nil, 0
 	for _, l := range g.logs {
 		if n := len(l.waiting); n > 0 { // their streams skip these, too
 			missed = append(slices.Clip(missed), l.waiting[n-1].Place)
 		}
 		*l = logOrder{shard: l.shard, applied: l.applied, settled: cmp.Or(l.passed, l.settled)}
+		if l.settled.before(l.applied) { // these writes precede each further subscription
+			l.settled = l.applied
+		}
 	}
 	for _, p := range missed {
 		if l := g.log(p.Shard); !l.settled.covers(p) {
@@ -444,6 +455,9 @@ func (g *Merger) passExpected(l *logOrder) {
 	w := g.popExpected(l)
 	m := &w.Message
 	if l.passed.covers(m.Place) { // it lies in a gap that was given up
+		return
+	}
+	if g.skipReplay(m.Place) { // this node has learned the time of the cluster meanwhile
 		return
 	}
 	// Its index has passed, but its time is later. The log may have begun anew, or its clock was set back after this

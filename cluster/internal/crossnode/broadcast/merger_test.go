@@ -19,13 +19,17 @@ type listeners struct {
 	texts []string
 	ahead Lead
 
+	began   int64
+	alone   bool
+	drained bool
+
 	received ['D']uint64 // by stream
 }
 
 // newListeners returns a Merger that has passed the message of entry 1.
 func newListeners() *listeners {
 	l := new(listeners)
-	l.Merger = NewMerger(l, 0)
+	l.Merger = NewMerger(l)
 	l.Add(Message{Place: entryAt(1)})
 	l.got, l.texts = nil, nil
 	return l
@@ -45,7 +49,11 @@ func (l *listeners) Push(m Message) int {
 	return 1
 }
 
-func (l *listeners) Now() int64 { return 2000 }
+func (l *listeners) Now() int64                 { return 2000 }
+func (l *listeners) Began() int64               { return l.began }
+func (l *listeners) Alone() bool                { return l.alone }
+func (l *listeners) Ask() time.Duration         { return 1 }
+func (l *listeners) Drained(time.Duration) bool { return l.drained }
 
 func (l *listeners) PushLogged(m Message) {
 	l.ahead.Note(&m)
@@ -82,7 +90,7 @@ func (l *listeners) play(steps string) string {
 		case step == "":
 			l.Await(causes, func() { l.got = append(l.got, "done") })
 		case step == "reset":
-			l.Reset(0)
+			l.Reset()
 		case step == "wait":
 			for range keptTicks {
 				l.Tick()
@@ -182,14 +190,51 @@ func TestMergerWaitsForWhatItsLogWillBring(t *testing.T) {
 
 func TestMergerMissesNoMessageThatIsOlderThanItself(t *testing.T) {
 	l := newListeners()
-	l.Reset(999)
+	l.began = 999
+	l.Reset()
 	assert.Equal(t, "drop 7", l.play("A:7 wait"), "that one is younger than the Merger")
 
 	l = newListeners()
-	l.Reset(1000)
+	l.began = 1000
+	l.Reset()
 	assert.Empty(t, l.play("+4 +5 wait"), "a replay")
 	assert.Equal(t, "7", l.play("A:7 wait"))
 	assert.Equal(t, "7 drop:6", l.play("B:6"), "it was not older than the Merger after all")
+}
+
+func TestAWrongClockAtTheStartCostsNoSubscriber(t *testing.T) {
+	const hour = 3_600_000
+	for name, tt := range map[string]struct {
+		first, corrected    int64 // all entries have the time 1000
+		alone               bool
+		before, after, want string
+	}{
+		"slow":             {-hour, 1000, false, "", "A:7 grace", "7"},
+		"slow in replay":   {-hour, 1000, false, "+4 +5", "+6 A:7 grace", "7"},
+		"slow for ever":    {-hour, -hour, true, "+5 +6", "A:7 grace", "7"},
+		"slow at a reset":  {-hour, -hour, false, "+5 +6 reset", "A:7 grace", "7"},
+		"right at a reset": {1000, 1000, false, "+5 +6 reset", "B:5 grace A:7 grace", "7"},
+		"set back":         {1000, -hour, false, "+5 +6", "A:7 grace", "7"},
+		"fast":             {hour, 999, false, "", "A:7 wait", "drop 7"},
+		"fast for ever":    {hour, hour, false, "A:5 grace", "+6 A:7 grace", "5 6 7"},
+	} {
+		l := &listeners{began: tt.first, alone: tt.alone}
+		l.Merger = NewMerger(l)
+		l.play(tt.before)
+		l.began, l.alone = tt.corrected, false
+		assert.Equal(t, tt.want, l.play(tt.after), name)
+	}
+}
+
+func TestMergerGivesUpAGapThatNoStreamCanClose(t *testing.T) {
+	second := strings.Repeat(" grace", patientTicks/graceTicks)
+	l := newListeners()
+	assert.Empty(t, l.play("B:3"+second+second), "a link stalls")
+	l.drained = true
+	assert.Equal(t, "drop 3", l.play("grace"))
+	assert.Equal(t, "drop 3", l.play("B:5 grace grace"), "a replica may still relay it")
+	l.holds = true
+	assert.Equal(t, "drop 3", l.play(second), "its own replica will bring it")
 }
 
 func TestMergerFollowsASplitAndALogThatBeginsAnew(t *testing.T) {
@@ -263,6 +308,10 @@ func TestANewReplicaDoesNotRepeatAMessageFromBeforeTheClockWasSetBack(t *testing
 	l.Add(next)
 	l.Expect(early, "")
 	assert.Equal(t, "2 3 drop:2 4", l.play("wait +3 wait A:4"))
+
+	l.began, l.got = early.Place.Time, nil
+	l.Expect(early, "")
+	assert.Empty(t, l.play("wait"), "a replay costs no subscriber")
 }
 
 func TestALogDoesNotBringWhatAResetHasDiscarded(t *testing.T) {

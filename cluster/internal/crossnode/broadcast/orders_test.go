@@ -60,7 +60,7 @@ func eachOrder(ways [4][]Message, begun []Message, f func([]Message)) {
 
 // receive passes messages to a new Merger, with a stall of some ticks after each.
 func (l *listeners) receive(order []Message, stall int) {
-	l.Merger = NewMerger(l, 0)
+	l.Merger = NewMerger(l)
 	for _, m := range order {
 		switch {
 		case !m.logged:

@@ -34,7 +34,8 @@ type sender struct {
 	kept      []kept // the last messages, without a gap
 	bytes     int    // memory of kept
 	receivers []receiver
-	waits     []wait // by number; each client has one at most
+	waits     []wait        // by number; each client has one at most
+	asked     time.Duration // see Hub.Ask
 
 	lastSent   []numberedPlace // the last message of each shard
 	lastPlain  uint64          // number of the last forgotten message without a place
@@ -64,6 +65,8 @@ type receiver struct {
 	greeted  bool          // it has sent a receipt since the present connection began
 	late     bool          // see Patience
 	repeated time.Duration // when messages were last repeated; receipts for earlier probes are out of date
+	answered time.Duration // the time of the last probe that it has answered
+	last     uint64        // number of its own last message at that answer
 	trip     roundTrip
 	recent   recentFrames
 }
@@ -194,7 +197,9 @@ func (h *Hub) Busy() bool {
 	return len(h.handovers) > 0 || slices.ContainsFunc(h.receivers, h.needsProbe)
 }
 
-func (h *Hub) needsProbe(r receiver) bool { return r.Link != 0 && (!r.greeted || r.number < h.last) }
+func (h *Hub) needsProbe(r receiver) bool {
+	return r.Link != 0 && (!r.greeted || r.number < h.last || r.answered < h.asked)
+}
 
 // Tick probes the peers that may lack messages, and ends the waits that have taken too long.
 func (h *Hub) Tick(now time.Duration) {
@@ -234,6 +239,9 @@ func (h *Hub) receiveReceipt(from NodeID, f frame, now time.Duration) {
 		return
 	}
 	r.number, r.greeted = f.number, true
+	if f.flags&counted == 0 {
+		r.answered, r.last = f.time, f.count
+	}
 	r.trip.note(f.time, now)
 	r.late = r.late && r.number < h.last && now-f.time > Patience/2
 	if f.flags&lacking != 0 && f.time > r.repeated {
