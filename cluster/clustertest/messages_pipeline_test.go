@@ -98,6 +98,22 @@ func TestScenarioAPipelinedMessageHasTheRightsOfItsOwnUser(t *testing.T) {
 	})
 }
 
+func TestScenarioAPipelineStartsNoJobBeforeItsMessageHasLeft(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		for _, start := range []string{"LPUSH jobs x", "XADD jobs * f x", "ZADD jobs 1 x", "DECR jobs"} {
+			leader, followers := w.roles()
+			producer, worker := w.talk(followers[0]), w.talk(leader)
+			w.net.cuts[wire{leader.number, followers[0].number}] = true // the producer's node learns of no commit
+			producer.line.Send([]byte("SET state queued\r\nPUBLISH news queued\r\n" + start + "\r\n"))
+			w.pass(100 * time.Millisecond)
+			assert.Equal(t, []string{":1", ":0"}, worker.inOnePipeline("DEL state", "EXISTS jobs"), start)
+			w.net.heal()
+			w.pass(3 * time.Second)
+			assert.Equal(t, []string{":1"}, worker.inOnePipeline("DEL jobs"), start)
+		}
+	})
+}
+
 func TestScenarioAPipelineRemovesNothingBeforeItsMessageHasLeft(t *testing.T) {
 	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
 		const script = `EVAL "return redis.call('DEL', KEYS[1])" 1 jobs`

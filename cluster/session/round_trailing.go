@@ -1,8 +1,6 @@
 package session
 
 import (
-	"strings"
-
 	"duva/cache"
 	"duva/cluster/internal/command/trait"
 	"duva/resp"
@@ -36,12 +34,14 @@ func (s *Session) joinsTrailing(cmd *cache.Command) bool {
 		return cmd.Has(trait.Readmittable) || cmd == s.shared.exec
 	case cmd.Scope == cache.ScopeScript: // it may publish, or remove something
 		return false
-	case cmd.Flags&cache.Write == 0, cmd.Name == "expire", cmd.Name == "pexpire":
+	}
+	switch cmd.Name {
+	case "set", "setex", "psetex", "mset", "hset", "hmset", "json.set", "expire", "pexpire":
 		return true
 	}
-	// A removal may acknowledge a job, whose message nobody would repeat if this node died. Or it releases a lock, and
-	// the message of the next holder could come first.
-	return cmd.Flags&cache.DenyOOM != 0 && !strings.Contains(cmd.KeyAccess, "delete")
+	// Other writes may hand work to another client, whose message could then come first: they queue a job, count down,
+	// or release a lock. Or they acknowledge a job, whose message nobody would repeat if this node died.
+	return cmd.Flags&cache.Write == 0
 }
 
 // addTrailing adds a trailing PUBLISH.
