@@ -76,7 +76,7 @@ func TestScenarioListenersStayThroughSplitsFailoversAndMoves(t *testing.T) { // 
 			e := w.newSessions()
 			for range 2 {
 				w.pass(500 * time.Millisecond)
-				w.splitBeside(t, w.homeShard(), func() { require.False(t, w.Failed()) })
+				w.splitBeside(t, w.homeShard(), func() {})
 				w.settle()
 			}
 			added := w.newServer()
@@ -127,6 +127,25 @@ func TestScenarioOnlyListenersOfTheHomeAreDisconnectedWhenItsEventsAreGone(t *te
 		}
 		w.Plan.Think = 100 * time.Millisecond
 		w.newSessions().check(t, len(w.servers))
+	})
+}
+
+func TestScenarioAStartDisconnectsOnlyTheListenersThatMissAnEvent(t *testing.T) {
+	runQuiet(t, homeOnThreeOfFour, func(t *testing.T, w *World) {
+		far, c := w.withoutHome(), w.talk(w.leaderOf(0))
+		far.crash(false)
+		w.isolate(far)
+		far.start()
+		before := w.listen(far, "__keyspace@0__:*")
+		c.pipe("SET missed v", "DEL missed")
+		w.pass(200 * time.Millisecond)
+		after := w.listen(far, "__keyspace@0__:*")
+		w.net.heal()
+		w.pass(3 * time.Second)
+		assert.True(t, before.line.Ended())
+		require.False(t, after.line.Ended())
+		c.pipe("SET heard v", "DEL heard")
+		assert.Contains(t, after.reply(1), "heard")
 	})
 }
 

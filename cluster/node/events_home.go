@@ -3,6 +3,7 @@ package node
 import (
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"duva/cache"
 	"duva/cluster/internal/crossnode/homeevents"
@@ -106,7 +107,7 @@ func (h *homeListeners) noteApplied(s *logState) {
 		}
 		if h.taken != queued { // other nodes must not take this history for complete
 			h.taken = queued
-			h.Missed()
+			h.Missed(0)
 			h.feed.Continue(h.at(index), false)
 		}
 		h.feed.Applied(h.at(index))
@@ -171,6 +172,7 @@ func (h *homeListeners) ask() {
 }
 
 func (h *homeListeners) tick() {
+	h.actor.node.memory.sampled.events.Store(int64(h.feed.Bytes()))
 	if h.mayAsk() {
 		h.feed.Tick()
 	}
@@ -191,12 +193,21 @@ func (h *homeListeners) Publish(e homeevents.Event) {
 	h.actor.publishEvent(&cache.Event{DB: e.DB, Name: e.Name, Key: e.Key, Fields: e.Fields})
 }
 
+// Elapsed implements homeevents.Ports.
+func (h *homeListeners) Elapsed() time.Duration { return h.actor.node.sys.Elapsed() }
+
 // Missed implements homeevents.Ports.
-func (h *homeListeners) Missed() {
+func (h *homeListeners) Missed(quiet time.Duration) {
+	last := h.Elapsed() - quiet
 	for kind := range channelKinds {
 		for _, ch := range h.actor.channels.of[kind].list {
-			if carriesEvents(kind, ch.name) && !namesSpreadKeys(h.actor.node.layout, kind, ch.name) {
-				ch.disconnect("this node cannot get some keyspace events of the home")
+			if !carriesEvents(kind, ch.name) || namesSpreadKeys(h.actor.node.layout, kind, ch.name) {
+				continue
+			}
+			for _, s := range ch.subscribers {
+				if s.began <= last {
+					s.disconnect("this node cannot get some keyspace events of the home")
+				}
 			}
 		}
 	}

@@ -16,7 +16,7 @@ type sampledUses struct {
 	cells atomic.Int64 // ledger.Keys and ledger.FreeCells, whose sum stays when keys come and go
 	logs  atomic.Int64 // ledger.Logs and ledger.LogCache
 
-	scripts, texts, programs, pool, warm atomic.Int64
+	events, scripts, texts, programs, pool, warm atomic.Int64
 }
 
 // sampleUses measures the logs, and takes the rest from the reports of the shard actors.
@@ -86,6 +86,7 @@ func (m *memory) fill(s *ledger.Sheet) (room int64) {
 	b[ledger.Logs] = m.logs.Load()
 	b[ledger.LogCache] = max(0, sampled.logs.Load()-b[ledger.Logs])
 	b[ledger.FreeCells] = max(0, sampled.cells.Load()-keys)
+	b[ledger.Events] = sampled.events.Load()
 	b[ledger.Unsent] = m.unsent.Load()
 
 	b[ledger.Strangers] = m.ofStrangers()

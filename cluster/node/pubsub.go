@@ -88,6 +88,8 @@ func subscribing(name string, kind channelKind, end bool) func(*nodeActor, *Clie
 		for _, channel := range channels {
 			if !end {
 				a.channels.add(c, kind, channel)
+				s := c.subscription(channelName{kind, channel})
+				s.began = cmp.Or(s.began, a.node.sys.Elapsed())
 				c.work.early.confirm(&a.channels, kind, channel)
 			} else if subs := c.public.subs.Load(); subs != nil {
 				a.channels.drop(subs, kind, channel)

@@ -186,7 +186,8 @@ func (c *Client) subscribeEarly(w *work) bool {
 	w.hold.Start(func() {
 		for _, n := range e.names {
 			if c.subscription(n) == nil && a.hasRoomToSubscribe([][]byte{[]byte(n.name)}) {
-				a.channels.addTo(&e.subs, c, n.kind, n.name).early = e
+				s := a.channels.addTo(&e.subs, c, n.kind, n.name)
+				s.early, s.began = e, c.node.sys.Elapsed()
 			}
 		}
 		c.join.Done()
@@ -228,7 +229,8 @@ func (e *earlySubscriptions) hold(to *channel, encoded []byte) {
 // confirm replaces an early subscription by the one that the client has just got. e may be nil.
 func (e *earlySubscriptions) confirm(h *channels, kind channelKind, name string) {
 	if e != nil && e.subs.of[kind][name] != nil {
-		e.client.subscription(channelName{kind, name}).early = e
+		s := e.client.subscription(channelName{kind, name})
+		s.early, s.began = e, e.subs.of[kind][name].began
 		h.drop(&e.subs, kind, name)
 	}
 }

@@ -9,6 +9,7 @@ const (
 	Logs                 // the entries and snapshots that a node without a disk has to keep
 	LogCache             // the other memory of logs
 	FreeCells            // what the allocator holds between the keys
+	Events               // the last keyspace events of the home, which other nodes may ask for
 	Unsent               // writes that an origin does not have yet, or has refused
 
 	Clients   // connections, buffers and inboxes, apart from the next four uses
@@ -97,5 +98,5 @@ func (s *Sheet) freeReserve() int64 {
 	// Only keys can fill free cells. So those that evictions for other uses have left take RAM beyond maxmemory.
 	forKeys := max(0, s.Plan.MaxMemory-s.data()-s.Bytes[Unsent]-s.Bytes[Clients])
 	cells := max(0, s.Bytes[FreeCells]-forKeys)
-	return max(leastReserve, s.Plan.reserve-s.Bytes[LogCache]-cells)
+	return max(leastReserve, s.Plan.reserve-s.Bytes[LogCache]-s.Bytes[Events]-cells)
 }

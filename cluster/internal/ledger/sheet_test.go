@@ -23,6 +23,7 @@ func TestEachUseStatesHowItCounts(t *testing.T) {
 		Logs:      {200, 40, 40, 40},
 		LogCache:  {shown: 200},
 		FreeCells: {},
+		Events:    {},
 		Unsent:    {200, 200, 200, 200},
 		Clients:   {200, 160, 160, 160},
 		Strangers: {shown: 200},
@@ -53,7 +54,7 @@ func TestMessagesAndScriptsShareOneReserve(t *testing.T) {
 	s := sheetOf(512*mib, 320*mib) // its reserve is 100 MiB
 	s.Bytes[Messages], s.Bytes[Scripts] = 70*mib, 50*mib
 	assert.EqualValues(t, 20*mib, s.Counted())
-	s.Bytes[LogCache] = 10 * mib
+	s.Bytes[LogCache], s.Bytes[Events] = 6*mib, 4*mib
 	assert.EqualValues(t, 30*mib, s.Counted())
 	s.Bytes[Strangers] = 100 * mib
 	assert.EqualValues(t, 30*mib, s.Counted(), "no key is evicted for strangers")

@@ -18,11 +18,11 @@
 // node asks again. A node skips events, and disconnects their listeners, if no peer that it hears still has them.
 //
 // A new process has no position. It takes that of a peer, or of its replica when that leads. So the replay of a log
-// publishes nothing.
+// publishes nothing. It disconnects only the listeners that are older than the last event before that position.
 //
 // # Frame
 //
-//	| kind (1) | searching (1) | asked | floor | through | events |
+//	| kind (1) | searching (1) | asked | floor | through | quiet | events |
 //	event: | position | database | name | key | fields |
 //
 // Numbers are unsigned varints, and each text begins with its length.

@@ -1,6 +1,9 @@
 package homeevents
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // NodeID names a member of the cluster.
 type NodeID = [20]byte
@@ -26,8 +29,11 @@ type Ports interface {
 	Peers() []NodeID
 	// Publish passes an event to the listeners of this node.
 	Publish(e Event)
-	// Missed reports that some events may never be published here. It precedes all later ones.
-	Missed()
+	// Missed reports that some events may never be published here. It precedes all later ones. None of them has
+	// happened within the time quiet, so a listener that has subscribed since then lacks nothing.
+	Missed(quiet time.Duration)
+	// Elapsed returns the age of the process.
+	Elapsed() time.Duration
 }
 
 // Feed decides which events of the home a node publishes, and where it gets them.
@@ -58,7 +64,7 @@ func New(ports Ports) *Feed { return &Feed{ports: ports} }
 
 // Begin reports that the replica will note all events after a position. blank says that there has been none before.
 func (f *Feed) Begin(p Position, blank bool) {
-	f.own = history{floor: p, through: p, blank: blank}
+	f.own = history{floor: p, through: p, blank: blank, changed: f.ports.Elapsed()}
 	f.applying, f.attached = true, false
 	f.attach()
 }
@@ -76,9 +82,12 @@ func (f *Feed) End() { f.applying, f.attached = false, false }
 // Applying reports whether the Feed is between Begin and End.
 func (f *Feed) Applying() bool { return f.applying }
 
+// Bytes returns the memory of the events that the Feed keeps for its peers.
+func (f *Feed) Bytes() int { return f.own.bytes }
+
 // Add takes the next event of the replica.
 func (f *Feed) Add(e Event) {
-	f.own.add(e)
+	f.own.add(e, f.ports.Elapsed())
 	if f.attached && e.At > f.position {
 		f.ports.Publish(e)
 	}
@@ -95,8 +104,12 @@ func (f *Feed) Applied(p Position) {
 
 // Lead reports that the replica leads, so the entries after a position are no replay.
 func (f *Feed) Lead(p Position) {
-	if f.applying && f.position == 0 {
-		f.skip(p, f.own.blank && f.own.through == p)
+	switch {
+	case !f.applying || f.position != 0:
+	case f.own.through == p:
+		f.skip(p, f.own.quiet(f.ports.Elapsed()))
+	default:
+		f.skip(p, 0)
 	}
 }
 
@@ -154,6 +167,9 @@ func (f *Feed) answer(asked Position) (a frame, news bool) {
 		return frame{kind: answer}, false
 	}
 	a = f.own.answer(asked)
+	if asked == 0 {
+		a.quiet = f.own.quiet(f.ports.Elapsed())
+	}
 	return a, len(a.events) > 0 || asked < a.floor
 }
 
@@ -175,7 +191,7 @@ func (f *Feed) receiveAnswer(from NodeID, m frame) {
 	case f.position == 0 && m.through == 0:
 		return
 	case f.position == 0:
-		f.skip(m.through, m.kind == blankAnswer)
+		f.skip(m.through, m.quiet)
 	case m.floor > f.position || m.through <= f.position:
 		f.noteLacking(from, m)
 		return
@@ -226,15 +242,13 @@ func (f *Feed) skipIfGone() bool {
 	if f.resume == 0 || slices.ContainsFunc(f.ports.Peers(), mayHave) {
 		return false
 	}
-	f.skip(max(f.resume, f.own.through), false) // no listener remains for the events that are still kept
+	f.skip(max(f.resume, f.own.through), 0) // no listener remains for the events that are still kept
 	return true
 }
 
-// skip continues after a later position. blank says that there has been no event up to there.
-func (f *Feed) skip(p Position, blank bool) {
-	if !blank {
-		f.ports.Missed()
-	}
+// skip continues after a later position. For quiet see Ports.Missed.
+func (f *Feed) skip(p Position, quiet time.Duration) {
+	f.ports.Missed(quiet)
 	f.advance(p)
 	f.attach()
 	f.answerWaiting()

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -37,9 +38,10 @@ func newTestCluster(nodes byte) *testCluster {
 	return c
 }
 
-func (n *testNode) Leader() NodeID  { return n.cluster.leader }
-func (n *testNode) Publish(e Event) { n.heard = append(n.heard, e) }
-func (n *testNode) Missed()         { n.gaps++ }
+func (n *testNode) Leader() NodeID         { return n.cluster.leader }
+func (n *testNode) Publish(e Event)        { n.heard = append(n.heard, e) }
+func (n *testNode) Missed(time.Duration)   { n.gaps++ }
+func (n *testNode) Elapsed() time.Duration { return 0 }
 
 func (n *testNode) Send(to NodeID, frame []byte) {
 	c := n.cluster
@@ -128,7 +130,8 @@ func TestANodeReportsAGapOnlyBeyondTheHistory(t *testing.T) {
 		c.settle()
 		assert.Equal(t, tt.heard, len(far.heard))
 		assert.Equal(t, tt.gaps, far.gaps)
-		assert.LessOrEqual(t, leader.own.bytes, historyBytes)
+		assert.LessOrEqual(t, leader.Bytes(), historyBytes)
+		assert.Greater(t, leader.Bytes(), historyBytes/2)
 	}
 }
 

@@ -1,23 +1,26 @@
 package homeevents
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"time"
+)
 
 type kind uint8
 
 const (
-	poll        kind = iota + 1 // asks for an answer at once
-	wait                        // asks for an answer as soon as there are events
-	answer                      // has the events after asked, unless floor is later
-	blankAnswer                 // an answer of a node that knows that there has been no event so far
+	poll   kind = iota + 1 // asks for an answer at once
+	wait                   // asks for an answer as soon as there are events
+	answer                 // has the events after asked, unless floor is later
 )
 
 // frame is the decoded form of all kinds.
 type frame struct {
 	kind      kind
-	searching bool     // the node that asks knows of a gap
-	asked     Position // of the node that asks; 0: it has none
-	floor     Position // the sender lacks the events up to here
-	through   Position // the end of the answer; 0: the sender has no events to offer
+	searching bool          // the node that asks knows of a gap
+	asked     Position      // of the node that asks; 0: it has none
+	floor     Position      // the sender lacks the events up to here
+	through   Position      // the end of the answer; 0: the sender has no events to offer
+	quiet     time.Duration // for a node without a position: see Ports.Missed
 	events    []Event
 }
 
@@ -29,6 +32,7 @@ func (f frame) encode() []byte {
 	for _, p := range [...]Position{f.asked, f.floor, f.through} {
 		b = binary.AppendUvarint(b, uint64(p))
 	}
+	b = binary.AppendUvarint(b, uint64(f.quiet))
 	for _, e := range f.events {
 		b = binary.AppendUvarint(b, uint64(e.At))
 		b = binary.AppendUvarint(b, uint64(e.DB))
@@ -44,11 +48,12 @@ func parse(b []byte) (f frame, ok bool) {
 	r := reader{rest: b}
 	f = frame{kind: kind(r.number()), searching: r.number() != 0}
 	f.asked, f.floor, f.through = r.position(), r.position(), r.position()
+	f.quiet = time.Duration(r.number())
 	for len(r.rest) > 0 {
 		e := Event{At: r.position(), DB: int(r.number()), Name: r.text(), Key: r.text(), Fields: r.text()}
 		f.events = append(f.events, e)
 	}
-	return f, !r.failed && f.kind >= poll && f.kind <= blankAnswer
+	return f, !r.failed && f.kind >= poll && f.kind <= answer
 }
 
 // reader takes the fields of a frame. After a failure it returns zero values.

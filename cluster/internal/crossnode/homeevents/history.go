@@ -1,6 +1,10 @@
 package homeevents
 
-import "sort"
+import (
+	"math"
+	"sort"
+	"time"
+)
 
 // Position names an entry in the log of the home. Later entries have higher positions. 0 is no position.
 type Position uint64
@@ -33,15 +37,16 @@ func (e *Event) bytes() int { return eventOverhead + len(e.Key) + len(e.Fields) 
 // history has all events that a replica has noted after floor.
 type history struct {
 	floor   Position
-	through Position // the entries up to here are complete; 0: there is no history
-	blank   bool     // there has been no event so far, not even before floor
+	through Position      // the entries up to here are complete; 0: there is no history
+	blank   bool          // there has been no event so far, not even before floor
+	changed time.Duration // the age of the process at the last event, or else at the beginning
 	events  []Event
 	bytes   int
 }
 
 // add appends an event, and forgets the oldest ones beyond historyBytes.
-func (h *history) add(e Event) {
-	h.blank = false
+func (h *history) add(e Event, now time.Duration) {
+	h.blank, h.changed = false, now
 	h.events = append(h.events, e)
 	h.bytes += e.bytes()
 	for h.bytes > historyBytes {
@@ -52,6 +57,14 @@ func (h *history) add(e Event) {
 	}
 }
 
+// quiet returns a time for which there has been no event.
+func (h *history) quiet(now time.Duration) time.Duration {
+	if h.blank {
+		return math.MaxInt64
+	}
+	return now - h.changed
+}
+
 // after returns the part of a sorted list that follows a position.
 func after(events []Event, p Position) []Event {
 	return events[sort.Search(len(events), func(i int) bool { return events[i].At > p }):]
@@ -60,9 +73,6 @@ func after(events []Event, p Position) []Event {
 // answer returns the events after a position. It has only whole entries, so that another replica can continue it.
 func (h *history) answer(asked Position) frame {
 	f := frame{kind: answer, asked: asked, floor: h.floor, through: h.through}
-	if h.blank {
-		f.kind = blankAnswer
-	}
 	if asked < h.floor {
 		return f
 	}
