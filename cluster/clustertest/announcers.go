@@ -58,8 +58,6 @@ func (a *announcers) announceAt(s *server) {
 				return
 			}
 			sent++
-			a.noteSent(s, id, sent)
-			a.excuseNonMembers()
 			name = fmt.Sprint(id, sent)
 			commands := [][]string{{"EVAL", announceScript, "1", announcedKey, name}}
 			watch := []string{"WATCH", "{" + announcedKey + "}.unchanged"}
@@ -77,6 +75,8 @@ func (a *announcers) announceAt(s *server) {
 					commands = slices.Insert(commands, 0, watch)
 				}
 			}
+			a.noteSent(s, id, sent, len(commands) > 1 || !isPlain(name))
+			a.excuseNonMembers()
 			awaited = len(commands)
 			l.SendCommands(commands...)
 		}

@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"encoding/binary"
 	"fmt"
 	"slices"
 	"time"
@@ -30,6 +31,7 @@ type disconnections struct {
 type sentMessage struct {
 	series, number int
 	at             time.Duration
+	writes         bool // it is an effect of a write
 	olderLevel     bool // the rules of older levels may give it up after a timeout
 }
 
@@ -42,9 +44,11 @@ type seriesAt struct {
 // process is the history of one life of a server.
 type process struct {
 	began    time.Duration
+	slept    time.Duration              // how long its machine has been suspended, which its age leaves out
 	paused   time.Duration              // when its last pause began
 	snapshot time.Duration              // when the last part of a snapshot arrived; 0: never
-	greeted  map[*process]time.Duration // when the first probe of another process arrived
+	greeted  map[*process]bool          // the processes whose first probe has arrived
+	skipped  time.Duration              // when the last of these came from an older process that had published; 0: never
 	reached  map[*process]time.Duration // when the last frame of another process arrived
 	expired  time.Duration              // a sender has been unable to repeat its messages up to this time; 0: never
 }
@@ -95,9 +99,13 @@ func (p *process) noteReached(from *process, now time.Duration) {
 // noteFrame notes a frame that the process of a server receives.
 func (s *server) noteFrame(from *process, f peer.Frame) {
 	s.process.noteReached(from, s.w.Elapsed())
-	const probe = 2 // the first byte of the frame with which package broadcast begins on a link
-	if f.Kind == peer.Broadcast && f.Body[0] == probe && s.process.greeted[from] == 0 {
-		s.process.greeted[from] = s.w.Elapsed()
+	const probe, numberAt, ageAt = 2, 10, 26 // of the frame with which package broadcast begins on a link
+	if here := s.process; f.Kind == peer.Broadcast && f.Body[0] == probe && !here.greeted[from] {
+		here.greeted[from] = true
+		age := time.Duration(binary.LittleEndian.Uint64(f.Body[ageAt:]))
+		if age > s.w.Elapsed()-here.began-here.slept && binary.LittleEndian.Uint64(f.Body[numberAt:]) > 0 {
+			here.skipped = s.w.Elapsed()
+		}
 	}
 	if !s.w.subscribes || f.Kind.Purpose() != peer.Data {
 		return
@@ -128,8 +136,8 @@ func (s *server) runsAfter(t time.Duration) time.Duration {
 }
 
 // noteSent notes that a client has sent a message to a server.
-func (d *disconnections) noteSent(s *server, series, number int) {
-	d.sent = append(d.sent, sentMessage{series, number, d.w.Elapsed(), s.hasOlderLevel()})
+func (d *disconnections) noteSent(s *server, series, number int, writes bool) {
+	d.sent = append(d.sent, sentMessage{series, number, d.w.Elapsed(), writes, s.hasOlderLevel()})
 }
 
 // noteHeard notes that a subscriber at a server has got a message.
@@ -165,24 +173,22 @@ func (d *disconnections) cause(s *server) string {
 		return "older level"
 	}
 	here := s.process
-	for _, greeted := range here.greeted {
-		// A new process cannot tell which of the earlier messages its clients have got from the process before it.
-		if d.w.Elapsed() <= s.runsAfter(greeted)+closeTime {
-			return "the first link to a process"
-		}
+	// A new process cannot tell which of the earlier messages its clients have got from the process before it.
+	if here.skipped > 0 && d.w.Elapsed() <= s.runsAfter(here.skipped)+closeTime {
+		return "the first link to an older process skips its messages"
 	}
 	removal := slices.ContainsFunc(d.w.servers, func(s *server) bool { return s.dismissed })
 	for _, m := range d.sent {
 		switch {
 		case m.number <= d.heard[seriesAt{m.series, here}]:
-		case m.at <= here.snapshot:
+		case m.writes && m.at <= here.snapshot:
 			return "a snapshot may have replaced a message"
 		case m.at < here.began && !d.heardOlder[here]: // no subscriber here can see a gap
 		case m.at <= here.expired:
 			return "a link was down for longer than a message is kept"
-		case m.olderLevel:
+		case m.writes && m.olderLevel:
 			return "a message is of an older level"
-		case m.at <= d.w.lastDeath || removal:
+		case m.writes && (m.at <= d.w.lastDeath || removal): // a node's last plain messages leave no gap
 			return "a message may be gone with a node"
 		}
 	}

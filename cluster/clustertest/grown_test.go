@@ -19,6 +19,7 @@ func (w *World) splitBeside(t *testing.T, shard int, f func()) {
 	w.order(w.servers[0], func(reply string) { require.Equal(t, "+OK", reply) }, "SPLIT", strconv.Itoa(shard), "FORCE")
 	lacks := func(s *server) bool { return s.up && s.member.Node.Layout().Has(shard) }
 	for end := w.Elapsed() + restWithin; slices.ContainsFunc(w.servers, lacks); w.pass(100 * time.Microsecond) {
+		require.False(t, w.Failed(), "the world has failed, so its time stands still")
 		require.Less(t, w.Elapsed(), end, "the shard does not split")
 		f()
 	}

@@ -79,7 +79,7 @@ func (m *messages) publishAt(s *server) {
 				var pipeline []byte
 				for more := true; more; more = w.OneIn(3) {
 					p.sent++
-					m.noteSent(s, id, p.sent)
+					m.noteSent(s, id, p.sent, false)
 					pipeline = resp.AppendCommandString(pipeline, "PUBLISH", "bell", fmt.Sprint(id, p.sent))
 				}
 				sent = w.Elapsed()
