@@ -100,7 +100,10 @@ func TestScenarioAPipelinedMessageHasTheRightsOfItsOwnUser(t *testing.T) {
 
 func TestScenarioAPipelineStartsNoJobBeforeItsMessageHasLeft(t *testing.T) {
 	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
-		for _, start := range []string{"LPUSH jobs x", "XADD jobs * f x", "ZADD jobs 1 x", "DECR jobs"} {
+		for _, start := range []string{
+			"LPUSH jobs x\r\nPING", "XADD jobs * f x\r\nPING", "ZADD jobs 1 x\r\nPING", "DECR jobs\r\nPING",
+			"SET jobs ready", // it waits only as the last command
+		} {
 			leader, followers := w.roles()
 			producer, worker := w.talk(followers[0]), w.talk(leader)
 			w.net.cuts[wire{leader.number, followers[0].number}] = true // the producer's node learns of no commit

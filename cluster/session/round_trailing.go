@@ -37,7 +37,8 @@ func (s *Session) joinsTrailing(cmd *cache.Command) bool {
 	}
 	switch cmd.Name {
 	case "set", "setex", "psetex", "mset", "hset", "hmset", "json.set", "expire", "pexpire":
-		return true
+		// The last command of a pipeline has no message to share a commit with, and may tell others that all is done.
+		return s.Pending()
 	}
 	// Other writes may hand work to another client, whose message could then come first: they queue a job, count down,
 	// or release a lock. Or they acknowledge a job, whose message nobody would repeat if this node died.
