@@ -194,6 +194,7 @@ func (a *shardActor) measureAll() cache.Coldness {
 	var cold cache.Coldness
 	if a.limits.bytes != 0 && a.limits.evicts && !a.node.Clustered() {
 		cold = a.space.Coldness(cache.AllShards, a.node.now(), a.node.sys.Uint64())
+		a.measuredBytes = a.space.Live()
 	}
 	a.node.memory.owners[a.owner].cold.Store(uint64(cold))
 	return cold

@@ -232,7 +232,7 @@ func (a *shardActor) evict(ahead int64) (freed int64) {
 		bytes := int64(0)
 		if floor := n.memory.floor(); cache.Coldness(n.memory.owners[a.owner].cold.Load()) >= floor {
 			bytes = a.choose(j, cache.AllShards, floor, max(excess, a.limits.leastEvicted()), searchedKeys)
-		} else {
+		} else if !a.hasOutgrownColdness() {
 			measured = true // the next sweep is early enough
 		}
 		if bytes == 0 && measured {
@@ -253,6 +253,12 @@ func (a *shardActor) evict(ahead int64) (freed int64) {
 		}
 	}
 	return freed
+}
+
+// hasOutgrownColdness reports whether the actor has grown by its part of the slack since it measured its coldness. Fast
+// writes can replace much of a small cache between two sweeps, and the other actors would do all evictions meanwhile.
+func (a *shardActor) hasOutgrownColdness() bool {
+	return int64(a.space.Live()-a.measuredBytes) > a.limits.bytes/slackPart/int64(len(a.node.shards))
 }
 
 // searchedKeys is the number of keys after which evict deletes those that it has found, so that it does not find them again.
