@@ -103,7 +103,8 @@ func (s *server) noteFrame(from *process, f peer.Frame) {
 	if here := s.process; f.Kind == peer.Broadcast && f.Body[0] == probe && !here.greeted[from] {
 		here.greeted[from] = true
 		age := time.Duration(binary.LittleEndian.Uint64(f.Body[ageAt:]))
-		if age > s.w.Elapsed()-here.began-here.slept && binary.LittleEndian.Uint64(f.Body[numberAt:]) > 0 {
+		older := from.began < here.began || age > s.w.Elapsed()-here.began-here.slept // a suspend shortens either age
+		if older && binary.LittleEndian.Uint64(f.Body[numberAt:]) > 0 {
 			here.skipped = s.w.Elapsed()
 		}
 	}
