@@ -138,6 +138,7 @@ func TestScenarioAStartDisconnectsOnlyTheListenersThatMissAnEvent(t *testing.T) 
 		far.start()
 		before := w.listen(far, "__keyspace@0__:*")
 		c.pipe("SET missed v", "DEL missed")
+		far.host.Suspend(150 * time.Millisecond) // by the monotonic clock, the listener is now younger than the event
 		w.pass(200 * time.Millisecond)
 		after := w.listen(far, "__keyspace@0__:*")
 		w.net.heal()

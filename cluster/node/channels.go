@@ -5,7 +5,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"duva/cache"
 	"duva/cluster/internal/crossnode/broadcast"
@@ -84,8 +83,8 @@ type subscription struct {
 	client  *Client
 	subs    *subscriptions // of the client
 	channel *channel
-	at      int           // index in channel.subscribers
-	began   time.Duration // the age of the process at the first SUBSCRIBE
+	at      int    // index in channel.subscribers
+	began   moment // of the first SUBSCRIBE
 
 	early *earlySubscriptions // holds its messages back; usually nil
 }

@@ -196,16 +196,30 @@ func (h *homeListeners) Publish(e homeevents.Event) {
 // Elapsed implements homeevents.Ports.
 func (h *homeListeners) Elapsed() time.Duration { return h.actor.node.sys.Elapsed() }
 
+// moment is a reading of the monotonic clock and of the wall clock.
+type moment struct {
+	elapsed time.Duration
+	millis  int64
+}
+
+func (n *Node) moment() moment { return moment{n.sys.Elapsed(), n.sys.NowMillis()} }
+
+// since returns the longest time that may have passed after an earlier moment. The monotonic clock stops in a suspend,
+// and the wall clock may be set back.
+func (m moment) since(earlier moment) time.Duration {
+	return max(m.elapsed-earlier.elapsed, time.Duration(m.millis-earlier.millis)*time.Millisecond)
+}
+
 // Missed implements homeevents.Ports.
 func (h *homeListeners) Missed(quiet time.Duration) {
-	last := h.Elapsed() - quiet
+	now := h.actor.node.moment()
 	for kind := range channelKinds {
 		for _, ch := range h.actor.channels.of[kind].list {
 			if !carriesEvents(kind, ch.name) || namesSpreadKeys(h.actor.node.layout, kind, ch.name) {
 				continue
 			}
 			for _, s := range ch.subscribers {
-				if s.began <= last {
+				if now.since(s.began) >= quiet {
 					s.disconnect("this node cannot get some keyspace events of the home")
 				}
 			}

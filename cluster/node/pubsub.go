@@ -89,7 +89,7 @@ func subscribing(name string, kind channelKind, end bool) func(*nodeActor, *Clie
 			if !end {
 				a.channels.add(c, kind, channel)
 				s := c.subscription(channelName{kind, channel})
-				s.began = cmp.Or(s.began, a.node.sys.Elapsed())
+				s.began = cmp.Or(s.began, a.node.moment())
 				c.work.early.confirm(&a.channels, kind, channel)
 			} else if subs := c.public.subs.Load(); subs != nil {
 				a.channels.drop(subs, kind, channel)

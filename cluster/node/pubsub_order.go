@@ -187,7 +187,7 @@ func (c *Client) subscribeEarly(w *work) bool {
 		for _, n := range e.names {
 			if c.subscription(n) == nil && a.hasRoomToSubscribe([][]byte{[]byte(n.name)}) {
 				s := a.channels.addTo(&e.subs, c, n.kind, n.name)
-				s.early, s.began = e, c.node.sys.Elapsed()
+				s.early, s.began = e, c.node.moment()
 			}
 		}
 		c.join.Done()
