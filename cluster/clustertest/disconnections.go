@@ -44,7 +44,7 @@ type seriesAt struct {
 // process is the history of one life of a server.
 type process struct {
 	began    time.Duration
-	slept    time.Duration              // how long its machine has been suspended, which its age leaves out
+	age      func() time.Duration       // by its own monotonic clock
 	paused   time.Duration              // when its last pause began
 	snapshot time.Duration              // when the last part of a snapshot arrived; 0: never
 	greeted  map[*process]bool          // the processes whose first probe has arrived
@@ -103,7 +103,7 @@ func (s *server) noteFrame(from *process, f peer.Frame) {
 	if here := s.process; f.Kind == peer.Broadcast && f.Body[0] == probe && !here.greeted[from] {
 		here.greeted[from] = true
 		age := time.Duration(binary.LittleEndian.Uint64(f.Body[ageAt:]))
-		older := from.began < here.began || age > s.w.Elapsed()-here.began-here.slept // a suspend shortens either age
+		older := from.began < here.began || age > here.age() // a suspend shortens either age
 		if older && binary.LittleEndian.Uint64(f.Body[numberAt:]) > 0 {
 			here.skipped = s.w.Elapsed()
 		}

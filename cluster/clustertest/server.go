@@ -196,7 +196,9 @@ func (s *server) start() {
 	if s.outsider() {
 		ports.Origins = nil
 	}
-	m, err := cluster.Start(s.host.System(), cfg, cluster.Ports{
+	sys := s.host.System()
+	s.process.age = sys.Elapsed
+	m, err := cluster.Start(sys, cfg, cluster.Ports{
 		Node: ports,
 		Links: func(h peer.Handler) peer.Links {
 			s.links.handler = h

@@ -553,9 +553,6 @@ func (w *World) stall(s *server, d time.Duration) {
 		return
 	}
 	w.struck(s, "suspended")
-	if s.up {
-		s.process.slept += d
-	}
 	s.host.Suspend(d)
 }
 
