@@ -121,7 +121,7 @@ func (a *memberActor) replace(t *topology.Topology) {
 // cluster has removed this node, or the meta group has lost entries under a weak fsync policy.
 func (a *memberActor) renewed() {
 	version := a.meta.applied.Version
-	final := version == 0 || a.groups.LeadsMeta() || a.known().MetaLeaderHas(version)
+	final := version == 0 || a.groups.LeadsMeta() || a.known().MetaLeaderHas(version, a.meta.since)
 	if a.m.cfg.InMemory() && !a.known().Led(groups.Meta) { // the check for a lost majority needs the members
 		return
 	}

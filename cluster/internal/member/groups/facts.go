@@ -70,9 +70,11 @@ func (f Facts) Members(g raft.Group) []raft.Member {
 func (f Facts) Settled(g raft.Group) bool { return f.list(g).settled }
 
 // MetaLeaderHas reports whether another node has led the meta group lately, with this version of the topology.
-func (f Facts) MetaLeaderHas(version raft.Index) bool {
+// Only a claim that has arrived after since counts, because the leader may have moved on after an earlier one.
+func (f Facts) MetaLeaderHas(version raft.Index, since time.Duration) bool {
 	list := &f.table.claimed[Meta]
-	return f.Now < list.until && list.version == version
+	heard := list.until - listTerm
+	return f.Now < list.until && heard > since && list.version == version
 }
 
 // Needs returns the reason why a forgotten node may not stop yet, or "". version is that of a topology without the

@@ -47,6 +47,17 @@ func TestAForgottenNodeIsNeededUntilEachLeaderHasDroppedIt(t *testing.T) {
 	assert.Contains(t, n.Facts().Needs(groupstest.C, 5), "has no leader")
 }
 
+func TestAnEarlierClaimDoesNotShowThatTheTopologyWasSetBack(t *testing.T) { // cluster:I9
+	n := groupstest.NewNode(1)
+	claim := &groups.Claim{Term: 2, Members: n.Follow(groups.Meta).Config.Members}
+	n.Table.Hear(groupstest.B, claim, 18, 0, n.Now)
+	replaced := n.Now + time.Second
+	n.Now += 2 * time.Second
+	assert.False(t, n.Facts().MetaLeaderHas(18, replaced))
+	n.Table.Hear(groupstest.B, claim, 18, 0, n.Now)
+	assert.True(t, n.Facts().MetaLeaderHas(18, replaced))
+}
+
 func TestAClaimExcludesOnlyAReplicaThatCannotBeAMember(t *testing.T) {
 	const own = 2<<16 + 1 // given in term 2
 	assert.False(t, (&groups.Claim{Term: 3}).Excludes(own), "a change is under way")
