@@ -133,7 +133,10 @@ func Load(v *types.Container, memory *Memory, e *rdb.Element) bool {
 		return m.Set(k.k, k.name(), e.Value)
 	case rdb.StreamHead:
 		n := func(i int) uint64 { return rdb.Number(e.Value, i) }
-		s := Stream{m: m, Head: Head{int64(n(0)), ID{n(1), n(2)}, ID{n(3), n(4)}, ID{n(5), n(6)}, int64(n(7)), 0, 0}}
+		s := Stream{m: m, memory: memory, Head: Head{int64(n(0)), ID{n(1), n(2)}, ID{n(3), n(4)}, ID{n(5), n(6)}, int64(n(7)), 0, 0}}
+		if memory == nil {
+			s.memory = new(Memory)
+		}
 		for range m.Len() - 1 {
 			s.countAddedNode()
 		}

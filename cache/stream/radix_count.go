@@ -1,66 +1,115 @@
 package stream
 
-import "math/bits"
+import (
+	"math/bits"
+	"slices"
+)
 
-// A stream counts the nodes that the radix tree of Redis would have, so that XINFO STREAM need not visit all its nodes.
-// The keys of that tree are the ids of the stream's nodes, and a depth is a number of their bytes.
+// radixCount counts the nodes that the radix tree of Redis would have, so that XINFO STREAM need not visit all nodes of
+// the stream. The keys of that tree are the ids of these nodes, and a depth is a number of their bytes.
+//
+// The count leaves out a few nodes at both ends. So XADD and XTRIM change it only once for a whole batch of nodes.
+type radixCount struct {
+	nodes       int // of the tree without both ends
+	front, back int // nodes of the stream that are left out; each fits into a byte
+}
 
-const aboveRoot = -1 // the depth of the branch that leads to the whole tree
+const radixBatch = 64
 
-// ExactRadixNodes is RadixNodes for a stream of any length. It visits no node.
-func (s *Stream) ExactRadixNodes() int { return max(s.radix, 1) }
+// ranks is a range of nodes, with both ends included.
+type ranks struct{ first, last int }
+
+// ExactRadixNodes is RadixNodes for a stream of any length. It visits only a few batches of nodes.
+func (s *Stream) ExactRadixNodes() int {
+	counted := s.counted()
+	front := s.radixNodesOf(ranks{1, counted.first - 1}, ranks{1, counted.last})
+	back := s.radixNodesOf(ranks{counted.last + 1, s.Nodes}, ranks{1, s.Nodes})
+	return max(front+s.radix.nodes+back, 1)
+}
+
+func (s *Stream) counted() ranks { return ranks{s.radix.front + 1, s.Nodes - s.radix.back} }
 
 // countAddedNode counts the node that the map has got behind all others.
 func (s *Stream) countAddedNode() {
 	s.Nodes++
-	s.radix += s.radixNodesOf(s.Nodes, 1)
+	s.radix.back++
+	if s.radix.back >= radixBatch {
+		counted := s.counted()
+		s.radix.nodes += s.radixNodesOf(ranks{counted.last + 1, s.Nodes}, ranks{counted.first, s.Nodes})
+		s.radix.back = 0
+	}
 }
 
 // removeNode removes the node with a rank.
 func (s *Stream) removeNode(rank int) {
-	s.radix -= s.radixNodesOf(rank, 1)
+	if rank <= radixBatch { // a queue will soon remove the next ones, too
+		s.leaveOutFirst(rank)
+	}
+	switch counted := s.counted(); {
+	case rank < counted.first:
+		s.radix.front--
+	case rank > counted.last:
+		s.radix.back--
+	default:
+		s.radix.nodes -= s.radixNodesOf(ranks{rank, rank}, counted)
+	}
 	s.m.Remove(rank, 1)
 	s.Nodes--
 }
 
 // removeFirstNodes removes the n oldest nodes.
 func (s *Stream) removeFirstNodes(n int) {
-	for rank := 1; rank <= n; rank++ {
-		s.radix -= s.radixNodesOf(rank, rank)
-	}
+	s.leaveOutFirst(n)
+	ofFront := min(n, s.radix.front)
+	s.radix.front -= ofFront
+	s.radix.back -= n - ofFront
 	s.m.Remove(1, n)
 	s.Nodes -= n
 }
 
-// radixNodesOf returns how many radix nodes exist only for the node with a rank, in a tree of the nodes from first on.
-func (s *Stream) radixNodesOf(rank, first int) int {
-	id := s.nodeID(rank)
-	sharedWith := func(other int) int {
-		if other < first || other > s.Nodes {
-			return aboveRoot
+// leaveOutFirst takes batches out of the count until it has none of the first n nodes.
+func (s *Stream) leaveOutFirst(n int) {
+	for counted := s.counted(); counted.first <= min(n, counted.last); counted = s.counted() {
+		s.radix.front = min(s.radix.front+radixBatch, counted.last)
+		s.radix.nodes -= s.radixNodesOf(ranks{counted.first, s.radix.front}, counted)
+	}
+}
+
+// radixNodesOf returns how many nodes the tree of whole has only because of a part of it. That part touches only the
+// paths to its two neighbours, so a small tree with the branches of these paths gives the same difference.
+func (s *Stream) radixNodesOf(part, whole ranks) int {
+	n := part.last + 1 - part.first
+	if n == 0 {
+		return 0
+	}
+	ids := s.appendBranches(s.memory.radixIDs[:0], part.first-1, -1, whole)
+	slices.Reverse(ids)
+	before := len(ids)
+	s.m.Each(part.first, n, false, func(k uint64, name, _ []byte) bool {
+		ids = append(ids, bytesOf(idOf(k, name, idBits, seqBits)))
+		return true
+	})
+	ids = s.appendBranches(ids, part.last+1, 1, whole)
+	s.memory.radixIDs = ids
+	with := radixNodes(ids, 0)
+	if len(ids) == n {
+		return with
+	}
+	return with - radixNodes(slices.Delete(ids, before, before+n), 0)
+}
+
+// appendBranches appends the id with a rank, and one id for each branch that leaves its path in the direction step.
+func (s *Stream) appendBranches(ids [][idBytes]byte, rank, step int, whole ranks) [][idBytes]byte {
+	var path ID
+	for start := rank; whole.first <= rank && rank <= whole.last; {
+		id := s.nodeID(rank)
+		if rank == start {
+			path = id
 		}
-		return sharedBytes(id, s.nodeID(other))
+		ids = append(ids, bytesOf(id))
+		rank = s.outermostRank(path, sharedBytes(path, id), step) + step
 	}
-	before, behind := sharedWith(rank-1), sharedWith(rank+1)
-	branch := max(before, behind) // the depth at which the id parts from all others
-	own := pathNodes(branch, idBytes)
-	if before == behind { // the id is alone, or the branch also parts its two neighbours
-		return own
-	}
-	// All other ids below the branch are on one side. They have the ranks from near to far.
-	step := 1
-	if before > behind {
-		step = -1
-	}
-	near := rank + step
-	far := max(first, s.outermostRank(id, branch, step))
-	below := sharedBytes(s.nodeID(near), s.nodeID(far))
-	if below == branch { // these need the branch, too
-		return own
-	}
-	// Without the id, one path would replace the path to the branch and that from it to the others.
-	above := max(min(before, behind), sharedWith(far+step))
-	return own + pathNodes(above, branch) + pathNodes(branch, below) - pathNodes(above, below)
+	return ids
 }
 
 // outermostRank returns the rank of the last node whose id begins with depth bytes of id, or that of the first one
@@ -80,9 +129,10 @@ func (s *Stream) nodeID(rank int) ID {
 	return idOf(k, name, idBits, seqBits)
 }
 
-// pathNodes returns the number of radix nodes on the way from a branch to the next branch, or to the end of an id.
-// One is at the end of the way, and another one has the bytes between the two, if there are any.
-func pathNodes(from, to int) int { return min(to-from, 2) }
+func bytesOf(id ID) (b [idBytes]byte) {
+	appendID(b[:0], id)
+	return b
+}
 
 // sharedBytes returns the length of the common prefix of two ids.
 func sharedBytes(a, b ID) int {

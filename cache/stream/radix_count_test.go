@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor/sim/simtest"
 	"duva/cache/types"
 	"duva/persist/rdb"
 )
@@ -50,7 +51,7 @@ func TestCountingRadixNodesReadsLittleMoreOfALongStream(t *testing.T) {
 // idsWithSharedPrefixes returns ascending ids that part at all depths.
 func idsWithSharedPrefixes(r *rand.Rand) (ids []ID) {
 	var id [idBytes]byte
-	for range 40 {
+	for range 12 * radixBatch {
 		id[r.IntN(idBytes)] = []byte{0, 1, 2, 255}[r.IntN(4)]
 		ids = append(ids, readID(id[:]))
 	}
@@ -59,7 +60,7 @@ func idsWithSharedPrefixes(r *rand.Rand) (ids []ID) {
 }
 
 func TestTheCountOfRadixNodesIsThatOfAWalk(t *testing.T) {
-	for seed := range uint64(200) {
+	for seed := range simtest.Rounds[uint64](60) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		v := newStore().Open(nil)
 		s, _ := Open(&v, nil)
@@ -67,12 +68,12 @@ func TestTheCountOfRadixNodesIsThatOfAWalk(t *testing.T) {
 		ids := idsWithSharedPrefixes(r)
 		for i, id := range ids {
 			s.Add(id, wholeNode)
-			switch r.IntN(16) {
-			case 0:
+			switch chance := r.IntN(300); {
+			case chance == 0:
 				s.Trim(Trim{Length: r.Int64N(s.Length)})
-			case 1:
+			case chance < 20:
 				s.TrimWith(Trim{Length: s.Length - 1}, DeleteReferences)
-			case 2, 3, 4, 5, 6:
+			case chance < 100:
 				s.Delete(ids[r.IntN(i+1)])
 			}
 			s.Save()

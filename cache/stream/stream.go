@@ -24,7 +24,7 @@ type Stream struct {
 	// These are stored with the head.
 	released   uint32 // pending entries of all groups that have no consumer
 	idempotent bool   // the stream has keys for XADD IDMP
-	radix      int    // see ExactRadixNodes
+	radix      radixCount
 
 	messages Idempotence // see idempotence
 }
@@ -45,6 +45,8 @@ type Memory struct {
 	content   [idBytes]byte // see NameOf
 	groups    []Group       // see readers
 	positions []int         // of the entries of a node that are trimmed
+
+	radixIDs [][idBytes]byte // see radixNodesOf
 }
 
 // NewMemory returns memory that also remembers where entries are. The zero Memory does not.
@@ -121,8 +123,9 @@ func Open(v *types.Container, memory *Memory) (s Stream, exists bool) {
 	}
 	head := (*[headBytes]byte)(b)
 	n := func(i int) uint64 { return binary.LittleEndian.Uint64(head[8*i:]) }
-	s.Head = Head{int64(n(0)), ID{n(1), n(2)}, ID{n(3), n(4)}, ID{n(5), n(6)}, int64(n(7)), int(uint32(n(8))), uint32(n(9))}
-	s.radix, s.idempotent, s.released = int(n(8)>>33), n(8)>>32&1 != 0, uint32(n(9)>>32)
+	s.Head = Head{int64(n(0) >> 16), ID{n(1), n(2)}, ID{n(3), n(4)}, ID{n(5), n(6)}, int64(n(7)), int(uint32(n(8))), uint32(n(9))}
+	s.radix = radixCount{nodes: int(n(8) >> 33), front: int(head[0]), back: int(head[1])}
+	s.idempotent, s.released = n(8)>>32&1 != 0, uint32(n(9)>>32)
 	return s, true
 }
 
@@ -145,8 +148,9 @@ func (s *Stream) Save() {
 	if s.idempotent {
 		idempotent = 1
 	}
-	for i, n := range [...]uint64{uint64(h.Length), h.Last.Ms, h.Last.Seq, h.First.Ms, h.First.Seq, h.Deleted.Ms, h.Deleted.Seq, uint64(h.Added),
-		uint64(s.radix)<<33 | idempotent<<32 | uint64(h.Nodes), uint64(s.released)<<32 | uint64(h.Groups)} {
+	counts := uint64(h.Length)<<16 | uint64(s.radix.back)<<8 | uint64(s.radix.front)
+	for i, n := range [...]uint64{counts, h.Last.Ms, h.Last.Seq, h.First.Ms, h.First.Seq, h.Deleted.Ms, h.Deleted.Seq, uint64(h.Added),
+		uint64(s.radix.nodes)<<33 | idempotent<<32 | uint64(h.Nodes), uint64(s.released)<<32 | uint64(h.Groups)} {
 		binary.LittleEndian.PutUint64(b[8*i:8*i+8], n)
 	}
 }
