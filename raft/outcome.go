@@ -40,6 +40,8 @@ func (m *Machine) refuseAll(ps []Proposal, why Reason) {
 // propose appends commands to a leader's log, postpones them during a transfer, or refuses them. frees is Input.Frees.
 func (m *Machine) propose(ps []Proposal, frees bool) {
 	switch {
+	case m.postpones() && m.disk.full && frees: // only the caller can tell whether it still fits after the transfer
+		m.refuseAll(ps, Busy)
 	case m.postpones():
 		m.postpone(ps)
 	case m.role == Vacant || m.role == Halted:

@@ -58,6 +58,21 @@ func TestAFullDiskTakesCommandsThatMakeRoom(t *testing.T) { // raft:D9
 	assert.Len(t, s.step(in).Save.Entries, 1)
 }
 
+func TestAFailedTransferDoesNotRefuseACommandThatMakesRoom(t *testing.T) { // raft:D9
+	s := leaderOfThree(t, Options{})
+	s.step(Input{Kind: InDisk, Disk: DiskFull})
+	s.beat(false, false)
+	require.True(t, s.m.transfer.active)
+	in := Input{Kind: InPropose, Propose: []Proposal{{ID: 1, Data: []byte("v")}}, Frees: true}
+	done := s.step(in).Done
+	require.Len(t, done, 1)
+	assert.Equal(t, Busy, done[0].Why)
+	for range 2 * 2 * s.m.cfg.ElectionMax / s.m.cfg.Heartbeat { // no follower takes over
+		s.beat(false, false)
+	}
+	assert.Len(t, s.step(in).Save.Entries, 1)
+}
+
 func TestADiskThatFillsAgainCausesOffersAtOnce(t *testing.T) { // raft:D9
 	s := leaderOfThree(t, Options{})
 	s.step(Input{Kind: InDisk, Disk: DiskFull})
