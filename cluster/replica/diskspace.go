@@ -129,6 +129,10 @@ func (d *driver) hasRoomFor(m *raft.Message) bool {
 	if g == nil || !fits(d.room.last) {
 		return false
 	}
+	// A new leader serves nothing until its noop commits, not even a flush. So the commands before that must pass, too.
+	if fits(d.room.last/2) && slices.ContainsFunc(m.Entries, func(e raft.Entry) bool { return e.Kind == raft.Noop }) {
+		return true
+	}
 	judge, ok := g.state.(Judge)
 	// Such a state cannot be emptied, so it would never commit again if the reserve were kept for that.
 	if !ok {

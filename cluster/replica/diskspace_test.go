@@ -36,10 +36,17 @@ func TestAFollowerKeepsItsLastBlocksForAnEntryThatEmptiesTheState(t *testing.T) 
 		{allowance{last: 4000}, []string{"flush"}, true},
 		{allowance{last: 4000}, []string{long, "flush"}, true},
 		{allowance{}, []string{"flush"}, false},
+		{allowance{last: 4000}, []string{"del", "noop"}, true},
+		{allowance{last: 4000}, []string{long, "noop"}, true},
+		{allowance{last: 1000}, []string{long, "noop"}, false},
 	} {
 		var m raft.Message
 		for _, command := range tt.commands {
-			m.Entries = append(m.Entries, raft.Entry{Kind: raft.Command, Data: []byte(command)})
+			e := raft.Entry{Kind: raft.Command, Data: []byte(command)}
+			if command == "noop" {
+				e = raft.Entry{Kind: raft.Noop}
+			}
+			m.Entries = append(m.Entries, e)
 		}
 		d.room = tt.room
 		assert.Equal(t, tt.want, d.hasRoomFor(&m), "case %d", i)
