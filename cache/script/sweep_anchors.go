@@ -59,9 +59,19 @@ func (e *Engine) beginRequest() {
 		e.call.Reply.Array(2)
 		e.call.Reply.Int(int64(e.space.Layout().EndSlot(int(e.call.Keys[0].Shard))))
 		e.mayStray = false
+	case e.anchoredBy(sweepAnchor) && e.splitSinceTrial():
+		e.sweep.fault = errSweepSplit // so all commands of the script fail
 	case e.anchoredBy(writeAnchor), e.anchoredBy(slotAnchor):
 		e.mayStray = false
 	}
+}
+
+// splitSinceTrial reports whether the anchor names another end of its shard than the present one: see SingleSweep.Pin.
+func (e *Engine) splitSinceTrial() bool {
+	anchor := e.call.Keys[0]
+	_, digits, _ := bytes.Cut(anchor.Bytes, []byte("}"))
+	end, pinned := resp.ParseInt(digits)
+	return pinned && int(end) != e.space.Layout().EndSlot(int(anchor.Shard))
 }
 
 // mayScanShard reports whether a call is a scan for which a sweep takes care of the other shards.

@@ -165,9 +165,8 @@ func (s *SingleSweep) requestLists(queries []keyQuery) {
 	for _, q := range queries {
 		s.lists[q] = nil
 	}
-	for _, shard := range s.call.Shards {
-		from, end := s.call.Layout.FirstSlot(shard), s.call.Layout.EndSlot(shard)
-		s.requests = append(s.requests, request{kind: listKeys, from: from, end: end, queries: queries})
+	for _, shard := range s.shards {
+		s.requests = append(s.requests, request{kind: listKeys, from: shard.from, end: shard.end, queries: queries})
 	}
 }
 

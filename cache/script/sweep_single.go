@@ -74,6 +74,7 @@ type SweepOutcome struct {
 	Fault    string   // replaces Reply
 	Wrote    bool     // a key may have changed
 	PerShard bool     // nothing has changed, and the caller has to continue with Plan.Sweep
+	Pinned   bool     // that is right only for the shards that were tried: see SingleSweep.Pin
 	Denials  []Denial // see Invocation
 }
 
@@ -83,8 +84,9 @@ type SingleSweep struct {
 
 	call   SweepCall
 	store  *Store
-	engine *Engine // for trials
-	purge  bool    // see lua.IsPurge
+	engine *Engine     // for trials
+	shards []slotRange // that the scans cover
+	purge  bool        // see lua.IsPurge
 
 	queries []keyQuery // in the order in which the script has asked for them
 	lists   map[keyQuery][]*sweptKey
@@ -102,15 +104,21 @@ type SingleSweep struct {
 	requests []request // without a reply
 	decided  bool      // the remaining requests end the sweep
 	chosen   *trial    // whose writes the shards get; nil: none
+	compared *trial    // with which a run in each shard agrees; nil: none
 	vanished bool      // see sweptKey
 }
 
 // NewSweep begins a sweep. Any goroutine may call it.
 func (s *Store) NewSweep(call SweepCall) *SingleSweep {
 	text := call.Script.Text
+	var shards []slotRange
+	for _, shard := range call.Shards {
+		shards = append(shards, slotRange{call.Layout.FirstSlot(shard), call.Layout.EndSlot(shard)})
+	}
 	return &SingleSweep{
 		call:   call,
 		store:  s,
+		shards: shards,
 		engine: NewEngine(&Store{Table: s.Table, Rights: s.Rights}, true),
 		purge:  call.Plan.Sweep != nil && len(text) <= maxPurgeText && lua.IsPurge(string(text)),
 		lists:  map[keyQuery][]*sweptKey{},
@@ -197,12 +205,10 @@ func (s *SingleSweep) choose(t *trial) {
 	case t.needsSlot, t.asksServer && !s.sameInEachShard(t):
 		s.refuse(errSweepSlots)
 	case t.asksServer: // only a real run gets the true replies
-		s.decided = true
-		s.Outcome.PerShard = true
+		s.runInEachShard(t)
 	case (t.judges && t.last != nil || len(t.written()) > manyWrites) && s.sameInEachShard(t):
 		// Each shard then reads and writes in one step. A conditional write would always fail for a busy counter.
-		s.decided = true
-		s.Outcome.PerShard = true
+		s.runInEachShard(t)
 	default:
 		s.decided = true
 		s.chosen = t
@@ -276,73 +282,6 @@ func (s *SingleSweep) refuse(fault string) {
 	if s.store.Count != nil {
 		s.store.Count(0, s.store.Table.Lookup([]byte("scan")), Refused)
 	}
-}
-
-// sameInEachShard reports whether a run in each shard has the writes and the reply of a trial with all keys.
-func (s *SingleSweep) sameInEachShard(whole *trial) bool {
-	if s.call.Plan.Sweep == nil {
-		return false
-	}
-	var parts []view
-	for _, shard := range s.call.Shards {
-		from, end := int16(s.call.Layout.FirstSlot(shard)), int16(s.call.Layout.EndSlot(shard))
-		parts = append(parts, view{shard: true, has: func(k *sweptKey) bool { return from <= k.slot && k.slot < end }})
-	}
-	reply, same := s.tryParts(whole, parts...)
-	if !same || equal(reply, whole.reply) {
-		return same
-	}
-	return reply.Kind == resp.KindArray && equal(reply, s.try(view{byShard: true}).reply) // Redis has no order of keys
-}
-
-// failsInParts reports whether the known keys prove that the script cannot run once for each part of its keys. One of
-// the parts has a single key, which is below any limit that the script may have.
-func (s *SingleSweep) failsInParts(whole *trial) bool {
-	if whole.guessed { // only the keys whose details have arrived can prove anything
-		for q, keys := range s.lists {
-			s.lists[q] = slices.DeleteFunc(keys, func(k *sweptKey) bool { return k.known < k.wanted })
-		}
-		whole = s.try(view{})
-	}
-	at := slices.IndexFunc(s.queries, func(q keyQuery) bool { return len(s.lists[q]) > 0 })
-	if at < 0 {
-		return false
-	}
-	keys := s.lists[s.queries[at]]
-	first := view{has: func(k *sweptKey) bool { return k == keys[0] }}
-	if whole.exhausted || whole.lacks() {
-		t := s.try(first)
-		return (t.exhausted || s.engine.sweep.fault == errSweepWrites) && !t.lacks()
-	}
-	reply, same := s.tryParts(whole, first, view{has: func(k *sweptKey) bool { return k != keys[0] }})
-	return !same || reply.Kind != resp.KindArray && !equal(reply, whole.reply)
-}
-
-// tryParts tries the script as level 10 runs it. It returns the joined reply, and reports whether the parts together
-// have the writes of whole. It gives up when they have taken more than maxPartSteps.
-func (s *SingleSweep) tryParts(whole *trial, parts ...view) (reply resp.Value, same bool) {
-	joiner := Sweep{blank: s.call.Plan.Sweep.blank}
-	together := trial{uses: make([]keyUse, s.keys.count)}
-	most := s.steps + maxPartSteps
-	for _, part := range parts {
-		t := s.try(part)
-		_, reported := joiner.Add(t.reply)
-		if !reported || t.lacks() || t.exhausted || s.steps > most {
-			return reply, false
-		}
-		for _, k := range t.written() {
-			together.useOf(k).writes = t.useOf(k).writes
-		}
-	}
-	out := resp.Reply{Proto: s.call.Proto}
-	joiner.Join(&out)
-	reply, _, _ = resp.Decode(out.AppendTo(nil))
-	for number := range int32(s.keys.count) {
-		if k := s.keys.at(number); !together.useOf(k).writes.equal(whole.useOf(k).writes) {
-			return reply, false
-		}
-	}
-	return reply, true
 }
 
 // finish follows the writes of the chosen trial. If some keys were gone by then, the script must neither count nor

@@ -94,6 +94,8 @@ type sweeping struct {
 	all      bool
 	seesAll  bool // the undivided script would see all keys that its client expects
 
+	pinned *singleSweeping // has tried the script for each shard, and decides again after a split; may be nil
+
 	slot      int         // the first one that it has yet to visit
 	undivided *resp.Value // the reply of a script that has turned out to be no sweep
 }
@@ -103,7 +105,11 @@ func (w *sweeping) covers(shard int) bool { return w.all || w.routes.Flushes(sha
 func (w *sweeping) next() ([][]byte, string) {
 	for l := w.routes.Layout; w.slot < slots; w.slot = l.EndSlot(l.Shard(w.slot)) {
 		if w.covers(l.Shard(w.slot)) {
-			return w.sweep.Part(w.division.args, l.TagFor(w.slot)), ""
+			tag := l.TagFor(w.slot)
+			if w.pinned != nil {
+				tag += w.pinned.sweep.Pin(w.slot)
+			}
+			return w.sweep.Part(w.division.args, tag), ""
 		}
 	}
 	if w.undivided == nil && w.sweep.OnlyScanned(w.seesAll) {
@@ -115,6 +121,10 @@ func (w *sweeping) next() ([][]byte, string) {
 func (w *sweeping) add(reply resp.Value) {
 	if w.slot == slots {
 		w.undivided = &reply
+		return
+	}
+	if w.pinned != nil && w.pinned.sweep.Replans(w.slot, reply) {
+		w.division.joiner = w.pinned
 		return
 	}
 	end, ok := w.sweep.Add(reply)

@@ -32,6 +32,7 @@ func (s *Session) newSingleSweeping(r *Round, call script.SweepCall, perShard *s
 		}
 	}
 	call.Args = d.args
+	d.layout = *r.routes.Layout
 	call.Layout = &d.layout
 	call.SeesAll = perShard.seesAll
 	call.Conditions.Origins = s.shared.scriptSettings.Load().Origins
@@ -57,7 +58,13 @@ func (d *division) singleSweeping() *singleSweeping {
 
 // Sweeping reports whether EmitPart may run a script for long. An event loop must leave that to another goroutine, or
 // it would delay the entries of other nodes.
-func (s *Session) Sweeping() bool { return s.division.singleSweeping() != nil }
+func (s *Session) Sweeping() bool {
+	if s.division == nil {
+		return false
+	}
+	perShard, ok := s.division.joiner.(*sweeping)
+	return ok && perShard.pinned != nil || s.division.singleSweeping() != nil
+}
 
 // room returns the memory that the sweep may take now.
 func (w *singleSweeping) room() int64 {
@@ -79,6 +86,9 @@ func (w *singleSweeping) next() ([][]byte, string) {
 		if part := w.sweep.Part(0); part != nil {
 			return part, ""
 		}
+	}
+	if outcome.Pinned {
+		w.perShard.pinned = w
 	}
 	if outcome.PerShard {
 		d.joiner = w.perShard

@@ -242,6 +242,33 @@ func TestASweepFollowsASplitAtEachStep(t *testing.T) {
 	}
 }
 
+func TestASweepRunsOnlyInTheShardsThatItWasTriedFor(t *testing.T) {
+	const onlyTogether = "if #all % 2 ~= 0 then return 0 end "
+	for name, tt := range map[string]struct {
+		guard      string
+		shards     []int // each has a key in its first slot and in its last one
+		want, left string
+	}{
+		"the children agree":  {"", []int{0, 5}, "^:4$", ":0"},
+		"before any write":    {onlyTogether, []int{5}, "^:2$", ":0"},
+		"after another shard": {onlyTogether, []int{0, 5}, "^-UNKNOWN only a part", ":2"},
+	} {
+		w := newSweepWorld(t)
+		for _, shard := range tt.shards {
+			w.fill("c:"+w.layout.TagFor(w.layout.FirstSlot(shard)), 1)
+			w.fill("c:"+w.layout.TagFor(w.layout.EndSlot(shard)-1), 1)
+		}
+		w.before["sweep"] = func() {
+			assert.True(t, w.Sweeping(), "a further trial must not run in an event loop")
+			w.split(5)
+			w.lead()
+		}
+		assert.Regexp(t, tt.want, w.eval(findKeys+tt.guard+deleteOnes+"return n", "c:*"), name)
+		assert.Contains(t, w.anchors, "sweep", name)
+		assert.Equal(t, tt.left, w.other("DBSIZE"), name)
+	}
+}
+
 func TestASweepGetsPagesThatFitItsScript(t *testing.T) {
 	const scan = "local page = redis.call('SCAN', at, 'MATCH', 'c:*', 'COUNT', ARGV[1]) at, all = page[1], page[2] "
 	w := newSweepWorld(t)
