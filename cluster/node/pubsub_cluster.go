@@ -256,10 +256,13 @@ func (b *broadcaster) Began() int64 {
 	return now.Add(b.began - elapsed).UnixMilli()
 }
 
+// None implements broadcast.Subscribers.
+func (b *broadcaster) None() bool { return b.actor.channels.bytes == 0 }
+
 // Alone implements broadcast.Subscribers.
 func (b *broadcaster) Alone() bool {
 	linked := func(p broadcast.Peer) bool { return p.Link != 0 }
-	return b.actor.channels.bytes == 0 && !slices.ContainsFunc(b.audience.Peers, linked)
+	return b.None() && !slices.ContainsFunc(b.audience.Peers, linked)
 }
 
 // applied takes the message of an event that this node's replica has noted.

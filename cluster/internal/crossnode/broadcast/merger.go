@@ -74,7 +74,8 @@ type Subscribers interface {
 	Lives(stream uint64) bool
 	Received(stream uint64) uint64
 
-	// Alone reports whether this node has no subscriber, and no link over which it could relay a message.
+	// None reports whether this node has no subscriber. Alone also requires that it has no link for relaying a message.
+	None() bool
 	Alone() bool
 
 	// Now returns the time of the cluster, in Unix milliseconds. Began returns that of the start or the last Reset. It
@@ -194,6 +195,9 @@ func (g *Merger) Expect(m Message, text string) {
 	l := g.log(m.Place.Shard)
 	switch {
 	case g.skipReplay(m.Place): // a replay would repeat messages that clients got on earlier connections
+		if g.subscribers.None() && m.hasPast() && !g.isSettled(&m) && g.ready(&m) {
+			l.settled = m.Place // its turn precedes each subscription, so a late copy in its stream reveals no gap
+		}
 	case m.Place.Index < l.passed.Index && m.Place.Time <= g.subscribers.Began(): // likewise, after a clock was set back
 	case l.passed.covers(m.Place), g.isSettled(&m): // its stream was faster
 	case l.expects(m.Place): // both the replica and the leader have brought it

@@ -21,6 +21,7 @@ type listeners struct {
 
 	began   int64
 	alone   bool
+	none    bool
 	drained bool
 
 	received ['D']uint64 // by stream
@@ -52,6 +53,7 @@ func (l *listeners) Push(m Message) int {
 func (l *listeners) Now() int64                 { return 2000 }
 func (l *listeners) Began() int64               { return l.began }
 func (l *listeners) Alone() bool                { return l.alone }
+func (l *listeners) None() bool                 { return l.none }
 func (l *listeners) Ask() time.Duration         { return 1 }
 func (l *listeners) Drained(time.Duration) bool { return l.drained }
 
@@ -200,6 +202,26 @@ func TestMergerMissesNoMessageThatIsOlderThanItself(t *testing.T) {
 	assert.Empty(t, l.play("+4 +5 wait"), "a replay")
 	assert.Equal(t, "7", l.play("A:7 wait"))
 	assert.Equal(t, "7 drop:6", l.play("B:6"), "it was not older than the Merger after all")
+}
+
+func TestALateCopyCostsNoSubscriberThatCameAfterItsTurn(t *testing.T) {
+	for name, tt := range map[string]struct {
+		none bool
+		past []Cause
+		want string
+	}{
+		"nobody has subscribed":        {true, nil, "3"},
+		"only a clock excuses the gap": {false, nil, "3 drop:2"},
+		"an earlier message may come":  {true, []Cause{{Stream: 'B', Number: 1}}, "3 drop:2"},
+	} {
+		l, logged := newListeners(), named("2")
+		l.began, l.none = 1000, tt.none
+		l.Reset()
+		logged.Stream, logged.Causes = 'B', tt.past
+		l.Expect(logged, "")
+		l.none = false
+		assert.Equal(t, tt.want, l.play("A:3 grace B:2"), name)
+	}
 }
 
 func TestAWrongClockAtTheStartCostsNoSubscriber(t *testing.T) {
