@@ -31,8 +31,9 @@ type disconnections struct {
 type sentMessage struct {
 	series, number int
 	at             time.Duration
-	writes         bool // it is an effect of a write
-	olderLevel     bool // the rules of older levels may give it up after a timeout
+	writes         bool     // it is an effect of a write
+	olderLevel     bool     // the rules of older levels may give it up after a timeout
+	joining        *process // its sender, if that was no member yet, and so had no receivers
 }
 
 // seriesAt names the messages of one publisher at one receiver.
@@ -47,7 +48,7 @@ type process struct {
 	age      func() time.Duration       // by its own monotonic clock
 	paused   time.Duration              // when its last pause began
 	snapshot time.Duration              // when the last part of a snapshot arrived; 0: never
-	greeted  map[*process]bool          // the processes whose first probe has arrived
+	greeted  map[*process]time.Duration // when the first probe of another process arrived
 	skipped  time.Duration              // when the last of these came from an older process that had published; 0: never
 	reached  map[*process]time.Duration // when the last frame of another process arrived
 	expired  time.Duration              // a sender has been unable to repeat its messages up to this time; 0: never
@@ -100,8 +101,8 @@ func (p *process) noteReached(from *process, now time.Duration) {
 func (s *server) noteFrame(from *process, f peer.Frame) {
 	s.process.noteReached(from, s.w.Elapsed())
 	const probe, numberAt, ageAt = 2, 10, 26 // of the frame with which package broadcast begins on a link
-	if here := s.process; f.Kind == peer.Broadcast && f.Body[0] == probe && !here.greeted[from] {
-		here.greeted[from] = true
+	if here := s.process; f.Kind == peer.Broadcast && f.Body[0] == probe && here.greeted[from] == 0 {
+		here.greeted[from] = s.w.Elapsed()
 		age := time.Duration(binary.LittleEndian.Uint64(f.Body[ageAt:]))
 		older := from.began < here.began || age > here.age() // a suspend shortens either age
 		if older && binary.LittleEndian.Uint64(f.Body[numberAt:]) > 0 {
@@ -138,7 +139,11 @@ func (s *server) runsAfter(t time.Duration) time.Duration {
 
 // noteSent notes that a client has sent a message to a server.
 func (d *disconnections) noteSent(s *server, series, number int, writes bool) {
-	d.sent = append(d.sent, sentMessage{series, number, d.w.Elapsed(), writes, s.hasOlderLevel()})
+	m := sentMessage{series: series, number: number, at: d.w.Elapsed(), writes: writes, olderLevel: s.hasOlderLevel()}
+	if s.member.Audit().Topology.Member(s.member.Self().Node) == nil {
+		m.joining = s.process
+	}
+	d.sent = append(d.sent, m)
 }
 
 // noteHeard notes that a subscriber at a server has got a message.
@@ -187,6 +192,8 @@ func (d *disconnections) cause(s *server) string {
 		case m.at < here.began && !d.heardOlder[here]: // no subscriber here can see a gap
 		case m.at <= here.expired:
 			return "a link was down for longer than a message is kept"
+		case !m.writes && m.joining != nil && here.greeted[m.joining]-m.at >= repeatTime:
+			return "a node took longer to join than a message is kept"
 		case m.writes && m.olderLevel:
 			return "a message is of an older level"
 		case m.writes && (m.at <= d.w.lastDeath || removal): // a node's last plain messages leave no gap

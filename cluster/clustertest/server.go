@@ -172,7 +172,7 @@ func (s *server) start() {
 	if err != nil {
 		panic("clustertest: settings: " + err.Error())
 	}
-	s.process = &process{began: w.Elapsed(), greeted: map[*process]bool{}}
+	s.process = &process{began: w.Elapsed(), greeted: map[*process]time.Duration{}}
 	s.links = &links{s: s, life: s.lives, process: s.process, outs: map[raft.NodeID]*out{}}
 	s.packets = &packets{links: s.links}
 	s.blank = len(w.intrusion.outsiders) > 0 && !s.hasLog()
