@@ -98,9 +98,13 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 	}
 	e.reply.Reset()
 	fault := e.check(cmd, args)
-	if fault == "" && e.sweep != nil {
+	switch {
+	case fault != "":
+	case e.sweep != nil:
 		fault = e.doSweeping(cmd, args)
-	} else if fault == "" {
+	case e.scout == nil && e.trial == nil: // the usual case saves a call
+		fault = e.perform(cmd, args)
+	default:
 		fault = e.do(cmd, args)
 	}
 	if fault != "" {
@@ -274,10 +278,17 @@ func (e *Engine) trace(cmd *cache.Command, args [][]byte) {
 
 // newCall returns the call of a command. It returns an error if a key is elsewhere, or a cluster does not allow the command.
 func (e *Engine) newCall(cmd *cache.Command, args [][]byte) (c *cache.Call, fault string) {
-	n, _ := cmd.CountKeys(args)
+	n, at := 1, 1
+	usual := cmd.HasOneKey() && len(args) > 1 // the general rules would take a percent of a short script's time
+	if !usual {
+		n, _ = cmd.CountKeys(args)
+	}
 	e.keys = emptiedFor(e.keys, n)
 	for i := range n {
-		key := e.key(args[cmd.KeyAt(args, i)])
+		if !usual {
+			at = cmd.KeyAt(args, i)
+		}
+		key := e.key(args[at])
 		if !e.space.Has(&key) || e.bounded && !e.inShard(&key) {
 			clear(e.keys[:min(n, cap(e.keys))])
 			return nil, "ERR " + errNotLocal
