@@ -89,6 +89,7 @@ type Hub struct {
 // source is the stream of another process.
 type source struct {
 	stream uint64
+	node   NodeID // the sender of its probes
 	number uint64 // of the last message that was delivered or given up
 	older  bool   // it began before this process, and nothing of it has been delivered or given up yet
 	clock  remoteClock
@@ -189,6 +190,7 @@ func (h *Hub) receiveMessage(from NodeID, f frame, body []byte, now time.Duratio
 
 func (h *Hub) receiveProbe(from NodeID, f frame, now time.Duration) {
 	s := h.sourceOf(f, now)
+	s.node = from
 	if r := h.receiverOf(from); r != nil {
 		r.stream = f.stream
 	}
@@ -237,6 +239,16 @@ func (h *Hub) sourceOf(f frame, now time.Duration) *source {
 	s.clock.note(f.time, now)
 	h.sources = append(h.sources, s)
 	return &h.sources[len(h.sources)-1]
+}
+
+// lastStreamOf returns the stream of a node that was heard last, or 0.
+func (h *Hub) lastStreamOf(id NodeID) uint64 {
+	for _, s := range slices.Backward(h.sources) {
+		if s.node == id {
+			return s.stream
+		}
+	}
+	return 0
 }
 
 // skip gives up the messages of a stream up to a number. last has their last places, encoded.

@@ -302,6 +302,14 @@ func TestAStreamEndsWithItsProcess(t *testing.T) {
 	assert.False(t, b.Lives(8))
 }
 
+func TestAHubKnowsTheStreamOfAPeerThatHasProbedBeforeItWasOne(t *testing.T) {
+	b := newEnd()
+	b.Receive(NodeID{1}, frame{kind: probe, stream: 8}.encode(), 0)
+	b.SetPeers([]Peer{{ID: NodeID{1}, Link: 1, Heard: true}})
+	assert.True(t, b.Lives(8))
+	assert.False(t, b.Lives(9))
+}
+
 func TestAHubIsDrainedWhenItHasAllMessagesOfTheLivingPeers(t *testing.T) {
 	a, b := newEnd(), newEnd()
 	b.stream = 8

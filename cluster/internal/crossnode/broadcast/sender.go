@@ -89,6 +89,8 @@ func (h *Hub) SetPeers(peers []Peer) {
 			if known.Link != p.Link {
 				all[i].greeted, all[i].holds, all[i].trip = false, 0, roundTrip{}
 			}
+		} else { // its probe may have come before this node knew of it, and an idle peer sends no other
+			all[i].stream = h.lastStreamOf(p.ID)
 		}
 		all[i].Peer = p
 	}
