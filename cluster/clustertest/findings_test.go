@@ -21,7 +21,7 @@ func TestScenarioADeadServerIsAFinding(t *testing.T) {
 		dead, other := w.servers[0], w.talk(w.servers[1])
 		dead.crash(false)
 		w.until(10*time.Second, func() string {
-			if text := other.do("HEALTH", "FINDINGS"); !strings.Contains(text, dead.client+" does not answer: connection refused; all keys can be used, but one more failure would stop some of them.") ||
+			if text := other.do("HEALTH", "FINDINGS"); !strings.Contains(text, dead.client+" does not answer: its process does not run; all keys can be used, but one more failure would stop some of them.") ||
 				!strings.Contains(text, "Start the node again") {
 				return text
 			}

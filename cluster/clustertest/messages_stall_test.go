@@ -10,11 +10,6 @@ import (
 	"duva/actor/sim/simtest"
 )
 
-// stallBetween cuts the link between two servers until the network heals.
-func (w *World) stallBetween(a, b *server) {
-	w.net.cuts[wire{a.number, b.number}], w.net.cuts[wire{b.number, a.number}] = true, true
-}
-
 func TestScenarioAFollowerKeepsItsSubscribersUntilItsLogArrives(t *testing.T) {
 	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
 		for _, seconds := range []int{3, 15} { // after the second stall, only the log has the leader's first messages
@@ -23,7 +18,7 @@ func TestScenarioAFollowerKeepsItsSubscribersUntilItsLogArrives(t *testing.T) {
 			listener, quiet := w.talk(followers[1]), w.talk(followers[1])
 			listener.say("SUBSCRIBE " + announcedKey)
 			quiet.say("SUBSCRIBE quiet")
-			w.stallBetween(leader, followers[1])
+			w.cutLink(leader, followers[1])
 			var want []string
 			for i := range seconds {
 				writers[i%2].exec("SET k v", fmt.Sprint("PUBLISH ", announcedKey, " ", i))
@@ -46,7 +41,7 @@ func TestScenarioAStallOfAnyLinkOnlyDelaysMessagesOfBothKinds(t *testing.T) {
 		w.pass(2 * time.Second)
 		for i, a := range w.servers {
 			for _, b := range w.servers[:i] {
-				w.stallBetween(a, b)
+				w.cutLink(a, b)
 				w.pass(5 * time.Second)
 				w.net.heal()
 				w.pass(3 * time.Second)
@@ -69,10 +64,56 @@ func TestScenarioAStreamWithOnlyWritesNeverDelaysTheLog(t *testing.T) {
 		writer, listener := w.talk(followers[0]), w.talk(followers[1])
 		listener.say("SUBSCRIBE " + announcedKey)
 		writer.say("PUBLISH another plain")
-		w.stallBetween(followers[0], followers[1])
+		w.cutLink(followers[0], followers[1])
 		writer.exec("SET k v", "PUBLISH "+announcedKey+" first")
 		writer.announce("second")
 		w.pass(time.Second / 2)
 		require.Equal(t, []string{announced("first"), announced("second")}, listener.replies[1:])
 	})
+}
+
+// announceBehindAStall lets a follower publish a plain message and that of a write, while it does not reach the other
+// follower. It returns the sender, and a subscriber at the other follower, whose log has brought the second message.
+func (w *World) announceBehindAStall() (from *server, listener *talk) {
+	_, followers := w.roles()
+	writer, listener := w.talk(followers[0]), w.talk(followers[1])
+	listener.say("SUBSCRIBE " + announcedKey)
+	w.cutLink(followers[0], followers[1])
+	writer.say("PUBLISH " + announcedKey + " first")
+	writer.announce("second")
+	w.pass(time.Second / 10)
+	return followers[0], listener
+}
+
+func TestScenarioTheMessagesOfASenderThatOnlySeemsDeadAreNotGivenUp(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		from, listener := w.announceBehindAStall()
+		leader, _ := w.roles()
+		w.cutLink(from, leader)
+		w.pass(5 * time.Second)
+		require.Contains(t, w.talk(leader).say("HEALTH FINDINGS"), from.client+" does not answer")
+		w.net.heal()
+		w.pass(3 * time.Second)
+		require.False(t, listener.line.Ended())
+		require.Equal(t, []string{announced("first"), announced("second")}, listener.replies[1:])
+	})
+}
+
+func TestScenarioTheWaitForADeadSenderIsShortIfItsMachineRefusesConnections(t *testing.T) {
+	for _, refuses := range []bool{true, false} {
+		runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+			from, listener := w.announceBehindAStall()
+			from.crash(false)
+			if refuses {
+				w.net.heal()
+			}
+			w.pass(repeatTime / 2)
+			if !refuses {
+				require.Empty(t, listener.replies[1:])
+				w.pass(repeatTime / 2)
+			}
+			require.False(t, listener.line.Ended())
+			require.Equal(t, []string{announced("second")}, listener.replies[1:])
+		})
+	}
 }

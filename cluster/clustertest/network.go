@@ -526,8 +526,8 @@ func (l *links) Fault(node raft.NodeID) string {
 	if o == nil || o.open == len(o.streams) {
 		return ""
 	}
-	if to := l.s.w.serverOf(o.to.Peer); to == nil || !to.up {
-		return errRefused.Error()
+	if to := l.s.w.serverOf(o.to.Peer); to == nil || !to.up && l.s.w.net.open(l.s.number, to.number) {
+		return peer.Stopped
 	}
 	return errTimeout.Error()
 }

@@ -30,6 +30,9 @@ type Address struct {
 // Shared is the length from which Links.Send keeps a body instead of copying it.
 const Shared = 16 << 10
 
+// Stopped is the result of Links.Fault if the node's machine has answered that nobody listens at its address.
+const Stopped = "its process does not run"
+
 // Links carry frames between this node and others. All methods may be called from any goroutine.
 type Links interface {
 	// Keep opens connections to these nodes and keeps them, and closes the connections to all others.

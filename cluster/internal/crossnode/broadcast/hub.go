@@ -39,7 +39,7 @@ type Peer struct {
 	ID    NodeID
 	Link  uint64 // differs for each new connection to it; 0: there is none
 	Heard bool   // it is connected and has sent a pulse lately, so publishers may wait for it
-	Dead  bool   // it has no link, and the failure detector, which also asks the other members, has given it up
+	Dead  bool   // its process has ended, so it sends nothing more of its last stream
 }
 
 // Audience describes the receivers of a node's messages.
