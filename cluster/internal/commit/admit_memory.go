@@ -96,7 +96,7 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 	// make up for it.
 	w.headroom = max(w.bytes, left+min(room.Slack, room.Reach-credit)) - under.estimated()
 	p.Target = p.Ledger.Grown() + under.net() - freed + need
-	if p.stuck != 0 && p.Env.Elapsed()-p.stuck > longestStuck && freed == 0 { // an error is better than an endless wait
+	if p.waitedInVain() && freed == 0 { // an error is better than an endless wait
 		w.reach = 0
 	}
 	p.Terms.Full = w.reach <= 0 && w.bytes <= 0 || w.space.AtCeiling()
@@ -142,6 +142,17 @@ func (p *Pipeline) starves() bool {
 		p.stuck = p.Env.Elapsed()
 	}
 	return w.starved && !p.Evicting
+}
+
+// waitedInVain reports whether writes have waited for room so long that they and further ones are refused.
+func (p *Pipeline) waitedInVain() bool { return p.stuck != 0 && p.Env.Elapsed()-p.stuck > longestStuck }
+
+// endWait forgets a wait for room whose writes have left early, as they do for a new leader. Otherwise the time without
+// any write would count against the next one.
+func (p *Pipeline) endWait() {
+	if p.writes.first == nil && !p.waitedInVain() {
+		p.stuck = 0
+	}
 }
 
 // weigh returns the memory of the keys. If it is limited, weigh first frees that of deleted containers, so that it counts for the entry

@@ -108,6 +108,33 @@ func TestASlowEntryRefusesNothingForAnEstimate(t *testing.T) {
 	assert.False(t, l.full)
 }
 
+func TestTheWaitOfAWriteThatHasLeftRefusesNoLaterOne(t *testing.T) {
+	l := withCredit(0)
+	l.elapsed = time.Second
+	l.send("incr visits")
+	l.ReturnWaiting() // as after a change of the leader
+	l.Advance()
+	l.elapsed += 2 * longestStuck
+	later := l.send("incr visits")
+	assert.False(t, l.full)
+	l.room.Credit = SmallWrite
+	l.Advance()
+	l.drain()
+	assert.Equal(t, []string{"1"}, later.replies())
+}
+
+func TestAfterAWaitInVainFurtherWritesAreRefusedAtOnce(t *testing.T) {
+	l := withCredit(0)
+	l.elapsed = time.Second
+	l.send("incr visits")
+	l.elapsed += 2 * longestStuck
+	l.Advance()
+	l.send("incr visits")
+	assert.True(t, l.full)
+	assert.Zero(t, l.Writes())
+	assert.Empty(t, l.proposals)
+}
+
 func TestAWriteThatWaitsForTheNextEntryCountsOnce(t *testing.T) {
 	l := withCredit(3 * EntryBytes)
 	large := l.request("set large " + strings.Repeat("v", 2*EntryBytes))

@@ -126,6 +126,7 @@ func (p *Pipeline) Advance() {
 	}
 	for p.Log.Due() && p.propose() {
 	}
+	p.endWait()
 	if p.idle() {
 		p.admitGuests() // no transaction waits for the log any more
 	}
