@@ -281,3 +281,47 @@ func TestSweepsAndTaggedSortsWaitForTheirLevel(t *testing.T) {
 		assert.Contains(t, c.do("EVAL", callScript, "1", "a", "SORT", "a", "BY", "{a}*"), "denied in Cluster mode")
 	})
 }
+
+func TestScenarioAForwardingNodeScansAllKeysOrFails(t *testing.T) {
+	scans := [][]string{
+		{"KEYS", "*"},
+		{"SCAN", "0", "COUNT", "100000"},
+		{"RANDOMKEY"},
+		{"EVAL", "return redis.call('KEYS', '*')", "0"},
+		{"EVAL_RO", "return redis.call('SCAN', 0, 'COUNT', 100000)", "0"},
+		{"EVAL", "local all = redis.call('KEYS', '*') if #all > 1 then redis.call('DEL', all[1]) end return all", "0"},
+	}
+	const count = "return redis.call('DBSIZE')"
+	for name, shards := range map[string]int{"one shard": 1, "three shards": 3} {
+		t.Run(name, func(t *testing.T) {
+			runQuiet(t, Plan{Servers: 4, Shards: shards, Factor: 3}, func(t *testing.T, w *World) {
+				for _, s := range w.servers {
+					c := w.talk(s)
+					require.Equal(t, "+OK", c.say("CONFIG SET redirect forward"))
+					require.Equal(t, "+OK", c.say("SET found 1"))
+					for _, mode := range []string{"READWRITE", "READONLY"} {
+						c.say(mode)
+						for _, scan := range scans {
+							assert.Contains(t, c.do(scan...), `"found"`, "%s %s: %q", s.name, mode, scan)
+						}
+						if reply := c.do("EVAL", count, "0"); shards == 1 || reply[0] != '-' {
+							assert.Equal(t, ":1", reply, "%s %s", s.name, mode)
+						}
+					}
+					require.Equal(t, ":1", c.say("DEL found"))
+					w.pass(time.Second) // the next follower then has a stale copy without the key
+				}
+
+				removed := w.talk(w.servers[3])
+				require.Equal(t, "+OK", w.talk(w.servers[0]).say("CLUSTER FORGET "+w.servers[3].id()))
+				w.pass(calmTime)
+				for _, scan := range scans {
+					assert.Contains(t, removed.do(scan...), "-CLUSTERDOWN", "%q", scan)
+				}
+				assert.Contains(t, removed.do("EVAL", count, "0"), "-CLUSTERDOWN")
+				assert.Equal(t, ":7", removed.do("EVAL", "return 7", "0"))
+				assert.Equal(t, ":0", removed.say("DBSIZE"), "an operator checks that the node is empty")
+			})
+		})
+	}
+}

@@ -31,7 +31,7 @@ func TestSweepsAndTaggedPatternsFollowSpreadKeys(t *testing.T) {
 }
 
 func TestASweepFailsAtANodeThatHasLeftItsCluster(t *testing.T) {
-	for _, at := range []int{level.Sweeps, level.SingleSweeps} {
+	for _, at := range []int{0, level.Sweeps, level.SingleSweeps} {
 		w := newSweepWorld(t)
 		routes := w.route(Route{})
 		routes.Level = at
