@@ -250,9 +250,14 @@ func (n *Node) skipMessages(last broadcast.Place) {
 // Now implements broadcast.Subscribers.
 func (b *broadcaster) Now() int64 { return b.actor.node.now() }
 
-// Began implements broadcast.Subscribers.
+// Began implements broadcast.Subscribers. It corrects a wrong clock fully, unlike the time of commands, because it is
+// compared with the times of other nodes.
 func (b *broadcaster) Began() int64 {
-	now, elapsed := b.actor.node.clocks()
+	n := b.actor.node
+	now, elapsed := n.sys.Clocks()
+	if correct := n.ports.CorrectTime; correct != nil {
+		now = correct(now, elapsed)
+	}
 	return now.Add(b.began - elapsed).UnixMilli()
 }
 

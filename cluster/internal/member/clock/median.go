@@ -50,6 +50,15 @@ func (m *Median) Bound(now time.Time, elapsed time.Duration) time.Time {
 	return now.Add(min(max(ahead, -maxError), maxError) - ahead)
 }
 
+// Correct returns the median if the clock of this node is wrong, and otherwise now. That is then more exact, because
+// the median lags by the delay of the pulses.
+func (m *Median) Correct(now time.Time, elapsed time.Duration) time.Time {
+	if ahead := m.Ahead(now, elapsed); ahead.Abs() > maxError {
+		return now.Add(-ahead)
+	}
+	return now
+}
+
 // Ahead returns the time by which the clock of this node is ahead of the median. now and elapsed are its clocks.
 func (m *Median) Ahead(now time.Time, elapsed time.Duration) time.Duration {
 	median := time.Duration(m.offset.Load())
