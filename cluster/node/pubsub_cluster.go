@@ -220,6 +220,9 @@ func (b *broadcaster) Drained(asked time.Duration) bool { return b.hub.Drained(a
 // Lives implements broadcast.Subscribers.
 func (b *broadcaster) Lives(stream uint64) bool { return b.hub.Lives(stream) }
 
+// Hears implements broadcast.Subscribers.
+func (b *broadcaster) Hears(stream uint64) bool { return b.hub.Hears(stream) }
+
 // Received implements broadcast.Subscribers.
 func (b *broadcaster) Received(stream uint64) uint64 { return b.hub.Received(stream) }
 

@@ -31,7 +31,7 @@ func (g *Merger) patience(w *waiting) int {
 		return keptTicks
 	case !g.readable(m) && g.willApply(m.Place):
 		return logTicks
-	case g.lacksPredecessor(m) && g.historic(m.After) && g.readable(m):
+	case g.lacksPredecessor(m) && g.historic(m.After) && g.readable(m) && !g.awaitsSender(m.After):
 		return graceTicks // the predecessor can only still arrive if clocks differ
 	case g.lacksPredecessor(m) && g.Coming(m.After):
 		return logTicks
@@ -96,25 +96,6 @@ func (g *Merger) proposedBefore(c Cause) (first *logOrder) {
 // willApply reports whether this node's replica has yet to reach a place.
 func (g *Merger) willApply(p Place) bool {
 	return g.log(p.Shard).applied.before(p) && g.subscribers.Replicates(p.Shard)
-}
-
-// historic reports whether no subscriber can miss a message, because it is older than they are. Once a message of its
-// shard has passed, they would see the gap. Only if no fact is known does the time of its entry decide: a node that was
-// not running has no other way to tell when a dead one has published.
-func (g *Merger) historic(p Place) bool {
-	l := g.log(p.Shard)
-	return l.passed == Place{} && (l.replayed.covers(p) || p.Time <= g.subscribers.Began())
-}
-
-// skipReplay reports whether nobody needs the log's copy of a message. That message then stays historic, whatever
-// happens to the clocks.
-func (g *Merger) skipReplay(p Place) bool {
-	l := g.log(p.Shard)
-	skips := l.passed == Place{} && (g.subscribers.Alone() || g.historic(p))
-	if skips && !l.replayed.covers(p) {
-		l.replayed = p
-	}
-	return skips
 }
 
 func (g *Merger) overdue(w *waiting, ticks int) bool {

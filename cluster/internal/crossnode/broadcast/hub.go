@@ -144,6 +144,11 @@ func (h *Hub) Lives(stream uint64) bool {
 	})
 }
 
+// Hears reports whether a stream is known to be that of a peer whose process has not ended.
+func (h *Hub) Hears(stream uint64) bool {
+	return slices.ContainsFunc(h.receivers, func(r receiver) bool { return !r.Dead && r.stream == stream })
+}
+
 // Ask lets the next ticks probe all peers until they have answered. It returns the argument for Drained.
 func (h *Hub) Ask(now time.Duration) time.Duration {
 	h.asked = now

@@ -68,10 +68,11 @@ type Subscribers interface {
 	// Replicates reports whether this node has a replica of a shard, however far that is behind.
 	Replicates(shard uint32) bool
 
-	// These four methods are those of the Hub.
+	// These five methods are those of the Hub.
 	Ask() time.Duration
 	Drained(asked time.Duration) bool
 	Lives(stream uint64) bool
+	Hears(stream uint64) bool
 	Received(stream uint64) uint64
 
 	// None reports whether this node has no subscriber. Alone also requires that it has no link for relaying a message.
@@ -79,7 +80,7 @@ type Subscribers interface {
 	Alone() bool
 
 	// Now returns the time of the cluster, in Unix milliseconds. Began returns that of the start or the last Reset. It
-	// counts back from Now, because a node learns the time of the cluster only after its start.
+	// counts back from the present, because a node learns the time of the cluster only after its start.
 	Now() int64
 	Began() int64
 }
@@ -194,10 +195,7 @@ func (g *Merger) Applied(p Place) {
 func (g *Merger) Expect(m Message, text string) {
 	l := g.log(m.Place.Shard)
 	switch {
-	case g.skipReplay(m.Place): // a replay would repeat messages that clients got on earlier connections
-		if g.subscribers.None() && m.hasPast() && !g.isSettled(&m) && g.ready(&m) {
-			l.settled = m.Place // its turn precedes each subscription, so a late copy in its stream reveals no gap
-		}
+	case g.discardReplay(&m): // a replay would repeat messages that clients got on earlier connections
 	case m.Place.Index < l.passed.Index && m.Place.Time <= g.subscribers.Began(): // likewise, after a clock was set back
 	case l.passed.covers(m.Place), g.isSettled(&m): // its stream was faster
 	case l.expects(m.Place): // both the replica and the leader have brought it
@@ -319,7 +317,7 @@ func (g *Merger) dueLog() (due *logOrder) {
 		}
 		e := l.expected[0]
 		switch _, waits := g.awaitedCause(&e.Message); {
-		case waits:
+		case waits, g.awaitsSender(e.Place):
 		case len(l.waiting) > 0 && e.Place.covers(l.waiting[0].Place): // a stream has brought it, or an earlier one
 		case g.lacksPredecessor(&e.Message) && !g.outOfPatience(e): // a stream may still bring what a snapshot skipped
 		case due == nil || e.Place.Time < due.expected[0].Place.Time: // one client may have written to both shards

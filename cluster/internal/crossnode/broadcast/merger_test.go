@@ -23,6 +23,7 @@ type listeners struct {
 	alone   bool
 	none    bool
 	drained bool
+	hears   uint64 // a stream
 
 	received ['D']uint64 // by stream
 }
@@ -43,6 +44,7 @@ func (l *listeners) Replicates(uint32) bool  { return l.holds }
 func (l *listeners) Lives(uint64) bool       { return l.lives }
 func (l *listeners) ReadLocally(uint32) bool { return l.local }
 
+func (l *listeners) Hears(stream uint64) bool      { return stream == l.hears }
 func (l *listeners) Received(stream uint64) uint64 { return l.received[stream] }
 
 func (l *listeners) Push(m Message) int {
@@ -221,6 +223,32 @@ func TestALateCopyCostsNoSubscriberThatCameAfterItsTurn(t *testing.T) {
 		l.Expect(logged, "")
 		l.none = false
 		assert.Equal(t, tt.want, l.play("A:3 grace B:2"), name)
+	}
+}
+
+func TestAStartingNodeWaitsForAnEarlierWriteThatItsSenderHasYetToPublish(t *testing.T) {
+	for name, tt := range map[string]struct {
+		before      string
+		dies        bool
+		after, want string
+	}{
+		"it is late":           {"A:3 grace grace", false, "B:2", "2 3"},
+		"the next sender dies": {"+3 A:4 grace grace", false, "B:2", "2 3 4"},
+		"it dies":              {"A:3 grace grace", true, "grace", "3"},
+		"it never sends it":    {"A:3 grace grace", false, "wait", "3"},
+		"nothing follows":      {"+3 wait", false, "", ""},
+	} {
+		l, logged := newListeners(), named("2")
+		l.began, l.hears, logged.Stream = 1000, 'B', 'B'
+		l.Reset()
+		l.Expect(logged, "")
+		l.Applied(logged.Place)
+		assert.Empty(t, l.play(tt.before), name)
+		if tt.dies {
+			l.hears = 0
+		}
+		assert.Equal(t, tt.want, l.play(tt.after), name)
+		assert.False(t, l.Busy(), name)
 	}
 }
 
