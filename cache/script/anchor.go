@@ -38,7 +38,6 @@ type scout struct {
 	scattered bool   // the scans have no common hash tag
 	resumes   bool   // a scan has begun with another cursor than 0
 	publishes bool
-	allKeys   bool
 }
 
 // Plan says where a call without KEYS can run in a sharded cluster. If it is empty, the call cannot use keys.
@@ -47,7 +46,6 @@ type Plan struct {
 	Pattern []byte // can be the anchor, because all scans are for its hash tag
 	Sweep   *Sweep // is set if the script may write, but does nothing unless its scans find keys
 	Scans   bool   // the script begins with a scan, so it can become a SingleSweep
-	AllKeys bool   // the script uses SCAN, DBSIZE or the like before any key
 
 	publishes bool
 }
@@ -140,9 +138,8 @@ func (e *Engine) plan(script *Script, arguments [][]byte, micros int64, proto in
 	results, err := e.execute(script)
 	seen := e.scout
 	if seen.pattern == nil {
-		return Plan{Anchor: seen.anchor, AllKeys: seen.allKeys}
+		return Plan{Anchor: seen.anchor}
 	}
-	plan.AllKeys = true
 	plan.Scans = !seen.resumes
 	plan.publishes = seen.publishes
 	complete := !seen.ended && e.state.StepsLeft() > 0
@@ -203,7 +200,6 @@ func (e *Engine) scoutCommand(cmd *cache.Command, args [][]byte) {
 		if keys, _ := cmd.CountKeys(args); keys > 0 {
 			e.scout.anchor = append([]byte{}, args[cmd.KeyAt(args, 0)]...)
 		}
-		e.scout.allKeys = cmd.Has(cache.AllKeys)
 		e.scout.ended = true
 		e.state.Check()
 	}

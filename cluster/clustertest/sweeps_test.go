@@ -291,7 +291,7 @@ func TestScenarioAForwardingNodeScansAllKeysOrFails(t *testing.T) {
 		{"EVAL_RO", "return redis.call('SCAN', 0, 'COUNT', 100000)", "0"},
 		{"EVAL", "local all = redis.call('KEYS', '*') if #all > 1 then redis.call('DEL', all[1]) end return all", "0"},
 	}
-	const count = "return redis.call('DBSIZE')"
+	const count = "redis.call('INFO', 'server') return redis.call('DBSIZE')"
 	for name, shards := range map[string]int{"one shard": 1, "three shards": 3} {
 		t.Run(name, func(t *testing.T) {
 			runQuiet(t, Plan{Servers: 4, Shards: shards, Factor: 3}, func(t *testing.T, w *World) {
@@ -299,17 +299,14 @@ func TestScenarioAForwardingNodeScansAllKeysOrFails(t *testing.T) {
 					c := w.talk(s)
 					require.Equal(t, "+OK", c.say("CONFIG SET redirect forward"))
 					require.Equal(t, "+OK", c.say("SET found 1"))
+					w.pass(time.Second) // a follower of the only shard scans its own replica
 					for _, mode := range []string{"READWRITE", "READONLY"} {
 						c.say(mode)
 						for _, scan := range scans {
 							assert.Contains(t, c.do(scan...), `"found"`, "%s %s: %q", s.name, mode, scan)
 						}
-						if reply := c.do("EVAL", count, "0"); shards == 1 || reply[0] != '-' {
-							assert.Equal(t, ":1", reply, "%s %s", s.name, mode)
-						}
+						assert.Regexp(t, "^:1|^-ERR A script sees only", c.do("EVAL", count, "0"), "%s %s", s.name, mode)
 					}
-					require.Equal(t, ":1", c.say("DEL found"))
-					w.pass(time.Second) // the next follower then has a stale copy without the key
 				}
 
 				removed := w.talk(w.servers[3])
@@ -318,10 +315,41 @@ func TestScenarioAForwardingNodeScansAllKeysOrFails(t *testing.T) {
 				for _, scan := range scans {
 					assert.Contains(t, removed.do(scan...), "-CLUSTERDOWN", "%q", scan)
 				}
-				assert.Contains(t, removed.do("EVAL", count, "0"), "-CLUSTERDOWN")
+				assert.Contains(t, removed.do("EVAL", count, "0"), "-ERR A script sees only")
 				assert.Equal(t, ":7", removed.do("EVAL", "return 7", "0"))
 				assert.Equal(t, ":0", removed.say("DBSIZE"), "an operator checks that the node is empty")
 			})
 		})
 	}
+}
+
+func TestScenarioTheCursorOfAScriptAtAFollowerSurvivesAFailover(t *testing.T) {
+	const (
+		keys = 200
+		page = "local p = redis.call('SCAN', ARGV[1]) return p[1] .. ' ' .. table.concat(p[2], ' ')"
+	)
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+		leader := w.leaderOf(0)
+		c := w.talk(w.servers[(leader.number+1)%3])
+		require.Equal(t, "+OK", c.say("CONFIG SET redirect forward"))
+		for i := range keys {
+			require.Equal(t, "+OK", c.do("SET", strconv.Itoa(i), "1"))
+		}
+		w.pass(time.Second)
+		found := map[string]bool{}
+		for cursor, more := "0", true; more; more = cursor != "0" {
+			reply, err := strconv.Unquote(c.do("EVAL", page, "0", cursor))
+			require.NoError(t, err)
+			words := strings.Fields(reply)
+			cursor = words[0]
+			for _, key := range words[1:] {
+				found[key] = true
+			}
+			if len(found) > keys/2 && leader.up {
+				leader.crash(false)
+				w.pass(2 * time.Second)
+			}
+		}
+		assert.Equal(t, keys, len(found))
+	})
 }

@@ -45,8 +45,6 @@ type division struct {
 	parallel *parallelRead // replaces the command and its joiner; may be nil
 	txn      *dividedTxn   // replaces the joiner of EXEC; may be nil
 
-	sweepsAll bool // it is a sweep of the whole cluster
-
 	peer    string     // the node that runs the present part; "": the part decides
 	routes  *Routes    // by which the last part has run
 	emitted resp.Reply // scratch memory for the reply to the present part
@@ -366,7 +364,7 @@ func ShardOf(layout *cache.Layout, cmd *cache.Command, args [][]byte) int {
 		shard, _ := cache.ParseInt(args[1])
 		return int(shard)
 	}
-	if keys, _ := cmd.CountKeys(args); keys == 0 { // only a cluster with one shard forwards such a command
+	if keys, _ := cmd.CountKeys(args); keys == 0 { // only a replicated cluster forwards such a command
 		return layout.Shard(0)
 	}
 	return layout.Shard(layout.Slot(args[cmd.KeyAt(args, 0)]))

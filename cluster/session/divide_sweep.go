@@ -36,8 +36,10 @@ func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (an
 			s.noteHazard(splitcheck.Script, 0)
 		}
 		return nil, nil
-	case outside:
-		return nil, s.undividedSweep(to, p, plan)
+	case outside && plan.Scans:
+		return nil, new(script.SweepCall) // beginSweep refuses it
+	case !s.anchors(to):
+		return nil, nil
 	case plan.Anchor != nil:
 		return script.WithAnchor(args, plan.Anchor), nil
 	case to.Level < level.Sweeps || (!to.Member || to.Replica) && !s.sweepsAll():
@@ -57,31 +59,11 @@ func (s *Session) placeScript(to *Routes, cmd *cache.Command, args [][]byte) (an
 	plan.Scans = plan.Scans && to.Level >= level.SingleSweeps && p.Refuses(cmd, true) == "" &&
 		(!reads || s.sweepsAll() && s.tracking == 0)
 	if plan.Sweep == nil && !plan.Scans {
-		return nil, s.undividedSweep(to, p, plan)
+		return nil, nil
 	}
 	return nil, &script.SweepCall{
 		Script: p, Plan: plan, Cmd: cmd, DB: s.db, Level: to.Level, Proto: s.proto, Micros: s.micros,
 	}
-}
-
-// undividedSweep returns a sweep without a plan for a script that expects all keys, if this node could take its own
-// keys for those of the cluster. Session.routeUndivided then decides where it runs. Otherwise it returns nil.
-func (s *Session) undividedSweep(to *Routes, p *script.Script, plan script.Plan) *script.SweepCall {
-	if !plan.AllKeys || !s.sweepsAll() || to.Member && (to.Layout.Numbers() > 1 || to.leadsAll()) {
-		return nil
-	}
-	return &script.SweepCall{Script: p}
-}
-
-// routeUndivided is route for a sweep whose script runs as it is. With several shards, see Session.expectsMoreKeys.
-func (s *Session) routeUndivided(to *Routes) (text string, waits bool) {
-	switch {
-	case !to.Member:
-		return errNoMember, false
-	case to.Layout.Numbers() == 1:
-		return s.route(to, 0, true)
-	}
-	return "", false
 }
 
 // sweepsAll reports whether the sweeps of the session cover the whole cluster.
@@ -89,22 +71,21 @@ func (s *Session) sweepsAll() bool { return s.seesWhole() || s.forward }
 
 // beginSweep begins a divided script. It returns false if the round has other commands.
 func (s *Session) beginSweep(r *Round, cmd *cache.Command, args [][]byte, call *script.SweepCall, seed uint64) bool {
+	if !r.routes.Member {
+		s.refuse(r, cmd, errNoMember)
+		return true
+	}
 	if len(r.calls) > 0 {
 		return false
 	}
 	d := &division{cmd: cmd, args: cloneArgs(args), forwards: true, silent: s.mute.next()}
 	d.serial = !r.supplied()
-	d.sweepsAll = s.sweepsAll()
-	perShard := &sweeping{division: d, sweep: call.Plan.Sweep, routes: r.routes,
+	perShard := &sweeping{division: d, sweep: call.Plan.Sweep, routes: r.routes, all: s.sweepsAll(),
 		seesAll: !s.expectsMoreKeys(r.routes, script.Pure)}
-	switch {
-	case call.Plan.Scans:
+	d.joiner = perShard
+	if call.Plan.Scans {
 		call.Seed = seed
 		d.joiner = s.newSingleSweeping(r, *call, perShard)
-	case call.Plan.Sweep != nil:
-		d.joiner = perShard
-	default:
-		d.joiner = &undivided{args: d.args}
 	}
 	if call.Script.NeedsMemory() && call.Plan.Scans && s.shared.full() {
 		d.fault = cache.ErrMemory
@@ -119,7 +100,8 @@ type sweeping struct {
 	division *division
 	sweep    *script.Sweep
 	routes   *Routes // at its beginning; they decide which slots it covers, unless it covers all
-	seesAll  bool    // the undivided script would see all keys that its client expects
+	all      bool
+	seesAll  bool // the undivided script would see all keys that its client expects
 
 	pinned *singleSweeping // has tried the script for each shard, and decides again after a split; may be nil
 
@@ -127,7 +109,7 @@ type sweeping struct {
 	undivided *resp.Value // the reply of a script that has turned out to be no sweep
 }
 
-func (w *sweeping) covers(shard int) bool { return w.division.sweepsAll || w.routes.Flushes(shard) }
+func (w *sweeping) covers(shard int) bool { return w.all || w.routes.Flushes(shard) }
 
 func (w *sweeping) next() ([][]byte, string) {
 	for l := w.routes.Layout; w.slot < slots; w.slot = l.EndSlot(l.Shard(w.slot)) {

@@ -59,9 +59,6 @@ func (r *Round) LegOf(n int) *Leg {
 
 // joinsLeg reports whether a command for another node can travel with others. If not, it gets a Forward round.
 func (s *Session) joinsLeg(to *Routes, cmd *cache.Command, args [][]byte) bool {
-	if s.division != nil && cmd.Scope == cache.ScopeScript && string(args[2]) == "0" {
-		return false // an undivided sweep belongs to the batch of no shard
-	}
 	plain := cmd.Scope == cache.ScopeScript || cmd.Scope == cache.ScopeKeys && cmd.HasKeys() && !cmd.Blocks(args)
 	plain = plain || s.Glancing() || isTxnPart(cmd)
 	return plain && to.Level >= level.Pipelines && (s.division == nil || s.division.wave() != nil) && s.tracking == 0

@@ -223,8 +223,6 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 			return ErrLoading, false
 		case !to.Member && cmd.Has(cache.AllKeys) && s.seesWhole() && cmd.Name != "dbsize":
 			return errNoMember, false // DBSIZE stays, because it shows an operator that a removed node is empty
-		case cmd.Scope == cache.ScopeScript && s.multi == nil && (s.relay || s.division != nil && s.division.sweepsAll):
-			return s.routeUndivided(to)
 		case to.Replica && cmd.Flags&cache.Write != 0 && cmd.Scope != cache.ScopeNode: // every node can change the libraries of functions
 			return errReplica, false
 		}

@@ -109,10 +109,17 @@ func (s *Session) rowOf(
 
 // expectsMoreKeys reports whether the client takes the cluster for one server, but its script sees only some shards.
 func (s *Session) expectsMoreKeys(to *Routes, form script.Form) bool {
-	if to == nil || to.Level < level.WholeScans || to.Layout.Numbers() == 1 {
+	switch {
+	case to == nil, !s.relay && !s.shared.forwards.Load():
 		return false
+	case !to.Member && form == script.Pure:
+		return true
+	case to.Level < level.WholeScans:
+		return false
+	case to.Layout.Numbers() == 1:
+		return form == script.Pure && !to.Shards[0].Led && !to.Shards[0].Held
 	}
-	return (s.relay || s.shared.forwards.Load()) && (form != script.Pure || !to.leadsAll())
+	return form != script.Pure || !to.leadsAll()
 }
 
 // invoke returns an empty invocation, which is valid until Reset.
