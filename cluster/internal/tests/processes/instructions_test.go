@@ -46,7 +46,7 @@ const (
 //	go test -tags processes ./cluster/internal/tests/processes -run - -benchtime 1x -bench Instructions
 func BenchmarkInstructions(b *testing.B) {
 	programs := []string{porttest.Program(b), releasetest.Program(b, *instructionsBeside)}
-	setUp := []float64{countInstructions(b, programs[0], nil), countInstructions(b, programs[1], nil)}
+	setUp := []float64{meanInstructions(b, programs[0], nil), meanInstructions(b, programs[1], nil)}
 	settings := strings.Fields(*instructionsWith)
 	setUpWith := countInstructions(b, programs[0], nil, settings...)
 	for _, command := range [][]string{
@@ -57,8 +57,8 @@ func BenchmarkInstructions(b *testing.B) {
 		{"EVALSHA", script.Digest([]byte(limiterScript)), "1", "rate:#", "600000"},
 	} {
 		b.Run(command[0], func(b *testing.B) {
-			ours := (countInstructions(b, programs[0], command) - setUp[0]) / instructionRequests
-			theirs := (countInstructions(b, programs[1], command) - setUp[1]) / instructionRequests
+			ours := (meanInstructions(b, programs[0], command) - setUp[0]) / instructionRequests
+			theirs := (meanInstructions(b, programs[1], command) - setUp[1]) / instructionRequests
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(ours, "instructions")
 			b.ReportMetric(ours/theirs, "of-the-release")
@@ -72,6 +72,16 @@ func BenchmarkInstructions(b *testing.B) {
 			}
 		})
 	}
+}
+
+// meanInstructions is countInstructions for several processes. Those of one program differ by up to 2 percent, which
+// is the whole margin of mostInstructions.
+func meanInstructions(b *testing.B, program string, command []string) (mean float64) {
+	const processes = 5
+	for range processes {
+		mean += countInstructions(b, program, command) / processes
+	}
+	return mean
 }
 
 // periodicWork matches the functions that sample the keys. Their work goes by the clock, so under Valgrind it would
