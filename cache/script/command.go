@@ -58,32 +58,35 @@ func (e *Engine) readArguments(values []lua.Value) (fault string) {
 	if len(values) == 0 {
 		return "ERR " + errNoArguments
 	}
-	e.args, e.digits = emptiedFor(e.args, len(values)), e.digits[:0]
-	for _, v := range values {
+	args := resized(e.args, len(values))
+	e.args, e.digits = args, e.digits[:0]
+	for i, v := range values {
 		if text, ok := v.Text(); ok {
 			e.state.Spend(lua.Step + len(text))
 			// The arguments need no copy: the cache copies short ones, and nobody changes long ones.
-			e.args = append(e.args, unsafe.Slice(unsafe.StringData(text), len(text)))
+			args[i] = unsafe.Slice(unsafe.StringData(text), len(text))
 		} else if f, ok := v.Float(); ok {
 			e.state.Spend(2 * lua.Step)
 			from := len(e.digits)
 			e.digits = appendArgument(e.digits, f, e.legacy)
-			e.args = append(e.args, e.digits[from:])
+			args[i] = e.digits[from:]
 		} else {
-			clear(e.args[:min(len(values), cap(e.args))])
 			return "ERR " + errArgumentType
 		}
 	}
 	return ""
 }
 
-// emptiedFor returns a list without its elements, to which the caller appends n others. It clears only the elements
-// that these will not overwrite, because clearing pointers is slow.
-func emptiedFor[T any](list []T, n int) []T {
+// resized returns a list of n elements for the caller to overwrite. It clears only the elements that it cuts off,
+// because clearing pointers is slow.
+func resized[T any](list []T, n int) []T {
+	if n > cap(list) {
+		return slices.Grow(list[:0], n)[:n]
+	}
 	if n < len(list) {
 		clear(list[n:])
 	}
-	return list[:0]
+	return list[:n]
 }
 
 // command runs a command of the script.
@@ -283,17 +286,16 @@ func (e *Engine) newCall(cmd *cache.Command, args [][]byte) (c *cache.Call, faul
 	if !usual {
 		n, _ = cmd.CountKeys(args)
 	}
-	e.keys = emptiedFor(e.keys, n)
+	e.keys = resized(e.keys, n)
 	for i := range n {
 		if !usual {
 			at = cmd.KeyAt(args, i)
 		}
-		key := e.key(args[at])
-		if !e.space.Has(&key) || e.bounded && !e.inShard(&key) {
-			clear(e.keys[:min(n, cap(e.keys))])
+		key := &e.keys[i]
+		e.setKey(key, args[at])
+		if !e.space.Has(key) || e.bounded && !e.inShard(key) {
 			return nil, "ERR " + errNotLocal
 		}
-		e.keys = append(e.keys, key)
 	}
 	if e.calls++; e.calls%callsPerCheck == 0 {
 		e.state.Check()
@@ -370,13 +372,20 @@ func (e *Engine) runOnKeys(c *cache.Call) {
 }
 
 // key returns a key. The call of the script has most of them already.
-func (e *Engine) key(name []byte) cache.Key {
+func (e *Engine) key(name []byte) (k cache.Key) {
+	e.setKey(&k, name)
+	return k
+}
+
+// setKey is key without the copies of its result.
+func (e *Engine) setKey(to *cache.Key, name []byte) {
 	for i := range min(len(e.call.Keys), 4) {
 		if k := &e.call.Keys[i]; len(k.Bytes) == len(name) && unsafe.SliceData(k.Bytes) == unsafe.SliceData(name) {
-			return *k
+			*to = *k
+			return
 		}
 	}
-	return e.space.Layout().Key(name)
+	e.space.Layout().SetKey(to, name)
 }
 
 // replyBytes returns the reply of a command in one piece.
