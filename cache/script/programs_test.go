@@ -19,6 +19,7 @@ func generatedText(i int) string {
 
 func liveHeap() int {
 	runtime.GC()
+	runtime.GC() // the Store of an earlier test survives the first collection, because it has a sync.Pool
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return int(m.HeapAlloc)
