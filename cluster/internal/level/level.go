@@ -13,7 +13,7 @@ const (
 	// Oldest is the lowest level that a supported release creates. Entries that state no level have its effects.
 	Oldest = 3
 	// Newest is the highest level that this release knows.
-	Newest = 11
+	Newest = 12
 )
 
 // FewMembers is the largest number of members that nodes can decode which do not know ManyMembers.
@@ -207,3 +207,5 @@ const (
 
 	BracedBatches = 11 // a divided transaction may have keys that begin with a named prefix, whatever their hash tag
 )
+
+// Level 12, of release 0.10.0.
