@@ -102,7 +102,7 @@ func TestScenarioAPipelineStartsNoJobBeforeItsMessageHasLeft(t *testing.T) {
 	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
 		for _, start := range []string{
 			"LPUSH jobs x\r\nPING", "XADD jobs * f x\r\nPING", "ZADD jobs 1 x\r\nPING", "DECR jobs\r\nPING",
-			"SET jobs ready", // it waits only as the last command
+			"SET jobs ready", "SET jobs ready\r\nPING", "HSET jobs f x\r\nPING", "MSET jobs x\r\nPING",
 		} {
 			leader, followers := w.roles()
 			producer, worker := w.talk(followers[0]), w.talk(leader)

@@ -28,7 +28,6 @@ type tripRow struct {
 
 func TestRoundTripsOfAReplicatedCluster(t *testing.T) {
 	reads, writes := tripLimits{{1.3, 1.5}, {1.2, 1.4}}, tripLimits{{1.2, 1.5}, {2.3, 2.8}}
-	announced := tripLimits{{2.3, 2.8}, {3.4, 4}}
 	countTrips(t, Plan{Shards: 1, Replicated: true}, []tripRow{
 		{"GET", times(1, "GET k"), reads},
 		{"SET", times(1, "SET k v"), writes}, // beside other clients, only four entries in flight meet the limit
@@ -37,10 +36,7 @@ func TestRoundTripsOfAReplicatedCluster(t *testing.T) {
 		{"50 SET of 20 KB", times(50, "SET big "+strings.Repeat("x", 20_000)), tripLimits{{2.3, 4}, {4.5, 7}}},
 		{"20 transactions", times(20, "MULTI", "INCR n", "EXEC", "GET n"), writes},
 		{"20 that only read", times(20, "MULTI", "GET n", "EXEC"), reads},
-		{"PUBLISH", times(1, "PUBLISH news x"), reads},
-		{"a result of Celery", times(1, "MULTI", "SETEX task 60 v", "PUBLISH task v", "EXEC"), announced},
 		{"20 PUBLISH", times(20, "PUBLISH news #"), reads},
-		{"150 SET and PUBLISH", times(150, "SET k# v", "PUBLISH news #"), announced},
 	})
 }
 

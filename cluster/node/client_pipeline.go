@@ -109,13 +109,10 @@ func (a *shardActor) canBook(r *session.Round) bool {
 }
 
 // streamsWrites reports whether subscribers or Redis replicas learn of writes in the order in which actors run them.
-func (n *Node) streamsWrites() bool { return n.notifiesWrites() || n.all.SendsEffects() }
-
-// notifiesWrites reports whether the writes of clients cause keyspace events.
-func (n *Node) notifiesWrites() bool {
+func (n *Node) streamsWrites() bool {
 	const others = config.EventExpired | config.EventEvicted | config.EventMissed |
 		config.ByKey | config.ByName
-	return n.Config().Events&^others != 0
+	return n.Config().Events&^others != 0 || n.all.SendsEffects()
 }
 
 // bytesOfWrites estimates the memory that the brief commands of a round need, without a look at their keys.

@@ -192,7 +192,7 @@ type receipt struct {
 	fault       string
 }
 
-// publishAll is PUBLISH for all messages of a round, which wait for the other nodes together.
+// publishAll is publishCounted for all messages of a round, which wait for the other nodes together.
 func (a *nodeActor) publishAll(w *work) {
 	began, missing := a.node.sys.Elapsed(), 1 // the end of this turn counts like a receipt
 	arrived := func() {
@@ -211,15 +211,11 @@ func (a *nodeActor) publishAll(w *work) {
 		if fault != "" {
 			continue
 		}
-		if a.node.shared.LooksStandalone() {
-			missing++
-			a.broadcaster.publish(m, func(subscribers int) {
-				w.receipts[i].subscribers = subscribers
-				arrived()
-			})
-		} else {
-			w.receipts[i].subscribers = a.broadcaster.publish(m, nil)
-		}
+		missing++
+		a.broadcaster.publish(m, func(subscribers int) {
+			w.receipts[i].subscribers = subscribers
+			arrived()
+		})
 		now := a.node.sys.Elapsed()
 		call.Spent, last = max(now-last, 1), now
 	}

@@ -120,14 +120,8 @@ func (c *Client) followPast(w *work) bool {
 const errNoTakeover = "its node has not confirmed in time that it keeps the order of messages"
 
 // awaitMessages reports whether the replies of the commands that have just run have to wait: for the numbers of
-// subscribers at other nodes, or until the node that has forwarded the commands follows their messages. It also sends
-// the messages that trail these commands.
+// subscribers at other nodes, or until the node that has forwarded the commands follows their messages.
 func (c *Client) awaitMessages(w *work) (waits bool) {
-	if w.round.MessagesDue() {
-		c.join.Add(1)
-		w.hold.Start(w.runNode, c.node.nodeToken()...)
-		return true
-	}
 	if !w.round.Publishes() || !c.node.Clustered() || w.sent {
 		return false
 	}

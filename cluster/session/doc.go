@@ -35,7 +35,6 @@
 //	the session               session.go parses and admits; commands.go has HELLO, SELECT and CLIENT; lolwut.go
 //	names of commands         names.go has aliases, rename-command, and the commands of Redis that are left out
 //	rounds                    round.go; order.go keeps the order of a pipeline; round_long.go saves round trips;
-//	                          round_trailing.go has the messages between writes;
 //	                          round_publish.go has messages, also of transactions; sharing.go joins clients; sizes.go
 //	users                     auth.go; rights.go; audit.go
 //	refusing and waiting      gate.go; restrict.go; pause.go has CLIENT PAUSE; mute.go has CLIENT REPLY

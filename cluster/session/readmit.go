@@ -59,7 +59,7 @@ func (s *Session) readmit(r *Round) {
 		c := &r.calls[i]
 		taken := readmittedCall{db: c.DB, silent: c.silent}
 		switch {
-		case c.by == own && !c.trails:
+		case c.by == own:
 			taken.reply = r.mine.AppendRange(nil, c.From, c.To)
 		case c.Answered():
 			c.Complete()

@@ -41,7 +41,6 @@ type call struct {
 	by      int  // the number of the batch that has the call, or own
 	silent  bool // drop the reply
 	refused bool // not run; Cmd may still be set, for the statistics
-	trails  bool // it is a trailing message, whose reply is not in Round.mine
 
 	replied uint32 // bytes of a reply with a remainder so far, at most math.MaxUint32: see Sized
 }
@@ -81,7 +80,6 @@ type Round struct {
 	parallelReads bool // it has reads of several shards, and must not run: see joinsParallelRead
 	long          long
 	txns          pipelinedTxns
-	trailing      *trailing // nil: it has no such messages
 
 	walk    *cache.Walk
 	alone   int // the call that the node runs
@@ -232,8 +230,6 @@ func (r *Round) Emit(out *resp.Reply) (more bool) {
 			if src, stop = &b.Reply, b.First; stop == &first.Call {
 				return true
 			}
-		} else if first.trails {
-			src = first.Reply
 		}
 		if r.publishes && first.Count != nil {
 			if r.emitted++; !first.silent {
@@ -245,7 +241,7 @@ func (r *Round) Emit(out *resp.Reply) (more bool) {
 		end := r.emitted + 1
 		for ; end < len(r.calls) && !src.HasParts() && last.Remainder == nil; end++ {
 			next := &r.calls[end]
-			if next.by != first.by || next.silent != first.silent || next.trails != first.trails || &next.Call == stop {
+			if next.by != first.by || next.silent != first.silent || &next.Call == stop {
 				break
 			}
 			if r.publishes && next.Count != nil {
@@ -460,7 +456,7 @@ func (r *Round) Reset() {
 	r.traits, r.fetched, r.parallelReads, r.publishes = 0, 0, false, false
 	r.timing = roundTiming{}
 	clear(r.reported)
-	r.targets, r.walk, r.routes, r.trailing = r.targets[:0], nil, nil, nil
+	r.targets, r.walk, r.routes = r.targets[:0], nil, nil
 	if len(r.legs.all)+len(r.legs.regrouped) > 0 {
 		r.legs.reset()
 	}
@@ -559,7 +555,7 @@ func (r *Round) Complete() bool {
 			return false
 		}
 	}
-	return r.trailing == nil
+	return true
 }
 
 // MayWrite reports whether the round has a write or a script, also within a transaction.
@@ -605,8 +601,6 @@ func (r *Round) Sized(leastRequest, leastReply int64, f func(c *cache.Call, requ
 				return
 			}
 			src = &b.Reply
-		} else if c.trails {
-			src = c.Reply
 		}
 		if c.refused || c.Cmd == nil || c.Args == nil || c.Cmd.Flags&cache.SkipSlowlog != 0 {
 			continue

@@ -12,24 +12,12 @@ import (
 
 // Where PUBLISH counts the subscribers of all nodes, it waits for a round trip. So consecutive ones share a Node round.
 // Messages bypass the log, so no other command joins them. Only an error may follow, which ends the round.
-// For those behind a write see round_trailing.go.
 
-// Messages returns the number of PUBLISH commands with which a Node round begins, if they may share it. For other
-// rounds see MessagesDue.
-func (r *Round) Messages() int {
-	if r.trailing != nil {
-		return r.trailing.due
-	}
-	return r.messages
-}
+// Messages returns the number of PUBLISH commands with which a Node round begins, if they may share it.
+func (r *Round) Messages() int { return r.messages }
 
 // Message returns one of these commands.
-func (r *Round) Message(i int) *cache.Call {
-	if r.trailing != nil {
-		return r.trailing.message(r, i)
-	}
-	return &r.calls[i].Call
-}
+func (r *Round) Message(i int) *cache.Call { return &r.calls[i].Call }
 
 // RecheckMessage is Recheck for each of these commands.
 func (s *Session) RecheckMessage(c *cache.Call) (text string) {
@@ -41,10 +29,6 @@ func (s *Session) RecheckMessage(c *cache.Call) (text string) {
 
 // AnswerMessages replaces FinishNode for these commands. It calls reply for each, in their order.
 func (r *Round) AnswerMessages(reply func(i int)) {
-	if r.trailing != nil {
-		r.trailing.answer(r, reply)
-		return
-	}
 	fault := r.mine.AppendTo(nil)
 	r.mine.Truncate(r.calls[0].From)
 	for i := range r.calls {

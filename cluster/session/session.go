@@ -26,9 +26,6 @@ type Shared struct {
 	// Unheard reports whether a message to a channel reaches no client. Then the session answers PUBLISH itself. nil: it never does.
 	Unheard func(channel []byte) bool
 
-	// Trails reports whether a PUBLISH may join the writes before it in a cluster: see Round.MessagesDue. nil: never.
-	Trails func() bool
-
 	// Full reports whether the node exceeds maxmemory and cannot evict anything. Then transactions get no more commands that
 	// need memory. nil: never.
 	Full func() bool
@@ -438,9 +435,6 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 		}
 		s.asksIdle = s.asksIdle || cmd == s.shared.idleTime
 	}
-	if r.trailing != nil && !s.joinsTrailing(cmd) {
-		return false
-	}
 	if cmd.Scope != cache.ScopeKeys && s.audits(cmd) {
 		if r.txns.on {
 			return false // its record needs a place that does not change
@@ -562,10 +556,6 @@ func (s *Session) admitForNode(r *Round, cmd *cache.Command, args [][]byte, seed
 		c.Cmd, c.Args = cmd, args
 		r.mine.Int(0)
 		c.To, s.last = r.mine.Mark(), cmd
-		return true
-	}
-	if cmd == s.shared.publish && s.trails(r) {
-		s.addTrailing(r, args)
 		return true
 	}
 	if len(r.calls) > r.messages {

@@ -295,9 +295,6 @@ func (a *alikeCalls) add(by int) {
 // ran returns the reply that contains the reply to a call, and reports whether the call has been run.
 func (r *Round) ran(c *call) (reply *resp.Reply, ran bool) {
 	if c.by == own {
-		if c.trails {
-			return c.Reply, true
-		}
 		return &r.mine, true
 	}
 	b := &r.batches[c.by]
