@@ -49,12 +49,6 @@ func (m *Member) health(id raft.NodeID) view.Health {
 // dead reports whether the failure detector has given a member up.
 func (m *Member) dead(id raft.NodeID) bool { return m.health(id) == view.Dead }
 
-// hasEnded reports whether the process of a member is known to have ended. The failure detector alone cannot tell that
-// from a partition, and a refused connection alone may come from a firewall.
-func (m *Member) hasEnded(id raft.NodeID) bool {
-	return m.dead(id) && m.links.Fault(id) == peer.Stopped
-}
-
 // effectiveTTL returns the time after which the failure detector reports a silent member as dead.
 func effectiveTTL(cfg *config.Config, members int) time.Duration {
 	return gossip.Options{Period: cfg.Heartbeat, TTL: cfg.TTL}.EffectiveTTL(members)

@@ -75,7 +75,7 @@ func (m *Member) hearBroadcast(from raft.NodeID, frame []byte) {
 func (a *memberActor) showAudience() {
 	now := a.neighbours.Audience(a.known(), a.life.forgotten, silentTime)
 	for i, p := range now.Peers {
-		now.Peers[i].Dead = p.Link == 0 && a.m.hasEnded(p.ID)
+		now.Peers[i].Dead = p.Link == 0 && a.m.dead(p.ID) // a process that stands still keeps its connections
 	}
 	if !now.Equal(a.audience) {
 		a.audience = now

@@ -85,35 +85,20 @@ func (w *World) announceBehindAStall() (from *server, listener *talk) {
 	return followers[0], listener
 }
 
-func TestScenarioTheMessagesOfASenderThatOnlySeemsDeadAreNotGivenUp(t *testing.T) {
+func TestScenarioALostMachineDelaysMessagesOnlyUntilItCountsAsDead(t *testing.T) {
 	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
-		from, listener := w.announceBehindAStall()
+		lost, listener := w.announceBehindAStall()
 		leader, _ := w.roles()
-		w.cutLink(from, leader)
-		w.pass(5 * time.Second)
-		require.Contains(t, w.talk(leader).say("HEALTH FINDINGS"), from.client+" does not answer")
+		w.isolate(lost)
+		w.talk(leader).announce("third")
+		w.pass(4 * time.Second)
+		want := []string{announced("second"), announced("third")}
+		require.Equal(t, want, listener.replies[1:])
+		require.False(t, listener.line.Ended())
+
 		w.net.heal()
 		w.pass(3 * time.Second)
-		require.False(t, listener.line.Ended())
-		require.Equal(t, []string{announced("first"), announced("second")}, listener.replies[1:])
+		require.Equal(t, want, listener.replies[1:])
+		require.True(t, listener.line.Ended(), "the first message has come too late")
 	})
-}
-
-func TestScenarioTheWaitForADeadSenderIsShortIfItsMachineRefusesConnections(t *testing.T) {
-	for _, refuses := range []bool{true, false} {
-		runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
-			from, listener := w.announceBehindAStall()
-			from.crash(false)
-			if refuses {
-				w.net.heal()
-			}
-			w.pass(repeatTime / 2)
-			if !refuses {
-				require.Empty(t, listener.replies[1:])
-				w.pass(repeatTime / 2)
-			}
-			require.False(t, listener.line.Ended())
-			require.Equal(t, []string{announced("second")}, listener.replies[1:])
-		})
-	}
 }

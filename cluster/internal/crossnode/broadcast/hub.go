@@ -39,7 +39,7 @@ type Peer struct {
 	ID    NodeID
 	Link  uint64 // differs for each new connection to it; 0: there is none
 	Heard bool   // it is connected and has sent a pulse lately, so publishers may wait for it
-	Dead  bool   // its process has ended, so it sends nothing more of its last stream
+	Dead  bool   // it has no link, and the failure detector, which also asks the other members, has given it up
 }
 
 // Audience describes the receivers of a node's messages.
@@ -144,7 +144,7 @@ func (h *Hub) Lives(stream uint64) bool {
 	})
 }
 
-// Hears reports whether a stream is known to be that of a peer whose process has not ended.
+// Hears reports whether a stream is known to be that of a peer that does not count as dead.
 func (h *Hub) Hears(stream uint64) bool {
 	return slices.ContainsFunc(h.receivers, func(r receiver) bool { return !r.Dead && r.stream == stream })
 }
