@@ -16,6 +16,11 @@ import (
 // Messages returns the number of PUBLISH commands with which a Node round begins, if they may share it.
 func (r *Round) Messages() int { return r.messages }
 
+// MessagesDue reports false.
+//
+// Deprecated: only a Node round has Messages.
+func (r *Round) MessagesDue() bool { return false }
+
 // Message returns one of these commands.
 func (r *Round) Message(i int) *cache.Call { return &r.calls[i].Call }
 
