@@ -1,7 +1,6 @@
 package node
 
 import (
-	"math"
 	"slices"
 
 	"duva/cache"
@@ -30,31 +29,23 @@ func (n *Node) withUses(cut *cache.Cut) *cache.Cut {
 	return cut
 }
 
-// portableUse returns either the idle time or the frequency of a use. Under LHD it has both and an age, but Redis
-// writes only one opcode before a key, and some readers rely on that. A load under LHD takes the hits from a frequency,
-// and an age that falls as the frequency rises. So the frequencies below and above the range of hits can keep an age.
+// portableUse returns only the idle time of a use under LHD. Redis writes one opcode before a key, and some readers
+// rely on that. The idle time keeps the order of use, on which the promises of the policy rest.
 func portableUse(use rdb.Use) rdb.Use {
-	const (
-		newKeyFreq = 5  // as in Redis; each hit adds one
-		topFreq    = 10 // LHD counts no further hits
-		turnTicks  = 64 // about one turnover of the cache
-		shortIdle  = 10 // seconds
-	)
-	if !use.HasTicks {
-		return use
-	}
-	freq, age := int(use.Freq), int(use.Ticks)
-	repeated := age < (freq-newKeyFreq)*turnTicks
-	switch byAge := newKeyFreq * turnTicks / (age + 1); {
-	case repeated && freq >= topFreq:
-		freq = min(max(byAge, topFreq), math.MaxUint8)
-	case repeated:
-	case age >= turnTicks/4 && use.Idle < shortIdle: // in such a busy cache, seconds would make an old key look new
-		freq = min(byAge, newKeyFreq)
-	default:
+	if use.HasTicks {
 		return rdb.Use{Idle: use.Idle, HasIdle: true}
 	}
-	return rdb.Use{Freq: uint8(freq), HasFreq: true}
+	return use
+}
+
+// mixedUsesVersion is the release whose dumps under LHD have a frequency in place of the idle time of some keys.
+const mixedUsesVersion = "0.9.0"
+
+// fromMixedUses gives a use of such a dump its age under LHD. The frequencies 6 to 9 count the hits of a key in
+// repeated use, and tell no age. Such a key may be an active session, so it counts as just used.
+func fromMixedUses(use rdb.Use) rdb.Use {
+	use.HasTicks = use.HasTicks || use.Freq >= 6 && use.Freq <= 9
+	return use
 }
 
 // useRecall fetches the uses for the replica of one shard.

@@ -10,7 +10,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
+	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
+	"duva/persist/rdb"
+	"duva/persist/vfs"
 )
 
 // forKeys runs a command for so many keys with a prefix.
@@ -49,6 +52,54 @@ func TestKeysInUseStayAfterARestart(t *testing.T) {
 			}
 			require.Less(t, w.Direct().Int("DBSIZE"), int64(4200), policy)
 			assert.GreaterOrEqual(t, w.Direct().Int(exists...), int64(485), policy)
+		})
+	}
+}
+
+var smallLHDCache = nodetest.Options{Seeds: 1, Settings: []string{"--maxmemory=8mb", "--maxmemory-policy=allkeys-lhd"}}
+
+// sessionsAfterNewPages writes a seventh of a smallLHDCache, and returns the number of sessions.
+func sessionsAfterNewPages(t *testing.T, w *nodetest.World) int64 {
+	forKeys(w, "SET", "new:", 550, strings.Repeat("v", 2000))
+	require.NotContains(t, w.Direct().Text("INFO", "stats"), "evicted_keys:0\r")
+	return w.Direct().Int("EVAL", "return #redis.call('KEYS', 'session:*')", "0")
+}
+
+func TestSessionsWithOneHitOutlastUnreadPagesAfterARestart(t *testing.T) {
+	simtest.Slow(t)
+	nodetest.Run(t, smallLHDCache, func(t *testing.T, w *nodetest.World) {
+		page := strings.Repeat("v", 2000)
+		forKeys(w, "SET", "old:", 4500, page)
+		w.RunFor(20 * time.Second)
+		forKeys(w, "SET", "session:", 300, "ann")
+		forKeys(w, "SET", "page:", 150, page)
+		forKeys(w, "GET", "session:", 300)
+		saveAndRestart(t, w)
+		assert.EqualValues(t, 300, sessionsAfterNewPages(t, w))
+	})
+}
+
+func TestOnlyInADumpOfRelease09ALowFrequencyMeansARecentUse(t *testing.T) {
+	simtest.Slow(t)
+	for version, spared := range map[string]bool{"0.9.0": true, "0.9.0+00c10a8": true, "0.10.0": false} {
+		nodetest.Run(t, smallLHDCache, func(t *testing.T, w *nodetest.World) {
+			dump := rdb.AppendSelect(rdb.AppendAux(rdb.AppendHeader(nil, rdb.Header{}), node.AuxVersion, version), 0)
+			add := func(prefix string, keys, bytes int, use rdb.Use) {
+				for i := range keys {
+					e := rdb.Encoder{Use: use}
+					dump = e.AppendString(dump, []byte(prefix+strconv.Itoa(i)), make([]byte, bytes), 0)
+				}
+			}
+			add("old:", 3700, 2000, rdb.Use{Idle: 20, HasIdle: true})
+			add("session:", 300, 3, rdb.Use{Freq: 6, HasFreq: true})
+			file, err := w.Disk.Open("dump.rdb", vfs.Create)
+			require.NoError(t, err)
+			_, err = file.WriteAt(append(dump, "\xff\x00\x00\x00\x00\x00\x00\x00\x00"...), 0) // no checksum
+			require.NoError(t, err)
+			w.Crash()
+			w.Restart()
+			require.NoError(t, w.LoadError)
+			assert.Equal(t, spared, sessionsAfterNewPages(t, w) == 300, version)
 		})
 	}
 }
