@@ -112,8 +112,7 @@ func (p *Pipeline) toEvict(room quota.Room, under balance, need, short int64) in
 		return 0
 	}
 	// An entry under way may only replace values, and a node that is ahead has counted it in its report already.
-	unsure := max(0, under.net()) + room.Twice
-	short -= max(0, unsure-room.Slack)
+	short -= max(0, under.net()-room.Slack)
 	if !p.leads { // all nodes see the same excess, so followers leave it to the leader
 		return min(short, need+room.Slack)
 	}

@@ -151,16 +151,20 @@ func TestBytesThatAReportMayHaveCountedEvictNothing(t *testing.T) {
 	l.send("set large " + strings.Repeat("v", 2<<20))
 	l.room.Credit = 1 << 20 // another replica has applied the write
 	l.drain()
-	assert.Zero(t, l.evicted, "in flight")
+	assert.Zero(t, l.evicted)
+}
 
+func TestTheOldReportOfASlowFollowerDoesNotStopEvictions(t *testing.T) {
 	var ledger quota.Ledger
 	ledger.Add(1, 0)
-	g := ledger.Grant(&quota.Report{Limit: 1 << 30, Free: 1 << 20}, &quota.Row{Index: 2, Quota: 1 << 20})
+	g := ledger.Grant(&quota.Report{Limit: 1 << 30, Free: 1 << 20}, &quota.Row{Index: 1, Quota: 1 << 20})
 	ledger.Add(2, 2<<20)
 	ledger.Review(&g)
-	l.room, l.evicted = quota.Unlimited.Within(g, ledger.Grown(), true, true), 0
-	l.Advance()
-	assert.Zero(t, l.evicted, "applied")
+
+	l := withCredit(3 << 20)
+	l.room = quota.Unlimited.Within(g, ledger.Grown(), true, true)
+	l.send("set session ann")
+	assert.InDelta(t, 1<<20, l.evicted, 1000)
 }
 
 func TestOnlyTheLeaderEvictsAnExcess(t *testing.T) {

@@ -54,8 +54,7 @@ type Grant struct {
 	Ceiling int64 // as the node allows now
 	Free    int64 // if the shard got all free memory of the node
 
-	next  uint64 // the entry after that of the report, until Review has seen it applied
-	twice int64  // by which Review has raised Free, but not Ceiling
+	next uint64 // the entry after that of the report, until Review has seen it applied
 }
 
 // Grant translates the row of a report. A row without an index counts from now: the snapshot of its node includes the
@@ -71,13 +70,12 @@ const negligible = 128 << 10
 
 // Review corrects a grant for the entries that its report has counted already: the node may have been ahead of this
 // replica, or in the middle of its next entry. If they counted twice, writes that fit would be refused. The ceiling
-// stays, so such writes wait for the next report.
+// stays, so such writes wait for evictions or for the next report.
 func (l *Ledger) Review(g *Grant) {
 	if g.next == 0 {
 		return
 	}
 	if free := max(l.At(g.next-1), l.At(g.next)) + g.Report.Free; free > g.Free+negligible {
-		g.twice += free - g.Free
 		g.Free = free
 	}
 	if l.mark(0).index >= g.next {
@@ -91,7 +89,6 @@ type Room struct {
 	Floor  cache.Coldness // of the keys that may be evicted for more credit
 	Reach  int64          // by which it may grow after all possible evictions
 	Limit  int64          // the lowest maxmemory
-	Twice  int64          // by which Credit may be too low, because entries count twice: see Ledger.Review
 	Slack  int64          // by which it may miss its credit for a moment, so that writes need not wait for exact figures
 }
 
@@ -104,12 +101,9 @@ const boundless = 1 << 60
 // Within returns the room that is left if a grant holds too. evicts reports whether the policy of the leader evicts, and own whether the
 // shard has keys for that.
 func (r Room) Within(g Grant, grown int64, evicts, own bool) Room {
-	credit := g.Ceiling - grown
-	highest := min(r.Credit+r.Twice, credit+g.twice)
-	if credit < r.Credit {
+	if credit := g.Ceiling - grown; credit < r.Credit {
 		r.Credit, r.Floor = credit, g.Report.Floor
 	}
-	r.Twice = highest - r.Credit
 	if !own && !(evicts && g.Report.Evicts) {
 		r.Reach = min(r.Reach, g.Free-grown)
 	}
