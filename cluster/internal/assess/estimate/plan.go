@@ -46,6 +46,8 @@ func (r *Result) plan(cores int) plan {
 			p.flags = append(p.flags, words...)
 		}
 	}
+	// Without --join, each node would found a cluster of its own.
+	add(p.replicated, "--init", "prod", "--replicated", "--join", "a,b,c")
 	add(source.limit > 0, "--maxmemory", exactSize(source.limit))
 	add(source.policy != "" && hasPolicy(source.policy), "--maxmemory-policy", source.policy)
 	add(cfg.Compression, "--compression", "yes")
@@ -57,7 +59,6 @@ func (r *Result) plan(cores int) plan {
 	databases := max(source.neededDatabases(), int(min(source.Settings.number("databases"), cache.MaxDatabases)))
 	add(databases > defaultDatabases, "--databases", strconv.Itoa(databases))
 	add(source.Password, "--requirepass-file", passwordFile)
-	add(p.replicated, "--replicated")
 
 	p.ram = float64(cfg.NeededRAM(cores))
 	cfg.AppendOnly = true

@@ -220,8 +220,9 @@ func (r *Result) advice(p plan) []string {
 		"Your server did not answer CONFIG GET. If you have changed save, appendfsync or databases, add them.")
 	note(source.replica, "The settings are those of a replica, so compare them with those of its master.")
 	note(source.Password, "Write the password for your clients into "+passwordFile+". Other users are not copied.")
-	note(source.TLS, "Your server has TLS. To set that up, see .docs/security.md.")
-	note(p.replicated, "Your data has replicas, so run three such nodes with --replicated: see .docs/cluster.md.")
+	note(source.TLS && !p.replicated, "Your server has TLS. To set that up, see .docs/security.md.")
+	note(p.replicated, "Your data has replicas, so the command sets up three such nodes, with TLS and a password. "+
+		"Replace a,b,c by your machines, and follow the steps that it prints: see .docs/cluster.md.")
 	note(source.cluster,
 		"It holds one copy of all shards. Cluster clients need a sharded cluster: see .docs/cluster.md.")
 	return append(lines, "To move the data, see .docs/migrate.md.")

@@ -15,15 +15,16 @@ import (
 )
 
 func TestThePlannedServerKeepsTheSettingsOfTheSource(t *testing.T) {
+	const founds = "--init prod --replicated --join a,b,c"
 	for info, want := range map[string]string{
 		"maxmemory:1073741824 maxmemory_policy:volatile-lru": "--maxmemory 1gb --maxmemory-policy volatile-lru",
 		"maxmemory:1000000000 maxmemory_policy:noeviction":   "--maxmemory 1000000000",
 		"maxmemory:209715200 maxmemory_policy:;reboot":       "--maxmemory 200mb",
 		"maxmemory:0 maxmemory_policy:allkeys-lfu":           "--maxmemory-policy allkeys-lfu",
 		"aof_enabled:1 db20:keys=1":                          "--appendonly yes --databases 21",
-		"connected_slaves:1 maxmemory:209715200":             "--maxmemory 200mb --replicated",
-		"replicated:1":                                       "--replicated",
-		"role:slave":                                         "--replicated",
+		"connected_slaves:1 maxmemory:209715200":             founds + " --maxmemory 200mb",
+		"replicated:1":                                       founds,
+		"role:slave":                                         founds,
 		"connected_slaves:1 cluster_enabled:1":               "",
 	} {
 		s, _ := partialSurvey(0, strings.ReplaceAll(info, " ", "\n"))
