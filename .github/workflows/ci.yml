@@ -13,6 +13,7 @@ permissions:
 
 jobs:
   # Each change runs the gate. Each night and each tag also run the steps of a release, each in a job of its own.
+  # Each night also tries new seeds, and the mutants that a release leaves out.
   plan:
     runs-on: ubuntu-latest
     outputs:
@@ -28,6 +29,9 @@ jobs:
           if [[ $GITHUB_EVENT_NAME == schedule || $GITHUB_REF_TYPE == tag ]]; then
             .ci/run release list | sed 's/^/release tools /' >>runs
           fi
+          if [[ $GITHUB_EVENT_NAME == schedule ]]; then
+            printf 'release tools %s\n' explore other_mutants >>runs
+          fi
           echo "runs=$(jq -Rnc '[inputs]' runs)" >>"$GITHUB_OUTPUT"
 
   checks:
@@ -37,7 +41,7 @@ jobs:
       matrix:
         run: ${{ fromJSON(needs.plan.outputs.runs) }}
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 360
     container:
       image: golang:1.26-bookworm # the tests use the servers of Debian 12
       options: --init --privileged # some tests create network namespaces

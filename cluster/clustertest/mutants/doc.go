@@ -14,17 +14,19 @@
 //
 //	go test ./cluster/clustertest/mutants                                     checks that each patch applies
 //	go test ./cluster/clustertest/mutants -v -mutants all                     also checks that each compiles, and runs the tests with it
-//	go test ./cluster/clustertest/mutants -v -mutants 10 -mutants.rotate 7    runs ten mutants, other ones for each number
+//	go test ./cluster/clustertest/mutants -v -mutants named                   runs those that name a test
 //	go test ./cluster/clustertest/mutants -v -mutants vote-twice,vote-not-saved -mutants.bases 3
-//	go test ./cluster/clustertest/mutants -v -mutants changed -mutants.since main -mutants.budget 90s
+//	go test ./cluster/clustertest/mutants -v -mutants changed -mutants.since main
 //
-// The last command runs the mutants of the files that have changed after a git revision, the latest change first. When
-// the budget is spent, it finishes the running mutant, and says how many it has left out.
+// The last command runs the mutants of the files that have changed after a git revision, and unchanged runs the others.
 //
-// The first line should also name the directory and the test that finds the mutant, because that is much cheaper: only
-// this package is compiled, and only this test runs. The test must pass without the mutant.
+// One build holds all chosen mutants behind a switch. A mutant outside the body of a function, such as that of a
+// constant, needs a build of its own, which takes up to a minute.
 //
-//	== name cluster/question.go cluster TestName
+// The first line should also name the directory and the test that finds the mutant, because then only this test runs.
+// Flags for it may follow. The test must pass without the mutant.
+//
+//	== name cluster/question.go cluster TestName -sim.seeds=100
 //
 // Any other mutant runs with its suites in suites_test.go. The fast tests run first, then those with random seeds,
 // then the slow ones, until one fails. With -mutants.bases the tests with seeds run in any case, from several first

@@ -1,7 +1,6 @@
 package mutants
 
 import (
-	"encoding/json"
 	"flag"
 	"fmt"
 	"go/ast"
@@ -19,17 +18,14 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
 var (
-	chosen   = flag.String("mutants", "", "mutants to run: all, changed, a number, or names separated by commas")
-	since    = flag.String("mutants.since", "", "if -mutants is changed: the git revision after which changes count")
-	budget   = flag.Duration("mutants.budget", 0, "start no further mutant after this time; 0: no limit")
-	rotate   = flag.Int("mutants.rotate", 0, "if -mutants is a number: which group of that size to run, such as the day of the year")
+	chosen   = flag.String("mutants", "", "mutants to run: all, named, changed, unchanged, or names separated by commas")
+	since    = flag.String("mutants.since", "HEAD", "the git revision after which a file counts as changed")
 	bases    = flag.Int("mutants.bases", 0, "run the tests with seeds for every mutant, from this many first seeds, and count the seeds that they need")
 	maxSeeds = flag.Int("mutants.seeds", 256, "number of seeds to try for a mutant")
 )
@@ -55,13 +51,13 @@ func parse(text string) (all []mutant, err error) {
 		switch {
 		case isHead:
 			words := strings.Fields(head)
-			if len(words) != 2 && len(words) != 4 {
-				return nil, fmt.Errorf("line %d: want: == name file [directory test]", n+1)
+			if len(words) != 2 && len(words) < 4 {
+				return nil, fmt.Errorf("line %d: want: == name file [directory test [flag ...]]", n+1)
 			}
 			all = append(all, mutant{name: words[0], file: words[1]})
 			m = &all[len(all)-1]
-			if len(words) == 4 {
-				m.test = namedTest{dir: words[2], name: words[3]}
+			if len(words) >= 4 {
+				m.test = namedTest{dir: words[2], name: words[3], flags: words[4:]}
 			}
 		case line == "":
 			m = nil
@@ -245,11 +241,11 @@ func (c *compiler) check(dir string, texts map[string]string) error {
 
 func TestTheFormatIsChecked(t *testing.T) {
 	good := "== a b/c.go\nIt counts\nwrong.\n \tx := 1\n-\ty := 2\n+\ty := 3\n"
-	all, err := parse(good + "\n" + strings.Replace(good, ".go", ".go d TestE", 1))
+	all, err := parse(good + "\n" + strings.Replace(good, ".go", ".go d TestE -f=1", 1))
 	require.NoError(t, err)
 	require.Len(t, all, 2)
 	require.Equal(t, mutant{"a", "b/c.go", "It counts\nwrong.\n", "\tx := 1\n\ty := 2\n", "\tx := 1\n\ty := 3\n",
-		namedTest{"d", "TestE"}}, all[1])
+		namedTest{"d", "TestE", []string{"-f=1"}}}, all[1])
 	require.Zero(t, all[0].test)
 	got, err := all[0].apply("\tx := 1\n\ty := 2\n\tz := 3\n")
 	require.NoError(t, err)
@@ -267,19 +263,16 @@ func TestTheFormatIsChecked(t *testing.T) {
 // pick returns the mutants that the flags choose.
 func pick(t *testing.T) (some []mutant) {
 	all := mutants(t)
-	if *chosen == "all" {
+	switch *chosen {
+	case "all":
 		return all
-	}
-	if *chosen == "changed" {
+	case "named":
+		return slices.DeleteFunc(all, func(m mutant) bool { return m.test.name == "" })
+	case "changed", "unchanged":
 		files, err := changedFiles(root, *since)
 		require.NoError(t, err)
-		return ofFiles(all, files)
-	}
-	if n, err := strconv.Atoi(*chosen); err == nil {
-		for i := range min(n, len(all)) {
-			some = append(some, all[(*rotate*n+i)%len(all)])
-		}
-		return some
+		wanted := *chosen == "changed"
+		return slices.DeleteFunc(all, func(m mutant) bool { return slices.Contains(files, m.file) != wanted })
 	}
 	for _, name := range strings.Split(*chosen, ",") {
 		i := slices.IndexFunc(all, func(m mutant) bool { return m.name == name })
@@ -295,9 +288,10 @@ func TestMutantsDie(t *testing.T) {
 	}
 	table := []string{fmt.Sprintf("%-40s %-60s %s", "mutant", "found by", "seeds")}
 	killers, medians, survivors := map[string]int{}, []int{}, 0
-	picked, named := pick(t), packages{}
-	for m := range within(*budget, time.Now, picked) {
-		by, seeds := m.run(t, named)
+	picked := pick(t)
+	all := newBuilds(t, picked)
+	for _, m := range picked {
+		by, seeds := all.try(t, m)
 		line := fmt.Sprintf("%-40s %-60s %s", m.name, by.test, show(seeds))
 		t.Log(line)
 		table = append(table, line)
@@ -313,9 +307,6 @@ func TestMutantsDie(t *testing.T) {
 	found := slices.DeleteFunc(slices.Clone(medians), func(n int) bool { return n == never })
 	t.Logf("\n%s\n%d mutants, %d not found; found by %v; tests with seeds find %d of the %d that they ran with, in %d seeds at the median",
 		strings.Join(table, "\n"), len(table)-1, survivors, killers, len(found), len(medians), median(found))
-	if rest := len(picked) - (len(table) - 1); rest > 0 {
-		t.Logf("left out: %d of %d mutants, because the budget of %v is spent", rest, len(picked), *budget)
-	}
 }
 
 // never means that none of the tried seeds found the mutant.
@@ -344,26 +335,23 @@ func show(seeds []int) string {
 type killer struct{ kind, test string }
 
 // run looks for a test that finds m, and counts the seeds that it takes.
-func (m *mutant) run(t *testing.T, named packages) (by killer, seeds []int) {
-	overlay := m.overlay(t)
-	defer os.RemoveAll(filepath.Dir(overlay)) // the binaries are large
+func (m *mutant) run(t *testing.T, r *trial) (by killer, seeds []int) {
 	if m.test.name != "" {
-		return named.run(t, m.test, overlay), nil
+		return m.test.run(t, r), nil
 	}
 	for _, s := range suites {
 		if !m.belongsTo(s) {
 			continue
 		}
-		bin := s.compile(t, overlay)
-		by = s.byName(t, bin)
+		by = s.byName(t, r)
 		if by.kind == "" || *bases > 0 {
-			seeds = s.worlds(t, bin, max(1, *bases))
+			seeds = s.worlds(t, r, max(1, *bases))
 		}
 		if i := slices.IndexFunc(seeds, func(n int) bool { return n != never }); by.kind == "" && i >= 0 {
 			by = killer{"tests with seeds", fmt.Sprintf("%s, %d seeds", strings.Trim(s.random, "^$"), seeds[i])}
 		}
 		if by.kind == "" && s.deep != "" {
-			if out := s.kills(t, bin, append(s.deeper, "-test.failfast", "-test.run", s.deep)...); out != "" {
+			if out := r.kills(t, s.dir, append(s.deeper, "-test.failfast", "-test.run", s.deep)...); out != "" {
 				by = killer{"slow tests", failed(out)}
 			}
 		}
@@ -372,45 +360,4 @@ func (m *mutant) run(t *testing.T, named packages) (by killer, seeds []int) {
 		}
 	}
 	return by, seeds
-}
-
-// overlay writes the patched file, and the JSON file for go test -overlay that replaces the original by it.
-func (m *mutant) overlay(t *testing.T) string {
-	text, err := m.source()
-	require.NoError(t, err)
-	dir := t.TempDir()
-	file := filepath.Join(dir, path.Base(m.file))
-	require.NoError(t, os.WriteFile(file, []byte(text), 0o644))
-	original, err := filepath.Abs(filepath.Join(root, m.file))
-	require.NoError(t, err)
-	list, err := json.Marshal(map[string]map[string]string{"Replace": {original: file}})
-	require.NoError(t, err)
-	name := filepath.Join(dir, "overlay.json")
-	require.NoError(t, os.WriteFile(name, list, 0o644))
-	return name
-}
-
-// binary has the compiled tests of a suite.
-type binary struct{ name, dir string }
-
-func (s *suite) compile(t *testing.T, overlay string) binary {
-	name := filepath.Join(filepath.Dir(overlay), "tests")
-	cmd := exec.Command("go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-overlay", overlay, "-o", name, "./"+s.dir)
-	cmd.Dir = root
-	out, err := cmd.CombinedOutput()
-	require.NoError(t, err, "%s", out)
-	return binary{name, filepath.Join(root, s.dir)}
-}
-
-// run runs the tests and returns their output if they fail, else "". Time and memory are limited because a mutant may
-// loop or allocate without end.
-func (b binary) run(args ...string) string {
-	const limits = `ulimit -v 8000000; exec "$0" -test.timeout=120s "$@"`
-	cmd := exec.Command("sh", append([]string{"-c", limits, b.name}, args...)...)
-	cmd.Dir, cmd.Env = b.dir, append(os.Environ(), "TEST_LENGTH=long")
-	out, err := cmd.CombinedOutput()
-	if err == nil {
-		return ""
-	}
-	return string(out) + "\n" + err.Error()
 }

@@ -8,19 +8,15 @@ import (
 )
 
 // namedTest is the test that the head line of a mutant names. It is zero if the line names none.
-type namedTest struct{ dir, name string }
+type namedTest struct {
+	dir, name string
+	flags     []string
+}
 
-// packages has a suite for each directory of a named test, so that each is compiled only once without a mutant.
-type packages map[string]*suite
-
-// run compiles the package of a test with an overlay, and runs only that test.
-func (p packages) run(t *testing.T, test namedTest, overlay string) killer {
-	s := p[test.dir]
-	if s == nil {
-		s = &suite{dir: test.dir}
-		p[test.dir] = s
-	}
-	if out := s.kills(t, s.compile(t, overlay), "-test.failfast", "-test.run", "^"+test.name+"$"); out != "" {
+// run runs only this test.
+func (n namedTest) run(t *testing.T, r *trial) killer {
+	args := append([]string{"-test.failfast", "-test.run", "^" + n.name + "$"}, n.flags...)
+	if out := r.kills(t, n.dir, args...); out != "" {
 		return killer{"named tests", failed(out)}
 	}
 	return killer{}

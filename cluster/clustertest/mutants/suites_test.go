@@ -27,9 +27,6 @@ type suite struct {
 	deeper  []string       // flags for these tests
 	atSeed  *regexp.Regexp // finds the seed in the output of a failure
 	largest int            // most seeds to try, if less than -mutants.seeds; 0: no other limit
-
-	unchanged binary          // the tests without a mutant
-	passed    map[string]bool // the arguments with which the tests pass without a mutant
 }
 
 // belongsTo reports whether a suite runs with m.
@@ -175,32 +172,8 @@ func flags(pairs ...any) (all []string) {
 	return all
 }
 
-var failedTest = regexp.MustCompile(`(?m)^--- FAIL: (\w+)`)
-
-// kills runs tests with a mutant and returns the output if they fail. The failed test must pass without the mutant.
-func (s *suite) kills(t *testing.T, bin binary, args ...string) (out string) {
-	out = bin.run(args...)
-	if out == "" {
-		return ""
-	}
-	if m := failedTest.FindStringSubmatch(out); m != nil { // the rest of the suite may take minutes
-		args = slices.Concat(args, []string{"-test.run", "^" + m[1] + "$"})
-	}
-	key := strings.Join(args, " ")
-	if !s.passed[key] {
-		if s.unchanged.name == "" {
-			none := filepath.Join(t.TempDir(), "overlay.json")
-			require.NoError(t, os.WriteFile(none, []byte("{}"), 0o644))
-			s.unchanged, s.passed = s.compile(t, none), map[string]bool{}
-		}
-		require.Empty(t, s.unchanged.run(args...), "%s fails without a mutant", s.dir)
-		s.passed[key] = true
-	}
-	return out
-}
-
 // byName runs the fast tests, all in one process.
-func (s *suite) byName(t *testing.T, bin binary) killer {
+func (s *suite) byName(t *testing.T, r *trial) killer {
 	args := []string{"-test.failfast"}
 	if s.files != "" {
 		args = append(args, "-test.run", s.testsOf(t))
@@ -211,7 +184,7 @@ func (s *suite) byName(t *testing.T, bin binary) killer {
 	if len(args) == 1 {
 		return killer{}
 	}
-	if out := s.kills(t, bin, append(args, s.fast...)...); out != "" {
+	if out := r.kills(t, s.dir, append(args, s.fast...)...); out != "" {
 		return killer{"fast tests", failed(out)}
 	}
 	return killer{}
@@ -269,25 +242,25 @@ func TestEachMutantHasASuite(t *testing.T) {
 }
 
 // worlds returns how many seeds it takes to find the mutant, for each of several first seeds.
-func (s *suite) worlds(t *testing.T, bin binary, bases int) (seeds []int) {
+func (s *suite) worlds(t *testing.T, r *trial, bases int) (seeds []int) {
 	if s.random == "" {
 		return nil
 	}
 	for n := range bases {
-		seeds = append(seeds, s.seeds(t, bin, 1+n*1000))
+		seeds = append(seeds, s.seeds(t, r, 1+n*1000))
 	}
 	return seeds
 }
 
 // seeds returns how many seeds, starting at from, it takes to find the mutant, or never if none of them finds it.
-func (s *suite) seeds(t *testing.T, bin binary, from int) int {
+func (s *suite) seeds(t *testing.T, r *trial, from int) int {
 	limit := *maxSeeds
 	if s.largest > 0 {
 		limit = min(limit, s.largest)
 	}
 	for n, done := 1, 0; done < limit; done, n = done+n, n*4 {
 		n = min(n, limit-done)
-		out := s.kills(t, bin, append(s.args(from+done, n), "-test.failfast", "-test.run", s.random)...)
+		out := r.kills(t, s.dir, append(s.args(from+done, n), "-test.failfast", "-test.run", s.random)...)
 		if out == "" {
 			continue
 		}
