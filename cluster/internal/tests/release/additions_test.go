@@ -44,6 +44,11 @@ var additions = []addition{
 		"SET %:swept:1 a", "SET %:swept:2 b", "SET %:swept:3 c", "SET %:swept:kept d",
 		"EVAL for+_,key+in+ipairs(redis.call('KEYS',ARGV[1]))+do+redis.call('DEL',key)+end 0 %:swept:?",
 	}, []string{"GET %:swept:1", "GET %:swept:2", "GET %:swept:3", "GET %:swept:kept"}},
+	{11, []string{
+		"SADD %:swept:room:1 a b", "SADD %:swept:room:2 a c",
+		"EVAL local+all=redis.call('KEYS',ARGV[1])+if+#all==2+then+for+_,key+in+ipairs(all)+do+" +
+			"redis.call('SREM',key,'a')+end+end 0 %:swept:room:?",
+	}, []string{"SMEMBERS %:swept:room:1", "SMEMBERS %:swept:room:2"}},
 }
 
 // keptScript has a text that a log keeps and then names by its digest. It stores the time and the seed of its entry.

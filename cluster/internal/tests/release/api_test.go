@@ -102,7 +102,7 @@ func moduleAPI(t *testing.T, dir string) (lines []string) {
 		f := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
 		path, name := f[0], f[1]
 		exports[path] = f[2]
-		forTests := strings.HasSuffix(name, "test") || strings.Contains(path, "test/")
+		forTests := strings.HasSuffix(name, "test") && name != "duvatest" || strings.Contains(path, "test/")
 		if strings.HasPrefix(path, "duva/") && name != "main" && !forTests && !strings.Contains(path, "/internal/") {
 			public = append(public, path)
 		}

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -24,13 +25,16 @@ import (
 // rawSnapshots is the commit of 0.7.0, the last release that reads no compressed snapshot.
 const rawSnapshots = "b877204d"
 
+// editsLevel is that of 0.9.0, which stores the edits of compressed strings, and a leaf for each long hash value.
+const editsLevel = 11
+
 const (
 	compressedRows = 1000
 	compressedJobs = 5000
 )
 
 // snapshotRecords writes rows and a queue, and makes each server take a snapshot once it has compressed them.
-func snapshotRecords(all ...*server) {
+func snapshotRecords(level int, all ...*server) {
 	c, records := all[0].client(), hittest.NewRecords(1)
 	defer c.Close()
 	rows, jobs := []string{"MSET"}, []string{"RPUSH", "{a}queue"}
@@ -45,17 +49,29 @@ func snapshotRecords(all ...*server) {
 	}
 	for _, s := range all {
 		s.awaitText([]string{"INFO", "duva"}, fmt.Sprint("compressed_values:", compressedRows+compressedJobs-2))
+	}
+	if level >= editsLevel {
+		page := strings.Join(jobs[:100], "\n")
+		all[0].must(c, "SET", "{a}row:0", page)
+		all[0].must(c, "SETRANGE", "{a}row:0", "70", "edited")
+		all[0].must(c, "APPEND", "{a}row:0", "appended")
+		all[0].must(c, "HSET", "{a}row:page", "expires", "-1", "body", page, "tag", "short", "draft", page[1:])
+	}
+	for _, s := range all {
 		s.awaitText([]string{"BGREWRITEAOF"}, "started")
 		s.awaitText([]string{"INFO", "persistence"}, "aof_rewrite_in_progress:0")
 	}
 }
 
 // digestOfRecords returns a line for all values that snapshotRecords has written.
-func (s *server) digestOfRecords() (line string) {
+func (s *server) digestOfRecords(level int) (line string) {
 	s.await(func() error { // leaders may change meanwhile
 		r := reading{ClusterClient: s.client()}
 		defer r.Close()
 		all := text(r.get(words("MGET", compressedRows, "{a}row:%d")...)) + r.value("list", "{a}queue")
+		if level >= editsLevel {
+			all += text(r.get("HMGET", "{a}row:page", "expires", "body", "tag", "draft"))
+		}
 		line = fmt.Sprintf("records: %d bytes, %.8x", len(all), sha256.Sum256([]byte(all)))
 		return r.err
 	})
@@ -67,7 +83,7 @@ func (s *server) digestOfRecords() (line string) {
 func withCompressedSnapshot(t *testing.T) (s *server, snapshot, digest string) {
 	s = newServers(t, t.TempDir(), 1)[0]
 	s.restart("--appendonly", "yes", "--compression", "yes", "--enable-debug-command", "yes")
-	snapshotRecords(s)
+	snapshotRecords(editsLevel, s)
 	s.await(func() error {
 		names, _ := filepath.Glob(filepath.Join(s.dir, "snap/*/*.rdb"))
 		if len(names) != 1 {

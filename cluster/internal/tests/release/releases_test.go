@@ -29,6 +29,7 @@ var releases = []release{
 	{"0.6.0", "b1ba9bd3", 8},
 	{"0.7.0", "b877204d", 9},
 	{"0.8.0", "c24a0471", 10},
+	{"0.9.0", "00c10a84", 11},
 }
 
 func TestOtherPackagesKnowTheLastRelease(t *testing.T) {
@@ -105,7 +106,7 @@ func (m mode) compression() []string {
 // fillFirst writes the values of the first round, and the records of a mode that compresses.
 func (m mode) fillFirst(of release, all []*server) {
 	if m.compresses {
-		snapshotRecords(all...)
+		snapshotRecords(of.level, all...)
 	}
 	all[0].fill(of, rounds[0], m.databases...)
 }
@@ -114,7 +115,7 @@ func (m mode) fillFirst(of release, all []*server) {
 func (m mode) contents(s *server, of release, rounds []string) []string {
 	lines := s.contents(of, rounds, m.databases...)
 	if m.compresses {
-		lines = append(lines, s.digestOfRecords())
+		lines = append(lines, s.digestOfRecords(of.level))
 	}
 	return lines
 }

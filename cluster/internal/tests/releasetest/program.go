@@ -12,7 +12,7 @@ import (
 )
 
 // Last is the commit of the last release.
-const Last = "c24a0471"
+const Last = "00c10a84"
 
 // Program returns the path of the program of a commit. The first call on a machine builds it from the history of the
 // repository.
