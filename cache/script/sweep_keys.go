@@ -16,6 +16,7 @@ type sweptKey struct {
 	slot          int16
 	known, wanted detail
 	exists        bool
+	listed        bool // a scan has returned it
 	vanished      bool // it was gone when its writes arrived
 	charged       bool // SingleSweep.held includes its copiedKeyBytes
 }
@@ -23,8 +24,12 @@ type sweptKey struct {
 type keyContent struct {
 	kind     string // the reply to TYPE
 	deadline int64  // the reply to PEXPIRETIME
-	dump     []byte
+	content  []byte // its DUMP with wholeContent, and otherwise its answers in RESP
+	bytes    int64  // that SingleSweep.held includes for the content
 }
+
+// hasStandIn reports whether the key has been read, but a mere string takes its place in a trial.
+func (k *sweptKey) hasStandIn() bool { return k.known >= typeAndTTL && k.known < wholeContent }
 
 // keyTable is a hash table with linear probing. A map would take more memory than the keys themselves. Keys and names
 // are allocated in blocks, because the garbage collector would spend much time on so many small objects.
@@ -120,9 +125,10 @@ func (s *SingleSweep) charge(k *sweptKey) {
 
 // keyUse has what a trial has done with a key.
 type keyUse struct {
-	writes *keyWrite // the last one; nil: none
-	needs  detail
-	local  bool // the private keyspace has its state, because it has been copied or deleted
+	writes  *keyWrite   // the last one; nil: none
+	removed questionSet // whose elements the script has removed from a key with a stand-in
+	needs   detail
+	local   bool // the private keyspace has its state, because it has been copied or deleted
 }
 
 // keyWrite is a write of a key, with the earlier ones. It never changes, so keys can share it.

@@ -64,45 +64,62 @@ local function failed(reply) return type(reply) == 'table' and reply.err end
 local function moved(reply) return failed(reply) == 'ERR ` + errNotLocal + `' end
 `
 
-// readScript takes its room, and for each key the database, the name, and whether the content is wanted. It returns a
-// row for each key until the room ends: the type, the deadline, and perhaps the memory and the DUMP. The row of a key
-// of another shard is empty. TYPE fails for an absent key with an origin.
-var readScript = fmt.Appendf(nil, keyFunctions+`local room, rows = tonumber(ARGV[1]), {}
-for i = 2, #ARGV, 3 do
+// readScript takes the questions, its room, and for each key the database, the name, and a result of wantedWord. It
+// returns a row for each key until the room ends: the type, the deadline, and perhaps the memory, the content and
+// whether that is a DUMP. The row of a key of another shard is empty. TYPE fails for an absent key with an origin.
+var readScript = fmt.Appendf(nil, `%slocal room, rows = tonumber(ARGV[at]), {}
+for i = at + 1, #ARGV, 3 do
 	choose(ARGV[i])
-	local key, row = ARGV[i + 1], {'none', -2}
+	local key, wanted, row = ARGV[i + 1], ARGV[i + 2], {'none', -2}
 	local kind = redis.pcall('type', key)
 	if moved(kind) then
 		row = {}
 	elseif kind.ok and kind.ok ~= 'none' then
 		row = {kind.ok, redis.call('pexpiretime', key)}
-		if ARGV[i + 2] == 'true' then
-			row[3] = %d * (kind.ok == 'string' and redis.call('strlen', key) or redis.call('memory', 'usage', key))
+		if wanted ~= 'type' then
+			local answered = wanted == 'answers' and large(key, kind.ok) and answers(key, kind.ok, #questions)
+			row[3] = %d * (answered and #answered or bytes(key, kind.ok))
 			room = room - row[3]
 			if room < 0 then break end
-			row[4] = redis.call('dump', key)
+			row[4] = answered or redis.call('dump', key)
+			row[5] = answered and 0 or 1
 		end
 	end
 	rows[#rows + 1] = row
 end
-return rows`, sweptCopies)
+return rows`, keyFunctions+questionFunctions()+sizeFunctions(), sweptCopies)
 
-// writeScript takes groups of keys that get the same writes. A group has the database, the expected state, the numbers
-// of keys and of writes, and the names. Each write follows as its number of words and these. The script returns a
-// letter for each key: see keyWritten.
-var writeScript = []byte(keyFunctions + writeFunctions() + `local function check(key, expected)
+// wantedWord names a detail for readScript.
+func wantedWord(wanted detail) string {
+	switch {
+	case wanted == wholeContent:
+		return "dump"
+	case wanted > typeAndTTL:
+		return "answers"
+	}
+	return "type"
+}
+
+// writeScript takes the questions, and groups of keys that get the same writes. A group has the database, the expected
+// state, the number of answers in it or 0, the numbers of keys and of writes, and the names. Each write follows as its
+// number of words and these. The script returns a letter for each key: see keyWritten.
+var writeScript = []byte(keyFunctions + questionFunctions() + writeFunctions() + `
+local function check(key, expected, asked)
 	local kind = redis.pcall('type', key)
 	if moved(kind) then return 'm' end
 	if failed(kind) or kind.ok == 'none' then return 'v' end
 	local state = string.format('%s %.0f ', kind.ok, redis.call('pexpiretime', key))
-	if #expected > #state then state = state .. redis.sha1hex(redis.call('dump', key)) end
+	if #expected > #state then
+		state = state .. redis.sha1hex(asked == '0' and redis.call('dump', key) or answers(key, kind.ok, asked) or '')
+	end
 	return state == expected and 'w' or 'c'
 end
-local args, at, letters, done = ARGV, 1, {}, 0
+local args, letters, done = ARGV, {}, 0
 while at <= #args do
 	choose(args[at])
-	local expected, keys, count, names = args[at + 1], tonumber(args[at + 2]), tonumber(args[at + 3]), at + 3
-	for i = 1, keys do letters[done + i] = expected == '' and 'w' or check(args[names + i], expected) end
+	local expected, asked = args[at + 1], args[at + 2]
+	local keys, count, names = tonumber(args[at + 3]), tonumber(args[at + 4]), at + 4
+	for i = 1, keys do letters[done + i] = expected == '' and 'w' or check(args[names + i], expected, asked) end
 	at = names + keys + 1
 	for n = 1, count do
 		local write, last = writes[args[at + 1]], at + args[at]
@@ -171,7 +188,8 @@ func (s *SingleSweep) requestLists(queries []keyQuery) {
 }
 
 // requestKeys asks for the details that a trial has lacked. A made-up reply may end each trial at its first unknown
-// key, so from the second time on, it asks for the same detail of all listed keys.
+// key, so from the second time on, it asks for the same detail of all listed keys. That leaves out a new question,
+// which may concern only one key.
 func (s *SingleSweep) requestKeys(t *trial) {
 	var keys []*sweptKey
 	want := func(k *sweptKey, d detail) {
@@ -186,17 +204,18 @@ func (s *SingleSweep) requestKeys(t *trial) {
 	}
 	most := noDetail
 	for _, k := range t.order {
-		want(k, t.useOf(k).needs)
-		if k.exists && k.known < t.useOf(k).needs {
-			most = max(most, t.useOf(k).needs)
+		needs := t.useOf(k).needs
+		want(k, needs)
+		if k.exists && k.known < needs && (needs <= s.asked || needs == wholeContent) {
+			most = max(most, needs)
 		}
 	}
-	if s.hasRead {
+	if s.asked != noDetail {
 		for k := range s.withListed(nil) {
 			want(k, most)
 		}
 	}
-	s.hasRead = true
+	s.asked = s.allAnswers()
 	s.exceeded = s.exceeded || s.held > s.room
 	if s.exceeded {
 		return
@@ -266,12 +285,12 @@ func (s *SingleSweep) Part(i int) [][]byte {
 			args = append(args, decimal(q.db), []byte(q.pattern), []byte(q.kind))
 		}
 	case readKeys:
-		args = append(eval(readScript, askAnchor, int(r.keys[0].slot)), decimal(room))
+		args = append(s.appendQuestions(eval(readScript, askAnchor, int(r.keys[0].slot))), decimal(room))
 		for _, k := range r.keys {
-			args = append(args, decimal(int(k.db)), []byte(k.name), fmt.Append(nil, k.wanted == wholeContent))
+			args = append(args, decimal(int(k.db)), []byte(k.name), []byte(wantedWord(k.wanted)))
 		}
 	case writeKeys:
-		args = eval(writeScript, writeAnchor, int(r.keys[0].slot))
+		args = s.appendQuestions(eval(writeScript, writeAnchor, int(r.keys[0].slot)))
 		for keys := r.keys; len(keys) > 0; {
 			n := 1
 			for n < len(keys) && s.chosen.sameGroup(keys[0], keys[n]) {
@@ -299,18 +318,21 @@ func (s *SingleSweep) overloads(i int) bool {
 
 // appendWrites appends the arguments of writeScript for a group.
 func (t *trial) appendWrites(args [][]byte, group []*sweptKey) [][]byte {
-	k, expected := group[0], []byte{}
+	k, expected, asked := group[0], []byte{}, 0
 	if t.useOf(k).needs >= typeAndTTL {
 		expected = fmt.Appendf(expected, "%s %d ", k.kind, k.deadline)
 	}
-	if t.useOf(k).needs == wholeContent {
-		expected = append(expected, Digest(k.dump)...)
+	if t.useOf(k).needs > typeAndTTL {
+		expected = append(expected, Digest(k.content)...)
+	}
+	if k.hasStandIn() {
+		asked = int(k.known - typeAndTTL)
 	}
 	var writes [][][]byte
 	for w := t.useOf(k).writes; w != nil; w = w.earlier {
 		writes = append(writes, w.words())
 	}
-	args = append(args, decimal(int(k.db)), expected, decimal(len(group)), decimal(len(writes)))
+	args = append(args, decimal(int(k.db)), expected, decimal(asked), decimal(len(group)), decimal(len(writes)))
 	args = slices.Grow(args, len(group)+1+len(writes[0]))
 	for _, k := range group {
 		args = append(args, []byte(k.name))
@@ -392,6 +414,7 @@ func (s *SingleSweep) addPage(q keyQuery, names, sizes []byte) {
 			k.known, k.wanted = existence, noDetail
 			k.exists = true
 		}
+		k.listed = true
 		list = append(list, k)
 		s.held += 8 // a pointer
 	}
@@ -414,12 +437,18 @@ func (s *SingleSweep) addRows(r request, rows []resp.Value) {
 			moved = append(moved, k)
 			continue
 		}
+		if k.keyContent != nil {
+			s.held -= k.bytes
+		}
 		k.keyContent = &keyContent{kind: string(fields[0].Text), deadline: fields[1].Int}
 		k.exists = k.kind != "none"
 		k.known = wholeContent
 		if len(fields) > 2 {
-			s.held += fields[2].Int
-			k.dump = fields[3].Text
+			k.bytes, k.content = fields[2].Int, fields[3].Text
+			s.held += k.bytes
+			if fields[4].Int == 0 {
+				k.known = s.allAnswers()
+			}
 		} else if k.exists {
 			k.known = typeAndTTL
 		}

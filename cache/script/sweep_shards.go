@@ -76,10 +76,10 @@ func (s *SingleSweep) sameInEachShard(whole *trial) bool {
 // the parts has a single key, which is below any limit that the script may have.
 func (s *SingleSweep) failsInParts(whole *trial) bool {
 	if whole.guessed { // only the keys whose details have arrived can prove anything
-		for q, keys := range s.lists {
-			s.lists[q] = slices.DeleteFunc(keys, func(k *sweptKey) bool { return k.known < k.wanted })
-		}
-		whole = s.try(view{})
+		whole = s.tryWithout(func(k *sweptKey) bool { return k.known < k.wanted })
+	}
+	if whole.guessed && len(s.questions) > 0 { // further questions can no longer be asked
+		whole = s.tryWithout(func(k *sweptKey) bool { return k.known > typeAndTTL && k.hasStandIn() })
 	}
 	at := slices.IndexFunc(s.queries, func(q keyQuery) bool { return len(s.lists[q]) > 0 })
 	if at < 0 {

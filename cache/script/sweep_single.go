@@ -92,10 +92,12 @@ type SingleSweep struct {
 	lists   map[keyQuery][]*sweptKey
 	keys    keyTable
 
+	questions []question
+	asked     detail // allAnswers when the shards were last asked for keys; noDetail: they never were
+
 	room, held  int64 // bytes that the lists and keys may take, and an estimate of those that they do
 	trials      int
 	steps       int64 // of all trials
-	hasRead     bool  // the shards have been asked for keys
 	onePage     bool  // SCAN ignores its COUNT
 	pagesByCall bool  // the script would otherwise return a cursor
 	exceeded    bool  // the sweep has reached a limit
@@ -300,14 +302,19 @@ func (s *SingleSweep) finish() {
 	}
 }
 
+// tryWithout drops some keys from the lists, and runs a trial.
+func (s *SingleSweep) tryWithout(dropped func(*sweptKey) bool) *trial {
+	for q, keys := range s.lists {
+		s.lists[q] = slices.DeleteFunc(keys, dropped)
+	}
+	return s.try(view{})
+}
+
 // replace chooses a trial without the vanished keys, and requests its further writes. The sweep fails if that trial
 // lacks any write that done has made, or needs further writes beyond the limits of trials.
 func (s *SingleSweep) replace(done *trial) {
 	s.vanished = false
-	for q, keys := range s.lists {
-		s.lists[q] = slices.DeleteFunc(keys, func(k *sweptKey) bool { return k.vanished })
-	}
-	t := s.try(view{})
+	t := s.tryWithout(func(k *sweptKey) bool { return k.vanished })
 	valid := !t.lacks() && !t.needsSlot && !t.asksServer && !t.needsAll && !t.exhausted && !t.returnsCursor()
 	for _, k := range done.written() {
 		valid = valid && (k.vanished || t.useOf(k).writes.equal(done.useOf(k).writes))

@@ -20,10 +20,13 @@ import (
 type detail uint8
 
 const (
-	noDetail     detail = iota
-	existence           // a scan has returned it
-	typeAndTTL          // or that it does not exist
-	wholeContent        // its DUMP, too
+	noDetail   detail = iota
+	existence         // a scan has returned it
+	typeAndTTL        // or that it does not exist
+
+	// Each detail in between adds the answer to one more question: see sweep_questions.go.
+
+	wholeContent = typeAndTTL + maxQuestions + 1 // its DUMP, too
 )
 
 // detailOfCommands has the commands that do not need wholeContent.
@@ -250,11 +253,14 @@ func needsSlot(cmd *cache.Command, args [][]byte) bool {
 func (t *trial) doOnKeys(cmd *cache.Command, args [][]byte, keys int) (fault string) {
 	e := t.sweep.engine
 	needed, deletes := detailFor(cmd, args), cmd.Name == "del" || cmd.Name == "unlink"
-	present := t.present[:0]
+	present, asked := t.present[:0], questionSet(0)
 	for i := range keys {
 		k := t.sweep.key(e.db, args[cmd.KeyAt(args, i)])
 		if t.shard && !t.has(k) {
 			return "ERR " + errNotLocal
+		}
+		if needed == wholeContent {
+			asked, needed = t.questionsFor(k, cmd, args)
 		}
 		t.use(k, needed)
 		if !deletes {
@@ -265,11 +271,14 @@ func (t *trial) doOnKeys(cmd *cache.Command, args [][]byte, keys int) (fault str
 		}
 	}
 	t.present = present
-	if cmd.Name == "type" && len(present) == 1 && present[0].known == typeAndTTL { // its copy is a string
+	if cmd.Name == "type" && len(present) == 1 && present[0].hasStandIn() {
 		e.reply.Simple(present[0].kind)
 		return ""
 	}
 	fault = e.perform(cmd, args)
+	if fault == "" && asked != 0 && len(present) == 1 && present[0].hasStandIn() && present[0].known >= needed {
+		t.answer(present[0], cmd, asked)
+	}
 	if fault != "" || cmd.Flags&cache.Write == 0 || e.reply.Failed(resp.Mark{}, e.reply.Mark()) {
 		return fault
 	}
@@ -321,7 +330,7 @@ func (t *trial) use(k *sweptKey, needed detail) {
 	t.judges = t.judges || needed > existence || k.known > existence
 }
 
-// copyIn creates a key in the private keyspace. Without its content it is a string, whose value suits most scripts.
+// copyIn creates a key in the private keyspace. Without its DUMP it gets a stand-in, a string that suits most scripts.
 func (t *trial) copyIn(k *sweptKey) {
 	use := t.useOf(k)
 	if use.local {
@@ -333,10 +342,10 @@ func (t *trial) copyIn(k *sweptKey) {
 		return
 	}
 	name, zero := []byte(k.name), []byte("0")
-	if k.keyContent == nil || k.dump == nil {
+	if k.known < wholeContent {
 		t.prepare(k, []byte("set"), name, zero)
 	} else {
-		t.prepare(k, []byte("restore"), name, zero, k.dump)
+		t.prepare(k, []byte("restore"), name, zero, k.content)
 	}
 	// The key exists, even if the clock of this node is ahead of its leader's.
 	if k.keyContent != nil && k.deadline > 0 {
@@ -365,6 +374,7 @@ func (t *trial) finds(k *sweptKey) bool {
 	if !t.useOf(k).local {
 		return k.exists && !k.vanished
 	}
+	t.deleteIfEmptied(k)
 	e := t.sweep.engine
 	key := e.key([]byte(k.name))
 	return e.space.Exists(int(k.db), &key, e.call.Now)

@@ -44,6 +44,7 @@ var sweepParts = [][]string{
 		"n = n + (tonumber(redis.pcall('GETDEL', k)) or 0)",
 		"if redis.pcall('HDEL', k, 'a', 'c') == 1 then n = n + redis.call('HLEN', k) end",
 		"n = n + 1",
+		"n = n + redis.call('PERSIST', k) + redis.call('EXPIRE', k, 5000)",
 		"!redis.call('DEL', k) n = redis.call('RPUSH', 'waiting', k)",
 		"!redis.call('RENAME', k, k .. '0')",
 	},
