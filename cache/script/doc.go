@@ -29,4 +29,9 @@
 //
 // The syntax tree shows what a script may do: see facts.go. From that and the arguments follow the [Needs] of a call,
 // and whether it is [Unbounded]. Whatever the tree leaves open counts as possible, so an obscure script is only slower.
+//
+// # Sweeps
+//
+// In a sharded cluster, a call without KEYS that scans needs the keys of several shards. sweep_single.go tries it on
+// lists and copies of them, and sweep_ways.go decides how it really runs.
 package script

@@ -267,7 +267,7 @@ func (s *SingleSweep) Part(i int) [][]byte {
 	if i > 0 && (s.requests[0].alone || s.requests[i].alone || s.overloads(i)) {
 		return nil
 	}
-	r, room := s.requests[i], s.room-s.held
+	r, room := s.requests[i], min(s.room, cmp.Or(s.Allowance, s.room))-s.held
 	if !r.alone {
 		room /= int64(min(len(s.requests), maxSweepWave))
 	}
@@ -353,7 +353,7 @@ func (s *SingleSweep) Add(reply resp.Value) bool {
 	switch {
 	case strings.HasPrefix(reply.Err(), "ERR "+errSomeKeys) && s.call.Plan.Sweep != nil:
 		// A leader that has yet to learn the level refuses the first scan, before the script has used a key.
-		s.Outcome.PerShard = true
+		s.end(inEachShard, nil)
 		return false
 	case r.kind == runCall:
 		s.Outcome.Reply = reply
@@ -367,7 +367,7 @@ func (s *SingleSweep) Add(reply resp.Value) bool {
 		s.exceeded = true // the request has run out of steps or memory
 		s.unlisted = s.unlisted || r.kind == listKeys
 	case r.kind == listKeys && s.purge && reply.List[1].List[0].Int == 0: // the shard has more keys
-		s.Outcome.PerShard = true
+		s.end(inEachShard, nil)
 		return false
 	case r.kind == listKeys:
 		s.addLists(r, int(reply.List[0].Int), reply.List[1].List)

@@ -18,14 +18,6 @@ type slotRange struct{ from, end int }
 
 func (r slotRange) has(slot int) bool { return r.from <= slot && slot < r.end }
 
-// runInEachShard ends a sweep for whose trial sameInEachShard holds.
-func (s *SingleSweep) runInEachShard(whole *trial) {
-	s.decided = true
-	s.compared = whole
-	s.Outcome.PerShard = true
-	s.Outcome.Pinned = true
-}
-
 // shardOf returns the index of a slot's range in SingleSweep.shards.
 func (s *SingleSweep) shardOf(slot int) int {
 	return slices.IndexFunc(s.shards, func(r slotRange) bool { return r.has(slot) })

@@ -14,11 +14,7 @@ import (
 //
 //  1. A trial runs the script on the client's node, without an effect. It notes which lists and keys it has lacked.
 //  2. The shards supply these, and step 1 is repeated until a trial lacks nothing.
-//  3. If all keys have one slot, the script really runs there. Otherwise the shards get the writes of the trial, and
-//     the client gets its reply. Anything else is refused before a change.
-//
-// Some calls still run in each shard, as in sweep.go, because they would otherwise fail where level 10 is right:
-// see SingleSweep.choose and SingleSweep.chooseBeyondLimits. So does a large purge, whose text proves that right.
+//  3. The sweep ends in one of the ways of sweep_ways.go.
 
 // Limits of the trials that collect lists and keys. Beyond them, see SingleSweep.chooseBeyondLimits.
 const (
@@ -75,12 +71,17 @@ type SweepOutcome struct {
 	Wrote    bool     // a key may have changed
 	PerShard bool     // nothing has changed, and the caller has to continue with Plan.Sweep
 	Pinned   bool     // that is right only for the shards that were tried: see SingleSweep.Pin
+	Outgrown bool     // nothing has changed, and the caller has to begin a new sweep without an Allowance
 	Denials  []Denial // see Invocation
 }
 
 // SingleSweep plans the commands of a sweep. Its caller repeats Advance, Part and Add until there is no part.
 type SingleSweep struct {
 	Outcome SweepOutcome
+
+	// Allowance limits the lists and keys to fewer bytes than the room; 0: it does not. Unlike the room, it decides no
+	// result: see SweepOutcome.Outgrown. A sweep that has had an allowance must keep one.
+	Allowance int64
 
 	call   SweepCall
 	store  *Store
@@ -104,7 +105,7 @@ type SingleSweep struct {
 	unlisted    bool  // a shard has failed to list any keys
 
 	requests []request // without a reply
-	decided  bool      // the remaining requests end the sweep
+	way      way       // once it is decided, the remaining requests end the sweep
 	chosen   *trial    // whose writes the shards get; nil: none
 	compared *trial    // with which a run in each shard agrees; nil: none
 	vanished bool      // see sweptKey
@@ -130,16 +131,25 @@ func (s *Store) NewSweep(call SweepCall) *SingleSweep {
 // Advance plans further parts if all have their replies. room is the memory that the sweep may take, in bytes.
 func (s *SingleSweep) Advance(room int64) {
 	s.room = room
-	if s.exceeded && !s.decided {
+	for s.way == undecided {
+		if s.Allowance != 0 && (s.exceeded || s.held > s.Allowance) {
+			s.requests = nil
+			s.Outcome.Outgrown = true
+			return
+		}
+		if len(s.requests) > 0 && !s.exceeded {
+			return
+		}
 		s.requests = nil
-	}
-	for len(s.requests) == 0 && !s.decided {
 		s.explore()
 	}
 	for len(s.requests) == 0 && s.chosen != nil {
 		s.finish()
 	}
 }
+
+// Held estimates the bytes of the lists and keys.
+func (s *SingleSweep) Held() int64 { return s.held }
 
 // explore runs a trial, and requests the facts that it has lacked. If there are none, it decides how the sweep ends.
 func (s *SingleSweep) explore() {
@@ -158,7 +168,7 @@ func (s *SingleSweep) explore() {
 	spent := s.exceeded || s.trials >= maxTrials || s.steps >= maxTrialSteps || s.held > s.room
 	switch {
 	case s.call.SeesAll && onlyScans && (s.keys.count > 0 || t.needsSlot || t.needsAll || t.asksServer):
-		s.runScript(s.call.Args) // it only scans, and a cursor in its reply must be a real one
+		s.end(undivided, t) // it only scans, and a cursor in its reply must be a real one
 	case s.exceeded, t.exhausted && !t.lacks(), t.lacks() && spent, len(s.queries)+len(t.missing) > maxSweepPatterns:
 		s.chooseBeyondLimits(t)
 	case len(t.missing) > 0:
@@ -193,48 +203,6 @@ func (s *SingleSweep) shortenLists() (shortened bool) {
 	return shortened
 }
 
-// choose decides how a sweep ends whose trial has lacked nothing.
-func (s *SingleSweep) choose(t *trial) {
-	slot, single := s.commonSlot(t)
-	single = single && !s.pagesByCall // a real SCAN would obey its COUNT
-	switch {
-	case t.needsAll, t.needsSlot && s.pagesByCall:
-		s.refuse(errSweepAllKeys)
-	case single && (t.needsSlot || t.asksServer || len(t.order) > 0):
-		s.runInSlot(slot)
-	case t.asksUse:
-		s.refuse(errSweepUse)
-	case t.needsSlot, t.asksServer && !s.sameInEachShard(t):
-		s.refuse(errSweepSlots)
-	case t.asksServer: // only a real run gets the true replies
-		s.runInEachShard(t)
-	case (t.judges && t.last != nil || len(t.written()) > manyWrites) && s.sameInEachShard(t):
-		// Each shard then reads and writes in one step. A conditional write would always fail for a busy counter.
-		s.runInEachShard(t)
-	default:
-		s.decided = true
-		s.chosen = t
-		s.requestFor(writeKeys, t.written())
-	}
-}
-
-// chooseBeyondLimits decides how a sweep ends that this node cannot try as a whole. It runs as on level 10, unless the
-// known keys show that to be wrong. t is a trial with these keys.
-func (s *SingleSweep) chooseBeyondLimits(t *trial) {
-	slot, single := s.commonSlot(t)
-	switch {
-	case t.needsAll:
-		s.refuse(errSweepAllKeys)
-	case single && len(t.missing) == 0 && !s.unlisted:
-		s.runInSlot(slot)
-	case t.needsSlot, s.call.Plan.Sweep == nil, s.failsInParts(t):
-		s.refuse(errSweepLarge)
-	default:
-		s.decided = true
-		s.Outcome.PerShard = true
-	}
-}
-
 // commonSlot returns the slot of the listed keys and those that a trial has used, and reports whether it is only one.
 func (s *SingleSweep) commonSlot(t *trial) (slot int, single bool) {
 	found := false
@@ -261,28 +229,6 @@ func (s *SingleSweep) withListed(keys []*sweptKey) iter.Seq[*sweptKey] {
 				}
 			}
 		}
-	}
-}
-
-func (s *SingleSweep) runInSlot(slot int) {
-	anchor := []byte(slotAnchor + s.call.Layout.TagFor(slot))
-	for _, q := range s.queries {
-		anchor = append(anchor, q.digest()...)
-	}
-	s.runScript(WithAnchor(s.call.Args, anchor))
-}
-
-func (s *SingleSweep) runScript(args [][]byte) {
-	s.decided = true
-	s.requests = []request{{kind: runCall, args: args}}
-}
-
-// refuse ends a sweep that has changed nothing. It counts as a refused SCAN, so that the operator gets a finding.
-func (s *SingleSweep) refuse(fault string) {
-	s.decided = true
-	s.Outcome.Fault = fault
-	if s.store.Count != nil {
-		s.store.Count(0, s.store.Table.Lookup([]byte("scan")), Refused)
 	}
 }
 

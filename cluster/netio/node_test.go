@@ -87,6 +87,7 @@ func startNodeWith(t testing.TB, network string, log *slog.Logger, settings ...s
 	origins, err := OpenOrigins(cfg.Origins)
 	require.NoError(t, err)
 	ports := node.Ports{Logger: log, Origins: origins, Shutdown: func() { n.shutdown <- struct{}{} }}
+	ports.MemoryNow = func(bool) int64 { return testRAM.Load() }
 	n.node = testnode.Start(t, cfg, ports, wallClock)
 	n.server = NewServer(n.node, listeners, log)
 	if network == "loop" {

@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -11,7 +12,6 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cache/hittest"
-	"duva/cluster/machine"
 )
 
 // repeats runs a command 500 times. Its Lua arguments can use the counter i, and a text of 10 kB.
@@ -20,11 +20,13 @@ func (n *testNode) repeats(t *testing.T, args string) {
 	require.Equal(t, ":1\r\n", n.ask("EVAL", script, "0", strings.Repeat("v", 10_000)))
 }
 
+// testRAM is the size of the machine for startNode; 0: it is not known.
+var testRAM atomic.Int64
+
 // setRAM changes the size of the machine until the end of the test.
 func setRAM(t *testing.T, bytes int64) {
-	before := machine.Memory
-	t.Cleanup(func() { machine.Memory = before })
-	machine.Memory = func() int64 { return bytes }
+	t.Cleanup(func() { testRAM.Store(0) })
+	testRAM.Store(bytes)
 }
 
 func TestALargeStreamArrivesInPiecesWithItsGroups(t *testing.T) {

@@ -46,7 +46,8 @@
 //	                  memory_growth.go bounds what one command may add; memory_snapshots.go
 //	                  throttles writes during a dump; garbage.go makes clients wait for Go's collector; audit.go
 //	                  checks the sums in simulations; memory_curve.go has MEMORY CURVE;
-//	                  memory_prefixes.go has MEMORY PREFIXES; memory_scripts.go fits the scripts to the machine
+//	                  memory_prefixes.go has MEMORY PREFIXES; memory_scripts.go fits the scripts to the machine;
+//	                  memory_sweeps.go lets large sweeps take turns
 //	eviction          evict.go chooses the keys; evict_standalone.go evicts or refuses without a log, and evict_log.go
 //	                  with one; evict_quotas.go divides maxmemory among the shards of a cluster; evict_reads.go tells
 //	                  replicas which keys are read

@@ -41,6 +41,7 @@ type memory struct {
 	exemptOutput atomic.Int64 // the sum of inbox.output
 
 	compression compression
+	sweeps      sweeps
 
 	replies resp.Shared // values in long replies, which count as memory of clients
 

@@ -59,6 +59,10 @@ func HeapRoom(memory, dataLimit int64) int64 {
 	return ledger.Machine{RAM: memory, DataLimit: dataLimit}.HeapWithoutGaps()
 }
 
+// RoomForRestore returns the size up to which a restore may always load a value in one piece, and the memory that is
+// free for a larger one. Any goroutine may call it.
+func (n *Node) RoomForRestore() (whole, free int64) { return n.memory.sheet().RoomForRestore() }
+
 // sheet returns the present memory of the node. Any goroutine may call it. It is inlined, so it does not allocate.
 func (m *memory) sheet() *ledger.Sheet {
 	s := new(ledger.Sheet)
@@ -96,6 +100,7 @@ func (m *memory) fill(s *ledger.Sheet) (room int64) {
 	b[ledger.Clients] = max(0, m.ofClients()-b[ledger.Storing]-b[ledger.Packed]-b[ledger.Messages])
 
 	b[ledger.Scripts] = sampled.scripts.Load()
+	b[ledger.Sweeps] = m.sweeps.bytes.Load()
 	b[ledger.Snapshots] = m.cuts.Load()
 	b[ledger.Texts] = sampled.texts.Load()
 	b[ledger.Programs] = sampled.programs.Load()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -153,6 +154,24 @@ func TestTheSheetHasEachByteOfItsOwnersOnce(t *testing.T) {
 		assert.Equal(t, b[ledger.Keys]+b[ledger.Clients], n.memory.counted(16<<20))
 		assert.Equal(t, n.memory.counted(16<<20), figures.used-figures.uncounted, "INFO agrees with eviction")
 	})
+}
+
+func TestEachCounterHasItsPlaceInTheSheet(t *testing.T) {
+	m := memoryOn(1<<30, config.Config{})
+	m.owners = make([]usage, 2)
+	for counter, bytes := range map[*atomic.Int64]int64{
+		&m.owners[0].bytes: 100, &m.owners[1].bytes: 200, &m.sampled.cells: 301, &m.logs: 20, &m.sampled.logs: 22,
+		&m.sampled.events: 3, &m.unsent: 4, &m.clients: 1000, &m.smallClients: 2000, &m.strangers: 40, &m.smallStrangers: 5,
+		&m.storing: 6, &m.inboxes: 70, &m.exemptUnsent: 7, &m.sampled.scripts: 8, &m.sweeps.bytes: 9, &m.cuts: 10,
+		&m.sampled.texts: 11, &m.sampled.programs: 12, &m.sampled.pool: 13, &m.sampled.warm: 14,
+	} {
+		counter.Store(bytes)
+	}
+	assert.Equal(t, [...]int64{
+		ledger.Keys: 300, ledger.FreeCells: 1, ledger.Logs: 20, ledger.LogCache: 2, ledger.Events: 3, ledger.Unsent: 4,
+		ledger.Clients: 3070 - 6 - 7, ledger.Strangers: 45, ledger.Storing: 6, ledger.Messages: 7, ledger.Scripts: 8,
+		ledger.Sweeps: 9, ledger.Snapshots: 10, ledger.Texts: 11, ledger.Programs: 12, ledger.Pool: 13, ledger.Warm: 14,
+	}, m.sheet().Bytes)
 }
 
 func TestASheetIsNotAllocated(t *testing.T) {

@@ -35,6 +35,8 @@ func (n *Node) serveScripts() {
 	scripts.Reserved = func(channel []byte) bool { return n.reserves(broadcast.Message{Channel: channel}) }
 	n.shared.Monitored = func() bool { return n.monitors.Load() != nil }
 	scripts.Grown = n.fitScripts
+	n.memory.sweeps.byClient = map[int64]*sweepBooking{}
+	n.shared.Sweeps = sweepMemory{n}
 	n.boundGrowth()
 	if n.Clustered() {
 		n.startSplitCheck()

@@ -53,6 +53,7 @@ type division struct {
 	fault   string     // that has ended the command
 	changed bool       // a part may have written
 	givenUp bool       // a part has waited for a leader in vain, so the others do not wait
+	booked  bool       // it is a sweep that SweepMemory knows
 	ended   bool       // the next round has the reply
 }
 
@@ -201,6 +202,7 @@ func (s *Session) nextPart() {
 	}
 	if d.ended = s.held == nil; d.ended {
 		s.held = d.args
+		s.releaseSweep()
 	}
 }
 

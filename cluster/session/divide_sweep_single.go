@@ -7,20 +7,32 @@ import (
 	"duva/resp"
 )
 
-// The memory of a script.SingleSweep. It gets less than the most if the machine or the client's replies have less room.
-const (
-	mostSweepBytes  = 64 << 20
-	leastSweepBytes = 8 << 20
-)
+// SweepMemory divides the memory of a node among the sweeps of its clients. Any goroutine may call it.
+type SweepMemory interface {
+	// Book notes the bytes that the sweep of a client holds, and returns the most that a sweep may hold. Beyond the
+	// allowance, the sweep needs a turn first; 0: it has one.
+	Book(client, bytes int64) (room, allowance int64)
+	// TakeTurn queues a booked sweep for a turn, and reports whether it has one.
+	TakeTurn(client int64) bool
+	// Release ends the booking of a client, if it has one.
+	Release(client int64)
+}
+
+// unbookedSweeps is the SweepMemory of sessions without a node. Each sweep has a turn.
+type unbookedSweeps struct{}
+
+func (unbookedSweeps) Book(_, _ int64) (room, allowance int64) { return 64 << 20, 0 }
+func (unbookedSweeps) TakeTurn(int64) bool                     { return true }
+func (unbookedSweeps) Release(int64)                           {}
 
 // singleSweeping is the joiner of a sweep whose script runs once.
 type singleSweeping struct {
 	session  *Session
-	sweep    *script.SingleSweep
-	perShard *sweeping    // takes over if the sweep asks for it
-	bounds   *resp.Bounds // of the client's replies; may be nil
-	user     string
-	failed   bool // a part has got an error
+	call     script.SweepCall
+	sweep    *script.SingleSweep // nil: it waits for a turn
+	perShard *sweeping           // takes over if the sweep asks for it
+	bounds   *resp.Bounds        // of the client's replies; may be nil
+	failed   bool                // a part has got an error
 }
 
 // newSingleSweeping returns the joiner for the script of a division.
@@ -43,7 +55,7 @@ func (s *Session) newSingleSweeping(r *Round, call script.SweepCall, perShard *s
 		sweep:    s.shared.Scripts.NewSweep(call),
 		perShard: perShard,
 		bounds:   r.sizes.Bounds,
-		user:     call.Conditions.User,
+		call:     call,
 	}
 }
 
@@ -66,36 +78,76 @@ func (s *Session) Sweeping() bool {
 	return ok && perShard.pinned != nil || s.division.singleSweeping() != nil
 }
 
-// room returns the memory that the sweep may take now.
-func (w *singleSweeping) room() int64 {
-	room := int64(mostSweepBytes)
-	if w.bounds == nil {
-		return room
+// AwaitsSweepTurn reports whether the command for which Postponed is true waits until its sweep has a turn: see
+// SweepMemory.
+func (s *Session) AwaitsSweepTurn() bool {
+	w := s.division.singleSweeping()
+	return w != nil && w.sweep == nil && s.pause.mode != Asleep
+}
+
+// postponesSweep reports whether the divided command is a sweep that still waits for its turn. Otherwise it begins such
+// a sweep again.
+func (s *Session) postponesSweep() bool {
+	if !s.AwaitsSweepTurn() {
+		return false
 	}
-	for room > leastSweepBytes && !w.bounds.Shared.Fits(2*room) { // as much again becomes garbage
-		room /= 2
+	if !s.shared.Sweeps.TakeTurn(s.id) {
+		s.pause.met = true
+		return true
 	}
-	return min(room, cmp.Or(2*w.bounds.Most.Load(), room)) // the replies to its parts take a quarter of the room
+	w := s.division.singleSweeping()
+	w.call.Micros = s.micros
+	w.sweep = s.shared.Scripts.NewSweep(w.call)
+	s.nextPart()
+	return false
+}
+
+// releaseSweep returns the memory of the divided command, if that is a sweep.
+func (s *Session) releaseSweep() {
+	if s.division.booked {
+		s.division.booked = false
+		s.shared.Sweeps.Release(s.id)
+	}
+}
+
+// advance lets the sweep plan its next parts within its room.
+func (w *singleSweeping) advance() {
+	s := w.session
+	s.division.booked = true
+	room, allowance := s.shared.Sweeps.Book(s.id, w.sweep.Held())
+	if w.bounds != nil {
+		room = min(room, cmp.Or(2*w.bounds.Most.Load(), room)) // the replies to its parts take a quarter of the room
+	}
+	w.sweep.Allowance = allowance
+	w.sweep.Advance(room)
+	s.shared.Sweeps.Book(s.id, w.sweep.Held())
 }
 
 func (w *singleSweeping) next() ([][]byte, string) {
 	d, outcome := w.perShard.division, &w.sweep.Outcome
 	d.bytes = 0 // the sweep counts its own memory
 	if !w.failed {
-		w.sweep.Advance(w.room())
+		w.advance()
 		if part := w.sweep.Part(0); part != nil {
 			return part, ""
 		}
 	}
+	if outcome.Outgrown {
+		w.sweep = nil
+		w.session.shared.Sweeps.Book(w.session.id, 0)
+		return d.args, "" // this only keeps the session Pending, until postponesSweep replaces it
+	}
 	if outcome.Pinned {
 		w.perShard.pinned = w
+	} else {
+		w.session.releaseSweep()
 	}
 	if outcome.PerShard {
 		d.joiner = w.perShard
 		return d.next()
 	}
 	d.fault = outcome.Fault
-	w.session.noteScriptDenials(outcome.Denials, w.user)
+	w.session.noteScriptDenials(outcome.Denials, w.call.Conditions.User)
 	return nil, ""
 }
 

@@ -35,6 +35,9 @@ type Shared struct {
 	// need memory. nil: never.
 	Full func() bool
 
+	// Sweeps books the memory of sweeps. It does not change while sessions run.
+	Sweeps SweepMemory
+
 	// Monitored reports whether a client is in MONITOR mode. nil: never.
 	Monitored func() bool
 
@@ -109,6 +112,7 @@ func NewShared(layout *cache.Layout, version string, catalog *acl.Catalog) *Shar
 		Layout:  layout,
 		Table:   catalog.Table,
 		Version: version,
+		Sweeps:  unbookedSweeps{},
 		audited: auditlog.Audited(catalog.Table),
 		traits:  traitsOf(catalog.Table),
 	}
@@ -334,7 +338,7 @@ func (s *Session) Next(r *Round, micros int64, seed uint64) Kind {
 	if users := s.shared.users.Load(); users != s.users {
 		s.follow(users)
 	}
-	if s.asleep() {
+	if s.asleep() || s.division != nil && s.postponesSweep() {
 		return Idle
 	}
 	if s.readmitted != nil && s.held == nil && !s.closing && !s.beginParallelRead(r.routes) {

@@ -62,9 +62,39 @@ const harmlessUnread = 8 << 20
 func (s *Sheet) EndangeredBy(unread int64) bool {
 	p := s.Plan
 	messagesMatter := unread > max(harmlessUnread, p.heap/32)
-	exempt := min(s.Bytes[Messages], s.freeReserve()) // no eviction has tried to make room for these
-	evictionsFail := s.data()+s.Bytes[Unsent]+s.OfClients()-exempt > p.MaxMemory+p.MaxMemory/16
+	exempt := min(s.Bytes[Messages]+s.Bytes[Scripts], s.freeReserve()) // no eviction has tried to make room for these
+	evictionsFail := s.data()+s.Bytes[Unsent]+s.OfClients()+s.Bytes[Scripts]-exempt > p.MaxMemory+p.MaxMemory/16
 	return messagesMatter && evictionsFail && s.room(Snapshots) < 0
+}
+
+// The room of a sweep.
+const (
+	leastSweep = 8 << 20
+	mostSweep  = 64 << 20
+)
+
+// RoomForSweeps returns the memory that one sweep may hold, and the number of sweeps that may hold so much at once. The
+// room does not depend on other sweeps, because it decides which scripts can be tried as a whole.
+func (s *Sheet) RoomForSweeps() (room int64, turns int) {
+	left := s.briefRoom(Sweeps)
+	room = min(max(left-left/4, leastSweep), mostSweep) // the rest is for garbage
+	// Further turns only save time, so they leave most of the memory to the keys and the lower ranks.
+	return room, int(min(max((left-s.free())/(4*mostSweep), 1), math.MaxInt32))
+}
+
+// SweepAllowance returns the memory that a sweep without a turn may hold, if the others without one hold some bytes.
+// That is enough for 5,000 keys, and always for several hundred.
+func SweepAllowance(others int64) int64 { return min(max(4<<20-others, 128<<10), 1<<20) }
+
+// RoomForRestore returns the size up to which a restore may always load a value in one piece, which takes several times
+// that memory. free is the memory for a larger value with its copies.
+func (s *Sheet) RoomForRestore() (whole, free int64) {
+	p := s.Plan
+	if p.heap != unlimited {
+		free = max(0, s.room(Texts))
+	}
+	unused := free - s.free() - p.MaxMemory // by a full cache, even while a snapshot keeps all its old values
+	return max(p.MaxMemory, unused) / 32, free
 }
 
 // RoomForSnapshots returns the bytes of Snapshots from which they move to the disk, and those from which writes are

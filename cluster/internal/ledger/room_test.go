@@ -108,6 +108,38 @@ func TestOnlyUnreadMessagesThatFillTheMachineEndangerIt(t *testing.T) {
 	}
 }
 
+func TestScriptsThatMustStayLeaveLessToUnreadMessages(t *testing.T) {
+	s := sheetOf(256*mib, 100*mib)
+	s.Bytes[Keys], s.Bytes[Scripts], s.Bytes[Messages] = 75*mib, 50*mib, 70*mib
+	assert.False(t, s.EndangeredBy(s.Bytes[Messages]))
+	s.Bytes[Messages] = 90 * mib
+	assert.True(t, s.EndangeredBy(s.Bytes[Messages]), "no further key is evicted for the scripts")
+}
+
+func TestOnlyALargeMachineHasTurnsForSeveralSweeps(t *testing.T) {
+	for _, tt := range []struct {
+		ram, room int64
+		turns     int
+	}{{110, 8, 1}, {206, 60, 1}, {500, 64, 1}, {4096, 64, 14}} {
+		s := sheetOf(tt.ram*mib, 100*mib)
+		s.Bytes[Keys], s.Bytes[Sweeps] = 100*mib, 30*mib
+		room, turns := s.RoomForSweeps()
+		assert.Equal(t, tt.room*mib, room, tt.ram)
+		assert.Equal(t, tt.turns, turns, tt.ram)
+	}
+}
+
+func TestARestoreGetsOnlyWhatTheLastingUsesLeave(t *testing.T) {
+	for u := range Texts {
+		s := sheetOf(1056*mib, 0)
+		s.Bytes[u] = 640 * mib
+		whole, free := s.RoomForRestore()
+		assert.Equal(t, []int64{10 * mib, 320 * mib}, []int64{whole, free}, "use %d", u)
+	}
+	whole, free := sheetOf(0, 320*mib).RoomForRestore()
+	assert.Equal(t, []int64{10 * mib, 0}, []int64{whole, free}, "the machine is not known")
+}
+
 func TestTheReserveForMessagesNeverCausesADisconnection(t *testing.T) {
 	for ram := int64(40 * mib); ram < 400*mib; ram += mib {
 		s := sheetOf(ram, 32*mib)

@@ -19,6 +19,7 @@ const (
 	Messages  // unread messages that a socket of the usual size would have taken
 
 	Scripts   // functions, and the texts of scripts that the node must not forget
+	Sweeps    // the lists and copies of keys on which scripts that scan are tried
 	Snapshots // old values of changed keys, which dumps and snapshots have yet to write
 	Texts     // the other texts of scripts
 	Programs  // compiled scripts

@@ -31,6 +31,7 @@ func TestEachUseStatesHowItCounts(t *testing.T) {
 		Packed:    {200, 136, 136, 136},
 		Messages:  {200, 100, 100, 0},
 		Scripts:   {80, 80, 0, 0},
+		Sweeps:    {},
 		Snapshots: {},
 		Texts:     {},
 		Programs:  {},

@@ -15,7 +15,6 @@ import (
 	"duva/cache"
 	"duva/cluster/importer"
 	"duva/cluster/internal/outbound"
-	"duva/cluster/machine"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -24,19 +23,16 @@ import (
 // So no client can write between its pieces, and a failure leaves no part that the next restore would skip.
 
 // One RESTORE is much faster than pieces, but takes about three times the memory of its value. So it is for values up to
-// the greater of these limits, and for a larger one while the server is far from full: see fitsWhole.
-const (
-	wholeBytes = 4 << 20
-	wholeShare = 32 // of maxmemory, or of the RAM that a full server leaves unused
-)
+// wholeBytes or the limit of the ledger, and for a larger one while the server is far from full: see fitsWhole.
+const wholeBytes = 4 << 20
 
 // commandsOf returns the commands of a dump. It creates the large containers itself.
 func (m *importing) commandsOf(dump *io.SectionReader, replace bool) *importer.Dump {
 	cfg := m.srv.Node.Config()
-	unused := machine.Memory() - 2*cfg.MaxMemory
+	whole, _ := m.srv.Node.RoomForRestore()
 	return importer.NewDump(dump, dump.Size(), replace).Stage(importer.Staging{
 		File:    dump,
-		Above:   int(max(wholeBytes, cfg.MaxMemory/wholeShare, unused/wholeShare)),
+		Above:   int(max(wholeBytes, whole)),
 		Longest: int(min(cfg.MaxBulkLen, cache.MaxReplicated/2)),
 		Name:    m.temporaryName,
 		Create:  m.createStaged,
@@ -175,7 +171,7 @@ func (k *stagedKey) fitsWhole(leader room) bool {
 	if k.Item.Type.Shape() != rdb.Stream { // whose entries stay packed
 		bytes += elementBytes * k.Length
 	}
-	free := machine.Memory()/4*3 - k.m.srv.Node.DataBytes()
+	_, free := k.m.srv.Node.RoomForRestore()
 	if leader.limit != 0 {
 		free = min(free, leader.free)
 	}
