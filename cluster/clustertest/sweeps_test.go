@@ -299,7 +299,6 @@ func TestScenarioAForwardingNodeScansAllKeysOrFails(t *testing.T) {
 					c := w.talk(s)
 					require.Equal(t, "+OK", c.say("CONFIG SET redirect forward"))
 					require.Equal(t, "+OK", c.say("SET found 1"))
-					w.pass(time.Second) // a follower of the only shard scans its own replica
 					for _, mode := range []string{"READWRITE", "READONLY"} {
 						c.say(mode)
 						for _, scan := range scans {
@@ -351,5 +350,33 @@ func TestScenarioTheCursorOfAScriptAtAFollowerSurvivesAFailover(t *testing.T) {
 			}
 		}
 		assert.Equal(t, keys, len(found))
+	})
+}
+
+func TestAScriptAtAFollowerOfTheOnlyShardSeesTheLastWrite(t *testing.T) {
+	const keys, size = "return#redis.call('KEYS','*')", "return(redis.call('DBSIZE'))"
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+		follower := w.servers[(w.leaderOf(0).number+1)%3]
+		c, stored := w.plainClient(follower), 0
+		for range 5 {
+			for _, read := range [][]string{
+				{"EVAL " + keys + " 0"}, {"EVAL_RO " + size + " 0"}, {"MULTI", "EVAL " + keys + " 0", "EXEC"},
+			} {
+				stored++
+				replies := c.pipe(append([]string{"SET " + strconv.Itoa(stored) + " 1"}, read...)...)
+				assert.Equal(t, strconv.Itoa(stored), strings.Trim(replies[len(read)], "[:]"), read)
+			}
+		}
+
+		subscriber := w.talk(w.leaderOf(0))
+		subscriber.say("SUBSCRIBE sizes")
+		w.pass(time.Second)
+		c.do("EVAL", "redis.call('PUBLISH', 'sizes', redis.call('DBSIZE'))", "0")
+		w.pass(time.Second)
+		assert.Equal(t, []string{`["message" "sizes" "15"]`}, subscriber.replies[1:])
+
+		w.isolate(follower)
+		assert.Regexp(t, "^-(CLUSTERDOWN|TRYAGAIN)", c.do("EVAL", size, "0"))
+		assert.Equal(t, ":7", c.do("EVAL", "return 7", "0"))
 	})
 }

@@ -132,7 +132,7 @@ func (s *Session) beginExec(r *Round, t *transaction) {
 		e.watched, e.at = true, s.watches.at
 	}
 	relaysMessage := s.relay && e.watched && t.any&cache.PubSub != 0 // it needs a shard here as at the client's node
-	if s.whole() {
+	if s.whole() || t.slot == noSlot && s.txnReadsOnlyShard(r.routes, t) {
 		e.slot = 0
 	} else if t.slot == noSlot && r.routes != nil && (t.any&cache.Write != 0 || e.at != "" || relaysMessage) { // FLUSHALL: any shard can be the first to be emptied
 		shard := max(0, slices.IndexFunc(r.routes.Shards, func(to Route) bool { return to.Led }))

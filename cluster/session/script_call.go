@@ -122,6 +122,26 @@ func (s *Session) expectsMoreKeys(to *Routes, form script.Form) bool {
 	return form != script.Pure || !to.leadsAll()
 }
 
+// readsOnlyShard reports whether a script without keys may read this node's replica of the only shard, and its client
+// expects the newest keys. It then waits in that shard like any read. It does not travel to the leader, because its
+// cursors would not survive a failover there. to and p may be nil.
+func (s *Session) readsOnlyShard(to *Routes, p *script.Script) bool {
+	return p != nil && !p.Confined && s.shared.forwards.Load() &&
+		to != nil && to.Member && to.Layout.Numbers() == 1 && (to.Shards[0].Led || to.Shards[0].Held)
+}
+
+// txnReadsOnlyShard is readsOnlyShard for a transaction without keys.
+func (s *Session) txnReadsOnlyShard(to *Routes, t *transaction) bool {
+	return to != nil && slices.ContainsFunc(t.queue, func(q queued) bool {
+		if q.cmd.Scope != cache.ScopeScript {
+			return false
+		}
+		args, _ := s.unsealed(q.args)
+		p, _ := s.scriptOf(q.cmd, args)
+		return s.readsOnlyShard(to, p)
+	})
+}
+
 // invoke returns an empty invocation, which is valid until Reset.
 func (r *Round) invoke() *invoked {
 	if r.invoked == len(r.invocations) {

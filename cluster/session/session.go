@@ -643,6 +643,10 @@ func (s *Session) admitData(r *Round, cmd *cache.Command, args [][]byte, seed ui
 	} else if r.routes != nil {
 		if target = shardOf(r.keys[first:]); cmd.Scope == cache.ScopeKeys && !cmd.HasKeys() && isPart(cmd) {
 			target = ShardOf(r.routes.Layout, cmd, args)
+		} else if target == several {
+			if p, _ := script.Of(cmd); s.readsOnlyShard(r.routes, p) {
+				target = 0
+			}
 		}
 		if r.kind == Hold && target != several {
 			r.keys = r.keys[:first]
