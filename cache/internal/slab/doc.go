@@ -25,8 +25,8 @@
 // thirds of a class's cells are in use, each released cell pays for moving two records out of a sparsely used chunk
 // (the victim), until that chunk is empty: see evacuate. Regular classes of less than 512 KiB are exempt. If maxmemory is
 // set, the limits are seven eighths and 64 KiB, and a new chunk has an eighth of the size of all before it.
-// The first chunks for cells above 1 KiB then have one cell each. A small share of maxmemory lowers these sizes
-// further: see [Allocator.SetShare].
+// The first chunks for cells above 1 KiB then have one cell each, and the next ones whole pages. A small share of
+// maxmemory lowers these sizes further: see [Allocator.SetShare].
 //
 // While a command runs, no record moves and no released cell is reused. So all references and slices that the
 // command holds stay valid. Released cells wait in a list until Settle frees them after the command.

@@ -8,6 +8,7 @@ const (
 	fittedEach  = 4         // fitted classes for each regular one
 	pageBytes   = 8 << 10   // Go allocates large objects in multiples of this
 	largeObject = 32 << 10
+	pagedChunk  = 48 << 10 // see smallChunkBytes
 )
 
 // AllocFitted returns a cell for a record of n bytes that will probably not grow. Its memory is not zeroed.
@@ -78,7 +79,7 @@ func (s *Allocator) chunkBytes(ci int) int {
 		// Each owner has dozens of such classes, whose free cells fill a small cache.
 		switch first := s.share / firstPart; {
 		case cell > firstChunk/4:
-			return max(1, want/cell) * cell
+			return smallChunkBytes(want, min(k.bytes, s.share/pagedPart), cell)
 		case max(want, first) < firstChunk:
 			return max(1, max(want, first)/cell) * cell
 		}
@@ -97,6 +98,17 @@ func (s *Allocator) chunkBytes(ci int) int {
 		}
 	}
 	return best
+}
+
+// smallChunkBytes returns a size for about want bytes. It prefers whole pages, up to most bytes, if the cells fill them
+// well. Go packs other sizes into shared spans, whose gaps took a fifth of maxmemory with 64 allocators.
+func smallChunkBytes(want, most, cell int) int {
+	for size := max(1, want/pageBytes) * pageBytes; size <= min(most, pagedChunk); size += pageBytes {
+		if size%cell <= size/32 {
+			return size
+		}
+	}
+	return max(1, want/cell) * cell
 }
 
 // newChunk returns the memory for a chunk with cells of a size. Instead of a large one, it may return a spare one of

@@ -32,3 +32,21 @@ func TestRareLargeRecordsOfAFullCacheLeaveNoGarbage(t *testing.T) {
 	s.LimitSpare(0)
 	assert.Zero(t, s.Allocated)
 }
+
+func TestMostChunksOfASmallShareAreWholePages(t *testing.T) {
+	var s Allocator
+	s.Init(func(_, _ Ref) {})
+	s.SetDense(true)
+	s.SetShare(3 << 20)
+	for i := range 1000 {
+		s.Alloc(1100 + 3*i)
+	}
+	inSharedSpans := 0
+	for _, e := range s.memory {
+		if e.size%pageBytes != 0 {
+			inSharedSpans += int(e.size)
+		}
+	}
+	assert.Less(t, inSharedSpans, s.Allocated/4)
+	assert.Less(t, s.Allocated, s.Used+s.Used/7)
+}
