@@ -30,7 +30,7 @@ const (
 	smallValueBytes    = 1024
 )
 
-// kindOfReads has the reads that can be questions, with the type of their keys. Their replies are equal on all replicas.
+// kindOfReads has the reads that can be questions, with the type of their keys. All replicas reply alike.
 var kindOfReads = map[string]string{
 	"strlen": "string", "xlen": "stream",
 	"llen": "list", "lindex": "list", "lrange": "list",

@@ -161,7 +161,8 @@ func TestEachCounterHasItsPlaceInTheSheet(t *testing.T) {
 	m.owners = make([]usage, 2)
 	for counter, bytes := range map[*atomic.Int64]int64{
 		&m.owners[0].bytes: 100, &m.owners[1].bytes: 200, &m.sampled.cells: 301, &m.logs: 20, &m.sampled.logs: 22,
-		&m.sampled.events: 3, &m.unsent: 4, &m.clients: 1000, &m.smallClients: 2000, &m.strangers: 40, &m.smallStrangers: 5,
+		&m.sampled.events: 3, &m.unsent: 4, &m.clients: 1000, &m.smallClients: 2000,
+		&m.strangers: 40, &m.smallStrangers: 5,
 		&m.storing: 6, &m.inboxes: 70, &m.exemptUnsent: 7, &m.sampled.scripts: 8, &m.sweeps.bytes: 9, &m.cuts: 10,
 		&m.sampled.texts: 11, &m.sampled.programs: 12, &m.sampled.pool: 13, &m.sampled.warm: 14,
 	} {

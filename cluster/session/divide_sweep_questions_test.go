@@ -75,7 +75,8 @@ func TestASweepSparesALargeKeyOnlyIfAnAnswerHasChanged(t *testing.T) {
 func TestASweepInTheHomeWritesNothingBeforeItReachesAnotherSlot(t *testing.T) {
 	w := newSweepWorld(t)
 	sweptServer(w.value).fillContainer("SADD", "room", 1000)
-	const leave = findKeys + "if all[1] and redis.call('SREM', all[1], 7) == 1 then return redis.call(ARGV[2], 'c:1') end"
+	const leave = findKeys +
+		"if all[1] and redis.call('SREM', all[1], 7) == 1 then return redis.call(ARGV[2], 'c:1') end"
 	w.other("SET c:1 1")
 	assert.Contains(t, w.eval(leave, "room", "INCR"), "nothing has changed")
 	assert.Equal(t, ":1", w.eval(leave, "room", "DEL"))
@@ -108,7 +109,8 @@ func TestGeneratedSweepsOfLargeValuesAgreeWithOneServer(t *testing.T) {
 		r := rand.New(rand.NewPCG(uint64(seed), 0))
 		draw := func(from ...string) string { return from[r.IntN(len(from))] }
 		fill, prefix := draw("SADD", "HSET", "ZADD", "ZADD", "RPUSH"), draw("c:", "c:", "job:")
-		text := findKeys + draw("", "", "", "redis.setresp(3) ") + "local got = {} table.sort(all) for i, k in ipairs(all) do "
+		text := findKeys + draw("", "", "", "redis.setresp(3) ") +
+			"local got = {} table.sort(all) for i, k in ipairs(all) do "
 		for range 1 + r.IntN(4) {
 			text += "if " + draw("true", "true", "n < 3") + " then got[#got + 1] = redis.pcall(" +
 				draw(containerCommands[draw(fill, fill, "")]...) + ") n = n + (tonumber(got[#got]) or 0) end\n"

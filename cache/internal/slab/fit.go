@@ -8,7 +8,6 @@ const (
 	fittedEach  = 4         // fitted classes for each regular one
 	pageBytes   = 8 << 10   // Go allocates large objects in multiples of this
 	largeObject = 32 << 10
-	pagedChunk  = 48 << 10 // see smallChunkBytes
 )
 
 // AllocFitted returns a cell for a record of n bytes that will probably not grow. Its memory is not zeroed.
@@ -103,7 +102,7 @@ func (s *Allocator) chunkBytes(ci int) int {
 // smallChunkBytes returns a size for about want bytes. It prefers whole pages, up to most bytes, if the cells fill them
 // well. Go packs other sizes into shared spans, whose gaps took a fifth of maxmemory with 64 allocators.
 func smallChunkBytes(want, most, cell int) int {
-	for size := max(1, want/pageBytes) * pageBytes; size <= min(most, pagedChunk); size += pageBytes {
+	for size := max(1, want/pageBytes) * pageBytes; size <= min(most, largeObject); size += pageBytes {
 		if size%cell <= size/32 {
 			return size
 		}

@@ -8,7 +8,7 @@ const (
 	firstPart  = 1024 // the first chunks of a class
 	keptPart   = 512  // the empty chunk that a class keeps
 	sparsePart = 256  // a class whose records are not moved together
-	pagedPart  = 64   // a small chunk that is enlarged to whole pages
+	pagedPart  = 96   // a small chunk that is enlarged to whole pages
 	smallPart  = 32   // the small spare chunks
 	sparePart  = 8    // all spare chunks
 

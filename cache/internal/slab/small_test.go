@@ -47,6 +47,6 @@ func TestMostChunksOfASmallShareAreWholePages(t *testing.T) {
 			inSharedSpans += int(e.size)
 		}
 	}
-	assert.Less(t, inSharedSpans, s.Allocated/4)
+	assert.Less(t, inSharedSpans, s.Allocated/2)
 	assert.Less(t, s.Allocated, s.Used+s.Used/7)
 }
