@@ -77,7 +77,7 @@ const (
 // room does not depend on other sweeps, because it decides which scripts can be tried as a whole.
 func (s *Sheet) RoomForSweeps() (room int64, turns int) {
 	left := s.briefRoom(Sweeps)
-	room = min(max(left-left/4, leastSweep), mostSweep) // the rest is for garbage
+	room = min(max(left, leastSweep), mostSweep)
 	// Further turns only save time, so they leave most of the memory to the keys and the lower ranks.
 	return room, int(min(max((left-s.free())/(4*mostSweep), 1), math.MaxInt32))
 }

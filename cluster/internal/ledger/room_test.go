@@ -120,7 +120,7 @@ func TestOnlyALargeMachineHasTurnsForSeveralSweeps(t *testing.T) {
 	for _, tt := range []struct {
 		ram, room int64
 		turns     int
-	}{{110, 8, 1}, {206, 60, 1}, {500, 64, 1}, {4096, 64, 14}} {
+	}{{110, 8, 1}, {174, 50, 1}, {500, 64, 1}, {4096, 64, 14}} {
 		s := sheetOf(tt.ram*mib, 100*mib)
 		s.Bytes[Keys], s.Bytes[Sweeps] = 100*mib, 30*mib
 		room, turns := s.RoomForSweeps()
