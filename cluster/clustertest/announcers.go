@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,6 +19,7 @@ type announcers struct {
 	series    int            // connections of publishers so far
 	places    map[string]int // in the list, from 1, as the replies have shown them
 	listeners []*listener
+	timing    *timing // nil: checkDelays is not running
 }
 
 // listener is one connection of a subscriber.
@@ -46,15 +48,25 @@ func (w *World) newAnnouncers() *announcers {
 	return a
 }
 
+// whenUp is World.whenUp, but also connects clients during checkDelays.
+func (a *announcers) whenUp(s *server, f func()) {
+	if a.timing != nil && s.up {
+		a.w.After(a.w.upTo(closeTime), f)
+	} else {
+		a.w.whenUp(s, f)
+	}
+}
+
 func (a *announcers) announceAt(s *server) {
 	w := a.w
-	w.whenUp(s, func() {
+	a.whenUp(s, func() {
 		a.series++
 		var l *nodetest.Line
 		var name string
+		var m *sentMessage
 		id, sent, awaited, ended := a.series, 0, 0, false
 		send := func() {
-			if ended || w.healing {
+			if ended || w.healing && a.timing == nil {
 				return
 			}
 			sent++
@@ -75,7 +87,8 @@ func (a *announcers) announceAt(s *server) {
 					commands = slices.Insert(commands, 0, watch)
 				}
 			}
-			a.noteSent(s, id, sent, len(commands) > 1 || !isPlain(name))
+			m = a.noteSent(s, id, sent, len(commands) > 1 || !isPlain(name))
+			m.ran = isPlain(name) // the list does not show a transaction that only publishes, so it counts unless refused
 			a.excuseNonMembers()
 			awaited = len(commands)
 			l.SendCommands(commands...)
@@ -91,11 +104,17 @@ func (a *announcers) announceAt(s *server) {
 			if v.Kind == resp.KindInt && !isPlain(name) {
 				a.places[name] = int(v.Int)
 			}
+			if v.Kind == resp.KindInt {
+				m.ran = true
+				a.expectInTime(s, m)
+			} else if m.writes && !strings.HasPrefix(string(v.Text), "UNKNOWN") {
+				m.ran = len(m.heardAt) > 0
+			}
 			if v.Kind == resp.KindError { // the write may take effect after later ones
 				a.series++
 				id = a.series
 			}
-			w.rest(w.Plan.Think, send)
+			w.rest(a.think(), send)
 		}, func() {
 			ended = true
 			a.announceAt(s)
@@ -107,7 +126,7 @@ func (a *announcers) announceAt(s *server) {
 func isPlain(name string) bool { return strings.HasSuffix(name, "plain") }
 
 func (a *announcers) listenAt(s *server) {
-	a.w.whenUp(s, func() {
+	a.whenUp(s, func() {
 		l := &listener{at: s, last: map[int]int{}}
 		a.listeners = append(a.listeners, l)
 		a.w.connect(s, func(r nodetest.Reply) {
@@ -153,11 +172,31 @@ func (a *announcers) revealGaps() {
 	if a.missing() == "" || a.w.lastDeath == 0 {
 		return
 	}
+	a.announceEverywhere()
+	a.w.pass(gapTime)
+}
+
+// announceEverywhere sends a write with a message to each server, and waits for the replies.
+func (a *announcers) announceEverywhere() {
 	for _, s := range a.w.servers { // those that do not lead may redirect
 		a.series++
 		a.w.ask(s, "EVAL", announceScript, "1", announcedKey, fmt.Sprint(a.series, 1))
 	}
-	a.w.pass(gapTime)
+}
+
+// check judges all messages and disconnections so far. The cluster must be at rest.
+func (a *announcers) check() {
+	a.revealGaps()
+	a.w.soon(a.missing)
+	if len(a.doubtful) > 0 && !a.w.Failed() { // a write may have run although nobody has got its reply or its message
+		list := a.w.insist("LRANGE", announcedKey, "0", "-1")
+		for _, m := range a.sent {
+			m.ran = m.ran || strings.Contains(list, fmt.Sprintf("\n%d %d\r", m.series, m.number))
+		}
+	}
+	if why := cmp.Or(a.disorder(), a.needless()); why != "" {
+		a.w.Failf("%s", why)
+	}
 }
 
 // missing describes the message of an acknowledged write that a connected subscriber lacks, or returns "".

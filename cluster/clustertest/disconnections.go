@@ -2,7 +2,10 @@ package clustertest
 
 import (
 	"encoding/binary"
+	"encoding/hex"
 	"fmt"
+	"log/slog"
+	"math"
 	"slices"
 	"time"
 
@@ -14,26 +17,41 @@ import (
 // disconnections checks that a server disconnects a subscriber only for a cause. Either the server ends or leaves the
 // cluster, or it lacks a message that may be gone. The check uses what has happened to the processes and the network,
 // and ignores the reason that the server gives. Stalls, pauses and failovers are no cause, unless together they
-// keep two processes apart for longer than a sender keeps its messages.
+// keep two processes apart for longer than a sender keeps its messages, or until one counts as dead.
 type disconnections struct {
 	w     *World
-	sent  []sentMessage
+	sent  []*sentMessage
 	heard map[seriesAt]int // the number of the last message that a subscriber has got
 
 	// heardOlder has the processes that have delivered a message from before their start. The next messages may be
 	// gone with the process before, because a restart publishes none again.
 	heardOlder map[*process]bool
 
-	needless string // describes the first disconnection without cause; "": there is none
+	doubtful []disconnection
+}
+
+// disconnection is the end of a subscription that has a cause only if one of some writes has run.
+type disconnection struct {
+	at      *server
+	time    time.Duration
+	excuses []excuse
+}
+
+// excuse is a message that may be gone, with the reason.
+type excuse struct {
+	*sentMessage
+	why string
 }
 
 // sentMessage is a message that a client has sent.
 type sentMessage struct {
 	series, number int
 	at             time.Duration
-	writes         bool     // it is an effect of a write
-	olderLevel     bool     // the rules of older levels may give it up after a timeout
-	joining        *process // its sender, if that was no member yet, and so had no receivers
+	writes         bool       // it is an effect of a write
+	olderLevel     bool       // the rules of older levels may give it up after a timeout
+	joining        *process   // its sender, if that was no member yet, and so had no receivers
+	ran            bool       // it is plain, or its write has run. That may show only at the end
+	heardAt        []*process // whose subscribers have got it
 }
 
 // seriesAt names the messages of one publisher at one receiver.
@@ -52,6 +70,7 @@ type process struct {
 	skipped  time.Duration              // when the last of these came from an older process that had published; 0: never
 	reached  map[*process]time.Duration // when the last frame of another process arrived
 	expired  time.Duration              // a sender has been unable to repeat its messages up to this time; 0: never
+	gaveUp   map[string]time.Duration   // by node id: until when that has counted as dead here
 }
 
 // repeatTime is the time for which the manual says that a sender can repeat a message.
@@ -121,6 +140,37 @@ func (s *server) noteFrame(from *process, f peer.Frame) {
 	}
 }
 
+// noteVerdict follows the lines of a server's failure detector.
+func (s *server) noteVerdict(r *slog.Record) {
+	until := s.w.Elapsed()
+	switch r.Message {
+	case "a node does not answer any more":
+		until = math.MaxInt64
+	case "a node answers again":
+	default:
+		return
+	}
+	r.Attrs(func(node slog.Attr) bool {
+		s.process.gaveUp[node.Value.String()] = until
+		return false
+	})
+}
+
+// gaveUpSince reports whether a node has counted as dead at a server after a time, and whether such a node has just
+// been in contact again.
+func (s *server) gaveUpSince(t time.Duration) (gaveUp, returned bool) {
+	for _, other := range s.w.servers {
+		if other.member == nil {
+			continue
+		}
+		if id := other.member.Self().Node; s.process.gaveUp[hex.EncodeToString(id[:])] > t {
+			gaveUp = true
+			returned = returned || s.w.Elapsed() <= s.runsAfter(s.process.reached[other.process])+cutTime
+		}
+	}
+	return gaveUp, returned
+}
+
 func (w *World) newDisconnections() disconnections {
 	w.subscribes = true
 	return disconnections{w: w, heard: map[seriesAt]int{}, heardOlder: map[*process]bool{}}
@@ -138,12 +188,14 @@ func (s *server) runsAfter(t time.Duration) time.Duration {
 }
 
 // noteSent notes that a client has sent a message to a server.
-func (d *disconnections) noteSent(s *server, series, number int, writes bool) {
-	m := sentMessage{series: series, number: number, at: d.w.Elapsed(), writes: writes, olderLevel: s.hasOlderLevel()}
+func (d *disconnections) noteSent(s *server, series, number int, writes bool) *sentMessage {
+	m := &sentMessage{series: series, number: number, at: d.w.Elapsed(), writes: writes, olderLevel: s.hasOlderLevel()}
+	m.ran = !writes
 	if s.member.Audit().Topology.Member(s.member.Self().Node) == nil {
 		m.joining = s.process
 	}
 	d.sent = append(d.sent, m)
+	return m
 }
 
 // noteHeard notes that a subscriber at a server has got a message.
@@ -152,53 +204,71 @@ func (d *disconnections) noteHeard(s *server, series, number int) {
 	for _, m := range slices.Backward(d.sent) {
 		if m.series == series && m.number == number {
 			d.heardOlder[s.process] = d.heardOlder[s.process] || m.at < s.process.began
+			m.ran, m.heardAt = true, append(m.heardAt, s.process)
 			return
 		}
 	}
 }
 
-// judge checks the end of a subscriber's connection to a server.
+// judge notes the end of a subscriber's connection to a server, for needless.
 func (d *disconnections) judge(s *server) {
-	if !s.up || s.stopping() || s.dying != nil || s.dismissed {
-		return
-	}
-	if cause := d.cause(s); cause != "" {
-		d.w.sometimes("subscriber disconnected: " + cause)
-		return
-	}
-	d.w.Tracef("%s disconnects a subscriber without cause", s.name)
-	if d.needless == "" {
-		d.needless = fmt.Sprintf("conv:P3: %s disconnects a subscriber at %v, although no message is gone",
-			s.name, d.w.Elapsed())
+	switch here := s.process; {
+	case !s.up || s.stopping() || s.dying != nil || s.dismissed:
+	case s.hasOlderLevel():
+		d.w.sometimes("subscriber disconnected: older level")
+	case here.skipped > 0 && d.w.Elapsed() <= s.runsAfter(here.skipped)+closeTime:
+		// A new process cannot tell which of the earlier messages its clients have got from the process before it.
+		d.w.sometimes("subscriber disconnected: the first link to an older process skips its messages")
+	default:
+		d.w.Tracef("%s disconnects a subscriber", s.name)
+		d.doubtful = append(d.doubtful, disconnection{s, d.w.Elapsed(), d.excuses(s)})
 	}
 }
 
-// cause returns the reason why a running member may disconnect a subscriber now, or "".
-func (d *disconnections) cause(s *server) string {
-	if s.hasOlderLevel() {
-		return "older level"
+// needless describes the first disconnection without cause since its last call, or returns "".
+func (d *disconnections) needless() string {
+	for _, c := range d.doubtful {
+		at := slices.IndexFunc(c.excuses, func(e excuse) bool { return e.ran })
+		if at < 0 {
+			return fmt.Sprintf("conv:P3: %s disconnects a subscriber at %v, although no message is gone", c.at.name, c.time)
+		}
+		e := c.excuses[at]
+		d.w.Tracef("message %d %d excuses the disconnection at %v: %s", e.series, e.number, c.time, e.why)
+		d.w.sometimes("subscriber disconnected: " + e.why)
 	}
+	d.doubtful = nil
+	return ""
+}
+
+// excuses returns the messages for which a running member may disconnect a subscriber now.
+func (d *disconnections) excuses(s *server) (all []excuse) {
 	here := s.process
-	// A new process cannot tell which of the earlier messages its clients have got from the process before it.
-	if here.skipped > 0 && d.w.Elapsed() <= s.runsAfter(here.skipped)+closeTime {
-		return "the first link to an older process skips its messages"
-	}
 	removal := slices.ContainsFunc(d.w.servers, func(s *server) bool { return s.dismissed })
+	overtakes := slices.ContainsFunc(d.sent, func(m *sentMessage) bool { return m.writes }) // only a log does
 	for _, m := range d.sent {
-		switch {
+		if slices.Contains(m.heardAt, here) {
+			continue
+		}
+		why := ""
+		switch gaveUp, returned := s.gaveUpSince(m.at); {
+		case overtakes && returned && m.at >= here.began:
+			why = "a node has returned after it has counted as dead"
 		case m.number <= d.heard[seriesAt{m.series, here}]:
 		case m.writes && m.at <= here.snapshot:
-			return "a snapshot may have replaced a message"
+			why = "a snapshot may have replaced a message"
 		case m.at < here.began && !d.heardOlder[here]: // no subscriber here can see a gap
 		case m.at <= here.expired:
-			return "a link was down for longer than a message is kept"
+			why = "a link was down for longer than a message is kept"
 		case !m.writes && m.joining != nil && here.greeted[m.joining]-m.at >= repeatTime:
-			return "a node took longer to join than a message is kept"
+			why = "a node took longer to join than a message is kept"
 		case m.writes && m.olderLevel:
-			return "a message is of an older level"
-		case m.writes && (m.at <= d.w.lastDeath || removal): // a node's last plain messages leave no gap
-			return "a message may be gone with a node"
+			why = "a message is of an older level"
+		case m.writes && (m.at <= d.w.lastDeath || removal || gaveUp): // a node's last plain messages leave no gap
+			why = "a message may be gone with a node"
+		}
+		if why != "" {
+			all = append(all, excuse{m, why})
 		}
 	}
-	return ""
+	return all
 }

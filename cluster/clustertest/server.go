@@ -172,7 +172,7 @@ func (s *server) start() {
 	if err != nil {
 		panic("clustertest: settings: " + err.Error())
 	}
-	s.process = &process{began: w.Elapsed(), greeted: map[*process]time.Duration{}}
+	s.process = &process{began: w.Elapsed(), greeted: map[*process]time.Duration{}, gaveUp: map[string]time.Duration{}}
 	s.links = &links{s: s, life: s.lives, process: s.process, outs: map[raft.NodeID]*out{}}
 	s.packets = &packets{links: s.links}
 	s.blank = len(w.intrusion.outsiders) > 0 && !s.hasLog()
@@ -305,6 +305,7 @@ func (l logs) Handle(_ context.Context, r slog.Record) error {
 	l.s.w.sometimes("log: " + r.Message)
 	l.s.checkAlarm(&r)
 	l.s.noteRemoval(r.Message)
+	l.s.noteVerdict(&r)
 	l.s.noteCompressedLoad(r.Message)
 	if strings.Contains(r.Message, "set aside") && l.s.w.labels[setBackFault] == 0 && !l.s.outsider() {
 		l.s.w.Failf("cluster:I21: no disk was set back, but %s logs: %s", l.s.name, r.Message)

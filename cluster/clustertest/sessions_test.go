@@ -66,6 +66,20 @@ func TestAListenerHearsExpiredSessionsAtEachNodeAfterASplit(t *testing.T) { // c
 	})
 }
 
+func TestAnEventOfTheHomeNamesItsDatabaseAtEachNode(t *testing.T) { // conv:P4
+	runQuiet(t, homeOnThreeOfFour, func(t *testing.T, w *World) {
+		var listeners []*talk
+		for _, s := range w.servers {
+			listeners = append(listeners, w.listen(s, "__keyspace@*"))
+		}
+		w.talk(w.servers[0]).inOnePipeline("SELECT 1", "SET session ann", "DEL session")
+		w.pass(time.Second)
+		for _, l := range listeners {
+			assert.Equal(t, []string{`["pmessage" "__keyspace@*" "__keyspace@1__:session" "del"]`}, l.replies[1:])
+		}
+	})
+}
+
 func TestScenarioListenersStayThroughSplitsFailoversAndMoves(t *testing.T) { // conv:P4
 	simtest.Slow(t)
 	for _, factor := range []int{1, 3} {

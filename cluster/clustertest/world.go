@@ -109,7 +109,18 @@ type Plan struct {
 	Events     string // the setting notify-keyspace-events
 
 	ChunkBytes int // of a snapshot between nodes; 0: the default
+
+	publishers publishers // 0: the seed chooses them
 }
+
+// publishers is a kind of clients that publish. A world has one kind, so that its check knows all messages.
+type publishers int
+
+const (
+	plainMessages     publishers = iota + 1 // see messages
+	pipelinedMessages                       // see outbox
+	messagesOfWrites                        // see announcers
+)
 
 // busyOneIn is the share of busy worlds. Each of them takes five times the processor time of another world.
 const busyOneIn = 16
@@ -246,10 +257,15 @@ const heapLimit = 3 << 30
 
 // runSeeds is Run for one in so many seeds.
 func runSeeds(t *testing.T, part int, plan func(*nodetest.World) Plan) {
+	runPlans(t, nodetest.Options{Bare: true, Usual: 100, Part: part}, plan)
+}
+
+// runPlans is Run for the seeds that the options select.
+func runPlans(t *testing.T, seeds nodetest.Options, plan func(*nodetest.World) Plan) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), heapLimit)))
 	var all tally
 	t.Run("seeds", func(t *testing.T) {
-		nodetest.Run(t, nodetest.Options{Bare: true, Usual: 100, Part: part}, func(t *testing.T, bare *nodetest.World) {
+		nodetest.Run(t, seeds, func(t *testing.T, bare *nodetest.World) {
 			w := newWorld(bare, plan(bare))
 			w.run()
 			w.countFollowerReads()
@@ -399,12 +415,16 @@ func (w *World) run() {
 		w.newClient("jobber"+strconv.Itoa(i), &jobWorkload{w: w, jobs: jobs, pushes: i < 2})
 	}
 	messages := new(messages)
-	if w.Seed()%5 < 2 {
-		messages = w.newMessages()
-	}
-	announcers := new(announcers)
+	var announcers *announcers
 	losesKeys := w.Plan.Hoarders > 0 || w.Plan.Memory != nil || w.Plan.Reckless || w.Plan.Flushes || w.Plan.Corrupts
-	if w.Seed()%5 >= 3 && !losesKeys {
+	bySeed := []publishers{plainMessages, plainMessages, pipelinedMessages, messagesOfWrites, messagesOfWrites}
+	switch kind := cmp.Or(w.Plan.publishers, bySeed[w.Seed()%5]); {
+	case kind == plainMessages:
+		messages = w.newMessages()
+	case losesKeys:
+	case kind == pipelinedMessages:
+		w.sendOutboxes(1)
+	default:
 		announcers = w.newAnnouncers()
 	}
 	sessions := &sessions{w: w}
@@ -435,9 +455,10 @@ func (w *World) run() {
 	w.peace()
 	w.lookAtLosses()
 	w.soon(func() string { return messages.missing(false) })
-	announcers.revealGaps()
-	w.soon(announcers.missing)
-	if why := cmp.Or(announcers.disorder(), announcers.needless, messages.needless); why != "" {
+	if announcers != nil {
+		announcers.check()
+	}
+	if why := messages.needless(); why != "" {
 		w.Failf("%s", why)
 	}
 	w.registers.judge()
@@ -464,6 +485,10 @@ func (w *World) run() {
 	}
 	if w.through != nil && !w.Failed() {
 		w.through.check()
+	}
+	// A shard in memory loses its keys with its majority.
+	if announcers != nil && len(w.servers) >= 3 && (!w.Plan.Volatile || w.topology().Factor >= 3) && !w.Failed() {
+		announcers.checkDelays()
 	}
 	if w.Plan.Clocks && w.Plan.Hoarders == 0 && !w.Failed() && w.OneIn(4) {
 		w.correctClocks()
