@@ -61,6 +61,7 @@ func (a *announcers) resume() {
 	}
 	a.announceEverywhere()
 	w.pass(2 * time.Second)
+	a.settled = len(a.sent)
 	for _, s := range w.servers {
 		a.announceAt(s)
 	}

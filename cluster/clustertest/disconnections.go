@@ -28,6 +28,7 @@ type disconnections struct {
 	heardOlder map[*process]bool
 
 	doubtful []disconnection
+	settled  int // so many messages are too old to excuse a disconnection
 }
 
 // disconnection is the end of a subscription that has a cause only if one of some writes has run.
@@ -245,7 +246,7 @@ func (d *disconnections) excuses(s *server) (all []excuse) {
 	here := s.process
 	removal := slices.ContainsFunc(d.w.servers, func(s *server) bool { return s.dismissed })
 	overtakes := slices.ContainsFunc(d.sent, func(m *sentMessage) bool { return m.writes }) // only a log does
-	for _, m := range d.sent {
+	for _, m := range d.sent[d.settled:] {
 		if slices.Contains(m.heardAt, here) {
 			continue
 		}

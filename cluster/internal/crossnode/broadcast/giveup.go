@@ -4,6 +4,34 @@ import "time"
 
 // A Merger waits for a message as long as that can still come. The end of a wait never changes an order: the Merger
 // notes what it has given up, and disconnects the subscribers that would get it late, or may lack it.
+//
+// The first row that applies decides. All waits also end beyond mostWaitingBytes.
+//
+//	a message awaits                                  at most   who is disconnected then
+//
+//	a cause that waits in its own stream              logTime   the subscribers of the cause, at its turn
+//	a cause whose sender is dead, or has brought      Patience  the subscribers of the cause, if it still comes
+//	    nothing since the last wait for it
+//	any other cause                                   keptTime  likewise
+//	its write, which the local replica will apply     logTime   its own subscribers
+//	a historic predecessor that is not unsent         grace     the subscribers of the predecessor, if it still comes
+//	a predecessor that a log will bring               logTime   all subscribers, unless that is historic or expected
+//	a predecessor that no living peer has sent        Patience  likewise
+//	any other predecessor                             keptTime  likewise
+//	its write, in any other case                      keptTime  its own subscribers
+//
+// Only with reads local does a message await its write. Streams that await each other do so for Patience. The log's
+// copy of a message also awaits the copy in the stream for grace, or for keptTime if that is unsent.
+//
+// These words describe a message with a place:
+//
+//	applied   this node's replica has run its write
+//	expected  its copy from a log waits here
+//	passed    it was pushed or given up, so a later copy costs its subscribers, unless it is settled
+//	settled   a later copy is ignored: a log has brought it, or no present subscriber can miss it
+//	historic  it is older than all subscribers: see start.go
+//	replayed  it was found to be historic, and stays so whatever happens to the clocks
+//	unsent    it is historic, but its living sender has yet to send it
 
 const (
 	// logTime limits the wait for a replica, because a log that has begun anew never brings its old messages. After the
