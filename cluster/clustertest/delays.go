@@ -29,6 +29,7 @@ func (a *announcers) checkDelays() {
 
 	lost := w.anyServer()
 	w.struck(lost, "links lost one by one")
+	w.net.lasting = true
 	for _, i := range w.Rand.Perm(len(w.servers)) {
 		if other := w.servers[i]; other != lost {
 			w.rush()
@@ -43,6 +44,7 @@ func (a *announcers) checkDelays() {
 	}
 	a.limitDelay(lossDelay, lost, 2*time.Second)
 
+	w.net.lasting = false
 	w.net.heal()
 	w.pass(2 * mostWait)
 	w.until(restWithin, w.unrest)

@@ -26,6 +26,8 @@ type network struct {
 	short map[wire]bool          // wires that lose long packets, as a wrong MTU does: a connection with a long frame ends
 	clogs map[wire]time.Duration // delays of the connections for data, while those for heartbeats are as fast as ever
 
+	lasting bool // heal has no effect, so that the timer of an earlier fault does not end the present one
+
 	relayed map[string]int64 // by the hash tags that clients have entered: when another node ran the last forwarded command, as Reply.At
 }
 
@@ -375,6 +377,9 @@ func (s *stream) arrive(frame []byte) {
 
 // heal restores all wires, and delivers the frames that wait.
 func (n *network) heal() {
+	if n.lasting {
+		return
+	}
 	clear(n.cuts)
 	clear(n.short)
 	clear(n.clogs)
