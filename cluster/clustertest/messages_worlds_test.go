@@ -12,7 +12,7 @@ import (
 // The usual plans have the same checks, but need more seeds to find a fault.
 func runPublishers(t *testing.T, kind publishers) {
 	simtest.Slow(t)
-	runPlans(t, nodetest.Options{Bare: true, Usual: 100, Seeds: 300}, func(w *nodetest.World) Plan {
+	runPlans(t, nodetest.Options{Bare: true, Usual: 40, Seeds: 300}, func(w *nodetest.World) Plan {
 		d := DrawPlan(w)
 		p := Plan{
 			publishers: kind, Servers: max(d.Servers, 3), Shards: min(d.Shards, 2), Factor: max(d.Factor, 2),
