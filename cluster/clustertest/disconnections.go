@@ -246,6 +246,8 @@ func (d *disconnections) excuses(s *server) (all []excuse) {
 	here := s.process
 	removal := slices.ContainsFunc(d.w.servers, func(s *server) bool { return s.dismissed })
 	overtakes := slices.ContainsFunc(d.sent, func(m *sentMessage) bool { return m.writes }) // only a log does
+	// If each server has kept its replica, its log brings the messages of a node that is cut off.
+	logged := d.settled > 0 && d.w.topology().Factor >= len(d.w.servers)
 	for _, m := range d.sent[d.settled:] {
 		if slices.Contains(m.heardAt, here) {
 			continue
@@ -264,7 +266,7 @@ func (d *disconnections) excuses(s *server) (all []excuse) {
 			why = "a node took longer to join than a message is kept"
 		case m.writes && m.olderLevel:
 			why = "a message is of an older level"
-		case m.writes && (m.at <= d.w.lastDeath || removal || gaveUp): // a node's last plain messages leave no gap
+		case m.writes && !logged && (m.at <= d.w.lastDeath || removal || gaveUp): // plain messages leave no gap
 			why = "a message may be gone with a node"
 		}
 		if why != "" {

@@ -48,8 +48,13 @@ func (w *World) newMessages() *messages {
 
 // connect opens a connection to a running server. ended is called once.
 func (w *World) connect(s *server, replied func(nodetest.Reply), ended func()) *nodetest.Line {
+	return s.connect(w.net.delay, replied, ended)
+}
+
+// connect is World.connect with another delay.
+func (s *server) connect(delay func() time.Duration, replied func(nodetest.Reply), ended func()) *nodetest.Line {
 	l := &line{to: s, orphan: func(string) { ended() }}
-	l.line = w.Line(s.host, s.member.Node, w.net.delay, replied, l.lost)
+	l.line = s.w.Line(s.host, s.member.Node, delay, replied, l.lost)
 	s.lines = append(s.lines, l)
 	return l.line
 }

@@ -58,6 +58,9 @@ func (w *World) sendOutboxes(number int) {
 			return
 		}
 		if at, other := w.anyServer(), w.anyServer(); at.up && other.up {
+			if leader := w.leader(1); leader != nil && !w.OneIn(4) { // it is the first to know of a commit
+				other = leader
+			}
 			o := &outbox{w: w, name: fmt.Sprint("outbox", number)}
 			o.start(at, other)
 		}
@@ -82,9 +85,10 @@ func (o *outbox) start(at, readsAt *server) {
 	}
 }
 
-// connect opens a connection of a client that knows no clusters.
+// connect opens a connection of a client that knows no clusters. It is faster than the links between the nodes, so that
+// it sees even a brief disorder.
 func (o *outbox) connect(s *server, replied func(nodetest.Reply)) *nodetest.Line {
-	l := o.w.connect(s, func(r nodetest.Reply) {
+	l := s.connect(func() time.Duration { return time.Microsecond }, func(r nodetest.Reply) {
 		if !o.ended {
 			replied(r)
 		}
@@ -179,7 +183,7 @@ func (o *outbox) read(r nodetest.Reply) {
 		o.checkWrite(asked.step)
 		o.w.sometimes("write read after a later message")
 	case r.Int == 0:
-		o.w.After(o.w.upTo(o.w.Plan.SyncMax/8), func() { o.poll(asked.step) })
+		o.w.After(o.w.upTo(wireDelay+(o.w.Plan.SyncMax+o.w.Plan.Distance)/4), func() { o.poll(asked.step) })
 	default:
 		o.witness.SendCommands([]string{"PUBLISH", o.name, strconv.Itoa(-asked.step)})
 		o.poll(asked.step + 1)
