@@ -57,15 +57,36 @@ func (w *World) sendOutboxes(number int) {
 		if w.healing {
 			return
 		}
-		if at, other := w.anyServer(), w.anyServer(); at.up && other.up {
-			if leader := w.leader(1); leader != nil && !w.OneIn(4) { // it is the first to know of a commit
-				other = leader
-			}
-			o := &outbox{w: w, name: fmt.Sprint("outbox", number)}
-			o.start(at, other)
-		}
+		w.sendOutbox(number)
 		w.After(rushGap, func() { w.sendOutboxes(number + 1) })
 	})
+}
+
+// checkOutboxes sends some pipelines to a cluster at rest. During the faults, most of them end early with an error.
+func (w *World) checkOutboxes() {
+	var all []*outbox
+	for i := range 12 {
+		all = append(all, w.sendOutbox(-i))
+		w.pass(w.upTo(rushGap))
+	}
+	w.until(restWithin, func() string {
+		if slices.ContainsFunc(all, func(o *outbox) bool { return len(o.lines) > 0 }) {
+			return "a pipeline with messages lacks a reply"
+		}
+		return ""
+	})
+}
+
+// sendOutbox begins a pipeline at a random server, if that runs.
+func (w *World) sendOutbox(number int) *outbox {
+	o, at, readsAt := &outbox{w: w, name: fmt.Sprint("outbox", number)}, w.anyServer(), w.anyServer()
+	if leader := w.leader(1); leader != nil && !w.OneIn(4) { // it is the first to know of a commit
+		readsAt = leader
+	}
+	if at.up && readsAt.up {
+		o.start(at, readsAt)
+	}
+	return o
 }
 
 func (o *outbox) start(at, readsAt *server) {

@@ -80,6 +80,15 @@ func TestAnEventOfTheHomeNamesItsDatabaseAtEachNode(t *testing.T) { // conv:P4
 	})
 }
 
+func TestTheEventsOfACommandHaveTheOrderOfRedis(t *testing.T) { // conv:P1
+	runQuiet(t, homeOnThreeOfFour, func(t *testing.T, w *World) {
+		listener := w.listen(w.withoutHome(), "__keyspace@*")
+		w.talk(w.servers[0]).inOnePipeline("SET a 1 EX 60", "RENAME a b", "DEL b")
+		w.pass(time.Second)
+		assert.Regexp(t, "expire.*rename_from.*rename_to.*del", fmt.Sprint(listener.replies))
+	})
+}
+
 func TestScenarioListenersStayThroughSplitsFailoversAndMoves(t *testing.T) { // conv:P4
 	simtest.Slow(t)
 	for _, factor := range []int{1, 3} {

@@ -486,6 +486,9 @@ func (w *World) run() {
 	if w.through != nil && !w.Failed() {
 		w.through.check()
 	}
+	if !losesKeys && len(w.servers) > 1 && !w.Failed() {
+		w.checkOutboxes()
+	}
 	// A shard in memory loses its keys with its majority.
 	if announcers != nil && len(w.servers) >= 3 && (!w.Plan.Volatile || w.topology().Factor >= 3) && !w.Failed() {
 		announcers.checkDelays()
