@@ -19,11 +19,15 @@ const leastSaving = 50 * time.Millisecond
 const fillWeight = 3
 
 // savesTime reports whether a snapshot would probably take less time than the entries since the last one, times a
-// weight. The replay may repair an odd state, and a state that still loads has not reached the index of its snapshot.
+// weight.
 func (g *group) savesTime(weight time.Duration) bool {
-	cost, v := &g.replayCost, &g.view
-	return weight*cost.entries > cost.snapshot+leastSaving && !v.Taking && !v.Odd && !v.Loading
+	cost := &g.replayCost
+	return weight*cost.entries > cost.snapshot+leastSaving && g.maySnapshot()
 }
+
+// maySnapshot reports whether a snapshot may replace the entries now. Their replay may repair an odd state, and a state
+// that still loads has not reached the index of its snapshot.
+func (g *group) maySnapshot() bool { return !g.view.Taking && !g.view.Odd && !g.view.Loading }
 
 // preparation is a call of Host.PrepareRestart.
 type preparation struct {
@@ -51,10 +55,10 @@ func (d *driver) prepareRestart(c *preparation) {
 		c.done()
 		return
 	}
-	left := c.limit
+	left, unlogged := c.limit, d.host.opt.Ports.Unlogged != nil && d.host.opt.Ports.Unlogged()
 	for _, g := range d.groups {
 		// A new snapshot would make a peer that is being filled begin again.
-		helps := g.view.Taking || g.savesTime(1) && !g.m.Fills()
+		helps := g.view.Taking || (g.savesTime(1) || unlogged && g.maySnapshot()) && !g.m.Fills()
 		if !helps || g.replayCost.snapshot > left {
 			continue
 		}
