@@ -220,6 +220,7 @@ func (l *lhdStore) leaves(k *Key, it item, evicted bool) {
 		l.evicted = true
 		l.evictedBytes += int64(l.st.roughSize(it.pn, it.i, it.s))
 		if l.evictedBytes*int64(l.st.layout.Owners) >= lhd.StepBytes(l.st.eviction.Limit) {
+			l.publishSize() // the turnover must see whether other keys have taken the room
 			l.report()
 		}
 	}
@@ -417,8 +418,8 @@ func (st *store) roughSize(pn, i uint32, s *place) int {
 // untaggedScore rates an item that has not been used under this policy. It stands for a key of the mean size that is
 // hit once in four times its idle time, so these items leave in the order of the policy before.
 func (l *lhdStore) untaggedScore(s *place, now Millis) uint64 {
-	wait := 4 * float32(l.untaggedIdle(s, now)+1) / l.shared.tickMillis.load()
-	return uint64(math.Float32bits(wait*l.shared.meanBytes())) << scoreAgeBits
+	age := float32(l.untaggedIdle(s, now)+1) / l.shared.tickMillis.load()
+	return uint64(math.Float32bits(4*age*l.shared.meanBytes()))<<scoreAgeBits | uint64(min(age, oldestTick))
 }
 
 func (l *lhdStore) untaggedIdle(s *place, now Millis) Millis {

@@ -12,8 +12,8 @@ import (
 // sharedModel is the one lhd.Model of a keyspace. With a model for each owner, a node with many cores would learn
 // slowly, and could not compare the keys of different owners.
 //
-// No owner ever waits for another one here. Each collects its counts, and adds them when it finds the lock free. They
-// read the results from atomic fields.
+// No command ever waits for another owner here. Each collects its counts, and adds them when it finds the lock free.
+// They read the results from atomic fields.
 type sharedModel struct {
 	now        atomic.Uint32 // an lhd.Tick
 	tickMillis atomicFloat   // the recent duration of a tick; at least 1
@@ -74,6 +74,16 @@ func (m *sharedModel) add(progress int, hits, seen []lhd.Cell, evictedBytes, lim
 		m.publishTime()
 	}
 	return true
+}
+
+// forgetTurnover is for ages that come from another replica. The replay of a log has no hits, so the turnover has
+// counted fewer ticks, and young keys would seem to have outlived their protection. Keys now leave by their age,
+// until a quarter of the memory has been written.
+func (m *sharedModel) forgetTurnover() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.turnover.Forget()
+	m.publishTime()
 }
 
 // publishTime stores the tick last, so that no key seems to have outlived its protection in between.

@@ -101,7 +101,10 @@ func (l *lhdStore) spares(c candidate) bool {
 	s := &l.st.pages.at(c.pn).places[c.i]
 	state, tagged := l.state(s)
 	age := state.Age(l.shared.tick())
-	if !tagged || c.protected() || c.score == expiredScore || age >= l.shared.protection[lhd.Grades-1].Load() {
+	if !tagged { // its last use may have been just before the policy began
+		age = uint32(l.shared.tick())
+	}
+	if c.protected() || c.score == expiredScore || age >= l.shared.protection[lhd.Grades-1].Load() {
 		return false
 	}
 	grade := int(l.st.prefixes.shared.small.Load().Of(l.st.key(s.ref)) * (lhd.Grades - 1))

@@ -72,6 +72,9 @@ func (s *Space) HearUses(list []byte, shard int, asked UseMark, now Millis) {
 	if len(list) < useListHeader || Order(list[0]) != st.eviction.Order || !s.born(shard).present() {
 		return
 	}
+	if st.lhd != nil {
+		st.lhd.shared.forgetTurnover()
+	}
 	t := UseTime{At: Millis(binary.LittleEndian.Uint64(list[1:])), TickSeconds: 1}
 	for list = list[useListHeader:]; len(list) >= useItemHeader; {
 		db, end := int(binary.LittleEndian.Uint32(list)), useItemHeader+int(binary.LittleEndian.Uint16(list[4:]))

@@ -56,6 +56,15 @@ func TestAProtectionLastsForAPartOfTheMemory(t *testing.T) {
 	assert.Equal(t, 10, turnover.HitProgress(160, 8*ticks), "keys age slowly while none is evicted")
 }
 
+func TestOnlyWritesShortenAProtection(t *testing.T) {
+	const memory, step = 1 << 20, 1 << 20 / memorySteps
+	var turnover Turnover
+	assert.False(t, turnover.Count(0, memory, memory, 1), "a file is loaded")
+	assert.False(t, turnover.Count(memory/2, memory/2, memory, 2), "another node has lowered its limit")
+	assert.True(t, turnover.Count(step, memory/2, memory, 3), "keys are replaced")
+	assert.True(t, turnover.Count(0, memory/2+step, memory, 4), "the cache grows again")
+}
+
 func TestAnOldKeyNeverSeemsNew(t *testing.T) {
 	s := New(0)
 	for now := Tick(1); now < 5*tickMask; now++ {

@@ -5,8 +5,10 @@ const (
 	memorySteps = 128
 	// spareSteps makes up for the step under way, and for bytes that owners report late.
 	spareSteps = 2
-	// growthSteps limits the growth that counts in a tick. More comes from a file, or was there before the policy.
+	// growthSteps limits the growth that counts in a tick.
 	growthSteps = 8
+	// loadedSteps in one tick do not count at all. They come from a file, or were there before the policy.
+	loadedSteps = memorySteps / 4
 
 	// Hits count half for each so many ticks that a quarter of the memory lasts, but at least 1/2^mostHalvings.
 	halvingTicks = 512
@@ -22,7 +24,7 @@ type Turnover struct {
 	bytes int64                 // of the step under way
 	hits  int                   // that HitProgress has not counted yet
 
-	peak   int64 // the most bytes that keys have used
+	peak   int64 // the most bytes that keys have used, less those that evictions have freed since
 	peakAt Tick  // when it last rose
 }
 
@@ -33,9 +35,14 @@ func StepBytes(memory int64) int64 { return max(1, memory/memorySteps) }
 // memory. Count reports whether a step has ended.
 func (t *Turnover) Count(evicted, used, memory int64, now Tick) (stepped bool) {
 	step := StepBytes(memory)
-	t.bytes += evicted
+	// Keys also leave for a lower limit, or for the buffers of clients. Their bytes count when other keys replace them.
+	shrunk := min(evicted, max(0, t.peak-used))
+	t.peak -= shrunk
+	t.bytes += evicted - shrunk
 	if used > t.peak && now != t.peakAt {
-		t.bytes += min(used-t.peak, growthSteps*step)
+		if grown := used - t.peak; grown < loadedSteps*step {
+			t.bytes += min(grown, growthSteps*step)
+		}
 		t.peak, t.peakAt = used, now
 	}
 	if t.bytes < step {
@@ -48,6 +55,9 @@ func (t *Turnover) Count(evicted, used, memory int64, now Tick) (stepped bool) {
 	t.bytes %= step
 	return true
 }
+
+// Forget drops the steps so far, so all keys are protected as in a new cache.
+func (t *Turnover) Forget() { t.steps, t.bytes = 0, 0 }
 
 // Grades is the number of grades of protection. A key of the grade 0 stays until a quarter of the memory has been
 // written, and one of the highest grade until all of it has.
