@@ -54,7 +54,8 @@ type Grant struct {
 	Ceiling int64 // as the node allows now
 	Free    int64 // if the shard got all free memory of the node
 
-	next uint64 // the entry after that of the report, until Review has seen it applied
+	next  uint64 // the entry after that of the report, until Review has seen it applied
+	ahead *Row   // nil: this replica had applied the entry of the report when that arrived
 }
 
 // Grant translates the row of a report. A row without an index counts from now: the snapshot of its node includes the
@@ -62,7 +63,11 @@ type Grant struct {
 func (l *Ledger) Grant(r *Report, row *Row) Grant {
 	index := cmp.Or(row.Index, l.mark(0).index)
 	at := l.At(index)
-	return Grant{Report: r, Ceiling: at + row.Quota, Free: at + r.Free, next: index + 1}
+	g := Grant{Report: r, Ceiling: at + row.Quota, Free: at + r.Free, next: index + 1}
+	if index > l.mark(0).index {
+		g.ahead = row
+	}
+	return g
 }
 
 // negligible bytes may count twice. Otherwise a second small write could follow the one that exceeds the limit.
@@ -70,10 +75,13 @@ const negligible = 128 << 10
 
 // Review corrects a grant for the entries that its report has counted already: the node may have been ahead of this
 // replica, or in the middle of its next entry. If they counted twice, writes that fit would be refused. The ceiling
-// stays, so such writes wait for evictions or for the next report.
+// follows only the entries that the report is sure to have, so writes may wait for evictions or for the next report.
 func (l *Ledger) Review(g *Grant) {
 	if g.next == 0 {
 		return
+	}
+	if g.ahead != nil {
+		g.Ceiling = l.At(g.ahead.Index) + g.ahead.Quota
 	}
 	if free := max(l.At(g.next-1), l.At(g.next)) + g.Report.Free; free > g.Free+negligible {
 		g.Free = free

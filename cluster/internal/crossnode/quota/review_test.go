@@ -38,3 +38,12 @@ func TestASmallWriteBeyondTheLimitLeavesNoRoom(t *testing.T) {
 	l.Review(&g)
 	assert.Negative(t, Unlimited.Within(g, l.Grown(), false, false).Reach)
 }
+
+func TestNoKeyLeavesForAnEntryThatAnotherNodeHasAppliedFirst(t *testing.T) {
+	var l Ledger
+	l.Add(1, 0)
+	g := l.Grant(&Report{Limit: 1 << 30, Free: 1 << 20}, &Row{Index: 2, Quota: 1 << 20})
+	l.Add(2, 2<<20)
+	l.Review(&g)
+	assert.EqualValues(t, 1<<20, Unlimited.Within(g, l.Grown(), true, true).Credit)
+}
