@@ -237,6 +237,9 @@ func (s *Session) redirect(to *Routes, cmd *cache.Command, args [][]byte) (text 
 			if s.mayDivideTxn(to) && s.shared.divisible(cmd, args) {
 				break
 			}
+			if !to.Member && s.seesWhole() && cmd.Separable(args) { // a member divides it, so the client should retry
+				break
+			}
 			return errCrossSlot, false
 		}
 	}
