@@ -56,16 +56,21 @@ func poll(try func() error) error {
 }
 
 // Missing fails a test because the machine lacks what it needs. If the variable TEST_ALLOW_MISSING is set, it skips
-// the test instead, and adds what to the file in TEST_LEFT_OUT_FILE, which CI prints in its last line.
+// the test instead, and calls LeaveOut.
 func Missing(t testing.TB, what, why string) {
 	t.Helper()
 	if os.Getenv("TEST_ALLOW_MISSING") == "" {
 		t.Fatalf("this test needs %s: %s\nTo skip such tests, set TEST_ALLOW_MISSING=yes.", what, why)
 	}
+	LeaveOut(t, what)
+	t.Skipf("this test needs %s: %s", what, why)
+}
+
+// LeaveOut adds a check that has not run to the file in TEST_LEFT_OUT_FILE, which CI prints in its last line.
+func LeaveOut(t testing.TB, what string) {
 	if file := os.Getenv("TEST_LEFT_OUT_FILE"); file != "" {
 		appendLine(t, file, what)
 	}
-	t.Skipf("this test needs %s: %s", what, why)
 }
 
 // appendLine adds a line with one write, because the tests of several packages share the file.

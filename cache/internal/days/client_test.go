@@ -2,9 +2,11 @@ package days
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -37,27 +39,36 @@ type client struct {
 	framing framing
 	share   int // the bytes that its keys, connections, requests and replies may need at one time
 
-	careless bool // its commands may be wrong, so only errors about memory are harm
-	conns    []*conn
+	careless    bool // its commands may be wrong, so only errors about memory are harm
+	patient     bool // its commands may take any time
+	conns       []*conn
+	connectedIn int32 // the stage of the day when it opened conn
 }
 
 // A panic with one of these values ends a client: see outcome.
 type (
 	harm   string
+	hangUp string // a connection has ended, which is harm unless the event explains it
 	outage string
 )
 
 func failf(format string, args ...any) { panic(harm(fmt.Sprintf(format, args...))) }
 
+// hungUp ends a client for an error of its connection. No event excuses a server that neither answers nor closes.
+func hungUp(what string, err error) {
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		failf("%s: %v", what, err)
+	}
+	panic(hangUp(what + ": " + err.Error()))
+}
+
 // follow connects the client and runs a habit. It notes the harm that ends it, if any.
 func (c *client) follow(habit func(*client)) {
 	defer func() {
-		for _, open := range c.conns {
-			_ = open.socket.Close() // the server may have closed it
-		}
+		c.moveOn()
 		switch v := recover().(type) {
 		case nil:
-		case harm:
+		case harm, hangUp:
 			c.harmf("%s: %s", c.name, v)
 		case outage:
 			c.record(&c.outages, c.name+": "+string(v))
@@ -65,7 +76,7 @@ func (c *client) follow(habit func(*client)) {
 			panic(v)
 		}
 	}()
-	c.conn = c.connect()
+	c.retry(func() {})
 	habit(c)
 }
 
@@ -167,7 +178,7 @@ func (c *client) connect() *conn { return c.connectTo(c.node) }
 func (c *client) connectTo(node int) *conn {
 	socket, err := c.site.dial(node)
 	if err != nil {
-		failf("no connection: %v", err)
+		hungUp("no connection", err)
 	}
 	opened := &conn{c, socket, bufio.NewReader(socket)}
 	c.conns = append(c.conns, opened)
@@ -192,21 +203,33 @@ func (c *conn) send(commands ...command) {
 		request = resp.AppendCommandString(request, cmd...)
 	}
 	if _, err := c.socket.Write(request); err != nil {
-		failf("the connection has ended: %v", err)
+		hungUp("the connection has ended", err)
 	}
 }
 
 // receive returns the next reply or message. what names its cause.
 func (c *conn) receive(what string) resp.Value {
+	o := c.owner
+	began, stage := o.site.now(), o.stage.Load()
+	v := c.read(what)
+	c.check(what, v)
+	noMajority := o.event.has(stopsAll) && stage != afterEvent && o.stage.Load() != beforeEvent
+	if wait := o.site.now().Sub(began); o.longestWait > 0 && wait > o.longestWait && !o.patient && !noMajority {
+		failf("%s waits for %v", what, wait)
+	}
+	return v
+}
+
+// read is receive without its checks.
+func (c *conn) read(what string) resp.Value {
 	raw, err := proctest.ReadReply(c.in)
 	if err != nil {
-		failf("no reply to %s: %v", what, err)
+		hungUp("no reply to "+what, err)
 	}
 	v, _, err := resp.Decode(raw)
 	if err != nil {
 		failf("the reply to %s: %v", what, err)
 	}
-	c.check(what, v)
 	return v
 }
 
@@ -219,7 +242,7 @@ var (
 func (c *conn) check(what string, v resp.Value) {
 	switch text := v.Err(); {
 	case text == "":
-	case aboutLeader.MatchString(text) && !aboutMemory.MatchString(text):
+	case aboutLeader.MatchString(text) && !aboutMemory.MatchString(text), strings.HasPrefix(text, "LOADING "):
 		panic(outage(what + " gets " + text))
 	case aboutMemory.MatchString(text) || !c.owner.careless:
 		failf("%s gets %s", what, text)
@@ -242,7 +265,11 @@ func (c *conn) do(commands ...command) []resp.Value {
 // info is the text of INFO.
 type info string
 
-func (c *conn) info() info { return info(c.do(command{"INFO", "memory", "stats", "duva"})[0].Text) }
+func (c *conn) info(sections ...string) info {
+	return info(c.do(append(command{"INFO"}, sections...))[0].Text)
+}
+
+func (i info) has(line string) bool { return strings.Contains(string(i), "\n"+line+"\r") }
 
 func (i info) number(field string) (n int) {
 	_, rest, _ := strings.Cut(string(i), "\n"+field+":")

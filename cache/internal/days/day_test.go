@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -21,6 +22,16 @@ type site interface {
 	dial(node int) (io.ReadWriteCloser, error)
 	// peak returns the most memory that a node has used. It gets the node's present INFO.
 	peak(node int, i info) int
+
+	// restart stops nodes with SIGTERM, and makes them start with the present release.
+	restart(nodes ...int)
+	kill(node int)
+	// revive starts a node after kill, with its files or without.
+	revive(node int, empty bool)
+	// hamper adds a time to each sync of a node, and limits the bytes per second that it receives. 0 ends either.
+	hamper(node int, sync time.Duration, linkRate int)
+	// unready returns the reason why a node is not ready, or "".
+	unready(node int) string
 }
 
 // day runs a plan at a site, and judges it.
@@ -32,6 +43,9 @@ type day struct {
 	clients  uint64
 	sessions int          // written so far
 	running  atomic.Int32 // habits
+	stage    atomic.Int32 // relative to the event
+	follower int          // the node that may be slow or have less memory
+	peak     int          // the highest site.peak so far
 
 	mu sync.Mutex // guards outcome
 	outcome
@@ -55,53 +69,79 @@ func (d *day) record(list *[]string, text string) {
 	*list = append(*list, text)
 }
 
-// start starts a client, which calls ended in the end.
-func (d *day) start(h habit, share int, ended func()) {
+func (d *day) newClient(name string, share int) *client {
 	d.clients++
 	r := rand.New(rand.NewPCG(d.seed, d.clients))
-	c := &client{day: d, name: fmt.Sprint(h.name, d.clients), rand: r, share: share}
-	c.node = r.IntN(d.mode.nodes())
+	c := &client{day: d, name: fmt.Sprint(name, d.clients), rand: r, share: share}
+	c.moveOn()
 	c.framing = pick(r, pipeline, pipeline, transaction, script)
+	return c
+}
+
+// start starts a client that counts as running.
+func (d *day) start(name string, share int, f func(*client)) {
+	c := d.newClient(name, share)
+	d.running.Add(1)
 	d.site.spawn(func() {
-		defer ended()
-		c.follow(h.run)
+		defer d.running.Add(-1)
+		c.follow(f)
 	})
 }
 
-// alone runs one client to its end.
+// alone runs one client to its end, unless the day has had harm. It also waits for an event that the client begins.
 func (d *day) alone(name string, f func(*client)) {
-	d.start(habit{name, f}, 0, func() {})
-	d.site.wait()
+	if len(d.harms) == 0 {
+		d.start(name, 0, f)
+		d.site.wait()
+	}
 }
 
 // live runs a day and judges it.
 func live(p plan, s site, logf func(string, ...any)) outcome {
 	d := &day{plan: p, site: s, logf: logf}
 	logf("%v", &p)
+	d.alone("operator", (*client).prepareEvent)
+	if d.kind == turning {
+		d.alone("application", turnOver)
+	} else {
+		d.liveWithHabits()
+	}
+	d.alone("judge", func(c *client) {
+		c.notePeaks()
+		d.judgePeak()
+	})
+	return d.outcome
+}
+
+func (d *day) liveWithHabits() {
 	var before census
 	d.alone("logins", func(c *client) { before = c.fillCache() })
 	if len(d.harms)+len(d.outages) > 0 {
-		return d.outcome
+		return
 	}
 	room := d.roomForHabits(before)
 	d.followHabits(room / overhead / len(d.habits))
-	d.alone("judge", func(c *client) {
-		d.judge(before, c.census(), room)
-		if d.kind == full && len(d.harms) == 0 {
+	d.alone("judge", func(c *client) { d.judge(before, c.census(), room) })
+	if d.kind == full {
+		d.alone("reports", func(c *client) {
 			c.logIn(d.maxMemory / 6)
-			d.judge(before, c.census(), room)
-		}
-	})
-	return d.outcome
+			after := c.census()
+			d.judge(before, after, room)
+			c.storeReports(min(before.present, after.present) * d.session)
+		})
+	}
 }
 
 // followHabits runs all habits at the same time.
 func (d *day) followHabits(share int) {
 	for _, h := range d.habits {
-		d.running.Add(1)
-		d.start(h, share, func() { d.running.Add(-1) })
+		d.start(h.name, share, func(c *client) { c.keepUp(h) })
 	}
-	d.start(habit{"visits", visits}, 0, func() {})
+	visitor := d.newClient("visits", 0)
+	d.site.spawn(func() { visitor.follow(func(c *client) { c.retry(func() { visits(c) }) }) })
+	if !d.lateEvent {
+		d.beginEvent()
+	}
 	d.site.wait()
 }
 
@@ -116,7 +156,7 @@ func (c *client) logIn(bytes int) {
 			batch = append(batch, command{"SET", sessionKey(c.sessions), c.noise(c.session), "EX", lifetime})
 			c.sessions++
 		}
-		c.do(batch...)
+		c.insist(batch...)
 	}
 }
 
@@ -126,7 +166,7 @@ func (c *client) fillCache() census {
 		c.teachCompression()
 	}
 	if c.kind != roomy {
-		c.logIn(c.maxMemory)
+		c.logIn(c.maxMemory + c.extraMemory)
 		return c.census()
 	}
 	want := int(c.fill * float64(c.maxMemory-c.reserved()))
@@ -142,7 +182,7 @@ func (c *client) teachCompression() {
 		writes = append(writes, command{"SET", c.key(fmt.Sprint(i)), c.text(2000)})
 	}
 	c.do(writes...)
-	for end := c.site.now().Add(time.Minute); c.info().number("compressed_values") < len(writes); {
+	for end := c.site.now().Add(time.Minute); c.info("memory", "duva").number("compressed_values") < len(writes); {
 		if c.site.now().After(end) {
 			failf("the server does not compress the text")
 		}
@@ -150,21 +190,36 @@ func (c *client) teachCompression() {
 	}
 }
 
+// count returns how many of some keys exist.
+func (c *client) count(keys []string) (n int) {
+	for some := range slices.Chunk(keys, 200) {
+		n += int(c.insist(append(command{"EXISTS"}, some...))[0].Int)
+	}
+	return n
+}
+
+func (c *client) countSessions() int {
+	keys := make([]string, c.sessions)
+	for i := range keys {
+		keys[i] = sessionKey(i)
+	}
+	return c.count(keys)
+}
+
+// notePeaks must precede the end of each process.
+func (c *client) notePeaks() {
+	for node := range c.mode.nodes() {
+		c.peak = max(c.peak, c.site.peak(node, c.connectTo(node).info("memory")))
+	}
+}
+
 // census counts the sessions, and asks all nodes for their figures.
 func (c *client) census() census {
-	n := census{written: c.sessions}
-	for first := 0; first < c.sessions; first += 200 {
-		exists := command{"EXISTS"}
-		for i := first; i < min(first+200, c.sessions); i++ {
-			exists = append(exists, sessionKey(i))
-		}
-		n.present += int(c.do(exists)[0].Int)
-	}
+	n := census{written: c.sessions, present: c.countSessions()}
 	for node := range c.mode.nodes() {
-		i := c.connectTo(node).info()
+		i := c.connectTo(node).info("memory", "stats")
 		n.used = max(n.used, i.number("used_memory")-i.number("mem_replication_backlog")-i.number("mem_clients_normal"))
 		n.evicted = max(n.evicted, i.number("evicted_keys"))
-		n.peak = max(n.peak, c.site.peak(node, i))
 	}
 	c.logf("%+v", n)
 	return n

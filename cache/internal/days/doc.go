@@ -2,7 +2,7 @@
 // It has only tests. The second command needs Linux with mount namespaces:
 //
 //	go test ./cache/internal/days -run SimulatedDays -sim.seeds 2000
-//	go test -tags processes ./cache/internal/days -run RealDays -sim.seeds 200 -parallel 4 -timeout 30m
+//	go test -tags processes ./cache/internal/days -run RealDays -sim.seeds 200 -parallel 4 -timeout 60m
 //
 // With -days.program, real days run another server, such as an earlier release.
 //
@@ -16,10 +16,20 @@
 //	kind     the habits need             rule
 //	roomy    half of the free memory     no key is evicted
 //	full     a sixteenth of maxmemory    about as many bytes are evicted as are written
+//	turning  (there are none)            the three promises of cache.md hold
 //	pressed  more than the servers have  each server stays within the RAM of the manual
 //
 // The last rule holds on all days. Also, no command may get an error about memory, and no client that reads may lose
 // its connection, a reply or a message.
+//
+// A full day ends with large values, and counts the keys after each. On a turning day, one application takes the place
+// of the habits. It replaces all keys about twice, and knows the last use of each.
+//
+// # Events
+//
+// Most days have one of the events, which an operator carries out while the clients work. All rules hold through it,
+// and no write waits for seconds while a majority is healthy. Only an event that ends processes excuses a lost
+// connection or an error about a leader. The client then connects to some node, and repeats its commands or its habit.
 //
 // To add a habit, write a function that keeps within client.share, and list it in habits.
 //
@@ -29,6 +39,9 @@
 // and notice faults in package netio. On a real day, the seed does not determine the order of the clients. If a busy
 // machine causes an election, the clients that it interrupts end early, and the day counts as skipped unless it has
 // harm.
+//
+// Only simulated days limit the wait for a reply, and have slow disks and links; a real day freezes the follower
+// instead. Only real days upgrade from the program of the last release; a simulated cluster begins with its level.
 //
 // # Design
 //

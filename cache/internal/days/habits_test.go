@@ -2,7 +2,9 @@ package days
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"duva/cache/internal/sequence"
@@ -28,6 +30,7 @@ func table(c *client) {
 	tenant := sequence.NewTenant(c.rand.Uint64(), c.key(""), min(c.share, c.traffic/2))
 	for range c.batches {
 		batch, full := tenant.Next(c.site.now().UnixMilli())
+		c.patient = slices.ContainsFunc(batch, asksAllNodes)
 		c.run(batch...)
 		if full {
 			del := tenant.Reset()
@@ -36,10 +39,15 @@ func table(c *client) {
 	}
 }
 
+// asksAllNodes reports whether a command waits for a slow node by design.
+func asksAllNodes(cmd command) bool {
+	return strings.EqualFold(cmd[0], "OBJECT") && strings.EqualFold(cmd[1], "IDLETIME")
+}
+
 // visits sends short writes as long as other habits run, so that their requests meet others. It slows down over time.
 func visits(c *client) {
 	visitors := c.crowd(3)
-	for i := 1; c.running.Load() > 0; i++ {
+	for i := 1; c.running.Load() > 0 || c.stage.Load() == duringEvent; i++ {
 		for _, v := range visitors {
 			c.site.pause(time.Duration(c.rand.IntN(300+i*i*i)) * time.Microsecond)
 			v.send(command{"INCR", "visits:" + strconv.Itoa(c.rand.IntN(10))})

@@ -11,7 +11,6 @@ type census struct {
 	written, present int // sessions
 	used             int // bytes, without logs and clients
 	evicted          int // keys
-	peak             int // see site.peak
 }
 
 // overhead is the factor by which a server may exceed the bytes of a habit, because allocators and buffers round up.
@@ -34,7 +33,7 @@ func (p *plan) roomForHabits(before census) int {
 	return p.maxMemory / 8
 }
 
-// judge applies the three rules. The clients themselves notice errors and closed connections.
+// judge applies the first two rules. The clients themselves notice errors and closed connections.
 func (d *day) judge(before, after census, room int) {
 	switch d.kind {
 	case roomy:
@@ -45,12 +44,38 @@ func (d *day) judge(before, after census, room int) {
 		written := (after.written - before.written) * d.session
 		evicted := written + (before.present-after.present)*d.session
 		slack := d.reserved() + d.maxMemory/32
-		if evicted > written+room+slack || evicted < written-slack {
+		if evicted > written+room+slack+d.changeOf(lowersLimit) || evicted < written-slack-d.changeOf(raisesLimit) {
 			d.harmf("a full cache has evicted %d bytes for %d of sessions and at most %d of habits", evicted, written, room)
 		}
 	}
-	if after.peak > d.ram() {
-		d.harmf("a server has used %d of %d MiB of RAM", after.peak>>20, d.ram()>>20)
+}
+
+// write has the bytes of the keys before and after one write.
+type write struct {
+	before, bytes, after int
+	capacity             int // that the full cache has held
+	largeVictims         int // each may have freed far more than its shard needed
+}
+
+// judgeWrite applies the second rule to a single write: keys leave only for the part of it that does not fit.
+func (d *day) judgeWrite(w write) {
+	capacity, slack := w.capacity-d.changeOf(lowersLimit), d.reserved()+d.maxMemory/32
+	least := min(w.before+w.bytes, capacity) - w.largeVictims - slack
+	if (d.mode == sharded || d.event.has(splits)) && w.before+w.bytes > capacity-slack {
+		least -= w.bytes // the leaders of several shards may make room at the same time
+	}
+	if d.mode.nodes() == 1 && w.bytes >= 1<<20 {
+		least -= w.bytes // as in Redis, the buffer of a long request counts while it arrives
+	}
+	if w.after < least {
+		d.harmf("keys have left twice for one write: %+v", w)
+	}
+}
+
+// judgePeak applies the third rule.
+func (d *day) judgePeak() {
+	if d.peak > d.ram() {
+		d.harmf("a server has used %d of %d MiB of RAM", d.peak>>20, d.ram()>>20)
 	}
 }
 
@@ -67,11 +92,18 @@ func TestTheJudgeRejectsEachBrokenRule(t *testing.T) {
 		"evictions match writes":   {full, census{written: 1200, present: 990}, 0},
 		"too much is evicted":      {full, census{written: 1200, present: 750}, 1},
 		"too little is evicted":    {full, census{written: 1200, present: 1100}, 1},
-		"pressure evicts all keys": {pressed, census{written: 1000, peak: 50 << 20}, 0},
-		"the RAM is exceeded":      {pressed, census{written: 1000, peak: 60 << 20}, 1},
+		"pressure evicts all keys": {pressed, census{written: 1000}, 0},
 	} {
 		d := day{plan: plan{kind: tt.kind, mode: standalone, maxMemory: 4 << 20, session: 4000}}
 		d.judge(before, tt.after, d.roomForHabits(before))
 		assert.Len(t, d.harms, tt.harms, name)
+	}
+}
+
+func TestTheJudgeRejectsAPeakBeyondTheRAM(t *testing.T) {
+	for peak, harms := range map[int]int{50 << 20: 0, 60 << 20: 1} {
+		d := day{plan: plan{mode: standalone, maxMemory: 4 << 20}, peak: peak}
+		d.judgePeak()
+		assert.Len(t, d.harms, harms, peak)
 	}
 }

@@ -3,7 +3,9 @@ package days
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
+	"time"
 
 	"duva/config"
 )
@@ -26,6 +28,9 @@ func (m mode) nodes() int {
 	return 3
 }
 
+// all returns the numbers of the nodes.
+func (m mode) all() []int { return []int{0, 1, 2}[:m.nodes()] }
+
 // kind says which rules hold on a day.
 type kind string
 
@@ -33,6 +38,7 @@ const (
 	roomy   kind = "roomy"   // all keys and clients fit into maxmemory
 	full    kind = "full"    // the sessions have filled maxmemory
 	pressed kind = "pressed" // two clients ask for more memory than the servers have
+	turning kind = "turning" // one application replaces all keys, and knows which must stay
 )
 
 // scale has the sizes in which simulated and real days differ, because a simulated one must be cheap.
@@ -41,7 +47,9 @@ type scale struct {
 	traffic      int // the bytes that a habit sends or receives, roughly
 	batches      int // that a habit takes from the command table
 	pressedOneIn int
-	pressesAlone bool // pressed days have a single server
+	pressesAlone bool          // pressed days have a single server
+	longestWait  time.Duration // for a reply while a majority is healthy; 0: any
+	longRound    time.Duration // of the application on a turning day
 }
 
 // plan has the choices that follow from a seed.
@@ -60,6 +68,12 @@ type plan struct {
 	cores       int
 	spareRAM    int // beyond the rule of the manual
 	habits      []habit
+
+	event         event
+	lateEvent     bool // on a full day, it meets the reports instead of the habits
+	unequal       bool // all nodes but day.follower begin with extraMemory
+	extraMemory   int  // by which a limit may exceed maxMemory
+	earlierPolicy string
 }
 
 func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
@@ -69,8 +83,8 @@ func drawPlan(seed uint64, s scale) plan {
 	p := plan{
 		scale:       s,
 		seed:        seed,
-		kind:        pick(r, roomy, roomy, roomy, full),
-		mode:        pick(r, standalone, standalone, standalone, logged, logged, replicated, inMemory, sharded),
+		kind:        pick(r, roomy, roomy, full, turning),
+		event:       pick(r, events...),
 		shards:      1,
 		policy:      pick(r, "allkeys-", "volatile-") + pick(r, "lhd", "lhd", "lru", "lru", "lfu", "lrm", "random"),
 		compression: r.IntN(2) == 0,
@@ -79,6 +93,10 @@ func drawPlan(seed uint64, s scale) plan {
 		cores:       pick(r, 1, 2, 2, 8, 64),
 		spareRAM:    pick(r, 0, 0, 64<<20, 8<<30, 8<<30),
 		habits:      []habit{{"table", table}, pick(r, habits...), pick(r, habits...)},
+	}
+	p.mode = pick(r, p.event.modes...)
+	if p.event.has(slows) { // a slow follower matters most while keys are evicted
+		p.kind = pick(r, p.kind, full)
 	}
 	p.session = p.maxMemory / pick(r, 300, 600, 1100)
 	if p.mode == sharded {
@@ -95,12 +113,43 @@ func drawPlan(seed uint64, s scale) plan {
 		if s.pressesAlone {
 			p.mode = pick(r, standalone, standalone, logged)
 		}
+		if !slices.Contains(p.event.modes, p.mode) {
+			p.event = calm
+		}
 		order := r.Perm(len(pressures))
 		p.habits = []habit{pressures[order[0]], pressures[order[1]]}
 	case p.kind == roomy:
 		p.drawRoom(r)
 	}
+	p.drawChanges(r)
 	return p
+}
+
+// drawChanges makes the choices that depend on the event.
+func (p *plan) drawChanges(r *rand.Rand) {
+	p.lateEvent = p.kind == full && r.IntN(3) > 0
+	p.unequal = p.mode.nodes() > 1 && !p.unlimited && (r.IntN(2) == 0 || p.event.has(slows) && p.lateEvent)
+	if p.unequal || p.event.has(lowersLimit|raisesLimit) {
+		p.extraMemory = p.maxMemory / 8
+	}
+	scope := pick(r, "allkeys-", "volatile-")
+	p.earlierPolicy = scope + pick(r, "lhd", "lru", "lfu", "random")
+	if p.kind != turning {
+		return
+	}
+	p.policy, p.earlierPolicy = scope+"lhd", scope+"lru"
+	// LRU keeps the promises too, except that all keys of a replayed log count as just used, as in Redis.
+	if r.IntN(4) == 0 && !p.event.killsAll() {
+		p.policy, p.earlierPolicy = p.earlierPolicy, p.policy
+	}
+}
+
+// changeOf returns the bytes by which the event changes the limit in one direction.
+func (p *plan) changeOf(direction effect) int {
+	if p.event.has(direction) {
+		return p.extraMemory
+	}
+	return 0
 }
 
 // drawRoom makes the choices that only a cache with room has.
@@ -120,7 +169,8 @@ func (p *plan) drawRoom(r *rand.Rand) {
 
 // ram returns the memory of each machine.
 func (p *plan) ram() int {
-	cfg := config.Config{MaxMemory: int64(p.maxMemory), AppendOnly: p.mode != standalone, Compression: p.compression}
+	limit := int64(p.maxMemory + p.extraMemory)
+	cfg := config.Config{MaxMemory: limit, AppendOnly: p.mode != standalone, Compression: p.compression}
 	return int(cfg.NeededRAM(p.cores)) + p.spareRAM
 }
 
@@ -134,6 +184,7 @@ func (p *plan) flags() []string {
 		flags = append(flags, "--compression", "yes")
 	}
 	return append(flags, map[mode][]string{
+		standalone: {"--shutdown-on-sigterm", "save"},
 		logged:     {"--appendonly", "yes"},
 		replicated: {"--replicated", "yes"},
 		inMemory:   {"--replicated", "yes", "--storage", "memory"},
@@ -142,6 +193,6 @@ func (p *plan) flags() []string {
 }
 
 func (p *plan) String() string {
-	return fmt.Sprintf("a %s day, %s, %d cores, %d MiB of RAM, filled to %.3f with sessions of %d bytes: %v",
-		p.kind, p.mode, p.cores, p.ram()>>20, p.fill, p.session, p.flags())
+	return fmt.Sprintf("a %s day with %s, %s, %d cores, %d MiB of RAM, filled to %.3f with sessions of %d bytes: %v",
+		p.kind, p.event.name, p.mode, p.cores, p.ram()>>20, p.fill, p.session, p.flags())
 }

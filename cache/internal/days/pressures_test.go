@@ -73,7 +73,7 @@ func rereads(c *client) {
 func turnover(c *client) {
 	size := pick(c.rand, 2000, 60_000)
 	c.notef("values of about %d bytes", size)
-	if c.mode == standalone { // a log takes its snapshots by itself
+	if c.mode == standalone && !c.event.has(saves) { // a log takes its snapshots by itself
 		c.do(command{"BGSAVE"})
 	}
 	var writes []command

@@ -6,15 +6,19 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
 	"duva/actor/sim/simtest"
+	"duva/cluster/clustertest"
 	"duva/cluster/netio/porttest"
 	"duva/resp/proctest"
 )
@@ -23,6 +27,7 @@ var programFlag = flag.String("days.program", "", "the path of another server fo
 
 var realScale = scale{
 	maxMemories: []int{8 << 20, 16 << 20, 32 << 20}, traffic: 6 << 20, batches: 40, pressedOneIn: 6,
+	longRound: 2 * shortRound,
 }
 
 func TestMain(m *testing.M) { porttest.Main(m) }
@@ -32,9 +37,16 @@ func TestRealDays(t *testing.T) {
 	if *simtest.OneSeed != 0 {
 		first, days = *simtest.OneSeed, 1
 	}
+	var skipped atomic.Uint64
+	t.Cleanup(func() { judgeSkips(t, skipped.Load(), days) })
 	for seed := first; seed < first+days; seed++ {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			t.Parallel()
+			defer func() {
+				if t.Skipped() {
+					skipped.Add(1)
+				}
+			}()
 			p := drawPlan(seed, realScale)
 			result := live(p, startProcesses(t, p), t.Logf)
 			for _, harm := range result.harms {
@@ -49,43 +61,116 @@ func TestRealDays(t *testing.T) {
 	}
 }
 
+// judgeSkips names the skipped days in the last line of CI, and fails if they exceed a tenth.
+func judgeSkips(t *testing.T, skipped, days uint64) {
+	if skipped > 0 {
+		proctest.LeaveOut(t, fmt.Sprintf("%d of %d real days", skipped, days))
+	}
+	if 10*skipped > days {
+		t.Errorf("%d of %d days were skipped, which is more than a tenth: use a machine with less load", skipped, days)
+	}
+}
+
 // processes is a site with real servers.
 type processes struct {
+	t         *testing.T
+	plan      plan
+	machine   proctest.Machine
+	program   string // of the present release
+	ports     []int  // of each node for clients, and then of each for HTTP
 	addresses []string
+	dirs      []string
 	servers   []*proctest.Process
 	clients   sync.WaitGroup
 }
 
 func startProcesses(t *testing.T, p plan) *processes {
-	program := *programFlag
-	if program == "" {
-		program = porttest.Program(t)
+	nodes := p.mode.nodes()
+	s := &processes{t: t, plan: p, machine: proctest.Boot(t, p.ram()), program: *programFlag}
+	if s.program == "" {
+		s.program = porttest.Program(t)
 	}
-	s := new(processes)
-	ports := porttest.Free(t, p.mode.nodes())
-	for _, port := range ports {
-		s.addresses = append(s.addresses, porttest.Address(port))
+	first := s.program
+	if p.event.has(upgrades) {
+		first = clustertest.LastRelease(t)
 	}
-	machine := proctest.Boot(t, p.ram())
-	for _, port := range ports {
-		flags := append(p.flags(), "--bind", "127.0.0.1", "--port", strconv.Itoa(port), "--dir", t.TempDir())
-		if len(ports) > 1 {
-			flags = append(flags, "--join", strings.Join(s.addresses, ","))
-		}
-		if p.mode == inMemory { // on a busy machine, most nodes might seem dead, and the keys would be lost by rights
-			flags = append(flags, "--ttl", "10s")
-		}
-		cmd := machine.Command(program, flags...)
-		cmd.Env = append(cmd.Environ(), "GOMAXPROCS="+strconv.Itoa(p.cores))
-		s.servers = append(s.servers, proctest.Start(t, cmd))
+	s.ports = porttest.Free(t, 2*nodes)
+	for _, port := range s.ports[:nodes] {
+		s.addresses, s.dirs = append(s.addresses, porttest.Address(port)), append(s.dirs, t.TempDir())
+	}
+	for node := range nodes {
+		s.servers = append(s.servers, s.launch(first, node))
 	}
 	for _, address := range s.addresses {
 		proctest.AwaitSetUp(t, func() error { return s.ready(address) })
 	}
 	if p.mode == sharded {
-		proctest.AwaitSetUp(t, func() error { return s.balanced(min(p.shards, len(ports))) })
+		proctest.AwaitSetUp(t, func() error { return s.balanced(min(p.shards, nodes)) })
 	}
 	return s
+}
+
+func (s *processes) launch(program string, node int) *proctest.Process {
+	p := &s.plan
+	flags := append(p.flags(), "--bind", "127.0.0.1", "--port", strconv.Itoa(s.ports[node]), "--dir", s.dirs[node],
+		"--http-port", strconv.Itoa(s.httpPort(node)))
+	if p.mode.nodes() > 1 {
+		flags = append(flags, "--join", strings.Join(s.addresses, ","))
+	}
+	if p.mode == inMemory { // on a busy machine, most nodes might seem dead, and the keys would be lost by rights
+		flags = append(flags, "--ttl", "10s")
+	}
+	cmd := s.machine.Command(program, flags...)
+	cmd.Env = append(cmd.Environ(), "GOMAXPROCS="+strconv.Itoa(p.cores))
+	return proctest.Start(s.t, cmd)
+}
+
+func (s *processes) httpPort(node int) int { return s.ports[len(s.addresses)+node] }
+
+func (s *processes) restart(nodes ...int) {
+	for _, node := range nodes {
+		s.servers[node].Signal(syscall.SIGTERM)
+	}
+	for _, node := range nodes {
+		if err := s.servers[node].Wait(); err != nil {
+			failf("the stop of node %d: %v", node, err)
+		}
+	}
+	for _, node := range nodes {
+		s.revive(node, false)
+	}
+}
+
+func (s *processes) kill(node int) { s.servers[node].Kill() }
+
+func (s *processes) revive(node int, empty bool) {
+	if empty {
+		s.dirs[node] = s.t.TempDir()
+	}
+	s.servers[node] = s.launch(s.program, node)
+}
+
+// hamper freezes the whole process, because only root could slow down its disk or its link.
+func (s *processes) hamper(node int, sync time.Duration, linkRate int) {
+	if sync == 0 && linkRate == 0 {
+		s.servers[node].Signal(syscall.SIGCONT)
+	} else {
+		s.servers[node].Signal(syscall.SIGSTOP)
+	}
+}
+
+func (s *processes) unready(node int) string {
+	web := http.Client{Timeout: *proctest.Patience}
+	reply, err := web.Get("http://" + porttest.Address(s.httpPort(node)) + "/readyz")
+	if err != nil {
+		return err.Error()
+	}
+	defer reply.Body.Close()
+	why, _ := io.ReadAll(reply.Body) // the status decides
+	if reply.StatusCode != http.StatusOK {
+		return reply.Status + ": " + string(why)
+	}
+	return ""
 }
 
 // balanced returns nil if the slots are divided evenly among so many leaders.
@@ -136,7 +221,7 @@ func (s *processes) dial(node int) (io.ReadWriteCloser, error) {
 type realConn struct{ *proctest.Client }
 
 func (c realConn) Write(b []byte) (written int, err error) {
-	for piece := range slices.Chunk(b, 1<<20) {
+	for piece := range slices.Chunk(b, 64<<10) {
 		_ = c.SetWriteDeadline(time.Now().Add(*proctest.Patience)) // if it fails, so does the write
 		n, err := c.Conn.Write(piece)
 		written += n

@@ -1,30 +1,26 @@
 package days
 
 import (
+	"errors"
 	"io"
 	"iter"
-	"log/slog"
 	"os"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"duva/actor/sim"
-	"duva/cluster"
 	"duva/cluster/clustertest"
-	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
-	"duva/config"
-	"duva/persist"
 )
 
 var simulatedScale = scale{
 	maxMemories: []int{4 << 20}, traffic: 1 << 20, batches: 15, pressedOneIn: 80, pressesAlone: true,
+	longestWait: 3 * time.Second, longRound: time.Second,
 }
 
 func TestSimulatedDays(t *testing.T) {
-	nodetest.Run(t, nodetest.Options{Bare: true, Usual: 50}, func(t *testing.T, w *nodetest.World) {
+	nodetest.Run(t, nodetest.Options{Bare: true, Usual: 100}, func(t *testing.T, w *nodetest.World) {
 		p := drawPlan(w.Seed(), simulatedScale)
 		s := simulate(t, w, p)
 		result := live(p, s, t.Logf)
@@ -42,10 +38,19 @@ func TestSimulatedDays(t *testing.T) {
 type simulation struct {
 	world   *nodetest.World
 	cluster *clustertest.World // nil: the server stands alone
-	server  func(number int) (*sim.Node, *node.Node)
+	servers servers
 
 	tasks   int   // that have not returned
 	current *task // that runs now
+}
+
+// servers has the methods of clustertest.World that a server alone has too.
+type servers interface {
+	Dial(node int, delay func() time.Duration, arrived, lost func()) (_ nodetest.Socket, up bool)
+	Terminate(node int)
+	Kill(node int)
+	Revive(node int, empty bool)
+	Unready(node int) string
 }
 
 type task struct{ suspend, resume func() }
@@ -54,50 +59,18 @@ func simulate(t *testing.T, w *nodetest.World, p plan) *simulation {
 	s := &simulation{world: w}
 	syncTime := pick(w.Rand, 100*time.Microsecond, time.Millisecond, 10*time.Millisecond)
 	if p.mode.nodes() == 1 {
-		s.startAlone(t, p, syncTime)
+		s.servers = startAlone(t, w, p, syncTime)
 	} else {
 		s.cluster = clustertest.StartQuiet(w, clustertest.Plan{
 			Servers: p.mode.nodes(), Factor: 3, Shards: p.shards, Replicated: p.mode != sharded, Volatile: p.mode == inMemory,
 			Cores: p.cores, RAM: int64(p.ram()), Distance: pick(w.Rand, 0, 0, 0, 3*time.Millisecond, 10*time.Millisecond),
-			SyncMax: syncTime, Segment: 1 << 20, Snapshot: 16 << 20,
+			SyncMax: syncTime, Segment: 1 << 20, Snapshot: 16 << 20, Upgrades: p.event.has(upgrades),
 		}, p.flags()...)
-		s.server = s.cluster.Server
+		s.servers = s.cluster
 	}
 	w.Observe = nil // it would compare all keys of the replicas every few entries
 	require.Empty(t, w.Fault())
 	return s
-}
-
-func (s *simulation) startAlone(t *testing.T, p plan, syncTime time.Duration) {
-	w := s.world
-	cfg, err := config.Load(p.flags(), nil, nil)
-	require.NoError(t, err)
-	cfg.AsAlone(min(p.cores, 8)) // a real server with so little memory has no more shard actors
-	w.Disk.Watch = func(_ int, operation, _ string) {
-		if operation == "sync" {
-			w.Spend(w.UpTo(syncTime))
-		}
-	}
-	host := w.World.Node("server")
-	loaded := false
-	ports := node.Ports{Disk: w.Disk, Cores: p.cores, Memory: int64(p.ram()), Logger: slog.New(slog.DiscardHandler)}
-	ports.Loaded = func(err error) { loaded = err == nil }
-	var n *node.Node
-	if p.mode == logged {
-		journal, err := cluster.StartJournal(host.System(), cfg, cluster.JournalPorts{
-			Node: ports, Disk: w.Disk, Stop: func(err error) { t.Error(err) },
-			Log: func(o persist.Options) persist.Options {
-				o.SegmentBytes = 1 << 20
-				return o
-			},
-		})
-		require.NoError(t, err)
-		n = journal.Node
-	} else {
-		n = node.New(host.System(), cfg, ports)
-	}
-	w.Await("the start", time.Minute, func() bool { return loaded })
-	s.server = func(int) (*sim.Node, *node.Node) { return host, n }
 }
 
 func (s *simulation) spawn(f func()) {
@@ -129,11 +102,31 @@ func (s *simulation) now() time.Time { return s.world.Now() }
 // peak has to trust the server, because all simulated ones share the heap of the test.
 func (s *simulation) peak(_ int, i info) int { return i.number("used_memory_peak") }
 
+func (s *simulation) kill(node int)               { s.servers.Kill(node) }
+func (s *simulation) revive(node int, empty bool) { s.servers.Revive(node, empty) }
+func (s *simulation) unready(node int) string     { return s.servers.Unready(node) }
+
+func (s *simulation) restart(nodes ...int) {
+	for _, node := range nodes {
+		s.servers.Terminate(node)
+	}
+}
+
+func (s *simulation) hamper(node int, sync time.Duration, linkRate int) {
+	s.cluster.Hamper(node, sync, linkRate)
+}
+
 func (s *simulation) dial(number int) (io.ReadWriteCloser, error) {
 	c := &simulatedConn{site: s}
-	host, n := s.server(number)
 	delay := func() time.Duration { return 50*time.Microsecond + s.world.UpTo(200*time.Microsecond) }
-	c.socket = s.world.Socket(host, n, delay, c.wake)
+	socket, up := s.servers.Dial(number, delay, c.wake, func() {
+		c.lost = true
+		s.world.After(0, c.wake) // the task of the operator may be running
+	})
+	if !up {
+		return nil, errors.New("the server is down")
+	}
+	c.socket = socket
 	return c, nil
 }
 
@@ -141,6 +134,7 @@ type simulatedConn struct {
 	site   *simulation
 	socket nodetest.Socket
 	reader *task // that waits in Read, or nil
+	lost   bool  // the process of the server has ended
 }
 
 func (c *simulatedConn) wake() {
@@ -155,7 +149,7 @@ func (c *simulatedConn) Read(b []byte) (int, error) {
 		switch n, ended := c.socket.Take(b); {
 		case n > 0:
 			return n, nil
-		case ended:
+		case ended || c.lost:
 			return 0, io.EOF
 		}
 		stop := c.site.world.After(time.Minute, c.wake)
