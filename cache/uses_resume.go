@@ -7,6 +7,11 @@ func (s *Space) ResumeUses(shard int, snapshot, start Millis) {
 	switch s.stores[0].eviction.Order {
 	case LeastModified: // the log has all writes
 	case LeastHitDensity: // its ages do not grow with the time
+		// Shards that load one after the other look like writes. A long replay stays counted: its ages lack the reads,
+		// so sizes and prefixes are a better guide than the age alone.
+		if m := s.stores[0].lhd.shared; m.protection[0].Load() >= timedTicks {
+			m.forgetTurnover()
+		}
 	case LeastFrequent:
 		s.eachPlace(shard, func(_ *store, p *place) {
 			if p.unusedMinutes(start) > 0 {
