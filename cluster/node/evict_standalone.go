@@ -231,7 +231,9 @@ func (a *shardActor) evict(ahead int64) (freed int64) {
 		j.reset()
 		bytes := int64(0)
 		if floor := n.memory.floor(); cache.Coldness(n.memory.owners[a.owner].cold.Load()) >= floor {
-			bytes = a.choose(j, cache.AllShards, floor, max(excess, a.limits.leastEvicted()), searchedKeys)
+			// All actors see the same excess, and may search at the same time.
+			share := min(excess, max(chargedFrom, excess/int64(len(n.shards))))
+			bytes = a.choose(j, cache.AllShards, floor, max(share, a.limits.leastEvicted()), searchedKeys)
 		} else if !a.hasOutgrownColdness() {
 			measured = true // the next sweep is early enough
 		}
