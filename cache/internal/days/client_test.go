@@ -168,6 +168,7 @@ type conn struct {
 	owner  *client
 	socket io.ReadWriteCloser
 	in     *bufio.Reader
+	depth  int // the commands of the last pipeline
 }
 
 // connBytes is the memory of an idle connection, as the manual states it.
@@ -180,7 +181,7 @@ func (c *client) connectTo(node int) *conn {
 	if err != nil {
 		hungUp("no connection", err)
 	}
-	opened := &conn{c, socket, bufio.NewReader(socket)}
+	opened := &conn{owner: c, socket: socket, in: bufio.NewReader(socket)}
 	c.conns = append(c.conns, opened)
 	return opened
 }
@@ -194,6 +195,7 @@ func (c *client) crowd(n int) (all []*conn) {
 }
 
 func (c *conn) send(commands ...command) {
+	c.depth = len(commands)
 	bytes := 0
 	for _, cmd := range commands {
 		bytes += cmd.Bytes()
@@ -214,7 +216,9 @@ func (c *conn) receive(what string) resp.Value {
 	v := c.read(what)
 	c.check(what, v)
 	noMajority := o.event.has(stopsAll) && stage != afterEvent && o.stage.Load() != beforeEvent
-	if wait := o.site.now().Sub(began); o.longestWait > 0 && wait > o.longestWait && !o.patient && !noMajority {
+	// Each command of a pipeline may need a round trip between nodes, and the replies may come together.
+	limit := o.longestWait + time.Duration(c.depth)*20*time.Millisecond
+	if wait := o.site.now().Sub(began); o.longestWait > 0 && wait > limit && !o.patient && !noMajority {
 		failf("%s waits for %v", what, wait)
 	}
 	return v

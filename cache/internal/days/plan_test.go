@@ -48,6 +48,7 @@ type scale struct {
 	batches      int // that a habit takes from the command table
 	pressedOneIn int
 	pressesAlone bool          // pressed days have a single server
+	runsReleases bool          // an upgrade begins with the program of the last release
 	longestWait  time.Duration // for a reply while a majority is healthy; 0: any
 	longRound    time.Duration // of the application on a turning day
 }

@@ -54,7 +54,8 @@ func turnOver(c *client) {
 		a.round()
 	}
 	a.audit()
-	if c.event.killsAll() && c.mode == sharded { // the logs of the shards replay at different paces
+	// The logs of shards replay at different paces, and the files of 0.9.0 lack the order of use.
+	if c.event.killsAll() && c.mode == sharded || c.event.has(upgrades) && c.runsReleases && c.mode.nodes() == 1 {
 		for _, it := range a.items {
 			it.known = -c.maxMemory
 		}

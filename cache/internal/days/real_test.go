@@ -27,7 +27,7 @@ var programFlag = flag.String("days.program", "", "the path of another server fo
 
 var realScale = scale{
 	maxMemories: []int{8 << 20, 16 << 20, 32 << 20}, traffic: 6 << 20, batches: 40, pressedOneIn: 6,
-	longRound: 2 * shortRound,
+	longRound: 2 * shortRound, runsReleases: true,
 }
 
 func TestMain(m *testing.M) { porttest.Main(m) }
