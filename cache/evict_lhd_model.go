@@ -86,6 +86,15 @@ func (m *sharedModel) forgetTurnover() {
 	m.publishTime()
 }
 
+// publishLoaded shows loaded keys to the model at once. In later ticks, they would look like writes.
+func (s *Space) publishLoaded() {
+	for _, st := range s.stores {
+		if st.lhd != nil {
+			st.lhd.publishSize()
+		}
+	}
+}
+
 // publishTime stores the tick last, so that no key seems to have outlived its protection in between.
 func (m *sharedModel) publishTime() {
 	for grade := range m.protection {

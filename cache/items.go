@@ -366,6 +366,7 @@ func (l *Items) Clear() {
 // Load creates the items in the Space, whose owner calls it. It keeps the large values. A key that exists already
 // means that the source is damaged: Load stops there and returns an error that names the key.
 func (s *Space) Load(l *Items, now Millis) error {
+	defer s.publishLoaded()
 	defer s.markFirm(l)
 	defer s.settleAll()
 	i, k, c := l.Cursor(), Key{}, Call{Now: now, Marks: Unheard} // they escape, so they are outside the loop
