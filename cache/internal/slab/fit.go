@@ -77,8 +77,10 @@ func (s *Allocator) chunkBytes(ci int) int {
 	if s.dense && ci < classCount && want < min(largeObject, s.Full) {
 		// Each owner has dozens of such classes, whose free cells fill a small cache.
 		switch first := s.share / firstPart; {
-		case cell > firstChunk/4:
+		case cell > firstChunk/4 && k.victim == none:
 			return smallChunkBytes(want, min(k.bytes, s.share/pagedPart), cell)
+		case cell > firstChunk/4: // for the records of a victim, an enlarged chunk would be the next victim, without end
+			return max(1, want/cell) * cell
 		case max(want, first) < firstChunk:
 			return max(1, max(want, first)/cell) * cell
 		}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestRareLargeRecordsOfAFullCacheLeaveNoGarbage(t *testing.T) {
@@ -49,4 +50,29 @@ func TestMostChunksOfASmallShareAreWholePages(t *testing.T) {
 	}
 	assert.Less(t, inSharedSpans, s.Allocated/2)
 	assert.Less(t, s.Allocated, s.Used+s.Used/7)
+}
+
+func TestTheCompactionOfEachClassEnds(t *testing.T) {
+	for _, share := range []int{256 << 10, 1 << 20, 3 << 20, 16 << 20} {
+		for size := 64; size < 20_000; size += size / 16 {
+			for _, kept := range []int{1, 3} {
+				var s Allocator
+				s.Init(func(_, _ Ref) {})
+				s.SetDense(true)
+				s.SetShare(share)
+				var records []Ref
+				for range 100 {
+					records = append(records, s.Alloc(size))
+					clear(s.At(records[len(records)-1])[:8])
+				}
+				for _, r := range records[:len(records)-kept] {
+					s.Release(r)
+				}
+				s.FreeReleased()
+				for calls := 0; s.Compact(256); calls++ {
+					require.Less(t, calls, 100, "%d records of %d bytes in a share of %d", kept, size, share)
+				}
+			}
+		}
+	}
 }
