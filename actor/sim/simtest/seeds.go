@@ -32,6 +32,11 @@ func Seeds(usual int) int {
 	return Rounds(defaultSeeds)
 }
 
+// EndsEarly reports whether a test has failed under -failfast, which does not skip the parallel subtests that wait.
+func EndsEarly(t *testing.T) bool {
+	return t.Failed() && flag.Lookup("test.failfast").Value.String() == "true"
+}
+
 // ReplayCommand returns the command that runs the calling test with a single seed. The caller appends the seed.
 func ReplayCommand(t *testing.T) string {
 	pkg := "./..."

@@ -58,9 +58,13 @@ func Run(t *testing.T, o Options, f func(t *testing.T, w *World)) {
 	t.Helper()
 	debug.SetGCPercent(collectorPercent)
 	replay := simtest.ReplayCommand(t)
+	all := t
 	run := func(t *testing.T, seed uint64) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			t.Parallel()
+			if simtest.EndsEarly(all) {
+				t.SkipNow()
+			}
 			sum := runSeed(t, o, seed, replay, f)
 			if !o.Varies {
 				simtest.PrintTrace(t.Name(), sum)
