@@ -53,7 +53,7 @@ func TestSimulatedLoggedServerKeepsItsPromises(t *testing.T) {
 }
 
 // The power fails again and again while clients write. With fsync always no acknowledged write is lost, and with everysec
-// only those of the last second.
+// only those of the last second. The death of the process alone loses none.
 func TestAcknowledgedWritesSurvivePowerCuts(t *testing.T) {
 	for policy, lost := range map[string]time.Duration{"always": 0, "everysec": 1100 * time.Millisecond} {
 		t.Run(policy, func(t *testing.T) {
@@ -72,7 +72,13 @@ func TestAcknowledgedWritesSurvivePowerCuts(t *testing.T) {
 						all = append(all, w.PingPong(list...))
 					}
 					w.RunFor(time.Duration(w.Rand.IntN(int(3 * time.Second))))
-					w.PowerCut()
+					lost := lost
+					if w.OneIn(3) {
+						w.Crash()
+						lost = 0
+					} else {
+						w.PowerCut()
+					}
 					cut := w.Elapsed()
 					w.RunFor(time.Second)
 					w.Restart()

@@ -61,3 +61,29 @@ func TestScenarioAnUpgradeSkipsARelease(t *testing.T) {
 		}
 	})
 }
+
+func TestScenarioTheLevelRisesADayAfterTheLastRestart(t *testing.T) {
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3, Upgrades: true}, func(t *testing.T, w *World) {
+		levelAfter := func(d time.Duration) int {
+			for _, s := range w.servers { // a day of heartbeats would take too long
+				s.host.Pause(d)
+			}
+			w.pass(d + calmTime)
+			w.until(restWithin, w.unrest)
+			return w.topology().Level
+		}
+		upgrade := func(servers ...*server) {
+			for _, s := range servers {
+				s.upgrade()
+				w.until(restWithin, w.unrest)
+			}
+		}
+		upgrade(w.servers[1:]...)
+		require.Equal(t, level.Newest-1, levelAfter(day+time.Hour), "one node has the old release")
+		upgrade(w.servers[0])
+		require.Equal(t, level.Newest-1, levelAfter(day-time.Hour))
+		upgrade(w.anyServer())
+		require.Equal(t, level.Newest-1, levelAfter(day-time.Hour), "a restart begins another day")
+		require.Equal(t, level.Newest, levelAfter(time.Hour))
+	})
+}

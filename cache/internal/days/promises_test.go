@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -50,6 +51,13 @@ func turnOver(c *client) {
 	if c.mode.nodes() == 1 { // the heartbeats of a cluster make simulated time expensive
 		a.roundTime = pick(c.rand, shortRound, c.longRound, c.longRound)
 	}
+	var lasting []string
+	if strings.HasPrefix(c.policy, "volatile-") { // nobody uses these keys, so only their lack of a TTL keeps them
+		for i := range 4 {
+			lasting = append(lasting, fmt.Sprint("page:lasting", i))
+			c.insist(command{"SET", lasting[i], "v"})
+		}
+	}
 	for range turnRounds + c.rand.IntN(turnRounds/2) {
 		a.round()
 	}
@@ -69,6 +77,9 @@ func turnOver(c *client) {
 	}
 	for range turnRounds / 2 {
 		a.round()
+	}
+	if len(lasting) > 0 && c.count(lasting) < len(lasting) {
+		failf("%s has evicted a key without a TTL", c.policy)
 	}
 }
 
