@@ -113,6 +113,8 @@ func (o *overlay) run(t *testing.T, mutant, dir string, args []string) string {
 	const limits = `ulimit -v 8000000; exec "$0" -test.timeout=120s "$@"`
 	cmd := exec.Command("sh", append([]string{"-c", limits, o.binary(t, dir)}, args...)...)
 	cmd.Dir, cmd.Env = filepath.Join(root, dir), append(os.Environ(), "TEST_LENGTH=long", switchVariable+"="+mutant)
+	// Some tests build the program, which must have the mutant too.
+	cmd.Env = append(cmd.Env, "GOFLAGS="+os.Getenv("GOFLAGS")+" '-overlay="+o.path(overlayList)+"'")
 	out, err := cmd.CombinedOutput()
 	if err == nil {
 		return ""

@@ -15,6 +15,7 @@
 //	go test ./cluster/clustertest/mutants                                     checks that each patch applies
 //	go test ./cluster/clustertest/mutants -v -mutants all                     also checks that each compiles, and runs the tests with it
 //	go test ./cluster/clustertest/mutants -v -mutants named                   runs those that name a test
+//	go test ./cluster/clustertest/mutants -v -mutants promises                runs those in .docs/dev/ids.md
 //	go test ./cluster/clustertest/mutants -v -mutants vote-twice,vote-not-saved -mutants.bases 3
 //	go test ./cluster/clustertest/mutants -v -mutants changed -mutants.since main
 //

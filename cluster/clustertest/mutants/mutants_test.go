@@ -24,7 +24,7 @@ import (
 )
 
 var (
-	chosen   = flag.String("mutants", "", "mutants to run: all, named, changed, unchanged, or names separated by commas")
+	chosen   = flag.String("mutants", "", "mutants to run: all, named, promises, changed, unchanged, or names with commas")
 	since    = flag.String("mutants.since", "HEAD", "the git revision after which a file counts as changed")
 	bases    = flag.Int("mutants.bases", 0, "run the tests with seeds for every mutant, from this many first seeds, and count the seeds that they need")
 	maxSeeds = flag.Int("mutants.seeds", 256, "number of seeds to try for a mutant")
@@ -268,6 +268,9 @@ func pick(t *testing.T) (some []mutant) {
 		return all
 	case "named":
 		return slices.DeleteFunc(all, func(m mutant) bool { return m.test.name == "" })
+	case "promises":
+		rows := promises(t)
+		return slices.DeleteFunc(all, func(m mutant) bool { return !slices.Contains(rows, promise{m.test.name, m.name}) })
 	case "changed", "unchanged":
 		files, err := changedFiles(root, *since)
 		require.NoError(t, err)
