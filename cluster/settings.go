@@ -16,7 +16,7 @@ import (
 
 // sharedSettings are the settings that the nodes of a replicated cluster share: see package settings. Clients see one
 // server there, so a CONFIG SET on one node must hold on all, also after a failover. The meta group therefore stores
-// the values as texts.
+// the values as texts. A cluster that began sharded shares only settings.Values.Sharded.
 type sharedSettings struct {
 	view    *settings.Node // nil: see values
 	settled bool           // the cluster has stored all that this node has to tell it
@@ -25,7 +25,11 @@ type sharedSettings struct {
 // values returns this node's values and those of its cluster. It begins with those with which the node has started.
 func (s *sharedSettings) values(m *Member) *settings.Node {
 	if s.view == nil {
-		s.view = settings.NewNode(settings.Of(m.cfg))
+		start := settings.Of(m.cfg)
+		if !m.cfg.Replicated {
+			start = start.Sharded()
+		}
+		s.view = settings.NewNode(start)
 	}
 	return s.view
 }
@@ -105,7 +109,11 @@ func (a *memberActor) shareSettings(values settings.Values, done func(stored boo
 func (a *memberActor) storesSettings() bool {
 	f := a.known()
 	led := f.Led(groups.Meta) || f.Led(groups.Of(0))
-	return a.m.cfg.Replicated && a.topo.Level >= level.Settings && led && f.IsMember()
+	least := level.Settings
+	if !a.m.cfg.Replicated { // an older node would take the first text as a reason to reset all its settings
+		least = level.SharedEvents
+	}
+	return a.topo.Level >= least && led && f.IsMember()
 }
 
 func (a *memberActor) storeSettings(values settings.Values, done func(error)) {
@@ -118,7 +126,8 @@ func (a *memberActor) keepSettings() {
 	if a.settings.settled || a.edits.Busy() || !a.storesSettings() {
 		return
 	}
-	a.settings.settled = len(a.settings.changes(a.m, a.topo.Members, nil)) == 0
+	unused := !a.m.cfg.Replicated && a.settings.values(a.m).Unused()
+	a.settings.settled = unused || len(a.settings.changes(a.m, a.topo.Members, nil)) == 0
 	if !a.settings.settled {
 		a.storeSettings(nil, func(error) {}) // after an error, the next beat tries again
 	}

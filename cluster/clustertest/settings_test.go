@@ -146,3 +146,73 @@ func TestScenarioALimitSetWithNoevictionEvictsNothing(t *testing.T) {
 		}
 	})
 }
+
+// ownSettings returns the values of a setting at all servers.
+func (w *World) ownSettings(name string) (values []string) {
+	for _, s := range w.servers {
+		values = append(values, s.member.Node.Config().Compared()[name])
+	}
+	return values
+}
+
+func TestAClusterWithAHomeSharesOnlyItsKeyspaceEvents(t *testing.T) { // conv:P4
+	p := homeOnThreeOfFour
+	p.Events = ""
+	runQuiet(t, p, func(t *testing.T, w *World) {
+		const events = "notify-keyspace-events"
+		first, outside := w.servers[0], w.withoutHome()
+		require.Equal(t, "+OK", w.talk(first).say("CONFIG SET maxmemory-policy allkeys-lru"))
+		require.Equal(t, "+OK", w.talk(first).say("CONFIG SET min-replicas-to-write 1000"))
+		require.Equal(t, "+OK", w.talk(outside).say("CONFIG SET notify-keyspace-events Ex maxmemory-samples 5"))
+		require.Equal(t, []string{"xE", "xE", "xE", "xE"}, w.ownSettings(events))
+		require.Equal(t, []string{"allkeys-lru", "noeviction", "noeviction", "noeviction"},
+			w.ownSettings("maxmemory-policy"))
+		require.Equal(t, []string{"1000", "0", "0", "0"}, w.ownSettings("min-replicas-to-write"))
+		require.Equal(t, "+OK", w.talk(first).say("CONFIG SET min-replicas-to-write 0"))
+
+		listener := w.listen(outside, "__keyevent@0__:expired")
+		require.Equal(t, "+OK", w.talk(outside).say("SET session ann PX 50"))
+		w.pass(time.Second)
+		require.Len(t, listener.replies, 2)
+
+		outside.restartWith()
+		require.Equal(t, []string{"xE", "xE", "xE", "xE"}, w.ownSettings(events), "after a restart")
+		outside.restartWith("--"+events, "Kg")
+		require.Equal(t, []string{"gK", "gK", "gK", "gK"}, w.ownSettings(events), "after an edit of the file")
+	})
+}
+
+func TestKeyspaceEventsStayAtTheirNodeWithoutAHome(t *testing.T) {
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+		require.Equal(t, "+OK", w.talk(w.servers[0]).say("CONFIG SET notify-keyspace-events Ex"))
+		w.pass(time.Second)
+		require.Equal(t, []string{"xE", "", ""}, w.ownSettings("notify-keyspace-events"))
+	})
+}
+
+func TestAClusterWithAHomeSharesItsKeyspaceEventsAfterItsUpgrade(t *testing.T) {
+	p := Plan{Servers: 3, Shards: 1, Factor: 3, SpreadKeys: "cache:*"}
+	p.SyncMax, p.Segment, p.Snapshot = time.Millisecond, 1<<18, 1<<24
+	nodetest.Run(t, nodetest.Options{Bare: true, Seeds: 1}, func(t *testing.T, bare *nodetest.World) {
+		w := newWorld(bare, p)
+		for _, s := range w.servers {
+			s.level = level.SharedEvents - 1
+			s.start()
+		}
+		w.until(restWithin, w.unrest)
+		for i, s := range w.servers {
+			s.level = level.SharedEvents
+			s.restartWith()
+			if i == 0 {
+				require.Equal(t, "+OK", w.talk(s).say("CONFIG SET notify-keyspace-events Ex"))
+			}
+			require.Empty(t, w.topology().Settings.List, "an older node would reset all its settings")
+		}
+		w.until(restWithin, func() string {
+			reply := w.talk(w.servers[1]).do("CLUSTER", "LEVEL", strconv.Itoa(level.SharedEvents))
+			return strings.TrimPrefix(reply, "+OK")
+		})
+		w.pass(time.Second)
+		require.Equal(t, []string{"xE", "xE", "xE"}, w.ownSettings("notify-keyspace-events"))
+	})
+}

@@ -86,7 +86,7 @@ func (f *fenceChange) store(done func(error)) {
 	cfg, disk := n.Config(), n.ports.Disk
 	name, value := cfg.DBFilename+datadir.FenceSuffix, settings.Of(cfg)[settings.Fence]
 	switch {
-	case n.ports.Settings != nil:
+	case n.sharesAllSettings():
 		n.ports.Settings.Share(settings.Values{settings.Fence: value}, func(bool) { done(nil) })
 	case disk == nil:
 		done(nil)
@@ -113,7 +113,7 @@ func (f *fenceChange) unlessDiskless(err error) error {
 
 // withStoredFence returns the settings of a node that starts, with the fence of its file.
 func (n *Node) withStoredFence(cfg *config.Config) *config.Config {
-	if n.ports.Settings != nil || n.ports.Disk == nil {
+	if n.sharesAllSettings() || n.ports.Disk == nil {
 		return cfg
 	}
 	const mostDigits = 20

@@ -224,13 +224,17 @@ var configCommands = []command{
 	helpCommand("config", "5.0.0"),
 }
 
-// shareSettings passes the shared settings of a CONFIG SET, which are in force here, to the other nodes of a replicated
-// cluster, and then replies. It reports false, and does nothing, if the command concerns only this node.
+// sharesAllSettings reports whether the node belongs to a cluster that began replicated, and so stores its settings.
+func (n *Node) sharesAllSettings() bool { return n.ports.Settings != nil && n.beganReplicated() }
+
+// shareSettings passes the shared settings of a CONFIG SET, which are in force here, to the other nodes, and then
+// replies. It reports false, and does nothing, if the command concerns only this node.
 //
-// The cluster cannot store them during an upgrade or without a majority. The nodes that answer get the command then.
+// The cluster cannot store them during an upgrade or without a majority. If it began replicated, the nodes that answer
+// get the command then.
 func (c *Client) shareSettings(call *cache.Call) bool {
 	n := c.node
-	if n.ports.Settings == nil {
+	if n.ports.Settings == nil || !n.beganReplicated() && !n.layout.HasHome() {
 		return false
 	}
 	var names []string
@@ -238,6 +242,9 @@ func (c *Client) shareSettings(call *cache.Call) bool {
 		names = append(names, string(pair[0]))
 	}
 	values := settings.Values(n.Config().Shared(names...))
+	if !n.beganReplicated() {
+		values = values.Sharded()
+	}
 	if len(values) == 0 {
 		return false
 	}
@@ -253,8 +260,8 @@ func (c *Client) shareSettings(call *cache.Call) bool {
 	return true
 }
 
-// AdoptSettings puts the shared settings of a replicated cluster in force, and then calls done on any goroutine. The
-// values of the last call count.
+// AdoptSettings puts the shared settings of a cluster in force, and then calls done on any goroutine. The values of the
+// last call count.
 func (n *Node) AdoptSettings(values settings.Values, done func()) {
 	latest := &n.nodeActor.sharedSettings
 	latest.Store(&values)

@@ -209,3 +209,6 @@ const (
 )
 
 // Level 12, of release 0.10.0.
+const (
+	SharedEvents = 12 // the meta group of a cluster that began sharded, and has a home, stores notify-keyspace-events
+)

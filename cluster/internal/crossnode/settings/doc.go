@@ -10,8 +10,11 @@
 // value replaces the stored one. A new node adopts the stored values. newer.go has the values that older releases do
 // not know.
 //
-// Start values can differ, and so can all values in a sharded cluster. So the nodes of any cluster send each other the
-// values on which they must agree, and report a difference: see [Compared].
+// A cluster that began sharded shares only notify-keyspace-events, and only if it has a home, because a node without a
+// replica of the home gets the events that the replicas select. It stores nothing before the first CONFIG SET.
+//
+// Start values can differ, and so can the other values in a sharded cluster. So the nodes of any cluster send each
+// other the values on which they must agree, and report a difference: see [Compared].
 //
 // # Design
 //

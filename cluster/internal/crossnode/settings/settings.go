@@ -26,6 +26,17 @@ func Of(cfg *config.Config) Values {
 	return values
 }
 
+// events is the only setting that a cluster shares if it began sharded.
+const events = "notify-keyspace-events"
+
+// Sharded returns those of the values that a cluster which began sharded can share.
+func (v Values) Sharded() Values {
+	if value, ok := v[events]; ok {
+		return Values{events: value}
+	}
+	return nil
+}
+
 // Cluster is the port through which CONFIG SET reaches the other nodes.
 type Cluster interface {
 	// Share makes values the cluster's, and calls done once, on any goroutine. If stored is true, they are in force on
@@ -51,6 +62,9 @@ func NewNode(start Values) *Node { return &Node{start: start, unstored: Values{}
 
 // Set puts values in force until the cluster stores the next ones for the same settings.
 func (n *Node) Set(values Values) { maps.Copy(n.unstored, values) }
+
+// Unused reports whether no value has been set, neither on this node nor in its cluster.
+func (n *Node) Unused() bool { return len(n.stored) == 0 && len(n.unstored) == 0 }
 
 // Learn takes the next version of the cluster's texts.
 func (n *Node) Learn(texts []topology.Text) {
