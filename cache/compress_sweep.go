@@ -54,6 +54,12 @@ func (s *Space) Compress() (freed, more bool) {
 	return st.itemBytes() < before || z.long != nil, z.waits()
 }
 
+// Compresses reports whether values wait for Compress. The Space must have a single owner.
+func (s *Space) Compresses() bool {
+	z := s.stores[0].compression
+	return z != nil && z.waits()
+}
+
 func (z *compression) waits() bool {
 	return z.sweep.runs || z.long != nil || z.warm.unchecked > 0 || len(z.leafSweeps) > 0
 }

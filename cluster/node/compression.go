@@ -8,6 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
+	"duva/cluster/internal/commit"
 	"duva/config"
 )
 
@@ -116,6 +117,7 @@ type compressor struct {
 	used      bool  // the setting has been on
 	scheduled bool  // see compressSoon
 	cooling   bool  // the warm values exceed their pool
+	hurries   bool  // a write has lacked room, and each slice since then has freed some
 	room      int64 // below maxmemory, when compressFirst last adjusted that pool
 	saved     int64 // its part of compression.saved
 }
@@ -136,7 +138,7 @@ func (a *shardActor) publishCompression() {
 
 // compressSoon compresses the values that wait for it, in slices between the requests.
 func (a *shardActor) compressSoon() {
-	if !a.compressor.used || a.compressor.scheduled {
+	if !a.compressor.used || a.compressor.scheduled || !a.space.Compresses() {
 		return
 	}
 	a.compressor.scheduled = true
@@ -156,9 +158,13 @@ func (a *shardActor) compressSoon() {
 // scheduler, which looks at the sockets only every 10 ms then.
 const sweepRest = time.Millisecond
 
-// compressFirst compresses a slice at once if keys would otherwise be evicted, and reports whether it has freed memory.
-// It also adjusts the warm values to the free memory.
-func (a *shardActor) compressFirst() (freed bool) {
+// hurriedRoom is the room at which a sweep returns to its pace after a write has lacked some. It suffices for the next
+// entry of a log.
+const hurriedRoom = commit.EntryBytes
+
+// compressFirst compresses a slice at once if keys would otherwise be evicted or writes refused, and reports whether it
+// has freed memory. pressed means that a write waits for room. It also adjusts the warm values to the free memory.
+func (a *shardActor) compressFirst(pressed bool) (freed bool) {
 	limit := a.limits.bytes
 	if !a.compressor.used {
 		return false
@@ -173,11 +179,16 @@ func (a *shardActor) compressFirst() (freed bool) {
 		a.compressor.room = room
 		cooled = a.limitWarmValues()
 	}
+	hurried := a.compressor.hurries && room < hurriedRoom
+	a.compressor.hurries = false
 	if room >= limit/slackPart*2 {
 		return false
 	}
-	freed, _ = a.space.Compress()
-	return freed || cooled
+	// Without keys to evict, a log refuses a write at once, so the room must be there before the write is.
+	if a.space.Compresses() && (pressed || hurried || room < 0 || !a.node.memory.evictable()) {
+		a.compressor.hurries, _ = a.space.Compress()
+	}
+	return a.compressor.hurries || cooled
 }
 
 // limitWarmValues adjusts the pool of warm values to the free memory. It reports whether the keys now count for less.
@@ -185,7 +196,7 @@ func (a *shardActor) limitWarmValues() (freed bool) {
 	pool := min(a.node.memory.sheet().RoomForWarm(), math.MaxInt/4)
 	freed, a.compressor.cooling = a.space.LimitWarmValues(int(pool))
 	if a.compressor.cooling {
-		a.node.askRelief(a.owner)
+		a.relieveAfterInput()
 	}
 	return freed
 }

@@ -3,7 +3,6 @@ package node_test
 import (
 	"math/rand/v2"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -47,12 +46,7 @@ func TestValuesThatAreEditedInTurnBorrowFreeMemoryAndReturnIt(t *testing.T) {
 	settings := []string{"--maxmemory", "8mb", "--compression", "yes"}
 	nodetest.Run(t, nodetest.Options{Seeds: 1, Settings: settings}, func(t *testing.T, w *nodetest.World) {
 		d := w.Direct()
-		figure := func(name string) int {
-			_, rest, _ := strings.Cut(d.Text("INFO"), "\n"+name+":")
-			n, err := strconv.Atoi(strings.Fields(rest)[0])
-			require.NoError(t, err)
-			return n
-		}
+		figure := func(name string) int { return infoFigure(t, d, name) }
 		for i := range keys {
 			d.Do("SET", "row:"+strconv.Itoa(i), records.JSON(i, 2000))
 		}

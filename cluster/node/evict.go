@@ -100,15 +100,32 @@ func (n *Node) askRelief(owner int) {
 	}
 }
 
+// relieveAfterInput is askRelief for the actor itself. The requests that have reached the sockets run before the next
+// slice of its work, however long that work lasts.
+func (a *shardActor) relieveAfterInput() {
+	if a.node.memory.owners[a.owner].asked.CompareAndSwap(false, true) {
+		a.scheduleAfterInput(func() { a.Receive(relief{}) })
+	}
+}
+
 // counted returns the memory that is compared with maxmemory.
 func (a *shardActor) counted() int64 { return a.node.memory.counted(a.limits.bytes) }
 
-// settle runs after each round. If maxmemory is set, it evicts whatever the round added beyond the limit, or causes that.
+// settleReads runs after a round that only reads. Its client waits for no eviction or compression, but the round may
+// have taken memory, as for CLIENT TRACKING.
+func (a *shardActor) settleReads() {
+	a.publishUsage()
+	if m := &a.node.memory; a.counted() > a.limits.bytes && (m.evictable() || m.shrinking()) {
+		a.relieveAfterInput()
+	}
+}
+
+// settle runs after any other round. If maxmemory is set, it evicts whatever the round added beyond the limit, or causes that.
 func (a *shardActor) settle() {
 	if a.limits.bytes == 0 {
 		return
 	}
-	a.free()
+	a.free(false)
 	a.publishUsage()
 	n := a.node
 	if a.counted() <= a.limits.bytes || n.pauses.still() || n.askCrowded() || !n.memory.evictable() {
@@ -127,14 +144,13 @@ func (a *shardActor) settle() {
 // relief handles a relief message. While the node exceeds maxmemory, it first frees memory that no key needs.
 func (a *shardActor) relief() {
 	n := a.node
-	n.memory.owners[a.owner].asked.Store(false)
 	if a.limits.bytes != 0 && !n.pauses.still() {
 		if a.crowded() && (a.counted() > a.limits.bytes || n.HasLog() && a.counted() > a.limits.bytes-a.limits.bytes/slackPart*2) {
 			a.tracked.Drop(reliefKeys)
-			n.askRelief(a.owner)
+			a.relieveAfterInput()
 		}
 	}
-	a.free()
+	a.free(false)
 	switch {
 	case n.quotas != nil:
 		a.relieveShards()
@@ -145,14 +161,14 @@ func (a *shardActor) relief() {
 }
 
 // free frees a slice of the memory of deleted containers and cleared databases, and reports whether there was one. Then the actor continues
-// in its next turn, and no actor evicts meanwhile.
-func (a *shardActor) free() bool {
-	freed := a.space.Free() || a.compressFirst()
+// in a later turn, and no actor evicts meanwhile. pressed means that a write waits for room.
+func (a *shardActor) free(pressed bool) bool {
+	freed := a.space.Free() || a.compressFirst(pressed)
 	if freeing := &a.node.memory.owners[a.owner].freeing; freeing.Load() != freed {
 		freeing.Store(freed)
 	}
 	if freed {
-		a.node.askRelief(a.owner)
+		a.relieveAfterInput()
 	}
 	return freed
 }
@@ -214,7 +230,7 @@ func (n *Node) coldestOf(owners []int) (a *shardActor) {
 // choose adds the eviction of keys of a shard, or of cache.AllShards, to a job, until they have the given bytes or the job has so many items.
 // It takes only keys whose coldness reaches floor, and returns their bytes.
 func (a *shardActor) choose(j *job, shard int, floor cache.Coldness, bytes int64, items int) (chosen int64) {
-	if !a.limits.evicts || a.free() || a.node.memory.freeing() {
+	if !a.limits.evicts || a.free(true) || a.node.memory.freeing() {
 		return 0
 	}
 	now := a.node.now()

@@ -20,6 +20,13 @@ func (n *Node) runWithin(b *cache.Batch, owners []int, run func(*cache.Batch)) (
 		run(b)
 		return true
 	}
+	if onlyReads(b) {
+		run(b)
+		for _, o := range owners {
+			n.shards[o].settleReads()
+		}
+		return true
+	}
 	for b.First != nil {
 		rest, refused, ok := n.piece(b, owners)
 		if !ok {
@@ -201,7 +208,7 @@ func (n *Node) evictAmong(owners []int, ahead int64, evicts bool) (freed int64) 
 	before := n.memory.counted(limit)
 	for _, o := range owners {
 		a := n.shards[o]
-		for a.counted()+ahead > limit && a.free() { // the reply depends on all the memory that this frees
+		for a.counted()+ahead > limit && a.free(true) { // the reply depends on all the memory that this frees
 			a.publishUsage()
 		}
 	}
@@ -250,8 +257,12 @@ func (a *shardActor) evict(ahead int64) (freed int64) {
 	}
 	floor := n.memory.floor()
 	for o := range n.memory.owners {
-		if cache.Coldness(n.memory.owners[o].cold.Load()) >= floor && (o != a.owner || freed > 0) {
+		switch {
+		case cache.Coldness(n.memory.owners[o].cold.Load()) < floor:
+		case o != a.owner:
 			n.askRelief(o)
+		case freed > 0:
+			a.relieveAfterInput()
 		}
 	}
 	return freed

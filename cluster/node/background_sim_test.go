@@ -1,0 +1,75 @@
+package node_test
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/cache/hittest"
+	"duva/cluster/node/nodetest"
+)
+
+// infoFigure returns a number from INFO.
+func infoFigure(t *testing.T, d *nodetest.Direct, name string) int {
+	_, rest, _ := strings.Cut(d.Text("INFO"), "\n"+name+":")
+	n, err := strconv.Atoi(strings.Fields(rest)[0])
+	require.NoError(t, err)
+	return n
+}
+
+// beginSweep fills a cache with documents between many counters, and returns when their compression has begun.
+func beginSweep(t *testing.T, w *nodetest.World, documents int) *nodetest.Direct {
+	d, records := w.Direct(), hittest.NewRecords(1)
+	for i := range documents {
+		command := []string{"MSET", "row:" + strconv.Itoa(i), records.JSON(i, 8)}
+		for j := range 20 {
+			command = append(command, "views:"+strconv.Itoa(20*i+j), "1")
+		}
+		require.Equal(t, "OK", d.Text(command...))
+	}
+	limit := infoFigure(t, d, "used_memory") - infoFigure(t, d, "mem_not_counted_for_evict") + 128<<10
+	require.Equal(t, "OK", d.Text("CONFIG", "SET", "maxmemory", strconv.Itoa(limit), "compression", "yes"))
+	for tries := 0; infoFigure(t, d, "compressed_values") == 0; tries++ {
+		require.Less(t, tries, 10_000, "the documents stay raw")
+		w.RunFor(time.Millisecond)
+	}
+	return d
+}
+
+func TestAReadDoesNoWorkOfASweepInAFullCache(t *testing.T) {
+	const documents = 8000
+	for _, log := range []string{"no", "yes"} {
+		settings := []string{"--maxmemory-policy", "allkeys-lhd", "--appendonly", log}
+		nodetest.Run(t, nodetest.Options{Seeds: 1, Settings: settings}, func(t *testing.T, w *nodetest.World) {
+			d := beginSweep(t, w, documents)
+			for i := range 100 {
+				require.Equal(t, "1", d.Text("GET", "views:"+strconv.Itoa(i)))
+			}
+			// A slice has about 20 documents. Without pauses, 800 are compressed at once to free a 32nd of the memory.
+			assert.Less(t, infoFigure(t, d, "compressed_values"), 300, "appendonly %s", log)
+			w.RunFor(2 * time.Second)
+			assert.Equal(t, documents, infoFigure(t, d, "compressed_values"), "the sweep ends by itself")
+		})
+	}
+}
+
+func TestAWriteCompressesForItsRoom(t *testing.T) {
+	const documents = 8000
+	for _, policy := range []string{"noeviction", "allkeys-lru"} {
+		for _, log := range []string{"no", "yes"} {
+			settings := []string{"--maxmemory-policy", policy, "--appendonly", log}
+			nodetest.Run(t, nodetest.Options{Seeds: 1, Settings: settings}, func(t *testing.T, w *nodetest.World) {
+				d := beginSweep(t, w, documents)
+				for i := range 8 {
+					reply := d.Text("SETRANGE", "large:"+strconv.Itoa(i), "70000", "x")
+					require.NotContains(t, reply, "OOM", settings)
+				}
+				assert.Zero(t, infoFigure(t, d, "evicted_keys"), settings)
+			})
+		}
+	}
+}
