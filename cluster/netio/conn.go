@@ -366,7 +366,6 @@ func (c *conn) readPlain() error {
 
 // run runs the commands that the last n bytes have completed, and writes the replies.
 func (c *conn) run(n int) {
-	c.srv.loops.stir()
 	c.restoreSocket()
 	c.out.wrote = false
 	c.client.Filled(n)

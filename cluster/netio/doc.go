@@ -36,8 +36,7 @@
 //
 // A client that has left its loop returns after 64 reads without such a need, and with TLS after a second at the
 // latest. A loop never blocks, and lets other goroutines run once a millisecond. While it is busy it does not sleep
-// between two requests, but pauses for 50 us. For a single busy client it waits in the kernel, without the Go
-// scheduler. Package turn makes these decisions.
+// between two requests, but pauses for 50 us. Package turn makes these decisions.
 //
 // There is a loop for each processor, but new clients enter the first one that has little to do. Two loops with 25 clients each took
 // 17 to 50 % more processor time than one with 50, because they sleep and wake up more often. A loop that is busy for 90 % of the time

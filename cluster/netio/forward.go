@@ -60,7 +60,6 @@ func (p *Peers) SetServer(s *Server) {
 
 // Forward implements peer.Links.
 func (p *Peers) Forward(address string, proto int8, command []byte, waits bool, reply func(answer []byte, sent bool, err error)) (end func(how string)) {
-	p.stir()
 	var id *atomic.Int64
 	if waits {
 		id = new(atomic.Int64)
@@ -227,7 +226,6 @@ func (l *line) Forward(proto int8, commands []byte, n int, reply func(answer []b
 		reply(nil, false, net.ErrClosed)
 		return
 	}
-	l.peers.stir()
 	l.peers.wg.Go(func() {
 		l.mu.Lock()
 		answer, sent, err := l.forward(proto, commands, n)

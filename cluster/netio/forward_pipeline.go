@@ -48,7 +48,6 @@ func (l *line) step(piece []byte, limit time.Duration, n int, received func([]by
 		received(piece, l.unread.Left > 0, net.ErrClosed)
 		return
 	}
-	p.stir()
 	p.wg.Go(func() {
 		ctx, cancel := context.WithTimeout(p.patienceWith(l.address), limit+time.Duration(n-1)*timePerCommand)
 		defer cancel()

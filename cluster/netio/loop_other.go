@@ -17,7 +17,6 @@ type loops struct{}
 
 func (*loops) prepare(*Server) {}
 func (*loops) stop()           {}
-func (*loops) stir()           {}
 
 func (c *conn) mayJoin() bool { return false }
 func (c *conn) calmed() bool  { return false }

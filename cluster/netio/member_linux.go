@@ -158,9 +158,8 @@ func (c *conn) setSocket(nc net.Conn) {
 
 // loops are the loops of a server, one for each processor. They start with the first client or peer.
 type loops struct {
-	srv     *Server
-	number  int          // of loops
-	stirred atomic.Int64 // when a connection with a goroutine has last had input, in nanoseconds since began
+	srv    *Server
+	number int // of loops
 
 	mu      sync.Mutex
 	all     []*loop
@@ -203,13 +202,6 @@ func (s *loops) first() *loop {
 		return nil
 	}
 	return s.all[0]
-}
-
-// stir notes that a connection with a goroutine has input. Such connections need a processor that asks the runtime's poller.
-func (s *loops) stir() {
-	if now := int64(time.Since(s.began)); now-s.stirred.Load() > int64(time.Millisecond) {
-		s.stirred.Store(now)
-	}
 }
 
 // choose gives a client a seat in a loop, unless it has one. It returns false if there are no loops.
@@ -280,7 +272,6 @@ func (l *loop) leave(c *conn) {
 		return
 	}
 	m.left, m.calm = true, calmRounds
-	l.srv.loops.stir()
 	go c.resume(fd)
 }
 

@@ -129,12 +129,9 @@ func hungUp(fd uintptr) bool {
 const edges = syscall.EPOLLIN | syscall.EPOLLRDHUP | 1<<31 // EPOLLET, which package syscall defines as a negative number
 
 // pollFD returns the number of events that wait in an epoll descriptor, at most len(events).
-func pollFD(fd int, events []syscall.EpollEvent) int { return waitFD(fd, events, 0) }
-
-// waitFD is pollFD after a wait for the first event, which lasts for whole milliseconds at most. The call is raw, so the goroutine keeps its
-// processor.
-func waitFD(fd int, events []syscall.EpollEvent, limit time.Duration) int {
-	n, _, errno := syscall.RawSyscall6(syscall.SYS_EPOLL_PWAIT, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(events))), uintptr(len(events)), uintptr(limit.Milliseconds()), 0, 0)
+func pollFD(fd int, events []syscall.EpollEvent) int {
+	first, most := unsafe.SliceData(events), uintptr(len(events))
+	n, _, errno := syscall.RawSyscall6(syscall.SYS_EPOLL_PWAIT, uintptr(fd), uintptr(unsafe.Pointer(first)), most, 0, 0, 0)
 	if errno != 0 {
 		return 0
 	}

@@ -10,19 +10,15 @@ import (
 // Many clients that send one command at a time make a loop sleep after every few requests. To sleep and to be woken then takes more
 // time than the requests. So a busy loop pauses for some microseconds instead, while further requests arrive. The clients gain, too:
 // they do not have to wake the server.
-//
-// A loop that has just served a client lingers instead of sleeping: it waits in the kernel, as a server in C does, and not in the Go scheduler,
-// which needs five system calls for that.
 type Pace struct {
 	Logged  bool // the node has a log, so that each turn costs as much as many requests
-	Alone   bool // no other goroutine waits for input, so the loop may keep its processor while it waits
 	Clients int  // the number of connections
 
 	// Due is the time until some work is due without an event, or 0. The loop pauses for that long instead of sleeping.
 	Due time.Duration
 
-	active time.Duration // the last turn with events
-	dense  bool          // the one before it was less than LingerTime earlier
+	// Deprecated: A loop never lingers.
+	Alone bool
 
 	began   time.Duration // of the present window
 	yielded time.Duration
@@ -46,7 +42,6 @@ const (
 	Yield                 // let other goroutines run first
 	Pause                 // wait for Pace.Due or else for PauseTime, without letting go of the processor
 	Sleep                 // wait for the next event, and then call Slept
-	Linger                // wait for the next event for LingerTime without letting go of the processor, and then call Lingered
 )
 
 const (
@@ -59,9 +54,6 @@ const (
 
 // PauseTime is the length of a pause. Longer pauses save more time, but clients wait longer for their replies.
 const PauseTime = 50 * time.Microsecond
-
-// LingerTime is the longest time for which a loop lingers.
-const LingerTime = time.Millisecond
 
 // With a log, a loop pauses if it has loggedClients, and loggedEvents in a window.
 const (
@@ -83,7 +75,6 @@ func (p *Pace) Turn(now time.Duration, events int, more bool) Break {
 	p.served += events
 	if events > 0 {
 		p.paused = false
-		p.Heard(now)
 	}
 	if past := now - p.began; past >= window {
 		senders := bits.OnesCount64(p.senders)
@@ -113,27 +104,17 @@ func (p *Pace) Turn(now time.Duration, events int, more bool) Break {
 		p.paused = true
 		p.idle += PauseTime
 		return Pause
-	case p.Alone && p.dense && now-p.active < LingerTime:
-		return Linger
 	case events > 0 && !p.Logged:
 		return Continue
 	}
 	return Sleep
 }
 
-// Heard reports a turn with events of peers or of the disk only, before Turn. They let a loop linger, as a busy follower should, but not pause.
-func (p *Pace) Heard(now time.Duration) { p.dense, p.active = now-p.active < LingerTime, now }
-
 // Slept reports that the loop has slept. Other goroutines could run meanwhile.
 func (p *Pace) Slept(from, to time.Duration) {
-	p.Lingered(from, to)
-	p.yielded = to
-}
-
-// Lingered reports that the loop has lingered.
-func (p *Pace) Lingered(from, to time.Duration) {
 	p.asleep += to - from
 	p.idle += to - from
+	p.yielded = to
 }
 
 const (

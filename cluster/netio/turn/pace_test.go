@@ -56,46 +56,6 @@ func TestOnlyABusyLoopPauses(t *testing.T) {
 	}
 }
 
-func TestALoopLingersOnlyForAClientThatReturnsSoon(t *testing.T) {
-	for _, tt := range []struct {
-		name    string
-		alone   bool
-		gap     time.Duration // between two requests
-		lingers bool
-	}{
-		{"a busy client", true, 100 * time.Microsecond, true},
-		{"a slow client", true, 5 * LingerTime, false},
-		{"other goroutines wait for input", false, 100 * time.Microsecond, false},
-	} {
-		p, now, lingered := Pace{Alone: tt.alone, Clients: 1}, time.Second, false
-		for range 100 {
-			lingered = lingered || p.Turn(now, 1, false) == Linger || p.Turn(now, 0, false) == Linger
-			p.Slept(now, now+tt.gap)
-			now += tt.gap
-		}
-		if lingered != tt.lingers {
-			t.Errorf("%s: lingered: %t", tt.name, lingered)
-		}
-		if p.Turn(now+LingerTime, 0, false) != Sleep {
-			t.Errorf("%s: a loop without clients does not sleep", tt.name)
-		}
-	}
-}
-
-func TestALoopLingersOnlyForAPeerThatReturnsSoon(t *testing.T) {
-	for gap, want := range map[time.Duration]Break{100 * time.Microsecond: Linger, 5 * LingerTime: Sleep} {
-		p, now := Pace{Logged: true, Alone: true, Clients: loggedClients}, time.Second
-		for i := range 100 {
-			p.Heard(now)
-			if got := p.Turn(now, 0, false); i > 0 && got != want {
-				t.Fatalf("a message every %v: break %d after message %d, want %d", gap, got, i, want)
-			}
-			p.Slept(now, now+gap)
-			now += gap
-		}
-	}
-}
-
 func TestALoopPausesForManySendersAndNeverForOne(t *testing.T) {
 	const gap = 25 * time.Microsecond
 	for _, logged := range []bool{false, true} {

@@ -1,0 +1,23 @@
+package turn
+
+import "time"
+
+// Linger is a wait in the kernel for LingerTime at most.
+//
+// Deprecated: Pace.Turn never returns it, because the timeout costs more than a sleep.
+const Linger = Sleep + 1
+
+// LingerTime is the length of Linger.
+//
+// Deprecated: A loop never lingers.
+const LingerTime = time.Millisecond
+
+// Heard reports a turn with events of peers or of the disk only.
+//
+// Deprecated: Such turns do not change the pace.
+func (p *Pace) Heard(time.Duration) {}
+
+// Lingered reports that the loop has lingered.
+//
+// Deprecated: Use Slept.
+func (p *Pace) Lingered(from, to time.Duration) { p.Slept(from, to) }
