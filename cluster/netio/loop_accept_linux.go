@@ -110,7 +110,10 @@ func (l *loop) pollLoan(o *loan, op int) {
 // acceptSome accepts connections from the borrowed listener. It leaves all errors to the listener's goroutine.
 func (l *loop) acceptSome() {
 	o := l.loan.Load()
-	for n := 0; o != nil && n < turnAccepts; n++ {
+	if o == nil {
+		return
+	}
+	for range turnAccepts {
 		if !l.srv.loopsAccept() {
 			l.pollLoan(o, syscall.EPOLL_CTL_DEL)
 			return
@@ -127,6 +130,7 @@ func (l *loop) acceptSome() {
 			return
 		}
 	}
+	l.behind = true
 }
 
 // welcome does the work of Server.start and conn.serve for a connection that the loop has accepted.

@@ -104,7 +104,7 @@ func (p *Pace) Turn(now time.Duration, events int, more bool) Break {
 		p.paused = true
 		p.idle += PauseTime
 		return Pause
-	case events > 0 && !p.Logged:
+	case events > 1 && !p.Logged: // a single request is rarely followed by another so soon
 		return Continue
 	}
 	return Sleep
