@@ -32,7 +32,7 @@
 //	          <-- tracks keys, is paused, does not take its replies, runs a long command ---
 //
 // Subscribers and blocked clients stay in their loop. Each gets the messages of a turn in one write, before the replies
-// to the clients of that loop that have caused them. While many clients connect, the first loop accepts them: see loan.
+// to the clients of that loop that have caused them. While clients keep connecting, the first loop accepts them: see loan.
 //
 // A client that has left its loop returns after 64 reads without such a need, and with TLS after a second at the
 // latest. A loop never blocks, and lets other goroutines run once a millisecond. While it is busy it does not sleep

@@ -6,32 +6,33 @@ import (
 	"syscall"
 	"time"
 
+	"duva/cluster/internal/outbound"
 	"duva/cluster/netio/internal/accept"
 	"duva/cluster/netio/turn"
 )
 
-// Some applications connect for each request. While they do, the goroutine of a listener lends it to the first loop,
-// where a connection needs neither a goroutine nor a net.Conn. The goroutine takes the listener back if the loop does
-// not keep up, so a script that occupies the loop cannot lock out the client that wants to kill it.
+// Some applications connect for each page. So after a connection, the goroutine of a listener lends it to the first
+// loop, where further ones need neither a goroutine nor a net.Conn. The goroutine takes the listener back if the loop
+// does not keep up, so a script that occupies the loop cannot lock out the client that wants to kill it.
 
 const (
-	// A listener is lent after rushClients connections, each within rushTime of the last. It returns if the loop has
-	// not emptied its backlog for rushTime.
-	rushClients = 32
-	rushTime    = 20 * time.Millisecond
+	// loanTime is the time after which a listener returns, unless the loop has emptied its backlog meanwhile.
+	loanTime = 100 * time.Millisecond
 
 	// turnAccepts is the number of connections that a loop accepts before it serves its clients again.
 	turnAccepts = 64
 
-	// rushPause replaces turn.PauseTime meanwhile, if the node has a log. Clients that connect for each request send it
-	// far apart, so with the usual pause nearly each read would need a confirmation of its own.
-	rushPause = 3 * turn.PauseTime
+	// rushPause replaces turn.PauseTime for rushPauses after a connection, if the node has a log. Clients that connect
+	// for each request send it far apart, so with the usual pause nearly each read would need a confirmation of its own.
+	rushPause  = 3 * turn.PauseTime
+	rushPauses = 4
 )
 
 // loan is a listener from which a loop accepts connections.
 type loan struct {
 	socket  accept.Socket
-	drained atomic.Bool // the loop has emptied the backlog since the goroutine last looked
+	refused chan struct{} // has a value when the loop has ceased to accept
+	drained atomic.Bool   // the loop has emptied the backlog since the goroutine last looked
 }
 
 // starter returns the function that serves each connection which the goroutine of a listener accepts.
@@ -40,27 +41,21 @@ func (s *Server) starter(l net.Listener) func(net.Conn) {
 	if !ok {
 		return s.start
 	}
-	last, rush := time.Now(), 0
 	return func(nc net.Conn) {
 		s.start(nc)
-		if time.Since(last) > rushTime {
-			rush = 0
-		}
-		last = time.Now()
-		rush++
-		if rush%rushClients == 0 && s.loopsAccept() {
+		if s.loopsAccept() {
 			s.lend(tcp)
 		}
 	}
 }
 
-// loopsAccept reports whether a loop may accept the next connection. Strangers and full servers need Server.start.
+// loopsAccept reports whether a loop may accept the next connection. A full server needs Server.start.
 func (s *Server) loopsAccept() bool {
 	if s.node.Congested() { // see acceptPace
 		return false
 	}
 	most := int64(s.node.Config().MaxClients)
-	return (most <= 0 || s.count.Load() < most) && s.node.Users().Default().Open() && !s.node.RunsScript()
+	return (most <= 0 || s.count.Load() < most) && !s.node.RunsScript()
 }
 
 // lend lets the first loop accept the connections of a listener, and returns when it has ceased to.
@@ -70,9 +65,14 @@ func (s *Server) lend(listener *net.TCPListener) {
 		return
 	}
 	defer s.loops.giveBack(o)
-	time.Sleep(rushTime)
-	for o.drained.Swap(false) {
-		time.Sleep(rushTime)
+	for lent := true; lent; lent = o.drained.Swap(false) {
+		select {
+		case <-o.refused:
+			return
+		case <-s.running.Done():
+			return
+		case <-time.After(loanTime - s.node.System().Elapsed()%loanTime): // the node wakes for its sweeps then anyway
+		}
 	}
 }
 
@@ -81,7 +81,7 @@ func (s *loops) borrow(listener *net.TCPListener) *loan {
 	s.mu.Lock() // so that the loop does not end
 	defer s.mu.Unlock()
 	raw, err := listener.SyscallConn()
-	o := &loan{socket: accept.Socket{Raw: raw}}
+	o := &loan{socket: accept.Socket{Raw: raw}, refused: make(chan struct{}, 1)}
 	if err != nil || !s.start() || !s.all[0].loan.CompareAndSwap(nil, o) {
 		return nil
 	}
@@ -115,22 +115,29 @@ func (l *loop) acceptSome() {
 	}
 	for range turnAccepts {
 		if !l.srv.loopsAccept() {
-			l.pollLoan(o, syscall.EPOLL_CTL_DEL)
+			l.refuseLoan(o)
 			return
 		}
 		accepted, err := o.socket.Accept(keepAlive(l.srv.node.Config()))
 		switch err {
 		case nil:
+			l.rushed = rushPauses
 			l.welcome(accepted)
 		case syscall.EAGAIN:
 			o.drained.Store(true)
 			return
 		default:
-			l.pollLoan(o, syscall.EPOLL_CTL_DEL)
+			l.refuseLoan(o)
 			return
 		}
 	}
 	l.behind = true
+}
+
+// refuseLoan leaves the next connection to the goroutine of the listener.
+func (l *loop) refuseLoan(o *loan) {
+	l.pollLoan(o, syscall.EPOLL_CTL_DEL)
+	outbound.Signal(o.refused)
 }
 
 // welcome does the work of Server.start and conn.serve for a connection that the loop has accepted.
@@ -142,7 +149,6 @@ func (l *loop) welcome(accepted accept.Conn) {
 		return
 	}
 	c := s.conn(nil, accepted.Remote, accepted.Local)
-	c.stranger = false // if a password has just been set, the session still asks for it; makeRoom needs a net.Conn
 	if !s.loops.choose(c) || !s.enter(c) {
 		closeFD(fd)
 		return

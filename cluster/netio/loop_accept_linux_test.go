@@ -32,27 +32,57 @@ func TestALoopAcceptsClients(t *testing.T) {
 	n.until("forget the client", func() bool { return n.server.count.Load() == 0 })
 }
 
-func TestALoopLeavesStrangersAndSurplusClientsInTheBacklog(t *testing.T) {
-	for _, settings := range [][]string{{"--maxclients", "1"}, {"--requirepass", "secret"}} {
-		n := startNode(t, "tcp", settings...)
-		n.dial().do("PING")
-		dial(t, "tcp", n.lentListener().Addr().String())
-		l := n.server.loops.first()
-		for range 2 { // the second turn begins after the connection
-			l.ring()
-			n.until("take a turn", func() bool { return !l.rung.Load() })
-		}
-		assert.EqualValues(t, 1, n.server.count.Load(), settings)
+func TestALoopLeavesSurplusClientsToTheGoroutineOfTheListener(t *testing.T) {
+	n := startNode(t, "tcp", "--maxclients", "1")
+	address := n.lentListener().Addr().String()
+	dial(t, "tcp", address).do("PING")
+	dial(t, "tcp", address)
+	<-n.server.loops.first().loan.Load().refused
+	assert.EqualValues(t, 1, n.server.count.Load())
+}
+
+func TestALoopAcceptsMoreClientsThanFitIntoATurn(t *testing.T) {
+	const clients = 2*turnAccepts - 1
+	n := startOneLoop(t, "tcp")
+	listener := listenAnywhere(t).(*net.TCPListener)
+	for range clients {
+		dial(t, "tcp", listener.Addr().String())
 	}
+	require.NotNil(t, n.server.loops.borrow(listener))
+	n.until("accept all", func() bool { return n.server.count.Load() == clients })
+}
+
+func TestAStrangerInALoopHasTheLimitsOfAnyOther(t *testing.T) {
+	n := startNode(t, "tcp", "--requirepass", "secret", "--maxclients", "3")
+	address := n.lentListener().Addr().String()
+	greedy := dial(t, "tcp", address)
+	greedy.send("*2\r\n$4\r\nAUTH\r\n$1000000\r\n")
+	reply, err := io.ReadAll(greedy)
+	require.NoError(t, err)
+	assert.Contains(t, string(reply), "unauthenticated bulk length")
+	n.until("forget it", func() bool { return n.server.count.Load() == 0 })
+
+	member := dial(t, "tcp", address)
+	require.Equal(t, "+OK\r\n", member.do("AUTH", "secret"))
+	require.Equal(t, "+PONG\r\n", member.do("PING"))
+	stranger := dial(t, "tcp", address)
+	require.Contains(t, stranger.do("GET", "k"), "-NOAUTH")
+	require.True(t, n.server.makeRoom(2))
+	reply, err = io.ReadAll(stranger)
+	require.NoError(t, err)
+	assert.Empty(t, reply)
+	assert.False(t, n.server.makeRoom(1), "a client that has authenticated keeps its place")
+	assert.Equal(t, "+PONG\r\n", member.do("PING"))
 }
 
 func TestAListenerReturnsFromAStalledLoop(t *testing.T) {
+	const clients = 5
 	n := startOneLoop(t, "tcp")
 	n.inOneTurn(func() {
-		for range rushClients + 2 {
+		for range clients {
 			n.dial()
 		}
-		n.until("accept all", func() bool { return n.server.count.Load() == rushClients+2 })
+		n.until("accept all", func() bool { return n.server.count.Load() == clients })
 	})
 }
 
@@ -66,19 +96,24 @@ func TestALoopRefusesOtherHostsInProtectedMode(t *testing.T) {
 	assert.Contains(t, string(reply), "-DENIED")
 }
 
-func TestALoopWithALogPausesLongerWhileItAccepts(t *testing.T) {
+func TestALoopWithALogPausesLongerAfterAConnection(t *testing.T) {
 	for _, tt := range []struct {
-		pace turn.Pace
-		loan *loan
-		want time.Duration
+		pace   turn.Pace
+		rushed int
+		want   time.Duration
 	}{
-		{turn.Pace{Logged: true}, new(loan), rushPause},
-		{turn.Pace{Logged: true}, nil, turn.PauseTime},
-		{turn.Pace{}, new(loan), turn.PauseTime},
-		{turn.Pace{Logged: true, Due: time.Microsecond}, new(loan), time.Microsecond},
+		{turn.Pace{Logged: true}, 1, rushPause},
+		{turn.Pace{Logged: true}, 0, turn.PauseTime},
+		{turn.Pace{}, 1, turn.PauseTime},
+		{turn.Pace{Logged: true, Due: time.Microsecond}, 1, time.Microsecond},
 	} {
-		l := &loop{pace: tt.pace}
-		l.loan.Store(tt.loan)
+		l := &loop{pace: tt.pace, rushed: tt.rushed}
+		l.loan.Store(new(loan))
 		assert.Equal(t, tt.want, l.pauseTime(), "%+v", tt)
 	}
+	l := &loop{pace: turn.Pace{Logged: true}, rushed: rushPauses}
+	for range rushPauses {
+		l.pause()
+	}
+	assert.Equal(t, turn.PauseTime, l.pauseTime(), "one connection does not slow down the other clients for long")
 }
