@@ -129,6 +129,7 @@ type place uint8
 const (
 	elsewhere place = iota // a worker
 	here                   // the goroutine of the sender
+	hereOnly               // the same, but a worker runs the messages that arrive meanwhile
 	next                   // a goroutine that has just run a turn
 )
 
@@ -167,6 +168,8 @@ func (a *actor[M]) send(m M, timer bool, at place) {
 		switch at {
 		case here:
 			a.drain(false)
+		case hereOnly:
+			a.run(runner{budget: 1})
 		case next:
 			a.sys.follow(&a.mailbox)
 		default:

@@ -25,8 +25,10 @@ type runner struct {
 }
 
 // drain runs the messages that wait in b on the caller's stack. The caller owns the token. alone is true for a worker.
-func (b *mailbox) drain(alone bool) {
-	r := runner{budget: foreignMax, alone: alone}
+func (b *mailbox) drain(alone bool) { b.run(runner{budget: foreignMax, alone: alone}) }
+
+// run is drain with the budget of a runner.
+func (b *mailbox) run(r runner) {
 	defer r.guard()
 	r.turns(b)
 	r.drain(b.sys)

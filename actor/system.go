@@ -38,9 +38,10 @@ type System struct {
 	exit    func(status int)
 	clock   func() time.Time // nil: time.Now
 
-	workers workers
-	batches batches
-	ledger  ledger
+	workers  workers
+	batches  batches
+	ledger   ledger
+	instants instants
 
 	makeYielder sync.Once
 	yielder     *yielder

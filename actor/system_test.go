@@ -193,6 +193,24 @@ func TestTimersReachAFullMailbox(t *testing.T) {
 	assert.Equal(t, 0, sys.Stats(nil)[0].Waiting)
 }
 
+func TestABusyActorDelaysNoOtherMessageOfItsInstant(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		sys := newSystem(t)
+		a, b := spawn(sys, "a"), spawn(sys, "b")
+		fired := make(chan time.Duration, 2)
+		release := make(chan struct{})
+		defer close(release)
+		actor.AtMultiple(sys, time.Minute, a, func() {
+			fired <- sys.Elapsed()
+			a.Tell(func() { <-release })
+		})
+		actor.AtMultiple(sys, time.Minute, b, func() { fired <- sys.Elapsed() })
+		assert.Equal(t, []time.Duration{time.Minute, time.Minute}, []time.Duration{<-fired, <-fired})
+		actor.AtMultiple(sys, time.Minute, b, func() { fired <- sys.Elapsed() })
+		assert.Equal(t, 2*time.Minute, <-fired)
+	})
+}
+
 func TestStoppedTimerDoesNotFire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // uses a virtual clock
 		sys := newSystem(t)
