@@ -131,3 +131,15 @@ func TestHugeOffsetDoesNotHideOtherDemandOfItsBatch(t *testing.T) {
 	assert.Equal(t, refused+refused, converse(c, "SETRANGE a 9223372036854775807 v\r\nSETRANGE b 5242880 v\r\n"))
 	assert.Equal(t, ":1\r\n", converse(c, "EXISTS k\r\n"), "no key is evicted for a value that cannot fit")
 }
+
+func TestOnlyInputBeyondTheSlackObstructsAClientOfAFullCache(t *testing.T) {
+	for bytes, want := range map[int]bool{100_000: false, 2_000_000: true} {
+		c := newFullCache(t, nil, "SET")
+		command := resp.AppendCommandString(nil, "SET", "large", strings.Repeat("v", bytes))
+		c.holdAllAndWait(func() { // so that no sweep evicts for the input
+			c.client.chargeInput(len(command))
+			require.Greater(t, c.memory.counted(32<<20), int64(32<<20))
+			assert.Equal(t, want, c.client.exceeds() != 0, "%d bytes", bytes)
+		})
+	}
+}
