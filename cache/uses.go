@@ -20,6 +20,7 @@ import (
 type UseTime struct {
 	At          Millis // when they ended; 0: they end when the items are loaded, so a downtime does not count
 	TickSeconds uint32 // unless 0, the idle times are ages under LHD times this factor, as in files of 0.7.0
+	TickMillis  uint32 // unless 0, the recent duration of a tick of LHD when they were measured
 }
 
 // useClock is an instant at which uses are measured. With the zero value, items have none.
@@ -33,7 +34,8 @@ func (st *store) useClock(now Millis) useClock {
 	if st.lhd == nil {
 		return useClock{UseTime: UseTime{At: now}}
 	}
-	return useClock{UseTime{At: now}, st.lhd.shared, st.lhd.shared.tick()}
+	model := st.lhd.shared
+	return useClock{UseTime{At: now, TickMillis: uint32(model.tickMillis.load())}, model, model.tick()}
 }
 
 // KeepUses gives the items of a new cut their Cursor.Use. The caller still holds the owners.
@@ -130,10 +132,16 @@ func (t UseTime) ticks(use rdb.Use) uint32 {
 		return uint32(use.Ticks)
 	case !use.HasIdle:
 		return lhd.TurnTicks * lfuInitial / (uint32(use.Freq) + 1)
-	case t.TickSeconds == 0:
-		return uint32(4 * math.Sqrt(float64(use.Idle)))
+	case t.TickSeconds != 0:
+		return use.Idle / t.TickSeconds
 	}
-	return use.Idle / t.TickSeconds
+	ticks := 4 * math.Sqrt(float64(use.Idle))
+	// By the root alone, all keys of a cache that turns over in seconds would soon seem equally old. The pace may be
+	// that of a burst or a pause, so it only adds to the root, which keeps the order.
+	if t.TickMillis != 0 {
+		ticks += min(1000*float64(use.Idle)/float64(t.TickMillis), oldestTick/2)
+	}
+	return uint32(ticks)
 }
 
 // The sizes of a use in Items, and in the lists of AppendUses, where it ends before Ticks:

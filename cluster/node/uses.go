@@ -15,6 +15,9 @@ import (
 // auxTick is the name of the field with cache.UseTime.TickSeconds, which only files of 0.7.0 have.
 const auxTick = "duva-tick"
 
+// auxTickMillis is the name of the field of a dump with cache.UseTime.TickMillis.
+const auxTickMillis = "duva-tick-ms"
+
 // evictsByUse reports whether the policy depends on the uses of the keys.
 func evictsByUse(cfg *config.Config) bool {
 	order := evictionOf(cfg).Order

@@ -82,6 +82,7 @@ func (c *client) prepareEvent() {
 	if c.event.has(setsPolicy) {
 		c.configure("maxmemory-policy", c.earlierPolicy, c.mode.all())
 	}
+	c.site.pause(hintTime) // until the next report of a node, the leaders keep to its former limit
 }
 
 // beginEvent starts the operator.
