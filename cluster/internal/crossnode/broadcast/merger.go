@@ -366,11 +366,21 @@ func (g *Merger) nextStream() (s *stream, circular bool) {
 // process, because no subscriber here can miss that.
 func (g *Merger) awaitedCause(m *Message) (_ Cause, waits bool) {
 	for _, c := range m.Causes {
-		if g.streamWith(c) != nil || c.Noted >= 0 && g.lacks(c) {
+		if (g.streamWith(c) != nil || c.Noted >= 0 && g.lacks(c)) && !g.precedesStream(m, c.Stream) {
 			return c, true
 		}
 	}
 	return Cause{}, false
+}
+
+// precedesStream reports whether a log has a message before the first one that waits in a stream. Then the rest of that
+// stream was sent after the write of the message. Its sender has only followed that rest for other clients, before it
+// got to send the message, and both streams would wait for each other.
+func (g *Merger) precedesStream(m *Message, id uint64) bool {
+	return m.placed() && slices.ContainsFunc(g.streams, func(s *stream) bool {
+		first := s.waiting[0]
+		return s.id == id && first.placed() && first.Place.Shard == m.Place.Shard && m.Place.before(first.Place)
+	})
 }
 
 // streamWith returns the stream in which a cause or an earlier message waits, or nil.

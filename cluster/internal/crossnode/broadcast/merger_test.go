@@ -147,6 +147,16 @@ func TestMergerKeepsTheOrderOfTheLogAndOfEachStream(t *testing.T) {
 	}
 }
 
+func TestTheMessageOfAWriteAwaitsNoCauseThatWasSentAfterALaterWrite(t *testing.T) {
+	for steps, want := range map[string]string{
+		"B:2<A1 A:3":     "2 3",
+		"A:3 B:2<A2 A:x": "2 3 x",
+		"B:2<A2 A:x A:3": "x 2 3",
+	} {
+		assert.Equal(t, want, newListeners().play(steps), steps)
+	}
+}
+
 func TestMergerLetsNoMessageOvertakeItsCauses(t *testing.T) {
 	for steps, want := range map[string]string{
 		"A:x B:y<A1":                 "x y",
