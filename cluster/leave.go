@@ -6,6 +6,7 @@ import (
 
 	"duva/actor"
 	"duva/cluster/internal/member/moves"
+	"duva/cluster/peer"
 	"duva/raft"
 )
 
@@ -14,6 +15,9 @@ const leaveTime = time.Second
 
 // passPeriod is the time between the transfers of two groups. Most transfers are complete by then.
 const passPeriod = 20 * time.Millisecond
+
+// askStops tells that the asking node has begun to stop: see "Stops" in package moves. Nodes of earlier releases refuse it.
+const askStops questionKind = "stops"
 
 // leave asks the member actor to transfer the leadership of all groups. done is called when clients know the next leaders,
 // but no later than storesTime, leaveTime and the setting shutdown-delay allow.
@@ -49,6 +53,11 @@ func (m *Member) flushMessages(done func()) {
 func (a *memberActor) leaveAll(done func()) {
 	a.life.leaving = true
 	a.publish() // the node is no longer ready
+	if len(a.topo.Present()) > 1 {
+		for _, address := range a.routes.Peers {
+			a.ask(address, question{Kind: askStops}, func(peer.Identity, answer, error) {})
+		}
+	}
 	a.passLeads(moves.Transferable(a.known()), 0, done)
 }
 

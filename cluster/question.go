@@ -140,6 +140,11 @@ func (a *memberActor) answer(q asked) {
 			a.release(r.Group, func() { q.reply(encode(answer{})) })
 			return
 		}
+	case askStops:
+		out = answer{}
+		if !stranger {
+			a.mover.NoteStop(q.from.Node, a.now())
+		}
 	case askMeasures:
 		if stranger {
 			break

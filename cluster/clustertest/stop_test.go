@@ -142,6 +142,42 @@ func TestScenarioAStoppingNodeSpreadsItsShards(t *testing.T) {
 	})
 }
 
+// Redisson closes its connections to a master whose slots are all new, and never opens them again. It compares readings
+// of CLUSTER NODES that are seconds apart, so each moment counts.
+func TestScenarioNoMasterExchangesAllItsShardsInRollingRestarts(t *testing.T) {
+	simtest.Slow(t)
+	for _, p := range []Plan{{Servers: 3, Shards: 12}, {Servers: 3, Shards: 3}, {Servers: 5, Shards: 12}} {
+		p.Factor = 3
+		runQuiet(t, p, func(t *testing.T, w *World) {
+			w.until(restWithin, func() string { return w.unrest() + w.uneven() })
+			places := w.topology().Shards
+			var watch func()
+			watch = func() {
+				inherits, owns := map[*server]bool{}, map[*server]bool{}
+				for shard := range p.Shards {
+					if s := w.leaderOf(shard); s != nil {
+						own := places[shard].Preferred() == s.member.Self().Node
+						inherits[s], owns[s] = inherits[s] || !own, owns[s] || own
+					}
+				}
+				for _, s := range w.servers {
+					if inherits[s] && !owns[s] {
+						w.Failf("%s leads only the shards of other nodes, with %d servers", s.name, p.Servers)
+					}
+				}
+				w.After(20*time.Millisecond, watch)
+			}
+			watch()
+			for _, s := range w.servers {
+				w.ask(s, "CONFIG", "SET", "shutdown-delay", "300")
+			}
+			for _, s := range slices.Concat(w.servers, w.servers) {
+				w.restartGently(s)
+			}
+		})
+	}
+}
+
 // The node with the fewest shards stops, too, so it refuses them.
 func TestScenarioAStoppingNodePassesOverAnotherThatStops(t *testing.T) {
 	const shards = 12

@@ -21,7 +21,7 @@ const (
 	prompt   = 250 * millisecond    // after about this time without a message from the leader, others want to lead. Idle members answer 50 ms later
 )
 
-// Group is the knowledge of a leader about its group. Observe sets all fields but Member.MayReturn.
+// Group is the knowledge of a leader about its group. Observe sets all fields but Member.MayReturn and Member.Awaited.
 type Group struct {
 	Now     raft.Time
 	Self    raft.ReplicaID // the leader
@@ -40,6 +40,9 @@ type Member struct {
 
 	// MayReturn says that the group is in memory, and that the member's node is not known to have ended. Observe clears it.
 	MayReturn bool
+
+	// Awaited says that the member need not prove itself before it leads, because another node is stopping. Observe clears it.
+	Awaited bool
 }
 
 // Observe updates the group with the leader's present knowledge. A new leader begins with an empty Group.
@@ -116,6 +119,7 @@ type Step struct {
 //  6. Remove a voter that is not wanted, once all wanted ones vote. If it leads, transfer the leadership first.
 //  7. Transfer the leadership to the preferred leader, once it has kept up for some seconds and no member is being filled.
 //     On busy machines, whose pauses cause elections, this takes twice as long, and half a minute if they are overloaded.
+//     A member that is Awaited only has to keep up now.
 //
 // No step leaves the group without a majority of voters that are alive and have caught up. For rule 6 they must have answered since
 // the last change: a group of three that shrinks has two voters for a moment, and needs them both.
@@ -286,6 +290,9 @@ func preferred(g *Group) (Step, bool) {
 			m := g.member(w.Node)
 			if m == nil || !m.Voter || m.Replica == g.Self || m.Well == 0 {
 				break
+			}
+			if m.Awaited {
+				return stepFor(Transfer, m)
 			}
 			if m.Calm != 0 && g.Now-m.Calm >= calmFor || g.Now-m.Well >= busyFor || g.Now-m.Votes >= longFor && g.Now-m.Well >= briefly {
 				return stepFor(Transfer, m)

@@ -19,6 +19,16 @@
 // and answers when those in flight have ended. The removal proceeds after any end of the question, because a node that
 // is slow or has an older release must not prevent it.
 //
+// # Stops
+//
+// A restarted node is ready some seconds before its own shards return, which are those that prefer it as their leader.
+// If it inherited the shards of the next node meanwhile, it would later exchange all its slots, and Redisson would close
+// its connections to it for good. So a node that leads any shard should lead one of its own:
+//
+//   - When a node stops, all others return the shards that they have inherited at once.
+//   - The stopping node does so too, before it passes on its own.
+//   - It chooses a node that still waits for its shards only if no other one keeps up.
+//
 // # Design
 //
 // No node coordinates a move, so none has to survive it. All state here only sets the pace, and a new leader begins

@@ -30,6 +30,7 @@ const (
 type Mover struct {
 	groups       []group
 	nextTransfer time.Duration // its earliest time
+	stop         stop          // the last one of another node
 }
 
 // group is the state of the moves of one group.
@@ -90,6 +91,7 @@ func (m *Mover) Next(f Facts, g raft.Group) Order {
 		return Order{}
 	}
 	state.observe(f, r)
+	m.stop.hurry(&state.seen, f.Now)
 	if f.Now < state.busyUntil || r.View.Version != r.View.Committed {
 		return Order{}
 	}

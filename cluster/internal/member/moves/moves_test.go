@@ -1,7 +1,9 @@
 package moves
 
 import (
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 
@@ -95,4 +97,53 @@ func TestAMemberInMemoryMayReturnUntilItIsForgotten(t *testing.T) {
 		assert.Equal(t, inMemory, g.seen.Members[1].MayReturn)
 		assert.False(t, g.seen.Members[2].MayReturn)
 	}
+}
+
+// prefer makes a node the preferred leader of a shard.
+func prefer(n *groupstest.Node, shard int, node raft.NodeID) {
+	want := n.Topology.Shards[shard].Want
+	i := slices.Index(want, topology.Want{Node: node, Voter: true})
+	want[0], want[i] = want[i], want[0]
+}
+
+// keepUp lets all members of a shard's group answer its leader.
+func keepUp(n *groupstest.Node, shard int) {
+	r := &n.Reports[groups.Of(shard)]
+	r.Members = nil
+	for _, m := range r.Config.Members {
+		r.Members = append(r.Members, raft.MemberStatus{Member: m, Caught: true, Heard: raft.Time(n.Now)})
+	}
+}
+
+func TestAShardReturnsAtOnceWhenAThirdNodeStops(t *testing.T) {
+	for _, tt := range []struct {
+		stops raft.NodeID
+		ago   time.Duration
+		want  placement.StepKind
+	}{
+		{groupstest.C, 0, placement.Transfer},
+		{groupstest.C, returnTime, placement.None},
+		{groupstest.B, 0, placement.None},
+	} {
+		n, m := groupstest.NewNode(2), new(Mover)
+		prefer(n, 0, groupstest.B)
+		keepUp(n, 0)
+		m.NoteStop(tt.stops, n.Now-tt.ago)
+		assert.Equal(t, tt.want, m.Next(hearing(n), groups.Of(0)).Kind, "%+v", tt)
+	}
+}
+
+func TestAStoppingNodeReturnsInheritedShardsFirstAndPassesOverAWaitingNode(t *testing.T) {
+	const b, c raft.ReplicaID = 2, 3
+	n, m := groupstest.NewNode(3), new(Mover)
+	prefer(n, 1, groupstest.B)
+	prefer(n, 2, groupstest.C)
+	n.Follow(groups.Of(1))
+	for _, shard := range []int{0, 2} {
+		keepUp(n, shard)
+		m.Next(hearing(n), groups.Of(shard))
+	}
+	assert.Equal(t, []raft.Group{groups.Of(2), groups.Meta, groups.Of(0)}, Transferable(n.Facts()))
+	assert.Equal(t, c, m.Successor(n.Facts(), groups.Of(2)))
+	assert.Equal(t, b, m.Successor(n.Facts(), groups.Of(0)), "C leads fewer shards, but none of its own")
 }
