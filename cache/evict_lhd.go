@@ -7,6 +7,7 @@ import (
 	"unsafe"
 
 	"duva/cache/internal/lhd"
+	"duva/cache/internal/prefix"
 )
 
 // lhdStore connects the items of one store with the policy LeastHitDensity, which package lhd explains.
@@ -173,6 +174,8 @@ func (l *lhdStore) heard(r *heardRead, s *place) {
 		state, tagged := l.state(s)
 		if !tagged || !state.JustWritten(l.shared.tick()) || !l.hitBeforeWrite(r, s) {
 			l.hit(s)
+		} else if read, _ := l.state(s); read.Written(l.shared.tick()).Unread() {
+			l.setState(s, state) // it has the kind
 		}
 	}
 }
@@ -190,21 +193,32 @@ func (l *lhdStore) hitBeforeWrite(r *heardRead, s *place) (counted bool) {
 
 // created gives a new item its state. bytes is the length of its value.
 func (l *lhdStore) created(db int, k *Key, s *place, bytes int) {
-	l.setState(s, l.history.Returned(historyKey(db, k), l.shared.tick()))
+	l.setWritten(k.Bytes, s, l.history.Returned(historyKey(db, k), l.shared.tick()), bytes)
 	l.progress += lhd.InsertProgress(recordHeader+len(k.Bytes)+bytes, l.meanBytes, l.tickProgress)
 	if l.progress >= l.reportAt {
 		l.report()
 	}
 }
 
-// overwritten records that a command has replaced the value of an item.
-func (l *lhdStore) overwritten(db int, k *Key, s *place) {
+// Each group of prefixes has kinds of its own.
+var _ [lhd.Groups]struct{} = [prefix.Groups]struct{}{}
+
+// setWritten sets the state of an item whose new value has so many bytes.
+func (l *lhdStore) setWritten(key []byte, s *place, state lhd.State, bytes int) {
+	if state.Unread() {
+		state = state.As(lhd.KindOf(l.st.prefixes.shared.small.Load().Group(key), bytes))
+	}
+	l.setState(s, state)
+}
+
+// overwritten records that a command has replaced the value of an item. bytes is the length of the new one.
+func (l *lhdStore) overwritten(db int, k *Key, s *place, bytes int) {
 	now := l.shared.tick()
 	state, tagged := l.state(s)
 	if !tagged {
 		state = lhd.New(now - 1)
 	}
-	l.setState(s, state.Written(now))
+	l.setWritten(k.Bytes, s, state.Written(now), bytes)
 	if state.Age(now) == 0 {
 		return
 	}

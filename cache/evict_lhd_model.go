@@ -105,7 +105,7 @@ func (m *sharedModel) publishTime() {
 
 func (m *sharedModel) update() {
 	m.model.Update(&m.computed)
-	m.computed.PreferRegular(m.turnover.Protection(lhd.RegularGrade, m.model.Now()))
+	m.model.PreferRegular(&m.computed, m.turnover.Protection(lhd.RegularGrade, m.model.Now()))
 	for c, wait := range m.computed {
 		m.waits[c].store(wait)
 	}

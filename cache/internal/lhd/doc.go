@@ -9,14 +9,15 @@
 // policy does not guess, but counts:
 //
 //  1. Each key has a [State] of 22 bits. Its class says how often it was hit, and how long it had been idle before its
-//     last hit. Its age is the time since its last use. Class and age together are its [Cell].
+//     last hit. Before its first hit, the class is its [Kind], which follows from its prefix and its size. Its age is
+//     the time since its last use. Class and age together are its [Cell].
 //  2. A [Model] counts for each cell the hits of its keys, and the time that keys have spent in it. Their quotient is
 //     the rate at which such keys are hit.
 //  3. From these rates follows the wait of each cell: the time that the cache must keep such keys for each hit, if it
 //     gives up on them at the best age. This is the inverse of their Gittins index.
 //  4. Of some random keys, the cache evicts the one with the highest product of wait and size.
 //
-// For example, the keys of a scan all have the class of new keys. They spend much time in its cells and earn no hits,
+// For example, the keys of a scan all have the class of their kind. They spend much time in its cells and earn no hits,
 // so their wait becomes long, and they leave first. In a loop that is larger than the cache, keys are hit only at one
 // high age. Their wait falls as they get older, so the cache keeps the old ones, where LRU would lose them all. A key
 // that was popular and no longer is drifts into old cells, in which hits are rare.
@@ -40,6 +41,9 @@
 //
 // The package is a core. It knows no keys, and its caller supplies the samples. Nothing is stored or replicated: a
 // wrong model costs hits, and never decides a result.
+//
+// The size alone tells no results from rows of the same size, and the prefix alone none whose names are hashes. Each
+// class learns more slowly the more there are, so both are coarse.
 //
 // The model counts misses, and not their cost. It therefore prefers ten small keys to one large one that is hit as
 // often as each of them. S3-FIFO reaches about the same hit rate if all keys have one size, but needs a queue entry for

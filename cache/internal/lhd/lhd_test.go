@@ -38,7 +38,21 @@ func TestABurstCountsAsOneHit(t *testing.T) {
 func TestAKeyThatIsOnlyWrittenLosesItsHits(t *testing.T) {
 	hot := New(0).Hit(1).Hit(2)
 	assert.Equal(t, hot.Cell(2), hot.Written(3).Cell(3), "a write after a read keeps the class")
-	assert.Equal(t, New(5).Cell(5), hot.Written(3).Written(4).Written(5).Cell(5))
+	assert.False(t, hot.Written(3).Written(4).Unread())
+	assert.True(t, hot.Written(3).Written(4).Written(5).Unread())
+}
+
+func TestEachKindOfUnreadKeysHasCellsOfItsOwn(t *testing.T) {
+	cells := map[Cell]bool{}
+	for group := range Groups {
+		for _, bytes := range []int{255, 256, 1024, 1 << 30} {
+			s := New(7).As(KindOf(group, bytes))
+			cells[s.Cell(7)] = true
+			assert.Zero(t, s.Hits())
+			assert.Equal(t, New(7).Hit(9), s.Hit(9), "a hit replaces the kind")
+		}
+	}
+	assert.Len(t, cells, kinds)
 }
 
 func TestAProtectionLastsForAPartOfTheMemory(t *testing.T) {

@@ -1,5 +1,10 @@
 package lhd
 
+import (
+	"math"
+	"slices"
+)
+
 // TurnTicks is the length of a turn: the time in which a cache without hits writes as much as it holds.
 const TurnTicks = 64
 
@@ -105,16 +110,34 @@ const regularHits = 3
 // PreferRegular makes a key that was read regularly, and is due again, wait less than any that was never read and is at
 // least as old. All hits of a polled key come at one age, so by the counts alone it would be hopeless as soon as it is
 // a little late. The preference ends at the age until.
-func (w *Waits) PreferRegular(until uint32) {
-	unread, last := w[ages-1], int(bucket(min(until, tickMask)))
+func (m *Model) PreferRegular(w *Waits, until uint32) {
+	unread, last, common := float32(math.MaxFloat32), int(bucket(min(until, tickMask))), m.commonKinds()
 	for age := ages - 1; age >= 0; age-- {
-		unread = min(unread, w[age])
-		for class := regularHits * gaps; class < classes && age <= last; class++ {
+		for kind, is := range common {
+			if is {
+				unread = min(unread, w[kind*ages+age])
+			}
+		}
+		for class := kinds + (regularHits-1)*gaps; class < classes && age <= last; class++ {
 			if age >= class%gaps*gapBuckets {
 				w[class*ages+age] = min(w[class*ages+age], unread*0.9)
 			}
 		}
 	}
+}
+
+// commonKinds returns the kinds that have at least a quarter as many keys as the largest. The waits of the others are
+// mostly those of usualWaits, which hot keys make short.
+func (m *Model) commonKinds() (common [kinds]bool) {
+	var exposure [kinds]float32
+	for cell, ticks := range m.exposure[:kinds*ages] {
+		exposure[cell/ages] += ticks
+	}
+	most := slices.Max(exposure[:])
+	for kind, ticks := range exposure {
+		common[kind] = ticks >= most/4
+	}
+	return common
 }
 
 // decayed returns a count after an update. A tiny one becomes 0, because denormal numbers are slow.

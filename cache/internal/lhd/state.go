@@ -7,10 +7,15 @@ type Tick uint32
 
 // State is all that the policy knows of one key:
 //
-//	| hits 3 | gap 3 | reads 2 | tick 14 |
+//	| class 6 | reads 2 | tick 14 |
+//
+// reads counts its hits since the last write, up to 2. tick is that of its last use. The class has one of two forms:
+//
+//	0 to 23    the key is unread, and this is its Kind
+//	24 to 63   | hits + 2 (3) | gap (3) |
 //
 // hits counts the ticks in which the key was hit, up to mostHits. gap is the age at its last hit, in steps of a factor
-// of 2.8. These two are its class. reads counts its hits since the last write, up to 2. tick is that of its last use.
+// of 2.8.
 type State uint32
 
 // StateBits is the number of bits that a State uses.
@@ -23,10 +28,28 @@ const (
 	classShift = 16
 	oneHit     = 8 << classShift
 	mostHits   = 5
-	classes    = (mostHits + 1) * gaps
+	classes    = kinds + mostHits*gaps
 	gaps       = 8
 	gapBuckets = 3 // the buckets of ages in one step of the gap
+	longGap    = 3 // about a third of a turn
 )
+
+// Kind tells unread keys apart. Without it, a result that will surely be read would be rated like any new row.
+type Kind uint8
+
+const (
+	// Groups is the number of groups of keys that have kinds of their own.
+	Groups = 6
+	sizes  = 4
+	kinds  = Groups * sizes
+
+	noHit = (kinds/gaps - 1) * oneHit // what the bits of the hits would be without one
+)
+
+// KindOf returns the kind of a key of a group whose value has so many bytes. The sizes end at 256, 1,024 and 4,096.
+func KindOf(group, bytes int) Kind {
+	return Kind(group*sizes + min((bits.Len(uint(bytes/256))+1)/2, sizes-1))
+}
 
 // maxAge is the highest age that counts. Capped lowers higher ones long before the tick of a State repeats.
 const maxAge = tickMask/2 + 1
@@ -44,6 +67,15 @@ type Cell uint16
 // New returns the state of a key that has no history.
 func New(now Tick) State { return State(now & tickMask) }
 
+// Unread reports whether the key has a Kind for its class.
+func (s State) Unread() bool { return s>>classShift < kinds }
+
+// As returns the state of an unread key of a kind.
+func (s State) As(kind Kind) State { return s&(readsMask|tickMask) | State(kind)<<classShift }
+
+// Hits returns the number of ticks in which the key was hit, as far as a State counts them.
+func (s State) Hits() int { return int((max(s, noHit) - noHit) / oneHit) }
+
 // Age returns the ticks since the last use of the key.
 func (s State) Age(now Tick) uint32 { return (uint32(now) - uint32(s)) & tickMask }
 
@@ -59,15 +91,23 @@ func (s State) Hit(now Tick) State {
 	if age == 0 {
 		return s&^readsMask | reads
 	}
-	hits, gap := min(s/oneHit+1, mostHits), State(min(bucket(age)/gapBuckets, gaps-1))
-	return hits*oneHit | gap<<classShift | reads | New(now)
+	hits, gap := State(min(s.Hits()+1, mostHits)), State(min(bucket(age)/gapBuckets, gaps-1))
+	return (noHit + hits*oneHit) | gap<<classShift | reads | New(now)
 }
 
 // Written returns the state after a command has replaced the key's value. That is no hit, because the command does not
-// need the old value. A key that is only written loses its hits one by one.
+// need the old value. A key that is only written loses its hits one by one. If the result is Unread, the caller gives
+// it its Kind.
+//
+// A key that is written after a rare read, as a session is, also counts as unread. By its hits it would be rated like
+// the rows of the long tail, which are read again far less surely. The hits of other keys say more than their kind.
 func (s State) Written(now Tick) State {
-	if s&readsMask == 0 && s >= oneHit {
+	switch {
+	case s.Unread():
+	case s&readsMask == 0:
 		s -= oneHit
+	case s>>classShift%gaps >= longGap && s.Hits() < regularHits:
+		return New(now)
 	}
 	return s&^(readsMask|tickMask) | New(now)
 }

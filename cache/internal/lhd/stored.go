@@ -1,8 +1,5 @@
 package lhd
 
-// Hits returns the number of ticks in which the key was hit, as far as a State counts them.
-func (s State) Hits() int { return int(s / oneHit) }
-
 // Restored returns the state of a key of which only the Hits and the Age are known. The more hits it has had, the
 // shorter the gaps between them are taken to be.
 func Restored(hits int, age uint32, now Tick) State {
@@ -11,6 +8,6 @@ func Restored(hits int, age uint32, now Tick) State {
 		return New(last)
 	}
 	hits = min(hits, mostHits)
-	before := State(hits-1)*oneHit | New(last-Tick(TurnTicks/2/hits))
+	before := (noHit + State(hits-1)*oneHit) | New(last-Tick(TurnTicks/2/hits))
 	return before.Hit(last)
 }

@@ -63,7 +63,7 @@ func (t *Turnover) Forget() { t.steps, t.bytes = 0, 0 }
 // written, and one of the highest grade until all of it has.
 const Grades = 7
 
-// RegularGrade is the grade with whose protection Waits.PreferRegular ends: three quarters of the memory.
+// RegularGrade is the grade with whose protection Model.PreferRegular ends: three quarters of the memory.
 const RegularGrade = 4
 
 // Protection returns the least age at which a key of a grade may be evicted.

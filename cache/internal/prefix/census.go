@@ -31,6 +31,7 @@ type class struct {
 	Figures
 	name   string
 	public bool
+	group  int // see Smallness.Group
 	absent int // the calls of learn since the last one that found the prefix
 }
 
@@ -106,6 +107,7 @@ func (c *Census) learn() {
 		}
 	}
 	c.patterns.mergeRare(len(c.classes))
+	c.regroup()
 	for i := range c.classes {
 		if k := &c.classes[i]; !k.public {
 			n := sharing(names, k.name)
@@ -152,7 +154,7 @@ func (c *Census) setPrefixes(prefixes []string) {
 		}
 		heir.Counts.add(k.Counts)
 		if heir.name == k.name {
-			heir.public, heir.absent = k.public, k.absent
+			heir.public, heir.absent, heir.group = k.public, k.absent, k.group
 		}
 	}
 }

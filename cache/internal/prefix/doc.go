@@ -13,7 +13,8 @@
 // A key belongs to the class of its longest prefix, or else to the class Rest.
 //
 // A [Census] learns again and again, and keeps the figures of each prefix. They come from a [Sample] of the keys, and
-// from the reads and removals that a [Pace] selects. Its [Smallness] tells eviction which prefixes to spare.
+// from the reads and removals that a [Pace] selects. Its [Smallness] tells eviction which prefixes to spare, and
+// which to rate apart.
 //
 // # Design
 //

@@ -17,6 +17,7 @@ const (
 type Smallness struct {
 	table    *Table
 	degrees  [MaxClasses]float32
+	groups   [MaxClasses]uint8
 	patterns map[pattern]float32
 }
 
@@ -37,7 +38,7 @@ func (s *Smallness) Of(key []byte) float32 {
 func (c *Census) Smallness(memory int64) *Smallness {
 	s, order := &Smallness{table: c.table}, make([]int, len(c.classes))
 	for i := range order {
-		order[i] = i
+		order[i], s.groups[i] = i, uint8(c.classes[i].group)
 	}
 	part := func(class int) float64 { return c.classes[class].EvictableBytes / float64(max(1, memory)) }
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(part(a), part(b)) })

@@ -1,0 +1,37 @@
+package prefix
+
+// Groups is the number of results of Smallness.Group.
+const Groups = 6
+
+// Group returns a number that a key shares only with those of its prefix, if that is among the largest. All other keys
+// have 0. A prefix keeps its number while it can, because eviction learns what each number means.
+func (s *Smallness) Group(key []byte) int { return int(s.groups[s.table.Find(key)]) }
+
+// regroup gives groups to the largest prefixes. One that has a group loses it only to one that is twice as large.
+func (c *Census) regroup() {
+	var holders [Groups]*class
+	for i := range c.classes {
+		holders[c.classes[i].group] = &c.classes[i]
+	}
+	bytes := func(k *class) float64 {
+		if k == nil {
+			return 0
+		}
+		return k.EvictableBytes
+	}
+	for i := Rest + 1; i < len(c.classes); i++ {
+		k, weakest := &c.classes[i], 1
+		for group := 2; group < Groups; group++ {
+			if bytes(holders[group]) < bytes(holders[weakest]) {
+				weakest = group
+			}
+		}
+		if k.group != 0 || bytes(k) <= 2*bytes(holders[weakest]) {
+			continue
+		}
+		if former := holders[weakest]; former != nil {
+			former.group = 0
+		}
+		k.group, holders[weakest] = weakest, k
+	}
+}
