@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // pressures take as much memory as the servers let them. Keys may be evicted for them, but all their commands succeed.
@@ -74,7 +75,12 @@ func turnover(c *client) {
 	size := pick(c.rand, 2000, 60_000)
 	c.notef("values of about %d bytes", size)
 	if c.mode == standalone && !c.event.has(saves) { // a log takes its snapshots by itself
-		c.do(command{"BGSAVE"})
+		c.send(command{"BGSAVE"})
+		reply := c.read("BGSAVE")
+		stopSaves := c.event.has(interrupts) && c.stage.Load() == duringEvent
+		if !stopSaves || !strings.Contains(reply.Err(), "already in progress") {
+			c.check("BGSAVE", reply)
+		}
 	}
 	var writes []command
 	for i := range 3 * c.maxMemory / 2 / size {
