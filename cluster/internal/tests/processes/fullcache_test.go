@@ -3,6 +3,7 @@
 package processes
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -23,13 +24,27 @@ import (
 func BenchmarkFullCache(b *testing.B) {
 	prefixes, values := realValues(b)
 	keys := hitWorkloads(b)[0].Keys
-	for _, copies := range []int{1, 10} {
-		mb := 12 * copies
-		b.Run(strconv.Itoa(mb)+"MB", func(b *testing.B) {
-			reads := lookAside{keys: keys, copies: copies, prefixes: prefixes, values: values}
-			compareFullCaches(b, deployFullCaches(b, mb), reads)
+	for _, cache := range []struct {
+		name   string
+		copies int
+		values []string
+	}{{"12MB", 1, values}, {"120MB", 10, values}, {"12MB-encrypted", 1, encrypted(values)}} {
+		b.Run(cache.name, func(b *testing.B) {
+			reads := lookAside{keys: keys, copies: cache.copies, prefixes: prefixes, values: cache.values}
+			compareFullCaches(b, deployFullCaches(b, 12*cache.copies), reads)
 		})
 	}
+}
+
+// encrypted returns random values of the same lengths, which do not compress.
+func encrypted(values []string) (all []string) {
+	random := rand.NewChaCha8([32]byte{})
+	for _, value := range values {
+		noise := make([]byte, len(value))
+		_, _ = random.Read(noise)
+		all = append(all, string(noise))
+	}
+	return all
 }
 
 // clientShape is the number of clients, and that of the requests which each one sends at once.
@@ -58,7 +73,11 @@ func compareFullCaches(b *testing.B, caches []*fullCache, reads lookAside) {
 	}
 	row("aside-pipelined", &reads, pipedShape, 160_000)
 	row("aside", &reads, plainShape, 32_000)
-	replayInTurns(b, caches, &sessions, fillingShape, 32_000*reads.copies)
+	reads.version = "v2:"
+	row("deploy-pipelined", &reads, pipedShape, 160_000*reads.copies)
+	for slices.ContainsFunc(caches, func(c *fullCache) bool { return !c.hasMostlySessions(b) }) {
+		replayInTurns(b, caches, &sessions, fillingShape, 32_000*reads.copies)
+	}
 	row("sessions-pipelined", &sessions, pipedShape, 96_000)
 	row("sessions", &sessions, plainShape, 24_000)
 	b.Run("all", func(b *testing.B) {
@@ -74,7 +93,8 @@ type lookAside struct {
 	keys             []int
 	copies           int
 	prefixes, values []string
-	sessions         bool // each request also writes its key
+	version          string // begins each name; a deploy changes it
+	sessions         bool   // each request also writes its key
 	taken            int
 }
 
@@ -111,12 +131,14 @@ func (l *lookAside) request(key, version int) cacheRequest {
 		name := fmt.Sprintf("session:%016x", rand.NewPCG(uint64(key), 1).Uint64())
 		return cacheRequest{name, value(key + version), "1800", value(key + 1 - version)}
 	}
-	r := cacheRequest{key: l.prefixes[key%len(l.values)] + strconv.Itoa(key), value: value(key), seconds: "3600"}
-	if key%16 == 0 {
+	r := cacheRequest{key: l.version + l.prefixes[key%len(l.values)] + strconv.Itoa(key), value: value(key), seconds: "3600"}
+	if expiresSoon(key) {
 		r.seconds = "5"
 	}
 	return r
 }
+
+func expiresSoon(key int) bool { return key%16 == 0 }
 
 // fullCache is one product with its clients.
 type fullCache struct {
@@ -165,6 +187,20 @@ func (c *fullCache) cpuSeconds() float64 {
 
 func (c *fullCache) hasRoom() bool {
 	return field(textOf(c.entry, "INFO", "stats"), "evicted_keys") == 0
+}
+
+// hasMostlySessions reports whether nine of ten keys are sessions. Before that, their misses are those of a cold start.
+func (c *fullCache) hasMostlySessions(b *testing.B) bool {
+	const samples = 500
+	sessions := 0
+	for range samples {
+		key, err := c.connections[0].Do("RANDOMKEY")
+		require.NoError(b, err)
+		if bytes.HasPrefix(key.Text, []byte("session:")) {
+			sessions++
+		}
+	}
+	return sessions >= samples*9/10
 }
 
 // replayInTurns sends the same requests to all caches in short turns, so that other load on the machine meets them
