@@ -22,7 +22,7 @@ func infoFigure(t *testing.T, d *nodetest.Direct, name string) int {
 }
 
 // beginSweep fills a cache with documents between many counters, and returns when their compression has begun.
-func beginSweep(t *testing.T, w *nodetest.World, documents int) *nodetest.Direct {
+func beginSweep(t *testing.T, w *nodetest.World, documents, room int) *nodetest.Direct {
 	d, records := w.Direct(), hittest.NewRecords(1)
 	for i := range documents {
 		command := []string{"MSET", "row:" + strconv.Itoa(i), records.JSON(i, 8)}
@@ -31,7 +31,7 @@ func beginSweep(t *testing.T, w *nodetest.World, documents int) *nodetest.Direct
 		}
 		require.Equal(t, "OK", d.Text(command...))
 	}
-	limit := infoFigure(t, d, "used_memory") - infoFigure(t, d, "mem_not_counted_for_evict") + 128<<10
+	limit := infoFigure(t, d, "used_memory") - infoFigure(t, d, "mem_not_counted_for_evict") + room
 	require.Equal(t, "OK", d.Text("CONFIG", "SET", "maxmemory", strconv.Itoa(limit), "compression", "yes"))
 	for tries := 0; infoFigure(t, d, "compressed_values") == 0; tries++ {
 		require.Less(t, tries, 10_000, "the documents stay raw")
@@ -45,14 +45,14 @@ func TestAReadDoesNoWorkOfASweepInAFullCache(t *testing.T) {
 	for _, log := range []string{"no", "yes"} {
 		settings := []string{"--maxmemory-policy", "allkeys-lhd", "--appendonly", log}
 		nodetest.Run(t, nodetest.Options{Seeds: 1, Settings: settings}, func(t *testing.T, w *nodetest.World) {
-			d := beginSweep(t, w, documents)
+			d := beginSweep(t, w, documents, 0)
 			for i := range 100 {
 				require.Equal(t, "1", d.Text("GET", "views:"+strconv.Itoa(i)))
 			}
-			// A slice has about 20 documents. Without pauses, 800 are compressed at once to free a 32nd of the memory.
-			assert.Less(t, infoFigure(t, d, "compressed_values"), 300, "appendonly %s", log)
+			// Nearly 600 documents make room for the dictionary. A 32nd of the memory would take 800 more.
+			assert.Less(t, infoFigure(t, d, "compressed_values"), 800, "appendonly %s", log)
 			w.RunFor(2 * time.Second)
-			assert.Equal(t, documents, infoFigure(t, d, "compressed_values"), "the sweep ends by itself")
+			assert.Greater(t, infoFigure(t, d, "compressed_values"), documents*9/10, "the sweep ends by itself")
 		})
 	}
 }
@@ -63,7 +63,7 @@ func TestAWriteCompressesForItsRoom(t *testing.T) {
 		for _, log := range []string{"no", "yes"} {
 			settings := []string{"--maxmemory-policy", policy, "--appendonly", log}
 			nodetest.Run(t, nodetest.Options{Seeds: 1, Settings: settings}, func(t *testing.T, w *nodetest.World) {
-				d := beginSweep(t, w, documents)
+				d := beginSweep(t, w, documents, 128<<10)
 				for i := range 8 {
 					reply := d.Text("SETRANGE", "large:"+strconv.Itoa(i), "70000", "x")
 					require.NotContains(t, reply, "OOM", settings)

@@ -8,7 +8,6 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/commit"
 	"duva/config"
 )
 
@@ -117,7 +116,7 @@ type compressor struct {
 	used      bool  // the setting has been on
 	scheduled bool  // see compressSoon
 	cooling   bool  // the warm values exceed their pool
-	hurries   bool  // a write has lacked room, and each slice since then has freed some
+	wanted    int64 // the room that writes need, until the sweep has made it or a slice has freed nothing
 	room      int64 // below maxmemory, when compressFirst last adjusted that pool
 	saved     int64 // its part of compression.saved
 }
@@ -158,13 +157,10 @@ func (a *shardActor) compressSoon() {
 // scheduler, which looks at the sockets only every 10 ms then.
 const sweepRest = time.Millisecond
 
-// hurriedRoom is the room at which a sweep returns to its pace after a write has lacked some. It suffices for the next
-// entry of a log.
-const hurriedRoom = commit.EntryBytes
-
 // compressFirst compresses a slice at once if keys would otherwise be evicted or writes refused, and reports whether it
-// has freed memory. pressed means that a write waits for room. It also adjusts the warm values to the free memory.
-func (a *shardActor) compressFirst(pressed bool) (freed bool) {
+// has freed memory. lacking is the room that the caller is about to make otherwise. It also adjusts the warm
+// values to the free memory.
+func (a *shardActor) compressFirst(lacking int64) (freed bool) {
 	limit := a.limits.bytes
 	if !a.compressor.used {
 		return false
@@ -179,16 +175,21 @@ func (a *shardActor) compressFirst(pressed bool) (freed bool) {
 		a.compressor.room = room
 		cooled = a.limitWarmValues()
 	}
-	hurried := a.compressor.hurries && room < hurriedRoom
-	a.compressor.hurries = false
+	wanted := a.compressor.wanted
+	if a.compressor.wanted = 0; lacking > 0 {
+		wanted = room + lacking
+	}
 	if room >= limit/slackPart*2 {
 		return false
 	}
 	// Without keys to evict, a log refuses a write at once, so the room must be there before the write is.
-	if a.space.Compresses() && (pressed || hurried || room < 0 || !a.node.memory.evictable()) {
-		a.compressor.hurries, _ = a.space.Compress()
+	if a.space.Compresses() && (room < max(0, wanted) || !a.node.memory.evictable()) {
+		freed, _ = a.space.Compress()
 	}
-	return a.compressor.hurries || cooled
+	if freed {
+		a.compressor.wanted = wanted
+	}
+	return freed || cooled
 }
 
 // limitWarmValues adjusts the pool of warm values to the free memory. It reports whether the keys now count for less.

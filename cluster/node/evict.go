@@ -125,7 +125,7 @@ func (a *shardActor) settle() {
 	if a.limits.bytes == 0 {
 		return
 	}
-	a.free(false)
+	a.free(0)
 	a.publishUsage()
 	n := a.node
 	if a.counted() <= a.limits.bytes || n.pauses.still() || n.askCrowded() || !n.memory.evictable() {
@@ -150,7 +150,7 @@ func (a *shardActor) relief() {
 			a.relieveAfterInput()
 		}
 	}
-	a.free(false)
+	a.free(0)
 	switch {
 	case n.quotas != nil:
 		a.relieveShards()
@@ -161,9 +161,9 @@ func (a *shardActor) relief() {
 }
 
 // free frees a slice of the memory of deleted containers and cleared databases, and reports whether there was one. Then the actor continues
-// in a later turn, and no actor evicts meanwhile. pressed means that a write waits for room.
-func (a *shardActor) free(pressed bool) bool {
-	freed := a.space.Free() || a.compressFirst(pressed)
+// in a later turn, and no actor evicts meanwhile. For lacking, see compressFirst.
+func (a *shardActor) free(lacking int64) bool {
+	freed := a.space.Free() || a.compressFirst(lacking)
 	if freeing := &a.node.memory.owners[a.owner].freeing; freeing.Load() != freed {
 		freeing.Store(freed)
 	}
@@ -230,7 +230,7 @@ func (n *Node) coldestOf(owners []int) (a *shardActor) {
 // choose adds the eviction of keys of a shard, or of cache.AllShards, to a job, until they have the given bytes or the job has so many items.
 // It takes only keys whose coldness reaches floor, and returns their bytes.
 func (a *shardActor) choose(j *job, shard int, floor cache.Coldness, bytes int64, items int) (chosen int64) {
-	if !a.limits.evicts || a.free(true) || a.node.memory.freeing() {
+	if !a.limits.evicts || a.free(bytes) || a.node.memory.freeing() {
 		return 0
 	}
 	now := a.node.now()

@@ -208,7 +208,7 @@ func (n *Node) evictAmong(owners []int, ahead int64, evicts bool) (freed int64) 
 	before := n.memory.counted(limit)
 	for _, o := range owners {
 		a := n.shards[o]
-		for a.counted()+ahead > limit && a.free(true) { // the reply depends on all the memory that this frees
+		for a.counted()+ahead > limit && a.free(a.counted()+ahead-limit) { // the reply depends on all the memory that this frees
 			a.publishUsage()
 		}
 	}
