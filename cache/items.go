@@ -397,7 +397,7 @@ func (s *Space) Load(l *Items, now Millis) error {
 			return fmt.Errorf("key %q in database %d: %w", shown(i.Key, shownKey), i.DB, errElement)
 		}
 		if c.bringsUse {
-			s.store(&k).setUse(s.locate(i.DB, &k).s, i.Use, l.UseTime, now)
+			s.store(&k).setUse(s.locate(i.DB, &k), i.Use, l.UseTime, now)
 		}
 		if s.store(&k).curve.Tracks(k.Hash) {
 			s.trackWrite(&c, &k)

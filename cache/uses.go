@@ -3,6 +3,7 @@ package cache
 import (
 	"encoding/binary"
 	"math"
+	"math/bits"
 
 	"duva/cache/internal/lhd"
 	"duva/persist/rdb"
@@ -97,8 +98,8 @@ func (st *store) takesUse(use rdb.Use) bool {
 }
 
 // setUse gives an item a use that the store takes.
-func (st *store) setUse(s *place, use rdb.Use, t UseTime, now Millis) {
-	switch {
+func (st *store) setUse(it item, use rdb.Use, t UseTime, now Millis) {
+	switch s := it.s; {
 	case st.lfu:
 		s.setClock(uint32(now/60_000)&minuteMask<<8 | uint32(use.Freq))
 	case st.lhd != nil:
@@ -107,7 +108,7 @@ func (st *store) setUse(s *place, use rdb.Use, t UseTime, now Millis) {
 			usedAt -= 1000 * Millis(use.Idle)
 		}
 		tick := model.tick()
-		state := lhd.Restored(int(use.Freq)-lfuInitial, t.ticks(use), tick)
+		state := lhd.Restored(int(use.Freq)-lfuInitial, t.ticks(use, st.roughSize(it.pn, it.i, s)), tick)
 		st.lhd.setState(s, state)
 		model.times.note(tick-lhd.Tick(state.Age(tick)), usedAt)
 	default:
@@ -124,9 +125,9 @@ func (t UseTime) lastUse(use rdb.Use, now Millis) Millis {
 	return max(end-1000*Millis(use.Idle), now-1000*(coarseSeconds-aheadMost))
 }
 
-// ticks returns the age of an item under LHD. The pace of a cache with another policy is unknown, so then only the
-// order of the items is kept. The root fits both seconds and weeks into the range of ages.
-func (t UseTime) ticks(use rdb.Use) uint32 {
+// ticks returns the age of an item of so many bytes under LHD. The pace of a cache with another policy is unknown, so
+// then only the order of the items is kept. The root fits both seconds and weeks into the range of ages.
+func (t UseTime) ticks(use rdb.Use, bytes int) uint32 {
 	switch {
 	case use.HasTicks:
 		return uint32(use.Ticks)
@@ -139,7 +140,9 @@ func (t UseTime) ticks(use rdb.Use) uint32 {
 	// By the root alone, all keys of a cache that turns over in seconds would soon seem equally old. The pace may be
 	// that of a burst or a pause, so it only adds to the root, which keeps the order.
 	if t.TickMillis != 0 {
-		ticks += min(1000*float64(use.Idle)/float64(t.TickMillis), oldestTick/2)
+		// The order within a second is unknown, so there the larger items count as older, and leave first.
+		seconds := float64(use.Idle) + float64(bits.Len(uint(bytes)))/32
+		ticks += min(1000*seconds/float64(t.TickMillis), oldestTick/2)
 	}
 	return uint32(ticks)
 }

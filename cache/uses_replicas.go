@@ -83,7 +83,7 @@ func (s *Space) HearUses(list []byte, shard int, asked UseMark, now Millis) {
 		}
 		k, use := s.layout.Key(list[useItemHeader:end]), parseListedUse(list[6:])
 		if it := s.locate(db, &k); it.ok() && st.learnsFrom(it.s, use, t, lhd.Tick(asked), now) {
-			st.setUse(it.s, use, t, now)
+			st.setUse(it, use, t, now)
 		}
 		list = list[end:]
 	}
