@@ -105,8 +105,6 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 	case fault != "":
 	case e.sweep != nil:
 		fault = e.doSweeping(cmd, args)
-	case e.scout == nil && e.trial == nil: // the usual case saves a call
-		fault = e.perform(cmd, args)
 	default:
 		fault = e.do(cmd, args)
 	}
@@ -281,19 +279,11 @@ func (e *Engine) trace(cmd *cache.Command, args [][]byte) {
 
 // newCall returns the call of a command. It returns an error if a key is elsewhere, or a cluster does not allow the command.
 func (e *Engine) newCall(cmd *cache.Command, args [][]byte) (c *cache.Call, fault string) {
-	n, at := 1, 1
-	usual := cmd.HasOneKey() && len(args) > 1 // the general rules would take a percent of a short script's time
-	if !usual {
-		n, _ = cmd.CountKeys(args)
-	}
+	n, _ := cmd.CountKeys(args)
 	e.keys = resized(e.keys, n)
 	for i := range n {
-		if !usual {
-			at = cmd.KeyAt(args, i)
-		}
-		key := &e.keys[i]
-		e.setKey(key, args[at])
-		if !e.space.Has(key) || e.bounded && !e.inShard(key) {
+		e.keys[i] = e.key(args[cmd.KeyAt(args, i)])
+		if key := &e.keys[i]; !e.space.Has(key) || e.bounded && !e.inShard(key) {
 			return nil, "ERR " + errNotLocal
 		}
 	}
@@ -372,20 +362,13 @@ func (e *Engine) runOnKeys(c *cache.Call) {
 }
 
 // key returns a key. The call of the script has most of them already.
-func (e *Engine) key(name []byte) (k cache.Key) {
-	e.setKey(&k, name)
-	return k
-}
-
-// setKey is key without the copies of its result.
-func (e *Engine) setKey(to *cache.Key, name []byte) {
+func (e *Engine) key(name []byte) cache.Key {
 	for i := range min(len(e.call.Keys), 4) {
 		if k := &e.call.Keys[i]; len(k.Bytes) == len(name) && unsafe.SliceData(k.Bytes) == unsafe.SliceData(name) {
-			*to = *k
-			return
+			return *k
 		}
 	}
-	e.space.Layout().SetKey(to, name)
+	return e.space.Layout().Key(name)
 }
 
 // replyBytes returns the reply of a command in one piece.

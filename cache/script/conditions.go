@@ -42,11 +42,10 @@ type Conditions struct {
 	anchored bool // stands for anchorMark in a log
 }
 
-// Empty reports whether no condition is set. A comparison with the zero value would make a call for each string.
-func (c *Conditions) Empty() bool {
-	return c.User == "" && c.Rules == "" && c.Origins == "" && c.Channels == "" && c.Info == "" &&
-		!c.Debug && !c.OneDatabase && !c.ExpectsAll && !c.Followed && !c.anchored
-}
+// Empty reports whether no condition is set.
+//
+// Deprecated: Compare with the zero value.
+func (c *Conditions) Empty() bool { return *c == Conditions{} }
 
 // sealMark begins an argument that has conditions. Neither a program nor the name of a function can begin with it.
 //
@@ -57,7 +56,7 @@ const sealMark = 0
 
 // Seal returns the first argument of a script with the conditions before it, for a log or another node.
 func (c Conditions) Seal(arg []byte) []byte {
-	if c.Empty() {
+	if c == (Conditions{}) {
 		return arg
 	}
 	flags := ""

@@ -97,7 +97,7 @@ func seal(c *cache.Call, arg []byte, memo *atomic.Pointer[sealed]) []byte {
 		conditions = in.Conditions
 	}
 	conditions.anchored = hasAnchor(c.Args)
-	if conditions.Empty() || c.Below(4) {
+	if conditions == (Conditions{}) || c.Below(4) {
 		return arg
 	}
 	if last := memo.Load(); last != nil && last.conditions == conditions {

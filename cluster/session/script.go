@@ -25,10 +25,7 @@ const (
 // prepare finds the script of EVAL or a similar command. It returns the row and the arguments with which the command runs, or the error.
 // queued means that the command is part of a transaction.
 func (s *Session) prepare(r *Round, cmd *cache.Command, sent [][]byte, queued bool) (row *cache.Command, args [][]byte, fault string) {
-	var forwarded script.Conditions
-	if args = sent; s.trusted() { // an ordinary client saves the copies of empty conditions
-		args, forwarded = s.unsealed(sent)
-	}
+	args, forwarded := s.unsealed(sent)
 	p, fault := s.scriptOf(cmd, args)
 	if fault != "" {
 		return nil, args, fault

@@ -94,7 +94,7 @@ func (s *Session) rowOf(
 	tracks, traces := s.remembers(), s.shared.Monitored != nil && s.shared.Monitored()
 	refusable := !hasConditions(r.routes) && p.Grows && row.Flags&cache.Write != 0 // nothing can be refused inside the script
 	briefing := s.briefingFor(r, needs)
-	needsFacts := !c.Empty() || briefing.needed()
+	needsFacts := *c != script.Conditions{} || briefing.needed()
 	if !needsFacts && !tracks && !traces && !refusable && !s.shared.auditsScript(p) {
 		return row
 	}

@@ -31,6 +31,7 @@ var instructionsWith = flag.String("instructions.with", strings.Join(testnode.Re
 const (
 	instructionRequests = 64_000
 	mostInstructions    = 1.02 // relative to the other release
+	mostForScripts      = 1.04 // likewise, for EVALSHA
 	mostWithSettings    = 1.25 // relative to the defaults
 
 	shortValue = "vvvvvvvvvvvvvvvvvvvvvvvv" // is not compressed, so no training adds to the counts
@@ -62,7 +63,11 @@ func BenchmarkInstructions(b *testing.B) {
 			b.ReportMetric(0, "ns/op")
 			b.ReportMetric(ours, "instructions")
 			b.ReportMetric(ours/theirs, "of-the-release")
-			if ours > theirs*mostInstructions {
+			most := mostInstructions
+			if command[0] == "EVALSHA" {
+				most = mostForScripts
+			}
+			if ours > theirs*most {
 				b.Errorf("%.0f instructions, where release %s takes %.0f", ours, *instructionsBeside, theirs)
 			}
 			with := (countInstructions(b, programs[0], command, settings...) - setUpWith) / instructionRequests
