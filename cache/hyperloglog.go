@@ -124,6 +124,7 @@ func runPFCount(s *Space, c *Call) {
 	if len(c.Keys) > 1 {
 		var union hyperloglog.Registers
 		if _, ok := s.unite(c, &union); ok {
+			s.performed(c, tallyWork)
 			c.Reply.Int(int64(union.Count()))
 		}
 		return
@@ -143,6 +144,7 @@ func runPFCount(s *Space, c *Call) {
 	}
 	n, known := hyperloglog.Estimate(b)
 	if !known {
+		s.performed(c, sketchWork(b)+int(oneIf(hyperloglog.Dense(b)))*tallyWork)
 		var err error
 		if n, err = hyperloglog.Count(b); err != nil {
 			c.Reply.Error(errDamagedSketch)
@@ -171,6 +173,7 @@ func (s *Space) unite(c *Call, union *hyperloglog.Registers) (dense, ok bool) {
 		if b == nil {
 			continue
 		}
+		s.performed(c, sketchWork(b))
 		dense = dense || hyperloglog.Dense(b)
 		if err := union.Merge(b); err != nil {
 			c.Reply.Error(errDamagedSketch)
@@ -201,6 +204,10 @@ func runPFMerge(s *Space, c *Call) {
 	}
 	if err == nil {
 		b, err = union.Store(b, st.sparseBytes())
+	}
+	s.performed(c, packWork)
+	if !dense {
+		s.performed(c, min(raiseWork*len(b), 2*registersWork*len(c.Keys)))
 	}
 	if err != nil {
 		c.Reply.Error(errDamagedSketch)

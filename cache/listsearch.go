@@ -101,7 +101,8 @@ func (s *Space) search(c *Call, l *types.List, e []byte, n int, back bool, f fun
 		})
 		s.pause(c, part/4)
 	}
-	s.examined(c, compared*(side(3*compareWork, compareWork, back)+len(e)/(8*bytesPerWork))) // most elements differ in their length or their first bytes
+	textWork := s.comparedBytes(c, e, compared) / (8 * bytesPerWork) // most elements differ in their first bytes
+	s.examined(c, compared*(side(3*compareWork, compareWork, back)+textWork))
 }
 
 // positions has the options of LPOS.

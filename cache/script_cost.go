@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"math/bits"
 
+	"duva/cache/hyperloglog"
 	"duva/cache/internal/module"
 	"duva/cache/stream"
 	"duva/persist/rdb"
+	"duva/resp"
 )
 
 // Work is an estimate of the time that a command takes, in nanoseconds of a typical processor. Scripts have a budget of it.
@@ -40,6 +42,10 @@ const (
 	selfTestWork  = 1_000_000_000
 )
 
+// realWorkLevel is the first level on which a command that may end early, or may skip a part of its keys, counts only
+// the work that it does.
+const realWorkLevel = 12
+
 // Cost estimates the work of a command. The zero value is right for a command that looks at no more than its arguments and its reply,
 // or that counts the rest while it runs: see Space.examined.
 type Cost struct {
@@ -58,15 +64,16 @@ var (
 	scoredInterCost = Cost{before: func(m meter) { m.probes(m.smallest(), scoreWork) }}
 	diffCost        = Cost{before: func(m meter) { m.probes(&m.sources()[0], combineWork) }}
 	scoredDiffCost  = Cost{before: func(m meter) { m.probes(&m.sources()[0], scoreWork) }}
-	copyCost        = Cost{before: func(m meter) { m.weigh(&m.call.Keys[0], copyWork) }}
+	copyCost        = Cost{before: meter.copy}
 	dumpCost        = Cost{before: func(m meter) { m.weigh(&m.call.Keys[0], combineWork) }}
 	renameCost      = Cost{before: meter.rename}
 	sortingCost     = Cost{before: meter.sort, after: meter.stored}
 	storeCost       = Cost{after: meter.stored}
 	createCost      = Cost{after: meter.created}
-	bitOpCost       = Cost{before: func(m meter) { m.all(0) }, after: meter.created}
+	bitOpCost       = Cost{before: meter.bitSources, after: meter.bitResult}
 	lcsCost         = Cost{before: meter.lcs}
 	registersCost   = fixed(registersWork)
+	sketchCost      = Cost{before: meter.sketches}
 	selfTestCost    = fixed(selfTestWork)
 	floatCost       = Cost{before: meter.float, after: meter.digits}
 	nodesCost       = Cost{before: meter.nodes}
@@ -84,6 +91,13 @@ func fixed(work Work) Cost {
 
 // examined counts work of a call that depends on how far it has to search.
 func (s *Space) examined(c *Call, work Work) { s.storeOf(c).work += work }
+
+// performed is examined for work that a Cost counts in advance below realWorkLevel.
+func (s *Space) performed(c *Call, work Work) {
+	if !c.Below(realWorkLevel) {
+		s.examined(c, work)
+	}
+}
 
 // meter passes the work of a call to spend, which may panic to end the script.
 type meter struct {
@@ -130,11 +144,98 @@ func (m meter) elements(k *Key) int {
 	return v.Len()
 }
 
-// probes counts a command that looks for the elements of one key in all of its sources.
+// probes counts a command that looks for the elements of one key in all of its sources. From realWorkLevel on, the
+// command counts its probes while it runs, because LIMIT or the first sources may spare it most of them.
 func (m meter) probes(k *Key, each Work) {
-	if it, ok := m.space.find(m.call, k); ok {
-		m.spend(it.extent().work(each) * len(m.sources()))
+	it, ok := m.space.find(m.call, k)
+	if !ok {
+		return
 	}
+	sources := len(m.sources())
+	if m.call.Below(realWorkLevel) {
+		m.spend(it.extent().work(each) * sources)
+		return
+	}
+	// A small key counts less, because the sum must stay within the earlier price after a script's discount.
+	m.spend(min(m.elements(k)/2*each, openingWork) * sources)
+	if sources > 2 { // nothing interrupts the command, so it must not begin if its many keys may take very long
+		x, _ := it.estimate(workSamples)
+		if most := x.work(each) * (sources - 2); most > endlessWork {
+			m.spend(most)
+		}
+	}
+}
+
+const (
+	openingWork = 1_000 // to open a source
+	workSamples = 64    // elements from which the bytes of a key are estimated
+	endlessWork = 10e9  // twice as much as any script may spend
+)
+
+// copy counts COPY, unless it will refuse to replace its destination.
+func (m meter) copy() {
+	if len(m.call.Args) > 3 || !m.findsDestination() {
+		m.weigh(&m.call.Keys[0], copyWork)
+	}
+}
+
+// findsDestination reports whether the second key exists. It is false below realWorkLevel.
+func (m meter) findsDestination() bool {
+	return !m.call.Below(realWorkLevel) && m.space.Exists(m.call.DB, &m.call.Keys[1], m.call.Now)
+}
+
+// bitSources counts the sources of BITOP, which it reads as fast as BITCOUNT does.
+func (m meter) bitSources() {
+	if m.call.Below(realWorkLevel) {
+		m.all(0)
+		return
+	}
+	sources := m.sources()
+	for i := range sources {
+		m.spend(m.length(&sources[i]) / (bitsPerWork / 8))
+	}
+}
+
+// bitResult counts the string that BITOP has built.
+func (m meter) bitResult() {
+	if m.call.Below(realWorkLevel) {
+		m.created()
+		return
+	}
+	m.weigh(&m.call.Keys[0], 0)
+}
+
+// sketches counts PFCOUNT and PFMERGE below realWorkLevel. Later they count their work while they run.
+func (m meter) sketches() {
+	if m.call.Below(realWorkLevel) {
+		registersCost.before(m)
+	}
+}
+
+// The work on HyperLogLogs.
+const (
+	tallyWork = 4_000  // to estimate the elements from all registers
+	packWork  = 20_000 // to store all registers
+	raiseWork = 60     // for each byte of a sparse result, whose registers are set one by one
+)
+
+// sketchWork returns the work to read the registers of a HyperLogLog.
+func sketchWork(b []byte) Work {
+	if hyperloglog.Dense(b) {
+		return 2_000
+	}
+	return min(300+5*len(b), registersWork/2)
+}
+
+// comparedBytes returns the bytes of each element that count when a call searches its list for a text. An element of
+// another length is not compared at all.
+func (s *Space) comparedBytes(c *Call, text []byte, compared int) int {
+	if c.Marks&Scripted == 0 || c.Below(realWorkLevel) || len(text)*compared < 1<<20 { // a sample would not pay
+		return len(text)
+	}
+	it, _ := s.find(c, &c.Keys[0])
+	x, _ := it.estimate(workSamples)
+	return min(len(text), x.bytes/x.elements)
 }
 
 // weigh counts the elements and the bytes of a key.
@@ -157,10 +258,7 @@ func (m meter) stored() {
 // annexLevel is the first level on which RENAME in a script reads only a sample, and counts at most renameWork.
 const annexLevel = 6
 
-const (
-	renameWork    = 2_000_000 // to copy a container that is just too small for an annex
-	renameSamples = 64
-)
+const renameWork = 2_000_000 // to copy a container that is just too small for an annex
 
 // rename counts a copy unless both names have the same slot, because they may have different owners on some node.
 // It ignores spread-keys, in which replicas may differ before the first split.
@@ -170,14 +268,45 @@ func (m meter) rename() {
 	case !ok || Slot(keys[0].Bytes) == Slot(keys[1].Bytes):
 	case m.call.Below(annexLevel):
 		m.weigh(&keys[0], copyWork)
+	case m.call.Cmd.Name == "renamenx" && m.findsDestination():
+	case it.kind() == KindString && !m.call.Below(realWorkLevel): // a longer string is handed over without a copy
+		m.spend(min(it.length(), resp.BlobBytes) / bytesPerWork)
 	default:
-		x, _ := it.estimate(renameSamples)
+		x, _ := it.estimate(workSamples)
 		m.spend(min(x.work(copyWork), renameWork))
 	}
 }
 
-// sort counts the comparisons of SORT, and a lookup of each element for each option.
+// sort counts the elements that SORT reads and compares, and the lookups of BY and GET.
 func (m meter) sort() {
+	if m.call.Below(realWorkLevel) {
+		m.sortAtWorst()
+		return
+	}
+	k := &m.call.Keys[0]
+	r, fault := parseSort(m.call.Cmd, m.call.Args)
+	length := m.elements(k)
+	if fault != "" || length == 0 {
+		return
+	}
+	lookup := func(pattern []byte) Work { return 2*keyWork + len(pattern)/bytesPerWork }
+	_, returned := r.window(length)
+	for _, pattern := range r.get {
+		m.spend(returned * lookup(pattern))
+	}
+	if it, _ := m.space.find(m.call, k); r.unsorted && it.kind() != KindSet { // a script gets a set sorted anyway
+		m.spend(returned * combineWork)
+		return
+	}
+	each := sortWork * bits.Len(uint(length))
+	if r.by != nil {
+		each += lookup(r.by)
+	}
+	m.weigh(k, each)
+}
+
+// sortAtWorst counts the comparisons of SORT, and a lookup of each element for each option.
+func (m meter) sortAtWorst() {
 	k, options := &m.call.Keys[0], m.call.Args[2:]
 	each := sortWork*bits.Len(uint(m.elements(k))) + keyWork*(len(options)/2)
 	for _, option := range options {
@@ -235,6 +364,12 @@ func (m meter) length(k *Key) int {
 
 // extent is the size of a value as clients can see it.
 type extent struct{ elements, bytes int }
+
+// add counts one more element.
+func (x *extent) add(element []byte) {
+	x.elements++
+	x.bytes += len(element)
+}
 
 // work returns the work of a command that reads all bytes, and needs some work for each element. A command that needs more
 // for an element also hashes or compares its bytes.

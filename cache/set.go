@@ -371,15 +371,25 @@ func runSScan(s *Space, c *Call) {
 	e.run(s, c, func(cursor uint64, n int) uint64 { return m.Scan(cursor, n, visit) })
 }
 
-// combination is types.Union, Intersection or Difference.
-type combination func(sets []types.Set, rest func(members int), f func(member []byte) bool)
+// combineSets calls f for each member of the union, the intersection or the difference of sets: see types.Union.
+func (s *Space) combineSets(
+	c *Call, kind joinKind, sets []types.Set, rest func(members int), f func(member []byte) bool,
+) {
+	if kind == joinUnion {
+		types.Union(sets, rest, f)
+		return
+	}
+	var probed extent
+	probed.elements, probed.bytes = types.Filter(sets, kind == joinInter, rest, f)
+	s.performed(c, probed.work(combineWork))
+}
 
-func runSInter(s *Space, c *Call)      { combine(s, c, types.Intersection) }
-func runSUnion(s *Space, c *Call)      { combine(s, c, types.Union) }
-func runSDiff(s *Space, c *Call)       { combine(s, c, types.Difference) }
-func runSInterStore(s *Space, c *Call) { combineAndStore(s, c, types.Intersection, nil) }
-func runSUnionStore(s *Space, c *Call) { combineAndStore(s, c, types.Union, nil) }
-func runSDiffStore(s *Space, c *Call)  { combineAndStore(s, c, types.Difference, copiesToHashTable) }
+func runSInter(s *Space, c *Call)      { combine(s, c, joinInter) }
+func runSUnion(s *Space, c *Call)      { combine(s, c, joinUnion) }
+func runSDiff(s *Space, c *Call)       { combine(s, c, joinDiff) }
+func runSInterStore(s *Space, c *Call) { combineAndStore(s, c, joinInter, nil) }
+func runSUnionStore(s *Space, c *Call) { combineAndStore(s, c, joinUnion, nil) }
+func runSDiffStore(s *Space, c *Call)  { combineAndStore(s, c, joinDiff, copiesToHashTable) }
 
 // openSets opens the sets of several keys. If a key holds another type, it appends the error to the reply and returns
 // false.
@@ -399,14 +409,16 @@ func (s *Space) openSets(c *Call, keys []Key) (sets []types.Set, ok bool) {
 const mostAscending = 512
 
 // combine replies with the result. A short result of integers alone is in ascending order, like a set that contains it.
-func combine(s *Space, c *Call, f combination) {
+func combine(s *Space, c *Call, kind joinKind) {
 	sets, ok := s.openSets(c, c.Keys)
 	if !ok {
 		return
 	}
 	from, n := c.Reply.Mark(), 0
 	var numbers []int64
-	f(sets, s.rest(c), func(member []byte) bool {
+	// Replicas cut an overlong reply at different lengths, but must count the same work for a script.
+	counted := c.Marks&Scripted != 0 && !c.Below(realWorkLevel)
+	s.combineSets(c, kind, sets, s.rest(c), func(member []byte) bool {
 		if n == len(numbers) && n < mostAscending {
 			if number, ok := ParseInt(member); ok {
 				numbers = append(numbers, number)
@@ -414,7 +426,7 @@ func combine(s *Space, c *Call, f combination) {
 		}
 		n++
 		c.Reply.Bulk(member)
-		return !c.Reply.Over()
+		return counted || !c.Reply.Over()
 	})
 	if n == len(numbers) {
 		slices.Sort(numbers)
@@ -452,7 +464,7 @@ func runSInterCard(s *Space, c *Call) {
 		return
 	}
 	n := 0
-	types.Intersection(sets, s.rest(c), func([]byte) bool {
+	s.combineSets(c, joinInter, sets, s.rest(c), func([]byte) bool {
 		n++
 		return n != limit
 	})
@@ -482,7 +494,7 @@ func copiesToHashTable(limits *Encodings, sets []types.Set) bool {
 
 // combineAndStore stores the result under the first key, which may also be a source. startsGrown, which may be nil, reports
 // whether Redis uses a hash table whatever the result is.
-func combineAndStore(s *Space, c *Call, f combination, startsGrown func(*Encodings, []types.Set) bool) {
+func combineAndStore(s *Space, c *Call, kind joinKind, startsGrown func(*Encodings, []types.Set) bool) {
 	k := &c.Keys[0]
 	sets, ok := s.openSets(c, c.Keys[1:])
 	if !ok {
@@ -490,7 +502,7 @@ func combineAndStore(s *Space, c *Call, f combination, startsGrown func(*Encodin
 	}
 	v := s.store(k).containers.begin(nil)
 	m, grown := v.AsSet(), startsGrown != nil && startsGrown(s.encodings(k), sets)
-	f(sets, m.Rest, func(member []byte) bool {
+	s.combineSets(c, kind, sets, m.Rest, func(member []byte) bool {
 		if !c.takes(0, elementBytes[KindSet]+len(member)) {
 			return false
 		}

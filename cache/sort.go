@@ -144,11 +144,7 @@ func (s *Space) sortResult(c *Call, r *sortRequest, it item) (list [][]byte, fau
 	if kind == KindSet && r.unsorted && (r.stores || c.Marks&Scripted != 0) {
 		r.unsorted, r.alpha, r.by = false, true, nil // the order of the result must not depend on that of the set
 	}
-	from := int(min(max(r.offset, 0), int64(v.Len())))
-	n := v.Len() - from
-	if r.count >= 0 {
-		n = int(min(int64(n), r.count))
-	}
+	from, n := r.window(v.Len())
 	if first, copied := r.copies(v.Len(), from, n); compressed && !s.canDecode(c, &v, first, copied) {
 		return nil, errDecoded
 	}
@@ -173,6 +169,16 @@ func (s *Space) sortResult(c *Call, r *sortRequest, it item) (list [][]byte, fau
 		return nil, ""
 	}
 	return list, s.unloadedFault(c, r, list, r.get...)
+}
+
+// window returns the position and the number of the elements that LIMIT selects.
+func (r *sortRequest) window(length int) (from, n int) {
+	from = int(min(max(r.offset, 0), int64(length)))
+	n = length - from
+	if r.count >= 0 {
+		n = int(min(int64(n), r.count))
+	}
+	return from, n
 }
 
 // copies returns the elements of a list that SORT copies to return n of them from a position on.

@@ -278,12 +278,15 @@ func (r *joinRequest) run() *joined {
 func (r *joinRequest) filter(f func(member []byte, score float64) bool) {
 	var kept []byte // an integer from a set is valid until the next call only
 	first, others := &r.sources[0], r.sources[1:]
+	var probed extent
 	r.each(first, func(member []byte, score float64) bool {
 		kept = append(kept[:0], member...)
+		probed.add(kept)
 		if r.kind == joinInter {
 			score = orZero(r.aggregate.weighted(score, first.weight))
 		}
 		for i := range others {
+			probed.add(kept)
 			other, found := others[i].score(kept)
 			if found != (r.kind == joinInter) {
 				return true
@@ -294,6 +297,7 @@ func (r *joinRequest) filter(f func(member []byte, score float64) bool) {
 		}
 		return f(kept, score)
 	})
+	r.s.performed(r.c, probed.work(scoreWork))
 }
 
 // joined is the result of a union, an intersection or a difference: members with their scores. For a union it has a hash

@@ -19,13 +19,15 @@ type treatment struct {
 	own     ownCommand    // nil: the cache runs it
 	steady  steadyCommand // runs it in a script that a log repeats; nil: its usual reply is steady
 	cost    cache.Cost
+
+	discount int // see discountOf
 }
 
 // treatmentsOf returns the treatments of a table's commands by their ID.
 func treatmentsOf(table *cache.Table, legacy bool) []treatment {
 	all := make([]treatment, len(table.All()))
 	for id, cmd := range table.All() {
-		t := treatment{own: legacyCommands[cmd.Name]}
+		t := treatment{own: legacyCommands[cmd.Name], discount: discountOf(cmd)}
 		t.allowed = cmd.Flags&cache.NoScript == 0 && (cmd.Run != nil || t.own != nil)
 		if !legacy {
 			t.steady, t.cost = steadyCommands[cmd.Name], cache.CostOf(cmd)
@@ -43,15 +45,8 @@ func treatmentsOf(table *cache.Table, legacy bool) []treatment {
 	return all
 }
 
-// stepWork is the work of commands that counts as one step of Lua, so that a loop of commands ends about as soon as other loops.
-const stepWork cache.Work = 32
-
-// spend counts the work of a command. If the script must end, spend panics: see lua.State.Spend.
-func (e *Engine) spend(work cache.Work) {
-	if !e.legacy {
-		e.state.Spend(work * (lua.Step / stepWork))
-	}
-}
+// longArgument is the length beyond which the bytes of an argument get the discount.
+const longArgument = 1 << 10
 
 // readArguments converts the arguments of a command into e.args. It returns an error if they are no strings or numbers.
 func (e *Engine) readArguments(values []lua.Value) (fault string) {
@@ -62,7 +57,10 @@ func (e *Engine) readArguments(values []lua.Value) (fault string) {
 	e.args, e.digits = args, e.digits[:0]
 	for i, v := range values {
 		if text, ok := v.Text(); ok {
-			e.state.Spend(lua.Step + len(text))
+			e.state.Spend(lua.Step + min(len(text), longArgument))
+			if len(text) > longArgument {
+				e.spendDiscounted(len(text)-longArgument, usualDiscount)
+			}
 			// The arguments need no copy: the cache copies short ones, and nobody changes long ones.
 			args[i] = unsafe.Slice(unsafe.StringData(text), len(text))
 		} else if f, ok := v.Float(); ok {
@@ -100,6 +98,7 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 		return e.refuse(t, "ERR "+errUnknown, raises)
 	}
 	e.reply.Reset()
+	e.discount = e.treatments[cmd.ID].discount
 	fault := e.check(cmd, args)
 	switch {
 	case fault != "":
@@ -200,7 +199,12 @@ func (e *Engine) denies(cmd *cache.Command, args [][]byte) (d Denial, refused bo
 	if e.guard.rights == nil {
 		return d, false
 	}
-	e.spend(len(e.conditions.Rules) * len(args) / 4)
+	checked := len(args)
+	if cmd.Flags&cache.PubSub == 0 && !e.call.Below(discountLevel) { // the rules are not compared with values
+		keys, _ := cmd.CountKeys(args)
+		checked = min(checked, 1+max(keys, 0))
+	}
+	e.spend(len(e.conditions.Rules) * checked / 4)
 	return e.guard.rights.Refuses(e.db, cmd, args)
 }
 
@@ -282,8 +286,9 @@ func (e *Engine) newCall(cmd *cache.Command, args [][]byte) (c *cache.Call, faul
 	n, _ := cmd.CountKeys(args)
 	e.keys = resized(e.keys, n)
 	for i := range n {
-		e.keys[i] = e.key(args[cmd.KeyAt(args, i)])
-		if key := &e.keys[i]; !e.space.Has(key) || e.bounded && !e.inShard(key) {
+		key := &e.keys[i]
+		*key = e.key(args[cmd.KeyAt(args, i)])
+		if !e.space.Has(key) || e.bounded && !e.inShard(key) {
 			return nil, "ERR " + errNotLocal
 		}
 	}

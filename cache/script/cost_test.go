@@ -41,11 +41,26 @@ redis.call('SET', '{a}text', text)
 redis.call('SETBIT', '{a}zeros', 800 * n, 0)
 redis.call('SET', '{a}word', text:sub(1, 300))`
 
+// furtherKeys follows largeKeys.
+const furtherKeys = `
+if n >= 1000 then
+	for i = 1, 2 * n, 2 do
+		redis.call('SADD', '{a}odd', 'member' .. i)
+		redis.call('SADD', '{a}numbers', i % 999)
+		redis.call('SADD', '{a}ascending', i % 499)
+	end
+	redis.call('PFADD', '{a}few', 1, 2, 3)
+end`
+
 // slowCommands take long on largeKeys although their arguments and replies are short. A semicolon separates two of them.
 var slowCommands = []string{
 	"SUNIONSTORE {a}d {a}set",
 	"SUNIONSTORE {a}d {a}heavy",
 	"SINTERCARD 2 {a}set {a}set",
+	"SINTERCARD 2 {a}set {a}set LIMIT 500",
+	"SINTERCARD 3 {a}set {a}set {a}odd LIMIT 200",
+	"SINTERCARD 2 {a}ascending {a}ascending LIMIT 1",
+	"ZINTERCARD 3 {a}odd {a}zset {a}set LIMIT 200",
 	"SINTERSTORE {a}d {a}set {a}set",
 	"SDIFF {a}set {a}set",
 	"SSCAN {a}set 0 MATCH *none* COUNT 1000000",
@@ -77,6 +92,9 @@ var slowCommands = []string{
 	"BITFIELD {a}d SET u1 8000000 1; DEL {a}d",
 	"LCS {a}word {a}word LEN",
 	"PFMERGE {a}d {a}sketch",
+	"PFCOUNT {a}sketch {a}sketch {a}sketch {a}sketch {a}sketch {a}sketch {a}sketch {a}sketch {a}sketch {a}few",
+	"SORT {a}list BY nosort STORE {a}d",
+	"SORT {a}set BY nosort LIMIT 0 1",
 	"KEYS none",
 	"SCAN 0 MATCH none COUNT 1000000",
 }
@@ -84,7 +102,7 @@ var slowCommands = []string{
 // newLarge returns a member with largeKeys.
 func newLarge(t testing.TB, elements int) *server {
 	s := newMember()
-	require.Equal(t, "$-1\r\n", s.eval(2, largeKeys, "1", "{a}", fmt.Sprint(elements)))
+	require.Equal(t, "$-1\r\n", s.eval(2, largeKeys+furtherKeys, "1", "{a}", fmt.Sprint(elements)))
 	return s
 }
 
@@ -108,10 +126,7 @@ func (s *server) restored(t testing.TB) *server {
 // loop repeats some commands at most the given number of times. It returns how often they have run, and the reply of the script.
 func (s *server) loop(commands string, most int) (rounds int, reply string) {
 	s.eval(2, "redis.call('DEL', '{a}d', KEYS[1])", "1", "{a}rounds")
-	text := fmt.Sprintf("for i = 1, %d do ", most)
-	for command := range strings.SplitSeq(commands, "; ") {
-		text += "redis.call('" + strings.ReplaceAll(command, " ", "', '") + "') "
-	}
+	text := fmt.Sprintf("for i = 1, %d do ", most) + calls(commands)
 	reply = s.eval(2, text+"redis.call('INCR', KEYS[1]) end", "1", "{a}rounds")
 	_, _ = fmt.Sscanf(s.eval(2, "return tonumber(redis.call('GET', KEYS[1]))", "1", "{a}rounds"), ":%d", &rounds)
 	return rounds, reply
@@ -124,7 +139,7 @@ func TestALoopOfSlowCommandsEndsAtTheSamePointOnAllReplicas(t *testing.T) { // s
 	simtest.Slow(t)
 	leader := newLarge(t, 3000)
 	replica := leader.restored(t)
-	limitSteps(t, 200_000)
+	limitSteps(t, 200_000/usualDiscount)
 	for _, commands := range slowCommands {
 		rounds, reply := leader.loop(commands, 1000)
 		assert.Equal(t, usedUp, reply, commands)
@@ -134,14 +149,21 @@ func TestALoopOfSlowCommandsEndsAtTheSamePointOnAllReplicas(t *testing.T) { // s
 	}
 }
 
+// quickCommands take little time on largeKeys.
+var quickCommands = []string{
+	"LPOS {a}list 1", "RPUSH {a}list last; LREM {a}list -1 last", "BITPOS {a}text 1", "BITCOUNT {a}text 0 7", "SETBIT {a}zeros 0 1",
+	"SCAN 0 MATCH none", "ZSCAN {a}zset 0 MATCH none", "RANDOMKEY", "OBJECT ENCODING {a}set",
+	"SINTERCARD 2 {a}set {a}none", "SSCAN {a}set 0 COUNT 1", "RENAME {a}set {a}moved; RENAME {a}moved {a}set", "ZRANGESTORE {a}d {a}zset 0 0",
+	"SINTERCARD 2 {a}set {a}odd LIMIT 1", "ZINTERCARD 2 {a}zset {a}odd LIMIT 1",
+	"PFCOUNT {a}few", "PFCOUNT {a}sketch", "PFCOUNT {a}few {a}sketch {a}none",
+	"SORT {a}list BY nosort LIMIT 5 5", "SORT {a}zset BY nosort DESC LIMIT 0 5 GET # GET {a}key*",
+	"COPY {a}hash {a}set",
+}
+
 func TestCommandsThatEndEarlyCountLittleWork(t *testing.T) { // scripts:L4
 	s := newLarge(t, 3000)
 	limitSteps(t, 200_000)
-	for _, commands := range []string{
-		"LPOS {a}list 1", "RPUSH {a}list last; LREM {a}list -1 last", "BITPOS {a}text 1", "BITCOUNT {a}text 0 7", "SETBIT {a}zeros 0 1",
-		"SCAN 0 MATCH none", "ZSCAN {a}zset 0 MATCH none", "RANDOMKEY", "OBJECT ENCODING {a}set",
-		"SINTERCARD 2 {a}set {a}none", "SSCAN {a}set 0 COUNT 1", "RENAME {a}set {a}moved; RENAME {a}moved {a}set", "ZRANGESTORE {a}d {a}zset 0 0",
-	} {
+	for _, commands := range quickCommands {
 		rounds, _ := s.loop(commands, 1000)
 		assert.Equal(t, 1000, rounds, commands)
 	}
@@ -158,9 +180,15 @@ func TestObjectEncodingCountsAllElementsAtEarlierLevels(t *testing.T) { // scrip
 func TestACommandThatExceedsTheBudgetDoesNotBegin(t *testing.T) { // scripts:L4
 	s := newLarge(t, 3000)
 	limitSteps(t, 200_000)
-	_, reply := s.loop("SUNIONSTORE {a}d"+strings.Repeat(" {a}set", 200), 1)
-	assert.Equal(t, usedUp, reply)
-	assert.Equal(t, ":0\r\n", s.eval(2, "return redis.call('EXISTS', KEYS[1])", "1", "{a}d"))
+	for _, text := range []string{
+		"redis.call('SUNIONSTORE', KEYS[1]" + strings.Repeat(", '{a}set'", 200) + ")",
+		`local t = {} for i = 1, 7000 do t[i] = '{a}heavy' end
+		redis.call('SADD', t[1], ('x'):rep(3e6))
+		redis.call('SINTERSTORE', KEYS[1], unpack(t))`,
+	} {
+		assert.Equal(t, usedUp, s.eval(2, text, "1", "{a}d"))
+		assert.Equal(t, ":0\r\n", s.eval(2, "return redis.call('EXISTS', KEYS[1])", "1", "{a}d"))
+	}
 }
 
 // The numbers are those of the release with level 3.

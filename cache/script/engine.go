@@ -59,6 +59,9 @@ type Engine struct {
 	running string      // the name of the function; "": a script
 	long    longRun     // without a call: it has not run for long
 
+	waived   int64 // the discount on its work so far, in the unit of lua.Step
+	discount int   // of its last command: see discountOf
+
 	logged     bool // a log repeats it
 	script     *Script
 	needsRoom  bool        // it has not written yet, so a command that needs memory fails if none is left
@@ -237,7 +240,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 	e.beginGrowth()
 	results, err := e.execute(script)
 	longest := e.endGrowth()
-	script.ran(c, limits.Steps-e.state.StepsLeft()+e.removed*removalSteps) // the reply's work depends on the client
+	script.ran(c, e.steps()+e.removed*removalSteps) // the reply's work depends on the client
 	if e.trial != nil {
 		e.trial.end(err)
 	}
@@ -271,6 +274,7 @@ func (e *Engine) run(space *cache.Space, c *cache.Call, script *Script, keys, ar
 
 // execute runs the program or the function of the call that the engine has been given.
 func (e *Engine) execute(script *Script) ([]lua.Value, error) {
+	e.waived, e.discount = 0, usualDiscount
 	seed := uint32(e.call.Seed >> 32)
 	if script.library == nil {
 		return e.state.Run(script.program, seed, e.budget(), e.prepare)

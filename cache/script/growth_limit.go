@@ -30,7 +30,7 @@ const askWork = 100_000
 func (g *growth) start(e *Engine) {
 	g.Spend, g.Held = e.spender, e.state.Held
 	g.Bound = func() cache.Mebibytes { return g.bound }
-	g.Spent = func() int64 { return (limits.Steps*lua.Step - e.state.Left()) / int64(lua.Step/stepWork) }
+	g.Spent = func() int64 { return e.spent() / int64(lua.Step/stepWork) }
 }
 
 // beginGrowth gives the script that begins its bound. In a log it is that of the entry, or none if that states none.

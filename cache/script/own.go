@@ -113,16 +113,27 @@ func debug(e *Engine, args [][]byte, out *resp.Reply) {
 	}
 }
 
-// serverWork is the work of a command that Store.Server answers.
-const serverWork cache.Work = 200_000
+// The work of a command that Store.Server answers.
+const (
+	serverWork cache.Work = 200_000 // below discountLevel; no later price exceeds it
+
+	questionWork   cache.Work = 10_000
+	answerByteWork cache.Work = 30
+)
 
 // askServer runs a command that describes the server.
 func askServer(e *Engine, args [][]byte, out *resp.Reply) {
-	e.spend(serverWork)
+	flatPrice := e.call.Below(discountLevel)
+	if flatPrice {
+		e.spend(serverWork)
+	}
 	switch {
 	case e.logged:
 		out.Error("ERR " + errNotSteady)
 	case e.store.Server == nil || !e.store.Server(args, out):
 		out.Error("ERR " + errNotAllowed)
+	}
+	if !flatPrice {
+		e.spend(min(questionWork+answerByteWork*out.Len(), usualDiscount*serverWork))
 	}
 }

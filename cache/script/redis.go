@@ -73,7 +73,7 @@ const stepsPerSecond = 50e6
 
 // clock is os.clock. It estimates the seconds since the script began from its steps, because all replicas must get the same result.
 func (e *Engine) clock(t *lua.Thread, _ lua.Arguments) error {
-	t.Return(lua.Number(float64(limits.Steps*lua.Step-e.state.Left()) / (lua.Step * stepsPerSecond)))
+	t.Return(lua.Number(float64(e.spent()) / (lua.Step * stepsPerSecond)))
 	return nil
 }
 
@@ -206,10 +206,15 @@ func (e *Engine) log(t *lua.Thread, a lua.Arguments) error {
 	if level < 0 || level > 3 {
 		return e.raise(t, e.wording("ERR Invalid log level.", "ERR Invalid debug level."), true)
 	}
+	divisor := 1
+	if level < 2 && e.call != nil && !e.call.Below(discountLevel) { // a log usually drops debug and verbose lines
+		divisor = 8
+	}
 	var words []string
 	for _, v := range a.Values[1:] {
 		if text, ok := v.ToText(); ok {
-			e.state.Spend(lua.Step * (16 + len(text))) // also without a log, because other replicas may have one
+			// It counts also without a log, because other replicas may have one.
+			e.state.Spend(lua.Step / divisor * (16 + len(text)))
 			words = append(words, text)
 		}
 	}

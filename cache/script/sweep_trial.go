@@ -130,7 +130,7 @@ func (s *SingleSweep) try(v view) *trial {
 	t.reply = reply
 	t.exhausted = t.exhausted || err != nil
 	s.trials++
-	s.steps += limits.Steps - e.state.StepsLeft()
+	s.steps += e.steps()
 	return t
 }
 
@@ -157,7 +157,7 @@ const (
 
 // checkSteps returns an error if the trial has used up its steps.
 func (t *trial) checkSteps() error {
-	if limits.Steps-t.sweep.engine.state.StepsLeft() <= t.mostSteps {
+	if t.sweep.engine.steps() <= t.mostSteps {
 		return nil
 	}
 	t.exhausted = true

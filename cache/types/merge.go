@@ -50,22 +50,23 @@ const restMembers = 256 // between two calls of rest
 
 // Intersection calls f for each member that all sets have: see Union.
 func Intersection(sets []Set, rest func(members int), f func(member []byte) bool) {
-	least := 0
-	for i := range sets {
-		if sets[i].size < sets[least].size {
-			least = i
-		}
-	}
-	filter(sets, least, true, rest, f)
+	Filter(sets, true, rest, f)
 }
 
 // Difference calls f for each member of the first set that no other set has: see Union.
 func Difference(sets []Set, rest func(members int), f func(member []byte) bool) {
-	filter(sets, 0, false, rest, f)
+	Filter(sets, false, rest, f)
 }
 
-// filter calls f for each member of one set that every other set has, or that no other set has.
-func filter(sets []Set, one int, has bool, rest func(members int), f func(member []byte) bool) {
+// Filter is Intersection if has is set, and otherwise Difference. It returns how often it has read a member or looked
+// for one, and the bytes of these members. Both numbers are equal in all stores.
+func Filter(sets []Set, has bool, rest func(members int), f func(member []byte) bool) (probes, probedBytes int) {
+	one := 0
+	for i := range sets {
+		if has && sets[i].size < sets[one].size {
+			one = i
+		}
+	}
 	others := make([]finder, 0, len(sets))
 	for i := range sets {
 		if i != one {
@@ -73,6 +74,8 @@ func filter(sets []Set, one int, has bool, rest func(members int), f func(member
 		}
 	}
 	r := newReader(&sets[one])
+	// The reader has sorted a set of integers, however early f ends the search.
+	probes = len(r.order) * min(len(sets), 2)
 	forget := func() { // another container has changed, so blocks may have moved
 		r.b = nil
 		for i := range others {
@@ -85,16 +88,20 @@ next:
 			rest(restMembers)
 			forget()
 		}
+		length := len(r.member())
+		probes, probedBytes = probes+1, probedBytes+length
 		for i := range others {
+			probes, probedBytes = probes+1, probedBytes+length
 			if others[i].has(r) != has {
 				continue next
 			}
 		}
 		if !r.m.s.visit(f, r.member()) {
-			return
+			break
 		}
 		forget()
 	}
+	return probes, probedBytes
 }
 
 // finder looks for members of a set in the order of their hashes. While they are in the same leaf, it continues where

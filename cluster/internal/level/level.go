@@ -209,6 +209,9 @@ const (
 )
 
 // Level 12, of release 0.10.0.
+//
+//   - cache.realWorkLevel: a command in a script counts the work that it does, and not its worst case
+//   - script.discountLevel: the budget of a script pays for a third of the work of most commands
 const (
 	SharedEvents = 12 // the meta group of a cluster that began sharded, and has a home, stores notify-keyspace-events
 )
