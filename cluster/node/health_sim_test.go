@@ -33,6 +33,22 @@ func TestHotKeysAreShown(t *testing.T) {
 	})
 }
 
+func TestAHotKeyIsSeenInEachPlaceOfACommand(t *testing.T) {
+	for _, command := range []string{"MGET hot $", "MGET $ hot", "MSET hot 1 $ 1", "EXISTS $a $b hot $c $d $e $f $g"} {
+		nodetest.Run(t, nodetest.Options{Seeds: 1}, func(t *testing.T, w *nodetest.World) {
+			d := w.Direct()
+			for i := range 8000 {
+				d.Do(strings.Fields(strings.ReplaceAll(command, "$", fmt.Sprint("user:", i)))...)
+			}
+			w.RunFor(11 * time.Second)
+			list := d.Do("HOTKEYS", "GET", "SAMPLED").List
+			require.Len(t, list, 1, command)
+			assert.Equal(t, "hot", string(list[0].List[1].Text), command)
+			d.Close()
+		})
+	}
+}
+
 // A server without maxmemory-policy refuses writes when its memory is full. The finding appears in every place.
 func TestAFindingAppearsEverywhereAndEnds(t *testing.T) {
 	nodetest.Run(t, nodetest.Options{Settings: []string{"--shards", "4"}, Seeds: 1}, func(t *testing.T, w *nodetest.World) {

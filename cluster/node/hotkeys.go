@@ -38,7 +38,8 @@ func (w *work) noteKeys() {
 		if len(c.Keys) == 0 || w.kind == session.Forward { // the other node counts it
 			continue
 		}
-		k, h := &c.Keys[next%len(c.Keys)], &w.node.hotKeys
+		// One random key stands for the call. All keys of long calls would displace a hot key of short ones.
+		k, h := &c.Keys[c.Seed%uint64(len(c.Keys))], &w.node.hotKeys
 		h.mu.Lock()
 		h.Add(k.Hash, c.DB, k.Bytes)
 		h.mu.Unlock()
