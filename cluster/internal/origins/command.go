@@ -119,7 +119,7 @@ func originList(e *Engine, _ Caller, call *cache.Call) {
 	origins := e.presentOrigins()
 	r.Array(len(origins))
 	for _, o := range origins {
-		text := fmt.Sprintf("%s  %s  %s  %d loads, %d failed, %d clients joined one, %d stale values kept",
+		text := fmt.Sprintf("%s  %s  %s  %d loads, %d failed, %d shared loads, %d stale values kept",
 			o.cfg.Pattern, o.cfg.Shown, o.state(now), o.loads(), o.failed.Load(), o.joined.Load(), o.stale.Load())
 		if cause := o.repeatedInvalidations(now); cause != "" {
 			text += " (all keys are invalidated repeatedly, because " + cause + ")"
@@ -202,5 +202,5 @@ func originSQL(e *Engine, c Caller, call *cache.Call) {
 		})
 		return
 	}
-	call.Reply.Error(fmt.Sprintf("ORIGIN no line has the pattern %.100q", call.Args[2]))
+	call.Reply.Error(fmt.Sprintf("ORIGIN no origin has the pattern %.100q; ORIGIN LIST shows them", call.Args[2]))
 }

@@ -44,7 +44,7 @@ func originRemove(e *Engine, c Caller, call *cache.Call) {
 		call.Reply.Error("ERR syntax error")
 		return
 	case id < 0:
-		call.Reply.Error(fmt.Sprintf("ORIGIN no line has the pattern %.100q", call.Args[2]))
+		call.Reply.Error(fmt.Sprintf("ORIGIN no line has the pattern %.100q; ORIGIN LIST shows them", call.Args[2]))
 		return
 	case e.origins[id].cfg.Behind:
 		call.Reply.Error("ORIGIN a server cannot remove a line with write behind while it runs")
@@ -167,7 +167,7 @@ func (s *databaseSearch) conclude() {
 		return
 	}
 	s.end(fmt.Errorf("the line stays, because an origin moves only one database, and the cache lacks keys of %.200s; "+
-		"move them as in .docs/migrate.md, or add FORCE to go on without them", strings.Join(s.lacked, ", ")))
+		"move them as in migrate.md of the manual, or add FORCE to go on without them", strings.Join(s.lacked, ", ")))
 }
 
 // globOf returns the glob pattern for the keys that fit the pattern of an origin.

@@ -9,6 +9,7 @@ import (
 	"duva/cluster/findings"
 	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/origins/freshness"
+	"duva/config"
 )
 
 // Monitoring must work while a shard actor is busy. So the figures of the origins are atomic values, and any goroutine
@@ -163,7 +164,32 @@ func (e *Engine) Facts(now time.Duration) (all []findings.Origin) {
 
 // repeatedInvalidations returns the text for findings.Origin.Invalidated.
 func (a *originActor) repeatedInvalidations(now time.Duration) string {
-	return strings.Join(a.fresh.invalidations.Load().Repeated(now), ", and because ")
+	var causes []string
+	for _, why := range a.fresh.invalidations.Load().Repeated(now) {
+		switch tables := a.wholeTables(); {
+		case why != freshness.Connect && !strings.Contains(a.cfg.Pattern, "*"):
+			// The origin has a single key, so no change could invalidate fewer.
+		case why == freshness.Unkeyed && tables != nil:
+			causes = append(causes, "each change of the table "+strings.Join(tables, " or ")+" invalidates them all")
+		default:
+			causes = append(causes, why.Cause())
+		}
+	}
+	return strings.Join(causes, ", and because ")
+}
+
+// wholeTables returns the tables of the dependencies that name no keys.
+func (a *originActor) wholeTables() (tables []string) {
+	depends := a.cfg.Depends
+	if port, ok := a.port.(interface{ Depends() []config.Dependency }); ok { // it has those of depends auto, too
+		depends = port.Depends()
+	}
+	for _, d := range depends {
+		if len(d.Columns) == 0 {
+			tables = append(tables, d.Table)
+		}
+	}
+	return tables
 }
 
 // BacklogSum describes the writes that an origin with `write behind` does not have yet. They lie in the logs of several

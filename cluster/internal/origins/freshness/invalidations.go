@@ -23,11 +23,9 @@ const (
 
 // reasons has the texts for operators. A lag and a failover have findings of their own, and a command needs none.
 var reasons = [Reasons]struct{ name, cause string }{
-	Connect: {"connect", "the connection for the changes is lost and restored"},
-	Schema:  {"schema", "the schema of a table changes"},
-	Unkeyed: {"unkeyed", "the database reports changes without their keys, as for TRUNCATE, a table in depends " +
-		"without columns, a logged statement, or a column that the replica identity or the row image lacks; " +
-		"after you add a new partition in PostgreSQL, run the statements of ORIGIN SQL again"},
+	Connect:  {"connect", "the connection for the changes is lost and restored"},
+	Schema:   {"schema", "the schema of a table changes"},
+	Unkeyed:  {"unkeyed", "the database reports changes without their keys, as for TRUNCATE"},
 	Overflow: {"overflow", "more than 65,536 rows or 16 MB of keys change at once"},
 	Lookup: {"lookup", "a query of depends fails, takes a second, or concerns over 10,000 rows, " +
 		"or PostgreSQL may misread its parameter under this DateStyle or extra_float_digits"},
@@ -40,6 +38,9 @@ var reasons = [Reasons]struct{ name, cause string }{
 
 // String returns the name of the reason in INFO and metrics.
 func (r Reason) String() string { return reasons[r].name }
+
+// Cause describes the reason by a clause that can follow "because".
+func (r Reason) Cause() string { return reasons[r].cause }
 
 // A reason repeats if it has occurred so often within this time. It then counts until it has paused for repeatPause.
 const (
@@ -63,13 +64,13 @@ func (v Invalidations) With(r Reason, now time.Duration) *Invalidations {
 	return &v
 }
 
-// Repeated describes the reasons that repeat, each by a clause that can follow "because".
-func (v *Invalidations) Repeated(now time.Duration) (causes []string) {
+// Repeated returns the reasons that repeat, and that have a Cause.
+func (v *Invalidations) Repeated(now time.Duration) (repeated []Reason) {
 	for r, times := range v.times {
 		often := v.Counts[r] >= repeats && times[0]-times[repeats-1] <= repeatWindow
 		if often && now-times[0] < repeatPause && reasons[r].cause != "" {
-			causes = append(causes, reasons[r].cause)
+			repeated = append(repeated, Reason(r))
 		}
 	}
-	return causes
+	return repeated
 }
