@@ -59,7 +59,8 @@ type Origin struct {
 	Timeout     time.Duration // the longest time for one load, including the wait for a connection
 	Connections int           // the largest number at a time
 
-	words []string // of the line
+	words       []string // of the line
+	urlWarnings []string // of the URLs as they were written
 }
 
 const (

@@ -1,6 +1,8 @@
 package config
 
 import (
+	"fmt"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -12,6 +14,7 @@ import (
 // translateURLs converts the URLs from the forms of other libraries, and returns their problems.
 func (o *Origin) translateURLs() (problems []string) {
 	for _, u := range []*string{&o.URL, &o.FollowURL} {
+		o.urlWarnings = append(o.urlWarnings, URLWarnings(*u)...)
 		if strings.HasPrefix(*u, "valkey://") || strings.HasPrefix(*u, "valkeys://") {
 			*u = "redis" + strings.TrimPrefix(*u, "valkey")
 		}
@@ -30,23 +33,47 @@ var (
 		`(?:#|--\s)[^\n]*|[\w$]+`)
 )
 
-// redisSecurity matches a URL of Redis with a parameter that concerns TLS or the login.
-var redisSecurity = regexp.MustCompile(`(?i)^rediss?://.*[?&][\w.-]*(ssl|tls|cert|verify|password)[\w.-]*=`)
+// parameterName matches the name of a parameter. Any other text may be a part of a password.
+var parameterName = regexp.MustCompile(`^[\w.-]{1,40}=[^@]*$`)
 
-// redisTLSFile matches the parameters among these that have an effect with rediss://.
-var redisTLSFile = regexp.MustCompile(`[?&](ca)?cert=[^&]*`)
+// URLWarnings returns a sentence for each parameter without effect in the URL of a Redis or an SQL database.
+func URLWarnings(address string) (warnings []string) {
+	const format = "the parameter %s of the URL has no effect: %s"
+	for _, name := range pgurl.Unused(address) {
+		const advice = "remove it; the options connections and timeout set the pool and the time limit"
+		warnings = append(warnings, fmt.Sprintf(format, name, advice))
+	}
+	u, err := url.Parse(address)
+	if err != nil || !slices.Contains([]string{"redis", "rediss", "valkey", "valkeys"}, u.Scheme) {
+		return warnings
+	}
+	var used []string
+	if u.Scheme == "rediss" || u.Scheme == "valkeys" {
+		used = []string{"cacert", "cert", "insecure"}
+		if u.Query().Get("cert") != "" {
+			used = append(used, "key")
+		}
+	}
+	for pair := range strings.SplitSeq(u.RawQuery, "&") {
+		name, _, _ := strings.Cut(pair, "=")
+		if pair == "" || slices.Contains(used, name) && u.Query().Has(name) { // Query skips a malformed pair
+			continue
+		}
+		if !parameterName.MatchString(pair) {
+			name = "(hidden)"
+		}
+		const advice = "write redis://user:password@host:port/database, or for TLS rediss:// with cacert, cert and key"
+		warnings = append(warnings, fmt.Sprintf(format, name, advice))
+	}
+	return warnings
+}
 
 // warnOfOrigins warns of lines that are valid, but cannot do what their writer means.
 func (l *loader) warnOfOrigins() {
 	for i := range l.config.Origins {
 		o := &l.config.Origins[i]
-		ignored := o.URL
-		if strings.HasPrefix(strings.ToLower(o.URL), "rediss:") {
-			ignored = redisTLSFile.ReplaceAllString(o.URL, "")
-		}
-		if redisSecurity.MatchString(ignored) {
-			l.warn("origin %s: the parameters of a Redis URL have no effect: for TLS begin it with rediss://, and put "+
-				"a password before the @", o.Pattern)
+		for _, warning := range o.urlWarnings {
+			l.warn("origin %s: %s", o.Pattern, warning)
 		}
 		stars := strings.Count(o.Pattern, "*")
 		for _, s := range []struct {

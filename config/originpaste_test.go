@@ -99,3 +99,35 @@ func TestPastedURLsWorkAndHideTheirPasswords(t *testing.T) {
 	assert.True(t, valkey.KeepsLifetimes())
 	assert.Contains(t, strings.Join(load(t, "--origin", "*", "redis://old?ssl=true").Warnings, "\n"), "rediss://")
 }
+
+func TestEachUnusedParameterOfAURLGetsAWarning(t *testing.T) {
+	for address, want := range map[string]string{
+		"redis://old?db=1":                                   "db",
+		"valkey://old/2?protocol=3&socket_timeout=5":         "protocol socket_timeout",
+		"redis://old?cacert=ca.pem&password=s3cret":          "cacert password",
+		"rediss://old?cacert=a&cert=b&key=c&insecure":        "",
+		"rediss://old?key=c&CACERT=a&ssl_cert_reqs=none":     "key CACERT ssl_cert_reqs",
+		"redis://old?s3cret":                                 "(hidden)",
+		"postgres://db/shop?sslmode=require&schema=shop":     "",
+		"postgres://db/shop?pool=5&connection_limit=1":       "pool connection_limit",
+		"postgres://db/shop?tcp_user_timeout=5":              "tcp_user_timeout",
+		"mysql://app@db/shop?connect_timeout=5":              "",
+		"jdbc:mysql://db/shop?user=app&autoReconnect=s3cret": "autoReconnect",
+		"http://prices/$1?db=1":                              "",
+	} {
+		line := []string{"--origin", "u:*", address}
+		if strings.Contains(address, "shop") {
+			line = append(line, "table", "u")
+		}
+		var named []string
+		for _, warning := range load(t, line...).Warnings {
+			assert.NotContains(t, warning, "s3cret")
+			_, rest, _ := strings.Cut(warning, "the parameter ")
+			name, _, _ := strings.Cut(rest, " ")
+			named = append(named, name)
+		}
+		assert.Equal(t, want, strings.Join(named, " "), address)
+	}
+	c := load(t, "--origin", "u:*", "postgres://a/b", "table", "u", "follow", "log", "primary", "postgres://c/b?pool=5")
+	assert.Contains(t, strings.Join(c.Warnings, "\n"), "the parameter pool ")
+}

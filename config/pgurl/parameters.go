@@ -71,11 +71,17 @@ var parameters = []parameter{
 	{"gssdelegation", "PGGSSDELEGATION", nil},
 }
 
+// idleOwnParameters are those of libpq that have no effect.
+var idleOwnParameters = []string{
+	"tcp_user_timeout", "sslpassword", "sslcompression", "krbsrvname", "gsslib", "gssdelegation",
+}
+
 func known(name string) bool {
 	return slices.ContainsFunc(parameters, func(p parameter) bool { return p.name == name })
 }
 
-// isOn reads a switch. libpq takes only a 1 for on, so that true would mean its opposite.
+// isOn reads a switch. libpq takes only a 1 for on, so that true would mean its opposite. Any other word means
+// off, so the words for yes cannot be those of a URL of Redis.
 func isOn(value string) bool {
 	return strings.HasPrefix(value, "1") || slices.Contains([]string{"true", "yes", "on"}, strings.ToLower(value))
 }

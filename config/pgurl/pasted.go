@@ -45,6 +45,22 @@ func Translate(text string) (string, error) {
 	return strings.TrimSuffix(scheme+"://"+place+"?"+t.query(), "?"), nil
 }
 
+// Unused returns the names of the parameters that have no effect in a URL for Translate.
+func Unused(text string) (names []string) {
+	scheme, rest, _ := strings.Cut(text, "://")
+	_, query, _ := strings.Cut(rest, "?")
+	if !pastedScheme.MatchString(scheme) {
+		return nil
+	}
+	for pair := range strings.SplitSeq(query, "&") {
+		name, _, _ := strings.Cut(pair, "=")
+		if slices.Contains(idleOwnParameters, name) || !known(name) && slices.Contains(idleParameters, folded(name)) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // isOwn reports whether ParseMySQL accepts a URL, or Parse in some environment.
 func isOwn(text string) bool {
 	strictest := map[string]string{"sslmode": "verify-full"} // which contradicts no parameter
