@@ -14,6 +14,7 @@ import (
 	"duva/cluster/internal/assess/estimate"
 	"duva/cluster/node"
 	"duva/cluster/session"
+	"duva/config"
 	"duva/persist/rdb"
 )
 
@@ -36,6 +37,9 @@ var usualSchedule = schedule{
 // Run assesses an RDB file, or the server at a URL or an address, and prints the report. password serves if the URL has
 // none. If stderr is a terminal, it shows the progress.
 func Run(target, password string, stdout, stderr io.Writer) error {
+	for _, warning := range config.URLWarnings(target) {
+		fmt.Fprintln(stderr, "warning:", warning)
+	}
 	p := newProgress(stderr)
 	report, err := assess(target, password, usualSchedule, p)
 	p.clear()

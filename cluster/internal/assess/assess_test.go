@@ -204,3 +204,28 @@ func TestALoneWordInAURLIsAPasswordOrAUser(t *testing.T) {
 	}
 	assert.Contains(t, report(t, "redis://guest@"+address, patient), "It has no keys")
 }
+
+func TestTheReportKeepsOrNamesTheSettingsThatApplicationsNotice(t *testing.T) {
+	address, c := startDuva(t)
+	do(t, c, "SET k v")
+	assert.NotRegexp(t, "--timeout|--notify|--client|busy-reply", report(t, address, patient))
+
+	do(t, c, "CONFIG SET notify-keyspace-events E$ timeout 60 slowlog-log-slower-than -1 lua-time-limit 100")
+	_, err := c.Do("CONFIG", "SET", "client-output-buffer-limit", "pubsub 0 0 0", "locale-collate", "C")
+	require.NoError(t, err)
+	text := strings.Join(strings.Fields(report(t, address, patient)), " ")
+	for _, want := range []string{
+		"--notify-keyspace-events '$E'", "--timeout 60", "--slowlog-log-slower-than -1", "pubsub 0 0 0'",
+		"busy-reply-threshold 100", "locale-collate C",
+	} {
+		assert.Contains(t, text, want)
+	}
+	assert.NotContains(t, text, "--busy-reply-threshold")
+}
+
+func TestAnUnusedParameterOfTheURLGetsAWarning(t *testing.T) {
+	address, _ := startDuva(t)
+	var warnings strings.Builder
+	require.NoError(t, Run("redis://"+address+"?ssl=true", "", new(strings.Builder), &warnings))
+	assert.Contains(t, warnings.String(), "the parameter ssl of the URL has no effect")
+}

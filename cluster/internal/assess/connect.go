@@ -122,12 +122,20 @@ func logins(inURL *url.Userinfo, password string) []*url.Userinfo {
 // in any way, even by closing the connection.
 func (s *server) readSettings() {
 	s.source.Settings = estimate.Info{}
-	for _, name := range []string{"save", "appendfsync", "databases"} {
-		reply, err := s.conns[0].ask("CONFIG", "GET", name)
-		if err != nil || len(reply.List) != 2 {
+	// One refusal is enough, so the first name goes alone. A pattern would also fetch the passwords.
+	for _, names := range [][]string{{"save"}, estimate.SettingNames()} {
+		for _, name := range names {
+			s.conns[0].queue("CONFIG", "GET", name)
+		}
+		replies, err := s.conns[0].flush()
+		if err != nil || replies[0].Err() != "" {
 			return
 		}
-		s.source.Settings[name] = string(reply.List[1].Text)
+		for i, reply := range replies {
+			if len(reply.List) == 2 { // each release lacks some settings
+				s.source.Settings[names[i]] = string(reply.List[1].Text)
+			}
+		}
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 // plan is a server for the keys, by "Size a machine" in .docs/deploy.md. Sizes are in bytes.
 type plan struct {
 	flags           []string // as words of a shell
+	leftOut         []string // the changed settings of the source that are not among the flags
 	keys, room      float64  // the upper end of the estimate, and a maxmemory that suits it
 	replicated      bool
 	ram             float64
@@ -58,6 +59,8 @@ func (r *Result) plan(cores int) plan {
 	add(known && save != defaultSave && savePoints.MatchString(save), "--save", cmp.Or(save, `""`))
 	databases := max(source.neededDatabases(), int(min(source.Settings.number("databases"), cache.MaxDatabases)))
 	add(databases > defaultDatabases, "--databases", strconv.Itoa(databases))
+	kept, named := source.changedSettings()
+	p.flags, p.leftOut = append(p.flags, kept...), named
 	add(source.Password, "--requirepass-file", passwordFile)
 
 	p.ram = float64(cfg.NeededRAM(cores))

@@ -213,19 +213,22 @@ func (r *Result) advice(p plan) []string {
 			lines = append(lines, text)
 		}
 	}
-	_, knowsSave := source.Settings["save"]
+	_, knowsSettings := source.Settings["notify-keyspace-events"]
 	note(source.policy == "" || !hasPolicy(source.policy), "It evicts nothing, so it refuses writes when it is full.")
-	note(source.nodes == 0, "A file has no settings. Add your limit, eviction policy, persistence and password.")
-	note(source.nodes > 0 && !knowsSave,
-		"Your server did not answer CONFIG GET. If you have changed save, appendfsync or databases, add them.")
+	note(source.nodes == 0, "A file has no settings. Add your limit, eviction policy, persistence and password, "+
+		"and others that you have changed, such as notify-keyspace-events.")
+	note(source.nodes > 0 && !knowsSettings, "Your server did not answer CONFIG GET. Add the settings that you have "+
+		"changed, such as save, appendfsync, databases, notify-keyspace-events, timeout and client-output-buffer-limit.")
+	note(p.leftOut != nil, "The command leaves out these settings of your server: "+enumerate(p.leftOut)+" "+
+		"(see reference/migration.md in the manual).")
 	note(source.replica, "The settings are those of a replica, so compare them with those of its master.")
 	note(source.Password, "Write the password for your clients into "+passwordFile+". Other users are not copied.")
-	note(source.TLS && !p.replicated, "Your server has TLS. To set that up, see .docs/security.md.")
+	note(source.TLS && !p.replicated, "Your server has TLS. To set that up, see security.md in the manual.")
 	note(p.replicated, "Your data has replicas, so the command sets up three such nodes, with TLS and a password. "+
-		"Replace a,b,c by your machines, and follow the steps that it prints: see .docs/cluster.md.")
+		"Replace a,b,c by your machines, and follow the steps that it prints: see cluster.md in the manual.")
 	note(source.cluster,
-		"It holds one copy of all shards. Cluster clients need a sharded cluster: see .docs/cluster.md.")
-	return append(lines, "To move the data, see .docs/migrate.md.")
+		"It holds one copy of all shards. Cluster clients need a sharded cluster: see cluster.md in the manual.")
+	return append(lines, "To move the data, see migrate.md in the manual.")
 }
 
 // writeSection writes a list under a heading, and breaks its long lines.

@@ -1,0 +1,80 @@
+package estimate
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"duva/config"
+)
+
+// The settings of Redis that an application can notice, beside its limit, its eviction policy and its persistence. The
+// others concern the machine, the replication or the internals of Redis.
+var (
+	// keptSettings have the same effect and the same default in Duva.
+	keptSettings = strings.Fields(`notify-keyspace-events timeout tcp-keepalive proto-max-bulk-len
+		client-query-buffer-limit client-output-buffer-limit maxmemory-clients maxmemory-samples lfu-log-factor
+		lfu-decay-time hz tracking-table-max-keys stop-writes-on-bgsave-error acl-pubsub-default
+		hash-max-listpack-entries hash-max-listpack-value set-max-intset-entries set-max-listpack-entries
+		set-max-listpack-value zset-max-listpack-entries zset-max-listpack-value hll-sparse-max-bytes
+		stream-node-max-entries stream-idmp-duration stream-idmp-maxsize bf-error-rate bf-initial-size
+		search-default-dialect slowlog-log-slower-than slowlog-max-len latency-monitor-threshold`)
+
+	// namedSettings have no effect in Duva, or need a decision of the operator.
+	namedSettings = strings.Fields(`maxclients min-replicas-to-write busy-reply-threshold locale-collate
+		list-max-listpack-size stream-node-max-bytes lazyexpire-nested-arbitrary-keys bf-expansion-factor
+		extended-redis-compatibility replica-read-only replica-serve-stale-data cluster-require-full-coverage
+		cluster-allow-reads-when-down cluster-allow-pubsubshard-when-down cluster-preferred-endpoint-type
+		unixsocket aclfile tls-auth-clients-user protected-mode enable-debug-command`)
+)
+
+// SettingNames returns the settings for Source.Settings, except save.
+func SettingNames() []string {
+	return slices.Concat([]string{"appendfsync", "databases"}, keptSettings, namedSettings)
+}
+
+// No other text from a server may reach the user's shell.
+var (
+	plainValue    = regexp.MustCompile(`^[\w.-]+$`)
+	quotableValue = regexp.MustCompile(`^[\w.$% -]*$`)
+)
+
+// changedSettings returns the settings that differ from their defaults: as words of a shell if Duva can keep them, and
+// otherwise as names with their values.
+func (s *Source) changedSettings() (flags, named []string) {
+	for _, name := range slices.Concat(keptSettings, namedSettings) {
+		value, known := s.Settings[name]
+		usual, _ := shownWith(name)
+		if name == "maxclients" { // only Duva has no limit by default
+			usual = "10000"
+		}
+		if !known || strings.EqualFold(value, usual) {
+			continue
+		}
+		var shown string
+		kept := slices.Contains(keptSettings, name) && quotableValue.MatchString(value)
+		if kept {
+			shown, kept = shownWith(name, "--"+name, value)
+		}
+		switch {
+		case !kept:
+			named = append(named, name+" "+printable(value))
+		case shown == usual: // it is another spelling
+		case plainValue.MatchString(value):
+			flags = append(flags, "--"+name, value)
+		default:
+			flags = append(flags, "--"+name, "'"+value+"'")
+		}
+	}
+	return flags, named
+}
+
+// shownWith returns a setting as CONFIG GET shows it after a start with some flags. valid is false if the start would
+// refuse or skip them.
+func shownWith(name string, flags ...string) (value string, valid bool) {
+	cfg, err := config.LoadFrom(flags, nil, config.Files{})
+	if err != nil || len(cfg.Warnings) > 0 {
+		return "", false
+	}
+	return cfg.Get(nil, name)[0].Value, true // the name has no wildcard to match
+}
