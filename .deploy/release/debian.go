@@ -32,6 +32,12 @@ var completions = map[string]string{
 
 const settingsFile = "/etc/duva/duva.conf"
 
+// packagedSettings never change, because dpkg would stop each upgrade of an edited file with a question. The present
+// examples are in .deploy/duva.conf, which the package has beside its manual.
+//
+//go:embed debian/duva.conf
+var packagedSettings []byte
+
 // debian returns the package for Debian, in the format of deb(5).
 func (r *release) debian(program []byte, arch string) ([]byte, error) {
 	unit, err := packagedUnit(string(r.texts[".deploy/duva.service"]))
@@ -39,7 +45,7 @@ func (r *release) debian(program []byte, arch string) ([]byte, error) {
 		return nil, err
 	}
 	files := []file{
-		{"." + settingsFile, 0o640, r.texts[".deploy/duva.conf"]},
+		{"." + settingsFile, 0o640, packagedSettings},
 		{"./usr/bin/duva", 0o755, program},
 		{"./usr/lib/systemd/system/duva.service", 0o644, []byte(unit)},
 		{"./usr/share/doc/duva/copyright", 0o644, r.texts["LICENSE"]},

@@ -130,4 +130,5 @@ func TestPackagesHaveTheManual(t *testing.T) {
 	assert.Contains(t, must(t, "tar", "-tf", tarball), "/"+page)
 	assert.Contains(t, must(t, "tar", "-xOf", tarball, "--wildcards", "*/README.md"), "]("+page+")")
 	assert.Contains(t, must(t, "dpkg-deb", "--contents", released(t, "*_"+runtime.GOARCH+".deb")), "/doc/duva/"+page)
+	assert.Contains(t, must(t, "tar", "-tf", tarball), "/deploy/alerts.yaml")
 }

@@ -100,7 +100,7 @@ type release struct {
 
 func newRelease(scratch string, draft bool) (*release, error) {
 	r := &release{scratch: scratch, texts: map[string][]byte{}, linux: map[string][]byte{}}
-	for _, name := range []string{"README.md", "LICENSE", ".deploy/duva.conf", ".deploy/duva.service"} {
+	for _, name := range []string{"LICENSE", ".deploy/duva.conf", ".deploy/duva.service"} {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			return nil, fmt.Errorf("run this program in the top directory of a checkout: %w", err)
@@ -204,7 +204,6 @@ func (r *release) pack(files map[string][]byte, system, arch string) error {
 	content := []file{
 		{name + "/" + programName(system), 0o755, program},
 		{name + "/duva.conf", 0o644, r.texts[".deploy/duva.conf"]},
-		{name + "/LICENSE", 0o644, r.texts["LICENSE"]},
 	}
 	manual, err := r.manual(name)
 	if err != nil {

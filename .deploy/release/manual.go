@@ -1,16 +1,66 @@
 package main
 
 import (
-	"bytes"
+	"fmt"
 	"io/fs"
 	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
 )
 
-// manual returns README.md and the manual as files of a directory. The manual is in docs, where ls shows it.
-func (r *release) manual(dir string) ([]file, error) {
-	pages, err := readTree(".docs", dir+"/docs")
-	front := bytes.ReplaceAll(r.texts["README.md"], []byte("](.docs/"), []byte("](docs/"))
-	return append(pages, file{dir + "/README.md", 0o644, front}), err
+// manual returns README.md, the manual and the files that it needs, as files of a directory. The folders have no dot
+// there, so that ls shows them.
+func (r *release) manual(dir string) (files []file, err error) {
+	for _, folder := range []string{".docs", ".deploy"} {
+		tree, err := readTree(folder, folder)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, tree...)
+	}
+	files = slices.DeleteFunc(files, func(f file) bool { return needsSources(f.path) })
+	for _, name := range []string{"README.md", "LICENSE"} {
+		data, err := os.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, file{name, 0o644, data})
+	}
+	for i, f := range files {
+		if path.Ext(f.path) == ".md" {
+			f.data = relink(f)
+		}
+		files[i] = file{dir + "/" + strings.TrimPrefix(f.path, "."), f.mode, f.data}
+	}
+	return files, nil
+}
+
+// needsSources reports whether a file of .deploy is useless without a checkout.
+func needsSources(name string) bool {
+	return name == ".deploy/Dockerfile" || strings.HasPrefix(name, ".deploy/release")
+}
+
+var (
+	// relativeLink matches a link to a file, and captures its text, the path and the anchor.
+	relativeLink = regexp.MustCompile(`\[([^\]]*)\]\(([\w./-]+)(#[^)]*)?\)`)
+	// packagedPath matches the paths of a checkout that manual reads.
+	packagedPath = regexp.MustCompile(`^(\.docs|\.deploy|README\.md|LICENSE)(/|$)`)
+
+	withoutDots = strings.NewReplacer(".docs", "docs", ".deploy", "deploy")
+)
+
+// relink returns a page of the checkout with the links of a package. Those to the sources become plain text.
+func relink(page file) []byte {
+	return relativeLink.ReplaceAllFunc(page.data, func(link []byte) []byte {
+		parts := relativeLink.FindSubmatch(link)
+		text, to, anchor := parts[1], string(parts[2]), parts[3]
+		if target := path.Join(path.Dir(page.path), to); !packagedPath.MatchString(target) || needsSources(target) {
+			return text
+		}
+		return fmt.Appendf(nil, "[%s](%s%s)", text, withoutDots.Replace(to), anchor)
+	})
 }
 
 // readTree returns the files below a directory of the checkout, sorted, as files of the directory to.
