@@ -92,7 +92,7 @@ func TestARestoreReplacesOnlyIfItsQuerySaysSo(t *testing.T) {
 	n := startNode(t, "tcp", "--dir", t.TempDir())
 	w := startHTTP(t, n)
 	for want, queries := range map[int]string{
-		http.StatusOK:         "replace replace= replace=True replace=1",
+		http.StatusOK:         "replace replace= replace=True replace=1 replace=y",
 		http.StatusConflict:   "replace=false replace=False replace=0 replace=no",
 		http.StatusBadRequest: "replace=never replace&replace=false replace&dry-run",
 	} {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"duva/cluster/internal/migrate"
+	"duva/cluster/internal/outbound"
 )
 
 // StallTime ends a backup or a restore whose other side makes no progress for so long.
@@ -114,7 +115,7 @@ func parseExisting(query string) (migrate.Existing, error) {
 	name, value, _ := strings.Cut(strings.ToLower(query), "=")
 	option, known := map[string]migrate.Existing{"replace": migrate.Replace, "skip": migrate.Skip}[name]
 	switch {
-	case known && slices.Contains([]string{"", "true", "yes", "on", "1"}, value):
+	case known && outbound.IsYes(value):
 		return option, nil
 	case known && slices.Contains([]string{"false", "no", "off", "0"}, value), query == "":
 		return migrate.Refuse, nil

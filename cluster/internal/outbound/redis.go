@@ -60,11 +60,16 @@ func ParseRedisURL(text string) (*RedisServer, error) {
 	return s, err
 }
 
-// isOn reports whether a URL has a parameter, and each time either alone or with a word for yes.
-func isOn(values []string) bool {
+// IsYes reports whether the value of a URL's parameter turns it on. So does a parameter without a value.
+func IsYes(value string) bool {
 	yes := []string{"", "1", "t", "true", "y", "yes", "on", "enable", "enabled"}
+	return slices.Contains(yes, strings.ToLower(value))
+}
+
+// isOn reports whether a URL has a parameter, and each time turns it on.
+func isOn(values []string) bool {
 	for _, value := range values {
-		if !slices.Contains(yes, strings.ToLower(value)) {
+		if !IsYes(value) {
 			return false
 		}
 	}
