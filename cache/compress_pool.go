@@ -33,6 +33,8 @@ func (st *store) firstWarmPool() int {
 }
 
 // LendToWarmValues is LimitWarmValues for a pool that exceeds its first size by some bytes.
+//
+// Deprecated: Use LimitWarmValues.
 func (s *Space) LendToWarmValues(bytes int) (freed, more bool) {
 	return s.LimitWarmValues(s.stores[0].firstWarmPool() + bytes)
 }

@@ -84,12 +84,14 @@ func (s *Store) LimitTexts(bytes int64) {
 }
 
 // LimitedBytes returns the memory of the texts that are within the limit of LimitTexts.
+//
+// Deprecated: Use Memory.
 func (s *Store) LimitedBytes() int64 {
 	_, limited, _ := s.Memory()
 	return limited
 }
 
-// Memory divides the bytes of Size. limited is LimitedBytes, programs is what LimitPrograms limits, and kept is the
+// Memory divides the bytes of Size. limited is within LimitTexts, programs is what LimitPrograms limits, and kept is the
 // rest.
 func (s *Store) Memory() (kept, limited, programs int64) {
 	s.mutex.RLock()

@@ -55,6 +55,8 @@ func (n *Node) planMemory(cfg *config.Config) {
 
 // HeapRoom returns the bytes that the heap may take for long under Ports.Memory and ProcessStats.DataLimit, or 0 if
 // that is not known.
+//
+// Deprecated: A node plans its memory itself.
 func HeapRoom(memory, dataLimit int64) int64 {
 	return ledger.Machine{RAM: memory, DataLimit: dataLimit}.HeapWithoutGaps()
 }

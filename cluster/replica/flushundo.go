@@ -22,6 +22,8 @@ func Inspect(disk vfs.Disk) (*persist.Archive, error) {
 }
 
 // ReleaseKept lets the log delete the files from before all flushes so far. Rewrite includes that.
+//
+// Deprecated: Use Rewrite.
 func (h *Host) ReleaseKept() { actor.After(h.sys, 0, h.log, logMessage(logRelease{})) }
 
 // warnOfEarlyRelease logs that the files from before a flush were deleted for lack of room.

@@ -98,6 +98,8 @@ func (s *Session) AppendExec(to []byte, r *Round) (_ []byte, n int) {
 
 // AnswerExec takes over the replies of another node to the commands of AppendExec. It returns false if that node has not run the
 // transaction because it does not lead the shard.
+//
+// Deprecated: Use AnswerExecFrom.
 func (r *Round) AnswerExec(answer []byte) (ran bool) {
 	var whole pieces.Replies
 	whole.Add(answer)
