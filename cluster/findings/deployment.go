@@ -10,13 +10,15 @@ import (
 type Deployment struct {
 	PasswordChanged bool // the file of requirepass has another password, and the old one still works
 	SecretChanged   bool // likewise for cluster-secret-file
-	Restores        bool // restore-from is set
+	Restores        bool // restore-from is set, or the directory may still have its file
 	PasswordIgnored bool // the user default does not accept the password in the file of requirepass
 	PasswordLost    bool // it would not accept that password after a restart
 
 	StartFault  error  // the reason why a start would refuse the settings, the secrets or the users
 	TLSFault    error  // the reason why the server refuses its changed TLS files
 	UnsavedUser string // a user that a restart would add, delete or change; "": there is none
+
+	IgnoredUsers string // the users that differ between the settings and the cluster, each in quotes; "": none do
 }
 
 // fileUnusable waits, because a certificate and its key are replaced one after the other.
@@ -39,6 +41,21 @@ var usersUnsaved = rule{id: "users-unsaved", severity: Warning, after: time.Minu
 	find: func(f *Facts, found func(string, string)) {
 		if name := f.Deployment.UnsavedUser; name != "" {
 			found("", fmt.Sprintf("A restart would add, delete or change the user %.100q.", name))
+		}
+	}}
+
+// usersIgnored leaves an operator the time to edit all files, but not after a restart that was meant to apply them.
+var usersIgnored = rule{id: "users-ignored", severity: Warning, after: time.Minute,
+	certain: func(f *Facts) bool { return f.Now < time.Minute },
+	when:    "at the start or for a minute, the users of the cluster have differed from those in this node's settings",
+	advice: "To apply the aclfile, send ACL LOAD. For a user line, send ACL SETUSER with its name, reset and its " +
+		"rules, or ACL DELUSER if you have deleted it. For requirepass, send ACL SETUSER default resetpass >password. " +
+		"To keep the users of the cluster instead, send ACL SAVE to each node, or correct its settings by ACL LIST, " +
+		"or delete all its user lines and then the file had-users in dir.",
+	find: func(f *Facts, found func(string, string)) {
+		if names := f.Deployment.IgnoredUsers; names != "" {
+			found("", "The cluster has its own users and passwords, so even a restart does not apply the settings "+
+				"or the aclfile of this node. These users differ: "+names+".")
 		}
 	}}
 

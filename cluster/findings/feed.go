@@ -19,7 +19,8 @@ type FeedGap struct{ Subject, Meaning string }
 var feedGapRule = rule{id: "replica-may-lack-writes", severity: Warning,
 	when: "a Redis or Valkey follows this server, and clients have made writes that it may not know",
 	advice: "Before you move clients to the replica, check that its INFO has unexpected_error_replies:0, and compare " +
-		"the keys in question. After you have fixed the cause, send it REPLICAOF NO ONE and REPLICAOF again.",
+		"the keys in question. After you have fixed the cause, send it REPLICAOF NO ONE, CONFIG RESETSTAT " +
+		"and REPLICAOF again.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Feed == nil {
 			return

@@ -340,10 +340,12 @@ var rules = []rule{
 		advice: "Give a new password to the applications, and then restart the nodes one at a time. " +
 			"If the user default has the old one as its own, remove it with ACL SETUSER. " +
 			"If Argo CD or helm template has drawn it, set auth.existingSecret in the chart."},
-	passwordIgnored, fileUnusable, usersUnsaved,
+	passwordIgnored, fileUnusable, usersUnsaved, usersIgnored,
 	{id: "restore-repeats", severity: Warning, find: findRepeatedRestore,
-		when:   "a standalone server has restore-from, but neither a log nor save points",
-		advice: "Remove restore-from (backup.restoreFrom in the chart) to restart empty, or store the keys on a disk."},
+		when: "a standalone server has restore-from or its RDB file, but neither a log nor save points",
+		advice: "To restart empty, remove restore-from (backup.restoreFrom in the chart), and delete dump.rdb in dir, " +
+			"or the file that dbfilename names. To keep the keys, send CONFIG SET appendonly yes, and add that " +
+			"setting to the file or the flags."},
 	{id: "backup-shared", severity: Warning, find: findSharedBackups,
 		when:   "another server or cluster writes its backups to the same place",
 		advice: "Give each server or cluster a directory or prefix of its own, and move the other backups there."},

@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 	"duva/cluster/internal/nodeports"
 	"duva/cluster/internal/storage/datadir"
 	"duva/config"
+	"duva/persist/vfs"
 )
 
 // The pause between two checks of the next start. It grows with the users, because each check parses them all.
@@ -25,6 +27,9 @@ type nextStart struct {
 	fault         error  // the reason why it would fail
 	changedUser   string // a user that it would add, delete or change; "": there is none
 	losesPassword bool   // the user default would refuse the password in the file of requirepass
+
+	ignoredUsers string // the users in the settings that differ from those of the cluster, in quotes; "": none do
+	loadsFetched bool   // the directory has an RDB file, and restore-from has put one there
 }
 
 // startCheck compares the next start with the running server from time to time.
@@ -52,14 +57,21 @@ func (c *startCheck) poll(n *Node) *nextStart {
 // out by the restart. It does not withdraw one that it has admitted, since they may use it already.
 func checkNextStart(n *Node) {
 	w, present := &n.nodeActor.watched, n.Users()
-	next, err := usersAtNextStart(n, present)
-	var result nextStart
+	r := cmp.Or(w.secrets.rotation.Load(), new(rotation))
+	result := nextStart{loadsFetched: hasFile(n, datadir.Fetched) && hasFile(n, n.Config().DBFilename)}
+	var next *acl.Users
+	cfg, own, err := settingsAtNextStart(n, present)
+	if err == nil {
+		result.ignoredUsers = quotedNames(ignoredUsers(n, cfg, present, own, r))
+		next, err = usersAtNextStart(n, cfg, present, own)
+	}
 	if !errors.Is(err, errors.ErrUnsupported) {
 		result.fault = err
 	}
-	r := cmp.Or(w.secrets.rotation.Load(), new(rotation))
 	if next != nil {
-		result.changedUser = changedUser(present, next, r)
+		if changed := changedUsers(present, next, r); changed != nil {
+			result.changedUser = changed[0]
+		}
 	} else if n.Clustered() && n.ports.Cluster.OwnsDefault() {
 		next = present
 	}
@@ -72,55 +84,110 @@ func checkNextStart(n *Node) {
 	w.start.result.Store(&result)
 }
 
-// usersAtNextStart returns the users after a restart, or the error of that start. It returns errors.ErrUnsupported if
-// that is not known.
-func usersAtNextStart(n *Node, present *acl.Users) (*acl.Users, error) {
+// settingsAtNextStart returns the settings of a restart and the users that these define, or the error of that start. It
+// returns errors.ErrUnsupported if they are not known.
+func settingsAtNextStart(n *Node, present *acl.Users) (cfg *config.Config, own *acl.Users, err error) {
 	if n.ports.NextSettings == nil {
-		return nil, errors.ErrUnsupported
+		return nil, nil, errors.ErrUnsupported
 	}
-	cfg, err := n.ports.NextSettings()
-	if err != nil {
-		return nil, err
+	if cfg, err = n.ports.NextSettings(); err == nil {
+		own, err = loadUsers(present, cfg, n.ports.Files)
 	}
-	users, err := loadUsers(present, cfg, n.ports.Files)
-	cluster, ok := n.ports.Cluster.(nodeports.UsersOwner)
+	return cfg, own, err
+}
+
+// usersAtNextStart returns the users after a restart with those settings, or errors.ErrUnsupported if that is not
+// known.
+func usersAtNextStart(n *Node, cfg *config.Config, present, own *acl.Users) (*acl.Users, error) {
 	switch {
-	case err != nil:
-		return nil, err
-	case hasRestoredUsers(n, cfg):
+	case !n.Clustered() && hasFile(n, cfg.DBFilename+datadir.UsersSuffix): // a start adds the users of a backup
 		return nil, errors.ErrUnsupported
-	case !ok || !cluster.OwnsUsers():
-		return users, nil
+	case !clusterOwnsUsers(n):
+		return own, nil
 	case n.ports.Cluster.OwnsDefault():
 		return present, nil
 	}
 	return acl.RequirePassword(present, cfg.RequirePass)
 }
 
-// hasRestoredUsers reports whether a start would add the users of a backup to those of the settings.
-func hasRestoredUsers(n *Node, cfg *config.Config) bool {
-	if n.ports.Disk == nil || n.Clustered() {
+func clusterOwnsUsers(n *Node) bool {
+	cluster, ok := n.ports.Cluster.(nodeports.UsersOwner)
+	return ok && cluster.OwnsUsers()
+}
+
+// hasFile reports whether the server's directory has a file.
+func hasFile(n *Node, name string) bool {
+	if n.ports.Disk == nil {
 		return false
 	}
-	_, err := n.ports.Disk.Stat(cfg.DBFilename + datadir.UsersSuffix)
+	_, err := n.ports.Disk.Stat(name)
 	return err == nil
 }
 
-// changedUser returns the name of a user that differs by more than a rotation of the password, or "".
-func changedUser(present, next *acl.Users, r *rotation) string {
+// ignoredUsers returns the names of the users that differ between the settings and the cluster, whose users have
+// precedence. own are those of the settings.
+//
+// Settings that have never named a user say nothing about them: the operator manages them with ACL SETUSER. But the
+// deletion of the last line revokes a user, so a file in the directory remembers the lines until that has taken effect.
+func ignoredUsers(n *Node, cfg *config.Config, present, own *acl.Users, r *rotation) []string {
+	if !clusterOwnsUsers(n) {
+		return nil
+	}
+	names, marked := cfg.ACLFile != "" || len(cfg.Users) > 0, hasFile(n, datadir.HadUsers)
+	ownsDefault := n.ports.Cluster.OwnsDefault()
+	if !names && !marked {
+		// The finding password-ignored covers a password from a file of its own.
+		refused := cfg.RequirePass != "" && present.Authenticate(acl.Default, []byte(cfg.RequirePass)) == nil
+		if ownsDefault && refused && cfg.PasswordFile == "" {
+			return []string{acl.Default}
+		}
+		return nil
+	}
+	changed := changedUsers(present, own, r)
+	bare, err := settingsUsers(present, cfg)
+	if err == nil && !ownsDefault && bare.Default().Rules() == own.Default().Rules() { // requirepass still applies
+		changed = slices.DeleteFunc(changed, func(name string) bool { return name == acl.Default })
+	}
+	// After an error of the disk, the next check tries again.
+	switch disk := n.ports.Disk; {
+	case disk != nil && names && !marked:
+		_ = vfs.WriteFile(disk, datadir.HadUsers, nil)
+	case marked && !names && len(changed) == 0:
+		_ = vfs.Erase(disk, datadir.HadUsers)
+	}
+	return changed
+}
+
+// quotedNames lists the first names for a sentence.
+func quotedNames(names []string) string {
+	const most = 20
+	var quoted []string
+	for _, name := range names[:min(len(names), most)] {
+		quoted = append(quoted, fmt.Sprintf("%.100q", name))
+	}
+	if len(names) > most {
+		quoted = append(quoted, fmt.Sprintf("and %d more", len(names)-most))
+	}
+	return strings.Join(quoted, ", ")
+}
+
+// changedUsers returns the sorted names of the users that differ by more than a rotation of the password.
+func changedUsers(present, next *acl.Users, r *rotation) (names []string) {
 	words := func(rules string) []string { return slices.Compact(slices.Sorted(strings.FieldsSeq(rules))) }
 	for _, u := range slices.Concat(present.All(), next.All()) {
 		now, then := present.Get(u.Name()), next.Get(u.Name())
 		if now == nil || then == nil {
-			return u.Name()
+			names = append(names, u.Name())
+			continue
 		}
 		if now == then || now.Rules() == then.Rules() {
 			continue
 		}
 		rotated := strings.Replace(now.Rules(), hashRule(r.old), hashRule(r.next), 1)
 		if u.Name() != acl.Default || !slices.Equal(words(rotated), words(then.Rules())) {
-			return u.Name()
+			names = append(names, u.Name())
 		}
 	}
-	return ""
+	slices.Sort(names)
+	return slices.Compact(names)
 }

@@ -24,6 +24,7 @@ const (
 	Databases   = "databases"
 	SpreadKeys  = "spread-keys"
 	HadPassword = "had-password"
+	HadUsers    = "had-users"
 	Founding    = "founding"
 	Handover    = "handover"
 	Vacated     = "vacated"
@@ -102,13 +103,14 @@ var Files = []File{
 	{Users, member, false, "a copy of the cluster's users"},
 	{Libraries, member, false, "a copy of the cluster's function libraries"},
 	{Schemas, member, false, "a copy of the cluster's index definitions"},
-	{Settings, member, false, "a copy of a replicated cluster's shared settings"},
+	{Settings, member, false, "a copy of the cluster's shared settings"},
 	{"outvoted", member, false, "the keys of replicas before their repair"},
 	{"set-aside", member, false, "replicas that may have the only copy of some writes"},
 	{"synced", member, false, "which writes are too old to be lost in a power cut"},
 	{Door, member, false, "the key of the cluster port"},
 	{Databases, member, false, "the cluster's number of databases"},
 	{HadPassword, member, false, "marks a node that must not start without a password"},
+	{HadUsers, member, false, "marks a node whose settings have named users, for the finding `users-ignored`"},
 	{Vacated, member, false, "the node has left a cluster, and serves no keys alone, whatever its log"},
 	{Copied, member, false, "the node uses another copy of this log, so the server does not start"},
 	{Founding, member, false, "marks a cluster that is being created"},

@@ -60,3 +60,23 @@ func TestProcessesReportARestoreAtEachRestart(t *testing.T) {
 	cmd := exec.Command(s.bin, "--port", port, "--dir", s.home(0), "--save", "", "--restore-from", t.TempDir())
 	proctest.Await(t, proctest.StartServer(t, cmd).Printed("finding=restore-repeats"))
 }
+
+func TestProcessesRestartEmptyAfterTheAdviceOnARepeatedRestore(t *testing.T) {
+	s, snapshot := newServers(t, 1), savedKeys(t, "SET", 100, 10)
+	_, port, _ := strings.Cut(s.addresses[0], ":")
+	restart := func(keys string, settings ...string) {
+		if s.procs[0] != nil {
+			s.procs[0].Kill()
+		}
+		settings = append(settings, "--port", port, "--dir", s.home(0), "--save", "")
+		s.procs[0] = proctest.StartServer(t, exec.Command(s.bin, settings...))
+		s.awaitInReply(0, keys, "DBSIZE")
+	}
+	restart(":100", "--restore-from", snapshot)
+	require.Contains(t, s.awaitFinding(0, "restore-repeats"), "dump.rdb")
+	restart(":100")
+	s.awaitFinding(0, "restore-repeats") // half of the advice is not enough
+	require.NoError(t, os.Remove(filepath.Join(s.home(0), "dump.rdb")))
+	s.await(func() bool { return !strings.Contains(s.reply(0, "HEALTH", "FINDINGS"), "restore-repeats") }, "it remains")
+	restart(":0")
+}
