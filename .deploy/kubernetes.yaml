@@ -53,6 +53,7 @@ spec:
   replicas: 3
   serviceName: duva
   podManagementPolicy: Parallel # a new cluster needs all its nodes; an update still restarts one pod after the other
+  minReadySeconds: 10 # by then a pod leads its shards again
   selector:
     matchLabels: {app: duva}
   template:

@@ -102,6 +102,8 @@ spread:
 
 # A pod of a cluster keeps serving for this long after SIGTERM, until the Service has dropped it.
 shutdownDelaySeconds: 5
+# An update of a cluster stops the next pod when the last one has been ready for this long, and so leads its shards again.
+minReadySeconds: 10
 clusterDomain: cluster.local
 
 # An existing ServiceAccount for the pods, such as one with a role for the bucket of the backups.

@@ -62,6 +62,14 @@ func TestTheChartKeepsClientsInTheirZoneOnlyOnRequest(t *testing.T) {
 	}
 }
 
+func TestTheChartPausesBetweenThePodsOfACluster(t *testing.T) {
+	for values, want := range map[string]int{"mode=sharded": 10, "minReadySeconds=0": 0, "minReadySeconds=null": 10} {
+		out, err := render(t, values)
+		require.NoError(t, err, out)
+		assert.Contains(t, out, fmt.Sprintf("\n  minReadySeconds: %d\n", want), values)
+	}
+}
+
 func TestTheChartPassesSpreadKeysToACluster(t *testing.T) {
 	for values, want := range map[string]string{
 		"spreadKeys={cache:*,:1:*}":      `{name: DUVA_SPREAD_KEYS, value: "cache:*,:1:*"}`,
@@ -237,7 +245,7 @@ func standalone(i installation) {
 
 func (i installation) upgrade(values string) (string, error) {
 	return try("helm", "upgrade", "--install", "--reuse-values", "duva", released(i.T, "*.tgz"), "-n", i.namespace,
-		"--set", "image.repository=duva,shutdownDelaySeconds=0,"+values)
+		"--set", "image.repository=duva,shutdownDelaySeconds=0,minReadySeconds=0,"+values)
 }
 
 // apply installs the chart or changes some of its values, and waits for the pods.

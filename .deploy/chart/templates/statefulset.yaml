@@ -10,6 +10,10 @@ spec:
   replicas: {{ ternary .Values.replicas 1 $cluster }}
   serviceName: {{ $name }}-nodes
   podManagementPolicy: Parallel # a new cluster needs all its nodes; an update still restarts one pod at a time
+  {{- if $cluster }}
+  {{- /* With --reuse-values, an upgrade has only the defaults of the older chart. */}}
+  minReadySeconds: {{ hasKey .Values "minReadySeconds" | ternary .Values.minReadySeconds 10 }}
+  {{- end }}
   selector:
     matchLabels:
       {{- include "duva.selector" . | nindent 6 }}
