@@ -117,7 +117,7 @@ var (
 func TestApplicationsTakeReplicatedNodesForOneRedis(t *testing.T) {
 	dir := installToolkits(t, pythonKit, celeryKit, nodeKit, javaKit, goKit, rueidisKit, glideKit, nextKit)
 	r := startTrio(t)
-	balancer := r.startHAProxy(t)
+	balancer := r.startHAProxy(t).address
 	t.Run("through HAProxy", func(t *testing.T) { runBalanced(t, balancer, dir) })
 	t.Run("Nchan", func(t *testing.T) { runNchan(t, r.addresses) })
 	runGlide(t, dir, "primary", balancer)
@@ -265,11 +265,21 @@ func killLeaders(t *testing.T, r *trio, times int, writers []*sentinelWriter) {
 		r.startNode(leader)
 		r.awaitWhole()
 	}
+	checkWrites(t, r, writers)
+}
+
+// checkWrites checks that the nodes have each acknowledged write.
+func checkWrites(t *testing.T, r *trio, writers []*sentinelWriter) {
 	for _, w := range writers {
 		written := w.written()
 		stored, err := proctest.Ask(r.addresses[0], "SMEMBERS", w.key)
 		require.NoError(t, err)
-		assert.Subset(t, textsOf(stored), written, "%s has lost writes", w.key)
+		members := slices.Sorted(slices.Values(textsOf(stored)))
+		lost := slices.DeleteFunc(slices.Clone(written), func(number string) bool {
+			_, found := slices.BinarySearch(members, number)
+			return found
+		})
+		assert.Empty(t, lost, "%s has lost writes", w.key)
 		assert.NotRegexp(t, `(?m)^missed \d`, w.Output(), "%s has read an old value", w.key)
 		t.Logf("%s: %d acknowledged writes", w.key, len(written))
 	}
@@ -284,7 +294,7 @@ type sentinelWriter struct {
 var wroteLine = regexp.MustCompile(`(?m)^wrote (\d+)\n`)
 
 // startWriter starts an application that runs until the test ends.
-func (a application) startWriter(t *testing.T, dir, key string, sentinels []string) *sentinelWriter {
+func (a application) startWriter(t testing.TB, dir, key string, sentinels []string) *sentinelWriter {
 	cmd := commandIn(t.Context(), dir, slices.Concat(strings.Fields(a.command), []string{key}, sentinels))
 	return &sentinelWriter{proctest.Start(t, cmd), key}
 }

@@ -30,17 +30,27 @@ type drillProgram struct {
 	libraries []string
 }
 
+// The newest tested versions of the libraries.
+var (
+	javaDrillKit = &toolkit{"scripts of Redisson", []string{copyJars + " -f drill.xml -DoutputDirectory=drill",
+		"javac -nowarn -cp drill/* -d classes Drill.java Sentinels.java"}}
+	nodeDrillKit   = &toolkit{"ioredis", []string{"npm install --silent --no-save ioredis@6.0.0 redis@6.3.1"}}
+	pythonDrillKit = &toolkit{"redis-py", []string{
+		"python3 -m pip install --quiet --no-compile --target pylib redis==8.1.0"}}
+)
+
+const (
+	drillJava   = quickJava + " -cp drill/*:classes"
+	drillPython = "env PYTHONPATH=pylib python3"
+)
+
 var drillPrograms = []drillProgram{
-	{application{"Java", &toolkit{"scripts of Redisson", []string{copyJars + " -f drill.xml -DoutputDirectory=drill"}},
-		quickJava + " -cp drill/* Drill.java"}, []string{"Redisson", "Lettuce", "Jedis"}},
+	{application{"Java", javaDrillKit, drillJava + " Drill"}, []string{"Redisson", "Lettuce", "Jedis"}},
 	{application{"Go", &toolkit{"go-redis", goClient("go-redis", "drill.go.txt",
 		"github.com/redis/go-redis/v9@v9.23.0 github.com/redis/rueidis@v1.0.79").setup},
 		"./client"}, []string{slowToNotice, "go-redis/5s", "rueidis"}},
-	{application{"Node.js", &toolkit{"ioredis", []string{"npm install --silent --no-save ioredis@6.0.0 redis@6.3.1"}},
-		"node drill.js"}, []string{"ioredis", "node-redis"}},
-	{application{"Python", &toolkit{"redis-py", []string{
-		"python3 -m pip install --quiet --no-compile --target pylib redis==8.1.0"}},
-		"env PYTHONPATH=pylib python3 drill.py"}, []string{"redis-py"}},
+	{application{"Node.js", nodeDrillKit, "node drill.js"}, []string{"ioredis", "node-redis"}},
+	{application{"Python", pythonDrillKit, drillPython + " drill.py"}, []string{"redis-py"}},
 	{application{"Ruby", &toolkit{"redis-rb", nil}, "ruby drill.rb"}, []string{"redis-rb"}},
 }
 
@@ -59,7 +69,7 @@ const losesTopics = "Redisson"
 //
 //	go test ./cluster/internal/tests/processes -tags processes,clients -run StepOfTheDrill -v
 func TestClusterClientsWorkAfterEachStepOfTheDrill(t *testing.T) { // cluster:C3
-	d := startClientDrill(t)
+	d := startClientDrill(t, drillPrograms...)
 	defer d.showNodes() // a cleanup would run after those that stop the restarted servers
 	d.awaitLibraries("start")
 
@@ -74,7 +84,7 @@ func TestClusterClientsWorkAfterEachStepOfTheDrill(t *testing.T) { // cluster:C3
 	d.rejoin(0)
 	d.awaitLibraries("return")
 
-	for i := range 3 { // no leader has time to return, so one node leads nothing at the kill
+	for i := range 3 { // the shards of the last node have no time to return, so it leads nothing at the kill
 		d.end(i, syscall.SIGTERM)
 		d.start(i)
 		d.awaitReady(i)
@@ -91,6 +101,30 @@ func TestClusterClientsWorkAfterEachStepOfTheDrill(t *testing.T) { // cluster:C3
 	d.awaitLibraries("join")
 	pause(5 * time.Second) // Redisson reads the slots this often, so it may only fail now
 	d.awaitLibraries("5 s later")
+}
+
+// TestClusterClientsOfRedissonSurviveRollingRestartsWithoutAPause needs many clients, because each reads the slots at
+// other moments, and only some pairs of readings would harm it.
+func TestClusterClientsOfRedissonSurviveRollingRestartsWithoutAPause(t *testing.T) {
+	const clients = 30
+	command := fmt.Sprintf("%s -Dredissons=%d Drill", drillJava, clients)
+	p := drillProgram{application: application{"Java", javaDrillKit, command}}
+	for i := range clients {
+		p.libraries = append(p.libraries, fmt.Sprint("Redisson", i))
+	}
+	d := startClientDrill(t, p)
+	defer d.showNodes()
+	d.awaitLibraries("start")
+	for _, order := range [][]int{{2, 1, 0}, {0, 1, 2}, {1, 2, 0, 1, 2, 0}} {
+		for _, i := range order {
+			d.end(i, syscall.SIGTERM)
+			d.start(i)
+			d.awaitReady(i)
+		}
+		d.awaitShares(3)
+		pause(5 * time.Second) // Redisson reads the slots this often, so it may only fail now
+		d.awaitLibraries(fmt.Sprint("restarts of ", order))
+	}
 }
 
 // clientDrill is a cluster with running drillPrograms.
@@ -114,14 +148,14 @@ type drilledLibrary struct {
 }
 
 // startClientDrill starts three of four servers, and the programs.
-func startClientDrill(t *testing.T) *clientDrill {
+func startClientDrill(t *testing.T, programs ...drillProgram) *clientDrill {
 	var kits []*toolkit
-	for _, p := range drillPrograms {
+	for _, p := range programs {
 		kits = append(kits, p.kit)
 	}
 	dir, d := installToolkits(t, kits...), &clientDrill{servers: newServers(t, 4)}
 	d.form(3)
-	for _, p := range drillPrograms {
+	for _, p := range programs {
 		if !p.kit.wanted() {
 			continue
 		}

@@ -51,7 +51,7 @@ func inNetwork(t testing.TB, hosts int) *network {
 	n.run("mount -t tmpfs none /run")
 	n.run("ip link set lo up")
 	n.run("ip link add hub type bridge")
-	n.run("ip addr add 10.0.0.254/24 dev hub")
+	n.run("ip addr add %s/24 dev hub", hubAddress)
 	n.run("ip link set hub up")
 	for i := range hosts {
 		n.run("ip netns add host%d", i)
@@ -75,6 +75,11 @@ func (n *network) prepare() *servers {
 	return s
 }
 
+const (
+	hubAddress = "10.0.0.254"        // of the process of the test
+	nobody     = "02:00:00:00:00:ff" // a hardware address that no host has
+)
+
 func host(i int) string     { return fmt.Sprintf("10.0.0.%d", 1+i) }
 func hardware(i int) string { return fmt.Sprintf("02:00:00:00:00:%02x", 1+i) }
 
@@ -97,13 +102,24 @@ func (n *network) cut(lost func(from, to int) bool) {
 		for to := range n.hosts {
 			address := hardware(to)
 			if lost(from, to) {
-				address = "02:00:00:00:00:ff"
+				address = nobody
 			}
 			if from != to {
 				n.run("ip -n host%d neigh replace %s lladdr %s dev eth0 nud permanent", from, host(to), address)
 			}
 		}
 	}
+}
+
+// hide decides whether the packets between a host and the process of the test get lost, in the way of cut.
+func (n *network) hide(i int, lost bool) {
+	if !lost {
+		n.run("ip neigh del %s dev hub", host(i))
+		n.run("ip -n host%d neigh del %s dev eth0", i, hubAddress)
+		return
+	}
+	n.run("ip neigh replace %s lladdr %s dev hub nud permanent", host(i), nobody)
+	n.run("ip -n host%d neigh replace %s lladdr %s dev eth0 nud permanent", i, hubAddress, nobody)
 }
 
 // breakSomething draws lost connections between the hosts, and returns their description and the repair.

@@ -18,7 +18,7 @@ import (
 )
 
 // example returns the first indented block of a page of the manual that contains a text.
-func example(t *testing.T, page, text string) string {
+func example(t testing.TB, page, text string) string {
 	content, err := os.ReadFile("../../../../.docs/" + page)
 	require.NoError(t, err)
 	for _, block := range regexp.MustCompile(`(?m)^    .*\n(\n?    .*\n)*`).FindAllString(string(content), -1) {

@@ -59,7 +59,7 @@ func BenchmarkSoak(b *testing.B) {
 	links := s.separate(*soakDelay)
 	s.setUp(s.startAll)
 	s.followCounters(db)
-	s.balancer, s.samples = s.startHAProxy(b), make([][]float64, len(resources))
+	s.balancer, s.samples = s.startHAProxy(b).address, make([][]float64, len(resources))
 	s.apps = []*soakApp{s.catalogue(), s.pages(), s.jobs(), s.limiter(), s.lock(), s.news(), s.rows(db), s.ledger()}
 
 	stop := s.startClients()

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
@@ -20,7 +21,13 @@ public class Drill {
 	interface Publisher { void publish(String channel, String text) throws Exception; }
 	interface Subscriber { void subscribe(String[] channels, BiConsumer<String, String> hear); }
 
+	static long pause = 400_000_000; // nanoseconds between two rounds
+
 	public static void main(String[] args) {
+		if (Integer.getInteger("redissons") != null) {
+			redissons(args[0], Integer.getInteger("redissons"));
+			return;
+		}
 		redisson(args[0]);
 		lettuce(args[0]);
 		jedis(args[0]);
@@ -39,6 +46,25 @@ public class Drill {
 					c.getTopic(channel, StringCodec.INSTANCE).addListener(String.class, (name, text) -> hear.accept(channel, text));
 				}
 			});
+	}
+
+	// redissons starts clients whose readings of the slots are spread over the 5 s between two of them. They share their
+	// threads and use no channels, so a publisher only notes its message as heard.
+	static void redissons(String address, int count) {
+		var threads = new io.netty.channel.nio.NioEventLoopGroup(2);
+		pause = 2_000_000_000;
+		for (int i = 0; i < count; i++) {
+			var config = new Config().setEventLoopGroup(threads);
+			config.useClusterServers().addNodeAddress("redis://" + address);
+			var c = Redisson.create(config);
+			var hearer = new AtomicReference<BiConsumer<String, String>>();
+			drill("Redisson" + i,
+				key -> within(c.getAtomicLong(key).incrementAndGetAsync()),
+				key -> within(c.getAtomicLong(key).getAsync()),
+				(channel, text) -> hearer.get().accept(channel, text),
+				(channels, hear) -> hearer.set(hear));
+			LockSupport.parkNanos(5_000_000_000L / count);
+		}
 	}
 
 	static void lettuce(String address) {
@@ -97,7 +123,7 @@ public class Drill {
 				} catch (Exception e) {
 					System.out.println("error " + name + " " + e);
 				}
-				LockSupport.parkNanos(400_000_000);
+				LockSupport.parkNanos(pause);
 			}
 		}).start();
 	}

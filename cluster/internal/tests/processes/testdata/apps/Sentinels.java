@@ -12,6 +12,7 @@ import redis.clients.jedis.exceptions.JedisException;
 /**
  * Jedis or Lettuce asks Sentinels for the master, and adds numbers to a set until it is killed. It prints those that were acknowledged.
  * With "replicas", Lettuce reads each from a replica. A single address is that of a load balancer.
+ * The variable ADVISED adds the settings of clients.md.
  *
  *   java -cp 'spring/*' Sentinels.java jedis|lettuce|replicas key sentinel...
  */
@@ -20,7 +21,7 @@ public class Sentinels {
 		List<String> sentinels = List.of(args).subList(2, args.length);
 		Consumer<String> add = switch (args[0]) {
 			case "jedis" -> jedis(args[1], sentinels);
-			case "lettuce" -> lettuce(args[1], sentinels);
+			case "lettuce" -> System.getenv("ADVISED") == null ? lettuce(args[1], sentinels) : advisedLettuce(args[1], sentinels);
 			default -> replicas(args[1], sentinels);
 		};
 		for (int number = 0; ; number++) {
@@ -28,7 +29,7 @@ public class Sentinels {
 				add.accept(String.valueOf(number));
 				System.out.println("wrote " + number);
 			} catch (JedisException | RedisException | CancellationException e) { // Lettuce cancels the commands for a former master
-				System.out.println(e);
+				System.out.println("failed " + e);
 			}
 			Thread.sleep(20);
 		}
@@ -45,6 +46,12 @@ public class Sentinels {
 
 	static Consumer<String> lettuce(String key, List<String> sentinels) {
 		var master = RedisClient.create(url(sentinels)).connect().sync();
+		return member -> master.sadd(key, member);
+	}
+
+	static Consumer<String> advisedLettuce(String key, List<String> sentinels) {
+		var uri = RedisURI.create(url(sentinels).replace("#", "?timeout=2s#"));
+		var master = MasterReplica.connect(RedisClient.create(), StringCodec.UTF8, uri).sync();
 		return member -> master.sadd(key, member);
 	}
 
