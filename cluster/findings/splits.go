@@ -14,7 +14,8 @@ var splitWaits = rule{id: "split-waits", severity: Warning, after: time.Minute, 
 var shardsPinned = rule{id: "shards-cannot-split", severity: Warning, after: 5 * time.Second, rest: 5 * time.Second,
 	when: "shards should split for new nodes, but a script or WATCH has used several of their slots within a day",
 	advice: "Give keys that are used together one hash tag. The shards split a day later, " +
-		"or with CLUSTER SPLIT shard FORCE. To keep them, set auto-split no.",
+		"or with CLUSTER SPLIT shard FORCE; repeat that if this finding then names their halves. " +
+		"To keep them, set auto-split no.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Cluster != nil && f.Cluster.Pinned != "" {
 			found("", "The nodes have unequal shares, because a split would break clients of "+
