@@ -20,7 +20,7 @@ import (
 
 var (
 	waitsKeys = flag.Int("waits.keys", 10_000_000, "the keys of BenchmarkLongestWait, of about 200 bytes on average")
-	waitsTime = flag.Duration("waits.time", 8*time.Second, "the least time for which it watches each event")
+	waitsTime = flag.Duration("waits.time", 4*time.Second, "the least time for which it watches each event")
 )
 
 // BenchmarkLongestWait reports the longest wait of 2,000 requests a second, while a large full cache works in the
@@ -34,8 +34,8 @@ func BenchmarkLongestWait(b *testing.B) {
 			b.Run(mode+"/duva-"+threads, func(b *testing.B) {
 				b.Setenv("GOMAXPROCS", threads)
 				settings := []string{"--maxmemory-policy", "allkeys-lhd"}
-				if mode == "replicated" { // Redis writes no log either
-					settings = append(settings, "--storage", "memory")
+				if mode == "replicated" { // Redis waits for no disk either
+					settings = append(settings, "--fsync", "no")
 				}
 				newLargeCache(b, deployDuva(b, mode, settings)).watchEvents(true)
 			})
@@ -121,7 +121,12 @@ func (c *largeCache) figure(section, name string) float64 {
 // limitToUse sets maxmemory to a percentage of the memory in use, and returns it.
 func (c *largeCache) limitToUse(percent int) int {
 	limit := int(c.figure("memory", "used_memory")-c.figure("memory", "mem_not_counted_for_evict")) * percent / 100
-	c.do("CONFIG", "SET", "maxmemory", strconv.Itoa(limit))
+	for i, address := range c.addresses {
+		if c.procs[i] != nil {
+			_, err := proctest.Ask(address, "CONFIG", "SET", "maxmemory", strconv.Itoa(limit))
+			require.NoError(c.b, err)
+		}
+	}
 	return limit
 }
 
