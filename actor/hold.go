@@ -1,6 +1,9 @@
 package actor
 
-import "time"
+import (
+	"runtime"
+	"time"
+)
 
 // Token identifies an actor that a Hold may take. Tokens are comparable.
 type Token struct{ b *mailbox }
@@ -28,7 +31,10 @@ type Hold struct {
 //
 // Start must not be called inside a turn. It does not allocate. run counts as a turn: it must not block or call Post or
 // Start. If run panics, none of the actors ever runs again.
-func (h *Hold) Start(run func(), on ...Token) {
+func (h *Hold) Start(run func(), on ...Token) { h.start(foreignMax, run, on) }
+
+// start is Start with the number of other messages that the caller may run.
+func (h *Hold) start(budget int, run func(), on []Token) {
 	if len(on) == 0 {
 		panic("actor: Hold without an actor")
 	}
@@ -48,7 +54,7 @@ func (h *Hold) Start(run func(), on ...Token) {
 		sys.hand(Delivery{on[0].b, &h.node, KindHold})
 		return
 	}
-	r := runner{budget: foreignMax}
+	r := runner{budget: budget}
 	defer r.guard()
 	r.advance(h)
 	r.drain(on[0].b.sys)
@@ -90,6 +96,30 @@ func (h *Hold) StartPatiently(s *System, run func(), on ...Token) {
 		}
 	}()
 }
+
+// StartInBackground is StartPatiently after d, for a slice of long work. Such slices together leave one core to the
+// requests, unless there is only one. So they wait for each other, and no request runs on their goroutines.
+func (h *Hold) StartInBackground(s *System, d time.Duration, run func(), on ...Token) {
+	if s.sched != nil {
+		h.StartAfter(s, d, run, on...)
+		return
+	}
+	slice := func() {
+		s.background <- struct{}{}
+		defer func() { <-s.background }()
+		if s.Yield(); !s.Stopped() {
+			h.start(0, run, on)
+		}
+	}
+	if d == 0 {
+		go slice()
+	} else {
+		time.AfterFunc(d, slice)
+	}
+}
+
+// backgroundSlices returns the number of slices that may run at once. GOMAXPROCS may exceed the cores.
+func backgroundSlices() int { return max(1, min(runtime.NumCPU(), runtime.GOMAXPROCS(0))-1) }
 
 // TryHold calls run under the token if the actor has nothing to do, and reports whether it did. It may be called inside
 // a turn, because it neither waits nor runs a message. Under a Scheduler, which orders all turns, it always fails.

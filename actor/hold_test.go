@@ -2,6 +2,7 @@ package actor_test
 
 import (
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -266,4 +267,22 @@ func TestTryHoldTakesOnlyAnIdleActorAndRunsNoMessage(t *testing.T) {
 		assert.Empty(t, ranOn)
 	}))
 	assert.NotEqual(t, goid(), <-ranOn)
+}
+
+func TestSlicesInTheBackgroundLeaveACoreToTheRequests(t *testing.T) {
+	sys, cores := newSystem(t), min(runtime.NumCPU(), runtime.GOMAXPROCS(0))
+	var running atomic.Int64
+	var all sync.WaitGroup
+	for range 4 * cores {
+		all.Add(1)
+		new(actor.Hold).StartInBackground(sys, 0, func() {
+			defer all.Done()
+			assert.LessOrEqual(t, running.Add(1), int64(max(1, cores-1)))
+			for range 100 {
+				sys.Yield()
+			}
+			running.Add(-1)
+		}, spawn(sys, "a").Token())
+	}
+	all.Wait()
 }

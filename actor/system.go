@@ -43,6 +43,8 @@ type System struct {
 	ledger   ledger
 	instants instants
 
+	background chan struct{} // has a value for each running slice of Hold.StartInBackground
+
 	makeYielder sync.Once
 	yielder     *yielder
 
@@ -63,6 +65,7 @@ func New(o Options) *System { return NewOn(nil, o) }
 // NewOn returns a System that runs on the given Scheduler, in a simulation.
 func NewOn(sched Scheduler, o Options) *System {
 	s := &System{sched: sched, done: make(chan struct{}), logger: o.Logger, onPanic: o.OnPanic, exit: o.Exit, clock: o.Clock}
+	s.background = make(chan struct{}, backgroundSlices())
 	now := time.Now()
 	s.began = now.Add(-time.Duration(now.UnixNano() % int64(time.Second)))
 	if sched != nil {

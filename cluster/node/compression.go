@@ -143,14 +143,14 @@ func (a *shardActor) compressSoon() {
 	a.compressor.scheduled = true
 	n := a.node
 	rest := sweepRest * time.Duration(len(n.shards)) / time.Duration(n.ports.Cores)
-	new(actor.Hold).StartAfter(n.sys, max(rest, sweepRest/2), func() {
+	a.inBackground(max(rest, sweepRest/2), func() {
 		a.limitWarmValues()
 		_, more := a.space.Compress()
 		a.publishUsage()
 		if a.compressor.scheduled = false; more {
 			a.compressSoon()
 		}
-	}, n.shardRefs[a.owner].Token())
+	})
 }
 
 // sweepRest lies between two slices on one core. If the sweep kept all cores busy, requests would wait for Go's

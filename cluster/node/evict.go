@@ -100,11 +100,11 @@ func (n *Node) askRelief(owner int) {
 	}
 }
 
-// relieveAfterInput is askRelief for the actor itself. The requests that have reached the sockets run before the next
-// slice of its work, however long that work lasts.
+// relieveAfterInput is askRelief for work that may last long. The requests that have reached the sockets run before
+// its next slice. Any goroutine may call it.
 func (a *shardActor) relieveAfterInput() {
 	if a.node.memory.owners[a.owner].asked.CompareAndSwap(false, true) {
-		a.scheduleAfterInput(func() { a.Receive(relief{}) })
+		a.inBackground(0, func() { a.Receive(relief{}) })
 	}
 }
 

@@ -1,6 +1,10 @@
 package node
 
-import "duva/cache"
+import (
+	"math"
+
+	"duva/cache"
+)
 
 // A node without a log keeps to maxmemory for each command, as Redis does. It runs a batch in pieces: each piece has the calls for
 // which there is room, by their estimates. Between two pieces it evicts keys, or finds out that it has to refuse the next call. A
@@ -208,7 +212,12 @@ func (n *Node) evictAmong(owners []int, ahead int64, evicts bool) (freed int64) 
 	before := n.memory.counted(limit)
 	for _, o := range owners {
 		a := n.shards[o]
-		for a.counted()+ahead > limit && a.free(a.counted()+ahead-limit) { // the reply depends on all the memory that this frees
+		// Without evictions, the reply depends on all the memory that this frees.
+		least := int64(math.MinInt64)
+		if evicts {
+			least = a.used() - 2*ahead
+		}
+		for a.counted()+ahead > limit && a.used() > least && a.free(a.counted()+ahead-limit) {
 			a.publishUsage()
 		}
 	}
@@ -230,7 +239,8 @@ func (n *Node) evictAmong(owners []int, ahead int64, evicts bool) (freed int64) 
 // returns the bytes of these keys. If more must be evicted, the actors with the coldest keys continue in their next turns.
 func (a *shardActor) evict(ahead int64) (freed int64) {
 	n, j := a.node, &a.evictions
-	for items, measured := 0, false; items < reliefKeys; {
+	items := 0
+	for measured := false; items < reliefKeys; {
 		excess := a.counted() + ahead - a.limits.bytes
 		if excess <= 0 {
 			return freed
@@ -259,10 +269,10 @@ func (a *shardActor) evict(ahead int64) (freed int64) {
 	for o := range n.memory.owners {
 		switch {
 		case cache.Coldness(n.memory.owners[o].cold.Load()) < floor:
+		case items >= reliefKeys || o == a.owner && freed > 0: // else the actors would keep each other busy to the end
+			n.shards[o].relieveAfterInput()
 		case o != a.owner:
 			n.askRelief(o)
-		case freed > 0:
-			a.relieveAfterInput()
 		}
 	}
 	return freed

@@ -19,6 +19,7 @@ import (
 //	Node.holdNode                   the node actor            any goroutine      by a timer
 //	shardActor.schedule             this actor                any goroutine      by a timer
 //	shardActor.scheduleAfterInput   this actor                any goroutine      after the input of the sockets
+//	shardActor.inBackground         this actor                any goroutine      likewise, when a core is spare
 //	shardActor.everywhere           shard actors, journal     this actor         by a timer
 //	waiter.whileStill               the owners of its queues  any goroutine      by a timer, if the client still waits
 //	Node.certainly                  the node actor            any goroutine      by a timer
@@ -77,6 +78,11 @@ func (a *shardActor) schedule(f func()) {
 // A message to itself would let only those pass that are in its mailbox.
 func (a *shardActor) scheduleAfterInput(f func()) {
 	new(actor.Hold).StartPatiently(a.node.sys, f, a.node.shardRefs[a.owner].Token())
+}
+
+// inBackground is scheduleAfterInput after the time d, for a slice of work that may keep all actors busy for long.
+func (a *shardActor) inBackground(d time.Duration, f func()) {
+	new(actor.Hold).StartInBackground(a.node.sys, d, f, a.node.shardRefs[a.owner].Token())
 }
 
 // everywhere calls f while all shard actors are held, soon after the present turn.
