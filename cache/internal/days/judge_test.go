@@ -53,6 +53,7 @@ func (d *day) judge(before, after census, room int) {
 // write has the bytes of the keys before and after one write.
 type write struct {
 	before, bytes, after int
+	tries                int // an event may take the reply of a write that has run, and room is made for each try
 	capacity             int // that the full cache has held
 	largeVictims         int // each may have freed far more than its shard needed
 }
@@ -60,7 +61,7 @@ type write struct {
 // judgeWrite applies the second rule to a single write: keys leave only for the part of it that does not fit.
 func (d *day) judgeWrite(w write) {
 	capacity, slack := w.capacity-d.changeOf(lowersLimit), d.reserved()+d.maxMemory/32
-	least := min(w.before+w.bytes, capacity) - w.largeVictims - slack
+	least := min(w.before+w.bytes, capacity-(w.tries-1)*w.bytes) - w.largeVictims - slack
 	if (d.mode == sharded || d.event.has(splits)) && w.before+w.bytes > capacity-slack {
 		least -= w.bytes // the leaders of several shards may make room at the same time
 	}

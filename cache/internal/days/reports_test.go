@@ -23,7 +23,11 @@ func (c *client) storeReports(capacity int) {
 		}
 		w := write{before: held, bytes: c.maxMemory / pick(c.rand, 8, 12, 16), capacity: capacity}
 		reports = append(reports, w.bytes)
-		c.insist(command{"SET", reportKey(step), c.noise(w.bytes), "EX", lifetime})
+		set := command{"SET", reportKey(step), c.noise(w.bytes), "EX", lifetime}
+		c.retry(func() {
+			w.tries++
+			c.do(set)
+		})
 		c.site.pause(pick(c.rand, 0, 0, 3*pollPeriod))
 		w.after = c.countSessions() * c.session
 		for i, bytes := range reports {
