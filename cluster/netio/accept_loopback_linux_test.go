@@ -14,7 +14,7 @@ func TestALocalHealthCheckPassesTheClientsThatAListenerDelays(t *testing.T) {
 	n := startNode(t, "tcp")
 	s := n.server
 	n.lentListener() // so that the loop borrows no other listener
-	n.ask("PING") // Serve has begun, so it does not take the following listener
+	n.ask("PING")    // Serve has begun, so it does not take the following listener
 	l, err := net.Listen("tcp4", "0.0.0.0:0")
 	require.NoError(t, err)
 	port := ":" + strconv.Itoa(Listeners{l}.Port())
