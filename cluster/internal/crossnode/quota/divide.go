@@ -39,7 +39,8 @@ func Divide(limit, used int64, needs []Need, quotas []int64) (floor cache.Coldne
 	floor = max(1, coldest.Floor())
 	cold := func(n Need) bool { return n.Cold >= floor }
 	for i, n := range needs {
-		if cold(n) && quotas[i] < n.Wants {
+		// The leader of the only shard evicts in any case, also if this node does not know its coldness yet.
+		if (cold(n) || len(needs) == 1) && quotas[i] < n.Wants {
 			// Its leader evicts what the quota lacks. Other shards pay only when it has no cold keys left.
 			quotas[i] = max(0, left-reserve)
 			left, spare = left-quotas[i], spare+n.Wants-quotas[i]

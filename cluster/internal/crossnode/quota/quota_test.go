@@ -83,3 +83,9 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestTheOnlyShardGetsAllRoomForAWriteThatNeedsMore(t *testing.T) {
+	quotas := make([]int64, 1)
+	Divide(4<<20, 3<<20, []Need{{Wants: 2 << 20}}, quotas)
+	assert.EqualValues(t, 1<<20, quotas[0], "otherwise its leader evicts keys for room that is free")
+}
