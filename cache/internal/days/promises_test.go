@@ -114,7 +114,12 @@ func (a *application) round() {
 		batch = append(batch, a.create("page", size/2+a.rand.IntN(size), recentKeys))
 		a.pages = append(a.pages, a.items[len(a.items)-1])
 	}
-	a.insist(batch...)
+	tries := 0
+	a.retry(func() {
+		tries++
+		a.do(batch...)
+	})
+	a.written += (tries - 1) * (a.written - now) // an event may take the replies of writes that have run
 	var reads []*item
 	for range 60 {
 		reads = append(reads, a.pages[max(0, len(a.pages)-1-int(a.rand.ExpFloat64()*150))])
