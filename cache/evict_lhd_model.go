@@ -82,7 +82,7 @@ func (m *sharedModel) add(progress int, hits, seen []lhd.Cell, evictedBytes, lim
 func (m *sharedModel) forgetTurnover() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.turnover.Forget()
+	m.turnover.Forget(m.bytes.Load())
 	m.publishTime()
 }
 

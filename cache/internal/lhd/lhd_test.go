@@ -77,6 +77,8 @@ func TestOnlyWritesShortenAProtection(t *testing.T) {
 	assert.False(t, turnover.Count(memory/2, memory/2, memory, 2), "another node has lowered its limit")
 	assert.True(t, turnover.Count(step, memory/2, memory, 3), "keys are replaced")
 	assert.True(t, turnover.Count(0, memory/2+step, memory, 4), "the cache grows again")
+	turnover.Forget(memory/2 + 9*step)
+	assert.False(t, turnover.Count(0, memory/2+9*step, memory, 5), "the last shard was loaded in the tick before")
 }
 
 func TestAnOldKeyNeverSeemsNew(t *testing.T) {

@@ -56,8 +56,8 @@ func (t *Turnover) Count(evicted, used, memory int64, now Tick) (stepped bool) {
 	return true
 }
 
-// Forget drops the steps so far, so all keys are protected as in a new cache.
-func (t *Turnover) Forget() { t.steps, t.bytes = 0, 0 }
+// Forget drops the steps so far, and the growth up to so many used bytes. So all keys are protected as in a new cache.
+func (t *Turnover) Forget(used int64) { t.steps, t.bytes, t.peak = 0, 0, max(t.peak, used) }
 
 // Grades is the number of grades of protection. A key of the grade 0 stays until a quarter of the memory has been
 // written, and one of the highest grade until all of it has.
