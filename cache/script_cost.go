@@ -224,7 +224,7 @@ func sketchWork(b []byte) Work {
 	if hyperloglog.Dense(b) {
 		return 2_000
 	}
-	return min(300+5*len(b), registersWork/2)
+	return min(300+12*len(b), registersWork/2)
 }
 
 // comparedBytes returns the bytes of each element that count when a call searches its list for a text. An element of
@@ -290,20 +290,28 @@ func (m meter) sort() {
 		return
 	}
 	lookup := func(pattern []byte) Work { return 2*keyWork + len(pattern)/bytesPerWork }
-	_, returned := r.window(length)
+	skipped, returned := r.window(length)
 	for _, pattern := range r.get {
 		m.spend(returned * lookup(pattern))
 	}
-	if it, _ := m.space.find(m.call, k); r.unsorted && it.kind() != KindSet { // a script gets a set sorted anyway
-		m.spend(returned * combineWork)
+	it, _ := m.space.find(m.call, k)
+	if r.unsorted && it.kind() != KindSet { // a script gets a set sorted anyway
+		m.spend(skipped/skipsPerWork + returned*combineWork)
 		return
 	}
 	each := sortWork * bits.Len(uint(length))
 	if r.by != nil {
 		each += lookup(r.by)
 	}
-	m.weigh(k, each)
+	x := it.extent()
+	if r.alpha && r.by == nil { // texts with a common beginning are compared in full, so their bytes have no margin
+		x.bytes *= 3
+	}
+	m.spend(x.work(each))
 }
+
+// skipsPerWork is the number of elements before the offset of an unsorted SORT that count as one unit of work.
+const skipsPerWork = 8
 
 // sortAtWorst counts the comparisons of SORT, and a lookup of each element for each option.
 func (m meter) sortAtWorst() {
