@@ -318,7 +318,7 @@ func (c *conn) readable(fd uintptr) bool {
 // input stays in the socket's buffer. Two ends are noticed only after the command has run: one behind more
 // input than that buffer holds, and the close_notify of a TLS client that keeps the TCP connection open.
 func (c *conn) left(fd uintptr) bool {
-	if hungUp(fd) {
+	if hungUp(fd) && !c.client.AwaitsSweepTurn() {
 		c.end(io.EOF)
 		return true
 	}
@@ -484,7 +484,7 @@ func (c *conn) woken() {
 		c.end(cutOff(cut))
 	case c.out.err != nil:
 		c.end(c.out.err)
-	case c.srv.stopping.Load() && c.client.Withdraw():
+	case c.srv.stopping.Load() && !c.client.AwaitsSweepTurn() && c.client.Withdraw():
 		c.end(io.EOF)
 	}
 }

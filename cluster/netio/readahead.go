@@ -163,7 +163,7 @@ const (
 func (c *conn) watchByReading(raw syscall.RawConn) error {
 	c.rest()
 	a := c.needAhead()
-	if a.bytes >= watchedInput || c.client.Locked() || !c.client.ReadAhead(a.bytes) {
+	if a.bytes >= watchedInput || c.client.Locked() || c.client.AwaitsSweepTurn() || !c.client.ReadAhead(a.bytes) {
 		return raw.Read(c.left)
 	}
 	if len(a.chunks) == 0 {
