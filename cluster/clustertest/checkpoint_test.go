@@ -12,8 +12,8 @@ import (
 func TestScenarioThePipelineBehindASlowScriptRunsOnce(t *testing.T) {
 	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
 		for i, s := range w.servers {
-			// The script counts as many steps as its argument says. No node has seen a slow run of it.
-			text := fmt.Sprint("redis.log(0, ('x'):rep(ARGV[1])) return redis.call('INCR', KEYS[1]) --", i)
+			// The script counts at least as many steps as its argument says. No node has seen a slow run of it.
+			text := fmt.Sprint("redis.log(0, ('x'):rep(8 * ARGV[1])) return redis.call('INCR', KEYS[1]) --", i)
 			w.talk(s).do("EVAL", text, "1", "n", "1")
 			w.talk(s).say("DEL n before after")
 			first, second, c := w.talk(s), w.talk(s), w.talk(s)

@@ -18,8 +18,8 @@ import (
 
 // These scripts count as many steps as their argument says.
 const (
-	working = "eval redis.log(0,('x'):rep(ARGV[1]))return(redis.call('INCR',KEYS[1])) 1 n "
-	reading = "eval redis.log(0,('x'):rep(ARGV[1])) 1 n "
+	working = "eval redis.log(2,('x'):rep(ARGV[1]))return(redis.call('INCR',KEYS[1])) 1 n "
+	reading = "eval redis.log(2,('x'):rep(ARGV[1])) 1 n "
 	slowly  = "4e5"
 )
 
