@@ -132,7 +132,7 @@ func (g *Merger) overdue(w *waiting, ticks int) bool {
 
 // overtake gives up the causes of a message that have not passed. If one comes later, its subscribers are disconnected.
 func (g *Merger) overtake(m *Message) {
-	for _, c := range m.Causes {
+	for _, c := range g.causesOf(m) {
 		if g.streamWith(c) == nil && !g.lacks(c) || g.precedesStream(m, c.Stream) {
 			continue
 		}

@@ -365,12 +365,25 @@ func (g *Merger) nextStream() (s *stream, circular bool) {
 // awaitedCause returns a cause of a message that has not passed. A message need not wait for one from before this
 // process, because no subscriber here can miss that.
 func (g *Merger) awaitedCause(m *Message) (_ Cause, waits bool) {
-	for _, c := range m.Causes {
+	for _, c := range g.causesOf(m) {
 		if (g.streamWith(c) != nil || c.Noted >= 0 && g.lacks(c)) && !g.precedesStream(m, c.Stream) {
 			return c, true
 		}
 	}
 	return Cause{}, false
+}
+
+// causesOf returns the causes of a message. A stream names all that its node had followed when it sent the message,
+// which may be long after the write. So the past of the entry replaces these, if the log's copy is here.
+func (g *Merger) causesOf(m *Message) []Cause {
+	if len(m.Causes) == 0 || !m.placed() || m.logged {
+		return m.Causes
+	}
+	l := g.log(m.Place.Shard)
+	if at := positionFor(l.expected, m.Place); l.expects(m.Place) && l.expected[at-1].hasPast() {
+		return l.expected[at-1].Causes
+	}
+	return m.Causes
 }
 
 // precedesStream reports whether a log has a message before the first one that waits in a stream. Then the rest of that

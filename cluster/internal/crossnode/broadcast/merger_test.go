@@ -157,6 +157,13 @@ func TestTheMessageOfAWriteAwaitsNoCauseThatWasSentAfterALaterWrite(t *testing.T
 	}
 }
 
+func TestThePastOfAnEntryReplacesTheCausesOfItsStream(t *testing.T) {
+	l, logged := newListeners(), named("2")
+	logged.Stream = 'B'
+	l.Expect(logged, "")
+	assert.Equal(t, "2", l.play("B:2<A1"), "its node has followed stream A only after the write")
+}
+
 func TestMergerLetsNoMessageOvertakeItsCauses(t *testing.T) {
 	for steps, want := range map[string]string{
 		"A:x B:y<A1":                 "x y",
