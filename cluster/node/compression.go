@@ -153,8 +153,7 @@ func (a *shardActor) compressSoon() {
 	})
 }
 
-// sweepRest lies between two slices on one core. If the sweep kept all cores busy, requests would wait for Go's
-// scheduler, which looks at the sockets only every 10 ms then.
+// sweepRest lies between two slices on one core, so that a sweep takes only a part of each.
 const sweepRest = time.Millisecond
 
 // compressFirst compresses a slice at once if keys would otherwise be evicted or writes refused, and reports whether it
