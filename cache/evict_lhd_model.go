@@ -76,9 +76,9 @@ func (m *sharedModel) add(progress int, hits, seen []lhd.Cell, evictedBytes, lim
 	return true
 }
 
-// forgetTurnover is for ages that come from another replica. The replay of a log has no hits, so the turnover has
-// counted fewer ticks, and young keys would seem to have outlived their protection. Keys now leave by their age,
-// until a quarter of the memory has been written.
+// forgetTurnover is for ages that come from a file or from another replica. The replay of a log has no hits, so the
+// turnover has counted fewer ticks, and young keys would seem to have outlived their protection. Keys now leave by
+// their age, until a quarter of the memory has been written.
 func (m *sharedModel) forgetTurnover() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -86,11 +86,12 @@ func (m *sharedModel) forgetTurnover() {
 	m.publishTime()
 }
 
-// publishLoaded shows loaded keys to the model at once. In later ticks, they would look like writes.
+// publishLoaded shows loaded keys to the model, which must not take them for writes.
 func (s *Space) publishLoaded() {
 	for _, st := range s.stores {
 		if st.lhd != nil {
 			st.lhd.publishSize()
+			st.lhd.shared.forgetTurnover()
 		}
 	}
 }

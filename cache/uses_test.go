@@ -86,6 +86,21 @@ func (l *limited) copyTo(t *testing.T, to *limited) map[string]uint32 {
 	return idle
 }
 
+func TestShardsThatLoadInTurnEndNoProtection(t *testing.T) {
+	const shards, limit = 12, 1 << 20
+	l := newLimited(t, LeastHitDensity, 1, limit)
+	for shard := range shards {
+		snapshot := newLimited(t, LeastHitDensity, 1, limit)
+		for i := range 130 {
+			snapshot.write("log:"+strconv.Itoa(shard)+"-"+strconv.Itoa(i), 500)
+		}
+		snapshot.copyTo(t, l)
+		l.flood(40, 10) // the rest of the shard's log
+	}
+	protection := l.all.stores[0].lhd.shared.protection[0].Load()
+	assert.Greater(t, protection, uint32(l.all.UseMark()), "the clients have written next to nothing")
+}
+
 func TestIdleTimesUnderLHDAreSecondsAtAnyPace(t *testing.T) {
 	l, written := newLimited(t, LeastHitDensity, 1, 8<<20), map[string]Millis{}
 	for i, pause := range []Millis{0, 3600_000, 0, 20_000, 0} {

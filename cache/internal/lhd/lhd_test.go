@@ -73,7 +73,7 @@ func TestAProtectionLastsForAPartOfTheMemory(t *testing.T) {
 func TestOnlyWritesShortenAProtection(t *testing.T) {
 	const memory, step = 1 << 20, 1 << 20 / memorySteps
 	var turnover Turnover
-	assert.False(t, turnover.Count(0, memory, memory, 1), "a file is loaded")
+	assert.False(t, turnover.Count(0, memory, memory, 1), "the policy begins in a full cache")
 	assert.False(t, turnover.Count(memory/2, memory/2, memory, 2), "another node has lowered its limit")
 	assert.True(t, turnover.Count(step, memory/2, memory, 3), "keys are replaced")
 	assert.True(t, turnover.Count(0, memory/2+step, memory, 4), "the cache grows again")

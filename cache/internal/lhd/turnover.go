@@ -7,7 +7,7 @@ const (
 	spareSteps = 2
 	// growthSteps limits the growth that counts in a tick.
 	growthSteps = 8
-	// loadedSteps in one tick do not count at all. They come from a file, or were there before the policy.
+	// loadedSteps in one tick do not count at all. They were there before the policy.
 	loadedSteps = memorySteps / 4
 
 	// Hits count half for each so many ticks that a quarter of the memory lasts, but at least 1/2^mostHalvings.
