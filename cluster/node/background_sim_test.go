@@ -23,6 +23,7 @@ func infoFigure(t *testing.T, d *nodetest.Direct, name string) int {
 
 // beginSweep fills a cache with documents between many counters, and returns when their compression has begun.
 func beginSweep(t *testing.T, w *nodetest.World, documents, room int) *nodetest.Direct {
+	waitForLog(w)
 	d, records := w.Direct(), hittest.NewRecords(1)
 	for i := range documents {
 		command := []string{"MSET", "row:" + strconv.Itoa(i), records.JSON(i, 8)}
@@ -43,8 +44,7 @@ func beginSweep(t *testing.T, w *nodetest.World, documents, room int) *nodetest.
 func TestAReadDoesNoWorkOfASweepInAFullCache(t *testing.T) {
 	const documents = 8000
 	for _, log := range []string{"no", "yes"} {
-		settings := []string{"--maxmemory-policy", "allkeys-lhd", "--appendonly", log}
-		nodetest.Run(t, nodetest.Options{Seeds: 1, Settings: settings}, func(t *testing.T, w *nodetest.World) {
+		nodetest.Run(t, withLog(log, "--maxmemory-policy", "allkeys-lhd"), func(t *testing.T, w *nodetest.World) {
 			d := beginSweep(t, w, documents, 0)
 			for i := range 100 {
 				require.Equal(t, "1", d.Text("GET", "views:"+strconv.Itoa(i)))
@@ -61,14 +61,17 @@ func TestAWriteCompressesForItsRoom(t *testing.T) {
 	const documents = 8000
 	for _, policy := range []string{"noeviction", "allkeys-lru"} {
 		for _, log := range []string{"no", "yes"} {
-			settings := []string{"--maxmemory-policy", policy, "--appendonly", log}
-			nodetest.Run(t, nodetest.Options{Seeds: 1, Settings: settings}, func(t *testing.T, w *nodetest.World) {
+			o := withLog(log, "--maxmemory-policy", policy)
+			nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
 				d := beginSweep(t, w, documents, 128<<10)
 				for i := range 8 {
+					if log == "yes" && policy == "noeviction" { // such a log lets no write wait for room
+						w.RunFor(10 * time.Millisecond)
+					}
 					reply := d.Text("SETRANGE", "large:"+strconv.Itoa(i), "70000", "x")
-					require.NotContains(t, reply, "OOM", settings)
+					require.NotContains(t, reply, "OOM", o.Settings)
 				}
-				assert.Zero(t, infoFigure(t, d, "evicted_keys"), settings)
+				assert.Zero(t, infoFigure(t, d, "evicted_keys"), o.Settings)
 			})
 		}
 	}

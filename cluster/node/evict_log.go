@@ -264,6 +264,11 @@ func (j *journal) Prepare() {
 		if n.pauses.still() || n.askCrowded() {
 			return 0
 		}
+		for _, a := range n.shards {
+			if a.hasOutgrownColdness() {
+				a.measureAll()
+			}
+		}
 		for range 2 * len(n.shards) { // each actor that has no cold keys left corrects its coldness
 			a := n.coldestOf(n.owners)
 			if a == nil || freed >= bytes || len(j.evictions.items) >= items {

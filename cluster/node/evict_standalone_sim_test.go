@@ -121,17 +121,22 @@ func TestHotKeysWithOneTagOutliveColdKeys(t *testing.T) {
 
 func TestAllActorsEvictDuringABurstBetweenTwoSweeps(t *testing.T) {
 	simtest.Slow(t)
-	settings := []string{"--maxmemory", "4mb", "--maxmemory-policy", "allkeys-lhd", "--shards", "2"}
-	nodetest.Run(t, nodetest.Options{Settings: settings, Cores: 2, Seeds: 2}, func(t *testing.T, w *nodetest.World) {
-		const keys = 1200 // of each actor; together they take more than twice the memory
-		value := strings.Repeat("v", 4000)
-		var burst [][]string
-		for i := range keys {
-			burst = append(burst, []string{"SET", "{a}" + strconv.Itoa(i), value})
-			burst = append(burst, []string{"SET", "{b}" + strconv.Itoa(i), value})
-		}
-		w.Pipeline(burst...).Wait()
-		left := func(name string) int { return countOf(w.Pipeline(numbered(keys, "EXISTS", name)...).Wait(), ":1") }
-		assert.InEpsilon(t, left("{a}#"), left("{b}#"), 0.3)
-	})
+	for _, log := range []string{"no", "yes"} {
+		o := withLog(log, "--maxmemory", "4mb", "--maxmemory-policy", "allkeys-lhd", "--shards", "2")
+		o.Cores = 2
+		nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
+			const keys = 1200 // of each actor; together they take more than twice the memory
+			waitForLog(w)
+			w.RunFor(time.Second)
+			value := strings.Repeat("v", 4000)
+			var burst [][]string
+			for i := range keys {
+				burst = append(burst, []string{"SET", "{a}" + strconv.Itoa(i), value})
+				burst = append(burst, []string{"SET", "{b}" + strconv.Itoa(i), value})
+			}
+			w.Pipeline(burst...).Wait()
+			left := func(name string) int { return countOf(w.Pipeline(numbered(keys, "EXISTS", name)...).Wait(), ":1") }
+			assert.InEpsilon(t, left("{a}#"), left("{b}#"), 0.3, "appendonly %s", log)
+		})
+	}
 }

@@ -38,6 +38,15 @@ func (j *stallingJournal) start(sys *actor.System, cfg *config.Config, ports nod
 	return c.node
 }
 
+// withLog returns the options of one world whose node has this value of appendonly.
+func withLog(appendonly string, settings ...string) nodetest.Options {
+	o := nodetest.Options{Seeds: 1, Settings: append(settings, "--appendonly", appendonly)}
+	if appendonly == "yes" {
+		o.Node = new(stallingJournal).start
+	}
+	return o
+}
+
 // resume commits the entries that were held back.
 func (j *stallingJournal) resume() {
 	for _, end := range j.log.held {
