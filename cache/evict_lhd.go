@@ -402,6 +402,8 @@ func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
 		switch {
 		case s.meta&metaDeadline != 0 && *st.minimum(pn) <= now && st.deadline(pn, i) <= now:
 			score = expiredScore
+		case !tagged && uint32(tick) < protection: // its last use may have been just before the policy began
+			score = l.untaggedScore(s, now) & (1<<scoreAgeBits - 1)
 		case !tagged:
 			score = l.untaggedScore(s, now)
 		case state.Age(tick) < protection:

@@ -269,6 +269,14 @@ func TestAChangeOfThePolicyKeepsTheOrderOfTheKeys(t *testing.T) {
 	}
 }
 
+func TestEvictionsAfterAChangeOfThePolicyReadNoNamesOfProtectedKeys(t *testing.T) {
+	l := newLimited(t, LeastRecent, 1, 1<<20)
+	l.flood(2000, 500)
+	l.setPolicy(LeastHitDensity)
+	l.flood(50, 500)
+	assert.Zero(t, l.all.stores[0].lhd.careful, "such a search takes ten times as long")
+}
+
 func TestIdleTimesAreTrueOrRefusedAroundLHD(t *testing.T) {
 	l := newLimited(t, LeastHitDensity, 1, 4<<20)
 	l.write("k", 10)

@@ -101,7 +101,7 @@ func (l *lhdStore) spares(c candidate) bool {
 	s := &l.st.pages.at(c.pn).places[c.i]
 	state, tagged := l.state(s)
 	age := state.Age(l.shared.tick())
-	if !tagged { // its last use may have been just before the policy began
+	if !tagged { // as in rateGroup
 		age = uint32(l.shared.tick())
 	}
 	if c.protected() || c.score == expiredScore || age >= l.shared.protection[lhd.Grades-1].Load() {
