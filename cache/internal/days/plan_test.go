@@ -128,6 +128,9 @@ func drawPlan(seed uint64, s scale) plan {
 
 // drawChanges makes the choices that depend on the event.
 func (p *plan) drawChanges(r *rand.Rand) {
+	if p.mode.nodes() == 1 && p.event.has(interrupts) { // an upgrade is a restart there
+		p.event.effect |= stopsAll
+	}
 	p.lateEvent = p.kind == full && r.IntN(3) > 0
 	p.unequal = p.mode.nodes() > 1 && !p.unlimited && (r.IntN(2) == 0 || p.event.has(slows) && p.lateEvent)
 	if p.unequal || p.event.has(lowersLimit|raisesLimit) {
