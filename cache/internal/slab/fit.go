@@ -72,7 +72,7 @@ func (s *Allocator) chunkBytes(ci int) int {
 		return max(cell, min(hugeChunks*s.Full, maxCells*cell)) // so the numbers for chunks last for terabytes
 	}
 	if tight {
-		want /= 8
+		want = min(want/8, max(2*largeObject, s.share/chunkPart))
 	}
 	if s.dense && ci < classCount && want < min(largeObject, s.Full) {
 		// Each owner has dozens of such classes, whose free cells fill a small cache.

@@ -9,6 +9,7 @@ const (
 	keptPart   = 512  // the empty chunk that a class keeps
 	sparsePart = 256  // a class whose records are not moved together
 	pagedPart  = 96   // a small chunk that is enlarged to whole pages
+	chunkPart  = 128  // a large chunk, whose free cells count until it is empty
 	smallPart  = 32   // the small spare chunks
 	sparePart  = 8    // all spare chunks
 
