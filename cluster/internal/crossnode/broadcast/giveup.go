@@ -1,6 +1,9 @@
 package broadcast
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // A Merger waits for a message as long as that can still come. The end of a wait never changes an order: the Merger
 // notes what it has given up, and disconnects the subscribers that would get it late, or may lack it.
@@ -9,7 +12,8 @@ import "time"
 //
 //	a message awaits                                  at most   who is disconnected then
 //
-//	a cause that waits in its own stream              logTime   the subscribers of the cause, at its turn
+//	a cause that waits in its own stream, or that     logTime   the subscribers of the cause, at its turn
+//	    follows a log's copy with such a cause
 //	a cause whose sender is dead, or has brought      Patience  the subscribers of the cause, if it still comes
 //	    nothing since the last wait for it
 //	any other cause                                   keptTime  likewise
@@ -51,7 +55,7 @@ func (g *Merger) patience(w *waiting) int {
 	m := &w.Message
 	c, waits := g.awaitedCause(m)
 	switch {
-	case waits && g.streamWith(c) != nil: // the wait of that stream has its own end
+	case waits && g.followsStream(c): // the wait of that stream has its own end
 		return logTicks
 	case waits && (!g.subscribers.Lives(c.Stream) || g.overtaken[c.Stream] > g.subscribers.Received(c.Stream)):
 		return patientTicks // its sender has died, or has brought nothing since the last wait for it has ended
@@ -67,6 +71,21 @@ func (g *Merger) patience(w *waiting) int {
 		return patientTicks
 	}
 	return keptTicks
+}
+
+// followsStream reports whether a cause cannot pass, or be given up, before a message that waits in a stream.
+func (g *Merger) followsStream(c Cause) bool {
+	if g.streamWith(c) != nil {
+		return true
+	}
+	l := g.proposedBefore(c)
+	if l == nil {
+		return false
+	}
+	m := &l.expected[0].Message
+	return slices.ContainsFunc(m.Causes, func(c Cause) bool {
+		return g.streamWith(c) != nil && !g.precedesStream(m, c.Stream)
+	})
 }
 
 // isGone reports whether the peers have confirmed that no stream has the predecessor of a message. It asks them once.

@@ -187,7 +187,12 @@ func (g *Merger) Await(causes []Cause, done func()) {
 // counts as one that a snapshot has skipped.
 func (g *Merger) Applied(p Place) {
 	g.skipReplay(p)
-	g.log(p.Shard).applied = p
+	l := g.log(p.Shard)
+	l.applied = p
+	// The log has not begun anew, so these only seem to be later because its clock was set back: see passExpected.
+	for l.passed.covers(p) && len(l.expected) > 0 && l.expected[0].Place.Index < p.Index {
+		g.popExpected(l)
+	}
 	g.advance()
 }
 

@@ -394,3 +394,21 @@ func TestALogOvertakesNoMessageThatWaitsForItsCause(t *testing.T) {
 		assert.Equal(t, dropped, strings.HasPrefix(l.play("+2 wait"), "2 drop:y"), sent)
 	}
 }
+
+func TestAReplayThatReachesAPassedMessageCostsNoSubscriber(t *testing.T) {
+	l, early, next := newListeners(), named("2"), named("3")
+	early.Place.Time += time.Hour.Milliseconds() // the clock was set back after it
+	next.After = early.Place
+	l.Add(early)
+	l.Add(next)
+	l.Expect(early, "")
+	assert.Equal(t, "2 3", l.play("+3 wait"))
+}
+
+func TestALostNodeCostsNoMessageThatHasArrived(t *testing.T) {
+	l, entry := newListeners(), named("2")
+	l.play("C:z<A3 B:y<A1")
+	entry.Stream, entry.Number, entry.Causes = 'A', 1, []Cause{{Stream: 'A', Number: 1}, {Stream: 'B', Number: 1}}
+	l.Expect(entry, "")
+	assert.Equal(t, "y 2 z", l.play("wait"))
+}
