@@ -40,6 +40,13 @@ func TestThePartsOfAFrameMayChangeWhenItIsQueued(t *testing.T) {
 	}
 }
 
+func TestAFrameThatWaitsHasCopiesOfItsRecycledParts(t *testing.T) {
+	o, part := &outlet{open: true}, bytes.Repeat([]byte{'v'}, resp.RecycledBytes)
+	o.addParts([peer.HeadBytes]byte{}, [][]byte{part})
+	clear(part)
+	require.Equal(t, len(part), bytes.Count(bytes.Join(o.waiting.parts, nil), []byte{'v'}))
+}
+
 func TestLargeArgumentsStayValidAsLongAsTheyAreNeeded(t *testing.T) {
 	c := startNode(t, "tcp").dial()
 	v, w := strings.Repeat("v", 100_000), strings.Repeat("w", 100_000)

@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"bytes"
 	"strconv"
 	"strings"
 	"testing"
@@ -76,6 +77,26 @@ func TestSessionsWithOneHitOutlastUnreadPagesAfterARestart(t *testing.T) {
 		forKeys(w, "GET", "session:", 300)
 		saveAndRestart(t, w)
 		assert.EqualValues(t, 300, sessionsAfterNewPages(t, w))
+	})
+}
+
+func TestADumpUnderLHDHasOnlyIdleTimes(t *testing.T) {
+	nodetest.Run(t, smallLHDCache, func(t *testing.T, w *nodetest.World) {
+		forKeys(w, "SET", "session:", 100, "ann")
+		forKeys(w, "SET", "page:", 500, strings.Repeat("v", 2000))
+		forKeys(w, "GET", "session:", 100)
+		require.Equal(t, "OK", w.Direct().Text("SAVE"))
+		dump, err := vfs.ReadFile(w.Disk, "dump.rdb", 8<<20)
+		require.NoError(t, err)
+		keys := 0
+		for in := rdb.NewReader(bytes.NewReader(dump), rdb.Options{}); keys < 600; {
+			e, err := in.Next()
+			require.NoError(t, err)
+			if e.Kind == rdb.KindItem {
+				require.Equal(t, rdb.Use{Idle: e.Use.Idle, HasIdle: true}, e.Use, "%s", e.Key)
+				keys++
+			}
+		}
 	})
 }
 

@@ -43,7 +43,7 @@ func withJobs(t *testing.T) pair {
 }
 
 func TestConsumersDrainAtTheCeiling(t *testing.T) {
-	for _, at := range []int{level.Budget, level.NetGrowth, level.Newest} {
+	for _, at := range []int{level.Budget, level.NetGrowth, level.AdmittedScripts, level.Newest} {
 		p := withJobs(t)
 		p.leader.level = at
 		for _, text := range []string{
