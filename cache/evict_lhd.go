@@ -435,7 +435,11 @@ func (st *store) roughSize(pn, i uint32, s *place) int {
 // hit once in four times its idle time, so these items leave in the order of the policy before.
 func (l *lhdStore) untaggedScore(s *place, now Millis) uint64 {
 	age := float32(l.untaggedIdle(s, now)+1) / l.shared.tickMillis.load()
-	return uint64(math.Float32bits(4*age*l.shared.meanBytes()))<<scoreAgeBits | uint64(min(age, oldestTick))
+	cost := 4 * age * l.shared.meanBytes()
+	if age > oldestTick { // the first ticks count as very short, and the order must still fit into the bits
+		age = min(oldestTick*(1+float32(math.Log2(float64(age/oldestTick)))/4), untaggedAge)
+	}
+	return uint64(math.Float32bits(cost))<<scoreAgeBits | uint64(age)
 }
 
 func (l *lhdStore) untaggedIdle(s *place, now Millis) Millis {

@@ -269,6 +269,22 @@ func TestAChangeOfThePolicyKeepsTheOrderOfTheKeys(t *testing.T) {
 	}
 }
 
+func TestKeysThatWereIdleForMinutesKeepTheirOrderRightAfterAChangeOfThePolicy(t *testing.T) {
+	const keys, bytes = 200, 4000
+	l := newLimited(t, LeastRecent, 1, 1<<20)
+	for i := range keys {
+		l.write(strconv.Itoa(i), bytes)
+		l.now += 10_000
+		l.sweep()
+	}
+	l.setPolicy(LeastHitDensity)
+	l.sweep()
+	l.flood(keys/2, bytes)
+	for i := keys * 2 / 3; i < keys; i++ {
+		require.True(t, l.read(strconv.Itoa(i)), "key %d", i)
+	}
+}
+
 func TestEvictionsAfterAChangeOfThePolicyReadNoNamesOfProtectedKeys(t *testing.T) {
 	l := newLimited(t, LeastRecent, 1, 1<<20)
 	l.flood(2000, 500)
