@@ -25,7 +25,6 @@ type logMemory struct {
 	// Only in a cluster:
 	grants    []quota.Grant
 	cold      cache.Coldness // as the leader has measured it
-	asked     int64          // the bytes that the leader wanted in its last report
 	policyDue time.Duration  // see awaitsPolicy; 0: the nodes agree
 	published shardFigures
 }
@@ -179,12 +178,12 @@ func (a *shardActor) readReports() {
 			// The entries that this replica lacks may have made room for a large write already.
 			early := row.Wants > commit.EntryBytes && row.Index > s.Index()
 			if row.Leads && !own && !s.Leads() && !early {
-				s.cold, s.Target, s.asked = row.Cold, s.Ledger.At(row.Index)+row.Wants, row.Wants
+				s.cold, s.Target, s.Asked = row.Cold, s.Ledger.At(row.Index)+row.Wants, row.Wants
 			}
 		}
 		a.awaitsPolicy(s) // its time also runs without writes
 		if !led {
-			s.cold, s.Target, s.asked = 0, s.Ledger.Grown(), 0
+			s.cold, s.Target, s.Asked = 0, s.Ledger.Grown(), 0
 		}
 	}
 }
@@ -213,11 +212,7 @@ func (s *logState) publishFigures() {
 	s.published.index.Store(s.Index())
 	s.published.leads.Store(s.Leads())
 	s.published.cold.Store(uint64(s.cold))
-	wants := max(0, s.Target-s.Ledger.Grown())
-	if !s.Leads() && s.Writes() == 0 { // otherwise keys would leave again for each deletion since the leader's report
-		wants = min(wants, s.asked)
-	}
-	s.published.wants.Store(wants)
+	s.published.wants.Store(s.Wants())
 }
 
 // relieveShards is relief for a member: it lets each shard that the node leads act on the last reports.

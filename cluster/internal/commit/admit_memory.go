@@ -47,6 +47,7 @@ const (
 type Memory struct {
 	Ledger   quota.Ledger
 	Target   int64 // the growth that the leader wants: see quota.Ledger.Grown
+	Asked    int64 // the bytes that the writes brought when Target was set
 	Evicting bool  // a request with evictions is under way; the owner resets this when it completes the request
 
 	opened  balance       // of the entry that is being applied, if this Pipeline has proposed it
@@ -54,6 +55,10 @@ type Memory struct {
 	stuck   time.Duration // since when writes wait although nothing is admitted or evicted; 0: they do not
 	eased   int64         // the most free memory that the fullest node has had since then
 }
+
+// Wants returns the bytes by which the log has yet to grow. Deletions since Target was set do not add to them, or else
+// other keys would be evicted for these.
+func (m *Memory) Wants() int64 { return min(max(0, m.Target-m.Ledger.Grown()), m.Asked) }
 
 // Allow decides how much memory the next entry may take, and puts the evictions that it needs in front of the writes. free is the memory that
 // this node has left. evict returns a request that frees some bytes for a number of writes, or nil.
@@ -95,7 +100,7 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 	// Without the slack, each script of a full cache would need an entry of its own. Later evictions must be able to
 	// make up for it.
 	w.headroom = max(w.bytes, left+min(room.Slack, room.Reach-credit)) - under.estimated()
-	p.Target = p.Ledger.Grown() + under.net() - freed + need
+	p.Target, p.Asked = p.Ledger.Grown()+under.net()-freed+need, under.brings+need
 	if p.waitedInVain() && freed == 0 { // an error is better than an endless wait
 		w.reach = 0
 	}

@@ -167,6 +167,14 @@ func TestTheOldReportOfASlowFollowerDoesNotStopEvictions(t *testing.T) {
 	assert.InDelta(t, 1<<20, l.evicted, 1000)
 }
 
+func TestALeaderWantsNoRoomForWhatItHasDeleted(t *testing.T) {
+	l := withCredit(3 << 20)
+	l.send("del page")
+	l.commit()
+	assert.Less(t, l.Ledger.Grown(), l.Target-40_000)
+	assert.Zero(t, l.Wants())
+}
+
 func TestOnlyTheLeaderEvictsAnExcess(t *testing.T) {
 	for leads, evicted := range map[bool]int64{true: 10 << 20, false: SmallWrite} {
 		l := withCredit(-10 << 20)
