@@ -260,6 +260,8 @@ func (d *disconnections) excuses(s *server) (all []excuse) {
 		case m.writes && m.at <= here.snapshot:
 			why = "a snapshot may have replaced a message"
 		case m.at < here.began && !d.heardOlder[here]: // no subscriber here can see a gap
+		case m.at >= here.began && m.at < d.w.Elapsed()-here.age():
+			why = "a suspend has made a message seem older than the process"
 		case m.at <= here.expired:
 			why = "a link was down for longer than a message is kept"
 		case !m.writes && m.joining != nil && here.greeted[m.joining]-m.at >= repeatTime:

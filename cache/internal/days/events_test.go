@@ -220,6 +220,7 @@ func (c *client) hamper(sync time.Duration, linkRate int) {
 		c.site.pause(pollPeriod)
 	}
 	c.site.hamper(c.follower, 0, 0)
+	c.site.pause(sync) // the last slow one may just have begun, and the others ignore the follower's limit until it ends
 	c.awaitReady()
 }
 
