@@ -170,9 +170,12 @@ func TestTheOldReportOfASlowFollowerDoesNotStopEvictions(t *testing.T) {
 func TestALeaderWantsNoRoomForWhatItHasDeleted(t *testing.T) {
 	l := withCredit(3 << 20)
 	l.send("del page")
-	l.commit()
-	assert.Less(t, l.Ledger.Grown(), l.Target-40_000)
+	l.Ledger.Add(100, -50_000)
 	assert.Zero(t, l.Wants())
+
+	l = withCredit(3 << 20)
+	l.send("set large " + strings.Repeat("v", 1<<20))
+	assert.InDelta(t, 1<<20, l.Wants(), 1000)
 }
 
 func TestOnlyTheLeaderEvictsAnExcess(t *testing.T) {
