@@ -7,8 +7,10 @@ func (s *Space) ResumeUses(shard int, snapshot, start Millis) {
 	switch s.stores[0].eviction.Order {
 	case LeastModified: // the log has all writes
 	case LeastHitDensity: // its ages do not grow with the time
-		// A long replay stays counted: its ages lack the reads, so sizes and prefixes are a better guide than the age.
-		if m := s.stores[0].lhd.shared; m.protection[0].Load() >= timedTicks {
+		// Logs that replay one after the other look like writes. A long replay of the only log stays counted: its ages
+		// lack the reads, so sizes and prefixes are a better guide than the age alone.
+		several := shard != AllShards && len(s.layout.Present()) > 1
+		if m := s.stores[0].lhd.shared; several || m.protection[0].Load() >= timedTicks {
 			m.forgetTurnover()
 		}
 	case LeastFrequent:
