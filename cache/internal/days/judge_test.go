@@ -65,6 +65,9 @@ func (d *day) judgeWrite(w write) {
 	if (d.mode == sharded || d.event.has(splits)) && w.before+w.bytes > capacity-slack {
 		least -= w.bytes // the leaders of several shards may make room at the same time
 	}
+	if d.mode == sharded && d.event.killsAll() && w.tries > 1 {
+		least -= w.bytes // one shard may serve it before the others have replayed their deletions
+	}
 	if d.mode.nodes() == 1 && w.bytes >= 1<<20 {
 		least -= w.bytes // as in Redis, the buffer of a long request counts while it arrives
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"duva/cache/internal/slab"
 )
 
 const (
@@ -62,8 +64,7 @@ func turnOver(c *client) {
 		a.round()
 	}
 	a.audit()
-	// The logs of shards replay at different paces, and the files of 0.9.0 lack the order of use.
-	if c.event.killsAll() && c.mode == sharded || c.event.has(upgrades) && c.runsReleases && c.mode.nodes() == 1 {
+	if a.losesOrder() {
 		for _, it := range a.items {
 			it.known = -c.maxMemory
 		}
@@ -81,6 +82,12 @@ func turnOver(c *client) {
 	if len(lasting) > 0 && c.count(lasting) < len(lasting) {
 		failf("%s has evicted a key without a TTL", c.policy)
 	}
+}
+
+// losesOrder reports whether the event wipes out the order of the writes before it. The logs of shards replay at
+// different paces, and the files of 0.9.0 lack the order of use.
+func (a *application) losesOrder() bool {
+	return a.event.killsAll() && a.mode == sharded || a.event.has(upgrades) && a.runsReleases && a.mode.nodes() == 1
 }
 
 // workThroughRestarts goes on while nodes start. Until they have fetched the last uses, they may evict keys whose reads
@@ -139,8 +146,15 @@ func (a *application) create(prefix string, bytes int, p promise) command {
 	const keyBytes = 100 // beside the value
 	n := len(a.items)
 	key := fmt.Sprintf("%s:{%d}%d", prefix, n/4, n)
-	a.items = append(a.items, &item{key, bytes + keyBytes, p, a.written, a.written, a.written})
-	a.written += bytes + keyBytes
+	taken := bytes + keyBytes
+	if taken <= slab.MaxCell { // the promises count the memory that the data takes
+		taken = slab.CellFor(taken)
+	}
+	it := &item{key, taken, p, a.written, a.written, a.written}
+	if a.stage.Load() == duringEvent && a.losesOrder() { // the event may not have struck yet
+		it.known = -a.maxMemory
+	}
+	a.items, a.written = append(a.items, it), a.written+taken
 	value := a.noise(bytes)
 	if p != collections {
 		return command{"SET", key, value, "EX", lifetime}
