@@ -77,6 +77,9 @@ func (l *shardLog) Prepare() {
 		least = min(least, g.Report.Free)
 	}
 	s.Ease(least)
+	if a.node.memory.freeing() { // no key is evicted meanwhile, so the reserves of the nodes may take seconds to return
+		room = room.WithReserves(s.grants, s.Ledger.Grown(), a.node.slackOfLog(room.Limit))
+	}
 	if room != quota.Unlimited && a.node.Replicated() {
 		room.Floor = 1 // no other shard could give way
 		if a.awaitsPolicy(s) {

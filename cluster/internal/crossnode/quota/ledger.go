@@ -118,3 +118,12 @@ func (r Room) Within(g Grant, grown int64, evicts, own bool) Room {
 	r.Limit = min(r.Limit, g.Report.Limit)
 	return r
 }
+
+// WithReserves raises the credit to at most some bytes, as far as all nodes have them below their maxmemory.
+func (r Room) WithReserves(grants []Grant, grown, most int64) Room {
+	for _, g := range grants {
+		most = min(most, g.Free-grown)
+	}
+	r.Credit = max(r.Credit, most)
+	return r
+}

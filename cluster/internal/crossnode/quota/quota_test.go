@@ -89,3 +89,10 @@ func TestTheOnlyShardGetsAllRoomForAWriteThatNeedsMore(t *testing.T) {
 	Divide(4<<20, 3<<20, []Need{{Wants: 2 << 20}}, quotas)
 	assert.EqualValues(t, 1<<20, quotas[0], "otherwise its leader evicts keys for room that is free")
 }
+
+func TestTheReservesGiveOnlyMemoryThatEachNodeHasFree(t *testing.T) {
+	short := Room{Credit: -30 << 20}
+	assert.EqualValues(t, 400, short.WithReserves([]Grant{{Free: 5000}, {Free: 500}}, 100, 1000).Credit)
+	assert.EqualValues(t, 1000, short.WithReserves([]Grant{{Free: 5000}}, 100, 1000).Credit)
+	assert.Equal(t, Unlimited, Unlimited.WithReserves(nil, 100, 1000))
+}
