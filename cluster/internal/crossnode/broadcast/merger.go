@@ -3,48 +3,10 @@ package broadcast
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 	"slices"
 	"sort"
 	"time"
 )
-
-// Place is the position of a message in the log of a shard. It is equal on all replicas. The zero value is no place.
-type Place struct {
-	Shard  uint32
-	Number uint32 // among the messages of its entry
-	Index  uint64 // of its entry
-	Time   int64  // of its entry, in Unix milliseconds
-}
-
-// before reports whether a place precedes another one of its shard. A log that begins anew uses its indexes again, but
-// at a later time.
-func (p Place) before(other Place) bool {
-	return p.Time <= other.Time && (p.Index < other.Index || p.Index == other.Index && p.Number < other.Number)
-}
-
-// covers reports whether another place of the same shard is this one, or precedes it.
-func (p Place) covers(other Place) bool { return p == other || other.before(p) }
-
-// Next returns the place of the message that follows this one in an entry.
-func (p Place) Next(shard uint32, index uint64, time int64) Place {
-	next := Place{Shard: shard, Index: index, Time: time}
-	if p.Shard == shard && p.Index == index {
-		next.Number = p.Number + 1
-	}
-	return next
-}
-
-// String returns the form of a place in a snapshot.
-func (p Place) String() string { return fmt.Sprint(p.Shard, p.Index, p.Number, p.Time) }
-
-// ParsePlace reverses Place.String.
-func ParsePlace(text string) (p Place, err error) {
-	if _, err = fmt.Sscan(text, &p.Shard, &p.Index, &p.Number, &p.Time); err != nil {
-		return Place{}, fmt.Errorf("read the place of a message from %.80q: %w", text, err)
-	}
-	return p, nil
-}
 
 // Subscribers are those of this node, for a Merger. Their methods must not call the Merger.
 type Subscribers interface {
@@ -137,6 +99,7 @@ type logOrder struct {
 	settled  Place      // streams need not bring this message or earlier ones any more
 	applied  Place      // the last message that this node's replica has applied
 	replayed Place      // the last message that was found to be historic
+	rewound  Place      // the last message that has passed before the clock of the log was set back
 	waiting  []*waiting // by place
 	expected []*waiting // the log's copies of the messages that have not passed; by place
 }
@@ -202,7 +165,7 @@ func (g *Merger) Expect(m Message, text string) {
 	switch {
 	case g.discardReplay(&m): // a replay would repeat messages that clients got on earlier connections
 	case m.Place.Index < l.passed.Index && m.Place.Time <= g.subscribers.Began(): // likewise, after a clock was set back
-	case l.passed.covers(m.Place), g.isSettled(&m): // its stream was faster
+	case g.reaches(l.passed, m.Place), g.isSettled(&m): // its stream was faster
 	case l.expects(m.Place): // both the replica and the leader have brought it
 	default:
 		m.Text, m.logged = nil, true
@@ -214,7 +177,7 @@ func (g *Merger) Expect(m Message, text string) {
 }
 
 // Passed reports whether no subscriber waits for the message at a place, or for an earlier one of its shard.
-func (g *Merger) Passed(p Place) bool { return g.log(p.Shard).passed.covers(p) }
+func (g *Merger) Passed(p Place) bool { return g.reaches(g.log(p.Shard).passed, p) }
 
 // Coming reports whether the message at a place has not passed yet, but will even without its stream.
 func (g *Merger) Coming(p Place) bool {
@@ -235,7 +198,7 @@ func (g *Merger) Reset(missed ...Place) {
 		if n := len(l.waiting); n > 0 { // their streams skip these, too
 			missed = append(slices.Clip(missed), l.waiting[n-1].Place)
 		}
-		*l = logOrder{shard: l.shard, applied: l.applied, settled: cmp.Or(l.passed, l.settled)}
+		*l = logOrder{shard: l.shard, applied: l.applied, rewound: l.rewound, settled: cmp.Or(l.passed, l.settled)}
 		if l.settled.before(l.applied) { // these writes precede each further subscription
 			l.settled = l.applied
 		}
@@ -426,7 +389,7 @@ func (g *Merger) ready(m *Message) bool {
 	}
 	l := g.log(m.Place.Shard)
 	precedes := func(list []*waiting) bool { return len(list) > 0 && list[0].Place.before(m.Place) }
-	if l.passed.covers(m.Place) || l.settled.covers(m.Place) {
+	if g.reaches(l.passed, m.Place) || g.reaches(l.settled, m.Place) {
 		return true // it will not be pushed, so a wait would only delay its stream
 	}
 	// The lists show earlier messages even if the sender has not known its predecessor.
@@ -438,7 +401,7 @@ func (g *Merger) lacksPredecessor(m *Message) bool {
 		return false
 	}
 	l := g.log(m.After.Shard)
-	return !l.passed.covers(m.After) && !l.settled.covers(m.After)
+	return !g.reaches(l.passed, m.After) && !g.reaches(l.settled, m.After)
 }
 
 // readable reports whether the clients of this node can read the write of a message.
@@ -448,7 +411,7 @@ func (g *Merger) readable(m *Message) bool {
 
 // isSettled reports whether a message has been published from its log, or its subscribers have been disconnected.
 func (g *Merger) isSettled(m *Message) bool {
-	return m.placed() && g.log(m.Place.Shard).settled.covers(m.Place)
+	return m.placed() && g.reaches(g.log(m.Place.Shard).settled, m.Place)
 }
 
 // pass pushes a message whose turn it is, and returns the number of its subscribers.
@@ -458,16 +421,16 @@ func (g *Merger) pass(m *Message) int {
 	}
 	l := g.log(m.Place.Shard)
 	switch {
-	case l.settled.covers(m.Place): // a push would double it, but its publisher still wants the number
+	case g.reaches(l.settled, m.Place): // a push would double it, but its publisher still wants the number
 		return g.subscribers.Count(*m)
-	case l.passed.covers(m.Place): // subscribers would take it for newer than the later write that they know
+	case g.reaches(l.passed, m.Place): // subscribers would take it for newer than the later write that they know
 		g.subscribers.Drop(*m)
 		return 0
 	}
 	for len(l.expected) > 0 && m.Place.covers(l.expected[0].Place) {
 		g.popExpected(l)
 	}
-	l.passed = m.Place
+	l.notePassed(m)
 	return g.push(m)
 }
 
@@ -484,7 +447,7 @@ func (g *Merger) push(m *Message) int {
 func (g *Merger) passExpected(l *logOrder) {
 	w := g.popExpected(l)
 	m := &w.Message
-	if l.passed.covers(m.Place) { // it lies in a gap that was given up
+	if g.reaches(l.passed, m.Place) { // it lies in a gap that was given up
 		return
 	}
 	if g.skipReplay(m.Place) { // this node has learned the time of the cluster meanwhile
@@ -497,7 +460,8 @@ func (g *Merger) passExpected(l *logOrder) {
 		return
 	}
 	g.skipGap(m)
-	l.passed, l.settled = m.Place, m.Place
+	l.notePassed(m)
+	l.settled = m.Place
 	g.overtake(m)
 	// It may be a cause that was given up, and that a later message of its client has overtaken.
 	if m.Number < g.overtaken[m.Stream] || !m.hasPast() && m.Place.Time <= g.gaveUp {
