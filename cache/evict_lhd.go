@@ -436,6 +436,8 @@ func (st *store) roughSize(pn, i uint32, s *place) int {
 func (l *lhdStore) untaggedScore(s *place, now Millis) uint64 {
 	age := float32(l.untaggedIdle(s, now)+1) / l.shared.tickMillis.load()
 	cost := 4 * age * l.shared.meanBytes()
+	// After a quiet time the ticks count as very long, but the item is still older than each one with the tag.
+	age += float32(l.shared.tick())
 	if age > oldestTick { // the first ticks count as very short, and the order must still fit into the bits
 		age = min(oldestTick*(1+float32(math.Log2(float64(age/oldestTick)))/4), untaggedAge)
 	}

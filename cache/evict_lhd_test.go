@@ -285,6 +285,24 @@ func TestKeysThatWereIdleForMinutesKeepTheirOrderRightAfterAChangeOfThePolicy(t 
 	}
 }
 
+func TestABurstAfterAQuietChangeOfThePolicyEvictsTheOldKeysFirst(t *testing.T) {
+	const keys, sessions, bytes = 4000, 100, 1000
+	l := newLimited(t, LeastRecent, 1, 4<<20)
+	l.flood(keys, bytes)
+	l.setPolicy(LeastHitDensity)
+	for range 600 {
+		l.now += 100
+		l.sweep()
+	}
+	for i := range sessions {
+		l.write("session:"+strconv.Itoa(i), bytes)
+	}
+	l.flood(keys/6, bytes)
+	for i := range sessions {
+		require.True(t, l.read("session:"+strconv.Itoa(i)), "session %d", i)
+	}
+}
+
 func TestEvictionsAfterAChangeOfThePolicyReadNoNamesOfProtectedKeys(t *testing.T) {
 	l := newLimited(t, LeastRecent, 1, 1<<20)
 	l.flood(2000, 500)
