@@ -204,6 +204,9 @@ func (u *scriptUsage) measureLarge(s *Space, now Millis) {
 // before notes the keys that a call may change, with their sizes. It returns the sum of these.
 func (u *scriptUsage) before(s *Space, c *Call) (sum int64) {
 	u.written = u.written[:0]
+	if c.Cmd.StoreAt != 0 && len(c.Keys) == 1 && !c.Below(realWorkLevel) {
+		return 0 // without STORE it changes nothing, and its cost would not pay for weighing its key
+	}
 	var seen map[gainKey]bool
 	note := func(db int, k *Key) {
 		if db < 0 || db >= s.Layout().Databases || seen[gainKey{db, string(k.Bytes)}] {
