@@ -22,24 +22,34 @@ type pipelinedLine interface {
 // answerPieceBytes is the size of the buffers for a long answer. It is a little more than a line reads at a time.
 const answerPieceBytes = 72 << 10
 
-// forwardInPieces is Line.Forward for commands whose replies may be too long for one buffer.
-func forwardInPieces(line Line, proto int8, commands []byte, n int,
+// forwardInPieces is Line.Forward for commands whose replies may be too long for one buffer. It counts the pieces until
+// reply has taken them, so that unread messages and scripts give way in time.
+func (n *Node) forwardInPieces(line Line, proto int8, commands []byte, replies int,
 	reply func(answer *pieces.Replies, sent bool, err error)) {
 	pipe, piped := line.(pipelinedLine)
-	answer := new(pieces.Replies)
+	answer := new(struct {
+		pieces.Replies
+		counted int64
+	})
 	var received func(piece []byte, sent bool, err error)
 	received = func(piece []byte, sent bool, err error) {
 		answer.Add(piece)
-		if piped && err == nil && answer.Complete() < n {
+		if piped && err == nil && answer.Complete() < replies {
+			answer.counted += answerPieceBytes
+			all := n.memory.forwarded.Add(answerPieceBytes)
+			n.watchInboxes(all-answerPieceBytes, all)
 			pipe.Receive(make([]byte, 0, answerPieceBytes), received)
 			return
 		}
-		reply(answer, sent, err)
+		reply(&answer.Replies, sent, err)
+		if answer.counted > 0 {
+			n.memory.forwarded.Add(-answer.counted)
+		}
 	}
 	if piped {
-		pipe.Send(proto, commands, n, received)
+		pipe.Send(proto, commands, replies, received)
 	} else {
-		line.Forward(proto, commands, n, received)
+		line.Forward(proto, commands, replies, received)
 	}
 }
 

@@ -77,14 +77,15 @@ func (c *Client) exemptBytes() int64 {
 func (n *Node) inboxesEndanger() bool { return n.memory.sheet().EndangeredBy(n.memory.inboxes.Load()) }
 
 // watchInboxes calls the node actor if the inboxes need memory that the machine does not have free. It looks once for
-// each mebibyte.
+// each mebibyte by which they or another use have grown.
 func (n *Node) watchInboxes(before, now int64) {
 	if now>>20 == before>>20 {
 		return
 	}
 	n.sampleScripts()
 	sheet := n.memory.sheet()
-	if (sheet.Overdrawn() || sheet.EndangeredBy(now)) && n.memory.watching.CompareAndSwap(false, true) {
+	short := sheet.Overdrawn() || sheet.EndangeredBy(n.memory.inboxes.Load())
+	if short && n.memory.watching.CompareAndSwap(false, true) {
 		actor.After(n.sys, 0, n.nodeRef, nodeMessage(tooManyBytes{}))
 	}
 }

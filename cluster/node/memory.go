@@ -33,6 +33,7 @@ type memory struct {
 	inboxes                      atomic.Int64 // bytes of unsent pushes: see Node.countPushed
 	smallClients, smallStrangers atomic.Int64 // bytes of buffers too small to be charged at once, measured once a second
 	storing                      atomic.Int64 // the part of clients that their commands are about to store: see Client.noteStoring
+	forwarded                    atomic.Int64 // ledger.Forwarded: see Node.forwardInPieces
 	longRounds                   atomic.Int64 // the part of storing that work.Lend has allowed
 	clientsLimit                 atomic.Int64 // maxmemory-clients, for the sum of ofClients and ofStrangers; 0: no limit
 	watching                     atomic.Bool  // the node actor has a message to compare that sum with clientsLimit

@@ -12,9 +12,10 @@ const (
 	Events               // the last keyspace events of the home, which other nodes may ask for
 	Unsent               // writes that an origin does not have yet, or has refused
 
-	Clients   // connections, buffers and inboxes, apart from the next four uses
+	Clients   // connections, buffers and inboxes, apart from the next five uses
 	Strangers // clients that have not authenticated; if they counted, anybody could have the keys evicted
 	Storing   // input that is about to be stored, and for which the write itself makes room
+	Forwarded // replies of other nodes that are still arriving; they are too brief to evict keys for
 	Packed    // compressed values in replies, which would need no copy if they were raw
 	Messages  // unread messages that a socket of the usual size would have taken
 
