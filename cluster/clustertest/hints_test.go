@@ -47,6 +47,29 @@ func TestScenarioEvictionSeesTheReadsOfOtherNodes(t *testing.T) {
 	}
 }
 
+func TestScenarioEvictionSeesTheFirstReadsOfANodeThatHasStarted(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		leader, followers := w.roles()
+		writer, reader := w.talk(leader), followers[0]
+		writer.say("CONFIG SET maxmemory-policy allkeys-lru")
+		const hot = "0 1 2 3 4 5 6 7"
+		for i := range 200 {
+			writer.do("SET", strconv.Itoa(i), strings.Repeat("v", 10_000))
+		}
+		w.pass(time.Second)
+		reader.crash(false)
+		reader.flags = []string{"--maxmemory-policy", "allkeys-lru"}
+		reader.start()
+		w.pass(50 * time.Millisecond)
+		require.Equal(t, ":8", w.talk(reader).say("TOUCH "+hot))
+		w.pass(300 * time.Millisecond)
+		writer.say("CONFIG SET maxmemory 1500kb")
+		w.pass(time.Second)
+		require.NotEqual(t, ":200", writer.say("DBSIZE"))
+		require.Equal(t, ":8", writer.say("EXISTS "+hot))
+	})
+}
+
 func TestScenarioBlockedClientsOfAllNodesAreServedInOrder(t *testing.T) {
 	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
 		w.talk(w.servers[0]).say("XGROUP CREATE s g $ MKSTREAM")

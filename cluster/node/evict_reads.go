@@ -55,29 +55,29 @@ func (l *readLister) needed() bool {
 	return byUse && cfg.MaxMemoryPolicy != config.NoEviction || len(cfg.Origins) > 0
 }
 
-// wake starts the ticks if they are needed. l may be nil.
+// wake starts the ticks if they are needed. The first one runs at once, because it begins the list. l may be nil.
 func (l *readLister) wake() {
-	if l == nil || l.ticking || !l.needed() {
-		return
+	if l != nil && !l.ticking && l.needed() {
+		l.tick()
 	}
-	l.ticking = true
-	n := l.actor.node
-	pause := clienthints.Period - n.sys.Elapsed()%clienthints.Period // together with the sweeps and the other actors
-	actor.After(n.sys, pause, n.shardRefs[l.actor.owner], shardMessage(task(l.tick)))
 }
 
 func (l *readLister) tick() {
-	l.ticking = false
-	if !l.needed() {
+	n := l.actor.node
+	l.ticking = l.needed()
+	if !l.ticking {
 		l.buffer = nil
 	} else if l.buffer == nil {
-		l.buffer = make([]byte, 0, clienthints.MostReadBytes/max(1, len(l.actor.node.shards)/ledPart))
+		l.buffer = make([]byte, 0, clienthints.MostReadBytes/max(1, len(n.shards)/ledPart))
 	}
 	l.buffer = l.actor.space.TakeReads(l.time(), l.buffer)
 	if len(l.buffer) > 0 {
 		l.relay.ref.Tell(ownReads(bytes.Clone(l.buffer)))
 	}
-	l.wake()
+	if l.ticking {
+		pause := clienthints.Period - n.sys.Elapsed()%clienthints.Period // together with the sweeps and the other actors
+		actor.After(n.sys, pause, n.shardRefs[l.actor.owner], shardMessage(task(l.tick)))
+	}
 }
 
 // time returns the latest time at which a command of the actor takes effect now.
