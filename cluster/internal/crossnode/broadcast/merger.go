@@ -99,7 +99,7 @@ type logOrder struct {
 	settled  Place      // streams need not bring this message or earlier ones any more
 	applied  Place      // the last message that this node's replica has applied
 	replayed Place      // the last message that was found to be historic
-	rewound  Place      // the last message that has passed before the clock of the log was set back
+	rewound  Place      // the last message before the clock of the log was set back
 	waiting  []*waiting // by place
 	expected []*waiting // the log's copies of the messages that have not passed; by place
 }
@@ -151,6 +151,7 @@ func (g *Merger) Await(causes []Cause, done func()) {
 func (g *Merger) Applied(p Place) {
 	g.skipReplay(p)
 	l := g.log(p.Shard)
+	l.noteRewind(l.applied, p)
 	l.applied = p
 	// The log has not begun anew, so these only seem to be later because its clock was set back: see passExpected.
 	for l.passed.covers(p) && len(l.expected) > 0 && l.expected[0].Place.Index < p.Index {

@@ -52,7 +52,12 @@ func (g *Merger) reaches(mark, p Place) bool {
 // notePassed notes that a message has had its turn.
 func (l *logOrder) notePassed(m *Message) {
 	l.passed = m.Place
-	if m.After.Shard == l.shard && m.After.Time > m.Place.Time {
-		l.rewound = m.After
+	l.noteRewind(m.After, m.Place)
+}
+
+// noteRewind notes if the clock of the log was set back between a message and the next one.
+func (l *logOrder) noteRewind(last, next Place) {
+	if last.Shard == next.Shard && last.Index < next.Index && last.Time > next.Time {
+		l.rewound = last
 	}
 }

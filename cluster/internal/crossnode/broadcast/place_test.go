@@ -43,3 +43,21 @@ func TestARewindHidesNoMessageOfANewLog(t *testing.T) {
 	l.Add(Message{Channel: []byte("new"), Place: Place{Index: 1, Time: l.Now() + 500}})
 	assert.Equal(t, "2 3 new", l.play("wait"))
 }
+
+func TestAReplayShowsARewindFromBeforeTheStart(t *testing.T) {
+	l := newListeners()
+	early, next := aroundRewind()
+	l.Reset(next.Place)
+	l.Expect(early, "")
+	l.Applied(early.Place)
+	assert.Equal(t, "4", l.play("+3 A:4 wait"))
+}
+
+func TestAStartPublishesNoOldMessageFromBeforeARewind(t *testing.T) {
+	l := &listeners{began: 1500}
+	l.Merger = NewMerger(l)
+	early, _ := aroundRewind()
+	l.Expect(early, "")
+	l.Applied(early.Place)
+	assert.Equal(t, "4", l.play("+3 wait A:4 wait"))
+}

@@ -8,7 +8,7 @@ package broadcast
 // not running has no other way to tell when a dead one has published.
 func (g *Merger) historic(p Place) bool {
 	l := g.log(p.Shard)
-	return l.passed == Place{} && (l.replayed.covers(p) || p.Time <= g.subscribers.Began())
+	return l.passed == Place{} && (g.reaches(l.replayed, p) || p.Time <= g.subscribers.Began())
 }
 
 // skipReplay reports whether nobody needs the log's copy of a message. That message then stays historic, whatever
@@ -16,7 +16,7 @@ func (g *Merger) historic(p Place) bool {
 func (g *Merger) skipReplay(p Place) bool {
 	l := g.log(p.Shard)
 	skips := l.passed == Place{} && (g.subscribers.Alone() || g.historic(p))
-	if skips && !l.replayed.covers(p) {
+	if skips && !g.reaches(l.replayed, p) {
 		l.replayed = p
 	}
 	return skips
