@@ -88,7 +88,7 @@ next:
 			rest(restMembers)
 			forget()
 		}
-		length := len(r.member())
+		length := r.memberBytes()
 		probes, probedBytes = probes+1, probedBytes+length
 		for i := range others {
 			probes, probedBytes = probes+1, probedBytes+length
@@ -228,6 +228,14 @@ func (r *reader) member() []byte {
 	r.b = r.m.at(r.path[0].block)
 	e, _ := entryAt(r.b, r.b[headBytes+r.m.width*count(r.b)+r.path[0].i], r.at)
 	return e
+}
+
+// memberBytes returns the length of the current member. It need not read a short one, whose entry has nothing else.
+func (r *reader) memberBytes() int {
+	if r.order == nil && r.size < long {
+		return r.size
+	}
+	return len(r.member())
 }
 
 // merge is a heap of readers: the one with the first member is at the top.
