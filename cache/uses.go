@@ -85,7 +85,7 @@ func (u *useClock) untaggedUse(it item) rdb.Use {
 	if l.afterLFU { // then the rating is no time, and only the minute of the last use is known
 		idle = uint32(max(0, it.s.unusedMinutes(u.At)-1) * 60)
 	}
-	ticks := min(max(float32(rated)/u.model.tickMillis.load(), float32(u.tick)), oldestTick) // see untaggedScore
+	ticks := min(float32(rated)/u.model.tickMillis.load()+float32(u.tick), oldestTick) // see untaggedScore
 	return rdb.Use{Idle: idle, HasIdle: true, Ticks: uint16(ticks), HasTicks: true}
 }
 
