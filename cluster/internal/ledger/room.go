@@ -63,8 +63,15 @@ func (s *Sheet) EndangeredBy(unread int64) bool {
 	p := s.Plan
 	messagesMatter := unread > max(harmlessUnread, p.heap/32)
 	exempt := min(s.Bytes[Messages]+s.Bytes[Scripts], s.freeReserve()) // no eviction has tried to make room for these
-	evictionsFail := s.data()+s.Bytes[Unsent]+s.OfClients()+s.Bytes[Scripts]-exempt > p.MaxMemory+p.MaxMemory/16
+	held := s.data() + s.Bytes[Backlog] + s.Bytes[Unsent] + s.OfClients() + s.Bytes[Scripts]
+	evictionsFail := held-exempt > p.MaxMemory+p.MaxMemory/16
 	return messagesMatter && evictionsFail && s.room(Snapshots) < 0
+}
+
+// BacklogFull reports whether Backlog is about to exhaust the machine. All subscribers of a stalled node depend on it,
+// so it may take the margin of the process, except for what the subscribers here can always take.
+func (s *Sheet) BacklogFull() bool {
+	return s.Bytes[Backlog] > harmlessUnread && s.briefRoom(Snapshots) < harmlessUnread
 }
 
 // The room of a sweep.

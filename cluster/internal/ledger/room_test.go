@@ -149,3 +149,20 @@ func TestTheReserveForMessagesNeverCausesADisconnection(t *testing.T) {
 		assert.False(t, s.EndangeredBy(s.Bytes[Messages]), ram/mib)
 	}
 }
+
+func TestMessagesForStalledNodesMayFillTheMachine(t *testing.T) {
+	for _, tt := range []struct {
+		name               string
+		ram, keys, backlog int64
+		want               bool
+	}{
+		{"a full machine", 190, 110, 50, true},
+		{"a machine with room", 190, 100, 50, false},
+		{"an unknown machine", 0, 100, 60, false},
+		{"the keys fill the machine", 110, 100, 8, false},
+	} {
+		s := sheetOf(tt.ram*mib, 100*mib)
+		s.Bytes[Keys], s.Bytes[Backlog] = tt.keys*mib, tt.backlog*mib
+		assert.Equal(t, tt.want, s.BacklogFull(), tt.name)
+	}
+}
