@@ -54,6 +54,15 @@ func (s *Sheet) RoomForReplies() int64 {
 	return free - free/8 // the rest is for garbage
 }
 
+// plainForwarded is the part of Forwarded that is never compressed.
+const plainForwarded = 8 << 20
+
+// PacksForwarded reports whether further bytes of Forwarded must be compressed. That takes time, so it begins only when
+// they hold half of their room.
+func (s *Sheet) PacksForwarded() bool {
+	return s.Bytes[Forwarded] > max(plainForwarded, s.room(Snapshots))
+}
+
 // harmlessUnread is the default soft limit of one subscriber.
 const harmlessUnread = 8 << 20
 
