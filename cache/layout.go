@@ -72,9 +72,10 @@ func (l *Layout) Key(b []byte) (k Key) {
 
 // SetKey is Key with the result in place. The copy of a Key that has just been written stalls the processor.
 func (l *Layout) SetKey(k *Key, b []byte) {
-	slot := l.Slot(b)
-	k.Bytes, k.Hash, k.Shard, k.endSlot = b, hash(b, l.HashKey), int32(l.Shard(slot)), int16(slot+1)
-	k.awaited = false
+	k.Bytes, k.awaited = b, false
+	k.Hash = hash(b, l.HashKey)
+	slot := l.Slot(k.Bytes)
+	k.Shard, k.endSlot = int32(l.Shard(slot)), int16(slot+1)
 }
 
 // Key is a key with its hash and shard. Bytes alias the read buffer.

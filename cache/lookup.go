@@ -5,11 +5,14 @@ func (s *Space) find(c *Call, k *Key) (item, bool) { return s.findAt(c.DB, k, c.
 
 // findAt is find for any database and time.
 func (s *Space) findAt(db int, k *Key, now Millis) (item, bool) {
-	it := s.locate(db, k)
-	if !it.ok() || it.due(now) {
-		return item{}, false
+	if d := s.first(k).home(db, k).dict(db); d != nil { // this is locate, which the compiler does not inline
+		if pn, i, ok := d.find(k.Hash, k.Bytes); ok {
+			if it := d.item(pn, i); !it.due(now) {
+				return it, true
+			}
+		}
 	}
-	return it, true
+	return item{}, false
 }
 
 // locate returns the item of a key, even if it has expired. If there is none, it returns the zero item.

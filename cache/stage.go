@@ -93,13 +93,13 @@ func (s *Space) reach(c *Call, i int) {
 
 // add takes keys of a call, from a position on, through the first step: it reads their directory entries.
 func (w *stages) add(s *Space, c *Call, from int) {
-	for i := from; i < min(len(c.Keys), from+stageKeys); i++ {
+	for i, end := from, min(len(c.Keys), from+stageKeys); i < end; i++ {
 		k := &c.Keys[i]
 		d := s.first(k).home(c.DB, k).dict(c.DB)
 		if d == nil || len(d.dir) == 0 {
 			continue
 		}
-		if last := &w.keys[max(w.n-1, 0)]; w.n == 0 || last.hash != k.Hash || last.d != d {
+		if w.n == 0 || w.keys[w.n-1].hash != k.Hash || w.keys[w.n-1].d != d {
 			if w.n == stageKeys {
 				w.walk()
 			}
@@ -176,7 +176,9 @@ func (w *stages) walk() {
 			w.fetchWarm(all)
 		}
 	}
-	w.descend(all)
+	if w.asked > 0 {
+		w.descend(all)
+	}
 	w.n, w.asked = 0, 0
 }
 

@@ -135,23 +135,22 @@ func (p *Parser) collect() bool {
 	if p.state != inHeader && !p.argument() {
 		return false
 	}
-	b, end, fastBulk := p.in.buf, p.in.end, p.fastBulk
 	for p.left > 0 {
 		k := len(p.args)
 		room := min(p.left, collectStep)
 		if cap(p.args)-k < room {
 			p.growArgs(room)
 		}
-		free := p.args[k : k+room]
-		i, j := p.in.pos, 0
-		for ; j < len(free); j++ {
+		args := p.args[:k+room]
+		b, i, j := p.in.buf, p.in.pos, k
+		for ; j < len(args); j++ {
 			// Match `$`, one to five digits and `\r`. There are slackBytes behind end, so these reads stay within
 			// the buffer. If they go beyond end, the check of the argument's end fails.
-			if i+slackBytes > len(b) || b[i] != '$' {
+			if i < 0 || i >= len(b)-slackBytes { // in this form, it spares the compiler's checks
 				break
 			}
 			n := uint(b[i+1]) - '0'
-			if n > 9 {
+			if b[i] != '$' || n > 9 {
 				break
 			}
 			s := i + 2
@@ -170,21 +169,21 @@ func (p *Parser) collect() bool {
 				n = n*10 + d
 			}
 			s += 2
-			if n >= fastBulk || s+int(n)+2 > end {
+			if n >= p.fastBulk || s+int(n)+2 > p.in.end {
 				break
 			}
 			e := s + int(n)
-			free[j] = b[s:e:e]
+			args[j] = b[s:e:e]
 			i = e + 2
 		}
-		p.args = p.args[:k+j]
-		p.left -= j
+		p.args = p.args[:j]
+		p.left -= j - k
 		p.past += i - p.in.pos
 		p.in.pos = i
-		if j > 0 {
+		if j > k {
 			p.scanned = 0
 		}
-		if j < len(free) && !p.argument() {
+		if j < len(args) && !p.argument() {
 			return false
 		}
 	}

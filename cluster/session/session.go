@@ -637,7 +637,12 @@ func (s *Session) admitData(r *Round, cmd *cache.Command, args [][]byte, seed ui
 		return false // the client may have to wait, and then its round ends
 	}
 	first := len(r.keys)
-	target := s.locate(r.routes, &r.keys, cmd, args)
+	var target int
+	if cmd.Scope == cache.ScopeKeys && cmd.HasOneKey() { // as in locate, which the compiler does not inline
+		target = appendKey(&r.keys, s.shared.layoutOf(r.routes), args[1])
+	} else {
+		target = s.locate(r.routes, &r.keys, cmd, args)
+	}
 	if s.whole() {
 		target = 0
 	} else if r.routes != nil {
@@ -707,8 +712,12 @@ const (
 
 // appendKey appends a key to keys and returns its owner.
 func appendKey(keys *[]cache.Key, layout *cache.Layout, name []byte) int {
-	*keys = append(*keys, cache.Key{})
-	k := &(*keys)[len(*keys)-1]
+	n := len(*keys)
+	if n == cap(*keys) {
+		*keys = slices.Grow(*keys, 1)
+	}
+	*keys = (*keys)[:n+1] // SetKey sets all fields
+	k := &(*keys)[n]
 	layout.SetKey(k, name)
 	return layout.Owner(int(k.Shard))
 }
