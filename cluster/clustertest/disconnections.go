@@ -245,7 +245,6 @@ func (d *disconnections) needless() string {
 func (d *disconnections) excuses(s *server) (all []excuse) {
 	here := s.process
 	removal := slices.ContainsFunc(d.w.servers, func(s *server) bool { return s.dismissed })
-	overtakes := slices.ContainsFunc(d.sent, func(m *sentMessage) bool { return m.writes }) // only a log does
 	// If each server has kept its replica, its log brings the messages of a node that is cut off.
 	logged := d.settled > 0 && d.w.topology().Factor >= len(d.w.servers)
 	for _, m := range d.sent[d.settled:] {
@@ -254,7 +253,7 @@ func (d *disconnections) excuses(s *server) (all []excuse) {
 		}
 		why := ""
 		switch gaveUp, returned := s.gaveUpSince(m.at); {
-		case overtakes && returned && m.at >= here.began:
+		case returned && m.at >= here.began:
 			why = "a node has returned after it has counted as dead"
 		case m.number <= d.heard[seriesAt{m.series, here}]:
 		case m.writes && m.at <= here.snapshot:
