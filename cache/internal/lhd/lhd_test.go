@@ -62,8 +62,8 @@ func TestAProtectionLastsForAPartOfTheMemory(t *testing.T) {
 	for now := range Tick(5 * ticks) {
 		turnover.Count(memory/ticks, memory, memory, now)
 		if now > 2*ticks {
-			require.InDelta(t, 0.26*ticks, turnover.Protection(0, now), 0.01*ticks)
-			require.InDelta(t, 1.01*ticks, turnover.Protection(Grades-1, now), 0.01*ticks)
+			require.InDelta(t, 0.27*ticks, turnover.Protection(0, now), 0.01*ticks)
+			require.InDelta(t, 1.02*ticks, turnover.Protection(Grades-1, now), 0.01*ticks)
 		}
 	}
 	assert.Equal(t, 160, turnover.HitProgress(160, 5*ticks))

@@ -3,8 +3,9 @@ package lhd
 const (
 	// memorySteps is the number of steps in which a Turnover counts as many bytes as the memory has.
 	memorySteps = 128
-	// spareSteps makes up for the step under way, and for bytes that owners report late.
-	spareSteps = 2
+	// spareSteps makes up for the step under way, for bytes that owners report late, and for evictions that have freed
+	// more than the writes have taken yet.
+	spareSteps = 3
 	// growthSteps limits the growth that counts in a tick.
 	growthSteps = 8
 	// loadedSteps in one tick do not count at all. They were there before the policy.
