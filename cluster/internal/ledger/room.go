@@ -78,9 +78,9 @@ func (s *Sheet) EndangeredBy(unread int64) bool {
 }
 
 // BacklogFull reports whether Backlog is about to exhaust the machine. All subscribers of a stalled node depend on it,
-// so it may take the margin of the process, except for what the subscribers here can always take.
+// so it may take the margin of the process.
 func (s *Sheet) BacklogFull() bool {
-	return s.Bytes[Backlog] > harmlessUnread && s.briefRoom(Snapshots) < harmlessUnread
+	return s.Bytes[Backlog] > harmlessUnread && s.briefRoom(Snapshots) < 0
 }
 
 // The room of a sweep.

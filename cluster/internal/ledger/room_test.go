@@ -156,7 +156,7 @@ func TestMessagesForStalledNodesMayFillTheMachine(t *testing.T) {
 		ram, keys, backlog int64
 		want               bool
 	}{
-		{"a full machine", 190, 110, 50, true},
+		{"a full machine", 190, 110, 60, true},
 		{"a machine with room", 190, 100, 50, false},
 		{"an unknown machine", 0, 100, 60, false},
 		{"the keys fill the machine", 110, 100, 8, false},

@@ -1,6 +1,10 @@
 package broadcast
 
-import "slices"
+import (
+	"slices"
+
+	"duva/cluster/peer"
+)
 
 // Publishers do not wait for a node that has stalled, so its messages pile up in the link. This file measures them for
 // the memory of the sender.
@@ -8,6 +12,7 @@ import "slices"
 const (
 	backlogStep = 1 << 20                // the unit in which a backlog is measured
 	mostSteps   = MaxBytes / backlogStep // a link drops what exceeds this, so it does not count
+	socketSteps = 4                      // the send buffer of Linux takes so much out of the process
 )
 
 // backlog measures the messages on a connection that its peer has not confirmed.
@@ -29,15 +34,32 @@ func (b *backlog) confirm(number uint64) {
 	b.steps = slices.Delete(b.steps, 0, confirmed)
 }
 
-// stalledBytes returns the backlog of a connected peer for which no publisher waits, and otherwise 0.
+// stalled reports whether a peer is connected, but no publisher waits for it.
+func (r *receiver) stalled() bool { return r.Link != 0 && (!r.Heard || r.late) }
+
+// stalledBytes returns the memory for the backlog of a stalled peer, and otherwise 0.
 func (r *receiver) stalledBytes() int64 {
-	if r.Link == 0 || r.Heard && !r.late {
+	if !r.stalled() {
 		return 0
 	}
-	return int64(len(r.backlog.steps)) * backlogStep
+	return int64(max(0, len(r.backlog.steps)-socketSteps)) * backlogStep
 }
 
-// Backlog returns the bytes of the messages that stalled peers have not read.
+// backlogShare returns what a frame adds to each backlog. Links copy a short frame, but share a long one.
+func (h *Hub) backlogShare(frame []byte) int {
+	if len(frame) < peer.Shared {
+		return len(frame)
+	}
+	stalled := 0
+	for i := range h.receivers {
+		if h.receivers[i].stalled() {
+			stalled++
+		}
+	}
+	return len(frame) / max(1, stalled)
+}
+
+// Backlog returns the memory of the messages that stalled peers have not read.
 func (h *Hub) Backlog() (bytes int64) {
 	for i := range h.receivers {
 		bytes += h.receivers[i].stalledBytes()

@@ -25,13 +25,13 @@ func TestOnlyAStalledPeerMissesMessagesForLackOfMemory(t *testing.T) {
 		a, b := newEnd(), newEnd()
 		a.room = tt.room * backlogStep
 		a.SetPeers([]Peer{{Link: 1, Heard: tt.heard}})
-		a.publishSteps(4)
+		a.publishSteps(socketSteps + 4)
 		assert.Equal(t, tt.backlog*backlogStep, a.Backlog(), name)
 		settle(t, a, b, 0)
 		assert.Zero(t, a.Backlog(), name)
 		a.publish("next", Patience)
 		a.pass(b, Patience)
-		assert.Equal(t, tt.want, b.got, name)
+		assert.Equal(t, tt.want, b.got[socketSteps:], name)
 	}
 }
 
@@ -40,7 +40,14 @@ func TestABacklogEndsWithItsConnection(t *testing.T) {
 	for _, link := range []uint64{1, 0, 2} {
 		a.SetPeers([]Peer{{Link: link}})
 		assert.Zero(t, a.Backlog(), link)
-		a.publishSteps(2)
+		a.publishSteps(socketSteps + 2)
 		assert.Equal(t, link != 0, a.Backlog() > 0, link)
 	}
+}
+
+func TestALongMessageCountsOnceForAllStalledPeers(t *testing.T) {
+	a := newEnd()
+	a.SetPeers([]Peer{{ID: NodeID{1}, Link: 1}, {ID: NodeID{2}, Link: 2}})
+	a.publishSteps(20)
+	assert.EqualValues(t, (20-2*socketSteps)*backlogStep, a.Backlog())
 }

@@ -126,12 +126,13 @@ func (h *Hub) Publish(m Message, now time.Duration, done func(subscribers int)) 
 	h.kept = append(h.kept, kept{body, now})
 	h.bytes += len(body) + keptOverhead
 	h.forget(now)
+	share := h.backlogShare(body)
 	for i := range h.receivers {
 		r := &h.receivers[i]
 		if r.stalledBytes() > 0 && h.ports.BacklogFull() {
 			continue // the peer learns of the gap from a probe
 		}
-		r.backlog.add(h.last, len(body))
+		r.backlog.add(h.last, share)
 		if f.flags&holding != 0 && r.Heard && !r.late {
 			r.holds = h.last
 			h.ports.Send(r.ID, body)
