@@ -234,8 +234,11 @@ func (b *broadcaster) Ask() time.Duration { return b.hub.Ask(b.actor.node.sys.El
 // Drained implements broadcast.Subscribers.
 func (b *broadcaster) Drained(asked time.Duration) bool { return b.hub.Drained(asked) }
 
-// Lives implements broadcast.Subscribers.
-func (b *broadcaster) Lives(stream uint64) bool { return b.hub.Lives(stream) }
+// Lives implements broadcast.Subscribers. A node that is joining does not know all members yet.
+func (b *broadcaster) Lives(stream uint64) bool {
+	joining := !b.audience.Member && !b.audience.Removed
+	return joining || b.hub.Lives(stream)
+}
 
 // Hears implements broadcast.Subscribers.
 func (b *broadcaster) Hears(stream uint64) bool { return b.hub.Hears(stream) }
