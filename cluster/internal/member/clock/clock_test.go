@@ -20,12 +20,26 @@ func TestAClockThatJumpsAheadIsBoundByTheOthers(t *testing.T) {
 	assert.Equal(t, wrong, m.Bound(wrong, 0))
 
 	m.Update([]time.Duration{Offset(wrong, 0), Offset(right, 0)}, 3)
-	assert.Equal(t, right.Add(maxError), m.Bound(wrong, 0), "the lower of two clocks counts")
+	assert.Equal(t, right, m.Bound(wrong, 0), "the lower of two clocks counts")
 	assert.False(t, m.Agreed())
 
 	m.Update([]time.Duration{Offset(wrong, 0), Offset(right, 0), Offset(right, 0)}, 3)
 	assert.True(t, m.Agreed())
 	assert.Equal(t, right.Add(time.Hour), m.Bound(right.Add(time.Hour), time.Hour))
+}
+
+// A starting node compares the times of entries with its own start. An error in those would cost a message.
+func TestAClockThatIsFarOffLeavesNoError(t *testing.T) {
+	right := time.Unix(1e9, 0)
+	var m Median
+	m.Update([]time.Duration{Offset(right, 0), Offset(right, 0)}, 3)
+	const ms = time.Millisecond
+	for off, left := range map[time.Duration]time.Duration{
+		400 * ms: 400 * ms, 500 * ms: 500 * ms, 501 * ms: 499 * ms, 999 * ms: ms, time.Second: 0, time.Hour: 0,
+	} {
+		assert.Equal(t, right.Add(left), m.Bound(right.Add(off), 0), "%v ahead", off)
+		assert.Equal(t, right.Add(-left), m.Bound(right.Add(-off), 0), "%v behind", off)
+	}
 }
 
 // testClocks has a monotonic clock, and the lead of the wall clock over that.

@@ -45,9 +45,13 @@ func (m *Median) Known() bool { return m.offset.Load() != 0 }
 func (m *Median) Agreed() bool { return m.agreed.Load() }
 
 // Bound returns the time at which a command takes effect. now and elapsed are the clocks of this node.
+//
+// Beyond maxError, the error that remains shrinks to nothing. It does so gradually, because otherwise the time would
+// jump back and forth while a clock is near that limit.
 func (m *Median) Bound(now time.Time, elapsed time.Duration) time.Time {
 	ahead := m.Ahead(now, elapsed)
-	return now.Add(min(max(ahead, -maxError), maxError) - ahead)
+	allowed := max(0, 2*maxError-ahead.Abs())
+	return now.Add(min(max(ahead, -allowed), allowed) - ahead)
 }
 
 // Correct returns the median if the clock of this node is wrong, and otherwise now. That is then more exact, because
