@@ -35,13 +35,9 @@ func (n *Node) forwardInPieces(line Line, proto int8, commands []byte, replies i
 	received = func(piece []byte, sent bool, err error) {
 		answer.Add(piece)
 		if piped && err == nil && answer.Complete() < replies {
-			held := int64(answerPieceBytes)
-			if n.memory.sheet().PacksForwarded() {
-				held -= int64(answer.PackLast())
-			}
-			answer.counted += held
-			all := n.memory.forwarded.Add(held)
-			n.watchInboxes(all-held, all)
+			answer.counted += answerPieceBytes
+			all := n.memory.forwarded.Add(answerPieceBytes)
+			n.watchInboxes(all-answerPieceBytes, all)
 			pipe.Receive(make([]byte, 0, answerPieceBytes), received)
 			return
 		}

@@ -2,8 +2,6 @@
 //
 // One buffer would have to grow by copies, and would stay whole until its last reply has been passed on. So a long
 // answer would take about four times its size. Here each piece becomes garbage as soon as it has been read.
-//
-// A cache with compression can answer with more bytes than the machine has, so pieces can be compressed again.
 package pieces
 
 import (
@@ -15,22 +13,9 @@ import (
 // Replies is a queue of well-formed replies. Its reader must not go beyond the complete ones.
 type Replies struct {
 	first    []byte // the unread bytes of the first piece; most answers have no other
-	later    []laterPiece
+	later    [][]byte
 	scanner  resp.Scanner
 	complete int
-	packed   bool // some piece was compressed
-}
-
-type laterPiece struct {
-	bytes       []byte
-	plainLength int // 0: the bytes are not compressed
-}
-
-func (p laterPiece) plain() []byte {
-	if p.plainLength == 0 {
-		return p.bytes
-	}
-	return deflate{}.Unpack(nil, p.bytes, p.plainLength)
 }
 
 // Add appends a piece, which may end anywhere, and keeps its memory.
@@ -38,7 +23,7 @@ func (r *Replies) Add(piece []byte) {
 	if len(r.first) == 0 {
 		r.first = piece
 	} else {
-		r.later = append(r.later, laterPiece{bytes: piece})
+		r.later = append(r.later, piece)
 	}
 	for len(piece) > 0 {
 		n, done := scan(&r.scanner, piece)
@@ -47,22 +32,6 @@ func (r *Replies) Add(piece []byte) {
 			r.complete++
 		}
 	}
-}
-
-// PackLast compresses the piece of the last Add if that pays, and returns the saved memory. It may follow each Add
-// once. MoveNext then lets its destination compress, too.
-func (r *Replies) PackLast() (saved int) {
-	if len(r.later) == 0 {
-		return 0
-	}
-	last := &r.later[len(r.later)-1]
-	plain := last.bytes
-	packed := deflate{}.Pack(plain)[len(plain):]
-	if len(packed) == 0 {
-		return 0
-	}
-	*last, r.packed = laterPiece{bytes.Clone(packed), len(plain)}, true
-	return cap(plain) - len(packed)
 }
 
 func scan(s *resp.Scanner, piece []byte) (n int, done bool) {
@@ -101,12 +70,7 @@ func (r *Replies) MoveNext(to *resp.Reply) {
 		to.Raw(r.Next())
 		return
 	}
-	r.visitNext(func(part []byte) {
-		if r.packed {
-			to.PackWith(deflate{}) // it has no effect until the reply is long
-		}
-		to.Raw(part)
-	})
+	r.visitNext(to.Raw)
 }
 
 // visitNext removes the next reply or element, and calls visit with its part of each piece.
@@ -129,8 +93,8 @@ func (r *Replies) take(n int) []byte {
 	taken := r.first[:n:n]
 	r.first = r.first[n:]
 	for len(r.first) == 0 && len(r.later) > 0 {
-		r.first = r.later[0].plain()
-		r.later[0] = laterPiece{}
+		r.first = r.later[0]
+		r.later[0] = nil
 		r.later = r.later[1:]
 	}
 	return taken

@@ -1,8 +1,6 @@
 package pieces
 
 import (
-	"fmt"
-	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -44,28 +42,5 @@ func TestAPieceThatHasBeenReadIsNotKept(t *testing.T) {
 	table := r.later
 	r.Next()
 	r.Next()
-	assert.Equal(t, []laterPiece{{}, {}, {bytes: []byte(":1\r\n")}}, table)
-}
-
-func TestPackedPiecesStaySmallInTheirDestination(t *testing.T) {
-	const pieceBytes = 4 << 10
-	noise := make([]byte, 3*pieceBytes)
-	_, _ = rand.NewChaCha8([32]byte{}).Read(noise)
-	answer := resp.AppendBulk([]byte("*50001\r\n"), noise)
-	for i := range 50_000 {
-		answer = resp.AppendBulk(answer, fmt.Appendf(nil, `{"kind":"click","id":%d}`, i))
-	}
-	var r Replies
-	saved := 0
-	for piece := range slices.Chunk(answer, pieceBytes) {
-		r.Add(piece)
-		saved += r.PackLast()
-	}
-	assert.Greater(t, saved, len(answer)/2)
-
-	shared := &resp.Shared{WhenGarbage: func(*byte, func()) func() { return func() {} }}
-	out := resp.Reply{Bounds: &resp.Bounds{Piece: pieceBytes, Shared: shared}, Vital: true}
-	r.MoveNext(&out)
-	assert.Less(t, out.Held(), len(answer)/2)
-	assert.Equal(t, answer, out.Bytes())
+	assert.Equal(t, [][]byte{nil, nil, []byte(":1\r\n")}, table)
 }
