@@ -54,15 +54,6 @@ func (s *Sheet) RoomForReplies() int64 {
 	return free - free/8 // the rest is for garbage
 }
 
-// plainForwarded is the part of Forwarded that is never compressed.
-const plainForwarded = 8 << 20
-
-// PacksForwarded reports whether further bytes of Forwarded must be compressed. That takes time, so it begins only when
-// they hold half of their room.
-func (s *Sheet) PacksForwarded() bool {
-	return s.Bytes[Forwarded] > max(plainForwarded, s.room(Snapshots))
-}
-
 // harmlessUnread is the default soft limit of one subscriber.
 const harmlessUnread = 8 << 20
 
@@ -72,9 +63,9 @@ func (s *Sheet) EndangeredBy(unread int64) bool {
 	p := s.Plan
 	messagesMatter := unread > max(harmlessUnread, p.heap/32)
 	exempt := min(s.Bytes[Messages]+s.Bytes[Scripts], s.freeReserve()) // no eviction has tried to make room for these
-	held := s.data() + s.Bytes[Backlog] + s.Bytes[Unsent] + s.OfClients() + s.Bytes[Scripts]
-	evictionsFail := held-exempt > p.MaxMemory+p.MaxMemory/16
-	return messagesMatter && evictionsFail && s.room(Snapshots) < 0
+	evictionsFail := s.data()+s.Bytes[Unsent]+s.OfClients()+s.Bytes[Scripts]-exempt > p.MaxMemory+p.MaxMemory/16
+	lastingRoom := s.room(Snapshots) + s.Bytes[Backlog] // a backlog is brief, and has a limit of its own
+	return messagesMatter && (evictionsFail && lastingRoom < 0 || s.BacklogFull())
 }
 
 // BacklogFull reports whether Backlog is about to exhaust the machine. All subscribers of a stalled node depend on it,
