@@ -14,6 +14,8 @@ import (
 //
 //	a cause that waits in its own stream, or that     logTime   the subscribers of the cause, at its turn
 //	    follows a log's copy with such a cause
+//	a cause whose sender has an earlier entry that    logTime   the subscribers of the cause, if it still comes
+//	    is not yet the next one of the same log
 //	a cause whose sender is dead, or has brought      Patience  the subscribers of the cause, if it still comes
 //	    nothing since the last wait for it
 //	any other cause                                   keptTime  likewise
@@ -57,6 +59,8 @@ func (g *Merger) patience(w *waiting) int {
 	switch {
 	case waits && g.followsStream(c): // the wait of that stream has its own end
 		return logTicks
+	case waits && g.followsEntry(m, c): // and so has that of the log
+		return logTicks
 	case waits && (!g.subscribers.Lives(c.Stream) || g.overtaken[c.Stream] > g.subscribers.Received(c.Stream)):
 		return patientTicks // its sender has died, or has brought nothing since the last wait for it has ended
 	case waits:
@@ -86,6 +90,17 @@ func (g *Merger) followsStream(c Cause) bool {
 	return slices.ContainsFunc(m.Causes, func(c Cause) bool {
 		return g.streamWith(c) != nil && !g.precedesStream(m, c.Stream)
 	})
+}
+
+// followsEntry reports whether the sender of a message's cause has an earlier entry in the log of that message, which
+// waits behind the entry of another node. To give up the cause first would cost the subscribers of that earlier entry.
+func (g *Merger) followsEntry(m *Message, c Cause) bool {
+	if !m.placed() {
+		return false
+	}
+	expected := g.log(m.Place.Shard).expected
+	earlier := expected[:positionFor(expected, m.Place)]
+	return slices.IndexFunc(earlier, func(e *waiting) bool { return e.Stream == c.Stream && e.Number < c.Number }) > 0
 }
 
 // isGone reports whether the peers have confirmed that no stream has the predecessor of a message. It asks them once.

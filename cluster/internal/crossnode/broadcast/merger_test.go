@@ -412,3 +412,29 @@ func TestALostNodeCostsNoMessageThatHasArrived(t *testing.T) {
 	l.Expect(entry, "")
 	assert.Equal(t, "y 2 z", l.play("wait"))
 }
+
+func TestNoCauseIsGivenUpBeforeAnEarlierEntryOfItsSenderHasPassed(t *testing.T) {
+	l := newListeners()
+	l.holds = true
+	of := func(stream uint64, name string, past uint64, causes ...Cause) (streamed, logged Message) {
+		streamed = named(name)
+		streamed.Stream, streamed.Number, streamed.Causes = stream, past+1, causes
+		logged = streamed
+		tail := Tail{Last: past}
+		logged.SetPast(tail.AppendPast(nil, stream, 0, causes, 0), 0)
+		return streamed, logged
+	}
+	second, loggedSecond := of('B', "2", 0, Cause{Stream: 'A', Number: 1})
+	_, loggedThird := of('A', "3", 1) // the node of stream A is dead, and none of its messages has arrived
+	fourth, loggedFourth := of('C', "4", 0, Cause{Stream: 'A', Number: 2})
+	l.Add(fourth)
+	l.Add(second)
+	for _, m := range []Message{loggedSecond, loggedThird, loggedFourth} {
+		l.Expect(m, "")
+		l.Applied(m.Place)
+	}
+	for range patientTicks {
+		l.Tick()
+	}
+	assert.Equal(t, []string{"2", "3", "4"}, l.got)
+}
