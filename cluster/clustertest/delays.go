@@ -54,6 +54,11 @@ func (a *announcers) checkDelays() {
 // resume connects the clients again, and ends the waits for messages that the random faults have lost.
 func (a *announcers) resume() {
 	w := a.w
+	for _, s := range w.servers { // a link that was narrow is healthy only when the frames of that time have arrived
+		if left := s.inlet.free - w.Elapsed(); left > 0 {
+			w.pass(left)
+		}
+	}
 	a.timing = new(timing)
 	for _, s := range w.servers {
 		if !slices.ContainsFunc(a.listeners, func(l *listener) bool { return l.open && l.at == s }) {
