@@ -1,10 +1,6 @@
 package broadcast
 
-import (
-	"slices"
-
-	"duva/cluster/peer"
-)
+import "slices"
 
 // Publishers do not wait for a node that has stalled, so its messages pile up in the link. This file measures them for
 // the memory of the sender.
@@ -13,6 +9,7 @@ const (
 	backlogStep = 1 << 20                // the unit in which a backlog is measured
 	mostSteps   = MaxBytes / backlogStep // a link drops what exceeds this, so it does not count
 	socketSteps = 4                      // the send buffer of Linux takes so much out of the process
+	sharedFrame = 16 << 10               // from this length on, links share a frame: see peer.Shared
 )
 
 // backlog measures the messages on a connection that its peer has not confirmed.
@@ -47,7 +44,7 @@ func (r *receiver) stalledBytes() int64 {
 
 // backlogShare returns what a frame adds to each backlog. Links copy a short frame, but share a long one.
 func (h *Hub) backlogShare(frame []byte) int {
-	if len(frame) < peer.Shared {
+	if len(frame) < sharedFrame {
 		return len(frame)
 	}
 	stalled := 0
