@@ -76,14 +76,24 @@ func (m *sharedModel) add(progress int, hits, seen []lhd.Cell, evictedBytes, lim
 	return true
 }
 
-// forgetTurnover is for ages that come from a file or from another replica. The replay of a log has no hits, so the
-// turnover has counted fewer ticks, and young keys would seem to have outlived their protection. Keys now leave by
-// their age, until a quarter of the memory has been written.
-func (m *sharedModel) forgetTurnover() {
+// forgetTurnover is for ages that come from a file. Keys now leave by their age, until a quarter of the memory has been
+// written.
+func (m *sharedModel) forgetTurnover() { m.adoptTurnover(nil) }
+
+// adoptTurnover is for ages that come from another replica. The replay of a log has no hits, so the own turnover has
+// counted fewer ticks, and young keys would seem to have outlived their protection.
+func (m *sharedModel) adoptTurnover(stepAges []uint16) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.turnover.Forget(m.bytes.Load())
+	m.turnover.Adopt(stepAges, m.bytes.Load(), m.model.Now())
 	m.publishTime()
+}
+
+// stepAges returns the argument for adoptTurnover at another replica.
+func (m *sharedModel) stepAges() []uint16 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.turnover.StepAges(m.model.Now())
 }
 
 // publishLoaded shows loaded keys to the model, which must not take them for writes.

@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"bytes"
 	"encoding/binary"
 
 	"duva/cache/internal/lhd"
@@ -9,11 +10,15 @@ import (
 
 // A log has no reads. So a replica that has started asks another one for the uses of all keys, list by list:
 //
-//	list   | Order (1) | time (8) | item | item | ...
+//	list   | Order (1) | time (8) | item | item | ... | [steps]
 //	item   | database (4) | length of key (2) | use (6) | key |
+//	steps  | stepsMark (6) | age (2) | age (2) | ...
+//
+// The steps are lhd.Turnover.StepAges. Older releases take them for an incomplete item, and ignore them.
 const (
 	useListHeader = 1 + 8
 	useItemHeader = 4 + 2 + listedUseBytes
+	stepsMark     = "\xff\xff\xff\xff\xff\xff"
 
 	longestListedKey = 1 << 10 // longer keys are left out, so that the items of a page fit into a frame
 	listedPages      = 64      // limits the time for a list if the pages are nearly empty
@@ -31,7 +36,7 @@ func (s *Space) AppendUses(dst []byte, shard int, cursor uint64, bytes int, now 
 	// The upper half of a cursor is the database, and the lower half is the position of a page.
 	for pages := 0; cursor>>32 < uint64(len(sh.dicts)); pages++ {
 		if pages > 0 && len(dst) >= bytes || pages == listedPages {
-			return dst, cursor
+			return clock.appendSteps(dst), cursor
 		}
 		span := uint64(1) << 32
 		if d := sh.dict(int(cursor >> 32)); d != nil && d.keys > 0 {
@@ -41,7 +46,27 @@ func (s *Space) AppendUses(dst []byte, shard int, cursor uint64, bytes int, now 
 		}
 		cursor = cursor&^(span-1) + span
 	}
-	return dst, 0
+	return clock.appendSteps(dst), 0
+}
+
+func (u *useClock) appendSteps(dst []byte) []byte {
+	if u.model == nil {
+		return dst
+	}
+	dst = append(dst, stepsMark...)
+	for _, age := range u.model.stepAges() {
+		dst = binary.LittleEndian.AppendUint16(dst, age)
+	}
+	return dst
+}
+
+// parseSteps returns the ages that follow the items of a list, if there are any.
+func parseSteps(rest []byte) (ages []uint16) {
+	rest, found := bytes.CutPrefix(rest, []byte(stepsMark))
+	for ; found && len(rest) >= 2; rest = rest[2:] {
+		ages = append(ages, binary.LittleEndian.Uint16(rest))
+	}
+	return ages
 }
 
 func (u *useClock) appendPage(dst []byte, d *dict, pn uint32) []byte {
@@ -72,20 +97,20 @@ func (s *Space) HearUses(list []byte, shard int, asked UseMark, now Millis) {
 	if len(list) < useListHeader || Order(list[0]) != st.eviction.Order || !s.born(shard).present() {
 		return
 	}
-	if st.lhd != nil {
-		st.lhd.shared.forgetTurnover()
-	}
 	t := UseTime{At: Millis(binary.LittleEndian.Uint64(list[1:])), TickSeconds: 1}
 	for list = list[useListHeader:]; len(list) >= useItemHeader; {
 		db, end := int(binary.LittleEndian.Uint32(list)), useItemHeader+int(binary.LittleEndian.Uint16(list[4:]))
 		if end > len(list) || s.layout.Shard(s.layout.Slot(list[useItemHeader:end])) != shard {
-			return
+			break
 		}
 		k, use := s.layout.Key(list[useItemHeader:end]), parseListedUse(list[6:])
 		if it := s.locate(db, &k); it.ok() && st.learnsFrom(it.s, use, t, lhd.Tick(asked), now) {
 			st.setUse(it, use, t, now)
 		}
 		list = list[end:]
+	}
+	if st.lhd != nil {
+		st.lhd.shared.adoptTurnover(parseSteps(list))
 	}
 }
 

@@ -70,6 +70,41 @@ func TestAReplicaRecallsTheUsesOfAnotherOne(t *testing.T) {
 	}
 }
 
+func TestAReplicaRecallsTheTurnoverOfAnotherOne(t *testing.T) {
+	from, to := withUsedKeys(t, LeastHitDensity, 3), withUsedKeys(t, LeastHitDensity, 0)
+	from.flood(3000, 1000)
+	to.all.publishLoaded()
+	list, _ := from.all.AppendUses(nil, 0, 0, 2000, from.now)
+	to.all.HearUses(list, 0, to.all.UseMark(), to.now)
+	want, got := &from.all.stores[0].lhd.shared.protection, &to.all.stores[0].lhd.shared.protection
+	for grade := range want {
+		assert.Less(t, got[grade].Load(), uint32(oldestTick), "otherwise keys leave by their age alone")
+		assert.Equal(t, want[grade].Load(), got[grade].Load(), "grade %d", grade)
+	}
+}
+
+func TestACutHasTheKeysOfTheFormerPolicyAsTheOldest(t *testing.T) {
+	l := withUsedKeys(t, LeastRecent, 1)
+	l.setPolicy(LeastHitDensity)
+	l.sweep()
+	l.write("first", 10)
+	l.write("busy", 10)
+	for range 2000 { // ticks pass, but no time
+		l.read("busy")
+	}
+	cut, ages := l.all.Cut(), map[string]uint16{}
+	cut.KeepUses(l.now)
+	for done := false; !done; {
+		var items Items
+		done = cut.Step(0, &items)
+		for c := items.Cursor(); c.Next(); {
+			ages[string(c.Key)] = c.Use.Ticks
+		}
+	}
+	assert.GreaterOrEqual(t, ages["0"], ages["first"])
+	assert.Greater(t, ages["500"], ages["0"], "it was idle for longer before the change")
+}
+
 // copyTo loads a cut into another keyspace at the same time, and returns the idle times that the cut has.
 func (l *limited) copyTo(t *testing.T, to *limited) map[string]uint32 {
 	cut, idle := l.all.Cut(), map[string]uint32{}

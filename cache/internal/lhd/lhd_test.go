@@ -77,7 +77,7 @@ func TestOnlyWritesShortenAProtection(t *testing.T) {
 	assert.False(t, turnover.Count(memory/2, memory/2, memory, 2), "another node has lowered its limit")
 	assert.True(t, turnover.Count(step, memory/2, memory, 3), "keys are replaced")
 	assert.True(t, turnover.Count(0, memory/2+step, memory, 4), "the cache grows again")
-	turnover.Forget(memory/2 + 9*step)
+	turnover.Adopt(nil, memory/2+9*step, 4)
 	assert.False(t, turnover.Count(0, memory/2+9*step, memory, 5), "the last shard was loaded in the tick before")
 }
 
@@ -203,4 +203,23 @@ func TestASecondWorkloadReplacesWhatTheFirstHasTaught(t *testing.T) {
 	assert.Less(t, waits[first], waits[second], "a short change must not erase the counts")
 	serve(second, 90)
 	assert.Less(t, waits[second], waits[first], "recent hits count more than three times as many old ones")
+}
+
+func TestAnAdoptedTurnoverShortensNoProtection(t *testing.T) {
+	const memory, now = 1 << 20, 3000
+	turnedIn := func(ticks int64) (turnover Turnover) {
+		for tick := range Tick(now) {
+			turnover.Count(memory/ticks, memory, memory, tick)
+		}
+		return turnover
+	}
+	fast, slow := turnedIn(200), turnedIn(1000)
+	for _, tt := range []struct{ own, other, want Turnover }{
+		{Turnover{}, slow, slow}, {fast, slow, slow}, {slow, fast, slow}, {slow, Turnover{}, Turnover{}},
+	} {
+		tt.own.Adopt(tt.other.StepAges(now), memory, now)
+		for grade := range Grades {
+			assert.Equal(t, tt.want.Protection(grade, now), tt.own.Protection(grade, now), "grade %d", grade)
+		}
+	}
 }

@@ -57,8 +57,30 @@ func (t *Turnover) Count(evicted, used, memory int64, now Tick) (stepped bool) {
 	return true
 }
 
-// Forget drops the steps so far, and the growth up to so many used bytes. So all keys are protected as in a new cache.
-func (t *Turnover) Forget(used int64) { t.steps, t.bytes, t.peak = 0, 0, max(t.peak, used) }
+// StepAges returns the ticks since the end of each step that protects a key, from the last step backwards.
+func (t *Turnover) StepAges(now Tick) []uint16 {
+	ages := make([]uint16, min(t.steps, memorySteps+spareSteps))
+	for back := range ages {
+		ages[back] = uint16(min(now-t.ended[(t.steps-1-int64(back))%int64(len(t.ended))], tickMask))
+	}
+	return ages
+}
+
+// Adopt replaces the steps so far by the StepAges of another cache, and drops the growth up to so many used bytes. Of a
+// step that both know, it keeps the higher age, so that the protection lasts long enough for the keys of both. Without
+// ages, all keys are protected as in a new cache.
+func (t *Turnover) Adopt(ages []uint16, used int64, now Tick) {
+	own := t.StepAges(now)
+	t.steps, t.bytes, t.peak = int64(min(len(ages), len(t.ended))), 0, max(t.peak, used)
+	highest := uint16(0)
+	for back, age := range ages[:t.steps] {
+		highest = max(highest, age)
+		if back < len(own) {
+			highest = max(highest, own[back])
+		}
+		t.ended[int(t.steps)-1-back] = now - Tick(highest)
+	}
+}
 
 // Grades is the number of grades of protection. A key of the grade 0 stays until a quarter of the memory has been
 // written, and one of the highest grade until all of it has.
