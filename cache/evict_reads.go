@@ -1,6 +1,11 @@
 package cache
 
-import "encoding/binary"
+import (
+	"cmp"
+	"encoding/binary"
+
+	"duva/cache/internal/lhd"
+)
 
 // Each replica sees all writes, but only its own reads. So replicas that serve reads list the keys for each other:
 //
@@ -17,6 +22,15 @@ const missedRead = 1
 type readList struct {
 	bytes []byte // reads that would exceed the capacity are left out; the hottest keys tend to come first
 	since uint32 // the stamp of that time
+
+	// Under LHD, the first hits of the list before this one, and of this one. Other replicas may not know them yet.
+	earlierHit, firstHit listedHit
+}
+
+// listedHit is the time of a hit in a list.
+type listedHit struct {
+	tick   lhd.Tick
+	exists bool
 }
 
 const readHeadBytes = 2*binary.MaxVarintLen32 + 1 // of a read before its key, at most
@@ -25,7 +39,7 @@ const readHeadBytes = 2*binary.MaxVarintLen32 + 1 // of a read before its key, a
 // capacity of next; nil ends the listing. The Space must have a single owner.
 func (s *Space) TakeReads(now Millis, next []byte) (list []byte) {
 	st := s.stores[0]
-	list, st.reads = st.reads.bytes, readList{bytes: next[:0], since: st.stamp(now)}
+	list, st.reads = st.reads.bytes, readList{bytes: next[:0], since: st.stamp(now), earlierHit: st.reads.firstHit}
 	return list
 }
 
@@ -38,12 +52,23 @@ func (it item) lookAlone(c *Call, key []byte) {
 		return
 	}
 	counter := byte(0)
-	if st.lfu {
+	switch {
+	case st.lfu:
 		counter = byte(after)
-	} else if st.lhd == nil && list.since < before && before < after {
+	case st.lhd != nil:
+		if !list.firstHit.exists { // the hit itself may have ended its tick
+			now := st.lhd.shared.tick()
+			list.firstHit = listedHit{now - lhd.Tick(lhd.State(after).Age(now)), true}
+		}
+	case list.since < before && before < after:
 		return // the key has been listed, heard of or written since the last list
 	}
 	list.add(it.d.db, key, counter)
+}
+
+// toldUntil returns the tick up to which other replicas know the hits of this one.
+func (l *readList) toldUntil(now lhd.Tick) lhd.Tick {
+	return cmp.Or(l.earlierHit, l.firstHit, listedHit{now, true}).tick
 }
 
 // add adds a read, if there is room.

@@ -87,8 +87,11 @@ func (u *useClock) appendPage(dst []byte, d *dict, pn uint32) []byte {
 // UseMark is an instant in the time of the eviction policy.
 type UseMark uint32
 
-// UseMark returns the present one.
-func (s *Space) UseMark() UseMark { return UseMark(s.stores[0].useClock(0).tick) }
+// UseMark returns the present one, or that of the first read which is still on its way to the other replicas.
+func (s *Space) UseMark() UseMark {
+	st := s.stores[0]
+	return UseMark(st.reads.toldUntil(st.useClock(0).tick))
+}
 
 // HearUses takes a list of AppendUses for which this replica has asked at some instant. It ignores the list of a
 // replica with another policy. The Space must have a single owner.

@@ -70,6 +70,23 @@ func TestAReplicaRecallsTheUsesOfAnotherOne(t *testing.T) {
 	}
 }
 
+func TestARecallKeepsTheReadsThatAreStillOnTheirWay(t *testing.T) {
+	for lists := range 3 { // that have been taken between the read and the question
+		from, to := withUsedKeys(t, LeastHitDensity, 3), withUsedKeys(t, LeastHitDensity, 0)
+		to.all.TakeReads(to.now, make([]byte, 1000))
+		to.read("100")
+		to.flood(50, 10) // ticks pass
+		for range lists {
+			to.all.TakeReads(to.now, make([]byte, 1000))
+		}
+		asked := to.all.UseMark()
+		list, _ := from.all.AppendUses(nil, 0, 0, 1<<20, from.now)
+		to.all.HearUses(list, 0, asked, to.now)
+		to.flood(500, 1000)
+		assert.Equal(t, lists < 2, to.has("100"), "after %d lists; two take long enough to arrive", lists)
+	}
+}
+
 func TestAReplicaRecallsTheTurnoverOfAnotherOne(t *testing.T) {
 	from, to := withUsedKeys(t, LeastHitDensity, 3), withUsedKeys(t, LeastHitDensity, 0)
 	from.flood(3000, 1000)
