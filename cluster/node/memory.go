@@ -23,7 +23,6 @@ type memory struct {
 
 	unsent  atomic.Int64  // ledger.Unsent: see origins.Options
 	logs    atomic.Int64  // ledger.Logs: see Node.CountLogs
-	backlog atomic.Int64  // ledger.Backlog: see broadcaster.countBacklog
 	cuts    atomic.Int64  // ledger.Snapshots: the sum of usage.held
 	owners  []usage       // one for each shard actor
 	library atomic.Uint64 // number of changes to the libraries of functions and to the definitions of indexes

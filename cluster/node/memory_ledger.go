@@ -93,7 +93,6 @@ func (m *memory) fill(s *ledger.Sheet) (room int64) {
 	b[ledger.LogCache] = max(0, sampled.logs.Load()-b[ledger.Logs])
 	b[ledger.FreeCells] = max(0, sampled.cells.Load()-keys)
 	b[ledger.Events] = sampled.events.Load()
-	b[ledger.Backlog] = m.backlog.Load()
 	b[ledger.Unsent] = m.unsent.Load()
 
 	b[ledger.Strangers] = m.ofStrangers()

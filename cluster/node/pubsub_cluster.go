@@ -126,7 +126,6 @@ func (b *broadcaster) send(m broadcast.Message, done func(subscribers int)) {
 		b.sent.Add(&m)
 		b.sentMu.Unlock()
 		b.hub.Publish(m, n.sys.Elapsed(), done)
-		b.countBacklog()
 		b.tickLater()
 		return
 	case !m.Shard:
@@ -176,24 +175,8 @@ func (b *broadcaster) receive(m nodeMessage) {
 		b.merger.Tick()
 		b.hub.Tick(now)
 	}
-	b.countBacklog()
 	b.tickLater()
 }
-
-// countBacklog passes the messages that wait for stalled nodes to the ledger.
-func (b *broadcaster) countBacklog() {
-	if b.hub == nil {
-		return
-	}
-	n := b.actor.node
-	if before, now := n.memory.backlog.Load(), b.hub.Backlog(); now != before {
-		n.memory.backlog.Store(now)
-		n.watchInboxes(before, now)
-	}
-}
-
-// BacklogFull implements broadcast.Ports.
-func (b *broadcaster) BacklogFull() bool { return b.actor.node.memory.sheet().BacklogFull() }
 
 func (b *broadcaster) tickLater() {
 	if !b.ticking && b.hub != nil && (b.merger.Busy() || b.hub.Busy()) {

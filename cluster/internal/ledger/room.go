@@ -64,14 +64,7 @@ func (s *Sheet) EndangeredBy(unread int64) bool {
 	messagesMatter := unread > max(harmlessUnread, p.heap/32)
 	exempt := min(s.Bytes[Messages]+s.Bytes[Scripts], s.freeReserve()) // no eviction has tried to make room for these
 	evictionsFail := s.data()+s.Bytes[Unsent]+s.OfClients()+s.Bytes[Scripts]-exempt > p.MaxMemory+p.MaxMemory/16
-	lastingRoom := s.room(Snapshots) + s.Bytes[Backlog] // a backlog is brief, and has a limit of its own
-	return messagesMatter && (evictionsFail && lastingRoom < 0 || s.BacklogFull())
-}
-
-// BacklogFull reports whether Backlog is about to exhaust the machine. All subscribers of a stalled node depend on it,
-// so it may take the margin of the process.
-func (s *Sheet) BacklogFull() bool {
-	return s.Bytes[Backlog] > harmlessUnread && s.briefRoom(Snapshots) < 0
+	return messagesMatter && evictionsFail && s.room(Snapshots) < 0
 }
 
 // The room of a sweep.

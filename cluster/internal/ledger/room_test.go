@@ -70,7 +70,7 @@ func TestNoSubscriberIsDisconnectedForALowerRank(t *testing.T) {
 		s := sheetOf(256*mib, 100*mib)
 		s.Bytes[Keys], s.Bytes[Clients] = 100*mib, 60*mib
 		s.Bytes[u] += 60 * mib
-		assert.Equal(t, u < Snapshots && u != Backlog, s.EndangeredBy(60*mib), "use %d", u) // a backlog is brief
+		assert.Equal(t, u < Snapshots, s.EndangeredBy(60*mib), "use %d", u)
 		assert.False(t, s.EndangeredBy(harmlessUnread), "use %d", u)
 	}
 }
@@ -148,29 +148,4 @@ func TestTheReserveForMessagesNeverCausesADisconnection(t *testing.T) {
 		assert.Equal(t, s.Plan.MaxMemory, s.Counted())
 		assert.False(t, s.EndangeredBy(s.Bytes[Messages]), ram/mib)
 	}
-}
-
-func TestMessagesForStalledNodesMayFillTheMachine(t *testing.T) {
-	for _, tt := range []struct {
-		name               string
-		ram, keys, backlog int64
-		want               bool
-	}{
-		{"a full machine", 190, 110, 60, true},
-		{"a machine with room", 190, 100, 50, false},
-		{"an unknown machine", 0, 100, 60, false},
-		{"the keys fill the machine", 110, 100, 8, false},
-	} {
-		s := sheetOf(tt.ram*mib, 100*mib)
-		s.Bytes[Keys], s.Bytes[Backlog] = tt.keys*mib, tt.backlog*mib
-		assert.Equal(t, tt.want, s.BacklogFull(), tt.name)
-	}
-}
-
-func TestAStalledNodeCostsASubscriberHereOnlyIfTheMachineIsFull(t *testing.T) {
-	s := sheetOf(140*mib, 64*mib)
-	s.Bytes[Keys], s.Bytes[Messages], s.Bytes[Backlog] = 64*mib, 11*mib, 40*mib
-	assert.False(t, s.EndangeredBy(s.Bytes[Messages]))
-	s.Bytes[Backlog] = 50 * mib
-	assert.True(t, s.EndangeredBy(s.Bytes[Messages]))
 }

@@ -10,7 +10,6 @@ const (
 	LogCache             // the other memory of logs
 	FreeCells            // what the allocator holds between the keys
 	Events               // the last keyspace events of the home, which other nodes may ask for
-	Backlog              // messages that wait in the links to stalled nodes
 	Unsent               // writes that an origin does not have yet, or has refused
 
 	Clients   // connections, buffers and inboxes, apart from the next five uses

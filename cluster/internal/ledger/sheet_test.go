@@ -28,7 +28,6 @@ func TestEachUseStatesHowItCounts(t *testing.T) {
 		Clients:   {200, 160, 160, 160},
 		Strangers: {shown: 200},
 		Storing:   {shown: 200},
-		Backlog:   {},
 		Forwarded: {shown: 200},
 		Packed:    {200, 136, 136, 136},
 		Messages:  {200, 100, 100, 0},

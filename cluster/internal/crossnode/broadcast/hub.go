@@ -63,8 +63,6 @@ func (a Audience) Equal(b Audience) bool {
 type Ports interface {
 	// Send sends a frame, which never changes. Frames to one node may be lost, but usually keep their order.
 	Send(to NodeID, frame []byte)
-	// BacklogFull reports whether the machine lacks the memory for a longer Hub.Backlog.
-	BacklogFull() bool
 	// Deliver passes a message to the subscribers of this node, and returns their number.
 	Deliver(m Message) int
 	// Relayed takes a message of Hub.Relay.

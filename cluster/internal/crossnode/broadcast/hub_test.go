@@ -18,7 +18,6 @@ type end struct {
 	sent  time.Duration // likewise
 
 	missed []Place
-	room   int64 // for Hub.Backlog; 0: no limit
 }
 
 func newEnd() *end {
@@ -30,8 +29,6 @@ func newEnd() *end {
 
 func (e *end) Send(_ NodeID, frame []byte) { e.out = append(e.out, frame) }
 func (e *end) Missed(last []Place)         { e.got, e.missed = append(e.got, "gap"), last }
-
-func (e *end) BacklogFull() bool { return e.room != 0 && e.Backlog() >= e.room }
 
 func (e *end) Follow(causes []Cause, done func()) {
 	e.Hub.Follow(causes, 0)

@@ -69,7 +69,6 @@ type receiver struct {
 	last     uint64        // number of its own last message at that answer
 	trip     roundTrip
 	recent   recentFrames
-	backlog  backlog
 }
 
 // wait is a caller that waits until the peers have a message.
@@ -89,7 +88,6 @@ func (h *Hub) SetPeers(peers []Peer) {
 			all[i] = *known
 			if known.Link != p.Link {
 				all[i].greeted, all[i].holds, all[i].trip = false, 0, roundTrip{}
-				all[i].backlog = backlog{}
 			}
 		} else { // its probe may have come before this node knew of it, and an idle peer sends no other
 			all[i].stream = h.lastStreamOf(p.ID)
@@ -126,14 +124,8 @@ func (h *Hub) Publish(m Message, now time.Duration, done func(subscribers int)) 
 	h.kept = append(h.kept, kept{body, now})
 	h.bytes += len(body) + keptOverhead
 	h.forget(now)
-	share := h.backlogShare(body)
 	for i := range h.receivers {
-		r := &h.receivers[i]
-		if r.stalledBytes() > 0 && h.ports.BacklogFull() {
-			continue // the peer learns of the gap from a probe
-		}
-		r.backlog.add(h.last, share)
-		if f.flags&holding != 0 && r.Heard && !r.late {
+		if r := &h.receivers[i]; f.flags&holding != 0 && r.Heard && !r.late {
 			r.holds = h.last
 			h.ports.Send(r.ID, body)
 		} else {
@@ -249,7 +241,6 @@ func (h *Hub) receiveReceipt(from NodeID, f frame, now time.Duration) {
 		return
 	}
 	r.number, r.greeted = f.number, true
-	r.backlog.confirm(f.number)
 	if f.flags&counted == 0 {
 		r.answered, r.last = f.time, f.count
 	}
