@@ -17,13 +17,15 @@ import (
 	"duva/resp/proctest"
 )
 
-// example returns the first indented block of a page of the manual that contains a text.
+// example returns the first indented block of a manual page that contains text. It removes the indentation of the
+// block's first line from every line, so the block may be part of a list item.
 func example(t testing.TB, page, text string) string {
 	content, err := os.ReadFile("../../../../.docs/" + page)
 	require.NoError(t, err)
 	for _, block := range regexp.MustCompile(`(?m)^    .*\n(\n?    .*\n)*`).FindAllString(string(content), -1) {
 		if strings.Contains(block, text) {
-			return regexp.MustCompile(`(?m)^    `).ReplaceAllString(block, "")
+			indent := regexp.MustCompile(`^ +`).FindString(block)
+			return regexp.MustCompile(`(?m)^`+indent).ReplaceAllString(block, "")
 		}
 	}
 	require.FailNow(t, "no such example", "%s: %s", page, text)
