@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -152,4 +153,10 @@ func (f *foreignSetting) put(c *Config, text string) error {
 	maps.Copy(values, c.foreignValues)
 	values[f.Name], c.foreignValues = text, values
 	return nil
+}
+
+// RedisClusterFile returns cluster-config-file, in which Redis lists the nodes of its cluster. A relative name begins
+// at Dir.
+func (c *Config) RedisClusterFile() string {
+	return cmp.Or(c.foreignValues["cluster-config-file"], "nodes.conf")
 }

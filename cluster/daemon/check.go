@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 
 	"duva/cluster"
@@ -26,8 +28,29 @@ func inspect(cfg *config.Config, disk vfs.Disk) (users *acl.Users, warnings []st
 	users, usersFault := node.LoadUsers(cfg, findFile)
 	warnings, passwordFault := cluster.CheckPassword(cfg, users, disk)
 	filesFault := cmp.Or(cluster.CheckStorage(cfg, disk), cluster.CheckLog(*cfg, disk))
-	return users, warnings, errors.Join(usersFault, passwordFault, filesFault)
+	return users, warnings, errors.Join(usersFault, passwordFault, filesFault, checkRedisCluster(cfg, disk))
 }
+
+// checkRedisCluster refuses to create a cluster of one node in the place of a node that has peers in a Redis Cluster.
+func checkRedisCluster(cfg *config.Config, disk vfs.Disk) error {
+	if !cfg.Cluster || len(cfg.Join) > 0 || persist.Exists(disk) == nil {
+		return nil
+	}
+	name := cfg.RedisClusterFile()
+	if !filepath.IsAbs(name) {
+		name = filepath.Join(cfg.Dir, name)
+	}
+	nodes, _ := os.ReadFile(name) // without a readable file, nothing shows that there are peers
+	if len(redisNode.FindAll(nodes, 2)) < 2 {
+		return nil
+	}
+	return fmt.Errorf("%s shows that this server was one of several nodes in a Redis Cluster. Without the join "+
+		"setting, each node would become a separate cluster, and clients would find only some of their keys. "+
+		`Follow "From a Redis Cluster" in migrate.md, or move that file away to create a new cluster here`, name)
+}
+
+// redisNode matches the ID with which each node's line begins in the cluster-config-file of Redis.
+var redisNode = regexp.MustCompile(`(?m)^[0-9a-f]{40} `)
 
 // check reports all faults of the settings, and of the files, names and memory that they need. err is the error of config.Load.
 func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
