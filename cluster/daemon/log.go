@@ -1,10 +1,13 @@
 package daemon
 
 import (
+	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"os"
 	"os/signal"
+	"sync"
 	"syscall"
 
 	"duva/actor/logs"
@@ -28,4 +31,33 @@ func openLog(cfg *config.Config, level *slog.LevelVar, stdout io.Writer) (*logs.
 		}
 		return slog.NewTextHandler(w, options)
 	}})
+}
+
+// failureReporter returns a function that prints the first reason why the server must exit on standard error. It
+// prints nothing if the user sees the log anyway, so that the reason does not appear twice.
+func failureReporter(cfg *config.Config, stdout, stderr io.Writer) func(error) {
+	log := fileBehind(stdout)
+	if cfg.LogFile != "" {
+		log, _ = os.Stat(cfg.LogFile)
+	}
+	streamed := cfg.LogFile == "" && (log == nil || log.Mode()&(fs.ModeNamedPipe|fs.ModeSocket) != 0)
+	if streamed || os.SameFile(log, fileBehind(stderr)) {
+		return func(error) {}
+	}
+	var once sync.Once
+	return func(err error) {
+		reason := slog.Any("error", err)
+		if cfg.HideUserData {
+			reason = logs.HideUserData(nil, reason)
+		}
+		once.Do(func() { fmt.Fprintf(stderr, "duva: %v\n", reason.Value) })
+	}
+}
+
+// fileBehind describes the file, pipe or terminal of an output. It returns nil if there is none.
+func fileBehind(out io.Writer) (info fs.FileInfo) {
+	if file, ok := out.(*os.File); ok {
+		info, _ = file.Stat()
+	}
+	return info
 }

@@ -125,5 +125,5 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 	for _, w := range cfg.Warnings {
 		log.Warn(w)
 	}
-	return serve(cfg, next, log, level)
+	return serve(cfg, next, log, level, failureReporter(cfg, stdout, stderr))
 }

@@ -31,9 +31,8 @@ func standalone(j *cluster.Journal) mode {
 }
 
 // start starts the server: alone, with or without a log, or as a member of a cluster if the settings or an existing log ask
-// for one. failed gets the reason if the process must end later. For crowded see process.
-func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Logger, failed chan<- error, crowded error) (n *node.Node, end mode, err error) {
-	stop := func(err error) { notify(failed, err) }
+// for one. stop gets the reason if the process must end later. For crowded see process.
+func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Logger, stop func(error), crowded error) (n *node.Node, end mode, err error) {
 	journal := cluster.JournalPorts{Node: ports, Disk: ports.Disk, Boot: machine.BootID(), Stop: stop}
 	if err := cluster.HandOver(func() *actor.System { return actor.New(actor.Options{Logger: log}) }, cfg, journal); err != nil {
 		return nil, end, err

@@ -28,6 +28,7 @@ type process struct {
 	cfg    *config.Config
 	log    *slog.Logger
 	recent func() []byte // the last lines of the log
+	report func(error)   // see failureReporter
 
 	node      *node.Node
 	mode      mode
@@ -49,9 +50,10 @@ type process struct {
 }
 
 // serve runs the server until a signal or SHUTDOWN, and returns the exit status.
-func serve(cfg *config.Config, next func() (*config.Config, error), lines *logs.Logger, level *slog.LevelVar) int {
+func serve(cfg *config.Config, next func() (*config.Config, error), lines *logs.Logger, level *slog.LevelVar,
+	report func(error)) int {
 	p := &process{
-		cfg: cfg, log: lines.Logger, recent: lines.Recent, nextSettings: next,
+		cfg: cfg, log: lines.Logger, recent: lines.Recent, nextSettings: next, report: report,
 		now: time.Now, signals: make(chan os.Signal, 8), shutdown: make(chan struct{}, 1), loaded: make(chan error, 1), failed: make(chan error, 1),
 	}
 	signal.Notify(p.signals, syscall.SIGTERM, syscall.SIGINT)
@@ -59,6 +61,7 @@ func serve(cfg *config.Config, next func() (*config.Config, error), lines *logs.
 		runtime.GOMAXPROCS(cfg.Threads)
 	}
 	p.sys = actor.New(actor.Options{Logger: p.log, Exit: func(status int) {
+		report(errors.New("internal error; the server log has the stack trace"))
 		lines.Close(logGrace)
 		os.Exit(status)
 	}})
@@ -70,6 +73,7 @@ func serve(cfg *config.Config, next func() (*config.Config, error), lines *logs.
 	}
 	if err != nil {
 		p.log.Error("cannot start", "error", err)
+		report(err)
 		return exitFailed
 	}
 	go p.server.Serve()
@@ -122,7 +126,7 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 	ports := p.ports(disk, level)
 	p.origins, ports.Origins = origins, origins
 	ports.Users, ports.NextSettings = users, p.nextSettings
-	p.node, p.mode, err = start(p.sys, p.cfg, ports, p.log, p.failed, p.crowded)
+	p.node, p.mode, err = start(p.sys, p.cfg, ports, p.log, p.fail, p.crowded)
 	if err != nil {
 		listeners.Close()
 		web.Close()
@@ -160,7 +164,7 @@ func (p *process) ports(disk vfs.Disk, level *slog.LevelVar) node.Ports {
 		Purge:     collector.Purge,
 		Disk:      disk,
 		Files:     findFile,
-		Loaded:    func(err error) { p.loaded <- err },
+		Loaded:    p.endLoading,
 		Collect:   runtime.GC,
 		MaxOpen:   machine.MaxClients(),
 		MemoryNow: collector.Memory,
@@ -178,6 +182,20 @@ func (p *process) ports(disk vfs.Disk, level *slog.LevelVar) node.Ports {
 			return nil
 		},
 	}
+}
+
+// endLoading receives the result of loading the dump.
+func (p *process) endLoading(err error) {
+	if err != nil {
+		p.report(fmt.Errorf("cannot load the dump: %w", err))
+	}
+	p.loaded <- err
+}
+
+// fail ends a server that cannot continue.
+func (p *process) fail(err error) {
+	p.report(err)
+	notify(p.failed, err)
 }
 
 // listenError adds the failed action to an error, unless the cause is a file and not the port.
