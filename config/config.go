@@ -221,6 +221,8 @@ type Config struct {
 
 	originSource string // where the setting origin was given: see CheckWithoutLog
 	lastSpread   string // see LastSpreadList
+	ttlSource    string // see TTLWarning
+	ttlForKeys   bool   // ttl looks like the TTL of keys even in a cluster
 
 	foreignValues map[string]string // of settings that only Redis has, by name; a change replaces the map
 	places        places

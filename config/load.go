@@ -97,6 +97,7 @@ func LoadFrom(args, env []string, files Files) (*Config, error) {
 	l.checkPostgres(env)
 	l.skipWrappedBehind(slices.Concat(inFile, inFlags))
 	l.reclaimTTL(slices.Concat(inFile, inFlags))
+	l.noteTTL(inFlags)
 	l.warnOfOrigins()
 	l.finish()
 	switch {

@@ -27,6 +27,9 @@ import (
 func inspect(cfg *config.Config, disk vfs.Disk) (users *acl.Users, warnings []string, err error) {
 	users, usersFault := node.LoadUsers(cfg, findFile)
 	warnings, passwordFault := cluster.CheckPassword(cfg, users, disk)
+	if warning := cfg.TTLWarning(cfg.Member() || cluster.HasMembersLog(disk)); warning != "" {
+		warnings = append(warnings, warning)
+	}
 	filesFault := cmp.Or(cluster.CheckStorage(cfg, disk), cluster.CheckLog(*cfg, disk))
 	return users, warnings, errors.Join(usersFault, passwordFault, filesFault, checkRedisCluster(cfg, disk))
 }
