@@ -166,5 +166,5 @@ func (a *memberActor) splitAgain() {
 func (m *Member) noteEmptied(known *topology.Topology, shards []int) {
 	m.emptied.Store(m.emptied.Load().With(known, shards, m.sys.Elapsed()))
 	m.Node.Note(findings.EmptiedEvent,
-		"A majority of the nodes has ended, so all keys of "+groups.ShardPhrase(shards)+" are deleted.")
+		"A majority of the nodes went down, so all keys in "+groups.ShardPhrase(shards)+" were deleted.")
 }

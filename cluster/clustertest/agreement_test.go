@@ -32,7 +32,7 @@ func TestScenarioSettingsThatDifferAreAFinding(t *testing.T) {
 			odd := w.servers[0]
 			odd.restartWith("--maxmemory-policy", "allkeys-lru", "--fsync", "no", "--maxmemory", "1gb")
 			text := w.awaitFinding(`"subject" "maxmemory-policy"`, odd, w.servers[1])
-			assert.Contains(t, text, "is noeviction here, but allkeys-lru at "+odd.client+".")
+			assert.Contains(t, text, "is noeviction here but allkeys-lru on "+odd.client+".")
 			assert.Contains(t, text, `"subject" "fsync"`)
 			assert.Equal(t, 2, strings.Count(text, "settings-differ"), "maxmemory may differ")
 
@@ -53,7 +53,7 @@ func TestScenarioAnOlderNodeDiffersOnlyInWhatItHasStored(t *testing.T) {
 			s.start()
 		}
 		w.until(restWithin, w.unrest)
-		text := w.awaitFinding("allkeys-lru at "+old.client+".", w.servers[1])
+		text := w.awaitFinding("allkeys-lru on "+old.client+".", w.servers[1])
 		assert.Equal(t, 1, strings.Count(text, "settings-differ"))
 		require.Equal(t, "+OK", w.talk(old).say("CONFIG SET maxmemory-policy allkeys-lhd"))
 		w.awaitFinding("[]", w.servers...)
@@ -115,7 +115,7 @@ func TestScenarioNodesInJoinWithOtherPasswordsAreAFinding(t *testing.T) {
 			assert.Contains(t, text, "has a password that")
 			assert.Contains(t, text, `"join-refused" "severity" "critical"`)
 			for _, other := range w.others(s) {
-				assert.Contains(t, text, "The node "+other.client+" in join is not in this cluster")
+				assert.Contains(t, text, "Node "+other.client+" is listed in join but is not in this cluster")
 			}
 		}
 	})
@@ -154,10 +154,10 @@ func TestScenarioAnOutageOfAReplicatedClusterConcernsAllKeys(t *testing.T) {
 	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
 		w.pass(calmTime)
 		w.servers[0].crash(false)
-		w.awaitFinding("one more failure would stop all of them", w.servers[2])
+		w.awaitFinding("one more failure would make all of them unavailable", w.servers[2])
 		w.servers[1].crash(false)
-		text := w.awaitFinding("can neither read nor write any key.", w.servers[2])
-		assert.NotRegexp(t, `: 0[.;]|some keys`, text)
+		text := w.awaitFinding("cannot read or write any key.", w.servers[2])
+		assert.NotRegexp(t, `: 0[.;]|[Ss]ome keys`, text)
 	})
 }
 

@@ -84,7 +84,8 @@ func TestScenarioTheFirstPasswordShutsOutNoServerThatIsDown(t *testing.T) {
 		c := w.talk(w.servers[0])
 		require.Equal(t, "+OK", c.do("ACL", "SETUSER", "default", ">s3cret"))
 		w.pass(5 * time.Second)
-		assert.Contains(t, c.do("HEALTH", "FINDINGS"), "cannot ask other nodes for the password yet: it has no connection to "+w.servers[2].client)
+		assert.Contains(t, c.do("HEALTH", "FINDINGS"), "cannot require the password from other nodes yet: it has no "+
+			"connection to "+w.servers[2].client)
 		w.servers[2].start()
 		w.until(restWithin, w.unrest)
 		w.pass(3 * time.Second)
@@ -103,7 +104,7 @@ func TestScenarioAnUpgradeClosesTheClusterPort(t *testing.T) {
 		}
 		w.pass(5 * time.Second)
 		c := w.admin(t, w.servers[0], "s3cret")
-		assert.Regexp(t, `cluster-port-open.*critical.*the cluster has level 3`, c.do("HEALTH", "FINDINGS"))
+		assert.Regexp(t, `cluster-port-open.*critical.*the cluster is at feature level 3`, c.do("HEALTH", "FINDINGS"))
 		assert.Contains(t, warnings(w.servers[0]), "the cluster port is open: anybody")
 		require.Equal(t, "+OK", c.do("CLUSTER", "LEVEL", strconv.Itoa(topology.DoorLevel)))
 		w.pass(3 * time.Second)

@@ -21,15 +21,17 @@ func TestScenarioADeadServerIsAFinding(t *testing.T) {
 		dead, other := w.servers[0], w.talk(w.servers[1])
 		dead.crash(false)
 		w.until(10*time.Second, func() string {
-			if text := other.do("HEALTH", "FINDINGS"); !strings.Contains(text, dead.client+" does not answer: its process does not run; all keys can be used, but one more failure would stop some of them.") ||
-				!strings.Contains(text, "Start the node again") {
+			if text := other.do("HEALTH", "FINDINGS"); !strings.Contains(text, dead.client+" is not responding: its "+
+				"process does not run. All keys are available, but one more failure would make some of them "+
+				"unavailable.") ||
+				!strings.Contains(text, "Restart the node") {
 				return text
 			}
 			return ""
 		})
 		w.pass(2 * time.Minute)
 		assert.Equal(t, 1, strings.Count(other.do("HEALTH", "FINDINGS"), "meaning"))
-		assert.Regexp(t, `"election" "text" "10\.\S+ leads (shard|the shards) \S+ now, after \d+ ms without a leader\."`, other.do("HEALTH", "EVENTS", "-1"))
+		assert.Regexp(t, `"election" "text" "10\.\S+ now leads shards? \S+, after \d+ ms without a leader\."`, other.do("HEALTH", "EVENTS", "-1"))
 		dead.start()
 		w.until(restWithin, func() string { return strings.Trim(other.do("HEALTH", "FINDINGS"), "[]") })
 	})
@@ -44,7 +46,8 @@ func TestScenarioShardsWithoutLeaderAreAFinding(t *testing.T) {
 		last := w.talk(w.servers[2])
 		w.until(20*time.Second, func() string {
 			text := last.do("HEALTH", "FINDINGS")
-			if !strings.Contains(text, "nor write any key.") || strings.Count(text, "can use no key") != 2 {
+			if !strings.Contains(text, "cannot read or write any key.") || strings.Count(text,
+				"No keys are available") != 2 {
 				return text
 			}
 			return ""
@@ -84,7 +87,8 @@ func TestScenarioAMissingConnectionIsAFinding(t *testing.T) {
 		a, b := w.talk(w.servers[0]), w.talk(w.servers[1])
 		w.until(20*time.Second, func() string {
 			for i, c := range []*talk{b, a} {
-				if text := c.do("HEALTH", "FINDINGS"); !strings.Contains(text, "This server cannot connect to the node "+w.servers[i].client+", which answers others: timeout.") {
+				if text := c.do("HEALTH", "FINDINGS"); !strings.Contains(text, "This server cannot connect to node "+
+					w.servers[i].client+", although other nodes can: timeout.") {
 					return text
 				}
 			}

@@ -106,7 +106,7 @@ func (r *rollback) without(keys []string, file []byte) []string {
 }
 
 // callsForRecovery matches the findings that send the operator to --recover.
-var callsForRecovery = regexp.MustCompile("shard-without-leader|replica-held|only duva --recover reads them")
+var callsForRecovery = regexp.MustCompile("shard-without-leader|replica-held|only duva --recover can read")
 
 // missing returns the keys that the cluster does not serve, and that an operator who follows its findings does not get.
 func (r *rollback) missing() []string {

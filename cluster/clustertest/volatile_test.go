@@ -101,7 +101,7 @@ func TestScenarioAShardInMemoryReturnsEmpty(t *testing.T) { // cluster:I15
 				assert.Equal(t, "+OK", w.forwarded(survivor, "SET", "bar", "next"))
 				assert.Contains(t, w.emptied, "lost the majority")
 				assert.Contains(t, w.ask(survivor, "HEALTH", "FINDINGS"), "shard-emptied")
-				assert.Contains(t, w.ask(survivor, "HEALTH", "EVENTS", "100"), "all keys of")
+				assert.Contains(t, w.ask(survivor, "HEALTH", "EVENTS", "100"), "all keys in")
 				w.pass(time.Second)
 			})
 		})

@@ -28,7 +28,7 @@ const backupGrace = 5 * time.Minute
 
 func findFailedBackup(f *Facts, found func(string, string)) {
 	if f.Backups.Fault != "" {
-		found("", "The last attempt at a backup has failed: "+f.Backups.Fault+".")
+		found("", "The last backup attempt failed: "+f.Backups.Fault+".")
 	}
 }
 
@@ -38,15 +38,16 @@ func findOverdueBackup(f *Facts, found func(string, string)) {
 	switch {
 	case b.Every == 0, f.Now <= min(2*b.Every, backupGrace):
 	case b.File == "" && f.Now > 2*b.Every:
-		found("", fmt.Sprintf("This server finds no backup of its keys, although one is due every %v.", b.Every))
+		found("", fmt.Sprintf("This server cannot find a backup of its keys, although one is due every %v.", b.Every))
 	case b.File != "" && age > 2*b.Every+b.Took:
 		began := time.UnixMilli(b.Began).UTC().Format(time.DateTime)
-		found("", fmt.Sprintf("The last backup is from %s UTC, although one is due every %v.", began, b.Every))
+		found("", fmt.Sprintf("The last backup was taken at %s UTC, although one is due every %v.", began, b.Every))
 	}
 }
 
 func findSharedBackups(f *Facts, found func(string, string)) {
 	if f.Backups.Rival != "" {
-		found("", "Another server or cluster has written "+f.Backups.Rival+" to backup-to, so restore-from cannot choose.")
+		found("", "Another server or cluster has written "+f.Backups.Rival+" to the backup-to location, so "+
+			"restore-from cannot tell which backups to use.")
 	}
 }

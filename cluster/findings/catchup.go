@@ -20,13 +20,14 @@ type CatchUp struct {
 const longestStall = 30 * time.Second
 
 var catchUpStalled = rule{id: "catch-up-stalled", severity: Critical, rest: 2 * time.Second,
-	when:   "this node is behind its leaders, and has made no progress for 30 s",
-	advice: "Check the disk of this node and the network from the leaders to it. Stop no other node until it is ready.",
+	when: "this node is behind its leaders and has made no progress for 30 s",
+	advice: "Check this node's disk and its network connections to the leaders. Do not stop any other node until " +
+		"this one is ready.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Cluster == nil || f.Cluster.CatchUp.Stalled < longestStall {
 			return
 		}
 		c := &f.Cluster.CatchUp
-		found("", fmt.Sprintf("This node lacks %d entries, and has made no progress for %s.",
+		found("", fmt.Sprintf("This node is %d entries behind and has made no progress for %s.",
 			c.Entries, length(c.Stalled)))
 	}}

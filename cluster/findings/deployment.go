@@ -23,21 +23,23 @@ type Deployment struct {
 
 // fileUnusable waits, because a certificate and its key are replaced one after the other.
 var fileUnusable = rule{id: "file-unusable", severity: Warning, after: 10 * time.Second,
-	when:   "for 10 s, a file with settings, users, a secret or a certificate has been unusable",
-	advice: "Correct the file before you restart the server.",
+	when:   "a configuration, ACL, secret or certificate file has been unusable for 10 s",
+	advice: "Fix the file before you restart the server.",
 	find: func(f *Facts, found func(string, string)) {
 		if err := f.Deployment.StartFault; err != nil {
 			first, _, _ := strings.Cut(err.Error(), "\n")
-			found("settings", "The next start of this server would fail: "+first+".")
+			found("settings", "This server would fail to restart: "+first+".")
 		}
 		if err := f.Deployment.TLSFault; err != nil {
-			found("tls", "This server keeps its old certificate and CAs, but only until it restarts: "+err.Error()+".")
+			found("tls", "This server is still using its old certificate and CAs, but only until it restarts: "+
+				err.Error()+".")
 		}
 	}}
 
 var usersUnsaved = rule{id: "users-unsaved", severity: Warning, after: time.Minute,
-	when:   "for a minute, the users have differed from those in the settings file or aclfile",
-	advice: "Store them with CONFIG REWRITE or ACL SAVE. To use the file, send ACL LOAD or restart.",
+	when: "the ACL users have differed from the configuration file or aclfile for a minute",
+	advice: "Save the users with CONFIG REWRITE or ACL SAVE. To use the ones in the file instead, run ACL LOAD or " +
+		"restart the server.",
 	find: func(f *Facts, found func(string, string)) {
 		if name := f.Deployment.UnsavedUser; name != "" {
 			found("", fmt.Sprintf("A restart would add, delete or change the user %.100q.", name))
@@ -60,7 +62,7 @@ var usersIgnored = rule{id: "users-ignored", severity: Warning, after: time.Minu
 	}}
 
 func findChangedSecrets(f *Facts, found func(string, string)) {
-	const both = " has changed. This server accepts the new one, and until its restart the old one."
+	const both = " has changed. This server accepts the new one, and also accepts the old one until it restarts."
 	if f.Deployment.PasswordChanged {
 		found("requirepass", "The password in requirepass-file or DUVA_REQUIREPASS_FILE"+both)
 	}
@@ -70,20 +72,22 @@ func findChangedSecrets(f *Facts, found func(string, string)) {
 }
 
 var passwordIgnored = rule{id: "password-ignored", severity: Warning, after: 10 * time.Second,
-	when: "for 10 s, the user default has refused the password in requirepass-file, or would after a restart",
-	advice: "Send ACL SETUSER default >new, and <old when no client uses it. On a standalone server, " +
-		"then send CONFIG REWRITE or ACL SAVE. Or undo the change of the file.",
+	when: "for 10 s, the default user has not accepted the password in requirepass-file, or would not after a restart",
+	advice: "Run ACL SETUSER default >new to add the new password, and ACL SETUSER default <old once no client uses " +
+		"the old one. On a standalone server, follow with CONFIG REWRITE or ACL SAVE. Alternatively, revert the file.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Deployment.PasswordIgnored {
-			found("", "The password in the file of requirepass does not work, because the user default has another one.")
+			found("", "The password in requirepass-file does not work, because the default user has a different "+
+				"password.")
 		} else if f.Deployment.PasswordLost {
-			found("", "The password in the file of requirepass will not work after a restart, because the user "+
-				"default has been stored with another one.")
+			found("", "The password in requirepass-file will not work after a restart, because the default user was "+
+				"saved with a different password.")
 		}
 	}}
 
 func findRepeatedRestore(f *Facts, found func(string, string)) {
 	if f.Deployment.Restores && f.Cluster == nil && !f.Stores {
-		found("", "This server stores nothing, so each restart loads a backup, with the keys that were deleted since.")
+		found("", "This server has no persistence, so each restart loads a backup and brings back keys that have "+
+			"since been deleted.")
 	}
 }

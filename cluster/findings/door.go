@@ -8,18 +8,19 @@ type Door struct {
 }
 
 func findOpenPort(f *Facts, found func(string, string)) {
-	const open = "Anybody who reaches the cluster port of this server can join and read all keys"
+	const open = "Anyone who can reach this server's cluster port can join the cluster and read all keys"
 	switch {
 	case f.Cluster == nil:
 	case f.Cluster.Door.Unlocked != "":
-		found("", open+", because the server cannot ask other nodes for the password yet: "+f.Cluster.Door.Unlocked+".")
+		found("", open+", because the server cannot require the password from other nodes yet: "+
+			f.Cluster.Door.Unlocked+".")
 	case f.Cluster.Door.Unguarded && f.Protected:
-		found("", open+", because protected mode refuses only clients.")
+		found("", open+", because protected mode applies only to clients.")
 	}
 }
 
 func findUnencrypted(f *Facts, found func(string, string)) {
 	if f.Cluster != nil && f.Cluster.Door.Unencrypted != "" {
-		found("", "This server cannot demand TLS from other nodes yet: "+f.Cluster.Door.Unencrypted+".")
+		found("", "This server cannot require TLS from other nodes yet: "+f.Cluster.Door.Unencrypted+".")
 	}
 }

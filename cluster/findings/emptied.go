@@ -5,7 +5,7 @@ const EmptiedEvent = "emptied"
 
 func findEmptied(f *Facts, found func(string, string)) {
 	if f.Cluster != nil && f.Cluster.Emptied != "" {
-		found("", "Within the last 10 minutes, most nodes of "+f.Cluster.named(f.Cluster.Emptied)+
-			" have failed, and all keys there were lost.")
+		found("", "In the last 10 minutes, a majority of the nodes that hold "+f.Cluster.named(f.Cluster.Emptied)+
+			" failed, and all keys there were lost.")
 	}
 }

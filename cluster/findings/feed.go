@@ -17,10 +17,10 @@ type Feed struct {
 type FeedGap struct{ Subject, Meaning string }
 
 var feedGapRule = rule{id: "replica-may-lack-writes", severity: Warning,
-	when: "a Redis or Valkey follows this server, and clients have made writes that it may not know",
-	advice: "Before you move clients to the replica, check that its INFO has unexpected_error_replies:0, and compare " +
-		"the keys in question. After you have fixed the cause, send it REPLICAOF NO ONE, CONFIG RESETSTAT " +
-		"and REPLICAOF again.",
+	when: "Redis or Valkey is replicating from this server, and clients have made writes that it may not support",
+	advice: "Before you move clients to the replica, check that its INFO shows unexpected_error_replies:0, and " +
+		"compare the affected keys. Once you have fixed the cause, run REPLICAOF NO ONE, CONFIG RESETSTAT and " +
+		"REPLICAOF on the replica to sync it again.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Feed == nil {
 			return
@@ -31,20 +31,23 @@ var feedGapRule = rule{id: "replica-may-lack-writes", severity: Warning,
 	}}
 
 var feedFailureRule = rule{id: "replica-cannot-follow", severity: Warning,
-	when: "within the last minute, a Redis or Valkey has not completed its full sync, or was too slow for the writes",
-	advice: "Read the log of the replica. Redis must be 7.0 or later, 7.4 if hash fields have TTLs, and 8.8 after " +
-		"XNACK or XADD IDMP. It needs the modules for your JSON documents and Bloom filters, and as many " +
-		"databases as this server. If it is too slow, raise client-output-buffer-limit for replicas.",
+	when: "in the last minute, a Redis or Valkey replica failed to complete its full sync or could not keep up with " +
+		"writes",
+	advice: "Check the replica's log. Redis must be 7.0 or later (7.4 if hash fields have TTLs, 8.8 if you have used " +
+		"XNACK or XADD IDMP). It needs the modules for your JSON documents and Bloom filters, and as many databases " +
+		"as this server. If it is too slow, raise client-output-buffer-limit for replicas.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Feed != nil && f.Feed.Failed != "" {
-			found(f.Feed.Failed, "The replica "+f.Feed.Failed+" cannot follow this server: "+f.Feed.Cause+".")
+			found(f.Feed.Failed, "Replica "+f.Feed.Failed+" cannot replicate from this server: "+f.Feed.Cause+".")
 		}
 	}}
 
 var feedMemoryRule = rule{id: "replica-needs-more-memory", severity: Warning,
-	when: "a Redis or Valkey follows this server, and the keys take an eighth more memory without compression",
+	when: "Redis or Valkey is replicating from this server, and the keys need an eighth more memory without " +
+		"compression",
 	advice: "Before you promote the replica, make sure that its maxmemory is 0 or above the used_memory in its INFO, " +
-		"and that its machine has that much. A replica ignores maxmemory, and evicts keys only when it is promoted.",
+		"and that its machine has that much RAM. A replica ignores maxmemory, and starts evicting keys only when it " +
+		"is promoted.",
 	find: func(f *Facts, found func(string, string)) {
 		const mb = 1e6
 		if f.Feed == nil {
@@ -57,10 +60,11 @@ var feedMemoryRule = rule{id: "replica-needs-more-memory", severity: Warning,
 	}}
 
 var fenceRule = rule{id: "writes-stopped", severity: Warning,
-	when:   "min-replicas-to-write refuses all writes",
-	advice: "Move the clients to the new server, or send CONFIG SET min-replicas-to-write 0 to accept writes again.",
+	when:   "min-replicas-to-write is blocking all writes",
+	advice: "Move your clients to the new server, or run CONFIG SET min-replicas-to-write 0 to accept writes again.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Feed != nil && f.Feed.Fenced {
-			found("", "This server refuses all writes with NOREPLICAS, as it should after a switch to another server.")
+			found("", "This server is rejecting all writes with NOREPLICAS, which is expected after a cutover to "+
+				"another server.")
 		}
 	}}

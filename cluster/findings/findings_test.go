@@ -33,13 +33,13 @@ var causes = []struct {
 	cause       func(i int, f *Facts, s *Sample)
 }{
 	{"shard-without-leader", "0-3", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Leaderless: "0-3"} }},
-	{"shard-without-leader", "nor write any key.", func(_ int, f *Facts, _ *Sample) {
+	{"shard-without-leader", "cannot read or write any key.", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Leaderless: "0", Unled: 1, Shards: 1}
 	}},
-	{"copies-missing", "fewer copies of the keyspace", func(_ int, f *Facts, _ *Sample) {
+	{"copies-missing", "fewer replicas of the keyspace", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Incomplete: "0", Shards: 1}
 	}},
-	{"settings-differ", "backup-to is empty here, but b at n2; 2 nodes differ", func(_ int, f *Facts, _ *Sample) {
+	{"settings-differ", "backup-to is empty here but b on n2; 2 nodes differ", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Differences: []Difference{{"backup-to", "", "b", []string{"n2", "n3"}}}}
 	}},
 	{"separate-clusters", "locks: n2, n3.", func(_ int, f *Facts, _ *Sample) {
@@ -48,7 +48,7 @@ var causes = []struct {
 	{"join-names-stranger", "might join: n2.", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Rivals: Rivals{Strangers: []string{"n2"}}}
 	}},
-	{"join-refused", "It refuses this node: other secrets.", func(_ int, f *Facts, _ *Sample) {
+	{"join-refused", "It rejects this node: other secrets.", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Rivals: Rivals{Refusing: []Node{{"n2", "other secrets"}}}}
 	}},
 	{"replica-set-aside", "writes: set-aside/a.rdb.", func(_ int, f *Facts, _ *Sample) {
@@ -69,17 +69,22 @@ var causes = []struct {
 	{"replica-repaired", "shards 2", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Repairs: Repairs{Recent: "shards 2"}}
 	}},
-	{"shard-emptied", "most nodes of shard 2 have failed", func(_ int, f *Facts, _ *Sample) {
+	{"shard-emptied", "a majority of the nodes that hold shard 2 failed", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Emptied: "2"}
 	}},
-	{"node-dead", "n3:6379 does not answer; all keys can be used, but one more failure would stop some", func(_ int, f *Facts, _ *Sample) {
-		f.Cluster = &Cluster{Dead: []Node{{Address: "n3:6379"}}}
-	}},
-	{"node-apart", "to the node n3:6379, which answers others: refused.", func(_ int, f *Facts, _ *Sample) {
+	{"node-dead", "n3:6379 is not responding. All keys are available, but one more failure would make some",
+		func(_ int, f *Facts, _ *Sample) {
+			f.Cluster = &Cluster{Dead: []Node{{Address: "n3:6379"}}}
+		}},
+	{"node-apart", "to node n3:6379, although other nodes can: refused.", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Apart: []Node{{"n3:6379", "refused"}}}
 	}},
-	{"no-cluster", "no cluster yet: other secrets.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Waiting: "other secrets"} }},
-	{"copies-missing", "of shard 2 than wanted; all keys can be used, also if one", func(_ int, f *Facts, _ *Sample) {
+	{"no-cluster", "joined a cluster yet: other secrets.", func(_ int, f *Facts,
+		_ *Sample) {
+		f.Cluster = &Cluster{Waiting: "other secrets"}
+	}},
+	{"copies-missing", "of shard 2 than the replication factor requires. All keys are available, and will remain so " +
+		"if one", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Incomplete: "2", Spare: 1}
 	}},
 	{"leaders-fail", "have failed 4 times", func(i int, _ *Facts, s *Sample) {
@@ -87,41 +92,60 @@ var causes = []struct {
 			s[Elections] = 1
 		}
 	}},
-	{"zone-needed", "of the zone a would stop the shards 0-3,", func(_ int, f *Facts, _ *Sample) {
+	{"zone-needed", "of zone a would make shards 0-3 unavailable,", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Zones: Zones{Needed: []NeededZone{{"a", "0-3"}}}}
 	}},
-	{"zone-unknown", "of its own: n3:6379.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Zones: Zones{Without: []string{"n3:6379"}}} }},
+	{"zone-unknown", "separate zone: n3:6379.", func(_ int, f *Facts,
+		_ *Sample) {
+		f.Cluster = &Cluster{Zones: Zones{Without: []string{"n3:6379"}}}
+	}},
 	{"zone-unknown", "level is below 4", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Zones: Zones{Ignored: true}} }},
-	{"clock-wrong", "is 700 ms behind those", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Ahead: -700 * time.Millisecond} }},
+	{"clock-wrong", "is 700 ms behind the clocks", func(_ int, f *Facts,
+		_ *Sample) {
+		f.Cluster = &Cluster{Ahead: -700 * time.Millisecond}
+	}},
 	{"no-password", "delete all keys", func(_ int, f *Facts, _ *Sample) { f.Open = true }},
-	{"cluster-port-open", "for the password yet: level 3.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Door: Door{Unlocked: "level 3"}} }},
+	{"cluster-port-open", "the password from other nodes yet: level 3.", func(_ int, f *Facts,
+		_ *Sample) {
+		f.Cluster = &Cluster{Door: Door{Unlocked: "level 3"}}
+	}},
 	{"cluster-port-open", "protected mode", func(_ int, f *Facts, _ *Sample) { f.Protected, f.Cluster = true, &Cluster{Door: Door{Unguarded: true}} }},
 	{"cluster-unencrypted", "yet: level 3.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Door: Door{Unencrypted: "level 3"}} }},
-	{"memory-full", "refuses writes", func(_ int, _ *Facts, s *Sample) { s[Memory] = 1000 }},
+	{"memory-full", "rejecting writes", func(_ int, _ *Facts, s *Sample) { s[Memory] = 1000 }},
 	{"memory-full", "only keys with a TTL", func(_ int, f *Facts, s *Sample) {
 		f.Evicts, f.NoVictims, s[Memory] = true, true, 1000
 	}},
-	{"memory-nearly-full", "95 %", func(_ int, f *Facts, s *Sample) {
+	{"memory-nearly-full", "95%", func(_ int, f *Facts, s *Sample) {
 		f.Evicts, f.NoVictims, s[Memory] = true, true, 950
 	}},
-	{"writes-refused", "keeps refusing", func(i int, f *Facts, _ *Sample) { f.Refusals.Note(int64(i/8), f.Now) }},
+	{"writes-refused", "keeps rejecting", func(i int, f *Facts, _ *Sample) { f.Refusals.Note(int64(i/8), f.Now) }},
 	{"disk-stalled", "for 30 s", func(_ int, f *Facts, _ *Sample) { f.Disk.Flush = 30 * time.Second }},
-	{"memory-nearly-full", "95 % of maxmemory are in use, and the server refuses writes when it is full: in 66 s if", func(_ int, _ *Facts, s *Sample) { s[Memory] = 950 }},
+	{"memory-nearly-full", "95% of maxmemory is in use, and the server will reject writes when it is full. At the " +
+		"growth rate of the last 10 minutes, that will be in 66 s.", func(_ int, _ *Facts,
+		s *Sample) {
+		s[Memory] = 950
+	}},
 	{"hits-lost", "keys that clients still read", func(i int, f *Facts, s *Sample) {
 		f.Evicts, s[Evicted], s[Hits], s[Misses] = true, 100, 5000, 5000
 	}},
-	{"memory-unlimited", "75 % of the machine's memory", func(_ int, f *Facts, s *Sample) { f.MaxMemory, s[Resident] = 0, 0.75*(1<<30) }},
-	{"machine-too-small", "needs up to 1100 MB and has 1024 MB", func(_ int, f *Facts, s *Sample) {
+	{"memory-unlimited", "75% of the machine's memory", func(_ int, f *Facts, s *Sample) {
+		f.MaxMemory,
+			s[Resident] = 0, 0.75*(1<<30)
+	}},
+	{"machine-too-small", "needs up to 1100 MB of RAM but has 1024 MB", func(_ int, f *Facts, s *Sample) {
 		f.NeededRAM, s[Resident] = 1100<<20, 1000<<20
 	}},
-	{"backup-failed", "has failed: wrong key.", func(_ int, f *Facts, _ *Sample) { f.Backups.Fault = "wrong key" }},
-	{"backup-overdue", "finds no backup", func(_ int, f *Facts, _ *Sample) { f.Backups.File = "" }},
-	{"backup-overdue", "is from 1970-01-01", func(_ int, f *Facts, _ *Sample) { f.Backups.Began -= 2000 }},
+	{"backup-failed", "attempt failed: wrong key.", func(_ int, f *Facts, _ *Sample) { f.Backups.Fault = "wrong key" }},
+	{"backup-overdue", "cannot find a backup", func(_ int, f *Facts, _ *Sample) { f.Backups.File = "" }},
+	{"backup-overdue", "was taken at 1970-01-01", func(_ int, f *Facts, _ *Sample) { f.Backups.Began -= 2000 }},
 	{"secret-changed", "cluster-secret-file", func(_ int, f *Facts, _ *Sample) { f.Deployment.SecretChanged = true }},
 	{"secret-changed", "requirepass-file", func(_ int, f *Facts, _ *Sample) { f.Deployment.PasswordChanged = true }},
 	{"password-ignored", "does not work", func(_ int, f *Facts, _ *Sample) { f.Deployment.PasswordIgnored = true }},
 	{"password-ignored", "after a restart", func(_ int, f *Facts, _ *Sample) { f.Deployment.PasswordLost = true }},
-	{"file-unusable", "fail: a.", func(_ int, f *Facts, _ *Sample) { f.Deployment.StartFault = errors.New("a\nb") }},
+	{"file-unusable", "fail to restart: a.", func(_ int, f *Facts,
+		_ *Sample) {
+		f.Deployment.StartFault = errors.New("a\nb")
+	}},
 	{"users-unsaved", `"app"`, func(_ int, f *Facts, _ *Sample) { f.Deployment.UnsavedUser = "app" }},
 	{"users-ignored", `"app"`, func(_ int, f *Facts, _ *Sample) { f.Deployment.IgnoredUsers = `"app"` }},
 	{"node-removed", "because a.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Removed: "a"} }},
@@ -141,22 +165,34 @@ var causes = []struct {
 	{"restore-failed", "keys: no room.", func(_ int, f *Facts, _ *Sample) {
 		f.Backups.Restore = Restore{Began: 1, Problem: "no room"}
 	}},
-	{"restore-incomplete", "back: no room.", func(_ int, f *Facts, _ *Sample) {
+	{"restore-incomplete", "incomplete: no room.", func(_ int, f *Facts, _ *Sample) {
 		f.Backups.Restore = Restore{Began: 1, Ended: f.Date - 1, Problem: "no room"}
 	}},
 	{"dump-failed", "restart would lose", func(_ int, f *Facts, _ *Sample) { f.SaveFailed = true }},
-	{"files-deleted", "stored them anew", func(_ int, f *Facts, _ *Sample) { f.Disk.Deleted = true }},
+	{"files-deleted", "has recreated them", func(_ int, f *Facts, _ *Sample) { f.Disk.Deleted = true }},
 	{"files-missing", "no room", func(_ int, f *Facts, _ *Sample) { f.Disk = Disk{Deleted: true, Missing: "no room"} }},
-	{"disk-full", "the server refuses writes", func(_ int, f *Facts, s *Sample) { f.Disk.Full, s[DiskFree] = true, 1e6 }},
+	{"disk-full", "the server is rejecting writes", func(_ int, f *Facts, s *Sample) {
+		f.Disk.Full,
+			s[DiskFree] = true, 1e6
+	}},
 	{"disk-nearly-full", "only 100 MB", func(_ int, _ *Facts, s *Sample) { s[DiskFree] = 1e8 }},
 	{"disk-limits-compression", "needs 900 MB", func(_ int, f *Facts, _ *Sample) { f.Disk = Disk{Space: 3e8, Needed: 9e8} }},
-	{"disk-slow", "for up to 80 ms", func(_ int, _ *Facts, s *Sample) { s[Flush] = 80_000 }},
-	{"origin-down", "nor store writes: no answer.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Down: "no answer"}} }},
-	{"origin-unwritable", "a:* stores no writes: no right.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Unstored: "no right"}} }},
-	{"origin-depends", "old values of a:*: no match.", func(_ int, f *Facts, _ *Sample) {
+	{"disk-slow", "waiting up to 80 ms", func(_ int, _ *Facts, s *Sample) { s[Flush] = 80_000 }},
+	{"origin-down", "or written to it: no answer.", func(_ int, f *Facts,
+		_ *Sample) {
+		f.Origins = []Origin{{Pattern: "a:*", Down: "no answer"}}
+	}},
+	{"origin-unwritable", "a:* is not storing writes: no right.", func(_ int, f *Facts,
+		_ *Sample) {
+		f.Origins = []Origin{{Pattern: "a:*", Unstored: "no right"}}
+	}},
+	{"origin-depends", "stale values for a:*: no match.", func(_ int, f *Facts, _ *Sample) {
 		f.Origins = []Origin{{Pattern: "a:*", Depends: "no match"}}
 	}},
-	{"origin-refused", "keeps 3 of them", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Refused: 3}} }},
+	{"origin-refused", "kept 3 of them", func(_ int, f *Facts, _ *Sample) {
+		f.Origins = []Origin{{Pattern: "a:*",
+			Refused: 3}}
+	}},
 	{"origin-differs", `"a:1" differed`, func(_ int, f *Facts, _ *Sample) {
 		f.Origins = []Origin{{Pattern: "a:*", Differs: `"a:1"`}}
 	}},
@@ -164,34 +200,40 @@ var causes = []struct {
 		f.Origins = []Origin{{Pattern: "a:*", Invalidated: "it rains"}}
 	}},
 	{"origin-unfollowed", "all changes: no trigger.", func(_ int, f *Facts, _ *Sample) { f.Origins = []Origin{{Pattern: "a:*", Unfollowed: "no trigger"}} }},
-	{"no-room-for-copies", "copy of the shards 0-3", func(_ int, f *Facts, _ *Sample) {
+	{"no-room-for-copies", "replica of shards 0-3", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{Cramped: "0-3"}
 	}},
 	{"split-waits", "It waits.", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{WaitingSplit: "It waits."} }},
-	{"home-too-large", "take 60 %", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{HomeBytes: 600} }},
-	{"shards-cannot-split", "the shards 0-3", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Pinned: "0-3"} }},
-	{"catch-up-stalled", "lacks 7 entries", func(_ int, f *Facts, _ *Sample) {
+	{"home-too-large", "use 60%", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{HomeBytes: 600} }},
+	{"shards-cannot-split", "of shards 0-3", func(_ int, f *Facts, _ *Sample) { f.Cluster = &Cluster{Pinned: "0-3"} }},
+	{"catch-up-stalled", "is 7 entries behind", func(_ int, f *Facts, _ *Sample) {
 		f.Cluster = &Cluster{CatchUp: CatchUp{Entries: 7, Stalled: time.Minute}}
 	}},
-	{"replica-behind", "the last 50000", func(_ int, _ *Facts, s *Sample) { s[Behind] = 50_000 }},
+	{"replica-behind", "50000 entries behind", func(_ int, _ *Facts, s *Sample) { s[Behind] = 50_000 }},
 	{"certificate-ends", "expires in 240 h", func(_ int, f *Facts, _ *Sample) { f.Certificate = f.Date + 10*24*3600*1000 }},
 	{"certificate-ended", "refuse to connect", func(_ int, f *Facts, _ *Sample) { f.Certificate = f.Date - 1 }},
-	{"client-stuck", "client 7 at a:1 does not read: 5 MB have waited for it for 20 s", func(_ int, f *Facts, _ *Sample) { f.Stuck = Stuck{1, 7, "a:1", 5e6, 20 * time.Second} }},
+	{"client-stuck", "Client 7 at a:1 is not reading its replies: 5 MB have been waiting for 20 s", func(_ int,
+		f *Facts, _ *Sample) {
+		f.Stuck = Stuck{1, 7, "a:1", 5e6, 20 * time.Second}
+	}},
 	{"index-not-stemmed", `"dutch"`, func(_ int, f *Facts, _ *Sample) { f.Unstemmed = []Unstemmed{{"i", "dutch"}} }},
 	{"replica-may-lack-writes", "JSON", func(_ int, f *Facts, _ *Sample) { f.Feed.Gaps = []FeedGap{{"json", "JSON"}} }},
 	{"replica-needs-more-memory", "about 100 MB or more for the keys that take 30 MB",
 		func(_ int, f *Facts, _ *Sample) { f.Feed.KeyBytes, f.Feed.RawBytes = 30e6, 100e6 }},
-	{"replica-cannot-follow", "a:1 cannot follow", func(_ int, f *Facts, _ *Sample) { f.Feed.Failed = "a:1" }},
+	{"replica-cannot-follow", "a:1 cannot replicate", func(_ int, f *Facts, _ *Sample) { f.Feed.Failed = "a:1" }},
 	{"writes-stopped", "NOREPLICAS", func(_ int, f *Facts, _ *Sample) { f.Feed.Fenced = true }},
 	{"slow-command", "keys took 200 ms", func(_ int, f *Facts, _ *Sample) { f.Slow = SlowCommand{"keys", 200 * time.Millisecond} }},
-	{"hot-key", `30 % of all calls are for the key "a"`, func(_ int, f *Facts, _ *Sample) { f.Hot = HotKey{Key: "a", Share: 0.3} }},
-	{"processor-starved", "for up to 80 ms", func(i int, _ *Facts, s *Sample) {
+	{"hot-key", `30% of all commands are for the key "a"`, func(_ int, f *Facts, _ *Sample) { f.Hot = HotKey{Key: "a", Share: 0.3} }},
+	{"processor-starved", "wait up to 80 ms", func(i int, _ *Facts, s *Sample) {
 		if i%10 == 0 {
 			s[Late] = 80
 		}
 	}},
 	{"clients-nearly-full", "950 of 1000", func(_ int, _ *Facts, s *Sample) { s[Clients] = 950 }},
-	{"short-connections", "clients connect each second", func(_ int, _ *Facts, s *Sample) { s[Accepted], s[Calls] = 200, 1000 }},
+	{"short-connections", "clients connect every second", func(_ int, _ *Facts, s *Sample) {
+		s[Accepted],
+			s[Calls] = 200, 1000
+	}},
 }
 
 func TestEachFindingAppearsOnceForItsCause(t *testing.T) {

@@ -37,29 +37,30 @@ func findFullMemory(f *Facts, found func(string, string)) {
 	switch {
 	case !f.memoryFull():
 	case f.Evicts:
-		found("", "The server refuses writes, because its memory is full, and it has no key to evict: "+
-			"a volatile maxmemory-policy evicts only keys with a TTL.")
+		found("", "The server is rejecting writes because its memory is full and no key can be evicted: a volatile "+
+			"maxmemory-policy evicts only keys with a TTL.")
 	default:
-		found("", "The server refuses writes, because its memory is full.")
+		found("", "The server is rejecting writes because its memory is full.")
 	}
 }
 
 // writesRefused waits for longer than refusalTerm, so that a single command cannot cause it.
 var writesRefused = rule{id: "writes-refused", severity: Critical, memory: true, after: refusalTerm + 5*time.Second,
-	when: "clients keep receiving the error OOM, although this server has free memory or keys to evict",
-	advice: "Raise maxmemory on all nodes, because each replica needs room for a write, or write smaller values. " +
-		"INFO commandstats shows the rejected commands.",
+	when: "clients keep getting OOM errors, although this server has free memory or keys to evict",
+	advice: "Raise maxmemory on all nodes, since every replica needs room for a write, or write smaller values. INFO " +
+		"commandstats shows which commands were rejected.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.refuses() && !f.memoryFull() {
-			found("", "The server keeps refusing commands for which it or another node has too little memory.")
+			found("", "The server keeps rejecting commands because it or another node does not have enough memory "+
+				"for them.")
 		}
 	}}
 
 var diskStalled = rule{id: "disk-stalled", severity: Critical, rest: 5 * time.Second,
-	when:   "the log has waited for its disk for 20 s",
-	advice: "Repair the disk or network volume that has the directory dir: the server then continues by itself.",
+	when:   "the write-ahead log has been waiting for the disk for 20 s",
+	advice: "Fix the disk or network volume that holds the data directory (dir). The server resumes automatically.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Disk.Flush >= stalledDisk {
-			found("", "The disk has not answered for "+length(f.Disk.Flush)+", so this server stores no writes.")
+			found("", "The disk has not responded for "+length(f.Disk.Flush)+", so this server cannot store writes.")
 		}
 	}}

@@ -19,9 +19,10 @@ type Repairs struct {
 const mostNameBytes = 300
 
 var replicaSetAside = rule{id: "replica-set-aside", severity: Critical,
-	when: "this node has saved a replica to set-aside in dir, because the cluster may lack some of its writes",
-	advice: "If nodes were restored from older disks, upload the RDB files to /api/restore?skip: see the page " +
-		"Recover of the manual. This finding ends when you delete the files.",
+	when: "this node saved a replica to the set-aside folder in dir, because the cluster may be missing some of its " +
+		"writes",
+	advice: "If nodes were restored from older disks, upload the RDB files to /api/restore?skip (see recover.md in " +
+		"the manual). Delete the files to clear this finding.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Cluster == nil || f.Cluster.Repairs.SetAside == "" {
 			return
@@ -30,52 +31,56 @@ var replicaSetAside = rule{id: "replica-set-aside", severity: Critical,
 		if len(names) > mostNameBytes {
 			names = names[:mostNameBytes] + ".."
 		}
-		meaning := "These files in dir may have the only copy of acknowledged writes: " + names + "."
+		meaning := "These files in the data directory may hold the only copy of acknowledged writes: " + names + "."
 		if stranded := f.Cluster.Repairs.Stranded; stranded != "" {
-			meaning += " So may the unused replicas of " + stranded + ": only duva --recover reads them."
+			meaning += " The same applies to the unused replicas of " + stranded + ", which only duva --recover can " +
+				"read."
 		}
 		found("", meaning)
 	}}
 
 var replicaHeld = rule{id: "replica-held", severity: Critical,
-	when: "a replica on this node may have writes that the cluster lacks, and cannot be saved to set-aside in dir",
-	advice: "Make room in dir for 2.2 times the keys of this node and 64 MB. Or stop the node, move its dir away, " +
-		"start it with an empty one, and get the keys with duva --recover: see the page Recover of the manual.",
+	when: "a replica on this node may hold writes that the cluster is missing, and cannot be saved to the set-aside " +
+		"folder in dir",
+	advice: "Free up space in the data directory (dir): 2.2 times the size of this node's keys, plus 64 MB. " +
+		"Alternatively, stop the node, move its data directory elsewhere, start it with an empty one, and extract " +
+		"the keys with duva --recover (see recover.md in the manual).",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Cluster != nil && f.Cluster.Repairs.Held != "" {
-			found("", "This node may have the only copy of acknowledged writes, so it does not replace its "+
-				"replicas of "+f.Cluster.Repairs.Held+".")
+			found("", "This node may hold the only copy of acknowledged writes, so it will not replace its replicas "+
+				"of "+f.Cluster.Repairs.Held+".")
 		}
 	}}
 
 var replicasDiffer = rule{id: "replicas-differ", severity: Critical,
-	when: "the replicas of a shard have different keys, and no majority of them agrees",
-	advice: "Start the nodes that do not answer. If all run, send SAVE to each and compare the RDB files. " +
-		"Then replace the wrong nodes one at a time, as after the loss of a disk.",
+	when: "a shard's replicas hold different data, and no majority of them agrees",
+	advice: "Start any nodes that are not responding. If all are running, run SAVE on each and compare the RDB " +
+		"files. Then replace the nodes with wrong data one at a time, as you would after a disk failure.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Cluster != nil && f.Cluster.Repairs.Disputed != "" {
-			found("", "Replicas differ, and none is repaired, because no majority agrees. "+
-				"Clients may read wrong values from "+f.Cluster.Repairs.Disputed+".")
+			found("", "Replicas have diverged and cannot be repaired, because no majority agrees. Clients may read "+
+				"wrong values from "+f.Cluster.Repairs.Disputed+".")
 		}
 	}}
 
 var replicaOutvoted = rule{id: "replica-outvoted", severity: Warning,
-	when: "a replica on this node differs from the majority, and waits to be rebuilt",
-	advice: "Stop no node meanwhile. Repeated repairs wait for up to 30 minutes, and all need room on the disks. " +
-		"If this recurs, replace the machine.",
+	when: "a replica on this node differs from the majority and is waiting to be rebuilt",
+	advice: "Do not stop any node until the rebuild is done. A rebuild needs free disk space, and a repeated one is " +
+		"delayed by up to 30 minutes. If this keeps happening, replace the machine.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Cluster != nil && f.Cluster.Repairs.Outvoted != "" {
-			found("", "Until they are rebuilt, no client uses this node's replicas of "+f.Cluster.Repairs.Outvoted+".")
+			found("", "This node's replicas of "+f.Cluster.Repairs.Outvoted+" differ from the majority, and will not "+
+				"serve clients until they are rebuilt.")
 		}
 	}}
 
 var replicaRepaired = rule{id: "replica-repaired", severity: Warning,
-	when: "a replica on this node has differed from the majority, and was rebuilt within an hour",
-	advice: "Test the memory of this machine. If it is sound, report a bug. " +
-		"The directory outvoted in dir has the old content if there was room; delete it afterwards.",
+	when: "a replica on this node differed from the majority and was rebuilt in the last hour",
+	advice: "Test this machine's RAM. If it passes, report a bug. If there was enough disk space, the old data is in " +
+		"the outvoted folder in dir; delete it when you are done.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Cluster != nil && f.Cluster.Repairs.Recent != "" {
-			found("", "This node has rebuilt its replicas of "+f.Cluster.Repairs.Recent+
-				", which differed from the majority. Its clients may have read wrong values before.")
+			found("", "This node rebuilt its replicas of "+f.Cluster.Repairs.Recent+
+				", which differed from the majority. Its clients may have read wrong values before the rebuild.")
 		}
 	}}

@@ -31,12 +31,12 @@ const restoreTerm = 24 * time.Hour
 
 func findFailedRestore(f *Facts, found func(string, string)) {
 	if r := f.Backups.Restore; r.Running() && r.Problem != "" {
-		found("", "The cluster serves no clients, because it cannot restore its keys: "+r.Problem+".")
+		found("", "The cluster is not serving clients, because it cannot restore its keys: "+r.Problem+".")
 	}
 }
 
 func findIncompleteRestore(f *Facts, found func(string, string)) {
 	if r := f.Backups.Restore; r.Ended != 0 && r.Problem != "" && f.Date-r.Ended < restoreTerm.Milliseconds() {
-		found("", "The restore may not have brought everything back: "+r.Problem+".")
+		found("", "The restore may be incomplete: "+r.Problem+".")
 	}
 }

@@ -116,7 +116,7 @@ func (c *Cluster) named(shards string) string {
 	case c.Shards == 1:
 		return "the keyspace"
 	case strings.ContainsAny(shards, ",-"):
-		return "the shards " + shards
+		return "shards " + shards
 	}
 	return "shard " + shards
 }
@@ -191,125 +191,145 @@ const (
 // rules is the table of all findings.
 var rules = []rule{
 	{id: "shard-without-leader", severity: Critical, after: 5 * time.Second, rest: 2 * time.Second,
-		when:   "a shard has had no leader for 5 s",
-		advice: "Start the nodes that do not answer, or repair the network: a majority of the nodes that hold a shard must run and reach each other. If they are lost for good, stop the others, and get their keys with duva --recover: see the page Recover of the manual.",
+		when: "a shard has had no leader for 5 s",
+		advice: "Start the unreachable nodes or fix the network: a majority of each shard's nodes must be running " +
+			"and able to reach each other. If they are permanently lost, stop the remaining nodes and extract their " +
+			"keys with duva --recover (see recover.md in the manual).",
 		find: func(f *Facts, found func(string, string)) {
 			switch c := f.Cluster; {
 			case c == nil || c.Leaderless == "":
 			case c.stopped():
-				found("", "This server knows no leader, so its clients can neither read nor write any key.")
+				found("", "This server does not know of any leader, so its clients cannot read or write any key.")
 			default:
-				found("", "This server knows no leader of "+c.named(c.Leaderless)+
-					", so its clients can neither read nor write the keys there.")
+				found("", "This server does not know of a leader for "+c.named(c.Leaderless)+
+					", so its clients cannot read or write the keys there.")
 			}
 		}},
 	{id: "no-cluster", severity: Critical, after: 10 * time.Second,
-		when: "the server has belonged to no cluster for 10 s after its start",
-		advice: "Start the servers that form the cluster, open their cluster ports to each other, and give all the same cluster-secret-file." +
+		when: "the server has not joined a cluster 10 s after startup",
+		advice: "Start all of the cluster's nodes, make sure that they can reach each other's cluster ports, and " +
+			"give them the same cluster-secret-file." +
 			unlessMostAreLost,
 		find: func(f *Facts, found func(string, string)) {
 			if f.Cluster != nil && f.Cluster.Waiting != "" {
-				found("", "This server refuses commands, because it belongs to no cluster yet: "+f.Cluster.Waiting+".")
+				found("", "This server is rejecting commands because it has not joined a cluster yet: "+
+					f.Cluster.Waiting+".")
 			}
 		}},
 	separateClusters, joinNamesStranger, joinRefused, refusedAlone, nodeRemoved, settingsDiffer,
 	replicaSetAside, replicaHeld, replicasDiffer, replicaOutvoted, replicaRepaired,
 	{id: "shard-emptied", severity: Warning, find: findEmptied,
-		when:   "with storage memory, a shard has lost the majority of its nodes and all its keys within 10 minutes",
-		advice: "Expect misses, and that locks and counters are gone. To avoid this, restart one node at a time, and wait for its /readyz before the next."},
+		when: "with storage memory, a shard lost its quorum and all its keys in the last 10 minutes",
+		advice: "Expect cache misses, and lost locks and counters. To avoid this, restart one node at a time, and " +
+			"wait for its /readyz to succeed before you restart the next."},
 	{id: "index-not-stemmed", severity: Warning, find: findUnstemmed,
-		when:   "a search index has texts in a language other than English",
-		advice: "Search for prefixes such as kind*, or stem the words in the application. NOSTEM on the fields ends this finding."},
+		when: "a search index contains text in a language other than English",
+		advice: "Search by prefix, such as kind*, or stem the words in your application. Set NOSTEM on the fields to " +
+			"clear this finding."},
 	{id: "node-dead", severity: Warning, after: 2 * time.Second, rest: 2 * time.Second,
-		when: "a member of the cluster does not answer",
-		advice: "Start the node again, or repair the fault that the sentence names; if the node is lost, add a new one and send CLUSTER FORGET with the id of the old one." +
+		when: "a cluster member is not responding",
+		advice: "Restart the node, or fix the reported problem. If the node is permanently lost, add a new one and " +
+			"run CLUSTER FORGET with the old node's ID." +
 			unlessMostAreLost,
 		find: func(f *Facts, found func(string, string)) {
 			if f.Cluster == nil {
 				return
 			}
 			for _, n := range f.Cluster.Dead {
-				found(n.Address, "The node "+n.Address+" does not answer"+n.because()+"; "+survives(f.Cluster)+".")
+				found(n.Address, "Node "+n.Address+" is not responding"+n.because()+". "+survives(f.Cluster)+".")
 			}
 		}},
 	{id: "node-apart", severity: Warning, after: 5 * time.Second, rest: 2 * time.Second,
-		when:   "a member answers others, but this server has had no connection to it for 5 s",
-		advice: "Repair the network between the two machines, and open the cluster port of both for TCP.",
+		when:   "this server has been unable to connect for 5 s to a member that other nodes can reach",
+		advice: "Fix the network between the two machines, and allow TCP traffic to the cluster port on both.",
 		find: func(f *Facts, found func(string, string)) {
 			if f.Cluster == nil {
 				return
 			}
 			for _, n := range f.Cluster.Apart {
-				found(n.Address, "This server cannot connect to the node "+n.Address+", which answers others"+n.because()+".")
+				found(n.Address, "This server cannot connect to node "+n.Address+", although other nodes can"+
+					n.because()+".")
 			}
 		}},
 	{id: "leaders-fail", severity: Warning, rest: 5 * time.Minute,
-		when:   "leaders of shards have failed 4 times within 10 minutes",
-		advice: "Look into HEALTH EVENTS for the node that loses its shards again and again, and into its log: it may restart, or its network, disk or CPU may fail for a moment.",
+		when: "shard leaders have failed 4 times in 10 minutes",
+		advice: "Use HEALTH EVENTS to find the node that keeps losing leadership, and read its server log. It may be " +
+			"restarting, or its network, disk or CPU may be stalling.",
 		find: func(f *Facts, found func(string, string)) {
 			if n := f.failures(); n >= manyFailures {
-				found("", fmt.Sprintf("Leaders of shards have failed %d times in the last 10 minutes, and their clients had to wait for new ones.", n))
+				found("", fmt.Sprintf("Shard leaders have failed %d times in the last 10 minutes, and clients had to "+
+					"wait for new leaders to be elected.", n))
 			}
 		}},
 	{id: "copies-missing", severity: Warning, after: time.Minute, rest: 5 * time.Second,
-		when:    "all nodes answer, but a shard has had fewer replicas than wanted for a minute, or since CLUSTER FORGET",
+		when:    "all nodes are responding, but a shard has had too few replicas for a minute, or since CLUSTER FORGET",
 		certain: func(f *Facts) bool { return f.Cluster.Shrunk },
-		advice:  "Add nodes, or lower the number of replicas with CLUSTER FACTOR; CLUSTER MOVES shows those that are being made.",
+		advice: "Add nodes, or lower the replication factor with CLUSTER FACTOR. CLUSTER MOVES shows the replicas " +
+			"that are being created.",
 		find: func(f *Facts, found func(string, string)) {
 			if c := f.Cluster; c != nil && c.Incomplete != "" && len(c.Dead) == 0 {
-				found("", "There are fewer copies of "+c.named(c.Incomplete)+" than wanted; "+survives(c)+".")
+				found("", "There are fewer replicas of "+c.named(c.Incomplete)+" than the replication factor "+
+					"requires. "+survives(c)+".")
 			}
 		}},
 	{id: "zone-needed", severity: Warning, after: time.Minute, rest: 5 * time.Second,
-		when:   "for a minute, one availability zone has had most votes of a shard",
-		advice: "Run nodes in at least three zones, with a replication factor of 3; a factor of 5 needs two nodes in two of the zones.",
-		find:   findNeededZones},
+		when: "one availability zone has held a majority of a shard's voting replicas for a minute",
+		advice: "Run nodes in at least three zones, with a replication factor of 3. With a factor of 5, two of the " +
+			"zones need two nodes each.",
+		find: findNeededZones},
 	{id: "zone-unknown", severity: Warning, after: time.Minute, rest: 5 * time.Second,
-		when:   "for a minute, some nodes have had an availability-zone, and the cluster has not known that of each node",
-		advice: "Set availability-zone on all nodes. After an upgrade, raise CLUSTER LEVEL.",
+		when: "for a minute, some nodes have had an availability-zone, but the cluster has not known every node's " +
+			"zone",
+		advice: "Set availability-zone on every node. After an upgrade, raise the feature level with CLUSTER LEVEL.",
 		find:   findUnknownZones},
 	{id: "clock-wrong", severity: Warning, after: 5 * time.Second, rest: 5 * time.Second,
-		when:   "the clock differs from those of most members by 500 ms",
-		advice: "Let a time service such as chrony set the clock of this machine.",
+		when:   "this server's clock differs from most other members' clocks by more than 500 ms",
+		advice: "Synchronize this machine's clock with an NTP service such as chrony.",
 		find: func(f *Facts, found func(string, string)) {
 			if f.Cluster != nil && f.Cluster.Ahead.Abs() > wrongClock {
 				side := "ahead of"
 				if f.Cluster.Ahead < 0 {
 					side = "behind"
 				}
-				found("", "The clock of this server is "+length(f.Cluster.Ahead.Abs())+" "+side+" those of most other members, so keys expire by theirs.")
+				found("", "This server's clock is "+length(f.Cluster.Ahead.Abs())+" "+side+" the clocks of most "+
+					"other members, so keys expire according to their time.")
 			}
 		}},
 	{id: "no-password", severity: Warning,
-		when:   "protected-mode is off, no password is set, and the server listens on more than the loopback address",
+		when:   "protected-mode is off, no password is set, and the server listens on a non-loopback address",
 		advice: "Set a password with CONFIG SET requirepass, or turn protected-mode on.",
 		find: func(f *Facts, found func(string, string)) {
 			if f.Open {
-				found("", "Anybody who reaches the port of this server can read and delete all keys.")
+				found("", "Anyone who can reach this server's port can read and delete all keys.")
 			}
 		}},
 	{id: "cluster-port-open", severity: Critical, after: 3 * time.Second, find: findOpenPort,
-		when:   "clients need a password, or protected mode refuses them, but other nodes need neither a password nor a secret",
-		advice: "With a password, upgrade and start all nodes, and raise CLUSTER LEVEL. Without one, set it on all nodes. Or give all nodes the same cluster-secret-file."},
+		when: "clients must authenticate or are rejected by protected mode, but other nodes need no password or " +
+			"secret",
+		advice: "If you have set a password, upgrade and start all nodes, then raise CLUSTER LEVEL. If not, set one " +
+			"on every node. Alternatively, give all nodes the same cluster-secret-file."},
 	{id: "cluster-unencrypted", severity: Warning, after: 3 * time.Second, find: findUnencrypted,
-		when:   "tls-cluster is set, but the server still talks to other nodes without TLS",
-		advice: "Start all nodes with tls-cluster and certificates of the same CA. After an upgrade, raise CLUSTER LEVEL."},
+		when: "tls-cluster is set, but the server still talks to other nodes without TLS",
+		advice: "Start all nodes with tls-cluster and certificates from the same CA. After an upgrade, raise the " +
+			"feature level with CLUSTER LEVEL."},
 	{id: "memory-full", severity: Critical, memory: true, rest: 5 * time.Second,
-		when:   "maxmemory is reached, and no key may be evicted: the policy is noeviction, or needs keys with a TTL",
+		when: "maxmemory is reached and no key can be evicted, because the policy is noeviction or only evicts " +
+			"keys with a TTL",
 		advice: "Raise maxmemory, delete keys, or choose a maxmemory-policy that evicts keys.",
 		find:   findFullMemory},
 	writesRefused,
 	{id: "memory-nearly-full", severity: Warning, memory: true, after: 10 * time.Second, rest: time.Minute,
-		when:   "more than 90 % of maxmemory are in use, and no key may be evicted",
+		when:   "more than 90% of maxmemory is in use and no key can be evicted",
 		advice: "Raise maxmemory, delete keys, or choose a maxmemory-policy that evicts keys.",
 		find: func(f *Facts, found func(string, string)) {
 			if share := f.memory(); !f.canEvict() && share > nearlyFull && !f.memoryFull() {
-				found("", fmt.Sprintf("%.0f %% of maxmemory are in use, and the server refuses writes when it is full%s.", math.Floor(share*100), f.untilFull()))
+				found("", fmt.Sprintf("%.0f%% of maxmemory is in use, and the server will reject writes when it is "+
+					"full.%s", math.Floor(share*100), f.untilFull()))
 			}
 		}},
 	{id: "hits-lost", severity: Warning, memory: true, after: time.Minute, rest: time.Minute,
-		when:   "keys are evicted, and the hit rate has fallen by 5 points within 10 minutes",
-		advice: "Raise maxmemory, or give keys of little use a shorter time to live.",
+		when:   "keys are being evicted, and the hit rate has dropped by 5 percentage points in 10 minutes",
+		advice: "Raise maxmemory, or give less useful keys a shorter TTL.",
 		find: func(f *Facts, found func(string, string)) {
 			if !f.Evicts || f.mean(Evicted, minute) == 0 {
 				return
@@ -317,52 +337,59 @@ var rules = []rule{
 			before, enough := f.hitRate(trendSeconds, trendSeconds/2)
 			now, still := f.hitRate(trendSeconds/2, 0)
 			if enough && still && before-now >= hitsLost {
-				found("", fmt.Sprintf("The server evicts keys that clients still read: %.0f %% of the reads find their key, and %.0f %% did before.", now*100, before*100))
+				found("", fmt.Sprintf("The server is evicting keys that clients still read: the hit rate is %.0f%%, "+
+					"down from %.0f%%.", now*100, before*100))
 			}
 		}},
 	{id: "memory-unlimited", severity: Warning, memory: true, rest: time.Minute,
-		when:   "maxmemory is not set, and the process uses more than 70 % of the machine's memory",
-		advice: "Set maxmemory to some 70 % of the memory that this server may use.",
+		when:   "maxmemory is not set, and the process uses more than 70% of the machine's memory",
+		advice: "Set maxmemory to about 70% of the memory available to this server.",
 		find: func(f *Facts, found func(string, string)) {
 			if used := f.value(Resident); f.MaxMemory == 0 && f.Machine > 0 && used > mostMachine*float64(f.Machine) {
-				found("", fmt.Sprintf("The server uses %.0f %% of the machine's memory and has no limit, so the system may kill it.", 100*used/float64(f.Machine)))
+				found("", fmt.Sprintf("The server is using %.0f%% of the machine's memory and has no limit, so the "+
+					"operating system may kill it.", 100*used/float64(f.Machine)))
 			}
 		}},
 	machineTooSmall,
 	{id: "backup-failed", severity: Warning, find: findFailedBackup,
-		when:   "the last attempt to find, take or prune scheduled backups failed",
-		advice: "Remove the cause, and the server tries again by itself; duva --check tests backup-to and its key."},
+		when: "the last attempt to find, take or prune scheduled backups failed",
+		advice: "Fix the reported problem; the server retries automatically. Run duva --check to test backup-to and " +
+			"its key."},
 	{id: "backup-overdue", severity: Warning, find: findOverdueBackup,
-		when:   "there has been no backup for twice the time of backup-every",
-		advice: "Look for the finding backup-failed on all nodes, and give them the same backup-to, which they must share."},
+		when: "no backup has been taken for twice the backup-every interval",
+		advice: "Check every node for the backup-failed finding, and make sure that backup-to points to the same " +
+			"shared location on all of them."},
 	{id: "secret-changed", severity: Warning, find: findChangedSecrets,
-		when: "the file with the password or the cluster's secret has changed, and the old one still works",
-		advice: "Give a new password to the applications, and then restart the nodes one at a time. " +
-			"If the user default has the old one as its own, remove it with ACL SETUSER. " +
-			"If Argo CD or helm template has drawn it, set auth.existingSecret in the chart."},
+		when: "the password file or cluster secret file has changed, and the old value still works",
+		advice: "If the password changed, update your applications first. Then restart the nodes one at a time. If " +
+			"the default user also has the old password in its ACL rules, remove it with ACL SETUSER. If Argo CD or " +
+			"helm template generated the new value, set auth.existingSecret in the chart."},
 	passwordIgnored, fileUnusable, usersUnsaved, usersIgnored,
 	{id: "restore-repeats", severity: Warning, find: findRepeatedRestore,
-		when: "a standalone server has restore-from or its RDB file, but neither a log nor save points",
-		advice: "To restart empty, remove restore-from (backup.restoreFrom in the chart), and delete dump.rdb in dir, " +
-			"or the file that dbfilename names. To keep the keys, send CONFIG SET appendonly yes, and add that " +
-			"setting to the file or the flags."},
+		when: "a standalone server has restore-from or its RDB file, but no write-ahead log or save points",
+		advice: "To restart empty, remove restore-from (backup.restoreFrom in the chart) and delete the RDB file in " +
+			"dir (dbfilename, by default dump.rdb). To keep the keys, run CONFIG SET appendonly yes, and add that " +
+			"setting to the configuration file or flags."},
 	{id: "backup-shared", severity: Warning, find: findSharedBackups,
-		when:   "another server or cluster writes its backups to the same place",
-		advice: "Give each server or cluster a directory or prefix of its own, and move the other backups there."},
+		when:   "another server or cluster writes its backups to the same location",
+		advice: "Give each server or cluster its own directory or prefix, and move the other backups there."},
 	{id: "restore-failed", severity: Critical, find: findFailedRestore,
-		when:   "a new cluster cannot restore its backup or RDB file",
-		advice: "Remove the cause, for example with CONFIG SET maxmemory on each node. The restore begins again by itself."},
+		when: "a new cluster cannot restore its backup or RDB file",
+		advice: "Fix the reported problem, for example with CONFIG SET maxmemory on every node. The restore is " +
+			"retried automatically."},
 	{id: "restore-incomplete", severity: Warning, find: findIncompleteRestore,
-		when:   "in the last day, a restore at the start has evicted keys, left something out, or passed over a larger backup",
-		advice: "If you need the missing keys, make room for them and send their backup to /api/restore?skip."},
+		when:   "in the last day, a restore at startup evicted keys, left something out, or skipped a larger backup",
+		advice: "If you need the missing keys, make room for them and upload their backup to /api/restore?skip."},
 	{id: "dump-failed", severity: Critical,
-		when:   "the last save of the RDB file failed",
-		advice: "Free space on the disk or correct the rights of the directory (the log names the reason), and send BGSAVE.",
+		when: "the last attempt to save the RDB file failed",
+		advice: "Free up disk space or fix the directory's permissions (the server log has the cause), then run " +
+			"BGSAVE.",
 		find: func(f *Facts, found func(string, string)) {
 			if f.SaveFailed {
-				meaning := "The last dump failed, so a restart would lose the changes since the one before"
+				meaning := "The last RDB save failed, so a restart would lose all changes since the previous save"
 				if f.Guarded {
-					meaning += ", and the server refuses writes until a dump succeeds (stop-writes-on-bgsave-error)"
+					meaning += ", and the server is rejecting writes until a save succeeds " +
+						"(stop-writes-on-bgsave-error)"
 				}
 				found("", meaning+".")
 			}
@@ -370,93 +397,104 @@ var rules = []rule{
 	filesDeleted,
 	filesMissing,
 	{id: "disk-full", severity: Critical, rest: 5 * time.Second,
-		when:   "the disk has no room for the log",
-		advice: "Free space on the disk that has the directory dir, or enlarge it: the server then continues by itself.",
+		when: "the disk has no space left for the write-ahead log",
+		advice: "Free up space on the disk that holds the data directory (dir), or enlarge it. The server resumes " +
+			"automatically.",
 		find: func(f *Facts, found func(string, string)) {
 			switch {
 			case !f.Disk.Full:
 			case f.Cluster != nil:
-				found("", "The disk is full, so this server stores no writes, and leaves its keys to other nodes.")
+				found("", "The disk is full, so this server cannot store writes and leaves its keys to other nodes.")
 			default:
-				found("", "The disk is full, so the server refuses writes.")
+				found("", "The disk is full, so the server is rejecting writes.")
 			}
 		}},
 	{id: "disk-nearly-full", severity: Warning, after: 10 * time.Second, rest: time.Minute,
 		when:   "the disk has less free space than two RDB files may need, or less than 256 MB",
-		advice: "Free space on the disk that has the directory dir, or enlarge it.",
+		advice: "Free up space on the disk that holds the data directory (dir), or enlarge it.",
 		find: func(f *Facts, found func(string, string)) {
 			free, raw := f.value(DiskFree), f.value(Memory)+float64(f.Disk.Saved)
 			if f.Stores && !f.Disk.Full && free > 0 && free < max(leastDisk, 2*raw) {
-				found("", fmt.Sprintf("The disk has only %.0f MB of free space, so the server may soon fail to store the keys.", free/1e6))
+				found("", fmt.Sprintf("The disk has only %.0f MB free, so the server may soon be unable to save its "+
+					"data.", free/1e6))
 			}
 		}},
 	{id: "disk-limits-compression", severity: Warning, rest: time.Minute,
-		when:   "below level 10, the disk is too small for the raw size of the values that fit into maxmemory",
-		advice: "Finish the upgrade with CLUSTER LEVEL, or enlarge the disk that has the directory dir.",
+		when: "below feature level 10, the disk is too small for the uncompressed size of the values that fit in " +
+			"maxmemory",
+		advice: "Finish the upgrade with CLUSTER LEVEL, or enlarge the disk that holds the data directory (dir).",
 		find: func(f *Facts, found func(string, string)) {
 			if d := &f.Disk; d.Space > 0 && d.Needed > d.Space {
-				found("", fmt.Sprintf("Snapshots are not compressed, so the server will be full before maxmemory is. "+
-					"It needs %d MB of disk, and has %d MB.", d.Needed/1e6, d.Space/1e6))
+				found("", fmt.Sprintf("Snapshots are not compressed, so disk space will limit the server before "+
+					"maxmemory does. It needs %d MB of disk space and has %d MB.", d.Needed/1e6, d.Space/1e6))
 			}
 		}},
 	diskStalled,
 	{id: "disk-slow", severity: Warning, rest: time.Minute,
-		when:   "the log has waited for its disk for 50 ms or longer in 10 of the last 60 seconds",
-		advice: "Find other programs that use this disk, or move the directory dir to a faster one.",
+		when:   "the write-ahead log waited 50 ms or more for the disk in 10 of the last 60 seconds",
+		advice: "Look for other programs that use this disk, or move the data directory (dir) to a faster one.",
 		find: func(f *Facts, found func(string, string)) {
 			if times, worst := f.often(Flush, slowDisk); times >= slowFlushes {
-				found("", fmt.Sprintf("Writes wait for the disk of this server for up to %.0f ms.", worst/1000))
+				found("", fmt.Sprintf("Writes are waiting up to %.0f ms for this server's disk.", worst/1000))
 			}
 		}},
 	{id: "origin-down", severity: Critical, after: 10 * time.Second, rest: 5 * time.Second,
-		when:   "a database or service behind the cache has been down for 10 s; the server notices that when it loads or writes keys, and while it has keys of the origin",
-		advice: "Start the database or service, or repair the fault that the sentence names: the server then continues by itself.",
+		when: "a database or service behind the cache has been down for 10 s; detected when the server loads or " +
+			"writes keys, and while it holds keys from that origin",
+		advice: "Start the database or service, or fix the reported problem. The server resumes automatically.",
 		find: func(f *Facts, found func(string, string)) {
 			for _, o := range f.Origins {
 				if o.Down != "" {
-					found(o.Pattern, "The origin of "+o.Pattern+" is down, so it can neither load keys nor store writes: "+o.Down+".")
+					found(o.Pattern, "The origin for "+o.Pattern+" is down, so keys cannot be loaded from it or "+
+						"written to it: "+o.Down+".")
 				}
 			}
 		}},
 	{id: "origin-unwritable", severity: Critical, after: 10 * time.Second, rest: 5 * time.Second,
-		when:   "the writes to an origin have failed for 10 s, for example because a right or a table is missing",
-		advice: "Repair the fault that the sentence names: the writes of write behind wait in the log until then, and ORIGIN LIST shows their number. If a single write is the cause, find it with ORIGIN UNSENT and remove it with ORIGIN DROP.",
+		when: "writes to an origin have been failing for 10 s, for example because of a missing permission or table",
+		advice: "Fix the reported problem. Until then, write-behind keeps pending writes in the write-ahead log, and " +
+			"ORIGIN LIST shows how many there are. If a single write is the cause, find it with ORIGIN UNSENT and " +
+			"remove it with ORIGIN DROP.",
 		find: func(f *Facts, found func(string, string)) {
 			for _, o := range f.Origins {
 				if o.Unstored != "" {
-					found(o.Pattern, "The origin of "+o.Pattern+" stores no writes: "+o.Unstored+".")
+					found(o.Pattern, "The origin for "+o.Pattern+" is not storing writes: "+o.Unstored+".")
 				}
 			}
 		}},
 	{id: "origin-refused", severity: Critical,
-		when:   "an origin has refused writes of write behind, and they have been neither sent again nor dropped",
-		advice: "ORIGIN REFUSED lists the last ones with their reasons: repair the cause and send ORIGIN RETRY for each, or forget them with ORIGIN DROP.",
+		when: "an origin rejected write-behind writes that have not been retried or dropped",
+		advice: "ORIGIN REFUSED lists the most recent ones and why they failed. Fix the cause and run ORIGIN RETRY " +
+			"for each, or discard them with ORIGIN DROP.",
 		find: func(f *Facts, found func(string, string)) {
 			for _, o := range f.Origins {
 				if o.Refused > 0 {
-					found(o.Pattern, fmt.Sprintf("The origin of %s has refused writes whose clients had their replies already; the server keeps %d of them.", o.Pattern, o.Refused))
+					found(o.Pattern, fmt.Sprintf("The origin for %s rejected writes that had already been "+
+						"acknowledged to clients. The server has kept %d of them.", o.Pattern, o.Refused))
 				}
 			}
 		}},
 	{id: "origin-unfollowed", severity: Warning, after: 10 * time.Second, rest: 5 * time.Second,
-		when:   "an origin with the option follow has not reported all changes for 10 s, for example because a migration has removed a trigger",
-		advice: "Repair the fault that the sentence names: ORIGIN SQL returns the statements that create the triggers.",
+		when: "an origin with the follow option has not been reporting all changes for 10 s, for example because a " +
+			"schema migration removed a trigger",
+		advice: "Fix the reported problem. ORIGIN SQL returns the statements that create the triggers.",
 		find: func(f *Facts, found func(string, string)) {
 			for _, o := range f.Origins {
 				if o.Unfollowed != "" {
-					found(o.Pattern, "Clients may read old values of "+o.Pattern+", because its origin does not report all changes: "+o.Unfollowed+".")
+					found(o.Pattern, "Clients may read stale values for "+o.Pattern+", because the origin is not "+
+						"reporting all changes: "+o.Unfollowed+".")
 				}
 			}
 		}},
 	originDepends,
 	{id: "origin-differs", severity: Warning,
-		when: "the option verify has found a cached value that differed from its origin in the last 10 minutes",
-		advice: "Look for changes that are not reported, such as those of a table that a function in the query " +
-			"reads, and add depends for them. ORIGIN STALE makes clients load the other keys again.",
+		when: "in the last 10 minutes, the verify option found a cached value that differed from its origin",
+		advice: "Look for unreported changes, such as changes to a table that a function in the query reads, and add " +
+			"depends for them. Run ORIGIN STALE to have the remaining keys reloaded.",
 		find: func(f *Facts, found func(string, string)) {
 			for _, o := range f.Origins {
 				if o.Differs != "" {
-					found(o.Pattern, "The cached value of "+o.Differs+" differed from its origin, and was deleted.")
+					found(o.Pattern, "The cached value of "+o.Differs+" differed from its origin and was deleted.")
 				}
 			}
 		}},
@@ -466,64 +504,71 @@ var rules = []rule{
 	splitWaits,
 	shardsPinned, homeTooLarge, scanRefused, scanPartial, redissonChannels,
 	{id: "replica-behind", severity: Warning, after: time.Minute, rest: 5 * time.Second,
-		when:   "a replica on this node has lacked more than 10,000 entries of its log for a minute",
-		advice: "Compare processor_percent and flush_usec in HEALTH SAMPLES with those of the other nodes: this one needs a faster CPU or disk.",
+		when: "a replica on this node has lagged by more than 10,000 Raft log entries for a minute",
+		advice: "This node needs a faster CPU or disk. To see which, compare processor_percent and flush_usec in " +
+			"HEALTH SAMPLES with the other nodes.",
 		find: func(f *Facts, found func(string, string)) {
 			if n := f.value(Behind); n > farBehind {
-				found("", fmt.Sprintf("This node applies writes too slowly, and lacks the last %.0f of them.", n))
+				found("", fmt.Sprintf("This node is applying writes too slowly and is %.0f entries behind.", n))
 			}
 		}},
 	{id: "certificate-ends", severity: Warning,
-		when:   "the certificate for TLS or its CA expires within 14 days",
-		advice: "Renew it: the server loads changed files by itself.",
+		when:   "the TLS certificate or its CA expires within 14 days",
+		advice: "Renew the certificate. The server reloads changed files automatically.",
 		find: func(f *Facts, found func(string, string)) {
 			if left := time.Duration(f.Certificate-f.Date) * time.Millisecond; f.Certificate != 0 && left > 0 && left <= renewBefore {
-				found("", "The certificate for TLS or its CA expires in "+length(left)+".")
+				found("", "The TLS certificate or its CA expires in "+length(left)+".")
 			}
 		}},
 	{id: "certificate-ended", severity: Critical,
-		when:   "the certificate for TLS or its CA has expired",
-		advice: "Renew it: the server loads changed files by itself.",
+		when:   "the TLS certificate or its CA has expired",
+		advice: "Renew the certificate. The server reloads changed files automatically.",
 		find: func(f *Facts, found func(string, string)) {
 			if f.Certificate != 0 && f.Certificate <= f.Date {
-				found("", "The certificate for TLS or its CA has expired, so clients refuse to connect.")
+				found("", "The TLS certificate or its CA has expired, so clients refuse to connect.")
 			}
 		}},
 	{id: "slow-command", severity: Warning,
 		when: "a command took 100 ms or longer in the last minute",
-		advice: "Use commands that work in steps: SCAN for KEYS, HSCAN for HGETALL, SSCAN for SMEMBERS, shorter ranges; SLOWLOG GET has the arguments. " +
-			"A forwarded command may only have waited for a leader.",
+		advice: "Use incremental commands: SCAN instead of KEYS, HSCAN instead of HGETALL, SSCAN instead of " +
+			"SMEMBERS, or shorter ranges. SLOWLOG GET shows the arguments. A forwarded command may just have been " +
+			"waiting for a leader.",
 		find: func(f *Facts, found func(string, string)) {
 			if f.Slow.Name != "" {
 				found("", fmt.Sprintf("The command %s took %s.", f.Slow.Name, length(f.Slow.Took)))
 			}
 		}},
 	{id: "hot-key", severity: Warning, after: 30 * time.Second, rest: 30 * time.Second,
-		when:   "a fifth of at least 1,000 calls per second are for one key, for 30 s",
-		advice: "More nodes do not help: let clients keep the value (CLIENT TRACKING), or divide the key into several.",
+		when: "for 30 s, one key has received more than 20% of at least 1,000 commands per second",
+		advice: "Adding nodes will not help. Use client-side caching (CLIENT TRACKING), or split the key into " +
+			"several keys.",
 		find: func(f *Facts, found func(string, string)) {
 			if f.Hot.Share > hotShare && f.mean(Calls, 10) >= busyServer {
-				found("", fmt.Sprintf("%.0f %% of all calls are for the key %.100q.", 100*f.Hot.Share, f.Hot.Key))
+				found("", fmt.Sprintf("%.0f%% of all commands are for the key %.100q.", 100*f.Hot.Share, f.Hot.Key))
 			}
 		}},
 	{id: "processor-starved", severity: Warning, rest: time.Minute,
-		when:   "timers were late by 50 ms three times within a minute, and no command was slow",
-		advice: "Give this server CPUs of its own, and memory enough that the machine does not swap.",
+		when:   "timers fired 50 ms late three times in a minute, and no command was slow",
+		advice: "Give this server dedicated CPUs, and enough memory to keep the machine from swapping.",
 		find: func(f *Facts, found func(string, string)) {
 			if times, worst := f.often(Late, lateTimer); times >= lateTimes && f.Slow.Name == "" {
-				found("", fmt.Sprintf("The machine did not let this server run for up to %.0f ms, %d times in the last minute.", worst, times))
+				found("", fmt.Sprintf("This server had to wait up to %.0f ms for the machine to run it, %d times in "+
+					"the last minute.", worst, times))
 			}
 		}},
 	{id: "client-stuck", severity: Warning, memory: true, after: 2 * time.Second, rest: 30 * time.Second,
-		when:   "more than 1 MB of replies or messages have waited for a client for 20 s",
-		advice: "Look for a fault of that application; the server closes the connection after client-write-timeout, and CLIENT KILL ID does so at once.",
+		when: "more than 1 MB of replies or messages has been waiting for a client for 20 s",
+		advice: "Check why the application stopped reading. The server closes the connection after " +
+			"client-write-timeout; to close it now, run CLIENT KILL ID.",
 		find: func(f *Facts, found func(string, string)) {
 			switch u := &f.Stuck; u.Clients {
 			case 0:
 			case 1:
-				found("", fmt.Sprintf("The client %d at %s does not read: %.0f MB have waited for it for %s.", u.ID, u.Address, float64(u.Bytes)/1e6, length(u.Time)))
+				found("", fmt.Sprintf("Client %d at %s is not reading its replies: %.0f MB have been waiting for "+
+					"%s.", u.ID, u.Address, float64(u.Bytes)/1e6, length(u.Time)))
 			default:
-				found("", fmt.Sprintf("%d clients do not read; for the client %d at %s, %.0f MB have waited for %s.", u.Clients, u.ID, u.Address, float64(u.Bytes)/1e6, length(u.Time)))
+				found("", fmt.Sprintf("%d clients are not reading their replies. For client %d at %s, %.0f MB have "+
+					"been waiting for %s.", u.Clients, u.ID, u.Address, float64(u.Bytes)/1e6, length(u.Time)))
 			}
 		}},
 	feedGapRule,
@@ -531,19 +576,20 @@ var rules = []rule{
 	feedFailureRule,
 	fenceRule,
 	{id: "clients-nearly-full", severity: Warning, after: 5 * time.Second, rest: time.Minute,
-		when:   "more than 90 % of maxclients are connected",
-		advice: "Let applications reuse connections with a pool, or raise maxclients and the limit of open files.",
+		when:   "more than 90% of maxclients is in use",
+		advice: "Use a connection pool in your applications, or raise maxclients and the open file limit.",
 		find: func(f *Facts, found func(string, string)) {
 			if n := f.value(Clients); f.MaxClients > 0 && n > nearlyFull*float64(f.MaxClients) {
-				found("", fmt.Sprintf("%.0f of %d possible clients are connected. When all places are taken, the server refuses new clients.", n, f.MaxClients))
+				found("", fmt.Sprintf("%.0f of %d allowed clients are connected. At the limit, the server rejects "+
+					"new connections.", n, f.MaxClients))
 			}
 		}},
 	{id: "short-connections", severity: Warning, rest: time.Minute,
-		when:   "more than 100 clients connect each second for a minute, and send fewer than 10 commands each",
-		advice: "Let the application keep its connections in a pool: a new one costs more than a command.",
+		when:   "for a minute, more than 100 clients per second have connected and sent fewer than 10 commands each",
+		advice: "Use a connection pool in your application. Opening a connection costs more than running a command.",
 		find: func(f *Facts, found func(string, string)) {
 			if n := f.mean(Accepted, minute); n > manyClients && f.mean(Calls, minute) < fewCommands*n {
-				found("", fmt.Sprintf("%.0f clients connect each second and send only a few commands each.", n))
+				found("", fmt.Sprintf("%.0f clients connect every second and send only a few commands each.", n))
 			}
 		}},
 }
@@ -552,17 +598,17 @@ var rules = []rule{
 func survives(c *Cluster) string {
 	switch {
 	case c.stopped():
-		return "the clients of this server can use no key"
+		return "No keys are available to this server's clients"
 	case c.Leaderless != "":
-		return "some keys cannot be used"
+		return "Some keys are unavailable"
 	case c.Spare <= 0 && c.Shards == 1:
-		return "all keys can be used, but one more failure would stop all of them"
+		return "All keys are available, but one more failure would make all of them unavailable"
 	case c.Spare <= 0:
-		return "all keys can be used, but one more failure would stop some of them"
+		return "All keys are available, but one more failure would make some of them unavailable"
 	case c.Spare == 1:
-		return "all keys can be used, also if one more node fails"
+		return "All keys are available, and will remain so if one more node fails"
 	}
-	return fmt.Sprintf("all keys can be used, also if %d more nodes fail", c.Spare)
+	return fmt.Sprintf("All keys are available, and will remain so if %d more nodes fail", c.Spare)
 }
 
 func (f *Facts) value(n Figure) float64 { return float64(f.History.Latest()[n]) }
@@ -621,7 +667,8 @@ func (f *Facts) untilFull() string {
 	if left > 7*24*3600 {
 		return ""
 	}
-	return ": in " + length(time.Duration(left)*time.Second) + " if it grows as in the last 10 minutes"
+	return " At the growth rate of the last 10 minutes, that will be in " + length(time.Duration(left)*time.Second) +
+		"."
 }
 
 // hitRate returns the part of the reads that found their key, from one number of seconds ago to another. enough is false if there were
@@ -660,4 +707,5 @@ func Table() string {
 }
 
 // unlessMostAreLost ends advice that needs a majority.
-const unlessMostAreLost = " If most nodes are lost for good, none can join: see the page Recover of the manual."
+const unlessMostAreLost = " If a majority of the nodes is permanently lost, no new node can join: see recover.md in " +
+	"the manual."

@@ -3,8 +3,9 @@ package findings
 import "time"
 
 var splitWaits = rule{id: "split-waits", severity: Warning, after: time.Minute, rest: 2 * time.Second,
-	when:   "shards have waited for their splits for a minute",
-	advice: "Remove the cause, which CLUSTER MOVES shows for each shard. They serve meanwhile, and then split.",
+	when: "a shard split has been waiting for a minute",
+	advice: "Fix the cause, which CLUSTER MOVES shows for each shard. The shards keep serving requests, and split " +
+		"once it is fixed.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Cluster != nil && f.Cluster.WaitingSplit != "" {
 			found("", f.Cluster.WaitingSplit)
@@ -12,23 +13,23 @@ var splitWaits = rule{id: "split-waits", severity: Warning, after: time.Minute, 
 	}}
 
 var shardsPinned = rule{id: "shards-cannot-split", severity: Warning, after: 5 * time.Second, rest: 5 * time.Second,
-	when: "shards should split for new nodes, but a script or WATCH has used several of their slots within a day",
-	advice: "Give keys that are used together one hash tag. The shards split a day later, " +
-		"or with CLUSTER SPLIT shard FORCE; repeat that if this finding then names their halves. " +
-		"To keep them, set auto-split no.",
+	when: "shards need to split for new nodes, but a script or WATCH used several of their slots in the last day",
+	advice: "Give keys that are used together the same hash tag. The shards then split a day later, or immediately " +
+		"with CLUSTER SPLIT shard FORCE; repeat that if this finding then lists the new shards. To leave them as " +
+		"they are, set auto-split no.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Cluster != nil && f.Cluster.Pinned != "" {
-			found("", "The nodes have unequal shares, because a split would break clients of "+
+			found("", "Data is spread unevenly across the nodes, because a split would break clients of "+
 				f.Cluster.named(f.Cluster.Pinned)+".")
 		}
 	}}
 
 var scanRefused = rule{id: "script-scan-refused", severity: Warning, rest: 10 * time.Minute,
-	when:   "in the last 10 minutes, a sharded cluster has refused SCAN, KEYS or the like in a script",
-	advice: "Scan outside of scripts, or use a script without keys that scans to the end and only deletes.",
+	when:   "in the last 10 minutes, a sharded cluster rejected SCAN, KEYS or a similar command in a script",
+	advice: "Scan outside of scripts, or use a script that declares no keys, scans to the end and only deletes.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Cluster != nil && f.Cluster.RefusedScan && f.Cluster.Shards > 1 {
-			found("", "A script was refused a command on all keys, such as SCAN. If the application hides the error, "+
-				"keys that it meant to delete stay.")
+			found("", "A script called a command that covers all keys, such as SCAN, and the command was rejected. "+
+				"If the application hides the error, keys that it meant to delete still exist.")
 		}
 	}}

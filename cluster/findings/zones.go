@@ -20,8 +20,8 @@ func findNeededZones(f *Facts, found func(string, string)) {
 		return
 	}
 	for _, zone := range f.Cluster.Zones.Needed {
-		found(zone.Name, "A failure of the zone "+zone.Name+" would stop "+f.Cluster.named(zone.Shards)+
-			", because most votes are there.")
+		found(zone.Name, "An outage of zone "+zone.Name+" would make "+f.Cluster.named(zone.Shards)+
+			" unavailable, because a majority of the voting replicas is in that zone.")
 	}
 }
 
@@ -29,8 +29,9 @@ func findUnknownZones(f *Facts, found func(string, string)) {
 	switch {
 	case f.Cluster == nil:
 	case f.Cluster.Zones.Ignored:
-		found("", "The cluster places replicas without regard to zones, because its level is below 4.")
+		found("", "The cluster ignores zones when it places replicas, because its feature level is below 4.")
 	case len(f.Cluster.Zones.Without) > 0:
-		found("", "These nodes have no zone, so each of them counts as a zone of its own: "+strings.Join(f.Cluster.Zones.Without, ", ")+".")
+		found("", "These nodes have no availability-zone, so each one counts as a separate zone: "+
+			strings.Join(f.Cluster.Zones.Without, ", ")+".")
 	}
 }

@@ -122,16 +122,16 @@ func rightsOf(users *acl.Users, name, password string) string {
 func (o *operated) surprises() (want []string) {
 	cfg, err := config.Load(o.args, nil, os.ReadFile)
 	if err != nil {
-		return []string{"would fail: the password file .*password"}
+		return []string{"would fail to restart: the password file .*password"}
 	}
 	if k, err := peerKeys(cfg, nil); err != nil {
-		want = append(want, `keeps its old certificate.*\.pem`)
+		want = append(want, `still using its old certificate.*\.pem`)
 	} else if m := o.keysInUse(); !m.pair.Leaf.Equal(k.good.pair.Leaf) || !m.clients.Equal(k.good.clients) {
 		want = append(want, "no finding excuses that usable files are not loaded")
 	}
 	users, err := node.LoadUsers(cfg, findFile)
 	if err != nil {
-		return append(want, "would fail: .*users.acl")
+		return append(want, "would fail to restart: .*users.acl")
 	}
 	for _, name := range []string{"default", "app"} {
 		for _, password := range []string{"a", "b", "c"} {

@@ -68,8 +68,8 @@ func TestAFindingAppearsEverywhereAndEnds(t *testing.T) {
 
 		events := d.Do("HEALTH", "EVENTS", "2").List
 		require.Len(t, events, 2)
-		assert.Contains(t, events[0].String(), `"finding" "text" "The finding memory-full has ended."`)
-		assert.Contains(t, events[1].String(), `"setting" "text" "The client 10.0.0.3:9999 has sent CONFIG SET maxmemory 0."`)
+		assert.Contains(t, events[0].String(), `"finding" "text" "The finding memory-full has cleared."`)
+		assert.Contains(t, events[1].String(), `"setting" "text" "Client 10.0.0.3:9999 ran CONFIG SET maxmemory 0."`)
 		d.Do("CONFIG", "SET", "requirepass", "s3cret")
 		assert.NotContains(t, d.Do("HEALTH", "EVENTS", "-1").String(), "s3cret")
 
@@ -153,7 +153,7 @@ func TestFaultsOfAnOriginAreFindings(t *testing.T) {
 				w.Origin.Fails, w.Origin.Unwritable = 0, "a right is missing"
 				require.Equal(t, "OK", d.Text("SET", "row:b", "bad"))
 				text = later()
-				assert.Contains(t, text, "The origin of *row:* stores no writes: a right is missing.")
+				assert.Contains(t, text, "The origin for *row:* is not storing writes: a right is missing.")
 				assert.Equal(t, 1, strings.Count(text, "meaning"), text)
 				assert.Equal(t, "nil", d.Do("GET", "row:c").String(), "loads continue")
 

@@ -129,13 +129,13 @@ func TestAClientThatDoesNotReadIsAFinding(t *testing.T) {
 			d.Do("SET", "k", strings.Repeat("x", 200_000))
 		}
 		w.RunFor(15 * time.Second)
-		assert.NotContains(t, d.Text("MEMORY", "DOCTOR"), "does not read")
+		assert.NotContains(t, d.Text("MEMORY", "DOCTOR"), "is not reading")
 		w.RunFor(15 * time.Second)
-		assert.Contains(t, d.Text("MEMORY", "DOCTOR"), fmt.Sprintf("The client %d at ", m.client.ID()))
-		assert.Contains(t, d.Text("MEMORY", "DOCTOR"), "does not read: 2 MB have waited for it for 2")
+		assert.Contains(t, d.Text("MEMORY", "DOCTOR"), fmt.Sprintf("Client %d at ", m.client.ID()))
+		assert.Contains(t, d.Text("MEMORY", "DOCTOR"), "is not reading its replies: 2 MB have been waiting for 2")
 		m.lines()
 		w.RunFor(time.Minute)
-		assert.NotContains(t, d.Text("MEMORY", "DOCTOR"), "does not read")
+		assert.NotContains(t, d.Text("MEMORY", "DOCTOR"), "is not reading")
 		d.Close()
 	})
 }

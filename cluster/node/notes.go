@@ -24,7 +24,7 @@ func (n *Node) Note(kind, text string) {
 
 // noteCommand adds an event for a command of a client that has changed the server. Its passwords are left out.
 func (c *Client) noteCommand(kind string, call *cache.Call) {
-	c.node.Note(kind, "The client "+c.addr+" has sent "+strings.Join(shownArgs(call, slowArgs, slowArgBytes), " ")+".")
+	c.node.Note(kind, "Client "+c.addr+" ran "+strings.Join(shownArgs(call, slowArgs, slowArgBytes), " ")+".")
 }
 
 // healthEvents: HEALTH EVENTS [count]

@@ -119,7 +119,7 @@ func TestRepeatedFailuresOfADumpAreLoggedOnce(t *testing.T) {
 		for line, times := range map[string]int{"asks for a dump": 1, "saving a dump": 1, "the dump failed": 1} {
 			assert.Equal(t, times, strings.Count(log.String(), line), "%s: %s", line, log.String())
 		}
-		assert.Contains(t, d.Text("LATENCY", "DOCTOR"), "the server refuses writes until a dump succeeds")
+		assert.Contains(t, d.Text("LATENCY", "DOCTOR"), "the server is rejecting writes until a save succeeds")
 		assert.Contains(t, log.String(), `level=ERROR msg="this needs attention" finding=dump-failed`)
 		d.Do("BGSAVE")
 		w.RunFor(time.Second)
@@ -127,7 +127,7 @@ func TestRepeatedFailuresOfADumpAreLoggedOnce(t *testing.T) {
 		w.Disk.Faults.Capacity = 0
 		w.RunFor(time.Minute)
 		assert.Equal(t, 1, strings.Count(log.String(), "msg=saved"))
-		assert.NotContains(t, d.Text("LATENCY", "DOCTOR"), "refuses writes")
+		assert.NotContains(t, d.Text("LATENCY", "DOCTOR"), "rejecting writes")
 		d.Close()
 	})
 }

@@ -55,7 +55,7 @@ func (v *View) splitting() string {
 func (v *View) waitingSplit() string {
 	for _, s := range v.Splits {
 		if why, waits := strings.CutPrefix(s.State, "waiting: "); waits {
-			return fmt.Sprintf("The split of shard %d waits, because %s.", s.Shard, why)
+			return fmt.Sprintf("The split of shard %d is waiting because %s.", s.Shard, why)
 		}
 	}
 	return ""

@@ -27,25 +27,25 @@ var risks = [features]struct {
 	Gap
 }{
 	Indexes: {true, true, Gap{"indexes",
-		"The replicas have received search indexes. A server without the search module has skipped them."}},
+		"The replicas were sent search indexes. A server without the search module has skipped them."}},
 	ServerAPI: {true, false, Gap{"functions",
-		"The replicas have received a library of functions that uses the name server, which Redis cannot load."}},
+		"The replicas were sent a function library that uses the name server, which Redis cannot load."}},
 	modules: {true, true, Gap{"modules",
-		"The replicas have received writes of JSON documents or Bloom filters. A server without these modules has " +
-			"skipped them, and the other writes of their transactions and scripts."}},
+		"The replicas were sent writes to JSON documents or Bloom filters. A server without these modules has " +
+			"skipped them, along with the other writes in the same transactions and scripts."}},
 	extendedStreams: {true, true, Gap{"streams",
-		"A Valkey or an older Redis follows this server, so the replicas have not received the state of XNACK, " +
-			"XCFGSET and XADD IDMP, nor streams with such state that RESTORE has created or that have " +
-			"replaced an expired key."}},
+		"Valkey or an older Redis is replicating from this server, so the replicas were not sent the state of XNACK, " +
+			"XCFGSET and XADD IDMP. They are also missing streams with such state that were created by RESTORE or " +
+			"that replaced an expired key."}},
 	highDatabases: {true, true, Gap{"databases",
-		"The replicas have received writes for a database above 15. A server with fewer databases has skipped them, " +
-			"or has run them in another database."}},
+		"The replicas were sent writes for a database above 15. A server with fewer databases has skipped them or " +
+			"applied them to another database."}},
 	fieldTTLs: {true, true, Gap{"field-ttls",
-		"The replicas have received TTLs of hash fields. A Redis before 7.4 or a Valkey before 9 has the fields " +
-			"without their TTLs, so they would no longer expire after a switch."}},
+		"The replicas were sent hash field TTLs. Redis before 7.4 and Valkey before 9 store the fields without their " +
+			"TTLs, so the fields would no longer expire after a cutover."}},
 	recentCommands: {true, true, Gap{"versions",
-		"The replicas have received XNACK, XCFGSET or XADD IDMP, which need Redis 8.8, or TTLs of hash fields, " +
-			"which need Redis 7.4 or Valkey 9. An older server has skipped them, and the other writes of their " +
+		"The replicas were sent XNACK, XCFGSET or XADD IDMP, which need Redis 8.8, or hash field TTLs, which need " +
+			"Redis 7.4 or Valkey 9. An older server has skipped them, along with the other writes in the same " +
 			"transactions and scripts."}},
 }
 

@@ -55,10 +55,10 @@ func ShardList(shards []int) string {
 	return view.List(slices.Max(shards)+1, func(s int) bool { return slices.Contains(shards, s) })
 }
 
-// ShardPhrase returns some shards for a sentence, such as "shard 3" or "the shards 0-3,7".
+// ShardPhrase returns some shards for a sentence, such as "shard 3" or "shards 0-3,7".
 func ShardPhrase(shards []int) string {
 	if len(shards) == 1 {
 		return fmt.Sprint("shard ", shards[0])
 	}
-	return "the shards " + ShardList(shards)
+	return "shards " + ShardList(shards)
 }

@@ -56,7 +56,7 @@ func (c *Chronicle) Compare(v *view.View, now time.Duration, note func(kind, tex
 			c.comparePlaces(&before, note)
 		}
 		if c.topo.Users.Version != before.Users.Version {
-			note(findings.UserEvent, "The users of the cluster have changed.")
+			note(findings.UserEvent, "The cluster's ACL users changed.")
 		}
 		c.compareSplits(&before, note)
 	}
@@ -102,7 +102,7 @@ func (c *Chronicle) noteTakeovers(now time.Duration, note func(kind, text string
 		m := &c.topo.Members[i]
 		if t, some := c.taken[m.ID]; some && now-t.since >= takeoverTime {
 			delete(c.taken, m.ID)
-			text := fmt.Sprintf("%s leads %s now", m.Client, groups.ShardPhrase(t.shards))
+			text := fmt.Sprintf("%s now leads %s", m.Client, groups.ShardPhrase(t.shards))
 			if t.gap >= time.Millisecond {
 				text += fmt.Sprintf(", after %d ms without a leader", t.gap.Milliseconds())
 			}
@@ -117,27 +117,28 @@ func (c *Chronicle) compareMembers(before *topology.Topology, note func(kind, te
 		m := &c.topo.Members[i]
 		switch old := before.Member(m.ID); {
 		case old == nil:
-			note(findings.MemberEvent, m.Client+" has joined the cluster.")
+			note(findings.MemberEvent, m.Client+" joined the cluster.")
 		case old.Client != m.Client:
-			note(findings.MemberEvent, old.Client+" has the address "+m.Client+" now.")
+			note(findings.MemberEvent, old.Client+" changed its address to "+m.Client+".")
 		case m.Draining && !old.Draining:
-			note(findings.MemberEvent, m.Client+" is being drained: its copies move to other nodes.")
+			note(findings.MemberEvent, m.Client+" is being drained: its replicas are moving to other nodes.")
 		case !m.Draining && old.Draining:
-			note(findings.MemberEvent, m.Client+" is not being drained any more.")
+			note(findings.MemberEvent, m.Client+" is no longer being drained.")
 		}
 	}
 	for i := range before.Members {
 		if m := &before.Members[i]; c.topo.Member(m.ID) == nil {
-			note(findings.MemberEvent, m.Client+" has been removed from the cluster.")
+			note(findings.MemberEvent, m.Client+" was removed from the cluster.")
 		}
 	}
 	if c.topo.Factor != before.Factor {
 		note(findings.SettingEvent,
-			fmt.Sprintf("Each shard should have %d copies now, and had %d.", c.topo.Factor, before.Factor))
+			fmt.Sprintf("The replication factor changed from %d to %d.", before.Factor, c.topo.Factor))
 	}
 	if c.topo.Level != before.Level {
 		note(findings.SettingEvent,
-			fmt.Sprintf("The cluster uses level %d now: older releases cannot join it.", c.topo.Level))
+			fmt.Sprintf("The cluster now uses feature level %d, so older releases can no longer join it.",
+				c.topo.Level))
 	}
 }
 
@@ -153,7 +154,7 @@ func (c *Chronicle) comparePlaces(before *topology.Topology, note func(kind, tex
 			}
 		}
 		if len(gets) > 0 {
-			note(findings.MoveEvent, m.Client+" gets a copy of "+groups.ShardPhrase(gets)+".")
+			note(findings.MoveEvent, m.Client+" is getting a replica of "+groups.ShardPhrase(gets)+".")
 		}
 	}
 }
@@ -163,7 +164,7 @@ func (c *Chronicle) compareSplits(before *topology.Topology, note func(kind, tex
 	for _, s := range before.Present() {
 		if c.topo.HasSplit(s) {
 			children := groups.ShardPhrase(c.topo.Layout().Children(s))
-			note(findings.MoveEvent, fmt.Sprintf("Shard %d has split into %s.", s, children))
+			note(findings.MoveEvent, fmt.Sprintf("Shard %d split into %s.", s, children))
 		}
 	}
 }

@@ -30,20 +30,20 @@ func TestChangesOfTheClusterAreEvents(t *testing.T) {
 	assert.Empty(t, look(2, topo, byB, byA))
 	assert.Empty(t, look(3, topo, view.Shard{Leader: b}, view.Shard{Leader: a}))
 	assert.Empty(t, look(5, topo, byA, view.Shard{Leader: a}), "the other shard may follow soon")
-	assert.Equal(t, []string{"election: a:1 leads the shards 0-1 now, after 3000 ms without a leader."},
+	assert.Equal(t, []string{"election: a:1 now leads shards 0-1, after 3000 ms without a leader."},
 		look(6, topo, byA, byA))
 	assert.Equal(t, int64(2), c.Failovers())
 	assert.Empty(t, look(7, topo, byA, byB))
-	assert.Equal(t, []string{"election: b:1 leads shard 1 now."}, look(8, topo, byA, byB))
+	assert.Equal(t, []string{"election: b:1 now leads shard 1."}, look(8, topo, byA, byB))
 
 	next := topo
 	next.Version, next.Factor = 2, 3
 	next.Members = []topology.Member{{ID: a, Client: "a:2", Draining: true}, {ID: d, Client: "d:1"}}
 	next.Shards = []topology.Shard{{Want: []topology.Want{{Node: d, Voter: true}}}, onA}
-	assert.Equal(t, []string{"member: a:1 has the address a:2 now.", "member: d:1 has joined the cluster.",
-		"member: b:1 has been removed from the cluster.",
-		"setting: Each shard should have 3 copies now, and had 2.", "move: d:1 gets a copy of shard 0."},
+	assert.Equal(t, []string{"member: a:1 changed its address to a:2.", "member: d:1 joined the cluster.",
+		"member: b:1 was removed from the cluster.",
+		"setting: The replication factor changed from 2 to 3.", "move: d:1 is getting a replica of shard 0."},
 		look(9, next, byA, byB))
 	next.Users.Version = 3
-	assert.Equal(t, []string{"user: The users of the cluster have changed."}, look(10, next, byA, byB))
+	assert.Equal(t, []string{"user: The cluster's ACL users changed."}, look(10, next, byA, byB))
 }

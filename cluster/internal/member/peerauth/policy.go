@@ -162,7 +162,7 @@ func (p *Policy) Findings(c Cluster) (f findings.Door) {
 	switch t := c.Topology; {
 	case t.Version == 0:
 	case t.Level < topology.DoorLevel:
-		why = fmt.Sprintf("the cluster has level %d, and needs level %d", t.Level, topology.DoorLevel)
+		why = fmt.Sprintf("the cluster is at feature level %d and needs level %d", t.Level, topology.DoorLevel)
 	default:
 		if absent, plain := c.unready(); len(absent) > 0 {
 			why = "it has no connection to " + strings.Join(absent, ", ")

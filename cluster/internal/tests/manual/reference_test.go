@@ -38,7 +38,7 @@ var references = map[string]string{
 		"It changes the [shared](nodes.md#settings) ones on all nodes of a replicated cluster.\n" +
 		"In the column *nodes must agree*, yes means that a difference is the finding `settings-differ`.\n" +
 		"Enforced means that the cluster stores or checks the value itself.\n\n" + config.Table(),
-	"findings.md": "# Findings\n\n`HEALTH FINDINGS`, `LATENCY DOCTOR`, `MEMORY DOCTOR`, the log and the [metric](../monitoring.md) `duva_finding` report these.\n" + findings.Table(),
+	"findings.md": "# Findings\n\nA finding is a problem that Duva has detected, with advice on how to fix it. Findings appear in `HEALTH FINDINGS`,\n`LATENCY DOCTOR`, `MEMORY DOCTOR`, the server log and the `duva_finding` [metric](../monitoring.md).\n" + findings.Table(),
 }
 
 func TestReferencesAreFresh(t *testing.T) { // seed:X34

@@ -184,9 +184,10 @@ func TestBrowserCluster(t *testing.T) {
 		return b.eval(peakShown) == true
 	}, "the chart does not show the requests")
 	s.kill(2)
-	b.await(textIs("attention", "does not answer") + " && " + textIs("map", "does not answer"))
+	b.await(textIs("attention", "is not responding") + " && " + textIs("map", "does not answer"))
 	b.await("document.querySelectorAll('#map i.leader').length === 12") // the others have taken over
-	b.await(textIs("attention", "On "+min(s.addresses[0], s.addresses[1])+", "+max(s.addresses[0], s.addresses[1])+": The node "+s.addresses[2]))
+	b.await(textIs("attention", "On "+min(s.addresses[0], s.addresses[1])+", "+max(s.addresses[0], s.addresses[1])+
+		": Node "+s.addresses[2]))
 	pastShown := textIs("legend", s.addresses[2]+" (down)") + " && " + peakShown + " && document.querySelectorAll('#calls text.x').length > 1"
 	b.await(pastShown)
 	b.picture("dead")

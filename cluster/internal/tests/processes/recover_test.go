@@ -33,7 +33,7 @@ func TestProcessesRecoverFromALostMajority(t *testing.T) {
 		s.awaitCopies(2)
 		s.kill(0)
 		s.kill(1)
-		s.await(func() bool { return strings.Contains(s.reply(2, "HEALTH", "FINDINGS"), "page Recover") },
+		s.await(func() bool { return strings.Contains(s.reply(2, "HEALTH", "FINDINGS"), "recover.md") },
 			"no finding points to the manual")
 		_, err := proctest.Ask(s.addresses[2], "CLUSTER", "FORGET", s.addresses[0])
 		assert.ErrorContains(t, err, "page Recover")

@@ -253,7 +253,7 @@ func theFindingNamesTheCureForANewPartition(t *testing.T, db *database) {
 		update()
 	}
 	d.await("HEALTH FINDINGS", "origin-invalidated")
-	d.expectMatch("HEALTH FINDINGS", "new partition.* ORIGIN SQL again")
+	d.expectMatch("HEALTH FINDINGS", "adding a partition.* ORIGIN SQL again")
 	db.sql(d.do("ORIGIN", "SQL", "n:*"))
 	assert.EqualValues(t, 5, update())
 }
