@@ -27,15 +27,13 @@ var (
 )
 
 // TestProcessesFollowTheReadme runs the commands of README.md from its text, as a user who pastes them into a shell.
+// It then continues with start.md.
 func TestProcessesFollowTheReadme(t *testing.T) {
 	var start, setup string
 	examples := 0
 	for _, m := range block.FindAllStringSubmatch(frontPage(t), -1) {
 		script := strings.TrimSpace(m[1])
-		var want []string
-		for _, line := range quoted.FindAllStringSubmatch(m[2], -1) {
-			want = append(want, line[1])
-		}
+		want := quotedLines(m[2])
 		switch {
 		case strings.Contains(script, "go test"): // .ci/run runs these
 		case strings.HasPrefix(script, "go run"):
@@ -50,7 +48,33 @@ func TestProcessesFollowTheReadme(t *testing.T) {
 			examples++
 		}
 	}
-	assert.GreaterOrEqual(t, examples, 3)
+	assert.GreaterOrEqual(t, examples, 2)
+	t.Run("start.md", followGettingStarted)
+}
+
+// followGettingStarted runs the examples of start.md that state their output, with duva on the PATH.
+func followGettingStarted(t *testing.T) {
+	const page = ".docs/start.md"
+	const install = `go build -o "$TMPDIR/bin/" . && PATH="$TMPDIR/bin:$PATH"`
+	examples := 0
+	for _, m := range block.FindAllStringSubmatch(pages(t)[page], -1) {
+		want := quotedLines(m[2])
+		if len(want) == 0 {
+			continue
+		}
+		script := strings.TrimSpace(m[1])
+		assert.Equal(t, want, paste(t, install+"\n"+onFreePorts(t, script)), script)
+		examples++
+	}
+	assert.GreaterOrEqual(t, examples, 1)
+}
+
+// quotedLines returns the lines of output that a sentence quotes.
+func quotedLines(sentence string) (lines []string) {
+	for _, m := range quoted.FindAllStringSubmatch(sentence, -1) {
+		lines = append(lines, m[1])
+	}
+	return lines
 }
 
 // besideServer returns a script that runs commands for the default port while a server runs, as if in another terminal.
