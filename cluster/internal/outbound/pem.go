@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 
 	"duva/config"
@@ -44,13 +45,16 @@ func poolOf(all []*x509.Certificate) *x509.CertPool {
 	return pool
 }
 
+// zeroAfterBlock matches the zero byte with which MySQL ends its PEM files. Concatenated files have one for each part.
+var zeroAfterBlock = regexp.MustCompile(`-----\s*\x00+`)
+
 // ReadPEM returns a file with certificates or a key in the strict form that package pem needs.
 func ReadPEM(name string) ([]byte, error) {
 	data, err := os.ReadFile(name)
 	if err != nil {
 		return nil, err
 	}
-	text, err := config.PlainText(data)
+	text, err := config.PlainText(zeroAfterBlock.ReplaceAll(data, []byte("-----\n")))
 	if err != nil {
 		return nil, fmt.Errorf("%s: want a text in PEM, but %w", name, err)
 	}
