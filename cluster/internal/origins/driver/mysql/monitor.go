@@ -2,6 +2,7 @@ package mysql
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -17,12 +18,16 @@ import (
 	"duva/cluster/internal/outbound"
 )
 
+var errReset = errors.New("the binlog was reset; following resumes automatically")
+
 // monitor asks a database the questions that accompany its changes.
 type monitor struct {
 	followed.Inspector
 	session
 	account  string
 	unlogged string // the result of CheckRole at the start of the stream
+	lastEnd  uint64 // the last position that end has returned; 0: none
+	resets   string // the server's count of RESET statements at that time: see checkReset
 
 	derived map[*driver.Line]string // the fingerprint for which the dependencies in force were derived
 	numeric map[*driver.Line][]int  // see followed.Inspector.Derive
@@ -115,7 +120,31 @@ func (m *monitor) end() (place, error) {
 	}
 	m.Only, m.Ignored = row[2], row[3]
 	position, err := binlog.Position(row[0], row[1])
+	if err == nil {
+		err = m.checkReset(position)
+	}
 	return place{row[0], position}, err
+}
+
+// checkReset returns errReset if the log was reset since the last call. The server does not tell a stream whose file
+// is replaced by one of the same name. That happens to the first file, and its replacement may already be as long, so
+// the count of RESET statements is compared there, too.
+func (m *monitor) checkReset(end uint64) error {
+	const secondFile = 2 << 32
+	resets := m.resets
+	if cmp.Or(m.lastEnd, end) < secondFile {
+		rows, err := m.ask(0, "SHOW GLOBAL STATUS LIKE 'Com_reset'")
+		if err != nil {
+			return err
+		}
+		resets = fmt.Sprint(rows)
+	}
+	if end < m.lastEnd || m.lastEnd != 0 && resets != m.resets {
+		return errReset
+	}
+	m.lastEnd = end
+	m.resets = resets
+	return nil
 }
 
 // snapshot returns a function that reports whether the commit with an ID is visible.
