@@ -70,6 +70,7 @@ func TestTheDriverWithEachProduct(t *testing.T) {
 			run("types", theLogHasKeysOfEachTypeBehindColumnsOfEachType)
 			run("transactions", eachKindOfTransactionIsFollowed)
 			run("cascades", cascadesAreFollowed)
+			run("versioned cascades", cascadesFromVersionedTablesAreFollowed)
 			run("depends", dependenciesAreFollowed)
 			run("auto", aReaderDerivesTheKeysOfORMs)
 			run("auto by key", harmlessQueriesAreFollowedByKey)

@@ -114,7 +114,12 @@ func (in *inspection) table(name binlog.Name) table {
 	} else {
 		for _, key := range t.parents {
 			w := binlog.Watch{OnDelete: key.onDelete, OnUpdate: key.onUpdate}
-			in.watch(in.table(key.parent), w, key.columns, func(*column) error { return nil })
+			parent := in.table(key.parent)
+			in.watch(parent, w, key.columns, func(*column) error { return nil })
+			if key.onDelete && parent.versioned { // MariaDB logs a deletion as an update of ROW END
+				w = binlog.Watch{Line: in.number, Columns: []binlog.Column{parent.rowEnd()}, OnUpdate: true}
+				in.Watches[parent.name.Folded()] = append(in.Watches[parent.name.Folded()], w)
+			}
 		}
 	}
 	return t

@@ -54,6 +54,23 @@ func TestTheParentOfACascadeIsWatched(t *testing.T) {
 	assert.Equal(t, want, l.Watches[TableName("parent", "shop")])
 }
 
+func TestTheRowEndOfAVersionedParentIsWatched(t *testing.T) {
+	for period, at := range map[string]int{"": 4, "PERIOD FOR SYSTEM_TIME (`town`, `name`)": 1} {
+		i := shop()
+		ask := i.Ask
+		i.Ask = func(columns int, sql string, args ...string) ([][]string, error) {
+			if sql == "SHOW CREATE TABLE `shop`.`parent`" {
+				return [][]string{{"", "(" + period + ") ENGINE=InnoDB WITH SYSTEM VERSIONING"}}, nil
+			}
+			return ask(columns, sql, args...)
+		}
+		l := i.Inspect(0, &config.Origin{Table: "child"})
+		require.NoError(t, l.Fault)
+		want := binlog.Watch{Columns: []binlog.Column{{At: at}}, OnUpdate: true}
+		assert.Contains(t, l.Watches[TableName("parent", "shop")], want)
+	}
+}
+
 func TestOneCaselessDependencyMakesAStarCaseless(t *testing.T) {
 	l := shop().Inspect(0, &config.Origin{Pattern: "k:*", Depends: []config.Dependency{
 		{Table: "parent", Columns: []string{"name"}}, {Table: "child", Columns: []string{"id"}},

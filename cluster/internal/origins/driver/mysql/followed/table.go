@@ -17,6 +17,9 @@ type table struct {
 	columns []column // those that the user may see
 	key     []string
 	parents []foreignKey // those that change rows
+
+	versioned bool     // WITH SYSTEM VERSIONING
+	period    []string // the columns for ROW START and ROW END; nil: they are implicit
 }
 
 type column struct {
@@ -68,6 +71,10 @@ func (t *table) define(sql string) {
 			t.key = w.list()
 		case w.take("ENGINE", "="):
 			t.engine = cmp.Or(t.engine, w.next())
+		case w.take("WITH", "SYSTEM", "VERSIONING"):
+			t.versioned = true
+		case w.take("PERIOD", "FOR", "SYSTEM_TIME"):
+			t.period = w.list()
 		case w.take("REFERENCES"):
 			key := foreignKey{parent: w.name(t.name.Schema), columns: w.list()}
 			key.onDelete = w.take("ON", "DELETE") && w.changesRows()
@@ -79,6 +86,18 @@ func (t *table) define(sql string) {
 			w.next()
 		}
 	}
+}
+
+// rowEnd returns the ROW END column of a versioned table. The catalog hides implicit period columns, which follow all
+// others in the log.
+func (t *table) rowEnd() (end binlog.Column) {
+	for _, c := range t.columns {
+		if len(t.period) == 2 && strings.EqualFold(c.name, t.period[1]) {
+			return binlog.Column{At: c.At}
+		}
+		end.At = c.At + 2
+	}
+	return end
 }
 
 // changesRows takes the action of a foreign key, and reports whether it changes the child.
