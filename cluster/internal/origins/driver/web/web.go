@@ -180,28 +180,39 @@ func (o *webOrigin) Check(key origin.Key, done func(error)) {
 }
 
 func (o *webOrigin) check(key origin.Key) error {
+	if !o.headless.Load() {
+		switch status, err := o.checkWith(http.MethodHead, key); status {
+		case http.StatusMethodNotAllowed, http.StatusNotImplemented:
+			o.headless.Store(true)
+			return nil
+		case http.StatusUnauthorized, http.StatusForbidden: // only GET shows whether the credentials are the reason
+		default:
+			return err
+		}
+	}
+	_, err := o.checkWith(http.MethodGet, key)
+	if !origin.IsOutage(err) {
+		o.headless.Store(true)
+	}
+	return err
+}
+
+// checkWith sends one request for a key. The status is 0 if there is no reply.
+func (o *webOrigin) checkWith(method string, key origin.Key) (status int, err error) {
 	ctx, cancel := context.WithTimeout(o.open, o.line.Timeout)
 	defer cancel()
-	method := http.MethodHead
-	if o.headless.Load() {
-		method = http.MethodGet
-	}
 	request, err := o.request(ctx, method, key, nil)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	reply, err := o.send(request)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer o.finish(reply)
 	discard(reply)
-	if code := reply.StatusCode; method == http.MethodHead && (code == http.StatusMethodNotAllowed || code == http.StatusNotImplemented) {
-		o.headless.Store(true)
-		return nil
-	}
 	_, err = outcome(reply)
-	return err
+	return reply.StatusCode, err
 }
 
 // send sends a request, unless the service has asked for a rest. The caller passes the reply to finish.
