@@ -37,6 +37,7 @@ type originActor struct {
 	relisting relisting
 	witnesses origin.Witnesses
 	heard     time.Duration // when the last load, store or check ended
+	briefest  time.Duration // the shortest lifetime that the origin has given to a value; 0: none
 	checks    int           // in flight
 	probing   bool          // a probeAgain is on its way
 	suspect   bool          // the last load, store or check has failed, so the next check does not wait for idle time
@@ -187,6 +188,9 @@ func (a *originActor) count(m endedLoad, now time.Duration) {
 		a.found.Add(1)
 	default:
 		a.absent.Add(1)
+	}
+	if ttl := m.found.TTL; ttl > 0 && (a.briefest == 0 || ttl < a.briefest) {
+		a.briefest = ttl
 	}
 	if m.found.Firm && a.cfg.Counts() && a.cfg.Expires == "" && !a.guessed {
 		a.guessed = true

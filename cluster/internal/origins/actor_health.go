@@ -3,6 +3,7 @@ package origins
 import (
 	"cmp"
 	"math"
+	"strings"
 	"time"
 
 	"duva/actor"
@@ -35,6 +36,21 @@ const (
 	checkEvery = time.Second // while an origin gets nothing else
 	mostChecks = 4           // in flight; no further one begins
 )
+
+// Web services often have quotas, so they get fewer checks if their values live long.
+const (
+	checksPerTTL    = 60
+	longestCheckGap = 5 * time.Minute
+)
+
+// checkGap returns the time between two checks of an idle origin.
+func (a *originActor) checkGap() time.Duration {
+	if !strings.HasPrefix(strings.ToLower(a.cfg.URL), "http") {
+		return checkEvery
+	}
+	ttl := min(cmp.Or(a.cfg.TTL, math.MaxInt64), cmp.Or(a.briefest, math.MaxInt64))
+	return min(max(ttl/checksPerTTL, checkEvery), longestCheckGap)
+}
 
 // scheduleProbe makes the actor probe or check its origin after some time, unless it will anyway or has no reason to.
 func (a *originActor) scheduleProbe() {
@@ -79,7 +95,7 @@ func (a *originActor) probe(key origin.Key) {
 // failed.
 func (a *originActor) check(now time.Duration) {
 	checker, ok := a.port.(origin.Checker)
-	idle := a.breaker.Idle() && now-a.heard > checkEvery-origin.ProbeEvery
+	idle := a.breaker.Idle() && now-a.heard > a.checkGap()-origin.ProbeEvery
 	if !ok || a.cfg.Stale == 0 || a.cachedUntil.Load() < a.engine.now() {
 		return
 	}
