@@ -65,7 +65,7 @@ func Open(line config.Origin, _ []origin.Origin) (origin.Origin, error) {
 }
 
 func open(line config.Origin, n network) *webOrigin {
-	o := &webOrigin{line: line, headers: http.Header{"User-Agent": {"duva"}}, network: n}
+	o := &webOrigin{line: line, headers: http.Header{}, network: n}
 	scheme, rest, _ := strings.Cut(line.URL, "://")
 	at := strings.IndexAny(rest, "/?")
 	if at < 0 {
@@ -76,6 +76,9 @@ func open(line config.Origin, n network) *webOrigin {
 	for _, h := range line.Headers {
 		name, value, _ := strings.Cut(h, ":")
 		o.headers.Add(name, strings.TrimSpace(value))
+	}
+	if o.headers.Values("User-Agent") == nil {
+		o.headers.Set("User-Agent", "duva")
 	}
 	if o.headers.Get("Accept-Encoding") == "" { // without the header, a service may use any coding
 		o.headers.Set("Accept-Encoding", "identity")
