@@ -8,6 +8,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/level"
+	"duva/cluster/internal/origins/attempts"
 	"duva/cluster/origin"
 	"duva/config"
 	"duva/persist/rdb"
@@ -26,6 +27,9 @@ type delivery struct {
 	later   bool           // the delivery pauses, for example because a store has failed
 	rows    returnedRows   // that differ from their writes
 	missed  bool           // the settings have no such origin, and the server has logged that
+
+	attempts attempts.History
+	refused  bool // the origin has refused a write, so an earlier leader cannot have sent the later ones
 }
 
 // BacklogMessages is the number of messages that a backlog may have in the mailbox of its actor: a store, the end of a
@@ -135,6 +139,12 @@ func (l *Log) deliverLater(b *backlog, pause time.Duration) {
 // delivered handles the end of a store.
 func (l *Log) delivered(b *backlog, m *storeRequest) {
 	b.failure = nil
+	if rest := b.Unsent(b.arrived+1, b.Last); !b.refused && len(rest) > 0 && rest[0].At < l.ledSince {
+		b.attempts.Unanswered = true // the previous leader may have sent this write
+	}
+	if !m.unsent {
+		m.err = b.attempts.Judge(m.err, l.engine.sys.Elapsed())
+	}
 	switch r := b.sender.End(m.refused, m.err); r.Kind {
 	case origin.Arrives:
 		if len(m.writes) > 0 {
@@ -147,6 +157,7 @@ func (l *Log) delivered(b *backlog, m *storeRequest) {
 		b.to.refused.Add(int64(len(b.Unsent(r.From, r.To))))
 		b.to.refusedLater(r.Reason)
 		b.refusal = &r
+		b.refused = true
 	case origin.Fails:
 		b.failure = m.err
 		b.sender.Again()

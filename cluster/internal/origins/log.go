@@ -34,6 +34,7 @@ type Log struct {
 	fencings []*writerFencing // by origin, for those with `write through`; nil: this node does not lead the log
 	position int              // see Engine.logPosition
 	drains   int              // calls of PrepareSplit that hold back writes
+	ledSince cache.Millis     // when the lead last changed
 }
 
 // LogOptions are the parts of a log that a Log uses.
@@ -58,6 +59,7 @@ func (l *Log) Init(e *Engine, o LogOptions) {
 // LeadChanged notes that this node has begun or ceased to lead the log. It ends the writes of the last term. A new
 // leader then fences its predecessor, and cleans up the followed keys. The node calls it after the pipeline knows.
 func (l *Log) LeadChanged(leads bool) {
+	l.ledSince = l.engine.now()
 	l.hook.leadMoved(l.Number, leads)
 	l.fencings = nil
 	l.eachQueue(allOrigins, func(s *Shard, _ int, q **writeQueue) { s.abandon(q) })

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"duva/cache"
+	"duva/cluster/internal/origins/attempts"
 	"duva/cluster/origin"
 	"duva/config"
 )
@@ -45,6 +46,7 @@ type writeQueue struct {
 	name     string // by which the origin knows the outbox; "": it must not be used yet, see writerFencing
 
 	abandoned bool // this node has ceased to lead the log
+	attempts  attempts.History
 
 	announced leaderOutboxes // those that this leader has announced; valid if there is a name
 	queuePause

@@ -48,6 +48,7 @@ func (s *Shard) storeEnded(q *writeQueue, m *storeRequest) {
 		s.engine.server.Log(q.log).fenceAgain(q)
 		return
 	default:
+		m.err = q.attempts.Judge(m.err, s.engine.sys.Elapsed())
 		ended = q.End(m.refused, m.err)
 	}
 	repeats := q.Waits() // the calls below may begin the next store, for which the outbox waits, too

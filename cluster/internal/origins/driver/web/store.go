@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"unicode/utf8"
 
+	"duva/cluster/internal/origins/attempts"
 	"duva/cluster/internal/origins/driver"
 	"duva/cluster/origin"
 )
@@ -52,14 +53,14 @@ func (o *webOrigin) store(w *origin.Write, id string) error {
 		request.Header.Set("Content-Type", mediaType(w.Value))
 	}
 	request.Header.Set("Idempotency-Key", id)
-	var sent atomic.Bool
-	trace := &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }}
+	var sent atomic.Int32 // package net/http sends the request again if a reused connection breaks
+	trace := &httptrace.ClientTrace{WroteHeaders: func() { sent.Add(1) }}
 	reply, err := o.send(request.WithContext(httptrace.WithClientTrace(ctx, trace)))
 	if err != nil {
-		if !sent.Load() {
-			err = driver.NotSent{Reason: err}
+		if sent.Load() == 0 {
+			return driver.NotSent{Reason: err}
 		}
-		return err
+		return attempts.Unanswered{Reason: err}
 	}
 	defer o.finish(reply)
 	text, _ := io.ReadAll(io.LimitReader(reply.Body, 4<<10))
@@ -68,9 +69,17 @@ func (o *webOrigin) store(w *origin.Write, id string) error {
 		return nil
 	case refusesKey(code):
 		reason, _, _ := strings.Cut(strings.TrimSpace(string(text)), "\n")
-		return origin.Refused{Reason: strings.TrimSpace(reply.Status + " " + reason)}
+		refusal := origin.Refused{Reason: strings.TrimSpace(reply.Status + " " + reason)}
+		if code == http.StatusConflict {
+			return attempts.Conflict{Refused: refusal, Resent: sent.Load() > 1}
+		}
+		return refusal
 	}
-	return fmt.Errorf("the service replied %q", reply.Status)
+	err = fmt.Errorf("the service replied %q", reply.Status)
+	if reply.StatusCode == http.StatusBadGateway || reply.StatusCode == http.StatusGatewayTimeout || sent.Load() > 1 {
+		return attempts.Unanswered{Reason: err}
+	}
+	return err
 }
 
 // mediaType returns the Content-Type of a value if the line has no such header.
