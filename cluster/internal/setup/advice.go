@@ -44,31 +44,32 @@ func (p *plan) advice(dir string) string {
 				updates = append(updates, "scp -p "+in(name)+" "+shellWord(machine+o.folder()+"/"))
 			}
 		}
-		text += fmt.Sprintf("%s: %s, with a certificate until %s\n", path.Join(dir, o.folder()), state, date(o.ends))
+		text += fmt.Sprintf("%s: %s, certificate valid until %s\n", path.Join(dir, o.folder()), state, date(o.ends))
 	}
 	step := func(sentence string, commands ...string) {
 		if len(commands) > 0 {
 			text += "\n" + sentence + "\n    " + strings.Join(commands, "\n    ") + "\n"
 		}
 	}
-	step("Copy these files to the folders of the nodes. A node loads a new certificate while it runs:", updates...)
-	step("Append this to the "+settingsFile+" of each running server, for its next start:", edits...)
+	step("Copy these files to the nodes' folders. Running nodes load a new certificate without a restart:", updates...)
+	step("Append these lines to the "+settingsFile+" of each running server. They take effect on restart:", edits...)
 	if p.writes(clientCertificateFile) {
-		step("Give your clients their new certificate:", in(clientCertificateFile))
+		step("Give your clients the new client certificate:", in(clientCertificateFile))
 	}
 	step("Copy each new folder to its machine:", copies...)
 	if len(ports) > 0 {
-		text += "\nBetween the machines, open TCP and UDP port " + strings.Join(ports, ", ") + ".\n"
+		text += "\nAllow traffic between the machines on TCP and UDP port " + strings.Join(ports, ", ") + ".\n"
 	}
 	if len(starts)+len(stops) == 0 {
 		return text
 	}
 	if p.mode != "" && len(starts) == len(p.nodes) {
-		step("Start each node on its machine. A new cluster waits for all of them:", starts...)
+		step("Start each node on its machine. A new cluster forms once all of them are running:", starts...)
 	} else {
 		step("Start each new server on its machine:", starts...)
 	}
-	step("Stop the standalone server with this command, and start it again. The cluster takes over its keys:", stops...)
+	step("Stop the standalone server with this command, then start it again. The cluster takes over its keys:",
+		stops...)
 	first, flags := p.nodes[0], ""
 	if p.mode == "cluster" {
 		flags = " -c"
@@ -76,12 +77,12 @@ func (p *plan) advice(dir string) string {
 	if p.mutual {
 		flags += " --cert " + in(clientCertificateFile) + " --key " + in(clientKeyFile)
 	}
-	step("Give the folder "+path.Join(dir, clientFolder)+" to your clients, and connect:",
+	step("Give your clients the folder "+path.Join(dir, clientFolder)+", then test the connection:",
 		`export REDISCLI_AUTH="$(cat `+in(path.Join(clientFolder, passwordFile))+`)"`,
 		fmt.Sprintf("redis-cli%s -h %s -p %s --tls --cacert %s PING",
 			flags, first.host, first.port, in(path.Join(clientFolder, rootsFile))))
-	step("Keep "+dir+" private, and back it up. To renew the certificates, run this in their last "+
-		fmt.Sprintf("%d days:", renewBefore/day), "duva --init "+shellWord(dir))
+	step("Keep "+dir+" private, and back it up. To renew the certificates, run this command within "+
+		fmt.Sprintf("%d days of their expiry:", renewBefore/day), "duva --init "+shellWord(dir))
 	return text
 }
 

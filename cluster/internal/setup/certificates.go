@@ -54,11 +54,13 @@ func newAuthority(now time.Time, random io.Reader) ([]byte, error) {
 func parseAuthority(text []byte, now time.Time) (authority, error) {
 	pair, err := tls.X509KeyPair(text, text)
 	if err != nil || !pair.Leaf.IsCA {
-		return authority{}, errors.New(authorityFile + " lacks the key or the certificate of an authority: restore it")
+		return authority{}, errors.New(authorityFile + " does not contain a CA key and certificate: restore it from " +
+			"a backup")
 	}
 	if c := pair.Leaf; now.Before(c.NotBefore) || now.Add(nodeLife).After(c.NotAfter) {
-		return authority{}, fmt.Errorf("the authority in %s is valid from %s to %s, and cannot sign on %s: correct "+
-			"the clock, or begin with a new directory", authorityFile, date(c.NotBefore), date(c.NotAfter), date(now))
+		return authority{}, fmt.Errorf("the CA in %s is valid from %s to %s, and cannot sign a certificate on %s: "+
+			"fix the system clock, or start over in a new directory", authorityFile, date(c.NotBefore),
+			date(c.NotAfter), date(now))
 	}
 	return authority{pair.Leaf, pair.PrivateKey}, nil
 }
@@ -114,7 +116,7 @@ func parseKey(text []byte) (crypto.Signer, error) {
 			return key, nil
 		}
 	}
-	return nil, errors.New("it has no private key")
+	return nil, errors.New("no private key found")
 }
 
 func certificateText(der []byte) []byte {

@@ -45,14 +45,17 @@ func describe(cfg *config.Config, first bool) (d deployment, err error) {
 	for _, line := range cfg.Init.Lines {
 		switch name := line.Name; {
 		case slices.Contains(reserved, name):
-			return d, fmt.Errorf("--init sets %s itself: remove it, and change duva.conf afterwards if you must", name)
+			return d, fmt.Errorf("--init chooses %s itself: remove that setting, and edit the generated duva.conf if "+
+				"you need a different value", name)
 		case name == "requirepass" && (cfg.RequirePass == "" || strings.TrimSpace(cfg.RequirePass) != cfg.RequirePass):
-			return d, errors.New("the password is empty, or begins or ends with a blank: give another one, or none")
+			return d, errors.New("the password is empty, or starts or ends with whitespace: choose another one, or " +
+				"omit it to have one generated")
 		case name == "tls-names":
 			for word := range strings.SplitSeq(strings.ReplaceAll(line.Value, " ", ","), ",") {
 				host, usable := parseHost(word)
 				if !usable && !hostName.MatchString(strings.TrimPrefix(host, "*.")) {
-					return d, fmt.Errorf("--tls-names has %q: give host names or IP addresses, without ports", word)
+					return d, fmt.Errorf("--tls-names contains %q: list only host names or IP addresses, without "+
+						"ports", word)
 				}
 				d.names = union(d.names, host)
 			}
@@ -70,7 +73,7 @@ func describe(cfg *config.Config, first bool) (d deployment, err error) {
 	targets := cfg.Join
 	switch alone := len(targets) == 0 && d.mode == ""; {
 	case hasPort && !alone:
-		return d, errors.New("the ports of the nodes are those in --join: remove --port")
+		return d, errors.New("each node takes its port from --join: remove --port")
 	case alone && (first || hasPort):
 		targets = []string{net.JoinHostPort(d.ownHost(), fmt.Sprint(cfg.Port))}
 	}
@@ -102,8 +105,8 @@ func parseNode(target string) (node, error) {
 	_, peerPort, _ := net.SplitHostPort(config.PeerAddress(target))
 	host, usable := parseHost(host)
 	if !usable || port == "0" {
-		return node{}, fmt.Errorf("clients cannot connect to %s: give the name or address that they use, and the "+
-			"port, as in --join cache.example.com:6379", address)
+		return node{}, fmt.Errorf("clients cannot connect to %s: specify the host name or address and the port that "+
+			"they will use, as in --join cache.example.com:6379", address)
 	}
 	return node{host, port, peerPort}, nil
 }
@@ -190,30 +193,31 @@ func joinList(nodes []node) string {
 func (d deployment) check() error {
 	switch {
 	case len(d.nodes) == 0:
-		return errors.New("a cluster needs the addresses of all its nodes, as in --join a:6379,b:6379,c:6379")
+		return errors.New("a cluster needs the addresses of all its nodes: add them with --join a:6379,b:6379,c:6379")
 	case len(d.nodes) > 1 && d.mode == "":
-		return errors.New("several nodes need --replicated, with which each has all keys, or --cluster, which " +
-			"divides the keys; a standalone server needs a directory of its own")
+		return errors.New("multiple nodes require --replicated (every node holds all keys) or --cluster (keys are " +
+			"sharded across nodes); for standalone servers, use a separate directory for each")
 	}
 	first, taken := d.nodes[0], map[string]bool{}
 	for _, n := range d.nodes {
 		for _, address := range []string{n.address(), net.JoinHostPort(n.host, n.peerPort)} {
 			if taken[address] {
-				return fmt.Errorf("--join uses %s twice: each node needs a port and a cluster port of its own", address)
+				return fmt.Errorf("--join uses %s twice: each node needs its own client port and cluster port", address)
 			}
 			taken[address] = true
 		}
 		if n.isLocal() != first.isLocal() {
-			return fmt.Errorf("%s and %s cannot reach each other: name each node by an address that other machines "+
-				"can use", first.address(), n.address())
+			return fmt.Errorf("%s and %s cannot reach each other: replace the loopback address with one that other "+
+				"machines can use", first.address(), n.address())
 		}
 		if n.host != first.host && d.bind != nil && !slices.ContainsFunc(d.bind, everywhere) {
-			return errors.New("--bind would give all machines the same address: remove it, and each node gets its own")
+			return errors.New("--bind would give every machine the same address: remove it, and each node gets its " +
+				"own bind setting")
 		}
 	}
 	if d.bind == nil && slices.ContainsFunc(d.nodes, node.isIPv4) && slices.ContainsFunc(d.nodes, node.isIPv6) {
-		return errors.New("nodes that listen only on IPv4 and only on IPv6 cannot exchange UDP packets: use one kind " +
-			"of address, or add --bind '*' '::*' if each machine has both")
+		return errors.New("IPv4-only and IPv6-only nodes cannot exchange UDP packets: use one address family, or add " +
+			"--bind '*' '::*' if every machine has both")
 	}
 	return nil
 }
@@ -225,20 +229,20 @@ func everywhere(host string) bool {
 
 // mistakes returns warnings about the settings of a new node that are valid, but probably not meant.
 func (d deployment) mistakes(n node, cfg *config.Config) (all []string) {
-	const each = ": give each its own in its " + settingsFile
+	const each = ": set a different value in each node's " + settingsFile
 	if len(d.nodes) > 1 && cfg.AvailabilityZone != "" {
 		all = append(all, "all nodes have the same availability-zone"+each)
 	}
 	if cfg.HTTPPort != 0 && d.given("http-port") != "" && len(d.neighbours(n)) > 1 {
-		all = append(all, "several nodes of a machine have the same http-port, so only one can start"+each)
+		all = append(all, "several nodes on one machine have the same http-port, so only one of them can start"+each)
 	}
 	public := func(host string) bool { return !node{host: strings.TrimPrefix(host, "-")}.isLocal() }
 	if cfg.HTTPPort != 0 && !cfg.HTTPTLS && slices.ContainsFunc(cfg.HTTPBind, public) {
-		all = append(all, "with this http-bind, the password crosses the network unencrypted: add http-tls yes")
+		all = append(all, "with this http-bind, the password is sent over the network unencrypted: add http-tls yes")
 	}
 	for _, name := range d.certified(n) {
 		if strings.Contains(name, "_") {
-			all = append(all, "Java refuses the name "+name+" in TLS: use one without an underscore")
+			all = append(all, "Java clients reject the host name "+name+" in TLS: use one without an underscore")
 		}
 	}
 	return all
@@ -252,16 +256,17 @@ func (d deployment) extend(asked deployment, hasFolder func(node) bool) (deploym
 		d.mode = asked.mode
 	}
 	if d.mode == "" && asked.mode != "" {
-		return d, errors.New("a standalone server becomes a cluster with --replicated and all nodes in --join; " +
-			"CLUSTER SPLIT can shard it later")
+		return d, errors.New("to turn a standalone server into a cluster, use --replicated and list all nodes in " +
+			"--join; you can shard it later with CLUSTER SPLIT")
 	}
 	if asked.mode != "" && asked.mode != d.mode {
-		return d, fmt.Errorf("the first run had no --%s: remove that flag, or choose another directory", asked.mode)
+		return d, fmt.Errorf("this directory was created without --%s: remove that flag, or choose another "+
+			"directory", asked.mode)
 	}
 	for _, line := range asked.lines {
 		if !slices.Contains(d.lines, line) { // the value may be a secret
-			return d, fmt.Errorf("--%s differs from the first run, and a later run changes no settings: remove the "+
-				"flag, or put the setting into %s and into the %s of each node", line.Name, recordFile, settingsFile)
+			return d, fmt.Errorf("--%s differs from the first run, and later runs do not change settings: remove the "+
+				"flag, or add the setting to %s and to each node's %s", line.Name, recordFile, settingsFile)
 		}
 	}
 	if len(asked.nodes) == 0 {
@@ -269,8 +274,9 @@ func (d deployment) extend(asked deployment, hasFolder func(node) bool) (deploym
 	}
 	for _, n := range d.nodes {
 		if !slices.Contains(asked.nodes, n) && hasFolder(n) {
-			return d, fmt.Errorf("an earlier run has made %s, which is missing now: name all nodes in --join. If that "+
-				"node has left the cluster, delete its folder %s. If no node has ever run, delete the whole directory",
+			return d, fmt.Errorf("%s was set up by an earlier run, but is not in --join: list all nodes there. If "+
+				"that node has left the cluster, delete its folder %s. If you never started any node, delete the "+
+				"whole directory",
 				joinList([]node{n}), n.folder())
 		}
 		if !slices.Contains(asked.nodes, n) { // clients may go on checking the others against its name
@@ -278,7 +284,8 @@ func (d deployment) extend(asked deployment, hasFolder func(node) bool) (deploym
 		}
 	}
 	if len(d.common(asked)) == 0 {
-		return d, fmt.Errorf("new nodes would find no cluster: name the others in --join, too (%s)", joinList(d.nodes))
+		return d, fmt.Errorf("the new nodes would not find the cluster: also list the existing nodes in --join (%s)",
+			joinList(d.nodes))
 	}
 	d.nodes = asked.nodes
 	return d, nil
@@ -291,7 +298,7 @@ func (d deployment) common(other deployment) []node {
 
 // record returns the text of init.conf.
 func (d deployment) record() []byte {
-	text := "# duva --init reads this file when it runs again, and gives these settings to new nodes.\n"
+	text := "# duva --init reads this file on later runs, and applies these settings to new nodes.\n"
 	if d.mode != "" {
 		text += d.mode + " yes\n"
 	}
@@ -322,13 +329,13 @@ func (d deployment) settings(n node, join []node, httpPort int) []byte {
 		}
 		return comment + name + " " + value + "\n"
 	}
-	text := fmt.Sprintf(`# The settings of %s. "duva --help" lists all others.
-# "duva --init" keeps your changes to this file. It corrects join when a node leaves.
+	text := fmt.Sprintf(`# Configuration for %s. Run "duva --help" to see all settings.
+# "duva --init" keeps your changes to this file. It only updates join when a node leaves.
 
-# The files below are in the folder of this file. So is dir, unless systemd runs the server.
+# Paths are relative to this file. That includes dir, unless the server runs under systemd.
 relative-to file
 %s
-# Clients need TLS and the password.
+# Clients must use TLS and authenticate with the password.
 %sport 0
 tls-port %s
 tls-cert-file %s
@@ -338,16 +345,17 @@ requirepass-file %s
 `, n.address(), preset("", "dir", datadir.Subfolder), d.bindLine(n), n.port,
 		certificateFile, keyFile, rootsFile, passwordFile)
 	text += preset("", "tls-auth-clients", "no")
-	text += preset("\n# The console, the metrics, /readyz and backups.\n", "http-port", fmt.Sprint(httpPort))
+	text += preset("\n# HTTP port for the console, metrics, /readyz and backups.\n", "http-port", fmt.Sprint(httpPort))
 	if d.given("http-port") == "" { // redis_exporter has the same default
-		text += preset("# With the dash, the server also starts if that port is taken.\n", "http-bind", "-127.0.0.1")
+		text += preset("# The leading dash lets the server start even if that port is in use.\n", "http-bind",
+			"-127.0.0.1")
 	}
 	if d.mode != "" {
-		text += "\n# Nodes need TLS and the secret. This one announces a name in its certificate.\n" +
+		text += "\n# Nodes connect with TLS and the cluster secret. The announced name must be in the certificate.\n" +
 			d.clusterLines(n, join) + "\n"
 	}
 	if len(d.lines) > 0 {
-		text += "\n# Further settings.\n" + d.furtherLines()
+		text += "\n# Additional settings.\n" + d.furtherLines()
 	}
 	return []byte(text)
 }

@@ -134,7 +134,7 @@ func TestNewNodesGetTheFilesThatTheSettingsName(t *testing.T) {
 	w.add("a-6379/duva.conf", "aclfile users.acl\n")
 	p, err := w.plan(three)
 	require.NoError(t, err)
-	assert.Equal(t, []string{"each new node needs the aclfile users.acl: copy it to its machine"}, p.warnings)
+	assert.Equal(t, []string{"every new node needs the aclfile users.acl: copy it to each node's machine"}, p.warnings)
 	w.set("a-6379/users.acl", "user app on nopass\n")
 	_, advice := w.run(three)
 	assert.Equal(t, "user app on nopass\n", w.text(w.start("b-6379", "b").ACLFile))
@@ -145,8 +145,8 @@ func TestNewNodesGetTheFilesThatTheSettingsName(t *testing.T) {
 
 func TestAServerDoesNotGrowIntoNodesThatAdmitOtherClients(t *testing.T) {
 	for want, change := range map[string]func(*world){
-		"copy the server's present": func(w *world) { w.remove("a-6379") },
-		"has another password":      func(w *world) { w.add("a-6379/duva.conf", "requirepass other\n") },
+		"copy that server's current": func(w *world) { w.remove("a-6379") },
+		"differs from the one in":    func(w *world) { w.add("a-6379/duva.conf", "requirepass other\n") },
 	} {
 		w := newWorld(t)
 		w.run("--join a:6379")
@@ -177,11 +177,11 @@ func TestEachNodeOfAMachineGetsItsOwnHTTPPortAndDataFolder(t *testing.T) {
 
 func TestUsualMistakesGetOneWarning(t *testing.T) {
 	for flags, want := range map[string]string{
-		"--cluster --join a:1,b:1":                   "survive no failure",
+		"--cluster --join a:1,b:1":                   "cannot tolerate any failure",
 		three + " --availability-zone x":             "the same availability-zone",
 		"--cluster --join a:1,a:2,a:3 --http-port 9": "the same http-port",
 		three + " --http-bind 0.0.0.0":               "add http-tls",
-		"--join duva_1:1":                            "Java refuses the name duva_1",
+		"--join duva_1:1":                            "reject the host name duva_1",
 
 		three + " --http-port 9 --http-bind * --http-tls":        "",
 		"--cluster --join a:1,a:2,a:3 --http-port 0":             "",
@@ -245,12 +245,12 @@ func TestAJoinWithAnUnknownNodeGetsAWarning(t *testing.T) {
 	p, err := w.plan("")
 	require.NoError(t, err)
 	require.Len(t, p.warnings, 3)
-	assert.Contains(t, p.warnings[0], "a-6379/duva.conf names c:6379,")
+	assert.Contains(t, p.warnings[0], "a-6379/duva.conf lists c:6379,")
 }
 
 func TestAServerThatBecomesANodeNeedsItsClusterPortOpened(t *testing.T) {
 	w := newWorld(t)
 	w.run("--join a:6379")
 	_, advice := w.run("--replicated --join a:6379,b:7000,c:7000")
-	assert.Contains(t, advice, "open TCP and UDP port 16379, 17000.")
+	assert.Contains(t, advice, "on TCP and UDP port 16379, 17000.")
 }

@@ -112,7 +112,8 @@ func makePlan(cfg *config.Config, dir fs.FS, now time.Time, random io.Reader) (p
 		p.write(recordFile, d.record())
 	}
 	if len(d.nodes) == 2 && p.writes(recordFile) {
-		p.warn("two nodes survive no failure, because a majority needs both: name three in --join")
+		p.warn("a two-node cluster cannot tolerate any failure, because a majority requires both nodes: list three " +
+			"in --join")
 	}
 	p.mutual = !strings.EqualFold(cmp.Or(d.given("tls-auth-clients"), "no"), "no")
 	if p.mutual {
@@ -138,7 +139,7 @@ func (p *planner) settle(cfg *config.Config, first bool) (earlier deployment, er
 		earlier, err = describe(recorded, false)
 	}
 	if err != nil {
-		return earlier, fmt.Errorf("%s is wrong: %w", recordFile, err)
+		return earlier, fmt.Errorf("%s is invalid: %w", recordFile, err)
 	}
 	p.deployment, err = earlier.extend(asked, func(n node) bool { return p.has(n.folder()) })
 	p.grows = p.deployment.mode != earlier.mode && len(earlier.nodes) > 0
@@ -160,8 +161,8 @@ func (p *planner) checkUnused() error {
 	}
 	for _, e := range entries {
 		if !slices.Contains(own, e.Name()) && !unfinished.MatchString(e.Name()) {
-			return fmt.Errorf("it has %s, but no %s of an earlier run: choose a new or empty directory, or restore "+
-				"that file", e.Name(), recordFile)
+			return fmt.Errorf("the directory contains %s, but no %s from an earlier run: choose a new or empty "+
+				"directory, or restore that file", e.Name(), recordFile)
 		}
 	}
 	return err
@@ -177,8 +178,8 @@ func (p *planner) planOriginals(password string, first bool) {
 			content, err = create()
 			p.write(name, content)
 		case missing, err == nil && len(config.SecretIn(content)) == 0:
-			err = fmt.Errorf("%s is missing or empty, and a new one would lock out all nodes and clients: restore it "+
-				"from a backup. The nodes go on working without it until their certificates end", name)
+			err = fmt.Errorf("%s is missing or empty, and generating a new one would lock out all nodes and clients: "+
+				"restore it from a backup. The nodes keep working without it until their certificates expire", name)
 		}
 		p.fail(err)
 		return content
@@ -192,7 +193,8 @@ func (p *planner) planOriginals(password string, first bool) {
 	p.originals = map[string][]byte{rootsFile: certificateText(p.authority.certificate.Raw)}
 	p.originals[passwordFile] = original(passwordFile, func() ([]byte, error) { return p.newSecret(password) })
 	if password != "" && password != string(bytes.TrimSpace(p.originals[passwordFile])) {
-		p.fail(errors.New("it has another password already, which --init never replaces: remove --requirepass"))
+		p.fail(errors.New("the directory already has a different password, which --init never replaces: remove " +
+			"--requirepass"))
 	}
 	if p.deployment.mode != "" {
 		p.originals[secretFile] = original(secretFile, func() ([]byte, error) { return p.newSecret("") })
@@ -242,7 +244,7 @@ func (p *planner) planCertificate(keyName, name string, hosts []string) (ends ti
 		switch pair, err := tls.X509KeyPair(text, keyText); {
 		case err != nil: // it is damaged, or its key is lost
 		case pair.Leaf.CheckSignatureFrom(p.authority.certificate) != nil:
-			p.fail(fmt.Errorf("the authority in %s has not signed %s: restore the one that was replaced",
+			p.fail(fmt.Errorf("the CA in %s did not sign %s: restore the original CA file",
 				authorityFile, name))
 		default:
 			old := hostsIn(pair.Leaf)
@@ -255,7 +257,7 @@ func (p *planner) planCertificate(keyName, name string, hosts []string) (ends ti
 	}
 	key, err := parseKey(keyText)
 	if err != nil {
-		p.fail(fmt.Errorf("%s: %w: restore it, or delete it to get a new one", keyName, err))
+		p.fail(fmt.Errorf("%s: %w: restore the file, or delete it to generate a new key", keyName, err))
 		return ends
 	}
 	text, err := p.authority.issue(hosts, key, p.now, p.random)
@@ -278,8 +280,8 @@ func (p *planner) copyOriginals(folder string, names ...string) {
 		for _, other := range copies {
 			content, err := p.read(other)
 			if err == nil && !bytes.Equal(config.SecretIn(content), config.SecretIn(p.originals[name])) {
-				p.fail(fmt.Errorf("%s differs from its original, so %s could get a wrong one: give all copies in the "+
-					"directory the content that the nodes use", other, folder))
+				p.fail(fmt.Errorf("%s differs from the original at the top of the directory, so %s could get the "+
+					"wrong one: update every copy in the directory to match what the nodes use", other, folder))
 			}
 		}
 		p.write(path.Join(folder, name), p.originals[name])

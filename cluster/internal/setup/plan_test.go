@@ -217,13 +217,13 @@ func TestTheSameCommandCompletesAnInterruptedRun(t *testing.T) {
 func TestWrongFlagsAreRefused(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--replicated":                            "the addresses of all its nodes",
-		"--join a:1,b:1":                          "need --replicated",
+		"--join a:1,b:1":                          "require --replicated",
 		"--cluster --join a:1,b:1,A:1":            "uses a:1 twice",
 		"--cluster --join [::1]:1,[0::1]:1":       "uses [::1]:1 twice",
 		"--cluster --join a:1,a:10001":            "uses a:10001 twice",
 		"--cluster --join localhost:1,b:1":        "cannot reach each other",
 		"--cluster --join a:1,b:1 --bind a":       "the same address",
-		"--cluster --join 10.0.0.1:1,[fd00::1]:1": "only on IPv4 and only on IPv6",
+		"--cluster --join 10.0.0.1:1,[fd00::1]:1": "IPv4-only and IPv6-only",
 		"--cluster --join a:60000":                "set cluster-port",
 		"--cluster --join a:1 --port 2":           "remove --port",
 		"--join 0.0.0.0:1":                        "cannot connect to 0.0.0.0:1",
@@ -231,7 +231,7 @@ func TestWrongFlagsAreRefused(t *testing.T) {
 		"--join ..:1":                             "cannot connect to",
 		"--bind *":                                "cannot connect to *:6379",
 		"--port 0":                                "cannot connect to localhost:0",
-		"--tls-cluster no":                        "sets tls-cluster itself",
+		"--tls-cluster no":                        "chooses tls-cluster itself",
 		"--tls-names lb:6379":                     "without ports",
 		"--tls-names":                             "without ports",
 		"--requirepass=":                          "the password is empty",
@@ -247,22 +247,22 @@ func TestALaterRunThatDoesNotFitIsRefused(t *testing.T) {
 	other := newWorld(t)
 	other.run("")
 	for _, tt := range []struct{ flags, removed, changed, text, want string }{
-		{flags: "--cluster", want: "had no --cluster"},
+		{flags: "--cluster", want: "created without --cluster"},
 		{flags: "--maxmemory 1gb", want: "--maxmemory differs"},
 		{flags: "--requirepass other", want: "never replaces"},
-		{flags: "--join a:6379,b:6379", want: "has made c:6379, which is missing"},
-		{flags: "--join a:6379,b:6379,c:6379@7", want: "has made c:6379, which is missing"},
-		{flags: "--join d:6379", removed: "a-6379 b-6379 c-6379", want: "would find no cluster"},
+		{flags: "--join a:6379,b:6379", want: "c:6379 was set up by an earlier run"},
+		{flags: "--join a:6379,b:6379,c:6379@7", want: "c:6379 was set up by an earlier run"},
+		{flags: "--join d:6379", removed: "a-6379 b-6379 c-6379", want: "would not find the cluster"},
 		{removed: "ca.key", want: "ca.key is missing"},
 		{removed: "password", want: "password is missing"},
 		{removed: "cluster.secret a-6379 b-6379 c-6379 client", want: "cluster.secret is missing"},
-		{flags: three, removed: "init.conf", want: "it has a-6379, but no init.conf"},
-		{removed: "init.conf ca.key cluster.secret a-6379 b-6379 c-6379 client", want: "it has password, but no"},
+		{flags: three, removed: "init.conf", want: "contains a-6379, but no init.conf"},
+		{removed: "init.conf ca.key cluster.secret a-6379 b-6379 c-6379 client", want: "contains password, but no"},
 		{changed: "password", text: "\n", want: "password is missing or empty"},
-		{changed: "ca.key", text: "junk", want: "ca.key lacks the key"},
-		{changed: "ca.key", text: other.text("ca.key"), want: "has not signed a-6379/node.pem"},
-		{changed: "b-6379/node.key", text: "junk", want: "b-6379/node.key: it has no private key"},
-		{changed: "init.conf", text: "hz x", want: "init.conf is wrong"},
+		{changed: "ca.key", text: "junk", want: "ca.key does not contain a CA key"},
+		{changed: "ca.key", text: other.text("ca.key"), want: "did not sign a-6379/node.pem"},
+		{changed: "b-6379/node.key", text: "junk", want: "b-6379/node.key: no private key found"},
+		{changed: "init.conf", text: "hz x", want: "init.conf is invalid"},
 		{flags: four, changed: "client/password", text: "rotated", want: "client/password differs"},
 	} {
 		w := newWorld(t)
@@ -278,5 +278,5 @@ func TestALaterRunThatDoesNotFitIsRefused(t *testing.T) {
 	}
 	other.now = other.now.AddDate(-1, 0, 0)
 	_, err := other.plan("")
-	assert.ErrorContains(t, err, "correct the clock")
+	assert.ErrorContains(t, err, "fix the system clock")
 }

@@ -37,10 +37,10 @@ func Run(cfg *config.Config, stdout, stderr io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("--init %s: %w: %w", dir, ErrRefused, err)
 	}
-	written := []string{"nothing"}
+	written := []string{"none"}
 	for i, f := range p.files {
 		if err := write(dir, f); err != nil {
-			return fmt.Errorf("--init: %w; remove the cause, and run the same command again. This run has written %s",
+			return fmt.Errorf("--init: %w; fix the problem and run the same command again. Files written so far: %s",
 				err, strings.Join(written, ", "))
 		}
 		written = append(written[:i], f.name)

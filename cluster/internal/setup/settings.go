@@ -55,14 +55,15 @@ func (p *planner) planSettings(n node, join []node) (changed string) {
 			err = cfg.CheckWithoutLog()
 		}
 		if err != nil {
-			p.fail(fmt.Errorf("%s could not start with these settings:\n%w", n.address(), err))
+			p.fail(fmt.Errorf("%s would not start with these settings:\n%w", n.address(), err))
 		}
 		return ""
 	}
 	own := p.ownTargets(n)
 	if len(own) > 0 {
-		p.warn(fmt.Sprintf("the join in %s names %s, which --init does not know. Keep your own names on that machine, "+
-			"too, but remove any node that has left, or a restore waits for it", name, strings.Join(own, " ")))
+		p.warn(fmt.Sprintf("the join setting in %s lists %s, which --init does not know about. Keep your own entries "+
+			"in the file on that machine too, but remove any node that has left the cluster, or a restore will wait "+
+			"for it", name, strings.Join(own, " ")))
 	}
 	if !p.regroups {
 		return ""
@@ -110,7 +111,7 @@ func (p *planner) copyNamedFiles(n node) {
 		in := func(n node) string { return path.Join(n.folder(), line.Value) }
 		i := slices.IndexFunc(p.deployment.nodes, func(o node) bool { return fs.ValidPath(line.Value) && p.has(in(o)) })
 		if i < 0 {
-			p.warn(fmt.Sprintf("each new node needs the %s %s: copy it to its machine", line.Name, line.Value))
+			p.warn(fmt.Sprintf("every new node needs the %s %s: copy it to each node's machine", line.Name, line.Value))
 		} else if !p.has(in(n)) {
 			content, err := p.read(in(p.deployment.nodes[i]))
 			p.fail(err)
@@ -131,11 +132,12 @@ func (p *planner) inherit(server node) error {
 		return folderLine.ReplaceAll(text, nil), err
 	})
 	if err != nil {
-		return fmt.Errorf("the new nodes need the users and settings of %s: copy the server's present %s, and the "+
-			"files that it names, into the folder %s:\n%w", server.address(), settingsFile, server.folder(), err)
+		return fmt.Errorf("the new nodes need the users and settings of %s: copy that server's current %s, and the "+
+			"files it refers to, into the folder %s:\n%w", server.address(), settingsFile, server.folder(), err)
 	}
 	if original, err := p.read(passwordFile); err == nil && cfg.RequirePass != string(config.SecretIn(original)) {
-		return fmt.Errorf("%s has another password than the file %s: make them equal", server.folder(), passwordFile)
+		return fmt.Errorf("the password in %s differs from the one in the file %s: make them the same",
+			server.folder(), passwordFile)
 	}
 	d := &p.deployment
 	if !slices.ContainsFunc(d.bind, everywhere) {
