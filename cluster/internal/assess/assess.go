@@ -95,7 +95,7 @@ func surveyServer(url, password string, times schedule, p *progress) (*estimate.
 }
 
 func surveyFile(name string, p *progress) (*estimate.Survey, error) {
-	const want = "give an RDB file, or a URL such as redis://user@host:6379"
+	const want = "specify an RDB file, or a URL such as redis://user@host:6379"
 	file, err := os.Open(name)
 	if failure, ok := errors.AsType[*fs.PathError](err); ok && strings.ContainsAny(name, "@:=") {
 		err = failure.Err // the name may be a mistyped URL with a password
@@ -113,9 +113,10 @@ func surveyFile(name string, p *progress) (*estimate.Survey, error) {
 	case err == nil:
 		return survey, nil
 	case in.read == 0 || errors.Is(err, rdb.ErrMagic):
-		return nil, fmt.Errorf("%s is not an RDB file; unpack it if it is compressed, or else %s", name, want)
+		return nil, fmt.Errorf("%s is not an RDB file; decompress it if it is compressed, or %s", name, want)
 	}
-	return nil, fmt.Errorf("read %s: %s; copy or save the file again, or assess the server", name, withoutData(err))
+	return nil, fmt.Errorf("read %s: %s; copy or save the file again, or assess the running server", name,
+		withoutData(err))
 }
 
 // withoutData returns the text of an error in a file without the key, and without the value that it may quote.

@@ -99,7 +99,7 @@ func TestHugeKeysAreFoundAndReadInParts(t *testing.T) {
 		sent := fact(t, c, "total_net_output_bytes")
 		text := report(t, "redis://reader:s3cret@"+address, times)
 		assert.InEpsilon(t, used, rawBytes(t, text), 0.1, text)
-		assert.NotRegexp(t, "private|s3cret|are a guess|NO-TOUCH", text)
+		assert.NotRegexp(t, "private|s3cret|is a guess|NO-TOUCH", text)
 		assert.Less(t, fact(t, c, "total_net_output_bytes")-sent, 4e6)
 	}
 }
@@ -111,7 +111,7 @@ func TestWhatCannotBeReadIsCalledAGuess(t *testing.T) {
 	do(t, c, readerRules+" resetkeys ~open:* -client")
 	text := report(t, "redis://reader:s3cret@"+address, patient)
 	assert.InEpsilon(t, fact(t, c, "used_memory"), rawBytes(t, text), 0.1, text)
-	assert.Regexp(t, "(?s)are a guess.*not seen.*could not be read.*NO-TOUCH", text)
+	assert.Regexp(t, "(?s)is a guess.*not seen.*could not be read.*NO-TOUCH", text)
 	assert.NotContains(t, text, "closed")
 	assert.Less(t, fact(t, c, "total_net_output_bytes"), 1e6)
 }
@@ -137,10 +137,10 @@ func TestErrorsNameTheRemedyAndNoSecret(t *testing.T) {
 		"redis://nodump:s3cret2@" + address:  "WRONGPASS.*--requirepass-file",
 		"redis://nodump@" + address:          "WRONGPASS.*--requirepass-file",
 		"redis://:s3cret@" + unused:          "refused; check the host",
-		"redis://u:s3cret/x@" + address:      "the URL is wrong",
-		"http://u:s3cret@" + address:         "must begin with redis://",
+		"redis://u:s3cret/x@" + address:      "invalid URL",
+		"http://u:s3cret@" + address:         "must start with redis://",
 		"localhost,password=s3cret":          "or a URL such as",
-		"redis://localhost,password=s3cret":  "the URL is wrong",
+		"redis://localhost,password=s3cret":  "invalid URL",
 		"u:s3cret@" + address:                "or a URL such as",
 		file([]byte("s3cret")):               "is not an RDB file",
 		file(truncated):                      "ends too early; copy",
@@ -180,7 +180,7 @@ func TestProgressOverwritesItsLine(t *testing.T) {
 	p.show("Read", 500, 1000)
 	p.show("Read", 501, 1000)
 	p.clear()
-	assert.Equal(t, "Read: 50 %\r          \r", out.String())
+	assert.Equal(t, "Read: 50%\r         \r", out.String())
 }
 
 func TestAnAddressNeedsNoSchemeOfRedis(t *testing.T) {

@@ -22,7 +22,7 @@ const (
 	mostCredit = 2 * time.Millisecond
 )
 
-var errTooLong = errors.New("the server's reply is too long; assess an RDB file of it")
+var errTooLong = errors.New("the server's reply is too long; assess one of its RDB files instead")
 
 // unavailable lists the error codes of a server that does not work at the moment.
 var unavailable = []string{"LOADING", "MASTERDOWN", "CLUSTERDOWN", "BUSY"}
@@ -76,10 +76,11 @@ func (c *conn) exchange() ([]byte, error) {
 	c.queued = 0
 	switch {
 	case err != nil && c.answered:
-		return nil, fmt.Errorf("%s: %w; check that the server still runs, and try again", c.Name, outbound.Reason(err))
+		return nil, fmt.Errorf("%s: %w; check that the server is still running, and try again", c.Name,
+			outbound.Reason(err))
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return nil, fmt.Errorf("%s closed the connection after INFO. Is it a proxy? Then give the server behind it, "+
-			"or an RDB file. If not, it probably needs rediss://, or cert=FILE&key=FILE", c.Name)
+		return nil, fmt.Errorf("%s closed the connection after INFO. If it is a proxy, specify the server behind it, "+
+			"or an RDB file. Otherwise it probably needs rediss://, or cert=FILE&key=FILE", c.Name)
 	case err != nil:
 		return nil, explain(c.Name, outbound.Reason(err))
 	case size > mostReplies:

@@ -38,15 +38,15 @@ func parseURL(text string) (*url.URL, error) {
 	u, err := url.Parse(text)
 	// A slash or the like in a password ends the address early, and errors would then show a part of the password.
 	if err != nil || strings.Contains(u.Path+u.RawQuery+u.Fragment, "@") || strings.Contains(u.Host, "=") {
-		return nil, errors.New("the URL is wrong; write it as redis://user@host:6379, " +
-			"and give a password with special characters by --requirepass-file")
+		return nil, errors.New("invalid URL; use the form redis://user@host:6379, and pass a password that has " +
+			"special characters with --requirepass-file")
 	}
 	u.Scheme = strings.Replace(u.Scheme, "valkey", "redis", 1)
 	if u.Scheme != "redis" && u.Scheme != "rediss" {
-		return nil, errors.New("the URL must begin with redis://, or for TLS with rediss://")
+		return nil, errors.New("the URL must start with redis://, or rediss:// for TLS")
 	}
 	if u.Scheme == "redis" && (u.Query().Has("cacert") || u.Query().Has("cert")) {
-		return nil, errors.New("the URL names a certificate, so it must begin with rediss://")
+		return nil, errors.New("the URL specifies a certificate, so it must start with rediss://")
 	}
 	u.Path = "" // all databases count, as they do in used_memory
 	return u, nil
@@ -69,12 +69,12 @@ func (s *server) connect(text, password string) (err error) {
 	}
 	addresses := chooseNodes(slots, first.RemoteAddr().String(), info.Replica() && !info.Duva())
 	if len(addresses) == 0 {
-		return fmt.Errorf("%s knows no node with slots; give a node of a working cluster", first.Name)
+		return fmt.Errorf("%s reports no nodes with slots; specify a node in a working cluster", first.Name)
 	}
 	for _, address := range addresses {
 		c, info, err := s.dial(address)
 		if err != nil {
-			return fmt.Errorf("each shard of the cluster must be readable: %w", err)
+			return fmt.Errorf("every shard of the cluster must be readable: %w", err)
 		}
 		if err := s.addNode(c, info); err != nil {
 			return err
@@ -214,9 +214,10 @@ func (s *server) dial(address string) (*conn, estimate.Info, error) {
 	info := estimate.ParseInfo(string(reply.Text))
 	switch {
 	case info["sentinel_masters"] != "":
-		err = fmt.Errorf("%s is a Sentinel; give the address of its master or of a replica", c.Name)
+		err = fmt.Errorf("%s is a Sentinel; specify the address of its master or a replica", c.Name)
 	case !strings.Contains(string(reply.Text), "# Keyspace"):
-		err = fmt.Errorf("%s does not list its databases in INFO; give the server behind it, or an RDB file", c.Name)
+		err = fmt.Errorf("%s does not list its databases in INFO; if it is a proxy, specify the server behind it, or "+
+			"an RDB file", c.Name)
 	case info["loading"] == "1" || info["master_sync_in_progress"] == "1":
 		err = fmt.Errorf("%s is still loading its keys; try again later", c.Name)
 	}
@@ -235,7 +236,7 @@ func (s *server) addNode(c *conn, info estimate.Info) error {
 	}
 	databases := s.source.AddNode(info)
 	if len(databases) == 0 && info.LinkDown() {
-		return fmt.Errorf("%s is a replica with no keys and no link to its master; assess the master", c.Name)
+		return fmt.Errorf("%s is a replica with no keys and no link to its master; assess the master instead", c.Name)
 	}
 	for _, db := range databases {
 		s.databases[db] = &database{Database: db, conn: c, position: position{cursor: "0"}}
@@ -262,25 +263,28 @@ func remedy(err error) string {
 	_, unknownHost := errors.AsType[*net.DNSError](err)
 	text := err.Error()
 	switch code, _, _ := strings.Cut(text, " "); {
-	case code == "NOAUTH", code == "WRONGPASS":
-		return "name the user as in redis://user@host, and give its password by --requirepass-file FILE"
+	case code == "NOAUTH":
+		return "the server requires a password: save it in a file and add --requirepass-file FILE, or put it in " +
+			"the URL, as in redis://:PASSWORD@host:6379. For an ACL user, use redis://USER@host:6379"
+	case code == "WRONGPASS":
+		return "check the password, and pass it with --requirepass-file FILE. For an ACL user, use redis://USER@host:6379"
 	case code == "NOPERM":
 		// Redis refuses a further key pattern for a user who has all keys.
-		return "give the user these rights: ACL SETUSER name +@read +@connection +info +cluster|slots"
+		return "grant the user these permissions: ACL SETUSER name +@read +@connection +info +cluster|slots"
 	case strings.Contains(text, "without any password configured"):
-		return "leave out the password, or name its user as in redis://user@host"
+		return "omit the password, or specify its user, as in redis://user@host"
 	case code == "ERR", code == "DENIED":
-		return "if the server cannot allow this, assess an RDB file of it"
+		return "if you cannot allow this on the server, assess one of its RDB files instead"
 	case slices.Contains(unavailable, code):
-		return "try again when the server works"
+		return "try again when the server is available"
 	case untrusted:
-		return "use the name in the certificate, and for a private CA add ?cacert=FILE to the URL"
+		return "use the host name in the certificate, and for a private CA, add ?cacert=FILE to the URL"
 	case strings.Contains(text, "certificate"):
-		return "if the server wants a client certificate, add cert=FILE&key=FILE to the URL's parameters"
+		return "if the server requires a client certificate, add cert=FILE&key=FILE to the URL's parameters"
 	case unknownHost, outbound.NobodyListens(err):
-		return "check the host and the port, and that the server runs"
+		return "check the host and port, and that the server is running"
 	}
 	// A server that misses a client certificate may reset the connection before its alert is read.
-	return "check the address and the network; a port with TLS needs rediss://, and any other redis://; " +
-		"for a client certificate, add cert=FILE&key=FILE to the URL's parameters"
+	return "check the address and the network; a TLS port needs rediss://, and a plaintext port needs redis://; for " +
+		"a client certificate, add cert=FILE&key=FILE to the URL's parameters"
 }

@@ -25,7 +25,7 @@ func newProgress(out io.Writer) *progress {
 // show shows a step, and how much of it is done. all is 0 if that is unknown.
 func (p *progress) show(step string, done, all int64) {
 	if all > 0 {
-		step = fmt.Sprintf("%s: %d %%", step, min(100*done/all, 100))
+		step = fmt.Sprintf("%s: %d%%", step, min(100*done/all, 100))
 	}
 	if step != p.line {
 		fmt.Fprintf(p.out, "%-*s\r", len(p.line), step)

@@ -51,13 +51,13 @@ func TestRedisAndValkeyAreAssessedWithoutTouchingAKey(t *testing.T) {
 		} {
 			assert.InEpsilon(t, want, rawBytes(t, text), 0.1, text)
 			assert.NotContains(t, text, "could not be read")
-			assert.Contains(t, text, "Nothing was found")
+			assert.Contains(t, text, "No incompatibilities were found")
 		}
 		assert.GreaterOrEqual(t, do(t, c, "OBJECT IDLETIME idle").Int, int64(5000))
 		assert.Less(t, fact(t, c, "total_net_output_bytes"), 8e6)
 
 		do(t, c, "ACL SETUSER reader resetkeys ~user:*")
-		assert.Regexp(t, "(?s)are a guess.*%R~", report(t, readerURL(port), patient))
+		assert.Regexp(t, "(?s)is a guess.*%R~", report(t, readerURL(port), patient))
 	}
 }
 
@@ -117,7 +117,7 @@ func TestOnlyChangedSettingsAreKeptOrNamed(t *testing.T) {
 		text := strings.Join(strings.Fields(report(t, "redis://"+porttest.Address(port), patient)), " ")
 		assert.Regexp(t, `duva --save "" --notify-keyspace-events xE$`, text)
 		// The server of a test has a socket and allows DEBUG, and the limit of open files may lower its maxclients.
-		assert.Regexp(t, `settings of your server: (enable-debug-command \w+, )?list-max-listpack-size 7, `+
+		assert.Regexp(t, `settings from your server: (enable-debug-command \w+, )?list-max-listpack-size 7, `+
 			`(maxclients \d+, )?unixsocket \S+ `, text)
 	}
 }

@@ -42,7 +42,7 @@ func dyingServer(t *testing.T, info string) string {
 func TestTheRemedyForALostConnectionDependsOnWhetherItHasWorked(t *testing.T) {
 	assert.Regexp(t, "needs rediss://.*cert=FILE&key=FILE", failure(t, "rediss://"+dyingServer(t, "")))
 	assert.Contains(t, failure(t, "redis://"+dyingServer(t, "")), "needs rediss://")
-	assert.Contains(t, failure(t, "redis://"+dyingServer(t, "# Keyspace\ndb0:keys=9")), "still runs, and try again")
+	assert.Contains(t, failure(t, "redis://"+dyingServer(t, "# Keyspace\ndb0:keys=9")), "running, and try again")
 }
 
 func TestAReplicaThatHasNotSyncedIsNotCalledEmpty(t *testing.T) {
@@ -63,12 +63,21 @@ func TestTheProposedRightsCanBeGivenAndSuffice(t *testing.T) {
 	}
 }
 
+func TestAMissingPasswordIsToldFromAWrongOne(t *testing.T) {
+	address, c := startDuva(t)
+	do(t, c, "SET a b")
+	do(t, c, "CONFIG SET requirepass s3cret")
+	assert.Regexp(t, "requires a password: .*--requirepass-file FILE.*redis://:PASSWORD@", failure(t, address))
+	assert.Contains(t, failure(t, "redis://:wrong@"+address), "check the password")
+	assert.Contains(t, report(t, "redis://:s3cret@"+address, patient), "Duva would use")
+}
+
 func TestACompressedBackupIsToBeUnpacked(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "dump.rdb.gz")
 	require.NoError(t, os.WriteFile(name, []byte("\x1f\x8b\x08 and so on"), 0o600))
-	assert.Contains(t, failure(t, name), "unpack it")
+	assert.Contains(t, failure(t, name), "decompress it")
 }
 
 func TestAProxyIsNamedAsACauseOfAClosedConnection(t *testing.T) {
-	assert.Contains(t, failure(t, "redis://"+dyingServer(t, "")), "closed the connection after INFO. Is it a proxy?")
+	assert.Contains(t, failure(t, "redis://"+dyingServer(t, "")), "closed the connection after INFO. If it is a proxy")
 }

@@ -101,10 +101,10 @@ func (s *server) surveyKeys() error {
 			}
 			db.Complete = db.ended
 		}
-		s.progress.show("Asking for sizes", s.survey.Seen(), s.source.Keys())
+		s.progress.show("Checking key sizes", s.survey.Seen(), s.source.Keys())
 	}
 	if s.survey.AllRefused() {
-		return errors.New("the user may read none of the keys; give it this right: ACL SETUSER name %R~*")
+		return errors.New("the user is not allowed to read any key; grant it read access with ACL SETUSER name %R~*")
 	}
 	return nil
 }

@@ -75,7 +75,7 @@ func TestTheEstimateIsCloseToALoadOfAllKeys(t *testing.T) {
 		name, says string
 		fill       func(*dataSet)
 	}{
-		{"documents", `job: .* \d\.\d x`, func(d *dataSet) {
+		{"documents", `job: .* \d\.\dx`, func(d *dataSet) {
 			for i := range 30_000 {
 				d.addString(fmt.Sprint("job:", i), job(i), 0)
 			}
@@ -148,11 +148,11 @@ func TestMemoryThatNoSeenKeyExplainsCountsAsAGuess(t *testing.T) {
 	assert.True(t, s.WantsSearch())
 	r := estimate(t, fetch(s))
 	assert.InEpsilon(t, partialBytes+200<<20, r.total.packed, 0.01)
-	assert.Contains(t, r.Report(commands(), 2), "200 MB are a guess")
+	assert.Contains(t, r.Report(commands(), 2), "200 MB is a guess")
 
 	s, _ = partialSurvey(0, "")
 	assert.False(t, s.WantsSearch())
-	assert.NotRegexp(t, "guess|unexplained", estimate(t, fetch(s)).Report(commands(), 2))
+	assert.NotRegexp(t, "guess|unaccounted", estimate(t, fetch(s)).Report(commands(), 2))
 }
 
 func TestMemoryBesideAllKeysIsNamedButNotCounted(t *testing.T) {
@@ -161,7 +161,7 @@ func TestMemoryBesideAllKeysIsNamedButNotCounted(t *testing.T) {
 	db.Complete = true
 	r := estimate(t, fetch(s))
 	assert.Less(t, r.total.packed, 4e6)
-	assert.Contains(t, r.Report(commands(), 2), "94 MB of the server's memory are unexplained")
+	assert.Contains(t, r.Report(commands(), 2), "94 MB of the server's memory is unaccounted for")
 }
 
 func TestAHugeKeyCountsOnceHoweverItIsFound(t *testing.T) {
@@ -174,7 +174,7 @@ func TestAHugeKeyCountsOnceHoweverItIsFound(t *testing.T) {
 	assert.False(t, s.WantsSearch())
 	r := estimate(t, fetch(s))
 	assert.InEpsilon(t, partialBytes+200<<20, r.total.packed, 0.01)
-	assert.Contains(t, r.Report(commands(), 2), "above 64 MB: 2 keys")
+	assert.Contains(t, r.Report(commands(), 2), "larger than 64 MB (2 keys)")
 	assert.NotContains(t, r.Report(commands(), 2), "guess")
 }
 

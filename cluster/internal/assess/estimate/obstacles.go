@@ -38,28 +38,29 @@ func (r *Result) obstacles(table *cache.Table) (lines []string) {
 			lines = append(lines, fmt.Sprintf(format, enumerate(names)))
 		}
 	}
-	list("Duva lacks these commands: %s.", source.commandsThat(func(name string) bool {
+	list("Duva does not support these commands: %s.", source.commandsThat(func(name string) bool {
 		return table.LookupFull([]byte(name)) == nil && !slices.Contains(topologyCommands, name)
 	}))
-	list("Duva has its own replication, and refuses %s.", source.commandsAmong(refusedCommands))
-	list("With an LHD eviction policy, Duva refuses %s.", source.commandsAmong(refusedByLHD))
-	list("Duva lacks these loaded modules: %s.", source.lackedModules())
+	list("Duva has its own replication, and rejects %s.", source.commandsAmong(refusedCommands))
+	list("With an LHD eviction policy, Duva rejects %s.", source.commandsAmong(refusedByLHD))
+	list("Duva does not support these loaded modules: %s.", source.lackedModules())
 
 	var lacked []string
 	for _, reason := range slices.Sorted(maps.Keys(r.survey.lacked)) {
 		lacked = append(lacked, keyCount(float64(r.survey.lacked[reason]))+" with "+printable(reason))
 	}
-	list("Duva cannot hold these keys, and its figures leave them out: %s.", lacked)
+	list("Duva cannot store these keys, and the estimate excludes them: %s.", lacked)
 
 	if n := r.keysAbove(longestValue); n > 0 {
-		lines = append(lines, fmt.Sprintf("A value above %s cannot be written: %s.", memory(longestValue), keyCount(n)))
+		lines = append(lines, fmt.Sprintf("Values larger than %s cannot be written (%s).",
+			memory(longestValue), keyCount(n)))
 	}
 	if n := r.keysAbove(longestLoggedWrite); n > 0 {
-		const format = "In a cluster or with appendonly, one command cannot write a value above %s: %s."
+		const format = "In a cluster or with appendonly, one command cannot write a value larger than %s (%s)."
 		lines = append(lines, fmt.Sprintf(format, memory(longestLoggedWrite), keyCount(n)))
 	}
 	if source.policy != "" && !hasPolicy(source.policy) {
-		lines = append(lines, fmt.Sprintf("Duva lacks the eviction policy %s.", printable(source.policy)))
+		lines = append(lines, fmt.Sprintf("Duva does not support the eviction policy %s.", printable(source.policy)))
 	}
 	return lines
 }

@@ -30,9 +30,9 @@ const (
 )
 
 var reasons = [...]string{
-	littleInCommon: "too little repeats",
+	littleInCommon: "too little repetition",
 	notRead:        "not read",
-	rawType:        "this type stays raw",
+	rawType:        "this type is not compressed",
 	tooLarge:       "too large to compress",
 	tooShort:       "too short to compress",
 	randomBytes:    "already compressed or encrypted",

@@ -24,12 +24,12 @@ func (r *Result) Report(table *cache.Table, cores int) string {
 	r.writeRows(&b)
 	obstacles := r.obstacles(table)
 	if len(obstacles) == 0 {
-		obstacles = []string{"Nothing was found."}
+		obstacles = []string{"No incompatibilities were found."}
 	}
 	writeSection(&b, "What would not work", obstacles)
-	writeSection(&b, "How certain this is", append(r.sampleNotes(), r.sourceNotes()...))
+	writeSection(&b, "How reliable this estimate is", append(r.sampleNotes(), r.sourceNotes()...))
 	p := r.plan(cores)
-	writeSection(&b, "What to plan", r.advice(p))
+	writeSection(&b, "Recommended setup", r.advice(p))
 	fmt.Fprintf(&b, "\n    duva %s\n", strings.Join(p.flags, " "))
 	return b.String()
 }
@@ -38,9 +38,10 @@ func (r *Result) summary() []string {
 	source := r.survey.source
 	present := fmt.Sprintf("%s uses %s.", source.product, memory(float64(source.used)))
 	if source.used == 0 {
-		present = "The memory of " + source.product + " is unknown."
+		present = "The memory usage of " + source.product + " is unknown."
 	}
-	const onlyBase = "This base file lacks the later writes. Assess the server, or a file from its BGSAVE."
+	const onlyBase = "This is an AOF base file, which does not include later writes. Assess the server, or a file " +
+		"from BGSAVE."
 	if source.Keys() == 0 && len(r.survey.lacked) == 0 {
 		if source.aofBase {
 			return []string{onlyBase}
@@ -53,19 +54,19 @@ func (r *Result) summary() []string {
 		lines = append(lines, onlyBase)
 	}
 	if names := source.commandsAmong(buildingCommands); names != nil && r.total.gains() {
-		const format = "The gain may not last: strings that you build with %s stay uncompressed."
+		const format = "The savings may not last: strings that you build with %s stay uncompressed."
 		lines = append(lines, fmt.Sprintf(format, enumerate(names)))
 	}
 	if guess := r.guessed.packed + r.unread; guess > r.total.packed/100 {
 		lines = append(lines,
-			fmt.Sprintf("Of the %s, %s are a guess: see below.", memory(r.total.packed), memory(guess)))
+			fmt.Sprintf("Of the %s, %s is a guess (see below).", memory(r.total.packed), memory(guess)))
 	}
 	if len(r.survey.lacked) > 0 {
-		lines = append(lines, "That leaves out the keys that Duva cannot hold.")
+		lines = append(lines, "This excludes the keys that Duva cannot store.")
 	}
 	const emptyServer = 1 << 20 // Redis counts that much without any key
 	if source.beside > max(2*emptyServer, source.used/10) {
-		const format = "Of the %s, %s are not in keys but in buffers and the like. Duva's figures leave these out."
+		const format = "Of the %s, %s is in buffers and other overhead, not in keys. The Duva estimate excludes it."
 		lines = append(lines, fmt.Sprintf(format, memory(float64(source.used)), memory(float64(source.beside))))
 	}
 	saved := float64(source.used-max(emptyServer, source.beside)) - r.total.packed
@@ -73,9 +74,9 @@ func (r *Result) summary() []string {
 	case source.used > 0 && saved <= 0:
 		lines = append(lines, "Duva would save nothing.")
 	case source.used > 0 && saved <= r.margin:
-		lines = append(lines, "Duva would save nothing, or less than this estimate can tell.")
+		lines = append(lines, "Duva would save nothing, or less than this estimate's margin of error.")
 	case !r.total.gains() && r.missing+r.unread < r.total.raw/20:
-		lines = append(lines, "Compression would save nothing that is worth its time.")
+		lines = append(lines, "Compression would not save enough to be worth its CPU cost.")
 	}
 	return lines
 }
@@ -97,7 +98,7 @@ func (r *Result) writeRows(b *strings.Builder) {
 	for _, row := range shortened(r.rows) {
 		gain := "none: " + row.mainReason()
 		if row.gains() {
-			gain = fmt.Sprintf("%.1f x", row.raw/row.packed)
+			gain = fmt.Sprintf("%.1fx", row.raw/row.packed)
 		}
 		line(row.label, roughCount(row.keys), memory(row.memory), memory(row.raw), memory(row.packed), gain)
 	}
@@ -131,23 +132,24 @@ func (r *Result) sampleNotes() (lines []string) {
 	}
 	margin := memory(r.margin)
 	if r.margin < r.total.packed {
-		margin += fmt.Sprintf(" (%.0f %%)", 100*r.margin/r.total.packed)
+		margin += fmt.Sprintf(" (%.0f%%)", 100*r.margin/r.total.packed)
 	}
-	note(r.total.packed > 0, fmt.Sprintf("The sample has %s of %s, with %s. Its result is uncertain by about %s.",
+	note(r.total.packed > 0, fmt.Sprintf("The sample covers %s of %s (%s). The margin of error is about %s.",
 		count(float64(r.sampledKeys)), keyCount(float64(s.source.Keys())), memory(float64(r.sampledBytes)), margin))
 	note(r.total.packed > 0,
-		"The figures are for a server that these keys fill. With a higher maxmemory or none, it may use more.")
-	note(!s.complete(), fmt.Sprintf("The types and sizes of only %s were checked. To check all, assess an RDB file.",
+		"The estimate assumes that these keys fill the server. With a higher maxmemory or none, it may use more.")
+	note(!s.complete(), fmt.Sprintf("Types and sizes were checked for only %s. To check every key, assess an RDB file.",
 		keyCount(float64(s.Seen()))))
-	note(s.refused > 0, fmt.Sprintf("The server refused to show %s. A user needs the right %%R~* to read all keys.",
+	note(s.refused > 0, fmt.Sprintf("The server denied access to %s. The user needs the %%R~* permission to read all "+
+		"keys.",
 		keyCount(float64(s.refused))))
-	note(r.vanished > 0, keyCount(float64(r.vanished))+" of the sample vanished meanwhile.")
-	note(r.missing > 0, fmt.Sprintf("%s of the server's memory seem to be in keys that were not seen. "+
-		"As a guess, they count as %s.", memory(r.missing), memory(r.guessed.packed)))
-	note(r.unread > 0, memory(r.unread)+" are in values that could not be read, such as huge elements. "+
-		"As a guess, they count with that size.")
-	note(r.stray > 0, memory(r.stray)+" of the server's memory are unexplained, and not in Duva's figures. "+
-		"They may be overhead, indexes or large values that were missed.")
+	note(r.vanished > 0, keyCount(float64(r.vanished))+" in the sample disappeared during the assessment.")
+	note(r.missing > 0, fmt.Sprintf("%s of the server's memory appears to be in keys that were not seen. The "+
+		"estimate includes a guess of %s for them.", memory(r.missing), memory(r.guessed.packed)))
+	note(r.unread > 0, memory(r.unread)+" is in values that could not be read, such as huge elements. The estimate "+
+		"assumes that they stay that size.")
+	note(r.stray > 0, memory(r.stray)+" of the server's memory is unaccounted for, and not included in the estimate. "+
+		"It may be overhead, indexes, or large values that were missed.")
 	return lines
 }
 
@@ -156,28 +158,29 @@ func (r *Result) sourceNotes() (lines []string) {
 	source := r.survey.source
 	switch {
 	case source.nodes == 0:
-		lines = append(lines, "A file does not show commands or the eviction policy. To check them, assess the server.")
+		lines = append(lines, "An RDB file does not show which commands or eviction policy you use. To check those, "+
+			"assess the server.")
 	case len(source.commands) == 0:
 		lines = append(lines, "Commands were not checked, because INFO commandstats lists none.")
 	case source.replica:
 		lines = append(lines,
-			"A replica does not count the reads at its master. To check those commands, assess the master.")
+			"A replica does not see the read commands that run on its master. To check those, assess the master.")
 	default:
 		lines = append(lines,
-			"Only the names of commands were checked, since the last restart or reset of the statistics.")
+			"Only command names were checked, and only those used since the last restart or CONFIG RESETSTAT.")
 	}
 	if names := source.commandsAmong(topologyCommands); names != nil {
-		lines = append(lines, "The server has run "+enumerate(names)+". Sentinel and resharding send these. "+
-			"Duva has its own ways for both, so only an application that sends them has to change.")
+		lines = append(lines, "The server has run "+enumerate(names)+". Sentinel and resharding tools send these "+
+			"commands. Duva has its own failover and resharding, so this matters only if your application sends them.")
 	}
 	if source.linkDown {
 		lines = append(lines, "A replica has no link to its master, so its keys may be out of date.")
 	}
 	if source.search {
-		lines = append(lines, "Duva's figures leave out search indexes.")
+		lines = append(lines, "The estimate does not include search indexes.")
 	}
 	if source.Touched && r.sampledKeys > 0 {
-		lines = append(lines, "The server refused CLIENT NO-TOUCH, so the sampled keys now count as recently used.")
+		lines = append(lines, "The server rejected CLIENT NO-TOUCH, so the sampled keys now count as recently used.")
 	}
 	return lines
 }
@@ -191,17 +194,18 @@ func (r *Result) memoryAdvice(p plan) []string {
 	}
 	needs += ". Add disk space for an RDB file."
 	if source.limit > 0 {
-		lines := []string{"The server below keeps your maxmemory. When it is full, it needs " + needs}
+		lines := []string{"The command below keeps your maxmemory. When the server is full, it needs " + needs}
 		if p.keys > float64(source.limit) {
-			const format = "Today's keys may not fit into that limit. To keep them all, raise it to %s."
+			const format = "Your current keys may not fit within that limit. To keep them all, raise it to %s."
 			lines = append(lines, fmt.Sprintf(format, exactSize(int64(p.room))))
 		}
 		return lines
 	}
-	lines := []string{"The source shows no maxmemory, so the server below has none. " +
-		"For today's keys and a quarter more, it needs " + needs}
+	lines := []string{"The source reports no maxmemory, so the command below sets no limit. For your current keys " +
+		"plus 25%, the server needs " + needs}
 	if peak := float64(source.peak); peak > max(memoryStep, growth*float64(source.used)) {
-		lines = append(lines, "Your server has used up to "+memory(peak)+", so plan more than for today's keys.")
+		lines = append(lines, "Your server has peaked at "+memory(peak)+", so allow for more than your current keys "+
+			"need.")
 	}
 	return lines
 }
@@ -214,21 +218,27 @@ func (r *Result) advice(p plan) []string {
 		}
 	}
 	_, knowsSettings := source.Settings["notify-keyspace-events"]
-	note(source.policy == "" || !hasPolicy(source.policy), "It evicts nothing, so it refuses writes when it is full.")
-	note(source.nodes == 0, "A file has no settings. Add your limit, eviction policy, persistence and password, "+
-		"and others that you have changed, such as notify-keyspace-events.")
+	evicts := source.policy != "" && hasPolicy(source.policy)
+	note(!evicts && source.limit > 0, "It has no eviction policy, so it rejects writes when it reaches maxmemory.")
+	note(source.limit == 0, "Without maxmemory it neither evicts keys nor rejects writes, so it can "+
+		"grow until the machine runs out of memory.")
+	note(source.nodes == 0, "An RDB file contains no configuration. Add your memory limit, eviction policy, "+
+		"persistence settings and password, and any other settings that you have changed, such as "+
+		"notify-keyspace-events.")
 	note(source.nodes > 0 && !knowsSettings, "Your server did not answer CONFIG GET. Add the settings that you have "+
 		"changed, such as save, appendfsync, databases, notify-keyspace-events, timeout and client-output-buffer-limit.")
-	note(p.leftOut != nil, "The command leaves out these settings of your server: "+enumerate(p.leftOut)+" "+
+	note(p.leftOut != nil, "The command omits these settings from your server: "+enumerate(p.leftOut)+" "+
 		"(see reference/migration.md in the manual).")
-	note(source.replica, "The settings are those of a replica, so compare them with those of its master.")
-	note(source.Password, "Write the password for your clients into "+passwordFile+". Other users are not copied.")
-	note(source.TLS && !p.replicated, "Your server has TLS. To set that up, see security.md in the manual.")
-	note(p.replicated, "Your data has replicas, so the command sets up three such nodes, with TLS and a password. "+
-		"Replace a,b,c by your machines, and follow the steps that it prints: see cluster.md in the manual.")
+	note(source.replica, "These settings come from a replica, so compare them with its master's.")
+	note(source.Password, "Save the password for your clients in "+passwordFile+". Other ACL users are not copied.")
+	note(source.TLS && !p.replicated, "Your server uses TLS. To set that up, see security.md in the manual.")
+	note(p.replicated, "Your data is replicated, so the command sets up three nodes of this size, with TLS and a "+
+		"password. Replace a,b,c with your machines, and follow the steps that it prints (see cluster.md in the "+
+		"manual).")
 	note(source.cluster,
-		"It holds one copy of all shards. Cluster clients need a sharded cluster: see cluster.md in the manual.")
-	return append(lines, "To move the data, see migrate.md in the manual.")
+		"This single server holds one copy of every shard. Cluster clients need a sharded cluster: see cluster.md in "+
+			"the manual.")
+	return append(lines, "To migrate the data, see migrate.md in the manual.")
 }
 
 // writeSection writes a list under a heading, and breaks its long lines.

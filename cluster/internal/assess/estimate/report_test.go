@@ -47,10 +47,10 @@ func TestObstaclesAreOnlyThoseInUse(t *testing.T) {
 	s.Add(Key{DB: db, Name: "cpu", Type: "TSDB-TYPE", Size: 4000})
 	s.Add(Key{DB: db, Name: "doc", Type: "ReJSON-RL", Size: 4000})
 	assert.Equal(t, []string{
-		"Duva lacks these commands: TS.ADD.",
-		"With an LHD eviction policy, Duva refuses OBJECT FREQ.",
-		"Duva lacks these loaded modules: timeseries.",
-		"Duva cannot hold these keys, and its figures leave them out: 1 key with the type TSDB-TYPE.",
+		"Duva does not support these commands: TS.ADD.",
+		"With an LHD eviction policy, Duva rejects OBJECT FREQ.",
+		"Duva does not support these loaded modules: timeseries.",
+		"Duva cannot store these keys, and the estimate excludes them: 1 key with the type TSDB-TYPE.",
 	}, estimate(t, fetch(s)).obstacles(commands()))
 }
 
@@ -94,7 +94,7 @@ func reportOn(t *testing.T, usedMB int, info string) string {
 func TestMemoryBesideTheKeysIsNoSaving(t *testing.T) {
 	for _, field := range []string{"mem_replication_backlog", "mem_clients_normal", "used_memory_startup"} {
 		text := reportOn(t, 200, field+":104857600")
-		assert.Contains(t, text, "Of the 200 MB, 100 MB are not in keys")
+		assert.Contains(t, text, "Of the 200 MB, 100 MB is in buffers and other overhead, not in keys")
 		assert.Contains(t, text, "Duva would save nothing")
 	}
 	assert.NotContains(t, reportOn(t, 101, "used_memory_startup:1048576"), "not in keys")
@@ -103,13 +103,27 @@ func TestMemoryBesideTheKeysIsNoSaving(t *testing.T) {
 func TestThePlanSaysWhenTodaysKeysAreNoMeasure(t *testing.T) {
 	assert.Contains(t, reportOn(t, 100, "maxmemory:100000000"), "may not fit")
 	assert.NotContains(t, reportOn(t, 100, "maxmemory:1073741824"), "may not fit")
-	assert.Contains(t, reportOn(t, 100, "used_memory_peak:1073741824"), "has used up to 1024 MB")
+	assert.Contains(t, reportOn(t, 100, "used_memory_peak:1073741824"), "has peaked at 1024 MB")
+}
+
+func TestOnlyAServerWithALimitIsSaidToRejectWrites(t *testing.T) {
+	const rejects, grows = "rejects writes when it reaches maxmemory", "until the machine runs out of memory"
+	for info, want := range map[string]string{
+		"maxmemory:1073741824\nmaxmemory_policy:noeviction":  rejects,
+		"maxmemory:1073741824\nmaxmemory_policy:allkeys-lru": "",
+		"maxmemory:0\nmaxmemory_policy:noeviction":           grows,
+		"maxmemory:0\nmaxmemory_policy:allkeys-lru":          grows,
+	} {
+		text := reportOn(t, 100, info)
+		assert.Equal(t, want == rejects, strings.Contains(text, rejects), text)
+		assert.Equal(t, want == grows, strings.Contains(text, grows), text)
+	}
 }
 
 func TestTheCommandsOfSentinelAndReshardingAreNoObstacles(t *testing.T) {
 	text := reportOn(t, 100, "cmdstat_slaveof:calls=1\ncmdstat_migrate:calls=1\ncmdstat_restore-asking:calls=1")
-	assert.NotRegexp(t, "Duva lacks|refuses SLAVEOF", text)
-	assert.Contains(t, text, "MIGRATE, RESTORE-ASKING, SLAVEOF. Sentinel and resharding send these")
+	assert.NotRegexp(t, "does not support|rejects SLAVEOF", text)
+	assert.Contains(t, text, "MIGRATE, RESTORE-ASKING, SLAVEOF. Sentinel and resharding tools send these")
 }
 
 func TestTheGainIsNotPromisedForAppendedStrings(t *testing.T) {
@@ -127,7 +141,7 @@ func TestTheBaseOfAnAppendOnlyFileIsNotCalledAnEmptyServer(t *testing.T) {
 		s, err := SurveyFile(strings.NewReader("REDIS0011\xfa\x08aof-base\x01"+value+"\xff"+string(make([]byte, 8))), 0)
 		require.NoError(t, err)
 		text := estimate(t, s).Report(commands(), 2)
-		assert.Equal(t, isBase, strings.Contains(text, "This base file lacks the later writes."), text)
+		assert.Equal(t, isBase, strings.Contains(text, "This is an AOF base file"), text)
 		assert.Equal(t, !isBase, strings.Contains(text, "It has no keys"), text)
 	}
 }
