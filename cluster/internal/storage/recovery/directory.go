@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -33,7 +34,7 @@ func (r *recovery) openDirectories(paths []string) error {
 		case err != nil:
 			return fmt.Errorf("--from: %w", err)
 		case !info.IsDir():
-			return fmt.Errorf("--from: %s is a file: name the dir of the server", path)
+			return fmt.Errorf("--from: %s is a file: specify the server's data directory (its dir setting)", path)
 		case slices.ContainsFunc(seen, func(other fs.FileInfo) bool { return os.SameFile(info, other) }):
 			continue
 		}
@@ -43,7 +44,7 @@ func (r *recovery) openDirectories(paths []string) error {
 		}
 	}
 	if len(r.dirs) == 0 {
-		return fmt.Errorf("no directory has readable keys: %s", strings.Join(r.problems, "; "))
+		return fmt.Errorf("no readable keys were found: %s", strings.Join(r.problems, "; "))
 	}
 	return nil
 }
@@ -66,7 +67,8 @@ func (r *recovery) openDirectory(path string) (err error) {
 	}
 	r.dirs = append(r.dirs, d)
 	if first := r.dirs[0]; d != first && !d.belongsWith(first) {
-		return fmt.Errorf("%s and %s belong to different clusters or servers: recover each by itself", first.path, path)
+		return fmt.Errorf("%s and %s belong to different clusters or servers: recover them separately", first.path,
+			path)
 	}
 	if d.archive == nil {
 		return nil
@@ -77,7 +79,8 @@ func (r *recovery) openDirectory(path string) (err error) {
 	r.flushes = append(r.flushes, d.archive.Kept...)
 	for _, note := range d.suspects {
 		if note.Time < r.until {
-			r.progress.begin(fmt.Sprintf("a start has ended at %s: if this command dies too, repeat it with --until %s",
+			r.progress.begin(fmt.Sprintf("an earlier startup died while applying %s: if this command dies too, run "+
+				"it again with --until %s",
 				note.Commands, FormatTime(note.Time)))
 		}
 	}
@@ -96,10 +99,15 @@ func (d *directory) open(dump string) error {
 	case !errors.Is(err, fs.ErrNotExist) && !d.has(datadir.Handover):
 		return err
 	}
-	if !d.has(dump) {
-		return fmt.Errorf("it has neither a log with keys nor %s: correct --from, or set --dbfilename", dump)
+	if d.has(dump) {
+		return nil
 	}
-	return nil
+	if info, err := d.disk.Stat(datadir.Subfolder); err == nil && info.Dir {
+		return fmt.Errorf("it looks like a node's folder, not its data directory: use --from %s",
+			quoted(filepath.Join(d.path, datadir.Subfolder)))
+	}
+	return fmt.Errorf("it contains neither a write-ahead log with keys nor %s: point --from at the server's "+
+		"data directory, or set --dbfilename", dump)
 }
 
 // usesLog reports whether a log has replaced the RDB file. That of a standalone server does with its first snapshot.

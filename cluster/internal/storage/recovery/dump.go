@@ -81,11 +81,12 @@ func (r *recovery) copyDump(d *directory, out *output) error {
 	began, unsent := headOf(file.whole())
 	switch {
 	case r.until < began && began == never:
-		return fmt.Errorf("%s has no log, and the time of %s is not known: leave out --until", d.path, name)
+		return fmt.Errorf("%s has no write-ahead log, and it is not known when %s was saved: omit --until", d.path,
+			name)
 	case r.until < began:
 		return r.outOfReach(began)
 	}
-	r.note("%s has no log, so the keys are those of its last save.", d.path)
+	r.note("%s has no write-ahead log, so the keys come from its last RDB save.", d.path)
 	if err := out.begin(rdb.AppendHeader(nil, node.DumpHeader(time.Now().UnixMilli()))); err != nil {
 		return err
 	}
@@ -112,6 +113,6 @@ func (r *recovery) mentionDump(d *directory) {
 	}
 	defer file.Close()
 	began, _ := headOf(file.whole())
-	r.note("%s also has %s, which was not used, and may have the missing keys. Its time: %s.",
+	r.note("%s also contains %s, which was not used and may have the missing keys. Time of that save: %s.",
 		d.path, r.Config.DBFilename, row{lastWrite: began}.lastWriteText())
 }

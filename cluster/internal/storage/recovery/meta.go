@@ -32,7 +32,8 @@ func (r *recovery) readCluster() {
 		r.learn(&m.Texts)
 	}
 	if unfinished {
-		r.problem("keys may be missing, because the cluster was still loading an RDB file: use that instead")
+		r.problem("keys may be missing, because the cluster was still loading an RDB file: restore from that file " +
+			"instead")
 	}
 	r.replayMetaGroup()
 	r.shape.Databases = cmp.Or(t.Databases, r.shape.Databases)
@@ -72,7 +73,7 @@ func (r *recovery) replayMetaGroup() {
 			l.last = l.Hard.Commit
 		}
 		if err := r.replayMetaStrand(l); err != nil {
-			r.problem("%s has a damaged replica of the members and users: %v", l.dir.path, err)
+			r.problem("%s has a damaged replica of the cluster's membership and users: %v", l.dir.path, err)
 		}
 	}
 }

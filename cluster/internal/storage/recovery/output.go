@@ -41,12 +41,14 @@ func createOutput(path string, dirs []string) (*output, error) {
 	}
 	for _, dir := range dirs {
 		if contains(dir, parent) {
-			return nil, fmt.Errorf("--recover: %s is in %s, which must not change: choose another place", path, dir)
+			return nil, fmt.Errorf("--recover: %s is inside %s, which must not be modified: write the file somewhere "+
+				"else", path, dir)
 		}
 	}
 	o := &output{path: path, name: filepath.Base(path), disk: vfs.Private(vfs.OS(parent)), version: rdb.Version}
 	if name := o.foreignFile(); name != "" {
-		return nil, fmt.Errorf("--recover: %s exists: delete it, or choose another name", filepath.Join(parent, name))
+		return nil, fmt.Errorf("--recover: %s already exists: delete it, or choose another name",
+			filepath.Join(parent, name))
 	}
 	_ = o.disk.RemoveAbandoned(o.name + temporarySuffix) // OpenNew reports one that stays
 	o.file, err = o.disk.OpenNew(o.name+temporarySuffix, o.name)

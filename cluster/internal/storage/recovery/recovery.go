@@ -84,11 +84,11 @@ func Run(job Job) (complete bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	r.progress.begin("completing " + flags.Out)
+	r.progress.begin("finalizing " + flags.Out)
 	if err := out.commit(r.keys(), r.manifestSetup(), r.dirs[0].path); err != nil {
 		return false, fmt.Errorf("write %s: %w", flags.Out, err)
 	}
-	r.note("The file and its manifest are private: make sure that the user of the new servers owns both.")
+	r.note("Only the owner can read the file and its manifest: make sure that the new servers' user owns both.")
 	r.print(job.Report, out.path)
 	return len(r.problems) == 0, nil
 }
@@ -97,7 +97,7 @@ func Run(job Job) (complete bool, err error) {
 func (r *recovery) replayLogs(out *output) error {
 	r.readSetup()
 	if err := downgrade.Check(r.setup.cluster.Level); err != nil {
-		return fmt.Errorf("the cluster of %s cannot be recovered: %w", r.dirs[0].path, err)
+		return fmt.Errorf("the cluster in %s cannot be recovered: %w", r.dirs[0].path, err)
 	}
 	r.databasesKnown = r.shape.Databases != 0
 	r.shape.Databases = cmp.Or(r.shape.Databases, r.Config.Databases)
@@ -105,7 +105,7 @@ func (r *recovery) replayLogs(out *output) error {
 	if r.shape.Shards > 0 {
 		p.layout = r.setup.cluster.Layout()
 	}
-	r.progress.begin("reading the logs")
+	r.progress.begin("reading the write-ahead logs")
 	p.read(r.readEntries)
 	plans, earliest := p.planAll()
 	if earliest != 0 {
@@ -127,6 +127,6 @@ func (r *recovery) replayLogs(out *output) error {
 }
 
 func (r *recovery) outOfReach(earliest cache.Millis) error {
-	return fmt.Errorf("the files no longer reach this --until: the earliest time after it that they reach is %s; "+
-		"for older keys, use a backup", FormatTime(earliest))
+	return fmt.Errorf("the files no longer go back to this --until time: the earliest later time that can be "+
+		"recovered is %s; for older data, restore a backup", FormatTime(earliest))
 }

@@ -52,17 +52,30 @@ func TestUntilCountsMilliseconds(t *testing.T) {
 	job := jobFor(t, 0)
 	job.Config.Recovery.Until = time.UnixMilli(2499)
 	_, err := Run(job)
-	assert.ErrorContains(t, err, "no longer reach this --until")
+	assert.ErrorContains(t, err, "no longer go back to this --until")
 	job.Config.Recovery.Until = time.UnixMilli(2500)
 	_, err = Run(job)
 	assert.NoError(t, err)
+}
+
+func TestTheFolderOfANodeGetsAHintToItsData(t *testing.T) {
+	job := jobFor(t, 0)
+	folder := t.TempDir()
+	job.Config.Recovery.From = []string{folder}
+	_, err := Run(job)
+	assert.ErrorContains(t, err, "point --from at the server's data directory")
+
+	data := filepath.Join(folder, datadir.Subfolder)
+	require.NoError(t, os.Mkdir(data, 0o700))
+	_, err = Run(job)
+	assert.ErrorContains(t, err, "use --from "+quoted(data))
 }
 
 func TestAForeignFileIsNotReplaced(t *testing.T) {
 	job := jobFor(t, 0)
 	require.NoError(t, os.WriteFile(job.Config.Recovery.Out, []byte("foreign"), 0o600))
 	_, err := Run(job)
-	assert.ErrorContains(t, err, "out.rdb exists")
+	assert.ErrorContains(t, err, "out.rdb already exists")
 }
 
 func TestOnlyTheDirectoriesOfOneClusterBelongTogether(t *testing.T) {

@@ -40,17 +40,19 @@ func (r *recovery) recoverShard(p plan, out *output) error {
 		case route.base.Damaged && !shard.corrected:
 			r.problem("slots %s come from a damaged snapshot, so keys may be missing or wrong", p.slots)
 		case route.behind:
-			r.problem("slots %s may lack writes, because their best replica is damaged, or had not caught up", p.slots)
+			r.problem("slots %s may be missing writes, because their best replica is damaged or had not caught up",
+				p.slots)
 		case h.Halted != "":
-			r.problem("slots %s come from a replica that had halted, and may lack later writes: %s", p.slots, h.Halted)
+			r.problem("slots %s come from a replica that had halted, and may be missing later writes: %s", p.slots,
+				h.Halted)
 		case p.stale:
-			r.note("WARNING: slots %s may be old: only %s has them, and that node had missed writes of other shards.",
+			r.note("WARNING: slots %s may be stale: only %s has them, and that node had missed writes to other shards.",
 				p.slots, h.dir.path)
 		}
 		r.rows = append(r.rows, shard.row)
 		return out.include(shard.Dump, &r.progress)
 	}
-	r.problem("slots %s are missing: no directory has a usable replica; add --from for further nodes", p.slots)
+	r.problem("slots %s are missing: no directory has a usable replica; add --from for more nodes", p.slots)
 	return nil
 }
 
@@ -61,13 +63,14 @@ func (r *recovery) rebuildAsFarAsPossible(p plan, route route) (*rebuilt, error)
 		wide := r.shape
 		wide.Databases = mostDatabases
 		if shard, err := r.rebuild(p, route, wide); err == nil {
-			r.note("The server had more than %d databases: set --databases for the new one.", r.shape.Databases)
+			r.note("The server had more than %d databases: set --databases on the new one.", r.shape.Databases)
 			return shard, nil
 		}
 	}
 	var fatal *node.EntryError
 	if errors.As(err, &fatal) {
-		r.problem("slots %s lack their last %d entries, because %v", p.slots, route.final().last-fatal.Index+1, err)
+		r.problem("slots %s are missing their last %d entries, because %v", p.slots, route.final().last-fatal.Index+
+			1, err)
 		return r.rebuild(p, route.upTo(fatal.Index-1), r.shape)
 	}
 	return shard, err

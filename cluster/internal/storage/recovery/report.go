@@ -67,7 +67,8 @@ func (r *report) print(w io.Writer, file string) {
 	for _, problem := range r.problems {
 		fmt.Fprintln(w, "PROBLEM:", problem)
 	}
-	fmt.Fprintf(w, "Saved %d keys. Start new servers with an empty dir and --restore-from %s\n", r.keys(), quoted(file))
+	fmt.Fprintf(w, "Saved %d keys. To restore them, start new servers with an empty dir and --restore-from %s\n",
+		r.keys(), quoted(file))
 }
 
 func (r *report) printRows(w io.Writer) {
@@ -84,10 +85,10 @@ func (r *report) printRows(w io.Writer) {
 	}
 	table.Flush()
 	if uncertain > 0 {
-		fmt.Fprintf(w, "Entries in the file that may not have been committed: %d.\n", uncertain)
+		fmt.Fprintf(w, "Recovered log entries that may not have been committed: %d.\n", uncertain)
 	}
 	if unsent > 0 {
-		fmt.Fprintf(w, "Unsent writes for origins: %d. A new server does not send them.\n", unsent)
+		fmt.Fprintf(w, "Writes that were not yet sent to their origins: %d. A new server will not send them.\n", unsent)
 	}
 }
 
@@ -109,9 +110,9 @@ func (r *report) printFlushes(w io.Writer) {
 		n, _ := slices.BinarySearch(rest, rest[0]+flushSpread)
 		fmt.Fprintf(w, "A flush deleted keys at %s", FormatTime(rest[0]))
 		if n > 1 {
-			fmt.Fprintf(w, ", and further ones within %d ms", rest[n-1]-rest[0])
+			fmt.Fprintf(w, ", followed by more flushes within %d ms", rest[n-1]-rest[0])
 		}
-		fmt.Fprintln(w, ". With this time, --until leaves it out.")
+		fmt.Fprintln(w, ". To recover the keys from before it, pass this time to --until.")
 		rest = rest[n:]
 	}
 }

@@ -26,7 +26,8 @@ func (r *recovery) salvage(file dump, name string, use func(io.Reader) error) (s
 	if !s.intact() {
 		// After an error of the disk there is no mask, and the survey has that error, too.
 		if offset, mask, _ := rdb.FlippedBit(r.progress.reading(file.whole())); mask != 0 {
-			r.problem("%s has a flipped bit at offset %d, which its checksum has corrected: check the disk", name, offset)
+			r.problem("%s has a flipped bit at offset %d, which was corrected using the checksum: check the disk",
+				name, offset)
 			file.File = correctedFile{file.File, offset, mask}
 			s = file.survey(&r.progress)
 			s.corrected = s.intact()
@@ -38,10 +39,10 @@ func (r *recovery) salvage(file dump, name string, use func(io.Reader) error) (s
 		err = use(file.usable(s))
 	}
 	for _, key := range s.named {
-		r.problem("%s in %s is left out, because it or its dictionary is damaged", key, name)
+		r.problem("%s in %s was left out, because it or its compression dictionary is damaged", key, name)
 	}
 	if more := s.lost - len(s.named); more > 0 {
-		r.problem("%d more keys in %s are left out", more, name)
+		r.problem("%d more keys in %s were left out", more, name)
 	}
 	switch {
 	case errors.Is(s.damage, rdb.ErrChecksum):
@@ -94,7 +95,7 @@ func (d dump) survey(p *progress) survey {
 	for {
 		e, err := in.next()
 		if err == nil && len(open) > 0 && !e.Type.Stored() {
-			err = fmt.Errorf("offset %d: a compressed value lacks its last part", e.Offset)
+			err = fmt.Errorf("offset %d: a compressed value is missing its last part", e.Offset)
 		}
 		switch {
 		case err != nil || e.Kind == rdb.KindEnd:

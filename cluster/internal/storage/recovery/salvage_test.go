@@ -174,7 +174,7 @@ func TestADamagedPartCostsItsWholeContainerAndNoOtherKey(t *testing.T) {
 		require.Equal(t, len(want), len(got), problems)
 		assert.Equal(t, want, got)
 		assert.Equal(t, wantPlaces, places)
-		assert.Contains(t, problems, `key "the-list" of database 0 in 1.rdb is left out`)
+		assert.Contains(t, problems, `key "the-list" of database 0 in 1.rdb was left out`)
 	}
 }
 

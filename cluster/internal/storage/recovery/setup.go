@@ -84,7 +84,7 @@ func (r *recovery) header(now cache.Millis) []byte {
 		r.problem("the indexes from before the flush are missing: %v", err)
 	}
 	if more := len(indexes.All()) - len(r.setup.indexes.All()); more > 0 {
-		r.note("Dropped indexes that the file has again: %d.", more)
+		r.note("Dropped indexes that were recovered: %d.", more)
 	}
 	header := indexes.AppendAux(rdb.AppendHeader(nil, node.DumpHeader(now)))
 	var encoder rdb.Encoder
@@ -104,7 +104,8 @@ func (r *recovery) manifestSetup() (s backup.Setup) {
 		own[u.Name()] = u.Rules()
 	}
 	if r.shape.Shards == 0 {
-		r.note("The users and settings of a standalone server are in its own configuration: give that to the new one.")
+		r.note("A standalone server keeps its users and settings in its configuration: use the same configuration " +
+			"for the new server.")
 		return backup.Setup{
 			Users:    r.withRestored(own, datadir.UsersSuffix),
 			Settings: r.withRestored(r.Config.Shared(), datadir.SettingsSuffix),
@@ -118,12 +119,12 @@ func (r *recovery) manifestSetup() (s backup.Setup) {
 		users[u.Name] = u.Body
 	}
 	if !t.Users.Has(acl.Default) && r.dirs[0].has(datadir.HadPassword) {
-		r.note("The nodes had a requirepass, which is not in their files: give it to the new ones.")
+		r.note("The nodes had a requirepass, which is not stored in their data directories: set it on the new nodes.")
 	}
 	s.Users, s.Settings = backup.Items(own, users), r.sharedSettings()
 	s.StoredUsers, s.StoredDefault = t.Users.Version != 0, t.Users.Has(acl.Default)
 	if s.StoredUsers {
-		r.note("The cluster had its own users. They replace those in the settings of the new servers.")
+		r.note("The cluster stored its own ACL users. They replace the users configured on the new servers.")
 	}
 	s.SpreadKeys = r.shape.SpreadKeys
 	if len(t.Present()) > 1 || len(r.rows) > 1 {

@@ -98,7 +98,8 @@ func (d *dataDir) locate() place {
 	gone := d.dir != nil && elsewhere(d.dir, d.path)
 	if gone {
 		if path, err := os.Getwd(); err == nil && !elsewhere(d.dir, path) {
-			d.log.Warn("the directory was moved, and the server follows it: change dir before the next start",
+			d.log.Warn("the data directory was moved, and the server is using the new path: update dir before "+
+				"restarting",
 				"from", d.path, "to", path)
 			d.path, d.disk, gone = path, d.diskAt(path), false
 		}

@@ -40,8 +40,8 @@ func (d *Disk) withDescriptors(operation func() error) error {
 // beginShortage begins a shortage, or prolongs it.
 func (d *Disk) beginShortage() {
 	if d.shortage.Swap(new(time.Now())) == nil {
-		d.log.Warn("the limit of open files is reached, so deleted files of the log cannot be stored anew for a time: "+
-			"raise that limit, or lower maxclients", "for", shortageTerm)
+		d.log.Warn("the open file limit was reached, so for a while deleted write-ahead log files cannot be "+
+			"recreated: raise the limit, or lower maxclients", "for", shortageTerm)
 	}
 	for _, f := range d.all() {
 		d.adjust(f)

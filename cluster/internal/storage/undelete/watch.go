@@ -148,9 +148,9 @@ func (d *Disk) restore() (owned bool) {
 	}
 	d.loss.Store(&loss{time.Now(), err})
 	if err == nil {
-		d.log.Info("the deleted files are stored anew")
+		d.log.Info("recreated the deleted files")
 	} else if failed == nil {
-		d.log.Error("the deleted files cannot be stored anew, so a restart would lose keys; the server tries again",
+		d.log.Error("cannot recreate the deleted files, so a restart would lose keys; retrying",
 			"error", err)
 	}
 	return d.unlock != nil

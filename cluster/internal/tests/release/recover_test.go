@@ -39,7 +39,7 @@ func (f stored) recoverWhole(t *testing.T) {
 	before := checksums(t, dir)
 	report := recoverIn(t, dir, 0, args...)
 	assert.Equal(t, before, checksums(t, dir))
-	assert.Equal(t, f.hasUnsent(), strings.Contains(report, "Unsent writes for origins: 2."), report)
+	assert.Equal(t, f.hasUnsent(), strings.Contains(report, "to their origins: 2."), report)
 
 	s := newServers(t, t.TempDir(), 1)[0]
 	s.restart("--restore-from", out)
@@ -96,7 +96,7 @@ func TestRecoverNamesTheDumpBesideADamagedSnapshot(t *testing.T) {
 	require.NoError(t, os.Truncate(filepath.Join(dir, "1/snap/257/225-1.rdb"), 999))
 	report := recoverIn(t, dir, 4, "all.rdb", "--from", "1")
 	assert.Regexp(t, `only the first \d+ keys of .*225-1.rdb .*can be read: .*offset [1-9]`, report)
-	assert.Contains(t, report, "also has dump.rdb")
+	assert.Contains(t, report, "also contains dump.rdb")
 }
 
 func TestRecoverRefusesMistakesAndWritesNothing(t *testing.T) {
@@ -111,10 +111,10 @@ func TestRecoverRefusesMistakesAndWritesNothing(t *testing.T) {
 		"all.rdb --from 1 " + other + "/2":              "different clusters",
 		"all.rdb --from " + running.dir:                 "stop it first",
 		"all.rdb --from 1 4":                            "no such file",
-		"all.rdb --from 1/snap":                         "correct --from",
-		"1/snap/all.rdb --from 1":                       "must not change",
-		"mine.rdb --from 1":                             "mine.rdb exists",
-		"all.rdb --from 1 --until 2001-01-01T00:00:00Z": "earliest time after it that they reach is 202",
+		"all.rdb --from 1/snap":                         "point --from at",
+		"1/snap/all.rdb --from 1":                       "must not be modified",
+		"mine.rdb --from 1":                             "mine.rdb already exists",
+		"all.rdb --from 1 --until 2001-01-01T00:00:00Z": "earliest later time that can be recovered is 202",
 	} {
 		assert.Contains(t, recoverIn(t, dir, 1, strings.Fields(args)...), want)
 	}

@@ -56,7 +56,7 @@ func (r *Restorer) Run(ctx context.Context) {
 			j.end(ctx, missing)
 			return
 		}
-		r.Log.Error("the restore has failed, and will begin again", "error", err, "in", pause)
+		r.Log.Error("the restore failed and will be retried", "error", err, "in", pause)
 		j.state.Problem, j.state.Done = err.Error(), 0
 		j.report(ctx)
 		outbound.Sleep(ctx, pause)
@@ -66,7 +66,7 @@ func (r *Restorer) Run(ctx context.Context) {
 func (j *job) attempt(ctx context.Context) (missing []string, err error) {
 	file, err := j.openDump(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("the node that restores the keys needs the RDB file: %w", err)
+		return nil, fmt.Errorf("the node that runs the restore needs the RDB file: %w", err)
 	}
 	defer file.Close()
 	size, err := file.Seek(0, io.SeekEnd)

@@ -42,7 +42,7 @@ func (k keptItems) keep(items []backup.Item) error {
 func (k keptItems) load() (items []backup.Item, err error) {
 	items, err = readNote[[]backup.Item](k.disk, k.name)
 	if err != nil {
-		return nil, fmt.Errorf("%w; delete it to start with only the server's own settings", err)
+		return nil, fmt.Errorf("%w; delete the file to start with only the server's own configuration", err)
 	}
 	edited := func(item backup.Item) bool { return string(item.Start) != k.own[string(item.Name)] }
 	if !slices.ContainsFunc(items, edited) {

@@ -67,15 +67,16 @@ func Ignored(cfg *config.Config, logged bool) string {
 	if cfg.Backup.RestoreFrom == "" {
 		return ""
 	}
-	own := "a log"
+	own := "a write-ahead log"
 	if !logged {
 		own = migrate.OwnData(cfg)
 	}
 	if own == "" {
 		return ""
 	}
-	return fmt.Sprintf("restore-from fetches no backup, because %s has %s already: to start from the backup, stop all "+
-		"nodes and give each an empty dir; to add its keys, send it to /api/restore?skip", cfg.Dir, own)
+	return fmt.Sprintf("restore-from is ignored, because %s already contains %s: to start from the backup, stop all "+
+		"nodes and give each an empty data directory; to add the backup's keys instead, upload it to "+
+		"/api/restore?skip", cfg.Dir, own)
 }
 
 // readNote returns the content of a JSON file: the backup that Fetch has left, or keptItems. It may be missing.
@@ -111,7 +112,7 @@ func removeChoice(cfg *config.Config) error { return vfs.Erase(vfs.OS(cfg.Dir), 
 func (r *Restorer) conclude(missing []string) (problem string) {
 	problem = strings.Join(slices.DeleteFunc(missing, func(text string) bool { return text == "" }), "; ")
 	if problem != "" {
-		r.Log.Warn("the restore has ended, but may not have brought everything back", "reason", problem)
+		r.Log.Warn("the restore finished, but may be incomplete", "reason", problem)
 	} else {
 		r.Log.Info("the restore is complete")
 	}

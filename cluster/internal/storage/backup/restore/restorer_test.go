@@ -23,7 +23,7 @@ func TestALogWithKeysWinsOverTheBackup(t *testing.T) {
 	cfg, err := config.Load([]string{"--dir", t.TempDir(), "--restore-from", t.TempDir()}, nil, nil)
 	require.NoError(t, err)
 	assert.Empty(t, Ignored(cfg, false))
-	assert.Contains(t, Ignored(cfg, true), "has a log already")
+	assert.Contains(t, Ignored(cfg, true), "already contains a write-ahead log")
 }
 
 func TestALaterStartResetsAUserToTheRulesOfTheBackup(t *testing.T) {

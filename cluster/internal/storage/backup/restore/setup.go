@@ -48,7 +48,7 @@ func (r *Restorer) restoreShape(ctx context.Context, s backup.Setup) (err error)
 	case s.StartFactor == r.Config.ReplicationFactor:
 		_, err = r.ask(ctx, 0, "CLUSTER", "FACTOR", strconv.Itoa(s.Factor))
 	default:
-		r.Log.Warn("the setting replication-factor wins over the factor of the old cluster: CLUSTER FACTOR changes it",
+		r.Log.Warn("replication-factor overrides the old cluster's factor: use CLUSTER FACTOR to change it",
 			"setting", r.Config.ReplicationFactor, "old", s.Factor)
 	}
 	if err == nil && s.Split && !r.sharded() {
@@ -77,7 +77,8 @@ func (r *Restorer) overrule(s backup.Setup) []backup.Item {
 	users := backup.Items(own, stored)
 	for _, user := range users {
 		if user.Start != "" && user.Start != user.Value {
-			r.Log.Warn("a user differs from the settings, because the recovered cluster had changed it or lacked it",
+			r.Log.Warn("a user differs from the configuration, because the recovered cluster had changed it or did "+
+				"not have it",
 				"user", string(user.Name), "exists", user.Value != "")
 		}
 	}
@@ -94,7 +95,8 @@ func (r *Restorer) restoreSetup(ctx context.Context, s backup.Setup) (refused []
 		for shard := range shards {
 			_, err := r.ask(ctx, shard, command...)
 			if err != nil && invalid.MatchString(err.Error()) { // the reply may quote a hash
-				refused = append(refused, fmt.Sprintf("this server refuses the %s %q of the manifest", kind, name))
+				refused = append(refused, fmt.Sprintf("this server rejected the %s %q from the backup's manifest",
+					kind, name))
 				return nil
 			}
 			if err != nil {
@@ -118,7 +120,7 @@ func (r *Restorer) restoreSetup(ctx context.Context, s backup.Setup) (refused []
 		}
 	}
 	if isOpen(rulesOf(r.Users)[acl.Default]) && guardsDefault(s.Users) && !guardsDefault(users) {
-		refused = append(refused, "the user default needs no password here, unlike in the backup: set requirepass")
+		refused = append(refused, "the default user needs no password here, but did in the backup: set requirepass")
 	}
 	return refused, nil
 }

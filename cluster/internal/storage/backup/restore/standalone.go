@@ -59,7 +59,7 @@ func (r *Restorer) restoreKept(ctx context.Context) error {
 	}
 	refused, err := r.restoreSetup(ctx, backup.Setup{Users: users, Settings: settings})
 	for _, reason := range refused {
-		r.Log.Warn("a part of an earlier restore is missing", "reason", reason)
+		r.Log.Warn("part of an earlier restore could not be applied", "reason", reason)
 	}
 	return err
 }
@@ -68,7 +68,7 @@ func (r *Restorer) restoreKept(ctx context.Context) error {
 func (r *Restorer) shortage(ctx context.Context) string {
 	info, err := r.ask(ctx, 0, "INFO", "memory", "stats", "persistence")
 	if err != nil {
-		return "it is not known whether the keys fit: " + err.Error()
+		return "could not check whether the keys fit: " + err.Error()
 	}
 	facts := importer.Facts(info)
 	figure := func(name string) int64 {
@@ -80,6 +80,6 @@ func (r *Restorer) shortage(ctx context.Context) string {
 	if limit == 0 || used <= limit && evicted == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d of %d keys were evicted so far, and the server needs a maxmemory of about %dmb",
+	return fmt.Sprintf("%d of %d keys were evicted so far; the server needs a maxmemory of about %dmb",
 		evicted, keys, (used>>20+1)*keys/max(1, keys-evicted))
 }
