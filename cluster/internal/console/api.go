@@ -35,6 +35,7 @@ func (h *Handler) api(m *http.ServeMux) {
 	} {
 		m.Handle(pattern, protection.Handler(f))
 	}
+	m.HandleFunc("/api/restore", restoreNeedsPut)
 }
 
 // ownPage refuses GET requests that the pages of other sites cause, with an image for example. They cannot read the answer, but it costs the
@@ -42,7 +43,7 @@ func (h *Handler) api(m *http.ServeMux) {
 func ownPage(f http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if site := r.Header.Get("Sec-Fetch-Site"); site == "cross-site" || site == "same-site" {
-			http.Error(w, "the request comes from another site", http.StatusForbidden)
+			http.Error(w, "cross-site requests are not allowed", http.StatusForbidden)
 			return
 		}
 		f(w, r)
@@ -77,7 +78,7 @@ func (h *Handler) logout(w http.ResponseWriter, r *http.Request) {
 // unlock allows the browser to change something for unlockTime.
 func (h *Handler) unlock(w http.ResponseWriter, r *http.Request, v *localClient) {
 	if v.never {
-		http.Error(w, "the setting http-console allows no changes", http.StatusForbidden)
+		http.Error(w, "changes are disabled by the http-console setting", http.StatusForbidden)
 		return
 	}
 	h.allowChanges(w, r, time.Now().Add(unlockTime).Unix())

@@ -325,3 +325,14 @@ func TestViewersShareAnswers(t *testing.T) {
 	b.change = func(r *http.Request) { r.SetBasicAuth("other", "p") }
 	assert.NotEqual(t, first, look(b, "CLIENT"), "another user")
 }
+
+func TestARestoreWithAnotherMethodGetsAHint(t *testing.T) {
+	n := startNode(t)
+	for _, method := range []string{"POST", "GET"} {
+		w := httptest.NewRecorder()
+		n.handler.ServeHTTP(w, httptest.NewRequest(method, "/api/restore?replace", nil))
+		assert.Equal(t, http.StatusMethodNotAllowed, w.Code)
+		assert.Equal(t, "PUT", w.Header().Get("Allow"))
+		assert.Contains(t, w.Body.String(), "requires PUT, not "+method+": upload the file with curl -T FILE")
+	}
+}

@@ -58,7 +58,8 @@ func (h *Handler) admit(w http.ResponseWriter, r *http.Request, user, password s
 		return nil
 	}
 	if n.Admit(r.RemoteAddr) != "" {
-		http.Error(w, "protected mode: set a password (requirepass) to allow requests of other hosts", http.StatusForbidden)
+		http.Error(w, "protected mode is on: set a password (requirepass) to allow requests from other hosts",
+			http.StatusForbidden)
 		return nil
 	}
 	v := h.connect(r)
@@ -67,7 +68,8 @@ func (h *Handler) admit(w http.ResponseWriter, r *http.Request, user, password s
 	switch {
 	case open && !h.knows(r.Host, n.Config()):
 		v.close()
-		http.Error(w, "the server does not have the name "+r.Host+": use its address, or set a password", http.StatusMisdirectedRequest)
+		http.Error(w, "this server does not recognize the host name "+r.Host+": use its IP address, or set a "+
+			"password", http.StatusMisdirectedRequest)
 		return nil
 	case user != "" || password != "":
 		v.hello = append(v.hello, "AUTH", cmp.Or(user, "default"), password)

@@ -25,7 +25,7 @@ func (h *Handler) backup(w *auditedReply, r *http.Request, v *localClient) {
 		return
 	}
 	if !h.backups.TryLock() {
-		http.Error(w, "another backup is under way", http.StatusConflict)
+		http.Error(w, "another backup is in progress; try again when it has finished", http.StatusConflict)
 		return
 	}
 	defer h.backups.Unlock()
@@ -52,7 +52,7 @@ func (h *Handler) backup(w *auditedReply, r *http.Request, v *localClient) {
 // mayReachAll returns the reason why the user may not run a command for all keys, or "". It also runs a harmless command for
 // administrators, and the given one if it has arguments. A failure of an origin is no reason.
 func (v *localClient) mayReachAll(ctx context.Context, name string, args ...string) string {
-	needs := "this needs the right to run LASTSAVE, and " + name + " for all keys"
+	needs := "this requires permission to run LASTSAVE, and " + name + " for all keys"
 	commands := [][]string{{"LASTSAVE"}}
 	if len(args) > 0 {
 		commands = append(commands, append([]string{name}, args...))
@@ -75,7 +75,8 @@ func (v *localClient) mayReachAll(ctx context.Context, name string, args ...stri
 func (h *Handler) restore(w *auditedReply, r *http.Request, v *localClient) {
 	reason := v.mayReachAll(r.Context(), "RESTORE")
 	if v.left == 0 {
-		reason = "changes need a login: send a name and a password, as in curl -u default:s3cret. If the server has no password, any one will do"
+		reason = "a restore requires authentication: send a user name and password, as in curl -u default:s3cret. If " +
+			"the server has no password, any password works"
 	}
 	if reason != "" {
 		refuse(w, reason)
@@ -109,6 +110,13 @@ func (h *Handler) restore(w *auditedReply, r *http.Request, v *localClient) {
 	}
 }
 
+// restoreNeedsPut replaces the mux's bare 405, because curl --data-binary sends POST.
+func restoreNeedsPut(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Allow", http.MethodPut)
+	http.Error(w, "nothing was restored, because /api/restore requires PUT, not "+r.Method+
+		": upload the file with curl -T FILE", http.StatusMethodNotAllowed)
+}
+
 // parseExisting returns the only option of a restore. It refuses all others, because the sender of one such as dry-run
 // does not expect the whole effect.
 func parseExisting(query string) (migrate.Existing, error) {
@@ -120,7 +128,8 @@ func parseExisting(query string) (migrate.Existing, error) {
 	case known && slices.Contains([]string{"false", "no", "off", "0"}, value), query == "":
 		return migrate.Refuse, nil
 	}
-	return 0, fmt.Errorf("no key has changed: the query is %.100q; want replace or skip, alone or with =true or =false",
+	return 0, fmt.Errorf("no key has changed: the query %.100q is invalid; use replace or skip, optionally with "+
+		"=true or =false",
 		query)
 }
 

@@ -56,20 +56,20 @@ var bundledReplies = []struct {
 func (h *Handler) bundle(w http.ResponseWriter, r *http.Request, v *localClient) {
 	for _, command := range [][]string{{"CONFIG", "GET", "dir"}, {"SLOWLOG", "LEN"}} {
 		if reply, err := answer(r.Context(), v, command...); err != nil || reply.Err() != "" {
-			http.Error(w, "this needs the right to run CONFIG GET and SLOWLOG: "+reply.Err(), http.StatusForbidden)
+			http.Error(w, "this requires permission to run CONFIG GET and SLOWLOG: "+reply.Err(), http.StatusForbidden)
 			return
 		}
 	}
 	for _, f := range bundledReplies {
 		for _, command := range f.commands {
 			if !v.client.Rights()(lists.Bytes(strings.Fields(command)...)) {
-				http.Error(w, "this needs the right to run "+command, http.StatusForbidden)
+				http.Error(w, "this requires permission to run "+command, http.StatusForbidden)
 				return
 			}
 		}
 	}
 	if !h.bundles.TryLock() {
-		http.Error(w, "another bundle is under way", http.StatusConflict)
+		http.Error(w, "another bundle is in progress; try again when it has finished", http.StatusConflict)
 		return
 	}
 	defer h.bundles.Unlock()
