@@ -81,6 +81,26 @@ func TestOnlyWritesShortenAProtection(t *testing.T) {
 	assert.False(t, turnover.Count(0, memory/2+9*step, memory, 5), "the last shard was loaded in the tick before")
 }
 
+func TestACacheThatWasOnceLargerCountsItsEvictions(t *testing.T) {
+	const memory, step = 1 << 20, 1 << 20 / memorySteps
+	for name, left := range map[string]int64{"after FLUSHALL": 0, "after some deletions": 3 * memory} {
+		var turnover Turnover
+		turnover.Count(0, 5*memory, 5*memory, 1)
+		turnover.Count(0, left, 5*memory, 2)
+		assert.False(t, turnover.Count(max(0, left-memory), min(left, memory), memory, 3), "a lower limit %s", name)
+		assert.True(t, turnover.Count(step, memory, memory, 4), "keys are replaced %s", name)
+	}
+}
+
+// Each owner publishes its size before it reports its evictions, and another owner may report in between.
+func TestEvictionsForALowerLimitDoNotCountIfTheyAreReportedLate(t *testing.T) {
+	const memory = 1 << 20
+	var turnover Turnover
+	turnover.Count(0, 5*memory, 5*memory, 1)
+	assert.False(t, turnover.Count(memory, 3*memory, memory, 2))
+	assert.False(t, turnover.Count(memory, 3*memory, memory, 2))
+}
+
 func TestAnOldKeyNeverSeemsNew(t *testing.T) {
 	s := New(0)
 	for now := Tick(1); now < 5*tickMask; now++ {

@@ -40,6 +40,9 @@ func (t *Turnover) Count(evicted, used, memory int64, now Tick) (stepped bool) {
 	shrunk := min(evicted, max(0, t.peak-used))
 	t.peak -= shrunk
 	t.bytes += evicted - shrunk
+	if used <= memory { // the cache fits its limit, so deletions must have freed the rest of a higher peak
+		t.peak = min(t.peak, memory)
+	}
 	if used > t.peak && now != t.peakAt {
 		if grown := used - t.peak; grown < loadedSteps*step {
 			t.bytes += min(grown, growthSteps*step)
