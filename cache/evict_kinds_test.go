@@ -59,3 +59,73 @@ func TestKeysThatWillSurelyBeReadOutlastTheRowsOfTheLongTail(t *testing.T) {
 		assert.Less(t, w.lost(t), 0.1, name)
 	}
 }
+
+// sessionSite is a web site whose pages read their session and write it back. Crawlers send no cookie, so each of
+// their pages creates a session that nobody reads.
+type sessionSite struct {
+	leader *limited // evicts
+	server *limited // serves the pages; it is the leader or a follower
+}
+
+func (s sessionSite) store(key string) {
+	const bytes = 400
+	if s.server == s.leader {
+		s.leader.write(key, bytes)
+		return
+	}
+	set := s.leader.table.Lookup([]byte("set"))
+	s.leader.run(set, key, filler[:bytes])
+	s.server.run(set, key, filler[:bytes])
+	for s.leader.all.Used() > s.leader.limit {
+		var victim string
+		s.leader.all.Victims(s.leader.now, s.leader.calls, 1, func(_ int, key []byte, _ Millis) { victim = string(key) })
+		s.leader.run(&Evict, victim, zero)
+		s.server.run(&Evict, victim, zero)
+	}
+}
+
+// lost returns the share of visits that find no session, after the policy has had time to learn. The sessions of all
+// people fill less than half of the memory.
+func (s sessionSite) lost() float64 {
+	const visits, warm = 10_000, 7500
+	r := rand.New(rand.NewPCG(1, 2))
+	people := make([]string, 800)
+	created, lost := 0, 0
+	create := func() string {
+		created++
+		key := "session:" + strconv.Itoa(created)
+		s.store(key)
+		return key
+	}
+	for i := range people {
+		people[i] = create()
+	}
+	for visit := range visits {
+		key := people[r.IntN(len(people))]
+		if !s.server.read(key) && visit >= warm {
+			lost++
+		}
+		s.store(key)
+		if s.server != s.leader { // the leader hears of the read after the write
+			s.leader.all.HearReads(s.leader.now, s.server.all.TakeReads(s.server.now, make([]byte, 0, 4096)))
+		}
+		if visit%20 == 0 {
+			people[r.IntN(len(people))] = create()
+		}
+		for range 4 {
+			create()
+		}
+	}
+	return float64(lost) / (visits - warm)
+}
+
+func TestTheSessionsOfPeopleOutlastThoseOfCrawlers(t *testing.T) {
+	simtest.Slow(t)
+	replica := func() *limited { return newLimited(t, LeastHitDensity, 1, 1<<20) }
+	alone := replica()
+	assert.Less(t, sessionSite{alone, alone}.lost(), 0.2, "standalone")
+
+	site := sessionSite{replica(), replica()}
+	site.leader.all.TakeReads(site.leader.now, make([]byte, 0, 4096)) // from now on, it keeps track of other replicas
+	assert.Less(t, site.lost(), 0.2, "at a follower")
+}

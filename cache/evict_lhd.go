@@ -174,7 +174,13 @@ func (l *lhdStore) heard(r *heardRead, s *place) {
 		state, tagged := l.state(s)
 		if !tagged || !state.JustWritten(l.shared.tick()) || !l.hitBeforeWrite(r, s) {
 			l.hit(s)
-		} else if read, _ := l.state(s); read.Written(l.shared.tick()).Unread() {
+			return
+		}
+		read, _ := l.state(s)
+		switch written := read.Written(l.shared.tick()); {
+		case written.Rewritten():
+			l.setState(s, written)
+		case written.Unread():
 			l.setState(s, state) // it has the kind
 		}
 	}

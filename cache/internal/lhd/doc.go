@@ -9,8 +9,9 @@
 // policy does not guess, but counts:
 //
 //  1. Each key has a [State] of 22 bits. Its class says how often it was hit, and how long it had been idle before its
-//     last hit. Before its first hit, the class is its [Kind], which follows from its prefix and its size. Its age is
-//     the time since its last use. Class and age together are its [Cell].
+//     last hit. Before its first hit, the class is its [Kind], which follows from its prefix and its size. Keys that
+//     are written back after a rare read, such as sessions, have a class of their own. A key's age is the time since its
+//     last use. Class and age together are its [Cell].
 //  2. A [Model] counts for each cell the hits of its keys, and the time that keys have spent in it. Their quotient is
 //     the rate at which such keys are hit.
 //  3. From these rates follows the wait of each cell: the time that the cache must keep such keys for each hit, if it

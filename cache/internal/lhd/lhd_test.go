@@ -42,6 +42,18 @@ func TestAKeyThatIsOnlyWrittenLosesItsHits(t *testing.T) {
 	assert.True(t, hot.Written(3).Written(4).Written(5).Unread())
 }
 
+func TestAKeyThatIsWrittenAfterARareReadHasAClassOfItsOwn(t *testing.T) {
+	session := New(0).Hit(500).Written(500)
+	assert.True(t, session.Rewritten())
+	assert.False(t, session.Unread())
+	assert.True(t, session.Hit(500).Written(500).Rewritten(), "the next page of the same visit")
+	assert.True(t, session.Hit(1000).Written(1000).Rewritten(), "the next visit")
+	assert.True(t, session.Written(1000).Unread(), "a write without a read")
+	for gap := range Tick(maxAge) {
+		require.True(t, New(0).Hit(gap).Written(gap).Written(gap).Unread(), "two writes after a gap of %d", gap)
+	}
+}
+
 func TestEachKindOfUnreadKeysHasCellsOfItsOwn(t *testing.T) {
 	cells := map[Cell]bool{}
 	for group := range Groups {

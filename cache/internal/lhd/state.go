@@ -9,9 +9,10 @@ type Tick uint32
 //
 //	| class 6 | reads 2 | tick 14 |
 //
-// reads counts its hits since the last write, up to 2. tick is that of its last use. The class has one of two forms:
+// reads counts its hits since the last write, up to 2. tick is that of its last use. The class has one of three forms:
 //
-//	0 to 23    the key is unread, and this is its Kind
+//	0 to 19    the key is unread, and this is its Kind
+//	23         the key was written after a rare read, and has had no hit since
 //	24 to 63   | hits + 2 (3) | gap (3) |
 //
 // hits counts the ticks in which the key was hit, up to mostHits. gap is the age at its last hit, in steps of a factor
@@ -28,7 +29,7 @@ const (
 	classShift = 16
 	oneHit     = 8 << classShift
 	mostHits   = 5
-	classes    = kinds + mostHits*gaps
+	classes    = firstHit + mostHits*gaps
 	gaps       = 8
 	gapBuckets = 3 // the buckets of ages in one step of the gap
 	longGap    = 3 // about a third of a turn
@@ -39,11 +40,14 @@ type Kind uint8
 
 const (
 	// Groups is the number of groups of keys that have kinds of their own.
-	Groups = 6
+	Groups = 5
 	sizes  = 4
 	kinds  = Groups * sizes
 
-	noHit = (kinds/gaps - 1) * oneHit // what the bits of the hits would be without one
+	firstHit  = 3 * gaps     // the first class of keys with hits
+	rewritten = firstHit - 1 // the class of keys that were written after a rare read
+
+	noHit = (firstHit/gaps - 1) * oneHit // what the bits of the hits would be without one
 )
 
 // KindOf returns the kind of a key of a group whose value has so many bytes. The sizes end at 256, 1,024 and 4,096.
@@ -69,6 +73,9 @@ func New(now Tick) State { return State(now & tickMask) }
 
 // Unread reports whether the key has a Kind for its class.
 func (s State) Unread() bool { return s>>classShift < kinds }
+
+// Rewritten reports whether the key was written after a rare read, and has had no hit since.
+func (s State) Rewritten() bool { return s>>classShift == rewritten }
 
 // As returns the state of an unread key of a kind.
 func (s State) As(kind Kind) State { return s&(readsMask|tickMask) | State(kind)<<classShift }
@@ -99,15 +106,17 @@ func (s State) Hit(now Tick) State {
 // need the old value. A key that is only written loses its hits one by one. If the result is Unread, the caller gives
 // it its Kind.
 //
-// A key that is written after a rare read, as a session is, also counts as unread. By its hits it would be rated like
-// the rows of the long tail, which are read again far less surely. The hits of other keys say more than their kind.
+// A key that is written after a rare read, as a session is, gets a class of its own. Its hits would rate it like the
+// rows of the long tail, which are less likely to be read again. Its Kind would rate it like the sessions of crawlers,
+// which are never read at all.
 func (s State) Written(now Tick) State {
-	switch {
-	case s.Unread():
-	case s&readsMask == 0:
-		s -= oneHit
-	case s>>classShift%gaps >= longGap && s.Hits() < regularHits:
+	switch read := s&readsMask != 0; {
+	case !read && s.Hits() <= 1:
 		return New(now)
+	case !read:
+		s -= oneHit
+	case s.Hits() > 0 && s.Hits() < regularHits && s>>classShift%gaps >= longGap:
+		return rewritten<<classShift | New(now)
 	}
 	return s&^(readsMask|tickMask) | New(now)
 }
