@@ -31,6 +31,9 @@ type lifecycle struct {
 	leaving   bool     // the process is about to end
 	idle      func()   // called after each report; may be nil
 	arrival   *arrival // publish looks at it, at least 5 times a second; may be nil
+
+	handedOver   bool          // the leaving node has passed on its groups, or has given up waiting for that
+	handedOverAt time.Duration // when it did
 }
 
 // ends reports whether this node is about to stop or to leave its cluster.

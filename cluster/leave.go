@@ -32,6 +32,13 @@ func (m *Member) Leave() { m.await(m.BeginLeave) }
 // BeginLeave is Leave for a caller that cannot block. done is called in a turn of an actor.
 func (m *Member) BeginLeave(done func()) { m.certainly(leave{done}) }
 
+// prepareRestart is node.Ports.PrepareRestart. The node hands over its groups first, because the syncs of its snapshots
+// can stall the log of a slow disk, and with it the writes of each group that it leads.
+func (m *Member) prepareRestart(limit time.Duration, done func()) {
+	snapshot := func() { m.logs.prepareRestart(limit, done) }
+	m.certainly(answered{func(a *memberActor) { a.handOver(snapshot) }})
+}
+
 // await begins some work, and blocks until that has called done.
 func (m *Member) await(begin func(done func())) {
 	var join actor.Join
@@ -49,8 +56,25 @@ func (m *Member) flushMessages(done func()) {
 	actor.After(m.sys, leaveTime, m.ref, memberMessage(answered{func(*memberActor) { done() }}))
 }
 
-// leaveAll begins to transfer the leadership of all groups.
+// leaveAll calls done when other nodes lead all groups and this node has redirected its clients for the shutdown-delay.
+// The delay counts from the handover, so it overlaps with the last snapshots.
 func (a *memberActor) leaveAll(done func()) {
+	a.handOver(func() {
+		if len(a.topo.Members) < 2 {
+			done()
+			return
+		}
+		left := a.life.handedOverAt + a.m.Node.Config().ShutdownDelay - a.now()
+		a.later(max(0, left), func(*memberActor) { done() })
+	})
+}
+
+// handOver transfers the leadership of all groups, unless that has happened already, and then calls done.
+func (a *memberActor) handOver(done func()) {
+	if a.life.handedOver {
+		done()
+		return
+	}
 	a.life.leaving = true
 	a.publish() // the node is no longer ready
 	if len(a.topo.Present()) > 1 {
@@ -89,8 +113,7 @@ func (a *memberActor) passOn(g raft.Group) {
 	a.transfer(g, a.mover.Successor(a.known(), g), a.await(func(raft.Outcome) {}))
 }
 
-// whenLeft calls done when other nodes lead the groups and this node has redirected its clients for some time. It does not
-// wait for the other nodes after the time until.
+// whenLeft calls done when other nodes lead the groups. It does not wait for them after the time until.
 func (a *memberActor) whenLeft(passed []raft.Group, until time.Duration, done func()) {
 	for _, g := range passed {
 		if next, known := a.known().Leader(g); (!known || next == a.self()) && a.now() < until {
@@ -98,9 +121,7 @@ func (a *memberActor) whenLeft(passed []raft.Group, until time.Duration, done fu
 			return
 		}
 	}
-	if len(a.topo.Members) < 2 {
-		done()
-		return
-	}
-	a.later(a.m.Node.Config().ShutdownDelay, func(*memberActor) { done() })
+	a.life.handedOver = true
+	a.life.handedOverAt = a.now()
+	done()
 }

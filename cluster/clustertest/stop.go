@@ -42,13 +42,13 @@ func (s *server) terminate() {
 	w := s.w
 	w.struck(s, "SIGTERM")
 	s.stopped = s.lives
+	w.rush()
 	s.member.Node.PrepareRestart(0, s.leave)
 }
 
 // leave is the part of a stop that follows the last snapshots.
 func (s *server) leave() {
 	w := s.w
-	w.rush()
 	s.member.BeginLeave(func() {
 		w.rush()
 		s.host.After(w.upTo(rushTime+w.Plan.SyncMax), func() { s.closeLines(w.Elapsed() + stopGrace) })

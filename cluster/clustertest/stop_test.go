@@ -112,6 +112,57 @@ func TestScenarioARollingRestartCausesNoError(t *testing.T) {
 	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3, Replicated: true, Volatile: true}, roll)
 }
 
+// A cache that is over half full takes snapshots when it stops, and their syncs stall the log of a slow disk.
+func TestScenarioAStoppingNodeHandsOverBeforeItsSnapshots(t *testing.T) {
+	simtest.Slow(t)
+	for name, stop := range map[string]func(*server){
+		"SIGTERM":  (*server).terminate,
+		"SHUTDOWN": func(s *server) { s.w.talk(s).line.Send([]byte("SHUTDOWN\r\n")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBothKinds(t, 3, func(t *testing.T, w *World) {
+				w.fillThreeQuarters()
+				slow := w.leaderOfKey("bar")
+				c := w.talk(w.others(slow)[0])
+				slow.slow = 1500 * time.Millisecond
+				stop(slow)
+				w.pass(500 * time.Millisecond)
+				require.NotSame(t, slow, w.leaderOfKey("bar"))
+				for i := range 20 {
+					require.Equal(t, fmt.Sprint(":", i+1), c.say("INCR bar"))
+					w.pass(100 * time.Millisecond)
+				}
+			})
+		})
+	}
+}
+
+func TestScenarioTheShutdownDelayPassesDuringTheSnapshots(t *testing.T) {
+	simtest.Slow(t)
+	inBothKinds(t, 3, func(t *testing.T, w *World) {
+		w.fillThreeQuarters()
+		s := w.leaderOf(0)
+		w.ask(s, "CONFIG", "SET", "shutdown-delay", "4000")
+		s.slow = 2 * time.Second
+		s.terminate()
+		assert.False(t, w.RunUntil(func() bool { return !s.up }, 4*time.Second), "the delay is cut short")
+		assert.True(t, w.RunUntil(func() bool { return !s.up }, 3*time.Second), "the delay follows the snapshots")
+	})
+}
+
+// fillThreeQuarters makes each server a cache that takes snapshots when it stops.
+func (w *World) fillThreeQuarters() {
+	w.until(restWithin, func() string { return w.unrest() + w.uneven() })
+	c := w.talk(w.servers[0])
+	for _, s := range w.servers {
+		w.ask(s, "CONFIG", "SET", "maxmemory", "8mb", "maxmemory-policy", "allkeys-lru")
+	}
+	for i := range 96 {
+		c.do("SETRANGE", fmt.Sprint("page:", i), "60000", "x")
+	}
+	w.pass(2 * time.Second)
+}
+
 func TestScenarioAStoppingNodeEndsWithoutALead(t *testing.T) {
 	simtest.Slow(t)
 	inBothKinds(t, 3, func(t *testing.T, w *World) {

@@ -3,10 +3,11 @@ package node
 import "time"
 
 // stopSnapshotTime is the time from the beginning of a stop after which it waits for no snapshot. Docker kills a server
-// after 10 s, which is the shortest grace period, and the server has yet to hand over its shards and finish its replies.
+// after 10 s, which is the shortest grace period, and the server also has to hand over its shards and finish its replies.
 const stopSnapshotTime = 5 * time.Second
 
 // PrepareRestart is the part of a stop that takes snapshots, if these make the restart shorter or if NeedsUses.
+// A member of a cluster hands over its shards first, so the stop cannot be called off afterwards.
 // spent is the time that the stop has taken so far. PrepareRestart calls done within a few seconds, on any goroutine.
 func (n *Node) PrepareRestart(spent time.Duration, done func()) {
 	if !n.preparesRestart() || spent >= stopSnapshotTime {
