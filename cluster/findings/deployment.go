@@ -49,15 +49,17 @@ var usersUnsaved = rule{id: "users-unsaved", severity: Warning, after: time.Minu
 // usersIgnored leaves an operator the time to edit all files, but not after a restart that was meant to apply them.
 var usersIgnored = rule{id: "users-ignored", severity: Warning, after: time.Minute,
 	certain: func(f *Facts) bool { return f.Now < time.Minute },
-	when:    "at the start or for a minute, the users of the cluster have differed from those in this node's settings",
-	advice: "To apply the aclfile, send ACL LOAD. For a user line, send ACL SETUSER with its name, reset and its " +
-		"rules, or ACL DELUSER if you have deleted it. For requirepass, send ACL SETUSER default resetpass >password. " +
-		"To keep the users of the cluster instead, send ACL SAVE to each node, or correct its settings by ACL LIST, " +
-		"or delete all its user lines and then the file had-users in dir.",
+	when: "a user that this node's configuration defines, or used to define, has differed from the cluster's since " +
+		"startup or for a minute",
+	advice: "To apply one user, run ACL SETUSER with its name, reset and its rules, or ACL DELUSER if you deleted its " +
+		"line. For requirepass, run ACL SETUSER default resetpass >password. ACL LOAD applies the whole aclfile, but " +
+		"deletes every user that is not in the file, including those created with ACL SETUSER. To keep the cluster's " +
+		"version instead, edit the configuration to match ACL LIST, or run ACL SAVE on each node. To keep a user " +
+		"whose line you deleted, delete the file had-users in dir.",
 	find: func(f *Facts, found func(string, string)) {
 		if names := f.Deployment.IgnoredUsers; names != "" {
-			found("", "The cluster has its own users and passwords, so even a restart does not apply the settings "+
-				"or the aclfile of this node. These users differ: "+names+".")
+			found("", "The cluster stores its own users and passwords, so even a restart does not apply this node's "+
+				"configuration or aclfile. These users differ: "+names+".")
 		}
 	}}
 

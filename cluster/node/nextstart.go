@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -13,7 +12,6 @@ import (
 	"duva/cluster/internal/nodeports"
 	"duva/cluster/internal/storage/datadir"
 	"duva/config"
-	"duva/persist/vfs"
 )
 
 // The pause between two checks of the next start. It grows with the users, because each check parses them all.
@@ -37,6 +35,7 @@ type startCheck struct {
 	due     time.Duration
 	running atomic.Bool // so a stalled disk does not fill the mailbox of the fileWorker
 	result  atomic.Pointer[nextStart]
+	named   namedUsers
 }
 
 // poll begins a check if one is due, and returns the last result.
@@ -122,53 +121,6 @@ func hasFile(n *Node, name string) bool {
 	}
 	_, err := n.ports.Disk.Stat(name)
 	return err == nil
-}
-
-// ignoredUsers returns the names of the users that differ between the settings and the cluster, whose users have
-// precedence. own are those of the settings.
-//
-// Settings that have never named a user say nothing about them: the operator manages them with ACL SETUSER. But the
-// deletion of the last line revokes a user, so a file in the directory remembers the lines until that has taken effect.
-func ignoredUsers(n *Node, cfg *config.Config, present, own *acl.Users, r *rotation) []string {
-	if !clusterOwnsUsers(n) {
-		return nil
-	}
-	names, marked := cfg.ACLFile != "" || len(cfg.Users) > 0, hasFile(n, datadir.HadUsers)
-	ownsDefault := n.ports.Cluster.OwnsDefault()
-	if !names && !marked {
-		// The finding password-ignored covers a password from a file of its own.
-		refused := cfg.RequirePass != "" && present.Authenticate(acl.Default, []byte(cfg.RequirePass)) == nil
-		if ownsDefault && refused && cfg.PasswordFile == "" {
-			return []string{acl.Default}
-		}
-		return nil
-	}
-	changed := changedUsers(present, own, r)
-	bare, err := settingsUsers(present, cfg)
-	if err == nil && !ownsDefault && bare.Default().Rules() == own.Default().Rules() { // requirepass still applies
-		changed = slices.DeleteFunc(changed, func(name string) bool { return name == acl.Default })
-	}
-	// After an error of the disk, the next check tries again.
-	switch disk := n.ports.Disk; {
-	case disk != nil && names && !marked:
-		_ = vfs.WriteFile(disk, datadir.HadUsers, nil)
-	case marked && !names && len(changed) == 0:
-		_ = vfs.Erase(disk, datadir.HadUsers)
-	}
-	return changed
-}
-
-// quotedNames lists the first names for a sentence.
-func quotedNames(names []string) string {
-	const most = 20
-	var quoted []string
-	for _, name := range names[:min(len(names), most)] {
-		quoted = append(quoted, fmt.Sprintf("%.100q", name))
-	}
-	if len(names) > most {
-		quoted = append(quoted, fmt.Sprintf("and %d more", len(names)-most))
-	}
-	return strings.Join(quoted, ", ")
 }
 
 // changedUsers returns the sorted names of the users that differ by more than a rotation of the password.

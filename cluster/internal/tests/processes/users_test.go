@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -71,6 +72,14 @@ func (u userFiles) awaitNoIgnoredUsers() {
 	}
 }
 
+// awaitSavedNames waits for the first check of each node, which comes a second after its start.
+func (u userFiles) awaitSavedNames(names ...string) {
+	for i := range u.procs {
+		saved := func() bool { return slices.Equal(strings.Fields(u.shell(i, "cat had-users")), names) }
+		u.await(saved, "had-users does not list %q", names)
+	}
+}
+
 // printed returns the command of security.md that contains a text.
 func printed(t *testing.T, text string) string {
 	for line := range strings.Lines(example(t, "security.md", text)) {
@@ -79,6 +88,28 @@ func printed(t *testing.T, text string) string {
 		}
 	}
 	return ""
+}
+
+// A service such as Vault creates users with ACL SETUSER. Their names must not crowd out a revoked password.
+func TestProcessesReportOnlyUsersThatTheConfigurationHasDefined(t *testing.T) {
+	u := userFiles{newServers(t, 3), "aclfile"}
+	u.write("app on >leaked", "web on >leaked")
+	u.setUp(func() {
+		u.restart()
+		u.awaitReply(2, "SET k v", "OK")
+	})
+	for i := range 21 {
+		require.Equal(t, "OK", u.do(0, fmt.Sprintf("ACL SETUSER LEASED_%d on", i)))
+	}
+	require.Equal(t, "OK", u.do(0, "ACL SETUSER default -flushall"))
+	u.awaitSavedNames("app", "web")
+	u.write("web on >fresh")
+	u.awaitReply(0, "HEALTH FINDINGS", `differ: "web", "app".`)
+	assert.Contains(t, u.do(0, "HEALTH FINDINGS"), "deletes every user that is not in the file")
+
+	require.Equal(t, "OK", u.do(0, "ACL SETUSER web resetpass '>fresh'"))
+	require.Equal(t, "1", u.do(0, "ACL DELUSER app"))
+	u.awaitNoIgnoredUsers()
 }
 
 func TestProcessesRevokeAPasswordAsTheManualSays(t *testing.T) {
@@ -92,6 +123,7 @@ func TestProcessesRevokeAPasswordAsTheManualSays(t *testing.T) {
 				u.awaitReply(2, "SET k v", "OK")
 			})
 			require.Equal(t, "OK", u.do(0, "ACL SETUSER app on"))
+			u.awaitSavedNames("app", "reports")
 			u.write("app on >fresh")
 			u.restart()
 			for i, p := range u.procs {
