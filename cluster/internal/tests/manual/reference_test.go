@@ -26,7 +26,7 @@ const regenerate = "go test ./cluster/internal/tests/manual -update"
 const reachNote = `
 The reach says what a command covers at any node [after a split](../grow.md#make-a-replicated-cluster-sharded).
 That of CONFIG SET and CLIENT KILL [depends on the arguments](nodes.md). In a cluster that began sharded, it holds with
-[forwarding](../cluster.md#sharded-with-clients-that-know-no-clusters), but CLIENT covers one node.
+[forwarding](../cluster.md#use-a-sharded-cluster-without-a-cluster-client), but CLIENT covers one node.
 `
 
 // references has the text of each generated page.
@@ -34,7 +34,7 @@ var references = map[string]string{
 	"commands.md": "# Commands\n\nThese are all commands. " +
 		"See also their [differences from Redis](../compatibility.md).\n" +
 		reachNote + commandTables(),
-	"settings.md": "# Settings\n\n[Start](../start.md#settings) says how to give them. The column CONFIG SET shows which can change while the server runs.\n" +
+	"settings.md": "# Settings\n\n[Start](../start.md#configuration) says how to give them. The column CONFIG SET shows which can change while the server runs.\n" +
 		"It changes the [shared](nodes.md#settings) ones on all nodes of a replicated cluster.\n" +
 		"In the column *nodes must agree*, yes means that a difference is the finding `settings-differ`.\n" +
 		"Enforced means that the cluster stores or checks the value itself.\n\n" + config.Table(),
