@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -50,7 +51,22 @@ func (m *Member) ChangeUsers(change func(*acl.Users) (*acl.Users, error), done f
 func (m *Member) leaveUsers() {
 	m.ownsDefault.Store(false)
 	m.ownsUsers.Store(false)
-	m.Node.UpdateUsers(func(*acl.Users) (*acl.Users, error) { return m.ownUsers, nil })
+	m.Node.UpdateUsers(func(present *acl.Users) (*acl.Users, error) { return replaceUsers(present, m.ownUsers), nil })
+}
+
+// replaceUsers switches between a node's own users and those of its cluster. Clients stay connected only if their user
+// has the same passwords and permissions in both, because an equal name may stand for somebody else. Clients of the
+// default user always stay, because all versions of that user count as the same one.
+func replaceUsers(present, next *acl.Users) *acl.Users {
+	changes := texts.StoredUsers(texts.UserChanges(present, next))
+	slices.SortFunc(changes, func(a, b acl.Stored) int { return cmp.Compare(a.Name, b.Name) })
+	var deletions []acl.Stored
+	for _, c := range changes {
+		deletions = append(deletions, acl.Stored{Name: c.Name, Deleted: true})
+	}
+	unchanged, _ := present.Restore(deletions)
+	replaced, _ := unchanged.Restore(changes) // this version wrote the rules, so it can read them
+	return replaced
 }
 
 // OwnsDefault implements node.Cluster.
@@ -67,7 +83,8 @@ func (m *Member) applyUsers(before, next *topology.Texts) {
 	var faults []error
 	m.Node.UpdateUsers(func(present *acl.Users) (next *acl.Users, err error) {
 		if before.Version == 0 {
-			present = m.Node.BareUsers()
+			next, faults = m.Node.BareUsers().Restore(stored)
+			return replaceUsers(present, next), nil
 		}
 		next, faults = present.Restore(stored)
 		return next, nil

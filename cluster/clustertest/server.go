@@ -184,6 +184,12 @@ func (s *server) start() {
 	ports := node.Ports{Logger: slog.New(logs{s}), Disk: s.disk, Shutdown: func() { s.stop(nil) }}
 	ports.Cores, ports.Memory = max(1, w.Plan.Cores), w.Plan.RAM
 	ports.CompressAll = s.compressesAll()
+	if len(cfg.Users) > 0 {
+		ports.Users, err = node.LoadUsers(cfg, nil)
+		if err != nil {
+			panic("clustertest: users: " + err.Error())
+		}
+	}
 	if w.rows != nil {
 		ports.Origins = []origin.Origin{w.rows.port(s)}
 	}

@@ -230,3 +230,97 @@ func TestTheFirstChangeMayUndoAllUsersOfTheSettings(t *testing.T) {
 		}
 	})
 }
+
+// restartWithUsers restarts a server with user lines, such as "app on >secret".
+func (s *server) restartWithUsers(lines ...string) {
+	var flags []string
+	for _, line := range lines {
+		flags = append(flags, "--user", line)
+	}
+	s.restartWith(flags...)
+}
+
+// loggedIn returns a connection of a user whose password is "secret".
+func (w *World) loggedIn(t *testing.T, to *server, user string) *talk {
+	c := w.talk(to)
+	require.Equal(t, "+OK", c.do("AUTH", user, "secret"))
+	return c
+}
+
+func TestTheFirstChangeKeepsTheClientsOfUnchangedUsers(t *testing.T) {
+	const shop, old = "shop on >secret ~* &* +@all", "old on >secret +ping"
+	for _, change := range []string{"SETUSER reports on >other", "SETUSER default -flushall", "DELUSER old", "LOAD"} {
+		runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+			for _, s := range w.servers {
+				s.restartWithUsers(shop, old)
+			}
+			var idle, listeners, workers, revoked []*talk
+			for _, s := range w.servers {
+				listener, worker := w.loggedIn(t, s, "shop"), w.loggedIn(t, s, "shop")
+				listener.say("SUBSCRIBE orders")
+				worker.send("BLPOP", "jobs", "0")
+				listeners = append(listeners, listener)
+				workers = append(workers, worker)
+				idle = append(idle, w.loggedIn(t, s, "shop"))
+				revoked = append(revoked, w.loggedIn(t, s, "old"))
+			}
+			w.pass(100 * time.Millisecond)
+
+			asked := w.Rand.IntN(len(w.servers))
+			if change == "LOAD" { // the simulated servers have no aclfile
+				load := func(present *acl.Users) (*acl.Users, error) { return present.Load("", "user "+shop) }
+				w.servers[asked].member.ChangeUsers(load, func(err error) { assert.NoError(t, err) })
+			} else {
+				require.Regexp(t, "^[+:]", idle[asked].say("ACL "+change))
+			}
+			w.pass(time.Second)
+
+			w.talk(w.servers[0]).pipe("PUBLISH orders new", "RPUSH jobs job job job")
+			for i, s := range w.servers {
+				require.True(t, s.member.OwnsUsers(), change)
+				require.False(t, idle[i].line.Ended(), change)
+				assert.Equal(t, "+PONG", idle[i].say("PING"), change)
+				assert.Equal(t, `["message" "orders" "new"]`, listeners[i].reply(2), change)
+				assert.Equal(t, `["jobs" "job"]`, workers[i].reply(1), change)
+				assert.Equal(t, !strings.HasPrefix(change, "SETUSER"), revoked[i].line.Ended(), change)
+			}
+		})
+	}
+}
+
+func TestTheFirstChangeDisconnectsTheClientsOfUsersThatDifferBetweenNodes(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		asked, other := w.servers[0], w.servers[1]
+		asked.restartWithUsers("same on >secret +ping", "wider on >secret ~* +@all", "renewed on >other +ping")
+		other.restartWithUsers("same on >secret +ping", "wider on >secret +ping", "renewed on >secret +ping",
+			"local on >secret +ping")
+		names := []string{"same", "wider", "renewed", "local"}
+		var clients []*talk
+		for _, name := range names {
+			clients = append(clients, w.loggedIn(t, other, name))
+		}
+		require.Equal(t, "+OK", w.talk(asked).say("ACL SETUSER reports on"))
+		w.pass(time.Second)
+		for i, name := range names {
+			assert.Equal(t, name != "same", clients[i].line.Ended(), name)
+		}
+		assert.Equal(t, w.talk(asked).say("ACL LIST"), w.talk(other).say("ACL LIST"))
+	})
+}
+
+func TestNoClientGainsPermissionsWhenItsServerLeavesTheCluster(t *testing.T) {
+	runQuiet(t, Plan{Servers: 2, Shards: 1, Factor: 1}, func(t *testing.T, w *World) {
+		stays := w.leaderOf(0)
+		leaves := w.others(stays)[0]
+		leaves.restartWithUsers("app on >secret ~* +@all")
+		operator := w.talk(leaves)
+		own := operator.say("ACL LIST")
+		require.Equal(t, "+OK", operator.say("ACL SETUSER reports on"))
+		require.Equal(t, "+OK", operator.say("ACL SETUSER app -@all"))
+		restricted := w.loggedIn(t, leaves, "app")
+		require.Equal(t, "+OK", operator.say("CLUSTER RESET"))
+		w.pass(time.Second)
+		assert.True(t, restricted.line.Ended())
+		assert.Equal(t, own, operator.say("ACL LIST"))
+	})
+}
