@@ -99,7 +99,8 @@ func (s *Server) writeSync(ask node.Sync, w io.Writer) (err error) {
 	case s.node.Clustered():
 		shards, err = s.node.SyncedShards()
 	default:
-		return s.copyParts(s.node.BackupAll, w)
+		_, err = s.writeWhole(s.running, w)
+		return err
 	}
 	if err == nil {
 		_, err = s.writeShards(s.running, shards, w)

@@ -1,14 +1,18 @@
 package netio
 
 import (
+	"io"
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
+	"duva/cluster/node"
 )
 
 func TestSyncSendsADumpAndEnds(t *testing.T) {
@@ -48,4 +52,26 @@ func TestSyncNeedsTheRightToReadAllKeys(t *testing.T) {
 		c.send(request("SYNC") + request("QUIT"))
 		assert.True(t, strings.HasPrefix(c.rest(), want), keys)
 	}
+}
+
+func TestSyncWaitsForAnotherBackupForALimitedTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := operate(t, "rdbcompression no") // so that the first part is not the last one
+		o.do("SET", "k", strings.Repeat("v", 1<<20))
+		release := make(chan struct{})
+		go o.server.writeSync(node.Sync{}, writerFunc(func(b []byte) (int, error) {
+			<-release
+			return len(b), nil
+		}))
+		synctest.Wait()
+		assert.NoError(t, o.server.writeSync(node.Sync{Functions: true}, io.Discard), "functions need no snapshot")
+		assert.ErrorIs(t, o.server.writeSync(node.Sync{}, io.Discard), errBacksUp)
+
+		time.AfterFunc(backupLeader/2, func() { close(release) })
+		var file strings.Builder
+		require.NoError(t, o.server.writeSync(node.Sync{}, &file))
+		items, _, err := readBackup(file.String())
+		require.NoError(t, err)
+		assert.Len(t, items["0:k"], 1<<20)
+	})
 }
