@@ -21,12 +21,29 @@ type logMemory struct {
 	evictions job
 	request   request       // of the evictions
 	restUntil time.Duration // before which no eviction is proposed, because the last ones were refused, or none was found
+	excess    excess
 
 	// Only in a cluster:
 	grants    []quota.Grant
 	cold      cache.Coldness // as the leader has measured it
 	policyDue time.Duration  // see awaitsPolicy; 0: the nodes agree
 	published shardFigures
+}
+
+// excess tracks a node that is well above maxmemory while it compresses values or frees deleted ones. The node evicts
+// nothing during that time, which can last for seconds after the limit was lowered.
+type excess struct {
+	limit int64 // quota.Room.Limit; 0: there is no excess
+	start int64 // the free memory minus the growth of the log, when the excess under that limit began
+}
+
+// share returns the bytes that writes may take now. In total they get half of the memory that the node frees, so its
+// usage falls under any load. free is negative, and grown is the result of quota.Ledger.Grown.
+func (e *excess) share(limit, free, grown int64) int64 {
+	if e.limit != limit {
+		*e = excess{limit: limit, start: free - grown}
+	}
+	return (free - grown - e.start) / 2
 }
 
 // proposedText limits the bytes of the keys that one entry evicts. The other bound is proposedItems, and two more for each write.
@@ -38,6 +55,15 @@ func (a *executor) allow(s *logState, room quota.Room, free int64, choose func(b
 	if room != quota.Unlimited {
 		room.Slack = a.node.slackOfLog(room.Limit)
 		room.Limit = a.node.forOneValue(room.Limit)
+	}
+	if m := &a.node.memory; free < -room.Slack && m.freeing() && m.evictable() {
+		share := min(room.Reach, s.excess.share(room.Limit, free, s.Ledger.Grown()))
+		if share > 0 {
+			room.Credit = max(room.Credit, share)
+			free = share
+		}
+	} else {
+		s.excess = excess{}
 	}
 	s.Allow(room, free, func(bytes int64, writes int) *commit.Request {
 		if a.node.sys.Elapsed() < s.restUntil {
@@ -257,6 +283,9 @@ func (j *journal) Prepare() {
 	room := quota.Room{Credit: free, Reach: free, Limit: limit}
 	if n.memory.evictable() || n.memory.shrinking() {
 		room.Reach = limit
+	}
+	if n.memory.evictable() {
+		j.Ease(free) // a large write may need more than compression frees in a few seconds
 	}
 	j.allow(&j.logState, room, free, func(bytes int64, items int) (freed int64) {
 		if n.pauses.still() || n.askCrowded() {
