@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"duva/actor/sim/simtest"
 	"duva/cluster/node/nodetest"
 )
@@ -37,4 +39,32 @@ func TestSimulatedMessagesKeepTheirPlaceInAPipeline(t *testing.T) {
 
 func TestSimulatedMessagesOfWritesArriveInOrderAndInTime(t *testing.T) { // conv:P3
 	runPublishers(t, messagesOfWrites)
+	t.Run("frozen writer", func(t *testing.T) { runQuiet(t, threeAsOne, requireMessagesOfAFrozenWriter) })
+}
+
+// requireMessagesOfAFrozenWriter freezes a follower as soon as the leader has its write, so that only the log has the
+// message. The cluster is otherwise silent, because any other message would also start the timer that delivers it.
+func requireMessagesOfAFrozenWriter(t *testing.T, w *World) {
+	const frozenFor = 2 * time.Second
+	leader, followers := w.roles()
+	listeners := []*talk{w.talk(leader), w.talk(followers[1])}
+	for _, c := range listeners {
+		c.say("SUBSCRIBE " + announcedKey)
+	}
+	var want []string
+	for _, form := range []struct{ text, commands string }{
+		{"script", `EVAL "` + announceScript + `" 1 ` + announcedKey + " script\r\n"},
+		{"transaction", "MULTI\r\nSET k v\r\nPUBLISH " + announcedKey + " transaction\r\nEXEC\r\n"},
+	} {
+		w.pass(2 * frozenFor)
+		before := leader.member.AuditLast(1)
+		w.talk(followers[0]).line.Send([]byte(form.commands))
+		w.Await("the entry", time.Second, func() bool { return leader.member.AuditLast(1) > before })
+		followers[0].host.Pause(frozenFor)
+		w.pass(time.Second / 2)
+		want = append(want, announced(form.text))
+		for _, c := range listeners {
+			require.Equal(t, want, c.replies[1:])
+		}
+	}
 }

@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -54,6 +55,35 @@ func (w *World) lose(s *server) {
 	}
 }
 
+// requireEachFormRefused writes and reads the key k as single commands, and in pipelines, transactions and scripts.
+// Each form has its own connection, so that they all wait for a leader at the same time.
+func requireEachFormRefused(t *testing.T, w *World, at *server) {
+	const (
+		refused = `-CLUSTERDOWN.*\n`
+		// A node that knows no leader for a slot already refuses to queue its commands.
+		aborted = `\+OK\n((\+QUEUED\n)+` + refused + `|(` + refused + `)+-EXECABORT.*\n)`
+	)
+	forms := []struct{ commands, want string }{
+		{"SET k during", refused},
+		{"GET k", refused},
+		{"SET k during;GET k;DEL k", refused + refused + refused},
+		{"MULTI;SET k during;GET k;EXEC", aborted},
+		{"MULTI;GET k;EXEC", aborted},
+		{`EVAL "return redis.call('SET', KEYS[1], 'during')" 1 k`, refused},
+		{`EVAL_RO "return redis.call('GET', KEYS[1])" 1 k`, refused},
+	}
+	var clients []*talk
+	for _, form := range forms {
+		c := w.talk(at)
+		c.line.Send([]byte(strings.ReplaceAll(form.commands+";", ";", "\r\n")))
+		clients = append(clients, c)
+	}
+	for i, form := range forms {
+		clients[i].reply(strings.Count(form.commands, ";"))
+		require.Regexp(t, "^"+form.want+"$", strings.Join(clients[i].replies, "\n")+"\n", form.commands)
+	}
+}
+
 func TestSimulatedOutagesRefuseCommandsAndLoseNothing(t *testing.T) {
 	runRested(t, func(t *testing.T, w *World) {
 		require.Equal(t, "+OK\r\n", w.insist("SET", "k", "before"))
@@ -65,9 +95,8 @@ func TestSimulatedOutagesRefuseCommandsAndLoseNothing(t *testing.T) {
 			w.pass(w.upTo(300 * time.Millisecond))
 		}
 		w.pass(calmTime)
+		requireEachFormRefused(t, w, survivor)
 		c := w.talk(survivor)
-		require.Regexp(t, "^-CLUSTERDOWN", c.say("SET k during"))
-		require.Regexp(t, "^-CLUSTERDOWN", c.say("GET k"))
 		require.Equal(t, "+OK", c.say("CONFIG SET reads local"))
 		c.say("READONLY")
 		require.Equal(t, `"before"`, c.say("GET k"))

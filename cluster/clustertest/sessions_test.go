@@ -3,6 +3,7 @@ package clustertest
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cluster/internal/level"
+	"duva/cluster/node/nodetest"
 )
 
 var (
@@ -87,6 +89,47 @@ func TestTheEventsOfACommandHaveTheOrderOfRedis(t *testing.T) { // conv:P1
 		w.pass(time.Second)
 		assert.Regexp(t, "expire.*rename_from.*rename_to.*del", fmt.Sprint(listener.replies))
 	})
+	t.Run("standalone", func(t *testing.T) {
+		o := nodetest.Options{Cores: 4, Usual: 30, Seeds: 30}
+		o.Settings = []string{"--shards", "16", "--notify-keyspace-events", "E$"}
+		nodetest.Run(t, o, requireEventsInTheOrderOfWrites)
+	})
+}
+
+// requireEventsInTheOrderOfWrites writes random keys, which belong to several shard actors, in a single command, a
+// transaction, a script, and a script in a transaction.
+func requireEventsInTheOrderOfWrites(t *testing.T, w *nodetest.World) {
+	const script = "for _, key in ipairs(KEYS) do redis.call('SET', key, 'v') end"
+	var heard []string
+	listener := w.Line(w.Host(), w.Node, func() time.Duration { return w.UpTo(time.Millisecond) },
+		func(r nodetest.Reply) { heard = append(heard, string(r.List[2].Text)) }, func() {})
+	listener.Send([]byte("SUBSCRIBE __keyevent@0__:set\r\n"))
+	w.RunFor(time.Second)
+
+	var keys []string
+	var sets [][]string
+	mset := []string{"MSET"}
+	for _, n := range w.Rand.Perm(100)[:12] {
+		key := strconv.Itoa(n)
+		keys = append(keys, key)
+		sets = append(sets, []string{"SET", key, "v"})
+		mset = append(mset, key, "v")
+	}
+	eval := func(keys []string) [][]string {
+		return [][]string{append([]string{"EVAL", script, strconv.Itoa(len(keys))}, keys...)}
+	}
+	multi, exec := [][]string{{"MULTI"}}, [][]string{{"EXEC"}}
+	for _, commands := range [][][]string{
+		{mset},
+		slices.Concat(multi, sets, exec),
+		eval(keys),
+		slices.Concat(multi, sets[:3], eval(keys[3:9]), sets[9:], exec),
+	} {
+		heard = nil
+		w.Pipeline(commands...).Wait()
+		w.RunFor(100 * time.Millisecond)
+		assert.Equal(t, keys, heard, commands)
+	}
 }
 
 func TestScenarioListenersStayThroughSplitsFailoversAndMoves(t *testing.T) { // conv:P4
