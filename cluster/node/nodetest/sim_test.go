@@ -13,7 +13,9 @@ import (
 )
 
 func TestSimulatedNodeKeepsItsPromises(t *testing.T) { // seed:C2, seed:C3, seed:C4, seed:P5, seed:A1, seed:A2, seed:Q2, seed:Q4, seed:D5
-	nodetest.Run(t, nodetest.Options{SettingsOf: nodetest.Settings, Sharing: true}, func(t *testing.T, w *nodetest.World) {
+	// A short run has a tenth of these seeds: one for each number of shards in Settings.
+	o := nodetest.Options{SettingsOf: nodetest.Settings, Sharing: true, Usual: 50}
+	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
 		load := w.Start(nodetest.DrawPlan(w))
 		load.Finish()
 		t.Log(load.Tally())
