@@ -1,6 +1,8 @@
 package cluster_test
 
 import (
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -32,13 +34,15 @@ func TestEachErrorOfABlockedCommandOrAScriptCountsOnce(t *testing.T) {
 		reader.Wait()
 		assert.Contains(t, say("INFO errorstats"), "errorstat_NOGROUP:count=1\r")
 		assert.Regexp(t, "xreadgroup:calls=1,.*failed_calls=1", say("INFO commandstats"))
-		for script, want := range map[string]string{
+		counts := map[string]string{
 			"redis.pcall('INCR','s')":                        "WRONGTYPE:count=1",
 			"redis.call('INCR','s')":                         "WRONGTYPE:count=1",
 			"return(redis.pcall('INCR','s'))":                "WRONGTYPE:count=1",
 			"redis.pcall('INCR','s');redis.call('INCR','s')": "WRONGTYPE:count=2",
 			"pcall(redis.call,'NOPE')":                       "ERR:count=1",
-		} {
+		}
+		for _, script := range slices.Sorted(maps.Keys(counts)) {
+			want := counts[script]
 			say("CONFIG RESETSTAT")
 			say("EVAL " + script + " 1 s")
 			assert.Equal(t, "# Errorstats\r\nerrorstat_"+want+"\r\n", say("INFO errorstats"), script)

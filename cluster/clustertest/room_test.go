@@ -234,7 +234,8 @@ func TestCommandsNearTheLimitOfAnEntry(t *testing.T) {
 			w.servers[0].level = level
 			w.servers[0].start()
 			w.until(restWithin, w.unrest)
-			for beyond, want := range replies {
+			for _, beyond := range slices.Sorted(maps.Keys(replies)) {
+				want := replies[beyond]
 				assert.Contains(t, w.talk(w.servers[0]).do("SET", "k", value[:cache.MaxReplicated-overhead+beyond]), want, "%d bytes beyond the limit", beyond)
 			}
 		})

@@ -304,19 +304,21 @@ func TestScenarioAllCommandsOfAReplicatedNodeWaitForAMajority(t *testing.T) {
 				s.host.Pause(3500 * time.Millisecond)
 			}
 			w.pass(1200 * time.Millisecond)
-			waiting := map[*talk]string{}
+			var waiting []*talk
+			var commands []string
 			for _, s := range w.servers {
 				for command := range strings.SplitSeq("GET k,SET k v,WATCH k,SCAN 0,KEYS *,BLPOP jobs 0,FT._LIST", ",") {
 					if !slices.Contains(paused, s) {
 						c := w.talk(s)
 						c.send(strings.Fields(command)...)
-						waiting[c] = command
+						waiting = append(waiting, c)
+						commands = append(commands, command)
 					}
 				}
 			}
 			w.pass(4 * time.Second)
-			for c, command := range waiting {
-				assert.NotRegexp(t, "^-", c.reply(0), command)
+			for i, c := range waiting {
+				assert.NotRegexp(t, "^-", c.reply(0), commands[i])
 			}
 		})
 	}

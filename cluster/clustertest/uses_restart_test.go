@@ -1,6 +1,8 @@
 package clustertest
 
 import (
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -37,7 +39,9 @@ func TestTheTimeOfALogDoesNotCountAsIdle(t *testing.T) {
 		w.PowerCut()
 		w.Restart()
 		require.NoError(t, w.LoadError)
-		for key, idle := range map[string]int{"abandoned": 30, "token": 0, "later": 0, "page": 0} {
+		idleSeconds := map[string]int{"abandoned": 30, "token": 0, "later": 0, "page": 0}
+		for _, key := range slices.Sorted(maps.Keys(idleSeconds)) {
+			idle := idleSeconds[key]
 			assert.InDelta(t, idle, w.Direct().Int("OBJECT", "IDLETIME", key), 2, key)
 		}
 	})

@@ -2,6 +2,8 @@ package node_test
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -120,7 +122,9 @@ func TestTheSurveyFindsLargeKeysAndPrefixes(t *testing.T) {
 
 		largest := reply["largest"].List
 		require.Len(t, largest, 50)
-		for i, key := range map[int]string{0: "plain", 2: "user:199", 3: "user:198"} {
+		ranks := map[int]string{0: "plain", 2: "user:199", 3: "user:198"}
+		for _, i := range slices.Sorted(maps.Keys(ranks)) {
+			key := ranks[i]
 			assert.Equal(t, d.Int("MEMORY", "USAGE", key), fields(largest[i])["bytes"].Int, "%d. key", i+1)
 		}
 		require.Len(t, reply["longest"].List, 1)

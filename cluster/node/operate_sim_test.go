@@ -5,7 +5,9 @@ package node_test
 import (
 	"bytes"
 	"log/slog"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -46,11 +48,13 @@ func TestSlowlogHidesASecretAfterATypingError(t *testing.T) {
 	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
 		d := w.Direct()
 		defer d.Close()
-		for command, want := range map[string]string{
+		logged := map[string]string{
 			"CONFIG SET requirpass pw":               `["CONFIG" "SET" "(redacted)" "(redacted)"]`,
 			"CONFIG SET requirepass pw1 pw2":         `["CONFIG" "SET" "requirepass" "(redacted)" "(redacted)"]`,
 			"CONFIG SET TimeOut 0 lua-time-limit 10": `["CONFIG" "SET" "TimeOut" "0" "lua-time-limit" "10"]`,
-		} {
+		}
+		for _, command := range slices.Sorted(maps.Keys(logged)) {
+			want := logged[command]
 			d.Do(words(command)...)
 			assert.Equal(t, want, d.Do("SLOWLOG", "GET", "1").List[0].List[3].String())
 		}

@@ -1,6 +1,8 @@
 package node_test
 
 import (
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -87,11 +89,13 @@ func TestFiltersSelectClients(t *testing.T) {
 		expectReplies(t, b, "CLIENT SETNAME b => +OK\nCLIENT SETINFO LIB-NAME lib => +OK\nSUBSCRIBE news => :1")
 		w.RunFor(3 * time.Second)
 		d.Do("CLIENT", "SETNAME", "d")
-		for filters, want := range map[string]string{
+		selected := map[string]string{
 			"NAME a": "a", "NOT-NAME a": "d b", "DB 2": "a", "NOT-DB 2 SKIPME yes": "b", "CAPA r": "a", "FLAGS P": "b", "NOT-FLAGS N": "b", "IDLE 2": "a b",
 			"MAXAGE 9": "", "LIB-NAME lib": "b", "NOT-TYPE pubsub NOT-CAPA r": "d", "NOT-USER default": "",
 			"NOT-ID " + strconv.FormatInt(a.ID(), 10) + " 999 TYPE normal": "d",
-		} {
+		}
+		for _, filters := range slices.Sorted(maps.Keys(selected)) {
+			want := selected[filters]
 			var names []string
 			for field := range strings.FieldsSeq(d.Text(append([]string{"CLIENT", "LIST"}, strings.Fields(filters)...)...)) {
 				if name, ok := strings.CutPrefix(field, "name="); ok {
