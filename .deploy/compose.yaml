@@ -1,12 +1,12 @@
-# Three replicated nodes on one machine, to try it and for tests:
+# A replicated cluster of three nodes on one machine, for evaluation and testing:
 #
 #   export DUVA_PASSWORD=secret
 #   docker compose -f .deploy/compose.yaml up --build --detach
 #   until redis-cli -a secret SET greeting hello | grep OK; do sleep 1; done
 #
-# Any client works at any of the ports 6379, 6380 and 6381: each node has all keys, and acts as a single Redis. The
-# console is at http://127.0.0.1:9121, and at the ports 9122 and 9123. One container may stop at a time. In production, the
-# nodes belong on different machines: see kubernetes.yaml and duva.service.
+# Connect any Redis client to port 6379, 6380 or 6381: every node holds all keys and behaves like a single Redis server.
+# The web console is at http://127.0.0.1:9121, and on ports 9122 and 9123. The cluster stays available with one
+# container down. In production, run the nodes on separate machines: see kubernetes.yaml and duva.service.
 x-settings: &settings
   DUVA_REQUIREPASS: ${DUVA_PASSWORD:?choose a password}
   DUVA_REPLICATED: "yes"

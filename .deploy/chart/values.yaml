@@ -1,20 +1,20 @@
-# The manual for this chart is .docs/kubernetes.md.
+# See .docs/kubernetes.md for this chart's documentation.
 
-# replicated: each pod has all keys, and any Redis client works. sharded: like Redis Cluster. standalone: one pod.
-# Neither mode nor storage can change after the installation.
+# replicated: every pod holds all keys, and any Redis client works. sharded: like Redis Cluster. standalone: one pod.
+# You cannot change mode or storage after installation.
 mode: replicated
-# disk: each pod has a volume with a write-ahead log. memory: there are no volumes.
+# disk: each pod has a persistent volume for its write-ahead log. memory: pods have no persistent volumes.
 storage: disk
-# The number of pods of a cluster: 3 to 9 if it is replicated, and up to 250 if it is sharded.
+# Number of pods: 3 to 9 in a replicated cluster, and up to 250 in a sharded one.
 replicas: 3
-# The prefixes of the keys that are spread over the shards, such as ["cache:*"]. All other keys stay in one shard.
-# The list cannot change after the first split, or after the installation with mode sharded.
+# Key prefixes to spread across shards, such as ["cache:*"]. All other keys stay together in one shard.
+# The list becomes permanent at the first split, or at installation if mode is sharded.
 spreadKeys: []
 
 image:
-  # Required: the repository to which you have pushed the image, such as registry.example.com/duva.
+  # Required: the repository that you pushed the image to, such as registry.example.com/duva.
   repository: ""
-  # The default is the version of the chart.
+  # Defaults to the chart's version.
   tag: ""
   pullPolicy: IfNotPresent
   pullSecrets: []
@@ -23,93 +23,97 @@ resources:
   requests:
     cpu: 500m
   limits:
-    # In whole Mi or Gi. maxmemory follows from it.
+    # A whole number of Mi or Gi. The chart derives maxmemory from this limit.
     memory: 1Gi
 
 persistence:
-  # In whole Mi, Gi or Ti: at least three times maxmemory plus 128 MB, with or without compression.
+  # A whole number of Mi, Gi or Ti. Allow at least three times maxmemory plus 128 MB, with or without compression.
   size: 8Gi
   storageClass: ""
 
 auth:
-  # The default is a random password, which upgrades keep.
+  # Defaults to a random password, which is preserved across upgrades.
   password: ""
-  # Your own Secret with the keys password and cluster-secret. Tools that run helm template, such as Argo CD, need it.
+  # An existing Secret with the keys password and cluster-secret. Required with Argo CD and other tools that run
+  # helm template.
   existingSecret: ""
 
 tls:
-  # Serves clients and HTTP only with TLS.
+  # Require TLS for client connections and HTTP.
   enabled: false
-  # Your own Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it. By default the chart makes its own CA.
+  # An existing Secret with tls.crt, tls.key and ca.crt, such as one from cert-manager. By default, the chart
+  # generates its own CA.
   existingSecret: ""
-  # Requires clients to present a certificate from that CA.
+  # Require clients to present a certificate signed by that CA (mutual TLS).
   clientCertificates: false
-  # Also encrypts the traffic between the pods.
+  # Also encrypt traffic between pods.
   cluster: true
 
-# Further settings in the syntax of redis.conf. They are stored in a Secret.
-# For a cache, give the lines "maxmemory-policy allkeys-lhd" and "compression yes".
+# Additional configuration in redis.conf syntax, stored in a Secret.
+# For a cache, add the lines "maxmemory-policy allkeys-lhd" and "compression yes".
 config: ""
 
 backup:
-  # s3://bucket/prefix, or a directory in /backup with existingClaim. Kubernetes creates the directory.
+  # s3://bucket/prefix, or a directory under /backup if you set existingClaim. Kubernetes creates the directory.
   to: ""
   every: 1h
-  # The number of recent backups to keep, and of days for which one is kept.
+  # Retention: the number of recent backups to keep, and the number of days to keep one daily backup for.
   keep: 24
   keepDays: 7
-  # A new installation starts from the newest backup there.
+  # A new installation starts from the latest backup in this location.
   restoreFrom: ""
-  # A PersistentVolumeClaim that all pods mount at /backup. In a cluster it must be ReadWriteMany.
+  # A PersistentVolumeClaim that all pods mount at /backup. For a cluster, it must be ReadWriteMany.
   existingClaim: ""
   s3:
     endpoint: ""
     region: us-east-1
-    # A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. For a role, set serviceAccountName instead.
+    # A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. To use an IAM role, set serviceAccountName
+    # instead.
     existingSecret: ""
 
 service:
   type: ClusterIP
-  # Connects each client to a ready pod in its own zone, if there is one. It needs Kubernetes 1.31 or later.
-  # With "reads lease-all" in config, most reads of a replicated cluster then stay in that zone.
+  # Route each client to a ready pod in its own zone, if there is one. Requires Kubernetes 1.31 or later.
+  # If you also add "reads lease-all" to config, most reads in a replicated cluster stay within the zone.
   preferSameZone: false
   annotations: {}
 
-# For cluster clients and Sentinel clients outside Kubernetes. With a domain, each pod gets a LoadBalancer Service of
-# its own, and announces POD.DOMAIN to clients.
+# Access for cluster and Sentinel clients outside Kubernetes. If you set a domain, each pod gets its own LoadBalancer
+# Service, and advertises POD.DOMAIN to clients.
 external:
   domain: ""
   annotations: {}
 
-# Needs the Prometheus Operator.
+# Requires the Prometheus Operator.
 serviceMonitor:
   enabled: false
   interval: 30s
   labels: {}
-  # A Secret with the keys username and password. Prometheus then gets and stores the key prefixes that this user may
-  # read, with any API keys or e-mail addresses in them. Without it, Prometheus gets only their totals.
+  # A Secret with the keys username and password. Prometheus then scrapes and stores the key prefixes that this user
+  # can read, including any API keys or email addresses in them. Without it, Prometheus gets only totals.
   basicAuthSecret: ""
 
-# The alerts for this release. They need the ServiceMonitor.
+# Alerting rules for this Helm release. They require the ServiceMonitor.
 prometheusRule:
   enabled: false
   labels: {}
 
-# What happens if a pod cannot be spread evenly: ScheduleAnyway or DoNotSchedule.
+# What to do if pods cannot be spread evenly: ScheduleAnyway or DoNotSchedule.
 spread:
   zones: ScheduleAnyway
   machines: ScheduleAnyway
 
-# A pod of a cluster keeps serving for this long after SIGTERM, until the Service has dropped it.
+# How long a cluster pod keeps serving after SIGTERM, so that the Service has time to stop routing to it.
 shutdownDelaySeconds: 5
-# An update of a cluster stops the next pod when the last one has been ready for this long, and so leads its shards again.
+# During a rolling update, how long a pod must be ready before the next one stops. This gives it time to become the
+# leader of its shards again.
 minReadySeconds: 10
 clusterDomain: cluster.local
 
-# An existing ServiceAccount for the pods, such as one with a role for the bucket of the backups.
+# An existing ServiceAccount for the pods, such as one with a role that can access the backup bucket.
 serviceAccountName: ""
 
-# On OpenShift the chart leaves out the ids 65534, so that OpenShift assigns its own.
+# On OpenShift, the chart omits the IDs that are set to 65534, so that OpenShift can assign its own.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65534
