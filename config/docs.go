@@ -78,7 +78,7 @@ All settings follow, by subject.
 // Table returns the list of settings in Markdown, for .docs/reference/settings.md.
 func Table() string {
 	var b strings.Builder
-	b.WriteString("| setting (and other names) | default | values | CONFIG SET | nodes must agree | effect |\n")
+	b.WriteString("| Setting and aliases | Default | Values | CONFIG SET | Must match | Description |\n")
 	b.WriteString("|---|---|---|---|---|---|\n")
 	for i := range Settings {
 		s := &Settings[i]

@@ -23,21 +23,32 @@ var update = flag.Bool("update", false, "write the pages in .docs/reference")
 
 const regenerate = "go test ./cluster/internal/tests/manual -update"
 
-const reachNote = `
-The reach says what a command covers at any node [after a split](../grow.md#make-a-replicated-cluster-sharded).
-That of CONFIG SET and CLIENT KILL [depends on the arguments](nodes.md). In a cluster that began sharded, it holds with
-[forwarding](../cluster.md#use-a-sharded-cluster-without-a-cluster-client), but CLIENT covers one node.
+const commandsIntro = `# Commands
+
+This page lists every command that Duva supports. See [Compatibility](../compatibility.md) for the differences from
+Redis.
+
+The *Scope* column shows what a command applies to when you send it to any node of a replicated cluster that has been
+[split into shards](../grow.md#make-a-replicated-cluster-sharded). The scope of CONFIG SET and CLIENT KILL
+[depends on their arguments](nodes.md). In a cluster that was created sharded, the same scopes apply if you enable
+[forwarding](../cluster.md#use-a-sharded-cluster-without-a-cluster-client), except that CLIENT commands apply to one node.
+`
+
+const settingsIntro = `# Settings
+
+This page lists every setting. See [Configuration](../start.md#configuration) for how to set them.
+
+- **CONFIG SET** shows whether you can change a setting at runtime. A change to a [shared setting](nodes.md#settings)
+  applies to all nodes of a replicated cluster.
+- **Must match** shows whether all nodes need the same value. *Yes* means that Duva reports a mismatch as the
+  [finding](findings.md) ` + "`settings-differ`" + `. *Enforced* means that the cluster stores or checks the value itself.
+
 `
 
 // references has the text of each generated page.
 var references = map[string]string{
-	"commands.md": "# Commands\n\nThese are all commands. " +
-		"See also their [differences from Redis](../compatibility.md).\n" +
-		reachNote + commandTables(),
-	"settings.md": "# Settings\n\n[Start](../start.md#configuration) says how to give them. The column CONFIG SET shows which can change while the server runs.\n" +
-		"It changes the [shared](nodes.md#settings) ones on all nodes of a replicated cluster.\n" +
-		"In the column *nodes must agree*, yes means that a difference is the finding `settings-differ`.\n" +
-		"Enforced means that the cluster stores or checks the value itself.\n\n" + config.Table(),
+	"commands.md": commandsIntro + commandTables(),
+	"settings.md": settingsIntro + config.Table(),
 	"findings.md": "# Findings\n\nA finding is a problem that Duva has detected, with advice on how to fix it. Findings appear in `HEALTH FINDINGS`,\n`LATENCY DOCTOR`, `MEMORY DOCTOR`, the server log and the `duva_finding` [metric](../monitoring.md).\n" + findings.Table(),
 }
 
@@ -65,7 +76,7 @@ func commandTables() string {
 	titles := strings.NewReplacer("-", " ", "Hyperloglog", "HyperLogLog", "Pubsub", "Pub/sub")
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
 		b.WriteString("\n## " + titles.Replace(strings.ToUpper(group[:1])+group[1:]) +
-			"\n\n| command | effect | reach |\n|---|---|---|\n")
+			"\n\n| Command | Description | Scope |\n|---|---|---|\n")
 		slices.SortFunc(groups[group], func(a, b *cache.Command) int { return strings.Compare(a.Name, b.Name) })
 		for _, row := range groups[group] {
 			b.WriteString(commandRow(row))
