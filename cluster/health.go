@@ -93,4 +93,9 @@ func (m *Member) Facts() *findings.Cluster {
 }
 
 // Obstacle implements node.Cluster.
-func (m *Member) Obstacle() string { return *m.obstacle.Load() }
+func (m *Member) Obstacle() string {
+	if obstacle := m.obstacle.Load(); obstacle != nil {
+		return *obstacle
+	}
+	return "the server is starting" // the node's actors run before Start has published anything
+}
