@@ -1,7 +1,7 @@
 package config
 
 // NeededRAM returns the bytes of RAM that a server on some cores needs when it is full, or 0 without a MaxMemory in
-// bytes. It is the rule of "Size a machine" in .docs/deploy.md, and leaves out the program's file, whose pages the
+// bytes. It is the rule of "Capacity planning" in .docs/deploy.md, and leaves out the program's file, whose pages the
 // kernel can drop.
 func (c *Config) NeededRAM(cores int) int64 {
 	if c.MaxMemory <= 0 {

@@ -11,7 +11,7 @@ import (
 	"duva/config"
 )
 
-// plan is a server for the keys, by "Size a machine" in .docs/deploy.md. Sizes are in bytes.
+// plan is a server for the keys, by "Capacity planning" in .docs/deploy.md. Sizes are in bytes.
 type plan struct {
 	flags           []string // as words of a shell
 	leftOut         []string // the changed settings of the source that are not among the flags

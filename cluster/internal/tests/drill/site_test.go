@@ -85,7 +85,7 @@ func (s *site) addNodes(count int) []*node {
 
 func (s *site) replicated() bool { return len(s.nodes) > 1 }
 
-// memoryBytes returns the size of a machine. With maxmemory, it follows "Size a machine" in .docs/deploy.md.
+// memoryBytes returns the size of a machine. With maxmemory, it follows "Capacity planning" in .docs/deploy.md.
 func (s *site) memoryBytes() int {
 	if s.mode.onlyQueues {
 		return 8 * maxMemory()
