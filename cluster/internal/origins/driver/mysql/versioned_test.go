@@ -15,7 +15,8 @@ PERIOD FOR SYSTEM_TIME (since, until)`
 		{"", "SET system_versioning_alter_history = KEEP; ALTER TABLE a ADD w int", "CASCADE"},
 	} {
 		db.sql("CREATE TABLE a (id int PRIMARY KEY, v int" + tt.columns + ") WITH SYSTEM VERSIONING;" + tt.migration)
-		db.sql(`CREATE TABLE b (id int PRIMARY KEY, a int, FOREIGN KEY (a) REFERENCES a (id) ON DELETE ` + tt.action + `);
+		db.sql(`CREATE TABLE b (id int PRIMARY KEY, a int,
+FOREIGN KEY (a) REFERENCES a (id) ON DELETE ` + tt.action + `);
 CREATE TABLE c (id int PRIMARY KEY, b int, FOREIGN KEY (b) REFERENCES b (id) ON DELETE CASCADE)`)
 		db.sql("INSERT a (id) VALUES (1), (2); INSERT b VALUES (1, 1), (2, 2); INSERT c VALUES (1, 1), (2, 2)")
 		for _, child := range []struct{ table, id string }{{"b", "1"}, {"c", "2"}} {
