@@ -33,7 +33,8 @@ func TestDoRunsACommandWithTheServersPassword(t *testing.T) {
 	_, err := do("--requirepass", "p", "--do", "NONE")
 	assert.ErrorContains(t, err, "ERR unknown command")
 	_, err = do("--requirepass", "q", "--do", "PING")
-	assert.EqualError(t, err, "the server has another password than these settings")
+	assert.EqualError(t, err, "the server rejected the password; "+
+		"put its configuration file or the right --requirepass before --do")
 	_, err = do("--do", "GET", "k")
 	assert.ErrorContains(t, err, "NOAUTH")
 	_, err = do("--requirepass", "p", "--do", "SHUTDOWN", "NOSAVE")

@@ -20,8 +20,8 @@ import (
 func Do(cfg *config.Config, out io.Writer) error {
 	nc, err := dialOwn(cfg)
 	if outbound.NobodyListens(err) {
-		return fmt.Errorf("no server runs at this address; "+
-			"put the settings of the server, such as --port, before --do: %w", err)
+		return fmt.Errorf("no server is listening at this address; start it, "+
+			"or put its configuration file or --port before --do: %w", err)
 	}
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func Do(cfg *config.Config, out io.Writer) error {
 	case reply.Err() != "":
 		return errors.New(reply.Err())
 	}
-	return printReply(out, cfg.Do, reply)
+	return printReply(out, cfg.Do, reply, time.Now())
 }
 
 // dialOther connects to another node. With TLS it verifies the certificate, because that node will get the password.
@@ -76,7 +76,8 @@ func doAt(nc net.Conn, cfg *config.Config) (reply resp.Value, err error) {
 			login, err = conn.Do(time.Time{}, "AUTH", cfg.RequirePass)
 		}
 		if err == nil && strings.HasPrefix(login.Err(), "WRONGPASS") {
-			err = errors.New("the server has another password than these settings")
+			err = errors.New("the server rejected the password; " +
+				"put its configuration file or the right --requirepass before --do")
 		}
 		if err != nil {
 			return reply, err

@@ -45,7 +45,7 @@ func dialOwn(cfg *config.Config) (net.Conn, error) {
 	case cfg.TLSPort != 0:
 		return tls.DialWithDialer(&d, "tcp", net.JoinHostPort(host, strconv.Itoa(cfg.TLSPort)), ownTLS(cfg))
 	}
-	return nil, errors.New("port is 0, so the port that the server chose is unknown")
+	return nil, errors.New("port is 0, so the server chose its own port; find it in the server log, and pass --port")
 }
 
 // ownHost returns the address at which this host reaches a server that listens on bind.

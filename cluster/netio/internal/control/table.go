@@ -8,16 +8,22 @@ import (
 	"strconv"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"duva/cluster/internal/outbound"
 	"duva/resp"
 )
 
-// printReply prints the reply to a command of --do. Only a terminal gets a table, because programs parse the lines.
-func printReply(out io.Writer, command []string, reply resp.Value) error {
-	listsPrefixes := slices.EqualFunc(command, []string{"memory", "prefixes"}, strings.EqualFold)
-	if listsPrefixes && isTerminal(out) {
+// printReply prints the reply to a command of --do. Only a terminal gets a layout for people, because programs parse
+// the lines.
+func printReply(out io.Writer, command []string, reply resp.Value, now time.Time) error {
+	is := func(words ...string) bool { return slices.EqualFunc(command, words, strings.EqualFold) }
+	switch {
+	case !isTerminal(out):
+	case is("memory", "prefixes"):
 		return printPrefixes(out, reply.List)
+	case is("health", "findings"):
+		return printFindings(out, reply.List, now)
 	}
 	return outbound.Print(out, reply)
 }

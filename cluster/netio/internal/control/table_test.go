@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -28,7 +29,7 @@ func TestOnlyATerminalGetsTheTableOfPrefixes(t *testing.T) {
 	require.NoError(t, err)
 	printed := func(mode fs.FileMode, command ...string) string {
 		out := &outputFile{mode: mode}
-		require.NoError(t, printReply(out, command, reply))
+		require.NoError(t, printReply(out, command, reply, time.Time{}))
 		return out.String()
 	}
 	assert.Equal(t, `    keys  prefix
@@ -40,4 +41,24 @@ func TestOnlyATerminalGetsTheTableOfPrefixes(t *testing.T) {
 	assert.Equal(t, lines, printed(fs.ModeNamedPipe, "MEMORY", "PREFIXES"))
 	assert.Equal(t, lines, printed(0, "MEMORY", "PREFIXES"), "a file")
 	assert.Equal(t, lines, printed(fs.ModeCharDevice, "MEMORY", "STATS"))
+}
+
+func TestOnlyATerminalGetsReadableFindings(t *testing.T) {
+	const wire = "*1 *12 +id +node-dead +severity +warning +since :60000 +subject +a\x1b " +
+		"+meaning +Down. +advice +Start. "
+	findings, _, err := resp.Decode([]byte(strings.ReplaceAll(wire, " ", "\r\n")))
+	require.NoError(t, err)
+	printed := func(mode fs.FileMode, reply resp.Value) string {
+		out := &outputFile{mode: mode}
+		require.NoError(t, printReply(out, []string{"health", "FINDINGS"}, reply, time.Unix(400, 0)))
+		return out.String()
+	}
+	assert.Equal(t, "WARNING: node-dead (a ), began 5 minutes ago\n  Problem: Down.\n  Advice:  Start.\n",
+		printed(fs.ModeCharDevice, findings))
+	assert.Equal(t, "id\nnode-dead\nseverity\nwarning\nsince\n60000\nsubject\na\x1b\nmeaning\nDown.\nadvice\nStart.\n",
+		printed(fs.ModeNamedPipe, findings))
+
+	none := resp.Value{Kind: resp.KindArray}
+	assert.Equal(t, "All is well: this node has no findings.\n", printed(fs.ModeCharDevice, none))
+	assert.Empty(t, printed(fs.ModeNamedPipe, none))
 }
