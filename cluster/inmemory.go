@@ -25,13 +25,14 @@ func CheckStorage(cfg *config.Config, disk vfs.Disk) error {
 		return refuseCopy(disk)
 	}
 	if persist.Exists(disk) == nil {
-		return fmt.Errorf("the directory %s has the log of a server, which storage memory cannot use: start the server without --storage memory, "+
-			"or choose another --dir", cfg.Dir)
+		return fmt.Errorf("the directory %s contains a write-ahead log, which a node with storage memory cannot use: "+
+			"start the server without --storage memory, or choose another --dir", cfg.Dir)
 	}
 	for _, name := range []string{cfg.DBFilename, cfg.AppendDirName, cfg.AppendFileName} {
 		if _, err := disk.Stat(name); err == nil {
-			return fmt.Errorf("the directory %s has %s, which storage memory never loads, because each restart would bring old values back: "+
-				"move it away or choose another --dir, and send a dump to /api/restore if the cluster needs its keys", cfg.Dir, name)
+			return fmt.Errorf("the directory %s contains %s, which a node with storage memory never loads, because "+
+				"every restart would bring back stale values: move it away or choose another --dir. If the cluster "+
+				"needs these keys, send an RDB file to /api/restore", cfg.Dir, name)
 		}
 	}
 	return nil

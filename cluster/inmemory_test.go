@@ -13,7 +13,7 @@ import (
 func TestANodeInMemoryRefusesADirectoryWithKeys(t *testing.T) {
 	cfg, err := config.Load([]string{"--storage", "memory", "--cluster", "--join", "a:1"}, nil, nil)
 	require.NoError(t, err)
-	for name, fault := range map[string]string{"super": "has the log of a server", "dump.rdb": "has dump.rdb", "appendonly.aof": "has appendonly.aof"} {
+	for name, fault := range map[string]string{"super": "contains a write-ahead log", "dump.rdb": "contains dump.rdb", "appendonly.aof": "contains appendonly.aof"} {
 		disk := vfs.OS(t.TempDir())
 		require.NoError(t, vfs.WriteFile(disk, "duva.conf", nil))
 		assert.NoError(t, CheckStorage(cfg, disk))

@@ -75,7 +75,7 @@ func (a *memberActor) warnAlone() {
 	self, _, _ := strings.Cut(ownTarget(a.m.self.Load()), "@")
 	if others := strangers(a.m.cfg.Join, self); len(a.topo.Members) == 1 && len(others) > 0 {
 		host, port, _ := net.SplitHostPort(self)
-		a.log.Warn("this server does not join another cluster, because its directory has the log of its own one: "+
+		a.log.Warn("this server does not join another cluster, because its directory already belongs to a cluster: "+
 			"start it with an empty directory, or send the command to a server in join", "join", strings.Join(others, ","), "command", "CLUSTER MEET "+host+" "+port)
 	}
 }

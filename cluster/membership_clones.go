@@ -216,7 +216,7 @@ func refuseCopy(disk vfs.Disk) error {
 	if err != nil || string(marked) != idText(owner.Node) {
 		return nil
 	}
-	return fmt.Errorf("this data directory is a copy: an earlier start has found another process of the node %s. %s. "+
-		"If that process is gone for good and this one must take its place, delete the file %s",
+	return fmt.Errorf("this data directory is a copy: an earlier startup found node %s already running. %s. "+
+		"If the original is permanently gone and this server must replace it, delete the file %s",
 		marked, membership.CopyAdvice, datadir.Copied)
 }

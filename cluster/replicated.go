@@ -27,8 +27,9 @@ import (
 // replicatedShards stands for the number of shards in the identity of a replicated server.
 const replicatedShards = membership.ReplicatedShards
 
-var errSharded = errors.New("the directory has the log of a sharded cluster, which cannot become replicated: start the server without " +
-	"--replicated, or take a backup and restore it into new nodes")
+var errSharded = errors.New("this directory contains the write-ahead log of a sharded cluster, which cannot be " +
+	"converted to a replicated one: start the server without --replicated, or take a backup and restore it into new " +
+	"nodes")
 
 // termLeader is a term of the only shard, and its leader. It never changes.
 type termLeader struct {

@@ -125,8 +125,9 @@ func (p journalPort) Delete() error {
 // handOverMark is a file that exists while the log is being deleted. The dump has all keys then, and the rest of the log must not be read.
 const handOverMark = datadir.Handover
 
-var errOriginsInLog = errors.New("this directory has the log of a server alone, which may have writes that its origins lack: start it without " +
-	"--replicated and --join, run SAVE when ORIGIN LIST shows no waiting writes, stop it, and move " +
+var errOriginsInLog = errors.New("this directory contains a standalone server's write-ahead log, which may hold " +
+	"writes that have not reached its origins: start the server without --replicated and --join, wait until " +
+	"ORIGIN LIST shows no pending writes, run SAVE, stop the server, and move " +
 	datadir.LogFiles() + " away")
 
 // HandOver replaces the log of a standalone server by a dump, if cfg asks for a replicated server. With any settings it
@@ -142,12 +143,14 @@ func HandOver(newSystem func() *actor.System, cfg *config.Config, ports JournalP
 	case len(cfg.Origins) > 0:
 		return errOriginsInLog
 	default:
-		ports.Node.Logger.Info("this server has the log of a server alone: it writes its keys to the dump, which the replicated nodes take over", "file", cfg.DBFilename)
+		ports.Node.Logger.Info("converting this standalone server: writing its keys to the RDB file for the "+
+			"replicated nodes to load", "file", cfg.DBFilename)
 		if err = dumpJournal(newSystem(), *cfg, ports); err == nil {
 			err = vfs.WriteFile(disk, handOverMark, nil)
 		}
 		if err != nil {
-			return fmt.Errorf("the keys of the log cannot be written to %s; the log still has all of them: %w", cfg.DBFilename, err)
+			return fmt.Errorf("cannot write the keys to %s; the write-ahead log still has all of them: %w",
+				cfg.DBFilename, err)
 		}
 	}
 	if err := deleteJournal(disk); err != nil {

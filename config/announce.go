@@ -13,8 +13,8 @@ func (c *Config) ClientHostname() string {
 func (l *loader) warnOfEndpoints() {
 	switch c := l.config; {
 	case c.endpointType == "unknown-endpoint":
-		l.warn("cluster-preferred-endpoint-type unknown-endpoint has the effect of ip; " +
-			"for clients that reach only a load balancer, set redirect forward")
+		l.warn("cluster-preferred-endpoint-type unknown-endpoint is treated as ip; " +
+			"if clients can only reach a load balancer, set redirect forward")
 	case c.endpointType == "hostname" && c.announceHostname == "":
 		l.warn("cluster-preferred-endpoint-type hostname has no effect without cluster-announce-hostname")
 	case c.endpointType != "hostname" && c.announceHostname != "":

@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-const assessPassword = "Give the password in REDISCLI_AUTH."
+const assessPassword = "Set REDISCLI_AUTH to pass a password."
 
 // addAssess takes the flag --assess. Its faults do not show the value, which may have a password.
 func (f *flagList) addAssess(words []string) {
 	if len(words) != 1 || words[0] == "" || f.assess != "" {
-		const want = "want one RDB file, or one URL such as redis://user@host:6379. " + assessPassword
+		const want = "expected one RDB file, or one URL such as redis://user@host:6379. " + assessPassword
 		f.faults = append(f.faults, Fault{"assess", "", "flag --assess", want})
 		return
 	}
@@ -25,7 +25,8 @@ func (l *loader) loadAssess(f flagList, inFlags []assignment, env []string) (*Co
 	// A stray argument may be the password after the -a of redis-cli, so its fault is not shown.
 	isStray := func(f Fault) bool { return f.Setting == "argument" }
 	if otherTool || otherSetting || slices.ContainsFunc(l.faults, isStray) || f.file != "" || f.state != "" {
-		const want = "want only --requirepass-file beside it; the URL has the rest: rediss://user@host:6379?cacert=FILE"
+		const want = "the only other flag allowed is --requirepass-file; put everything else in the URL, as in " +
+			"rediss://user@host:6379?cacert=FILE"
 		return nil, Faults{{"assess", "", "command line", want + ". " + assessPassword}}
 	}
 	for _, variable := range env {

@@ -23,12 +23,12 @@ func TestLocationsNameABucketAndAPrefix(t *testing.T) {
 
 func TestWrongSettingsForBackupsAreRefusedWithoutTheirSecrets(t *testing.T) {
 	for flags, says := range map[string]string{
-		"--backup-to s3://b": "needs s3-endpoint",
-		"--backup-to s3://b --s3-endpoint https://id:s3cret@s3.test": "without a user",
-		"--backup-to s3://b --s3-endpoint s3.test":                   "needs s3-endpoint",
-		"--restore-from s3://id:s3cret@b":                            "want a directory or s3://",
-		"--backup-to gs://b":                                         "want a directory or s3://",
-		"--backup-to all.rdb":                                        "a name of its own",
+		"--backup-to s3://b": "requires s3-endpoint",
+		"--backup-to s3://b --s3-endpoint https://id:s3cret@s3.test": "with no user",
+		"--backup-to s3://b --s3-endpoint s3.test":                   "requires s3-endpoint",
+		"--restore-from s3://id:s3cret@b":                            "expected a directory or s3://",
+		"--backup-to gs://b":                                         "expected a directory or s3://",
+		"--backup-to all.rdb":                                        "names each backup itself",
 		"--restore-from b --cluster --storage memory --join a:1":     "/api/restore",
 	} {
 		_, err := Load(strings.Fields(flags), nil, nil)

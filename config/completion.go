@@ -19,14 +19,14 @@ func (w WantCompletion) Completion() string { return shells[string(w)]() }
 
 // plainFlags lists the flags that are not settings.
 var plainFlags = []struct{ name, effect, values string }{
-	{"help", "print the usage", ""},
+	{"help", "list all flags and settings", ""},
 	{"version", "print the version", ""},
 	{"assess", "estimate what Duva would save on a Redis or an RDB file", ""},
-	{"init", "write the settings, certificates and secrets of a deployment", ""},
-	{"tls-names", "further names for the certificates of a deployment", ""},
+	{"init", "generate the configuration, certificates and secrets for a cluster", ""},
+	{"tls-names", "extra names for the certificates of --init", ""},
 	{passwordFile, "read the password from a file", ""},
 	{"healthcheck", "check whether the server with these settings responds", ""},
-	{"check", "check the settings and their files", ""},
+	{"check", "validate the configuration without starting the server", ""},
 	{"do", "run a command on the server with these settings", ""},
 	{"state-dir", "the default directory of the systemd unit", ""},
 	{"scale-to", "prepare a running cluster for a list of nodes", ""},

@@ -14,7 +14,7 @@ func TestCompletionNeedsTheNameOfAShell(t *testing.T) {
 	}
 	for _, args := range [][]string{{"--completion"}, {"--completion", "tcsh"}, {"--completion", "bash", "zsh"}, {"--completion="}} {
 		_, err := Load(args, nil, nil)
-		assert.ErrorContains(t, err, "want bash, zsh or fish", "%q", args)
+		assert.ErrorContains(t, err, "expected bash, zsh or fish", "%q", args)
 	}
 }
 

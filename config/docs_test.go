@@ -26,3 +26,11 @@ func TestUsageBeginsWithEachModeAndTenSettings(t *testing.T) {
 		load(t, m[1], m[2])
 	}
 }
+
+func TestHelpFitsATerminal(t *testing.T) {
+	short := wantSummary{}.Usage()
+	assert.LessOrEqual(t, strings.Count(short, "\n"), 30)
+	for line := range strings.SplitSeq(short+Usage(), "\n") {
+		assert.LessOrEqual(t, len(line), usageColumns, line)
+	}
+}

@@ -12,6 +12,8 @@ const (
 	maxFiles     = 64      // maximum number of files; stops a file that includes itself
 )
 
+const unbalanced = "unbalanced quotes; close each quote, and follow it with a space"
+
 // assignment is a value for a setting, and the place where it was given.
 type assignment struct {
 	name   string // as given
@@ -51,17 +53,17 @@ func (r *fileReader) file(name, source string) {
 	}
 	if r.files++; r.files > maxFiles {
 		if r.files == maxFiles+1 {
-			fault("want at most %d files in all", maxFiles)
+			fault("there are more than %d configuration files; check whether a file includes itself", maxFiles)
 		}
 		return
 	}
 	data, err := r.read(name)
 	if err != nil {
-		fault("cannot be read: %v", err)
+		fault("%s", fileProblem(name, source, err))
 		return
 	}
 	if len(data) > maxFileBytes {
-		fault("want at most %d bytes", maxFileBytes)
+		fault("it is larger than %d bytes; check that it is a configuration file", maxFileBytes)
 		return
 	}
 	text, err := PlainText(data)
@@ -86,7 +88,7 @@ func (r *fileReader) line(line, source string, wrap wrapping) {
 	words, ok := splitWords(line)
 	problem := garbled(line)
 	if problem == "" && !ok {
-		problem = "unbalanced quotes"
+		problem = unbalanced
 	}
 	if problem != "" {
 		r.faults = append(r.faults, Fault{Setting: "line", Value: knownName(line), Source: source, Problem: problem})
@@ -102,18 +104,18 @@ func garbled(line string) string {
 	rest := string(first[len(name):])
 	switch {
 	case Invisible(rest) != "":
-		return "it has " + Invisible(rest) + ": type the line again"
+		return "it contains " + Invisible(rest) + "; retype the line"
 	case strings.HasPrefix(rest, "=") || strings.HasPrefix(rest, ":"):
-		return "want a blank between the name and the value, not " + rest[:1]
+		return "separate the name and the value with a space, not with " + rest[:1]
 	case name == "" || rest != "":
-		return "want the name of a setting; a comment begins with #"
+		return "expected the name of a setting; comments begin with #"
 	}
 	if name = canonical(name); name == "user" || name == "requirepass" { // any text is a valid name or password
 		if i := strings.IndexAny(line, `"'`); i >= 0 {
 			line = line[:i]
 		}
 		if what := Invisible(line); what != "" {
-			return "it has " + what + ": type the line again, or put the word in quotes"
+			return "it contains " + what + "; retype the line, or put the word in quotes"
 		}
 	}
 	return ""

@@ -46,28 +46,28 @@ func TestFileLines(t *testing.T) {
 	assert.Equal(t, 2, c.Port, "the later line must win")
 	assert.Equal(t, 7, c.Hz)
 	assert.Equal(t, "a # b", c.LogFile)
-	assert.Equal(t, []string{"unknown setting foo skipped (h:2)", "unknown setting maxmemroy skipped (h:3); did you mean maxmemory?"}, c.Warnings)
+	assert.Equal(t, []string{"ignoring the unknown setting foo (h:2)", "ignoring the unknown setting maxmemroy (h:3); did you mean maxmemory?"}, c.Warnings)
 }
 
 func TestFileFaults(t *testing.T) {
 	for _, tt := range []struct{ text, want string }{
-		{"port 1 # x", `port is "1 # x" (f:1); want one value, 0 to 65535; a comment needs a line of its own`},
-		{"\nport", `port is "" (f:2); want one value, 0 to 65535`},
-		{"include", `include is "" (f:1); want one file`},
-		{"include nosuch", `file is "nosuch" (f:1); cannot be read: open nosuch: file does not exist`},
-		{`""`, `line is "(hidden)" (f:1); want the name of a setting; a comment begins with #`},
-		{`requirepass "secret`, `line is "requirepass" (f:1); unbalanced quotes`},
-		{strings.Repeat("#", maxFileBytes+1), `file is "f" (command line); want at most 4194304 bytes`},
+		{"port 1 # x", `invalid port "1 # x" (f:1): expected a single value, a whole number from 0 to 65535; put the comment on a line of its own`},
+		{"\nport", `missing value for port (f:2): expected a whole number from 0 to 65535`},
+		{"include", `missing value for include (f:1): expected one file name or pattern`},
+		{"include nosuch", `cannot use the file "nosuch" (f:1): it does not exist; check the path`},
+		{`""`, `invalid line (f:1): expected the name of a setting; comments begin with #`},
+		{`requirepass "secret`, `invalid requirepass line (f:1): ` + unbalanced},
+		{strings.Repeat("#", maxFileBytes+1), `cannot use the file "f": it is larger than 4194304 bytes; check that it is a configuration file`},
 	} {
 		assert.Equal(t, tt.want, faults(t, []string{"f"}, nil, map[string]string{"f": tt.text}).Error())
 	}
-	assert.Equal(t, `file is "nosuch" (command line); cannot be read: open nosuch: file does not exist`,
-		faults(t, []string{"nosuch"}, nil, nil).Error())
+	assert.Equal(t, `cannot use the file "no.conf": it does not exist; check the path`,
+		faults(t, []string{"no.conf"}, nil, nil).Error())
 }
 
 func TestIncludesEnd(t *testing.T) {
 	all := faults(t, []string{"f"}, nil, map[string]string{"f": "include f"})
-	assert.Equal(t, Faults{{"file", "f", "f:1", "want at most 64 files in all"}}, all)
+	assert.Equal(t, Faults{{"file", "f", "f:1", "there are more than 64 configuration files; check whether a file includes itself"}}, all)
 
 	reads := 0
 	read := func(string) ([]byte, error) { reads++; return []byte("include f\ninclude f\n"), nil }

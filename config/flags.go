@@ -7,7 +7,7 @@ type flagList struct {
 	file   string // the settings file, or ""
 	result []assignment
 	faults Faults
-	wants  error // ErrHelp, ErrVersion or a WantCompletion
+	wants  error // ErrHelp, a wantSummary, ErrVersion or a WantCompletion
 	health bool  // --healthcheck
 	check  bool  // --check
 	do     []string
@@ -30,7 +30,10 @@ func parseFlags(args []string) flagList {
 	for i := 0; i < len(args); i++ {
 		arg := args[i]
 		switch arg {
-		case "-h", "--help":
+		case "-h":
+			f.wants = wantSummary{}
+			return f
+		case "--help":
 			f.wants = ErrHelp
 			return f
 		case "-v", "--version":
@@ -38,7 +41,7 @@ func parseFlags(args []string) flagList {
 			return f
 		case "--do":
 			if f.do = args[i+1:]; len(f.do) == 0 {
-				f.faults = append(f.faults, Fault{"do", "", "flag --do", "want a command, such as --do CLUSTER NODES"})
+				f.faults = append(f.faults, Fault{"do", "", "flag --do", "expected a command, as in --do INFO memory"})
 			}
 			return f
 		}
@@ -48,7 +51,7 @@ func parseFlags(args []string) flagList {
 			f.file = arg
 			continue
 		case !isFlag || body == "":
-			f.faults = append(f.faults, Fault{"argument", arg, "command line", "want a flag such as --port 7000; a settings file comes first"})
+			f.faults = append(f.faults, Fault{"argument", arg, "command line", strayProblem(arg)})
 			continue
 		}
 		name, value, glued := strings.Cut(body, "=")
@@ -68,7 +71,8 @@ func parseFlags(args []string) flagList {
 		case "healthcheck", "check":
 			f.health, f.check = f.health || name == "healthcheck", f.check || name == "check"
 			if len(words) > 0 {
-				f.faults = append(f.faults, Fault{name, strings.Join(words, " "), "flag --" + name, "want no value"})
+				f.faults = append(f.faults, Fault{name, strings.Join(words, " "), "flag --" + name,
+					"this flag takes no value; a configuration file must be the first argument"})
 			}
 			continue
 		case "scale-to":
@@ -78,7 +82,7 @@ func parseFlags(args []string) flagList {
 		case "state-dir":
 			f.state = strings.Join(words, " ")
 			if len(words) != 1 || !strings.HasPrefix(f.state, "/") {
-				f.faults = append(f.faults, Fault{name, f.state, "flag --state-dir", "want one absolute path"})
+				f.faults = append(f.faults, Fault{name, f.state, "flag --state-dir", "expected one absolute path"})
 			}
 			continue
 		case "assess":
@@ -95,7 +99,8 @@ func parseFlags(args []string) flagList {
 				f.wants = WantCompletion(words[0])
 				return f
 			}
-			f.faults = append(f.faults, Fault{"completion", strings.Join(words, " "), "flag --completion", "want bash, zsh or fish"})
+			f.faults = append(f.faults, Fault{"completion", strings.Join(words, " "), "flag --completion",
+				"expected bash, zsh or fish"})
 			continue
 		}
 		f.result = append(f.result, assignment{name: name, words: words, source: "flag --" + name})

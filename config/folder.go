@@ -16,7 +16,7 @@ const relativeTo = "relative-to"
 // enterFolder takes the line relative-to.
 func (r *fileReader) enterFolder(a assignment) {
 	if !slices.Equal(a.words, []string{"file"}) || r.main == "" || r.files > 1 || len(r.result) > 0 {
-		const want = `want "relative-to file", before all other lines of the settings file`
+		const want = `it must read "relative-to file" and come first in the main configuration file`
 		r.faults = append(r.faults, Fault{"line", relativeTo, a.source, want})
 		return
 	}

@@ -55,13 +55,13 @@ func TestTheFolderAlsoCountsForIncludeSetAndRewrite(t *testing.T) {
 
 func TestWrongLinesAboutFilesAreRefused(t *testing.T) {
 	for _, tt := range []struct{ text, flags, want string }{
-		{"relative-to dir\n", "", `want "relative-to file"`},
-		{"hz 5\nrelative-to file\n", "", "before all other lines"},
-		{"", "--relative-to file", "before all other lines"},
+		{"relative-to dir\n", "", `must read "relative-to file"`},
+		{"hz 5\nrelative-to file\n", "", "come first"},
+		{"", "--relative-to file", "come first"},
 		{"requirepass-file none\n", "", "cannot read the file"},
-		{"requirepass-file\n", "", "want the name of one file"},
-		{"", "--init d", "want only settings beside it"},
-		{"", "--init", "want one directory"},
+		{"requirepass-file\n", "", "expected the path of one file"},
+		{"", "--init d", "can only be combined with settings"},
+		{"", "--init", "expected one directory"},
 	} {
 		_, err := loadFolder(tt.text, tt.flags)
 		assert.ErrorContains(t, err, tt.want, "%+v", tt)

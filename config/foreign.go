@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 )
 
 // foreignSetting is a setting of Redis 7.0 to 8.8 or Valkey 9.1 that Duva does not have. Files, flags and variables may give it, and the
-// server skips it with a warning.
+// server skips it, with a warning unless it has its stock value.
 type foreignSetting struct {
 	Setting       // has Name, Aliases, Kind and Default; Runtime is false if CONFIG GET and SET do not know it
 	promises bool // another value than the default promises something that Duva does not do
@@ -127,6 +128,17 @@ func (f *foreignSetting) text(c *Config) string {
 		return value
 	}
 	return f.Default
+}
+
+// stockValues matches the lines of the configuration files that Redis, Valkey and their packages ship, as far as they
+// differ from the defaults in the lists.
+var stockValues = regexp.MustCompile(`^(always-show-logo no|(set-proc-title|disable-thp) yes|` +
+	`(lazyfree-lazy-.*|replica-lazy-flush) yes|proc-title-template \{title} \{listen-addr} \{server-mode}|` +
+	`pidfile .*/(redis|valkey)(-server|_6379)?\.pid)$`)
+
+// isStock reports whether the setting has a value that the user has not chosen. Ignoring it needs no warning.
+func (f *foreignSetting) isStock(c *Config) bool {
+	return f.text(c) == f.Default || stockValues.MatchString(f.Name+" "+f.text(c))
 }
 
 const maxForeignBytes = 4096 // of a value; longer ones are refused

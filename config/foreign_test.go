@@ -27,8 +27,8 @@ func TestFlagsOfLaterReleasesOfRedisAreAccepted(t *testing.T) {
 	assert.Empty(t, c.Save)
 	assert.Equal(t, []Pair{{"list-compress-depth", "64"}, {"oom-score-adj", "no"}}, c.Get(glob, "list-compress-d*", "oom-score-adj", "lazyfree-*"))
 	assert.Equal(t, []string{
-		`oom-score-adj skipped (flag --oom-score-adj): Duva does not have this feature of Redis, so the value can only be "no"`,
-		"these settings have an effect only in Redis: locale-collate list-compress-depth bgsave-cpulist",
+		`ignoring oom-score-adj (flag --oom-score-adj): Duva does not support this Redis feature; remove the setting`,
+		"ignoring settings that apply only to Redis: locale-collate list-compress-depth bgsave-cpulist",
 	}, c.Warnings)
 }
 

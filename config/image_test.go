@@ -22,7 +22,7 @@ func TestAVariableThatNamesNoImageIsSkipped(t *testing.T) {
 	c, err := Load(nil, []string{"DUVA_CONTAINER=cache-1"}, nil)
 	require.NoError(t, err)
 	assert.Empty(t, c.Image)
-	assert.Equal(t, []string{"unknown variable DUVA_CONTAINER skipped"}, c.Warnings)
+	assert.Equal(t, []string{"ignoring the unknown environment variable DUVA_CONTAINER"}, c.Warnings)
 }
 
 func TestStateDirTakesOneAbsolutePath(t *testing.T) {
@@ -31,7 +31,7 @@ func TestStateDirTakesOneAbsolutePath(t *testing.T) {
 	assert.Equal(t, "/var/lib/duva", c.StateDir)
 	for _, args := range [][]string{{"--state-dir"}, {"--state-dir", "here"}, {"--state-dir", "/a", "/b"}} {
 		_, err := Load(args, nil, nil)
-		assert.ErrorContains(t, err, "want one absolute path", args)
+		assert.ErrorContains(t, err, "expected one absolute path", args)
 	}
 }
 

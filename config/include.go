@@ -18,7 +18,8 @@ type Files struct {
 // given it, and a pattern may match no file. If dir has no such file, the name begins at the working directory.
 func (r *fileReader) include(words []string, source string) {
 	if len(words) != 1 || words[0] == "" {
-		r.faults = append(r.faults, Fault{Setting: "include", Value: strings.Join(words, " "), Source: source, Problem: "want one file"})
+		r.faults = append(r.faults, Fault{Setting: "include", Value: strings.Join(words, " "), Source: source,
+			Problem: "expected one file name or pattern"})
 		return
 	}
 	name := below(r.folder, words[0])

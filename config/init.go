@@ -17,7 +17,8 @@ type Init struct {
 // addInit takes the flag --init.
 func (f *flagList) addInit(words []string) {
 	if len(words) != 1 || words[0] == "" || f.init != "" {
-		f.faults = append(f.faults, Fault{"init", strings.Join(words, " "), "flag --init", "want one directory"})
+		f.faults = append(f.faults, Fault{"init", strings.Join(words, " "), "flag --init",
+			"expected one directory to write to, as in --init prod"})
 		return
 	}
 	f.init = words[0]
@@ -27,7 +28,7 @@ func (f *flagList) addInit(words []string) {
 // single values, because the flags are not the whole settings of any node.
 func (l *loader) loadInit(f flagList, inFlags []assignment) (*Config, error) {
 	if f.file != "" || f.state != "" || f.check || f.health || f.do != nil || f.scale != nil || f.recovery != nil {
-		const want = "want only settings beside it, as flags or with --include"
+		const want = "--init can only be combined with settings; pass them as flags, or with --include FILE"
 		l.faults = append(l.faults, Fault{"init", f.init, "command line", want})
 	}
 	for i, a := range inFlags {

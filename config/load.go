@@ -10,7 +10,7 @@ import (
 )
 
 // Load returns these errors for --help and --version. The caller prints Usage() or the version and exits
-// with status 0.
+// with status 0. For -h, the error wraps ErrHelp, and its method Usage returns a shorter text.
 var (
 	ErrHelp    = errors.New("help requested")
 	ErrVersion = errors.New("version requested")
@@ -29,7 +29,7 @@ func (f Fault) Error() string {
 		return "--assess: " + f.Problem
 	}
 	shown := withoutPassword(f.Value)
-	return fmt.Sprintf("%s is %q (%s); %s", f.Setting, shown, f.Source, strings.ReplaceAll(f.Problem, f.Value, shown))
+	return f.subject(shown) + ": " + forStartup.Replace(strings.ReplaceAll(f.Problem, f.Value, shown))
 }
 
 // Faults has all errors of the settings. The caller prints it and exits with status 2.
@@ -230,15 +230,15 @@ func (s *Setting) lenient(words []string) []string {
 var targetLogin = regexp.MustCompile(`(?s).*(@\d*[^\d, ])`)
 
 func (l *loader) fault(s *Setting, value, source string, err error) {
-	problem := "want " + s.want()
-	if errors.Is(err, errOneValue) {
-		problem = "want one value, " + s.want()
+	problem := "expected " + s.expected()
+	if errors.Is(err, errOneValue) && value != "" {
+		problem = "expected a single value, " + s.expected()
 	}
 	if (s.Kind == Seconds || s.Kind == Millis) && errors.Is(err, errNotInteger) {
 		problem += ", in whole ms, s, m, h or d, such as 1h30m"
 	}
-	if strings.Contains(value, " #") {
-		problem += "; a comment needs a line of its own"
+	if hint := s.valueHint(value); hint != "" {
+		problem += "; " + hint
 	}
 	if wrong, ok := errors.AsType[*lineFault](err); ok {
 		value, problem = wrong.first, wrong.problem
@@ -288,7 +288,8 @@ func (l *loader) environment(env []string, readFile func(string) ([]byte, error)
 			if IsSecret(canonical(name)) {
 				value = "(hidden)"
 			}
-			l.warn("%s skipped: %s is not for Duva", variable, withoutPassword(value))
+			l.warn("ignoring %s: its value %s is a URL, which is probably meant for another program", variable,
+				withoutPassword(value))
 			continue
 		}
 		a := assignment{name: canonical(name), words: []string{value}, source: variable}
@@ -300,7 +301,8 @@ func (l *loader) environment(env []string, readFile func(string) ([]byte, error)
 		if s := lookup(a.name); s != nil {
 			other, twice := first[s]
 			if twice && other.words[0] != a.words[0] {
-				l.refuse(s, value, variable, "contradicts "+other.source)
+				l.refuse(s, value, variable,
+					other.source+" gives the same setting a different value; remove one of the two")
 			}
 			first[s] = a
 		}
@@ -317,7 +319,7 @@ func (l *loader) finish() {
 	for i := range Settings {
 		s := &Settings[i]
 		if s.Later != "" && !l.bad[s] && s.text(c) != s.text(standard) {
-			l.warn("%s skipped (%s): %s", s.Name, l.given[s], s.Later)
+			l.warn("ignoring %s (%s): %s", s.Name, l.given[s], s.Later)
 			usual, _ := s.parse([]string{s.Default})
 			s.put(c, usual)
 		}
@@ -343,16 +345,18 @@ func (l *loader) finish() {
 		}
 	}
 	if len(l.idle) > 0 {
-		l.warn("these settings have an effect only in Redis: %s", strings.Join(slices.Compact(l.idle), " "))
+		l.warn("ignoring settings that apply only to Redis: %s", strings.Join(slices.Compact(l.idle), " "))
 	}
 	if c.Daemonize {
-		l.warn("the server runs in the foreground, although daemonize is yes")
+		l.warn("ignoring daemonize yes: Duva always runs in the foreground; use systemd to run it in the background")
 	}
 	if c.Port == 0 && c.TLSPort == 0 && c.UnixSocket != "" && c.Member() {
-		l.warn("port 0 opens a free port beside the Unix socket, because a node of a cluster needs one")
+		l.warn("port is 0, but a cluster node needs a TCP port, so it listens on a free one as well as on the Unix " +
+			"socket")
 	}
 	if c.Member() && !c.Replicated && c.Port != 0 && c.TLSPort != 0 && c.ClusterAnnouncePort == 0 {
-		l.warn("the cluster redirects clients to port %d, which has no TLS: for clients with TLS, set port 0 or cluster-announce-port %d", c.Port, c.TLSPort)
+		l.warn("the cluster redirects clients to port %d, which does not use TLS; if your clients use TLS, "+
+			"set port 0 or cluster-announce-port %d", c.Port, c.TLSPort)
 	}
 	l.warnOfEndpoints()
 	c.originSource = l.given[lookup("origin")]
@@ -373,7 +377,9 @@ func (c *Config) contradictions() []Fault {
 		all = append(all, Fault{Setting: "requirepass", Value: "(hidden)", Problem: fmt.Sprintf("want at most %d bytes: clients that have not authenticated cannot send more", maxPassword)})
 	}
 	if least := 3 * c.Heartbeat; c.TTL < least {
-		all = append(all, Fault{Setting: "ttl", Value: shortTime(c.TTL), Problem: "want at least 3 x hf = " + shortTime(least)})
+		all = append(all, Fault{Setting: "ttl", Value: shortTime(c.TTL),
+			Problem: "it must be at least " + shortTime(least) +
+				", three times the heartbeat interval hf. Note that " + ttlMeaning})
 	}
 	if c.Member() && c.PeerPort() > 65535 {
 		all = append(all, Fault{Setting: "cluster-port", Value: fmt.Sprint(c.PeerPort()),

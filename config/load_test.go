@@ -61,7 +61,7 @@ func TestAFlagWithoutItsValueIsAFault(t *testing.T) { // seed:S13
 	for _, name := range []string{"--join", "--port", "--bind", "--logfile"} {
 		_, err := Load([]string{name}, nil, nil)
 		require.Error(t, err, name)
-		assert.Contains(t, err.Error(), "want", name)
+		assert.Contains(t, err.Error(), "missing value", name)
 	}
 }
 
@@ -137,13 +137,13 @@ func TestEnvironment(t *testing.T) {
 	assert.Equal(t, "/a b", c.Dir)
 	assert.Equal(t, 6379, c.Port)
 	assert.Equal(t, []string{
-		"DUVA_PORT skipped: tcp://10.0.0.1:6379 is not for Duva",
-		"unknown variable DUVA_NOSUCH skipped",
-		"unknown variable DUVA_SERVICE_HOST skipped",
+		"ignoring DUVA_PORT: its value tcp://10.0.0.1:6379 is a URL, which is probably meant for another program",
+		"ignoring the unknown environment variable DUVA_NOSUCH",
+		"ignoring the unknown environment variable DUVA_SERVICE_HOST",
 	}, c.Warnings)
 
 	all := faults(t, nil, []string{"DUVA_HOST=a", "DUVA_BIND=b"}, nil)
-	assert.Equal(t, Faults{{"bind", "b", "DUVA_BIND", "contradicts DUVA_HOST"}}, all)
+	assert.Equal(t, Faults{{"bind", "b", "DUVA_BIND", "DUVA_HOST gives the same setting a different value; remove one of the two"}}, all)
 }
 
 func TestAllFaultsAreReportedAtOnce(t *testing.T) { // seed:S13
@@ -152,15 +152,15 @@ func TestAllFaultsAreReportedAtOnce(t *testing.T) { // seed:S13
 		[]string{"DUVA_SHARDS=257"},
 		map[string]string{"duva.conf": "hz 0\n\nlogfile \"x\ndaemonize yes\n"})
 	assert.Equal(t, strings.TrimSpace(`
-line is "logfile" (duva.conf:3); unbalanced quotes
-hz is "0" (duva.conf:1); want 1 to 500
-shards is "257" (DUVA_SHARDS); want 1 to 256
-port is "70000" (flag --port); want 0 to 65535
-argument is "--prot" (command line); unknown flag; did you mean --port?
-dir is "a b" (flag --dir); want one value, a path
-requirepass is "(hidden)" (flag --requirepass); want one value, a hidden text
-maxclients is "" (flag --maxclients); want one value, 0 or more
-ttl is "200ms" (flag --ttl); want at least 3 x hf = 300ms`), all.Error())
+invalid logfile line (duva.conf:3): unbalanced quotes; close each quote, and follow it with a space
+invalid hz "0" (duva.conf:1): expected a whole number from 1 to 500
+invalid shards "257" (DUVA_SHARDS): expected a whole number from 1 to 256
+invalid port "70000" (flag --port): expected a whole number from 0 to 65535
+invalid argument "--prot": unknown flag; did you mean --port?
+invalid dir "a b" (flag --dir): expected a single value, a path; put a value that contains spaces in quotes
+invalid requirepass (flag --requirepass): expected a single value, a string; put a value that contains spaces in quotes
+missing value for maxclients (flag --maxclients): expected a whole number of 0 or more
+invalid ttl "200ms" (flag --ttl): it must be at least 300ms, three times the heartbeat interval hf. Note that `+ttlMeaning), all.Error())
 }
 
 func TestSettingsOfMissingFeaturesAreSkipped(t *testing.T) { // seed:S13
@@ -173,39 +173,39 @@ func TestSettingsOfMissingFeaturesAreSkipped(t *testing.T) { // seed:S13
 
 func TestBadValuesAreRefused(t *testing.T) { // seed:S1, seed:S2, seed:S3, seed:S5, seed:S6, seed:S13
 	for _, tt := range []struct{ name, value, want string }{
-		{"port", "-1", "want 0 to 65535"},
-		{"port", "07", "want 0 to 65535"},
-		{"port", "", "want 0 to 65535"},
-		{"cluster-port", "65536", "want 0 to 65535"},
-		{"bind", "", "want up to 16 addresses"},
-		{"bind", "a_b!", "want up to 16 addresses"},
-		{"bind", strings.Repeat("a ", 17), "want up to 16 addresses"},
-		{"unixsocketperm", "8", "want octal, 0 to 777"},
-		{"unixsocketperm", "1000", "want octal, 0 to 777"},
-		{"unixsocketperm", "-1", "want octal, 0 to 777"},
-		{"hf", "9", "want 10ms to 1m"},
-		{"hf", "61s", "want 10ms to 1m"},
-		{"ttl", "1.5s", "want 30ms to 1h, in whole ms, s, m, h or d, such as 1h30m"},
-		{"ttl", "99999999999999999h", "want 30ms to 1h"},
-		{"timeout", "1500ms", "want 0s or more"},
-		{"timeout", "5w", "want 0s or more, in whole ms, s, m, h or d, such as 1h30m"},
-		{"timeout", "2251799813685248h", "want 0s or more"},                                    // 0 ns in 64 bits
-		{"proto-max-bulk-len", "18014398509484032kb", "want memory (kb, mb, gb), 1mb or more"}, // 2 MB in 64 bits
-		{"proto-max-bulk-len", "1kb", "want memory (kb, mb, gb), 1mb or more"},
-		{"maxmemory", "k", "want memory (kb, mb, gb), or 1% to 100%"},
-		{"maxmemory", "1tb", "want memory (kb, mb, gb), or 1% to 100%"},
-		{"save", "60", "want pairs: seconds changes"},
-		{"save", "0 1", "want pairs: seconds changes"},
-		{"save", "x y", "want pairs: seconds changes"},
-		{"join", "host", "want host:port, or several separated by commas"},
-		{"join", "host:0", "want host:port, or several separated by commas"},
-		{"join", "a:1@0", "want host:port, or several separated by commas"},
-		{"dbfilename", "a/b", "want a file name"},
-		{"dir", "", "want a path"},
-		{"appendonly", "maybe", "want yes or no"},
-		{"reads", "stale", "want linearizable, lease, lease-all, local"},
-		{"loglevel", "loud", "want debug, info, warn, error"},
-		{"cluster-announce-ip", "a b", "want a name or address"},
+		{"port", "-1", "expected a whole number from 0 to 65535"},
+		{"port", "07", "expected a whole number from 0 to 65535"},
+		{"port", "", "expected a whole number from 0 to 65535"},
+		{"cluster-port", "65536", "expected a whole number from 0 to 65535"},
+		{"bind", "", "expected up to 16 IP addresses or host names, without ports and separated by spaces"},
+		{"bind", "a_b!", "expected up to 16 IP addresses or host names, without ports and separated by spaces"},
+		{"bind", strings.Repeat("a ", 17), "expected up to 16 IP addresses or host names, without ports and separated by spaces"},
+		{"unixsocketperm", "8", "expected an octal file mode such as 770"},
+		{"unixsocketperm", "1000", "expected an octal file mode such as 770"},
+		{"unixsocketperm", "-1", "expected an octal file mode such as 770"},
+		{"hf", "9", "expected a duration from 10ms to 1m"},
+		{"hf", "61s", "expected a duration from 10ms to 1m"},
+		{"ttl", "1.5s", "expected a duration from 30ms to 1h, in whole ms, s, m, h or d, such as 1h30m; " + ttlMeaning},
+		{"ttl", "99999999999999999h", "expected a duration from 30ms to 1h; " + ttlMeaning},
+		{"timeout", "1500ms", "expected a duration of 0s or more"},
+		{"timeout", "5w", "expected a duration of 0s or more, in whole ms, s, m, h or d, such as 1h30m"},
+		{"timeout", "2251799813685248h", "expected a duration of 0s or more"},                                   // 0 ns in 64 bits
+		{"proto-max-bulk-len", "18014398509484032kb", "expected a size in bytes, kb, mb or gb, of 1mb or more"}, // 2 MB in 64 bits
+		{"proto-max-bulk-len", "1kb", "expected a size in bytes, kb, mb or gb, of 1mb or more"},
+		{"maxmemory", "k", "expected a size such as 512mb or 2gb, or a percentage from 1% to 100%"},
+		{"maxmemory", "1tb", "expected a size such as 512mb or 2gb, or a percentage from 1% to 100%; did you mean 1024gb?"},
+		{"save", "60", `expected pairs of seconds and changes, such as 3600 1 300 100, or "" to turn off automatic saves`},
+		{"save", "0 1", `expected pairs of seconds and changes, such as 3600 1 300 100, or "" to turn off automatic saves`},
+		{"save", "x y", `expected pairs of seconds and changes, such as 3600 1 300 100, or "" to turn off automatic saves`},
+		{"join", "host", "expected host:port addresses separated by commas, such as 10.0.0.1:6379,10.0.0.2:6379"},
+		{"join", "host:0", "expected host:port addresses separated by commas, such as 10.0.0.1:6379,10.0.0.2:6379"},
+		{"join", "a:1@0", "expected host:port addresses separated by commas, such as 10.0.0.1:6379,10.0.0.2:6379"},
+		{"dbfilename", "a/b", "expected a file name without a directory; use dir to choose the directory"},
+		{"dir", "", "expected a path"},
+		{"appendonly", "maybe", "expected yes or no"},
+		{"reads", "stale", "expected one of linearizable, lease, lease-all, local"},
+		{"loglevel", "loud", "expected one of debug, info, warn, error"},
+		{"cluster-announce-ip", "a b", "expected a name or address"},
 	} {
 		all := faults(t, []string{"--" + tt.name + "=" + tt.value}, nil, nil)
 		assert.Equal(t, Faults{{tt.name, tt.value, "flag --" + tt.name, tt.want}}, all)
@@ -217,7 +217,7 @@ func TestContradictions(t *testing.T) { // seed:S3, seed:S6, seed:S7, seed:S8
 		change func(*Config)
 		want   string
 	}{
-		{func(c *Config) { c.Heartbeat = time.Second }, "want at least 3 x hf = 3s"},
+		{func(c *Config) { c.Heartbeat = time.Second }, "it must be at least 3s, three times the heartbeat interval hf. Note that " + ttlMeaning},
 		{func(c *Config) { c.Cluster, c.Port = true, 60000 }, "want 1 to 65535; the default is port + 10000: choose a lower port, or set cluster-port"},
 		{func(c *Config) { c.Join = []string{"a:1", "b:60000", "b:60000@1"} }, "the cluster port cannot be 60000 + 10000: name it, as in b:60000@50000"},
 		{func(c *Config) { c.ClusterPort = c.Port }, "want another port than clients use"},
@@ -242,18 +242,18 @@ func TestContradictions(t *testing.T) { // seed:S3, seed:S6, seed:S7, seed:S8
 func TestUnknownFlagNamesTheNearest(t *testing.T) { // seed:S13
 	for flag, want := range map[string]string{
 		"--maxcleints": "unknown flag; did you mean --maxclients?",
-		"--zzzzzzzz":   "unknown flag",
+		"--zzzzzzzz":   "unknown flag; run duva --help to list all flags",
 		"--databass=3": "unknown flag; did you mean --databases?",
 	} {
 		assert.Equal(t, want, faults(t, []string{flag}, nil, nil)[0].Problem, flag)
 	}
 	for _, arg := range []string{"-x", "-", "--", ""} {
-		assert.Contains(t, faults(t, []string{arg}, nil, nil)[0].Problem, "want a flag", "%q", arg)
+		assert.Contains(t, faults(t, []string{arg}, nil, nil)[0].Problem, "flag", "%q", arg)
 	}
 }
 
 func TestHelpAndVersion(t *testing.T) {
-	for arg, want := range map[string]error{"-h": ErrHelp, "--help": ErrHelp, "-v": ErrVersion, "--version": ErrVersion} {
+	for arg, want := range map[string]error{"-h": wantSummary{}, "--help": ErrHelp, "-v": ErrVersion, "--version": ErrVersion} {
 		_, err := Load([]string{arg}, nil, disk(nil))
 		assert.Equal(t, want, err, arg)
 		_, err = Load([]string{"--port", "x", arg}, nil, disk(nil))
@@ -270,8 +270,7 @@ func TestPackagedRedisConfLoads(t *testing.T) {
 	assert.True(t, c.ProtectedMode)
 	assert.Equal(t, "/var/lib/redis", c.Dir)
 	assert.Equal(t, slog.LevelInfo, c.LogLevel)
-	require.Len(t, c.Warnings, 1)
-	assert.Regexp(t, "^these settings have an effect only in Redis: .* list-compress-depth ", c.Warnings[0])
+	assert.Empty(t, c.Warnings)
 }
 
 func TestPortZeroBesideASocketGivesAWarning(t *testing.T) { // seed:S1
@@ -333,8 +332,8 @@ func TestFlagsOfRedisThatDuvaDoesNotNeedAreWarnings(t *testing.T) {
 	c, err := Load([]string{"--enable-protected-configs", "yes", "--repl-diskless-sync", "no", "--daemonize", "yes"}, nil, nil)
 	require.NoError(t, err)
 	assert.Equal(t, []string{
-		"these settings have an effect only in Redis: enable-protected-configs repl-diskless-sync",
-		"the server runs in the foreground, although daemonize is yes",
+		"ignoring settings that apply only to Redis: enable-protected-configs repl-diskless-sync",
+		"ignoring daemonize yes: Duva always runs in the foreground; use systemd to run it in the background",
 	}, c.Warnings)
 }
 
@@ -380,9 +379,9 @@ func TestASecretCanBeInAFile(t *testing.T) {
 	assert.Equal(t, " p w ", c.RequirePass)
 	assert.Equal(t, "/none", c.ClusterSecretFile, "the name of this setting ends with file, too")
 	_, err = Load(nil, []string{"DUVA_REQUIREPASS_FILE=/none"}, files)
-	assert.EqualError(t, err, `requirepass is "/none" (DUVA_REQUIREPASS_FILE); cannot read the file: no such file`)
+	assert.EqualError(t, err, `invalid requirepass "/none" (DUVA_REQUIREPASS_FILE): cannot read the file: no such file`)
 	_, err = Load(nil, []string{"DUVA_REQUIREPASS_FILE=/secret", "DUVA_REQUIREPASS=q"}, files)
-	assert.EqualError(t, err, `requirepass is "(hidden)" (DUVA_REQUIREPASS); contradicts DUVA_REQUIREPASS_FILE`)
+	assert.EqualError(t, err, `invalid requirepass (DUVA_REQUIREPASS): DUVA_REQUIREPASS_FILE gives the same setting a different value; remove one of the two`)
 }
 
 func TestWordsAfterDoAreACommand(t *testing.T) {
@@ -390,7 +389,7 @@ func TestWordsAfterDoAreACommand(t *testing.T) {
 	assert.Equal(t, []string{"SET", "k", "--port", "1"}, c.Do)
 	assert.Equal(t, 7000, c.Port)
 	_, err := Load([]string{"--do"}, nil, nil)
-	assert.ErrorContains(t, err, "want a command")
+	assert.ErrorContains(t, err, "expected a command")
 }
 
 func TestAPasswordInTheEnvironmentMayLookLikeAURL(t *testing.T) {
@@ -398,7 +397,7 @@ func TestAPasswordInTheEnvironmentMayLookLikeAURL(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, "a://b", c.RequirePass)
 	assert.Equal(t, []User{{"u", []string{"~https://*"}}}, c.Users)
-	assert.Equal(t, []string{"DUVA_URL skipped: redis://xxxxx@host is not for Duva"}, c.Warnings)
+	assert.Equal(t, []string{"ignoring DUVA_URL: its value redis://xxxxx@host is a URL, which is probably meant for another program"}, c.Warnings)
 }
 
 func TestAMemberWithTLSAnnouncesAPortThatExists(t *testing.T) {

@@ -75,7 +75,7 @@ var originOptions = map[string]func(o *Origin, value string) (want string){
 	"as": func(o *Origin, v string) string {
 		o.As = v
 		known := v == "text" || v == "json" || v == "hash" || o.collects()
-		return wanted(known, "text, json or hash, or with rows list, set or zset")
+		return wanted(known, "text, json or hash (or list, set or zset together with rows)")
 	},
 	"columns": (*Origin).setColumns,
 	"depends": (*Origin).addDependency,
@@ -96,7 +96,7 @@ var originOptions = map[string]func(o *Origin, value string) (want string){
 		}
 		o.FollowLog = v == "log"
 		o.Follow = v == "yes" || o.FollowLog || strings.Contains(v, "://")
-		return wanted(o.Follow || v == "no", "log, yes or no, or a URL of PostgreSQL")
+		return wanted(o.Follow || v == "no", "log, yes, no or a PostgreSQL URL")
 	},
 	"expires": func(o *Origin, v string) string { o.Expires = v; return wanted(v != "", "the name of a column, or no") },
 	"header": func(o *Origin, v string) string {
@@ -138,7 +138,7 @@ var originSchemes = map[string]originDriver{
 	"mysql": mysqlOrigin,
 }
 
-const wantScheme = "want a URL with http, https, postgres, mysql, redis or rediss"
+const wantScheme = "the URL scheme must be http, https, postgres, mysql, redis or rediss"
 
 // driver returns the driver for the URL, or zero.
 func (o *Origin) driver() originDriver {
@@ -197,14 +197,14 @@ func originTime(to *time.Duration, text string, least time.Duration) (want strin
 	if ok = (ok || text == "0") && d <= most; ok {
 		*to = d
 	}
-	return wanted(ok && least <= *to, "a time with its unit, such as 500ms or 30s")
+	return wanted(ok && least <= *to, "a duration with a unit, such as 500ms or 30s")
 }
 
 // originCount parses a whole number.
 func originCount(to *int, text string, least, most int64) (want string) {
 	n, ok := parseInt(text)
 	*to = int(n)
-	return wanted(ok && least <= n && n <= most, fmt.Sprintf("%d to %d", least, most))
+	return wanted(ok && least <= n && n <= most, fmt.Sprintf("from %d to %d", least, most))
 }
 
 // lineFault is a wrong line of the settings origin and user. Faults show only its first word, because the others may have a
@@ -244,7 +244,7 @@ func splitLines(words []string) (lines [][]string, err error) {
 	for line := range strings.Lines(words[0]) {
 		split, ok := splitWords(line)
 		if !ok {
-			return nil, &lineFault{withoutPassword(firstWord(line)), "unbalanced quotes"}
+			return nil, &lineFault{withoutPassword(firstWord(line)), unbalanced}
 		}
 		if len(split) > 0 {
 			lines = append(lines, split)
@@ -277,7 +277,7 @@ func parseOrigins(words []string) (any, error) {
 // parseOrigin parses a line: pattern URL [option value]... It returns all problems of the line.
 func parseOrigin(words []string) (o Origin, problems []string) {
 	if len(words) < 2 || strings.Contains(words[0], "://") && !strings.Contains(words[1], "://") {
-		return o, []string{"want a pattern and a URL, such as 'price:*' 'http://prices.local/v1/$1'"}
+		return o, []string{"expected a key pattern and a URL, such as 'price:*' 'http://prices.local/v1/$1'"}
 	}
 	o = Origin{Pattern: words[0], URL: words[1], TTL: time.Minute, Absent: time.Second, Stale: time.Hour, Timeout: time.Second, Backlog: 64 << 20, Connections: 8, words: words}
 	seen, before := map[string]bool{}, "the URL"
@@ -286,7 +286,7 @@ func parseOrigin(words []string) (o Origin, problems []string) {
 		set := originOptions[name]
 		if set == nil { // the word may be a part of a secret that lacks its quotes
 			if before != "" {
-				problems = append(problems, "the word after "+before+" is no option; "+optionHint(name))
+				problems = append(problems, "the word after "+before+" is not an option; "+optionHint(name))
 			}
 			before = ""
 			continue
@@ -296,10 +296,10 @@ func parseOrigin(words []string) (o Origin, problems []string) {
 		case i+1 == len(words):
 			problems = append(problems, name+" has no value")
 		case seen[name] && name != "header" && name != "depends":
-			problems = append(problems, name+" is there twice")
+			problems = append(problems, name+" is given twice")
 		default:
 			if want := set(&o, words[i+1]); want != "" {
-				problems = append(problems, "want "+want+" for "+name)
+				problems = append(problems, name+" must be "+want)
 			}
 		}
 		seen[name] = true
@@ -332,22 +332,22 @@ func validPort(u *url.URL) bool {
 func (o *Origin) checkRedis() (problems []string) {
 	u, err := url.Parse(o.URL)
 	if err != nil || strings.Contains(o.URL, "$") || strings.Contains(u.Host, "=") {
-		return []string{"want a URL such as redis://user:password@host:6379/0"}
+		return []string{"expected a URL such as redis://user:password@host:6379/0"}
 	}
 	if _, secret := u.User.Password(); u.User != nil && !secret {
-		problems = append(problems, "want user:password or :password before the @ of the URL")
+		problems = append(problems, "expected user:password or :password before the @ of the URL")
 	}
 	if !validPort(u) {
-		problems = append(problems, "want 1 to 65535 for the port of the URL")
+		problems = append(problems, "the port in the URL must be from 1 to 65535")
 	}
 	if _, err := strconv.ParseUint(strings.TrimPrefix(u.Path, "/"), 10, 31); err != nil && strings.Trim(u.Path, "/") != "" {
-		problems = append(problems, "want the number of a database at the end of the URL")
+		problems = append(problems, "the path of the URL must be a database number, such as /0")
 	}
 	if o.Table+o.Get+o.As != "" || len(o.Headers) > 0 {
-		problems = append(problems, "table, get, as and header are no options for Redis")
+		problems = append(problems, "table, get, as and header do not apply to a Redis origin")
 	}
 	if o.Through && o.TTL != 0 {
-		problems = append(problems, "want no ttl with write through for Redis, because each key has its lifetime there")
+		problems = append(problems, "remove ttl: with write through, each key keeps the TTL that it has in Redis")
 	}
 	return problems
 }
@@ -355,11 +355,11 @@ func (o *Origin) checkRedis() (problems []string) {
 // check returns the problems of the URL and of the references to the stars. It sets Shown.
 func (o *Origin) check() (problems []string) {
 	if !strings.Contains(o.URL, "://") {
-		return []string{"want a URL such as http://prices.local/v1/$1"}
+		return []string{"expected a URL such as http://prices.local/v1/$1"}
 	}
 	o.Shown = withoutSecrets(o.URL)
 	if !o.Counts() && o.Expires+o.FollowURL != "" {
-		return []string{"primary, expires, and follow with a URL, are options for an SQL database"}
+		return []string{"primary, expires, and follow with a URL, apply only to SQL databases"}
 	}
 	if check := o.driver().check; check != nil {
 		return check(o)
@@ -371,13 +371,13 @@ func (o *Origin) check() (problems []string) {
 func (o *Origin) checkWeb() (problems []string) {
 	u, err := url.Parse(o.URL)
 	if err != nil || u.Host == "" || strings.Contains(u.Host, "$") {
-		return []string{"want a URL such as http://prices.local/v1/$1, with $1 only in the path and the query"}
+		return []string{"expected a URL such as http://prices.local/v1/$1, with $1 only in the path and the query"}
 	}
 	if !validPort(u) {
-		problems = append(problems, "want 1 to 65535 for the port of the URL")
+		problems = append(problems, "the port in the URL must be from 1 to 65535")
 	}
 	if o.Table+o.Get+o.Set+o.Del+o.As != "" {
-		problems = append(problems, "table, get, set, del and as are options for an SQL database")
+		problems = append(problems, "table, get, set, del and as apply only to SQL databases")
 	}
 	if o.Follow {
 		problems = append(problems, "a web service cannot report its changes, so follow needs a database")
@@ -406,7 +406,7 @@ func (o *Origin) checkMySQL() (problems []string) {
 		problems = append(problems, err.Error())
 	}
 	if o.Follow && !o.FollowLog {
-		problems = append(problems, "want follow log for MySQL, whose triggers cannot notify a client")
+		problems = append(problems, "MySQL triggers cannot notify a client, so use follow log")
 	} else if _, err := pgurl.ParseMySQL(o.FollowURL); err != nil && o.FollowURL != "" {
 		problems = append(problems, "primary: "+err.Error())
 	}
@@ -416,19 +416,19 @@ func (o *Origin) checkMySQL() (problems []string) {
 // checkStatements returns the problems of the table or the statements of a line with an SQL database.
 func (o *Origin) checkStatements() (problems []string) {
 	if (o.Table == "") == (o.Get == "") {
-		return append(problems, "want either table or get")
+		return append(problems, "expected either table NAME or get QUERY, but not both")
 	}
 	switch own := o.Set != "" && o.Del != ""; {
 	case o.Table != "" && o.Set+o.Del != "":
-		problems = append(problems, "want set and del only with get")
+		problems = append(problems, "set and del require get, and cannot be combined with table")
 	case o.Table == "" && o.Writes() != own || o.Set+o.Del != "" && !own:
-		problems = append(problems, "want write, set and del together")
+		problems = append(problems, "write, set and del must be used together")
 	}
 	if len(o.Headers) > 0 {
-		problems = append(problems, "header is an option for HTTP")
+		problems = append(problems, "header applies only to HTTP origins")
 	}
 	if o.Table != "" && !strings.Contains(o.Pattern, "*") {
-		problems = append(problems, "want a star in the pattern for each column of the table's primary key, such as user:*")
+		problems = append(problems, "the pattern needs one * for each column of the table's primary key, as in user:*")
 	}
 	if o.Table != "" {
 		return problems // the table uses each star
@@ -452,7 +452,8 @@ func (l *loader) checkPostgres(env []string) {
 			continue
 		}
 		if _, err := pgurl.Parse(o.URL, getenv, ""); err != nil {
-			l.faults = append(l.faults, Fault{"origin", o.Pattern, "environment", "a variable such as PGSSLMODE or PGPORT is wrong: " + err.Error()})
+			l.faults = append(l.faults, Fault{"origin", o.Pattern, "environment",
+				"a variable such as PGSSLMODE or PGPORT is invalid: " + err.Error()})
 		}
 	}
 }
@@ -466,15 +467,16 @@ func completing(name string) string {
 func (o *Origin) checkStars(text string) (problems []string) {
 	stars := strings.Count(o.Pattern, "*")
 	if stars > maxStars {
-		problems = append(problems, fmt.Sprintf("want at most %d stars", maxStars))
+		problems = append(problems, fmt.Sprintf("a pattern can have at most %d wildcards", maxStars))
 	}
 	for n := 1; n <= maxStars; n++ {
 		used := strings.Contains(text, "$"+strconv.Itoa(n))
 		switch {
 		case used && n > stars:
-			problems = append(problems, fmt.Sprintf("$%d stands for a star that the pattern does not have", n))
+			problems = append(problems, fmt.Sprintf("$%d has no matching * in the pattern", n))
 		case !used && n <= stars:
-			problems = append(problems, fmt.Sprintf("nothing uses $%d; a shell replaces it unless it is in single quotes", n))
+			problems = append(problems,
+				fmt.Sprintf("$%d is never used; in a shell, use single quotes so that it is not expanded", n))
 		}
 	}
 	return problems
@@ -548,18 +550,19 @@ func (c *Config) originFaults() []Fault {
 		o := &c.Origins[i]
 		for _, before := range c.Origins[:i] {
 			if covers(before.Pattern, o.Pattern) {
-				fault(o, "no key reaches this line, because "+before.Pattern+" stands before it")
+				fault(o, "the earlier origin "+before.Pattern+" already matches all of its keys; list the more "+
+					"specific one first")
 				break
 			}
 		}
 	}
 	if len(c.Origins) > maxOrigins {
-		fault(&c.Origins[maxOrigins], fmt.Sprintf("want at most %d lines", maxOrigins))
+		fault(&c.Origins[maxOrigins], fmt.Sprintf("there can be at most %d origins", maxOrigins))
 	}
 	return all
 }
 
-const needsLog = "write behind needs a log: set appendonly yes, or cluster yes for a node of a cluster"
+const needsLog = "write behind requires a write-ahead log: set appendonly yes, or run a cluster"
 
 // CheckWithoutLog returns the Faults that the settings have if the directory has no log yet, or nil. Load cannot know that. In a directory
 // with a log, the server continues with it whatever the defaults are.

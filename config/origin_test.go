@@ -44,28 +44,28 @@ origin price:*        http://prices.local/v1/$1  header "Authorization: Bearer t
 
 func TestAllFaultsOfOriginsAreReportedAtOnce(t *testing.T) { // origin:O19
 	lines := []struct{ line, want string }{
-		{"a", "want a pattern and a URL"},
-		{"b:* nowhere", "want a URL such as"},
-		{"c:* http://c/", "nothing uses $1; a shell replaces it unless it is in single quotes"},
-		{"d:* http://d/$1/$2", "$2 stands for a star that the pattern does not have"},
-		{"e:* ftp://e/$1", "want a URL with http, https, postgres, mysql, redis or rediss"},
-		{"f:* http://f/$1 ttl 5", "want a time with its unit, such as 500ms or 30s for ttl"},
-		{"g:* http://g/$1 tll 5s", "the word after the URL is no option; did you mean ttl?"},
-		{"h:* http://h/$1 write later connections 0", "want no, through or behind for write; want 1 to 1000 for connections"},
-		{"i:* postgres://i/db", "want either table or get"},
-		{"i2:* postgres://i/db get $1 write through", "want write, set and del together"},
-		{"i3:* postgres://i/db table t set $1 del $1", "want set and del only with get"},
+		{"a", "expected a key pattern and a URL"},
+		{"b:* nowhere", "expected a URL such as"},
+		{"c:* http://c/", "$1 is never used; in a shell, use single quotes"},
+		{"d:* http://d/$1/$2", "$2 has no matching * in the pattern"},
+		{"e:* ftp://e/$1", "the URL scheme must be http, https, postgres, mysql, redis or rediss"},
+		{"f:* http://f/$1 ttl 5", "ttl must be a duration with a unit, such as 500ms or 30s"},
+		{"g:* http://g/$1 tll 5s", "the word after the URL is not an option; did you mean ttl?"},
+		{"h:* http://h/$1 write later connections 0", "write must be no, through or behind; connections must be from 1 to 1000"},
+		{"i:* postgres://i/db", "expected either table NAME or get QUERY, but not both"},
+		{"i2:* postgres://i/db get $1 write through", "write, set and del must be used together"},
+		{"i3:* postgres://i/db table t set $1 del $1", "set and del require get"},
 		{"j:* http://j/$1 timeout", "timeout has no value"},
-		{"j2:* http://j/$1 ttl 1s header a:b header c:d TTL 2s", "ttl is there twice"},
+		{"j2:* http://j/$1 ttl 1s header a:b header c:d TTL 2s", "ttl is given twice"},
 		{"k:* http://$1/", "with $1 only in the path"},
-		{"k2:* http://k:99999/$1", "want 1 to 65535 for the port"},
-		{"k3:* redis://k:99999", "want 1 to 65535 for the port"},
-		{"k5:* redis://k write through ttl 5s", "want no ttl with write through for Redis"},
-		{"k4 postgres://k/db table users", "want a star in the pattern for each column"},
+		{"k2:* http://k:99999/$1", "the port in the URL must be from 1 to 65535"},
+		{"k3:* redis://k:99999", "the port in the URL must be from 1 to 65535"},
+		{"k5:* redis://k write through ttl 5s", "remove ttl: with write through"},
+		{"k4 postgres://k/db table users", "needs one * for each column"},
 		{"k5:* postgres://k/db?sslmode=foo table t", "sslmode must be"},
 		{"k6:* postgres://u:p%zz@k/db table t", "password in the URL: each % must be followed"},
 		{"k7:* postgres://k:99999/db table t", "a port that is not a number from 1 to 65535"},
-		{"l:* redis://pw@l/x table t", "want user:password or :password before the @ of the URL; want the number of a database at the end of the URL; table, get"},
+		{"l:* redis://pw@l/x table t", "expected user:password or :password before the @ of the URL; the path of the URL must be a database number, such as /0; table, get"},
 	}
 	var file strings.Builder
 	for _, l := range lines {
@@ -83,8 +83,8 @@ func TestAllFaultsOfOriginsAreReportedAtOnce(t *testing.T) { // origin:O19
 func TestWrongVariablesOfPostgresAreReportedWithAllOtherFaults(t *testing.T) { // origin:O19
 	args := []string{"--port", "99999", "--origin", "user:*", "postgres://db/shop", "table", "users"}
 	_, err := Load(args, []string{"PGSSLMODE=always"}, nil)
-	assert.ErrorContains(t, err, "port is \"99999\"")
-	assert.ErrorContains(t, err, `origin is "user:*" (environment); a variable such as PGSSLMODE or PGPORT is wrong: sslmode must be disable`)
+	assert.ErrorContains(t, err, "invalid port \"99999\"")
+	assert.ErrorContains(t, err, `invalid origin "user:*" (environment): a variable such as PGSSLMODE or PGPORT is invalid: sslmode must be disable`)
 	_, err = Load(args[2:], []string{"PGSSLMODE=always", "PGSSLMODE=require"}, nil)
 	assert.NoError(t, err, "the last one counts")
 }
@@ -92,12 +92,12 @@ func TestWrongVariablesOfPostgresAreReportedWithAllOtherFaults(t *testing.T) { /
 func TestOriginsThatContradictOthers(t *testing.T) {
 	all := faults(t, strings.Fields("--origin user:* http://a/$1 --origin user:*:orders http://b/$1"), nil, nil)
 	require.Len(t, all, 1)
-	assert.Contains(t, all[0].Problem, "no key reaches this line, because user:* stands before it")
+	assert.Contains(t, all[0].Problem, "the earlier origin user:* already matches all of its keys")
 	behind := strings.Fields("--origin user:* http://a/$1 write behind")
-	assert.ErrorContains(t, load(t, behind...).CheckWithoutLog(), "write behind needs a log: set appendonly yes, or cluster yes for a node of a cluster")
+	assert.ErrorContains(t, load(t, behind...).CheckWithoutLog(), "write behind requires a write-ahead log: set appendonly yes, or run a cluster")
 	assert.NoError(t, load(t, append(behind, "--appendonly", "yes")...).CheckWithoutLog())
 	load(t, "--origin", "user:*:orders", "http://b/$1", "--origin", "user:*", "http://a/$1")
-	assert.Equal(t, "want either table or get", faults(t, []string{"f"}, nil, map[string]string{"f": "origin user:* postgres://db/shop"})[0].Problem, "without a query nothing can use $1")
+	assert.Equal(t, "expected either table NAME or get QUERY, but not both", faults(t, []string{"f"}, nil, map[string]string{"f": "origin user:* postgres://db/shop"})[0].Problem, "without a query nothing can use $1")
 }
 
 func TestALineWithoutAPatternDoesNotShowThePassword(t *testing.T) { // origin:O19
@@ -108,7 +108,7 @@ func TestALineWithoutAPatternDoesNotShowThePassword(t *testing.T) { // origin:O1
 	all := faults(t, strings.Fields("--origin postgres://app:s3cret@db/shop table users"), nil, nil)
 	require.Len(t, all, 1)
 	assert.Equal(t, "postgres://xxxxx@db/shop", all[0].Value)
-	assert.Equal(t, "want a pattern and a URL, such as 'price:*' 'http://prices.local/v1/$1'", all[0].Problem)
+	assert.Equal(t, "expected a key pattern and a URL, such as 'price:*' 'http://prices.local/v1/$1'", all[0].Problem)
 }
 
 func TestConfigSetSaysHowToChangeOrigins(t *testing.T) {
@@ -118,7 +118,7 @@ func TestConfigSetSaysHowToChangeOrigins(t *testing.T) {
 
 func TestATimeOfAnOriginDoesNotOverflow(t *testing.T) {
 	all := faults(t, []string{"--origin", "a:*", "http://a/$1", "ttl", "5124096h"}, nil, nil) // 2^64 ns and 25 minutes
-	assert.ErrorContains(t, all, "for ttl")
+	assert.ErrorContains(t, all, "ttl must be")
 }
 
 func TestFollowMayHaveAURLOfItsOwn(t *testing.T) {
@@ -129,7 +129,7 @@ func TestFollowMayHaveAURLOfItsOwn(t *testing.T) {
 	assert.Equal(t, "a:* postgres://pooler/shop table a expires no follow postgres://app:xxxxx@db/shop", o.String())
 	for line, want := range map[string]string{
 		"a:* postgres://db/shop table a follow redis://db": "follow: the URL must begin with postgres://",
-		"a:* redis://old follow postgres://db":             "options for an SQL database",
+		"a:* redis://old follow postgres://db":             "apply only to SQL databases",
 	} {
 		assert.Contains(t, faults(t, []string{"--origin " + line}, nil, nil)[0].Problem, want)
 	}

@@ -50,12 +50,12 @@ func (o *Origin) addDependency(text string) (want string) {
 func (o *Origin) setColumns(text string) (want string) {
 	o.Columns = columnNames(text)
 	distinct := slices.Compact(slices.Sorted(slices.Values(o.Columns)))
-	return wanted(o.Columns != nil && len(distinct) == len(o.Columns), "different names with commas between them")
+	return wanted(o.Columns != nil && len(distinct) == len(o.Columns), "a comma-separated list of distinct names")
 }
 
 func (o *Origin) setLag(text string) (want string) {
 	ok := originTime(&o.Lag, text, 0) == "" && (o.Lag == 0 || o.Lag >= minLag)
-	return wanted(ok, "0, or a time of "+minLag.String()+" or more")
+	return wanted(ok, "0, or a duration of "+minLag.String()+" or more")
 }
 
 // columnNames splits a list at its commas. It returns nil if a name is empty.
@@ -78,7 +78,7 @@ func (o *Origin) checkDatabaseOptions(hasPrimary bool) (problems []string) {
 	needsFollow := o.Depends != nil || o.Lag > 0 || o.Verify > 0
 	if !o.Counts() {
 		if needsFollow || o.FollowLog || o.Columns != nil || o.Rows > 0 {
-			return []string{"follow log, depends, lag, verify, columns and rows are options for an SQL database"}
+			return []string{"follow log, depends, lag, verify, columns and rows apply only to SQL databases"}
 		}
 		return nil
 	}
@@ -86,17 +86,20 @@ func (o *Origin) checkDatabaseOptions(hasPrimary bool) (problems []string) {
 		broken  bool
 		problem string
 	}{
-		{hasPrimary && !o.FollowLog, "want primary only with follow log"},
-		{needsFollow && !o.Follow, "want follow with depends, lag and verify"},
+		{hasPrimary && !o.FollowLog, "primary requires follow log"},
+		{needsFollow && !o.Follow, "depends, lag and verify require follow"},
 		{
 			o.FollowLog && o.Get != "" && o.Depends == nil,
-			`want depends for each table that get reads, such as depends "orders(user_id)", or depends auto`,
+			`follow log requires depends for each table that get reads, such as depends "orders(user_id)", or ` +
+				`depends auto`,
 		},
-		{o.Table != "" && (o.Depends != nil || o.Rows > 0), "want depends and rows only with get"},
-		{o.Table == "" && o.Columns != nil, "want columns only with table"},
-		{o.collects() && o.Rows == 0, "want rows with as " + o.As + ", such as rows 1000"},
-		{o.Rows > 0 && (o.As == "hash" || o.As == "text"), "want as json, list, set or zset with rows"},
-		{o.Rows > 0 && (o.Writes() || o.Expires != "" && o.Expires != "no"), "want no write or expires with rows"},
+		{o.Table != "" && (o.Depends != nil || o.Rows > 0),
+			"depends and rows require get, and cannot be combined with table"},
+		{o.Table == "" && o.Columns != nil, "columns requires table"},
+		{o.collects() && o.Rows == 0, "as " + o.As + " requires rows, such as rows 1000"},
+		{o.Rows > 0 && (o.As == "hash" || o.As == "text"), "rows requires as json, list, set or zset"},
+		{o.Rows > 0 && (o.Writes() || o.Expires != "" && o.Expires != "no"),
+			"rows cannot be combined with write or expires"},
 	} {
 		if rule.broken {
 			problems = append(problems, rule.problem)
@@ -104,7 +107,7 @@ func (o *Origin) checkDatabaseOptions(hasPrimary bool) (problems []string) {
 	}
 	for _, d := range o.Depends {
 		if want := d.check(strings.Count(o.Pattern, "*")); want != "" {
-			problems = append(problems, "want "+want+" in depends "+d.Table)
+			problems = append(problems, "expected "+want+" in depends "+d.Table)
 		}
 	}
 	return problems
@@ -116,12 +119,12 @@ func (d Dependency) check(stars int) (want string) {
 	case d.Columns == nil:
 		return ""
 	case d.Query == "" || stars == 0:
-		return wanted(len(d.Columns) == stars, fmt.Sprintf("as many columns as the pattern has stars (%d)", stars))
+		return wanted(len(d.Columns) == stars, fmt.Sprintf("as many columns as the pattern has wildcards (%d)", stars))
 	}
 	used := parameterForm.FindAllString(d.Query, -1)
 	for i, column := range d.Columns {
 		if parameter := "$" + strconv.Itoa(i+1); !slices.Contains(used, parameter) {
-			return parameter + " for " + column + " (a shell replaces it unless it is in single quotes)"
+			return parameter + " for " + column + " (in a shell, use single quotes so that it is not expanded)"
 		}
 	}
 	return ""

@@ -29,25 +29,25 @@ func TestOptionsOfADatabase(t *testing.T) {
 
 func TestOptionsOfADatabaseThatContradictEachOther(t *testing.T) {
 	for options, want := range map[string]string{
-		"table t follow yes primary postgres://p":      "want primary only with follow log",
+		"table t follow yes primary postgres://p":      "primary requires follow log",
 		"table t follow log primary redis://p":         "primary: the URL must begin with postgres://",
-		"table t verify 1":                             "want follow with",
-		"table t follow log lag 1s":                    "2s or more for lag",
-		"table t rows 5":                               "only with get",
-		"table t columns a,,b":                         "different names",
-		"table t columns a,a":                          "different names",
-		"get $1 columns a":                             "only with table",
-		"get $1 as set":                                "want rows with as set",
-		"get $1 rows 0":                                "1 to 1000000 for rows",
-		"get $1 rows 5 as hash":                        "want as json, list, set or zset",
-		"get $1 rows 5 expires at":                     "want no write or expires",
-		"get $1 follow log":                            "want depends for each table",
-		"get $1 follow log depends t,u":                `want "table", "table(columns)" or`,
-		"get $1 follow log depends t()":                `want "table", "table(columns)" or`,
-		"get $1 follow log depends t(a,b)":             "as the pattern has stars (1) in depends t",
-		"get $1 follow log depends 't(a,b) SELECT $1'": "want $2 for b",
+		"table t verify 1":                             "require follow",
+		"table t follow log lag 1s":                    "lag must be 0, or a duration of 2s or more",
+		"table t rows 5":                               "require get",
+		"table t columns a,,b":                         "distinct names",
+		"table t columns a,a":                          "distinct names",
+		"get $1 columns a":                             "requires table",
+		"get $1 as set":                                "as set requires rows",
+		"get $1 rows 0":                                "rows must be from 1 to 1000000",
+		"get $1 rows 5 as hash":                        "rows requires as json, list, set or zset",
+		"get $1 rows 5 expires at":                     "cannot be combined with write or expires",
+		"get $1 follow log":                            "requires depends for each table",
+		"get $1 follow log depends t,u":                `must be "table", "table(columns)" or`,
+		"get $1 follow log depends t()":                `must be "table", "table(columns)" or`,
+		"get $1 follow log depends t(a,b)":             "as the pattern has wildcards (1) in depends t",
+		"get $1 follow log depends 't(a,b) SELECT $1'": "expected $2 for b",
 	} {
 		assert.ErrorContains(t, faults(t, []string{"--origin a:* postgres://db/shop " + options}, nil, nil), want)
 	}
-	assert.ErrorContains(t, faults(t, []string{"--origin a:* redis://old follow log"}, nil, nil), "an SQL database")
+	assert.ErrorContains(t, faults(t, []string{"--origin a:* redis://old follow log"}, nil, nil), "only to SQL databases")
 }

@@ -81,7 +81,7 @@ func (l *loader) warnOfOrigins() {
 			parameters  int
 		}{{"get", o.Get, stars}, {"set", o.Set, stars + 2}, {"del", o.Del, stars}} { // set has a value and a deadline
 			if p := o.quotedParameter(s.sql, s.parameters); p != "" {
-				l.warn("origin %s: %s does not use its parameter %s, which is only within quotes or a comment: write "+
+				l.warn("origin %s: %s does not use its parameter %s, which appears only in quotes or a comment: write "+
 					"name = %[3]s, not name = '%[3]s'", o.Pattern, s.option, p)
 			}
 		}

@@ -39,9 +39,9 @@ func TestAWrappedOriginKeepsItsOptions(t *testing.T) {
 
 func TestAWrongFurtherLineDoesNotEndTheStart(t *testing.T) {
 	for more, want := range map[string]string{
-		" stale 5\n columns id":             "origin user:* skips a wrong line (a.conf:2): want a time",
-		" tll 5s\n columns id":              "its first word is no option or setting; did you mean ttl?",
-		" write behind\n columns id":        "gets no writes, because write behind needs a log",
+		" stale 5\n columns id":             "origin user:* ignores an invalid line (a.conf:2): stale must be a duration",
+		" tll 5s\n columns id":              "its first word is neither an origin option nor a setting; did you mean ttl?",
+		" write behind\n columns id":        "will not receive writes, because write behind requires a write-ahead log",
 		" columns id\nport 1\nwrite behind": "directly below",
 	} {
 		c := loadText(t, usersOrigin+"\n"+more)

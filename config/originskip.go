@@ -30,7 +30,7 @@ func optionHint(name string) string {
 	if near := nearestOption(name); near != "" {
 		return "did you mean " + near + "?"
 	}
-	return "want quotes around a value with blanks, or one of " +
+	return "put quotes around a value that contains spaces, or use one of " +
 		strings.Join(slices.Sorted(maps.Keys(originOptions)), ", ")
 }
 
@@ -72,7 +72,7 @@ type skippedLine struct {
 // warning names the origin, and says what it does without the line at source.
 func (s *skippedLine) warning(source string) string {
 	o, _ := parseOrigin(s.origin) // a wrong origin gets a fault of its own
-	text := fmt.Sprintf("origin %s skips a wrong line (%s): %s", withoutPassword(s.origin[0]), source, s.problem)
+	text := fmt.Sprintf("origin %s ignores an invalid line (%s): %s", withoutPassword(s.origin[0]), source, s.problem)
 	switch {
 	case o.Columns != nil:
 		text += "; it serves only the listed columns"

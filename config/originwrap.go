@@ -72,7 +72,7 @@ func isTime(words []string) bool {
 func timeProblem(words []string) string {
 	name := canonical(words[0])
 	if want := originOptions[name](new(Origin), words[1]); want != "" {
-		return "want " + want + " for " + name
+		return name + " must be " + want
 	}
 	return ""
 }
@@ -144,7 +144,7 @@ func (l *fileLine) absorb(more []*fileLine) {
 }
 
 // unknownWord does not repeat the word, which may be the rest of a secret.
-const unknownWord = "its first word is no option or setting"
+const unknownWord = "its first word is neither an origin option nor a setting"
 
 // joinLines returns the words of an origin, and the problems of the lines that it has left out.
 func joinLines(first []string, more []*fileLine, logged bool) (words []string, refused map[*fileLine]string) {
@@ -169,7 +169,7 @@ func joinLines(first []string, more []*fileLine, logged bool) (words []string, r
 		case nearestOption(canonical(line[0])) != "":
 			refused[m] = unknownWord + "; " + optionHint(canonical(line[0]))
 		default:
-			refused[m] = unknownWord + hint("", line[0])
+			refused[m] = unknownWord + hint(line[0])
 		}
 	}
 	add := func(option ...string) string {
@@ -199,7 +199,7 @@ func (l *loader) skipWrappedBehind(all []assignment) {
 	c := l.config
 	reason := needsLog
 	if c.InMemory() {
-		reason = "write behind needs a log: use write through, or storage disk"
+		reason = "write behind requires a write-ahead log: use write through, or storage disk"
 	} else if c.AppendOnly || c.Member() {
 		return
 	}
@@ -209,7 +209,7 @@ func (l *loader) skipWrappedBehind(all []assignment) {
 		}
 		if i := slices.IndexFunc(c.Origins, func(o Origin) bool { return slices.Equal(o.words, a.words) }); i >= 0 {
 			c.Origins[i], _ = parseOrigin(a.wrap.unlogged) // joinLines has checked them
-			l.warn("origin %s (%s) gets no writes, because %s", c.Origins[i].Pattern, a.source, reason)
+			l.warn("origin %s (%s) will not receive writes, because %s", c.Origins[i].Pattern, a.source, reason)
 		}
 	}
 }
@@ -237,8 +237,9 @@ func (l *loader) reclaimTTL(all []assignment) {
 				c.Origins[i], _ = parseOrigin(withoutTTL(o.words)) // no other option needs it
 			}
 		}
-		l.warn("the ttl below origin %s (%s) counts for the server and not for the origin, because hf needs it: "+
-			"give the server a ttl above the origins", withoutPassword(a.words[0]), a.source)
+		l.warn("the ttl below origin %s (%s) applies to the server instead of the origin, because hf requires a "+
+			"longer ttl than the default: set the server's ttl on a line above the origins",
+			withoutPassword(a.words[0]), a.source)
 		return
 	}
 }
@@ -247,13 +248,14 @@ func (l *loader) reclaimTTL(all []assignment) {
 func (l *loader) warnOfTimes(all []assignment) {
 	for _, a := range all {
 		if a.wrap.strayTTL {
-			l.warn("this ttl (%s) is no option of the origin above, but the time after which a silent node counts as "+
-				"dead: move it into the line of the origin with a unit, as in ttl 300s, or else above the origins",
+			l.warn("this ttl (%s) does not apply to the origin above it, but sets how long a cluster waits before it "+
+				"considers a silent node dead: move it to the origin's line with a unit, as in ttl 300s, or above "+
+				"the origins if you mean the server setting",
 				a.source)
 		}
 		for _, number := range slices.Sorted(maps.Keys(a.wrap.times)) {
 			source := fmt.Sprint(strings.TrimRight(a.source, "0123456789"), number)
-			l.warn("%s; a setting of the server must not be indented", a.wrap.times[number].warning(source))
+			l.warn("%s; if you mean the server setting, do not indent it", a.wrap.times[number].warning(source))
 		}
 	}
 }

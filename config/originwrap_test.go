@@ -72,7 +72,7 @@ func TestAWrongTimeBelowAnOriginDoesNotReachTheServer(t *testing.T) {
 		"origin user:*\n  ttl 300\n  postgres://db/shop table users", usersOrigin + " \\\nTTL 100",
 	} {
 		warnings := strings.Join(loadText(t, file).Warnings, "\n")
-		assert.Regexp(t, `origin user:\* skips a wrong line \(a.conf:2\): .*(ttl|timeout)`, warnings, file)
+		assert.Regexp(t, `origin user:\* ignores an invalid line \(a.conf:2\): .*(ttl|timeout)`, warnings, file)
 		for range 2 {
 			c := loadText(t, file)
 			assert.Equal(t, []any{defaults().TTL, defaults().Timeout}, []any{c.TTL, c.Timeout}, file)
@@ -84,14 +84,14 @@ func TestAWrongTimeBelowAnOriginDoesNotReachTheServer(t *testing.T) {
 	c := loadText(t, "hf 2s\n"+usersOrigin+" ttl 5m\n  ttl 10000")
 	assert.Equal(t, []any{10 * time.Second, 5 * time.Minute}, []any{c.TTL, c.Origins[0].TTL}, "the server needs it")
 	require.Len(t, c.Warnings, 1)
-	assert.Contains(t, c.Warnings[0], "counts for the server")
+	assert.Contains(t, c.Warnings[0], "applies to the server")
 }
 
 func TestATTLOfTheServerBelowAnOriginIsAWarning(t *testing.T) {
 	for _, file := range []string{usersOrigin + "\n  maxmemory 10mb\n  ttl 300", usersOrigin + "\n\nttl 300"} {
 		c := loadText(t, file)
 		assert.Equal(t, 300*time.Millisecond, c.TTL, file)
-		assert.Contains(t, strings.Join(c.Warnings, "\n"), "this ttl (a.conf:3) is no option of the origin", file)
+		assert.Contains(t, strings.Join(c.Warnings, "\n"), "this ttl (a.conf:3) does not apply to the origin", file)
 	}
 	for _, file := range []string{
 		"ttl 300\n" + usersOrigin, usersOrigin + "\nhf 100\nttl 300", usersOrigin + "\n ttl 5s",

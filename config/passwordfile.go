@@ -26,7 +26,7 @@ func (l *loader) readPasswords(all []assignment, readFile func(string) ([]byte, 
 // readSecret turns the assignment of a file's name into that of its content to a setting. After a fault, ok is false.
 func (l *loader) readSecret(s *Setting, a assignment, readFile func(string) ([]byte, error)) (_ assignment, ok bool) {
 	if len(a.words) != 1 {
-		l.refuse(s, "", a.source, "want the name of one file")
+		l.refuse(s, "", a.source, "expected the path of one file that contains the secret")
 		return a, false
 	}
 	file := a.words[0]
@@ -41,7 +41,8 @@ func (l *loader) readSecret(s *Setting, a assignment, readFile func(string) ([]b
 		return a, false
 	}
 	if strings.TrimSpace(password) != password {
-		l.warn("the password in %s (%s) begins or ends with a blank, which clients must send too", file, a.source)
+		l.warn("the password in %s (%s) begins or ends with a space; remove it, or clients must send it too", file,
+			a.source)
 	}
 	a.name, a.words, a.file = s.Name, []string{password}, file
 	return a, true
@@ -58,7 +59,8 @@ func unreadSecret(s *Setting, a assignment, err error) Fault {
 	if withName, ok := errors.AsType[*fs.PathError](err); ok {
 		err = withName.Err
 	}
-	return Fault{s.Name, "(hidden)", a.source, problem + err.Error() + "; want the name of a file that has the secret"}
+	return Fault{s.Name, "(hidden)", a.source,
+		problem + err.Error() + "; expected the path of a file that contains the secret"}
 }
 
 // warnOfCopiedPassword warns of a requirepass in a rewritten settings file that the password file overrides.

@@ -106,9 +106,9 @@ func passwordIn(data []byte) (string, error) {
 	}
 	switch text = strings.Trim(text, "\n"); {
 	case strings.TrimSpace(text) == "":
-		return "", errors.New("it is empty, and the server would have no password")
+		return "", errors.New("it is empty, so the server would have no password: write the password into it")
 	case strings.Contains(text, "\n"):
-		return "", errors.New("it has several lines: remove all but the password, also comments")
+		return "", errors.New("it has several lines: remove everything but the password, including comments")
 	case Invisible(text) != "":
 		return "", fmt.Errorf("the password has %s: remove it", Invisible(text))
 	}

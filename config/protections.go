@@ -8,7 +8,7 @@ import (
 // unkept says what happens without a setting of Redis that protects data. Such a setting must not end the start,
 // because servers of earlier releases run with it.
 var unkept = map[string]string{
-	"cluster-replica-no-failover": "any voting replica of a cluster may become the leader: remove this setting",
+	"cluster-replica-no-failover": "any voting replica can become the leader: remove this setting",
 	"import-mode":                 "keys still expire and are evicted: remove this setting, and use IMPORT",
 }
 
@@ -18,7 +18,7 @@ func (l *loader) skipUnkeptReplicas() {
 	for _, f := range l.config.unkeptReplicas() {
 		l.config.MinReplicas = 0
 		if lookupForeign("min-replicas-max-lag").text(l.config) != "0" {
-			l.warn("%s skipped (%s): %s", f.Setting, l.given[lookup(f.Setting)], f.Problem)
+			l.warn("ignoring %s (%s): %s", f.Setting, l.given[lookup(f.Setting)], f.Problem)
 		}
 	}
 }

@@ -47,7 +47,7 @@ func TestProtectionsThatDuvaLacksAreSkippedWithAWarning(t *testing.T) {
 		require.NoError(t, err, tt.args)
 		assert.Equal(t, []Pair{{name, tt.value}}, c.Get(glob, name), tt.args)
 		warnings := strings.Join(c.Warnings, "\n")
-		assert.Equal(t, tt.warning != "", strings.Contains(warnings, "skipped (flag "+args[0]), warnings)
+		assert.Equal(t, tt.warning != "", strings.Contains(warnings, "(flag "+args[0]+"): "), warnings)
 		assert.Contains(t, warnings, tt.warning, tt.args)
 	}
 }
@@ -60,7 +60,7 @@ func TestABadValueOfASettingThatAReleaseSkippedIsOnlyAWarning(t *testing.T) {
 		c, err := Load([]string{"duva.conf"}, nil, func(string) ([]byte, error) { return []byte(line), nil })
 		require.NoError(t, err)
 		assert.Equal(t, lookup(name).Default, lookup(name).text(c))
-		assert.Regexp(t, name+` skipped \(duva.conf.*1\): want `, strings.Join(c.Warnings, "\n"))
+		assert.Regexp(t, "ignoring "+name+` \(duva.conf.*1\): expected `, strings.Join(c.Warnings, "\n"))
 		_, err = c.Set(name, value)
 		assert.Error(t, err)
 

@@ -28,18 +28,18 @@ func (r *Recovery) set(name string, words []string) (want string) {
 	switch name {
 	case "recover":
 		if len(words) != 1 || r.Out != "" || !strings.HasSuffix(value, ".rdb") {
-			return "want one file to write, whose name ends with .rdb"
+			return "expected one output file whose name ends in .rdb"
 		}
 		r.Out = value
 	case "from":
 		if value == "" {
-			return "want the directory of a stopped server"
+			return "expected the data directory of a stopped server"
 		}
 		r.From = append(r.From, words...)
 	case "until":
 		until, err := time.Parse(time.RFC3339, strings.ToUpper(strings.Replace(value, " ", "T", 1)))
 		if err != nil || until.IsZero() || !r.Until.IsZero() {
-			return "want one time in RFC 3339, such as 2027-01-15T09:30:00Z or 2027-01-15T10:30:00.250+01:00"
+			return "expected one RFC 3339 timestamp, such as 2027-01-15T09:30:00Z or 2027-01-15T10:30:00.250+01:00"
 		}
 		r.Until = until
 	}
@@ -53,9 +53,9 @@ func (f *flagList) checkRecovery() {
 	case r == nil || len(f.faults) > 0:
 		return
 	case r.Out == "" || len(r.From) == 0:
-		want = "want --recover OUT.rdb --from DIR [--from DIR ...] [--until TIME]"
+		want = "expected --recover OUT.rdb --from DIR [--from DIR ...] [--until TIME]"
 	case f.check || f.health || f.do != nil || f.scale != nil:
-		want = "want none of --check, --healthcheck, --do and --scale-to with it"
+		want = "--recover cannot be combined with --check, --healthcheck, --do or --scale-to"
 	default:
 		return
 	}

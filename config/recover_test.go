@@ -19,10 +19,10 @@ func TestRecoverTakesAFileDirectoriesAndATime(t *testing.T) {
 		"--recover o.rdb":              "--from DIR",
 		"--from a":                     "--recover OUT.rdb",
 		"--until 2027-01-15T09:30:00Z": "--recover OUT.rdb",
-		"--recover o --from a":         "ends with .rdb",
+		"--recover o --from a":         "ends in .rdb",
 		"--recover o.rdb --from":       "directory",
 		"--recover o.rdb --from a --until 2027-01-15T09:30:00": "RFC 3339",
-		"--recover o.rdb --from a --do PING":                   "none of",
+		"--recover o.rdb --from a --do PING":                   "cannot be combined",
 	} {
 		_, err := Load(strings.Fields(args), nil, nil)
 		assert.ErrorContains(t, err, want, args)

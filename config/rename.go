@@ -19,7 +19,7 @@ func parseRenames(words []string) (all []Rename, err error) {
 	lines, err := splitLines(words)
 	for _, line := range lines {
 		if len(line) != 2 {
-			return nil, &lineFault{line[0], `want a command and its new name, or "" to disable it`}
+			return nil, &lineFault{line[0], `expected a command and its new name, or "" to disable it`}
 		}
 		if line[1] == `""` || line[1] == "''" { // no shell has removed the quotes
 			line[1] = ""

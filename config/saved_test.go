@@ -29,18 +29,18 @@ func TestALineThatMayMeanProtectionIsNeverSkipped(t *testing.T) {
 		"\u200brequirepass s3cret":        "U+200B",
 		"requirepass s3cret\u200b":        "U+200B",
 		"user default\u00a0on >s3cret":    "no-break space",
-		"requirepass=s3cret":              "want a blank between the name and the value, not =",
-		"requirepass: s3cret":             "not :",
-		"requirepass = s3cret":            "want one value",
-		"requirepass s3cret # mine":       "a comment needs a line of its own",
+		"requirepass=s3cret":              "separate the name and the value with a space, not with =",
+		"requirepass: s3cret":             "not with :",
+		"requirepass = s3cret":            "expected a single value",
+		"requirepass s3cret # mine":       "put the comment on a line of its own",
 		"requirepas s3cret":               "did you mean requirepass?",
 		"require-pass s3cret":             "did you mean requirepass?",
 		"require pass s3cret":             "did you mean requirepass?",
 		"requirepasss3cret":               "did you mean requirepass?",
 		"--requirepass s3cret":            "did you mean requirepass?",
 		"password s3cret":                 "did you mean requirepass?",
-		"rеquirepass s3cret":              "want the name of a setting", // with a Cyrillic letter
-		"s3cret":                          "unknown word",
+		"rеquirepass s3cret":              "expected the name of a setting", // with a Cyrillic letter
+		"s3cret":                          "a space and a value",
 		"uesr default on >s3cret":         "did you mean user?",
 		"acl-file users.acl":              "did you mean aclfile?",
 		"inlcude secrets.conf":            "did you mean include?",
@@ -49,7 +49,7 @@ func TestALineThatMayMeanProtectionIsNeverSkipped(t *testing.T) {
 		"cluster-secret s3cret":           "did you mean cluster-secret-file?",
 		"rename-command CONFIG s3cret x":  "its new name",
 		"rename_commands FLUSHALL s3cret": "did you mean rename-command?",
-		"; requirepass s3cret":            "a comment begins with #",
+		"; requirepass s3cret":            "comments begin with #",
 	} {
 		text := faults(t, []string{"f"}, nil, map[string]string{"f": "port 7\n" + line}).Error()
 		assert.Contains(t, text, want, line)
@@ -145,12 +145,12 @@ func TestAGuardWithinASkippedLineIsRefused(t *testing.T) {
 		"config set protected-mode yes":                     "protected-mode",
 	} {
 		_, err := Load([]string{"f"}, nil, disk(map[string]string{"f": "port 7\n" + line}))
-		if assert.ErrorContains(t, err, "(f:2); it has "+guard+" within", line) {
+		if assert.ErrorContains(t, err, "(f:2): it contains "+guard+", which", line) {
 			assert.NotContains(t, err.Error(), "s3cret")
 		}
 	}
 	_, err := Load(nil, []string{"DUVA_ARGS=--requirepass s3cret"}, nil)
-	assert.ErrorContains(t, err, "it has requirepass within")
+	assert.ErrorContains(t, err, "it contains requirepass, which")
 	for _, line := range []string{
 		"# requirepass foobared", "#requirepass x", "# see --requirepass too", `# the "requirepass" setting`, "masteruser superuser",
 		"masterauth myrequirepass", "loadmodule x.so user app",

@@ -10,7 +10,7 @@ func parseScaleTo(words []string) ([]string, Faults) {
 	parsed, _ := parseTargets(words)
 	nodes, _ := parsed.([]string)
 	if len(nodes) < minScale {
-		const want = "want host:port of at least three nodes, separated by commas"
+		const want = "expected the host:port addresses of at least three nodes, separated by commas"
 		return nil, Faults{{"scale-to", strings.Join(words, " "), "flag --scale-to", want}}
 	}
 	for i := range nodes {

@@ -52,7 +52,7 @@ func (l *loader) addUpSpread(lists []string) {
 		}
 		sum := Config{SpreadKeys: list + "," + c.SpreadKeys}
 		if problem := sum.spreadProblem(); problem != "" {
-			l.warn("spread-keys %q skipped: %s", list, problem)
+			l.warn("ignoring spread-keys %q: %s", list, forStartup.Replace(problem))
 			continue
 		}
 		if sum.SpreadList() != c.SpreadList() {

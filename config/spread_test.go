@@ -19,7 +19,7 @@ func TestListsThatNameTheSameKeysAreEqual(t *testing.T) {
 
 func TestAListHasOnlyPrefixes(t *testing.T) {
 	for given, want := range map[string]string{
-		"cache:": "end in *", "*:page*": "no other wildcard", "{a}*": "no braces", "\xff*": "printable",
+		"cache:": "end in *", "*:page*": "no other wildcard", "{a}*": "remove the braces", "\xff*": "printable",
 		strings.Repeat("a*,", 400): "at most 1024 bytes",
 	} {
 		_, err := Load([]string{"--spread-keys", given}, nil, nil)
@@ -29,7 +29,7 @@ func TestAListHasOnlyPrefixes(t *testing.T) {
 
 func TestRedirectionsNeedTheUsualSlots(t *testing.T) {
 	_, err := Load([]string{"--spread-keys", "a*", "--redirect", "moved"}, nil, nil)
-	assert.ErrorContains(t, err, "want forward")
+	assert.ErrorContains(t, err, "set redirect to forward")
 	_, err = Load([]string{"--spread-keys", "*", "--redirect", "moved"}, nil, nil)
 	assert.NoError(t, err)
 }

@@ -29,10 +29,10 @@ func (c *Config) storageFaults() (all []Fault) {
 	switch {
 	case !c.Member():
 		return []Fault{{Setting: "storage", Value: string(c.Storage),
-			Problem: `want cluster or replicated, too; for a standalone server without automatic saves, set save ""`}}
+			Problem: `it requires cluster or replicated; to turn off a standalone server's saves, set save ""`}}
 	case len(c.Join) == 0:
-		all = append(all, Fault{Setting: "join", Problem: "want the addresses of all nodes, this one included: " +
-			"a node with storage memory remembers nothing, and would create a second cluster when it starts again"})
+		all = append(all, Fault{Setting: "join", Problem: "list the addresses of all nodes, including this one. " +
+			"A node with storage memory remembers nothing, so it would create a second cluster after a restart"})
 	}
 	if c.AppendOnly {
 		all = append(all, Fault{Setting: "appendonly", Value: "yes", Problem: "want no" + noFiles})
@@ -45,8 +45,9 @@ func (c *Config) storageFaults() (all []Fault) {
 	}
 	for i := range c.Origins {
 		if o := &c.Origins[i]; o.Behind {
-			all = append(all, Fault{Setting: "origin", Value: o.Pattern, Problem: "write behind needs a log on disk, and storage memory would lose the " +
-				"writes that wait: use write through, or storage disk"})
+			all = append(all, Fault{Setting: "origin", Value: o.Pattern,
+				Problem: "write behind requires a write-ahead log, and storage memory would lose " +
+					"pending writes: use write through, or storage disk"})
 		}
 	}
 	return all

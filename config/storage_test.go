@@ -13,12 +13,12 @@ const nodeInMemory = "--storage memory --cluster --join a:1,b:1"
 
 func TestStorageMemoryRefusesSettingsThatNeedFiles(t *testing.T) {
 	for _, tt := range []struct{ args, fault string }{
-		{"--storage memory", "want cluster or replicated"},
-		{"--storage memory --replicated", "want the addresses of all nodes"},
+		{"--storage memory", "requires cluster or replicated"},
+		{"--storage memory --replicated", "list the addresses of all nodes"},
 		{nodeInMemory + " --appendonly yes", "appendonly"},
-		{nodeInMemory + " --save 60 1", `save is "60 1"`},
+		{nodeInMemory + " --save 60 1", `invalid save "60 1"`},
 		{nodeInMemory + " --maxdisk 1gb", "maxdisk"},
-		{nodeInMemory + " --origin k:* http://db/$1 write behind", "write behind needs a log on disk"},
+		{nodeInMemory + " --origin k:* http://db/$1 write behind", "write behind requires a write-ahead log"},
 	} {
 		_, err := Load(strings.Fields(tt.args), nil, nil)
 		assert.ErrorContains(t, err, tt.fault, tt.args)

@@ -16,6 +16,9 @@ func (l *loader) noteTTL(flags []assignment) {
 	if source != "flag --ttl" && source != "DUVA_TTL" || l.given[lookup("hf")] != "" {
 		return
 	}
+	if l.config.TTL < 3*l.config.Heartbeat { // the fault explains it
+		return
+	}
 	i := slices.IndexFunc(flags, func(a assignment) bool { return a.source == source })
 	afterOrigin := i > 0 && flags[i-1].source == "flag --origin"
 	likeOption := afterOrigin && strings.HasSuffix(strings.Join(flags[i].words, ""), "s") // an origin's ttl has a unit

@@ -66,21 +66,28 @@ func (l *loader) unknownInFile(a assignment) {
 	}
 	switch guard := meantGuard(a); {
 	case guard != "":
-		l.faults = append(l.faults, Fault{"line", "(hidden)", a.source, "unknown setting; did you mean " + guard + "? " + mustNotSkip})
+		l.faults = append(l.faults, Fault{"line", "(hidden)", a.source, unknownGuard(guard)})
 	case len(a.words) == 0:
-		l.faults = append(l.faults, Fault{"line", "(hidden)", a.source, "unknown word; want the name of a setting, a blank and a value"})
+		l.faults = append(l.faults, Fault{"line", "(hidden)", a.source,
+			"expected the name of a setting, a space and a value"})
 	case a.wrap.skipped != nil:
 		l.warn("%s", a.wrap.skipped.warning(a.source))
 	case isOriginOption(a.name):
-		l.warn("the option %s has no effect (%s): put it directly below the line of its origin", a.name, a.source)
+		l.warn("ignoring the origin option %s (%s): put it directly below the origin that it belongs to", a.name,
+			a.source)
 	case strings.ContainsAny(a.name, "0123456789"): // few settings have digits, but most secrets do
-		l.warn("unknown setting skipped (%s)%s", a.source, hint("", a.name))
+		l.warn("ignoring an unknown setting (%s)%s", a.source, hint(a.name))
 	default:
-		l.warn("unknown setting %s skipped (%s)%s", a.name, a.source, hint("", a.name))
+		l.warn("ignoring the unknown setting %s (%s)%s", a.name, a.source, hint(a.name))
 	}
 }
 
-const mustNotSkip = "skipping this could let anybody in"
+const mustNotSkip = "Ignoring it could leave the server unprotected"
+
+// unknownGuard is the problem of an unknown name that probably means a guard.
+func unknownGuard(meant string) string {
+	return "unknown setting; did you mean " + meant + "? " + mustNotSkip
+}
 
 // skipForeign handles a setting that only Redis has, and reports whether a is one. It also refuses any other unknown setting that hides a guard.
 func (l *loader) skipForeign(a assignment) bool {
@@ -93,11 +100,14 @@ func (l *loader) skipForeign(a assignment) bool {
 	if f == nil {
 		return false
 	}
-	if err := f.put(l.config, strings.Join(a.words, " ")); err != nil && f.promises {
-		l.warn("%s skipped (%s): %s", name, a.source, cmp.Or(unkept[f.Name], err.Error()))
-		return true
+	err := f.put(l.config, strings.Join(a.words, " "))
+	switch {
+	case err != nil && f.promises:
+		const unsupported = "Duva does not support this Redis feature; remove the setting"
+		l.warn("ignoring %s (%s): %s", name, a.source, cmp.Or(unkept[f.Name], unsupported))
+	case err != nil || !f.isStock(l.config):
+		l.idle = append(l.idle, name)
 	}
-	l.idle = append(l.idle, name)
 	return true
 }
 
@@ -107,16 +117,25 @@ func (l *loader) skipValue(s *Setting, a assignment) {
 		l.faults = append(l.faults, gluedFault(guard, a.source))
 		return
 	}
-	l.warn("%s skipped (%s): want %s", s.Name, a.source, s.want())
+	l.warn("ignoring %s (%s): expected %s", s.Name, a.source, s.expected())
 }
 
-// hint returns a question about the setting with a similar name, or "". The name follows the prefix.
-func hint(prefix, name string) string {
+// hint returns a question about the setting with a similar name, or "".
+func hint(name string) string {
 	near := nearest(name)
 	if near == "" {
 		return ""
 	}
-	return "; did you mean " + prefix + near + "?"
+	return "; did you mean " + near + "?"
+}
+
+// variableHint is hint for the name of an environment variable.
+func variableHint(name string) string {
+	near := nearest(name)
+	if near == "" {
+		return ""
+	}
+	return "; did you mean DUVA_" + strings.ToUpper(strings.ReplaceAll(near, "-", "_")) + "?"
 }
 
 // unknownInEnv skips a variable with a warning, because other programs may use the prefix, too. It refuses a misspelled guard.
@@ -129,11 +148,11 @@ func (l *loader) unknownInEnv(a assignment) {
 		guard = "requirepass"
 	}
 	if guard == "" {
-		l.warn("unknown variable %s skipped", a.source)
+		l.warn("ignoring the unknown environment variable %s%s", a.source, variableHint(a.name))
 		l.skipped = append(l.skipped, a)
 		return
 	}
-	l.faults = append(l.faults, Fault{"variable", a.source, "environment", "unknown setting; did you mean " + guard + "? " + mustNotSkip})
+	l.faults = append(l.faults, Fault{"variable", a.source, "environment", unknownGuard(guard)})
 }
 
 // unknownFlag skips a flag of redis-server that Duva does not need, with a warning. Any other unknown flag
@@ -142,7 +161,7 @@ func (l *loader) unknownFlag(a assignment) {
 	if a.included {
 		l.unknownInFile(a)
 	} else if name := leadingName(a.name); !l.skipForeign(a) {
-		l.faults = append(l.faults, Fault{"argument", "--" + name, "command line", "unknown flag" + hint("--", name)})
+		l.faults = append(l.faults, Fault{"argument", "--" + name, "command line", "unknown flag; " + flagHint(name)})
 	}
 }
 
@@ -162,7 +181,7 @@ func (l *loader) refuseOtherWords() {
 			meant = "DUVA_CLUSTER_SECRET_FILE"
 		}
 		if meant != "" {
-			l.faults = append(l.faults, Fault{"variable", a.source, "environment", "unknown setting; did you mean " + meant + "? " + mustNotSkip})
+			l.faults = append(l.faults, Fault{"variable", a.source, "environment", unknownGuard(meant)})
 		}
 	}
 }
@@ -183,10 +202,11 @@ func (l *loader) warnOfPasswords(env []string) {
 	for _, entry := range env {
 		switch variable, value, _ := strings.Cut(entry, "="); {
 		case variable == "DUVA_REQUIREPASS" && value == "":
-			l.warn("the server has no password, because DUVA_REQUIREPASS is empty")
+			l.warn("the server has no password, because DUVA_REQUIREPASS is empty: set it to a password")
 		case value == "":
 		case slices.Contains(passwordVariables, variable), (variable == "REDIS_ARGS" || variable == "VALKEY_EXTRA_FLAGS") && strings.Contains(value, "requirepass"):
-			l.warn("the server has no password, because it does not read %s: set DUVA_REQUIREPASS or DUVA_REQUIREPASS_FILE", variable)
+			l.warn("the server has no password, because Duva does not read %s: set DUVA_REQUIREPASS or "+
+				"DUVA_REQUIREPASS_FILE", variable)
 		}
 	}
 }
@@ -230,5 +250,6 @@ func guardBehind(comment string) string {
 
 // gluedFault is the fault of a line that hides a guard.
 func gluedFault(guard, source string) Fault {
-	return Fault{"line", "(hidden)", source, "it has " + guard + " within it, which needs a line or a variable of its own; " + mustNotSkip}
+	return Fault{"line", "(hidden)", source, "it contains " + guard +
+		", which must be on a line or in a variable of its own. " + mustNotSkip}
 }

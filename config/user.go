@@ -30,7 +30,7 @@ func parseUsers(words []string) (any, error) {
 	var all []User
 	for _, line := range lines {
 		if strings.ContainsFunc(line[0], func(r rune) bool { return r <= ' ' }) || line[0] == "" {
-			return nil, &lineFault{line[0], "want a name without blanks"}
+			return nil, &lineFault{line[0], "a user name cannot be empty or contain spaces"}
 		}
 		all = append(all, User{line[0], slices.Clone(line[1:])})
 	}
@@ -43,12 +43,14 @@ func (c *Config) userFaults() []Fault {
 	seen := map[string]bool{}
 	for _, u := range c.Users {
 		if seen[u.Name] {
-			all = append(all, Fault{Setting: "user", Value: u.Name, Problem: "want one line for each user"})
+			all = append(all, Fault{Setting: "user", Value: u.Name,
+				Problem: "this user is defined twice; merge its rules into one line"})
 		}
 		seen[u.Name] = true
 	}
 	if len(c.Users) > 0 && c.ACLFile != "" {
-		all = append(all, Fault{Setting: "aclfile", Value: c.ACLFile, Problem: "want all users there, or all in lines of the setting user, but not both"})
+		all = append(all, Fault{Setting: "aclfile", Value: c.ACLFile,
+			Problem: "aclfile cannot be combined with user lines; define all users in one place"})
 	}
 	return all
 }

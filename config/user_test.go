@@ -16,14 +16,14 @@ func TestTheUsersOfAllSourcesAddUp(t *testing.T) {
 
 func TestFaultsOfUsersShowNoPassword(t *testing.T) {
 	for _, tt := range []struct{ file, want string }{
-		{"user ann on >secret\nuser ann off", `user is "ann" (f:2); want one line for each user`},
-		{`user "an n" >secret`, `user is "an n" (f:1); want a name without blanks`},
-		{"user ann >secret\naclfile a", `aclfile is "a" (f:2); want all users there, or all in lines of the setting user, but not both`},
+		{"user ann on >secret\nuser ann off", `invalid user "ann" (f:2): this user is defined twice; merge its rules into one line`},
+		{`user "an n" >secret`, `invalid user "an n" (f:1): a user name cannot be empty or contain spaces`},
+		{"user ann >secret\naclfile a", `invalid aclfile "a" (f:2): aclfile cannot be combined with user lines; define all users in one place`},
 	} {
 		assert.Equal(t, tt.want, faults(t, []string{"f"}, nil, map[string]string{"f": tt.file}).Error())
 	}
 	_, err := Load(nil, []string{"DUVA_USER=ann \">secret"}, nil)
-	assert.EqualError(t, err, `user is "ann" (DUVA_USER); unbalanced quotes`)
+	assert.EqualError(t, err, `invalid user "ann" (DUVA_USER): `+unbalanced)
 }
 
 func TestConfigGetAndSetKnowNoUsers(t *testing.T) { // as redis-server 7.0

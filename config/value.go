@@ -412,6 +412,10 @@ func (s *Setting) want() string {
 		return "numbers from 0 to 100"
 	case Letters:
 		return string(s.Kind)
+	case Text, Secret:
+		return "a string"
+	case Label:
+		return "a string of up to 255 bytes"
 	}
 	return "a " + string(s.Kind)
 }

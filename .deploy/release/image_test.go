@@ -75,7 +75,7 @@ func TestTheImageForComposeTakesThePlaceOfRedis(t *testing.T) {
 	unprivileged.User.UID = nobody
 	out, err := unprivileged.command("/usr/local/bin/valkey-server").CombinedOutput()
 	assert.Error(t, err)
-	assert.Contains(t, string(out), "the user 65534 may not write to /data")
+	assert.Contains(t, string(out), "user 65534 cannot write to /data")
 	out, err = c.command("/etc/redis-server").CombinedOutput()
 	assert.Error(t, err)
 	assert.Contains(t, string(out), "no such file")

@@ -105,7 +105,7 @@ func TestScenarioAnUpgradeClosesTheClusterPort(t *testing.T) {
 		w.pass(5 * time.Second)
 		c := w.admin(t, w.servers[0], "s3cret")
 		assert.Regexp(t, `cluster-port-open.*critical.*the cluster is at feature level 3`, c.do("HEALTH", "FINDINGS"))
-		assert.Contains(t, warnings(w.servers[0]), "the cluster port is open: anybody")
+		assert.Contains(t, warnings(w.servers[0]), "the cluster port is open: anyone")
 		require.Equal(t, "+OK", c.do("CLUSTER", "LEVEL", strconv.Itoa(topology.DoorLevel)))
 		w.pass(3 * time.Second)
 		assert.NotContains(t, c.do("HEALTH", "FINDINGS"), "cluster-port-open")

@@ -26,6 +26,9 @@ import (
 // file. The level of the directory must have passed cluster.CheckLevel, because inspect would misjudge newer files.
 func inspect(cfg *config.Config, disk vfs.Disk) (users *acl.Users, warnings []string, err error) {
 	users, usersFault := node.LoadUsers(cfg, findFile)
+	if usersFault != nil { // ACL LOAD replies with the same errors, so the advice is added here
+		usersFault = fmt.Errorf("cannot load the users; check aclfile, user and rename-command:\n%w", usersFault)
+	}
 	warnings, passwordFault := cluster.CheckPassword(cfg, users, disk)
 	if warning := cfg.TTLWarning(cfg.Member() || cluster.HasMembersLog(disk)); warning != "" {
 		warnings = append(warnings, warning)
@@ -55,12 +58,14 @@ func checkRedisCluster(cfg *config.Config, disk vfs.Disk) error {
 // redisNode matches the ID with which each node's line begins in the cluster-config-file of Redis.
 var redisNode = regexp.MustCompile(`(?m)^[0-9a-f]{40} `)
 
+const checkFailed = "duva: the check failed:\n%v\n"
+
 // check reports all faults of the settings, and of the files, names and memory that they need. err is the error of config.Load.
 func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	faults := []error{err, settle(cfg)}
 	disk := vfs.OS(cfg.Dir)
 	if err := cluster.CheckLevel(cfg.Dir, disk); err != nil {
-		fmt.Fprintln(stderr, errors.Join(append(faults, err)...))
+		fmt.Fprintf(stderr, checkFailed, errors.Join(append(faults, err)...))
 		return exitUsage
 	}
 	users, warnings, err := inspect(cfg, disk)
@@ -77,7 +82,7 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stdout, note)
 	}
 	if err := errors.Join(faults...); err != nil {
-		fmt.Fprintln(stderr, err)
+		fmt.Fprintf(stderr, checkFailed, err)
 		return exitUsage
 	}
 	fmt.Fprintln(stdout, "the settings are valid")
@@ -100,8 +105,8 @@ func checkRights(cfg *config.Config, disk vfs.Disk) error {
 		names, _ := filepath.Glob(files.pattern) // the patterns are valid
 		for _, name := range names {
 			if errors.Is(access(name, files.written), fs.ErrPermission) {
-				return fmt.Errorf("dir: this user may not use %s: run the server as the owner of that file, or give "+
-					"the directory to this user with chown -R", filepath.Join(cfg.Dir, name))
+				return fmt.Errorf("dir: permission denied for %s: run the server as that file's owner, or change "+
+					"the directory's owner with chown -R", filepath.Join(cfg.Dir, name))
 			}
 		}
 	}

@@ -34,7 +34,7 @@ func TestCheckFailsIfTheUserMayNotUseTheLog(t *testing.T) {
 		require.NoError(t, os.Chmod(names[0], mode))
 		status, out := runOnce(t, "--dir", d.path, "--port", "0", "--check")
 		assert.Equal(t, exitUsage, status, pattern)
-		assert.Contains(t, out, "may not use "+names[0]+":")
+		assert.Contains(t, out, "permission denied for "+names[0]+":")
 		require.NoError(t, os.Chmod(names[0], 0o777))
 	}
 }

@@ -47,15 +47,15 @@ func TestCheckFailsWhereAStartFails(t *testing.T) {
 	port, peers, other := strconv.Itoa(ports[0]), strconv.Itoa(ports[0]+10_000), strconv.Itoa(ports[1])
 	const sharded, alone = "--cluster --shards 1 --shutdown-delay 0", "--appendonly yes"
 	for _, tt := range []struct{ earlier, file, flags, want string }{
-		{sharded, "", "--replicated", "the log of a sharded cluster"},
-		{sharded, "", "--http-port " + peers, "cluster-port: http-port uses"},
-		{alone, "", "--replicated --origin a:* http://127.0.0.1:" + other + "/$1", "writes that its origins lack"},
-		{"", "", "--replicated --http-port " + peers, "cluster-port: http-port uses"},
+		{sharded, "", "--replicated", "the write-ahead log of a sharded cluster"},
+		{sharded, "", "--http-port " + peers, "cluster-port: http-port already uses"},
+		{alone, "", "--replicated --origin a:* http://127.0.0.1:" + other + "/$1", "have not reached its origins"},
+		{"", "", "--replicated --http-port " + peers, "cluster-port: http-port already uses"},
 		{"", "", "--http-bind 192.0.2.1 --http-port " + other, "http-bind: "},
 		{"", "", "--bind -192.0.2.1", "no address to listen on"},
 		{"", "", "--unixsocket s --unixsocketgroup nosuchgroup", "unixsocketgroup: "},
 		{"", "", "--unixsocket " + strings.Repeat("s", 120), "unixsocket: the path is too long"},
-		{"", "s", "--unixsocket s", "unixsocket: s exists, and is no socket"},
+		{"", "s", "--unixsocket s", "unixsocket: s exists and is not a socket"},
 		{"", "", "--logfile .", "logfile: "},
 		{"", "log", alone, "a directory named log"},
 	} {

@@ -48,7 +48,8 @@ func closeSecrets(cfg *config.Config, disk vfs.Disk, log *slog.Logger) {
 			err = vfs.WriteFile(vfs.Private(disk), name, content)
 		}
 		if err != nil {
-			log.Warn("other users can read a file with secrets in dir: run chmod 600 on it", "file", name, "error", err)
+			log.Warn("a file in dir contains secrets and is readable by other users: run chmod 600 on it", "file",
+				name, "error", err)
 		}
 	}
 }
@@ -63,8 +64,8 @@ func enterVolume(cfg *config.Config) error {
 	if cfg.Image == "" || !stores || !errors.Is(netio.Writable("."), fs.ErrPermission) {
 		return nil
 	}
-	fault := fmt.Sprintf("the user %[1]d may not write to %[2]s, so a restart would lose the keys: run "+
-		"'chown -R %[1]d' on the volume, or let the image with the tag VERSION-compose start as root",
+	fault := fmt.Sprintf("user %[1]d cannot write to %[2]s, so a restart would lose all keys: run "+
+		"'chown -R %[1]d' on the volume, or start the VERSION-compose image as root",
 		os.Geteuid(), cfg.Dir)
 	if cfg.Image == config.ComposeImage {
 		return errors.New(fault)
@@ -101,6 +102,7 @@ func (p *process) claim(disk vfs.Disk) (release func() error, err error) {
 // warnUnwritable warns before there are keys to lose: the first dump is often made hours after the start.
 func warnUnwritable(log *slog.Logger) {
 	if err := netio.Writable("."); err != nil {
-		log.Warn("the server cannot save its keys: correct the rights of the directory, or choose another one with --dir", "error", err)
+		log.Warn("the server cannot save its keys: fix the directory's permissions, or choose another one with "+
+			"--dir", "error", err)
 	}
 }

@@ -280,7 +280,7 @@ func TestCheckFindsKeysThatTheStartCannotLoad(t *testing.T) {
 	}
 	d := newDirectory(t)
 	d.serve("PING", "--appendonly", "yes")
-	assert.Contains(t, d.check("--cluster"), "the log of a server that stands alone")
-	assert.Contains(t, d.check("--appendonly", "no"), "the log of a server that stands alone")
+	assert.Contains(t, d.check("--cluster"), "the write-ahead log of a standalone server")
+	assert.Contains(t, d.check("--appendonly", "no"), "the write-ahead log of a standalone server")
 	assert.Contains(t, d.check(), "the settings are valid")
 }

@@ -59,7 +59,7 @@ func TestAFolderOfInitWorksWhereverItIsMoved(t *testing.T) {
 	assert.Equal(t, "kept\n", out)
 	stop()
 	_, out = runOnce(t, file, "--state-dir", state, "--check")
-	assert.Contains(t, out, state+" has no data, but "+folder+" has")
+	assert.Contains(t, out, state+" has no data, but "+folder+" does")
 	require.NoError(t, os.Remove(filepath.Join(folder, "dump.rdb")))
 
 	startFolder(t, file)()
@@ -70,7 +70,7 @@ func TestAFolderOfInitWorksWhereverItIsMoved(t *testing.T) {
 
 	status, out = runOnce(t, file, "--state-dir", state, "--check")
 	assert.Equal(t, exitUsage, status, "the service must not begin without the keys of the earlier start")
-	assert.Contains(t, out, state+" has no data, but "+data+" has")
+	assert.Contains(t, out, state+" has no data, but "+data+" does")
 }
 
 func TestAFolderOfInitStartsIfItsPresetHTTPPortIsTaken(t *testing.T) {
@@ -88,5 +88,5 @@ func TestAFolderOfInitStartsIfItsPresetHTTPPortIsTaken(t *testing.T) {
 
 	status, out := runOnce(t, settings("--http-port", taken))
 	assert.NotZero(t, status, "the operator has asked --init for this port")
-	assert.Contains(t, out, "another program uses")
+	assert.Contains(t, out, "another program is listening")
 }

@@ -68,7 +68,11 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 	args = withContainerSettings(args, env, files)
 	cfg, err := config.LoadFrom(args, env, files)
 	var completion config.WantCompletion
+	var summary interface{ Usage() string }
 	switch {
+	case errors.As(err, &summary):
+		fmt.Fprint(stdout, summary.Usage())
+		return 0
 	case errors.Is(err, config.ErrHelp):
 		fmt.Fprint(stdout, config.Usage())
 		return 0
@@ -81,7 +85,7 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 	case cfg != nil && cfg.Check:
 		return check(cfg, err, stdout, stderr)
 	case err != nil:
-		fmt.Fprintf(stderr, "duva: wrong settings:\n%v\n", err)
+		fmt.Fprintf(stderr, "duva: invalid configuration:\n%v\n", err)
 		return exitUsage
 	case cfg.Assess != "":
 		return assessSource(cfg, stdout, stderr)
@@ -115,7 +119,8 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 	level := new(slog.LevelVar)
 	log, err := openLog(cfg, level, stdout)
 	if err != nil {
-		fmt.Fprintf(stderr, "duva: logfile: %v\n", machine.AdviseService(cfg, filepath.Dir(cfg.LogFile), err))
+		fmt.Fprintf(stderr, "duva: logfile: cannot open the server log; check the path and its permissions: %v\n",
+			machine.AdviseService(cfg, filepath.Dir(cfg.LogFile), err))
 		return exitFailed
 	}
 	defer log.Close(logGrace)

@@ -25,7 +25,7 @@ func TestAServerAloneKeepsItsLog(t *testing.T) {
 	}
 	var out bytes.Buffer
 	assert.Equal(t, exitFailed, run([]string{"--port", "0", "--dir", dir, "--appendonly", "no"}, nil, &out, &out))
-	assert.Contains(t, out.String(), "start it with --appendonly yes")
+	assert.Contains(t, out.String(), "start with --appendonly yes")
 }
 
 // The server has a dump, or a log of its own. A replicated one takes over all databases and functions, and has them after a restart.
@@ -66,7 +66,7 @@ func TestWriteBehindNeedsNoSettingInADirectoryWithALog(t *testing.T) {
 		t.Chdir(".")
 		var out bytes.Buffer
 		require.Equal(t, exitUsage, run(append([]string{"--port", "0"}, args...), nil, &out, &out))
-		assert.Contains(t, out.String(), `origin is "a:*" (flag --origin); write behind needs a log`)
+		assert.Contains(t, out.String(), `invalid origin "a:*" (flag --origin): write behind requires a write-ahead log`)
 		for _, more := range [][]string{first, nil} {
 			p := startProgram(t, slices.Concat(args, more)...)
 			assert.Contains(t, p.ask("CONFIG GET appendonly", "SHUTDOWN NOSAVE"), "yes")

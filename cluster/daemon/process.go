@@ -187,7 +187,8 @@ func (p *process) ports(disk vfs.Disk, level *slog.LevelVar) node.Ports {
 // endLoading receives the result of loading the dump.
 func (p *process) endLoading(err error) {
 	if err != nil {
-		p.report(fmt.Errorf("cannot load the dump: %w", err))
+		p.report(fmt.Errorf("cannot load the dump; fix the cause, or move the file away to start without its keys: %w",
+			err))
 	}
 	p.loaded <- err
 }

@@ -44,9 +44,9 @@ func settle(cfg *config.Config) error {
 	}
 	if err := os.Chdir(cfg.Dir); err != nil {
 		if dir, e := filepath.Abs(cfg.Dir); e == nil && errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("dir: there is no directory %s: create it, or correct --dir", dir)
+			return fmt.Errorf("dir: the directory %s does not exist: create it, or choose another one with --dir", dir)
 		}
-		return fmt.Errorf("dir: %w", err)
+		return fmt.Errorf("dir: %w; set --dir to a directory that this user can access", err)
 	}
 	dir, err := filepath.Abs(".")
 	if err != nil {
@@ -59,7 +59,9 @@ func settle(cfg *config.Config) error {
 	}
 	if limit := machine.MaxClients(); limit > 0 && (cfg.MaxClients == 0 || cfg.MaxClients > limit) {
 		if cfg.MaxClients > limit {
-			cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("maxclients lowered from %d to %d because of the limit of open files", cfg.MaxClients, limit))
+			cfg.Warnings = append(cfg.Warnings,
+				fmt.Sprintf("maxclients lowered from %d to %d because of the open file limit; "+
+					"raise it with ulimit -n, or LimitNOFILE under systemd", cfg.MaxClients, limit))
 		}
 		cfg.MaxClients = limit
 	}

@@ -21,12 +21,12 @@ import (
 func TestWrongSettingsEndTheProgramBeforeAnythingIsOpened(t *testing.T) { // seed:S13
 	log := filepath.Join(t.TempDir(), "log")
 	for _, tt := range []struct{ args, env, want string }{
-		{"--prot 1", "", `argument is "--prot" (command line); unknown flag; did you mean --port?`},
-		{"--port 70000", "", `port is "70000" (flag --port); want 0 to 65535`},
-		{"--hf 9", "", `hf is "9" (flag --hf); want 10ms to 1m`},
-		{"--port 7 --tls-port 7 --tls-cert-file c --tls-key-file k --tls-auth-clients no", "", `want another port than port`},
-		{"", "DUVA_SHARDS=0", `shards is "0" (DUVA_SHARDS); want 1 to 256`},
-		{"--dir " + filepath.Join(t.TempDir(), "none"), "", "none: create it, or correct --dir"},
+		{"--prot 1", "", `invalid argument "--prot": unknown flag; did you mean --port?`},
+		{"--port 70000", "", `invalid port "70000" (flag --port): expected a whole number from 0 to 65535`},
+		{"--hf 9", "", `invalid hf "9" (flag --hf): expected a duration from 10ms to 1m`},
+		{"--port 7 --tls-port 7 --tls-cert-file c --tls-key-file k --tls-auth-clients no", "", `port and tls-port must differ`},
+		{"", "DUVA_SHARDS=0", `invalid shards "0" (DUVA_SHARDS): expected a whole number from 1 to 256`},
+		{"--dir " + filepath.Join(t.TempDir(), "none"), "", "none does not exist: create it, or choose another one with --dir"},
 	} {
 		var out, errs bytes.Buffer
 		status := run(append(strings.Fields(tt.args), "--logfile", log), []string{tt.env}, &out, &errs)
@@ -138,5 +138,14 @@ func TestUsersOfValkeyAreAcceptedOrTheRuleIsNamed(t *testing.T) {
 			assert.Contains(t, out, want)
 			assert.NotContains(t, out, "hidden")
 		}
+	}
+}
+
+func TestOnlyTheLongHelpListsAllSettings(t *testing.T) {
+	for flag, all := range map[string]bool{"-h": false, "--help": true} {
+		status, out := runOnce(t, flag)
+		assert.Zero(t, status)
+		assert.Contains(t, out, "Usage: duva")
+		assert.Equal(t, all, strings.Contains(out, "--tcp-backlog"), flag)
 	}
 }

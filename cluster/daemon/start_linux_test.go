@@ -44,7 +44,7 @@ func TestCheckAndStartFailWithAnAddressBesideAllAddresses(t *testing.T) {
 	args := []string{"--dir", t.TempDir(), "--port", port, "--bind", "*", "127.0.0.1"}
 	status, out := runOnce(t, append(args, "--check")...)
 	assert.Equal(t, exitUsage, status)
-	assert.Contains(t, out, "port: port uses 0.0.0.0:"+port)
+	assert.Contains(t, out, "port: port already uses 0.0.0.0:"+port)
 	status, _ = runOnce(t, args...)
 	assert.Equal(t, exitFailed, status)
 }

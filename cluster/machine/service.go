@@ -61,7 +61,8 @@ func PlaceService(cfg *config.Config, writable func(dir string) error) error {
 	if !hasData(cfg, dir) {
 		return errElsewhere(dir, state)
 	}
-	cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("the data in %s is not used, because dir is %s", state, dir))
+	cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("the data in %s is not used, because dir is %s; "+
+		"delete it if you no longer need it", state, dir))
 	return nil
 }
 
@@ -90,7 +91,8 @@ func PlaceInFolder(cfg *config.Config) error {
 
 // errElsewhere is the error of a server that would begin without the keys in another directory.
 func errElsewhere(dir, other string) error {
-	return fmt.Errorf("dir: %s has no data, but %s has: move its files there, or delete them", dir, other)
+	return fmt.Errorf("dir: %s has no data, but %s does, so the server would start without those keys: "+
+		"move the files to %[1]s, or delete them", dir, other)
 }
 
 // AdviseService adds to an error the steps that let the systemd service write to a directory. It leaves other errors
@@ -111,7 +113,7 @@ func AdviseService(cfg *config.Config, dir string, err error) error {
 	case within(dir, "/tmp"), within(dir, "/var/tmp"):
 		lines = "BindPaths=" + dir
 	}
-	return fmt.Errorf("%w; make sure that %s exists and that the user duva may write there, %s %s",
+	return fmt.Errorf("%w; make sure that %s exists and that the user duva can write to it, then %s %s",
 		err, dir, edit, lines)
 }
 

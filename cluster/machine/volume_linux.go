@@ -34,10 +34,11 @@ func TakeVolume(cfg *config.Config) error {
 	}
 	server := ownerOf(dir).unprivileged()
 	if err := server.take(cfg); err != nil { // the volume may be read-only, or writable for everybody
-		cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("cannot give %s to the user %d: %v", cfg.Dir, server.user, err))
+		cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("cannot change the owner of %s to user %d: %v", cfg.Dir,
+			server.user, err))
 	}
 	if err := server.become(); err != nil {
-		return fmt.Errorf("cannot give up the rights of root: %w; start the container as the user %d:%d, "+
+		return fmt.Errorf("cannot drop root privileges: %w; start the container as the user %d:%d, "+
 			"or with the capabilities SETUID and SETGID", err, server.user, server.group)
 	}
 	return nil

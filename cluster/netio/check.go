@@ -38,7 +38,10 @@ func Check(cfg *config.Config, memory int64) (faults []error) {
 		}
 	}
 	if !cfg.InMemory() {
-		add("dir", Writable("."))
+		if err := Writable("."); err != nil {
+			add("dir", fmt.Errorf("cannot create files in %s; fix its permissions, or choose another directory: %w",
+				cfg.Dir, err))
+		}
 	}
 	if cfg.LogFile != "" {
 		add("logfile", checkLogFile(cfg.LogFile))
@@ -80,9 +83,10 @@ func checkKeys(cfg *config.Config, now time.Time) error {
 	case err != nil:
 		return err
 	case now.After(m.pair.Leaf.NotAfter):
-		return fmt.Errorf("the certificate expired on %s", m.pair.Leaf.NotAfter.Format(time.DateOnly))
+		return fmt.Errorf("the certificate expired on %s; renew it", m.pair.Leaf.NotAfter.Format(time.DateOnly))
 	case now.Before(m.pair.Leaf.NotBefore):
-		return fmt.Errorf("the certificate begins on %s", m.pair.Leaf.NotBefore.Format(time.DateOnly))
+		return fmt.Errorf("the certificate is not valid until %s; check the system clock",
+			m.pair.Leaf.NotBefore.Format(time.DateOnly))
 	}
 	return nil
 }
@@ -91,7 +95,10 @@ func checkKeys(cfg *config.Config, now time.Time) error {
 func checkLogFile(name string) error {
 	info, err := os.Stat(name)
 	if err != nil {
-		return Writable(filepath.Dir(name))
+		if err := Writable(filepath.Dir(name)); err != nil {
+			return fmt.Errorf("cannot create %s; make sure that its directory exists and is writable: %w", name, err)
+		}
+		return nil
 	}
 	if info.Mode()&fs.ModeNamedPipe != 0 { // its reader would notice the attempt
 		return nil
@@ -151,15 +158,18 @@ func tryOrigin(o origin.Origin, pattern string) chan string {
 func checkMemory(cfg *config.Config, memory int64) error {
 	plan := ledger.NewPlan(ledger.Machine{RAM: memory, Cores: cmp.Or(cfg.Threads, runtime.GOMAXPROCS(0))}, cfg)
 	need := plan.NeededRAM
-	shortage := fmt.Sprintf("the server needs up to %d MB, and the container or machine has %d MB", need>>20, memory>>20)
+	shortage := fmt.Sprintf("the server needs up to %d MB, but the container or machine has only %d MB", need>>20,
+		memory>>20)
 	switch {
 	case memory == 0 || cfg.MaxMemory < 0:
 	case cfg.MaxMemory == 0:
-		cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("maxmemory is not set: the system may kill the server when it needs more than %d MB", memory>>20))
+		cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("maxmemory is not set, so the operating system may kill the "+
+			"server once it needs more than %d MB; set a limit, such as --maxmemory 50%%", memory>>20))
 	case plan.LeastRAM() > memory:
-		return errors.New(shortage)
+		return errors.New(shortage + "; lower maxmemory, or add memory")
 	case need > memory:
-		cfg.Warnings = append(cfg.Warnings, "maxmemory: "+shortage+"; lower maxmemory, or the system may kill it")
+		cfg.Warnings = append(cfg.Warnings,
+			"maxmemory: "+shortage+"; lower maxmemory, or the operating system may kill the server")
 	}
 	return nil
 }
@@ -171,7 +181,9 @@ func checkJoin(cfg *config.Config) {
 	for _, target := range cfg.Join {
 		host, _, _ := net.SplitHostPort(config.PeerAddress(target))
 		if _, err := net.DefaultResolver.LookupHost(ctx, host); err != nil {
-			cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("join: %v", err))
+			cfg.Warnings = append(cfg.Warnings,
+				fmt.Sprintf("join: cannot resolve %s; check the name, unless that node "+
+					"does not exist yet: %v", host, err))
 		}
 	}
 }
@@ -198,7 +210,8 @@ func ReadSecret(name string) ([]byte, error) {
 		return nil, fmt.Errorf("cluster-secret-file: %w", inDir(err))
 	}
 	if b = bytes.TrimSpace(b); len(config.SecretIn(b)) == 0 {
-		return nil, fmt.Errorf("cluster-secret-file: %s is empty, or has only comments", name)
+		return nil, fmt.Errorf("cluster-secret-file: %s is empty or contains only comments; "+
+			"write the same random secret to this file on every node", name)
 	}
 	return b, nil
 }

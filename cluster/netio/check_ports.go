@@ -88,20 +88,20 @@ func (c *portCheck) open(setting string, e config.Endpoint) error {
 	_ = l.Close()
 	at, err := netip.ParseAddrPort(net.JoinHostPort(l.Addr().(*net.TCPAddr).IP.String(), port))
 	if err != nil {
-		return fmt.Errorf("%s: %s is no port: choose another one", setting, port)
+		return fmt.Errorf("%s: %s is not a valid port: choose another one", setting, port)
 	}
 	for _, o := range c.opened {
 		if overlap(o.at, at) {
-			return fmt.Errorf("%s: %s uses %s already: choose another port or address", setting, o.setting, o.at)
+			return fmt.Errorf("%s: %s already uses %s: choose another port or address", setting, o.setting, o.at)
 		}
 	}
 	c.opened = append(c.opened, opening{setting, at})
 	switch err := probe(e.Network, at); {
 	case errors.Is(err, errAddressInUse) && !e.Optional:
-		const inUse = "%s: %s is in use, so a start fails unless the program that has it stops first"
+		const inUse = "%s: %s is in use; stop the program that is listening there before you start this server"
 		c.cfg.Warnings = append(c.cfg.Warnings, fmt.Sprintf(inUse, setting, at))
 	case errors.Is(err, fs.ErrPermission):
-		return fmt.Errorf("%s: this user may not listen on %s: choose a port above 1023", setting, at)
+		return fmt.Errorf("%s: this user is not allowed to listen on %s: choose a port above 1023", setting, at)
 	}
 	return nil
 }
@@ -130,10 +130,10 @@ func probe(network string, at netip.AddrPort) (result error) {
 func checkSocket(cfg *config.Config) error {
 	path, limit := outbound.FileAddress(cfg.UnixSocket), len(syscall.RawSockaddrUnix{}.Path)
 	if len(path) >= limit {
-		return fmt.Errorf("the path is too long: want fewer than %d bytes", limit)
+		return fmt.Errorf("the path is too long: it must be shorter than %d bytes", limit)
 	}
 	if info, err := os.Lstat(path); err == nil && info.Mode().Type() != fs.ModeSocket {
-		return fmt.Errorf("%s exists, and is no socket: move it away, or choose another path", path)
+		return fmt.Errorf("%s exists and is not a socket: move it away, or choose another path", path)
 	}
 	beside := filepath.Join(filepath.Dir(path), "~"+rand.Text())
 	l, err := open(config.Endpoint{Network: "unix", Address: beside[:min(len(beside), limit-1)]}, cfg, nil)

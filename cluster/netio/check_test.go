@@ -39,7 +39,7 @@ func TestCheckFindsAllFaultsAtOnce(t *testing.T) {
 	assert.Len(t, left, 1, "Check must leave no files")
 
 	_, faults = check("--tls-key-file", empty, "--cluster-secret-file", empty, "--logfile", "none/log", "--bind", "192.0.2.1", "--maxmemory", "1000mb")
-	for _, want := range []string{"tls-cert-file: ", "cluster-secret-file: ", "logfile: ", "bind: ", "maxmemory: the server needs up to 1275 MB, and the container or machine has 1024 MB"} {
+	for _, want := range []string{"tls-cert-file: ", "cluster-secret-file: ", "logfile: ", "bind: ", "maxmemory: the server needs up to 1275 MB, but the container or machine has only 1024 MB"} {
 		assert.Contains(t, faults, want)
 	}
 	warnings, faults = check("--maxmemory", "880mb")
@@ -56,5 +56,5 @@ func TestCheckFindsACertificateThatHasEnded(t *testing.T) {
 	require.NoError(t, err)
 	assert.NoError(t, checkKeys(cfg, time.Now()))
 	assert.ErrorContains(t, checkKeys(cfg, time.Now().AddDate(100, 0, 0)), "the certificate expired on ")
-	assert.ErrorContains(t, checkKeys(cfg, time.Now().AddDate(-100, 0, 0)), "the certificate begins on ")
+	assert.ErrorContains(t, checkKeys(cfg, time.Now().AddDate(-100, 0, 0)), "the certificate is not valid until ")
 }

@@ -55,9 +55,10 @@ func refused(e config.Endpoint, err error) error {
 	case errors.Is(err, ErrTLSFiles):
 		return err
 	case errors.Is(err, errAddressInUse) && e.Network != "unix":
-		return fmt.Errorf("another program uses %s: stop it, or choose another port (%w)", e.Address, errAddressInUse)
+		return fmt.Errorf("another program is listening on %s: stop it, or choose another port (%w)", e.Address,
+			errAddressInUse)
 	case errors.Is(err, errNoSuchAddress):
-		return fmt.Errorf("this machine does not have the address %s", e.Address)
+		return fmt.Errorf("this machine does not have the address %s; use one of its own addresses", e.Address)
 	}
 	return fmt.Errorf("listen on %s: %w", e.Address, err)
 }

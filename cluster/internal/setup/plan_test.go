@@ -235,8 +235,8 @@ func TestWrongFlagsAreRefused(t *testing.T) {
 		"--tls-names lb:6379":                     "without ports",
 		"--tls-names":                             "without ports",
 		"--requirepass=":                          "the password is empty",
-		"--sentinel-port 26379":                   "want the setting replicated",
-		"--origin a:* http://db/$1 write behind":  "needs a log",
+		"--sentinel-port 26379":                   "add replicated",
+		"--origin a:* http://db/$1 write behind":  "requires a write-ahead log",
 	} {
 		_, err := newWorld(t).plan(flags)
 		assert.ErrorContains(t, err, want, flags)

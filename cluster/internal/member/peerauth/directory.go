@@ -36,15 +36,15 @@ func (d *Directory) CheckPort(cfg *config.Config, users *acl.Users) (warnings []
 	switch {
 	case !guarded || cfg.ClusterSecretFile != "":
 	case d.Member && !d.Demands.Has(keyText):
-		warnings = append(warnings, fmt.Sprintf("the cluster port is open: anybody who reaches it can join without "+
+		warnings = append(warnings, fmt.Sprintf("the cluster port is open: anyone who can reach it can join without "+
 			"the password. Upgrade all nodes and send CLUSTER LEVEL %d, or give all nodes a cluster-secret-file",
 			topology.DoorLevel))
 	case len(passwords) == 0:
 		warnings = append(warnings, "no node can join, because no user with a password may run ACL SETUSER: "+
 			"give all nodes a cluster-secret-file")
 	case !d.Member:
-		warnings = append(warnings, "without cluster-secret-file, nodes prove the password to each other; "+
-			"the cluster port is open as long as the cluster has nodes of an older release")
+		warnings = append(warnings, "without cluster-secret-file, nodes authenticate each other with the password; "+
+			"the cluster port stays open as long as any node runs an older release")
 	}
 	if cfg.TLSCluster && d.Member && !d.Demands.Has(tlsText) {
 		warnings = append(warnings, "the cluster port accepts connections without TLS until all nodes accept TLS")
@@ -69,12 +69,13 @@ func (d *Directory) CheckPassword(cfg *config.Config, users *acl.Users) (warning
 	enabled := slices.Contains(users.Default().Flags(), "on")
 	if cfg.RequirePass != "" && enabled && users.Authenticate(acl.Default, []byte(cfg.RequirePass)) == nil {
 		warnings = append(warnings, "requirepass has no effect, because the user default has passwords of its own: "+
-			"to use requirepass, send ACL SETUSER default resetpass >password, and store the users")
+			"to use requirepass, send ACL SETUSER default resetpass >password, and save the users")
 	}
 	_, guarded := users.Admins()
 	if d.HadPassword && !guarded && !d.Users.Has(acl.Default) {
-		return warnings, fmt.Errorf("this member has had a password, and without one it would open its whole cluster "+
-			"to any client: start it with its requirepass, aclfile or users. To remove the password on purpose, "+
+		return warnings, fmt.Errorf("this member has had a password, and without one it would open the whole "+
+			"cluster to any client: start it with its requirepass, aclfile or users. To remove the password on "+
+			"purpose, "+
 			`send CONFIG SET requirepass "" to the running node first, or delete the file %s in %s`,
 			datadir.HadPassword, cfg.Dir)
 	}

@@ -159,7 +159,7 @@ func TestAnUnfitLogEndsTheStart(t *testing.T) {
 		require.Error(t, err, "%s", out)
 		return string(out)
 	}
-	assert.Contains(t, said("--appendonly", "no"), "start it with --appendonly yes")
-	assert.Regexp(t, "dump that you have copied here, move .* away, and run no SAVE", said("--appendonly", "no"))
-	assert.Contains(t, said("--cluster"), "run SAVE there")
+	assert.Contains(t, said("--appendonly", "no"), "start with --appendonly yes")
+	assert.Regexp(t, "RDB file that you copied here, move .* away; do not run SAVE", said("--appendonly", "no"))
+	assert.Contains(t, said("--cluster"), "run SAVE, stop the server")
 }

@@ -45,7 +45,7 @@ func TestCopiesOfRunningNodesExit(t *testing.T) { // cluster:I19
 		p.Signal(syscall.SIGCONT)
 		require.NoError(t, err)
 	}
-	for _, reason := range []string{"which still runs at", "an earlier start has found another process"} {
+	for _, reason := range []string{"which still runs at", "an earlier startup found node"} {
 		for i := range copies.procs {
 			copies.start(i, "--replicated", "--join", strings.Join(copies.addresses, ","))
 		}

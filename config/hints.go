@@ -1,0 +1,120 @@
+package config
+
+import (
+	"errors"
+	"io/fs"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// The hints in this file only add advice to an error. They never decide whether a value is accepted.
+
+const fileComesFirst = "pass the configuration file as the first argument, as in: duva /etc/duva/duva.conf"
+
+// familiarFlags maps the flags of other programs to those of Duva. See also otherWords.
+var familiarFlags = map[string]string{
+	"p": "port", "a": "requirepass", "m": "maxmemory", "memory": "maxmemory", "data": "dir", "data-dir": "dir",
+	"datadir": "dir", "listen": "bind", "address": "bind", "peers": "join", "password-file": passwordFile,
+	"eviction": "maxmemory-policy", "eviction-policy": "maxmemory-policy", "compress": "compression",
+}
+
+// flagHint says what to use instead of an unknown flag. name has no leading dashes.
+func flagHint(name string) string {
+	name = canonical(name)
+	if slices.Contains([]string{"c", "f", "conf", "config", "config-file", "file"}, name) {
+		return fileComesFirst
+	}
+	meant := nearest(name)
+	for _, flag := range plainFlags {
+		if distance(name, flag.name) < min(3, len(flag.name)-2, distance(name, meant)) {
+			meant = flag.name
+		}
+	}
+	for _, known := range []map[string]string{otherWords, familiarFlags} {
+		if known[name] != "" {
+			meant = known[name]
+		}
+	}
+	if meant == "" || len(name) < 3 && familiarFlags[name] == "" { // any short word is close to hz or hf
+		return "run duva --help to list all flags"
+	}
+	return "did you mean --" + meant + "?"
+}
+
+// strayProblem explains an argument that is neither a flag nor the value of one.
+func strayProblem(arg string) string {
+	if name, dashed := strings.CutPrefix(arg, "-"); dashed && strings.Trim(name, "-") != "" {
+		return "flags begin with two dashes; " + flagHint(leadingName(name))
+	}
+	return "expected a flag such as --port 7000; only the first argument can be a configuration file"
+}
+
+// fileProblem explains why a configuration file cannot be read. Duva has no subcommands, so it takes the word in
+// "duva help" for the name of a file.
+func fileProblem(name, source string, err error) string {
+	if withName, ok := errors.AsType[*fs.PathError](err); ok {
+		err = withName.Err
+	}
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		return "permission denied; run Duva as a user that can read the file"
+	case !errors.Is(err, fs.ErrNotExist):
+		return "it cannot be read: " + err.Error()
+	case source != "command line" || strings.ContainsAny(name, `./\`):
+		return "it does not exist; check the path"
+	}
+	for _, flag := range plainFlags {
+		if strings.EqualFold(name, flag.name) {
+			return "it does not exist; did you mean duva --" + flag.name + "?"
+		}
+	}
+	return "it does not exist. The first argument is a configuration file, not a subcommand: run duva without it " +
+		"to start a server, duva --do COMMAND to send a command, or duva -h for help"
+}
+
+// valueHint returns advice on a wrong value, or "". It repeats no part of a value that may be a secret.
+func (s *Setting) valueHint(value string) string {
+	words := strings.Fields(value)
+	switch {
+	case strings.Contains(value, " #"):
+		return "put the comment on a line of its own"
+	case s.Kind == Secret || len(words) == 0:
+	case len(words) > 1 && strings.HasSuffix(value, ".conf"):
+		return fileComesFirst
+	case s.Name == "ttl":
+		return ttlMeaning
+	case s.Kind == Memory || s.Kind == Part || s.Kind == Share:
+		if size := meantSize(value); size != "" && size != value {
+			if _, err := s.parse([]string{size}); err == nil {
+				return "did you mean " + size + "?"
+			}
+		}
+	}
+	if len(words) > 1 && slices.Contains([]Kind{Secret, Text, Path, Label}, s.Kind) {
+		return "put a value that contains spaces in quotes"
+	}
+	return ""
+}
+
+// looseSize matches the sizes that other programs accept, such as 1.5gb, 1GiB, 512Mi and 2 GB.
+var looseSize = regexp.MustCompile(`^(\d*\.?\d+) ?([kmgt])i?b?$`)
+
+// meantSize returns such a size as Duva spells it, or "".
+func meantSize(text string) string {
+	parts := looseSize.FindStringSubmatch(strings.ToLower(text))
+	if parts == nil {
+		return ""
+	}
+	number, _ := strconv.ParseFloat(parts[1], 64) // the pattern has checked it
+	bytes := math.Ldexp(number, 10*(1+strings.Index("kmgt", parts[2])))
+	if bytes >= math.MaxInt64 {
+		return ""
+	}
+	if mb := float64(units["mb"]); bytes >= 100*mb {
+		bytes = math.Round(bytes/mb) * mb
+	}
+	return memoryText(int64(bytes))
+}

@@ -1,0 +1,76 @@
+package config
+
+import (
+	"io/fs"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestCommonMistakesGetAHint(t *testing.T) {
+	for _, tt := range []struct{ line, want string }{
+		{"--password s3cret", `invalid argument "--password": unknown flag; did you mean --requirepass?`},
+		{"--config duva.conf", fileComesFirst},
+		{"-c duva.conf", fileComesFirst},
+		{"--port 7000 duva.conf", fileComesFirst},
+		{"-p 7000", "flags begin with two dashes; did you mean --port?"},
+		{"-port 7000", "did you mean --port?"},
+		{"--tls", "did you mean --tls-port?"},
+		{"--chek", "did you mean --check?"},
+		{"--xy", "run duva --help"},
+		{"help", "did you mean duva --help?"},
+		{"version", "did you mean duva --version?"},
+		{"start", "not a subcommand"},
+		{"duva.conf", "it does not exist; check the path"},
+		{"--maxmemory 1GiB", "did you mean 1gb?"},
+		{"--maxmemory 1.5gb", "did you mean 1536mb?"},
+		{"--maxmemory 0.3G", "did you mean 307mb?"},
+		{"--maxmemory 512Mi", "did you mean 512mb?"},
+		{"--maxmemory 2 GB", "did you mean 2gb?"},
+		{"--maxmemory 1tb", "did you mean 1024gb?"},
+		{"--requirepass s3cret words", "in quotes"},
+		{"--ttl 60", "does not expire keys"},
+		{"--ttl 24h", "does not expire keys"},
+	} {
+		_, err := Load(strings.Fields(tt.line), nil, func(string) ([]byte, error) { return nil, fs.ErrNotExist })
+		require.ErrorContains(t, err, tt.want, tt.line)
+		assert.NotContains(t, err.Error(), "s3cret", tt.line)
+	}
+}
+
+// The replies of CONFIG SET keep their terse form, which begins with "want".
+func TestStartupRewordsTheProblemsOfConfigSet(t *testing.T) {
+	for _, line := range []string{
+		"--requirepass " + strings.Repeat("x", maxPassword+1),
+		"--cluster --port 60000 --tls-cluster",
+		"--http-port 6379 --http-tls --tls-port 6379",
+		"--http-port 1 --http-tls",
+		"--replicated --sentinel-port 6379 --sentinel-master-name=",
+		"--spread-keys a* --redirect moved",
+		"--replicated --shards 2",
+		"--sentinel-port 1",
+		"--spread-keys a",
+		"--spread-keys {a}*",
+		"--spread-keys \x01*",
+		"--spread-keys " + strings.Repeat("x", maxSpreadBytes+1),
+		"--cluster --storage memory --appendonly yes --save 1 1 --maxdisk 1gb",
+		"--backup-to ftp://a.rdb --s3-region ?",
+	} {
+		all := faults(t, strings.Fields(line), nil, nil)
+		assert.Contains(t, join(all, "\n", func(f Fault) string { return f.Problem }), "want ", line)
+		assert.NotContains(t, all.Error(), "want ", line)
+	}
+}
+
+func TestOnlyChangedRedisSettingsGetAWarning(t *testing.T) {
+	const valkey = "pidfile /var/run/valkey_6379.pid\nlazyfree-lazy-expire yes\nreplica-lazy-flush yes\n" +
+		"locale-collate \"\"\nrdb-version-check strict\n"
+	c, err := Load([]string{"f"}, nil, disk(map[string]string{"f": valkey}))
+	require.NoError(t, err)
+	assert.Empty(t, c.Warnings)
+	assert.Equal(t, []string{"ignoring settings that apply only to Redis: pidfile replica-priority hash-seed"},
+		load(t, "--pidfile", "/run/my.pid", "--replica-priority", "0", "--hash-seed", "x", "--repl-timeout",
+			"60").Warnings)
+}
