@@ -91,7 +91,11 @@ func BenchmarkCost(b *testing.B) {
 	}
 	b.Run("alone/memory", func(b *testing.B) {
 		ours, theirs := deployDuva(b, "alone", nil), deployRedis(b, "alone", nil)
-		for _, w := range []workload{writeLoads[0], readLoads[2], {"set-16KB", 50, 1, 10, 16 << 10}} {
+		for _, d := range []*deployment{ours, theirs} {
+			d.run(workload{"fill", 50, 16, 10, 64}, 3*time.Second)
+		}
+		writes := []workload{writeLoads[0], writeLoads[2], {"set-16KB", 50, 1, 10, 16 << 10}}
+		for _, w := range slices.Concat(readLoads, writes) {
 			b.Run(w.name, func(b *testing.B) { compareCosts(b, w, ours, theirs) })
 		}
 	})
@@ -132,10 +136,11 @@ func compareCosts(b *testing.B, w workload, ours, theirs *deployment) {
 	b.ReportMetric(median(0, micros)/median(1, micros), "cpu/redis")
 	b.ReportMetric(median(0, rate)/median(1, rate), "rate/redis")
 	b.ReportMetric(median(0, rate), "req/s")
+	b.ReportMetric(median(1, rate), "redis-req/s")
 	if w.writes%10 == 0 {
 		requests := int(median(0, rate) * costTime.Seconds())
-		b.ReportMetric(ours.p99(w, requests), "p99-ms")
-		b.ReportMetric(theirs.p99(w, requests), "redis-p99-ms")
+		ours.reportLatency(b, "", w, requests)
+		theirs.reportLatency(b, "redis-", w, requests)
 	}
 	if slices.Contains(ours.settings, "--fsync") {
 		b.ReportMetric(median(0, disk)/median(1, disk), "disk/redis")
@@ -310,14 +315,24 @@ func (d *deployment) clients(w workload, requests int) []*exec.Cmd {
 	return programs
 }
 
-// p99 returns that percentile of the latency in milliseconds. redis-benchmark reports it only for a complete run.
-func (d *deployment) p99(w workload, requests int) float64 {
-	out, err := d.clients(w, requests)[0].Output()
-	require.NoError(d.t, err)
-	columns := strings.Split(string(out), `","`)
-	millis, err := strconv.ParseFloat(columns[len(columns)-2], 64)
-	require.NoError(d.t, err, "%s", out)
-	return millis
+// reportLatency reports the median and the p99 latency, each as the median of three runs. redis-benchmark prints them
+// only for a complete run.
+func (d *deployment) reportLatency(b *testing.B, prefix string, w workload, requests int) {
+	fromEnd := map[string]int{"p50-ms": 4, "p99-ms": 2} // the columns of its CSV
+	runs := map[string][]float64{}
+	for range 3 {
+		out, err := d.clients(w, requests)[0].Output()
+		require.NoError(b, err)
+		columns := strings.Split(string(out), `","`)
+		for unit, column := range fromEnd {
+			millis, err := strconv.ParseFloat(columns[len(columns)-column], 64)
+			require.NoError(b, err, "%s", out)
+			runs[unit] = append(runs[unit], millis)
+		}
+	}
+	for unit, millis := range runs {
+		b.ReportMetric(slices.Sorted(slices.Values(millis))[1], prefix+unit)
+	}
 }
 
 // served returns the number of commands that clients have sent to the servers.
