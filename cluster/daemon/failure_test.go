@@ -43,5 +43,9 @@ func TestAFailedStartupPrintsItsReasonOnce(t *testing.T) {
 		run(args, nil, file, &stderr)
 		assert.Contains(t, stderr.String(), tt.want, "standard output is redirected to a file")
 		require.NoError(t, file.Close())
+
+		stderr.Reset()
+		run(args, nil, &stdout, &stderr)
+		assert.Contains(t, stderr.String(), tt.want, "another program reads standard output")
 	}
 }

@@ -34,14 +34,13 @@ func openLog(cfg *config.Config, level *slog.LevelVar, stdout io.Writer) (*logs.
 }
 
 // failureReporter returns a function that prints the first reason why the server must exit on standard error. It
-// prints nothing if the user sees the log anyway, so that the reason does not appear twice.
+// prints nothing if the log goes to the same place, so that the reason does not appear twice.
 func failureReporter(cfg *config.Config, stdout, stderr io.Writer) func(error) {
 	log := fileBehind(stdout)
 	if cfg.LogFile != "" {
 		log, _ = os.Stat(cfg.LogFile)
 	}
-	streamed := cfg.LogFile == "" && (log == nil || log.Mode()&(fs.ModeNamedPipe|fs.ModeSocket) != 0)
-	if streamed || os.SameFile(log, fileBehind(stderr)) {
+	if cfg.LogFile == "" && stdout == stderr || os.SameFile(log, fileBehind(stderr)) {
 		return func(error) {}
 	}
 	var once sync.Once
