@@ -3,6 +3,9 @@
 // A span is the time that the charts cover. A slot is the number of a second or of a minute since 1970.
 const spans = {SECONDS: {title: '15 min', step: 1000, kept: 900}, MINUTES: {title: '24 h', step: 60000, kept: 1440}};
 const causes = ['disk', 'majority', 'leader', 'origin', 'other'], timeOf = cause => `request_${cause}_usec`;
+const waits = {disk: ['disk wait'], majority: ['quorum wait', 'Quorum wait is the wait for a majority of replicas.'],
+  leader: ['leader wait', 'Leader wait is the wait for the leader to answer a forwarded request.'], origin: ['origin wait', 'Origin wait is the wait for the backing database or service.']};
+const causeName = cause => waits[cause]?.[0] ?? cause;
 const recorded = ['requests', 'request_p50_usec', 'request_p99_usec', 'request_longest_usec', ...causes.map(timeOf), 'errors', 'hits', 'misses', 'memory_bytes', 'keys', 'clients', 'blocked_clients'];
 const formerly = {requests: 'calls', request_p50_usec: 'p50_usec', request_p99_usec: 'p99_usec', request_longest_usec: 'longest_usec'}; // for nodes of release 0.5.0
 let span = 'SECONDS';
@@ -152,7 +155,9 @@ function drawCauses(slots, requests) {
     top = floor.map((v, i) => v + mean(c, i));
     return {name: 'for-' + causes[c], values: top, floor};
   });
-  $('shares').replaceChildren(...seen.map(c => el('em', {className: 'for-' + causes[c]}, `${causes[c]} ${Math.round(100 * sums[c] / whole)} %`)));
+  $('shares').replaceChildren(...seen.map(c => el('em', {className: 'for-' + causes[c]}, `${causeName(causes[c])} ${Math.round(100 * sums[c] / whole)}%`)));
+  const explained = seen.flatMap(c => waits[causes[c]]?.[1] ?? []);
+  $('waits').textContent = (explained.length ? ['Percentages are shares of request time.', ...explained] : []).join(' ');
   chart($('causes'), slots, {...linearScale(Math.max(0, ...top)), label: v => v ? micros(v).replace('.0', '') : '0'}, layers, i => top[i] ? micros(top[i]) : 'no requests');
 }
 $('span').append(...Object.entries(spans).map(([value, {title}]) => el('button', {value, onclick: () => { span = value; traffic(); }}, title)));

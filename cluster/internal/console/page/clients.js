@@ -6,7 +6,7 @@ const columns = [['addr', 'Address'], ['name', 'Name'], ['user', 'User'], ['node
 async function clients() {
   const lists = await all(async n => {
     const [reply, own] = await ask([['CLIENT', 'LIST'], ['CLIENT', 'ID']], where(n));
-    if (reply.error || reply.cut) return reply.error ?? `The list of clients is too long: ${bytes(reply.cut)}`;
+    if (reply.error || reply.cut) return reply.error ?? `The client list is too large to display: ${bytes(reply.cut)}`;
     const list = reply.trim().split('\n').map(l => ({...fields(l.replace('user=(superuser)', 'user=another\xa0node').split(' '), '='), node: n.name, n})), self = list.find(c => c.id === String(own));
     return list.filter(c => c.laddr !== self?.laddr); // without the requests of this page
   });
@@ -22,7 +22,7 @@ function crowd() {
   const list = people.filter(c => columns.some(([f]) => c[f]?.toLowerCase().includes(wanted)));
   list.sort((a, b) => (number ? a[order.by] - b[order.by] : (a[order.by] ?? '') < (b[order.by] ?? '') ? -1 : 1) * (order.down ? -1 : 1));
   const shown = columns.filter(([f]) => f !== 'node' || nodes.length > 1);
-  $('count').textContent = `${plural(people.length, 'client')}${wanted ? `, ${list.length} with “${$('filter').value}”` : ''}${list.length > 200 ? '; the first 200 are shown' : ''}`;
+  $('count').textContent = `${plural(people.length, 'client')}${wanted ? `, ${list.length} matching “${$('filter').value}”` : ''}${list.length > 200 ? '; the first 200 are shown' : ''}`;
   const head = shown.map(([f, title, number]) => el('th', {className: number ? 'n' : '', ariaSort: order.by === f ? order.down ? 'descending' : 'ascending' : 'none'},
     el('button', {onclick: () => { order = {by: f, down: order.by === f ? !order.down : !!number}; crowd(); }}, title + (order.by === f ? order.down ? ' ↓' : ' ↑' : ''))));
   $('people').replaceChildren(el('tr', {}, ...head, el('th')), ...list.slice(0, 200).map(c => el('tr', {}, ...shown.map(([f, , number]) => el('td', {className: number ? 'n' : '', title: text(c[f])}, number ? number(Number(c[f])) : text(c[f] || '–'))),
@@ -31,7 +31,7 @@ function crowd() {
 $('filter').oninput = crowd;
 
 async function kill(c) {
-  if (!await unlock() || !await confirmed('Disconnect this client?', `${c.addr}${c.name ? ` (${c.name})` : ''}. Most clients connect again by themselves.`, 'Disconnect')) return;
+  if (!await unlock() || !await confirmed('Disconnect this client?', `${c.addr}${c.name ? ` (${c.name})` : ''}. Most clients reconnect automatically.`, 'Disconnect')) return;
   const [reply] = await ask([['CLIENT', 'KILL', 'ID', c.id]], where(c.n));
   if (reply?.error) say('critical', reply.error);
   await clients();

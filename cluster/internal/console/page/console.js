@@ -23,7 +23,7 @@ function rows(table, list, empty) {
 /* Numbers and texts */
 
 const scaled = (n, unit, names) => { let i = 0; for (; n >= unit && i < names.length - 1; i++) n /= unit; return (i && n < 9.95 ? n.toFixed(1) : Math.round(n)) + names[i]; };
-const short = n => scaled(n, 1000, ['', ' k', ' M', ' G']);
+const short = n => scaled(n, 1000, ['', 'k', 'M', 'G']);
 const bytes = n => scaled(n, 1024, [' B', ' KB', ' MB', ' GB', ' TB']);
 const micros = n => n < 1 ? '< 1 µs' : scaled(n, 1000, [' µs', ' ms', ' s']);
 const clock = ms => new Date(ms).toTimeString().slice(0, 8);
@@ -71,7 +71,7 @@ const clipped = (value, most, lines) => value.length <= most ? readable(value, l
 function text(v, lines) {
   if (v === null || v === undefined) return '(nil)';
   if (v.bytes !== undefined) return readable(raw(v), lines);
-  if (v.cut !== undefined) return `(${bytes(v.cut)}, too long to be shown)`;
+  if (v.cut !== undefined) return `(${bytes(v.cut)}, too large to display)`;
   return v.error ?? visible(String(v), lines);
 }
 
@@ -122,9 +122,10 @@ function showRights(user, state) {
   const open = Number(state) > 0, lock = $('lock');
   lock.hidden = false;
   lock.disabled = state === 'never';
-  lock.className = open ? 'open' : '';
-  lock.textContent = open ? `Changes allowed, ${Math.ceil(state / 60)} min` : 'Read only';
-  lock.title = open ? 'Make the page read-only again' : state === 'never' ? 'The setting http-console allows no changes' : 'The server refuses commands that change something, until you allow them';
+  lock.ariaChecked = String(!open);
+  document.body.classList.toggle('locked', !open);
+  $('unlocked').textContent = open ? `off for ${Math.ceil(state / 60)} min` : '';
+  lock.title = open ? 'Turn read-only mode back on' : state === 'never' ? 'Changes are disabled by the http-console setting' : 'Turn off read-only mode to allow changes';
 }
 
 // confirmed asks a question and returns whether the answer is yes. If there is a word, the user must type it.
@@ -149,7 +150,7 @@ function confirmed(title, words, action, word) {
 // unlock returns whether changes are allowed, and asks the user if they are not yet. note is about the command that waits.
 async function unlock(note = '') {
   if (Number(changes) > 0) return true;
-  if (!await confirmed('Allow changes?', `For 10 minutes the server runs commands that write or configure, with your rights. Then the page is read-only again. ${note}`.trim(), 'Allow changes')) return false;
+  if (!await confirmed('Allow changes?', `For the next 10 minutes, you can change data and settings, within your permissions. The console then becomes read-only again. ${note}`.trim(), 'Allow changes')) return false;
   await post('unlock');
   await run([]);
   return true;
@@ -164,7 +165,7 @@ function guarded(f) {
       await f(...args);
     } catch (e) {
       if (e.status === 401) return login();
-      say('critical', e.status ? e.message : `${location.host} does not answer. Trying again.`);
+      say('critical', e.status ? e.message : `${location.host} is not responding. Retrying.`);
       if (!e.status && !(e instanceof TypeError)) throw e;
     }
   };
@@ -190,7 +191,7 @@ $('enter').onsubmit = async e => {
     password.value = '';
     show();
   } catch (error) {
-    $('refusal').textContent = error.status === 401 ? 'The name or the password is wrong.' : error.status ? error.message : 'The server does not answer.';
+    $('refusal').textContent = error.status === 401 ? 'Wrong user name or password.' : error.status ? error.message : 'The server is not responding.';
     password.select();
   }
 };

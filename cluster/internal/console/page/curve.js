@@ -23,18 +23,18 @@ function memoryCurve() {
   const parts = [];
   for (let rate = high; rate >= low; rate -= step) {
     parts.push(shape('path', {class: 'grid', d: `M${left},${Math.round(y(rate)) + .5}H${right}`}),
-      shape('text', {class: 'y', x: left - 6, y: y(rate) + 4}, rate + ' %'));
+      shape('text', {class: 'y', x: left - 6, y: y(rate) + 4}, rate + '%'));
   }
   for (const size of [.25, .5, 1, 2, 4].map(factor => factor * present)) {
     parts.push(shape('text', {class: 'x', x: x(size), y: height - 3}, bytes(size)));
   }
   svg.replaceChildren(...parts,
     shape('path', {class: 'at', d: `M${x(present)},${top}V${bottom}`}),
-    shape('text', {class: 'x', x: x(present), y: top - 5}, 'today'),
-    shape('path', {class: 'p99', d: trace(points.map(p => p.rate), i => x(points[i].size), y)}));
+    shape('text', {class: 'x', x: x(present), y: top - 5}, 'current'),
+    shape('path', {d: trace(points.map(p => p.rate), i => x(points[i].size), y)}));
 
-  $('curve').querySelector('span').textContent = 'Estimated hit rate' + (nodes.length > 1 ? ` at ${node.name}` : '');
-  const describe = p => { note.textContent = `${p.rate.toFixed(1)} % with ${bytes(p.size)}`; };
+  $('curve').querySelector('span').textContent = 'Estimated hit rate' + (nodes.length > 1 ? ` on ${node.name}` : '');
+  const describe = p => { note.textContent = `${p.rate.toFixed(1)}% with ${bytes(p.size)}`; };
   svg.onpointermove = e => describe(nearest(p => Math.abs(x(p.size) - (e.clientX - svg.getBoundingClientRect().left))));
   svg.onpointerleave = () => describe(today);
   if (!svg.matches(':hover')) describe(today);

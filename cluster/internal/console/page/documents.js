@@ -17,7 +17,7 @@ async function showDocument(i, trail) {
   Object.assign(i, {trail, value: fits ? found : null, next: members?.more ? {path, from: from + pageRows} : null});
   const go = to => guarded(() => showDocument(i, to));
   if (fits) $('value').replaceChildren(el('pre', {}, ...jsonView(jsonTokens(found).slice(1, -1)))); // the reply is the list of all matches
-  else if (!members) showInstead(found === null ? 'This key does not exist.' : found.error ?? 'This value is too long for this page. Use redis-cli.');
+  else if (!members) showInstead(found === null ? 'This key does not exist.' : found.error ?? 'This value is too large for the console. Use redis-cli.');
   else $('value').replaceChildren(el('table', {className: 'of-json'}, el('tr', {}, el('th', {}, 'Member'), el('th', {}, 'Type'), el('th')),
     ...members.list.map(m => el('tr', {}, el('td', {}, visible(m.name.slice(0, cellBytes))), el('td', {}, text(m.type)),
       el('td', {}, el('button', {ariaLabel: `Open ${m.name.slice(0, 60)}`, onclick: go([...trail, {path: m.path, from: 0}])}, 'Open'))))));
@@ -52,7 +52,7 @@ function editDocument(i) {
     try {
       JSON.parse(words);
     } catch (e) {
-      throw new Objection(`This is no valid JSON: ${e.message}`);
+      throw new Objection(`This is not valid JSON: ${e.message}`);
     }
     return {expect: [[['JSON.GET', key, path], old]], commands: [['JSON.SET', key, path, words, 'XX']]};
   });
@@ -65,9 +65,9 @@ async function showFilter(i) {
   if (!info.map) return showInstead(text(info));
   const figure = (name, n) => n === null ? 'none' : name === 'Size' ? bytes(n) : n.toLocaleString('en');
   $('value').replaceChildren(factTable(['Figure', 'Value'], info.map.map(([name, n]) => [name, figure(name, n)])),
-    question('A filter cannot list its items. Test one', 'Test', '', async words => {
+    question('A Bloom filter cannot list its items, but you can test for one', 'Test', '', async words => {
       const [found] = await ask([['BF.EXISTS', wire(i.key), words]], {db: i.db});
-      return [el('p', {}, found.error ?? (found ? 'This item was probably added.' : 'This item was certainly not added.'))];
+      return [el('p', {}, found.error ?? (found ? 'This item was probably added.' : 'This item was definitely not added.'))];
     }));
   $('form').hidden = $('pages').hidden = true;
   $('change').hidden = false;
@@ -75,7 +75,7 @@ async function showFilter(i) {
 }
 
 function addToFilter(i) {
-  return edited(i, 'Add an item', [bytesInput('Item', '', 3)], value => ({commands: [['BF.ADD', wire(i.key), wire(value)]]}), 'An item cannot be removed again.');
+  return edited(i, 'Add an item', [bytesInput('Item', '', 3)], value => ({commands: [['BF.ADD', wire(i.key), wire(value)]]}), 'Items cannot be removed from a Bloom filter.');
 }
 
 const factTable = (columns, rows) => el('table', {className: 'of-facts'}, el('tr', {}, ...columns.map(c => el('th', {}, c))),

@@ -4,14 +4,14 @@
 // Objection is an error that the user can mend.
 class Objection extends Error {}
 
-const changedMeanwhile = 'Nothing was changed, because another client has changed this value since the page read it. Reload it first.';
+const changedMeanwhile = 'Nothing was changed, because another client modified this value after it was loaded. Reload it first.';
 
 // carryOut runs a plan, and returns false if the user has left the page locked.
 async function carryOut(i, plan) {
-  const otherType = i.type === 'none' ? 'Nothing was changed, because a key with this name exists already.' : 'Nothing was changed, because the key has expired, or another client has deleted it.';
+  const otherType = i.type === 'none' ? 'Nothing was changed, because a key with this name already exists.' : 'Nothing was changed, because the key expired or was deleted by another client.';
   const key = wire(i.key), checks = [[['TYPE', key], i.type, otherType], ...plan.expect ?? []];
   const {path = 'edit', body = {db: i.db, key, expect: checks.map(([command, reply]) => ({command, reply})), commands: plan.commands}} = plan;
-  if (raw(JSON.stringify(body)).length > 1 << 20) throw new Objection('The value is too long for this page. Use redis-cli.');
+  if (raw(JSON.stringify(body)).length > 1 << 20) throw new Objection('The value is too large for the console. Use redis-cli.');
   const outcome = await (await post(path, body)).json();
   if (outcome.error?.startsWith('LOCKED') && changes === 'locked') return await unlock() && carryOut(i, plan);
   if (outcome.error || outcome.unmet !== undefined) throw new Objection(outcome.error ?? checks[outcome.unmet][2] ?? changedMeanwhile);
@@ -38,7 +38,7 @@ function unescaped(words) {
   return raw(words).replace(/\\(x[0-9a-fA-F]{2}|u[0-9a-fA-F]{4}|.?)/gs, (all, code) => {
     if (code.length > 1) return (code[0] === 'u' ? raw : String)(String.fromCharCode(parseInt(code.slice(1), 16)));
     const c = {'\\': '\\', n: '\n', r: '\r', t: '\t'}[code];
-    if (!c) throw new Objection(`${readable(all)} is no escape. Write \\\\ for a backslash, and \\xff for a byte.`);
+    if (!c) throw new Objection(`${readable(all)} is not a valid escape sequence. Use \\\\ for a backslash, and \\xff for a byte.`);
     return c;
   });
 }
@@ -54,7 +54,7 @@ function bytesInput(title, value = '', rows = 8) {
   escapes.onchange = () => {
     try {
       const now = bytesIn(!escapes.checked);
-      if (!escapes.checked && !isPlain(now)) throw new Objection('This value has bytes that only escapes can show.');
+      if (!escapes.checked && !isPlain(now)) throw new Objection('This value contains bytes that can only be shown as escape sequences.');
       area.value = escapes.checked ? escaped(now) : decoded(now);
     } catch (e) {
       escapes.checked = true;
@@ -69,10 +69,10 @@ function jsonInput(tokens) {
   const area = el('textarea', {rows: 16, value: indented(tokens).join(''), ariaLabel: 'Value', spellcheck: false});
   const read = () => {
     const edited = jsonTokens(area.value);
-    if (!edited) throw new Objection('This is no valid JSON object or array. To store other text, edit the value in the form Text.');
+    if (!edited) throw new Objection('This is not a valid JSON object or array. To store other text, switch to the Text view and edit the value there.');
     return raw(edited.join(''));
   };
-  return {node: el('div', {}, el('span', {}, 'Value'), area, el('small', {}, 'It is stored without the indentation, as before.')), read};
+  return {node: el('div', {}, el('span', {}, 'Value'), area, el('small', {}, 'The value is saved without indentation, like the original.')), read};
 }
 
 function lineInput(title, value, placeholder = '') {
@@ -103,7 +103,7 @@ function edited(i, title, inputs, plan, note = i.ttl >= 0 ? 'The key keeps its T
         if (!steps || await carryOut(i, steps)) end(done, !!steps);
       } catch (error) {
         if (error.status === 401) end(fail, error);
-        else $('objection').textContent = error instanceof TypeError ? 'The server does not answer, so the change may or may not have been made.' : error.message;
+        else $('objection').textContent = error instanceof TypeError ? 'The server is not responding, so the change may or may not have been made.' : error.message;
       } finally {
         save.disabled = false;
       }
@@ -122,7 +122,7 @@ function editString(i) {
   return edited(i, whole ? 'Edit the value' : `Edit ${$('place').textContent}`, [input], value => {
     if (value === old) return null;
     if (whole) return {expect, commands: [['SET', key, wire(value), 'XX', 'KEEPTTL']]};
-    if (value.length !== old.length) throw new Objection(`A part of a long string must keep its length. It had ${old.length} bytes, and now has ${value.length}.`);
+    if (value.length !== old.length) throw new Objection(`When you edit part of a long string, its length must stay the same. It was ${old.length} bytes, and is now ${value.length}.`);
     return {expect, commands: [['SETRANGE', key, String(at), wire(value)]]};
   });
 }
@@ -145,7 +145,7 @@ function checkedScore(words) {
   return String(Number(words));
 }
 
-const absent = (command, reply, thing) => [command, reply, `Nothing was changed, because this ${thing} exists already.`];
+const absent = (command, reply, thing) => [command, reply, `Nothing was changed, because this ${thing} already exists.`];
 
 // elements has, for each type, the inputs and the plan that add an element or edit a row, and the plan that removes a row. key is for commands.
 const elements = {
@@ -156,7 +156,7 @@ const elements = {
     remove: (key, [field]) => ({commands: [['HDEL', key, wire(field)]]}),
   },
   list: {
-    add: key => [[bytesInput('Element, at the end of the list')], value => ({commands: [['RPUSH', key, wire(value)]]})],
+    add: key => [[bytesInput('Element to append')], value => ({commands: [['RPUSH', key, wire(value)]]})],
     edit: (key, [index, old]) => [[bytesInput(`Element ${index}`, old)],
       value => value === old ? null : {expect: [[['LINDEX', key, String(index)], wire(old)]], commands: [['LSET', key, String(index), wire(value)]]}],
     remove(key, [index, old]) { // LREM finds elements by their value, so this one gets a value that no other has
@@ -194,10 +194,10 @@ function rowActions(i, row) {
   const {edit, remove} = elements[i.type], {unit} = types[i.type], key = wire(i.key), fits = v => !v.cut && !(v.length > wholeBytes);
   const name = i.type === 'zset' ? row[1] : row[0], title = `${unit} ${typeof name === 'string' ? clipped(name, 60) : text(name)}`;
   const button = (words, possible, change) => el('button', {className: 'changes', ariaLabel: `${words} ${title}`, disabled: !possible,
-    title: possible ? '' : `This ${unit} is too long for this page. Use redis-cli.`, onclick: action(change)}, words);
+    title: possible ? '' : `This ${unit} is too large for the console. Use redis-cli.`, onclick: action(change)}, words);
   return [edit ? button('Edit', row.every(fits), () => edited(i, `Edit the ${unit}`, ...edit(key, row, i))) : '',
     button('Delete', i.type === 'list' ? row.every(fits) : fits(name), async () =>
-      await confirmed(`Delete this ${unit}?`, `The ${title} of ${clipped(i.key, 200)} is lost for good.${i.size === 1 && i.type !== 'stream' ? ' It is the last one, so the key is deleted, too.' : ''}`, 'Delete') &&
+      await confirmed(`Delete this ${unit}?`, `The ${title} of ${clipped(i.key, 200)} will be permanently deleted.${i.size === 1 && i.type !== 'stream' ? ' It is the last one, so the key will be deleted too.' : ''}`, 'Delete') &&
       carryOut(i, remove(key, row)))];
 }
 
@@ -208,7 +208,7 @@ const timeUnits = {d: 86400, h: 3600, m: 60, s: 1};
 // secondsIn reads a time such as "90", "15m" or "1d 12h".
 function secondsIn(words) {
   const seconds = /^(\d+ *[dhms] *)+$|^\d+$/.test(words) ? [...words.matchAll(/(\d+) *([dhms]?)/g)].reduce((sum, [, n, unit]) => sum + n * timeUnits[unit || 's'], 0) : 0;
-  if (seconds < 1 || seconds > 1e12) throw new Objection('Write a time of at least a second, such as 90, 15m or 1d 12h.');
+  if (seconds < 1 || seconds > 1e12) throw new Objection('Enter a duration of at least one second, such as 90, 15m or 1d 12h.');
   return seconds;
 }
 
@@ -216,16 +216,16 @@ $('expire').onclick = action(i => {
   const key = wire(i.key);
   return edited(i, 'Set the TTL', [lineInput('Time to live, from now', '', '90, 15m, 1d 12h, or none')],
     words => !words ? null : {commands: [words === 'none' ? ['PERSIST', key] : ['EXPIRE', key, String(secondsIn(words))]]},
-    i.ttl >= 0 ? `It expires in ${lasting(i.ttl / 1000)}. Write “none” to keep it.` : i.ttl === -1 ? 'It has no TTL.' : '');
+    i.ttl >= 0 ? `It expires in ${lasting(i.ttl / 1000)}. Enter “none” to remove the TTL.` : i.ttl === -1 ? 'It has no TTL.' : '');
 });
 
 // originWarning returns a sentence for the question before a deletion, if the server writes to an origin.
 async function originWarning() {
   const [origins] = await ask([['ORIGIN', 'LIST']]), writes = Array.isArray(origins) && origins.some(line => / writes, /.test(line));
-  return writes ? ' If the server writes a key to an origin, it is deleted there, too.' : '';
+  return writes ? ' Keys that the server writes to an origin will be deleted there too.' : '';
 }
 
 $('delete').onclick = action(async i => {
-  const words = `${clipped(i.key, 200)} in database ${i.db} is lost for good.${await originWarning()}`;
+  const words = `${clipped(i.key, 200)} in database ${i.db} will be permanently deleted.${await originWarning()}`;
   return await confirmed('Delete this key?', words, 'Delete') && carryOut(i, {commands: [['DEL', wire(i.key)]]});
 });

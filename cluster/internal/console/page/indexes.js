@@ -25,7 +25,7 @@ async function openIndex(name) {
   $('item').ariaBusy = 'false';
   if (!reply.map) return clearValue(text(reply));
   const info = plain(reply), {key_type: type, prefixes} = info.index_definition, failures = Number(info.hash_indexing_failures);
-  const covered = `${type === 'JSON' ? 'JSON documents' : 'hashes'}${prefixes.includes('') ? '' : ' that begin with ' + prefixes.map(p => text(p)).join(', ')}`;
+  const covered = `${type === 'JSON' ? 'JSON documents' : 'hashes'}${prefixes.includes('') ? '' : ' that start with ' + prefixes.map(p => text(p)).join(', ')}`;
   $('facts').replaceChildren(el('span', {className: 'type'}, 'index'), ' ',
     [plural(Number(info.num_docs), 'key'), `all ${covered}`, failures && `${plural(failures, 'key')} cannot be indexed`].filter(f => f).join(' · '));
   const kind = a => [a.type, a.algorithm, a.dim && `${a.dim} × ${a.data_type}`, a.distance_metric, ...a.flags ?? []].filter(w => w).join(' ');
@@ -37,6 +37,6 @@ async function findInIndex(name, query) {
   const [reply] = await ask([['FT.SEARCH', wire(name), query, 'NOCONTENT', 'LIMIT', '0', String(hitRows), 'DIALECT', '2']]);
   if (!reply.map) return [el('p', {className: 'critical'}, text(reply))];
   const {total_results: total, results} = plain(reply);
-  return [el('p', {className: 'quiet'}, plural(total, 'key') + (total > results.length ? `, of which these are the first ${results.length}` : '')),
+  return [el('p', {className: 'quiet'}, plural(total, 'key') + (total > results.length ? `, showing the first ${results.length}` : '')),
     el('table', {className: 'list'}, ...results.map(hit => el('tr', {}, el('td', {}, link(hit.id)))))];
 }

@@ -125,7 +125,7 @@ async function scanOnce(s) {
   }
   if (reply.error && s.scan === 'CLUSTERSCAN') return scanEachNode(s);
   if (reply.error || reply.cut) {
-    s.notes.add(`${sharded && !unlisted ? `Keys of ${n.name} are missing` : 'The keys cannot be listed'}: ${reply.error ?? 'a name is too long for this page'}`);
+    s.notes.add(`${sharded && !unlisted ? `Keys on ${n.name} are not listed` : 'The keys cannot be listed'}: ${reply.error ?? 'a key name is too long for the console'}`);
     s.cursor = '0';
   } else {
     for (const key of reply[1]) keep(s, raw(key));
@@ -139,16 +139,16 @@ async function scanOnce(s) {
 // scanEachNode begins again with SCAN, because CLUSTERSCAN has failed: the user may not run it, the cluster is being upgraded, or a shard has no leader.
 function scanEachNode(s) {
   Object.assign(s, {scan: 'SCAN', nodes: nodes.filter(n => n.alive), cursor: '0', looked: 0});
-  if (unlisted) s.notes.add('The keys that other nodes lead are missing, because this user may not run CLUSTER NODES.');
-  for (const n of nodes.filter(n => !n.alive)) s.notes.add(`${n.name} does not answer. Keys that it still leads are missing.`);
+  if (unlisted) s.notes.add('Keys on other nodes are not listed, because this user is not allowed to run CLUSTER NODES.');
+  for (const n of nodes.filter(n => !n.alive)) s.notes.add(`${n.name} is not responding, so keys in the shards that it still leads are not listed.`);
 }
 
 function summarize(s) {
   const all = s.pattern === '*' && !s.type, found = plural(s.keys.size, 'key'), complete = !s.nodes.length;
-  const progress = s.total ? ` in about ${Math.min(99, Math.ceil(100 * s.looked / s.total))} % of ${short(s.total)}` : ' so far';
+  const progress = s.total ? ` in about ${Math.min(99, Math.ceil(100 * s.looked / s.total))}% of ${short(s.total)}` : ' so far';
   let line = !complete ? (all && s.total > s.keys.size ? `${s.keys.size.toLocaleString('en')} of ${short(s.total)} keys` : found + progress) + (s.busy ? ' …' : '')
-    : s.keys.size ? found : s.notes.size ? '' : all ? (keysIn(s.db) !== null && !databases().size ? 'The server has no keys.' : 'This database has no keys.') : 'No key found.';
-  if (!complete && isFull(s)) line += '. The page holds no more: narrow the search.';
+    : s.keys.size ? found : s.notes.size ? '' : all ? (keysIn(s.db) !== null && !databases().size ? 'The server has no keys.' : 'This database has no keys.') : 'No keys found.';
+  if (!complete && isFull(s)) line += '. The console cannot list more, so narrow your search.';
   $('found').textContent = line;
   $('gaps').textContent = [...s.notes].join('\n');
   $('more').hidden = complete || isFull(s) || s.busy;
@@ -196,7 +196,7 @@ async function tree() {
       const isOpen = s.folders.get(b.prefix)?.open ?? (s.keys.size <= unfolded || list.length === 1), partial = s.nodes.length > 0;
       const onclick = () => { s.folders.set(b.prefix, {open: !isOpen}); redraw(); };
       line('folder ' + b.prefix, depth, {title, className: 'folder', ariaExpanded: String(isOpen), onclick}, name,
-        partial ? el('button', {className: 'only', title: `Search for all keys that begin with ${title}`, onclick: () => seek(b.prefix, s.db)}, 'only these') : '',
+        partial ? el('button', {className: 'only', title: `Search for all keys that start with ${title}`, onclick: () => seek(b.prefix, s.db)}, 'only these') : '',
         el('small', {}, b.keys.length.toLocaleString('en') + (partial ? '+' : '')));
       if (isOpen) level(b.prefix, b.keys, depth + 1);
     }

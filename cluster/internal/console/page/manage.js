@@ -69,7 +69,7 @@ async function copyKey(i, rename) {
   const inputs = rename ? [nameInput('New name', i.key)] : [nameInput('Name of the copy', i.key), lineInput('Database', String(i.db))];
   const plan = (key, db = String(i.db)) => {
     to = {key: checkedName(key), db: checkedDatabase(db)};
-    if (to.key === i.key && to.db === i.db) throw new Objection(rename ? 'This is the present name.' : 'Choose another name or another database.');
+    if (to.key === i.key && to.db === i.db) throw new Objection(rename ? 'The key already has this name.' : 'Choose another name or another database.');
     return {path: 'copy', body: {db: i.db, key: wire(i.key), toDB: to.db, to: wire(to.key), rename}};
   };
   const note = i.ttl >= 0 ? `The ${rename ? 'key keeps its' : 'copy gets the same'} TTL.` : '';
@@ -85,7 +85,7 @@ let purge = null; // the deletion under way: a search with {deleted, failed, err
 
 // keysOf describes the keys of a search in words.
 function keysOf(s) {
-  const names = s.part ? ` whose names contain “${readable(s.part)}”, in upper or lower case` : s.pattern === '*' ? '' : ` that match ${readable(s.pattern)}`;
+  const names = s.part ? ` whose names contain “${readable(s.part)}” (ignoring case)` : s.pattern === '*' ? '' : ` that match ${readable(s.pattern)}`;
   return `${s.type ? typeName(s.type) + ' ' : ''}keys in database ${s.db}${names}`;
 }
 
@@ -94,8 +94,8 @@ $('purge').onclick = guarded(async () => {
   if (search.query !== $('find').elements.match.value) startSearch(); // the user has just typed
   const s = search;
   if (!await unlock()) return;
-  const found = `The search has found ${plural(s.keys.size, 'key')}${s.nodes.length ? ' so far, and there may be many more' : ''}.`;
-  const words = `All ${keysOf(s)} are lost for good. ${found}${await originWarning()}`;
+  const found = `The search found ${plural(s.keys.size, 'key')}${s.nodes.length ? ' so far, and there may be many more' : ''}.`;
+  const words = `All ${keysOf(s)} will be permanently deleted. ${found}${await originWarning()}`;
   const everything = /^\*+$/.test(s.pattern); // as FLUSHDB, this needs the name of the server
   if (await confirmed('Delete all these keys?', words, 'Delete all', everything ? location.host : '')) await deleteAll(s);
 });
@@ -104,6 +104,7 @@ $('purge').onclick = guarded(async () => {
 async function deleteAll({query, type, db}) {
   const s = purge = {...newSearch(query, type, db), deleted: 0, failed: 0};
   $('purge').textContent = 'Stop';
+  $('purge').classList.add('running');
   try {
     while (s.nodes.length && !s.stopped) {
       $('purged').className = '';
@@ -111,12 +112,13 @@ async function deleteAll({query, type, db}) {
       await scanOnce(s);
       await deleteFound(s);
     }
-    if (s.nodes.length || s.keys.size) s.notes.add('The deletion was stopped before its end.');
+    if (s.nodes.length || s.keys.size) s.notes.add('The deletion was stopped before it finished.');
   } catch (e) {
-    s.notes.add(`The deletion has ended early: ${e.status ? e.message : 'the server does not answer, and may have deleted some more keys'}.`);
+    s.notes.add(`The deletion ended early: ${e.status ? e.message : 'the server is not responding, and may have deleted more keys'}.`);
   }
   purge = null;
   $('purge').textContent = 'Delete all';
+  $('purge').classList.remove('running');
   if (s.failed) s.notes.add(`${plural(s.failed, 'key')} could not be deleted: ${s.error}`);
   $('purged').className = s.notes.size ? 'critical' : 'ok';
   $('purged').textContent = [`Deleted ${plural(s.deleted, 'key')}${s.notes.size ? ', but not all.' : '.'}`, ...s.notes].join('\n');
@@ -135,7 +137,7 @@ async function deleteFound(s) {
       s.keys.delete(key);
     }
     const {deleted, failed, error} = await (await post('delete', {db: s.db, keys})).json();
-    if (error?.startsWith('LOCKED')) throw new Refusal(403, 'the page is read-only again');
+    if (error?.startsWith('LOCKED')) throw new Refusal(403, 'the console is read-only again');
     Object.assign(s, {deleted: s.deleted + deleted, failed: s.failed + failed, error: s.error ?? error});
   }
 }

@@ -18,7 +18,7 @@ async function runAt(n, command, options) {
     return (await run([command], {...where(n), ...options}))[0];
   } catch (e) {
     if (n.here || e.status !== 502) throw e;
-    return {reply: {error: `ERR the node does not answer: ${e.message}`}, us: 0};
+    return {reply: {error: `ERR the node is not responding: ${e.message}`}, us: 0};
   }
 }
 
@@ -80,7 +80,7 @@ async function look() {
   document.title = `${name} · Duva`;
   $('overview').className = refusal ? 'blind' : '';
   if (!refusal) return overview();
-  say('ok', 'The server answers');
+  say('ok', 'The server is up');
   $('blind').lastElementChild.textContent = refusal;
   if (!location.hash) location.hash = 'keys'; // there is more to see
 }

@@ -30,10 +30,10 @@ function overview() {
   const problems = gather();
   const worst = problems[0]?.severity;
   const living = nodes.filter(n => n.alive).length;
-  if (problems.length) say(worst, `${problems.length === 1 ? '1 thing needs' : problems.length + ' things need'} attention${living < nodes.length ? `: ${living} of ${nodes.length} nodes answer` : ''}`);
-  else if (living < nodes.length) say('warning', `${living} of ${nodes.length} nodes answer`);
+  if (problems.length) say(worst, `${problems.length === 1 ? '1 problem needs' : problems.length + ' problems need'} attention${living < nodes.length ? `: ${living} of ${nodes.length} nodes up` : ''}`);
+  else if (living < nodes.length) say('warning', `${living} of ${nodes.length} nodes up`);
   else if (nodes.some(catchingUp)) say('warning', `Catching up: ${nodes.filter(catchingUp).map(n => n.name).join(', ')}`);
-  else say('ok', nodes.length > 1 ? `Healthy: all ${nodes.length} nodes answer, and ${here.info.replicated === '1' ? here.info.replicated_leader + ' leads' : `all ${here.info.cluster_shards} shards have a leader`}` : `Healthy, up for ${lasting(Number(here.info.uptime_in_seconds))}`);
+  else say('ok', nodes.length > 1 ? `Healthy: ${nodes.length} nodes up, ${here.info.replicated === '1' ? 'leader is ' + here.info.replicated_leader : `all ${here.info.cluster_shards} shards have a leader`}` : `Healthy, up for ${lasting(Number(here.info.uptime_in_seconds))}`);
   $('attention').hidden = !problems.length;
   $('attention').className = 'all ' + (worst === 'critical' ? worst : '');
   $('attention').lastElementChild.replaceChildren(...problems.map(findingItem));
@@ -44,9 +44,9 @@ function overview() {
   if (nodes.length > 1) map();
   $('cluster').hidden = nodes.length === 1;
   const merged = name => nodes.flatMap(n => n.alive && Array.isArray(n[name]) ? n[name].map(e => ({n, e})) : []);
-  rows($('events').lastElementChild, latestEvents(merged('events')), 'Nothing has happened since the start.');
-  rows($('hot').lastElementChild, hotKeys(merged('hot')), 'No key is used often.');
-  rows($('slow').lastElementChild, merged('slow').sort((a, b) => b.e[2] - a.e[2]).slice(0, 8).map(({n, e}) => { const words = e[3].map(a => text(a)).join(' '); return [el('span', {title: `${clock(e[1] * 1000)}, on ${n.name}, from ${e[4]}\n${words}`}, words), micros(e[2])]; }), 'No command was slow.');
+  rows($('events').lastElementChild, latestEvents(merged('events')), 'No events since startup.');
+  rows($('hot').lastElementChild, hotKeys(merged('hot')), 'No hot keys.');
+  rows($('slow').lastElementChild, merged('slow').sort((a, b) => b.e[2] - a.e[2]).slice(0, 8).map(({n, e}) => { const words = e[3].map(a => text(a)).join(' '); return [el('span', {title: `${clock(e[1] * 1000)}, on ${n.name}, from ${e[4]}\n${words}`}, words), micros(e[2])]; }), 'No slow commands.');
   memoryCurve();
   prefixTable();
   explainWithheld(here);
@@ -55,10 +55,10 @@ function overview() {
 
 // explainWithheld names the ACL rules that the user lacks for the panels about memory.
 function explainWithheld(node) {
-  const panels = {curve: 'the hit rate with more or less memory', prefixes: 'the prefixes and evictions'};
+  const panels = {curve: 'the hit rate by memory size', prefixes: 'key prefixes and evictions'};
   const refused = Object.keys(panels).filter(name => node[name]?.error?.startsWith('NOPERM'));
   $('withheld').hidden = !refused.length;
-  $('withheld').textContent = refused.map(name => `To see ${panels[name]}, this user needs +memory|${name}.`).join(' ');
+  $('withheld').textContent = refused.map(name => `To see ${panels[name]}, this user needs the +memory|${name} permission.`).join(' ');
 }
 
 // hotKeys returns the rows for some [{n, e}]. A key that several nodes serve appears once, with the sum of their requests.
@@ -88,14 +88,14 @@ function figures() {
   const slots = slotsOf('SECONDS', 60), minute = (name, join) => series('SECONDS', slots, name, join), now = (name, join) => minute(name, join).at(-1) ?? 0;
   const misses = minute('misses'), rates = minute('hits').map((h, i) => h + misses[i] ? 100 * h / (h + misses[i]) : null), rate = rates.findLast(r => r !== null);
   const counts = [...databases().values()], keys = counts.reduce((t, d) => t + d.keys, 0), expiring = counts.reduce((t, d) => t + d.expires, 0);
-  const expiry = !keys ? 'the server is empty' : expiring ? `${expiring < keys / 100 ? '< 1' : Math.round(100 * expiring / keys)} % expire` : 'none expires';
+  const expiry = !keys ? 'the server is empty' : expiring ? `${expiring < keys / 100 ? '<1' : Math.round(100 * expiring / keys)}% have a TTL` : 'none have a TTL';
   const p99 = minute('request_p99_usec', Math.max), tiles = [
     ['Requests/s', short(now('requests')), `${short(now('errors'))} failed/s`, minute('requests')],
     ['Latency p99', p99.at(-1) ? micros(p99.at(-1)) : '–', p99.at(-1) ? `p50 ${micros(now('request_p50_usec', Math.max))}${mainCause(now)}` : 'no requests', p99],
-    ['Hit rate', rate === undefined ? '–' : rate.toFixed(1) + ' %', rate === undefined ? 'no reads in the last minute' : `${short(now('misses'))} misses/s`, rates.filter(r => r !== null)],
+    ['Hit rate', rate === undefined ? '–' : rate.toFixed(1) + '%', rate === undefined ? 'no reads in the last minute' : `${short(now('misses'))} misses/s`, rates.filter(r => r !== null)],
     memoryTile(slots),
     ['Keys', short(keys), expiry, minute('keys', Math.max)], // a sum would count the copies, and fall when a node dies
-    ['Clients', short(now('clients')), `${short(now('blocked_clients'))} waiting`, minute('clients')],
+    ['Clients', short(now('clients')), `${short(now('blocked_clients'))} blocked`, minute('clients')],
     ...localReads(),
     ...freshness(),
     ...certificate(),
@@ -108,7 +108,7 @@ function figures() {
 // mainCause names the longest wait of the requests in the last second, if it is a quarter of their time or more.
 function mainCause(now) {
   const times = causes.map(cause => now(timeOf(cause))), longest = Math.max(...times.slice(0, -1)), share = longest / times.reduce(add);
-  return share >= .25 ? `; ${causes[times.indexOf(longest)]} ${Math.round(100 * share)} %` : '';
+  return share >= .25 ? `, ${causeName(causes[times.indexOf(longest)])} ${Math.round(100 * share)}%` : '';
 }
 
 // memoryTile shows the node that is nearest to its maxmemory, or else uses the most. A sum would count each copy of a key, and hide a full node.
@@ -126,7 +126,7 @@ function memoryTile(slots) {
 function localReads() {
   const sum = name => nodes.reduce((total, n) => total + Number(n.alive && n.info?.[name] || 0), 0);
   const local = sum('local_reads'), share = 100 * local / (local + sum('remote_reads'));
-  return local ? [['Local reads', share.toFixed(1) + ' %', 'needed no other node', []]] : [];
+  return local ? [['Local reads', share.toFixed(1) + '%', 'served without another node', []]] : [];
 }
 
 // certificate returns a tile for the TLS certificate that expires first, or none.
@@ -142,8 +142,8 @@ function freshness() {
   if (!lines.length) return [];
   const sum = name => lines.reduce((total, line) => total + Number(line[name]), 0);
   const lag = Math.max(...lines.map(line => line.lag_usec));
-  const value = lag ? micros(lag) : sum('following') < lines.length ? 'no notices' : '–';
-  return [['Origin lag', value, `${short(sum('wrong'))} wrong of ${short(sum('verified'))} verified`, []]];
+  const value = lag ? micros(lag) : sum('following') < lines.length ? 'no updates' : '–';
+  return [['Origin lag', value, `${short(sum('wrong'))} stale of ${short(sum('verified'))} verified`, []]];
 }
 
 // lastBackup shows the newest scheduled backup that any node has seen.
@@ -154,9 +154,9 @@ function lastBackup() {
   if (!info) return;
   const age = lasting(Math.max(0, info.server_time_usec / 1e6 - info.backup_last_time));
   const size = `${plural(Number(info.backup_last_keys), 'key')}, ${bytes(Number(info.backup_last_bytes))}`;
-  const files = [[info.backup_last_file, `${age} ago: ${size}`], [info.backup_before_loss_file, 'before a loss of keys']];
+  const files = [[info.backup_last_file, `${age} ago: ${size}`], [info.backup_before_loss_file, 'taken before a loss of keys']];
   const list = files.filter(([name]) => name).map(([name, note]) => [el('span', {title: name}, name), note]);
-  rows($('backup').lastElementChild, list, 'There is none yet.');
+  rows($('backup').lastElementChild, list, 'No backups yet.');
 }
 
 // showsImport reports whether the latest import or restore of a node runs or has failed. Older releases do not say.
@@ -193,21 +193,34 @@ function progressOf(info) {
 const numbersIn = list => [...list.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, first, last = first]) =>
   Array.from({length: last - first + 1}, (_, i) => Number(first) + i));
 
-// map shows the shards of each node. INFO replication has a line for each: "shard3:role=leader,term=2,hwm=6,applied=6".
+// rolesOf describes a node's replicas in words: "Follower" for a single shard, and "Leader of 4, follower of 8" for several.
+function rolesOf(replicas, single) {
+  const held = replicas.filter(r => !['none', 'vacant'].includes(r.role)), late = held.filter(r => r.late).length;
+  const roles = [...new Set(['leader', ...held.map(r => r.role)])].map(role => [role, held.filter(r => r.role === role).length]).filter(([, count]) => count);
+  const word = role => role === 'learner' ? 'syncing' : role;
+  const parts = roles.map(([role, count]) => single ? word(role) : ['leader', 'follower'].includes(role) ? `${role} of ${count}` : `${count} ${word(role)}`);
+  if (late) parts.push(single ? 'lagging' : `${late} lagging`);
+  return (parts.join(', ') || 'no replicas').replace(/^./, c => c.toUpperCase());
+}
+
+// map shows the roles of each node. INFO replication has a line for each: "shard3:role=leader,term=2,hwm=6,applied=6".
 function map() {
   const info = nodes.find(n => n.here).info, splitting = numbersIn(info.cluster_shards_splitting);
   const single = numbersIn(info.cluster_shard_numbers).length === 1; // as in a replicated cluster, whose users know no shards
-  const title = (single ? 'Copy of all keys' : `Shards ${info.cluster_shard_numbers.replaceAll('-', ' to ').replaceAll(',', ', ')}`) +
-    (splitting.length ? `; ${single ? 'it' : 'shard ' + info.cluster_shards_splitting} splits, see CLUSTER MOVES` : '');
+  const title = (single ? 'Role' : `Role in shards ${info.cluster_shard_numbers.replaceAll('-', ' to ').replaceAll(',', ', ')}`) +
+    (splitting.length ? ` (splitting${single ? '' : ' shard ' + info.cluster_shards_splitting}: see CLUSTER MOVES)` : '');
+  $('squares').hidden = single;
   const head = el('tr', {}, el('th', {}, 'Node'), el('th', {}, title), el('th', {className: 'n'}, 'Requests/s'));
   $('map').replaceChildren(head, ...nodes.map(n => {
     const name = el('td', {title: `${n.name} ${n.id}`}, el('span', {className: n.alive ? 'ok' : 'critical'}, n.alive ? '● ' : '▲ '), n.name);
-    if (!n.alive || !n.info) return el('tr', {}, name, el('td', {colSpan: 2, className: 'critical'}, 'does not answer'));
-    const cells = numbersIn(info.cluster_shard_numbers).map(s => {
+    if (!n.alive || !n.info) return el('tr', {}, name, el('td', {colSpan: 2, className: 'critical'}, 'Not responding'));
+    const replicas = numbersIn(info.cluster_shard_numbers).map(s => {
       const shard = fields((n.info['shard' + s] ?? 'role=none').split(','), '='), behind = shard.hwm - shard.applied;
-      return el('i', {className: behind > 1000 ? 'late' : shard.role, title: `${single ? '' : `shard ${s}: `}${shard.role}${behind > 0 ? `, ${behind} entries behind` : ''}`});
+      return {role: shard.role, late: behind > 1000, title: `${single ? '' : `shard ${s}: `}${shard.role}${behind > 0 ? `, ${behind} entries behind` : ''}`};
     });
-    return el('tr', {}, name, el('td', {}, el('div', {className: 'cells'}, ...cells), catchingUp(n) ? el('small', {className: 'warning'}, progressOf(n.info)) : ''), el('td', {className: 'n'}, short(pasts[n.name]?.SECONDS[n.newest?.SECONDS]?.[recorded.indexOf('requests')] ?? 0)));
+    const roles = el('div', single ? {className: replicas[0].role, title: replicas[0].title} : {}, rolesOf(replicas, single));
+    const cells = single ? '' : el('div', {className: 'cells'}, ...replicas.map(r => el('i', {className: r.late ? 'late' : r.role, title: r.title})));
+    return el('tr', {}, name, el('td', {}, roles, cells, catchingUp(n) ? el('small', {className: 'warning'}, progressOf(n.info)) : ''), el('td', {className: 'n'}, short(pasts[n.name]?.SECONDS[n.newest?.SECONDS]?.[recorded.indexOf('requests')] ?? 0)));
   }));
 }
 
@@ -257,9 +270,9 @@ function big() {
       ...summed('others', 'prefix').map(e => ['other keys', many(e), e.bytes])],
     Types: () => summed('types', 'type').map(e => [typeName(e.name), many(e), e.bytes]),
   };
-  const gaps = surveys.filter(s => s.error).map(s => `Keys of db${s.db} are missing: ${s.error}`);
-  if (sharded) gaps.push(...nodes.filter(n => !n.alive).map(n => `${n.name} does not answer. Keys that it still leads are missing.`));
+  const gaps = surveys.filter(s => s.error).map(s => `Keys in db${s.db} are not included: ${s.error}`);
+  if (sharded) gaps.push(...nodes.filter(n => !n.alive).map(n => `${n.name} is not responding, so keys in the shards that it still leads are not included.`));
   $('unsurveyed').textContent = [...new Set(gaps)].join('\n');
-  rows($('big').lastElementChild, lists[by]().filter(e => e[2]).sort((a, b) => b[2] - a[2]).slice(0, 8).map(([name, note, size]) => [name, note, bytes(size)]), gaps.length ? '' : 'There are no keys.');
+  rows($('big').lastElementChild, lists[by]().filter(e => e[2]).sort((a, b) => b[2] - a[2]).slice(0, 8).map(([name, note, size]) => [name, note, bytes(size)]), gaps.length ? '' : 'No keys.');
   $('by').replaceChildren(...Object.keys(lists).map(name => el('button', {ariaPressed: String(name === by), onclick: () => { by = name; big(); }}, name)));
 }

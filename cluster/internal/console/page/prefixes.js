@@ -7,13 +7,13 @@ function prefixTable() {
   $('prefixes').hidden = !node?.prefixes.length;
   if (!node) return;
   $('policy').textContent = `${node.info.maxmemory_policy}, ${short(Number(node.info.evicted_keys))} evicted` +
-    (nodes.length > 1 ? ` at ${node.name}` : '');
+    (nodes.length > 1 ? ` on ${node.name}` : '');
   rows($('prefixes').querySelector('tbody'), node.prefixes.map(p => {
     const sum = name => all.filter(o => raw(o.prefix) === raw(p.prefix)).reduce((total, o) => total + o[name], 0);
     const reads = sum('hits') + sum('misses'), idle = p['evicted-idle-ms'];
-    const saved = p['raw-bytes'] > p.bytes ? ` (${bytes(p['raw-bytes'])} raw)` : '';
+    const saved = p['raw-bytes'] > p.bytes ? ` (${bytes(p['raw-bytes'])} uncompressed)` : '';
     return [p.prefix ? text(p.prefix) : 'other keys', short(p.keys), bytes(p.bytes) + saved, short(reads),
-      reads ? (100 * sum('hits') / reads).toFixed(1) + ' %' : '–', short(p.expiries), short(p.evictions),
+      reads ? (100 * sum('hits') / reads).toFixed(1) + '%' : '–', short(p.expiries), short(p.evictions),
       !p.evictions ? '–' : idle < 1000 ? idle + ' ms' : lasting(idle / 1000)];
   }));
 }

@@ -56,7 +56,7 @@ function concernsOneNode(command) {
 
 // offerNodes says that the command on the line concerns one node, and lets the user choose which.
 function offerNodes() {
-  const select = $('on'), choices = [...nodes.map(n => [n.here ? '' : n.id, n.name + (n.here ? ' (this node)' : '')]), ...nodes.length > 1 ? [['*', 'each node']] : []];
+  const select = $('on'), choices = [...nodes.map(n => [n.here ? '' : n.id, n.name + (n.here ? ' (this node)' : '')]), ...nodes.length > 1 ? [['*', 'all nodes']] : []];
   $('scope').hidden = !concernsOneNode(words($('command').value) ?? []);
   if (choices.map(c => c[0]).join() === [...select.options].map(o => o.value).join()) return;
   select.replaceChildren(...choices.map(([value, title]) => el('option', {value}, title)));
@@ -75,7 +75,7 @@ $('line').onsubmit = guarded(async e => {
   const line = $('command').value.trim(), command = words(line);
   if (!line) return;
   if (!nodes.length) await look();
-  if (!command) return void ($('hint').textContent = 'A quotation mark is missing.');
+  if (!command) return void ($('hint').textContent = 'A closing quotation mark is missing.');
   if (line !== past.at(-1)) past.push(line);
   place = past.splice(0, past.length - 200) && past.length;
   $('command').value = $('hint').textContent = '';
@@ -87,7 +87,7 @@ $('line').onsubmit = guarded(async e => {
   }
   const here = nodes.filter(n => n.here), local = concernsOneNode(command), choice = local ? $('on').value : '';
   const targets = choice === '*' ? [...nodes.filter(n => !n.here), ...here] : choice ? nodes.filter(n => n.id === choice) : here; // SHUTDOWN ends this node last
-  const reach = !local ? '' : choice === '*' ? 'This command runs on each node, one after the other.' : `This command concerns only the node ${targets[0]?.name}, not the whole cluster.`;
+  const reach = !local ? '' : choice === '*' ? 'This command runs on every node, one at a time.' : `This command applies only to node ${targets[0]?.name}, not the whole cluster.`;
   if (local) print(el('small', {className: 'warning'}, reach));
   const options = {db};
   for (const n of targets) {
@@ -106,7 +106,7 @@ async function runAsking(n, command, options, reach) {
   const name = text(command[0]).toUpperCase(), question = name === 'FLUSHDB' ? `Run FLUSHDB on database ${options.db}?` : `Run ${name}?`;
   let result = await runAt(n, command, options);
   if (result.reply?.error?.startsWith('LOCKED') && changes === 'locked' && await unlock(reach)) result = await runAt(n, command, options);
-  if (!result.reply?.error?.startsWith('CONFIRM') || !await confirmed(question, `${reach} It cannot be undone.`.trim(), 'Run', location.host)) return result;
+  if (!result.reply?.error?.startsWith('CONFIRM') || !await confirmed(question, `${reach} This cannot be undone.`.trim(), 'Run', location.host)) return result;
   options.confirm = location.host;
   return runAt(n, command, options);
 }

@@ -21,20 +21,20 @@ const pairs = list => list.flatMap((v, i) => i % 2 ? [] : [[raw(v), raw(list[i +
 const timeIn = id => (ms => ms > 1e11 && ms < 1e14 ? `${new Date(ms).toLocaleDateString('sv')} ${clock(ms)}` : '')(parseInt(id)); // clients may choose other ids than times
 const afterLastID = (r, at, count) => r.length < count ? null : '(' + r.at(-1)[0];
 const entries = (name, first, last) => ({size: 'XLEN', page: (key, at, count) => [name, key, at || first, last, 'COUNT', String(count)], next: afterLastID, unit: 'entry',
-  hint: 'Part of an id, a time or a field', columns: ['Id', 'Time', 'Fields'], rows: r => r.map(([id, fields]) => [id, timeIn(id), pairs(fields).map(f => f.join(': ')).join('\n')])});
+  hint: 'Part of an ID, time or field', columns: ['ID', 'Time', 'Fields'], rows: r => r.map(([id, fields]) => [id, timeIn(id), pairs(fields).map(f => f.join(': ')).join('\n')])});
 
 // pendingEntries is such a row for the entries that a group has received and not acknowledged.
 const pendingEntries = group => ({page: (key, at, count) => ['XPENDING', key, group, at || '-', '+', String(count)], next: afterLastID, unit: 'pending entry', fixed: true,
-  hint: 'Part of an id, a time or a consumer', columns: ['Id', 'Time', 'Consumer', 'Idle', 'Deliveries'],
+  hint: 'Part of an ID, time or consumer', columns: ['ID', 'Time', 'Consumer', 'Idle', 'Deliveries'],
   rows: r => r.map(([id, consumer, idle, deliveries]) => [id, timeIn(id), raw(consumer), lasting(idle / 1000), deliveries])});
 
 const types = {
   __proto__: null,
   string: {size: 'STRLEN', ...byIndex('GETRANGE')},
-  list: {size: 'LLEN', ...byIndex('LRANGE'), unit: 'element', hint: 'Part of an element, or a pattern with a star', columns: ['Index', 'Element'], rows: (r, at) => r.map((v, i) => [at + i, raw(v)])},
-  zset: {size: 'ZCARD', ...byIndex('ZRANGE', 'WITHSCORES'), unit: 'member', hint: 'Part of a member, or a pattern with a star', columns: ['Score', 'Member'], rows: r => r.map(([member, score]) => [score, raw(member)])},
-  hash: {size: 'HLEN', ...byCursor('HSCAN'), unit: 'field', hint: 'Part of a field or value, or a pattern of fields with a star', columns: ['Field', 'Value'], rows: r => pairs(r[1])},
-  set: {size: 'SCARD', ...byCursor('SSCAN'), unit: 'member', hint: 'Part of a member, or a pattern with a star', columns: ['Member'], rows: r => r[1].map(v => [raw(v)])},
+  list: {size: 'LLEN', ...byIndex('LRANGE'), unit: 'element', hint: 'Part of an element, or a pattern with *', columns: ['Index', 'Element'], rows: (r, at) => r.map((v, i) => [at + i, raw(v)])},
+  zset: {size: 'ZCARD', ...byIndex('ZRANGE', 'WITHSCORES'), unit: 'member', hint: 'Part of a member, or a pattern with *', columns: ['Score', 'Member'], rows: r => r.map(([member, score]) => [score, raw(member)])},
+  hash: {size: 'HLEN', ...byCursor('HSCAN'), unit: 'field', hint: 'Part of a field or value, or a field pattern with *', columns: ['Field', 'Value'], rows: r => pairs(r[1])},
+  set: {size: 'SCARD', ...byCursor('SSCAN'), unit: 'member', hint: 'Part of a member, or a pattern with *', columns: ['Member'], rows: r => r[1].map(v => [raw(v)])},
   stream: entries('XREVRANGE', '+', '-'),
 };
 
@@ -70,7 +70,7 @@ async function open(key, db, {trail = [0], form, query = ''} = {}) {
     const facts = [size >= 0 && (type === 'string' ? bytes(size) : plural(size, types[type].unit)), memory > 0 && `${bytes(memory)} of memory`,
       i.ttl >= 0 ? `expires in ${lasting(i.ttl / 1000)}` : i.ttl === -1 && 'no expiry', typeof encoding === 'string' && encoding !== type && !types[type]?.show && encoding];
     const listed = Array.isArray(groups) ? plain(groups).slice(0, 20) : [];
-    facts.push(...listed.map(g => `group ${text(g.name)}: ${short(g.pending)} not acknowledged${g.lag ? `, ${short(g.lag)} not read` : ''}`));
+    facts.push(...listed.map(g => `group ${text(g.name)}: ${short(g.pending)} pending${g.lag ? `, ${short(g.lag)} unread` : ''}`));
     $('facts').replaceChildren(el('span', {className: 'type ' + (types[type] ? type : '')}, typeName(type)), ' ', facts.filter(f => f).join(' · '));
     $('actions').hidden = false;
     $('change').hidden = true;
@@ -78,7 +78,7 @@ async function open(key, db, {trail = [0], form, query = ''} = {}) {
     i.count = type === 'string' ? (size > wholeBytes ? pageBytes : wholeBytes) : Math.min(pageRows, i.fitting);
     if (type === 'stream') i.layouts = {Newest: types.stream, Oldest: entries('XRANGE', '-', '+'), ...Object.fromEntries(listed.map(g => [`Pending in ${clipped(raw(g.name), 40)}`, pendingEntries(g.name)]))};
     $('within').hidden = !types[type]?.hint;
-    if (!types[type] || size?.error) showInstead(size?.error ?? `This page cannot show values of the type ${type}.`);
+    if (!types[type] || size?.error) showInstead(size?.error ?? `The console cannot display values of type ${type}.`);
     else await turnPage(trail);
   }
   if (i === item) $('item').ariaBusy = 'false';
@@ -120,7 +120,7 @@ async function turnPage(trail) {
   $('pages').hidden = trail.length === 1 && page.next === null;
   $('back').disabled = trail.length === 1;
   $('rest').disabled = page.next === null;
-  $('place').textContent = i.type === 'string' ? `bytes ${at.toLocaleString('en')} to ${(at + page.value.length - 1).toLocaleString('en')}` : `page ${trail.length}${i.query && page.next !== null ? '; “Next” searches further' : ''}`;
+  $('place').textContent = i.type === 'string' ? `bytes ${at.toLocaleString('en')} to ${(at + page.value.length - 1).toLocaleString('en')}` : `page ${trail.length}${i.query && page.next !== null ? '; click Next to keep searching' : ''}`;
 }
 $('back').onclick = guarded(() => turnPage(item.trail.slice(0, -1)));
 $('rest').onclick = guarded(() => turnPage([...item.trail, item.next]));
@@ -177,7 +177,7 @@ async function readPage(i, at) {
   }
   if (reply.cut && i.type === 'hash') return readLargeFields(i, at, match, passes);
   if (reply.cut && (i.type === 'list' || i.type === 'zset')) return {rows: [[i.type === 'list' ? at : '', reply]], next: type.next(reply, at, 1, i.size)};
-  if (reply.error || reply.cut) return {error: reply.error ?? `The next ${type.unit} has ${bytes(reply.cut)}, which is too long for this page.`};
+  if (reply.error || reply.cut) return {error: reply.error ?? `The next ${type.unit} is ${bytes(reply.cut)}, which is too large for the console.`};
   const next = type.next(reply, at, count, i.size);
   if (!type.rows) return {value: raw(reply), next};
   const rows = type.rows(reply, at).filter(passes);
@@ -189,7 +189,7 @@ async function readPage(i, at) {
 async function readLargeFields(i, at, match, passes) {
   const name = wire(i.key), few = i.size <= pageRows && !match;
   const [reply] = await ask([few ? ['HKEYS', name] : [...types.hash.page(name, at, 10, match), 'NOVALUES']], {db: i.db});
-  if (reply.error || reply.cut) return {error: 'The next fields are too long for this page.'};
+  if (reply.error || reply.cut) return {error: 'The next fields are too large for the console.'};
   const [cursor, names] = few ? ['0', reply] : reply, rows = [];
   for (const field of names) {
     const [length] = await ask([['HSTRLEN', name, field]], {db: i.db});
@@ -215,7 +215,7 @@ function showRows(i, rows) {
   $('form').hidden = true;
   if (i.layouts) offerLayouts(i);
   $('within').firstElementChild.placeholder = hint;
-  const nothing = !i.query ? `There is no ${unit}.` : `No ${i.trail.length > 1 ? 'further ' : ''}${unit} found${i.next === null ? '' : ' so far'}.`;
+  const nothing = !i.query ? `There is no ${unit}.` : `No ${i.trail.length > 1 ? 'other ' : ''}${unit} found${i.next === null ? '' : ' so far'}.`;
   if (!rows.length) return $('value').replaceChildren(el('p', {className: 'quiet'}, nothing));
   $('value').replaceChildren(el('table', {className: 'of-' + i.type}, el('tr', {}, ...columns.map(c => el('th', {}, c)), el('th')),
     ...rows.map(row => el('tr', {}, ...row.map(v => el('td', {}, cell(v))),

@@ -56,7 +56,8 @@ func startBrowser(t testing.TB) *browser {
 	require.NoError(t, err)
 	profile := t.TempDir()
 	cmd := exec.Command(bin, "--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars", "--remote-debugging-pipe",
-		"--no-first-run", "--disable-background-networking", "--disable-component-update", "--user-data-dir="+profile, "about:blank")
+		"--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-quic",
+		"--disable-sync", "--user-data-dir="+profile, "about:blank")
 	cmd.ExtraFiles = []*os.File{toBrowser, fromBrowser} // descriptors 3 and 4
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	p := proctest.Start(t, cmd)

@@ -75,9 +75,9 @@ func draftIs(text string) string {
 
 func (b *browser) allowChanges() {
 	b.t.Helper()
-	b.click("#lock", "Read only")
+	b.click("#lock[aria-checked=true]", "Read only")
 	b.click("#confirm button", "Allow changes")
-	b.await(textIs("lock", "Changes allowed"))
+	b.await("document.getElementById('lock').ariaChecked === 'false' && " + textIs("lock", "off for 10 min"))
 }
 
 func TestBrowserFindsKeys(t *testing.T) {
@@ -107,14 +107,14 @@ func TestBrowserFindsKeys(t *testing.T) {
 	b.reload()
 	b.await("document.querySelector('[name=db]').length === 2")
 	b.fill("[name=db]", "3")
-	b.await(textIs("found", " of 30 k keys") + " && !document.getElementById('more').hidden && " + textIs("list", "hay:"))
+	b.await(textIs("found", " of 30k keys") + " && !document.getElementById('more').hidden && " + textIs("list", "hay:"))
 	assert.Less(t, b.eval("search.keys.size"), 10_000.0, "the first view does not read all keys")
 	b.fill("#find input", "eedl")
 	b.openKey("needle")
 	b.await(textIs("value", "of database 3"))
 
 	const tile = "[...document.querySelectorAll('#figures div')].find(d => d.firstChild.textContent === 'Keys').children[1].textContent"
-	b.await(tile + " === '30 k'")
+	b.await(tile + " === '30k'")
 	c.do("FLUSHALL")
 	b.eval("location.hash = 'overview'")
 	b.await(tile + " === '0'")
@@ -156,7 +156,7 @@ func TestBrowserEditsKeepBytesAndTTLs(t *testing.T) {
 	c.do("APPEND", "b\xff", "!")
 	b.click("#change", "Edit")
 	b.save("Value", "too late")
-	b.await(textIs("objection", "another client has changed this value"))
+	b.await(textIs("objection", "another client modified this value"))
 	b.click("#editor button", "Cancel")
 	assert.Equal(t, binary+"\x00!", c.text("GET", "b\xff"))
 
@@ -165,20 +165,20 @@ func TestBrowserEditsKeepBytesAndTTLs(t *testing.T) {
 	b.await(textIs("place", "bytes 65,536 to 131,071"))
 	b.click("#change", "Edit this part")
 	b.save("Value", "short")
-	b.await(textIs("objection", "must keep its length"))
+	b.await(textIs("objection", "length must stay the same"))
 	b.saved("Value", "X"+long[1:1<<16])
 	assert.True(t, long[:1<<16]+"X"+long[1<<16+1:] == c.text("GET", "long"))
 
 	c.do("HEXPIREAT", "hash", strconv.Itoa(deadline), "FIELDS", "1", "f\xfe")
 	b.openKey("hash")
-	b.await(textIs("value", "2.0 MB, too long") + " && !!document.querySelector('#value small[title^=expires]')")
+	b.await(textIs("value", "2.0 MB, too large") + " && !!document.querySelector('#value small[title^=expires]')")
 	b.click("#value button", `Edit field f\xfe`)
 	b.saved("Value", "new")
 	assert.Equal(t, "new", c.text("HGET", "hash", "f\xfe"))
 	assert.EqualValues(t, deadline, c.do("HEXPIRETIME", "hash", "FIELDS", "1", "f\xfe").List[0].Int)
 	b.click("#change", "Add")
 	b.save("Field", "large", "Value", "v")
-	b.await(textIs("objection", "this field exists already"))
+	b.await(textIs("objection", "this field already exists"))
 	b.saved("Field", "small")
 	b.click("#value button", "Edit field small")
 	b.await(draftIs("v"))
@@ -186,7 +186,7 @@ func TestBrowserEditsKeepBytesAndTTLs(t *testing.T) {
 	assert.Equal(t, "w", c.text("HGET", "hash", "small"))
 
 	b.openKey("list")
-	b.await(textIs("value", "2.0 MB, too long"))
+	b.await(textIs("value", "2.0 MB, too large"))
 	c.do("LSET", "list", "3", "last")
 	b.click("#value button", "Delete element 2")
 	b.click("#confirm button", "Delete")
@@ -217,7 +217,7 @@ func TestBrowserEditsKeepBytesAndTTLs(t *testing.T) {
 
 	b.click("#expire", "TTL")
 	b.save("Time", "0")
-	b.await(textIs("objection", "at least a second"))
+	b.await(textIs("objection", "at least one second"))
 	b.saved("Time", "1d 12h")
 	assert.InDelta(t, 36*3600, c.do("TTL", "stream").Int, 600)
 	b.click("#expire", "TTL")
@@ -232,7 +232,7 @@ func TestBrowserEditsKeepBytesAndTTLs(t *testing.T) {
 	c.do("DEL", "set")
 	b.click("#change", "Add")
 	b.save("Member", "late")
-	b.await(textIs("objection", "the key has expired"))
+	b.await(textIs("objection", "the key expired"))
 	assert.Zero(t, c.do("EXISTS", "set").Int, "a key that is gone does not return without its TTL")
 	b.click("#editor button", "Cancel")
 
@@ -293,7 +293,7 @@ func checkCommandsOfOneNode(b *browser, addresses []string) {
 	b.fill("#command", "flushall")
 	b.await("document.getElementById('scope').checkVisibility()")
 	b.eval("document.getElementById('line').requestSubmit()")
-	b.await("document.getElementById('confirm').open && " + textIs("confirm", "concerns only the node "+addresses[0]))
+	b.await("document.getElementById('confirm').open && " + textIs("confirm", "applies only to node "+addresses[0]))
 	b.click("#confirm button", "Cancel")
 	b.await(textIs("out", "CONFIRM"))
 

@@ -60,7 +60,7 @@ func manageKeys(t *testing.T, c backstage, page string) {
 	b.click("#create", "New key")
 	b.fill("#editor select", "hash")
 	b.save("Name", "app:taken", "Field", "f", "Value", "v", "Time", "1h")
-	b.await(textIs("objection", "exists already"))
+	b.await(textIs("objection", "already exists"))
 	b.picture("new-key")
 	b.save("Name", "foreign")
 	b.await(textIs("objection", "NOPERM"))
@@ -96,7 +96,7 @@ func manageKeys(t *testing.T, c backstage, page string) {
 
 	b.find("*:bulk:*")
 	b.click("#purge", "Delete all")
-	b.await(textIs("confirm", "All keys in database 3 that match *:bulk:* are lost for good"))
+	b.await(textIs("confirm", "All keys in database 3 that match *:bulk:* will be permanently deleted"))
 	b.picture("delete-all")
 	b.click("#confirm button", "Cancel")
 	assert.EqualValues(t, 2505, c.do("DBSIZE").Int)

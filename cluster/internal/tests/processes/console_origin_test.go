@@ -11,7 +11,7 @@ func TestBrowserShowsHowFreshTheOriginsAre(t *testing.T) {
 	s.plantWrongValue(db)
 	b := startBrowser(t)
 	b.open("http://"+page+"/", 1280, "light")
-	b.await(textIs("figures", "Origin lag") + " && " + textIs("figures", "1 wrong of") + " && " + whole)
+	b.await(textIs("figures", "Origin lag") + " && " + textIs("figures", "1 stale of") + " && " + whole)
 	b.await(textIs("attention", "differed from its origin"))
 	b.picture("origin")
 }

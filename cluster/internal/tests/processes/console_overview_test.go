@@ -43,7 +43,9 @@ func TestBrowserSumsUpReplicatedNodes(t *testing.T) {
 	b := startBrowser(t)
 	b.open("http://"+r.web[0]+"/", 1280, "light")
 	b.await(visible + alive)
-	assert.NotContains(t, b.eval("document.getElementById('map').innerText"), "Shards 0")
+	assert.NotContains(t, b.eval("document.getElementById('map').innerText"), "shards 0")
+	b.await("[...document.querySelectorAll('#map td:nth-child(2)')].map(e => e.textContent).sort().join() === " +
+		"'Follower,Follower,Leader'")
 	assert.Contains(t, b.eval(tileText("Memory")), "of 200 MB")
 	b.eval("window.opened = Date.now() / 1000")
 	b.await("(s => s.length === 3 && s[0] > opened && series('SECONDS', s, 'requests').every(n => n === 0))(slotsOf('SECONDS', 3))")
@@ -67,7 +69,7 @@ func TestBrowserSumsUpReplicatedNodes(t *testing.T) {
 		return b.eval(textIs("hot", "3 nodes")) == true
 	}, "the hot key is not shown")
 	assert.EqualValues(t, 1, b.eval("document.querySelectorAll('#hot tr').length"))
-	assert.Regexp(t, `majority [1-9]\d* %`, b.eval("document.getElementById('causes').innerText"))
+	assert.Regexp(t, `quorum wait [1-9]\d*%`, b.eval("document.getElementById('causes').innerText"))
 	b.picture("replicated")
 
 	const findingOfAll = `nodes.forEach((n, i) => n.findings = [{id: 'full', meaning: 90 + i + ' %', advice: ''}]);

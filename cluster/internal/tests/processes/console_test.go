@@ -39,14 +39,12 @@ func TestBrowserKeyboard(t *testing.T) {
 	b.open("http://"+page+"/", 1280, "light")
 	b.await("document.activeElement.name === 'password'")
 	b.press("wrong\r")
-	b.await(textIs("refusal", "The name or the password is wrong."))
+	b.await(textIs("refusal", "Wrong user name or password."))
 	b.press("secret\r")
 	b.await(visible + "!!document.querySelector('#figures svg')")
 	b.picture("alone")
 
 	b.press("4")
-	b.await("!document.getElementById('shell').hidden")
-	b.press("/")
 	b.await("document.activeElement.id === 'command'")
 	hostile := `<img src=x onerror=alert(1)>`
 	b.press(`SET "` + hostile + `" "\xff\x00<script>"` + "\r")
@@ -75,7 +73,42 @@ func TestBrowserKeyboard(t *testing.T) {
 	assert.Empty(t, b.faults)
 	assert.Equal(t, map[string]bool{page: true}, b.hosts, "the page asks nobody else")
 	s.end(0, syscall.SIGTERM)
-	b.await(textIs("health", "does not answer"))
+	b.await(textIs("health", "is not responding"))
+}
+
+func TestBrowserShellTakesTypedDigitsAsText(t *testing.T) {
+	s, page := startWithPage(t)
+	_, err := proctest.Ask(s.addresses[0], "SET", "product:1", "lamp")
+	require.NoError(t, err)
+	b := startBrowser(t)
+	const focused = "document.activeElement.id === 'command'"
+	replies := 0
+	get := func() {
+		t.Helper()
+		b.press("GET product:1\r")
+		require.Equal(t, "#shell", b.eval("location.hash"))
+		b.await(fmt.Sprintf("!!document.querySelectorAll('#out pre')[%d]?.textContent.includes('lamp')", replies))
+		replies++
+	}
+	b.open("http://"+page+"/", 1280, "light")
+	b.await(visible + "!!document.querySelector('#figures svg')")
+	b.click("nav a", "Shell")
+	b.await("!document.getElementById('shell').hidden")
+	assert.Equal(t, true, b.eval(focused))
+	get()
+
+	b.eval("document.getElementById('out').focus()") // as after a click on a reply
+	get()
+
+	b.press("\x1b1") // after Escape, a digit is a shortcut again
+	b.await("!document.getElementById('overview').hidden")
+	b.press("4")
+	b.await(focused)
+	get()
+
+	b.reload()
+	b.await(focused)
+	assert.Empty(t, b.faults)
 }
 
 func TestBrowserShellKeepsItsDatabaseAndRefusesTransactions(t *testing.T) {
@@ -95,6 +128,37 @@ func TestBrowserShellKeepsItsDatabaseAndRefusesTransactions(t *testing.T) {
 		b.press(step.line + "\r")
 		b.await(fmt.Sprintf("!!document.querySelectorAll('#out pre')[%d]?.textContent.includes(%q)", i, step.want))
 	}
+	assert.Empty(t, b.faults)
+}
+
+func TestBrowserHidesDeleteAllWhileReadOnly(t *testing.T) {
+	s, page := startWithPage(t)
+	_, err := proctest.Ask(s.addresses[0], "SET", "k", "v")
+	require.NoError(t, err)
+	b := startBrowser(t)
+	const offered = "document.getElementById('purge').checkVisibility()"
+	b.open("http://"+page+"/#keys", 1280, "light")
+	b.await(textIs("found", "1 key"))
+	assert.Equal(t, false, b.eval(offered))
+	b.allowChanges()
+	b.await(offered)
+	b.eval("document.getElementById('lock').click()")
+	b.await("!" + offered)
+	assert.Empty(t, b.faults)
+}
+
+func TestBrowserHeaderIsCompactOnAPhone(t *testing.T) {
+	_, page := startWithPage(t, "--requirepass", "secret")
+	b := startBrowser(t)
+	b.open("http://"+page+"/", 390, "light")
+	b.await("document.activeElement.name === 'password'")
+	b.press("secret\r")
+	b.await(textIs("health", "Healthy"))
+	const inFirstRow = "document.getElementById('logout').offsetTop < document.getElementById('health').offsetTop"
+	const compact = inFirstRow + " && document.querySelector('header').offsetHeight <= 110 && " + whole
+	assert.Equal(t, true, b.eval(compact))
+	b.allowChanges()
+	assert.Equal(t, true, b.eval(compact))
 	assert.Empty(t, b.faults)
 }
 
@@ -120,11 +184,11 @@ func TestBrowserRights(t *testing.T) {
 	}
 
 	login("app")
-	b.await("!document.getElementById('keys').hidden && " + textIs("health", "The server answers"))
+	b.await("!document.getElementById('keys').hidden && " + textIs("health", "The server is up"))
 	b.press("/*\r")
 	b.await("document.querySelectorAll('#list button').length === 2 && " + textIs("list", "no access"))
 	b.eval("[...document.querySelectorAll('#list button')].find(e => e.textContent === 'app:stream').click()")
-	b.await(textIs("value", "<b>: v") + " && " + textIs("facts", "group mail: 0 not acknowledged, 1 not read"))
+	b.await(textIs("value", "<b>: v") + " && " + textIs("facts", "group mail: 0 pending, 1 unread"))
 	b.picture("stream")
 	b.eval("[...document.querySelectorAll('#list button')].find(e => e.textContent === 'other').click()")
 	b.await(textIs("facts", "NOPERM"))
@@ -168,7 +232,7 @@ func TestBrowserCluster(t *testing.T) {
 		defer conn.Close()
 	}
 	b.eval("location.hash = 'overview'")
-	b.await(textIs("figures", "needed no other node"))
+	b.await(textIs("figures", "served without another node"))
 
 	// Only the node that dies gets requests, so the peak in the chart is its own.
 	busy, err := proctest.Dial("tcp", s.addresses[2])
@@ -184,7 +248,7 @@ func TestBrowserCluster(t *testing.T) {
 		return b.eval(peakShown) == true
 	}, "the chart does not show the requests")
 	s.kill(2)
-	b.await(textIs("attention", "is not responding") + " && " + textIs("map", "does not answer"))
+	b.await(textIs("attention", "is not responding") + " && " + textIs("map", "Not responding"))
 	b.await("document.querySelectorAll('#map i.leader').length === 12") // the others have taken over
 	b.await(textIs("attention", "On "+min(s.addresses[0], s.addresses[1])+", "+max(s.addresses[0], s.addresses[1])+
 		": Node "+s.addresses[2]))
@@ -215,7 +279,7 @@ func TestBrowserDrawsTheMemoryCurve(t *testing.T) {
 
 	w := hittest.Seeded(1, 30_000, 2000, 2000)[0]
 	replayReads(t, s.addresses[0], w.Keys, w.Sizes)
-	b.await(textIs("curve", "% with 4.0 MB") + " && " + textIs("curve", "today") + " && " + textIs("curve", "16 MB"))
+	b.await(textIs("curve", "% with 4.0 MB") + " && " + textIs("curve", "current") + " && " + textIs("curve", "16 MB"))
 	b.eval("document.getElementById('curve').scrollIntoView()")
 	b.picture("curve")
 	assert.Empty(t, b.faults)
@@ -228,7 +292,7 @@ func TestBrowserListsThePrefixes(t *testing.T) {
 	b := startBrowser(t)
 	b.open("http://"+page+"/", 1280, "light")
 	b.await(textIs("prefixes", "allkeys-lhd") + " && " + textIs("prefixes", "k evicted"))
-	b.await(textIs("prefixes", " MB") + " && " + textIs("prefixes", " %"))
+	b.await(textIs("prefixes", " MB") + " && " + textIs("prefixes", "%"))
 	b.eval("document.getElementById('prefixes').scrollIntoView()")
 	b.picture("prefixes")
 	assert.Empty(t, b.faults)
@@ -240,10 +304,10 @@ func TestBrowserShowsTheGainOfCompression(t *testing.T) {
 	replayReads(t, s.addresses[0], w.Keys, w.Sizes)
 	b := startBrowser(t)
 	b.open("http://"+page+"/", 1280, "light")
-	b.await(textIs("figures", "compressed ") + " && " + textIs("prefixes", " raw)"))
+	b.await(textIs("figures", "compressed ") + " && " + textIs("prefixes", " uncompressed)"))
 	assert.Regexp(t, `compressed \d+\.\d×`, b.eval(tileText("Memory")))
 	b.open("http://"+page+"/", 390, "light")
-	b.await(textIs("prefixes", " raw)") + " && " + whole)
+	b.await(textIs("prefixes", " uncompressed)") + " && " + whole)
 	assert.Equal(t, true, b.eval("document.querySelector('#prefixes td').clientWidth > 140"), "room for a prefix")
 	assert.Empty(t, b.faults)
 }
