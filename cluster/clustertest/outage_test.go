@@ -14,7 +14,7 @@ import (
 // runRested runs random clusters at rest, in which each of three or five servers has a replica of each shard. The
 // usual plans have overlapping faults, so their clients must accept any delay.
 func runRested(t *testing.T, f func(t *testing.T, w *World)) {
-	nodetest.Run(t, nodetest.Options{Bare: true, Usual: 20, Seeds: 100}, func(t *testing.T, bare *nodetest.World) {
+	nodetest.Run(t, nodetest.Options{Bare: true, Usual: 50, Seeds: 100}, func(t *testing.T, bare *nodetest.World) {
 		d, servers := DrawPlan(bare), 3+2*bare.Rand.IntN(2)
 		w := StartQuiet(bare, Plan{
 			Servers: servers, Factor: servers, Shards: min(d.Shards, 2), Replicated: d.Replicated, Reads: d.Reads,
@@ -55,6 +55,18 @@ func (w *World) lose(s *server) {
 	}
 }
 
+// queueTransaction returns a connection with a transaction that only needs its EXEC, and that must run on the leader.
+func queueTransaction(t *testing.T, w *World, at *server, command string) *talk {
+	c := w.talk(at)
+	if w.Plan.Replicated {
+		require.Equal(t, "+OK", c.say("WATCH k")) // otherwise a follower runs the transaction itself
+	} else {
+		c.line.Forward() // otherwise a follower replies with MOVED
+	}
+	require.Equal(t, []string{"+OK", "+QUEUED"}, c.pipe("MULTI", command))
+	return c
+}
+
 // requireEachFormRefused writes and reads the key k as single commands, and in pipelines, transactions and scripts.
 // Each form has its own connection, so that they all wait for a leader at the same time.
 func requireEachFormRefused(t *testing.T, w *World, at *server) {
@@ -90,12 +102,18 @@ func TestSimulatedOutagesRefuseCommandsAndLoseNothing(t *testing.T) {
 		w.pass(time.Second)
 		order := w.Rand.Perm(len(w.servers))
 		survivor := w.servers[order[0]]
+		early, late := queueTransaction(t, w, survivor, "GET k"), queueTransaction(t, w, survivor, "SET k during")
 		for _, i := range order[len(order)/2:] {
-			w.lose(w.servers[i])
 			w.pass(w.upTo(300 * time.Millisecond))
+			w.lose(w.servers[i])
 		}
+		earlyExec := early.send("EXEC") // the survivor has not noticed the outage yet, and a lease may still hold
 		w.pass(calmTime)
+		lateExec := late.send("EXEC")
 		requireEachFormRefused(t, w, survivor)
+		// A change of leader aborts a transaction with WATCH.
+		require.Regexp(t, `^(-CLUSTERDOWN|\["before"\]$|nil$)`, early.reply(earlyExec))
+		require.Regexp(t, "^-CLUSTERDOWN", late.reply(lateExec))
 		c := w.talk(survivor)
 		require.Equal(t, "+OK", c.say("CONFIG SET reads local"))
 		c.say("READONLY")
