@@ -170,7 +170,7 @@ func (a *originActor) repeatedInvalidations(now time.Duration) string {
 		case why != freshness.Connect && !strings.Contains(a.cfg.Pattern, "*"):
 			// The origin has a single key, so no change could invalidate fewer.
 		case why == freshness.Unkeyed && tables != nil:
-			causes = append(causes, "each change of the table "+strings.Join(tables, " or ")+" invalidates them all")
+			causes = append(causes, "every change to the table "+strings.Join(tables, " or ")+" invalidates them all")
 		default:
 			causes = append(causes, why.Cause())
 		}

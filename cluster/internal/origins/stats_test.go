@@ -23,6 +23,6 @@ func TestRepeatedInvalidationsNameACauseThatCanBeRemoved(t *testing.T) {
 	for why := range freshness.Reasons {
 		assert.Equal(t, why == freshness.Connect, cause("menu", why) != "", "%v with a single key", why)
 	}
-	assert.Equal(t, "each change of the table product invalidates them all", cause("cat:*", freshness.Unkeyed))
-	assert.Equal(t, "the schema of a table changes", cause("cat:*", freshness.Schema))
+	assert.Equal(t, "every change to the table product invalidates them all", cause("cat:*", freshness.Unkeyed))
+	assert.Equal(t, "a table's schema changes", cause("cat:*", freshness.Schema))
 }

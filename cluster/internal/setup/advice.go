@@ -81,8 +81,8 @@ func (p *plan) advice(dir string) string {
 		`export REDISCLI_AUTH="$(cat `+in(path.Join(clientFolder, passwordFile))+`)"`,
 		fmt.Sprintf("redis-cli%s -h %s -p %s --tls --cacert %s PING",
 			flags, first.host, first.port, in(path.Join(clientFolder, rootsFile))))
-	step("Keep "+dir+" private, and back it up. To renew the certificates, run this command within "+
-		fmt.Sprintf("%d days of their expiry:", renewBefore/day), "duva --init "+shellWord(dir))
+	step("Keep "+dir+" private, and back it up. To renew the certificates, run this in the "+
+		fmt.Sprintf("%d days before they expire:", renewBefore/day), "duva --init "+shellWord(dir))
 	return text
 }
 

@@ -23,14 +23,14 @@ const (
 
 // reasons has the texts for operators. A lag and a failover have findings of their own, and a command needs none.
 var reasons = [Reasons]struct{ name, cause string }{
-	Connect:  {"connect", "the connection for the changes is lost and restored"},
-	Schema:   {"schema", "the schema of a table changes"},
+	Connect:  {"connect", "the connection that reports changes drops and reconnects"},
+	Schema:   {"schema", "a table's schema changes"},
 	Unkeyed:  {"unkeyed", "the database reports changes without their keys, as for TRUNCATE"},
 	Overflow: {"overflow", "more than 65,536 rows or 16 MB of keys change at once"},
-	Lookup: {"lookup", "a query of depends fails, takes a second, or concerns over 10,000 rows, " +
-		"or PostgreSQL may misread its parameter under this DateStyle or extra_float_digits"},
+	Lookup: {"lookup", "a depends query fails, takes a second, or affects over 10,000 rows, or PostgreSQL may " +
+		"misread its parameter with the current DateStyle or extra_float_digits"},
 	Recursion: {"recursion", "the rows of a recursive query keep changing during ORIGIN SYNC"},
-	Spelling:  {"spelling", "the keys that the collation takes for equal are too many, or unknown"},
+	Spelling:  {"spelling", "the keys that the collation treats as equal are too many, or unknown"},
 	Late:      {name: "lag"},
 	Failover:  {name: "failover"},
 	Command:   {name: "command"},
