@@ -52,6 +52,14 @@ func TestFileLines(t *testing.T) {
 func TestFileFaults(t *testing.T) {
 	for _, tt := range []struct{ text, want string }{
 		{"port 1 # x", `invalid port "1 # x" (f:1): expected a single value, a whole number from 0 to 65535; put the comment on a line of its own`},
+		{"port = 1", `invalid port "= 1" (f:1): expected a single value, a whole number from 0 to 65535; ` +
+			`remove the =, and separate the name and the value with a space`},
+		{"port a:1", `invalid port "a:1" (f:1): expected a whole number from 0 to 65535; use bind to set the address`},
+		{"origin u:* http://u/", `invalid origin "u:*" (f:1): $1 is missing from the URL or query, where it stands ` +
+			`for the part of the key that * matches; add it, and use single quotes so that the shell does not ` +
+			`expand it`},
+		{"origin u:* postgres://db/shop", `invalid origin "u:*" (f:1): a database URL must be followed by exactly ` +
+			`one of table NAME and get QUERY, such as table users`},
 		{"\nport", `missing value for port (f:2): expected a whole number from 0 to 65535`},
 		{"include", `missing value for include (f:1): expected one file name or pattern`},
 		{"include nosuch", `cannot use the file "nosuch" (f:1): it does not exist; check the path`},

@@ -81,9 +81,13 @@ func (s *Setting) valueHint(value string) string {
 	switch {
 	case strings.Contains(value, " #"):
 		return "put the comment on a line of its own"
+	case len(words) > 1 && words[0] == "=":
+		return "remove the =, and separate the name and the value with a space"
 	case s.Kind == Secret || len(words) == 0:
 	case len(words) > 1 && strings.HasSuffix(value, ".conf"):
 		return fileComesFirst
+	case s.Name == "port" && strings.Contains(value, ":"):
+		return "use bind to set the address"
 	case s.Name == "ttl":
 		return ttlMeaning
 	case s.Kind == Memory || s.Kind == Part || s.Kind == Share:

@@ -28,7 +28,7 @@ func (r *Recovery) set(name string, words []string) (want string) {
 	switch name {
 	case "recover":
 		if len(words) != 1 || r.Out != "" || !strings.HasSuffix(value, ".rdb") {
-			return "expected one output file whose name ends in .rdb"
+			return "expected one output file whose name ends in .rdb, as in --recover OUT.rdb --from DIR"
 		}
 		r.Out = value
 	case "from":

@@ -73,6 +73,11 @@ var forStartup = strings.NewReplacer(
 		"https://s3.eu-west-1.amazonaws.com",
 	"want a directory or a prefix, because each backup gets a name of its own",
 	"expected a directory or an S3 prefix, not a file, because Duva names each backup itself",
+	" is never used; in a shell, use single quotes so that it is not expanded",
+	" is missing from the URL or query, where it stands for the part of the key that * matches; add it, and use "+
+		"single quotes so that the shell does not expand it",
+	"expected either table NAME or get QUERY, but not both",
+	"a database URL must be followed by exactly one of table NAME and get QUERY, such as table users",
 	"want a name such as eu-west-1", "expected a region such as eu-west-1",
 	"zero bytes, as UTF-32 has, or UTF-16 without a byte order mark",
 	"zero bytes, so the file is probably UTF-32, or UTF-16 without a byte order mark",

@@ -22,7 +22,8 @@ func (p *process) wait() (status int) {
 		select {
 		case err := <-p.loaded:
 			if err != nil {
-				p.log.Error("cannot load the dump; stopping without changing it", "error", err)
+				p.log.Error("cannot load the dump; stopping without changing it", "error", err,
+					"advice", "fix the cause, or move the file away to start without its keys")
 				return exitFailed
 			}
 			p.log.Info("Ready to accept connections")

@@ -51,7 +51,7 @@ func TestRestoreFromReplacesNoKeysOfTheServer(t *testing.T) {
 		items, _, _ := readBackup(string(file))
 		return items["0:k"]
 	}
-	assert.Contains(t, start(false), "restore-from: there is no file")
+	assert.Regexp(t, `restore-from: .+ does not exist; check the path`, start(false))
 	save(source, "cut")
 	require.NoError(t, os.Truncate(source, 100))
 	assert.Contains(t, start(false), "restore-from: all.rdb")

@@ -41,7 +41,7 @@ func CheckTarget(ctx context.Context, cfg *config.Config) error {
 	}
 	text, err := readSmall(ctx, to, name)
 	if err == nil && string(text) != name {
-		err = fmt.Errorf("%s has other bytes than were written", name)
+		err = fmt.Errorf("the test file %s was read back with different contents", name)
 	}
 	return cmp.Or(err, to.Delete(ctx, name), to.Abort(ctx, func(file string) bool { return file == name }))
 }

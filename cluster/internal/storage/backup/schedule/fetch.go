@@ -42,7 +42,7 @@ func fetch(ctx context.Context, cfg *config.Config, p store.Patience, w io.Write
 	progress := outbound.NewProgress(log.With("file", want.File), "still fetching the backup")
 	got, err := verify(ctx, from, want.File, want.SHA256, io.MultiWriter(w, progress))
 	if errors.Is(err, fs.ErrPermission) {
-		return want, fmt.Errorf("%w; let the user of the server read the file and its manifest", err)
+		return want, fmt.Errorf("%w; give the server's user read access to the file and its manifest", err)
 	}
 	if err != nil {
 		return want, fmt.Errorf("%w; %s", err, chooseAnother)
@@ -59,11 +59,11 @@ func withoutManifest(c backup.Choice) string {
 	if c.SHA256 != "" {
 		return ""
 	}
-	return fmt.Sprintf("restore-from brings no users or settings, because %s is missing or unreadable: if a "+
-		"scheduled backup or --recover has written that manifest, put it beside %s", backup.ManifestOf(c.File), c.File)
+	return fmt.Sprintf("restore-from restores no users or settings, because %s is missing or unreadable; if a "+
+		"scheduled backup or --recover wrote that manifest, put it next to %s", backup.ManifestOf(c.File), c.File)
 }
 
-const chooseAnother = "to start from another backup, end the setting with the name of its RDB file"
+const chooseAnother = "to start from another backup, set restore-from to the full path of its RDB file"
 
 // searchTime limits the search of subfolders, which may be huge or on a volume that hangs. Then it finds nothing.
 const searchTime = 5 * time.Second
@@ -108,7 +108,8 @@ func find(ctx context.Context, cfg *config.Config, p store.Patience) (from store
 	case m.File == "":
 		m, err = backup.NewCatalog(files).Choose(read)
 	case !slices.Contains(files, m.File):
-		err = fmt.Errorf("there is no file %s: correct it; a relative path begins at dir", cfg.Backup.RestoreFrom)
+		err = fmt.Errorf("%s does not exist; check the path (a relative path is resolved against dir)",
+			cfg.Backup.RestoreFrom)
 	case ok && slices.Contains(files, name.Manifest()):
 		m.Manifest, err = read(name)
 	case slices.Contains(files, backup.ManifestOf(m.File)):
@@ -124,7 +125,7 @@ func readRecovered(ctx context.Context, from store.Store, file string) (c backup
 	text, err := readSmall(ctx, from, backup.ManifestOf(file))
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		c.Doubt, err = "the server may not read "+backup.ManifestOf(file)+", so users and settings may be missing", nil
+		c.Doubt, err = "the server cannot read "+backup.ManifestOf(file)+", so users and settings may be missing", nil
 	case err == nil && backup.Describes(file, text):
 		c.Manifest, err = backup.ParseManifestOf(file, text)
 	}

@@ -262,7 +262,7 @@ func TestAFileWithoutItsManifestIsReported(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s := newServer(t, ".", config.S3{})
 	s.cfg.Backup.RestoreFrom = "all.rdb"
-	assert.ErrorContains(t, CheckSource(t.Context(), s.cfg), "a relative path begins at dir")
+	assert.ErrorContains(t, CheckSource(t.Context(), s.cfg), "a relative path is resolved against dir")
 	require.NoError(t, os.WriteFile("all.rdb", []byte(dumpOf("a")), 0o600))
 	var log strings.Builder
 	_, err := Fetch(t.Context(), s.cfg, io.Discard, slog.New(slog.NewTextHandler(&log, nil)))
