@@ -29,8 +29,9 @@ var pageFiles = map[string][]string{
 		"edit.js", "manage.js", "documents.js", "indexes.js", "clients.js", "shell.js", "prefixes.js", "views.js"},
 }
 
-// commentLine matches the comments that fill a line of a script. Browsers do not get them, which keeps the page small.
-var commentLine = regexp.MustCompile(`(?m)^//.*`)
+// padding matches indentation, and the comments that fill a line of a script. Browsers get neither, which keeps the
+// page small. So no string in the files may span several lines.
+var padding = regexp.MustCompile(`(?m)^ *//.*|^ +`)
 
 // console serves the page. Its files are public; only the API knows anything about the server.
 func (h *Handler) console(m *http.ServeMux) {
@@ -49,7 +50,7 @@ func (h *Handler) console(m *http.ServeMux) {
 			for _, name := range names {
 				text = append(text, must(page.ReadFile("page/"+name))...)
 			}
-			http.ServeContent(w, r, names[0], time.Time{}, bytes.NewReader(commentLine.ReplaceAll(text, nil)))
+			http.ServeContent(w, r, names[0], time.Time{}, bytes.NewReader(padding.ReplaceAll(text, nil)))
 		})
 	}
 	m.HandleFunc("GET /favicon.ico", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
