@@ -60,11 +60,29 @@ func TestEachKindOfUnreadKeysHasCellsOfItsOwn(t *testing.T) {
 		for _, bytes := range []int{255, 256, 1024, 1 << 30} {
 			s := New(7).As(KindOf(group, bytes))
 			cells[s.Cell(7)] = true
+			assert.True(t, s.Unread())
 			assert.Zero(t, s.Hits())
 			assert.Equal(t, New(7).Hit(9), s.Hit(9), "a hit replaces the kind")
 		}
 	}
-	assert.Len(t, cells, kinds)
+	assert.Len(t, cells, kinds-1, "one class belongs to rewritten keys")
+}
+
+func TestOnlyKeysWithRegularHitsArePreferred(t *testing.T) {
+	var m Model
+	var waits Waits
+	for cell := range waits {
+		waits[cell] = 100
+	}
+	m.PreferRegular(&waits, maxAge)
+	for _, gap := range []Tick{1, 30, 1000} {
+		s := New(0)
+		for hits := range Tick(mostHits) {
+			now := (hits + 1) * gap
+			s = s.Hit(now)
+			assert.Equal(t, s.Hits() >= regularHits, waits[s.Cell(now+gap)] < 100, "%d hits, gap %d", s.Hits(), gap)
+		}
+	}
 }
 
 func TestAProtectionLastsForAPartOfTheMemory(t *testing.T) {

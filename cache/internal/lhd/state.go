@@ -11,7 +11,7 @@ type Tick uint32
 //
 // reads counts its hits since the last write, up to 2. tick is that of its last use. The class has one of three forms:
 //
-//	0 to 19    the key is unread, and this is its Kind
+//	0 to 22    the key is unread, and this is its Kind
 //	23         the key was written after a rare read, and has had no hit since
 //	24 to 63   | hits + 2 (3) | gap (3) |
 //
@@ -29,7 +29,7 @@ const (
 	classShift = 16
 	oneHit     = 8 << classShift
 	mostHits   = 5
-	classes    = firstHit + mostHits*gaps
+	classes    = kinds + mostHits*gaps
 	gaps       = 8
 	gapBuckets = 3 // the buckets of ages in one step of the gap
 	longGap    = 3 // about a third of a turn
@@ -40,19 +40,21 @@ type Kind uint8
 
 const (
 	// Groups is the number of groups of keys that have kinds of their own.
-	Groups = 5
+	Groups = 6
 	sizes  = 4
 	kinds  = Groups * sizes
 
-	firstHit  = 3 * gaps     // the first class of keys with hits
-	rewritten = firstHit - 1 // the class of keys that were written after a rare read
+	// rewritten is the class of keys that were written after a rare read. It takes the place of the last kind, so the
+	// two largest sizes of the last group share theirs.
+	rewritten = kinds - 1
 
-	noHit = (firstHit/gaps - 1) * oneHit // what the bits of the hits would be without one
+	noHit = (kinds/gaps - 1) * oneHit // what the bits of the hits would be without one
 )
 
 // KindOf returns the kind of a key of a group whose value has so many bytes. The sizes end at 256, 1,024 and 4,096.
 func KindOf(group, bytes int) Kind {
-	return Kind(group*sizes + min((bits.Len(uint(bytes/256))+1)/2, sizes-1))
+	size := min((bits.Len(uint(bytes/256))+1)/2, sizes-1)
+	return Kind(min(group*sizes+size, rewritten-1))
 }
 
 // maxAge is the highest age that counts. Capped lowers higher ones long before the tick of a State repeats.
@@ -72,7 +74,7 @@ type Cell uint16
 func New(now Tick) State { return State(now & tickMask) }
 
 // Unread reports whether the key has a Kind for its class.
-func (s State) Unread() bool { return s>>classShift < kinds }
+func (s State) Unread() bool { return s>>classShift < rewritten }
 
 // Rewritten reports whether the key was written after a rare read, and has had no hit since.
 func (s State) Rewritten() bool { return s>>classShift == rewritten }

@@ -1,7 +1,7 @@
 package prefix
 
 // Groups is the number of results of Smallness.Group.
-const Groups = 5
+const Groups = 6
 
 // Group returns a number that a key shares only with those of its prefix, if that is among the largest. All other keys
 // have 0. A prefix keeps its number while it can, because eviction learns what each number means.

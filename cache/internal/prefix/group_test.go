@@ -24,10 +24,10 @@ func TestTheLargestPrefixesHaveGroupsAndKeepThem(t *testing.T) {
 		}
 		return groups
 	}
-	first := groupsWith(1, 10, 20, 30, 40)
+	first := groupsWith(1, 10, 20, 30, 40, 50)
 	assert.Zero(t, first[0])
-	assert.ElementsMatch(t, []int{1, 2, 3, 4}, first[1:])
-	assert.Equal(t, first, groupsWith(15, 10, 40, 30, 20), "small changes move no group")
+	assert.ElementsMatch(t, []int{1, 2, 3, 4, 5}, first[1:])
+	assert.Equal(t, first, groupsWith(15, 10, 50, 40, 30, 20), "small changes move no group")
 	first[0], first[1] = first[1], 0
-	assert.Equal(t, first, groupsWith(25, 10, 40, 30, 20))
+	assert.Equal(t, first, groupsWith(25, 10, 50, 40, 30, 20))
 }
