@@ -25,7 +25,7 @@ func TestAStoreReportsWhetherAnEarlierAttemptMayStillRun(t *testing.T) {
 			w.WriteHeader(status)
 		})
 		store := func() error { return o.store(&origin.Write{Key: key, Delete: deletes}, "1") }
-		for i, want := range []bool{true, true, true, false} {
+		for i, want := range []bool{true, true, false, false} {
 			assert.Equal(t, want, errors.As(store(), &attempts.Unanswered{}), "status %d", statuses[i])
 		}
 		refusal := origin.Refused{Reason: "409 Conflict"}

@@ -76,7 +76,7 @@ func (o *webOrigin) store(w *origin.Write, id string) error {
 		return refusal
 	}
 	err = fmt.Errorf("the service replied %q", reply.Status)
-	if reply.StatusCode == http.StatusBadGateway || reply.StatusCode == http.StatusGatewayTimeout || sent.Load() > 1 {
+	if reply.StatusCode == http.StatusGatewayTimeout || sent.Load() > 1 {
 		return attempts.Unanswered{Reason: err}
 	}
 	return err
