@@ -37,8 +37,8 @@ type excess struct {
 	start int64 // the free memory minus the growth of the log, when the excess under that limit began
 }
 
-// share returns the bytes that writes may take now. In total they get half of the memory that the node frees, so its
-// usage falls under any load. free is negative, and grown is the result of quota.Ledger.Grown.
+// share returns the bytes that the writes of one log may take now. In total they get half of the memory that the node
+// frees, so its usage keeps falling. free is negative, and grown is the result of quota.Ledger.Grown.
 func (e *excess) share(limit, free, grown int64) int64 {
 	if e.limit != limit {
 		*e = excess{limit: limit, start: free - grown}

@@ -35,8 +35,10 @@ func ignoredUsers(n *Node, cfg *config.Config, present, own *acl.Users, r *rotat
 		changed = slices.DeleteFunc(changed, func(name string) bool { return name == acl.Default })
 	}
 	named := &n.nodeActor.watched.start.named
-	deleted := named.deleted(n.ports.Disk, defined, changed)
-	named.current = n.ports.Cluster.Obstacle() == ""
+	if cfg.ACLFile == "" && len(cfg.Users) == 0 {
+		named.known = true
+	}
+	deleted := named.deleted(n.ports.Disk, defined, changed, n.ports.Cluster.Obstacle() == "")
 	if !clusterOwnsUsers(n) {
 		return nil
 	}
@@ -64,42 +66,69 @@ func definedUsers(own, bare *acl.Users) (names []string) {
 
 // namedUsers remembers the users that a node's configuration has defined. The fileWorker owns it.
 type namedUsers struct {
-	text    string // stands in for the file datadir.HadUsers at a node without a disk
-	current bool   // the node was ready at the last check, so it has learned the users of its cluster by now
+	wasReady bool // the node was ready at the last check, so it has learned the users of its cluster by now
+
+	// Only at a node without a disk:
+	text  string // stands in for the file datadir.HadUsers
+	known bool   // text is valid, or the configuration has no place for users
 }
 
 // deleted returns the changed users that the configuration once defined but no longer does. It stores their names for
 // the next check, together with the defined ones. After a disk error, the next check tries again.
-func (nu *namedUsers) deleted(disk vfs.Disk, defined, changed []string) (deleted []string) {
-	had := nu.text
-	if disk != nil {
-		stored, err := vfs.ReadFile(disk, datadir.HadUsers, maxHadUsersBytes)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		had = string(stored)
+//
+// If the earlier names are not known, each user that the cluster has when the node becomes ready counts as once
+// defined. A needless warning does less harm than a revoked password that silently keeps working.
+func (nu *namedUsers) deleted(disk vfs.Disk, defined, changed []string, ready bool) (deleted []string) {
+	mayForget := nu.wasReady
+	nu.wasReady = ready
+	text, known, err := nu.load(disk)
+	if err != nil || !known && !ready {
+		return nil
+	}
+	had := changed
+	if known {
+		had = strings.Split(text, "\n")
 	}
 	keep := slices.Clone(defined)
-	for name := range strings.SplitSeq(had, "\n") {
+	for _, name := range had {
 		switch {
 		case name == "" || hasName(defined, name):
 		case hasName(changed, name):
 			deleted = append(deleted, name)
 			keep = append(keep, name)
-		case !nu.current: // the log may still bring the user
+		case !mayForget: // the log may still bring the user
 			keep = append(keep, name)
 		}
 	}
-	switch text := strings.Join(keep, "\n"); {
+	if next := strings.Join(keep, "\n"); next != text || !known {
+		nu.store(disk, next)
+	}
+	return deleted
+}
+
+// load returns the stored names, one on each line. They are not known after a node without a disk has started, or if
+// the file is empty, as release 0.10.0 wrote it.
+func (nu *namedUsers) load(disk vfs.Disk) (text string, known bool, err error) {
+	if disk == nil {
+		return nu.text, nu.known, nil
+	}
+	stored, err := vfs.ReadFile(disk, datadir.HadUsers, maxHadUsersBytes)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", true, nil
+	}
+	return string(stored), len(stored) > 0, err
+}
+
+func (nu *namedUsers) store(disk vfs.Disk, text string) {
+	switch {
 	case disk == nil:
 		nu.text = text
-	case text == had:
+		nu.known = true
 	case text == "":
 		_ = vfs.Erase(disk, datadir.HadUsers)
 	default:
 		_ = vfs.WriteFile(disk, datadir.HadUsers, []byte(text))
 	}
-	return deleted
 }
 
 // hasName reports whether a sorted list contains a name.
