@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"math/bits"
 
-	"duva/cache/internal/simd"
+	"duva/cache/internal/simdbytes"
 )
 
 // Bitmaps are strings. Bit 0 is the most significant bit of the first byte. Behind the end of a string all bits are 0.
@@ -273,7 +273,7 @@ func countOnes(b []byte, from, to int) int {
 	if len(b) == 1 {
 		return bits.OnesCount8(b[0] & first & last)
 	}
-	return bits.OnesCount8(b[0]&first) + simd.CountOnes(b[1:len(b)-1]) + bits.OnesCount8(b[len(b)-1]&last)
+	return bits.OnesCount8(b[0]&first) + simdbytes.CountOnes(b[1:len(b)-1]) + bits.OnesCount8(b[len(b)-1]&last)
 }
 
 // findBit returns the position of the first one, or else of the first zero, among the bits from..to of b, or -1. The range must not be

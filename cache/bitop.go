@@ -4,7 +4,7 @@ import (
 	"crypto/subtle"
 	"encoding/binary"
 
-	"duva/cache/internal/simd"
+	"duva/cache/internal/simdbytes"
 )
 
 // BITOP combines strings bit by bit.
@@ -153,11 +153,11 @@ func combineBits(op bitOperation, part []byte, sources []item, from int) {
 		combineBits(bitOr, part, sources[1:], from)
 		first := sources[0].window(&tmp, from, len(part))
 		if op == bitDiff1 { // x &^ y is (x | y) ^ y
-			simd.Or(part, part, first)
+			simdbytes.Or(part, part, first)
 			subtle.XORBytes(part, part, first)
 			return
 		}
-		simd.And(part, part, first)
+		simdbytes.And(part, part, first)
 		clear(part[len(first):])
 		if op == bitDiff { // y &^ x is (x & y) ^ y
 			subtle.XORBytes(part, part, first)
@@ -168,7 +168,7 @@ func combineBits(op bitOperation, part []byte, sources []item, from int) {
 	sofar := sources[0].window(&first, from, len(part)) // zeros follow it
 	switch {
 	case op == bitNot:
-		simd.Not(part, sofar)
+		simdbytes.Not(part, sofar)
 	case len(sources) == 1:
 		copy(part, sofar)
 	}
@@ -186,9 +186,9 @@ func combineTwo(op bitOperation, dst, a, b []byte) []byte {
 	}
 	switch op {
 	case bitAnd:
-		return dst[:simd.And(dst, a, b)]
+		return dst[:simdbytes.And(dst, a, b)]
 	case bitOr:
-		simd.Or(dst, a, b)
+		simdbytes.Or(dst, a, b)
 	case bitXor:
 		subtle.XORBytes(dst, a, b)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"duva/cache/internal/longdouble"
 	"duva/cache/internal/module"
-	"duva/cache/internal/streams"
+	"duva/cache/internal/streamcmd"
 )
 
 // Blocking commands, such as BLPOP, wait until one of their keys has a value. The cache only runs them once: if there is no
@@ -36,7 +36,7 @@ func (c *Command) timeoutAt(args [][]byte) int {
 		if c.streamsAt(args) == 0 {
 			return 0
 		}
-		return streams.OptionAt(args, "block")
+		return streamcmd.OptionAt(args, "block")
 	}
 	return len(args) - 1
 }
@@ -71,7 +71,7 @@ func (c *Call) ConsumerGroup() []byte {
 	if !c.Reads() || c.Cmd.Flags&Write == 0 {
 		return nil
 	}
-	return streams.Group(c.Args)
+	return streamcmd.Group(c.Args)
 }
 
 // Pops returns the most elements that a blocking call takes from a list or sorted set.

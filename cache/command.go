@@ -3,7 +3,7 @@ package cache
 import (
 	"strings"
 
-	"duva/cache/internal/effect"
+	"duva/cache/internal/replicacmd"
 )
 
 // Command is one row of the command table. The arity check, routing, access flags, COMMAND INFO and DOCS, the hints
@@ -101,11 +101,11 @@ type Command struct {
 	demand demand // likewise
 	pace   pace   // likewise
 
-	form    effect.Form // how a Redis replica receives the write; NewTable sets it for the commands of modules
-	fate    Fate        // of all its keys, unless the arguments are wrong
-	event   string      // the name of its keyspace event, if that is not Name: see eventOf
-	cost    Cost        // in the budget of a script
-	foresee foresight   // nil: the work follows from Long and cost
+	form    replicacmd.Form // how a Redis replica receives the write; NewTable sets it for the commands of modules
+	fate    Fate            // of all its keys, unless the arguments are wrong
+	event   string          // the name of its keyspace event, if that is not Name: see eventOf
+	cost    Cost            // in the budget of a script
+	foresee foresight       // nil: the work follows from Long and cost
 
 	// Open is the same command for a server that stands alone, if an option has a pattern of keys. It is nil unless Scope is
 	// ScopePatterns.

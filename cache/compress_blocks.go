@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"math"
 
-	"duva/cache/internal/dense"
+	"duva/cache/internal/dictcodec"
 	"duva/cache/internal/slab"
 	"duva/cache/types"
 )
@@ -54,7 +54,7 @@ func (m *containers) rawBytes(r ref) int {
 }
 
 // dictionary returns the dictionary of a leaf, or nil if it is raw.
-func (m *containers) dictionary(block uint32) *dense.Dictionary {
+func (m *containers) dictionary(block uint32) *dictcodec.Dictionary {
 	if _, vlen := m.header(block); vlen&isCompressed != 0 {
 		return m.leaves.slotOf(vlen).dictionary
 	}
@@ -86,7 +86,7 @@ func (m *containers) decode(block uint32) []byte {
 
 // compressLeaf compresses a leaf with a dictionary, unless it is about as small as it is. It returns the length of the
 // leaf if that was work.
-func compressLeaf(kind Kind, leaf types.Leaf, d *dense.Dictionary) (work int) {
+func compressLeaf(kind Kind, leaf types.Leaf, d *dictcodec.Dictionary) (work int) {
 	m := blocksOf(leaf.Memory)
 	if d == nil || m.dictionary(leaf.Block) == d {
 		return 0
@@ -103,7 +103,7 @@ func compressLeaf(kind Kind, leaf types.Leaf, d *dense.Dictionary) (work int) {
 	} else {
 		binary.LittleEndian.PutUint32(m.st.slabs.At(r)[4:], vlen|blockTried)
 	}
-	if z.mode != CompressAll && !dense.Promising(value) {
+	if z.mode != CompressAll && !dictcodec.Promising(value) {
 		return visitWork
 	}
 	if compressed, ok := z.needEncoder(m.st.recycler).Encode(d, value, most); ok {
@@ -113,7 +113,7 @@ func compressLeaf(kind Kind, leaf types.Leaf, d *dense.Dictionary) (work int) {
 }
 
 // replaceLeaf stores the compressed form of a leaf with the bytes of value, unless there are too many dictionaries.
-func replaceLeaf(kind Kind, leaf types.Leaf, d *dense.Dictionary, compressed, value []byte, raw int) {
+func replaceLeaf(kind Kind, leaf types.Leaf, d *dictcodec.Dictionary, compressed, value []byte, raw int) {
 	m := blocksOf(leaf.Memory)
 	old, _ := m.header(leaf.Block)
 	if !m.placeCompressed(leaf.Block, d, compressed, len(value), raw) {
@@ -130,7 +130,7 @@ func replaceLeaf(kind Kind, leaf types.Leaf, d *dense.Dictionary, compressed, va
 }
 
 // placeCompressed gives a block a new cell with compressed bytes. It returns false if there are too many dictionaries.
-func (m *containers) placeCompressed(block uint32, d *dense.Dictionary, compressed []byte, length, raw int) bool {
+func (m *containers) placeCompressed(block uint32, d *dictcodec.Dictionary, compressed []byte, length, raw int) bool {
 	number, ok := m.leaves.numberOf(d)
 	if !ok {
 		return false

@@ -1,7 +1,7 @@
 package cache
 
 import (
-	"duva/cache/internal/dense"
+	"duva/cache/internal/dictcodec"
 	"duva/resp"
 )
 
@@ -12,7 +12,7 @@ type decoding struct {
 	last  [4]decodedCell // the search for a field goes back and forth between leaves
 	count int            // of the cells that have been added to last
 
-	leafDictionary *dense.Dictionary // of the last leaf; nil: there was none
+	leafDictionary *dictcodec.Dictionary // of the last leaf; nil: there was none
 }
 
 type decodedCell struct {
@@ -39,14 +39,14 @@ func (st *store) compressedRecord(s *place, vlen uint32) compressedCell {
 
 func (c *compressedCell) length() int { return int(c.vlen & rawLengthMask) }
 
-// decodeInto needs a buffer with room for the value and dense.Slack.
+// decodeInto needs a buffer with room for the value and dictcodec.Slack.
 func (c *compressedCell) decodeInto(buffer []byte) []byte {
 	if c.slot().edited {
 		v := c.value()
 		return v.Decode(buffer, c.length())
 	}
 	compressed, _ := c.in.payload(ref(c.id), c.vlen)
-	value, ok := c.slot().dictionary.Decode(buffer[:c.length()+dense.Slack], compressed)
+	value, ok := c.slot().dictionary.Decode(buffer[:c.length()+dictcodec.Slack], compressed)
 	if !ok { // it was decoded before it was stored
 		panic("cache: a compressed value is damaged in memory")
 	}
@@ -69,7 +69,7 @@ func (st *store) decode(c *compressedCell) []byte {
 	switch {
 	case value != nil:
 	case length >= resp.OwnedBytes:
-		value = c.decodeInto(make([]byte, length+dense.Slack))
+		value = c.decodeInto(make([]byte, length+dictcodec.Slack))
 		st.dropped += uint64(length)
 	default:
 		value = c.decodeInto(st.arenaRoom(length))
@@ -94,7 +94,7 @@ func (d *decoding) decoded(cell cellID) []byte {
 // arenaRoom returns the free part of an arena, which suffices to decode a short value.
 func (st *store) arenaRoom(length int) []byte {
 	z := st.compression
-	if cap(z.arena)-len(z.arena) < length+dense.Slack {
+	if cap(z.arena)-len(z.arena) < length+dictcodec.Slack {
 		st.dropped += uint64(cap(z.arena))
 		z.arena = make([]byte, 0, arenaBytes)
 	}
@@ -114,7 +114,7 @@ func (st *store) warmCopy(c *compressedCell) []byte {
 	if !st.warms(c.name, length) {
 		return nil
 	}
-	value := c.decodeInto(make([]byte, length+dense.Slack))
+	value := c.decodeInto(make([]byte, length+dictcodec.Slack))
 	st.keepWarm(&warmValue{cell: c.id, copy: value, reused: true, bytes: int32(length + warmOverhead)})
 	return value
 }
@@ -148,10 +148,10 @@ func (st *store) withBuffer(length int, use func(buffer []byte)) {
 	case length < resp.OwnedBytes:
 		use(st.arenaRoom(length))
 	case st.recycler == nil:
-		use(make([]byte, length+dense.Slack))
+		use(make([]byte, length+dictcodec.Slack))
 		st.dropped += uint64(length)
 	default:
-		buffer := st.recycler.Make(length + dense.Slack)[:length+dense.Slack]
+		buffer := st.recycler.Make(length + dictcodec.Slack)[:length+dictcodec.Slack]
 		use(buffer)
 		st.dropped += uint64(st.recycler.Free(buffer))
 	}

@@ -1,6 +1,6 @@
 package cache
 
-import "duva/cache/internal/dense"
+import "duva/cache/internal/dictcodec"
 
 // An edit leaves its value raw and warm, so that a busy counter in a hash is not compressed at each HINCRBY. Each edit
 // lies between beginEdit and endEdit, which carry the warm value over to the new record. Most small edits of a long
@@ -171,7 +171,7 @@ func (st *store) coolNext(passed *int) (work int) {
 }
 
 // cool drops the copy of a warm value, or compresses its record. It returns the work.
-func (st *store) cool(v *warmValue, compress func(item, *dense.Dictionary)) (work int) {
+func (st *store) cool(v *warmValue, compress func(item, *dictcodec.Dictionary)) (work int) {
 	z, cell, d := st.compression, v.cell, v.dictionary
 	var it item
 	if v.copy == nil {

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"duva/cache/internal/dense"
-	"duva/cache/internal/dense/training"
+	"duva/cache/internal/dictcodec"
+	"duva/cache/internal/dictcodec/training"
 	"duva/cache/types"
 )
 
@@ -51,7 +51,7 @@ func isEnd(leaf types.Leaf, list *types.Container) bool {
 }
 
 // compressNewLeaf is compressLeaf for a leaf that is raw, and has not been tried since its size last changed.
-func compressNewLeaf(kind Kind, leaf types.Leaf, d *dense.Dictionary) (work int) {
+func compressNewLeaf(kind Kind, leaf types.Leaf, d *dictcodec.Dictionary) (work int) {
 	if _, vlen := blocksOf(leaf.Memory).header(leaf.Block); vlen&(isCompressed|blockTried) != 0 {
 		return 0
 	}
@@ -59,7 +59,7 @@ func compressNewLeaf(kind Kind, leaf types.Leaf, d *dense.Dictionary) (work int)
 }
 
 // compressFields compresses the raw leaves of a large hash.
-func (it item) compressFields(d *dense.Dictionary) {
+func (it item) compressFields(d *dictcodec.Dictionary) {
 	v := it.container()
 	raw := make([]types.Leaf, 0, wrapperFields)
 	if it.kind() != KindHash || d == nil || !visitIfFewFields(&v, func(leaf types.Leaf) { raw = append(raw, leaf) }) {
@@ -188,7 +188,7 @@ func (st *store) continueLeaves() (work int) {
 }
 
 // leafDictionary returns the dictionary of one of the first leaves of a large hash or list, or nil.
-func (it item) leafDictionary() (d *dense.Dictionary) {
+func (it item) leafDictionary() (d *dictcodec.Dictionary) {
 	if _, ok := it.form(); !ok || !it.large() {
 		return nil
 	}

@@ -4,16 +4,16 @@ import (
 	"bytes"
 	"encoding/binary"
 
-	"duva/cache/internal/dense"
+	"duva/cache/internal/dictcodec"
 	"duva/cache/internal/slab"
 	"duva/resp"
 )
 
 // Commands read and change a few bytes of a long compressed string without decoding it:
 //
-//   - A read finds its symbols with a dense.Index, which the first one builds. It changes no record, and an index does
+//   - A read finds its symbols with a dictcodec.Index, which the first one builds. It changes no record, and an index does
 //     not count towards maxmemory.
-//   - An edit is noted behind the compressed bytes: see dense.Edited and slotUse. Only when the record
+//   - An edit is noted behind the compressed bytes: see dictcodec.Edited and slotUse. Only when the record
 //     has no room for more is the string decoded, and then all its edits share that cost. What a record grows
 //     for its notes does not count towards maxmemory either, or a full server would refuse writes because of them.
 const (
@@ -54,12 +54,12 @@ func (c *compressedCell) memory() []byte {
 	return b[:memory]
 }
 
-func (c *compressedCell) value() dense.Value {
+func (c *compressedCell) value() dictcodec.Value {
 	d := c.slot().dictionary
 	if c.slot().edited {
-		return dense.Edited(c.memory()).Value(d)
+		return dictcodec.Edited(c.memory()).Value(d)
 	}
-	return dense.Value{Dictionary: d, Compressed: c.memory(), Length: c.length()}
+	return dictcodec.Value{Dictionary: d, Compressed: c.memory(), Length: c.length()}
 }
 
 // fewBytes returns the bytes from..to of a string that is read in parts. They are valid until the end of the call. It
@@ -92,8 +92,8 @@ func (st *store) readPart(c *compressedCell, to []byte, at int) {
 		return
 	}
 	st.compression.begun = true
-	var short [keptIndexFrom/dense.IndexedBytes + 1]uint32
-	v, index := c.value(), dense.Index(nil)
+	var short [keptIndexFrom/dictcodec.IndexedBytes + 1]uint32
+	v, index := c.value(), dictcodec.Index(nil)
 	switch {
 	case at >= v.Length: // only edits have written there
 	case len(v.Compressed) < keptIndexFrom:
@@ -126,19 +126,19 @@ func (st *store) countPartialRead(c *compressedCell) {
 func (st *store) poolHolds(length int) bool { return length+length/4+warmOverhead <= st.warmRoom() }
 
 // seekIndex returns an index for at least the bytes before a position. It keeps a new one if there is room.
-func (st *store) seekIndex(cell cellID, v *dense.Value, end int) dense.Index {
+func (st *store) seekIndex(cell cellID, v *dictcodec.Value, end int) dictcodec.Index {
 	w := &st.compression.warm
 	if index := w.seekIndexes[cell]; index != nil {
 		return index
 	}
-	index := make(dense.Index, 0, len(v.Compressed)/dense.IndexedBytes+1)
+	index := make(dictcodec.Index, 0, len(v.Compressed)/dictcodec.IndexedBytes+1)
 	if seekIndexBytes(index) > st.seekIndexRoom() {
 		w.indexRefused = true
 		st.dropped += uint64(seekIndexBytes(index))
 		return v.AppendIndex(index, end)
 	}
 	if w.seekIndexes == nil {
-		w.seekIndexes = map[cellID]dense.Index{}
+		w.seekIndexes = map[cellID]dictcodec.Index{}
 	}
 	index = v.AppendIndex(index, v.Length)
 	w.seekIndexes[cell] = index
@@ -163,7 +163,7 @@ func (w *warmValues) dropSeekIndexes() {
 	w.seekIndexes, w.indexBytes, w.indexRefused = nil, 0, false
 }
 
-func seekIndexBytes(index dense.Index) int { return 4*cap(index) + indexOverhead }
+func seekIndexBytes(index dictcodec.Index) int { return 4*cap(index) + indexOverhead }
 
 func (w *warmValues) moveSeekIndex(from, to cellID) {
 	if index := w.seekIndexes[from]; index != nil {
@@ -185,7 +185,7 @@ func (w *warmValues) forgetSeekIndex(cell cellID) {
 
 // editPart changes a string that stays compressed. If it returns false, the caller has to edit the raw string. The
 // caller must have called touch.
-func (it item) editPart(e dense.Edit) (ok bool) {
+func (it item) editPart(e dictcodec.Edit) (ok bool) {
 	c, ok := it.inParts()
 	if !ok {
 		return false
@@ -204,7 +204,7 @@ func (it item) editPart(e dense.Edit) (ok bool) {
 	return it.noteInCopy(&c, e, length) || it.extend(&c, e, length)
 }
 
-func (it item) becomesHyperLogLog(e dense.Edit) bool {
+func (it item) becomesHyperLogLog(e dictcodec.Edit) bool {
 	var head [len(hyperLogLogMagic)]byte
 	if e.At >= len(head) {
 		return false
@@ -215,8 +215,8 @@ func (it item) becomesHyperLogLog(e dense.Edit) bool {
 }
 
 // noteInPlace adds an edit to the others, and reports whether their record has room for it.
-func (it item) noteInPlace(c *compressedCell, e dense.Edit, length int) bool {
-	if !c.slot().edited || !dense.Edited(c.memory()).Add(e) {
+func (it item) noteInPlace(c *compressedCell, e dictcodec.Edit, length int) bool {
+	if !c.slot().edited || !dictcodec.Edited(c.memory()).Add(e) {
 		return false
 	}
 	st, vlen := c.in, c.vlen&^rawLengthMask|uint32(length)
@@ -235,7 +235,7 @@ func (st *store) grownForNotes(r ref, vlen uint32) int {
 		return 0
 	}
 	b, memory := st.payload(r, vlen)
-	key, compressed := len(st.key(r)), len(dense.Edited(b).Value(nil).Compressed)
+	key, compressed := len(st.key(r)), len(dictcodec.Edited(b).Value(nil).Compressed)
 	if !inCell(key, compressed) {
 		return max(memory-heapBytes(compressed), 0)
 	}
@@ -264,7 +264,7 @@ func (st *store) countNotes(r ref, vlen uint32, sign int) {
 }
 
 // noteInCopy writes a new record with a further edit. It returns false if the edits would take too much memory.
-func (it item) noteInCopy(c *compressedCell, e dense.Edit, length int) bool {
+func (it item) noteInCopy(c *compressedCell, e dictcodec.Edit, length int) bool {
 	st, z, v := c.in, c.in.compression, c.value()
 	use, most := slotUse{v.Dictionary, true}, len(v.Compressed)/editsPart
 	if z.mode == CompressAll {
@@ -292,7 +292,7 @@ func (it item) noteInCopy(c *compressedCell, e dense.Edit, length int) bool {
 
 // extend compresses the end of a string again, with all edits. It returns false if it is better to make the string raw:
 // the pool has room for it, or most of it would have to be compressed anyway.
-func (it item) extend(c *compressedCell, e dense.Edit, length int) (ok bool) {
+func (it item) extend(c *compressedCell, e dictcodec.Edit, length int) (ok bool) {
 	st, z, v := c.in, c.in.compression, c.value()
 	unchanged := min(v.Unchanged(), e.At)
 	if unchanged < length/2 || st.poolHolds(length) {

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cache/internal/dense"
-	"duva/cache/internal/dense/training"
+	"duva/cache/internal/dictcodec"
+	"duva/cache/internal/dictcodec/training"
 	"duva/resp"
 )
 
@@ -19,7 +19,7 @@ func TestReplicasWithAndWithoutCompressionAgree(t *testing.T) {
 	text := rows.JSON(1, 8000)
 	var plans []*training.Plan
 	for _, sample := range []string{text[:30_000], text[100_000:130_000]} {
-		plans = append(plans, training.Uniform(dense.Train([][]byte{[]byte(sample), []byte(sample)}, 8<<10, nil)))
+		plans = append(plans, training.Uniform(dictcodec.Train([][]byte{[]byte(sample), []byte(sample)}, 8<<10, nil)))
 	}
 	for i := range uint64(simtest.Seeds(8)) {
 		seed := *simtest.FirstSeed + i

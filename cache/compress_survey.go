@@ -5,7 +5,7 @@ import (
 	"cmp"
 	"math"
 
-	"duva/cache/internal/dense/training"
+	"duva/cache/internal/dictcodec/training"
 )
 
 // valueSurvey picks values of a store in proportion to their memory. It reads some pages, and then goes on until these

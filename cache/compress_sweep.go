@@ -3,8 +3,8 @@ package cache
 import (
 	"bytes"
 
-	"duva/cache/internal/dense"
-	"duva/cache/internal/dense/training"
+	"duva/cache/internal/dictcodec"
+	"duva/cache/internal/dictcodec/training"
 )
 
 // compressionSweep visits all items of a store after its plan has changed, and gives each its new dictionary.
@@ -91,17 +91,17 @@ func (n *itemName) find() (it item, form training.Form, ok bool) {
 // longValue is a copy of a value whose compression takes several slices.
 type longValue struct {
 	itemName
-	dense.Job
+	dictcodec.Job
 }
 
 // compressInSlices is compressWith, but it leaves a long value to the next slices.
-func (it item) compressInSlices(d *dense.Dictionary) {
+func (it item) compressInSlices(d *dictcodec.Dictionary) {
 	st := it.d.st
 	if it.length() <= 2*compressionSlice {
 		it.compressWith(d)
 	} else if value, most := it.beginCompression(d); value != nil {
 		name := itemName{it.s.hash, it.d, bytes.Clone(it.key())}
-		st.compression.long = &longValue{name, dense.Job{Dictionary: d, Value: bytes.Clone(value), Most: most}}
+		st.compression.long = &longValue{name, dictcodec.Job{Dictionary: d, Value: bytes.Clone(value), Most: most}}
 		st.dropped += uint64(len(value))
 	}
 }
@@ -182,7 +182,7 @@ func (it item) recompress() (bytes int) {
 }
 
 // keeps reports whether a sweep passes over the values of a dictionary. During a load, the plan may be older than they.
-func (z *compression) keeps(d *dense.Dictionary) bool {
+func (z *compression) keeps(d *dictcodec.Dictionary) bool {
 	return z.plan.Keeps(d) || d.Loaded() && z.learning.loading > 0
 }
 

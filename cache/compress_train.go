@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"sync"
 
-	"duva/cache/internal/dense"
-	"duva/cache/internal/dense/training"
+	"duva/cache/internal/dictcodec"
+	"duva/cache/internal/dictcodec/training"
 )
 
 // Trainer learns the dictionaries of a Keyspace, beside its owners. When Space.WantsTraining reports true, its caller
@@ -193,5 +193,5 @@ func (it item) collect(t *training.Trainer) (bytes int) {
 // testPlan returns the plan for CompressAll.
 var testPlan = sync.OnceValue(func() *training.Plan {
 	sample := bytes.Repeat([]byte(`{"field":"value","element":0123456789}`), 8)
-	return training.Uniform(dense.Train([][]byte{sample, sample, sample, sample}, 1<<10, nil))
+	return training.Uniform(dictcodec.Train([][]byte{sample, sample, sample, sample}, 1<<10, nil))
 })

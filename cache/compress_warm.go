@@ -3,7 +3,7 @@ package cache
 import (
 	"sync/atomic"
 
-	"duva/cache/internal/dense"
+	"duva/cache/internal/dictcodec"
 )
 
 // Values in repeated use are warm, and commands find them raw:
@@ -45,7 +45,7 @@ type warmValue struct {
 	// Only for a raw record.
 	spared         int32 // the part of its memory that does not count
 	length, memory int32 // of the value and the record when they were compressed; 0: they were not
-	dictionary     *dense.Dictionary
+	dictionary     *dictcodec.Dictionary
 }
 
 // warmValues has the warm values of a store.
@@ -58,10 +58,10 @@ type warmValues struct {
 	outside       int // bytes of the copies and seekIndexes, and the overhead
 	records       int // number of values without a copy
 
-	seekIndexes  map[cellID]dense.Index // see allowancePart
-	indexBytes   int                    // of them all
-	indexRefused bool                   // one has found no room
-	noteBytes    int                    // the part of spared that is the sum of grownForNotes
+	seekIndexes  map[cellID]dictcodec.Index // see allowancePart
+	indexBytes   int                        // of them all
+	indexRefused bool                       // one has found no room
+	noteBytes    int                        // the part of spared that is the sum of grownForNotes
 
 	total     *atomic.Int64 // about the bytes of all owners
 	published int           // the store's part of total

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"duva/cache/internal/dense"
+	"duva/cache/internal/dictcodec"
 	"duva/cache/types"
 	"duva/persist/rdb"
 	"duva/resp"
@@ -77,8 +77,8 @@ type viewed struct {
 	use      rdb.Use
 	rank     int // of the next element to take
 
-	byLeaves bool              // see chooseLeaves
-	sparing  *dense.Dictionary // see item.sparingDictionary
+	byLeaves bool                  // see chooseLeaves
+	sparing  *dictcodec.Dictionary // see item.sparingDictionary
 }
 
 const (

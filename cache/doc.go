@@ -117,7 +117,7 @@
 //
 // # Containers
 //
-// Lists, hashes, sets, sorted sets and streams are containers: see packages types and stream, and internal/streams for the commands
+// Lists, hashes, sets, sorted sets and streams are containers: see packages types and stream, and internal/streamcmd for the commands
 // on streams. A small one lies in its record like a string. The
 // elements of a large one are in blocks, which are cells of the same slabs. One of several megabytes has slabs of its
 // own, which RENAME hands to another owner: see container_annex.go. Commands use openRead, openWrite and

@@ -3,14 +3,14 @@ package cache
 import (
 	"bytes"
 
-	"duva/cache/internal/effect"
+	"duva/cache/internal/replicacmd"
 	"duva/persist/rdb"
 )
 
-// writeEffects writes the commands that repeat a complete call: see package effect.
-func (s *Space) writeEffects(c *Call, e *collector, began effect.Mark) {
+// writeEffects writes the commands that repeat a complete call: see package replicacmd.
+func (s *Space) writeEffects(c *Call, e *collector, began replicacmd.Mark) {
 	form := c.Cmd.form
-	if form == effect.Databases && !c.Reply.Failed(c.From, c.To) {
+	if form == replicacmd.Databases && !c.Reply.Failed(c.From, c.To) {
 		e.writeFlush(c)
 	}
 	first := 0
@@ -23,11 +23,11 @@ func (s *Space) writeEffects(c *Call, e *collector, began effect.Mark) {
 	switch {
 	case e.revived:
 		e.Truncate(began)
-		form = effect.Values
-	case form == effect.Described, e.Mark() != began:
-		form = effect.Described
+		form = replicacmd.Values
+	case form == replicacmd.Described, e.Mark() != began:
+		form = replicacmd.Described
 	case c.Reply.Failed(c.From, c.To): // the call has done a part of its work, or its reply was too long
-		form = effect.Values
+		form = replicacmd.Values
 	}
 	written := s.writeAs(form, c, e, &e.changes[first].Key)
 	for i := range e.changes {
@@ -45,35 +45,35 @@ func (s *Space) writeEffects(c *Call, e *collector, began effect.Mark) {
 }
 
 // writeAs writes a call whose first changed key is k. It returns false if the values have to be sent instead.
-func (s *Space) writeAs(form effect.Form, c *Call, e *collector, k *Key) bool {
+func (s *Space) writeAs(form replicacmd.Form, c *Call, e *collector, k *Key) bool {
 	switch form {
-	case effect.Values:
+	case replicacmd.Values:
 		return false
-	case effect.Set:
+	case replicacmd.Set:
 		if len(c.Args) > 3 {
 			return false
 		}
 		e.Command(c.Args)
-	case effect.Itself:
+	case replicacmd.Itself:
 		if c.Cmd.Flags&Module != 0 {
 			e.Sink.UseModules()
 		}
 		e.Command(c.Args)
-	case effect.Deadline:
+	case replicacmd.Deadline:
 		e.writeDeadline(k.Bytes, s.locate(c.DB, k))
-	case effect.Pop:
+	case replicacmd.Pop:
 		e.Pop(c.Cmd.Name, c.Args, k.Bytes)
-	case effect.Members:
+	case replicacmd.Members:
 		if !s.locate(c.DB, k).ok() { // then the reply may have a Remainder
 			return false
 		}
 		e.RemoveMembers(k.Bytes, c.Reply.AppendRange(e.reply[:0], c.From, c.To))
-	case effect.Fields, effect.FieldExpiry:
+	case replicacmd.Fields, replicacmd.FieldExpiry:
 		it := s.locate(c.DB, k)
 		if !it.ok() {
 			return false
 		}
-		e.writeFields(c, it, form == effect.Fields)
+		e.writeFields(c, it, form == replicacmd.Fields)
 	}
 	return true
 }
@@ -147,7 +147,7 @@ func (e *collector) writeExpiringHash(key []byte, it item) {
 // writeFields writes the state of the fields that a call names. Deletions come last, because a replica would delete
 // a hash that is empty for a moment.
 func (e *collector) writeFields(c *Call, it item, withValues bool) {
-	fields, step := effect.NamedFields(c.Cmd.Name, c.Args)
+	fields, step := replicacmd.NamedFields(c.Cmd.Name, c.Args)
 	key, v := c.Keys[0].Bytes, it.hash()
 	deleted := make([][]byte, 0, 8)
 	for i := 0; i < len(fields); i += step {
@@ -186,11 +186,11 @@ func (s *Space) sendRemovedRanks(k *Key, rank, n int) {
 
 // SendEffects passes the effects of all later writes to a sink, before the owners of their keys are released. nil ends
 // this. The view must have all shards. Items that Load creates and those that Clear deletes are not sent.
-func (s *Space) SendEffects(to effect.Sink) {
+func (s *Space) SendEffects(to replicacmd.Sink) {
 	for _, st := range s.stores {
 		st.tap = nil
 		if to != nil {
-			st.tap = &tap{own: collector{Writer: effect.Writer{Sink: to}}}
+			st.tap = &tap{own: collector{Writer: replicacmd.Writer{Sink: to}}}
 		}
 	}
 }
@@ -210,7 +210,7 @@ type tap struct {
 
 // collector has the effects of the calls that one goroutine runs while it holds some stores.
 type collector struct {
-	effect.Writer
+	replicacmd.Writer
 	taps  []*tap // that use it
 	holds int    // the last release flushes the Writer
 	whole bool   // all calls belong to one transaction
@@ -343,7 +343,7 @@ func (st *store) collecting() *collector {
 }
 
 // effects returns the Writer for a command that describes its effects itself, or nil if nobody needs them.
-func (st *store) effects() *effect.Writer {
+func (st *store) effects() *replicacmd.Writer {
 	e := st.collecting()
 	if e == nil {
 		return nil

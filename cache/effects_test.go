@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"duva/cache/internal/effect"
+	"duva/cache/internal/replicacmd"
 	"duva/resp"
 )
 
@@ -117,7 +117,7 @@ func TestOnlyAFlushAllByItselfSurelyEmptiesAReplica(t *testing.T) {
 func TestOnlyCommandsThatReplaceAValueSendAllOfIt(t *testing.T) {
 	var names []string
 	for _, cmd := range NewTable(Commands).All() {
-		if cmd.Flags&Write != 0 && cmd.form == effect.Values {
+		if cmd.Flags&Write != 0 && cmd.form == replicacmd.Values {
 			names = append(names, cmd.Name)
 		}
 	}

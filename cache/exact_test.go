@@ -14,22 +14,22 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cache"
-	"duva/cache/internal/sequence"
+	"duva/cache/internal/commandgen"
 	"duva/cache/script"
 	"duva/resp"
 )
 
 // TestExactInSlicesAndAfterSnapshots runs random sequences on the three keyspaces of a comparison.
 func TestExactInSlicesAndAfterSnapshots(t *testing.T) {
-	compareSeeds(t, simtest.Seeds(110), sequence.New)
+	compareSeeds(t, simtest.Seeds(110), commandgen.New)
 }
 
 func TestExactWithThousandsOfArguments(t *testing.T) {
 	const types = 11 // successive seeds take them in turn
-	compareSeeds(t, max(simtest.Seeds(5*types), types), sequence.NewBulk)
+	compareSeeds(t, max(simtest.Seeds(5*types), types), commandgen.NewBulk)
 }
 
-func compareSeeds(t *testing.T, n int, generator func(seed uint64) *sequence.Generator) {
+func compareSeeds(t *testing.T, n int, generator func(seed uint64) *commandgen.Generator) {
 	first := *simtest.FirstSeed
 	if *simtest.OneSeed != 0 {
 		first, n = *simtest.OneSeed, 1
@@ -59,7 +59,7 @@ var exactTable = cache.NewTable(cache.Commands, script.Commands, []cache.Command
 type comparison struct {
 	t     *testing.T
 	rand  *rand.Rand
-	steps *sequence.Generator
+	steps *commandgen.Generator
 	now   cache.Millis
 
 	plain   *cache.Space    // runs each call at once
@@ -74,7 +74,7 @@ type comparison struct {
 }
 
 func newComparison(t *testing.T, seed uint64) *comparison {
-	x := &comparison{t: t, rand: rand.New(rand.NewPCG(seed, 1)), steps: sequence.New(seed), now: 1_710_000_000_000}
+	x := &comparison{t: t, rand: rand.New(rand.NewPCG(seed, 1)), steps: commandgen.New(seed), now: 1_710_000_000_000}
 	layout := x.layout()
 	x.plain = withScripts(cache.NewKeyspace(layout).All())
 	x.sliced = cache.NewRestless(layout, 16<<10<<x.rand.IntN(6))
@@ -89,7 +89,7 @@ func newComparison(t *testing.T, seed uint64) *comparison {
 
 func (x *comparison) layout() cache.Layout {
 	key := [2]uint64{x.rand.Uint64(), x.rand.Uint64()}
-	return cache.Layout{Shards: 2, Owners: 1 + x.rand.IntN(2), Databases: sequence.Databases, HashKey: key}
+	return cache.Layout{Shards: 2, Owners: 1 + x.rand.IntN(2), Databases: commandgen.Databases, HashKey: key}
 }
 
 // withScripts lets an empty keyspace run scripts as a replica does.
@@ -98,7 +98,7 @@ func withScripts(s *cache.Space) *cache.Space {
 	store := script.NewStore(exactTable)
 	store.Logged.Store(true)
 	for _, key := range []string{"a", "b"} { // one in each shard
-		*s.Attachment(sequence.Command{"get", key}.Call(exactTable, s.Layout())) = script.NewEngine(store, false)
+		*s.Attachment(commandgen.Command{"get", key}.Call(exactTable, s.Layout())) = script.NewEngine(store, false)
 	}
 	return s
 }
@@ -109,7 +109,7 @@ func (x *comparison) run() {
 	for range 200 {
 		s := x.steps.Next(x.now)
 		if at := x.rand.IntN(24); at < len(s.Commands) { // the snapshot lies before this command
-			x.runStep(sequence.Step{DB: s.DB, Commands: s.Commands[:at]})
+			x.runStep(commandgen.Step{DB: s.DB, Commands: s.Commands[:at]})
 			x.replaceReplica()
 			s.Commands = s.Commands[at:]
 		}
@@ -124,14 +124,14 @@ func (x *comparison) run() {
 	}
 	x.compareData()
 	for _, k := range contentOf(x.plain).keys() {
-		x.runStep(sequence.Step{DB: k.db, Commands: []sequence.Command{{"del", k.name}}})
+		x.runStep(commandgen.Step{DB: k.db, Commands: []commandgen.Command{{"del", k.name}}})
 	}
 	require.Zero(x.t, x.sliced.ItemBytes(), "memory is in use without a key")
 	require.Zero(x.t, x.sliced.Compressed())
 }
 
 // runStep runs a step on all keyspaces. Now and then its client disconnects during a pause.
-func (x *comparison) runStep(s sequence.Step) {
+func (x *comparison) runStep(s commandgen.Step) {
 	batch, calls := x.batchOf(s)
 	var wants [][]byte
 	followsClock, halvings := x.oneIn(2), min(10, x.rand.IntN(40)) // a batch from a log keeps its time
@@ -161,7 +161,7 @@ func (x *comparison) runStep(s sequence.Step) {
 	}
 }
 
-func (x *comparison) batchOf(s sequence.Step) (batch *cache.Batch, calls []*cache.Call) {
+func (x *comparison) batchOf(s commandgen.Step) (batch *cache.Batch, calls []*cache.Call) {
 	batch = &cache.Batch{Whole: s.Transaction, Pauses: true}
 	for _, command := range s.Commands {
 		c := command.Call(exactTable, x.sliced.Layout())
@@ -174,7 +174,7 @@ func (x *comparison) batchOf(s sequence.Step) (batch *cache.Batch, calls []*cach
 }
 
 // repeat runs a call that has ended on sliced on the other keyspaces, and returns the right reply.
-func (x *comparison) repeat(command sequence.Command, ended *cache.Call) (want []byte) {
+func (x *comparison) repeat(command commandgen.Command, ended *cache.Call) (want []byte) {
 	on := func(s *cache.Space) []byte {
 		c := command.Call(exactTable, s.Layout())
 		c.DB, c.Now, c.Seed, c.Level, c.Reply.Proto = ended.DB, ended.Now, ended.Seed, ended.Level, ended.Reply.Proto
@@ -240,9 +240,9 @@ func (x *comparison) disturb() {
 // useSharedBuffers builds and deletes a large list in each shard of sliced.
 func (x *comparison) useSharedBuffers() {
 	for _, key := range []string{"a", "b"} {
-		push := append(sequence.Command{"rpush", key}, slices.Repeat([]string{strings.Repeat("?", 200)}, 10)...)
+		push := append(commandgen.Command{"rpush", key}, slices.Repeat([]string{strings.Repeat("?", 200)}, 10)...)
 		x.sliced.Do(push.Call(exactTable, x.sliced.Layout()))
-		x.sliced.Do(sequence.Command{"del", key}.Call(exactTable, x.sliced.Layout()))
+		x.sliced.Do(commandgen.Command{"del", key}.Call(exactTable, x.sliced.Layout()))
 	}
 }
 
@@ -252,9 +252,9 @@ func (x *comparison) passTime() {
 	if !x.oneIn(4) {
 		return
 	}
-	var due []sequence.Step
+	var due []commandgen.Step
 	x.plain.Due(x.now, 64, func(db int, key []byte, _ cache.Millis) {
-		due = append(due, sequence.Step{DB: db, Commands: []sequence.Command{{cache.ExpireDue.Name, string(key)}}})
+		due = append(due, commandgen.Step{DB: db, Commands: []commandgen.Command{{cache.ExpireDue.Name, string(key)}}})
 	})
 	for _, s := range due {
 		x.runStep(s)
@@ -307,7 +307,7 @@ func (x *comparison) compareContent(how string, want, got content) {
 	}
 }
 
-func (x *comparison) compareReplies(how string, c sequence.Command, want, got []byte) {
+func (x *comparison) compareReplies(how string, c commandgen.Command, want, got []byte) {
 	if bytes.Equal(want, got) {
 		return
 	}

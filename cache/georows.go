@@ -1,6 +1,6 @@
 package cache
 
-import "duva/cache/internal/effect"
+import "duva/cache/internal/replicacmd"
 
 const (
 	geoUnits   = "<M|KM|FT|MI>"
@@ -15,7 +15,7 @@ const (
 var geoCommands = []Command{
 	{Name: "geoadd", Syntax: "key [NX|XX] [CH] longitude:double latitude:double member [longitude:double latitude:double member ...]",
 		Flags: Write | DenyOOM, Level: 3, Element: 4, KeyAccess: "RW update", Run: runGeoAdd, Traits: Brief,
-		form: effect.Itself, cost: argumentsCost, event: "zadd",
+		form: replicacmd.Itself, cost: argumentsCost, event: "zadd",
 		Group: "geo", Since: "3.2.0", Complexity: "O(log(N)) for each member", Summary: "Adds members with their places to a sorted set, or changes their places"},
 	{Name: "geodist", Syntax: "key member1 member2 [M|KM|FT|MI]", Flags: ReadOnly, Element: 2, KeyAccess: "RO access", Run: runGeoDist,
 		Group: "geo", Since: "3.2.0", Complexity: "O(log(N))", Summary: "Returns the distance of two places"},

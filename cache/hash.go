@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 
-	"duva/cache/internal/effect"
 	"duva/cache/internal/longdouble"
+	"duva/cache/internal/replicacmd"
 	"duva/cache/types"
 	"duva/persist/rdb"
 	"duva/resp"
@@ -50,7 +50,7 @@ var hashCommands = slices.Concat(plainHashCommands, fieldCommands)
 
 var plainHashCommands = []Command{
 	{Name: "hdel", Syntax: "key field [field ...]", Flags: Write | Fast, Element: 2, KeyAccess: "RW delete", Run: removalFrom(KindHash),
-		Traits: Brief, form: effect.FieldExpiry,
+		Traits: Brief, form: replicacmd.FieldExpiry,
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N)) for each field", Summary: "Deletes fields of a hash"},
 	{Name: "hexists", Syntax: "key field", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO", Run: runHExists,
 		Traits: Brief,
@@ -61,9 +61,9 @@ var plainHashCommands = []Command{
 	{Name: "hgetall", Syntax: "key", Flags: ReadOnly, KeyAccess: "RO access", Run: runHGetAll,
 		Group: "hash", Since: "2.0.0", Complexity: "O(N)", Summary: "Returns all fields of a hash with their values", Tips: "nondeterministic_output_order"},
 	{Name: "hincrby", Syntax: "key field increment", Flags: Write | DenyOOM | Fast, Element: 2, KeyAccess: "RW access update", Run: runHIncrBy,
-		Traits: Brief, private: increments, form: effect.Fields, fate: Kept,
+		Traits: Brief, private: increments, form: replicacmd.Fields, fate: Kept,
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N))", Summary: "Increments the integer value of a field by a number"},
-	{Name: "hincrbyfloat", Syntax: "key field increment:double", Traits: Brief, form: effect.Fields, cost: floatCost,
+	{Name: "hincrbyfloat", Syntax: "key field increment:double", Traits: Brief, form: replicacmd.Fields, cost: floatCost,
 		fate: Kept, Flags: Write | DenyOOM | Fast, Element: 2, KeyAccess: "RW access update", Run: runHIncrByFloat,
 		Group: "hash", Since: "2.6.0", Complexity: "O(log(N))", Summary: "Increments the numeric value of a field by a floating point number"},
 	{Name: "hkeys", Syntax: "key", Flags: ReadOnly, KeyAccess: "RO access", Run: runHKeys,
@@ -73,7 +73,7 @@ var plainHashCommands = []Command{
 	{Name: "hmget", Syntax: "key field [field ...]", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO access", Run: runHMGet, cost: argumentsCost,
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N)) for each field", Summary: "Returns the values of several fields"},
 	{Name: "hmset", Syntax: "key field value [field value ...]", Flags: Write | DenyOOM | Fast, Element: 2, KeyAccess: "RW update", Run: runHMSet,
-		Traits: Brief, private: borrows, form: effect.Itself, cost: argumentsCost, event: "hset", fate: Kept,
+		Traits: Brief, private: borrows, form: replicacmd.Itself, cost: argumentsCost, event: "hset", fate: Kept,
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N)) for each field", Summary: "Sets the values of several fields",
 		ReplacedBy: "`HSET` with multiple field-value pairs", DeprecatedSince: "4.0.0"},
 	{Name: "hrandfield", Syntax: "key [count [WITHVALUES]]", Flags: ReadOnly, KeyAccess: "RO access", Run: runHRandField,
@@ -83,10 +83,10 @@ var plainHashCommands = []Command{
 		Group: "hash", Since: "2.8.0", Complexity: "O(1) for every call, O(N) for a complete iteration", Summary: "Iterates over the fields of a hash and their values",
 		Tips: "nondeterministic_output"},
 	{Name: "hset", Syntax: "key field value [field value ...]", Flags: Write | DenyOOM | Fast, Element: 2, KeyAccess: "RW update", Run: runHSet,
-		Traits: Brief, private: loadsDump | borrows, form: effect.Itself, cost: argumentsCost, fate: Kept,
+		Traits: Brief, private: loadsDump | borrows, form: replicacmd.Itself, cost: argumentsCost, fate: Kept,
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N)) for each field", Summary: "Sets the values of fields and returns how many of them are new"},
 	{Name: "hsetnx", Syntax: "key field value", Flags: Write | DenyOOM | Fast, Element: 2, KeyAccess: "RW insert", Run: runHSetNX,
-		Traits: Brief, private: borrows, form: effect.Fields, event: "hset", fate: Kept,
+		Traits: Brief, private: borrows, form: replicacmd.Fields, event: "hset", fate: Kept,
 		Group: "hash", Since: "2.0.0", Complexity: "O(log(N))", Summary: "Sets the value of a field if the hash does not have it"},
 	{Name: "hstrlen", Syntax: "key field", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO", Run: runHStrLen,
 		Group: "hash", Since: "3.2.0", Complexity: "O(log(N))", Summary: "Returns the length of the value of a field"},

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"duva/cache/internal/dense"
+	"duva/cache/internal/dictcodec"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -43,8 +43,8 @@ type Items struct {
 	n     int
 	last  int // index of the last record in buf, if it is a container
 
-	dictionaries []*dense.Dictionary // see stored_cut.go
-	rawBytes     int                 // of the values from a StoredReader, which Load has to check
+	dictionaries []*dictcodec.Dictionary // see stored_cut.go
+	rawBytes     int                     // of the values from a StoredReader, which Load has to check
 }
 
 const (
@@ -226,7 +226,7 @@ type Cursor struct {
 	blobs    [][]byte
 	parts    [][][]byte
 
-	pieces, dictionaries []*dense.Dictionary // of the current item, and of the next ones
+	pieces, dictionaries []*dictcodec.Dictionary // of the current item, and of the next ones
 }
 
 // Cursor returns a cursor before the first item. It is valid until the next Reset.

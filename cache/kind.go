@@ -1,7 +1,7 @@
 package cache
 
 import (
-	"duva/cache/internal/streams"
+	"duva/cache/internal/streamcmd"
 	"duva/cache/types"
 	"duva/persist/rdb"
 )
@@ -37,8 +37,8 @@ var kinds = [...]kindRow{
 		open: func(v *types.Container) { v.AsSortedSet() }, form: sortedSetForm, each: eachOfSortedSet, add: addToSortedSet,
 		grown: loadedSortedSetGrown, digest: (*digest).scoredMember},
 	KindStream: {name: "stream", events: EventStream, small: "stream", object: 6, shape: rdb.Stream, heavy: 16,
-		open: func(v *types.Container) { v.AsMap() }, form: streams.Form, size: streams.Size, each: streams.Each, add: streams.Load,
-		grown: loadedStreamGrown, texts: streams.Texts, extent: streams.Extent},
+		open: func(v *types.Container) { v.AsMap() }, form: streamcmd.Form, size: streamcmd.Size, each: streamcmd.Each, add: streamcmd.Load,
+		grown: loadedStreamGrown, texts: streamcmd.Texts, extent: streamcmd.Extent},
 	kindExpiringHash: {name: "hash", events: EventHash, small: "listpackex", large: "hashtable", object: 4, shape: rdb.Hash,
 		open: func(v *types.Container) { v.AsExpiringHash() }, form: expiringHashForm, size: sizeOfExpiringHash, each: eachOfExpiringHash,
 		add: addToExpiringHash, grown: loadedExpiringHashGrown, digest: (*digest).field},

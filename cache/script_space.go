@@ -1,7 +1,7 @@
 package cache
 
 import (
-	"duva/cache/internal/streams"
+	"duva/cache/internal/streamcmd"
 	"duva/persist/rdb"
 )
 
@@ -101,7 +101,7 @@ func (it item) estimate(samples int) (x extent, read int) {
 	}
 	v, row := it.container(), it.row()
 	if samples > 0 && it.kind() == KindStream {
-		x.elements, x.bytes, read = streams.Estimate(&v, samples)
+		x.elements, x.bytes, read = streamcmd.Estimate(&v, samples)
 		return x, read
 	}
 	n := row.len(&v)

@@ -5,7 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"duva/cache/internal/effect"
+	"duva/cache/internal/replicacmd"
 	"duva/cache/types"
 	"duva/persist/rdb"
 	"duva/resp"
@@ -63,7 +63,7 @@ func loadedSetGrown(limits *Encodings, _ rdb.Type, size int, e *rdb.Element) boo
 
 var setCommands = []Command{
 	{Name: "sadd", Syntax: "key member [member ...]", Flags: Write | DenyOOM | Fast, Element: 2, KeyAccess: "RW insert", Run: runSAdd,
-		Traits: Brief, private: loadsDump | borrows, form: effect.Itself, cost: argumentsCost, fate: Created,
+		Traits: Brief, private: loadsDump | borrows, form: replicacmd.Itself, cost: argumentsCost, fate: Created,
 		Group: "set", Since: "1.0.0", Complexity: "O(log(N)) for each member", Summary: "Adds members to a set and returns how many of them are new"},
 	{Name: "scard", Syntax: "key", Flags: ReadOnly | Fast, KeyAccess: "RO", Run: lengthOf(KindSet), Traits: Brief,
 		Group: "set", Since: "1.0.0", Complexity: "O(1)", Summary: "Returns the number of members in a set"},
@@ -89,17 +89,17 @@ var setCommands = []Command{
 		Group: "set", Since: "1.0.0", Complexity: "O(N)", Summary: "Returns all members of a set", Tips: "nondeterministic_output_order"},
 	{Name: "smismember", Syntax: "key member [member ...]", Flags: ReadOnly | Fast, Element: 2, KeyAccess: "RO access", Run: runSMIsMember, cost: argumentsCost,
 		Group: "set", Since: "6.2.0", Complexity: "O(log(N)) for each member", Summary: "Returns for each of several members whether the set has it"},
-	{Name: "smove", Syntax: "source destination member", Flags: Write | Fast, KeyAccess: "RW access delete|RW insert", Run: runSMove, form: effect.Itself,
+	{Name: "smove", Syntax: "source destination member", Flags: Write | Fast, KeyAccess: "RW access delete|RW insert", Run: runSMove, form: replicacmd.Itself,
 		Group: "set", Since: "1.0.0", Complexity: "O(log(N))", Summary: "Moves a member from one set to another"},
 	{Name: "spop", Syntax: "key [count]", Flags: Write | Fast, KeyAccess: "RW access delete", Run: runSPop,
-		Traits: Pops, form: effect.Members, foresee: foreseePop,
+		Traits: Pops, form: replicacmd.Members, foresee: foreseePop,
 		Group: "set", Since: "1.0.0", Complexity: "O(log(N)) for each member", Summary: "Removes and returns random members of a set",
 		Tips: "nondeterministic_output"},
 	{Name: "srandmember", Syntax: "key [count]", Flags: ReadOnly, KeyAccess: "RO access", Run: runSRandMember,
 		Group: "set", Since: "1.0.0", Complexity: "O(log(N)) for each member", Summary: "Returns random members of a set, each once, or with a negative count perhaps more often",
 		Tips: "nondeterministic_output"},
 	{Name: "srem", Syntax: "key member [member ...]", Flags: Write | Fast, Element: 2, KeyAccess: "RW delete", Run: runSRem,
-		Traits: Brief, form: effect.Itself,
+		Traits: Brief, form: replicacmd.Itself,
 		Group: "set", Since: "1.0.0", Complexity: "O(log(N)) for each member", Summary: "Removes members from a set and returns how many were there"},
 	{Name: "sscan", Syntax: "key cursor [MATCH pattern] [COUNT count]", Flags: ReadOnly, KeyAccess: "RO access", Run: runSScan,
 		Group: "set", Since: "2.8.0", Complexity: "O(1) for every call, O(N) for a complete iteration", Summary: "Iterates over the members of a set",

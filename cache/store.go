@@ -8,7 +8,7 @@ import (
 	"duva/cache/internal/hitcurve"
 	"duva/cache/internal/prefix"
 	"duva/cache/internal/slab"
-	"duva/cache/internal/streams"
+	"duva/cache/internal/streamcmd"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -115,7 +115,7 @@ type store struct {
 
 	valkeyDumps bool // see Space.SetValkeyDumps
 
-	streams streams.Settings
+	streams streamcmd.Settings
 	bloom   BloomDefaults
 	spare   []byte // memory for the next value of BITOP or PFADD: see store.lend
 

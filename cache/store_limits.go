@@ -65,7 +65,7 @@ func (st *store) chunksOverdrawn() bool { return overdraws(st.slabs.Numbered(), 
 
 func overdraws(n, ceiling int) bool { return n > ceiling+ceiling/overdrawnPart }
 
-// pendingFor returns streams.Call.MostPending for a call.
+// pendingFor returns streamcmd.Call.MostPending for a call.
 func (l *ceilings) pendingFor(c *Call) int64 {
 	if c.Below(elementsLevel) {
 		return math.MaxInt64

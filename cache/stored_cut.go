@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"encoding/binary"
 
-	"duva/cache/internal/dense"
-	"duva/cache/internal/dense/training"
-	"duva/cache/internal/stored"
+	"duva/cache/internal/dictcodec"
+	"duva/cache/internal/dictcodec/training"
+	"duva/cache/internal/dictsnapshot"
 	"duva/persist/rdb"
 )
 
-// A cut for a snapshot takes compressed values as they are: see package stored. In Items, such a value is
+// A cut for a snapshot takes compressed values as they are: see package dictsnapshot. In Items, such a value is
 //
 //	| number of pieces (4) | body |
 //
@@ -32,30 +32,30 @@ func (c *Cut) UseLevel(level int) {
 	}
 }
 
-// editedStringLevel is the first level with stored.EditedString.
+// editedStringLevel is the first level with dictsnapshot.EditedString.
 const editedStringLevel = 11
 
 // StoredWriter encodes the compressed values of one snapshot. Its zero value is ready.
-type StoredWriter struct{ heads stored.Writer }
+type StoredWriter struct{ heads dictsnapshot.Writer }
 
 // Append appends the item of a cursor, whose type is Stored, and the dictionaries that the file still lacks for it.
 func (w *StoredWriter) Append(dst []byte, enc *rdb.Encoder, c *Cursor) []byte {
 	return enc.AppendStored(dst, c.Key, c.Type, w.heads.Head(c.pieces), c.stored, c.Deadline)
 }
 
-var recordForms = [...]stored.Form{
-	training.String: stored.String, training.Hash: stored.SmallHash, training.Document: stored.Document,
+var recordForms = [...]dictsnapshot.Form{
+	training.String: dictsnapshot.String, training.Hash: dictsnapshot.SmallHash, training.Document: dictsnapshot.Document,
 }
 
 // addCompressed adds an item that is no large container, if it is compressed or counts as such. It reports whether it
 // has done so.
 func (l *Items) addCompressed(it item, db, level int) bool {
 	st := it.d.st
-	var p stored.Piece
+	var p dictsnapshot.Piece
 	if st.compressed(it.s) {
 		p = st.pieceOf(&st.compression.compressedCells, it.s.ref, st.header(it.s))
 	} else if d := it.sparingDictionary(); d != nil {
-		p = stored.Piece{Dictionary: d, Bytes: st.value(it.s), RawLength: it.length()}
+		p = dictsnapshot.Piece{Dictionary: d, Bytes: st.value(it.s), RawLength: it.length()}
 	} else {
 		return false
 	}
@@ -65,22 +65,22 @@ func (l *Items) addCompressed(it item, db, level int) bool {
 	}
 	storedForm := recordForms[form]
 	if p.Edited && level >= editedStringLevel {
-		storedForm = stored.EditedString
+		storedForm = dictsnapshot.EditedString
 	} else if p.Edited {
 		p = st.withEditsApplied(&p)
 	}
 	l.Loaded, l.Firm = it.s.meta&metaLoaded != 0, it.firm()
 	l.beginStored(db, it.key(), it.deadline())
-	l.buf = stored.AppendBody(l.buf, storedForm, 0)
+	l.buf = dictsnapshot.AppendBody(l.buf, storedForm, 0)
 	l.addPiece(&p)
 	l.endStored(rdb.TypeStored, 0, 1)
 	return true
 }
 
-// withEditsApplied converts a piece for a level that lacks stored.EditedString.
-func (st *store) withEditsApplied(p *stored.Piece) stored.Piece {
-	z, v := st.compression, dense.Edited(p.Bytes).Value(p.Dictionary)
-	plain := stored.Piece{Dictionary: p.Dictionary, RawLength: p.RawLength}
+// withEditsApplied converts a piece for a level that lacks dictsnapshot.EditedString.
+func (st *store) withEditsApplied(p *dictsnapshot.Piece) dictsnapshot.Piece {
+	z, v := st.compression, dictcodec.Edited(p.Bytes).Value(p.Dictionary)
+	plain := dictsnapshot.Piece{Dictionary: p.Dictionary, RawLength: p.RawLength}
 	st.withBuffer(p.RawLength, func(buffer []byte) {
 		value := v.Decode(buffer, p.RawLength)
 		plain.Bytes, plain.Compressed = z.needEncoder(st.recycler).EncodeRest(&v, v.Unchanged(), value, len(value))
@@ -93,7 +93,7 @@ func (st *store) withEditsApplied(p *stored.Piece) stored.Piece {
 }
 
 // sparingDictionary returns the dictionary of a warm value that is raw but counts as compressed, or else nil.
-func (it item) sparingDictionary() *dense.Dictionary {
+func (it item) sparingDictionary() *dictcodec.Dictionary {
 	if v := it.rawWarm(); v != nil && v.spared > 0 {
 		return v.dictionary
 	}
@@ -102,13 +102,13 @@ func (it item) sparingDictionary() *dense.Dictionary {
 
 // pieceOf returns a compressed record or leaf. A cell does not know where its compressed bytes end, so the piece
 // includes the zeros behind them.
-func (st *store) pieceOf(cells *compressedCells, r ref, vlen uint32) stored.Piece {
+func (st *store) pieceOf(cells *compressedCells, r ref, vlen uint32) dictsnapshot.Piece {
 	b, memory := st.payload(r, vlen)
 	slot := cells.slotOf(vlen)
 	if slot.edited {
-		b = b[:dense.Edited(b).Size()]
+		b = b[:dictcodec.Edited(b).Size()]
 	}
-	return stored.Piece{Dictionary: slot.dictionary, Bytes: b[:min(memory, len(b))],
+	return dictsnapshot.Piece{Dictionary: slot.dictionary, Bytes: b[:min(memory, len(b))],
 		RawLength: int(vlen & rawLengthMask), Compressed: true, Edited: slot.edited}
 }
 
@@ -123,15 +123,15 @@ func (v *viewed) chooseLeaves(it item) {
 
 // takeLeaves takes the next leaves, until the items have so many bytes.
 func (v *viewed) takeLeaves(into *Items, bytes int) {
-	form, first, pieces := stored.List, v.rank, 0
+	form, first, pieces := dictsnapshot.List, v.rank, 0
 	if v.kind == KindHash {
-		form = stored.LargeHash
+		form = dictsnapshot.LargeHash
 	}
 	into.beginStored(v.db, v.key, v.deadline)
-	into.buf = stored.AppendBody(into.buf, form, first)
+	into.buf = dictsnapshot.AppendBody(into.buf, form, first)
 	for raw, full := 0, false; v.rank < v.view.Len() && !full; pieces++ {
 		leaf := v.view.LeafAt(v.rank)
-		m, p := blocksOf(leaf.Memory), stored.Piece{Dictionary: v.sparing}
+		m, p := blocksOf(leaf.Memory), dictsnapshot.Piece{Dictionary: v.sparing}
 		if r, vlen := m.header(leaf.Block); vlen&isCompressed != 0 {
 			p = m.st.pieceOf(&m.leaves, r, vlen)
 			p.Bytes = p.Bytes[:len(p.Bytes)-len(m.filter(r))]
@@ -158,7 +158,7 @@ func (l *Items) beginStored(db int, key []byte, deadline Millis) {
 	l.buf = append(l.buf, make([]byte, storedHeader)...)
 }
 
-func (l *Items) addPiece(p *stored.Piece) {
+func (l *Items) addPiece(p *dictsnapshot.Piece) {
 	l.buf = p.Append(l.buf)
 	l.dictionaries = append(l.dictionaries, p.Dictionary)
 }
@@ -180,6 +180,6 @@ func (c *Cursor) openStored() {
 	pieces := binary.LittleEndian.Uint32(c.Value)
 	c.pieces, c.dictionaries = c.dictionaries[:pieces], c.dictionaries[pieces:]
 	c.stored, c.Value = c.Value[storedHeader:], nil
-	body, _ := stored.OpenBody(c.stored, c.pieces) // it is from a cut, or StoredReader has opened it before
+	body, _ := dictsnapshot.OpenBody(c.stored, c.pieces) // it is from a cut, or StoredReader has opened it before
 	c.Rank = body.Rank
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cache/internal/dense"
-	"duva/cache/internal/stored"
+	"duva/cache/internal/dictcodec"
+	"duva/cache/internal/dictsnapshot"
 	"duva/persist/rdb"
 )
 
@@ -37,7 +37,7 @@ func withEachForm(t testing.TB) compressing {
 // With -rewrite, the test adds the file of a new version.
 func TestSnapshotsOfEachVersionLoadWhole(t *testing.T) {
 	want := withEachForm(t)
-	for version := 1; version <= stored.Version; version++ {
+	for version := 1; version <= dictsnapshot.Version; version++ {
 		name := fmt.Sprintf("testdata/stored/version-%d.rdb", version)
 		if _, err := os.Stat(name); err != nil && *rewrite {
 			require.NoError(t, os.WriteFile(name, want.file(), 0o644))
@@ -54,13 +54,13 @@ func TestSnapshotsOfEachVersionLoadWhole(t *testing.T) {
 }
 
 // storedValue returns the value of an item with one piece.
-func storedValue(form stored.Form, rank int, p stored.Piece) []byte {
-	head := new(stored.Writer).Head([]*dense.Dictionary{p.Dictionary})
-	return p.Append(stored.AppendBody(head, form, rank))
+func storedValue(form dictsnapshot.Form, rank int, p dictsnapshot.Piece) []byte {
+	head := new(dictsnapshot.Writer).Head([]*dictcodec.Dictionary{p.Dictionary})
+	return p.Append(dictsnapshot.AppendBody(head, form, rank))
 }
 
-func rawValue(form stored.Form, rank int, b []byte) []byte {
-	return storedValue(form, rank, stored.Piece{Bytes: b, RawLength: len(b)})
+func rawValue(form dictsnapshot.Form, rank int, b []byte) []byte {
+	return storedValue(form, rank, dictsnapshot.Piece{Bytes: b, RawLength: len(b)})
 }
 
 // storedItem returns an item for the key k, with the right checksum.
@@ -85,18 +85,20 @@ func pieceOfEachForm(t testing.TB) (all [][]byte) {
 	return all
 }
 
-func compressedPiece(raw []byte) stored.Piece {
+func compressedPiece(raw []byte) dictsnapshot.Piece {
 	d := testPlan().For(0, nil)
-	compressed, _ := new(dense.Encoder).Encode(d, raw, 2*len(raw))
-	return stored.Piece{Dictionary: d, Bytes: compressed, RawLength: len(raw), Compressed: true}
+	compressed, _ := new(dictcodec.Encoder).Encode(d, raw, 2*len(raw))
+	return dictsnapshot.Piece{Dictionary: d, Bytes: compressed, RawLength: len(raw), Compressed: true}
 }
 
 func TestDamagedCompressedValuesFailTheLoad(t *testing.T) {
 	raw := pieceOfEachForm(t)
 	whole := func(value []byte) []byte { return storedItem(rdb.TypeStored, value) }
-	first := func(form stored.Form) []byte { return storedItem(rdb.TypeStoredPart, rawValue(form, 0, raw[form])) }
+	first := func(form dictsnapshot.Form) []byte {
+		return storedItem(rdb.TypeStoredPart, rawValue(form, 0, raw[form]))
+	}
 	flipped := func(b []byte, at int) []byte { return slices.Concat(b[:at], []byte{b[at] ^ 1}, b[at+1:]) }
-	text, longer, fields := rawValue(stored.String, 0, raw[0]), compressedPiece(raw[0]), raw[stored.LargeHash]
+	text, longer, fields := rawValue(dictsnapshot.String, 0, raw[0]), compressedPiece(raw[0]), raw[dictsnapshot.LargeHash]
 	longer.RawLength += 1000
 	for i, tt := range []struct {
 		items []byte
@@ -104,17 +106,17 @@ func TestDamagedCompressedValuesFailTheLoad(t *testing.T) {
 	}{
 		{flipped(whole(text), 12), "checksum mismatch in a compressed value"},
 		{whole(flipped(text, 0)), "version 0"},
-		{whole([]byte{stored.Version, 1, 2}), "dictionary is not in the file"},
+		{whole([]byte{dictsnapshot.Version, 1, 2}), "dictionary is not in the file"},
 		{whole(text[:len(text)-1]), "length"},
 		{whole(rawValue(9, 0, raw[0])), "form"},
-		{whole(storedValue(stored.String, 0, longer)), "do not suit their dictionary"},
-		{whole(rawValue(stored.Document, 0, []byte("\x00[1, 2]"))), "not compact"},
-		{whole(storedValue(stored.SmallHash, 0, compressedPiece(flipped(raw[stored.SmallHash], 6)))), "malformed"},
-		{whole(rawValue(stored.List, 0, flipped(raw[stored.List], 6))), "malformed"},
-		{first(stored.List), "do not follow"},
-		{whole(rawValue(stored.List, 1, raw[stored.List])), "do not follow"},
-		{append(first(stored.List), whole(rawValue(stored.List, 999, raw[stored.List]))...), "do not follow"},
-		{append(first(stored.LargeHash), whole(rawValue(stored.LargeHash, int(fields[0]), fields))...), "malformed"},
+		{whole(storedValue(dictsnapshot.String, 0, longer)), "do not suit their dictionary"},
+		{whole(rawValue(dictsnapshot.Document, 0, []byte("\x00[1, 2]"))), "not compact"},
+		{whole(storedValue(dictsnapshot.SmallHash, 0, compressedPiece(flipped(raw[dictsnapshot.SmallHash], 6)))), "malformed"},
+		{whole(rawValue(dictsnapshot.List, 0, flipped(raw[dictsnapshot.List], 6))), "malformed"},
+		{first(dictsnapshot.List), "do not follow"},
+		{whole(rawValue(dictsnapshot.List, 1, raw[dictsnapshot.List])), "do not follow"},
+		{append(first(dictsnapshot.List), whole(rawValue(dictsnapshot.List, 999, raw[dictsnapshot.List]))...), "do not follow"},
+		{append(first(dictsnapshot.LargeHash), whole(rawValue(dictsnapshot.LargeHash, int(fields[0]), fields))...), "malformed"},
 	} {
 		assert.ErrorContains(t, newCompressing(t).install(new(StoredReader), fileOfItems(tt.items)), tt.want, i)
 	}
@@ -123,8 +125,8 @@ func TestDamagedCompressedValuesFailTheLoad(t *testing.T) {
 // A value that has been loaded behaves like a copy that RESTORE has built from its elements.
 func FuzzStoredValues(f *testing.F) {
 	for form, raw := range pieceOfEachForm(f) {
-		f.Add(rawValue(stored.Form(form), 0, raw))
-		f.Add(storedValue(stored.Form(form), 0, compressedPiece(raw)))
+		f.Add(rawValue(dictsnapshot.Form(form), 0, raw))
+		f.Add(storedValue(dictsnapshot.Form(form), 0, compressedPiece(raw)))
 	}
 	f.Fuzz(func(t *testing.T, value []byte) {
 		c := newCompressing(t)

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"duva/cache/internal/dense"
-	"duva/cache/internal/stored"
+	"duva/cache/internal/dictcodec"
+	"duva/cache/internal/dictsnapshot"
 	"duva/cache/types"
 	"duva/persist/rdb"
 )
@@ -21,7 +21,7 @@ func damagedValue(cause error) error { return fmt.Errorf("cannot load a compress
 
 // StoredReader reads the compressed values of one snapshot after the other. Its zero value is ready.
 type StoredReader struct {
-	heads stored.Reader
+	heads dictsnapshot.Reader
 
 	// The container whose next part must follow.
 	incomplete bool
@@ -39,7 +39,7 @@ func (r *StoredReader) Add(to *Items, e *rdb.Event) error {
 		return damagedValue(err)
 	}
 	pieces := dictionaries[len(to.dictionaries):]
-	body, err := stored.OpenBody(b, pieces)
+	body, err := dictsnapshot.OpenBody(b, pieces)
 	if err != nil {
 		return damagedValue(err)
 	}
@@ -100,9 +100,11 @@ func (s *Space) AdoptDictionaries() {
 const loadedSlots = dictionarySlots - 32
 
 // takes reports whether loaded cells can keep a dictionary.
-func (c *compressedCells) takes(d *dense.Dictionary) bool { return c.takesUse(slotUse{dictionary: d}) }
+func (c *compressedCells) takes(d *dictcodec.Dictionary) bool {
+	return c.takesUse(slotUse{dictionary: d})
+}
 
-func slotUseOf(p *stored.Piece) slotUse { return slotUse{p.Dictionary, p.Edited} }
+func slotUseOf(p *dictsnapshot.Piece) slotUse { return slotUse{p.Dictionary, p.Edited} }
 
 func (c *compressedCells) takesUse(use slotUse) bool {
 	if len(c.slots) < loadedSlots {
@@ -122,7 +124,7 @@ func (c *compressedCells) takesUse(use slotUse) bool {
 
 // loadStored is the part of Load for an item whose type is Stored.
 func (s *Space) loadStored(c *Call, k *Key, i *Cursor) error {
-	body, err := stored.OpenBody(i.stored, i.pieces)
+	body, err := dictsnapshot.OpenBody(i.stored, i.pieces)
 	if err != nil {
 		return err
 	}
@@ -141,7 +143,7 @@ func (s *Space) loadStored(c *Call, k *Key, i *Cursor) error {
 }
 
 // rawPiece returns the raw bytes of a piece. They are valid until the next call.
-func (z *compression) rawPiece(p *stored.Piece) []byte {
+func (z *compression) rawPiece(p *dictsnapshot.Piece) []byte {
 	if !p.Compressed {
 		return p.Bytes
 	}
@@ -150,7 +152,7 @@ func (z *compression) rawPiece(p *stored.Piece) []byte {
 }
 
 // loadRecord creates a key whose value is one piece.
-func (s *Space) loadRecord(c *Call, k *Key, body *stored.Body, deadline Millis) error {
+func (s *Space) loadRecord(c *Call, k *Key, body *dictsnapshot.Body, deadline Millis) error {
 	p, err := body.Next()
 	if err != nil {
 		return err
@@ -165,7 +167,7 @@ func (s *Space) loadRecord(c *Call, k *Key, body *stored.Body, deadline Millis) 
 	if p.Compressed && fits && z.takesUse(slotUseOf(&p)) {
 		z.arriving = p
 		s.put(c, c.DB, k, value{b: p.Bytes, flags: flags}, deadline)
-		z.arriving = stored.Piece{}
+		z.arriving = dictsnapshot.Piece{}
 		return nil
 	}
 	s.put(c, c.DB, k, value{b: z.rawPiece(&p), flags: flags}, deadline)
@@ -176,11 +178,11 @@ func (s *Space) loadRecord(c *Call, k *Key, body *stored.Body, deadline Millis) 
 }
 
 // checkRecord checks the structure of a value, and returns its flags for meta.
-func (st *store) checkRecord(form stored.Form, p *stored.Piece) (flags uint32, err error) {
+func (st *store) checkRecord(form dictsnapshot.Form, p *dictsnapshot.Piece) (flags uint32, err error) {
 	switch form {
-	case stored.Document:
+	case dictsnapshot.Document:
 		return uint32(kindModule), checkDocument(st.compression.rawPiece(p))
-	case stored.SmallHash:
+	case dictsnapshot.SmallHash:
 		fields, ok := st.containers.CheckSmallHash(st.compression.rawPiece(p))
 		if !ok {
 			return 0, errStoredLeaf
@@ -205,9 +207,9 @@ func checkDocument(b []byte) error {
 }
 
 // loadLeaves adds the leaves of a part to their container, which the first part creates.
-func (s *Space) loadLeaves(c *Call, k *Key, body *stored.Body, deadline Millis) (err error) {
+func (s *Space) loadLeaves(c *Call, k *Key, body *dictsnapshot.Body, deadline Millis) (err error) {
 	st, kind := s.store(k), KindList
-	if body.Form == stored.LargeHash {
+	if body.Form == dictsnapshot.LargeHash {
 		kind = KindHash
 	}
 	it := s.locate(c.DB, k)
@@ -232,7 +234,7 @@ func (s *Space) loadLeaves(c *Call, k *Key, body *stored.Body, deadline Millis) 
 }
 
 // loadLeaf appends the next piece to a container. For grown see kindRow.
-func (st *store) loadLeaf(kind Kind, v *types.Container, body *stored.Body) (grown bool, err error) {
+func (st *store) loadLeaf(kind Kind, v *types.Container, body *dictsnapshot.Body) (grown bool, err error) {
 	p, err := body.Next()
 	if err != nil {
 		return false, err

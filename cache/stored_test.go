@@ -16,8 +16,8 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cache/hittest"
-	"duva/cache/internal/dense"
-	"duva/cache/internal/dense/training"
+	"duva/cache/internal/dictcodec"
+	"duva/cache/internal/dictcodec/training"
 	"duva/persist/rdb"
 )
 
@@ -116,8 +116,8 @@ func (c compressing) hasWorked() bool {
 }
 
 // dictionaries returns those of all records.
-func (c compressing) dictionaries() []*dense.Dictionary {
-	all := map[*dense.Dictionary]bool{}
+func (c compressing) dictionaries() []*dictcodec.Dictionary {
+	all := map[*dictcodec.Dictionary]bool{}
 	for _, st := range c.keys.stores {
 		for _, slot := range st.compression.slots {
 			all[slot.dictionary] = true
@@ -127,19 +127,19 @@ func (c compressing) dictionaries() []*dense.Dictionary {
 	return slices.Collect(maps.Keys(all))
 }
 
-func (c compressing) useDictionary(d *dense.Dictionary) {
+func (c compressing) useDictionary(d *dictcodec.Dictionary) {
 	for _, st := range c.keys.stores {
 		st.compression.plan = training.Uniform(d)
 	}
 }
 
 // dictionaryFor returns a small dictionary of some records from one on.
-func dictionaryFor(records *hittest.Records, first int) *dense.Dictionary {
+func dictionaryFor(records *hittest.Records, first int) *dictcodec.Dictionary {
 	var samples [][]byte
 	for i := range 8 {
 		samples = append(samples, []byte(records.JSON(first+i, 32)))
 	}
-	return dense.Train(samples, 2<<10, nil)
+	return dictcodec.Train(samples, 2<<10, nil)
 }
 
 func TestASnapshotBringsValuesAsTheyWereWithAndWithoutCompression(t *testing.T) {
@@ -224,7 +224,7 @@ func TestALoadedDictionaryIsReplacedWhenTheValuesChange(t *testing.T) {
 	}
 	c.rest()
 	assert.Greater(t, c.ratio(), 0.8*ratio)
-	assert.False(t, slices.ContainsFunc(c.dictionaries(), (*dense.Dictionary).Loaded))
+	assert.False(t, slices.ContainsFunc(c.dictionaries(), (*dictcodec.Dictionary).Loaded))
 }
 
 func TestAfterALoadBitmapsStayRawAndWaitingValuesShrink(t *testing.T) {
@@ -312,7 +312,7 @@ func TestValuesBeyondTheSlotsForDictionariesAreDecoded(t *testing.T) {
 	var r StoredReader
 	var want uint64
 	for i := range dictionarySlots + 4 {
-		d, err := dense.Parse(strconv.AppendInt(text, int64(i), 10))
+		d, err := dictcodec.Parse(strconv.AppendInt(text, int64(i), 10))
 		require.NoError(t, err)
 		c.do("FLUSHALL")
 		c.useDictionary(d)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"duva/cache/internal/module"
-	"duva/cache/internal/streams"
+	"duva/cache/internal/streamcmd"
 	"duva/cache/stream"
 	"duva/cache/types"
 	"duva/persist/rdb"
@@ -13,10 +13,10 @@ import (
 )
 
 // ErrOtherEntry is the reply to XIDMPRECORD if the stream remembers the message with another entry.
-const ErrOtherEntry = streams.ErrOtherEntry
+const ErrOtherEntry = streamcmd.ErrOtherEntry
 
-// streamRun returns the Run of a row whose command is in package streams.
-func streamRun(run func(*streams.Call)) func(*Space, *Call) {
+// streamRun returns the Run of a row whose command is in package streamcmd.
+func streamRun(run func(*streamcmd.Call)) func(*Space, *Call) {
 	return func(s *Space, c *Call) {
 		m, from := s.streamCall(s.storeOf(c), c, c.Now), c.Reply.Mark()
 		m.call.Bounded, m.call.Rations = c.bounded(), !c.Below(netLevel)
@@ -26,9 +26,9 @@ func streamRun(run func(*streams.Call)) func(*Space, *Call) {
 	}
 }
 
-// streamCall implements streams.Keyspace for one call at a time.
+// streamCall implements streamcmd.Keyspace for one call at a time.
 type streamCall struct {
-	call   streams.Call
+	call   streamcmd.Call
 	s      *Space
 	c      *Call
 	read   types.Container
@@ -131,7 +131,7 @@ func (c *Call) Claims() (idle int64, ok bool) {
 	if !c.Reads() {
 		return 0, false
 	}
-	return streams.Claims(c.Args)
+	return streamcmd.Claims(c.Args)
 }
 
 // ClaimableAt returns the time from which a waiting call can claim an entry of one of its keys. ok is false if the passing of time alone
@@ -147,7 +147,7 @@ func (s *Space) ClaimableAt(c *Call, key int, now Millis) (at Millis, ok bool) {
 
 // SameGroup reports whether two waiting calls read for the same group of consumers, so that each entry is for one of them.
 func (c *Call) SameGroup(o *Call) bool {
-	return c.Reads() && o.Reads() && c.Cmd.Flags&o.Cmd.Flags&Write != 0 && bytes.Equal(streams.Group(c.Args), streams.Group(o.Args))
+	return c.Reads() && o.Reads() && c.Cmd.Flags&o.Cmd.Flags&Write != 0 && bytes.Equal(streamcmd.Group(c.Args), streamcmd.Group(o.Args))
 }
 
 // Idle reports whether a blocking call would find no value and change nothing.
@@ -193,6 +193,6 @@ func StreamSettingsOf(nodeEntries, idmpDuration, idmpMaxSize int64) StreamSettin
 // SetStreamSettings changes the settings for all following commands. All replicas must run a command with the same values.
 func (s *Space) SetStreamSettings(to StreamSettings) {
 	for _, st := range s.stores {
-		st.streams = streams.Settings(to)
+		st.streams = streamcmd.Settings(to)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim/simtest"
-	"duva/cache/internal/streams"
+	"duva/cache/internal/streamcmd"
 	"duva/persist/rdb"
 	"duva/resp"
 )
@@ -243,7 +243,7 @@ func TestNodesOfRedis88MayHaveShorterLengths(t *testing.T) {
 	var parts []rdb.Element
 	k := tc.keys.layout.Key([]byte("k"))
 	v := tc.all.locate(0, &k).container()
-	streams.Each(&v, 0, streams.Size(&v), func(e *rdb.Element) bool {
+	streamcmd.Each(&v, 0, streamcmd.Size(&v), func(e *rdb.Element) bool {
 		parts = append(parts, rdb.Element{Text: bytes.Clone(e.Text), Value: bytes.Replace(e.Value, []byte("v\x00\xff\xff"), []byte("v\x7f\xff"), 1)})
 		return true
 	})

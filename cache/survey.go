@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"duva/cache/internal/module"
-	"duva/cache/internal/streams"
+	"duva/cache/internal/streamcmd"
 	"duva/resp"
 )
 
@@ -65,7 +65,7 @@ func (s *survey) add(key []byte, it item) (work int) {
 		v := it.container()
 		work += v.Len() >> 12 // it.memory visits each leaf
 		if it.kind() == KindStream {
-			elements = streams.Entries(&v)
+			elements = streamcmd.Entries(&v)
 		} else {
 			elements = int64(it.row().len(&v))
 		}

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"duva/cache/internal/effect"
+	"duva/cache/internal/replicacmd"
 )
 
 // Table finds commands by name. It is built once from the rows of several packages and never changes, so any number
@@ -67,7 +67,7 @@ func (t *Table) copyRow(row, container *Command) *Command {
 	c.inherit()
 	c.derive(container)
 	if c.Flags&Module != 0 { // the commands of modules use neither time nor chance
-		c.form = effect.Itself
+		c.form = replicacmd.Itself
 	}
 	c.pace = c.derivePace()
 	c.setDemand()

@@ -6,16 +6,16 @@ import (
 	"time"
 
 	"duva/actor"
+	"duva/cluster/internal/clusterjoin"
 	"duva/cluster/internal/crossnode/broadcast"
 	"duva/cluster/internal/indexset"
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/member/health"
-	"duva/cluster/internal/member/moves"
-	"duva/cluster/internal/member/neighbours"
-	"duva/cluster/internal/member/processors"
-	"duva/cluster/internal/member/splits"
-	"duva/cluster/internal/member/texts"
-	"duva/cluster/internal/membership"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/health"
+	"duva/cluster/internal/memberstate/moves"
+	"duva/cluster/internal/memberstate/neighbours"
+	"duva/cluster/internal/memberstate/processors"
+	"duva/cluster/internal/memberstate/shareddefs"
+	"duva/cluster/internal/memberstate/splits"
 	"duva/cluster/peer"
 	"duva/cluster/replica"
 	"duva/cluster/session"
@@ -93,7 +93,7 @@ const (
 )
 
 // memberActor receives the events of a member, asks the owner of their subject, and carries out its decision. The
-// owners are in the packages below internal/member, and in internal/membership. They cannot reach the actor.
+// owners are in the packages below internal/memberstate, and in internal/clusterjoin. They cannot reach the actor.
 type memberActor struct {
 	m   *Member
 	log *slog.Logger
@@ -115,15 +115,15 @@ type memberActor struct {
 	life       lifecycle
 	join       joining
 	restore    restoring
-	discovery  membership.Discovery
-	reuseGuard membership.ReuseGuard
-	quorumLoss membership.QuorumLossCheck // of a cluster in memory
-	former     formerShape                // of the cluster in memory that this node has left
-	cloneCheck *cloneCheck                // nil: this node has passed it, or has started without a log
+	discovery  clusterjoin.Discovery
+	reuseGuard clusterjoin.ReuseGuard
+	quorumLoss clusterjoin.QuorumLossCheck // of a cluster in memory
+	former     formerShape                 // of the cluster in memory that this node has left
+	cloneCheck *cloneCheck                 // nil: this node has passed it, or has started without a log
 
 	// The shared texts, and the files beside the log.
-	texts           texts.Store
-	edits           texts.Queue
+	texts           shareddefs.Store
+	edits           shareddefs.Queue
 	indexes         *indexset.Set // the definitions that this version can read
 	settings        sharedSettings
 	nextDemands     time.Duration // the earliest time of the next proposal: see proposeDemands
@@ -162,7 +162,7 @@ func newMemberActor(m *Member) *memberActor {
 		groups:    groups.NewTable(cfg.Shards),
 		meta:      metaReplica{applied: *topology.New(cfg.Shards), refused: map[raft.Index]string{}},
 		waiting:   map[uint64]func(raft.Outcome){},
-		discovery: membership.Discovery{Targets: cfg.Join, MayFound: cfg.Cluster || cfg.Replicated},
+		discovery: clusterjoin.Discovery{Targets: cfg.Join, MayFound: cfg.Cluster || cfg.Replicated},
 		readiness: health.Readiness{Replicated: cfg.Replicated, InMemory: cfg.InMemory()},
 	}
 }
@@ -253,7 +253,7 @@ func (a *memberActor) beat() {
 	a.found()
 	a.proposeDemands()
 	a.keepRestore()
-	a.passwordMark.keep(a.m, a.texts.Of(texts.Demands))
+	a.passwordMark.keep(a.m, a.texts.Of(shareddefs.Demands))
 	a.databasesOnDisk.keep(a.m, a.topo.Databases)
 	a.keepSpread()
 	a.keepSettings()

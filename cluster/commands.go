@@ -9,9 +9,9 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/lists"
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/member/moves"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/moves"
+	"duva/cluster/internal/sliceutil"
 	"duva/cluster/peer"
 	"duva/cluster/placement"
 	"duva/cluster/topology"
@@ -30,7 +30,7 @@ func (m *Member) Run(call *cache.Call, later func() (reply func(write func(*resp
 		}
 		return
 	}
-	args := lists.Strings(call.Args)
+	args := sliceutil.Strings(call.Args)
 	if len(args) > 1 {
 		args[1] = strings.ToLower(args[1])
 	}

@@ -5,7 +5,7 @@ import (
 
 	"duva/cluster/internal/crossnode/clienthints"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/origins/driver/lookups"
+	"duva/cluster/internal/origincache/driver/lookups"
 	"duva/cluster/peer"
 	"duva/raft"
 )

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"duva/cluster/internal/origins/driver/lookups"
+	"duva/cluster/internal/origincache/driver/lookups"
 	"duva/cluster/origin"
 	"duva/cluster/topology"
 	"duva/cluster/view"

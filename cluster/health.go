@@ -4,8 +4,8 @@ import (
 	"math"
 
 	"duva/cluster/findings"
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/member/health"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/health"
 	"duva/cluster/topology"
 	"duva/cluster/view"
 	"duva/raft"

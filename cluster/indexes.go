@@ -2,7 +2,7 @@ package cluster
 
 import (
 	"duva/cluster/internal/indexset"
-	"duva/cluster/internal/member/texts"
+	"duva/cluster/internal/memberstate/shareddefs"
 	"duva/cluster/topology"
 )
 
@@ -11,12 +11,12 @@ type indexPort struct{ m *Member }
 
 // Change implements indexset.Cluster.
 func (p indexPort) Change(change indexset.Change, done func(error)) {
-	p.m.editTexts(texts.Indexes, done, func(a *memberActor) ([]topology.TextChange, error) {
+	p.m.editTexts(shareddefs.Indexes, done, func(a *memberActor) ([]topology.TextChange, error) {
 		next, err := change(a.indexes)
 		if err != nil {
 			return nil, err
 		}
-		return texts.OfIndexes(next).Since(texts.OfIndexes(a.indexes)), nil
+		return shareddefs.OfIndexes(next).Since(shareddefs.OfIndexes(a.indexes)), nil
 	})
 }
 
@@ -27,7 +27,7 @@ func (p indexPort) Refresh(done func(error)) {
 
 // applyIndexes puts the definitions of the cluster in force instead of the present ones, and returns them.
 func (m *Member) applyIndexes(present *indexset.Set, next *topology.Texts) *indexset.Set {
-	set, faults := texts.UpdateIndexes(present, next)
+	set, faults := shareddefs.UpdateIndexes(present, next)
 	for _, err := range faults {
 		m.log.Error("this version cannot read the definition of an index of the cluster: "+
 			"the index does not exist on this node", "error", err)

@@ -3,10 +3,10 @@ package cluster
 import (
 	"fmt"
 
+	"duva/cluster/internal/clusterjoin"
 	"duva/cluster/internal/crossnode/quota"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/membership"
+	"duva/cluster/internal/memberstate/groups"
 	"duva/cluster/replica"
 	"duva/config"
 	"duva/persist"
@@ -68,10 +68,10 @@ func (m *Member) runVolatile(founder raft.NodeID) {
 	id := persist.Identity{Repl: self.Repl, Node: self.Node, Shards: self.Shards}
 	host := replica.NewVolatile(m.sys, id, opt, m.maxMemory)
 	if founder == (raft.NodeID{}) {
-		host.Restart(groups.Meta, raft.Restart{Branch: membership.FirstBranch})
+		host.Restart(groups.Meta, raft.Restart{Branch: clusterjoin.FirstBranch})
 	} else {
 		for _, g := range opt.Groups {
-			host.Restart(g, raft.Restart{Branch: membership.FirstBranch, Founders: []raft.NodeID{founder}})
+			host.Restart(g, raft.Restart{Branch: clusterjoin.FirstBranch, Founders: []raft.NodeID{founder}})
 		}
 	}
 	m.logs.host.Store(host)
@@ -83,13 +83,13 @@ func (a *memberActor) followBranches() {
 	host := a.m.logs.host.Load()
 	reports := a.known().Reports
 	for g := range reports {
-		next := raft.Restart{Branch: membership.DissolvedBranch}
+		next := raft.Restart{Branch: clusterjoin.DissolvedBranch}
 		if !a.quorumLoss.Dissolved {
 			if !a.topo.Has(groups.Shard(raft.Group(g))) || a.topo.Version == 0 {
 				continue
 			}
 			s := &a.topo.Shards[groups.Shard(raft.Group(g))]
-			next = raft.Restart{Branch: s.Branch + membership.FirstBranch, Founders: s.Founders}
+			next = raft.Restart{Branch: s.Branch + clusterjoin.FirstBranch, Founders: s.Founders}
 		}
 		if reports[g].Standing.Branch < next.Branch {
 			host.Restart(raft.Group(g), next)

@@ -2,20 +2,20 @@ package cluster
 
 import (
 	"duva/cluster/findings"
+	"duva/cluster/internal/clusterjoin"
 	"duva/cluster/internal/crossnode/settings"
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/member/neighbours"
-	"duva/cluster/internal/membership"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/neighbours"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/config"
 )
 
-// A group in memory whose majority has restarted can never elect a leader again. membership.QuorumLossCheck decides
+// A group in memory whose majority has restarted can never elect a leader again. clusterjoin.QuorumLossCheck decides
 // when that is certain. This file sends its polls and carries out its tasks: a lost shard begins anew without keys, and
 // after the loss of the meta group the survivors leave and form a new cluster.
 
-// checkQuorumLoss does the periodic work of membership.QuorumLossCheck, which finds the groups in memory that have lost
+// checkQuorumLoss does the periodic work of clusterjoin.QuorumLossCheck, which finds the groups in memory that have lost
 // their majority.
 func (a *memberActor) checkQuorumLoss() {
 	if !a.m.cfg.InMemory() {
@@ -29,36 +29,36 @@ func (a *memberActor) checkQuorumLoss() {
 }
 
 // runQuorumTask carries out a task of that check.
-func (a *memberActor) runQuorumTask(task membership.Task) {
+func (a *memberActor) runQuorumTask(task clusterjoin.Task) {
 	switch task {
-	case membership.CallSilent:
+	case clusterjoin.CallSilent:
 		for _, p := range a.addresses() {
 			if p.Node != a.self() && a.neighbours.Of(p.Node).Silence(a.now()) > neighbours.CallAfter {
 				a.ask(p.Peer, question{Kind: askCensus}, func(peer.Identity, answer, error) {})
 			}
 		}
-	case membership.PollAll:
+	case clusterjoin.PollAll:
 		a.pollMembers()
-	case membership.TellSilent:
+	case clusterjoin.TellSilent:
 		a.tellSilent(a.quorumLoss.Silent())
-	case membership.RenewShards:
+	case clusterjoin.RenewShards:
 		if e := a.quorumLoss.Renewal(&a.topo, a.now()); e != nil && !a.meta.busy {
 			a.proposeOwn(e)
 		}
-	case membership.Dissolve:
+	case clusterjoin.Dissolve:
 		a.log.Error("the cluster has lost the majority of its nodes: all keys are deleted, and the nodes in join form a new cluster")
 		a.dissolve()
-	case membership.StartOver:
+	case clusterjoin.StartOver:
 		a.startOver()
 	}
 }
 
 // answerPoll handles the question of a member, and returns the replica states of this node, or nil if it has none for
 // that cluster.
-func (a *memberActor) answerPoll(from *peer.Identity, q *question) *membership.ReplicaStates {
+func (a *memberActor) answerPoll(from *peer.Identity, q *question) *clusterjoin.ReplicaStates {
 	switch {
 	case a.homeless():
-		a.discovery.Called(a.facts(), membership.Process(*from), ownTarget(from))
+		a.discovery.Called(a.facts(), clusterjoin.Process(*from), ownTarget(from))
 		return nil
 	case from.Repl != a.m.self.Load().Repl || a.m.logs.host.Load() == nil:
 		return nil

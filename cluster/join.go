@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/member/health"
-	"duva/cluster/internal/member/moves"
-	"duva/cluster/internal/membership"
+	"duva/cluster/internal/clusterjoin"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/health"
+	"duva/cluster/internal/memberstate/moves"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/config"
@@ -48,7 +48,7 @@ type joining struct {
 	commonLevel  int    // the highest level that all nodes know with which this one creates a cluster; 0: it is alone
 	commonSpread string // their list of spread-keys
 
-	bans membership.Bans // of the other nodes that ask this one
+	bans clusterjoin.Bans // of the other nodes that ask this one
 
 	fetched bool // fetchesBackup has begun its work
 
@@ -64,7 +64,7 @@ type joining struct {
 
 // round is one question to each address in join.
 type round struct {
-	contacts []membership.Contact
+	contacts []clusterjoin.Contact
 }
 
 const aloneTime = 5 * time.Second // after the start: other members have connected by then
@@ -105,7 +105,7 @@ func (a *memberActor) lookForCluster() {
 		return
 	}
 	targets := a.discovery.Begin(a.now())
-	r := &round{make([]membership.Contact, len(targets))}
+	r := &round{make([]clusterjoin.Contact, len(targets))}
 	a.join.round = r
 	nodes := make([]peer.Address, len(targets))
 	for i, target := range targets {
@@ -126,31 +126,31 @@ func (a *memberActor) lookForCluster() {
 func (a *memberActor) homeless() bool { return a.m.self.Load().Repl == [20]byte{} }
 
 // decide takes the next step after a round of answers.
-func (a *memberActor) decide(contacts []membership.Contact) {
+func (a *memberActor) decide(contacts []clusterjoin.Contact) {
 	if !a.homeless() {
 		return
 	}
 	d := a.discovery.Decide(a.facts(), contacts)
-	if d.Step == membership.Found {
+	if d.Step == clusterjoin.Found {
 		if obstacle := a.agreeOnSpread(contacts); obstacle != "" {
-			d = membership.Decision{Step: membership.Wait, Why: obstacle, Pause: time.Second}
+			d = clusterjoin.Decision{Step: clusterjoin.Wait, Why: obstacle, Pause: time.Second}
 		}
 	}
 	switch d.Step {
-	case membership.Stop:
+	case clusterjoin.Stop:
 		a.m.ports.Stop(errors.New(d.Why))
-	case membership.Confirm:
+	case clusterjoin.Confirm:
 		a.lookForCluster()
-	case membership.Found:
+	case clusterjoin.Found:
 		if a.fetchesBackup() {
 			return
 		}
 		a.join.commonLevel = d.Level
 		a.firstCopies = health.AwaitFirstCopies(d.Founders, a.now())
 		a.create(a.m.hasDump())
-	case membership.Join:
+	case clusterjoin.Join:
 		a.enter(d.Through)
-	case membership.Wait:
+	case clusterjoin.Wait:
 		if d.Why != a.join.why {
 			a.log.Info("waiting for the cluster", "reason", d.Why)
 			a.join.why = d.Why
@@ -188,7 +188,7 @@ func (a *memberActor) create(dump bool) {
 }
 
 // enter begins to join the cluster of a node that has answered.
-func (a *memberActor) enter(to *membership.Contact) {
+func (a *memberActor) enter(to *clusterjoin.Contact) {
 	if err := a.m.takeSpread(to.Spread); err != nil {
 		a.m.ports.Stop(fmt.Errorf("this server cannot join the cluster of %s: %w", to.Target, err))
 		return
@@ -210,7 +210,7 @@ func (a *memberActor) enter(to *membership.Contact) {
 	}
 	a.join.door = to.Peer
 	a.join.first = a.join.door
-	a.life.restarted = slices.ContainsFunc(to.Members, func(p membership.Address) bool { return p.Peer == self.Peer })
+	a.life.restarted = slices.ContainsFunc(to.Members, func(p clusterjoin.Address) bool { return p.Peer == self.Peer })
 	a.neighbours.Introduce(addressesOf(to.Members), a.now())
 	a.keep()
 	a.log.Info("joining the cluster", "node", idText(self.Node), "through", to.Target)
@@ -258,7 +258,7 @@ func (a *memberActor) register() {
 		switch {
 		case err != nil:
 			a.waitReason(address, err.Error())
-		case ans.Led && from.Node != me.ID && membership.ProvesCopy(ans.Verdict.Refusal):
+		case ans.Led && from.Node != me.ID && clusterjoin.ProvesCopy(ans.Verdict.Refusal):
 			a.m.Replaced(ans.Verdict.Refusal) // the member may have admitted this process by an older record
 		case ans.Refusal != "":
 			j.learnLevel(ans.Refusal)
@@ -297,7 +297,7 @@ func (a *memberActor) admit(q *question, reply func([]byte)) {
 			reply(encode(answer{Refusal: fmt.Sprintf("node %s is not reachable at %s from the cluster: %v", idText(node.ID), node.Peer, err)}))
 			return
 		}
-		a.whenJudged(from, commit, func(verdict membership.Verdict) {
+		a.whenJudged(from, commit, func(verdict clusterjoin.Verdict) {
 			if !verdict.Accepts() {
 				reply(encode(answer{Refusal: contested}))
 				return

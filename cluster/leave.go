@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"duva/actor"
-	"duva/cluster/internal/member/moves"
+	"duva/cluster/internal/memberstate/moves"
 	"duva/cluster/peer"
 	"duva/raft"
 )

@@ -2,25 +2,25 @@ package cluster
 
 import (
 	"duva/cache/script"
-	"duva/cluster/internal/lists"
-	"duva/cluster/internal/member/texts"
+	"duva/cluster/internal/memberstate/shareddefs"
+	"duva/cluster/internal/sliceutil"
 	"duva/cluster/topology"
 )
 
 // ChangeLibraries implements node.Cluster.
 func (m *Member) ChangeLibraries(change func(*script.Libraries) (*script.Libraries, error), done func(error)) {
-	m.editTexts(texts.Libraries, done, func(a *memberActor) ([]topology.TextChange, error) {
+	m.editTexts(shareddefs.Libraries, done, func(a *memberActor) ([]topology.TextChange, error) {
 		next, err := change(m.Node.Libraries())
 		if err != nil {
 			return nil, err
 		}
-		return texts.OfLibraries(next).Since(a.texts.Of(texts.Libraries)), nil
+		return shareddefs.OfLibraries(next).Since(a.texts.Of(shareddefs.Libraries)), nil
 	})
 }
 
 // applyLibraries puts the libraries of the cluster in force.
 func (m *Member) applyLibraries(next *topology.Texts) {
-	sources := lists.Map(next.List, func(library topology.Text) string { return library.Body })
+	sources := sliceutil.Map(next.List, func(library topology.Text) string { return library.Body })
 	if err := m.Node.SetLibraries(sources); err != nil {
 		m.log.Error("this version cannot read a library of functions of the cluster: "+
 			"its functions do not exist on this node", "error", err)

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"duva/cache"
-	"duva/cluster/internal/membership"
+	"duva/cluster/internal/clusterjoin"
 	"duva/cluster/peer"
 	"duva/cluster/replica"
 	"duva/cluster/topology"
@@ -35,7 +35,7 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 		other := contactOf(address, from, &ans, err)
 		other.Target = target
 		switch order, refusal := a.facts().Meet(other); order {
-		case membership.Readmit:
+		case clusterjoin.Readmit:
 			// If the two nodes have only now learned each other's new address, they first have to elect one.
 			led := func() bool {
 				return ans.Leader != "" || !ans.lists(a.self()) || a.metaLeader() != "" || a.groups.LeadsMeta()
@@ -46,15 +46,15 @@ func (a *memberActor) meet(args []string, reply func(string)) {
 				met.Highest = a.join.announcedLevel(a.topo.Level, met.Highest)
 				a.readmit(met, leader, reply, func() { a.readmit(a.member(), leader, reply, func() { reply("OK") }) })
 			})
-		case membership.AwaitCreation:
+		case clusterjoin.AwaitCreation:
 			a.whenCreated(reply, func() { a.meet(args, reply) })
-		case membership.Move:
+		case clusterjoin.Move:
 			if err := a.m.refuseSpread(other.Spread); err != nil {
 				reply("-ERR " + err.Error())
 				return
 			}
 			a.moveTo(target, reply)
-		case membership.Invite:
+		case clusterjoin.Invite:
 			q := question{Kind: askMeet, Args: []string{ownTarget(a.m.self.Load())}, Spread: a.offeredSpread().Choice}
 			a.ask(address, q, func(_ peer.Identity, ans answer, err error) {
 				if err != nil {
@@ -210,17 +210,17 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 		return
 	}
 	voterIn := func() string { return a.known().Reports.VoterIn() }
-	duties := membership.Duties{
+	duties := clusterjoin.Duties{
 		Holds: a.known().Reports.HoldShard(), Votes: voterIn() != "", Awaited: a.life.arrival != nil,
 	}
 	switch order, refusal := a.facts().Reset(duties); order {
-	case membership.AwaitCreation:
+	case clusterjoin.AwaitCreation:
 		a.whenCreated(reply, func() { a.reset(args, reply) })
 		return
-	case membership.Refuse:
+	case clusterjoin.Refuse:
 		reply("-ERR " + refusal)
 		return
-	case membership.Resign: // this also succeeds if the cluster has removed the node a moment ago
+	case clusterjoin.Resign: // this also succeeds if the cluster has removed the node a moment ago
 		a.command([]string{"cluster", "forget", idText(a.self())}, func(text string) {
 			if text != "OK" {
 				reply(text)
@@ -230,7 +230,7 @@ func (a *memberActor) reset(args []string, reply func(string)) {
 			a.reset(args, reply)
 		})
 		return
-	case membership.AwaitRelease: // the groups remove the node within moments, unless they need it
+	case clusterjoin.AwaitRelease: // the groups remove the node within moments, unless they need it
 		a.when(func() bool { return voterIn() == "" }, a.now()+forgetTime, func() {
 			if group := voterIn(); group != "" {
 				reply("-TRYAGAIN " + group + " may still need the vote of this node: start the other nodes of its cluster. " +
@@ -349,7 +349,7 @@ func (a *memberActor) renew(newID bool) {
 	fresh.neighbours.Keep(a.neighbours.Kept())
 	fresh.groups.Extend(a.groups.Shards()) // for the answers that are still on their way
 	*a = *fresh
-	a.m.admission.use(func(g *admission) { g.Admission, g.closed = membership.Admission{}, false })
+	a.m.admission.use(func(g *admission) { g.Admission, g.closed = clusterjoin.Admission{}, false })
 	a.connect(nil)
 	a.publish()
 }

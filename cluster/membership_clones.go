@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/membership"
+	"duva/cluster/internal/clusterjoin"
+	"duva/cluster/internal/memberstate/groups"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
@@ -17,8 +17,8 @@ import (
 )
 
 // Two servers on copies of one data directory would vote as the same replica. This file keeps such a copy out of the
-// cluster, from both sides: a restarted node looks for its original (membership.CloneCheck), and each member admits
-// only one process of any other node (membership.Admission).
+// cluster, from both sides: a restarted node looks for its original (clusterjoin.CloneCheck), and each member admits
+// only one process of any other node (clusterjoin.Admission).
 
 const (
 	replayTime      = 10 * time.Second      // after which a clone check begins without the latest topology of the log
@@ -30,7 +30,7 @@ const (
 
 // cloneCheck is the state of a restarted node until it knows that it is no copy.
 type cloneCheck struct {
-	*membership.CloneCheck // nil until the replica of the meta group has applied its log
+	*clusterjoin.CloneCheck // nil until the replica of the meta group has applied its log
 
 	begins time.Duration // at the latest
 }
@@ -43,12 +43,12 @@ func (a *memberActor) beginCloneCheck() {
 		return
 	}
 	var addresses []string
-	self := membership.Process(a.m.Self())
+	self := clusterjoin.Process(a.m.Self())
 	var recorded uint64
 	if m := a.topo.Member(self.Node); m != nil {
 		recorded = m.Life
 	}
-	q.CloneCheck, addresses = membership.NewCloneCheck(self, recorded, listOf(a.addresses()), a.joinAddresses())
+	q.CloneCheck, addresses = clusterjoin.NewCloneCheck(self, recorded, listOf(a.addresses()), a.joinAddresses())
 	a.continueCloneCheck(q, addresses)
 }
 
@@ -64,7 +64,7 @@ func (a *memberActor) continueCloneCheck(q *cloneCheck, addresses []string) {
 		a.m.Replaced(verdict.Refusal)
 	default:
 		for _, address := range addresses {
-			a.askWho(address, func(c *membership.Contact) {
+			a.askWho(address, func(c *clusterjoin.Contact) {
 				if !q.Answered(c) {
 					a.continueCloneCheck(q, nil)
 					return
@@ -75,11 +75,11 @@ func (a *memberActor) continueCloneCheck(q *cloneCheck, addresses []string) {
 	}
 }
 
-// admission shares a membership.Admission between the member actor and the goroutines of connections, which cannot wait
+// admission shares a clusterjoin.Admission between the member actor and the goroutines of connections, which cannot wait
 // for a turn.
 type admission struct {
 	mu sync.Mutex
-	membership.Admission
+	clusterjoin.Admission
 	closed bool // during the clone check
 
 	refused sync.Once // this process has been told to stop
@@ -120,11 +120,11 @@ func (h peerHandler) Admit(who peer.Identity, connected bool) *peer.Refusal {
 	if self := h.Self(); who.Node == self.Node && who.Salt == self.Salt {
 		return nil
 	}
-	verdict := membership.Verdict{Pending: true}
-	var probe *membership.Probe
+	verdict := clusterjoin.Verdict{Pending: true}
+	var probe *clusterjoin.Probe
 	h.admission.use(func(g *admission) {
 		if !g.closed {
-			verdict, probe = g.Admit(membership.Process(who), connected, h.sys.Elapsed())
+			verdict, probe = g.Admit(clusterjoin.Process(who), connected, h.sys.Elapsed())
 		}
 	})
 	h.probe(probe)
@@ -138,12 +138,12 @@ func (h peerHandler) Admit(who peer.Identity, connected bool) *peer.Refusal {
 }
 
 // probe carries out a probe of the admission, unless it is nil.
-func (m *Member) probe(p *membership.Probe) {
+func (m *Member) probe(p *clusterjoin.Probe) {
 	if p == nil {
 		return
 	}
 	m.certainly(answered{func(a *memberActor) {
-		a.askWho(p.Address, func(c *membership.Contact) {
+		a.askWho(p.Address, func(c *clusterjoin.Contact) {
 			var copied bool
 			m.admission.use(func(g *admission) { copied = g.Probed(p, c.From, a.now()) })
 			if copied {
@@ -155,22 +155,22 @@ func (m *Member) probe(p *membership.Probe) {
 }
 
 // judge returns the verdict on a process that has asked or answered. It accepts those of other clusters.
-func (m *Member) judge(who *peer.Identity) (verdict membership.Verdict) {
-	self, proc := m.self.Load(), membership.Process(*who)
-	if who.Repl != self.Repl || who.Repl == (membership.Cluster{}) || who.Node == self.Node && who.Salt == self.Salt {
-		return membership.Verdict{}
+func (m *Member) judge(who *peer.Identity) (verdict clusterjoin.Verdict) {
+	self, proc := m.self.Load(), clusterjoin.Process(*who)
+	if who.Repl != self.Repl || who.Repl == (clusterjoin.Cluster{}) || who.Node == self.Node && who.Salt == self.Salt {
+		return clusterjoin.Verdict{}
 	}
 	if !m.linked.Load() {
-		return membership.Verdict{Pending: true}
+		return clusterjoin.Verdict{Pending: true}
 	}
 	var holds bool
 	m.admission.use(func(g *admission) { holds = g.Admitted(proc) })
 	if holds { // the usual case, which needs no list of connections
-		return membership.Verdict{}
+		return clusterjoin.Verdict{}
 	}
 	incoming := func(c peer.Connection) bool { return c.Node == who.Node && !c.To }
 	connected := who.Node == self.Node || slices.ContainsFunc(m.links.Connections(), incoming)
-	var probe *membership.Probe
+	var probe *clusterjoin.Probe
 	m.admission.use(func(g *admission) { verdict, probe = g.Judge(proc, connected, m.sys.Elapsed()) })
 	m.probe(probe)
 	return verdict
@@ -178,8 +178,8 @@ func (m *Member) judge(who *peer.Identity) (verdict membership.Verdict) {
 
 // whenJudged calls then with the verdict on a process as soon as it is no longer pending, or after verdictTime. It is
 // pending until this node has applied the log of the meta group up to an index.
-func (a *memberActor) whenJudged(who peer.Identity, index raft.Index, then func(membership.Verdict)) {
-	verdict := membership.Verdict{Pending: true}
+func (a *memberActor) whenJudged(who peer.Identity, index raft.Index, then func(clusterjoin.Verdict)) {
+	verdict := clusterjoin.Verdict{Pending: true}
 	a.when(func() bool {
 		if a.groups.Report(groups.Meta).View.Applied >= index {
 			verdict = a.m.judge(&who)
@@ -191,7 +191,7 @@ func (a *memberActor) whenJudged(who peer.Identity, index raft.Index, then func(
 // Replaced implements peer.Handler.
 func (m *Member) Replaced(why string) {
 	m.admission.refused.Do(func() {
-		if membership.ProvesCopy(why) {
+		if clusterjoin.ProvesCopy(why) {
 			m.markCopy()
 		}
 		m.ports.Stop(fmt.Errorf("this node must stop: %s", why))
@@ -218,5 +218,5 @@ func refuseCopy(disk vfs.Disk) error {
 	}
 	return fmt.Errorf("this data directory is a copy: an earlier startup found node %s already running. %s. "+
 		"If the original is permanently gone and this server must replace it, delete the file %s",
-		marked, membership.CopyAdvice, datadir.Copied)
+		marked, clusterjoin.CopyAdvice, datadir.Copied)
 }

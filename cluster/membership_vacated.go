@@ -4,24 +4,24 @@ import (
 	"errors"
 	"io/fs"
 
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/membership"
+	"duva/cluster/internal/clusterjoin"
+	"duva/cluster/internal/memberstate/groups"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/peer"
 	"duva/persist/vfs"
 )
 
 // A node that was removed and reset, or that has lost its disk, may still get the clients of its old cluster. It is
-// then vacated, and serves no keys: see membership.ReuseGuard. This file keeps that state on disk, and calls the
+// then vacated, and serves no keys: see clusterjoin.ReuseGuard. This file keeps that state on disk, and calls the
 // addresses of missing members, so that an empty server there learns of its past.
 
 // vacatedFile exists while the node is vacated.
 const vacatedFile = datadir.Vacated
 
-// listen begins membership.ListenTime.
+// listen begins clusterjoin.ListenTime.
 func (a *memberActor) listen() {
 	a.reuseGuard.Listen(a.now())
-	a.later(membership.ListenTime, (*memberActor).publish)
+	a.later(clusterjoin.ListenTime, (*memberActor).publish)
 }
 
 // wasVacated reports whether the node was vacated when its last run ended.
@@ -70,7 +70,7 @@ func (a *memberActor) callMissing(addresses []string, linked int) {
 
 // missed handles such a call from another cluster.
 func (a *memberActor) missed(by *peer.Identity) {
-	if !a.reuseGuard.Missed(a.facts(), membership.Process(*by)) {
+	if !a.reuseGuard.Missed(a.facts(), clusterjoin.Process(*by)) {
 		return
 	}
 	a.log.Error("this node serves no keys, because another cluster misses a member at its address: "+

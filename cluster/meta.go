@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/member/health"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/health"
 	"duva/cluster/replica"
 	"duva/cluster/topology"
 	"duva/raft"

@@ -4,10 +4,10 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/internal/member/clock"
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/member/neighbours"
-	"duva/cluster/internal/membership"
+	"duva/cluster/internal/clusterjoin"
+	"duva/cluster/internal/memberstate/clock"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/neighbours"
 	"duva/cluster/peer"
 	"duva/raft"
 )
@@ -153,7 +153,7 @@ func (a *memberActor) findLost() {
 	}
 	a.ask(source, question{Kind: askWho}, func(_ peer.Identity, ans answer, _ error) {
 		for _, address := range a.neighbours.Moved(a.known(), ans.Members) {
-			a.askWho(address, func(*membership.Contact) {}) // an answer is enough: see greet
+			a.askWho(address, func(*clusterjoin.Contact) {}) // an answer is enough: see greet
 		}
 	})
 }

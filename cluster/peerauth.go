@@ -7,8 +7,8 @@ import (
 
 	"duva/actor"
 	"duva/cluster/acl"
-	"duva/cluster/internal/member/peerauth"
-	"duva/cluster/internal/member/texts"
+	"duva/cluster/internal/memberstate/peerauth"
+	"duva/cluster/internal/memberstate/shareddefs"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
@@ -36,13 +36,13 @@ const demandsPeriod = time.Second
 // a finding reports the open port meanwhile.
 func (a *memberActor) proposeDemands() {
 	missing := func() []topology.TextChange {
-		return a.m.peerAuth.Changes(a.m.authCluster(&a.topo), a.texts.Of(texts.Demands))
+		return a.m.peerAuth.Changes(a.m.authCluster(&a.topo), a.texts.Of(shareddefs.Demands))
 	}
 	if a.now() < a.nextDemands || a.edits.Busy() || len(missing()) == 0 {
 		return
 	}
 	a.nextDemands = a.now() + demandsPeriod
-	a.queueEdit(ownEdit(texts.Demands, missing, func(error) {}))
+	a.queueEdit(ownEdit(shareddefs.Demands, missing, func(error) {}))
 }
 
 // CheckDoor returns warnings about the cluster port of a server with these settings and users, whose directory is disk.
@@ -76,8 +76,8 @@ func readAuthFiles(disk vfs.Disk) (dir peerauth.Directory, err error) {
 		return dir, nil
 	}
 	dir.Member, dir.HadPassword = true, readPasswordMark(disk) == id.Repl
-	dir.Demands, _ = readTexts(disk, id.Repl, texts.Demands)
-	dir.Users, err = readTexts(disk, id.Repl, texts.Users)
+	dir.Demands, _ = readTexts(disk, id.Repl, shareddefs.Demands)
+	dir.Users, err = readTexts(disk, id.Repl, shareddefs.Users)
 	return dir, err
 }
 

@@ -3,8 +3,8 @@ package cluster
 import (
 	"time"
 
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/member/moves"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/moves"
 	"duva/cluster/peer"
 	"duva/cluster/placement"
 	"duva/cluster/topology"

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"duva/cluster/internal/lists"
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/member/moves"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/moves"
+	"duva/cluster/internal/sliceutil"
 	"duva/cluster/peer"
 	"duva/raft"
 )
@@ -91,7 +91,7 @@ func (a *memberActor) proveFreshness(g raft.Group, then func()) {
 		then()
 		return
 	}
-	replicas := lists.Map(a.groups.Report(g).Config.Members, func(m raft.Member) raft.NodeID { return m.Node })
+	replicas := sliceutil.Map(a.groups.Report(g).Config.Members, func(m raft.Member) raft.NodeID { return m.Node })
 	q := question{Kind: askRecord, Group: g, Token: a.m.sys.Uint64()}
 	a.askReplicas(replicas, q, func(recording []raft.NodeID) {
 		h.Prove(groups.Shard(g), proofTime, func(patterns []string) {

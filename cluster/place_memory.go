@@ -1,8 +1,8 @@
 package cluster
 
 import (
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/member/moves"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/moves"
 	"duva/cluster/placement"
 	"duva/raft"
 )

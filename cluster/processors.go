@@ -3,7 +3,7 @@ package cluster
 import (
 	"time"
 
-	"duva/cluster/internal/member/processors"
+	"duva/cluster/internal/memberstate/processors"
 )
 
 // Processors are the processors on which Go may run this process at the same time. With several of them, each goroutine

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"duva/cache"
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/member/health"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/health"
 	"duva/cluster/peer"
 	"duva/cluster/session"
 	"duva/cluster/view"

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"slices"
 
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/member/moves"
-	"duva/cluster/internal/member/spreading"
-	"duva/cluster/internal/membership"
+	"duva/cluster/internal/clusterjoin"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/moves"
+	"duva/cluster/internal/memberstate/spreadkeys"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/raft"
@@ -34,7 +34,7 @@ type question struct {
 	Version raft.Index `json:",omitempty"` // Settings
 	Token   uint64     `json:",omitempty"` // Record, Vouch
 
-	Spread spreading.Choice `json:",omitzero"` // Meet: the list of the asking node
+	Spread spreadkeys.Choice `json:",omitzero"` // Meet: the list of the asking node
 }
 
 type questionKind string
@@ -65,16 +65,16 @@ type answer struct {
 	Reply             string         // Run, Meet: the text of the reply; an error begins with '-'. Texts: the reason why there is no outcome
 	Version           raft.Index     // Run: the version of the topology after the command. Texts: that of the texts
 
-	Led     bool                      // the answering node knows a leader of the meta group
-	Removed bool                      // its cluster has removed it
-	Vacated bool                      `json:",omitempty"` // Who: see membership.Contact
-	Census  *membership.ReplicaStates `json:",omitempty"` // nil: it does not belong to the cluster of the asking node
+	Led     bool                       // the answering node knows a leader of the meta group
+	Removed bool                       // its cluster has removed it
+	Vacated bool                       `json:",omitempty"` // Who: see clusterjoin.Contact
+	Census  *clusterjoin.ReplicaStates `json:",omitempty"` // nil: it does not belong to the cluster of the asking node
 
-	Measures moves.Measures   `json:",omitzero"`
-	Spread   spreading.Record `json:",omitzero"` // Who, Join
+	Measures moves.Measures    `json:",omitzero"`
+	Spread   spreadkeys.Record `json:",omitzero"` // Who, Join
 
-	Ties    *membership.DeploymentInfo `json:",omitempty"` // only for a node of another cluster, or of none
-	Verdict membership.Verdict         `json:",omitzero"`  // on the asking process, if it belongs to the same cluster
+	Ties    *clusterjoin.DeploymentInfo `json:",omitempty"` // only for a node of another cluster, or of none
+	Verdict clusterjoin.Verdict         `json:",omitzero"`  // on the asking process, if it belongs to the same cluster
 }
 
 // lists reports whether a node is a member of the answering node's cluster.

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 
 	"duva/cluster/acl"
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/member/texts"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/shareddefs"
 	"duva/cluster/internal/storage/crashloop"
 	"duva/cluster/internal/storage/recovery"
 	"duva/cluster/node"
@@ -35,7 +35,7 @@ func readMember(disk vfs.Disk, id persist.Identity) (m recovery.Member, err erro
 	}
 	spread, err := readSpread(disk, id.Repl)
 	m.SpreadKeys = spread.List
-	read := func(kind texts.Kind) topology.Texts {
+	read := func(kind shareddefs.Kind) topology.Texts {
 		stored, fault := readTexts(disk, id.Repl, kind)
 		if fault != nil {
 			err = errors.Join(err, fault)
@@ -44,12 +44,12 @@ func readMember(disk vfs.Disk, id persist.Identity) (m recovery.Member, err erro
 		return stored
 	}
 	m.Texts = topology.Topology{
-		Users:     read(texts.Users),
-		Libraries: read(texts.Libraries),
-		Indexes:   read(texts.Indexes),
-		Settings:  read(texts.Settings),
+		Users:     read(shareddefs.Users),
+		Libraries: read(shareddefs.Libraries),
+		Indexes:   read(shareddefs.Indexes),
+		Settings:  read(shareddefs.Settings),
 	}
-	for _, text := range read(texts.Demands).List {
+	for _, text := range read(shareddefs.Demands).List {
 		m.Restoring = m.Restoring || text.Name == restoreText && parseRestoreMark(text.Body).Running()
 	}
 	return m, err

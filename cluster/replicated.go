@@ -9,8 +9,8 @@ import (
 
 	"duva/cluster/internal/bufpool"
 	"duva/cluster/internal/bufpool/bulk"
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/membership"
+	"duva/cluster/internal/clusterjoin"
+	"duva/cluster/internal/memberstate/groups"
 	"duva/cluster/node"
 	"duva/cluster/peer"
 	"duva/cluster/replica"
@@ -25,7 +25,7 @@ import (
 //	Declined  | id (8) | node.End (1) |
 
 // replicatedShards stands for the number of shards in the identity of a replicated server.
-const replicatedShards = membership.ReplicatedShards
+const replicatedShards = clusterjoin.ReplicatedShards
 
 var errSharded = errors.New("this directory contains the write-ahead log of a sharded cluster, which cannot be " +
 	"converted to a replicated one: start the server without --replicated, or take a backup and restore it into new " +

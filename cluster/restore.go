@@ -8,7 +8,7 @@ import (
 
 	"duva/cluster/findings"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/member/texts"
+	"duva/cluster/internal/memberstate/shareddefs"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/node"
 	"duva/cluster/topology"
@@ -114,12 +114,12 @@ func (a *memberActor) keepRestore() {
 	switch {
 	case !r.mark.Running() || r.started || a.edits.Busy() || a.topo.Member(a.self()) == nil:
 	case r.founds:
-		a.queueEdit(ownEdit(texts.Demands, r.mark.change, a.endFounding))
+		a.queueEdit(ownEdit(shareddefs.Demands, r.mark.change, a.endFounding))
 	case a.restores() && a.m.ports.Restore != nil:
 		r.started = true
 		a.m.ports.Restore()
 	case a.groups.LeadsMeta() && a.replaceRestorer() != nil && !a.m.hasDump(): // a dump of this node has other keys
-		a.queueEdit(ownEdit(texts.Demands, a.replaceRestorer, func(error) {}))
+		a.queueEdit(ownEdit(shareddefs.Demands, a.replaceRestorer, func(error) {}))
 	}
 }
 
@@ -165,7 +165,7 @@ func (m *Member) ReportRestore(r findings.Restore, done func(restores bool, err 
 			}
 			return restoreMark{r, a.restore.mark.restorer}.change()
 		}
-		a.queueEdit(ownEdit(texts.Demands, report, func(err error) { done(restores, err) }))
+		a.queueEdit(ownEdit(shareddefs.Demands, report, func(err error) { done(restores, err) }))
 	}})
 }
 

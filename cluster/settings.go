@@ -6,9 +6,9 @@ import (
 
 	"duva/cluster/internal/crossnode/settings"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/lists"
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/member/texts"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/shareddefs"
+	"duva/cluster/internal/sliceutil"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
 	"duva/raft"
@@ -36,7 +36,7 @@ func (s *sharedSettings) values(m *Member) *settings.Node {
 
 // changes returns the texts that a cluster with these members has to store for this node and for some new values.
 func (s *sharedSettings) changes(m *Member, members []topology.Member, values settings.Values) []topology.TextChange {
-	names := lists.Map(members, m.lastingName)
+	names := sliceutil.Map(members, m.lastingName)
 	return s.values(m).Changes(m.ownLastingName(), names, values)
 }
 
@@ -118,7 +118,7 @@ func (a *memberActor) storesSettings() bool {
 
 func (a *memberActor) storeSettings(values settings.Values, done func(error)) {
 	changes := func() []topology.TextChange { return a.settings.changes(a.m, a.topo.Members, values) }
-	a.queueEdit(ownEdit(texts.Settings, changes, done))
+	a.queueEdit(ownEdit(shareddefs.Settings, changes, done))
 }
 
 // keepSettings stores the start values of this node, and the values that CONFIG SET could not store.
@@ -137,13 +137,13 @@ func (a *memberActor) keepSettings() {
 // A missing answer is no error: the settings are stored, and such a member gets them from the meta group.
 func (a *memberActor) awaitOthersSettings(then func()) {
 	absent := func(id raft.NodeID) bool { return !slices.Contains(a.routes.Peers, a.topo.Member(id).Peer) }
-	q := question{Kind: askSettings, Version: a.texts.Of(texts.Settings).Version}
+	q := question{Kind: askSettings, Version: a.texts.Of(shareddefs.Settings).Version}
 	gather(a.ask, a.neighbours.Others(a.known(), absent), q, func([]response) { then() })
 }
 
 // answerSettings answers askSettings.
 func (a *memberActor) answerSettings(q *question, reply func([]byte)) {
-	a.awaitTexts(texts.Settings, q.Version, a.now()+settingsTime, func(error) {
+	a.awaitTexts(shareddefs.Settings, q.Version, a.now()+settingsTime, func(error) {
 		a.afterSettings(func() { reply(encode(answer{})) })
 	})
 }
@@ -161,7 +161,7 @@ func (a *memberActor) afterSettings(done func()) {
 
 // afterSettingsFile calls done when a restart would begin with the present values, or at a deadline if the disk is slow.
 func (a *memberActor) afterSettingsFile(deadline time.Duration, done func()) {
-	if !a.texts.Writing(texts.Settings) || a.now() >= deadline {
+	if !a.texts.Writing(shareddefs.Settings) || a.now() >= deadline {
 		done()
 		return
 	}
@@ -175,7 +175,7 @@ func (a *memberActor) compareSettings() {
 		return
 	}
 	stored := func(member topology.Member) settings.Values {
-		_, values := settings.Stored(a.texts.Of(texts.Settings).List, a.m.lastingName(member))
+		_, values := settings.Stored(a.texts.Of(shareddefs.Settings).List, a.m.lastingName(member))
 		return values
 	}
 	own := settings.Compared(a.m.Node.Config())

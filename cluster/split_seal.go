@@ -3,9 +3,9 @@ package cluster
 import (
 	"cmp"
 
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/member/moves"
-	"duva/cluster/internal/member/splits"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/moves"
+	"duva/cluster/internal/memberstate/splits"
 	"duva/cluster/peer"
 	"duva/raft"
 )

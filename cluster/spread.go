@@ -10,11 +10,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"duva/cluster/internal/clusterjoin"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/member/groups"
-	"duva/cluster/internal/member/splits"
-	"duva/cluster/internal/member/spreading"
-	"duva/cluster/internal/membership"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/splits"
+	"duva/cluster/internal/memberstate/spreadkeys"
 	"duva/cluster/internal/storage/backup"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/topology"
@@ -23,16 +23,16 @@ import (
 	"duva/raft"
 )
 
-// Package spreading decides which list of spread-keys a node uses. This file puts the list in force, keeps its record
+// Package spreadkeys decides which list of spread-keys a node uses. This file puts the list in force, keeps its record
 // in the directory, and holds back the first split until that record has the cluster's list.
 
 // spreadState belongs to the member actor, but outlasts its cluster.
 type spreadState struct {
-	given   string           // by the settings
-	cluster spreading.Choice // zero: the node does not know of a fixed list
-	stored  spreading.Record // zero: the directory has none for this cluster
-	again   time.Duration    // the earliest time of the next attempt to store it
-	splits  []func()         // wait until unsure is false; only the first shard of a replicated cluster can
+	given   string            // by the settings
+	cluster spreadkeys.Choice // zero: the node does not know of a fixed list
+	stored  spreadkeys.Record // zero: the directory has none for this cluster
+	again   time.Duration     // the earliest time of the next attempt to store it
+	splits  []func()          // wait until unsure is false; only the first shard of a replicated cluster can
 
 	unsure atomic.Bool // the list in force may be wrong, so no table may be divided. Any goroutine may read it
 }
@@ -41,27 +41,27 @@ type spreadState struct {
 func (m *Member) spreadList() string { return m.Node.Layout().Spread.String() }
 
 // chooseSpread returns the list with which this node continues in a cluster, or joins it.
-func (m *Member) chooseSpread(cluster spreading.Choice) (spreading.Choice, error) {
+func (m *Member) chooseSpread(cluster spreadkeys.Choice) (spreadkeys.Choice, error) {
 	given := m.spread.given
 	if cluster.Fixed && cluster.List != "" && cluster.List != given && cluster.List == m.cfg.LastSpreadList() {
 		m.log.Warn("the cluster has fixed only the last line of spread-keys, so the keys of the other lines stay in "+
 			"the home: remove those lines", "setting", given, "cluster", cluster.List)
 		return cluster, nil
 	}
-	return spreading.Choose(given, cluster)
+	return spreadkeys.Choose(given, cluster)
 }
 
 // readSpread returns the record in a directory, or zero if there is none for the cluster with the given id.
-func readSpread(disk vfs.Disk, repl [20]byte) (r spreading.Record, err error) {
-	text, err := vfs.ReadFile(disk, datadir.SpreadKeys, spreading.MaxRecordBytes)
+func readSpread(disk vfs.Disk, repl [20]byte) (r spreadkeys.Record, err error) {
+	text, err := vfs.ReadFile(disk, datadir.SpreadKeys, spreadkeys.MaxRecordBytes)
 	if err == nil {
-		r, err = spreading.ParseRecord(text)
+		r, err = spreadkeys.ParseRecord(text)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return r, fmt.Errorf("the file %s cannot be read: %w; copy it from another node", datadir.SpreadKeys, err)
 	}
 	if r.Cluster != idText(repl) {
-		return spreading.Record{}, nil
+		return spreadkeys.Record{}, nil
 	}
 	return r, nil
 }
@@ -69,8 +69,8 @@ func readSpread(disk vfs.Disk, repl [20]byte) (r spreading.Record, err error) {
 // storeSpread writes the record of a node with some list in force, unless the directory has it or needs none.
 func (m *Member) storeSpread(list string) error {
 	s := &m.spread
-	want := spreading.Record{Cluster: idText(m.self.Load().Repl), Choice: s.cluster}
-	needed := list != "" || s.cluster.List != "" || s.stored != spreading.Record{}
+	want := spreadkeys.Record{Cluster: idText(m.self.Load().Repl), Choice: s.cluster}
+	needed := list != "" || s.cluster.List != "" || s.stored != spreadkeys.Record{}
 	if needed && want != s.stored {
 		s.unsure.Store(true)
 		m.directory.Lock()
@@ -83,11 +83,11 @@ func (m *Member) storeSpread(list string) error {
 		}
 		s.stored = want
 	}
-	s.unsure.Store(needed && s.cluster != spreading.Choice{List: list, Fixed: true})
+	s.unsure.Store(needed && s.cluster != spreadkeys.Choice{List: list, Fixed: true})
 	return nil
 }
 
-func (m *Member) writeSpread(r spreading.Record) error {
+func (m *Member) writeSpread(r spreadkeys.Record) error {
 	if m.cfg.InMemory() {
 		return nil
 	}
@@ -102,7 +102,7 @@ func (m *Member) resumeSpread(log *persist.Log) (err error) {
 		return err
 	}
 	s.cluster = s.stored.Choice
-	if s.stored == (spreading.Record{}) {
+	if s.stored == (spreadkeys.Record{}) {
 		all := log.Groups()
 		hasChildren := len(all) > 0 && raft.Group(slices.Max(all)) > groups.Of(0)
 		s.cluster.Fixed = !m.cfg.Replicated || hasChildren
@@ -111,7 +111,7 @@ func (m *Member) resumeSpread(log *persist.Log) (err error) {
 		}
 	}
 	own, err := m.chooseSpread(s.cluster)
-	if err != nil && s.stored == (spreading.Record{}) && s.cluster.List == "" {
+	if err != nil && s.stored == (spreadkeys.Record{}) && s.cluster.List == "" {
 		return fmt.Errorf("%w. But if other nodes have a file %s, this one has lost it: copy it here first",
 			err, datadir.SpreadKeys)
 	}
@@ -129,14 +129,14 @@ func (m *Member) resumeSpread(log *persist.Log) (err error) {
 }
 
 // takeSpread chooses the list of a node without keys that enters a cluster. Member.begin stores it.
-func (m *Member) takeSpread(cluster spreading.Choice) error {
+func (m *Member) takeSpread(cluster spreadkeys.Choice) error {
 	s := &m.spread
 	cluster.Fixed = cluster.Fixed || !m.cfg.Replicated
 	own, err := m.chooseSpread(cluster)
 	if err != nil {
 		return err
 	}
-	s.cluster, s.stored = spreading.Choice{}, spreading.Record{}
+	s.cluster, s.stored = spreadkeys.Choice{}, spreadkeys.Record{}
 	if own.Fixed {
 		s.cluster = own
 	}
@@ -147,14 +147,14 @@ func (m *Member) takeSpread(cluster spreading.Choice) error {
 }
 
 // agreeOnSpread notes the list of the servers that are about to form a cluster, or returns the reason why they wait.
-func (a *memberActor) agreeOnSpread(contacts []membership.Contact) (obstacle string) {
-	var all []spreading.Founder
+func (a *memberActor) agreeOnSpread(contacts []clusterjoin.Contact) (obstacle string) {
+	var all []spreadkeys.Founder
 	for _, c := range contacts {
 		if c.Err == nil && !c.Member {
-			all = append(all, spreading.Founder{Address: c.Target, List: c.Spread.List, Level: c.From.Level})
+			all = append(all, spreadkeys.Founder{Address: c.Target, List: c.Spread.List, Level: c.From.Level})
 		}
 	}
-	a.join.commonSpread, obstacle = spreading.Agree(all)
+	a.join.commonSpread, obstacle = spreadkeys.Agree(all)
 	if a.m.cfg.Replicated { // its first split demands the agreement
 		return ""
 	}
@@ -164,7 +164,7 @@ func (a *memberActor) agreeOnSpread(contacts []membership.Contact) (obstacle str
 // foundSpread chooses the list of the cluster that this node creates. The settings win over the manifest of a backup.
 func (a *memberActor) foundSpread(restores bool) error {
 	m := a.m
-	first := spreading.Choice{List: cmp.Or(m.spread.given, a.join.commonSpread), Fixed: !m.cfg.Replicated}
+	first := spreadkeys.Choice{List: cmp.Or(m.spread.given, a.join.commonSpread), Fixed: !m.cfg.Replicated}
 	if restores {
 		old, err := m.fetchedSetup()
 		if err != nil {
@@ -196,15 +196,15 @@ func (m *Member) fetchedSetup() (backup.Setup, error) {
 }
 
 // offeredSpread returns the list for a node that may join this one.
-func (a *memberActor) offeredSpread() spreading.Record {
+func (a *memberActor) offeredSpread() spreadkeys.Record {
 	if fixed := a.m.spread.cluster; fixed.Fixed && !a.homeless() {
-		return spreading.Record{Cluster: idText(a.m.self.Load().Repl), Choice: fixed}
+		return spreadkeys.Record{Cluster: idText(a.m.self.Load().Repl), Choice: fixed}
 	}
-	return spreading.Record{Choice: spreading.Choice{List: a.m.spreadList()}}
+	return spreadkeys.Record{Choice: spreadkeys.Choice{List: a.m.spreadList()}}
 }
 
 // refuseSpread returns an error if this node could not join a cluster that offers some list.
-func (m *Member) refuseSpread(offered spreading.Choice) error {
+func (m *Member) refuseSpread(offered spreadkeys.Choice) error {
 	own, err := m.chooseSpread(offered)
 	if err == nil {
 		_, err = m.Node.Config().WithSpread(own.List)
@@ -213,7 +213,7 @@ func (m *Member) refuseSpread(offered spreading.Choice) error {
 }
 
 // hearSpread learns the fixed list from the answer of another node. A node that the cluster refuses has no topology.
-func (a *memberActor) hearSpread(offered spreading.Record) {
+func (a *memberActor) hearSpread(offered spreadkeys.Record) {
 	if s := &a.m.spread; offered.Fixed && !s.cluster.Fixed && offered.Cluster == idText(a.m.self.Load().Repl) {
 		s.cluster = offered.Choice
 		a.keepSpread()
@@ -224,7 +224,7 @@ func (a *memberActor) hearSpread(offered spreading.Record) {
 // A member with another list serves until the shard splits, because slots place nothing before.
 func (a *memberActor) keepSpread() {
 	m, s := a.m, &a.m.spread
-	if fixed := spreading.InTopology(&a.topo, m.cfg.Replicated); fixed.Fixed {
+	if fixed := spreadkeys.InTopology(&a.topo, m.cfg.Replicated); fixed.Fixed {
 		s.cluster = fixed
 	}
 	settled := !s.unsure.Load() && s.cluster.List == m.spreadList()
@@ -240,7 +240,7 @@ func (a *memberActor) keepSpread() {
 	case !s.unsure.Load():
 		s.resumeSplits()
 	case s.cluster.List != m.spreadList() && !unsplit:
-		m.ports.Stop(spreading.Mismatch(m.spreadList(), s.cluster.List))
+		m.ports.Stop(spreadkeys.Mismatch(m.spreadList(), s.cluster.List))
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"io/fs"
 
 	"duva/actor"
-	"duva/cluster/internal/member/groups"
+	"duva/cluster/internal/memberstate/groups"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/node"
 	"duva/config"

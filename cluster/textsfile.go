@@ -4,7 +4,7 @@ import (
 	"errors"
 	"io/fs"
 
-	"duva/cluster/internal/member/texts"
+	"duva/cluster/internal/memberstate/shareddefs"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/topology"
 	"duva/persist/vfs"
@@ -15,7 +15,7 @@ import (
 
 // keepTexts writes the texts into their files, unless these have them or a write is under way.
 func (a *memberActor) keepTexts() {
-	for kind := range texts.Kinds {
+	for kind := range shareddefs.Kinds {
 		if !a.texts.WriteDue(kind, a.now()) {
 			continue
 		}
@@ -31,7 +31,7 @@ func (a *memberActor) keepTexts() {
 type textsWriter struct{ m *Member }
 
 type fileContent struct {
-	kind  texts.Kind
+	kind  shareddefs.Kind
 	repl  [20]byte
 	texts topology.Texts
 }
@@ -42,7 +42,7 @@ func (w textsWriter) Receive(c fileContent) {
 	if datadir.Secret(name) {
 		disk = vfs.Private(disk)
 	}
-	err := vfs.WriteFile(disk, name, texts.EncodeFile(c.repl, &c.texts))
+	err := vfs.WriteFile(disk, name, shareddefs.EncodeFile(c.repl, &c.texts))
 	w.m.certainly(answered{func(a *memberActor) {
 		if err != nil {
 			a.log.Error("the "+name+" of the cluster cannot be written to this node's disk; it tries again",
@@ -57,7 +57,7 @@ func (w textsWriter) Receive(c fileContent) {
 
 // removeTexts deletes the files, if there are any.
 func (m *Member) removeTexts() (err error) {
-	for kind := range texts.Kinds {
+	for kind := range shareddefs.Kinds {
 		if fault := m.ports.Disk.Remove(kind.File()); !errors.Is(fault, fs.ErrNotExist) {
 			err = errors.Join(err, fault)
 		}
@@ -66,20 +66,20 @@ func (m *Member) removeTexts() (err error) {
 }
 
 // readTexts returns the texts in a file. There are none if the file belongs to another cluster than repl.
-func readTexts(disk vfs.Disk, repl [20]byte, kind texts.Kind) (topology.Texts, error) {
+func readTexts(disk vfs.Disk, repl [20]byte, kind shareddefs.Kind) (topology.Texts, error) {
 	b, err := vfs.ReadFile(disk, kind.File(), 16<<20)
 	if errors.Is(err, fs.ErrNotExist) {
 		return topology.Texts{}, nil
 	} else if err != nil {
 		return topology.Texts{}, err
 	}
-	return texts.ParseFile(kind, repl, b)
+	return shareddefs.ParseFile(kind, repl, b)
 }
 
 // readAllTexts returns a topology that has only the texts in the files.
 func readAllTexts(disk vfs.Disk, repl [20]byte) (*topology.Topology, error) {
 	all := new(topology.Topology)
-	for kind := range texts.Kinds {
+	for kind := range shareddefs.Kinds {
 		stored, err := readTexts(disk, repl, kind)
 		if err != nil {
 			return nil, err

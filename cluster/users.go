@@ -7,7 +7,7 @@ import (
 
 	"duva/cluster/acl"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/member/texts"
+	"duva/cluster/internal/memberstate/shareddefs"
 	"duva/cluster/topology"
 )
 
@@ -25,7 +25,7 @@ func (m *Member) ChangeUsers(change func(*acl.Users) (*acl.Users, error), done f
 			done(err)
 		}
 	}
-	m.editTexts(texts.Users, then, func(a *memberActor) ([]topology.TextChange, error) {
+	m.editTexts(shareddefs.Users, then, func(a *memberActor) ([]topology.TextChange, error) {
 		present := a.m.Node.Users()
 		next, err := change(present)
 		if err != nil {
@@ -35,13 +35,13 @@ func (m *Member) ChangeUsers(change func(*acl.Users) (*acl.Users, error), done f
 			return nil, fmt.Errorf("the rules db= and resetdbs need level %d, the cluster has %d", level.DatabaseRules, a.topo.Level)
 		}
 		stored := present
-		if a.texts.Of(texts.Users).Version == 0 {
+		if a.texts.Of(shareddefs.Users).Version == 0 {
 			stored = a.m.Node.BareUsers()
 		}
-		changes := texts.UserChanges(stored, next)
+		changes := shareddefs.UserChanges(stored, next)
 		// A first change that leaves no user to store would have no effect, so the cluster takes them over before it.
-		if onlyTakesOver = len(changes) == 0 && len(texts.UserChanges(stored, present)) > 0; onlyTakesOver {
-			changes = texts.UserChanges(stored, present)
+		if onlyTakesOver = len(changes) == 0 && len(shareddefs.UserChanges(stored, present)) > 0; onlyTakesOver {
+			changes = shareddefs.UserChanges(stored, present)
 		}
 		return changes, nil
 	})
@@ -58,7 +58,7 @@ func (m *Member) leaveUsers() {
 // has the same passwords and permissions in both, because an equal name may stand for somebody else. Clients of the
 // default user always stay, because all versions of that user count as the same one.
 func replaceUsers(present, next *acl.Users) *acl.Users {
-	changes := texts.StoredUsers(texts.UserChanges(present, next))
+	changes := shareddefs.StoredUsers(shareddefs.UserChanges(present, next))
 	slices.SortFunc(changes, func(a, b acl.Stored) int { return cmp.Compare(a.Name, b.Name) })
 	var deletions []acl.Stored
 	for _, c := range changes {
@@ -79,7 +79,7 @@ func (m *Member) OwnsUsers() bool { return m.ownsUsers.Load() }
 func (m *Member) applyUsers(before, next *topology.Texts) {
 	m.ownsDefault.Store(next.Has(acl.Default))
 	m.ownsUsers.Store(true)
-	stored := texts.StoredUsers(next.Since(before))
+	stored := shareddefs.StoredUsers(next.Since(before))
 	var faults []error
 	m.Node.UpdateUsers(func(present *acl.Users) (next *acl.Users, err error) {
 		if before.Version == 0 {

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"duva/cache"
-	"duva/cluster/internal/lists"
-	"duva/cluster/internal/member/groups"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/sliceutil"
 	"duva/cluster/replica"
 	"duva/raft"
 )
@@ -75,7 +75,7 @@ func inheritMarks(marks []uint64, reports []replica.Report, layout *cache.Layout
 			continue
 		}
 		for _, child := range layout.Children(shard) {
-			marks = lists.Padded(marks, child+1)
+			marks = sliceutil.Padded(marks, child+1)
 			marks[child] = max(marks[child], marks[shard])
 		}
 		marks[shard] = 0

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"duva/cache/internal/simd"
+	"duva/cache/internal/simdbytes"
 )
 
 // Registers are the registers of a sketch, or of the union of several sketches.
@@ -20,7 +20,7 @@ func (r *Registers) Merge(b []byte) error {
 			}
 		})
 	}
-	simd.RaiseSextets(r[:], b[header:])
+	simdbytes.RaiseSextets(r[:], b[header:])
 	return nil
 }
 
@@ -36,7 +36,7 @@ func (r *Registers) pack(to []byte) {
 // Count estimates the number of elements.
 func (r *Registers) Count() uint64 {
 	var h histogram
-	simd.TallySextets((*[64]int)(&h), r[:])
+	simdbytes.TallySextets((*[64]int)(&h), r[:])
 	return h.estimate()
 }
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"duva/cache"
-	"duva/cluster/internal/lists"
+	"duva/cluster/internal/sliceutil"
 )
 
 // everyDatabase stands for the number of a database where all are needed.
@@ -40,7 +40,7 @@ func (s *selector) databaseRules() string {
 	case len(s.databases) == 0:
 		return "resetdbs"
 	}
-	return "db=" + lists.Join(s.databases, ",", strconv.Itoa)
+	return "db=" + sliceutil.Join(s.databases, ",", strconv.Itoa)
 }
 
 // Databases returns the rule for databases of each of the Selectors. It is "" for one that allows all.

@@ -18,7 +18,7 @@ import (
 	"duva/actor/sim/simtest"
 	"duva/cache"
 	"duva/cluster"
-	"duva/cluster/internal/membership"
+	"duva/cluster/internal/clusterjoin"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/node/nodetest"
 	"duva/config"
@@ -547,7 +547,7 @@ func TestScenarioARetiredMachineThatHasVotedIsRefused(t *testing.T) { // cluster
 		id, retired := s.member.Self().Node, w.moveAndCrash(t)
 		retired.start()
 		member.start()
-		w.pass(membership.PauseTimeout - time.Second)
+		w.pass(clusterjoin.PauseTimeout - time.Second)
 		require.NoError(t, retired.dying)
 		w.pass(10 * time.Second)
 		assert.ErrorContains(t, retired.dying, "this data directory is a copy")

@@ -1,5 +1,5 @@
 // Package importer decides how the keys of a running Redis server come into this one (IMPORT). It has no sockets, no files and
-// no clock: package migrate moves the bytes.
+// no clock: package importio moves the bytes.
 //
 // The source sends what it sends to its replicas: a dump, and then a stream of the commands that change its keys. A [Dump]
 // turns the dump into commands that create the keys. A [Plan] says for each command of the stream where it runs.

@@ -9,7 +9,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/indexset"
-	"duva/cluster/internal/origins/originkeys"
+	"duva/cluster/internal/origincache/originkeys"
 	"duva/persist/rdb"
 	"duva/resp"
 )

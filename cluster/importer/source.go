@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"duva/cache"
-	"duva/cluster/internal/origins/originkeys"
+	"duva/cluster/internal/origincache/originkeys"
 )
 
 // Target is the server into which the keys come.

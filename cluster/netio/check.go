@@ -16,10 +16,10 @@ import (
 	"strings"
 	"time"
 
+	"duva/cluster/internal/importio"
 	"duva/cluster/internal/ledger"
-	"duva/cluster/internal/migrate"
-	"duva/cluster/internal/origins/driver"
-	"duva/cluster/internal/origins/freshness"
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/freshness"
 	"duva/cluster/internal/outbound"
 	"duva/cluster/internal/storage/backup/restore"
 	"duva/cluster/internal/storage/backup/schedule"
@@ -218,7 +218,7 @@ func ReadSecret(name string) ([]byte, error) {
 
 // CheckDirectory returns the warnings and the error of the files that the next start would load. logged reports whether there is a log.
 func CheckDirectory(cfg *config.Config, logged bool) (warnings []string, err error) {
-	warnings, err = migrate.CheckDirectory(cfg, logged)
+	warnings, err = importio.CheckDirectory(cfg, logged)
 	if why := restore.Ignored(cfg, logged); why != "" {
 		warnings = append(warnings, why)
 	}
@@ -233,7 +233,7 @@ func EnterDirectory(ctx context.Context, cfg *config.Config, logged bool, log *s
 			return nil, err
 		}
 	}
-	diskAt, err := migrate.EnterDirectory(ctx, cfg, logged, log)
+	diskAt, err := importio.EnterDirectory(ctx, cfg, logged, log)
 	if err != nil {
 		return nil, err
 	}

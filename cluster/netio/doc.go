@@ -76,7 +76,7 @@
 //
 // # Origins and imports
 //
-// OpenOrigins returns the databases and services behind the cache; their drivers are below package driver. Package migrate has IMPORT,
+// OpenOrigins returns the databases and services behind the cache; their drivers are below package driver. Package importio has IMPORT,
 // restores, and the takeover of the files of Redis.
 //
 // # Back-pressure

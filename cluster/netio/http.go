@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"duva/cluster/internal/console"
-	"duva/cluster/internal/migrate"
+	"duva/cluster/internal/importio"
 	"duva/cluster/node"
 	"duva/config"
 )
@@ -95,7 +95,7 @@ func (b backend) Dial(ctx context.Context, id string) (net.Conn, error) {
 	return peers.dialClient(ctx, peers.addressOf(id))
 }
 
-func (b backend) Restore(ctx context.Context, dump io.Reader, how migrate.Existing, may node.Rights) (migrate.Restored, error) {
+func (b backend) Restore(ctx context.Context, dump io.Reader, how importio.Existing, may node.Rights) (importio.Restored, error) {
 	return b.imports.Restore(ctx, dump, how, may)
 }
 

@@ -20,7 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor"
-	"duva/cluster/internal/migrate"
+	"duva/cluster/internal/importio"
 	"duva/cluster/internal/outbound"
 	"duva/cluster/internal/tests/testnode"
 	"duva/cluster/node"
@@ -35,7 +35,7 @@ const patience = 60 * time.Second
 // The machine of a test may stop for seconds. These limits would then end connections that work.
 func init() {
 	handshakeTime, unackedTime, forwardTime, handshakeLimit, outbound.ConnectTime = patience, patience, patience, patience, patience
-	migrate.CatchUpTime, migrate.ReconnectPause = patience, time.Millisecond
+	importio.CatchUpTime, importio.ReconnectPause = patience, time.Millisecond
 }
 
 // onBothPaths runs a test over TCP and a Unix socket, which use the raw path, and over TLS, which does not. "loop" is TCP with

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"strings"
 
-	"duva/cluster/internal/origins/driver"
-	"duva/cluster/internal/origins/driver/mysql"
-	"duva/cluster/internal/origins/driver/postgres"
-	"duva/cluster/internal/origins/driver/redis"
-	"duva/cluster/internal/origins/driver/web"
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/driver/mysql"
+	"duva/cluster/internal/origincache/driver/postgres"
+	"duva/cluster/internal/origincache/driver/redis"
+	"duva/cluster/internal/origincache/driver/web"
 	"duva/cluster/origin"
 	"duva/config"
 )

@@ -7,7 +7,7 @@ import (
 	"crypto/cipher"
 	"crypto/rand"
 
-	"duva/cluster/internal/migrate"
+	"duva/cluster/internal/importio"
 	"duva/cluster/internal/outbound"
 )
 
@@ -18,7 +18,7 @@ import (
 //
 // The files are encrypted with a key that only the spool knows, because a cluster in memory must leave no data on disk.
 type feedSpool struct {
-	queue  *migrate.Spool
+	queue  *importio.Spool
 	cancel context.CancelFunc
 	done   chan struct{} // closed when its goroutine has ended
 	rest   []byte        // the piece that the queue has refused; valid after done
@@ -34,7 +34,7 @@ func (l *replicaLink) startSpool() *feedSpool {
 	fits := func(waiting int64) bool { return waiting < cmp.Or(n.DiskFree(), assumedFree) }
 	conceal, reveal := oneTimeCiphers()
 	ctx, cancel := context.WithCancel(l.srv.running)
-	queue := migrate.NewSpool(n.Config().Dir, fits)
+	queue := importio.NewSpool(n.Config().Dir, fits)
 	s := &feedSpool{queue: queue, cancel: cancel, done: make(chan struct{}), reveal: reveal}
 	go func() {
 		defer close(s.done)

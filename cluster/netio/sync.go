@@ -8,7 +8,7 @@ import (
 	"io"
 	"time"
 
-	"duva/cluster/internal/migrate"
+	"duva/cluster/internal/importio"
 	"duva/cluster/internal/outbound"
 	"duva/cluster/node"
 )
@@ -75,7 +75,7 @@ func syncMarked(to *syncOutput, dump func(io.Writer) error) error {
 }
 
 func (s *Server) syncCounted(to *syncOutput, dump func(io.Writer) error) error {
-	file, err := migrate.NewTempFile(s.node.Config().Dir)
+	file, err := importio.NewTempFile(s.node.Config().Dir)
 	if err != nil {
 		return err
 	}

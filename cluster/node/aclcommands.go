@@ -8,7 +8,7 @@ import (
 	"duva/cluster/acl"
 	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/command/trait"
-	"duva/cluster/internal/lists"
+	"duva/cluster/internal/sliceutil"
 	"duva/resp"
 )
 
@@ -32,14 +32,14 @@ func (n *Node) changeUsers(change func(*acl.Users) (*acl.Users, error), done fun
 
 // aclSetUser: ACL SETUSER username [rule ...]
 func aclSetUser(_ *nodeActor, c *Client, call *cache.Call) {
-	name, rules := string(call.Args[2]), lists.Strings(call.Args[3:])
+	name, rules := string(call.Args[2]), sliceutil.Strings(call.Args[3:])
 	change := func(users *acl.Users) (*acl.Users, error) { return users.Set(name, rules...) }
 	c.changeUsers(call, change, (*resp.Reply).OK)
 }
 
 // aclDelUser: ACL DELUSER username [username ...]
 func aclDelUser(_ *nodeActor, c *Client, call *cache.Call) {
-	names, deleted := lists.Strings(call.Args[2:]), 0
+	names, deleted := sliceutil.Strings(call.Args[2:]), 0
 	change := func(users *acl.Users) (next *acl.Users, err error) {
 		next, deleted, err = users.Delete(names...)
 		return next, err

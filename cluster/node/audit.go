@@ -6,7 +6,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/commit/entry"
-	"duva/cluster/node/internal/backlog"
+	"duva/cluster/node/internal/pubsubqueue"
 )
 
 // Audit adds up all memory again and compares the results with the sums that the node maintains. It returns an error
@@ -15,7 +15,7 @@ import (
 func (n *Node) Audit() error {
 	var charged, small [2]int64 // of authenticated clients, then of the others
 	var pushed, exemptUnsent, exemptOutput, cuts int64
-	messages := map[*backlog.Message]bool{}
+	messages := map[*pubsubqueue.Message]bool{}
 	var subscriptions, subscribers [channelKinds]int
 	for _, c := range n.nodeActor.clients {
 		if err := c.audit(&subscriptions); err != nil {

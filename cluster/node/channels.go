@@ -8,7 +8,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/crossnode/broadcast"
-	"duva/cluster/node/internal/backlog"
+	"duva/cluster/node/internal/pubsubqueue"
 	"duva/resp"
 )
 
@@ -272,13 +272,13 @@ func (h *channels) publishShard(channel string, message []byte) int {
 // once per RESP version. If ch is a pattern, matched is the channel that it matches.
 func (ch *channel) push(kind string, matched *string, content func(*resp.Reply)) int {
 	var encoded [4][]byte // by RESP version
-	var shared [4]*backlog.Message
+	var shared [4]*pubsubqueue.Message
 	for _, s := range ch.subscribers {
 		proto := s.client.proto()
 		if encoded[proto] == nil {
 			encoded[proto] = appendMessage(proto, kind, ch.name, matched, content)
 			if len(ch.subscribers) > 1 {
-				shared[proto] = &backlog.Message{Bytes: encoded[proto]}
+				shared[proto] = &pubsubqueue.Message{Bytes: encoded[proto]}
 			}
 		}
 		if s.early != nil {

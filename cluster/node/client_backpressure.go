@@ -4,19 +4,19 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"duva/cluster/node/internal/intake"
+	"duva/cluster/node/internal/requestgate"
 	"duva/cluster/session"
 	"duva/resp"
 )
 
-// backpressure carries out the decisions of package intake for the clients of a node. Short requests only read shut.
+// backpressure carries out the decisions of package requestgate for the clients of a node. Short requests only read shut.
 type backpressure struct {
 	on   atomic.Bool // maxmemory is set
-	shut atomic.Bool // intake.Gate.Shut
+	shut atomic.Bool // requestgate.Gate.Shut
 	_    [56]byte    // keeps the lock out of the cache line that all clients read
 
 	mu      sync.Mutex // guards the following fields, and the tickets of all clients
-	gate    intake.Gate[*Client]
+	gate    requestgate.Gate[*Client]
 	ticking bool // a timer will call tickGate
 }
 
@@ -28,7 +28,7 @@ type admission struct {
 	stage   requestStage
 	delayed atomic.Bool // the ticket waited when the driver last looked
 	length  int         // as the gate knows it
-	ticket  intake.Ticket[*Client]
+	ticket  requestgate.Ticket[*Client]
 }
 
 // requestStage is the last thing that a driver has told the gate about its large request.
@@ -42,7 +42,7 @@ const (
 )
 
 // changeGate calls change under the lock, and then wakes the clients that may continue.
-func (n *Node) changeGate(change func(*intake.Gate[*Client])) {
+func (n *Node) changeGate(change func(*requestgate.Gate[*Client])) {
 	b := &n.memory.backpressure
 	admitted := make([]*Client, 0, 8)
 	b.mu.Lock()
@@ -55,7 +55,7 @@ func (n *Node) changeGate(change func(*intake.Gate[*Client])) {
 	b.ticking = b.ticking || needsTimer
 	b.mu.Unlock()
 	if needsTimer {
-		n.sys.After(intake.TickTime, n.tickGate)
+		n.sys.After(requestgate.TickTime, n.tickGate)
 	}
 	for _, c := range admitted {
 		c.Wake()
@@ -63,7 +63,7 @@ func (n *Node) changeGate(change func(*intake.Gate[*Client])) {
 }
 
 func (n *Node) tickGate() {
-	n.changeGate(func(g *intake.Gate[*Client]) {
+	n.changeGate(func(g *requestgate.Gate[*Client]) {
 		n.memory.backpressure.ticking = false
 		g.Tick()
 	})
@@ -73,10 +73,10 @@ func (n *Node) tickGate() {
 func (n *Node) limitRequests() {
 	share := n.memory.plan.Load().RequestsShare()
 	n.memory.backpressure.on.Store(share != 0)
-	n.changeGate(func(g *intake.Gate[*Client]) { g.Share = share })
+	n.changeGate(func(g *requestgate.Gate[*Client]) { g.Share = share })
 }
 
-func (b *backpressure) figures() intake.Figures {
+func (b *backpressure) figures() requestgate.Figures {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.gate.Figures()
@@ -120,7 +120,7 @@ func (c *Client) stillDelayed() bool {
 // EndDelay reports that a Delayed client has closed its side of the connection. The driver then reads the request.
 func (c *Client) EndDelay() {
 	c.admission.left = true
-	c.node.changeGate(func(g *intake.Gate[*Client]) { g.Abandon(&c.admission.ticket) })
+	c.node.changeGate(func(g *requestgate.Gate[*Client]) { g.Abandon(&c.admission.ticket) })
 }
 
 // chargeAbandoned charges a client that has left for its input. No key is evicted for that, because it has only moved
@@ -149,7 +149,7 @@ func (c *Client) weighRound(w *work, before int) {
 	}
 	const companions = 4 // a large command often shares its round with a few short ones
 	length := before - c.sess.Unfinished()
-	large := length >= intake.LargeBytes*max(1, w.round.Calls()/companions)
+	large := length >= requestgate.LargeBytes*max(1, w.round.Calls()/companions)
 	switch {
 	case a.stage == noLargeRequest && !(large && c.gated()):
 		return
@@ -159,18 +159,18 @@ func (c *Client) weighRound(w *work, before int) {
 	a.stage, a.length = requestRunning, max(0, length)
 	a.delayed.Store(false)
 	slow := c.node.origins.Any()
-	c.node.changeGate(func(g *intake.Gate[*Client]) { g.Run(&a.ticket, a.length, slow) })
+	c.node.changeGate(func(g *requestgate.Gate[*Client]) { g.Run(&a.ticket, a.length, slow) })
 }
 
 // announceRequest asks the gate for room if the input ends with the beginning of a large request.
 func (c *Client) announceRequest() {
 	c.endRequest()
 	a, length := &c.admission, c.sess.Expected()
-	if length < intake.LargeBytes || length <= a.length || c.Postponed() || !c.gated() {
+	if length < requestgate.LargeBytes || length <= a.length || c.Postponed() || !c.gated() {
 		return
 	}
 	a.stage, a.length = max(a.stage, requestAnnounced), length
-	c.node.changeGate(func(g *intake.Gate[*Client]) {
+	c.node.changeGate(func(g *requestgate.Gate[*Client]) {
 		g.Ask(&a.ticket, length)
 		a.delayed.Store(a.ticket.Waits())
 	})
@@ -183,7 +183,7 @@ func (c *Client) awaitUpload() {
 		return
 	}
 	c.admission.stage = requestUploading
-	c.node.changeGate(func(g *intake.Gate[*Client]) { g.Upload(&c.admission.ticket) })
+	c.node.changeGate(func(g *requestgate.Gate[*Client]) { g.Upload(&c.admission.ticket) })
 }
 
 // settleRequest passes on the result of start. A request ceases to count when it has run, and also when it waits for a
@@ -210,5 +210,5 @@ func (c *Client) leaveGate() {
 	}
 	a.stage, a.length = noLargeRequest, 0
 	a.delayed.Store(false)
-	c.node.changeGate(func(g *intake.Gate[*Client]) { g.Leave(&a.ticket) })
+	c.node.changeGate(func(g *requestgate.Gate[*Client]) { g.Leave(&a.ticket) })
 }

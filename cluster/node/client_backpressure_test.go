@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/node/internal/intake"
+	"duva/cluster/node/internal/requestgate"
 	"duva/resp"
 )
 
@@ -23,7 +23,7 @@ func obedientClient(t *testing.T, n *Node) *Client {
 // startWithoutLapses starts a node whose gate never ticks.
 func startWithoutLapses(t *testing.T) *Node {
 	n := startWith(t, nil, "--maxmemory", "100mb")
-	n.changeGate(func(*intake.Gate[*Client]) { n.memory.backpressure.ticking = true })
+	n.changeGate(func(*requestgate.Gate[*Client]) { n.memory.backpressure.ticking = true })
 	return n
 }
 
@@ -91,7 +91,7 @@ func TestOnlyLargeRequestsCountAndOnlyWhileTheyRun(t *testing.T) {
 func TestSpareRAMLetsMoreWritersProceed(t *testing.T) {
 	for machine, delays := range map[int64]bool{0: true, 275 << 20: true, 1 << 30: false} {
 		n := startOn(t, Ports{Memory: machine, Cores: 2}, "--maxmemory", "200mb")
-		n.changeGate(func(*intake.Gate[*Client]) { n.memory.backpressure.ticking = true })
+		n.changeGate(func(*requestgate.Gate[*Client]) { n.memory.backpressure.ticking = true })
 		for range 50 {
 			converse(obedientClient(t, n), setOf("k", 100_000)[:100])
 		}
@@ -103,7 +103,7 @@ func TestClientsWaitForACollectionWithoutTheirBuffers(t *testing.T) {
 	var c *Client
 	var holds []bool
 	n := startOn(t, Ports{Collect: func() { holds = append(holds, c.work != nil) }}, "--maxmemory", "100mb")
-	n.changeGate(func(*intake.Gate[*Client]) { n.memory.backpressure.ticking = true })
+	n.changeGate(func(*requestgate.Gate[*Client]) { n.memory.backpressure.ticking = true })
 	begun := setOf("k", 2<<20)[:100] // two such requests take the whole share
 	for _, input := range []string{setOf("k", 3000), begun, begun, begun} {
 		c = obedientClient(t, n)

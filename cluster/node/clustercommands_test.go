@@ -9,7 +9,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/findings"
-	"duva/cluster/internal/lists"
+	"duva/cluster/internal/sliceutil"
 	"duva/cluster/session"
 	"duva/resp"
 )
@@ -18,7 +18,7 @@ import (
 type echoCluster struct{ Cluster }
 
 func (echoCluster) Run(call *cache.Call, later func() func(func(*resp.Reply))) {
-	text := strings.Join(lists.Strings(call.Args), " ")
+	text := strings.Join(sliceutil.Strings(call.Args), " ")
 	later()(func(r *resp.Reply) { r.Simple(text) })
 }
 

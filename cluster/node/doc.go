@@ -13,7 +13,7 @@
 //	quotaActor      divides the memory of a member of a cluster among its shards
 //	readRelay       tells other replicas which keys have been read, for their evictions
 //	reportTimeout   ends the wait of INFO for a busy shard actor
-//	originActor     talks to one database or service behind the cache; it is in package origins
+//	originActor     talks to one database or service behind the cache; it is in package origincache
 //
 // # Files
 //
@@ -75,7 +75,7 @@
 //	search            search.go asks all shards; search_commands.go has the FT commands; search_query.go takes a query
 //	                  through its rounds; search_indexes.go has the definitions; search_cursors.go; search_expiry.go
 //	                  drops TEMPORARY indexes
-//	origins           origins.go connects package origins
+//	origins           origins.go connects package origincache
 //	INFO and metrics  info.go; info_reports.go answers while a shard is busy; stats.go times requests, and has
 //	                  CONFIG RESETSTAT; metrics.go has Prometheus and readiness; clients_sums.go adds up the clients
 //	HEALTH            health.go; samples.go collects the facts for findings; notes.go has HEALTH EVENTS;
@@ -231,7 +231,7 @@
 //
 // # Origins
 //
-// Keys may live in a database or service behind the cache, their origin. Package origins loads such keys, passes their
+// Keys may live in a database or service behind the cache, their origin. Package origincache loads such keys, passes their
 // writes on, and deletes those that change there. The node, each shard actor and each log hold one part of it, and
 // origins.go has the adapters through which it reaches them. A request that needs an origin stays open meanwhile, so no
 // actor waits.

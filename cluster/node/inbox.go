@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"duva/cluster/node/internal/backlog"
+	"duva/cluster/node/internal/pubsubqueue"
 	"duva/resp"
 )
 
@@ -19,7 +19,7 @@ import (
 // client would not notice that it has missed one.
 type inbox struct {
 	mu      sync.Mutex
-	pushed  backlog.Queue
+	pushed  pubsubqueue.Queue
 	over    time.Duration // since when the inbox has exceeded the soft limit, by actor.System.Elapsed; 0: it does not
 	reason  string        // why the connection must be closed; "" if it need not be
 	wake    func()        // interrupts the driver's wait for input
@@ -52,7 +52,7 @@ func (c *Client) Written(n int) {
 func (c *Client) Push(b []byte) (ok bool) { return c.push(b, nil) }
 
 // push is Push. If other clients get b too, shared is their common message.
-func (c *Client) push(b []byte, shared *backlog.Message) (ok bool) {
+func (c *Client) push(b []byte, shared *pubsubqueue.Message) (ok bool) {
 	c.node.woken.Add(1)
 	now := c.node.sys.Elapsed() // not under the lock: a simulation may run other steps here, which need the lock
 	c.send(func(in *inbox) {

@@ -8,7 +8,7 @@ import (
 
 	"duva/actor"
 	"duva/cache"
-	"duva/cluster/internal/origins"
+	"duva/cluster/internal/origincache"
 )
 
 // Monitoring must work while a shard actor is busy, for example with a script of several seconds. So INFO, /metrics and /readyz do not
@@ -29,7 +29,7 @@ type report struct {
 	swept time.Duration
 
 	trackedBytes, trackedKeys, trackedItems int
-	backlogs                                []origins.BacklogSum // by origin; nil: no origin has `write behind`
+	backlogs                                []origincache.BacklogSum // by origin; nil: no origin has `write behind`
 
 	// The holder of any shard actor may read the sources of these. Only the report of the first actor has them.
 	trackers, prefixes int
@@ -201,7 +201,7 @@ func (n *Node) reported() report { return n.reportedIn(nil) }
 func (n *Node) reportedIn(databases []cache.DatabaseStats) (sum report) {
 	sum.stats.Databases = slices.Grow(databases[:0], n.layout.Databases)[:n.layout.Databases]
 	clear(sum.stats.Databases)
-	sum.backlogs = make([]origins.BacklogSum, n.origins.Len())
+	sum.backlogs = make([]origincache.BacklogSum, n.origins.Len())
 	for _, a := range n.shards {
 		a.reporter.mu.Lock()
 		r := &a.reporter.last

@@ -3,14 +3,14 @@ package node
 import (
 	"io"
 
-	"duva/cluster/internal/storage/inflow"
+	"duva/cluster/internal/storage/snapstream"
 	"duva/persist/rdb"
 )
 
 // A node without a disk loads a snapshot while it arrives. When a load waits for the network, it gives way to the next
 // one, so that a slow or dead leader delays no other shard.
 
-// eventReader is an rdb.Reader or an inflow.Parser.
+// eventReader is an rdb.Reader or a snapstream.Parser.
 type eventReader interface {
 	Next() (rdb.Event, error)
 	Element() (rdb.Element, error)
@@ -18,8 +18,8 @@ type eventReader interface {
 }
 
 func newEventReader(content io.Reader, o rdb.Options) eventReader {
-	if _, arrives := content.(*inflow.Queue); arrives {
-		return inflow.NewParser(content, o)
+	if _, arrives := content.(*snapstream.Queue); arrives {
+		return snapstream.NewParser(content, o)
 	}
 	return rdb.NewReader(content, o)
 }
@@ -34,6 +34,6 @@ func (a *dumpLoader) giveWay() {
 		return
 	}
 	a.load, l.starved = nil, false
-	l.into.content.(*inflow.Queue).Notify(func() { a.node.loaderRef.Tell(l) })
+	l.into.content.(*snapstream.Queue).Notify(func() { a.node.loaderRef.Tell(l) })
 	a.next()
 }

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"duva/cluster/internal/origins"
+	"duva/cluster/internal/origincache"
 )
 
 // A node has no log, one log for all shards, or one for each shard. The functions of this file hide the difference, so
@@ -55,7 +55,7 @@ type logSet struct {
 	byNumber []*logState // also those of shards that have split; nil for a shard that is not born
 	present  []*logState // in the order of their slots
 
-	origins []*origins.Log // those of present, so that package origins gets them without an allocation
+	origins []*origincache.Log // those of present, so that package origincache gets them without an allocation
 }
 
 func newLogSet(byNumber, present []*logState) *logSet {
@@ -74,8 +74,8 @@ func (t *logTable) present() []*logState {
 	return set.present
 }
 
-// presentOrigins is present for package origins.
-func (t *logTable) presentOrigins() []*origins.Log {
+// presentOrigins is present for package origincache.
+func (t *logTable) presentOrigins() []*origincache.Log {
 	set := t.now.Load()
 	if set == nil {
 		return nil

@@ -21,7 +21,7 @@ type memory struct {
 	plan    atomic.Pointer[ledger.Plan]
 	sampled sampledUses
 
-	unsent  atomic.Int64  // ledger.Unsent: see origins.Options
+	unsent  atomic.Int64  // ledger.Unsent: see origincache.Options
 	logs    atomic.Int64  // ledger.Logs: see Node.CountLogs
 	cuts    atomic.Int64  // ledger.Snapshots: the sum of usage.held
 	owners  []usage       // one for each shard actor

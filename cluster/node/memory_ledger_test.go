@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cluster/internal/ledger"
-	"duva/cluster/node/internal/backlog"
+	"duva/cluster/node/internal/pubsubqueue"
 	"duva/config"
 	"duva/resp"
 )
@@ -144,7 +144,7 @@ func TestTheSheetHasEachByteOfItsOwnersOnce(t *testing.T) {
 		b := &want.Bytes
 		b[ledger.Keys] = int64(stats.Used)
 		b[ledger.FreeCells] = int64(stats.Bytes - stats.Used)
-		b[ledger.Messages] = int64(subscriber.inbox.pushed.Audit(map[*backlog.Message]bool{})) + 2000
+		b[ledger.Messages] = int64(subscriber.inbox.pushed.Audit(map[*pubsubqueue.Message]bool{})) + 2000
 		b[ledger.Clients] = c.memory() + subscriber.memory() - subscriber.output()
 		b[ledger.Scripts], b[ledger.Texts], b[ledger.Programs] = n.shared.Scripts.Memory()
 		assert.Equal(t, want.Bytes, n.memory.sheet().Bytes)

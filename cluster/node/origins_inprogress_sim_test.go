@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"duva/actor"
-	"duva/cluster/internal/origins/attempts"
+	"duva/cluster/internal/origincache/idempotency"
 	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/origin"
@@ -27,9 +27,9 @@ func (s *busyService) Store(_ string, _, _ uint64, writes []origin.Write, done f
 	switch value := string(writes[0].Value); {
 	case value == "old" && s.silent:
 		s.silent = false
-		done(0, attempts.Unanswered{Reason: errors.New("no answer")})
+		done(0, idempotency.Unanswered{Reason: errors.New("no answer")})
 	case value == "old" && s.busy:
-		done(0, attempts.Conflict{Refused: origin.Refused{Reason: "409 Conflict"}})
+		done(0, idempotency.Conflict{Refused: origin.Refused{Reason: "409 Conflict"}})
 	default:
 		s.values = append(s.values, value)
 		done(-1, nil)

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/origins/freshness"
+	"duva/cluster/internal/origincache/freshness"
 	"duva/cluster/node/nodetest"
 	"duva/cluster/origin"
 )

@@ -13,7 +13,7 @@ import (
 	"duva/cluster/internal/command/handler"
 	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/crossnode/broadcast"
-	"duva/cluster/internal/lists"
+	"duva/cluster/internal/sliceutil"
 	"duva/resp"
 )
 
@@ -80,7 +80,7 @@ func subscribing(name string, kind channelKind, end bool) func(*nodeActor, *Clie
 		if end && !c.inTransaction() {
 			c.emitPushed(call.Reply, true) // behind the confirmation, a message would pass for the next reply
 		}
-		channels := lists.Strings(call.Args[1:])
+		channels := sliceutil.Strings(call.Args[1:])
 		if subs := c.public.subs.Load(); end && len(channels) == 0 && subs != nil {
 			channels = slices.Sorted(maps.Keys(subs.of[kind]))
 		}

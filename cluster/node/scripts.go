@@ -11,7 +11,7 @@ import (
 	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/crossnode/broadcast"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/lists"
+	"duva/cluster/internal/sliceutil"
 	"duva/cluster/session"
 	"duva/config"
 	"duva/resp"
@@ -151,7 +151,7 @@ func (c *Client) asksChannels(call *cache.Call) (q script.ChannelQuery, asks boo
 	if len(call.Args) < 4 || !cache.Is(call.Args[3], countedOption) || !c.sess.Relays() {
 		return q, false
 	}
-	return script.ChannelQuery{All: len(call.Args) == 4, Names: lists.Strings(call.Args[4:])}, true
+	return script.ChannelQuery{All: len(call.Args) == 4, Names: sliceutil.Strings(call.Args[4:])}, true
 }
 
 // wholeRound stands for all batches of a round that has not begun.
@@ -253,7 +253,7 @@ var scriptSections = []section{
 
 func (n *Node) infoForScript(call *cache.Call) {
 	w := &facts{process: n.ports.Process()}
-	text := string(n.nodeActor.writeSections(w, scriptSections, lists.Strings(call.Args[1:])))
+	text := string(n.nodeActor.writeSections(w, scriptSections, sliceutil.Strings(call.Args[1:])))
 	if text != "" || n.level() >= level.Briefings { // then a script has the other sections if it uses them
 		call.Reply.Verbatim("txt", text)
 		return

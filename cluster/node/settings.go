@@ -13,7 +13,7 @@ import (
 	"duva/cluster/findings"
 	"duva/cluster/internal/command/trait"
 	"duva/cluster/internal/crossnode/settings"
-	"duva/cluster/internal/lists"
+	"duva/cluster/internal/sliceutil"
 	"duva/cluster/internal/storage/datadir"
 	"duva/config"
 	"duva/persist/vfs"
@@ -21,7 +21,7 @@ import (
 )
 
 func configGet(a *nodeActor, _ *Client, call *cache.Call) {
-	pairs := a.node.Config().Get(matchGlob, lists.Strings(call.Args[2:])...)
+	pairs := a.node.Config().Get(matchGlob, sliceutil.Strings(call.Args[2:])...)
 	call.Reply.Map(len(pairs))
 	for _, p := range pairs {
 		call.Reply.BulkString(p.Name)
@@ -31,7 +31,7 @@ func configGet(a *nodeActor, _ *Client, call *cache.Call) {
 
 // configSet: CONFIG SET parameter value [parameter value ...]. It changes all given settings or none.
 func configSet(a *nodeActor, c *Client, call *cache.Call) {
-	next, err := a.node.Config().Set(lists.Strings(call.Args[2:])...)
+	next, err := a.node.Config().Set(sliceutil.Strings(call.Args[2:])...)
 	if err == nil {
 		err = next.LimitClients(a.node.ports.MaxOpen)
 	}

@@ -3,7 +3,7 @@ package origin
 import (
 	"encoding/binary"
 
-	"duva/cluster/internal/cursor"
+	"duva/cluster/internal/binreader"
 )
 
 // A Backlog is a sequence of records in a snapshot. The first one has its own numbers:
@@ -94,7 +94,7 @@ func appendText(out, text []byte) []byte {
 
 // Restore adds a record to a new Backlog. It returns false if the record is damaged. The record must not change later.
 func (b *Backlog) Restore(record []byte, pattern Pattern) (ok bool) {
-	r := recordReader{cursor.At(record)}
+	r := recordReader{binreader.At(record)}
 	if b.names == nil {
 		b.Stored, b.Last, b.leader = r.Uvarint(), r.Uvarint(), r.Uvarint()
 		for len(r.Rest) > 0 {
@@ -148,7 +148,7 @@ func (b *Backlog) Restore(record []byte, pattern Pattern) (ok bool) {
 }
 
 // recordReader reads a record.
-type recordReader struct{ cursor.Cursor }
+type recordReader struct{ binreader.Cursor }
 
 func (r *recordReader) text() []byte { return r.Take(r.Uvarint()) }
 

@@ -7,7 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"duva/cluster/internal/membership"
+	"duva/cluster/internal/clusterjoin"
 	"duva/raft"
 )
 
@@ -267,7 +267,7 @@ func compareClusters(dialling, dialled *Identity) *Refusal {
 // Outdates returns a refusal if the dialling node must stop because a run of the same node with the same or a higher
 // life is known, else nil.
 func Outdates(known, dialling *Identity) *Refusal {
-	if why := membership.Outdates(membership.Process(*known), membership.Process(*dialling)); why != "" {
+	if why := clusterjoin.Outdates(clusterjoin.Process(*known), clusterjoin.Process(*dialling)); why != "" {
 		return &Refusal{Reason: Outdated, Text: why}
 	}
 	return nil

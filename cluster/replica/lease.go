@@ -3,7 +3,7 @@ package replica
 import (
 	"sync/atomic"
 
-	"duva/cluster/internal/commit/pending"
+	"duva/cluster/internal/commit/pendingkeys"
 	"duva/raft"
 )
 
@@ -16,12 +16,12 @@ type followerLease struct {
 // heldLease lasts through renewals. Once it has ended it never changes, so no reader mixes two leases.
 type heldLease struct {
 	until atomic.Int64
-	keys  pending.Keys
+	keys  pendingkeys.Keys
 }
 
 // FollowerLease returns the keys that this node must not read by itself now, or nil if it has no lease as a follower.
 // It then asks for one. The state must not change between this call and the read.
-func (h *Host) FollowerLease(id raft.Group) *pending.Keys {
+func (h *Host) FollowerLease(id raft.Group) *pendingkeys.Keys {
 	g := h.find(id)
 	if g == nil {
 		return nil
@@ -92,7 +92,7 @@ func (g *group) publishLease(v *raft.View) {
 }
 
 // noteEntries adds the keys of the entries that the present Step has appended.
-func (g *group) noteEntries(keys *pending.Keys, last raft.Index) {
+func (g *group) noteEntries(keys *pendingkeys.Keys, last raft.Index) {
 	entries, inMemory := g.m.Entries(raft.Span{From: raft.Index(keys.Last()), To: last})
 	note := g.driver.host.opt.Ports.NoteKeys
 	if !inMemory || note == nil {

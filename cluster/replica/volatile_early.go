@@ -1,7 +1,7 @@
 package replica
 
 import (
-	"duva/cluster/internal/storage/inflow"
+	"duva/cluster/internal/storage/snapstream"
 	"duva/raft"
 )
 
@@ -48,7 +48,7 @@ func (e *earlyInstall) begin() {
 	})
 }
 
-func (e *earlyInstall) queue() *inflow.Queue { return &e.stream.Queue }
+func (e *earlyInstall) queue() *snapstream.Queue { return &e.stream.Queue }
 
 // end notes the result, and passes it on if the machine waits for it.
 func (e *earlyInstall) end(err error) {

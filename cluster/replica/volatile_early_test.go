@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/actor/sim"
-	"duva/cluster/internal/storage/inflow"
+	"duva/cluster/internal/storage/snapstream"
 	"duva/persist"
 	"duva/raft"
 )
@@ -64,7 +64,7 @@ func TestAStreamArrivesNoFasterThanItIsInstalled(t *testing.T) {
 	r.hearChunks(0, earlyChunks+2, 0)
 	require.EqualValues(t, earlyChunks, r.acked)
 	first, err := io.ReadAll(r.content)
-	require.Equal(t, inflow.ErrWait, err)
+	require.Equal(t, snapstream.ErrWait, err)
 	r.w.RunFor(time.Millisecond)
 	require.EqualValues(t, earlyChunks+2, r.acked)
 

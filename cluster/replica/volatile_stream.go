@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"duva/actor"
-	"duva/cluster/internal/storage/inflow"
+	"duva/cluster/internal/storage/snapstream"
 	"duva/raft"
 )
 
@@ -39,7 +39,7 @@ type outflow struct {
 type incoming struct {
 	last *snapTask // that has stored a chunk
 	idle bool      // none has come since the last sweep
-	inflow.Queue
+	snapstream.Queue
 
 	chunks     uint32      // that have arrived
 	unanswered []*snapTask // of the last ones; the window of the sender limits them

@@ -7,7 +7,7 @@ import (
 	"hash/fnv"
 
 	"duva/cache"
-	"duva/cluster/internal/cursor"
+	"duva/cluster/internal/binreader"
 	"duva/raft"
 )
 
@@ -102,7 +102,7 @@ func AppendEntry(dst []byte, e *Entry) []byte {
 
 // ParseEntry decodes the output of AppendEntry. The entry does not share memory with b.
 func ParseEntry(b []byte) (Entry, error) {
-	d := decoder{cursor.At(b)}
+	d := decoder{binreader.At(b)}
 	kind := d.byte()
 	e := Entry{Kind: Kind(kind &^ (withTraits | withSpread)), Time: d.varint(), Node: d.member(), Meet: d.bool(),
 		Number: int(d.varint()), Base: raft.Index(d.Uvarint())}
@@ -172,14 +172,14 @@ func (t *Topology) encodeNodes() []byte {
 
 // LevelOf returns the level of an encoded topology, even if only a newer release can decode the rest.
 func LevelOf(b []byte) int {
-	d := decoder{cursor.At(b)}
+	d := decoder{binreader.At(b)}
 	d.Uvarint() // the version
 	return int(d.varint())
 }
 
 // Decode decodes the output of Encode.
 func Decode(b []byte) (*Topology, error) {
-	d := decoder{cursor.At(b)}
+	d := decoder{binreader.At(b)}
 	t := &Topology{Version: raft.Index(d.Uvarint()), Level: int(d.varint()), Factor: int(d.varint())}
 	for range d.length(raft.MaxMembers) {
 		t.Members = append(t.Members, d.member())
@@ -248,7 +248,7 @@ func AppendTexts(dst []byte, u *Texts) []byte {
 
 // ParseTexts decodes the output of AppendTexts. The texts are those that entries of the kind change.
 func ParseTexts(b []byte, kind Kind) (Texts, error) {
-	d := decoder{cursor.At(b)}
+	d := decoder{binreader.At(b)}
 	u := d.texts()
 	if err := d.end(); err != nil {
 		return Texts{}, err
@@ -282,7 +282,7 @@ func appendBool(dst []byte, b bool) []byte {
 }
 
 // decoder reads the fields of entries and snapshots.
-type decoder struct{ cursor.Cursor }
+type decoder struct{ binreader.Cursor }
 
 func (d *decoder) end() error {
 	if !d.Done() {

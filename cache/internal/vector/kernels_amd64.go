@@ -1,9 +1,9 @@
 package vector
 
-import "duva/cache/internal/simd"
+import "duva/cache/internal/simdbytes"
 
 func fastest() kernels {
-	if !simd.HasAVX2() {
+	if !simdbytes.HasAVX2() {
 		return portable
 	}
 	return kernels{productsAVX2, squaresAVX2, signsAVX2, countDifferentAVX2, boundAVX2, leastAVX2, firstWithinAVX2}

@@ -78,8 +78,8 @@ var suites = []*suite{
 	{of: []string{"cluster/internal/storage/crashloop"}, dir: "cluster/internal/storage/crashloop", files: "*_test.go"},
 	{of: []string{"cluster/internal/storage/recovery"}, dir: "cluster/internal/storage/recovery", files: "*_test.go"},
 	{of: []string{"cluster/replica/flushundo.go"}, dir: "cluster/clustertest", files: "recover_test.go"},
-	{of: []string{"cluster/internal/membership"}, dir: "cluster/internal/membership", files: "*_test.go"},
-	{of: []string{"cluster/internal/membership"}, dir: "cluster/clustertest",
+	{of: []string{"cluster/internal/clusterjoin"}, dir: "cluster/internal/clusterjoin", files: "*_test.go"},
+	{of: []string{"cluster/internal/clusterjoin"}, dir: "cluster/clustertest",
 		files: "outsiders_test.go volatile_test.go found_test.go"},
 	{of: []string{"cluster/internal/storage/undelete"}, dir: "cluster/internal/storage/undelete", files: "*_test.go"},
 	{of: []string{"cluster/internal/bufpool"}, dir: "cluster/internal/bufpool", files: "*_test.go"},
@@ -89,7 +89,7 @@ var suites = []*suite{
 	{of: []string{"cluster/internal/storage/backup/schedule"}, dir: "cluster/internal/storage/backup/schedule",
 		files: "keeper_test.go"},
 	{of: []string{"cluster/origin/pgwire"}, dir: "cluster/origin/pgwire", files: "*_test.go"},
-	{of: []string{"cluster/internal/origins/driver"}, dir: "cluster/internal/origins/driver", files: "*_test.go"},
+	{of: []string{"cluster/internal/origincache/driver"}, dir: "cluster/internal/origincache/driver", files: "*_test.go"},
 	{of: []string{"cluster/topology"}, dir: "cluster/topology", files: "*_test.go"},
 	{of: []string{spellingDir}, dir: spellingDir, files: "*_test.go"},
 	{of: []string{entryDir}, dir: entryDir, files: "*_test.go"},
@@ -104,7 +104,7 @@ var suites = []*suite{
 	{of: []string{"cluster/session", "cache/script"}, dir: "cluster/session", files: "*_test.go"},
 	{of: []string{migrateDir, "cluster/importer"}, dir: migrateDir, files: "*_test.go"},
 	{
-		of: []string{"cluster/netio", "cluster/netio/internal/control", migrateDir}, dir: "cluster/netio",
+		of: []string{"cluster/netio", "cluster/netio/internal/admincli", migrateDir}, dir: "cluster/netio",
 		files: "finish_test.go forward_test.go forward_pipeline_test.go healthcheck_test.go import*_test.go restore*_test.go",
 	},
 	{of: []string{"gossip"}, dir: "gossip", files: "goals_test.go"},
@@ -114,12 +114,12 @@ var suites = []*suite{
 	{
 		of: []string{"cluster/origin"}, dir: "cluster/origin", slow: "^TestSearchFindsNoOldValue$", deep: "^TestSearchFindsNoOldValue$", deeper: flags("search.states", 300_000),
 	},
-	{of: []string{"cluster/internal/origins/driver/derive", "cluster/internal/origins/driver/mysql/expanded"},
-		dir: "cluster/internal/origins/driver/mysql/expanded", files: "*_test.go"},
-	{of: []string{"cluster/internal/origins/driver/lookup_share.go"}, dir: "cluster/internal/origins/driver",
+	{of: []string{"cluster/internal/origincache/driver/autodepends", "cluster/internal/origincache/driver/mysql/expandedquery"},
+		dir: "cluster/internal/origincache/driver/mysql/expandedquery", files: "*_test.go"},
+	{of: []string{"cluster/internal/origincache/driver/lookup_share.go"}, dir: "cluster/internal/origincache/driver",
 		files: "lookup_share_test.go"},
 	{of: []string{"cluster/node", originsDir}, dir: "cluster/node", files: "origins_invalidate_sim_test.go"},
-	{of: []string{"cluster/internal/origins/freshness"}, dir: "cluster/internal/origins/freshness", files: "*_test.go"},
+	{of: []string{"cluster/internal/origincache/freshness"}, dir: "cluster/internal/origincache/freshness", files: "*_test.go"},
 	{of: []string{originsDir + "/follow_failover.go", originsDir + "/follow_notices.go",
 		originsDir + "/command_sync.go"}, dir: "cluster/clustertest", files: "fresh_test.go"},
 	{of: []string{commitDir, entryDir}, dir: commitDir, files: "*_test.go"},
@@ -154,10 +154,10 @@ var suites = []*suite{
 
 const (
 	commitDir  = "cluster/internal/commit"
-	originsDir = "cluster/internal/origins"
-	migrateDir = "cluster/internal/migrate"
+	originsDir = "cluster/internal/origincache"
+	migrateDir = "cluster/internal/importio"
 
-	spellingDir = "cluster/internal/origins/driver/spelling"
+	spellingDir = "cluster/internal/origincache/driver/keyvariants"
 	entryDir    = "cluster/internal/commit/entry"
 
 	crashes  = "TestEveryCrashLeavesALogThatStarts"

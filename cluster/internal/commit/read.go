@@ -6,7 +6,7 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
-	"duva/cluster/internal/commit/pending"
+	"duva/cluster/internal/commit/pendingkeys"
 )
 
 // ReadCounts counts the calls of batches without writes. Any goroutine may read it.
@@ -91,7 +91,7 @@ func hasScript(b *cache.Batch) bool {
 }
 
 // Unaffected reports whether no pending entry can change the replies to a batch of reads.
-func (r *Request) Unaffected(by *pending.Keys) bool {
+func (r *Request) Unaffected(by *pendingkeys.Keys) bool {
 	if by.Empty() {
 		return true
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cluster/internal/lists"
+	"duva/cluster/internal/sliceutil"
 	"duva/cluster/internal/tests/testnode"
 	"duva/cluster/node"
 	"duva/raft"
@@ -54,7 +54,7 @@ func (n *testNode) Dial(_ context.Context, id string) (net.Conn, error) {
 
 // ask runs a command with all rights, and returns its reply in RESP2.
 func (n *testNode) ask(args ...string) string {
-	reply, _, err := n.control.ask(n.t.Context(), answerBytes, lists.Bytes(args...)...)
+	reply, _, err := n.control.ask(n.t.Context(), answerBytes, sliceutil.Bytes(args...)...)
 	require.NoError(n.t, err)
 	return string(reply)
 }

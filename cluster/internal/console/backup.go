@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/internal/migrate"
+	"duva/cluster/internal/importio"
 	"duva/cluster/internal/outbound"
 )
 
@@ -94,7 +94,7 @@ func (h *Handler) restore(w *auditedReply, r *http.Request, v *localClient) {
 	if err != nil {
 		h.log.Warn("restore failed", "address", r.RemoteAddr, "error", err)
 		status := http.StatusConflict
-		if errors.Is(err, migrate.ErrRights) {
+		if errors.Is(err, importio.ErrRights) {
 			status = http.StatusForbidden
 		}
 		http.Error(w, err.Error(), status)
@@ -119,14 +119,14 @@ func restoreNeedsPut(w http.ResponseWriter, r *http.Request) {
 
 // parseExisting returns the only option of a restore. It refuses all others, because the sender of one such as dry-run
 // does not expect the whole effect.
-func parseExisting(query string) (migrate.Existing, error) {
+func parseExisting(query string) (importio.Existing, error) {
 	name, value, _ := strings.Cut(strings.ToLower(query), "=")
-	option, known := map[string]migrate.Existing{"replace": migrate.Replace, "skip": migrate.Skip}[name]
+	option, known := map[string]importio.Existing{"replace": importio.Replace, "skip": importio.Skip}[name]
 	switch {
 	case known && outbound.IsYes(value):
 		return option, nil
 	case known && slices.Contains([]string{"false", "no", "off", "0"}, value), query == "":
-		return migrate.Refuse, nil
+		return importio.Refuse, nil
 	}
 	return 0, fmt.Errorf("no key has changed: the query %.100q is invalid; use replace or skip, optionally with "+
 		"=true or =false",

@@ -23,8 +23,8 @@ import (
 
 	"duva/actor/logs"
 	"duva/cluster/internal/command/errorcode"
-	"duva/cluster/internal/lists"
 	"duva/cluster/internal/outbound"
+	"duva/cluster/internal/sliceutil"
 	"duva/cluster/node"
 	"duva/resp"
 )
@@ -62,7 +62,7 @@ func (h *Handler) bundle(w http.ResponseWriter, r *http.Request, v *localClient)
 	}
 	for _, f := range bundledReplies {
 		for _, command := range f.commands {
-			if !v.client.Rights()(lists.Bytes(strings.Fields(command)...)) {
+			if !v.client.Rights()(sliceutil.Bytes(strings.Fields(command)...)) {
 				http.Error(w, "this requires permission to run "+command, http.StatusForbidden)
 				return
 			}
@@ -289,13 +289,13 @@ func (c *cover) slowlog(w io.Writer, list resp.Value) {
 		if len(e.List) < 4 {
 			continue
 		}
-		args := lists.Map(e.List[3].List, func(v resp.Value) []byte { return v.Text })
+		args := sliceutil.Map(e.List[3].List, func(v resp.Value) []byte { return v.Text })
 		fmt.Fprintf(w, "%d %s %dus %s\n", e.List[0].Int, time.Unix(e.List[1].Int, 0).UTC().Format(time.RFC3339), e.List[2].Int, strings.Join(c.command(args), " "))
 	}
 }
 
 func (c *cover) command(args [][]byte) []string {
-	words := lists.Map(args, func(arg []byte) string { return "(" + strconv.Itoa(len(arg)) + " bytes)" })
+	words := sliceutil.Map(args, func(arg []byte) string { return "(" + strconv.Itoa(len(arg)) + " bytes)" })
 	cmd := c.commands.Commands().Find(args)
 	if cmd == nil {
 		return words

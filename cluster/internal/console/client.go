@@ -8,8 +8,8 @@ import (
 	"net/url"
 	"strconv"
 
-	"duva/cluster/internal/lists"
 	"duva/cluster/internal/outbound"
+	"duva/cluster/internal/sliceutil"
 	"duva/cluster/node"
 	"duva/resp"
 )
@@ -154,7 +154,7 @@ func (v *localClient) wait() bool {
 
 // answer runs a short command and decodes the reply.
 func answer(ctx context.Context, to asker, args ...string) (value resp.Value, err error) {
-	reply, _, err := to.ask(ctx, answerBytes, lists.Bytes(args...)...)
+	reply, _, err := to.ask(ctx, answerBytes, sliceutil.Bytes(args...)...)
 	if err == nil {
 		value, _, err = resp.Decode(reply)
 	}

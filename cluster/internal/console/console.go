@@ -36,7 +36,7 @@ import (
 	"os"
 	"sync"
 
-	"duva/cluster/internal/migrate"
+	"duva/cluster/internal/importio"
 	"duva/cluster/node"
 )
 
@@ -51,7 +51,7 @@ type Backend interface {
 	// Backup writes a dump of all shards.
 	Backup(ctx context.Context, w io.Writer) (size int64, err error)
 	// Restore writes the keys of a dump, and returns their number.
-	Restore(ctx context.Context, dump io.Reader, how migrate.Existing, may node.Rights) (migrate.Restored, error)
+	Restore(ctx context.Context, dump io.Reader, how importio.Existing, may node.Rights) (importio.Restored, error)
 	// Diagnose writes the result of the function Diagnose at the node with an address for peers; "": this node.
 	Diagnose(ctx context.Context, address string, key []byte, w io.Writer) error
 }

@@ -7,7 +7,7 @@ import (
 
 	"duva/cache"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/lists"
+	"duva/cluster/internal/sliceutil"
 )
 
 // The aliases of an index are part of its text, so that whatever stores or copies the index has them too:
@@ -32,7 +32,7 @@ func CutAliases(args [][]byte) (aliases []string, rest [][]byte, err error) {
 	if !ok || n < 1 || n > int64(min(maxAliases, len(args)-4)) {
 		return nil, nil, Refusal(fmt.Sprintf("ERR ALIASES needs a count and that many names, at most %d", maxAliases))
 	}
-	aliases = append(aliases, lists.Strings(args[4:4+n])...)
+	aliases = append(aliases, sliceutil.Strings(args[4:4+n])...)
 	slices.Sort(aliases)
 	return slices.Compact(aliases), slices.Concat(args[:2], args[4+n:]), nil
 }
@@ -43,7 +43,7 @@ func Aliased(create [][]byte, aliases []string) [][]byte {
 		return create
 	}
 	args := append(create[:2:2], []byte("ALIASES"), []byte(strconv.Itoa(len(aliases))))
-	return slices.Concat(args, lists.Bytes(aliases...), create[2:])
+	return slices.Concat(args, sliceutil.Bytes(aliases...), create[2:])
 }
 
 // Level returns the lowest level of a cluster that can have the definition.

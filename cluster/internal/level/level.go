@@ -193,7 +193,7 @@ const (
 // Level 11, of release 0.9.0.
 //
 //   - script.singleSweepLevel: the anchors of a sweep that runs once allow the scans of one shard
-//   - streams.exactRadixLevel: radix-tree-nodes of XINFO STREAM is also exact beyond 10,000 nodes
+//   - streamcmd.exactRadixLevel: radix-tree-nodes of XINFO STREAM is also exact beyond 10,000 nodes
 //   - cache.editedStringLevel: snapshots hold a compressed string with its list of edits
 const (
 	SingleSweeps = 11 // a script without KEYS that scans runs once, and its commands are divided among the shards

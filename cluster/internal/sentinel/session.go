@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"duva/cache"
-	"duva/cluster/internal/lists"
+	"duva/cluster/internal/sliceutil"
 	"duva/cluster/view"
 	"duva/resp"
 )
@@ -232,7 +232,7 @@ func (s *Session) subscribe(list *[]string, r *request) {
 
 // unsubscribe: UNSUBSCRIBE [channel ...] and PUNSUBSCRIBE [pattern ...]
 func (s *Session) unsubscribe(list *[]string, r *request) {
-	names := lists.Strings(r.args[1:])
+	names := sliceutil.Strings(r.args[1:])
 	if len(names) == 0 {
 		names = slices.Clone(*list)
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/internal/lists"
+	"duva/cluster/internal/sliceutil"
 	"duva/cluster/origin"
 	"duva/resp"
 )
@@ -132,7 +132,7 @@ func (o *Origin) fault(key string) error {
 // List implements origin.Origin. A page has two keys.
 func (o *Origin) List(_ string, after []byte, done func([][]byte, []byte, error)) {
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(o.rows)), func(key string) bool { return key <= string(after) })
-	page := lists.Bytes(keys[:min(len(keys), 2)]...)
+	page := sliceutil.Bytes(keys[:min(len(keys), 2)]...)
 	var next []byte
 	if len(keys) > 2 {
 		next = page[1]

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"duva/cluster/internal/origins/freshness"
+	"duva/cluster/internal/origincache/freshness"
 	"duva/cluster/origin"
 )
 

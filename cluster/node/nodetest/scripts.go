@@ -6,7 +6,7 @@ import (
 
 	"duva/cache"
 	"duva/cache/script"
-	"duva/cluster/internal/lists"
+	"duva/cluster/internal/sliceutil"
 )
 
 // cacheTable has the commands that AsScript can translate.
@@ -15,7 +15,7 @@ var cacheTable = cache.NewTable(cache.Commands)
 // AsScript returns an EVAL whose script runs a command and returns its reply unchanged. With declared, all keys are in KEYS. Otherwise
 // only the first one is there, and the script finds the others elsewhere. AsScript returns nil if a script gives another reply.
 func AsScript(args []string, declared bool) []string {
-	raw := lists.Bytes(args...)
+	raw := sliceutil.Bytes(args...)
 	cmd := cacheTable.Lookup(raw[0])
 	if cmd != nil && cmd.Sub != nil && len(args) > 1 {
 		cmd = cmd.Subcommand(raw[1])

@@ -5,7 +5,7 @@ import (
 	"hash/crc32"
 	"strings"
 
-	"duva/cluster/internal/origins/driver/postgres/pgtrigger"
+	"duva/cluster/internal/origincache/driver/postgres/pgtrigger"
 )
 
 // Channel is the channel of LISTEN on which a database reports changes. The text of a notice is a key, or "" if any key may have

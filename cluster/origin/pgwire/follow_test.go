@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"duva/cluster/internal/origins/driver/postgres/pgtrigger"
+	"duva/cluster/internal/origincache/driver/postgres/pgtrigger"
 )
 
 func TestTriggersHaveDifferentNames(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"duva/cluster/internal/origins/driver/postgres/pgtrigger"
+	"duva/cluster/internal/origincache/driver/postgres/pgtrigger"
 )
 
 // inspection describes the table $1 and its triggers with the name $2. The first column changes whenever rows may have changed

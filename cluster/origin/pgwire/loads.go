@@ -3,7 +3,7 @@ package pgwire
 import (
 	"fmt"
 
-	"duva/cluster/internal/origins/driver/sqlrows"
+	"duva/cluster/internal/origincache/driver/sqlrows"
 	"duva/cluster/origin"
 )
 

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"duva/cluster/internal/cursor"
+	"duva/cluster/internal/binreader"
 	"duva/config/pgurl"
 )
 
@@ -103,7 +103,7 @@ const (
 )
 
 func (l *Login) authenticate(body, out []byte) ([]byte, error) {
-	f := fields{cursor.At(body)}
+	f := fields{binreader.At(body)}
 	method := f.int32()
 	if f.Bad {
 		return out, f.err(kindAuthentication)

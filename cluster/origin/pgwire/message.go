@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"duva/cluster/internal/cursor"
+	"duva/cluster/internal/binreader"
 )
 
 // Kinds of messages from the server.
@@ -65,7 +65,7 @@ func scan(b []byte, limit int) (kind byte, body []byte, n int, err error) {
 }
 
 // fields reads the fields of a message.
-type fields struct{ cursor.Cursor }
+type fields struct{ binreader.Cursor }
 
 func (f *fields) int16() int { return int(f.Big(2)) }
 
@@ -99,7 +99,7 @@ func (e *Error) Error() string { return e.Message + " (SQLSTATE " + e.Code + ")"
 
 // parseError reads an ErrorResponse: fields of a byte for their kind and a text, and a zero byte.
 func parseError(body []byte) error {
-	e, f := &Error{}, fields{cursor.At(body)}
+	e, f := &Error{}, fields{binreader.At(body)}
 	for {
 		kind := f.Take(1)
 		if f.Bad {
@@ -152,7 +152,7 @@ const (
 
 // parseColumns reads a RowDescription.
 func parseColumns(body []byte) ([]column, error) {
-	f := fields{cursor.At(body)}
+	f := fields{binreader.At(body)}
 	n := f.int16()
 	var all []column
 	for range n {
@@ -173,7 +173,7 @@ func parseColumns(body []byte) ([]column, error) {
 
 // parseParameters reads a ParameterDescription: the OIDs of the parameters' types.
 func parseParameters(body []byte) ([]int32, error) {
-	f := fields{cursor.At(body)}
+	f := fields{binreader.At(body)}
 	n := f.int16()
 	var all []int32
 	for i := 0; i < n && !f.Bad; i++ {
@@ -184,7 +184,7 @@ func parseParameters(body []byte) ([]int32, error) {
 
 // parseRow appends the values of a DataRow to row. They point into body. NULL is nil.
 func parseRow(row [][]byte, body []byte) ([][]byte, error) {
-	f := fields{cursor.At(body)}
+	f := fields{binreader.At(body)}
 	for n := f.int16(); n > 0 && !f.Bad; n-- {
 		size := f.int32()
 		if size == -1 {

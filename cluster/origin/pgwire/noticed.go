@@ -1,6 +1,6 @@
 package pgwire
 
-import "duva/cluster/internal/cursor"
+import "duva/cluster/internal/binreader"
 
 // Noticed is a Talk that also keeps the details of the server's notices.
 type Noticed struct {
@@ -12,7 +12,7 @@ type Noticed struct {
 const mostDetailBytes = 4 << 20
 
 func (n *Noticed) notice(body []byte) {
-	for f := (fields{cursor.At(body)}); len(body) <= mostDetailBytes; {
+	for f := (fields{binreader.At(body)}); len(body) <= mostDetailBytes; {
 		kind, text := f.Take(1), f.text()
 		if f.Bad {
 			return

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"duva/cluster/internal/origins/driver/sqlrows"
+	"duva/cluster/internal/origincache/driver/sqlrows"
 	"duva/cluster/origin"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"duva/cluster/internal/origins/driver/sqlrows"
+	"duva/cluster/internal/origincache/driver/sqlrows"
 	"duva/cluster/origin"
 )
 

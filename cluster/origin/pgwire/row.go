@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"duva/cluster/internal/origins/driver/sqlrows"
+	"duva/cluster/internal/origincache/driver/sqlrows"
 	"duva/cluster/origin"
 )
 

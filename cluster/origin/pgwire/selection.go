@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"duva/cluster/internal/lists"
-	"duva/cluster/internal/origins/driver/sqlrows"
+	"duva/cluster/internal/origincache/driver/sqlrows"
+	"duva/cluster/internal/sliceutil"
 )
 
 // This file has the parts of a load that the options columns, rows and depends add.
@@ -56,7 +56,7 @@ func (p *Prepare) queryOf(get string, d description) (q *query, err error) {
 		}
 		get = onlyCanonical(get, d.params)
 	}
-	names := lists.Map(d.columns, func(c column) string { return c.name })
+	names := sliceutil.Map(d.columns, func(c column) string { return c.name })
 	if s.Rows > 0 {
 		return shapeRows(get, sqlrows.Form{As: s.As, Most: s.Rows}, names)
 	}

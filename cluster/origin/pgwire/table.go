@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"duva/cluster/internal/origins/driver/postgres/pgtrigger"
-	"duva/cluster/internal/origins/driver/sqlrows"
+	"duva/cluster/internal/origincache/driver/postgres/pgtrigger"
+	"duva/cluster/internal/origincache/driver/sqlrows"
 )
 
 // table has the columns of a table, as the catalogue describes them.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"duva/cluster/internal/lists"
+	"duva/cluster/internal/sliceutil"
 	"duva/persist"
 	"duva/raft"
 )
@@ -166,7 +166,7 @@ func votersApart(a, b raft.Configuration) int { return votersOnlyIn(a, b) + vote
 
 // votersOnlyIn counts the voters of a that do not vote in b.
 func votersOnlyIn(a, b raft.Configuration) int {
-	return lists.Count(a.Members, func(m raft.Member) bool {
+	return sliceutil.Count(a.Members, func(m raft.Member) bool {
 		sameVoter := func(o raft.Member) bool { return o.Voter && o.Replica == m.Replica }
 		return m.Voter && !slices.ContainsFunc(b.Members, sameVoter)
 	})

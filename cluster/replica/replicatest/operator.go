@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"duva/cluster/internal/lists"
+	"duva/cluster/internal/sliceutil"
 	"duva/raft"
 )
 
@@ -49,7 +49,7 @@ func (w *World) sound(g raft.Group, m raft.Member) bool {
 
 // canSpare reports whether a majority of the other voters is sound. Otherwise the group could never elect a leader without this voter.
 func (w *World) canSpare(g raft.Group, c raft.Configuration, voter raft.Member) bool {
-	sound := lists.Count(c.Members, func(m raft.Member) bool { return m.Voter && m != voter && w.sound(g, m) })
+	sound := sliceutil.Count(c.Members, func(m raft.Member) bool { return m.Voter && m != voter && w.sound(g, m) })
 	return sound > (votersOf(c)-1)/2
 }
 
@@ -77,7 +77,7 @@ func isMember(c raft.Configuration, id raft.ReplicaID) bool {
 }
 
 func votersOf(c raft.Configuration) int {
-	return lists.Count(c.Members, func(m raft.Member) bool { return m.Voter })
+	return sliceutil.Count(c.Members, func(m raft.Member) bool { return m.Voter })
 }
 
 func (w *World) operation(n *node, g raft.Group, of raft.OutcomeOf) *op {

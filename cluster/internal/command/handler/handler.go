@@ -1,4 +1,4 @@
-// Package handler has the few functions that the handlers of server commands share, in packages node and origins.
+// Package handler has the few functions that the handlers of server commands share, in packages node and origincache.
 // They parse a common argument or write a common reply, so that all commands give the same texts.
 package handler
 

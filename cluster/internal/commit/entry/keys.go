@@ -2,7 +2,7 @@ package entry
 
 import (
 	"duva/cache"
-	"duva/cluster/internal/commit/pending"
+	"duva/cluster/internal/commit/pendingkeys"
 	"duva/cluster/internal/level"
 	"duva/resp"
 )
@@ -11,14 +11,14 @@ import (
 const longestNoted = 2 << 20
 
 // NoteKeys notes the keys that an entry may change. In any doubt, these are all.
-func NoteKeys(data []byte, to *pending.Keys) {
+func NoteKeys(data []byte, to *pendingkeys.Keys) {
 	if len(data) > longestNoted || TermsOf(data).Level < level.FollowerLeases || !noteNamedKeys(data, to) {
 		to.AddAll()
 	}
 }
 
 // noteNamedKeys notes the keys that the commands name, and reports whether they change no others.
-func noteNamedKeys(data []byte, to *pending.Keys) (complete bool) {
+func noteNamedKeys(data []byte, to *pendingkeys.Keys) (complete bool) {
 	args, confined := make([][]byte, 0, 32), false
 	for rest, _ := cutUsualTerms(data); len(rest) > 0; {
 		var ok bool

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"duva/cluster/internal/commit/pending"
+	"duva/cluster/internal/commit/pendingkeys"
 	"duva/resp"
 )
 
@@ -19,8 +19,8 @@ func withCommands(commands string) []byte {
 	return data
 }
 
-func notedKeys(data []byte) *pending.Keys {
-	keys := new(pending.Keys)
+func notedKeys(data []byte) *pendingkeys.Keys {
+	keys := new(pendingkeys.Keys)
 	keys.Begin(1)
 	NoteKeys(data, keys)
 	return keys
@@ -48,7 +48,7 @@ func TestAnEntryIsPendingForItsKeysOrElseForAll(t *testing.T) {
 }
 
 func TestNotingKeysAllocatesNothing(t *testing.T) {
-	data, keys := withCommands("level 9; set a b; del c d"), new(pending.Keys)
+	data, keys := withCommands("level 9; set a b; del c d"), new(pendingkeys.Keys)
 	assert.Zero(t, testing.AllocsPerRun(5, func() { NoteKeys(data, keys) }))
 }
 

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"duva/cache"
-	"duva/cluster/internal/lists"
+	"duva/cluster/internal/sliceutil"
 )
 
 // Never is the floor of a node that has free memory: no key is cold enough to be evicted for it.
@@ -57,7 +57,7 @@ func Divide(limit, used int64, needs []Need, quotas []int64) (floor cache.Coldne
 
 // spread adds equal parts of some bytes to the quotas of the chosen shards. It rounds down.
 func spread(bytes int64, needs []Need, quotas []int64, chosen func(Need) bool) {
-	n := int64(lists.Count(needs, chosen))
+	n := int64(sliceutil.Count(needs, chosen))
 	if bytes < 0 {
 		bytes -= n - 1
 	}

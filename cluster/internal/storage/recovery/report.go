@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"duva/cache"
-	"duva/cluster/internal/lists"
+	"duva/cluster/internal/sliceutil"
 	"duva/cluster/node"
 )
 
@@ -48,7 +48,7 @@ func (r *report) problem(format string, args ...any) {
 }
 
 func appendOnce(lines []string, format string, args ...any) []string {
-	return lists.AppendNew(lines, fmt.Sprintf(format, args...))
+	return sliceutil.AppendNew(lines, fmt.Sprintf(format, args...))
 }
 
 func (r *report) keys() (n int64) {

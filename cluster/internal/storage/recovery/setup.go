@@ -13,7 +13,7 @@ import (
 	"duva/cluster/acl"
 	"duva/cluster/internal/crossnode/settings"
 	"duva/cluster/internal/indexset"
-	"duva/cluster/internal/lists"
+	"duva/cluster/internal/sliceutil"
 	"duva/cluster/internal/storage/backup"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/node"
@@ -136,13 +136,13 @@ func (r *recovery) manifestSetup() (s backup.Setup) {
 // sharedSettings returns the settings with the start values of each last member. So a new node that has the usual
 // settings of any of them does not count as edited.
 func (r *recovery) sharedSettings() (all []backup.Item) {
-	nodes := lists.Map(r.setup.cluster.Members, func(m topology.Member) raft.NodeID { return m.ID })
+	nodes := sliceutil.Map(r.setup.cluster.Members, func(m topology.Member) raft.NodeID { return m.ID })
 	for _, d := range r.dirs { // the members are not known if the meta group is damaged
 		nodes = append(nodes, d.archive.Identity.Node)
 	}
 	for _, id := range nodes {
 		items := backup.Items(settings.Stored(r.setup.cluster.Settings.List, hex.EncodeToString(id[:])))
-		all = lists.AppendNew(all, items...)
+		all = sliceutil.AppendNew(all, items...)
 	}
 	return all
 }

@@ -28,7 +28,7 @@ import (
 func TestGoroutinesStartInFewPlaces(t *testing.T) {
 	simtest.Slow(t)
 	shells := regexp.MustCompile(`^(actor(/sim|/logs)?|cluster/(daemon|machine|netio(/internal/.+)?)|` +
-		`cluster/internal/(storage/(backup/.+|undelete)|console|origins/driver(/.+)?|migrate|outbound))$`)
+		`cluster/internal/(storage/(backup/.+|undelete)|console|origincache/driver(/.+)?|importio|outbound))$`)
 	var elsewhere []string
 	for _, s := range sources(t) {
 		if s.test || shells.MatchString(s.dir) {

@@ -51,7 +51,7 @@ func TestTopDirectoryHoldsTheDesignAndNoMore(t *testing.T) {
 
 // In these packages a reader cannot survey all files, so doc.go has a table from subjects to files.
 func TestLargePackagesListTheirFiles(t *testing.T) {
-	for _, dir := range []string{"cache", "cluster", "cluster/internal/origins", "cluster/node", "cluster/session"} {
+	for _, dir := range []string{"cache", "cluster", "cluster/internal/origincache", "cluster/node", "cluster/session"} {
 		doc, err := os.ReadFile(filepath.Join(root, dir, "doc.go"))
 		require.NoError(t, err)
 		named := regexp.MustCompile(`[\w/]+\.go\b`).FindAllString(string(doc), -1)

@@ -227,16 +227,18 @@ func (l *listing) signature(t types.Type) string { return strings.TrimPrefix(l.t
 
 // releasedPaths gives internal packages the paths that they have in apiFile. No program can name either path.
 var releasedPaths = strings.NewReplacer(
+	"cache/internal/replicacmd.", "cache/internal/effect.",
 	"cluster/internal/command/auditlog.", "cluster/internal/trail.",
 	"cluster/internal/command/rename.", "cluster/internal/rename.",
 	"cluster/internal/command/splitcheck.", "cluster/internal/hazards.",
 	"cluster/internal/commit.", "cluster/node/internal/commit.",
 	"cluster/internal/commit/entry.", "cluster/node/internal/entry.",
+	"cluster/internal/commit/pendingkeys.", "cluster/internal/commit/pending.",
 	"cluster/internal/crossnode/broadcast.", "cluster/internal/broadcast.",
 	"cluster/internal/crossnode/clienthints.", "cluster/internal/hints.",
 	"cluster/internal/crossnode/settings.", "cluster/internal/settings.",
-	"cluster/internal/origins/freshness.", "cluster/internal/fresh.",
-	"cluster/internal/origins/originkeys.", "cluster/internal/originkeys.",
+	"cluster/internal/origincache/freshness.", "cluster/internal/fresh.",
+	"cluster/internal/origincache/originkeys.", "cluster/internal/originkeys.",
 	"cluster/internal/storage/backup/restore.", "cluster/netio/internal/restorer.",
 )
 

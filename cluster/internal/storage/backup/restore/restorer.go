@@ -1,9 +1,9 @@
 // Package restore brings a backup into a new server or cluster. Fetch makes it the RDB file of the directory, which is
-// then loaded like any other: package migrate compares the ways. In the restore of a cluster, one node does this:
+// then loaded like any other: package importio compares the ways. In the restore of a cluster, one node does this:
 //
 //  1. It waits until the shards are on their nodes, so that no node gets more than its share.
 //  2. It restores the users, the shared settings and the division into shards.
-//  3. It sends each key to its shard, with package migrate.
+//  3. It sends each key to its shard, with package importio.
 //
 // Clients get -LOADING meanwhile. So nobody else changes a key, and after any failure the restore can begin again.
 package restore
@@ -20,7 +20,7 @@ import (
 	"strings"
 
 	"duva/cluster/acl"
-	"duva/cluster/internal/migrate"
+	"duva/cluster/internal/importio"
 	"duva/cluster/internal/storage/backup"
 	"duva/cluster/internal/storage/backup/schedule"
 	"duva/cluster/internal/storage/datadir"
@@ -30,7 +30,7 @@ import (
 
 // Restorer restores the server or cluster of one node.
 type Restorer struct {
-	*migrate.Server
+	*importio.Server
 	Config  *config.Config // with which the node has started
 	Users   *acl.Users     // those of Config
 	Cluster Cluster        // nil: the server is standalone
@@ -49,7 +49,7 @@ func Fetch(ctx context.Context, cfg *config.Config, logged bool, log *slog.Logge
 		}
 		return removeChoice(cfg)
 	}
-	err := migrate.FetchDump(cfg, func(w io.Writer) (bool, error) {
+	err := importio.FetchDump(cfg, func(w io.Writer) (bool, error) {
 		choice, err := schedule.Fetch(ctx, cfg, w, log)
 		if err != nil || choice.File == "" {
 			return false, err
@@ -69,7 +69,7 @@ func Ignored(cfg *config.Config, logged bool) string {
 	}
 	own := "a write-ahead log"
 	if !logged {
-		own = migrate.OwnData(cfg)
+		own = importio.OwnData(cfg)
 	}
 	if own == "" {
 		return ""

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"duva/cluster/findings"
-	"duva/cluster/internal/migrate"
+	"duva/cluster/internal/importio"
 	"duva/cluster/internal/storage/backup"
 	"duva/cluster/node"
 	"duva/config"
@@ -31,7 +31,7 @@ func TestALaterStartResetsAUserToTheRulesOfTheBackup(t *testing.T) {
 	require.NoError(t, err)
 	users, err := node.LoadUsers(cfg, nil)
 	require.NoError(t, err)
-	r := &Restorer{Server: &migrate.Server{Log: slog.New(slog.DiscardHandler)}, Config: cfg, Users: users}
+	r := &Restorer{Server: &importio.Server{Log: slog.New(slog.DiscardHandler)}, Config: cfg, Users: users}
 	var received string
 	r.Dial = func(context.Context, int) (net.Conn, error) {
 		near, far := net.Pipe()
@@ -80,7 +80,7 @@ func TestTheUsersOfARecoveredClusterWinOverTheSettings(t *testing.T) {
 	require.NoError(t, err)
 	users, err := node.LoadUsers(cfg, nil)
 	require.NoError(t, err)
-	r := &Restorer{Server: &migrate.Server{Log: slog.New(slog.DiscardHandler)}, Config: cfg, Users: users}
+	r := &Restorer{Server: &importio.Server{Log: slog.New(slog.DiscardHandler)}, Config: cfg, Users: users}
 	for _, tt := range []struct {
 		stored, storedDefault bool
 		rules, want           string // of the user default; the users that the restore changes

@@ -1,0 +1,99 @@
+package commandgen
+
+import (
+	"maps"
+	"slices"
+
+	"duva/cache"
+)
+
+// Tenant makes the commands of a client that shares its server with others. It changes only keys with its prefix, and
+// runs each command on a keyspace of its own first, to learn how much memory it really needs.
+type Tenant struct {
+	g     *Generator
+	bytes int
+
+	space *cache.Space
+	empty int             // the memory of space without keys
+	keys  map[string]bool // that the commands have named since Reset
+}
+
+// NewTenant returns a tenant whose keys fit into some bytes, together with the requests and replies of one batch.
+func NewTenant(seed uint64, prefix string, bytes int) *Tenant {
+	g := New(seed)
+	g.prefix = prefix
+	g.size = min(g.size, 1+bytes/4000)
+	g.length = min(g.length, 1+bytes/8)
+	g.choices = map[string]string{"milliseconds": "1 10"} // XREAD blocks for so long
+	t := &Tenant{g: g, bytes: bytes}
+	t.Reset()
+	return t
+}
+
+// Reset begins again without keys. It returns the command that the client must run in each database for that.
+func (t *Tenant) Reset() Command {
+	del := append(Command{"del", t.g.prefix}, slices.Sorted(maps.Keys(t.keys))...)
+	t.keys = map[string]bool{}
+	t.space = cache.NewKeyspace(cache.Layout{Shards: 1, Owners: 1, Databases: Databases}).All()
+	t.empty = t.space.Used()
+	return del
+}
+
+// Next returns the next batch. If it reports that no more fit, the client sends the batch and then calls Reset.
+func (t *Tenant) Next(now cache.Millis) (batch []Command, full bool) {
+	t.g.now = now
+	inFlight := 0
+	for _, c := range t.draw() {
+		call := c.Call(table(), t.space.Layout())
+		call.Now = now
+		t.space.Do(call)
+		inFlight += c.Bytes() + call.Reply.Len()
+		if t.space.Used()-t.empty+inFlight > t.bytes {
+			return batch, true
+		}
+		for i := range call.Keys {
+			t.keys[c[call.Cmd.KeyAt(call.Args, i)]] = true
+		}
+		batch = append(batch, c)
+	}
+	return batch, false
+}
+
+// draw returns commands that fill a key, or calls of a few commands. Applications often repeat one command.
+func (t *Tenant) draw() (commands []Command) {
+	g := t.g
+	g.group = pick(g, g.groups...)
+	if key := g.keyOf(g.group); !t.keys[key] || g.oneIn(10) {
+		return append([]Command{{"del", key}}, g.fill(key)...)
+	}
+	for range 1 + g.rand.IntN(4) {
+		r := g.row()
+		for r.Flags&cache.DenyOOM == 0 && !g.oneIn(3) { // it prefers the commands that need memory
+			r = g.row()
+		}
+		if r.changesOtherKeys() {
+			continue
+		}
+		calls := 1
+		if r.HasKeys() && r.Flags&cache.Blocking == 0 {
+			calls = pick(g, 1, 1, 5, 40)
+		}
+		for range calls {
+			commands = append(commands, g.command(r))
+		}
+	}
+	return commands
+}
+
+// changesOtherKeys reports whether the command writes to keys that it does not name, as FLUSHDB does.
+func (r *row) changesOtherKeys() bool { return r.Flags&cache.Write != 0 && !r.HasKeys() }
+
+// Bytes returns roughly the memory that any server needs to hold the parsed command.
+func (c Command) Bytes() int {
+	const perCommand, perWord = 200, 32
+	bytes := perCommand
+	for _, word := range c {
+		bytes += perWord + len(word)
+	}
+	return bytes
+}

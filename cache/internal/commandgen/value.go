@@ -1,0 +1,181 @@
+package commandgen
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"duva/cache"
+)
+
+// wordsByName has the values of the arguments that have only a few.
+var wordsByName = map[string]string{
+	"bit":            "0 1",
+	"capacity":       "2 100 30000",
+	"consumer":       "ann bob eve",
+	"cursor":         "0 0 0 1000000000 3000000000",
+	"db":             "0 1",
+	"destination-db": "0 1",
+	"encoding":       "u1 u8 i5 i64",
+	"error":          "0.1 0.001",
+	"error_rate":     "0.1 0.001",
+	"expansion":      "1 2",
+	"group":          "workers workers workers others",
+	"height":         "1 100 100000",
+	"ifdeq-digest":   "0123456789abcdef",
+	"ifdne-digest":   "0123456789abcdef",
+	"iid":            "a b c d",
+	"index1":         "0 1",
+	"index2":         "0 1",
+	"iterator":       "0 1",
+	"milliseconds":   "1 50 500 5000",
+	"min-idle-time":  "0 0 100 3000",
+	"path":           "$ . $.list .list $.list[0] $.list[*].n $.text $.n $..n $.flag $.object $.object.new",
+	"pid":            "p q",
+	"radius":         "1 100 100000",
+	"seconds":        "0 1 2 10 1000",
+	"subcommand":     "GETREG DECODE ENCODING TODENSE",
+	"timeout":        "0.01",
+	"ttl":            "0 0 500 5000",
+	"type":           "string list hash set zset stream",
+	"width":          "1 100 100000",
+}
+
+// value returns a value for an argument that is no key.
+func (b *builder) value(a cache.Argument) string {
+	if list := cmp.Or(b.choices[a.Name], wordsByName[a.Name]); list != "" {
+		return b.word(list)
+	}
+	if v := b.valueInGroup(a); v != "" {
+		return v
+	}
+	switch a.Name {
+	case "numkeys", "numfields", "numids", "num-vertices":
+		return itoa(b.repeats)
+	case "unix-time-seconds":
+		return itoa(b.now/1000 + int64(b.skewed(20)))
+	case "unix-time-milliseconds":
+		return itoa(b.now + int64(b.skewed(20_000)))
+	case "longitude", "latitude":
+		return b.degrees()
+	case "serialized-value":
+		return b.payload()
+	case "data":
+		return b.bloomHeader()
+	case "lowerbound", "upperbound":
+		return b.integer(b.size)
+	}
+	switch {
+	case a.Type == "integer":
+		return b.integer(b.size)
+	case a.Type == "double":
+		return b.score()
+	case a.Type == "pattern" && b.row.Scope == cache.ScopePatterns:
+		return pick(b.Generator, "#", "nosort", b.prefix+"weight:*", b.prefix+"weight:*->field")
+	case a.Type == "pattern":
+		return b.word("* *1* ?[0-5]*")
+	}
+	return b.element()
+}
+
+// valueInGroup returns a value for an argument whose meaning depends on the type of the key, and "" for all others.
+func (b *builder) valueInGroup(a cache.Argument) string {
+	is := func(group, names string) bool {
+		return b.row.Group == group && strings.Contains(" "+names+" ", " "+a.Name+" ")
+	}
+	switch {
+	case is("string", "value") && b.oneIn(3):
+		return b.bytes(b.skewed(b.length / 8))
+	case is("string", "offset"):
+		return itoa(b.rand.IntN(b.length))
+	case is("bitmap", "offset"):
+		return itoa(b.rand.IntN(8 * b.length))
+	case is("string", "start end"), is("bitmap", "start end"):
+		return b.integer(b.length)
+	case is("bitmap", "value"):
+		return b.word("0 1")
+	case is("sorted-set", "min start"):
+		return b.bound("0", "-inf", "-")
+	case is("sorted-set", "max stop"):
+		return b.bound("-1", "+inf", "+")
+	case is("json", "value") && a.Type == "string":
+		return pick(b.Generator, `1`, `"text"`, `"more"`, `null`, `[1,2]`, `{"n":2}`, b.document(b.skewed(5)))
+	case is("stream", "threshold"):
+		return itoa(b.skewed(b.size))
+	case is("stream", "id") && b.row.Name == "xreadgroup" && !b.oneIn(4):
+		return ">"
+	case is("stream", "start") && b.oneIn(2):
+		return "-"
+	case is("stream", "end") && b.oneIn(2):
+		return "+"
+	case is("stream", "id start end lastid last-id stream-id max-deleted-id"):
+		return itoa(b.number(b.size)) + "-1"
+	}
+	return ""
+}
+
+// bound returns an end of a range in a sorted set. The arguments are the outermost ends in each order.
+func (b *builder) bound(rank, score, member string) string {
+	switch b.order {
+	case "BYSCORE":
+		return pick(b.Generator, score, b.score(), "("+b.score())
+	case "BYLEX":
+		return pick(b.Generator, member, "["+b.element(), "("+b.element())
+	}
+	return pick(b.Generator, rank, b.integer(b.size))
+}
+
+// integer returns a number from -most to most, which is usually positive.
+func (g *Generator) integer(most int) string { return itoa(g.skewed(most) * pick(g, 1, 1, 1, -1)) }
+
+func (g *Generator) score() string {
+	if g.oneIn(10) {
+		return g.word("-0 0.1 -2.5 1e17 inf -inf")
+	}
+	return itoa(g.skewed(g.size))
+}
+
+func (g *Generator) degrees() string { return fmt.Sprintf("10.%04d", g.rand.IntN(10_000)) }
+
+// element returns an element that a large container probably has.
+func (g *Generator) element() string { return g.elementAt(g.number(g.size + g.size/4)) }
+
+// number returns the number of an element: the present one in a long list, or else one from 0 to most.
+func (g *Generator) number(most int) int {
+	if g.series != nil {
+		return g.series.number
+	}
+	return g.skewed(most)
+}
+
+// elementAt returns the element with a number. Some are longer than a leaf of a container, or than a cell.
+func (g *Generator) elementAt(n int) string {
+	switch {
+	case g.texts == 0 || n%g.texts != 0:
+		return itoa(n)
+	case n == 444:
+		return strings.Repeat("longest", 4000)
+	case n%50 == 22:
+		return itoa(n) + strings.Repeat("-", n)
+	}
+	return "element " + itoa(n) + g.suffix
+}
+
+// bytes returns a string of n bytes, which cannot be compressed.
+func (g *Generator) bytes(n int) string {
+	const period = 9973 // a prime beyond the window of LZF
+	b := make([]byte, min(n, period))
+	for i := range b {
+		b[i] = byte(g.rand.Uint32())
+	}
+	return strings.Repeat(string(b), n/period+1)[:n]
+}
+
+// document returns a JSON document with a list of n objects.
+func (g *Generator) document(n int) string {
+	objects := make([]string, n)
+	for i := range objects {
+		objects[i] = fmt.Sprintf(`{"n":%d,"text":"%x"}`, i, g.element())
+	}
+	return `{"n":1,"text":"a","flag":true,"object":{"a":0.5},"list":[` + strings.Join(objects, ",") + `]}`
+}

@@ -1,0 +1,100 @@
+package dictcodec
+
+import "encoding/binary"
+
+// Slack is the room that Decode needs behind a value.
+const Slack = shortMatch
+
+// step tells the decoder what a code means. copy_amd64.s depends on the order of its fields.
+type step struct {
+	bits   uint8 // of the code and the position or distance behind it, with the flag repeats
+	length uint8
+	offset uint16
+}
+
+const (
+	repeats = 1 << 7
+
+	// With these lengths, further bits have the true one.
+	mediumLength = 254
+	longLength   = 255
+)
+
+// field returns the position or the distance in a word that begins with the code. The offset cancels the code, so the
+// decoder need not take the two apart.
+func (s *step) field(word uint64) uint { return uint(uint16(word>>(-s.bits&63)) + s.offset) }
+
+// Decode returns the value at the start of a buffer that is Slack bytes longer. Any bytes may follow the compressed
+// value in src, and eight of them make Decode faster. ok is false if src cannot be a value of that length.
+func (d *Dictionary) Decode(buffer, src []byte) (value []byte, ok bool) {
+	return d.decode(buffer, src, len(src))
+}
+
+// decode is Decode for a compressed value that has at most so many of the bytes of src.
+func (d *Dictionary) decode(buffer, src []byte, most int) (value []byte, ok bool) {
+	end := uint(len(buffer) - Slack)
+	at, bit := copyShort(d, buffer, src, 0, 0)
+	for at < end {
+		word := peek(src, bit)
+		s := &d.steps[word>>(64-codeBits)]
+		field, length := s.field(word), uint(s.length)
+		if bit += uint(s.bits & 63); length >= mediumLength {
+			width := mediumBits + (length-mediumLength)*(longBits-mediumBits)
+			length, bit = shortestMatch+uint(word<<(s.bits&63)>>(-width&63)), bit+width
+		}
+		switch stop := at + length; {
+		case stop <= end && s.bits < repeats && field+length <= uint(len(d.text)):
+			at += uint(copy(buffer[at:stop], d.text[field:]))
+		case stop <= end && s.bits >= repeats && field-1 < at:
+			for from := at - field; at < stop; { // a repeat may need the bytes that it has just written
+				at += uint(copy(buffer[at:stop], buffer[from:at]))
+			}
+		default:
+			return nil, false
+		}
+		at, bit = copyShort(d, buffer, src, at, bit)
+	}
+	return buffer[:at:at], at == end && bit <= 8*uint(most)
+}
+
+// copyShortPortable decodes symbols until one is longer than Slack, or a buffer is near its end. It calls nothing, so
+// its variables stay in registers. The conversions to uint32 let the compiler prove the bounds.
+func copyShortPortable(d *Dictionary, buffer, src []byte, at, bit uint) (newAt, newBit uint) {
+	for {
+		to := uint(uint32(at))
+		if bit>>3+8 > uint(len(src)) || to+Slack >= uint(len(buffer)) {
+			return at, bit
+		}
+		word := wordAt(src, bit)
+		s := &d.steps[word>>(64-codeBits)]
+		source, from, length, used := d.text, s.field(word), uint(s.length), uint(s.bits)
+		if used >= repeats {
+			source, from, used = buffer, to-from, used-repeats
+		}
+		if from = uint(uint32(from)); length > Slack || from+Slack > uint(len(source)) {
+			return at, bit
+		}
+		in, out := (*[Slack]byte)(source[from:from+Slack]), (*[Slack]byte)(buffer[to:to+Slack])
+		low, high := [16]byte(in[:16]), [16]byte(in[16:]) // halves fit into registers
+		*(*[16]byte)(out[:16]), *(*[16]byte)(out[16:]) = low, high
+		at, bit = to+length, bit+used
+	}
+}
+
+// wordAt is peek for a position with eight bytes.
+func wordAt(src []byte, bit uint) uint64 {
+	return binary.BigEndian.Uint64(src[bit>>3:bit>>3+8]) << (bit & 7)
+}
+
+// peek returns at least 57 bits from a position on. Zeros follow the end of src.
+func peek(src []byte, bit uint) uint64 {
+	at := bit >> 3
+	if at+8 <= uint(len(src)) {
+		return wordAt(src, bit)
+	}
+	var word uint64
+	for i := at; i < uint(len(src)); i++ {
+		word |= uint64(src[i]) << (56 - 8*(i-at))
+	}
+	return word << (bit & 7)
+}

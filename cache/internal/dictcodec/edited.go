@@ -1,0 +1,177 @@
+package dictcodec
+
+import (
+	"encoding/binary"
+	"math"
+	"slices"
+)
+
+// Edited is a compressed value with a list of later changes. Any bytes may follow it. Numbers are little-endian:
+//
+//	edited   | raw length before the edits (3) | compressed bytes (3) | bytes of edits (2) | compressed | edit | ...
+//	edit     | position (3) | length (2) | bytes |
+//
+// Each edit overwrites bytes, and may lengthen the value. Zeros fill a gap before it.
+type Edited []byte
+
+const (
+	editedHeader = 8
+	editHeader   = 5
+)
+
+// Edit replaces the bytes of a value from a position on.
+type Edit struct {
+	At    int
+	Bytes []byte
+}
+
+// Size returns the room that the edit takes in an Edited.
+func (e Edit) Size() int { return editHeader + len(e.Bytes) }
+
+// End returns the position behind the edit.
+func (e Edit) End() int { return e.At + len(e.Bytes) }
+
+// Apply changes a part of a value that begins at a position.
+func (e Edit) Apply(part []byte, at int) {
+	if e.At < at+len(part) && e.End() > at {
+		copy(part[max(e.At-at, 0):], e.Bytes[max(at-e.At, 0):])
+	}
+}
+
+func nextEdit(edits []byte) (e Edit, rest []byte) {
+	end := editHeader + int(binary.LittleEndian.Uint16(edits[3:]))
+	return Edit{uint24(edits), edits[editHeader:end]}, edits[end:]
+}
+
+func uint24(b []byte) int { return int(b[0]) | int(b[1])<<8 | int(b[2])<<16 }
+
+func appendUint24(b []byte, n int) []byte { return append(b, byte(n), byte(n>>8), byte(n>>16)) }
+
+func (b Edited) editBytes() int { return int(binary.LittleEndian.Uint16(b[6:])) }
+
+// Size returns the number of bytes in use.
+func (b Edited) Size() int { return editedHeader + uint24(b[3:]) + b.editBytes() }
+
+// Add adds an edit in the unused bytes, and reports whether it fits there.
+func (b Edited) Add(e Edit) bool {
+	edits := b.editBytes() + e.Size()
+	if b.Size()+e.Size() > len(b) || edits > math.MaxUint16 {
+		return false
+	}
+	head := binary.LittleEndian.AppendUint16(appendUint24(b[:b.Size()], e.At), uint16(len(e.Bytes)))
+	copy(b[len(head):], e.Bytes)
+	binary.LittleEndian.PutUint16(b[6:], uint16(edits))
+	return true
+}
+
+// Value refers to the parts of a compressed value, which may have edits. They must have been checked.
+type Value struct {
+	Dictionary *Dictionary
+	Compressed []byte // any bytes may follow if there are no edits
+	Length     int    // before the edits
+	Edits      []byte
+}
+
+// Value returns the parts of b.
+func (b Edited) Value(d *Dictionary) Value {
+	end := editedHeader + uint24(b[3:])
+	return Value{d, b[editedHeader:end], uint24(b), b[end:b.Size()]}
+}
+
+// With returns a copy of the value that has a further edit. It returns false if there are too many.
+func (v *Value) With(e Edit) (_ Edited, ok bool) {
+	compressed := v.Compressed
+	if len(v.Edits) == 0 {
+		_, end := v.Dictionary.symbolAt(compressed, v.Dictionary.seek(compressed, cursor{}, v.Length-1))
+		compressed = compressed[:(end.bit+7)/8]
+	}
+	b := make(Edited, 0, editedHeader+len(compressed)+len(v.Edits)+e.Size())
+	b = appendUint24(appendUint24(b, v.Length), len(compressed))
+	b = binary.LittleEndian.AppendUint16(b, uint16(len(v.Edits)))
+	b = append(append(b, compressed...), v.Edits...)[:cap(b)]
+	return b, b.Add(e)
+}
+
+// Unchanged returns the number of bytes before the first one that an edit has touched.
+func (v *Value) Unchanged() int {
+	n := v.Length
+	for rest := v.Edits; len(rest) > 0; {
+		var e Edit
+		e, rest = nextEdit(rest)
+		n = min(n, e.At)
+	}
+	return n
+}
+
+// applyEdits completes a part of the value that begins at a position, and has the bytes from before the edits.
+func (v *Value) applyEdits(part []byte, at int) {
+	clear(part[min(max(v.Length-at, 0), len(part)):])
+	for rest := v.Edits; len(rest) > 0; {
+		var e Edit
+		e, rest = nextEdit(rest)
+		e.Apply(part, at)
+	}
+}
+
+// Decode returns the value with a length that is at least v.Length. The buffer needs room for Slack further bytes.
+func (v *Value) Decode(buffer []byte, length int) []byte {
+	v.Dictionary.Unpack(buffer[:0], v.Compressed, v.Length)
+	v.applyEdits(buffer[:length], 0)
+	return buffer[:length:length]
+}
+
+// WithEdits is a dictionary whose Unpack and Check take an Edited.
+type WithEdits struct{ *Dictionary }
+
+// Unpack implements resp.Codec.
+func (d WithEdits) Unpack(dst, packed []byte, length int) []byte {
+	dst = slices.Grow(dst, length+Slack)
+	v := Edited(packed).Value(d.Dictionary)
+	v.Decode(dst[len(dst):], length)
+	return dst[:len(dst)+length]
+}
+
+// Check reports whether src begins with an Edited of a raw length, and returns its bytes.
+func (d WithEdits) Check(src []byte, rawLength int) (edited []byte, ok bool) {
+	b := Edited(src)
+	if len(b) < editedHeader || b.Size() > len(b) {
+		return nil, false
+	}
+	v := b.Value(d.Dictionary)
+	length := v.Length
+	for rest := v.Edits; len(rest) > 0; {
+		if len(rest) < editHeader || int(binary.LittleEndian.Uint16(rest[3:])) > len(rest)-editHeader {
+			return nil, false
+		}
+		var e Edit
+		e, rest = nextEdit(rest)
+		length = max(length, e.End())
+	}
+	if v.Length == 0 || length != rawLength {
+		return nil, false
+	}
+	compressed, ok := d.Dictionary.Check(v.Compressed, v.Length)
+	return src[:b.Size()], ok && len(compressed) == len(v.Compressed)
+}
+
+// EncodeRest is Encode for a value whose first bytes are unchanged since an old one was compressed. It keeps their
+// symbols. The result has memory of its own.
+func (e *Encoder) EncodeRest(old *Value, unchanged int, value []byte, most int) (compressed []byte, ok bool) {
+	// The last symbols are written again, because a longer match may begin there.
+	d, kept := old.Dictionary, max(unchanged-shortMatch, 0)
+	c := d.seek(old.Compressed, cursor{}, max(kept-math.MaxUint16, 0))
+	for {
+		_, next := d.symbolAt(old.Compressed, c)
+		if next.at > kept {
+			break
+		}
+		e.recent[hash(load(value, c.at)<<32)>>(64-recentBits)] = uint16(c.at) // so the rest finds its repeats
+		c = next
+	}
+	w := bitWriter{bytes: int(c.bit / 8), held: c.bit % 8}
+	w.word = uint64(old.Compressed[w.bytes]&^(0xff>>w.held)) << 56
+	out := make([]byte, w.length()+2*(len(value)-c.at)+8) // see Continue
+	copy(out, old.Compressed[:w.bytes])
+	compressed = out[:e.write(d, value, c.at, out, w).length()]
+	return compressed, len(compressed) <= most && e.verify(d, compressed, value)
+}

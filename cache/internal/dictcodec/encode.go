@@ -1,0 +1,287 @@
+package dictcodec
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math/bits"
+	"slices"
+)
+
+const (
+	recentBits = 12
+
+	// sliceBytes limits one call of a kernel, because the runtime cannot interrupt assembly.
+	sliceBytes = 64 << 10
+
+	// keptBytes limits each buffer that an Encoder keeps. Longer values leave theirs to the garbage collector.
+	keptBytes = 128 << 10
+
+	// pooledFrom takes the place of keptBytes for an Encoder with a Pool.
+	pooledFrom = 24 << 10
+)
+
+// Pool lends buffers, as resp.Recycler does.
+type Pool interface {
+	Make(n int) []byte
+	Free(b []byte) (dropped int)
+}
+
+// Encoder compresses values. It belongs to one goroutine, and its zero value is ready.
+type Encoder struct {
+	// Pool has the buffers for long values, so that the Encoders of many cores need not keep their own. It may be nil.
+	Pool Pool
+
+	// recent has positions in the value by the hash of their first 4 bytes. Each one is compared before its use, so
+	// those of earlier values do no harm.
+	recent [1 << recentBits]uint16
+
+	out, check []byte
+	counts     []int // by symbol; only Train sets it
+}
+
+// Encode returns the compressed form of a value, which is valid until the next call. It returns false if that has more
+// than most bytes. A fault of the codec would corrupt data silently, so it also returns false unless it has decoded the
+// result to the same value.
+func (e *Encoder) Encode(d *Dictionary, value []byte, most int) (compressed []byte, ok bool) {
+	if compressed, ok = e.encode(d, value, most); !ok {
+		return nil, false
+	}
+	return compressed, e.verify(d, compressed, value)
+}
+
+func (e *Encoder) verify(d *Dictionary, compressed, value []byte) bool {
+	var buffer []byte
+	if n := len(value) + Slack; e.borrows(n) {
+		buffer = e.Pool.Make(n)[:n]
+		defer e.Pool.Free(buffer)
+	} else {
+		buffer = reuse(&e.check, n)
+	}
+	// With bytes behind the compressed ones, copyShort also takes the last symbols.
+	decoded, ok := d.decode(buffer, compressed[:cap(compressed)], len(compressed))
+	return ok && bytes.Equal(decoded, value)
+}
+
+// Job is a call of Encode that runs in slices. Value must not change meanwhile.
+type Job struct {
+	Dictionary *Dictionary
+	Value      []byte
+	Most       int
+
+	out []byte
+	w   bitWriter
+	at  int
+}
+
+// Continue compresses the next n bytes of a job. When the job is done, it returns the result, or nil if it has failed.
+func (e *Encoder) Continue(j *Job, n int) (compressed []byte, done bool) {
+	switch {
+	case j.w.length() > j.Most:
+		return nil, true
+	case j.at < len(j.Value):
+		end := min(j.at+n, len(j.Value))
+		j.out = slices.Grow(j.out, 2*n+8) // no symbol has more than 12 bits for each of its bytes
+		j.w, j.at = e.write(j.Dictionary, j.Value[:end], j.at, j.out[:cap(j.out)], j.w), end
+		j.out = j.out[:j.w.length()]
+		return nil, false
+	case e.verify(j.Dictionary, j.out, j.Value):
+		return j.out, true
+	}
+	return nil, true
+}
+
+// borrows reports whether a buffer of n bytes comes from the Pool.
+func (e *Encoder) borrows(n int) bool { return n >= pooledFrom && e.Pool != nil }
+
+// reuse returns a buffer of n bytes.
+func reuse(kept *[]byte, n int) []byte {
+	if n > keptBytes {
+		return make([]byte, n)
+	}
+	*kept = slices.Grow((*kept)[:0], n)
+	return (*kept)[:n]
+}
+
+func (e *Encoder) encode(d *Dictionary, value []byte, most int) (compressed []byte, ok bool) {
+	n := most + 8
+	if !e.borrows(n) {
+		return e.encodeInto(reuse(&e.out, n), d, value, most)
+	}
+	out := e.Pool.Make(n)[:n]
+	defer e.Pool.Free(out)
+	if compressed, ok = e.encodeInto(out, d, value, most); !ok {
+		return nil, false
+	}
+	if len(compressed) >= pooledFrom {
+		return bytes.Clone(compressed), true
+	}
+	e.out = append(e.out[:0], compressed...)
+	return e.out, true
+}
+
+func (e *Encoder) encodeInto(out []byte, d *Dictionary, value []byte, most int) (compressed []byte, ok bool) {
+	length := e.write(d, value, 0, out, bitWriter{}).length()
+	return out[:min(length, most)], length <= most
+}
+
+// write appends the symbols for a value from a position on. It stops when out has less than 8 bytes left.
+func (e *Encoder) write(d *Dictionary, value []byte, at int, out []byte, w bitWriter) bitWriter {
+	for ; at < len(value) && w.bytes+8 <= len(out); at += sliceBytes {
+		w = e.writeSlice(d, value[:min(at+sliceBytes, len(value))], at, out, w)
+	}
+	return w
+}
+
+// writePortable is write for one slice.
+func (e *Encoder) writePortable(d *Dictionary, value []byte, at int, out []byte, w bitWriter) bitWriter {
+	for m := e.find(d, value, at); at < len(value) && w.bytes+8 <= len(out); {
+		var t token
+		if at < m.at {
+			t, at = d.literal(value[:m.at], at)
+		} else {
+			t, at = d.tokenOf(m), at+m.length
+			m = e.find(d, value, at)
+		}
+		if e.counts != nil {
+			e.counts[t.symbol]++
+		}
+		s := &d.symbols[t.symbol]
+		w = w.write(out, uint64(s.code)<<(t.bits&63)|uint64(t.fields), uint(s.bits+t.bits))
+	}
+	return w
+}
+
+// bitWriter is a position in a buffer. It is passed by value, so that it stays in registers.
+type bitWriter struct {
+	bytes int    // that are complete
+	word  uint64 // has the bits of the next byte at its top
+	held  uint   // their number
+}
+
+func (w bitWriter) length() int { return w.bytes + int(w.held+7)/8 }
+
+// write appends up to 56 bits. out needs room for 8 further bytes.
+func (w bitWriter) write(out []byte, value uint64, bits uint) bitWriter {
+	held := w.held + bits
+	word := w.word | value<<((64-held)&63)
+	binary.BigEndian.PutUint64(out[w.bytes:w.bytes+8], word)
+	return bitWriter{w.bytes + int(held>>3), word << (held & 56), held & 7}
+}
+
+// token is a symbol with the fields that follow its code.
+type token struct {
+	symbol int
+	fields uint32
+	bits   uint8
+}
+
+// literal returns the token for the next one or two bytes that no match covers, and the position behind them.
+func (d *Dictionary) literal(b []byte, at int) (token, int) {
+	if at+1 < len(b) {
+		if s, ok := d.symbolOf(pairOf(b[at : at+2])); ok {
+			return token{symbol: s}, at + 2
+		}
+	}
+	return token{symbol: int(b[at])}, at + 1
+}
+
+func (d *Dictionary) tokenOf(m match) token {
+	if m.mayBePhrase() {
+		if s, ok := d.symbolOf(phraseOf(m.from, m.length)); ok {
+			return token{symbol: s}
+		}
+	}
+	source, field := 0, uint32(m.from)
+	if m.from < 0 {
+		for source, field = 1, uint32(-m.from); field>>d.widths[source] != 0; {
+			source++
+		}
+	}
+	first, width, more := byteSymbols+source*lengthSymbols, d.widths[source], uint32(m.length-shortestMatch)
+	switch {
+	case m.length <= shortMatch && (m.from >= 0 || m.length <= -m.from): // copyShort cannot repeat its own output
+		return token{first + m.length - shortestMatch, field, width}
+	case more < 1<<mediumBits:
+		return token{first + lengthSymbols - 2, field<<mediumBits | more, width + mediumBits}
+	}
+	return token{first + lengthSymbols - 1, field<<longBits | more, width + longBits}
+}
+
+// match is a part of a value that can be copied.
+type match struct {
+	at, length int
+	from       int // a position in the text, or a negative distance
+}
+
+func (m match) mayBePhrase() bool { return m.from >= 0 && m.length <= longestPhrase }
+
+// find returns the first match from a position on, or else an empty one at the end of the value.
+func (e *Encoder) find(d *Dictionary, value []byte, start int) match {
+	// The steps grow while nothing matches, so that random bytes take little time.
+	for at := start; at+8 <= len(value); at += 1 + (at-start)>>5 {
+		word, m := load(value, at), match{at: at}
+		h := hash(word << 32)
+		if from := int(d.short[h>>(d.shift&63)]); uint32(load(d.searched, from)) == uint32(word) {
+			m.from, m.length = d.longest(value[at:], from)
+		}
+		recent := &e.recent[h>>(64-recentBits)]
+		distance := int(uint16(at) - *recent)
+		*recent = uint16(at)
+		if uint(distance-1) < uint(at) && uint32(load(value, at-distance)) == uint32(word) {
+			// A match in the text may be a phrase, which is cheaper. So a repeat has to be clearly longer.
+			if length := common(value[at:], value[at-distance:]); length > m.length+1 {
+				m.from, m.length = -distance, length
+			}
+		}
+		if m.length >= shortestMatch {
+			return d.extendBack(m, value, start)
+		}
+	}
+	return match{at: len(value)}
+}
+
+// longest improves a match in the text. A longer one must contain the 8 bytes that end with the first mismatch.
+func (d *Dictionary) longest(rest []byte, from int) (_, length int) {
+	for length = common(rest, d.searched[from:]); length < len(rest); {
+		skip := max(length-7, 0)
+		other := int(d.long[hash(load(rest, skip))>>(d.shift&63)]) - skip
+		if other < 0 {
+			break
+		}
+		longer := common(rest, d.searched[other:])
+		if longer <= length {
+			break
+		}
+		from, length = other, longer
+	}
+	return from, length
+}
+
+// extendBack lets a match begin earlier, but not before start.
+func (d *Dictionary) extendBack(m match, value []byte, start int) match {
+	for m.at > start && m.length < longestMatch {
+		switch before := value[m.at-1]; {
+		case m.from > 0 && d.searched[m.from-1] == before:
+			m.from--
+		case m.from < 0 && m.at+m.from > 0 && value[m.at+m.from-1] == before:
+		default:
+			return m
+		}
+		m.at, m.length = m.at-1, m.length+1
+	}
+	return m
+}
+
+// common returns the number of equal bytes at the start of a and b, up to longestMatch.
+func common(a, b []byte) (n int) {
+	most := min(len(a), len(b), longestMatch)
+	for ; n+8 <= most; n += 8 {
+		if differ := load(a, n) ^ load(b, n); differ != 0 {
+			return n + bits.TrailingZeros64(differ)>>3
+		}
+	}
+	for n < most && a[n] == b[n] {
+		n++
+	}
+	return n
+}

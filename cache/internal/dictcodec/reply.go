@@ -1,0 +1,28 @@
+package dictcodec
+
+import "slices"
+
+// Pack implements resp.Codec. It uses a new Encoder, because the result of a used one depends on its earlier values.
+func (d *Dictionary) Pack(value []byte) []byte {
+	if !Promising(value) {
+		return value
+	}
+	length, most := len(value), len(value)*3/4
+	value = slices.Grow(value, 2*(length+Slack))
+	spare := value[length:cap(value)]
+	e := Encoder{out: spare[:0:length], check: spare[length:]}
+	if packed, ok := e.Encode(d, value, most); ok {
+		return append(value, packed...)
+	}
+	return value
+}
+
+// Unpack implements resp.Codec. Encode has verified the packed bytes.
+func (d *Dictionary) Unpack(dst, packed []byte, length int) []byte {
+	dst = slices.Grow(dst, length+Slack)
+	end := len(dst) + length
+	if _, ok := d.Decode(dst[len(dst):end+Slack], packed); !ok {
+		panic("dense: a compressed value of a reply is damaged in memory")
+	}
+	return dst[:end]
+}

@@ -1,0 +1,167 @@
+package dictsnapshot
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+
+	"duva/cache/internal/dictcodec"
+)
+
+// Form says what the pieces of a value are.
+type Form uint8
+
+// The forms. Their numbers are part of the format.
+const (
+	String Form = iota
+	Document
+	SmallHash
+	List
+	LargeHash
+	EditedString
+)
+
+// HasLeaves reports whether a value of the form may have several pieces and parts.
+func (f Form) HasLeaves() bool { return f == List || f == LargeHash }
+
+// longestCompressed is the greatest raw length of a compressed piece. It limits the memory that one can claim.
+const longestCompressed = 1<<21 - 1
+
+var errLength = errors.New("a length is out of range")
+
+// Piece is a whole value, or a leaf of a large container.
+type Piece struct {
+	Dictionary *dictcodec.Dictionary // may be nil if the piece is raw
+	Bytes      []byte
+	RawLength  int
+	Compressed bool
+	Edited     bool // Bytes is a dictcodec.Edited
+}
+
+// Codec is a dictcodec.Dictionary or a dictcodec.WithEdits.
+type Codec interface {
+	Pack(value []byte) []byte
+	Unpack(dst, packed []byte, length int) []byte
+	Check(src []byte, rawLength int) (compressed []byte, ok bool)
+}
+
+// Codec returns the codec for the bytes of a compressed piece.
+func (p *Piece) Codec() Codec {
+	if p.Edited {
+		return dictcodec.WithEdits{Dictionary: p.Dictionary}
+	}
+	return p.Dictionary
+}
+
+// AppendBody begins a body. Its pieces must follow.
+func AppendBody(b []byte, form Form, rank int) []byte {
+	return binary.AppendUvarint(append(b, byte(form)), uint64(rank))
+}
+
+// Append appends the piece to a body.
+func (p *Piece) Append(b []byte) []byte {
+	length := 0
+	if p.Compressed {
+		length = len(p.Bytes)
+	}
+	b = binary.AppendUvarint(b, uint64(p.RawLength))
+	b = binary.AppendUvarint(b, uint64(length))
+	return append(b, p.Bytes...)
+}
+
+// Body reads the pieces of an item.
+type Body struct {
+	Form Form
+	Rank int
+
+	in           input
+	dictionaries []*dictcodec.Dictionary
+}
+
+// OpenBody begins to read a body that has a piece for each element of dictionaries.
+func OpenBody(b []byte, dictionaries []*dictcodec.Dictionary) (Body, error) {
+	body := Body{in: input{rest: b}, dictionaries: dictionaries}
+	body.Form = Form(body.in.number(int(EditedString)))
+	body.Rank = body.in.number(math.MaxInt)
+	if body.in.failed {
+		return Body{}, errors.New("the form or the rank is out of range")
+	}
+	isSingle := len(dictionaries) == 1 && body.Rank == 0
+	if len(dictionaries) == 0 || !body.Form.HasLeaves() && !isSingle {
+		return Body{}, fmt.Errorf("form %d cannot have %d pieces from rank %d", body.Form, len(dictionaries), body.Rank)
+	}
+	return body, nil
+}
+
+// More reports whether there is another piece.
+func (b *Body) More() bool { return len(b.dictionaries) > 0 }
+
+// Next returns the next piece. If that is compressed, it is certain to decode.
+func (b *Body) Next() (Piece, error) {
+	p := b.next()
+	if b.in.failed || p.RawLength == 0 || !b.More() && len(b.in.rest) > 0 {
+		return Piece{}, errLength
+	}
+	if !p.Compressed {
+		return p, nil
+	}
+	if p.Dictionary == nil {
+		return Piece{}, errors.New("compressed bytes have no dictionary")
+	}
+	var ok bool
+	if p.Bytes, ok = p.Codec().Check(p.Bytes, p.RawLength); !ok {
+		return Piece{}, errors.New("compressed bytes do not suit their dictionary")
+	}
+	return p, nil
+}
+
+func (b *Body) next() Piece {
+	p := Piece{Dictionary: b.dictionaries[0], RawLength: b.in.number(math.MaxInt)}
+	b.dictionaries = b.dictionaries[1:]
+	length := b.in.number(math.MaxInt)
+	p.Compressed = length > 0
+	p.Edited = p.Compressed && b.Form == EditedString
+	if !p.Compressed {
+		length = p.RawLength
+	} else if p.RawLength > longestCompressed {
+		b.in.failed = true
+	}
+	p.Bytes = b.in.bytes(length)
+	return p
+}
+
+// RawBytes returns the raw length of the remaining pieces, up to the first invalid one.
+func (b Body) RawBytes() (n int) {
+	for b.More() {
+		if p := b.next(); !b.in.failed {
+			n += p.RawLength
+		}
+	}
+	return n
+}
+
+// input reads numbers and bytes. A read that fails returns zero.
+type input struct {
+	rest   []byte
+	failed bool
+}
+
+func (in *input) number(most int) int {
+	n, size := binary.Uvarint(in.rest)
+	if size <= 0 || n > uint64(most) {
+		in.failed = true
+		return 0
+	}
+	in.rest = in.rest[size:]
+	return int(n)
+}
+
+func (in *input) bytes(n int) (b []byte) {
+	if n > len(in.rest) {
+		in.failed = true
+		return nil
+	}
+	b, in.rest = in.rest[:n:n], in.rest[n:]
+	return b
+}

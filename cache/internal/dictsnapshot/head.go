@@ -1,0 +1,122 @@
+package dictsnapshot
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"weak"
+
+	"duva/cache/internal/dictcodec"
+)
+
+// Version is the version of the format.
+const Version = 1
+
+// Writer writes the heads of one file. Its zero value is ready.
+type Writer struct {
+	numbers map[*dictcodec.Dictionary]int
+	head    []byte
+}
+
+// Head returns the head for pieces with these dictionaries. It is valid until the next call.
+func (w *Writer) Head(dictionaries []*dictcodec.Dictionary) []byte {
+	if w.numbers == nil {
+		w.numbers = map[*dictcodec.Dictionary]int{nil: 0}
+	}
+	b := binary.AppendUvarint(append(w.head[:0], Version), uint64(len(dictionaries)))
+	for _, d := range dictionaries {
+		if number, ok := w.numbers[d]; ok {
+			b = binary.AppendUvarint(b, uint64(number))
+			continue
+		}
+		number, text := len(w.numbers), d.Append(nil)
+		w.numbers[d] = number
+		b = binary.AppendUvarint(b, uint64(number))
+		b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
+	}
+	w.head = b
+	return b
+}
+
+// Reader reads the heads of one file after the other. Equal dictionaries of several files become one. Its zero value is
+// ready.
+type Reader struct {
+	inFile []*dictcodec.Dictionary                                  // nil for one in a skipped item
+	gap    int                                                      // the most dictionaries that skipped items may have had
+	known  map[[sha256.Size]byte]weak.Pointer[dictcodec.Dictionary] // weak, so that a retired dictionary is freed
+}
+
+// Head appends the dictionaries of a value's pieces to a slice, and returns the body.
+func (r *Reader) Head(to []*dictcodec.Dictionary, value []byte) (_ []*dictcodec.Dictionary, body []byte, err error) {
+	in := input{rest: value}
+	if version := in.number(math.MaxInt); version != Version {
+		return nil, nil, fmt.Errorf("its format has version %d, and this release reads version %d", version, Version)
+	}
+	for range in.number(len(value)) {
+		number := in.number(len(r.inFile) + r.gap + 1)
+		skipped := 0 < number && number <= len(r.inFile) && r.inFile[number-1] == nil
+		if in.failed || skipped {
+			return nil, nil, errors.New("its dictionary is not in the file")
+		}
+		if number > len(r.inFile) {
+			if err := r.define(number, in.bytes(in.number(len(value)))); err != nil {
+				return nil, nil, err
+			}
+		}
+		if number == 0 {
+			to = append(to, nil)
+		} else {
+			to = append(to, r.inFile[number-1])
+		}
+	}
+	if in.failed {
+		return nil, nil, errLength
+	}
+	return to, in.rest, nil
+}
+
+// mostSkipped limits the consecutive dictionaries in skipped items. Beyond it, the later ones are lost too.
+const mostSkipped = 256
+
+// Skip notes that the head of an item is not read. A reference to one of its dictionaries then looks like the first
+// use, and fails because no dictionary follows.
+func (r *Reader) Skip() { r.gap = mostSkipped }
+
+// define adds the next dictionary of the file.
+func (r *Reader) define(number int, text []byte) (err error) {
+	sum := sha256.Sum256(text)
+	d := r.known[sum].Value()
+	if d == nil {
+		if d, err = dictcodec.Parse(text); err != nil {
+			return err
+		}
+		r.makeKnown()
+		r.known[sum] = weak.Make(d)
+	}
+	r.inFile = append(r.inFile, make([]*dictcodec.Dictionary, number-len(r.inFile))...)
+	r.inFile[number-1] = d
+	return nil
+}
+
+func (r *Reader) makeKnown() {
+	if r.known == nil {
+		r.known = map[[sha256.Size]byte]weak.Pointer[dictcodec.Dictionary]{}
+	}
+}
+
+// Sibling returns a Reader for another file, which shares equal dictionaries with r. Both have the same owner.
+func (r *Reader) Sibling() Reader {
+	r.makeKnown()
+	return Reader{known: r.known}
+}
+
+// EndFile prepares the Reader for another file.
+func (r *Reader) EndFile() {
+	r.inFile, r.gap = nil, 0
+	maps.DeleteFunc(r.known, func(_ [sha256.Size]byte, p weak.Pointer[dictcodec.Dictionary]) bool {
+		return p.Value() == nil
+	})
+}

@@ -1,0 +1,139 @@
+package replicacmd
+
+import (
+	"slices"
+	"strconv"
+
+	"duva/resp"
+)
+
+// Sink receives the effects of all owners of a keyspace, which call it at the same time.
+type Sink interface {
+	// Append takes complete commands and transactions, and copies them. They begin and end in database 0.
+	Append(commands []byte)
+	// UseDatabase notes that the next commands use a database.
+	UseDatabase(db int)
+	// UseModules notes that they write a value for which Redis needs a module.
+	UseModules()
+	// UseExtendedStreams notes a write of XNACK or XADD IDMP, and reports whether the replicas know these.
+	UseExtendedStreams() bool
+	// UseFieldTTLs notes that a field of a hash gets a TTL, and reports whether the command needs guardedExpiry.
+	UseFieldTTLs() (guarded bool)
+	// ForgetKeys notes that the replicas will delete all keys, so that earlier writes no longer matter.
+	ForgetKeys()
+}
+
+const (
+	multi = "*1\r\n$5\r\nMULTI\r\n"
+	exec  = "*1\r\n$4\r\nEXEC\r\n"
+
+	flushBytes = 32 << 10  // a Writer passes its commands on at the end of the unit that reaches this length
+	keptBytes  = 256 << 10 // a larger buffer is dropped after use
+)
+
+// Writer collects commands in units. A unit with several commands becomes a transaction.
+type Writer struct {
+	Sink Sink
+	DB   int // of the next commands
+
+	buf      []byte
+	selected int  // the database at the end of buf
+	unit     int  // where the open unit begins in buf
+	commands int  // in the open unit
+	emptied  bool // one of them is FLUSHALL
+}
+
+// Mark is a position in the open unit.
+type Mark struct{ length, selected, commands int }
+
+// Mark returns the present position.
+func (w *Writer) Mark() Mark { return Mark{len(w.buf), w.selected, w.commands} }
+
+// Truncate drops the commands since a mark.
+func (w *Writer) Truncate(m Mark) {
+	w.buf, w.selected, w.commands = w.buf[:m.length], m.selected, m.commands
+}
+
+// Command writes a complete command.
+func (w *Writer) Command(args [][]byte) {
+	w.next()
+	w.buf = resp.AppendCommand(w.buf, args...)
+}
+
+// Emptied notes that the last command deletes all keys.
+func (w *Writer) Emptied() { w.emptied = true }
+
+// Begin writes the name of a command, which the given number of arguments must follow.
+func (w *Writer) Begin(name string, args int) *Writer {
+	w.next()
+	w.buf = resp.AppendArray(w.buf, 1+args)
+	return w.Word(name)
+}
+
+// Word writes an argument.
+func (w *Writer) Word(arg string) *Writer {
+	w.buf = resp.AppendBulkString(w.buf, arg)
+	return w
+}
+
+// Bytes writes some arguments.
+func (w *Writer) Bytes(args ...[]byte) *Writer {
+	for _, arg := range args {
+		w.buf = resp.AppendBulk(w.buf, arg)
+	}
+	return w
+}
+
+// Int writes a number as an argument.
+func (w *Writer) Int(n int64) *Writer {
+	var digits [20]byte
+	w.buf = resp.AppendBulk(w.buf, strconv.AppendInt(digits[:0], n, 10))
+	return w
+}
+
+func (w *Writer) next() {
+	w.commands++
+	if w.DB != w.selected {
+		w.Sink.UseDatabase(w.DB)
+		w.selectDatabase(w.DB)
+	}
+}
+
+func (w *Writer) selectDatabase(db int) {
+	w.buf, w.selected = resp.AppendArray(w.buf, 2), db
+	w.Word("SELECT").Int(int64(db))
+}
+
+// EndUnit ends the open unit, and begins the next one.
+func (w *Writer) EndUnit() {
+	w.seal()
+	if len(w.buf) >= flushBytes {
+		w.Flush()
+	}
+}
+
+func (w *Writer) seal() {
+	if w.commands > 1 {
+		w.buf = append(slices.Insert(w.buf, w.unit, []byte(multi)...), exec...)
+	} else if w.emptied { // a replica may discard a transaction because of its other commands
+		w.Sink.ForgetKeys()
+		w.Sink.UseDatabase(w.selected)
+	}
+	w.unit, w.commands, w.emptied = len(w.buf), 0, false
+}
+
+// Flush ends the open unit, and passes all commands to the sink.
+func (w *Writer) Flush() {
+	if len(w.buf) == 0 {
+		return
+	}
+	w.seal()
+	if w.selected != 0 {
+		w.selectDatabase(0)
+	}
+	w.Sink.Append(w.buf)
+	w.buf, w.unit = w.buf[:0], 0
+	if cap(w.buf) > keptBytes {
+		w.buf = nil
+	}
+}

@@ -1,0 +1,162 @@
+package streamcmd
+
+import (
+	"cmp"
+
+	"duva/cache/internal/module"
+	"duva/cache/stream"
+	"duva/resp"
+)
+
+// The commands that delete entries with regard to the groups that refer to them.
+
+const (
+	errIDCount    = "ERR Number of IDs must be a positive integer"
+	errTooFewIDs  = "ERR The `numids` parameter must match the number of arguments"
+	errMissingIDs = "ERR IDS option is required"
+)
+
+// The replies of XDELEX and XACKDEL for an id.
+const (
+	entryMissing = -1
+	entryDeleted = 1
+	entryNeeded  = 2
+)
+
+// referencesOf reads one of the options KEEPREF, DELREF and ACKED.
+func referencesOf(arg []byte) (how stream.References, ok bool) {
+	switch {
+	case module.Is(arg, "delref"):
+		return stream.DeleteReferences, true
+	case module.Is(arg, "acked"):
+		return stream.OnlyAcknowledged, true
+	}
+	return stream.KeepReferences, module.Is(arg, "keepref")
+}
+
+// cutIDs reads "IDS count id ..." at the beginning of some arguments. It returns one of the two errors, or "".
+func cutIDs(args [][]byte, invalid, tooFew string) (ids, rest [][]byte, fault string) {
+	switch n, ok := resp.ParseInt(args[1]); {
+	case !ok || n < 1:
+		return nil, nil, invalid
+	case n > int64(len(args)-2):
+		return nil, nil, tooFew
+	default:
+		return args[2 : 2+n], args[2+n:], ""
+	}
+}
+
+// deletion counts the effects of XDELEX or XACKDEL.
+type deletion struct {
+	how              stream.References
+	deleted, changes int // changes are those of groups only
+}
+
+// begin reads the options of XDELEX or XACKDEL, appends the ids to a list, and begins the reply. It returns false if the reply is
+// complete: the options are invalid, or the stream or its group was not found.
+func (d *deletion) begin(c *Call, ids []stream.ID, args [][]byte, found bool) (all []stream.ID, ok bool) {
+	var named [][]byte
+	fault := ""
+	for chosen := false; len(args) > 0 && fault == ""; {
+		if option, is := referencesOf(args[0]); is && !chosen {
+			d.how, chosen, args = option, true, args[1:]
+		} else if len(args) > 1 && module.Is(args[0], "ids") {
+			named, args, fault = cutIDs(args, errIDCount, errTooFewIDs)
+		} else {
+			fault = module.ErrSyntax
+		}
+	}
+	if fault != "" || named == nil {
+		c.Reply.Error(cmp.Or(fault, errMissingIDs))
+		return nil, false
+	}
+	if !found {
+		c.Reply.Array(len(named))
+		for range named {
+			c.Reply.Int(entryMissing)
+		}
+		return nil, false
+	}
+	if ids, ok = parseIDs(c, ids, named); ok {
+		c.Reply.Array(len(ids))
+	}
+	return ids, ok
+}
+
+// discard deletes an entry if the groups allow it.
+func (d *deletion) discard(c *Call, o *openedStream, id stream.ID) stream.Outcome {
+	if d.how != stream.KeepReferences {
+		c.Spend(int(o.Groups) * module.KeyWork)
+	}
+	c.Spend(module.NodeWork)
+	outcome := o.Discard(id, d.how)
+	c.sendDiscarded(o, id, d.how, outcome)
+	switch outcome {
+	case stream.Deleted:
+		d.deleted++
+	case stream.Forgotten:
+		d.changes++
+	}
+	return outcome
+}
+
+// close stores the stream if it has changed. Clients learn only of entries that were deleted.
+func (d *deletion) close(c *Call, o *openedStream) {
+	if o.event, o.quiet = "xdel", d.deleted == 0; o.quiet {
+		o.event = module.NoEvent
+	}
+	if n := d.deleted + d.changes; n > 0 {
+		c.closeStream(o, n)
+	}
+}
+
+func XDelEx(c *Call) {
+	o, ok := c.openStream(0)
+	if !ok {
+		return
+	}
+	var d deletion
+	var few [8]stream.ID
+	ids, ok := d.begin(c, few[:0], c.Args[2:], o.exists)
+	if !ok {
+		return
+	}
+	for _, id := range ids {
+		switch d.discard(c, o, id) {
+		case stream.Deleted:
+			c.Reply.Int(entryDeleted)
+		case stream.Needed:
+			c.Reply.Int(entryNeeded)
+		default:
+			c.Reply.Int(entryMissing)
+		}
+	}
+	d.close(c, o)
+}
+
+func XAckDel(c *Call) {
+	var g openedGroup
+	found, ok := c.openGroup(0, c.Args[2], &g)
+	if !ok {
+		return
+	}
+	var d deletion
+	var few [8]stream.ID
+	ids, ok := d.begin(c, few[:0], c.Args[3:], found)
+	if !ok {
+		return
+	}
+	for _, id := range ids {
+		if !g.Acknowledge(g.group, id) {
+			c.Reply.Int(entryMissing)
+			continue
+		}
+		c.sendAcknowledged(g.name, id)
+		if d.changes++; d.discard(c, g.openedStream, id) == stream.Needed {
+			c.Reply.Int(entryNeeded)
+		} else {
+			c.Reply.Int(entryDeleted) // also if the entry was pending only
+		}
+	}
+	d.close(c, g.openedStream)
+}

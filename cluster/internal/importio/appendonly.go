@@ -1,0 +1,218 @@
+package importio
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"time"
+
+	"duva/cluster/importer"
+	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/node"
+	"duva/config"
+	"duva/persist/rdb"
+	"duva/persist/vfs"
+)
+
+// A server that starts in the directory of a Redis takes over its append-only files: it turns them into a dump, which it then loads
+// like any other. The files do not change. Later starts leave them out: see takenFile.
+
+// AppendOnly is a set of append-only files of Redis that the server has to take over.
+type AppendOnly struct {
+	cfg     *config.Config
+	name    string   // of the manifest, or of the only file
+	files   []string // in the order in which they are read
+	changed time.Time
+	stamp   string // covers the names and sizes of the files, because Redis only appends to them or replaces them
+}
+
+// FindAppendOnly returns the append-only files in the directory of the server, or nil if it has none or starts without them. logged reports
+// whether the directory has a log with the keys of the server. The warnings are about files that the server leaves out.
+func FindAppendOnly(cfg *config.Config, logged bool) (a *AppendOnly, warnings []string, err error) {
+	a = &AppendOnly{cfg: cfg}
+	err = a.list()
+	dump, missing := os.Stat(a.path(cfg.DBFilename))
+	own, _ := inspectDump(a.path(cfg.DBFilename))
+	own = own || logged
+	before := readTaken(cfg.Dir).appendOnly
+	known := before != "" && before == a.stamp
+	var warning string
+	switch {
+	case own && (known || a.name == ""):
+		return nil, nil, nil
+	case a.name == "":
+		return nil, a.others(), nil
+	case own:
+		warning = fmt.Sprintf("Redis has written %s since the server took it over", a.name)
+		if before == "" {
+			warning = fmt.Sprintf("the server has never loaded %s of Redis", a.name)
+		}
+		warning += fmt.Sprintf(", and the server continues with its own keys; to start with those of Redis instead, stop it and move %s and "+
+			"%s away; to end this warning, move %s away", cfg.DBFilename, datadir.LogFiles(), a.name)
+	case known:
+		warning = fmt.Sprintf("the server does not load %s again, because it has taken over these keys before; to return to them, stop it and "+
+			"move %s, %s and %s away", a.name, takenFile, cfg.DBFilename, datadir.LogFiles())
+	case !cfg.AppendOnly && missing == nil && !a.changed.After(dump.ModTime()):
+		warning = fmt.Sprintf("the server loads %s, and not %s of Redis, which is older; with appendonly yes it would load that", cfg.DBFilename, a.name)
+	case err != nil:
+		return nil, nil, a.fault(a.name, err)
+	default:
+		return a, nil, nil
+	}
+	return nil, []string{warning}, nil
+}
+
+func (a *AppendOnly) path(name string) string { return filepath.Join(a.cfg.Dir, name) }
+
+// fault adds the file and a way out to an error.
+func (a *AppendOnly) fault(name string, err error) error {
+	return fmt.Errorf("cannot take over the append-only files of Redis: %s: %w. No file has changed; to start without these keys, move %s away", name, err, a.name)
+}
+
+// list finds the files. Since Redis 7.0 a manifest lists them, and before there was only one.
+func (a *AppendOnly) list() error {
+	dir, single := a.cfg.AppendDirName, a.cfg.AppendFileName
+	a.name = filepath.Join(dir, single+".manifest")
+	text, err := os.ReadFile(a.path(a.name))
+	if errors.Is(err, fs.ErrNotExist) {
+		info, err := os.Stat(a.path(single))
+		if a.name = ""; err == nil && info.Mode().IsRegular() {
+			a.name = single
+			a.add(single, info)
+		}
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	names, err := importer.ParseManifest(string(text))
+	for _, name := range names {
+		info, err := os.Stat(a.path(filepath.Join(dir, name)))
+		if err != nil {
+			return err
+		}
+		a.add(filepath.Join(dir, name), info)
+	}
+	return err
+}
+
+// add adds the next file.
+func (a *AppendOnly) add(name string, info fs.FileInfo) {
+	a.files = append(a.files, name)
+	a.stamp = fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%s %q %d", a.stamp, name, info.Size())))
+	if info.ModTime().After(a.changed) {
+		a.changed = info.ModTime()
+	}
+}
+
+// others returns a warning about an append-only file that the settings do not name.
+func (a *AppendOnly) others() []string {
+	for _, pattern := range []string{"*.aof", "*/*.incr.aof"} {
+		if found, _ := fs.Glob(os.DirFS(a.cfg.Dir), pattern); len(found) > 0 {
+			return []string{fmt.Sprintf("the server does not load %s: if it has the keys of your Redis, stop the server with SHUTDOWN NOSAVE, move its "+
+				"files away, and start it with the appenddirname and appendfilename of that Redis", found[0])}
+		}
+	}
+	return nil
+}
+
+// Check reads all files, and returns the error that TakeOver would return because of them.
+func (a *AppendOnly) Check() (warnings []string, err error) {
+	var lost lossList
+	_, warnings, err = a.replay(context.Background(), lost.add)
+	warnings = append(warnings, lost.warnings()...)
+	return append(warnings, "the next start takes over the keys of Redis in "+a.name), err
+}
+
+// TakeOver writes the keys of the files as the dump of the server. After an error, or if ctx ends, the next start can do so again.
+func (a *AppendOnly) TakeOver(ctx context.Context, log *slog.Logger) error {
+	began := time.Now()
+	log.Info("reading the append-only files of Redis", "file", a.name)
+	keyspace, warnings, err := a.replay(ctx, logLosses(log))
+	if err != nil {
+		return err
+	}
+	for _, w := range warnings {
+		log.Warn(w)
+	}
+	keys, err := a.writeDump(keyspace, log)
+	if err == nil {
+		err = taken{appendOnly: a.stamp}.write(a.cfg.Dir)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot write the keys of %s to %s: %w", a.name, a.cfg.DBFilename, err)
+	}
+	debug.FreeOSMemory() // the server needs the same memory once more
+	log.Info("the keys of the append-only files are in the dump; the server does not use or change these files again",
+		"file", a.name, "keys", keys, "took", time.Since(began))
+	return nil
+}
+
+// replay reads all files. As in Redis, only the last one may end within a command.
+func (a *AppendOnly) replay(ctx context.Context,
+	report func(*rdb.Loss)) (r *importer.Replay, warnings []string, err error) {
+	r = importer.NewReplay(a.cfg.Databases, [2]uint64{rand.Uint64(), rand.Uint64()}, time.Now().UnixMilli())
+	r.Losses = lossesFor(a.cfg, report)
+	for i, name := range a.files {
+		left, err := a.read(ctx, r, name)
+		switch {
+		case err != nil:
+			return nil, nil, a.fault(name, err)
+		case left > 0 && i < len(a.files)-1:
+			return nil, nil, a.fault(name, io.ErrUnexpectedEOF)
+		case left > 0 && !a.cfg.AOFLoadTruncated:
+			return nil, nil, a.fault(name, errors.New("its last write is incomplete, and aof-load-truncated is no"))
+		case left > 0:
+			warnings = append(warnings, fmt.Sprintf("the last %d bytes of %s are left out: Redis has not completed this write", left, name))
+		}
+	}
+	if err := allowsDatabase(a.cfg, r.LastDatabase()); err != nil {
+		return nil, nil, a.fault(a.name, err)
+	}
+	for _, module := range r.Modules {
+		remedy := "Duva does not have this module"
+		if "module "+module == searchModule {
+			remedy = "they are the definitions of indexes; create these with FT.CREATE, or use IMPORT"
+		}
+		warnings = append(warnings, fmt.Sprintf("data of the module %s are left out: %s", module, remedy))
+	}
+	return r, warnings, nil
+}
+
+func (a *AppendOnly) read(ctx context.Context, r *importer.Replay, name string) (left int64, err error) {
+	f, err := os.Open(a.path(name))
+	if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	defer context.AfterFunc(ctx, func() { _ = f.Close() })()
+	info, err := f.Stat()
+	if err != nil {
+		return 0, err
+	}
+	left, err = r.Read(f, info.Size())
+	if ctx.Err() != nil {
+		return 0, context.Cause(ctx)
+	}
+	return left, err
+}
+
+func (a *AppendOnly) writeDump(r *importer.Replay, log *slog.Logger) (keys int64, err error) {
+	file, err := vfs.Replace(keepRedisDumps(a.cfg, "", log), a.cfg.DBFilename)
+	if err != nil {
+		return 0, err
+	}
+	keys, err = r.WriteDump(file, node.DumpHeader(time.Now().UnixMilli()))
+	if err != nil {
+		return 0, errors.Join(err, file.Abort())
+	}
+	return keys, file.Commit()
+}

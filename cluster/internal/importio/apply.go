@@ -1,0 +1,285 @@
+package importio
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"duva/cluster/importer"
+	"duva/cluster/internal/outbound"
+	"duva/resp"
+)
+
+// load creates the keys and indexes of the dump, after it has checked all of them.
+func (m *importing) load(dump *io.SectionReader) error {
+	m.enter(importChecks)
+	indexes, err := m.check(dump)
+	if err != nil && m.changes { // in a further attempt
+		return err
+	}
+	if err != nil {
+		return fmt.Errorf("no key has changed: %w", err)
+	}
+	m.enter(importLoads)
+	m.changes = true
+	for _, create := range indexes {
+		if err := cmp.Or(m.dropIndex(create[1]), m.put(0, create)); err != nil {
+			return err
+		}
+	}
+	early := &earlyCopies{m: m}
+	defer early.close()
+	if err := m.create(m.commandsOf(rewound(dump), m.source.Replace), m.put, early); err != nil {
+		return err
+	}
+	if m.early, err = early.finish(); err != nil {
+		return err
+	}
+	return m.idle()
+}
+
+// check returns the reason why a dump must not be loaded. Otherwise it returns the FT.CREATE of the indexes that only the source can describe.
+func (m *importing) check(dump *io.SectionReader) (indexes [][][]byte, err error) {
+	var skipped int64
+	absent := func(db int, key []byte) error {
+		if m.target.Origins.Owns(db, key) {
+			skipped++
+			return nil
+		}
+		if m.source.Replace || m.skips != nil {
+			return nil
+		}
+		return m.checkAbsent(db, key)
+	}
+	keys, left, err := importer.CheckLosses(rewound(dump), dump.Size(), m.target, absent, m.lose)
+	if err == nil {
+		err = m.idle()
+	}
+	if err != nil {
+		return nil, err
+	}
+	if at := slices.Index(left, searchModule); at >= 0 && m.target.Live {
+		var lost []string
+		if indexes, lost, err = m.sourceIndexes(dump); err != nil {
+			m.srv.Log.Warn("import leaves out the indexes: the user at the source needs +ft._list +ft.info", "error", err)
+		} else {
+			left = slices.Replace(left, at, at+1, lost...)
+		}
+	}
+	creates := append(dumpIndexes(dump), indexes...)
+	if err := m.checkRights(dump, len(indexes) > 0); err != nil {
+		return nil, err
+	}
+	err = m.checkRoom(dump, creates)
+	if err == nil {
+		err = m.checkIndexes(creates)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.keys, m.skipped = keys, skipped
+	for _, name := range left {
+		m.plan.Leave(name)
+	}
+	return indexes, cmp.Or(m.obstacle, err)
+}
+
+// checkAbsent sends a command that replies with a positive number if a key exists. Unlike EXISTS, MEMORY USAGE counts
+// no miss.
+func (m *importing) checkAbsent(db int, key []byte) error {
+	args := [][]byte{[]byte("MEMORY"), []byte("USAGE"), key}
+	lane := m.laneFor(args[1:]) // it expects the key in the second word
+	return lane.put(laneJob{db: db, offset: m.first, checks: true}, args)
+}
+
+// create passes the commands of a dump to put, and its binary JSON documents to early, unless that is nil.
+func (m *importing) create(d *importer.Dump, put func(db int, args [][]byte) error, early *earlyCopies) error {
+	d = d.For(m.target)
+	if m.skips != nil {
+		d.SpareExisting()
+	}
+	for {
+		db, args, err := d.Next()
+		switch {
+		case err == io.EOF:
+			return nil
+		case err == nil && m.written(db, args):
+		case err == nil && m.skips != nil && string(args[0]) == "FT.CREATE":
+			args = m.skips.names.spare(args)
+			if args != nil {
+				err = put(db, args)
+			}
+		case err == nil:
+			err = put(db, args)
+		case early != nil && errors.Is(err, importer.ErrBinaryJSON):
+			err = early.add(importer.Key{DB: db, Name: string(args[1])})
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// put passes a command of a dump to its lane.
+func (m *importing) put(db int, args [][]byte) error {
+	return m.laneFor(args).put(laneJob{db: db, offset: m.first}, args)
+}
+
+// nearBytes is the length of the stream that may be left when an import has caught up with its source for the first time.
+const nearBytes = 64 << 10
+
+// apply runs the commands of the stream until the import ends.
+func (m *importing) apply() error {
+	m.stripes = 1 // later copies must keep their order with the stream
+	m.enter(importCatches)
+	m.srv.Log.Info("import has loaded the dump", "source", m.server.Address, "keys", m.keys)
+	var p resp.Parser
+	var jobs []importer.Job
+	m.mu.Lock()
+	handled := m.handled
+	m.mu.Unlock()
+	late := &recopier{m: m}
+	defer late.close()
+	for read := handled; ; {
+		if err := late.run(handled); err != nil {
+			return err
+		}
+		m.mu.Lock()
+		if m.state == importCatches && !m.recopies.Load() && m.received-handled <= nearBytes {
+			m.enterLocked(importFollows)
+			m.srv.Log.Info("import follows the source", "source", m.server.Address)
+		}
+		m.mu.Unlock()
+		n, err := m.stream.Read(p.Buffer())
+		if err != nil {
+			return err
+		}
+		p.Filled(n)
+		read += int64(n)
+		for {
+			args, err := p.Next()
+			if err != nil {
+				return fmt.Errorf("the stream of the source is damaged at offset %d: %w", handled, err)
+			}
+			if args == nil {
+				break
+			}
+			if strings.EqualFold(string(args[0]), "replconf") { // GETACK
+				outbound.Signal(m.asked)
+			}
+			m.adoptBloomDefaults(args[0])
+			m.mu.Lock()
+			if handled >= m.early {
+				m.plan.PassedEarlyCopies()
+			}
+			if !m.target.Cluster && !m.srv.Node.RoutedLayout().Has(0) {
+				m.plan.BecomeSharded()
+			}
+			jobs, err = m.plan.Add(args, jobs[:0])
+			jobs = slices.DeleteFunc(jobs, m.forbids)
+			for i := range jobs {
+				if name := jobs[i].Args[0]; len(name) > len("flush") && strings.EqualFold(string(name[:len("flush")]), "flush") {
+					m.flushes++
+				}
+			}
+			m.mu.Unlock()
+			for i := 0; err == nil && i < len(jobs); i++ {
+				err = m.lanes[jobs[i].Lane].put(laneJob{db: jobs[i].DB, offset: handled}, jobs[i].Args)
+			}
+			if err != nil {
+				return err
+			}
+			handled = read - int64(p.Buffered())
+			m.mu.Lock()
+			m.handled = handled
+			m.mu.Unlock()
+			outbound.Signal(m.moved) // the lanes may have all replies already
+		}
+	}
+}
+
+// replied handles the end of a command in a lane. For a check without a fault, the key exists.
+func (m *importing) replied(job *laneJob, fault string) {
+	if fault != "" && m.skips == nil && m.repeatsLibraryChange(job, fault) {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	var err error
+	command := job.command
+	if job.standsFor != nil {
+		command = job.standsFor
+	}
+	switch {
+	case job.result != nil:
+		job.result(job.number, fault)
+	case job.checks && fault == "":
+		args, _, _ := resp.CutCommand(nil, job.command)
+		key := args[len(args)-1]
+		m.obstacle = fmt.Errorf("the key %.100q exists here already; the option replace overwrites it, and a restore with skip keeps it", key)
+	case job.checks:
+		m.obstacle = fmt.Errorf("the keys of this server cannot be checked: %s", fault)
+	case m.skips != nil && m.skips.settles(command, fault):
+	case m.stream != nil:
+		err = m.plan.Ended(job.db, command, importer.Result{Fault: fault, Sent: job.queued, Came: m.srv.Node.Now()})
+	case fault != "": // in a restore no command follows that could come late
+		err = m.plan.Failed(job.db, command, fault)
+	}
+	if err != nil {
+		m.endLocked(importFailed, err)
+	}
+}
+
+// appliedLocked returns the offset up to which the stream has taken effect here. The caller holds m.mu.
+func (m *importing) appliedLocked() int64 {
+	applied := m.handled // before the lanes: later commands have later offsets
+	for _, l := range m.lanes {
+		if offset, ok := l.oldest(); ok {
+			applied = min(applied, offset)
+		}
+	}
+	return applied
+}
+
+func (m *importing) applied() int64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.appliedLocked()
+}
+
+var errLate = errors.New("this server has not caught up in time: see stream_behind_bytes in IMPORT STATUS, or let the writes wait longer")
+
+// await waits until done returns true. until is the latest time; zero: there is none. One goroutine at a time may wait.
+func (m *importing) await(until time.Time, done func() bool) error {
+	var late <-chan time.Time
+	if !until.IsZero() {
+		late = time.After(time.Until(until))
+	}
+	for !done() {
+		select {
+		case <-m.moved:
+		case <-late:
+			return errLate
+		case <-m.running.Done():
+			return m.running.Err()
+		}
+	}
+	return nil
+}
+
+// idle waits until the lanes have all replies.
+func (m *importing) idle() error { return m.idleBy(time.Time{}) }
+
+func (m *importing) idleBy(until time.Time) error {
+	return m.await(until, func() bool {
+		for _, l := range m.lanes {
+			if _, busy := l.oldest(); busy {
+				return false
+			}
+		}
+		return true
+	})
+}

@@ -1,0 +1,138 @@
+package importio
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"duva/cache"
+	"duva/cluster/importer"
+	"duva/cluster/internal/outbound"
+	"duva/persist/rdb"
+	"duva/resp"
+)
+
+// fillWindow is the number of bytes after which Fill waits for all replies. It bounds the memory of the lanes, however
+// many there are.
+const fillWindow = 4 << 20
+
+// Fill is Restore with Replace for a cluster that serves no clients yet. It makes one attempt, and tells progress how
+// many bytes of the dump are restored. missing describes what the cluster lacks although Fill has succeeded.
+func (s *Server) Fill(ctx context.Context, dump *io.SectionReader, progress func(int64)) (missing []string, err error) {
+	m, err := s.newRestore(Replace)
+	if err != nil {
+		return nil, err
+	}
+	defer m.end(importFinished, nil)
+	defer context.AfterFunc(ctx, m.cancel)()
+	before, err := m.askTargetStats()
+	err = cmp.Or(err, before.otherOrigins)
+	if err != nil {
+		return nil, err
+	}
+	in := io.TeeReader(rewound(dump), outbound.NewProgress(s.Log, "still checking the backup"))
+	goOn := func(int, []byte) error { return ctx.Err() }
+	_, left, err := importer.CheckLosses(in, dump.Size(), m.target, goOn, m.lose)
+	if err != nil {
+		return nil, err
+	}
+	if slices.Contains(left, searchModule) {
+		missing = append(missing, "the indexes of Redis need FT.CREATE")
+	}
+	err = m.repeat(dump, func() error { return m.fill(rewound(dump), progress) })
+	full := err != nil && strings.Contains(err.Error(), cache.ErrMemory)
+	if err != nil && !full {
+		_ = m.idleBy(time.Now().Add(undoStall)) // so that no write disturbs the next attempt
+		return nil, clause{err}
+	}
+	lack, err := m.shortage(dump, full)
+	switch {
+	case err != nil:
+		return nil, err
+	case full:
+		return nil, errors.New(lack)
+	case lack != "":
+		missing = append(missing, lack)
+	}
+	return missing, nil
+}
+
+func rewound(r *io.SectionReader) *io.SectionReader { return io.NewSectionReader(r, 0, r.Size()) }
+
+// fill sends the commands of a dump, until confirm fails.
+func (m *importing) fill(dump *io.SectionReader, progress func(int64)) error {
+	inFlight := 0
+	put := func(db int, args [][]byte) error {
+		inFlight += resp.CommandLen(args)
+		err := m.put(db, args)
+		if err == nil && inFlight < fillWindow {
+			return nil
+		}
+		inFlight, err = 0, cmp.Or(m.confirm(), err)
+		if err == nil {
+			offset, _ := dump.Seek(0, io.SeekCurrent) // which cannot fail
+			progress(offset)
+		}
+		return err
+	}
+	if err := m.create(m.commandsOf(dump, true), put, nil); err != nil {
+		return err
+	}
+	return m.confirm()
+}
+
+// confirm waits for all replies, and returns an error if memory has run out, or a definition has failed.
+func (m *importing) confirm() error {
+	err := m.idle()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if strings.Contains(m.plan.LastError(), cache.ErrMemory) || m.plan.Left() != "" {
+		return errors.New(cmp.Or(m.plan.LastError(), m.plan.Left()))
+	}
+	return err
+}
+
+// shortage says how many keys of a dump have found no room, and how much they need. It returns "" if all are here. full
+// reports whether a server has refused a write.
+func (m *importing) shortage(dump *io.SectionReader, full bool) (string, error) {
+	here, err := m.askTargetStats()
+	if err != nil || !full && here.evictions.since(nil) == 0 {
+		return "", err
+	}
+	keys, err := m.liveKeys(dump, nil)
+	if err != nil || !full && here.keys.All >= keys {
+		return "", err
+	}
+	const margin = 1.1 // for unequal shards
+	limit := float64(m.srv.Node.Config().MaxMemory) / (1 << 20)
+	need := "the nodes need a higher maxmemory"
+	if limit > 0 && here.keys.All > 0 && here.keys.All < keys {
+		need = fmt.Sprintf("each node needs a maxmemory of about %.0fmb", margin*limit*float64(keys)/float64(here.keys.All))
+	}
+	if full {
+		return fmt.Sprintf("memory has run out after %d of %d keys, and %s", here.keys.All, keys, need), nil
+	}
+	return fmt.Sprintf("%d of %d keys were evicted, and %s", keys-here.keys.All, keys, need), nil
+}
+
+// liveKeys counts the keys of a dump that have not expired, and that no origin owns. It passes each to visit, if any.
+func (m *importing) liveKeys(dump *io.SectionReader, visit func(*rdb.Reader, rdb.Event)) (keys int64, err error) {
+	in := importer.NewReader(rewound(dump), dump.Size())
+	for now := m.srv.Node.Now(); ; {
+		e, err := in.Next()
+		if err != nil || e.Kind == rdb.KindEnd {
+			return keys, err
+		}
+		if e.Kind == rdb.KindItem && (e.Deadline == 0 || e.Deadline > now) && !m.target.Origins.Owns(e.DB, e.Key) {
+			keys++
+			if visit != nil {
+				visit(in, e)
+			}
+		}
+	}
+}

@@ -1,0 +1,316 @@
+package importio
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"duva/cluster/importer"
+	"duva/cluster/internal/outbound"
+	"duva/resp"
+)
+
+// CatchUpTime is how long FINISH waits without progress while the source still accepts writes, unless it may pause the
+// source for longer. The tests raise it.
+var CatchUpTime = 10 * time.Second
+
+// finished is the result of IMPORT FINISH.
+type finished struct {
+	keys, copied int64
+	skipped      int64 // keys of the dump that origins own
+	paused       time.Duration
+	users        []string // of the source, which this server lacks
+}
+
+func (f finished) write(to *resp.Reply) {
+	to.Map(3 + min(1, len(f.users)) + int(min(1, f.skipped)))
+	to.BulkString("keys")
+	to.Int(f.keys)
+	to.BulkString("copied_at_the_end")
+	to.Int(f.copied)
+	to.BulkString("paused_ms")
+	to.Int(f.paused.Milliseconds())
+	if f.skipped > 0 {
+		to.BulkString("keys_left_to_origins")
+		to.Int(f.skipped)
+	}
+	if len(f.users) > 0 {
+		to.BulkString("users_not_copied")
+		to.Array(len(f.users))
+		for _, name := range f.users {
+			to.BulkString(name)
+		}
+	}
+}
+
+// finish ends the import when this server has every write of the source, which accepts no further ones from then on. After an
+// error the import and the writes at the source continue.
+func (m *importing) finish(most time.Duration, force bool) (done finished, err error) {
+	m.mu.Lock()
+	state := m.state
+	if state == importFollows {
+		m.enterLocked(importFinishes)
+	}
+	m.mu.Unlock()
+	if state != importFollows {
+		return done, fmt.Errorf("the state of the import is %q, so it cannot finish", state)
+	}
+	if done, err = m.attempt(most, force); err != nil {
+		m.enter(importFollows)
+		return done, err
+	}
+	m.srv.Log.Info("import finished: the source refuses writes now", "source", m.server.Address, "keys", done.keys, "paused", done.paused)
+	if len(done.users) > 0 {
+		m.srv.Log.Warn("an import copies no users: create them with ACL SETUSER", "missing", done.users)
+	}
+	return done, nil
+}
+
+// finishing is one attempt of FINISH. It does all that can fail before the source refuses writes, because Redis sends
+// that refusal even during a pause:
+//
+//	the source accepts writes    catch up, and copy the keys that are aside
+//	the writes wait              do both for the last writes, and compare the keys
+//	the source refuses writes    check that none has slipped in, and save the keys
+type finishing struct {
+	m      *importing
+	source *sourceConn
+	force  bool
+	pause  time.Duration // the longest that the operator allows
+	before writeSettings
+	done   finished
+}
+
+// attempt makes one attempt, in which writes wait for some time at most.
+func (m *importing) attempt(most time.Duration, force bool) (finished, error) {
+	if err := m.trySave(); err != nil {
+		return finished{}, err
+	}
+	c, err := m.dial()
+	if err != nil {
+		return finished{}, err
+	}
+	defer c.Close()
+	f := finishing{m: m, source: c, force: force, pause: most, done: finished{users: m.missingUsers(c)}}
+	if err := f.prepare(); err != nil {
+		return finished{}, err
+	}
+	if err := f.takeOver(most); err != nil {
+		return finished{}, err
+	}
+	if err := f.end(); err != nil {
+		return finished{}, m.undoRefusal(c, f.before, err)
+	}
+	return f.done, nil
+}
+
+// trySave saves the keys once in advance. The last save takes too long for the pause, so if only that one found a full
+// or read-only disk, the source would have refused writes in vain.
+func (m *importing) trySave() error {
+	if m.canSave {
+		return nil
+	}
+	return m.save()
+}
+
+func (m *importing) save() error {
+	err := m.srv.Node.Preserve()
+	m.canSave = err == nil
+	if err != nil {
+		return fmt.Errorf("the keys cannot be saved here: %w", err)
+	}
+	return nil
+}
+
+// prepare does what it can while the source accepts writes, so that the pause is short, and not in vain.
+func (f *finishing) prepare() (err error) {
+	if f.before, err = f.source.writeSettings(); err != nil {
+		return err
+	}
+	if err := f.approach(); err != nil {
+		return err
+	}
+	if !f.force {
+		if err := f.m.missing(importer.Count{}); err != nil {
+			return err
+		}
+	}
+	if err := f.copyAside(time.Time{}); err != nil {
+		return err
+	}
+	return f.approach()
+}
+
+// approach waits until all has taken effect here that the source has written until now, and the recopier rests.
+func (f *finishing) approach() error {
+	m := f.m
+	offset, _, err := m.position(f.source)
+	if err != nil {
+		return err
+	}
+	return f.poll(time.Time{}, func() bool { return m.applied() >= offset && !m.recopies.Load() })
+}
+
+// takeOver completes the keys here, and makes the source refuse writes.
+func (f *finishing) takeOver(most time.Duration) error {
+	c, began := f.source, time.Now()
+	completed := int64(-1) // the offset at which the keys were complete
+	millis := strconv.FormatInt(most.Milliseconds(), 10)
+	reply, err := c.Do(began.Add(outbound.ConnectTime), "CLIENT", "PAUSE", millis, "WRITE")
+	if err != nil {
+		return err
+	}
+	// Redis before 6.2 cannot postpone writes alone. It refuses them at once instead.
+	if reply.Err() == "" {
+		defer func() {
+			_, _ = c.Ask("CLIENT", "UNPAUSE") // otherwise the pause ends by itself
+			f.done.paused = time.Since(began)
+		}()
+		completed, err = f.complete(completed, began.Add(most))
+		if time.Since(began) > most { // writes have run again, so the comparison proves nothing
+			return errLate
+		}
+		if err != nil {
+			return err
+		}
+	}
+	err = c.refuseWrites(f.before)
+	if err == nil {
+		// A write may have slipped in, if the pause has just ended. There can be none from now on.
+		_, err = f.complete(completed, time.Now().Add(most))
+	}
+	if err != nil {
+		return f.m.undoRefusal(c, f.before, err)
+	}
+	return nil
+}
+
+// complete makes the keys here equal to those of a source that runs no writes, and returns its offset. There is nothing
+// to do if that is still the offset of an earlier call.
+func (f *finishing) complete(earlier int64, until time.Time) (offset int64, err error) {
+	m := f.m
+	offset, keys, err := m.position(f.source)
+	if err != nil || offset == earlier {
+		return offset, err
+	}
+	if err := f.poll(until, func() bool { return m.applied() >= offset }); err != nil {
+		return 0, err
+	}
+	if err := f.copyAside(until); err != nil {
+		return 0, err
+	}
+	m.mu.Lock()
+	left, lastError := m.plan.Count(), m.plan.LastError()
+	m.mu.Unlock()
+	if left > 0 {
+		return 0, fmt.Errorf("%d keys cannot be copied: %s", left, lastError)
+	}
+	f.done.keys = keys.All
+	if f.force {
+		return offset, nil
+	}
+	return offset, m.missing(keys)
+}
+
+// copyAside lets the recopier copy the keys whose commands could not run here, and waits for it as poll does.
+func (f *finishing) copyAside(until time.Time) error {
+	m, request := f.m, &copyRequest{force: f.force}
+	m.copyRequest.Store(request)
+	m.stream.wake()
+	if err := f.poll(until, request.answered.Load); err != nil {
+		m.copyRequest.Store(nil)
+		return err
+	}
+	f.done.copied += request.copied
+	return request.err
+}
+
+// end saves the complete keys, and ends the import.
+func (f *finishing) end() error {
+	m := f.m
+	if f.force || m.target.SkipUnknown || m.target.Origins.OwnsAny() {
+		if here, unknown := m.askTargetStats(); unknown == nil {
+			f.done.keys = min(f.done.keys, here.keys.All)
+		}
+	}
+	if err := m.save(); err != nil {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	f.done.skipped = m.skipped
+	m.result = f.done
+	if !m.endLocked(importFinished, nil) {
+		return errors.New("the import has ended meanwhile: see IMPORT STATUS")
+	}
+	return nil
+}
+
+// poll waits until done returns true. until is the latest time; if it is zero, poll waits for as long as the import
+// makes progress. It cannot use await, because the recopier does.
+func (f *finishing) poll(until time.Time, done func() bool) error {
+	const period = 500 * time.Microsecond
+	type progress struct {
+		applied int64
+		aside   int
+	}
+	m := f.m
+	patience := max(CatchUpTime, f.pause) // the copy of one large key shows no progress until it ends
+	last, moved := progress{}, time.Now()
+	for !done() {
+		m.mu.Lock()
+		now := progress{m.appliedLocked(), m.plan.Count()}
+		m.mu.Unlock()
+		if now != last {
+			last, moved = now, time.Now()
+		}
+		if time.Now().After(cmp.Or(until, moved.Add(patience))) {
+			return errLate
+		}
+		if !outbound.Sleep(m.running, period) {
+			return m.running.Err()
+		}
+	}
+	return nil
+}
+
+// position returns the present offset of the source's stream, and the number of its keys.
+func (m *importing) position(c *sourceConn) (offset int64, keys importer.Count, err error) {
+	info, err := c.Ask("INFO")
+	if err != nil {
+		return 0, keys, err
+	}
+	if err := importer.Judge(string(info.Text), m.target); err != nil {
+		return 0, keys, err
+	}
+	facts := importer.Facts(string(info.Text))
+	if m.isOtherFeed(facts) {
+		return 0, keys, errors.New("another node has answered than the one that sends the writes, or it has restarted: " +
+			"import from the address of one node, not that of a load balancer")
+	}
+	keys.Add(facts)
+	offset, _, err = importer.Position(string(info.Text))
+	return offset, keys, err
+}
+
+// isOtherFeed reports whether the facts of INFO are from a Duva whose offsets are not those of the import.
+func (m *importing) isOtherFeed(facts map[string]string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	id, isDuva := facts["feed_id"]
+	return isDuva && id != m.id
+}
+
+// setting returns a setting of the source.
+func (c *sourceConn) setting(name string) (string, error) {
+	v, err := c.Ask("CONFIG", "GET", name)
+	if err == nil && len(v.List) != 2 {
+		err = fmt.Errorf("the source has no setting %s", name)
+	}
+	if err != nil {
+		return "", err
+	}
+	return string(v.List[1].Text), nil
+}

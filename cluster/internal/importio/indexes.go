@@ -1,0 +1,208 @@
+package importio
+
+import (
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"duva/cluster/internal/indexset"
+	"duva/cluster/internal/outbound"
+	"duva/cluster/internal/sliceutil"
+	"duva/persist/rdb"
+	"duva/resp"
+)
+
+// searchModule is the name under which importer.Check reports the indexes in a dump of Redis. Their form changes with each version, so an
+// import asks the source for the definitions instead. They may be later than the dump, which does no harm: each FT.CREATE of the stream
+// replaces an index with its name, and an FT.DROPINDEX may find none.
+const searchModule = "module ft_index0"
+
+// mostIndexes limits the definitions that a source may list. This server holds fewer.
+const mostIndexes = 10_000
+
+// sourceIndexes returns an FT.CREATE for each index of the source, and names the parts that this server lacks.
+func (m *importing) sourceIndexes(dump *io.SectionReader) (creates [][][]byte, lost []string, err error) {
+	data, err := searchData(dump)
+	if err != nil {
+		return nil, nil, err
+	}
+	c, err := m.dial()
+	if err != nil {
+		return nil, nil, err
+	}
+	defer c.Close()
+	names, err := listIndexes(c.RedisConn)
+	if err == nil && len(names) > mostIndexes {
+		err = fmt.Errorf("there are more than %d", mostIndexes)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, name := range names {
+		info, err := c.Ask("FT.INFO", name)
+		if err != nil {
+			if now, unknown := listIndexes(c.RedisConn); unknown == nil && !slices.Contains(now, name) {
+				continue // a client has just dropped it
+			}
+			return nil, nil, fmt.Errorf("FT.INFO %.100q: %w", name, err)
+		}
+		creates = append(creates, definition(name, info))
+	}
+	aliases, lost := extras(c.RedisConn, names, data)
+	for i, create := range creates {
+		creates[i] = indexset.Aliased(create, aliases[string(create[1])])
+	}
+	return creates, lost, nil
+}
+
+// searchData returns the fields of searchModule in a dump. A Reader skips them, so a second one gets them as the value of a key.
+func searchData(dump *io.SectionReader) ([]rdb.ModuleField, error) {
+	options := rdb.Options{Containers: true, Losses: true, Modules: func(string) bool { return true }}
+	for in := rdb.NewReader(rewound(dump), options); ; {
+		e, err := in.Next()
+		if err != nil {
+			return nil, err
+		}
+		if e.Kind == rdb.KindModule && "module "+string(e.Key) == searchModule {
+			head := strings.NewReader("REDIS0010" + string([]byte{byte(rdb.TypeModule), 0})) // the key is empty
+			value := io.NewSectionReader(dump, e.Offset+1, dump.Size())
+			if e, err = rdb.NewReader(io.MultiReader(head, value), options).Next(); err != nil {
+				return nil, err
+			}
+			return e.Module.Fields, nil
+		}
+	}
+}
+
+// unknownIndex matches the errors that the versions of Redis have for a name that is neither an index nor an alias.
+var unknownIndex = regexp.MustCompile(`(?i)unknown index|no such index|index not found`)
+
+// extras returns the aliases of some indexes, and names their synonyms and lifetimes, which this server lacks. FT.INFO shows none of them.
+// It needs only what the data of all versions have in common: names end with a zero, the flags of an index follow its name, and each alias
+// is among the names. The source knows which names are aliases. Source: RediSearch src/spec.h, IndexFlags, and IndexSpec_RdbSave.
+func extras(c *outbound.RedisConn, indexes []string, data []rdb.ModuleField) (aliases map[string][]string, lost []string) {
+	aliases = map[string][]string{}
+	const hasSynonyms, isTemporary = 0x100, 0x200
+	asked := map[string]bool{}
+	for i, field := range data {
+		switch name, ok := strings.CutSuffix(string(field.Bytes), "\x00"); {
+		case !ok || asked[name]:
+		case !slices.Contains(indexes, name):
+			asked[name] = true
+			info, err := c.Ask("FT.INFO", name)
+			index := string(fact(info, "index_name").Text)
+			if slices.Contains(indexes, index) {
+				aliases[index] = append(aliases[index], name)
+			} else if err == nil {
+				lost = append(lost, fmt.Sprintf("alias %.100s", name))
+			} else if !unknownIndex.MatchString(err.Error()) {
+				return aliases, append(lost, fmt.Sprintf("possibly aliases (%.100s)", err))
+			}
+		case i+1 < len(data) && data[i+1].Form == rdb.ModuleUint:
+			if data[i+1].Number&hasSynonyms != 0 {
+				lost = append(lost, fmt.Sprintf("synonyms of %.100s", name))
+			}
+			if data[i+1].Number&isTemporary != 0 {
+				lost = append(lost, fmt.Sprintf("TEMPORARY of %.100s", name))
+			}
+		}
+	}
+	return aliases, lost
+}
+
+func listIndexes(c *outbound.RedisConn) (names []string, err error) {
+	list, err := c.Ask("FT._LIST")
+	for _, name := range list.List {
+		names = append(names, string(name.Text))
+	}
+	return names, err
+}
+
+// definition returns the FT.CREATE for the reply of Redis to FT.INFO, in RESP2. It passes on options that this server may lack, because
+// a refusal is better than an index that finds other keys.
+func definition(name string, info resp.Value) [][]byte {
+	rule := fact(info, "index_definition")
+	words := append([]string{"FT.CREATE", name, "ON", string(fact(rule, "key_type").Text)}, counted("PREFIX", fact(rule, "prefixes"))...)
+	for _, option := range []struct{ fact, word, usual string }{
+		{"filter", "FILTER", ""}, {"default_language", "LANGUAGE", "english"}, {"language_field", "LANGUAGE_FIELD", "__language"},
+		{"default_score", "SCORE", "1"}, {"score_field", "SCORE_FIELD", "__score"}, {"payload_field", "PAYLOAD_FIELD", "__payload"},
+	} {
+		if value := wordOf(fact(rule, option.fact)); value != "" && value != option.usual {
+			words = append(words, option.word, value)
+		}
+	}
+	words = append(words, counted("STOPWORDS", fact(info, "stopwords_list"))...)
+	words = append(words, "SCHEMA")
+	for _, field := range fact(info, "attributes").List {
+		words = append(words, fieldDefinition(field)...)
+	}
+	return sliceutil.Bytes(words...)
+}
+
+// fieldDefinition returns the words for one of the attributes of FT.INFO. That has names with values, and then flags.
+func fieldDefinition(field resp.Value) []string {
+	value := func(name string) string { return wordOf(fact(field, name)) }
+	words := []string{value("identifier"), "AS", value("attribute"), value("type")}
+	if value("type") == "VECTOR" { // the other figures tune a graph, which this server does not have
+		return append(words, value("algorithm"), "6", "TYPE", value("data_type"), "DIM", value("dim"), "DISTANCE_METRIC", value("distance_metric"))
+	}
+	for rest := field.List[min(6, len(field.List)):]; len(rest) > 0; rest = rest[1:] {
+		switch word := wordOf(rest[0]); {
+		case word == "SEPARATOR" && len(rest) > 1 && len(rest[1].Text) == 0: // the default for JSON
+			rest = rest[1:]
+		default:
+			words = append(words, word)
+		}
+	}
+	return words
+}
+
+// fact returns the value behind a name in a list of names and values. Without the name it is zero.
+func fact(list resp.Value, name string) resp.Value {
+	for pair := range slices.Chunk(list.List, 2) {
+		if len(pair) == 2 && string(pair[0].Text) == name {
+			return pair[1]
+		}
+	}
+	return resp.Value{}
+}
+
+func wordOf(v resp.Value) string {
+	if v.Kind == resp.KindInt {
+		return strconv.FormatInt(v.Int, 10)
+	}
+	return string(v.Text)
+}
+
+// counted returns an option with the length and the elements of a list, or nothing if there is no list.
+func counted(option string, list resp.Value) (words []string) {
+	if list.Kind == resp.KindArray && !list.Null {
+		words = []string{option, strconv.Itoa(len(list.List))}
+	}
+	for _, v := range list.List {
+		words = append(words, string(v.Text))
+	}
+	return words
+}
+
+// dumpIndexes returns an FT.CREATE for each index in a dump of Duva, which importer.Check has accepted.
+// They come before all keys.
+func dumpIndexes(dump *io.SectionReader) (creates [][][]byte) {
+	for d := smallCommandsOf(dump); ; {
+		_, args, err := d.Next()
+		switch {
+		case err == nil && string(args[0]) == "FT.CREATE":
+			args, _, _ = resp.CutCommand(nil, resp.AppendCommand(nil, args...)) // the Dump reuses their memory
+			creates = append(creates, args)
+		case err != nil || string(args[0]) != "FUNCTION":
+			return creates
+		}
+	}
+}
+
+func (m *importing) dropIndex(name []byte) error {
+	return m.put(0, [][]byte{[]byte("FT.DROPINDEX"), name})
+}

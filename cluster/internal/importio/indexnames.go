@@ -1,0 +1,103 @@
+package importio
+
+import (
+	"fmt"
+	"slices"
+
+	"duva/cluster/internal/indexset"
+)
+
+// liveNames maps names of indexes and aliases of this server to the index that a search with the name uses.
+type liveNames map[string]string
+
+// aliasesOf returns the aliases in an FT.CREATE. A wrong one has none, and fails when it runs.
+func aliasesOf(create [][]byte) []string {
+	aliases, _, _ := indexset.CutAliases(create)
+	return aliases
+}
+
+// askNames returns all indexes of this server, and those of its aliases whose names occur in some FT.CREATE commands.
+func (m *importing) askNames(creates [][][]byte) (liveNames, error) {
+	c, err := m.dialLeader(0)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	indexes, err := listIndexes(c)
+	if err != nil || len(indexes) == 0 {
+		return nil, err
+	}
+	live := liveNames{}
+	for _, name := range indexes {
+		live[name] = name
+	}
+	for _, create := range creates {
+		for _, name := range append(aliasesOf(create), string(create[1])) {
+			if live[name] != "" {
+				continue
+			}
+			info, err := c.Ask("FT.INFO", name)
+			if err != nil && !unknownIndex.MatchString(err.Error()) {
+				return nil, err
+			}
+			live[name] = string(fact(info, "index_name").Text)
+		}
+	}
+	return live, nil
+}
+
+// checkIndexes returns an error if some FT.CREATE commands need a name that is in use here, and must not be replaced.
+func (m *importing) checkIndexes(creates [][][]byte) error {
+	if len(creates) == 0 || m.changes { // a further attempt would find the names of the first one
+		return nil
+	}
+	live, err := m.askNames(creates)
+	if err != nil {
+		return fmt.Errorf("the indexes of this server cannot be checked: %w", err)
+	}
+	if m.skips != nil {
+		m.skips.names = live
+		return nil
+	}
+	return live.conflict(creates, m.source.Replace)
+}
+
+// conflict returns an error for the first name that is in use. With replace, an index replaces an index and an alias
+// an alias. An index would only hide an alias with its name.
+func (live liveNames) conflict(creates [][][]byte, replace bool) error {
+	stays := func(index string) bool {
+		replaces := func(create [][]byte) bool { return replace && string(create[1]) == index }
+		return index != "" && !slices.ContainsFunc(creates, replaces)
+	}
+	for _, create := range creates {
+		switch name := string(create[1]); {
+		case !stays(live[name]):
+		case live[name] == name:
+			return fmt.Errorf("the index %.100q exists here already; the option replace overwrites it", name)
+		default:
+			return fmt.Errorf("the index %.100q has the name of an alias here: delete that with FT.ALIASDEL", name)
+		}
+		for _, alias := range aliasesOf(create) {
+			switch {
+			case !stays(live[alias]):
+			case live[alias] == alias:
+				return fmt.Errorf("the alias %.100q has the name of an index here: drop that with FT.DROPINDEX", alias)
+			case !replace:
+				return fmt.Errorf("the alias %.100q exists here already; the option replace moves it", alias)
+			}
+		}
+	}
+	return nil
+}
+
+// spare returns an FT.CREATE without the aliases that are in use, or nil if the name of the index is.
+func (live liveNames) spare(create [][]byte) [][]byte {
+	if live[string(create[1])] != "" {
+		return nil
+	}
+	aliases, plain, err := indexset.CutAliases(create)
+	if err != nil {
+		return create // the server refuses it
+	}
+	return indexset.Aliased(plain, slices.DeleteFunc(aliases, func(alias string) bool { return live[alias] != "" }))
+}

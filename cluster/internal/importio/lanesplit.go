@@ -1,0 +1,91 @@
+package importio
+
+import (
+	"slices"
+
+	"duva/resp"
+)
+
+// An import has a lane for each first shard. A lane whose shard has split keeps its connection for as long as that
+// node accepts all commands. Then it hands the rest to lanes for the children, and only passes on later ones.
+
+// anySlot stands for the slot of a command that has no keys, or keys in several slots.
+const anySlot = -1
+
+// slotOf returns the slot of a command's keys.
+func (m *importing) slotOf(args [][]byte) int {
+	cmd, slot := m.srv.Node.Commands().Find(args), anySlot
+	if cmd == nil || !cmd.AllowsArity(len(args)) {
+		return anySlot
+	}
+	keys, valid := cmd.CountKeys(args)
+	for i := 0; valid && i < keys; i++ {
+		next := m.srv.Node.Layout().Slot(args[cmd.KeyAt(args, i)])
+		if i > 0 && next != slot {
+			return anySlot
+		}
+		slot = next
+	}
+	return slot
+}
+
+func (j *laneJob) args() [][]byte {
+	args, _, _ := resp.CutCommand(nil, j.command)
+	return args
+}
+
+// handOver passes all commands to new lanes if the shard has split, and reports whether it has. None may be in flight.
+func (l *lane) handOver() bool {
+	if len(l.m.srv.Node.Heirs(l.shard)) == 1 {
+		return false
+	}
+	l.change(func() {
+		for _, shard := range l.m.target.Children(l.shard) {
+			l.children = append(l.children, l.m.newLane(shard))
+		}
+		for _, job := range slices.Concat(l.again, l.next) {
+			if !job.selects {
+				args := job.args()
+				l.childFor(args).enqueue(job, args)
+			}
+		}
+		l.again, l.next, l.out = nil, nil, nil
+	})
+	for _, child := range l.children {
+		child.start()
+	}
+	return true
+}
+
+// childFor returns the child with the slot of a command, or the first one for anySlot.
+func (l *lane) childFor(args [][]byte) *lane {
+	slot, i := l.m.slotOf(args), 0
+	for i < len(l.children)-1 && slot >= l.m.target.EndSlot(l.children[i].shard) {
+		i++
+	}
+	return l.children[i]
+}
+
+// overtake ends the refused jobs that must not run after a later one, and returns the others. One node may refuse
+// some commands and run others, because it has won the lead in between, or leads only one child of the shard.
+func (l *lane) overtake(refused []laneJob, later *laneJob) []laneJob {
+	if len(refused) == 0 || later.selects || later.checks {
+		return refused
+	}
+	slot := l.m.slotOf(later.args())
+	overtaken := func(job laneJob) bool {
+		return job.slot == slot || !l.m.target.Cluster && (job.slot == anySlot || slot == anySlot)
+	}
+	if !slices.ContainsFunc(refused, overtaken) {
+		return refused
+	}
+	var kept []laneJob // other goroutines read refused
+	for _, job := range refused {
+		if overtaken(job) {
+			l.m.replied(&job, "another command came first")
+		} else {
+			kept = append(kept, job)
+		}
+	}
+	return kept
+}

@@ -1,0 +1,61 @@
+package importio
+
+import (
+	"fmt"
+	"log/slog"
+
+	"duva/cluster/importer"
+	"duva/config"
+	"duva/persist/rdb"
+)
+
+// mostListed is the number of losses that a check of a directory names. It counts the others.
+const mostListed = 1000
+
+// lossList collects the losses that a check of a directory finds.
+type lossList struct {
+	listed []string
+	others int
+}
+
+func (l *lossList) add(loss *rdb.Loss) {
+	if len(l.listed) < mostListed {
+		l.listed = append(l.listed, loss.String())
+	} else {
+		l.others++
+	}
+}
+
+func (l *lossList) warnings() []string {
+	if l.others == 0 {
+		return l.listed
+	}
+	return append(l.listed, fmt.Sprintf("%d more keys are left out or lose TTLs; the start names each", l.others))
+}
+
+func lossesFor(cfg *config.Config, report func(*rdb.Loss)) *importer.Losses {
+	return &importer.Losses{Skip: cfg.SkipUnknownTypes, Report: report}
+}
+
+func logLosses(log *slog.Logger) func(*rdb.Loss) {
+	return func(loss *rdb.Loss) { log.Warn("cannot copy a value", "loss", loss.String()) }
+}
+
+// lose notes a value that the import cannot copy, or returns the error that ends it.
+func (m *importing) lose(loss *rdb.Loss) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if loss.Partial && m.target.Live {
+		m.plan.Leave("expiremember")
+	}
+	return m.plan.Losses.Add(loss)
+}
+
+// leaveOut skips a key whose present value at the source has an unknown type, and deletes its earlier value.
+func (m *importing) leaveOut(key importer.Key) error {
+	if err := m.lose(importer.UnknownValue(key)); err != nil {
+		return err
+	}
+	m.copied(key)
+	return m.put(key.DB, [][]byte{[]byte("DEL"), []byte(key.Name)})
+}

@@ -1,0 +1,28 @@
+package importio
+
+import "io"
+
+// watchedDump is the file of a dump. It shows the progress of each pass in IMPORT STATUS, and ends the pass with the
+// import.
+type watchedDump struct {
+	m    *importing
+	file io.ReaderAt
+}
+
+// ReadAt implements io.ReaderAt.
+func (d watchedDump) ReadAt(b []byte, offset int64) (int, error) {
+	if err := d.m.running.Err(); err != nil {
+		return 0, err
+	}
+	n, err := d.file.ReadAt(b, offset)
+	d.m.read.Store(offset + int64(n))
+	return n, err
+}
+
+// watch returns a watchedDump for a file that has arrived.
+func (m *importing) watch(file io.ReaderAt, size int64) *io.SectionReader {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.size, m.got = size, size
+	return io.NewSectionReader(watchedDump{m, file}, 0, size)
+}

@@ -1,0 +1,131 @@
+package importio
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"duva/cluster/importer"
+)
+
+// recopier copies the keys that are aside, in order with the stream: see importer.Plan.NextCopies. It belongs to apply.
+type recopier struct {
+	m      *importing
+	source *sourceConn // nil between two passes
+	failed time.Time   // of the last batch; zero: it has succeeded
+
+	request *copyRequest // that it is working on, or nil
+}
+
+// copyRequest is the request of FINISH for a pass over all keys. The recopier owns it until answered is set.
+type copyRequest struct {
+	force    bool // see copyKeys
+	copied   int64
+	err      error
+	answered atomic.Bool
+}
+
+// run copies batches until the stream, which is handled up to an offset, has to catch up with them. After a failure
+// nobody waits for further batches: FINISH asks again, and reports the failure. An error ends the import.
+func (r *recopier) run(handled int64) error {
+	m := r.m
+	for {
+		m.mu.Lock()
+		if handled >= m.early {
+			m.plan.PassedEarlyCopies()
+		}
+		if request := m.copyRequest.Swap(nil); request != nil {
+			r.request, r.failed = request, time.Time{}
+			m.plan.CopyAll()
+		}
+		needed := m.plan.NeedsCopies()
+		m.mu.Unlock()
+		if needed && handled < m.early {
+			m.recopies.Store(true)
+			return nil
+		}
+		if !needed || time.Since(r.failed) < ReconnectPause {
+			break
+		}
+		m.recopies.Store(true)
+		if err := r.next(); err != nil {
+			return err
+		}
+		if !r.failed.IsZero() {
+			break
+		}
+	}
+	return r.rest()
+}
+
+// rest ends a pass. An error ends the import.
+func (r *recopier) rest() error {
+	m := r.m
+	if r.request != nil {
+		if err := m.idle(); err != nil { // a copy that fails puts its key aside again
+			return err
+		}
+		r.request.answered.Store(true)
+		r.request = nil
+	}
+	m.recopies.Store(false)
+	m.mu.Lock()
+	pauseFollows := m.state == importFinishes // in which a new connection would take time
+	m.mu.Unlock()
+	if !pauseFollows {
+		r.close()
+	}
+	return nil
+}
+
+// next copies one batch. An error ends the import.
+func (r *recopier) next() error {
+	m := r.m
+	if err := m.idle(); err != nil {
+		return err
+	}
+	m.mu.Lock()
+	keys := m.plan.NextCopies()
+	m.mu.Unlock()
+	offset, err := r.copy(keys)
+	if r.request != nil {
+		r.request.copied += int64(len(keys))
+		r.request.err = err
+	}
+	if err == nil {
+		m.early, r.failed = offset, time.Time{}
+		return nil
+	}
+	if r.failed.IsZero() && m.running.Err() == nil {
+		m.srv.Log.Warn("import cannot copy some keys again", "error", err)
+	}
+	r.close()
+	r.failed = time.Now()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.plan.CopiesFailed()
+}
+
+// copy returns the offset up to which the copies may have the effects of the stream.
+func (r *recopier) copy(keys []importer.Key) (offset int64, err error) {
+	if r.source == nil {
+		if r.source, err = r.m.dial(); err != nil {
+			return 0, err
+		}
+	}
+	force := r.request != nil && r.request.force
+	for part := range slices.Chunk(keys, copiedAtOnce) {
+		if err := r.m.copyKeys(r.source, readDump, part, force); err != nil {
+			return 0, err
+		}
+	}
+	offset, _, err = r.m.position(r.source)
+	return offset, err
+}
+
+func (r *recopier) close() {
+	if r.source != nil {
+		_ = r.source.Close()
+		r.source = nil
+	}
+}

@@ -1,0 +1,62 @@
+package importio
+
+import (
+	"context"
+	"fmt"
+)
+
+// The settings with which FINISH makes the source refuse all writes with -NOREPLICAS.
+const (
+	minReplicas = "min-replicas-to-write"
+	maxLag      = "min-replicas-max-lag" // 0 turns the other setting off
+
+	tooManyReplicas = "1000" // more than the source can have
+)
+
+// writeSettings has the values of these settings before FINISH.
+type writeSettings struct{ replicas, lag string }
+
+func (c *sourceConn) writeSettings() (s writeSettings, err error) {
+	s.replicas, err = c.setting(minReplicas)
+	if err == nil {
+		s.lag, err = c.setting(maxLag)
+	}
+	return s, err
+}
+
+// refuseWrites makes the source refuse all writes.
+func (c *sourceConn) refuseWrites(before writeSettings) error {
+	_, err := c.Ask("CONFIG", "SET", minReplicas, tooManyReplicas)
+	if err == nil && before.lag == "0" {
+		_, err = c.Ask("CONFIG", "SET", maxLag, "10")
+	}
+	return err
+}
+
+// allowWrites undoes refuseWrites.
+func (c *sourceConn) allowWrites(before writeSettings) error {
+	_, err := c.Ask("CONFIG", "SET", minReplicas, before.replicas)
+	if err == nil && before.lag == "0" {
+		_, err = c.Ask("CONFIG", "SET", maxLag, before.lag)
+	}
+	return err
+}
+
+// undoRefusal allows the writes at the source again because of an error, which it returns with the outcome.
+func (m *importing) undoRefusal(c *sourceConn, before writeSettings, cause error) error {
+	if c.allowWrites(before) != nil && m.redialToAllowWrites(before) != nil {
+		return fmt.Errorf("%w; the source may refuse writes until you send CONFIG SET %s %s there",
+			cause, minReplicas, before.replicas)
+	}
+	return fmt.Errorf("%w; the source has refused writes meanwhile, and accepts them again", cause)
+}
+
+// redialToAllowWrites uses a new connection, which works even if the import has been stopped.
+func (m *importing) redialToAllowWrites(before writeSettings) error {
+	c, err := m.server.Dial(context.WithoutCancel(m.running))
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return (&sourceConn{c}).allowWrites(before)
+}

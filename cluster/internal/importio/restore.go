@@ -1,0 +1,160 @@
+package importio
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"duva/cluster/importer"
+	"duva/cluster/internal/outbound"
+	"duva/cluster/node"
+)
+
+// Restored counts the keys of a restore.
+type Restored struct {
+	Keys    int64
+	Skipped int64 // further keys, which origins own
+
+	Existing int64 // further keys, which Skip has left as they are
+}
+
+// Restore writes the keys of a dump, and returns their number. Nothing changes before the whole dump has been received
+// and checked. If a restore with Refuse fails later, it deletes the keys that it has created.
+func (s *Server) Restore(ctx context.Context, dump io.Reader, how Existing, may node.Rights) (done Restored, err error) {
+	file, err := NewTempFile(s.Node.Config().Dir)
+	if err != nil {
+		return done, err
+	}
+	defer file.Remove()
+	size, err := io.Copy(file, io.TeeReader(dump, outbound.NewProgress(s.Log, "still receiving a backup")))
+	if err != nil {
+		return done, fmt.Errorf("no key has changed: the dump has not arrived completely: %w", err)
+	}
+	m, err := s.newRestore(how)
+	if err != nil {
+		return done, err
+	}
+	defer context.AfterFunc(ctx, m.cancel)()
+	before, _ := m.askTargetStats() // all evictions of a server that is missing count
+	m.rights, err = may, before.otherOrigins
+	if err == nil {
+		err = m.loadAll(m.watch(file, size))
+	}
+	if err == nil {
+		err = m.keptAll(before)
+	}
+	if err == nil {
+		m.end(importFinished, nil)
+		return m.restored(), nil
+	}
+	_ = m.idleBy(time.Now().Add(undoStall)) // so that no write follows the deletions
+	m.fail(err)
+	err = clause{err}
+	switch {
+	case how == Replace && errors.Is(err, errDefinitions):
+		return done, fmt.Errorf("%w. Indexes that were being replaced may be lost", err)
+	case !m.changes || errors.Is(err, errRestored):
+		return done, err
+	case how == Replace:
+		return done, fmt.Errorf("%w. Only a part of the keys is restored, and %s: remove the cause, and restore again",
+			err, mayBeLost)
+	case how == Skip:
+		return done, fmt.Errorf("%w. Only a part of the keys is restored: remove the cause, and restore again", err)
+	}
+	if fault := s.undoRestore(io.NewSectionReader(file, 0, size)); fault != nil {
+		return done, fmt.Errorf("%w. A part of the keys is restored and could not be deleted (%v): remove the cause, and restore again with ?replace", err, fault)
+	}
+	return done, fmt.Errorf("%w. The restored keys were deleted again: remove the cause, and restore again", err)
+}
+
+// errRestored begins the errors of a restore that has written all keys.
+var errRestored = errors.New("the keys are restored")
+
+var errDefinitions = fmt.Errorf("%w, but not all functions or indexes", errRestored)
+
+// clause is an error without the full stop that ends some replies, so that more text can follow.
+type clause struct{ error }
+
+func (c clause) Error() string { return strings.TrimSuffix(c.error.Error(), ".") }
+func (c clause) Unwrap() error { return c.error }
+
+func (s *Server) newRestore(how Existing) (*importing, error) {
+	m, err := s.newImport(importer.Source{Replace: how == Replace}, &outbound.RedisServer{Address: "a backup"}, importChecks)
+	if err == nil && how == Skip {
+		m.skips = new(skipping)
+	}
+	if err == nil {
+		m.openLanes()
+	}
+	return m, err
+}
+
+// keptAll returns an error if servers have evicted keys since an earlier count.
+func (m *importing) keptAll(before targetStats) error {
+	now, _ := m.askTargetStats() // a server that is missing has failed after it had all keys
+	if n := now.evictions.since(before.evictions); n > 0 {
+		return fmt.Errorf("%w, but %d or more were evicted meanwhile: if you need all of them, raise maxmemory and restore again with ?skip", errRestored, n)
+	}
+	return nil
+}
+
+// undoStall is the longest time that the end of a failed restore waits without progress.
+const undoStall = 10 * time.Second
+
+// undoRestore deletes the keys and indexes of a dump, none of which existed before the restore.
+func (s *Server) undoRestore(dump *io.SectionReader) error {
+	m, err := s.newRestore(Replace)
+	if err != nil {
+		return err
+	}
+	defer m.end(importFinished, nil)
+	stalled := time.AfterFunc(undoStall, m.cancel)
+	defer stalled.Stop()
+	_, _, err = importer.Check(rewound(dump), dump.Size(), m.target, func(db int, key []byte) error {
+		stalled.Reset(undoStall)
+		if m.target.Origins.Owns(db, key) {
+			return nil
+		}
+		return m.put(db, [][]byte{[]byte("UNLINK"), key})
+	})
+	for _, create := range dumpIndexes(dump) {
+		err = cmp.Or(err, m.dropIndex(create[1]))
+	}
+	if err == nil {
+		err = m.idle()
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch {
+	case m.plan.Count() > 0:
+		return errors.New(m.plan.LastError())
+	case errors.Is(err, context.Canceled):
+		return errors.New("a shard does not answer, or the server stops")
+	}
+	return err
+}
+
+// loadAll loads a dump, and again those keys whose commands have failed.
+func (m *importing) loadAll(dump *io.SectionReader) error {
+	var leftBefore, left, last string // the plan counts the libraries and indexes that any pass has left out
+	err := m.repeat(dump, func() error {
+		err := m.load(dump)
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		leftBefore, left, last = left, m.plan.Left(), m.plan.LastError()
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case strings.Contains(left, searchModule):
+		return fmt.Errorf("%w, but not the indexes of Redis: create them with FT.CREATE, or use IMPORT", errRestored)
+	case left != leftBefore:
+		return fmt.Errorf("%w: %s", errDefinitions, cmp.Or(last, left))
+	}
+	return nil
+}

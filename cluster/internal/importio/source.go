@@ -1,0 +1,275 @@
+package importio
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"duva/cluster/importer"
+	"duva/cluster/internal/outbound"
+	"duva/resp"
+)
+
+const (
+	sourceSilence = time.Minute // a source that sends nothing for so long is lost; it sends a PING every 10 s
+	ackPeriod     = time.Second // between two acknowledgements
+	sourceBuffer  = 256 << 10   // bytes that are read at once
+	mostLine      = 64 << 10    // bytes of a reply to PSYNC
+)
+
+// ReconnectPause is the pause between two attempts to connect. The tests shorten it.
+var ReconnectPause = time.Second
+
+// sourceConn is a connection to the source.
+type sourceConn struct{ *outbound.RedisConn }
+
+func (m *importing) dial() (*sourceConn, error) {
+	c, err := m.server.Dial(m.running)
+	if err != nil {
+		return nil, err
+	}
+	return &sourceConn{c}, nil
+}
+
+// await reads further input, for which the source has sourceSilence.
+func (c *sourceConn) await() error {
+	if len(c.In) == 0 {
+		c.In = c.Buf[:0]
+	}
+	if err := c.Until(time.Now().Add(sourceSilence)); err != nil {
+		return err
+	}
+	return c.More()
+}
+
+// line reads a line that is not empty. The source sends empty ones while it prepares its dump.
+func (c *sourceConn) line() (string, error) {
+	for {
+		if end := bytes.IndexByte(c.In, '\n'); end >= 0 {
+			line := strings.TrimSuffix(string(c.In[:end]), "\r")
+			if c.In = c.In[end+1:]; line != "" {
+				return line, nil
+			}
+			continue
+		}
+		if len(c.In) > mostLine {
+			return "", errors.New("the source sent something else than a line")
+		}
+		if err := c.await(); err != nil {
+			return "", err
+		}
+	}
+}
+
+// psync asks for the history of the source from an offset on. Without the capability eof, the source announces the size of its
+// dump, and begins at once instead of waiting for other replicas.
+func (c *sourceConn) psync(id string, offset int64) (a importer.Answer, err error) {
+	c.Buf = make([]byte, 0, sourceBuffer)
+	c.In = c.Buf
+	if _, err := c.Ask("REPLCONF", "capa", "psync2", "capa", "duva"); err != nil {
+		return a, err
+	}
+	if err := c.Send(resp.AppendCommandString(nil, "PSYNC", id, strconv.FormatInt(offset, 10)), time.Now().Add(outbound.ConnectTime)); err != nil {
+		return a, err
+	}
+	line, err := c.line()
+	if err != nil {
+		return a, err
+	}
+	return importer.ParseAnswer(line)
+}
+
+// askDump connects to the source and asks for a dump.
+func (m *importing) askDump() (*sourceConn, error) {
+	c, a, err := m.connect("?", -1)
+	if err != nil {
+		return nil, err
+	}
+	if a.Continues {
+		_ = c.Close()
+		return nil, errors.New("the source did not begin with a dump")
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.id, m.first, m.received, m.handled, m.size, m.got = a.ID, a.Offset, a.Offset, a.Offset, 0, 0
+	return c, nil
+}
+
+// receive stores the dump in a file. If the connection is lost meanwhile, it begins again, for no key has changed yet.
+func (m *importing) receive(c *sourceConn) (TempFile, int64, *sourceConn, error) {
+	for {
+		dump, size, lost, err := m.receiveDump(c)
+		if err == nil {
+			return dump, size, c, nil
+		}
+		_ = c.Close()
+		if lost {
+			err = fmt.Errorf("%w; if this repeats, raise client-output-buffer-limit for replicas at the source", err)
+		}
+		for c = nil; c == nil; {
+			if !lost || !m.interrupted(err) {
+				return dump, 0, nil, err
+			}
+			c, err = m.askDump()
+		}
+	}
+}
+
+// receiveDump stores a dump in a file. lost reports whether the error belongs to the connection.
+func (m *importing) receiveDump(c *sourceConn) (dump TempFile, size int64, lost bool, err error) {
+	line, err := c.line()
+	if err != nil {
+		return dump, 0, true, err
+	}
+	if size, err = importer.ParseSize(line); err != nil {
+		return dump, 0, true, err
+	}
+	if err = importer.Fits(size, m.srv.Node.DiskFree()); err != nil {
+		return dump, 0, false, err
+	}
+	if dump, err = NewTempFile(m.srv.Node.Config().Dir); err != nil {
+		return dump, 0, false, err
+	}
+	for got := int64(0); got < size; {
+		if len(c.In) == 0 {
+			if err := c.await(); err != nil {
+				dump.Remove()
+				return dump, 0, true, err
+			}
+		}
+		part := c.In[:min(int64(len(c.In)), size-got)]
+		if _, err := dump.WriteAt(part, got); err != nil {
+			dump.Remove()
+			return dump, 0, false, err
+		}
+		got += int64(len(part))
+		c.In = c.In[len(part):]
+		m.mu.Lock()
+		m.size, m.got = size, got
+		m.mu.Unlock()
+	}
+	return dump, size, false, nil
+}
+
+// interrupted notes why the connection to the source was lost, and waits before the next attempt. It returns false if the import
+// has ended.
+func (m *importing) interrupted(err error) bool {
+	m.mu.Lock()
+	first := m.fault == nil
+	if !m.over() {
+		m.fault = err
+	}
+	m.mu.Unlock()
+	if first && m.running.Err() == nil {
+		m.srv.Log.Warn("import interrupted: connecting again", "source", m.server.Address, "error", err)
+	}
+	return outbound.Sleep(m.running, ReconnectPause)
+}
+
+// connect connects to the source and asks for its history.
+func (m *importing) connect(id string, offset int64) (*sourceConn, importer.Answer, error) {
+	c, err := m.dial()
+	if err != nil {
+		return nil, importer.Answer{}, err
+	}
+	a, err := c.psync(id, offset)
+	if err != nil {
+		_ = c.Close()
+		return nil, a, err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.over() {
+		m.fault = nil
+	}
+	return c, a, nil
+}
+
+// follow moves the stream into the spool. If the connection is lost, it continues at the same offset.
+func (m *importing) follow(c *sourceConn) {
+	for {
+		m.setLink(c)
+		err, lost := m.pull(c)
+		m.setLink(nil)
+		_ = c.Close()
+		if !lost {
+			m.fail(err)
+			return
+		}
+		for c = nil; c == nil; {
+			if !m.interrupted(err) {
+				return
+			}
+			m.mu.Lock()
+			id, from := m.id, m.received+1
+			m.mu.Unlock()
+			var a importer.Answer
+			if c, a, err = m.connect(id, from); err != nil {
+				continue
+			}
+			if !a.Continues {
+				_ = c.Close()
+				m.fail(fmt.Errorf("the connection was lost, and the source cannot continue at offset %d: it was restarted, or its repl-backlog-size is too small. "+
+					"Delete the copied keys with FLUSHALL, and send IMPORT FROM again", from))
+				return
+			}
+			if a.ID != "" {
+				m.mu.Lock()
+				m.id = a.ID
+				m.mu.Unlock()
+			}
+			m.srv.Log.Info("import continues", "source", m.server.Address, "offset", from)
+		}
+	}
+}
+
+// pull moves the stream into the spool until an error. lost reports whether the error belongs to the connection.
+func (m *importing) pull(c *sourceConn) (err error, lost bool) {
+	for {
+		if len(c.In) > 0 {
+			if _, err := m.stream.Write(c.In); err != nil {
+				return fmt.Errorf("%d MB of the source's writes wait: %w", m.stream.Len()>>20, err), false
+			}
+			m.mu.Lock()
+			m.received += int64(len(c.In))
+			m.mu.Unlock()
+		}
+		c.In = nil
+		if err := c.await(); err != nil {
+			return err, true
+		}
+	}
+}
+
+// setLink sets the connection for acknowledgements; nil: there is none.
+func (m *importing) setLink(c *sourceConn) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.link = c
+}
+
+// ack acknowledges the applied part of the stream once a second, and when the source asks for it.
+func (m *importing) ack() {
+	tick := time.NewTicker(ackPeriod)
+	defer tick.Stop()
+	for {
+		select {
+		case <-m.running.Done():
+			return
+		case <-m.asked:
+		case <-tick.C:
+		}
+		m.mu.Lock()
+		link, applied := m.link, m.appliedLocked()
+		m.mu.Unlock()
+		if link == nil {
+			continue
+		}
+		_ = link.SetWriteDeadline(time.Now().Add(sourceSilence))
+		// After an error the reader notices the end of the connection, too.
+		_, _ = link.Write(resp.AppendCommandString(nil, "REPLCONF", "ACK", strconv.FormatInt(applied, 10)))
+	}
+}

@@ -1,0 +1,146 @@
+package importio
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"duva/cluster/importer"
+)
+
+// counters has a counter of INFO for each server, by its run_id.
+type counters map[string]int64
+
+// targetStats has figures from INFO of the servers that receive the keys. A write that was acknowledged may still be
+// evicted or flushed before an import or a restore ends, which would then report success although keys are missing. So
+// these figures are taken before and afterwards, and compared.
+type targetStats struct {
+	evictions, flushes counters // each replica of a shard counts its evictions
+	keys               importer.Count
+	identity           string // see identityOf
+	otherOrigins       error  // a leader may send keys to an origin that this node does not know
+}
+
+// askTargetStats asks the leaders of all shards. After an error some are missing in the result.
+func (m *importing) askTargetStats() (targetStats, error) {
+	counts := targetStats{evictions: counters{}, flushes: counters{}}
+	for shard := range m.srv.ShardOfEachLeader {
+		c, err := m.dialLeader(shard)
+		if err != nil {
+			return counts, err
+		}
+		info, err := c.Ask("INFO", "server", "stats", "commandstats", "keyspace", "origin", "replication")
+		_ = c.Close()
+		if err != nil {
+			return counts, err
+		}
+		facts := importer.Facts(string(info.Text))
+		counts.keys.Add(facts)
+		counts.identity = identityOf(facts)
+		if other := facts["origins_differ_from"]; other != "" && other != "none" {
+			counts.otherOrigins = fmt.Errorf("no key has changed: %s has other origins than %s, so old values could "+
+				"reach a database: give all nodes the same origin settings", other, c.Name)
+		}
+		counts.flushes[facts["run_id"]] = flushCalls(facts)
+		if counts.evictions[facts["run_id"]], err = strconv.ParseInt(facts["evicted_keys"], 10, 64); err != nil {
+			return counts, err
+		}
+	}
+	return counts, nil
+}
+
+// ShardOfEachLeader yields one shard of each node that leads any.
+func (s *Server) ShardOfEachLeader(yield func(shard int) bool) {
+	seen := map[string]bool{}
+	for _, shard := range s.Node.RoutedLayout().Present() {
+		address, _ := s.Node.Leader(shard)
+		if !seen[address] && !yield(shard) {
+			return
+		}
+		seen[address] = true
+	}
+}
+
+// identityOf returns a text in the facts of INFO that only the nodes of one replicated cluster share.
+func identityOf(facts map[string]string) string {
+	if facts["replicated_role"] != "" {
+		return facts["master_replid"]
+	}
+	return facts["run_id"]
+}
+
+// since returns a lower bound for the events after an earlier count. If a server is not in that, or its counter was reset, all of
+// its events count.
+func (e counters) since(before counters) (most int64) {
+	for id, n := range e {
+		if n >= before[id] {
+			n -= before[id]
+		}
+		most = max(most, n)
+	}
+	return most
+}
+
+// missing returns an error if some of the keys or writes that the source has sent so far are not here. source has its keys if it
+// refuses writes, and is zero before.
+func (m *importing) missing(source importer.Count) error {
+	m.mu.Lock()
+	left, before := m.plan.Left(), m.before
+	m.mu.Unlock()
+	if left != "" {
+		return fmt.Errorf("this server does not support some writes of the source (%s): FINISH FORCE leaves them out", left)
+	}
+	now, err := m.askTargetStats()
+	if err != nil {
+		return fmt.Errorf("it is not known whether keys were evicted: %w", err)
+	}
+	if n := now.evictions.since(before.evictions); n > 0 {
+		return fmt.Errorf("%d or more keys were evicted here during the import: raise maxmemory and import again, or accept the loss with FINISH FORCE", n)
+	}
+	return m.lost(source, now)
+}
+
+// Clients of this server may delete keys that an import has copied. FINISH therefore compares the keys of both sides. Their numbers alone
+// prove a loss only for keys without a deadline, because each side deletes expired keys at times of its own.
+
+// flushCalls returns the calls of FLUSHALL and FLUSHDB in the facts of INFO commandstats.
+func flushCalls(facts map[string]string) (sum int64) {
+	for _, name := range []string{"cmdstat_flushall", "cmdstat_flushdb"} {
+		calls, _, _ := strings.Cut(strings.TrimPrefix(facts[name], "calls="), ",")
+		n, _ := strconv.ParseInt(calls, 10, 64) // a command without calls has no line
+		sum += n
+	}
+	return sum
+}
+
+// lost returns an error if keys of the source are missing here. The source refuses writes, and all earlier ones have taken effect here.
+func (m *importing) lost(source importer.Count, now targetStats) error {
+	const remedy = "delete the copied keys and import again, or accept the loss with FINISH FORCE"
+	m.mu.Lock()
+	flushes, before := m.flushes, m.before
+	source.Lasting -= m.plan.Losses.Skipped()
+	m.mu.Unlock()
+	if now.keys.All < source.All && now.flushes.since(before.flushes) > flushes {
+		return errors.New("a client has flushed this server during the import: " + remedy)
+	}
+	if n := source.Lasting - now.keys.Lasting; n > 0 && len(m.srv.Node.Config().Origins) == 0 { // origins give keys a deadline
+		return fmt.Errorf("%d or more keys of the source are missing here. If leaders have just changed, repeat FINISH. Otherwise a client "+
+			"has deleted them: %s", n, remedy)
+	}
+	return nil
+}
+
+// missingUsers returns the users of the source that this server lacks. If the source does not list them, only the user of the import is known.
+func (m *importing) missingUsers(c *sourceConn) (names []string) {
+	list, _ := c.Ask("ACL", "USERS")
+	for _, v := range list.List {
+		names = append(names, string(v.Text))
+	}
+	if len(names) == 0 && m.source.User != "" {
+		names = append(names, m.source.User)
+	}
+	here := m.srv.Node.Users()
+	return slices.DeleteFunc(names, func(name string) bool { return here.Get(name) != nil })
+}

@@ -1,0 +1,53 @@
+package groups
+
+import (
+	"slices"
+
+	"duva/cluster/internal/clusterjoin"
+	"duva/cluster/placement"
+	"duva/cluster/replica"
+	"duva/raft"
+)
+
+// Reports has the latest report of each of this node's replicas, by group. View.Self is 0 where it has no replica.
+type Reports []replica.Report
+
+// HoldShard reports whether this node has a replica of a shard.
+func (reports Reports) HoldShard() bool {
+	return slices.ContainsFunc(reports[Of(0):], func(r replica.Report) bool { return r.View.Self != 0 })
+}
+
+// VoterIn returns the name of a group in which a replica of this node votes, or "".
+func (reports Reports) VoterIn() string {
+	for g := range reports {
+		if Votes(&reports[g]) {
+			return placement.Name(raft.Group(g))
+		}
+	}
+	return ""
+}
+
+// HoldAncestor reports whether this node still has a replica of a group from which another one has split.
+func (reports Reports) HoldAncestor(l Lineage, g raft.Group) bool {
+	parent, ok := l.Parent(g)
+	return ok && (reports[parent].View.Self != 0 || reports.HoldAncestor(l, parent))
+}
+
+// SealedParents returns the number of this node's replicas that have a seal, and whether it leads one of them.
+func (reports Reports) SealedParents() (n int, led bool) {
+	for i := range reports {
+		if v := &reports[i].View; v.Sealed {
+			n, led = n+1, led || v.Role == raft.Leader
+		}
+	}
+	return n, led
+}
+
+// States returns the answer of this node to a poll. version is that of its topology.
+func (reports Reports) States(version raft.Index) *clusterjoin.ReplicaStates {
+	s := &clusterjoin.ReplicaStates{Version: version, Groups: make([]raft.Standing, len(reports))}
+	for g := range s.Groups {
+		s.Groups[g] = reports[g].Standing
+	}
+	return s
+}

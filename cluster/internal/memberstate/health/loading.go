@@ -1,0 +1,48 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/session"
+)
+
+// Loading reports whether this node has yet to load a snapshot, or to apply the log after it. Once the start is over,
+// two kinds of replicas do not count: the learner of a shard that moves here, and a child, which has its parent's keys.
+func (r *Readiness) Loading(f *Facts) bool {
+	if f.ChecksClone && f.Reports[groups.Meta].View.Self == 0 { // the replicas have not reported yet
+		return true
+	}
+	starts := f.Restarted && !r.loaded
+	for i := range f.Reports {
+		report := &f.Reports[i]
+		shard := groups.Shard(report.Group)
+		if !report.View.Loading || report.Group == groups.Meta || f.Shown.HasSplit(shard) {
+			continue
+		}
+		needed := groups.Votes(report) || r.servesAll(shard)
+		if starts || needed && !report.View.Leans {
+			return true
+		}
+	}
+	r.loaded = true
+	return false
+}
+
+// ownShardsTime limits AwaitsOwnShards. The start then counts as complete, and commands wait for their shards.
+const ownShardsTime = 3 * time.Second
+
+// AwaitsOwnShards reports whether the only member of a cluster puts off the end of its start, because it is about to
+// serve its shards. So a client that connects at once is not told to wait.
+func (r *Readiness) AwaitsOwnShards(f *Facts, routes *session.Routes) bool {
+	restartsAlone := f.Restarted && len(f.Topology.Members) <= 1 && !f.Vacated
+	unserved := func(shard int) bool { return !routes.Shards[shard].Led }
+	serves := !routes.Loading && !slices.ContainsFunc(f.Shown.Present(), unserved)
+	if !restartsAlone || serves {
+		return false
+	}
+	r.startEnds = cmp.Or(r.startEnds, f.Now+ownShardsTime)
+	return f.Now < r.startEnds
+}

@@ -1,0 +1,201 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/neighbours"
+	"duva/cluster/internal/sliceutil"
+	"duva/cluster/placement"
+	"duva/cluster/topology"
+	"duva/raft"
+)
+
+const (
+	leaderlessTime = 10 * time.Second // a node that knows no leader of any shard for this long is no longer ready
+	copyTime       = 10 * time.Second // a new node in memory allows this for the copies that replace a dead member
+)
+
+// Readiness decides whether clients should connect to this node, and which of its replicas they may use.
+type Readiness struct {
+	Replicated bool // the setting
+	InMemory   bool // the setting storage is memory
+
+	once      bool          // the node has been ready in this run
+	led       time.Duration // when this node last knew the leader of a shard
+	loaded    bool          // the replicas with which the node has started have applied their logs
+	startEnds time.Duration // at the latest: see AwaitsOwnShards
+	catchUps  []catchUp     // by shard
+}
+
+// Facts is the knowledge on which readiness depends.
+type Facts struct {
+	groups.Facts
+	Neighbours *neighbours.Table
+	Dead       func(raft.NodeID) bool // the verdict of the failure detector
+
+	Client, Peer string        // the present addresses of this node
+	DiskWait     time.Duration // the age of the flush under way
+	Entered      time.Duration // when the node has entered its cluster
+	ReplaceAfter time.Duration // the setting
+
+	Waiting string // the reason why the cluster has not accepted the node yet; may be empty
+	Rival   string // see RivalSearch.Superior
+
+	Restarted   bool // an earlier process at its address was a member
+	ChecksClone bool // see clusterjoin.CloneCheck
+	Listening   bool // see clusterjoin.ReuseGuard
+	Vacated     bool // see clusterjoin.ReuseGuard
+	Founding    bool // it has created the cluster, and waits for the first copies
+	Forgotten   bool // the cluster has removed it
+	Stopping    bool
+}
+
+// Obstacle returns the reason why clients should not connect to this node now, or "".
+func (r *Readiness) Obstacle(f *Facts) string {
+	if slices.ContainsFunc(f.Shown.Present(), func(shard int) bool { return f.Led(groups.Of(shard)) }) {
+		r.led = f.Now
+	}
+	if why := f.outside(); why != "" {
+		return why
+	}
+	if !r.once {
+		why := r.unprepared(f)
+		r.once = why == ""
+		return why
+	}
+	if f.Now-r.led > leaderlessTime {
+		return "no shard has a leader"
+	}
+	return r.fallenBehind(f)
+}
+
+// outside returns the reason why this node does not count as a member of the right cluster, or "".
+func (f *Facts) outside() string {
+	switch {
+	case f.Stopping:
+		return "the server is stopping"
+	case f.Removal() != "":
+		return f.Removal()
+	case f.ChecksClone:
+		return "this node first checks that no other process has its identity"
+	case !f.IsMember() && f.Waiting != "":
+		return "this node is not a member of the cluster yet: " + f.Waiting
+	case !f.IsMember():
+		return "this node is not a member of the cluster yet"
+	case f.Rival != "" && len(f.Topology.Members) == 1:
+		return "this node is a cluster of its own, and " + f.Rival + " in join belongs to another one: " +
+			"CLUSTER MEET or an empty dir adds this node to that cluster; to keep it alone, correct join"
+	}
+	return ""
+}
+
+// unprepared returns the reason why a member cannot become ready yet, or "".
+func (r *Readiness) unprepared(f *Facts) string {
+	me := f.Topology.Member(f.Self)
+	switch {
+	case me.Client != f.Client || me.Peer != f.Peer: // if the next node stopped now, it might never find this one again
+		return "the cluster does not know the new address of this node yet"
+	case f.Listening:
+		return "the cluster is new, and an earlier one may still look for this address"
+	case f.Founding:
+		return "the cluster is new, and its servers do not have all copies yet"
+	}
+	for _, s := range f.Shown.Present() {
+		report := &f.Reports[groups.Of(s)]
+		switch v := &report.View; {
+		case !f.Shown.Shards[s].Wants(f.Self):
+		case v.Self == 0:
+			return fmt.Sprintf("this node has no copy of shard %d yet", s)
+		case v.Role == raft.Halted:
+			return fmt.Sprintf("the copy of shard %d is damaged, and the cluster replaces it", s)
+		case v.Installing && !report.Progress.Shed:
+			read := report.Installation.Read
+			return fmt.Sprintf("this node still reads its copy of shard %d, and has loaded %d bytes", s, read)
+		case v.Leader == 0:
+			return fmt.Sprintf("shard %d has no leader", s)
+		case !r.of(s).current || v.Loading:
+			return lack(f.Reports, s)
+		}
+	}
+	return r.unplaced(f, me)
+}
+
+// Removal returns the reason why this node serves no keys since it has left its cluster, or "".
+func (f *Facts) Removal() string {
+	switch {
+	case f.Forgotten:
+		return "the cluster has removed this node"
+	case f.Vacated && len(f.Topology.Members) <= 1: // with more, that state is about to end
+		return "this node was removed from its cluster and reset, or has lost its directory: " +
+			"CLUSTER MEET adds it to a cluster, and CLUSTER ADDSLOTSRANGE 0 16383 lets it serve alone"
+	}
+	return ""
+}
+
+// unplaced returns the reason why a new member does not have its votes yet, or "". An operator who replaces one disk
+// after the other waits for that. If another member is dead, the votes may never come, so the new one does not wait for
+// them.
+func (r *Readiness) unplaced(f *Facts, me *topology.Member) string {
+	t, staying := f.Shown, 0
+	if me.Life > 1 {
+		return ""
+	}
+	if slices.ContainsFunc(t.Members, func(m topology.Member) bool { return m.Peer == me.Peer && m.ID != me.ID }) {
+		return "the cluster has yet to remove the earlier id of this server"
+	}
+	if why := r.uncopied(f); why != "" {
+		return why
+	}
+	for _, m := range t.Members {
+		if m.ID != me.ID && f.Dead(m.ID) {
+			return ""
+		}
+		if !m.Draining {
+			staying++
+		}
+	}
+	for _, s := range t.Present() {
+		want := t.Shards[s].Want
+		if len(want) < min(t.Factor, staying) {
+			return fmt.Sprintf("the cluster has yet to choose the nodes for shard %d", s)
+		}
+		if slices.Contains(want, topology.Want{Node: me.ID, Voter: true}) && !groups.Votes(&f.Reports[groups.Of(s)]) {
+			return fmt.Sprintf("the copy of shard %d does not vote yet", s)
+		}
+	}
+	remains := func(m raft.Member) bool { return m.Voter && t.Member(m.Node) != nil }
+	if sliceutil.Count(f.Reports[groups.Meta].Config.Members, remains) < placement.MetaVoters(staying) {
+		return "the meta group does not have all its voters yet"
+	}
+	return ""
+}
+
+// uncopied returns the reason why the loss of one more node could empty a shard, or "". A new node in memory is not
+// ready until then, so that a rolling restart loses nothing. If a member stays dead, the node waits no longer than the
+// cluster needs to replace that member.
+func (r *Readiness) uncopied(f *Facts) string {
+	dead := slices.ContainsFunc(f.Topology.Members, func(m topology.Member) bool { return f.Dead(m.ID) })
+	if !r.InMemory || dead && f.Now > f.Entered+f.ReplaceAfter+copyTime {
+		return ""
+	}
+	for _, g := range f.Shown.Groups() {
+		have, wanted := f.Members(g), 1
+		if g != groups.Meta {
+			wanted = sliceutil.Count(f.Shown.Shards[groups.Shard(g)].Want, func(w topology.Want) bool { return w.Voter })
+		}
+		if sliceutil.Count(have, f.isLiveVoter) < max(wanted, groups.Voters(have)) || !f.Settled(g) {
+			return placement.Name(g) + " does not have all its copies yet"
+		}
+	}
+	return ""
+}
+
+func (f *Facts) isLiveVoter(m raft.Member) bool {
+	if !m.Voter || f.Topology.Member(m.Node) == nil {
+		return false
+	}
+	return m.Node == f.Self || f.Neighbours.Of(m.Node).Silence(f.Now) < neighbours.CallAfter
+}

@@ -1,0 +1,77 @@
+package health
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"duva/cluster/findings"
+	"duva/cluster/internal/clusterjoin"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/sliceutil"
+	"duva/cluster/peer"
+	"duva/cluster/topology"
+	"duva/config"
+)
+
+// The times between two rounds of a RivalSearch.
+const (
+	eagerSearch = 5 * time.Second // in the first minute, and while there is a rival
+	calmSearch  = time.Minute
+)
+
+// RivalSearch asks the addresses in join which cluster they belong to. A node with a log does not join another cluster,
+// so nothing else would notice that the servers of a deployment have formed several: see clusterjoin.Rivalry.
+type RivalSearch struct {
+	next     time.Duration
+	fellows  []string // the addresses in join that have answered for this cluster; they are not asked again
+	superior string   // see Superior
+}
+
+// Superior returns the address of a node that clients should use instead of this one, or "".
+func (s *RivalSearch) Superior() string { return s.superior }
+
+// Begin reports whether a round is due, and returns the nodes to ask. targets are the addresses in join. A vacated node
+// asks none, because it serves no keys anyway.
+func (s *RivalSearch) Begin(f groups.Facts, targets []string, vacated bool) (nodes []peer.Address, due bool) {
+	if f.Now < s.next || !f.IsMember() {
+		return nil, false
+	}
+	s.next = f.Now + calmSearch
+	for _, address := range sliceutil.Map(targets, config.PeerAddress) {
+		isMember := slices.ContainsFunc(f.Topology.Members, func(m topology.Member) bool { return m.Peer == address })
+		if !isMember && !slices.Contains(s.fellows, address) && !vacated {
+			nodes = append(nodes, peer.Address{Peer: address})
+		}
+	}
+	return nodes, true
+}
+
+// Judge takes the answers of a round, and returns its result.
+func (s *RivalSearch) Judge(f clusterjoin.Facts, targets []string, answers []clusterjoin.Contact) *findings.Rivals {
+	found := &findings.Rivals{Alone: f.Members == 1}
+	join := sliceutil.Map(targets, config.PeerAddress)
+	s.superior = ""
+	for _, c := range answers {
+		switch f.Rivalry(join, &c) {
+		case clusterjoin.Stranger:
+			found.Strangers = append(found.Strangers, c.From.Client)
+		case clusterjoin.Superior:
+			s.superior = c.From.Client
+			fallthrough
+		case clusterjoin.Separate:
+			found.Separate = append(found.Separate, c.From.Client)
+		}
+		refusal, refused := errors.AsType[*peer.Refusal](c.Err)
+		if i := slices.Index(join, c.Peer); i >= 0 && refused && refusal.Reason != peer.Busy {
+			found.Refusing = append(found.Refusing, findings.Node{Address: targets[i], Fault: refusal.Text})
+		}
+		if c.Err == nil && c.From.Repl == f.Self.Repl {
+			s.fellows = append(s.fellows, c.Peer)
+		}
+	}
+	if f.Now < calmSearch || len(found.Separate)+len(found.Strangers)+len(found.Refusing) > 0 {
+		s.next = f.Now + eagerSearch
+	}
+	return found
+}

@@ -1,0 +1,84 @@
+package moves
+
+import (
+	"slices"
+	"time"
+
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/placement"
+	"duva/raft"
+)
+
+// Transferable returns the groups that this node leads, and that have other voters. The shards that it has inherited
+// come first: see "Stops" in the package comment.
+func Transferable(f groups.Facts) []raft.Group {
+	var inherited, own []raft.Group
+	otherVoter := func(m raft.Member) bool { return m.Voter && m.Node != f.Self }
+	for i := range f.Reports {
+		r := &f.Reports[i]
+		leads := r.View.Role == raft.Leader && !f.Shown.HasSplit(groups.Shard(r.Group))
+		switch shard := groups.Shard(r.Group); {
+		case !leads || !slices.ContainsFunc(r.Config.Members, otherVoter):
+		case len(f.Shown.Present()) > 1 && f.Shown.Has(shard) && f.Shown.Shards[shard].Preferred() != f.Self:
+			inherited = append(inherited, r.Group)
+		default:
+			own = append(own, r.Group)
+		}
+	}
+	return append(inherited, own...)
+}
+
+// Successor returns the replica to which a stopping node passes the lead of a group. For one of several shards that is
+// its placement.Heir. Otherwise the result is 0, which stands for the voter with the longest log.
+func (m *Mover) Successor(f groups.Facts, g raft.Group) raft.ReplicaID {
+	if g == groups.Meta || len(f.Shown.Present()) <= 1 {
+		return 0
+	}
+	shares := heirRanks(f, groups.Shard(g))
+	seen, r := &m.group(g).seen, &f.Reports[g]
+	seen.Observe(raft.Time(f.Now), r.View.Self, seen.Want, r.Members) // a restarted node may just have caught up
+	return placement.Heir(seen, shares).Replica
+}
+
+// heirRanks returns the number of shards that each node leads, with two exceptions. The preferred leader of the given
+// shard ranks before all others, and a node that leads none of its own shards yet ranks after them.
+func heirRanks(f groups.Facts, passed int) map[raft.NodeID]int {
+	present := f.Shown.Present()
+	ranks, leadsOwn := map[raft.NodeID]int{}, map[raft.NodeID]bool{}
+	for _, shard := range present {
+		leader, _ := f.Leader(groups.Of(shard))
+		preferred := f.Shown.Shards[shard].Preferred()
+		ranks[leader]++
+		leadsOwn[preferred] = leadsOwn[preferred] || leader == preferred
+	}
+	for node, leads := range leadsOwn {
+		if !leads {
+			ranks[node] += len(present)
+		}
+	}
+	if f.Shown.Has(passed) {
+		ranks[f.Shown.Shards[passed].Preferred()] = -1
+	}
+	return ranks
+}
+
+// returnTime is the time after the stop of a node during which shards return to their preferred leaders at once. It
+// allows for thirty transfers.
+const returnTime = 30 * TransferPeriod
+
+// stop is the notice that another node has begun to stop.
+type stop struct {
+	node  raft.NodeID
+	until time.Duration
+}
+
+// NoteStop records that another node has begun to stop.
+func (m *Mover) NoteStop(node raft.NodeID, now time.Duration) { m.stop = stop{node, now + returnTime} }
+
+// hurry lets the members of a group lead without a delay after a stop. It leaves out the stopping node, whose replicas
+// may not refuse the lead yet.
+func (s stop) hurry(g *placement.Group, now time.Duration) {
+	for i := range g.Members {
+		g.Members[i].Awaited = now < s.until && g.Members[i].Node != s.node
+	}
+}

@@ -1,0 +1,133 @@
+package moves
+
+import (
+	"slices"
+	"time"
+
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/sliceutil"
+	"duva/cluster/placement"
+	"duva/cluster/topology"
+	"duva/raft"
+)
+
+// A new replica must not push its node beyond maxmemory. So a replica moves only to a node on which it fits, or on
+// which eviction can make room. Before the leader of the meta group plans a copy, it takes a survey: it asks all
+// members for their maxmemory and the sizes of their replicas. While copies wait for room it repeats the survey, and
+// thereby tells the members which shards wait.
+
+const (
+	surveyTerm = time.Second                 // for which a survey is valid
+	noticeTerm = 2*surveyTerm + 2*answerTime // for which a Notice is valid: it outlasts one missed survey
+)
+
+// Measures is the answer of a member to a survey. Nodes exchange it as JSON.
+type Measures struct {
+	Limit int64   // maxmemory
+	Sizes []int64 // see node.Node.MeasureShards; 0 for an incomplete replica
+
+	Fixed   bool             `json:",omitempty"` // auto-split is off
+	Hazards map[int][]string `json:",omitempty"` // by shard: see node.Node.SplitHazards
+
+	Examples map[int]string `json:",omitempty"` // by shard: see node.Node.SplitExample
+}
+
+// Survey has the answers of the members. The zero value is not valid.
+type Survey struct {
+	Complete bool             // all members that were asked have answered
+	Fixed    bool             // a member has turned auto-split off
+	Hazards  map[int][]string // of all members
+	Examples map[int]string   // of one member for each shard
+
+	sizes   []int64 // as in placement.Input
+	limits  map[raft.NodeID]int64
+	version raft.Index // of the topology when it began
+	until   time.Duration
+}
+
+// NewSurvey returns the result of a survey that has begun at a version of the topology.
+func NewSurvey(f groups.Facts, version raft.Index, answers map[raft.NodeID]Measures, complete bool) Survey {
+	s := Survey{
+		Complete: complete, Hazards: map[int][]string{}, Examples: map[int]string{},
+		limits: map[raft.NodeID]int64{}, version: version, until: f.Now + surveyTerm,
+	}
+	for id, m := range answers {
+		s.limits[id] = m.Limit
+		s.Fixed = s.Fixed || m.Fixed
+		for shard, used := range m.Hazards {
+			s.Hazards[shard] = sliceutil.AppendNew(s.Hazards[shard], used...)
+			slices.Sort(s.Hazards[shard])
+			s.Examples[shard] = max(s.Examples[shard], m.Examples[shard])
+		}
+	}
+	for shard := range f.Topology.Shards {
+		s.sizes = append(s.sizes, sizeOf(shard, f.Members(groups.Of(shard)), answers))
+	}
+	return s
+}
+
+// Valid reports whether a plan may rely on the survey.
+func (s *Survey) Valid(f groups.Facts) bool {
+	return f.Now < s.until && s.version == f.Topology.Version
+}
+
+// Expire makes the survey invalid.
+func (s *Survey) Expire() { s.until = 0 }
+
+// Limit adds the sizes and limits to the input for a plan. A member that has not answered gets no data.
+func (s *Survey) Limit(in *placement.Input) {
+	in.Sizes, in.Limits = s.sizes, map[raft.NodeID]int64{}
+	for _, m := range in.Topology.Members {
+		limit, answered := s.limits[m.ID]
+		if limit != 0 || !answered {
+			in.Limits[m.ID] = limit
+		}
+	}
+}
+
+// Missing returns the address of a member that has not answered, or "".
+func (s *Survey) Missing(members []topology.Member) string {
+	for _, m := range members {
+		if _, answered := s.limits[m.ID]; !answered {
+			return m.Client
+		}
+	}
+	return ""
+}
+
+// sizeOf returns the mean of the sizes that the voters of a shard have reported, or else the largest size on any node.
+// With the mean, the errors cancel out for a node that takes over all replicas of another one.
+func sizeOf(shard int, have []raft.Member, all map[raft.NodeID]Measures) int64 {
+	var largest, sum, count int64
+	for id, m := range all {
+		if shard >= len(m.Sizes) || m.Sizes[shard] == 0 {
+			continue
+		}
+		largest = max(largest, m.Sizes[shard])
+		if slices.ContainsFunc(have, func(h raft.Member) bool { return h.Node == id && h.Voter }) {
+			sum, count = sum+m.Sizes[shard], count+1
+		}
+	}
+	if count == 0 {
+		return largest
+	}
+	return sum / count
+}
+
+// Notice is a text for operators about something that waits, such as the shards for which no node has room. The node
+// that knows the reason repeats the notice, so it expires when the reason has ended.
+type Notice struct {
+	text  string
+	until time.Duration
+}
+
+// NewNotice returns a notice that begins now.
+func NewNotice(text string, now time.Duration) Notice { return Notice{text, now + noticeTerm} }
+
+// At returns the text, or "" if the notice has expired.
+func (n Notice) At(now time.Duration) string {
+	if now >= n.until {
+		return ""
+	}
+	return n.text
+}

@@ -1,0 +1,125 @@
+package neighbours
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/peer"
+	"duva/cluster/topology"
+	"duva/raft"
+)
+
+// lingerTime is the time for which a node that is no longer needed stays connected, so that it learns of its removal.
+const lingerTime = 5 * time.Second
+
+// Refresh returns the nodes to which this one needs connections, by id: the members, and the removed nodes that a group
+// on this node still names. After lingerTime it drops the records of all others, and returns their ids in any order.
+func (t *Table) Refresh(f groups.Facts) (wanted []peer.Address, dropped []raft.NodeID) {
+	t.prolongNeeded(f)
+	wanted = make([]peer.Address, 0, len(t.known))
+	for id, n := range t.known {
+		if n.until <= f.Now {
+			delete(t.known, id)
+			dropped = append(dropped, id)
+		} else if id != f.Self {
+			wanted = append(wanted, peer.Address{Node: id, Peer: n.Address})
+		}
+	}
+	slices.SortFunc(wanted, func(x, y peer.Address) int { return topology.Compare(x.Node, y.Node) })
+	return wanted, dropped
+}
+
+// prolongNeeded keeps the nodes that are needed for another lingerTime, and takes addresses from the topology.
+func (t *Table) prolongNeeded(f groups.Facts) {
+	until := f.Now + lingerTime
+	if f.Topology.Version == 0 { // a node that joins keeps its first connections until the topology arrives
+		for _, p := range t.kept {
+			t.Of(p.Node).until = until
+		}
+	}
+	for i := range f.Topology.Members {
+		m := &f.Topology.Members[i]
+		n := t.Of(m.ID)
+		n.until = until
+		if n.life <= m.Life {
+			n.Address, n.life = m.Peer, 0
+		}
+	}
+	for i := range f.Reports {
+		for _, m := range f.Reports[i].Config.Members {
+			if n := t.known[m.Node]; n != nil && n.Address != "" {
+				n.until = until
+			}
+		}
+	}
+}
+
+// Keep records the nodes to which the links keep connections, and reports whether they have changed.
+func (t *Table) Keep(all []peer.Address) (changed bool) {
+	if slices.Equal(all, t.kept) {
+		return false
+	}
+	t.kept = all
+	return true
+}
+
+// Kept returns the argument of the last Keep.
+func (t *Table) Kept() []peer.Address { return t.kept }
+
+// Introduce records the members that another node has named to a node without a topology.
+func (t *Table) Introduce(members []peer.Address, now time.Duration) {
+	for _, p := range members {
+		n := t.Of(p.Node)
+		n.until = now + lingerTime
+		if n.life == 0 { // if the node has sent its address itself, that one is newer
+			n.Address = p.Peer
+		}
+	}
+}
+
+// Greet records the address of another node of this cluster that has connected to this one or has answered it. It
+// reports whether the links lack that address.
+//
+// The topology may lack the address too, if it is old or empty. But the node may lead a group with a replica here, and
+// this replica cannot answer without a connection. A node that was forgotten while it was down learns of its removal
+// from the answers.
+func (t *Table) Greet(known *topology.Topology, who *peer.Identity, now time.Duration) (news bool) {
+	if m := known.Member(who.Node); m != nil && m.Life >= who.Life {
+		if n := t.known[who.Node]; n != nil && m.Life == who.Life {
+			n.life = 0 // a copy may have answered while this process could not
+		}
+		return false
+	}
+	n := t.Of(who.Node)
+	n.Address, n.life, n.until = who.Peer, who.Life, now+lingerTime
+	return !slices.Contains(t.kept, peer.Address{Node: who.Node, Peer: who.Peer})
+}
+
+// Address returns the latest address of a member for other nodes, which the topology may lack.
+func (t *Table) Address(m *topology.Member) string { return cmp.Or(t.Of(m.ID).Address, m.Peer) }
+
+// Addresses returns the latest addresses of all members.
+func (t *Table) Addresses(known *topology.Topology) []peer.Address {
+	all := make([]peer.Address, len(known.Members))
+	for i := range all {
+		m := &known.Members[i]
+		all[i] = peer.Address{Node: m.ID, Peer: t.Address(m)}
+	}
+	return all
+}
+
+// Others is like Addresses, but leaves out this node, and returns the absent members without an address.
+func (t *Table) Others(f groups.Facts, absent func(raft.NodeID) bool) (others []peer.Address) {
+	for _, member := range t.Addresses(f.Topology) {
+		if member.Node == f.Self {
+			continue
+		}
+		if absent(member.Node) {
+			member.Peer = ""
+		}
+		others = append(others, member)
+	}
+	return others
+}

@@ -1,0 +1,73 @@
+package neighbours
+
+import (
+	"slices"
+	"time"
+
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/peer"
+)
+
+const (
+	searchPeriod  = time.Second      // between two questions of a search
+	isolationTime = 10 * time.Second // without a connection to any member, after which the log says so
+)
+
+// search is the search for members that this node cannot reach. They may have new addresses, and may not know that of
+// this node.
+type search struct {
+	next     time.Duration // when to ask the next address
+	asked    int
+	isolated time.Duration // since when there is no connection to any member; 0: there is one
+	warned   bool
+}
+
+// CheckLinks returns the addresses of the other members without a connection, and of those with one. It records since
+// when all are missing.
+func (t *Table) CheckLinks(f groups.Facts) (missing, linked []string) {
+	for i := range f.Topology.Members {
+		if m := &f.Topology.Members[i]; t.Linked(m.ID) {
+			linked = append(linked, t.known[m.ID].Address)
+		} else if m.ID != f.Self {
+			missing = append(missing, m.Peer)
+		}
+	}
+	if s := &t.search; len(linked) > 0 || len(missing) == 0 {
+		s.isolated, s.warned = 0, false
+	} else if s.isolated == 0 {
+		s.isolated = f.Now
+	}
+	return missing, linked
+}
+
+// Search returns the source to ask for the addresses of the missing members now, or "". The sources take turns. warn is
+// true once when all members have been missing for isolationTime.
+func (t *Table) Search(sources []string, now time.Duration) (source string, warn bool) {
+	s := &t.search
+	if now < s.next {
+		return "", false
+	}
+	s.next = now + searchPeriod
+	warn = s.isolated != 0 && now-s.isolated >= isolationTime && !s.warned
+	s.warned = s.warned || warn
+	if len(sources) > 0 {
+		source = sources[s.asked%len(sources)]
+		s.asked++
+	}
+	return source, warn
+}
+
+// Moved returns the addresses in the answer of a source at which this node has not looked for its missing members.
+func (t *Table) Moved(f groups.Facts, answer []peer.Address) (addresses []string) {
+	for _, m := range f.Topology.Members {
+		n := t.known[m.ID]
+		if m.ID == f.Self || n == nil || n.Linked {
+			continue
+		}
+		i := slices.IndexFunc(answer, func(p peer.Address) bool { return p.Node == m.ID })
+		if i >= 0 && answer[i].Peer != n.Address {
+			addresses = append(addresses, answer[i].Peer)
+		}
+	}
+	return addresses
+}

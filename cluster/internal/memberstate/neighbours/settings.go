@@ -1,0 +1,86 @@
+package neighbours
+
+import (
+	"slices"
+	"time"
+
+	"duva/cluster/findings"
+	"duva/cluster/internal/crossnode/settings"
+	"duva/cluster/internal/level"
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/topology"
+	"duva/raft"
+)
+
+const (
+	settingsPeriod = 3 * time.Second    // between two frames with the settings of a node
+	heardTerm      = 3 * settingsPeriod // after which the values in such a frame no longer count
+)
+
+// heardSettings are the last values that another node has sent.
+type heardSettings struct {
+	values settings.Values
+	until  time.Duration
+}
+
+// HearSettings records the settings of a known node.
+func (t *Table) HearSettings(from raft.NodeID, values settings.Values, now time.Duration) {
+	if n := t.known[from]; n != nil {
+		n.settings = heardSettings{values, now + heardTerm}
+	}
+}
+
+// ComparisonDue reports whether it is time for CompareSettings.
+func (t *Table) ComparisonDue(now time.Duration) bool { return now >= t.nextComparison }
+
+// Comparison is the result of CompareSettings.
+type Comparison struct {
+	Differences []findings.Difference
+	Receivers   []raft.NodeID // the members that should get the values of this node
+}
+
+// CompareSettings finds the settings in which the connected members differ from this node. An older release sends no
+// values, so stored returns the shared ones that a replicated cluster has stored for it.
+func (t *Table) CompareSettings(
+	f groups.Facts, own settings.Values, stored func(topology.Member) settings.Values,
+) (c Comparison) {
+	t.nextComparison = f.Now + settingsPeriod
+	for _, member := range f.Topology.Members {
+		if member.ID == f.Self || !t.Linked(member.ID) {
+			continue
+		}
+		var other settings.Values
+		if member.Highest < level.ComparedSettings {
+			other = stored(member)
+		} else {
+			c.Receivers = append(c.Receivers, member.ID)
+		}
+		if heard := t.known[member.ID].settings; f.Now < heard.until {
+			other = heard.values
+		}
+		c.add(member.Client, own, other)
+	}
+	return c
+}
+
+func (c *Comparison) add(address string, own, other settings.Values) {
+	for _, name := range own.Differing(other) {
+		i := slices.IndexFunc(c.Differences, func(d findings.Difference) bool { return d.Setting == name })
+		if i < 0 {
+			i = len(c.Differences)
+			first := findings.Difference{Setting: name, Own: own[name], Other: other[name]}
+			c.Differences = append(c.Differences, first)
+		}
+		c.Differences[i].Nodes = append(c.Differences[i].Nodes, address)
+	}
+}
+
+// OtherOrigins returns the highest address of a node whose recent pulse has another hash of the origins, or "".
+func (t *Table) OtherOrigins(own uint32, now time.Duration) (address string) {
+	for _, n := range t.known {
+		if n.heardLately(now) && n.origins != own {
+			address = max(address, n.Address)
+		}
+	}
+	return address
+}

@@ -1,0 +1,83 @@
+package peerauth
+
+import (
+	"fmt"
+	"slices"
+
+	"duva/cluster/acl"
+	"duva/cluster/internal/memberstate/shareddefs"
+	"duva/cluster/internal/storage/datadir"
+	"duva/cluster/topology"
+	"duva/config"
+)
+
+// Directory has the content of a server's files that decides who may connect. The zero value is that of a server
+// without the log of a member.
+type Directory struct {
+	Member         bool
+	Users, Demands topology.Texts
+	HadPassword    bool // see Policy.PasswordMark
+}
+
+// withStoredUsers adds the users of the cluster. The start reports those that cannot be read.
+func (d *Directory) withStoredUsers(users *acl.Users) *acl.Users {
+	users, _ = users.Restore(shareddefs.StoredUsers(d.Users.Since(&topology.Texts{})))
+	return users
+}
+
+// CheckPort returns warnings about the cluster port of a server. users are those of its settings.
+func (d *Directory) CheckPort(cfg *config.Config, users *acl.Users) (warnings []string) {
+	if d.Member {
+		users = d.withStoredUsers(users)
+	} else if !cfg.Member() {
+		return nil
+	}
+	passwords, guarded := users.Admins()
+	switch {
+	case !guarded || cfg.ClusterSecretFile != "":
+	case d.Member && !d.Demands.Has(keyText):
+		warnings = append(warnings, fmt.Sprintf("the cluster port is open: anyone who can reach it can join without "+
+			"the password. Upgrade all nodes and send CLUSTER LEVEL %d, or give all nodes a cluster-secret-file",
+			topology.DoorLevel))
+	case len(passwords) == 0:
+		warnings = append(warnings, "no node can join, because no user with a password may run ACL SETUSER: "+
+			"give all nodes a cluster-secret-file")
+	case !d.Member:
+		warnings = append(warnings, "without cluster-secret-file, nodes authenticate each other with the password; "+
+			"the cluster port stays open as long as any node runs an older release")
+	}
+	if cfg.TLSCluster && d.Member && !d.Demands.Has(tlsText) {
+		warnings = append(warnings, "the cluster port accepts connections without TLS until all nodes accept TLS")
+	}
+	return warnings
+}
+
+// CheckPassword returns an error if a member that has had a password would start without one, and a warning if
+// requirepass has no effect. users are those of the settings.
+func (d *Directory) CheckPassword(cfg *config.Config, users *acl.Users) (warnings []string, err error) {
+	if d.Users.Version != 0 { // the users of the cluster replace those of the settings, except for requirepass
+		users, err = acl.RequirePassword(users.Fresh(), cfg.RequirePass)
+		if err != nil {
+			return nil, err
+		}
+		users = d.withStoredUsers(users)
+	}
+	if cfg.RequirePass != "" && users.Default().Open() {
+		warnings = append(warnings, "requirepass has no effect, and clients need no password, because the user "+
+			"default has the rule nopass: remove that rule, or send ACL SETUSER default resetpass >password")
+	}
+	enabled := slices.Contains(users.Default().Flags(), "on")
+	if cfg.RequirePass != "" && enabled && users.Authenticate(acl.Default, []byte(cfg.RequirePass)) == nil {
+		warnings = append(warnings, "requirepass has no effect, because the user default has passwords of its own: "+
+			"to use requirepass, send ACL SETUSER default resetpass >password, and save the users")
+	}
+	_, guarded := users.Admins()
+	if d.HadPassword && !guarded && !d.Users.Has(acl.Default) {
+		return warnings, fmt.Errorf("this member has had a password, and without one it would open the whole "+
+			"cluster to any client: start it with its requirepass, aclfile or users. To remove the password on "+
+			"purpose, "+
+			`send CONFIG SET requirepass "" to the running node first, or delete the file %s in %s`,
+			datadir.HadPassword, cfg.Dir)
+	}
+	return warnings, nil
+}

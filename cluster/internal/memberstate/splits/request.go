@@ -1,0 +1,100 @@
+package splits
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"duva/cache"
+	"duva/cluster/internal/command/splitcheck"
+	"duva/cluster/internal/level"
+	"duva/cluster/internal/memberstate/moves"
+	"duva/cluster/topology"
+)
+
+// Request is a command CLUSTER SPLIT [shard | SLOT slot] [FORCE].
+type Request struct {
+	Shard       int
+	NeedsSurvey bool // the split may begin only if Check finds no objection
+
+	forced bool
+}
+
+// EarlySpread is the objection of a node that has a list of spread-keys which the level of its cluster cannot store.
+var EarlySpread = fmt.Sprintf(
+	"a split with spread-keys needs level %d: upgrade all nodes, and send CLUSTER LEVEL %[1]d", level.Spread)
+
+// ParseRequest reads the arguments after SPLIT. refusal is the text of an error, without its code.
+func ParseRequest(t *topology.Topology, args []string) (r Request, refusal string) {
+	force := len(args) > 0 && strings.EqualFold(args[len(args)-1], "force")
+	if force {
+		args = args[:len(args)-1]
+	}
+	shard, refusal := namedShard(t, args)
+	refusal = cmp.Or(refusal, t.CheckSplit(shard))
+	if refusal != "" {
+		return Request{}, refusal
+	}
+	// Below its level, the topology does not show the lists of the members, so even FORCE has to ask them.
+	mayMissList := t.Level < level.Spread && !t.FixesSpread()
+	return Request{Shard: shard, NeedsSurvey: mayMissList || !force && !t.Shards[shard].Splitting, forced: force}, ""
+}
+
+// namedShard returns the shard that the arguments of CLUSTER SPLIT name.
+func namedShard(t *topology.Topology, args []string) (shard int, refusal string) {
+	switch {
+	case len(args) == 0 && len(t.Shards) == 1:
+		return 0, ""
+	case len(args) == 0:
+		return 0, "the cluster is sharded already: name a shard, or one of its slots with SLOT"
+	case len(args) == 2 && strings.EqualFold(args[0], "slot"):
+		slot, ok := cache.ParseSlot([]byte(args[1]))
+		if !ok {
+			return 0, strings.TrimPrefix(cache.ErrSlot, "ERR ")
+		}
+		return t.Layout().Shard(slot), ""
+	}
+	shard, err := strconv.Atoi(args[0])
+	if err != nil || len(args) > 1 {
+		return 0, "syntax error: use CLUSTER SPLIT [shard | SLOT slot] [FORCE]"
+	}
+	return shard, ""
+}
+
+const adviceSpread = ". Keys that are used together need no change if the setting spread-keys names only other keys, " +
+	"such as those of a cache: see the page Grow of the manual"
+
+// Explain completes an error of Check with advice, and with two keys that clients have used together.
+func (r Request) Explain(objection string, s *moves.Survey, t *topology.Topology) string {
+	if used := s.Hazards[r.Shard]; len(used) == 0 || slices.Contains(used, EarlySpread) {
+		return objection
+	}
+	if len(t.Shards) == 1 { // the first split fixes the setting
+		objection += adviceSpread
+	}
+	if t.Level < level.Spread { // a node of an older release would show the keys to any user
+		return objection
+	}
+	return splitcheck.WithExample(objection, s.Examples[r.Shard])
+}
+
+// Check returns the error, with its code, for a split that may break the clients of some member. Otherwise it returns
+// "".
+func (r Request) Check(s *moves.Survey, members []topology.Member) string {
+	if slices.Contains(s.Hazards[r.Shard], EarlySpread) {
+		return "ERR " + EarlySpread
+	}
+	if r.forced {
+		return ""
+	}
+	if used := s.Hazards[r.Shard]; len(used) > 0 {
+		return "ERR the split would break what clients have used within the last day: " + strings.Join(used, "; ") +
+			". Change these clients, or add FORCE"
+	}
+	if silent := s.Missing(members); silent != "" {
+		return "TRYAGAIN " + silent + " does not answer, and the split might break its clients: start it, or add FORCE"
+	}
+	return ""
+}

@@ -1,0 +1,158 @@
+package splits
+
+import (
+	"slices"
+	"time"
+
+	"duva/cluster/internal/memberstate/groups"
+	"duva/cluster/internal/memberstate/moves"
+	"duva/cluster/internal/sliceutil"
+	"duva/cluster/replica"
+	"duva/cluster/topology"
+	"duva/cluster/view"
+	"duva/raft"
+)
+
+const (
+	// sealPause is the time after an attempt that has delayed writes in vain.
+	sealPause = 3 * time.Second
+
+	// announcePeriod is the time between two messages to all members about a split that waits.
+	announcePeriod = time.Second
+)
+
+// Sealer is the state of the splits of the shards that this node leads. The zero value is ready for use.
+//
+// An Attempt passes through Begin, Answered and Ended. Unblock then allows the next seal.
+type Sealer struct {
+	attempts []*Attempt     // by shard; nil: this node does not have to seal it
+	busy     bool           // origins or Raft prepare a seal
+	waits    []moves.Notice // by shard, whichever node leads it: the reason why its split waits
+}
+
+// Attempt is the work for the seal of one shard, for as long as this node leads it.
+type Attempt struct {
+	Shard int
+
+	open bool          // answers or an outcome have yet to come
+	next time.Duration // the earliest time of the next Begin
+	told time.Duration // when the other members have learned why the split waits, or when it has begun
+	why  string
+}
+
+// Attempts returns an attempt for each shard that this node has to seal, and drops all others.
+func (s *Sealer) Attempts(f groups.Facts) (all []*Attempt) {
+	s.attempts = sliceutil.Padded(s.attempts, len(f.Topology.Shards))
+	for shard := range s.attempts {
+		if !mustSeal(f, shard) {
+			s.attempts[shard] = nil
+			continue
+		}
+		if s.attempts[shard] == nil {
+			s.attempts[shard] = &Attempt{Shard: shard, told: f.Now}
+		}
+		all = append(all, s.attempts[shard])
+	}
+	return all
+}
+
+func mustSeal(f groups.Facts, shard int) bool {
+	marked := shard < len(f.Topology.Shards) && f.Topology.Shards[shard].Splitting
+	return marked && f.Serves(shard) && !f.Reports[groups.Of(shard)].View.Sealed
+}
+
+// Begin reports whether the leader must ask the members of the shard to divide their tables now. stopping reports
+// whether this node is about to stop or to leave its cluster.
+func (s *Sealer) Begin(f groups.Facts, at *Attempt, stopping bool) bool {
+	if at.open || f.Now < at.next {
+		return false
+	}
+	if why := s.obstacle(f, at.Shard, stopping); why != "" {
+		at.why = why
+		return false
+	}
+	at.open = true
+	return true
+}
+
+// Answered reports whether the leader must append the seal now. refusal is the reason why a member is not ready, or "".
+func (s *Sealer) Answered(f groups.Facts, at *Attempt, refusal string, stopping bool) bool {
+	if !slices.Contains(s.attempts, at) {
+		return false
+	}
+	ready := refusal == "" && mustSeal(f, at.Shard) && s.obstacle(f, at.Shard, stopping) == ""
+	at.open, at.why = ready, refusal
+	s.busy = s.busy || ready
+	return ready
+}
+
+// Ended records that the seal is appended, or has failed. why is the reason of a failure, if that is known.
+func (at *Attempt) Ended(why string, now time.Duration) {
+	at.open, at.why, at.next = false, why, now+sealPause
+}
+
+// Unblock records that no seal delays writes any more.
+func (s *Sealer) Unblock() { s.busy = false }
+
+// obstacle returns the reason why the leader cannot seal a shard whose members are ready, or "".
+func (s *Sealer) obstacle(f groups.Facts, shard int, stopping bool) string {
+	have, want := f.Reports[groups.Of(shard)].Config.Members, f.Topology.Shards[shard].Want
+	unwanted := func(m raft.Member) bool { return !slices.Contains(want, topology.Want{Node: m.Node, Voter: m.Voter}) }
+	switch _, leadsSealed := f.Reports.SealedParents(); {
+	case len(have) != len(want) || slices.ContainsFunc(have, unwanted):
+		return "its replicas are moving"
+	case !f.Led(groups.Meta):
+		return "the meta group has no leader"
+	case stopping:
+		return "its leader is stopping"
+	case leadsSealed || s.busy:
+		return "other shards split first"
+	}
+	return ""
+}
+
+// Backlogged reports whether this node must write the snapshots of earlier splits before it divides a group.
+func Backlogged(f groups.Facts, g raft.Group) bool {
+	parent, isChild := groups.Lineage{Layout: f.Shown.Layout()}.Parent(g)
+	sealed, _ := f.Reports.SealedParents()
+	return sealed >= replica.SplitsAtOnce || isChild && f.Reports[parent].View.Self != 0
+}
+
+// Announce shows on this node why an attempt waits. If the wait lasts, it returns the reason for the other members once
+// in each announcePeriod. Otherwise it returns "".
+func (s *Sealer) Announce(f groups.Facts, at *Attempt) string {
+	s.NoteWait(f, at.Shard, at.why)
+	if at.why == "" || f.Now < at.told+announcePeriod {
+		return ""
+	}
+	at.told = f.Now
+	return at.why
+}
+
+// NoteWait records why the split of a shard waits, unless the topology lacks that shard.
+func (s *Sealer) NoteWait(f groups.Facts, shard int, why string) {
+	if f.Topology.Has(shard) {
+		s.waits = sliceutil.Padded(s.waits, shard+1)
+		s.waits[shard] = moves.NewNotice(why, f.Now)
+	}
+}
+
+// Describe returns the splits that have begun and not ended.
+func (s *Sealer) Describe(f groups.Facts) (all []view.Split) {
+	for shard := range f.Topology.Shards {
+		if f.Topology.Shards[shard].Splitting {
+			all = append(all, view.Split{Shard: shard, State: s.state(f, shard)})
+		}
+	}
+	return all
+}
+
+func (s *Sealer) state(f groups.Facts, shard int) string {
+	switch {
+	case f.Shown.HasSplit(shard):
+		return "finishing"
+	case shard < len(s.waits) && s.waits[shard].At(f.Now) != "":
+		return "waiting: " + s.waits[shard].At(f.Now)
+	}
+	return "preparing"
+}

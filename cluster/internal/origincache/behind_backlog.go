@@ -1,0 +1,293 @@
+package origincache
+
+import (
+	"bytes"
+	"slices"
+	"strconv"
+
+	"duva/cache"
+	"duva/cluster/internal/commit/entry"
+	"duva/cluster/origin"
+	"duva/config"
+	"duva/resp"
+)
+
+// backlogs has the writes of one log that their origins do not have yet. With `write behind`, a client has its reply as
+// soon as its write is in the log, so a failover or a restart must not lose the duty to send it. The backlogs are
+// therefore a part of the replicated state. Only entries change them:
+//
+//	client   SET k v ---> leader --entry--> log
+//	client   +OK <------- the entry is applied, and each replica adds the write to its backlogs
+//	                      leader   --storeRequest--> originActor
+//	                                                   | origin.Origin.Store
+//	                      leader   <--storeRequest-- originActor
+//	                      leader   `backlog stored ..` --entry--> log: each replica removes the write
+//
+// So they are the same on all replicas, and a new leader continues where the last one has stopped. backlogs implements
+// commit.State and cache.Recorder.
+type backlogs struct {
+	all   []*backlog
+	whole bool // the log has the whole keyspace
+
+	memory  []originMemory
+	counted int64 // bytes in Options.UnsentBytes
+	txn     int   // number of the present command or transaction
+
+	// The origins up to the last one with `write behind`, as the leader had them when it wrote the present entry. The
+	// first one whose pattern fits a key counts.
+	origins []preambleOrigin
+	words   string // the words from which origins was made
+	leader  uint64 // a random number of the node that has written the entry, for this log
+
+	leaders      []leaderOutboxes // of the last leader, for each origin with `write through`
+	cleanupState cleanupState
+}
+
+// backlog has the unsent writes of one origin.
+type backlog struct {
+	*origin.Backlog
+	pattern   string
+	partition int // see journalPartitions
+	txn       int // that of the newest write
+	delivery
+	dropping bool // an ORIGIN DROP is in progress, so no store begins: see headDrop
+}
+
+// preambleOrigin is an origin as the preamble of an entry describes it.
+type preambleOrigin struct {
+	origin.Pattern
+	text   string
+	behind bool
+	form   cache.OriginForm
+}
+
+// journalPartitions is the number of backlogs that an origin has if the log has the whole keyspace. Their writes are
+// stored at the same time. The slot of a key determines its partition, so another number would mix up the writes of a
+// key.
+const journalPartitions = 4
+
+// preambleWords describes the origins for entries: a word for each origin, with + before the pattern for `write
+// behind`. Before them stands a random number of this node for the log. The result is nil if no origin has this option.
+func preambleWords(cfgs []config.Origin, leader uint64) (words [][]byte) {
+	for i, last := range cfgs {
+		if !last.Behind {
+			continue
+		}
+		if words == nil {
+			words = append(words, strconv.AppendUint(nil, leader, 10))
+		}
+		for _, cfg := range cfgs[len(words)-1 : i+1] {
+			sign := "-"
+			if cfg.Behind {
+				sign = "+"
+			}
+			words = append(words, []byte(sign+cfg.Pattern))
+		}
+	}
+	return words
+}
+
+// Follow sets the origins for the following commands: see preambleWords.
+func (bs *backlogs) Follow(words [][]byte) cache.Recorder {
+	if text := string(bytes.Join(words, []byte{0})); text != bs.words {
+		bs.words, bs.origins = text, nil
+		for i, w := range words {
+			if i == 0 {
+				bs.leader, _ = strconv.ParseUint(string(w), 10, 64)
+				continue
+			}
+			if w[0] == formsSign {
+				for at := range min(len(bs.origins), len(w)-1) {
+					bs.origins[at].form = cache.OriginForm(w[1+at] - formZero)
+				}
+				continue
+			}
+			pattern := string(w[1:])
+			bs.origins = append(bs.origins, preambleOrigin{origin.NewPattern(pattern), pattern, w[0] == '+', 0})
+		}
+	}
+	return bs.recorder()
+}
+
+// Recorder returns the recorder for the writes of the entry that is being applied, or nil if no origin receives them
+// later. The node needs it if it runs a part of the entry on another cache.Space.
+func (l *Log) Recorder() cache.Recorder { return l.backlogs.recorder() }
+
+// recorder returns the Recorder for the present entry, or nil.
+func (bs *backlogs) recorder() cache.Recorder {
+	if len(bs.origins) == 0 {
+		return nil
+	}
+	return bs
+}
+
+// originOf returns the origin of a key, or nil if it has none with `write behind`.
+func (bs *backlogs) originOf(key []byte) *preambleOrigin {
+	var stars [9][]byte
+	for i := range bs.origins {
+		if _, ok := bs.origins[i].Match(stars[:0], key); ok {
+			if !bs.origins[i].behind {
+				return nil
+			}
+			return &bs.origins[i]
+		}
+	}
+	return nil
+}
+
+// Records implements cache.Recorder.
+func (bs *backlogs) Records(key []byte) bool { return bs.originOf(key) != nil }
+
+// Begins implements cache.Recorder.
+func (bs *backlogs) Begins() { bs.txn++ }
+
+// Wrote implements cache.Recorder.
+func (bs *backlogs) Wrote(c *cache.Call, k *cache.Key, v cache.DraftValue, same bool) {
+	o, name := bs.originOf(k.Bytes), bytes.Clone(k.Bytes)
+	stars, _ := o.Match(nil, name)
+	w := origin.Owed{At: c.Now}
+	w.Write = origin.Write{
+		Key: origin.Key{Name: name, Stars: stars}, Delete: !v.Exists, Value: v.Text, Fields: v.Fields, Dump: v.Payload,
+	}
+	w.Deadline, w.Keep = v.Deadline, same && v.Deadline != 0 // this may be the lifetime of the copy in the cache
+	if (v.Fields != nil || origin.DeletesFields(c.Cmd.Name)) && !c.Below(4) {
+		w.Changed, w.Partial = origin.FieldsOf(c.Cmd.Name, c.Args)
+	}
+	if o.form&cache.HoldsDeadlines != 0 && (c.Retimes() || w.Partial && w.Keep && v.Firm) {
+		w.Changed, w.Partial = append(w.Changed, []byte(origin.DeadlineField)), true
+	}
+	b := bs.find(o.text, bs.partition(k.Bytes))
+	if b == nil {
+		b = bs.add(o.text, bs.partition(k.Bytes))
+	}
+	w.Joined, b.txn = b.txn == bs.txn, bs.txn
+	b.Lead(bs.leader, slices.Index(bs.all, b))
+	b.Add(w)
+}
+
+// partition returns which of the backlogs of its origin has a key.
+func (bs *backlogs) partition(key []byte) int {
+	if !bs.whole {
+		return 0
+	}
+	return int(cache.Slot(key)) % journalPartitions
+}
+
+// find returns a backlog, or nil.
+func (bs *backlogs) find(pattern string, partition int) *backlog {
+	for _, b := range bs.all {
+		if b.partition == partition && b.pattern == pattern {
+			return b
+		}
+	}
+	return nil
+}
+
+func (bs *backlogs) add(pattern string, partition int) *backlog {
+	b := &backlog{Backlog: origin.NewBacklog(), pattern: pattern, partition: partition}
+	bs.all = append(bs.all, b)
+	return b
+}
+
+// recordCommand is a command that reports the end of writes to all replicas:
+//
+//	backlog arrived  pattern partition number ttl ..  the origin has all writes up to a number: see rowsOf
+//	backlog stored   pattern partition number ttl ..  the same from level 6 on, and all these values count as loaded
+//	backlog refused  pattern partition from to reason
+//	backlog retried  pattern partition number checks  ORIGIN RETRY; from level 4 on, checks is 1: see Backlog.Retry
+//	backlog dropped  pattern partition number 0       ORIGIN DROP
+//	backlog led      pattern 0 id number              see leaderOutboxes
+//	backlog cleaned  "" 0 term 0                      see cleanupState
+//
+// The copies of the writes that have arrived expire after ttl.
+var recordCommand = entry.Record
+
+// Change runs a recordCommand. It returns false if the command is damaged.
+func (bs *backlogs) Change(space *cache.Space, args [][]byte, now cache.Millis, seed uint64) (ok bool) {
+	partition, ok := cache.ParseInt(args[3])
+	number, valid := cache.ParseInt(args[4])
+	if !ok || !valid || len(args) < 6 {
+		return false
+	}
+	if string(args[1]) == "cleaned" {
+		bs.cleanupState.cleaned = uint64(number)
+		return true
+	}
+	if string(args[1]) == "led" {
+		n, _ := cache.ParseInt(args[5])
+		bs.leaders = slices.DeleteFunc(bs.leaders, func(o leaderOutboxes) bool { return o.pattern == string(args[2]) })
+		bs.leaders = append(bs.leaders, leaderOutboxes{string(args[2]), number, int(n)})
+		return true
+	}
+	b := bs.find(string(args[2]), int(partition))
+	if b == nil {
+		return true // the shard was emptied meanwhile
+	}
+	switch string(args[1]) {
+	case "arrived", "stored":
+		ttl, _ := cache.ParseInt(args[5])
+		last := b.Arrived(uint64(number))
+		if !storeRows(space, last, args[6:], now) {
+			return false
+		}
+		for i, u := range last {
+			switch k := space.Layout().Key(u.Name); {
+			case u.Partial && u.Keep, space.IsFirm(&k): // the value is a copy again
+				space.Loaded(&k, now)
+			case !u.Delete && u.Deadline == 0 && !u.Keep && ttl > 0:
+				// The jitter lets copies of the same age expire apart.
+				short := (seed + uint64(i)*0x9e3779b97f4a7c15) >> 32 % uint64(ttl/10+1)
+				space.Expire(&k, now, now+ttl-int64(short))
+			case !u.Delete && string(args[1]) == "stored":
+				space.Loaded(&k, now)
+			}
+		}
+	case "refused":
+		to, _ := cache.ParseInt(args[5])
+		for _, u := range b.Refuse(uint64(number), uint64(to), string(args[6])) {
+			unload(space, u.Name, now)
+		}
+	case "retried":
+		if string(args[5]) == "1" {
+			b.Lead(bs.leader, slices.Index(bs.all, b))
+			if u := b.Retry(uint64(number), now); u != nil {
+				unload(space, u.Name, now)
+			}
+		} else if u := b.Forget(uint64(number)); u != nil {
+			again := *u
+			again.At, again.Joined, again.Reason = now, false, ""
+			b.Lead(bs.leader, slices.Index(bs.all, b))
+			b.Add(again)
+			unload(space, u.Name, now)
+		}
+	case "dropped":
+		b.Forget(uint64(number))
+	default:
+		return false
+	}
+	return true
+}
+
+// leaderOf returns the outboxes of the last leader for an origin with `write through`.
+func (bs *backlogs) leaderOf(pattern string) (last leaderOutboxes) {
+	for _, o := range bs.leaders {
+		if o.pattern == pattern {
+			last = o
+		}
+	}
+	return last
+}
+
+// unload deletes the copy of a key whose origin has another value.
+func unload(space *cache.Space, key []byte, now cache.Millis) {
+	changeCopy(space, &cache.Unload, unloadCommand(key), now)
+}
+
+// changeCopy runs a command for one key that is no write of a client.
+func changeCopy(space *cache.Space, cmd *cache.Command, args [][]byte, now cache.Millis) {
+	keys := []cache.Key{space.Layout().Key(args[1])}
+	space.Do(&cache.Call{
+		Cmd: cmd, Args: args, Keys: keys, Now: now, Reply: new(resp.Reply),
+		Verdict: cache.Accepted, Marks: cache.Loaded | cache.Unheard,
+	})
+}

@@ -1,0 +1,261 @@
+package origincache
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"duva/cache"
+	"duva/cluster/internal/level"
+	"duva/cluster/internal/origincache/idempotency"
+	"duva/cluster/origin"
+	"duva/config"
+	"duva/persist/rdb"
+)
+
+// delivery is the leader's part of a backlog. If each replica sent the writes, the origin would receive them several
+// times and out of order. So only the leader does, one store at a time, and it tells the others through the log which
+// writes have arrived. A delivery is zero on all other nodes.
+type delivery struct {
+	sender  *origin.Sender
+	to      *originActor
+	arrived uint64         // number of the last write that the origin has; the next record tells the log
+	refusal *origin.Report // of the first writes after it; nil: there is none
+	reports bool           // a record is on its way through the log
+	failure error          // of the last store; nil: it has not failed
+	later   bool           // the delivery pauses, for example because a store has failed
+	rows    returnedRows   // that differ from their writes
+	missed  bool           // the settings have no such origin, and the server has logged that
+
+	attempts idempotency.History
+	refused  bool // the origin has refused a write, so an earlier leader cannot have sent the later ones
+}
+
+// BacklogMessages is the number of messages that a backlog may have in the mailbox of its actor: a store, the end of a
+// pause, a record and its end, as many from the last time that this node has led the shard, and a step of a headDrop.
+const BacklogMessages = 9
+
+// JournalMessages is BacklogMessages for all backlogs that one origin has in the journal.
+const JournalMessages = BacklogMessages * journalPartitions
+
+// Deliver counts the memory of the backlogs, and sends their next writes to the origins if this node leads the log. The
+// node calls it after entries have been applied, after the lead has changed, and after Clear.
+func (l *Log) Deliver() {
+	l.countUnsent()
+	for _, b := range l.backlogs.all {
+		if !l.Leads() {
+			b.delivery = delivery{}
+			continue
+		}
+		if b.sender == nil && !l.beginDelivery(b) {
+			continue
+		}
+		l.logResults(b)
+		if b.later || b.refusal != nil || b.dropping {
+			continue
+		}
+		if name, from, to, writes, ok := b.sender.Next(l.engine.now()); ok {
+			b.rows.ask(writes)
+			sender := b.sender
+			request := &storeRequest{
+				outbox: strconv.FormatUint(name, 16), from: from, to: to, writes: writes,
+				replyTo: l.port,
+				ended:   func(m *storeRequest) { l.continueDelivery(b, sender, func() { l.delivered(b, m) }) },
+			}
+			if request.refused, request.err = adapt(writes, b.to.cfg); request.err != nil {
+				b.to.returnStore(request)
+				continue
+			}
+			b.to.certain(b.to.ref.TellNext(request))
+		}
+	}
+}
+
+// adapt changes writes for an origin. Only a Redis server can have all types, and the same lifetimes as the cache.
+// adapt returns the first write that another origin cannot have, with an error, or -1.
+func adapt(writes []origin.Write, cfg *config.Origin) (refused int, err error) {
+	types := cfg.Types()
+	for i := range writes {
+		w := &writes[i]
+		switch {
+		case types == config.AllTypes:
+			w.Fields, w.Keep = nil, false
+		case !w.Delete && w.Value == nil && (w.Fields == nil || types == "strings"):
+			return i, origin.Refused{Reason: cfg.Pattern + " can have " + types + " only"}
+		case rdb.HasFieldDeadlines(w.Dump):
+			return i, origin.Refused{Reason: cache.RefusedFieldDeadlines}
+		default:
+			w.Dump = nil
+		}
+	}
+	return -1, nil
+}
+
+// behindOrigin returns the origin with `write behind` that has a pattern, or nil.
+func (e *Engine) behindOrigin(pattern string) *originActor {
+	for _, o := range e.origins {
+		if o.cfg.Behind && o.cfg.Pattern == pattern {
+			return o
+		}
+	}
+	return nil
+}
+
+// beginDelivery returns false if the settings have no such origin.
+func (l *Log) beginDelivery(b *backlog) bool {
+	if o := l.engine.behindOrigin(b.pattern); o != nil {
+		b.to, b.sender = o, origin.NewSender(b.Backlog, o.cfg.Together())
+		if !o.cfg.Counts() { // a store of the last leader may still be on its way
+			l.deliverLater(b, o.cfg.Timeout)
+			b.sender.Uncounted()
+		}
+		return true
+	}
+	if b.Len() > 0 && !b.missed {
+		b.missed = true
+		l.engine.logger.Warn("the log has writes for an origin that the settings lack; "+
+			"they wait until its line is there again", "pattern", b.pattern, "writes", b.Len())
+	}
+	return false
+}
+
+// continueDelivery takes a step of the delivery that has a sender, unless this node has ceased to lead the log since
+// that delivery began.
+func (l *Log) continueDelivery(b *backlog, sender *origin.Sender, step func()) {
+	if b.sender == sender {
+		step()
+	}
+	l.Deliver()
+}
+
+// deliverLater lets a delivery pause.
+func (l *Log) deliverLater(b *backlog, pause time.Duration) {
+	sender := b.sender
+	b.later = true
+	l.port.After(pause, func() { l.continueDelivery(b, sender, func() { b.later = false }) })
+}
+
+// delivered handles the end of a store.
+func (l *Log) delivered(b *backlog, m *storeRequest) {
+	b.failure = nil
+	if rest := b.Unsent(b.arrived+1, b.Last); !b.refused && len(rest) > 0 && rest[0].At < l.ledSince {
+		b.attempts.Unanswered = true // the previous leader may have sent this write
+	}
+	if !m.unsent {
+		m.err = b.attempts.Judge(m.err, l.engine.sys.Elapsed())
+	}
+	switch r := b.sender.End(m.refused, m.err); r.Kind {
+	case origin.Arrives:
+		if len(m.writes) > 0 {
+			b.to.noteCached(m.writes[0].Name, b.to.usualDeadline())
+		}
+		b.to.written.Add(int64(b.Until(r.To) - b.Until(b.arrived)))
+		b.takeRows(m, r.To)
+		b.arrived = r.To
+	case origin.Refuses:
+		b.to.refused.Add(int64(len(b.Unsent(r.From, r.To))))
+		b.to.refusedLater(r.Reason)
+		b.refusal = &r
+		b.refused = true
+	case origin.Fails:
+		b.failure = m.err
+		b.sender.Again()
+		l.deliverLater(b, pauseAfter(m.err))
+	}
+}
+
+// logResults writes the result of stores to the log, unless an earlier record is on its way.
+func (l *Log) logResults(b *backlog) {
+	sender, refuses := b.sender, b.arrived <= b.Stored
+	if b.reports || b.later || refuses && b.refusal == nil {
+		return
+	}
+	b.reports = true
+	ended := func(ran bool) {
+		l.continueDelivery(b, sender, func() {
+			if b.reports = false; !ran {
+				l.deliverLater(b, storePause)
+			} else if refuses {
+				b.refusal = nil
+				sender.Again()
+			}
+		})
+	}
+	number := func(n uint64) string { return strconv.FormatUint(n, 10) }
+	if !refuses {
+		l.engine.ageStored(b)
+		keys, rows := l.engine.rowsOf(b)
+		change, ttl := "stored", strconv.FormatInt(b.to.cfg.TTL.Milliseconds(), 10)
+		if l.engine.server.Level() < level.StoredCopies {
+			change = "arrived"
+		}
+		l.logRecord(b, keys, ended, change, append([]string{number(b.arrived), ttl}, rows...)...)
+		return
+	}
+	var keys []cache.Key
+	for _, u := range b.Unsent(b.refusal.From, b.refusal.To) {
+		keys = append(keys, l.engine.layout.Key(u.Name))
+	}
+	l.logRecord(b, keys, ended, "refused", number(b.refusal.From), number(b.refusal.To), b.refusal.Reason)
+}
+
+// startBacklogs prepares the logs for the origins with `write behind`.
+func (e *Engine) startBacklogs(cfgs []config.Origin) {
+	e.behind = slices.ContainsFunc(cfgs, func(cfg config.Origin) bool { return cfg.Behind })
+	if !e.behind {
+		return
+	}
+	e.leastBacklog = math.MaxInt64
+	for i := range cfgs {
+		if cfgs[i].Behind {
+			e.leastBacklog = min(e.leastBacklog, cfgs[i].Backlog)
+		}
+	}
+	for _, l := range e.server.Logs() {
+		l.setPreamble()
+	}
+}
+
+// setPreamble describes the origins with `write behind` in the entries of a log. Each log has a number of its own,
+// because the names of its backlogs follow from the number.
+func (l *Log) setPreamble() {
+	if !l.engine.behind {
+		return
+	}
+	var cfgs []config.Origin
+	for _, o := range l.engine.origins {
+		cfgs = append(cfgs, *o.cfg)
+	}
+	l.SetPreamble(append(preambleWords(cfgs, l.engine.sys.Uint64()), l.engine.formsWord()))
+}
+
+// backlogOf is unsentBacklog for the name of a key.
+func (e *Engine) backlogOf(key []byte) *origin.Backlog {
+	k := e.layout.Key(key)
+	if b := e.unsentBacklog(&k); b != nil {
+		return b.Backlog
+	}
+	return nil
+}
+
+// unsentBacklog returns the backlog with an unsent write of a key, or nil. It may be that of an origin which the
+// settings no longer have; that of the present origin comes first. The caller holds the owner of the key.
+func (e *Engine) unsentBacklog(k *cache.Key) (found *backlog) {
+	if !e.hasLog() {
+		return nil
+	}
+	for _, b := range e.server.Log(int(k.Shard)).backlogs.all {
+		if b.Newest(k.Bytes) != nil && (found == nil || b.to != nil) {
+			found = b
+		}
+	}
+	return found
+}
+
+// loadUnsent completes a load if the newest value of the key is not in the origin yet.
+func (e *Engine) loadUnsent(m *loadedKey) (ok bool) {
+	key, allTypes := m.load.Key.Name, e.origins[m.load.Line].cfg.Types() == config.AllTypes
+	m.found, ok = e.backlogOf(key).Find(key, e.now(), allTypes)
+	return ok
+}

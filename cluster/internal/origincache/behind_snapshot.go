@@ -1,0 +1,156 @@
+package origincache
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"duva/cluster/origin"
+	"duva/persist/rdb"
+)
+
+// The names of the fields in a snapshot that have the replicated state of origins.
+const (
+	AuxLeader  = "duva-origin-leader" // the arguments of a `backlog led` record
+	AuxBacklog = "duva-backlog"       // the partition and the pattern of a backlog
+	AuxRecord  = "duva-record"        // the next record of that backlog
+	AuxCleaned = "duva-cleaned"       // cleanupState.cleaned, if the cleanup is done
+)
+
+// Image is the replicated state of origins on its way to a snapshot. A snapshot replaces the entries before it, so
+// without this state it would lose the writes that the origins do not have yet. An Image is a copy, so another actor
+// may write it while the log continues. It is empty when its length is 0.
+type Image []backlogImage
+
+// Image returns a copy of the replicated state. The node calls it in the turn in which it begins a snapshot of the
+// keys.
+func (l *Log) Image() (all Image) {
+	bs := &l.backlogs
+	for _, b := range bs.all {
+		all = append(all, backlogImage{Backlog: b.Clone(), pattern: b.pattern, partition: b.partition})
+	}
+	for _, o := range bs.leaders {
+		all = append(all, backlogImage{pattern: o.pattern, leader: o})
+	}
+	if bs.cleanupState.done() {
+		all = append(all, backlogImage{cleaned: bs.cleanupState.cleaned})
+	}
+	return all
+}
+
+// backlogImage is a backlog on its way to a snapshot.
+type backlogImage struct {
+	*origin.Backlog
+	pattern   string
+	partition int
+	next      int            // record
+	leader    leaderOutboxes // if there is no Backlog
+	cleaned   uint64         // see AuxCleaned; unless it is 0, the image has nothing else
+}
+
+// Append moves the next fields from the Image to buf, until buf has limit bytes or the Image is empty.
+func (im *Image) Append(buf []byte, limit int) []byte {
+	for len(*im) > 0 && len(buf) < limit {
+		b := &(*im)[0]
+		if b.cleaned != 0 {
+			buf = rdb.AppendAux(buf, AuxCleaned, strconv.FormatUint(b.cleaned, 10))
+			*im = (*im)[1:]
+			continue
+		}
+		if b.Backlog == nil {
+			buf = rdb.AppendAux(buf, AuxLeader, fmt.Sprintf("%d %d %s", b.leader.id, b.leader.n, b.pattern))
+			*im = (*im)[1:]
+			continue
+		}
+		if b.next == 0 {
+			buf = rdb.AppendAux(buf, AuxBacklog, strconv.Itoa(b.partition)+" "+b.pattern)
+		}
+		buf = rdb.AppendAux(buf, AuxRecord, string(b.AppendRecord(nil, b.next)))
+		if b.next++; b.next == b.Records() {
+			*im = (*im)[1:]
+		}
+	}
+	return buf
+}
+
+// Restored collects the replicated state of origins while a snapshot is read. The Log takes it only when the snapshot
+// is complete. The zero value is empty. It belongs to the actor that reads the snapshot, until Log.Adopt.
+type Restored struct{ backlogs backlogs }
+
+// Restore takes the field AuxLeader, AuxBacklog, AuxRecord or AuxCleaned. It returns an error if the value is damaged.
+func (r *Restored) Restore(name string, value []byte) error {
+	bs := &r.backlogs
+	if name == AuxCleaned {
+		term, err := strconv.ParseUint(string(value), 10, 64)
+		if err != nil {
+			return fmt.Errorf("the term of a cleanup is damaged: %.80q", value)
+		}
+		bs.cleanupState = cleanupState{term: term, cleaned: term}
+		return nil
+	}
+	if name == AuxLeader {
+		fields := strings.SplitN(string(value), " ", 3)
+		if len(fields) != 3 {
+			return fmt.Errorf("a leader of an origin is damaged: %.80q", value)
+		}
+		id, _ := strconv.ParseInt(fields[0], 10, 64)
+		n, _ := strconv.Atoi(fields[1])
+		bs.leaders = append(bs.leaders, leaderOutboxes{fields[2], id, n})
+		return nil
+	}
+	if name == AuxBacklog {
+		partition, pattern, _ := bytes.Cut(value, []byte(" "))
+		n, _ := strconv.Atoi(string(partition))
+		bs.add(string(pattern), n)
+		return nil
+	}
+	last := len(bs.all) - 1
+	if last < 0 || !bs.all[last].Restore(bytes.Clone(value), origin.NewPattern(bs.all[last].pattern)) {
+		return fmt.Errorf("a write to an origin is damaged: %.80q", value)
+	}
+	return nil
+}
+
+// Adopt replaces the replicated state by that of a snapshot, whose keys the node has installed.
+func (l *Log) Adopt(r *Restored) {
+	bs, from := &l.backlogs, &r.backlogs
+	bs.all, bs.leaders, bs.cleanupState = slices.Clip(from.all), from.leaders, from.cleanupState
+}
+
+// Clear drops the replicated state, because the node empties the shard for a snapshot or a reset.
+func (l *Log) Clear() {
+	l.backlogs.all, l.backlogs.leaders, l.backlogs.cleanupState = nil, nil, cleanupState{}
+}
+
+// Missing returns the number of writes that the origins lack, including refused ones.
+func (l *Log) Missing() (writes int) {
+	for _, b := range l.backlogs.all {
+		writes += b.Len() + len(b.Refused())
+	}
+	return writes
+}
+
+// AuxUnsent is the name of a field in a dump with the number of writes that only the log had.
+const AuxUnsent = "duva-unsent"
+
+// Unsent returns the number of writes that wait in the logs for their origins, for AuxUnsent. The caller holds all
+// shard actors.
+func (e *Engine) Unsent() (writes int) {
+	for _, l := range e.server.Logs() {
+		for _, b := range l.backlogs.all {
+			writes += b.Len()
+		}
+	}
+	return writes
+}
+
+// LogLostWrites warns the operator if a dump with the field AuxUnsent has taken the place of its log. writes is the
+// value of the field, or "" if there is none. Any goroutine may call it.
+func (e *Engine) LogLostWrites(writes string) {
+	if writes != "" {
+		e.logger.Error("the dump lacks writes that their origins did not have yet; unless they were sent later, "+
+			"start with the old log and send ORIGIN WAIT", "writes", writes)
+	}
+}

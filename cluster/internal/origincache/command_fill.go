@@ -1,0 +1,305 @@
+package origincache
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"duva/actor"
+	"duva/cache"
+	"duva/cluster/origin"
+	"duva/resp"
+)
+
+// fill is an ORIGIN FILL in progress, which warms the cache. A table may have more keys than the node can load at once.
+// So the node actor asks one origin after another for its keys, page by page. The shard actors load the keys of a page,
+// and all of these loads have ended before the next page begins:
+//
+//	node actor --origin.Origin.List--> fillPage --> node actor --fillPart--> shard actors
+//	    ^                                                                         |
+//	    +---------------------------------- next <--------------------------------+
+type fill struct {
+	engine  *Engine
+	glob    string
+	pending []int  // origins that are left, the present one first
+	after   []byte // position in the present one
+	last    bool   // it has no further page
+	began   int64  // its originActor.outdated before the first page; -1: the fill will not load all of its keys
+	able    bool   // an origin can list its keys
+	fault   error  // of the first origin or key that has failed; the others go on
+	parts   []*fillPart
+	left    int // keys of the page that the last round has not completed
+	rounds  int // in a row that have completed no key
+	n       int // keys loaded so far
+
+	losses    int64       // the result of Engine.losses at the beginning
+	originIDs []int       // the origins to which that refers
+	done      func(error) // is called while all actors are held
+}
+
+// newFill makes a fill the one in progress. The caller holds all actors.
+func (e *Engine) newFill(glob string, ids []int, done func(error)) *fill {
+	e.fill = &fill{engine: e, glob: glob, pending: ids, originIDs: ids, losses: e.losses(ids), done: done}
+	return e.fill
+}
+
+// losses returns a number that grows whenever keys may have left the cache although some origins have them. The caller
+// holds all shard actors.
+func (e *Engine) losses(ids []int) int64 {
+	sum := int64(e.all.Counts().Evicted)
+	for _, id := range ids {
+		sum += e.origins[id].outdated.Load() + e.origins[id].gaps.Load()
+	}
+	return sum
+}
+
+var errKeysLost = errors.New("keys have left the cache meanwhile, because the memory is full, " +
+	"a database was emptied, or they became stale")
+
+// fillPage has some keys of an origin.
+type fillPage struct {
+	keys [][]byte
+	next []byte
+	err  error
+}
+
+// fillPart has the keys of a page that belong to one shard actor. Each completes a part of done when it is loaded.
+type fillPart struct {
+	keys [][]byte
+	done *actor.Join
+
+	n     int      // keys that were loaded
+	left  [][]byte // keys that have to be tried again: there were too many loads, or a client has changed them
+	fault error    // of the first key that cannot be loaded
+}
+
+const (
+	fillPause  = 10 * time.Millisecond // after which ORIGIN FILL tries keys again
+	mostRounds = 1000                  // in a row that complete no key; then the command fails
+)
+
+// originFill: ORIGIN FILL pattern. There is one at a time. It begins while all actors are held.
+func originFill(e *Engine, c Caller, call *cache.Call) {
+	if e.fill != nil {
+		call.Reply.Error("ORIGIN another FILL is under way")
+		return
+	}
+	if len(e.presentOrigins()) == 0 {
+		call.Reply.Error("ORIGIN the settings have no origin")
+		return
+	}
+	glob := string(call.Args[2])
+	var ids []int
+	for i, o := range e.origins {
+		if !o.removed.Load() && overlap(o.cfg.Pattern, glob) {
+			ids = append(ids, i)
+		}
+	}
+	f := e.newFill(glob, ids, nil)
+	f.able, f.done = ids == nil, c.LaterOr("ORIGIN ", func(r *resp.Reply) { r.Int(int64(f.n)) })
+	f.next()
+}
+
+// overlap reports whether a key may fit the pattern of an origin and a glob pattern: one begins with the plain text
+// before the first wildcard of the other.
+func overlap(pattern, glob string) bool {
+	pattern, _, _ = strings.Cut(pattern, "*")
+	if at := strings.IndexAny(glob, `*?[\`); at >= 0 {
+		glob = glob[:at]
+	}
+	return strings.HasPrefix(pattern, glob) || strings.HasPrefix(glob, pattern)
+}
+
+// wants reports whether a key fits the pattern of the command.
+func (f *fill) wants(key []byte) bool { return cache.Match([]byte(f.glob), key, false) }
+
+// skip leaves out the rest of the present origin, because it does not work.
+func (f *fill) skip(fault error) {
+	f.lacks(fault)
+	f.able, f.last = true, true
+}
+
+// lacks notes that a key of the present origin is left out.
+func (f *fill) lacks(fault error) { f.fault, f.began = cmp.Or(f.fault, fault), -1 }
+
+// next begins the next step, or ends the command.
+func (f *fill) next() {
+	e := f.engine
+	var left [][]byte
+	for _, p := range f.parts {
+		f.n += p.n
+		left = append(left, p.left...)
+		if p.fault != nil {
+			f.lacks(p.fault)
+		}
+	}
+	if f.rounds++; len(left) != f.left {
+		f.rounds = 0
+	}
+	if len(left) > 0 && f.rounds >= mostRounds {
+		f.lacks(fmt.Errorf("the cache does not keep the key %.100q, or it is written all the time", left[0]))
+		left = nil
+	}
+	f.parts, f.left = nil, len(left)
+	if f.last && len(left) == 0 {
+		if f.began >= 0 {
+			e.origins[f.pending[0]].filled = f.began
+		}
+		f.pending, f.after, f.last = f.pending[1:], nil, false
+	}
+	switch {
+	case len(f.pending) == 0 && !f.able:
+		f.end(fmt.Errorf("%w, so FILL is not supported for %s; it needs Redis, or a line with table",
+			origin.ErrNoList, e.origins[f.originIDs[0]].cfg.Pattern))
+	case len(f.pending) == 0 && f.fault != nil && f.n > 0:
+		f.end(fmt.Errorf("%w; %d keys were loaded", f.fault, f.n))
+	case len(f.pending) == 0:
+		f.end(f.fault)
+	case e.server.MemoryFull():
+		f.end(fmt.Errorf("the memory is full after %d keys", f.n))
+	case e.origins[f.pending[0]].shown.Load() != nil:
+		o := e.origins[f.pending[0]]
+		// The outage explains the failures of earlier keys.
+		f.fault = fmt.Errorf("%s is %s", o.cfg.Pattern, o.state(e.sys.Elapsed()))
+		f.skip(f.fault)
+		f.next()
+	case len(left) > 0:
+		page := &fillPage{keys: left, next: f.after}
+		e.server.After(fillPause, func() { f.load(page) })
+	default:
+		if o := e.origins[f.pending[0]]; f.after == nil {
+			f.began = -1
+			if f.glob == "*" || f.glob == o.cfg.Pattern {
+				f.began = o.outdated.Load()
+				o.warmed.Store(true)
+			}
+		}
+		e.origins[f.pending[0]].port.List(f.glob, f.after, func(keys [][]byte, next []byte, err error) {
+			e.server.After(0, func() { f.load(&fillPage{keys, next, err}) })
+		})
+	}
+}
+
+// load passes a page to the shard actors.
+func (f *fill) load(m *fillPage) {
+	e := f.engine
+	f.after, f.last = m.next, m.next == nil
+	switch unnamed, some := errors.AsType[origin.Unnamed](m.err); {
+	case some:
+		unnamed.Keys = slices.DeleteFunc(unnamed.Keys, func(key []byte) bool { return !f.wants(key) })
+		if len(unnamed.Keys) > 0 {
+			f.lacks(unnamed)
+		}
+	case errors.Is(m.err, origin.ErrNoList):
+		f.next()
+		return
+	case m.err != nil:
+		f.skip(fmt.Errorf("%s: %w", e.origins[f.pending[0]].cfg.Pattern, m.err))
+		f.next()
+		return
+	}
+	f.able = true
+	f.parts = make([]*fillPart, len(e.shards))
+	join := new(actor.Join)
+	join.Add(1)
+	for _, key := range m.keys {
+		if !f.wants(key) {
+			continue
+		}
+		k := e.layout.Key(key)
+		owner := e.layout.Owner(int(k.Shard))
+		if f.parts[owner] == nil {
+			f.parts[owner] = &fillPart{done: join}
+		}
+		f.parts[owner].keys = append(f.parts[owner].keys, key)
+		join.Add(1)
+	}
+	for owner, p := range f.parts {
+		if p != nil && !e.shards[owner].port.Tell(func() { e.shards[owner].fill(p) }) {
+			p.refuse(p.keys)
+		}
+	}
+	f.parts = slices.DeleteFunc(f.parts, func(p *fillPart) bool { return p == nil })
+	join.OnZero(func() { e.server.After(0, f.next) })
+	join.Done()
+}
+
+// refuse returns keys that have to be tried again.
+func (p *fillPart) refuse(keys [][]byte) {
+	p.left = append(p.left, keys...)
+	for range keys {
+		p.done.Done()
+	}
+}
+
+// end ends the command. It has not succeeded if keys may have left the cache while others were loaded.
+func (f *fill) end(err error) {
+	e := f.engine
+	e.server.HoldAll(0, func() {
+		e.fill = nil
+		if err == nil && e.losses(f.originIDs) != f.losses {
+			err = fmt.Errorf("%w; %d keys were loaded", errKeysLost, f.n)
+		}
+		f.done(err)
+	})
+}
+
+// fill begins to load those keys that the cache does not have.
+func (s *Shard) fill(p *fillPart) {
+	now := s.engine.now()
+	for i, key := range p.keys {
+		k := s.space.Layout().Key(key)
+		switch {
+		case !s.leadsSoon(key) || s.space.Exists(0, &k, now):
+			p.done.Done()
+			continue
+		case s.loader.pending.has(&k), !s.leads(&k):
+			p.refuse(p.keys[i : i+1])
+			continue
+		case s.loader.table.Busy():
+			p.refuse(p.keys[i:])
+			return
+		}
+		state, load, fault := s.loader.table.Ask(key, now)
+		if state == origin.Begins {
+			s.loader.begin(load)
+		}
+		if !s.loader.table.Wait(key, &fillWaiter{s, p, k}) {
+			p.without(key, fault)
+		}
+	}
+}
+
+// without completes a key that has no value, because it does not exist or because of a fault.
+func (p *fillPart) without(key []byte, fault string) {
+	switch {
+	case strings.HasSuffix(fault, " is busy"):
+		p.left = append(p.left, key)
+	case fault != "" && p.fault == nil:
+		p.fault = fmt.Errorf("the key %.100q was left out: %s", key, strings.TrimPrefix(fault, "ORIGIN "))
+	}
+	p.done.Done()
+}
+
+// fillWaiter waits for a key of a fillPart.
+type fillWaiter struct {
+	shard *Shard
+	of    *fillPart
+	key   cache.Key
+}
+
+// Done implements origin.Waiter. The caller holds the owner of the key.
+func (w *fillWaiter) Done() {
+	switch fault, ended := w.shard.loader.table.Outcome(w.key.Bytes); {
+	case w.shard.space.Exists(0, &w.key, w.shard.engine.now()):
+		w.of.n++
+		w.of.done.Done()
+	case ended:
+		w.of.without(w.key.Bytes, fault)
+	default: // the load is outdated
+		w.of.refuse([][]byte{w.key.Bytes})
+	}
+}

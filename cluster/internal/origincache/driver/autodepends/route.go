@@ -1,0 +1,196 @@
+package autodepends
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"duva/config"
+)
+
+// route leads from the rows of a scan to the keys that they affect.
+type route struct {
+	*Scan
+	equal classes // hold for each row that affects the result
+	link
+}
+
+// link is the first step of a route.
+type link struct {
+	columns  []Column // of the scan; nil: there is no route, so each row affects all keys
+	parent   *route   // nil: the columns are the stars
+	partners []Column // of the parent, one for each column
+	weight   int      // is higher if a row probably has fewer partners
+}
+
+// Dependencies returns the dependencies of a query for a pattern with some stars. tables are those that it reads
+// according to another source. One that is there more often than it has scans affects all keys.
+func (q Query) Dependencies(stars int, tables []string) (all []config.Dependency) {
+	routes := q.routes(stars)
+	scans := map[string]int{}
+	for _, r := range routes {
+		scans[r.Table]++
+	}
+	for _, table := range tables {
+		if scans[table]--; scans[table] < 0 {
+			routes = append(routes, &route{Scan: &Scan{Table: table}})
+		}
+	}
+	for _, r := range routes {
+		d := config.Dependency{Table: r.Table}
+		if isExact(routes, r.Table) {
+			d = r.dependency()
+		}
+		if !slices.ContainsFunc(all, func(earlier config.Dependency) bool { return same(earlier, d) }) {
+			all = append(all, d)
+		}
+	}
+	return all
+}
+
+// isExact reports whether all scans of a table lead to keys.
+func isExact(routes []*route, table string) bool {
+	return !slices.ContainsFunc(routes, func(r *route) bool { return r.Table == table && r.columns == nil })
+}
+
+// routes returns the routes of all scans. It begins with the roots, and then adds the best link again and again.
+func (n *Node) routes(stars int) []*route {
+	all := n.appendScans(nil, nil)
+	offers := map[*route]link{} // the best link so far of each scan without a route
+	offer := func(parent *route) {
+		for _, r := range all {
+			if l := r.linkTo(parent); l.weight > offers[r].weight {
+				offers[r] = l
+			}
+		}
+	}
+	for _, r := range all {
+		if r.columns = r.starColumns(stars); r.columns != nil {
+			offer(r)
+		}
+	}
+	for {
+		var next *route
+		for _, r := range all {
+			if r.columns == nil && offers[r].weight > offers[next].weight {
+				next = r
+			}
+		}
+		if next == nil {
+			return all
+		}
+		next.link = offers[next]
+		offer(next)
+	}
+}
+
+// appendScans appends a route without a link for each scan of a table. around are the equalities outside the node.
+func (n *Node) appendScans(all []*route, around []equality) []*route {
+	known := slices.Clone(around)
+	if n.Sealed {
+		known = slices.DeleteFunc(known, func(e equality) bool {
+			return n.contains(func(s *Scan) bool { return s == e.a.Scan || s == e.b.Scan })
+		})
+	}
+	known = n.addGuarantees(known)
+	if n.Scan != nil && n.Scan.Table != "" {
+		all = append(all, &route{Scan: n.Scan, equal: classesOf(known)})
+	}
+	for _, child := range n.children() {
+		all = child.appendScans(all, known)
+	}
+	return all
+}
+
+// logs reports whether the changes of the scan's table contain a term.
+func (r *route) logs(t Term) bool { return t.Scan == r.Scan && t.Logged }
+
+// starColumns returns a column of the scan for each star, or nil.
+func (r *route) starColumns(stars int) (columns []Column) {
+	for star := 1; star <= stars; star++ {
+		for _, class := range r.equal {
+			own := slices.IndexFunc(class, r.logs)
+			if own >= 0 && slices.ContainsFunc(class, func(t Term) bool { return t.Star == star }) {
+				columns = append(columns, class[own].Column)
+				break
+			}
+		}
+		if len(columns) < star {
+			return nil
+		}
+	}
+	return columns
+}
+
+// linkTo returns the link to a scan that has a route. Its weight is 0 if there is none.
+func (r *route) linkTo(parent *route) link {
+	const ofStar, ofOther = 1, 100 // one of several stars, such as a tenant, is common to many rows
+	l := link{parent: parent}
+	if slices.ContainsFunc(parent.columns, func(c Column) bool { return !c.Searchable }) {
+		return l
+	}
+	for _, class := range r.equal {
+		own := slices.IndexFunc(class, r.logs)
+		partner := slices.IndexFunc(class, func(t Term) bool { return t.Scan == parent.Scan && t.Searchable })
+		if own < 0 || partner < 0 {
+			continue
+		}
+		l.columns, l.partners = append(l.columns, class[own].Column), append(l.partners, class[partner].Column)
+		if slices.ContainsFunc(class, func(t Term) bool { return t.Star > 0 }) {
+			l.weight += ofStar
+		} else {
+			l.weight += ofOther
+		}
+	}
+	return l
+}
+
+func (r *route) dependency() config.Dependency {
+	d := config.Dependency{Table: r.Table}
+	for _, c := range r.columns {
+		d.Columns = append(d.Columns, c.Name)
+	}
+	switch {
+	case r.parent != nil:
+		d.Query = r.lookup()
+	case slices.ContainsFunc(r.columns, func(c Column) bool { return c.Cast != "" }):
+		d.Query = "SELECT " + list(r.columns, ", ", func(i int, c Column) string { return parameter(i) + c.Cast })
+	}
+	return d
+}
+
+// lookup returns the query that follows a route from the parent to the root.
+func (r *route) lookup() string {
+	at, from, qualifier := r.parent, r.parent.Table, ""
+	if at.parent != nil {
+		from, qualifier = from+" t1", "t1."
+	}
+	where := list(r.partners, " AND ", func(i int, c Column) string {
+		comparison := qualifier + c.SQL + " = " + parameter(i)
+		if size := r.columns[i].Size; size != c.Size { // the parameter would get the type of c, and might not fit
+			comparison += size
+		}
+		return comparison
+	})
+	for n := 2; at.parent != nil; n++ {
+		alias := fmt.Sprint("t", n)
+		on := list(at.partners, " AND ", func(i int, c Column) string {
+			return alias + "." + c.SQL + " = " + qualifier + at.columns[i].SQL
+		})
+		from += " JOIN " + at.parent.Table + " " + alias + " ON " + on
+		at, qualifier = at.parent, alias+"."
+	}
+	stars := list(at.columns, ", ", func(_ int, c Column) string { return qualifier + c.SQL })
+	return "SELECT " + stars + " FROM " + from + " WHERE " + where
+}
+
+func list(columns []Column, separator string, text func(int, Column) string) string {
+	texts := make([]string, len(columns))
+	for i, c := range columns {
+		texts[i] = text(i, c)
+	}
+	return strings.Join(texts, separator)
+}
+
+// parameter returns the parameter with an index.
+func parameter(i int) string { return fmt.Sprint("$", i+1) }

@@ -1,0 +1,139 @@
+package driver
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"duva/cluster/internal/origincache/driver/changes"
+	"duva/cluster/internal/origincache/driver/lookups"
+	"duva/cluster/internal/outbound"
+	"duva/config"
+)
+
+// A node waits so long for the results of another one. Then it runs the queries itself, and does not wait again during
+// shareRest, so that a runner which lags or does not follow hardly delays the others.
+const (
+	sharePatience = LookupTime / 2
+	shareRest     = 5 * time.Second
+)
+
+// exchange connects the lookups of a line with those of other nodes: see package lookups.
+type exchange struct {
+	peers    lookups.Peers
+	patience time.Duration
+	arrived  chan struct{} // has a value if the buffer has a new result
+
+	mu      sync.Mutex
+	results lookups.Buffer
+}
+
+// ShareLookups implements lookups.Sharer.
+func (l *Line) ShareLookups(peers lookups.Peers) {
+	l.exchange = &exchange{peers: peers, patience: sharePatience, arrived: make(chan struct{}, 1)}
+}
+
+// HearLookup implements lookups.Sharer.
+func (l *Line) HearLookup(r *lookups.Result) {
+	x := l.exchange
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.results.Add(r)
+	outbound.Signal(x.arrived)
+}
+
+// take is lookups.Buffer.Take. If waits is set, it waits for missing results.
+func (x *exchange) take(ids []lookups.ID, waits bool) (found []*lookups.Result, missing []lookups.ID) {
+	for timeout := time.After(x.patience); ; {
+		x.mu.Lock()
+		more, missing := x.results.Take(ids)
+		x.mu.Unlock()
+		found, ids = append(found, more...), missing
+		if missing == nil || !waits {
+			return found, missing
+		}
+		select {
+		case <-x.arrived:
+		case <-timeout:
+			waits = false
+		}
+	}
+}
+
+// beginSharing drops the results from before this connection, because a restored server may repeat its positions.
+// Without a log, it sends the first token for changes.Stamps.
+func (l *Line) beginSharing() {
+	x := l.exchange
+	if x == nil {
+		return
+	}
+	x.mu.Lock()
+	x.results = lookups.Buffer{}
+	x.mu.Unlock()
+	if !l.Settings.FollowLog && l.Settings.Get != "" {
+		l.await(true, func(error) {})
+	}
+}
+
+// sharing is the state that the reporters of one relay have in common.
+type sharing struct {
+	server  string    // see Located; "": it is not known, so nothing is shared
+	resumes time.Time // the end of shareRest
+}
+
+// newSharing returns the state for the relay of a source.
+func newSharing(source Source) *sharing {
+	if r, ok := source.(*route); ok {
+		return &sharing{server: r.primary.Server}
+	}
+	return new(sharing)
+}
+
+// resolve is lookUp for the whole cluster: it uses the results of other nodes, or sends them its own.
+func (r *reporter) resolve(d *config.Dependency, changed []changes.Change) (stars [][][]byte, all bool, err error) {
+	named, rows := r.identify(d, changed)
+	if len(named) == 0 {
+		return r.lookUp(d, rows)
+	}
+	x := r.line.exchange
+	role := x.peers.Role()
+	waits := role == lookups.Receiver && time.Now().After(r.sharing.resumes)
+	found, missing := x.take(slices.Collect(maps.Keys(named)), waits)
+	if waits && missing != nil {
+		r.sharing.resumes = time.Now().Add(shareRest)
+	}
+	for _, id := range missing {
+		rows = append(rows, named[id])
+	}
+	stars, all, err = r.lookUp(d, rows) // even without rows, because syncLookups has to count the results of others
+	own := &lookups.Result{Line: r.line.Number, IDs: missing, Stars: stars, All: all}
+	if err == nil && role == lookups.Runner && missing != nil && own.Bytes() <= lookups.MostBytes {
+		x.peers.Send(own)
+	}
+	for _, result := range found {
+		stars, all = append(stars, result.Stars...), all || result.All
+	}
+	return stars, all, err
+}
+
+// identify returns the changed rows that other nodes know by an ID, and the others.
+func (r *reporter) identify(d *config.Dependency, changed []changes.Change) (map[lookups.ID][][]byte, [][][]byte) {
+	var scope lookups.Scope
+	shares := r.line.exchange != nil && r.sharing.server != ""
+	if shares {
+		scope = lookups.NewScope(r.sharing.server, r.line.Settings.String(), d.Query)
+	}
+	named := map[lookups.ID][][]byte{}
+	var others [][][]byte
+	for _, c := range changed {
+		if !shares || c.Stamp == 0 {
+			others = append(others, c.Values)
+		} else {
+			named[scope.ID(c.Stamp, c.Values)] = c.Values
+		}
+	}
+	return named, others
+}
+
+var _ lookups.Sharer = (*Line)(nil)

@@ -1,0 +1,133 @@
+package lookups
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+
+	"duva/cluster/internal/binreader"
+)
+
+// ID identifies the lookup for one changed row on all nodes.
+type ID [16]byte
+
+// Scope identifies a query on a server.
+type Scope [sha256.Size]byte
+
+// NewScope returns the scope for all texts on which the results of a query depend.
+func NewScope(texts ...string) Scope {
+	var b []byte
+	for _, text := range texts {
+		b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
+	}
+	return sha256.Sum256(b)
+}
+
+// ID returns the ID for a row. No other commit of the server may have the stamp.
+func (s Scope) ID(stamp uint64, row [][]byte) ID {
+	sum := sha256.Sum256(appendRow(binary.AppendUvarint(s[:], stamp), row))
+	return ID(sum[:len(ID{})])
+}
+
+// Result has the keys that a query has found for some changed rows together.
+type Result struct {
+	Line  int
+	IDs   []ID
+	Stars [][][]byte // of each key, with nil for NULL
+	All   bool       // there may be other keys
+}
+
+// MostBytes limits Result.Bytes. A larger result is not shared.
+const MostBytes = 4 << 20
+
+// Memory beside the texts of a result.
+const (
+	resultBytes = 64
+	idBytes     = 56 // with its place in a Buffer
+	sliceBytes  = 24
+)
+
+// Bytes estimates the memory of the result.
+func (r *Result) Bytes() int {
+	n := resultBytes + len(r.IDs)*idBytes + len(r.Stars)*sliceBytes
+	for _, row := range r.Stars {
+		for _, value := range row {
+			n += sliceBytes + len(value)
+		}
+	}
+	return n
+}
+
+// Frame encodes the result.
+func (r *Result) Frame() []byte {
+	var all byte
+	if r.All {
+		all = 1
+	}
+	b := append(binary.AppendUvarint(nil, uint64(r.Line)), all)
+	b = binary.AppendUvarint(b, uint64(len(r.IDs)))
+	for _, id := range r.IDs {
+		b = append(b, id[:]...)
+	}
+	b = binary.AppendUvarint(b, uint64(len(r.Stars)))
+	for _, row := range r.Stars {
+		b = appendRow(b, row)
+	}
+	return b
+}
+
+func appendRow(b []byte, row [][]byte) []byte {
+	b = binary.AppendUvarint(b, uint64(len(row)))
+	for _, value := range row {
+		if value == nil {
+			b = append(b, 0)
+		} else {
+			b = append(binary.AppendUvarint(b, uint64(len(value)+1)), value...)
+		}
+	}
+	return b
+}
+
+var errFrame = errors.New("the result of a lookup is damaged")
+
+// Parse decodes a frame, to which the result then refers.
+func Parse(frame []byte) (*Result, error) {
+	if len(frame) > MostBytes {
+		return nil, errFrame
+	}
+	f := fields{binreader.At(frame)}
+	r := &Result{Line: int(f.number()), All: f.number() != 0}
+	for ids := f.Take(f.number() * uint64(len(ID{}))); len(ids) > 0; ids = ids[len(ID{}):] {
+		r.IDs = append(r.IDs, ID(ids))
+	}
+	for left := f.number(); left > 0 && !f.Bad; left-- {
+		r.Stars = append(r.Stars, f.row())
+	}
+	if !f.Done() {
+		return nil, errFrame
+	}
+	return r, nil
+}
+
+// fields reads a frame.
+type fields struct{ binreader.Cursor }
+
+func (f *fields) number() uint64 {
+	n := f.Uvarint()
+	if n > MostBytes {
+		f.Fail()
+		return 0
+	}
+	return n
+}
+
+func (f *fields) row() (row [][]byte) {
+	for left := f.number(); left > 0 && !f.Bad; left-- {
+		var value []byte
+		if n := f.number(); n > 0 {
+			value = f.Take(n - 1)
+		}
+		row = append(row, value)
+	}
+	return row
+}

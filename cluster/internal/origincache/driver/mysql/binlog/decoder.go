@@ -1,0 +1,279 @@
+package binlog
+
+import (
+	"cmp"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"math"
+	"strings"
+
+	"duva/cluster/internal/binreader"
+	"duva/cluster/internal/origincache/driver/changes"
+)
+
+// The kinds of events. Those from 160 on are MariaDB's.
+const (
+	query, stop, rotate, format, xid, tableMap  = 2, 3, 4, 15, 16, 19
+	insertID, randomSeed, userVariable          = 5, 13, 14
+	writeRows1, updateRows1, deleteRows1        = 23, 24, 25
+	heartbeat1, ignorable, rowsQuery            = 27, 28, 29
+	writeRows2, updateRows2, deleteRows2        = 30, 31, 32
+	gtid, anonymous, earlierGTIDs, viewChange   = 33, 34, 35, 37
+	xaPrepare, partialRows, compressed          = 38, 39, 40
+	heartbeat2, taggedGTID                      = 41, 42
+	annotation, checkpoint, mariaGTID, gtidList = 160, 161, 162, 163
+	encryption, zippedQuery                     = 164, 165
+	zippedWrite, zippedUpdate, zippedDelete     = 166, 167, 168
+)
+
+const (
+	headerBytes = 19
+	everyLine   = ^changes.Lines(0)
+
+	// The changes of prepared XA transactions are kept within these limits. The commit of another outdates all keys.
+	mostPrepared      = 1024
+	mostPreparedBytes = 64 << 10 // of one transaction in the log
+
+	// A transaction with statements beyond this size in the log outdates all keys.
+	mostStatementBytes = 64 << 10
+)
+
+// ErrNoGTID means that nothing tells when a commit of MySQL becomes visible.
+var ErrNoGTID = errors.New("the binlog has no GTIDs: set gtid_mode and enforce_gtid_consistency to ON, see ORIGIN SQL")
+
+// Transaction is a commit. Its ID is for Executed.Has with MySQL, and is its End with MariaDB.
+type Transaction struct {
+	changes.Commit
+	XID string // of an XA COMMIT, as X'global',X'branch',format
+
+	// Statements has the writes that were logged without their rows. The caller must find out what they have changed.
+	Statements []Statement
+}
+
+// Statement is some SQL with the default schema of its session.
+type Statement struct{ Schema, SQL string }
+
+// Distrust replaces the statements, if there are any, by a change of all keys.
+func (t *Transaction) Distrust() {
+	if t.Statements != nil {
+		t.All, t.Statements = everyLine, nil
+	}
+}
+
+// Decoder reads the answer to Dump.
+type Decoder struct {
+	position  uint64
+	described bool // a format event has arrived
+	checksums bool
+	open      *openTransaction // nil between transactions
+	prepared  map[string]changes.Commit
+}
+
+type openTransaction struct {
+	Transaction
+	start   uint64
+	several bool   // it does not end with its first statement
+	branch  string // the XID of its XA END
+	mapped  map[uint64]*mappedTable
+}
+
+// NewDecoder returns a decoder for the log from a position on.
+func NewDecoder(position uint64) *Decoder {
+	return &Decoder{position: position, prepared: map[string]changes.Commit{}}
+}
+
+// Decode takes the next event, or the beginning of a large one. The result has an End unless a transaction is open.
+func (d *Decoder) Decode(event []byte, tables *Tables) (Transaction, error) {
+	if len(event) < headerBytes+crc32.Size && (d.checksums || len(event) < headerBytes) {
+		return Transaction{}, fmt.Errorf("an event of the binlog has only %d bytes", len(event))
+	}
+	kind, size, end := event[4], binreader.LittleEndian(event[9:13]), binreader.LittleEndian(event[13:17])
+	whole := size == uint64(len(event))
+	switch {
+	case kind == heartbeat1 || kind == heartbeat2:
+		return Transaction{}, nil
+	case kind == rotate:
+		return Transaction{}, d.rotate(event)
+	case kind == format:
+		d.described, d.checksums = true, event[len(event)-crc32.Size-1] == 1
+	case whole && d.checksums:
+		event = event[:len(event)-crc32.Size]
+	}
+	if end != 0 && kind != format && kind != encryption { // these two are repeated from the head of the file
+		if err := d.advance(d.position&^math.MaxUint32 | end); err != nil {
+			return Transaction{}, err
+		}
+	}
+	if kind == anonymous {
+		return Transaction{}, ErrNoGTID
+	}
+	f := &fields{binreader.At(event[headerBytes:])}
+	t := d.step(kind, f, whole, tables)
+	if f.Bad {
+		return Transaction{}, fmt.Errorf("the event of kind %d that ends at %d in the binlog is damaged", kind, end)
+	}
+	if d.open == nil {
+		t.End = d.position
+	}
+	return t, nil
+}
+
+func (d *Decoder) advance(position uint64) error {
+	if position < d.position {
+		return errors.New("the binlog was reset, or one of its files has more than 4 GB")
+	}
+	d.position = position
+	return nil
+}
+
+// rotate moves to the next file. The event may precede the format that says whether it has a checksum.
+func (d *Decoder) rotate(event []byte) error {
+	if !d.described {
+		return nil
+	}
+	if n := len(event) - crc32.Size; uint64(crc32.ChecksumIEEE(event[:n])) == binreader.LittleEndian(event[n:]) {
+		event = event[:n]
+	}
+	position, err := Position(string(event[min(len(event), headerBytes+8):]), "0")
+	return cmp.Or(err, d.advance(position))
+}
+
+// step returns the transaction that an event ends, if any.
+func (d *Decoder) step(kind byte, f *fields, whole bool, tables *Tables) (ended Transaction) {
+	switch kind {
+	case format, stop, ignorable, rowsQuery, earlierGTIDs, viewChange, annotation, checkpoint, gtidList, encryption:
+	case gtid, taggedGTID, mariaGTID:
+		d.begin(kind, f)
+	default:
+		t := d.open
+		if t == nil {
+			ended.All = everyLine // an incident, for example
+		} else if d.extend(kind, f, whole, tables) {
+			t.ID, d.open = cmp.Or(t.ID, d.position), nil
+			ended = t.Transaction
+		}
+	}
+	return ended
+}
+
+// begin opens a transaction. It takes over the changes of one whose end was not understood.
+func (d *Decoder) begin(kind byte, f *fields) {
+	t := &openTransaction{start: d.position, mapped: map[uint64]*mappedTable{}}
+	if d.open != nil {
+		d.open.Distrust()
+		t.Commit = d.open.Commit
+	}
+	d.open = t
+	switch kind {
+	case gtid:
+		f.Take(1) // flags
+		t.ID = gtidBase(hex.EncodeToString(f.Take(16)), "") + f.Little(8)
+	case taggedGTID:
+		t.ID = taggedID(f)
+	case mariaGTID:
+		const standalone = 1
+		f.Take(12) // sequence number and domain
+		t.several = f.Little(1)&standalone == 0
+	}
+}
+
+// taggedID reads a GTID with a tag. Each field follows its index.
+func taggedID(f *fields) uint64 {
+	for range 6 { // version, size, last required index, index, flags, index
+		f.varying()
+	}
+	var uuid [16]byte
+	for i := range uuid {
+		uuid[i] = byte(f.varying())
+	}
+	f.varying()
+	number := f.varying() >> 1 // without its sign
+	f.varying()
+	return gtidBase(hex.EncodeToString(uuid[:]), string(f.Take(f.varying()))) + number
+}
+
+// extend adds an event to the open transaction, and reports whether it is the last one.
+func (d *Decoder) extend(kind byte, f *fields, whole bool, tables *Tables) (last bool) {
+	t := d.open
+	switch kind {
+	case xid:
+		return true
+	case xaPrepare:
+		if onePhase := f.Little(1) != 0; !onePhase {
+			d.prepare()
+		}
+		return true
+	case insertID, randomSeed, userVariable: // values for the next statement
+	case tableMap:
+		t.mapTable(f, tables)
+	case writeRows1, updateRows1, deleteRows1, writeRows2, updateRows2, deleteRows2:
+		t.addRows(kind, f, whole)
+	case partialRows, zippedWrite, zippedUpdate, zippedDelete:
+		t.addRows(kind, f, false)
+	case query, zippedQuery, compressed:
+		if kind == query && whole {
+			return d.statement(f, tables)
+		}
+		t.All, t.Doubt = everyLine, kind != compressed
+		return !t.several
+	default:
+		t.All = everyLine
+	}
+	return false
+}
+
+// prepare sets the changes of the open transaction aside until its XA COMMIT.
+func (d *Decoder) prepare() {
+	t := d.open
+	t.Distrust()
+	if t.branch == "" || len(d.prepared) == mostPrepared {
+		clear(d.prepared)
+	}
+	delete(d.prepared, t.branch)
+	if len(t.Changes) == 0 || d.position-t.start <= mostPreparedBytes {
+		d.prepared[t.branch] = t.Commit
+	}
+	t.Commit = changes.Commit{}
+}
+
+// statement is extend for an event with SQL.
+func (d *Decoder) statement(f *fields, tables *Tables) (last bool) {
+	f.Take(8) // thread and duration
+	length := f.Little(1)
+	f.Take(2)           // error code
+	f.Take(f.Little(2)) // settings of the session
+	schema := f.name(length)
+	t, sql := d.open, string(f.Rest)
+	begins := func(words string) bool { return strings.HasPrefix(sql, words) }
+	lastWord := sql[strings.LastIndexByte(sql, ' ')+1:]
+	switch {
+	case sql == "COMMIT" || sql == "ROLLBACK":
+		return true
+	case sql == "BEGIN" || begins("XA START "):
+		t.several = true
+	case begins("SAVEPOINT ") || begins("ROLLBACK TO "):
+	case begins("XA END "):
+		t.branch = lastWord
+	case begins("XA COMMIT "):
+		prepared, known := d.prepared[lastWord]
+		if !known || prepared.Version != tables.Version || t.All != 0 || t.Changes != nil {
+			prepared.All = everyLine
+		}
+		prepared.ID = t.ID
+		t.Transaction = Transaction{prepared, lastWord, t.Statements}
+		fallthrough
+	case begins("XA ROLLBACK "):
+		delete(d.prepared, lastWord)
+		return true
+	case !t.several || begins("CREATE TABLE "):
+		t.All, t.Doubt = t.All|tables.namedIn(schema, sql), true
+	default:
+		t.Statements = append(t.Statements, Statement{schema, sql})
+		if d.position-t.start > mostStatementBytes {
+			t.Distrust()
+		}
+	}
+	return !t.several
+}

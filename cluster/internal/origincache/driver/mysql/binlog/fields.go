@@ -1,0 +1,34 @@
+package binlog
+
+import (
+	"math/bits"
+
+	"duva/cluster/internal/binreader"
+)
+
+// fields reads the parts of an event.
+type fields struct{ binreader.Cursor }
+
+// varying reads a number whose lowest bits are a one for each further byte, and then a zero.
+func (f *fields) varying() uint64 {
+	first := f.Little(1)
+	further := uint64(bits.TrailingZeros64(^first))
+	if further == 8 {
+		return f.Little(8)
+	}
+	return (f.Little(further)<<8 | first) >> (further + 1)
+}
+
+// name reads a text of some length, and the zero after it.
+func (f *fields) name(length uint64) string {
+	name := string(f.Take(length))
+	f.Take(1)
+	return name
+}
+
+// bitmap has a bit for each column, the lowest first.
+type bitmap []byte
+
+func (f *fields) bitmap(columns int) bitmap { return f.Take(uint64(columns+7) / 8) }
+
+func (b bitmap) has(i int) bool { return i/8 < len(b) && b[i/8]>>(i%8)&1 != 0 }

@@ -1,0 +1,159 @@
+package binlog
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"duva/cluster/internal/origincache/driver/changes"
+)
+
+// The rows of tables beyond these limits are not decoded, and outdate all keys.
+const (
+	mostMapped  = 4096 // in one transaction
+	mostColumns = 4096
+)
+
+// mappedTable is a table as the log describes it before its rows.
+type mappedTable struct {
+	watches []Watch
+	layout  []storage // nil: unknown
+}
+
+// cell is a column in the image of a row.
+type cell struct {
+	logged bool
+	value  []byte // nil: NULL
+}
+
+func (t *openTransaction) mapTable(f *fields, tables *Tables) {
+	id := f.Little(6)
+	f.Take(2) // flags
+	name := Name{f.name(f.Little(1)), f.name(f.Little(1))}
+	m := &mappedTable{watches: tables.Watches[name.Folded()]}
+	if m.watches != nil {
+		m.layout = layoutOf(f.Take(f.Packed()), f.Take(f.Packed()))
+	}
+	if len(t.mapped) == mostMapped {
+		clear(t.mapped)
+	}
+	t.mapped[id], t.Version = m, cmp.Or(t.Version, tables.Version)
+}
+
+// addRows adds the changes in an event with rows. Unless it is legible, only its table is known.
+func (t *openTransaction) addRows(kind byte, f *fields, legible bool) {
+	switch m := t.mapped[f.Little(6)]; {
+	case m == nil:
+		t.All = everyLine
+	case !legible || m.layout == nil || !m.decode(kind, *f, &t.Commit):
+		for _, w := range m.watches {
+			t.All.Add(w.Line)
+		}
+	}
+}
+
+// decode adds the changes of rows to a commit, and reports whether it could read them all.
+func (m *mappedTable) decode(kind byte, f fields, c *changes.Commit) bool {
+	f.Take(2) // flags
+	if kind >= writeRows2 {
+		f.Take(f.Little(2) - 2) // the partition
+		kind -= writeRows2 - writeRows1
+	}
+	n := len(m.layout)
+	if f.Packed() != uint64(n) {
+		return false
+	}
+	var before, after []cell
+	if kind != writeRows1 {
+		before = newImage(f.bitmap(n), n)
+	}
+	if kind != deleteRows1 {
+		after = newImage(f.bitmap(n), n)
+	}
+	for {
+		left := len(f.Rest)
+		m.read(&f, before)
+		m.read(&f, after)
+		if f.Bad || len(f.Rest) == left {
+			return false
+		}
+		for _, w := range m.watches {
+			m.report(w, before, after, c)
+		}
+		if len(f.Rest) == 0 {
+			return true
+		}
+	}
+}
+
+func newImage(logged bitmap, columns int) []cell {
+	image := make([]cell, columns)
+	for i := range image {
+		image[i].logged = logged.has(i)
+	}
+	return image
+}
+
+// read fills an image with the next row: a bit for each logged column that says NULL, and the values of the others.
+func (m *mappedTable) read(f *fields, image []cell) {
+	logged := 0
+	for _, c := range image {
+		if c.logged {
+			logged++
+		}
+	}
+	nulls, at := f.bitmap(logged), 0
+	for i := range image {
+		if c, s := &image[i], m.layout[i]; c.logged {
+			c.value = nil
+			if !nulls.has(at) {
+				c.value = f.Take(s.size + f.Little(s.prefix))
+			}
+			at++
+		}
+	}
+}
+
+// report adds the changes of one row to a commit. An insertion has no image before, and a deletion none after.
+func (m *mappedTable) report(w Watch, before, after []cell, c *changes.Commit) {
+	if c.All.Has(w.Line) {
+		return
+	}
+	moved := before != nil && after != nil && slices.ContainsFunc(w.Columns, func(c Column) bool {
+		return c.At >= len(after) || after[c.At].logged && !after[c.At].equal(before[c.At])
+	})
+	if w.OnDelete || w.OnUpdate {
+		if w.OnDelete && after == nil || w.OnUpdate && moved {
+			c.All.Add(w.Line)
+		}
+		return
+	}
+	if before != nil {
+		c.Add(m.change(w, before))
+	}
+	if before == nil || moved {
+		c.Add(m.change(w, after))
+	}
+}
+
+func (c cell) equal(d cell) bool {
+	return c.logged == d.logged && (c.value == nil) == (d.value == nil) && bytes.Equal(c.value, d.value)
+}
+
+// change returns the watched columns of an image. It has no values if one of them is unknown.
+func (m *mappedTable) change(w Watch, image []cell) changes.Change {
+	change := changes.Change{Line: w.Line, Source: w.Source}
+	values := make([][]byte, len(w.Columns))
+	for i, c := range w.Columns {
+		if c.At >= len(image) || !image[c.At].logged {
+			return change
+		}
+		if stored := image[c.At].value; stored != nil {
+			if values[i] = c.keyText(m.layout[c.At], stored); values[i] == nil {
+				return change
+			}
+		}
+	}
+	change.Values = values
+	return change
+}

@@ -1,0 +1,201 @@
+package binlogcheck
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+
+	"duva/cluster/internal/origincache/driver/autodepends"
+	"duva/cluster/internal/origincache/driver/mysql/binlog"
+	"duva/cluster/internal/origincache/driver/mysql/expandedquery"
+	"duva/cluster/internal/sliceutil"
+	"duva/config"
+)
+
+var errNoTrace = errors.New("the server hides its form of the query, as it does for a view of another definer " +
+	"that is named with its schema")
+
+// Trace prepares a statement without running it, and returns the optimizer's trace. refusal is an error that would
+// occur again, and err any other.
+type Trace func(sql string) (trace string, refusal, err error)
+
+// Derive returns the dependencies of a line with get, and the stars that can find rows only as numbers or times.
+func (i *Inspector) Derive(s *config.Origin, trace Trace) (_ *autodepends.Result, numeric []int, _ error) {
+	in := i.begin(0)
+	auto := slices.ContainsFunc(s.Depends, autodepends.IsAuto) && in.value(kindQuery, TableName(autodepends.Auto, i.Schema)) == ""
+	get, numeric := in.analyze(s.Get, trace)
+	var written []autodepends.Written
+	for _, d := range s.Depends {
+		if auto && autodepends.IsAuto(d) {
+			continue
+		}
+		w := autodepends.Written{Dependency: d}
+		if w.Table = i.spell(TableName(d.Table, i.Schema)); d.Query != "" && !auto && in.Fault == nil {
+			lookup, _ := in.analyze(d.Query, trace)
+			w.Lookup = lookup.Query
+		}
+		written = append(written, w)
+	}
+	return get.Resolve(s, auto, written), numeric, in.Fault
+}
+
+// spell returns the name of a table for a dependency.
+func (i *Inspector) spell(name binlog.Name) string {
+	if name.Schema == i.Schema {
+		return quote(name.Table)
+	}
+	return name.String()
+}
+
+// NumericStars returns the second result of Derive for a query. It is empty if the query cannot be analyzed.
+func (i *Inspector) NumericStars(query string, trace Trace) []int {
+	_, numeric := i.begin(0).analyze(query, trace)
+	return numeric
+}
+
+// analyze describes a query. An error becomes the fault of the inspection.
+//
+// The tables come from the text, which has their schemas. The server's form of the query must agree. If that form is
+// illegible, the text counts only if it has no odd word.
+func (in *inspection) analyze(query string, trace Trace) (a autodepends.Analysis, numeric []int) {
+	schema := &expandedquery.Schema{MariaDB: in.Server.MariaDB(), KeyKinds: map[string]bool{}}
+	a.Tables = in.addRelations(schema, query)
+	text, refusal, err := trace(wrapped(query, in.standIns(schema.Relations)))
+	in.refuse(err)
+	if text == "" {
+		refusal = cmp.Or(refusal, errNoTrace)
+	}
+	form := expandedQuery(text)
+	a.Query, numeric, err = expandedquery.Translate(split(form), schema)
+	a.Illegible = cmp.Or(refusal, err)
+	in.findCalls(query, in.Schema)
+	in.findCalls(form, in.Schema)
+	in.findMissed(query, schema.Relations, form)
+	if w := split(query); !w.takeOneOf("SELECT", "WITH", "TABLE", "VALUES", "(") {
+		in.noteUnfollowed("the statement " + w.next())
+	} else if odd := oddWord(query); odd != "" && a.Illegible != nil {
+		in.noteUnfollowed("the syntax " + odd)
+	}
+	a.Unfollowed, in.unfollowed = in.unfollowed, nil
+	return a, numeric
+}
+
+// findMissed notes the tables in the server's form of a query that are not in its text or in its views. That form may
+// lack schemas.
+func (in *inspection) findMissed(query string, relations []expandedquery.Relation, form string) {
+	names := append(sources(query, in.Schema), binlog.Name{Table: "DUAL"})
+	for _, r := range relations {
+		names = append(names, sources(strings.Join(r.Definition, " "), r.Schema)...)
+	}
+	for _, read := range sources(form, "") {
+		if !slices.ContainsFunc(names, func(n binlog.Name) bool {
+			return binlog.Name{Schema: cmp.Or(read.Schema, n.Schema), Table: read.Table}.Folded() == n.Folded()
+		}) {
+			in.noteUnfollowed("its use of " + read.Table)
+		}
+	}
+}
+
+// standIns returns WITH queries that replace the views of the default schema by their bare columns, or "". The server
+// hides the trace if a view has another definer.
+func (i *Inspector) standIns(relations []expandedquery.Relation) string {
+	var all []string
+	for _, r := range relations {
+		if r.Definition == nil || r.Schema != i.Schema {
+			continue
+		}
+		columns := sliceutil.Join(r.Columns, ", ", func(c autodepends.Column) string { return "NULL AS " + c.SQL })
+		all = append(all, r.SQL+" AS (SELECT "+columns+" FROM DUAL WHERE @"+expandedquery.StandIn+")")
+	}
+	return strings.Join(all, ", ")
+}
+
+// wrapped returns the statement whose trace has the expanded form of a query. Only that of a subquery is complete
+// with WITH and UNION. Each WITH clause begins with the stand-ins, because MariaDB does not look beyond it.
+func wrapped(query, standIns string) string {
+	w, i := append(words{"("}, split(query)...), 0
+	query = word.ReplaceAllStringFunc(strings.TrimRight(query, "; \t\r\n"), func(text string) string {
+		if text != w.at(i+1) { // a comment
+			return text
+		}
+		i++
+		is := func(at int, keyword string) bool { return strings.EqualFold(w.at(at), keyword) }
+		begins := is(i-1, "(") && is(i, "WITH") && !is(i+1, "RECURSIVE") || is(i-1, "WITH") && is(i, "RECURSIVE")
+		switch {
+		case parameter.MatchString(text):
+			return "@" + expandedquery.Variable + text[1:]
+		case begins && standIns != "":
+			return text + " " + standIns + ","
+		}
+		return text
+	})
+	if standIns != "" {
+		standIns = "WITH " + standIns + " "
+	}
+	return standIns + `SELECT '"' FROM (` + query + "\n) duva LIMIT 0"
+}
+
+// outermost matches the expanded form of the result of wrapped, and its backslash before the first quote.
+var outermost = regexp.MustCompile(`(?s)"expanded_query": "(/\* select#1 \*/ select [^"\\]*(\\?)".*?` +
+	`\) \x60?duva\x60? limit 0)"[ ,]*\n`)
+
+// expandedQuery returns the expanded form of the statement in a trace, or "". The end of a trace may be cut off, and
+// older releases of MariaDB escape nothing in it.
+func expandedQuery(trace string) (sql string) {
+	switch match := outermost.FindStringSubmatch(trace); {
+	case match == nil:
+	case match[2] == "":
+		return match[1]
+	case json.Unmarshal([]byte(`"`+match[1]+`"`), &sql) == nil:
+		return sql
+	}
+	return ""
+}
+
+// addRelations adds the tables and views that a query reads to a schema. It returns a name for each use of a table.
+func (in *inspection) addRelations(schema *expandedquery.Schema, query string) (tables []string) {
+	names := sources(query, in.Schema)
+	behind := map[binlog.Name][]binlog.Name{} // the sources of each view
+	for i, direct := 0, len(names); i < len(names) && in.Fault == nil; i++ {
+		name, sql := names[i], in.spell(names[i])
+		known := slices.ContainsFunc(schema.Relations, func(r expandedquery.Relation) bool { return r.SQL == sql })
+		if !known {
+			kind := in.value(kindQuery, name)
+			if kind == "" && i < direct { // a view may read a table that the user cannot see
+				continue
+			}
+			r := expandedquery.Relation{Schema: name.Schema, Table: name.Table, SQL: sql}
+			if kind == "VIEW" {
+				behind[name], r.Definition = in.sourcesOfView(name), split(in.value(viewQuery, name))
+			}
+			r.Columns = in.derivedColumns(name, schema.KeyKinds)
+			schema.Relations = append(schema.Relations, r)
+		}
+		if more, isView := behind[name]; !isView {
+			tables = append(tables, sql)
+		} else if !known || len(names)-direct <= autodepends.MostScans {
+			names = append(names, more...)
+		}
+	}
+	return tables
+}
+
+// derivedColumns describes the columns of a relation, and notes the kinds whose values name keys.
+func (in *inspection) derivedColumns(name binlog.Name, keyKinds map[string]bool) (all []autodepends.Column) {
+	t, err := in.Ask.describe(name)
+	in.refuse(err)
+	for _, c := range t.columns {
+		d := autodepends.Column{Name: c.name, SQL: quote(c.name), Logged: true, Searchable: true}
+		if c.legible() == nil {
+			if d.Kind = cmp.Or(c.collation, c.fullType); strings.HasSuffix(c.kind, "int") {
+				d.Kind = "integer"
+			}
+			keyKinds[d.Kind] = c.exact() == nil
+		}
+		all = append(all, d)
+	}
+	return all
+}

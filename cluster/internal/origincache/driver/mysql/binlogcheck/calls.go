@@ -1,0 +1,103 @@
+package binlogcheck
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"duva/cluster/internal/origincache/driver/mysql/binlog"
+	"duva/cluster/internal/origincache/driver/mysql/expandedquery"
+	"duva/cluster/internal/sliceutil"
+)
+
+const (
+	// functionsQuery returns the name of each stored function, what it declares, and its time of change. That time has
+	// whole seconds, so it cannot show a second change at once. While it is recent, each result therefore differs.
+	functionsQuery = `SELECT routine_name, sql_data_access,
+CONCAT(last_altered, IF(ABS(TIMESTAMPDIFF(SECOND, last_altered, NOW())) < 2, NOW(6), ''))
+FROM information_schema.routines WHERE routine_type = 'FUNCTION' AND routine_schema = $1 ORDER BY routine_name`
+	bodyQuery = `SELECT routine_definition FROM information_schema.routines
+WHERE routine_type = 'FUNCTION' AND routine_schema = $1 AND routine_name = $2`
+)
+
+// noteUnfollowed notes a way in which the query may read further tables.
+func (in *inspection) noteUnfollowed(way string) {
+	in.unfollowed = sliceutil.AppendNew(in.unfollowed, way)
+}
+
+// findCalls notes the sequences in some SQL, and the functions that are not known to be harmless. schema is the
+// default.
+func (in *inspection) findCalls(sql, schema string) {
+	w := split(sql)
+	for i, text := range w {
+		if rest := w[i:]; rest.takeOneOf("NEXT", "PREVIOUS") && rest.take("VALUE", "FOR") {
+			in.noteUnfollowed("a sequence")
+		}
+		if text != "(" || !w.calls(i) || !expandedquery.IsName(w[i-1]) || w.namesColumns(i) {
+			continue
+		}
+		call := w[i-1 : i]
+		if i > 2 && w[i-2] == "." {
+			call = w[i-3 : i]
+		}
+		builtIn := len(call) == 1 && expandedquery.IsBuiltIn(call[0])
+		if name := call.name(schema); !in.isHarmless(name, builtIn) {
+			in.noteUnfollowed("the function " + name.Table)
+		}
+	}
+}
+
+// namesColumns reports whether the parenthesis at an index has the columns of a WITH query or of a subquery in FROM.
+func (w words) namesColumns(i int) bool {
+	rest := w[i:]
+	rest.list()
+	return rest.take("AS", "(") || w.at(i-2) == ")" || w.at(i-3) == ")" && strings.EqualFold(w.at(i-2), "AS")
+}
+
+// These search the body of a function. The catalog has it without the escapes in strings, so split cannot read it.
+var (
+	readsTables = regexp.MustCompile(`(?is)\bselect\b.*\bfrom\b|\b(call|table|nextval|lastval|value\s+for)\b`)
+	innerCall   = regexp.MustCompile(`(?:([\w$[:^ascii:]]+)\x60?\s*\.\s*\x60?)?([\w$[:^ascii:]]+)\x60?\s*\(`)
+)
+
+// isHarmless reports whether a function reads no table, as far as the user can see. A stored one must declare NO SQL.
+// The server does not enforce that, so its body must agree, and a hidden body is noted as unfollowed. otherwise is the
+// result if the user sees no such function.
+func (in *inspection) isHarmless(name binlog.Name, otherwise bool) bool {
+	all := in.functionsOf(name.Schema)
+	i := slices.IndexFunc(all, func(row []string) bool { return strings.EqualFold(row[0], name.Table) })
+	if i < 0 {
+		return otherwise
+	}
+	if harmless, known := in.harmless[name]; known {
+		return harmless
+	}
+	in.Fingerprint += fmt.Sprintln(all) // a hidden body may call any of them
+	body := in.value(bodyQuery, name)
+	harmless := all[i][1] == "NO SQL" && !readsTables.MatchString(body)
+	if harmless && body == "" {
+		in.noteUnfollowed("the hidden body of " + name.Table)
+		in.Fingerprint += "hidden\n" // so that a later grant is noticed
+	}
+	in.harmless[name] = harmless // which ends a recursion
+	for _, call := range innerCall.FindAllStringSubmatch(body, -1) {
+		inner := binlog.Name{Schema: cmp.Or(call[1], name.Schema), Table: call[2]}
+		harmless = in.isHarmless(inner, call[1] == "") && harmless
+	}
+	in.harmless[name] = harmless
+	return harmless
+}
+
+// functionsOf returns the result of functionsQuery.
+func (in *inspection) functionsOf(schema string) [][]string {
+	rows, known := in.functions[schema]
+	if !known {
+		var err error
+		rows, err = in.Ask(3, functionsQuery, schema)
+		in.refuse(err)
+		in.functions[schema] = rows
+	}
+	return rows
+}

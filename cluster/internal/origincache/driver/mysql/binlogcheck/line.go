@@ -1,0 +1,205 @@
+package binlogcheck
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"duva/cluster/internal/origincache/driver/keyvariants"
+	"duva/cluster/internal/origincache/driver/mysql/binlog"
+	"duva/cluster/internal/origincache/driver/sqlrows"
+	"duva/config"
+)
+
+// Line is the interest of a line of the settings in the log.
+type Line struct {
+	Watches     map[binlog.Name][]binlog.Watch // as in binlog.Tables
+	Fingerprint string                         // changes with the definitions of its tables, views and functions
+	Views       string                         // the definitions of those views
+	Fault       error                          // why the log lacks some of its changes
+	Spelling    keyvariants.Rule
+
+	unwatchedParents bool // foreign keys change its tables, and the log has those rows
+}
+
+// Inspector describes the lines of one database.
+type Inspector struct {
+	Ask           Ask
+	Server        Server
+	Schema        string // the default of the URL
+	Only, Ignored string // the schemas in the filters of the log, with commas
+
+	firstGrants grants // of the privilege TRIGGER; a later grant may not apply to the open session
+}
+
+// inspection is the description of one line in progress.
+type inspection struct {
+	*Inspector
+	Line
+	number int
+	tables map[binlog.Name]table
+	read   map[binlog.Name]bool // the names that the query may read
+
+	functions  map[string][][]string // see functionsOf
+	harmless   map[binlog.Name]bool  // see isHarmless
+	unfollowed []string              // as in autodepends.Analysis
+}
+
+func (i *Inspector) begin(number int) *inspection {
+	return &inspection{
+		Inspector: i, number: number, tables: map[binlog.Name]table{}, read: map[binlog.Name]bool{},
+		functions: map[string][][]string{}, harmless: map[binlog.Name]bool{},
+	}
+}
+
+// Inspect describes the line with a number.
+func (i *Inspector) Inspect(number int, s *config.Origin) Line {
+	if i.firstGrants == nil {
+		i.firstGrants = i.Ask.triggerGrants()
+	}
+	in := i.begin(number)
+	in.Watches = map[binlog.Name][]binlog.Watch{}
+	if s.Table != "" {
+		t := in.source(s.Table)
+		if t.key == nil {
+			in.refuse(fmt.Errorf("%s has no primary key: add one, or use get and depends", t.name))
+		}
+		in.watch(t, binlog.Watch{}, t.key, (*column).legible)
+	}
+	for source, d := range s.Depends {
+		check := (*column).exact
+		if d.Query != "" {
+			check = (*column).legible
+		}
+		in.watch(in.source(d.Table), binlog.Watch{Source: source}, d.Columns, check)
+	}
+	in.findOmissions(s.Get)
+	in.findCalls(s.Get, i.Schema)
+	in.findSpelling(s)
+	return in.Line
+}
+
+func (in *inspection) refuse(fault error) { in.Fault = cmp.Or(in.Fault, fault) }
+
+// source returns a table that the settings name.
+func (in *inspection) source(sql string) table {
+	w := split(sql)
+	name := w.name(in.Schema)
+	in.read[name.Folded()] = true
+	return in.table(name)
+}
+
+// table returns the description of a table. It watches all ancestors whose changes reach it without being logged.
+func (in *inspection) table(name binlog.Name) table {
+	if t, known := in.tables[name]; known {
+		return t
+	}
+	t, err := in.Ask.describe(name)
+	in.tables[name] = t
+	in.Fingerprint += fmt.Sprintln(t)
+	listed := func(schemas string) bool { return slices.Contains(strings.Split(schemas, ","), name.Schema) }
+	switch {
+	case err != nil:
+		in.refuse(err)
+	case t.engine == "":
+		in.refuse(fmt.Errorf("%s is a view: use get and name its tables in depends, or rely on ttl", name))
+	case t.engine != "InnoDB":
+		in.refuse(fmt.Errorf("%s has the engine %s: run ALTER TABLE %[1]s ENGINE = InnoDB", name, t.engine))
+	case in.Only != "" && !listed(in.Only) || in.Only == "" && listed(in.Ignored):
+		in.refuse(fmt.Errorf("the binlog leaves out %s: change binlog-do-db or binlog-ignore-db", name))
+	}
+	if in.Server.logsCascades() {
+		in.unwatchedParents = in.unwatchedParents || t.parents != nil
+	} else {
+		for _, key := range t.parents {
+			w := binlog.Watch{OnDelete: key.onDelete, OnUpdate: key.onUpdate}
+			parent := in.table(key.parent)
+			in.watch(parent, w, key.columns, func(*column) error { return nil })
+			if key.onDelete && parent.versioned { // MariaDB logs a deletion as an update of ROW END
+				w = binlog.Watch{Line: in.number, Columns: []binlog.Column{parent.rowEnd()}, OnUpdate: true}
+				in.Watches[parent.name.Folded()] = append(in.Watches[parent.name.Folded()], w)
+			}
+		}
+	}
+	return t
+}
+
+// watch adds a watch of some columns. If one fails the check, each row concerns all keys.
+func (in *inspection) watch(t table, w binlog.Watch, columns []string, check func(*column) error) {
+	found, err := t.find(columns, check)
+	in.refuse(err)
+	w.Line, w.Columns = in.number, found
+	in.Watches[t.name.Folded()] = append(in.Watches[t.name.Folded()], w)
+}
+
+const (
+	kindQuery = "SELECT table_type FROM information_schema.tables WHERE table_schema = $1 AND table_name = $2"
+	viewQuery = "SELECT view_definition FROM information_schema.views WHERE table_schema = $1 AND table_name = $2"
+)
+
+// findOmissions refuses a query that reads a table without a dependency, also through views.
+func (in *inspection) findOmissions(query string) {
+	names := sources(query, in.Schema)
+	for i, direct := 0, len(names); i < len(names); i++ {
+		name := names[i]
+		if in.read[name.Folded()] {
+			continue
+		}
+		in.read[name.Folded()] = true
+		switch kind := in.value(kindQuery, name); {
+		case kind == "VIEW":
+			names = append(names, in.sourcesOfView(name)...)
+		case kind != "" || i >= direct: // a view may read a table that the user cannot see
+			in.refuse(fmt.Errorf("the query also reads %s: add an option depends for each table", name))
+		}
+	}
+}
+
+// sourcesOfView returns the tables and views that a view reads. Its stored definition has the schema of each.
+func (in *inspection) sourcesOfView(view binlog.Name) []binlog.Name {
+	definition := in.value(viewQuery, view)
+	if definition == "" {
+		in.refuse(fmt.Errorf("the tables of a view are hidden: GRANT SELECT, SHOW VIEW ON %s to the user", view))
+	}
+	columns, err := in.Ask(7, columnsQuery, view.Schema, view.Table) // MySQL's definition lacks a list of their names
+	in.refuse(err)
+	in.Fingerprint += fmt.Sprintln(definition, columns)
+	in.findCalls(definition, view.Schema)
+	in.Views += definition + "\n"
+	return slices.DeleteFunc(sources(definition, ""), func(n binlog.Name) bool { return n.Schema == "" })
+}
+
+// value returns the result of a query about a table, or "".
+func (in *inspection) value(query string, name binlog.Name) string {
+	rows, err := in.Ask(1, query, name.Schema, name.Table)
+	in.refuse(err)
+	if len(rows) == 0 {
+		return ""
+	}
+	return rows[0][0]
+}
+
+// CheckLookup returns an error unless the query of a dependency returns some stars, whose keys are known.
+// It reads no row.
+func (ask Ask) CheckLookup(query string, stars int) error {
+	types, err := ask.resultTypes(query, stars)
+	for i, k := range types {
+		if err := k.fault(); err != nil {
+			return fmt.Errorf("the column %d of the query %w", i+1, err)
+		}
+	}
+	return err
+}
+
+// LookupQuery returns a query for the first different results of a dependency's query, as keys spell them.
+func LookupQuery(query string, stars, most int) string {
+	columns := sqlrows.Numbered(stars, "IF(CHARSET(star#) = 'binary', CONCAT(star#), RTRIM(star#))")
+	return fmt.Sprint(with(query, stars), "DISTINCT ", columns, " FROM duva_stars LIMIT ", most)
+}
+
+// with begins a statement that selects from a user's query, which may end with a semicolon or a comment.
+func with(query string, stars int) string {
+	query = strings.TrimRight(query, "; \t\r\n")
+	return "WITH duva_stars (" + sqlrows.Numbered(stars, "star#") + ") AS (" + query + "\n) SELECT "
+}

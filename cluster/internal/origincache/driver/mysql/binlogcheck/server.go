@@ -1,0 +1,113 @@
+// Package binlogcheck decides whether the binlog of a server has all changes of a line, and which of its rows to watch.
+// It reads the catalog through a function of type [Ask]. Each refusal names its cure.
+package binlogcheck
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"duva/cluster/internal/origincache/driver/mysql/binlog"
+)
+
+// Ask returns the rows of a statement, each with at least some columns. NULL is "".
+type Ask func(columns int, sql string, args ...string) ([][]string, error)
+
+// Server has the global variables that matter for following. Those that a server lacks are "".
+type Server map[string]string
+
+// DescribeServer reads the variables.
+func (ask Ask) DescribeServer() (Server, error) {
+	rows, err := ask(2, `SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'log_bin', 'binlog_format',
+'binlog_row_image', 'gtid_mode', 'read_only', 'innodb_native_foreign_keys', 'wsrep_on', 'log_slave_updates',
+'log_replica_updates')`)
+	s := Server{}
+	for _, row := range rows {
+		s[row[0]] = row[1]
+	}
+	return s, err
+}
+
+// MariaDB reports whether the server is MariaDB.
+func (s Server) MariaDB() bool { return strings.Contains(s["version"], "MariaDB") }
+
+func (s Server) before(major, minor int) bool {
+	var a, b int
+	_, _ = fmt.Sscanf(s["version"], "%d.%d", &a, &b)
+	return a < major || a == major && b < minor
+}
+
+func (s Server) logsCascades() bool { return s["innodb_native_foreign_keys"] == "OFF" }
+
+// StatusQuery returns the statement for the end of the log: its file, its offset, and the only and the ignored schemas.
+func (s Server) StatusQuery() string {
+	if s.MariaDB() || s.before(8, 2) {
+		return "SHOW MASTER STATUS"
+	}
+	return "SHOW BINARY LOG STATUS"
+}
+
+// Fault returns the reason why the log cannot be followed, or nil.
+func (s Server) Fault() error {
+	switch {
+	case s.before(8, 0) || s.MariaDB() && s.before(10, 6):
+		return fmt.Errorf("the server has the version %s: follow log needs MySQL 8.0 or MariaDB 10.6", s["version"])
+	case s["log_bin"] != "ON":
+		return errors.New("the server has no binlog: add log_bin to its settings, and restart it")
+	case s["binlog_format"] != "ROW":
+		return fmt.Errorf("binlog_format is %s: set it to ROW, see ORIGIN SQL", s["binlog_format"])
+	case !s.fullImages():
+		return fmt.Errorf("binlog_row_image is %s: set it to FULL, see ORIGIN SQL", s["binlog_row_image"])
+	case !s.MariaDB() && s["gtid_mode"] != "ON":
+		return binlog.ErrNoGTID
+	case s["read_only"] != "OFF":
+		return errReadOnly
+	case s["wsrep_on"] == "ON" && !s.logsReplicated():
+		return errors.New("the binlog lacks the writes at other members of Galera: set log_slave_updates to ON")
+	}
+	return nil
+}
+
+func (s Server) fullImages() bool { return strings.HasPrefix(s["binlog_row_image"], "FULL") }
+
+// Grant returns the statement that lets an account, as CURRENT_USER writes it, read the log.
+func Grant(account string) string {
+	return "GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO " + quoteAccount(account)
+}
+
+func quote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
+
+func quoteAccount(account string) string {
+	at := strings.LastIndexByte(account, '@')
+	return quote(account[:max(at, 0)]) + "@" + quote(account[at+1:])
+}
+
+// Setup returns the SQL that lets an account follow the log.
+func (s Server) Setup(account string) string {
+	sql, set := Grant(account)+";\n", "SET PERSIST %s;\n"
+	if s.MariaDB() {
+		set = "SET GLOBAL %s; -- add this to the server's settings, too\n"
+	}
+	if s["log_bin"] != "ON" {
+		sql += "-- Add log_bin to the server's settings, and restart it.\n"
+	}
+	if s["binlog_format"] != "ROW" {
+		sql += fmt.Sprintf(set, "binlog_format = 'ROW'")
+	}
+	if !s.fullImages() {
+		sql += fmt.Sprintf(set, "binlog_row_image = 'FULL'")
+	}
+	if !s.MariaDB() && s["gtid_mode"] != "ON" {
+		sql += gtidSetup
+	}
+	return sql
+}
+
+// gtidSetup is a comment, because running it at once could stop replicas and make statements of the application fail.
+const gtidSetup = `-- Turn on GTIDs. Take each step on all replicas, too, before the next one:
+-- SET PERSIST enforce_gtid_consistency = WARN; -- go on if the application causes no warnings
+-- SET PERSIST enforce_gtid_consistency = ON;
+-- SET PERSIST gtid_mode = OFF_PERMISSIVE;
+-- SET PERSIST gtid_mode = ON_PERMISSIVE; -- go on when the replicas have caught up
+-- SET PERSIST gtid_mode = ON;
+`

@@ -1,0 +1,110 @@
+package binlogcheck
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"duva/cluster/internal/origincache/driver/mysql/binlog"
+)
+
+var (
+	// ambiguous matches the SQL whose words depend on the mode, the character set or the version of a session.
+	ambiguous = regexp.MustCompile(`\\|/\*M?!|--|[[:^ascii:]]\x60`)
+	plainName = regexp.MustCompile(`^[\w$-]+$`)
+	// builtIn matches some usual functions that change nothing.
+	builtIn = regexp.MustCompile(`(?i)^(now|current_timestamp|utc_timestamp|unix_timestamp|from_unixtime|concat|` +
+		`coalesce|if|ifnull|greatest|least|lower|upper|md5|rand|uuid|unhex|name_const)$`)
+)
+
+// Target returns the only table that a logged statement names. ok is false unless it is a plain INSERT, REPLACE, UPDATE
+// or DELETE. A stored function may change any table, and a subquery may call one through a view.
+func Target(s binlog.Statement) (table binlog.Name, ok bool) {
+	w := split(s.SQL)
+	switch {
+	case w.takeOneOf("INSERT", "REPLACE"):
+		w.take("IGNORE")
+		w.take("INTO")
+		table = w.name(s.Schema)
+		w.list()
+		ok = w.takeOneOf("VALUES", "VALUE", "SET")
+	case w.take("UPDATE"):
+		w.take("IGNORE")
+		table = w.name(s.Schema)
+		ok = w.take("SET")
+	case w.take("DELETE", "FROM"):
+		table = w.name(s.Schema)
+		ok = len(w) == 0 || w.takeOneOf("WHERE", "ORDER", "LIMIT")
+	}
+	for i, text := range w {
+		stored := text == "(" && w.calls(i) && (!builtIn.MatchString(w[i-1]) || i > 1 && w[i-2] == ".")
+		if stored || text == "[" || strings.EqualFold(text, "SELECT") || strings.EqualFold(text, "TABLE") {
+			return table, false
+		}
+	}
+	return table, ok && plainName.MatchString(table.Schema+table.Table) && !ambiguous.MatchString(s.SQL)
+}
+
+// ofRDS reports whether Amazon RDS keeps a table for itself. Users may not see it, but its schema allows no triggers.
+func ofRDS(table binlog.Name) bool {
+	return table.Schema == "mysql" && strings.HasPrefix(table.Table, "rds_")
+}
+
+// Concerns reports whether a write to an isolated table may change a row of the line.
+func (l *Line) Concerns(table binlog.Name) bool {
+	return l.Watches[table.Folded()] != nil || l.unwatchedParents && !ofRDS(table)
+}
+
+// Isolated reports whether it is certain that a write to a table reaches other tables through foreign keys at most.
+func (i *Inspector) Isolated(table binlog.Name) bool {
+	const (
+		triggers = "SELECT trigger_name FROM information_schema.triggers " +
+			"WHERE event_object_schema = $1 AND event_object_table = $2"
+		engine = "SELECT engine FROM information_schema.tables WHERE table_schema = $1 AND table_name = $2"
+		// A server with such a setting may fire the triggers of the tables that a foreign key changes.
+		cascades = "SHOW VARIABLES LIKE '%cascade_triggers'"
+	)
+	if table.Schema != "mysql" {
+		seesTriggers := i.firstGrants.cover(table) && i.Ask.triggerGrants().cover(table)
+		if !seesTriggers || !i.Ask.none(triggers, table.Schema, table.Table) || !i.Ask.none(cascades) {
+			return false
+		}
+	}
+	rows, err := i.Ask(1, engine, table.Schema, table.Table)
+	if len(rows) != 1 {
+		return len(rows) == 0 && err == nil && ofRDS(table)
+	}
+	return slices.Contains([]string{"InnoDB", "MyISAM", "Aria", "MEMORY"}, rows[0][0]) // a view has none
+}
+
+// none reports whether a query succeeds, and returns no row.
+func (ask Ask) none(query string, args ...string) bool {
+	rows, err := ask(1, query, args...)
+	return len(rows) == 0 && err == nil
+}
+
+// grants has the objects on which the user has a privilege. An empty part of a name stands for all.
+type grants map[binlog.Name]bool
+
+func (g grants) cover(table binlog.Name) bool {
+	return g[table] || g[binlog.Name{Schema: table.Schema}] || g[binlog.Name{}]
+}
+
+const triggerGrantsQuery = `SELECT s, t FROM (
+SELECT grantee, privilege_type, table_schema s, table_name t FROM information_schema.table_privileges
+UNION ALL SELECT grantee, privilege_type, table_schema, '' FROM information_schema.schema_privileges
+UNION ALL SELECT grantee, privilege_type, '', '' FROM information_schema.user_privileges) g
+WHERE privilege_type = 'TRIGGER' AND CAST(REPLACE(grantee, '''', '') AS BINARY) = CAST(CURRENT_USER() AS BINARY)`
+
+// triggerGrants returns the objects whose triggers the catalog certainly shows. After an error, there are none.
+func (ask Ask) triggerGrants() grants {
+	g := grants{}
+	rows, _ := ask(2, triggerGrantsQuery)
+	for _, row := range rows {
+		g[binlog.Name{Schema: strings.ReplaceAll(row[0], `\_`, "_"), Table: row[1]}] = true
+	}
+	if g[binlog.Name{}] && !ask.none("SHOW VARIABLES WHERE Variable_name = 'partial_revokes' AND Value = 'ON'") {
+		delete(g, binlog.Name{})
+	}
+	return g
+}

@@ -1,0 +1,150 @@
+package binlogcheck
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"duva/cluster/internal/origincache/driver/mysql/binlog"
+)
+
+// table is the description of a table.
+type table struct {
+	name    binlog.Name
+	engine  string
+	columns []column // those that the user may see
+	key     []string
+	parents []foreignKey // those that change rows
+
+	versioned bool     // WITH SYSTEM VERSIONING
+	period    []string // the columns for ROW START and ROW END; nil: they are implicit
+}
+
+type column struct {
+	binlog.Column
+	name, kind, fullType, collation, extra string
+}
+
+// foreignKey says which changes of a parent are passed on to a table.
+type foreignKey struct {
+	parent             binlog.Name
+	columns            []string // of the parent
+	onDelete, onUpdate bool
+}
+
+const columnsQuery = `SELECT column_name, data_type, column_type, collation_name, extra,
+CAST(ordinal_position AS CHAR), CAST(character_octet_length AS CHAR)
+FROM information_schema.columns WHERE table_schema = $1 AND table_name = $2 ORDER BY ordinal_position`
+
+// describe reads the keys from the table's definition, because information_schema hides them from a mere reader.
+func (ask Ask) describe(name binlog.Name) (table, error) {
+	t := table{name: name}
+	rows, err := ask(2, "SHOW CREATE TABLE "+name.String())
+	if err != nil {
+		return t, fmt.Errorf("%w: check the name, or GRANT REFERENCES ON %s to the user", err, name)
+	}
+	for _, row := range rows {
+		t.define(row[1])
+	}
+	rows, err = ask(7, columnsQuery, name.Schema, name.Table)
+	for _, row := range rows {
+		c := column{name: row[0], kind: row[1], fullType: row[2], collation: row[3], extra: row[4]}
+		ordinal, _ := strconv.Atoi(row[5])
+		c.At, c.Unsigned = max(ordinal-1, 0), strings.Contains(c.fullType, "unsigned")
+		c.Latin = c.collation != "" && !strings.HasPrefix(c.collation, "utf8")
+		c.UUID = c.kind == "uuid"
+		if width, _ := strconv.ParseUint(row[6], 10, 8); c.kind == "binary" {
+			c.Width = int(width)
+		}
+		t.columns = append(t.columns, c)
+	}
+	return t, err
+}
+
+// define takes the engine and the keys from the result of SHOW CREATE TABLE.
+func (t *table) define(sql string) {
+	for w := split(sql); len(w) > 0; {
+		switch {
+		case w.take("PRIMARY", "KEY"):
+			t.key = w.list()
+		case w.take("ENGINE", "="):
+			t.engine = cmp.Or(t.engine, w.next())
+		case w.take("WITH", "SYSTEM", "VERSIONING"):
+			t.versioned = true
+		case w.take("PERIOD", "FOR", "SYSTEM_TIME"):
+			t.period = w.list()
+		case w.take("REFERENCES"):
+			key := foreignKey{parent: w.name(t.name.Schema), columns: w.list()}
+			key.onDelete = w.take("ON", "DELETE") && w.changesRows()
+			key.onUpdate = w.take("ON", "UPDATE") && w.changesRows()
+			if key.onDelete || key.onUpdate {
+				t.parents = append(t.parents, key)
+			}
+		default:
+			w.next()
+		}
+	}
+}
+
+// rowEnd returns the ROW END column of a versioned table. The catalog hides implicit period columns, which follow all
+// others in the log.
+func (t *table) rowEnd() (end binlog.Column) {
+	for _, c := range t.columns {
+		if len(t.period) == 2 && strings.EqualFold(c.name, t.period[1]) {
+			return binlog.Column{At: c.At}
+		}
+		end.At = c.At + 2
+	}
+	return end
+}
+
+// changesRows takes the action of a foreign key, and reports whether it changes the child.
+func (w *words) changesRows() bool {
+	if w.take("RESTRICT") || w.take("NO", "ACTION") {
+		return false
+	}
+	w.take("SET")
+	w.next()
+	return true
+}
+
+// find returns the columns with some names, each of which must pass a check. The check may adjust them.
+func (t *table) find(names []string, check func(*column) error) (found []binlog.Column, err error) {
+	for _, name := range names {
+		i := slices.IndexFunc(t.columns, func(c column) bool { return strings.EqualFold(c.name, name) })
+		if i < 0 {
+			return nil, fmt.Errorf("%s has no column %s: check the name and the user's grants", t.name, name)
+		}
+		c := t.columns[i]
+		if err := check(&c); err != nil {
+			return nil, fmt.Errorf("the column %s of %s %w", name, t.name, err)
+		}
+		found = append(found, c.Column)
+	}
+	return found, nil
+}
+
+// legible returns an error unless the decoder can make keys of the column.
+func (c *column) legible() error {
+	const cure = "use get, and name other columns or only the table in depends"
+	hasSuffix := func(suffix string) bool { return strings.HasSuffix(c.kind, suffix) }
+	known := []string{"int", "char", "text", "binary", "blob", "date", "datetime", "timestamp", "uuid"}
+	charset, _, _ := strings.Cut(c.collation, "_")
+	switch {
+	case !slices.ContainsFunc(known, hasSuffix) || hasSuffix("point") || strings.Contains(c.fullType, "zerofill"):
+		return fmt.Errorf("has the type %s, which follow log cannot read: %s", c.fullType, cure)
+	case slices.Contains([]string{"ucs2", "utf16", "utf16le", "utf32", "swe7"}, charset):
+		return fmt.Errorf("has the character set %s: convert it to utf8mb4", charset)
+	case strings.Contains(c.extra, "VIRTUAL"):
+		return fmt.Errorf("is virtual: %s", cure)
+	}
+	return nil
+}
+
+// exact is legible for a column that a user's query compares with a star. It sets Trimmed for text.
+func (c *column) exact() error {
+	c.Trimmed = c.collation != ""
+	return cmp.Or(c.legible(), c.keyType().fault())
+}

@@ -1,0 +1,129 @@
+package mysql
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/driver/keyvariants"
+	"duva/cluster/internal/origincache/driver/mysql/binlogcheck"
+	"duva/cluster/internal/origincache/driver/mysql/mytable"
+	"duva/cluster/internal/origincache/driver/mysql/mywire"
+	"duva/cluster/internal/outbound"
+	"duva/cluster/origin"
+	"duva/config"
+)
+
+// Lookup implements driver.Source.
+func (m *monitor) Lookup(l *driver.Line, d *config.Dependency, rows [][][]byte) (stars [][][]byte, all bool, _ error) {
+	n := strings.Count(l.Settings.Pattern, "*")
+	err := m.confined(func() (err error) {
+		stars, err = m.queryEach(n, binlogcheck.LookupQuery(d.Query, n, driver.MostResults+1), rows...)
+		return err
+	})
+	return stars, err != nil, m.broken
+}
+
+// lookupFault returns the reason why the query of a dependency would miss keys, or nil.
+func (m *monitor) lookupFault(l *driver.Line, d *config.Dependency) error {
+	withNulls := binlogcheck.Ask(func(columns int, sql string, _ ...string) ([][]string, error) {
+		return texts(m.queryEach(columns, sql, make([][]byte, len(d.Columns))))
+	})
+	err := m.confined(func() error { return withNulls.CheckLookup(d.Query, strings.Count(l.Settings.Pattern, "*")) })
+	if err != nil {
+		return fmt.Errorf("depends %s: %w", d.Table, err)
+	}
+	return nil
+}
+
+// starTypes describes the stars from which the option depends makes keys.
+type starTypes struct {
+	columns []mywire.Column // nil: no dependency has columns. A number or a time takes precedence over a string.
+	strings map[int]bool    // the indexes of the stars for which a dependency has a string
+	misfit  error           // two dependencies spell a key differently
+}
+
+// mixed reports whether the star with an index is a number or a time, but a query may also use it as a text.
+func (t *starTypes) mixed(i int, query string) bool {
+	return !t.columns[i].IsString() && (t.strings[i] || binlogcheck.Uses(query, i, true) > 1)
+}
+
+// starTypes describes the stars of a line.
+func (c *conn) starTypes(l *driver.Line, deadline time.Time) (t starTypes, err error) {
+	t.strings = map[int]bool{}
+	for _, d := range l.Depends() {
+		if d.Columns == nil {
+			continue
+		}
+		table := binlogcheck.TableName(d.Table, c.db.target.Database)
+		query := cmp.Or(d.Query, "SELECT "+mytable.QuoteAll(d.Columns)+" FROM "+table.String())
+		s, err := c.prepare(deadline, query, len(d.Columns))
+		switch {
+		case origin.IsOutage(mytable.Verdict(err)):
+			return starTypes{}, err
+		case err != nil || len(s.Columns) != strings.Count(l.Settings.Pattern, "*"):
+			continue // the feed reports a wrong dependency
+		case t.columns == nil:
+			t.columns = slices.Clone(s.Columns)
+		}
+		for i, column := range s.Columns {
+			switch {
+			case column.IsString():
+				t.strings[i] = true
+			case t.columns[i].IsString():
+				t.columns[i] = column
+			case !column.SpellsLike(&t.columns[i]):
+				t.misfit = fmt.Errorf("depends %s: %s has another type than %s, so their keys differ: "+
+					"convert it in a query with CAST", d.Table, column.Name, t.columns[i].Name)
+			}
+		}
+	}
+	return t, nil
+}
+
+// starColumns returns the columns whose spellings the keys of a line must have, or nil. A mixed star may be any text,
+// unless the feed has found that only a number can match.
+func (c *conn) starColumns(l *driver.Line, deadline time.Time) ([]mywire.Column, error) {
+	t, err := c.starTypes(l, deadline)
+	rule := l.Spelling()
+	for i := range t.columns {
+		if t.mixed(i, l.Settings.Get) && (rule == nil || rule[i]&keyvariants.Coerced != 0) {
+			t.columns[i] = mywire.Column{Kind: mywire.Binary}
+		}
+	}
+	return t.columns, err
+}
+
+// fitStars adds the spellings of mixed stars to the description of a line. It returns the misfit for the tables as they
+// are now.
+func (m *monitor) fitStars(l *driver.Line, line *binlogcheck.Line) error {
+	deadline := time.Now().Add(outbound.ConnectTime)
+	m.conn.keepStatements(0, deadline) // their columns may precede a migration
+	t, err := m.conn.starTypes(l, deadline)
+	for i, column := range t.columns {
+		if !t.mixed(i, l.Settings.Get) || slices.Contains(m.numeric[l], i+1) {
+			continue
+		}
+		if line.Spelling[i] |= keyvariants.Coerced; !column.Spells([]byte("1")) {
+			line.Spelling[i] |= keyvariants.Punctuated
+		}
+		line.Fingerprint += fmt.Sprint(line.Spelling)
+	}
+	return cmp.Or(m.noteFailure(err), t.misfit)
+}
+
+// confined runs a user's SQL with a limit on the time of each statement.
+func (m *monitor) confined(run func() error) error {
+	set, limit := "SET max_execution_time = ", fmt.Sprint(driver.LookupTime.Milliseconds())
+	if m.Server.MariaDB() {
+		set, limit = "SET max_statement_time = ", fmt.Sprint(driver.LookupTime.Seconds())
+	}
+	if _, err := m.ask(0, set+limit); err != nil {
+		return err
+	}
+	defer m.ask(0, set+"DEFAULT") // a failure shows in m.broken
+	return run()
+}

@@ -1,0 +1,70 @@
+package expandedquery
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// comparison returns the parameter that an expression compares with a column of numbers or times, or 0.
+func (s *scope) comparison(p phrase, signs ...string) (star int) {
+	left, rest := p.bare().until(signs...)
+	a, b := s.term(left), s.term(rest.skip(signs...))
+	if b.Star > 0 {
+		a, b = b, a
+	}
+	if b.Kind == "integer" || strings.HasPrefix(b.Kind, "date") || strings.HasPrefix(b.Kind, "timestamp") {
+		return a.Star
+	}
+	return 0
+}
+
+// noteComparisons notes the results of comparison for the operands of AND and OR in a condition.
+func (s *scope) noteComparisons(p phrase) {
+	for _, operand := range p.bare().split("and", "or") {
+		if star := s.comparison(operand, "<", "=", ">"); star > 0 {
+			s.compared[&operand[0]] = star
+		} else if operand.matches("(") && !operand[0].isQuery() {
+			s.noteComparisons(operand)
+		}
+	}
+}
+
+// boundBy returns the parameters that equal a number or a time in each row that meets a condition.
+func (s *scope) boundBy(p phrase) (stars []int) {
+	for _, conjunct := range p.bare().conjuncts() {
+		if star := s.comparison(conjunct, "="); star > 0 {
+			stars = append(stars, star)
+		}
+	}
+	return stars
+}
+
+// numericStars returns the parameters that are bound, or whose uses in the words of the query are all comparisons.
+func (t *translation) numericStars(words []string, bound []int) []int {
+	others := map[int]int{} // the uses of each parameter that are no comparison
+	for _, word := range words {
+		if star := starOf(item{word: word}); star > 0 {
+			others[star]++
+		}
+	}
+	for _, star := range t.compared {
+		others[star]--
+	}
+	for star, n := range others {
+		if n == 0 {
+			bound = append(bound, star)
+		}
+	}
+	slices.Sort(bound)
+	return slices.Compact(bound)
+}
+
+// starOf returns the number of the parameter for which the name of a variable stands, or 0.
+func starOf(variable item) int {
+	number, isParameter := strings.CutPrefix(variable.name(), Variable)
+	if star, err := strconv.Atoi(number); isParameter && err == nil {
+		return star
+	}
+	return 0
+}

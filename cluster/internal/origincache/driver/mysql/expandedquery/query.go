@@ -1,0 +1,181 @@
+package expandedquery
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"duva/cluster/internal/origincache/driver/autodepends"
+)
+
+// Variable is the beginning of the user variables that stand for the parameters. Their numbers follow.
+const Variable = "duva_"
+
+// StandIn is a user variable that marks a WITH query as the replacement of the view with the same name.
+const StandIn = Variable + "view"
+
+var errIllegible = errors.New("the server's form of the query is missing, unknown or too large")
+
+var (
+	setOperators = []string{"union", "intersect", "except"}
+	limits       = []string{"limit", "offset", "fetch"}
+	lastClauses  = append([]string{"having", "window", "qualify", "order"}, limits...)
+)
+
+// Relation is a table or a view.
+type Relation struct {
+	Schema, Table string
+	SQL           string // its name in a dependency
+	Columns       []autodepends.Column
+	Definition    []string // the words of a view; nil: it is a table
+}
+
+// Schema describes the relations of a query.
+type Schema struct {
+	Relations []Relation
+	KeyKinds  map[string]bool // the kinds of columns whose values name keys
+
+	// MariaDB names a merged view in FROM, but the tables of that view in expressions.
+	MariaDB bool
+}
+
+// translation is the work on one query.
+type translation struct {
+	*Schema
+	operands int // of FROM clauses, so far
+	failed   bool
+	unknown  string          // the first word that is not known to be harmless
+	names    map[string]bool // of columns, results and windows, in lower case
+	compared map[*item]int   // the parameter of each comparison with a number or a time, by its first item
+}
+
+// scope is one SELECT, or one definition in a WITH clause.
+type scope struct {
+	*translation
+	outer *scope
+
+	with       phrase // the definition: name (columns) as (query)
+	recursive  bool
+	sources    []source
+	conditions []condition // of joins; they wait until all sources are known
+	aggregated bool
+	ordered    bool
+}
+
+// source is a table or a query with the names of its columns.
+type source struct {
+	autodepends.Query
+	alias   string
+	columns []string
+	parts   []source // its own sources, if the server may merge it into another query
+	bound   []int    // see boundBy
+}
+
+// Translate translates the subquery in the words of "select ... from (subquery) ...". numeric has the parameters that
+// can find rows only as numbers or times.
+func Translate(words []string, schema *Schema) (_ autodepends.Query, numeric []int, _ error) {
+	t := &translation{Schema: schema, names: map[string]bool{}, compared: map[*item]int{}}
+	t.noteNames(words)
+	for _, r := range schema.Relations {
+		for _, c := range r.Columns {
+			t.names[strings.ToLower(c.Name)] = true
+		}
+	}
+	_, rest := nest(words).until("from")
+	q := (&scope{translation: t}).query(rest.at(1).inner)
+	switch {
+	case t.failed:
+		return autodepends.Opaque(), nil, errIllegible
+	case t.unknown != "":
+		return autodepends.Opaque(), nil, fmt.Errorf("the effect of %q in the query is unknown", t.unknown)
+	}
+	return q.Query, t.numericStars(words, q.bound), nil
+}
+
+func (t *translation) fail() source {
+	t.failed = true
+	return source{Query: autodepends.Opaque()}
+}
+
+func (s *scope) inner() *scope { return &scope{translation: s.translation, outer: s} }
+
+// query translates a query whose outer level is s.
+func (s *scope) query(p phrase) source {
+	recursive := p.at(1).is("recursive")
+	for p.at(0).is("with", ",") {
+		head, rest := p[1:].skip("recursive").until("as")
+		if len(head) == 0 || len(rest) < 2 {
+			return s.fail()
+		}
+		if p = rest[2:]; !isStandIn(rest[1].inner) {
+			s = s.inner()
+			s.with, s.recursive = slices.Concat(head, rest[:2]), recursive
+		}
+	}
+	branches := p.split(setOperators...)
+	q := s.branch(branches[0])
+	for _, branch := range branches[1:] {
+		q = source{Query: autodepends.Union(q.Query, s.branch(branch.skip("all", "distinct")).Query), columns: q.columns}
+	}
+	q.Sealed = q.Sealed || p.has(limits...) || p.contains(func(i item) bool { return i.is("over", "rownum") })
+	return q
+}
+
+// isStandIn reports whether the body of a WITH query has the mark of a stand-in.
+func isStandIn(body phrase) bool {
+	return !body.contains(item.isQuery) && body.contains(func(i item) bool { return i.name() == StandIn })
+}
+
+// branch translates a query without a set operator.
+func (s *scope) branch(p phrase) source {
+	switch {
+	case p.at(0).is("select"):
+		return s.inner().selection(p.skip("select", "distinct"))
+	case p.at(0).isQuery() && !p[1:].contains(item.isQuery):
+		q := s.query(p[0].inner)
+		s.addSubqueries(q.Node, p[1:])
+		return q
+	}
+	return s.fail()
+}
+
+// selection translates the rest of a SELECT.
+func (s *scope) selection(p phrase) (q source) {
+	p, last := p.until(lastClauses...)
+	p, groups := p.until("group")
+	p, where := p.until("where")
+	outputs, from := p.until("from")
+	q.Node, s.ordered = new(autodepends.Node), last.has("order")
+	if from != nil && !from.matches("from", "dual") {
+		q.Required = append(q.Required, s.from(from[1:]))
+	}
+	for _, c := range append(s.conditions, condition{q.Node, where.skip("where")}) {
+		s.addCondition(c.node, c.phrase)
+		s.noteComparisons(c.phrase)
+	}
+	q.bound = s.boundBy(where.skip("where"))
+	for i, output := range outputs.split(",") {
+		expression, alias := output.until("as")
+		term, name := s.term(expression), alias.at(1).name()
+		isOutput := func(group phrase) bool {
+			return s.term(group) == term || group.matches(alias.at(1).word) && name != "" ||
+				group.matches(strconv.Itoa(i+1))
+		}
+		if groups != nil && !slices.ContainsFunc(groups.skip("group", "by").split(","), isOutput) {
+			term = autodepends.Term{} // it comes from any row of its group
+		}
+		q.Outputs, q.columns = append(q.Outputs, term), append(q.columns, name)
+	}
+	others := new(autodepends.Node)
+	s.addSubqueries(others, slices.Concat(outputs, groups, last))
+	// An aggregate without groups has a row even if its tables have none.
+	if s.aggregated && groups == nil || groups.has("rollup", "cube", "sets") {
+		q.Query, q.bound = autodepends.Opaque(q.Node), nil
+	}
+	if q.Optional = append(q.Optional, others); groups == nil {
+		q.parts = s.sources
+	}
+	return q
+}

@@ -1,0 +1,136 @@
+package mysql
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/driver/mysql/binlog"
+	"duva/cluster/internal/origincache/driver/mysql/mywire"
+	"duva/cluster/internal/outbound"
+)
+
+var errHeldCommits = errors.New("following begins when the commits in progress end: " +
+	"look at gtid_owned, and for a missing semi-synchronous replica")
+
+// Follow implements driver.Conn.
+func (c *conn) Follow(f *driver.Feed) error {
+	m, err := newMonitor(c)
+	if err != nil {
+		return err
+	}
+	s := &logSource{monitor: m, lines: map[*driver.Line]inspection{}, special: map[uint64]string{}}
+	if s.stream, err = m.openStream(); err != nil {
+		return err
+	}
+	defer m.closeStream(s.stream.owner)
+	if err := m.awaitLogged(); err != nil {
+		return err
+	}
+	for _, l := range f.Lines {
+		if _, err := s.Inspect(l); err != nil {
+			return err
+		}
+	}
+	return f.RelayFrom(c.primary(), s)
+}
+
+// primary describes the server of a connection that follows it.
+func (c *conn) primary() *driver.Primary {
+	const ofServer, ofEachUser, ofThisUser = 1040, 1203, 1226 // limits of connections
+	crowded := func(err error) bool { return mywire.HasCode(err, ofServer, ofEachUser, ofThisUser) }
+	return &driver.Primary{Server: c.server, Crowded: crowded}
+}
+
+// Examine implements driver.Examiner.
+func (c *conn) Examine(l *driver.Line) error {
+	m, err := newMonitor(c)
+	if err != nil {
+		return err
+	}
+	s, err := m.openStream()
+	if err != nil {
+		return err
+	}
+	m.closeStream(s.owner)
+	if fault := m.inspect(l).Fault; fault != nil || l.Settings.FollowURL == "" {
+		return fault
+	}
+	return c.primary().Examine(l)
+}
+
+// Triggers implements driver.Conn.
+func (c *conn) Triggers(*driver.Line) (sql string, err error) {
+	m, err := newMonitor(c)
+	if err != nil {
+		return "", err
+	}
+	return m.Server.Setup(m.account), nil
+}
+
+// openStream returns a stream that the server has accepted, or the reason why its log cannot be followed.
+func (m *monitor) openStream() (*stream, error) {
+	if err := m.Server.Fault(); err != nil {
+		return nil, err
+	}
+	from, err := m.end()
+	if err != nil {
+		return nil, err
+	}
+	if m.unlogged, err = m.Ask.CheckRole(m.Server); err != nil {
+		return nil, err
+	}
+	c, err := m.dialSame()
+	if err != nil {
+		return nil, err
+	}
+	s, err := c.startStream(from)
+	if err == nil {
+		_, _, err = s.read(func() *binlog.Tables { return new(binlog.Tables) }) // awaitLogged covers these commits
+	}
+	if err != nil {
+		m.closeStream(c)
+		return nil, m.withGrant(err)
+	}
+	return s, nil
+}
+
+// awaitLogged waits until all commits that are in the log by now are visible.
+func (m *monitor) awaitLogged() error {
+	const poll = 10 * time.Millisecond
+	held, err := m.heldCommits()
+	for deadline := time.Now().Add(outbound.ConnectTime); err == nil; outbound.Sleep(m.conn.Running, poll) {
+		if still, err := held(); !still || err != nil {
+			return err
+		}
+		if time.Now().After(deadline) {
+			return errHeldCommits
+		}
+	}
+	return err
+}
+
+// heldCommits returns a function that reports whether a commit that is in the log by now is still invisible.
+func (m *monitor) heldCommits() (func() (bool, error), error) {
+	if m.Server.MariaDB() {
+		end, err := m.end()
+		return func() (bool, error) {
+			sees, err := m.snapshot()
+			return err == nil && !sees(end.position), err
+		}, err
+	}
+	first, err := m.ownedGTIDs()
+	return func() (bool, error) {
+		now, err := m.ownedGTIDs()
+		return slices.ContainsFunc(now, func(gtid string) bool { return slices.Contains(first, gtid) }), err
+	}, err
+}
+
+// ownedGTIDs returns MySQL's commits in progress, each as number#thread.
+func (m *monitor) ownedGTIDs() ([]string, error) {
+	row, err := m.row(1, "SELECT @@global.gtid_owned")
+	parts := strings.FieldsFunc(row[0], func(r rune) bool { return r == ':' || r == ',' })
+	return slices.DeleteFunc(parts, func(part string) bool { return !strings.Contains(part, "#") }), err
+}

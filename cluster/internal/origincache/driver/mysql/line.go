@@ -1,0 +1,123 @@
+package mysql
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/driver/mysql/binlogcheck"
+	"duva/cluster/internal/origincache/driver/mysql/mytable"
+	"duva/cluster/internal/origincache/driver/mysql/mywire"
+	"duva/config"
+)
+
+// A description is read again at these ages, and after an error. Loads use only the primary key in it.
+const (
+	ageForLoads  = 10 * time.Second
+	ageForStores = time.Second
+)
+
+// leastPatience leaves time for a page of List.
+const leastPatience = 10 * time.Second
+
+// describedLine is what a connection knows about a line.
+type describedLine struct {
+	*mytable.Line
+	read, serverTime time.Time // at the same moment
+	knowsRepeated    bool      // see findRepeated
+}
+
+// now returns the server's time, by which rows expire.
+func (d *describedLine) now() time.Time { return d.serverTime.Add(time.Since(d.read)) }
+
+// ageFor returns the age of a description that is good enough for some loads. One that rules a key out must be younger
+// than that load, because a migration may have changed the type of the key. d may be nil.
+func (d *describedLine) ageFor(batch []*driver.Load) time.Duration {
+	for _, load := range batch {
+		if d != nil && d.read.Before(load.Asked()) && !d.MayExist(load.Key.Stars) {
+			return 0
+		}
+	}
+	return ageForLoads
+}
+
+// describe returns a description of a line that is younger than age.
+func (c *conn) describe(l *driver.Line, age time.Duration, deadline time.Time) (*describedLine, error) {
+	if l.MigratedSince(c.renewed) {
+		c.renewed = time.Now()
+		clear(c.described)
+		c.keepStatements(0, deadline)
+	}
+	if d := c.described[l]; d != nil && time.Since(d.read) < age {
+		return d, nil
+	}
+	s := &session{conn: c, deadline: deadline}
+	results, err := s.run(mytable.Request{SQL: c.limitStatements(l)},
+		mytable.Request{SQL: "SELECT UTC_TIMESTAMP(6)"})
+	if err != nil || len(results[1].Rows) != 1 || len(results[1].Columns) != 1 {
+		return nil, cmp.Or(err, errors.New("the server does not tell its time"))
+	}
+	d, facts := &describedLine{read: time.Now()}, results[1].Rows[0]
+	if d.serverTime, err = time.Parse(time.DateTime, string(facts[0])); err != nil {
+		return nil, err
+	}
+	switch {
+	case l.Settings.Table != "":
+		name := binlogcheck.TableName(l.Settings.Table, c.db.target.Database)
+		d.Line, err = mytable.OfTable(s.run, &l.Settings, name.Schema, name.Table)
+	default:
+		var stars []mywire.Column
+		stars, err = c.starColumns(l, deadline)
+		settings := l.Settings
+		settings.Get = binlogcheck.ExpandLists(settings.Get)
+		d.Line = mytable.OfQuery(&settings, stars)
+	}
+	if err != nil {
+		return nil, err
+	}
+	c.described[l] = d
+	return d, nil
+}
+
+func (c *conn) isMariaDB() bool { return strings.Contains(c.greeting.Version, "MariaDB") }
+
+// findRepeated sets mytable.Line.Repeated, without the stars that the query compares only with numbers. That takes
+// several statements, so it waits until a result is in doubt.
+func (c *conn) findRepeated(d *describedLine, settings *config.Origin) (err error) {
+	var stars, numeric []int
+	query := binlogcheck.ExpandLists(settings.Get)
+	for i := range strings.Count(settings.Pattern, "*") {
+		// In a list that remains, MySQL may read texts as numbers too, so any text would find the first row.
+		if binlogcheck.Uses(query, i, c.isMariaDB()) > 1 {
+			stars = append(stars, i)
+		}
+	}
+	if stars != nil {
+		m := &monitor{session: session{conn: c}}
+		m.Ask, m.Schema = m.ask, c.db.target.Database
+		if m.Server, err = m.Ask.DescribeServer(); err == nil {
+			numeric = m.NumericStars(query, m.trace)
+		}
+		if m.broken != nil {
+			return m.broken
+		}
+	}
+	d.Repeated = slices.DeleteFunc(stars, func(i int) bool { return slices.Contains(numeric, i+1) })
+	d.knowsRepeated = true
+	return nil
+}
+
+// limitStatements returns the statement after which the server gives up queries that no line waits for any longer.
+func (c *conn) limitStatements(l *driver.Line) string {
+	c.patience = min(max(c.patience, l.Settings.Timeout), 24*time.Hour)
+	locks := fmt.Sprintf("SET lock_wait_timeout = %d, innodb_lock_wait_timeout = %[1]d", c.patience/time.Second+1)
+	seconds := int64(max(c.patience, leastPatience)/time.Second) + 1
+	if c.isMariaDB() {
+		return fmt.Sprintf("%s, max_statement_time = %d", locks, seconds)
+	}
+	return fmt.Sprintf("%s, max_execution_time = %d", locks, 1000*seconds)
+}

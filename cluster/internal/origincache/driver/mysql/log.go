@@ -1,0 +1,173 @@
+package mysql
+
+import (
+	"cmp"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/driver/changes"
+	"duva/cluster/internal/origincache/driver/mysql/binlog"
+	"duva/cluster/internal/origincache/driver/mysql/binlogcheck"
+)
+
+// mostMarks is the number of tokens that may wait for the stream. Beyond it, the barriers fail.
+const mostMarks = 1 << 16
+
+var errFarBehind = errors.New("the binlog arrives too slowly")
+
+// logSource is the driver.Source for the binlog. The stream has a connection of its own.
+type logSource struct {
+	*monitor
+	version uint64 // the highest of all lines
+	lines   map[*driver.Line]inspection
+
+	stream *stream
+	tables atomic.Pointer[binlog.Tables] // from Inspect to Read
+	audits audits
+
+	mu    sync.Mutex
+	marks []mark
+	// special has the IDs of the queued migrations, and of XA commits with their XIDs. changes.Queue bounds it.
+	special map[uint64]string
+}
+
+// mark is a token that Read returns when the stream has reached a position.
+type mark struct {
+	token    string
+	position uint64
+}
+
+// inspection is the last result of Inspect for a line.
+type inspection struct {
+	binlogcheck.Line
+	version uint64
+	until   time.Time // of its validity
+}
+
+// Read implements driver.Source.
+func (s *logSource) Read() (commits []changes.Commit, more bool, err error) {
+	transactions, more, err := s.stream.read(s.tables.Load)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, t := range transactions {
+		if t.Doubt || t.XID != "" && (t.All != 0 || t.Version != 0) {
+			s.special[t.ID] = t.XID
+		}
+		commits = append(commits, s.audits.note(t))
+	}
+	for ; len(s.marks) > 0 && s.marks[0].position <= s.stream.position; s.marks = s.marks[1:] {
+		commits = append(commits, changes.Commit{Token: s.marks[0].token, End: s.stream.position})
+	}
+	return commits, more, err
+}
+
+// Mark implements driver.Source. It writes nothing, since each commit is in the log before its client learns of it.
+func (s *logSource) Mark(token string) (refused, err error) {
+	end, err := s.end()
+	if err = cmp.Or(err, s.roleFault()); err != nil {
+		return nil, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.marks) == mostMarks {
+		s.marks = nil
+		return errFarBehind, nil
+	}
+	s.marks = append(s.marks, mark{token, end.position})
+	s.stream.interrupt()
+	return nil, nil
+}
+
+// Visible implements driver.Source. A server may count an XA COMMIT as done before its engine has carried it out, so
+// that must also have left the list of prepared transactions.
+func (s *logSource) Visible() (func(id uint64) bool, error) {
+	sees, err := s.auditedSnapshot()
+	if err != nil {
+		return nil, err
+	}
+	var branches []uint64
+	s.mu.Lock()
+	for id, xid := range s.special {
+		if xid != "" {
+			branches = append(branches, id)
+		}
+	}
+	s.mu.Unlock()
+	var prepared []string
+	if branches != nil {
+		prepared, err = s.preparedXIDs()
+	}
+	return func(id uint64) bool {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		xid, special := s.special[id]
+		if !sees(id) || xid != "" && (!slices.Contains(branches, id) || slices.Contains(prepared, xid)) {
+			return false
+		}
+		if special && xid == "" {
+			s.expireInspections()
+		}
+		delete(s.special, id)
+		return true
+	}, err
+}
+
+func (s *logSource) expireInspections() {
+	for l, i := range s.lines {
+		i.until = time.Time{}
+		s.lines[l] = i
+	}
+}
+
+// Inspect implements driver.Source. The log announces migrations, so a result without a fault is kept until the next
+// one, or for 5 to 10 seconds: a session may have turned its logging off.
+func (s *logSource) Inspect(l *driver.Line) (driver.Status, error) {
+	const validity = 5 * time.Second
+	i := s.lines[l]
+	if i.Fault != nil || time.Now().After(i.until) {
+		before := i
+		i.Line, i.until = s.inspect(l), time.Now().Add(validity+rand.N(validity))
+		if i.version == 0 || i.Fingerprint != before.Fingerprint || before.Fault != nil && i.Fault == nil {
+			s.version++
+			i.version = s.version
+			l.SetSpelling(i.Spelling)
+		}
+		s.lines[l] = i
+		s.tables.Store(s.watches())
+	}
+	return driver.Status{Version: i.version, Fault: i.Fault}, s.broken
+}
+
+// watches returns the interests of all lines, for the decoder.
+func (s *logSource) watches() *binlog.Tables {
+	all := &binlog.Tables{Version: s.version, Watches: map[binlog.Name][]binlog.Watch{}}
+	for _, i := range s.lines {
+		for name, watches := range i.Watches {
+			all.Watches[name] = append(all.Watches[name], watches...)
+		}
+	}
+	return all
+}
+
+// Guard implements driver.Source. The server keeps nothing for a reader of its log, so only the settings matter.
+func (s *logSource) Guard() error {
+	server, err := s.Ask.DescribeServer()
+	if err = cmp.Or(err, server.Fault(), s.roleFault()); err == nil {
+		_, err = s.end()
+	}
+	return err
+}
+
+// Flushed implements driver.Source.
+func (s *logSource) Flushed() (uint64, error) {
+	end, err := s.end()
+	return end.position, err
+}
+
+// Horizon implements driver.Source. A line whose loads reach another server has a fault.
+func (s *logSource) Horizon(*driver.Line) (uint64, error) { return 0, nil }

@@ -1,0 +1,222 @@
+package mysql
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/driver/keyvariants"
+	"duva/cluster/internal/origincache/driver/mysql/binlog"
+	"duva/cluster/internal/origincache/driver/mysql/binlogcheck"
+	"duva/cluster/internal/origincache/driver/mysql/mytable"
+	"duva/cluster/internal/origincache/driver/mysql/mywire"
+	"duva/cluster/internal/outbound"
+	"duva/cluster/internal/sliceutil"
+)
+
+var errReset = errors.New("the binlog was reset; following resumes automatically")
+
+// monitor asks a database the questions that accompany its changes.
+type monitor struct {
+	binlogcheck.Inspector
+	session
+	account  string
+	unlogged string // the result of CheckRole at the start of the stream
+	lastEnd  uint64 // the last position that end has returned; 0: none
+	resets   string // the server's count of RESET statements at that time: see checkReset
+
+	derived map[*driver.Line]string // the fingerprint for which the dependencies in force were derived
+	numeric map[*driver.Line][]int  // see binlogcheck.Inspector.Derive
+}
+
+// place is a position in the log, with the name of its file.
+type place struct {
+	file     string
+	position uint64
+}
+
+// newMonitor takes over a connection. Its statements can neither write nor wait long for a migration.
+func newMonitor(c *conn) (*monitor, error) {
+	m := &monitor{session: session{conn: c}, derived: map[*driver.Line]string{}, numeric: map[*driver.Line][]int{}}
+	m.Ask = m.ask
+	for _, sql := range []string{"SET SESSION TRANSACTION READ ONLY", "SET lock_wait_timeout = 1"} {
+		if _, err := m.ask(0, sql); err != nil {
+			return nil, err
+		}
+	}
+	row, err := m.row(2, "SELECT DATABASE(), CURRENT_USER()")
+	if err == nil {
+		m.Schema, m.account = row[0], row[1]
+		m.Server, err = m.Ask.DescribeServer()
+	}
+	return m, err
+}
+
+// queryEach runs a statement with each list of arguments, and returns all rows, which have at least so many columns.
+func (m *monitor) queryEach(columns int, sql string, args ...[][]byte) (rows [][][]byte, err error) {
+	requests := make([]mytable.Request, len(args))
+	for i := range args {
+		requests[i] = mytable.Request{SQL: sql, Args: args[i]}
+	}
+	m.deadline = time.Now().Add(outbound.ConnectTime)
+	results, err := m.run(requests...)
+	if err != nil {
+		return nil, err
+	}
+	for _, result := range results {
+		if len(result.Columns) < columns {
+			return nil, fmt.Errorf("%s returned %d columns; want %d", sql, len(result.Columns), columns)
+		}
+		rows = append(rows, result.Rows...)
+	}
+	return rows, nil
+}
+
+// ask implements binlogcheck.Ask.
+func (m *monitor) ask(columns int, sql string, args ...string) ([][]string, error) {
+	return texts(m.queryEach(columns, sql, sliceutil.Bytes(args...)))
+}
+
+// noteFailure returns the error of a request outside the session. It ends the session unless the server has sent it.
+func (m *monitor) noteFailure(err error) error {
+	if !refusedByServer(err) {
+		m.broken = cmp.Or(m.broken, err)
+	}
+	return err
+}
+
+// texts converts the result of a query.
+func texts(rows [][][]byte, err error) ([][]string, error) {
+	return sliceutil.Map(rows, sliceutil.Strings), err
+}
+
+// row returns the only row of a statement. After an error, its columns are empty.
+func (m *monitor) row(columns int, sql string) ([]string, error) {
+	rows, err := m.ask(columns, sql)
+	if len(rows) != 1 {
+		return make([]string, columns), cmp.Or(err, fmt.Errorf("%s returned %d rows; want one", sql, len(rows)))
+	}
+	return rows[0], err
+}
+
+// withGrant adds the cure to the error for a missing right to the log.
+func (m *monitor) withGrant(err error) error {
+	const accessDenied, privilegeNeeded = 1045, 1227
+	if mywire.HasCode(err, accessDenied, privilegeNeeded) {
+		return fmt.Errorf("%w: run %s", err, binlogcheck.Grant(m.account))
+	}
+	return err
+}
+
+// end returns the end of the log, and notes its filters.
+func (m *monitor) end() (place, error) {
+	row, err := m.row(4, m.Server.StatusQuery())
+	if err != nil {
+		return place{}, m.withGrant(err)
+	}
+	m.Only, m.Ignored = row[2], row[3]
+	position, err := binlog.Position(row[0], row[1])
+	if err == nil {
+		err = m.checkReset(position)
+	}
+	return place{row[0], position}, err
+}
+
+// checkReset returns errReset if the log was reset since the last call. The server does not tell a stream whose file
+// is replaced by one of the same name. That happens to the first file, and its replacement may already be as long, so
+// the count of RESET statements is compared there, too.
+func (m *monitor) checkReset(end uint64) error {
+	const secondFile = 2 << 32
+	resets := m.resets
+	if cmp.Or(m.lastEnd, end) < secondFile {
+		rows, err := m.ask(0, "SHOW GLOBAL STATUS LIKE 'Com_reset'")
+		if err != nil {
+			return err
+		}
+		resets = fmt.Sprint(rows)
+	}
+	if end < m.lastEnd || m.lastEnd != 0 && resets != m.resets {
+		return errReset
+	}
+	m.lastEnd = end
+	m.resets = resets
+	return nil
+}
+
+// snapshot returns a function that reports whether the commit with an ID is visible.
+func (m *monitor) snapshot() (func(id uint64) bool, error) {
+	if !m.Server.MariaDB() {
+		row, err := m.row(1, "SELECT @@global.gtid_executed")
+		executed, bad := binlog.ParseExecuted(row[0])
+		return executed.Has, cmp.Or(err, bad)
+	}
+	rows, err := m.ask(2, "SHOW STATUS LIKE 'Binlog_snapshot_%'")
+	status := map[string]string{}
+	for _, row := range rows {
+		status[row[0]] = row[1]
+	}
+	position, bad := binlog.Position(status["Binlog_snapshot_file"], status["Binlog_snapshot_position"])
+	return func(id uint64) bool { return id <= position }, cmp.Or(err, bad)
+}
+
+// preparedXIDs returns MariaDB's prepared transactions, as in binlog.Transaction. With MySQL, the GTID is enough.
+func (m *monitor) preparedXIDs() (xids []string, err error) {
+	if !m.Server.MariaDB() {
+		return nil, nil
+	}
+	rows, err := m.ask(4, "XA RECOVER")
+	for _, row := range rows {
+		length, _ := strconv.ParseUint(row[1], 10, 8)
+		n := min(int(length), len(row[3]))
+		xids = append(xids, fmt.Sprintf("X'%x',X'%x',%s", row[3][:n], row[3][n:], row[0]))
+	}
+	return xids, err
+}
+
+// dialSame opens a further connection, which must reach the same server.
+func (m *monitor) dialSame() (*conn, error) {
+	dialed, err := m.conn.db.dial()
+	if err != nil {
+		return nil, err
+	}
+	c := dialed.(*conn)
+	if c.server != m.conn.server {
+		_ = c.Close()
+		return nil, fmt.Errorf("one connection reaches %s, and another %s: let the URL lead to the primary",
+			m.conn.server, c.server)
+	}
+	return c, nil
+}
+
+// roleFault returns an error if the server has been demoted since openStream.
+func (m *monitor) roleFault() error {
+	unlogged, err := m.Ask.CheckRole(m.Server)
+	if err == nil && unlogged != m.unlogged {
+		return binlogcheck.ErrUnlogged
+	}
+	return err
+}
+
+// inspect describes a line.
+func (m *monitor) inspect(l *driver.Line) binlogcheck.Line {
+	line := m.inspectTables(l)
+	l.SetViews(line.Views)
+	for _, d := range l.Depends() {
+		if line.Fault == nil && d.Query != "" {
+			line.Fault = m.lookupFault(l, &d)
+		}
+	}
+	if line.Fault == nil && l.Depends() != nil {
+		line.Fault = m.fitStars(l, &line)
+	}
+	for i := range line.Spelling {
+		if line.Fault != nil && l.Depends() != nil && !slices.Contains(m.numeric[l], i+1) {
+			line.Spelling[i] |= keyvariants.Coerced // the star may be mixed
+		}
+	}
+	return line
+}

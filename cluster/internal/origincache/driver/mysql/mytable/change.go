@@ -1,0 +1,219 @@
+package mytable
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"duva/cluster/internal/origincache/driver/sqlrows"
+	"duva/cluster/origin"
+)
+
+var errOtherKey = refuse("the value has another primary key than the key, or the key has another form than the column")
+
+// change is the effect of a write on the locked row of its key.
+type change struct {
+	*Line
+	write *origin.Write
+	old   row
+	cells []cell // for the columns of old
+}
+
+type cell struct {
+	sqlrows.Column
+	effect sqlrows.Effect
+	value  []byte // nil: NULL
+}
+
+func (l *Line) hashes() bool { return l.settings.As == "hash" }
+
+// deletes reports whether a write deletes its row. The deletion of a hash's last fields does not: the row has more.
+func deletes(w *origin.Write) bool { return w.Delete && !w.Emptied() }
+
+func deadlineOf(w *origin.Write, now time.Time) []byte {
+	return now.Add(w.TTL).UTC().AppendFormat(nil, time.DateTime+".000000")
+}
+
+// changeOf returns the effect of a write, or the reason why it is refused.
+func (l *Line) changeOf(w *origin.Write, old row, now time.Time) (*change, error) {
+	c := &change{Line: l, write: w, old: old, cells: make([]cell, len(old.columns))}
+	for i, name := range namesOf(old.columns) {
+		column, known := l.columns[name]
+		if !known { // it has just been added
+			column = sqlrows.Column{Name: name, Filled: true}
+		}
+		column.Deadline, column.Guessed = i == old.deadline, l.settings.Expires == ""
+		c.cells[i].Column = column
+	}
+	if w.Expects != nil && !c.isExpected(w.Expects) {
+		return nil, origin.ErrConflict
+	}
+	if deletes(w) {
+		return c, nil
+	}
+	if err := sqlrows.CheckType(w, l.hashes()); err != nil {
+		return nil, err
+	}
+	return c, c.fill(now)
+}
+
+// fill sets the effects and values of the cells.
+func (c *change) fill(now time.Time) (err error) {
+	w := c.write
+	var given map[string][]byte
+	if c.hashes() || !w.Partial { // otherwise only the deadline changes
+		if given, err = c.split(w.Value, w.Fields); err != nil {
+			return err
+		}
+	}
+	for i := range c.cells {
+		cell := &c.cells[i]
+		value, has := given[cell.Name]
+		delete(given, cell.Name)
+		switch cell.effect = cell.Effect(w, has); cell.effect {
+		case sqlrows.Assigned:
+			cell.value = value
+		case sqlrows.Timed:
+			cell.value = deadlineOf(w, now)
+		}
+		if star := c.starOf(cell.Name); star >= 0 && cell.value != nil && !bytes.Equal(cell.value, w.Stars[star]) {
+			return errOtherKey
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		switch {
+		case !w.Changes([]byte(name)): // it may be that of a column which was dropped
+		case c.settings.Columns != nil:
+			return refuse(fmt.Sprintf("%.100q is not in the option columns of the line", name))
+		default:
+			return refuse(fmt.Sprintf("the table %s has no column %.100q", c.table, name))
+		}
+	}
+	if c.old.left < 0 && c.spares() {
+		return sqlrows.PastDeadline(c.cells[c.old.deadline].Name, c.table)
+	}
+	return nil
+}
+
+// split returns the columns in a JSON object or in the fields of a hash.
+func (c *change) split(object []byte, fields [][]byte) (map[string][]byte, error) {
+	values := map[string][]byte{}
+	if c.hashes() {
+		for pair := range slices.Chunk(fields, 2) {
+			values[string(pair[0])] = append([]byte{}, pair[1]...)
+		}
+		return values, nil
+	}
+	var members map[string]json.RawMessage
+	if json.Unmarshal(object, &members) != nil || members == nil {
+		return nil, refuse("the value is no JSON object with the columns of the table " + c.table)
+	}
+	for name, member := range members {
+		values[name] = member
+	}
+	for i, cell := range c.cells {
+		member, ok := members[cell.Name]
+		kind := c.old.columns[i].Kind
+		switch {
+		case !ok:
+		case c.old.values != nil && bytes.Equal(member, appendMember(nil, kind, c.old.values[i])):
+			values[cell.Name] = c.old.values[i] // the member may say less: NULL and the null of JSON look alike
+		default:
+			if values[cell.Name], ok = readMember(member, kind, cell.Required); !ok {
+				return nil, refuse(fmt.Sprintf("the string for the column %q has a wrong character", cell.Name))
+			}
+		}
+	}
+	return values, nil
+}
+
+// isExpected reports whether the row is the one from which the commands have computed the write.
+func (c *change) isExpected(e *origin.Expected) bool {
+	if !e.Exists || !c.old.lives() {
+		return e.Exists == c.old.lives()
+	}
+	expected, err := c.split(e.Value, e.Fields)
+	for i, cell := range c.cells {
+		value, given := expected[cell.Name]
+		known := c.hashes() || given || !cell.Filled // an object is cached as it was written, without the defaults
+		if err == nil && known && c.settable(i) && !cell.Deadline && e.Uses([]byte(cell.Name)) &&
+			!same(value, c.old.values[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+func same(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
+
+func (c *change) settable(i int) bool { return !c.cells[i].Generated && c.starOf(c.cells[i].Name) < 0 }
+
+// inserts reports whether the write creates its row if there is none. One that only deletes fields does not.
+func (c *change) inserts() bool {
+	assigned := func(c cell) bool { return c.effect == sqlrows.Assigned }
+	return !deletes(c.write) && (!c.write.Partial || slices.ContainsFunc(c.cells, assigned))
+}
+
+// spares reports whether the write leaves a deadline alone that it would clear if the line named the column.
+func (c *change) spares() bool {
+	d := c.old.deadline
+	return d >= 0 && c.cells[d].Guessed && c.cells[d].effect == sqlrows.Untouched && !c.write.Keep
+}
+
+// renews reports whether the write replaces all columns, because they belong to a value that has expired.
+func (c *change) renews() bool {
+	d := c.old.deadline
+	return c.old.left < 0 && !c.write.Keep && c.inserts() && (!c.cells[d].Guessed || c.cells[d].effect == sqlrows.Timed)
+}
+
+// request returns the statement, whose SQL is empty if nothing changes. It has no ON DUPLICATE KEY UPDATE, which could
+// change another row through a second unique index.
+func (c *change) request() Request {
+	r := Request{Args: slices.Clone(c.write.Stars)}
+	exists, renews := c.old.values != nil, c.renews()
+	var assignments []string
+	for i, cell := range c.cells {
+		given := cell.effect == sqlrows.Assigned || cell.effect == sqlrows.Timed
+		switch {
+		case !c.settable(i):
+		case renews && !given:
+			assignments = append(assignments, quote(cell.Name)+" = DEFAULT")
+		case !exists && given, exists && cell.effect != sqlrows.Untouched && !same(cell.value, c.old.values[i]):
+			r.Args = append(r.Args, cell.value)
+			assignments = append(assignments, quote(cell.Name)+" = "+parameter(&c.old.columns[i], len(r.Args)))
+		}
+	}
+	switch {
+	case exists && deletes(c.write):
+		r.SQL = "DELETE FROM " + c.table + c.where
+	case exists && assignments != nil:
+		r.SQL = "UPDATE " + c.table + " SET " + strings.Join(assignments, ", ") + c.where
+	case !exists && c.inserts():
+		for i := range c.stars {
+			assignments = append(assignments, quote(c.stars[i].Name)+" = "+parameter(&c.stars[i], i+1))
+		}
+		r.SQL = "INSERT INTO " + c.table + " SET " + strings.Join(assignments, ", ")
+	}
+	return r
+}
+
+// differs reports whether the cache has to take the stored row instead of the written value. A JSON object stays as it
+// was written, unless the server has changed one of its members, or the row has a deadline of its own.
+func (c *change) differs(stored row) bool {
+	if deletes(c.write) || c.hashes() || len(stored.values) != len(c.cells) {
+		return !deletes(c.write)
+	}
+	for i, cell := range c.cells {
+		switch {
+		case cell.Deadline && (cell.effect == sqlrows.Assigned || c.spares() && stored.left != 0):
+			return true
+		case !cell.Deadline && cell.effect != sqlrows.Untouched && c.settable(i) && !same(cell.value, stored.values[i]):
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,161 @@
+package mytable
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"duva/cluster/internal/origincache/driver/mysql/mywire"
+	"duva/cluster/internal/origincache/driver/sqlrows"
+	"duva/cluster/origin"
+	"duva/config"
+)
+
+// Line is a line of the settings with the description of its table. Values take their columns from each result, so
+// they follow an ALTER TABLE at once.
+type Line struct {
+	Presets  []string // the columns for which sqlrows.IsPreset holds
+	Repeated []int    // the indexes of the stars that get uses more than once, so perhaps as a number and as a text
+
+	settings *config.Origin
+	get      string          // with a table, its result has the key and then the value
+	stars    []mywire.Column // what the stars stand for; nil: that is not known
+
+	table      string   // as SQL; "": get is the user's
+	where      string   // finds the row of a key, and perhaps one that the collation takes for equal
+	gets       []string // gets[i] is get for 1<<i keys
+	engine     string
+	columns    map[string]sqlrows.Column
+	enumerated bool // the key has an ENUM or SET, which sorts in another order than it compares
+}
+
+// OfQuery returns the line for the option get. stars has the columns of its dependencies, or is nil.
+func OfQuery(settings *config.Origin, stars []mywire.Column) *Line {
+	return &Line{settings: settings, get: settings.Get, stars: stars}
+}
+
+// OfTable returns the line for the option table.
+func OfTable(run Session, settings *config.Origin, schema, name string) (*Line, error) {
+	l := &Line{settings: settings, table: quote(schema) + "." + quote(name), columns: map[string]sqlrows.Column{}}
+	key, err := l.describe(run, schema, name)
+	switch stars := strings.Count(settings.Pattern, "*"); {
+	case err != nil:
+		return nil, err
+	case key == nil:
+		return nil, misconfigured("the table " + l.table + " has no primary key; use get instead of table")
+	case len(key) != stars:
+		return nil, misconfigured(fmt.Sprintf(
+			"the primary key of the table %s has %d columns, but the pattern has %d stars", l.table, len(key), stars))
+	}
+	selected := settings.Columns
+	if e := settings.Expires; selected != nil && e != "" && e != "no" && !slices.Contains(selected, e) {
+		selected = append(slices.Clip(selected), e)
+	}
+	for _, name := range selected {
+		if _, ok := l.columns[name]; !ok {
+			return nil, misconfigured(fmt.Sprintf("the table %s has no column %q, which the line names; "+
+				"check its spelling and the user's grants", l.table, name))
+		}
+	}
+	l.get = "SELECT " + QuoteAll(key) + ", " + cmp.Or(QuoteAll(selected), l.table+".*") + " FROM " + l.table
+	empty, err := run.one(l.get + " LIMIT 0")
+	if err != nil || len(empty.Columns) < len(key) {
+		return nil, cmp.Or(err, errUnexpected)
+	}
+	l.stars = empty.Columns[:len(key)]
+	l.where = " WHERE " + l.compare(0, len(key), "=")
+	l.get += l.where
+	l.widenGet()
+	return l, nil
+}
+
+// describe reads the catalogue, and returns the columns of the primary key.
+func (l *Line) describe(run Session, schema, name string) (key []string, err error) {
+	const engine = "SELECT MAX(engine) FROM information_schema.tables WHERE table_schema = $1 AND table_name = $2"
+	results, err := run(Request{SQL: "SHOW COLUMNS FROM " + l.table}, Request{SQL: "SHOW INDEX FROM " + l.table},
+		Request{SQL: engine, Args: [][]byte{[]byte(schema), []byte(name)}})
+	if err != nil || len(results[0].Columns) < 6 || len(results[1].Columns) < 5 || len(results[2].Rows) != 1 {
+		return nil, cmp.Or(err, errUnexpected)
+	}
+	for _, row := range results[1].Rows {
+		if index, column := string(row[2]), string(row[4]); index == "PRIMARY" {
+			key = append(key, column)
+		}
+	}
+	for _, row := range results[0].Rows {
+		name, kind, extra := string(row[0]), string(row[1]), string(row[5])
+		l.columns[name] = sqlrows.Column{
+			Name: name, Required: string(row[2]) == "NO", Generated: strings.Contains(extra, " GENERATED"),
+			Filled: row[4] != nil || strings.Contains(extra, "auto_increment") || strings.Contains(extra, "on update"),
+		}
+		if sqlrows.IsPreset(string(row[4])) {
+			l.Presets = append(l.Presets, name)
+		}
+		if slices.Contains(key, name) && (strings.HasPrefix(kind, "enum") || strings.HasPrefix(kind, "set")) {
+			l.enumerated = true
+		}
+	}
+	l.engine = string(results[2].Rows[0][0])
+	return key, nil
+}
+
+// compare returns the condition that the first n columns of the key equal their parameters, but for the last of them,
+// which has its own operator. The statement has a number of other parameters before.
+func (l *Line) compare(before, n int, last string) string {
+	all := make([]string, n)
+	for i := range all {
+		operator := "="
+		if i == n-1 {
+			operator = last
+		}
+		all[i] = quote(l.stars[i].Name) + " " + operator + " " + parameter(&l.stars[i], before+i+1)
+	}
+	return strings.Join(all, " AND ")
+}
+
+// MayExist reports whether the server could spell the stars of a key in this way. A row has one key only: otherwise a
+// change would leave an old value under the other.
+func (l *Line) MayExist(stars [][]byte) bool {
+	for i := range l.stars {
+		padded := l.table == "" && l.stars[i].Kind == mywire.Text && bytes.HasSuffix(stars[i], []byte(" "))
+		if padded || !l.stars[i].Spells(stars[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+// List returns the stars of up to n rows behind a cursor, and the next cursor: see origin.Origin.
+func (l *Line) List(run Session, after []byte, n int) (found [][][]byte, next []byte, err error) {
+	if l.table == "" || l.enumerated {
+		return nil, nil, origin.ErrNoList
+	}
+	var last [][]byte
+	if after != nil && (json.Unmarshal(after, &last) != nil || len(last) != len(l.stars)) {
+		return nil, nil, refuse("the cursor does not fit the primary key of " + l.table)
+	}
+	var behind []string
+	for i := range last {
+		behind = append(behind, l.compare(0, i+1, ">"))
+	}
+	page, err := run.one(fmt.Sprintf("SELECT %s FROM %s WHERE %s ORDER BY %[1]s LIMIT %[4]d",
+		QuoteAll(namesOf(l.stars)), l.table, cmp.Or(strings.Join(behind, " OR "), "TRUE"), n), last...)
+	if err != nil || len(page.Columns) != len(l.stars) {
+		return nil, nil, cmp.Or(err, errUnexpected)
+	}
+	if len(page.Rows) == n {
+		next, err = json.Marshal(page.Rows[n-1])
+	}
+	return page.Rows, next, err
+}
+
+func namesOf(columns []mywire.Column) []string {
+	names := make([]string, len(columns))
+	for i := range columns {
+		names[i] = columns[i].Name
+	}
+	return names
+}

@@ -1,0 +1,175 @@
+package mytable
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"math/bits"
+	"slices"
+	"strings"
+	"time"
+
+	"duva/cluster/internal/origincache/driver/mysql/mywire"
+	"duva/cluster/internal/origincache/driver/sqlrows"
+	"duva/cluster/origin"
+)
+
+// Get returns the request that loads a key. It asks for one row too many, so that an excess shows.
+func (l *Line) Get(stars [][]byte) Request {
+	if l.table != "" {
+		return Request{SQL: l.get, Args: stars}
+	}
+	return Request{SQL: l.get, Args: stars, MostRows: max(l.settings.Rows, 1) + 1}
+}
+
+// MostKeys is the number of keys in a request of GetAll. Further keys need another request.
+const MostKeys = 16
+
+// widenGet sets gets. Only powers of two have a statement, because the server limits the prepared ones.
+func (l *Line) widenGet() {
+	for keys, sql := 1, l.get; keys <= MostKeys; keys++ {
+		if keys&(keys-1) == 0 {
+			l.gets = append(l.gets, sql)
+		}
+		sql += " OR " + l.compare(keys*len(l.stars), len(l.stars), "=")
+	}
+}
+
+// HasTable reports whether the line has the option table.
+func (l *Line) HasTable() bool { return l.table != "" }
+
+// GetAll is Get for several keys of a table, whose stars are given end to end. Found picks each row from the result.
+func (l *Line) GetAll(stars [][]byte) Request {
+	size := bits.Len(uint(len(stars)/len(l.stars) - 1))
+	for len(stars) < len(l.stars)<<size {
+		stars = append(stars, stars[:len(l.stars)]...)
+	}
+	return Request{SQL: l.gets[size], Args: stars}
+}
+
+// Misfit reports whether the error of a load means that its key cannot exist.
+func (l *Line) Misfit(err error, stars [][]byte) bool {
+	return mywire.HasCode(err, misfits...) && (l.table != "" || quotesAStar([]byte(err.Error()), stars))
+}
+
+// row is the result for one key.
+type row struct {
+	columns  []mywire.Column
+	values   [][]byte      // nil: there is no row
+	deadline int           // the column that says when the row expires; -1: none does
+	left     time.Duration // until then; 0: for ever; negative: it has expired
+}
+
+func (r *row) lives() bool { return r.values != nil && r.left >= 0 }
+
+// rowOf returns the row of a key in the result of Get. now is the server's time.
+func (l *Line) rowOf(result mywire.Result, stars [][]byte, now time.Time) (r row, err error) {
+	if l.table == "" {
+		stars = nil
+	}
+	if len(result.Columns) <= len(stars) {
+		return r, errNoValue
+	}
+	r.columns = result.Columns[len(stars):]
+	for _, values := range result.Rows {
+		if r.values == nil && slices.EqualFunc(values[:len(stars)], stars, bytes.Equal) {
+			r.values = values[len(stars):]
+		}
+	}
+	name := sqlrows.DeadlineColumn(l.settings.Expires)
+	r.deadline = slices.IndexFunc(r.columns, func(c mywire.Column) bool {
+		return c.Name == name && l.starOf(name) < 0 &&
+			(c.Kind == mywire.Moment || c.Kind == mywire.Date && l.table == "")
+	})
+	switch {
+	case r.deadline < 0 && name == l.settings.Expires:
+		return r, misconfigured(fmt.Sprintf(
+			"the option expires needs a column %q with the type TIMESTAMP or DATETIME outside the primary key", name))
+	case r.deadline >= 0 && r.values != nil:
+		r.left = timeLeft(r.values[r.deadline], now)
+	}
+	return r, nil
+}
+
+var errNoValue = misconfigured("the query returns no column with a value")
+
+// starOf returns the place of a column in the table's primary key, or -1.
+func (l *Line) starOf(column string) int {
+	return slices.IndexFunc(l.stars, func(c mywire.Column) bool { return l.table != "" && c.Name == column })
+}
+
+// timeLeft returns row.left. NULL, the zero date and the far future mean for ever.
+func timeLeft(deadline []byte, now time.Time) time.Duration {
+	at, err := time.Parse(time.DateTime[:min(len(deadline), len(time.DateTime))], string(deadline))
+	switch left := at.Sub(now); {
+	case len(deadline) == 0 || err != nil || left == math.MaxInt64:
+		return 0
+	case left > 0:
+		return left
+	}
+	return -1
+}
+
+// Found returns the value in the result of Get. now is the server's time.
+func (l *Line) Found(result mywire.Result, stars [][]byte, now time.Time) (origin.Found, error) {
+	if l.settings.Rows > 0 {
+		return allRows(result, sqlrows.Form{As: l.settings.As, Most: l.settings.Rows})
+	}
+	r, err := l.rowOf(result, stars, now)
+	if err != nil || !r.lives() {
+		return origin.Found{}, err
+	}
+	f, err := r.found(l.settings.As)
+	if l.table == "" {
+		if f.Warning = sqlrows.EqualNames(namesOf(r.columns)); len(result.Rows) > 1 {
+			f.Warning = strings.TrimPrefix(f.Warning+"; "+sqlrows.SecondRow, "; ")
+		}
+	}
+	return f, err
+}
+
+// found returns the value of a row that lives. A hash has no field for a NULL.
+func (r *row) found(as string) (origin.Found, error) {
+	f, columns, values := origin.Found{TTL: r.left, Firm: r.left > 0}, r.columns, r.values
+	if d := r.deadline; d >= 0 {
+		columns, values = slices.Concat(columns[:d], columns[d+1:]), slices.Concat(values[:d], values[d+1:])
+	}
+	switch n := len(columns); {
+	case n == 0:
+		return origin.Found{}, errNoValue
+	case as == "text" && n > 1:
+		return origin.Found{}, misconfigured(fmt.Sprintf("the query returns %d columns; as text needs a single one", n))
+	case as == "hash":
+		for i, value := range values {
+			if value != nil {
+				f.Fields = append(f.Fields, []byte(columns[i].Name), value)
+			}
+		}
+	case as == "json" || n > 1:
+		f.Value = appendObject(nil, columns, values)
+	default:
+		f.Value = values[0]
+	}
+	f.Exists = f.Value != nil || f.Fields != nil
+	return f, nil
+}
+
+// allRows returns the value for the option rows.
+func allRows(result mywire.Result, form sqlrows.Form) (origin.Found, error) {
+	if refusal, ok := form.Check(namesOf(result.Columns)).(origin.Refused); ok {
+		return origin.Found{}, origin.Unreadable(refusal)
+	}
+	value, element := sqlrows.Value{Form: form}, make([][]byte, 1)
+	for _, values := range result.Rows {
+		switch {
+		case form.Objects(len(values)):
+			element[0] = appendObject(element[0][:0], result.Columns, values)
+		case form.JSON():
+			element[0] = appendMember(element[0][:0], result.Columns[0].Kind, values[0])
+		default:
+			element = values
+		}
+		value.Add(element)
+	}
+	return value.Found()
+}

@@ -1,0 +1,107 @@
+// Package mytable turns the rows of MySQL and MariaDB into values, and writes into statements. A [Line] runs its
+// statements through a [Session], so the package has no socket and no clock. Keys and values are only ever parameters.
+package mytable
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"duva/cluster/internal/origincache/driver/mysql/mywire"
+	"duva/cluster/internal/sliceutil"
+	"duva/cluster/origin"
+)
+
+// Request is a statement with the parameters $1, $2, ... Its result has MostRows at most, unless that is 0.
+type Request struct {
+	SQL      string
+	Args     [][]byte
+	MostRows int
+}
+
+// Session runs statements as a pipeline, and returns the results before the first error. Later ones may have run, too.
+type Session func(requests ...Request) ([]mywire.Result, error)
+
+// one runs a single statement.
+func (run Session) one(sql string, args ...[]byte) (mywire.Result, error) {
+	results, err := run(Request{SQL: sql, Args: args})
+	if err != nil {
+		return mywire.Result{}, err
+	}
+	return results[0], nil
+}
+
+var errUnexpected = errors.New("the server sent a result that does not fit its statement")
+
+// Codes of the server's errors.
+const (
+	noSuchColumn   = 1054
+	duplicateEntry = 1062
+	tableDenied    = 1142
+	noSuchTable    = 1146
+	truncated      = 1292
+)
+
+var (
+	// Disks, memory, locks, timeouts and lost sessions.
+	outages = []int{3, 1021, 1026, 1030, 1037, 1038, 1041, 1114, 1180, 1197, 1205, 1226, 1461, 1615, 3024, 4031}
+	// A parameter is no value of its column's type or character set.
+	misfits  = []int{1267, 1270, truncated, 1300, 1525, 3854, 3988}
+	readOnly = []int{1290, 1792, 1836}
+)
+
+// cures has advice for faults of the setup.
+var cures = map[int]string{
+	tableDenied: "GRANT SELECT on the table to the user, and for writes also INSERT, UPDATE and DELETE; " +
+		"grants on single columns need the option columns",
+	1143:        "GRANT that privilege to the user, or leave the column out with the option columns",
+	noSuchTable: "check its name, and the database in the URL",
+	1290:        "let the URL lead to the primary",
+	1356:        "repair the view",
+	1449:        "create that user",
+	1665:        "set binlog_format to ROW or MIXED",
+}
+
+// ReadOnly reports whether the server has refused a write because it is no primary.
+func ReadOnly(err error) bool { return mywire.HasCode(err, readOnly...) }
+
+// Outdated reports whether an error may come from a description that ALTER TABLE has outdated.
+func Outdated(err error) bool { return mywire.HasCode(err, noSuchColumn) }
+
+// Verdict turns an error of the server into an origin.Unreadable if it concerns the setup, and into an origin.Refused
+// if it concerns one key. It returns outages and all other errors as they are.
+func Verdict(err error) error {
+	e, ok := errors.AsType[*mywire.Error](err)
+	if !ok {
+		return err
+	}
+	switch class := e.State[:min(2, len(e.State))]; {
+	case class == "08" || class == "40" || class == "70" || slices.Contains(outages, e.Code):
+		return err
+	case cures[e.Code] != "":
+		return origin.Unreadable{Reason: e.Message + "; " + cures[e.Code]}
+	case class == "42" || class == "3D" || class == "0A" || ReadOnly(e):
+		return origin.Unreadable{Reason: e.Message}
+	}
+	return origin.Refused{Reason: e.Message}
+}
+
+func refuse(reason string) error { return origin.Refused{Reason: reason} }
+
+// misconfigured returns the error for a line that does not fit its table or query.
+func misconfigured(reason string) error { return origin.Unreadable{Reason: reason} }
+
+// quote returns the name of a column as SQL.
+func quote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
+
+// QuoteAll returns the names of columns as a list in SQL.
+func QuoteAll(names []string) string { return sliceutil.Join(names, ", ", quote) }
+
+// parameter returns the expression for the n-th argument as a value of a column.
+func parameter(c *mywire.Column, n int) string {
+	if c.Kind == mywire.Bits {
+		return fmt.Sprintf("CAST(CONCAT($%d) AS UNSIGNED)", n) // MySQL would take a bare parameter for signed
+	}
+	return fmt.Sprint("$", n)
+}

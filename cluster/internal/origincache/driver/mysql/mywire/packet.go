@@ -1,0 +1,126 @@
+// Package mywire is the client's side of the protocol of MySQL and MariaDB, as far as a cache needs it. It appends
+// requests to a buffer and reads replies from [Packets]. All values are text or bytes, and nil is NULL.
+//
+// A packet has one or more frames. Each but the last has the greatest length. Numbers are little-endian.
+//
+//	+------------+--------------+==============+
+//	| length (3) | sequence (1) | length bytes |
+//	+------------+--------------+==============+
+//
+// The client offers neither LOCAL INFILE, compression nor several statements in one request.
+package mywire
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+
+	"duva/cluster/internal/binreader"
+)
+
+// The limits of a packet. A larger one ends its connection.
+const (
+	LoginBytes  = 64 << 10 // before the server has accepted the login
+	PacketBytes = 1 << 30  // the greatest max_allowed_packet of a server
+)
+
+const (
+	headerBytes = 4
+	frameBytes  = 1<<24 - 1
+)
+
+// The first bytes of replies.
+const (
+	markOK    = 0x00
+	markMore  = 0x01
+	markNull  = 0xfb
+	markEnd   = 0xfe
+	markError = 0xff
+)
+
+var errMalformed = errors.New("the server sent a packet that does not fit the protocol of MySQL")
+
+// AppendPacket appends a packet whose first frame has a sequence number. That of a command is 0.
+func AppendPacket(out []byte, sequence byte, payload []byte) []byte {
+	for ; ; sequence++ {
+		n := min(len(payload), frameBytes)
+		out = append(append(out, byte(n), byte(n>>8), byte(n>>16), sequence), payload[:n]...)
+		if payload = payload[n:]; n < frameBytes {
+			return out
+		}
+	}
+}
+
+// Scan returns the first packet in the input, and the number of bytes used, which is 0 if it is not complete yet. It
+// joins the frames of a complete packet in place.
+func Scan(in []byte, limit int) (payload []byte, sequence byte, used int, err error) {
+	size := 0
+	for n := frameBytes; n == frameBytes; used += headerBytes + n {
+		if len(in) < used+headerBytes {
+			return nil, 0, 0, nil
+		}
+		n, sequence = int(in[used])|int(in[used+1])<<8|int(in[used+2])<<16, in[used+3]
+		if size += n; size > limit {
+			return nil, 0, 0, fmt.Errorf("%w: it has more than %d bytes", errMalformed, limit)
+		}
+	}
+	if len(in) < used {
+		return nil, 0, 0, nil
+	}
+	payload = in[headerBytes : headerBytes+min(size, frameBytes)]
+	for at := 2*headerBytes + frameBytes; at < used; at += headerBytes + frameBytes {
+		payload = append(payload, in[at:min(at+frameBytes, used)]...)
+	}
+	return payload, sequence, used, nil
+}
+
+// Error is the refusal of a request by the server.
+type Error struct {
+	Code    int
+	State   string // the SQLSTATE, or ""
+	Message string
+}
+
+func (e *Error) Error() string { return e.Message }
+
+// HasCode reports whether err is an *Error with one of the codes.
+func HasCode(err error, codes ...int) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && slices.Contains(codes, e.Code)
+}
+
+// ParseError returns the *Error in a packet, or nil if the packet is of another kind.
+func ParseError(payload []byte) error {
+	f := fields{binreader.At(payload)}
+	if f.Little(1) != markError {
+		return f.err()
+	}
+	e := &Error{Code: int(f.Little(2))}
+	if len(f.Rest) >= 6 && f.Rest[0] == '#' {
+		e.State = string(f.Take(6)[1:])
+	}
+	e.Message = string(f.Rest)
+	return e
+}
+
+// fields reads the parts of a packet.
+type fields struct{ binreader.Cursor }
+
+// err returns an error if a part was missing.
+func (f *fields) err() error {
+	if f.Bad {
+		return errMalformed
+	}
+	return nil
+}
+
+// text reads a length-encoded string.
+func (f *fields) text() []byte { return f.Take(f.Packed()) }
+
+// name reads a string that ends with a zero byte or with the packet.
+func (f *fields) name() string {
+	name, rest, _ := bytes.Cut(f.Rest, []byte{0})
+	f.Rest = rest
+	return string(name)
+}

@@ -1,0 +1,116 @@
+package mysql
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"duva/cluster/internal/origincache/driver/mysql/mytable"
+	"duva/cluster/internal/origincache/driver/mysql/mywire"
+)
+
+// pipelineBytes is the size from which requests wait for the replies to earlier ones. So many fit into the buffers of
+// the sockets while the server is busy writing.
+const pipelineBytes = 16 << 10
+
+// refusedByServer reports whether an error leaves its connection usable.
+func refusedByServer(err error) bool {
+	_, ok := errors.AsType[*mywire.Error](err)
+	return ok
+}
+
+// pipeline sends the first requests, at least one, and passes each reply to use. It returns the number of replies, and
+// an error only if the connection has failed.
+func (c *conn) pipeline(all []mytable.Request, deadline time.Time, use func(mywire.Result, error)) (int, error) {
+	var sent []*mywire.Statement
+	out := c.Out[:0]
+	for _, r := range all {
+		s, before := c.statements[r.SQL], len(out)
+		if unprepared := len(r.Args) > 0 && (s == nil || s.Arity > len(r.Args)); unprepared && sent != nil {
+			break
+		} else if unprepared {
+			var err error
+			if s, err = c.prepare(deadline, r.SQL, len(r.Args)); refusedByServer(err) {
+				use(mywire.Result{}, err)
+				return 1, nil
+			} else if err != nil {
+				return 0, err
+			}
+		}
+		if len(r.Args) == 0 {
+			s, out = nil, mywire.AppendPacket(out, 0, mywire.Query(r.SQL))
+		} else {
+			out = s.AppendExecute(out, r.Args)
+		}
+		if len(out) > min(pipelineBytes, c.allowed) && sent != nil {
+			out = out[:before]
+			break
+		}
+		if len(out) > c.allowed {
+			use(mywire.Result{}, c.tooLarge(len(out)))
+			return 1, nil
+		}
+		sent = append(sent, s)
+	}
+	if cap(out) <= 2*pipelineBytes {
+		c.Out = out
+	}
+	if err := c.Send(out, deadline); err != nil {
+		return 0, err
+	}
+	replies, err := c.readReplies(sent, all)
+	for _, r := range replies {
+		use(r.result, r.refusal)
+	}
+	return len(replies), err
+}
+
+type pipelineReply struct {
+	result  mywire.Result
+	refusal error
+}
+
+// readReplies reads the replies to the first requests until the connection fails. The server sends each on its own,
+// and passing them on one by one would wake the node and its clients as many times.
+func (c *conn) readReplies(sent []*mywire.Statement, requests []mytable.Request) ([]pipelineReply, error) {
+	replies := make([]pipelineReply, 0, len(sent))
+	for i, s := range sent {
+		result, err := c.replies.Result(s, cmp.Or(requests[i].MostRows, math.MaxInt))
+		if err != nil && !refusedByServer(err) {
+			return replies, err
+		}
+		replies = append(replies, pipelineReply{result, err})
+	}
+	return replies, nil
+}
+
+// tooLarge refuses a request in place of the server. That would close the connection, which looks like an outage.
+func (c *conn) tooLarge(size int) error {
+	c.Opened = time.Time{} // so the pool closes the connection: only a new one gets a raised limit
+	return &mywire.Error{Message: fmt.Sprintf(
+		"the key and value need %d bytes, but the database accepts %d; raise its max_allowed_packet", size, c.allowed)}
+}
+
+// session runs statements until a deadline. Once the connection has failed, it sends nothing more.
+type session struct {
+	conn     *conn
+	deadline time.Time
+	broken   error
+}
+
+// run is a mytable.Session.
+func (s *session) run(requests ...mytable.Request) (results []mywire.Result, refusal error) {
+	for len(results) < len(requests) && refusal == nil {
+		if s.broken != nil {
+			return results, s.broken
+		}
+		_, s.broken = s.conn.pipeline(requests[len(results):], s.deadline, func(result mywire.Result, err error) {
+			if refusal = cmp.Or(refusal, err); refusal == nil {
+				results = append(results, result)
+			}
+		})
+	}
+	return results, refusal
+}

@@ -1,0 +1,56 @@
+package mysql
+
+import (
+	"errors"
+	"time"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/driver/mysql/mytable"
+	"duva/cluster/origin"
+)
+
+// Store implements driver.Conn.
+func (c *conn) Store(s *driver.Store) error {
+	known := c.described[s.Line]
+	line, err := c.describe(s.Line, ageForStores, s.Deadline)
+	if refusal, ok := errors.AsType[origin.Refused](mytable.Verdict(err)); ok {
+		driver.Fail(nil, []*driver.Store{s}, origin.Unwritable(refusal))
+		return nil
+	} else if err != nil {
+		return err
+	}
+	for _, w := range s.Writes {
+		s.Line.NoteKey(w.Key)
+	}
+	talk := &session{conn: c, deadline: s.Deadline}
+	store := mytable.Store{
+		Line: line.Line, Session: talk.run, Now: line.now(), Outbox: s.Outbox, From: s.From, To: s.To, Writes: s.Writes,
+	}
+	failure, err := store.Run()
+	if err != nil {
+		s.Sent = true
+		return err
+	}
+	if c.Used = true; talk.broken != nil { // after the commit
+		c.Opened = time.Time{} // so the pool closes the connection
+	}
+	if refusedByServer(failure) {
+		delete(c.described, s.Line)
+	}
+	if line == known && mytable.Outdated(failure) {
+		return c.Store(s)
+	}
+	if mytable.ReadOnly(failure) { // after a failover, new connections lead to another server
+		s.Line.ReplaceConnections()
+	}
+	verdict := mytable.Verdict(failure)
+	switch refusal, refused := errors.AsType[origin.Refused](verdict); {
+	case !refused:
+		s.Done(-1, verdict)
+	case store.Refused < 0 || errors.As(verdict, new(origin.Unreadable)):
+		driver.Fail(nil, []*driver.Store{s}, origin.Unwritable(refusal))
+	default:
+		s.Done(store.Refused, verdict)
+	}
+	return nil
+}

@@ -1,0 +1,73 @@
+package catalog
+
+import (
+	"strings"
+
+	"duva/cluster/internal/sliceutil"
+)
+
+const (
+	alterPublication = "ALTER PUBLICATION " + Publication
+	allChanges       = "publish = 'insert, update, delete, truncate', publish_via_partition_root = false"
+)
+
+// Setup returns the SQL that publishes the changes of some tables. It may run again, and after the SQL of other lines.
+func Setup(s *Server, tables []Table) (string, error) {
+	create := "CREATE PUBLICATION " + Publication
+	if s.Version >= 18_00_00 { // otherwise a new generated column would break updates under a full identity
+		create += " WITH (publish_generated_columns = stored)"
+	}
+	var sql script
+	sql.add("SET LOCAL lock_timeout = '5s'; -- the application waits behind a statement that waits for a lock")
+	sql.add(unlessDone(create))
+	if s.Published && !s.Complete {
+		sql.add(alterPublication + " SET (" + allChanges + ");")
+	}
+	watched := map[uint64][]string{} // by the OID of a part, which several dependencies may share
+	for _, t := range tables {
+		if err := t.obstacle(); err != nil {
+			return "", err
+		}
+		for _, p := range t.Parts {
+			watched[p.OID] = append(watched[p.OID], t.Watched...)
+		}
+	}
+	for _, t := range tables {
+		sql.publish(&t, watched)
+	}
+	return "BEGIN;\n" + strings.Join(sql, "\n") + "\nCOMMIT;\n", nil
+}
+
+// script has the statements of a transaction, each of them once.
+type script []string
+
+func (s *script) add(statement string) { *s = sliceutil.AppendNew(*s, statement) }
+
+func (s *script) publish(t *Table, watched map[uint64][]string) {
+	root := t.Parts[0]
+	whole := root.Kind == partitioned && len(root.Identity) > 0
+	for _, p := range t.Parts {
+		if p.Filtered {
+			s.add(alterPublication + " DROP TABLE ONLY " + p.Path + ";")
+		}
+		s.identify(&p, watched[p.OID])
+		wanted := whole && p.OID == root.OID || !whole && p.Kind == ordinary
+		if wanted && (!p.Published || p.Filtered) {
+			s.add(unlessDone(alterPublication + " ADD TABLE ONLY " + p.Path))
+		}
+	}
+}
+
+// unlessDone returns a form of a statement that succeeds if its object exists already.
+func unlessDone(statement string) string {
+	return block("BEGIN " + statement + "; EXCEPTION WHEN duplicate_object THEN END")
+}
+
+// block returns the statement that runs some PL/pgSQL.
+func block(code string) string {
+	quote := "$$"
+	for strings.Contains(code, quote) {
+		quote = "$_" + quote[1:]
+	}
+	return "DO " + quote + code + quote + ";"
+}

@@ -1,0 +1,276 @@
+// Package postgres is the driver for PostgreSQL. It has the sockets, files and clocks; package pgwire has the protocol.
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/outbound"
+	"duva/cluster/origin"
+	"duva/cluster/origin/pgwire"
+	"duva/config"
+)
+
+// conn is a connection to a PostgreSQL server.
+type conn struct {
+	*outbound.Conn
+	at     endpoint
+	login  *pgwire.Login
+	pooled bool // a pooler such as PgBouncer may stand between: see pgwire.Session
+	ready  map[pgwire.Source]*prepared
+	db     *database
+
+	server   string  // see driver.Located
+	lineage  lineage // of a standby, or of a followed server
+	standby  bool    // the server was a standby at the login
+	replayed uint64  // the last result of askReplayed
+}
+
+// secure reports whether the connection has TLS.
+func (c *conn) secure() bool {
+	_, ok := c.Conn.Conn.(*tls.Conn)
+	return ok
+}
+
+// source returns the table or the queries of a line.
+func source(l *driver.Line) pgwire.Source {
+	s := &l.Settings
+	name := strconv.Itoa(l.Number)
+	canonical := slices.ContainsFunc(l.Depends(), func(d config.Dependency) bool { return d.Columns != nil })
+	if canonical { // derived dependencies change, so a connection may have both forms
+		name += "c"
+	}
+	return pgwire.Source{
+		Table: s.Table, Get: s.Get, Set: s.Set, Del: s.Del, As: s.As, Expires: s.Expires,
+		Stars: strings.Count(s.Pattern, "*"), Name: name,
+		Columns: strings.Join(s.Columns, ","), Rows: s.Rows,
+		Canonical: canonical,
+	}
+}
+
+// prepare returns the statements of a line. refused is set if the server does not accept them, and err if the connection has
+// failed.
+func (c *conn) prepare(source pgwire.Source, deadline time.Time) (ready *prepared, refused, err error) {
+	source.Pooled = c.pooled
+	if ready = c.ready[source]; ready != nil {
+		return ready, nil, nil
+	}
+	began, prepare := time.Now(), &pgwire.Prepare{Source: source}
+	if err = c.run(prepare, deadline); err != nil {
+		return nil, nil, err
+	}
+	if prepare.Err == nil {
+		c.ready[source] = &prepared{prepare.Statements, source, began}
+	}
+	return c.ready[source], prepare.Err, nil
+}
+
+// run carries out a Talk that has one deadline.
+func (c *conn) run(t pgwire.Talk, deadline time.Time) error {
+	return c.talk(t, func() time.Time { return deadline })
+}
+
+// Ping implements driver.Conn. It needs a statement, because a pooler answers other requests without the database.
+func (c *conn) Ping(deadline time.Time) error { return c.run(pgwire.Run("SELECT 1"), deadline) }
+
+// load is Load for keys that need not wait for a standby.
+func (c *conn) load(batch []*driver.Load) (rest []*driver.Load, err error) {
+	ready, refused, err := c.prepare(source(batch[0].Line), batch[0].Deadline)
+	if refused == nil && err == nil {
+		batch[0].Line.SetPresets(ready.Presets())
+	}
+	if refused != nil {
+		if r, ok := errors.AsType[origin.Refused](refused); ok {
+			refused = origin.Unreadable(r)
+		}
+		driver.Fail(batch, nil, refused)
+		return nil, nil
+	}
+	if err != nil {
+		return batch, err
+	}
+	l := &pgwire.Loads{Statements: ready.Statements}
+	for _, b := range batch {
+		l.Keys = append(l.Keys, b.Key)
+	}
+	n := 0
+	var doubtful []int // places in the batch
+	err = c.talk(l, func() time.Time {
+		for ; n < len(l.Answers); n++ {
+			if a := l.Answers[n]; ready.doubts(batch[n], a, l.Failed) {
+				doubtful = append(doubtful, n)
+			} else {
+				batch[n].Done(a.Found, a.Err)
+			}
+		}
+		return batch[min(n, len(batch)-1)].Deadline
+	})
+	c.Used = c.Used || err == nil
+	if err == nil && doubtful != nil {
+		err = c.checkTypes(ready, batch[doubtful[0]].Deadline)
+	}
+	rest = slices.Clip(batch[n:])
+	for _, i := range doubtful {
+		if err == nil {
+			batch[i].Done(l.Answers[i].Found, l.Answers[i].Err)
+		} else {
+			rest = append(rest, batch[i])
+		}
+	}
+	return rest, err
+}
+
+// Store implements driver.Conn. Stores have statements of their own, so that loads work while the setup allows no writes.
+func (c *conn) Store(s *driver.Store) error {
+	writer := source(s.Line)
+	writer.Write, writer.Name = true, writer.Name+"w"
+	ready, refused, err := c.prepare(writer, s.Deadline)
+	if refused != nil {
+		if r, ok := errors.AsType[origin.Refused](refused); ok { // the database has not seen a write yet, so it has refused none
+			refused = origin.Unwritable(r)
+		}
+		driver.Fail(nil, []*driver.Store{s}, refused)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	talk := &pgwire.Stores{
+		Statements: ready.Statements, Outbox: s.Outbox, From: s.From, To: s.To, Writes: s.Writes, Now: time.Now(),
+	}
+	err = c.run(talk, s.Deadline)
+	c.Used = c.Used || err == nil
+	if err == nil && writer.Table == "" && !origin.IsOutage(talk.Err) && talk.Err != nil { // Stores checks a table
+		if err := c.checkTypes(ready, s.Deadline); err != nil {
+			return err
+		}
+	}
+	if err == nil && talk.ReadOnly { // after a failover, new connections lead to another server
+		s.Line.ReplaceConnections()
+	}
+	if err == nil && origin.IsUnwritable(talk.Err) { // the writes count as sent only if an earlier attempt may have stored them
+		driver.Fail(nil, []*driver.Store{s}, talk.Err)
+		return nil
+	}
+	s.Sent = true
+	if err == nil && talk.Err == nil {
+		c.readBack(ready.Statements, s)
+	}
+	if err == nil {
+		s.Done(talk.Refused, talk.Err)
+	}
+	return err
+}
+
+// talk carries out a Talk. It calls deadline at the beginning and after each piece of input. The result is the time at which the
+// next read must end.
+func (c *conn) talk(t pgwire.Talk, deadline func() time.Time) error {
+	c.Out = t.Begin(c.Out[:0])
+	for {
+		if err := c.Send(c.Out, deadline()); err != nil {
+			return err
+		}
+		if err := c.more(); err != nil {
+			return err
+		}
+		used, out, done, err := pgwire.Continue(t, c.In, c.Out[:0])
+		c.Out = out
+		if c.In = append(c.In[:0], c.In[used:]...); len(c.In) == 0 && cap(c.In) > outbound.IdleBytes {
+			c.In = nil
+		}
+		if err != nil || done {
+			deadline()
+			return err
+		}
+	}
+}
+
+// more reads more input.
+func (c *conn) more() error {
+	c.In = slices.Grow(c.In, max(4096, len(c.In)/2))
+	return c.Fill()
+}
+
+// Close implements driver.Conn.
+func (c *conn) Close() error {
+	const terminate = "X\x00\x00\x00\x04"
+	return driver.HangUp(c.Conn, []byte(terminate), c.cancel)
+}
+
+// cancel ends the statement that the server runs for the connection: see driver.HangUp.
+func (c *conn) cancel(ctx context.Context) (lasts bool) {
+	message := c.login.Cancel()
+	if message == nil {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, outbound.ConnectTime)
+	defer cancel()
+	nc, _, err := c.db.reach(ctx, c.at, c.secure())
+	if err != nil {
+		return false
+	}
+	defer outbound.Interrupt(ctx, nc)()
+	_, _ = nc.Write(message)
+	_, _ = nc.Read(make([]byte, 1)) // PgBouncer drops the request if the connection ends before it has passed the request on
+	_ = nc.Close()
+	return true
+}
+
+// readBack sets the Row of the stored writes that differ from their rows. These are loads of their own after the commit, because the
+// answers to a transaction have to be small: see pgwire.Stores. The writes are stored whether this succeeds or not.
+func (c *conn) readBack(ready *pgwire.Statements, s *driver.Store) {
+	loads, places := &pgwire.Loads{Statements: ready}, map[string]int{}
+	for i := range s.Writes {
+		w := &s.Writes[i]
+		if _, known := places[string(w.Name)]; w.Differs && !known {
+			places[string(w.Name)], loads.Keys = len(loads.Keys), append(loads.Keys, w.Key)
+		}
+	}
+	if loads.Keys == nil {
+		return
+	}
+	if c.run(loads, s.Deadline) != nil {
+		c.Opened = time.Time{} // so the pool closes the connection
+		return
+	}
+	rows := make([]*origin.Found, len(loads.Answers))
+	for i, a := range loads.Answers {
+		if a.Err == nil {
+			rows[i] = &a.Found
+		}
+	}
+	for i := range s.Writes {
+		if at, ok := places[string(s.Writes[i].Name)]; ok {
+			s.Writes[i].Differs, s.Writes[i].Row = true, rows[at]
+		}
+	}
+}
+
+// List implements driver.Conn with the primary key of the table.
+func (c *conn) List(l *driver.Line, _ string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error) {
+	ready, refused, err := c.prepare(source(l), deadline)
+	if refused != nil || err != nil {
+		return nil, nil, errors.Join(refused, err)
+	}
+	talk := pgwire.NewList(ready.Statements, after, driver.PageKeys)
+	if talk == nil {
+		return nil, nil, origin.ErrNoList
+	}
+	if err = c.run(talk, deadline); err != nil {
+		return nil, nil, err
+	}
+	if talk.Err != nil {
+		if err = c.checkTypes(ready, deadline); err != nil {
+			return nil, nil, err
+		}
+	}
+	keys, err = l.KeysOf(talk.Rows)
+	return keys, talk.Next, cmp.Or(talk.Err, err)
+}

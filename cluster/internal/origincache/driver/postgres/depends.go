@@ -1,0 +1,145 @@
+package postgres
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/driver/postgres/catalog"
+	"duva/cluster/origin/pgwire"
+	"duva/config"
+)
+
+// queries is the Talk for several statements in one round trip. It has those without an answer.
+type queries []*pgwire.Query
+
+func (all *queries) Begin(out []byte) []byte {
+	for _, q := range *all {
+		out = q.Begin(out)
+	}
+	return out
+}
+
+func (all *queries) Receive(kind byte, body, out []byte) (answer []byte, done bool, err error) {
+	if out, done, err = (*all)[0].Receive(kind, body, out); done {
+		*all = (*all)[1:]
+	}
+	return out, len(*all) == 0, err
+}
+
+// refusal returns the error of the first statement that the server has refused.
+func (all *queries) refusal() (err error) {
+	for _, q := range *all {
+		err = cmp.Or(err, q.Err)
+	}
+	return err
+}
+
+// confined returns a transaction for statements with a user's SQL, which can neither write nor take long.
+func confined(statements queries) *queries {
+	limit := "SET LOCAL statement_timeout = " + strconv.FormatInt(driver.LookupTime.Milliseconds(), 10)
+	all := slices.Concat(queries{{SQL: "BEGIN READ ONLY"}, {SQL: limit}}, statements, queries{{SQL: "COMMIT"}})
+	return &all
+}
+
+// runConfined runs such a transaction, and returns all rows.
+func (m *monitor) runConfined(statements ...*pgwire.Query) (rows [][][]byte, err error) {
+	err = m.run(confined(statements))
+	for _, q := range statements {
+		rows, err = append(rows, q.Rows...), cmp.Or(err, q.Err)
+	}
+	return rows, err
+}
+
+func countStars(l *driver.Line) int { return strings.Count(l.Settings.Pattern, "*") }
+
+// Lookup implements driver.Source.
+func (m *monitor) Lookup(l *driver.Line, d *config.Dependency, rows [][][]byte) (_ [][][]byte, all bool, _ error) {
+	misreads := func(t catalog.Table) bool { return t.Name == d.Table && t.MayMisread(d.Columns) }
+	if slices.ContainsFunc(m.depended[l], misreads) || m.setPath(m.pathFor(l)) != nil {
+		return nil, true, m.broken
+	}
+	sql := catalog.LookupQuery(d.Query, countStars(l), driver.MostResults+1)
+	var statements queries
+	for i, row := range rows {
+		q := &pgwire.Query{SQL: sql, Name: "lookup", Parsed: i > 0}
+		for _, value := range row {
+			q.Args = append(q.Args, pgwire.Arg{Value: value})
+		}
+		statements = append(statements, q)
+	}
+	stars, err := m.runConfined(statements...)
+	return stars, err != nil, m.broken
+}
+
+// probe runs a query with NULL for its parameters. It returns the JSON in its first column, and the number of others.
+func probe[T any](m *monitor, sql string, parameters int) (result T, others int, err error) {
+	rows, err := m.runConfined(&pgwire.Query{SQL: sql, Args: make([]pgwire.Arg, parameters)})
+	if err != nil || len(rows) != 1 || len(rows[0]) == 0 {
+		return result, 0, cmp.Or(err, fmt.Errorf("the server sent %d rows; want one with columns", len(rows)))
+	}
+	err = json.Unmarshal(rows[0][0], &result)
+	return result, len(rows[0]) - 1, err
+}
+
+// dependsFault returns the reason why the dependencies of a line would miss keys, or nil. tables are theirs.
+func (m *monitor) dependsFault(l *driver.Line, tables []catalog.Table) error {
+	s := &l.Settings
+	if s.Depends == nil {
+		return nil
+	}
+	m.depended[l] = tables
+	if err := catalog.CheckDependencies(tables); err != nil {
+		return err
+	}
+	reads, _, err := probe[catalog.Reads](m, catalog.ReadsQuery(s.Get, countStars(l)), countStars(l))
+	if err != nil {
+		return fmt.Errorf("find the tables of get: %w", err)
+	}
+	m.views[l] = reads.Views
+	l.SetChain(m.followed(l), reads.SQL)
+	for _, d := range m.followed(l) {
+		values, err := m.starsOf(d, countStars(l))
+		if err = cmp.Or(err, reads.Misfit(values)); err != nil {
+			return fmt.Errorf("depends %s: %w", d.Table, err)
+		}
+	}
+	if err = reads.Omission(tables); err == nil && reads.HasFormats() && s.FollowURL != "" {
+		err = m.compareFormats(l)
+	}
+	return err
+}
+
+// starsOf returns the types of the values from which a dependency makes keys with n stars.
+func (m *monitor) starsOf(d config.Dependency, n int) (stars []catalog.Star, err error) {
+	if d.Query != "" {
+		stars, columns, err := probe[[]catalog.Star](m, catalog.ResultQuery(d.Query, n), len(d.Columns))
+		if err == nil && columns != n {
+			err = fmt.Errorf("the query returns %d columns; want one for each star of the pattern", columns)
+		}
+		return stars, err
+	}
+	for _, column := range d.Columns {
+		star, err := ask[catalog.Star](m, catalog.ColumnQuery, d.Table, column)
+		if err != nil {
+			return nil, err
+		}
+		stars = append(stars, star)
+	}
+	return stars, nil
+}
+
+// viewReplaced reports, once, that a view in the query of a line may have changed since dependsFault.
+func (m *monitor) viewReplaced(l *driver.Line) bool {
+	for path, version := range m.views[l] {
+		if now, err := m.text(catalog.ViewQuery, path); err != nil || now != version {
+			delete(m.views, l)
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,149 @@
+package postgres
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/driver/autodepends"
+	"duva/cluster/internal/origincache/driver/postgres/querytree"
+	"duva/cluster/origin/pgwire"
+	"duva/config"
+	"duva/config/pgurl"
+)
+
+// derivation has the dependencies of a line, and the schema for which they hold.
+type derivation struct {
+	*autodepends.Result
+	exact *autodepends.Result // the Result, unless fitTriggers has replaced that
+
+	path          string // the search_path
+	oids, calls   string // the arguments of querytree.VersionQuery
+	tables, procs string // the two parts of its result
+}
+
+// followed returns the tables of a line in the order of changes.Change.Source. That of the option table has no columns.
+func (m *monitor) followed(l *driver.Line) []config.Dependency {
+	if l.Settings.Table != "" {
+		return []config.Dependency{{Table: l.Settings.Table}}
+	}
+	if d, ok := m.derivations[l]; ok {
+		return d.Depends
+	}
+	return l.Settings.Depends
+}
+
+// enforce puts the last derivation in force, and reports whether the dependencies have changed. The monitor of ORIGIN
+// SQL must not call it, because the feed may still decode rows for the former ones.
+func (m *monitor) enforce(l *driver.Line) (changed bool) {
+	d, ok := m.derivations[l]
+	return ok && l.SetDepends(d.Result)
+}
+
+// examineDepends derives the dependencies of a line for --check, also if the database is not set up for following yet.
+// The other checks report any error.
+func (m *monitor) examineDepends(l *driver.Line) {
+	if l.Settings.Depends != nil && m.derive(l) == nil {
+		m.enforce(l)
+	}
+}
+
+// renew calls derive if a line has the option depends. It returns a text that changes with the functions of the query,
+// and for "depends auto" also with its relations.
+func (m *monitor) renew(l *driver.Line) (version string, err error) {
+	if l.Settings.Depends == nil {
+		return "", nil
+	}
+	err = m.derive(l)
+	d := m.derivations[l]
+	if !slices.ContainsFunc(l.Settings.Depends, autodepends.IsAuto) {
+		return d.procs, nil // written dependencies are in force without their check
+	}
+	if err != nil {
+		err = fmt.Errorf("depends auto: %w", err)
+	}
+	return d.version(), err
+}
+
+func (d derivation) version() string { return d.tables + " " + d.procs }
+
+// derive renews the derivation of a line, unless the schema is still the same.
+func (m *monitor) derive(l *driver.Line) error {
+	if d, ok := m.derivations[l]; ok && d.path == m.path {
+		if version, err := m.text(querytree.VersionQuery, d.oids, d.calls); err != nil || version == d.version() {
+			return err
+		}
+	}
+	var auto bool
+	var written []autodepends.Written
+	for _, d := range l.Settings.Depends {
+		table, err := m.text("SELECT to_regclass($1::text)", d.Table)
+		switch {
+		case err != nil:
+			return err
+		case table == "" && autodepends.IsAuto(d):
+			auto = true
+		default:
+			d.Table = table
+			written = append(written, autodepends.Written{Dependency: d})
+		}
+	}
+	get, err := m.analyze(l.Settings.Get, countStars(l))
+	if err != nil {
+		return err
+	}
+	if get.schema.Secured && !m.hasRoleOfLoads(l) {
+		get.Unfollowed = append(get.Unfollowed, "policies, because its two URLs have different roles")
+	}
+	for i, w := range written {
+		if w.Query != "" && !auto {
+			lookup, _ := m.analyze(w.Query, len(w.Columns)) // dependsFault reports a query that fails
+			written[i].Lookup = lookup.Query
+		}
+	}
+	result := get.Resolve(&l.Settings, auto, written)
+	m.derivations[l] = derivation{
+		Result: result, exact: result, path: m.path,
+		oids: get.schema.OIDs, calls: get.names.Calls, tables: get.schema.Version, procs: get.names.Version,
+	}
+	return m.broken
+}
+
+// hasRoleOfLoads reports whether the same policies and rights apply to the monitor and to the loads of a line.
+func (m *monitor) hasRoleOfLoads(l *driver.Line) bool {
+	if l.Settings.FollowURL == "" {
+		return true
+	}
+	own := m.conn.db.target.User
+	loads, err := pgurl.Parse(l.Settings.URL, os.Getenv, own)
+	return err == nil && loads.User == own
+}
+
+// analysis is an autodepends.Analysis with the parts of the catalogue on which it rests.
+type analysis struct {
+	autodepends.Analysis
+	schema querytree.Schema
+	names  querytree.Names
+}
+
+// analyze asks the server for its form of a query.
+func (m *monitor) analyze(sql string, parameters int) (a analysis, err error) {
+	rewrite := &pgwire.Query{SQL: querytree.Statement(sql, parameters), Args: make([]pgwire.Arg, parameters)}
+	describe := &pgwire.Query{SQL: querytree.SchemaQuery}
+	statements := queries{{SQL: querytree.Print}, rewrite, {SQL: querytree.EndPrint}, describe}
+	talk := &pgwire.Noticed{Talk: confined(statements)}
+	if err = cmp.Or(m.run(talk), statements.refusal()); err != nil {
+		return a, err
+	}
+	text, err := onlyValue(describe.Rows)
+	if err = cmp.Or(err, json.Unmarshal([]byte(text), &a.schema)); err != nil {
+		return a, err
+	}
+	tree := querytree.Parse(talk.Details)
+	a.names, err = ask[querytree.Names](m, querytree.NamesQuery, append(tree.OIDs(), a.schema.OIDs)...)
+	a.Analysis = tree.Analyze(&a.schema, &a.names)
+	return a, err
+}

@@ -1,0 +1,297 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	mathrand "math/rand/v2"
+	"net"
+	"os"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/driver/postgres/catalog"
+	"duva/cluster/internal/outbound"
+	"duva/cluster/origin/pgwire"
+	"duva/config"
+	"duva/config/pgurl"
+)
+
+// database is a PostgreSQL database. It opens connections as libpq does.
+type database struct {
+	target  *pgurl.Target
+	running context.Context
+
+	replication bool // see pgwire.Login
+
+	mu      sync.Mutex
+	silent  map[pgurl.Host]bool // hosts that did not answer in time when they were last tried
+	reserve catalog.Reserve
+}
+
+// Driver is the driver.Driver for the URLs of libpq.
+func Driver(running context.Context, url string) (driver.Dialer, error) {
+	target, err := pgurl.Parse(url, os.Getenv, account())
+	if err == nil && target.Service != "" {
+		target, err = pgurl.ParseService(url, target.Service, readServices(), os.Getenv, account())
+	}
+	return (&database{target: target, running: running, silent: map[pgurl.Host]bool{}}).dial, err
+}
+
+// endpoint is one address of a host.
+type endpoint struct {
+	pgurl.Host
+	network, address string
+}
+
+// final is the error of a server that has refused the login. Further hosts are not tried then.
+type final struct{ error }
+
+func (f final) Unwrap() error { return f.error }
+
+// dial opens a connection to the first server of the kind that the URL wants.
+func (p *database) dial() (driver.Conn, error) {
+	kinds := []string{p.target.Kind}
+	if p.target.Kind == "prefer-standby" {
+		kinds = []string{"standby", "any"}
+	}
+	var faults hostFaults
+	for _, kind := range kinds {
+		faults = nil
+		for _, i := range p.order() {
+			c, err := p.dialHost(i, kind)
+			if err == nil {
+				return c, nil
+			}
+			if faults = append(faults, hostFault{p.target.Hosts[i], err}); errors.As(err, &final{}) {
+				return nil, faults
+			}
+		}
+	}
+	return nil, faults
+}
+
+// order returns the numbers of the hosts in the order in which they are tried. Silent ones come last, because a pool replaces its
+// connections from time to time, and clients would wait for such a host each time.
+func (p *database) order() []int {
+	all := make([]int, len(p.target.Hosts))
+	for i := range all {
+		all[i] = i
+	}
+	if p.target.Shuffled {
+		all = mathrand.Perm(len(all))
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	silent := func(i int) bool { return p.silent[p.target.Hosts[i]] }
+	return append(slices.DeleteFunc(slices.Clone(all), silent), slices.DeleteFunc(all, func(i int) bool { return !silent(i) })...)
+}
+
+// hostFaults is the error of a dial: the reason for each host that was tried.
+type hostFaults []hostFault
+
+type hostFault struct {
+	host pgurl.Host
+	err  error
+}
+
+func (all hostFaults) Error() string {
+	if !slices.ContainsFunc(all, func(f hostFault) bool { return f.err.Error() != all[0].err.Error() }) {
+		return all[0].err.Error()
+	}
+	var texts []string
+	for _, f := range all {
+		_, address := f.host.Address()
+		texts = append(texts, address+": "+f.err.Error())
+	}
+	return strings.Join(texts, "; ")
+}
+
+// dialHost opens a connection to the first address of a host that has a server of a kind.
+func (p *database) dialHost(i int, kind string) (c *conn, err error) {
+	all, err := p.resolve(i)
+	for _, e := range all {
+		if c, err = p.dialAddress(e, kind); err == nil || errors.As(err, &final{}) {
+			break
+		}
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.silent[p.target.Hosts[i]] = errors.Is(err, outbound.ErrNoAnswer)
+	return c, err
+}
+
+// within returns the context for one attempt to connect.
+func (p *database) within() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(p.running, cmp.Or(p.target.Timeout, outbound.ConnectTime))
+}
+
+// resolve returns the addresses of a host.
+func (p *database) resolve(i int) (all []endpoint, err error) {
+	h := p.target.Hosts[i]
+	name := h.Name
+	if p.target.Addresses != nil {
+		name = cmp.Or(p.target.Addresses[i], name)
+	}
+	if network, address := h.Address(); name == h.Name && h.Socket() {
+		return []endpoint{{h, network, address}}, nil
+	}
+	ctx, cancel := p.within()
+	defer cancel()
+	numbers, err := net.DefaultResolver.LookupHost(ctx, name)
+	for _, number := range numbers {
+		all = append(all, endpoint{h, "tcp", net.JoinHostPort(number, h.Port)})
+	}
+	if p.target.Shuffled {
+		mathrand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	}
+	return all, outbound.Reason(err)
+}
+
+// dialAddress opens a session, and checks the kind of its server.
+func (p *database) dialAddress(e endpoint, kind string) (*conn, error) {
+	ctx, cancel := p.within()
+	defer cancel()
+	secure := e.network != "unix" && p.target.TLS != "disable" && p.target.TLS != "allow"
+	c, err := p.logIn(ctx, e, secure)
+	if errors.As(err, &otherWay{}) && e.network != "unix" && (p.target.TLS == "allow" || p.target.TLS == "prefer") {
+		var second error
+		if c, second = p.logIn(ctx, e, !secure); second == nil || second.Error() == err.Error() {
+			err = second
+		} else {
+			err = fmt.Errorf("%w; %s TLS: %w", err, map[bool]string{true: "without", false: "with"}[secure], second)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	deadline, _ := ctx.Deadline()
+	session := &pgwire.Session{Login: c.login}
+	err = c.run(session, deadline)
+	if reason := session.Lacks(kind); err == nil && reason != "" {
+		err = fmt.Errorf("%s, but the URL has target_session_attrs=%s", reason, p.target.Kind)
+	}
+	c.pooled, c.standby, c.server = !session.Direct, session.Standby, session.Server
+	if err == nil && c.standby {
+		err = c.askLineage()
+	}
+	if err != nil {
+		_ = c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+// otherWay is the error of a login that may succeed with TLS if it had none, or without TLS if it had.
+type otherWay struct{ error }
+
+func (o otherWay) Unwrap() error { return o.error }
+
+// logIn connects to an address and logs in. secure means that it asks for TLS.
+func (p *database) logIn(ctx context.Context, e endpoint, secure bool) (*conn, error) {
+	nc, binding, err := p.reach(ctx, e, secure)
+	if err != nil {
+		return nil, err
+	}
+	c := &conn{Conn: outbound.NewConn(p.running, nc), at: e, db: p, ready: map[pgwire.Source]*prepared{}}
+	nonce := make([]byte, 24)
+	_, _ = rand.Read(nonce) // it never fails
+	file, ignored := readPasswords(p.target.PasswordFile)
+	c.login = &pgwire.Login{Target: p.target, Password: p.target.Password(e.Host, file), Nonce: nonce, Binding: binding}
+	c.login.Replication = p.replication
+	deadline, _ := ctx.Deadline()
+	if err = c.run(c.login, deadline); err == nil {
+		return c, nil
+	}
+	_ = c.Conn.Close()
+	const notReady = "57P03" // the server starts, recovers or shuts down
+	switch answer, refused := err.(*pgwire.Error); {
+	case refused && answer.Code == notReady:
+		return nil, err
+	case refused && !c.login.Accepted && c.secure() == secure:
+		return nil, final{otherWay{c.login.Explain(err)}}
+	case refused:
+		return nil, final{c.login.Explain(err)}
+	case err == pgwire.ErrNoPassword:
+		return nil, final{cmp.Or(ignored, err)}
+	}
+	return nil, err
+}
+
+// reach connects to an address. binding is the hash of the server's certificate if the connection has TLS.
+func (p *database) reach(ctx context.Context, e endpoint, secure bool) (nc net.Conn, binding []byte, err error) {
+	keep := p.target.KeepAlive
+	d := net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: !keep.Off, Idle: keep.Idle, Interval: keep.Interval, Count: keep.Count}}
+	if keep.Off {
+		d.KeepAlive = -1
+	}
+	if nc, err = d.DialContext(ctx, e.network, e.address); err != nil || !secure {
+		return nc, nil, outbound.Reason(err)
+	}
+	upgraded, binding, err := p.upgrade(ctx, nc, e.Host)
+	if err != nil {
+		_ = nc.Close()
+	}
+	return upgraded, binding, err
+}
+
+// inHome returns the name of a file in the user's home directory, or "" if there is no such directory.
+func inHome(name string) string {
+	home, err := os.UserHomeDir()
+	if err != nil {
+		return ""
+	}
+	return filepath.Join(home, name)
+}
+
+// readPasswords returns the text of the password file, or "" if there is none. ignored is the reason if it exists and is not used.
+func readPasswords(name string) (text string, ignored error) {
+	name = cmp.Or(name, inHome(".pgpass"))
+	info, err := os.Stat(name)
+	if err != nil {
+		return "", nil
+	}
+	if info.Mode().Perm()&0o077 != 0 {
+		return "", fmt.Errorf("others can read the password file %s; use chmod 600", name)
+	}
+	return readPlainText(name)
+}
+
+// readPlainText returns the text of a file that a person has saved.
+func readPlainText(name string) (string, error) {
+	data, err := os.ReadFile(name)
+	if err != nil {
+		return "", err
+	}
+	text, err := config.PlainText(data)
+	if err != nil {
+		return "", fmt.Errorf("read %s: %w", name, err)
+	}
+	return text, nil
+}
+
+// readServices returns the texts of the user's service file and of the system's, as far as they can be read.
+func readServices() (texts []string) {
+	system := filepath.Join(cmp.Or(os.Getenv("PGSYSCONFDIR"), "/etc/postgresql-common"), "pg_service.conf")
+	for _, name := range []string{cmp.Or(os.Getenv("PGSERVICEFILE"), inHome(".pg_service.conf")), system} {
+		if text, err := readPlainText(name); err == nil {
+			texts = append(texts, text)
+		}
+	}
+	return texts
+}
+
+// account returns the name of the user who runs the server.
+func account() string {
+	u, err := user.Current()
+	if err != nil {
+		return ""
+	}
+	return u.Username
+}

@@ -1,0 +1,124 @@
+package postgres
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/driver/postgres/catalog"
+	"duva/cluster/internal/outbound"
+	"duva/cluster/origin"
+	"duva/cluster/origin/pgwire"
+)
+
+// Follow implements driver.Conn.
+func (c *conn) Follow(f *driver.Feed) error {
+	primary, err := c.primary()
+	if err != nil {
+		return err
+	}
+	if f.Lines[0].Settings.FollowLog {
+		return c.followLog(f, primary)
+	}
+	return c.followTriggers(f, primary)
+}
+
+// Examine implements driver.Examiner.
+func (c *conn) Examine(l *driver.Line) error {
+	if err := c.examineSource(l); err != nil || l.Settings.FollowURL == "" {
+		return err
+	}
+	primary, err := c.primary()
+	if err != nil {
+		return err
+	}
+	return primary.Examine(l)
+}
+
+// examineSource returns the reason why the server would not announce all changes of a line, or nil.
+func (c *conn) examineSource(l *driver.Line) error {
+	m := newMonitor(c)
+	fault := m.serverFault(l)
+	if fault == nil || !c.pooled { // behind a pooler, the search_path would pass to the application's transactions
+		fault = cmp.Or(fault, m.adoptPath(l))
+		defer m.setPath(m.ownPath) // for the next line, which also notices a failure
+	}
+	m.examineDepends(l)
+	if fault == nil {
+		fault = m.compareTables(l)
+	}
+	switch {
+	case fault != nil:
+	case l.Settings.FollowLog:
+		_, fault = m.publishedTables(l)
+	default:
+		fault = m.triggerFault(l)
+	}
+	return fault
+}
+
+// serverFault returns the reason why no changes can arrive in the way that a line wants, or nil.
+func (m *monitor) serverFault(l *driver.Line) error {
+	if !l.Settings.FollowLog {
+		return m.conn.tryNotices()
+	}
+	if _, err := m.suitableServer(); err != nil {
+		return err
+	}
+	return m.conn.tryStream()
+}
+
+var errPooledNotices = errors.New("notices do not arrive, as behind PgBouncer in transaction mode; give the option follow a URL that leads to the database itself")
+
+// tryNotices returns an error unless a notice from another connection arrives on this one.
+func (c *conn) tryNotices() error {
+	if !c.pooled {
+		return nil
+	}
+	if err := c.run(pgwire.Run(pgwire.TrialListen), time.Now().Add(outbound.ConnectTime)); err != nil {
+		return err
+	}
+	other, err := c.db.dialAddress(c.at, "any")
+	if err != nil {
+		return err
+	}
+	defer other.Close()
+	if err := other.run(pgwire.Run(pgwire.TrialNotify), time.Now().Add(outbound.ConnectTime)); err != nil {
+		return err
+	}
+	err = c.Until(time.Now().Add(driver.PingPeriod))
+	for arrived := false; err == nil && !arrived; {
+		if _, arrived, _, err = pgwire.Notices(c.In); err == nil && !arrived {
+			err = c.more()
+		}
+	}
+	if errors.Is(err, outbound.ErrNoAnswer) {
+		err = errPooledNotices
+	}
+	return cmp.Or(err, c.run(pgwire.Run(pgwire.TrialEnd), time.Now().Add(outbound.ConnectTime)))
+}
+
+// Triggers implements driver.Conn.
+func (c *conn) Triggers(l *driver.Line) (sql string, err error) {
+	if l.Settings.FollowLog {
+		server, tables, err := newMonitor(c).describe(l)
+		if err != nil {
+			return "", err
+		}
+		return catalog.Setup(&server, tables)
+	}
+	if l.Settings.Depends != nil {
+		return newMonitor(c).watchSQL(l)
+	}
+	ready, err := newMonitor(c).statements(l)
+	if err != nil {
+		return "", err
+	}
+	if sql = pgwire.Triggers(ready, l.Settings.Pattern); sql == "" {
+		return "", fmt.Errorf("%w; add depends, or send the keys with pg_notify('%s', key)",
+			origin.ErrNoTriggers, pgwire.Channel)
+	}
+	return sql, nil
+}

@@ -1,0 +1,211 @@
+package postgres
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/driver/changes"
+	"duva/cluster/internal/origincache/driver/postgres/catalog"
+	"duva/cluster/internal/origincache/driver/postgres/pgoutput"
+	"duva/cluster/internal/outbound"
+	"duva/cluster/origin/pgwire"
+)
+
+const (
+	slotTime    = 40 * time.Second // for the creation of a slot; the server gives up before: see pgoutput.Options
+	silenceTime = 20 * time.Second // after which a stream counts as dead; Guard asks for a reply each second
+)
+
+var (
+	errPooledLog = errors.New("the log cannot be followed through a pooler such as PgBouncer: " +
+		"give the option primary a URL that leads to the database itself")
+	errOpenWriters = errors.New("following begins when the transactions that have already written end: " +
+		"look for a long one in pg_stat_activity and pg_prepared_xacts")
+)
+
+// logSource is the driver.Source for logical replication. The stream has a connection of its own.
+type logSource struct {
+	*monitor
+	slot        string
+	fingerprint string // see catalog.Fingerprint
+	lines       map[*driver.Line]*publishedLine
+
+	stream   *conn
+	decoder  pgoutput.Decoder                // belongs to Read
+	tables   atomic.Pointer[pgoutput.Tables] // from Inspect to Read
+	received atomic.Uint64                   // from Read to Guard: the position of the stream
+}
+
+// followLog follows the lines of a feed with a temporary slot.
+func (c *conn) followLog(f *driver.Feed, primary *driver.Primary) error {
+	s := &logSource{monitor: newMonitor(c), lines: map[*driver.Line]*publishedLine{}}
+	s.primary, s.slot = primary, catalog.SlotPrefix+strings.ToLower(rand.Text())
+	server, err := s.suitableServer()
+	if err != nil {
+		return err
+	}
+	if err := s.run(pgwire.Run(monitorSettings)); err != nil {
+		return err
+	}
+	s.fingerprint = catalog.Fingerprint(server)
+	for _, l := range f.Lines {
+		s.lines[l] = new(publishedLine)
+		if _, err := s.Inspect(l); err != nil {
+			return err
+		}
+	}
+	if s.stream, err = c.dialStream(); err != nil {
+		return err
+	}
+	defer s.stream.Close()
+	if err := s.start(f); err != nil {
+		return err
+	}
+	return f.RelayFrom(primary, s)
+}
+
+// suitableServer returns the description of the server, or the reason why its log cannot be followed.
+func (m *monitor) suitableServer() (*catalog.Server, error) {
+	server, err := ask[catalog.Server](m, catalog.ServerQuery, "")
+	if err = cmp.Or(err, server.Fault()); err == nil && server.FreeSlots <= 0 {
+		err = catalog.ErrNoSlot
+	}
+	if err == nil {
+		err = m.senderFault("")
+	}
+	if err == nil && m.conn.pooled {
+		err = m.conn.tryProxy()
+	}
+	return &server, err
+}
+
+// senderFault returns an error if the stream with a slot, or a further one if that is "", would keep a standby out.
+func (m *monitor) senderFault(slot string) error {
+	senders, err := ask[catalog.Senders](m, catalog.SendersQuery, slot)
+	if err != nil {
+		return m.broken // a server may hide its senders, and can still be followed
+	}
+	db := m.conn.db
+	db.mu.Lock()
+	defer db.mu.Unlock()
+	return db.reserve.Add(senders, time.Now()).Fault()
+}
+
+// tryProxy returns an error unless the proxy before the server passes replication on, and gives each client a session
+// of its own. Otherwise the settings of a monitor would apply to the transactions of the application.
+func (c *conn) tryProxy() error {
+	if err := c.tryStream(); err != nil {
+		return fmt.Errorf("%w; %w", err, errPooledLog)
+	}
+	err := c.tryNotices()
+	if errors.Is(err, errPooledNotices) {
+		return errPooledLog
+	}
+	return err
+}
+
+// tryStream returns an error unless the server accepts a connection for replication.
+func (c *conn) tryStream() error {
+	stream, err := c.dialStream()
+	if err == nil {
+		_ = stream.Close()
+	}
+	return err
+}
+
+// dialStream opens a connection for replication to the server of c.
+func (c *conn) dialStream() (*conn, error) {
+	target := *c.db.target
+	target.Options += " " + pgoutput.Options
+	db := &database{target: &target, running: c.db.running, replication: true}
+	ctx, cancel := db.within()
+	defer cancel()
+	stream, err := db.logIn(ctx, c.at, c.secure())
+	return stream, c.withCure(err)
+}
+
+// withCure explains an error of the login or the start of a stream.
+func (c *conn) withCure(err error) error {
+	if e, ok := errors.AsType[*pgwire.Error](err); ok {
+		switch e.Code {
+		case "42501": // insufficient privilege
+			return fmt.Errorf("%w: run ALTER ROLE %q REPLICATION", e, c.db.target.User)
+		case "53300", "53400": // too many connections, configuration limit exceeded
+			return fmt.Errorf("%w: %w", e, catalog.ErrNoSlot)
+		case "55P03": // lock not available
+			return errOpenWriters
+		}
+	}
+	return err
+}
+
+// start creates the slot and starts the stream. A slot keeps the log while its creation waits, so it is guarded.
+func (s *logSource) start(f *driver.Feed) error {
+	started := make(chan error, 1)
+	talk := pgoutput.Start{Slot: s.slot, Publication: catalog.Publication}
+	go func() { started <- s.stream.run(talk, time.Now().Add(slotTime)) }()
+	for {
+		var err error
+		select {
+		case err = <-started:
+			if !errors.Is(err, outbound.ErrNoAnswer) {
+				return s.conn.withCure(err)
+			}
+		case <-time.After(driver.PingPeriod):
+			f.Lost(errOpenWriters)
+			err = s.slotFault()
+		}
+		if err != nil {
+			s.stream.Abandoned.Store(true)
+			return err
+		}
+	}
+}
+
+func (s *logSource) slotFault() error {
+	server, err := ask[catalog.Server](s.monitor, catalog.ServerQuery, s.slot)
+	return cmp.Or(err, server.SlotFault(), s.senderFault(s.slot))
+}
+
+// Guard implements driver.Source. It confirms only a position that had arrived before it read the server's settings. So
+// no commit takes the confirmation for that of a synchronous standby, even right after a change of these settings.
+// Nothing else writes to the stream, so the server drops a slot that is no longer guarded.
+func (s *logSource) Guard() error {
+	position := s.received.Load()
+	if err := s.slotFault(); err != nil {
+		return err
+	}
+	now := time.Now()
+	_ = s.stream.SetWriteDeadline(now.Add(outbound.ConnectTime))
+	_, err := s.stream.Write(pgoutput.AppendConfirmation(nil, position, now.UnixMicro()))
+	return outbound.Reason(err)
+}
+
+// Read implements driver.Source.
+func (s *logSource) Read() (commits []changes.Commit, more bool, err error) {
+	_ = s.stream.SetReadDeadline(time.Now().Add(silenceTime))
+	more, err = driver.ReadUnasked(s.stream.Conn, func(in []byte) (used int, err error) {
+		commits, used, err = s.decoder.Decode(in, s.tables.Load())
+		return used, err
+	})
+	if n := len(commits); n > 0 && err == nil {
+		s.received.Store(max(s.received.Load(), commits[n-1].End))
+	}
+	return commits, more, err
+}
+
+// Mark implements driver.Source.
+func (s *logSource) Mark(token string) (refused, err error) {
+	return s.mark("pg_logical_emit_message(true, $1::text, $2::text)", pgoutput.Prefix, token)
+}
+
+// Flushed implements driver.Source.
+func (s *logSource) Flushed() (uint64, error) {
+	return ask[uint64](s.monitor, "SELECT pg_current_wal_flush_lsn() - '0/0'")
+}

@@ -1,0 +1,42 @@
+package postgres
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/driver/autodepends"
+	"duva/cluster/internal/origincache/driver/changes"
+	"duva/cluster/origin"
+	"duva/cluster/origin/pgwire"
+	"duva/config"
+)
+
+func TestNoticesAreTriedOnlyBehindAPooler(t *testing.T) {
+	c := scriptedConn(t, answers{pgwire.TrialListen: refusedAnswer})
+	assert.NoError(t, c.tryNotices())
+	c.pooled = true
+	assert.ErrorContains(t, c.tryNotices(), "permission denied")
+}
+
+func TestAnEmptyNoticeConcernsAllLinesUnlessItIsEnclosed(t *testing.T) {
+	s := &noticeSource{lines: []*driver.Line{{}}, patterns: []origin.Pattern{origin.NewPattern("k:*")}}
+	outdates := func(channel, text string) bool {
+		return s.appendNotice(nil, []byte("1234"+channel+"\x00"+text+"\x00"))[0].All.Has(0)
+	}
+	assert.False(t, outdates(lineChannel, "(0badcafe"))
+	assert.False(t, outdates(pgwire.Channel, ""))
+	assert.False(t, outdates(lineChannel, ")0badcafe"))
+	assert.True(t, outdates(pgwire.Channel, ""))
+}
+
+func TestANoticeForDerivedDependenciesHasTheirVersion(t *testing.T) {
+	l := &driver.Line{Settings: config.Origin{Depends: []config.Dependency{{Table: autodepends.Auto}}}}
+	l.SetDepends(&autodepends.Result{Depends: []config.Dependency{{Table: "t", Columns: []string{"id"}}}})
+	var commit changes.Commit
+	newWatchers([]*driver.Line{l}, 3).add(&commit, fmt.Appendf(nil, `[%q, "7"]`, watchOf(l, l.Depends()[0]).Name()))
+	assert.Len(t, commit.Changes, 1)
+	assert.EqualValues(t, 3, commit.Version)
+}

@@ -1,0 +1,137 @@
+package postgres
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/driver/postgres/catalog"
+	"duva/cluster/internal/origincache/driver/postgres/pgoutput"
+)
+
+// publishedLine is what a logSource knows about a line.
+type publishedLine struct {
+	tables []catalog.Table
+
+	// A transaction that wrote before its table was published may commit afterwards, and the stream lacks those rows.
+	// So after a fault, the line is unsettled until the writers of that time have ended.
+	unsettled bool
+	writers   string // an array of their ids; "": they have not been listed yet
+}
+
+// openWriters lists the transactions that have written to the tables $1, among the transactions $2 unless that is "".
+const openWriters = `SELECT array_agg(DISTINCT virtualtransaction) FROM pg_locks
+WHERE relation = ANY ($1::oid[]) AND mode = 'RowExclusiveLock'
+AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+AND coalesce(virtualtransaction = ANY (nullif($2, '')::text[]), true)`
+
+// Inspect implements driver.Source.
+func (s *logSource) Inspect(l *driver.Line) (driver.Status, error) {
+	before := s.version
+	status, err := s.inspect(l, s.fingerprint, s.diagnose)
+	if s.version != before {
+		s.tables.Store(s.watches())
+	}
+	return status, err
+}
+
+func (s *logSource) diagnose(l *driver.Line) (fault error) {
+	p := s.lines[l]
+	if p.tables, fault = s.publishedTables(l); fault != nil {
+		p.unsettled, p.writers = true, ""
+	}
+	if fault != nil || !p.unsettled {
+		return fault
+	}
+	var oids []string
+	for _, t := range p.tables {
+		for _, part := range t.Parts {
+			oids = append(oids, strconv.FormatUint(part.OID, 10))
+		}
+	}
+	p.writers, fault = s.text(openWriters, "{"+strings.Join(oids, ",")+"}", p.writers)
+	if fault != nil || p.writers != "" {
+		return cmp.Or(fault, errOpenWriters)
+	}
+	p.unsettled = false
+	return nil
+}
+
+// watches returns the interests of all lines, for the decoder.
+func (s *logSource) watches() *pgoutput.Tables {
+	all := &pgoutput.Tables{Version: s.version, Watches: map[uint64][]pgoutput.Watch{}}
+	for l, p := range s.lines {
+		for i, t := range p.tables {
+			w := pgoutput.Watch{Line: l.Number, Source: i}
+			for _, name := range t.Watched {
+				w.Columns = append(w.Columns, pgoutput.Column{Name: name, Output: t.Outputs[name]})
+			}
+			for _, part := range t.Parts {
+				all.Watches[part.OID] = append(all.Watches[part.OID], w)
+			}
+		}
+	}
+	return all
+}
+
+// describe returns the server and the tables of a line. It also returns the tables if its statements are refused.
+func (m *monitor) describe(l *driver.Line) (server catalog.Server, tables []catalog.Table, err error) {
+	if server, err = ask[catalog.Server](m, catalog.ServerQuery, ""); err != nil {
+		return server, nil, err
+	}
+	tables, err = m.describeTables(l)
+	return server, tables, err
+}
+
+// describeTables is describe without the server.
+func (m *monitor) describeTables(l *driver.Line) (tables []catalog.Table, err error) {
+	if _, err := m.renew(l); err != nil {
+		return nil, err
+	}
+	for _, d := range m.followed(l) {
+		t, err := ask[catalog.Table](m, catalog.TableQuery, d.Table)
+		if err != nil {
+			return nil, err
+		}
+		if t.Watched = d.Columns; l.Settings.Table != "" {
+			t.Watched = t.Key
+		}
+		tables = append(tables, t)
+	}
+	_, err = m.statements(l)
+	return tables, err
+}
+
+// publishedTables returns the tables of a line, and the reason why the log lacks some of their changes.
+func (m *monitor) publishedTables(l *driver.Line) (tables []catalog.Table, fault error) {
+	server, tables, fault := m.describe(l)
+	if fault == nil {
+		fault = cmp.Or(m.dependsFault(l, tables), server.Fault())
+	}
+	hasFormats := false
+	for _, t := range tables {
+		fault = cmp.Or(fault, t.Fault())
+		hasFormats = hasFormats || t.HasFormats()
+	}
+	if fault == nil && hasFormats && l.Settings.FollowURL != "" {
+		fault = m.compareFormats(l)
+	}
+	return tables, fault
+}
+
+// compareFormats returns an error unless the sessions that load the keys of a line write them as this one does.
+func (m *monitor) compareFormats(l *driver.Line) error {
+	const query = "SELECT " + catalog.KeyFormats
+	theirs, err := askLoader(l, func(loader *monitor) (string, error) { return loader.text(query) })
+	if err != nil {
+		return err
+	}
+	ours, err := m.text(query)
+	if err == nil && ours != theirs {
+		err = fmt.Errorf("the primary writes keys with the time zone and formats %q, and loads with %q: "+
+			"give both URLs the same options", ours, theirs)
+	}
+	return err
+}

@@ -1,0 +1,173 @@
+package querytree
+
+import (
+	"fmt"
+	"strings"
+
+	"duva/cluster/internal/origincache/driver/autodepends"
+)
+
+// Print and EndPrint enclose a Statement in its transaction.
+const (
+	Print = `SELECT set_config('client_min_messages', 'log', true), set_config('debug_pretty_print', 'off', true),
+set_config('jit', 'off', true), set_config('debug_print_rewritten', 'on', true)`
+	EndPrint = "SET LOCAL debug_print_rewritten = off"
+)
+
+// wrapper is the name of the query in a Statement.
+const wrapper = "duva_depends"
+
+// Statement returns a statement for which the server rewrites a query and locks its relations, but neither plans nor
+// runs it. The parameters may be NULL.
+func Statement(query string, parameters int) string {
+	sql := "WITH " + wrapper + " AS (" + strings.TrimRight(query, "; \t\r\n") + "\n) SELECT 0"
+	for i := range parameters {
+		sql += fmt.Sprintf(", $%d::text", i+1)
+	}
+	return sql
+}
+
+// Schema describes the relations of a query.
+type Schema struct {
+	Tables  []Table
+	Secured bool   // a table has row security
+	OIDs    string // of its tables and views, as an array
+	Version string // see VersionQuery
+}
+
+// Table is a relation that has rows of its own.
+type Table struct {
+	OID, Name string
+	Columns   []autodepends.Column // by their numbers, from 1
+}
+
+// kind is the autodepends.Column.Kind of the type y. A domain has the output function of its base type. The other types
+// have equal values with different texts, or may have them.
+const kind = `CASE WHEN y.typoutput::oid >= 16384 THEN NULL
+WHEN y.typoutput::text IN ('int2out', 'int4out', 'int8out') THEN 'integer'
+WHEN y.typoutput::text IN ('textout', 'varcharout') THEN 'text'
+WHEN y.typoutput::text IN ('bpcharout', 'uuid_out', 'boolout', 'enum_out', 'numeric_out', 'date_out', 'timestamp_out',
+	'timestamptz_out') THEN y.typoutput::text END`
+
+// version is a hash of the definitions of the relations in used. Unlike a fingerprint, it survives TRUNCATE.
+const version = `hashtextextended(concat(to_regclass('` + autodepends.Auto + `'), ARRAY(SELECT concat_ws(' ',
+	c.oid::regclass, relnamespace, relowner, relacl, reloptions, relrowsecurity, relforcerowsecurity,
+	row_security_active(c.oid), has_table_privilege(c.oid, 'SELECT'),
+	ARRAY(SELECT xmin FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 ORDER BY attnum),
+	ARRAY(SELECT xmin FROM pg_rewrite WHERE ev_class = c.oid ORDER BY oid),
+	ARRAY(SELECT xmin FROM pg_policy WHERE polrelid = c.oid ORDER BY oid)) FROM used c ORDER BY c.oid)), 0)::text`
+
+// callsVersion is a hash of the definitions of all functions and operators with the names in the array calls. So it
+// also changes if a new one may take the place of another. It includes textSearch.
+const callsVersion = `hashtextextended(concat(ARRAY(SELECT xmin FROM pg_proc WHERE proname = ANY (calls) ORDER BY oid),
+	ARRAY(SELECT xmin FROM pg_operator WHERE oprname = ANY (calls) ORDER BY oid), ` + textSearch + `), 0)::text`
+
+// textSearch stands for all configurations and dictionaries of text search, if one of the calls uses them. A query may
+// choose one by a column or a setting.
+const textSearch = `CASE WHEN calls::text ~ 'to_ts(query|vector)|ts_(headline|lexize|match_t)|unaccent' THEN concat(
+	ARRAY(SELECT xmin FROM pg_ts_config ORDER BY oid), ARRAY(SELECT xmin FROM pg_ts_dict ORDER BY oid),
+	ARRAY(SELECT xmin FROM pg_ts_config_map ORDER BY mapcfg, maptokentype, mapseqno)) END`
+
+// VersionQuery returns the Version of a Schema with the OIDs $1, a space, and the Version of Names with the Calls $2.
+// It waits for no lock.
+const VersionQuery = "WITH used AS (SELECT * FROM pg_class WHERE oid = ANY ($1::oid[])) " +
+	"SELECT " + version + " || ' ' || " + callsVersion + " FROM (SELECT $2::name[]) q (calls)"
+
+// SchemaQuery returns the Schema of the relations that its transaction has locked.
+const SchemaQuery = `WITH used AS (SELECT * FROM pg_class WHERE oid >= 16384 AND relkind IN ('r', 'p', 'f', 'm', 'v')
+	AND oid = ANY (ARRAY(SELECT relation FROM pg_locks WHERE pid = pg_backend_pid())))
+SELECT json_build_object('OIDs', ARRAY(SELECT oid FROM used)::text, 'Version', ` + version + `,
+'Secured', EXISTS (SELECT FROM used WHERE relrowsecurity),
+'Tables', ARRAY(SELECT json_build_object('OID', c.oid::text, 'Name', c.oid::regclass,
+	'Columns', ARRAY(SELECT json_build_object('Name', attname, 'SQL', quote_ident(attname), 'Logged', attgenerated = '',
+		'Kind', CASE WHEN collisdeterministic IS NOT false THEN ` + kind + ` END,
+		'Searchable', NOT row_security_active(c.oid) AND has_column_privilege(c.oid, attnum, 'SELECT'),
+		'Cast', CASE y.typoutput::text WHEN 'numeric_out' THEN '::numeric' END,
+		'Size', CASE y.typoutput::text WHEN 'int2out' THEN '::smallint' WHEN 'int4out' THEN '::integer'
+			WHEN 'int8out' THEN '::bigint' END)
+	FROM pg_attribute LEFT JOIN pg_type y ON y.oid = atttypid LEFT JOIN pg_collation o ON o.oid = attcollation
+	WHERE attrelid = c.oid AND attnum > 0 ORDER BY attnum))
+FROM used c WHERE relkind <> 'v' ORDER BY c.oid))`
+
+// Names explains the OIDs in a tree.
+type Names struct {
+	Kinds      map[string]string // of the types
+	Equalities []string          // the built-in operators =
+	Widenings  []string          // the functions that convert an integer to a larger type
+	Loose      []string          // the nondeterministic collations
+	Strict     []string          // the functions that return NULL if an argument is NULL
+	Unfollowed []string          // see autodepends.Analysis
+	Functions  []Function
+
+	Calls   string // the names of the functions and operators that the query may call, as an array
+	Version string // see VersionQuery; "": a function has been dropped since the server sent the tree
+}
+
+// tablelessBuiltIns matches the built-in functions that read no stored data, although they are not IMMUTABLE. They
+// depend on settings, on the time or on chance.
+const tablelessBuiltIns = `^(age|date|date_.*|extract|in_range|interval_.*|make_timestamptz|now|overlaps|time.*|` +
+	`(clock|statement|transaction)_timestamp|to_(char|date|number|timestamp)|generate_series|money|numeric|` +
+	`anytextcat|textanycat|concat|concat_ws|convert|convert_(from|to)|format|length|quote_.*|(text|varchar)send|` +
+	`jsonb?_.*|to_jsonb?|(array|row)_to_json|array_(sample|shuffle|to_string)|xml|xml_is_well_formed|` +
+	`.*to_tsquery|to_tsvector|ts_(headline|match_t[qt]|parse)|get_current_ts_config|` +
+	`random.*|gen_random_uuid|uuidv[47]|current_(database|schemas?|setting|user)|session_user|version|` +
+	`pg_(backend_pid|column_size|input_is_valid|sleep.*|typeof))$`
+
+// tablelessLibraries matches the extensions in C whose STABLE functions read no table.
+const tablelessLibraries = `(^|/)(btree_gist|citext|cube|fuzzystrmatch|hstore|isn|ltree|pg_trgm|unaccent)$`
+
+// usesRelation is the condition that the catalogue knows of a relation in the body of the function p.
+const usesRelation = `EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_proc'::regclass AND objid = p.oid
+	AND refclassid = 'pg_class'::regclass)`
+
+// bodyWords is an array with the words in the body of the function p.
+const bodyWords = `regexp_split_to_array(p.prosrc || ' ' || lower(p.prosrc), '[[:space:]!-#%-/:-@[]+')::name[]`
+
+// tableless is the condition that the function p is known to read no table. IMMUTABLE is its author's promise of that,
+// and counts unless the catalogue contradicts it. The support functions of a user's aggregate are judged on their own.
+const tableless = `CASE WHEN p.oid < 16384
+	THEN provolatile = 'i' OR prokind <> 'f' OR proname ~ '` + tablelessBuiltIns + `'
+WHEN ` + usesRelation + ` THEN false
+ELSE provolatile = 'i' OR provolatile = 's' AND coalesce(probin, '') ~ '` + tablelessLibraries + `' END`
+
+// NamesQuery returns the Names for the arguments from Tree.OIDs, and the OIDs $4 of the Schema.
+//
+// called are the functions that the query is known to use. mentioned adds each one whose name is a word in the body of
+// another. That is a guess, so it only serves to notice replacements, and to choose the bodies for Names.Functions.
+const NamesQuery = `WITH RECURSIVE called (oid) AS (
+	SELECT unnest($2::oid[] || ARRAY(SELECT unnest(ARRAY[aggtransfn, aggfinalfn])::oid FROM pg_aggregate
+		WHERE aggfnoid::oid = ANY ($2) AND aggfnoid::oid >= 16384))
+	UNION SELECT refobjid FROM called JOIN pg_proc p USING (oid) JOIN pg_depend ON objid = p.oid
+	WHERE classid = 'pg_proc'::regclass AND refclassid = classid AND refobjid <> prosupport::oid),
+mentioned (word) AS (
+	SELECT proname FROM called JOIN pg_proc USING (oid)
+	UNION SELECT q.proname FROM mentioned JOIN pg_proc p ON p.proname = word AND p.oid >= 16384 JOIN pg_proc q
+	ON q.proname = ANY (` + bodyWords + `))
+SELECT json_build_object(
+'Kinds', (SELECT json_object_agg(oid, ` + kind + `) FROM pg_type y WHERE oid = ANY ($1::oid[])),
+'Equalities', ARRAY(SELECT oid::text FROM pg_operator WHERE oprname = '=' AND oid < 16384),
+'Widenings', '{int4(int2), int8(int2), int8(int4)}'::regprocedure[]::oid[]::text[],
+'Loose', ARRAY(SELECT oid::text FROM pg_collation WHERE NOT collisdeterministic),
+'Strict', ARRAY(SELECT oid::text FROM pg_proc WHERE oid = ANY ($2) AND proisstrict),
+'Unfollowed', ARRAY(SELECT 'the function ' || p.oid::regprocedure FROM called JOIN pg_proc p USING (oid)
+	WHERE NOT ` + tableless + `
+	UNION SELECT 'the relation ' || oid::regclass FROM pg_class
+	WHERE oid = ANY ($3::oid[]) AND oid <> ALL ($4::oid[]) AND relkind <> 'v' ORDER BY 1),
+'Functions', ARRAY(SELECT json_build_object('Name', proname, 'Signature', p.oid::regprocedure, 'Body', prosrc,
+	'Promised', p.oid IN (TABLE called) AND ` + tableless + `, 'Reads', ` + usesRelation + `,
+	'Relations', ARRAY(SELECT DISTINCT relname FROM pg_class
+		WHERE relname IN (SELECT unnest(` + bodyWords + `)) AND relkind IN ('r', 'p', 'f', 'm', 'v', 'S')))
+	FROM pg_proc p WHERE proname = ANY (calls) AND p.oid >= 16384
+	AND prolang IN (SELECT oid FROM pg_language WHERE lanname IN ('sql', 'plpgsql')) ORDER BY p.oid),
+'Calls', calls::text,
+'Version', CASE WHEN NOT EXISTS (SELECT FROM called LEFT JOIN pg_proc USING (oid)
+	WHERE oid >= 16384 AND proname IS NULL) THEN ` + callsVersion + ` END)
+FROM (SELECT ARRAY(TABLE mentioned UNION SELECT oprname FROM pg_operator WHERE oprcode::oid = ANY ($2))) q (calls)`
+
+// OIDs returns the types, functions and relations in a tree, as arrays.
+func (t Tree) OIDs() []string {
+	array := func(fields ...string) string { return "{" + strings.Join(t.query.collect(nil, fields...), ",") + "}" }
+	return []string{
+		array("paramtype", "resulttype"), array("funcid", "opfuncid", "aggfnoid", "winfnoid"), array("relid"),
+	}
+}

@@ -1,0 +1,129 @@
+package postgres
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/driver/postgres/catalog"
+)
+
+// A name must mean the same table to the monitor as to the loads, whose URL may have another search_path. If both have
+// one role, the monitor adopts that path. Otherwise the role of the loads could make it run functions of its own
+// choice, so it keeps its path, and compares the relations that both sessions lock for the query.
+
+// sessionQuery returns a session.
+const sessionQuery = `SELECT json_build_object(
+'Path', replace(replace(current_setting('search_path'), '"$user"', '$user'), '$user', quote_ident(current_user)),
+'Defaults', ARRAY(SELECT xmin FROM pg_db_role_setting ORDER BY setdatabase, setrole)::text,
+'Reloaded', pg_conf_load_time())`
+
+// session has the search_path of a session, and the state of the sources from which a new one takes it.
+type session struct {
+	Path     string
+	Defaults string // changes with ALTER ROLE and ALTER DATABASE; a standby has the same once it has replayed them
+	Reloaded string // changes with the configuration file
+}
+
+// loadSession is what a monitor knows about the sessions that load from one URL.
+type loadSession struct {
+	session           // with the Reloaded of the monitor
+	fault   error     // of the last attempt to ask one
+	retry   time.Time // of the next attempt after a fault
+}
+
+// askLoader calls a function with a new session like those that load the keys of a line.
+func askLoader[T any](l *driver.Line, ask func(*monitor) (T, error)) (result T, err error) {
+	loader, err := l.Dial()
+	if err != nil {
+		return result, fmt.Errorf("open a connection to compare the settings of loads: %w", err)
+	}
+	defer loader.Close()
+	return ask(newMonitor(loader.(*conn)))
+}
+
+// adoptPath sets the search_path for the statements about a line. It asks for that of the loads if it may be new.
+func (m *monitor) adoptPath(l *driver.Line) error {
+	ours, err := ask[session](m, sessionQuery)
+	if err != nil {
+		return err
+	}
+	if m.path = ours.Path; len(m.loaders) == 0 { // the monitor is a new session of its own URL
+		m.ownPath, m.loaders[cmp.Or(l.Settings.FollowURL, l.Settings.URL)] = ours.Path, &loadSession{session: ours}
+	}
+	theirs := cmp.Or(m.loaders[l.Settings.URL], new(loadSession))
+	m.loaders[l.Settings.URL] = theirs
+	began := time.Now()
+	if (theirs.Defaults != ours.Defaults || theirs.Reloaded != ours.Reloaded) && began.After(theirs.retry) {
+		s, err := askLoader(l, func(loader *monitor) (session, error) { return ask[session](loader, sessionQuery) })
+		if theirs.fault = err; err == nil {
+			theirs.session = session{s.Path, s.Defaults, ours.Reloaded}
+		} else { // the other lines of the feed must not spend their time waiting for a silent server
+			theirs.retry = time.Now().Add(4 * time.Since(began))
+		}
+	}
+	return cmp.Or(m.setPath(m.pathFor(l)), theirs.fault)
+}
+
+// pathFor returns the search_path for the statements about a line.
+func (m *monitor) pathFor(l *driver.Line) string {
+	if theirs := m.loaders[l.Settings.URL]; theirs != nil && theirs.Reloaded != "" && m.hasRoleOfLoads(l) {
+		return theirs.Path
+	}
+	return m.ownPath
+}
+
+func (m *monitor) setPath(path string) (err error) {
+	if path != m.path {
+		if _, err = m.query("SELECT set_config('search_path', $1, false)", path); err == nil {
+			m.path = path
+		}
+	}
+	return err
+}
+
+// namesakesQuery lists the other relations that have the name of one of the relations $1 or $2, and whose schema may be
+// on the search_path $3. The xmin of a schema changes with its rights.
+const namesakesQuery = `SELECT string_agg(concat(o.oid, ' ', n.xmin, ' ', $3::text), ',' ORDER BY o.oid)
+FROM pg_class c JOIN pg_class o USING (relname) JOIN pg_namespace n ON n.oid = o.relnamespace
+WHERE c.oid = ANY (nullif($1, '')::oid[] || to_regclass(nullif($2, ''))::oid) AND o.oid <> c.oid
+AND strpos(lower(replace($3, '""', '"')), lower(nspname)) > 0`
+
+// namesakes returns a text about the relations that the loads of a line may find in place of those of the monitor. It
+// is "" if there are none.
+func (m *monitor) namesakes(l *driver.Line) (string, error) {
+	theirs := m.loaders[l.Settings.URL]
+	if theirs == nil || m.hasRoleOfLoads(l) {
+		return "", nil
+	}
+	return m.text(namesakesQuery, m.derivations[l].oids, l.Settings.Table, theirs.Path)
+}
+
+// compareTables returns an error if the loads of a line read a relation that the monitor does not find for its query.
+func (m *monitor) compareTables(l *driver.Line) error {
+	if namesakes, err := m.namesakes(l); namesakes == "" {
+		return err
+	}
+	get, stars := l.Settings.Get, countStars(l)
+	if l.Settings.Table != "" {
+		get, stars = "SELECT FROM "+l.Settings.Table, 0
+	}
+	relations := func(of *monitor) ([]string, error) {
+		reads, _, err := probe[catalog.Reads](of, catalog.ReadsQuery(get, stars), stars)
+		return reads.Paths(), err
+	}
+	ours, err := relations(m)
+	if err != nil {
+		return err
+	}
+	theirs, err := askLoader(l, relations)
+	for _, path := range theirs {
+		if !slices.Contains(ours, path) {
+			return fmt.Errorf("loads read %s, but the role that follows the changes finds other tables: "+
+				"give both URLs the same role or search_path, or name each table with its schema", path)
+		}
+	}
+	return err
+}

@@ -1,0 +1,58 @@
+package postgres
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+
+	"duva/cluster/internal/origincache/driver/dbtls"
+	"duva/cluster/internal/outbound"
+	"duva/cluster/origin/pgwire"
+	"duva/config/pgurl"
+)
+
+// upgrade asks the server for TLS and does the handshake. It returns the connection itself if the server has no TLS and the URL
+// does not demand it.
+func (p *database) upgrade(ctx context.Context, nc net.Conn, h pgurl.Host) (_ net.Conn, binding []byte, err error) {
+	defer outbound.Interrupt(ctx, nc)()
+	if !p.target.DirectTLS {
+		if _, err := nc.Write(pgwire.AppendTLSRequest(nil)); err != nil {
+			return nil, nil, outbound.Reason(err)
+		}
+		var answer [1]byte // a longer read could accept bytes that somebody has sent before the handshake
+		switch _, err := io.ReadFull(nc, answer[:]); {
+		case err != nil:
+			return nil, nil, outbound.Reason(err)
+		case answer[0] == 'S':
+		case p.target.TLS == "prefer" || p.target.TLS == "allow":
+			return nc, nil, nil
+		default:
+			return nil, nil, fmt.Errorf("the server has no TLS, but sslmode=%s demands it", p.target.TLS)
+		}
+	}
+	cfg, err := dbtls.Files{Dir: inHome(".postgresql")}.Config(p.target, h)
+	if err != nil {
+		return nil, nil, otherWay{err}
+	}
+	cfg.NextProtos = []string{"postgresql"}
+	presented := false
+	if own := cfg.Certificates; own != nil { // package tls would hold it back if the server names other authorities than its issuer
+		cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			presented = true
+			return &own[0], nil
+		}
+	}
+	t := tls.Client(nc, cfg)
+	switch err := outbound.Reason(t.HandshakeContext(ctx)); {
+	case err == outbound.ErrNoAnswer:
+		return nil, nil, err
+	case err != nil:
+		return nil, nil, otherWay{err}
+	case p.target.CertificateMode == "require" && !presented:
+		return nil, nil, errors.New("sslcertmode=require needs a certificate of the client, and a server that asks for it")
+	}
+	return t, pgwire.CertificateHash(t.ConnectionState().PeerCertificates[0]), nil
+}

@@ -1,0 +1,117 @@
+package postgres
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/origincache/driver/autodepends"
+	"duva/cluster/internal/origincache/driver/changes"
+	"duva/cluster/internal/origincache/driver/postgres/catalog"
+	"duva/cluster/internal/origincache/driver/postgres/pgtrigger"
+	"duva/config"
+)
+
+// watchOf returns the trigger of a dependency.
+func watchOf(l *driver.Line, d config.Dependency) pgtrigger.Watch {
+	return pgtrigger.Watch{Pattern: l.Settings.Pattern, Table: d.Table, Columns: d.Columns}
+}
+
+// watchSQL returns the SQL that creates the triggers of a line's dependencies.
+func (m *monitor) watchSQL(l *driver.Line) (sql string, err error) {
+	tables, err := m.describeTables(l)
+	if err = cmp.Or(err, catalog.CheckDependencies(tables)); err != nil {
+		return "", err
+	}
+	settings, err := m.text(pgtrigger.SettingsQuery)
+	if err != nil {
+		return "", err
+	}
+	for i, t := range tables {
+		sql += watchOf(l, m.followed(l)[i]).Trigger(t.Parts[0].Path, settings).SQL()
+	}
+	return sql, nil
+}
+
+// watchFault is triggerFault for a line with dependencies.
+func (m *monitor) watchFault(l *driver.Line) error {
+	if err := m.fitTriggers(l); err != nil {
+		return err
+	}
+	tables, err := m.describeTables(l)
+	if err == nil {
+		err = m.dependsFault(l, tables)
+	}
+	if err != nil {
+		return err
+	}
+	for i, t := range tables {
+		trigger := watchOf(l, m.followed(l)[i]).Name()
+		part, err := m.text(pgtrigger.LackingQuery, t.Name, trigger, strconv.FormatBool(t.HasFormats()))
+		if err != nil || part != "" {
+			return cmp.Or(err, fmt.Errorf("the table %s has no trigger for this line: see ORIGIN SQL", part))
+		}
+	}
+	return nil
+}
+
+// fitTriggers lets a table affect all keys for as long as it has only the trigger for that. So a line stays followed
+// when a new release or a migration makes its derived dependencies more exact.
+func (m *monitor) fitTriggers(l *driver.Line) error {
+	d, ok := m.derivations[l]
+	if !ok || !d.Derived {
+		return nil
+	}
+	fitted := *d.exact
+	fitted.Depends = slices.Clone(fitted.Depends)
+	for i, exact := range d.exact.Depends {
+		for _, choice := range []config.Dependency{exact, {Table: exact.Table}} {
+			lacking, err := m.text(pgtrigger.LackingQuery, choice.Table, watchOf(l, choice).Name(), "false")
+			if err != nil {
+				return err
+			}
+			if lacking == "" {
+				fitted.Depends[i] = choice
+				break
+			}
+		}
+	}
+	d.Result = &fitted
+	m.derivations[l] = d
+	return nil
+}
+
+// watchers has the dependencies of some lines. It never changes.
+type watchers struct {
+	triggers map[string][]changes.Change // without values, by the names of the triggers
+	derived  changes.Lines               // those whose dependencies may differ in another version
+	version  uint64                      // see changes.Commit
+}
+
+func newWatchers(lines []*driver.Line, version uint64) *watchers {
+	w := &watchers{triggers: map[string][]changes.Change{}, version: version}
+	for _, l := range lines {
+		if slices.ContainsFunc(l.Settings.Depends, autodepends.IsAuto) {
+			w.derived.Add(l.Number)
+		}
+		for i, d := range l.Depends() {
+			name := watchOf(l, d).Name()
+			w.triggers[name] = append(w.triggers[name], changes.Change{Line: l.Number, Source: i})
+		}
+	}
+	return w
+}
+
+// add adds the changes in a notice of pgtrigger.Channel to a commit.
+func (w *watchers) add(commit *changes.Commit, notice []byte) {
+	name, values := pgtrigger.ParseNotice(notice)
+	for _, change := range w.triggers[name] {
+		if w.derived.Has(change.Line) {
+			commit.Version = cmp.Or(commit.Version, w.version)
+		}
+		change.Values = values
+		commit.Add(change)
+	}
+}

@@ -1,0 +1,142 @@
+// Package redis is the driver for Redis, and for other servers with its protocol. A key has the same name there as here. It is loaded
+// with PTTL and DUMP, so its type does not matter.
+package redis
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/outbound"
+	"duva/cluster/origin"
+	"duva/resp"
+)
+
+// Driver is the driver.Driver for the URLs of redis-cli.
+func Driver(running context.Context, url string) (driver.Dialer, error) {
+	s, err := outbound.ParseRedisURL(url)
+	return func() (driver.Conn, error) {
+		c, err := s.Dial(running)
+		if err != nil {
+			return nil, err
+		}
+		return &conn{c, s.Database}, nil
+	}, err
+}
+
+// conn implements driver.Conn.
+type conn struct {
+	*outbound.RedisConn
+	database int // of the URL
+}
+
+// Triggers implements driver.Conn.
+func (*conn) Triggers(*driver.Line) (string, error) { return "", origin.ErrNoTriggers }
+
+// Load implements driver.Conn.
+func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
+	c.Out = c.Out[:0]
+	for _, l := range batch {
+		c.Out = outbound.AppendFetch(c.Out, "DUMP", l.Key.Name)
+	}
+	if err := c.Send(c.Out, batch[0].Deadline); err != nil {
+		return batch, err
+	}
+	for i, l := range batch {
+		if err := c.Until(l.Deadline); err != nil {
+			return batch[i:], err
+		}
+		found, fault, err := c.ReadFetch()
+		if err != nil {
+			return batch[i:], err
+		}
+		l.Done(found, fault)
+		c.Used = true
+	}
+	c.Tidy()
+	return nil, nil
+}
+
+// List implements driver.Conn with SCAN.
+func (c *conn) List(_ *driver.Line, glob string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error) {
+	if after == nil {
+		after = []byte("0")
+	}
+	c.Out = resp.AppendCommand(c.Out[:0], []byte("SCAN"), after, []byte("MATCH"), []byte(glob), []byte("COUNT"), []byte("1000"))
+	if err := c.Send(c.Out, deadline); err != nil {
+		return nil, nil, err
+	}
+	v, err := c.Reply()
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case v.Err() != "":
+		return nil, nil, outbound.RedisError(v.Err())
+	case len(v.List) != 2:
+		return nil, nil, outbound.ErrUnexpected
+	}
+	for _, key := range v.List[1].List {
+		keys = append(keys, append([]byte(nil), key.Text...))
+	}
+	if next = append(next, v.List[0].Text...); string(next) == "0" {
+		next = nil
+	}
+	return keys, next, nil
+}
+
+// Follow implements driver.Conn with CLIENT TRACKING.
+func (c *conn) Follow(feed *driver.Feed) (err error) {
+	l := feed.Lines[0]
+	f := feed.Follower(l)
+	if f == nil {
+		return origin.ErrClosed
+	}
+	prefix, _, _ := strings.Cut(l.Settings.Pattern, "*")
+	for _, command := range [][]string{{"HELLO", "3"}, {"CLIENT", "TRACKING", "ON", "BCAST", "NOLOOP", "PREFIX", prefix}} {
+		if _, err := c.Ask(command...); err != nil {
+			return err
+		}
+	}
+	link := &notices{conn: c}
+	l.DivertStores(link.store)
+	feed.DivertBarriers(link.barrier)
+	defer func() {
+		l.DivertStores(nil)
+		link.end(err)
+	}()
+	driver.Await(f.Began)
+	read := func() error {
+		v, err := c.Reply()
+		switch {
+		case err != nil:
+			return err
+		case v.Kind != resp.KindPush && string(v.Text) == barrierText:
+			return link.passed()
+		case v.Kind != resp.KindPush && string(v.Text) != "PONG":
+			return link.reply(v)
+		case v.Kind != resp.KindPush || len(v.List) != 2 || string(v.List[0].Text) != "invalidate":
+			return nil
+		}
+		if v.List[1].Null { // FLUSHALL
+			driver.Await(f.Began)
+			return nil
+		}
+		var keys [][]byte
+		for _, key := range v.List[1].List {
+			keys = append(keys, append([]byte(nil), key.Text...))
+		}
+		driver.Await(func(done func()) { f.Changed(keys, done) })
+		return nil
+	}
+	until := func(t time.Time) error { // stores have their own deadlines
+		_ = c.SetReadDeadline(t)
+		return c.Running.Err()
+	}
+	ping := resp.AppendCommandString(nil, "PING")
+	return driver.ReadNotices(until, read, func() error {
+		_ = c.SetWriteDeadline(time.Now().Add(driver.PingPeriod))
+		_, err := c.Write(ping)
+		return outbound.Reason(err)
+	})
+}

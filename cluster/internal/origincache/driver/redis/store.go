@@ -1,0 +1,167 @@
+package redis
+
+import (
+	"strconv"
+	"sync"
+	"time"
+
+	"duva/cluster/internal/origincache/driver"
+	"duva/cluster/internal/outbound"
+	"duva/cluster/origin"
+	"duva/resp"
+)
+
+// A store is a transaction with a SET, RESTORE or DEL for each key. It may be repeated, because it writes whole values.
+
+// appendStore appends the commands of a store.
+func appendStore(b []byte, writes []origin.Write) []byte {
+	b = resp.AppendCommandString(b, "MULTI")
+	for i := range writes {
+		w := &writes[i]
+		ttl := strconv.AppendInt(nil, w.TTL.Milliseconds(), 10)
+		switch {
+		case w.Delete:
+			b = resp.AppendCommand(b, []byte("DEL"), w.Name)
+		case w.Dump != nil:
+			b = resp.AppendCommand(b, []byte("RESTORE"), w.Name, ttl, w.Dump, []byte("REPLACE"))
+		case w.TTL > 0:
+			b = resp.AppendCommand(b, []byte("SET"), w.Name, w.Value, []byte("PX"), ttl)
+		default:
+			b = resp.AppendCommand(b, []byte("SET"), w.Name, w.Value)
+		}
+	}
+	return resp.AppendCommandString(b, "EXEC")
+}
+
+// result collects the replies to a store: one for MULTI, one for each write, and one for EXEC.
+type result struct {
+	replies int // that are left
+	writes  int
+	refused int // the write with the error, or -1
+	err     error
+}
+
+func newResult(writes int) result {
+	return result{replies: writes + 2, writes: writes, refused: -1}
+}
+
+// add adds a reply. It reports whether it was the last one.
+func (r *result) add(v resp.Value) (last bool) {
+	r.replies--
+	if r.replies > 0 {
+		r.fail(r.writes-r.replies, v)
+		return false
+	}
+	if r.err == nil && v.Err() == "" && len(v.List) != r.writes {
+		r.err = outbound.ErrUnexpected
+	}
+	for i := range v.List {
+		r.fail(i, v.List[i]) // the server has run the other commands, and gets them again
+	}
+	r.fail(-1, v)
+	return true
+}
+
+// fail notes the first error.
+func (r *result) fail(write int, v resp.Value) {
+	if text := v.Err(); text != "" && r.err == nil {
+		r.err = outbound.RedisError(text)
+		r.refused = write
+	}
+}
+
+// Store implements driver.Conn.
+func (c *conn) Store(s *driver.Store) error {
+	c.Out = appendStore(c.Out[:0], s.Writes)
+	s.Sent = true
+	if err := c.Send(c.Out, s.Deadline); err != nil {
+		return err
+	}
+	for result := newResult(len(s.Writes)); ; {
+		v, err := c.Reply()
+		if err != nil {
+			return err
+		}
+		if result.add(v) {
+			c.Used = true
+			c.Tidy()
+			s.Done(result.refused, result.err)
+			return nil
+		}
+	}
+}
+
+// notices is the connection on which a server reports its changes. It also takes the stores of its line, because the server does
+// not report a connection's own changes. So the cache keeps the values that it has written.
+type notices struct {
+	conn *conn
+
+	mu    sync.Mutex
+	sent  []*linkedStore // without all their replies, in their order
+	ended error          // why the connection is closed
+
+	barriers []func(error) // in flight, in their order; see freshness.Barriers for the bound
+}
+
+type linkedStore struct {
+	*driver.Store
+	result result
+	timer  *time.Timer
+}
+
+// end reports the result, unless the timer has ended the store before.
+func (s *linkedStore) end(refused int, err error) {
+	if s.timer.Stop() {
+		s.Done(refused, err)
+	}
+}
+
+// store sends a store. Its replies come to the goroutine that reads the notices.
+func (k *notices) store(s *driver.Store) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.ended != nil {
+		s.Done(-1, driver.NotSent{Reason: s.Line.Reason(k.ended)})
+		return
+	}
+	l := &linkedStore{Store: s, result: newResult(len(s.Writes))}
+	l.timer = time.AfterFunc(time.Until(s.Deadline), func() { s.Done(-1, s.Line.Reason(outbound.ErrNoAnswer)) })
+	k.sent = append(k.sent, l)
+	k.write(appendStore(nil, s.Writes), s.Deadline)
+}
+
+func (k *notices) write(commands []byte, deadline time.Time) {
+	_ = k.conn.SetWriteDeadline(deadline)
+	if _, err := k.conn.Write(commands); err != nil {
+		_ = k.conn.Wire().Conn.Close() // the server may have a part of the transaction; the reader ends the stores
+	}
+}
+
+// reply handles a reply to a store.
+func (k *notices) reply(v resp.Value) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if len(k.sent) == 0 {
+		return outbound.ErrUnexpected
+	}
+	if first := k.sent[0]; first.result.add(v) {
+		k.sent[0] = nil
+		k.sent = k.sent[1:]
+		first.end(first.result.refused, first.result.err)
+	}
+	return nil
+}
+
+// end ends all stores and barriers that have no result.
+func (k *notices) end(err error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.ended = err
+	for _, s := range k.sent {
+		s.end(-1, s.Line.Reason(err))
+	}
+	for _, done := range k.barriers {
+		done(err)
+	}
+	k.sent, k.barriers = nil, nil
+}

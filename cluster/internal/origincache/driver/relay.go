@@ -1,0 +1,232 @@
+package driver
+
+import (
+	"crypto/rand"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"duva/cluster/internal/origincache/driver/changes"
+	"duva/cluster/internal/origincache/freshness"
+	"duva/cluster/internal/outbound"
+	"duva/cluster/origin"
+)
+
+const (
+	everyLine   = ^changes.Lines(0)
+	guardPeriod = time.Second
+
+	// gatherTime is the pause between two batches while no token is in flight. The commits of that time share the
+	// work, in the database too.
+	gatherTime     = 5 * time.Millisecond
+	busyGatherTime = 25 * time.Millisecond // see changes.CommitRate
+
+	// The question whether a commit is visible is repeated after a pause that doubles between these limits.
+	leastPoll = 100 * time.Microsecond
+	mostPoll  = 50 * time.Millisecond
+)
+
+// relay passes the commits of a Source to the followers of a feed. A goroutine of its own reads them, so that the
+// database never waits for the cache.
+type relay struct {
+	feed     *Feed
+	source   Source
+	lines    []*reporter
+	barriers changes.Barriers
+	guardAt  time.Time     // of the next Source.Guard
+	guarded  bool          // since the last inspection of all lines
+	poll     time.Duration // until the next Source.Visible; 0: no commit waits
+
+	busy    atomic.Bool   // see changes.CommitRate
+	hurried atomic.Bool   // a token is in flight
+	hurry   chan struct{} // ends a pause of the reader
+
+	mu    sync.Mutex
+	queue changes.Queue
+	ended error // of the reader
+}
+
+// Relay reports the commits of a source until it fails. Conn.Follow calls it.
+func (f *Feed) Relay(source Source) error {
+	r := &relay{feed: f, source: source, hurry: make(chan struct{}, 1)}
+	shared := newSharing(source)
+	for _, l := range f.Lines {
+		l.ReplaceConnections() // after a failover, they may still lead to the old server
+		pattern := origin.NewPattern(l.Settings.Pattern)
+		r.lines = append(r.lines, &reporter{line: l, source: source, sharing: shared, pattern: pattern})
+	}
+	defer func() {
+		r.barriers.Add(f.takeWaiters(false)...)
+		r.barriers.Fail(everyLine, freshness.ErrUnfollowed)
+	}()
+	go r.read()
+	for {
+		if err := r.step(); err != nil {
+			return err
+		}
+		select {
+		case <-f.wake:
+		case <-time.After(r.pause()):
+		case <-f.running.Done():
+			return origin.ErrClosed
+		}
+	}
+}
+
+// read fills the queue until the source fails.
+func (r *relay) read() {
+	alarm := time.AfterFunc(0, func() { outbound.Signal(r.feed.wake) })
+	var rings time.Time // the last time for which the alarm was set
+	var rate changes.CommitRate
+	for {
+		commits, more, err := r.source.Read()
+		r.busy.Store(rate.Add(commits, time.Now()))
+		gather := gatherTime
+		if r.busy.Load() {
+			gather = busyGatherTime
+		}
+		r.mu.Lock()
+		for i := 0; i < len(commits) && err == nil; i++ {
+			err = r.queue.Push(commits[i])
+		}
+		r.ended = err
+		r.mu.Unlock()
+		switch {
+		case err != nil:
+			outbound.Signal(r.feed.wake)
+			return
+		case len(commits) == 0:
+		case r.hurried.Load():
+			outbound.Signal(r.feed.wake)
+		case !more: // the next commits gather in the socket
+			outbound.Signal(r.feed.wake)
+			select {
+			case <-r.hurry:
+			case <-time.After(gather):
+			}
+		case time.Since(rings) >= 0: // they gather in the queue
+			pause := max(0, gather-time.Since(rings))
+			rings = time.Now().Add(pause)
+			alarm.Reset(pause)
+		}
+	}
+}
+
+// step does all work that is due.
+func (r *relay) step() error {
+	if err := r.guard(); err != nil {
+		return err
+	}
+	periodic := r.guarded
+	r.guarded = false
+	if periodic {
+		r.barriers.Tick()
+	}
+	if err := r.sendBarrier(); err != nil {
+		return err
+	}
+	batch, err := r.nextBatch()
+	if err != nil {
+		return err
+	}
+	exact := r.barriers.Pass(batch)
+	r.hurried.Store(r.barriers.AwaitsToken())
+	var unfollowed, owing changes.Lines
+	for _, l := range r.lines {
+		if err := r.guard(); err != nil { // the reports of all lines may take longer than the database waits
+			return err
+		}
+		number, follower := l.line.Number, r.feed.Follower(l.line)
+		if follower != nil {
+			if err := l.report(follower, &batch, periodic || batch.Doubt || exact.Has(number)); err != nil {
+				return err
+			}
+		}
+		if follower == nil || l.status.Fault != nil {
+			unfollowed.Add(number)
+		}
+		l.all.Wanted = l.all.Wanted && follower != nil
+		if l.all.Wanted {
+			owing.Add(number)
+		}
+	}
+	r.barriers.Fail(unfollowed, freshness.ErrUnfollowed)
+	r.barriers.Release(owing)
+	return nil
+}
+
+// guard calls Source.Guard if that is due.
+func (r *relay) guard() error {
+	if time.Now().Before(r.guardAt) {
+		return nil
+	}
+	err := r.source.Guard()
+	r.guardAt, r.guarded = time.Now().Add(guardPeriod), true
+	return err
+}
+
+// sendBarrier gives the new waiters a position or a token.
+func (r *relay) sendBarrier() error {
+	r.barriers.Add(r.feed.takeWaiters(true)...)
+	switch needsToken, needsPosition := r.barriers.Needs(); {
+	case needsPosition:
+		position, err := r.source.Flushed()
+		if position != 0 || err != nil {
+			r.barriers.Sent("", position)
+			return err
+		}
+	case !needsToken:
+		return nil
+	}
+	token := rand.Text()
+	r.barriers.Sent(token, 0)
+	r.hurried.Store(true)
+	outbound.Signal(r.hurry)
+	refused, err := r.source.Mark(token)
+	if refused != nil && err == nil {
+		r.barriers.Fail(everyLine, refused)
+	}
+	return err
+}
+
+// nextBatch takes the visible commits from the queue.
+func (r *relay) nextBatch() (changes.Batch, error) {
+	r.mu.Lock()
+	uncertain, err := r.queue.Uncertain(), r.ended
+	r.mu.Unlock()
+	visible := func(uint64) bool { return false }
+	if uncertain && err == nil {
+		visible, err = r.source.Visible()
+	}
+	if err != nil {
+		return changes.Batch{}, err
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	batch := r.queue.Pop(visible)
+	switch {
+	case !r.queue.Uncertain():
+		r.poll = 0
+	case r.busy.Load() && !r.hurried.Load(): // the next batch asks anyway
+		r.poll = mostPoll
+	case r.poll == 0 || batch.End != 0:
+		r.poll = leastPoll
+	default:
+		r.poll = min(2*r.poll, mostPoll)
+	}
+	return batch, nil
+}
+
+// pause returns the time until the next work is due.
+func (r *relay) pause() time.Duration {
+	pause := time.Until(r.guardAt)
+	if r.poll > 0 {
+		pause = min(pause, r.poll)
+	}
+	for _, l := range r.lines {
+		if l.all.Wanted {
+			pause = min(pause, time.Until(l.all.Next()))
+		}
+	}
+	return pause
+}

@@ -1,0 +1,162 @@
+package driver
+
+import (
+	"slices"
+	"time"
+
+	"duva/cluster/internal/origincache/driver/changes"
+	"duva/cluster/internal/origincache/freshness"
+	"duva/cluster/origin"
+)
+
+// reporter turns the batches of a relay into calls of the follower of one line.
+type reporter struct {
+	line    *Line
+	source  Source
+	sharing *sharing
+	pattern origin.Pattern
+	status  Status // zero before the first inspection
+	all     changes.Throttle
+	why     freshness.Reason // of all.Wanted
+	fenced  bool             // loads may reach a standby
+}
+
+// report reports the changes in a batch. If suspect is set, it inspects the tables first.
+func (r *reporter) report(f origin.Follower, batch *changes.Batch, suspect bool) error {
+	if suspect || r.status.Version == 0 {
+		if covered, err := r.inspect(f); covered || err != nil {
+			return err
+		}
+	}
+	misread := batch.Version != 0 && batch.Version < r.status.Version
+	changed := batch.Changes
+	if misread { // their sources may be those of other dependencies
+		changed = nil
+	}
+	keys, all, err := r.keys(changed)
+	if err != nil {
+		return err
+	}
+	keys = r.line.appendIrregular(keys)
+	switch outdated := r.line.outdated.Swap(nil); {
+	case misread:
+		r.wantAll(freshness.Schema)
+	case batch.Large.Has(r.line.Number):
+		r.wantAll(freshness.Overflow)
+	case batch.All.Has(r.line.Number):
+		r.wantAll(freshness.Unkeyed)
+	case all:
+		r.wantAll(freshness.Lookup)
+	case outdated != nil:
+		r.wantAll(*outdated)
+	}
+	switch {
+	case r.all.Take(time.Now()):
+		return r.reportAll(func(done func()) { freshness.ChangedAll(f, r.why, done) })
+	case len(keys) == 0:
+		return nil
+	}
+	if err := r.raiseFence(keys, batch.End); err != nil {
+		return err
+	}
+	Await(func(done func()) { f.Changed(keys, done) })
+	return nil
+}
+
+// wantAll notes that all keys have to be reported. If that is owed already, the first reason stays.
+func (r *reporter) wantAll(why freshness.Reason) {
+	if !r.all.Wanted {
+		r.all.Wanted, r.why = true, why
+	}
+}
+
+// inspect tells the follower how the status has changed. covered means that it has reported all keys.
+func (r *reporter) inspect(f origin.Follower) (covered bool, err error) {
+	before := r.status
+	if r.status, err = r.source.Inspect(r.line); err != nil {
+		return false, err
+	}
+	fault := r.status.Fault
+	if fault != nil && (before.Fault == nil || before.Fault.Error() != fault.Error()) {
+		f.Lost(fault)
+	}
+	switch {
+	case fault == nil && (before.Fault != nil || before.Version == 0):
+		r.line.beginSharing()
+		return true, r.reportAll(f.Began)
+	case before.Version != r.status.Version:
+		r.wantAll(freshness.Schema)
+	}
+	return false, nil
+}
+
+// reportAll calls a method of the follower that outdates all keys.
+func (r *reporter) reportAll(call func(done func())) error {
+	position, err := r.source.Horizon(r.line)
+	if err != nil {
+		return err
+	}
+	r.fenced, r.all.Wanted = position != 0, false
+	r.line.mu.Lock()
+	r.line.fence.Reset(position)
+	r.line.mu.Unlock()
+	Await(call)
+	return nil
+}
+
+// raiseFence keeps standbys from loading keys before they have replayed a position, or all visible commits if it is 0.
+func (r *reporter) raiseFence(keys [][]byte, position uint64) (err error) {
+	if !r.fenced {
+		return nil
+	}
+	if position == 0 {
+		if position, err = r.source.Horizon(r.line); err != nil {
+			return err
+		}
+	}
+	r.line.mu.Lock()
+	defer r.line.mu.Unlock()
+	r.line.fence.Raise(keys, position)
+	return nil
+}
+
+// keys returns the keys of the line that some changes outdate. all means that there may be others.
+func (r *reporter) keys(changed []changes.Change) (keys [][]byte, all bool, err error) {
+	depends := r.line.Depends()
+	lookups := make([][]changes.Change, len(depends)) // the rows for the query of each dependency
+	for _, c := range changed {
+		switch {
+		case c.Line != r.line.Number:
+		case c.Source == changes.WholeKey:
+			keys = append(keys, c.Values[0])
+		case c.Source < len(depends) && depends[c.Source].Query != "":
+			lookups[c.Source] = append(lookups[c.Source], c)
+		default:
+			keys = r.appendKey(keys, c.Values)
+		}
+	}
+	for i, rows := range lookups {
+		if rows == nil {
+			continue
+		}
+		found, all, err := r.resolve(&depends[i], rows)
+		if all || err != nil {
+			return keys, all, err
+		}
+		for _, stars := range found {
+			keys = r.appendKey(keys, stars)
+		}
+	}
+	return keys, false, nil
+}
+
+// appendKey appends the key with some stars. There is none if one of them is NULL.
+func (r *reporter) appendKey(keys, stars [][]byte) [][]byte {
+	if slices.ContainsFunc(stars, func(star []byte) bool { return star == nil }) {
+		return keys
+	}
+	return r.appendRegular(keys, stars)
+}
+
+// OutdateAll makes the next report outdate all keys.
+func (l *Line) OutdateAll(why freshness.Reason) { l.outdated.Store(&why) }

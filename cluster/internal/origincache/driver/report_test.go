@@ -1,0 +1,47 @@
+package driver
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"duva/cluster/internal/origincache/driver/changes"
+	"duva/cluster/internal/origincache/freshness"
+	"duva/config"
+)
+
+// reasonList is a follower that lists why all keys have changed.
+type reasonList struct {
+	freshness.Follower
+	all []freshness.Reason
+}
+
+func (l *reasonList) ChangedAll(why freshness.Reason, done func()) {
+	l.all = append(l.all, why)
+	done()
+}
+
+func (*echo) Horizon(*Line) (uint64, error) { return 0, nil }
+
+func TestEachInvalidationOfAllKeysHasItsReason(t *testing.T) {
+	row := func(bytes int) changes.Change { return changes.Change{Values: [][]byte{make([]byte, bytes)}} }
+	for want, cause := range map[freshness.Reason]func(*Line, *changes.Commit){
+		freshness.Schema:   func(_ *Line, c *changes.Commit) { c.Version = 1 },
+		freshness.Unkeyed:  func(_ *Line, c *changes.Commit) { c.Add(changes.Change{}) },
+		freshness.Overflow: func(_ *Line, c *changes.Commit) { c.Add(row(17 << 20)) },
+		freshness.Lookup:   func(_ *Line, c *changes.Commit) { c.Add(row(1)) },
+		freshness.Spelling: func(l *Line, _ *changes.Commit) { l.OutdateAll(freshness.Spelling) },
+	} {
+		l := &Line{pool: new(pool), Settings: config.Origin{Depends: []config.Dependency{{Query: "SELECT"}}}}
+		r := &reporter{line: l, source: &echo{times: MostResults + 1}}
+		r.status.Version = 2
+		var commit changes.Commit
+		var queue changes.Queue
+		var got reasonList
+		cause(l, &commit)
+		require.NoError(t, queue.Push(commit))
+		require.NoError(t, r.report(&got, new(queue.Pop(nil)), false))
+		assert.Equal(t, []freshness.Reason{want}, got.all)
+	}
+}

@@ -1,0 +1,166 @@
+package origincache
+
+import (
+	"log/slog"
+	"slices"
+	"sync/atomic"
+
+	"duva/actor"
+	"duva/cache"
+	"duva/cluster/internal/origincache/freshness"
+	"duva/cluster/origin"
+	"duva/cluster/session"
+	"duva/config"
+)
+
+// Engine keeps the cache of one node consistent with its origins. The work is spread over the shard actors, the logs
+// and one actor for each origin. The Engine has what they share, and finds the right one for a key.
+//
+// It is no actor itself. Its fields do not change after Start, are atomic, or name the actor to which they belong. A
+// node without origins has an Engine too, whose frequent methods return at once.
+//
+// An origin's id is its position in the settings, which package origin calls its line. A removed origin keeps its id.
+type Engine struct {
+	server      Server
+	sys         *actor.System
+	layout      *cache.Layout
+	shared      *session.Shared
+	logger      *slog.Logger
+	clustered   bool
+	runID       string
+	mostShards  int
+	unsentBytes *atomic.Int64
+
+	all     *cache.Space   // all keys, for functions that hold all shard actors; nil without origins
+	shards  []*Shard       // by the number of the shard actor
+	origins []*originActor // by id; nil: the node has no origins
+
+	loadWaits    atomic.Int64 // requests that wait for missing keys
+	loadBudget   loadBudget
+	behind       bool  // an origin has `write behind`
+	leastBacklog int64 // the smallest value of the option backlog
+
+	fill *fill // the ORIGIN FILL in progress, or nil; it belongs to the node actor
+}
+
+// allOrigins stands for the ids of all origins.
+const allOrigins = -1
+
+// Options are the parts of a node that an Engine uses.
+type Options struct {
+	Server Server
+	System *actor.System
+	Layout *cache.Layout
+	Shared *session.Shared
+	Logger *slog.Logger
+
+	Clustered  bool   // the node is a member of a cluster
+	RunID      string // differs for each start of the node
+	MostShards int    // the number of shards that the node can come to know
+
+	// UnsentBytes is the memory of the writes that origins do not have yet, or have refused. The Engine keeps it up to
+	// date, and the node counts it against maxmemory.
+	UnsentBytes *atomic.Int64
+}
+
+// Init prepares an Engine, which must not be copied afterwards. Every node calls it before it creates its shard actors.
+func (e *Engine) Init(o Options) {
+	*e = Engine{
+		server: o.Server, sys: o.System, layout: o.Layout, shared: o.Shared, logger: o.Logger,
+		clustered: o.Clustered, runID: o.RunID, mostShards: o.MostShards, unsentBytes: o.UnsentBytes,
+	}
+}
+
+// Start starts an actor for each origin, and makes the cache ask for missing keys. all has all keys, and ports has the
+// driver for each of cfgs. A node with origins calls it once, when its shard actors and logs exist and no client does.
+func (e *Engine) Start(all *cache.Space, cfgs []config.Origin, ports []origin.Origin) {
+	e.all = all
+	for id := range cfgs {
+		a := &originActor{engine: e, id: id, cfg: &cfgs[id], port: ports[id], size: firstSize}
+		a.fresh.invalidations.Store(new(freshness.Invalidations))
+		a.fresh.unordered = freshness.UnorderedIn(a.cfg.Get, a.cfg.Rows > 0)
+		loads := e.layout.Owners * (1 + origin.MostLoads(e.layout.Owners))
+		a.ref = actor.Spawn[originMessage](e.sys, "origin", 2*(loads+e.mostShards), a)
+		e.origins = append(e.origins, a)
+		a.scheduleProbe()
+	}
+	e.startBacklogs(cfgs)
+	for _, s := range e.shards {
+		for position, l := range s.logs {
+			l.position = position
+		}
+		s.loader = newLoader(s, cfgs)
+	}
+	e.startHooks()
+	all.SetOrigins(func(owner int) cache.Origins { return e.shards[owner].loader })
+}
+
+// Any reports whether the node has started with origins. Any goroutine may call it.
+func (e *Engine) Any() bool { return e.origins != nil }
+
+// Len returns the number of origins, including removed ones. Any goroutine may call it.
+func (e *Engine) Len() int { return len(e.origins) }
+
+// presentOrigins returns the origins that were not removed.
+func (e *Engine) presentOrigins() []*originActor {
+	return slices.DeleteFunc(slices.Clone(e.origins), func(o *originActor) bool { return o.removed.Load() })
+}
+
+// originOf returns the origin of a key, or nil. Unlike configOf, it needs no shard actor.
+func (e *Engine) originOf(key []byte) *originActor {
+	for _, o := range e.presentOrigins() {
+		if _, fits := origin.NewPattern(o.cfg.Pattern).Match(nil, key); fits {
+			return o
+		}
+	}
+	return nil
+}
+
+// configOf returns the settings of a key's origin, or nil. The caller holds the owner of the key.
+func (e *Engine) configOf(k *cache.Key) *config.Origin {
+	id := e.loaderOf(k).table.Line(k.Bytes)
+	if id < 0 {
+		return nil
+	}
+	return e.origins[id].cfg
+}
+
+// loaderOf returns the loader of the shard actor that owns a key.
+func (e *Engine) loaderOf(k *cache.Key) *loader { return e.shards[e.layout.Owner(int(k.Shard))].loader }
+
+// ownerOf returns the Shard of the actor that owns a key.
+func (e *Engine) ownerOf(key []byte) *Shard {
+	k := e.layout.Key(key)
+	return e.loaderOf(&k).shard
+}
+
+// now returns the time at which commands take effect.
+func (e *Engine) now() cache.Millis { return e.server.Now() }
+
+// sharded reports whether the node is a member of a cluster whose keys are divided by slot.
+func (e *Engine) sharded() bool { return e.clustered && !e.server.Replicated() }
+
+// hasLog reports whether changes of keys have to pass a log: in a cluster, or because of appendonly.
+func (e *Engine) hasLog() bool { return e.clustered || e.shared.Logged() }
+
+// inLog reports whether a key belongs to the log of a shard. The log Whole has all keys.
+func (e *Engine) inLog(shard int, key []byte) bool {
+	return shard == Whole || e.layout.Shard(e.layout.Slot(key)) == shard
+}
+
+// logPosition returns the position of a shard's log in its owner's lists of update queues and write queues.
+func (e *Engine) logPosition(shard int) int {
+	if !e.clustered {
+		return 0
+	}
+	return e.server.Log(shard).position
+}
+
+// eachLed calls f for each log that this node leads, or is about to. The caller holds all shard actors.
+func (e *Engine) eachLed(f func(*Log)) {
+	for _, l := range e.server.Logs() {
+		if l.port.Ours() || l.port.AwaitsLead() {
+			f(l)
+		}
+	}
+}

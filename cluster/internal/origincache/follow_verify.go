@@ -1,0 +1,229 @@
+package origincache
+
+import (
+	"fmt"
+	"time"
+
+	"duva/cache"
+	"duva/cluster/internal/origincache/freshness"
+	"duva/cluster/origin"
+)
+
+// verifier carries out the option verify for one origin. A wrong trigger or dependency loses notices without any error,
+// so the cache would serve old values unnoticed. The verifier compares a few cached keys with the origin each second,
+// and deletes and reports those that differ.
+//
+// It belongs to its originActor, and asks one shard actor after the other for a round of checks. Their loads bypass the
+// cache and the figures of the origin.
+type verifier struct {
+	*originActor
+	credit int  // keys that are left for this second
+	idle   int  // rounds in a row that have found no key
+	owner  int  // of the last round
+	busy   bool // a round is in flight
+
+	staleCount int64         // originActor.stale at the last look
+	resumes    time.Duration // until then the cache may have values from before an outage
+}
+
+const (
+	roundKeys      = 16               // checks of an origin in flight; further ones wait
+	sampledKeys    = 256              // among which a round chooses
+	verifyTimeout  = 5 * time.Second  // for the barrier of a check, which then ends without a result
+	staleServedFor = 20 * time.Second // see origin.Table.Extend
+	wrongShownFor  = 10 * time.Minute // by the finding origin-differs
+	expiresSoon    = 1000             // milliseconds; by the clock of the database, such a row may have expired
+)
+
+// tick repeats itself each second until the origin is removed.
+func (v *verifier) tick() {
+	if v.removed.Load() {
+		return
+	}
+	v.credit, v.idle = v.cfg.Verify, 0
+	v.next()
+	v.after(time.Second, v.tick)
+}
+
+// next begins a round if one is due.
+func (v *verifier) next() {
+	e, staleCount := v.engine, v.stale.Load()
+	if staleCount != v.staleCount {
+		v.staleCount, v.resumes = staleCount, e.sys.Elapsed()+staleServedFor
+	}
+	troubled := v.failingSince.Load() != 0 || v.followFault() != "" || e.sys.Elapsed() < v.resumes
+	if troubled || v.busy || v.credit <= 0 || v.idle >= len(e.shards) || v.cachedUntil.Load() < e.now() {
+		return
+	}
+	v.busy, v.owner = true, (v.owner+1)%len(e.shards)
+	s, most := e.shards[v.owner], min(v.credit, roundKeys)
+	s.port.Hold(func() {
+		s.verify(v.originActor, most, staleCount, func(keys int) { v.after(0, func() { v.roundEnded(keys) }) })
+	})
+}
+
+func (v *verifier) roundEnded(keys int) {
+	v.busy, v.credit, v.idle = false, v.credit-keys, v.idle+1
+	if keys > 0 {
+		v.idle = 0
+	}
+	v.next()
+}
+
+// verification is the check of one key. It belongs to the shard actor of the key.
+type verification struct {
+	freshness.Check
+	shard      *Shard
+	of         *originActor
+	key        cache.Key
+	writes     uint32 // at its beginning: see writeCounts
+	staleCount int64  // likewise originActor.stale
+	ended      func()
+}
+
+// verify runs a round, and calls done with the number of its keys.
+func (s *Shard) verify(o *originActor, most int, staleCount int64, done func(keys int)) {
+	e, f := s.engine, &s.loader.following
+	cached := s.space.SomeLoaded(sampledKeys, e.sys.Uint64(), e.now())
+	keys := f.samples[o.id].Choose(most, cached, e.sys.Uint64(), func(key []byte) bool { return s.verifiable(o, key) })
+	left := len(keys)
+	if left == 0 {
+		done(0)
+	}
+	for _, key := range keys {
+		v := &verification{shard: s, of: o, key: e.layout.Key(key), staleCount: staleCount, ended: func() {
+			delete(f.checks, string(key))
+			if left--; left == 0 {
+				done(len(keys))
+			}
+		}}
+		v.Cached, v.writes = v.digestIn(s.space), *s.loader.writes.of(v.key.Hash)
+		f.checks[string(key)] = &v.Check
+		v.load()
+	}
+}
+
+// verifiable reports whether this node answers for a key of an origin, and the origin should have its cached value.
+func (s *Shard) verifiable(o *originActor, key []byte) bool {
+	ld, k, now := s.loader, s.engine.layout.Key(key), s.engine.now()
+	if !s.leads(&k) || ld.table.Line(key) != o.id || !s.space.IsLoaded(&k) || ld.maintenance[o.id].isEdited(&k) {
+		return false
+	}
+	unsent := ld.table.Changing(key) || s.engine.backlogOf(key).Newest(key) != nil || ld.postponed[string(key)]
+	return !unsent && !ld.pending.has(&k) && ld.cachedUntil(&k, now) > now+expiresSoon
+}
+
+// load reads the key from the origin, and then calls judge.
+func (v *verification) load() {
+	v.of.port.Load(v.shard.loader.table.Key(v.of.id, v.key.Bytes), func(found origin.Found, err error) {
+		v.unless(err, func() { v.judge(&found) })
+	})
+}
+
+// unless takes the next step in a turn of the actor, or ends the check after an error.
+func (v *verification) unless(err error, next func()) {
+	if err != nil {
+		next = v.ended
+	}
+	v.shard.port.Hold(next)
+}
+
+// judge compares a loaded value with the cached one, and takes the next step.
+func (v *verification) judge(found *origin.Found) {
+	s, e, figures := v.shard, v.shard.engine, &v.of.fresh
+	v.key = e.layout.Key(v.key.Bytes) // its shard may have split
+	replaced := *s.loader.writes.of(v.key.Hash) != v.writes || v.of.stale.Load() != v.staleCount
+	arbitrary := found.Warning != "" // the query has several rows
+	v.Void = v.Void || replaced || arbitrary || !s.verifiable(v.of, v.key.Bytes)
+
+	switch v.Judge(v.digestOf(found), v.digestIn(s.space)) {
+	case freshness.Undecided:
+		v.ended()
+	case freshness.Right:
+		figures.verified.Add(1)
+		v.ended()
+	case freshness.Doubtful:
+		w := &syncWait{engine: e, origins: []*originActor{v.of}, key: v.key.Bytes}
+		w.done = func(err error) { v.unless(err, v.load) }
+		if e.clustered {
+			w.shards = []int{int(v.key.Shard)}
+		}
+		w.start(verifyTimeout)
+	case freshness.Wrong:
+		figures.verified.Add(1)
+		figures.wrong.Add(1)
+		figures.lastWrong.Store(&wrongKey{fmt.Sprintf("%.100q", v.key.Bytes), s.engine.sys.Elapsed()})
+		s.unload(v.key.Bytes, e.now(), v.ended)
+		s.port.Complete()
+	}
+}
+
+// digestOf returns the digest that a loaded value would have in the cache.
+func (v *verification) digestOf(found *origin.Found) (sum freshness.Digest) {
+	if !found.Exists {
+		return sum
+	}
+	f, e := &v.shard.loader.following, v.shard.engine
+	if f.scratch == nil {
+		f.scratch = cache.NewDraft(*e.layout)
+	}
+	load := loadCommand(v.key.Bytes, 0, foundValue(found)...)
+	f.scratch.WithLoaded(&v.key, load, e.now(), func(s *cache.Space) { sum = v.digestIn(s) })
+	return sum
+}
+
+// digestIn returns the digest of the key's value. An order that the query leaves open does not count.
+func (v *verification) digestIn(s *cache.Space) freshness.Digest {
+	now := v.shard.engine.now()
+	if unordered := v.of.fresh.unordered; unordered != (freshness.Unordered{}) {
+		if text, elements, ok := s.Contents(&v.key, now); ok {
+			return unordered.Digest(text, elements)
+		}
+	}
+	return s.Fingerprint(&v.key, now)
+}
+
+// wrongKey is a key whose value has differed from its origin.
+type wrongKey struct {
+	quoted string
+	at     time.Duration
+}
+
+// differs returns the last wrong key of the origin in quotes, or "" if there was none lately.
+func (a *originActor) differs(now time.Duration) string {
+	if last := a.fresh.lastWrong.Load(); last != nil && now-last.at < wrongShownFor {
+		return last.quoted
+	}
+	return ""
+}
+
+// A client may change the copy of a followed row although its origin receives no writes, as with HINCRBY. The value
+// still has the other columns, so it stays a copy, and leaves the cache with all others. Only verify must not compare
+// it.
+
+// Edits implements cache.OriginEdits.
+func (ld *loader) Edits(key []byte) (staysCopy bool) {
+	m := ld.maintenanceOf(key)
+	return m != nil && m.edit(key)
+}
+
+// edit notes that a client may have changed a copy, and reports whether such values stay copies.
+func (m *maintenance) edit(key []byte) (staysCopy bool) {
+	cfg := m.origin.cfg
+	staysCopy = cfg.Follow && cfg.Counts() && !cfg.Writes()
+	if staysCopy && cfg.Verify > 0 && !m.edited.Has(key) && !m.edited.Add(freshness.DueKey{Key: string(key)}) {
+		m.lacksEdits = true
+	}
+	return staysCopy
+}
+
+// isEdited reports whether a client may have changed the copy of a key since its load.
+func (m *maintenance) isEdited(k *cache.Key) bool {
+	deadline, _ := m.shard.space.Deadline(k, m.engine.now())
+	return m.edited.Has(k.Bytes) || m.lacksEdits && looksEdited(deadline, m.shard.space.IsFirm(k))
+}
+
+// looksEdited reports whether a copy has the kind of deadline that an edit leaves.
+func looksEdited(deadline cache.Millis, firm bool) bool { return firm || deadline == 0 }
+
+var _ cache.OriginEdits = (*loader)(nil)

@@ -1,0 +1,59 @@
+// Package idempotency decides what a web service means by 409 Conflict in reply to a write.
+//
+// A service that supports Idempotency-Key replies 409 while an earlier attempt of the same write is still running. If
+// the sender took that for a refusal, its next write could overtake the earlier one. The driver describes each attempt
+// with [Unanswered] and [Conflict], and the sender of a queue passes the results through a [History].
+package idempotency
+
+import (
+	"cmp"
+	"errors"
+	"time"
+
+	"duva/cluster/origin"
+)
+
+// patience is how long a write is retried after its first Conflict. Then it is refused, so that a real conflict cannot
+// block the queue.
+const patience = 30 * time.Second
+
+// Unanswered is the error of an attempt that the service may still be running.
+type Unanswered struct{ Reason error }
+
+func (u Unanswered) Error() string { return u.Reason.Error() }
+
+// Unwrap returns the reason.
+func (u Unanswered) Unwrap() error { return u.Reason }
+
+// Conflict is a refusal, unless an earlier attempt is still running.
+type Conflict struct {
+	origin.Refused
+	Resent bool // the connection broke, and the driver has sent the request again
+}
+
+// Unwrap returns the refusal.
+func (c Conflict) Unwrap() error { return c.Refused }
+
+// History tracks the attempts of the write at the head of a queue. The zero value is ready to use.
+type History struct {
+	Unanswered bool          // an attempt may still be running
+	until      time.Duration // the end of the patience; 0: there was no Conflict yet
+}
+
+// Judge returns the result of an attempt as the queue must treat it. A Conflict that may mean "still in progress"
+// becomes an origin.Unwritable, so the write is retried.
+func (h *History) Judge(err error, now time.Duration) error {
+	if conflict, ok := errors.AsType[Conflict](err); ok && (h.Unanswered || conflict.Resent) {
+		h.Unanswered = true
+		h.until = cmp.Or(h.until, now+patience)
+		if now < h.until {
+			return origin.Unwritable{Reason: "an earlier attempt may still be in progress: " + conflict.Reason}
+		}
+	}
+	if !origin.IsOutage(err) {
+		*h = History{}
+	} else if errors.As(err, &Unanswered{}) {
+		h.Unanswered = true
+	}
+	return err
+}

@@ -1,0 +1,395 @@
+package origincache
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"duva/cache"
+	"duva/cluster/internal/commit/entry"
+	"duva/cluster/internal/origincache/freshness"
+	"duva/cluster/origin"
+	"duva/config"
+	"duva/resp"
+)
+
+// loader loads the missing keys of one shard actor. The actor must not wait for a database, because that would stop all
+// its other keys, and many clients that miss the same key must not cause a query each. So a batch that needs a missing
+// key stops, and its request stays open until the one load of this key has ended:
+//
+//	shard actor  a batch misses a key          --wantedKey-->  originActor
+//	                                                              | origin.Origin.Load
+//	shard actor  stores the value, and         <--loadedKey--  originActor
+//	             completes the requests that wait for the key: their clients continue the batches
+//
+// The shard actor sees all writes of its keys, so it knows whether a key was written while it was being loaded. Such a
+// load is outdated: its value is dropped, and the clients ask again. Otherwise the old row would overwrite the new
+// value. See origin.Table.
+//
+// A loader belongs to its shard actor, and implements cache.Origins. So it is also the place of the actor's state for
+// the other modes.
+type loader struct {
+	engine  *Engine
+	shard   *Shard
+	table   *origin.Table
+	asked   [][]byte // keys that are being loaded and that the batch of this turn needs
+	foreign bool     // the batch of this turn needs a key that another node has to load
+	writes  writeCounts
+
+	// build reuses these.
+	batch cache.Batch
+	call  cache.Call
+	keys  [1]cache.Key
+
+	overLimit []overLimit   // in the order in which they expire
+	queues    *writeQueues  // nil: no origin accepts writes
+	entire    bool          // there is an origin for which isEntire is true
+	pending   pendingWrites // only if the node has a log
+
+	following followState
+
+	firm        []*origin.Firm  // by origin
+	maintenance []*maintenance  // by origin
+	missed      [][]byte        // keys that have left the cache during an ORIGIN REMOVE: see noteMissed
+	postponed   map[string]bool // keys with notices that have to be handled again: see postpone
+	staleJobs   int             // number of calls of makeStale whose commands are on their way through the log
+}
+
+// newLoader returns the loader of a shard actor. The actors of the origins exist.
+func newLoader(s *Shard, cfgs []config.Origin) *loader {
+	e := s.engine
+	ld := &loader{
+		engine: e, shard: s, table: origin.NewTable(cfgs, e.layout.Owners),
+		queues: newWriteQueues(s, cfgs), following: newFollowState(cfgs),
+		entire: slices.ContainsFunc(cfgs, func(cfg config.Origin) bool { return isEntire(&cfg) }),
+	}
+	for _, o := range e.origins {
+		ld.maintenance = append(ld.maintenance, newMaintenance(s, o))
+		ld.firm = append(ld.firm, origin.NewFirm(e.layout.Owners))
+	}
+	return ld
+}
+
+// loadedKey is the result of a load for the shard actor that has asked for it.
+type loadedKey struct {
+	load  origin.Load
+	owner int
+	found origin.Found
+	err   error
+
+	asked time.Duration // when the originActor received it
+	size  int64         // of its value: see loadBudget
+
+	background *backgroundLoad // nil: a client or a refresh needs the load
+	split      int             // see triesNextSplit
+}
+
+// Missing implements cache.Origins.
+func (ld *loader) Missing(k *cache.Key, now cache.Millis) (next cache.Absence, fault string) {
+	switch {
+	case !ld.shard.leads(k):
+		ld.foreign = ld.foreign || ld.table.Line(k.Bytes) >= 0
+		if ld.foreign {
+			return cache.Awaited, ""
+		}
+		return cache.Unknown, ""
+	case ld.pending.has(k) && ld.table.Line(k.Bytes) >= 0: // an entry without keys counts as a write of each key
+		ld.asked = append(ld.asked, k.Bytes)
+		return cache.Awaited, ""
+	}
+	state, load, fault := ld.table.Ask(k.Bytes, now)
+	switch state {
+	case origin.Absent:
+		ld.shard.watched.Absent(0, k)
+		return cache.Unknown, ""
+	case origin.Failed:
+		return cache.Failed, fault
+	case origin.Begins:
+		ld.begin(load)
+	case origin.Loading:
+		ld.engine.origins[load.Line].joined.Add(1)
+	}
+	ld.asked = append(ld.asked, k.Bytes)
+	return cache.Awaited, ""
+}
+
+// begin passes a load to the origin. If the origin does not have the newest value of the key yet, this value is the
+// result.
+func (ld *loader) begin(load origin.Load) { ld.pass(&loadedKey{load: load, owner: ld.shard.owner}) }
+
+// pass is begin for a prepared load.
+func (ld *loader) pass(m *loadedKey) {
+	o := ld.engine.origins[m.load.Line]
+	if ld.engine.loadUnsent(m) {
+		o.answer(m)
+		return
+	}
+	o.load(m)
+}
+
+// Written implements cache.Origins.
+func (ld *loader) Written(k *cache.Key) { release(ld.table.Written(k.Bytes)) }
+
+// Emptied implements cache.Origins.
+func (ld *loader) Emptied() {
+	for _, o := range ld.engine.origins {
+		o.gaps.Add(1)
+	}
+	release(ld.table.Emptied())
+}
+
+// loaded handles the end of a load.
+func (s *Shard) loaded(m *loadedKey) {
+	if s.triesNextSplit(m) {
+		return
+	}
+	now := s.timeIn(int(s.space.Layout().Key(m.load.Key.Name).Shard))
+	u := &update{loadedKey: m, client: LoadingClient}
+	if s.loader.table.Current(&m.load) {
+		s.decide(u, now)
+	}
+	if u.args != nil {
+		if s.engine.hasLog() {
+			s.propose(u, now)
+			return
+		}
+		u.fault = s.store(now, u.client, u.args)
+	}
+	s.loadEnded(u, now)
+	if u.args != nil && u.overLimitUntil == 0 {
+		s.port.Settle()
+	}
+}
+
+// loadEnded completes a load after its value was stored, or was not.
+func (s *Shard) loadEnded(u *update, now cache.Millis) {
+	table, exists := s.loader.table, u.err == nil && u.found.Exists
+	current, waiting := table.End(&u.load, &u.found, u.err, now)
+	lend(u, waiting)
+	if u.unfit {
+		failSoon(waiting)
+	}
+	switch {
+	case !current, exists && u.args == nil:
+	case u.fault != "":
+		table.Refuse(&u.load, u.fault, now)
+	case exists && !u.found.Final(s.engine.origins[u.load.Line].cfg):
+		table.Keep(&u.load, now, u.deadline)
+	}
+	if current && exists && u.args != nil && u.fault == "" {
+		k := s.space.Layout().Key(u.load.Key.Name)
+		s.loader.noteCached(u.load.Line, &k, u.deadline, (u.firm() || u.overLimitUntil != 0) && !s.space.IsFirm(&k))
+	}
+	if u.overLimitUntil != 0 {
+		s.engine.origins[u.load.Line].gaps.Add(1)
+	}
+	s.releaseBudget(u.loadedKey, u.overLimitUntil)
+	s.loader.maintenance[u.load.Line].loadEnded(u, current)
+	s.port.Announce() // clients with copies of an older value receive their invalidations first
+	release(waiting)
+}
+
+// decide sets the update that follows from a load.
+func (s *Shard) decide(u *update, now cache.Millis) {
+	_, ahead := u.load.Ahead()
+	switch k := s.space.Layout().Key(u.load.Key.Name); {
+	case s.engine.hasLog() && s.engine.server.Paused(): // a log accepts no changes then
+	case origin.IsOutage(u.err) && ahead:
+		s.keepStale(u, now)
+	case origin.IsOutage(u.err):
+		s.serveStale(u, now)
+	case u.err == nil && u.found.Exists:
+		s.keep(u, now)
+	case u.err == nil && (ahead || u.background != nil || s.space.HasStale(&k, now)): // the row was deleted
+		u.args = unloadCommand(u.load.Key.Name)
+	}
+}
+
+// keep makes the cache store a loaded value. If there is no memory for it, or CLIENT PAUSE forbids changes, the value
+// stays only for as long as the cache remembers a missing key, but at most for overLimitTime, so that the clients which
+// wait for it can read it.
+func (s *Shard) keep(u *update, now cache.Millis) {
+	cfg, k := s.engine.origins[u.load.Line].cfg, s.space.Layout().Key(u.load.Key.Name)
+	u.deadline = u.found.Deadline(cfg, now, s.engine.sys.Uint64())
+	room := !s.engine.server.Paused()
+	before, ahead := u.load.Ahead()
+	given, exists := s.space.Deadline(&k, now)
+	if ahead && exists && !room {
+		return
+	}
+	value := s.newValue(&k, &u.found, now)
+	firm := u.firm() && s.engine.MarksFirm()
+	if value == nil && (firm != s.space.IsFirm(&k) || recordsDeadlines(cfg)) {
+		value, u.client = foundValue(&u.found), SilentClient
+	} else if value != nil {
+		b := s.loader.build(now, loadCommand(k.Bytes, 0, value...))
+		room = s.port.HasRoom(b.Last) && room
+	}
+	switch {
+	case !room:
+		u.overLimitUntil = now + min(cfg.Absent.Milliseconds(), overLimitTime)
+		u.deadline = u.overLimitUntil
+	case ahead && exists && given != before: // a client has changed it during the load
+		u.deadline = given
+	}
+	switch {
+	case value != nil:
+		markFirm(value, firm)
+		u.args = loadCommand(k.Bytes, u.deadline, value...)
+		// Commands may change a long value in the cache while a reader has it on loan.
+		if len(u.found.Value) >= resp.OwnedBytes {
+			u.found.Value = slices.Clone(u.found.Value)
+		}
+	case u.deadline != 0:
+		u.extend(k.Bytes)
+	}
+}
+
+// firm reports whether the origin forbids the use of a loaded value after its deadline.
+func (u *update) firm() bool { return u.found.Firm || u.found.TTL < 0 }
+
+// extend gives a key that has its value already the deadline of the update.
+func (u *update) extend(key []byte) {
+	u.client = SilentClient
+	u.args = [][]byte{[]byte("pexpireat"), key, strconv.AppendInt(nil, u.deadline, 10)}
+}
+
+// loadCommand returns the command by which the cache stores a value: see cache.Load.
+func loadCommand(key []byte, deadline cache.Millis, value ...[]byte) [][]byte {
+	return append([][]byte{[]byte(cache.Load.Name), key, strconv.AppendInt(nil, deadline, 10)}, value...)
+}
+
+// LoadCommand returns the command by which a log stores a value as if it had been loaded from its origin. The origin
+// does not receive such a value. payload has the format of DUMP. A firm deadline applies even while the origin is down,
+// and is allowed only if Engine.MarksFirm.
+func LoadCommand(key []byte, deadline cache.Millis, payload []byte, firm bool) [][]byte {
+	args := loadCommand(key, deadline, []byte("dump"), payload)
+	markFirm(args[3:], firm)
+	return args
+}
+
+// newValue returns the type and value of a loaded key for cache.Load, or nil if the key has this value.
+func (s *Shard) newValue(k *cache.Key, found *origin.Found, now cache.Millis) [][]byte {
+	value := foundValue(found)
+	if string(value[0]) == "string" && s.space.Holds(k, value[1], now) {
+		return nil
+	}
+	return value
+}
+
+// foundValue returns the type and value of a loaded key for cache.Load.
+func foundValue(found *origin.Found) [][]byte {
+	if found.Dump == nil {
+		return valueOf(found.Value, found.Fields)
+	}
+	if text, ok := cache.ParseString(found.Dump); ok {
+		return valueOf(text, nil)
+	}
+	return [][]byte{[]byte("dump"), found.Dump}
+}
+
+// store runs a command that changes a key because of its origin. It does not count as a write of a client. fault is its
+// error.
+func (s *Shard) store(now cache.Millis, client int64, args [][]byte) (fault string) {
+	ld := s.loader
+	b := ld.build(now, args)
+	b.Refuse(cache.Accepted)
+	b.First.Client = client
+	s.space.Run(b)
+	if b.Reply.Failed(ld.call.From, ld.call.To) {
+		fault, _ = cutFault(b.Reply.AppendTo(nil))
+	}
+	ld.call = cache.Call{}
+	return fault
+}
+
+// cutFault returns the error that the first reply in b is, or "", and the other replies.
+func cutFault(b []byte) (fault string, rest []byte) {
+	reply, n, _ := resp.Decode(b)
+	return strings.TrimPrefix(reply.Err(), "ERR "), b[n:]
+}
+
+// build makes a batch of one command for one key.
+func (ld *loader) build(now cache.Millis, args [][]byte) *cache.Batch {
+	ld.keys[0] = ld.shard.space.Layout().Key(args[1])
+	ld.call = cache.Call{
+		Cmd: entry.Commands.Lookup(args[0]), Args: args, Keys: ld.keys[:],
+		Now: now, Marks: cache.Loaded | cache.Unheard,
+	}
+	ld.batch.Reset()
+	ld.batch.Add(&ld.call)
+	return &ld.batch
+}
+
+// refresh loads keys again whose values expire soon, if clients use them, and runs the maintenance of all origins.
+func (s *Shard) refresh(now cache.Millis) {
+	loads := s.loader.table.Refresh(now, func(key []byte, deadline, since int64) bool {
+		k := s.space.Layout().Key(key)
+		return s.leads(&k) && !s.loader.pending.has(&k) && s.space.InUse(&k, deadline, since, now) &&
+			s.engine.backlogOf(key).Newest(key) == nil
+	})
+	for _, load := range loads {
+		s.engine.origins[load.Line].load(&loadedKey{load: load, owner: s.owner})
+	}
+	for _, m := range s.loader.maintenance {
+		m.run(now)
+	}
+}
+
+// keepStale extends the deadline of a value whose origin is down, unless the deadline has changed since the refresh
+// began.
+func (s *Shard) keepStale(u *update, now cache.Millis) {
+	o, k := s.engine.origins[u.load.Line], s.space.Layout().Key(u.load.Key.Name)
+	before, _ := u.load.Ahead()
+	if !s.space.InUse(&k, before, 0, now) || s.loader.isFirm(u.load.Line, &k, before) {
+		return
+	}
+	if deadline, ok := s.loader.table.Extend(&u.load, now, o.cfg.Stale); ok {
+		o.stale.Add(1)
+		u.deadline = deadline
+		u.extend(k.Bytes)
+		if recordsDeadlines(o.cfg) {
+			payload, _, _ := s.space.Hidden(&k, before)
+			u.args = loadCommand(k.Bytes, deadline, []byte("dump"), payload)
+		}
+	}
+}
+
+// triesNextSplit repeats a load that has found no row with the next split of its key, and reports whether there is one.
+// A row that only such a split finds is refused, because writes of the key would miss it.
+func (s *Shard) triesNextSplit(m *loadedKey) bool {
+	o := s.engine.origins[m.load.Line]
+	if m.err != nil || o.cfg.Table == "" || strings.Count(o.cfg.Pattern, "*") < 2 {
+		return false
+	}
+	if m.found.Exists {
+		if m.split > 0 {
+			m.found, m.err = origin.Found{}, origin.Refused{Reason: fmt.Sprintf(
+				"the row %.100q has no key, because a column contains the text that follows its star in %s; "+
+					"separate the stars by a text that no column contains, such as |",
+				m.load.Key.Stars, o.cfg.Pattern)}
+		}
+		return false
+	}
+	splits, next := freshness.Splits(o.cfg.Pattern, m.load.Key.Name), *m
+	next.split++
+	if next.split >= len(splits) {
+		return false
+	}
+	next.load.Key.Stars = splits[next.split]
+	o.load(&next)
+	return true
+}
+
+// unloadCommand returns the command by which the cache forgets a key.
+func unloadCommand(key []byte) [][]byte { return [][]byte{[]byte(cache.Unload.Name), key} }
+
+// valueOf returns the type and the value for cache.Load: a hash if there are fields, and else a string.
+func valueOf(text []byte, fields [][]byte) [][]byte {
+	if fields != nil {
+		return append([][]byte{[]byte("hash")}, fields...)
+	}
+	return [][]byte{[]byte("string"), text}
+}

@@ -1,0 +1,249 @@
+package origincache
+
+import (
+	"bytes"
+	"slices"
+	"sync/atomic"
+
+	"duva/actor"
+	"duva/cache"
+	"duva/cluster/internal/commit"
+	"duva/cluster/origin"
+)
+
+// borrowsAt keeps a reader from waiting for ever for a row that changes during each of its loads. It is the number of
+// the first wait whose result a reader uses even if it is outdated: see cache.Loan.
+//
+// A write cannot use such a value, so it tries again until the timeout of the origin. From this wait on it waits for
+// the end of an outdated load, too, so that it does not begin another one with each change.
+const borrowsAt = 3
+
+// stall notes that a batch waits at its first call, and returns when the client's timeout ends. The caller holds the
+// owners of the keys.
+func (e *Engine) stall(b *cache.Batch) (until cache.Millis) {
+	if b.Waits <= 1 || b.Stall == nil || b.Stall.Call != b.First {
+		b.Stall = &cache.Stall{Call: b.First, Since: e.now(), Loans: loansOf(b)}
+	}
+	for c := range b.Unit() {
+		for i := range c.Keys {
+			if cfg := e.configOf(&c.Keys[i]); cfg != nil {
+				until = max(until, b.Stall.Since+cfg.Timeout.Milliseconds())
+			}
+		}
+	}
+	if e.now() < until {
+		b.Waits = min(b.Waits, cache.MaxWaits-1)
+	}
+	return until
+}
+
+// loansOf returns empty loans for the next call or transaction of a batch in the order of their keys, or nil if it
+// writes.
+func loansOf(b *cache.Batch) (loans []cache.Loan) {
+	for c := range b.Unit() {
+		if c.Cmd.Flags&cache.Write != 0 {
+			return nil
+		}
+		for i := range c.Keys {
+			if c.InZero(i) && c.Needs(i) {
+				loans = append(loans, cache.Loan{Key: &c.Keys[i]})
+			}
+		}
+	}
+	slices.SortFunc(loans, func(a, b cache.Loan) int { return compareLoan(a, b.Key.Bytes) })
+	return slices.CompactFunc(loans, func(a, b cache.Loan) bool { return compareLoan(a, b.Key.Bytes) == 0 })
+}
+
+func compareLoan(l cache.Loan, key []byte) int { return bytes.Compare(l.Key.Bytes, key) }
+
+// borrower is a reader that waits for one key.
+type borrower struct {
+	*loadWait
+	loan  *cache.Loan
+	valid func() bool
+}
+
+// writeCounts counts the writes that clients send to origins. Keys share a counter, which at worst costs another load.
+type writeCounts [1024]uint32
+
+func (c *writeCounts) of(hash uint64) *uint32 { return &c[hash%uint64(len(c))] }
+
+// awaitKey makes a stalled batch wait for a key that it has asked for.
+func (ld *loader) awaitKey(key []byte, b *cache.Batch, wait *loadWait) {
+	w := origin.Waiter(wait)
+	at, reads := slices.BinarySearchFunc(b.Stall.Loans, key, compareLoan)
+	if reads {
+		loan, valid := &b.Stall.Loans[at], func() bool { return true }
+		if len(b.Stall.Loans) > 1 || b.Whole { // the reader must not see half of an MSET or a transaction
+			count := ld.writes.of(loan.Key.Hash)
+			before := *count
+			valid = func() bool { return *count == before }
+		}
+		w = &borrower{wait, loan, valid}
+	}
+	if !ld.table.Wait(key, w) && !ld.awaitEntry(key, w, reads && wait.last) {
+		w.Done() // the batch has written the key after it had asked for it
+	}
+}
+
+// lend gives the result of a load to the readers that have waited too often, or to all if the log has not accepted it.
+func lend(u *update, waiting []origin.Waiter) {
+	if u.err != nil || u.fault != "" {
+		return
+	}
+	var value [][]byte
+	for _, w := range waiting {
+		w, ok := w.(*borrower)
+		if !ok || !w.last && (u.args != nil || !u.found.Exists) {
+			continue
+		}
+		if value == nil && u.found.Exists {
+			value = foundValue(&u.found)
+		}
+		w.loan.Value, w.loan.Valid = value, w.valid
+	}
+}
+
+// awaitEntry makes a client wait for the entry that writes a key, or for a load if it is its last wait. It returns
+// false if no entry writes the key.
+func (ld *loader) awaitEntry(key []byte, w origin.Waiter, last bool) bool {
+	k := ld.engine.layout.Key(key)
+	if !ld.pending.has(&k) {
+		return false
+	}
+	// The load of an origin that is down would fail at once, and the client would ask again without a pause.
+	if id := ld.table.Line(key); last && id >= 0 && ld.engine.origins[id].shown.Load() == nil {
+		if state, load, _ := ld.table.Ask(key, ld.engine.now()); state == origin.Begins {
+			ld.begin(load)
+			ld.table.Wait(key, w)
+			ld.table.Written(key) // the load is outdated from the beginning
+			return true
+		}
+	}
+	ld.pending.waiting[k.Hash] = append(ld.pending.waiting[k.Hash], w)
+	return true
+}
+
+// failSoon makes waiting writers give up after cache.MaxWaits loads. The value does not fit into the log, so retries
+// until the timeout would only load the database.
+func failSoon(waiting []origin.Waiter) {
+	for _, w := range waiting {
+		if writer, ok := w.(*loadWait); ok {
+			writer.failsSoon.Store(true)
+		}
+	}
+}
+
+// loadWait is a request that waits for an origin. Its batch may need several keys of several shard actors, and each
+// early return would cost the client another round. So the request is completed only when all these keys are loaded or
+// outdated, and all its writes through have ended.
+type loadWait struct {
+	engine *Engine
+	left   atomic.Int32 // keys; they may belong to several shard actors
+	done   *actor.Join
+	until  cache.Millis // when the client has waited for the timeout of the origin
+	last   bool         // see borrowsAt
+
+	repeats bool // cache.MaxWaits leaves the batch room for another load and store
+
+	stall     *cache.Stall // of the batch
+	failsSoon atomic.Bool  // see failSoon
+}
+
+// Last implements origin.LastWaiter.
+func (w *loadWait) Last() bool { return w.last }
+
+// Done implements origin.Waiter.
+func (w *loadWait) Done() {
+	if w.left.Add(-1) == 0 {
+		if w.failsSoon.Load() {
+			w.stall.Since = 0
+		}
+		w.engine.loadWaits.Add(-1)
+		w.done.Done()
+	}
+}
+
+// park reports whether a request waits for the keys at which its batch has stopped. The client sends it again when they
+// are loaded. The caller holds the owners, which have just run the batch.
+func (h *logHook) park(r *commit.Request) bool {
+	e, sender := h.engine, senderOf(r)
+	done := sender.Completion()
+	if done == nil {
+		return false
+	}
+	if ld := e.shards[h.owners[0]].loader; ld.foreign { // in a cluster there is one owner
+		ld.foreign = false
+		sender.SetNeedsLeader(r.Batch.First != nil)
+		r.Batch.Waits = 0 // the leader counts them
+		ld.forgetAsked()
+		return false
+	}
+	sender.SetAwaited(true) // before the client owns the request again
+	if e.AwaitLoads(r.Batch, h.owners, done) {
+		return true
+	}
+	sender.SetAwaited(false)
+	return false
+}
+
+// Asked reports whether the batch of this turn has asked for keys, or has begun to write them through. The actor must
+// call Engine.AwaitLoads then. It asks after each batch, so Asked must stay small enough to be inlined.
+func (s *Shard) Asked() bool {
+	ld := s.loader
+	return ld != nil && (len(ld.asked) > 0 || ld.queues != nil && len(ld.queues.begun) > 0)
+}
+
+// forgetAsked forgets the keys that the batch of this turn needs.
+func (ld *loader) forgetAsked() {
+	clear(ld.asked)
+	ld.asked = ld.asked[:0]
+}
+
+// AwaitLoads makes the completion of a request wait for the keys at which its batch has stopped, and reports whether
+// there are any. If so, the caller must not complete the request: done.Done is called when they are ready. The caller
+// holds the owners, which have just run the batch.
+func (e *Engine) AwaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool {
+	if e.origins == nil {
+		return false
+	}
+	keys := 0
+	for _, o := range owners {
+		keys += len(e.shards[o].loader.asked) + e.shards[o].loader.queues.count()
+	}
+	if keys == 0 {
+		return false
+	}
+	var w *loadWait
+	if b.First != nil {
+		w = &loadWait{engine: e, done: done, until: e.stall(b), last: b.Waits >= borrowsAt}
+		e.loadWaits.Add(1)
+		w.stall, w.repeats = b.Stall, b.Waits < cache.MaxWaits-1
+		w.left.Store(int32(keys))
+	}
+	for _, o := range owners {
+		ld := e.shards[o].loader
+		for _, key := range ld.asked {
+			if w != nil {
+				ld.awaitKey(key, b, w)
+			}
+		}
+		ld.queues.await(w)
+		ld.forgetAsked()
+	}
+	return w != nil
+}
+
+// ManyWait reports whether many clients wait for missing keys, so that the next ones probably have to wait, too. Any
+// goroutine may call it.
+func (e *Engine) ManyWait() bool { return e.loadWaits.Load() >= fewWaits }
+
+// fewWaits is the number of clients that may keep large buffers while they wait for missing keys.
+const fewWaits = 64
+
+// release lets clients continue.
+func release(waiting []origin.Waiter) {
+	for _, w := range waiting {
+		w.Done()
+	}
+}

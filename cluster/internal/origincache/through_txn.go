@@ -1,0 +1,457 @@
+package origincache
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strconv"
+
+	"duva/cache"
+	"duva/cluster/origin"
+	"duva/config"
+	"duva/resp"
+)
+
+// Store implements cache.Origins. With a log, the hook calls send: see logHook.store.
+func (ld *loader) Store(space *cache.Space, first *cache.Call, whole bool) (next cache.Absence, fault string) {
+	if ld.queues == nil || ld.engine.hasLog() {
+		return cache.Unknown, ""
+	}
+	t := ld.newTxn(space, first, whole)
+	if t.originID < 0 {
+		return cache.Unknown, ""
+	}
+	return ld.engine.loaderOf(t.key).send(t) // of a transaction, perhaps another actor's
+}
+
+// newTxn returns a call or a transaction. Its originID is -1 if it does not write through.
+func (ld *loader) newTxn(space *cache.Space, first *cache.Call, whole bool) *writeTxn {
+	t := &writeTxn{space: space, first: first, whole: whole, originID: -1}
+	t.each(func(c *cache.Call) {
+		if len(c.Keys) == 0 || !whole &&
+			(c.Cmd.Flags&cache.Blocking != 0 || c.Cmd.Has(cache.MayRetime) && !ld.retimes(c)) && !ld.anyEntire(c) {
+			// The blocking ones find no value that another origin could have, and GETEX changes the TTL of the copy.
+			return
+		}
+		for i := range c.Keys {
+			id := ld.table.Line(c.Keys[i].Bytes)
+			if id >= 0 && ld.queues.byOrigin[id] != nil && c.InZero(i) && c.Alters(i) {
+				t.originID, t.key = id, &c.Keys[i]
+			}
+		}
+	})
+	return t
+}
+
+// retimes reports whether a call changes only the deadline of a row.
+func (ld *loader) retimes(c *cache.Call) bool {
+	return c.Retimes() && storesDeadlines(ld.engine.configOf(&c.Keys[0]))
+}
+
+// Entire implements cache.Origins. A server that receives all writes of another one has to behave like it.
+func (ld *loader) Entire(k *cache.Key) bool {
+	if !ld.entire {
+		return false
+	}
+	id := ld.table.Line(k.Bytes)
+	return id >= 0 && isEntire(ld.engine.origins[id].cfg)
+}
+
+// Entire reports whether a key of database 0 belongs to a Redis server with `write through`. That server has to accept
+// even the pop of a blocked client. The caller holds the owner of the key.
+func (e *Engine) Entire(k *cache.Key) bool { return e.origins != nil && e.loaderOf(k).Entire(k) }
+
+// Lasting implements cache.FieldGuard.
+func (ld *loader) Lasting(c *cache.Call) bool {
+	id := ld.table.Line(c.Keys[0].Bytes)
+	if id < 0 {
+		return false
+	}
+	cfg := ld.engine.origins[id].cfg
+	return cfg.Writes() && cfg.Types() != config.AllTypes &&
+		(c.Cmd.Flags&cache.Module != 0 || origin.ExpiresFields(c.Cmd.Name, c.Args))
+}
+
+// anyEntire reports whether Entire is true for a key of a call: BLMOVE may name it second.
+func (ld *loader) anyEntire(c *cache.Call) bool {
+	return ld.entire && slices.ContainsFunc(c.Keys, func(k cache.Key) bool { return ld.Entire(&k) })
+}
+
+// isEntire reports whether an origin is a Redis server with `write through`. It has all types and the TTLs of its keys,
+// so the cache has to show all of its keys, and not only those that clients have read.
+func isEntire(cfg *config.Origin) bool { return cfg.Through && cfg.Types() == config.AllTypes }
+
+// writeTxn is a call that changes keys of an origin with `write through`, or a transaction with such a call. Redis runs
+// either atomically, so the origin must not store a part of it. All its new values therefore become one change, which
+// the origin stores in one transaction of its own. A writeTxn is refused if that is impossible, for example because it
+// also uses keys of another origin.
+type writeTxn struct {
+	space *cache.Space
+	first *cache.Call
+	whole bool
+
+	originID int
+	key      *cache.Key // one of its keys
+	keys     []txnKey
+	places   map[string]int // in keys
+
+	retimes  bool                  // a call concerns the deadline of a row
+	ofCopies map[cache.Millis]bool // the deadlines before the calls that are not those of rows
+}
+
+// txnKey is a key of a writeTxn, with the effects of the calls on it.
+type txnKey struct {
+	*cache.Key
+	deadline cache.Millis // before the calls
+	existed  bool         // the same
+	firm     bool         // the same
+	created  bool         // the calls have made a new value, or deleted the last fields
+	changed  bool
+	replaced bool     // a call may have changed more than fields of a hash
+	emptied  bool     // the last call that has changed it has deleted fields
+	fields   [][]byte // that the other calls have set or deleted
+
+	needed      bool             // it has to be loaded although no call reads it
+	overwritten bool             // a call replaces it without reading it
+	expects     *origin.Expected // nil: its new value does not depend on the old one
+	retimed     bool             // a call has set or removed the deadline of its row
+	lapsed      cache.DraftValue // its value before the last call that has changed it, if that has set a past deadline
+}
+
+// each calls f for the calls.
+func (t *writeTxn) each(f func(*cache.Call)) {
+	for c := t.first; c != nil; c = c.Next {
+		if f(c); !t.whole {
+			return
+		}
+	}
+}
+
+// collect finds all keys of the writeTxn. In a sharded cluster they must share a slot, because a split may part others.
+// That does no harm to a separable call, which the session divides anew.
+func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, layout *cache.Layout, sharded bool) (fault string) {
+	name := cfg.Pattern
+	t.places, t.ofCopies = map[string]int{}, map[cache.Millis]bool{}
+	length, messages, searched := 0, 0, false
+	oneSlot := sharded && (t.whole || !t.first.Cmd.Separable(t.first.Args))
+	t.each(func(c *cache.Call) {
+		searched = searched || c.Cmd.Group == "search"
+		if searched && c.Cmd.Flags&(cache.Write|cache.PubSub) == cache.Write { // the search runs after all writes
+			fault = "ORIGIN refused: a transaction that writes to " + name + " can search only after its last write"
+		}
+		if c.Cmd.Flags&cache.PubSub != 0 {
+			messages += resp.CommandLen(c.Args)
+		}
+		deletes := c.Cmd.Has(cache.Deletes)
+		for i := range c.Keys {
+			k := &c.Keys[i]
+			switch {
+			case c.DB != 0:
+				fault = "ORIGIN refused: a command or transaction that writes to " + name +
+					" cannot use other databases"
+			case table.Line(k.Bytes) != t.originID, c.PatternsOverlap("*"):
+				fault = "ORIGIN refused: a command or transaction that writes to " + name + " cannot use other keys"
+			case fault == "" && oneSlot && layout.Slot(k.Bytes) != layout.Slot(t.key.Bytes):
+				fault = "CROSSSLOT the keys of a command or transaction that writes to " + name + " must share a {tag}"
+			}
+			at, known := t.places[string(k.Bytes)]
+			if !known {
+				at = len(t.keys)
+				t.places[string(k.Bytes)] = at
+				t.keys = append(t.keys, txnKey{Key: k})
+				length += len(k.Bytes)
+			}
+			if cfg.Table != "" {
+				t.keys[at].depend(c, i)
+			}
+			if deletes || keepsTTL(c) && (storesDeadlines(cfg) || isEntire(cfg)) {
+				t.keys[at].needed = true // for the reply to DEL, or for its deadline
+			}
+			if deletes { // the origin may have it in any case
+				t.keys[at].changed, t.keys[at].replaced = true, true
+			}
+		}
+	})
+	if length > mostKeyBytes {
+		return "ORIGIN refused: the keys of a command or transaction that writes to " + name + " are too long"
+	}
+	if length+messages > mostKeyBytes {
+		return "ORIGIN refused: the messages of a transaction that writes to " + name + " are too long"
+	}
+	return fault
+}
+
+// mostKeyBytes is the length of all keys and messages in a writeTxn, so that an entry of the log has room for them: see
+// loader.commandsOf.
+const mostKeyBytes = cache.MaxReplicated / 2
+
+// send computes the new values of a writeTxn, and sends them to the origin.
+func (ld *loader) send(t *writeTxn) (next cache.Absence, fault string) {
+	qs, cfg, now := ld.queues, ld.engine.origins[t.originID].cfg, t.first.Now
+	q := qs.of(t.originID, t.key)
+	if fault = t.collect(ld.table, cfg, ld.engine.layout, ld.engine.sharded()); fault != "" {
+		return cache.Failed, fault
+	}
+	if t.whole {
+		fault = ld.engine.dropRefusal(t.first, now)
+	}
+	t.each(func(c *cache.Call) { fault = cmp.Or(fault, deletionRefusal(c, cfg, now)) })
+	if fault != "" {
+		return cache.Failed, fault
+	}
+	if ld.engine.origins[t.originID].leaving {
+		qs.hold(t.originID)
+		return cache.Awaited, ""
+	}
+	if q.Full() {
+		return cache.Failed, "ORIGIN " + cfg.Pattern + " is busy"
+	}
+	pending, spans := false, ld.spans(t)
+	if spans {
+		t.space = ld.engine.all
+	}
+	for i := range t.keys {
+		k := &t.keys[i]
+		owner := ld.engine.loaderOf(k.Key)
+		if owner != ld && owner.table.Changing(k.Bytes) {
+			owner.table.Close(k.Bytes)
+		}
+		if t.whole && cfg.Table != "" && owner.shard.watched.Has(0, k.Key) {
+			k.needed, k.expects = true, &origin.Expected{Whole: true}
+		}
+		switch {
+		case q.Has(k.Bytes) && q.Stuck():
+			return cache.Failed, "ORIGIN " + cfg.Pattern + " is down: an earlier write has no answer yet"
+		case owner.table.Changing(k.Bytes) && !owner.table.Closed(k.Bytes):
+			pending = pending || q.Has(k.Bytes)
+		case owner.table.Closed(k.Bytes), k.needed && !t.space.Exists(0, k.Key, now):
+			if n, f := owner.Missing(k.Key, now); n == cache.Awaited || n == cache.Failed && next == cache.Unknown {
+				next, fault = n, f
+			}
+		}
+	}
+	if next != cache.Unknown {
+		return next, fault
+	}
+	if fault = ld.presetRefusal(t, q); fault != "" {
+		return cache.Failed, fault
+	}
+	c, writes, fault := qs.compute(t, now)
+	if fault == "" && len(writes) > q.Most() {
+		fault = "ORIGIN refused: " + cfg.Pattern + " stores at most " + strconv.Itoa(q.Most()) + " keys at a time"
+	}
+	if fault != "" {
+		qs.restore(t, q)
+		return cache.Failed, fault
+	}
+	// If earlier changes have taken the last value for a BLPOP, its client blocks after their end.
+	if t.first.Empty && !t.whole {
+		t.first.Empty = false
+		qs.restore(t, q)
+		for _, k := range t.keys {
+			if ld.table.Changing(k.Bytes) {
+				ld.asked, next = append(ld.asked, k.Bytes), cache.Awaited
+			}
+		}
+		return next, ""
+	}
+	nothing := len(writes) == 0 && !pending
+	if nothing && !ld.engine.hasLog() {
+		qs.restore(t, q)
+		if !t.retimes {
+			return cache.Unknown, ""
+		}
+	}
+	n := 0
+	t.each(func(call *cache.Call) {
+		call.Sent = c.sent[n]
+		n++
+	})
+	if nothing && !ld.engine.hasLog() { // in the cache the calls would see the deadline of the copy
+		c.answer(cache.Sent{Ended: true}, nil)
+		return cache.Awaited, ""
+	}
+	all := &origin.Change{Writes: writes, Until: ld.engine.now() + cfg.Timeout.Milliseconds()}
+	for _, k := range t.keys {
+		all.Keys = append(all.Keys, string(k.Bytes))
+	}
+	qs.changes[all], c.spans = c, spans
+	if spans {
+		qs.spanning++
+	}
+	qs.begun = append(qs.begun, c)
+	ld.engine.origins[t.originID].unsent.Add(1)
+	for _, k := range t.keys {
+		owner := ld.engine.loaderOf(k.Key)
+		if !nothing {
+			owner.shard.watched.Touch(0, k.Key)
+			*owner.writes.of(k.Hash)++
+		}
+		owner.table.Sent(k.Bytes)
+		if owner != ld || k.created && cfg.Table != "" && cfg.As == "hash" { // a new row gets defaults: see takeRows
+			owner.table.Close(k.Bytes)
+		}
+	}
+	if nothing { // an entry shows that this node still leads the shard, so the reply is right
+		all.Result = origin.Accepted
+		q.accepted = append(q.accepted, all)
+		ld.install(q)
+		return cache.Awaited, ""
+	}
+	q.Add(all)
+	ld.dispatch(q)
+	return cache.Awaited, ""
+}
+
+// compute runs the calls of a writeTxn in the draft, and returns their effects.
+func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes []origin.Effect, fault string) {
+	cfg := qs.engine.origins[t.originID].cfg
+	for i := range t.keys {
+		k := &t.keys[i]
+		if !qs.shard.loader.table.Changing(k.Bytes) {
+			qs.draft.Take(t.space, k.Key, now)
+		}
+		k.deadline, k.existed = qs.draft.Deadline(k.Key, now), qs.draft.Has(k.Key, now)
+		owner := qs.engine.loaderOf(k.Key)
+		k.firm = qs.draft.IsFirm(k.Key) || !qs.engine.MarksFirm() && owner.isFirm(t.originID, k.Key, k.deadline)
+		t.ofCopies[k.deadline] = !k.firm
+		if x := k.expects; x != nil {
+			old := qs.draft.Value(k.Key, now)
+			x.Exists, x.Value, x.Fields = old.Exists, old.Text, old.Fields
+		}
+	}
+	c = &change{originID: t.originID, client: t.first.Client}
+	t.each(func(call *cache.Call) {
+		if len(call.Keys) == 0 { // a message, or the end of a transaction
+			sent := new(cache.Sent)
+			if c.sent = append(c.sent, sent); call.Cmd.Flags&cache.PubSub != 0 && len(call.Args) == 3 {
+				args := [][]byte{bytes.Clone(call.Args[0]), bytes.Clone(call.Args[1]), bytes.Clone(call.Args[2])}
+				c.messages = append(c.messages, message{call.Cmd, args, sent})
+			}
+			return
+		}
+		fault = cmp.Or(qs.computeCall(t, c, call, now), fault)
+	})
+	types := cfg.Types()
+	for i := range t.keys {
+		k := &t.keys[i]
+		if !k.changed {
+			continue
+		}
+		v := newValue{key: *k.Key, DraftValue: qs.draft.Value(k.Key, now)}
+		v.key.Bytes = bytes.Clone(k.Bytes)
+		key := qs.shard.loader.table.Key(t.originID, v.key.Bytes)
+		w := origin.Effect{Write: origin.Write{Key: key, Delete: !v.Exists, Value: v.Text, Fields: v.Fields}}
+		w.Expects = k.expects
+		w.Differs = cfg.Get != "" && cfg.As == "hash" && v.Fields != nil // only a load shows what set has stored
+		k.created = v.Exists && (k.replaced || !k.existed) || !v.Exists && k.emptied
+		if k.retimed && !k.emptied {
+			k.fields = append(k.fields, []byte(origin.DeadlineField))
+		}
+		if (v.Exists || k.emptied || k.lapsed.Exists) && !k.replaced {
+			w.Partial, w.Changed = true, k.fields
+		}
+		v.Firm, v.partial = false, w.Partial
+		switch {
+		case k.lapsed.Exists && !cfg.Counts():
+			fault = pastDeadlineFault(cfg)
+		case k.lapsed.Text != nil || k.lapsed.Fields != nil: // the row stays
+			w.Delete, w.Value, w.Fields, w.Deadline = false, k.lapsed.Text, k.lapsed.Fields, now
+		case !v.Exists:
+		case types == config.AllTypes:
+			w.Dump, w.Deadline = v.Payload, v.Deadline
+		case v.Text == nil && (v.Fields == nil || types == "strings"):
+			fault = "ORIGIN refused: " + cfg.Pattern + " can have " + types + " only"
+		case v.ExpiringFields:
+			fault = cache.Lasting.Fault(t.first)
+		case v.Deadline == 0, v.Deadline != k.deadline && !k.retimed && t.ofCopies[v.Deadline]: // after RENAME
+			v.Deadline = new(origin.Found).Deadline(cfg, now, qs.engine.sys.Uint64())
+		case v.Deadline == k.deadline && !k.retimed:
+			w.Keep, v.same, v.Firm = true, true, k.firm // this may be the lifetime of the copy in the cache
+		default:
+			w.Deadline, v.Firm = v.Deadline, true
+		}
+		qs.draft.Retime(k.Key, qs.draft.Deadline(k.Key, now), v.Firm)
+		c.values, writes = append(c.values, v), append(writes, w)
+	}
+	return c, writes, fault
+}
+
+// computeCall runs one call of a writeTxn in the draft. It adds the reply to c, and notes how the keys have changed.
+func (qs *writeQueues) computeCall(t *writeTxn, c *change, call *cache.Call, now cache.Millis) (fault string) {
+	cfg, first := qs.engine.origins[t.originID].cfg, &t.keys[t.places[string(call.Keys[0].Bytes)]]
+	var before cache.DraftValue
+	if call.Retimes() && !isEntire(cfg) {
+		before = qs.draft.Value(first.Key, now)
+	}
+	retimes := before.Exists && storesDeadlines(cfg)
+	t.retimes = t.retimes || retimes
+	if retimes && !first.retimed && t.ofCopies[before.Deadline] {
+		qs.draft.Retime(first.Key, 0, false) // the row has no deadline, and a condition such as NX must see that
+	}
+	reply, changed, events, ok := qs.draft.Run(call, t.space)
+	if retimes && len(changed) == 0 {
+		qs.draft.Retime(first.Key, before.Deadline, before.Firm)
+	}
+	fields, partial := origin.FieldsOf(call.Cmd.Name, call.Args)
+	for _, k := range changed {
+		at, known := t.places[string(k.Bytes)]
+		if !known {
+			continue
+		}
+		of := &t.keys[at]
+		of.changed, of.replaced, of.fields = true, of.replaced || !partial, append(of.fields, fields...)
+		if qs.draft.Has(of.Key, now) {
+			of.replaced, before = of.replaced || of.lapsed.Exists, cache.DraftValue{}
+		}
+		of.retimed, of.lapsed, of.emptied = of.retimed || retimes, before, origin.DeletesFields(call.Cmd.Name)
+		fields = nil // a call may report its key several times
+	}
+	for i := 0; call.Cmd.Has(cache.Deletes) && i < len(call.Keys); i++ {
+		t.keys[t.places[string(call.Keys[i].Bytes)]].lapsed = cache.DraftValue{}
+	}
+	c.sent, c.events = append(c.sent, &cache.Sent{Reply: reply}), append(c.events, events...)
+	if !ok {
+		return otherDatabaseFault(cfg)
+	}
+	return ""
+}
+
+// restore gives the keys of a writeTxn the values in the draft that they had before.
+func (qs *writeQueues) restore(t *writeTxn, q *writeQueue) {
+	for _, k := range t.keys {
+		qs.restoreKey(k.Key, q, t.first.Now)
+	}
+}
+
+// restoreKey gives a key the value in the draft that its last change has.
+func (qs *writeQueues) restoreKey(k *cache.Key, q *writeQueue, now cache.Millis) {
+	qs.draft.Drop(k)
+	if v := qs.latest(q, k.Bytes); v != nil {
+		qs.draft.Put(k, v)
+	} else if qs.shard.loader.table.Changing(k.Bytes) { // the changes only read it
+		qs.draft.Take(qs.shard.space, k, now)
+	}
+}
+
+// The cached copy of a row may be outdated. So a write through whose result depends on the old value carries that
+// value, and the table compares it. After a conflict the cache drops its copy, and the commands run again.
+
+// depend notes how the i-th key of the next call in a writeTxn depends on the value before the writeTxn.
+func (k *txnKey) depend(c *cache.Call, i int) {
+	if k.overwritten || !c.Alters(i) {
+		return
+	}
+	if !c.Needs(i) {
+		k.overwritten = true
+		return
+	}
+	fields, partial := origin.FieldsOf(c.Cmd.Name, c.Args)
+	if partial && !c.Retimes() && !origin.ReadsFields(c.Cmd.Name, c.Args) {
+		return
+	}
+	if k.expects == nil {
+		k.expects = new(origin.Expected)
+	}
+	k.expects.Whole, k.expects.Used = k.expects.Whole || !partial, append(k.expects.Used, fields...)
+}

@@ -1,0 +1,172 @@
+package origincache
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"duva/cache"
+	"duva/cluster/internal/commit"
+	"duva/cluster/origin"
+)
+
+// A new row gets the defaults of its table only when the origin has stored it. With write behind, a command that
+// computes with a field which the row lacks so far waits for that. It cannot wait while the origin fails, or within the
+// transaction that creates the row. It is refused then if the column has a preset, and otherwise the field is missing.
+
+// presetOrigin is an origin that knows the defaults of its table.
+type presetOrigin interface {
+	// HasPreset reports whether a column may have another default than 0 or NULL.
+	HasPreset(column []byte) bool
+}
+
+// rowOrigin returns the origin of a call whose effect depends on the fields of a row that it writes, or nil.
+func (e *Engine) rowOrigin(c *cache.Call) *originActor {
+	name := c.Cmd.Name
+	if !origin.ReadsFields(name, c.Args) && !origin.DeletesFields(name) || c.DB != 0 || len(c.Keys) == 0 {
+		return nil
+	}
+	id := e.loaderOf(&c.Keys[0]).table.Line(c.Keys[0].Bytes)
+	if id < 0 {
+		return nil
+	}
+	o := e.origins[id]
+	if !o.cfg.Writes() || o.cfg.Table == "" || o.cfg.As != "hash" {
+		return nil
+	}
+	return o
+}
+
+// presetAmong returns the first of some columns that has a preset, or nil.
+func (a *originActor) presetAmong(columns [][]byte) []byte {
+	table, known := a.port.(presetOrigin)
+	for _, column := range columns {
+		if known && table.HasPreset(column) {
+			return column
+		}
+	}
+	return nil
+}
+
+func fieldsOf(c *cache.Call) [][]byte {
+	fields, _ := origin.FieldsOf(c.Cmd.Name, c.Args)
+	return fields
+}
+
+// lacksDefault is lacks for the default of a field. The key of the call is loaded.
+func (h *logHook) lacksDefault(r *commit.Request, c *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
+	o := h.engine.rowOrigin(c)
+	if o == nil || !o.cfg.Behind || !senderOf(r).FromClient() {
+		return cache.Unknown, ""
+	}
+	k := &c.Keys[0]
+	ld := h.engine.loaderOf(k)
+	if creator := ld.pending.keys[k.Hash].creator; creator != nil && !creator.ended {
+		return ld.Missing(k, now) // waits for the entry
+	}
+	if r.Batch.Whole {
+		fault = o.refusesInTxn(r.Batch.First, c, now < ld.existsUntil(k, now))
+	}
+	switch b, fields := h.engine.backlogWithout(c); {
+	case fault != "":
+		return cache.Failed, fault
+	case len(fields) == 0:
+	case o.mayAwait(b, r):
+		h.holding = true
+		return cache.Awaited, ""
+	case o.presetAmong(fields) != nil:
+		return cache.Failed, fmt.Sprintf("ORIGIN %s is down: the command needs the default of the column %.100q, "+
+			"but the row is not stored yet; try again later", o.cfg.Pattern, o.presetAmong(fields))
+	}
+	return cache.Unknown, ""
+}
+
+// backlogWithout returns the fields of a call that the newest unsent write of its key lacks, and that write's backlog.
+func (e *Engine) backlogWithout(c *cache.Call) (b *backlog, fields [][]byte) {
+	if b = e.unsentBacklog(&c.Keys[0]); b == nil {
+		return nil, nil
+	}
+	u := b.Newest(c.Keys[0].Bytes)
+	if u.Fields == nil && !u.Emptied() {
+		return nil, nil
+	}
+	return b, slices.DeleteFunc(fieldsOf(c), u.HasField)
+}
+
+// mayAwait reports whether a request may wait for a backlog: while the origin works, and for its timeout at most.
+func (a *originActor) mayAwait(b *backlog, r *commit.Request) bool {
+	since := b.Oldest()
+	if r.Batch.Waits > 0 && r.Batch.Stall != nil {
+		since = min(since, r.Batch.Stall.Since)
+	}
+	return b.failure == nil && !senderOf(r).MayBlock() && a.engine.now()-since < a.cfg.Timeout.Milliseconds()
+}
+
+// holdForDefault is Park for a request that lacksDefault has stopped.
+func (h *logHook) holdForDefault(r *commit.Request) {
+	h.Forget()
+	h.engine.stall(r.Batch)
+	h.log.hold(r)
+}
+
+// awaitsRow reports whether such a request has to wait further.
+func (l *Log) awaitsRow(r *commit.Request) bool {
+	if r.Batch.Waits == 0 || !l.Leads() {
+		return false
+	}
+	for c := r.Batch.First; c != nil; c = c.Next {
+		o := l.engine.rowOrigin(c)
+		if o == nil {
+			continue
+		}
+		if b, fields := l.engine.backlogWithout(c); len(fields) > 0 && o.mayAwait(b, r) {
+			return true
+		}
+	}
+	return false
+}
+
+// presetRefusal is refusesInTxn for all calls of a writeTxn. Its keys are loaded.
+func (ld *loader) presetRefusal(t *writeTxn, q *writeQueue) (fault string) {
+	t.each(func(c *cache.Call) {
+		if o := ld.engine.rowOrigin(c); o != nil && fault == "" {
+			k := &c.Keys[0]
+			fault = o.refusesInTxn(t.first, c, q.Has(k.Bytes) || t.space.Exists(0, k, c.Now))
+		}
+	})
+	return fault
+}
+
+// refusesInTxn returns an error if the transaction that begins with first creates a row, and c needs a preset of it.
+// exists says whether the row exists before the transaction. HSETNX needs none: the row is inserted with its value.
+func (a *originActor) refusesInTxn(first, c *cache.Call, exists bool) (fault string) {
+	onlyInserts := c.Cmd.KeyAccess == "RW insert"
+	if onlyInserts || a.presetAmong(fieldsOf(c)) == nil {
+		return ""
+	}
+	var lacking [][]byte
+	same := func(k cache.Key) bool { return k.Hash == c.Keys[0].Hash }
+	for before := first; before != c; before = before.Next {
+		switch at := slices.IndexFunc(before.Keys, same); {
+		case at < 0 || !before.InZero(at) || !before.Alters(at):
+		case before.Cmd.Has(cache.Deletes):
+			exists, lacking = false, nil
+		case before.Cmd.Group == "hash" && (exists || !origin.DeletesFields(before.Cmd.Name)):
+			if !exists {
+				exists, lacking = true, fieldsOf(c)
+			}
+			lacking = slices.DeleteFunc(lacking, func(field []byte) bool { return namesField(before, field) })
+		}
+	}
+	field := a.presetAmong(lacking)
+	if field == nil {
+		return ""
+	}
+	return fmt.Sprintf("ORIGIN refused: the column %.100q gets its default only after the transaction that creates "+
+		"the row; set the field there, or change it after EXEC", field)
+}
+
+// namesField reports whether a command sets or deletes a field.
+func namesField(c *cache.Call, field []byte) bool {
+	return slices.ContainsFunc(fieldsOf(c), func(name []byte) bool { return bytes.Equal(name, field) })
+}

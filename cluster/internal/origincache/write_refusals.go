@@ -1,0 +1,240 @@
+package origincache
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"duva/cache"
+	"duva/cluster/origin"
+	"duva/config"
+)
+
+// A write behind has its reply before the origin sees it, so it is refused beforehand if the origin cannot store its
+// value. The leader does so if the arguments suffice. Otherwise, as for RENAME, each replica decides when it applies
+// the entry, whose preamble has the forms of the origins.
+
+// form returns the values that the origin stores.
+func (a *originActor) form() (form cache.OriginForm) {
+	table, known := a.port.(origin.Tabular)
+	switch rows := known && table.StoresRows(); {
+	case !a.cfg.Writes() || a.cfg.Types() == config.AllTypes:
+		return 0
+	case a.cfg.Types() == "strings":
+		form = cache.HoldsStrings
+	case !rows:
+		form = cache.HoldsStrings | cache.HoldsHashes
+	case a.cfg.As == "hash":
+		form = cache.HoldsHashes
+	default:
+		form = cache.HoldsObjects
+	}
+	if storesDeadlines(a.cfg) {
+		form |= cache.HoldsDeadlines
+	}
+	return form
+}
+
+// storesDeadlines reports whether EXPIRE and its relatives set a column in an origin. cfg may be nil.
+func storesDeadlines(cfg *config.Origin) bool {
+	return cfg != nil && cfg.Writes() && cfg.Expires != "" && cfg.Expires != "no"
+}
+
+// recordsDeadlines reports whether replicas take each PEXPIREAT for a key of an origin as the write of a client.
+func recordsDeadlines(cfg *config.Origin) bool { return storesDeadlines(cfg) && cfg.Behind }
+
+// keepsTTL reports whether a call replaces values and keeps their deadlines.
+func keepsTTL(c *cache.Call) bool {
+	return slices.ContainsFunc(c.SetOptions(), func(o []byte) bool { return cache.Is(o, "keepttl") })
+}
+
+// Form implements cache.OriginForms.
+func (ld *loader) Form(key []byte) cache.OriginForm {
+	id := ld.table.Line(key)
+	if id < 0 || !ld.engine.origins[id].cfg.Through {
+		return 0
+	}
+	return ld.engine.origins[id].form()
+}
+
+// Form implements cache.OriginForms.
+func (bs *backlogs) Form(key []byte) cache.OriginForm {
+	if o := bs.originOf(key); o != nil {
+		return o.form
+	}
+	return 0
+}
+
+// formsSign begins the last word of a preamble, which has formZero plus the form of each origin. Earlier releases take
+// it for a further origin without `write behind`, which has no effect.
+const (
+	formsSign = '~'
+	formZero  = 'A'
+)
+
+func (e *Engine) formsWord() []byte {
+	word := []byte{formsSign}
+	for _, o := range e.origins {
+		word = append(word, formZero+byte(o.form()))
+	}
+	return word
+}
+
+// refusal returns the error for a write of a client that must not enter the log, or "".
+func (h *logHook) refusal(c *cache.Call, now cache.Millis) string {
+	for i := 0; i < len(c.Keys) && c.Cmd.Flags&cache.Write != 0; i++ {
+		k := &c.Keys[i]
+		id := h.engine.loaderOf(k).table.Line(k.Bytes)
+		if id < 0 || !c.InZero(i) {
+			continue
+		}
+		o := h.engine.origins[id]
+		if !o.cfg.Writes() || !c.Alters(i) && !(c.Retimes() && storesDeadlines(o.cfg)) {
+			continue
+		}
+		if b := h.engine.unsentBacklog(k); b != nil && (b.pattern != o.cfg.Pattern || !o.cfg.Behind) {
+			return "ORIGIN refused: the key has an unsent write of the earlier line " + b.pattern + ", which would " +
+				"overwrite this one; start with that line and send ORIGIN WAIT, or see ORIGIN UNSENT and ORIGIN DROP"
+		}
+		if !o.cfg.Behind || c.Cmd.Flags&cache.Module != 0 || c.Cmd.Handler != nil { // these have errors of their own
+			continue
+		}
+		fault := cmp.Or(deletionRefusal(c, o.cfg, now), o.form().Refusal(nil, c, i))
+		if fault != "" {
+			return fault
+		}
+	}
+	return ""
+}
+
+// A flush or a deadline drops only the copy of a key, and its origin keeps the value. Neither must reach the origin as
+// a deletion, and no later write must take the missing copy for a missing value.
+
+// forever is later than any deadline.
+const forever cache.Millis = math.MaxInt64
+
+// namedDeadline returns the deadline that the arguments of a call have for its keys, or forever.
+func namedDeadline(c *cache.Call, now cache.Millis) cache.Millis {
+	var options [][]byte
+	if c.Cmd.Has(cache.TakesUnixTime) {
+		now = 0
+	}
+	switch cmd := c.Cmd; {
+	case cmd.Group == "hash": // its deadlines are those of fields
+	case cmd.Has(cache.TakesSeconds):
+		return deadlineAfter(now, c.Args[2], 1000)
+	case cmd.Has(cache.TakesMillis):
+		return deadlineAfter(now, c.Args[2], 1)
+	case cmd.Has(cache.TakesPayload):
+		if !isPositive(c.Args[2]) {
+			return forever
+		}
+		if slices.ContainsFunc(c.Args[4:], func(o []byte) bool { return cache.Is(o, "absttl") }) {
+			now = 0
+		}
+		return deadlineAfter(now, c.Args[2], 1)
+	case cmd.Has(cache.TakesLifetime):
+		options = c.SetOptions()
+		if options == nil { // no value stands before them
+			options = c.Args[2:]
+		}
+	}
+	for i := len(options) - 1; i > 0; i-- { // the last one counts
+		switch name, number := options[i-1], options[i]; {
+		case !isPositive(number):
+		case cache.Is(name, "ex"):
+			return deadlineAfter(now, number, 1000)
+		case cache.Is(name, "px"):
+			return deadlineAfter(now, number, 1)
+		case cache.Is(name, "exat"):
+			return deadlineAfter(0, number, 1000)
+		case cache.Is(name, "pxat"):
+			return deadlineAfter(0, number, 1)
+		}
+	}
+	return forever
+}
+
+func isPositive(number []byte) bool {
+	n, ok := cache.ParseInt(number)
+	return ok && n > 0
+}
+
+// deadlineAfter adds a number of units to a time. A negative number counts as 0, and an invalid one gives forever.
+func deadlineAfter(from cache.Millis, number []byte, unit cache.Millis) cache.Millis {
+	n, ok := cache.ParseInt(number)
+	if !ok || n > (forever-from)/unit {
+		return forever
+	}
+	return from + max(n, 0)*unit
+}
+
+// flushesCopies reports whether a call empties database 0, or a part of it.
+func flushesCopies(c *cache.Call) bool {
+	if c.Cmd.Name == cache.ClearShard.Name {
+		return len(c.Args) < 4 || !cache.Is(c.Args[2], "db") || !isPositive(c.Args[3])
+	}
+	return c.Cmd.Empties(0, c.DB)
+}
+
+// deletionRefusal returns the error for a write that would delete a key in its origin as a side effect, or "".
+func deletionRefusal(c *cache.Call, cfg *config.Origin, now cache.Millis) string {
+	switch {
+	case c.Cmd.DatabaseAt != 0 && c.DB == 0 && c.Target() != 0:
+		return otherDatabaseFault(cfg)
+	case c.Retimes() || namedDeadline(c, now) > now || storesDeadlines(cfg) || cfg.Types() == config.AllTypes:
+		return ""
+	}
+	return pastDeadlineFault(cfg)
+}
+
+func otherDatabaseFault(cfg *config.Origin) string {
+	return "ORIGIN refused: the keys of " + cfg.Pattern + " are in database 0"
+}
+
+func pastDeadlineFault(cfg *config.Origin) string {
+	return "ORIGIN refused: a write to " + cfg.Pattern + " with a TTL in the past would delete the key in its " +
+		"origin; give it a later one, or use DEL"
+}
+
+// dropRefusal returns the error for a transaction that drops a copy and then needs it for a write to an origin, or "".
+// No key is loaded in the middle of a transaction.
+func (e *Engine) dropRefusal(first *cache.Call, now cache.Millis) string {
+	flushed, dropped := false, map[uint64]bool{} // by the hash of a key; false: it has been replaced since
+	for c := first; c != nil; c = c.Next {
+		if flushesCopies(c) && e.hasLog() { // without a log, the flush runs after the writes
+			flushed = true
+			clear(dropped)
+		}
+		drops := c.Retimes() && namedDeadline(c, now) <= now
+		if !drops && !flushed && len(dropped) == 0 || c.Cmd.Handler != nil {
+			continue
+		}
+		var lacking *config.Origin
+		writes := false
+		for i := range c.Keys {
+			k := &c.Keys[i]
+			cfg := e.configOf(k)
+			if cfg == nil || !c.InZero(i) {
+				continue
+			}
+			timed := (c.Retimes() || keepsTTL(c)) && (storesDeadlines(cfg) || isEntire(cfg))
+			writes = writes || cfg.Writes() && (timed || c.Alters(i) && !c.Cmd.Has(cache.MayRetime))
+			switch gone, known := dropped[k.Hash]; {
+			case drops && !timed:
+				dropped[k.Hash] = true
+			case c.Needs(i) || timed:
+				if gone || flushed && !known {
+					lacking = cfg
+				}
+			case c.Fate(i) == cache.Created || c.Cmd.Has(cache.Deletes):
+				dropped[k.Hash] = false
+			}
+		}
+		if writes && lacking != nil {
+			return "ORIGIN refused: the transaction drops a key of " + lacking.Pattern + " from the cache, and then " +
+				"needs its value for a write; flush or expire it before MULTI, or use DEL to delete it in the origin"
+		}
+	}
+	return ""
+}

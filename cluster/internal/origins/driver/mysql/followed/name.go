@@ -1,9 +1,0 @@
-package followed
-
-import "duva/cluster/internal/origins/driver/mysql/binlog"
-
-// TableName reads the name of a table in the settings, for which schema is the default.
-func TableName(sql, schema string) binlog.Name {
-	w := split(sql)
-	return w.name(schema)
-}

@@ -1,0 +1,151 @@
+package admincli
+
+import (
+	"crypto/tls"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"duva/cluster/internal/outbound"
+	"duva/config"
+	"duva/resp"
+)
+
+// cli is a command line of redis-cli.
+type cli struct {
+	host, socket   string
+	port, database int
+	user, password string
+	follow, strict bool // -c and -e
+	tls, insecure  bool
+	files          config.Config // only the files for TLS
+	command        []string
+}
+
+// streaming lists the commands that have more than one reply.
+var streaming = []string{"subscribe", "psubscribe", "ssubscribe", "monitor", "sync", "psync"}
+
+// CLI runs one command as redis-cli does when its output is not a terminal. As there, an error reply is ordinary output
+// unless the flag -e is given: many health checks send PING without the password.
+func CLI(args, env []string, stdout, stderr io.Writer) error {
+	c, err := parseCLI(args, env)
+	if err != nil {
+		return err
+	}
+	network, address := "tcp", net.JoinHostPort(c.host, strconv.Itoa(c.port))
+	if c.socket != "" {
+		network, address = "unix", outbound.FileAddress(c.socket)
+	}
+	reply, err := c.runAt(network, address, stderr)
+	if address, moved := movedTo(reply); moved && c.follow {
+		reply, err = c.runAt("tcp", address, stderr)
+	}
+	switch {
+	case err != nil:
+		return err
+	case reply.Err() != "" && c.strict:
+		return errors.New(reply.Err())
+	}
+	return outbound.Print(stdout, reply)
+}
+
+func parseCLI(args, env []string) (*cli, error) {
+	c := &cli{}
+	for _, variable := range []string{"REDISCLI_AUTH=", "VALKEYCLI_AUTH="} {
+		for _, entry := range env {
+			if password, ok := strings.CutPrefix(entry, variable); ok {
+				c.password = password
+			}
+		}
+	}
+	flags := c.flags()
+	err := flags.Parse(args)
+	c.command = flags.Args()
+	switch {
+	case err != nil:
+	case len(c.command) == 0:
+		err = errors.New("the command is missing")
+	case slices.Contains(streaming, strings.ToLower(c.command[0])):
+		err = fmt.Errorf("%s has many replies", c.command[0])
+	default:
+		return c, nil
+	}
+	var names []string
+	flags.VisitAll(func(f *flag.Flag) { names = append(names, strings.Repeat("-", min(len(f.Name), 2))+f.Name) })
+	return nil, fmt.Errorf("%w; this client sends one command and prints one reply, and its flags are %s; "+
+		"for anything else, use the redis-cli of Redis", err, strings.Join(names, " "))
+}
+
+func (c *cli) flags() *flag.FlagSet {
+	f := flag.NewFlagSet("", flag.ContinueOnError)
+	f.SetOutput(io.Discard)
+	f.StringVar(&c.host, "h", "127.0.0.1", "")
+	f.IntVar(&c.port, "p", 6379, "")
+	f.StringVar(&c.socket, "s", "", "")
+	f.IntVar(&c.database, "n", 0, "")
+	f.StringVar(&c.user, "user", "", "")
+	f.StringVar(&c.password, "a", c.password, "")
+	f.StringVar(&c.password, "pass", c.password, "")
+	f.BoolVar(&c.follow, "c", false, "")
+	f.BoolVar(&c.strict, "e", false, "")
+	f.BoolVar(&c.tls, "tls", false, "")
+	f.BoolVar(&c.insecure, "insecure", false, "")
+	f.StringVar(&c.files.TLSCACertFile, "cacert", "", "")
+	f.StringVar(&c.files.TLSCertFile, "cert", "", "")
+	f.StringVar(&c.files.TLSKeyFile, "key", "", "")
+	f.Bool("raw", true, "")
+	f.Bool("no-auth-warning", true, "")
+	return f
+}
+
+// runAt runs the command at a server.
+func (c *cli) runAt(network, address string, stderr io.Writer) (reply resp.Value, err error) {
+	nc, err := c.dial(network, address)
+	if err != nil {
+		return reply, err
+	}
+	conn := redisConn(nc)
+	defer conn.Close()
+	if c.password != "" {
+		auth := []string{"AUTH", c.password}
+		if c.user != "" {
+			auth = []string{"AUTH", c.user, c.password}
+		}
+		login, err := conn.Do(time.Time{}, auth...)
+		if err != nil {
+			return reply, err
+		}
+		if login.Err() != "" { // redis-cli goes on, too: the server may need no password
+			fmt.Fprintln(stderr, "AUTH failed:", login.Err())
+		}
+	}
+	if c.database != 0 {
+		if _, err := conn.Ask("SELECT", strconv.Itoa(c.database)); err != nil {
+			return reply, fmt.Errorf("SELECT %d: %w", c.database, err)
+		}
+	}
+	return send(conn, c.command)
+}
+
+func (c *cli) dial(network, address string) (net.Conn, error) {
+	d := &net.Dialer{Timeout: outbound.ConnectTime}
+	if !c.tls {
+		return d.Dial(network, address)
+	}
+	settings, err := outbound.TLSFilesOf(&c.files).Client()
+	switch {
+	case err != nil:
+		return nil, err
+	case c.insecure:
+		settings.InsecureSkipVerify = true
+	case c.files.TLSCACertFile != "":
+		outbound.AcceptAnyName(settings) // as redis-cli does
+	}
+	return tls.DialWithDialer(d, network, address, settings)
+}

@@ -1,0 +1,103 @@
+package admincli
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"time"
+
+	"duva/cluster/internal/outbound"
+	"duva/cluster/netio/internal/secrets"
+	"duva/config"
+	"duva/resp"
+)
+
+// Do runs the command of --do, follows one MOVED, and prints the reply.
+func Do(cfg *config.Config, out io.Writer) error {
+	nc, err := dialOwn(cfg)
+	if outbound.NobodyListens(err) {
+		return fmt.Errorf("no server is listening at this address; start it, "+
+			"or put its configuration file or --port before --do: %w", err)
+	}
+	if err != nil {
+		return err
+	}
+	reply, err := doAt(nc, cfg)
+	if address, moved := movedTo(reply); moved {
+		if nc, err = dialOther(cfg, address); err != nil {
+			return fmt.Errorf("follow the redirect to %s: %w", address, err)
+		}
+		reply, err = doAt(nc, cfg)
+	}
+	switch {
+	case err != nil:
+		return err
+	case reply.Err() != "":
+		return errors.New(reply.Err())
+	}
+	return printReply(out, cfg.Do, reply, time.Now())
+}
+
+// dialOther connects to another node. With TLS it verifies the certificate, because that node will get the password.
+func dialOther(cfg *config.Config, address string) (net.Conn, error) {
+	d := net.Dialer{Timeout: outbound.ConnectTime}
+	if cfg.Port != 0 && cfg.AnnouncedPort() != cfg.TLSPort {
+		return d.Dial("tcp", address)
+	}
+	settings, err := outbound.TLSFilesOf(cfg).Client()
+	if err != nil {
+		return nil, err
+	}
+	return tls.DialWithDialer(&d, "tcp", address, settings)
+}
+
+// movedTo returns the address in a reply, if that is the error MOVED.
+func movedTo(reply resp.Value) (address string, moved bool) {
+	to, moved := strings.CutPrefix(reply.Err(), "MOVED ")
+	_, address, _ = strings.Cut(to, " ")
+	if colon := strings.LastIndexByte(address, ':'); colon >= 0 { // only earlier releases send brackets
+		address = net.JoinHostPort(strings.Trim(address[:colon], "[]"), address[colon+1:])
+	}
+	return address, moved
+}
+
+// doAt logs in at a server, runs the command there, and closes the connection.
+func doAt(nc net.Conn, cfg *config.Config) (reply resp.Value, err error) {
+	conn := redisConn(nc)
+	defer conn.Close()
+	if cfg.RequirePass != "" {
+		login, err := conn.Do(time.Time{}, "AUTH", cfg.RequirePass)
+		if err == nil && cfg.PasswordFile != "" && strings.HasPrefix(login.Err(), "WRONGPASS") {
+			time.Sleep(2 * secrets.Period) // the file may have changed just now
+			login, err = conn.Do(time.Time{}, "AUTH", cfg.RequirePass)
+		}
+		if err == nil && strings.HasPrefix(login.Err(), "WRONGPASS") {
+			err = errors.New("the server rejected the password; " +
+				"put its configuration file or the right --requirepass before --do")
+		}
+		if err != nil {
+			return reply, err
+		}
+	}
+	return send(conn, cfg.Do)
+}
+
+// send runs a command of the user, and returns its reply.
+func send(conn *outbound.RedisConn, command []string) (resp.Value, error) {
+	reply, err := conn.Do(time.Time{}, command...) // it may block for any time: the user can interrupt the program
+	switch {
+	case err == outbound.ErrClosed && strings.EqualFold(command[0], "shutdown"):
+		return resp.Value{Kind: resp.KindArray}, nil
+	case err != nil:
+		return reply, fmt.Errorf("no reply: %w", err)
+	}
+	return reply, nil
+}
+
+func redisConn(nc net.Conn) *outbound.RedisConn {
+	return &outbound.RedisConn{Conn: outbound.NewConn(context.Background(), nc), Name: "the server"}
+}

@@ -1,0 +1,69 @@
+package admincli
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"time"
+
+	"duva/cluster/internal/outbound"
+	"duva/config"
+)
+
+// HealthCheck sends a PING. The error for a missing password counts as healthy, too.
+func HealthCheck(cfg *config.Config) error {
+	nc, err := dialOwn(cfg)
+	if err != nil {
+		return err
+	}
+	conn := redisConn(nc)
+	defer conn.Close()
+	reply, err := conn.Do(time.Now().Add(outbound.ConnectTime), "PING")
+	switch {
+	case err != nil:
+		return fmt.Errorf("no reply: %w", err)
+	case string(reply.Text) == "PONG", strings.HasPrefix(reply.Err(), "NOAUTH "):
+		return nil
+	case reply.Err() != "":
+		return errors.New("-" + reply.Err())
+	}
+	return outbound.ErrUnexpected
+}
+
+// dialOwn connects to the port of the server, or else to its Unix socket, or else to its TLS port.
+func dialOwn(cfg *config.Config) (net.Conn, error) {
+	d := net.Dialer{Timeout: outbound.ConnectTime}
+	host := ownHost(cfg.Bind[0])
+	switch {
+	case cfg.Port != 0:
+		return d.Dial("tcp", net.JoinHostPort(host, strconv.Itoa(cfg.Port)))
+	case cfg.UnixSocket != "":
+		return d.Dial("unix", outbound.FileAddress(cfg.UnixSocket))
+	case cfg.TLSPort != 0:
+		return tls.DialWithDialer(&d, "tcp", net.JoinHostPort(host, strconv.Itoa(cfg.TLSPort)), ownTLS(cfg))
+	}
+	return nil, errors.New("port is 0, so the server chose its own port; find it in the server log, and pass --port")
+}
+
+// ownHost returns the address at which this host reaches a server that listens on bind.
+func ownHost(bind string) string {
+	switch bind = strings.TrimPrefix(bind, "-"); bind {
+	case "*", "0.0.0.0":
+		return "127.0.0.1"
+	case "::*", "::":
+		return "::1"
+	}
+	return bind
+}
+
+// ownTLS returns settings for a TLS connection to this host's server. They contain the server's own
+// certificate, because the server may ask clients for one. They do not verify the server's certificate: it
+// is issued for the name that other hosts use, and the connection does not leave this host.
+func ownTLS(cfg *config.Config) *tls.Config {
+	c, _ := outbound.TLSFilesOf(cfg).Client() // the server may not ask for a certificate
+	c.InsecureSkipVerify = true
+	return c
+}
