@@ -28,7 +28,7 @@
 //	moves       when replicas and leaders move, and whether a node has room for them
 //	splits      when the split of a shard begins, proceeds and ends
 //	health      whether this node is ready; the events of the cluster
-//	texts       the users, libraries, indexes and settings that all nodes share, and their changes
+//	shareddefs  the users, libraries, indexes and settings that all nodes share, and their changes
 //	peerauth    the key and the TLS that this node demands on its cluster port
 //	clock       the time at which keys expire; notices a suspended computer
 //	processors  whether the process uses one processor or all
