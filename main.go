@@ -15,7 +15,8 @@
 //
 // [daemon.Main] loads the configuration and starts the server. Then a client sends SET k v to a cluster:
 //
-//  1. The listener (cluster/netio/server.go) accepts the connection, and netio reads its bytes.
+//  1. The server (cluster/netio/server.go) accepts the connection from a net.Listener (cluster/netio/listen.go), and
+//     reads its bytes.
 //  2. The RESP parser (resp/parser.go) turns the bytes into a command.
 //  3. The client's session (cluster/session/session.go) checks permissions and finds the shard that owns k.
 //  4. The command is sent to the mailbox (actor/mailbox.go) of that shard's actor (cluster/node/shardactor.go).
@@ -29,10 +30,11 @@
 // confirms by default that this node is still the leader.
 //
 // In the background, the UDP failure detector (cluster/liveness/watch.go) exchanges heartbeats with the other nodes,
-// and gossip/machine.go decides which of them are alive. The member actor (cluster/actor.go) uses the result to decide
-// where replicas and leaders belong.
+// and gossip/machine.go decides which of them are alive. Its socket is in cluster/netio/packets.go. The member actor
+// (cluster/actor.go) uses the result to decide where replicas and leaders belong.
 //
 // Each top-level folder has a README that says where to start reading, and .docs/dev/architecture.md has the details.
+// The code uses some everyday words in a special sense: .docs/dev/first-hour.md defines them.
 package main
 
 import (
