@@ -1,9 +1,10 @@
 // Package origin decides how a server loads missing keys from their origins: the databases and web services behind the
 // cache. .docs/origins.md describes the settings.
 //
-// There are only a few types. [Origin] is the port to a database or service; its implementations are in package netio, one for each
-// scheme of a URL. A [Table] records which keys of one owner are being loaded, and a [Breaker] decides how many loads an origin
-// gets while it recovers from a failure. An owner uses its table like this:
+// There are only a few types. [Origin] is the port to a database or service; its implementations are under
+// cluster/internal/origincache/driver, one for each URL scheme. A [Table] records which keys of one owner are being
+// loaded, and a [Breaker] decides how many loads an origin gets while it recovers from a failure. An owner uses its
+// table like this:
 //
 //	t := origin.NewTable(lines, owners)
 //
