@@ -123,9 +123,9 @@ func TestTheSessionsOfPeopleOutlastThoseOfCrawlers(t *testing.T) {
 	simtest.Slow(t)
 	replica := func() *limited { return newLimited(t, LeastHitDensity, 1, 1<<20) }
 	alone := replica()
-	assert.Less(t, sessionSite{alone, alone}.lost(), 0.2, "standalone")
+	assert.Less(t, sessionSite{alone, alone}.lost(), 0.12, "standalone")
 
 	site := sessionSite{replica(), replica()}
 	site.leader.all.TakeReads(site.leader.now, make([]byte, 0, 4096)) // from now on, it keeps track of other replicas
-	assert.Less(t, site.lost(), 0.2, "at a follower")
+	assert.Less(t, site.lost(), 0.12, "at a follower")
 }
