@@ -78,7 +78,7 @@ func TestTheImageForComposeTakesThePlaceOfRedis(t *testing.T) {
 	assert.Contains(t, string(out), "user 65534 cannot write to /data")
 	out, err = c.command("/etc/redis-server").CombinedOutput()
 	assert.Error(t, err)
-	assert.Contains(t, string(out), "no such file")
+	assert.Contains(t, string(out), "does not exist")
 
 	server := c.command("redis-server", "--appendonly", "yes", "--logfile", "messages")
 	background(t, server)
