@@ -116,7 +116,8 @@ var Settings = []Setting{
 		field:  func(c *Config) any { return &c.HTTPTLS }, nodes: perNode},
 	{Name: "http-console", Group: "Network", Kind: Choice, Default: "yes", Runtime: true,
 		Values: []string{"yes", "readonly", "no"},
-		Effect: "serve the web console on http-port, protected by the client password; `readonly` forbids changes; " +
+		Effect: "serve the web console at `/` on http-port, protected by the client password; " +
+			"`readonly` forbids changes; " +
 			"`no` also disables `/api`, including backup and restore",
 		field: func(c *Config) any { return &c.HTTPConsole }, nodes: perNode},
 	{Name: "http-pprof", Group: "Network", Kind: YesNo, Default: "no", Runtime: true,
@@ -212,7 +213,7 @@ var Settings = []Setting{
 			"effect",
 		field: func(c *Config) any { return &c.SetIntegers }, nodes: shared},
 	{Name: "set-max-listpack-entries", Group: "Keyspace", Kind: Number, Default: "128", Min: 0, Max: math.MaxInt64, Runtime: true,
-		Effect: "maximum number of members in a set that `OBJECT ENCODING` reports as listpack; has no other effect",
+		Effect: "maximum number of members in any other set that `OBJECT ENCODING` reports as listpack; has no other effect",
 		field:  func(c *Config) any { return &c.SetEntries }, nodes: shared},
 	{Name: "set-max-listpack-value", Group: "Keyspace", Kind: Memory, Default: "64", Min: 0, Max: math.MaxInt64, Runtime: true,
 		Effect: "maximum member size in a set reported as listpack",
@@ -526,7 +527,7 @@ var Settings = []Setting{
 			"either way; `replica` is an alias for `slave`",
 		field: func(c *Config) any { return &c.FollowerRole }, nodes: compared},
 	{Name: "sentinel-port", Group: "Cluster", Kind: Number, Default: "0", Min: 0, Max: 65535,
-		Effect: "Sentinel-only port on a replicated node, which requires no authentication; 0 disables it",
+		Effect: "Sentinel-only port on a replicated node; this port requires no authentication; 0 disables it",
 		field:  func(c *Config) any { return &c.SentinelPort }, nodes: perNode},
 	{Name: "join", Aliases: []string{"replicaof", "slaveof"}, Group: "Cluster", Kind: Targets, Default: "",
 		Effect: "client addresses of nodes in the cluster to join; use host:port@cluster-port if the cluster port is " +

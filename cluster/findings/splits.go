@@ -14,9 +14,9 @@ var splitWaits = rule{id: "split-waits", severity: Warning, after: time.Minute, 
 
 var shardsPinned = rule{id: "shards-cannot-split", severity: Warning, after: 5 * time.Second, rest: 5 * time.Second,
 	when: "shards need to split for new nodes, but a script or WATCH used several of their slots in the last day",
-	advice: "Give keys that are used together the same hash tag. The shards then split a day later, or immediately " +
-		"with CLUSTER SPLIT shard FORCE; repeat that if this finding then lists the new shards. To leave them as " +
-		"they are, set auto-split no.",
+	advice: "Give keys that are used together the same hash tag. The shards then split a day later. To split one " +
+		"now, run CLUSTER SPLIT shard FORCE, and repeat it if this finding then lists the new shards. To leave them " +
+		"as they are, set auto-split no.",
 	find: func(f *Facts, found func(string, string)) {
 		if f.Cluster != nil && f.Cluster.Pinned != "" {
 			found("", "Data is spread unevenly across the nodes, because a split would break clients of "+

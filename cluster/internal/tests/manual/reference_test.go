@@ -48,7 +48,9 @@ This page lists every setting. See [Configuration](../start.md#configuration) fo
 // references has the text of each generated page.
 var references = map[string]string{
 	"commands.md": commandsIntro + commandTables(),
-	"settings.md": settingsIntro + config.Table(),
+	"settings.md": settingsIntro + config.Table() +
+		"\nThe values of `requirepass`, `tls-key-file-pass` and `tls-client-key-file-pass` never appear in error " +
+		"messages or the server log.",
 	"findings.md": "# Findings\n\nA finding is a problem that Duva has detected, with advice on how to fix it. Findings appear in `HEALTH FINDINGS`,\n`LATENCY DOCTOR`, `MEMORY DOCTOR`, the server log and the `duva_finding` [metric](../monitoring.md).\n" + findings.Table(),
 }
 
