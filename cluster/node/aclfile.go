@@ -179,6 +179,7 @@ func aclLoad(a *nodeActor, c *Client, call *cache.Call) {
 			done(err)
 			return
 		}
+		rememberUsers(n, next)
 		n.changeUsers(func(*acl.Users) (*acl.Users, error) { return next, nil }, done)
 	}, done)
 }
@@ -192,12 +193,14 @@ func aclSave(a *nodeActor, c *Client, call *cache.Call) {
 	}
 	done := c.laterOK("ERR ")
 	n.withFiles(func() {
-		text := markCopyIn(n.Users().File(), lastingPassword(n.Config(), n.ports.Files))
+		users := n.Users()
+		text := markCopyIn(users.File(), lastingPassword(n.Config(), n.ports.Files))
 		err := writePrivate(n.ports.Files, path, text)
 		if err != nil {
 			n.ports.Logger.Error("ACL SAVE failed; the file is unchanged", "error", err)
 			err = errors.New(errACLSave)
 		} else {
+			rememberUsers(n, users)
 			err = n.discardRestored(datadir.UsersSuffix)
 		}
 		done(err)

@@ -52,6 +52,14 @@ func ignoredUsers(n *Node, cfg *config.Config, present, own *acl.Users, r *rotat
 	return append(ignored, deleted...)
 }
 
+// rememberUsers records the users of an aclfile that was just loaded or saved, because the node may stop before its
+// next check. It runs on the fileWorker.
+func rememberUsers(n *Node, users *acl.Users) {
+	if n.Clustered() && n.ports.NextSettings != nil {
+		n.nodeActor.watched.start.named.add(n.ports.Disk, definedUsers(users, n.BareUsers()))
+	}
+}
+
 // definedUsers returns the sorted names of the users that a configuration defines. own has its users, and bare those
 // that it would have without its aclfile and user lines.
 func definedUsers(own, bare *acl.Users) (names []string) {
@@ -104,6 +112,20 @@ func (nu *namedUsers) deleted(disk vfs.Disk, defined, changed []string, ready bo
 		nu.store(disk, next)
 	}
 	return deleted
+}
+
+// add stores more names. If the earlier names are not known, it leaves them that way for deleted to resolve.
+func (nu *namedUsers) add(disk vfs.Disk, names []string) {
+	text, known, err := nu.load(disk)
+	if err != nil || !known {
+		return
+	}
+	if text != "" {
+		names = slices.Concat(names, strings.Split(text, "\n"))
+	}
+	if next := strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), "\n"); next != text {
+		nu.store(disk, next)
+	}
 }
 
 // load returns the stored names, one on each line. They are not known after a node without a disk has started, or if

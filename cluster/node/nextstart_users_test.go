@@ -32,6 +32,7 @@ func TestARevokedUserIsReportedIfTheEarlierNamesAreUnknown(t *testing.T) {
 			var named namedUsers
 			web, revoked := []string{"web"}, []string{"revoked"}
 			assert.Empty(t, named.deleted(disk, web, nil, false))
+			named.add(disk, web)
 			assert.Equal(t, revoked, named.deleted(disk, web, revoked, true))
 			assert.Equal(t, revoked, named.deleted(disk, web, []string{"leased", "revoked"}, true))
 			assert.Empty(t, named.deleted(disk, web, []string{"leased"}, true))

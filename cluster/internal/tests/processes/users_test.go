@@ -112,6 +112,28 @@ func TestProcessesReportOnlyUsersThatTheConfigurationHasDefined(t *testing.T) {
 	u.awaitNoIgnoredUsers()
 }
 
+// A node can stop right after ACL LOAD or ACL SAVE, before its next periodic check has seen the new line.
+func TestProcessesReportARevokedUserWhoseLineWasNew(t *testing.T) {
+	u := userFiles{newServers(t, 3), "aclfile"}
+	u.write("app on >secret")
+	u.setUp(func() {
+		u.restart()
+		u.awaitReply(2, "SET k v", "OK")
+	})
+	u.awaitSavedNames("app")
+
+	u.write("app on >secret", "loaded on >leaked")
+	require.Equal(t, "OK", u.do(0, "ACL LOAD"))
+	assert.Equal(t, "app\nloaded", u.shell(0, "cat had-users"))
+	require.Equal(t, "OK", u.do(0, "ACL SETUSER saved on '>leaked'"))
+	require.Equal(t, "OK", u.do(0, "ACL SAVE"))
+	assert.Equal(t, "app\nloaded\nsaved", u.shell(0, "cat had-users"))
+
+	u.write("app on >secret")
+	u.restart()
+	u.awaitReply(0, "HEALTH FINDINGS", `differ: "loaded", "saved".`)
+}
+
 func TestProcessesRevokeAPasswordAsTheManualSays(t *testing.T) {
 	for setting, applies := range map[string]string{"aclfile": "--do ACL LOAD", "include": "app resetpass"} {
 		t.Run(setting, func(t *testing.T) {
