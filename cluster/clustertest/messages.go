@@ -132,6 +132,9 @@ func (s *server) noteRemoval(line string) {
 		if !s.dismissed && !s.w.forked && s.w.topology().Member(s.member.Self().Node) != nil {
 			s.w.Failf("%s considers itself removed, although it is a member", s.name)
 		}
+		if s.displaced && !s.retires {
+			s.w.readmit(s)
+		}
 	case line == "this node is a member of the cluster again":
 		s.removed = s.w.Elapsed()
 	}

@@ -164,12 +164,31 @@ func (w *World) replaceDisk(s *server) {
 	w.whenSpared(s, func() {
 		w.struck(s, "disk replaced")
 		old := s.id()
+		w.noteDisplaced(s)
 		s.crash(false)
 		s.newDisk(nil)
 		s.replaced = true
 		s.start()
 		w.forgetDead(old)
 	})
+}
+
+// noteDisplaced marks a server that has moved, but that the topology still lists at the address where another one now
+// starts with an empty disk. The cluster may take the new node for its replacement, and remove it.
+func (w *World) noteDisplaced(by *server) {
+	for _, s := range w.servers {
+		if m := w.topology().Member(s.member.Self().Node); s != by && m != nil && m.Client == by.client {
+			s.displaced = true
+		}
+	}
+}
+
+// readmit sends CLUSTER MEET for a displaced server that the cluster has removed, as the finding node-removed advises.
+func (w *World) readmit(s *server) {
+	s.displaced = false
+	s.dismissed = true
+	s.retires = true
+	w.After(forgetPeriod, func() { w.takeBack(s) })
 }
 
 // setBack restores a server from a snapshot that was taken of its disk up to two seconds ago, as operators of virtual machines do. So

@@ -60,6 +60,7 @@ type server struct {
 	stalled time.Duration // the end of its last pause
 
 	dismissed bool          // the operator has sent CLUSTER FORGET for it, at any time
+	displaced bool          // see World.noteDisplaced
 	removed   time.Duration // until then it has considered itself removed from the cluster; 0: never
 
 	// The state of the server at the last call of World.look.
