@@ -63,7 +63,7 @@ func (f *fileSurvey) addFact(name, value string) {
 		f.source.aofBase = value == "1"
 		f.source.appendOnly = f.source.aofBase
 	case "valkey-ver":
-		f.source.product = "Valkey"
+		f.source.product = valkey
 	}
 }
 

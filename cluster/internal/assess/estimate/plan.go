@@ -57,6 +57,7 @@ func (r *Result) plan(cores int) plan {
 	add(cfg.AppendOnly && !p.replicated && (fsync == "always" || fsync == "no"), "--appendfsync", fsync)
 	save, known := source.Settings["save"]
 	add(known && save != defaultSave && savePoints.MatchString(save), "--save", cmp.Or(save, `""`))
+	add(source.product == valkey, "--dump-format", config.FormatValkey)
 	databases := max(source.neededDatabases(), int(min(source.Settings.number("databases"), cache.MaxDatabases)))
 	add(databases > defaultDatabases, "--databases", strconv.Itoa(databases))
 	kept, named := source.changedSettings()

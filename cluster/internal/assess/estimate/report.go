@@ -64,13 +64,18 @@ func (r *Result) summary() []string {
 	if len(r.survey.lacked) > 0 {
 		lines = append(lines, "This excludes the keys that Duva cannot store.")
 	}
-	const emptyServer = 1 << 20 // Redis counts that much without any key
-	if source.beside > max(2*emptyServer, source.used/10) {
+	const emptyServer = 1 << 20         // Redis counts that much without any key
+	const tinyServer = 20 * emptyServer // in a larger one, that amount is lost in the rounding
+	muchOverhead := source.beside > max(2*emptyServer, source.used/10)
+	if muchOverhead {
 		const format = "Of the %s, %s is in buffers and other overhead, not in keys. The Duva estimate excludes it."
 		lines = append(lines, fmt.Sprintf(format, memory(float64(source.used)), memory(float64(source.beside))))
 	}
 	saved := float64(source.used-max(emptyServer, source.beside)) - r.total.packed
 	switch {
+	case saved <= 0 && r.total.packed < float64(source.used) && source.used < tinyServer && !muchOverhead:
+		lines = append(lines, "Duva would save nothing on so little data: the difference is memory that a server "+
+			"uses even when it is empty.")
 	case source.used > 0 && saved <= 0:
 		lines = append(lines, "Duva would save nothing.")
 	case source.used > 0 && saved <= r.margin:
@@ -229,6 +234,8 @@ func (r *Result) advice(p plan) []string {
 		"changed, such as save, appendfsync, databases, notify-keyspace-events, timeout and client-output-buffer-limit.")
 	note(p.leftOut != nil, "The command omits these settings from your server: "+enumerate(p.leftOut)+" "+
 		"(see reference/migration.md in the manual).")
+	note(source.product == valkey, "dump-format valkey lets you roll back: without it, Valkey cannot load an RDB file "+
+		"from Duva that has hash field TTLs.")
 	note(source.replica, "These settings come from a replica, so compare them with its master's.")
 	note(source.Password, "Save the password for your clients in "+passwordFile+". Other ACL users are not copied.")
 	note(source.TLS && !p.replicated, "Your server uses TLS. To set that up, see security.md in the manual.")

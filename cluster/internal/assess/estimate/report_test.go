@@ -154,3 +154,28 @@ func TestAReplicaWithoutItsMasterMayBeOutOfDate(t *testing.T) {
 func TestTheReportSaysForWhichServerItsFiguresHold(t *testing.T) {
 	assert.Contains(t, reportOn(t, 100, ""), "With a higher maxmemory or none")
 }
+
+func TestAValkeySourceGetsFilesThatValkeyCanLoad(t *testing.T) {
+	const flag = "--dump-format valkey"
+	assert.Contains(t, reportOn(t, 100, "valkey_version:9.0.0"), flag)
+	assert.Contains(t, reportOn(t, 100, "valkey_version:9.0.0"), "roll back")
+	assert.NotContains(t, reportOn(t, 100, "redis_version:8.0.0"), "dump-format")
+
+	s, err := SurveyFile(strings.NewReader("REDIS0011\xfa\x0avalkey-ver\x058.1.0\xff"+string(make([]byte, 8))), 0)
+	require.NoError(t, err)
+	flags := estimate(t, s).plan(2).flags
+	cfg, err := config.LoadFrom(flags, nil, config.Files{})
+	require.NoError(t, err)
+	assert.Equal(t, config.FormatValkey, cfg.DumpFormat)
+}
+
+func TestATinyDataSetExplainsWhyASmallerSizeIsNoSaving(t *testing.T) {
+	const reason = "the difference is memory that a server uses even when it is empty"
+	var source Source
+	db := source.AddNode(ParseInfo("used_memory:1000000\ndb0:keys=1"))[0]
+	s := NewSurvey(&source)
+	s.Add(Key{DB: db, Name: "k", Type: "string", Size: 100})
+	assert.Contains(t, estimate(t, fetch(s)).Report(commands(), 2), reason)
+	assert.NotContains(t, reportOn(t, 90, ""), reason, "Duva's size is the larger one")
+	assert.NotContains(t, reportOn(t, 200, "mem_clients_normal:104857600"), reason, "another line explains it")
+}

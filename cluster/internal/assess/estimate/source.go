@@ -99,12 +99,15 @@ func (i Info) LinkDown() bool { return i["master_link_status"] == "down" }
 // Duva reports whether the server is a Duva.
 func (i Info) Duva() bool { return i["duva_version"] != "" }
 
+// valkey is the name of that product in the report.
+const valkey = "Valkey"
+
 func (i Info) product() string {
 	switch {
 	case i.Duva():
 		return "This server"
 	case i["valkey_version"] != "":
-		return "Valkey"
+		return valkey
 	}
 	return "Redis"
 }
