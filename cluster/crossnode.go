@@ -107,10 +107,10 @@ func (m *Member) hearLookup(from raft.NodeID, frame []byte) {
 		return
 	}
 	r, err := lookups.Parse(frame)
-	if err != nil || r.Line >= len(m.ports.Node.Origins) {
+	if err != nil || r.Origin >= len(m.ports.Node.Origins) {
 		return
 	}
-	if s, ok := m.ports.Node.Origins[r.Line].(lookups.Sharer); ok {
+	if s, ok := m.ports.Node.Origins[r.Origin].(lookups.Sharer); ok {
 		s.HearLookup(r)
 	}
 }

@@ -8,24 +8,24 @@ import (
 )
 
 // Depends returns the dependencies in force, in the order of changes.Change.Source.
-func (l *Line) Depends() []config.Dependency {
-	if r := l.resolved.Load(); r != nil {
+func (o *Origin) Depends() []config.Dependency {
+	if r := o.resolved.Load(); r != nil {
 		return r.Depends
 	}
-	return l.Settings.Depends
+	return o.Settings.Depends
 }
 
 // SetDepends puts dependencies in force. It reports whether they have changed: Source.Inspect must then raise the
 // version.
-func (l *Line) SetDepends(r *autodepends.Result) (changed bool) {
-	before := l.Depends()
-	l.resolved.Store(r)
+func (o *Origin) SetDepends(r *autodepends.Result) (changed bool) {
+	before := o.Depends()
+	o.resolved.Store(r)
 	return !autodepends.Equal(before, r.Depends)
 }
 
 // Dependencies implements freshness.Dependent.
-func (l *Line) Dependencies() (derived, warning string) {
-	r := l.resolved.Load()
+func (o *Origin) Dependencies() (derived, warning string) {
+	r := o.resolved.Load()
 	if r == nil {
 		return "", ""
 	}

@@ -31,11 +31,11 @@ type Conn interface {
 	// Store stores writes and reports the result. If it returns an error, it has reported none.
 	Store(s *Store) error
 	// List returns the next keys of a line: see origin.Origin.
-	List(l *Line, glob string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error)
+	List(l *Origin, glob string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error)
 	// Follow reports the changes for the lines of a feed until the connection fails: see Feed.Relay.
 	Follow(f *Feed) error
 	// Triggers returns the SQL that makes the database report its changes, or origin.ErrNoTriggers.
-	Triggers(l *Line) (sql string, err error)
+	Triggers(l *Origin) (sql string, err error)
 	// Ping asks for an answer that costs the server nearly nothing.
 	Ping(deadline time.Time) error
 	// Close may wait until the server has ended the session: see HangUp.
@@ -45,7 +45,7 @@ type Conn interface {
 
 // Load is a key that waits for its value.
 type Load struct {
-	Line     *Line
+	Origin   *Origin
 	Key      origin.Key
 	Deadline time.Time
 	Done     func(origin.Found, error)
@@ -55,11 +55,11 @@ type Load struct {
 }
 
 // Asked returns the time at which the key began to wait.
-func (l *Load) Asked() time.Time { return l.Deadline.Add(-l.Line.Settings.Timeout) }
+func (l *Load) Asked() time.Time { return l.Deadline.Add(-l.Origin.Settings.Timeout) }
 
 // Store has the arguments of origin.Origin.Store.
 type Store struct {
-	Line     *Line
+	Origin   *Origin
 	Outbox   string
 	From, To uint64
 	Writes   []origin.Write
@@ -76,10 +76,10 @@ func (e NotSent) Error() string   { return e.Reason.Error() }
 func (e NotSent) Unwrap() []error { return []error{e.Reason, origin.ErrNotSent} }
 
 // Line is the origin of a line in the settings.
-type Line struct {
+type Origin struct {
 	*pool
 	Settings config.Origin
-	Number   int // of the line, from 0
+	Index    int // of the line, from 0
 	feed     *Feed
 	lookups  atomic.Uint64                    // that have ended: see syncLookups
 	outdated atomic.Pointer[freshness.Reason] // see OutdateAll
@@ -105,128 +105,128 @@ type Driver func(running context.Context, url string) (Dialer, error)
 
 // Open returns the origin of a line. It shares the connections of an earlier line with the same URL.
 func (d Driver) Open(settings config.Origin, earlier []origin.Origin) (_ origin.Origin, err error) {
-	l := &Line{Settings: settings, Number: len(earlier), size: batchKeys}
-	l.SetViews("")
+	o := &Origin{Settings: settings, Index: len(earlier), size: batchKeys}
+	o.SetViews("")
 	for _, e := range earlier {
-		if e, ok := e.(*Line); ok && e.Settings.URL == settings.URL {
-			l.pool = e.pool
+		if e, ok := e.(*Origin); ok && e.Settings.URL == settings.URL {
+			o.pool = e.pool
 		}
 	}
-	if l.pool == nil {
-		l.pool = new(pool)
-		l.running, l.stop = context.WithCancel(context.Background())
-		if l.dial, err = d(l.running, settings.URL); err != nil {
-			l.stop()
+	if o.pool == nil {
+		o.pool = new(pool)
+		o.running, o.stop = context.WithCancel(context.Background())
+		if o.dial, err = d(o.running, settings.URL); err != nil {
+			o.stop()
 			return nil, err
 		}
 	}
-	if err := d.join(l, earlier); err != nil {
+	if err := d.join(o, earlier); err != nil {
 		return nil, fmt.Errorf("follow: %w", err)
 	}
-	l.lines++
-	l.most = max(l.most, settings.Connections)
-	return l, nil
+	o.origins++
+	o.most = max(o.most, settings.Connections)
+	return o, nil
 }
 
 // Dial opens a connection like those for loads, outside the pool.
-func (l *Line) Dial() (Conn, error) { return l.dial() }
+func (o *Origin) Dial() (Conn, error) { return o.dial() }
 
 // Load implements origin.Origin.
-func (l *Line) Load(key origin.Key, done func(origin.Found, error)) {
-	l.add(&Load{Key: key, Done: done}, l.Settings.Timeout)
+func (o *Origin) Load(key origin.Key, done func(origin.Found, error)) {
+	o.add(&Load{Key: key, Done: done}, o.Settings.Timeout)
 }
 
 // Check implements origin.Checker.
-func (l *Line) Check(_ origin.Key, done func(error)) {
-	l.addTask(l.Settings.Timeout, Conn.Ping, done)
+func (o *Origin) Check(_ origin.Key, done func(error)) {
+	o.addTask(o.Settings.Timeout, Conn.Ping, done)
 }
 
 // addTask runs a function with a connection of the pool.
-func (l *Line) addTask(timeout time.Duration, task func(Conn, time.Time) error, done func(error)) {
-	l.add(&Load{task: task, Done: func(_ origin.Found, err error) { done(err) }}, timeout)
+func (o *Origin) addTask(timeout time.Duration, task func(Conn, time.Time) error, done func(error)) {
+	o.add(&Load{task: task, Done: func(_ origin.Found, err error) { done(err) }}, timeout)
 }
 
 // add adds a load to the queue.
-func (l *Line) add(w *Load, timeout time.Duration) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (o *Origin) add(w *Load, timeout time.Duration) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	now := time.Now()
-	if l.closed {
+	if o.closed {
 		go w.Done(origin.Found{}, origin.ErrClosed)
 		return
 	}
-	w.Line, w.Deadline = l, now.Add(timeout)
-	l.waiting = append(l.waiting, w)
-	l.expireAt(w.Deadline)
-	l.start(now)
+	w.Origin, w.Deadline = o, now.Add(timeout)
+	o.waiting = append(o.waiting, w)
+	o.expireAt(w.Deadline)
+	o.start(now)
 }
 
 // Store implements origin.Origin.
-func (l *Line) Store(outbox string, from, to uint64, writes []origin.Write, done func(refused int, err error)) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (o *Origin) Store(outbox string, from, to uint64, writes []origin.Write, done func(refused int, err error)) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	now := time.Now()
-	s := &Store{l, outbox, from, to, writes, now.Add(l.Settings.Timeout), done, false}
+	s := &Store{o, outbox, from, to, writes, now.Add(o.Settings.Timeout), done, false}
 	switch {
-	case l.closed:
+	case o.closed:
 		go done(-1, origin.ErrClosed)
-	case l.store != nil:
-		go l.store(s)
+	case o.store != nil:
+		go o.store(s)
 	default:
-		l.stores = append(l.stores, s)
-		l.expireAt(s.Deadline)
-		l.start(now)
+		o.stores = append(o.stores, s)
+		o.expireAt(s.Deadline)
+		o.start(now)
 	}
 }
 
 // DivertStores passes the stores of the line to a function, each in a goroutine of its own. nil returns them to the pool.
-func (l *Line) DivertStores(to func(*Store)) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.store = to
+func (o *Origin) DivertStores(to func(*Store)) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.store = to
 }
 
 // Close implements origin.Origin. The last line of a database ends the connections.
-func (l *Line) Close() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.closed {
+func (o *Origin) Close() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.closed {
 		return
 	}
-	l.closed = true
-	l.feed.leave(l)
-	loads := remove(&l.waiting, func(w *Load) bool { return w.Line == l })
-	stores := remove(&l.stores, func(w *Store) bool { return w.Line == l })
+	o.closed = true
+	o.feed.leave(o)
+	loads := remove(&o.waiting, func(w *Load) bool { return w.Origin == o })
+	stores := remove(&o.stores, func(w *Store) bool { return w.Origin == o })
 	go Fail(loads, stores, origin.ErrClosed)
-	if l.lines--; l.lines > 0 {
+	if o.origins--; o.origins > 0 {
 		return
 	}
-	l.stop()
-	for _, c := range l.idle {
+	o.stop()
+	for _, c := range o.idle {
 		_ = c.Close()
 	}
-	l.idle = nil
+	o.idle = nil
 }
 
 // Reason returns the error for a load or store that failed because of a connection.
-func (l *Line) Reason(err error) error {
+func (o *Origin) Reason(err error) error {
 	switch {
-	case l.running.Err() != nil:
+	case o.running.Err() != nil:
 		return origin.ErrClosed
 	case errors.Is(err, outbound.ErrNoAnswer):
-		return fmt.Errorf("%w within %s", freshness.ErrTimeout, l.Settings.Timeout)
+		return fmt.Errorf("%w within %s", freshness.ErrTimeout, o.Settings.Timeout)
 	}
 	return err
 }
 
 // StoresRows implements origin.Tabular.
-func (l *Line) StoresRows() bool { return l.Settings.Table != "" }
+func (o *Origin) StoresRows() bool { return o.Settings.Table != "" }
 
 // SetPresets notes the columns of the table for which sqlrows.IsPreset holds.
-func (l *Line) SetPresets(columns []string) { l.presets.Store(&columns) }
+func (o *Origin) SetPresets(columns []string) { o.presets.Store(&columns) }
 
 // HasPreset reports whether a column may be one of them.
-func (l *Line) HasPreset(column []byte) bool {
-	columns := l.presets.Load()
+func (o *Origin) HasPreset(column []byte) bool {
+	columns := o.presets.Load()
 	return columns == nil || slices.Contains(*columns, string(column))
 }

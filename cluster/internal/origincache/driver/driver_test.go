@@ -35,7 +35,7 @@ func TestSilentConnectionsArePinged(t *testing.T) {
 }
 
 func TestSlowQueriesTravelAlone(t *testing.T) {
-	l := &Line{pool: new(pool), Settings: config.Origin{Timeout: time.Second}, size: batchKeys}
+	l := &Origin{pool: new(pool), Settings: config.Origin{Timeout: time.Second}, size: batchKeys}
 	for _, tt := range []struct {
 		taken time.Duration
 		want  int

@@ -17,7 +17,7 @@ import (
 // Feed follows the changes of one database, for all lines that follow it with the same URL and in the same way. Each
 // line with a Redis has a feed of its own, because that connection also takes its stores.
 type Feed struct {
-	Lines []*Line // constant once the first of them follows
+	Origins []*Origin // constant once the first of them follows
 
 	dial    Dialer
 	running context.Context
@@ -27,64 +27,64 @@ type Feed struct {
 	route   atomic.Pointer[route] // of the last RelayFrom
 
 	mu        sync.Mutex
-	open      int                       // lines that are not closed
-	followers map[*Line]origin.Follower // of the lines between their Follow and their Close
-	relaying  bool                      // Relay runs, and will end the waiters
-	waiters   []changes.Waiter          // that the relay has not seen; see freshness.Barriers for the bound
-	barrier   func(done func(error))    // see DivertBarriers
+	open      int                         // lines that are not closed
+	followers map[*Origin]origin.Follower // of the lines between their Follow and their Close
+	relaying  bool                        // Relay runs, and will end the waiters
+	waiters   []changes.Waiter            // that the relay has not seen; see freshness.Barriers for the bound
+	barrier   func(done func(error))      // see DivertBarriers
 }
 
 func followURL(s *config.Origin) string { return cmp.Or(s.FollowURL, s.URL) }
 
 // join adds a line to the feed of an earlier one, or to a new feed.
-func (d Driver) join(l *Line, earlier []origin.Origin) (err error) {
-	s := &l.Settings
+func (d Driver) join(o *Origin, earlier []origin.Origin) (err error) {
+	s := &o.Settings
 	for _, e := range earlier {
-		e, ok := e.(*Line)
+		e, ok := e.(*Origin)
 		if ok && s.Counts() && followURL(&e.Settings) == followURL(s) &&
 			e.Settings.Follow == s.Follow && e.Settings.FollowLog == s.FollowLog {
-			l.feed = e.feed
+			o.feed = e.feed
 		}
 	}
-	if l.feed == nil {
-		f := &Feed{wake: make(chan struct{}, 1), followers: map[*Line]origin.Follower{}}
+	if o.feed == nil {
+		f := &Feed{wake: make(chan struct{}, 1), followers: map[*Origin]origin.Follower{}}
 		f.running, f.stop = context.WithCancel(context.Background())
 		if f.dial, err = d(f.running, followURL(s)); err != nil {
 			f.stop()
 			return err
 		}
-		l.feed = f
+		o.feed = f
 	}
-	l.feed.Lines = append(l.feed.Lines, l)
-	l.feed.open++
+	o.feed.Origins = append(o.feed.Origins, o)
+	o.feed.open++
 	return nil
 }
 
 // leave removes a closed line. The last one ends the connections.
-func (f *Feed) leave(l *Line) {
+func (f *Feed) leave(o *Origin) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	delete(f.followers, l)
+	delete(f.followers, o)
 	if f.open--; f.open == 0 {
 		f.stop()
 	}
 }
 
 // Follow implements origin.Origin.
-func (l *Line) Follow(follower origin.Follower) {
-	f := l.feed
+func (o *Origin) Follow(follower origin.Follower) {
+	f := o.feed
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.followers[l] = follower
+	f.followers[o] = follower
 	outbound.Signal(f.wake)
 	f.start.Do(func() { go f.run() })
 }
 
 // Follower returns the follower of a line, or nil if it has none yet or is closed.
-func (f *Feed) Follower(l *Line) origin.Follower {
+func (f *Feed) Follower(o *Origin) origin.Follower {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.followers[l]
+	return f.followers[o]
 }
 
 // run follows with one connection after the other.
@@ -106,28 +106,28 @@ func (f *Feed) run() {
 }
 
 func (f *Feed) replaceConnections() {
-	for _, l := range f.Lines {
-		l.ReplaceConnections()
+	for _, o := range f.Origins {
+		o.ReplaceConnections()
 	}
 }
 
 // Lost tells the followers why no changes are reported. Conn.Follow may call it before Relay.
 func (f *Feed) Lost(err error) {
-	for _, l := range f.Lines {
-		if follower := f.Follower(l); follower != nil {
-			follower.Lost(l.Reason(err))
+	for _, o := range f.Origins {
+		if follower := f.Follower(o); follower != nil {
+			follower.Lost(o.Reason(err))
 		}
 	}
 }
 
 // Sync implements freshness.Barriers.
-func (l *Line) Sync(done func(error)) { l.syncLookups(0, done) }
+func (o *Origin) Sync(done func(error)) { o.syncLookups(0, done) }
 
 // CatchUp implements freshness.Barriers.
-func (l *Line) CatchUp(done func(error)) { l.await(false, done) }
+func (o *Origin) CatchUp(done func(error)) { o.await(false, done) }
 
-func (l *Line) await(exact bool, done func(error)) {
-	f := l.feed
+func (o *Origin) await(exact bool, done func(error)) {
+	f := o.feed
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	switch {
@@ -137,9 +137,9 @@ func (l *Line) await(exact bool, done func(error)) {
 		go done(freshness.ErrUnfollowed)
 	default:
 		if r := f.route.Load(); r != nil {
-			done = r.confirmed(l, exact, done)
+			done = r.confirmed(o, exact, done)
 		}
-		f.waiters = append(f.waiters, changes.Waiter{Line: l.Number, Exact: exact, Done: done})
+		f.waiters = append(f.waiters, changes.Waiter{Origin: o.Index, Exact: exact, Done: done})
 		outbound.Signal(f.wake)
 	}
 }
@@ -161,16 +161,16 @@ func (f *Feed) takeWaiters(relaying bool) []changes.Waiter {
 }
 
 // Fence returns the position in the log that a standby must have replayed before it may load a key, or 0.
-func (l *Line) Fence(key []byte) uint64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.fence.Of(key)
+func (o *Origin) Fence(key []byte) uint64 {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.fence.Of(key)
 }
 
 // Examiner is a Conn that can tell beforehand whether Follow would work.
 type Examiner interface {
 	// Examine returns the reason why a line cannot be followed, with the cure, or nil. It changes nothing.
-	Examine(l *Line) error
+	Examine(l *Origin) error
 }
 
 // Examine returns the result of Examiner for each origin. It is nil for one that follows no database.
@@ -179,7 +179,7 @@ func Examine(origins []origin.Origin) []error {
 	var feeds []*Feed
 	var all sync.WaitGroup
 	for _, o := range origins {
-		if l, ok := o.(*Line); ok && l.Settings.Follow && l.Settings.Counts() && !slices.Contains(feeds, l.feed) {
+		if l, ok := o.(*Origin); ok && l.Settings.Follow && l.Settings.Counts() && !slices.Contains(feeds, l.feed) {
 			feeds = append(feeds, l.feed)
 			all.Go(func() { l.feed.examine(faults) })
 		}
@@ -194,10 +194,10 @@ func (f *Feed) examine(faults []error) {
 	if err == nil {
 		defer c.Close()
 	}
-	for _, l := range f.Lines {
-		faults[l.Number] = err
+	for _, o := range f.Origins {
+		faults[o.Index] = err
 		if examiner, ok := c.(Examiner); ok {
-			faults[l.Number] = examiner.Examine(l)
+			faults[o.Index] = examiner.Examine(o)
 		}
 	}
 }

@@ -27,26 +27,26 @@ func TestOnlyTheLinesOfOneDatabaseShareAFeed(t *testing.T) {
 		t.Cleanup(o.Close)
 		all = append(all, o)
 	}
-	assert.NotSame(t, all[0].(*Line).feed, all[1].(*Line).feed)
-	assert.Same(t, all[0].(*Line).feed, all[2].(*Line).feed)
+	assert.NotSame(t, all[0].(*Origin).feed, all[1].(*Origin).feed)
+	assert.Same(t, all[0].(*Origin).feed, all[2].(*Origin).feed)
 }
 
 // idleSource is a Source whose log ends at the position 1.
 type idleSource struct{ echo }
 
-func (*idleSource) Guard() error                  { return nil }
-func (*idleSource) Flushed() (uint64, error)      { return 1, nil }
-func (*idleSource) Inspect(*Line) (Status, error) { return Status{Version: 1}, nil }
+func (*idleSource) Guard() error                    { return nil }
+func (*idleSource) Flushed() (uint64, error)        { return 1, nil }
+func (*idleSource) Inspect(*Origin) (Status, error) { return Status{Version: 1}, nil }
 
 func TestABarrierWaitsForADelayedDeletionOfAllKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, source, follower := &Line{pool: new(pool)}, new(idleSource), new(reasonList)
-		l.feed = &Feed{relaying: true, followers: map[*Line]origin.Follower{l: follower}}
+		l, source, follower := &Origin{pool: new(pool)}, new(idleSource), new(reasonList)
+		l.feed = &Feed{relaying: true, followers: map[*Origin]origin.Follower{l: follower}}
 		r := &relay{feed: l.feed, source: source}
-		r.lines = []*reporter{{line: l, source: source, status: Status{Version: 1}}}
+		r.reporters = []*reporter{{origin: l, source: source, status: Status{Version: 1}}}
 		var deletions []int // before the end of each barrier
 		for range 2 {
-			require.NoError(t, r.queue.Push(changes.Commit{All: everyLine, End: 1}))
+			require.NoError(t, r.queue.Push(changes.Commit{All: allOrigins, End: 1}))
 			l.CatchUp(func(error) { deletions = append(deletions, len(follower.all)) })
 			require.NoError(t, r.step())
 		}
@@ -57,7 +57,7 @@ func TestABarrierWaitsForADelayedDeletionOfAllKeys(t *testing.T) {
 }
 
 func TestOtherColumnsAreOtherDependencies(t *testing.T) {
-	l := new(Line)
+	l := new(Origin)
 	set := func(column string) bool {
 		return l.SetDepends(&autodepends.Result{Depends: []config.Dependency{{Table: "t", Columns: []string{column}}}})
 	}
@@ -65,7 +65,7 @@ func TestOtherColumnsAreOtherDependencies(t *testing.T) {
 }
 
 func TestAChangeConcernsTheLoadedSpellingsOfItsKey(t *testing.T) {
-	l, loaded, changed := &Line{Settings: config.Origin{Pattern: "*"}}, []byte("aNn"), []byte("ann")
+	l, loaded, changed := &Origin{Settings: config.Origin{Pattern: "*"}}, []byte("aNn"), []byte("ann")
 	l.SetSpelling(keyvariants.Rule{keyvariants.Caseless})
 	l.NoteKey(origin.Key{Name: loaded, Stars: [][]byte{loaded}})
 	assert.Equal(t, [][]byte{changed, loaded}, l.appendIrregular([][]byte{changed}))

@@ -67,16 +67,16 @@ func ReadUnasked(c *outbound.Conn, use func(in []byte) (used int, err error)) (m
 }
 
 // Triggers implements origin.Origin. Its connection serves nothing afterwards, so a driver may change its settings.
-func (l *Line) Triggers(done func(sql string, err error)) {
+func (o *Origin) Triggers(done func(sql string, err error)) {
 	var sql string
 	var refused error
 	ask := func(c Conn, deadline time.Time) error {
 		if err := c.Ping(deadline); err != nil { // the pool replaces a connection that has died while it was idle
 			return err
 		}
-		sql, refused = c.Triggers(l)
+		sql, refused = c.Triggers(o)
 		c.Wire().Opened = time.Time{}
 		return nil
 	}
-	l.addTask(l.Settings.Timeout+2*outbound.ConnectTime, ask, func(err error) { done(sql, cmp.Or(err, refused)) })
+	o.addTask(o.Settings.Timeout+2*outbound.ConnectTime, ask, func(err error) { done(sql, cmp.Or(err, refused)) })
 }

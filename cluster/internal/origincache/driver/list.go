@@ -11,14 +11,14 @@ import (
 )
 
 // List implements origin.Origin.
-func (l *Line) List(glob string, after []byte, done func(keys [][]byte, next []byte, err error)) {
+func (o *Origin) List(glob string, after []byte, done func(keys [][]byte, next []byte, err error)) {
 	var keys [][]byte
 	var next []byte
 	list := func(c Conn, deadline time.Time) (err error) {
-		keys, next, err = c.List(l, glob, after, deadline)
+		keys, next, err = c.List(o, glob, after, deadline)
 		return err
 	}
-	l.addListing(list, func(refused, err error) {
+	o.addListing(list, func(refused, err error) {
 		if err != nil {
 			done(nil, nil, err)
 		} else {
@@ -28,7 +28,7 @@ func (l *Line) List(glob string, after []byte, done func(keys [][]byte, next []b
 }
 
 // addListing runs a task that the origin may refuse without harm to the connection.
-func (l *Line) addListing(list func(Conn, time.Time) error, done func(refused, err error)) {
+func (o *Origin) addListing(list func(Conn, time.Time) error, done func(refused, err error)) {
 	var refused error
 	task := func(c Conn, deadline time.Time) error {
 		err := list(c, deadline)
@@ -37,7 +37,7 @@ func (l *Line) addListing(list func(Conn, time.Time) error, done func(refused, e
 		}
 		return err
 	}
-	l.addTask(max(l.Settings.Timeout, leastListTime), task, func(err error) {
+	o.addTask(max(o.Settings.Timeout, leastListTime), task, func(err error) {
 		if err != nil {
 			done(nil, err)
 		} else {
@@ -53,7 +53,7 @@ type databasesConn interface {
 }
 
 // OtherDatabases returns the numbers of the server's databases that may have keys, except for that of the line.
-func (l *Line) OtherDatabases(done func(numbers []int, err error)) {
+func (o *Origin) OtherDatabases(done func(numbers []int, err error)) {
 	var numbers []int
 	list := func(c Conn, deadline time.Time) (err error) {
 		if server, ok := c.(databasesConn); ok {
@@ -61,18 +61,18 @@ func (l *Line) OtherDatabases(done func(numbers []int, err error)) {
 		}
 		return err
 	}
-	l.addListing(list, func(refused, err error) { done(numbers, cmp.Or(err, refused)) })
+	o.addListing(list, func(refused, err error) { done(numbers, cmp.Or(err, refused)) })
 }
 
 // ListIn is List for one of the OtherDatabases.
-func (l *Line) ListIn(db int, glob string, after []byte, done func(keys [][]byte, next []byte, err error)) {
+func (o *Origin) ListIn(db int, glob string, after []byte, done func(keys [][]byte, next []byte, err error)) {
 	var keys [][]byte
 	var next []byte
 	list := func(c Conn, deadline time.Time) (err error) {
 		keys, next, err = c.(databasesConn).ListIn(db, glob, after, deadline)
 		return err
 	}
-	l.addListing(list, func(refused, err error) { done(keys, next, cmp.Or(err, refused)) })
+	o.addListing(list, func(refused, err error) { done(keys, next, cmp.Or(err, refused)) })
 }
 
 // leastListTime is the time for a page of keys if the timeout is shorter. A table that is not in memory takes longer than one key.
@@ -82,9 +82,9 @@ const leastListTime = 10 * time.Second
 const PageKeys = 1000
 
 // KeysOf returns the keys of rows, which have a column for each star. err is nil or an origin.Unnamed.
-func (l *Line) KeysOf(rows [][][]byte) (keys [][]byte, err error) {
+func (o *Origin) KeysOf(rows [][][]byte) (keys [][]byte, err error) {
 	var unnamed origin.Unnamed
-	pattern := origin.NewPattern(l.Settings.Pattern)
+	pattern := origin.NewPattern(o.Settings.Pattern)
 	for _, row := range rows {
 		key := pattern.Key(row)
 		if stars, _ := pattern.Match(nil, key); slices.EqualFunc(stars, row, bytes.Equal) {

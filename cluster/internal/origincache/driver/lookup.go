@@ -24,7 +24,7 @@ const (
 // lookUp returns the stars that the query of a dependency finds for some changed rows. all means that there may be
 // others. The calls of Source.Lookup begin with one row and double, so that a slow query shows early.
 func (r *reporter) lookUp(d *config.Dependency, rows [][][]byte) (stars [][][]byte, all bool, err error) {
-	defer r.line.lookups.Add(1)
+	defer r.origin.lookups.Add(1)
 	deadline := time.Now().Add(LookupTime)
 	rows = distinct(rows)
 	for most := 1; len(rows) > 0; most = min(2*most, lookupRows) {
@@ -32,7 +32,7 @@ func (r *reporter) lookUp(d *config.Dependency, rows [][][]byte) (stars [][][]by
 			return nil, true, nil
 		}
 		n := fitting(rows[:min(most, len(rows))])
-		found, all, err := r.source.Lookup(r.line, d, rows[:n])
+		found, all, err := r.source.Lookup(r.origin, d, rows[:n])
 		if all || err != nil || len(stars)+len(found) > MostResults {
 			return nil, true, err
 		}

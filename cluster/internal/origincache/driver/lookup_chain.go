@@ -61,11 +61,11 @@ func chainOf(get string, depends []config.Dependency, views string) *chain {
 }
 
 // SetViews passes the definitions of the views that the query of the line reads, whose joins concern Sync.
-func (l *Line) SetViews(definitions string) { l.SetChain(l.Depends(), definitions) }
+func (o *Origin) SetViews(definitions string) { o.SetChain(o.Depends(), definitions) }
 
 // SetChain is SetViews for dependencies that are about to be put in force.
-func (l *Line) SetChain(depends []config.Dependency, views string) {
-	l.chain.Store(chainOf(l.Settings.Get, depends, views))
+func (o *Origin) SetChain(depends []config.Dependency, views string) {
+	o.chain.Store(chainOf(o.Settings.Get, depends, views))
 }
 
 // syncLookups awaits a barrier, and a further one if a lookup has run meanwhile. repeats counts the earlier ones.
@@ -73,17 +73,17 @@ func (l *Line) SetChain(depends []config.Dependency, views string) {
 // A lookup sees later commits, too. If one of them has removed the link from the changed row to a key, the lookup
 // misses that key, and only the change of the link deletes it. That change may need a lookup of its own, one link
 // nearer to the key. So a repeat for each link is enough.
-func (l *Line) syncLookups(repeats int, done func(error)) {
-	before := l.lookups.Load()
-	l.await(true, func(err error) {
-		switch c := l.chain.Load(); {
-		case err != nil || l.lookups.Load() == before:
+func (o *Origin) syncLookups(repeats int, done func(error)) {
+	before := o.lookups.Load()
+	o.await(true, func(err error) {
+		switch c := o.chain.Load(); {
+		case err != nil || o.lookups.Load() == before:
 			done(err)
 		case repeats < c.links:
-			l.syncLookups(repeats+1, done)
+			o.syncLookups(repeats+1, done)
 		case c.recursive:
-			l.OutdateAll(freshness.Recursion)
-			l.await(true, done)
+			o.OutdateAll(freshness.Recursion)
+			o.await(true, done)
 		default:
 			done(nil)
 		}

@@ -14,7 +14,7 @@ import (
 // noHorizon is a Source that fails with io.EOF when all keys are about to be reported.
 type noHorizon struct{ echo }
 
-func (*noHorizon) Horizon(*Line) (uint64, error) { return 0, io.EOF }
+func (*noHorizon) Horizon(*Origin) (uint64, error) { return 0, io.EOF }
 
 func TestSyncFollowsEachLinkOrOutdatesAllKeys(t *testing.T) {
 	const tree = "WITH Recursive r AS (TABLE t) TABLE r"
@@ -30,10 +30,10 @@ func TestSyncFollowsEachLinkOrOutdatesAllKeys(t *testing.T) {
 		{tree, "", 99, recursiveLinks + 3, true},
 		{"TABLE v", tree, 99, recursiveLinks + 3, true},
 	} {
-		l := &Line{feed: &Feed{relaying: true}}
+		l := &Origin{feed: &Feed{relaying: true}}
 		l.Settings = config.Origin{Get: tt.get, Depends: []config.Dependency{{Table: "s.t", Query: "SELECT 1"}}}
 		l.SetViews(tt.views)
-		r := &reporter{line: l, source: new(noHorizon), status: Status{Version: 1}}
+		r := &reporter{origin: l, source: new(noHorizon), status: Status{Version: 1}}
 		synced, all, barriers := false, false, 0
 		l.Sync(func(err error) { synced = err == nil })
 		for ; !synced; barriers++ {

@@ -30,13 +30,13 @@ type exchange struct {
 }
 
 // ShareLookups implements lookups.Sharer.
-func (l *Line) ShareLookups(peers lookups.Peers) {
-	l.exchange = &exchange{peers: peers, patience: sharePatience, arrived: make(chan struct{}, 1)}
+func (o *Origin) ShareLookups(peers lookups.Peers) {
+	o.exchange = &exchange{peers: peers, patience: sharePatience, arrived: make(chan struct{}, 1)}
 }
 
 // HearLookup implements lookups.Sharer.
-func (l *Line) HearLookup(r *lookups.Result) {
-	x := l.exchange
+func (o *Origin) HearLookup(r *lookups.Result) {
+	x := o.exchange
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.results.Add(r)
@@ -63,16 +63,16 @@ func (x *exchange) take(ids []lookups.ID, waits bool) (found []*lookups.Result, 
 
 // beginSharing drops the results from before this connection, because a restored server may repeat its positions.
 // Without a log, it sends the first token for changes.Stamps.
-func (l *Line) beginSharing() {
-	x := l.exchange
+func (o *Origin) beginSharing() {
+	x := o.exchange
 	if x == nil {
 		return
 	}
 	x.mu.Lock()
 	x.results = lookups.Buffer{}
 	x.mu.Unlock()
-	if !l.Settings.FollowLog && l.Settings.Get != "" {
-		l.await(true, func(error) {})
+	if !o.Settings.FollowLog && o.Settings.Get != "" {
+		o.await(true, func(error) {})
 	}
 }
 
@@ -96,7 +96,7 @@ func (r *reporter) resolve(d *config.Dependency, changed []changes.Change) (star
 	if len(named) == 0 {
 		return r.lookUp(d, rows)
 	}
-	x := r.line.exchange
+	x := r.origin.exchange
 	role := x.peers.Role()
 	waits := role == lookups.Receiver && time.Now().After(r.sharing.resumes)
 	found, missing := x.take(slices.Collect(maps.Keys(named)), waits)
@@ -107,7 +107,7 @@ func (r *reporter) resolve(d *config.Dependency, changed []changes.Change) (star
 		rows = append(rows, named[id])
 	}
 	stars, all, err = r.lookUp(d, rows) // even without rows, because syncLookups has to count the results of others
-	own := &lookups.Result{Line: r.line.Number, IDs: missing, Stars: stars, All: all}
+	own := &lookups.Result{Origin: r.origin.Index, IDs: missing, Stars: stars, All: all}
 	if err == nil && role == lookups.Runner && missing != nil && own.Bytes() <= lookups.MostBytes {
 		x.peers.Send(own)
 	}
@@ -120,9 +120,9 @@ func (r *reporter) resolve(d *config.Dependency, changed []changes.Change) (star
 // identify returns the changed rows that other nodes know by an ID, and the others.
 func (r *reporter) identify(d *config.Dependency, changed []changes.Change) (map[lookups.ID][][]byte, [][][]byte) {
 	var scope lookups.Scope
-	shares := r.line.exchange != nil && r.sharing.server != ""
+	shares := r.origin.exchange != nil && r.sharing.server != ""
 	if shares {
-		scope = lookups.NewScope(r.sharing.server, r.line.Settings.String(), d.Query)
+		scope = lookups.NewScope(r.sharing.server, r.origin.Settings.String(), d.Query)
 	}
 	named := map[lookups.ID][][]byte{}
 	var others [][][]byte
@@ -136,4 +136,4 @@ func (r *reporter) identify(d *config.Dependency, changed []changes.Change) (map
 	return named, others
 }
 
-var _ lookups.Sharer = (*Line)(nil)
+var _ lookups.Sharer = (*Origin)(nil)

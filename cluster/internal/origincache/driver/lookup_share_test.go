@@ -24,15 +24,15 @@ func newSharers() (runner, receiver *sharer) {
 	receiver = &sharer{role: lookups.Receiver}
 	runner = &sharer{role: lookups.Runner, to: receiver}
 	for _, s := range []*sharer{runner, receiver} {
-		s.db.times, s.reporter = 1, reporter{line: new(Line), source: &s.db, sharing: &sharing{server: "primary"}}
-		s.line.ShareLookups(s)
-		s.line.exchange.patience = 0
+		s.db.times, s.reporter = 1, reporter{origin: new(Origin), source: &s.db, sharing: &sharing{server: "primary"}}
+		s.origin.ShareLookups(s)
+		s.origin.exchange.patience = 0
 	}
 	return runner, receiver
 }
 
 func (s *sharer) Role() lookups.Role     { return s.role }
-func (s *sharer) Send(r *lookups.Result) { s.to.line.HearLookup(r) }
+func (s *sharer) Send(r *lookups.Result) { s.to.origin.HearLookup(r) }
 
 // find resolves a commit with a row for each letter, and returns the letters of its keys, or "all".
 func (s *sharer) find(t *testing.T, stamp uint64, letters string) (keys string) {
@@ -53,12 +53,12 @@ func (s *sharer) find(t *testing.T, stamp uint64, letters string) (keys string) 
 
 func TestAReceiverWaitsForTheResultsOfTheRunner(t *testing.T) {
 	runner, receiver := newSharers()
-	receiver.line.exchange.patience = time.Hour
+	receiver.origin.exchange.patience = time.Hour
 	keys := make(chan string)
 	go func() { keys <- receiver.find(t, 1, "abba") }()
 	require.Equal(t, "ab", runner.find(t, 1, "a")+runner.find(t, 1, "b"))
 	assert.Equal(t, "ab", <-keys)
-	assert.EqualValues(t, 1, receiver.line.lookups.Load(), "a Sync must follow the chain")
+	assert.EqualValues(t, 1, receiver.origin.lookups.Load(), "a Sync must follow the chain")
 
 	runner.db.times = MostResults + 1
 	assert.Equal(t, "allall", runner.find(t, 2, "a")+receiver.find(t, 2, "a"))
@@ -81,8 +81,8 @@ func TestAResultServesOnlyItsOwnCommit(t *testing.T) {
 		"a later commit":   {1, 2, func(*sharer) {}},
 		"no stamp":         {0, 0, func(*sharer) {}},
 		"another server":   {1, 1, func(s *sharer) { s.sharing.server = "promoted" }},
-		"another line":     {1, 1, func(s *sharer) { s.line.Settings.Pattern = "other:*" }},
-		"a new connection": {1, 1, func(s *sharer) { s.line.beginSharing() }},
+		"another line":     {1, 1, func(s *sharer) { s.origin.Settings.Pattern = "other:*" }},
+		"a new connection": {1, 1, func(s *sharer) { s.origin.beginSharing() }},
 	} {
 		runner, receiver := newSharers()
 		runner.db.times = 0

@@ -18,7 +18,7 @@ type echo struct {
 	calls []int // their numbers of rows
 }
 
-func (e *echo) Lookup(_ *Line, _ *config.Dependency, rows [][][]byte) ([][][]byte, bool, error) {
+func (e *echo) Lookup(_ *Origin, _ *config.Dependency, rows [][][]byte) ([][][]byte, bool, error) {
 	e.calls = append(e.calls, len(rows))
 	return slices.Repeat(rows, e.times), false, nil
 }
@@ -26,7 +26,7 @@ func (e *echo) Lookup(_ *Line, _ *config.Dependency, rows [][][]byte) ([][][]byt
 func TestLookupsAreDistinctAndBounded(t *testing.T) {
 	a, b, long := []byte("a"), []byte("b"), bytes.Repeat([]byte("c"), lookupBytes+1)
 	source := &echo{times: 2}
-	r := &reporter{line: new(Line), source: source}
+	r := &reporter{origin: new(Origin), source: source}
 	stars, all, err := r.lookUp(nil, [][][]byte{{b}, {long}, {a}, {{}}, {nil}, {b}})
 	require.NoError(t, err)
 	assert.False(t, all)
@@ -42,10 +42,10 @@ func TestLookupsAreDistinctAndBounded(t *testing.T) {
 
 func TestSyncCoversTheCommitsThatALookupHasSeen(t *testing.T) {
 	for lookups, want := range []int{1, 2, 3, 3} {
-		l := &Line{feed: &Feed{relaying: true}}
+		l := &Origin{feed: &Feed{relaying: true}}
 		l.Settings = config.Origin{URL: "postgres://", Depends: make([]config.Dependency, 2)}
 		l.SetViews("")
-		r := &reporter{line: l, source: new(echo)}
+		r := &reporter{origin: l, source: new(echo)}
 		synced, barriers := false, 0
 		l.Sync(func(err error) { synced = err == nil })
 		for ; !synced; barriers++ {

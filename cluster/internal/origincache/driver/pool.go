@@ -35,7 +35,7 @@ type pool struct {
 	stop    context.CancelFunc
 
 	mu      sync.Mutex
-	lines   int // that are not closed
+	origins int // that are not closed
 	most    int // connections
 	waiting []*Load
 	stores  []*Store
@@ -127,10 +127,10 @@ func remove[T any](queue *[]T, chosen func(T) bool) (removed []T) {
 // Fail reports an error as the result of loads and stores.
 func Fail(loads []*Load, stores []*Store, err error) {
 	for _, w := range loads {
-		w.Done(origin.Found{}, w.Line.Reason(err))
+		w.Done(origin.Found{}, w.Origin.Reason(err))
 	}
 	for _, w := range stores {
-		err := w.Line.Reason(err)
+		err := w.Origin.Reason(err)
 		if !w.Sent {
 			err = NotSent{err}
 		}
@@ -159,17 +159,17 @@ func (p *pool) work(c Conn) {
 		switch {
 		case outdated:
 		case store != nil:
-			store.Line.noteUse(c)
+			store.Origin.noteUse(c)
 			err = c.Store(store)
 		case batch != nil && batch[0].task != nil:
 			if err = batch[0].task(c, batch[0].Deadline); err == nil {
 				batch[0].Done(origin.Found{}, nil)
 			}
 		case batch != nil:
-			line, start := batch[0].Line, time.Now()
-			line.noteUse(c)
+			o, start := batch[0].Origin, time.Now()
+			o.noteUse(c)
 			batch, err = c.Load(batch)
-			line.resize(time.Since(start))
+			o.resize(time.Since(start))
 		default:
 			return
 		}
@@ -277,7 +277,7 @@ func (p *pool) take(c Conn) (_ []*Load, _ *Store, outdated bool) {
 	first, n, size := p.waiting[0], 0, 0
 	return remove(&p.waiting, func(w *Load) bool {
 		alone := w.task != nil || first.task != nil
-		if w.Line != first.Line || n == first.Line.size || n > 0 && (size > batchBytes || alone) {
+		if w.Origin != first.Origin || n == first.Origin.size || n > 0 && (size > batchBytes || alone) {
 			return false
 		}
 		size += len(w.Key.Name) + 64
@@ -289,16 +289,16 @@ func (p *pool) take(c Conn) (_ []*Load, _ *Store, outdated bool) {
 // resize halves the number of keys in a pipeline if one has taken more than a tenth of the timeout, and doubles it
 // otherwise. After a timeout each pipeline has a single key, so a slow query delays no other
 // keys.
-func (l *Line) resize(taken time.Duration) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (o *Origin) resize(taken time.Duration) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	switch {
-	case taken < l.Settings.Timeout/10:
-		l.size = min(2*l.size, batchKeys)
-	case taken < l.Settings.Timeout/2:
-		l.size = max(l.size/2, 1)
+	case taken < o.Settings.Timeout/10:
+		o.size = min(2*o.size, batchKeys)
+	case taken < o.Settings.Timeout/2:
+		o.size = max(o.size/2, 1)
 	default:
-		l.size = 1
+		o.size = 1
 	}
 }
 

@@ -32,7 +32,7 @@ type lockedConn struct {
 	socket *outbound.Conn
 }
 
-func (s *lockedServer) open(t *testing.T, connections int) *Line {
+func (s *lockedServer) open(t *testing.T, connections int) *Origin {
 	driver := Driver(func(running context.Context, _ string) (Dialer, error) {
 		return func() (Conn, error) {
 			if s.sessions.Add(1) > s.most {
@@ -46,11 +46,11 @@ func (s *lockedServer) open(t *testing.T, connections int) *Line {
 	o, err := driver.Open(config.Origin{Timeout: time.Second, Connections: connections}, nil)
 	require.NoError(t, err)
 	t.Cleanup(o.Close)
-	return o.(*Line)
+	return o.(*Origin)
 }
 
-func (c *lockedConn) Wire() *outbound.Conn           { return c.socket }
-func (c *lockedConn) Triggers(*Line) (string, error) { return "", nil }
+func (c *lockedConn) Wire() *outbound.Conn             { return c.socket }
+func (c *lockedConn) Triggers(*Origin) (string, error) { return "", nil }
 
 func (c *lockedConn) Ping(time.Time) error {
 	outbound.Sleep(c.socket.Running, time.Millisecond)
@@ -62,7 +62,7 @@ func (c *lockedConn) Load(batch []*Load) ([]*Load, error) {
 	return batch, outbound.ErrNoAnswer
 }
 
-func (c *lockedConn) List(*Line, string, []byte, time.Time) ([][]byte, []byte, error) {
+func (c *lockedConn) List(*Origin, string, []byte, time.Time) ([][]byte, []byte, error) {
 	return nil, nil, outbound.ErrNoAnswer
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	everyLine   = ^changes.Lines(0)
+	allOrigins  = ^changes.OriginSet(0)
 	guardPeriod = time.Second
 
 	// gatherTime is the pause between two batches while no token is in flight. The commits of that time share the
@@ -29,13 +29,13 @@ const (
 // relay passes the commits of a Source to the followers of a feed. A goroutine of its own reads them, so that the
 // database never waits for the cache.
 type relay struct {
-	feed     *Feed
-	source   Source
-	lines    []*reporter
-	barriers changes.Barriers
-	guardAt  time.Time     // of the next Source.Guard
-	guarded  bool          // since the last inspection of all lines
-	poll     time.Duration // until the next Source.Visible; 0: no commit waits
+	feed      *Feed
+	source    Source
+	reporters []*reporter
+	barriers  changes.Barriers
+	guardAt   time.Time     // of the next Source.Guard
+	guarded   bool          // since the last inspection of all lines
+	poll      time.Duration // until the next Source.Visible; 0: no commit waits
 
 	busy    atomic.Bool   // see changes.CommitRate
 	hurried atomic.Bool   // a token is in flight
@@ -50,14 +50,14 @@ type relay struct {
 func (f *Feed) Relay(source Source) error {
 	r := &relay{feed: f, source: source, hurry: make(chan struct{}, 1)}
 	shared := newSharing(source)
-	for _, l := range f.Lines {
-		l.ReplaceConnections() // after a failover, they may still lead to the old server
-		pattern := origin.NewPattern(l.Settings.Pattern)
-		r.lines = append(r.lines, &reporter{line: l, source: source, sharing: shared, pattern: pattern})
+	for _, o := range f.Origins {
+		o.ReplaceConnections() // after a failover, they may still lead to the old server
+		pattern := origin.NewPattern(o.Settings.Pattern)
+		r.reporters = append(r.reporters, &reporter{origin: o, source: source, sharing: shared, pattern: pattern})
 	}
 	defer func() {
 		r.barriers.Add(f.takeWaiters(false)...)
-		r.barriers.Fail(everyLine, freshness.ErrUnfollowed)
+		r.barriers.Fail(allOrigins, freshness.ErrUnfollowed)
 	}()
 	go r.read()
 	for {
@@ -131,23 +131,23 @@ func (r *relay) step() error {
 	}
 	exact := r.barriers.Pass(batch)
 	r.hurried.Store(r.barriers.AwaitsToken())
-	var unfollowed, owing changes.Lines
-	for _, l := range r.lines {
+	var unfollowed, owing changes.OriginSet
+	for _, rep := range r.reporters {
 		if err := r.guard(); err != nil { // the reports of all lines may take longer than the database waits
 			return err
 		}
-		number, follower := l.line.Number, r.feed.Follower(l.line)
+		index, follower := rep.origin.Index, r.feed.Follower(rep.origin)
 		if follower != nil {
-			if err := l.report(follower, &batch, periodic || batch.Doubt || exact.Has(number)); err != nil {
+			if err := rep.report(follower, &batch, periodic || batch.Doubt || exact.Has(index)); err != nil {
 				return err
 			}
 		}
-		if follower == nil || l.status.Fault != nil {
-			unfollowed.Add(number)
+		if follower == nil || rep.status.Fault != nil {
+			unfollowed.Add(index)
 		}
-		l.all.Wanted = l.all.Wanted && follower != nil
-		if l.all.Wanted {
-			owing.Add(number)
+		rep.all.Wanted = rep.all.Wanted && follower != nil
+		if rep.all.Wanted {
+			owing.Add(index)
 		}
 	}
 	r.barriers.Fail(unfollowed, freshness.ErrUnfollowed)
@@ -184,7 +184,7 @@ func (r *relay) sendBarrier() error {
 	outbound.Signal(r.hurry)
 	refused, err := r.source.Mark(token)
 	if refused != nil && err == nil {
-		r.barriers.Fail(everyLine, refused)
+		r.barriers.Fail(allOrigins, refused)
 	}
 	return err
 }
@@ -223,9 +223,9 @@ func (r *relay) pause() time.Duration {
 	if r.poll > 0 {
 		pause = min(pause, r.poll)
 	}
-	for _, l := range r.lines {
-		if l.all.Wanted {
-			pause = min(pause, time.Until(l.all.Next()))
+	for _, rep := range r.reporters {
+		if rep.all.Wanted {
+			pause = min(pause, time.Until(rep.all.Next()))
 		}
 	}
 	return pause

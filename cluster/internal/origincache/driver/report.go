@@ -11,7 +11,7 @@ import (
 
 // reporter turns the batches of a relay into calls of the follower of one line.
 type reporter struct {
-	line    *Line
+	origin  *Origin
 	source  Source
 	sharing *sharing
 	pattern origin.Pattern
@@ -37,13 +37,13 @@ func (r *reporter) report(f origin.Follower, batch *changes.Batch, suspect bool)
 	if err != nil {
 		return err
 	}
-	keys = r.line.appendIrregular(keys)
-	switch outdated := r.line.outdated.Swap(nil); {
+	keys = r.origin.appendIrregular(keys)
+	switch outdated := r.origin.outdated.Swap(nil); {
 	case misread:
 		r.wantAll(freshness.Schema)
-	case batch.Large.Has(r.line.Number):
+	case batch.Large.Has(r.origin.Index):
 		r.wantAll(freshness.Overflow)
-	case batch.All.Has(r.line.Number):
+	case batch.All.Has(r.origin.Index):
 		r.wantAll(freshness.Unkeyed)
 	case all:
 		r.wantAll(freshness.Lookup)
@@ -73,7 +73,7 @@ func (r *reporter) wantAll(why freshness.Reason) {
 // inspect tells the follower how the status has changed. covered means that it has reported all keys.
 func (r *reporter) inspect(f origin.Follower) (covered bool, err error) {
 	before := r.status
-	if r.status, err = r.source.Inspect(r.line); err != nil {
+	if r.status, err = r.source.Inspect(r.origin); err != nil {
 		return false, err
 	}
 	fault := r.status.Fault
@@ -82,7 +82,7 @@ func (r *reporter) inspect(f origin.Follower) (covered bool, err error) {
 	}
 	switch {
 	case fault == nil && (before.Fault != nil || before.Version == 0):
-		r.line.beginSharing()
+		r.origin.beginSharing()
 		return true, r.reportAll(f.Began)
 	case before.Version != r.status.Version:
 		r.wantAll(freshness.Schema)
@@ -92,14 +92,14 @@ func (r *reporter) inspect(f origin.Follower) (covered bool, err error) {
 
 // reportAll calls a method of the follower that outdates all keys.
 func (r *reporter) reportAll(call func(done func())) error {
-	position, err := r.source.Horizon(r.line)
+	position, err := r.source.Horizon(r.origin)
 	if err != nil {
 		return err
 	}
 	r.fenced, r.all.Wanted = position != 0, false
-	r.line.mu.Lock()
-	r.line.fence.Reset(position)
-	r.line.mu.Unlock()
+	r.origin.mu.Lock()
+	r.origin.fence.Reset(position)
+	r.origin.mu.Unlock()
 	Await(call)
 	return nil
 }
@@ -110,23 +110,23 @@ func (r *reporter) raiseFence(keys [][]byte, position uint64) (err error) {
 		return nil
 	}
 	if position == 0 {
-		if position, err = r.source.Horizon(r.line); err != nil {
+		if position, err = r.source.Horizon(r.origin); err != nil {
 			return err
 		}
 	}
-	r.line.mu.Lock()
-	defer r.line.mu.Unlock()
-	r.line.fence.Raise(keys, position)
+	r.origin.mu.Lock()
+	defer r.origin.mu.Unlock()
+	r.origin.fence.Raise(keys, position)
 	return nil
 }
 
 // keys returns the keys of the line that some changes outdate. all means that there may be others.
 func (r *reporter) keys(changed []changes.Change) (keys [][]byte, all bool, err error) {
-	depends := r.line.Depends()
+	depends := r.origin.Depends()
 	lookups := make([][]changes.Change, len(depends)) // the rows for the query of each dependency
 	for _, c := range changed {
 		switch {
-		case c.Line != r.line.Number:
+		case c.Origin != r.origin.Index:
 		case c.Source == changes.WholeKey:
 			keys = append(keys, c.Values[0])
 		case c.Source < len(depends) && depends[c.Source].Query != "":
@@ -159,4 +159,4 @@ func (r *reporter) appendKey(keys, stars [][]byte) [][]byte {
 }
 
 // OutdateAll makes the next report outdate all keys.
-func (l *Line) OutdateAll(why freshness.Reason) { l.outdated.Store(&why) }
+func (o *Origin) OutdateAll(why freshness.Reason) { o.outdated.Store(&why) }

@@ -22,19 +22,19 @@ func (l *reasonList) ChangedAll(why freshness.Reason, done func()) {
 	done()
 }
 
-func (*echo) Horizon(*Line) (uint64, error) { return 0, nil }
+func (*echo) Horizon(*Origin) (uint64, error) { return 0, nil }
 
 func TestEachInvalidationOfAllKeysHasItsReason(t *testing.T) {
 	row := func(bytes int) changes.Change { return changes.Change{Values: [][]byte{make([]byte, bytes)}} }
-	for want, cause := range map[freshness.Reason]func(*Line, *changes.Commit){
-		freshness.Schema:   func(_ *Line, c *changes.Commit) { c.Version = 1 },
-		freshness.Unkeyed:  func(_ *Line, c *changes.Commit) { c.Add(changes.Change{}) },
-		freshness.Overflow: func(_ *Line, c *changes.Commit) { c.Add(row(17 << 20)) },
-		freshness.Lookup:   func(_ *Line, c *changes.Commit) { c.Add(row(1)) },
-		freshness.Spelling: func(l *Line, _ *changes.Commit) { l.OutdateAll(freshness.Spelling) },
+	for want, cause := range map[freshness.Reason]func(*Origin, *changes.Commit){
+		freshness.Schema:   func(_ *Origin, c *changes.Commit) { c.Version = 1 },
+		freshness.Unkeyed:  func(_ *Origin, c *changes.Commit) { c.Add(changes.Change{}) },
+		freshness.Overflow: func(_ *Origin, c *changes.Commit) { c.Add(row(17 << 20)) },
+		freshness.Lookup:   func(_ *Origin, c *changes.Commit) { c.Add(row(1)) },
+		freshness.Spelling: func(l *Origin, _ *changes.Commit) { l.OutdateAll(freshness.Spelling) },
 	} {
-		l := &Line{pool: new(pool), Settings: config.Origin{Depends: []config.Dependency{{Query: "SELECT"}}}}
-		r := &reporter{line: l, source: &echo{times: MostResults + 1}}
+		l := &Origin{pool: new(pool), Settings: config.Origin{Depends: []config.Dependency{{Query: "SELECT"}}}}
+		r := &reporter{origin: l, source: &echo{times: MostResults + 1}}
 		r.status.Version = 2
 		var commit changes.Commit
 		var queue changes.Queue

@@ -40,7 +40,7 @@ type Primary struct {
 
 	// HasStandby reports whether a connection leads to a standby of the server, at which the loads of a line wait for
 	// reported changes. It may be nil.
-	HasStandby func(*Line, Conn) bool
+	HasStandby func(*Origin, Conn) bool
 
 	// Crowded reports whether the error of a Dialer says that the server allows no further session.
 	Crowded func(error) bool
@@ -51,8 +51,8 @@ type Primary struct {
 }
 
 // admit returns an error unless the loads of a line on a connection see the changes of the server.
-func (p *Primary) admit(l *Line, c Conn) error {
-	if serverOf(c) == p.Server || p.HasStandby != nil && p.HasStandby(l, c) {
+func (p *Primary) admit(o *Origin, c Conn) error {
+	if serverOf(c) == p.Server || p.HasStandby != nil && p.HasStandby(o, c) {
 		return nil
 	}
 	return fmt.Errorf("%w (%s instead of %s): unless a switchover is in progress, let each URL lead to the primary",
@@ -60,18 +60,18 @@ func (p *Primary) admit(l *Line, c Conn) error {
 }
 
 // Examine returns an error unless a new connection for the loads of a line sees the changes of the server.
-func (p *Primary) Examine(l *Line) error { return p.probe(l, l.dial) }
+func (p *Primary) Examine(o *Origin) error { return p.probe(o, o.dial) }
 
-func (p *Primary) probe(l *Line, dial Dialer) error {
+func (p *Primary) probe(o *Origin, dial Dialer) error {
 	c, err := dial()
-	if err != nil && p.Crowded(err) && l.makeRoom() {
+	if err != nil && p.Crowded(err) && o.makeRoom() {
 		c, err = dial()
 	}
 	if err != nil {
 		return fmt.Errorf("open a connection to check that the URL leads to the followed server: %w", err)
 	}
 	defer c.Close()
-	return p.admit(l, c)
+	return p.admit(o, c)
 }
 
 // route is a Source that also checks that loads come from its server. Open connections stay with a former primary
@@ -84,10 +84,10 @@ type route struct {
 	Source
 	primary *Primary
 	prober  *prober // of the feed's address
-	lines   map[*Line]*routedLine
+	origins map[*Origin]*routedOrigin
 }
 
-type routedLine struct {
+type routedOrigin struct {
 	prober *prober               // of the line's address
 	stray  atomic.Pointer[error] // set if the pool has used another server since the last inspection
 
@@ -101,16 +101,16 @@ func (f *Feed) RelayFrom(primary *Primary, source Source) error {
 	ctx, cancel := context.WithCancelCause(f.running)
 	defer cancel(freshness.ErrUnfollowed)
 	probers := map[string]*prober{}
-	proberOf := func(url string, l *Line, dial Dialer) *prober {
+	proberOf := func(url string, o *Origin, dial Dialer) *prober {
 		if probers[url] == nil {
-			probers[url] = startProber(ctx, func() error { return primary.probe(l, dial) })
+			probers[url] = startProber(ctx, func() error { return primary.probe(o, dial) })
 		}
 		return probers[url]
 	}
-	r := &route{Source: source, primary: primary, lines: map[*Line]*routedLine{}}
-	r.prober = proberOf(followURL(&f.Lines[0].Settings), f.Lines[0], f.dial)
-	for _, l := range f.Lines {
-		r.lines[l] = &routedLine{prober: proberOf(l.Settings.URL, l, l.dial)}
+	r := &route{Source: source, primary: primary, origins: map[*Origin]*routedOrigin{}}
+	r.prober = proberOf(followURL(&f.Origins[0].Settings), f.Origins[0], f.dial)
+	for _, o := range f.Origins {
+		r.origins[o] = &routedOrigin{prober: proberOf(o.Settings.URL, o, o.dial)}
 	}
 	f.route.Store(r)
 	err := f.Relay(r)
@@ -120,18 +120,18 @@ func (f *Feed) RelayFrom(primary *Primary, source Source) error {
 
 // Inspect implements Source. It replaces the connections of a pool that may lead to another server, or whose
 // statements were prepared before a migration.
-func (r *route) Inspect(l *Line) (Status, error) {
+func (r *route) Inspect(o *Origin) (Status, error) {
 	if err := r.prober.fault(); err != nil {
-		l.feed.replaceConnections()
+		o.feed.replaceConnections()
 		return Status{}, err
 	}
-	status, err := r.Source.Inspect(l)
-	line := r.lines[l]
-	fault, stray := line.prober.fault(), line.stray.Swap(nil)
-	if fault == nil && (line.astray || stray != nil) || line.version != 0 && line.version != status.Version {
-		l.ReplaceConnections()
+	status, err := r.Source.Inspect(o)
+	routed := r.origins[o]
+	fault, stray := routed.prober.fault(), routed.stray.Swap(nil)
+	if fault == nil && (routed.astray || stray != nil) || routed.version != 0 && routed.version != status.Version {
+		o.ReplaceConnections()
 	}
-	line.version, line.astray = status.Version, fault != nil
+	routed.version, routed.astray = status.Version, fault != nil
 	if stray != nil {
 		fault = cmp.Or(fault, *stray)
 	}
@@ -140,20 +140,20 @@ func (r *route) Inspect(l *Line) (Status, error) {
 }
 
 // noteUse records that a connection is about to serve the line.
-func (l *Line) noteUse(c Conn) {
-	r := l.feed.route.Load()
+func (o *Origin) noteUse(c Conn) {
+	r := o.feed.route.Load()
 	if r == nil {
 		return
 	}
-	if err := r.primary.admit(l, c); err != nil {
-		r.lines[l].stray.Store(new(err))
-		outbound.Signal(r.lines[l].prober.wake)
+	if err := r.primary.admit(o, c); err != nil {
+		r.origins[o].stray.Store(new(err))
+		outbound.Signal(r.origins[o].prober.wake)
 	}
 }
 
 // confirmed returns the callback for a barrier that begins now. It calls done once recent probes have succeeded.
-func (r *route) confirmed(l *Line, exact bool, done func(error)) func(error) {
-	began, window, own := time.Now(), catchUpWindow, r.lines[l].prober
+func (r *route) confirmed(o *Origin, exact bool, done func(error)) func(error) {
+	began, window, own := time.Now(), catchUpWindow, r.origins[o].prober
 	if exact { // the probes run beside the barrier, and serve the next ones
 		window = syncWindow
 		outbound.Signal(r.prober.wake)

@@ -23,8 +23,8 @@ func TestBarriersShareRecentProbes(t *testing.T) {
 			probes.Add(1)
 			return *result.Load()
 		})
-		l := new(Line)
-		r := &route{primary: new(Primary), prober: p, lines: map[*Line]*routedLine{l: {prober: p}}}
+		l := new(Origin)
+		r := &route{primary: new(Primary), prober: p, origins: map[*Origin]*routedOrigin{l: {prober: p}}}
 		syncAfter := func(pause time.Duration) error {
 			outbound.Sleep(ctx, pause)
 			done := make(chan error)

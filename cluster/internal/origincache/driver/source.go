@@ -23,19 +23,19 @@ type Source interface {
 	Flushed() (uint64, error)
 
 	// Horizon returns a position after all visible commits, or 0 if the loads of a line cannot reach a standby.
-	Horizon(l *Line) (uint64, error)
+	Horizon(l *Origin) (uint64, error)
 
 	// Guard returns an error if the database does not answer, or if following may harm it. It is called each second.
 	Guard() error
 
 	// Inspect compares the tables of a line with their last description, because migrations announce nothing. It is
 	// called each second and for each exact barrier.
-	Inspect(l *Line) (Status, error)
+	Inspect(l *Origin) (Status, error)
 
 	// Lookup runs the query of a dependency for the values of changed rows, and returns the stars of the keys. all
 	// means that any key of the line may have changed, because the query has failed or has taken LookupTime. It may
 	// leave out further results of a row that has more than MostResults.
-	Lookup(l *Line, d *config.Dependency, rows [][][]byte) (stars [][][]byte, all bool, err error)
+	Lookup(l *Origin, d *config.Dependency, rows [][][]byte) (stars [][][]byte, all bool, err error)
 }
 
 // Status is the result of an inspection.

@@ -26,21 +26,21 @@ type keySchema struct {
 }
 
 // SetSpelling passes the rule for the keys after each change of the schema. All keys must be outdated afterwards.
-func (l *Line) SetSpelling(rule keyvariants.Rule) {
-	l.spellings.schema.Store(&keySchema{rule, origin.NewPattern(l.Settings.Pattern), time.Now()})
+func (o *Origin) SetSpelling(rule keyvariants.Rule) {
+	o.spellings.schema.Store(&keySchema{rule, origin.NewPattern(o.Settings.Pattern), time.Now()})
 }
 
 // Spelling returns the last rule of SetSpelling, or nil.
-func (l *Line) Spelling() keyvariants.Rule {
-	if s := l.spellings.schema.Load(); s != nil {
+func (o *Origin) Spelling() keyvariants.Rule {
+	if s := o.spellings.schema.Load(); s != nil {
 		return s.rule
 	}
 	return nil
 }
 
 // MigratedSince reports whether SetSpelling was called at or after some time.
-func (l *Line) MigratedSince(t time.Time) bool {
-	s := l.spellings.schema.Load()
+func (o *Origin) MigratedSince(t time.Time) bool {
+	s := o.spellings.schema.Load()
 	return s != nil && !s.since.Before(t)
 }
 
@@ -53,17 +53,17 @@ func (s *spellings) inexact() *keySchema {
 }
 
 // NoteKey must precede each load and each write of a key, if the driver calls SetSpelling.
-func (l *Line) NoteKey(key origin.Key) {
-	if s := l.spellings.inexact(); s != nil && !s.rule.Regular(key.Stars) {
-		l.spellings.mu.Lock()
-		defer l.spellings.mu.Unlock()
-		l.spellings.irregular.Add(s.rule, key.Name, key.Stars)
+func (o *Origin) NoteKey(key origin.Key) {
+	if s := o.spellings.inexact(); s != nil && !s.rule.Regular(key.Stars) {
+		o.spellings.mu.Lock()
+		defer o.spellings.mu.Unlock()
+		o.spellings.irregular.Add(s.rule, key.Name, key.Stars)
 	}
 }
 
 // Irregular implements freshness.IrregularKeys.
-func (l *Line) Irregular() func(key []byte) bool {
-	s := l.spellings.inexact()
+func (o *Origin) Irregular() func(key []byte) bool {
+	s := o.spellings.inexact()
 	if s == nil {
 		return nil
 	}
@@ -75,13 +75,13 @@ func (l *Line) Irregular() func(key []byte) bool {
 
 // appendRegular appends the regular keys of a changed row.
 func (r *reporter) appendRegular(keys, values [][]byte) [][]byte {
-	s := r.line.spellings.inexact()
+	s := r.origin.spellings.inexact()
 	if s == nil {
 		return append(keys, r.pattern.Key(values))
 	}
 	all := s.rule.Spell(values)
 	if all == nil {
-		r.line.OutdateAll(freshness.Spelling)
+		r.origin.OutdateAll(freshness.Spelling)
 	}
 	for _, stars := range all {
 		keys = append(keys, r.pattern.Key(stars))
@@ -90,12 +90,12 @@ func (r *reporter) appendRegular(keys, values [][]byte) [][]byte {
 }
 
 // appendIrregular appends the other spellings of changed keys that this node may have cached.
-func (l *Line) appendIrregular(keys [][]byte) [][]byte {
-	l.spellings.mu.Lock()
-	defer l.spellings.mu.Unlock()
-	others, all := l.spellings.irregular.Take(keys)
+func (o *Origin) appendIrregular(keys [][]byte) [][]byte {
+	o.spellings.mu.Lock()
+	defer o.spellings.mu.Unlock()
+	others, all := o.spellings.irregular.Take(keys)
 	if all {
-		l.OutdateAll(freshness.Spelling)
+		o.OutdateAll(freshness.Spelling)
 	}
 	return append(keys, others...)
 }

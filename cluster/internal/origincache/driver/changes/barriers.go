@@ -4,8 +4,8 @@ import "slices"
 
 // Waiter waits until the earlier changes of a line have been reported.
 type Waiter struct {
-	Line int
-	Done func(error)
+	Origin int
+	Done   func(error)
 
 	// Exact means that it waits for a token. Otherwise the position that the log has flushed is enough, which needs no
 	// write but misses asynchronous commits.
@@ -65,7 +65,7 @@ func (b *Barriers) Tick() {
 }
 
 // Pass notes that a batch has left the queue. It returns the lines of the exact waiters whose token is in the batch.
-func (b *Barriers) Pass(batch Batch) (exact Lines) {
+func (b *Barriers) Pass(batch Batch) (exact OriginSet) {
 	b.end = max(b.end, batch.End)
 	for i := range b.sent {
 		switch w := &b.sent[i]; {
@@ -74,7 +74,7 @@ func (b *Barriers) Pass(batch Batch) (exact Lines) {
 		case slices.Contains(batch.Tokens, w.token):
 			w.passed = true
 			if w.Exact {
-				exact.Add(w.Line)
+				exact.Add(w.Origin)
 			}
 		}
 	}
@@ -82,13 +82,13 @@ func (b *Barriers) Pass(batch Batch) (exact Lines) {
 }
 
 // Release ends the waiters that have passed, except those of lines that still have to report a change.
-func (b *Barriers) Release(except Lines) {
-	b.finish(nil, func(w Waiter) bool { return w.passed && !except.Has(w.Line) })
+func (b *Barriers) Release(except OriginSet) {
+	b.finish(nil, func(w Waiter) bool { return w.passed && !except.Has(w.Origin) })
 }
 
 // Fail ends the waiters of some lines with an error.
-func (b *Barriers) Fail(lines Lines, err error) {
-	b.finish(err, func(w Waiter) bool { return lines.Has(w.Line) })
+func (b *Barriers) Fail(origins OriginSet, err error) {
+	b.finish(err, func(w Waiter) bool { return origins.Has(w.Origin) })
 }
 
 func (b *Barriers) finish(err error, chosen func(Waiter) bool) {

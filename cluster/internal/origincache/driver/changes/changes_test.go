@@ -16,7 +16,7 @@ func always(uint64) bool { return true }
 func commitOf(id uint64, line, n, bytes int) Commit {
 	c, values := Commit{ID: id, End: 10 * id, Version: id}, [][]byte{make([]byte, bytes)}
 	for range n {
-		c.Add(Change{Line: line, Values: values})
+		c.Add(Change{Origin: line, Values: values})
 	}
 	return c
 }
@@ -31,7 +31,7 @@ func TestNothingOvertakesAnInvisibleCommit(t *testing.T) {
 	first := q.Pop(func(id uint64) bool { return id != 2 })
 	assert.Equal(t, Batch{Changes: []Change{{Values: [][]byte{{0}}, Stamp: 10}}, End: 10, Version: 1}, first)
 	assert.True(t, q.Uncertain())
-	second := Change{Line: 1, Values: [][]byte{{}}, Stamp: 20}
+	second := Change{Origin: 1, Values: [][]byte{{}}, Stamp: 20}
 	rest := Batch{Changes: []Change{second}, Tokens: []string{"t"}, End: 99, Version: 2}
 	assert.Equal(t, rest, q.Pop(always))
 	assert.False(t, q.Uncertain())
@@ -44,13 +44,13 @@ func TestTooManyChangesBecomeAllKeysOfTheirLine(t *testing.T) {
 			require.NoError(t, q.Push(full))
 			require.NoError(t, q.Push(commitOf(2, 63, 1, 1)))
 			batch := q.Pop(always)
-			assert.Equal(t, Lines(1<<63), batch.All)
+			assert.Equal(t, OriginSet(1<<63), batch.All)
 			assert.Equal(t, len(full.Changes), len(batch.Changes))
 		}
-		other := Change{Line: 1, Values: [][]byte{{'x'}}}
+		other := Change{Origin: 1, Values: [][]byte{{'x'}}}
 		full.Add(full.Changes[0])
 		full.Add(other)
-		assert.Equal(t, Lines(1), full.All)
+		assert.Equal(t, OriginSet(1), full.All)
 		assert.Equal(t, []Change{other}, full.Changes)
 	}
 }
@@ -65,7 +65,7 @@ func TestAFullQueueAcceptsOnlyPositions(t *testing.T) {
 type results []string
 
 func (r *results) waiter(line int, exact bool) Waiter {
-	return Waiter{Line: line, Exact: exact, Done: func(err error) { *r = append(*r, fmt.Sprint(line, err)) }}
+	return Waiter{Origin: line, Exact: exact, Done: func(err error) { *r = append(*r, fmt.Sprint(line, err)) }}
 }
 
 func TestWaitersShareOnlyTheNextToken(t *testing.T) {
@@ -76,13 +76,13 @@ func TestWaitersShareOnlyTheNextToken(t *testing.T) {
 	b.Add(ended.waiter(2, true))
 	b.Sent("second", 0)
 	b.Add(ended.waiter(3, true))
-	assert.Equal(t, Lines(1), b.Pass(Batch{Tokens: []string{"foreign", "first"}, End: 99}))
-	b.Release(Lines(1))
+	assert.Equal(t, OriginSet(1), b.Pass(Batch{Tokens: []string{"foreign", "first"}, End: 99}))
+	b.Release(OriginSet(1))
 	assert.Equal(t, results{"1 <nil>"}, ended, "line 0 still owes a report")
 	b.Pass(Batch{})
 	b.Release(0)
 	assert.True(t, b.AwaitsToken())
-	b.Fail(^Lines(0), io.EOF)
+	b.Fail(^OriginSet(0), io.EOF)
 	assert.ElementsMatch(t, results{"1 <nil>", "0 <nil>", "2 EOF", "3 EOF"}, ended)
 }
 
@@ -128,9 +128,9 @@ func TestAChangeOfAllKeysLeavesOtherLinesAlone(t *testing.T) {
 	var c Commit
 	values := [][]byte{[]byte("7")}
 	for line := range 3 {
-		c.Add(Change{Line: line, Values: values})
+		c.Add(Change{Origin: line, Values: values})
 	}
-	c.Add(Change{Line: 1})
-	assert.Equal(t, Lines(0b010), c.All)
-	assert.Equal(t, []Change{{Line: 0, Values: values}, {Line: 2, Values: values}}, c.Changes)
+	c.Add(Change{Origin: 1})
+	assert.Equal(t, OriginSet(0b010), c.All)
+	assert.Equal(t, []Change{{Origin: 0, Values: values}, {Origin: 2, Values: values}}, c.Changes)
 }

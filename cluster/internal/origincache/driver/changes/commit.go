@@ -9,17 +9,17 @@ const (
 )
 
 // Lines is a set of lines of the settings, of which there are 64 at most.
-type Lines uint64
+type OriginSet uint64
 
 // Add adds the line with a number.
-func (s *Lines) Add(line int) { *s |= 1 << line }
+func (s *OriginSet) Add(origin int) { *s |= 1 << origin }
 
 // Has reports whether the set has the line with a number.
-func (s Lines) Has(line int) bool { return s&(1<<line) != 0 }
+func (s OriginSet) Has(origin int) bool { return s&(1<<origin) != 0 }
 
 // Change is the old or the new version of a row, as far as it concerns one line.
 type Change struct {
-	Line   int
+	Origin int
 	Source int      // the index among the dependencies of the line, 0 for its table, or WholeKey
 	Values [][]byte // the columns of the source as in keys, with nil for NULL. No values mean that they are unknown
 
@@ -50,21 +50,21 @@ type Commit struct {
 	// Doubt means that a table may differ from its description.
 	Doubt bool
 
-	Changes []Change // see Add
-	All     Lines    // any of their keys may have changed
-	Large   Lines    // those of All whose changes were too many
-	bytes   int      // of Changes
+	Changes []Change  // see Add
+	All     OriginSet // any of their keys may have changed
+	Large   OriginSet // those of All whose changes were too many
+	bytes   int       // of Changes
 }
 
 // Add adds a change. The commit owns the memory of its values.
 func (c *Commit) Add(change Change) {
 	switch {
-	case c.All.Has(change.Line):
+	case c.All.Has(change.Origin):
 	case len(change.Values) == 0:
-		c.widen(change.Line)
+		c.widen(change.Origin)
 	case len(c.Changes) == mostChanges || c.bytes+change.bytes() > mostBytes:
-		c.Large.Add(change.Line)
-		c.widen(change.Line)
+		c.Large.Add(change.Origin)
+		c.widen(change.Origin)
 	default:
 		change.Stamp = c.Stamp
 		c.Changes = append(c.Changes, change)
@@ -73,9 +73,9 @@ func (c *Commit) Add(change Change) {
 }
 
 // widen replaces the changes of a line by all its keys.
-func (c *Commit) widen(line int) {
-	c.All.Add(line)
-	c.Changes = slices.Clone(slices.DeleteFunc(c.Changes, func(change Change) bool { return change.Line == line }))
+func (c *Commit) widen(origin int) {
+	c.All.Add(origin)
+	c.Changes = slices.Clone(slices.DeleteFunc(c.Changes, func(change Change) bool { return change.Origin == origin }))
 	c.bytes = 0
 	for _, change := range c.Changes {
 		c.bytes += change.bytes()

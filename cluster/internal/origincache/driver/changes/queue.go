@@ -21,8 +21,8 @@ type Queue struct {
 // Batch is the sum of some commits that are visible.
 type Batch struct {
 	Changes []Change
-	All     Lines
-	Large   Lines
+	All     OriginSet
+	Large   OriginSet
 	Tokens  []string
 	End     uint64 // all commits up to this position are in this batch or an earlier one
 	Version uint64 // the oldest of the commits that have one
@@ -42,8 +42,8 @@ func (q *Queue) Push(c Commit) error {
 		return ErrFull
 	}
 	for q.changes+len(c.Changes) > mostChanges || q.bytes+c.bytes > mostBytes {
-		c.Large.Add(c.Changes[0].Line)
-		c.widen(c.Changes[0].Line)
+		c.Large.Add(c.Changes[0].Origin)
+		c.widen(c.Changes[0].Origin)
 	}
 	for i := range c.Changes {
 		c.Changes[i].Stamp = cmp.Or(c.End, c.Changes[i].Stamp)

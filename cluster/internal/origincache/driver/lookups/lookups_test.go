@@ -35,7 +35,7 @@ func TestAFullShelfDropsItsOldestResults(t *testing.T) {
 	assert.Equal(t, ids[:1], missing)
 }
 
-var example = &Result{Line: 3, All: true, IDs: []ID{{1}, {2}}, Stars: [][][]byte{{nil, {}}, {{'a'}, {'b', 'c'}}}}
+var example = &Result{Origin: 3, All: true, IDs: []ID{{1}, {2}}, Stars: [][][]byte{{nil, {}}, {{'a'}, {'b', 'c'}}}}
 
 func TestAFrameHasTheWholeResult(t *testing.T) {
 	frame := example.Frame()

@@ -31,10 +31,10 @@ func (s Scope) ID(stamp uint64, row [][]byte) ID {
 
 // Result has the keys that a query has found for some changed rows together.
 type Result struct {
-	Line  int
-	IDs   []ID
-	Stars [][][]byte // of each key, with nil for NULL
-	All   bool       // there may be other keys
+	Origin int
+	IDs    []ID
+	Stars  [][][]byte // of each key, with nil for NULL
+	All    bool       // there may be other keys
 }
 
 // MostBytes limits Result.Bytes. A larger result is not shared.
@@ -64,7 +64,7 @@ func (r *Result) Frame() []byte {
 	if r.All {
 		all = 1
 	}
-	b := append(binary.AppendUvarint(nil, uint64(r.Line)), all)
+	b := append(binary.AppendUvarint(nil, uint64(r.Origin)), all)
 	b = binary.AppendUvarint(b, uint64(len(r.IDs)))
 	for _, id := range r.IDs {
 		b = append(b, id[:]...)
@@ -96,7 +96,7 @@ func Parse(frame []byte) (*Result, error) {
 		return nil, errFrame
 	}
 	f := fields{binreader.At(frame)}
-	r := &Result{Line: int(f.number()), All: f.number() != 0}
+	r := &Result{Origin: int(f.number()), All: f.number() != 0}
 	for ids := f.Take(f.number() * uint64(len(ID{}))); len(ids) > 0; ids = ids[len(ID{}):] {
 		r.IDs = append(r.IDs, ID(ids))
 	}

@@ -29,7 +29,7 @@ type conn struct {
 	direct  bool   // the ID in the greeting is that of the server, and not of a proxy
 	greeted time.Time
 
-	described map[*driver.Line]*describedLine
+	described map[*driver.Origin]*describedOrigin
 	renewed   time.Time     // no description and no statement is older
 	patience  time.Duration // the longest timeout of those lines
 

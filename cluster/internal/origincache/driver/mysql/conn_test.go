@@ -17,13 +17,13 @@ import (
 
 var keyOne = origin.Key{Name: []byte("k:1"), Stars: [][]byte{[]byte("1")}}
 
-func lineWithQueries() *driver.Line {
-	return &driver.Line{Settings: config.Origin{Pattern: "k:*", Get: "SELECT v($1)", Set: "REPLACE t VALUES ($1, $2)"}}
+func lineWithQueries() *driver.Origin {
+	return &driver.Origin{Settings: config.Origin{Pattern: "k:*", Get: "SELECT v($1)", Set: "REPLACE t VALUES ($1, $2)"}}
 }
 
-func loadKeyOne(t *testing.T, c *conn, l *driver.Line) (value string, refusal error) {
+func loadKeyOne(t *testing.T, c *conn, l *driver.Origin) (value string, refusal error) {
 	done := func(f origin.Found, err error) { value, refusal = string(f.Value), err }
-	_, err := c.Load([]*driver.Load{{Line: l, Key: keyOne, Done: done}})
+	_, err := c.Load([]*driver.Load{{Origin: l, Key: keyOne, Done: done}})
 	require.NoError(t, err)
 	return value, refusal
 }
@@ -69,7 +69,7 @@ func TestAPipelineReportsItsFirstRefusal(t *testing.T) {
 }
 
 func TestACommitWithoutAnAnswerMayBeStored(t *testing.T) {
-	s := &driver.Store{Line: lineWithQueries(), To: 1, Writes: []origin.Write{{Key: keyOne}}}
+	s := &driver.Store{Origin: lineWithQueries(), To: 1, Writes: []origin.Write{{Key: keyOne}}}
 	require.Error(t, scriptedConn(t, answers{"COMMIT": {lost: true}}).Store(s))
 	assert.True(t, s.Sent)
 }

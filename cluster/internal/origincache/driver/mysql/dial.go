@@ -64,7 +64,7 @@ func (d *database) dial() (driver.Conn, error) {
 		return nil, outbound.Reason(err)
 	}
 	c := &conn{Conn: outbound.NewConn(d.running, nc), db: d, limit: mywire.LoginBytes}
-	c.statements, c.described = map[string]*mywire.Statement{}, map[*driver.Line]*describedLine{}
+	c.statements, c.described = map[string]*mywire.Statement{}, map[*driver.Origin]*describedOrigin{}
 	if err = c.logIn(deadline); err == nil {
 		err = c.setUp(deadline)
 	}

@@ -27,7 +27,7 @@ type fixture struct {
 	*testing.T
 	*monitor
 	url  string
-	line *driver.Line
+	line *driver.Origin
 
 	mu      sync.Mutex
 	reports []string // keys, and "all"
@@ -108,7 +108,7 @@ func (db *fixture) open(pattern, options string) {
 	o, err := driver.Driver(Driver).Open(cfg.Origins[0], nil)
 	require.NoError(db, err)
 	db.Cleanup(o.Close)
-	db.line = o.(*driver.Line)
+	db.line = o.(*driver.Origin)
 }
 
 func (db *fixture) examine(options string) error {

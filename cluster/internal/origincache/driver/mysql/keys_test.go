@@ -113,7 +113,7 @@ GRANT SELECT ON %s.* TO %[1]s; GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.
 func aMigrationAfterAStatementVoidsItsAudit(db *fixture) {
 	db.sql("CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE other (id int)")
 	db.follow("*", "table t")
-	s := &logSource{monitor: db.monitor, lines: map[*driver.Line]inspection{}}
+	s := &logSource{monitor: db.monitor, origins: map[*driver.Origin]inspection{}}
 	_, err := s.Inspect(db.line)
 	require.NoError(db, err)
 	write := binlog.Transaction{Statements: []binlog.Statement{{Schema: db.Schema, SQL: "DELETE FROM other"}}}

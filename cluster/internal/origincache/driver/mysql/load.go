@@ -15,45 +15,45 @@ import (
 
 // Load implements driver.Conn.
 func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
-	known := c.described[batch[0].Line]
-	line, err := c.describe(batch[0].Line, known.ageFor(batch), batch[0].Deadline)
+	known := c.described[batch[0].Origin]
+	desc, err := c.describe(batch[0].Origin, known.ageFor(batch), batch[0].Deadline)
 	if refusal, ok := errors.AsType[origin.Refused](mytable.Verdict(err)); ok {
 		driver.Fail(batch, nil, origin.Unreadable(refusal))
 		return nil, nil
 	} else if err != nil {
 		return batch, err
 	}
-	batch[0].Line.SetPresets(line.Presets)
+	batch[0].Origin.SetPresets(desc.Presets)
 	rest = make([]*driver.Load, 0, len(batch))
 	for _, load := range batch {
-		load.Line.NoteKey(load.Key)
-		if line.MayExist(load.Key.Stars) {
+		load.Origin.NoteKey(load.Key)
+		if desc.MayExist(load.Key.Stars) {
 			rest = append(rest, load)
 		} else {
 			load.Done(origin.Found{Unasked: true}, nil)
 		}
 	}
-	if len(rest) > 1 && line.HasTable() {
-		rest, err = c.loadTogether(line, rest)
+	if len(rest) > 1 && desc.HasTable() {
+		rest, err = c.loadTogether(desc, rest)
 	}
-	requests := sliceutil.Map(rest, func(load *driver.Load) mytable.Request { return line.Get(load.Key.Stars) })
+	requests := sliceutil.Map(rest, func(load *driver.Load) mytable.Request { return desc.Get(load.Key.Stars) })
 	var doubts, again []*driver.Load
 	for len(rest) > 0 && err == nil {
 		_, err = c.pipeline(requests[len(requests)-len(rest):], rest[0].Deadline, func(r mywire.Result, refusal error) {
 			switch {
-			case refusal == nil && line.Doubts(r):
+			case refusal == nil && desc.Doubts(r):
 				doubts = append(doubts, rest[0])
-			case line == known && mytable.Outdated(refusal):
+			case desc == known && mytable.Outdated(refusal):
 				again = append(again, rest[0])
 			default:
-				c.complete(line, rest[0], r, refusal)
+				c.complete(desc, rest[0], r, refusal)
 			}
 			rest = rest[1:]
 		})
 	}
 	for _, d := range doubts {
 		if err == nil {
-			err = c.settle(line, d)
+			err = c.settle(desc, d)
 		}
 		if err != nil {
 			rest = slices.Insert(rest, 0, d)
@@ -61,7 +61,7 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	}
 	c.Used = c.Used || err == nil
 	if err == nil && again != nil {
-		delete(c.described, again[0].Line)
+		delete(c.described, again[0].Origin)
 		return c.Load(again)
 	}
 	return append(again, rest...), err
@@ -70,7 +70,7 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 // loadTogether loads many rows of a table with each query, because the server sends each reply on its own, and that
 // costs both sides more than a row does. It returns the loads without a result. Those of a query that the server has
 // refused or warned of are among them: only a query of their own shows which key is at fault.
-func (c *conn) loadTogether(line *describedLine, loads []*driver.Load) (rest []*driver.Load, err error) {
+func (c *conn) loadTogether(desc *describedOrigin, loads []*driver.Load) (rest []*driver.Load, err error) {
 	var groups [][]*driver.Load
 	var requests []mytable.Request
 	for len(loads) > 0 {
@@ -79,13 +79,13 @@ func (c *conn) loadTogether(line *describedLine, loads []*driver.Load) (rest []*
 		for _, load := range group {
 			stars = append(stars, load.Key.Stars...)
 		}
-		groups, requests, loads = append(groups, group), append(requests, line.GetAll(stars)), loads[len(group):]
+		groups, requests, loads = append(groups, group), append(requests, desc.GetAll(stars)), loads[len(group):]
 	}
 	for len(groups) > 0 && err == nil {
 		_, err = c.pipeline(requests, groups[0][0].Deadline, func(r mywire.Result, refusal error) {
 			for _, load := range groups[0] {
 				if refusal == nil && r.Warnings == 0 {
-					c.complete(line, load, r, nil)
+					c.complete(desc, load, r, nil)
 				} else {
 					rest = append(rest, load)
 				}
@@ -108,42 +108,42 @@ func firstGroup(loads []*driver.Load) []*driver.Load {
 }
 
 // complete reports the result of a load.
-func (c *conn) complete(line *describedLine, load *driver.Load, result mywire.Result, refusal error) {
+func (c *conn) complete(desc *describedOrigin, load *driver.Load, result mywire.Result, refusal error) {
 	switch {
 	case refusal == nil:
-		load.Done(line.Found(result, load.Key.Stars, line.now()))
-	case line.Misfit(refusal, load.Key.Stars):
+		load.Done(desc.Found(result, load.Key.Stars, desc.now()))
+	case desc.Misfit(refusal, load.Key.Stars):
 		load.Done(origin.Found{}, nil)
 	default:
-		delete(c.described, load.Line)
+		delete(c.described, load.Origin)
 		load.Done(origin.Found{}, mytable.Verdict(refusal))
 	}
 }
 
 // settle completes a doubtful load, unless the connection fails.
-func (c *conn) settle(line *describedLine, load *driver.Load) error {
-	if !line.knowsRepeated {
-		if err := c.findRepeated(line, &load.Line.Settings); err != nil {
+func (c *conn) settle(desc *describedOrigin, load *driver.Load) error {
+	if !desc.knowsRepeated {
+		if err := c.findRepeated(desc, &load.Origin.Settings); err != nil {
 			return err
 		}
 	}
 	s := &session{conn: c, deadline: load.Deadline}
-	if result, err := line.Settle(s.run, load.Key.Stars); s.broken == nil {
-		c.complete(line, load, result, err)
+	if result, err := desc.Settle(s.run, load.Key.Stars); s.broken == nil {
+		c.complete(desc, load, result, err)
 	}
 	return s.broken
 }
 
 // List implements driver.Conn with the primary key of the table.
-func (c *conn) List(l *driver.Line, _ string, after []byte, end time.Time) (keys [][]byte, next []byte, err error) {
-	line, err := c.describe(l, ageForLoads, end)
+func (c *conn) List(o *driver.Origin, _ string, after []byte, end time.Time) (keys [][]byte, next []byte, err error) {
+	desc, err := c.describe(o, ageForLoads, end)
 	if err != nil {
 		return nil, nil, mytable.Verdict(err)
 	}
-	stars, next, err := line.List((&session{conn: c, deadline: end}).run, after, driver.PageKeys)
+	stars, next, err := desc.List((&session{conn: c, deadline: end}).run, after, driver.PageKeys)
 	if err != nil {
 		return nil, nil, mytable.Verdict(err)
 	}
-	keys, err = l.KeysOf(stars)
+	keys, err = o.KeysOf(stars)
 	return keys, next, err
 }

@@ -104,7 +104,7 @@ func aRepeatedKeyTakesOneRoundTrip(db *fixture) {
 	line, err := db.conn.describe(db.line, 0, db.deadline)
 	require.NoError(db, err)
 	const writes, forTheTransaction = 50, 12
-	trips, store := 0, mytable.Store{Line: line.Line, Outbox: "outbox", To: 1}
+	trips, store := 0, mytable.Store{Mapping: line.Mapping, Outbox: "outbox", To: 1}
 	store.Session = func(requests ...mytable.Request) ([]mywire.Result, error) {
 		trips++
 		return db.run(requests...)
@@ -233,7 +233,7 @@ INSERT t VALUES (1, 'Ann', 1), (1, 'Bob', 2), (9007199254740992, 'Ann', 3), (900
 	load := func(keys ...string) (values []string) {
 		values, batch := make([]string, len(keys)), make([]*driver.Load, len(keys))
 		for i, key := range keys {
-			batch[i] = &driver.Load{Line: db.line, Key: db.key(key), Deadline: db.deadline}
+			batch[i] = &driver.Load{Origin: db.line, Key: db.key(key), Deadline: db.deadline}
 			batch[i].Done = func(f origin.Found, err error) {
 				assert.NoError(db, err, key)
 				values[i] += "=" + string(f.Value)

@@ -39,7 +39,7 @@ func scriptedConn(t *testing.T, a answers) *conn {
 	a["UTC_TIMESTAMP"] = oneRow("2030-01-01 00:00:00")
 	c := &conn{
 		Conn: outbound.NewConn(t.Context(), &scripted{answers: a}), limit: mywire.PacketBytes, allowed: mywire.PacketBytes,
-		statements: map[string]*mywire.Statement{}, described: map[*driver.Line]*describedLine{},
+		statements: map[string]*mywire.Statement{}, described: map[*driver.Origin]*describedOrigin{},
 	}
 	c.replies.Next = c.packet
 	return c

@@ -11,8 +11,8 @@ import (
 
 // Store implements driver.Conn.
 func (c *conn) Store(s *driver.Store) error {
-	known := c.described[s.Line]
-	line, err := c.describe(s.Line, ageForStores, s.Deadline)
+	known := c.described[s.Origin]
+	desc, err := c.describe(s.Origin, ageForStores, s.Deadline)
 	if refusal, ok := errors.AsType[origin.Refused](mytable.Verdict(err)); ok {
 		driver.Fail(nil, []*driver.Store{s}, origin.Unwritable(refusal))
 		return nil
@@ -20,11 +20,11 @@ func (c *conn) Store(s *driver.Store) error {
 		return err
 	}
 	for _, w := range s.Writes {
-		s.Line.NoteKey(w.Key)
+		s.Origin.NoteKey(w.Key)
 	}
 	talk := &session{conn: c, deadline: s.Deadline}
 	store := mytable.Store{
-		Line: line.Line, Session: talk.run, Now: line.now(), Outbox: s.Outbox, From: s.From, To: s.To, Writes: s.Writes,
+		Mapping: desc.Mapping, Session: talk.run, Now: desc.now(), Outbox: s.Outbox, From: s.From, To: s.To, Writes: s.Writes,
 	}
 	failure, err := store.Run()
 	if err != nil {
@@ -35,13 +35,13 @@ func (c *conn) Store(s *driver.Store) error {
 		c.Opened = time.Time{} // so the pool closes the connection
 	}
 	if refusedByServer(failure) {
-		delete(c.described, s.Line)
+		delete(c.described, s.Origin)
 	}
-	if line == known && mytable.Outdated(failure) {
+	if desc == known && mytable.Outdated(failure) {
 		return c.Store(s)
 	}
 	if mytable.ReadOnly(failure) { // after a failover, new connections lead to another server
-		s.Line.ReplaceConnections()
+		s.Origin.ReplaceConnections()
 	}
 	verdict := mytable.Verdict(failure)
 	switch refusal, refused := errors.AsType[origin.Refused](verdict); {

@@ -40,10 +40,10 @@ func (c *conn) secure() bool {
 }
 
 // source returns the table or the queries of a line.
-func source(l *driver.Line) pgwire.Source {
-	s := &l.Settings
-	name := strconv.Itoa(l.Number)
-	canonical := slices.ContainsFunc(l.Depends(), func(d config.Dependency) bool { return d.Columns != nil })
+func source(o *driver.Origin) pgwire.Source {
+	s := &o.Settings
+	name := strconv.Itoa(o.Index)
+	canonical := slices.ContainsFunc(o.Depends(), func(d config.Dependency) bool { return d.Columns != nil })
 	if canonical { // derived dependencies change, so a connection may have both forms
 		name += "c"
 	}
@@ -82,9 +82,9 @@ func (c *conn) Ping(deadline time.Time) error { return c.run(pgwire.Run("SELECT 
 
 // load is Load for keys that need not wait for a standby.
 func (c *conn) load(batch []*driver.Load) (rest []*driver.Load, err error) {
-	ready, refused, err := c.prepare(source(batch[0].Line), batch[0].Deadline)
+	ready, refused, err := c.prepare(source(batch[0].Origin), batch[0].Deadline)
 	if refused == nil && err == nil {
-		batch[0].Line.SetPresets(ready.Presets())
+		batch[0].Origin.SetPresets(ready.Presets())
 	}
 	if refused != nil {
 		if r, ok := errors.AsType[origin.Refused](refused); ok {
@@ -129,7 +129,7 @@ func (c *conn) load(batch []*driver.Load) (rest []*driver.Load, err error) {
 
 // Store implements driver.Conn. Stores have statements of their own, so that loads work while the setup allows no writes.
 func (c *conn) Store(s *driver.Store) error {
-	writer := source(s.Line)
+	writer := source(s.Origin)
 	writer.Write, writer.Name = true, writer.Name+"w"
 	ready, refused, err := c.prepare(writer, s.Deadline)
 	if refused != nil {
@@ -153,7 +153,7 @@ func (c *conn) Store(s *driver.Store) error {
 		}
 	}
 	if err == nil && talk.ReadOnly { // after a failover, new connections lead to another server
-		s.Line.ReplaceConnections()
+		s.Origin.ReplaceConnections()
 	}
 	if err == nil && origin.IsUnwritable(talk.Err) { // the writes count as sent only if an earlier attempt may have stored them
 		driver.Fail(nil, []*driver.Store{s}, talk.Err)
@@ -254,8 +254,8 @@ func (c *conn) readBack(ready *pgwire.Statements, s *driver.Store) {
 }
 
 // List implements driver.Conn with the primary key of the table.
-func (c *conn) List(l *driver.Line, _ string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error) {
-	ready, refused, err := c.prepare(source(l), deadline)
+func (c *conn) List(o *driver.Origin, _ string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error) {
+	ready, refused, err := c.prepare(source(o), deadline)
 	if refused != nil || err != nil {
 		return nil, nil, errors.Join(refused, err)
 	}
@@ -271,6 +271,6 @@ func (c *conn) List(l *driver.Line, _ string, after []byte, deadline time.Time) 
 			return nil, nil, err
 		}
 	}
-	keys, err = l.KeysOf(talk.Rows)
+	keys, err = o.KeysOf(talk.Rows)
 	return keys, talk.Next, cmp.Or(talk.Err, err)
 }

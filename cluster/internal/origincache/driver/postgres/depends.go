@@ -55,15 +55,15 @@ func (m *monitor) runConfined(statements ...*pgwire.Query) (rows [][][]byte, err
 	return rows, err
 }
 
-func countStars(l *driver.Line) int { return strings.Count(l.Settings.Pattern, "*") }
+func countStars(o *driver.Origin) int { return strings.Count(o.Settings.Pattern, "*") }
 
 // Lookup implements driver.Source.
-func (m *monitor) Lookup(l *driver.Line, d *config.Dependency, rows [][][]byte) (_ [][][]byte, all bool, _ error) {
+func (m *monitor) Lookup(o *driver.Origin, d *config.Dependency, rows [][][]byte) (_ [][][]byte, all bool, _ error) {
 	misreads := func(t catalog.Table) bool { return t.Name == d.Table && t.MayMisread(d.Columns) }
-	if slices.ContainsFunc(m.depended[l], misreads) || m.setPath(m.pathFor(l)) != nil {
+	if slices.ContainsFunc(m.depended[o], misreads) || m.setPath(m.pathFor(o)) != nil {
 		return nil, true, m.broken
 	}
-	sql := catalog.LookupQuery(d.Query, countStars(l), driver.MostResults+1)
+	sql := catalog.LookupQuery(d.Query, countStars(o), driver.MostResults+1)
 	var statements queries
 	for i, row := range rows {
 		q := &pgwire.Query{SQL: sql, Name: "lookup", Parsed: i > 0}
@@ -87,29 +87,29 @@ func probe[T any](m *monitor, sql string, parameters int) (result T, others int,
 }
 
 // dependsFault returns the reason why the dependencies of a line would miss keys, or nil. tables are theirs.
-func (m *monitor) dependsFault(l *driver.Line, tables []catalog.Table) error {
-	s := &l.Settings
+func (m *monitor) dependsFault(o *driver.Origin, tables []catalog.Table) error {
+	s := &o.Settings
 	if s.Depends == nil {
 		return nil
 	}
-	m.depended[l] = tables
+	m.depended[o] = tables
 	if err := catalog.CheckDependencies(tables); err != nil {
 		return err
 	}
-	reads, _, err := probe[catalog.Reads](m, catalog.ReadsQuery(s.Get, countStars(l)), countStars(l))
+	reads, _, err := probe[catalog.Reads](m, catalog.ReadsQuery(s.Get, countStars(o)), countStars(o))
 	if err != nil {
 		return fmt.Errorf("find the tables of get: %w", err)
 	}
-	m.views[l] = reads.Views
-	l.SetChain(m.followed(l), reads.SQL)
-	for _, d := range m.followed(l) {
-		values, err := m.starsOf(d, countStars(l))
+	m.views[o] = reads.Views
+	o.SetChain(m.followed(o), reads.SQL)
+	for _, d := range m.followed(o) {
+		values, err := m.starsOf(d, countStars(o))
 		if err = cmp.Or(err, reads.Misfit(values)); err != nil {
 			return fmt.Errorf("depends %s: %w", d.Table, err)
 		}
 	}
 	if err = reads.Omission(tables); err == nil && reads.HasFormats() && s.FollowURL != "" {
-		err = m.compareFormats(l)
+		err = m.compareFormats(o)
 	}
 	return err
 }
@@ -134,10 +134,10 @@ func (m *monitor) starsOf(d config.Dependency, n int) (stars []catalog.Star, err
 }
 
 // viewReplaced reports, once, that a view in the query of a line may have changed since dependsFault.
-func (m *monitor) viewReplaced(l *driver.Line) bool {
-	for path, version := range m.views[l] {
+func (m *monitor) viewReplaced(o *driver.Origin) bool {
+	for path, version := range m.views[o] {
 		if now, err := m.text(catalog.ViewQuery, path); err != nil || now != version {
-			delete(m.views, l)
+			delete(m.views, o)
 			return true
 		}
 	}

@@ -26,40 +26,40 @@ type derivation struct {
 }
 
 // followed returns the tables of a line in the order of changes.Change.Source. That of the option table has no columns.
-func (m *monitor) followed(l *driver.Line) []config.Dependency {
-	if l.Settings.Table != "" {
-		return []config.Dependency{{Table: l.Settings.Table}}
+func (m *monitor) followed(o *driver.Origin) []config.Dependency {
+	if o.Settings.Table != "" {
+		return []config.Dependency{{Table: o.Settings.Table}}
 	}
-	if d, ok := m.derivations[l]; ok {
+	if d, ok := m.derivations[o]; ok {
 		return d.Depends
 	}
-	return l.Settings.Depends
+	return o.Settings.Depends
 }
 
 // enforce puts the last derivation in force, and reports whether the dependencies have changed. The monitor of ORIGIN
 // SQL must not call it, because the feed may still decode rows for the former ones.
-func (m *monitor) enforce(l *driver.Line) (changed bool) {
-	d, ok := m.derivations[l]
-	return ok && l.SetDepends(d.Result)
+func (m *monitor) enforce(o *driver.Origin) (changed bool) {
+	d, ok := m.derivations[o]
+	return ok && o.SetDepends(d.Result)
 }
 
 // examineDepends derives the dependencies of a line for --check, also if the database is not set up for following yet.
 // The other checks report any error.
-func (m *monitor) examineDepends(l *driver.Line) {
-	if l.Settings.Depends != nil && m.derive(l) == nil {
-		m.enforce(l)
+func (m *monitor) examineDepends(o *driver.Origin) {
+	if o.Settings.Depends != nil && m.derive(o) == nil {
+		m.enforce(o)
 	}
 }
 
 // renew calls derive if a line has the option depends. It returns a text that changes with the functions of the query,
 // and for "depends auto" also with its relations.
-func (m *monitor) renew(l *driver.Line) (version string, err error) {
-	if l.Settings.Depends == nil {
+func (m *monitor) renew(o *driver.Origin) (version string, err error) {
+	if o.Settings.Depends == nil {
 		return "", nil
 	}
-	err = m.derive(l)
-	d := m.derivations[l]
-	if !slices.ContainsFunc(l.Settings.Depends, autodepends.IsAuto) {
+	err = m.derive(o)
+	d := m.derivations[o]
+	if !slices.ContainsFunc(o.Settings.Depends, autodepends.IsAuto) {
 		return d.procs, nil // written dependencies are in force without their check
 	}
 	if err != nil {
@@ -71,15 +71,15 @@ func (m *monitor) renew(l *driver.Line) (version string, err error) {
 func (d derivation) version() string { return d.tables + " " + d.procs }
 
 // derive renews the derivation of a line, unless the schema is still the same.
-func (m *monitor) derive(l *driver.Line) error {
-	if d, ok := m.derivations[l]; ok && d.path == m.path {
+func (m *monitor) derive(o *driver.Origin) error {
+	if d, ok := m.derivations[o]; ok && d.path == m.path {
 		if version, err := m.text(querytree.VersionQuery, d.oids, d.calls); err != nil || version == d.version() {
 			return err
 		}
 	}
 	var auto bool
 	var written []autodepends.Written
-	for _, d := range l.Settings.Depends {
+	for _, d := range o.Settings.Depends {
 		table, err := m.text("SELECT to_regclass($1::text)", d.Table)
 		switch {
 		case err != nil:
@@ -91,11 +91,11 @@ func (m *monitor) derive(l *driver.Line) error {
 			written = append(written, autodepends.Written{Dependency: d})
 		}
 	}
-	get, err := m.analyze(l.Settings.Get, countStars(l))
+	get, err := m.analyze(o.Settings.Get, countStars(o))
 	if err != nil {
 		return err
 	}
-	if get.schema.Secured && !m.hasRoleOfLoads(l) {
+	if get.schema.Secured && !m.hasRoleOfLoads(o) {
 		get.Unfollowed = append(get.Unfollowed, "policies, because its two URLs have different roles")
 	}
 	for i, w := range written {
@@ -104,8 +104,8 @@ func (m *monitor) derive(l *driver.Line) error {
 			written[i].Lookup = lookup.Query
 		}
 	}
-	result := get.Resolve(&l.Settings, auto, written)
-	m.derivations[l] = derivation{
+	result := get.Resolve(&o.Settings, auto, written)
+	m.derivations[o] = derivation{
 		Result: result, exact: result, path: m.path,
 		oids: get.schema.OIDs, calls: get.names.Calls, tables: get.schema.Version, procs: get.names.Version,
 	}
@@ -113,12 +113,12 @@ func (m *monitor) derive(l *driver.Line) error {
 }
 
 // hasRoleOfLoads reports whether the same policies and rights apply to the monitor and to the loads of a line.
-func (m *monitor) hasRoleOfLoads(l *driver.Line) bool {
-	if l.Settings.FollowURL == "" {
+func (m *monitor) hasRoleOfLoads(o *driver.Origin) bool {
+	if o.Settings.FollowURL == "" {
 		return true
 	}
 	own := m.conn.db.target.User
-	loads, err := pgurl.Parse(l.Settings.URL, os.Getenv, own)
+	loads, err := pgurl.Parse(o.Settings.URL, os.Getenv, own)
 	return err == nil && loads.User == own
 }
 

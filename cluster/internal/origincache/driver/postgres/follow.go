@@ -19,49 +19,49 @@ func (c *conn) Follow(f *driver.Feed) error {
 	if err != nil {
 		return err
 	}
-	if f.Lines[0].Settings.FollowLog {
+	if f.Origins[0].Settings.FollowLog {
 		return c.followLog(f, primary)
 	}
 	return c.followTriggers(f, primary)
 }
 
 // Examine implements driver.Examiner.
-func (c *conn) Examine(l *driver.Line) error {
-	if err := c.examineSource(l); err != nil || l.Settings.FollowURL == "" {
+func (c *conn) Examine(o *driver.Origin) error {
+	if err := c.examineSource(o); err != nil || o.Settings.FollowURL == "" {
 		return err
 	}
 	primary, err := c.primary()
 	if err != nil {
 		return err
 	}
-	return primary.Examine(l)
+	return primary.Examine(o)
 }
 
 // examineSource returns the reason why the server would not announce all changes of a line, or nil.
-func (c *conn) examineSource(l *driver.Line) error {
+func (c *conn) examineSource(o *driver.Origin) error {
 	m := newMonitor(c)
-	fault := m.serverFault(l)
+	fault := m.serverFault(o)
 	if fault == nil || !c.pooled { // behind a pooler, the search_path would pass to the application's transactions
-		fault = cmp.Or(fault, m.adoptPath(l))
+		fault = cmp.Or(fault, m.adoptPath(o))
 		defer m.setPath(m.ownPath) // for the next line, which also notices a failure
 	}
-	m.examineDepends(l)
+	m.examineDepends(o)
 	if fault == nil {
-		fault = m.compareTables(l)
+		fault = m.compareTables(o)
 	}
 	switch {
 	case fault != nil:
-	case l.Settings.FollowLog:
-		_, fault = m.publishedTables(l)
+	case o.Settings.FollowLog:
+		_, fault = m.publishedTables(o)
 	default:
-		fault = m.triggerFault(l)
+		fault = m.triggerFault(o)
 	}
 	return fault
 }
 
 // serverFault returns the reason why no changes can arrive in the way that a line wants, or nil.
-func (m *monitor) serverFault(l *driver.Line) error {
-	if !l.Settings.FollowLog {
+func (m *monitor) serverFault(o *driver.Origin) error {
+	if !o.Settings.FollowLog {
 		return m.conn.tryNotices()
 	}
 	if _, err := m.suitableServer(); err != nil {
@@ -101,22 +101,22 @@ func (c *conn) tryNotices() error {
 }
 
 // Triggers implements driver.Conn.
-func (c *conn) Triggers(l *driver.Line) (sql string, err error) {
-	if l.Settings.FollowLog {
-		server, tables, err := newMonitor(c).describe(l)
+func (c *conn) Triggers(o *driver.Origin) (sql string, err error) {
+	if o.Settings.FollowLog {
+		server, tables, err := newMonitor(c).describe(o)
 		if err != nil {
 			return "", err
 		}
 		return catalog.Setup(&server, tables)
 	}
-	if l.Settings.Depends != nil {
-		return newMonitor(c).watchSQL(l)
+	if o.Settings.Depends != nil {
+		return newMonitor(c).watchSQL(o)
 	}
-	ready, err := newMonitor(c).statements(l)
+	ready, err := newMonitor(c).statements(o)
 	if err != nil {
 		return "", err
 	}
-	if sql = pgwire.Triggers(ready, l.Settings.Pattern); sql == "" {
+	if sql = pgwire.Triggers(ready, o.Settings.Pattern); sql == "" {
 		return "", fmt.Errorf("%w; add depends, or send the keys with pg_notify('%s', key)",
 			origin.ErrNoTriggers, pgwire.Channel)
 	}

@@ -23,7 +23,7 @@ import (
 
 // watcher is a line with a follower that records its reports.
 type watcher struct {
-	*driver.Line
+	*driver.Origin
 	t  *testing.T
 	db *pgtest.Server
 
@@ -35,7 +35,7 @@ type watcher struct {
 // watch follows lines of the settings, in which URL stands for that of the server.
 func watch(t *testing.T, db *pgtest.Server, lines ...string) (all []*watcher) {
 	for _, o := range openLines(t, db, lines...) {
-		w := &watcher{Line: o.(*driver.Line), t: t, db: db, lost: errors.New("not begun")}
+		w := &watcher{Origin: o.(*driver.Origin), t: t, db: db, lost: errors.New("not begun")}
 		o.Follow(w)
 		all = append(all, w)
 	}

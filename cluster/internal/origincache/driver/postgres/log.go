@@ -34,7 +34,7 @@ type logSource struct {
 	*monitor
 	slot        string
 	fingerprint string // see catalog.Fingerprint
-	lines       map[*driver.Line]*publishedLine
+	origins     map[*driver.Origin]*publishedOrigin
 
 	stream   *conn
 	decoder  pgoutput.Decoder                // belongs to Read
@@ -44,7 +44,7 @@ type logSource struct {
 
 // followLog follows the lines of a feed with a temporary slot.
 func (c *conn) followLog(f *driver.Feed, primary *driver.Primary) error {
-	s := &logSource{monitor: newMonitor(c), lines: map[*driver.Line]*publishedLine{}}
+	s := &logSource{monitor: newMonitor(c), origins: map[*driver.Origin]*publishedOrigin{}}
 	s.primary, s.slot = primary, catalog.SlotPrefix+strings.ToLower(rand.Text())
 	server, err := s.suitableServer()
 	if err != nil {
@@ -54,9 +54,9 @@ func (c *conn) followLog(f *driver.Feed, primary *driver.Primary) error {
 		return err
 	}
 	s.fingerprint = catalog.Fingerprint(server)
-	for _, l := range f.Lines {
-		s.lines[l] = new(publishedLine)
-		if _, err := s.Inspect(l); err != nil {
+	for _, o := range f.Origins {
+		s.origins[o] = new(publishedOrigin)
+		if _, err := s.Inspect(o); err != nil {
 			return err
 		}
 	}

@@ -29,10 +29,10 @@ type monitor struct {
 	primary *driver.Primary // nil unless the monitor belongs to a driver.Source
 
 	version     uint64 // the highest of all lines
-	inspections map[*driver.Line]inspection
-	views       map[*driver.Line]map[string]string // see catalog.Reads
-	derivations map[*driver.Line]derivation
-	depended    map[*driver.Line][]catalog.Table // those of the last dependsFault
+	inspections map[*driver.Origin]inspection
+	views       map[*driver.Origin]map[string]string // see catalog.Reads
+	derivations map[*driver.Origin]derivation
+	depended    map[*driver.Origin][]catalog.Table // those of the last dependsFault
 
 	path, ownPath string                  // the search_path now and at first; "": it has not been read
 	loaders       map[string]*loadSession // by the URLs of lines
@@ -46,9 +46,9 @@ type inspection struct {
 
 func newMonitor(c *conn) *monitor {
 	return &monitor{
-		conn: c, names: map[string]string{}, derivations: map[*driver.Line]derivation{},
-		inspections: map[*driver.Line]inspection{}, views: map[*driver.Line]map[string]string{},
-		depended: map[*driver.Line][]catalog.Table{}, loaders: map[string]*loadSession{},
+		conn: c, names: map[string]string{}, derivations: map[*driver.Origin]derivation{},
+		inspections: map[*driver.Origin]inspection{}, views: map[*driver.Origin]map[string]string{},
+		depended: map[*driver.Origin][]catalog.Table{}, loaders: map[string]*loadSession{},
 	}
 }
 
@@ -103,8 +103,8 @@ func ask[T any](m *monitor, sql string, args ...string) (result T, err error) {
 }
 
 // statements returns the statements of a line for its tables as they are now. The server does not keep them.
-func (m *monitor) statements(l *driver.Line) (*pgwire.Statements, error) {
-	prepare := &pgwire.Prepare{Source: source(l)}
+func (m *monitor) statements(o *driver.Origin) (*pgwire.Statements, error) {
+	prepare := &pgwire.Prepare{Source: source(o)}
 	prepare.Source.Pooled = true
 	err := m.run(prepare)
 	return prepare.Statements, cmp.Or(err, prepare.Err)
@@ -112,28 +112,28 @@ func (m *monitor) statements(l *driver.Line) (*pgwire.Statements, error) {
 
 // inspect returns the status of a line. It calls diagnose for the fault only if there was one, or if the result of the
 // query for the fingerprint has changed for some table.
-func (m *monitor) inspect(l *driver.Line, query string, diagnose func(*driver.Line) error) (driver.Status, error) {
-	before := m.inspections[l]
+func (m *monitor) inspect(o *driver.Origin, query string, diagnose func(*driver.Origin) error) (driver.Status, error) {
+	before := m.inspections[o]
 	now := inspection{Status: driver.Status{Version: before.Version}}
-	pathFault := m.adoptPath(l)
-	derived, deriveFault := m.renew(l)
-	namesakes, err := m.namesakes(l)
+	pathFault := m.adoptPath(o)
+	derived, deriveFault := m.renew(o)
+	namesakes, err := m.namesakes(o)
 	now.fingerprint, now.Fault = m.path+derived+namesakes, cmp.Or(pathFault, deriveFault, err)
-	for _, d := range m.followed(l) {
+	for _, d := range m.followed(o) {
 		text, err := m.text(query, d.Table)
 		now.fingerprint += text + " "
 		now.Fault = cmp.Or(now.Fault, err)
 	}
-	changed := before.Version == 0 || now.fingerprint != before.fingerprint || m.viewReplaced(l)
+	changed := before.Version == 0 || now.fingerprint != before.fingerprint || m.viewReplaced(o)
 	if now.Fault == nil && (changed || before.Fault != nil) {
-		now.Fault = cmp.Or(m.compareTables(l), diagnose(l))
-		changed = m.enforce(l) || changed
+		now.Fault = cmp.Or(m.compareTables(o), diagnose(o))
+		changed = m.enforce(o) || changed
 	}
 	if changed || before.Fault != nil && now.Fault == nil {
 		m.version++
 		now.Version = m.version
 	}
-	m.inspections[l] = now
+	m.inspections[o] = now
 	return now.Status, m.broken
 }
 
@@ -149,8 +149,8 @@ func (m *monitor) Visible() (func(id uint64) bool, error) {
 
 // Horizon implements driver.Source. The statement takes a transaction id, so that its commit soon flushes the log
 // beyond the position.
-func (m *monitor) Horizon(l *driver.Line) (uint64, error) {
-	if !m.conn.fences(l) {
+func (m *monitor) Horizon(o *driver.Origin) (uint64, error) {
+	if !m.conn.fences(o) {
 		return 0, nil
 	}
 	return ask[uint64](m, "SELECT pg_current_wal_insert_lsn() - '0/0' FROM txid_current()")

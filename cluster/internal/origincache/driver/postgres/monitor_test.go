@@ -20,7 +20,7 @@ const logicalServer = `{"Version": 170000, "Level": "logical", "Published": true
 func TestARefusedLookupConcernsAllKeys(t *testing.T) {
 	for answer, want := range map[string]bool{"7": false, refusedAnswer: true} {
 		m := newMonitor(scriptedConn(t, answers{"SELECT $1": answer}))
-		_, all, err := m.Lookup(new(driver.Line), &config.Dependency{Query: "SELECT $1"}, [][][]byte{{nil}})
+		_, all, err := m.Lookup(new(driver.Origin), &config.Dependency{Query: "SELECT $1"}, [][][]byte{{nil}})
 		require.NoError(t, err)
 		assert.Equal(t, want, all)
 	}
@@ -28,11 +28,11 @@ func TestARefusedLookupConcernsAllKeys(t *testing.T) {
 
 func TestTheVersionRisesWithEachNewFingerprint(t *testing.T) {
 	a := answers{sessionQuery: "{}"}
-	m, l := newMonitor(scriptedConn(t, a)), &driver.Line{Settings: config.Origin{Table: "t"}}
+	m, l := newMonitor(scriptedConn(t, a)), &driver.Origin{Settings: config.Origin{Table: "t"}}
 	var versions []uint64
 	for _, fingerprint := range []string{"a", "a", "b", "a"} {
 		a["fingerprint"] = fingerprint
-		status, err := m.inspect(l, "fingerprint", func(*driver.Line) error { return nil })
+		status, err := m.inspect(l, "fingerprint", func(*driver.Origin) error { return nil })
 		require.NoError(t, err)
 		versions = append(versions, status.Version)
 	}
@@ -42,7 +42,7 @@ func TestTheVersionRisesWithEachNewFingerprint(t *testing.T) {
 func TestDependenciesAreDerivedAgainAfterAMigration(t *testing.T) {
 	a := answers{"SELECT to_regclass($1::text)": "", querytree.NamesQuery: "{}"}
 	m := newMonitor(scriptedConn(t, a))
-	l := &driver.Line{Settings: config.Origin{Depends: []config.Dependency{{Table: autodepends.Auto}}}}
+	l := &driver.Origin{Settings: config.Origin{Depends: []config.Dependency{{Table: autodepends.Auto}}}}
 	for _, table := range []string{"old", "new"} {
 		a[querytree.VersionQuery] = table + " "
 		a[querytree.SchemaQuery] = fmt.Sprintf(`{"Version": %q, "Tables": [{"Name": %[1]q}]}`, table)
@@ -54,7 +54,7 @@ func TestDependenciesAreDerivedAgainAfterAMigration(t *testing.T) {
 func TestALookupRunsWithTheSearchPathOfItsLine(t *testing.T) {
 	m := newMonitor(scriptedConn(t, answers{"SELECT $1": "7"}))
 	m.loaders["url"] = &loadSession{session: session{Path: "acme", Reloaded: "once"}}
-	l := &driver.Line{Settings: config.Origin{URL: "url"}}
+	l := &driver.Origin{Settings: config.Origin{URL: "url"}}
 	_, _, err := m.Lookup(l, &config.Dependency{Query: "SELECT $1"}, [][][]byte{{nil}})
 	require.NoError(t, err)
 	assert.Equal(t, "acme", m.path)
@@ -70,8 +70,8 @@ func TestAStreamEndsWhenCommitsWouldWaitForIt(t *testing.T) {
 
 func TestALineWaitsForTheWritersFromBeforeItsPublication(t *testing.T) {
 	a := answers{catalog.ServerQuery: `{"Version": 170000, "Level": "logical"}`, openWriters: "{3/7}"}
-	l := &driver.Line{Settings: config.Origin{Get: "SELECT 1"}}
-	s := &logSource{monitor: newMonitor(scriptedConn(t, a)), lines: map[*driver.Line]*publishedLine{l: {}}}
+	l := &driver.Origin{Settings: config.Origin{Get: "SELECT 1"}}
+	s := &logSource{monitor: newMonitor(scriptedConn(t, a)), origins: map[*driver.Origin]*publishedOrigin{l: {}}}
 	require.ErrorContains(t, s.diagnose(l), "does not exist")
 	a[catalog.ServerQuery] = logicalServer
 	assert.ErrorIs(t, s.diagnose(l), errOpenWriters)

@@ -26,7 +26,7 @@ const (
 
 	// lineChannel carries "(" and then ")", each with the CRC of a pattern, if any key of that line may have changed.
 	// An empty notice between them concerns no other line.
-	lineChannel = pgwire.Channel + "_line"
+	originChannel = pgwire.Channel + "_line"
 )
 
 // noticeSource is the driver.Source for LISTEN. The notices come from triggers, or from the application.
@@ -40,7 +40,7 @@ type noticeSource struct {
 	// The following belong to Read.
 	socket   *outbound.Conn
 	answers  net.Conn // to the monitor
-	lines    []*driver.Line
+	origins  []*driver.Origin
 	patterns []origin.Pattern // of the lines
 	parts    map[string]bool  // the notices of pgtrigger.PartChannel so far
 	enclosed bool             // between two notices on lineChannel
@@ -64,7 +64,7 @@ func (c *conn) followTriggers(f *driver.Feed, primary *driver.Primary) error {
 		return err
 	}
 	for _, sql := range []string{
-		monitorSettings, "LISTEN " + lineChannel, "LISTEN " + syncChannel, "LISTEN " + pgwire.Channel,
+		monitorSettings, "LISTEN " + originChannel, "LISTEN " + syncChannel, "LISTEN " + pgwire.Channel,
 		"LISTEN " + pgtrigger.Channel, "LISTEN " + pgtrigger.PartChannel,
 	} {
 		if err := c.run(pgwire.Run(sql), time.Now().Add(outbound.ConnectTime)); err != nil {
@@ -80,11 +80,11 @@ func (c *conn) followTriggers(f *driver.Feed, primary *driver.Primary) error {
 	defer asker.Conn.Close()
 	s := &noticeSource{
 		monitor: newMonitor(&asker), fingerprint: catalog.Fingerprint(nil),
-		socket: c.Conn, answers: answers, lines: f.Lines,
+		socket: c.Conn, answers: answers, origins: f.Origins,
 	}
 	s.watchers.Store(new(watchers)) // the first inspection of a line outdates all its keys
-	for _, l := range f.Lines {
-		s.patterns = append(s.patterns, origin.NewPattern(l.Settings.Pattern))
+	for _, o := range f.Origins {
+		s.patterns = append(s.patterns, origin.NewPattern(o.Settings.Pattern))
 	}
 	s.primary = primary
 	return f.RelayFrom(primary, s)
@@ -135,11 +135,11 @@ func (s *noticeSource) appendNotice(commits []changes.Commit, body []byte) []cha
 	case syncChannel:
 		commit.Token = string(text)
 		s.stamps.Restart(text)
-	case lineChannel:
+	case originChannel:
 		s.enclosed = bytes.HasPrefix(text, []byte("("))
-		for _, l := range s.lines {
-			if string(text) == fmt.Sprintf("(%08x", crc32.ChecksumIEEE([]byte(l.Settings.Pattern))) {
-				commit.Add(changes.Change{Line: l.Number})
+		for _, o := range s.origins {
+			if string(text) == fmt.Sprintf("(%08x", crc32.ChecksumIEEE([]byte(o.Settings.Pattern))) {
+				commit.Add(changes.Change{Origin: o.Index})
 				commit.Doubt = true // so the next inspection does not report the same TRUNCATE again
 			}
 		}
@@ -171,12 +171,12 @@ func (s *noticeSource) addPart(oid string) bool {
 
 // addKey adds a changed key for the lines whose patterns it fits. The empty key stands for all keys.
 func (s *noticeSource) addKey(commit *changes.Commit, key []byte) {
-	for i, l := range s.lines {
+	for i, o := range s.origins {
 		switch _, fits := s.patterns[i].Match(nil, key); {
 		case len(key) == 0 && !s.enclosed:
-			commit.Add(changes.Change{Line: l.Number})
+			commit.Add(changes.Change{Origin: o.Index})
 		case len(key) > 0 && fits:
-			commit.Add(changes.Change{Line: l.Number, Source: changes.WholeKey, Values: [][]byte{key}})
+			commit.Add(changes.Change{Origin: o.Index, Source: changes.WholeKey, Values: [][]byte{key}})
 		}
 	}
 }
@@ -196,25 +196,25 @@ func (s *noticeSource) Guard() error {
 }
 
 // Inspect implements driver.Source.
-func (s *noticeSource) Inspect(l *driver.Line) (driver.Status, error) {
+func (s *noticeSource) Inspect(o *driver.Origin) (driver.Status, error) {
 	before := s.version
-	status, err := s.inspect(l, s.fingerprint, s.triggerFault)
+	status, err := s.inspect(o, s.fingerprint, s.triggerFault)
 	if s.version != before {
-		s.watchers.Store(newWatchers(s.lines, s.version))
+		s.watchers.Store(newWatchers(s.origins, s.version))
 	}
 	return status, err
 }
 
 // triggerFault returns the reason why some changes of a line cause no notice, or nil.
-func (m *monitor) triggerFault(l *driver.Line) error {
-	if l.Settings.Depends != nil {
-		return m.watchFault(l)
+func (m *monitor) triggerFault(o *driver.Origin) error {
+	if o.Settings.Depends != nil {
+		return m.watchFault(o)
 	}
-	ready, err := m.statements(l)
+	ready, err := m.statements(o)
 	if err != nil {
 		return err
 	}
-	listen := pgwire.NewListen(ready, l.Settings.Pattern)
+	listen := pgwire.NewListen(ready, o.Settings.Pattern)
 	err = m.run(listen)
 	return cmp.Or(err, listen.Err, listen.Gap)
 }

@@ -22,21 +22,21 @@ func TestNoticesAreTriedOnlyBehindAPooler(t *testing.T) {
 }
 
 func TestAnEmptyNoticeConcernsAllLinesUnlessItIsEnclosed(t *testing.T) {
-	s := &noticeSource{lines: []*driver.Line{{}}, patterns: []origin.Pattern{origin.NewPattern("k:*")}}
+	s := &noticeSource{origins: []*driver.Origin{{}}, patterns: []origin.Pattern{origin.NewPattern("k:*")}}
 	outdates := func(channel, text string) bool {
 		return s.appendNotice(nil, []byte("1234"+channel+"\x00"+text+"\x00"))[0].All.Has(0)
 	}
-	assert.False(t, outdates(lineChannel, "(0badcafe"))
+	assert.False(t, outdates(originChannel, "(0badcafe"))
 	assert.False(t, outdates(pgwire.Channel, ""))
-	assert.False(t, outdates(lineChannel, ")0badcafe"))
+	assert.False(t, outdates(originChannel, ")0badcafe"))
 	assert.True(t, outdates(pgwire.Channel, ""))
 }
 
 func TestANoticeForDerivedDependenciesHasTheirVersion(t *testing.T) {
-	l := &driver.Line{Settings: config.Origin{Depends: []config.Dependency{{Table: autodepends.Auto}}}}
+	l := &driver.Origin{Settings: config.Origin{Depends: []config.Dependency{{Table: autodepends.Auto}}}}
 	l.SetDepends(&autodepends.Result{Depends: []config.Dependency{{Table: "t", Columns: []string{"id"}}}})
 	var commit changes.Commit
-	newWatchers([]*driver.Line{l}, 3).add(&commit, fmt.Appendf(nil, `[%q, "7"]`, watchOf(l, l.Depends()[0]).Name()))
+	newWatchers([]*driver.Origin{l}, 3).add(&commit, fmt.Appendf(nil, `[%q, "7"]`, watchOf(l, l.Depends()[0]).Name()))
 	assert.Len(t, commit.Changes, 1)
 	assert.EqualValues(t, 3, commit.Version)
 }

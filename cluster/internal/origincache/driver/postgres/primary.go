@@ -40,7 +40,7 @@ func (c *conn) Server() string { return c.server }
 // primary describes the server of a connection that follows it.
 func (c *conn) primary() (*driver.Primary, error) {
 	err := c.askLineage()
-	hasStandby := func(l *driver.Line, other driver.Conn) bool {
+	hasStandby := func(l *driver.Origin, other driver.Conn) bool {
 		o, ok := other.(*conn)
 		return ok && o.standby && c.fences(l) && !c.lineage.excludes(o.lineage)
 	}
@@ -48,8 +48,8 @@ func (c *conn) primary() (*driver.Primary, error) {
 }
 
 // fences reports whether the settings of a line provide for loads from a standby.
-func (c *conn) fences(l *driver.Line) bool {
-	return l.Settings.FollowURL != "" || len(c.db.target.Hosts) > 1
+func (c *conn) fences(o *driver.Origin) bool {
+	return o.Settings.FollowURL != "" || len(c.db.target.Hosts) > 1
 }
 
 func crowded(err error) bool {

@@ -65,7 +65,7 @@ func TestFollowMovesWithItsAddress(t *testing.T) {
 func TestFollowLogAcceptsAProxyThatKeepsSessions(t *testing.T) {
 	db := startLogical(t)
 	db.SQL("CREATE PUBLICATION duva FOR TABLE t")
-	line := openLines(t, db, "t:* URL table t follow log")[0].(*driver.Line)
+	line := openLines(t, db, "t:* URL table t follow log")[0].(*driver.Origin)
 	dialed, err := line.Dial()
 	require.NoError(t, err)
 	c := dialed.(*conn)

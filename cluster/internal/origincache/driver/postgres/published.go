@@ -12,7 +12,7 @@ import (
 )
 
 // publishedLine is what a logSource knows about a line.
-type publishedLine struct {
+type publishedOrigin struct {
 	tables []catalog.Table
 
 	// A transaction that wrote before its table was published may commit afterwards, and the stream lacks those rows.
@@ -28,18 +28,18 @@ AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
 AND coalesce(virtualtransaction = ANY (nullif($2, '')::text[]), true)`
 
 // Inspect implements driver.Source.
-func (s *logSource) Inspect(l *driver.Line) (driver.Status, error) {
+func (s *logSource) Inspect(o *driver.Origin) (driver.Status, error) {
 	before := s.version
-	status, err := s.inspect(l, s.fingerprint, s.diagnose)
+	status, err := s.inspect(o, s.fingerprint, s.diagnose)
 	if s.version != before {
 		s.tables.Store(s.watches())
 	}
 	return status, err
 }
 
-func (s *logSource) diagnose(l *driver.Line) (fault error) {
-	p := s.lines[l]
-	if p.tables, fault = s.publishedTables(l); fault != nil {
+func (s *logSource) diagnose(o *driver.Origin) (fault error) {
+	p := s.origins[o]
+	if p.tables, fault = s.publishedTables(o); fault != nil {
 		p.unsettled, p.writers = true, ""
 	}
 	if fault != nil || !p.unsettled {
@@ -62,9 +62,9 @@ func (s *logSource) diagnose(l *driver.Line) (fault error) {
 // watches returns the interests of all lines, for the decoder.
 func (s *logSource) watches() *pgoutput.Tables {
 	all := &pgoutput.Tables{Version: s.version, Watches: map[uint64][]pgoutput.Watch{}}
-	for l, p := range s.lines {
+	for o, p := range s.origins {
 		for i, t := range p.tables {
-			w := pgoutput.Watch{Line: l.Number, Source: i}
+			w := pgoutput.Watch{Origin: o.Index, Source: i}
 			for _, name := range t.Watched {
 				w.Columns = append(w.Columns, pgoutput.Column{Name: name, Output: t.Outputs[name]})
 			}
@@ -77,54 +77,54 @@ func (s *logSource) watches() *pgoutput.Tables {
 }
 
 // describe returns the server and the tables of a line. It also returns the tables if its statements are refused.
-func (m *monitor) describe(l *driver.Line) (server catalog.Server, tables []catalog.Table, err error) {
+func (m *monitor) describe(o *driver.Origin) (server catalog.Server, tables []catalog.Table, err error) {
 	if server, err = ask[catalog.Server](m, catalog.ServerQuery, ""); err != nil {
 		return server, nil, err
 	}
-	tables, err = m.describeTables(l)
+	tables, err = m.describeTables(o)
 	return server, tables, err
 }
 
 // describeTables is describe without the server.
-func (m *monitor) describeTables(l *driver.Line) (tables []catalog.Table, err error) {
-	if _, err := m.renew(l); err != nil {
+func (m *monitor) describeTables(o *driver.Origin) (tables []catalog.Table, err error) {
+	if _, err := m.renew(o); err != nil {
 		return nil, err
 	}
-	for _, d := range m.followed(l) {
+	for _, d := range m.followed(o) {
 		t, err := ask[catalog.Table](m, catalog.TableQuery, d.Table)
 		if err != nil {
 			return nil, err
 		}
-		if t.Watched = d.Columns; l.Settings.Table != "" {
+		if t.Watched = d.Columns; o.Settings.Table != "" {
 			t.Watched = t.Key
 		}
 		tables = append(tables, t)
 	}
-	_, err = m.statements(l)
+	_, err = m.statements(o)
 	return tables, err
 }
 
 // publishedTables returns the tables of a line, and the reason why the log lacks some of their changes.
-func (m *monitor) publishedTables(l *driver.Line) (tables []catalog.Table, fault error) {
-	server, tables, fault := m.describe(l)
+func (m *monitor) publishedTables(o *driver.Origin) (tables []catalog.Table, fault error) {
+	server, tables, fault := m.describe(o)
 	if fault == nil {
-		fault = cmp.Or(m.dependsFault(l, tables), server.Fault())
+		fault = cmp.Or(m.dependsFault(o, tables), server.Fault())
 	}
 	hasFormats := false
 	for _, t := range tables {
 		fault = cmp.Or(fault, t.Fault())
 		hasFormats = hasFormats || t.HasFormats()
 	}
-	if fault == nil && hasFormats && l.Settings.FollowURL != "" {
-		fault = m.compareFormats(l)
+	if fault == nil && hasFormats && o.Settings.FollowURL != "" {
+		fault = m.compareFormats(o)
 	}
 	return tables, fault
 }
 
 // compareFormats returns an error unless the sessions that load the keys of a line write them as this one does.
-func (m *monitor) compareFormats(l *driver.Line) error {
+func (m *monitor) compareFormats(o *driver.Origin) error {
 	const query = "SELECT " + catalog.KeyFormats
-	theirs, err := askLoader(l, func(loader *monitor) (string, error) { return loader.text(query) })
+	theirs, err := askLoader(o, func(loader *monitor) (string, error) { return loader.text(query) })
 	if err != nil {
 		return err
 	}

@@ -35,8 +35,8 @@ type loadSession struct {
 }
 
 // askLoader calls a function with a new session like those that load the keys of a line.
-func askLoader[T any](l *driver.Line, ask func(*monitor) (T, error)) (result T, err error) {
-	loader, err := l.Dial()
+func askLoader[T any](o *driver.Origin, ask func(*monitor) (T, error)) (result T, err error) {
+	loader, err := o.Dial()
 	if err != nil {
 		return result, fmt.Errorf("open a connection to compare the settings of loads: %w", err)
 	}
@@ -45,31 +45,31 @@ func askLoader[T any](l *driver.Line, ask func(*monitor) (T, error)) (result T, 
 }
 
 // adoptPath sets the search_path for the statements about a line. It asks for that of the loads if it may be new.
-func (m *monitor) adoptPath(l *driver.Line) error {
+func (m *monitor) adoptPath(o *driver.Origin) error {
 	ours, err := ask[session](m, sessionQuery)
 	if err != nil {
 		return err
 	}
 	if m.path = ours.Path; len(m.loaders) == 0 { // the monitor is a new session of its own URL
-		m.ownPath, m.loaders[cmp.Or(l.Settings.FollowURL, l.Settings.URL)] = ours.Path, &loadSession{session: ours}
+		m.ownPath, m.loaders[cmp.Or(o.Settings.FollowURL, o.Settings.URL)] = ours.Path, &loadSession{session: ours}
 	}
-	theirs := cmp.Or(m.loaders[l.Settings.URL], new(loadSession))
-	m.loaders[l.Settings.URL] = theirs
+	theirs := cmp.Or(m.loaders[o.Settings.URL], new(loadSession))
+	m.loaders[o.Settings.URL] = theirs
 	began := time.Now()
 	if (theirs.Defaults != ours.Defaults || theirs.Reloaded != ours.Reloaded) && began.After(theirs.retry) {
-		s, err := askLoader(l, func(loader *monitor) (session, error) { return ask[session](loader, sessionQuery) })
+		s, err := askLoader(o, func(loader *monitor) (session, error) { return ask[session](loader, sessionQuery) })
 		if theirs.fault = err; err == nil {
 			theirs.session = session{s.Path, s.Defaults, ours.Reloaded}
 		} else { // the other lines of the feed must not spend their time waiting for a silent server
 			theirs.retry = time.Now().Add(4 * time.Since(began))
 		}
 	}
-	return cmp.Or(m.setPath(m.pathFor(l)), theirs.fault)
+	return cmp.Or(m.setPath(m.pathFor(o)), theirs.fault)
 }
 
 // pathFor returns the search_path for the statements about a line.
-func (m *monitor) pathFor(l *driver.Line) string {
-	if theirs := m.loaders[l.Settings.URL]; theirs != nil && theirs.Reloaded != "" && m.hasRoleOfLoads(l) {
+func (m *monitor) pathFor(o *driver.Origin) string {
+	if theirs := m.loaders[o.Settings.URL]; theirs != nil && theirs.Reloaded != "" && m.hasRoleOfLoads(o) {
 		return theirs.Path
 	}
 	return m.ownPath
@@ -93,22 +93,22 @@ AND strpos(lower(replace($3, '""', '"')), lower(nspname)) > 0`
 
 // namesakes returns a text about the relations that the loads of a line may find in place of those of the monitor. It
 // is "" if there are none.
-func (m *monitor) namesakes(l *driver.Line) (string, error) {
-	theirs := m.loaders[l.Settings.URL]
-	if theirs == nil || m.hasRoleOfLoads(l) {
+func (m *monitor) namesakes(o *driver.Origin) (string, error) {
+	theirs := m.loaders[o.Settings.URL]
+	if theirs == nil || m.hasRoleOfLoads(o) {
 		return "", nil
 	}
-	return m.text(namesakesQuery, m.derivations[l].oids, l.Settings.Table, theirs.Path)
+	return m.text(namesakesQuery, m.derivations[o].oids, o.Settings.Table, theirs.Path)
 }
 
 // compareTables returns an error if the loads of a line read a relation that the monitor does not find for its query.
-func (m *monitor) compareTables(l *driver.Line) error {
-	if namesakes, err := m.namesakes(l); namesakes == "" {
+func (m *monitor) compareTables(o *driver.Origin) error {
+	if namesakes, err := m.namesakes(o); namesakes == "" {
 		return err
 	}
-	get, stars := l.Settings.Get, countStars(l)
-	if l.Settings.Table != "" {
-		get, stars = "SELECT FROM "+l.Settings.Table, 0
+	get, stars := o.Settings.Get, countStars(o)
+	if o.Settings.Table != "" {
+		get, stars = "SELECT FROM "+o.Settings.Table, 0
 	}
 	relations := func(of *monitor) ([]string, error) {
 		reads, _, err := probe[catalog.Reads](of, catalog.ReadsQuery(get, stars), stars)
@@ -118,7 +118,7 @@ func (m *monitor) compareTables(l *driver.Line) error {
 	if err != nil {
 		return err
 	}
-	theirs, err := askLoader(l, relations)
+	theirs, err := askLoader(o, relations)
 	for _, path := range theirs {
 		if !slices.Contains(ours, path) {
 			return fmt.Errorf("loads read %s, but the role that follows the changes finds other tables: "+

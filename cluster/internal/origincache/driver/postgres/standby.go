@@ -25,12 +25,12 @@ var errStandbyBehind = origin.Refused{Reason: "the standby has not replayed a re
 // Load implements driver.Conn. A standby loads a key only when it has replayed the last reported change of that key.
 // Later changes do not matter, because their reports outdate the load.
 func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
-	if !c.standby || !batch[0].Line.Settings.Follow {
+	if !c.standby || !batch[0].Origin.Settings.Follow {
 		return c.load(batch)
 	}
 	fences := make(map[*driver.Load]uint64, len(batch))
 	for _, l := range batch {
-		fences[l] = l.Line.Fence(l.Key.Name)
+		fences[l] = l.Origin.Fence(l.Key.Name)
 	}
 	for pause := leastReplayPause; ; pause = min(2*pause, mostReplayPause) {
 		if c.pooled || slices.ContainsFunc(batch, func(l *driver.Load) bool { return fences[l] > c.replayed }) {

@@ -24,13 +24,13 @@ type quietPrimary struct {
 	running context.Context
 }
 
-func (p *quietPrimary) Follow(f *driver.Feed) error        { return f.Relay(p) }
-func (*quietPrimary) Close() error                         { return nil }
-func (*quietPrimary) Guard() error                         { return nil }
-func (*quietPrimary) Began(done func())                    { done() }
-func (*quietPrimary) Horizon(*driver.Line) (uint64, error) { return 100, nil }
+func (p *quietPrimary) Follow(f *driver.Feed) error          { return f.Relay(p) }
+func (*quietPrimary) Close() error                           { return nil }
+func (*quietPrimary) Guard() error                           { return nil }
+func (*quietPrimary) Began(done func())                      { done() }
+func (*quietPrimary) Horizon(*driver.Origin) (uint64, error) { return 100, nil }
 
-func (*quietPrimary) Inspect(*driver.Line) (driver.Status, error) {
+func (*quietPrimary) Inspect(*driver.Origin) (driver.Status, error) {
 	return driver.Status{Version: 1}, nil
 }
 
@@ -53,7 +53,7 @@ func TestAStandbyLoadsOnlyAfterItsReplay(t *testing.T) {
 			c := scriptedConn(t, answers{"pg_last_wal_replay_lsn": replayed})
 			c.standby = true
 			var got []error
-			load := &driver.Load{Line: o.(*driver.Line), Deadline: time.Now().Add(time.Second)}
+			load := &driver.Load{Origin: o.(*driver.Origin), Deadline: time.Now().Add(time.Second)}
 			load.Done = func(_ origin.Found, err error) { got = append(got, err) }
 			_, err := c.Load([]*driver.Load{load})
 			require.NoError(t, err)

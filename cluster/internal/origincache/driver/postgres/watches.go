@@ -15,13 +15,13 @@ import (
 )
 
 // watchOf returns the trigger of a dependency.
-func watchOf(l *driver.Line, d config.Dependency) pgtrigger.Watch {
-	return pgtrigger.Watch{Pattern: l.Settings.Pattern, Table: d.Table, Columns: d.Columns}
+func watchOf(o *driver.Origin, d config.Dependency) pgtrigger.Watch {
+	return pgtrigger.Watch{Pattern: o.Settings.Pattern, Table: d.Table, Columns: d.Columns}
 }
 
 // watchSQL returns the SQL that creates the triggers of a line's dependencies.
-func (m *monitor) watchSQL(l *driver.Line) (sql string, err error) {
-	tables, err := m.describeTables(l)
+func (m *monitor) watchSQL(o *driver.Origin) (sql string, err error) {
+	tables, err := m.describeTables(o)
 	if err = cmp.Or(err, catalog.CheckDependencies(tables)); err != nil {
 		return "", err
 	}
@@ -30,25 +30,25 @@ func (m *monitor) watchSQL(l *driver.Line) (sql string, err error) {
 		return "", err
 	}
 	for i, t := range tables {
-		sql += watchOf(l, m.followed(l)[i]).Trigger(t.Parts[0].Path, settings).SQL()
+		sql += watchOf(o, m.followed(o)[i]).Trigger(t.Parts[0].Path, settings).SQL()
 	}
 	return sql, nil
 }
 
 // watchFault is triggerFault for a line with dependencies.
-func (m *monitor) watchFault(l *driver.Line) error {
-	if err := m.fitTriggers(l); err != nil {
+func (m *monitor) watchFault(o *driver.Origin) error {
+	if err := m.fitTriggers(o); err != nil {
 		return err
 	}
-	tables, err := m.describeTables(l)
+	tables, err := m.describeTables(o)
 	if err == nil {
-		err = m.dependsFault(l, tables)
+		err = m.dependsFault(o, tables)
 	}
 	if err != nil {
 		return err
 	}
 	for i, t := range tables {
-		trigger := watchOf(l, m.followed(l)[i]).Name()
+		trigger := watchOf(o, m.followed(o)[i]).Name()
 		part, err := m.text(pgtrigger.LackingQuery, t.Name, trigger, strconv.FormatBool(t.HasFormats()))
 		if err != nil || part != "" {
 			return cmp.Or(err, fmt.Errorf("the table %s has no trigger for this line: see ORIGIN SQL", part))
@@ -59,8 +59,8 @@ func (m *monitor) watchFault(l *driver.Line) error {
 
 // fitTriggers lets a table affect all keys for as long as it has only the trigger for that. So a line stays followed
 // when a new release or a migration makes its derived dependencies more exact.
-func (m *monitor) fitTriggers(l *driver.Line) error {
-	d, ok := m.derivations[l]
+func (m *monitor) fitTriggers(o *driver.Origin) error {
+	d, ok := m.derivations[o]
 	if !ok || !d.Derived {
 		return nil
 	}
@@ -68,7 +68,7 @@ func (m *monitor) fitTriggers(l *driver.Line) error {
 	fitted.Depends = slices.Clone(fitted.Depends)
 	for i, exact := range d.exact.Depends {
 		for _, choice := range []config.Dependency{exact, {Table: exact.Table}} {
-			lacking, err := m.text(pgtrigger.LackingQuery, choice.Table, watchOf(l, choice).Name(), "false")
+			lacking, err := m.text(pgtrigger.LackingQuery, choice.Table, watchOf(o, choice).Name(), "false")
 			if err != nil {
 				return err
 			}
@@ -79,26 +79,26 @@ func (m *monitor) fitTriggers(l *driver.Line) error {
 		}
 	}
 	d.Result = &fitted
-	m.derivations[l] = d
+	m.derivations[o] = d
 	return nil
 }
 
 // watchers has the dependencies of some lines. It never changes.
 type watchers struct {
 	triggers map[string][]changes.Change // without values, by the names of the triggers
-	derived  changes.Lines               // those whose dependencies may differ in another version
+	derived  changes.OriginSet           // those whose dependencies may differ in another version
 	version  uint64                      // see changes.Commit
 }
 
-func newWatchers(lines []*driver.Line, version uint64) *watchers {
+func newWatchers(origins []*driver.Origin, version uint64) *watchers {
 	w := &watchers{triggers: map[string][]changes.Change{}, version: version}
-	for _, l := range lines {
-		if slices.ContainsFunc(l.Settings.Depends, autodepends.IsAuto) {
-			w.derived.Add(l.Number)
+	for _, o := range origins {
+		if slices.ContainsFunc(o.Settings.Depends, autodepends.IsAuto) {
+			w.derived.Add(o.Index)
 		}
-		for i, d := range l.Depends() {
-			name := watchOf(l, d).Name()
-			w.triggers[name] = append(w.triggers[name], changes.Change{Line: l.Number, Source: i})
+		for i, d := range o.Depends() {
+			name := watchOf(o, d).Name()
+			w.triggers[name] = append(w.triggers[name], changes.Change{Origin: o.Index, Source: i})
 		}
 	}
 	return w
@@ -108,7 +108,7 @@ func newWatchers(lines []*driver.Line, version uint64) *watchers {
 func (w *watchers) add(commit *changes.Commit, notice []byte) {
 	name, values := pgtrigger.ParseNotice(notice)
 	for _, change := range w.triggers[name] {
-		if w.derived.Has(change.Line) {
+		if w.derived.Has(change.Origin) {
 			commit.Version = cmp.Or(commit.Version, w.version)
 		}
 		change.Values = values

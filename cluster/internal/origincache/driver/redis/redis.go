@@ -32,7 +32,7 @@ type conn struct {
 }
 
 // Triggers implements driver.Conn.
-func (*conn) Triggers(*driver.Line) (string, error) { return "", origin.ErrNoTriggers }
+func (*conn) Triggers(*driver.Origin) (string, error) { return "", origin.ErrNoTriggers }
 
 // Load implements driver.Conn.
 func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
@@ -59,7 +59,7 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 }
 
 // List implements driver.Conn with SCAN.
-func (c *conn) List(_ *driver.Line, glob string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error) {
+func (c *conn) List(_ *driver.Origin, glob string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error) {
 	if after == nil {
 		after = []byte("0")
 	}
@@ -87,22 +87,22 @@ func (c *conn) List(_ *driver.Line, glob string, after []byte, deadline time.Tim
 
 // Follow implements driver.Conn with CLIENT TRACKING.
 func (c *conn) Follow(feed *driver.Feed) (err error) {
-	l := feed.Lines[0]
-	f := feed.Follower(l)
+	o := feed.Origins[0]
+	f := feed.Follower(o)
 	if f == nil {
 		return origin.ErrClosed
 	}
-	prefix, _, _ := strings.Cut(l.Settings.Pattern, "*")
+	prefix, _, _ := strings.Cut(o.Settings.Pattern, "*")
 	for _, command := range [][]string{{"HELLO", "3"}, {"CLIENT", "TRACKING", "ON", "BCAST", "NOLOOP", "PREFIX", prefix}} {
 		if _, err := c.Ask(command...); err != nil {
 			return err
 		}
 	}
 	link := &notices{conn: c}
-	l.DivertStores(link.store)
+	o.DivertStores(link.store)
 	feed.DivertBarriers(link.barrier)
 	defer func() {
-		l.DivertStores(nil)
+		o.DivertStores(nil)
 		link.end(err)
 	}()
 	driver.Await(f.Began)

@@ -46,7 +46,7 @@ func (o *webOrigin) newConnections(now time.Time) *connections {
 	c := &connections{began: now}
 	// Without an http.Client there are no redirects. They may lead anywhere, for example to a page for people to log in.
 	c.Transport = http.Transport{
-		MaxConnsPerHost: o.line.Connections, MaxIdleConnsPerHost: o.line.Connections, IdleConnTimeout: time.Minute,
+		MaxConnsPerHost: o.settings.Connections, MaxIdleConnsPerHost: o.settings.Connections, IdleConnTimeout: time.Minute,
 		MaxResponseHeaderBytes: 64 << 10, DisableCompression: true,
 		Protocols: new(http.Protocols), Proxy: http.ProxyFromEnvironment,
 	}

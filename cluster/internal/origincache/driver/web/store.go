@@ -36,7 +36,7 @@ func (o *webOrigin) store(w *origin.Write, id string) error {
 	if w.Fields != nil {
 		return origin.Refused{Reason: "a web service can have strings only"}
 	}
-	ctx, cancel := context.WithTimeout(o.open, o.line.Timeout)
+	ctx, cancel := context.WithTimeout(o.open, o.settings.Timeout)
 	defer cancel()
 	method, body := http.MethodPut, io.Reader(bytes.NewReader(w.Value))
 	if w.Delete {

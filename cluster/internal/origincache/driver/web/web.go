@@ -27,7 +27,7 @@ const (
 
 // webOrigin loads keys with GET from a web service, and changes them with PUT and DELETE.
 type webOrigin struct {
-	line        config.Origin
+	settings    config.Origin
 	path, query string // of the URL, with $1, $2, ...
 	base        string // the URL before the path
 	headers     http.Header
@@ -60,20 +60,20 @@ type load struct {
 }
 
 // Open returns the origin of a line. It shares nothing with earlier lines.
-func Open(line config.Origin, _ []origin.Origin) (origin.Origin, error) {
-	return open(line, network{new(net.Dialer).DialContext, net.DefaultResolver.LookupNetIP}), nil
+func Open(settings config.Origin, _ []origin.Origin) (origin.Origin, error) {
+	return open(settings, network{new(net.Dialer).DialContext, net.DefaultResolver.LookupNetIP}), nil
 }
 
-func open(line config.Origin, n network) *webOrigin {
-	o := &webOrigin{line: line, headers: http.Header{}, network: n}
-	scheme, rest, _ := strings.Cut(line.URL, "://")
+func open(settings config.Origin, n network) *webOrigin {
+	o := &webOrigin{settings: settings, headers: http.Header{}, network: n}
+	scheme, rest, _ := strings.Cut(settings.URL, "://")
 	at := strings.IndexAny(rest, "/?")
 	if at < 0 {
 		at = len(rest)
 	}
 	o.base = scheme + "://" + rest[:at]
 	o.path, o.query, _ = strings.Cut(rest[at:], "?")
-	for _, h := range line.Headers {
+	for _, h := range settings.Headers {
 		name, value, _ := strings.Cut(h, ":")
 		o.headers.Add(name, strings.TrimSpace(value))
 	}
@@ -88,7 +88,7 @@ func open(line config.Origin, n network) *webOrigin {
 		r := http.Request{Header: o.headers}
 		r.SetBasicAuth(u.User.Username(), password)
 	}
-	o.inUse = make(chan struct{}, line.Connections)
+	o.inUse = make(chan struct{}, settings.Connections)
 	o.connections.Store(o.newConnections(time.Now()))
 	o.open, o.close = context.WithCancel(context.Background())
 	o.more.L = &o.mu
@@ -100,8 +100,8 @@ func open(line config.Origin, n network) *webOrigin {
 func (o *webOrigin) Load(key origin.Key, done func(origin.Found, error)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.waiting = append(o.waiting, load{key, time.Now().Add(o.line.Timeout), done})
-	if len(o.waiting) > o.idle && o.workers < o.line.Connections {
+	o.waiting = append(o.waiting, load{key, time.Now().Add(o.settings.Timeout), done})
+	if len(o.waiting) > o.idle && o.workers < o.settings.Connections {
 		o.workers++
 		go o.work()
 	}
@@ -202,7 +202,7 @@ func (o *webOrigin) check(key origin.Key) error {
 
 // checkWith sends one request for a key. The status is 0 if there is no reply.
 func (o *webOrigin) checkWith(method string, key origin.Key) (status int, err error) {
-	ctx, cancel := context.WithTimeout(o.open, o.line.Timeout)
+	ctx, cancel := context.WithTimeout(o.open, o.settings.Timeout)
 	defer cancel()
 	request, err := o.request(ctx, method, key, nil)
 	if err != nil {
@@ -337,7 +337,7 @@ func (o *webOrigin) fault(err error) error {
 	case o.open.Err() != nil:
 		return origin.ErrClosed
 	case errors.Is(err, context.DeadlineExceeded):
-		return fmt.Errorf("no answer within %s", o.line.Timeout)
+		return fmt.Errorf("no answer within %s", o.settings.Timeout)
 	}
 	return err
 }

@@ -30,7 +30,7 @@ const (
 
 const (
 	headerBytes = 19
-	everyLine   = ^changes.Lines(0)
+	allOrigins  = ^changes.OriginSet(0)
 
 	// The changes of prepared XA transactions are kept within these limits. The commit of another outdates all keys.
 	mostPrepared      = 1024
@@ -58,7 +58,7 @@ type Statement struct{ Schema, SQL string }
 // Distrust replaces the statements, if there are any, by a change of all keys.
 func (t *Transaction) Distrust() {
 	if t.Statements != nil {
-		t.All, t.Statements = everyLine, nil
+		t.All, t.Statements = allOrigins, nil
 	}
 }
 
@@ -149,7 +149,7 @@ func (d *Decoder) step(kind byte, f *fields, whole bool, tables *Tables) (ended 
 	default:
 		t := d.open
 		if t == nil {
-			ended.All = everyLine // an incident, for example
+			ended.All = allOrigins // an incident, for example
 		} else if d.extend(kind, f, whole, tables) {
 			t.ID, d.open = cmp.Or(t.ID, d.position), nil
 			ended = t.Transaction
@@ -216,10 +216,10 @@ func (d *Decoder) extend(kind byte, f *fields, whole bool, tables *Tables) (last
 		if kind == query && whole {
 			return d.statement(f, tables)
 		}
-		t.All, t.Doubt = everyLine, kind != compressed
+		t.All, t.Doubt = allOrigins, kind != compressed
 		return !t.several
 	default:
-		t.All = everyLine
+		t.All = allOrigins
 	}
 	return false
 }
@@ -259,7 +259,7 @@ func (d *Decoder) statement(f *fields, tables *Tables) (last bool) {
 	case begins("XA COMMIT "):
 		prepared, known := d.prepared[lastWord]
 		if !known || prepared.Version != tables.Version || t.All != 0 || t.Changes != nil {
-			prepared.All = everyLine
+			prepared.All = allOrigins
 		}
 		prepared.ID = t.ID
 		t.Transaction = Transaction{prepared, lastWord, t.Statements}

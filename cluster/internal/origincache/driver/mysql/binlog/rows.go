@@ -44,10 +44,10 @@ func (t *openTransaction) mapTable(f *fields, tables *Tables) {
 func (t *openTransaction) addRows(kind byte, f *fields, legible bool) {
 	switch m := t.mapped[f.Little(6)]; {
 	case m == nil:
-		t.All = everyLine
+		t.All = allOrigins
 	case !legible || m.layout == nil || !m.decode(kind, *f, &t.Commit):
 		for _, w := range m.watches {
-			t.All.Add(w.Line)
+			t.All.Add(w.Origin)
 		}
 	}
 }
@@ -116,7 +116,7 @@ func (m *mappedTable) read(f *fields, image []cell) {
 
 // report adds the changes of one row to a commit. An insertion has no image before, and a deletion none after.
 func (m *mappedTable) report(w Watch, before, after []cell, c *changes.Commit) {
-	if c.All.Has(w.Line) {
+	if c.All.Has(w.Origin) {
 		return
 	}
 	moved := before != nil && after != nil && slices.ContainsFunc(w.Columns, func(c Column) bool {
@@ -124,7 +124,7 @@ func (m *mappedTable) report(w Watch, before, after []cell, c *changes.Commit) {
 	})
 	if w.OnDelete || w.OnUpdate {
 		if w.OnDelete && after == nil || w.OnUpdate && moved {
-			c.All.Add(w.Line)
+			c.All.Add(w.Origin)
 		}
 		return
 	}
@@ -142,7 +142,7 @@ func (c cell) equal(d cell) bool {
 
 // change returns the watched columns of an image. It has no values if one of them is unknown.
 func (m *mappedTable) change(w Watch, image []cell) changes.Change {
-	change := changes.Change{Line: w.Line, Source: w.Source}
+	change := changes.Change{Origin: w.Origin, Source: w.Source}
 	values := make([][]byte, len(w.Columns))
 	for i, c := range w.Columns {
 		if c.At >= len(image) || !image[c.At].logged {

@@ -26,8 +26,8 @@ func (n Name) String() string {
 
 // Watch is the interest of a line in a table. See changes.Change.
 type Watch struct {
-	Line, Source int
-	Columns      []Column // none: each row concerns all keys
+	Origin, Source int
+	Columns        []Column // none: each row concerns all keys
 
 	// If one of these is set, a foreign key passes deletions, or updates of Columns, on to a table of the line. The log
 	// lacks those rows, so all keys are outdated.
@@ -35,7 +35,7 @@ type Watch struct {
 }
 
 // namedIn returns the lines with a table that a statement may name. schema is the default of its session.
-func (t *Tables) namedIn(schema, sql string) (lines changes.Lines) {
+func (t *Tables) namedIn(schema, sql string) (origins changes.OriginSet) {
 	separates := func(r rune) bool { return r != '_' && (r < 'a' || r > 'z') && (r < '0' || r > '9') }
 	words := strings.FieldsFunc(strings.ToLower(sql), separates)
 	if len(words) > 0 && slices.Contains([]string{"analyze", "optimize", "flush", "grant"}, words[0]) {
@@ -46,9 +46,9 @@ func (t *Tables) namedIn(schema, sql string) (lines changes.Lines) {
 	for name, watches := range t.Watches {
 		if named(name.Table) && (strings.EqualFold(name.Schema, schema) || named(name.Schema)) {
 			for _, w := range watches {
-				lines.Add(w.Line)
+				origins.Add(w.Origin)
 			}
 		}
 	}
-	return lines
+	return origins
 }

@@ -17,7 +17,7 @@ var errOtherKey = refuse("the value has another primary key than the key, or the
 
 // change is the effect of a write on the locked row of its key.
 type change struct {
-	*Line
+	*Mapping
 	write *origin.Write
 	old   row
 	cells []cell // for the columns of old
@@ -29,7 +29,7 @@ type cell struct {
 	value  []byte // nil: NULL
 }
 
-func (l *Line) hashes() bool { return l.settings.As == "hash" }
+func (m *Mapping) hashes() bool { return m.settings.As == "hash" }
 
 // deletes reports whether a write deletes its row. The deletion of a hash's last fields does not: the row has more.
 func deletes(w *origin.Write) bool { return w.Delete && !w.Emptied() }
@@ -39,14 +39,14 @@ func deadlineOf(w *origin.Write, now time.Time) []byte {
 }
 
 // changeOf returns the effect of a write, or the reason why it is refused.
-func (l *Line) changeOf(w *origin.Write, old row, now time.Time) (*change, error) {
-	c := &change{Line: l, write: w, old: old, cells: make([]cell, len(old.columns))}
+func (m *Mapping) changeOf(w *origin.Write, old row, now time.Time) (*change, error) {
+	c := &change{Mapping: m, write: w, old: old, cells: make([]cell, len(old.columns))}
 	for i, name := range namesOf(old.columns) {
-		column, known := l.columns[name]
+		column, known := m.columns[name]
 		if !known { // it has just been added
 			column = sqlrows.Column{Name: name, Filled: true}
 		}
-		column.Deadline, column.Guessed = i == old.deadline, l.settings.Expires == ""
+		column.Deadline, column.Guessed = i == old.deadline, m.settings.Expires == ""
 		c.cells[i].Column = column
 	}
 	if w.Expects != nil && !c.isExpected(w.Expects) {
@@ -55,7 +55,7 @@ func (l *Line) changeOf(w *origin.Write, old row, now time.Time) (*change, error
 	if deletes(w) {
 		return c, nil
 	}
-	if err := sqlrows.CheckType(w, l.hashes()); err != nil {
+	if err := sqlrows.CheckType(w, m.hashes()); err != nil {
 		return nil, err
 	}
 	return c, c.fill(now)

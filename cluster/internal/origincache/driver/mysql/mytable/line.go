@@ -16,7 +16,7 @@ import (
 
 // Line is a line of the settings with the description of its table. Values take their columns from each result, so
 // they follow an ALTER TABLE at once.
-type Line struct {
+type Mapping struct {
 	Presets  []string // the columns for which sqlrows.IsPreset holds
 	Repeated []int    // the indexes of the stars that get uses more than once, so perhaps as a number and as a text
 
@@ -33,49 +33,49 @@ type Line struct {
 }
 
 // OfQuery returns the line for the option get. stars has the columns of its dependencies, or is nil.
-func OfQuery(settings *config.Origin, stars []mywire.Column) *Line {
-	return &Line{settings: settings, get: settings.Get, stars: stars}
+func OfQuery(settings *config.Origin, stars []mywire.Column) *Mapping {
+	return &Mapping{settings: settings, get: settings.Get, stars: stars}
 }
 
 // OfTable returns the line for the option table.
-func OfTable(run Session, settings *config.Origin, schema, name string) (*Line, error) {
-	l := &Line{settings: settings, table: quote(schema) + "." + quote(name), columns: map[string]sqlrows.Column{}}
-	key, err := l.describe(run, schema, name)
+func OfTable(run Session, settings *config.Origin, schema, name string) (*Mapping, error) {
+	m := &Mapping{settings: settings, table: quote(schema) + "." + quote(name), columns: map[string]sqlrows.Column{}}
+	key, err := m.describe(run, schema, name)
 	switch stars := strings.Count(settings.Pattern, "*"); {
 	case err != nil:
 		return nil, err
 	case key == nil:
-		return nil, misconfigured("the table " + l.table + " has no primary key; use get instead of table")
+		return nil, misconfigured("the table " + m.table + " has no primary key; use get instead of table")
 	case len(key) != stars:
 		return nil, misconfigured(fmt.Sprintf(
-			"the primary key of the table %s has %d columns, but the pattern has %d stars", l.table, len(key), stars))
+			"the primary key of the table %s has %d columns, but the pattern has %d stars", m.table, len(key), stars))
 	}
 	selected := settings.Columns
 	if e := settings.Expires; selected != nil && e != "" && e != "no" && !slices.Contains(selected, e) {
 		selected = append(slices.Clip(selected), e)
 	}
 	for _, name := range selected {
-		if _, ok := l.columns[name]; !ok {
+		if _, ok := m.columns[name]; !ok {
 			return nil, misconfigured(fmt.Sprintf("the table %s has no column %q, which the line names; "+
-				"check its spelling and the user's grants", l.table, name))
+				"check its spelling and the user's grants", m.table, name))
 		}
 	}
-	l.get = "SELECT " + QuoteAll(key) + ", " + cmp.Or(QuoteAll(selected), l.table+".*") + " FROM " + l.table
-	empty, err := run.one(l.get + " LIMIT 0")
+	m.get = "SELECT " + QuoteAll(key) + ", " + cmp.Or(QuoteAll(selected), m.table+".*") + " FROM " + m.table
+	empty, err := run.one(m.get + " LIMIT 0")
 	if err != nil || len(empty.Columns) < len(key) {
 		return nil, cmp.Or(err, errUnexpected)
 	}
-	l.stars = empty.Columns[:len(key)]
-	l.where = " WHERE " + l.compare(0, len(key), "=")
-	l.get += l.where
-	l.widenGet()
-	return l, nil
+	m.stars = empty.Columns[:len(key)]
+	m.where = " WHERE " + m.compare(0, len(key), "=")
+	m.get += m.where
+	m.widenGet()
+	return m, nil
 }
 
 // describe reads the catalogue, and returns the columns of the primary key.
-func (l *Line) describe(run Session, schema, name string) (key []string, err error) {
+func (m *Mapping) describe(run Session, schema, name string) (key []string, err error) {
 	const engine = "SELECT MAX(engine) FROM information_schema.tables WHERE table_schema = $1 AND table_name = $2"
-	results, err := run(Request{SQL: "SHOW COLUMNS FROM " + l.table}, Request{SQL: "SHOW INDEX FROM " + l.table},
+	results, err := run(Request{SQL: "SHOW COLUMNS FROM " + m.table}, Request{SQL: "SHOW INDEX FROM " + m.table},
 		Request{SQL: engine, Args: [][]byte{[]byte(schema), []byte(name)}})
 	if err != nil || len(results[0].Columns) < 6 || len(results[1].Columns) < 5 || len(results[2].Rows) != 1 {
 		return nil, cmp.Or(err, errUnexpected)
@@ -87,41 +87,41 @@ func (l *Line) describe(run Session, schema, name string) (key []string, err err
 	}
 	for _, row := range results[0].Rows {
 		name, kind, extra := string(row[0]), string(row[1]), string(row[5])
-		l.columns[name] = sqlrows.Column{
+		m.columns[name] = sqlrows.Column{
 			Name: name, Required: string(row[2]) == "NO", Generated: strings.Contains(extra, " GENERATED"),
 			Filled: row[4] != nil || strings.Contains(extra, "auto_increment") || strings.Contains(extra, "on update"),
 		}
 		if sqlrows.IsPreset(string(row[4])) {
-			l.Presets = append(l.Presets, name)
+			m.Presets = append(m.Presets, name)
 		}
 		if slices.Contains(key, name) && (strings.HasPrefix(kind, "enum") || strings.HasPrefix(kind, "set")) {
-			l.enumerated = true
+			m.enumerated = true
 		}
 	}
-	l.engine = string(results[2].Rows[0][0])
+	m.engine = string(results[2].Rows[0][0])
 	return key, nil
 }
 
 // compare returns the condition that the first n columns of the key equal their parameters, but for the last of them,
 // which has its own operator. The statement has a number of other parameters before.
-func (l *Line) compare(before, n int, last string) string {
+func (m *Mapping) compare(before, n int, last string) string {
 	all := make([]string, n)
 	for i := range all {
 		operator := "="
 		if i == n-1 {
 			operator = last
 		}
-		all[i] = quote(l.stars[i].Name) + " " + operator + " " + parameter(&l.stars[i], before+i+1)
+		all[i] = quote(m.stars[i].Name) + " " + operator + " " + parameter(&m.stars[i], before+i+1)
 	}
 	return strings.Join(all, " AND ")
 }
 
 // MayExist reports whether the server could spell the stars of a key in this way. A row has one key only: otherwise a
 // change would leave an old value under the other.
-func (l *Line) MayExist(stars [][]byte) bool {
-	for i := range l.stars {
-		padded := l.table == "" && l.stars[i].Kind == mywire.Text && bytes.HasSuffix(stars[i], []byte(" "))
-		if padded || !l.stars[i].Spells(stars[i]) {
+func (m *Mapping) MayExist(stars [][]byte) bool {
+	for i := range m.stars {
+		padded := m.table == "" && m.stars[i].Kind == mywire.Text && bytes.HasSuffix(stars[i], []byte(" "))
+		if padded || !m.stars[i].Spells(stars[i]) {
 			return false
 		}
 	}
@@ -129,21 +129,21 @@ func (l *Line) MayExist(stars [][]byte) bool {
 }
 
 // List returns the stars of up to n rows behind a cursor, and the next cursor: see origin.Origin.
-func (l *Line) List(run Session, after []byte, n int) (found [][][]byte, next []byte, err error) {
-	if l.table == "" || l.enumerated {
+func (m *Mapping) List(run Session, after []byte, n int) (found [][][]byte, next []byte, err error) {
+	if m.table == "" || m.enumerated {
 		return nil, nil, origin.ErrNoList
 	}
 	var last [][]byte
-	if after != nil && (json.Unmarshal(after, &last) != nil || len(last) != len(l.stars)) {
-		return nil, nil, refuse("the cursor does not fit the primary key of " + l.table)
+	if after != nil && (json.Unmarshal(after, &last) != nil || len(last) != len(m.stars)) {
+		return nil, nil, refuse("the cursor does not fit the primary key of " + m.table)
 	}
 	var behind []string
 	for i := range last {
-		behind = append(behind, l.compare(0, i+1, ">"))
+		behind = append(behind, m.compare(0, i+1, ">"))
 	}
 	page, err := run.one(fmt.Sprintf("SELECT %s FROM %s WHERE %s ORDER BY %[1]s LIMIT %[4]d",
-		QuoteAll(namesOf(l.stars)), l.table, cmp.Or(strings.Join(behind, " OR "), "TRUE"), n), last...)
-	if err != nil || len(page.Columns) != len(l.stars) {
+		QuoteAll(namesOf(m.stars)), m.table, cmp.Or(strings.Join(behind, " OR "), "TRUE"), n), last...)
+	if err != nil || len(page.Columns) != len(m.stars) {
 		return nil, nil, cmp.Or(err, errUnexpected)
 	}
 	if len(page.Rows) == n {

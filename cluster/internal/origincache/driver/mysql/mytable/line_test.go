@@ -31,7 +31,7 @@ func resultOf(columns string, rows ...string) (r mywire.Result) {
 }
 
 // usersLine returns the line for some columns of a table.
-func usersLine(t *testing.T, columns ...string) *Line {
+func usersLine(t *testing.T, columns ...string) *Mapping {
 	results := []mywire.Result{
 		resultOf("Field,Type,Null,Key,Default,Extra", "id,int,NO,,,", "name,text,YES,,,", "secret,text,YES,,,"),
 		resultOf("Table,Non_unique,Key_name,Seq_in_index,Column_name", "users,0,PRIMARY,1,id"),

@@ -15,41 +15,41 @@ import (
 )
 
 // Get returns the request that loads a key. It asks for one row too many, so that an excess shows.
-func (l *Line) Get(stars [][]byte) Request {
-	if l.table != "" {
-		return Request{SQL: l.get, Args: stars}
+func (m *Mapping) Get(stars [][]byte) Request {
+	if m.table != "" {
+		return Request{SQL: m.get, Args: stars}
 	}
-	return Request{SQL: l.get, Args: stars, MostRows: max(l.settings.Rows, 1) + 1}
+	return Request{SQL: m.get, Args: stars, MostRows: max(m.settings.Rows, 1) + 1}
 }
 
 // MostKeys is the number of keys in a request of GetAll. Further keys need another request.
 const MostKeys = 16
 
 // widenGet sets gets. Only powers of two have a statement, because the server limits the prepared ones.
-func (l *Line) widenGet() {
-	for keys, sql := 1, l.get; keys <= MostKeys; keys++ {
+func (m *Mapping) widenGet() {
+	for keys, sql := 1, m.get; keys <= MostKeys; keys++ {
 		if keys&(keys-1) == 0 {
-			l.gets = append(l.gets, sql)
+			m.gets = append(m.gets, sql)
 		}
-		sql += " OR " + l.compare(keys*len(l.stars), len(l.stars), "=")
+		sql += " OR " + m.compare(keys*len(m.stars), len(m.stars), "=")
 	}
 }
 
 // HasTable reports whether the line has the option table.
-func (l *Line) HasTable() bool { return l.table != "" }
+func (m *Mapping) HasTable() bool { return m.table != "" }
 
 // GetAll is Get for several keys of a table, whose stars are given end to end. Found picks each row from the result.
-func (l *Line) GetAll(stars [][]byte) Request {
-	size := bits.Len(uint(len(stars)/len(l.stars) - 1))
-	for len(stars) < len(l.stars)<<size {
-		stars = append(stars, stars[:len(l.stars)]...)
+func (m *Mapping) GetAll(stars [][]byte) Request {
+	size := bits.Len(uint(len(stars)/len(m.stars) - 1))
+	for len(stars) < len(m.stars)<<size {
+		stars = append(stars, stars[:len(m.stars)]...)
 	}
-	return Request{SQL: l.gets[size], Args: stars}
+	return Request{SQL: m.gets[size], Args: stars}
 }
 
 // Misfit reports whether the error of a load means that its key cannot exist.
-func (l *Line) Misfit(err error, stars [][]byte) bool {
-	return mywire.HasCode(err, misfits...) && (l.table != "" || quotesAStar([]byte(err.Error()), stars))
+func (m *Mapping) Misfit(err error, stars [][]byte) bool {
+	return mywire.HasCode(err, misfits...) && (m.table != "" || quotesAStar([]byte(err.Error()), stars))
 }
 
 // row is the result for one key.
@@ -63,8 +63,8 @@ type row struct {
 func (r *row) lives() bool { return r.values != nil && r.left >= 0 }
 
 // rowOf returns the row of a key in the result of Get. now is the server's time.
-func (l *Line) rowOf(result mywire.Result, stars [][]byte, now time.Time) (r row, err error) {
-	if l.table == "" {
+func (m *Mapping) rowOf(result mywire.Result, stars [][]byte, now time.Time) (r row, err error) {
+	if m.table == "" {
 		stars = nil
 	}
 	if len(result.Columns) <= len(stars) {
@@ -76,13 +76,13 @@ func (l *Line) rowOf(result mywire.Result, stars [][]byte, now time.Time) (r row
 			r.values = values[len(stars):]
 		}
 	}
-	name := sqlrows.DeadlineColumn(l.settings.Expires)
+	name := sqlrows.DeadlineColumn(m.settings.Expires)
 	r.deadline = slices.IndexFunc(r.columns, func(c mywire.Column) bool {
-		return c.Name == name && l.starOf(name) < 0 &&
-			(c.Kind == mywire.Moment || c.Kind == mywire.Date && l.table == "")
+		return c.Name == name && m.starOf(name) < 0 &&
+			(c.Kind == mywire.Moment || c.Kind == mywire.Date && m.table == "")
 	})
 	switch {
-	case r.deadline < 0 && name == l.settings.Expires:
+	case r.deadline < 0 && name == m.settings.Expires:
 		return r, misconfigured(fmt.Sprintf(
 			"the option expires needs a column %q with the type TIMESTAMP or DATETIME outside the primary key", name))
 	case r.deadline >= 0 && r.values != nil:
@@ -94,8 +94,8 @@ func (l *Line) rowOf(result mywire.Result, stars [][]byte, now time.Time) (r row
 var errNoValue = misconfigured("the query returns no column with a value")
 
 // starOf returns the place of a column in the table's primary key, or -1.
-func (l *Line) starOf(column string) int {
-	return slices.IndexFunc(l.stars, func(c mywire.Column) bool { return l.table != "" && c.Name == column })
+func (m *Mapping) starOf(column string) int {
+	return slices.IndexFunc(m.stars, func(c mywire.Column) bool { return m.table != "" && c.Name == column })
 }
 
 // timeLeft returns row.left. NULL, the zero date and the far future mean for ever.
@@ -111,16 +111,16 @@ func timeLeft(deadline []byte, now time.Time) time.Duration {
 }
 
 // Found returns the value in the result of Get. now is the server's time.
-func (l *Line) Found(result mywire.Result, stars [][]byte, now time.Time) (origin.Found, error) {
-	if l.settings.Rows > 0 {
-		return allRows(result, sqlrows.Form{As: l.settings.As, Most: l.settings.Rows})
+func (m *Mapping) Found(result mywire.Result, stars [][]byte, now time.Time) (origin.Found, error) {
+	if m.settings.Rows > 0 {
+		return allRows(result, sqlrows.Form{As: m.settings.As, Most: m.settings.Rows})
 	}
-	r, err := l.rowOf(result, stars, now)
+	r, err := m.rowOf(result, stars, now)
 	if err != nil || !r.lives() {
 		return origin.Found{}, err
 	}
-	f, err := r.found(l.settings.As)
-	if l.table == "" {
+	f, err := r.found(m.settings.As)
+	if m.table == "" {
 		if f.Warning = sqlrows.EqualNames(namesOf(r.columns)); len(result.Rows) > 1 {
 			f.Warning = strings.TrimPrefix(f.Warning+"; "+sqlrows.SecondRow, "; ")
 		}

@@ -34,7 +34,7 @@ const attempts = 3
 
 // Store writes a batch in one transaction: see origin.Origin.
 type Store struct {
-	*Line
+	*Mapping
 	Session  Session
 	Outbox   string
 	From, To uint64

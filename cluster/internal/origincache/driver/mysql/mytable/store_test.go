@@ -24,7 +24,7 @@ func TestAWriteConflictsUnlessItsRowIsTheExpectedOne(t *testing.T) {
 
 func TestABatchIsStoredOnlyAtItsPosition(t *testing.T) {
 	for position, want := range map[string]error{"4": nil, "5": nil, "6": origin.Elsewhere{Last: 6}} {
-		s := Store{Line: OfQuery(&config.Origin{Set: "set"}, nil), From: 4, To: 5, Writes: make([]origin.Write, 1)}
+		s := Store{Mapping: OfQuery(&config.Origin{Set: "set"}, nil), From: 4, To: 5, Writes: make([]origin.Write, 1)}
 		written := false
 		s.Session = func(requests ...Request) (results []mywire.Result, _ error) {
 			for _, r := range requests {

@@ -17,29 +17,29 @@ var limits = map[int]string{1260: "group_concat_max_len", 1301: "max_allowed_pac
 
 // Doubts reports whether the user's query may have found a row by only a part of a star, as 42 by 42x, or may have
 // returned only a part of its value.
-func (l *Line) Doubts(result mywire.Result) bool { return l.table == "" && result.Warnings > 0 }
+func (m *Mapping) Doubts(result mywire.Result) bool { return m.table == "" && result.Warnings > 0 }
 
 // Settle repeats a doubtful query. Its error may be a warning that makes the result wrong.
-func (l *Line) Settle(run Session, stars [][]byte) (mywire.Result, error) {
-	results, err := run(l.Get(stars), showWarnings)
+func (m *Mapping) Settle(run Session, stars [][]byte) (mywire.Result, error) {
+	results, err := run(m.Get(stars), showWarnings)
 	if err != nil {
 		return mywire.Result{}, err
 	}
-	return results[0], l.harm(results[0], results[1], stars, false)
+	return results[0], m.harm(results[0], results[1], stars, false)
 }
 
 // harm returns the first warning of a result that a star or a value was cut, or nil. A read may cut a star that
 // can be any text, because its key then has what SQL returns. A write would change the row of another key.
-func (l *Line) harm(result, warnings mywire.Result, stars [][]byte, writes bool) error {
+func (m *Mapping) harm(result, warnings mywire.Result, stars [][]byte, writes bool) error {
 	if result.Warnings == 0 || len(warnings.Columns) != 3 {
 		return nil
 	}
-	anyText := slices.ContainsFunc(l.stars, func(c mywire.Column) bool { return c.Kind == mywire.Binary })
+	anyText := slices.ContainsFunc(m.stars, func(c mywire.Column) bool { return c.Kind == mywire.Binary })
 	for _, row := range warnings.Rows {
 		quoted := func(star int) bool { return quotesAStar(row[2], stars[star:star+1]) }
 		switch code, _ := strconv.Atoi(string(row[1])); {
-		case code == truncated && !writes && slices.ContainsFunc(l.Repeated, quoted): // as in id = $1 OR slug = $1
-		case code == truncated && (l.stars == nil || writes && anyText) && quotesAStar(row[2], stars):
+		case code == truncated && !writes && slices.ContainsFunc(m.Repeated, quoted): // as in id = $1 OR slug = $1
+		case code == truncated && (m.stars == nil || writes && anyText) && quotesAStar(row[2], stars):
 			return &mywire.Error{Code: code, Message: string(row[2])}
 		case limits[code] != "":
 			return refuse(fmt.Sprintf("%s; raise %s in the database, and restart Duva", row[2], limits[code]))

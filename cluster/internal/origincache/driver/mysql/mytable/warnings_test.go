@@ -14,7 +14,7 @@ func TestAStarThatMayBeAnyTextIsNotCutInAWrite(t *testing.T) {
 	warning := [][]byte{[]byte("Warning"), []byte(strconv.Itoa(truncated)), []byte("Truncated incorrect value: '42x'")}
 	result := mywire.Result{Warnings: 1}
 	warnings := mywire.Result{Columns: make([]mywire.Column, 3), Rows: [][][]byte{warning}}
-	l, stars := &Line{stars: []mywire.Column{{Kind: mywire.Binary}}}, [][]byte{[]byte("42x")}
+	l, stars := &Mapping{stars: []mywire.Column{{Kind: mywire.Binary}}}, [][]byte{[]byte("42x")}
 	assert.Error(t, l.harm(result, warnings, stars, true))
 	assert.NoError(t, l.harm(result, warnings, stars, false))
 }
@@ -23,7 +23,7 @@ func TestOnlyAReadMayCutARepeatedStar(t *testing.T) {
 	warning := [][]byte{[]byte("Warning"), []byte(strconv.Itoa(truncated)), []byte("Truncated incorrect value: '42x'")}
 	result := mywire.Result{Warnings: 1}
 	warnings := mywire.Result{Columns: make([]mywire.Column, 3), Rows: [][][]byte{warning}}
-	l, cut, whole := &Line{Repeated: []int{0}}, []byte("42x"), []byte("1")
+	l, cut, whole := &Mapping{Repeated: []int{0}}, []byte("42x"), []byte("1")
 	assert.NoError(t, l.harm(result, warnings, [][]byte{cut, whole}, false))
 	assert.Error(t, l.harm(result, warnings, [][]byte{cut, whole}, true))
 	assert.Error(t, l.harm(result, warnings, [][]byte{whole, cut}, false))

@@ -156,7 +156,7 @@ func (d *Decoder) truncate(f *fields) {
 	f.Take(1)
 	for ; n > 0 && !f.Bad; n-- {
 		for _, w := range d.watches(f.Big(4)) {
-			d.open.Add(changes.Change{Line: w.Line})
+			d.open.Add(changes.Change{Origin: w.Origin})
 		}
 	}
 }
@@ -173,16 +173,16 @@ func (d *Decoder) row(kind uint64, f *fields) {
 		return
 	}
 	for _, w := range d.watches(oid) {
-		if d.open.All.Has(w.Line) {
+		if d.open.All.Has(w.Origin) {
 			continue
 		}
 		old := w.values(layout, before, kind != 'I')
-		d.open.Add(changes.Change{Line: w.Line, Source: w.Source, Values: old})
+		d.open.Add(changes.Change{Origin: w.Origin, Source: w.Source, Values: old})
 		if kind != 'U' {
 			continue
 		}
 		if values := w.values(layout, after, false); !slices.EqualFunc(old, values, sameValue) {
-			d.open.Add(changes.Change{Line: w.Line, Source: w.Source, Values: values})
+			d.open.Add(changes.Change{Origin: w.Origin, Source: w.Source, Values: values})
 		}
 	}
 }

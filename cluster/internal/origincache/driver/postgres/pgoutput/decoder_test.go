@@ -21,7 +21,7 @@ func number(size, n int) string {
 var (
 	table  = number(4, 7)
 	tables = &Tables{Version: 1, Watches: map[uint64][]Watch{7: {
-		{Line: 0, Columns: []Column{{Name: "id"}}}, {Line: 1, Columns: []Column{{Name: "k"}}},
+		{Origin: 0, Columns: []Column{{Name: "id"}}}, {Origin: 1, Columns: []Column{{Name: "k"}}},
 	}}}
 
 	begin  = "B" + number(8, 0) + number(8, 0) + number(4, 42)
@@ -61,7 +61,7 @@ func stream(messages ...string) (in []byte) {
 var examples = []struct {
 	layout, message string
 	changes         string
-	all             changes.Lines
+	all             changes.OriginSet
 }{
 	{keyed, "I" + table + row("N", "1", "a"), "0[1] 1[a]", 0},
 	{keyed, "U" + table + row("N", "1", "a"), "0[1]", 0b10},
@@ -83,7 +83,7 @@ func TestRowsBecomeChanges(t *testing.T) {
 		c := commits[0]
 		var got []string
 		for _, change := range c.Changes {
-			got = append(got, fmt.Sprintf("%d%s", change.Line, change.Values))
+			got = append(got, fmt.Sprintf("%d%s", change.Origin, change.Values))
 		}
 		assert.Equal(t, tt.changes, strings.Join(got, " "), "%q", tt.message)
 		assert.Equal(t, tt.all, c.All, "%q", tt.message)

@@ -14,8 +14,8 @@ type Tables struct {
 
 // Watch is the interest of a line in a table. See changes.Change.
 type Watch struct {
-	Line, Source int
-	Columns      []Column // none: each row concerns all keys
+	Origin, Source int
+	Columns        []Column // none: each row concerns all keys
 }
 
 // Column is a column from which keys are made.
