@@ -31,6 +31,7 @@ var releases = []release{
 	{"0.8.0", "c24a0471", 10},
 	{"0.9.0", "00c10a84", 11},
 	{"0.10.0", "51fd8299", 12},
+	{"1.0.0", "713f724e", 12},
 }
 
 func TestOtherPackagesKnowTheLastRelease(t *testing.T) {

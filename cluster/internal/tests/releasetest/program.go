@@ -12,7 +12,7 @@ import (
 )
 
 // Last is the commit of the last release.
-const Last = "51fd8299"
+const Last = "713f724e"
 
 // Program returns the path of the program of a commit. The first call on a machine builds it from the history of the
 // repository.
