@@ -47,5 +47,5 @@ func TestTheProgramServesAKeyAndEndsAtSIGINT(t *testing.T) {
 	rest, err := io.ReadAll(log)
 	require.NoError(t, err)
 	assert.NoError(t, program.Wait())
-	assert.Contains(t, string(rest), "msg=stopped")
+	assert.Contains(t, string(rest), "shutdown complete")
 }

@@ -62,7 +62,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ or $labels.cluster $labels.service $labels.job }}: {{ $value }} slots have no leader: their keys cannot be used"
-          description: "A majority of the nodes that hold these keys is dead. Start them again, or see the page Recover of the manual. CLUSTER INFO names the shards."
+          description: "A majority of the nodes that hold these keys is dead. Start them again, or see recover.md. CLUSTER INFO names the shards."
 
       - alert: DuvaMemoryNearlyFull
         expr: redis_memory_used_bytes > 0.9 * redis_memory_max_bytes and redis_memory_max_bytes > 0 and on (job, cluster, namespace, service, instance) redis_instance_info{maxmemory_policy="noeviction"} and duva_shards
@@ -104,7 +104,7 @@ groups:
             $labels.job $labels.cluster $labels.namespace $labels.service $labels.instance -}}
             The causes of their time are:{{ range printf "sort_desc(%s / scalar(sum(%s)) > 0.01)" $times $times | query }}
             {{ .Labels.cause }} {{ humanizePercentage .Value }}.{{ end }}
-            The page Monitoring of the manual explains them.
+            See monitoring.md for what they mean.
 
       - alert: DuvaDumpFailed
         expr: redis_rdb_last_bgsave_status == 0 and duva_shards

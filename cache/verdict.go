@@ -43,7 +43,7 @@ var verdictTexts = [...]string{
 	DiskFull:  "MISCONF Errors writing to the AOF file: No space left on device",
 	Uncertain: "UNKNOWN the outcome of this write is not known",
 	Down:      "CLUSTERDOWN Hash slot not served",
-	NoLeader:  "CLUSTERDOWN there is no leader, so the command has not run: a majority of the nodes must run and reach each other; if they are lost, see the page Recover of the manual",
+	NoLeader:  "CLUSTERDOWN there is no leader, so the command has not run: a majority of the nodes must run and reach each other; if they are lost, see recover.md",
 	Unloaded:  "ORIGIN a key cannot be loaded at the moment",
 	Backlog:   "ORIGIN too many writes wait for the origin, which is slow or down: see ORIGIN LIST",
 	Lasting:   "ORIGIN refused: " + RefusedFieldDeadlines,

@@ -93,7 +93,7 @@ func TestTheWritesOfARemovedLineWait(t *testing.T) {
 		w.Restart()
 		pattern = "*row:*"
 		w.Direct().Do("GET", "other")
-		assert.Equal(t, 1, strings.Count(said.String(), `settings lack; they wait until its line is there again" pattern=*row:* writes=1`), said.String())
+		assert.Equal(t, 1, strings.Count(said.String(), `once you restore its origin setting" pattern=*row:* writes=1`), said.String())
 		id, _, _ := strings.Cut(string(w.Direct().Do("ORIGIN", "REFUSED").List[0].Text), " ")
 		assert.Equal(t, "-ORIGIN the settings of this node have no line *row:* with write behind, so the write stays refused", w.Direct().Do("ORIGIN", "RETRY", id).String())
 		assert.Len(t, w.Direct().Do("ORIGIN", "REFUSED").List, 1)

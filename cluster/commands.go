@@ -65,7 +65,7 @@ const (
 	noMetaLeader = "-CLUSTERDOWN The meta group has no leader"
 	outdatedPlan = "-ERR the topology has changed" // begins the refusal of a topology.PlaceEntry
 
-	adviceLost = "; if most of its nodes are lost for good, see the page Recover of the manual"
+	adviceLost = "; if a majority of its nodes is permanently lost, see recover.md"
 )
 
 // command runs a command that changes the topology, or sends it to the node that leads the meta group. reply receives

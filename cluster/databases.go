@@ -80,7 +80,7 @@ func (w databasesWriter) Receive(d clusterDatabases) {
 		k := &a.databasesOnDisk
 		k.writing = false
 		if err != nil {
-			a.log.Warn("the file "+databasesFile+" cannot be written; the node tries again", "error", err)
+			a.log.Warn("cannot write the file "+databasesFile+"; will retry", "error", err)
 			k.again = a.now() + time.Minute
 			return
 		}

@@ -29,8 +29,8 @@ func (p indexPort) Refresh(done func(error)) {
 func (m *Member) applyIndexes(present *indexset.Set, next *topology.Texts) *indexset.Set {
 	set, faults := shareddefs.UpdateIndexes(present, next)
 	for _, err := range faults {
-		m.log.Error("this version cannot read the definition of an index of the cluster: "+
-			"the index does not exist on this node", "error", err)
+		m.log.Error("this version cannot read one of the cluster's index definitions, so the index is missing on this "+
+			"node", "error", err)
 	}
 	m.Node.SetIndexes(set)
 	return set

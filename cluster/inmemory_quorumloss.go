@@ -46,7 +46,8 @@ func (a *memberActor) runQuorumTask(task clusterjoin.Task) {
 			a.proposeOwn(e)
 		}
 	case clusterjoin.Dissolve:
-		a.log.Error("the cluster has lost the majority of its nodes: all keys are deleted, and the nodes in join form a new cluster")
+		a.log.Error("quorum lost permanently: the cluster lost the majority of its nodes, so all keys are deleted and " +
+			"the nodes in join form a new cluster")
 		a.dissolve()
 	case clusterjoin.StartOver:
 		a.startOver()
@@ -85,11 +86,13 @@ func (a *memberActor) pollMembers() {
 
 // tellSilent names the addresses that keep the polls from having a result.
 func (a *memberActor) tellSilent(list string) {
-	advice := "if they are gone for good, restart all nodes without them in join, which deletes all keys"
+	advice := "if they are permanently gone, restart all nodes without them in join, which deletes all keys"
 	if a.groups.LeadsMeta() {
-		advice = "if they are gone for good, send CLUSTER FORGET for each, which deletes the keys of these shards"
+		advice = "if they are permanently gone, run CLUSTER FORGET for each, which deletes the keys in the affected " +
+			"shards"
 	}
-	a.log.Warn("shards or the cluster have no leader, and wait for nodes that do not answer: start them, or repair the network; "+advice, "addresses", list)
+	a.log.Warn("no leader can be elected while these nodes are unreachable: start them, or fix the "+
+		"network; "+advice, "addresses", list)
 }
 
 // dissolve drops all replicas of this node, and with them all keys.
@@ -154,7 +157,7 @@ func (a *memberActor) splitAgain() {
 	switch leader := a.metaLeader(); {
 	case a.leftReplicated():
 		former.split = false
-		a.log.Info("the new cluster becomes sharded, like the one that has lost its majority")
+		a.log.Info("the new cluster is now sharded, like the one that lost its quorum")
 	case leader == "":
 		a.run(command, func(string) {})
 	default:

@@ -75,8 +75,9 @@ func (a *memberActor) warnAlone() {
 	self, _, _ := strings.Cut(ownTarget(a.m.self.Load()), "@")
 	if others := strangers(a.m.cfg.Join, self); len(a.topo.Members) == 1 && len(others) > 0 {
 		host, port, _ := net.SplitHostPort(self)
-		a.log.Warn("this server does not join another cluster, because its directory already belongs to a cluster: "+
-			"start it with an empty directory, or send the command to a server in join", "join", strings.Join(others, ","), "command", "CLUSTER MEET "+host+" "+port)
+		a.log.Warn("not joining the cluster in join, because dir already belongs to another cluster: start with an "+
+			"empty dir, or send this command to one of the nodes in join",
+			"join", strings.Join(others, ","), "command", "CLUSTER MEET "+host+" "+port)
 	}
 }
 
@@ -195,10 +196,11 @@ func (a *memberActor) enter(to *clusterjoin.Contact) {
 	}
 	self := *a.m.self.Load()
 	if a.m.cfg.Replicated && a.m.hasDump() {
-		a.log.Warn("this server joins nodes that have formed already, so they do not take over its dump: send it to /api/restore if you need its keys", "file", a.m.cfg.DBFilename)
+		a.log.Warn("joining an existing cluster, so the local RDB file is not loaded: upload it to /api/restore if "+
+			"you need its keys", "file", a.m.cfg.DBFilename)
 	}
 	if a.m.cfg.Backup.RestoreFrom != "" {
-		a.log.Info("restore-from fetches no backup here, because another node has created the cluster")
+		a.log.Info("skipping restore-from, because another node created the cluster")
 	}
 	a.m.peerAuth.Presume(to.Locked, to.Encrypted)
 	a.quorumLoss.Enter(a.now())
@@ -277,7 +279,7 @@ func (a *memberActor) waitReason(address, why string) {
 	why = strings.TrimPrefix(why, address+": ")
 	if j.refusals++; j.refusals > 1 && why != j.told {
 		j.told = why
-		a.log.Warn("the cluster has not accepted this node with its present addresses yet", "address", address, "reason", why)
+		a.log.Warn("the cluster has not yet accepted this node's current addresses", "address", address, "reason", why)
 	}
 }
 

@@ -22,7 +22,7 @@ func (m *Member) ChangeLibraries(change func(*script.Libraries) (*script.Librari
 func (m *Member) applyLibraries(next *topology.Texts) {
 	sources := sliceutil.Map(next.List, func(library topology.Text) string { return library.Body })
 	if err := m.Node.SetLibraries(sources); err != nil {
-		m.log.Error("this version cannot read a library of functions of the cluster: "+
-			"its functions do not exist on this node", "error", err)
+		m.log.Error("this version cannot load one of the cluster's function libraries, so its functions are missing "+
+			"on this node", "error", err)
 	}
 }

@@ -43,7 +43,7 @@ func (m *Member) receiveRaft(from raft.NodeID, frames []peer.Frame) {
 			if err == nil {
 				return true
 			}
-			m.log.Warn("a message of another node cannot be read", "node", idText(from), "error", err)
+			m.log.Warn("cannot decode a message from another node", "node", idText(from), "error", err)
 			*msg = raft.Message{}
 		}
 		return false

@@ -147,7 +147,7 @@ func (m *Member) probe(p *clusterjoin.Probe) {
 			var copied bool
 			m.admission.use(func(g *admission) { copied = g.Probed(p, c.From, a.now()) })
 			if copied {
-				a.log.Warn("refused a process that runs on a copy of the data directory of a live node",
+				a.log.Warn("rejected a process that is running on a copy of a live node's data directory",
 					"node", idText(c.From.Node), "original", c.From.Client, "copy", p.Claimant().Client)
 			}
 		})
@@ -202,7 +202,8 @@ func (m *Member) Replaced(why string) {
 func (m *Member) markCopy() {
 	err := vfs.WriteFile(m.ports.Disk, datadir.Copied, []byte(idText(m.Self().Node)))
 	if err != nil {
-		m.log.Error("the directory cannot be marked as a copy: do not start it while its original is down", "error", err)
+		m.log.Error("cannot mark the data directory as a copy: do not start it while the original node is down",
+			"error", err)
 	}
 }
 

@@ -44,8 +44,8 @@ func (a *memberActor) unvacate() {
 		err = a.m.ports.Disk.SyncDir(".")
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		a.log.Error("the file "+vacatedFile+" remains: delete it, or this node serves no keys alone after a restart",
-			"error", err)
+		a.log.Error("cannot delete the file "+vacatedFile+": delete it by hand, or after a restart "+
+			"this node will not serve keys on its own", "error", err)
 	}
 }
 
@@ -73,11 +73,11 @@ func (a *memberActor) missed(by *peer.Identity) {
 	if !a.reuseGuard.Missed(a.facts(), clusterjoin.Process(*by)) {
 		return
 	}
-	a.log.Error("this node serves no keys, because another cluster misses a member at its address: "+
-		"start it with an empty directory and join, or send CLUSTER ADDSLOTSRANGE 0 16383 to let it serve alone",
-		"join", by.Client)
+	a.log.Error("not serving keys, because another cluster expects one of its nodes at this address: start with an "+
+		"empty dir and join, or run CLUSTER ADDSLOTSRANGE 0 16383 to serve alone", "join", by.Client)
 	a.publish()
 	if err := a.m.markVacated(); err != nil {
-		a.log.Error("the file "+vacatedFile+" cannot be written: this node serves keys after a restart", "error", err)
+		a.log.Error("cannot write the file "+vacatedFile+", so this node will serve keys again after a restart",
+			"error", err)
 	}
 }

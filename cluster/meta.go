@@ -64,7 +64,8 @@ func (a *memberActor) apply(entries []raft.Entry, done func()) {
 		}
 		change, err := topology.ParseEntry(e.Data)
 		if err != nil { // all members would refuse it: the proposer runs another version
-			a.log.Error("cannot read an entry of the meta group: another node runs a different version", "index", e.Index, "error", err)
+			a.log.Error("cannot decode a meta group entry, because another node runs a different version",
+				"index", e.Index, "error", err)
 			continue
 		}
 		if reason := next.Apply(e.Index, &change); reason != "" {
@@ -151,8 +152,8 @@ func checkRemoval(a *memberActor) {
 func (a *memberActor) learn(t *topology.Topology) {
 	was, version := a.topo.Member(a.self()) != nil, a.topo.Version
 	if shards := health.EmptiedBetween(&a.topo, t); len(shards) > 0 {
-		a.log.Error("shards have lost the majority of their nodes: their keys are deleted, and they begin anew",
-			"of", groups.ShardPhrase(shards))
+		a.log.Error("quorum lost permanently: shards lost the majority of their nodes, so their keys are deleted and "+
+			"they restart empty", "of", groups.ShardPhrase(shards))
 		a.m.noteEmptied(&a.topo, shards)
 	}
 	a.topo = *t
@@ -170,7 +171,7 @@ func (a *memberActor) learn(t *topology.Topology) {
 		a.life.forgotten = false
 	} else if was {
 		a.life.forgotten = true
-		a.log.Warn("the cluster has removed this node, and it serves no keys any more; CLUSTER MEET takes it back")
+		a.log.Warn("the cluster has removed this node, so it no longer serves keys; use CLUSTER MEET to add it back")
 	}
 	a.publish()
 }
@@ -246,7 +247,7 @@ func (a *memberActor) proposeOwn(e *topology.Entry) {
 	a.propose(e, func(refusal string, err error) {
 		a.meta.busy = false
 		if e.Kind == topology.PlaceEntry && (refusal != "" || err != nil) {
-			a.log.Debug("new places for replicas were not accepted", "reason", refusal, "error", err)
+			a.log.Debug("replica placement was rejected", "reason", refusal, "error", err)
 		}
 	})
 }

@@ -24,10 +24,10 @@ func (m *Member) noteOrigins(other string) {
 	switch before := m.differs.Swap(&other); {
 	case before == nil && other == "", before != nil && *before == other:
 	case other == "":
-		m.log.Info("the lines of the setting origin are the same on all nodes again")
+		m.log.Info("origin settings match on all nodes again")
 	default:
-		m.log.Warn("the lines of the setting origin differ from those of another node: "+
-			"each key is loaded and written by the settings of the node that leads its shard", "node", other)
+		m.log.Warn("origin settings differ from another node's: each key uses the settings of its shard's leader",
+			"node", other)
 	}
 }
 

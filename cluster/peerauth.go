@@ -134,7 +134,7 @@ func (w passwordMarkWriter) Receive(repl [20]byte) {
 	w.m.certainly(answered{func(a *memberActor) {
 		a.passwordMark.writing = false
 		if err != nil {
-			a.log.Error("the file "+passwordMarkFile+" cannot be changed; the node tries again", "error", err)
+			a.log.Error("cannot update the file "+passwordMarkFile+"; will retry", "error", err)
 			a.passwordMark.again = a.now() + time.Second
 			return
 		}

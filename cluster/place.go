@@ -72,7 +72,8 @@ func (a *memberActor) raise() {
 	if next == 0 {
 		return
 	}
-	a.log.Info("all nodes know the next level: the cluster begins to use it, and no node can return to an older release", "level", next)
+	a.log.Info("raising the feature level, because all nodes support it; a rollback to an older release is no longer "+
+		"possible", "level", next)
 	a.proposeOwn(&topology.Entry{Kind: topology.LevelEntry, Number: next})
 }
 
@@ -82,7 +83,7 @@ func (a *memberActor) removeReplaced() {
 		return
 	}
 	if e := a.moveFacts().RemoveReplaced(); e != nil {
-		a.log.Info("another node runs at the address of a silent member: the cluster removes the silent member",
+		a.log.Info("removing an unreachable node, because a new node has taken over its address",
 			"node", idText(e.Node.ID), "address", a.topo.Member(e.Node.ID).Peer)
 		a.proposeOwn(e)
 	}
@@ -127,7 +128,7 @@ func (a *memberActor) logStep(order moves.Order, o raft.Outcome) {
 		if o.Result == raft.Unknown {
 			why = "the outcome is not known yet"
 		}
-		a.log.Info("copies or leaders could not change yet; this node tries again",
+		a.log.Info("replica move or leadership transfer did not complete; will retry",
 			"of", placement.Name(order.Group), "step", order.Kind, "node", idText(order.Node), "reason", why)
 		return
 	}

@@ -75,7 +75,8 @@ func (a *memberActor) measure(then func(moves.Measures)) {
 // noteCopiesWaiting records which shards wait for room; "": none does.
 func (m *Member) noteCopiesWaiting(shards string) {
 	if shards != "" && m.copiesWaiting() == "" {
-		m.log.Warn("copies wait, because no node has room for them: raise maxmemory, or add a node", "shards", shards)
+		m.log.Warn("cannot place replicas, because no node has enough free memory: raise maxmemory, or add a node",
+			"shards", shards)
 	}
 	m.waitingCopies.Store(new(moves.NewNotice(shards, m.sys.Elapsed())))
 }

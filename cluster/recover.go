@@ -92,8 +92,8 @@ func watchReplay(n *node.Node, log *persist.Log) {
 	notes, suspects := crashloop.Begin(w.disk, logs)
 	w.notes.Swap(notes).End()
 	for _, note := range suspects {
-		w.log.Error("the last start ended while it applied this log entry; if each start does, give the server more "+
-			"memory, or get the earlier keys with this line: see the page Recover of the manual",
+		w.log.Error("the previous startup died while replaying this write-ahead log entry; if that keeps happening, "+
+			"give the server more memory, or run this command line to recover the earlier keys (see recover.md)",
 			"written", recovery.FormatTime(note.Time), "commands", note.Commands, "index", note.Index,
 			"starts", note.Starts, "line", recovery.CommandLine(w.dir, note.Time))
 	}

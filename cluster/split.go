@@ -48,7 +48,7 @@ func (a *memberActor) splitLargeShards() {
 		}
 		a.pinned = moves.NewNotice(groups.ShardList(pinned), a.now())
 		if len(free) > 0 {
-			a.log.Info("shards split, so that all nodes get equal shares", "shards", groups.ShardList(free))
+			a.log.Info("splitting shards to balance them across the nodes", "shards", groups.ShardList(free))
 			a.proposeOwn(splits.Mark(free...))
 		}
 	})

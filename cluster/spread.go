@@ -44,8 +44,8 @@ func (m *Member) spreadList() string { return m.Node.Layout().Spread.String() }
 func (m *Member) chooseSpread(cluster spreadkeys.Choice) (spreadkeys.Choice, error) {
 	given := m.spread.given
 	if cluster.Fixed && cluster.List != "" && cluster.List != given && cluster.List == m.cfg.LastSpreadList() {
-		m.log.Warn("the cluster has fixed only the last line of spread-keys, so the keys of the other lines stay in "+
-			"the home: remove those lines", "setting", given, "cluster", cluster.List)
+		m.log.Warn("the cluster uses only the last spread-keys line, so keys that match the others stay in the home "+
+			"shard: remove those lines", "setting", given, "cluster", cluster.List)
 		return cluster, nil
 	}
 	return spreadkeys.Choose(given, cluster)
@@ -141,7 +141,7 @@ func (m *Member) takeSpread(cluster spreadkeys.Choice) error {
 		s.cluster = own
 	}
 	if own.List != s.given {
-		m.log.Info("this node takes the spread-keys of its cluster", "list", own.List)
+		m.log.Info("using the cluster's spread-keys setting", "list", own.List)
 	}
 	return m.Node.AdoptSpread(own.List)
 }
@@ -232,7 +232,7 @@ func (a *memberActor) keepSpread() {
 		return
 	}
 	if err := m.storeSpread(m.spreadList()); err != nil {
-		a.log.Warn("the shard cannot split on this node; the node tries again", "error", err)
+		a.log.Warn("cannot split the shard on this node; will retry", "error", err)
 		s.again = a.now() + time.Second
 	}
 	unsplit := m.cfg.Replicated && len(s.splits) == 0 && a.topo.Version != 0 && a.known().Shown.Has(0)

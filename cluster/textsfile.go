@@ -45,8 +45,7 @@ func (w textsWriter) Receive(c fileContent) {
 	err := vfs.WriteFile(disk, name, shareddefs.EncodeFile(c.repl, &c.texts))
 	w.m.certainly(answered{func(a *memberActor) {
 		if err != nil {
-			a.log.Error("the "+name+" of the cluster cannot be written to this node's disk; it tries again",
-				"error", err)
+			a.log.Error("cannot save the cluster's "+name+" on this node; will retry", "error", err)
 			a.texts.WriteFailed(c.kind, a.now())
 			return
 		}

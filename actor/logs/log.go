@@ -86,7 +86,7 @@ func (l *Logger) run(reopen <-chan os.Signal) {
 			last = true
 		}
 		if err := l.out.follow(); err != nil {
-			l.direct.Error("cannot open a new log file; the log continues in the old one", "error", err)
+			l.direct.Error("cannot reopen the log file; still writing to the old one", "error", err)
 		}
 		lines, dropped := l.queue.take(free)
 		lost = l.write(lines, lost+dropped)
@@ -108,7 +108,8 @@ func (l *Logger) write(lines []byte, lost int) int {
 	if lost == 0 {
 		return 0
 	}
-	r := slog.NewRecord(time.Now(), slog.LevelWarn, "log lines were lost because they could not be written, or not fast enough", 0)
+	r := slog.NewRecord(time.Now(), slog.LevelWarn, "dropped log lines, because the log output failed or was too "+
+		"slow", 0)
 	r.Add("lines", lost)
 	if l.direct.Handler().Handle(context.Background(), r) != nil { // unlike Warn, Handle ignores the level of the log
 		return lost

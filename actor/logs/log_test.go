@@ -69,7 +69,7 @@ func TestSlowReaderDelaysNobody(t *testing.T) {
 	assert.True(t, strings.HasPrefix(text, "level=INFO msg=first\n"))
 	assert.InDelta(t, 1<<20, kept*(len(line)+len("level=INFO msg=\n")), 1100, "1 MiB of lines may wait")
 	_, end, _ := strings.Cut(text, line+"\nlevel=WARN")
-	assert.Equal(t, ` msg="log lines were lost because they could not be written, or not fast enough" lines=`+strconv.Itoa(sent-kept)+"\n", end)
+	assert.Equal(t, ` msg="dropped log lines, because the log output failed or was too slow" lines=`+strconv.Itoa(sent-kept)+"\n", end)
 }
 
 func TestLinesThatCannotBeWrittenAreCounted(t *testing.T) {
@@ -94,7 +94,7 @@ func TestLinesThatCannotBeWrittenAreCounted(t *testing.T) {
 		}
 	}()
 	log.Close(time.Minute)
-	assert.Equal(t, "level=INFO msg=three\nlevel=WARN msg=\"log lines were lost because they could not be written, or not fast enough\" lines=2\n", r.String())
+	assert.Equal(t, "level=INFO msg=three\nlevel=WARN msg=\"dropped log lines, because the log output failed or was too slow\" lines=2\n", r.String())
 }
 
 func TestRenamedFileIsReplaced(t *testing.T) {
@@ -135,7 +135,7 @@ func TestRenamedFileIsReplaced(t *testing.T) {
 	log.Close(time.Minute)
 	text, err := os.ReadFile(old)
 	require.NoError(t, err)
-	assert.Equal(t, "level=INFO msg=three\nlevel=ERROR msg=\"cannot open a new log file; the log continues in the old one\" error=\"open "+name+": is a directory\"\nlevel=INFO msg=four\nlevel=INFO msg=five\n", string(text))
+	assert.Equal(t, "level=INFO msg=three\nlevel=ERROR msg=\"cannot reopen the log file; still writing to the old one\" error=\"open "+name+": is a directory\"\nlevel=INFO msg=four\nlevel=INFO msg=five\n", string(text))
 	text, err = os.ReadFile(name)
 	require.NoError(t, err)
 	assert.Equal(t, "level=INFO msg=six\n", string(text))

@@ -145,9 +145,9 @@ func (s *server) noteFrame(from *process, f peer.Frame) {
 func (s *server) noteVerdict(r *slog.Record) {
 	until := s.w.Elapsed()
 	switch r.Message {
-	case "a node does not answer any more":
+	case "node is down or unreachable":
 		until = math.MaxInt64
-	case "a node answers again":
+	case "node is back up":
 	default:
 		return
 	}

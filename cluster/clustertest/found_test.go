@@ -73,7 +73,7 @@ func TestScenarioBothServersGetNewAddresses(t *testing.T) { // cluster:N8
 				second.start()
 				w.pass(15 * time.Second)
 				w.net.heal()
-				require.Positive(t, w.labels["log: no other node of the cluster answers: if they run with new addresses, send CLUSTER MEET with the address of one of them to this node"])
+				require.Positive(t, w.labels["log: no other node of the cluster answers: if their addresses changed, send this node CLUSTER MEET with one of the new addresses"])
 				if test.renewed == 0 { // neither can know the address of the other
 					require.Equal(t, "+OK", w.talk(first).do("CLUSTER", "MEET", second.peer.Addr().String(), "7000"))
 				}
@@ -176,7 +176,7 @@ func TestScenarioAFounderIsForgottenBeforeItHasCopies(t *testing.T) {
 		w.remove(last)
 		w.forgetDead(last.id())
 		w.until(restWithin, founder.member.Obstacle)
-		require.Zero(t, w.labels["log: the new cluster accepts commands although a server has no copy yet: a write may be on too few disks"])
+		require.Zero(t, w.labels[tooFewCopies])
 	})
 }
 

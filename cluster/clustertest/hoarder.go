@@ -24,7 +24,7 @@ func newHoarder(w *World, name string) *hoarder {
 
 // The labels for a cluster that asks for more memory.
 const (
-	copiesWait   = "log: copies wait, because no node has room for them: raise maxmemory, or add a node"
+	copiesWait   = "log: cannot place replicas, because no node has enough free memory: raise maxmemory, or add a node"
 	drainTooFull = "no room for a drain"
 )
 

@@ -258,7 +258,7 @@ func foundSlowly(t *testing.T, snapshot int64, f func(t *testing.T, w *World, fo
 	})
 }
 
-const tooFewCopies = "log: the new cluster accepts commands although a server has no copy yet: " +
+const tooFewCopies = "log: the new cluster is accepting commands before all replicas are in sync, so " +
 	"a write may be on too few disks"
 
 func TestScenarioANewClusterWaitsForSlowCopies(t *testing.T) {

@@ -25,7 +25,7 @@ func (w *World) setFsync(t *testing.T, policy string) {
 // powerCutLosses returns how often a server has logged that a power cut has cost acknowledged writes.
 func (w *World) powerCutLosses() (n int) {
 	for label, times := range w.labels {
-		if strings.Contains(label, "has lost the last writes before a power cut") {
+		if strings.Contains(label, "lost the last writes before a power failure") {
 			n += times
 		}
 	}

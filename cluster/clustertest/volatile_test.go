@@ -167,8 +167,8 @@ func TestScenarioForgottenNodesEndTheWaitOfAShard(t *testing.T) {
 			w.remove(s)
 		}
 		w.pass(7 * time.Second)
-		assert.NotZero(t, w.labels["log: shards or the cluster have no leader, and wait for nodes that do not answer: start them, or repair the network; "+
-			"if they are gone for good, send CLUSTER FORGET for each, which deletes the keys of these shards"])
+		assert.NotZero(t, w.labels["log: no leader can be elected while these nodes are unreachable: start them, or fix the network; "+
+			"if they are permanently gone, run CLUSTER FORGET for each, which deletes the keys in the affected shards"])
 		c := w.talk(others[0])
 		assert.Contains(t, c.do("CLUSTER", "FORGET", voters[0].id()), "the node is forgotten, but")
 		assert.Equal(t, "+OK", c.do("CLUSTER", "FORGET", voters[1].id()))

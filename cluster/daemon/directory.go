@@ -94,8 +94,8 @@ func (p *process) claim(disk vfs.Disk) (release func() error, err error) {
 	if cfg.AppendOnly || persist.Exists(disk) == nil {
 		return release, p.crowded
 	}
-	log.Warn("another server uses this directory; if both use the same dbfilename, each overwrites the other's dump: change --dir or --dbfilename",
-		"dir", cfg.Dir, "dbfilename", cfg.DBFilename)
+	log.Warn("another server uses this directory; with the same dbfilename, they overwrite each other's RDB file: "+
+		"change --dir or --dbfilename", "dir", cfg.Dir, "dbfilename", cfg.DBFilename)
 	return release, nil
 }
 

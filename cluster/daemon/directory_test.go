@@ -35,7 +35,7 @@ func TestTheProgramLoadsItsDumpAndEndsAtADamagedOne(t *testing.T) { // seed:D1, 
 	var out bytes.Buffer
 	status := run([]string{"--port", "0", "--dir", dir}, nil, &out, &out)
 	assert.Equal(t, exitFailed, status)
-	assert.Regexp(t, `msg="cannot load the dump; stopping without changing it" error="dump.rdb: rdb: offset \d+: checksum mismatch`, out.String())
+	assert.Regexp(t, `msg="cannot load the RDB file; exiting without changing it" error="dump.rdb: rdb: offset \d+: checksum mismatch`, out.String())
 	after, err := os.ReadFile(dump)
 	require.NoError(t, err)
 	assert.Equal(t, b, after)
@@ -77,7 +77,7 @@ func TestDumpsOfRedisAreLoadedOrRefused(t *testing.T) { // seed:D3, seed:D4
 		}
 		var out bytes.Buffer
 		assert.Equal(t, exitFailed, run([]string{"--port", "0", "--dir", dir}, nil, &out, &out), name)
-		assert.Contains(t, out.String(), "cannot load the dump", name)
+		assert.Contains(t, out.String(), "cannot load the RDB file", name)
 		after, err := os.ReadFile(filepath.Join(dir, "dump.rdb"))
 		require.NoError(t, err)
 		assert.Equal(t, dump, after, name)

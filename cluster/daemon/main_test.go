@@ -96,14 +96,14 @@ func TestTheProgramServesUntilShutdown(t *testing.T) { // seed:S1, seed:S12, see
 	assert.Equal(t, "+OK\r\n", p.ask("SHUTDOWN x", "SET k v", "SHUTDOWN NOSAVE")[len("-ERR syntax error\r\n"):])
 	<-p.ended
 	assert.Zero(t, p.status)
-	assert.Contains(t, p.said.String(), "level=INFO msg=stopping command=SHUTDOWN")
+	assert.Contains(t, p.said.String(), `level=INFO msg="shutdown requested; stopping" command=SHUTDOWN`)
 	assert.Contains(t, p.said.String(), `level=DEBUG msg="a library reports\nsomething"`)
 
 	p = startProgram(t)
 	assert.Equal(t, "$-1\r\n+OK\r\n", p.ask("GET k", "CONFIG SET loglevel error", "SHUTDOWN NOSAVE"))
 	<-p.ended
 	assert.Zero(t, p.status)
-	assert.NotContains(t, p.said.String(), "msg=stopping", "loglevel must apply")
+	assert.NotContains(t, p.said.String(), "shutdown requested", "loglevel must apply")
 }
 
 func TestConfigSetMovesTheServerToAnotherAddress(t *testing.T) { // seed:S1, seed:S2, seed:C7

@@ -22,23 +22,23 @@ func (p *process) wait() (status int) {
 		select {
 		case err := <-p.loaded:
 			if err != nil {
-				p.log.Error("cannot load the dump; stopping without changing it", "error", err,
-					"advice", "fix the cause, or move the file away to start without its keys")
+				p.log.Error("cannot load the RDB file; exiting without changing it",
+					"error", err, "advice", "fix the cause, or move the file away to start without its keys")
 				return exitFailed
 			}
 			p.log.Info("Ready to accept connections")
 			tellSupervisor(p.log, "READY=1")
 		case err := <-p.failed:
-			p.log.Error("the server must stop", "error", err)
+			p.log.Error("unrecoverable error: the server must stop", "error", err)
 			return exitFailed
 		case s := <-p.signals:
 			switch hurry := p.again.hurry(s, p.now()); {
 			case saved == nil:
-				p.log.Info("stopping", "signal", s.String())
+				p.log.Info("shutdown requested; stopping", "signal", s.String())
 				saved = make(chan bool, 1)
 				go func() { saved <- save(p.node, s, p.log) }()
 			case hurry:
-				p.log.Warn("stopped immediately, without a dump", "signal", s.String())
+				p.log.Warn("forced shutdown: stopped without saving the RDB file", "signal", s.String())
 				return exitHurried
 			}
 		case done := <-saved:
@@ -47,7 +47,7 @@ func (p *process) wait() (status int) {
 			}
 			saved, p.again = nil, interrupts{}
 		case <-p.shutdown:
-			p.log.Info("stopping", "command", "SHUTDOWN")
+			p.log.Info("shutdown requested; stopping", "command", "SHUTDOWN")
 			return 0
 		}
 	}
@@ -64,7 +64,7 @@ func save(n *node.Node, s os.Signal, log *slog.Logger) (done bool) {
 	began := time.Now()
 	if n.SavesOnSignal(setting) {
 		if err := n.SaveAtEnd(); err != nil {
-			log.Error("cannot save the dump, so the server continues to run; SHUTDOWN NOSAVE stops it without a dump",
+			log.Error("shutdown aborted: cannot save the RDB file; use SHUTDOWN NOSAVE to stop without saving",
 				"error", err)
 			return false
 		}
@@ -94,11 +94,11 @@ func (p *process) stop(status int) int {
 	for {
 		select {
 		case <-stopped:
-			p.log.Info("stopped")
+			p.log.Info("shutdown complete; server stopped")
 			return status
 		case s := <-p.signals:
 			if p.again.hurry(s, p.now()) {
-				p.log.Warn("stopped immediately; replies may be lost", "signal", s.String())
+				p.log.Warn("forced shutdown: stopped immediately, so replies may be lost", "signal", s.String())
 				return exitHurried
 			}
 		}
@@ -120,7 +120,7 @@ func (p *process) closeConnections() {
 			return
 		case <-time.After(busyPeriod):
 			if p.node.Busy() {
-				p.log.Warn("a shard is busy, so the server stops without waiting for its clients")
+				p.log.Warn("a shard is busy; shutting down without waiting for clients")
 				return
 			}
 		}

@@ -222,16 +222,17 @@ func (g *gossiper) report(e gossip.Event) {
 	}
 	switch e.Kind {
 	case gossip.Died:
-		g.ports.Log.Warn("a node does not answer any more", "node", id, "address", address)
+		g.ports.Log.Warn("node is down or unreachable", "node", id, "address", address)
 	case gossip.Departed:
-		g.ports.Log.Info("a node has stopped", "node", id, "address", address)
+		g.ports.Log.Info("node shut down", "node", id, "address", address)
 	case gossip.Returned:
-		g.ports.Log.Info("a node answers again", "node", id, "address", address)
+		g.ports.Log.Info("node is back up", "node", id, "address", address)
 	case gossip.Clone:
-		g.ports.Log.Error("two processes use the same node id", "node", id, "address", e.Address, "other", e.Other)
+		g.ports.Log.Error("two processes are using the same node ID",
+			"node", id, "address", e.Address, "other", e.Other)
 	case gossip.Silent:
-		g.ports.Log.Warn("no UDP packets of a node arrive: check the firewall for the cluster port, "+
-			"or finish the change of cluster-secret-file", "node", id, "address", address)
+		g.ports.Log.Warn("no UDP packets of a node arrive: check the firewall for the cluster port, or finish "+
+			"rotating cluster-secret-file", "node", id, "address", address)
 	case gossip.Crowded:
 		g.ports.Log.Warn("the cluster has more nodes than its failure detector was designed for")
 	}

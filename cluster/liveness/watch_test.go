@@ -112,7 +112,7 @@ func TestADeadNodeIsReportedOnceAndReturns(t *testing.T) {
 		n.start(3)
 		n.world.RunFor(300 * time.Millisecond)
 		assert.ElementsMatch(t, []string{"1: 3 true", "2: 3 true"}, n.changes)
-		assert.Equal(t, 2, bytes.Count(n.log.Bytes(), []byte("a node answers again")), "%s", &n.log)
+		assert.Equal(t, 2, bytes.Count(n.log.Bytes(), []byte("node is back up")), "%s", &n.log)
 	}
 }
 

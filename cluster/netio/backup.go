@@ -140,7 +140,7 @@ func (s *Server) includeShard(ctx context.Context, shard int, wanted node.Backup
 		before := out.Bytes()
 		into := out.Include()
 		address, here := s.node.Leader(shard)
-		err := errors.New("no leader is known; if most of its nodes are lost for good, see the page Recover of the manual")
+		err := errors.New("no leader is known; if a majority of its nodes is permanently lost, see recover.md")
 		switch {
 		case len(s.node.Heirs(shard)) > 1:
 			return 0, errHasSplit

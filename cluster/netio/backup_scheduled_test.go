@@ -22,7 +22,7 @@ func TestAFindingNamesTheCauseUntilABackupSucceeds(t *testing.T) {
 	n.ask("SET", "k", "v")
 	n.log.wait(t, "finding=backup-failed", "there is no directory")
 	require.NoError(t, os.Mkdir(to, 0o700))
-	n.log.wait(t, "no attention any more", "finding=backup-failed")
+	n.log.wait(t, "finding cleared", "finding=backup-failed")
 	_, rest, _ := strings.Cut(n.ask("INFO", "backup"), "backup_last_file:")
 	file, err := os.ReadFile(filepath.Join(to, strings.Fields(rest)[0]))
 	require.NoError(t, err)

@@ -17,7 +17,7 @@ type stall struct{ stopped, continues chan struct{} }
 // logger returns a log that stalls outside the lock of its handler. On a slow machine the node logs a finding meanwhile.
 func (s stall) logger() *slog.Logger {
 	return slog.New(slog.NewTextHandler(io.Discard, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
-		if a.Key == slog.MessageKey && a.Value.String() == "message of a script" {
+		if a.Key == slog.MessageKey && a.Value.String() == "script log message" {
 			close(s.stopped)
 			<-s.continues
 		}

@@ -182,7 +182,7 @@ func (s *loops) start() bool {
 	for range s.number {
 		l, err := newLoop(s.srv)
 		if err != nil {
-			s.srv.log.Warn("cannot start a loop; each client gets a goroutine", "error", err)
+			s.srv.log.Warn("cannot start an event loop; falling back to one goroutine per client", "error", err)
 			break
 		}
 		l.first = s.all == nil

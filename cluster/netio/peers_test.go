@@ -215,7 +215,7 @@ func TestRefusedNodesAreNamedOnceWithTheReason(t *testing.T) {
 		b := newTestPeer(t, 2, func(n *testPeer) { n.secret = "a" }, change)
 		a.keep(b)
 		a.log.wait(t, reason)
-		b.log.wait(t, "closed a connection of another node", reason)
+		b.log.wait(t, "rejected a connection on the cluster port", reason)
 		assert.Equal(t, 1, strings.Count(a.log.String(), "cannot connect to a node"), "%s", a.log)
 		assert.Empty(t, a.links)
 	}

@@ -64,7 +64,7 @@ func (c *conn) sendFeed(ask node.Sync) {
 	if l.spool != nil {
 		l.spool.close()
 	}
-	c.srv.log.Info("a replica no longer follows", "address", c.remote, "reason", err)
+	c.srv.log.Info("Redis replica disconnected", "address", c.remote, "reason", err)
 }
 
 // interrupt is the function for node.Client.OnWake.
@@ -87,7 +87,7 @@ func (l *replicaLink) serve(ask node.Sync) error {
 	} else {
 		l.out.write(fmt.Appendf(nil, "+CONTINUE %s\r\n", l.reader.History))
 	}
-	l.srv.log.Info("a replica follows", "address", l.remote, "full_sync", full, "offset", l.reader.From)
+	l.srv.log.Info("Redis replica connected", "address", l.remote, "full_sync", full, "offset", l.reader.From)
 	go func() { // ends with the connection
 		l.reader.Close(l.readAcks())
 		close(l.acked)

@@ -46,7 +46,8 @@ func (l *replicaLink) startSpool() *feedSpool {
 			conceal.XORKeyStream(piece, piece[:read])
 			if _, err := s.queue.Write(piece[:read]); err != nil {
 				s.rest = piece[:read]
-				l.srv.log.Info("further writes wait in memory for a replica", "address", l.remote, "reason", err)
+				l.srv.log.Info("buffering further writes to a Redis replica in memory",
+					"address", l.remote, "reason", err)
 				return
 			}
 			if read < len(piece) {

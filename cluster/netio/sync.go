@@ -32,7 +32,7 @@ func (c *conn) sendSync(ask node.Sync) {
 	case to.bytes == 0:
 		c.out.write(fmt.Appendf(nil, "-ERR no backup: %v\r\n", err))
 	default:
-		c.srv.log.Warn("the backup is incomplete", "address", c.remote, "bytes", to.bytes, "error", err)
+		c.srv.log.Warn("backup download failed", "address", c.remote, "bytes", to.bytes, "error", err)
 	}
 }
 
@@ -54,7 +54,7 @@ func (o *syncOutput) Write(b []byte) (int, error) {
 // frameDump sends the dump that a function writes, in the form that the client has asked for.
 func (s *Server) frameDump(ask node.Sync, to *syncOutput, dump func(io.Writer) error) error {
 	logged := func(w io.Writer) error {
-		return dump(io.MultiWriter(w, outbound.NewProgress(s.log, "still sending a dump")))
+		return dump(io.MultiWriter(w, outbound.NewProgress(s.log, "still sending an RDB file")))
 	}
 	if ask.Marked {
 		return syncMarked(to, logged)

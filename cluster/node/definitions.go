@@ -74,7 +74,7 @@ func (s *definitionStore[T]) apply(n *Node, change func(T) (T, error)) error {
 		err = s.write(n, next)
 	}
 	if err != nil {
-		n.ports.Logger.Error(s.what+" cannot be written to the disk; they are unchanged", "error", err)
+		n.ports.Logger.Error("cannot save "+s.what+" to disk; they are unchanged", "error", err)
 		return errors.New(s.what + " cannot be written to the disk: see the log of the server")
 	}
 	s.set(n, next)

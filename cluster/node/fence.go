@@ -107,7 +107,7 @@ func (f *fenceChange) unlessDiskless(err error) error {
 	if err == nil || n.HasLog() || len(n.Config().Save) > 0 {
 		return err
 	}
-	n.ports.Logger.Warn("min-replicas-to-write holds only until a restart", "error", err)
+	n.ports.Logger.Warn("cannot persist min-replicas-to-write, so a restart will reset it", "error", err)
 	return nil
 }
 
@@ -123,11 +123,13 @@ func (n *Node) withStoredFence(cfg *config.Config) *config.Config {
 		fenced, err = cfg.Set(settings.Fence, string(value))
 	}
 	if err == nil {
-		n.ports.Logger.Warn("writes are still stopped; CONFIG SET min-replicas-to-write 0 allows them", "file", name)
+		n.ports.Logger.Warn("writes are still blocked; run CONFIG SET min-replicas-to-write 0 to allow them",
+			"file", name)
 		return fenced
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
-		n.ports.Logger.Warn("cannot tell whether writes were stopped, so they are allowed", "file", name, "error", err)
+		n.ports.Logger.Warn("cannot tell whether writes were blocked before the restart; allowing them",
+			"file", name, "error", err)
 	}
 	return cfg
 }

@@ -86,7 +86,8 @@ func (n *Node) adoptLibraries(libraries []*script.Library) error {
 	if n.Clustered() {
 		n.ports.Cluster.ChangeLibraries(add, func(err error) {
 			if err != nil {
-				n.ports.Logger.Error("the cluster has not taken over the libraries of functions in the dump: send them again with FUNCTION LOAD", "error", err)
+				n.ports.Logger.Error("cannot load the RDB file's function libraries into the cluster: reload them "+
+					"with FUNCTION LOAD", "error", err)
 			}
 		})
 		return nil

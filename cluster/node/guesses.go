@@ -20,6 +20,6 @@ func (g *guesses) add(address string) {
 // log writes a line if there were wrong passwords since the last call. The node actor calls it once a second.
 func (g *guesses) log(log *slog.Logger) {
 	if n := g.count.Swap(0); n > 0 {
-		log.Warn("wrong passwords", "count", n, "last", *g.last.Load())
+		log.Warn("authentication failed: wrong passwords", "count", n, "last", *g.last.Load())
 	}
 }

@@ -84,7 +84,7 @@ func (a *nodeActor) beginLog(cfg *config.Config) error {
 	n.all.SetSketches(cache.Sketches{})
 	n.shared.SetLogged(true)
 	a.logStart.incomplete = true
-	n.ports.Logger.Info("the log begins; it is complete when it has a snapshot of the keys")
+	n.ports.Logger.Info("appendonly enabled: writing the initial snapshot for the write-ahead log")
 	return nil
 }
 
@@ -99,7 +99,7 @@ func (a *nodeActor) firstSnapshot(m firstSnapshot) {
 	waiting := a.logStart.waiting
 	a.logStart = logStart{incomplete: m.err != nil}
 	if m.err == nil {
-		a.node.ports.Logger.Info("the log is complete")
+		a.node.ports.Logger.Info("appendonly is active: the write-ahead log now has all keys")
 	}
 	for _, done := range waiting {
 		done(m.err)
@@ -220,7 +220,7 @@ func (e *logEnd) deleted(err error) {
 	j.Pipeline = commit.Pipeline{}
 	j.Number, j.failed = Whole, false
 	j.start(&j.executor, j)
-	e.node.ports.Logger.Info("the log has ended; a start loads the dump")
+	e.node.ports.Logger.Info("appendonly disabled: the next startup will load the RDB file")
 	if err != nil {
 		err = fmt.Errorf("the log has ended and the dump has the keys, but files remain until the next start: %w", err)
 	}

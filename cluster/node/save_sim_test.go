@@ -120,7 +120,7 @@ func TestRepeatedFailuresOfADumpAreLoggedOnce(t *testing.T) {
 			assert.Equal(t, times, strings.Count(log.String(), line), "%s: %s", line, log.String())
 		}
 		assert.Contains(t, d.Text("LATENCY", "DOCTOR"), "the server is rejecting writes until a save succeeds")
-		assert.Contains(t, log.String(), `level=ERROR msg="this needs attention" finding=dump-failed`)
+		assert.Contains(t, log.String(), `level=ERROR msg="finding raised" finding=dump-failed`)
 		d.Do("BGSAVE")
 		w.RunFor(time.Second)
 		assert.Equal(t, 2, strings.Count(log.String(), "the dump failed"), "the log has the result of each BGSAVE")

@@ -23,7 +23,7 @@ import (
 type stallingLog struct{ stalled, release chan struct{} }
 
 func (l stallingLog) Write(line []byte) (int, error) {
-	if bytes.Contains(line, []byte("message of a script")) {
+	if bytes.Contains(line, []byte("script log message")) {
 		close(l.stalled)
 		<-l.release
 	}

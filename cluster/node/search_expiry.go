@@ -98,7 +98,8 @@ func (e *indexExpiry) drop(d *indexset.Definition) {
 	}
 	e.node.runInternalCommand(command, func(err error) {
 		if err != nil {
-			e.node.ports.Logger.Warn("an expired index stays until the next attempt", "index", d.Name(), "error", err)
+			e.node.ports.Logger.Warn("cannot drop an expired temporary index; will retry",
+				"index", d.Name(), "error", err)
 		} else {
 			e.node.ports.Logger.Info("temporary index expired", "index", d.Name(), "unused_for", d.IdleLimit())
 		}

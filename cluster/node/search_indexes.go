@@ -170,7 +170,7 @@ func (x *indexes) keepingDropped(change indexset.Change) indexset.Change {
 			return next, err
 		}
 		if err := vfs.WriteFile(n.ports.Disk, datadir.DroppedIndexes, indexStore.encode(n, present)); err != nil {
-			n.ports.Logger.Warn("cannot keep the definitions of the dropped indexes for --recover", "error", err)
+			n.ports.Logger.Warn("cannot save the dropped indexes' definitions for --recover", "error", err)
 		}
 		return next, nil
 	}

@@ -173,7 +173,7 @@ func (n *Node) rewriteSettings() error {
 		n.ports.Logger.Error("CONFIG REWRITE failed; the file is unchanged", "error", err)
 		return err
 	}
-	n.ports.Logger.Info("CONFIG REWRITE has written the settings file")
+	n.ports.Logger.Info("CONFIG REWRITE updated the configuration file")
 	if n.Config().ACLFile == "" {
 		err = n.discardRestored(datadir.UsersSuffix)
 	}
@@ -277,11 +277,11 @@ func (n *Node) AdoptSettings(values settings.Values, done func()) {
 		}
 		next, err := n.Config().Set(values.Pairs()...)
 		if err != nil {
-			n.ports.Logger.Error("this node cannot use the settings of its cluster, and keeps its own", "error", err)
+			n.ports.Logger.Error("cannot apply the cluster's settings; keeping this node's own", "error", err)
 			return
 		}
 		for pair := range slices.Chunk(values.Pairs(), 2) {
-			n.ports.Logger.Info("the cluster has changed a setting", "setting", pair[0], "value", pair[1])
+			n.ports.Logger.Info("applied a cluster-wide setting change", "setting", pair[0], "value", pair[1])
 		}
 		n.apply(next)
 	})

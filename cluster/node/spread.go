@@ -12,7 +12,7 @@ func (n *Node) AdoptSpread(list string) error {
 	n.holdAll(0, func() {
 		next, err := n.Config().WithSpread(n.layout.Spread.String())
 		if err != nil { // a CONFIG SET has come between
-			n.ports.Logger.Error("the settings of this node do not suit its cluster", "error", err)
+			n.ports.Logger.Error("this node's configuration conflicts with its cluster", "error", err)
 			return
 		}
 		n.apply(next)

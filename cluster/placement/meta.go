@@ -99,7 +99,7 @@ func CheckForget(in *Input, id raft.NodeID, have func(raft.Group) []raft.Member)
 		}
 		switch {
 		case len(all) == 0:
-			return name + " has no leader now; if most of its nodes are lost for good, see the page Recover of the manual"
+			return name + " has no leader now; if a majority of its nodes is permanently lost, see recover.md"
 		case member && others == 0:
 			return fmt.Sprintf("node %x is the last replica of %s", id, name)
 		case member && well <= voters/2:

@@ -21,8 +21,8 @@ const (
 	// asideSpare is the least room that such a file must leave for the log.
 	asideSpare = 64 << 20
 
-	heldMessage = "a replica may have writes that the cluster lacks, and cannot be set aside, so it is not replaced: " +
-		"see HEALTH FINDINGS"
+	heldMessage = "cannot set aside a replica that may have writes missing from the cluster, so it will not be " +
+		"replaced: see HEALTH FINDINGS"
 )
 
 // Exporter is a StateMachine whose cuts are no RDB files.
@@ -57,10 +57,10 @@ func (g *group) endAside(o *asideOrder, err error) {
 	h.aside.changed.Store(true)
 	switch {
 	case err == nil:
-		h.opt.Ports.Log.Error("a replica may have writes that the cluster lacks, and is set aside: see HEALTH FINDINGS",
+		h.opt.Ports.Log.Error("set aside a replica that may have writes missing from the cluster: see HEALTH FINDINGS",
 			"group", g.id, "file", o.name)
 	case !g.view.Held:
-		h.opt.Ports.Log.Warn("a replica cannot be set aside; this node tries again", "group", g.id, "error", err)
+		h.opt.Ports.Log.Warn("cannot set aside a replica; will retry", "group", g.id, "error", err)
 	}
 	if err != nil {
 		o.news.e.Ref.Index = 0
@@ -71,15 +71,16 @@ func (g *group) endAside(o *asideOrder, err error) {
 func (g *group) logHalt(e *raft.Evidence) {
 	log := g.driver.host.opt.Ports.Log
 	if e.Kind == raft.Unsynced {
-		log.Warn("the cluster has lost the last writes before a power cut, as fsync everysec and no allow; "+
-			"this node still has them, and replaces its replica", "group", g.id, "most_entries", g.view.Last-e.Index)
+		log.Warn("the cluster lost the last writes before a power failure, as fsync everysec and no allow; this node "+
+			"still has them, and is replacing its replica to match the cluster",
+			"group", g.id, "most_entries", g.view.Last-e.Index)
 		return
 	}
 	if e.Kind == raft.Damaged {
 		log.Error("a replica has halted, because its files are damaged", "group", g.id, "evidence", *e)
 		return
 	}
-	log.Error("a replica has halted, because a replica of its group has broken a promise of Raft",
+	log.Error("a replica has halted, because a replica in its group violated a Raft invariant",
 		"group", g.id, "evidence", *e)
 }
 

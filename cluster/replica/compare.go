@@ -126,7 +126,8 @@ func (g *group) noteHealth(v *raft.View) {
 	d, h, log := g.driver, &g.health, g.driver.host.opt.Ports.Log
 	d.changed = true
 	if v.Disputed && !g.view.Disputed {
-		log.Error("replicas differ, and no majority agrees, so none is repaired: see HEALTH FINDINGS", "group", g.id)
+		log.Error("replicas differ, and no majority agrees, so none can be repaired: see HEALTH FINDINGS",
+			"group", g.id)
 	}
 	if v.Odd == g.view.Odd {
 		return
@@ -136,14 +137,14 @@ func (g *group) noteHealth(v *raft.View) {
 	case v.Odd:
 		pause := h.backoff.Next(time.Duration(d.stepped))
 		h.rebuildAt = d.stepped + raft.Time(pause)
-		log.Error("replicas differ, and the one on this node is outvoted: it serves no client until it is rebuilt",
-			"group", g.id, "pause", pause)
+		log.Error("replicas differ, and this node's replica is outvoted: it stops serving clients until a full sync "+
+			"has repaired it", "group", g.id, "pause", pause)
 	case v.Installing:
 		h.rebuilt++
 		h.rebuiltAt = d.stepped
-		log.Warn("the outvoted replica is rebuilt from its leader", "group", g.id, "index", v.Floor)
+		log.Warn("repairing the outvoted replica with a full sync from the leader", "group", g.id, "index", v.Floor)
 	case v.Role == raft.Leader:
-		log.Error("the outvoted replica serves again, because no other has all writes", "group", g.id)
+		log.Error("the outvoted replica is serving again, because no other replica has all the writes", "group", g.id)
 	}
 }
 

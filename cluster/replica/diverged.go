@@ -151,8 +151,9 @@ func (d *divergedDump) end() {
 	}
 	g.health.dumping = false
 	if d.err != nil {
-		log.Warn("the content of the outvoted replica cannot be kept", "group", g.id, "error", d.err)
+		log.Warn("cannot save the outvoted replica's keys", "group", g.id, "error", d.err)
 		return
 	}
-	log.Info("the content of the outvoted replica is kept in dir until you delete it", "group", g.id, "file", d.name())
+	log.Info("saved the outvoted replica's keys in dir; delete the file when you no longer need it",
+		"group", g.id, "file", d.name())
 }

@@ -28,8 +28,8 @@ func (h *Host) ReleaseKept() { actor.After(h.sys, 0, h.log, logMessage(logReleas
 
 // warnOfEarlyRelease logs that the files from before a flush were deleted for lack of room.
 func (h *Host) warnOfEarlyRelease(flush int64) {
-	h.opt.Ports.Log.Warn("the files from before a flush were deleted early, because writes need their room; "+
-		"--recover can no longer undo it from this dir", "flush", time.UnixMilli(flush).UTC())
+	h.opt.Ports.Log.Warn("deleted the files from before a flush early to free disk space; --recover can no longer "+
+		"undo the flush from this dir", "flush", time.UnixMilli(flush).UTC())
 }
 
 // logRelease is a call of Host.ReleaseKept.
@@ -61,6 +61,7 @@ func (a *logActor) releaseAll() { a.release(math.MaxInt64) }
 func (a *logActor) release(upTo int64) {
 	a.keepAfterFlush()
 	if err := a.log.Release(upTo); err != nil {
-		a.host.opt.Ports.Log.Warn("cannot delete the files from before a flush, which only take up space", "error", err)
+		a.host.opt.Ports.Log.Warn("cannot delete the files from before a flush; this only wastes disk space",
+			"error", err)
 	}
 }

@@ -328,7 +328,8 @@ func (a *logActor) tellSaved() (files bool) {
 // sweep deletes snapshot files of a group that no record names.
 func (a *logActor) sweep(g *group) {
 	if err := a.log.Sweep(persist.Group(g.id)); err != nil { // the files only occupy space
-		a.host.opt.Ports.Log.Warn("cannot delete old snapshot files, which only take up space", "group", g.id, "error", err)
+		a.host.opt.Ports.Log.Warn("cannot delete old snapshot files; this only wastes disk space",
+			"group", g.id, "error", err)
 	}
 }
 
@@ -420,7 +421,7 @@ func (a *logActor) load(o *loadOrder) {
 	var damage *persist.Damage
 	switch {
 	case errors.As(err, &damage):
-		a.host.opt.Ports.Log.Error("the log of a replica is damaged", "group", o.group.id, "error", err)
+		a.host.opt.Ports.Log.Error("a replica's write-ahead log is damaged", "group", o.group.id, "error", err)
 		l.damaged = true
 	case errors.Is(err, persist.ErrGone):
 	case a.check(err):

@@ -187,7 +187,8 @@ func (s *snapshotter) failed(t *snapTask, err error) {
 	}
 	f := s.files[t.group.id]
 	if err != errStopped && (f == nil || !f.failing) {
-		s.host.opt.Ports.Log.Warn("cannot write a snapshot; this server tries again later", "group", t.group.id, "index", t.order.Ref.Index, "error", err)
+		s.host.opt.Ports.Log.Warn("cannot write a snapshot; will retry",
+			"group", t.group.id, "index", t.order.Ref.Index, "error", err)
 	}
 	if f != nil {
 		f.failing = true

@@ -227,7 +227,7 @@ tests:
           - exp_labels: {severity: warning, job: duva, instance: slow}
             exp_annotations:
               summary: "duva: slow needs 248.3ms or more for 1 % of its requests"
-              description: "The causes of their time are: majority 75%. disk 25%. The page Monitoring of the manual explains them."
+              description: "The causes of their time are: majority 75%. disk 25%. See monitoring.md for what they mean."
 
   - name: the same faults raise alerts for Duva, but not for a Redis in the same job
     interval: 30s

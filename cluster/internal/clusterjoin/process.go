@@ -68,7 +68,7 @@ func Outdates(known, next Process) string {
 
 // CopyAdvice tells the operator of a copy what to do.
 const CopyAdvice = "To make a new cluster of copies, run duva --recover dump.rdb --from DIR, and start the nodes " +
-	"from that file: see the page Recover of the manual. To join the running cluster, start with an empty directory"
+	"from that file: see recover.md. To join the running cluster, start with an empty directory"
 
 // copyPrefix begins the refusal of a proven copy. It is part of the protocol between nodes.
 const copyPrefix = "this data directory is a copy"

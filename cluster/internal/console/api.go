@@ -215,7 +215,7 @@ func (h *Handler) permit(v *localClient, args [][]byte, more ...slog.Attr) (refu
 		return "CONFIRM this command needs the name of the server, as in the address of the console"
 	default:
 		all := []slog.Attr{slog.String("user", v.user), slog.String("address", v.remote), slog.String("command", change)}
-		h.log.LogAttrs(context.Background(), slog.LevelInfo, "command of an operator", append(all, more...)...)
+		h.log.LogAttrs(context.Background(), slog.LevelInfo, "console command", append(all, more...)...)
 	}
 	return ""
 }

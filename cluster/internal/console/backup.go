@@ -43,7 +43,7 @@ func (h *Handler) backup(w *auditedReply, r *http.Request, v *localClient) {
 		w.Header().Del("Content-Disposition")
 		http.Error(w, "no backup: "+err.Error(), http.StatusServiceUnavailable)
 	default:
-		h.log.Warn("the backup is incomplete", "address", r.RemoteAddr, "bytes", size, "error", err)
+		h.log.Warn("backup download failed", "address", r.RemoteAddr, "bytes", size, "error", err)
 		w.logError(http.StatusServiceUnavailable)
 		panic(http.ErrAbortHandler)
 	}
@@ -100,7 +100,8 @@ func (h *Handler) restore(w *auditedReply, r *http.Request, v *localClient) {
 		http.Error(w, err.Error(), status)
 		return
 	}
-	h.log.Info("restored", "address", r.RemoteAddr, "keys", done.Keys, "skipped", done.Skipped+done.Existing, "took", time.Since(began))
+	h.log.Info("restore finished",
+		"address", r.RemoteAddr, "keys", done.Keys, "skipped", done.Skipped+done.Existing, "took", time.Since(began))
 	fmt.Fprintf(w, "restored %d keys\n", done.Keys)
 	if done.Existing > 0 {
 		fmt.Fprintf(w, "skipped %d keys, because they exist\n", done.Existing)

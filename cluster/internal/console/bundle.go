@@ -76,7 +76,7 @@ func (h *Handler) bundle(w http.ResponseWriter, r *http.Request, v *localClient)
 	w.Header().Set("Content-Type", "application/zip")
 	w.Header().Set("Content-Disposition", `attachment; filename="`+time.Now().UTC().Format("duva-20060102-150405.zip")+`"`)
 	if err := h.writeBundle(r.Context(), w); err != nil {
-		h.log.Warn("the bundle is incomplete", "address", r.RemoteAddr, "error", err)
+		h.log.Warn("support bundle download failed", "address", r.RemoteAddr, "error", err)
 		panic(http.ErrAbortHandler)
 	}
 }

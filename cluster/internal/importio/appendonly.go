@@ -135,7 +135,7 @@ func (a *AppendOnly) Check() (warnings []string, err error) {
 // TakeOver writes the keys of the files as the dump of the server. After an error, or if ctx ends, the next start can do so again.
 func (a *AppendOnly) TakeOver(ctx context.Context, log *slog.Logger) error {
 	began := time.Now()
-	log.Info("reading the append-only files of Redis", "file", a.name)
+	log.Info("converting the Redis AOF", "file", a.name)
 	keyspace, warnings, err := a.replay(ctx, logLosses(log))
 	if err != nil {
 		return err
@@ -151,7 +151,7 @@ func (a *AppendOnly) TakeOver(ctx context.Context, log *slog.Logger) error {
 		return fmt.Errorf("cannot write the keys of %s to %s: %w", a.name, a.cfg.DBFilename, err)
 	}
 	debug.FreeOSMemory() // the server needs the same memory once more
-	log.Info("the keys of the append-only files are in the dump; the server does not use or change these files again",
+	log.Info("converted the Redis AOF to an RDB file; the AOF will not be read or changed again",
 		"file", a.name, "keys", keys, "took", time.Since(began))
 	return nil
 }

@@ -65,7 +65,7 @@ func (m *importing) check(dump *io.SectionReader) (indexes [][][]byte, err error
 	if at := slices.Index(left, searchModule); at >= 0 && m.target.Live {
 		var lost []string
 		if indexes, lost, err = m.sourceIndexes(dump); err != nil {
-			m.srv.Log.Warn("import leaves out the indexes: the user at the source needs +ft._list +ft.info", "error", err)
+			m.srv.Log.Warn("import skipped the search indexes: the source user needs +ft._list +ft.info", "error", err)
 		} else {
 			left = slices.Replace(left, at, at+1, lost...)
 		}
@@ -135,7 +135,7 @@ const nearBytes = 64 << 10
 func (m *importing) apply() error {
 	m.stripes = 1 // later copies must keep their order with the stream
 	m.enter(importCatches)
-	m.srv.Log.Info("import has loaded the dump", "source", m.server.Address, "keys", m.keys)
+	m.srv.Log.Info("import finished the full sync", "source", m.server.Address, "keys", m.keys)
 	var p resp.Parser
 	var jobs []importer.Job
 	m.mu.Lock()
@@ -150,7 +150,7 @@ func (m *importing) apply() error {
 		m.mu.Lock()
 		if m.state == importCatches && !m.recopies.Load() && m.received-handled <= nearBytes {
 			m.enterLocked(importFollows)
-			m.srv.Log.Info("import follows the source", "source", m.server.Address)
+			m.srv.Log.Info("import follows the source: replicating new writes", "source", m.server.Address)
 		}
 		m.mu.Unlock()
 		n, err := m.stream.Read(p.Buffer())

@@ -11,7 +11,7 @@ func (m *importing) adoptBloomDefaults(name []byte) {
 	m.knowsBloom = true
 	options, err := m.bloomDefaults()
 	if err != nil {
-		m.srv.Log.Warn("import creates Bloom filters with the defaults of this server", "error", err)
+		m.srv.Log.Warn("import is using this server's defaults for new Bloom filters", "error", err)
 		return
 	}
 	m.mu.Lock()

@@ -53,7 +53,7 @@ func (m *importing) copyKeys(c *sourceConn, read string, keys []importer.Key, fo
 		case errors.Is(err, importer.ErrBinaryJSON):
 			documents = append(documents, key)
 		case errors.Is(err, rdb.ErrType) && force:
-			m.srv.Log.Warn("import leaves out the last writes of a key", "key", key.Name, "error", err)
+			m.srv.Log.Warn("import skipped the latest writes to a key", "key", key.Name, "error", err)
 			m.copied(key)
 		case errors.Is(err, rdb.ErrType):
 			return fmt.Errorf("key %.100q: %w; FINISH FORCE leaves out its last writes", key.Name, errors.Unwrap(err))

@@ -264,7 +264,7 @@ func (k *dumpKeeper) keepOther(dump string) error {
 			return err
 		}
 	}
-	k.log.Warn("somebody else has written the dump, so the server keeps that file under another name", "file", name)
+	k.log.Warn("renamed the RDB file instead of overwriting it, because another process wrote it", "file", name)
 	return nil
 }
 
@@ -289,6 +289,7 @@ func (k *dumpKeeper) keep(dump string) error {
 			return err
 		}
 	}
-	k.log.Warn("the server keeps a dump of Redis that it has not loaded under another name", "file", k.kept)
+	k.log.Warn("renamed a Redis RDB file instead of overwriting it, because this server never loaded it",
+		"file", k.kept)
 	return nil
 }

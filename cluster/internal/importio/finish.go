@@ -61,9 +61,10 @@ func (m *importing) finish(most time.Duration, force bool) (done finished, err e
 		m.enter(importFollows)
 		return done, err
 	}
-	m.srv.Log.Info("import finished: the source refuses writes now", "source", m.server.Address, "keys", done.keys, "paused", done.paused)
+	m.srv.Log.Info("import finished: the source now rejects writes",
+		"source", m.server.Address, "keys", done.keys, "paused", done.paused)
 	if len(done.users) > 0 {
-		m.srv.Log.Warn("an import copies no users: create them with ACL SETUSER", "missing", done.users)
+		m.srv.Log.Warn("import does not copy ACL users: create them with ACL SETUSER", "missing", done.users)
 	}
 	return done, nil
 }

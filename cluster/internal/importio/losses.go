@@ -38,7 +38,7 @@ func lossesFor(cfg *config.Config, report func(*rdb.Loss)) *importer.Losses {
 }
 
 func logLosses(log *slog.Logger) func(*rdb.Loss) {
-	return func(loss *rdb.Loss) { log.Warn("cannot copy a value", "loss", loss.String()) }
+	return func(loss *rdb.Loss) { log.Warn("skipped a value that cannot be copied", "loss", loss.String()) }
 }
 
 // lose notes a value that the import cannot copy, or returns the error that ends it.

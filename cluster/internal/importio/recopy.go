@@ -97,7 +97,7 @@ func (r *recopier) next() error {
 		return nil
 	}
 	if r.failed.IsZero() && m.running.Err() == nil {
-		m.srv.Log.Warn("import cannot copy some keys again", "error", err)
+		m.srv.Log.Warn("import failed to recopy some keys", "error", err)
 	}
 	r.close()
 	r.failed = time.Now()

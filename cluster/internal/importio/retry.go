@@ -29,7 +29,7 @@ func (m *importing) repeat(dump *io.SectionReader, pass func() error) error {
 		case len(failed) == 0 && (m.only == nil || whole || !m.lacksKeys(dump)):
 			return nil
 		case len(failed) == 0:
-			m.srv.Log.Warn("the restore begins again, because keys are missing after the failure of a node")
+			m.srv.Log.Warn("restarting the restore, because a node failure lost some of its keys")
 			m.only, fewest, whole = nil, 0, true
 			continue
 		case fewest == 0 || len(failed) <= fewest/2:
@@ -41,7 +41,7 @@ func (m *importing) repeat(dump *io.SectionReader, pass func() error) error {
 			return fmt.Errorf("some keys could not be written: %s", last)
 		}
 		m.only, m.source.Replace = failed, m.skips == nil // the keys may have been written in part
-		m.srv.Log.Warn("the restore writes some keys again", "keys", len(failed), "error", last)
+		m.srv.Log.Warn("retrying keys that failed to restore", "keys", len(failed), "error", last)
 	}
 }
 

@@ -237,8 +237,8 @@ func (k *stagedKey) discard() {
 		err = k.discardWithoutLane()
 	}
 	if err != nil {
-		k.m.srv.Log.Warn("a temporary key of a restore or import may be left: delete it", "key", string(k.Name),
-			"database", k.Item.DB, "error", err)
+		k.m.srv.Log.Warn("a restore or import may have left a temporary key behind: delete it",
+			"key", string(k.Name), "database", k.Item.DB, "error", err)
 	}
 }
 

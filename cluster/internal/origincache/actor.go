@@ -194,17 +194,17 @@ func (a *originActor) count(m endedLoad, now time.Duration) {
 	}
 	if m.found.Firm && a.cfg.Counts() && a.cfg.Expires == "" && !a.guessed {
 		a.guessed = true
-		a.engine.logger.Warn("the column expires_at counts as the lifetime of keys, so past rows are absent, "+
-			"and only writes with a lifetime change it; "+
-			"add `expires expires_at` to the line if that is right, and else `expires no`", "pattern", a.cfg.Pattern)
+		a.engine.logger.Warn("using the expires_at column as the key's TTL, so expired rows count as missing and only "+
+			"writes with a TTL update it; add `expires expires_at` to the origin setting to confirm this, or `expires "+
+			"no` to turn it off", "pattern", a.cfg.Pattern)
 	}
 	if reason := m.found.Warning; reason != "" && !a.partial {
 		a.partial = true
-		a.engine.logger.Warn("the values of an origin are incomplete", "pattern", a.cfg.Pattern, "reason", reason)
+		a.engine.logger.Warn("an origin returns incomplete values", "pattern", a.cfg.Pattern, "reason", reason)
 	}
 	if u, ok := errors.AsType[origin.Unreadable](m.err); ok {
 		if before := a.unreadable.Swap(&u.Reason); before == nil || *before != u.Reason {
-			a.engine.logger.Warn("an origin refuses all loads; repair the database or the line",
+			a.engine.logger.Warn("an origin rejects all reads; check the database and the origin setting",
 				"pattern", a.cfg.Pattern, "url", a.cfg.Shown, "error", u.Reason)
 		}
 	} else if m.err == nil {
@@ -233,12 +233,12 @@ func (a *originActor) ended(err error, now time.Duration) {
 		a.recovered(now)
 		return
 	}
-	text := "an origin is down; its missing keys cannot be loaded"
+	text := "an origin is down: cache misses cannot be loaded"
 	switch {
 	case a.cfg.Through:
 		text += ", and clients cannot write its keys"
 	case a.cfg.Behind:
-		text += ", and the writes wait in the log"
+		text += ", and writes are queued until it recovers"
 	}
 	a.engine.logger.Warn(text, "pattern", a.cfg.Pattern, "url", a.cfg.Shown, "error", err)
 	a.shown.Store(&outage{since, err.Error()})
@@ -251,8 +251,8 @@ func (a *originActor) ended(err error, now time.Duration) {
 func (a *originActor) refusedLater(reason string) {
 	now, last := int64(a.engine.sys.Elapsed()), a.warned.Load()
 	if (last == 0 || now-last >= int64(time.Minute)) && a.warned.CompareAndSwap(last, max(now, 1)) {
-		a.engine.logger.Warn("an origin refuses writes of clients that have their replies already; "+
-			"ORIGIN REFUSED lists them", "pattern", a.cfg.Pattern, "error", reason)
+		a.engine.logger.Warn("an origin rejected writes that were already acknowledged to clients; ORIGIN REFUSED "+
+			"lists them", "pattern", a.cfg.Pattern, "error", reason)
 	}
 }
 

@@ -171,7 +171,7 @@ func (a *originActor) reconnected() {
 // recovered announces the end of an outage.
 func (a *originActor) recovered(now time.Duration) {
 	since, _ := a.breaker.Down()
-	a.engine.logger.Info("an origin works again",
+	a.engine.logger.Info("an origin recovered",
 		"pattern", a.cfg.Pattern, "url", a.cfg.Shown, "after", (now - since).Round(time.Millisecond))
 	a.shown.Store(nil)
 }

@@ -114,8 +114,8 @@ func (l *Log) beginDelivery(b *backlog) bool {
 	}
 	if b.Len() > 0 && !b.missed {
 		b.missed = true
-		l.engine.logger.Warn("the log has writes for an origin that the settings lack; "+
-			"they wait until its line is there again", "pattern", b.pattern, "writes", b.Len())
+		l.engine.logger.Warn("found queued writes for an origin that is no longer configured; they will be sent once "+
+			"you restore its origin setting", "pattern", b.pattern, "writes", b.Len())
 	}
 	return false
 }

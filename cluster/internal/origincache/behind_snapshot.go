@@ -150,7 +150,7 @@ func (e *Engine) Unsent() (writes int) {
 // value of the field, or "" if there is none. Any goroutine may call it.
 func (e *Engine) LogLostWrites(writes string) {
 	if writes != "" {
-		e.logger.Error("the dump lacks writes that their origins did not have yet; unless they were sent later, "+
-			"start with the old log and send ORIGIN WAIT", "writes", writes)
+		e.logger.Error("the RDB file was saved with writes still queued for their origins; unless they were sent "+
+			"later, restart with the old write-ahead log and run ORIGIN WAIT", "writes", writes)
 	}
 }

@@ -167,7 +167,7 @@ func (s *databaseSearch) conclude() {
 		return
 	}
 	s.end(fmt.Errorf("the line stays, because an origin moves only one database, and the cache lacks keys of %.200s; "+
-		"move them as in migrate.md of the manual, or add FORCE to go on without them", strings.Join(s.lacked, ", ")))
+		"move them as described in migrate.md, or add FORCE to go on without them", strings.Join(s.lacked, ", ")))
 }
 
 // globOf returns the glob pattern for the keys that fit the pattern of an origin.
@@ -243,7 +243,7 @@ func (r *removal) finish() {
 		o.removed.Store(true)
 		o.port.Close()
 		e.server.RemoveSetting(o.cfg.Pattern)
-		e.logger.Info("an origin was removed", "pattern", o.cfg.Pattern, "url", o.cfg.Shown)
+		e.logger.Info("origin removed", "pattern", o.cfg.Pattern, "url", o.cfg.Shown)
 	}
 	r.end(err)
 }

@@ -141,7 +141,7 @@ func (f follower) Changed(keys [][]byte, done func()) {
 func (f follower) Lost(err error) {
 	text := err.Error()
 	if before := f.unfollowed.Swap(&text); before == nil || *before != text {
-		f.engine.logger.Warn("an origin does not report its changes; old values may stay until they expire",
+		f.engine.logger.Warn("an origin is not reporting its changes; stale values may be served until they expire",
 			"pattern", f.cfg.Pattern, "url", f.cfg.Shown, "error", text)
 	}
 }

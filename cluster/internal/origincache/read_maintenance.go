@@ -217,7 +217,7 @@ func (m *maintenance) want(key []byte) {
 	}
 	if e.now() >= m.warned+warningPause {
 		m.warned = e.now()
-		e.logger.Warn("too many keys wait to be loaded again, so searches may lack some; send ORIGIN FILL",
+		e.logger.Warn("too many keys are waiting to be reloaded, so searches may miss some; run ORIGIN FILL",
 			"pattern", m.origin.cfg.Pattern)
 	}
 }

@@ -12,7 +12,7 @@ type Error struct{ Level int }
 
 func (e Error) Error() string {
 	return fmt.Sprintf("a newer release of Duva has written data of level %d, and this release reads only up to "+
-		"level %d: keep all files, and use the newer release; the page Upgrade of the manual explains rollbacks",
+		"level %d: keep all files, and use the newer release; see upgrade.md for how to roll back",
 		e.Level, level.Newest)
 }
 

@@ -20,10 +20,10 @@ type line struct {
 }
 
 var messages = [...]string{
-	placement.AddLearner: "a node receives a copy",
-	placement.Promote:    "a copy is complete and votes",
-	placement.Remove:     "a copy is no longer needed",
-	placement.Transfer:   "another node leads, so that each leads its share",
+	placement.AddLearner: "adding a replica",
+	placement.Promote:    "replica is in sync and now counts toward the quorum",
+	placement.Remove:     "removed a replica",
+	placement.Transfer:   "handed leadership to the preferred node",
 }
 
 // Add adds an order that is done, and reports whether it begins a line. If so, Take must follow after SummaryTime.

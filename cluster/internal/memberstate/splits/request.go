@@ -64,7 +64,7 @@ func namedShard(t *topology.Topology, args []string) (shard int, refusal string)
 }
 
 const adviceSpread = ". Keys that are used together need no change if the setting spread-keys names only other keys, " +
-	"such as those of a cache: see the page Grow of the manual"
+	"such as those of a cache: see grow.md"
 
 // Explain completes an error of Check with advice, and with two keys that clients have used together.
 func (r Request) Explain(objection string, s *moves.Survey, t *topology.Topology) string {

@@ -135,7 +135,7 @@ func (d *Disk) restore() (owned bool) {
 		return true
 	}
 	if failed == nil {
-		d.log.Error("files of the log were deleted, so the server stores them anew: keep cleaning jobs out of dir",
+		d.log.Error("write-ahead log files were deleted; recreating them: keep cleanup jobs out of dir",
 			"dir", d.dataDir.locate().path, "files", len(missing))
 	}
 	err := d.reclaim()

@@ -10,7 +10,7 @@ import (
 
 func TestProcessesLogAnEarlyReleaseOfTheFilesFromBeforeAFlush(t *testing.T) {
 	t.Parallel()
-	const line = "the files from before a flush were deleted early"
+	const line = "deleted the files from before a flush early"
 	s := startStandalone(t, "--appendonly", "yes", "--rdbcompression", "no")
 	s.snapshotBallast()
 	s.order(s.addresses[0], "FLUSHALL")

@@ -36,7 +36,7 @@ func TestProcessesRecoverFromALostMajority(t *testing.T) {
 		s.await(func() bool { return strings.Contains(s.reply(2, "HEALTH", "FINDINGS"), "recover.md") },
 			"no finding points to the manual")
 		_, err := proctest.Ask(s.addresses[2], "CLUSTER", "FORGET", s.addresses[0])
-		assert.ErrorContains(t, err, "page Recover")
+		assert.ErrorContains(t, err, "see recover.md")
 		s.kill(2)
 
 		assert.Contains(t, s.recoverFrom(0, s.home(2)), "Saved "+strconv.Itoa(drillDocuments+3)+" keys")

@@ -77,9 +77,8 @@ func (r *Restorer) overrule(s backup.Setup) []backup.Item {
 	users := backup.Items(own, stored)
 	for _, user := range users {
 		if user.Start != "" && user.Start != user.Value {
-			r.Log.Warn("a user differs from the configuration, because the recovered cluster had changed it or did "+
-				"not have it",
-				"user", string(user.Name), "exists", user.Value != "")
+			r.Log.Warn("an ACL user differs from the configuration, because it was changed or missing in the "+
+				"recovered cluster", "user", string(user.Name), "exists", user.Value != "")
 		}
 	}
 	return append(users, usual...)

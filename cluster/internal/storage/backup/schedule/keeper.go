@@ -146,7 +146,7 @@ func (k *Keeper) refresh(ctx context.Context) error {
 		if !errors.Is(err, backup.ErrDamaged) {
 			return err
 		}
-		k.log.Warn("a backup does not count", "error", err)
+		k.log.Warn("ignoring a damaged backup", "error", err)
 	}
 	k.last = backup.Manifest{}
 	return nil
