@@ -64,7 +64,7 @@ func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
 	for i := range r.cells {
 		c, f := &r.cells[i], &t.fields[i]
 		column := sqlrows.Column{
-			Name: f.plain, Required: f.required, Filled: f.filled, Generated: f.generated,
+			Name: f.plain, Required: f.required, HasDefault: f.filled, Generated: f.generated,
 			Deadline: f.plain == t.deadline, Guessed: t.guessed,
 		}
 		switch column.Effect(w, c.source != lacking) {

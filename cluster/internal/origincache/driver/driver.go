@@ -55,7 +55,7 @@ type Load struct {
 }
 
 // Asked returns the time at which the key began to wait.
-func (l *Load) Asked() time.Time { return l.Deadline.Add(-l.Origin.Settings.Timeout) }
+func (l *Load) RequestedAt() time.Time { return l.Deadline.Add(-l.Origin.Settings.Timeout) }
 
 // Store has the arguments of origin.Origin.Store.
 type Store struct {
@@ -91,10 +91,10 @@ type Origin struct {
 	spellings spellings
 
 	// pool.mu protects the following.
-	closed bool
-	size   int          // the most keys in the next pipeline
-	store  func(*Store) // see DivertStores
-	fence  changes.Fence
+	closed    bool
+	batchSize int          // the most keys in the next pipeline
+	store     func(*Store) // see DivertStores
+	fence     changes.Fence
 }
 
 // Dialer opens a connection to a database.
@@ -105,7 +105,7 @@ type Driver func(running context.Context, url string) (Dialer, error)
 
 // Open returns the origin of a line. It shares the connections of an earlier line with the same URL.
 func (d Driver) Open(settings config.Origin, earlier []origin.Origin) (_ origin.Origin, err error) {
-	o := &Origin{Settings: settings, Index: len(earlier), size: batchKeys}
+	o := &Origin{Settings: settings, Index: len(earlier), batchSize: maxBatchKeys}
 	o.SetViews("")
 	for _, e := range earlier {
 		if e, ok := e.(*Origin); ok && e.Settings.URL == settings.URL {
@@ -124,7 +124,7 @@ func (d Driver) Open(settings config.Origin, earlier []origin.Origin) (_ origin.
 		return nil, fmt.Errorf("follow: %w", err)
 	}
 	o.origins++
-	o.most = max(o.most, settings.Connections)
+	o.maxConns = max(o.maxConns, settings.Connections)
 	return o, nil
 }
 
@@ -209,7 +209,7 @@ func (o *Origin) Close() {
 }
 
 // Reason returns the error for a load or store that failed because of a connection.
-func (o *Origin) Reason(err error) error {
+func (o *Origin) ClientError(err error) error {
 	switch {
 	case o.running.Err() != nil:
 		return origin.ErrClosed

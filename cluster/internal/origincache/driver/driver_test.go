@@ -35,7 +35,7 @@ func TestSilentConnectionsArePinged(t *testing.T) {
 }
 
 func TestSlowQueriesTravelAlone(t *testing.T) {
-	l := &Origin{pool: new(pool), Settings: config.Origin{Timeout: time.Second}, size: batchKeys}
+	l := &Origin{pool: new(pool), Settings: config.Origin{Timeout: time.Second}, batchSize: maxBatchKeys}
 	for _, tt := range []struct {
 		taken time.Duration
 		want  int
@@ -43,6 +43,6 @@ func TestSlowQueriesTravelAlone(t *testing.T) {
 		{time.Millisecond, 256}, {200 * time.Millisecond, 128}, {time.Second, 1}, {200 * time.Millisecond, 1}, {50 * time.Millisecond, 2}, {50 * time.Millisecond, 4},
 	} {
 		l.resize(tt.taken)
-		assert.Equal(t, tt.want, l.size, tt.taken)
+		assert.Equal(t, tt.want, l.batchSize, tt.taken)
 	}
 }

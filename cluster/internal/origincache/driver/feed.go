@@ -101,7 +101,7 @@ func (f *Feed) run() {
 			_ = c.Close()
 		}
 		f.Lost(err)
-		outbound.Sleep(f.running, followAgain)
+		outbound.Sleep(f.running, reconnectDelay)
 	}
 }
 
@@ -115,7 +115,7 @@ func (f *Feed) replaceConnections() {
 func (f *Feed) Lost(err error) {
 	for _, o := range f.Origins {
 		if follower := f.Follower(o); follower != nil {
-			follower.Lost(o.Reason(err))
+			follower.Lost(o.ClientError(err))
 		}
 	}
 }
@@ -137,7 +137,7 @@ func (o *Origin) await(exact bool, done func(error)) {
 		go done(freshness.ErrUnfollowed)
 	default:
 		if r := f.route.Load(); r != nil {
-			done = r.confirmed(o, exact, done)
+			done = r.afterProbes(o, exact, done)
 		}
 		f.waiters = append(f.waiters, changes.Waiter{Origin: o.Index, Exact: exact, Done: done})
 		outbound.Signal(f.wake)
@@ -175,29 +175,29 @@ type Examiner interface {
 
 // Examine returns the result of Examiner for each origin. It is nil for one that follows no database.
 func Examine(origins []origin.Origin) []error {
-	faults := make([]error, len(origins))
+	errs := make([]error, len(origins))
 	var feeds []*Feed
 	var all sync.WaitGroup
 	for _, o := range origins {
-		if l, ok := o.(*Origin); ok && l.Settings.Follow && l.Settings.Counts() && !slices.Contains(feeds, l.feed) {
-			feeds = append(feeds, l.feed)
-			all.Go(func() { l.feed.examine(faults) })
+		if o, ok := o.(*Origin); ok && o.Settings.Follow && o.Settings.Counts() && !slices.Contains(feeds, o.feed) {
+			feeds = append(feeds, o.feed)
+			all.Go(func() { o.feed.examine(errs) })
 		}
 	}
 	all.Wait()
-	return faults
+	return errs
 }
 
 // examine sets the faults of the feed's lines.
-func (f *Feed) examine(faults []error) {
+func (f *Feed) examine(errs []error) {
 	c, err := f.dial()
 	if err == nil {
 		defer c.Close()
 	}
 	for _, o := range f.Origins {
-		faults[o.Index] = err
+		errs[o.Index] = err
 		if examiner, ok := c.(Examiner); ok {
-			faults[o.Index] = examiner.Examine(o)
+			errs[o.Index] = examiner.Examine(o)
 		}
 	}
 }

@@ -73,9 +73,9 @@ func TestAChangeConcernsTheLoadedSpellingsOfItsKey(t *testing.T) {
 
 func TestAnAddressStaysAstrayUntilAProbeSucceeds(t *testing.T) {
 	p := new(prober)
-	p.note(time.Time{}, errAstray)
+	p.note(time.Time{}, errWrongServer)
 	p.note(time.Time{}, io.EOF)
-	assert.Equal(t, errAstray, p.fault())
+	assert.Equal(t, errWrongServer, p.checkServer())
 	p.note(time.Time{}, nil)
-	assert.NoError(t, p.fault())
+	assert.NoError(t, p.checkServer())
 }

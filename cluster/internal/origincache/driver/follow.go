@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	PingPeriod  = 2 * time.Second // a silent connection is tested after this time, and dead after another one
-	followAgain = time.Second     // from the end of a connection to the next one
+	PingPeriod     = 2 * time.Second // a silent connection is tested after this time, and dead after another one
+	reconnectDelay = time.Second     // from the end of a connection to the next one
 )
 
 // Await calls a method of an origin.Follower and waits until it is done.
@@ -24,9 +24,9 @@ func Await(call func(done func())) {
 
 // ReadNotices calls read again and again until the connection fails. It calls ping if the connection is silent. until sets the
 // deadline of the next read or ping.
-func ReadNotices(until func(time.Time) error, read, ping func() error) error {
+func ReadNotices(setDeadline func(time.Time) error, read, ping func() error) error {
 	for silent := false; ; {
-		if err := until(time.Now().Add(PingPeriod)); err != nil {
+		if err := setDeadline(time.Now().Add(PingPeriod)); err != nil {
 			return err
 		}
 		err := read()
@@ -37,7 +37,7 @@ func ReadNotices(until func(time.Time) error, read, ping func() error) error {
 			return err
 		default:
 			silent = true
-			if err := until(time.Now().Add(PingPeriod)); err != nil {
+			if err := setDeadline(time.Now().Add(PingPeriod)); err != nil {
 				return err
 			}
 			if err := ping(); err != nil {
@@ -49,7 +49,7 @@ func ReadNotices(until func(time.Time) error, read, ping func() error) error {
 
 // ReadUnasked waits for input, and removes the part that a function has used. more means that further input may be
 // there. A read with TLS returns a single record, so its size does not tell.
-func ReadUnasked(c *outbound.Conn, use func(in []byte) (used int, err error)) (more bool, err error) {
+func ReadStream(c *outbound.Conn, use func(in []byte) (used int, err error)) (more bool, err error) {
 	c.In = slices.Grow(c.In, max(outbound.IdleBytes/2, len(c.In)/2))
 	if err := c.Fill(); err != nil {
 		return false, err

@@ -15,7 +15,7 @@ const (
 
 	// hangUpTime is the longest wait for the end of a session. After it, the network is taken to have lost the
 	// connection, which must not keep a pool from opening another one.
-	hangUpTime = 10 * time.Second
+	hangUpTimeout = 10 * time.Second
 )
 
 // HangUp closes a connection, and returns when the server has ended its session. Closing the socket is not enough: a
@@ -23,8 +23,8 @@ const (
 //
 // goodbye is the message that ends an idle session. abort stops the statement of the session through another
 // connection. It returns false if waiting is of no use, because the session has ended or the server is out of reach.
-func HangUp(c *outbound.Conn, goodbye []byte, abort func(context.Context) (lasts bool)) error {
-	ctx, cancel := context.WithTimeout(c.Running, hangUpTime)
+func HangUp(c *outbound.Conn, goodbye []byte, abort func(context.Context) (alive bool)) error {
+	ctx, cancel := context.WithTimeout(c.Running, hangUpTimeout)
 	defer cancel()
 	deadline, _ := ctx.Deadline()
 	if c.Until(deadline) != nil {
@@ -43,13 +43,13 @@ func HangUp(c *outbound.Conn, goodbye []byte, abort func(context.Context) (lasts
 			return ctx.Err() == nil
 		}
 	}
-	lasts := c.Abandoned.Load() // then a goodbye could become the rest of a request that was sent in part
-	if !lasts {
-		lasts = c.Send(goodbye, deadline) == nil && outlastsPeriod()
+	alive := c.Abandoned.Load() // then a goodbye could become the rest of a request that was sent in part
+	if !alive {
+		alive = c.Send(goodbye, deadline) == nil && outlastsPeriod()
 	}
-	for lasts && abort(ctx) {
+	for alive && abort(ctx) {
 		closeWrite(c.Conn) // not before, because a pooler then forgets the session
-		lasts = outlastsPeriod()
+		alive = outlastsPeriod()
 	}
 	return c.Close()
 }

@@ -37,7 +37,7 @@ func (o *Origin) addListing(list func(Conn, time.Time) error, done func(refused,
 		}
 		return err
 	}
-	o.addTask(max(o.Settings.Timeout, leastListTime), task, func(err error) {
+	o.addTask(max(o.Settings.Timeout, minListTimeout), task, func(err error) {
 		if err != nil {
 			done(nil, err)
 		} else {
@@ -76,7 +76,7 @@ func (o *Origin) ListIn(db int, glob string, after []byte, done func(keys [][]by
 }
 
 // leastListTime is the time for a page of keys if the timeout is shorter. A table that is not in memory takes longer than one key.
-const leastListTime = 10 * time.Second
+const minListTimeout = 10 * time.Second
 
 // PageKeys is the number of rows in a page of a table.
 const PageKeys = 1000

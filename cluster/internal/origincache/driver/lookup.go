@@ -11,29 +11,29 @@ import (
 // The changes of all lines of a feed wait for the query of a dependency. Beyond these limits for one batch, all keys of
 // its line count as changed instead.
 const (
-	MostResults = 10_000
-	LookupTime  = time.Second
+	MaxResults    = 10_000
+	LookupTimeout = time.Second
 )
 
 // The rows of one Source.Lookup fit into the buffers of a socket, so a driver can send them all before it reads.
 const (
-	lookupRows  = 64
-	lookupBytes = 8 << 10 // unless there is only one row
+	maxLookupRows  = 64
+	maxLookupBytes = 8 << 10 // unless there is only one row
 )
 
 // lookUp returns the stars that the query of a dependency finds for some changed rows. all means that there may be
 // others. The calls of Source.Lookup begin with one row and double, so that a slow query shows early.
 func (r *reporter) lookUp(d *config.Dependency, rows [][][]byte) (stars [][][]byte, all bool, err error) {
 	defer r.origin.lookups.Add(1)
-	deadline := time.Now().Add(LookupTime)
+	deadline := time.Now().Add(LookupTimeout)
 	rows = distinct(rows)
-	for most := 1; len(rows) > 0; most = min(2*most, lookupRows) {
-		if len(rows) > MostResults || time.Now().After(deadline) {
+	for limit := 1; len(rows) > 0; limit = min(2*limit, maxLookupRows) {
+		if len(rows) > MaxResults || time.Now().After(deadline) {
 			return nil, true, nil
 		}
-		n := fitting(rows[:min(most, len(rows))])
+		n := rowsThatFit(rows[:min(limit, len(rows))])
 		found, all, err := r.source.Lookup(r.origin, d, rows[:n])
-		if all || err != nil || len(stars)+len(found) > MostResults {
+		if all || err != nil || len(stars)+len(found) > MaxResults {
 			return nil, true, err
 		}
 		stars, rows = append(stars, found...), rows[n:]
@@ -42,13 +42,13 @@ func (r *reporter) lookUp(d *config.Dependency, rows [][][]byte) (stars [][][]by
 }
 
 // fitting returns how many of the first rows have lookupBytes at most, or 1.
-func fitting(rows [][][]byte) int {
+func rowsThatFit(rows [][][]byte) int {
 	size := 0
 	for i, row := range rows {
 		for _, value := range row {
 			size += len(value)
 		}
-		if size > lookupBytes {
+		if size > maxLookupBytes {
 			return max(i, 1)
 		}
 	}

@@ -82,7 +82,7 @@ func (o *Origin) syncLookups(repeats int, done func(error)) {
 		case repeats < c.links:
 			o.syncLookups(repeats+1, done)
 		case c.recursive:
-			o.OutdateAll(freshness.Recursion)
+			o.InvalidateAll(freshness.Recursion)
 			o.await(true, done)
 		default:
 			done(nil)

@@ -15,15 +15,15 @@ import (
 // A node waits so long for the results of another one. Then it runs the queries itself, and does not wait again during
 // shareRest, so that a runner which lags or does not follow hardly delays the others.
 const (
-	sharePatience = LookupTime / 2
-	shareRest     = 5 * time.Second
+	shareTimeout = LookupTimeout / 2
+	shareBackoff = 5 * time.Second
 )
 
 // exchange connects the lookups of a line with those of other nodes: see package lookups.
 type exchange struct {
-	peers    lookups.Peers
-	patience time.Duration
-	arrived  chan struct{} // has a value if the buffer has a new result
+	peers   lookups.Peers
+	timeout time.Duration
+	arrived chan struct{} // has a value if the buffer has a new result
 
 	mu      sync.Mutex
 	results lookups.Buffer
@@ -31,7 +31,7 @@ type exchange struct {
 
 // ShareLookups implements lookups.Sharer.
 func (o *Origin) ShareLookups(peers lookups.Peers) {
-	o.exchange = &exchange{peers: peers, patience: sharePatience, arrived: make(chan struct{}, 1)}
+	o.exchange = &exchange{peers: peers, timeout: shareTimeout, arrived: make(chan struct{}, 1)}
 }
 
 // HearLookup implements lookups.Sharer.
@@ -44,19 +44,19 @@ func (o *Origin) HearLookup(r *lookups.Result) {
 }
 
 // take is lookups.Buffer.Take. If waits is set, it waits for missing results.
-func (x *exchange) take(ids []lookups.ID, waits bool) (found []*lookups.Result, missing []lookups.ID) {
-	for timeout := time.After(x.patience); ; {
+func (x *exchange) take(ids []lookups.ID, wait bool) (found []*lookups.Result, missing []lookups.ID) {
+	for timeout := time.After(x.timeout); ; {
 		x.mu.Lock()
 		more, missing := x.results.Take(ids)
 		x.mu.Unlock()
 		found, ids = append(found, more...), missing
-		if missing == nil || !waits {
+		if missing == nil || !wait {
 			return found, missing
 		}
 		select {
 		case <-x.arrived:
 		case <-timeout:
-			waits = false
+			wait = false
 		}
 	}
 }
@@ -98,17 +98,17 @@ func (r *reporter) resolve(d *config.Dependency, changed []changes.Change) (star
 	}
 	x := r.origin.exchange
 	role := x.peers.Role()
-	waits := role == lookups.Receiver && time.Now().After(r.sharing.resumes)
-	found, missing := x.take(slices.Collect(maps.Keys(named)), waits)
-	if waits && missing != nil {
-		r.sharing.resumes = time.Now().Add(shareRest)
+	wait := role == lookups.Receiver && time.Now().After(r.sharing.resumes)
+	found, missing := x.take(slices.Collect(maps.Keys(named)), wait)
+	if wait && missing != nil {
+		r.sharing.resumes = time.Now().Add(shareBackoff)
 	}
 	for _, id := range missing {
 		rows = append(rows, named[id])
 	}
 	stars, all, err = r.lookUp(d, rows) // even without rows, because syncLookups has to count the results of others
 	own := &lookups.Result{Origin: r.origin.Index, IDs: missing, Stars: stars, All: all}
-	if err == nil && role == lookups.Runner && missing != nil && own.Bytes() <= lookups.MostBytes {
+	if err == nil && role == lookups.Runner && missing != nil && own.Bytes() <= lookups.MaxBytes {
 		x.peers.Send(own)
 	}
 	for _, result := range found {

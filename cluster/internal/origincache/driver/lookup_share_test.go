@@ -26,7 +26,7 @@ func newSharers() (runner, receiver *sharer) {
 	for _, s := range []*sharer{runner, receiver} {
 		s.db.times, s.reporter = 1, reporter{origin: new(Origin), source: &s.db, sharing: &sharing{server: "primary"}}
 		s.origin.ShareLookups(s)
-		s.origin.exchange.patience = 0
+		s.origin.exchange.timeout = 0
 	}
 	return runner, receiver
 }
@@ -53,14 +53,14 @@ func (s *sharer) find(t *testing.T, stamp uint64, letters string) (keys string) 
 
 func TestAReceiverWaitsForTheResultsOfTheRunner(t *testing.T) {
 	runner, receiver := newSharers()
-	receiver.origin.exchange.patience = time.Hour
+	receiver.origin.exchange.timeout = time.Hour
 	keys := make(chan string)
 	go func() { keys <- receiver.find(t, 1, "abba") }()
 	require.Equal(t, "ab", runner.find(t, 1, "a")+runner.find(t, 1, "b"))
 	assert.Equal(t, "ab", <-keys)
 	assert.EqualValues(t, 1, receiver.origin.lookups.Load(), "a Sync must follow the chain")
 
-	runner.db.times = MostResults + 1
+	runner.db.times = MaxResults + 1
 	assert.Equal(t, "allall", runner.find(t, 2, "a")+receiver.find(t, 2, "a"))
 	assert.Empty(t, receiver.db.calls)
 }

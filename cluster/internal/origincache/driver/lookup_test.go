@@ -24,7 +24,7 @@ func (e *echo) Lookup(_ *Origin, _ *config.Dependency, rows [][][]byte) ([][][]b
 }
 
 func TestLookupsAreDistinctAndBounded(t *testing.T) {
-	a, b, long := []byte("a"), []byte("b"), bytes.Repeat([]byte("c"), lookupBytes+1)
+	a, b, long := []byte("a"), []byte("b"), bytes.Repeat([]byte("c"), maxLookupBytes+1)
 	source := &echo{times: 2}
 	r := &reporter{origin: new(Origin), source: source}
 	stars, all, err := r.lookUp(nil, [][][]byte{{b}, {long}, {a}, {{}}, {nil}, {b}})
@@ -33,7 +33,7 @@ func TestLookupsAreDistinctAndBounded(t *testing.T) {
 	assert.Equal(t, [][][]byte{{nil}, {{}}, {a}, {b}, {long}}, stars)
 	assert.Equal(t, []int{1, 2, 1, 1}, source.calls)
 
-	source.times = MostResults
+	source.times = MaxResults
 	_, all, _ = r.lookUp(nil, [][][]byte{{a}})
 	assert.False(t, all)
 	_, all, _ = r.lookUp(nil, [][][]byte{{a}, {b}})

@@ -15,8 +15,8 @@ const (
 	// A pipeline has batchKeys keys at most, whose texts have some batchBytes bytes. So it fits into the buffers of the
 	// two sockets. Otherwise each side could wait until the other one reads. PostgreSQL sends the answers at the end of a
 	// pipeline, so it has fewer keys if the queries are slow: see resize.
-	batchKeys  = 256
-	batchBytes = 32 << 10
+	maxBatchKeys  = 256
+	maxBatchBytes = 32 << 10
 
 	maxAge    = 10 * time.Minute // older connections are replaced, and see new columns and addresses
 	dialPause = time.Second      // after the server has refused a further connection
@@ -34,18 +34,18 @@ type pool struct {
 	running context.Context
 	stop    context.CancelFunc
 
-	mu      sync.Mutex
-	origins int // that are not closed
-	most    int // connections
-	waiting []*Load
-	stores  []*Store
-	timer   *time.Timer // calls expire; nil while nothing waits
-	due     time.Time   // of the timer
-	idle    []Conn      // the last used at the end
-	busy    int         // goroutines; each has a connection, or opens or closes one
-	open    int         // connections of the goroutines
-	broken  time.Time   // connections opened before are dead
-	pause   time.Time   // until then no further connection is opened
+	mu            sync.Mutex
+	origins       int // that are not closed
+	maxConns      int // connections
+	waiting       []*Load
+	stores        []*Store
+	timer         *time.Timer // calls expire; nil while nothing waits
+	due           time.Time   // of the timer
+	idle          []Conn      // the last used at the end
+	busy          int         // goroutines; each has a connection, or opens or closes one
+	open          int         // connections of the goroutines
+	replaceBefore time.Time   // connections opened before are dead
+	noDialUntil   time.Time   // until then no further connection is opened
 }
 
 // start makes an idle connection serve the queue, or opens another connection. The caller holds p.mu.
@@ -55,7 +55,7 @@ func (p *pool) start(now time.Time) {
 		p.busy++
 		p.open++
 		go p.work(c)
-	case p.busy == 0 || p.busy < p.most && now.After(p.pause):
+	case p.busy == 0 || p.busy < p.maxConns && now.After(p.noDialUntil):
 		p.busy++
 		go p.work(nil)
 	}
@@ -80,7 +80,7 @@ func (p *pool) pushIdle(c Conn) {
 }
 
 // watch starts the timer for the loads and stores that wait. The caller holds p.mu.
-func (p *pool) watch() {
+func (p *pool) armTimer() {
 	for _, w := range p.waiting {
 		p.expireAt(w.Deadline)
 	}
@@ -107,7 +107,7 @@ func (p *pool) expire() {
 	loads := remove(&p.waiting, func(w *Load) bool { return !now.Before(w.Deadline) })
 	stores := remove(&p.stores, func(w *Store) bool { return !now.Before(w.Deadline) })
 	p.timer = nil
-	p.watch()
+	p.armTimer()
 	p.mu.Unlock()
 	Fail(loads, stores, outbound.ErrNoAnswer)
 }
@@ -127,10 +127,10 @@ func remove[T any](queue *[]T, chosen func(T) bool) (removed []T) {
 // Fail reports an error as the result of loads and stores.
 func Fail(loads []*Load, stores []*Store, err error) {
 	for _, w := range loads {
-		w.Done(origin.Found{}, w.Origin.Reason(err))
+		w.Done(origin.Found{}, w.Origin.ClientError(err))
 	}
 	for _, w := range stores {
-		err := w.Origin.Reason(err)
+		err := w.Origin.ClientError(err)
 		if !w.Sent {
 			err = NotSent{err}
 		}
@@ -143,7 +143,7 @@ func (p *pool) work(c Conn) {
 	for {
 		var err error
 		if c = p.usable(c); c == nil {
-			if p.resign() {
+			if p.retireIfIdle() {
 				return
 			}
 			if c, err = p.dial(); err != nil {
@@ -174,7 +174,7 @@ func (p *pool) work(c Conn) {
 			return
 		}
 		if err != nil {
-			loads, stores := p.repeat(c, batch, store, err)
+			loads, stores := p.requeue(c, batch, store, err)
 			Fail(loads, stores, err)
 			_ = c.Close()
 			c = nil
@@ -201,11 +201,11 @@ func (p *pool) usable(c Conn) Conn {
 // current reports whether a connection is young enough. The caller holds p.mu.
 func (p *pool) current(c Conn) bool {
 	opened := c.Wire().Opened
-	return opened.After(p.broken) && time.Since(opened) < maxAge
+	return opened.After(p.replaceBefore) && time.Since(opened) < maxAge
 }
 
 // resign ends a goroutine without a connection if the queue is empty, and reports whether it did.
-func (p *pool) resign() bool {
+func (p *pool) retireIfIdle() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.waiting)+len(p.stores) > 0 {
@@ -219,9 +219,9 @@ func (p *pool) resign() bool {
 func (p *pool) ReplaceConnections() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.broken = time.Now()
+	p.replaceBefore = time.Now()
 	for len(p.idle) > 0 {
-		p.start(p.broken)
+		p.start(p.replaceBefore)
 	}
 }
 
@@ -234,7 +234,7 @@ func (p *pool) makeRoom() bool {
 		return false
 	}
 	c := p.popIdle()
-	p.pause = time.Now().Add(dialPause)
+	p.noDialUntil = time.Now().Add(dialPause)
 	p.mu.Unlock()
 	_ = c.Close()
 	return true
@@ -247,7 +247,7 @@ func (p *pool) giveUp() ([]*Load, []*Store) {
 	defer p.mu.Unlock()
 	p.busy--
 	if p.open > 0 {
-		p.pause = time.Now().Add(dialPause)
+		p.noDialUntil = time.Now().Add(dialPause)
 		return nil, nil
 	}
 	loads, stores := p.waiting, p.stores
@@ -277,7 +277,7 @@ func (p *pool) take(c Conn) (_ []*Load, _ *Store, outdated bool) {
 	first, n, size := p.waiting[0], 0, 0
 	return remove(&p.waiting, func(w *Load) bool {
 		alone := w.task != nil || first.task != nil
-		if w.Origin != first.Origin || n == first.Origin.size || n > 0 && (size > batchBytes || alone) {
+		if w.Origin != first.Origin || n == first.Origin.batchSize || n > 0 && (size > maxBatchBytes || alone) {
 			return false
 		}
 		size += len(w.Key.Name) + 64
@@ -294,18 +294,18 @@ func (o *Origin) resize(taken time.Duration) {
 	defer o.mu.Unlock()
 	switch {
 	case taken < o.Settings.Timeout/10:
-		o.size = min(2*o.size, batchKeys)
+		o.batchSize = min(2*o.batchSize, maxBatchKeys)
 	case taken < o.Settings.Timeout/2:
-		o.size = max(o.size/2, 1)
+		o.batchSize = max(o.batchSize/2, 1)
 	default:
-		o.size = 1
+		o.batchSize = 1
 	}
 }
 
 // repeat handles the failure of a connection with loads or a store that have no answer. It returns those that fail. The
 // others wait again, at the head of the queue: all if the connection was an old one, which the server may have closed long
 // ago, and the later loads if only the first has taken too long. A store may be repeated: see origin.Origin.
-func (p *pool) repeat(c Conn, loads []*Load, store *Store, err error) ([]*Load, []*Store) {
+func (p *pool) requeue(c Conn, loads []*Load, store *Store, err error) ([]*Load, []*Store) {
 	var stores []*Store
 	if store != nil {
 		stores = []*Store{store}
@@ -323,13 +323,13 @@ func (p *pool) repeat(c Conn, loads []*Load, store *Store, err error) ([]*Load, 
 		}
 		late = 1
 	case c.Wire().Used:
-		p.broken = time.Now()
+		p.replaceBefore = time.Now()
 	default:
 		return loads, stores
 	}
 	p.waiting = slices.Insert(p.waiting, 0, loads[late:]...)
 	p.stores = slices.Insert(p.stores, 0, stores...)
-	p.watch()
+	p.armTimer()
 	if late > 0 && len(p.waiting) > 0 { // this goroutine has to wait for the end of its session
 		p.start(time.Now())
 	}

@@ -99,7 +99,7 @@ func TestAPoolMakesRoomForAProbeButKeepsItsLastConnection(t *testing.T) {
 				require.NoError(t, <-checked)
 			}
 			synctest.Wait()
-			primary := &Primary{Crowded: func(err error) bool { return err == errCrowded }}
+			primary := &Primary{TooManyConns: func(err error) bool { return err == errCrowded }}
 			assert.ErrorIs(t, primary.Examine(l), want)
 		})
 	}
@@ -115,7 +115,7 @@ func TestHangUpAbortsUntilTheSessionEnds(t *testing.T) {
 		"still busy":   {false, true, 1, 1, "bye"},
 		"abandoned":    {true, true, 3, 3, ""},
 		"out of reach": {true, false, 3, 1, ""},
-		"lost":         {true, true, 99, int(hangUpTime / abortPeriod), ""},
+		"lost":         {true, true, 99, int(hangUpTimeout / abortPeriod), ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			client, server := net.Pipe()

@@ -12,17 +12,17 @@ import (
 
 // The pause between two probes of an address has these limits. Barriers shorten it.
 const (
-	leastProbePause = 250 * time.Millisecond
-	mostProbePause  = 2 * time.Second
+	minProbePause = 250 * time.Millisecond
+	maxProbePause = 2 * time.Second
 )
 
 // prober tests again and again whether a new connection to an address reaches the followed server.
 type prober struct {
 	wake chan struct{} // has a value if a barrier wants a probe
 
-	mu     sync.Mutex
-	probes changes.Probes
-	astray error // the result of the last probe that has reached a server
+	mu          sync.Mutex
+	probes      changes.Probes
+	wrongServer error // the result of the last probe that has reached a server
 }
 
 // startProber calls probe until ctx ends. Its cause is then the result for all barriers.
@@ -41,10 +41,10 @@ func (p *prober) run(ctx context.Context, probe func() error) {
 	for ctx.Err() == nil {
 		began := time.Now()
 		p.note(began, probe())
-		outbound.Sleep(ctx, leastProbePause)
+		outbound.Sleep(ctx, minProbePause)
 		select {
 		case <-p.wake:
-		case <-time.After(mostProbePause - leastProbePause):
+		case <-time.After(maxProbePause - minProbePause):
 		case <-ctx.Done():
 		}
 	}
@@ -53,8 +53,8 @@ func (p *prober) run(ctx context.Context, probe func() error) {
 func (p *prober) note(began time.Time, result error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if result == nil || errors.Is(result, errAstray) {
-		p.astray = result
+	if result == nil || errors.Is(result, errWrongServer) {
+		p.wrongServer = result
 	}
 	p.probes.Note(began, result)
 }
@@ -70,8 +70,8 @@ func (p *prober) await(since time.Time, done func(error)) {
 }
 
 // fault returns an error if the address is known to lead to another server.
-func (p *prober) fault() error {
+func (p *prober) checkServer() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.astray
+	return p.wrongServer
 }

@@ -22,8 +22,8 @@ const (
 	busyGatherTime = 25 * time.Millisecond // see changes.CommitRate
 
 	// The question whether a commit is visible is repeated after a pause that doubles between these limits.
-	leastPoll = 100 * time.Microsecond
-	mostPoll  = 50 * time.Millisecond
+	minPoll = 100 * time.Microsecond
+	maxPoll = 50 * time.Millisecond
 )
 
 // relay passes the commits of a Source to the followers of a feed. A goroutine of its own reads them, so that the
@@ -142,7 +142,7 @@ func (r *relay) step() error {
 				return err
 			}
 		}
-		if follower == nil || rep.status.Fault != nil {
+		if follower == nil || rep.status.Err != nil {
 			unfollowed.Add(index)
 		}
 		rep.all.Wanted = rep.all.Wanted && follower != nil
@@ -208,11 +208,11 @@ func (r *relay) nextBatch() (changes.Batch, error) {
 	case !r.queue.Uncertain():
 		r.poll = 0
 	case r.busy.Load() && !r.hurried.Load(): // the next batch asks anyway
-		r.poll = mostPoll
+		r.poll = maxPoll
 	case r.poll == 0 || batch.End != 0:
-		r.poll = leastPoll
+		r.poll = minPoll
 	default:
-		r.poll = min(2*r.poll, mostPoll)
+		r.poll = min(2*r.poll, maxPoll)
 	}
 	return batch, nil
 }

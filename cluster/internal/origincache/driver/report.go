@@ -76,12 +76,12 @@ func (r *reporter) inspect(f origin.Follower) (covered bool, err error) {
 	if r.status, err = r.source.Inspect(r.origin); err != nil {
 		return false, err
 	}
-	fault := r.status.Fault
-	if fault != nil && (before.Fault == nil || before.Fault.Error() != fault.Error()) {
-		f.Lost(fault)
+	statusErr := r.status.Err
+	if statusErr != nil && (before.Err == nil || before.Err.Error() != statusErr.Error()) {
+		f.Lost(statusErr)
 	}
 	switch {
-	case fault == nil && (before.Fault != nil || before.Version == 0):
+	case statusErr == nil && (before.Err != nil || before.Version == 0):
 		r.origin.beginSharing()
 		return true, r.reportAll(f.Began)
 	case before.Version != r.status.Version:
@@ -159,4 +159,4 @@ func (r *reporter) appendKey(keys, stars [][]byte) [][]byte {
 }
 
 // OutdateAll makes the next report outdate all keys.
-func (o *Origin) OutdateAll(why freshness.Reason) { o.outdated.Store(&why) }
+func (o *Origin) InvalidateAll(why freshness.Reason) { o.outdated.Store(&why) }

@@ -31,10 +31,10 @@ func TestEachInvalidationOfAllKeysHasItsReason(t *testing.T) {
 		freshness.Unkeyed:  func(_ *Origin, c *changes.Commit) { c.Add(changes.Change{}) },
 		freshness.Overflow: func(_ *Origin, c *changes.Commit) { c.Add(row(17 << 20)) },
 		freshness.Lookup:   func(_ *Origin, c *changes.Commit) { c.Add(row(1)) },
-		freshness.Spelling: func(l *Origin, _ *changes.Commit) { l.OutdateAll(freshness.Spelling) },
+		freshness.Spelling: func(l *Origin, _ *changes.Commit) { l.InvalidateAll(freshness.Spelling) },
 	} {
 		l := &Origin{pool: new(pool), Settings: config.Origin{Depends: []config.Dependency{{Query: "SELECT"}}}}
-		r := &reporter{origin: l, source: &echo{times: MostResults + 1}}
+		r := &reporter{origin: l, source: &echo{times: MaxResults + 1}}
 		r.status.Version = 2
 		var commit changes.Commit
 		var queue changes.Queue

@@ -14,11 +14,11 @@ import (
 
 // A barrier relies on a probe that began at most so long before it.
 const (
-	syncWindow    = 2 * leastProbePause
-	catchUpWindow = 2 * mostProbePause
+	syncWindow    = 2 * minProbePause
+	catchUpWindow = 2 * maxProbePause
 )
 
-var errAstray = errors.New("a connection has reached another server than the followed one")
+var errWrongServer = errors.New("a connection has reached another server than the followed one")
 
 // Located is a Conn that knows where it leads.
 type Located interface {
@@ -43,7 +43,7 @@ type Primary struct {
 	HasStandby func(*Origin, Conn) bool
 
 	// Crowded reports whether the error of a Dialer says that the server allows no further session.
-	Crowded func(error) bool
+	TooManyConns func(error) bool
 
 	// Demoted is set by Source.Mark if the server refuses writes. Another one may have taken its place just now, so
 	// each Sync waits for a new probe.
@@ -51,12 +51,12 @@ type Primary struct {
 }
 
 // admit returns an error unless the loads of a line on a connection see the changes of the server.
-func (p *Primary) admit(o *Origin, c Conn) error {
+func (p *Primary) checkConn(o *Origin, c Conn) error {
 	if serverOf(c) == p.Server || p.HasStandby != nil && p.HasStandby(o, c) {
 		return nil
 	}
 	return fmt.Errorf("%w (%s instead of %s): unless a switchover is in progress, let each URL lead to the primary",
-		errAstray, serverOf(c), p.Server)
+		errWrongServer, serverOf(c), p.Server)
 }
 
 // Examine returns an error unless a new connection for the loads of a line sees the changes of the server.
@@ -64,14 +64,14 @@ func (p *Primary) Examine(o *Origin) error { return p.probe(o, o.dial) }
 
 func (p *Primary) probe(o *Origin, dial Dialer) error {
 	c, err := dial()
-	if err != nil && p.Crowded(err) && o.makeRoom() {
+	if err != nil && p.TooManyConns(err) && o.makeRoom() {
 		c, err = dial()
 	}
 	if err != nil {
 		return fmt.Errorf("open a connection to check that the URL leads to the followed server: %w", err)
 	}
 	defer c.Close()
-	return p.admit(o, c)
+	return p.checkConn(o, c)
 }
 
 // route is a Source that also checks that loads come from its server. Open connections stay with a former primary
@@ -92,8 +92,8 @@ type routedOrigin struct {
 	stray  atomic.Pointer[error] // set if the pool has used another server since the last inspection
 
 	// The following have the results of the last inspection.
-	version uint64
-	astray  bool
+	version     uint64
+	wrongServer bool
 }
 
 // RelayFrom is Relay for as long as the addresses of the feed lead to the server of the source.
@@ -121,21 +121,21 @@ func (f *Feed) RelayFrom(primary *Primary, source Source) error {
 // Inspect implements Source. It replaces the connections of a pool that may lead to another server, or whose
 // statements were prepared before a migration.
 func (r *route) Inspect(o *Origin) (Status, error) {
-	if err := r.prober.fault(); err != nil {
+	if err := r.prober.checkServer(); err != nil {
 		o.feed.replaceConnections()
 		return Status{}, err
 	}
 	status, err := r.Source.Inspect(o)
 	routed := r.origins[o]
-	fault, stray := routed.prober.fault(), routed.stray.Swap(nil)
-	if fault == nil && (routed.astray || stray != nil) || routed.version != 0 && routed.version != status.Version {
+	routeErr, stray := routed.prober.checkServer(), routed.stray.Swap(nil)
+	if routeErr == nil && (routed.wrongServer || stray != nil) || routed.version != 0 && routed.version != status.Version {
 		o.ReplaceConnections()
 	}
-	routed.version, routed.astray = status.Version, fault != nil
+	routed.version, routed.wrongServer = status.Version, routeErr != nil
 	if stray != nil {
-		fault = cmp.Or(fault, *stray)
+		routeErr = cmp.Or(routeErr, *stray)
 	}
-	status.Fault = cmp.Or(status.Fault, fault)
+	status.Err = cmp.Or(status.Err, routeErr)
 	return status, err
 }
 
@@ -145,14 +145,14 @@ func (o *Origin) noteUse(c Conn) {
 	if r == nil {
 		return
 	}
-	if err := r.primary.admit(o, c); err != nil {
+	if err := r.primary.checkConn(o, c); err != nil {
 		r.origins[o].stray.Store(new(err))
 		outbound.Signal(r.origins[o].prober.wake)
 	}
 }
 
 // confirmed returns the callback for a barrier that begins now. It calls done once recent probes have succeeded.
-func (r *route) confirmed(o *Origin, exact bool, done func(error)) func(error) {
+func (r *route) afterProbes(o *Origin, exact bool, done func(error)) func(error) {
 	began, window, own := time.Now(), catchUpWindow, r.origins[o].prober
 	if exact { // the probes run beside the barrier, and serve the next ones
 		window = syncWindow

@@ -28,7 +28,7 @@ func TestBarriersShareRecentProbes(t *testing.T) {
 		syncAfter := func(pause time.Duration) error {
 			outbound.Sleep(ctx, pause)
 			done := make(chan error)
-			r.confirmed(l, true, func(err error) { done <- err })(nil)
+			r.afterProbes(l, true, func(err error) { done <- err })(nil)
 			return <-done
 		}
 		for range 900 {
@@ -40,12 +40,12 @@ func TestBarriersShareRecentProbes(t *testing.T) {
 		outbound.Sleep(ctx, time.Second)
 		result.Store(&errCrowded)
 		assert.Equal(t, errCrowded, syncAfter(syncWindow+1))
-		assert.NoError(t, p.fault(), "a refused login does not end the stream")
+		assert.NoError(t, p.checkServer(), "a refused login does not end the stream")
 
 		r.primary.Demoted.Store(true)
-		result.Store(&errAstray)
-		assert.Equal(t, errAstray, syncAfter(1))
-		assert.Equal(t, errAstray, p.fault())
+		result.Store(&errWrongServer)
+		assert.Equal(t, errWrongServer, syncAfter(1))
+		assert.Equal(t, errWrongServer, p.checkServer())
 
 		cancel()
 		synctest.Wait()

@@ -44,5 +44,5 @@ type Status struct {
 	// changes.Commit.
 	Version uint64
 	// Fault says why some or all changes are not announced, and names the cure.
-	Fault error
+	Err error
 }

@@ -15,7 +15,7 @@ type spellings struct {
 	schema atomic.Pointer[keySchema] // nil: the feed has described none
 
 	mu        sync.Mutex
-	irregular keyvariants.Register
+	irregular keyvariants.Registry
 }
 
 // keySchema describes the keys of a line between two migrations.
@@ -81,7 +81,7 @@ func (r *reporter) appendRegular(keys, values [][]byte) [][]byte {
 	}
 	all := s.rule.Spell(values)
 	if all == nil {
-		r.origin.OutdateAll(freshness.Spelling)
+		r.origin.InvalidateAll(freshness.Spelling)
 	}
 	for _, stars := range all {
 		keys = append(keys, r.pattern.Key(stars))
@@ -95,7 +95,7 @@ func (o *Origin) appendIrregular(keys [][]byte) [][]byte {
 	defer o.spellings.mu.Unlock()
 	others, all := o.spellings.irregular.Take(keys)
 	if all {
-		o.OutdateAll(freshness.Spelling)
+		o.InvalidateAll(freshness.Spelling)
 	}
 	return append(keys, others...)
 }

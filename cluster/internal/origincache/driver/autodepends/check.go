@@ -9,44 +9,44 @@ import (
 )
 
 // Written is a dependency from the settings. Its table is spelled as in a Scan.
-type Written struct {
+type Explicit struct {
 	config.Dependency
 	Lookup Query // the translation of its query; without a Node if there is none
 }
 
 // Check returns a warning for each table whose written dependencies do not lead to the keys that contain its rows. It
 // judges only tables with exact keys, and only by equalities, so silence proves nothing.
-func (q Query) Check(stars int, written []Written) (warnings []string) {
+func (q Query) Check(stars int, explicit []Explicit) (warnings []string) {
 	routes := q.routes(stars)
 	joins := joinedColumns(routes)
 	for _, r := range routes {
-		own := slices.DeleteFunc(slices.Clone(written), func(w Written) bool { return w.Table != r.Table })
-		fits := func(w Written) bool { return w.Columns == nil || w.begins(r) && w.follows(joins) }
+		own := slices.DeleteFunc(slices.Clone(explicit), func(x Explicit) bool { return x.Table != r.Table })
+		fits := func(x Explicit) bool { return x.Columns == nil || x.startsRoute(r) && x.followsJoins(joins) }
 		if len(own) == 0 || !isExact(routes, r.Table) || slices.ContainsFunc(own, fits) {
 			continue
 		}
-		warning := "depends for " + r.Table + " does not match the query, which needs " + spell(r.dependency())
+		warning := "depends for " + r.Table + " does not match the query, which needs " + formatOption(r.dependency())
 		warnings = sliceutil.AppendNew(warnings, warning)
 	}
 	return warnings
 }
 
 // begins reports whether the dependency has the columns with which a route can begin.
-func (w Written) begins(r *route) bool {
+func (x Explicit) startsRoute(r *route) bool {
 	names := func(class []Term, column string) bool {
 		return slices.ContainsFunc(class, func(t Term) bool {
 			return t.Scan == r.Scan && strings.EqualFold(t.Name, column)
 		})
 	}
-	if w.Query != "" {
+	if x.Query != "" {
 		return slices.ContainsFunc(r.columns, func(c Column) bool {
 			class := r.equal[r.equal.index(Term{Scan: r.Scan, Column: c})]
-			return slices.ContainsFunc(w.Columns, func(column string) bool { return names(class, column) })
+			return slices.ContainsFunc(x.Columns, func(column string) bool { return names(class, column) })
 		})
 	}
-	for i, column := range w.Columns {
+	for i, column := range x.Columns {
 		if !slices.ContainsFunc(r.equal, func(class []Term) bool {
-			return names(class, column) && slices.ContainsFunc(class, func(t Term) bool { return t.Star == i+1 })
+			return names(class, column) && slices.ContainsFunc(class, func(t Term) bool { return t.Param == i+1 })
 		}) {
 			return false
 		}
@@ -55,23 +55,23 @@ func (w Written) begins(r *route) bool {
 }
 
 // follows reports whether the lookup joins only columns that the query joins, and returns those of the stars.
-func (w Written) follows(joins classes) bool {
-	if w.Lookup.Node == nil {
+func (x Explicit) followsJoins(joins classes) bool {
+	if x.Lookup.Node == nil {
 		return true
 	}
 	meaning := func(t Term) Term {
-		if t.Star > 0 && t.Star <= len(w.Columns) {
-			return tableColumn(w.Table, w.Columns[t.Star-1])
+		if t.Param > 0 && t.Param <= len(x.Columns) {
+			return tableColumn(x.Table, x.Columns[t.Param-1])
 		}
 		return t.ofAnyScan()
 	}
-	known := func(t Term) bool { return t.Star > 0 || t.Scan != nil && t.Scan.Table != "" }
-	for i, output := range w.Lookup.Outputs {
-		if known(output) && !joins.equal(meaning(output), Term{Star: i + 1}) {
+	known := func(t Term) bool { return t.Param > 0 || t.Scan != nil && t.Scan.Table != "" }
+	for i, output := range x.Lookup.Outputs {
+		if known(output) && !joins.equal(meaning(output), Term{Param: i + 1}) {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(w.Lookup.addGuarantees(nil), func(e equality) bool {
+	return !slices.ContainsFunc(x.Lookup.addGuarantees(nil), func(e equality) bool {
 		return known(e.a) && known(e.b) && !joins.equal(meaning(e.a), meaning(e.b))
 	})
 }
@@ -92,7 +92,7 @@ func joinedColumns(routes []*route) classes {
 // ofAnyScan returns a term that is the same for all scans of a table, in any query.
 func (t Term) ofAnyScan() Term {
 	if t.Scan == nil {
-		return Term{Star: t.Star}
+		return Term{Param: t.Param}
 	}
 	return tableColumn(t.Scan.Table, t.Name)
 }

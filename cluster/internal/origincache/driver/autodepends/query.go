@@ -8,7 +8,7 @@ import (
 
 // MostScans limits the scans that a driver makes of a query, in which each use of a view or a WITH query counts anew.
 // Beyond it, all tables affect all keys.
-const MostScans = 200
+const MaxScans = 200
 
 // Query is a query, a subquery or a table.
 type Query struct {
@@ -36,8 +36,8 @@ type Scan struct {
 
 // Term is a column of a scan, or a parameter. The zero value stands for any other expression.
 type Term struct {
-	Scan *Scan
-	Star int // the number of the parameter, from 1
+	Scan  *Scan
+	Param int // the number of the parameter, from 1
 	Column
 }
 

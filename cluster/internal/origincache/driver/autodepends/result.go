@@ -17,10 +17,10 @@ func IsAuto(d config.Dependency) bool { return d.Table == Auto && d.Columns == n
 
 // Analysis is what a database tells about a query.
 type Analysis struct {
-	Query               // Opaque if Illegible is set
-	Illegible  error    // why the query has no translation
-	Tables     []string // all that it reads; see Query.Dependencies
-	Unfollowed []string // other sources of data, such as "the function f()"
+	Query                 // Opaque if Illegible is set
+	TranslateErr error    // why the query has no translation
+	Tables       []string // all that it reads; see Query.Dependencies
+	Unfollowed   []string // other sources of data, such as "the function f()"
 }
 
 // Result has the dependencies of a line. It never changes.
@@ -33,19 +33,19 @@ type Result struct {
 
 // Resolve returns the dependencies of a line. If auto is set, the derived ones replace the word Auto. written are all
 // others.
-func (a *Analysis) Resolve(s *config.Origin, auto bool, written []Written) *Result {
+func (a *Analysis) Resolve(s *config.Origin, auto bool, explicit []Explicit) *Result {
 	stars := strings.Count(s.Pattern, "*")
 	r := &Result{Depends: s.Depends, Derived: auto}
 	if auto {
 		r.Depends = append(a.Dependencies(stars, a.Tables), slices.DeleteFunc(slices.Clone(s.Depends), IsAuto)...)
 	} else {
-		r.Warnings = a.Check(stars, written)
+		r.Warnings = a.Check(stars, explicit)
 	}
-	if a.Illegible != nil {
-		r.Remark = a.Illegible.Error()
+	if a.TranslateErr != nil {
+		r.Remark = a.TranslateErr.Error()
 	}
 	// A dependency on a table that the query does not read shows that the user has thought of the functions.
-	covered := slices.ContainsFunc(written, func(w Written) bool { return !slices.Contains(a.Tables, w.Table) })
+	covered := slices.ContainsFunc(explicit, func(x Explicit) bool { return !slices.Contains(a.Tables, x.Table) })
 	if len(a.Unfollowed) > 0 && !covered {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("the query may read tables without depends through %s",
 			strings.Join(a.Unfollowed, " and ")))
@@ -58,7 +58,7 @@ func (r *Result) Options() string {
 	if !r.Derived {
 		return ""
 	}
-	options := sliceutil.Map(r.Depends, spell)
+	options := sliceutil.Map(r.Depends, formatOption)
 	if r.Remark != "" {
 		options = append(options, "("+r.Remark+")")
 	}
@@ -66,7 +66,7 @@ func (r *Result) Options() string {
 }
 
 // spell returns a dependency as an option.
-func spell(d config.Dependency) string {
+func formatOption(d config.Dependency) string {
 	text := d.Table
 	if d.Columns != nil {
 		text = strings.TrimSpace(text + "(" + strings.Join(d.Columns, ",") + ") " + d.Query)

@@ -8,7 +8,7 @@ import (
 	"duva/config"
 )
 
-var firstStar = Term{Star: 1, Column: Column{Kind: "integer"}}
+var firstStar = Term{Param: 1, Column: Column{Kind: "integer"}}
 
 // scanOf returns a table with two columns.
 func scanOf(table string) (n *Node, id, k Term) {
@@ -22,7 +22,7 @@ func scanOf(table string) (n *Node, id, k Term) {
 func TestWrittenDependenciesStayBesideDerivedOnes(t *testing.T) {
 	a := &Analysis{Query: Opaque(), Tables: []string{"a"}}
 	s := &config.Origin{Depends: []config.Dependency{{Table: Auto}, {Table: "b"}}}
-	assert.Equal(t, "depends 'a' depends 'b'", a.Resolve(s, true, []Written{{Dependency: s.Depends[1]}}).Options())
+	assert.Equal(t, "depends 'a' depends 'b'", a.Resolve(s, true, []Explicit{{Dependency: s.Depends[1]}}).Options())
 }
 
 func TestALookupMustFollowTheJoinsOfTheQuery(t *testing.T) {
@@ -36,6 +36,6 @@ func TestALookupMustFollowTheJoinsOfTheQuery(t *testing.T) {
 	lookup, id, k := scanOf("a")
 	lookup.Equate(id, firstStar)
 	d := config.Dependency{Table: "b", Columns: []string{"k"}, Query: "SELECT"}
-	assert.Empty(t, get.Check(1, []Written{{d, Query{lookup, []Term{k}}}}))
-	assert.Len(t, get.Check(1, []Written{{d, Query{lookup, []Term{id}}}}), 1)
+	assert.Empty(t, get.Check(1, []Explicit{{d, Query{lookup, []Term{k}}}}))
+	assert.Len(t, get.Check(1, []Explicit{{d, Query{lookup, []Term{id}}}}), 1)
 }

@@ -65,7 +65,7 @@ func (n *Node) routes(stars int) []*route {
 		}
 	}
 	for _, r := range all {
-		if r.columns = r.starColumns(stars); r.columns != nil {
+		if r.columns = r.paramColumns(stars); r.columns != nil {
 			offer(r)
 		}
 	}
@@ -106,11 +106,11 @@ func (n *Node) appendScans(all []*route, around []equality) []*route {
 func (r *route) logs(t Term) bool { return t.Scan == r.Scan && t.Logged }
 
 // starColumns returns a column of the scan for each star, or nil.
-func (r *route) starColumns(stars int) (columns []Column) {
+func (r *route) paramColumns(stars int) (columns []Column) {
 	for star := 1; star <= stars; star++ {
 		for _, class := range r.equal {
 			own := slices.IndexFunc(class, r.logs)
-			if own >= 0 && slices.ContainsFunc(class, func(t Term) bool { return t.Star == star }) {
+			if own >= 0 && slices.ContainsFunc(class, func(t Term) bool { return t.Param == star }) {
 				columns = append(columns, class[own].Column)
 				break
 			}
@@ -124,7 +124,7 @@ func (r *route) starColumns(stars int) (columns []Column) {
 
 // linkTo returns the link to a scan that has a route. Its weight is 0 if there is none.
 func (r *route) linkTo(parent *route) link {
-	const ofStar, ofOther = 1, 100 // one of several stars, such as a tenant, is common to many rows
+	const paramWeight, joinWeight = 1, 100 // one of several stars, such as a tenant, is common to many rows
 	l := link{parent: parent}
 	if slices.ContainsFunc(parent.columns, func(c Column) bool { return !c.Searchable }) {
 		return l
@@ -136,10 +136,10 @@ func (r *route) linkTo(parent *route) link {
 			continue
 		}
 		l.columns, l.partners = append(l.columns, class[own].Column), append(l.partners, class[partner].Column)
-		if slices.ContainsFunc(class, func(t Term) bool { return t.Star > 0 }) {
-			l.weight += ofStar
+		if slices.ContainsFunc(class, func(t Term) bool { return t.Param > 0 }) {
+			l.weight += paramWeight
 		} else {
-			l.weight += ofOther
+			l.weight += joinWeight
 		}
 	}
 	return l

@@ -38,7 +38,7 @@ func TestNothingOvertakesAnInvisibleCommit(t *testing.T) {
 }
 
 func TestTooManyChangesBecomeAllKeysOfTheirLine(t *testing.T) {
-	for _, full := range []Commit{commitOf(1, 0, mostChanges, 1), commitOf(1, 0, 16, mostBytes/16)} {
+	for _, full := range []Commit{commitOf(1, 0, maxChanges, 1), commitOf(1, 0, 16, maxBytes/16)} {
 		var q Queue
 		for range 2 { // Pop frees the room
 			require.NoError(t, q.Push(full))
@@ -56,7 +56,7 @@ func TestTooManyChangesBecomeAllKeysOfTheirLine(t *testing.T) {
 }
 
 func TestAFullQueueAcceptsOnlyPositions(t *testing.T) {
-	q := Queue{commits: make([]Commit, mostCommits)}
+	q := Queue{commits: make([]Commit, maxCommits)}
 	assert.NoError(t, q.Push(Commit{End: 1}))
 	assert.ErrorIs(t, q.Push(commitOf(1, 0, 1, 1)), ErrFull)
 }
@@ -109,7 +109,7 @@ func TestPaceDelaysADeletionAndNeverDropsIt(t *testing.T) {
 	start, p := time.Unix(1, 0), Throttle{Wanted: true}
 	assert.True(t, p.Take(start))
 	p.Wanted = true
-	assert.False(t, p.Take(start.Add(allPeriod-1)))
+	assert.False(t, p.Take(start.Add(minInterval-1)))
 	assert.True(t, p.Take(p.Next()))
 	assert.False(t, p.Take(start.Add(time.Hour)))
 }

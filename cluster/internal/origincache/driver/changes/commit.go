@@ -4,8 +4,8 @@ import "slices"
 
 // A commit or a queue keeps this many changes, with this many bytes. Beyond that, they become "all keys of the line".
 const (
-	mostChanges = 1 << 16
-	mostBytes   = 16 << 20
+	maxChanges = 1 << 16
+	maxBytes   = 16 << 20
 )
 
 // Lines is a set of lines of the settings, of which there are 64 at most.
@@ -62,7 +62,7 @@ func (c *Commit) Add(change Change) {
 	case c.All.Has(change.Origin):
 	case len(change.Values) == 0:
 		c.widen(change.Origin)
-	case len(c.Changes) == mostChanges || c.bytes+change.bytes() > mostBytes:
+	case len(c.Changes) == maxChanges || c.bytes+change.bytes() > maxBytes:
 		c.Large.Add(change.Origin)
 		c.widen(change.Origin)
 	default:

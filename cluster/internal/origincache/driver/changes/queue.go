@@ -7,7 +7,7 @@ import (
 )
 
 // mostCommits is the length of a Queue at which Push fails.
-const mostCommits = 1 << 17
+const maxCommits = 1 << 17
 
 // ErrFull is the error of a Queue that has lost a commit.
 var ErrFull = errors.New("too many commits wait for an earlier one, for example for lack of a synchronous standby")
@@ -38,10 +38,10 @@ func (q *Queue) Push(c Commit) error {
 			return nil
 		}
 	}
-	if len(q.commits) == mostCommits {
+	if len(q.commits) == maxCommits {
 		return ErrFull
 	}
-	for q.changes+len(c.Changes) > mostChanges || q.bytes+c.bytes > mostBytes {
+	for q.changes+len(c.Changes) > maxChanges || q.bytes+c.bytes > maxBytes {
 		c.Large.Add(c.Changes[0].Origin)
 		c.widen(c.Changes[0].Origin)
 	}

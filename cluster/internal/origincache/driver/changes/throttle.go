@@ -3,7 +3,7 @@ package changes
 import "time"
 
 // allPeriod is the least time between two deletions of all keys of a line, each of which scans the whole cache.
-const allPeriod = time.Second
+const minInterval = time.Second
 
 // Throttle limits how often all keys of one origin are deleted. Each such deletion scans the whole cache, so a database
 // that causes many, as with a TRUNCATE in a loop, would keep the shard actors busy. All requests within allPeriod
@@ -18,7 +18,7 @@ func (t *Throttle) Take(now time.Time) bool {
 	if !t.Wanted || now.Before(t.next) {
 		return false
 	}
-	*t = Throttle{next: now.Add(allPeriod)}
+	*t = Throttle{next: now.Add(minInterval)}
 	return true
 }
 

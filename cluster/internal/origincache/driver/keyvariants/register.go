@@ -7,35 +7,35 @@ import (
 
 const (
 	// mostBytes limits a Register. Take evicts the excess. At twice this size, the register forgets all keys.
-	mostBytes   = 32 << 20
+	maxBytes    = 32 << 20
 	keyOverhead = 80 // bytes
 
 	// mostAlike limits the keys with one fold. Further ones count as unfoldable.
-	mostAlike = 16
+	maxAlike = 16
 )
 
 // Register has the irregular keys of a line that may be in the cache. The zero value is empty.
-type Register struct {
+type Registry struct {
 	alike      map[string][]string // by their fold
 	unfoldable map[string]bool     // any change may concern them
 	bytes      int
-	forgot     bool
+	overflowed bool
 }
 
 // Add notes an irregular key with its stars, before its value is read or written.
-func (r *Register) Add(rule Rule, name []byte, stars [][]byte) {
-	if r.bytes > 2*mostBytes {
-		*r = Register{forgot: true}
+func (r *Registry) Add(rule Rule, name []byte, stars [][]byte) {
+	if r.bytes > 2*maxBytes {
+		*r = Registry{overflowed: true}
 	}
 	if r.alike == nil {
 		r.alike, r.unfoldable = map[string][]string{}, map[string]bool{}
 	}
 	key, folded := string(name), fold(name)
-	foldable := slices.EqualFunc(rule, stars, Star.foldable)
+	foldable := slices.EqualFunc(rule, stars, Variants.foldable)
 	switch alike := r.alike[folded]; {
 	case r.unfoldable[key] || foldable && slices.Contains(alike, key):
 		return
-	case foldable && len(alike) < mostAlike:
+	case foldable && len(alike) < maxAlike:
 		r.alike[folded] = append(alike, key)
 	default:
 		r.unfoldable[key] = true
@@ -45,9 +45,9 @@ func (r *Register) Add(rule Rule, name []byte, stars [][]byte) {
 
 // Take removes the keys that may be other spellings of some changed ones, and those beyond the limit. The caller must
 // invalidate them. all means that there may be others.
-func (r *Register) Take(changed [][]byte) (keys [][]byte, all bool) {
-	all, r.forgot = r.forgot, false
-	if r.bytes == 0 || len(changed) == 0 && r.bytes <= mostBytes {
+func (r *Registry) Take(changed [][]byte) (keys [][]byte, all bool) {
+	all, r.overflowed = r.overflowed, false
+	if r.bytes == 0 || len(changed) == 0 && r.bytes <= maxBytes {
 		return nil, all
 	}
 	take := func(some ...string) {
@@ -65,7 +65,7 @@ func (r *Register) Take(changed [][]byte) (keys [][]byte, all bool) {
 		delete(r.alike, folded)
 	}
 	for folded, alike := range r.alike {
-		if r.bytes <= mostBytes {
+		if r.bytes <= maxBytes {
 			break
 		}
 		take(alike...)
@@ -77,7 +77,7 @@ func (r *Register) Take(changed [][]byte) (keys [][]byte, all bool) {
 // size estimates the memory for a key and its fold.
 func size(key string) int { return 2*len(key) + keyOverhead }
 
-var withoutSigns = strings.NewReplacer("-", "", "{", "", "}", "", " ", "")
+var stripPunctuation = strings.NewReplacer("-", "", "{", "", "}", "", " ", "")
 
 // fold returns a key in lower case, and without the signs that may surround the digits of a UUID.
-func fold(key []byte) string { return withoutSigns.Replace(strings.ToLower(string(key))) }
+func fold(key []byte) string { return stripPunctuation.Replace(strings.ToLower(string(key))) }

@@ -13,20 +13,20 @@ const (
 	uuidBytes = 16
 
 	// mostSpellings limits the regular keys of one row. Beyond it, they count as unknown.
-	mostSpellings = 256
+	maxSpellings = 256
 )
 
 // Star says in which ways the text of a star may differ from the value that it finds. 0 means in none.
-type Star uint8
+type Variants uint8
 
 // The ways. A superfluous one only invalidates further keys.
 const (
-	Caseless   Star = 1 << iota // a collation ignores case, and perhaps accents
-	Hex                         // the text is hexadecimal, and may have the dashes of a UUID
-	Decoded                     // with Hex: the value has the bytes for which the digits stand
-	Swapped                     // with Decoded: these may be in the order of UUID_TO_BIN(text, 1)
-	Coerced                     // any text is a key, and the query also reads it as a number: 7up as 7, and up as 0
-	Punctuated                  // with Coerced: that number is a time or has decimals
+	Caseless   Variants = 1 << iota // a collation ignores case, and perhaps accents
+	Hex                             // the text is hexadecimal, and may have the dashes of a UUID
+	Decoded                         // with Hex: the value has the bytes for which the digits stand
+	Swapped                         // with Decoded: these may be in the order of UUID_TO_BIN(text, 1)
+	Coerced                         // any text is a key, and the query also reads it as a number: 7up as 7, and up as 0
+	Punctuated                      // with Coerced: that number is a time or has decimals
 )
 
 const coercions = Coerced | Punctuated
@@ -38,35 +38,35 @@ var (
 )
 
 // coercible reports whether a text may find a value other than zero that has another text.
-func (s Star) coercible(text []byte) bool {
+func (v Variants) coercible(text []byte) bool {
 	switch {
-	case s&Coerced == 0:
+	case v&Coerced == 0:
 		return false
 	case bytes.HasSuffix(text, []byte(" ")):
 		return true
-	case s&Punctuated != 0:
+	case v&Punctuated != 0:
 		return bytes.ContainsAny(text, "0123456789")
 	}
 	return !integer.Match(text) && !noNumber.Match(text)
 }
 
 // Rule describes each star of a pattern.
-type Rule []Star
+type Rule []Variants
 
 // Exact reports whether each row has only one key.
-func (r Rule) Exact() bool { return !slices.ContainsFunc(r, func(s Star) bool { return s != 0 }) }
+func (r Rule) Exact() bool { return !slices.ContainsFunc(r, func(v Variants) bool { return v != 0 }) }
 
 // Spell returns the stars of all regular keys that may find some values, or nil if they are unknown.
 func (r Rule) Spell(values [][]byte) [][][]byte {
 	keys := [][][]byte{nil}
-	for i, star := range r {
+	for i, variants := range r {
 		var longer [][][]byte
-		for _, text := range star.spell(values[i]) {
+		for _, text := range variants.spell(values[i]) {
 			for _, stars := range keys {
 				longer = append(longer, append(slices.Clip(stars), text))
 			}
 		}
-		if len(longer) > mostSpellings {
+		if len(longer) > maxSpellings {
 			return nil
 		}
 		keys = longer
@@ -75,26 +75,26 @@ func (r Rule) Spell(values [][]byte) [][][]byte {
 }
 
 // Regular reports whether Spell returns the stars of a key for all values that they find.
-func (r Rule) Regular(stars [][]byte) bool { return slices.EqualFunc(r, stars, Star.regular) }
+func (r Rule) Regular(stars [][]byte) bool { return slices.EqualFunc(r, stars, Variants.regular) }
 
 // spell returns a value and its regular spellings, or nil if they are unknown.
-func (s Star) spell(value []byte) (texts [][]byte) {
+func (v Variants) spell(value []byte) (texts [][]byte) {
 	switch {
-	case s&Coerced != 0 && zero.Match(value):
+	case v&Coerced != 0 && zero.Match(value):
 		return nil // each word equals it
-	case s&^coercions == 0:
+	case v&^coercions == 0:
 	case printable(value):
 		texts = append(texts, value)
-	case s&Caseless != 0 && utf8.Valid(value):
+	case v&Caseless != 0 && utf8.Valid(value):
 		return nil // only the database knows whether ß equals s or ss
 	}
-	if id, ok := decode(value); ok && s&Hex != 0 {
+	if id, ok := decode(value); ok && v&Hex != 0 {
 		texts = append(texts, encodings(id)...)
 	}
-	if s&Decoded != 0 {
+	if v&Decoded != 0 {
 		texts = append(texts, encodings(value)...)
 	}
-	if s&Swapped != 0 && len(value) == uuidBytes {
+	if v&Swapped != 0 && len(value) == uuidBytes {
 		texts = append(texts, encodings(slices.Concat(value[4:8], value[2:4], value[:2], value[8:]))...)
 	}
 	all := [][]byte{value}
@@ -105,18 +105,18 @@ func (s Star) spell(value []byte) (texts [][]byte) {
 	return slices.CompactFunc(all, bytes.Equal)
 }
 
-func (s Star) regular(text []byte) bool {
+func (v Variants) regular(text []byte) bool {
 	switch {
-	case s.coercible(text):
+	case v.coercible(text):
 		return false
-	case s&^coercions == 0 || !utf8.Valid(text): // the database compares bytes
+	case v&^coercions == 0 || !utf8.Valid(text): // the database compares bytes
 		return true
 	case !printable(text):
 		return false
 	}
 	lower := bytes.ToLower(text)
 	oneCase := bytes.Equal(text, lower) || bytes.Equal(text, bytes.ToUpper(text))
-	if s&Hex == 0 {
+	if v&Hex == 0 {
 		return oneCase
 	}
 	id, ok := decode(text)
@@ -124,12 +124,12 @@ func (s Star) regular(text []byte) bool {
 }
 
 // foldable reports whether a text has the same letters and digits as a regular spelling of each value that it finds.
-func (s Star) foldable(text []byte) bool {
-	if coercible := s.coercible(text); coercible || s&^coercions == 0 {
+func (v Variants) foldable(text []byte) bool {
+	if coercible := v.coercible(text); coercible || v&^coercions == 0 {
 		return !coercible
 	}
 	_, padded := decode(append([]byte("0"), text...)) // as UNHEX reads an odd number of digits
-	return printable(text) && (s&Hex == 0 || !padded)
+	return printable(text) && (v&Hex == 0 || !padded)
 }
 
 // printable reports whether a text is ASCII without control characters, which collations may ignore.

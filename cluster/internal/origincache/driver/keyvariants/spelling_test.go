@@ -18,8 +18,8 @@ const (
 )
 
 // invalidates reports whether a change of a value invalidates a cached key that consists of one star.
-func invalidates(star Star, value, key string) bool {
-	var register Register
+func invalidates(star Variants, value, key string) bool {
+	var register Registry
 	rule, stars := Rule{star}, [][]byte{[]byte(key)}
 	if !rule.Regular(stars) {
 		register.Add(rule, stars[0], stars)
@@ -34,7 +34,7 @@ func invalidates(star Star, value, key string) bool {
 func TestAChangeInvalidatesEachSpellingAndNoOtherKey(t *testing.T) {
 	uuids := []string{id, digits, strings.ToUpper(id), "6C" + id[2:], "{" + id + "}", "6c-" + digits[2:]}
 	for _, tt := range []struct {
-		star        Star
+		star        Variants
 		value       string
 		same, other []string
 	}{
@@ -65,24 +65,24 @@ func TestTheSpellingsOfStarsAreCombinedUpToALimit(t *testing.T) {
 }
 
 func TestAFullRegisterLosesNoKeyUnreported(t *testing.T) {
-	var r Register
+	var r Registry
 	add := func(key string) { r.Add(Rule{Caseless}, []byte(key), [][]byte{[]byte(key)}) }
-	for i := range 2 * mostAlike {
+	for i := range 2 * maxAlike {
 		add("Ann" + strings.Repeat("-", i))
 		add("Ann")
 	}
 	keys, _ := r.Take([][]byte{[]byte("ann")})
-	assert.Len(t, keys, 2*mostAlike)
+	assert.Len(t, keys, 2*maxAlike)
 	assert.Zero(t, r.bytes)
 
-	r.bytes = mostBytes - size("Ann")
+	r.bytes = maxBytes - size("Ann")
 	add("Ann")
 	add("Bob")
 	keys, all := r.Take(nil)
 	assert.Len(t, keys, 1)
 	assert.False(t, all)
 
-	r.bytes = 2*mostBytes + 1
+	r.bytes = 2*maxBytes + 1
 	add("Eve")
 	_, all = r.Take(nil)
 	assert.True(t, all)
@@ -93,6 +93,6 @@ func FuzzCaseNeverHidesAChange(f *testing.F) {
 	f.Fuzz(func(t *testing.T, star uint8, value string, at uint) {
 		value = strings.ToValidUTF8(value, "")
 		at %= uint(len(value) + 1)
-		assert.True(t, invalidates(Star(star)|Caseless, value, value[:at]+strings.ToUpper(value[at:])))
+		assert.True(t, invalidates(Variants(star)|Caseless, value, value[:at]+strings.ToUpper(value[at:])))
 	})
 }

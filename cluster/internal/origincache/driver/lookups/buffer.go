@@ -15,7 +15,7 @@ type Buffer struct {
 // Add adds a result, which must not change any more.
 func (b *Buffer) Add(r *Result) {
 	size := r.Bytes()
-	if b.recent == nil || b.bytes+size > MostBytes {
+	if b.recent == nil || b.bytes+size > MaxBytes {
 		*b = Buffer{recent: map[ID]*Result{}, older: b.recent}
 	}
 	b.bytes += size

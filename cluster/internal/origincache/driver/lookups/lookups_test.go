@@ -27,7 +27,7 @@ func TestAResultServesEachOfItsRowsOnce(t *testing.T) {
 
 func TestAFullShelfDropsItsOldestResults(t *testing.T) {
 	var s Buffer
-	ids, stars := []ID{{1}, {2}, {3}}, [][][]byte{{make([]byte, MostBytes/2)}}
+	ids, stars := []ID{{1}, {2}, {3}}, [][][]byte{{make([]byte, MaxBytes/2)}}
 	for _, id := range ids {
 		s.Add(&Result{IDs: []ID{id}, Stars: stars})
 	}

@@ -38,7 +38,7 @@ type Result struct {
 }
 
 // MostBytes limits Result.Bytes. A larger result is not shared.
-const MostBytes = 4 << 20
+const MaxBytes = 4 << 20
 
 // Memory beside the texts of a result.
 const (
@@ -92,7 +92,7 @@ var errFrame = errors.New("the result of a lookup is damaged")
 
 // Parse decodes a frame, to which the result then refers.
 func Parse(frame []byte) (*Result, error) {
-	if len(frame) > MostBytes {
+	if len(frame) > MaxBytes {
 		return nil, errFrame
 	}
 	f := fields{binreader.At(frame)}
@@ -114,7 +114,7 @@ type fields struct{ binreader.Cursor }
 
 func (f *fields) number() uint64 {
 	n := f.Uvarint()
-	if n > MostBytes {
+	if n > MaxBytes {
 		f.Fail()
 		return 0
 	}

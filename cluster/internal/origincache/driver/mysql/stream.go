@@ -62,7 +62,7 @@ func (s *stream) read(tables func() *binlog.Tables) (ended []binlog.Transaction,
 	if err := s.Until(s.heard.Add(silenceTime)); err != nil || s.interrupted.Swap(false) {
 		return nil, false, err
 	}
-	more, err = driver.ReadUnasked(s.Conn, func(in []byte) (used int, err error) {
+	more, err = driver.ReadStream(s.Conn, func(in []byte) (used int, err error) {
 		s.heard = time.Now()
 		ended, used, err = s.decode(in, tables())
 		return used, err

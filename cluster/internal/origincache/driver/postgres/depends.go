@@ -41,7 +41,7 @@ func (all *queries) refusal() (err error) {
 
 // confined returns a transaction for statements with a user's SQL, which can neither write nor take long.
 func confined(statements queries) *queries {
-	limit := "SET LOCAL statement_timeout = " + strconv.FormatInt(driver.LookupTime.Milliseconds(), 10)
+	limit := "SET LOCAL statement_timeout = " + strconv.FormatInt(driver.LookupTimeout.Milliseconds(), 10)
 	all := slices.Concat(queries{{SQL: "BEGIN READ ONLY"}, {SQL: limit}}, statements, queries{{SQL: "COMMIT"}})
 	return &all
 }
@@ -63,7 +63,7 @@ func (m *monitor) Lookup(o *driver.Origin, d *config.Dependency, rows [][][]byte
 	if slices.ContainsFunc(m.depended[o], misreads) || m.setPath(m.pathFor(o)) != nil {
 		return nil, true, m.broken
 	}
-	sql := catalog.LookupQuery(d.Query, countStars(o), driver.MostResults+1)
+	sql := catalog.LookupQuery(d.Query, countStars(o), driver.MaxResults+1)
 	var statements queries
 	for i, row := range rows {
 		q := &pgwire.Query{SQL: sql, Name: "lookup", Parsed: i > 0}

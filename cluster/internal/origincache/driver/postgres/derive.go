@@ -78,7 +78,7 @@ func (m *monitor) derive(o *driver.Origin) error {
 		}
 	}
 	var auto bool
-	var written []autodepends.Written
+	var written []autodepends.Explicit
 	for _, d := range o.Settings.Depends {
 		table, err := m.text("SELECT to_regclass($1::text)", d.Table)
 		switch {
@@ -88,7 +88,7 @@ func (m *monitor) derive(o *driver.Origin) error {
 			auto = true
 		default:
 			d.Table = table
-			written = append(written, autodepends.Written{Dependency: d})
+			written = append(written, autodepends.Explicit{Dependency: d})
 		}
 	}
 	get, err := m.analyze(o.Settings.Get, countStars(o))

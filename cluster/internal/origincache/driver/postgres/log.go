@@ -190,7 +190,7 @@ func (s *logSource) Guard() error {
 // Read implements driver.Source.
 func (s *logSource) Read() (commits []changes.Commit, more bool, err error) {
 	_ = s.stream.SetReadDeadline(time.Now().Add(silenceTime))
-	more, err = driver.ReadUnasked(s.stream.Conn, func(in []byte) (used int, err error) {
+	more, err = driver.ReadStream(s.stream.Conn, func(in []byte) (used int, err error) {
 		commits, used, err = s.decoder.Decode(in, s.tables.Load())
 		return used, err
 	})

@@ -118,18 +118,18 @@ func (m *monitor) inspect(o *driver.Origin, query string, diagnose func(*driver.
 	pathFault := m.adoptPath(o)
 	derived, deriveFault := m.renew(o)
 	namesakes, err := m.namesakes(o)
-	now.fingerprint, now.Fault = m.path+derived+namesakes, cmp.Or(pathFault, deriveFault, err)
+	now.fingerprint, now.Err = m.path+derived+namesakes, cmp.Or(pathFault, deriveFault, err)
 	for _, d := range m.followed(o) {
 		text, err := m.text(query, d.Table)
 		now.fingerprint += text + " "
-		now.Fault = cmp.Or(now.Fault, err)
+		now.Err = cmp.Or(now.Err, err)
 	}
 	changed := before.Version == 0 || now.fingerprint != before.fingerprint || m.viewReplaced(o)
-	if now.Fault == nil && (changed || before.Fault != nil) {
-		now.Fault = cmp.Or(m.compareTables(o), diagnose(o))
+	if now.Err == nil && (changed || before.Err != nil) {
+		now.Err = cmp.Or(m.compareTables(o), diagnose(o))
 		changed = m.enforce(o) || changed
 	}
-	if changed || before.Fault != nil && now.Fault == nil {
+	if changed || before.Err != nil && now.Err == nil {
 		m.version++
 		now.Version = m.version
 	}

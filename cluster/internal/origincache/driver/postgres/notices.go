@@ -93,7 +93,7 @@ func (c *conn) followTriggers(f *driver.Feed, primary *driver.Primary) error {
 // Read implements driver.Source. It never lets the reader pause, because the monitor may wait for an answer.
 func (s *noticeSource) Read() (commits []changes.Commit, more bool, err error) {
 	var answers []byte
-	_, err = driver.ReadUnasked(s.socket, func(in []byte) (used int, err error) {
+	_, err = driver.ReadStream(s.socket, func(in []byte) (used int, err error) {
 		const notification, warning, parameterStatus = 'A', 'N', 'S'
 		for {
 			kind, body, n, err := pgwire.Scan(in[used:])

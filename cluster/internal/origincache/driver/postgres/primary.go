@@ -44,7 +44,7 @@ func (c *conn) primary() (*driver.Primary, error) {
 		o, ok := other.(*conn)
 		return ok && o.standby && c.fences(l) && !c.lineage.excludes(o.lineage)
 	}
-	return &driver.Primary{Server: c.server, HasStandby: hasStandby, Crowded: crowded}, err
+	return &driver.Primary{Server: c.server, HasStandby: hasStandby, TooManyConns: crowded}, err
 }
 
 // fences reports whether the settings of a line provide for loads from a standby.

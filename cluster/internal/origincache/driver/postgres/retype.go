@@ -29,7 +29,7 @@ func (p *prepared) doubts(load *driver.Load, a pgwire.Answer, failed bool) bool 
 	if a.Found.Exists || a.Err != nil && !errors.As(a.Err, new(origin.Refused)) {
 		return false
 	}
-	age := load.Asked().Sub(p.checked)
+	age := load.RequestedAt().Sub(p.checked)
 	return failed && age > 0 || age > typesTime
 }
 

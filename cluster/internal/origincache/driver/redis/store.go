@@ -121,11 +121,11 @@ func (k *notices) store(s *driver.Store) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.ended != nil {
-		s.Done(-1, driver.NotSent{Reason: s.Origin.Reason(k.ended)})
+		s.Done(-1, driver.NotSent{Reason: s.Origin.ClientError(k.ended)})
 		return
 	}
 	l := &linkedStore{Store: s, result: newResult(len(s.Writes))}
-	l.timer = time.AfterFunc(time.Until(s.Deadline), func() { s.Done(-1, s.Origin.Reason(outbound.ErrNoAnswer)) })
+	l.timer = time.AfterFunc(time.Until(s.Deadline), func() { s.Done(-1, s.Origin.ClientError(outbound.ErrNoAnswer)) })
 	k.sent = append(k.sent, l)
 	k.write(appendStore(nil, s.Writes), s.Deadline)
 }
@@ -158,7 +158,7 @@ func (k *notices) end(err error) {
 	defer k.mu.Unlock()
 	k.ended = err
 	for _, s := range k.sent {
-		s.end(-1, s.Origin.Reason(err))
+		s.end(-1, s.Origin.ClientError(err))
 	}
 	for _, done := range k.barriers {
 		done(err)

@@ -16,12 +16,12 @@ func DeadlineColumn(option string) string {
 
 // Column has the facts that decide what a write does to a column of a table.
 type Column struct {
-	Name      string
-	Required  bool // NOT NULL
-	Filled    bool // it has a default
-	Generated bool // from other columns
-	Deadline  bool // it says when its row expires
-	Guessed   bool // the line does not name the deadline, so that may be an ordinary column
+	Name       string
+	Required   bool // NOT NULL
+	HasDefault bool // it has a default
+	Generated  bool // from other columns
+	Deadline   bool // it says when its row expires
+	Guessed    bool // the line does not name the deadline, so that may be an ordinary column
 }
 
 // Effect is what a write does to a column.
@@ -48,7 +48,7 @@ func (c Column) Effect(w *origin.Write, given bool) Effect {
 		return Untouched // also in a new row: the field in the cache may be that of a deleted one
 	case given:
 		return Assigned
-	case w.Partial, c.Deadline && !w.Keep && !c.Required && !c.Guessed, !c.Deadline && !c.Filled:
+	case w.Partial, c.Deadline && !w.Keep && !c.Required && !c.Guessed, !c.Deadline && !c.HasDefault:
 		return Cleared
 	}
 	return Untouched

@@ -25,7 +25,7 @@ import (
 )
 
 // mostBytes is the size of the largest string in the cache. Rows with more bytes are refused.
-const mostBytes = 512 << 20
+const maxBytes = 512 << 20
 
 var containers = map[string]rdb.Type{"list": rdb.TypeList, "set": rdb.TypeSet, "zset": rdb.TypeSortedSet}
 
@@ -90,8 +90,8 @@ func (v *Value) Add(row [][]byte) {
 	case v.err != nil:
 	case v.rows > v.Form.Most:
 		v.err = refuse("the query returns more than %d rows; raise the option rows, or add a LIMIT", v.Form.Most)
-	case v.size > mostBytes:
-		v.err = refuse("the rows of the query have more than %d MB", mostBytes>>20)
+	case v.size > maxBytes:
+		v.err = refuse("the rows of the query have more than %d MB", maxBytes>>20)
 	case v.Form.JSON():
 		v.addJSON(row[0])
 	default:

@@ -43,10 +43,10 @@ func (s *scope) addCondition(n *autodepends.Node, p phrase) {
 
 // equate notes an equality, in which a parameter takes the type of the other side.
 func (s *scope) equate(n *autodepends.Node, a, b autodepends.Term) {
-	if b.Star > 0 {
+	if b.Param > 0 {
 		a, b = b, a
 	}
-	if a.Star > 0 && s.KeyKinds[b.Kind] && (a.Name == "" || strings.Contains(b.Kind, "binary(")) {
+	if a.Param > 0 && s.KeyKinds[b.Kind] && (a.Name == "" || strings.Contains(b.Kind, "binary(")) {
 		a.Kind = b.Kind
 	}
 	n.Equate(a, b)
@@ -112,7 +112,7 @@ func (s *scope) named(alias string) []source {
 func (s *scope) term(p phrase) autodepends.Term {
 	switch p = p.bare(); {
 	case p.matches("@", ""):
-		return autodepends.Term{Star: starOf(p[1])}
+		return autodepends.Term{Param: starOf(p[1])}
 	case p.matches("unhex", "("), p.matches("uuid_to_bin", "(") && !s.MariaDB:
 		return s.decoded(p[0].word, p[1].inner)
 	case p.matches("", ".", ""), p.matches("", ".", "", ".", ""):
@@ -131,7 +131,7 @@ func (s *scope) decoded(function string, arguments phrase) autodepends.Term {
 		}
 	}
 	t := s.term(digits)
-	if t.Star == 0 || t.Name != "" || order != nil && (len(order) != 2 || !order[1].is("0", "1", "false", "true")) {
+	if t.Param == 0 || t.Name != "" || order != nil && (len(order) != 2 || !order[1].is("0", "1", "false", "true")) {
 		return autodepends.Term{}
 	}
 	t.Name = fmt.Sprint(function, arguments)

@@ -44,7 +44,7 @@ func (s *scope) operand(p phrase) *autodepends.Node {
 	var q source
 	p, _ = p.until("use", "force", "ignore") // hints for indexes
 	switch s.operands++; {
-	case s.operands > autodepends.MostScans:
+	case s.operands > autodepends.MaxScans:
 		q = s.fail()
 	case p.matches("(", ""):
 		q = s.outer.query(p[0].inner)

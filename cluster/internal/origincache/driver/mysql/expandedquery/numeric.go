@@ -10,11 +10,11 @@ import (
 func (s *scope) comparison(p phrase, signs ...string) (star int) {
 	left, rest := p.bare().until(signs...)
 	a, b := s.term(left), s.term(rest.skip(signs...))
-	if b.Star > 0 {
+	if b.Param > 0 {
 		a, b = b, a
 	}
 	if b.Kind == "integer" || strings.HasPrefix(b.Kind, "date") || strings.HasPrefix(b.Kind, "timestamp") {
-		return a.Star
+		return a.Param
 	}
 	return 0
 }

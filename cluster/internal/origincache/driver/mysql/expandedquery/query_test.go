@@ -82,7 +82,7 @@ var examples = []struct{ from, want string }{
 		"a(id)",
 	},
 	{"a where a.k = $1 and (@n:=1)", "illegible"},
-	{"a" + strings.Repeat(" join b", autodepends.MostScans), "illegible"},
+	{"a" + strings.Repeat(" join b", autodepends.MaxScans), "illegible"},
 }
 
 func TestOnlyProvenEqualitiesGiveExactKeys(t *testing.T) {

@@ -44,7 +44,7 @@ func (m *Mapping) changeOf(w *origin.Write, old row, now time.Time) (*change, er
 	for i, name := range namesOf(old.columns) {
 		column, known := m.columns[name]
 		if !known { // it has just been added
-			column = sqlrows.Column{Name: name, Filled: true}
+			column = sqlrows.Column{Name: name, HasDefault: true}
 		}
 		column.Deadline, column.Guessed = i == old.deadline, m.settings.Expires == ""
 		c.cells[i].Column = column
@@ -139,7 +139,7 @@ func (c *change) isExpected(e *origin.Expected) bool {
 	expected, err := c.split(e.Value, e.Fields)
 	for i, cell := range c.cells {
 		value, given := expected[cell.Name]
-		known := c.hashes() || given || !cell.Filled // an object is cached as it was written, without the defaults
+		known := c.hashes() || given || !cell.HasDefault // an object is cached as it was written, without the defaults
 		if err == nil && known && c.settable(i) && !cell.Deadline && e.Uses([]byte(cell.Name)) &&
 			!same(value, c.old.values[i]) {
 			return false

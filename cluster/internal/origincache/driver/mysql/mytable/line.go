@@ -89,7 +89,7 @@ func (m *Mapping) describe(run Session, schema, name string) (key []string, err 
 		name, kind, extra := string(row[0]), string(row[1]), string(row[5])
 		m.columns[name] = sqlrows.Column{
 			Name: name, Required: string(row[2]) == "NO", Generated: strings.Contains(extra, " GENERATED"),
-			Filled: row[4] != nil || strings.Contains(extra, "auto_increment") || strings.Contains(extra, "on update"),
+			HasDefault: row[4] != nil || strings.Contains(extra, "auto_increment") || strings.Contains(extra, "on update"),
 		}
 		if sqlrows.IsPreset(string(row[4])) {
 			m.Presets = append(m.Presets, name)

@@ -57,7 +57,7 @@ func (t Tree) Analyze(schema *Schema, names *Names) autodepends.Analysis {
 	top := &scope{translation: &translation{Schema: schema, Names: names, reached: map[*value]bool{}}}
 	a := autodepends.Analysis{Query: top.subquery(t.query), Unfollowed: append(names.brokenPromises(), names.Unfollowed...)}
 	if top.failed || top.overlooks(t.query) {
-		a.Query, a.Illegible = autodepends.Opaque(), errIllegible
+		a.Query, a.TranslateErr = autodepends.Opaque(), errIllegible
 	}
 	if t.query.items == nil {
 		a.Unfollowed = []string{"functions"}
@@ -168,7 +168,7 @@ func (s *scope) from(v value) *autodepends.Node {
 // source translates an entry of the range table.
 func (s *scope) source(number int) autodepends.Query {
 	entry := s.query.field("rtable").at(number - 1)
-	if s.entries++; s.entries > autodepends.MostScans || entry.number("rtekind") < 0 {
+	if s.entries++; s.entries > autodepends.MaxScans || entry.number("rtekind") < 0 {
 		return s.fail()
 	}
 	s.reached[&entry.items[0]] = true
@@ -279,7 +279,7 @@ func (s *scope) term(v value, in autodepends.Query) autodepends.Term {
 	case v.text == "VAR":
 		return s.up(v.number("varlevelsup")).column(v.number("varno"), v.number("varattno")-1)
 	case v.text == "PARAM" && v.number("paramkind") == externalParameter:
-		return autodepends.Term{Star: v.number("paramid"), Column: autodepends.Column{Kind: s.Kinds[v.word("paramtype")]}}
+		return autodepends.Term{Param: v.number("paramid"), Column: autodepends.Column{Kind: s.Kinds[v.word("paramtype")]}}
 	case v.text == "PARAM" && v.number("paramkind") == linkParameter:
 		return in.Output(v.number("paramid") - 1)
 	case v.text == "FUNCEXPR" && slices.Contains(s.Widenings, v.word("funcid")):
