@@ -7,7 +7,7 @@ import (
 	"duva/config"
 )
 
-// Depends returns the dependencies in force, in the order of changes.Change.Source.
+// Depends returns the origin's current dependencies. changes.Change.Source is an index into them.
 func (o *Origin) Depends() []config.Dependency {
 	if r := o.resolved.Load(); r != nil {
 		return r.Depends
@@ -15,8 +15,8 @@ func (o *Origin) Depends() []config.Dependency {
 	return o.Settings.Depends
 }
 
-// SetDepends puts dependencies in force. It reports whether they have changed: Source.Inspect must then raise the
-// version.
+// SetDepends replaces the origin's dependencies, and reports whether they changed. If so, Source.Inspect must increase
+// Status.Version.
 func (o *Origin) SetDepends(r *autodepends.Result) (changed bool) {
 	before := o.Depends()
 	o.resolved.Store(r)

@@ -1,11 +1,12 @@
-// Package driver makes an origin.Origin of the connections to a database. It queues the loads and stores, shares the connections between
-// the lines with one URL, and replaces dead ones. A driver supplies a Dialer and a Conn.
+// Package driver implements origin.Origin on top of database connections. It queues loads and stores, pools the
+// connections of origins that have the same URL, and replaces dead ones. Each database driver supplies a [Dialer] and a
+// [Conn].
 //
-// The keys that wait at the same time share a round trip: the next free connection sends them in one pipeline. If an idle connection
-// proves dead, its keys are loaded once more on another one.
+// Queued loads share a round trip: the next free connection sends them in one pipeline. If an idle connection turns out
+// to be dead, its loads are retried on another one.
 //
-// The lines that follow one database share a [Feed]. A driver supplies a [Source] of commits, and the feed decides when
-// they are reported, and as which keys.
+// Origins that follow the same database share a [Feed]. The driver supplies a [Source] of commits, and the feed decides
+// which keys each commit invalidates, and when.
 package driver
 
 import (
@@ -24,40 +25,40 @@ import (
 	"duva/config"
 )
 
-// Conn is a connection to a database. One goroutine at a time uses it. After an error of Load, Store or Ping the pool closes it.
+// Conn is a database connection. It is not safe for concurrent use. The pool closes it if Load, Store or Ping fails.
 type Conn interface {
-	// Load loads keys of one line and reports the results. rest are the loads without a result after an error.
+	// Load loads keys of one origin and calls each Load.Done. On error, rest holds the unfinished loads.
 	Load(batch []*Load) (rest []*Load, err error)
-	// Store stores writes and reports the result. If it returns an error, it has reported none.
+	// Store sends the writes and calls s.Done. If it returns an error, it has not called s.Done.
 	Store(s *Store) error
-	// List returns the next keys of a line: see origin.Origin.
+	// List returns the next page of an origin's keys; see origin.Origin.
 	List(l *Origin, glob string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error)
-	// Follow reports the changes for the lines of a feed until the connection fails: see Feed.Relay.
+	// Follow reports changes to the feed's origins until the connection fails; see Feed.Relay.
 	Follow(f *Feed) error
 	// Triggers returns the SQL that makes the database report its changes, or origin.ErrNoTriggers.
 	Triggers(l *Origin) (sql string, err error)
-	// Ping asks for an answer that costs the server nearly nothing.
+	// Ping checks the connection with a cheap request.
 	Ping(deadline time.Time) error
 	// Close may wait until the server has ended the session: see HangUp.
 	Close() error
 	Wire() *outbound.Conn
 }
 
-// Load is a key that waits for its value.
+// Load is a pending request for a key's value.
 type Load struct {
 	Origin   *Origin
 	Key      origin.Key
 	Deadline time.Time
 	Done     func(origin.Found, error)
 
-	// task takes the place of the key. After an error, the pool treats it like a load that has failed.
+	// task, if set, runs instead of loading Key. The pool retries or fails it like any other load.
 	task func(c Conn, deadline time.Time) error
 }
 
-// Asked returns the time at which the key began to wait.
+// RequestedAt returns when the load was queued.
 func (l *Load) RequestedAt() time.Time { return l.Deadline.Add(-l.Origin.Settings.Timeout) }
 
-// Store has the arguments of origin.Origin.Store.
+// Store is a pending call to origin.Origin.Store.
 type Store struct {
 	Origin   *Origin
 	Outbox   string
@@ -68,31 +69,31 @@ type Store struct {
 	Sent     bool // the server may have received the writes
 }
 
-// NotSent is the error of a store that the origin has certainly not received. It is also origin.ErrNotSent, but clients only see
-// the reason.
+// NotSent is the error for a store that definitely never reached the origin. It matches origin.ErrNotSent, but its
+// message is only that of Reason.
 type NotSent struct{ Reason error }
 
 func (e NotSent) Error() string   { return e.Reason.Error() }
 func (e NotSent) Unwrap() []error { return []error{e.Reason, origin.ErrNotSent} }
 
-// Line is the origin of a line in the settings.
+// Origin implements origin.Origin for one origin setting.
 type Origin struct {
 	*pool
 	Settings config.Origin
-	Index    int // of the line, from 0
+	Index    int // position among the origin settings, from 0
 	feed     *Feed
-	lookups  atomic.Uint64                    // that have ended: see syncLookups
-	outdated atomic.Pointer[freshness.Reason] // see OutdateAll
-	exchange *exchange                        // nil: the node is no member of a cluster
+	lookups  atomic.Uint64                    // number of finished lookups; see syncLookups
+	outdated atomic.Pointer[freshness.Reason] // see InvalidateAll
+	exchange *exchange                        // nil unless the node is in a cluster
 	chain    atomic.Pointer[chain]
-	resolved atomic.Pointer[autodepends.Result] // nil: the dependencies are those of the settings
-	presets  atomic.Pointer[[]string]           // nil: no load has described the table yet
+	resolved atomic.Pointer[autodepends.Result] // nil if Settings.Depends applies
+	presets  atomic.Pointer[[]string]           // see SetPresets; nil until a load has described the table
 
 	spellings spellings
 
 	// pool.mu protects the following.
 	closed    bool
-	batchSize int          // the most keys in the next pipeline
+	batchSize int          // maximum keys in the next pipeline
 	store     func(*Store) // see DivertStores
 	fence     changes.Fence
 }
@@ -100,10 +101,10 @@ type Origin struct {
 // Dialer opens a connection to a database.
 type Dialer func() (Conn, error)
 
-// Driver returns the Dialer for a URL. Its waits must end when running ends.
+// Driver returns the Dialer for a URL. Canceling running must interrupt the Dialer and its connections.
 type Driver func(running context.Context, url string) (Dialer, error)
 
-// Open returns the origin of a line. It shares the connections of an earlier line with the same URL.
+// Open returns the origin for settings. If an earlier origin has the same URL, the two share a connection pool.
 func (d Driver) Open(settings config.Origin, earlier []origin.Origin) (_ origin.Origin, err error) {
 	o := &Origin{Settings: settings, Index: len(earlier), batchSize: maxBatchKeys}
 	o.SetViews("")
@@ -128,7 +129,7 @@ func (d Driver) Open(settings config.Origin, earlier []origin.Origin) (_ origin.
 	return o, nil
 }
 
-// Dial opens a connection like those for loads, outside the pool.
+// Dial opens a connection to the origin's URL, outside the pool.
 func (o *Origin) Dial() (Conn, error) { return o.dial() }
 
 // Load implements origin.Origin.
@@ -141,12 +142,12 @@ func (o *Origin) Check(_ origin.Key, done func(error)) {
 	o.addTask(o.Settings.Timeout, Conn.Ping, done)
 }
 
-// addTask runs a function with a connection of the pool.
+// addTask queues task to run on a pooled connection.
 func (o *Origin) addTask(timeout time.Duration, task func(Conn, time.Time) error, done func(error)) {
 	o.add(&Load{task: task, Done: func(_ origin.Found, err error) { done(err) }}, timeout)
 }
 
-// add adds a load to the queue.
+// add queues a load.
 func (o *Origin) add(w *Load, timeout time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -179,14 +180,15 @@ func (o *Origin) Store(outbox string, from, to uint64, writes []origin.Write, do
 	}
 }
 
-// DivertStores passes the stores of the line to a function, each in a goroutine of its own. nil returns them to the pool.
+// DivertStores sends the origin's stores to the function to instead of the pool, each on its own goroutine. Passing nil
+// undoes this.
 func (o *Origin) DivertStores(to func(*Store)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.store = to
 }
 
-// Close implements origin.Origin. The last line of a database ends the connections.
+// Close implements origin.Origin. The last origin in a pool closes its connections.
 func (o *Origin) Close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -208,7 +210,7 @@ func (o *Origin) Close() {
 	o.idle = nil
 }
 
-// Reason returns the error for a load or store that failed because of a connection.
+// ClientError converts a connection error into the error to report for a load or store.
 func (o *Origin) ClientError(err error) error {
 	switch {
 	case o.running.Err() != nil:
@@ -222,10 +224,10 @@ func (o *Origin) ClientError(err error) error {
 // StoresRows implements origin.Tabular.
 func (o *Origin) StoresRows() bool { return o.Settings.Table != "" }
 
-// SetPresets notes the columns of the table for which sqlrows.IsPreset holds.
+// SetPresets records the table's columns that have a nonzero default; see sqlrows.IsPreset.
 func (o *Origin) SetPresets(columns []string) { o.presets.Store(&columns) }
 
-// HasPreset reports whether a column may be one of them.
+// HasPreset reports whether column may have a nonzero default.
 func (o *Origin) HasPreset(column []byte) bool {
 	columns := o.presets.Load()
 	return columns == nil || slices.Contains(*columns, string(column))

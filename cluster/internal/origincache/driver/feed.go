@@ -14,29 +14,29 @@ import (
 	"duva/config"
 )
 
-// Feed follows the changes of one database, for all lines that follow it with the same URL and in the same way. Each
-// line with a Redis has a feed of its own, because that connection also takes its stores.
+// Feed follows the changes of one database. Origins share a feed if they follow the same URL by the same method. Each
+// Redis origin has its own feed, because the feed's connection also carries that origin's stores.
 type Feed struct {
-	Origins []*Origin // constant once the first of them follows
+	Origins []*Origin // constant after the first call to Origin.Follow
 
 	dial    Dialer
 	running context.Context
 	stop    context.CancelFunc
 	start   sync.Once
-	wake    chan struct{}         // has a value if the relay has work
-	route   atomic.Pointer[route] // of the last RelayFrom
+	wake    chan struct{}         // signaled when the relay has work
+	route   atomic.Pointer[route] // set by the latest RelayFrom
 
 	mu        sync.Mutex
-	open      int                         // lines that are not closed
-	followers map[*Origin]origin.Follower // of the lines between their Follow and their Close
-	relaying  bool                        // Relay runs, and will end the waiters
-	waiters   []changes.Waiter            // that the relay has not seen; see freshness.Barriers for the bound
+	open      int                         // number of origins not yet closed
+	followers map[*Origin]origin.Follower // set by Origin.Follow, removed by Origin.Close
+	relaying  bool                        // Relay is running, and will complete the waiters
+	waiters   []changes.Waiter            // not yet taken by the relay; bounded by freshness.Barriers
 	barrier   func(done func(error))      // see DivertBarriers
 }
 
 func followURL(s *config.Origin) string { return cmp.Or(s.FollowURL, s.URL) }
 
-// join adds a line to the feed of an earlier one, or to a new feed.
+// join adds o to the feed of a matching earlier origin, or to a new feed.
 func (d Driver) join(o *Origin, earlier []origin.Origin) (err error) {
 	s := &o.Settings
 	for _, e := range earlier {
@@ -60,7 +60,7 @@ func (d Driver) join(o *Origin, earlier []origin.Origin) (err error) {
 	return nil
 }
 
-// leave removes a closed line. The last one ends the connections.
+// leave removes a closed origin. The last one to leave stops the feed.
 func (f *Feed) leave(o *Origin) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -80,20 +80,20 @@ func (o *Origin) Follow(follower origin.Follower) {
 	f.start.Do(func() { go f.run() })
 }
 
-// Follower returns the follower of a line, or nil if it has none yet or is closed.
+// Follower returns o's follower, or nil if o is not followed yet or is closed.
 func (f *Feed) Follower(o *Origin) origin.Follower {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.followers[o]
 }
 
-// run follows with one connection after the other.
+// run follows the database, reconnecting after each failure, until the feed stops.
 func (f *Feed) run() {
-	var server string // of the last connection
+	var server string // reached by the previous connection
 	for f.running.Err() == nil {
 		c, err := f.dial()
 		if err == nil {
-			if server != "" && server != serverOf(c) { // the pools move even if the new server cannot be followed
+			if server != "" && server != serverOf(c) { // move the pools even if the new server can't be followed
 				f.replaceConnections()
 			}
 			server = serverOf(c)
@@ -111,7 +111,7 @@ func (f *Feed) replaceConnections() {
 	}
 }
 
-// Lost tells the followers why no changes are reported. Conn.Follow may call it before Relay.
+// Lost tells the followers why changes are not being reported. Conn.Follow may call it before Relay.
 func (f *Feed) Lost(err error) {
 	for _, o := range f.Origins {
 		if follower := f.Follower(o); follower != nil {
@@ -144,14 +144,14 @@ func (o *Origin) await(exact bool, done func(error)) {
 	}
 }
 
-// DivertBarriers passes all further barriers to a function, for a Conn that does not call Relay.
+// DivertBarriers sends all future barriers to the function to. It is for a Conn that does not call Relay.
 func (f *Feed) DivertBarriers(to func(done func(error))) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.barrier = to
 }
 
-// takeWaiters removes and returns the new waiters. relaying says whether further ones are accepted.
+// takeWaiters removes and returns the new waiters, and sets whether the feed accepts more.
 func (f *Feed) takeWaiters(relaying bool) []changes.Waiter {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -160,20 +160,20 @@ func (f *Feed) takeWaiters(relaying bool) []changes.Waiter {
 	return waiters
 }
 
-// Fence returns the position in the log that a standby must have replayed before it may load a key, or 0.
+// Fence returns the WAL position that a standby must have replayed before it may load key, or 0 if there is none.
 func (o *Origin) Fence(key []byte) uint64 {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.fence.Of(key)
 }
 
-// Examiner is a Conn that can tell beforehand whether Follow would work.
+// Examiner is a Conn that can check in advance whether Follow would work.
 type Examiner interface {
-	// Examine returns the reason why a line cannot be followed, with the cure, or nil. It changes nothing.
+	// Examine returns an error, with advice, if o cannot be followed. It does not modify the database.
 	Examine(l *Origin) error
 }
 
-// Examine returns the result of Examiner for each origin. It is nil for one that follows no database.
+// Examine runs Examiner on each origin, and returns the errors by index. Origins that follow no SQL database get nil.
 func Examine(origins []origin.Origin) []error {
 	errs := make([]error, len(origins))
 	var feeds []*Feed
@@ -188,7 +188,7 @@ func Examine(origins []origin.Origin) []error {
 	return errs
 }
 
-// examine sets the faults of the feed's lines.
+// examine stores the error for each of the feed's origins in errs.
 func (f *Feed) examine(errs []error) {
 	c, err := f.dial()
 	if err == nil {

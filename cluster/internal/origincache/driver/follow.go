@@ -11,19 +11,19 @@ import (
 )
 
 const (
-	PingPeriod     = 2 * time.Second // a silent connection is tested after this time, and dead after another one
-	reconnectDelay = time.Second     // from the end of a connection to the next one
+	PingPeriod     = 2 * time.Second // an idle connection is pinged after one period, and is dead after two
+	reconnectDelay = time.Second     // before a feed reconnects
 )
 
-// Await calls a method of an origin.Follower and waits until it is done.
+// Await calls an asynchronous origin.Follower method, and waits for it to call done.
 func Await(call func(done func())) {
 	done := make(chan struct{})
 	call(func() { close(done) })
 	<-done
 }
 
-// ReadNotices calls read again and again until the connection fails. It calls ping if the connection is silent. until sets the
-// deadline of the next read or ping.
+// ReadNotices calls read in a loop until the connection fails, and calls ping whenever the connection is idle.
+// setDeadline sets the deadline for the next read or ping.
 func ReadNotices(setDeadline func(time.Time) error, read, ping func() error) error {
 	for silent := false; ; {
 		if err := setDeadline(time.Now().Add(PingPeriod)); err != nil {
@@ -47,8 +47,8 @@ func ReadNotices(setDeadline func(time.Time) error, read, ping func() error) err
 	}
 }
 
-// ReadUnasked waits for input, and removes the part that a function has used. more means that further input may be
-// there. A read with TLS returns a single record, so its size does not tell.
+// ReadStream waits for input, passes it to use, and discards the bytes that use consumed. more reports whether further
+// input may be ready. It is always true with TLS, where a read returns only one record at a time.
 func ReadStream(c *outbound.Conn, use func(in []byte) (used int, err error)) (more bool, err error) {
 	c.In = slices.Grow(c.In, max(outbound.IdleBytes/2, len(c.In)/2))
 	if err := c.Fill(); err != nil {
@@ -66,12 +66,13 @@ func ReadStream(c *outbound.Conn, use func(in []byte) (used int, err error)) (mo
 	return more, err
 }
 
-// Triggers implements origin.Origin. Its connection serves nothing afterwards, so a driver may change its settings.
+// Triggers implements origin.Origin. The connection is discarded afterwards, so a driver may change its session
+// settings.
 func (o *Origin) Triggers(done func(sql string, err error)) {
 	var sql string
 	var refused error
 	ask := func(c Conn, deadline time.Time) error {
-		if err := c.Ping(deadline); err != nil { // the pool replaces a connection that has died while it was idle
+		if err := c.Ping(deadline); err != nil { // lets the pool replace a connection that died while idle
 			return err
 		}
 		sql, refused = c.Triggers(o)

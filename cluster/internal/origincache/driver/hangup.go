@@ -11,18 +11,19 @@ import (
 )
 
 const (
-	abortPeriod = time.Second // a session that has not ended is aborted this often
+	abortPeriod = time.Second // how often to abort a session that hasn't ended
 
-	// hangUpTime is the longest wait for the end of a session. After it, the network is taken to have lost the
-	// connection, which must not keep a pool from opening another one.
+	// hangUpTimeout limits the wait for a session to end. After that we assume that the network lost the connection, so
+	// that the pool can open another one.
 	hangUpTimeout = 10 * time.Second
 )
 
-// HangUp closes a connection, and returns when the server has ended its session. Closing the socket is not enough: a
-// server that waits for a lock does not notice that, so a pool that replaces such connections would fill the server.
+// HangUp closes a connection and waits for the server to end its session. Closing the socket is not enough: a session
+// that is waiting for a lock doesn't notice, so a pool that kept replacing such connections would use up the server's
+// connection limit.
 //
-// goodbye is the message that ends an idle session. abort stops the statement of the session through another
-// connection. It returns false if waiting is of no use, because the session has ended or the server is out of reach.
+// goodbye is the message that ends an idle session. abort cancels the session's statement through another connection.
+// It returns false if there is no point in waiting, because the session has ended or the server is unreachable.
 func HangUp(c *outbound.Conn, goodbye []byte, abort func(context.Context) (alive bool)) error {
 	ctx, cancel := context.WithTimeout(c.Running, hangUpTimeout)
 	defer cancel()
@@ -43,12 +44,12 @@ func HangUp(c *outbound.Conn, goodbye []byte, abort func(context.Context) (alive
 			return ctx.Err() == nil
 		}
 	}
-	alive := c.Abandoned.Load() // then a goodbye could become the rest of a request that was sent in part
+	alive := c.Abandoned.Load() // the server could read goodbye as the rest of a half-sent request
 	if !alive {
 		alive = c.Send(goodbye, deadline) == nil && outlastsPeriod()
 	}
 	for alive && abort(ctx) {
-		closeWrite(c.Conn) // not before, because a pooler then forgets the session
+		closeWrite(c.Conn) // only after abort, because a pooler then forgets the session
 		alive = outlastsPeriod()
 	}
 	return c.Close()

@@ -27,7 +27,7 @@ func (o *Origin) List(glob string, after []byte, done func(keys [][]byte, next [
 	})
 }
 
-// addListing runs a task that the origin may refuse without harm to the connection.
+// addListing queues a listing task. If the origin refuses it, done gets refused and the connection stays open.
 func (o *Origin) addListing(list func(Conn, time.Time) error, done func(refused, err error)) {
 	var refused error
 	task := func(c Conn, deadline time.Time) error {
@@ -46,13 +46,13 @@ func (o *Origin) addListing(list func(Conn, time.Time) error, done func(refused,
 	})
 }
 
-// databasesConn is a Conn to a server with numbered databases, of which a line serves only one.
+// databasesConn is a Conn to a server with numbered databases, such as Redis. An origin uses only one of them.
 type databasesConn interface {
 	OtherDatabases(deadline time.Time) ([]int, error)
 	ListIn(db int, glob string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error)
 }
 
-// OtherDatabases returns the numbers of the server's databases that may have keys, except for that of the line.
+// OtherDatabases returns the server's databases that may hold keys, except the origin's own.
 func (o *Origin) OtherDatabases(done func(numbers []int, err error)) {
 	var numbers []int
 	list := func(c Conn, deadline time.Time) (err error) {
@@ -75,13 +75,15 @@ func (o *Origin) ListIn(db int, glob string, after []byte, done func(keys [][]by
 	o.addListing(list, func(refused, err error) { done(keys, next, cmp.Or(err, refused)) })
 }
 
-// leastListTime is the time for a page of keys if the timeout is shorter. A table that is not in memory takes longer than one key.
+// minListTimeout is the minimum timeout for a page of keys, which may take much longer than one key if the table is not
+// in memory.
 const minListTimeout = 10 * time.Second
 
 // PageKeys is the number of rows in a page of a table.
 const PageKeys = 1000
 
-// KeysOf returns the keys of rows, which have a column for each star. err is nil or an origin.Unnamed.
+// KeysOf returns the key for each row, which has one column per wildcard in the pattern. If some keys would not map
+// back to their rows, it returns those in an origin.Unnamed error instead.
 func (o *Origin) KeysOf(rows [][][]byte) (keys [][]byte, err error) {
 	var unnamed origin.Unnamed
 	pattern := origin.NewPattern(o.Settings.Pattern)

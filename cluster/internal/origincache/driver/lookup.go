@@ -8,21 +8,21 @@ import (
 	"duva/config"
 )
 
-// The changes of all lines of a feed wait for the query of a dependency. Beyond these limits for one batch, all keys of
-// its line count as changed instead.
+// A lookup runs a dependency's query to find the keys that changed rows affect. It holds up the whole feed, so if one
+// batch's lookup exceeds these limits, all of the origin's keys are invalidated instead.
 const (
 	MaxResults    = 10_000
 	LookupTimeout = time.Second
 )
 
-// The rows of one Source.Lookup fit into the buffers of a socket, so a driver can send them all before it reads.
+// These limits keep one Source.Lookup within the socket buffers, so a driver can send all its rows before reading.
 const (
 	maxLookupRows  = 64
 	maxLookupBytes = 8 << 10 // unless there is only one row
 )
 
-// lookUp returns the stars that the query of a dependency finds for some changed rows. all means that there may be
-// others. The calls of Source.Lookup begin with one row and double, so that a slow query shows early.
+// lookUp runs d's query for the changed rows, and returns the wildcard values of each affected key. all means that any
+// key may be affected. It starts with one row per Source.Lookup and doubles that, to detect a slow query early.
 func (r *reporter) lookUp(d *config.Dependency, rows [][][]byte) (stars [][][]byte, all bool, err error) {
 	defer r.origin.lookups.Add(1)
 	deadline := time.Now().Add(LookupTimeout)
@@ -41,7 +41,7 @@ func (r *reporter) lookUp(d *config.Dependency, rows [][][]byte) (stars [][][]by
 	return distinct(stars), false, nil
 }
 
-// fitting returns how many of the first rows have lookupBytes at most, or 1.
+// rowsThatFit returns how many leading rows fit in maxLookupBytes, but at least 1.
 func rowsThatFit(rows [][][]byte) int {
 	size := 0
 	for i, row := range rows {
@@ -55,14 +55,14 @@ func rowsThatFit(rows [][][]byte) int {
 	return len(rows)
 }
 
-// distinct sorts rows, and removes repeated ones.
+// distinct sorts rows and removes duplicates.
 func distinct(rows [][][]byte) [][][]byte {
 	compare := func(a, b [][]byte) int { return slices.CompareFunc(a, b, compareValues) }
 	slices.SortFunc(rows, compare)
 	return slices.CompactFunc(rows, func(a, b [][]byte) bool { return compare(a, b) == 0 })
 }
 
-// compareValues is bytes.Compare, except that NULL comes before the empty text.
+// compareValues is like bytes.Compare, but sorts NULL (nil) before the empty string.
 func compareValues(a, b []byte) int {
 	switch {
 	case a == nil && b != nil:

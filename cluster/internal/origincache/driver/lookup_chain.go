@@ -9,22 +9,21 @@ import (
 	"duva/config"
 )
 
-// recursiveLinks is the number of further links that a Sync follows for a recursive query. Beyond it, all keys of the
-// line count as changed.
+// recursiveLinks is how many extra links Sync follows for a recursive query before it invalidates all of the origin's
+// keys.
 const recursiveLinks = 32
 
-// chain bounds the barriers of one ORIGIN SYNC. If the query of a line joins tables, the lookup for a changed row may
-// miss a key because a later commit has changed the next link, so Sync passes a further barrier for each link: see
-// syncLookups. A chain describes the longest path from a row to a key, along the rows that the query joins.
+// chain estimates the longest path of joins (links) from a changed row to a key. It bounds the number of barriers in
+// one ORIGIN SYNC, which may need an extra barrier for each link; see syncLookups.
 type chain struct {
 	links     int
 	recursive bool // the path may have more links
 }
 
-// sqlName matches a keyword or a name, with the point that makes it a qualifier.
+// sqlName matches a keyword or an identifier, including the trailing dot of a qualifier.
 var sqlName = regexp.MustCompile(`[\pL\pN_$]+["\x60]?\.?`)
 
-// sqlWords returns the keywords and names in SQL in lower case, without quotes. Qualifiers end with a point.
+// sqlWords returns the keywords and identifiers in sql, lowercased and unquoted. Qualifiers keep their dot.
 func sqlWords(sql string) []string {
 	words := sqlName.FindAllString(strings.ToLower(sql), -1)
 	for i := range words {
@@ -33,8 +32,8 @@ func sqlWords(sql string) []string {
 	return words
 }
 
-// chainOf estimates the chain of a line from the words of its queries, and of the definitions of their views. A word
-// in a comment or a string counts too, which only makes a Sync more careful.
+// chainOf estimates an origin's chain from the words in its queries and view definitions. Words in comments and strings
+// count too, which only makes Sync more conservative.
 func chainOf(get string, depends []config.Dependency, views string) *chain {
 	words := sqlWords(get + " " + views)
 	recursive := slices.Contains(words, "recursive")
@@ -60,19 +59,20 @@ func chainOf(get string, depends []config.Dependency, views string) *chain {
 	return &chain{links, recursive}
 }
 
-// SetViews passes the definitions of the views that the query of the line reads, whose joins concern Sync.
+// SetViews records the definitions of the views that the origin's query reads, so that Sync allows for their joins.
 func (o *Origin) SetViews(definitions string) { o.SetChain(o.Depends(), definitions) }
 
-// SetChain is SetViews for dependencies that are about to be put in force.
+// SetChain is like SetViews, but takes dependencies that have not been passed to SetDepends yet.
 func (o *Origin) SetChain(depends []config.Dependency, views string) {
 	o.chain.Store(chainOf(o.Settings.Get, depends, views))
 }
 
-// syncLookups awaits a barrier, and a further one if a lookup has run meanwhile. repeats counts the earlier ones.
+// syncLookups waits for a barrier, and repeats it if a lookup ran in the meantime. repeats counts the repetitions so
+// far.
 //
-// A lookup sees later commits, too. If one of them has removed the link from the changed row to a key, the lookup
-// misses that key, and only the change of the link deletes it. That change may need a lookup of its own, one link
-// nearer to the key. So a repeat for each link is enough.
+// A lookup also sees commits later than the change that caused it. If one of those removed the link from the changed
+// row to a key, the lookup misses that key, which is only invalidated when that later commit is processed. That may
+// take another lookup, one link closer to the key, so one repetition per link is enough.
 func (o *Origin) syncLookups(repeats int, done func(error)) {
 	before := o.lookups.Load()
 	o.await(true, func(err error) {

@@ -12,18 +12,18 @@ import (
 	"duva/config"
 )
 
-// A node waits so long for the results of another one. Then it runs the queries itself, and does not wait again during
-// shareRest, so that a runner which lags or does not follow hardly delays the others.
+// A node waits up to shareTimeout for another node's lookup results. Then it runs the queries itself, and doesn't wait
+// again for shareBackoff, so that a runner that lags or isn't following barely delays the others.
 const (
 	shareTimeout = LookupTimeout / 2
 	shareBackoff = 5 * time.Second
 )
 
-// exchange connects the lookups of a line with those of other nodes: see package lookups.
+// exchange shares an origin's lookup results with other nodes; see package lookups.
 type exchange struct {
 	peers   lookups.Peers
 	timeout time.Duration
-	arrived chan struct{} // has a value if the buffer has a new result
+	arrived chan struct{} // signaled when a result arrives
 
 	mu      sync.Mutex
 	results lookups.Buffer
@@ -43,7 +43,7 @@ func (o *Origin) HearLookup(r *lookups.Result) {
 	outbound.Signal(x.arrived)
 }
 
-// take is lookups.Buffer.Take. If waits is set, it waits for missing results.
+// take calls lookups.Buffer.Take. If wait is set, it waits up to x.timeout for missing results.
 func (x *exchange) take(ids []lookups.ID, wait bool) (found []*lookups.Result, missing []lookups.ID) {
 	for timeout := time.After(x.timeout); ; {
 		x.mu.Lock()
@@ -61,8 +61,8 @@ func (x *exchange) take(ids []lookups.ID, wait bool) (found []*lookups.Result, m
 	}
 }
 
-// beginSharing drops the results from before this connection, because a restored server may repeat its positions.
-// Without a log, it sends the first token for changes.Stamps.
+// beginSharing drops the results from earlier connections, because a server restored from a backup may reuse log
+// positions. When following by triggers, it also sends a barrier, whose token seeds changes.Stamps.
 func (o *Origin) beginSharing() {
 	x := o.exchange
 	if x == nil {
@@ -76,13 +76,12 @@ func (o *Origin) beginSharing() {
 	}
 }
 
-// sharing is the state that the reporters of one relay have in common.
+// sharing is the lookup-sharing state common to all reporters of one relay.
 type sharing struct {
-	server  string    // see Located; "": it is not known, so nothing is shared
-	resumes time.Time // the end of shareRest
+	server  string    // see Located; if empty, nothing is shared
+	resumes time.Time // when shareBackoff ends
 }
 
-// newSharing returns the state for the relay of a source.
 func newSharing(source Source) *sharing {
 	if r, ok := source.(*route); ok {
 		return &sharing{server: r.primary.Server}
@@ -90,7 +89,7 @@ func newSharing(source Source) *sharing {
 	return new(sharing)
 }
 
-// resolve is lookUp for the whole cluster: it uses the results of other nodes, or sends them its own.
+// resolve is like lookUp, but reuses other nodes' results, or sends them its own.
 func (r *reporter) resolve(d *config.Dependency, changed []changes.Change) (stars [][][]byte, all bool, err error) {
 	named, rows := r.identify(d, changed)
 	if len(named) == 0 {
@@ -106,7 +105,7 @@ func (r *reporter) resolve(d *config.Dependency, changed []changes.Change) (star
 	for _, id := range missing {
 		rows = append(rows, named[id])
 	}
-	stars, all, err = r.lookUp(d, rows) // even without rows, because syncLookups has to count the results of others
+	stars, all, err = r.lookUp(d, rows) // even with no rows, so that syncLookups counts shared results
 	own := &lookups.Result{Origin: r.origin.Index, IDs: missing, Stars: stars, All: all}
 	if err == nil && role == lookups.Runner && missing != nil && own.Bytes() <= lookups.MaxBytes {
 		x.peers.Send(own)
@@ -117,7 +116,7 @@ func (r *reporter) resolve(d *config.Dependency, changed []changes.Change) (star
 	return stars, all, err
 }
 
-// identify returns the changed rows that other nodes know by an ID, and the others.
+// identify splits the changed rows into those that have a cluster-wide lookup ID and those that don't.
 func (r *reporter) identify(d *config.Dependency, changed []changes.Change) (map[lookups.ID][][]byte, [][][]byte) {
 	var scope lookups.Scope
 	shares := r.origin.exchange != nil && r.sharing.server != ""

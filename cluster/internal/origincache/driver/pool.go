@@ -12,43 +12,43 @@ import (
 )
 
 const (
-	// A pipeline has batchKeys keys at most, whose texts have some batchBytes bytes. So it fits into the buffers of the
-	// two sockets. Otherwise each side could wait until the other one reads. PostgreSQL sends the answers at the end of a
-	// pipeline, so it has fewer keys if the queries are slow: see resize.
+	// A pipeline holds at most maxBatchKeys keys, totaling about maxBatchBytes. That fits in the socket buffers;
+	// otherwise both sides could block, each waiting for the other to read. PostgreSQL replies only at the end of a
+	// pipeline, so pipelines shrink when queries are slow; see resize.
 	maxBatchKeys  = 256
 	maxBatchBytes = 32 << 10
 
-	maxAge    = 10 * time.Minute // older connections are replaced, and see new columns and addresses
-	dialPause = time.Second      // after the server has refused a further connection
+	maxAge    = 10 * time.Minute // connections are then replaced, to pick up new columns and addresses
+	dialPause = time.Second      // after the server refuses an additional connection
 )
 
-// pool has the connections to a database. The lines with its URL share them.
+// pool holds the connections to one database, shared by all origins with its URL.
 //
-// Loads wait in a queue. A goroutine with a connection takes all those of one line and sends them in one pipeline. It
-// repeats this until the queue is empty. The actor that calls Load bounds the queue.
+// Loads wait in a queue, which is bounded by the actor that calls Origin.Load. Each worker goroutine has a connection,
+// takes a batch of one origin's loads, sends it in one pipeline, and repeats until the queue is empty.
 //
-// A goroutine closes its connection before it opens another one or ends, and Conn.Close waits for the server. So the
-// server never has more sessions than the pool has goroutines and idle connections.
+// A worker closes its connection before it opens another, and Conn.Close waits for the server. So the server never has
+// more sessions than the pool has workers and idle connections.
 type pool struct {
 	dial    Dialer
 	running context.Context
 	stop    context.CancelFunc
 
 	mu            sync.Mutex
-	origins       int // that are not closed
-	maxConns      int // connections
+	origins       int // number of origins not yet closed
+	maxConns      int
 	waiting       []*Load
 	stores        []*Store
-	timer         *time.Timer // calls expire; nil while nothing waits
-	due           time.Time   // of the timer
-	idle          []Conn      // the last used at the end
-	busy          int         // goroutines; each has a connection, or opens or closes one
-	open          int         // connections of the goroutines
-	replaceBefore time.Time   // connections opened before are dead
-	noDialUntil   time.Time   // until then no further connection is opened
+	timer         *time.Timer // calls expire; nil if not running
+	due           time.Time   // when timer fires
+	idle          []Conn      // most recently used last
+	busy          int         // number of workers; each is using, opening or closing a connection
+	open          int         // number of connections that workers hold
+	replaceBefore time.Time   // connections opened before this must be replaced
+	noDialUntil   time.Time   // no additional connection is opened before this
 }
 
-// start makes an idle connection serve the queue, or opens another connection. The caller holds p.mu.
+// start starts a worker on an idle connection, or on a new one if the limits allow. The caller holds p.mu.
 func (p *pool) start(now time.Time) {
 	switch c := p.popIdle(); {
 	case c != nil:
@@ -79,7 +79,7 @@ func (p *pool) pushIdle(c Conn) {
 	p.idle = append(p.idle, c)
 }
 
-// watch starts the timer for the loads and stores that wait. The caller holds p.mu.
+// armTimer sets the timer for the earliest deadline of the queued loads and stores. The caller holds p.mu.
 func (p *pool) armTimer() {
 	for _, w := range p.waiting {
 		p.expireAt(w.Deadline)
@@ -89,7 +89,7 @@ func (p *pool) armTimer() {
 	}
 }
 
-// expireAt makes the timer call expire at a deadline or before. The caller holds p.mu.
+// expireAt makes sure that expire runs no later than deadline. The caller holds p.mu.
 func (p *pool) expireAt(deadline time.Time) {
 	switch {
 	case p.timer == nil:
@@ -100,7 +100,7 @@ func (p *pool) expireAt(deadline time.Time) {
 	}
 }
 
-// expire ends the loads and stores that have waited too long for a connection.
+// expire fails the loads and stores that have waited too long for a connection.
 func (p *pool) expire() {
 	p.mu.Lock()
 	now := time.Now()
@@ -124,7 +124,7 @@ func remove[T any](queue *[]T, chosen func(T) bool) (removed []T) {
 	return removed
 }
 
-// Fail reports an error as the result of loads and stores.
+// Fail completes loads and stores with err.
 func Fail(loads []*Load, stores []*Store, err error) {
 	for _, w := range loads {
 		w.Done(origin.Found{}, w.Origin.ClientError(err))
@@ -182,7 +182,7 @@ func (p *pool) work(c Conn) {
 	}
 }
 
-// usable returns c, or closes it and returns nil if the connection is too old.
+// usable returns c if it is current. Otherwise it closes c and returns nil.
 func (p *pool) usable(c Conn) Conn {
 	if c == nil {
 		return nil
@@ -198,13 +198,13 @@ func (p *pool) usable(c Conn) Conn {
 	return nil
 }
 
-// current reports whether a connection is young enough. The caller holds p.mu.
+// current reports whether c is younger than maxAge and not marked for replacement. The caller holds p.mu.
 func (p *pool) current(c Conn) bool {
 	opened := c.Wire().Opened
 	return opened.After(p.replaceBefore) && time.Since(opened) < maxAge
 }
 
-// resign ends a goroutine without a connection if the queue is empty, and reports whether it did.
+// retireIfIdle reports whether the queue is empty. If so, the calling worker, which has no connection, must exit.
 func (p *pool) retireIfIdle() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -215,7 +215,7 @@ func (p *pool) retireIfIdle() bool {
 	return true
 }
 
-// ReplaceConnections makes the pool close its present connections instead of using them again.
+// ReplaceConnections makes the pool close its existing connections instead of reusing them.
 func (p *pool) ReplaceConnections() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -225,8 +225,8 @@ func (p *pool) ReplaceConnections() {
 	}
 }
 
-// makeRoom closes an idle connection unless it is the only one, and reports whether it did. The pool does not replace
-// it at once.
+// makeRoom frees a server session by closing an idle connection, unless it is the pool's only one, and reports whether
+// it did. The pool doesn't grow again for dialPause.
 func (p *pool) makeRoom() bool {
 	p.mu.Lock()
 	if len(p.idle) == 0 || len(p.idle)+p.open < 2 {
@@ -240,8 +240,8 @@ func (p *pool) makeRoom() bool {
 	return true
 }
 
-// giveUp ends a goroutine that gets no connection. It returns the loads and stores that have to fail: none if other
-// goroutines have connections and can take them.
+// giveUp retires a worker that failed to connect. It returns the queued loads and stores for the caller to fail, unless
+// other workers have connections to serve them.
 func (p *pool) giveUp() ([]*Load, []*Store) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -255,8 +255,8 @@ func (p *pool) giveUp() ([]*Load, []*Store) {
 	return loads, stores
 }
 
-// take returns the next store, or the next loads of one line, for a connection. If there are none, the connection becomes
-// idle and its goroutine ends. outdated means that ReplaceConnections was called after usable.
+// take returns the next store, or the next batch of one origin's loads. If the queue is empty, it makes c idle, and the
+// worker must exit. outdated means that c stopped being current after the worker called usable.
 func (p *pool) take(c Conn) (_ []*Load, _ *Store, outdated bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -286,8 +286,8 @@ func (p *pool) take(c Conn) (_ []*Load, _ *Store, outdated bool) {
 	}), nil, false
 }
 
-// resize halves the number of keys in a pipeline if one has taken more than a tenth of the timeout, and doubles it
-// otherwise. After a timeout each pipeline has a single key, so a slow query delays no other
+// resize adapts the pipeline size to how long the last pipeline took. It doubles the size below a tenth of the timeout,
+// and halves it up to half the timeout. Beyond that, it drops to a single key, so that a slow query delays no other
 // keys.
 func (o *Origin) resize(taken time.Duration) {
 	o.mu.Lock()
@@ -302,9 +302,10 @@ func (o *Origin) resize(taken time.Duration) {
 	}
 }
 
-// repeat handles the failure of a connection with loads or a store that have no answer. It returns those that fail. The
-// others wait again, at the head of the queue: all if the connection was an old one, which the server may have closed long
-// ago, and the later loads if only the first has taken too long. A store may be repeated: see origin.Origin.
+// requeue handles a connection failure. It puts retryable work back at the head of the queue, and returns the rest for
+// the caller to fail. After a timeout, only the store or the first load fails. After any other error on a reused
+// connection, which the server may have closed long ago, everything is retried. Retrying a store is allowed; see
+// origin.Origin.
 func (p *pool) requeue(c Conn, loads []*Load, store *Store, err error) ([]*Load, []*Store) {
 	var stores []*Store
 	if store != nil {
@@ -330,7 +331,7 @@ func (p *pool) requeue(c Conn, loads []*Load, store *Store, err error) ([]*Load,
 	p.waiting = slices.Insert(p.waiting, 0, loads[late:]...)
 	p.stores = slices.Insert(p.stores, 0, stores...)
 	p.armTimer()
-	if late > 0 && len(p.waiting) > 0 { // this goroutine has to wait for the end of its session
+	if late > 0 && len(p.waiting) > 0 { // this worker will be busy waiting for its session to end
 		p.start(time.Now())
 	}
 	return loads[:late], nil

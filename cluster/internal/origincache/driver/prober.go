@@ -10,22 +10,22 @@ import (
 	"duva/cluster/internal/outbound"
 )
 
-// The pause between two probes of an address has these limits. Barriers shorten it.
+// Probes of an address are maxProbePause apart, or as little as minProbePause if a barrier wants one.
 const (
 	minProbePause = 250 * time.Millisecond
 	maxProbePause = 2 * time.Second
 )
 
-// prober tests again and again whether a new connection to an address reaches the followed server.
+// prober periodically checks that a new connection to an address still reaches the followed server.
 type prober struct {
-	wake chan struct{} // has a value if a barrier wants a probe
+	wake chan struct{} // signaled when a barrier wants a probe
 
 	mu          sync.Mutex
 	probes      changes.Probes
-	wrongServer error // the result of the last probe that has reached a server
+	wrongServer error // result of the last probe that reached a server
 }
 
-// startProber calls probe until ctx ends. Its cause is then the result for all barriers.
+// startProber calls probe repeatedly until ctx is canceled. After that, all barriers fail with the context's cause.
 func startProber(ctx context.Context, probe func() error) *prober {
 	p := &prober{wake: make(chan struct{}, 1)}
 	context.AfterFunc(ctx, func() {
@@ -59,7 +59,7 @@ func (p *prober) note(began time.Time, result error) {
 	p.probes.Note(began, result)
 }
 
-// await calls done, in a goroutine of its own, with the result of a probe that began at a time or later.
+// await calls done, on its own goroutine, with the result of a probe that began no earlier than since.
 func (p *prober) await(since time.Time, done func(error)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -69,7 +69,7 @@ func (p *prober) await(since time.Time, done func(error)) {
 	}
 }
 
-// fault returns an error if the address is known to lead to another server.
+// checkServer returns an error if the address is known to lead to another server.
 func (p *prober) checkServer() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

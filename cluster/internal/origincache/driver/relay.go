@@ -16,34 +16,34 @@ const (
 	allOrigins  = ^changes.OriginSet(0)
 	guardPeriod = time.Second
 
-	// gatherTime is the pause between two batches while no token is in flight. The commits of that time share the
-	// work, in the database too.
+	// gatherTime is the pause between batches while no barrier token is in flight. Batching commits saves work, in the
+	// database too.
 	gatherTime     = 5 * time.Millisecond
 	busyGatherTime = 25 * time.Millisecond // see changes.CommitRate
 
-	// The question whether a commit is visible is repeated after a pause that doubles between these limits.
+	// Polling for a commit to become visible backs off exponentially between these limits.
 	minPoll = 100 * time.Microsecond
 	maxPoll = 50 * time.Millisecond
 )
 
-// relay passes the commits of a Source to the followers of a feed. A goroutine of its own reads them, so that the
+// relay passes the commits of a Source to the followers of a feed. A separate goroutine reads them, so that the
 // database never waits for the cache.
 type relay struct {
 	feed      *Feed
 	source    Source
 	reporters []*reporter
 	barriers  changes.Barriers
-	guardAt   time.Time     // of the next Source.Guard
-	guarded   bool          // since the last inspection of all lines
-	poll      time.Duration // until the next Source.Visible; 0: no commit waits
+	guardAt   time.Time     // when Source.Guard is next due
+	guarded   bool          // Source.Guard has run, so all origins are due for inspection
+	poll      time.Duration // delay before the next Source.Visible; 0 if no commit is waiting
 
 	busy    atomic.Bool   // see changes.CommitRate
-	hurried atomic.Bool   // a token is in flight
-	hurry   chan struct{} // ends a pause of the reader
+	hurried atomic.Bool   // a barrier token is in flight
+	hurry   chan struct{} // interrupts the reader's pause
 
 	mu    sync.Mutex
 	queue changes.Queue
-	ended error // of the reader
+	ended error // why the reader stopped
 }
 
 // Relay reports the commits of a source until it fails. Conn.Follow calls it.
@@ -51,7 +51,7 @@ func (f *Feed) Relay(source Source) error {
 	r := &relay{feed: f, source: source, hurry: make(chan struct{}, 1)}
 	shared := newSharing(source)
 	for _, o := range f.Origins {
-		o.ReplaceConnections() // after a failover, they may still lead to the old server
+		o.ReplaceConnections() // after a failover, the pool may still be connected to the old server
 		pattern := origin.NewPattern(o.Settings.Pattern)
 		r.reporters = append(r.reporters, &reporter{origin: o, source: source, sharing: shared, pattern: pattern})
 	}
@@ -76,7 +76,7 @@ func (f *Feed) Relay(source Source) error {
 // read fills the queue until the source fails.
 func (r *relay) read() {
 	alarm := time.AfterFunc(0, func() { outbound.Signal(r.feed.wake) })
-	var rings time.Time // the last time for which the alarm was set
+	var rings time.Time // when alarm was last set to fire
 	var rate changes.CommitRate
 	for {
 		commits, more, err := r.source.Read()
@@ -98,13 +98,13 @@ func (r *relay) read() {
 		case len(commits) == 0:
 		case r.hurried.Load():
 			outbound.Signal(r.feed.wake)
-		case !more: // the next commits gather in the socket
+		case !more: // let the next commits accumulate in the socket
 			outbound.Signal(r.feed.wake)
 			select {
 			case <-r.hurry:
 			case <-time.After(gather):
 			}
-		case time.Since(rings) >= 0: // they gather in the queue
+		case time.Since(rings) >= 0: // let them accumulate in the queue
 			pause := max(0, gather-time.Since(rings))
 			rings = time.Now().Add(pause)
 			alarm.Reset(pause)
@@ -133,7 +133,7 @@ func (r *relay) step() error {
 	r.hurried.Store(r.barriers.AwaitsToken())
 	var unfollowed, owing changes.OriginSet
 	for _, rep := range r.reporters {
-		if err := r.guard(); err != nil { // the reports of all lines may take longer than the database waits
+		if err := r.guard(); err != nil { // reporting to all origins may outlast the database's timeout
 			return err
 		}
 		index, follower := rep.origin.Index, r.feed.Follower(rep.origin)
@@ -165,7 +165,7 @@ func (r *relay) guard() error {
 	return err
 }
 
-// sendBarrier gives the new waiters a position or a token.
+// sendBarrier assigns the new waiters a log position or a token to wait for.
 func (r *relay) sendBarrier() error {
 	r.barriers.Add(r.feed.takeWaiters(true)...)
 	switch needsToken, needsPosition := r.barriers.Needs(); {
@@ -207,7 +207,7 @@ func (r *relay) nextBatch() (changes.Batch, error) {
 	switch {
 	case !r.queue.Uncertain():
 		r.poll = 0
-	case r.busy.Load() && !r.hurried.Load(): // the next batch asks anyway
+	case r.busy.Load() && !r.hurried.Load(): // the next batch checks visibility anyway
 		r.poll = maxPoll
 	case r.poll == 0 || batch.End != 0:
 		r.poll = minPoll

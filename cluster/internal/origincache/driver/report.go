@@ -9,7 +9,7 @@ import (
 	"duva/cluster/origin"
 )
 
-// reporter turns the batches of a relay into calls of the follower of one line.
+// reporter turns a relay's batches into calls to one origin's follower.
 type reporter struct {
 	origin  *Origin
 	source  Source
@@ -17,11 +17,11 @@ type reporter struct {
 	pattern origin.Pattern
 	status  Status // zero before the first inspection
 	all     changes.Throttle
-	why     freshness.Reason // of all.Wanted
+	why     freshness.Reason // why all.Wanted is set
 	fenced  bool             // loads may reach a standby
 }
 
-// report reports the changes in a batch. If suspect is set, it inspects the tables first.
+// report invalidates the keys that batch affects. If suspect is set, it inspects the tables first.
 func (r *reporter) report(f origin.Follower, batch *changes.Batch, suspect bool) error {
 	if suspect || r.status.Version == 0 {
 		if covered, err := r.inspect(f); covered || err != nil {
@@ -30,7 +30,7 @@ func (r *reporter) report(f origin.Follower, batch *changes.Batch, suspect bool)
 	}
 	misread := batch.Version != 0 && batch.Version < r.status.Version
 	changed := batch.Changes
-	if misread { // their sources may be those of other dependencies
+	if misread { // Change.Source may index an older list of dependencies
 		changed = nil
 	}
 	keys, all, err := r.keys(changed)
@@ -63,14 +63,14 @@ func (r *reporter) report(f origin.Follower, batch *changes.Batch, suspect bool)
 	return nil
 }
 
-// wantAll notes that all keys have to be reported. If that is owed already, the first reason stays.
+// wantAll schedules an invalidation of all keys. If one is already pending, it keeps its reason.
 func (r *reporter) wantAll(why freshness.Reason) {
 	if !r.all.Wanted {
 		r.all.Wanted, r.why = true, why
 	}
 }
 
-// inspect tells the follower how the status has changed. covered means that it has reported all keys.
+// inspect refreshes r.status and tells the follower of any change. covered means that it has invalidated all keys.
 func (r *reporter) inspect(f origin.Follower) (covered bool, err error) {
 	before := r.status
 	if r.status, err = r.source.Inspect(r.origin); err != nil {
@@ -90,7 +90,7 @@ func (r *reporter) inspect(f origin.Follower) (covered bool, err error) {
 	return false, nil
 }
 
-// reportAll calls a method of the follower that outdates all keys.
+// reportAll resets the fence and runs call, a follower method that invalidates all keys.
 func (r *reporter) reportAll(call func(done func())) error {
 	position, err := r.source.Horizon(r.origin)
 	if err != nil {
@@ -104,7 +104,8 @@ func (r *reporter) reportAll(call func(done func())) error {
 	return nil
 }
 
-// raiseFence keeps standbys from loading keys before they have replayed a position, or all visible commits if it is 0.
+// raiseFence stops standbys from loading keys until they have replayed position, or all visible commits if position is
+// 0.
 func (r *reporter) raiseFence(keys [][]byte, position uint64) (err error) {
 	if !r.fenced {
 		return nil
@@ -120,7 +121,7 @@ func (r *reporter) raiseFence(keys [][]byte, position uint64) (err error) {
 	return nil
 }
 
-// keys returns the keys of the line that some changes outdate. all means that there may be others.
+// keys returns the origin's keys that the changes invalidate. all means that any other key may be affected too.
 func (r *reporter) keys(changed []changes.Change) (keys [][]byte, all bool, err error) {
 	depends := r.origin.Depends()
 	lookups := make([][]changes.Change, len(depends)) // the rows for the query of each dependency
@@ -150,7 +151,7 @@ func (r *reporter) keys(changed []changes.Change) (keys [][]byte, all bool, err 
 	return keys, false, nil
 }
 
-// appendKey appends the key with some stars. There is none if one of them is NULL.
+// appendKey appends the keys for a row's wildcard values. If one of them is NULL, the row has no key.
 func (r *reporter) appendKey(keys, stars [][]byte) [][]byte {
 	if slices.ContainsFunc(stars, func(star []byte) bool { return star == nil }) {
 		return keys
@@ -158,5 +159,5 @@ func (r *reporter) appendKey(keys, stars [][]byte) [][]byte {
 	return r.appendRegular(keys, stars)
 }
 
-// OutdateAll makes the next report outdate all keys.
+// InvalidateAll makes the next report invalidate all of the origin's keys.
 func (o *Origin) InvalidateAll(why freshness.Reason) { o.outdated.Store(&why) }

@@ -12,7 +12,7 @@ import (
 	"duva/cluster/internal/outbound"
 )
 
-// A barrier relies on a probe that began at most so long before it.
+// A barrier accepts a probe that began at most this long before it.
 const (
 	syncWindow    = 2 * minProbePause
 	catchUpWindow = 2 * maxProbePause
@@ -20,13 +20,13 @@ const (
 
 var errWrongServer = errors.New("a connection has reached another server than the followed one")
 
-// Located is a Conn that knows where it leads.
+// Located is a Conn that can identify the server it is connected to.
 type Located interface {
-	// Server returns a text that differs between a primary and its standbys, and between databases.
+	// Server returns an identifier that differs between a primary and its standbys, and between databases.
 	Server() string
 }
 
-// serverOf returns the result of Located, or "".
+// serverOf returns c's server, or "" if c is not Located.
 func serverOf(c Conn) string {
 	if located, ok := c.(Located); ok {
 		return located.Server()
@@ -34,23 +34,23 @@ func serverOf(c Conn) string {
 	return ""
 }
 
-// Primary describes the server of a Source. Any goroutine may call its functions.
+// Primary describes the server behind a Source. Its functions are safe for concurrent use.
 type Primary struct {
 	Server string // see Located
 
-	// HasStandby reports whether a connection leads to a standby of the server, at which the loads of a line wait for
-	// reported changes. It may be nil.
+	// HasStandby reports whether the connection leads to one of the server's standbys, and the origin's loads wait
+	// there for reported changes to be replayed. It may be nil.
 	HasStandby func(*Origin, Conn) bool
 
-	// Crowded reports whether the error of a Dialer says that the server allows no further session.
+	// TooManyConns reports whether a Dialer's error means that the server has reached its connection limit.
 	TooManyConns func(error) bool
 
-	// Demoted is set by Source.Mark if the server refuses writes. Another one may have taken its place just now, so
-	// each Sync waits for a new probe.
+	// Demoted is set by Source.Mark if the server refuses writes. Another server may have just taken over, so each Sync
+	// then waits for a fresh probe.
 	Demoted atomic.Bool
 }
 
-// admit returns an error unless the loads of a line on a connection see the changes of the server.
+// checkConn returns an error unless o's loads on c would see the server's changes.
 func (p *Primary) checkConn(o *Origin, c Conn) error {
 	if serverOf(c) == p.Server || p.HasStandby != nil && p.HasStandby(o, c) {
 		return nil
@@ -59,7 +59,7 @@ func (p *Primary) checkConn(o *Origin, c Conn) error {
 		errWrongServer, serverOf(c), p.Server)
 }
 
-// Examine returns an error unless a new connection for the loads of a line sees the changes of the server.
+// Examine returns an error unless o's loads on a new connection would see the server's changes.
 func (p *Primary) Examine(o *Origin) error { return p.probe(o, o.dial) }
 
 func (p *Primary) probe(o *Origin, dial Dialer) error {
@@ -74,29 +74,30 @@ func (p *Primary) probe(o *Origin, dial Dialer) error {
 	return p.checkConn(o, c)
 }
 
-// route is a Source that also checks that loads come from its server. Open connections stay with a former primary
-// when its address passes to another one, so only new connections can tell.
+// route wraps a Source, and checks that loads reach the same server. After a switchover, open connections stay with the
+// former primary, so only new connections reveal that an address has moved.
 //
 //   - If the feed's address leads elsewhere, the relay ends, and the feed follows the new server.
-//   - If a line's own address does, or a connection of its pool, the line has a fault. Its end outdates all keys.
-//   - If an address leads nowhere, only the barriers fail.
+//   - If an origin's own address or one of its pooled connections does, the origin gets a Status.Err. When that
+//     clears, all its keys are invalidated.
+//   - If an address is unreachable, only the barriers fail.
 type route struct {
 	Source
 	primary *Primary
-	prober  *prober // of the feed's address
+	prober  *prober // probes the feed's address
 	origins map[*Origin]*routedOrigin
 }
 
 type routedOrigin struct {
-	prober *prober               // of the line's address
+	prober *prober               // probes the origin's address
 	stray  atomic.Pointer[error] // set if the pool has used another server since the last inspection
 
-	// The following have the results of the last inspection.
+	// Results of the last inspection.
 	version     uint64
 	wrongServer bool
 }
 
-// RelayFrom is Relay for as long as the addresses of the feed lead to the server of the source.
+// RelayFrom is like Relay, but only runs while the feed's address leads to primary; see route.
 func (f *Feed) RelayFrom(primary *Primary, source Source) error {
 	ctx, cancel := context.WithCancelCause(f.running)
 	defer cancel(freshness.ErrUnfollowed)
@@ -118,8 +119,8 @@ func (f *Feed) RelayFrom(primary *Primary, source Source) error {
 	return err
 }
 
-// Inspect implements Source. It replaces the connections of a pool that may lead to another server, or whose
-// statements were prepared before a migration.
+// Inspect implements Source. It also replaces pooled connections that may lead to another server, or whose statements
+// were prepared before a migration.
 func (r *route) Inspect(o *Origin) (Status, error) {
 	if err := r.prober.checkServer(); err != nil {
 		o.feed.replaceConnections()
@@ -128,7 +129,8 @@ func (r *route) Inspect(o *Origin) (Status, error) {
 	status, err := r.Source.Inspect(o)
 	routed := r.origins[o]
 	routeErr, stray := routed.prober.checkServer(), routed.stray.Swap(nil)
-	if routeErr == nil && (routed.wrongServer || stray != nil) || routed.version != 0 && routed.version != status.Version {
+	if routeErr == nil && (routed.wrongServer || stray != nil) ||
+		routed.version != 0 && routed.version != status.Version {
 		o.ReplaceConnections()
 	}
 	routed.version, routed.wrongServer = status.Version, routeErr != nil
@@ -139,7 +141,7 @@ func (r *route) Inspect(o *Origin) (Status, error) {
 	return status, err
 }
 
-// noteUse records that a connection is about to serve the line.
+// noteUse is called before c serves the origin, and records whether c leads to the wrong server.
 func (o *Origin) noteUse(c Conn) {
 	r := o.feed.route.Load()
 	if r == nil {
@@ -151,10 +153,11 @@ func (o *Origin) noteUse(c Conn) {
 	}
 }
 
-// confirmed returns the callback for a barrier that begins now. It calls done once recent probes have succeeded.
+// afterProbes wraps the callback of a barrier that starts now, so that it also requires recent successful probes of the
+// feed's and the origin's addresses.
 func (r *route) afterProbes(o *Origin, exact bool, done func(error)) func(error) {
 	began, window, own := time.Now(), catchUpWindow, r.origins[o].prober
-	if exact { // the probes run beside the barrier, and serve the next ones
+	if exact { // probe concurrently with this barrier, for the benefit of the next ones
 		window = syncWindow
 		outbound.Signal(r.prober.wake)
 		outbound.Signal(own.wake)

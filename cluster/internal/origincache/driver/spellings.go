@@ -10,27 +10,28 @@ import (
 	"duva/cluster/origin"
 )
 
-// spellings is the knowledge about the keys of a line that its loads and its feed share: see package keyvariants.
+// spellings holds the state that an origin's loads and feed share about rows with several keys; see package
+// keyvariants.
 type spellings struct {
-	schema atomic.Pointer[keySchema] // nil: the feed has described none
+	schema atomic.Pointer[keySchema] // nil until SetSpelling is called
 
 	mu        sync.Mutex
 	irregular keyvariants.Registry
 }
 
-// keySchema describes the keys of a line between two migrations.
+// keySchema describes an origin's keys between two migrations.
 type keySchema struct {
 	rule    keyvariants.Rule
 	pattern origin.Pattern
 	since   time.Time
 }
 
-// SetSpelling passes the rule for the keys after each change of the schema. All keys must be outdated afterwards.
+// SetSpelling sets the rule for key variants after each schema change. The caller must then invalidate all keys.
 func (o *Origin) SetSpelling(rule keyvariants.Rule) {
 	o.spellings.schema.Store(&keySchema{rule, origin.NewPattern(o.Settings.Pattern), time.Now()})
 }
 
-// Spelling returns the last rule of SetSpelling, or nil.
+// Spelling returns the rule last passed to SetSpelling, or nil.
 func (o *Origin) Spelling() keyvariants.Rule {
 	if s := o.spellings.schema.Load(); s != nil {
 		return s.rule
@@ -38,7 +39,7 @@ func (o *Origin) Spelling() keyvariants.Rule {
 	return nil
 }
 
-// MigratedSince reports whether SetSpelling was called at or after some time.
+// MigratedSince reports whether SetSpelling was called at or after t.
 func (o *Origin) MigratedSince(t time.Time) bool {
 	s := o.spellings.schema.Load()
 	return s != nil && !s.since.Before(t)
@@ -52,7 +53,8 @@ func (s *spellings) inexact() *keySchema {
 	return nil
 }
 
-// NoteKey must precede each load and each write of a key, if the driver calls SetSpelling.
+// NoteKey remembers key if it is irregular. A driver that calls SetSpelling must call NoteKey before every load and
+// write.
 func (o *Origin) NoteKey(key origin.Key) {
 	if s := o.spellings.inexact(); s != nil && !s.rule.Regular(key.Stars) {
 		o.spellings.mu.Lock()
