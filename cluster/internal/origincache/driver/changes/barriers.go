@@ -2,39 +2,39 @@ package changes
 
 import "slices"
 
-// Waiter waits until the earlier changes of a line have been reported.
+// Waiter is a caller that waits until all earlier changes to an origin have been reported.
 type Waiter struct {
 	Origin int
 	Done   func(error)
 
-	// Exact means that it waits for a token. Otherwise the position that the log has flushed is enough, which needs no
-	// write but misses asynchronous commits.
+	// Exact makes the waiter wait for a token written to the database. Otherwise it waits for the log's flushed
+	// position, which needs no write but misses asynchronous commits.
 	Exact bool
 
 	token    string
 	position uint64
-	aged     bool // it has seen a Tick
+	aged     bool // Tick has run since the waiter was sent
 	passed   bool
 }
 
-// Barriers has the waiters of one stream of changes. New waiters share the next token or position, and never one in
-// flight, which may precede their commits. The callers bound their number. The zero value is empty.
+// Barriers holds the waiters on one stream of changes. New waiters share the next token or position, never one already
+// in flight, which may precede their commits. The callers bound the number of waiters. The zero value is empty.
 type Barriers struct {
 	added, sent []Waiter
-	end         uint64 // of the last batch
+	end         uint64 // highest Batch.End so far
 }
 
 // Add adds waiters.
 func (b *Barriers) Add(waiters ...Waiter) { b.added = append(b.added, waiters...) }
 
-// Needs reports whether new waiters need a token in the stream, or else the position of the log. The caller then calls
-// Sent before the next Add.
+// Needs reports whether the new waiters need a token or a log position. If so, the caller must call Sent before the
+// next Add.
 func (b *Barriers) Needs() (token, position bool) {
 	token = slices.ContainsFunc(b.added, func(w Waiter) bool { return w.Exact })
 	return token, !token && len(b.added) > 0
 }
 
-// Sent gives the new waiters a token, or a position if the token is "".
+// Sent assigns token to the new waiters, or position if token is "".
 func (b *Barriers) Sent(token string, position uint64) {
 	for _, w := range b.added {
 		w.token, w.position = token, position
@@ -48,8 +48,8 @@ func (b *Barriers) AwaitsToken() bool {
 	return slices.ContainsFunc(b.sent, func(w Waiter) bool { return w.token != "" && !w.passed })
 }
 
-// Tick makes a waiter ask for a token if it has waited for a position since the last Tick. The position may lie within
-// a record whose rest the database has no reason to flush.
+// Tick upgrades to Exact any waiter that has been waiting for a position since the previous Tick. The position may be
+// in the middle of a record that the database has no reason to finish flushing.
 func (b *Barriers) Tick() {
 	b.sent = slices.DeleteFunc(b.sent, func(w Waiter) bool {
 		stuck := w.aged && w.token == "" && !w.passed
@@ -64,7 +64,7 @@ func (b *Barriers) Tick() {
 	}
 }
 
-// Pass notes that a batch has left the queue. It returns the lines of the exact waiters whose token is in the batch.
+// Pass marks the waiters that batch satisfies. It returns the origins of the exact waiters whose token is in batch.
 func (b *Barriers) Pass(batch Batch) (exact OriginSet) {
 	b.end = max(b.end, batch.End)
 	for i := range b.sent {
@@ -81,12 +81,12 @@ func (b *Barriers) Pass(batch Batch) (exact OriginSet) {
 	return exact
 }
 
-// Release ends the waiters that have passed, except those of lines that still have to report a change.
+// Release completes the waiters that have passed, except those of origins that still have a change to report.
 func (b *Barriers) Release(except OriginSet) {
 	b.finish(nil, func(w Waiter) bool { return w.passed && !except.Has(w.Origin) })
 }
 
-// Fail ends the waiters of some lines with an error.
+// Fail completes the waiters of the given origins with err.
 func (b *Barriers) Fail(origins OriginSet, err error) {
 	b.finish(err, func(w Waiter) bool { return origins.Has(w.Origin) })
 }

@@ -2,29 +2,30 @@ package changes
 
 import "slices"
 
-// A commit or a queue keeps this many changes, with this many bytes. Beyond that, they become "all keys of the line".
+// Limits on the changes in a Commit or Queue. Beyond them, an origin's changes are replaced by an invalidation of all
+// its keys.
 const (
 	maxChanges = 1 << 16
 	maxBytes   = 16 << 20
 )
 
-// Lines is a set of lines of the settings, of which there are 64 at most.
+// OriginSet is a bit set of origin indexes. There are at most 64 origins.
 type OriginSet uint64
 
-// Add adds the line with a number.
+// Add adds origin to the set.
 func (s *OriginSet) Add(origin int) { *s |= 1 << origin }
 
-// Has reports whether the set has the line with a number.
+// Has reports whether origin is in the set.
 func (s OriginSet) Has(origin int) bool { return s&(1<<origin) != 0 }
 
-// Change is the old or the new version of a row, as far as it concerns one line.
+// Change is the old or new version of a row, reduced to the columns that one origin needs.
 type Change struct {
 	Origin int
-	Source int      // the index among the dependencies of the line, 0 for its table, or WholeKey
-	Values [][]byte // the columns of the source as in keys, with nil for NULL. No values mean that they are unknown
+	Source int      // index into the origin's dependencies, 0 for its table option, or WholeKey
+	Values [][]byte // the watched columns as spelled in keys, with nil for NULL; empty if unknown
 
-	// Stamp is the same on all nodes, and differs between the commits of one server; 0: there is none. Queue.Push sets
-	// it to the End of a commit that has one.
+	// Stamp identifies the change's commit on its server, and is the same on all nodes. It is 0 if unknown. Queue.Push
+	// sets it to the commit's End, if there is one.
 	Stamp uint64
 }
 
@@ -38,25 +39,25 @@ func (c Change) bytes() (n int) {
 	return n
 }
 
-// Commit is a transaction. One that has only an End says how far the log has been read.
+// Commit holds the changes of one transaction. A Commit with only End set reports how far the log has been read.
 type Commit struct {
-	ID    uint64 // of the transaction; 0: it is known to be visible
-	End   uint64 // the position in the log after the commit; 0: unknown
-	Token string // of a barrier, which may be that of another node
-	Stamp uint64 // of the changes that are added next
+	ID    uint64 // transaction ID, or 0 if the commit is known to be visible
+	End   uint64 // log position after the commit, or 0 if unknown
+	Token string // barrier token, possibly another node's
+	Stamp uint64 // copied by Add to each new change
 
-	// Version is that of the description of the tables with which the rows were decoded; 0: none was used.
+	// Version is the schema version (driver.Status.Version) that the rows were decoded with, or 0 if none was needed.
 	Version uint64
-	// Doubt means that a table may differ from its description.
+	// Doubt means that a table may have changed since it was last inspected.
 	Doubt bool
 
 	Changes []Change  // see Add
-	All     OriginSet // any of their keys may have changed
-	Large   OriginSet // those of All whose changes were too many
-	bytes   int       // of Changes
+	All     OriginSet // origins whose keys must all be invalidated
+	Large   OriginSet // origins that are in All because they had too many changes
+	bytes   int       // total size of Changes
 }
 
-// Add adds a change. The commit owns the memory of its values.
+// Add adds a change, and takes ownership of its values.
 func (c *Commit) Add(change Change) {
 	switch {
 	case c.All.Has(change.Origin):
@@ -72,7 +73,7 @@ func (c *Commit) Add(change Change) {
 	}
 }
 
-// widen replaces the changes of a line by all its keys.
+// widen replaces an origin's changes with an invalidation of all its keys.
 func (c *Commit) widen(origin int) {
 	c.All.Add(origin)
 	c.Changes = slices.Clone(slices.DeleteFunc(c.Changes, func(change Change) bool { return change.Origin == origin }))

@@ -2,7 +2,7 @@ package changes
 
 import "time"
 
-// A database is busy at a rate of busyCommits in ratePeriod, which is 2,000 a second.
+// A database counts as busy at busyCommits per ratePeriod, which is 2,000 commits a second.
 const (
 	busyCommits = 200
 	ratePeriod  = 100 * time.Millisecond
@@ -13,11 +13,11 @@ const (
 // rate they keep the lag short. The zero value has seen no commits.
 type CommitRate struct {
 	since   time.Time
-	commits int       // since then
+	commits int       // counted since that time
 	until   time.Time // the database counts as busy until then
 }
 
-// Add counts the commits that have arrived at a time, and reports whether the database is busy.
+// Add counts the commits that arrived at now, and reports whether the database is busy.
 func (r *CommitRate) Add(commits []Commit, now time.Time) bool {
 	if now.Sub(r.since) > ratePeriod {
 		r.since, r.commits = now, 0

@@ -2,21 +2,21 @@ package changes
 
 import "hash/crc32"
 
-// fenceBuckets is the number of positions in a Fence. Keys in one bucket wait for each other's changes.
+// fenceBuckets is the number of hash buckets in a Fence. Keys in the same bucket wait for each other's changes.
 const fenceBuckets = 1 << 14
 
-// Fence has the positions in the log that a standby must have replayed before it may load the keys of one line. An
-// earlier load would bring back a row whose change has been reported. One position for all keys would make each load
-// wait as long as the standby lags. The zero value demands nothing.
+// Fence holds the log positions that a standby must have replayed before it may load an origin's keys. An earlier load
+// could bring back a row that was already invalidated. With a single position for all keys, every load would wait out
+// the standby's lag. The zero value imposes no wait.
 type Fence struct {
 	all     uint64
 	buckets []uint64
 }
 
-// Reset sets the position of all keys. It may be lower than before, after a failover.
+// Reset sets the position for all keys. After a failover, it may be lower than before.
 func (f *Fence) Reset(position uint64) { *f = Fence{all: position} }
 
-// Raise notes that keys have changed before a position.
+// Raise records that keys changed at or before position.
 func (f *Fence) Raise(keys [][]byte, position uint64) {
 	if f.buckets == nil {
 		f.buckets = make([]uint64, fenceBuckets)

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Probes has the result of the last test whether an address leads to the followed server, and the barriers that wait
-// for a later one. The callers bound their number. In the zero value, no probe has ended yet.
+// Probes holds the result of the latest probe, which checks that an address leads to the followed server, and the
+// barriers that wait for a newer one. The callers bound the number of barriers. The zero value has no result yet.
 type Probes struct {
 	began   time.Time
 	result  error
@@ -19,13 +19,13 @@ type probeWaiter struct {
 	done  func(error)
 }
 
-// Await calls done with the result of a probe that began at a time or later.
+// Await calls done with the result of a probe that began no earlier than since.
 func (p *Probes) Await(since time.Time, done func(error)) {
 	p.waiters = append(p.waiters, probeWaiter{since, done})
 	p.release()
 }
 
-// Wanted reports whether a barrier waits for a further probe.
+// Wanted reports whether a barrier is waiting for another probe.
 func (p *Probes) Wanted() bool { return len(p.waiters) > 0 }
 
 // Note records the result of a probe.
@@ -36,7 +36,7 @@ func (p *Probes) Note(began time.Time, result error) {
 	}
 }
 
-// End makes an error the result for all present and future waiters.
+// End fails all current and future waiters with err.
 func (p *Probes) End(err error) {
 	p.ended, p.result = true, err
 	p.release()

@@ -6,26 +6,26 @@ import (
 	"slices"
 )
 
-// mostCommits is the length of a Queue at which Push fails.
+// maxCommits is the capacity of a Queue. Beyond it, Push fails.
 const maxCommits = 1 << 17
 
-// ErrFull is the error of a Queue that has lost a commit.
+// ErrFull means that Push had to drop a commit.
 var ErrFull = errors.New("too many commits wait for an earlier one, for example for lack of a synchronous standby")
 
-// Queue has the commits that were announced and not reported yet, in their order. The zero value is empty.
+// Queue holds, in order, the commits that have been announced but not yet reported. The zero value is empty.
 type Queue struct {
 	commits        []Commit
-	changes, bytes int // of all commits
+	changes, bytes int // totals over all commits
 }
 
-// Batch is the sum of some commits that are visible.
+// Batch is the union of consecutive visible commits.
 type Batch struct {
 	Changes []Change
 	All     OriginSet
 	Large   OriginSet
 	Tokens  []string
 	End     uint64 // all commits up to this position are in this batch or an earlier one
-	Version uint64 // the oldest of the commits that have one
+	Version uint64 // first nonzero Commit.Version
 	Doubt   bool
 }
 
@@ -54,12 +54,12 @@ func (q *Queue) Push(c Commit) error {
 	return nil
 }
 
-// Uncertain reports whether the queue has a commit that may not be visible.
+// Uncertain reports whether any queued commit may not be visible yet.
 func (q *Queue) Uncertain() bool {
 	return slices.ContainsFunc(q.commits, func(c Commit) bool { return c.ID != 0 })
 }
 
-// Pop removes the commits before the first one that is not visible.
+// Pop removes and merges the leading commits that are visible.
 func (q *Queue) Pop(visible func(id uint64) bool) (b Batch) {
 	n := 0
 	for _, c := range q.commits {

@@ -2,14 +2,14 @@ package changes
 
 import "time"
 
-// allPeriod is the least time between two deletions of all keys of a line, each of which scans the whole cache.
+// minInterval is the minimum time between two deletions of all of an origin's keys.
 const minInterval = time.Second
 
 // Throttle limits how often all keys of one origin are deleted. Each such deletion scans the whole cache, so a database
-// that causes many, as with a TRUNCATE in a loop, would keep the shard actors busy. All requests within allPeriod
-// therefore share one deletion. The zero value allows the first one at once.
+// that causes many, as with a TRUNCATE in a loop, would keep the shard actors busy. All requests within minInterval
+// therefore share one deletion. The zero value allows the first one immediately.
 type Throttle struct {
-	Wanted bool // a deletion is owed
+	Wanted bool // a deletion is pending
 	next   time.Time
 }
 
