@@ -1,12 +1,12 @@
-// Package keyvariants finds the keys of a changed row if the database takes several texts for one value: ann and ANN in a
-// collation that ignores case, or a UUID with and without dashes.
+// Package keyvariants finds all keys of a changed row when the database treats several strings as one value: ann and
+// ANN under a case-insensitive collation, or a UUID with and without dashes.
 //
-// A value has too many spellings to list them. So a [Rule] lists only the regular ones, which programs usually write:
-// all in lower case or all in upper case. A [Register] remembers the irregular keys that a node has cached, such as
-// Ann. A change invalidates the keys of both.
+// A value has too many spellings to enumerate. So a [Rule] lists only the regular ones that applications usually write,
+// such as all lowercase and all uppercase. A [Registry] remembers the irregular keys that a node has cached, such as
+// Ann. A change invalidates both kinds.
 //
 // # Design
 //
-// One spelling for each value would need no register, but ids in mixed case could not be read at all. A register for
-// all keys would need no rule, but would take as much memory as the keys in the cache.
+// Allowing only one spelling per value would need no registry, but would make mixed-case IDs unreadable. Registering
+// every key would need no rule, but would take as much memory as the cached keys themselves.
 package keyvariants

@@ -6,23 +6,23 @@ import (
 )
 
 const (
-	// mostBytes limits a Register. Take evicts the excess. At twice this size, the register forgets all keys.
+	// maxBytes limits a Registry's size. Take evicts the excess. At twice this size, Add drops all keys.
 	maxBytes    = 32 << 20
 	keyOverhead = 80 // bytes
 
-	// mostAlike limits the keys with one fold. Further ones count as unfoldable.
+	// maxAlike limits the keys with the same folded form. Any more are treated as unfoldable.
 	maxAlike = 16
 )
 
-// Register has the irregular keys of a line that may be in the cache. The zero value is empty.
+// Registry holds an origin's irregular keys that may be in the cache. The zero value is empty.
 type Registry struct {
-	alike      map[string][]string // by their fold
-	unfoldable map[string]bool     // any change may concern them
+	alike      map[string][]string // keys by their folded form; see fold
+	unfoldable map[string]bool     // keys that every change must invalidate
 	bytes      int
 	overflowed bool
 }
 
-// Add notes an irregular key with its stars, before its value is read or written.
+// Add records an irregular key, whose wildcard values are stars. Call it before the key is loaded or written.
 func (r *Registry) Add(rule Rule, name []byte, stars [][]byte) {
 	if r.bytes > 2*maxBytes {
 		*r = Registry{overflowed: true}
@@ -43,8 +43,8 @@ func (r *Registry) Add(rule Rule, name []byte, stars [][]byte) {
 	r.bytes += size(key)
 }
 
-// Take removes the keys that may be other spellings of some changed ones, and those beyond the limit. The caller must
-// invalidate them. all means that there may be others.
+// Take removes and returns the keys that may be variants of the changed keys, plus any evicted to meet maxBytes. The
+// caller must invalidate them, or all keys if all is true, which means that the registry overflowed.
 func (r *Registry) Take(changed [][]byte) (keys [][]byte, all bool) {
 	all, r.overflowed = r.overflowed, false
 	if r.bytes == 0 || len(changed) == 0 && r.bytes <= maxBytes {
@@ -74,10 +74,10 @@ func (r *Registry) Take(changed [][]byte) (keys [][]byte, all bool) {
 	return keys, all
 }
 
-// size estimates the memory for a key and its fold.
+// size estimates the memory for a key and its folded form.
 func size(key string) int { return 2*len(key) + keyOverhead }
 
 var stripPunctuation = strings.NewReplacer("-", "", "{", "", "}", "", " ", "")
 
-// fold returns a key in lower case, and without the signs that may surround the digits of a UUID.
+// fold lowercases key, and strips the punctuation that a UUID may contain.
 func fold(key []byte) string { return stripPunctuation.Replace(strings.ToLower(string(key))) }

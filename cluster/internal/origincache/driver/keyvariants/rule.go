@@ -12,20 +12,21 @@ import (
 const (
 	uuidBytes = 16
 
-	// mostSpellings limits the regular keys of one row. Beyond it, they count as unknown.
+	// maxSpellings limits the regular keys of one row. Beyond it, Spell gives up.
 	maxSpellings = 256
 )
 
-// Star says in which ways the text of a star may differ from the value that it finds. 0 means in none.
+// Variants is the set of ways in which a wildcard's text may differ from the column value that it matches. Zero means
+// that they are always identical.
 type Variants uint8
 
-// The ways. A superfluous one only invalidates further keys.
+// Setting an unnecessary flag is safe: it only invalidates extra keys.
 const (
 	Caseless   Variants = 1 << iota // a collation ignores case, and perhaps accents
 	Hex                             // the text is hexadecimal, and may have the dashes of a UUID
-	Decoded                         // with Hex: the value has the bytes for which the digits stand
-	Swapped                         // with Decoded: these may be in the order of UUID_TO_BIN(text, 1)
-	Coerced                         // any text is a key, and the query also reads it as a number: 7up as 7, and up as 0
+	Decoded                         // with Hex: the column holds the decoded bytes
+	Swapped                         // with Decoded: the bytes may be ordered as by UUID_TO_BIN(text, 1)
+	Coerced                         // any text is allowed, and the query also coerces it to a number: 7up to 7, up to 0
 	Punctuated                      // with Coerced: that number is a time or has decimals
 )
 
@@ -37,7 +38,7 @@ var (
 	noNumber = regexp.MustCompile(`^[^\x00- +\-.\d]`)
 )
 
-// coercible reports whether a text may find a value other than zero that has another text.
+// coercible reports whether coercion may make text match a nonzero value that is spelled differently.
 func (v Variants) coercible(text []byte) bool {
 	switch {
 	case v&Coerced == 0:
@@ -50,13 +51,14 @@ func (v Variants) coercible(text []byte) bool {
 	return !integer.Match(text) && !noNumber.Match(text)
 }
 
-// Rule describes each star of a pattern.
+// Rule holds the Variants of each wildcard in a key pattern.
 type Rule []Variants
 
 // Exact reports whether each row has only one key.
 func (r Rule) Exact() bool { return !slices.ContainsFunc(r, func(v Variants) bool { return v != 0 }) }
 
-// Spell returns the stars of all regular keys that may find some values, or nil if they are unknown.
+// Spell returns the wildcard values of every regular key that may match a row's values, or nil if it cannot enumerate
+// them.
 func (r Rule) Spell(values [][]byte) [][][]byte {
 	keys := [][][]byte{nil}
 	for i, variants := range r {
@@ -74,14 +76,15 @@ func (r Rule) Spell(values [][]byte) [][][]byte {
 	return keys
 }
 
-// Regular reports whether Spell returns the stars of a key for all values that they find.
+// Regular reports whether the key with these wildcard values is regular, meaning that Spell lists it for every row it
+// matches.
 func (r Rule) Regular(stars [][]byte) bool { return slices.EqualFunc(r, stars, Variants.regular) }
 
-// spell returns a value and its regular spellings, or nil if they are unknown.
+// spell returns value and its regular spellings, or nil if it cannot enumerate them.
 func (v Variants) spell(value []byte) (texts [][]byte) {
 	switch {
 	case v&Coerced != 0 && zero.Match(value):
-		return nil // each word equals it
+		return nil // every non-numeric string coerces to zero
 	case v&^coercions == 0:
 	case printable(value):
 		texts = append(texts, value)
@@ -123,27 +126,28 @@ func (v Variants) regular(text []byte) bool {
 	return ok && oneCase && slices.ContainsFunc(encodings(id), func(e []byte) bool { return bytes.Equal(e, lower) })
 }
 
-// foldable reports whether a text has the same letters and digits as a regular spelling of each value that it finds.
+// foldable reports whether text has the same letters and digits as a regular spelling of every value it matches, so
+// that a Registry can find it by its folded form.
 func (v Variants) foldable(text []byte) bool {
 	if coercible := v.coercible(text); coercible || v&^coercions == 0 {
 		return !coercible
 	}
-	_, padded := decode(append([]byte("0"), text...)) // as UNHEX reads an odd number of digits
+	_, padded := decode(append([]byte("0"), text...)) // UNHEX pads an odd number of digits this way
 	return printable(text) && (v&Hex == 0 || !padded)
 }
 
-// printable reports whether a text is ASCII without control characters, which collations may ignore.
+// printable reports whether text is ASCII without control characters, which collations may ignore.
 func printable(text []byte) bool {
 	return !slices.ContainsFunc(text, func(c byte) bool { return c < ' ' || c > '~' })
 }
 
-// decode returns the bytes of hexadecimal digits, between which there may be dashes.
+// decode decodes hexadecimal digits, ignoring dashes.
 func decode(text []byte) (id []byte, ok bool) {
 	id, err := hex.AppendDecode(nil, bytes.ReplaceAll(text, []byte("-"), nil))
 	return id, err == nil
 }
 
-// encodings returns some bytes in hexadecimal, and also as a UUID if they have its size.
+// encodings returns id in hexadecimal, and also as a UUID if it is 16 bytes long.
 func encodings(id []byte) [][]byte {
 	texts := [][]byte{hex.AppendEncode(nil, id)}
 	if len(id) == uuidBytes {
@@ -152,7 +156,7 @@ func encodings(id []byte) [][]byte {
 	return texts
 }
 
-// UUID returns the usual text for the 16 bytes of a UUID.
+// UUID formats 16 bytes in the standard dashed form.
 func UUID(id []byte) []byte {
 	return fmt.Appendf(nil, "%x-%x-%x-%x-%x", id[:4], id[4:6], id[6:8], id[8:10], id[10:])
 }
