@@ -2,17 +2,17 @@ package lookups
 
 import "cmp"
 
-// Buffer keeps results that arrive early. Nodes read the changes of a database at their own speeds, so a result may
-// come before this node has reached its rows. Without the buffer, the node would repeat the query.
+// Buffer holds results that arrive early. Nodes read the database's changes at different speeds, so a result may arrive
+// before this node has reached its rows. Without the buffer, the node would repeat the query.
 //
-// It keeps two generations of MostBytes each, and the node runs the queries of older results itself. The zero value is
-// empty.
+// It keeps two generations of MaxBytes each. If a result has been dropped, the node runs the query itself. The zero
+// value is empty.
 type Buffer struct {
 	recent, older map[ID]*Result
 	bytes         int // added to recent
 }
 
-// Add adds a result, which must not change any more.
+// Add adds r, which must not be modified afterwards.
 func (b *Buffer) Add(r *Result) {
 	size := r.Bytes()
 	if b.recent == nil || b.bytes+size > MaxBytes {
@@ -24,7 +24,7 @@ func (b *Buffer) Add(r *Result) {
 	}
 }
 
-// Take removes some IDs. It returns each of their results once, and the IDs that have none.
+// Take removes ids from the buffer. It returns their results without duplicates, and the IDs that have no result.
 func (b *Buffer) Take(ids []ID) (found []*Result, missing []ID) {
 	seen := map[*Result]bool{}
 	for _, id := range ids {

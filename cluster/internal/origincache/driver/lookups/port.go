@@ -1,26 +1,26 @@
 package lookups
 
-// Role is the part that a node has in the lookups at some moment. Nodes need not agree on their roles.
+// Role is a node's current part in sharing lookups. Nodes need not agree on their roles.
 type Role uint8
 
 // The roles.
 const (
-	Alone    Role = iota // it expects no results, and sends none
-	Runner               // it sends its results
-	Receiver             // it waits for the results of another node
+	Alone    Role = iota // neither sends nor expects results
+	Runner               // runs the queries and sends the results
+	Receiver             // waits for another node's results
 )
 
-// Peers are the other nodes of a cluster. Any goroutine may call the methods, which return at once.
+// Peers represents the other nodes of a cluster. Its methods don't block, and are safe for concurrent use.
 type Peers interface {
 	Role() Role
-	// Send passes a result to Sharer.HearLookup of the other nodes. It may be lost.
+	// Send passes r to Sharer.HearLookup on the other nodes. Delivery is best effort.
 	Send(r *Result)
 }
 
 // Sharer is an origin that can share its lookups.
 type Sharer interface {
-	// ShareLookups must precede the call of Follow.
+	// ShareLookups must be called before Follow.
 	ShareLookups(Peers)
-	// HearLookup keeps the result of another node. Any goroutine may call it, and it returns at once.
+	// HearLookup buffers another node's result. It doesn't block, and is safe for concurrent use.
 	HearLookup(*Result)
 }

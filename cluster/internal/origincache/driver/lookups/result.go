@@ -14,7 +14,7 @@ type ID [16]byte
 // Scope identifies a query on a server.
 type Scope [sha256.Size]byte
 
-// NewScope returns the scope for all texts on which the results of a query depend.
+// NewScope hashes texts, which must include everything that the query's results depend on.
 func NewScope(texts ...string) Scope {
 	var b []byte
 	for _, text := range texts {
@@ -23,27 +23,27 @@ func NewScope(texts ...string) Scope {
 	return sha256.Sum256(b)
 }
 
-// ID returns the ID for a row. No other commit of the server may have the stamp.
+// ID returns the lookup ID for a changed row. stamp must be unique to its commit on the server.
 func (s Scope) ID(stamp uint64, row [][]byte) ID {
 	sum := sha256.Sum256(appendRow(binary.AppendUvarint(s[:], stamp), row))
 	return ID(sum[:len(ID{})])
 }
 
-// Result has the keys that a query has found for some changed rows together.
+// Result holds the keys that a query found for a group of changed rows.
 type Result struct {
 	Origin int
 	IDs    []ID
-	Stars  [][][]byte // of each key, with nil for NULL
-	All    bool       // there may be other keys
+	Stars  [][][]byte // each key's wildcard values, with nil for NULL
+	All    bool       // any key may be affected
 }
 
-// MostBytes limits Result.Bytes. A larger result is not shared.
+// MaxBytes limits Result.Bytes. A larger result is not shared.
 const MaxBytes = 4 << 20
 
-// Memory beside the texts of a result.
+// Overheads for Result.Bytes.
 const (
 	resultBytes = 64
-	idBytes     = 56 // with its place in a Buffer
+	idBytes     = 56 // including its entry in a Buffer
 	sliceBytes  = 24
 )
 
@@ -90,7 +90,7 @@ func appendRow(b []byte, row [][]byte) []byte {
 
 var errFrame = errors.New("the result of a lookup is damaged")
 
-// Parse decodes a frame, to which the result then refers.
+// Parse decodes a frame. The result aliases its memory.
 func Parse(frame []byte) (*Result, error) {
 	if len(frame) > MaxBytes {
 		return nil, errFrame
