@@ -8,14 +8,14 @@ import (
 	"duva/config"
 )
 
-// Written is a dependency from the settings. Its table is spelled as in a Scan.
+// Explicit is a dependency that the user configured. Its Table is spelled as in Scan.Table.
 type Explicit struct {
 	config.Dependency
-	Lookup Query // the translation of its query; without a Node if there is none
+	Lookup Query // translation of Dependency.Query; its Node is nil if there is no query
 }
 
-// Check returns a warning for each table whose written dependencies do not lead to the keys that contain its rows. It
-// judges only tables with exact keys, and only by equalities, so silence proves nothing.
+// Check returns a warning for each table whose explicit dependencies don't lead to the keys that its rows affect. It
+// only considers equalities, and only tables whose rows map to specific keys, so having no warnings proves nothing.
 func (q Query) Check(stars int, explicit []Explicit) (warnings []string) {
 	routes := q.routes(stars)
 	joins := joinedColumns(routes)
@@ -31,7 +31,7 @@ func (q Query) Check(stars int, explicit []Explicit) (warnings []string) {
 	return warnings
 }
 
-// begins reports whether the dependency has the columns with which a route can begin.
+// startsRoute reports whether the dependency watches columns that r can start from.
 func (x Explicit) startsRoute(r *route) bool {
 	names := func(class []Term, column string) bool {
 		return slices.ContainsFunc(class, func(t Term) bool {
@@ -54,7 +54,8 @@ func (x Explicit) startsRoute(r *route) bool {
 	return true
 }
 
-// follows reports whether the lookup joins only columns that the query joins, and returns those of the stars.
+// followsJoins reports whether the lookup joins only columns that the origin's query joins, and returns the columns
+// that equal the key's wildcards.
 func (x Explicit) followsJoins(joins classes) bool {
 	if x.Lookup.Node == nil {
 		return true
@@ -76,7 +77,7 @@ func (x Explicit) followsJoins(joins classes) bool {
 	})
 }
 
-// joinedColumns returns the stars and the columns of tables that are equal anywhere in a query.
+// joinedColumns groups the parameters and table columns that are equated anywhere in a query.
 func joinedColumns(routes []*route) classes {
 	var all []equality
 	for _, r := range routes {
@@ -89,7 +90,7 @@ func joinedColumns(routes []*route) classes {
 	return classesOf(all)
 }
 
-// ofAnyScan returns a term that is the same for all scans of a table, in any query.
+// ofAnyScan normalizes t, so that it compares equal across all scans of its table, in any query.
 func (t Term) ofAnyScan() Term {
 	if t.Scan == nil {
 		return Term{Param: t.Param}

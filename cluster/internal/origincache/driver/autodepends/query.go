@@ -6,53 +6,53 @@ import (
 	"duva/cluster/internal/sliceutil"
 )
 
-// MostScans limits the scans that a driver makes of a query, in which each use of a view or a WITH query counts anew.
-// Beyond it, all tables affect all keys.
+// MaxScans limits the scans that a driver creates for a query, counting each use of a view or WITH query separately.
+// Beyond it, every table affects all keys.
 const MaxScans = 200
 
 // Query is a query, a subquery or a table.
 type Query struct {
 	*Node
-	Outputs []Term // for each column of the result
+	Outputs []Term // one per result column
 }
 
 // Node is a part of a query that yields rows.
 type Node struct {
-	Scan     *Scan   // nil: it only combines other nodes
-	Required []*Node // each of its rows needs a row of these, as in an inner join or EXISTS
-	Optional []*Node // all others, as in an outer join, NOT EXISTS or a subquery in an expression
+	Scan     *Scan   // nil if the node only combines other nodes
+	Required []*Node // children that must have a matching row, as in an inner join or EXISTS
+	Optional []*Node // other children, as in an outer join, NOT EXISTS or a subquery in an expression
 
-	// Sealed means that a row can affect the result although a condition outside the node rejects it, as with LIMIT.
+	// Sealed means that a row can affect the result even if a condition outside the node rejects it, as with LIMIT.
 	Sealed bool
 
-	equalities []equality // hold for each of its rows
-	nullable   bool       // it is the side of an outer join whose columns are NULL if it has no row
+	equalities []equality // true for every row of the node
+	nullable   bool       // the node is the side of an outer join that is padded with NULLs
 }
 
-// Scan is one use of a table. Its address is its identity.
+// Scan is one use of a table in a query. Scans are compared by pointer.
 type Scan struct {
-	Table string // as in SQL; "": the rows of a union
+	Table string // as written in SQL; empty for the result of a union
 }
 
 // Term is a column of a scan, or a parameter. The zero value stands for any other expression.
 type Term struct {
 	Scan  *Scan
-	Param int // the number of the parameter, from 1
+	Param int // n for the parameter $n, or 0
 	Column
 }
 
-// Column describes a column. A parameter has a Kind, and a Name if the query converts it.
+// Column describes a column. For a parameter, only Kind is set, plus Name if the query converts the parameter.
 type Column struct {
 	Name string // as in config.Dependency
-	SQL  string // the name with the necessary quotes
+	SQL  string // the name, quoted if necessary
 
-	// Kind is the same for all types that agree on which values are equal. "" means that nothing is known.
+	// Kind is the same for all types that agree on which values are equal. It is empty if unknown.
 	Kind string
 
-	Logged     bool   // the changes of its table contain it
-	Searchable bool   // a lookup can read it in all rows
-	Cast       string // follows a logged value in a query that spells it as keys do; "": it needs none
-	Size       string // follows a logged value that a lookup compares with a column of another Size, as "::bigint" does
+	Logged     bool   // the table's change events include the column
+	Searchable bool   // a lookup can read the column in every row
+	Cast       string // cast that converts a logged value to its spelling in keys, if one is needed
+	Size       string // cast, such as "::bigint", to apply when a lookup compares with a column of another Size
 }
 
 // equality says that two terms are equal. If they are the same, it only says that the term is not NULL.
@@ -61,14 +61,15 @@ type equality struct {
 	orNull bool // both may be NULL instead
 }
 
-// Equate notes that two terms are equal and not NULL in each row of the node. It ignores terms of different kinds.
+// Equate records that a and b are equal and not NULL in every row of the node. It does nothing unless they have the
+// same known Kind.
 func (n *Node) Equate(a, b Term) {
 	if a.Kind != "" && a.Kind == b.Kind {
 		n.equalities = append(n.equalities, equality{a: a, b: b})
 	}
 }
 
-// RejectNull notes that a term is not NULL in each row of the node.
+// RejectNull records that t is not NULL in every row of the node.
 func (n *Node) RejectNull(t Term) {
 	if t.Scan != nil {
 		n.equalities = append(n.equalities, equality{a: t, b: t})
@@ -84,19 +85,19 @@ func OfTable(name string, columns []Column) Query {
 	return q
 }
 
-// Opaque returns a query that reads some nodes, and about whose rows nothing is known.
+// Opaque returns a query that reads nodes, but guarantees nothing about its rows.
 func Opaque(nodes ...*Node) Query { return Query{Node: &Node{Optional: nodes}} }
 
-// Join returns an inner join. on has its condition.
+// Join returns an inner join, whose condition is held by on.
 func Join(left, right, on *Node) *Node { return &Node{Required: []*Node{left, right, on}} }
 
-// LeftJoin returns a left outer join. on has its condition.
+// LeftJoin returns a left outer join, whose condition is held by on.
 func LeftJoin(left, right, on *Node) *Node {
 	return &Node{Required: []*Node{left}, Optional: []*Node{{Required: []*Node{right, on}, nullable: true}}}
 }
 
-// AddScalar adds a subquery that is one side of an equality, and returns its value. It is sealed, because a second row
-// is an error whatever its value.
+// AddScalar adds a scalar subquery that is one side of an equality, and returns its value. The subquery is sealed,
+// because a second row causes an error whatever its value.
 func (n *Node) AddScalar(q Query) Term {
 	n.Required = append(n.Required, &Node{Required: []*Node{q.Node}, Sealed: true})
 	return q.Output(0)
@@ -124,7 +125,7 @@ func Union(left, right Query) Query {
 	return union
 }
 
-// Output returns the column with an index, or the zero Term.
+// Output returns result column i, or the zero Term if there is none.
 func (q Query) Output(i int) Term {
 	if i < 0 || i >= len(q.Outputs) {
 		return Term{}
@@ -134,14 +135,14 @@ func (q Query) Output(i int) Term {
 
 func (n *Node) children() []*Node { return slices.Concat(n.Required, n.Optional) }
 
-// contains reports whether a scan in the node passes a test.
+// contains reports whether any scan in the node's subtree satisfies test.
 func (n *Node) contains(test func(*Scan) bool) bool {
 	return n.Scan != nil && test(n.Scan) ||
 		slices.ContainsFunc(n.children(), func(child *Node) bool { return child.contains(test) })
 }
 
-// addGuarantees adds the equalities that hold for each row of the node to some others. An outer join counts as an inner
-// one if they rule out its NULLs, and its condition may then do the same for a further join.
+// addGuarantees appends to known the equalities that hold for every row of the node. If they reject an outer join's
+// NULLs, it counts as an inner join, and its condition may in turn do the same for another join.
 func (n *Node) addGuarantees(known []equality) []equality {
 	for before := -1; before < len(known); {
 		before = len(known)
@@ -150,7 +151,7 @@ func (n *Node) addGuarantees(known []equality) []equality {
 	return known
 }
 
-// addEqualities is one pass of addGuarantees. present are the scans that are known to have a row.
+// addEqualities is one pass of addGuarantees. present holds the scans that are known to have a row.
 func (n *Node) addEqualities(known []equality, present map[*Scan]bool) []equality {
 	known = sliceutil.AppendNew(known, n.equalities...)
 	for _, child := range n.Required {
@@ -164,7 +165,7 @@ func (n *Node) addEqualities(known []equality, present map[*Scan]bool) []equalit
 	return known
 }
 
-// presentScans returns the scans with a column that is not NULL if some equalities hold.
+// presentScans returns the scans that must have a row, because known implies that one of their columns is not NULL.
 func presentScans(known []equality) map[*Scan]bool {
 	all, present := classesOf(known), map[*Scan]bool{}
 	for _, e := range known {
@@ -181,7 +182,7 @@ func presentScans(known []equality) map[*Scan]bool {
 	return present
 }
 
-// classes are disjoint sets of equal terms.
+// classes holds equivalence classes: disjoint sets of equal terms.
 type classes [][]Term
 
 func classesOf(equalities []equality) (all classes) {

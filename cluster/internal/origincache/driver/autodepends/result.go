@@ -9,30 +9,30 @@ import (
 	"duva/config"
 )
 
-// Auto is the word in the option depends that asks for derived dependencies, unless a table has this name.
+// Auto is the depends value that asks for derived dependencies, unless a table has that name.
 const Auto = "auto"
 
 // IsAuto reports whether a dependency is the word Auto.
 func IsAuto(d config.Dependency) bool { return d.Table == Auto && d.Columns == nil }
 
-// Analysis is what a database tells about a query.
+// Analysis is what a driver has learned about a query from the database.
 type Analysis struct {
-	Query                 // Opaque if Illegible is set
-	TranslateErr error    // why the query has no translation
-	Tables       []string // all that it reads; see Query.Dependencies
-	Unfollowed   []string // other sources of data, such as "the function f()"
+	Query                 // Opaque if TranslateErr is set
+	TranslateErr error    // why the query could not be translated
+	Tables       []string // every table it reads; see Query.Dependencies
+	Unfollowed   []string // other possible sources of data, such as "the function f()"
 }
 
-// Result has the dependencies of a line. It never changes.
+// Result holds an origin's resolved dependencies. It is immutable.
 type Result struct {
-	Depends  []config.Dependency // those in force
-	Derived  bool                // they are not simply those of the settings
-	Warnings []string            // the reasons why keys may stay old
-	Remark   string              // the reason why no table has exact keys, if the query is illegible
+	Depends  []config.Dependency // the dependencies to use
+	Derived  bool                // Depends includes derived dependencies
+	Warnings []string            // reasons why keys may go stale
+	Remark   string              // Analysis.TranslateErr, which explains why every table affects all keys
 }
 
-// Resolve returns the dependencies of a line. If auto is set, the derived ones replace the word Auto. written are all
-// others.
+// Resolve returns an origin's dependencies. If auto is set, derived dependencies replace the Auto entry. explicit holds
+// the other configured dependencies.
 func (a *Analysis) Resolve(s *config.Origin, auto bool, explicit []Explicit) *Result {
 	stars := strings.Count(s.Pattern, "*")
 	r := &Result{Depends: s.Depends, Derived: auto}
@@ -44,7 +44,7 @@ func (a *Analysis) Resolve(s *config.Origin, auto bool, explicit []Explicit) *Re
 	if a.TranslateErr != nil {
 		r.Remark = a.TranslateErr.Error()
 	}
-	// A dependency on a table that the query does not read shows that the user has thought of the functions.
+	// A dependency on a table that the query doesn't read directly shows that the user has allowed for its functions.
 	covered := slices.ContainsFunc(explicit, func(x Explicit) bool { return !slices.Contains(a.Tables, x.Table) })
 	if len(a.Unfollowed) > 0 && !covered {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("the query may read tables without depends through %s",
@@ -53,7 +53,7 @@ func (a *Analysis) Resolve(s *config.Origin, auto bool, explicit []Explicit) *Re
 	return r
 }
 
-// Options returns the derived dependencies in the syntax of the settings, or "".
+// Options formats the dependencies in configuration syntax, or returns "" if none are derived.
 func (r *Result) Options() string {
 	if !r.Derived {
 		return ""
@@ -65,7 +65,7 @@ func (r *Result) Options() string {
 	return strings.Join(options, " ")
 }
 
-// spell returns a dependency as an option.
+// formatOption formats d as a depends option.
 func formatOption(d config.Dependency) string {
 	text := d.Table
 	if d.Columns != nil {

@@ -11,20 +11,21 @@ import (
 // route leads from the rows of a scan to the keys that they affect.
 type route struct {
 	*Scan
-	equal classes // hold for each row that affects the result
+	equal classes // true for every row that affects the result
 	link
 }
 
 // link is the first step of a route.
 type link struct {
-	columns  []Column // of the scan; nil: there is no route, so each row affects all keys
-	parent   *route   // nil: the columns are the stars
-	partners []Column // of the parent, one for each column
-	weight   int      // is higher if a row probably has fewer partners
+	columns  []Column // the scan's columns; nil if there is no route, so every row affects all keys
+	parent   *route   // nil if columns equal the parameters
+	partners []Column // the parent's columns that equal columns
+	weight   int      // higher if a row probably joins fewer parent rows
 }
 
-// Dependencies returns the dependencies of a query for a pattern with some stars. tables are those that it reads
-// according to another source. One that is there more often than it has scans affects all keys.
+// Dependencies returns the query's dependencies. stars is the number of wildcards in the key pattern. tables lists the
+// tables that the query reads according to an independent source. A table listed more often than it is scanned affects
+// all keys.
 func (q Query) Dependencies(stars int, tables []string) (all []config.Dependency) {
 	routes := q.routes(stars)
 	scans := map[string]int{}
@@ -48,15 +49,15 @@ func (q Query) Dependencies(stars int, tables []string) (all []config.Dependency
 	return all
 }
 
-// isExact reports whether all scans of a table lead to keys.
+// isExact reports whether every scan of table leads to specific keys.
 func isExact(routes []*route, table string) bool {
 	return !slices.ContainsFunc(routes, func(r *route) bool { return r.Table == table && r.columns == nil })
 }
 
-// routes returns the routes of all scans. It begins with the roots, and then adds the best link again and again.
+// routes returns a route for each scan. It starts with the roots, and then greedily adds the heaviest link.
 func (n *Node) routes(stars int) []*route {
 	all := n.appendScans(nil, nil)
-	offers := map[*route]link{} // the best link so far of each scan without a route
+	offers := map[*route]link{} // best link so far for each scan without a route
 	offer := func(parent *route) {
 		for _, r := range all {
 			if l := r.linkTo(parent); l.weight > offers[r].weight {
@@ -84,7 +85,7 @@ func (n *Node) routes(stars int) []*route {
 	}
 }
 
-// appendScans appends a route without a link for each scan of a table. around are the equalities outside the node.
+// appendScans appends an unlinked route for each table scan. around holds the equalities from outside the node.
 func (n *Node) appendScans(all []*route, around []equality) []*route {
 	known := slices.Clone(around)
 	if n.Sealed {
@@ -102,10 +103,10 @@ func (n *Node) appendScans(all []*route, around []equality) []*route {
 	return all
 }
 
-// logs reports whether the changes of the scan's table contain a term.
+// logs reports whether t is a logged column of r's scan.
 func (r *route) logs(t Term) bool { return t.Scan == r.Scan && t.Logged }
 
-// starColumns returns a column of the scan for each star, or nil.
+// paramColumns returns the scan's column that equals each parameter, or nil if some parameter has none.
 func (r *route) paramColumns(stars int) (columns []Column) {
 	for star := 1; star <= stars; star++ {
 		for _, class := range r.equal {
@@ -122,9 +123,9 @@ func (r *route) paramColumns(stars int) (columns []Column) {
 	return columns
 }
 
-// linkTo returns the link to a scan that has a route. Its weight is 0 if there is none.
+// linkTo returns the link from r to parent, which must have a route. The weight is 0 if they are not joined.
 func (r *route) linkTo(parent *route) link {
-	const paramWeight, joinWeight = 1, 100 // one of several stars, such as a tenant, is common to many rows
+	const paramWeight, joinWeight = 1, 100 // one of several parameters, such as a tenant, matches many rows
 	l := link{parent: parent}
 	if slices.ContainsFunc(parent.columns, func(c Column) bool { return !c.Searchable }) {
 		return l
@@ -167,7 +168,7 @@ func (r *route) lookup() string {
 	}
 	where := list(r.partners, " AND ", func(i int, c Column) string {
 		comparison := qualifier + c.SQL + " = " + parameter(i)
-		if size := r.columns[i].Size; size != c.Size { // the parameter would get the type of c, and might not fit
+		if size := r.columns[i].Size; size != c.Size { // otherwise the parameter takes c's type, and might not fit
 			comparison += size
 		}
 		return comparison
@@ -192,5 +193,5 @@ func list(columns []Column, separator string, text func(int, Column) string) str
 	return strings.Join(texts, separator)
 }
 
-// parameter returns the parameter with an index.
+// parameter returns the placeholder for index i, starting with $1.
 func parameter(i int) string { return fmt.Sprint("$", i+1) }
