@@ -1,4 +1,4 @@
-// Package dbtls makes the TLS settings for the parameters in the URL of a database, such as sslmode.
+// Package dbtls builds TLS configurations from the parameters in a database URL, such as sslmode.
 package dbtls
 
 import (
@@ -20,10 +20,10 @@ import (
 
 // Files finds certificates and keys.
 type Files struct {
-	Dir string // has the files that a URL does not name, as libpq calls them; "": there are no such defaults
+	Dir string // holds libpq's default files, such as root.crt; if empty, there are no defaults
 }
 
-// fileOf returns the name of a file that the URL gives, or else that of its default. ok reports whether the file may
+// fileOf returns the file name given in the URL, or else the path of the default file. ok reports whether the file may
 // exist.
 func (f Files) fileOf(given, usual string) (name string, ok bool) {
 	if name = given; name == "" && f.Dir != "" {
@@ -33,13 +33,14 @@ func (f Files) fileOf(given, usual string) (name string, ok bool) {
 	return name, err == nil || given != "" && !errors.Is(err, os.ErrNotExist)
 }
 
-// Config returns the settings of a handshake. The files are read each time, so a renewed certificate needs no restart.
+// Config returns the TLS configuration for one handshake. It rereads the files each time, so a renewed certificate
+// needs no restart.
 func (f Files) Config(t *pgurl.Target, h pgurl.Host) (cfg *tls.Config, err error) {
 	cfg = &tls.Config{MinVersion: cmp.Or(t.LeastTLS, tls.VersionTLS12), MaxVersion: t.MostTLS}
 	if !t.NoServerName {
 		cfg.ServerName = h.Name
 	}
-	cfg.InsecureSkipVerify = true // VerifyConnection takes the place of the usual check
+	cfg.InsecureSkipVerify = true // VerifyConnection replaces the standard verification
 	if cfg.VerifyConnection, err = f.serverCheck(t, h); err != nil {
 		return nil, err
 	}
@@ -57,11 +58,11 @@ func (f Files) Config(t *pgurl.Target, h pgurl.Host) (cfg *tls.Config, err error
 	return cfg, nil
 }
 
-// serverCheck returns the check of the server's certificate, or nil if there is none. With a file of authorities, each
-// mode checks that one of them has signed the certificate. Only verify-full checks the name, so only it can trust the
-// authorities of the system: anybody can get a certificate from them for some name.
+// serverCheck returns the function that verifies the server's certificate, or nil if none is needed. Given a CA file,
+// every sslmode verifies the chain. Only verify-full checks the host name, so only that mode can fall back on the
+// system roots: anyone can get a public certificate for some name.
 func (f Files) serverCheck(t *pgurl.Target, h pgurl.Host) (check func(tls.ConnectionState) error, err error) {
-	var roots *x509.CertPool // nil: those of the system
+	var roots *x509.CertPool // nil means the system roots
 	var revoked []*x509.RevocationList
 	switch name, ok := f.fileOf(t.Roots, "root.crt"); {
 	case t.SystemRoots, !ok && t.Roots == "" && t.TLS == "verify-full":
@@ -96,8 +97,8 @@ func (f Files) serverCheck(t *pgurl.Target, h pgurl.Host) (check func(tls.Connec
 	}, nil
 }
 
-// verifyName checks that a certificate is that of a host. As in libpq, its common name counts if it has no alternative
-// names of the host's kind, and an address may be among the names.
+// verifyName checks that c was issued for host. As in libpq, the common name counts if there is no subject alternative
+// name of the host's type, and an IP address may appear as a DNS name.
 func verifyName(c *x509.Certificate, host string) error {
 	numeric := net.ParseIP(host) != nil
 	names := c.DNSNames
@@ -112,7 +113,7 @@ func verifyName(c *x509.Certificate, host string) error {
 	return named.VerifyHostname(host)
 }
 
-// readRevoked returns the lists of revoked certificates.
+// readRevoked reads the certificate revocation lists.
 func (f Files) readRevoked(t *pgurl.Target) (lists []*x509.RevocationList, err error) {
 	var names []string
 	if t.RevokedDir != "" {
@@ -137,7 +138,7 @@ func (f Files) readRevoked(t *pgurl.Target) (lists []*x509.RevocationList, err e
 	return lists, nil
 }
 
-// isRevoked reports whether a certificate of a chain is in a list of its issuer.
+// isRevoked reports whether any certificate in chain is on its issuer's revocation list.
 func isRevoked(chain []*x509.Certificate, lists []*x509.RevocationList) bool {
 	for _, c := range chain {
 		listed := func(e x509.RevocationListEntry) bool { return e.SerialNumber.Cmp(c.SerialNumber) == 0 }
