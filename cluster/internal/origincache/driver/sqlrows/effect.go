@@ -6,7 +6,7 @@ import (
 	"duva/cluster/origin"
 )
 
-// DeadlineColumn returns the name of the column for the option expires, or "".
+// DeadlineColumn returns the expiration column that an expires option selects, or "" for none.
 func DeadlineColumn(option string) string {
 	if option == "no" {
 		return ""
@@ -14,28 +14,28 @@ func DeadlineColumn(option string) string {
 	return cmp.Or(option, "expires_at")
 }
 
-// Column has the facts that decide what a write does to a column of a table.
+// Column holds the properties of a column that determine how a write affects it.
 type Column struct {
 	Name       string
 	Required   bool // NOT NULL
-	HasDefault bool // it has a default
-	Generated  bool // from other columns
-	Deadline   bool // it says when its row expires
-	Guessed    bool // the line does not name the deadline, so that may be an ordinary column
+	HasDefault bool
+	Generated  bool // computed from other columns
+	Deadline   bool // holds the row's expiration time
+	Guessed    bool // expires is not set, so a Deadline column may really be an ordinary one
 }
 
 // Effect is what a write does to a column.
 type Effect uint8
 
-// A new row gets the default of a column that is Untouched or Cleared.
+// In a new row, an Untouched or Cleared column gets its default.
 const (
 	Untouched Effect = iota
-	Cleared          // it becomes NULL
-	Assigned         // it gets the value in the write
-	Timed            // it gets the deadline of the key
+	Cleared          // set to NULL
+	Assigned         // set to the written value
+	Timed            // set to the key's expiration time
 )
 
-// Effect returns the effect of a write. given means that its value has the column.
+// Effect returns what w does to the column. given reports whether the written value includes the column.
 func (c Column) Effect(w *origin.Write, given bool) Effect {
 	switch {
 	case c.Generated:
@@ -45,7 +45,7 @@ func (c Column) Effect(w *origin.Write, given bool) Effect {
 	case c.Deadline && w.Retimes():
 		return Cleared
 	case !w.Changes([]byte(c.Name)):
-		return Untouched // also in a new row: the field in the cache may be that of a deleted one
+		return Untouched // even in a new row: the cached field may come from a deleted row
 	case given:
 		return Assigned
 	case w.Partial, c.Deadline && !w.Keep && !c.Required && !c.Guessed, !c.Deadline && !c.HasDefault:
@@ -54,7 +54,8 @@ func (c Column) Effect(w *origin.Write, given bool) Effect {
 	return Untouched
 }
 
-// CheckType returns an origin.Refused unless a write has the type of a table's values: hashes, or else JSON objects.
+// CheckType returns an origin.Refused unless w has the type that the table stores: a hash if hashes is set, or else a
+// string for a JSON object.
 func CheckType(w *origin.Write, hashes bool) error {
 	switch isHash := w.Fields != nil || w.Emptied(); {
 	case hashes && !isHash:
@@ -65,7 +66,7 @@ func CheckType(w *origin.Write, hashes bool) error {
 	return nil
 }
 
-// PastDeadline refuses a write without a TTL to a row whose guessed deadline has passed.
+// PastDeadline returns the refusal for a write without a TTL to a row whose guessed expiration column is in the past.
 func PastDeadline(column, table string) error {
 	return refuse("the row has a past %s, and the write has no lifetime; add `expires %[1]s` to the line if writes "+
 		"may replace such rows, or `expires no` if it is an ordinary column of the table %s", column, table)

@@ -2,8 +2,8 @@ package sqlrows
 
 import "regexp"
 
-// nothing matches the defaults 0 and NULL as databases print them, such as 0.00 or '0'::bigint.
+// zeroOrNull matches the defaults 0 and NULL as databases print them, such as 0.00 or '0'::bigint.
 var zeroOrNull = regexp.MustCompile(`^[(']*(0*\.?0*|NULL)[)']*(::[\w (,)]+)?$`)
 
-// IsPreset reports whether the default of a column, as SQL, may give a counter another start than 0.
+// IsPreset reports whether a column's default expression may make a counter start at something other than 0.
 func IsPreset(expression string) bool { return !zeroOrNull.MatchString(expression) }

@@ -1,15 +1,15 @@
-// Package sqlrows has what the drivers of SQL databases share, and knows no database. [Column.Effect] says what a write
-// does to a row. For the option rows, the package makes one value of all rows of a query: a
-// driver checks the columns of its query with [Form.Check], and passes the rows of each load to a [Value].
+// Package sqlrows holds the database-independent logic that the SQL drivers share. [Column.Effect] says what a write
+// does to a row. For the rows option, the package combines all rows of a query into one value: a driver checks the
+// query's columns with [Form.Check], and passes each load's rows to a [Value]. The as option selects the format:
 //
-//	as      a row is                 no rows are
-//	json    an object                []
-//	""      the same, or one column  []
-//	list    an element               absent
-//	set     a member                 absent
-//	zset    a member and its score   absent
+//	as      each row becomes                  no rows become
+//	json    an object                         []
+//	""      an object, or its only column     []
+//	list    an element                        a missing key
+//	set     a member                          a missing key
+//	zset    a member and its score            a missing key
 //
-// A value is complete or refused, and never cut off.
+// A value that is too large is refused, never truncated.
 package sqlrows
 
 import (
@@ -24,12 +24,12 @@ import (
 	"duva/persist/rdb"
 )
 
-// mostBytes is the size of the largest string in the cache. Rows with more bytes are refused.
+// maxBytes is the cache's maximum string size. Results with more bytes are refused.
 const maxBytes = 512 << 20
 
 var containers = map[string]rdb.Type{"list": rdb.TypeList, "set": rdb.TypeSet, "zset": rdb.TypeSortedSet}
 
-// Form has the options as and rows of a line.
+// Form holds an origin's as option, and in Most the row limit from its rows option.
 type Form struct {
 	As   string
 	Most int
@@ -38,7 +38,7 @@ type Form struct {
 // JSON reports whether the value is a JSON array.
 func (f Form) JSON() bool { return f.As == "" || f.As == "json" }
 
-// Objects reports whether the value is an array of objects if the query has so many columns.
+// Objects reports whether a query with this many columns yields an array of JSON objects.
 func (f Form) Objects(columns int) bool { return f.As == "json" || f.As == "" && columns > 1 }
 
 // Check returns an origin.Refused unless a query with these columns fits the form.
@@ -58,7 +58,7 @@ func (f Form) Check(columns []string) error {
 	return nil
 }
 
-// SecondRow is the origin.Found.Warning for a query with several rows in a line without the option rows.
+// SecondRow is the origin.Found.Warning for a query that returns several rows without the rows option.
 const SecondRow = "the query returns several rows, and the value has only the first; add the option rows, or LIMIT 1"
 
 // EqualNames returns the origin.Found.Warning for a query with two columns of the same name, or "".
@@ -71,18 +71,19 @@ func EqualNames(columns []string) string {
 	return ""
 }
 
-// Value collects the rows of one load. The driver asks for one row more than Form.Most, so that an excess shows.
+// Value collects the rows of one load. The driver fetches one row more than Form.Most, to detect an excess.
 type Value struct {
 	Form Form
 
 	rows, size int
-	array      []byte // of JSON, without its brackets
+	array      []byte // JSON array, without the brackets
 	elements   []rdb.Element
 	scores     map[string]float64 // by member of a set or sorted set
 	err        error
 }
 
-// Add copies the next row, in which nil is NULL. For a JSON array, its only column is the JSON of the element.
+// Add copies the next row, in which nil is NULL. For a JSON array, row must be a single column with the encoded
+// element.
 func (v *Value) Add(row [][]byte) {
 	v.rows++
 	v.size += len(row[0])
@@ -134,8 +135,8 @@ func (v *Value) addElement(row [][]byte) (err error) {
 	return nil
 }
 
-// Found returns the value after the last row, or an origin.Refused. Equal sets have equal bytes, whatever the order
-// of their rows.
+// Found returns the finished value, or an origin.Refused. Sets are sorted, so their encoding doesn't depend on row
+// order.
 func (v *Value) Found() (origin.Found, error) {
 	switch {
 	case v.err != nil:
@@ -160,7 +161,7 @@ func refuse(format string, args ...any) error {
 	return origin.Refused{Reason: fmt.Sprintf(format, args...)}
 }
 
-// Numbered returns a list of n expressions, in which # stands for 1, 2, and so on.
+// Numbered joins n copies of expression with commas, replacing # with 1, 2, and so on.
 func Numbered(n int, expression string) string {
 	all := make([]string, n)
 	for i := range all {
