@@ -177,7 +177,7 @@ func (c *conn) talk(t pgwire.Talk, deadline func() time.Time) error {
 		if err := c.Send(c.Out, deadline()); err != nil {
 			return err
 		}
-		if err := c.more(); err != nil {
+		if err := c.fill(); err != nil {
 			return err
 		}
 		used, out, done, err := pgwire.Continue(t, c.In, c.Out[:0])
@@ -193,7 +193,7 @@ func (c *conn) talk(t pgwire.Talk, deadline func() time.Time) error {
 }
 
 // more reads more input.
-func (c *conn) more() error {
+func (c *conn) fill() error {
 	c.In = slices.Grow(c.In, max(4096, len(c.In)/2))
 	return c.Fill()
 }
@@ -205,14 +205,14 @@ func (c *conn) Close() error {
 }
 
 // cancel ends the statement that the server runs for the connection: see driver.HangUp.
-func (c *conn) cancel(ctx context.Context) (lasts bool) {
+func (c *conn) cancel(ctx context.Context) (alive bool) {
 	message := c.login.Cancel()
 	if message == nil {
 		return true
 	}
 	ctx, cancel := context.WithTimeout(ctx, outbound.ConnectTime)
 	defer cancel()
-	nc, _, err := c.db.reach(ctx, c.at, c.secure())
+	nc, _, err := c.db.connect(ctx, c.at, c.secure())
 	if err != nil {
 		return false
 	}

@@ -110,6 +110,6 @@ func TestAnAbsentRowIsDoubtedAfterAnErrorOrAWhile(t *testing.T) {
 	}
 	assert.False(t, doubts(0, true))
 	assert.True(t, doubts(time.Millisecond, true))
-	assert.False(t, doubts(typesTime, false))
-	assert.True(t, doubts(2*typesTime, false))
+	assert.False(t, doubts(maxTypesAge, false))
+	assert.True(t, doubts(2*maxTypesAge, false))
 }

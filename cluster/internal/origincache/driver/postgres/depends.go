@@ -40,22 +40,22 @@ func (all *queries) refusal() (err error) {
 }
 
 // confined returns a transaction for statements with a user's SQL, which can neither write nor take long.
-func confined(statements queries) *queries {
+func sandboxed(statements queries) *queries {
 	limit := "SET LOCAL statement_timeout = " + strconv.FormatInt(driver.LookupTimeout.Milliseconds(), 10)
 	all := slices.Concat(queries{{SQL: "BEGIN READ ONLY"}, {SQL: limit}}, statements, queries{{SQL: "COMMIT"}})
 	return &all
 }
 
 // runConfined runs such a transaction, and returns all rows.
-func (m *monitor) runConfined(statements ...*pgwire.Query) (rows [][][]byte, err error) {
-	err = m.run(confined(statements))
+func (m *monitor) runSandboxed(statements ...*pgwire.Query) (rows [][][]byte, err error) {
+	err = m.run(sandboxed(statements))
 	for _, q := range statements {
 		rows, err = append(rows, q.Rows...), cmp.Or(err, q.Err)
 	}
 	return rows, err
 }
 
-func countStars(o *driver.Origin) int { return strings.Count(o.Settings.Pattern, "*") }
+func numWildcards(o *driver.Origin) int { return strings.Count(o.Settings.Pattern, "*") }
 
 // Lookup implements driver.Source.
 func (m *monitor) Lookup(o *driver.Origin, d *config.Dependency, rows [][][]byte) (_ [][][]byte, all bool, _ error) {
@@ -63,7 +63,7 @@ func (m *monitor) Lookup(o *driver.Origin, d *config.Dependency, rows [][][]byte
 	if slices.ContainsFunc(m.depended[o], misreads) || m.setPath(m.pathFor(o)) != nil {
 		return nil, true, m.broken
 	}
-	sql := catalog.LookupQuery(d.Query, countStars(o), driver.MaxResults+1)
+	sql := catalog.LookupQuery(d.Query, numWildcards(o), driver.MaxResults+1)
 	var statements queries
 	for i, row := range rows {
 		q := &pgwire.Query{SQL: sql, Name: "lookup", Parsed: i > 0}
@@ -72,13 +72,13 @@ func (m *monitor) Lookup(o *driver.Origin, d *config.Dependency, rows [][][]byte
 		}
 		statements = append(statements, q)
 	}
-	stars, err := m.runConfined(statements...)
+	stars, err := m.runSandboxed(statements...)
 	return stars, err != nil, m.broken
 }
 
 // probe runs a query with NULL for its parameters. It returns the JSON in its first column, and the number of others.
 func probe[T any](m *monitor, sql string, parameters int) (result T, others int, err error) {
-	rows, err := m.runConfined(&pgwire.Query{SQL: sql, Args: make([]pgwire.Arg, parameters)})
+	rows, err := m.runSandboxed(&pgwire.Query{SQL: sql, Args: make([]pgwire.Arg, parameters)})
 	if err != nil || len(rows) != 1 || len(rows[0]) == 0 {
 		return result, 0, cmp.Or(err, fmt.Errorf("the server sent %d rows; want one with columns", len(rows)))
 	}
@@ -87,7 +87,7 @@ func probe[T any](m *monitor, sql string, parameters int) (result T, others int,
 }
 
 // dependsFault returns the reason why the dependencies of a line would miss keys, or nil. tables are theirs.
-func (m *monitor) dependsFault(o *driver.Origin, tables []catalog.Table) error {
+func (m *monitor) checkDepends(o *driver.Origin, tables []catalog.Table) error {
 	s := &o.Settings
 	if s.Depends == nil {
 		return nil
@@ -96,41 +96,41 @@ func (m *monitor) dependsFault(o *driver.Origin, tables []catalog.Table) error {
 	if err := catalog.CheckDependencies(tables); err != nil {
 		return err
 	}
-	reads, _, err := probe[catalog.Reads](m, catalog.ReadsQuery(s.Get, countStars(o)), countStars(o))
+	reads, _, err := probe[catalog.Reads](m, catalog.ReadsQuery(s.Get, numWildcards(o)), numWildcards(o))
 	if err != nil {
 		return fmt.Errorf("find the tables of get: %w", err)
 	}
 	m.views[o] = reads.Views
 	o.SetChain(m.followed(o), reads.SQL)
 	for _, d := range m.followed(o) {
-		values, err := m.starsOf(d, countStars(o))
-		if err = cmp.Or(err, reads.Misfit(values)); err != nil {
+		values, err := m.keyTypesOf(d, numWildcards(o))
+		if err = cmp.Or(err, reads.CheckKeyTypes(values)); err != nil {
 			return fmt.Errorf("depends %s: %w", d.Table, err)
 		}
 	}
-	if err = reads.Omission(tables); err == nil && reads.HasFormats() && s.FollowURL != "" {
+	if err = reads.CheckFollowed(tables); err == nil && reads.HasFormats() && s.FollowURL != "" {
 		err = m.compareFormats(o)
 	}
 	return err
 }
 
 // starsOf returns the types of the values from which a dependency makes keys with n stars.
-func (m *monitor) starsOf(d config.Dependency, n int) (stars []catalog.Star, err error) {
+func (m *monitor) keyTypesOf(d config.Dependency, n int) (types []catalog.KeyType, err error) {
 	if d.Query != "" {
-		stars, columns, err := probe[[]catalog.Star](m, catalog.ResultQuery(d.Query, n), len(d.Columns))
+		types, columns, err := probe[[]catalog.KeyType](m, catalog.ResultQuery(d.Query, n), len(d.Columns))
 		if err == nil && columns != n {
 			err = fmt.Errorf("the query returns %d columns; want one for each star of the pattern", columns)
 		}
-		return stars, err
+		return types, err
 	}
 	for _, column := range d.Columns {
-		star, err := ask[catalog.Star](m, catalog.ColumnQuery, d.Table, column)
+		keyType, err := ask[catalog.KeyType](m, catalog.ColumnQuery, d.Table, column)
 		if err != nil {
 			return nil, err
 		}
-		stars = append(stars, star)
+		types = append(types, keyType)
 	}
-	return stars, nil
+	return types, nil
 }
 
 // viewReplaced reports, once, that a view in the query of a line may have changed since dependsFault.

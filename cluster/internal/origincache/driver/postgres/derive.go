@@ -38,7 +38,7 @@ func (m *monitor) followed(o *driver.Origin) []config.Dependency {
 
 // enforce puts the last derivation in force, and reports whether the dependencies have changed. The monitor of ORIGIN
 // SQL must not call it, because the feed may still decode rows for the former ones.
-func (m *monitor) enforce(o *driver.Origin) (changed bool) {
+func (m *monitor) applyDerivation(o *driver.Origin) (changed bool) {
 	d, ok := m.derivations[o]
 	return ok && o.SetDepends(d.Result)
 }
@@ -47,7 +47,7 @@ func (m *monitor) enforce(o *driver.Origin) (changed bool) {
 // The other checks report any error.
 func (m *monitor) examineDepends(o *driver.Origin) {
 	if o.Settings.Depends != nil && m.derive(o) == nil {
-		m.enforce(o)
+		m.applyDerivation(o)
 	}
 }
 
@@ -78,7 +78,7 @@ func (m *monitor) derive(o *driver.Origin) error {
 		}
 	}
 	var auto bool
-	var written []autodepends.Explicit
+	var explicit []autodepends.Explicit
 	for _, d := range o.Settings.Depends {
 		table, err := m.text("SELECT to_regclass($1::text)", d.Table)
 		switch {
@@ -88,23 +88,23 @@ func (m *monitor) derive(o *driver.Origin) error {
 			auto = true
 		default:
 			d.Table = table
-			written = append(written, autodepends.Explicit{Dependency: d})
+			explicit = append(explicit, autodepends.Explicit{Dependency: d})
 		}
 	}
-	get, err := m.analyze(o.Settings.Get, countStars(o))
+	get, err := m.analyze(o.Settings.Get, numWildcards(o))
 	if err != nil {
 		return err
 	}
-	if get.schema.Secured && !m.hasRoleOfLoads(o) {
+	if get.schema.Secured && !m.sameRoleAsLoads(o) {
 		get.Unfollowed = append(get.Unfollowed, "policies, because its two URLs have different roles")
 	}
-	for i, w := range written {
+	for i, w := range explicit {
 		if w.Query != "" && !auto {
 			lookup, _ := m.analyze(w.Query, len(w.Columns)) // dependsFault reports a query that fails
-			written[i].Lookup = lookup.Query
+			explicit[i].Lookup = lookup.Query
 		}
 	}
-	result := get.Resolve(&o.Settings, auto, written)
+	result := get.Resolve(&o.Settings, auto, explicit)
 	m.derivations[o] = derivation{
 		Result: result, exact: result, path: m.path,
 		oids: get.schema.OIDs, calls: get.names.Calls, tables: get.schema.Version, procs: get.names.Version,
@@ -113,7 +113,7 @@ func (m *monitor) derive(o *driver.Origin) error {
 }
 
 // hasRoleOfLoads reports whether the same policies and rights apply to the monitor and to the loads of a line.
-func (m *monitor) hasRoleOfLoads(o *driver.Origin) bool {
+func (m *monitor) sameRoleAsLoads(o *driver.Origin) bool {
 	if o.Settings.FollowURL == "" {
 		return true
 	}
@@ -134,7 +134,7 @@ func (m *monitor) analyze(sql string, parameters int) (a analysis, err error) {
 	rewrite := &pgwire.Query{SQL: querytree.Statement(sql, parameters), Args: make([]pgwire.Arg, parameters)}
 	describe := &pgwire.Query{SQL: querytree.SchemaQuery}
 	statements := queries{{SQL: querytree.Print}, rewrite, {SQL: querytree.EndPrint}, describe}
-	talk := &pgwire.Noticed{Talk: confined(statements)}
+	talk := &pgwire.Noticed{Talk: sandboxed(statements)}
 	if err = cmp.Or(m.run(talk), statements.refusal()); err != nil {
 		return a, err
 	}

@@ -51,9 +51,9 @@ type endpoint struct {
 }
 
 // final is the error of a server that has refused the login. Further hosts are not tried then.
-type final struct{ error }
+type finalError struct{ error }
 
-func (f final) Unwrap() error { return f.error }
+func (f finalError) Unwrap() error { return f.error }
 
 // dial opens a connection to the first server of the kind that the URL wants.
 func (p *database) dial() (driver.Conn, error) {
@@ -61,20 +61,20 @@ func (p *database) dial() (driver.Conn, error) {
 	if p.target.Kind == "prefer-standby" {
 		kinds = []string{"standby", "any"}
 	}
-	var faults hostFaults
+	var errs hostErrors
 	for _, kind := range kinds {
-		faults = nil
+		errs = nil
 		for _, i := range p.order() {
 			c, err := p.dialHost(i, kind)
 			if err == nil {
 				return c, nil
 			}
-			if faults = append(faults, hostFault{p.target.Hosts[i], err}); errors.As(err, &final{}) {
-				return nil, faults
+			if errs = append(errs, hostError{p.target.Hosts[i], err}); errors.As(err, &finalError{}) {
+				return nil, errs
 			}
 		}
 	}
-	return nil, faults
+	return nil, errs
 }
 
 // order returns the numbers of the hosts in the order in which they are tried. Silent ones come last, because a pool replaces its
@@ -94,15 +94,15 @@ func (p *database) order() []int {
 }
 
 // hostFaults is the error of a dial: the reason for each host that was tried.
-type hostFaults []hostFault
+type hostErrors []hostError
 
-type hostFault struct {
+type hostError struct {
 	host pgurl.Host
 	err  error
 }
 
-func (all hostFaults) Error() string {
-	if !slices.ContainsFunc(all, func(f hostFault) bool { return f.err.Error() != all[0].err.Error() }) {
+func (all hostErrors) Error() string {
+	if !slices.ContainsFunc(all, func(f hostError) bool { return f.err.Error() != all[0].err.Error() }) {
 		return all[0].err.Error()
 	}
 	var texts []string
@@ -117,7 +117,7 @@ func (all hostFaults) Error() string {
 func (p *database) dialHost(i int, kind string) (c *conn, err error) {
 	all, err := p.resolve(i)
 	for _, e := range all {
-		if c, err = p.dialAddress(e, kind); err == nil || errors.As(err, &final{}) {
+		if c, err = p.dialAddress(e, kind); err == nil || errors.As(err, &finalError{}) {
 			break
 		}
 	}
@@ -128,7 +128,7 @@ func (p *database) dialHost(i int, kind string) (c *conn, err error) {
 }
 
 // within returns the context for one attempt to connect.
-func (p *database) within() (context.Context, context.CancelFunc) {
+func (p *database) connectContext() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(p.running, cmp.Or(p.target.Timeout, outbound.ConnectTime))
 }
 
@@ -142,7 +142,7 @@ func (p *database) resolve(i int) (all []endpoint, err error) {
 	if network, address := h.Address(); name == h.Name && h.Socket() {
 		return []endpoint{{h, network, address}}, nil
 	}
-	ctx, cancel := p.within()
+	ctx, cancel := p.connectContext()
 	defer cancel()
 	numbers, err := net.DefaultResolver.LookupHost(ctx, name)
 	for _, number := range numbers {
@@ -156,11 +156,11 @@ func (p *database) resolve(i int) (all []endpoint, err error) {
 
 // dialAddress opens a session, and checks the kind of its server.
 func (p *database) dialAddress(e endpoint, kind string) (*conn, error) {
-	ctx, cancel := p.within()
+	ctx, cancel := p.connectContext()
 	defer cancel()
 	secure := e.network != "unix" && p.target.TLS != "disable" && p.target.TLS != "allow"
 	c, err := p.logIn(ctx, e, secure)
-	if errors.As(err, &otherWay{}) && e.network != "unix" && (p.target.TLS == "allow" || p.target.TLS == "prefer") {
+	if errors.As(err, &tlsModeError{}) && e.network != "unix" && (p.target.TLS == "allow" || p.target.TLS == "prefer") {
 		var second error
 		if c, second = p.logIn(ctx, e, !secure); second == nil || second.Error() == err.Error() {
 			err = second
@@ -189,13 +189,13 @@ func (p *database) dialAddress(e endpoint, kind string) (*conn, error) {
 }
 
 // otherWay is the error of a login that may succeed with TLS if it had none, or without TLS if it had.
-type otherWay struct{ error }
+type tlsModeError struct{ error }
 
-func (o otherWay) Unwrap() error { return o.error }
+func (o tlsModeError) Unwrap() error { return o.error }
 
 // logIn connects to an address and logs in. secure means that it asks for TLS.
 func (p *database) logIn(ctx context.Context, e endpoint, secure bool) (*conn, error) {
-	nc, binding, err := p.reach(ctx, e, secure)
+	nc, binding, err := p.connect(ctx, e, secure)
 	if err != nil {
 		return nil, err
 	}
@@ -215,17 +215,17 @@ func (p *database) logIn(ctx context.Context, e endpoint, secure bool) (*conn, e
 	case refused && answer.Code == notReady:
 		return nil, err
 	case refused && !c.login.Accepted && c.secure() == secure:
-		return nil, final{otherWay{c.login.Explain(err)}}
+		return nil, finalError{tlsModeError{c.login.Explain(err)}}
 	case refused:
-		return nil, final{c.login.Explain(err)}
+		return nil, finalError{c.login.Explain(err)}
 	case err == pgwire.ErrNoPassword:
-		return nil, final{cmp.Or(ignored, err)}
+		return nil, finalError{cmp.Or(ignored, err)}
 	}
 	return nil, err
 }
 
 // reach connects to an address. binding is the hash of the server's certificate if the connection has TLS.
-func (p *database) reach(ctx context.Context, e endpoint, secure bool) (nc net.Conn, binding []byte, err error) {
+func (p *database) connect(ctx context.Context, e endpoint, secure bool) (nc net.Conn, binding []byte, err error) {
 	keep := p.target.KeepAlive
 	d := net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: !keep.Off, Idle: keep.Idle, Interval: keep.Interval, Count: keep.Count}}
 	if keep.Off {

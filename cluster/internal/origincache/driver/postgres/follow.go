@@ -40,27 +40,27 @@ func (c *conn) Examine(o *driver.Origin) error {
 // examineSource returns the reason why the server would not announce all changes of a line, or nil.
 func (c *conn) examineSource(o *driver.Origin) error {
 	m := newMonitor(c)
-	fault := m.serverFault(o)
-	if fault == nil || !c.pooled { // behind a pooler, the search_path would pass to the application's transactions
-		fault = cmp.Or(fault, m.adoptPath(o))
+	err := m.checkServer(o)
+	if err == nil || !c.pooled { // behind a pooler, the search_path would pass to the application's transactions
+		err = cmp.Or(err, m.adoptPath(o))
 		defer m.setPath(m.ownPath) // for the next line, which also notices a failure
 	}
 	m.examineDepends(o)
-	if fault == nil {
-		fault = m.compareTables(o)
+	if err == nil {
+		err = m.compareTables(o)
 	}
 	switch {
-	case fault != nil:
+	case err != nil:
 	case o.Settings.FollowLog:
-		_, fault = m.publishedTables(o)
+		_, err = m.publishedTables(o)
 	default:
-		fault = m.triggerFault(o)
+		err = m.checkTriggers(o)
 	}
-	return fault
+	return err
 }
 
 // serverFault returns the reason why no changes can arrive in the way that a line wants, or nil.
-func (m *monitor) serverFault(o *driver.Origin) error {
+func (m *monitor) checkServer(o *driver.Origin) error {
 	if !o.Settings.FollowLog {
 		return m.conn.tryNotices()
 	}
@@ -91,7 +91,7 @@ func (c *conn) tryNotices() error {
 	err = c.Until(time.Now().Add(driver.PingPeriod))
 	for arrived := false; err == nil && !arrived; {
 		if _, arrived, _, err = pgwire.Notices(c.In); err == nil && !arrived {
-			err = c.more()
+			err = c.fill()
 		}
 	}
 	if errors.Is(err, outbound.ErrNoAnswer) {

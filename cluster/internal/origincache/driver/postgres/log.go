@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	slotTime    = 40 * time.Second // for the creation of a slot; the server gives up before: see pgoutput.Options
-	silenceTime = 20 * time.Second // after which a stream counts as dead; Guard asks for a reply each second
+	slotTimeout    = 40 * time.Second // for the creation of a slot; the server gives up before: see pgoutput.Options
+	silenceTimeout = 20 * time.Second // after which a stream counts as dead; Guard asks for a reply each second
 )
 
 var (
@@ -73,11 +73,11 @@ func (c *conn) followLog(f *driver.Feed, primary *driver.Primary) error {
 // suitableServer returns the description of the server, or the reason why its log cannot be followed.
 func (m *monitor) suitableServer() (*catalog.Server, error) {
 	server, err := ask[catalog.Server](m, catalog.ServerQuery, "")
-	if err = cmp.Or(err, server.Fault()); err == nil && server.FreeSlots <= 0 {
+	if err = cmp.Or(err, server.Check()); err == nil && server.FreeSlots <= 0 {
 		err = catalog.ErrNoSlot
 	}
 	if err == nil {
-		err = m.senderFault("")
+		err = m.checkSenders("")
 	}
 	if err == nil && m.conn.pooled {
 		err = m.conn.tryProxy()
@@ -86,7 +86,7 @@ func (m *monitor) suitableServer() (*catalog.Server, error) {
 }
 
 // senderFault returns an error if the stream with a slot, or a further one if that is "", would keep a standby out.
-func (m *monitor) senderFault(slot string) error {
+func (m *monitor) checkSenders(slot string) error {
 	senders, err := ask[catalog.Senders](m, catalog.SendersQuery, slot)
 	if err != nil {
 		return m.broken // a server may hide its senders, and can still be followed
@@ -94,7 +94,7 @@ func (m *monitor) senderFault(slot string) error {
 	db := m.conn.db
 	db.mu.Lock()
 	defer db.mu.Unlock()
-	return db.reserve.Add(senders, time.Now()).Fault()
+	return db.reserve.Add(senders, time.Now()).Check()
 }
 
 // tryProxy returns an error unless the proxy before the server passes replication on, and gives each client a session
@@ -124,14 +124,14 @@ func (c *conn) dialStream() (*conn, error) {
 	target := *c.db.target
 	target.Options += " " + pgoutput.Options
 	db := &database{target: &target, running: c.db.running, replication: true}
-	ctx, cancel := db.within()
+	ctx, cancel := db.connectContext()
 	defer cancel()
 	stream, err := db.logIn(ctx, c.at, c.secure())
-	return stream, c.withCure(err)
+	return stream, c.withAdvice(err)
 }
 
 // withCure explains an error of the login or the start of a stream.
-func (c *conn) withCure(err error) error {
+func (c *conn) withAdvice(err error) error {
 	if e, ok := errors.AsType[*pgwire.Error](err); ok {
 		switch e.Code {
 		case "42501": // insufficient privilege
@@ -149,17 +149,17 @@ func (c *conn) withCure(err error) error {
 func (s *logSource) start(f *driver.Feed) error {
 	started := make(chan error, 1)
 	talk := pgoutput.Start{Slot: s.slot, Publication: catalog.Publication}
-	go func() { started <- s.stream.run(talk, time.Now().Add(slotTime)) }()
+	go func() { started <- s.stream.run(talk, time.Now().Add(slotTimeout)) }()
 	for {
 		var err error
 		select {
 		case err = <-started:
 			if !errors.Is(err, outbound.ErrNoAnswer) {
-				return s.conn.withCure(err)
+				return s.conn.withAdvice(err)
 			}
 		case <-time.After(driver.PingPeriod):
 			f.Lost(errOpenWriters)
-			err = s.slotFault()
+			err = s.checkSlot()
 		}
 		if err != nil {
 			s.stream.Abandoned.Store(true)
@@ -168,9 +168,9 @@ func (s *logSource) start(f *driver.Feed) error {
 	}
 }
 
-func (s *logSource) slotFault() error {
+func (s *logSource) checkSlot() error {
 	server, err := ask[catalog.Server](s.monitor, catalog.ServerQuery, s.slot)
-	return cmp.Or(err, server.SlotFault(), s.senderFault(s.slot))
+	return cmp.Or(err, server.CheckSlot(), s.checkSenders(s.slot))
 }
 
 // Guard implements driver.Source. It confirms only a position that had arrived before it read the server's settings. So
@@ -178,7 +178,7 @@ func (s *logSource) slotFault() error {
 // Nothing else writes to the stream, so the server drops a slot that is no longer guarded.
 func (s *logSource) Guard() error {
 	position := s.received.Load()
-	if err := s.slotFault(); err != nil {
+	if err := s.checkSlot(); err != nil {
 		return err
 	}
 	now := time.Now()
@@ -189,7 +189,7 @@ func (s *logSource) Guard() error {
 
 // Read implements driver.Source.
 func (s *logSource) Read() (commits []changes.Commit, more bool, err error) {
-	_ = s.stream.SetReadDeadline(time.Now().Add(silenceTime))
+	_ = s.stream.SetReadDeadline(time.Now().Add(silenceTimeout))
 	more, err = driver.ReadStream(s.stream.Conn, func(in []byte) (used int, err error) {
 		commits, used, err = s.decoder.Decode(in, s.tables.Load())
 		return used, err

@@ -115,10 +115,10 @@ func (m *monitor) statements(o *driver.Origin) (*pgwire.Statements, error) {
 func (m *monitor) inspect(o *driver.Origin, query string, diagnose func(*driver.Origin) error) (driver.Status, error) {
 	before := m.inspections[o]
 	now := inspection{Status: driver.Status{Version: before.Version}}
-	pathFault := m.adoptPath(o)
-	derived, deriveFault := m.renew(o)
+	pathErr := m.adoptPath(o)
+	derived, deriveErr := m.renew(o)
 	namesakes, err := m.namesakes(o)
-	now.fingerprint, now.Err = m.path+derived+namesakes, cmp.Or(pathFault, deriveFault, err)
+	now.fingerprint, now.Err = m.path+derived+namesakes, cmp.Or(pathErr, deriveErr, err)
 	for _, d := range m.followed(o) {
 		text, err := m.text(query, d.Table)
 		now.fingerprint += text + " "
@@ -127,7 +127,7 @@ func (m *monitor) inspect(o *driver.Origin, query string, diagnose func(*driver.
 	changed := before.Version == 0 || now.fingerprint != before.fingerprint || m.viewReplaced(o)
 	if now.Err == nil && (changed || before.Err != nil) {
 		now.Err = cmp.Or(m.compareTables(o), diagnose(o))
-		changed = m.enforce(o) || changed
+		changed = m.applyDerivation(o) || changed
 	}
 	if changed || before.Err != nil && now.Err == nil {
 		m.version++
@@ -150,7 +150,7 @@ func (m *monitor) Visible() (func(id uint64) bool, error) {
 // Horizon implements driver.Source. The statement takes a transaction id, so that its commit soon flushes the log
 // beyond the position.
 func (m *monitor) Horizon(o *driver.Origin) (uint64, error) {
-	if !m.conn.fences(o) {
+	if !m.conn.mayUseStandby(o) {
 		return 0, nil
 	}
 	return ask[uint64](m, "SELECT pg_current_wal_insert_lsn() - '0/0' FROM txid_current()")

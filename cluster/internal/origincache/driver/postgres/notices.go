@@ -155,14 +155,14 @@ func (s *noticeSource) appendNotice(commits []changes.Commit, body []byte) []cha
 }
 
 // mostParts is the number of partitions at which a noticeSource forgets them all, which costs some inspections.
-const mostParts = 4096
+const maxParts = 4096
 
 // addPart notes a partition, and reports whether it is new.
 func (s *noticeSource) addPart(oid string) bool {
 	if s.parts[oid] {
 		return false
 	}
-	if s.parts == nil || len(s.parts) == mostParts {
+	if s.parts == nil || len(s.parts) == maxParts {
 		s.parts = map[string]bool{}
 	}
 	s.parts[oid] = true
@@ -198,7 +198,7 @@ func (s *noticeSource) Guard() error {
 // Inspect implements driver.Source.
 func (s *noticeSource) Inspect(o *driver.Origin) (driver.Status, error) {
 	before := s.version
-	status, err := s.inspect(o, s.fingerprint, s.triggerFault)
+	status, err := s.inspect(o, s.fingerprint, s.checkTriggers)
 	if s.version != before {
 		s.watchers.Store(newWatchers(s.origins, s.version))
 	}
@@ -206,9 +206,9 @@ func (s *noticeSource) Inspect(o *driver.Origin) (driver.Status, error) {
 }
 
 // triggerFault returns the reason why some changes of a line cause no notice, or nil.
-func (m *monitor) triggerFault(o *driver.Origin) error {
+func (m *monitor) checkTriggers(o *driver.Origin) error {
 	if o.Settings.Depends != nil {
-		return m.watchFault(o)
+		return m.checkWatches(o)
 	}
 	ready, err := m.statements(o)
 	if err != nil {

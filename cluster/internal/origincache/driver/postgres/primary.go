@@ -40,21 +40,21 @@ func (c *conn) Server() string { return c.server }
 // primary describes the server of a connection that follows it.
 func (c *conn) primary() (*driver.Primary, error) {
 	err := c.askLineage()
-	hasStandby := func(l *driver.Origin, other driver.Conn) bool {
+	hasStandby := func(origin *driver.Origin, other driver.Conn) bool {
 		o, ok := other.(*conn)
-		return ok && o.standby && c.fences(l) && !c.lineage.excludes(o.lineage)
+		return ok && o.standby && c.mayUseStandby(origin) && !c.lineage.excludes(o.lineage)
 	}
-	return &driver.Primary{Server: c.server, HasStandby: hasStandby, TooManyConns: crowded}, err
+	return &driver.Primary{Server: c.server, HasStandby: hasStandby, TooManyConns: isTooManyConns}, err
 }
 
 // fences reports whether the settings of a line provide for loads from a standby.
-func (c *conn) fences(o *driver.Origin) bool {
+func (c *conn) mayUseStandby(o *driver.Origin) bool {
 	return o.Settings.FollowURL != "" || len(c.db.target.Hosts) > 1
 }
 
-func crowded(err error) bool {
-	faults, _ := errors.AsType[hostFaults](err)
-	return slices.ContainsFunc(faults, func(f hostFault) bool {
+func isTooManyConns(err error) bool {
+	errs, _ := errors.AsType[hostErrors](err)
+	return slices.ContainsFunc(errs, func(f hostError) bool {
 		e, ok := errors.AsType[*pgwire.Error](f.err)
 		return ok && e.Code == "53300" // too many connections
 	})

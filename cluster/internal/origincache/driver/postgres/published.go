@@ -37,13 +37,13 @@ func (s *logSource) Inspect(o *driver.Origin) (driver.Status, error) {
 	return status, err
 }
 
-func (s *logSource) diagnose(o *driver.Origin) (fault error) {
+func (s *logSource) diagnose(o *driver.Origin) (err error) {
 	p := s.origins[o]
-	if p.tables, fault = s.publishedTables(o); fault != nil {
+	if p.tables, err = s.publishedTables(o); err != nil {
 		p.unsettled, p.writers = true, ""
 	}
-	if fault != nil || !p.unsettled {
-		return fault
+	if err != nil || !p.unsettled {
+		return err
 	}
 	var oids []string
 	for _, t := range p.tables {
@@ -51,9 +51,9 @@ func (s *logSource) diagnose(o *driver.Origin) (fault error) {
 			oids = append(oids, strconv.FormatUint(part.OID, 10))
 		}
 	}
-	p.writers, fault = s.text(openWriters, "{"+strings.Join(oids, ",")+"}", p.writers)
-	if fault != nil || p.writers != "" {
-		return cmp.Or(fault, errOpenWriters)
+	p.writers, err = s.text(openWriters, "{"+strings.Join(oids, ",")+"}", p.writers)
+	if err != nil || p.writers != "" {
+		return cmp.Or(err, errOpenWriters)
 	}
 	p.unsettled = false
 	return nil
@@ -105,20 +105,20 @@ func (m *monitor) describeTables(o *driver.Origin) (tables []catalog.Table, err 
 }
 
 // publishedTables returns the tables of a line, and the reason why the log lacks some of their changes.
-func (m *monitor) publishedTables(o *driver.Origin) (tables []catalog.Table, fault error) {
-	server, tables, fault := m.describe(o)
-	if fault == nil {
-		fault = cmp.Or(m.dependsFault(o, tables), server.Fault())
+func (m *monitor) publishedTables(o *driver.Origin) (tables []catalog.Table, err error) {
+	server, tables, err := m.describe(o)
+	if err == nil {
+		err = cmp.Or(m.checkDepends(o, tables), server.Check())
 	}
 	hasFormats := false
 	for _, t := range tables {
-		fault = cmp.Or(fault, t.Fault())
+		err = cmp.Or(err, t.Check())
 		hasFormats = hasFormats || t.HasFormats()
 	}
-	if fault == nil && hasFormats && o.Settings.FollowURL != "" {
-		fault = m.compareFormats(o)
+	if err == nil && hasFormats && o.Settings.FollowURL != "" {
+		err = m.compareFormats(o)
 	}
-	return tables, fault
+	return tables, err
 }
 
 // compareFormats returns an error unless the sessions that load the keys of a line write them as this one does.

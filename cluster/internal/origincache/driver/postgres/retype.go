@@ -11,7 +11,7 @@ import (
 
 // typesTime is the age from which the types of a statement are checked before an empty result counts. A few former
 // types, such as date for timestamp, change a key without an error.
-const typesTime = 10 * time.Second
+const maxTypesAge = 10 * time.Second
 
 // errRetyped ends a connection. The pool repeats its work on a new one.
 var errRetyped = errors.New("the types of a table's columns have changed")
@@ -30,7 +30,7 @@ func (p *prepared) doubts(load *driver.Load, a pgwire.Answer, failed bool) bool 
 		return false
 	}
 	age := load.RequestedAt().Sub(p.checked)
-	return failed && age > 0 || age > typesTime
+	return failed && age > 0 || age > maxTypesAge
 }
 
 // checkTypes returns errRetyped if the statements would have other parameters if they were prepared now.

@@ -30,7 +30,7 @@ type session struct {
 // loadSession is what a monitor knows about the sessions that load from one URL.
 type loadSession struct {
 	session           // with the Reloaded of the monitor
-	fault   error     // of the last attempt to ask one
+	err     error     // of the last attempt to ask one
 	retry   time.Time // of the next attempt after a fault
 }
 
@@ -58,18 +58,18 @@ func (m *monitor) adoptPath(o *driver.Origin) error {
 	began := time.Now()
 	if (theirs.Defaults != ours.Defaults || theirs.Reloaded != ours.Reloaded) && began.After(theirs.retry) {
 		s, err := askLoader(o, func(loader *monitor) (session, error) { return ask[session](loader, sessionQuery) })
-		if theirs.fault = err; err == nil {
+		if theirs.err = err; err == nil {
 			theirs.session = session{s.Path, s.Defaults, ours.Reloaded}
 		} else { // the other lines of the feed must not spend their time waiting for a silent server
 			theirs.retry = time.Now().Add(4 * time.Since(began))
 		}
 	}
-	return cmp.Or(m.setPath(m.pathFor(o)), theirs.fault)
+	return cmp.Or(m.setPath(m.pathFor(o)), theirs.err)
 }
 
 // pathFor returns the search_path for the statements about a line.
 func (m *monitor) pathFor(o *driver.Origin) string {
-	if theirs := m.loaders[o.Settings.URL]; theirs != nil && theirs.Reloaded != "" && m.hasRoleOfLoads(o) {
+	if theirs := m.loaders[o.Settings.URL]; theirs != nil && theirs.Reloaded != "" && m.sameRoleAsLoads(o) {
 		return theirs.Path
 	}
 	return m.ownPath
@@ -95,7 +95,7 @@ AND strpos(lower(replace($3, '""', '"')), lower(nspname)) > 0`
 // is "" if there are none.
 func (m *monitor) namesakes(o *driver.Origin) (string, error) {
 	theirs := m.loaders[o.Settings.URL]
-	if theirs == nil || m.hasRoleOfLoads(o) {
+	if theirs == nil || m.sameRoleAsLoads(o) {
 		return "", nil
 	}
 	return m.text(namesakesQuery, m.derivations[o].oids, o.Settings.Table, theirs.Path)
@@ -106,7 +106,7 @@ func (m *monitor) compareTables(o *driver.Origin) error {
 	if namesakes, err := m.namesakes(o); namesakes == "" {
 		return err
 	}
-	get, stars := o.Settings.Get, countStars(o)
+	get, stars := o.Settings.Get, numWildcards(o)
 	if o.Settings.Table != "" {
 		get, stars = "SELECT FROM "+o.Settings.Table, 0
 	}

@@ -15,8 +15,8 @@ import (
 
 // The question how far a standby has come is repeated after a pause that doubles between these limits.
 const (
-	leastReplayPause = time.Millisecond
-	mostReplayPause  = 50 * time.Millisecond
+	minReplayPause = time.Millisecond
+	maxReplayPause = 50 * time.Millisecond
 )
 
 var errStandbyBehind = origin.Refused{Reason: "the standby has not replayed a recent change within the timeout; " +
@@ -32,7 +32,7 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	for _, l := range batch {
 		fences[l] = l.Origin.Fence(l.Key.Name)
 	}
-	for pause := leastReplayPause; ; pause = min(2*pause, mostReplayPause) {
+	for pause := minReplayPause; ; pause = min(2*pause, maxReplayPause) {
 		if c.pooled || slices.ContainsFunc(batch, func(l *driver.Load) bool { return fences[l] > c.replayed }) {
 			if c.replayed, err = c.askReplayed(batch[0].Deadline); err != nil {
 				return batch, err

@@ -35,7 +35,7 @@ func (p *database) upgrade(ctx context.Context, nc net.Conn, h pgurl.Host) (_ ne
 	}
 	cfg, err := dbtls.Files{Dir: inHome(".postgresql")}.Config(p.target, h)
 	if err != nil {
-		return nil, nil, otherWay{err}
+		return nil, nil, tlsModeError{err}
 	}
 	cfg.NextProtos = []string{"postgresql"}
 	presented := false
@@ -50,7 +50,7 @@ func (p *database) upgrade(ctx context.Context, nc net.Conn, h pgurl.Host) (_ ne
 	case err == outbound.ErrNoAnswer:
 		return nil, nil, err
 	case err != nil:
-		return nil, nil, otherWay{err}
+		return nil, nil, tlsModeError{err}
 	case p.target.CertificateMode == "require" && !presented:
 		return nil, nil, errors.New("sslcertmode=require needs a certificate of the client, and a server that asks for it")
 	}

@@ -36,13 +36,13 @@ func (m *monitor) watchSQL(o *driver.Origin) (sql string, err error) {
 }
 
 // watchFault is triggerFault for a line with dependencies.
-func (m *monitor) watchFault(o *driver.Origin) error {
+func (m *monitor) checkWatches(o *driver.Origin) error {
 	if err := m.fitTriggers(o); err != nil {
 		return err
 	}
 	tables, err := m.describeTables(o)
 	if err == nil {
-		err = m.dependsFault(o, tables)
+		err = m.checkDepends(o, tables)
 	}
 	if err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 const barrierText = "barrier"
 
 // barrier sends a barrier. Its answer comes to the goroutine that reads the notices.
-func (k *notices) barrier(done func(error)) {
+func (k *trackingConn) barrier(done func(error)) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.ended != nil {
@@ -25,7 +25,7 @@ func (k *notices) barrier(done func(error)) {
 }
 
 // passed ends the oldest barrier.
-func (k *notices) passed() error {
+func (k *trackingConn) passed() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if len(k.barriers) == 0 {

@@ -9,6 +9,6 @@ import (
 
 func TestABarrierFailsAfterItsConnectionHasEnded(t *testing.T) {
 	var got error
-	(&notices{ended: io.EOF}).barrier(func(err error) { got = err })
+	(&trackingConn{ended: io.EOF}).barrier(func(err error) { got = err })
 	assert.Equal(t, io.EOF, got)
 }

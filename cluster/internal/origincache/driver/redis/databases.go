@@ -12,7 +12,7 @@ import (
 )
 
 // mostProbed limits the search for databases without INFO. Those with higher numbers stay unknown.
-const mostProbed = 16
+const maxProbed = 16
 
 // OtherDatabases serves driver.Line.OtherDatabases.
 func (c *conn) OtherDatabases(deadline time.Time) (numbers []int, err error) {
@@ -35,7 +35,7 @@ func (c *conn) OtherDatabases(deadline time.Time) (numbers []int, err error) {
 
 // probeDatabases is OtherDatabases for a user without INFO. It leaves out those that the user cannot select.
 func (c *conn) probeDatabases(deadline time.Time) (numbers []int, err error) {
-	for db := range mostProbed {
+	for db := range maxProbed {
 		keys, next, err := c.ListIn(db, "*", nil, deadline)
 		if origin.IsOutage(err) {
 			return nil, err

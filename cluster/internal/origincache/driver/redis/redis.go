@@ -47,11 +47,11 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 		if err := c.Until(l.Deadline); err != nil {
 			return batch[i:], err
 		}
-		found, fault, err := c.ReadFetch()
+		found, keyErr, err := c.ReadFetch()
 		if err != nil {
 			return batch[i:], err
 		}
-		l.Done(found, fault)
+		l.Done(found, keyErr)
 		c.Used = true
 	}
 	c.Tidy()
@@ -98,12 +98,12 @@ func (c *conn) Follow(feed *driver.Feed) (err error) {
 			return err
 		}
 	}
-	link := &notices{conn: c}
-	o.DivertStores(link.store)
-	feed.DivertBarriers(link.barrier)
+	tracking := &trackingConn{conn: c}
+	o.DivertStores(tracking.store)
+	feed.DivertBarriers(tracking.barrier)
 	defer func() {
 		o.DivertStores(nil)
-		link.end(err)
+		tracking.end(err)
 	}()
 	driver.Await(f.Began)
 	read := func() error {
@@ -112,9 +112,9 @@ func (c *conn) Follow(feed *driver.Feed) (err error) {
 		case err != nil:
 			return err
 		case v.Kind != resp.KindPush && string(v.Text) == barrierText:
-			return link.passed()
+			return tracking.passed()
 		case v.Kind != resp.KindPush && string(v.Text) != "PONG":
-			return link.reply(v)
+			return tracking.reply(v)
 		case v.Kind != resp.KindPush || len(v.List) != 2 || string(v.List[0].Text) != "invalidate":
 			return nil
 		}

@@ -93,7 +93,7 @@ func (c *conn) Store(s *driver.Store) error {
 
 // notices is the connection on which a server reports its changes. It also takes the stores of its line, because the server does
 // not report a connection's own changes. So the cache keeps the values that it has written.
-type notices struct {
+type trackingConn struct {
 	conn *conn
 
 	mu    sync.Mutex
@@ -117,7 +117,7 @@ func (s *linkedStore) end(refused int, err error) {
 }
 
 // store sends a store. Its replies come to the goroutine that reads the notices.
-func (k *notices) store(s *driver.Store) {
+func (k *trackingConn) store(s *driver.Store) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.ended != nil {
@@ -130,7 +130,7 @@ func (k *notices) store(s *driver.Store) {
 	k.write(appendStore(nil, s.Writes), s.Deadline)
 }
 
-func (k *notices) write(commands []byte, deadline time.Time) {
+func (k *trackingConn) write(commands []byte, deadline time.Time) {
 	_ = k.conn.SetWriteDeadline(deadline)
 	if _, err := k.conn.Write(commands); err != nil {
 		_ = k.conn.Wire().Conn.Close() // the server may have a part of the transaction; the reader ends the stores
@@ -138,7 +138,7 @@ func (k *notices) write(commands []byte, deadline time.Time) {
 }
 
 // reply handles a reply to a store.
-func (k *notices) reply(v resp.Value) error {
+func (k *trackingConn) reply(v resp.Value) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if len(k.sent) == 0 {
@@ -153,7 +153,7 @@ func (k *notices) reply(v resp.Value) error {
 }
 
 // end ends all stores and barriers that have no result.
-func (k *notices) end(err error) {
+func (k *trackingConn) end(err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.ended = err

@@ -65,14 +65,14 @@ func (o *webOrigin) newConnections(now time.Time) *connections {
 func (c *connections) note(dialed string, remote net.Addr) {
 	host, _, _ := net.SplitHostPort(dialed)
 	at, _ := netip.ParseAddrPort(remote.String())
-	e := endpoint{host, plain(at.Addr())}
+	e := endpoint{host, normalize(at.Addr())}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.reached = sliceutil.AppendNew(c.reached, e)
 }
 
 // plain returns the form in which addresses are compared.
-func plain(a netip.Addr) netip.Addr { return a.Unmap().WithZone("") }
+func normalize(a netip.Addr) netip.Addr { return a.Unmap().WithZone("") }
 
 // watch reviews the connections until the origin is closed.
 func (o *webOrigin) watch() {
@@ -107,7 +107,7 @@ func (o *webOrigin) hasMoved(c *connections) bool {
 	defer cancel()
 	return slices.ContainsFunc(reached, func(e endpoint) bool {
 		addresses, err := o.network.lookup(ctx, "ip", e.host)
-		return err == nil && !slices.ContainsFunc(addresses, func(a netip.Addr) bool { return plain(a) == e.address })
+		return err == nil && !slices.ContainsFunc(addresses, func(a netip.Addr) bool { return normalize(a) == e.address })
 	})
 }
 

@@ -31,7 +31,7 @@ func readValue(reply *http.Response) ([]byte, error) {
 	if reply.StatusCode == http.StatusNoContent {
 		return []byte{}, nil
 	}
-	body := &notedReader{Reader: reply.Body}
+	body := &errorRecorder{Reader: reply.Body}
 	value, err := decode(body, listOf(reply.Header, "Content-Encoding"))
 	switch {
 	case body.err != nil:
@@ -45,12 +45,12 @@ func readValue(reply *http.Response) ([]byte, error) {
 }
 
 // mostCodings is the number of content codings that a reply may have. Each needs buffers.
-const mostCodings = 2
+const maxCodings = 2
 
 // decode reads maxValue bytes and one more at most. codings are in the order in which they were applied.
 func decode(r io.Reader, codings []string) (value []byte, err error) {
-	if len(codings) > mostCodings {
-		return nil, fmt.Errorf("it has more than %d content codings", mostCodings)
+	if len(codings) > maxCodings {
+		return nil, fmt.Errorf("it has more than %d content codings", maxCodings)
 	}
 	for _, coding := range slices.Backward(codings) {
 		switch coding {
@@ -69,12 +69,12 @@ func decode(r io.Reader, codings []string) (value []byte, err error) {
 }
 
 // notedReader remembers the error of a connection, which a decoder would report like one in the data.
-type notedReader struct {
+type errorRecorder struct {
 	io.Reader
 	err error
 }
 
-func (r *notedReader) Read(p []byte) (int, error) {
+func (r *errorRecorder) Read(p []byte) (int, error) {
 	n, err := r.Reader.Read(p)
 	if err != io.EOF {
 		r.err = err
@@ -140,12 +140,12 @@ func timeUntil(h http.Header, name string, now time.Time) time.Duration {
 }
 
 // longestRest bounds the time of a Retry-After, so that a wrong one does not keep an origin down for days.
-const longestRest = 10 * time.Minute
+const maxRetryAfter = 10 * time.Minute
 
 // restAfter returns the time for which a reply asks for no further requests: RFC 9110, section 10.2.3.
-func restAfter(reply *http.Response, now time.Time) time.Duration {
+func retryAfter(reply *http.Response, now time.Time) time.Duration {
 	if reply.StatusCode != http.StatusTooManyRequests && reply.StatusCode != http.StatusServiceUnavailable {
 		return 0
 	}
-	return min(max(deltaSeconds(reply.Header.Get("Retry-After")), timeUntil(reply.Header, "Retry-After", now)), longestRest)
+	return min(max(deltaSeconds(reply.Header.Get("Retry-After")), timeUntil(reply.Header, "Retry-After", now)), maxRetryAfter)
 }

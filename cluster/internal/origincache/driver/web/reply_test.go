@@ -111,7 +111,7 @@ func TestAServiceGetsThePauseThatItAsksFor(t *testing.T) {
 	assert.ErrorContains(t, err, "asked for a pause of 10m0s")
 	assert.ErrorIs(t, o.store(&origin.Write{Key: key}, "1"), origin.ErrNotSent)
 	assert.EqualValues(t, 1, requests.Load())
-	o.rest.Load().until = time.Now()
+	o.pause.Load().until = time.Now()
 	assert.Error(t, o.check(key))
 	assert.EqualValues(t, 2, requests.Load())
 }

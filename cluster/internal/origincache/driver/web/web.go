@@ -36,8 +36,8 @@ type webOrigin struct {
 	inUse       chan struct{}   // has an element for each request; at its limit, requests wait until their timeout
 	open        context.Context // ends when the origin is closed
 	close       context.CancelFunc
-	rest        atomic.Pointer[pause] // nil: the service has never asked for one
-	headless    atomic.Bool           // the service does not know the method HEAD
+	pause       atomic.Pointer[pause] // nil: the service has never asked for one
+	noHEAD      atomic.Bool           // the service does not know the method HEAD
 
 	// Each connection has a goroutine for loads. It stays, because a new one would have to grow its stack for each load.
 	mu      sync.Mutex
@@ -151,7 +151,7 @@ func (o *webOrigin) load(key origin.Key, deadline time.Time) (found origin.Found
 		return found, err
 	}
 	if found.Value, err = readValue(reply); err != nil {
-		return found, o.fault(err)
+		return found, o.clientError(err)
 	}
 	found.Exists = true
 	found.TTL, found.Firm = freshness(reply.Header, time.Now())
@@ -183,10 +183,10 @@ func (o *webOrigin) Check(key origin.Key, done func(error)) {
 }
 
 func (o *webOrigin) check(key origin.Key) error {
-	if !o.headless.Load() {
+	if !o.noHEAD.Load() {
 		switch status, err := o.checkWith(http.MethodHead, key); status {
 		case http.StatusMethodNotAllowed, http.StatusNotImplemented:
-			o.headless.Store(true)
+			o.noHEAD.Store(true)
 			return nil
 		case http.StatusUnauthorized, http.StatusForbidden: // only GET shows whether the credentials are the reason
 		default:
@@ -195,7 +195,7 @@ func (o *webOrigin) check(key origin.Key) error {
 	}
 	_, err := o.checkWith(http.MethodGet, key)
 	if !origin.IsOutage(err) {
-		o.headless.Store(true)
+		o.noHEAD.Store(true)
 	}
 	return err
 }
@@ -220,16 +220,16 @@ func (o *webOrigin) checkWith(method string, key origin.Key) (status int, err er
 
 // send sends a request, unless the service has asked for a rest. The caller passes the reply to finish.
 func (o *webOrigin) send(request *http.Request) (*http.Response, error) {
-	if r := o.rest.Load(); r != nil && time.Now().Before(r.until) {
+	if r := o.pause.Load(); r != nil && time.Now().Before(r.until) {
 		return nil, r.err
 	}
 	reply, err := o.roundTrip(request)
 	if err != nil {
-		return nil, o.fault(err)
+		return nil, o.clientError(err)
 	}
 	now := time.Now()
-	if rest := restAfter(reply, now); rest > 0 {
-		o.rest.Store(&pause{now.Add(rest), fmt.Errorf("the service replied %q and asked for a pause of %s", reply.Status, rest.Round(time.Second))})
+	if delay := retryAfter(reply, now); delay > 0 {
+		o.pause.Store(&pause{now.Add(delay), fmt.Errorf("the service replied %q and asked for a pause of %s", reply.Status, delay.Round(time.Second))})
 	}
 	return reply, nil
 }
@@ -287,7 +287,7 @@ func (o *webOrigin) target(key origin.Key) (string, error) {
 	switch {
 	case slash:
 		return "", errSlash
-	case climbs(path):
+	case hasDotSegment(path):
 		return "", errNoPath
 	case o.query != "":
 		path += "?" + fill(o.query, key.Stars, url.QueryEscape)
@@ -300,7 +300,7 @@ var separators = strings.NewReplacer("%25", "%", "%2e", ".", "%2f", "/", "%5c", 
 
 // climbs reports whether some server would read a segment of a path as . or .. instead of a name. A proxy and the server behind it
 // may both decode the path, servlet containers cut a segment off at a semicolon, and Windows ignores dots and spaces at its end.
-func climbs(path string) bool {
+func hasDotSegment(path string) bool {
 	if strings.Contains(path, "%") {
 		path = separators.Replace(separators.Replace(strings.ToLower(path)))
 	}
@@ -332,7 +332,7 @@ func fill(template string, stars [][]byte, escape func(string) string) string {
 }
 
 // fault returns the error that clients and the log show.
-func (o *webOrigin) fault(err error) error {
+func (o *webOrigin) clientError(err error) error {
 	switch {
 	case o.open.Err() != nil:
 		return origin.ErrClosed

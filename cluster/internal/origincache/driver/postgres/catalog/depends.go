@@ -14,11 +14,11 @@ type Reads struct {
 	Tables []Part            // those that it reads, also through views and policies; only OID and Path are set
 	Views  map[string]string // the version of each view's definition, by its path
 	SQL    string            // the definitions of those views
-	Stars  []Star            // its parameters
+	Stars  []KeyType         // its parameters
 }
 
 // Star is the type of a value that becomes part of a key.
-type Star struct {
+type KeyType struct {
 	Type   string
 	Output string // the function that makes its text. A domain has that of its base type
 	Loose  bool   // its collation is nondeterministic
@@ -29,7 +29,7 @@ type Star struct {
 func subquery(sql string) string { return "(" + strings.TrimRight(sql, "; \t\r\n") + "\n)" }
 
 // starOf returns an expression for the Star of a value.
-func starOf(value string) string {
+func keyTypeOf(value string) string {
 	return `(SELECT json_build_object('Type', oid::regtype,
 'Output', (SELECT proname FROM pg_proc WHERE oid = typoutput),
 'Loose', (SELECT NOT collisdeterministic FROM pg_collation
@@ -48,7 +48,7 @@ SELECT json_build_object(
 	WHERE relkind IN ('r', 'p', 'f', 'm') ORDER BY path),
 'Views', (SELECT json_object_agg(path, ` + viewVersion + `) FROM used WHERE relkind = 'v'),
 'SQL', (SELECT string_agg(pg_get_viewdef(oid), ' ') FROM used WHERE relkind = 'v'),
-'Stars', json_build_array(` + sqlrows.Numbered(stars, starOf("$#")) + `))`
+'Stars', json_build_array(` + sqlrows.Numbered(stars, keyTypeOf("$#")) + `))`
 }
 
 const viewVersion = "(SELECT xmin::text FROM pg_rewrite WHERE ev_class = to_regclass(path) AND rulename = '_RETURN')"
@@ -67,21 +67,21 @@ WHERE attrelid = to_regclass($1::text) AND attname = $2::text::name`
 // ResultQuery returns a query whose only row has the Stars that the query of a dependency returns, and then a NULL for
 // each of its columns. It checks the rights, but reads no row.
 func ResultQuery(query string, stars int) string {
-	return "SELECT json_build_array(" + sqlrows.Numbered(stars, starOf("star#")) + "), q.* FROM (SELECT) one " +
+	return "SELECT json_build_array(" + sqlrows.Numbered(stars, keyTypeOf("star#")) + "), q.* FROM (SELECT) one " +
 		"LEFT JOIN (SELECT * FROM " + subquery(query) + " q LIMIT 0) q (" +
 		sqlrows.Numbered(stars, "star#") + ") ON true"
 }
 
 // LookupQuery returns a query for the first different results of a dependency's query, as keys spell them.
-func LookupQuery(query string, stars, most int) string {
+func LookupQuery(query string, stars, limit int) string {
 	const text = `CASE WHEN pg_typeof(coalesce(star#, NULL)) = 'numeric'::regtype
 THEN regexp_replace(star#::text, '[.]0*$|(?<=[.][0-9]*[1-9])0+$', '') ELSE star#::text END`
 	return fmt.Sprintf("SELECT DISTINCT %s FROM %s q (%s) LIMIT %d",
-		sqlrows.Numbered(stars, text), subquery(query), sqlrows.Numbered(stars, "star#"), most)
+		sqlrows.Numbered(stars, text), subquery(query), sqlrows.Numbered(stars, "star#"), limit)
 }
 
 // Omission returns an error if the query reads a table that is not among the followed ones.
-func (r *Reads) Omission(followed []Table) error {
+func (r *Reads) CheckFollowed(followed []Table) error {
 	var omitted []string
 	for _, read := range r.Tables {
 		same := func(p Part) bool { return p.OID == read.OID }
@@ -105,7 +105,7 @@ func (r *Reads) Paths() []string {
 }
 
 // Misfit returns an error unless the values of a dependency have the same text as the stars that they equal.
-func (r *Reads) Misfit(values []Star) error {
+func (r *Reads) CheckKeyTypes(values []KeyType) error {
 	for i, value := range values[:min(len(values), len(r.Stars))] {
 		switch star := r.Stars[i]; {
 		case value.Loose || slices.Contains([]string{"citextout", "interval_out", "jsonb_out"}, star.Output):
@@ -123,21 +123,21 @@ func (r *Reads) Misfit(values []Star) error {
 
 // HasFormats reports whether the text of a star may depend on KeyFormats.
 func (r *Reads) HasFormats() bool {
-	return slices.ContainsFunc(r.Stars, func(s Star) bool { return hasFormats(s.Output) })
+	return slices.ContainsFunc(r.Stars, func(s KeyType) bool { return hasFormats(s.Output) })
 }
 
-func (s Star) isText() bool {
+func (s KeyType) isText() bool {
 	return slices.Contains([]string{"textout", "varcharout", "bpcharout", "nameout"}, s.Output)
 }
 
-func (s Star) isNumber() bool {
+func (s KeyType) isNumber() bool {
 	return slices.Contains([]string{"int2out", "int4out", "int8out", "numeric_out"}, s.Output)
 }
 
 // CheckDependencies returns the reason why neither the log nor triggers can announce the changes of tables, or nil.
 func CheckDependencies(tables []Table) error {
 	for _, t := range tables {
-		if err := t.missing(); err != nil {
+		if err := t.checkExists(); err != nil {
 			return err
 		}
 		for _, p := range t.Parts {

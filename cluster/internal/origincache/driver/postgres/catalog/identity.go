@@ -51,7 +51,7 @@ END`
 )
 
 // identify adds the statements after which the log has the old values of some columns of a part.
-func (s *script) identify(p *Part, watched []string) {
+func (s *script) ensureIdentity(p *Part, watched []string) {
 	wanted := slices.Clone(p.Identity)
 	for _, column := range watched {
 		wanted = sliceutil.AppendNew(wanted, column)
@@ -66,7 +66,7 @@ func (s *script) identify(p *Part, watched []string) {
 	case p.mayBeFull():
 		s.add(fmt.Sprintf(priceOfFull, p.Path) + "ALTER TABLE " + p.Path + " REPLICA IDENTITY FULL;")
 	default:
-		s.add(block("BEGIN RAISE WARNING USING MESSAGE = " + literal(p.blindness(watched)) + "; END"))
+		s.add(block("BEGIN RAISE WARNING USING MESSAGE = " + literal(p.identityWarning(watched)) + "; END"))
 	}
 }
 
@@ -82,7 +82,7 @@ func (s *script) useIndex(p *Part, i Index) {
 }
 
 // blindness describes a part whose identity lacks some watched columns, with the cure.
-func (p *Part) blindness(watched []string) string {
+func (p *Part) identityWarning(watched []string) string {
 	lacking := slices.DeleteFunc(slices.Clone(watched), p.identifies)
 	return fmt.Sprintf("each update or deletion in %s invalidates all keys, because the log lacks the old values "+
 		"of %s: make them NOT NULL, add a unique index on them and the primary key, and run ORIGIN SQL again, "+

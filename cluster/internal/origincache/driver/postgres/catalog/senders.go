@@ -37,7 +37,7 @@ var errReserved = errors.New("the remaining WAL senders and replication slots ar
 	"raise max_replication_slots and max_wal_senders, or drop unused slots")
 
 // Fault returns an error if a stream of this node takes a sender or slot that another client needs.
-func (s Senders) Fault() error {
+func (s Senders) Check() error {
 	switch {
 	case s.Ahead >= min(s.MostSenders, s.MostSlots):
 		return ErrNoSlot

@@ -17,7 +17,7 @@ func TestAStreamTakesOnlyWhatOthersDoNotNeed(t *testing.T) {
 		{MostSenders: 9, MostSlots: 3, Ahead: 2, Guests: 1}:     nil,
 		{MostSenders: 9, MostSlots: 3, Ahead: 2, GuestSlots: 1}: errReserved,
 	} {
-		assert.Equal(t, want, s.Fault(), "%+v", s)
+		assert.Equal(t, want, s.Check(), "%+v", s)
 	}
 }
 

@@ -12,7 +12,7 @@ const Publication = "duva"
 
 // mostRetained is the number of bytes of the log that a slot may keep on the server's disk. Beyond it, the slot is
 // dropped.
-const mostRetained = 1 << 30
+const maxRetained = 1 << 30
 
 // ServerQuery returns a Server. $1 is the name of the slot.
 const ServerQuery = `SELECT json_build_object(
@@ -45,7 +45,7 @@ var ErrNoSlot = errors.New("each node needs a replication slot and a sender, and
 	"raise max_replication_slots and max_wal_senders, which are 10 by default")
 
 // Fault returns the reason why the log must not be followed, or nil.
-func (s *Server) Fault() error {
+func (s *Server) Check() error {
 	switch {
 	case s.Version < 14_00_00:
 		return errors.New("follow log needs PostgreSQL 14 or later: use follow yes")
@@ -65,15 +65,15 @@ func (s *Server) Fault() error {
 }
 
 // SlotFault returns the reason why a running stream must end, or nil.
-func (s *Server) SlotFault() error {
+func (s *Server) CheckSlot() error {
 	switch {
 	case s.Retained == nil:
 		return errors.New("the server does not have the slot: give the option primary a URL that leads to one server")
-	case *s.Retained > mostRetained:
+	case *s.Retained > maxRetained:
 		return errors.New("the slot was dropped because it kept more than 1 GB of WAL: " +
 			"look for a long transaction in pg_stat_activity")
 	}
-	return s.Fault()
+	return s.Check()
 }
 
 var standbyName = regexp.MustCompile(`"(?:[^"]|"")*"|[^\s,()"]+`)

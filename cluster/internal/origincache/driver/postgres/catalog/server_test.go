@@ -9,12 +9,12 @@ import (
 func suitable() *Server {
 	return &Server{
 		Version: 14_00_00, Level: "logical", Application: "duva", Published: true, Complete: true,
-		Retained: new(int64(mostRetained)),
+		Retained: new(int64(maxRetained)),
 	}
 }
 
 func TestAStreamEndsBeforeItHarmsTheServer(t *testing.T) {
-	assert.NoError(t, suitable().SlotFault())
+	assert.NoError(t, suitable().CheckSlot())
 	for want, change := range map[string]func(*Server){
 		"more than 1 GB":         func(s *Server) { *s.Retained++ },
 		"does not have the slot": func(s *Server) { s.Retained = nil },
@@ -23,7 +23,7 @@ func TestAStreamEndsBeforeItHarmsTheServer(t *testing.T) {
 	} {
 		s := suitable()
 		change(s)
-		assert.ErrorContains(t, s.SlotFault(), want)
+		assert.ErrorContains(t, s.CheckSlot(), want)
 	}
 }
 
@@ -34,6 +34,6 @@ func TestNamesOfSynchronousStandbysMustNotMatch(t *testing.T) {
 	} {
 		s := suitable()
 		s.Synchronous = names
-		assert.Equal(t, matches, s.Fault() != nil, names)
+		assert.Equal(t, matches, s.Check() != nil, names)
 	}
 }

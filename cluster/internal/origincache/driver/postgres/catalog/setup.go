@@ -19,13 +19,13 @@ func Setup(s *Server, tables []Table) (string, error) {
 	}
 	var sql script
 	sql.add("SET LOCAL lock_timeout = '5s'; -- the application waits behind a statement that waits for a lock")
-	sql.add(unlessDone(create))
+	sql.add(ignoringDuplicate(create))
 	if s.Published && !s.Complete {
 		sql.add(alterPublication + " SET (" + allChanges + ");")
 	}
 	watched := map[uint64][]string{} // by the OID of a part, which several dependencies may share
 	for _, t := range tables {
-		if err := t.obstacle(); err != nil {
+		if err := t.checkPublishable(); err != nil {
 			return "", err
 		}
 		for _, p := range t.Parts {
@@ -50,16 +50,16 @@ func (s *script) publish(t *Table, watched map[uint64][]string) {
 		if p.Filtered {
 			s.add(alterPublication + " DROP TABLE ONLY " + p.Path + ";")
 		}
-		s.identify(&p, watched[p.OID])
+		s.ensureIdentity(&p, watched[p.OID])
 		wanted := whole && p.OID == root.OID || !whole && p.Kind == ordinary
 		if wanted && (!p.Published || p.Filtered) {
-			s.add(unlessDone(alterPublication + " ADD TABLE ONLY " + p.Path))
+			s.add(ignoringDuplicate(alterPublication + " ADD TABLE ONLY " + p.Path))
 		}
 	}
 }
 
 // unlessDone returns a form of a statement that succeeds if its object exists already.
-func unlessDone(statement string) string {
+func ignoringDuplicate(statement string) string {
 	return block("BEGIN " + statement + "; EXCEPTION WHEN duplicate_object THEN END")
 }
 

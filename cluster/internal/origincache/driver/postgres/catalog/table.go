@@ -81,7 +81,7 @@ func (p *Part) mayBeFull() bool { return len(p.Generated) == 0 && !p.Listed }
 func (p *Part) identifies(column string) bool { return p.Full || slices.Contains(p.Identity, column) }
 
 // obstacle returns the reason why Setup cannot publish the part, or nil.
-func (p *Part) obstacle(watched []string) error {
+func (p *Part) checkPublishable(watched []string) error {
 	generated := slices.IndexFunc(watched, func(column string) bool { return slices.Contains(p.Generated, column) })
 	switch {
 	case p.Kind == partitioned:
@@ -100,7 +100,7 @@ func (p *Part) obstacle(watched []string) error {
 }
 
 // missing returns an error unless the table and its watched columns exist.
-func (t *Table) missing() error {
+func (t *Table) checkExists() error {
 	if len(t.Parts) == 0 {
 		return fmt.Errorf("the table %s does not exist", t.Name)
 	}
@@ -113,17 +113,17 @@ func (t *Table) missing() error {
 }
 
 // obstacle returns the reason why Setup cannot publish the table, or nil.
-func (t *Table) obstacle() error {
-	err := t.missing()
+func (t *Table) checkPublishable() error {
+	err := t.checkExists()
 	for _, p := range t.Parts {
-		err = cmp.Or(err, p.obstacle(t.Watched))
+		err = cmp.Or(err, p.checkPublishable(t.Watched))
 	}
 	return err
 }
 
 // Fault returns the reason why the log lacks changes of the table, or nil.
-func (t *Table) Fault() error {
-	if err := t.obstacle(); err != nil {
+func (t *Table) Check() error {
+	if err := t.checkPublishable(); err != nil {
 		return err
 	}
 	for _, p := range t.Parts {

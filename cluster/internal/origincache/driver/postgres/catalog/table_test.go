@@ -15,9 +15,9 @@ func publishedOrders() Table {
 
 func TestAFilteredTableIsRefusedAndPublishedAnew(t *testing.T) {
 	orders := publishedOrders()
-	require.NoError(t, orders.Fault())
+	require.NoError(t, orders.Check())
 	orders.Parts[0].Filtered = true
-	assert.ErrorContains(t, orders.Fault(), "filters the rows or columns of orders")
+	assert.ErrorContains(t, orders.Check(), "filters the rows or columns of orders")
 	sql, err := Setup(new(Server), []Table{orders})
 	require.NoError(t, err)
 	assert.Regexp(t, `DROP TABLE ONLY orders;\n.*ADD TABLE ONLY orders;`, sql)
@@ -35,9 +35,9 @@ func TestANewIdentityKeepsTheColumnsOfTheFormer(t *testing.T) {
 func TestEachTableOfAQueryMustBeFollowed(t *testing.T) {
 	orders := publishedOrders()
 	reads := Reads{Tables: orders.Parts}
-	assert.NoError(t, reads.Omission([]Table{orders}))
+	assert.NoError(t, reads.CheckFollowed([]Table{orders}))
 	reads.Tables = append(reads.Tables, Part{OID: 2, Path: "users"})
-	assert.ErrorContains(t, reads.Omission([]Table{orders}), "also reads users:")
+	assert.ErrorContains(t, reads.CheckFollowed([]Table{orders}), "also reads users:")
 }
 
 func TestAFingerprintCoversPublishedSchemasWhereTheyExist(t *testing.T) {

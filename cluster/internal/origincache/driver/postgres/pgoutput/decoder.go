@@ -14,9 +14,9 @@ import (
 
 const (
 	// mostColumns bounds the descriptions that a Decoder keeps, of dropped tables too. Beyond it, Decode fails.
-	mostColumns = 1 << 20
-	nameBytes   = 256 // a longer name of a column is malformed
-	tokenBytes  = 64  // a longer logical message is ignored
+	maxColumns    = 1 << 20
+	maxNameBytes  = 256 // a longer name of a column is malformed
+	maxTokenBytes = 64  // a longer logical message is ignored
 )
 
 var errEnded = errors.New("the server has ended the stream of changes")
@@ -72,8 +72,8 @@ func (d *Decoder) copyData(f *fields) error {
 	switch {
 	case f.Bad:
 		return fmt.Errorf("the stream of changes has a malformed or unexpected message %q", byte(kind))
-	case d.columns > mostColumns:
-		return fmt.Errorf("the stream of changes has described more than %d columns", mostColumns)
+	case d.columns > maxColumns:
+		return fmt.Errorf("the stream of changes has described more than %d columns", maxColumns)
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func (d *Decoder) message(kind uint64, f *fields) {
 	case 'M':
 		f.Take(1 + 8)
 		prefix, text := f.Terminated(), f.Take(f.Big(4))
-		if string(prefix) == Prefix && len(text) <= tokenBytes {
+		if string(prefix) == Prefix && len(text) <= maxTokenBytes {
 			d.open.Token = string(text)
 		}
 	case 'O', 'Y': // the origin of a replicated transaction, and the name of a type
@@ -129,7 +129,7 @@ func (d *Decoder) relation(f *fields) {
 	for n := f.Big(2); n > 0 && !f.Bad; n-- {
 		flags, name := f.Big(1), f.Terminated()
 		f.Take(4 + 4)
-		if len(name) > nameBytes {
+		if len(name) > maxNameBytes {
 			f.Fail()
 		}
 		layout = append(layout, attribute{name: string(name), identity: flags&1 != 0})

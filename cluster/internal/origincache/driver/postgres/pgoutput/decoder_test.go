@@ -104,7 +104,7 @@ func TestAKeepaliveCountsOnlyBetweenTransactions(t *testing.T) {
 func TestMalformedStreamsAreErrors(t *testing.T) {
 	all := [][]string{
 		{commit}, {begin, begin}, {begin, "?"}, {begin, examples[0].message},
-		{begin, keyed, "I" + table + row("N", "1")}, {begin, relation(strings.Repeat("x", nameBytes+2))},
+		{begin, keyed, "I" + table + row("N", "1")}, {begin, relation(strings.Repeat("x", maxNameBytes+2))},
 	}
 	for _, tt := range examples {
 		whole := []string{begin, tt.layout, tt.message, token, commit}
@@ -121,7 +121,7 @@ func TestMalformedStreamsAreErrors(t *testing.T) {
 }
 
 func TestDescriptionsOfTablesAreBounded(t *testing.T) {
-	d := Decoder{columns: mostColumns - 3}
+	d := Decoder{columns: maxColumns - 3}
 	_, _, err := d.Decode(stream(begin, keyed, full), tables)
 	require.NoError(t, err, "a description replaces that of the same table")
 	_, _, err = d.Decode(stream(relation("\x00a", "\x00b", "\x00c")), tables)

@@ -82,12 +82,12 @@ func Tree(table string) string {
 
 // Name returns a name for each subject that PostgreSQL does not cut off.
 func Name(subject string) string {
-	const most = 50
+	const maxLen = 50
 	name := "duva " + subject
-	if len(name) <= most {
+	if len(name) <= maxLen {
 		return name
 	}
-	return fmt.Sprintf("%s %08x", strings.ToValidUTF8(name[:most-9], ""), crc32.ChecksumIEEE([]byte(subject)))
+	return fmt.Sprintf("%s %08x", strings.ToValidUTF8(name[:maxLen-9], ""), crc32.ChecksumIEEE([]byte(subject)))
 }
 
 // Literal returns a text as a constant of SQL.

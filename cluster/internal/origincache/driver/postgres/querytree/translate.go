@@ -57,7 +57,7 @@ func (t Tree) Analyze(schema *Schema, names *Names) autodepends.Analysis {
 	top := &scope{translation: &translation{Schema: schema, Names: names, reached: map[*value]bool{}}}
 	a := autodepends.Analysis{Query: top.subquery(t.query), Unfollowed: append(names.brokenPromises(), names.Unfollowed...)}
 	if top.failed || top.overlooks(t.query) {
-		a.Query, a.TranslateErr = autodepends.Opaque(), errIllegible
+		a.Query, a.TranslateErr = autodepends.Opaque(), errUntranslatable
 	}
 	if t.query.items == nil {
 		a.Unfollowed = []string{"functions"}
@@ -304,7 +304,7 @@ func (s *scope) column(number, index int) autodepends.Term {
 	if entry.has("groupexprs") {
 		expressions = entry.field("groupexprs")
 	}
-	if s.depth++; s.depth > mostDepth {
+	if s.depth++; s.depth > maxDepth {
 		return s.fail().Output(0)
 	}
 	defer func() { s.depth-- }()

@@ -10,9 +10,9 @@ import (
 )
 
 // mostDepth limits the nesting of a tree. A deeper one is illegible.
-const mostDepth = 1000
+const maxDepth = 1000
 
-var errIllegible = errors.New("the server's form of the query is missing, unknown or too large")
+var errUntranslatable = errors.New("the server's form of the query is missing, unknown or too large")
 
 // token matches a bracket or a word, as pg_strtok does.
 var token = regexp.MustCompile(`(?s)[(){}]|(?:\\.|[^ \n\t(){}\\])+`)
@@ -64,7 +64,7 @@ func (p *parser) ends(bracket string) bool {
 }
 
 func (p *parser) value(depth int) (v value) {
-	p.failed = p.failed || depth > mostDepth
+	p.failed = p.failed || depth > maxDepth
 	switch word := p.next(); word {
 	case "<>":
 	case ")", "}":
