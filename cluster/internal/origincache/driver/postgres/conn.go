@@ -1,4 +1,4 @@
-// Package postgres is the driver for PostgreSQL. It has the sockets, files and clocks; package pgwire has the protocol.
+// Package postgres is the origin driver for PostgreSQL. It does the I/O; package pgwire implements the protocol.
 package postgres
 
 import (
@@ -23,13 +23,13 @@ type conn struct {
 	*outbound.Conn
 	at     endpoint
 	login  *pgwire.Login
-	pooled bool // a pooler such as PgBouncer may stand between: see pgwire.Session
+	pooled bool // the connection may go through a pooler such as PgBouncer; see pgwire.Session
 	ready  map[pgwire.Source]*prepared
 	db     *database
 
 	server   string  // see driver.Located
-	lineage  lineage // of a standby, or of a followed server
-	standby  bool    // the server was a standby at the login
+	lineage  lineage // only set for a standby or a followed server
+	standby  bool    // the server was a standby at login
 	replayed uint64  // the last result of askReplayed
 }
 
@@ -39,12 +39,12 @@ func (c *conn) secure() bool {
 	return ok
 }
 
-// source returns the table or the queries of a line.
+// source describes an origin's table or queries for package pgwire.
 func source(o *driver.Origin) pgwire.Source {
 	s := &o.Settings
 	name := strconv.Itoa(o.Index)
 	canonical := slices.ContainsFunc(o.Depends(), func(d config.Dependency) bool { return d.Columns != nil })
-	if canonical { // derived dependencies change, so a connection may have both forms
+	if canonical { // derived dependencies can change, so a connection may prepare both forms
 		name += "c"
 	}
 	return pgwire.Source{
@@ -55,8 +55,8 @@ func source(o *driver.Origin) pgwire.Source {
 	}
 }
 
-// prepare returns the statements of a line. refused is set if the server does not accept them, and err if the connection has
-// failed.
+// prepare returns the prepared statements for source. refused is set if the server rejects them, and err if the
+// connection failed.
 func (c *conn) prepare(source pgwire.Source, deadline time.Time) (ready *prepared, refused, err error) {
 	source.Pooled = c.pooled
 	if ready = c.ready[source]; ready != nil {
@@ -72,12 +72,12 @@ func (c *conn) prepare(source pgwire.Source, deadline time.Time) (ready *prepare
 	return c.ready[source], prepare.Err, nil
 }
 
-// run carries out a Talk that has one deadline.
+// run runs a request-response exchange with a fixed deadline.
 func (c *conn) run(t pgwire.Talk, deadline time.Time) error {
 	return c.talk(t, func() time.Time { return deadline })
 }
 
-// Ping implements driver.Conn. It needs a statement, because a pooler answers other requests without the database.
+// Ping implements driver.Conn. It runs a real statement, because a pooler answers other requests itself.
 func (c *conn) Ping(deadline time.Time) error { return c.run(pgwire.Run("SELECT 1"), deadline) }
 
 // load is Load for keys that need not wait for a standby.
@@ -101,7 +101,7 @@ func (c *conn) load(batch []*driver.Load) (rest []*driver.Load, err error) {
 		l.Keys = append(l.Keys, b.Key)
 	}
 	n := 0
-	var doubtful []int // places in the batch
+	var doubtful []int // indexes into batch
 	err = c.talk(l, func() time.Time {
 		for ; n < len(l.Answers); n++ {
 			if a := l.Answers[n]; ready.doubts(batch[n], a, l.Failed) {
@@ -127,13 +127,14 @@ func (c *conn) load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	return rest, err
 }
 
-// Store implements driver.Conn. Stores have statements of their own, so that loads work while the setup allows no writes.
+// Store implements driver.Conn. Stores are prepared separately, so that loads still work if the database's setup
+// doesn't allow writes.
 func (c *conn) Store(s *driver.Store) error {
 	writer := source(s.Origin)
 	writer.Write, writer.Name = true, writer.Name+"w"
 	ready, refused, err := c.prepare(writer, s.Deadline)
 	if refused != nil {
-		if r, ok := errors.AsType[origin.Refused](refused); ok { // the database has not seen a write yet, so it has refused none
+		if r, ok := errors.AsType[origin.Refused](refused); ok { // the setup is at fault, not any one write
 			refused = origin.Unwritable(r)
 		}
 		driver.Fail(nil, []*driver.Store{s}, refused)
@@ -147,15 +148,17 @@ func (c *conn) Store(s *driver.Store) error {
 	}
 	err = c.run(talk, s.Deadline)
 	c.Used = c.Used || err == nil
-	if err == nil && writer.Table == "" && !origin.IsOutage(talk.Err) && talk.Err != nil { // Stores checks a table
+	// Only custom statements need this check. pgwire.Stores does its own for a table.
+	if err == nil && writer.Table == "" && !origin.IsOutage(talk.Err) && talk.Err != nil {
 		if err := c.checkTypes(ready, s.Deadline); err != nil {
 			return err
 		}
 	}
-	if err == nil && talk.ReadOnly { // after a failover, new connections lead to another server
+	if err == nil && talk.ReadOnly { // after a failover, new connections reach another server
 		s.Origin.ReplaceConnections()
 	}
-	if err == nil && origin.IsUnwritable(talk.Err) { // the writes count as sent only if an earlier attempt may have stored them
+	// Leave s.Sent as it is: only an earlier attempt may have stored the writes.
+	if err == nil && origin.IsUnwritable(talk.Err) {
 		driver.Fail(nil, []*driver.Store{s}, talk.Err)
 		return nil
 	}
@@ -169,8 +172,8 @@ func (c *conn) Store(s *driver.Store) error {
 	return err
 }
 
-// talk carries out a Talk. It calls deadline at the beginning and after each piece of input. The result is the time at which the
-// next read must end.
+// talk runs a request-response exchange. It calls deadline at the start and after each piece of input, to get the
+// deadline for the next read.
 func (c *conn) talk(t pgwire.Talk, deadline func() time.Time) error {
 	c.Out = t.Begin(c.Out[:0])
 	for {
@@ -192,7 +195,7 @@ func (c *conn) talk(t pgwire.Talk, deadline func() time.Time) error {
 	}
 }
 
-// more reads more input.
+// fill reads more input into c.In.
 func (c *conn) fill() error {
 	c.In = slices.Grow(c.In, max(4096, len(c.In)/2))
 	return c.Fill()
@@ -204,7 +207,7 @@ func (c *conn) Close() error {
 	return driver.HangUp(c.Conn, []byte(terminate), c.cancel)
 }
 
-// cancel ends the statement that the server runs for the connection: see driver.HangUp.
+// cancel cancels the connection's running statement; see driver.HangUp.
 func (c *conn) cancel(ctx context.Context) (alive bool) {
 	message := c.login.Cancel()
 	if message == nil {
@@ -218,13 +221,14 @@ func (c *conn) cancel(ctx context.Context) (alive bool) {
 	}
 	defer outbound.Interrupt(ctx, nc)()
 	_, _ = nc.Write(message)
-	_, _ = nc.Read(make([]byte, 1)) // PgBouncer drops the request if the connection ends before it has passed the request on
+	_, _ = nc.Read(make([]byte, 1)) // PgBouncer drops the request if we disconnect before it has forwarded it
 	_ = nc.Close()
 	return true
 }
 
-// readBack sets the Row of the stored writes that differ from their rows. These are loads of their own after the commit, because the
-// answers to a transaction have to be small: see pgwire.Stores. The writes are stored whether this succeeds or not.
+// readBack sets Write.Row for the stored writes whose rows differ from the written value. It loads them after the
+// commit, because the replies within a transaction must stay small; see pgwire.Stores. The writes remain stored even if
+// this fails.
 func (c *conn) readBack(ready *pgwire.Statements, s *driver.Store) {
 	loads, places := &pgwire.Loads{Statements: ready}, map[string]int{}
 	for i := range s.Writes {
@@ -253,8 +257,9 @@ func (c *conn) readBack(ready *pgwire.Statements, s *driver.Store) {
 	}
 }
 
-// List implements driver.Conn with the primary key of the table.
-func (c *conn) List(o *driver.Origin, _ string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error) {
+// List implements driver.Conn by paging through the table's primary key.
+func (c *conn) List(o *driver.Origin, _ string, after []byte,
+	deadline time.Time) (keys [][]byte, next []byte, err error) {
 	ready, refused, err := c.prepare(source(o), deadline)
 	if refused != nil || err != nil {
 		return nil, nil, errors.Join(refused, err)

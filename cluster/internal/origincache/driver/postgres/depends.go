@@ -14,7 +14,7 @@ import (
 	"duva/config"
 )
 
-// queries is the Talk for several statements in one round trip. It has those without an answer.
+// queries is a pgwire.Talk that runs several statements in one round trip. It holds those still awaiting a reply.
 type queries []*pgwire.Query
 
 func (all *queries) Begin(out []byte) []byte {
@@ -31,7 +31,7 @@ func (all *queries) Receive(kind byte, body, out []byte) (answer []byte, done bo
 	return out, len(*all) == 0, err
 }
 
-// refusal returns the error of the first statement that the server has refused.
+// refusal returns the error of the first statement that the server rejected.
 func (all *queries) refusal() (err error) {
 	for _, q := range *all {
 		err = cmp.Or(err, q.Err)
@@ -39,14 +39,14 @@ func (all *queries) refusal() (err error) {
 	return err
 }
 
-// confined returns a transaction for statements with a user's SQL, which can neither write nor take long.
+// sandboxed wraps statements that contain the user's SQL in a read-only transaction with a statement timeout.
 func sandboxed(statements queries) *queries {
 	limit := "SET LOCAL statement_timeout = " + strconv.FormatInt(driver.LookupTimeout.Milliseconds(), 10)
 	all := slices.Concat(queries{{SQL: "BEGIN READ ONLY"}, {SQL: limit}}, statements, queries{{SQL: "COMMIT"}})
 	return &all
 }
 
-// runConfined runs such a transaction, and returns all rows.
+// runSandboxed runs statements in a sandboxed transaction, and returns all their rows.
 func (m *monitor) runSandboxed(statements ...*pgwire.Query) (rows [][][]byte, err error) {
 	err = m.run(sandboxed(statements))
 	for _, q := range statements {
@@ -76,7 +76,8 @@ func (m *monitor) Lookup(o *driver.Origin, d *config.Dependency, rows [][][]byte
 	return stars, err != nil, m.broken
 }
 
-// probe runs a query with NULL for its parameters. It returns the JSON in its first column, and the number of others.
+// probe runs a one-row query with NULL parameters. It decodes the first column as JSON, and returns the number of other
+// columns.
 func probe[T any](m *monitor, sql string, parameters int) (result T, others int, err error) {
 	rows, err := m.runSandboxed(&pgwire.Query{SQL: sql, Args: make([]pgwire.Arg, parameters)})
 	if err != nil || len(rows) != 1 || len(rows[0]) == 0 {
@@ -86,7 +87,7 @@ func probe[T any](m *monitor, sql string, parameters int) (result T, others int,
 	return result, len(rows[0]) - 1, err
 }
 
-// dependsFault returns the reason why the dependencies of a line would miss keys, or nil. tables are theirs.
+// checkDepends returns an error if o's dependencies would miss keys. tables describes the dependencies' tables.
 func (m *monitor) checkDepends(o *driver.Origin, tables []catalog.Table) error {
 	s := &o.Settings
 	if s.Depends == nil {
@@ -114,7 +115,7 @@ func (m *monitor) checkDepends(o *driver.Origin, tables []catalog.Table) error {
 	return err
 }
 
-// starsOf returns the types of the values from which a dependency makes keys with n stars.
+// keyTypesOf returns the types of the n wildcard values that dependency d produces for a key.
 func (m *monitor) keyTypesOf(d config.Dependency, n int) (types []catalog.KeyType, err error) {
 	if d.Query != "" {
 		types, columns, err := probe[[]catalog.KeyType](m, catalog.ResultQuery(d.Query, n), len(d.Columns))
@@ -133,7 +134,8 @@ func (m *monitor) keyTypesOf(d config.Dependency, n int) (types []catalog.KeyTyp
 	return types, nil
 }
 
-// viewReplaced reports, once, that a view in the query of a line may have changed since dependsFault.
+// viewReplaced reports whether a view in o's query may have changed since checkDepends. It reports each change only
+// once.
 func (m *monitor) viewReplaced(o *driver.Origin) bool {
 	for path, version := range m.views[o] {
 		if now, err := m.text(catalog.ViewQuery, path); err != nil || now != version {

@@ -15,17 +15,18 @@ import (
 	"duva/config/pgurl"
 )
 
-// derivation has the dependencies of a line, and the schema for which they hold.
+// derivation holds an origin's resolved dependencies, and the schema version for which they are valid.
 type derivation struct {
 	*autodepends.Result
-	exact *autodepends.Result // the Result, unless fitTriggers has replaced that
+	exact *autodepends.Result // Result as derived, before fitTriggers adjusts it
 
 	path          string // the search_path
 	oids, calls   string // the arguments of querytree.VersionQuery
 	tables, procs string // the two parts of its result
 }
 
-// followed returns the tables of a line in the order of changes.Change.Source. That of the option table has no columns.
+// followed returns o's followed tables, indexed by changes.Change.Source. With the table option, there is a single
+// entry without columns.
 func (m *monitor) followed(o *driver.Origin) []config.Dependency {
 	if o.Settings.Table != "" {
 		return []config.Dependency{{Table: o.Settings.Table}}
@@ -36,23 +37,23 @@ func (m *monitor) followed(o *driver.Origin) []config.Dependency {
 	return o.Settings.Depends
 }
 
-// enforce puts the last derivation in force, and reports whether the dependencies have changed. The monitor of ORIGIN
-// SQL must not call it, because the feed may still decode rows for the former ones.
+// applyDerivation makes the latest derivation o's dependencies, and reports whether they changed. The monitor for
+// ORIGIN SQL must not call it, because the feed may still be decoding rows for the old dependencies.
 func (m *monitor) applyDerivation(o *driver.Origin) (changed bool) {
 	d, ok := m.derivations[o]
 	return ok && o.SetDepends(d.Result)
 }
 
-// examineDepends derives the dependencies of a line for --check, also if the database is not set up for following yet.
-// The other checks report any error.
+// examineDepends derives o's dependencies for --check, even if the database is not set up for following yet. It leaves
+// errors for the other checks to report.
 func (m *monitor) examineDepends(o *driver.Origin) {
 	if o.Settings.Depends != nil && m.derive(o) == nil {
 		m.applyDerivation(o)
 	}
 }
 
-// renew calls derive if a line has the option depends. It returns a text that changes with the functions of the query,
-// and for "depends auto" also with its relations.
+// renew calls derive if o has a depends option. It returns a version string that changes with the query's functions
+// and, for "depends auto", also with its relations.
 func (m *monitor) renew(o *driver.Origin) (version string, err error) {
 	if o.Settings.Depends == nil {
 		return "", nil
@@ -60,7 +61,7 @@ func (m *monitor) renew(o *driver.Origin) (version string, err error) {
 	err = m.derive(o)
 	d := m.derivations[o]
 	if !slices.ContainsFunc(o.Settings.Depends, autodepends.IsAuto) {
-		return d.procs, nil // written dependencies are in force without their check
+		return d.procs, nil // explicit dependencies still apply if they can't be checked
 	}
 	if err != nil {
 		err = fmt.Errorf("depends auto: %w", err)
@@ -70,7 +71,7 @@ func (m *monitor) renew(o *driver.Origin) (version string, err error) {
 
 func (d derivation) version() string { return d.tables + " " + d.procs }
 
-// derive renews the derivation of a line, unless the schema is still the same.
+// derive updates o's derivation, unless the schema is unchanged.
 func (m *monitor) derive(o *driver.Origin) error {
 	if d, ok := m.derivations[o]; ok && d.path == m.path {
 		if version, err := m.text(querytree.VersionQuery, d.oids, d.calls); err != nil || version == d.version() {
@@ -100,7 +101,7 @@ func (m *monitor) derive(o *driver.Origin) error {
 	}
 	for i, w := range explicit {
 		if w.Query != "" && !auto {
-			lookup, _ := m.analyze(w.Query, len(w.Columns)) // dependsFault reports a query that fails
+			lookup, _ := m.analyze(w.Query, len(w.Columns)) // checkDepends reports a failing query
 			explicit[i].Lookup = lookup.Query
 		}
 	}
@@ -112,7 +113,8 @@ func (m *monitor) derive(o *driver.Origin) error {
 	return m.broken
 }
 
-// hasRoleOfLoads reports whether the same policies and rights apply to the monitor and to the loads of a line.
+// sameRoleAsLoads reports whether the monitor and o's loads log in as the same role, and so have the same policies and
+// privileges.
 func (m *monitor) sameRoleAsLoads(o *driver.Origin) bool {
 	if o.Settings.FollowURL == "" {
 		return true
@@ -122,14 +124,14 @@ func (m *monitor) sameRoleAsLoads(o *driver.Origin) bool {
 	return err == nil && loads.User == own
 }
 
-// analysis is an autodepends.Analysis with the parts of the catalogue on which it rests.
+// analysis is an autodepends.Analysis, with the catalog data that it is based on.
 type analysis struct {
 	autodepends.Analysis
 	schema querytree.Schema
 	names  querytree.Names
 }
 
-// analyze asks the server for its form of a query.
+// analyze fetches the server's rewritten tree for a query, and translates it; see package querytree.
 func (m *monitor) analyze(sql string, parameters int) (a analysis, err error) {
 	rewrite := &pgwire.Query{SQL: querytree.Statement(sql, parameters), Args: make([]pgwire.Arg, parameters)}
 	describe := &pgwire.Query{SQL: querytree.SchemaQuery}

@@ -31,11 +31,11 @@ type database struct {
 	replication bool // see pgwire.Login
 
 	mu      sync.Mutex
-	silent  map[pgurl.Host]bool // hosts that did not answer in time when they were last tried
+	silent  map[pgurl.Host]bool // hosts that timed out on their last attempt
 	reserve catalog.Reserve
 }
 
-// Driver is the driver.Driver for the URLs of libpq.
+// Driver is the driver.Driver for libpq connection URLs.
 func Driver(running context.Context, url string) (driver.Dialer, error) {
 	target, err := pgurl.Parse(url, os.Getenv, account())
 	if err == nil && target.Service != "" {
@@ -50,12 +50,12 @@ type endpoint struct {
 	network, address string
 }
 
-// final is the error of a server that has refused the login. Further hosts are not tried then.
+// finalError means that a server rejected the login. No further hosts are tried.
 type finalError struct{ error }
 
 func (f finalError) Unwrap() error { return f.error }
 
-// dial opens a connection to the first server of the kind that the URL wants.
+// dial connects to the first server that satisfies the URL's target_session_attrs.
 func (p *database) dial() (driver.Conn, error) {
 	kinds := []string{p.target.Kind}
 	if p.target.Kind == "prefer-standby" {
@@ -77,8 +77,8 @@ func (p *database) dial() (driver.Conn, error) {
 	return nil, errs
 }
 
-// order returns the numbers of the hosts in the order in which they are tried. Silent ones come last, because a pool replaces its
-// connections from time to time, and clients would wait for such a host each time.
+// order returns the host indexes in the order to try them. Hosts that timed out come last. Otherwise clients would wait
+// for them every time the pool replaces a connection.
 func (p *database) order() []int {
 	all := make([]int, len(p.target.Hosts))
 	for i := range all {
@@ -93,7 +93,7 @@ func (p *database) order() []int {
 	return append(slices.DeleteFunc(slices.Clone(all), silent), slices.DeleteFunc(all, func(i int) bool { return !silent(i) })...)
 }
 
-// hostFaults is the error of a dial: the reason for each host that was tried.
+// hostErrors is the error from dial. It holds the failure of each host that was tried.
 type hostErrors []hostError
 
 type hostError struct {
@@ -113,7 +113,7 @@ func (all hostErrors) Error() string {
 	return strings.Join(texts, "; ")
 }
 
-// dialHost opens a connection to the first address of a host that has a server of a kind.
+// dialHost connects to the first address of host i whose server matches kind, a target_session_attrs value.
 func (p *database) dialHost(i int, kind string) (c *conn, err error) {
 	all, err := p.resolve(i)
 	for _, e := range all {
@@ -127,7 +127,7 @@ func (p *database) dialHost(i int, kind string) (c *conn, err error) {
 	return c, err
 }
 
-// within returns the context for one attempt to connect.
+// connectContext returns the context for one connection attempt.
 func (p *database) connectContext() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(p.running, cmp.Or(p.target.Timeout, outbound.ConnectTime))
 }
@@ -154,7 +154,7 @@ func (p *database) resolve(i int) (all []endpoint, err error) {
 	return all, outbound.Reason(err)
 }
 
-// dialAddress opens a session, and checks the kind of its server.
+// dialAddress opens a session, and checks that its server matches kind.
 func (p *database) dialAddress(e endpoint, kind string) (*conn, error) {
 	ctx, cancel := p.connectContext()
 	defer cancel()
@@ -188,12 +188,12 @@ func (p *database) dialAddress(e endpoint, kind string) (*conn, error) {
 	return c, nil
 }
 
-// otherWay is the error of a login that may succeed with TLS if it had none, or without TLS if it had.
+// tlsModeError is a login error that may go away with the opposite choice of TLS or plaintext.
 type tlsModeError struct{ error }
 
 func (o tlsModeError) Unwrap() error { return o.error }
 
-// logIn connects to an address and logs in. secure means that it asks for TLS.
+// logIn connects to an address and authenticates. If secure is set, it asks for TLS.
 func (p *database) logIn(ctx context.Context, e endpoint, secure bool) (*conn, error) {
 	nc, binding, err := p.connect(ctx, e, secure)
 	if err != nil {
@@ -210,7 +210,7 @@ func (p *database) logIn(ctx context.Context, e endpoint, secure bool) (*conn, e
 		return c, nil
 	}
 	_ = c.Conn.Close()
-	const notReady = "57P03" // the server starts, recovers or shuts down
+	const notReady = "57P03" // the server is starting, recovering or shutting down
 	switch answer, refused := err.(*pgwire.Error); {
 	case refused && answer.Code == notReady:
 		return nil, err
@@ -224,7 +224,7 @@ func (p *database) logIn(ctx context.Context, e endpoint, secure bool) (*conn, e
 	return nil, err
 }
 
-// reach connects to an address. binding is the hash of the server's certificate if the connection has TLS.
+// connect opens a socket to e. With TLS, binding is the hash of the server's certificate, for channel binding.
 func (p *database) connect(ctx context.Context, e endpoint, secure bool) (nc net.Conn, binding []byte, err error) {
 	keep := p.target.KeepAlive
 	d := net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: !keep.Off, Idle: keep.Idle, Interval: keep.Interval, Count: keep.Count}}
@@ -250,7 +250,8 @@ func inHome(name string) string {
 	return filepath.Join(home, name)
 }
 
-// readPasswords returns the text of the password file, or "" if there is none. ignored is the reason if it exists and is not used.
+// readPasswords returns the contents of the password file, or "" if there is none. If the file exists but can't be
+// used, ignored says why.
 func readPasswords(name string) (text string, ignored error) {
 	name = cmp.Or(name, inHome(".pgpass"))
 	info, err := os.Stat(name)
@@ -263,7 +264,7 @@ func readPasswords(name string) (text string, ignored error) {
 	return readPlainText(name)
 }
 
-// readPlainText returns the text of a file that a person has saved.
+// readPlainText reads a text file that was saved by an editor; see config.PlainText.
 func readPlainText(name string) (string, error) {
 	data, err := os.ReadFile(name)
 	if err != nil {
@@ -276,7 +277,7 @@ func readPlainText(name string) (string, error) {
 	return text, nil
 }
 
-// readServices returns the texts of the user's service file and of the system's, as far as they can be read.
+// readServices returns the contents of the user's and the system's service files, skipping any that can't be read.
 func readServices() (texts []string) {
 	system := filepath.Join(cmp.Or(os.Getenv("PGSYSCONFDIR"), "/etc/postgresql-common"), "pg_service.conf")
 	for _, name := range []string{cmp.Or(os.Getenv("PGSERVICEFILE"), inHome(".pg_service.conf")), system} {
@@ -287,7 +288,7 @@ func readServices() (texts []string) {
 	return texts
 }
 
-// account returns the name of the user who runs the server.
+// account returns the name of the operating system user that runs this process.
 func account() string {
 	u, err := user.Current()
 	if err != nil {

@@ -37,13 +37,13 @@ func (c *conn) Examine(o *driver.Origin) error {
 	return primary.Examine(o)
 }
 
-// examineSource returns the reason why the server would not announce all changes of a line, or nil.
+// examineSource returns an error if the server would not report all of o's changes.
 func (c *conn) examineSource(o *driver.Origin) error {
 	m := newMonitor(c)
 	err := m.checkServer(o)
-	if err == nil || !c.pooled { // behind a pooler, the search_path would pass to the application's transactions
+	if err == nil || !c.pooled { // a pooler would leak the search_path into the application's transactions
 		err = cmp.Or(err, m.adoptPath(o))
-		defer m.setPath(m.ownPath) // for the next line, which also notices a failure
+		defer m.setPath(m.ownPath) // for the next origin, whose check also notices if this fails
 	}
 	m.examineDepends(o)
 	if err == nil {
@@ -59,7 +59,7 @@ func (c *conn) examineSource(o *driver.Origin) error {
 	return err
 }
 
-// serverFault returns the reason why no changes can arrive in the way that a line wants, or nil.
+// checkServer returns an error if the server can't deliver changes by o's follow method.
 func (m *monitor) checkServer(o *driver.Origin) error {
 	if !o.Settings.FollowLog {
 		return m.conn.tryNotices()
@@ -72,7 +72,7 @@ func (m *monitor) checkServer(o *driver.Origin) error {
 
 var errPooledNotices = errors.New("notices do not arrive, as behind PgBouncer in transaction mode; give the option follow a URL that leads to the database itself")
 
-// tryNotices returns an error unless a notice from another connection arrives on this one.
+// tryNotices checks, on a connection that may be pooled, that a NOTIFY from another connection arrives.
 func (c *conn) tryNotices() error {
 	if !c.pooled {
 		return nil

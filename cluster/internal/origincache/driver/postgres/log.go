@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	slotTimeout    = 40 * time.Second // for the creation of a slot; the server gives up before: see pgoutput.Options
-	silenceTimeout = 20 * time.Second // after which a stream counts as dead; Guard asks for a reply each second
+	slotTimeout    = 40 * time.Second // for creating a slot; the server gives up sooner (see pgoutput.Options)
+	silenceTimeout = 20 * time.Second // a silent stream is then dead; Guard requests a reply every second
 )
 
 var (
@@ -29,7 +29,7 @@ var (
 		"look for a long one in pg_stat_activity and pg_prepared_xacts")
 )
 
-// logSource is the driver.Source for logical replication. The stream has a connection of its own.
+// logSource is the driver.Source for logical replication. The stream uses a separate connection from the monitor.
 type logSource struct {
 	*monitor
 	slot        string
@@ -37,12 +37,12 @@ type logSource struct {
 	origins     map[*driver.Origin]*publishedOrigin
 
 	stream   *conn
-	decoder  pgoutput.Decoder                // belongs to Read
-	tables   atomic.Pointer[pgoutput.Tables] // from Inspect to Read
-	received atomic.Uint64                   // from Read to Guard: the position of the stream
+	decoder  pgoutput.Decoder                // owned by Read
+	tables   atomic.Pointer[pgoutput.Tables] // set by Inspect, used by Read
+	received atomic.Uint64                   // stream position; set by Read, used by Guard
 }
 
-// followLog follows the lines of a feed with a temporary slot.
+// followLog follows a feed's origins through a temporary replication slot.
 func (c *conn) followLog(f *driver.Feed, primary *driver.Primary) error {
 	s := &logSource{monitor: newMonitor(c), origins: map[*driver.Origin]*publishedOrigin{}}
 	s.primary, s.slot = primary, catalog.SlotPrefix+strings.ToLower(rand.Text())
@@ -70,7 +70,7 @@ func (c *conn) followLog(f *driver.Feed, primary *driver.Primary) error {
 	return f.RelayFrom(primary, s)
 }
 
-// suitableServer returns the description of the server, or the reason why its log cannot be followed.
+// suitableServer describes the server, and returns an error if its WAL cannot be followed.
 func (m *monitor) suitableServer() (*catalog.Server, error) {
 	server, err := ask[catalog.Server](m, catalog.ServerQuery, "")
 	if err = cmp.Or(err, server.Check()); err == nil && server.FreeSlots <= 0 {
@@ -85,11 +85,12 @@ func (m *monitor) suitableServer() (*catalog.Server, error) {
 	return &server, err
 }
 
-// senderFault returns an error if the stream with a slot, or a further one if that is "", would keep a standby out.
+// checkSenders returns an error if our stream would deprive a standby of a WAL sender or slot. slot names the stream's
+// slot, or is "" if the stream has yet to start.
 func (m *monitor) checkSenders(slot string) error {
 	senders, err := ask[catalog.Senders](m, catalog.SendersQuery, slot)
 	if err != nil {
-		return m.broken // a server may hide its senders, and can still be followed
+		return m.broken // a server that hides its senders can still be followed
 	}
 	db := m.conn.db
 	db.mu.Lock()
@@ -97,8 +98,8 @@ func (m *monitor) checkSenders(slot string) error {
 	return db.reserve.Add(senders, time.Now()).Check()
 }
 
-// tryProxy returns an error unless the proxy before the server passes replication on, and gives each client a session
-// of its own. Otherwise the settings of a monitor would apply to the transactions of the application.
+// tryProxy checks that the proxy in front of the server supports replication, and gives each client its own session.
+// Otherwise the monitor's settings would leak into the application's transactions.
 func (c *conn) tryProxy() error {
 	if err := c.tryStream(); err != nil {
 		return fmt.Errorf("%w; %w", err, errPooledLog)
@@ -110,7 +111,7 @@ func (c *conn) tryProxy() error {
 	return err
 }
 
-// tryStream returns an error unless the server accepts a connection for replication.
+// tryStream checks that the server accepts a replication connection.
 func (c *conn) tryStream() error {
 	stream, err := c.dialStream()
 	if err == nil {
@@ -119,7 +120,7 @@ func (c *conn) tryStream() error {
 	return err
 }
 
-// dialStream opens a connection for replication to the server of c.
+// dialStream opens a replication connection to c's server.
 func (c *conn) dialStream() (*conn, error) {
 	target := *c.db.target
 	target.Options += " " + pgoutput.Options
@@ -130,7 +131,7 @@ func (c *conn) dialStream() (*conn, error) {
 	return stream, c.withAdvice(err)
 }
 
-// withCure explains an error of the login or the start of a stream.
+// withAdvice adds advice to an error from logging in for a stream or starting it.
 func (c *conn) withAdvice(err error) error {
 	if e, ok := errors.AsType[*pgwire.Error](err); ok {
 		switch e.Code {
@@ -145,7 +146,8 @@ func (c *conn) withAdvice(err error) error {
 	return err
 }
 
-// start creates the slot and starts the stream. A slot keeps the log while its creation waits, so it is guarded.
+// start creates the slot and starts the stream. A slot retains WAL while its creation waits for open transactions, so
+// start checks it periodically.
 func (s *logSource) start(f *driver.Feed) error {
 	started := make(chan error, 1)
 	talk := pgoutput.Start{Slot: s.slot, Publication: catalog.Publication}
@@ -173,9 +175,9 @@ func (s *logSource) checkSlot() error {
 	return cmp.Or(err, server.CheckSlot(), s.checkSenders(s.slot))
 }
 
-// Guard implements driver.Source. It confirms only a position that had arrived before it read the server's settings. So
-// no commit takes the confirmation for that of a synchronous standby, even right after a change of these settings.
-// Nothing else writes to the stream, so the server drops a slot that is no longer guarded.
+// Guard implements driver.Source. It only confirms a position that was received before it read the server's settings.
+// So no commit can mistake the confirmation for a synchronous standby's, even right after those settings change.
+// Nothing else writes to the stream, so the server drops the slot if Guard stops running.
 func (s *logSource) Guard() error {
 	position := s.received.Load()
 	if err := s.checkSlot(); err != nil {

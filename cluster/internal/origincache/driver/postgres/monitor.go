@@ -14,31 +14,31 @@ import (
 	"duva/cluster/origin/pgwire"
 )
 
-// monitorSettings keep the statements of a monitor from waiting for a standby or a migration, and from being planned
-// each time.
+// monitorSettings keep a monitor's statements from waiting for a standby or a migration, and from being replanned on
+// every run.
 const monitorSettings = `SELECT set_config(name, value, false) FROM (VALUES ('synchronous_commit', 'local'),
 ('lock_timeout', '1s'), ('jit', 'off'), ('plan_cache_mode', 'force_generic_plan')) v (name, value)`
 
-// monitor asks a database the questions that accompany its changes. It has the methods of driver.Source that are the
-// same for the log and for triggers.
+// monitor runs the control and catalog queries that following needs. It provides the driver.Source methods that are the
+// same for logical replication and for triggers.
 type monitor struct {
 	conn   *conn
-	broken error             // why the connection has failed; all further statements fail, too
-	names  map[string]string // of the statements that the server keeps, by their SQL, which has no variable parts
+	broken error             // the connection's failure; all later statements return it
+	names  map[string]string // prepared statement names by SQL, which is always constant text
 
 	primary *driver.Primary // nil unless the monitor belongs to a driver.Source
 
-	version     uint64 // the highest of all lines
+	version     uint64 // highest Status.Version of any origin
 	inspections map[*driver.Origin]inspection
 	views       map[*driver.Origin]map[string]string // see catalog.Reads
 	derivations map[*driver.Origin]derivation
-	depended    map[*driver.Origin][]catalog.Table // those of the last dependsFault
+	depended    map[*driver.Origin][]catalog.Table // tables passed to the last checkDepends
 
-	path, ownPath string                  // the search_path now and at first; "": it has not been read
-	loaders       map[string]*loadSession // by the URLs of lines
+	path, ownPath string                  // the current and the initial search_path; empty until read
+	loaders       map[string]*loadSession // by origin URL
 }
 
-// inspection is the last result of Inspect for a line.
+// inspection is the latest result of Inspect for an origin.
 type inspection struct {
 	driver.Status
 	fingerprint string
@@ -52,7 +52,7 @@ func newMonitor(c *conn) *monitor {
 	}
 }
 
-// run carries out a Talk.
+// run runs an exchange, and records a connection failure in m.broken.
 func (m *monitor) run(t pgwire.Talk) error {
 	if m.broken == nil {
 		m.broken = m.conn.run(t, time.Now().Add(outbound.ConnectTime))
@@ -77,7 +77,7 @@ func (m *monitor) query(sql string, args ...string) ([][][]byte, error) {
 	return q.Rows, nil
 }
 
-// text returns the only value of a statement. NULL is "".
+// text returns the result of a single-value query, with "" for NULL.
 func (m *monitor) text(sql string, args ...string) (string, error) {
 	rows, err := m.query(sql, args...)
 	if err != nil {
@@ -93,7 +93,7 @@ func onlyValue(rows [][][]byte) (string, error) {
 	return string(rows[0][0]), nil
 }
 
-// ask returns the only value of a statement, which is JSON or a number.
+// ask decodes the result of a single-value query, which is JSON or a number.
 func ask[T any](m *monitor, sql string, args ...string) (result T, err error) {
 	text, err := m.text(sql, args...)
 	if err == nil {
@@ -102,7 +102,7 @@ func ask[T any](m *monitor, sql string, args ...string) (result T, err error) {
 	return result, err
 }
 
-// statements returns the statements of a line for its tables as they are now. The server does not keep them.
+// statements returns o's statements for the current schema, without leaving them prepared on the server.
 func (m *monitor) statements(o *driver.Origin) (*pgwire.Statements, error) {
 	prepare := &pgwire.Prepare{Source: source(o)}
 	prepare.Source.Pooled = true
@@ -110,8 +110,8 @@ func (m *monitor) statements(o *driver.Origin) (*pgwire.Statements, error) {
 	return prepare.Statements, cmp.Or(err, prepare.Err)
 }
 
-// inspect returns the status of a line. It calls diagnose for the fault only if there was one, or if the result of the
-// query for the fingerprint has changed for some table.
+// inspect returns o's status. It runs query, the fingerprint query, for each table, and calls diagnose only if
+// something changed or the previous inspection failed.
 func (m *monitor) inspect(o *driver.Origin, query string, diagnose func(*driver.Origin) error) (driver.Status, error) {
 	before := m.inspections[o]
 	now := inspection{Status: driver.Status{Version: before.Version}}
@@ -147,8 +147,8 @@ func (m *monitor) Visible() (func(id uint64) bool, error) {
 	return snapshot.Sees, err
 }
 
-// Horizon implements driver.Source. The statement takes a transaction id, so that its commit soon flushes the log
-// beyond the position.
+// Horizon implements driver.Source. The statement allocates a transaction ID, so that its commit soon flushes the WAL
+// past the returned position.
 func (m *monitor) Horizon(o *driver.Origin) (uint64, error) {
 	if !m.conn.mayUseStandby(o) {
 		return 0, nil

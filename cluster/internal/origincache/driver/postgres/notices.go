@@ -21,33 +21,34 @@ import (
 )
 
 const (
-	// syncChannel carries the tokens of barriers. Notices of all channels arrive in the order of their commits.
+	// syncChannel carries barrier tokens. Notifications arrive in commit order, even across channels.
 	syncChannel = pgwire.Channel + "_sync"
 
-	// lineChannel carries "(" and then ")", each with the CRC of a pattern, if any key of that line may have changed.
-	// An empty notice between them concerns no other line.
+	// originChannel reports that any key of one origin may have changed. It carries "(" and then ")", each with the CRC
+	// of the origin's pattern. An empty notification between the two doesn't apply to other origins.
 	originChannel = pgwire.Channel + "_line"
 )
 
-// noticeSource is the driver.Source for LISTEN. The notices come from triggers, or from the application.
+// noticeSource is the driver.Source for LISTEN/NOTIFY. The notifications come from triggers, or from the application.
 //
-// It has a single connection. Read takes all input, and passes the answers to the monitor's statements on.
+// It uses a single connection. Read consumes all input, and forwards the replies to the monitor's statements.
 type noticeSource struct {
 	*monitor
 	fingerprint string                   // see catalog.Fingerprint
-	watchers    atomic.Pointer[watchers] // from Inspect to Read
+	watchers    atomic.Pointer[watchers] // set by Inspect, used by Read
 
-	// The following belong to Read.
+	// The remaining fields are owned by Read.
 	socket   *outbound.Conn
-	answers  net.Conn // to the monitor
+	answers  net.Conn // pipe to the monitor
 	origins  []*driver.Origin
-	patterns []origin.Pattern // of the lines
-	parts    map[string]bool  // the notices of pgtrigger.PartChannel so far
-	enclosed bool             // between two notices on lineChannel
+	patterns []origin.Pattern // one per origin
+	parts    map[string]bool  // partitions seen on pgtrigger.PartChannel
+	enclosed bool             // between "(" and ")" on originChannel
 	stamps   changes.Stamps
 }
 
-// sharedSocket is a connection that writes to a socket, and reads from a pipe that the reader of the socket fills.
+// sharedSocket is the monitor's connection. It writes to the socket, but reads from a pipe that noticeSource.Read
+// fills.
 type sharedSocket struct {
 	net.Conn // the pipe
 	socket   net.Conn
@@ -58,7 +59,7 @@ func (s sharedSocket) Write(b []byte) (int, error) {
 	return s.socket.Write(b)
 }
 
-// followTriggers follows the lines of a feed with LISTEN.
+// followTriggers follows a feed's origins with LISTEN.
 func (c *conn) followTriggers(f *driver.Feed, primary *driver.Primary) error {
 	if err := c.tryNotices(); err != nil {
 		return err
@@ -71,7 +72,7 @@ func (c *conn) followTriggers(f *driver.Feed, primary *driver.Primary) error {
 			return err
 		}
 	}
-	if err := c.Until(time.Time{}); err != nil { // Guard finds a dead connection
+	if err := c.Until(time.Time{}); err != nil { // no deadline: Guard detects a dead connection
 		return err
 	}
 	answers, pipe := net.Pipe()
@@ -82,7 +83,7 @@ func (c *conn) followTriggers(f *driver.Feed, primary *driver.Primary) error {
 		monitor: newMonitor(&asker), fingerprint: catalog.Fingerprint(nil),
 		socket: c.Conn, answers: answers, origins: f.Origins,
 	}
-	s.watchers.Store(new(watchers)) // the first inspection of a line outdates all its keys
+	s.watchers.Store(new(watchers)) // safe, because an origin's first inspection invalidates all its keys
 	for _, o := range f.Origins {
 		s.patterns = append(s.patterns, origin.NewPattern(o.Settings.Pattern))
 	}
@@ -90,7 +91,7 @@ func (c *conn) followTriggers(f *driver.Feed, primary *driver.Primary) error {
 	return f.RelayFrom(primary, s)
 }
 
-// Read implements driver.Source. It never lets the reader pause, because the monitor may wait for an answer.
+// Read implements driver.Source. It always returns more as true, because the monitor may be waiting for a reply.
 func (s *noticeSource) Read() (commits []changes.Commit, more bool, err error) {
 	var answers []byte
 	_, err = driver.ReadStream(s.socket, func(in []byte) (used int, err error) {
@@ -105,7 +106,7 @@ func (s *noticeSource) Read() (commits []changes.Commit, more bool, err error) {
 				commits = s.appendNotice(commits, body)
 			case parameterStatus:
 			case warning:
-				if querytree.IsTree(body) { // others may come while the monitor does not read
+				if querytree.IsTree(body) { // drop other notices, which may arrive while the monitor isn't reading
 					answers = append(answers, in[used:used+n]...)
 				}
 			default:
@@ -123,13 +124,13 @@ func (s *noticeSource) Read() (commits []changes.Commit, more bool, err error) {
 	return commits, true, err
 }
 
-// appendNotice adds a notification to the last commit, or to a new one if that has a token.
+// appendNotice adds a notification to the last commit, or to a new commit if the last one has a token.
 func (s *noticeSource) appendNotice(commits []changes.Commit, body []byte) []changes.Commit {
 	if len(commits) == 0 || commits[len(commits)-1].Token != "" {
 		commits = append(commits, changes.Commit{})
 	}
 	commit := &commits[len(commits)-1]
-	channel, text, _ := bytes.Cut(body[min(4, len(body)):], []byte{0}) // after the id of the process
+	channel, text, _ := bytes.Cut(body[min(4, len(body)):], []byte{0}) // skip the process ID
 	text = bytes.TrimSuffix(text, []byte{0})
 	switch string(channel) {
 	case syncChannel:
@@ -140,7 +141,7 @@ func (s *noticeSource) appendNotice(commits []changes.Commit, body []byte) []cha
 		for _, o := range s.origins {
 			if string(text) == fmt.Sprintf("(%08x", crc32.ChecksumIEEE([]byte(o.Settings.Pattern))) {
 				commit.Add(changes.Change{Origin: o.Index})
-				commit.Doubt = true // so the next inspection does not report the same TRUNCATE again
+				commit.Doubt = true // inspect now, so that the same TRUNCATE isn't reported again later
 			}
 		}
 	case pgtrigger.PartChannel:
@@ -154,10 +155,10 @@ func (s *noticeSource) appendNotice(commits []changes.Commit, body []byte) []cha
 	return commits
 }
 
-// mostParts is the number of partitions at which a noticeSource forgets them all, which costs some inspections.
+// maxParts limits noticeSource.parts. At the limit the set is cleared, which only costs extra inspections.
 const maxParts = 4096
 
-// addPart notes a partition, and reports whether it is new.
+// addPart records a partition, and reports whether it is new.
 func (s *noticeSource) addPart(oid string) bool {
 	if s.parts[oid] {
 		return false
@@ -169,7 +170,7 @@ func (s *noticeSource) addPart(oid string) bool {
 	return true
 }
 
-// addKey adds a changed key for the lines whose patterns it fits. The empty key stands for all keys.
+// addKey adds a changed key for each origin whose pattern matches it. The empty key stands for all keys.
 func (s *noticeSource) addKey(commit *changes.Commit, key []byte) {
 	for i, o := range s.origins {
 		switch _, fits := s.patterns[i].Match(nil, key); {
@@ -186,7 +187,7 @@ func (s *noticeSource) Mark(token string) (refused, err error) {
 	return s.mark("pg_notify($1, $2)", syncChannel, token)
 }
 
-// Flushed implements driver.Source. Notices have no positions.
+// Flushed implements driver.Source. Notifications have no log positions.
 func (s *noticeSource) Flushed() (uint64, error) { return 0, nil }
 
 // Guard implements driver.Source.
@@ -205,7 +206,7 @@ func (s *noticeSource) Inspect(o *driver.Origin) (driver.Status, error) {
 	return status, err
 }
 
-// triggerFault returns the reason why some changes of a line cause no notice, or nil.
+// checkTriggers returns an error if some of o's changes would send no notification.
 func (m *monitor) checkTriggers(o *driver.Origin) error {
 	if o.Settings.Depends != nil {
 		return m.checkWatches(o)

@@ -8,7 +8,7 @@ import (
 	"duva/cluster/origin/pgwire"
 )
 
-// demoted is the condition that the whole server is read-only, and not only the role.
+// demoted is an SQL condition that is true if the whole server is read-only, rather than just our role.
 const demoted = `CASE WHEN current_setting('default_transaction_read_only')::bool THEN (
 SELECT source = 'configuration file' FROM pg_settings WHERE name = 'default_transaction_read_only') ELSE false END`
 
@@ -16,13 +16,13 @@ const lineageQuery = `SELECT json_build_object('System', system_identifier || ' 
 'Timeline', CASE WHEN pg_is_in_recovery() THEN (pg_control_recovery()).min_recovery_end_timeline
 	ELSE ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int END) FROM pg_control_system()`
 
-// lineage says whose log a server writes or replays. It is zero if the server does not tell.
+// lineage identifies the WAL history that a server writes or replays. It is zero if the server doesn't reveal it.
 type lineage struct {
-	System   string // is the same at a primary and its standbys
-	Timeline int    // rises with each promotion
+	System   string // the same on a primary and its standbys
+	Timeline int    // increases with each promotion
 }
 
-// excludes reports whether a standby replays the log of a stranger, or of a successor of this server.
+// excludes reports whether standby replays the WAL of an unrelated server, or of this server's successor.
 func (l lineage) excludes(standby lineage) bool {
 	return l.System != "" && standby.System != "" && (standby.System != l.System || standby.Timeline > l.Timeline)
 }
@@ -37,7 +37,7 @@ func (c *conn) askLineage() error {
 // Server implements driver.Located.
 func (c *conn) Server() string { return c.server }
 
-// primary describes the server of a connection that follows it.
+// primary describes c's server, which is about to be followed.
 func (c *conn) primary() (*driver.Primary, error) {
 	err := c.askLineage()
 	hasStandby := func(origin *driver.Origin, other driver.Conn) bool {
@@ -47,7 +47,7 @@ func (c *conn) primary() (*driver.Primary, error) {
 	return &driver.Primary{Server: c.server, HasStandby: hasStandby, TooManyConns: isTooManyConns}, err
 }
 
-// fences reports whether the settings of a line provide for loads from a standby.
+// mayUseStandby reports whether o's settings allow its loads to reach a standby.
 func (c *conn) mayUseStandby(o *driver.Origin) bool {
 	return o.Settings.FollowURL != "" || len(c.db.target.Hosts) > 1
 }
@@ -60,7 +60,7 @@ func isTooManyConns(err error) bool {
 	})
 }
 
-// mark is driver.Source.Mark with the call of a function that commits a token.
+// mark implements driver.Source.Mark. call is the SQL function call that commits the token.
 func (m *monitor) mark(call string, args ...string) (refused, err error) {
 	text, refused := m.text("SELECT "+demoted+" FROM "+call, args...)
 	m.primary.Demoted.Store(text == "t")

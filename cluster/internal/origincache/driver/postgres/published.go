@@ -11,17 +11,19 @@ import (
 	"duva/cluster/internal/origincache/driver/postgres/pgoutput"
 )
 
-// publishedLine is what a logSource knows about a line.
+// publishedOrigin is a logSource's state for one origin.
 type publishedOrigin struct {
 	tables []catalog.Table
 
-	// A transaction that wrote before its table was published may commit afterwards, and the stream lacks those rows.
-	// So after a fault, the line is unsettled until the writers of that time have ended.
+	// A transaction that wrote to a table before it was published may commit afterwards, and the stream omits those
+	// rows. So after an error, the origin stays unsettled until the transactions that were writing at the time have
+	// ended.
 	unsettled bool
-	writers   string // an array of their ids; "": they have not been listed yet
+	writers   string // SQL array of those transactions' IDs; empty until they are listed
 }
 
-// openWriters lists the transactions that have written to the tables $1, among the transactions $2 unless that is "".
+// openWriters lists the open transactions that have written to the tables $1. If $2 is not empty, it only considers the
+// transactions in $2.
 const openWriters = `SELECT array_agg(DISTINCT virtualtransaction) FROM pg_locks
 WHERE relation = ANY ($1::oid[]) AND mode = 'RowExclusiveLock'
 AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
@@ -59,7 +61,7 @@ func (s *logSource) diagnose(o *driver.Origin) (err error) {
 	return nil
 }
 
-// watches returns the interests of all lines, for the decoder.
+// watches returns the tables and columns that the origins watch, for the decoder.
 func (s *logSource) watches() *pgoutput.Tables {
 	all := &pgoutput.Tables{Version: s.version, Watches: map[uint64][]pgoutput.Watch{}}
 	for o, p := range s.origins {
@@ -76,7 +78,7 @@ func (s *logSource) watches() *pgoutput.Tables {
 	return all
 }
 
-// describe returns the server and the tables of a line. It also returns the tables if its statements are refused.
+// describe describes the server and o's tables. It returns the tables even if the server rejects o's statements.
 func (m *monitor) describe(o *driver.Origin) (server catalog.Server, tables []catalog.Table, err error) {
 	if server, err = ask[catalog.Server](m, catalog.ServerQuery, ""); err != nil {
 		return server, nil, err
@@ -104,7 +106,7 @@ func (m *monitor) describeTables(o *driver.Origin) (tables []catalog.Table, err 
 	return tables, err
 }
 
-// publishedTables returns the tables of a line, and the reason why the log lacks some of their changes.
+// publishedTables returns o's tables, and an error if the stream would omit some of their changes.
 func (m *monitor) publishedTables(o *driver.Origin) (tables []catalog.Table, err error) {
 	server, tables, err := m.describe(o)
 	if err == nil {
@@ -121,7 +123,7 @@ func (m *monitor) publishedTables(o *driver.Origin) (tables []catalog.Table, err
 	return tables, err
 }
 
-// compareFormats returns an error unless the sessions that load the keys of a line write them as this one does.
+// compareFormats returns an error unless the sessions that load o's keys format values the same way as the monitor's.
 func (m *monitor) compareFormats(o *driver.Origin) error {
 	const query = "SELECT " + catalog.KeyFormats
 	theirs, err := askLoader(o, func(loader *monitor) (string, error) { return loader.text(query) })

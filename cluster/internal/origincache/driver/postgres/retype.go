@@ -9,22 +9,23 @@ import (
 	"duva/cluster/origin/pgwire"
 )
 
-// typesTime is the age from which the types of a statement are checked before an empty result counts. A few former
-// types, such as date for timestamp, change a key without an error.
+// maxTypesAge is how long a statement's parameter types are trusted. After that, they are rechecked before an empty
+// result is accepted, because a few stale types, such as date for timestamp, alter a key without causing an error.
 const maxTypesAge = 10 * time.Second
 
-// errRetyped ends a connection. The pool repeats its work on a new one.
+// errRetyped makes the pool close the connection, and retry its work on a new one.
 var errRetyped = errors.New("the types of a table's columns have changed")
 
-// prepared are the statements of a line. Their parameters keep their types when a migration changes those of the
-// columns, so the server refuses the key 3000000000 of a bigint as out of range for the former int.
+// prepared holds an origin's prepared statements. Their parameters keep their old types when a migration changes a
+// column. For example, after a change from int to bigint, the server still rejects the key 3000000000 as out of range.
 type prepared struct {
 	*pgwire.Statements
 	source  pgwire.Source
-	checked time.Time // the types were right at this time or later
+	checked time.Time // the types were still right at this time
 }
 
-// doubts reports whether former types may be the cause of an answer. failed means that the server has sent an error.
+// doubts reports whether stale parameter types may explain a miss or a refusal. failed means that the server sent an
+// error.
 func (p *prepared) doubts(load *driver.Load, a pgwire.Answer, failed bool) bool {
 	if a.Found.Exists || a.Err != nil && !errors.As(a.Err, new(origin.Refused)) {
 		return false
@@ -33,10 +34,10 @@ func (p *prepared) doubts(load *driver.Load, a pgwire.Answer, failed bool) bool 
 	return failed && age > 0 || age > maxTypesAge
 }
 
-// checkTypes returns errRetyped if the statements would have other parameters if they were prepared now.
+// checkTypes returns errRetyped if preparing the statements now would give them different parameter types.
 func (c *conn) checkTypes(p *prepared, deadline time.Time) error {
 	began, again := time.Now(), &pgwire.Prepare{Source: p.source}
-	again.Source.Pooled = true // so the server does not keep them
+	again.Source.Pooled = true // don't leave them prepared on the server
 	if err := c.run(again, deadline); err != nil {
 		return err
 	}

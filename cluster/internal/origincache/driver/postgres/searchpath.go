@@ -10,9 +10,10 @@ import (
 	"duva/cluster/internal/origincache/driver/postgres/catalog"
 )
 
-// A name must mean the same table to the monitor as to the loads, whose URL may have another search_path. If both have
-// one role, the monitor adopts that path. Otherwise the role of the loads could make it run functions of its own
-// choice, so it keeps its path, and compares the relations that both sessions lock for the query.
+// A name must resolve to the same table for the monitor as for the loads, whose URL may have a different search_path.
+// If both use the same role, the monitor adopts the loads' path. Otherwise that would let the loads' role choose which
+// functions the monitor runs, so the monitor keeps its own path, and compares the relations that the two sessions lock
+// for the query.
 
 // sessionQuery returns a session.
 const sessionQuery = `SELECT json_build_object(
@@ -20,7 +21,7 @@ const sessionQuery = `SELECT json_build_object(
 'Defaults', ARRAY(SELECT xmin FROM pg_db_role_setting ORDER BY setdatabase, setrole)::text,
 'Reloaded', pg_conf_load_time())`
 
-// session has the search_path of a session, and the state of the sources from which a new one takes it.
+// session holds a session's search_path, and versions of the defaults that a new session would take it from.
 type session struct {
 	Path     string
 	Defaults string // changes with ALTER ROLE and ALTER DATABASE; a standby has the same once it has replayed them
@@ -29,12 +30,12 @@ type session struct {
 
 // loadSession is what a monitor knows about the sessions that load from one URL.
 type loadSession struct {
-	session           // with the Reloaded of the monitor
-	err     error     // of the last attempt to ask one
-	retry   time.Time // of the next attempt after a fault
+	session           // Reloaded is the monitor's value
+	err     error     // from the last attempt to query such a session
+	retry   time.Time // earliest next attempt after an error
 }
 
-// askLoader calls a function with a new session like those that load the keys of a line.
+// askLoader calls ask on a new session like those that load o's keys.
 func askLoader[T any](o *driver.Origin, ask func(*monitor) (T, error)) (result T, err error) {
 	loader, err := o.Dial()
 	if err != nil {
@@ -44,13 +45,13 @@ func askLoader[T any](o *driver.Origin, ask func(*monitor) (T, error)) (result T
 	return ask(newMonitor(loader.(*conn)))
 }
 
-// adoptPath sets the search_path for the statements about a line. It asks for that of the loads if it may be new.
+// adoptPath sets the monitor's search_path for queries about o. It rereads the loads' path if that may have changed.
 func (m *monitor) adoptPath(o *driver.Origin) error {
 	ours, err := ask[session](m, sessionQuery)
 	if err != nil {
 		return err
 	}
-	if m.path = ours.Path; len(m.loaders) == 0 { // the monitor is a new session of its own URL
+	if m.path = ours.Path; len(m.loaders) == 0 { // the monitor is itself a fresh session for its own URL
 		m.ownPath, m.loaders[cmp.Or(o.Settings.FollowURL, o.Settings.URL)] = ours.Path, &loadSession{session: ours}
 	}
 	theirs := cmp.Or(m.loaders[o.Settings.URL], new(loadSession))
@@ -60,14 +61,14 @@ func (m *monitor) adoptPath(o *driver.Origin) error {
 		s, err := askLoader(o, func(loader *monitor) (session, error) { return ask[session](loader, sessionQuery) })
 		if theirs.err = err; err == nil {
 			theirs.session = session{s.Path, s.Defaults, ours.Reloaded}
-		} else { // the other lines of the feed must not spend their time waiting for a silent server
+		} else { // back off, so that an unresponsive server doesn't stall the feed's other origins
 			theirs.retry = time.Now().Add(4 * time.Since(began))
 		}
 	}
 	return cmp.Or(m.setPath(m.pathFor(o)), theirs.err)
 }
 
-// pathFor returns the search_path for the statements about a line.
+// pathFor returns the search_path for queries about o.
 func (m *monitor) pathFor(o *driver.Origin) string {
 	if theirs := m.loaders[o.Settings.URL]; theirs != nil && theirs.Reloaded != "" && m.sameRoleAsLoads(o) {
 		return theirs.Path
@@ -84,15 +85,15 @@ func (m *monitor) setPath(path string) (err error) {
 	return err
 }
 
-// namesakesQuery lists the other relations that have the name of one of the relations $1 or $2, and whose schema may be
-// on the search_path $3. The xmin of a schema changes with its rights.
+// namesakesQuery lists other relations that have the same name as one of the relations $1 or $2, in a schema that may
+// be on the search_path $3. A schema's xmin changes with its privileges.
 const namesakesQuery = `SELECT string_agg(concat(o.oid, ' ', n.xmin, ' ', $3::text), ',' ORDER BY o.oid)
 FROM pg_class c JOIN pg_class o USING (relname) JOIN pg_namespace n ON n.oid = o.relnamespace
 WHERE c.oid = ANY (nullif($1, '')::oid[] || to_regclass(nullif($2, ''))::oid) AND o.oid <> c.oid
 AND strpos(lower(replace($3, '""', '"')), lower(nspname)) > 0`
 
-// namesakes returns a text about the relations that the loads of a line may find in place of those of the monitor. It
-// is "" if there are none.
+// namesakes returns a fingerprint of the same-named relations that o's loads might find instead of the monitor's, or ""
+// if there are none.
 func (m *monitor) namesakes(o *driver.Origin) (string, error) {
 	theirs := m.loaders[o.Settings.URL]
 	if theirs == nil || m.sameRoleAsLoads(o) {
@@ -101,7 +102,8 @@ func (m *monitor) namesakes(o *driver.Origin) (string, error) {
 	return m.text(namesakesQuery, m.derivations[o].oids, o.Settings.Table, theirs.Path)
 }
 
-// compareTables returns an error if the loads of a line read a relation that the monitor does not find for its query.
+// compareTables returns an error if o's query reads a relation in the loads' sessions that it doesn't read in the
+// monitor's.
 func (m *monitor) compareTables(o *driver.Origin) error {
 	if namesakes, err := m.namesakes(o); namesakes == "" {
 		return err

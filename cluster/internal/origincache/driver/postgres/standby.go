@@ -13,7 +13,7 @@ import (
 	"duva/cluster/origin/pgwire"
 )
 
-// The question how far a standby has come is repeated after a pause that doubles between these limits.
+// Polling for a standby's replay position backs off exponentially between these limits.
 const (
 	minReplayPause = time.Millisecond
 	maxReplayPause = 50 * time.Millisecond
@@ -22,8 +22,8 @@ const (
 var errStandbyBehind = origin.Refused{Reason: "the standby has not replayed a recent change within the timeout; " +
 	"raise the option timeout, or load from the primary"}
 
-// Load implements driver.Conn. A standby loads a key only when it has replayed the last reported change of that key.
-// Later changes do not matter, because their reports outdate the load.
+// Load implements driver.Conn. On a standby, it waits until the key's last reported change has been replayed. Later
+// changes don't matter, because reporting them invalidates the load.
 func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	if !c.standby || !batch[0].Origin.Settings.Follow {
 		return c.load(batch)
@@ -59,7 +59,8 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	}
 }
 
-// askReplayed returns the position up to which the server has replayed the log. A promoted one has all that remains.
+// askReplayed returns the server's WAL replay position. If it has been promoted, nothing is left to wait for, so the
+// result is math.MaxUint64.
 func (c *conn) askReplayed(deadline time.Time) (uint64, error) {
 	q := &pgwire.Query{SQL: "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() - '0/0' END"}
 	if err := c.run(q, deadline); err != nil || q.Err != nil {

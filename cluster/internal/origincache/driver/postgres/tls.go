@@ -14,15 +14,15 @@ import (
 	"duva/config/pgurl"
 )
 
-// upgrade asks the server for TLS and does the handshake. It returns the connection itself if the server has no TLS and the URL
-// does not demand it.
+// upgrade requests TLS and performs the handshake. It returns nc itself if the server has no TLS and the URL doesn't
+// require it.
 func (p *database) upgrade(ctx context.Context, nc net.Conn, h pgurl.Host) (_ net.Conn, binding []byte, err error) {
 	defer outbound.Interrupt(ctx, nc)()
 	if !p.target.DirectTLS {
 		if _, err := nc.Write(pgwire.AppendTLSRequest(nil)); err != nil {
 			return nil, nil, outbound.Reason(err)
 		}
-		var answer [1]byte // a longer read could accept bytes that somebody has sent before the handshake
+		var answer [1]byte // reading more could accept plaintext injected before the handshake
 		switch _, err := io.ReadFull(nc, answer[:]); {
 		case err != nil:
 			return nil, nil, outbound.Reason(err)
@@ -39,7 +39,7 @@ func (p *database) upgrade(ctx context.Context, nc net.Conn, h pgurl.Host) (_ ne
 	}
 	cfg.NextProtos = []string{"postgresql"}
 	presented := false
-	if own := cfg.Certificates; own != nil { // package tls would hold it back if the server names other authorities than its issuer
+	if own := cfg.Certificates; own != nil { // crypto/tls would withhold it unless the server lists its issuer
 		cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			presented = true
 			return &own[0], nil

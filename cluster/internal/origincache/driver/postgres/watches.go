@@ -14,12 +14,12 @@ import (
 	"duva/config"
 )
 
-// watchOf returns the trigger of a dependency.
+// watchOf describes the trigger for a dependency.
 func watchOf(o *driver.Origin, d config.Dependency) pgtrigger.Watch {
 	return pgtrigger.Watch{Pattern: o.Settings.Pattern, Table: d.Table, Columns: d.Columns}
 }
 
-// watchSQL returns the SQL that creates the triggers of a line's dependencies.
+// watchSQL returns the SQL that creates the triggers for o's dependencies.
 func (m *monitor) watchSQL(o *driver.Origin) (sql string, err error) {
 	tables, err := m.describeTables(o)
 	if err = cmp.Or(err, catalog.CheckDependencies(tables)); err != nil {
@@ -35,7 +35,7 @@ func (m *monitor) watchSQL(o *driver.Origin) (sql string, err error) {
 	return sql, nil
 }
 
-// watchFault is triggerFault for a line with dependencies.
+// checkWatches is checkTriggers for an origin with dependencies.
 func (m *monitor) checkWatches(o *driver.Origin) error {
 	if err := m.fitTriggers(o); err != nil {
 		return err
@@ -57,8 +57,8 @@ func (m *monitor) checkWatches(o *driver.Origin) error {
 	return nil
 }
 
-// fitTriggers lets a table affect all keys for as long as it has only the trigger for that. So a line stays followed
-// when a new release or a migration makes its derived dependencies more exact.
+// fitTriggers falls back to an all-keys dependency for any table that only has the all-keys trigger installed. This
+// keeps an origin followed when a new release or a migration makes its derived dependencies more precise.
 func (m *monitor) fitTriggers(o *driver.Origin) error {
 	d, ok := m.derivations[o]
 	if !ok || !d.Derived {
@@ -83,10 +83,10 @@ func (m *monitor) fitTriggers(o *driver.Origin) error {
 	return nil
 }
 
-// watchers has the dependencies of some lines. It never changes.
+// watchers maps trigger notifications to the origins' dependencies. It is immutable.
 type watchers struct {
-	triggers map[string][]changes.Change // without values, by the names of the triggers
-	derived  changes.OriginSet           // those whose dependencies may differ in another version
+	triggers map[string][]changes.Change // Change templates without Values, by trigger name
+	derived  changes.OriginSet           // origins whose dependencies may differ between versions
 	version  uint64                      // see changes.Commit
 }
 
@@ -104,7 +104,7 @@ func newWatchers(origins []*driver.Origin, version uint64) *watchers {
 	return w
 }
 
-// add adds the changes in a notice of pgtrigger.Channel to a commit.
+// add adds the changes in a pgtrigger.Channel notification to commit.
 func (w *watchers) add(commit *changes.Commit, notice []byte) {
 	name, values := pgtrigger.ParseNotice(notice)
 	for _, change := range w.triggers[name] {
