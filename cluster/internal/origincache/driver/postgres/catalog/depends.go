@@ -9,26 +9,26 @@ import (
 	"duva/cluster/internal/origincache/driver/sqlrows"
 )
 
-// Reads describes the query of a line with the option depends.
+// Reads describes the query of an origin that has a depends option.
 type Reads struct {
-	Tables []Part            // those that it reads, also through views and policies; only OID and Path are set
-	Views  map[string]string // the version of each view's definition, by its path
+	Tables []Part            // tables read, including through views and policies; only OID and Path are set
+	Views  map[string]string // version of each view's definition, by path
 	SQL    string            // the definitions of those views
-	Stars  []KeyType         // its parameters
+	Stars  []KeyType         // types of the query's parameters
 }
 
-// Star is the type of a value that becomes part of a key.
+// KeyType is the type of a value that fills a wildcard in a key.
 type KeyType struct {
 	Type   string
-	Output string // the function that makes its text. A domain has that of its base type
+	Output string // its output function; a domain has its base type's
 	Loose  bool   // its collation is nondeterministic
-	Padded bool   // it is a numeric that may end in zeros after the point
+	Padded bool   // it is a numeric that may have trailing zeros after the decimal point
 }
 
-// subquery returns a user's query in parentheses. It may end with a semicolon or a comment.
+// subquery wraps a user's query in parentheses. The query may end with a semicolon or a comment.
 func subquery(sql string) string { return "(" + strings.TrimRight(sql, "; \t\r\n") + "\n)" }
 
-// starOf returns an expression for the Star of a value.
+// keyTypeOf returns an SQL expression for the KeyType of value.
 func keyTypeOf(value string) string {
 	return `(SELECT json_build_object('Type', oid::regtype,
 'Output', (SELECT proname FROM pg_proc WHERE oid = typoutput),
@@ -37,8 +37,8 @@ func keyTypeOf(value string) string {
 FROM pg_type WHERE oid = pg_typeof(` + value + `))`
 }
 
-// ReadsQuery returns a query for the Reads of get, whose parameters may be NULL. The server never runs get, but locks
-// its relations when it parses it, which spares us a parser of SQL. So this query waits for a migration.
+// ReadsQuery returns a query for the Reads of get. Its parameters may be NULL. The server never runs get, but locks its
+// relations while parsing it, which saves us from parsing SQL. As a result, this query blocks during a migration.
 func ReadsQuery(get string, stars int) string {
 	return `WITH unused AS (SELECT FROM ` + subquery(get) + ` q),
 used AS (SELECT oid, relkind, format('%s.%I', relnamespace::regnamespace, relname) AS path FROM pg_class
@@ -56,7 +56,7 @@ const viewVersion = "(SELECT xmin::text FROM pg_rewrite WHERE ev_class = to_regc
 // ViewQuery returns the version of the view $1, as in Reads.
 const ViewQuery = "SELECT " + viewVersion + " FROM (SELECT $1::text) v (path)"
 
-// ColumnQuery returns the Star of the column $2 in the table $1. The low bits of a numeric's modifier are its scale
+// ColumnQuery returns the KeyType of column $2 in table $1. The low bits of a numeric's type modifier are its scale
 // plus 4.
 const ColumnQuery = `SELECT json_build_object('Type', atttypid::regtype, 'Output', proname,
 'Loose', (SELECT NOT collisdeterministic FROM pg_collation WHERE oid = attcollation),
@@ -64,15 +64,15 @@ const ColumnQuery = `SELECT json_build_object('Type', atttypid::regtype, 'Output
 FROM pg_attribute JOIN pg_type y ON y.oid = atttypid JOIN pg_proc p ON p.oid = typoutput
 WHERE attrelid = to_regclass($1::text) AND attname = $2::text::name`
 
-// ResultQuery returns a query whose only row has the Stars that the query of a dependency returns, and then a NULL for
-// each of its columns. It checks the rights, but reads no row.
+// ResultQuery returns a one-row query that describes a dependency's query: a JSON array of the KeyTypes it returns,
+// followed by a NULL for each of its columns. It checks privileges, but reads no rows.
 func ResultQuery(query string, stars int) string {
 	return "SELECT json_build_array(" + sqlrows.Numbered(stars, keyTypeOf("star#")) + "), q.* FROM (SELECT) one " +
 		"LEFT JOIN (SELECT * FROM " + subquery(query) + " q LIMIT 0) q (" +
 		sqlrows.Numbered(stars, "star#") + ") ON true"
 }
 
-// LookupQuery returns a query for the first different results of a dependency's query, as keys spell them.
+// LookupQuery returns a query for up to limit distinct results of a dependency's query, spelled as in keys.
 func LookupQuery(query string, stars, limit int) string {
 	const text = `CASE WHEN pg_typeof(coalesce(star#, NULL)) = 'numeric'::regtype
 THEN regexp_replace(star#::text, '[.]0*$|(?<=[.][0-9]*[1-9])0+$', '') ELSE star#::text END`
@@ -80,7 +80,7 @@ THEN regexp_replace(star#::text, '[.]0*$|(?<=[.][0-9]*[1-9])0+$', '') ELSE star#
 		sqlrows.Numbered(stars, text), subquery(query), sqlrows.Numbered(stars, "star#"), limit)
 }
 
-// Omission returns an error if the query reads a table that is not among the followed ones.
+// CheckFollowed returns an error if the query reads a table that is not in followed.
 func (r *Reads) CheckFollowed(followed []Table) error {
 	var omitted []string
 	for _, read := range r.Tables {
@@ -104,7 +104,8 @@ func (r *Reads) Paths() []string {
 	return paths
 }
 
-// Misfit returns an error unless the values of a dependency have the same text as the stars that they equal.
+// CheckKeyTypes returns an error unless a dependency's values are spelled the same as the query parameters that they
+// equal.
 func (r *Reads) CheckKeyTypes(values []KeyType) error {
 	for i, value := range values[:min(len(values), len(r.Stars))] {
 		switch star := r.Stars[i]; {
@@ -121,7 +122,7 @@ func (r *Reads) CheckKeyTypes(values []KeyType) error {
 	return nil
 }
 
-// HasFormats reports whether the text of a star may depend on KeyFormats.
+// HasFormats reports whether a parameter's text may depend on KeyFormats.
 func (r *Reads) HasFormats() bool {
 	return slices.ContainsFunc(r.Stars, func(s KeyType) bool { return hasFormats(s.Output) })
 }
@@ -134,7 +135,7 @@ func (s KeyType) isNumber() bool {
 	return slices.Contains([]string{"int2out", "int4out", "int8out", "numeric_out"}, s.Output)
 }
 
-// CheckDependencies returns the reason why neither the log nor triggers can announce the changes of tables, or nil.
+// CheckDependencies returns an error if neither the WAL nor triggers can report the changes to tables.
 func CheckDependencies(tables []Table) error {
 	for _, t := range tables {
 		if err := t.checkExists(); err != nil {

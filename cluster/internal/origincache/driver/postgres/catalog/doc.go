@@ -1,14 +1,15 @@
-// Package catalog decides from PostgreSQL's catalogue whether a table can be followed without harm to the database.
+// Package catalog uses PostgreSQL's system catalog to decide whether a table can be followed without harming the
+// database.
 //
-// [ServerQuery] and [TableQuery] return JSON for a [Server] and a [Table]. Their faults name the cure, and [Setup]
-// returns the statements that publish tables. [Fingerprint] finds the migrations that announce nothing. None of the
-// queries locks a table of the application.
+// [ServerQuery] and [TableQuery] return JSON for a [Server] and a [Table], whose Check methods return errors that say
+// what to fix. [Setup] returns the statements that publish tables. [Fingerprint] detects migrations, which send no
+// change events. None of these queries locks an application table.
 //
 // # Design
 //
-// PostgreSQL refuses each UPDATE and DELETE of a published table that has no replica identity, or whose identity has
-// a column that some publication leaves out. So Setup never publishes all tables, uses no lists of columns, and
-// publishes a partitioned table as a whole only if its future partitions inherit an identity.
+// PostgreSQL rejects every UPDATE and DELETE on a published table that has no replica identity, or whose identity
+// includes a column that some publication omits. So Setup never publishes all tables, uses no column lists, and
+// publishes a partitioned table as a whole only if its future partitions will inherit an identity.
 //
-// Columns of the catalogue that older versions lack are read through to_jsonb, so one query serves all versions.
+// Catalog columns that older versions don't have are read through to_jsonb, so that one query works on all versions.
 package catalog

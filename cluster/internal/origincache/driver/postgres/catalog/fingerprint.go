@@ -1,20 +1,21 @@
 package catalog
 
-// withTree defines tree: the table $1 with all its partitions, and all tables that inherit from it.
+// withTree defines the CTE tree: the table $1, its partitions, and all tables that inherit from it.
 const withTree = `WITH RECURSIVE tree (oid) AS (
 	SELECT to_regclass($1::text)::oid UNION SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = oid)`
 
-// KeyFormats is an expression for the settings of a session on which the text of keys may depend.
+// KeyFormats is an SQL expression for the session settings that can affect how values are spelled in keys.
 const KeyFormats = `concat_ws(' ', current_setting('TimeZone'), current_setting('DateStyle'),
 current_setting('IntervalStyle'), current_setting('bytea_output'), current_setting('extra_float_digits'))`
 
-// Fingerprint returns a query for a text about the table $1. The text changes whenever values may have changed without
-// an announcement: when a table or partition is replaced, added, removed or rewritten, when its columns or their types
-// change, when the role may see other rows or columns, and when its announcements are switched off or on. These come
-// from the log of a server, or from triggers if the server is nil.
+// Fingerprint returns a query for a hash of the definition of table $1. The hash changes whenever values may have
+// changed without a change event: when a table or partition is replaced, added, removed or rewritten, when its columns
+// or their types change, when the role may see different rows or columns, and when change events are turned off or on.
+// The events come from the WAL of s, or from triggers if s is nil.
 //
-// The xmin of a catalog's row reveals a migration that was undone before the query. That of a table's row type stands
-// for its name, because pg_class also changes with each GRANT. A partition that comes and goes leaves no trace.
+// The xmin of a catalog row reveals even a migration that was undone before the query ran. To detect renames, we use
+// the xmin of the table's row type, because its pg_class row also changes with every GRANT. A partition that is added
+// and removed again leaves no trace.
 func Fingerprint(s *Server) string {
 	announcements := ofTriggers
 	if s != nil {
@@ -31,8 +32,8 @@ FROM tree ORDER BY oid)), 0)`
 }
 
 const (
-	// withTypes defines types: those that users have made, as far as the columns of the table contain them. The OIDs
-	// of built-in types are below 16384.
+	// withTypes defines the CTE types: the user-defined types in the table's columns, at any depth. Built-in types have
+	// OIDs below 16384.
 	withTypes = `, types (oid) AS (
 	SELECT atttypid FROM pg_attribute WHERE attrelid = to_regclass($1::text) AND atttypid >= 16384
 	UNION SELECT part FROM types, unnest((SELECT ARRAY[typelem, typbasetype]
@@ -54,7 +55,7 @@ FROM types ORDER BY oid)`
 	ARRAY(SELECT concat(indkey, indisprimary, indimmediate) FROM pg_index
 		WHERE indrelid = c.oid AND (indisprimary OR indisreplident) ORDER BY 1)`
 
-	// ofAccess covers the rights of the role, and the policies with their roles and the functions that they call.
+	// ofAccess covers the role's privileges, and the row security policies with their roles and functions.
 	ofAccess = `c.relrowsecurity, c.relforcerowsecurity, row_security_active(c.oid),
 	has_table_privilege(c.oid, 'SELECT'), ARRAY(SELECT concat(o.xmin,
 		ARRAY(SELECT pg_has_role(nullif(r, 0), 'USAGE') FROM unnest(polroles) r),

@@ -8,19 +8,20 @@ import (
 	"duva/cluster/internal/sliceutil"
 )
 
-// The log has the old values only of the columns in a table's replica identity. The cheapest identity with the watched
-// columns is a unique index. It also has the columns of the former identity, on which other readers of the log rely.
+// The WAL only has old values for the columns in a table's replica identity. The cheapest identity that covers the
+// watched columns is a unique index. The index must also cover the previous identity, which other readers of the WAL
+// rely on.
 //
-// Duva creates no such index, because a second unique index changes how a table behaves: concurrent upserts can fail,
-// and updates of its columns wait for the checks of foreign keys.
+// Duva never creates such an index, because a second unique index changes how a table behaves: concurrent upserts can
+// fail, and updates to its columns wait for foreign key checks.
 
-// identityColumns is an expression for the columns in the replica identity of the table c, unless that is FULL.
+// identityColumns is an SQL expression for the replica identity columns of table c, unless the identity is FULL.
 const identityColumns = `ARRAY(SELECT attname::text FROM pg_index JOIN pg_attribute ON attrelid = indrelid
 		AND attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1]) WHERE indrelid = c.oid AND indisvalid AND indimmediate
 		AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident AND relkind = 'r' END
 		ORDER BY attnum)`
 
-// identityChoices is the member of a Part that says which other identities the table c could have.
+// identityChoices is the SQL for Part.Indexes of table c.
 const identityChoices = `'Indexes', ARRAY(SELECT json_build_object('Name', i.relname, 'Columns', array_agg(attname ORDER BY attnum))
 		FROM pg_index JOIN pg_class i ON i.oid = indexrelid
 		JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1])
@@ -41,7 +42,7 @@ const (
 	priceOfIndex = `-- An index identifies the old rows of %q, so the WAL need not have them whole. Before you drop that
 -- index, one of its columns or their NOT NULL, set REPLICA IDENTITY DEFAULT, or else updates of the table fail.
 `
-	// useIndex leaves an identity in place that the SQL of another line has set since, or widens it.
+	// useIndex widens the identity to an index, unless another origin's SQL has since set one that suffices.
 	useIndex = `DECLARE present text[]; BEGIN
 	SELECT ` + identityColumns + ` INTO present FROM pg_class c WHERE oid = %s::regclass AND relreplident <> 'f';
 	IF NOT FOUND OR present @> %s THEN RETURN; END IF;
@@ -50,7 +51,7 @@ const (
 END`
 )
 
-// identify adds the statements after which the log has the old values of some columns of a part.
+// ensureIdentity adds the statements that make the WAL include the old values of p's watched columns.
 func (s *script) ensureIdentity(p *Part, watched []string) {
 	wanted := slices.Clone(p.Identity)
 	for _, column := range watched {
@@ -81,7 +82,7 @@ func (s *script) useIndex(p *Part, i Index) {
 		block(fmt.Sprintf(useIndex, literal(p.Path), columns, outdated, p.Path, identifier(i.Name))))
 }
 
-// blindness describes a part whose identity lacks some watched columns, with the cure.
+// identityWarning returns the warning, with advice, for a part whose identity lacks some watched columns.
 func (p *Part) identityWarning(watched []string) string {
 	lacking := slices.DeleteFunc(slices.Clone(watched), p.identifies)
 	return fmt.Sprintf("each update or deletion in %s invalidates all keys, because the log lacks the old values "+

@@ -5,10 +5,11 @@ import (
 	"time"
 )
 
-// SlotPrefix begins the names of the slots of all nodes.
+// SlotPrefix starts the name of every Duva node's replication slot.
 const SlotPrefix = "duva_"
 
-// guestTime is how long a sender stays reserved for a client without a lasting slot, after it was last seen.
+// guestTime is how long a WAL sender stays reserved for a guest after it was last seen. A guest is another replication
+// client that has no permanent slot.
 const guestTime = 10 * time.Minute
 
 // SendersQuery returns Senders. $1 is the name of the node's slot, or "" if it has none.
@@ -23,20 +24,20 @@ SELECT json_build_object(
 'Guests', (SELECT count(*) FROM pg_stat_replication WHERE application_name <> current_setting('application_name')
 	AND NOT EXISTS (SELECT FROM slots WHERE active_pid = pid AND (ours OR NOT temporary)))) FROM slots`
 
-// Senders counts the clients that compete for the WAL senders and slots of a server.
+// Senders counts the clients that compete for a server's WAL senders and replication slots.
 type Senders struct {
 	MostSenders, MostSlots int
 
-	Ahead      int // streams of other nodes that take precedence over the one of this node
-	Lasting    int // slots of standbys and subscribers, each of which has a sender or will come back for one
-	Guests     int // senders of other clients without such a slot
+	Ahead      int // other nodes' streams that take precedence over this node's
+	Lasting    int // permanent slots of standbys and subscribers, each of which has or will need a sender
+	Guests     int // senders of other clients without a permanent slot
 	GuestSlots int // temporary slots of other clients
 }
 
 var errReserved = errors.New("the remaining WAL senders and replication slots are left to standbys and subscribers: " +
 	"raise max_replication_slots and max_wal_senders, or drop unused slots")
 
-// Fault returns an error if a stream of this node takes a sender or slot that another client needs.
+// Check returns an error if this node's stream would take a sender or slot that another client needs.
 func (s Senders) Check() error {
 	switch {
 	case s.Ahead >= min(s.MostSenders, s.MostSlots):
@@ -47,12 +48,13 @@ func (s Senders) Check() error {
 	return nil
 }
 
-// Reserve remembers the guests of a server, which leave no trace there while they restart. The zero value has none.
+// Reserve remembers a server's recent guests, which leave no trace on it while they restart. The zero value is ready to
+// use.
 type Reserve struct {
 	guests, slots peak
 }
 
-// Add notes the present guests, and returns the counts with the recent ones.
+// Add records the current guests, and returns s with the guest counts raised to their recent peaks.
 func (r *Reserve) Add(s Senders, now time.Time) Senders {
 	s.Guests, s.GuestSlots = r.guests.raise(s.Guests, now), r.slots.raise(s.GuestSlots, now)
 	return s

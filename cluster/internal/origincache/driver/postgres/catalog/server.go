@@ -7,11 +7,10 @@ import (
 	"strings"
 )
 
-// Publication is the name of the publication that all lines follow.
+// Publication is the name of the publication that all origins follow.
 const Publication = "duva"
 
-// mostRetained is the number of bytes of the log that a slot may keep on the server's disk. Beyond it, the slot is
-// dropped.
+// maxRetained is how many bytes of WAL a slot may retain on the server's disk. Beyond it, the slot is dropped.
 const maxRetained = 1 << 30
 
 // ServerQuery returns a Server. $1 is the name of the slot.
@@ -27,24 +26,24 @@ const ServerQuery = `SELECT json_build_object(
 'FreeSlots', current_setting('max_replication_slots')::int - (SELECT count(*) FROM pg_replication_slots),
 'Retained', (SELECT pg_current_wal_insert_lsn() - restart_lsn FROM pg_replication_slots WHERE slot_name = $1::name))`
 
-// Server has the settings on which following the log depends.
+// Server holds the server settings that following the WAL depends on.
 type Server struct {
 	Version     int    // such as 150004
 	Level       string // wal_level
 	Standby     bool
 	Synchronous string // synchronous_standby_names
-	Application string // the name of this client
+	Application string // this client's application_name
 	Published   bool   // the publication exists
-	Complete    bool   // it has all kinds of changes, under the names of the partitions
+	Complete    bool   // it publishes every kind of change, under the partitions' own names
 	FreeSlots   int
-	Retained    *int64 // bytes of the log that the slot keeps; nil: there is no such slot
+	Retained    *int64 // bytes of WAL that the slot retains; nil if there is no such slot
 }
 
-// ErrNoSlot is the fault of a server whose slots or senders are all in use.
+// ErrNoSlot means that all of the server's slots or senders are in use.
 var ErrNoSlot = errors.New("each node needs a replication slot and a sender, and the database has none left: " +
 	"raise max_replication_slots and max_wal_senders, which are 10 by default")
 
-// Fault returns the reason why the log must not be followed, or nil.
+// Check returns an error if the server's WAL must not be followed.
 func (s *Server) Check() error {
 	switch {
 	case s.Version < 14_00_00:
@@ -64,7 +63,7 @@ func (s *Server) Check() error {
 	return nil
 }
 
-// SlotFault returns the reason why a running stream must end, or nil.
+// CheckSlot returns an error if a running stream must stop.
 func (s *Server) CheckSlot() error {
 	switch {
 	case s.Retained == nil:
@@ -78,7 +77,7 @@ func (s *Server) CheckSlot() error {
 
 var standbyName = regexp.MustCompile(`"(?:[^"]|"")*"|[^\s,()"]+`)
 
-// takesUsForStandby reports whether commits would rely on the confirmations of this client.
+// takesUsForStandby reports whether the server would count this client as a synchronous standby.
 func (s *Server) takesUsForStandby() bool {
 	for _, name := range standbyName.FindAllString(s.Synchronous, -1) {
 		if name[0] == '"' {

@@ -11,10 +11,11 @@ const (
 	allChanges       = "publish = 'insert, update, delete, truncate', publish_via_partition_root = false"
 )
 
-// Setup returns the SQL that publishes the changes of some tables. It may run again, and after the SQL of other lines.
+// Setup returns the SQL that publishes the changes to tables. It is safe to run repeatedly, and after other origins'
+// SQL.
 func Setup(s *Server, tables []Table) (string, error) {
 	create := "CREATE PUBLICATION " + Publication
-	if s.Version >= 18_00_00 { // otherwise a new generated column would break updates under a full identity
+	if s.Version >= 18_00_00 { // otherwise a new generated column would break updates under REPLICA IDENTITY FULL
 		create += " WITH (publish_generated_columns = stored)"
 	}
 	var sql script
@@ -23,7 +24,7 @@ func Setup(s *Server, tables []Table) (string, error) {
 	if s.Published && !s.Complete {
 		sql.add(alterPublication + " SET (" + allChanges + ");")
 	}
-	watched := map[uint64][]string{} // by the OID of a part, which several dependencies may share
+	watched := map[uint64][]string{} // by part OID, since several dependencies may share a part
 	for _, t := range tables {
 		if err := t.checkPublishable(); err != nil {
 			return "", err
@@ -38,7 +39,7 @@ func Setup(s *Server, tables []Table) (string, error) {
 	return "BEGIN;\n" + strings.Join(sql, "\n") + "\nCOMMIT;\n", nil
 }
 
-// script has the statements of a transaction, each of them once.
+// script holds a transaction's statements, without duplicates.
 type script []string
 
 func (s *script) add(statement string) { *s = sliceutil.AppendNew(*s, statement) }
@@ -58,12 +59,12 @@ func (s *script) publish(t *Table, watched map[uint64][]string) {
 	}
 }
 
-// unlessDone returns a form of a statement that succeeds if its object exists already.
+// ignoringDuplicate wraps statement so that it succeeds if its object already exists.
 func ignoringDuplicate(statement string) string {
 	return block("BEGIN " + statement + "; EXCEPTION WHEN duplicate_object THEN END")
 }
 
-// block returns the statement that runs some PL/pgSQL.
+// block wraps PL/pgSQL code in a DO statement.
 func block(code string) string {
 	quote := "$$"
 	for strings.Contains(code, quote) {

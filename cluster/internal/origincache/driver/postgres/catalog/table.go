@@ -34,36 +34,36 @@ SELECT json_build_object('Name', $1::text,
 	'Published', c.oid IN (SELECT relid FROM published))
 FROM tree JOIN pg_class c USING (oid) ORDER BY c.oid <> to_regclass($1), c.oid))`
 
-// Table is a table that a line follows.
+// Table is a table that an origin follows.
 type Table struct {
 	Name    string            // as in the settings
-	Key     []string          // the columns of the primary key
-	Outputs map[string]string // for each column, the function that makes its text
-	Parts   []Part            // the table itself, and then its partitions or heirs; none: it does not exist
+	Key     []string          // the primary key columns
+	Outputs map[string]string // each column's output function
+	Parts   []Part            // the table, then its partitions or child tables; empty if it doesn't exist
 
-	DateStyle string // of the session
-	Rounded   bool   // the session writes floats with too few digits
+	DateStyle string // the session's setting
+	Rounded   bool   // the session prints floats with too few digits
 
-	Watched []string // the columns from which the line makes keys; the caller sets them
+	Watched []string // the columns that the origin builds keys from; set by the caller
 }
 
 // Part is one relation of a Table.
 type Part struct {
 	OID    uint64
-	Path   string // as in SQL, with the schema
+	Path   string // schema-qualified name, as in SQL
 	Kind   string // relkind
 	Logged bool
 
 	Full      bool     // the replica identity is the whole row
-	Identity  []string // otherwise its columns
+	Identity  []string // otherwise, the identity's columns
 	Generated []string
-	Withheld  []string // the generated columns that PostgreSQL 18 and later do not accept in the identity
+	Withheld  []string // generated columns that PostgreSQL 18 and later don't accept in the identity
 
 	Indexes []Index // the narrowest first
 
 	Published bool
 	Filtered  bool // the publication has only some of its rows or columns
-	Listed    bool // some publication has a list of its columns
+	Listed    bool // some publication has a column list for it
 }
 
 // Values of Part.Kind.
@@ -74,13 +74,14 @@ const (
 
 func (p *Part) hasIdentity() bool { return p.Full || len(p.Identity) > 0 }
 
-// mayBeFull reports whether REPLICA IDENTITY FULL can make no UPDATE fail, with any publication and after an upgrade.
+// mayBeFull reports whether REPLICA IDENTITY FULL is safe: it can't make an UPDATE fail under any publication, even
+// after an upgrade.
 func (p *Part) mayBeFull() bool { return len(p.Generated) == 0 && !p.Listed }
 
-// identifies reports whether the log has the old values of a column.
+// identifies reports whether column is in the replica identity, so that the WAL has its old values.
 func (p *Part) identifies(column string) bool { return p.Full || slices.Contains(p.Identity, column) }
 
-// obstacle returns the reason why Setup cannot publish the part, or nil.
+// checkPublishable returns an error if Setup cannot publish the part.
 func (p *Part) checkPublishable(watched []string) error {
 	generated := slices.IndexFunc(watched, func(column string) bool { return slices.Contains(p.Generated, column) })
 	switch {
@@ -99,7 +100,7 @@ func (p *Part) checkPublishable(watched []string) error {
 	return nil
 }
 
-// missing returns an error unless the table and its watched columns exist.
+// checkExists returns an error unless the table and its watched columns exist.
 func (t *Table) checkExists() error {
 	if len(t.Parts) == 0 {
 		return fmt.Errorf("the table %s does not exist", t.Name)
@@ -112,7 +113,7 @@ func (t *Table) checkExists() error {
 	return nil
 }
 
-// obstacle returns the reason why Setup cannot publish the table, or nil.
+// checkPublishable returns an error if Setup cannot publish the table.
 func (t *Table) checkPublishable() error {
 	err := t.checkExists()
 	for _, p := range t.Parts {
@@ -121,7 +122,7 @@ func (t *Table) checkPublishable() error {
 	return err
 }
 
-// Fault returns the reason why the log lacks changes of the table, or nil.
+// Check returns an error if the stream would omit some of the table's changes.
 func (t *Table) Check() error {
 	if err := t.checkPublishable(); err != nil {
 		return err
@@ -145,9 +146,9 @@ func (t *Table) HasFormats() bool {
 	return slices.ContainsFunc(t.Watched, func(column string) bool { return hasFormats(t.Outputs[column]) })
 }
 
-// MayMisread reports whether the server may take its own text of one of some columns for another value. Outside the
-// style ISO it names zones, and IST is read as Israel also where it stands for India. It also reads the day and the
-// month in the order of DateStyle, although some styles write them in another.
+// MayMisread reports whether the server might parse its own output for one of columns as a different value. DateStyles
+// other than ISO print zone abbreviations, and IST is read as Israel even where it meant India. The server also reads
+// day and month in DateStyle's order, although some styles print them in the other order.
 func (t *Table) MayMisread(columns []string) bool {
 	iso := strings.HasPrefix(t.DateStyle, "ISO")
 	ordered := []string{"SQL, DMY", "SQL, MDY", "Postgres, DMY", "Postgres, MDY", "German, DMY"}
