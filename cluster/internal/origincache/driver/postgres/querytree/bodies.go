@@ -6,17 +6,17 @@ import (
 	"strings"
 )
 
-// Function is a user's function in SQL or PL/pgSQL that a query may call. The server neither enforces IMMUTABLE nor
-// records what a body in quotes reads, so only the text can contradict that promise.
+// Function is a user-defined SQL or PL/pgSQL function that a query may call. IMMUTABLE promises that it reads no table,
+// but the server neither enforces that nor records what a quoted body reads, so we have to scan the text.
 type Function struct {
 	Name, Signature, Body string
 
-	Promised  bool     // the query calls it, and the catalogue says that it reads no table
-	Reads     bool     // the catalogue says that it uses a relation
-	Relations []string // those whose names are words in the body
+	Promised  bool     // the query calls it, and the catalog says that it reads no table
+	Reads     bool     // the catalog says that it uses a relation
+	Relations []string // relations whose names appear in Body
 }
 
-// bodyWord matches a comment as its first group, or else a quoted text, a name or a sign.
+// bodyWord matches one token: a comment (as group 1), a quoted string, an identifier or a symbol.
 var bodyWord = regexp.MustCompile(`(?s)(--[^\n]*|/\*.*?\*/)|[eE]'(?:[^'\\]|\\.|'')*'|'[^']*'|\$\$.*?\$\$|"[^"]*"|` +
 	`[\w$[:^ascii:]]+|\S`)
 
@@ -35,7 +35,7 @@ func (n *Names) brokenPromises() (ways []string) {
 	return ways
 }
 
-// reads reports whether the function with an index reads a relation, or calls the name of one that does.
+// reads reports whether Functions[index] reads a relation, or calls a function with the same name as one that does.
 func (n *Names) reads(index int, seen map[int]bool) bool {
 	seen[index] = true
 	f := n.Functions[index]
@@ -53,7 +53,7 @@ func (n *Names) reads(index int, seen map[int]bool) bool {
 	return false
 }
 
-// splitBody returns the words of a body between two semicolons. Only quoted names keep their capitals.
+// splitBody tokenizes body, and adds a ";" token at each end. It lowercases all but quoted identifiers.
 func splitBody(body string) (words []string) {
 	for _, match := range bodyWord.FindAllStringSubmatch(";"+body+"\n;", -1) {
 		if match[0][0] == '"' {
@@ -65,10 +65,10 @@ func splitBody(body string) (words []string) {
 	return words
 }
 
-// readsOneOf reports whether a body has one of some relations where a query has its tables, or has dynamic SQL.
+// readsOneOf reports whether a tokenized body uses one of relations as a table, or contains dynamic SQL.
 func readsOneOf(relations, words []string) bool {
 	type level struct{ takesFrom, inFrom bool }
-	levels := []level{{}} // for the body and each open parenthesis
+	levels := []level{{}} // one for the body, and one per open parenthesis
 	expected := false
 	for i := 1; i < len(words)-1; i++ {
 		switch top, before, word, after := &levels[len(levels)-1], words[i-1], words[i], words[i+1]; {

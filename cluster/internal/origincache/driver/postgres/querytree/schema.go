@@ -7,18 +7,18 @@ import (
 	"duva/cluster/internal/origincache/driver/autodepends"
 )
 
-// Print and EndPrint enclose a Statement in its transaction.
+// Print and EndPrint turn tree printing on and off. They go before and after a Statement, in the same transaction.
 const (
 	Print = `SELECT set_config('client_min_messages', 'log', true), set_config('debug_pretty_print', 'off', true),
 set_config('jit', 'off', true), set_config('debug_print_rewritten', 'on', true)`
 	EndPrint = "SET LOCAL debug_print_rewritten = off"
 )
 
-// wrapper is the name of the query in a Statement.
+// wrapper is the name of the CTE that holds the query in a Statement.
 const wrapper = "duva_depends"
 
-// Statement returns a statement for which the server rewrites a query and locks its relations, but neither plans nor
-// runs it. The parameters may be NULL.
+// Statement wraps query so that the server rewrites it and locks its relations, but neither plans nor runs it. The
+// parameters may be NULL.
 func Statement(query string, parameters int) string {
 	sql := "WITH " + wrapper + " AS (" + strings.TrimRight(query, "; \t\r\n") + "\n) SELECT 0"
 	for i := range parameters {
@@ -31,25 +31,26 @@ func Statement(query string, parameters int) string {
 type Schema struct {
 	Tables  []Table
 	Secured bool   // a table has row security
-	OIDs    string // of its tables and views, as an array
+	OIDs    string // SQL array of the query's tables and views
 	Version string // see VersionQuery
 }
 
 // Table is a relation that has rows of its own.
 type Table struct {
 	OID, Name string
-	Columns   []autodepends.Column // by their numbers, from 1
+	Columns   []autodepends.Column // in attnum order, starting with 1
 }
 
-// kind is the autodepends.Column.Kind of the type y. A domain has the output function of its base type. The other types
-// have equal values with different texts, or may have them.
+// kind is the SQL for the autodepends.Column.Kind of type y. A domain has its base type's output function. Unlisted
+// types get no kind, because their equal values may be spelled differently.
 const kind = `CASE WHEN y.typoutput::oid >= 16384 THEN NULL
 WHEN y.typoutput::text IN ('int2out', 'int4out', 'int8out') THEN 'integer'
 WHEN y.typoutput::text IN ('textout', 'varcharout') THEN 'text'
 WHEN y.typoutput::text IN ('bpcharout', 'uuid_out', 'boolout', 'enum_out', 'numeric_out', 'date_out', 'timestamp_out',
 	'timestamptz_out') THEN y.typoutput::text END`
 
-// version is a hash of the definitions of the relations in used. Unlike a fingerprint, it survives TRUNCATE.
+// version is the SQL for a hash of the definitions of the relations in the CTE used. Unlike catalog.Fingerprint, it is
+// unaffected by TRUNCATE.
 const version = `hashtextextended(concat(to_regclass('` + autodepends.Auto + `'), ARRAY(SELECT concat_ws(' ',
 	c.oid::regclass, relnamespace, relowner, relacl, reloptions, relrowsecurity, relforcerowsecurity,
 	row_security_active(c.oid), has_table_privilege(c.oid, 'SELECT'),
@@ -57,19 +58,19 @@ const version = `hashtextextended(concat(to_regclass('` + autodepends.Auto + `')
 	ARRAY(SELECT xmin FROM pg_rewrite WHERE ev_class = c.oid ORDER BY oid),
 	ARRAY(SELECT xmin FROM pg_policy WHERE polrelid = c.oid ORDER BY oid)) FROM used c ORDER BY c.oid)), 0)::text`
 
-// callsVersion is a hash of the definitions of all functions and operators with the names in the array calls. So it
-// also changes if a new one may take the place of another. It includes textSearch.
+// callsVersion is the SQL for a hash of all functions and operators whose names are in the array calls. Going by name
+// means that it also changes when a new one could shadow an old one. It includes textSearch.
 const callsVersion = `hashtextextended(concat(ARRAY(SELECT xmin FROM pg_proc WHERE proname = ANY (calls) ORDER BY oid),
 	ARRAY(SELECT xmin FROM pg_operator WHERE oprname = ANY (calls) ORDER BY oid), ` + textSearch + `), 0)::text`
 
-// textSearch stands for all configurations and dictionaries of text search, if one of the calls uses them. A query may
-// choose one by a column or a setting.
+// textSearch covers every text search configuration and dictionary if any of the calls uses them, because a query may
+// choose one through a column or a setting.
 const textSearch = `CASE WHEN calls::text ~ 'to_ts(query|vector)|ts_(headline|lexize|match_t)|unaccent' THEN concat(
 	ARRAY(SELECT xmin FROM pg_ts_config ORDER BY oid), ARRAY(SELECT xmin FROM pg_ts_dict ORDER BY oid),
 	ARRAY(SELECT xmin FROM pg_ts_config_map ORDER BY mapcfg, maptokentype, mapseqno)) END`
 
-// VersionQuery returns the Version of a Schema with the OIDs $1, a space, and the Version of Names with the Calls $2.
-// It waits for no lock.
+// VersionQuery returns Schema.Version for the OIDs $1 and Names.Version for the Calls $2, separated by a space. It
+// doesn't wait for any lock.
 const VersionQuery = "WITH used AS (SELECT * FROM pg_class WHERE oid = ANY ($1::oid[])) " +
 	"SELECT " + version + " || ' ' || " + callsVersion + " FROM (SELECT $2::name[]) q (calls)"
 
@@ -89,22 +90,22 @@ SELECT json_build_object('OIDs', ARRAY(SELECT oid FROM used)::text, 'Version', `
 	WHERE attrelid = c.oid AND attnum > 0 ORDER BY attnum))
 FROM used c WHERE relkind <> 'v' ORDER BY c.oid))`
 
-// Names explains the OIDs in a tree.
+// Names resolves the OIDs in a tree.
 type Names struct {
-	Kinds      map[string]string // of the types
-	Equalities []string          // the built-in operators =
+	Kinds      map[string]string // autodepends.Column.Kind by type OID
+	Equalities []string          // the built-in = operators
 	Widenings  []string          // the functions that convert an integer to a larger type
 	Loose      []string          // the nondeterministic collations
 	Strict     []string          // the functions that return NULL if an argument is NULL
 	Unfollowed []string          // see autodepends.Analysis
 	Functions  []Function
 
-	Calls   string // the names of the functions and operators that the query may call, as an array
-	Version string // see VersionQuery; "": a function has been dropped since the server sent the tree
+	Calls   string // SQL array of the function and operator names that the query may call
+	Version string // see VersionQuery; empty if a function was dropped after the server sent the tree
 }
 
-// tablelessBuiltIns matches the built-in functions that read no stored data, although they are not IMMUTABLE. They
-// depend on settings, on the time or on chance.
+// tablelessBuiltIns matches the built-in functions that read no stored data, but are not IMMUTABLE because they depend
+// on settings, the time or randomness.
 const tablelessBuiltIns = `^(age|date|date_.*|extract|in_range|interval_.*|make_timestamptz|now|overlaps|time.*|` +
 	`(clock|statement|transaction)_timestamp|to_(char|date|number|timestamp)|generate_series|money|numeric|` +
 	`anytextcat|textanycat|concat|concat_ws|convert|convert_(from|to)|format|length|quote_.*|(text|varchar)send|` +
@@ -113,27 +114,28 @@ const tablelessBuiltIns = `^(age|date|date_.*|extract|in_range|interval_.*|make_
 	`random.*|gen_random_uuid|uuidv[47]|current_(database|schemas?|setting|user)|session_user|version|` +
 	`pg_(backend_pid|column_size|input_is_valid|sleep.*|typeof))$`
 
-// tablelessLibraries matches the extensions in C whose STABLE functions read no table.
+// tablelessLibraries matches the C extensions whose STABLE functions read no table.
 const tablelessLibraries = `(^|/)(btree_gist|citext|cube|fuzzystrmatch|hstore|isn|ltree|pg_trgm|unaccent)$`
 
-// usesRelation is the condition that the catalogue knows of a relation in the body of the function p.
+// usesRelation is an SQL condition: the catalog records that function p uses a relation.
 const usesRelation = `EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_proc'::regclass AND objid = p.oid
 	AND refclassid = 'pg_class'::regclass)`
 
-// bodyWords is an array with the words in the body of the function p.
+// bodyWords is an SQL array of the words in the body of function p.
 const bodyWords = `regexp_split_to_array(p.prosrc || ' ' || lower(p.prosrc), '[[:space:]!-#%-/:-@[]+')::name[]`
 
-// tableless is the condition that the function p is known to read no table. IMMUTABLE is its author's promise of that,
-// and counts unless the catalogue contradicts it. The support functions of a user's aggregate are judged on their own.
+// tableless is an SQL condition: function p is known to read no table. It trusts IMMUTABLE unless the catalog
+// contradicts it. The support functions of a user-defined aggregate are judged separately.
 const tableless = `CASE WHEN p.oid < 16384
 	THEN provolatile = 'i' OR prokind <> 'f' OR proname ~ '` + tablelessBuiltIns + `'
 WHEN ` + usesRelation + ` THEN false
 ELSE provolatile = 'i' OR provolatile = 's' AND coalesce(probin, '') ~ '` + tablelessLibraries + `' END`
 
-// NamesQuery returns the Names for the arguments from Tree.OIDs, and the OIDs $4 of the Schema.
+// NamesQuery returns Names. $1 to $3 come from Tree.OIDs, and $4 is Schema.OIDs.
 //
-// called are the functions that the query is known to use. mentioned adds each one whose name is a word in the body of
-// another. That is a guess, so it only serves to notice replacements, and to choose the bodies for Names.Functions.
+// The CTE called holds the functions that the query is known to use. The CTE mentioned adds every function whose name
+// appears in the body of another. That is a guess, so it is only used to detect replaced functions, and to choose the
+// bodies for Names.Functions.
 const NamesQuery = `WITH RECURSIVE called (oid) AS (
 	SELECT unnest($2::oid[] || ARRAY(SELECT unnest(ARRAY[aggtransfn, aggfinalfn])::oid FROM pg_aggregate
 		WHERE aggfnoid::oid = ANY ($2) AND aggfnoid::oid >= 16384))
@@ -164,7 +166,7 @@ SELECT json_build_object(
 	WHERE oid >= 16384 AND proname IS NULL) THEN ` + callsVersion + ` END)
 FROM (SELECT ARRAY(TABLE mentioned UNION SELECT oprname FROM pg_operator WHERE oprcode::oid = ANY ($2))) q (calls)`
 
-// OIDs returns the types, functions and relations in a tree, as arrays.
+// OIDs returns three SQL arrays: the types, functions and relations in the tree.
 func (t Tree) OIDs() []string {
 	array := func(fields ...string) string { return "{" + strings.Join(t.query.collect(nil, fields...), ",") + "}" }
 	return []string{

@@ -7,25 +7,25 @@ import (
 	"duva/cluster/internal/origincache/driver/autodepends"
 )
 
-// The numbers of RTEKind, JoinType, SubLinkType, ParamKind and NullTestType in PostgreSQL's sources.
+// Values of RTEKind, JoinType, SubLinkType, ParamKind and NullTestType in PostgreSQL's source code.
 const (
 	relationEntry, subqueryEntry, withEntry = 0, 1, 6
 	innerJoin, leftJoin, rightJoin          = 0, 1, 3
 	existsLink, anyLink, scalarLink         = 0, 2, 4
 	externalParameter, linkParameter        = 0, 2
 	isNotNull                               = 1
-	lastEntry                               = 9 // that of groups, in PostgreSQL 18
+	lastEntry                               = 9 // RTE_GROUP, added in PostgreSQL 18
 )
 
-// The fields of a query that have nodes or lists.
+// The fields of a QUERY node that hold nodes or lists.
 var (
 	sourceFields     = []string{"cteList", "rtable", "jointree", "setOperations"}
 	expressionFields = []string{"targetList", "groupClause", "havingQual", "windowClause", "distinctClause",
 		"sortClause", "limitOffset", "limitCount", "rowMarks", "constraintDeps", "rteperminfos", "groupingSets"}
 )
 
-// knownNodes are the types of nodes that read data only through their children, and through the functions and relations
-// in Tree.OIDs. They are written without the suffix EXPR, which depends on the server's version.
+// knownNodes lists the node types that read data only through their children, or through the functions and relations in
+// Tree.OIDs. The suffix EXPR is left off, because it varies with the server version.
 var knownNodes = strings.Fields(`QUERY RTE RANGETBLENTRY RTEPERMISSIONINFO ALIAS RANGETBLREF RANGETBLFUNCTION FROM JOIN
 	TARGETENTRY COMMONTABLE CTESEARCHCLAUSE CTECYCLECLAUSE SETOPERATIONSTMT SORTGROUPCLAUSE GROUPINGSET WINDOWCLAUSE
 	ROWMARKCLAUSE TABLEFUNC TABLESAMPLECLAUSE VAR CONST PARAM AGGREF GROUPINGFUNC WINDOWFUNC SUBSCRIPTINGREF FUNC
@@ -34,14 +34,14 @@ var knownNodes = strings.Fields(`QUERY RTE RANGETBLENTRY RTEPERMISSIONINFO ALIAS
 	NULLTEST BOOLEANTEST COERCETODOMAIN COERCETODOMAINVALUE JSON JSONFORMAT JSONRETURNING JSONVALUE JSONCONSTRUCTOR
 	JSONISPREDICATE JSONBEHAVIOR JSONTABLEPATH JSONTABLEPATHSCAN JSONTABLESIBLINGJOIN`)
 
-// translation is the work on one tree.
+// translation holds the state for translating one tree.
 type translation struct {
 	*Schema
 	*Names
-	entries int // of range tables, so far
-	depth   int // of the calls of column
+	entries int // range table entries translated so far
+	depth   int // recursion depth of scope.column
 	failed  bool
-	reached map[*value]bool // the entries of range tables so far, each by the address of its first field
+	reached map[*value]bool // those entries, each keyed by the address of its first field
 }
 
 // scope is one level of a query.
@@ -49,7 +49,7 @@ type scope struct {
 	*translation
 	outer   *scope
 	query   value
-	sources map[int]autodepends.Query // the entries of the range table so far, by their numbers
+	sources map[int]autodepends.Query // translated range table entries, by their 1-based index
 }
 
 // Analyze translates the tree.
@@ -68,10 +68,10 @@ func (t Tree) Analyze(schema *Schema, names *Names) autodepends.Analysis {
 	return a
 }
 
-// overlooks reports whether a part of the tree has an unknown node, or a use of a table that has no scan.
+// overlooks reports whether v contains an unknown node, or a table reference that the translation didn't reach.
 func (t *translation) overlooks(v value) bool {
 	switch {
-	case v.items == nil || v.word("cterefcount") == "0": // the server does not run a WITH query without a use
+	case v.items == nil || v.word("cterefcount") == "0": // the server doesn't run an unreferenced WITH query
 		return false
 	case v.text != "" && !slices.Contains(knownNodes, strings.TrimSuffix(v.text, "EXPR")),
 		v.number("rtekind") > lastEntry,
@@ -81,7 +81,7 @@ func (t *translation) overlooks(v value) bool {
 	return slices.ContainsFunc(v.items, t.overlooks)
 }
 
-// table returns the index of the table in an entry of a range table, or -1.
+// table returns the index in t.Tables of a range table entry's table, or -1.
 func (t *translation) table(entry value) int {
 	return slices.IndexFunc(t.Tables, func(table Table) bool { return table.OID == entry.word("relid") })
 }
@@ -114,7 +114,7 @@ func (s *scope) subquery(v value) autodepends.Query {
 	if slices.ContainsFunc(v.items, unknown) {
 		return s.fail()
 	}
-	// An aggregate without groups has a row even if its tables have none, and so have grouping sets.
+	// An aggregate without GROUP BY returns a row even if its tables are empty, and so do grouping sets.
 	if v.has("hasAggs", "havingQual") && !v.has("groupClause") || v.has("groupingSets") {
 		q = autodepends.Opaque(q.Node)
 	}
@@ -137,7 +137,7 @@ func (s *scope) setOperation(v value) autodepends.Query {
 	return s.source(v.number("rtindex"))
 }
 
-// from translates a part of a FROM clause, from left to right, because LATERAL refers to earlier parts.
+// from translates part of a FROM clause. It goes from left to right, because LATERAL refers to earlier parts.
 func (s *scope) from(v value) *autodepends.Node {
 	n := new(autodepends.Node)
 	switch v.text {
@@ -206,7 +206,7 @@ func (s *scope) with(name string) autodepends.Query {
 	return q
 }
 
-// up returns an outer level.
+// up returns the scope that is the given number of levels further out.
 func (s *scope) up(levels int) *scope {
 	for ; levels != 0 && s.outer != nil; levels-- {
 		s = s.outer
@@ -214,7 +214,7 @@ func (s *scope) up(levels int) *scope {
 	return s
 }
 
-// addSubqueries adds the subqueries in any expression to a node.
+// addSubqueries adds every subquery in the expression v to n, as an optional child.
 func (s *scope) addSubqueries(n *autodepends.Node, v value) {
 	if v.text == "QUERY" && v.items != nil {
 		n.Optional = append(n.Optional, s.subquery(v).Node)
@@ -225,10 +225,10 @@ func (s *scope) addSubqueries(n *autodepends.Node, v value) {
 	}
 }
 
-// addCondition adds an expression that is true for each row of a node.
+// addCondition adds v, an expression that is true for every row of n.
 func (s *scope) addCondition(n *autodepends.Node, v value) { s.addTest(n, v, autodepends.Query{}) }
 
-// addTest is addCondition for an expression that may refer to the result of the subquery behind IN.
+// addTest is like addCondition, but v may refer to the outputs of in, the subquery of an enclosing IN.
 func (s *scope) addTest(n *autodepends.Node, v value, in autodepends.Query) {
 	args, link := v.field("args"), v.number("subLinkType")
 	for _, operand := range s.strictOperands(v) {
@@ -253,7 +253,7 @@ func (s *scope) addTest(n *autodepends.Node, v value, in autodepends.Query) {
 	s.addSubqueries(n, v)
 }
 
-// strictOperands returns expressions that are not NULL if a condition is true.
+// strictOperands returns the expressions that cannot be NULL if the condition v is true.
 func (s *scope) strictOperands(v value) []value {
 	switch {
 	case v.text == "OPEXPR" && slices.Contains(s.Strict, v.word("opfuncid")):
@@ -264,7 +264,7 @@ func (s *scope) strictOperands(v value) []value {
 	return []value{v}
 }
 
-// operand translates one side of an equality, and adds its subqueries to a node.
+// operand translates one side of an equality, and adds its subqueries to n.
 func (s *scope) operand(n *autodepends.Node, v value, in autodepends.Query) autodepends.Term {
 	if v.text != "SUBLINK" || v.number("subLinkType") != scalarLink {
 		s.addSubqueries(n, v)
@@ -273,13 +273,15 @@ func (s *scope) operand(n *autodepends.Node, v value, in autodepends.Query) auto
 	return n.AddScalar(s.subquery(v.field("subselect")))
 }
 
-// term translates an expression. For in see addTest.
+// term translates an expression. The parameter in is as for addTest.
 func (s *scope) term(v value, in autodepends.Query) autodepends.Term {
 	switch {
 	case v.text == "VAR":
 		return s.up(v.number("varlevelsup")).column(v.number("varno"), v.number("varattno")-1)
 	case v.text == "PARAM" && v.number("paramkind") == externalParameter:
-		return autodepends.Term{Param: v.number("paramid"), Column: autodepends.Column{Kind: s.Kinds[v.word("paramtype")]}}
+		return autodepends.Term{
+			Param: v.number("paramid"), Column: autodepends.Column{Kind: s.Kinds[v.word("paramtype")]},
+		}
 	case v.text == "PARAM" && v.number("paramkind") == linkParameter:
 		return in.Output(v.number("paramid") - 1)
 	case v.text == "FUNCEXPR" && slices.Contains(s.Widenings, v.word("funcid")):
@@ -293,8 +295,8 @@ func (s *scope) term(v value, in autodepends.Query) autodepends.Term {
 	return autodepends.Term{}
 }
 
-// column returns a column of an entry in the range table. Those of a join, and of the groups since PostgreSQL 18, are
-// expressions of earlier entries.
+// column returns a column of a range table entry. For a join, or a group entry in PostgreSQL 18 and later, the column
+// is an expression over earlier entries.
 func (s *scope) column(number, index int) autodepends.Term {
 	if source, ok := s.sources[number]; ok {
 		return source.Output(index)

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// mostDepth limits the nesting of a tree. A deeper one is illegible.
+// maxDepth limits the nesting of a tree. A deeper one is not translated.
 const maxDepth = 1000
 
 var errUntranslatable = errors.New("the server's form of the query is missing, unknown or too large")
@@ -17,20 +17,20 @@ var errUntranslatable = errors.New("the server's form of the query is missing, u
 // token matches a bracket or a word, as pg_strtok does.
 var token = regexp.MustCompile(`(?s)[(){}]|(?:\\.|[^ \n\t(){}\\])+`)
 
-// value is a node, a list or a word. The zero value is a missing one, which the server writes as <>.
+// value is a node, a list or a word. The zero value is a missing value, which the server prints as <>.
 type value struct {
 	text  string  // the word, or the type of the node
 	items []value // the elements of the list, or the fields of the node
-	name  string  // of the field that has this value
+	name  string  // name of the field that holds this value
 }
 
-// Tree is the tree of a query.
+// Tree is a parsed query tree.
 type Tree struct{ query value }
 
-// IsTree reports whether a notice has a tree.
+// IsTree reports whether a server notice contains a query tree.
 func IsTree(notice []byte) bool { return bytes.Contains(notice, []byte("({QUERY ")) }
 
-// Parse finds the tree of a Statement in the details of the notices. If that is impossible, Analyze says so.
+// Parse finds a Statement's tree in the details of the server's notices. If it fails, Analyze reports the error.
 func Parse(details []string) Tree {
 	for _, detail := range details {
 		p := parser{rest: token.FindAllString(detail, -1)}
@@ -54,7 +54,7 @@ func (p *parser) next() (word string) {
 	return word
 }
 
-// ends takes a closing bracket if it comes next, and reports whether the list or node has ended.
+// ends consumes bracket if it comes next, and reports whether the list or node has ended.
 func (p *parser) ends(bracket string) bool {
 	if len(p.rest) > 0 && p.rest[0] == bracket {
 		p.next()
@@ -75,7 +75,7 @@ func (p *parser) value(depth int) (v value) {
 		}
 	case "{":
 		for v.text = p.next(); !p.ends("}"); {
-			item := p.value(depth + 1) // the bytes of a constant have no name
+			item := p.value(depth + 1) // a constant's bytes have no field name
 			if name, isField := strings.CutPrefix(item.text, ":"); isField {
 				item = p.value(depth + 1)
 				item.name = name
@@ -110,14 +110,14 @@ func (v value) number(field string) int {
 	return n
 }
 
-// has reports whether one of some fields is true, a node or a list.
+// has reports whether any of fields is true, or holds a node or a list.
 func (v value) has(fields ...string) bool {
 	return slices.ContainsFunc(fields, func(name string) bool {
 		return v.word(name) == "true" || v.field(name).items != nil
 	})
 }
 
-// collect appends the words in some fields, at any depth.
+// collect appends the distinct words in fields, at any depth.
 func (v value) collect(words []string, fields ...string) []string {
 	if slices.Contains(fields, v.name) && !slices.Contains(words, v.text) {
 		words = append(words, v.text)
