@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// mostColumns bounds the descriptions that a Decoder keeps, of dropped tables too. Beyond it, Decode fails.
+	// maxColumns limits the columns that a Decoder remembers, even of dropped tables. Beyond it, Decode fails.
 	maxColumns    = 1 << 20
-	maxNameBytes  = 256 // a longer name of a column is malformed
+	maxNameBytes  = 256 // a longer column name is malformed
 	maxTokenBytes = 64  // a longer logical message is ignored
 )
 
@@ -24,16 +24,16 @@ var errEnded = errors.New("the server has ended the stream of changes")
 // Decoder turns a stream into commits. The zero value is ready for the first message after Start.
 type Decoder struct {
 	tables  *Tables
-	layouts map[uint64][]attribute // by the OID of a table
-	columns int                    // in layouts, and one more for each table
+	layouts map[uint64][]attribute // by table OID
+	columns int                    // total in layouts, plus one per table
 	open    changes.Commit         // its ID is 0 between transactions
 	done    []changes.Commit
 
-	before, after []cell // memory for the rows of a message
+	before, after []cell // reusable buffers for a message's rows
 }
 
-// Decode returns the commits that end in the input. They are valid until the next call. The caller keeps the input
-// after the first used bytes. After an error the stream cannot be used any more.
+// Decode returns the commits that end in the input. They are valid until the next call. The caller must pass in[used:]
+// again, with more data. After an error, the stream is unusable.
 func (d *Decoder) Decode(in []byte, tables *Tables) (commits []changes.Commit, used int, err error) {
 	clear(d.done)
 	d.tables, d.done = tables, d.done[:0]
@@ -78,7 +78,7 @@ func (d *Decoder) copyData(f *fields) error {
 	return nil
 }
 
-// message reads a message of the plugin.
+// message decodes one pgoutput message.
 func (d *Decoder) message(kind uint64, f *fields) {
 	if between := d.open.ID == 0; kind != 'M' && between != (kind == 'B') {
 		f.Fail()
@@ -104,7 +104,7 @@ func (d *Decoder) message(kind uint64, f *fields) {
 		if string(prefix) == Prefix && len(text) <= maxTokenBytes {
 			d.open.Token = string(text)
 		}
-	case 'O', 'Y': // the origin of a replicated transaction, and the name of a type
+	case 'O', 'Y': // replication origin and type messages
 	default:
 		f.Fail()
 	}
@@ -112,7 +112,7 @@ func (d *Decoder) message(kind uint64, f *fields) {
 
 func (d *Decoder) commit(end uint64) {
 	d.open.End = end
-	if d.open.Version == 0 { // it has no rows, so nobody needs to see it
+	if d.open.Version == 0 { // no rows, so there is no need to wait until it is visible
 		d.open.ID = 0
 	}
 	d.done = append(d.done, d.open)
@@ -145,7 +145,7 @@ func (d *Decoder) relation(f *fields) {
 	d.open.Doubt = true
 }
 
-// watches returns the watches of a table, and notes that the transaction relies on them.
+// watches returns a table's watches, and records the schema version that the open transaction relies on.
 func (d *Decoder) watches(oid uint64) []Watch {
 	d.open.Version = cmp.Or(d.open.Version, d.tables.Version)
 	return d.tables.Watches[oid]
@@ -161,7 +161,7 @@ func (d *Decoder) truncate(f *fields) {
 	}
 }
 
-// row reads an insertion, an update or a deletion.
+// row decodes an insert, update or delete.
 func (d *Decoder) row(kind uint64, f *fields) {
 	oid := f.Big(4)
 	layout, known := d.layouts[oid]

@@ -1,4 +1,5 @@
-// Package pgoutput is the client's side of PostgreSQL's logical replication with the plugin pgoutput, version 1.
+// Package pgoutput implements the client side of PostgreSQL's logical replication, with version 1 of the pgoutput
+// plugin.
 //
 // [Start] creates a temporary slot and starts its stream. A [Decoder] turns the stream into commits, and a [Snapshot]
 // says whether they are visible. Each message of the stream is a CopyData with one of these bodies:
@@ -20,11 +21,11 @@
 //
 // # Limits
 //
-// A message has the limit of package pgwire, and a transaction that of package changes. The decoder remembers a million
-// columns. It uses no memory for a length that the server only claims.
+// Package pgwire limits the size of a message, and package changes the size of a transaction. The decoder remembers up
+// to a million columns. It never allocates memory based on a length field alone.
 //
 // # Design
 //
-// A permanent slot could resume after an outage, but it fills the disk of the database if its node never returns. A
-// temporary one ends with its connection, at the price of a cold cache.
+// A permanent slot could resume after an outage, but fills the database's disk if its node never returns. A temporary
+// slot ends with its connection, at the cost of a cold cache.
 package pgoutput

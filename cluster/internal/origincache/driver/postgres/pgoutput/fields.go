@@ -7,11 +7,11 @@ type fields struct{ binreader.Cursor }
 
 // cell is the value of a column.
 type cell struct {
-	text      []byte // nil: NULL, or unchanged
-	unchanged bool   // the server has left out a large value
+	text      []byte // nil if NULL or unchanged
+	unchanged bool   // the server omitted an unchanged TOASTed value
 }
 
-// row appends the cells of a row, which must have a number of columns. They point into the message.
+// row appends the cells of a row, which must have exactly columns columns. The cells alias the message.
 func (f *fields) row(cells []cell, columns int) []cell {
 	if f.Big(2) != uint64(columns) {
 		f.Fail()

@@ -7,9 +7,10 @@ import (
 	"strings"
 )
 
-// Snapshot says which transactions had ended at some moment. It keeps the low 32 bits of their ids, as the stream does.
+// Snapshot records which transactions had ended at some moment. Like the stream, it keeps only the low 32 bits of each
+// ID.
 type Snapshot struct {
-	next    uint32 // this transaction and all later ones had not ended
+	next    uint32 // xmax: this transaction and all later ones had not ended
 	running []uint32
 }
 
@@ -29,8 +30,8 @@ func ParseSnapshot(text string) (Snapshot, error) {
 	return Snapshot{next: ids[1], running: ids[2:]}, nil
 }
 
-// Sees reports whether a committed transaction is visible. Ids wrap around, and the server keeps those in use within
-// half of their range.
+// Sees reports whether a committed transaction is visible. IDs wrap around, but the server keeps those in use within
+// half of the range.
 func (s Snapshot) Sees(id uint64) bool {
 	return int32(uint32(id)-s.next) < 0 && !slices.Contains(s.running, uint32(id))
 }

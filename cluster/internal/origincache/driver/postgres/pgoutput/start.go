@@ -7,14 +7,14 @@ import (
 	"duva/cluster/origin/pgwire"
 )
 
-// Options are the settings for the login of a stream. With them, the server drops the slot of a client that freezes
-// during or before the stream, and a slot whose creation waits too long for open transactions.
+// Options are the session settings for a stream. They make the server drop the slot if the client freezes before or
+// during streaming, or if creating the slot waits too long for open transactions.
 const Options = "-c wal_sender_timeout=10s -c idle_session_timeout=10s -c lock_timeout=30s"
 
-// Prefix is that of the logical messages that carry tokens.
+// Prefix marks the logical messages that carry barrier tokens.
 const Prefix = "duva"
 
-// Kinds of messages of the connection.
+// Protocol message types.
 const (
 	kindQuery           = 'Q'
 	kindReady           = 'Z'
@@ -25,10 +25,10 @@ const (
 	kindCopyData        = 'd'
 )
 
-// Start is the pgwire.Talk that creates a temporary slot and starts its stream. The creation waits for all transactions
-// that have written, so each commit is either visible afterwards or in the stream.
+// Start is the pgwire.Talk that creates a temporary slot and starts its stream. Creating the slot waits for all open
+// write transactions, so every commit is either visible afterwards or in the stream.
 type Start struct {
-	Slot, Publication string // of small letters, digits and underscores
+	Slot, Publication string // only lowercase letters, digits and underscores
 }
 
 // Begin implements pgwire.Talk.
@@ -50,8 +50,8 @@ func (s Start) Receive(kind byte, body, out []byte) (answer []byte, done bool, e
 	return out, kind == kindCopyBoth, err
 }
 
-// AppendConfirmation appends the message that the log before a position is no longer needed. It asks for a reply.
-// unixMicros is the present time.
+// AppendConfirmation appends a standby status update, which releases the WAL before position and requests a reply.
+// unixMicros is the current time.
 func AppendConfirmation(out []byte, position uint64, unixMicros int64) []byte {
 	const epochMicros = 946_684_800_000_000 // PostgreSQL counts from the year 2000
 	body := []byte{'r'}

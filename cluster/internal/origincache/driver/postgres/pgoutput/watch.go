@@ -6,25 +6,25 @@ import (
 	"strconv"
 )
 
-// Tables says which rows concern which lines. It never changes.
+// Tables says which tables and columns each origin watches. It is immutable.
 type Tables struct {
 	Version uint64             // see changes.Commit
 	Watches map[uint64][]Watch // by the OID of a table or partition
 }
 
-// Watch is the interest of a line in a table. See changes.Change.
+// Watch describes what one origin needs from a table; see changes.Change.
 type Watch struct {
 	Origin, Source int
-	Columns        []Column // none: each row concerns all keys
+	Columns        []Column // if empty, every row affects all keys
 }
 
-// Column is a column from which keys are made.
+// Column is a column that keys are built from.
 type Column struct {
 	Name   string
-	Output string // the function that makes its text in the stream
+	Output string // the output function that formats it in the stream
 }
 
-// keyText returns a copy of a value as a cast to text writes it, which is its form in keys.
+// keyText returns a copy of value as keys spell it, which is how a cast to text formats it.
 func (c Column) keyText(value []byte) []byte {
 	switch {
 	case value == nil:
@@ -47,8 +47,8 @@ type attribute struct {
 	identity bool // it is part of the replica identity, so the stream has its old values
 }
 
-// values returns the watched columns of a row, or nil if one of them is unknown. Of an old row, only the replica
-// identity is known.
+// values returns the watched columns of row, or nil if any is unknown. For an old row, only the replica identity is
+// known.
 func (w *Watch) values(layout []attribute, row []cell, old bool) (values [][]byte) {
 	for _, c := range w.Columns {
 		at := slices.IndexFunc(layout, func(a attribute) bool { return a.name == c.Name })
