@@ -1,8 +1,8 @@
-// Package pgtrigger writes the triggers by which tables of PostgreSQL announce their changes.
+// Package pgtrigger generates the triggers that make PostgreSQL tables report their changes with NOTIFY.
 //
-// A [Trigger] is the part that all have in common. A [Watch] is the trigger of one option depends. Its notices have
-// columns and not keys, because a query that finds the keys must run after the commit: within the transaction it would
-// miss the rows of concurrent ones, and would slow the application down.
+// [Trigger] is the template that they all share. A [Watch] is the trigger for one depends option. Its notifications
+// carry column values rather than keys, because the query that finds the keys must run after the commit. Inside the
+// transaction, it would miss concurrent transactions' rows and slow the application down.
 package pgtrigger
 
 import (
@@ -16,25 +16,25 @@ const formats = "unnest('{TimeZone,DateStyle,IntervalStyle,bytea_output,extra_fl
 // SettingsQuery returns Trigger.Settings for its session.
 const SettingsQuery = "SELECT string_agg(format('SET %s = %L', s, current_setting(s)), ' ') FROM " + formats
 
-// PartChannel carries the OID of a partition before the changes of its rows, once in each transaction. Otherwise a
-// partition could be created, filled and detached between two inspections, and its rows would stay in the cache.
+// PartChannel carries a partition's OID before the changes to its rows, once per transaction. Without it, a partition
+// could be created, filled and detached between two inspections, and its rows would stay cached.
 const PartChannel = "duva_part"
 
 // Trigger is a function that runs after each change of a table.
 type Trigger struct {
-	Name     string // a result of Name
+	Name     string // as returned by the function Name
 	Table    string // as in SQL
-	Settings string // SET clauses, with which the text of a key is the same whichever session changes its row
+	Settings string // SET clauses that make keys come out the same in every session
 
-	Row string // the operand of a PERFORM that announces the rows OLD and NEW
-	All string // the same for a change of any row
+	Row string // PERFORM expression that reports the rows OLD and NEW
+	All string // PERFORM expression that reports that any row may have changed
 }
 
-// SQL returns the statements that create the trigger. They can run again.
+// SQL returns the statements that create the trigger. They are safe to run repeatedly.
 //
-// All also runs after an error, for example because a migration has renamed a column: the application's write must
-// succeed. A partition gets the trigger for rows from its parent, but not that for TRUNCATE. ENABLE ALWAYS makes the
-// triggers run in sessions with the replication role, too, such as those of logical replication.
+// The trigger falls back to All after an error, for example when a migration has renamed a column, because the
+// application's write must succeed. A partition inherits its parent's row trigger, but not its TRUNCATE trigger. ENABLE
+// ALWAYS makes the triggers fire in replica sessions too, such as those of logical replication.
 func (t Trigger) SQL() string {
 	return fmt.Sprintf(`BEGIN;
 CREATE OR REPLACE FUNCTION %[1]s() RETURNS trigger LANGUAGE plpgsql
@@ -74,13 +74,13 @@ COMMIT;
 		Literal(t.Table), PartChannel)
 }
 
-// Tree returns a WITH clause for tree: a table with all its partitions, and all tables that inherit from it.
+// Tree returns a WITH clause that defines tree: table, its partitions, and all tables that inherit from it.
 func Tree(table string) string {
 	return "WITH RECURSIVE tree (oid, depth) AS (SELECT " + table + "::oid, 0 " +
 		"UNION SELECT inhrelid, depth + 1 FROM pg_inherits JOIN tree ON inhparent = oid)"
 }
 
-// Name returns a name for each subject that PostgreSQL does not cut off.
+// Name returns a trigger name for subject that is short enough for PostgreSQL not to truncate it.
 func Name(subject string) string {
 	const maxLen = 50
 	name := "duva " + subject
@@ -90,8 +90,8 @@ func Name(subject string) string {
 	return fmt.Sprintf("%s %08x", strings.ToValidUTF8(name[:maxLen-9], ""), crc32.ChecksumIEEE([]byte(subject)))
 }
 
-// Literal returns a text as a constant of SQL.
+// Literal quotes text as an SQL string literal.
 func Literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
-// Identifier returns a name in quotes.
+// Identifier quotes name as an SQL identifier.
 func Identifier(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }

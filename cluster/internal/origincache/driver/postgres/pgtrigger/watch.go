@@ -6,26 +6,26 @@ import (
 	"strings"
 )
 
-// Channel carries the notices of all Watches. Each is a JSON array of the trigger's name and the columns of one row, as
-// text or null. Without columns it means that any row may have changed:
+// Channel carries the notifications of all Watches. Each is a JSON array of the trigger's name and one row's columns,
+// as strings or null. A notification without columns means that any row may have changed.
 //
 //	["duva cast:* part(film)", "42"]
 const Channel = "duva_row"
 
-// Watch is the interest of the line with a pattern in some columns of a table.
+// Watch describes the columns of a table that the origin with Pattern needs.
 type Watch struct {
 	Pattern, Table string
 	Columns        []string
 }
 
-// Name returns the name of the trigger. It depends on the columns, so nodes whose settings differ during a rolling
-// restart do not misread each other's notices.
+// Name returns the trigger's name. It includes the columns, so that nodes with different settings during a rolling
+// restart don't misread each other's notifications.
 func (w Watch) Name() string {
 	return Name(w.Pattern + " " + w.Table + "(" + strings.Join(w.Columns, ",") + ")")
 }
 
-// Trigger returns the trigger for the table at a path. A notice of 8,000 bytes or more is an error, so it becomes one
-// without columns.
+// Trigger returns the trigger for the table at path. PostgreSQL rejects a notification of 8,000 bytes or more, in which
+// case the trigger sends one without columns.
 func (w Watch) Trigger(path, settings string) Trigger {
 	notify := func(row string, columns []string) string {
 		array := Literal(w.Name())
@@ -41,15 +41,16 @@ func (w Watch) Trigger(path, settings string) Trigger {
 	}
 }
 
-// LackingQuery returns the name of a part of the table $1 on which the trigger $2 does not always run, or NULL. If $3
-// is true, the trigger must also write times and bytes as this session does.
+// LackingQuery returns the name of table $1, or of a partition or child of it, on which trigger $2 is missing or not
+// ENABLE ALWAYS. It returns NULL if there is none. If $3 is true, the trigger must also format values as this session
+// does.
 var LackingQuery = Tree("to_regclass($1::text)") + `
 SELECT min(tree.oid::regclass::text) FROM tree WHERE NOT EXISTS (
 	SELECT FROM pg_trigger JOIN pg_proc p ON p.oid = tgfoid
 	WHERE tgrelid = tree.oid AND tgname = $2::text::name AND tgenabled = 'A'
 	AND (NOT $3::bool OR proconfig @> ARRAY(SELECT s || '=' || current_setting(s) FROM ` + formats + `)))`
 
-// ParseNotice reads a notice of Channel. NULL is nil. The name is "" if no Watch has sent the text.
+// ParseNotice decodes a notification on Channel, with nil for NULL. name is "" if text did not come from a Watch.
 func ParseNotice(text []byte) (name string, values [][]byte) {
 	var array []*string
 	if json.Unmarshal(text, &array) != nil || len(array) == 0 || array[0] == nil {
