@@ -8,11 +8,11 @@ import (
 	"duva/resp"
 )
 
-// barrierText is the argument of the PING that is a barrier. A server queues an invalidation before the writer has its
-// reply, so the answer follows the notices of all acknowledged writes.
+// barrierText is the argument of the PING that acts as a barrier. The server queues an invalidation before it replies
+// to the writer, so the reply to this PING comes after the invalidations for all acknowledged writes.
 const barrierText = "barrier"
 
-// barrier sends a barrier. Its answer comes to the goroutine that reads the notices.
+// barrier sends a barrier. The goroutine in conn.Follow reads its reply.
 func (k *trackingConn) barrier(done func(error)) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -24,7 +24,7 @@ func (k *trackingConn) barrier(done func(error)) {
 	k.write(resp.AppendCommandString(nil, "PING", barrierText), time.Now().Add(driver.PingPeriod))
 }
 
-// passed ends the oldest barrier.
+// passed completes the oldest barrier.
 func (k *trackingConn) passed() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()

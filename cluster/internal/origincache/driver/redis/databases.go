@@ -11,10 +11,10 @@ import (
 	"duva/cluster/origin"
 )
 
-// mostProbed limits the search for databases without INFO. Those with higher numbers stay unknown.
+// maxProbed is how many databases probeDatabases tries. Those with higher numbers go unnoticed.
 const maxProbed = 16
 
-// OtherDatabases serves driver.Line.OtherDatabases.
+// OtherDatabases implements driver.Origin.OtherDatabases.
 func (c *conn) OtherDatabases(deadline time.Time) (numbers []int, err error) {
 	info, err := c.Do(deadline, "INFO", "keyspace")
 	if err != nil {
@@ -33,7 +33,7 @@ func (c *conn) OtherDatabases(deadline time.Time) (numbers []int, err error) {
 	return numbers, nil
 }
 
-// probeDatabases is OtherDatabases for a user without INFO. It leaves out those that the user cannot select.
+// probeDatabases is OtherDatabases for a user who may not run INFO. It skips the databases that the user cannot select.
 func (c *conn) probeDatabases(deadline time.Time) (numbers []int, err error) {
 	for db := range maxProbed {
 		keys, next, err := c.ListIn(db, "*", nil, deadline)
@@ -47,7 +47,7 @@ func (c *conn) probeDatabases(deadline time.Time) (numbers []int, err error) {
 	return numbers, nil
 }
 
-// ListIn serves driver.Line.ListIn.
+// ListIn implements driver.Origin.ListIn.
 func (c *conn) ListIn(db int, glob string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error) {
 	if err := c.use(db, deadline); err != nil {
 		return nil, nil, err
@@ -57,7 +57,7 @@ func (c *conn) ListIn(db int, glob string, after []byte, deadline time.Time) (ke
 		return nil, nil, err
 	}
 	if err := c.use(c.database, deadline); err != nil {
-		// Even a refusal has to count as an outage, so that the pool closes this connection to the wrong database.
+		// The connection is left on the wrong database. Report even a refusal as an outage, so that the pool closes it.
 		return nil, nil, errors.New(err.Error())
 	}
 	return keys, next, err

@@ -1,5 +1,5 @@
-// Package redis is the driver for Redis, and for other servers with its protocol. A key has the same name there as here. It is loaded
-// with PTTL and DUMP, so its type does not matter.
+// Package redis is the origin driver for Redis and compatible servers. Keys have the same names in the origin as in the
+// cache. They are loaded with PTTL and DUMP, so any type works.
 package redis
 
 import (
@@ -13,7 +13,7 @@ import (
 	"duva/resp"
 )
 
-// Driver is the driver.Driver for the URLs of redis-cli.
+// Driver is the driver.Driver for URLs in redis-cli's format.
 func Driver(running context.Context, url string) (driver.Dialer, error) {
 	s, err := outbound.ParseRedisURL(url)
 	return func() (driver.Conn, error) {
@@ -28,7 +28,7 @@ func Driver(running context.Context, url string) (driver.Dialer, error) {
 // conn implements driver.Conn.
 type conn struct {
 	*outbound.RedisConn
-	database int // of the URL
+	database int // from the URL
 }
 
 // Triggers implements driver.Conn.
@@ -59,7 +59,8 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 }
 
 // List implements driver.Conn with SCAN.
-func (c *conn) List(_ *driver.Origin, glob string, after []byte, deadline time.Time) (keys [][]byte, next []byte, err error) {
+func (c *conn) List(_ *driver.Origin, glob string, after []byte,
+	deadline time.Time) (keys [][]byte, next []byte, err error) {
 	if after == nil {
 		after = []byte("0")
 	}
@@ -129,7 +130,7 @@ func (c *conn) Follow(feed *driver.Feed) (err error) {
 		driver.Await(func(done func()) { f.Changed(keys, done) })
 		return nil
 	}
-	until := func(t time.Time) error { // stores have their own deadlines
+	until := func(t time.Time) error { // only the read deadline: stores set their own write deadlines
 		_ = c.SetReadDeadline(t)
 		return c.Running.Err()
 	}

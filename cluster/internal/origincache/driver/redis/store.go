@@ -11,7 +11,8 @@ import (
 	"duva/resp"
 )
 
-// A store is a transaction with a SET, RESTORE or DEL for each key. It may be repeated, because it writes whole values.
+// A store is a transaction with a SET, RESTORE or DEL for each key. It is safe to retry, because it writes whole
+// values.
 
 // appendStore appends the commands of a store.
 func appendStore(b []byte, writes []origin.Write) []byte {
@@ -35,9 +36,9 @@ func appendStore(b []byte, writes []origin.Write) []byte {
 
 // result collects the replies to a store: one for MULTI, one for each write, and one for EXEC.
 type result struct {
-	replies int // that are left
+	replies int // number still expected
 	writes  int
-	refused int // the write with the error, or -1
+	refused int // index of the write that failed, or -1
 	err     error
 }
 
@@ -56,13 +57,13 @@ func (r *result) add(v resp.Value) (last bool) {
 		r.err = outbound.ErrUnexpected
 	}
 	for i := range v.List {
-		r.fail(i, v.List[i]) // the server has run the other commands, and gets them again
+		r.fail(i, v.List[i]) // the server ran the other commands; they are sent again later
 	}
 	r.fail(-1, v)
 	return true
 }
 
-// fail notes the first error.
+// fail records v if it is the first error.
 func (r *result) fail(write int, v resp.Value) {
 	if text := v.Err(); text != "" && r.err == nil {
 		r.err = outbound.RedisError(text)
@@ -91,16 +92,16 @@ func (c *conn) Store(s *driver.Store) error {
 	}
 }
 
-// notices is the connection on which a server reports its changes. It also takes the stores of its line, because the server does
-// not report a connection's own changes. So the cache keeps the values that it has written.
+// trackingConn is the connection that receives the server's invalidations. It also carries the origin's stores, because
+// with NOLOOP the server doesn't report a connection's own writes. That way the cache keeps the values it has written.
 type trackingConn struct {
 	conn *conn
 
 	mu    sync.Mutex
-	sent  []*linkedStore // without all their replies, in their order
-	ended error          // why the connection is closed
+	sent  []*linkedStore // stores awaiting replies, oldest first
+	ended error          // why the connection closed
 
-	barriers []func(error) // in flight, in their order; see freshness.Barriers for the bound
+	barriers []func(error) // in flight, oldest first; bounded by freshness.Barriers
 }
 
 type linkedStore struct {
@@ -109,14 +110,14 @@ type linkedStore struct {
 	timer  *time.Timer
 }
 
-// end reports the result, unless the timer has ended the store before.
+// end reports the result, unless the store has already timed out.
 func (s *linkedStore) end(refused int, err error) {
 	if s.timer.Stop() {
 		s.Done(refused, err)
 	}
 }
 
-// store sends a store. Its replies come to the goroutine that reads the notices.
+// store sends a store. The goroutine in conn.Follow reads its replies.
 func (k *trackingConn) store(s *driver.Store) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -133,7 +134,7 @@ func (k *trackingConn) store(s *driver.Store) {
 func (k *trackingConn) write(commands []byte, deadline time.Time) {
 	_ = k.conn.SetWriteDeadline(deadline)
 	if _, err := k.conn.Write(commands); err != nil {
-		_ = k.conn.Wire().Conn.Close() // the server may have a part of the transaction; the reader ends the stores
+		_ = k.conn.Wire().Conn.Close() // we may have sent half a transaction; the reader fails the stores
 	}
 }
 
@@ -152,7 +153,7 @@ func (k *trackingConn) reply(v resp.Value) error {
 	return nil
 }
 
-// end ends all stores and barriers that have no result.
+// end fails all pending stores and barriers.
 func (k *trackingConn) end(err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
