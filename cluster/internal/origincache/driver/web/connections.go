@@ -12,13 +12,13 @@ import (
 	"duva/cluster/internal/sliceutil"
 )
 
-// Package net/http keeps a connection as long as it has requests, so an origin would never notice that the name of its
-// service has a new address. The origin therefore looks the name up regularly. If an address in use has left the
-// answer, it replaces all connections at once, so that a load does not ask the old server after a write to the new one.
-// While the name cannot be resolved, the connections stay.
+// net/http reuses a connection for as long as it has requests, so an origin would never notice that its host name has a
+// new address. We therefore resolve the name periodically. If an address in use is no longer listed, we replace all
+// connections at once, so that a load can't reach the old server after a write to the new one. If the name can't be
+// resolved, the connections are kept.
 const (
 	lookupPeriod = 15 * time.Second
-	maxAge       = 10 * time.Minute // older connections are replaced in any case, since a proxy may hide the address
+	maxAge       = 10 * time.Minute // connections are then replaced anyway, since a proxy may hide the address
 )
 
 // network opens connections and resolves names. Tests replace it.
@@ -27,16 +27,16 @@ type network struct {
 	lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
 }
 
-// connections are the connections of an origin between two replacements.
+// connections is one generation of an origin's connections. review replaces it as a whole.
 type connections struct {
 	http.Transport
 	began time.Time
 
 	mu      sync.Mutex
-	reached []endpoint // each one once; only answers of DNS within maxAge add to them
+	reached []endpoint // without duplicates, so bounded by the DNS answers within maxAge
 }
 
-// endpoint is an address to which a name has led.
+// endpoint is a host name and an address that it resolved to.
 type endpoint struct {
 	host    string
 	address netip.Addr
@@ -44,13 +44,14 @@ type endpoint struct {
 
 func (o *webOrigin) newConnections(now time.Time) *connections {
 	c := &connections{began: now}
-	// Without an http.Client there are no redirects. They may lead anywhere, for example to a page for people to log in.
+	// We use no http.Client, so redirects are not followed. They could lead anywhere, such as to a login page.
 	c.Transport = http.Transport{
-		MaxConnsPerHost: o.settings.Connections, MaxIdleConnsPerHost: o.settings.Connections, IdleConnTimeout: time.Minute,
+		MaxConnsPerHost: o.settings.Connections, MaxIdleConnsPerHost: o.settings.Connections,
+		IdleConnTimeout:        time.Minute,
 		MaxResponseHeaderBytes: 64 << 10, DisableCompression: true,
 		Protocols: new(http.Protocols), Proxy: http.ProxyFromEnvironment,
 	}
-	c.Protocols.SetHTTP1(true) // without HTTP/2 the number of connections limits the number of requests
+	c.Protocols.SetHTTP1(true) // without HTTP/2, the connection limit also limits concurrent requests
 	c.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 		nc, err := o.network.dial(ctx, network, address)
 		if err == nil {
@@ -61,7 +62,7 @@ func (o *webOrigin) newConnections(now time.Time) *connections {
 	return c
 }
 
-// note records that a connection to host:port has reached an address.
+// note records that a connection to dialed (host:port) reached remote.
 func (c *connections) note(dialed string, remote net.Addr) {
 	host, _, _ := net.SplitHostPort(dialed)
 	at, _ := netip.ParseAddrPort(remote.String())
@@ -71,10 +72,10 @@ func (c *connections) note(dialed string, remote net.Addr) {
 	c.reached = sliceutil.AppendNew(c.reached, e)
 }
 
-// plain returns the form in which addresses are compared.
+// normalize returns the form in which addresses are compared.
 func normalize(a netip.Addr) netip.Addr { return a.Unmap().WithZone("") }
 
-// watch reviews the connections until the origin is closed.
+// watch calls review periodically until the origin is closed.
 func (o *webOrigin) watch() {
 	ticker := time.NewTicker(lookupPeriod)
 	defer ticker.Stop()
@@ -88,8 +89,8 @@ func (o *webOrigin) watch() {
 	}
 }
 
-// review replaces the connections if they are too old or their service has moved. Requests under way continue, and
-// their connections are closed afterwards.
+// review replaces the connections if they are too old or the service has moved. Requests in flight continue, and their
+// connections are closed afterwards.
 func (o *webOrigin) review(now time.Time) {
 	old := o.connections.Load()
 	if now.Sub(old.began) >= maxAge || o.hasMoved(old) {
@@ -98,7 +99,7 @@ func (o *webOrigin) review(now time.Time) {
 	}
 }
 
-// hasMoved reports whether a name no longer has an address that the connections have reached.
+// hasMoved reports whether a host no longer resolves to an address that c has connected to.
 func (o *webOrigin) hasMoved(c *connections) bool {
 	c.mu.Lock()
 	reached := slices.Clone(c.reached)
@@ -107,12 +108,13 @@ func (o *webOrigin) hasMoved(c *connections) bool {
 	defer cancel()
 	return slices.ContainsFunc(reached, func(e endpoint) bool {
 		addresses, err := o.network.lookup(ctx, "ip", e.host)
-		return err == nil && !slices.ContainsFunc(addresses, func(a netip.Addr) bool { return normalize(a) == e.address })
+		return err == nil &&
+			!slices.ContainsFunc(addresses, func(a netip.Addr) bool { return normalize(a) == e.address })
 	})
 }
 
-// roundTrip sends a request as soon as fewer than the line's connections are in use. It counts them itself, because
-// replaced connections may still have requests. The caller passes the reply to finish.
+// roundTrip sends a request once fewer than settings.Connections are in flight. It can't leave that limit to the
+// transport, because replaced transports may still have requests. The caller must pass the reply to finish.
 func (o *webOrigin) roundTrip(request *http.Request) (*http.Response, error) {
 	select {
 	case o.inUse <- struct{}{}:
@@ -126,7 +128,7 @@ func (o *webOrigin) roundTrip(request *http.Request) (*http.Response, error) {
 	return reply, err
 }
 
-// finish ends the use of a reply and its connection.
+// finish closes a reply, and frees its slot in o.inUse.
 func (o *webOrigin) finish(reply *http.Response) {
 	_ = reply.Body.Close()
 	<-o.inUse

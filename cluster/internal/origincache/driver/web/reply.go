@@ -16,7 +16,7 @@ import (
 	"duva/cluster/origin"
 )
 
-// listOf returns the elements of a header with commas, in lower case.
+// listOf returns the elements of a comma-separated header, lowercased.
 func listOf(h http.Header, name string) (elements []string) {
 	for element := range strings.SplitSeq(strings.ToLower(strings.Join(h.Values(name), ",")), ",") {
 		if element = strings.TrimSpace(element); element != "" {
@@ -26,7 +26,7 @@ func listOf(h http.Header, name string) (elements []string) {
 	return elements
 }
 
-// readValue returns the body of a reply without its content codings: RFC 9110, section 8.4.
+// readValue reads the body of a reply, and decodes its content codings (RFC 9110, section 8.4).
 func readValue(reply *http.Response) ([]byte, error) {
 	if reply.StatusCode == http.StatusNoContent {
 		return []byte{}, nil
@@ -44,10 +44,10 @@ func readValue(reply *http.Response) ([]byte, error) {
 	return value, nil
 }
 
-// mostCodings is the number of content codings that a reply may have. Each needs buffers.
+// maxCodings limits the content codings in a reply, because each one needs buffers.
 const maxCodings = 2
 
-// decode reads maxValue bytes and one more at most. codings are in the order in which they were applied.
+// decode returns up to maxValue+1 decoded bytes. codings is in the order in which they were applied.
 func decode(r io.Reader, codings []string) (value []byte, err error) {
 	if len(codings) > maxCodings {
 		return nil, fmt.Errorf("it has more than %d content codings", maxCodings)
@@ -60,7 +60,7 @@ func decode(r io.Reader, codings []string) (value []byte, err error) {
 			r, err = zlib.NewReader(r)
 		case "br", "zstd", "compress", "x-compress":
 			err = fmt.Errorf("it has the Content-Encoding %s; want gzip, deflate or none", coding)
-		} // other texts, such as identity or UTF-8, name no coding
+		} // ignore other values, such as identity or UTF-8, which are not codings
 		if err != nil {
 			return nil, err
 		}
@@ -68,7 +68,7 @@ func decode(r io.Reader, codings []string) (value []byte, err error) {
 	return io.ReadAll(io.LimitReader(r, maxValue+1))
 }
 
-// notedReader remembers the error of a connection, which a decoder would report like one in the data.
+// errorRecorder remembers a connection error, which a decoder would report just like corrupt data.
 type errorRecorder struct {
 	io.Reader
 	err error
@@ -82,7 +82,8 @@ func (r *errorRecorder) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// freshness returns TTL and Firm of origin.Found for the headers of a reply, as a shared cache computes them: RFC 9111, section 4.2.
+// freshness computes origin.Found's TTL and Firm from a reply's headers, as a shared cache would (RFC 9111, section
+// 4.2).
 func freshness(h http.Header, now time.Time) (ttl time.Duration, firm bool) {
 	const unusable = -1
 	ages := map[string]time.Duration{}
@@ -117,7 +118,7 @@ func freshness(h http.Header, now time.Time) (ttl time.Duration, firm bool) {
 	return ttl, firm
 }
 
-// deltaSeconds parses a number of seconds. It is 0 if the text is no number.
+// deltaSeconds parses a number of seconds. It returns 0 if text is not a number.
 func deltaSeconds(text string) time.Duration {
 	seconds, err := strconv.ParseUint(text, 10, 31)
 	if errors.Is(err, strconv.ErrRange) {
@@ -126,8 +127,8 @@ func deltaSeconds(text string) time.Duration {
 	return time.Duration(seconds) * time.Second
 }
 
-// timeUntil returns the time until the date in a header, by the clock of the service if it has sent its Date. It is 0 if the date is
-// wrong or past.
+// timeUntil returns the time until the date in a header, measured from the reply's Date header if there is one. It
+// returns 0 if the date is invalid or in the past.
 func timeUntil(h http.Header, name string, now time.Time) time.Duration {
 	at, err := http.ParseTime(h.Get(name))
 	if err != nil {
@@ -139,13 +140,14 @@ func timeUntil(h http.Header, name string, now time.Time) time.Duration {
 	return min(max(at.Sub(now), 0), math.MaxInt32*time.Second)
 }
 
-// longestRest bounds the time of a Retry-After, so that a wrong one does not keep an origin down for days.
+// maxRetryAfter caps Retry-After, so that a wrong value can't keep an origin down for days.
 const maxRetryAfter = 10 * time.Minute
 
-// restAfter returns the time for which a reply asks for no further requests: RFC 9110, section 10.2.3.
+// retryAfter returns how long a reply asks us to send no requests (RFC 9110, section 10.2.3).
 func retryAfter(reply *http.Response, now time.Time) time.Duration {
 	if reply.StatusCode != http.StatusTooManyRequests && reply.StatusCode != http.StatusServiceUnavailable {
 		return 0
 	}
-	return min(max(deltaSeconds(reply.Header.Get("Retry-After")), timeUntil(reply.Header, "Retry-After", now)), maxRetryAfter)
+	return min(max(deltaSeconds(reply.Header.Get("Retry-After")), timeUntil(reply.Header, "Retry-After", now)),
+		maxRetryAfter)
 }

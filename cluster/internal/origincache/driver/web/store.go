@@ -18,7 +18,8 @@ import (
 	"duva/cluster/origin"
 )
 
-// Store implements origin.Origin. The node stores one key at a time, because a service cannot refuse several together.
+// Store implements origin.Origin. The node stores one key at a time, because a web service can't accept or reject
+// several atomically.
 func (o *webOrigin) Store(outbox string, _, to uint64, writes []origin.Write, done func(refused int, err error)) {
 	go func() {
 		for i := range writes {
@@ -31,7 +32,7 @@ func (o *webOrigin) Store(outbox string, _, to uint64, writes []origin.Write, do
 	}()
 }
 
-// store changes a key. A service that has seen the id before can reply without changing the key again.
+// store writes or deletes a key. id is the Idempotency-Key, which lets the service recognize a retry.
 func (o *webOrigin) store(w *origin.Write, id string) error {
 	if w.Fields != nil {
 		return origin.Refused{Reason: "a web service can have strings only"}
@@ -53,7 +54,7 @@ func (o *webOrigin) store(w *origin.Write, id string) error {
 		request.Header.Set("Content-Type", mediaType(w.Value))
 	}
 	request.Header.Set("Idempotency-Key", id)
-	var sent atomic.Int32 // package net/http sends the request again if a reused connection breaks
+	var sent atomic.Int32 // net/http resends the request if a reused connection breaks
 	trace := &httptrace.ClientTrace{WroteHeaders: func() { sent.Add(1) }}
 	reply, err := o.send(request.WithContext(httptrace.WithClientTrace(ctx, trace)))
 	if err != nil {
@@ -82,7 +83,7 @@ func (o *webOrigin) store(w *origin.Write, id string) error {
 	return err
 }
 
-// mediaType returns the Content-Type of a value if the line has no such header.
+// mediaType guesses a value's Content-Type, for origins that don't configure that header.
 func mediaType(value []byte) string {
 	switch start := bytes.TrimSpace(value); {
 	case !utf8.Valid(value) || bytes.IndexByte(value, 0) >= 0:

@@ -1,4 +1,5 @@
-// Package web is the driver for web services. Package net/http has its connections, so it needs no pool of package driver.
+// Package web is the origin driver for HTTP services. net/http pools its connections, so it doesn't use package
+// driver's pool.
 package web
 
 import (
@@ -21,36 +22,37 @@ import (
 )
 
 const (
-	maxURL   = 16 << 10 // bytes; the origin refuses a longer key
-	maxValue = 64 << 20 // bytes; the origin refuses a longer value
+	maxURL   = 16 << 10 // bytes; a key with a longer URL is refused
+	maxValue = 64 << 20 // bytes; a longer value is refused
 )
 
 // webOrigin loads keys with GET from a web service, and changes them with PUT and DELETE.
 type webOrigin struct {
 	settings    config.Origin
-	path, query string // of the URL, with $1, $2, ...
+	path, query string // URL templates, with $1, $2, ...
 	base        string // the URL before the path
 	headers     http.Header
 	network     network
 	connections atomic.Pointer[connections]
-	inUse       chan struct{}   // has an element for each request; at its limit, requests wait until their timeout
-	open        context.Context // ends when the origin is closed
+	inUse       chan struct{}   // semaphore for requests in flight; when it is full, requests wait until they time out
+	open        context.Context // canceled when the origin is closed
 	close       context.CancelFunc
-	pause       atomic.Pointer[pause] // nil: the service has never asked for one
-	noHEAD      atomic.Bool           // the service does not know the method HEAD
+	pause       atomic.Pointer[pause] // nil if the service has never sent Retry-After
+	noHEAD      atomic.Bool           // the service doesn't support HEAD
 
-	// Each connection has a goroutine for loads. It stays, because a new one would have to grow its stack for each load.
+	// Loads run on long-lived workers, one per connection, because a new goroutine would have to grow its stack for
+	// every load.
 	mu      sync.Mutex
-	more    sync.Cond // loads wait, or the origin is closed
-	waiting []load    // the node bounds their number
+	more    sync.Cond // signaled when a load is queued or the origin is closed
+	waiting []load    // bounded by the node
 	workers int
-	idle    int // workers that wait for a load
+	idle    int // workers waiting for a load
 }
 
-// pause is a time in which the service gets no requests, because it has replied with Retry-After.
+// pause is a period in which we send no requests, because the service replied with Retry-After.
 type pause struct {
 	until time.Time
-	err   error // of all requests meanwhile
+	err   error // returned for all requests until then
 }
 
 type load struct {
@@ -59,7 +61,7 @@ type load struct {
 	done     func(origin.Found, error)
 }
 
-// Open returns the origin of a line. It shares nothing with earlier lines.
+// Open returns the origin for settings. It shares nothing with earlier origins.
 func Open(settings config.Origin, _ []origin.Origin) (origin.Origin, error) {
 	return open(settings, network{new(net.Dialer).DialContext, net.DefaultResolver.LookupNetIP}), nil
 }
@@ -108,8 +110,8 @@ func (o *webOrigin) Load(key origin.Key, done func(origin.Found, error)) {
 	o.more.Signal()
 }
 
-// work loads keys until the origin is closed. The keys wait in the order of their deadlines, so a worker is free for each key
-// before its deadline, or soon after it.
+// work loads keys until the origin is closed. Loads are queued in deadline order, so a worker becomes free for each one
+// before its deadline, or soon after.
 func (o *webOrigin) work() {
 	for {
 		o.mu.Lock()
@@ -158,7 +160,7 @@ func (o *webOrigin) load(key origin.Key, deadline time.Time) (found origin.Found
 	return found, nil
 }
 
-// outcome returns the meaning of the status for a load.
+// outcome interprets the status code of a load's reply.
 func outcome(reply *http.Response) (exists bool, err error) {
 	switch reply.StatusCode {
 	case http.StatusOK, http.StatusNonAuthoritativeInfo, http.StatusNoContent:
@@ -173,11 +175,11 @@ func outcome(reply *http.Response) (exists bool, err error) {
 	return false, errors.New(reason)
 }
 
-// discard reads a short body, so that the connection can be used again.
+// discard drains a short body, so that the connection can be reused.
 func discard(reply *http.Response) { _, _ = io.CopyN(io.Discard, reply.Body, 4<<10) }
 
-// Check implements origin.Checker. It asks for the headers of a key, because other paths of a service may not exist, or may be
-// answered by a proxy before it.
+// Check implements origin.Checker. It sends HEAD for a real key, because other paths may not exist, or may be answered
+// by a proxy in front of the service.
 func (o *webOrigin) Check(key origin.Key, done func(error)) {
 	go func() { done(o.check(key)) }()
 }
@@ -188,7 +190,7 @@ func (o *webOrigin) check(key origin.Key) error {
 		case http.StatusMethodNotAllowed, http.StatusNotImplemented:
 			o.noHEAD.Store(true)
 			return nil
-		case http.StatusUnauthorized, http.StatusForbidden: // only GET shows whether the credentials are the reason
+		case http.StatusUnauthorized, http.StatusForbidden: // only GET shows whether the credentials are the cause
 		default:
 			return err
 		}
@@ -218,7 +220,7 @@ func (o *webOrigin) checkWith(method string, key origin.Key) (status int, err er
 	return reply.StatusCode, err
 }
 
-// send sends a request, unless the service has asked for a rest. The caller passes the reply to finish.
+// send sends a request, unless a Retry-After is in effect. The caller must pass the reply to finish.
 func (o *webOrigin) send(request *http.Request) (*http.Response, error) {
 	if r := o.pause.Load(); r != nil && time.Now().Before(r.until) {
 		return nil, r.err
@@ -229,12 +231,13 @@ func (o *webOrigin) send(request *http.Request) (*http.Response, error) {
 	}
 	now := time.Now()
 	if delay := retryAfter(reply, now); delay > 0 {
-		o.pause.Store(&pause{now.Add(delay), fmt.Errorf("the service replied %q and asked for a pause of %s", reply.Status, delay.Round(time.Second))})
+		o.pause.Store(&pause{now.Add(delay),
+			fmt.Errorf("the service replied %q and asked for a pause of %s", reply.Status, delay.Round(time.Second))})
 	}
 	return reply, nil
 }
 
-// request returns a request for a key with the headers of the line. Its error is an origin.Refused.
+// request builds a request for key, with the configured headers. Any error is an origin.Refused.
 func (o *webOrigin) request(ctx context.Context, method string, key origin.Key, body io.Reader) (*http.Request, error) {
 	target, err := o.target(key)
 	if err != nil {
@@ -254,8 +257,8 @@ func (o *webOrigin) request(ctx context.Context, method string, key origin.Key, 
 	return request, nil
 }
 
-// refusesKey reports whether a status refuses a single key. The others from 400 to 499 concern all keys, because they are about the
-// credentials in the settings or the load of the service.
+// refusesKey reports whether status rejects only the requested key. The other 4xx codes affect all keys, because they
+// are about the configured credentials or about overload.
 func refusesKey(status int) bool {
 	switch status {
 	case http.StatusUnauthorized, http.StatusForbidden, http.StatusProxyAuthRequired,
@@ -266,11 +269,11 @@ func refusesKey(status int) bool {
 }
 
 var (
-	// errNoPath is the error for a key that cannot exist, because its path would lead to another place, for example to the list of all
-	// keys if a star matches nothing.
+	// errNoPath is the error for a key that cannot exist because its path would lead somewhere else. For example, an
+	// empty wildcard could lead to the list of all keys.
 	errNoPath error = origin.Refused{Reason: "the key leads to another path"}
 
-	// errSlash is the error for a key with a slash in its path. Many servers decode %2F before they look at the path.
+	// errSlash is the error for a key with a slash in its path. Many servers decode %2F before they route a request.
 	errSlash error = origin.Refused{Reason: "a star that stands in the path of a URL cannot match a slash or backslash; give the pattern a star for each segment"}
 )
 
@@ -298,8 +301,9 @@ func (o *webOrigin) target(key origin.Key) (string, error) {
 // separators decodes the characters that give a path its structure, and the percent sign.
 var separators = strings.NewReplacer("%25", "%", "%2e", ".", "%2f", "/", "%5c", "/", "%3b", ";", "%20", " ", "%00", ";")
 
-// climbs reports whether some server would read a segment of a path as . or .. instead of a name. A proxy and the server behind it
-// may both decode the path, servlet containers cut a segment off at a semicolon, and Windows ignores dots and spaces at its end.
+// hasDotSegment reports whether some server might read a segment of path as "." or "..". A proxy and the server behind
+// it may each decode the path, servlet containers cut a segment at a semicolon, and Windows ignores trailing dots and
+// spaces.
 func hasDotSegment(path string) bool {
 	if strings.Contains(path, "%") {
 		path = separators.Replace(separators.Replace(strings.ToLower(path)))
@@ -312,7 +316,7 @@ func hasDotSegment(path string) bool {
 	return false
 }
 
-// fill replaces $1, $2, ... by the escaped texts of the stars.
+// fill replaces $1, $2, ... in template with the escaped wildcard values.
 func fill(template string, stars [][]byte, escape func(string) string) string {
 	var b strings.Builder
 	for {
@@ -331,7 +335,7 @@ func fill(template string, stars [][]byte, escape func(string) string) string {
 	}
 }
 
-// fault returns the error that clients and the log show.
+// clientError converts err into the error that clients and the server log see.
 func (o *webOrigin) clientError(err error) error {
 	switch {
 	case o.open.Err() != nil:
@@ -342,7 +346,7 @@ func (o *webOrigin) clientError(err error) error {
 	return err
 }
 
-// Follow implements origin.Origin. The settings exclude it.
+// Follow implements origin.Origin. It is never called, because the configuration rejects follow for web origins.
 func (o *webOrigin) Follow(origin.Follower) {}
 
 // Triggers implements origin.Origin.
