@@ -54,6 +54,10 @@ func ReadPEM(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	if tool := derTool(data); tool != "" {
+		return nil, fmt.Errorf("%[1]s: the file is in the binary DER format, but PEM is required; convert it with: "+
+			"openssl %[2]s -inform der -in %[1]s -out FILE.pem", name, tool)
+	}
 	text, err := config.PlainText(zeroAfterBlock.ReplaceAll(data, []byte("-----\n")))
 	if err != nil {
 		return nil, fmt.Errorf("%s: want a text in PEM, but %w", name, err)
@@ -63,6 +67,20 @@ func ReadPEM(name string) ([]byte, error) {
 		strict = append(strict, strings.TrimSpace(line)+"\n"...)
 	}
 	return strict, nil
+}
+
+// derTool returns the openssl command that converts data if it is a certificate or a private key in DER, or else "".
+func derTool(data []byte) string {
+	if _, err := x509.ParseCertificate(data); err == nil {
+		return "x509"
+	}
+	_, notPKCS8 := x509.ParsePKCS8PrivateKey(data)
+	_, notRSA := x509.ParsePKCS1PrivateKey(data)
+	_, notEC := x509.ParseECPrivateKey(data)
+	if notPKCS8 == nil || notRSA == nil || notEC == nil {
+		return "pkey"
+	}
+	return ""
 }
 
 // ReadKeyPair reads the certificate of a client and its key.

@@ -1,6 +1,7 @@
 package outbound
 
 import (
+	"encoding/pem"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/cluster/internal/tests/certtest"
 	"duva/config"
 )
 
@@ -37,4 +39,15 @@ func TestPEMFilesMayEndInAZeroByte(t *testing.T) {
 	}
 	_, err := ReadPEM(write(strings.Join(strings.Split(certificate, ""), "\x00") + "\x00"))
 	assert.ErrorContains(t, err, "UTF-16 without a byte order mark")
+}
+
+func TestADERFileGetsTheCommandThatConvertsIt(t *testing.T) {
+	certificate, key := certtest.NewSigner("ca").Issue("server")
+	for command, text := range map[string][]byte{"x509": certificate, "pkey": key} {
+		block, _ := pem.Decode(text)
+		name := filepath.Join(t.TempDir(), "file.der")
+		require.NoError(t, os.WriteFile(name, block.Bytes, 0o600))
+		_, err := ReadPEM(name)
+		assert.ErrorContains(t, err, "openssl "+command+" -inform der")
+	}
 }
