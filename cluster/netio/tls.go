@@ -331,9 +331,54 @@ func (s *Server) shakeFailed(nc net.Conn, err error) {
 	if ends := s.node.CertificateEnds.Load(); ends != 0 && now.UnixMilli() > ends {
 		err = errCertificate // err only says how the client has ended the handshake
 	}
-	if n := s.failedHandshakes.Count(now); n > 0 {
-		s.log.Info("TLS handshake failed", "address", nc.RemoteAddr().String(), "reason", err, "failures", n)
+	kind := classifyHandshake(err)
+	n := s.failedHandshakes[kind].Count(now)
+	if n == 0 {
+		return
 	}
+	attrs := []slog.Attr{
+		slog.String("address", nc.RemoteAddr().String()), slog.Any("reason", err), slog.Int("failures", n),
+	}
+	if advice := handshakeAdvice[kind]; advice != "" {
+		attrs = append(attrs, slog.String("advice", advice))
+	}
+	s.log.LogAttrs(s.running, slog.LevelInfo, "TLS handshake failed", attrs...)
+}
+
+// handshakeFailure is the kind of a failed TLS handshake.
+type handshakeFailure int
+
+const (
+	otherFailure handshakeFailure = iota
+	plainTextClient
+	noClientCertificate
+	untrustedClient
+	rejectedByClient
+)
+
+var handshakeAdvice = [...]string{
+	plainTextClient: "this port requires TLS; enable TLS in the client, as with rediss:// or redis-cli --tls",
+	noClientCertificate: "tls-auth-clients requires a client certificate; give the client one, or set " +
+		"tls-auth-clients no",
+	untrustedClient:  "tls-auth-clients requires a valid client certificate from a CA in tls-ca-cert-file",
+	rejectedByClient: "make sure that the client trusts this server's CA, and connects to a name in its certificate",
+}
+
+func classifyHandshake(err error) handshakeFailure {
+	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
+		return plainTextClient
+	}
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return untrustedClient
+	}
+	switch err.Error() { // crypto/tls exports no types for these
+	case "tls: client didn't provide a certificate":
+		return noClientCertificate
+	case "remote error: tls: bad certificate", "remote error: tls: unknown certificate authority",
+		"local error: tls: bad record MAC": // in TLS 1.3, OpenSSL sends its alert unencrypted
+		return rejectedByClient
+	}
+	return otherFailure
 }
 
 var errCertificate = errors.New("the certificate of this server or of its CA has expired: renew it")

@@ -245,6 +245,17 @@ func TestAClientWithoutTLSIsCutOffAtATLSPort(t *testing.T) {
 	assert.NotContains(t, n.ask("CLIENT", "LIST"), p.LocalAddr().String())
 }
 
+func TestEachKindOfFailedHandshakeIsLoggedWithAdvice(t *testing.T) {
+	n := startNode(t, "tls")
+	p := dial(t, "tcp", n.addr.String())
+	p.send(request("PING"))
+	p.ended()
+	_, _, err := n.greet(authority.Stranger())
+	require.Error(t, err)
+	n.log.wait(t, "TLS handshake failed", "enable TLS in the client")
+	n.log.wait(t, "TLS handshake failed", "set tls-auth-clients no")
+}
+
 // When the certificate has ended, clients break off the handshake in many ways. The log names the cause.
 func TestAFailedHandshakeNamesACertificateThatHasEnded(t *testing.T) {
 	n := startNode(t, "tls")
