@@ -27,6 +27,7 @@ var plainFlags = []struct{ name, effect, values string }{
 	{passwordFile, "read the password from a file", ""},
 	{"healthcheck", "check whether the server with these settings responds", ""},
 	{"check", "validate the configuration without starting the server", ""},
+	{"strict", "with --check: fail if there are warnings", ""},
 	{"do", "run a command on the server with these settings", ""},
 	{"state-dir", "the default directory of the systemd unit", ""},
 	{"scale-to", "prepare a running cluster for a list of nodes", ""},

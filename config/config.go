@@ -185,8 +185,12 @@ type Config struct {
 	HealthCheck bool
 	// Check is set by --check: report all faults instead of starting a server.
 	Check bool
+	// Strict is set by --strict: with Check, warnings count as faults.
+	Strict bool
 	// Do has the words of --do: a command for a running server.
 	Do []string
+	// DoPassword is the password that --do tries if the server asks for one and RequirePass is empty.
+	DoPassword string
 	// ScaleTo has the addresses of --scale-to: the nodes that a running cluster should have.
 	ScaleTo []string
 
@@ -216,6 +220,10 @@ type Config struct {
 
 	givenFactor   bool // see FirstFactor
 	givenRedirect bool // see AsReplicated
+
+	givenMaxMemory, givenTLSPort bool // see UnusedSettingWarnings
+
+	replicaOf string // the alias with which Join was given, and its source: see ReplicaOfWarning
 
 	inFolder bool // see relativeTo
 

@@ -58,8 +58,9 @@ Tools and other flags:
   --healthcheck    check whether the server with this configuration responds; exits with 0 or 1
   --check          validate the configuration, including the files, host names and memory that it
                    needs; exits with 0 or 2
-  --do COMMAND...  run a command on the server with this configuration, using its password. Put
-                   this flag last: duva duva.conf --do INFO memory
+  --strict         with --check: also exit with 2 if there are warnings
+  --do COMMAND...  run a command on the server with this configuration, using its password or
+                   REDISCLI_AUTH. Put this flag last: duva duva.conf --do INFO memory
   --state-dir DIR  for the systemd unit: the data directory, unless dir specifies another
   --scale-to LIST  drain and remove all nodes of a running cluster except host:port,host:port,...
   --recover OUT.rdb --from DIR [--from DIR ...] [--until TIME]

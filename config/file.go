@@ -21,6 +21,10 @@ type assignment struct {
 	source string // "flag --port", "DUVA_PORT", "duva.conf:12"
 	file   string // from which a secret was read; "": none
 
+	// valueOf is the secret setting whose flag comes directly before this flag, or "". If this flag is unknown, it is
+	// probably a password that begins with two dashes.
+	valueOf string
+
 	included bool // it is in a file that another file or a flag includes
 	wrap     wrapping
 }

@@ -10,6 +10,7 @@ type flagList struct {
 	wants  error // ErrHelp, a wantSummary, ErrVersion or a WantCompletion
 	health bool  // --healthcheck
 	check  bool  // --check
+	strict bool  // --strict
 	do     []string
 	scale  []string // --scale-to
 	state  string   // --state-dir
@@ -56,6 +57,10 @@ func parseFlags(args []string) flagList {
 		}
 		name, value, glued := strings.Cut(body, "=")
 		var words []string
+		var valueOf string
+		if i > 0 && strings.HasPrefix(args[i-1], "--") && IsSecret(canonical(args[i-1][2:])) {
+			valueOf = canonical(args[i-1][2:])
+		}
 		if at := strings.IndexAny(body, " \t"); at >= 0 && at < len(name) {
 			name = body[:at]
 			words, _ = splitWords(body[at:])
@@ -68,7 +73,8 @@ func parseFlags(args []string) flagList {
 			}
 		}
 		switch name = strings.ToLower(name); name {
-		case "healthcheck", "check":
+		case "healthcheck", "check", "strict":
+			f.strict = f.strict || name == "strict"
 			f.health, f.check = f.health || name == "healthcheck", f.check || name == "check"
 			if len(words) > 0 {
 				f.faults = append(f.faults, Fault{name, strings.Join(words, " "), "flag --" + name,
@@ -103,7 +109,7 @@ func parseFlags(args []string) flagList {
 				"expected bash, zsh or fish"})
 			continue
 		}
-		f.result = append(f.result, assignment{name: name, words: words, source: "flag --" + name})
+		f.result = append(f.result, assignment{name: name, words: words, source: "flag --" + name, valueOf: valueOf})
 	}
 	return f
 }
@@ -143,4 +149,23 @@ func distance(a, b string) int {
 		}
 	}
 	return row[len(b)]
+}
+
+// checkStrict refuses --strict without --check.
+func (f *flagList) checkStrict() {
+	if f.strict && !f.check {
+		f.faults = append(f.faults, Fault{"argument", "--strict", "command line", "use it together with --check"})
+	}
+}
+
+// ClientPassword returns the password that redis-cli or valkey-cli would take from the environment, or "".
+func ClientPassword(env []string) (password string) {
+	for _, variable := range []string{"REDISCLI_AUTH=", "VALKEYCLI_AUTH="} {
+		for _, entry := range env {
+			if value, ok := strings.CutPrefix(entry, variable); ok {
+				password = value
+			}
+		}
+	}
+	return password
 }

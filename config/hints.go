@@ -27,6 +27,9 @@ func flagHint(name string) string {
 	if slices.Contains([]string{"c", "f", "conf", "config", "config-file", "file"}, name) {
 		return fileComesFirst
 	}
+	if name == "sentinel" {
+		return sentinelAdvice
+	}
 	meant := nearest(name)
 	for _, flag := range plainFlags {
 		if distance(name, flag.name) < min(3, len(flag.name)-2, distance(name, meant)) {
@@ -90,6 +93,10 @@ func (s *Setting) valueHint(value string) string {
 		return "use bind to set the address"
 	case s.Name == "ttl":
 		return ttlMeaning
+	case s.Name == "maxmemory-policy":
+		if policy := meantPolicy(value, s.Values); policy != "" {
+			return "did you mean " + policy + "?"
+		}
 	case s.Kind == Memory || s.Kind == Part || s.Kind == Share:
 		if size := meantSize(value); size != "" && size != value {
 			if _, err := s.parse([]string{size}); err == nil {
@@ -101,6 +108,21 @@ func (s *Setting) valueHint(value string) string {
 		return "put a value that contains spaces in quotes"
 	}
 	return ""
+}
+
+// meantPolicy returns the eviction policy that text abbreviates or misspells, or "". Given a choice, it prefers the
+// policy for all keys.
+func meantPolicy(text string, policies []string) (meant string) {
+	text = canonical(text)
+	least := 3
+	for _, spelling := range []string{text, "allkeys-" + text, "volatile-" + text} {
+		for _, policy := range policies {
+			if d := distance(spelling, policy); d < least && (d == 0 || spelling == text) {
+				meant, least = policy, d
+			}
+		}
+	}
+	return meant
 }
 
 // looseSize matches the sizes that other programs accept, such as 1.5gb, 1GiB, 512Mi and 2 GB.

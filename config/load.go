@@ -63,6 +63,7 @@ func LoadFrom(args, env []string, files Files) (*Config, error) {
 		return nil, flags.wants
 	}
 	flags.checkRecovery()
+	flags.checkStrict()
 	l := loader{config: defaults(), faults: flags.faults, given: map[*Setting]string{}, bad: map[*Setting]bool{}}
 	env = l.config.enterImage(env)
 	l.config.StateDir = flags.state
@@ -94,12 +95,17 @@ func LoadFrom(args, env []string, files Files) (*Config, error) {
 	}
 	l.config.HealthCheck, l.config.Check, l.config.Do = flags.health, flags.check, flags.do
 	l.config.ScaleTo, l.config.Recovery = flags.scale, flags.recovery
+	l.config.Strict = flags.strict
+	if flags.do != nil {
+		l.config.DoPassword = ClientPassword(env)
+	}
 	l.checkPostgres(env)
 	l.skipWrappedBehind(slices.Concat(inFile, inFlags))
 	l.reclaimTTL(slices.Concat(inFile, inFlags))
 	l.noteTTL(inFlags)
 	l.warnOfOrigins()
 	l.finish()
+	l.warnOfMistakes()
 	switch {
 	case len(l.faults) > 0 && flags.check:
 		return l.config, l.faults
@@ -132,6 +138,7 @@ type loader struct {
 	bad    map[*Setting]bool   // settings with a fault, which need no further checks
 	idle   []string            // names of settings that only Redis has: see foreign
 
+	applied []assignment // the valid ones, in the order in which they took effect
 	skipped []assignment // unknown variables
 
 	rewritten []User // those of a settings file that CONFIG REWRITE has written, unless a flag or variable has replaced them
@@ -198,6 +205,7 @@ func (l *loader) apply(all []assignment, unknown func(assignment)) {
 		}
 		s.put(l.config, value)
 		l.given[s] = a.source
+		l.applied = append(l.applied, a)
 	}
 	l.addUpSpread(lists)
 }
@@ -324,7 +332,7 @@ func (l *loader) finish() {
 			s.put(c, usual)
 		}
 	}
-	given := func(name string) bool { return l.given[lookup(name)] != "" }
+	given := l.isGiven
 	c.givenFsync, c.givenSave, c.givenShards, c.givenAppendOnly = given("fsync"), given("save"), given("shards"), given("appendonly")
 	c.givenFactor, c.givenRedirect = given("replication-factor"), given("redirect")
 	c.givenAutoSplit = given("auto-split")
@@ -348,7 +356,7 @@ func (l *loader) finish() {
 		l.warn("ignoring settings that apply only to Redis: %s", strings.Join(slices.Compact(l.idle), " "))
 	}
 	if c.Daemonize {
-		l.warn("ignoring daemonize yes: Duva always runs in the foreground; use systemd to run it in the background")
+		l.warn(DaemonizeWarning)
 	}
 	if c.Port == 0 && c.TLSPort == 0 && c.UnixSocket != "" && c.Member() {
 		l.warn("port is 0, but a cluster node needs a TCP port, so it listens on a free one as well as on the Unix " +

@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"unicode"
@@ -70,6 +71,8 @@ func (l *loader) unknownInFile(a assignment) {
 	case len(a.words) == 0:
 		l.faults = append(l.faults, Fault{"line", "(hidden)", a.source,
 			"expected the name of a setting, a space and a value"})
+	case canonical(a.name) == "sentinel":
+		l.warnOfSentinel(a)
 	case a.wrap.skipped != nil:
 		l.warn("%s", a.wrap.skipped.warning(a.source))
 	case isOriginOption(a.name):
@@ -101,7 +104,9 @@ func (l *loader) skipForeign(a assignment) bool {
 		return false
 	}
 	err := f.put(l.config, strings.Join(a.words, " "))
-	switch {
+	switch missing := missingModule(a); {
+	case missing != "":
+		l.warn("ignoring loadmodule (%s): Duva cannot load modules, so %s will not work", a.source, missing)
 	case err != nil && f.promises:
 		const unsupported = "Duva does not support this Redis feature; remove the setting"
 		l.warn("ignoring %s (%s): %s", name, a.source, cmp.Or(unkept[f.Name], unsupported))
@@ -160,7 +165,13 @@ func (l *loader) unknownInEnv(a assignment) {
 func (l *loader) unknownFlag(a assignment) {
 	if a.included {
 		l.unknownInFile(a)
-	} else if name := leadingName(a.name); !l.skipForeign(a) {
+		return
+	}
+	switch name := leadingName(a.name); {
+	case a.valueOf != "" && lookupForeign(a.name) == nil:
+		l.faults = append(l.faults, Fault{"argument", "(hidden)", "command line", fmt.Sprintf("--%[1]s is followed by "+
+			"an unknown flag; if that is the password, write it as --%[1]s=VALUE", a.valueOf)})
+	case !l.skipForeign(a):
 		l.faults = append(l.faults, Fault{"argument", "--" + name, "command line", "unknown flag; " + flagHint(name)})
 	}
 }

@@ -18,6 +18,9 @@ func (us *Users) File() string {
 	return b.String()
 }
 
+// rulesUnchanged ends the error of Load, as in Redis.
+const rulesUnchanged = "WARNING: ACL errors detected, no change to the previously active ACL rules was performed"
+
 // Load returns the users of a file, which has one line for each user: "user NAME RULES". Lines that begin with # are comments. If the file does not name
 // "default", this user may do everything. Clients of a user who is also in the file stay connected. The error has all faults
 // in the words of Redis, and no passwords.
@@ -52,7 +55,7 @@ func (us *Users) Load(file, text string) (*Users, error) {
 		next.list = append(next.list, u)
 	}
 	if faults.Len() > 0 {
-		return nil, errors.New(faults.String() + "WARNING: ACL errors detected, no change to the previously active ACL rules was performed")
+		return nil, errors.New(faults.String() + rulesUnchanged)
 	}
 	slices.SortFunc(next.list, func(a, b *User) int { return cmp.Compare(a.name, b.name) })
 	if i, found := next.find(Default); !found {

@@ -2,6 +2,7 @@ package acl
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -27,6 +28,19 @@ func (e *RuleError) Public(rules []string) string {
 	})
 	if isKeyword && hasPassword && (at == 0 || !strings.HasPrefix(rules[at-1], ">")) {
 		text += ", '" + word + "'"
+	}
+	return text
+}
+
+// hiddenRule matches a syntax error for which Public has withheld the rule, because it may be a password.
+var hiddenRule = regexp.MustCompile(`(?m)` + badSyntax + ` in rule \d+(\.|$)`)
+
+// StartupMessage rewords the errors of Load and Public for a server that is starting. ACL LOAD replies with the
+// original text, which clients may match.
+func StartupMessage(err error) string {
+	text := strings.Replace(err.Error(), " "+rulesUnchanged, "", 1)
+	if hiddenRule.MatchString(text) {
+		text += "\nIf that rule is a password, put > in front of it, as in: user app on >password ~* +@all"
 	}
 	return text
 }

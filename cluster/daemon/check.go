@@ -27,12 +27,15 @@ import (
 func inspect(cfg *config.Config, disk vfs.Disk) (users *acl.Users, warnings []string, err error) {
 	users, usersFault := node.LoadUsers(cfg, findFile)
 	if usersFault != nil { // ACL LOAD replies with the same errors, so the advice is added here
-		usersFault = fmt.Errorf("cannot load the users; check aclfile, user and rename-command:\n%w", usersFault)
+		usersFault = fmt.Errorf("cannot load the users; check aclfile, user and rename-command:\n%s",
+			acl.StartupMessage(usersFault))
 	}
 	warnings, passwordFault := cluster.CheckPassword(cfg, users, disk)
-	if warning := cfg.TTLWarning(cfg.Member() || cluster.HasMembersLog(disk)); warning != "" {
+	joined := cluster.HasMembersLog(disk)
+	if warning := cfg.TTLWarning(cfg.Member() || joined); warning != "" {
 		warnings = append(warnings, warning)
 	}
+	warnings = slices.Concat(warnings, cfg.UnusedSettingWarnings(joined), netio.JoinWarnings(cfg, joined))
 	filesFault := cmp.Or(cluster.CheckStorage(cfg, disk), cluster.CheckLog(*cfg, disk))
 	return users, warnings, errors.Join(usersFault, passwordFault, filesFault, checkRedisCluster(cfg, disk))
 }
@@ -81,11 +84,21 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	for _, note := range cfg.Notes {
 		fmt.Fprintln(stdout, note)
 	}
+	if cfg.Strict && len(cfg.Warnings) > 0 {
+		faults = append(faults, fmt.Errorf("--strict allows no warnings, but found %d", len(cfg.Warnings)))
+	}
 	if err := errors.Join(faults...); err != nil {
 		fmt.Fprintf(stderr, checkFailed, err)
 		return exitUsage
 	}
-	fmt.Fprintln(stdout, "the settings are valid")
+	switch n := len(cfg.Warnings); n {
+	case 0:
+		fmt.Fprintln(stdout, "the settings are valid")
+	case 1:
+		fmt.Fprintln(stdout, "the settings are valid, with 1 warning")
+	default:
+		fmt.Fprintf(stdout, "the settings are valid, with %d warnings\n", n)
+	}
 	return 0
 }
 

@@ -99,6 +99,9 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "duva: %v\n", err)
 		return exitUsage
 	}
+	if warning := cfg.DoWarning(); warning != "" {
+		fmt.Fprintln(stderr, "warning:", warning)
+	}
 	if cfg.HealthCheck || cfg.Do != nil || cfg.ScaleTo != nil {
 		ask := netio.HealthCheck
 		if cfg.Do != nil {
@@ -129,6 +132,9 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 	slog.SetDefault(log.Logger)
 	for _, w := range cfg.Warnings {
 		log.Warn(w)
+	}
+	if cfg.Daemonize && cfg.LogFile != "" { // otherwise the terminal would seem to hang
+		fmt.Fprintln(stderr, "warning:", config.DaemonizeWarning)
 	}
 	return serve(cfg, next, log, level, failureReporter(cfg, stdout, stderr))
 }

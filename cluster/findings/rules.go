@@ -95,6 +95,7 @@ type Cluster struct {
 	Differences []Difference
 	Rivals      Rivals
 
+	Members   int   // number of nodes, including this one
 	Shards    int   // number of all shards
 	Leads     int   // number of shards that this node leads
 	Unled     int   // number of the shards in Leaderless
@@ -269,7 +270,7 @@ var rules = []rule{
 		find: func(f *Facts, found func(string, string)) {
 			if c := f.Cluster; c != nil && c.Incomplete != "" && len(c.Dead) == 0 {
 				found("", "There are fewer replicas of "+c.named(c.Incomplete)+" than the replication factor "+
-					"requires. "+survives(c)+".")
+					"requires. "+survives(c)+"."+twoNodes(c))
 			}
 		}},
 	{id: "zone-needed", severity: Warning, after: time.Minute, rest: 5 * time.Second,
@@ -609,6 +610,15 @@ func survives(c *Cluster) string {
 		return "All keys are available, and will remain so if one more node fails"
 	}
 	return fmt.Sprintf("All keys are available, and will remain so if %d more nodes fail", c.Spare)
+}
+
+// twoNodes returns a further sentence for a cluster of two nodes, in the words of config.TwoNodesWarning, or else "".
+func twoNodes(c *Cluster) string {
+	if c.Members != 2 {
+		return ""
+	}
+	return " With two nodes, only the leader votes: there is no failover, and a write is acknowledged before the " +
+		"other node has it. Add a third node; a lower replication factor does not change this."
 }
 
 func (f *Facts) value(n Figure) float64 { return float64(f.History.Latest()[n]) }

@@ -12,9 +12,11 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"sync"
 	"syscall"
 
 	"duva/cluster/internal/outbound"
+	"duva/cluster/netio/internal/admincli"
 	"duva/config"
 )
 
@@ -28,7 +30,7 @@ func checkPorts(cfg *config.Config) (faults []error) {
 	if cfg.Member() {
 		peers = cfg.PeerEndpoints()
 	}
-	c := portCheck{cfg: cfg}
+	c := portCheck{cfg: cfg, serverRuns: sync.OnceValue(func() bool { return admincli.Responds(cfg) })}
 	c.try("port", cfg.Endpoints())
 	if len(c.opened) == 0 && len(c.faults) == 0 && cfg.UnixSocket == "" {
 		c.add(errors.New("bind: there is no address to listen on"))
@@ -44,6 +46,8 @@ type portCheck struct {
 	cfg    *config.Config
 	opened []opening // the addresses that the start would have by now
 	faults []error
+
+	serverRuns func() bool // whether a server answers on the client port
 }
 
 // opening is an address, and the setting with its port.
@@ -97,7 +101,10 @@ func (c *portCheck) open(setting string, e config.Endpoint) error {
 	}
 	c.opened = append(c.opened, opening{setting, at})
 	switch err := probe(e.Network, at); {
-	case errors.Is(err, errAddressInUse) && !e.Optional:
+	case errors.Is(err, errAddressInUse) && e.Optional:
+	case errors.Is(err, errAddressInUse) && c.cfg.Strict && c.serverRuns(): // a deployment checks before it restarts
+		c.cfg.Notes = append(c.cfg.Notes, fmt.Sprintf("%s: %s is in use by the running server", setting, at))
+	case errors.Is(err, errAddressInUse):
 		const inUse = "%s: %s is in use; stop the program that is listening there before you start this server"
 		c.cfg.Warnings = append(c.cfg.Warnings, fmt.Sprintf(inUse, setting, at))
 	case errors.Is(err, fs.ErrPermission):

@@ -19,6 +19,15 @@ func TestCLITakesTheFlagsOfRedisCLI(t *testing.T) {
 		{env: "VALKEYCLI_AUTH=p REDISCLI_AUTH=q", line: "-n 1 exists n", out: "0\n"},
 		{env: "REDISCLI_AUTH=q", line: "-a p acl setuser ann on >a +@all", out: "OK\n"},
 		{line: "--user ann -a a acl whoami", out: "ann\n"},
+		{line: "-p 1 -u redis://:p@" + n.addr.String() + " get n", out: "-1\n"},
+		{line: "-u redis://p@" + n.addr.String() + "/1 exists n", out: "0\n"},
+		{line: "-u valkey://%61nn:%61@" + n.addr.String() + "/ acl whoami", out: "ann\n"},
+		{env: "REDISCLI_AUTH=p", line: "-u redis://" + n.addr.String() + " ping", out: "PONG\n"},
+		{line: "-u redis://:q@" + n.addr.String() + " -a p ping", out: "PONG\n"},
+		{line: "-u rediss://:p@" + n.addr.String() + " --cacert " + t.TempDir() + "/none ping", fault: "/none"},
+		{line: "-u http://:s3cret@127.0.0.1 ping", fault: "invalid URL after -u"},
+		{line: "-u redis://:s3cret%@127.0.0.1 ping", fault: "invalid URL after -u"},
+		{line: "-u redis://:s3cret@127.0.0.1/db ping", fault: "invalid URL after -u"},
 		{line: "ping", out: "NOAUTH Authentication required.\n"},
 		{line: "-e ping", fault: "NOAUTH"},
 		{line: "-e -a q ping", fault: "NOAUTH",
@@ -38,6 +47,7 @@ func TestCLITakesTheFlagsOfRedisCLI(t *testing.T) {
 			require.NoError(t, err, tt.line)
 		} else {
 			assert.ErrorContains(t, err, tt.fault, tt.line)
+			assert.NotContains(t, fmt.Sprint(err), "s3cret", tt.line)
 		}
 		assert.Equal(t, tt.out, out.String(), tt.line)
 	}

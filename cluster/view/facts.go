@@ -26,6 +26,7 @@ func (v *View) Facts() *findings.Cluster {
 		return known && live < v.Topology.Factor
 	})
 	f.Shrunk = len(v.Topology.Tombstones) > 0 && len(v.Topology.Members) < v.Topology.Factor
+	f.Members = len(v.Topology.Members)
 	f.Zones = v.zoneFacts()
 	f.WaitingSplit, f.Pinned = v.waitingSplit(), v.Pinned
 	f.CatchUp, f.Behind = v.CatchUp, int64(v.CatchUp.Entries)

@@ -112,8 +112,7 @@ func makePlan(cfg *config.Config, dir fs.FS, now time.Time, random io.Reader) (p
 		p.write(recordFile, d.record())
 	}
 	if len(d.nodes) == 2 && p.writes(recordFile) {
-		p.warn("a two-node cluster cannot tolerate any failure, because a majority requires both nodes: list three " +
-			"in --join")
+		p.warn(config.TwoNodesWarning)
 	}
 	p.mutual = !strings.EqualFold(cmp.Or(d.given("tls-auth-clients"), "no"), "no")
 	if p.mutual {

@@ -42,9 +42,6 @@ func (d *Directory) CheckPort(cfg *config.Config, users *acl.Users) (warnings []
 	case len(passwords) == 0:
 		warnings = append(warnings, "no node can join, because no user with a password may run ACL SETUSER: "+
 			"give all nodes a cluster-secret-file")
-	case !d.Member:
-		warnings = append(warnings, "without cluster-secret-file, nodes authenticate each other with the password; "+
-			"the cluster port stays open as long as any node runs an older release")
 	}
 	if cfg.TLSCluster && d.Member && !d.Demands.Has(tlsText) {
 		warnings = append(warnings, "the cluster port accepts connections without TLS until all nodes accept TLS")

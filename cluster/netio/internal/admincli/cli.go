@@ -1,12 +1,14 @@
 package admincli
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"net"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,6 +28,7 @@ type cli struct {
 	tls, insecure  bool
 	files          config.Config // only the files for TLS
 	command        []string
+	invalidURL     bool
 }
 
 // streaming lists the commands that have more than one reply.
@@ -56,18 +59,14 @@ func CLI(args, env []string, stdout, stderr io.Writer) error {
 }
 
 func parseCLI(args, env []string) (*cli, error) {
-	c := &cli{}
-	for _, variable := range []string{"REDISCLI_AUTH=", "VALKEYCLI_AUTH="} {
-		for _, entry := range env {
-			if password, ok := strings.CutPrefix(entry, variable); ok {
-				c.password = password
-			}
-		}
-	}
+	c := &cli{password: config.ClientPassword(env)}
 	flags := c.flags()
 	err := flags.Parse(args)
 	c.command = flags.Args()
 	switch {
+	case c.invalidURL:
+		return nil, errors.New("invalid URL after -u; expected redis://user:password@host:port/database, or " +
+			"rediss:// for TLS, with special characters percent-encoded")
 	case err != nil:
 	case len(c.command) == 0:
 		err = errors.New("the command is missing")
@@ -99,9 +98,34 @@ func (c *cli) flags() *flag.FlagSet {
 	f.StringVar(&c.files.TLSCACertFile, "cacert", "", "")
 	f.StringVar(&c.files.TLSCertFile, "cert", "", "")
 	f.StringVar(&c.files.TLSKeyFile, "key", "", "")
+	f.Func("u", "", func(text string) error {
+		c.invalidURL = c.invalidURL || !c.setURL(text)
+		return nil // package flag would add the URL, and so its password, to an error
+	})
 	f.Bool("raw", true, "")
 	f.Bool("no-auth-warning", true, "")
 	return f
+}
+
+// setURL applies the parts that a URL has, and reports whether it is valid. As in redis-cli, a login without a colon is
+// the password.
+func (c *cli) setURL(text string) bool {
+	u, err := url.Parse(text)
+	if err != nil || u.Opaque != "" || !slices.Contains([]string{"redis", "rediss", "valkey", "valkeys"}, u.Scheme) {
+		return false
+	}
+	c.tls = c.tls || u.Scheme == "rediss" || u.Scheme == "valkeys"
+	c.host = cmp.Or(u.Hostname(), c.host)
+	if password, ok := u.User.Password(); ok {
+		c.user, c.password = u.User.Username(), password
+	} else {
+		c.password = cmp.Or(u.User.Username(), c.password)
+	}
+	if c.port, err = strconv.Atoi(cmp.Or(u.Port(), strconv.Itoa(c.port))); err != nil {
+		return false
+	}
+	c.database, err = strconv.Atoi(cmp.Or(strings.Trim(u.Path, "/"), strconv.Itoa(c.database)))
+	return err == nil
 }
 
 // runAt runs the command at a server.

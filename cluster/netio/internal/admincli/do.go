@@ -36,6 +36,11 @@ func Do(cfg *config.Config, out io.Writer) error {
 	switch {
 	case err != nil:
 		return err
+	case needsPassword(reply) && cfg.RequirePass == "" && cfg.DoPassword != "":
+		return fmt.Errorf("%s The server rejected the password in REDISCLI_AUTH or VALKEYCLI_AUTH", reply.Err())
+	case needsPassword(reply):
+		return fmt.Errorf("%s Put the server's configuration file or --requirepass before --do, or set REDISCLI_AUTH",
+			reply.Err())
 	case reply.Err() != "":
 		return errors.New(reply.Err())
 	}
@@ -69,7 +74,11 @@ func movedTo(reply resp.Value) (address string, moved bool) {
 func doAt(nc net.Conn, cfg *config.Config) (reply resp.Value, err error) {
 	conn := redisConn(nc)
 	defer conn.Close()
-	if cfg.RequirePass != "" {
+	if cfg.RequirePass == "" {
+		if err := authenticateIfAsked(conn, cfg.DoPassword); err != nil {
+			return reply, err
+		}
+	} else {
 		login, err := conn.Do(time.Time{}, "AUTH", cfg.RequirePass)
 		if err == nil && cfg.PasswordFile != "" && strings.HasPrefix(login.Err(), "WRONGPASS") {
 			time.Sleep(2 * secrets.Period) // the file may have changed just now
@@ -85,6 +94,22 @@ func doAt(nc net.Conn, cfg *config.Config) (reply resp.Value, err error) {
 	}
 	return send(conn, cfg.Do)
 }
+
+// authenticateIfAsked authenticates with a password from the environment. That may be meant for another server, so it
+// is sent only if this one requires a password.
+func authenticateIfAsked(conn *outbound.RedisConn, password string) error {
+	if password == "" {
+		return nil
+	}
+	reply, err := conn.Do(time.Time{}, "PING")
+	if err != nil || !needsPassword(reply) {
+		return err
+	}
+	_, err = conn.Do(time.Time{}, "AUTH", password) // if it is wrong, the command gets NOAUTH, unless it needs none
+	return err
+}
+
+func needsPassword(reply resp.Value) bool { return strings.HasPrefix(reply.Err(), "NOAUTH ") }
 
 // send runs a command of the user, and returns its reply.
 func send(conn *outbound.RedisConn, command []string) (resp.Value, error) {

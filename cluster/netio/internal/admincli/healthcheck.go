@@ -11,26 +11,42 @@ import (
 
 	"duva/cluster/internal/outbound"
 	"duva/config"
+	"duva/resp"
 )
 
 // HealthCheck sends a PING. The error for a missing password counts as healthy, too.
 func HealthCheck(cfg *config.Config) error {
-	nc, err := dialOwn(cfg)
-	if err != nil {
-		return err
-	}
-	conn := redisConn(nc)
-	defer conn.Close()
-	reply, err := conn.Do(time.Now().Add(outbound.ConnectTime), "PING")
+	reply, err := ping(cfg)
 	switch {
 	case err != nil:
-		return fmt.Errorf("no reply: %w", err)
-	case string(reply.Text) == "PONG", strings.HasPrefix(reply.Err(), "NOAUTH "):
+		return err
+	case string(reply.Text) == "PONG", needsPassword(reply):
 		return nil
 	case reply.Err() != "":
 		return errors.New("-" + reply.Err())
 	}
 	return outbound.ErrUnexpected
+}
+
+// Responds reports whether the server replies to a PING at all, even if only with an error such as LOADING.
+func Responds(cfg *config.Config) bool {
+	_, err := ping(cfg)
+	return err == nil
+}
+
+// ping sends a PING without authenticating.
+func ping(cfg *config.Config) (reply resp.Value, err error) {
+	nc, err := dialOwn(cfg)
+	if err != nil {
+		return reply, err
+	}
+	conn := redisConn(nc)
+	defer conn.Close()
+	reply, err = conn.Do(time.Now().Add(outbound.ConnectTime), "PING")
+	if err != nil {
+		return reply, fmt.Errorf("no reply: %w", err)
+	}
+	return reply, nil
 }
 
 // dialOwn connects to the port of the server, or else to its Unix socket, or else to its TLS port.
