@@ -79,12 +79,13 @@ func (st *store) used() int {
 		st.dictionaryBytes()
 }
 
-// historyBytes returns the memory in which the policy remembers evicted keys. It differs between replicas.
+// historyBytes returns the memory in which the policy remembers evicted keys, as far as it counts toward maxmemory.
+// It differs between replicas.
 func (st *store) historyBytes() int {
 	if st.lhd == nil {
 		return 0
 	}
-	return st.lhd.history.Bytes()
+	return st.lhd.history.Bytes() - st.lhd.historyUncharged
 }
 
 // Dropped returns how many bytes have been left to the garbage collector since the start: large values that were

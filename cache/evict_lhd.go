@@ -24,6 +24,11 @@ type lhdStore struct {
 	history lhd.History
 	evicted bool // the store has evicted a key so a history is worth its memory
 
+	// historyUncharged is the part of the history's memory that doesn't count toward maxmemory yet. The history grows
+	// in one step, by more than writes may exceed the limit, so charging for it at once would stall them all. Instead,
+	// each eviction pays off half of the bytes that it frees.
+	historyUncharged int
+
 	tag      uint32 // in its place among the clock bits; see chooseTag
 	afterLFU bool   // items without the tag have a counter, and no time
 
@@ -238,7 +243,9 @@ func (l *lhdStore) overwritten(db int, k *Key, s *place, bytes int) {
 func (l *lhdStore) leaves(k *Key, it item, evicted bool) {
 	if evicted {
 		l.evicted = true
-		l.evictedBytes += int64(l.st.roughSize(it.pn, it.i, it.s))
+		bytes := l.st.roughSize(it.pn, it.i, it.s)
+		l.evictedBytes += int64(bytes)
+		l.historyUncharged = max(0, l.historyUncharged-bytes/2)
 		if l.evictedBytes*int64(l.st.layout.Owners) >= lhd.StepBytes(l.st.eviction.Limit) {
 			l.publishSize() // the turnover must see whether other keys have taken the room
 			l.report()
@@ -320,6 +327,7 @@ func (l *lhdStore) fitHistory() {
 	l.history.Fit(keys, int(l.st.eviction.Limit)/l.st.layout.Owners)
 	if l.history.Bytes() != before {
 		l.st.dropped += uint64(before)
+		l.historyUncharged = max(0, l.historyUncharged+l.history.Bytes()-before)
 	}
 }
 

@@ -395,3 +395,21 @@ func BenchmarkGETByPolicy(b *testing.B) {
 		}
 	}
 }
+
+func TestAGrowingHistoryIsChargedGradually(t *testing.T) {
+	l := newLimited(t, LeastHitDensity, 1, 1<<20)
+	st := l.all.stores[0]
+	for _, limit := range []int{1 << 20, 4 << 20} {
+		l.limit = limit
+		l.setPolicy(LeastHitDensity)
+		largestStep := 0
+		for range limit / 40 {
+			before := st.historyBytes()
+			l.flood(1, 20)
+			largestStep = max(largestStep, st.historyBytes()-before)
+		}
+		assert.Less(t, largestStep, 1000)
+		assert.Equal(t, st.lhd.history.Bytes(), st.historyBytes(), "in the end, all of it counts")
+		assert.Greater(t, st.historyBytes(), limit/100)
+	}
+}
