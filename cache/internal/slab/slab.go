@@ -376,7 +376,8 @@ func (s *Allocator) empty(number int32) {
 	} else if c.listed {
 		s.unlist(k, number)
 	}
-	if size > s.Full/2 || c.cells == maxCells {
+	// In a full cache, a class of stable size keeps losing its newest chunk and needing it again.
+	if size > s.Full/2 || c.cells == maxCells || s.share != unlimited && size > largeObject {
 		if len(s.spare) == spareChunks {
 			s.LimitSpare(s.spareBytes - len(s.spare[0])) // perhaps no class can use the oldest one
 		}

@@ -76,3 +76,26 @@ func TestTheCompactionOfEachClassEnds(t *testing.T) {
 		}
 	}
 }
+
+func TestAFullCacheReusesChunksOfMediumSize(t *testing.T) {
+	var s Allocator
+	s.Init(func(_, _ Ref) {})
+	s.SetDense(true)
+	s.SetShare(1 << 30)
+	for range 20 {
+		r := s.Alloc(20_000)
+		clear(s.At(r)[:8])
+	}
+	for range 100 {
+		var refs []Ref
+		for range 8 {
+			refs = append(refs, s.Alloc(20_000))
+		}
+		for _, r := range refs {
+			clear(s.At(r)[:8])
+			s.Release(r)
+		}
+		s.Settle()
+	}
+	assert.Zero(t, s.Dropped)
+}
