@@ -171,6 +171,8 @@ func (p *process) ports(disk vfs.Disk, level *slog.LevelVar) node.Ports {
 		Pace:      collector.Pace,
 		Witness:   cluster.NewWitness(disk, p.cfg.Dir, p.log),
 
+		InBackground: func(task func()) { go task() },
+
 		// The few short values of most tests would never get a dictionary.
 		CompressAll: p.cfg.Compression && os.Getenv("TEST_COMPRESS_ALL") != "",
 

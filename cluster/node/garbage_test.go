@@ -143,3 +143,34 @@ func TestOnlyInputBeyondTheSlackObstructsAClientOfAFullCache(t *testing.T) {
 		})
 	}
 }
+
+func TestABackgroundCollectionKeepsClientsFromWaiting(t *testing.T) {
+	const size, limit = 1 << 20, 128 << 20
+	var collected atomic.Int64
+	tasks := make(chan func(), 1)
+	ports := Ports{Collect: func() { collected.Add(1) }, InBackground: func(task func()) { tasks <- task }}
+	n := startOn(t, ports, "--maxmemory", fmt.Sprint(limit))
+	c := n.Connect("test", "test")
+	c.Open()
+	defer c.Close()
+	overwrite := func() {
+		require.Equal(t, "+OK\r\n", converse(c, setOf("k", size)))
+		converse(c, "GET k\r\n") // otherwise the memory of the value is used again
+	}
+	inBackground := int64(0)
+	for range 40 {
+		overwrite()
+		if len(tasks) > 0 {
+			(<-tasks)()
+			inBackground++
+		}
+	}
+	assert.Positive(t, inBackground)
+	assert.Equal(t, inBackground, collected.Load(), "no client has run the collector")
+
+	for range 40 {
+		overwrite()
+	}
+	assert.Len(t, tasks, 1, "a collection that is late is not scheduled twice")
+	assert.Greater(t, collected.Load(), inBackground, "a client that outruns the collector waits for it")
+}

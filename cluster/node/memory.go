@@ -171,7 +171,7 @@ func (a *shardActor) publishUsage() {
 	}
 	u.changes.Store(a.space.Changes())
 	if d := a.space.Dropped(); d != a.dropped {
-		a.node.garbage.dropped.Add(d - a.dropped)
+		a.node.addGarbage(d - a.dropped)
 		a.dropped = d
 	}
 	if a.limits.bytes != 0 {
