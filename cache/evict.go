@@ -174,6 +174,8 @@ type candidates struct {
 
 	only *shard // to sample; nil: all shards that the node leads
 
+	rated int // the number of samples in all searches so far
+
 	samples int
 	idle    Millis              // the sum over all samples
 	counts  [lfuMost + 1]uint16 // of the samples, by frequency
@@ -215,10 +217,18 @@ func (st *store) sample(only *shard, now Millis, seed uint64, limit int) []candi
 		r, budget := draws(seed), duePages
 		st.drawSamples(&r, &budget, seed, now)
 	}
-	for _, c := range found.best[:found.n] { // the processor waits for all their records at once
-		st.fetched |= st.slabs.At(st.pages.at(c.pn).places[c.i].ref)[0]
-	}
+	found.rated += found.samples
+	st.prefetchRecords(found.best[:found.n])
 	return found.best[:found.n]
+}
+
+// prefetchRecords reads the first byte of each candidate's record, so that their CPU cache misses overlap.
+func (st *store) prefetchRecords(candidates []candidate) {
+	var sum byte
+	for _, c := range candidates {
+		sum |= st.slabs.At(st.pages.at(c.pn).places[c.i].ref)[0]
+	}
+	st.fetched |= sum
 }
 
 // drawSamples adds random items to the candidates. budget is that of samplePage.

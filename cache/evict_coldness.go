@@ -69,6 +69,10 @@ func (s *Space) Coldest(shard int, now Millis, seed uint64, floor Coldness, byte
 	return visited
 }
 
+// Sampled returns the number of items that Coldest and Coldness have rated so far, as a measure of their work. The
+// Space must be that of one owner.
+func (s *Space) Sampled() int { return s.stores[0].found.rated }
+
 // probeVictims is the number of victims that Space.Coldness searches. It rates the last one, so that a rare item does not decide.
 const probeVictims = 4
 

@@ -74,9 +74,10 @@ func (l *lhdStore) propose(c candidate) {
 	}
 }
 
-// addProposed adds the candidates that wait, the best first. So it need not read the names of the others.
+// addProposed adds the waiting candidates, best first, until the rest cannot make it into the result.
 func (l *lhdStore) addProposed() {
 	found := &l.st.found
+	l.st.prefetchRecords(l.proposed)
 	for rest := l.proposed; len(rest) > 0; rest = rest[1:] {
 		at, c := 0, rest[0]
 		for i, other := range rest {

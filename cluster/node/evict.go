@@ -24,8 +24,9 @@ func (relief) toShard() {}
 
 // Bounds on the evictions of one turn.
 const (
-	reliefKeys   = 256 // items that a turn may evict in any case: some 0.1 ms of work
-	reliefMisses = 4   // searches without a result after which a turn ends
+	reliefSamples = 2048 // items rated before the turn ends: about 80 victims, or 0.2 ms in a large cache
+	reliefKeys    = 256  // keys dropped from the table for CLIENT TRACKING
+	reliefMisses  = 4    // searches without a result after which a turn ends
 )
 
 // setMemory puts maxmemory, its policy and maxmemory-clients in force. The caller holds the tokens of all shard actors,
