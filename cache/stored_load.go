@@ -128,14 +128,19 @@ func (s *Space) loadStored(c *Call, k *Key, i *Cursor) error {
 	if err != nil {
 		return err
 	}
+	return s.loadBody(c, k, &body, i.Deadline)
+}
+
+// loadBody creates a key from the body of an item, or adds the next part to its container.
+func (s *Space) loadBody(c *Call, k *Key, body *dictsnapshot.Body, deadline Millis) (err error) {
 	st := s.store(k)
 	z := st.compression
 	z.learning.noteLoad()
 	z.warm.blind = true
 	if body.Form.HasLeaves() {
-		err = s.loadLeaves(c, k, &body, i.Deadline)
+		err = s.loadLeaves(c, k, body, deadline)
 	} else {
-		err = s.loadRecord(c, k, &body, i.Deadline)
+		err = s.loadRecord(c, k, body, deadline)
 	}
 	z.warm.blind = false
 	st.endDecoding()

@@ -60,7 +60,8 @@ func (l *Losses) mayMove(db int, args [][]byte) bool {
 func NewReader(in io.Reader, size int64) *rdb.Reader { return rdb.NewReader(in, readerOptions(size)) }
 
 func readerOptions(size int64) rdb.Options {
-	return rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule, Losses: true}
+	return rdb.Options{Size: size, Containers: true, Modules: cache.LoadsModule, Losses: true,
+		Decode: new(cache.StoredDecoder).Decode}
 }
 
 // lackedWrites has the types of Redis that this server lacks, by the names of their writes up to a dot.

@@ -27,6 +27,10 @@ type Options struct {
 	// Stored allows TypeStored and TypeStoredPart, which have a Value; otherwise they are an error.
 	Stored bool
 
+	// Decode makes the Reader return items of those types as ordinary items, with a container's parts joined. It is
+	// called for each such item in turn, and returns its value, or its part of the elements, as a DUMP payload.
+	Decode func(*Event) (payload []byte, err error)
+
 	// SkipDamaged means that such an item with a wrong checksum is a KindLoss, and no error.
 	SkipDamaged bool
 
@@ -91,6 +95,7 @@ type Reader struct {
 	stored     bool
 	skips      bool // see Options.SkipDamaged
 	modules    func(name string) bool
+	decode     func(*Event) ([]byte, error)
 	elements   container // those of the last item
 
 	templates map[uint64][][]byte // the names of the fields of compact hashes, by id
@@ -106,7 +111,8 @@ func NewReader(r io.Reader, o Options) *Reader {
 		preamble:   o.Preamble,
 		containers: o.Containers,
 		losses:     o.Losses,
-		stored:     o.Stored,
+		stored:     o.Stored || o.Decode != nil,
+		decode:     o.Decode,
 		skips:      o.SkipDamaged,
 		modules:    o.Modules,
 		elements:   container{seen: seen{seed: o.Seed}},
@@ -135,6 +141,9 @@ func (r *Reader) Next() (Event, error) {
 		}
 	}
 	e, err := r.read()
+	if err == nil && r.decode != nil && e.Kind == KindItem && e.Type.Stored() {
+		err = r.decodeItem(&e)
+	}
 	if err != nil {
 		return Event{}, r.fail(err)
 	}

@@ -6,8 +6,8 @@ import (
 	"hash/crc32"
 )
 
-// These types are private to the snapshots of Duva. They hold a value as its memory does, in bytes that this package
-// does not interpret:
+// These types are private to Duva, which uses them in snapshots and with save-compressed. They hold a value as it is
+// in memory, in bytes that this package does not interpret:
 //
 //	| type | key | value, as a string | CRC-32C of the key and the value, which begins with the type (4) |
 //
@@ -18,8 +18,8 @@ const (
 	TypeStored     Type = 63 // a whole value, or its last part
 )
 
-const storedAdvice = "only a snapshot in the write-ahead log of Duva has such compressed values; " +
-	"make a dump of that data directory with duva --recover"
+const storedAdvice = "the file has values in Duva's compressed format; " +
+	"convert its data directory to a standard RDB file with duva --recover"
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 

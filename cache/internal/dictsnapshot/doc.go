@@ -1,5 +1,5 @@
 // Package dictsnapshot has the format in which snapshots hold compressed values. A node writes and loads them as its memory
-// has them, so it compresses nothing again. Dumps and backups never have this format.
+// has them, so it compresses nothing again. With save-compressed, dump.rdb has this format too. Backups never do.
 //
 // # Format
 //

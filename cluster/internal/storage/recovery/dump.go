@@ -16,8 +16,7 @@ import (
 // dump is an open RDB file.
 type dump struct {
 	vfs.File
-	size       int64
-	isSnapshot bool // it may have compressed values
+	size int64
 }
 
 // openDump takes the results of an Open.
@@ -92,8 +91,7 @@ func (r *recovery) copyDump(d *directory, out *output) error {
 	}
 	found, err := r.salvage(file, name+" in "+d.path, func(content io.Reader) error {
 		return out.include(func(w io.Writer) error {
-			_, err := io.Copy(w, content)
-			return err
+			return decompress(w, content, r.Config.RDBCompression)
 		}, &r.progress)
 	})
 	if !found.intact() {

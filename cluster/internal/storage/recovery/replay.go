@@ -123,7 +123,6 @@ func (r *recovery) install(s *rebuilt, h *history, b base) error {
 	if !b.Damaged {
 		return load(file.whole())
 	}
-	file.isSnapshot = true
 	found, err := r.salvage(file, b.Name+" in "+h.dir.path, load)
 	s.corrected = found.corrected
 	return err

@@ -206,8 +206,7 @@ type partReader struct {
 }
 
 func (d dump) parts(content io.Reader) *partReader {
-	o := rdb.Options{Size: d.size, Containers: true, Modules: cache.LoadsModule}
-	o.Stored, o.SkipDamaged = d.isSnapshot, d.isSnapshot
+	o := rdb.Options{Size: d.size, Containers: true, Modules: cache.LoadsModule, Stored: true, SkipDamaged: true}
 	return &partReader{Reader: rdb.NewReader(content, o)}
 }
 
@@ -219,8 +218,8 @@ func (r *partReader) next() (rdb.Event, error) {
 		e.Kind = rdb.KindLoss
 		r.stored.Skip()
 	}
-	for err == nil && e.Kind == rdb.KindItem && e.Type.Shape() != rdb.NoContainer {
-		_, err = r.Element()
+	if err == nil {
+		err = visitElements(r.Reader, func(rdb.Element) {})
 	}
 	if err == io.EOF {
 		err = nil

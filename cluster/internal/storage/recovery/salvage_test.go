@@ -93,7 +93,7 @@ func recovered(t *testing.T, snapshot []byte) (values, places map[string]string,
 	require.NoError(t, err)
 	defer shard.Close()
 	r := recovery{progress: progress{to: io.Discard}}
-	file := dump{File: memoryFile{content: snapshot}, size: int64(len(snapshot)), isSnapshot: true}
+	file := dump{File: memoryFile{content: snapshot}, size: int64(len(snapshot))}
 	_, err = r.salvage(file, "1.rdb", shard.Install)
 	require.NoError(t, err)
 	var out bytes.Buffer

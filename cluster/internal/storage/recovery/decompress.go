@@ -1,0 +1,91 @@
+package recovery
+
+import (
+	"bufio"
+	"bytes"
+	"io"
+
+	"duva/cache"
+	"duva/persist/rdb"
+)
+
+// decompress copies an RDB file, and rewrites the values that save-compressed kept compressed in the standard format.
+// Everything else is copied byte for byte, so the file must have no checksum.
+func decompress(w io.Writer, file io.Reader, useLZF bool) error {
+	var (
+		original bytes.Buffer // read from the file, but not yet copied or replaced
+		consumed int64
+		decoder  cache.StoredDecoder
+		decoded  bool
+		item     []byte
+	)
+	decode := func(e *rdb.Event) ([]byte, error) {
+		decoded = true
+		return decoder.Decode(e)
+	}
+	options := rdb.Options{Containers: true, Modules: cache.LoadsModule, Decode: decode}
+	in := rdb.NewReader(io.TeeReader(file, &original), options)
+	enc := rdb.Encoder{Compress: useLZF}
+	consume := func() []byte { // returns the bytes that in has parsed since the last call
+		length := in.Offset() - consumed
+		consumed += length
+		return original.Next(int(length))
+	}
+	out := bufio.NewWriter(w) // Flush returns the first error
+	for {
+		decoded = false
+		e, err := in.Next()
+		switch {
+		case err == io.EOF:
+			return out.Flush()
+		case err != nil:
+		case decoded:
+			item, err = appendItem(item[:0], &enc, in, &e)
+			consume()
+			_, _ = out.Write(item)
+		default:
+			err = visitElements(in, func(rdb.Element) { _, _ = out.Write(consume()) })
+			_, _ = out.Write(consume())
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// appendItem encodes the item that in has just returned.
+func appendItem(dst []byte, enc *rdb.Encoder, in *rdb.Reader, e *rdb.Event) ([]byte, error) {
+	enc.Use = e.Use
+	switch {
+	case e.Module != nil:
+		return enc.AppendModule(dst, e.Key, e.Module, e.Deadline), nil
+	case e.Type.Shape() == rdb.NoContainer:
+		return enc.AppendString(dst, e.Key, e.Value, e.Deadline), nil
+	}
+	var elements []rdb.Element // the encoder needs their number first
+	err := visitElements(in, func(element rdb.Element) {
+		elements = append(elements, rdb.Element{Text: bytes.Clone(element.Text), Value: bytes.Clone(element.Value)})
+	})
+	if err != nil {
+		return nil, err
+	}
+	dst = enc.AppendContainer(dst, e.Key, e.Type.Writable(), len(elements), e.Deadline)
+	for i := range elements {
+		dst = enc.AppendElement(dst, &elements[i])
+	}
+	return dst, nil
+}
+
+// visitElements reads the elements of the item that in has just returned, if it has any.
+func visitElements(in *rdb.Reader, visit func(rdb.Element)) error {
+	for {
+		element, err := in.Element()
+		if err == io.EOF {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		visit(element)
+	}
+}
