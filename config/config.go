@@ -79,7 +79,8 @@ type Config struct {
 	RDBCompression bool
 	DumpFormat     string // FormatRedis or FormatValkey
 	RDBChecksum    bool
-	KeyLoadDelay   int // microseconds for each key; -n: 1 microsecond for n keys
+	SaveCompressed bool // keep compressed values in the RDB file as they are in memory
+	KeyLoadDelay   int  // microseconds for each key; -n: 1 microsecond for n keys
 
 	SkipUnknownTypes bool // a load leaves out the keys whose types Duva lacks
 

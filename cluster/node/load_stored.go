@@ -4,17 +4,19 @@ import (
 	"fmt"
 
 	"duva/actor"
+	"duva/cache"
 	"duva/persist/rdb"
 )
 
-// A snapshot may hold compressed values, which the node keeps as they are, whatever its own setting is.
+// Snapshots, and dumps written with save-compressed, may hold compressed values. The node keeps them as they are,
+// whatever its own settings are.
 
 // storedItem adds a compressed value, or a part of one, to the part for its shard actor.
 func (a *dumpLoader) storedItem(e *rdb.Event) error {
 	l := a.load
 	p, owner := l.partFor(e)
-	if err := l.stored.Add(p, e); err != nil {
-		return fmt.Errorf("offset %d: key %q: %w", e.Offset, e.Key[:min(len(e.Key), 128)], err)
+	if err := l.addStored(p, e); err != nil {
+		return err
 	}
 	if e.Type == rdb.TypeStored {
 		l.result.loaded++
@@ -24,6 +26,27 @@ func (a *dumpLoader) storedItem(e *rdb.Event) error {
 		a.send(owner)
 	}
 	return nil
+}
+
+func (l *loading) addStored(to *cache.Items, e *rdb.Event) error {
+	if err := l.stored.Add(to, e); err != nil {
+		return fmt.Errorf("offset %d: key %q: %w", e.Offset, e.Key[:min(len(e.Key), 128)], err)
+	}
+	return nil
+}
+
+// skip leaves out an item. A compressed one must still be read, because it may introduce a dictionary that later
+// items use.
+func (l *loading) skip(e *rdb.Event) error {
+	if !e.Type.Stored() {
+		if l.skipping {
+			return l.stored.EndFile() // reports the container that lacks its last part
+		}
+		return nil
+	}
+	l.skipping = e.Type == rdb.TypeStoredPart
+	l.skipped.Reset()
+	return l.addStored(&l.skipped, e)
 }
 
 // prepareShardActors lets all shard actors accept compressed values when the node reads its first one. It reports
@@ -55,8 +78,10 @@ func (a *dumpLoader) endStored() (waits bool) {
 		return false
 	}
 	l.compressed = false
-	a.node.ports.Logger.Info("loaded a snapshot with compressed values", "from", l.name, "keys", l.result.loaded,
-		"bytes", l.in.Offset())
+	if l.into != nil { // the node actor reports the load of a dump
+		a.node.ports.Logger.Info("loaded a snapshot with compressed values", "from", l.name, "keys", l.result.loaded,
+			"bytes", l.in.Offset())
+	}
 	l.parts[0] = &loadPart{adopts: true}
 	a.send(0)
 	return true
