@@ -173,6 +173,9 @@ var causes = []struct {
 		f.Backups.Restore = Restore{Began: 1, Ended: f.Date - 1, Problem: "no room"}
 	}},
 	{"dump-failed", "restart would lose", func(_ int, f *Facts, _ *Sample) { f.SaveFailed = true }},
+	{"saves-too-large", "spends 75% of its time saving", func(_ int, f *Facts, _ *Sample) {
+		f.Saves = Saves{Scheduled: true, Took: 3 * time.Minute, Idle: time.Minute}
+	}},
 	{"files-deleted", "has recreated them", func(_ int, f *Facts, _ *Sample) { f.Disk.Deleted = true }},
 	{"files-missing", "no room", func(_ int, f *Facts, _ *Sample) { f.Disk = Disk{Deleted: true, Missing: "no room"} }},
 	{"disk-full", "the server is rejecting writes", func(_ int, f *Facts, s *Sample) {
@@ -248,6 +251,7 @@ func TestEachFindingAppearsOnceForItsCause(t *testing.T) {
 		var during []Finding
 		b, began, ended := seconds(1800, func(i int, f *Facts, s *Sample) {
 			f.Cluster, f.Open, f.Evicts, f.SaveFailed, f.Slow, f.Hot, f.MaxMemory, f.Certificate, f.Disk, f.Stuck = nil, false, false, false, SlowCommand{}, HotKey{}, 1000, 0, Disk{}, Stuck{}
+			f.Saves = Saves{}
 			f.Origins, f.Backups = nil, Backups{Every: time.Minute, File: "a.rdb", Began: f.Date - 119_000}
 			f.Unstemmed, f.Feed, f.Deployment = nil, &Feed{KeyBytes: 100e6, RawBytes: 105e6}, Deployment{}
 			if i >= 700 && i < 900 {

@@ -28,6 +28,7 @@ type Facts struct {
 	Disk        Disk  // of the log
 	SaveFailed  bool  // the last dump failed
 	Guarded     bool  // ... and therefore the server refuses writes: stop-writes-on-bgsave-error
+	Saves       Saves
 	Refusals    Refusals
 	Slow        SlowCommand
 	Stuck       Stuck
@@ -395,6 +396,7 @@ var rules = []rule{
 				found("", meaning+".")
 			}
 		}},
+	savesTooLarge,
 	filesDeleted,
 	filesMissing,
 	{id: "disk-full", severity: Critical, rest: 5 * time.Second,
@@ -414,7 +416,10 @@ var rules = []rule{
 		when:   "the disk has less free space than two RDB files may need, or less than 256 MB",
 		advice: "Free up space on the disk that holds the data directory (dir), or enlarge it.",
 		find: func(f *Facts, found func(string, string)) {
-			free, raw := f.value(DiskFree), f.value(Memory)+float64(f.Disk.Saved)
+			free, raw := f.value(DiskFree), f.value(Memory)
+			if !f.Saves.Compressed || f.Saves.Logged {
+				raw += float64(f.Disk.Saved)
+			}
 			if f.Stores && !f.Disk.Full && free > 0 && free < max(leastDisk, 2*raw) {
 				found("", fmt.Sprintf("The disk has only %.0f MB free, so the server may soon be unable to save its "+
 					"data.", free/1e6))
