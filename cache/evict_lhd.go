@@ -26,7 +26,7 @@ type lhdStore struct {
 
 	// historyUncharged is the part of the history's memory that doesn't count toward maxmemory yet. The history grows
 	// in one step, by more than writes may exceed the limit, so charging for it at once would stall them all. Instead,
-	// each eviction pays off half of the bytes that it frees.
+	// each new key pays off half of its own size.
 	historyUncharged int
 
 	tag      uint32 // in its place among the clock bits; see chooseTag
@@ -205,7 +205,9 @@ func (l *lhdStore) hitBeforeWrite(r *heardRead, s *place) (counted bool) {
 // created gives a new item its state. bytes is the length of its value.
 func (l *lhdStore) created(db int, k *Key, s *place, bytes int) {
 	l.setWritten(k.Bytes, s, l.history.Returned(historyKey(db, k), l.shared.tick()), bytes)
-	l.progress += lhd.InsertProgress(recordHeader+len(k.Bytes)+bytes, l.meanBytes, l.tickProgress)
+	size := recordHeader + len(k.Bytes) + bytes
+	l.historyUncharged = max(0, l.historyUncharged-size/2)
+	l.progress += lhd.InsertProgress(size, l.meanBytes, l.tickProgress)
 	if l.progress >= l.reportAt {
 		l.report()
 	}
@@ -243,9 +245,7 @@ func (l *lhdStore) overwritten(db int, k *Key, s *place, bytes int) {
 func (l *lhdStore) leaves(k *Key, it item, evicted bool) {
 	if evicted {
 		l.evicted = true
-		bytes := l.st.roughSize(it.pn, it.i, it.s)
-		l.evictedBytes += int64(bytes)
-		l.historyUncharged = max(0, l.historyUncharged-bytes/2)
+		l.evictedBytes += int64(l.st.roughSize(it.pn, it.i, it.s))
 		if l.evictedBytes*int64(l.st.layout.Owners) >= lhd.StepBytes(l.st.eviction.Limit) {
 			l.publishSize() // the turnover must see whether other keys have taken the room
 			l.report()
