@@ -15,7 +15,7 @@ import (
 
 // mostStatements is the number of prepared statements of a connection. For a further one, it closes a random one. The
 // server has one limit for the statements of all its clients.
-const mostStatements = 128
+const maxStatements = 128
 
 // conn is a connection to a server. It stays usable after a *mywire.Error.
 type conn struct {
@@ -31,7 +31,7 @@ type conn struct {
 
 	described map[*driver.Origin]*describedOrigin
 	renewed   time.Time     // no description and no statement is older
-	patience  time.Duration // the longest timeout of those lines
+	timeout   time.Duration // the longest timeout of those lines
 
 	allowed  int  // the session's max_allowed_packet
 	limit    int  // of a packet from the server
@@ -71,7 +71,7 @@ func (c *conn) command(payload []byte, deadline time.Time) error {
 // prepare returns the statement for SQL with at most so many parameters. It is valid until the next call.
 func (c *conn) prepare(deadline time.Time, sql string, parameters int) (s *mywire.Statement, err error) {
 	if s = c.statements[sql]; s == nil {
-		c.keepStatements(mostStatements-1, deadline)
+		c.keepStatements(maxStatements-1, deadline)
 		rewritten, order := mywire.Rewrite(sql)
 		if err := c.command(mywire.Prepare(rewritten), deadline); err != nil {
 			return nil, err

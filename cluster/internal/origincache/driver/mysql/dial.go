@@ -27,7 +27,7 @@ var sessionSetup = []string{
 }
 
 // loginCures has advice for the codes with which a server refuses a login.
-var loginCures = map[int]string{
+var loginAdvice = map[int]string{
 	1044: "check the database in the URL, and GRANT SELECT on its tables to the user",
 	1045: "check the user and the password in the URL, and whether the user needs TLS",
 	1049: "check the database at the end of the URL",
@@ -63,7 +63,7 @@ func (d *database) dial() (driver.Conn, error) {
 	if err != nil {
 		return nil, outbound.Reason(err)
 	}
-	c := &conn{Conn: outbound.NewConn(d.running, nc), db: d, limit: mywire.LoginBytes}
+	c := &conn{Conn: outbound.NewConn(d.running, nc), db: d, limit: mywire.MaxLoginBytes}
 	c.statements, c.described = map[string]*mywire.Statement{}, map[*driver.Origin]*describedOrigin{}
 	if err = c.logIn(deadline); err == nil {
 		err = c.setUp(deadline)
@@ -72,8 +72,8 @@ func (d *database) dial() (driver.Conn, error) {
 		return c, nil
 	}
 	_ = c.Conn.Close()
-	if e, ok := errors.AsType[*mywire.Error](err); ok && loginCures[e.Code] != "" {
-		err = fmt.Errorf("%w; %s", err, loginCures[e.Code])
+	if e, ok := errors.AsType[*mywire.Error](err); ok && loginAdvice[e.Code] != "" {
+		err = fmt.Errorf("%w; %s", err, loginAdvice[e.Code])
 	}
 	return nil, err
 }
@@ -145,7 +145,7 @@ func (c *conn) greet(deadline time.Time) (*mywire.Login, error) {
 }
 
 func (c *conn) setUp(deadline time.Time) error {
-	c.limit, c.replies = mywire.PacketBytes, mywire.Reader{Next: c.packet, Greeting: c.greeting}
+	c.limit, c.replies = mywire.MaxPacketBytes, mywire.Reader{Next: c.packet, Greeting: c.greeting}
 	for _, sql := range sessionSetup {
 		if err := c.exec(deadline, sql); err != nil {
 			return err

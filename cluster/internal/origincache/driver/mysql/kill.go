@@ -21,7 +21,7 @@ func (c *conn) hangUp(abort func(context.Context) bool) error {
 }
 
 // kill ends the session through another one: see driver.HangUp. Where that is impossible, limitStatements ends it.
-func (c *conn) kill(ctx context.Context) (lasts bool) {
+func (c *conn) kill(ctx context.Context) (alive bool) {
 	if !c.direct {
 		return true
 	}
@@ -43,8 +43,8 @@ func (c *conn) kill(ctx context.Context) (lasts bool) {
 
 // killOther repeats KILL until that fails, because the server answers before the session has ended.
 func (c *conn) killOther(other *conn, deadline time.Time) error {
-	const mostPause = 100 * time.Millisecond
-	for pause := time.Millisecond; ; pause = min(2*pause, mostPause) {
+	const maxPause = 100 * time.Millisecond
+	for pause := time.Millisecond; ; pause = min(2*pause, maxPause) {
 		if err := c.exec(deadline, fmt.Sprint("KILL ", other.greeting.ID)); err != nil {
 			return err
 		}

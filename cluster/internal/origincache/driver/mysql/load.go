@@ -17,7 +17,7 @@ import (
 func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	known := c.described[batch[0].Origin]
 	desc, err := c.describe(batch[0].Origin, known.ageFor(batch), batch[0].Deadline)
-	if refusal, ok := errors.AsType[origin.Refused](mytable.Verdict(err)); ok {
+	if refusal, ok := errors.AsType[origin.Refused](mytable.Classify(err)); ok {
 		driver.Fail(batch, nil, origin.Unreadable(refusal))
 		return nil, nil
 	} else if err != nil {
@@ -100,7 +100,7 @@ func (c *conn) loadTogether(desc *describedOrigin, loads []*driver.Load) (rest [
 func firstGroup(loads []*driver.Load) []*driver.Load {
 	for i, load := range loads {
 		sameKey := func(l *driver.Load) bool { return bytes.Equal(l.Key.Name, load.Key.Name) }
-		if i == mytable.MostKeys || slices.ContainsFunc(loads[:i], sameKey) {
+		if i == mytable.MaxKeys || slices.ContainsFunc(loads[:i], sameKey) {
 			return loads[:i]
 		}
 	}
@@ -112,11 +112,11 @@ func (c *conn) complete(desc *describedOrigin, load *driver.Load, result mywire.
 	switch {
 	case refusal == nil:
 		load.Done(desc.Found(result, load.Key.Stars, desc.now()))
-	case desc.Misfit(refusal, load.Key.Stars):
+	case desc.IsInvalidKey(refusal, load.Key.Stars):
 		load.Done(origin.Found{}, nil)
 	default:
 		delete(c.described, load.Origin)
-		load.Done(origin.Found{}, mytable.Verdict(refusal))
+		load.Done(origin.Found{}, mytable.Classify(refusal))
 	}
 }
 
@@ -138,11 +138,11 @@ func (c *conn) settle(desc *describedOrigin, load *driver.Load) error {
 func (c *conn) List(o *driver.Origin, _ string, after []byte, end time.Time) (keys [][]byte, next []byte, err error) {
 	desc, err := c.describe(o, ageForLoads, end)
 	if err != nil {
-		return nil, nil, mytable.Verdict(err)
+		return nil, nil, mytable.Classify(err)
 	}
 	stars, next, err := desc.List((&session{conn: c, deadline: end}).run, after, driver.PageKeys)
 	if err != nil {
-		return nil, nil, mytable.Verdict(err)
+		return nil, nil, mytable.Classify(err)
 	}
 	keys, err = o.KeysOf(stars)
 	return keys, next, err

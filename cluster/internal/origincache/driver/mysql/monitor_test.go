@@ -58,9 +58,9 @@ func TestOnlyEarlierCommitsDelayFollowing(t *testing.T) {
 func TestReplicationBetweenTwoChecksIsNoticed(t *testing.T) {
 	a := answers{}
 	m := scriptedMonitor(t, a)
-	require.NoError(t, m.roleFault())
+	require.NoError(t, m.checkRole())
 	a["gtid_slave_pos"] = oneRow("0-2-9")
-	assert.ErrorIs(t, m.roleFault(), binlogcheck.ErrUnlogged)
+	assert.ErrorIs(t, m.checkRole(), binlogcheck.ErrUnlogged)
 }
 
 func TestATokenWaitsForTheEndOfTheLog(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 
 // pipelineBytes is the size from which requests wait for the replies to earlier ones. So many fit into the buffers of
 // the sockets while the server is busy writing.
-const pipelineBytes = 16 << 10
+const maxPipelineBytes = 16 << 10
 
 // refusedByServer reports whether an error leaves its connection usable.
 func refusedByServer(err error) bool {
@@ -44,7 +44,7 @@ func (c *conn) pipeline(all []mytable.Request, deadline time.Time, use func(mywi
 		} else {
 			out = s.AppendExecute(out, r.Args)
 		}
-		if len(out) > min(pipelineBytes, c.allowed) && sent != nil {
+		if len(out) > min(maxPipelineBytes, c.allowed) && sent != nil {
 			out = out[:before]
 			break
 		}
@@ -54,7 +54,7 @@ func (c *conn) pipeline(all []mytable.Request, deadline time.Time, use func(mywi
 		}
 		sent = append(sent, s)
 	}
-	if cap(out) <= 2*pipelineBytes {
+	if cap(out) <= 2*maxPipelineBytes {
 		c.Out = out
 	}
 	if err := c.Send(out, deadline); err != nil {
@@ -77,7 +77,7 @@ type pipelineReply struct {
 func (c *conn) readReplies(sent []*mywire.Statement, requests []mytable.Request) ([]pipelineReply, error) {
 	replies := make([]pipelineReply, 0, len(sent))
 	for i, s := range sent {
-		result, err := c.replies.Result(s, cmp.Or(requests[i].MostRows, math.MaxInt))
+		result, err := c.replies.Result(s, cmp.Or(requests[i].MaxRows, math.MaxInt))
 		if err != nil && !refusedByServer(err) {
 			return replies, err
 		}

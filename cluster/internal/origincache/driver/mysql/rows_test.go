@@ -253,7 +253,7 @@ INSERT t VALUES (1, 'Ann', 1), (1, 'Bob', 2), (9007199254740992, 'Ann', 3), (900
 	assert.Equal(db, []string{"=1", "=", "=", "=2", "=1"}, load("1:Ann", "1:😀", "1:\xff", "1:Bob", "1:Ann"))
 	keys := []string{"1:ann", "1:Bob", "1:Ann ", "9007199254740993:Ann", "9007199254740994:Ann", "1x:Ann", "1:Ann"}
 	want := []string{"=", "=2", "=", "=4", "=", "=", "=1"}
-	for i := range mytable.MostKeys {
+	for i := range mytable.MaxKeys {
 		keys, want = append(keys, fmt.Sprint(i, ":Eve")), append(want, "=")
 	}
 	before := queries()

@@ -38,7 +38,7 @@ type scripted struct {
 func scriptedConn(t *testing.T, a answers) *conn {
 	a["UTC_TIMESTAMP"] = oneRow("2030-01-01 00:00:00")
 	c := &conn{
-		Conn: outbound.NewConn(t.Context(), &scripted{answers: a}), limit: mywire.PacketBytes, allowed: mywire.PacketBytes,
+		Conn: outbound.NewConn(t.Context(), &scripted{answers: a}), limit: mywire.MaxPacketBytes, allowed: mywire.MaxPacketBytes,
 		statements: map[string]*mywire.Statement{}, described: map[*driver.Origin]*describedOrigin{},
 	}
 	c.replies.Next = c.packet
@@ -52,7 +52,7 @@ func (s *scripted) Read(p []byte) (int, error)    { return s.out.Read(p) }
 func (s *scripted) Write(p []byte) (int, error) {
 	const query, prepare, execute, closeStatement = 0x03, 0x16, 0x17, 0x19
 	for rest := p; len(rest) > 0; {
-		command, _, used, _ := mywire.Scan(rest, mywire.PacketBytes)
+		command, _, used, _ := mywire.Scan(rest, mywire.MaxPacketBytes)
 		switch rest = rest[used:]; command[0] {
 		case query:
 			s.reply(string(command[1:]), nil)

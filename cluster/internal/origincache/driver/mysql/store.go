@@ -13,7 +13,7 @@ import (
 func (c *conn) Store(s *driver.Store) error {
 	known := c.described[s.Origin]
 	desc, err := c.describe(s.Origin, ageForStores, s.Deadline)
-	if refusal, ok := errors.AsType[origin.Refused](mytable.Verdict(err)); ok {
+	if refusal, ok := errors.AsType[origin.Refused](mytable.Classify(err)); ok {
 		driver.Fail(nil, []*driver.Store{s}, origin.Unwritable(refusal))
 		return nil
 	} else if err != nil {
@@ -43,14 +43,14 @@ func (c *conn) Store(s *driver.Store) error {
 	if mytable.ReadOnly(failure) { // after a failover, new connections lead to another server
 		s.Origin.ReplaceConnections()
 	}
-	verdict := mytable.Verdict(failure)
-	switch refusal, refused := errors.AsType[origin.Refused](verdict); {
+	classified := mytable.Classify(failure)
+	switch refusal, refused := errors.AsType[origin.Refused](classified); {
 	case !refused:
-		s.Done(-1, verdict)
-	case store.Refused < 0 || errors.As(verdict, new(origin.Unreadable)):
+		s.Done(-1, classified)
+	case store.Refused < 0 || errors.As(classified, new(origin.Unreadable)):
 		driver.Fail(nil, []*driver.Store{s}, origin.Unwritable(refusal))
 	default:
-		s.Done(store.Refused, verdict)
+		s.Done(store.Refused, classified)
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	silenceTime = 20 * time.Second // after which a stream counts as dead
+	silenceTimeout = 20 * time.Second // after which a stream counts as dead
 
 	// streamSettings ask for checksums as in the files, a heartbeat each second, and MariaDB's GTIDs. The server drops
 	// a reader that takes nothing for 10 seconds. Nothing asks for semi-synchronous replication, so no commit waits for
@@ -59,7 +59,7 @@ func (s *stream) interrupt() {
 
 // read waits for input, and returns the transactions that end in it. See driver.Source for more.
 func (s *stream) read(tables func() *binlog.Tables) (ended []binlog.Transaction, more bool, err error) {
-	if err := s.Until(s.heard.Add(silenceTime)); err != nil || s.interrupted.Swap(false) {
+	if err := s.Until(s.heard.Add(silenceTimeout)); err != nil || s.interrupted.Swap(false) {
 		return nil, false, err
 	}
 	more, err = driver.ReadStream(s.Conn, func(in []byte) (used int, err error) {
@@ -67,7 +67,7 @@ func (s *stream) read(tables func() *binlog.Tables) (ended []binlog.Transaction,
 		ended, used, err = s.decode(in, tables())
 		return used, err
 	})
-	if errors.Is(err, outbound.ErrNoAnswer) && time.Since(s.heard) < silenceTime {
+	if errors.Is(err, outbound.ErrNoAnswer) && time.Since(s.heard) < silenceTimeout {
 		err = nil
 	}
 	return ended, more, err

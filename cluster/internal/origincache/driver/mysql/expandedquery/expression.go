@@ -112,7 +112,7 @@ func (s *scope) named(alias string) []source {
 func (s *scope) term(p phrase) autodepends.Term {
 	switch p = p.bare(); {
 	case p.matches("@", ""):
-		return autodepends.Term{Param: starOf(p[1])}
+		return autodepends.Term{Param: paramOf(p[1])}
 	case p.matches("unhex", "("), p.matches("uuid_to_bin", "(") && !s.MariaDB:
 		return s.decoded(p[0].word, p[1].inner)
 	case p.matches("", ".", ""), p.matches("", ".", "", ".", ""):

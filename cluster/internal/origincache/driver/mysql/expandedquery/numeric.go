@@ -7,7 +7,7 @@ import (
 )
 
 // comparison returns the parameter that an expression compares with a column of numbers or times, or 0.
-func (s *scope) comparison(p phrase, signs ...string) (star int) {
+func (s *scope) comparison(p phrase, signs ...string) (param int) {
 	left, rest := p.bare().until(signs...)
 	a, b := s.term(left), s.term(rest.skip(signs...))
 	if b.Param > 0 {
@@ -22,8 +22,8 @@ func (s *scope) comparison(p phrase, signs ...string) (star int) {
 // noteComparisons notes the results of comparison for the operands of AND and OR in a condition.
 func (s *scope) noteComparisons(p phrase) {
 	for _, operand := range p.bare().split("and", "or") {
-		if star := s.comparison(operand, "<", "=", ">"); star > 0 {
-			s.compared[&operand[0]] = star
+		if param := s.comparison(operand, "<", "=", ">"); param > 0 {
+			s.compared[&operand[0]] = param
 		} else if operand.matches("(") && !operand[0].isQuery() {
 			s.noteComparisons(operand)
 		}
@@ -31,29 +31,29 @@ func (s *scope) noteComparisons(p phrase) {
 }
 
 // boundBy returns the parameters that equal a number or a time in each row that meets a condition.
-func (s *scope) boundBy(p phrase) (stars []int) {
+func (s *scope) boundBy(p phrase) (params []int) {
 	for _, conjunct := range p.bare().conjuncts() {
-		if star := s.comparison(conjunct, "="); star > 0 {
-			stars = append(stars, star)
+		if param := s.comparison(conjunct, "="); param > 0 {
+			params = append(params, param)
 		}
 	}
-	return stars
+	return params
 }
 
 // numericStars returns the parameters that are bound, or whose uses in the words of the query are all comparisons.
-func (t *translation) numericStars(words []string, bound []int) []int {
+func (t *translation) numericParams(words []string, bound []int) []int {
 	others := map[int]int{} // the uses of each parameter that are no comparison
 	for _, word := range words {
-		if star := starOf(item{word: word}); star > 0 {
-			others[star]++
+		if param := paramOf(item{word: word}); param > 0 {
+			others[param]++
 		}
 	}
-	for _, star := range t.compared {
-		others[star]--
+	for _, param := range t.compared {
+		others[param]--
 	}
-	for star, n := range others {
+	for param, n := range others {
 		if n == 0 {
-			bound = append(bound, star)
+			bound = append(bound, param)
 		}
 	}
 	slices.Sort(bound)
@@ -61,10 +61,10 @@ func (t *translation) numericStars(words []string, bound []int) []int {
 }
 
 // starOf returns the number of the parameter for which the name of a variable stands, or 0.
-func starOf(variable item) int {
+func paramOf(variable item) int {
 	number, isParameter := strings.CutPrefix(variable.name(), Variable)
-	if star, err := strconv.Atoi(number); isParameter && err == nil {
-		return star
+	if param, err := strconv.Atoi(number); isParameter && err == nil {
+		return param
 	}
 	return 0
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // mostDepth limits the nesting of parentheses. A deeper query is illegible.
-const mostDepth = 200
+const maxDepth = 200
 
 // phrase is a sequence of words, in which a part in parentheses counts as one.
 type phrase []item
@@ -26,7 +26,7 @@ func nest(words []string) phrase {
 		}
 		next, top := item{word: word}, open[len(open)-1]
 		switch {
-		case len(open) > mostDepth:
+		case len(open) > maxDepth:
 			return nil
 		case next.is("(", "case"):
 			open = append(open, next)

@@ -16,7 +16,7 @@ const Variable = "duva_"
 // StandIn is a user variable that marks a WITH query as the replacement of the view with the same name.
 const StandIn = Variable + "view"
 
-var errIllegible = errors.New("the server's form of the query is missing, unknown or too large")
+var errUntranslatable = errors.New("the server's form of the query is missing, unknown or too large")
 
 var (
 	setOperators = []string{"union", "intersect", "except"}
@@ -87,11 +87,11 @@ func Translate(words []string, schema *Schema) (_ autodepends.Query, numeric []i
 	q := (&scope{translation: t}).query(rest.at(1).inner)
 	switch {
 	case t.failed:
-		return autodepends.Opaque(), nil, errIllegible
+		return autodepends.Opaque(), nil, errUntranslatable
 	case t.unknown != "":
 		return autodepends.Opaque(), nil, fmt.Errorf("the effect of %q in the query is unknown", t.unknown)
 	}
-	return q.Query, t.numericStars(words, q.bound), nil
+	return q.Query, t.numericParams(words, q.bound), nil
 }
 
 func (t *translation) fail() source {

@@ -80,7 +80,7 @@ func (c *change) fill(now time.Time) (err error) {
 		case sqlrows.Timed:
 			cell.value = deadlineOf(w, now)
 		}
-		if star := c.starOf(cell.Name); star >= 0 && cell.value != nil && !bytes.Equal(cell.value, w.Stars[star]) {
+		if star := c.keyIndex(cell.Name); star >= 0 && cell.value != nil && !bytes.Equal(cell.value, w.Stars[star]) {
 			return errOtherKey
 		}
 	}
@@ -93,7 +93,7 @@ func (c *change) fill(now time.Time) (err error) {
 			return refuse(fmt.Sprintf("the table %s has no column %.100q", c.table, name))
 		}
 	}
-	if c.old.left < 0 && c.spares() {
+	if c.old.left < 0 && c.sparesGuessedDeadline() {
 		return sqlrows.PastDeadline(c.cells[c.old.deadline].Name, c.table)
 	}
 	return nil
@@ -150,7 +150,9 @@ func (c *change) isExpected(e *origin.Expected) bool {
 
 func same(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
 
-func (c *change) settable(i int) bool { return !c.cells[i].Generated && c.starOf(c.cells[i].Name) < 0 }
+func (c *change) settable(i int) bool {
+	return !c.cells[i].Generated && c.keyIndex(c.cells[i].Name) < 0
+}
 
 // inserts reports whether the write creates its row if there is none. One that only deletes fields does not.
 func (c *change) inserts() bool {
@@ -159,13 +161,13 @@ func (c *change) inserts() bool {
 }
 
 // spares reports whether the write leaves a deadline alone that it would clear if the line named the column.
-func (c *change) spares() bool {
+func (c *change) sparesGuessedDeadline() bool {
 	d := c.old.deadline
 	return d >= 0 && c.cells[d].Guessed && c.cells[d].effect == sqlrows.Untouched && !c.write.Keep
 }
 
 // renews reports whether the write replaces all columns, because they belong to a value that has expired.
-func (c *change) renews() bool {
+func (c *change) replacesExpired() bool {
 	d := c.old.deadline
 	return c.old.left < 0 && !c.write.Keep && c.inserts() && (!c.cells[d].Guessed || c.cells[d].effect == sqlrows.Timed)
 }
@@ -174,13 +176,13 @@ func (c *change) renews() bool {
 // change another row through a second unique index.
 func (c *change) request() Request {
 	r := Request{Args: slices.Clone(c.write.Stars)}
-	exists, renews := c.old.values != nil, c.renews()
+	exists, expired := c.old.values != nil, c.replacesExpired()
 	var assignments []string
 	for i, cell := range c.cells {
 		given := cell.effect == sqlrows.Assigned || cell.effect == sqlrows.Timed
 		switch {
 		case !c.settable(i):
-		case renews && !given:
+		case expired && !given:
 			assignments = append(assignments, quote(cell.Name)+" = DEFAULT")
 		case !exists && given, exists && cell.effect != sqlrows.Untouched && !same(cell.value, c.old.values[i]):
 			r.Args = append(r.Args, cell.value)
@@ -209,7 +211,7 @@ func (c *change) differs(stored row) bool {
 	}
 	for i, cell := range c.cells {
 		switch {
-		case cell.Deadline && (cell.effect == sqlrows.Assigned || c.spares() && stored.left != 0):
+		case cell.Deadline && (cell.effect == sqlrows.Assigned || c.sparesGuessedDeadline() && stored.left != 0):
 			return true
 		case !cell.Deadline && cell.effect != sqlrows.Untouched && c.settable(i) && !same(cell.value, stored.values[i]):
 			return true

@@ -68,7 +68,7 @@ func OfTable(run Session, settings *config.Origin, schema, name string) (*Mappin
 	m.stars = empty.Columns[:len(key)]
 	m.where = " WHERE " + m.compare(0, len(key), "=")
 	m.get += m.where
-	m.widenGet()
+	m.buildGets()
 	return m, nil
 }
 

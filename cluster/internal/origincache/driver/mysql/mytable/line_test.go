@@ -56,7 +56,7 @@ func TestARowIsAbsentFromItsDeadlineOn(t *testing.T) {
 		"2030-01-01 00:00:00": {},
 	} {
 		result := resultOf("v,expires_at", "a,"+deadline)
-		result.Columns[1].Kind = mywire.Moment
+		result.Columns[1].Kind = mywire.DateTime
 		found, err := OfQuery(new(config.Origin), nil).Found(result, nil, newYear)
 		require.NoError(t, err)
 		assert.Equal(t, want, found, deadline)

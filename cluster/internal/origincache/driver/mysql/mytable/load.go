@@ -19,15 +19,15 @@ func (m *Mapping) Get(stars [][]byte) Request {
 	if m.table != "" {
 		return Request{SQL: m.get, Args: stars}
 	}
-	return Request{SQL: m.get, Args: stars, MostRows: max(m.settings.Rows, 1) + 1}
+	return Request{SQL: m.get, Args: stars, MaxRows: max(m.settings.Rows, 1) + 1}
 }
 
 // MostKeys is the number of keys in a request of GetAll. Further keys need another request.
-const MostKeys = 16
+const MaxKeys = 16
 
 // widenGet sets gets. Only powers of two have a statement, because the server limits the prepared ones.
-func (m *Mapping) widenGet() {
-	for keys, sql := 1, m.get; keys <= MostKeys; keys++ {
+func (m *Mapping) buildGets() {
+	for keys, sql := 1, m.get; keys <= MaxKeys; keys++ {
 		if keys&(keys-1) == 0 {
 			m.gets = append(m.gets, sql)
 		}
@@ -48,8 +48,8 @@ func (m *Mapping) GetAll(stars [][]byte) Request {
 }
 
 // Misfit reports whether the error of a load means that its key cannot exist.
-func (m *Mapping) Misfit(err error, stars [][]byte) bool {
-	return mywire.HasCode(err, misfits...) && (m.table != "" || quotesAStar([]byte(err.Error()), stars))
+func (m *Mapping) IsInvalidKey(err error, stars [][]byte) bool {
+	return mywire.HasCode(err, invalidValues...) && (m.table != "" || quotesWildcard([]byte(err.Error()), stars))
 }
 
 // row is the result for one key.
@@ -78,8 +78,8 @@ func (m *Mapping) rowOf(result mywire.Result, stars [][]byte, now time.Time) (r 
 	}
 	name := sqlrows.DeadlineColumn(m.settings.Expires)
 	r.deadline = slices.IndexFunc(r.columns, func(c mywire.Column) bool {
-		return c.Name == name && m.starOf(name) < 0 &&
-			(c.Kind == mywire.Moment || c.Kind == mywire.Date && m.table == "")
+		return c.Name == name && m.keyIndex(name) < 0 &&
+			(c.Kind == mywire.DateTime || c.Kind == mywire.Date && m.table == "")
 	})
 	switch {
 	case r.deadline < 0 && name == m.settings.Expires:
@@ -94,7 +94,7 @@ func (m *Mapping) rowOf(result mywire.Result, stars [][]byte, now time.Time) (r 
 var errNoValue = misconfigured("the query returns no column with a value")
 
 // starOf returns the place of a column in the table's primary key, or -1.
-func (m *Mapping) starOf(column string) int {
+func (m *Mapping) keyIndex(column string) int {
 	return slices.IndexFunc(m.stars, func(c mywire.Column) bool { return m.table != "" && c.Name == column })
 }
 

@@ -15,9 +15,9 @@ import (
 
 // Request is a statement with the parameters $1, $2, ... Its result has MostRows at most, unless that is 0.
 type Request struct {
-	SQL      string
-	Args     [][]byte
-	MostRows int
+	SQL     string
+	Args    [][]byte
+	MaxRows int
 }
 
 // Session runs statements as a pipeline, and returns the results before the first error. Later ones may have run, too.
@@ -47,12 +47,12 @@ var (
 	// Disks, memory, locks, timeouts and lost sessions.
 	outages = []int{3, 1021, 1026, 1030, 1037, 1038, 1041, 1114, 1180, 1197, 1205, 1226, 1461, 1615, 3024, 4031}
 	// A parameter is no value of its column's type or character set.
-	misfits  = []int{1267, 1270, truncated, 1300, 1525, 3854, 3988}
-	readOnly = []int{1290, 1792, 1836}
+	invalidValues = []int{1267, 1270, truncated, 1300, 1525, 3854, 3988}
+	readOnly      = []int{1290, 1792, 1836}
 )
 
 // cures has advice for faults of the setup.
-var cures = map[int]string{
+var setupAdvice = map[int]string{
 	tableDenied: "GRANT SELECT on the table to the user, and for writes also INSERT, UPDATE and DELETE; " +
 		"grants on single columns need the option columns",
 	1143:        "GRANT that privilege to the user, or leave the column out with the option columns",
@@ -71,7 +71,7 @@ func Outdated(err error) bool { return mywire.HasCode(err, noSuchColumn) }
 
 // Verdict turns an error of the server into an origin.Unreadable if it concerns the setup, and into an origin.Refused
 // if it concerns one key. It returns outages and all other errors as they are.
-func Verdict(err error) error {
+func Classify(err error) error {
 	e, ok := errors.AsType[*mywire.Error](err)
 	if !ok {
 		return err
@@ -79,8 +79,8 @@ func Verdict(err error) error {
 	switch class := e.State[:min(2, len(e.State))]; {
 	case class == "08" || class == "40" || class == "70" || slices.Contains(outages, e.Code):
 		return err
-	case cures[e.Code] != "":
-		return origin.Unreadable{Reason: e.Message + "; " + cures[e.Code]}
+	case setupAdvice[e.Code] != "":
+		return origin.Unreadable{Reason: e.Message + "; " + setupAdvice[e.Code]}
 	case class == "42" || class == "3D" || class == "0A" || ReadOnly(e):
 		return origin.Unreadable{Reason: e.Message}
 	}

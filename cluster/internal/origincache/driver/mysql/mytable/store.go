@@ -30,7 +30,7 @@ const (
 )
 
 // attempts bounds the transactions of a store whose INSERT meets that of another writer. Then the write is refused.
-const attempts = 3
+const maxAttempts = 3
 
 // Store writes a batch in one transaction: see origin.Origin.
 type Store struct {
@@ -63,7 +63,7 @@ func (s *Store) Run() (failure, err error) {
 			return failure, nil
 		}
 	}
-	for range attempts {
+	for range maxAttempts {
 		s.Refused, s.differing, s.stored = -1, map[string]bool{}, map[string]mywire.Result{}
 		if _, err = s.Session.one(fmt.Sprintf(enterTransactions, s.settings.Timeout/time.Second+2)); err != nil {
 			return nil, err
@@ -247,8 +247,8 @@ func (s *Store) writeOwn(group []int) error {
 			return s.blame(i, err)
 		}
 		result, w := results[0], &s.Writes[i]
-		if harm := s.harm(result, results[1], w.Stars, true); harm != nil {
-			return s.blame(i, harm)
+		if err := s.checkWarnings(result, results[1], w.Stars, true); err != nil {
+			return s.blame(i, err)
 		}
 		if result.Affected == 0 && result.Columns == nil && !deletes(w) {
 			return s.blame(i, refuse("the statement set has changed no row"))

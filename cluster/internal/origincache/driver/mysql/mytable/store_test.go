@@ -40,6 +40,6 @@ func TestABatchIsStoredOnlyAtItsPosition(t *testing.T) {
 }
 
 func TestADeadlockIsAnOutageAndADuplicateIsNot(t *testing.T) {
-	assert.True(t, origin.IsOutage(Verdict(&mywire.Error{Code: 1213, State: "40001"})))
-	assert.False(t, origin.IsOutage(Verdict(&mywire.Error{Code: duplicateEntry, State: "23000"})))
+	assert.True(t, origin.IsOutage(Classify(&mywire.Error{Code: 1213, State: "40001"})))
+	assert.False(t, origin.IsOutage(Classify(&mywire.Error{Code: duplicateEntry, State: "23000"})))
 }

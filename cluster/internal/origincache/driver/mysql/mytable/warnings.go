@@ -25,21 +25,21 @@ func (m *Mapping) Settle(run Session, stars [][]byte) (mywire.Result, error) {
 	if err != nil {
 		return mywire.Result{}, err
 	}
-	return results[0], m.harm(results[0], results[1], stars, false)
+	return results[0], m.checkWarnings(results[0], results[1], stars, false)
 }
 
 // harm returns the first warning of a result that a star or a value was cut, or nil. A read may cut a star that
 // can be any text, because its key then has what SQL returns. A write would change the row of another key.
-func (m *Mapping) harm(result, warnings mywire.Result, stars [][]byte, writes bool) error {
+func (m *Mapping) checkWarnings(result, warnings mywire.Result, stars [][]byte, writes bool) error {
 	if result.Warnings == 0 || len(warnings.Columns) != 3 {
 		return nil
 	}
 	anyText := slices.ContainsFunc(m.stars, func(c mywire.Column) bool { return c.Kind == mywire.Binary })
 	for _, row := range warnings.Rows {
-		quoted := func(star int) bool { return quotesAStar(row[2], stars[star:star+1]) }
+		quoted := func(star int) bool { return quotesWildcard(row[2], stars[star:star+1]) }
 		switch code, _ := strconv.Atoi(string(row[1])); {
 		case code == truncated && !writes && slices.ContainsFunc(m.Repeated, quoted): // as in id = $1 OR slug = $1
-		case code == truncated && (m.stars == nil || writes && anyText) && quotesAStar(row[2], stars):
+		case code == truncated && (m.stars == nil || writes && anyText) && quotesWildcard(row[2], stars):
 			return &mywire.Error{Code: code, Message: string(row[2])}
 		case limits[code] != "":
 			return refuse(fmt.Sprintf("%s; raise %s in the database, and restart Duva", row[2], limits[code]))
@@ -50,7 +50,7 @@ func (m *Mapping) harm(result, warnings mywire.Result, stars [][]byte, writes bo
 
 // quotesAStar reports whether a message of the server is about one of the stars. It shows only a part of a long one,
 // and may escape or replace what is not printable ASCII.
-func quotesAStar(message []byte, stars [][]byte) bool {
+func quotesWildcard(message []byte, stars [][]byte) bool {
 	const shown = 16
 	return slices.ContainsFunc(stars, func(star []byte) bool {
 		quoted := fmt.Appendf(nil, "'%s'", star)

@@ -15,8 +15,8 @@ func TestAStarThatMayBeAnyTextIsNotCutInAWrite(t *testing.T) {
 	result := mywire.Result{Warnings: 1}
 	warnings := mywire.Result{Columns: make([]mywire.Column, 3), Rows: [][][]byte{warning}}
 	l, stars := &Mapping{stars: []mywire.Column{{Kind: mywire.Binary}}}, [][]byte{[]byte("42x")}
-	assert.Error(t, l.harm(result, warnings, stars, true))
-	assert.NoError(t, l.harm(result, warnings, stars, false))
+	assert.Error(t, l.checkWarnings(result, warnings, stars, true))
+	assert.NoError(t, l.checkWarnings(result, warnings, stars, false))
 }
 
 func TestOnlyAReadMayCutARepeatedStar(t *testing.T) {
@@ -24,7 +24,7 @@ func TestOnlyAReadMayCutARepeatedStar(t *testing.T) {
 	result := mywire.Result{Warnings: 1}
 	warnings := mywire.Result{Columns: make([]mywire.Column, 3), Rows: [][][]byte{warning}}
 	l, cut, whole := &Mapping{Repeated: []int{0}}, []byte("42x"), []byte("1")
-	assert.NoError(t, l.harm(result, warnings, [][]byte{cut, whole}, false))
-	assert.Error(t, l.harm(result, warnings, [][]byte{cut, whole}, true))
-	assert.Error(t, l.harm(result, warnings, [][]byte{whole, cut}, false))
+	assert.NoError(t, l.checkWarnings(result, warnings, [][]byte{cut, whole}, false))
+	assert.Error(t, l.checkWarnings(result, warnings, [][]byte{cut, whole}, true))
+	assert.Error(t, l.checkWarnings(result, warnings, [][]byte{whole, cut}, false))
 }

@@ -43,7 +43,7 @@ const (
 	Bits // a number, which the server does not parse from a string
 	JSON
 	Date
-	Moment // a date with a time
+	DateTime // a date with a time
 )
 
 // Column describes a column of a result.
@@ -77,7 +77,7 @@ func (c *Column) read(f *fields, extended bool) {
 	case c.code == typeDate:
 		c.Kind = Date
 	case c.code == typeDateTime || c.code == typeTimestamp:
-		c.Kind = Moment
+		c.Kind = DateTime
 	case collation == binaryCollation && c.code != typeTime:
 		c.Kind = Binary
 	default:

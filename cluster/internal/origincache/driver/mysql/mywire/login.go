@@ -91,7 +91,7 @@ func (l *Login) Header() []byte {
 	}
 	header := make([]byte, 32)
 	binary.LittleEndian.PutUint32(header, capabilities)
-	binary.LittleEndian.PutUint32(header[4:], PacketBytes)
+	binary.LittleEndian.PutUint32(header[4:], MaxPacketBytes)
 	header[8] = utf8mb4
 	binary.LittleEndian.PutUint32(header[28:], l.Greeting.extensions)
 	return header

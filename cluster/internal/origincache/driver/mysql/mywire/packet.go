@@ -21,8 +21,8 @@ import (
 
 // The limits of a packet. A larger one ends its connection.
 const (
-	LoginBytes  = 64 << 10 // before the server has accepted the login
-	PacketBytes = 1 << 30  // the greatest max_allowed_packet of a server
+	MaxLoginBytes  = 64 << 10 // before the server has accepted the login
+	MaxPacketBytes = 1 << 30  // the greatest max_allowed_packet of a server
 )
 
 const (

@@ -13,13 +13,13 @@ import (
 func TestAPacketOfSeveralFramesIsJoined(t *testing.T) {
 	payload := append(make([]byte, frameBytes), 1)
 	frames := AppendPacket(nil, 0, payload)
-	got, sequence, used, err := Scan(frames, PacketBytes)
+	got, sequence, used, err := Scan(frames, MaxPacketBytes)
 	require.NoError(t, err)
 	assert.True(t, bytes.Equal(payload, got))
 	assert.EqualValues(t, 1, sequence)
 	assert.Len(t, frames, used)
 
-	_, _, _, err = Scan(frames[:headerBytes], LoginBytes)
+	_, _, _, err = Scan(frames[:headerBytes], MaxLoginBytes)
 	assert.ErrorIs(t, err, errMalformed, "the header is enough to refuse it")
 }
 
@@ -31,7 +31,7 @@ func TestRewriteLeavesQuotesAndCommentsAlone(t *testing.T) {
 
 func readerOf(in []byte) *Reader {
 	return &Reader{Next: func() ([]byte, error) {
-		payload, _, used, err := Scan(in, LoginBytes)
+		payload, _, used, err := Scan(in, MaxLoginBytes)
 		if in = in[used:]; used == 0 || err != nil {
 			return nil, io.EOF
 		}

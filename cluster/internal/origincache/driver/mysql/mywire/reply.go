@@ -9,7 +9,7 @@ import (
 )
 
 // mostColumns is the limit of the protocol for a prepared statement. A result with more ends the connection.
-const mostColumns = 1<<16 - 1
+const maxColumns = 1<<16 - 1
 
 // Packets returns the next packet of a server, which is valid until the next call.
 type Packets func() ([]byte, error)
@@ -94,7 +94,7 @@ func (f *fields) ends() bool { return f.Rest[0] == markEnd && len(f.Rest) < 9 }
 
 // Result reads the reply to a prepared statement, or to a Query if s is nil. It skips all rows after the first most.
 // If those have more than PacketBytes, the result is an *Error.
-func (r *Reader) Result(s *Statement, most int) (result Result, err error) {
+func (r *Reader) Result(s *Statement, maxRows int) (result Result, err error) {
 	f, err := r.next()
 	if err != nil {
 		return result, err
@@ -106,7 +106,7 @@ func (r *Reader) Result(s *Statement, most int) (result Result, err error) {
 		result.Affected = f.Packed()
 		_, _, result.Warnings = f.Packed(), f.Little(2), f.Little(2) // after the last id and the status
 		return result, f.err()
-	case mark == markNull || n == 0 || n > mostColumns: // the first asks for a local file
+	case mark == markNull || n == 0 || n > maxColumns: // the first asks for a local file
 		return result, errMalformed
 	}
 	read := (*fields).textRow
@@ -123,12 +123,12 @@ func (r *Reader) Result(s *Statement, most int) (result Result, err error) {
 		switch f, err = r.next(); {
 		case err != nil:
 			return result, err
-		case f.ends() && size > PacketBytes:
+		case f.ends() && size > MaxPacketBytes:
 			return Result{}, &Error{Message: "the rows of the query have more than 1 GB"}
 		case f.ends():
 			_, result.Warnings = f.Little(1), f.Little(2)
 			return result, nil
-		case len(result.Rows) < most && size <= PacketBytes:
+		case len(result.Rows) < maxRows && size <= MaxPacketBytes:
 			size += int64(len(f.Rest))
 			f.Rest = slices.Clone(f.Rest)
 			if result.Rows = append(result.Rows, read(&f, result.Columns)); f.Bad {

@@ -7,9 +7,9 @@ import (
 )
 
 var (
-	wholeNumber = regexp.MustCompile(`^-?(0|[1-9]\d*)$`)
-	wholeMoment = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d$`)
-	date        = regexp.MustCompile(`^\d{4}-\d\d-\d\d$`)
+	wholeNumber   = regexp.MustCompile(`^-?(0|[1-9]\d*)$`)
+	wholeDateTime = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d$`)
+	date          = regexp.MustCompile(`^\d{4}-\d\d-\d\d$`)
 )
 
 // Spells reports whether a result could have a text in the column. The server also takes other spellings for the same
@@ -26,8 +26,8 @@ func (c *Column) Spells(text []byte) bool {
 		return wholeNumber.Match(whole) && hasDecimals(c.decimals) && string(bytes.TrimRight(text, "0.")) != "-"
 	case c.Kind == Date:
 		return date.Match(text)
-	case c.Kind == Moment:
-		return wholeMoment.Match(whole) && hasDecimals(c.decimals)
+	case c.Kind == DateTime:
+		return wholeDateTime.Match(whole) && hasDecimals(c.decimals)
 	}
 	return c.Kind == Binary || utf8.Valid(text)
 }
