@@ -1,5 +1,5 @@
-// Package mysql is the driver for MySQL and MariaDB. It has the sockets and clocks. Package mywire has the protocol,
-// and package binlog the format of the log.
+// Package mysql is the origin driver for MySQL and MariaDB. It does the I/O; package mywire implements the protocol,
+// and package binlog the binary log format.
 package mysql
 
 import (
@@ -13,8 +13,8 @@ import (
 	"duva/cluster/internal/outbound"
 )
 
-// mostStatements is the number of prepared statements of a connection. For a further one, it closes a random one. The
-// server has one limit for the statements of all its clients.
+// maxStatements limits a connection's prepared statements, because the server has one limit for all its clients. At the
+// limit, preparing another closes a random one.
 const maxStatements = 128
 
 // conn is a connection to a server. It stays usable after a *mywire.Error.
@@ -23,20 +23,20 @@ type conn struct {
 	db         *database
 	greeting   mywire.Greeting
 	replies    mywire.Reader
-	statements map[string]*mywire.Statement // by their SQL
+	statements map[string]*mywire.Statement // by SQL
 
 	server  string // see driver.Located
-	direct  bool   // the ID in the greeting is that of the server, and not of a proxy
+	direct  bool   // greeting.ID is the server's connection ID, not a proxy's
 	greeted time.Time
 
 	described map[*driver.Origin]*describedOrigin
-	renewed   time.Time     // no description and no statement is older
-	timeout   time.Duration // the longest timeout of those lines
+	renewed   time.Time     // when described and statements were last cleared
+	timeout   time.Duration // longest timeout of the origins in described
 
 	allowed  int  // the session's max_allowed_packet
-	limit    int  // of a packet from the server
-	taken    int  // bytes of In
-	sequence byte // of the last packet
+	limit    int  // maximum size of a packet from the server
+	taken    int  // bytes of In already consumed
+	sequence byte // sequence number of the last packet
 }
 
 // packet returns the next packet, which is valid until the next call.
@@ -60,15 +60,16 @@ func (c *conn) packet() ([]byte, error) {
 	}
 }
 
-// buffered reports whether input after the last packet has arrived.
+// buffered reports whether In holds unconsumed input.
 func (c *conn) buffered() bool { return c.taken < len(c.In) }
 
-// command sends a command. deadline is also that of its reply.
+// command sends a command. The deadline also applies to its reply.
 func (c *conn) command(payload []byte, deadline time.Time) error {
 	return c.Send(mywire.AppendPacket(nil, 0, payload), deadline)
 }
 
-// prepare returns the statement for SQL with at most so many parameters. It is valid until the next call.
+// prepare returns the prepared statement for sql, which may use at most parameters placeholders. The statement is valid
+// until the next call.
 func (c *conn) prepare(deadline time.Time, sql string, parameters int) (s *mywire.Statement, err error) {
 	if s = c.statements[sql]; s == nil {
 		c.keepStatements(maxStatements-1, deadline)
@@ -91,7 +92,7 @@ func (c *conn) prepare(deadline time.Time, sql string, parameters int) (s *mywir
 	return s, nil
 }
 
-// keepStatements closes all but n statements.
+// keepStatements closes all but n prepared statements.
 func (c *conn) keepStatements(n int, deadline time.Time) {
 	for sql, s := range c.statements {
 		if len(c.statements) > n {
@@ -110,7 +111,7 @@ func (c *conn) exec(deadline time.Time, sql string) error {
 	return err
 }
 
-// firstRow returns the first row of a statement without parameters, which must have so many columns.
+// firstRow runs a statement without parameters, and returns its first row, which must have exactly columns columns.
 func (c *conn) firstRow(deadline time.Time, columns int, sql string) ([]string, error) {
 	if err := c.command(mywire.Query(sql), deadline); err != nil {
 		return nil, err

@@ -18,7 +18,9 @@ import (
 var keyOne = origin.Key{Name: []byte("k:1"), Stars: [][]byte{[]byte("1")}}
 
 func lineWithQueries() *driver.Origin {
-	return &driver.Origin{Settings: config.Origin{Pattern: "k:*", Get: "SELECT v($1)", Set: "REPLACE t VALUES ($1, $2)"}}
+	return &driver.Origin{
+		Settings: config.Origin{Pattern: "k:*", Get: "SELECT v($1)", Set: "REPLACE t VALUES ($1, $2)"},
+	}
 }
 
 func loadKeyOne(t *testing.T, c *conn, l *driver.Origin) (value string, refusal error) {

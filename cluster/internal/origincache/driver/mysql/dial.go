@@ -18,15 +18,15 @@ import (
 	"duva/config/pgurl"
 )
 
-// sessionSetup makes a session independent of the defaults of its server. Strict mode refuses a value instead of
-// cutting it, and READ COMMITTED locks no gaps between rows, for which the application would have to wait.
+// sessionSetup makes a session independent of the server's defaults. Strict mode rejects a value instead of truncating
+// it, and READ COMMITTED takes no gap locks, which would block the application.
 var sessionSetup = []string{
 	"SET NAMES utf8mb4, time_zone = '+00:00', autocommit = 1, completion_type = 0, " +
 		"sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,NO_ENGINE_SUBSTITUTION,ERROR_FOR_DIVISION_BY_ZERO'",
 	"SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED",
 }
 
-// loginCures has advice for the codes with which a server refuses a login.
+// loginAdvice holds advice for login failures, by error code.
 var loginAdvice = map[int]string{
 	1044: "check the database in the URL, and GRANT SELECT on its tables to the user",
 	1045: "check the user and the password in the URL, and whether the user needs TLS",
@@ -35,11 +35,11 @@ var loginAdvice = map[int]string{
 	3159: "add sslmode=require to the URL",
 }
 
-// database is a database of a MySQL or MariaDB server.
+// database is one database on a MySQL or MariaDB server.
 type database struct {
 	target  *pgurl.Target
 	running context.Context
-	killing chan struct{} // has a value while a session for KILL is open; further ones wait
+	killing chan struct{} // semaphore that allows one KILL session at a time
 }
 
 // Driver is the driver.Driver for MySQL and MariaDB.
@@ -98,7 +98,7 @@ func (c *conn) logIn(deadline time.Time) error {
 	return nil
 }
 
-// answer sends the next packet of a login, unless it is nil.
+// answer sends the next login packet, unless payload is nil.
 func (c *conn) answer(payload []byte, deadline time.Time) error {
 	if payload == nil {
 		return nil
@@ -107,7 +107,7 @@ func (c *conn) answer(payload []byte, deadline time.Time) error {
 	return c.Send(mywire.AppendPacket(nil, c.sequence, payload), deadline)
 }
 
-// greet reads the greeting, and begins TLS if both sides want it.
+// greet reads the server's greeting, and starts TLS if both sides want it.
 func (c *conn) greet(deadline time.Time) (*mywire.Login, error) {
 	if err := c.Until(deadline); err != nil {
 		return nil, err

@@ -11,7 +11,7 @@ import (
 	"duva/cluster/internal/outbound"
 )
 
-const unknownThread = 1094 // the error of KILL for a session that has ended
+const unknownThread = 1094 // KILL's error code for a session that has ended
 
 // Close implements driver.Conn.
 func (c *conn) Close() error { return c.hangUp(c.kill) }
@@ -20,7 +20,8 @@ func (c *conn) hangUp(abort func(context.Context) bool) error {
 	return driver.HangUp(c.Conn, mywire.AppendPacket(nil, 0, mywire.Quit()), abort)
 }
 
-// kill ends the session through another one: see driver.HangUp. Where that is impossible, limitStatements ends it.
+// kill ends c's session from another connection; see driver.HangUp. If that is impossible, the timeouts from
+// limitStatements end it.
 func (c *conn) kill(ctx context.Context) (alive bool) {
 	if !c.direct {
 		return true
@@ -41,7 +42,7 @@ func (c *conn) kill(ctx context.Context) (alive bool) {
 	return !killer.sharesIDs(c, deadline) || !mywire.HasCode(killer.killOther(c, deadline), unknownThread)
 }
 
-// killOther repeats KILL until that fails, because the server answers before the session has ended.
+// killOther repeats KILL until it fails, because the server replies before the session has ended.
 func (c *conn) killOther(other *conn, deadline time.Time) error {
 	const maxPause = 100 * time.Millisecond
 	for pause := time.Millisecond; ; pause = min(2*pause, maxPause) {
@@ -52,8 +53,8 @@ func (c *conn) killOther(other *conn, deadline time.Time) error {
 	}
 }
 
-// closeStream ends the connection of a stream. The server reads nothing there, so without KILL it would keep the
-// session for two more heartbeats.
+// closeStream closes a stream's connection. The server doesn't read from it, so without KILL it would keep the session
+// for two more heartbeats.
 func (m *monitor) closeStream(c *conn) {
 	if m.broken == nil && m.conn.direct && c.direct {
 		if err := m.conn.killOther(c, time.Now().Add(outbound.ConnectTime)); !refusedByServer(err) {
@@ -63,8 +64,8 @@ func (m *monitor) closeStream(c *conn) {
 	_ = c.Conn.Close()
 }
 
-// sharesIDs reports whether the ID of an earlier connection names the same session for this one. After a switchover or
-// a restart, it may belong to the application.
+// sharesIDs reports whether earlier's connection ID still means the same session on c's server. After a switchover or a
+// restart, the ID may belong to one of the application's sessions.
 func (c *conn) sharesIDs(earlier *conn, deadline time.Time) bool {
 	if !c.direct || c.server != earlier.server || c.greeting.ID <= earlier.greeting.ID {
 		return false

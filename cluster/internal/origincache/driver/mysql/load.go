@@ -67,9 +67,9 @@ func (c *conn) Load(batch []*driver.Load) (rest []*driver.Load, err error) {
 	return append(again, rest...), err
 }
 
-// loadTogether loads many rows of a table with each query, because the server sends each reply on its own, and that
-// costs both sides more than a row does. It returns the loads without a result. Those of a query that the server has
-// refused or warned of are among them: only a query of their own shows which key is at fault.
+// loadTogether loads several rows of a table per query, because the server sends each reply separately, which costs
+// both sides more than a row does. It returns the unfinished loads. These include the loads of any query that failed or
+// raised a warning, since only separate queries show which key caused it.
 func (c *conn) loadTogether(desc *describedOrigin, loads []*driver.Load) (rest []*driver.Load, err error) {
 	var groups [][]*driver.Load
 	var requests []mytable.Request
@@ -96,7 +96,8 @@ func (c *conn) loadTogether(desc *describedOrigin, loads []*driver.Load) (rest [
 	return append(rest, slices.Concat(groups...)...), err
 }
 
-// firstGroup returns the first loads that can share a query. Their keys differ, so that each value has its own memory.
+// firstGroup returns the leading loads that can share a query. Their keys are distinct, so that no two results share
+// memory.
 func firstGroup(loads []*driver.Load) []*driver.Load {
 	for i, load := range loads {
 		sameKey := func(l *driver.Load) bool { return bytes.Equal(l.Key.Name, load.Key.Name) }
@@ -120,7 +121,7 @@ func (c *conn) complete(desc *describedOrigin, load *driver.Load, result mywire.
 	}
 }
 
-// settle completes a doubtful load, unless the connection fails.
+// settle completes a load whose query raised a warning, unless the connection fails.
 func (c *conn) settle(desc *describedOrigin, load *driver.Load) error {
 	if !desc.knowsRepeated {
 		if err := c.findRepeated(desc, &load.Origin.Settings); err != nil {
@@ -134,7 +135,7 @@ func (c *conn) settle(desc *describedOrigin, load *driver.Load) error {
 	return s.broken
 }
 
-// List implements driver.Conn with the primary key of the table.
+// List implements driver.Conn by paging through the table's primary key.
 func (c *conn) List(o *driver.Origin, _ string, after []byte, end time.Time) (keys [][]byte, next []byte, err error) {
 	desc, err := c.describe(o, ageForLoads, end)
 	if err != nil {

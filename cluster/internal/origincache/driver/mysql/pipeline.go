@@ -11,18 +11,18 @@ import (
 	"duva/cluster/internal/origincache/driver/mysql/mywire"
 )
 
-// pipelineBytes is the size from which requests wait for the replies to earlier ones. So many fit into the buffers of
-// the sockets while the server is busy writing.
+// maxPipelineBytes limits the requests that are sent without waiting for replies. This much fits in the socket buffers
+// while the server is busy writing.
 const maxPipelineBytes = 16 << 10
 
-// refusedByServer reports whether an error leaves its connection usable.
+// refusedByServer reports whether err is an error reply from the server, which leaves the connection usable.
 func refusedByServer(err error) bool {
 	_, ok := errors.AsType[*mywire.Error](err)
 	return ok
 }
 
-// pipeline sends the first requests, at least one, and passes each reply to use. It returns the number of replies, and
-// an error only if the connection has failed.
+// pipeline sends as many of the leading requests as it can, at least one, and passes each reply to use. It returns the
+// number of replies, and an error only if the connection failed.
 func (c *conn) pipeline(all []mytable.Request, deadline time.Time, use func(mywire.Result, error)) (int, error) {
 	var sent []*mywire.Statement
 	out := c.Out[:0]
@@ -72,8 +72,8 @@ type pipelineReply struct {
 	refusal error
 }
 
-// readReplies reads the replies to the first requests until the connection fails. The server sends each on its own,
-// and passing them on one by one would wake the node and its clients as many times.
+// readReplies reads the replies to the sent requests, stopping if the connection fails. It collects them because they
+// arrive separately, and delivering them one by one would wake the node and its clients for each.
 func (c *conn) readReplies(sent []*mywire.Statement, requests []mytable.Request) ([]pipelineReply, error) {
 	replies := make([]pipelineReply, 0, len(sent))
 	for i, s := range sent {
@@ -86,14 +86,14 @@ func (c *conn) readReplies(sent []*mywire.Statement, requests []mytable.Request)
 	return replies, nil
 }
 
-// tooLarge refuses a request in place of the server. That would close the connection, which looks like an outage.
+// tooLarge rejects an oversized request locally. The server would close the connection, which looks like an outage.
 func (c *conn) tooLarge(size int) error {
-	c.Opened = time.Time{} // so the pool closes the connection: only a new one gets a raised limit
+	c.Opened = time.Time{} // make the pool replace the connection: only a new one sees a raised limit
 	return &mywire.Error{Message: fmt.Sprintf(
 		"the key and value need %d bytes, but the database accepts %d; raise its max_allowed_packet", size, c.allowed)}
 }
 
-// session runs statements until a deadline. Once the connection has failed, it sends nothing more.
+// session runs statements under one deadline. Once the connection has failed, it sends nothing more.
 type session struct {
 	conn     *conn
 	deadline time.Time

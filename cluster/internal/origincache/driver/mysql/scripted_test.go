@@ -38,7 +38,8 @@ type scripted struct {
 func scriptedConn(t *testing.T, a answers) *conn {
 	a["UTC_TIMESTAMP"] = oneRow("2030-01-01 00:00:00")
 	c := &conn{
-		Conn: outbound.NewConn(t.Context(), &scripted{answers: a}), limit: mywire.MaxPacketBytes, allowed: mywire.MaxPacketBytes,
+		Conn:  outbound.NewConn(t.Context(), &scripted{answers: a}),
+		limit: mywire.MaxPacketBytes, allowed: mywire.MaxPacketBytes,
 		statements: map[string]*mywire.Statement{}, described: map[*driver.Origin]*describedOrigin{},
 	}
 	c.replies.Next = c.packet

@@ -24,15 +24,16 @@ func (c *conn) Store(s *driver.Store) error {
 	}
 	talk := &session{conn: c, deadline: s.Deadline}
 	store := mytable.Store{
-		Mapping: desc.Mapping, Session: talk.run, Now: desc.now(), Outbox: s.Outbox, From: s.From, To: s.To, Writes: s.Writes,
+		Mapping: desc.Mapping, Session: talk.run, Now: desc.now(),
+		Outbox: s.Outbox, From: s.From, To: s.To, Writes: s.Writes,
 	}
 	failure, err := store.Run()
 	if err != nil {
 		s.Sent = true
 		return err
 	}
-	if c.Used = true; talk.broken != nil { // after the commit
-		c.Opened = time.Time{} // so the pool closes the connection
+	if c.Used = true; talk.broken != nil { // the connection failed after the commit
+		c.Opened = time.Time{} // make the pool close the connection
 	}
 	if refusedByServer(failure) {
 		delete(c.described, s.Origin)
@@ -40,7 +41,7 @@ func (c *conn) Store(s *driver.Store) error {
 	if desc == known && mytable.Outdated(failure) {
 		return c.Store(s)
 	}
-	if mytable.ReadOnly(failure) { // after a failover, new connections lead to another server
+	if mytable.ReadOnly(failure) { // after a failover, new connections reach another server
 		s.Origin.ReplaceConnections()
 	}
 	classified := mytable.Classify(failure)

@@ -15,30 +15,30 @@ import (
 )
 
 const (
-	silenceTimeout = 20 * time.Second // after which a stream counts as dead
+	silenceTimeout = 20 * time.Second // a stream that is silent for this long is dead
 
-	// streamSettings ask for checksums as in the files, a heartbeat each second, and MariaDB's GTIDs. The server drops
-	// a reader that takes nothing for 10 seconds. Nothing asks for semi-synchronous replication, so no commit waits for
-	// the stream or counts it as a replica.
+	// streamSettings request checksums as in the binlog files, a heartbeat every second, and MariaDB's GTIDs. The
+	// server drops a reader that stalls for 10 seconds. We don't request semi-synchronous replication, so no commit
+	// waits for the stream or counts it as a replica.
 	streamSettings = `SET @master_binlog_checksum = @@global.binlog_checksum,
 @source_binlog_checksum = @@global.binlog_checksum, @master_heartbeat_period = 1000000000,
 @source_heartbeat_period = 1000000000, @mariadb_slave_capability = 4, @slave_uuid = UUID(), @replica_uuid = UUID(),
 net_write_timeout = 10`
 )
 
-// stream is a connection on which the server sends its binlog. Only interrupt and Close may run beside read.
+// stream is a connection on which the server sends its binlog. Only interrupt and Close may run concurrently with read.
 type stream struct {
 	*outbound.Conn
-	owner       *conn // of the socket
+	owner       *conn // owns the socket
 	decoder     *binlog.Decoder
-	position    uint64    // after the last transaction
-	heard       time.Time // of the last input
-	continued   bool      // the next frame is a further part of an event
+	position    uint64    // end of the last transaction
+	heard       time.Time // when input last arrived
+	continued   bool      // the next frame continues an event
 	interrupted atomic.Bool
 }
 
-// startStream asks for the log from a place on. A reader evicts another one with its UUID (MySQL) or its server id
-// (MariaDB), so the id is random, and above those that are made of counters or IPv4 addresses.
+// startStream requests the binlog starting at from. A new reader evicts any other with the same UUID (MySQL) or server
+// ID (MariaDB), so our ID is random, and higher than IDs based on counters or IPv4 addresses.
 func (c *conn) startStream(from place) (*stream, error) {
 	deadline := time.Now().Add(outbound.ConnectTime)
 	if err := c.exec(deadline, streamSettings); err != nil {
@@ -51,13 +51,13 @@ func (c *conn) startStream(from place) (*stream, error) {
 	return s, c.command(binlog.Dump(from.file, from.position, rand.Uint32()|0xe000_0000), deadline)
 }
 
-// interrupt makes the present or the next read return.
+// interrupt makes the current or next call to read return.
 func (s *stream) interrupt() {
 	s.interrupted.Store(true)
 	_ = s.SetReadDeadline(outbound.Past)
 }
 
-// read waits for input, and returns the transactions that end in it. See driver.Source for more.
+// read waits for input, and returns the transactions that end in it. The result more is as for driver.Source.Read.
 func (s *stream) read(tables func() *binlog.Tables) (ended []binlog.Transaction, more bool, err error) {
 	if err := s.Until(s.heard.Add(silenceTimeout)); err != nil || s.interrupted.Swap(false) {
 		return nil, false, err
@@ -73,7 +73,7 @@ func (s *stream) read(tables func() *binlog.Tables) (ended []binlog.Transaction,
 	return ended, more, err
 }
 
-// decode decodes the whole frames in some input. It uses only the first one of an event, which has 16 MB at most.
+// decode decodes the complete frames in the input. It only uses an event's first frame, which holds up to 16 MB.
 func (s *stream) decode(in []byte, tables *binlog.Tables) (ended []binlog.Transaction, used int, err error) {
 	const header, full = 4, 1<<24 - 1
 	for len(in) >= used+header {
