@@ -9,7 +9,7 @@ import (
 	"duva/cluster/internal/binreader"
 )
 
-// The types of the protocol that are not plain strings, and two that are.
+// Column type codes: all that are not plain strings, plus typeBlob and typeVarString.
 const (
 	typeTiny      = 1
 	typeShort     = 2
@@ -32,7 +32,7 @@ const (
 
 var integerBytes = [256]uint64{typeTiny: 1, typeShort: 2, typeYear: 2, typeLong: 4, typeInt24: 4, typeLongLong: 8}
 
-// Kind is the meaning of the values in a column.
+// Kind classifies the values in a column.
 type Kind uint8
 
 // The kinds of columns.
@@ -40,10 +40,10 @@ const (
 	Text Kind = iota
 	Binary
 	Number
-	Bits // a number, which the server does not parse from a string
+	Bits // BIT: a number that the server doesn't parse from a string
 	JSON
 	Date
-	DateTime // a date with a time
+	DateTime // DATETIME or TIMESTAMP
 )
 
 // Column describes a column of a result.
@@ -53,17 +53,17 @@ type Column struct {
 
 	code, decimals byte
 	unsigned       bool
-	definition     string // as the server has sent it
+	definition     string // the raw definition packet
 }
 
-// read reads a definition. extended means that it has the metadata of MariaDB.
+// read decodes a column definition. extended means that it includes MariaDB's extended metadata.
 func (c *Column) read(f *fields, extended bool) {
 	const binaryCollation, unsignedFlag = 63, 32
-	for range 4 { // catalog, schema, and two names of the table
+	for range 4 { // catalog, schema, table alias and table name
 		f.text()
 	}
 	c.Name = string(f.text())
-	f.text() // the name without AS
+	f.text() // the column's original name
 	isJSON := extended && bytes.HasSuffix(f.text(), []byte("\x01\x04json"))
 	_, collation, _ := f.Packed(), f.Little(2), f.Little(4)
 	c.code, c.unsigned, c.decimals = byte(f.Little(1)), f.Little(2)&unsignedFlag != 0, byte(f.Little(1))
@@ -85,7 +85,7 @@ func (c *Column) read(f *fields, extended bool) {
 	}
 }
 
-// value reads a value of the binary protocol, and returns its text.
+// value decodes a value in the binary protocol, and returns it as text.
 func (c *Column) value(f *fields) []byte {
 	switch size := integerBytes[c.code]; {
 	case size > 0 && c.unsigned:
@@ -99,7 +99,7 @@ func (c *Column) value(f *fields) []byte {
 		return formatFloat(math.Float64frombits(f.Little(8)), 64)
 	}
 	text := f.text()
-	parts := fields{binreader.At(text)} // a time leaves out its last parts if they are zero
+	parts := fields{binreader.At(text)} // dates and times omit trailing fields that are zero
 	switch c.code {
 	case typeBit:
 		return strconv.AppendUint(nil, binreader.BigEndian(text), 10)
@@ -127,7 +127,7 @@ func (c *Column) appendClock(out []byte, days uint64, f *fields) []byte {
 	return fmt.Appendf(out, ".%06d", f.Little(4))[:len(out)+1+int(min(c.decimals, 6))]
 }
 
-// formatFloat returns the shortest text that stands for the same number.
+// formatFloat returns the shortest text that parses back to x.
 func formatFloat(x float64, bits int) []byte {
 	if size := math.Abs(x); 1e-4 <= size && size < 1e15 {
 		return strconv.AppendFloat(nil, x, 'f', -1, bits)

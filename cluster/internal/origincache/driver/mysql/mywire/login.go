@@ -17,7 +17,7 @@ import (
 
 // Capabilities.
 const (
-	foundRows        = 1 << 1 // an UPDATE counts the rows that it matches, and not those that it changes
+	foundRows        = 1 << 1 // UPDATE reports the rows matched, rather than the rows changed
 	withDatabase     = 1 << 3
 	protocol41       = 1 << 9
 	withTLS          = 1 << 11
@@ -25,28 +25,28 @@ const (
 	secureConnection = 1 << 15
 	pluginAuth       = 1 << 19
 
-	extendedMetadata = 1 << 3 // among those of MariaDB: a column says whether it has JSON
+	extendedMetadata = 1 << 3 // MariaDB only: column definitions say whether a column is JSON
 )
 
 const (
 	nativePlugin = "mysql_native_password"
 	sha2Plugin   = "caching_sha2_password"
 	nonceBytes   = 20
-	utf8mb4      = 45 // the number of a collation
+	utf8mb4      = 45 // collation ID
 )
 
-// Greeting is the first packet of a server.
+// Greeting is the server's initial handshake packet.
 type Greeting struct {
 	Version string
-	ID      uint64 // of the connection, for KILL
+	ID      uint64 // connection ID, for KILL
 	TLS     bool   // the server offers it
 
-	extensions uint32 // the capabilities of MariaDB that both sides have
+	extensions uint32 // MariaDB capabilities that both sides support
 	plugin     string
 	nonce      []byte
 }
 
-// ParseGreeting reads the first packet of a server.
+// ParseGreeting decodes the server's first packet.
 func ParseGreeting(payload []byte) (g Greeting, err error) {
 	if err := ParseError(payload); err != nil {
 		return g, err
@@ -57,12 +57,12 @@ func ParseGreeting(payload []byte) (g Greeting, err error) {
 	first := f.Take(8)
 	f.Take(1)
 	g.TLS = f.Little(2)&withTLS != 0
-	f.Take(12) // collation, status, further capabilities, the length of the nonce, and filler
+	f.Take(12) // collation, status, more capabilities, nonce length and filler
 	g.extensions = uint32(f.Little(4)) & extendedMetadata
 	g.nonce = slices.Concat(first, f.Take(nonceBytes-8))
 	f.Take(1)
 	if g.plugin = f.name(); g.plugin != sha2Plugin {
-		g.plugin = nativePlugin // the server asks for another one if the user needs it
+		g.plugin = nativePlugin // the server requests a switch if the user needs another plugin
 	}
 	if protocol != 10 {
 		return g, errMalformed
@@ -70,20 +70,20 @@ func ParseGreeting(payload []byte) (g Greeting, err error) {
 	return g, f.err()
 }
 
-// Login answers a Greeting.
+// Login performs the client's side of authentication.
 type Login struct {
 	Greeting                 Greeting
 	User, Password, Database string
 
 	TLS      bool
-	Private  bool      // nobody else can read the connection, so the password itself may be sent
-	TrustKey bool      // otherwise it may be encrypted with a key that the server sends
+	Private  bool      // the connection is confidential, so the password may be sent as is
+	TrustKey bool      // if not Private, the password may be encrypted with the server's public key
 	Random   io.Reader // for that encryption
 
 	awaitsKey bool
 }
 
-// Header returns the beginning of the Response. On its own, it asks for TLS.
+// Header returns the first part of Response. Sent on its own, it requests TLS.
 func (l *Login) Header() []byte {
 	capabilities := uint32(foundRows | withDatabase | protocol41 | transactions | secureConnection | pluginAuth)
 	if l.TLS {
@@ -97,13 +97,13 @@ func (l *Login) Header() []byte {
 	return header
 }
 
-// Response returns the packet that names the user.
+// Response returns the handshake response packet.
 func (l *Login) Response() []byte {
 	out := appendText(append(l.Header(), l.User+"\x00"...), l.proof())
 	return append(out, l.Database+"\x00"+l.Greeting.plugin+"\x00"...)
 }
 
-// Receive handles the next packet of the server. The caller sends the answer unless it is nil.
+// Receive handles the server's next packet. The caller must send answer unless it is nil.
 func (l *Login) Receive(payload []byte) (answer []byte, done bool, err error) {
 	if err := ParseError(payload); err != nil {
 		return nil, false, err
@@ -165,7 +165,7 @@ func (l *Login) encrypt(password, key []byte) ([]byte, error) {
 	return rsa.EncryptOAEP(sha1.New(), l.Random, public, mask(password, l.Greeting.nonce), nil)
 }
 
-// proof returns the answer to the nonce.
+// proof returns the password, scrambled with the server's nonce.
 func (l *Login) proof() []byte {
 	switch {
 	case l.Password == "":
@@ -182,7 +182,7 @@ func (l *Login) proof() []byte {
 	return mask(once[:], salted[:])
 }
 
-// mask combines data with a repeated key by XOR, in place.
+// mask XORs data in place with a repeating key.
 func mask(data, key []byte) []byte {
 	for i := range data {
 		data[i] ^= key[i%len(key)]

@@ -1,13 +1,13 @@
-// Package mywire is the client's side of the protocol of MySQL and MariaDB, as far as a cache needs it. It appends
-// requests to a buffer and reads replies from [Packets]. All values are text or bytes, and nil is NULL.
+// Package mywire implements as much of the MySQL and MariaDB client protocol as a cache needs. It appends requests to a
+// buffer, and reads replies from [Packets]. All values are text or bytes, and nil is NULL.
 //
-// A packet has one or more frames. Each but the last has the greatest length. Numbers are little-endian.
+// A packet consists of one or more frames. All but the last have the maximum length. Numbers are little-endian.
 //
 //	+------------+--------------+==============+
 //	| length (3) | sequence (1) | length bytes |
 //	+------------+--------------+==============+
 //
-// The client offers neither LOCAL INFILE, compression nor several statements in one request.
+// The client doesn't offer LOCAL INFILE, compression or multi-statement requests.
 package mywire
 
 import (
@@ -19,10 +19,10 @@ import (
 	"duva/cluster/internal/binreader"
 )
 
-// The limits of a packet. A larger one ends its connection.
+// Maximum packet sizes. A larger packet closes the connection.
 const (
 	MaxLoginBytes  = 64 << 10 // before the server has accepted the login
-	MaxPacketBytes = 1 << 30  // the greatest max_allowed_packet of a server
+	MaxPacketBytes = 1 << 30  // the highest possible max_allowed_packet
 )
 
 const (
@@ -30,7 +30,7 @@ const (
 	frameBytes  = 1<<24 - 1
 )
 
-// The first bytes of replies.
+// The first byte of a reply gives its type.
 const (
 	markOK    = 0x00
 	markMore  = 0x01
@@ -41,7 +41,7 @@ const (
 
 var errMalformed = errors.New("the server sent a packet that does not fit the protocol of MySQL")
 
-// AppendPacket appends a packet whose first frame has a sequence number. That of a command is 0.
+// AppendPacket appends payload as a packet. sequence is the number of its first frame, which is 0 for a command.
 func AppendPacket(out []byte, sequence byte, payload []byte) []byte {
 	for ; ; sequence++ {
 		n := min(len(payload), frameBytes)
@@ -52,7 +52,7 @@ func AppendPacket(out []byte, sequence byte, payload []byte) []byte {
 	}
 }
 
-// Scan returns the first packet in the input, and the number of bytes used, which is 0 if it is not complete yet. It
+// Scan returns the first packet in the input, and the number of bytes used, which is 0 if the packet is incomplete. It
 // joins the frames of a complete packet in place.
 func Scan(in []byte, limit int) (payload []byte, sequence byte, used int, err error) {
 	size := 0
@@ -75,7 +75,7 @@ func Scan(in []byte, limit int) (payload []byte, sequence byte, used int, err er
 	return payload, sequence, used, nil
 }
 
-// Error is the refusal of a request by the server.
+// Error is an error reply from the server.
 type Error struct {
 	Code    int
 	State   string // the SQLSTATE, or ""
@@ -107,7 +107,7 @@ func ParseError(payload []byte) error {
 // fields reads the parts of a packet.
 type fields struct{ binreader.Cursor }
 
-// err returns an error if a part was missing.
+// err returns an error if the packet was too short.
 func (f *fields) err() error {
 	if f.Bad {
 		return errMalformed

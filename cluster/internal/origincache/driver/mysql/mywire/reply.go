@@ -8,10 +8,10 @@ import (
 	"duva/cluster/internal/binreader"
 )
 
-// mostColumns is the limit of the protocol for a prepared statement. A result with more ends the connection.
+// maxColumns is the protocol's limit for a prepared statement. A result with more columns closes the connection.
 const maxColumns = 1<<16 - 1
 
-// Packets returns the next packet of a server, which is valid until the next call.
+// Packets returns the server's next packet, which is valid until the next call.
 type Packets func() ([]byte, error)
 
 // Result is the reply to a statement.
@@ -22,13 +22,14 @@ type Result struct {
 	Warnings uint64
 }
 
-// Reader reads replies. After an *Error it is at the next reply, and after any other error the connection is lost.
+// Reader reads replies. After an *Error, it is ready for the next reply. After any other error, the connection is
+// unusable.
 type Reader struct {
 	Next     Packets
 	Greeting Greeting
 }
 
-// next returns the next packet, which is neither empty nor an error.
+// next returns the next packet, or an error if it is empty or an error packet.
 func (r *Reader) next() (fields, error) {
 	payload, err := r.Next()
 	if err != nil {
@@ -37,8 +38,8 @@ func (r *Reader) next() (fields, error) {
 	return fields{binreader.At(payload)}, ParseError(payload)
 }
 
-// Statement reads the reply to Prepare. order is the result of Rewrite. If the statement has further parameters, it is
-// returned beside an *Error, so that the caller can close it.
+// Statement reads the reply to Prepare. order comes from Rewrite. If the SQL has other placeholders too, Statement
+// returns both the statement and an *Error, so that the caller can close the statement.
 func (r *Reader) Statement(order []int) (*Statement, error) {
 	f, err := r.next()
 	mark, id, columns, parameters := f.Little(1), f.Little(4), f.Little(2), f.Little(2)
@@ -58,7 +59,7 @@ func (r *Reader) Statement(order []int) (*Statement, error) {
 	return s, err
 }
 
-// columns reads n definitions. Each result repeats them, so it returns the expected ones if none has changed.
+// columns reads n column definitions. Every result repeats them, so it reuses expected if none has changed.
 func (r *Reader) columns(n uint64, expected []Column) ([]Column, error) {
 	if n == 0 {
 		return nil, nil
@@ -89,11 +90,11 @@ func (r *Reader) columns(n uint64, expected []Column) ([]Column, error) {
 	return all, nil
 }
 
-// ends reports whether the packet is the end of a list.
+// ends reports whether the packet is an EOF packet.
 func (f *fields) ends() bool { return f.Rest[0] == markEnd && len(f.Rest) < 9 }
 
-// Result reads the reply to a prepared statement, or to a Query if s is nil. It skips all rows after the first most.
-// If those have more than PacketBytes, the result is an *Error.
+// Result reads the reply to a prepared statement, or to a Query if s is nil. It keeps the first maxRows rows and skips
+// the rest. If the kept rows exceed MaxPacketBytes, it returns an *Error.
 func (r *Reader) Result(s *Statement, maxRows int) (result Result, err error) {
 	f, err := r.next()
 	if err != nil {
@@ -104,9 +105,9 @@ func (r *Reader) Result(s *Statement, maxRows int) (result Result, err error) {
 	switch {
 	case mark == markOK:
 		result.Affected = f.Packed()
-		_, _, result.Warnings = f.Packed(), f.Little(2), f.Little(2) // after the last id and the status
+		_, _, result.Warnings = f.Packed(), f.Little(2), f.Little(2) // skip the last insert ID and the status
 		return result, f.err()
-	case mark == markNull || n == 0 || n > maxColumns: // the first asks for a local file
+	case mark == markNull || n == 0 || n > maxColumns: // markNull here is a LOCAL INFILE request
 		return result, errMalformed
 	}
 	read := (*fields).textRow
@@ -151,7 +152,7 @@ func (f *fields) textRow(columns []Column) [][]byte {
 }
 
 func (f *fields) binaryRow(columns []Column) [][]byte {
-	const firstBit = 10 // of the bitmap of NULLs, after a mark and two unused bits
+	const firstBit = 10 // the NULL bitmap starts after the header byte and two unused bits
 	row := make([][]byte, len(columns))
 	nulls := f.Take(uint64(firstBit+len(row)+7) / 8)
 	for i := 0; i < len(row) && !f.Bad; i++ {

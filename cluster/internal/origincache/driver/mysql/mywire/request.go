@@ -24,15 +24,16 @@ func Query(sql string) []byte { return append([]byte{commandQuery}, sql...) }
 // Prepare returns the command that prepares the result of Rewrite.
 func Prepare(sql string) []byte { return append([]byte{commandPrepare}, sql...) }
 
-// LineComment is a regular expression for a comment up to the end of its line. Dashes begin one only before a space or
-// a control character.
+// LineComment is a regular expression for a single-line comment. Two dashes only start one if a space or a control
+// character follows.
 const LineComment = `(?:#|--[\x00-\t\v- \x7f])[^\n]*|--(?m:$)`
 
 // token matches a string, a quoted name, a comment or a word.
 var token = regexp.MustCompile(`(?s)'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|\x60[^\x60]*\x60|` +
 	`/\*.*?\*/|` + LineComment + `|[\pL\pN_$]+`)
 
-// Rewrite replaces the parameters $1, $2, ... by question marks. order has the index of the argument for each.
+// Rewrite replaces the parameters $1, $2, ... with question marks. order holds the argument index for each question
+// mark.
 func Rewrite(sql string) (rewritten string, order []int) {
 	rewritten = token.ReplaceAllStringFunc(sql, func(word string) string {
 		n, err := strconv.Atoi(word[1:])
@@ -45,7 +46,7 @@ func Rewrite(sql string) (rewritten string, order []int) {
 	return rewritten, order
 }
 
-// Statement is a prepared statement of one connection.
+// Statement is a prepared statement on one connection.
 type Statement struct {
 	Columns []Column
 	Arity   int // the number of arguments that it needs
@@ -59,7 +60,7 @@ func (s *Statement) Close() []byte {
 	return binary.LittleEndian.AppendUint32([]byte{commandClose}, s.id)
 }
 
-// AppendExecute appends the packet that runs the statement with at least Arity arguments.
+// AppendExecute appends the packet that executes the statement. args must have at least Arity elements.
 func (s *Statement) AppendExecute(out []byte, args [][]byte) []byte {
 	var room [128]byte
 	p := binary.LittleEndian.AppendUint32(append(room[:0], commandExecute), s.id)

@@ -12,8 +12,8 @@ var (
 	date          = regexp.MustCompile(`^\d{4}-\d\d-\d\d$`)
 )
 
-// Spells reports whether a result could have a text in the column. The server also takes other spellings for the same
-// value, such as 042 and 42x for 42. Collations and floating-point numbers are left to the caller.
+// Spells reports whether text is how the server would format some value of this column. The server also accepts other
+// spellings, such as 042 and 42x for 42. Collations and floating-point numbers are left to the caller.
 func (c *Column) Spells(text []byte) bool {
 	whole, fraction, hasPoint := bytes.Cut(text, []byte("."))
 	hasDecimals := func(n byte) bool {
@@ -32,8 +32,8 @@ func (c *Column) Spells(text []byte) bool {
 	return c.Kind == Binary || utf8.Valid(text)
 }
 
-// IsString reports whether the column takes each spelling for a value of its own.
+// IsString reports whether the column holds strings, so that it doesn't convert between spellings.
 func (c *Column) IsString() bool { return c.Kind == Text || c.Kind == Binary }
 
-// SpellsLike reports whether equal numbers or times have the same text in two columns.
+// SpellsLike reports whether c and d format equal numbers or times identically.
 func (c *Column) SpellsLike(d *Column) bool { return c.Kind == d.Kind && c.decimals == d.decimals }
