@@ -15,23 +15,23 @@ import (
 
 var errOtherKey = refuse("the value has another primary key than the key, or the key has another form than the column")
 
-// change is the effect of a write on the locked row of its key.
+// change is the effect of a write on its key's locked row.
 type change struct {
 	*Mapping
 	write *origin.Write
 	old   row
-	cells []cell // for the columns of old
+	cells []cell // one per column of old
 }
 
 type cell struct {
 	sqlrows.Column
 	effect sqlrows.Effect
-	value  []byte // nil: NULL
+	value  []byte // nil for NULL
 }
 
 func (m *Mapping) hashes() bool { return m.settings.As == "hash" }
 
-// deletes reports whether a write deletes its row. The deletion of a hash's last fields does not: the row has more.
+// deletes reports whether w deletes its row. Deleting a hash's last fields doesn't, because the row has other columns.
 func deletes(w *origin.Write) bool { return w.Delete && !w.Emptied() }
 
 func deadlineOf(w *origin.Write, now time.Time) []byte {
@@ -43,7 +43,7 @@ func (m *Mapping) changeOf(w *origin.Write, old row, now time.Time) (*change, er
 	c := &change{Mapping: m, write: w, old: old, cells: make([]cell, len(old.columns))}
 	for i, name := range namesOf(old.columns) {
 		column, known := m.columns[name]
-		if !known { // it has just been added
+		if !known { // the column was just added
 			column = sqlrows.Column{Name: name, HasDefault: true}
 		}
 		column.Deadline, column.Guessed = i == old.deadline, m.settings.Expires == ""
@@ -65,7 +65,7 @@ func (m *Mapping) changeOf(w *origin.Write, old row, now time.Time) (*change, er
 func (c *change) fill(now time.Time) (err error) {
 	w := c.write
 	var given map[string][]byte
-	if c.hashes() || !w.Partial { // otherwise only the deadline changes
+	if c.hashes() || !w.Partial { // a partial write to a JSON object only changes the expiration time
 		if given, err = c.split(w.Value, w.Fields); err != nil {
 			return err
 		}
@@ -86,7 +86,7 @@ func (c *change) fill(now time.Time) (err error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		switch {
-		case !w.Changes([]byte(name)): // it may be that of a column which was dropped
+		case !w.Changes([]byte(name)): // an unchanged field may belong to a dropped column
 		case c.settings.Columns != nil:
 			return refuse(fmt.Sprintf("%.100q is not in the option columns of the line", name))
 		default:
@@ -99,7 +99,7 @@ func (c *change) fill(now time.Time) (err error) {
 	return nil
 }
 
-// split returns the columns in a JSON object or in the fields of a hash.
+// split returns the column values in a JSON object, or in a hash's fields.
 func (c *change) split(object []byte, fields [][]byte) (map[string][]byte, error) {
 	values := map[string][]byte{}
 	if c.hashes() {
@@ -121,7 +121,7 @@ func (c *change) split(object []byte, fields [][]byte) (map[string][]byte, error
 		switch {
 		case !ok:
 		case c.old.values != nil && bytes.Equal(member, appendMember(nil, kind, c.old.values[i])):
-			values[cell.Name] = c.old.values[i] // the member may say less: NULL and the null of JSON look alike
+			values[cell.Name] = c.old.values[i] // JSON is lossy: SQL NULL and JSON null look the same
 		default:
 			if values[cell.Name], ok = readMember(member, kind, cell.Required); !ok {
 				return nil, refuse(fmt.Sprintf("the string for the column %q has a wrong character", cell.Name))
@@ -131,7 +131,7 @@ func (c *change) split(object []byte, fields [][]byte) (map[string][]byte, error
 	return values, nil
 }
 
-// isExpected reports whether the row is the one from which the commands have computed the write.
+// isExpected reports whether the row still has the value that the write was computed from.
 func (c *change) isExpected(e *origin.Expected) bool {
 	if !e.Exists || !c.old.lives() {
 		return e.Exists == c.old.lives()
@@ -139,7 +139,7 @@ func (c *change) isExpected(e *origin.Expected) bool {
 	expected, err := c.split(e.Value, e.Fields)
 	for i, cell := range c.cells {
 		value, given := expected[cell.Name]
-		known := c.hashes() || given || !cell.HasDefault // an object is cached as it was written, without the defaults
+		known := c.hashes() || given || !cell.HasDefault // objects are cached as written, without defaults
 		if err == nil && known && c.settable(i) && !cell.Deadline && e.Uses([]byte(cell.Name)) &&
 			!same(value, c.old.values[i]) {
 			return false
@@ -154,26 +154,27 @@ func (c *change) settable(i int) bool {
 	return !c.cells[i].Generated && c.keyIndex(c.cells[i].Name) < 0
 }
 
-// inserts reports whether the write creates its row if there is none. One that only deletes fields does not.
+// inserts reports whether the write creates a missing row. One that only deletes fields doesn't.
 func (c *change) inserts() bool {
 	assigned := func(c cell) bool { return c.effect == sqlrows.Assigned }
 	return !deletes(c.write) && (!c.write.Partial || slices.ContainsFunc(c.cells, assigned))
 }
 
-// spares reports whether the write leaves a deadline alone that it would clear if the line named the column.
+// sparesGuessedDeadline reports whether the write leaves the expiration column alone only because the expires option
+// doesn't name it.
 func (c *change) sparesGuessedDeadline() bool {
 	d := c.old.deadline
 	return d >= 0 && c.cells[d].Guessed && c.cells[d].effect == sqlrows.Untouched && !c.write.Keep
 }
 
-// renews reports whether the write replaces all columns, because they belong to a value that has expired.
+// replacesExpired reports whether the write replaces all columns, because the row has expired.
 func (c *change) replacesExpired() bool {
 	d := c.old.deadline
 	return c.old.left < 0 && !c.write.Keep && c.inserts() && (!c.cells[d].Guessed || c.cells[d].effect == sqlrows.Timed)
 }
 
-// request returns the statement, whose SQL is empty if nothing changes. It has no ON DUPLICATE KEY UPDATE, which could
-// change another row through a second unique index.
+// request returns the statement for the change, with empty SQL if nothing changes. It avoids ON DUPLICATE KEY UPDATE,
+// which could modify another row through a second unique index.
 func (c *change) request() Request {
 	r := Request{Args: slices.Clone(c.write.Stars)}
 	exists, expired := c.old.values != nil, c.replacesExpired()
@@ -203,8 +204,8 @@ func (c *change) request() Request {
 	return r
 }
 
-// differs reports whether the cache has to take the stored row instead of the written value. A JSON object stays as it
-// was written, unless the server has changed one of its members, or the row has a deadline of its own.
+// differs reports whether the cache must take the stored row instead of the written value. A JSON object stays as
+// written, unless the server changed one of its members, or the row has its own expiration time.
 func (c *change) differs(stored row) bool {
 	if deletes(c.write) || c.hashes() || len(stored.values) != len(c.cells) {
 		return !deletes(c.write)

@@ -12,7 +12,8 @@ import (
 	"duva/cluster/internal/origincache/driver/mysql/mywire"
 )
 
-// The JSON_OBJECT of the two products differs, so the JSON is made here. Bytes are spelled as PostgreSQL does: "\\x00".
+// JSON_OBJECT differs between MySQL and MariaDB, so we encode JSON ourselves. Binary values are written as PostgreSQL
+// does: "\\x00".
 
 func appendObject(out []byte, columns []mywire.Column, values [][]byte) []byte {
 	size := len("{}")
@@ -56,7 +57,7 @@ func appendString(out, text []byte) []byte {
 	return append(out, '"')
 }
 
-// readMember reverses appendMember. null means NULL, except in a column of JSON that is required.
+// readMember is the inverse of appendMember. null means SQL NULL, except in a NOT NULL JSON column.
 func readMember(member []byte, kind mywire.Kind, required bool) (value []byte, ok bool) {
 	numeric := kind == mywire.Number || kind == mywire.Bits
 	switch {
@@ -80,7 +81,7 @@ func readMember(member []byte, kind mywire.Kind, required bool) (value []byte, o
 	return append([]byte{}, text...), true
 }
 
-// hasReplaced reports whether package json has replaced wrong characters of a member.
+// hasReplaced reports whether encoding/json replaced invalid characters while decoding member into text.
 func hasReplaced(text string, member []byte) bool {
 	const mark = string(utf8.RuneError)
 	n := strings.Count(text, mark)

@@ -14,30 +14,31 @@ import (
 	"duva/config"
 )
 
-// Line is a line of the settings with the description of its table. Values take their columns from each result, so
-// they follow an ALTER TABLE at once.
+// Mapping maps an origin's keys and values to its table or query. Values take their columns from each result, so they
+// reflect an ALTER TABLE immediately.
 type Mapping struct {
-	Presets  []string // the columns for which sqlrows.IsPreset holds
-	Repeated []int    // the indexes of the stars that get uses more than once, so perhaps as a number and as a text
+	Presets  []string // columns with a nonzero default; see sqlrows.IsPreset
+	Repeated []int    // indexes of the wildcards that get uses more than once, perhaps as a number and a string
 
 	settings *config.Origin
-	get      string          // with a table, its result has the key and then the value
-	stars    []mywire.Column // what the stars stand for; nil: that is not known
+	get      string          // for a table, it selects the key columns and then the value
+	stars    []mywire.Column // the column for each wildcard; nil if unknown
 
-	table      string   // as SQL; "": get is the user's
-	where      string   // finds the row of a key, and perhaps one that the collation takes for equal
+	table      string   // quoted name; empty if get is the user's query
+	where      string   // matches a key's row, and any row that the collation considers equal
 	gets       []string // gets[i] is get for 1<<i keys
 	engine     string
 	columns    map[string]sqlrows.Column
-	enumerated bool // the key has an ENUM or SET, which sorts in another order than it compares
+	enumerated bool // the primary key has an ENUM or SET, which sorts differently than it compares
 }
 
-// OfQuery returns the line for the option get. stars has the columns of its dependencies, or is nil.
+// OfQuery returns the Mapping for the get option. stars holds the wildcards' columns according to the dependencies, or
+// is nil.
 func OfQuery(settings *config.Origin, stars []mywire.Column) *Mapping {
 	return &Mapping{settings: settings, get: settings.Get, stars: stars}
 }
 
-// OfTable returns the line for the option table.
+// OfTable returns the Mapping for the table option.
 func OfTable(run Session, settings *config.Origin, schema, name string) (*Mapping, error) {
 	m := &Mapping{settings: settings, table: quote(schema) + "." + quote(name), columns: map[string]sqlrows.Column{}}
 	key, err := m.describe(run, schema, name)
@@ -72,7 +73,7 @@ func OfTable(run Session, settings *config.Origin, schema, name string) (*Mappin
 	return m, nil
 }
 
-// describe reads the catalogue, and returns the columns of the primary key.
+// describe reads the table's definition from the catalog, and returns its primary key columns.
 func (m *Mapping) describe(run Session, schema, name string) (key []string, err error) {
 	const engine = "SELECT MAX(engine) FROM information_schema.tables WHERE table_schema = $1 AND table_name = $2"
 	results, err := run(Request{SQL: "SHOW COLUMNS FROM " + m.table}, Request{SQL: "SHOW INDEX FROM " + m.table},
@@ -89,7 +90,8 @@ func (m *Mapping) describe(run Session, schema, name string) (key []string, err 
 		name, kind, extra := string(row[0]), string(row[1]), string(row[5])
 		m.columns[name] = sqlrows.Column{
 			Name: name, Required: string(row[2]) == "NO", Generated: strings.Contains(extra, " GENERATED"),
-			HasDefault: row[4] != nil || strings.Contains(extra, "auto_increment") || strings.Contains(extra, "on update"),
+			HasDefault: row[4] != nil || strings.Contains(extra, "auto_increment") ||
+				strings.Contains(extra, "on update"),
 		}
 		if sqlrows.IsPreset(string(row[4])) {
 			m.Presets = append(m.Presets, name)
@@ -102,8 +104,8 @@ func (m *Mapping) describe(run Session, schema, name string) (key []string, err 
 	return key, nil
 }
 
-// compare returns the condition that the first n columns of the key equal their parameters, but for the last of them,
-// which has its own operator. The statement has a number of other parameters before.
+// compare returns an SQL condition that compares the first n key columns with parameters, numbered from before+1. The
+// nth column uses the operator last, and the others use "=".
 func (m *Mapping) compare(before, n int, last string) string {
 	all := make([]string, n)
 	for i := range all {
@@ -116,8 +118,8 @@ func (m *Mapping) compare(before, n int, last string) string {
 	return strings.Join(all, " AND ")
 }
 
-// MayExist reports whether the server could spell the stars of a key in this way. A row has one key only: otherwise a
-// change would leave an old value under the other.
+// MayExist reports whether a key's wildcard values are spelled as the server would format them. Each row must have only
+// one key, or a change would leave a stale value under the other.
 func (m *Mapping) MayExist(stars [][]byte) bool {
 	for i := range m.stars {
 		padded := m.table == "" && m.stars[i].Kind == mywire.Text && bytes.HasSuffix(stars[i], []byte(" "))
@@ -128,7 +130,7 @@ func (m *Mapping) MayExist(stars [][]byte) bool {
 	return true
 }
 
-// List returns the stars of up to n rows behind a cursor, and the next cursor: see origin.Origin.
+// List returns the wildcard values of up to n rows after the cursor, and the next cursor; see origin.Origin.
 func (m *Mapping) List(run Session, after []byte, n int) (found [][][]byte, next []byte, err error) {
 	if m.table == "" || m.enumerated {
 		return nil, nil, origin.ErrNoList

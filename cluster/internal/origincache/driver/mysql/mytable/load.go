@@ -14,7 +14,7 @@ import (
 	"duva/cluster/origin"
 )
 
-// Get returns the request that loads a key. It asks for one row too many, so that an excess shows.
+// Get returns the request that loads a key. For a user's query it keeps one extra row, to detect an excess.
 func (m *Mapping) Get(stars [][]byte) Request {
 	if m.table != "" {
 		return Request{SQL: m.get, Args: stars}
@@ -22,10 +22,10 @@ func (m *Mapping) Get(stars [][]byte) Request {
 	return Request{SQL: m.get, Args: stars, MaxRows: max(m.settings.Rows, 1) + 1}
 }
 
-// MostKeys is the number of keys in a request of GetAll. Further keys need another request.
+// MaxKeys is the maximum number of keys for one call to GetAll.
 const MaxKeys = 16
 
-// widenGet sets gets. Only powers of two have a statement, because the server limits the prepared ones.
+// buildGets sets gets. Only powers of two get a statement, because the server limits the number of prepared statements.
 func (m *Mapping) buildGets() {
 	for keys, sql := 1, m.get; keys <= MaxKeys; keys++ {
 		if keys&(keys-1) == 0 {
@@ -35,10 +35,11 @@ func (m *Mapping) buildGets() {
 	}
 }
 
-// HasTable reports whether the line has the option table.
+// HasTable reports whether the origin has the table option.
 func (m *Mapping) HasTable() bool { return m.table != "" }
 
-// GetAll is Get for several keys of a table, whose stars are given end to end. Found picks each row from the result.
+// GetAll is like Get for several keys of a table. stars holds the wildcard values of each key in turn. Found picks each
+// key's row from the result.
 func (m *Mapping) GetAll(stars [][]byte) Request {
 	size := bits.Len(uint(len(stars)/len(m.stars) - 1))
 	for len(stars) < len(m.stars)<<size {
@@ -47,7 +48,7 @@ func (m *Mapping) GetAll(stars [][]byte) Request {
 	return Request{SQL: m.gets[size], Args: stars}
 }
 
-// Misfit reports whether the error of a load means that its key cannot exist.
+// IsInvalidKey reports whether a load's error means that its key cannot exist.
 func (m *Mapping) IsInvalidKey(err error, stars [][]byte) bool {
 	return mywire.HasCode(err, invalidValues...) && (m.table != "" || quotesWildcard([]byte(err.Error()), stars))
 }
@@ -55,9 +56,9 @@ func (m *Mapping) IsInvalidKey(err error, stars [][]byte) bool {
 // row is the result for one key.
 type row struct {
 	columns  []mywire.Column
-	values   [][]byte      // nil: there is no row
-	deadline int           // the column that says when the row expires; -1: none does
-	left     time.Duration // until then; 0: for ever; negative: it has expired
+	values   [][]byte      // nil if there is no row
+	deadline int           // index of the expiration column, or -1
+	left     time.Duration // TTL; 0 if it never expires, negative if it has expired
 }
 
 func (r *row) lives() bool { return r.values != nil && r.left >= 0 }
@@ -93,12 +94,12 @@ func (m *Mapping) rowOf(result mywire.Result, stars [][]byte, now time.Time) (r 
 
 var errNoValue = misconfigured("the query returns no column with a value")
 
-// starOf returns the place of a column in the table's primary key, or -1.
+// keyIndex returns column's position in the table's primary key, or -1.
 func (m *Mapping) keyIndex(column string) int {
 	return slices.IndexFunc(m.stars, func(c mywire.Column) bool { return m.table != "" && c.Name == column })
 }
 
-// timeLeft returns row.left. NULL, the zero date and the far future mean for ever.
+// timeLeft computes row.left. NULL, the zero date and the far future mean that the row never expires.
 func timeLeft(deadline []byte, now time.Time) time.Duration {
 	at, err := time.Parse(time.DateTime[:min(len(deadline), len(time.DateTime))], string(deadline))
 	switch left := at.Sub(now); {
@@ -128,7 +129,7 @@ func (m *Mapping) Found(result mywire.Result, stars [][]byte, now time.Time) (or
 	return f, err
 }
 
-// found returns the value of a row that lives. A hash has no field for a NULL.
+// found returns the value of an unexpired row. A hash omits NULL columns.
 func (r *row) found(as string) (origin.Found, error) {
 	f, columns, values := origin.Found{TTL: r.left, Firm: r.left > 0}, r.columns, r.values
 	if d := r.deadline; d >= 0 {
@@ -154,7 +155,7 @@ func (r *row) found(as string) (origin.Found, error) {
 	return f, nil
 }
 
-// allRows returns the value for the option rows.
+// allRows returns the value for an origin with the rows option.
 func allRows(result mywire.Result, form sqlrows.Form) (origin.Found, error) {
 	if refusal, ok := form.Check(namesOf(result.Columns)).(origin.Refused); ok {
 		return origin.Found{}, origin.Unreadable(refusal)

@@ -1,5 +1,6 @@
-// Package mytable turns the rows of MySQL and MariaDB into values, and writes into statements. A [Line] runs its
-// statements through a [Session], so the package has no socket and no clock. Keys and values are only ever parameters.
+// Package mytable converts MySQL and MariaDB rows to values, and writes to SQL statements. A [Mapping] runs its
+// statements through a [Session], so the package has no socket or clock. Keys and values are always passed as
+// parameters.
 package mytable
 
 import (
@@ -13,14 +14,15 @@ import (
 	"duva/cluster/origin"
 )
 
-// Request is a statement with the parameters $1, $2, ... Its result has MostRows at most, unless that is 0.
+// Request is a statement with the parameters $1, $2, ... Its result is limited to MaxRows, unless that is 0.
 type Request struct {
 	SQL     string
 	Args    [][]byte
 	MaxRows int
 }
 
-// Session runs statements as a pipeline, and returns the results before the first error. Later ones may have run, too.
+// Session runs statements as a pipeline, and returns the results before the first error. Later statements may have run
+// too.
 type Session func(requests ...Request) ([]mywire.Result, error)
 
 // one runs a single statement.
@@ -34,7 +36,7 @@ func (run Session) one(sql string, args ...[]byte) (mywire.Result, error) {
 
 var errUnexpected = errors.New("the server sent a result that does not fit its statement")
 
-// Codes of the server's errors.
+// Server error codes.
 const (
 	noSuchColumn   = 1054
 	duplicateEntry = 1062
@@ -44,14 +46,14 @@ const (
 )
 
 var (
-	// Disks, memory, locks, timeouts and lost sessions.
+	// Errors about disks, memory, locks, timeouts and lost sessions.
 	outages = []int{3, 1021, 1026, 1030, 1037, 1038, 1041, 1114, 1180, 1197, 1205, 1226, 1461, 1615, 3024, 4031}
-	// A parameter is no value of its column's type or character set.
+	// Errors for a parameter that is invalid for its column's type or character set.
 	invalidValues = []int{1267, 1270, truncated, 1300, 1525, 3854, 3988}
 	readOnly      = []int{1290, 1792, 1836}
 )
 
-// cures has advice for faults of the setup.
+// setupAdvice holds advice for errors in the database's setup, by code.
 var setupAdvice = map[int]string{
 	tableDenied: "GRANT SELECT on the table to the user, and for writes also INSERT, UPDATE and DELETE; " +
 		"grants on single columns need the option columns",
@@ -63,14 +65,14 @@ var setupAdvice = map[int]string{
 	1665:        "set binlog_format to ROW or MIXED",
 }
 
-// ReadOnly reports whether the server has refused a write because it is no primary.
+// ReadOnly reports whether the server rejected a write because it is not the primary.
 func ReadOnly(err error) bool { return mywire.HasCode(err, readOnly...) }
 
-// Outdated reports whether an error may come from a description that ALTER TABLE has outdated.
+// Outdated reports whether err may mean that ALTER TABLE has outdated a Mapping.
 func Outdated(err error) bool { return mywire.HasCode(err, noSuchColumn) }
 
-// Verdict turns an error of the server into an origin.Unreadable if it concerns the setup, and into an origin.Refused
-// if it concerns one key. It returns outages and all other errors as they are.
+// Classify converts a server error to origin.Unreadable if it is about the setup, or to origin.Refused if it is about
+// one key. It returns outages and all other errors unchanged.
 func Classify(err error) error {
 	e, ok := errors.AsType[*mywire.Error](err)
 	if !ok {
@@ -89,19 +91,19 @@ func Classify(err error) error {
 
 func refuse(reason string) error { return origin.Refused{Reason: reason} }
 
-// misconfigured returns the error for a line that does not fit its table or query.
+// misconfigured returns the error for an origin setting that doesn't match its table or query.
 func misconfigured(reason string) error { return origin.Unreadable{Reason: reason} }
 
-// quote returns the name of a column as SQL.
+// quote quotes name as an SQL identifier.
 func quote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 
-// QuoteAll returns the names of columns as a list in SQL.
+// QuoteAll quotes names, and joins them with commas.
 func QuoteAll(names []string) string { return sliceutil.Join(names, ", ", quote) }
 
-// parameter returns the expression for the n-th argument as a value of a column.
+// parameter returns the SQL for argument n as a value of column c.
 func parameter(c *mywire.Column, n int) string {
 	if c.Kind == mywire.Bits {
-		return fmt.Sprintf("CAST(CONCAT($%d) AS UNSIGNED)", n) // MySQL would take a bare parameter for signed
+		return fmt.Sprintf("CAST(CONCAT($%d) AS UNSIGNED)", n) // MySQL would treat a bare parameter as signed
 	}
 	return fmt.Sprint("$", n)
 }

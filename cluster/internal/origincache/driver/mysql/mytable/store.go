@@ -11,52 +11,53 @@ import (
 	"duva/cluster/origin"
 )
 
-// The table duva_position has the number of the last write that each outbox has stored here. A transaction moves it
-// together with its writes, so one that was sent twice, or by a former leader, stores nothing.
+// The table duva_position holds the sequence number of each outbox's last stored write. A transaction advances it
+// together with its writes, so a transaction that is sent twice, or by a former leader, stores nothing.
 const (
 	createPositions = "CREATE TABLE IF NOT EXISTS duva_position " +
 		"(outbox varbinary(255) PRIMARY KEY, seq bigint NOT NULL) ENGINE = InnoDB"
-	// INSERT IGNORE would take a shared lock, with which two stores deadlock in readPosition.
+	// INSERT IGNORE would take a shared lock, and two stores could then deadlock in readPosition.
 	beginPosition = "INSERT INTO duva_position (outbox, seq) VALUES ($1, 0) ON DUPLICATE KEY UPDATE seq = seq"
 	readPosition  = "SELECT seq FROM duva_position WHERE outbox = $1 FOR UPDATE"
 	movePosition  = "UPDATE duva_position SET seq = $2 WHERE outbox = $1"
 )
 
-// A deadlock ends a transaction, and after a BEGIN each further statement of its pipeline would then commit by itself.
-// The timeouts release the locks of a node that freezes.
+// We turn off autocommit instead of using BEGIN. A deadlock ends the transaction, and after BEGIN the rest of the
+// pipeline would then be committed statement by statement. The timeouts release the locks of a frozen node.
 const (
 	enterTransactions = "SET autocommit = 0, wait_timeout = %d, innodb_lock_wait_timeout = %[1]d"
 	leaveTransactions = "SET autocommit = 1, wait_timeout = DEFAULT"
 )
 
-// attempts bounds the transactions of a store whose INSERT meets that of another writer. Then the write is refused.
+// maxAttempts limits how often a store is tried when its INSERT collides with another writer's. Then the write is
+// refused.
 const maxAttempts = 3
 
-// Store writes a batch in one transaction: see origin.Origin.
+// Store writes a batch in one transaction; see origin.Origin.
 type Store struct {
 	*Mapping
 	Session  Session
 	Outbox   string
 	From, To uint64
 	Writes   []origin.Write
-	Now      time.Time // of the server
+	Now      time.Time // the server's time
 
-	Refused int // after an error, the write that has caused it, or -1
+	Refused int // after an error, the index of the write that caused it, or -1
 
-	differing map[string]bool          // by key
+	differing map[string]bool          // keys whose rows differ from the written value
 	stored    map[string]mywire.Result // the last result of Get, by key
-	queued    []step                   // three for each write at most
+	queued    []step                   // at most three per write
 }
 
-// step is a request for a write, and the function that takes its result.
+// step is a request on behalf of one write, and the handler for its result.
 type step struct {
 	write   int
 	request Request
 	use     func(write int, result mywire.Result) error
 }
 
-// Run runs the transaction. failure is the reason why it has stored nothing. After an err that is not known, and the
-// session is lost.
+// Run runs the transaction. If failure is set, nothing was stored. If err is set, the outcome is unknown, and the
+// session is unusable.
 func (s *Store) Run() (failure, err error) {
 	if s.Refused = -1; s.table != "" {
 		if failure = s.checkTable(); failure != nil {
@@ -68,7 +69,7 @@ func (s *Store) Run() (failure, err error) {
 		if _, err = s.Session.one(fmt.Sprintf(enterTransactions, s.settings.Timeout/time.Second+2)); err != nil {
 			return nil, err
 		}
-		end := "COMMIT" // never in the pipeline of the writes: a failed statement does not end its transaction
+		end := "COMMIT" // never pipelined with the writes: a failed statement doesn't abort the transaction
 		if failure = s.transact(); failure != nil {
 			end = "ROLLBACK"
 		}
@@ -89,7 +90,7 @@ func (s *Store) checkTable() error {
 	if s.engine != "InnoDB" {
 		return misconfigured("writes need transactions: run ALTER TABLE " + s.table + " ENGINE = InnoDB")
 	}
-	for _, name := range namesOf(s.stars) { // without them, a hash would be absent while its row has only NULLs
+	for _, name := range namesOf(s.stars) { // otherwise a row of only NULLs would be an empty, missing hash
 		if s.settings.Columns != nil && !slices.Contains(s.settings.Columns, name) {
 			return misconfigured("writes need the primary key in the option columns: add " + name)
 		}
@@ -106,7 +107,7 @@ func (s *Store) transact() error {
 		}
 	}
 	switch {
-	case mywire.HasCode(err, tableDenied): // the server does not tell such a user whether the table exists
+	case mywire.HasCode(err, tableDenied): // the server doesn't tell such a user if the table exists
 		return misconfigured(fmt.Sprintf(
 			"%v; run %s, and GRANT SELECT, INSERT, UPDATE ON duva_position to the user", err, createPositions))
 	case err != nil:
@@ -115,7 +116,7 @@ func (s *Store) transact() error {
 		if _, err = s.Session.one(movePosition, []byte(s.Outbox), strconv.AppendUint(nil, s.To, 10)); err == nil {
 			err = s.writeAll()
 		}
-	case last == s.To: // the answers to an earlier attempt are lost
+	case last == s.To: // an earlier attempt succeeded, but its reply was lost
 		for i := range s.Writes {
 			s.differing[string(s.Writes[i].Name)] = s.hashes()
 		}
@@ -125,7 +126,7 @@ func (s *Store) transact() error {
 	return err
 }
 
-// lockPosition returns the number of the outbox's last write.
+// lockPosition locks the outbox's row, and returns the sequence number of its last write.
 func (s *Store) lockPosition() (uint64, error) {
 	args := [][]byte{[]byte(s.Outbox)}
 	requests := []Request{{SQL: beginPosition, Args: args}, {SQL: readPosition, Args: args}}
@@ -139,7 +140,7 @@ func (s *Store) lockPosition() (uint64, error) {
 	return strconv.ParseUint(string(results[len(results)-1].Rows[0][0]), 10, 64)
 }
 
-// writeAll stores the writes. Neighbours with different keys share their round trips.
+// writeAll stores the writes. Consecutive writes to different keys share round trips.
 func (s *Store) writeAll() error {
 	write := s.writeRows
 	if s.table == "" {
@@ -172,7 +173,7 @@ func (s *Store) blame(write int, err error) error {
 	return err
 }
 
-// queue queues a request for each of some writes, unless its SQL is empty.
+// queue queues a request for each write in group, skipping those with empty SQL.
 func (s *Store) queue(group []int, request func(i int) Request, use func(i int, result mywire.Result) error) {
 	for _, i := range group {
 		if r := request(i); r.SQL != "" {
@@ -200,8 +201,8 @@ func (s *Store) flush() error {
 	return nil
 }
 
-// writeRows locks the rows of writes with different keys. It queues the statements that change them and read them back,
-// which then travel with the next locks.
+// writeRows locks the rows of a group of writes to distinct keys. It then queues the statements that update the rows
+// and read them back, which are sent along with the next group's locks.
 func (s *Store) writeRows(group []int) error {
 	changes := map[int]*change{}
 	lock := func(i int) Request { return Request{SQL: s.get + " FOR UPDATE", Args: s.Writes[i].Stars} }
@@ -235,7 +236,8 @@ func (s *Store) writeRows(group []int) error {
 	return nil
 }
 
-// writeOwn runs the user's statements set and del. MariaDB's DELETE only warns if it takes 42x for 42.
+// writeOwn runs the user's set and del statements. It checks their warnings, because MariaDB's DELETE only warns when
+// it coerces 42x to 42.
 func (s *Store) writeOwn(group []int) error {
 	var requests []Request
 	for _, i := range group {
@@ -258,7 +260,8 @@ func (s *Store) writeOwn(group []int) error {
 	return nil
 }
 
-// ownRequest passes a hash as a JSON object, because the server has no arrays.
+// ownRequest returns the user's set or del statement for write i. It passes a hash as a JSON object, because the server
+// has no arrays.
 func (s *Store) ownRequest(i int) Request {
 	w := &s.Writes[i]
 	if deletes(w) {
@@ -281,7 +284,8 @@ func (s *Store) ownRequest(i int) Request {
 	return Request{SQL: s.settings.Set, Args: append(slices.Clip(w.Stars), value, deadline)}
 }
 
-// returnRows sets Differs and Row of the writes after the commit. They are stored even if their rows cannot be read.
+// returnRows sets each write's Differs and Row after the commit. The writes remain stored even if their rows can't be
+// read.
 func (s *Store) returnRows() {
 	var unread []int
 	for i, w := range s.Writes {

@@ -9,17 +9,17 @@ import (
 	"duva/cluster/internal/origincache/driver/mysql/mywire"
 )
 
-// showWarnings has to follow its statement at once, because the server keeps only the last warnings.
+// showWarnings must directly follow its statement, because the server keeps only the latest warnings.
 var showWarnings = Request{SQL: "SHOW WARNINGS"}
 
-// limits has the setting behind each warning that a value was cut, or replaced by NULL.
+// limits maps each warning that a value was truncated, or replaced with NULL, to the setting responsible.
 var limits = map[int]string{1260: "group_concat_max_len", 1301: "max_allowed_packet"}
 
-// Doubts reports whether the user's query may have found a row by only a part of a star, as 42 by 42x, or may have
-// returned only a part of its value.
+// Doubts reports whether the user's query raised warnings. It may then have matched a row by only part of a wildcard
+// value (42x matches 42), or returned a truncated value.
 func (m *Mapping) Doubts(result mywire.Result) bool { return m.table == "" && result.Warnings > 0 }
 
-// Settle repeats a doubtful query. Its error may be a warning that makes the result wrong.
+// Settle reruns a doubtful query, and reads its warnings. It returns an error if one of them makes the result wrong.
 func (m *Mapping) Settle(run Session, stars [][]byte) (mywire.Result, error) {
 	results, err := run(m.Get(stars), showWarnings)
 	if err != nil {
@@ -28,8 +28,9 @@ func (m *Mapping) Settle(run Session, stars [][]byte) (mywire.Result, error) {
 	return results[0], m.checkWarnings(results[0], results[1], stars, false)
 }
 
-// harm returns the first warning of a result that a star or a value was cut, or nil. A read may cut a star that
-// can be any text, because its key then has what SQL returns. A write would change the row of another key.
+// checkWarnings returns an error for the first warning that a wildcard value or a result was truncated. A read may
+// truncate a wildcard that can be any string, because the key then just holds what the SQL returns. A write would
+// change another key's row.
 func (m *Mapping) checkWarnings(result, warnings mywire.Result, stars [][]byte, writes bool) error {
 	if result.Warnings == 0 || len(warnings.Columns) != 3 {
 		return nil
@@ -48,8 +49,8 @@ func (m *Mapping) checkWarnings(result, warnings mywire.Result, stars [][]byte, 
 	return nil
 }
 
-// quotesAStar reports whether a message of the server is about one of the stars. It shows only a part of a long one,
-// and may escape or replace what is not printable ASCII.
+// quotesWildcard reports whether a server message quotes one of the wildcard values in stars. The server shows only
+// part of a long value, and may escape or replace anything but printable ASCII.
 func quotesWildcard(message []byte, stars [][]byte) bool {
 	const shown = 16
 	return slices.ContainsFunc(stars, func(star []byte) bool {
