@@ -1,14 +1,14 @@
-// Package expandedquery translates the form that MySQL and MariaDB give a query for package autodepends.
+// Package expandedquery translates the expanded form of a MySQL or MariaDB query into the input of package autodepends.
 //
-// The optimizer's trace has the "expanded query", and a view has its definition in the same form. The server has
-// qualified each column, named each output, and replaced *, USING, NATURAL, RIGHT JOIN and commas:
+// The optimizer trace contains the "expanded query", and view definitions are stored in the same form. The server has
+// qualified every column, named every output, and rewritten *, USING, NATURAL, RIGHT JOIN and comma joins:
 //
 //	select actor.`name` AS `name` from (part join actor on(actor.`id` = part.actor)) where part.film = @duva_1
 //
-// So it is enough to cut this text at parentheses and a few keywords. Only known forms prove an equality. A word that
-// is not known to be harmless makes the query illegible, and so does an unknown part of a FROM clause. The caller must
-// look for functions that read tables, with [IsBuiltIn].
+// So instead of parsing SQL, it is enough to split this text at parentheses and a few keywords. Only known forms prove
+// an equality. Translation fails on any word that is not known to be harmless, and on any unknown part of a FROM
+// clause. The caller must look for functions that read tables, using [IsBuiltIn].
 //
-// The server does not rename aliases when it merges a view or a subquery into its query. So a column counts only if
-// one table in reach has its alias.
+// The server doesn't rename aliases when it merges a view or a subquery into its parent. So a column is only resolved
+// if exactly one table in scope has its alias.
 package expandedquery

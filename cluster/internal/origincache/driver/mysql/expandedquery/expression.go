@@ -9,7 +9,7 @@ import (
 	"duva/cluster/internal/origincache/driver/autodepends"
 )
 
-// addCondition adds an expression that is true for each row of a node.
+// addCondition adds p, an expression that is true for every row of n.
 func (s *scope) addCondition(n *autodepends.Node, p phrase) {
 	p = p.bare()
 	if conjuncts := p.conjuncts(); len(conjuncts) > 1 {
@@ -41,7 +41,7 @@ func (s *scope) addCondition(n *autodepends.Node, p phrase) {
 	}
 }
 
-// equate notes an equality, in which a parameter takes the type of the other side.
+// equate records an equality. A parameter takes the type of the other side.
 func (s *scope) equate(n *autodepends.Node, a, b autodepends.Term) {
 	if b.Param > 0 {
 		a, b = b, a
@@ -52,7 +52,8 @@ func (s *scope) equate(n *autodepends.Node, a, b autodepends.Term) {
 	n.Equate(a, b)
 }
 
-// addSubqueries adds the subqueries in any expression to a node, notes the aggregates, and checks all other words.
+// addSubqueries adds every subquery in the expression p to n. It also records aggregates, and checks that all other
+// words are harmless.
 func (s *scope) addSubqueries(n *autodepends.Node, p phrase) {
 	for i, next := range p {
 		// A stored or loadable function may be an aggregate, too.
@@ -62,7 +63,7 @@ func (s *scope) addSubqueries(n *autodepends.Node, p phrase) {
 		switch {
 		case next.is("match"):
 			s.addRanking(n, p[i+1:])
-		case !s.knows(p, i): // such as :=, with which a row can affect all later ones
+		case !s.knows(p, i): // such as :=, which lets one row affect all later ones
 			s.unknown = cmp.Or(s.unknown, next.word)
 		case next.isQuery():
 			n.Optional = append(n.Optional, s.query(next.inner).Node)
@@ -74,8 +75,8 @@ func (s *scope) addSubqueries(n *autodepends.Node, p phrase) {
 	}
 }
 
-// isFilter reports whether a condition is a MATCH whose rank does not matter. Outside the boolean mode, the rank sorts
-// the rows of a query without ORDER BY.
+// isFilter reports whether p is a full-text MATCH whose relevance doesn't affect the result. Outside boolean mode,
+// relevance determines the row order of a query without ORDER BY.
 func (s *scope) isFilter(p phrase) bool {
 	_, rest := p.until("against")
 	if !p.at(0).is("match") || !rest.matches("against", "(") {
@@ -85,7 +86,8 @@ func (s *scope) isFilter(p phrase) bool {
 	return text.at(len(text)-2).is("boolean") || s.ordered && !text.has("expansion")
 }
 
-// addRanking adds the rest of a MATCH. The rank of a row depends on how rare its words are among all rows of its table.
+// addRanking handles a MATCH whose relevance matters; p is the text after MATCH. Relevance depends on how rare a row's
+// words are in the whole table, so every row affects all keys.
 func (s *scope) addRanking(n *autodepends.Node, p phrase) {
 	columns, _ := p.until("against")
 	first, _ := columns.bare().until(",")
@@ -96,14 +98,14 @@ func (s *scope) addRanking(n *autodepends.Node, p phrase) {
 	}
 }
 
-// noteAggregate marks the levels to which an aggregate may belong: its own, and those of its arguments.
+// noteAggregate marks the scopes that an aggregate may belong to: its own, and those that its arguments refer to.
 func (s *scope) noteAggregate(arguments phrase) {
 	for s.aggregated = true; s != nil; s = s.outer {
 		s.aggregated = s.aggregated || arguments.contains(func(i item) bool { return len(s.named(i.name())) > 0 })
 	}
 }
 
-// named returns the sources of one level with an alias.
+// named returns this scope's sources with the given alias.
 func (s *scope) named(alias string) []source {
 	return slices.DeleteFunc(slices.Clone(s.sources), func(q source) bool { return !strings.EqualFold(q.alias, alias) })
 }
@@ -121,8 +123,8 @@ func (s *scope) term(p phrase) autodepends.Term {
 	return autodepends.Term{}
 }
 
-// decoded translates a function that makes bytes of a parameter's digits, with or without dashes. The Name of the
-// result tells it from other forms of that parameter.
+// decoded translates UNHEX or UUID_TO_BIN of a parameter, with or without removing dashes first. The result's Name
+// distinguishes it from other forms of that parameter.
 func (s *scope) decoded(function string, arguments phrase) autodepends.Term {
 	digits, order := arguments.until(",")
 	if digits.matches("replace", "(") {

@@ -9,7 +9,7 @@ import (
 
 var joinWords = []string{"left", "semi", "anti", "join", "straight_join"}
 
-// condition is an expression that is true for each row of a node.
+// condition is an expression that is true for every row of node.
 type condition struct {
 	node *autodepends.Node
 	phrase
@@ -42,7 +42,7 @@ func (s *scope) operand(p phrase) *autodepends.Node {
 		return s.from(p[0].inner)
 	}
 	var q source
-	p, _ = p.until("use", "force", "ignore") // hints for indexes
+	p, _ = p.until("use", "force", "ignore") // index hints
 	switch s.operands++; {
 	case s.operands > autodepends.MaxScans:
 		q = s.fail()
@@ -75,7 +75,7 @@ func (s *scope) unqualified(name string) source {
 	switch {
 	case at == nil:
 		return s.relation("", name)
-	case len(s.find("", name)) > 0: // the server may have left out the schema of a table
+	case len(s.find("", name)) > 0: // ambiguous: the server may have omitted a table's schema
 		return s.fail()
 	case len(at.with) == 1: // a recursive query reads itself
 		return source{Query: autodepends.Opaque()}
@@ -96,7 +96,7 @@ func (s *scope) unqualified(name string) source {
 	return q
 }
 
-// find returns the relations for which a name may stand. MariaDB leaves out any schema, not only the default one.
+// find returns the relations that a name may refer to. MariaDB may omit any schema, not just the default one.
 func (t *translation) find(schema, table string) []Relation {
 	return slices.DeleteFunc(slices.Clone(t.Relations), func(r Relation) bool {
 		return !strings.EqualFold(r.Table, table) || schema != "" && !strings.EqualFold(r.Schema, schema)

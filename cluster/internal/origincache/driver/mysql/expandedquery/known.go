@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// aggregates are the built-in functions of all rows in a group.
+// aggregates lists the built-in aggregate functions.
 var aggregates = strings.Fields(`avg bit_and bit_or bit_xor count group_concat json_arrayagg json_objectagg max min
 	st_collect std stddev stddev_pop stddev_samp sum var_pop var_samp variance`)
 
-// functions are the other built-in ones that read no table, file or sequence, and nothing that an earlier statement has
-// left in the session. Some read the clock, or are random.
+// functions lists the other built-in functions that read no table, file or sequence, and no session state left by an
+// earlier statement. Some read the clock, or are random.
 var functions = strings.Fields(`
 	abs acos add_months adddate addtime aes_decrypt aes_encrypt any_value area asbinary ascii asin astext aswkb aswkt
 	atan atan2 benchmark bin bin_to_uuid bit_count bit_length cast ceil ceiling centroid char_length character_length
@@ -41,11 +41,12 @@ var functions = strings.Fields(`
 	uuid_to_bin vec_distance vec_distance_cosine vec_distance_euclidean vec_fromtext vec_totext vector_dim
 	vector_to_string version weekday weekofyear weight_string x y yearweek`)
 
-// geometric matches the names of the built-in functions for geometry.
+// geometric matches the built-in spatial functions.
 var geometric = regexp.MustCompile(`^(st_\w+|mbr(contains|coveredby|covers|disjoint|equals|intersects|overlaps|` +
 	`touches|within))$`)
 
-// keywords may occur in an expression or in the last clauses of a query, and make it read no further rows.
+// keywords lists the words that may appear in an expression or a query's final clauses without making it read more
+// rows.
 var keywords = strings.Fields(`
 	against all and any array as asc at between binary boolean both by cache case char character charset collate cube
 	current current_date current_role current_time current_timestamp current_user date datetime day day_hour
@@ -59,7 +60,7 @@ var keywords = strings.Fields(`
 	straight_join then ties time timestamp trailing true unbounded unknown unsigned using utc_date utc_time
 	utc_timestamp week when window with within xor year year_month zone`)
 
-// openers are the other keywords and the types that may precede a parenthesis.
+// openers lists the other keywords and type names that may precede a parenthesis.
 var openers = strings.Fields(`
 	bigint bit blob columns dec distinctrow enum except index int integer intersect join key lateral match mediumint
 	numeric nvarchar real select smallint text tinyint union value values varbinary varchar vector where`)
@@ -71,10 +72,10 @@ func IsBuiltIn(word string) bool {
 	return slices.ContainsFunc([][]string{aggregates, functions, keywords, openers}, has) || geometric.MatchString(word)
 }
 
-// literal matches a quoted name, a string, a number, the character set before a string, or a sign of an operator.
+// literal matches a quoted name, a string, a number, a character set introducer or an operator symbol.
 var literal = regexp.MustCompile(`^([\x60'"\d_]|[-+*/%=<>!&|^~(,.@]$)`)
 
-// knows reports whether the item at an index of an expression is harmless. The caller judges the names of functions.
+// knows reports whether p[i] is known to be harmless. Function names are left to the caller.
 func (t *translation) knows(p phrase, i int) bool {
 	word, after := p[i], p.at(i+1)
 	return literal.MatchString(word.word) || word.is(keywords...) || after.is("(") ||
@@ -83,7 +84,7 @@ func (t *translation) knows(p phrase, i int) bool {
 		word.is("b", "n", "x") && strings.HasPrefix(after.word, "'")
 }
 
-// noteNames notes the names of the results and windows in some words. MariaDB refers to them without quotes.
+// noteNames records the names of result columns and windows, because MariaDB refers to them without quotes.
 func (t *translation) noteNames(words []string) {
 	for i := 1; i < len(words)-1; i++ {
 		switch {

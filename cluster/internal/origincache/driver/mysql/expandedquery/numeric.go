@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// comparison returns the parameter that an expression compares with a column of numbers or times, or 0.
+// comparison returns the number of the parameter that p compares with a numeric or time column, or 0.
 func (s *scope) comparison(p phrase, signs ...string) (param int) {
 	left, rest := p.bare().until(signs...)
 	a, b := s.term(left), s.term(rest.skip(signs...))
@@ -19,7 +19,7 @@ func (s *scope) comparison(p phrase, signs ...string) (param int) {
 	return 0
 }
 
-// noteComparisons notes the results of comparison for the operands of AND and OR in a condition.
+// noteComparisons records each such comparison among the AND and OR operands of the condition p.
 func (s *scope) noteComparisons(p phrase) {
 	for _, operand := range p.bare().split("and", "or") {
 		if param := s.comparison(operand, "<", "=", ">"); param > 0 {
@@ -30,7 +30,7 @@ func (s *scope) noteComparisons(p phrase) {
 	}
 }
 
-// boundBy returns the parameters that equal a number or a time in each row that meets a condition.
+// boundBy returns the parameters that the condition p requires to equal a numeric or time column.
 func (s *scope) boundBy(p phrase) (params []int) {
 	for _, conjunct := range p.bare().conjuncts() {
 		if param := s.comparison(conjunct, "="); param > 0 {
@@ -40,9 +40,9 @@ func (s *scope) boundBy(p phrase) (params []int) {
 	return params
 }
 
-// numericStars returns the parameters that are bound, or whose uses in the words of the query are all comparisons.
+// numericParams returns the parameters in bound, plus those that the query compares only with numbers or times.
 func (t *translation) numericParams(words []string, bound []int) []int {
-	others := map[int]int{} // the uses of each parameter that are no comparison
+	others := map[int]int{} // per parameter, the uses that are not such a comparison
 	for _, word := range words {
 		if param := paramOf(item{word: word}); param > 0 {
 			others[param]++
@@ -60,7 +60,7 @@ func (t *translation) numericParams(words []string, bound []int) []int {
 	return slices.Compact(bound)
 }
 
-// starOf returns the number of the parameter for which the name of a variable stands, or 0.
+// paramOf returns the number of the parameter that a user variable stands for, or 0.
 func paramOf(variable item) int {
 	number, isParameter := strings.CutPrefix(variable.name(), Variable)
 	if param, err := strconv.Atoi(number); isParameter && err == nil {

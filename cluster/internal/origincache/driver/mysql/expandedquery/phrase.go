@@ -6,18 +6,18 @@ import (
 	"strings"
 )
 
-// mostDepth limits the nesting of parentheses. A deeper query is illegible.
+// maxDepth limits the nesting of parentheses. A deeper query is not translated.
 const maxDepth = 200
 
-// phrase is a sequence of words, in which a part in parentheses counts as one.
+// phrase is a sequence of words, in which a parenthesized group or a CASE expression is a single item.
 type phrase []item
 
 type item struct {
-	word  string // with its quotes; "(" or "case" for a nested part
+	word  string // including any quotes; "(" or "case" for a nested group
 	inner phrase
 }
 
-// nest returns the phrase of some words, or nil if their parentheses do not match.
+// nest groups words into a phrase. It returns nil if the parentheses don't match.
 func nest(words []string) phrase {
 	open := phrase{{}}
 	for i, word := range words {
@@ -47,15 +47,15 @@ var plainName = regexp.MustCompile(`^[A-Za-z_$[:^ascii:]]`)
 // IsName reports whether a word is a keyword or a name, with or without quotes.
 func IsName(word string) bool { return plainName.MatchString(word) || item{word: word}.quoted() }
 
-// isQualified reports whether the word at an index is a part of a name with dots, and lacks quotes. MariaDB quotes only
-// its own keywords, so a column could be taken for one of MySQL's.
+// isQualified reports whether words[i] is an unquoted part of a dotted name. MariaDB quotes only its own keywords, so
+// such a column could be mistaken for a MySQL keyword.
 func isQualified(words []string, i int) bool {
 	follows := i > 1 && words[i-1] == "." && IsName(words[i-2])
 	precedes := i+2 < len(words) && words[i+1] == "." && IsName(words[i+2])
 	return (follows || precedes) && plainName.MatchString(words[i])
 }
 
-// is reports whether the item is one of some keywords or signs.
+// is reports whether the item equals one of keywords, ignoring case.
 func (i item) is(keywords ...string) bool {
 	return slices.ContainsFunc(keywords, func(keyword string) bool { return strings.EqualFold(i.word, keyword) })
 }
@@ -84,22 +84,22 @@ func (p phrase) at(i int) item {
 	return p[i]
 }
 
-// matches reports whether the phrase consists of some words, among which "" stands for any.
+// matches reports whether the phrase consists of exactly these words, where "" matches any item.
 func (p phrase) matches(words ...string) bool {
 	return slices.EqualFunc(p, words, func(i item, word string) bool { return word == "" || i.is(word) })
 }
 
-// has reports whether the phrase has one of some keywords outside parentheses.
+// has reports whether one of keywords appears at the phrase's top level.
 func (p phrase) has(keywords ...string) bool {
 	return slices.ContainsFunc(p, func(i item) bool { return i.is(keywords...) })
 }
 
-// contains reports whether an item at any depth passes a test.
+// contains reports whether an item at any depth satisfies test.
 func (p phrase) contains(test func(item) bool) bool {
 	return slices.ContainsFunc(p, func(i item) bool { return test(i) || i.inner.contains(test) })
 }
 
-// until divides the phrase before the first of some keywords.
+// until splits the phrase before the first occurrence of any of keywords.
 func (p phrase) until(keywords ...string) (before, rest phrase) {
 	if i := slices.IndexFunc(p, func(i item) bool { return i.is(keywords...) }); i >= 0 {
 		return p[:i], p[i:]
@@ -107,7 +107,7 @@ func (p phrase) until(keywords ...string) (before, rest phrase) {
 	return p, nil
 }
 
-// split returns the parts between some keywords.
+// split returns the parts between occurrences of keywords.
 func (p phrase) split(keywords ...string) (parts []phrase) {
 	for {
 		part, rest := p.until(keywords...)
@@ -118,7 +118,7 @@ func (p phrase) split(keywords ...string) (parts []phrase) {
 	}
 }
 
-// skip removes some keywords from the beginning.
+// skip removes any leading keywords.
 func (p phrase) skip(keywords ...string) phrase {
 	for p.at(0).is(keywords...) {
 		p = p[1:]
@@ -134,12 +134,12 @@ func (p phrase) bare() phrase {
 	return p
 }
 
-// isLogical reports whether the item at an index is a whole operand of AND or OR.
+// isLogical reports whether p[i] is a complete operand of AND or OR.
 func (p phrase) isLogical(i int) bool {
 	return len(p) > 1 && p.at(i-1).is("and", "or", "") && p.at(i+1).is("and", "or", "") && !p.has("between")
 }
 
-// conjuncts returns the operands of AND, or the whole expression if it has a weaker operator.
+// conjuncts returns the operands of AND, or the whole expression if it has an operator of lower precedence.
 func (p phrase) conjuncts() (all []phrase) {
 	if p.has("or", "xor") {
 		return []phrase{p}

@@ -10,10 +10,10 @@ import (
 	"duva/cluster/internal/origincache/driver/autodepends"
 )
 
-// Variable is the beginning of the user variables that stand for the parameters. Their numbers follow.
+// Variable is the prefix of the user variables that stand for parameters: @duva_1 for $1, and so on.
 const Variable = "duva_"
 
-// StandIn is a user variable that marks a WITH query as the replacement of the view with the same name.
+// StandIn is a user variable that marks a WITH query as a placeholder for the view with the same name.
 const StandIn = Variable + "view"
 
 var errUntranslatable = errors.New("the server's form of the query is missing, unknown or too large")
@@ -29,26 +29,26 @@ type Relation struct {
 	Schema, Table string
 	SQL           string // its name in a dependency
 	Columns       []autodepends.Column
-	Definition    []string // the words of a view; nil: it is a table
+	Definition    []string // a view's definition, split into words; nil for a table
 }
 
 // Schema describes the relations of a query.
 type Schema struct {
 	Relations []Relation
-	KeyKinds  map[string]bool // the kinds of columns whose values name keys
+	KeyKinds  map[string]bool // column kinds whose values can be mapped to keys
 
-	// MariaDB names a merged view in FROM, but the tables of that view in expressions.
+	// MariaDB names a merged view in FROM, but names that view's tables in expressions.
 	MariaDB bool
 }
 
-// translation is the work on one query.
+// translation holds the state for translating one query.
 type translation struct {
 	*Schema
-	operands int // of FROM clauses, so far
+	operands int // FROM operands translated so far
 	failed   bool
 	unknown  string          // the first word that is not known to be harmless
-	names    map[string]bool // of columns, results and windows, in lower case
-	compared map[*item]int   // the parameter of each comparison with a number or a time, by its first item
+	names    map[string]bool // lowercase names of columns, results and windows
+	compared map[*item]int   // see noteComparisons: the parameter of each comparison, by its first item
 }
 
 // scope is one SELECT, or one definition in a WITH clause.
@@ -59,7 +59,7 @@ type scope struct {
 	with       phrase // the definition: name (columns) as (query)
 	recursive  bool
 	sources    []source
-	conditions []condition // of joins; they wait until all sources are known
+	conditions []condition // join conditions, deferred until all sources are known
 	aggregated bool
 	ordered    bool
 }
@@ -73,8 +73,8 @@ type source struct {
 	bound   []int    // see boundBy
 }
 
-// Translate translates the subquery in the words of "select ... from (subquery) ...". numeric has the parameters that
-// can find rows only as numbers or times.
+// Translate translates the subquery in words, which must be "select ... from (subquery) ...". numeric lists the
+// parameters that can match rows only as numbers or times.
 func Translate(words []string, schema *Schema) (_ autodepends.Query, numeric []int, _ error) {
 	t := &translation{Schema: schema, names: map[string]bool{}, compared: map[*item]int{}}
 	t.noteNames(words)
@@ -123,7 +123,7 @@ func (s *scope) query(p phrase) source {
 	return q
 }
 
-// isStandIn reports whether the body of a WITH query has the mark of a stand-in.
+// isStandIn reports whether the body of a WITH query is marked with StandIn.
 func isStandIn(body phrase) bool {
 	return !body.contains(item.isQuery) && body.contains(func(i item) bool { return i.name() == StandIn })
 }
@@ -141,7 +141,7 @@ func (s *scope) branch(p phrase) source {
 	return s.fail()
 }
 
-// selection translates the rest of a SELECT.
+// selection translates what follows the keyword SELECT.
 func (s *scope) selection(p phrase) (q source) {
 	p, last := p.until(lastClauses...)
 	p, groups := p.until("group")
@@ -164,13 +164,13 @@ func (s *scope) selection(p phrase) (q source) {
 				group.matches(strconv.Itoa(i+1))
 		}
 		if groups != nil && !slices.ContainsFunc(groups.skip("group", "by").split(","), isOutput) {
-			term = autodepends.Term{} // it comes from any row of its group
+			term = autodepends.Term{} // the value comes from an arbitrary row in the group
 		}
 		q.Outputs, q.columns = append(q.Outputs, term), append(q.columns, name)
 	}
 	others := new(autodepends.Node)
 	s.addSubqueries(others, slices.Concat(outputs, groups, last))
-	// An aggregate without groups has a row even if its tables have none.
+	// An aggregate without GROUP BY returns a row even if its tables are empty.
 	if s.aggregated && groups == nil || groups.has("rollup", "cube", "sets") {
 		q.Query, q.bound = autodepends.Opaque(q.Node), nil
 	}
