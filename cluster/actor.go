@@ -144,6 +144,7 @@ type memberActor struct {
 	firstCopies health.FirstCopies
 	rivals      health.RivalSearch
 	chronicle   health.Chronicle
+	announcer   health.Announcer
 	governor    processors.Governor
 
 	// The last values that other parts have got.
@@ -273,6 +274,7 @@ func (a *memberActor) beat() {
 	a.raise()
 	a.checkQuorumLoss()
 	a.watchReplicas()
+	a.announce()
 	if a.life.leaving || a.known().Outsider() {
 		a.m.logs.host.Load().Peer(raft.PeerEvent{Kind: raft.PeerLeaves, Node: a.self()})
 	}

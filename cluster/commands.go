@@ -217,6 +217,7 @@ func (a *memberActor) failover(args []string, reply func(string)) {
 		reply("-ERR node " + args[2] + " has no vote in the shards of its master")
 		return
 	}
+	a.log.Info("manual failover requested; leadership will be transferred", "leader", addressIn(v.Topology, id))
 	a.change(&topology.Entry{Kind: topology.PlaceEntry, Base: v.Topology.Version, Places: places}, reply)
 }
 

@@ -141,6 +141,7 @@ func (m *Member) hearMemory(from raft.NodeID, report []byte) {
 		return
 	}
 	if err := m.Node.HearMemory(from, report); err != nil {
-		m.log.Warn("cannot decode a message from another node", "node", idText(from), "error", err)
+		m.log.Warn("cannot decode a message from another node", "node", idText(from),
+			"address", addressIn(m.view.Load().Topology, from), "error", err)
 	}
 }

@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"math"
+	"strings"
+	"time"
 
 	"duva/cluster/findings"
 	"duva/cluster/internal/memberstate/groups"
@@ -60,12 +62,63 @@ func (a *memberActor) searchRivals() {
 	})
 }
 
+// announce logs elections, failovers, lost quorums and full syncs.
+func (a *memberActor) announce() {
+	f := a.known()
+	if !f.IsMember() || a.life.abandoned || a.cloneCheck != nil {
+		a.announcer = health.Announcer{}
+		return
+	}
+	for _, c := range a.announcer.Observe(f, &a.neighbours) {
+		a.logChange(&c)
+	}
+}
+
+func (a *memberActor) logChange(c *health.Change) {
+	shards, took := groups.ShardList(c.Shards), c.Duration.Round(time.Millisecond)
+	leader, previous := addressIn(&a.topo, c.Leader), addressIn(&a.topo, c.Previous)
+	switch c.Kind {
+	case health.Elected:
+		a.log.Info("leader elected", "leader", leader, "shards", shards)
+	case health.FailedOver:
+		a.log.Warn("failover: a new leader won the election", "leader", leader, "previous", previous,
+			"shards", shards, "leaderless", took, "node", idText(c.Previous), "address", previous)
+	case health.Transferred:
+		a.log.Info("leadership transferred", "leader", leader, "previous", previous, "shards", shards)
+	case health.LeaderLost:
+		a.log.Warn("leader lost; waiting for an election", "previous", previous, "shards", shards, "leaderless", took)
+	case health.QuorumLost:
+		var unreachable []string
+		for _, id := range c.Unreachable {
+			unreachable = append(unreachable, addressIn(&a.topo, id))
+		}
+		a.log.Error("quorum lost: this node cannot reach a majority of the replicas, so it cannot serve these shards; "+
+			"start the unreachable nodes, or fix the network",
+			"unreachable", strings.Join(unreachable, ","), "shards", shards, "leaderless", took)
+	case health.QuorumRestored:
+		a.log.Info("quorum restored", "shards", shards, "leaderless", took)
+	case health.FullSyncStarted:
+		a.log.Info("full sync started: receiving a snapshot from the leader", "leader", leader, "shards", shards)
+	case health.FullSyncFinished:
+		a.log.Info("full sync finished", "leader", leader, "shards", shards, "took", took)
+	case health.Paused:
+		a.log.Warn("this node was unresponsive: its process was frozen, or the machine is overloaded", "for", took)
+	}
+}
+
+// addressIn returns a node's client address for the server log, or its ID if it is not a member.
+func addressIn(t *topology.Topology, id raft.NodeID) string {
+	if m := t.Member(id); m != nil {
+		return m.Client
+	}
+	if id == (raft.NodeID{}) {
+		return "unknown"
+	}
+	return idText(id)
+}
+
 // recordEvents tells the operator about the changes of members and leaders that a new view shows.
 func (a *memberActor) recordEvents(v *view.View) {
-	for _, s := range a.neighbours.Successions(a.known()) {
-		a.log.Info("other nodes lead the shards of a lost node now",
-			"node", idText(s.Lost.ID), "address", s.Lost.Client, "shards", s.Leaders)
-	}
 	a.chronicle.Compare(v, a.now(), a.m.Node.Note)
 	a.m.failed.Store(a.chronicle.Failovers())
 }

@@ -43,7 +43,8 @@ func (m *Member) receiveRaft(from raft.NodeID, frames []peer.Frame) {
 			if err == nil {
 				return true
 			}
-			m.log.Warn("cannot decode a message from another node", "node", idText(from), "error", err)
+			m.log.Warn("cannot decode a message from another node", "node", idText(from),
+				"address", addressIn(m.view.Load().Topology, from), "error", err)
 			*msg = raft.Message{}
 		}
 		return false

@@ -50,7 +50,6 @@ func (a *memberActor) hearPulse(from raft.NodeID, p *neighbours.Pulse) {
 		c := &p.Claims[i]
 		news = a.groups.Hear(from, c, p.Version, p.Slack(), a.now()) || news
 		if a.groups.Has(c.Group) {
-			a.neighbours.HearClaim(a.known(), from, c.Group)
 			a.tellRemoved(from, c)
 		}
 	}

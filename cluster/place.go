@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"time"
 
 	"duva/cluster/internal/memberstate/groups"
@@ -129,16 +130,21 @@ func (a *memberActor) logStep(order moves.Order, o raft.Outcome) {
 			why = "the outcome is not known yet"
 		}
 		a.log.Info("replica move or leadership transfer did not complete; will retry",
-			"of", placement.Name(order.Group), "step", order.Kind, "node", idText(order.Node), "reason", why)
+			"of", placement.Name(order.Group), "step", order.Kind, "node", idText(order.Node),
+			"address", addressIn(&a.topo, order.Node), "reason", why)
 		return
 	}
 	if !a.summary.Add(order) {
 		return
 	}
+	address := addressIn(&a.topo, order.Node)
+	if a.topo.Member(order.Node) == nil { // it was removed from the cluster before its replicas were
+		address = cmp.Or(a.neighbours.Of(order.Node).Address, address)
+	}
 	a.later(moves.SummaryTime, func(a *memberActor) {
 		message, of := a.summary.Take(order)
 		if len(of) > 0 { // otherwise this node has left the cluster meanwhile
-			a.log.Info(message, "of", groups.Names(of, len(a.topo.Shards)), "node", idText(order.Node))
+			a.log.Info(message, "of", groups.Names(of, len(a.topo.Shards)), "node", idText(order.Node), "address", address)
 		}
 	})
 }

@@ -24,6 +24,7 @@ func (a *memberActor) publish() {
 	a.m.view.Store(v)
 	a.sentinels.show(a.m, v)
 	a.showAudience()
+	a.announce()
 	if a.known().IsMember() && !a.life.leaving {
 		a.recordEvents(v)
 	}

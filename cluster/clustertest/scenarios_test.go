@@ -236,22 +236,33 @@ func TestScenarioMessagesAreCounted(t *testing.T) {
 	})
 }
 
-// After the death of a node, the log of each other one says once which nodes lead its shards now.
+// After a leader dies, each survivor logs the failover once.
 func TestScenarioTheLogNamesTheNextLeaders(t *testing.T) {
-	const message = "log: other nodes lead the shards of a lost node now"
+	const message = "log: failover: a new leader won the election"
 	runQuiet(t, Plan{Servers: 3, Shards: 3, Factor: 3}, func(t *testing.T, w *World) {
+		assert.Zero(t, w.labels[message], "balancing the leaders is not a failover")
 		for i, power := range []bool{false, true} {
 			old := w.leaderOf(0)
 			old.crash(power)
-			w.until(restWithin, func() string {
-				if w.labels[message] < 2*(i+1) {
-					return "not all servers have logged the next leaders"
-				}
-				return ""
-			})
+			w.Await("both survivors log the failover", restWithin, func() bool { return w.labels[message] >= 2*(i+1) })
 			old.start()
 			w.until(restWithin, w.unrest)
 			assert.Equal(t, 2*(i+1), w.labels[message])
 		}
+	})
+}
+
+func TestScenarioTheLogReportsALostQuorumOnce(t *testing.T) {
+	const lost = "log: quorum lost: this node cannot reach a majority of the replicas, so it cannot serve these " +
+		"shards; start the unreachable nodes, or fix the network"
+	runQuiet(t, Plan{Servers: 3, Shards: 1, Factor: 3}, func(t *testing.T, w *World) {
+		w.servers[0].crash(false)
+		w.servers[1].crash(false)
+		w.Await("the survivor logs the lost quorum", restWithin, func() bool { return w.labels[lost] > 0 })
+		w.servers[0].start()
+		w.servers[1].start()
+		w.until(restWithin, w.unrest)
+		assert.Equal(t, 1, w.labels[lost])
+		assert.Equal(t, 1, w.labels["log: quorum restored"])
 	})
 }

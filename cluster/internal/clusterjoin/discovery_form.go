@@ -55,7 +55,7 @@ func form(self raft.NodeID, mayFound bool, all []Contact) Decision {
 		lowest = keeper
 	}
 	if lowest != self {
-		return Decision{Why: "another server creates the cluster"}
+		return Decision{Why: "another node is creating the cluster"}
 	}
 	return Decision{Step: Found}
 }

@@ -31,13 +31,13 @@ func TestOnlyOneOfManyNewNodesCreatesTheCluster(t *testing.T) { // cluster:N1
 		why   string
 	}{
 		{"the lowest id", a, true, list(nothing), Found, ""},
-		{"another id", b, true, list(nothing), Wait, "another server creates the cluster"},
+		{"another id", b, true, list(nothing), Wait, "another node is creating the cluster"},
 		{"one is silent", a, true, list(silent), Wait, "no answer from c (refused)"},
 		{"one is a member", a, true, list(func(all []Contact) { silent(all); all[1].Member, all[1].From.Repl[0] = true, 1 }), Join, ""},
 		{"one has become a member after the handshake", a, true, list(func(all []Contact) { all[1].Member = true }), Wait, "b is entering a cluster"},
 		{"without --cluster", a, false, list(nothing), Wait, "no server in join belongs to a cluster: start all of them with --replicated, or one of them with --cluster to shard the keys"},
 		{"not in the list", raft.NodeID{0, 1}, true, list(nothing), Wait, "join does not name this server: add its own address to the list"},
-		{"another has a dump", a, true, list(func(all []Contact) { all[1].Dump = true }), Wait, "another server creates the cluster"},
+		{"another has a dump", a, true, list(func(all []Contact) { all[1].Dump = true }), Wait, "another node is creating the cluster"},
 		{"this one has a dump", b, true, list(func(all []Contact) { all[1].Dump = true }), Found, ""},
 		{"two have a dump", a, true, list(func(all []Contact) { all[0].Dump, all[1].Dump = true, true }), Wait,
 			"several servers have a dump: a, b; the cluster takes over only one. Move the others out of their directories, and keep them: " +

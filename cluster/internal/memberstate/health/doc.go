@@ -3,6 +3,7 @@
 //   - Readiness follows the node's replicas at each beat, and returns the reason why clients should not connect.
 //   - FirstCopies keeps the clients of a new cluster waiting until its servers have their copies.
 //   - Chronicle compares successive views of the cluster, and describes the changes.
+//   - Announcer finds the elections, failovers, lost quorums and full syncs that belong in the server log.
 //   - RivalSearch finds out whether the servers in the setting join have formed several clusters.
 //   - Emptied remembers the shards of a cluster in memory that have lost their keys.
 //

@@ -7,7 +7,6 @@ import (
 	"duva/cluster/internal/level"
 	"duva/cluster/internal/memberstate/clock"
 	"duva/cluster/internal/memberstate/groups"
-	"duva/cluster/internal/sliceutil"
 	"duva/cluster/peer"
 	"duva/raft"
 )
@@ -19,7 +18,6 @@ type Table struct {
 
 	round          round
 	search         search
-	lostLeaders    []raft.NodeID // see Successions
 	nextComparison time.Duration // see CompareSettings
 }
 
@@ -37,7 +35,6 @@ type Neighbour struct {
 	slack    time.Duration // of its last pulse
 	clock    time.Duration // see clock.Offset
 	origins  uint32        // see Pulse
-	led      []raft.Group  // the shards that it led when it sent its last pulse
 	rate     rate
 	settings heardSettings
 }
@@ -84,30 +81,17 @@ func (t *Table) Connected(id raft.NodeID) {
 
 // Disconnected records the end of the connection to a node.
 func (t *Table) Disconnected(id raft.NodeID) {
-	n := t.Of(id)
-	n.Linked = false
-	if len(n.led) > 0 {
-		t.lostLeaders = sliceutil.AppendNew(t.lostLeaders, id)
-	}
+	t.Of(id).Linked = false
 }
 
-// Hear records the head of a pulse. HearClaim must follow for each of its claims.
+// Hear records the head of a pulse.
 func (t *Table) Hear(f groups.Facts, from raft.NodeID, p *Pulse) {
 	n := t.Of(from)
 	n.Heard, n.slack = f.Now, p.Slack()
 	n.Offset, n.origins = p.Offset, p.Origins
 	n.clock = clock.Offset(time.UnixMilli(p.Clock), f.Now)
-	n.led = n.led[:0]
 	if !f.Topology.Forgotten(from) {
 		n.until = f.Now + lingerTime
-	}
-}
-
-// HearClaim records that a node leads a group.
-func (t *Table) HearClaim(f groups.Facts, from raft.NodeID, g raft.Group) {
-	if f.Shown.Has(groups.Shard(g)) {
-		n := t.Of(from)
-		n.led = append(n.led, g)
 	}
 }
 

@@ -7,9 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"duva/cache"
 	"duva/cluster/internal/level"
-	"duva/cluster/internal/memberstate/groups"
 	"duva/cluster/internal/memberstate/groups/groupstest"
 	"duva/cluster/peer"
 	"duva/cluster/topology"
@@ -73,22 +71,4 @@ func TestAnIsolatedNodeAsksAllSourcesAndWarnsOnce(t *testing.T) {
 		assert.Equal(t, i == int(isolationTime/searchPeriod), warn)
 		n.Now += searchPeriod
 	}
-}
-
-func TestTheSuccessorsOfALostLeaderAreToldOnce(t *testing.T) {
-	n, table := groupstest.NewNode(1), new(Table)
-	n.Follow(groups.Of(0))
-	table.HearClaim(n.Facts(), groupstest.B, groups.Of(0))
-	table.Disconnected(groupstest.B)
-	assert.Empty(t, table.Successions(n.Facts()))
-	n.Table.Hear(groupstest.C, &groups.Claim{Group: groups.Of(0), Term: 3}, 1, 0, n.Now)
-	assert.Equal(t, []Succession{{n.Topology.Member(groupstest.B), "c:1 leads 0"}}, table.Successions(n.Facts()))
-	assert.Empty(t, table.Successions(n.Facts()))
-}
-
-// The groups in Neighbour.led are used as indexes when the connection ends.
-func TestAClaimForAGroupThatDoesNotExistIsIgnored(t *testing.T) {
-	var table Table
-	table.HearClaim(groupstest.NewNode(2).Facts(), groupstest.B, groups.Of(cache.ShardNumbers))
-	assert.Empty(t, table.Of(groupstest.B).led)
 }
