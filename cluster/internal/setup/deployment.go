@@ -70,6 +70,10 @@ func describe(cfg *config.Config, first bool) (d deployment, err error) {
 	if first && d.mode != "" && cfg.SpreadList() != "" && d.given("pipeline-order") == "" {
 		d.lines = append(d.lines, config.Pair{Name: "pipeline-order", Value: string(config.OrderOfHome)})
 	}
+	// Predis refuses to read from a replica that reports the role master.
+	if first && cfg.SentinelPort != 0 && d.given("follower-role") == "" {
+		d.lines = append(d.lines, config.Pair{Name: "follower-role", Value: "slave"})
+	}
 	targets := cfg.Join
 	switch alone := len(targets) == 0 && d.mode == ""; {
 	case hasPort && !alone:
