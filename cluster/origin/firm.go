@@ -6,7 +6,7 @@ import "maps"
 // ended, or a reply with must-revalidate. Keys are known by their hashes. Times are in Unix milliseconds.
 type Firm struct {
 	deadlines map[uint64]int64
-	most      int
+	limit     int
 	purged    int64 // when the past deadlines were last removed
 
 	// If there are more keys than most, all keys count as firm until the last deadline of the others.
@@ -14,20 +14,20 @@ type Firm struct {
 }
 
 // firmAfter is the time for which a key stays in a Firm after its deadline, so that the cache deletes the value first.
-const firmAfter = 10_000
+const firmGraceMillis = 10_000
 
 // NewFirm returns the Firm of one owner.
 func NewFirm(owners int) *Firm {
-	return &Firm{deadlines: map[uint64]int64{}, most: 1 + maxKeys/owners}
+	return &Firm{deadlines: map[uint64]int64{}, limit: 1 + maxKeys/owners}
 }
 
 // Add notes that the value of a key must end at its deadline.
 func (f *Firm) Add(hash uint64, deadline, now int64) {
-	if len(f.deadlines) >= f.most && now >= f.purged+firmAfter {
+	if len(f.deadlines) >= f.limit && now >= f.purged+firmGraceMillis {
 		f.purged = now
-		maps.DeleteFunc(f.deadlines, func(_ uint64, end int64) bool { return end+firmAfter < now })
+		maps.DeleteFunc(f.deadlines, func(_ uint64, end int64) bool { return end+firmGraceMillis < now })
 	}
-	if _, known := f.deadlines[hash]; known || len(f.deadlines) < f.most {
+	if _, known := f.deadlines[hash]; known || len(f.deadlines) < f.limit {
 		f.deadlines[hash] = deadline
 	} else {
 		f.overflow = max(f.overflow, deadline)

@@ -17,13 +17,13 @@ type Witnesses struct {
 	turn   int
 }
 
-const mostGood = 4
+const maxGood = 4
 
 // Answered notes that the origin has loaded or stored a key.
 func (w *Witnesses) Answered(key Key) {
 	if at := w.find(key); at >= 0 {
 		w.good = slices.Delete(w.good, at, at+1)
-	} else if len(w.good) == mostGood {
+	} else if len(w.good) == maxGood {
 		w.good = slices.Delete(w.good, 0, 1)
 	}
 	w.good = append(w.good, key)

@@ -72,7 +72,7 @@ var parameters = []parameter{
 }
 
 // idleOwnParameters are those of libpq that have no effect.
-var idleOwnParameters = []string{
+var ignoredLibpqParameters = []string{
 	"tcp_user_timeout", "sslpassword", "sslcompression", "krbsrvname", "gsslib", "gssdelegation",
 }
 

@@ -23,7 +23,7 @@ var pastedScheme = regexp.MustCompile(`^(?i)(jdbc:)?(?:(postgres|postgresql|post
 func Translate(text string) (string, error) {
 	scheme, rest, found := strings.Cut(text, "://")
 	match := pastedScheme.FindStringSubmatch(scheme)
-	if !found || match == nil || isOwn(text) {
+	if !found || match == nil || isNative(text) {
 		return text, nil
 	}
 	t := translation{jdbc: match[1] != "", postgres: match[2] != "", values: map[string]string{}}
@@ -54,7 +54,7 @@ func Unused(text string) (names []string) {
 	}
 	for pair := range strings.SplitSeq(query, "&") {
 		name, _, _ := strings.Cut(pair, "=")
-		if slices.Contains(idleOwnParameters, name) || !known(name) && slices.Contains(idleParameters, folded(name)) {
+		if slices.Contains(ignoredLibpqParameters, name) || !known(name) && slices.Contains(ignoredParameters, folded(name)) {
 			names = append(names, name)
 		}
 	}
@@ -62,7 +62,7 @@ func Unused(text string) (names []string) {
 }
 
 // isOwn reports whether ParseMySQL accepts a URL, or Parse in some environment.
-func isOwn(text string) bool {
+func isNative(text string) bool {
 	strictest := map[string]string{"sslmode": "verify-full"} // which contradicts no parameter
 	_, asPostgres := parse(text, strictest, func(string) string { return "" }, "")
 	_, asMySQL := ParseMySQL(text)
@@ -86,7 +86,7 @@ type translation struct {
 // The tables have names in lower case, without - and _.
 var (
 	// idleParameters tune the pool or the driver of the application.
-	idleParameters = strings.Fields(`pgbouncer connectionlimit pooltimeout sockettimeout statementcachesize pool supa
+	ignoredParameters = strings.Fields(`pgbouncer connectionlimit pooltimeout sockettimeout statementcachesize pool supa
 		maxconnectionlifetime maxidleconnectionlifetime poolmaxconns poolminconns preparedstatements checkouttimeout
 		preparedstatementcachesize preparethreshold rewritebatchedinserts rewritebatchedstatements tcpkeepalive
 		connecttimeout logintimeout readtimeout writetimeout timeout reconnect autoreconnect useunicode parsetime
@@ -175,7 +175,7 @@ func (t *translation) addForeign(name, value, plain string) error {
 		t.searchPath = `"` + strings.ReplaceAll(plain, `"`, `""`) + `"`
 	case t.postgres && (key == "currentschema" || key == "searchpath"):
 		t.searchPath = plain
-	case !slices.Contains(idleParameters, key):
+	case !slices.Contains(ignoredParameters, key):
 		t.unknown = append(t.unknown, name+"="+value)
 	}
 	return nil

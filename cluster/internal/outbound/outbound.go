@@ -21,10 +21,10 @@ const IdleBytes = 64 << 10
 // Conn is a connection with its buffers. Its errors are those of Reason.
 type Conn struct {
 	net.Conn
-	Running context.Context // its end ends all waits
-	forget  func() bool     // see Interrupt
-	Opened  time.Time
-	Used    bool // the connection has answered a pipeline, or was idle
+	Running       context.Context // its end ends all waits
+	stopInterrupt func() bool     // see Interrupt
+	Opened        time.Time
+	Used          bool // the connection has answered a pipeline, or was idle
 
 	// Abandoned means that the other end may still work on a request, as after a timeout.
 	Abandoned atomic.Bool
@@ -35,7 +35,7 @@ type Conn struct {
 
 // NewConn returns a connection whose waits end when running ends.
 func NewConn(running context.Context, nc net.Conn) *Conn {
-	return &Conn{Conn: nc, Running: running, forget: Interrupt(running, nc), Opened: time.Now()}
+	return &Conn{Conn: nc, Running: running, stopInterrupt: Interrupt(running, nc), Opened: time.Now()}
 }
 
 // Wire returns c. So each type that embeds a Conn can show it through an interface.
@@ -80,7 +80,7 @@ func (c *Conn) Fill() error {
 
 // Close implements net.Conn.
 func (c *Conn) Close() error {
-	c.forget()
+	c.stopInterrupt()
 	return c.Conn.Close()
 }
 

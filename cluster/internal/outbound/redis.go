@@ -110,10 +110,10 @@ type RedisConn struct {
 func (c *RedisConn) Reply() (resp.Value, error) { return c.replyWithin(math.MaxInt) }
 
 // mostAnswer is the length of the longest reply to a command about the server itself, such as INFO, in bytes.
-const mostAnswer = 1 << 20
+const maxAdminReplyBytes = 1 << 20
 
 // replyWithin is Reply for replies with a limited length in bytes.
-func (c *RedisConn) replyWithin(most int) (resp.Value, error) {
+func (c *RedisConn) replyWithin(limit int) (resp.Value, error) {
 	for {
 		v, n, err := resp.Decode(c.In)
 		if err == nil {
@@ -123,8 +123,8 @@ func (c *RedisConn) replyWithin(most int) (resp.Value, error) {
 		if err != resp.ErrShort {
 			return v, err
 		}
-		if len(c.In) > most {
-			return v, fmt.Errorf("%s sent a reply of more than %d bytes", c.Name, most)
+		if len(c.In) > limit {
+			return v, fmt.Errorf("%s sent a reply of more than %d bytes", c.Name, limit)
 		}
 		if err := c.More(); err != nil {
 			return v, err
@@ -160,7 +160,7 @@ func (c *RedisConn) Ask(args ...string) (resp.Value, error) {
 	if err := c.Send(resp.AppendCommandString(nil, args...), time.Now().Add(ConnectTime)); err != nil {
 		return resp.Value{}, err
 	}
-	v, err := c.replyWithin(mostAnswer)
+	v, err := c.replyWithin(maxAdminReplyBytes)
 	if err == nil && v.Err() != "" {
 		err = errors.New(v.Err())
 	}
@@ -172,7 +172,7 @@ func (c *RedisConn) Ping(deadline time.Time) error {
 	if err := c.Send(resp.AppendCommandString(c.Out[:0], "PING"), deadline); err != nil {
 		return err
 	}
-	v, err := c.replyWithin(mostAnswer)
+	v, err := c.replyWithin(maxAdminReplyBytes)
 	if code, _, _ := strings.Cut(v.Err(), " "); err == nil && (code == "LOADING" || code == "MASTERDOWN" || code == "BUSY") {
 		err = errors.New(v.Err())
 	}
@@ -197,7 +197,7 @@ func AppendFetch(b []byte, read string, key []byte) []byte {
 var ErrUnexpected = errors.New("the server sent an unexpected reply")
 
 // ReadFetch reads the replies to AppendFetch. fault concerns the key, and err the connection.
-func (c *RedisConn) ReadFetch() (found origin.Found, fault, err error) {
+func (c *RedisConn) ReadFetch() (found origin.Found, keyErr, err error) {
 	ttl, err := c.Reply()
 	if err != nil {
 		return found, nil, err
@@ -235,12 +235,12 @@ func RedisError(text string) error {
 }
 
 // Exchange sends n commands to a node and returns their replies and the size of these. If they have more than most bytes, it returns only the size.
-func Exchange(nc net.Conn, commands []byte, n, most int) (answer []byte, size int, err error) {
+func Exchange(nc net.Conn, commands []byte, n, limit int) (answer []byte, size int, err error) {
 	if _, err := nc.Write(commands); err != nil {
 		return nil, 0, err
 	}
 	for replies := (Replies{Left: n}); replies.Left > 0; {
-		if size > most {
+		if size > limit {
 			answer = answer[:0]
 		}
 		from := len(answer)
@@ -250,7 +250,7 @@ func Exchange(nc net.Conn, commands []byte, n, most int) (answer []byte, size in
 		}
 		size += len(answer) - from
 	}
-	if size > most {
+	if size > limit {
 		answer = nil
 	}
 	return answer, size, nil

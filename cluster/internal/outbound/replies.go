@@ -15,13 +15,13 @@ type Replies struct {
 }
 
 // leastRead is the room that a buffer must have for a read.
-const leastRead = 512
+const minReadBytes = 512
 
 // Append reads once, and appends the bytes to a buffer. After an error it has appended nothing.
 func (r *Replies) Append(to []byte, from io.Reader) ([]byte, error) {
 	old := len(to)
-	if cap(to)-old < leastRead {
-		to = slices.Grow(to, max(leastRead, old))
+	if cap(to)-old < minReadBytes {
+		to = slices.Grow(to, max(minReadBytes, old))
 	}
 	got, err := from.Read(to[old:cap(to)])
 	if got == 0 {

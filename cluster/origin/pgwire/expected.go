@@ -104,7 +104,7 @@ func (x *expectation) broken(parameter int) string {
 
 // insertedMeanwhile returns the action of an ON CONFLICT that ends the transaction. No lock can keep others from
 // inserting a row.
-func (t *table) insertedMeanwhile(assignments []string) string {
+func (t *table) failOnConflict(assignments []string) string {
 	key := t.key[0].name
 	first := slices.Concat(assignments, []string{key + " = DEFAULT"})[0]
 	return fmt.Sprintf("UPDATE SET %s WHERE ('%s' || left(t.%s::text, 0))::int = 0", first, conflictMark, key)

@@ -86,19 +86,19 @@ func (l *Listen) inspect(body []byte) (changed bool, err error) {
 	if err != nil || len(row) != 5 {
 		return false, unexpected(kindDataRow)
 	}
-	const cure = "see ORIGIN SQL"
+	const advice = "see ORIGIN SQL"
 	changed, l.state, l.Err, l.Gap = l.state != string(row[0]), string(row[0]), nil, nil
 	switch {
 	case row[0] == nil:
 		l.Err = fmt.Errorf("the table %s does not exist", l.table)
 	case row[1] != nil:
-		l.Err = fmt.Errorf("the table %s has no trigger: %s", row[1], cure)
+		l.Err = fmt.Errorf("the table %s has no trigger: %s", row[1], advice)
 	case string(row[4]) == "t":
-		l.Gap = fmt.Errorf("the trigger of the table %s was made for another primary key: %s", l.table, cure)
+		l.Gap = fmt.Errorf("the trigger of the table %s was made for another primary key: %s", l.table, advice)
 	case string(row[3]) == "t":
-		l.Gap = fmt.Errorf("the trigger of the table %s writes keys with another time zone or format than this server: %s", l.table, cure)
+		l.Gap = fmt.Errorf("the trigger of the table %s writes keys with another time zone or format than this server: %s", l.table, advice)
 	case row[2] != nil:
-		l.Gap = fmt.Errorf("the trigger of the table %s misses changes in the replication role: %s", row[2], cure)
+		l.Gap = fmt.Errorf("the trigger of the table %s misses changes in the replication role: %s", row[2], advice)
 	}
 	return changed, nil
 }

@@ -9,10 +9,10 @@ type Noticed struct {
 }
 
 // mostDetailBytes is the size above which a detail is dropped.
-const mostDetailBytes = 4 << 20
+const maxNoticeBytes = 4 << 20
 
 func (n *Noticed) notice(body []byte) {
-	for f := (fields{binreader.At(body)}); len(body) <= mostDetailBytes; {
+	for f := (fields{binreader.At(body)}); len(body) <= maxNoticeBytes; {
 		kind, text := f.Take(1), f.text()
 		if f.Bad {
 			return

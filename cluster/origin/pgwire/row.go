@@ -168,7 +168,7 @@ func (r *row) form() string {
 }
 
 // travels reports whether the statement has a parameter for the value of the i-th cell.
-func (r *row) travels(i int) bool {
+func (r *row) hasParam(i int) bool {
 	return r.cells[i].source != lacking && (i >= len(r.table.key) || r.cells[i].changes)
 }
 
@@ -181,7 +181,7 @@ func (r *row) compares(i int) bool {
 // appendArgs appends the arguments of the statement that follow those of the key.
 func (r *row) appendArgs(args []Arg) []Arg {
 	for i, c := range r.cells {
-		if r.travels(i) {
+		if r.hasParam(i) {
 			args = append(args, Arg{c.value, c.source == asBytes})
 		}
 		if r.compares(i) {
@@ -228,7 +228,7 @@ func (r *row) sql() string {
 	for i, c := range r.cells {
 		f := &t.fields[i]
 		value, same := "NULL", ""
-		if r.travels(i) {
+		if r.hasParam(i) {
 			parameter++
 			value = r.value(i, parameter)
 		}
@@ -240,7 +240,7 @@ func (r *row) sql() string {
 			star := fmt.Sprintf("$%d::text", len(t.key)+i+1)
 			keys, names, values = append(keys, f.name), append(names, f.name), append(values, fmt.Sprintf("$%d::%s", i+1, f.kind))
 			fits = append(fits, fmt.Sprintf("$%d::%s::%s::text = %s", i+1, f.kind, f.exact, star))
-			if r.travels(i) {
+			if r.hasParam(i) {
 				fits = append(fits, fmt.Sprintf("coalesce(%s::%s::text, %s) = %[3]s", value, f.exact, star))
 			}
 			continue
@@ -270,7 +270,7 @@ func (r *row) sql() string {
 	}
 	broken := ""
 	if r.expects != nil {
-		broken, onConflict = r.expects.broken(parameter), t.insertedMeanwhile(conflicts)
+		broken, onConflict = r.expects.broken(parameter), t.failOnConflict(conflicts)
 	}
 	absent := "= 0"
 	if !r.inserts() {

@@ -7,7 +7,7 @@ import (
 )
 
 // mostSplits limits the results of Splits. It suffices for two timestamps and a number between colons.
-const mostSplits = 32
+const maxSplits = 32
 
 // Splits returns the ways in which the stars of a pattern can match a key that fits it. There are several if a column
 // contains the text between two stars. In the first one each star but the last is as short as possible.
@@ -24,7 +24,7 @@ func Splits(pattern string, key []byte) (all [][][]byte) {
 			all = append(all, append(stars, rest))
 			return
 		}
-		for end := 0; end <= len(rest) && len(all) < mostSplits; end++ {
+		for end := 0; end <= len(rest) && len(all) < maxSplits; end++ {
 			distance := bytes.Index(rest[end:], []byte(separators[0]))
 			if distance < 0 {
 				return

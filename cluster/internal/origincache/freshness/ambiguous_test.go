@@ -17,5 +17,5 @@ func TestSplitsBeginWithTheShortestStars(t *testing.T) {
 	} {
 		assert.Equal(t, tt[2], fmt.Sprintf("%s", Splits(tt[0], []byte(tt[1]))))
 	}
-	assert.Len(t, Splits("*:*:*:*", []byte(strings.Repeat(":", 10_000))), mostSplits)
+	assert.Len(t, Splits("*:*:*:*", []byte(strings.Repeat(":", 10_000))), maxSplits)
 }

@@ -64,7 +64,7 @@ func TestOnlyAnUnbrokenTrailIsKnown(t *testing.T) {
 		"another line":    {func(s *Recordings) { s.ChangedAll(0) }, true},
 		"another shard":   {func(s *Recordings) { s.Changed(1, 100, []byte("b")) }, true},
 		"a gap":           {func(s *Recordings) { s.ChangedAll(1); s.Record(parent, 8, 0) }, false},
-		"too long":        {func(s *Recordings) { s.Changed(1, 0, make([]byte, mostRecordingBytes)) }, false},
+		"too long":        {func(s *Recordings) { s.Changed(1, 0, make([]byte, maxRecordingBytes)) }, false},
 		"too old":         {func(s *Recordings) { s.Expire(RecordingTime) }, false},
 	} {
 		var recordings Recordings

@@ -7,13 +7,13 @@ import (
 
 // Limits of a recording. Beyond them it is dropped, so a new leader keeps no key of its origin.
 const (
-	RecordingTime      = 15 * time.Second // after its last Record
-	mostRecordingBytes = 4 << 20
+	RecordingTime     = 15 * time.Second // after its last Record
+	maxRecordingBytes = 4 << 20
 )
 
 const (
 	keyOverhead = 24 // bytes
-	mostTokens  = 16 // of one recording; it forgets the oldest one
+	maxTokens   = 16 // of one recording; it forgets the oldest one
 )
 
 // Part names the keys of an origin in the hash slots from First up to, but without, End.
@@ -48,7 +48,7 @@ func (s *Recordings) Record(p Part, token uint64, now time.Duration) {
 		i, s.all = len(s.all), append(s.all, &recording{Part: p})
 	}
 	r := s.all[i]
-	if len(r.tokens) == mostTokens {
+	if len(r.tokens) == maxTokens {
 		r.tokens = slices.Delete(r.tokens, 0, 1)
 	}
 	r.tokens, r.until = append(r.tokens, token), now+RecordingTime
@@ -71,7 +71,7 @@ func (s *Recordings) Changed(origin, slot int, key []byte) {
 			r.bytes += len(key) + keyOverhead
 		}
 	}
-	s.all = slices.DeleteFunc(s.all, func(r *recording) bool { return r.bytes > mostRecordingBytes })
+	s.all = slices.DeleteFunc(s.all, func(r *recording) bool { return r.bytes > maxRecordingBytes })
 }
 
 // ChangedAll drops the recordings of an origin.

@@ -50,7 +50,7 @@ func (l *Lag) Step(now time.Duration, down bool) (probe, purge bool) {
 }
 
 // expires reports whether a value that was right at some time would reach the limit by the next Step.
-func (l *Lag) expires(right, now time.Duration) bool { return now+Tick-right >= l.limit }
+func (l *Lag) expires(validAt, now time.Duration) bool { return now+Tick-validAt >= l.limit }
 
 // Probed notes the end of a probe.
 func (l *Lag) Probed(now time.Duration, err error) {

@@ -21,15 +21,15 @@ type Unordered struct {
 }
 
 var (
-	orderBy       = regexp.MustCompile(`(?i)\border\s+by\b`)
-	aggregate     = regexp.MustCompile(`(?i)(_|array)agg\s*\(`)
-	quoteOrRemark = regexp.MustCompile(`(?s)'[^']*'|"[^"]*"|--[^\n]*|/\*.*?\*/`)
+	orderBy        = regexp.MustCompile(`(?i)\border\s+by\b`)
+	aggregate      = regexp.MustCompile(`(?i)(_|array)agg\s*\(`)
+	quoteOrComment = regexp.MustCompile(`(?s)'[^']*'|"[^"]*"|--[^\n]*|/\*.*?\*/`)
 )
 
 // UnorderedIn estimates the unordered parts of a query from its words. allRows means that a value has all its rows. A
 // mistake concerns only the alarms of the option verify.
 func UnorderedIn(query string, allRows bool) Unordered {
-	query = quoteOrRemark.ReplaceAllString(query, " ")
+	query = quoteOrComment.ReplaceAllString(query, " ")
 	outer, inner := 0, 0
 	for _, at := range orderBy.FindAllStringIndex(query, -1) {
 		if before := query[:at[0]]; strings.Count(before, "(") == strings.Count(before, ")") {
@@ -48,9 +48,9 @@ func (u Unordered) Digest(text []byte, elements [][2][]byte) Digest {
 	if text != nil && (!u.Rows || json.Unmarshal(text, &rows) != nil) {
 		rows = []json.RawMessage{text}
 	}
-	parts := sliceutil.Map(rows, func(row json.RawMessage) string { return string(u.normal(row)) })
+	parts := sliceutil.Map(rows, func(row json.RawMessage) string { return string(u.normalize(row)) })
 	for _, e := range elements {
-		parts = append(parts, fmt.Sprintf("%q%q", u.normal(e[0]), u.normal(e[1])))
+		parts = append(parts, fmt.Sprintf("%q%q", u.normalize(e[0]), u.normalize(e[1])))
 	}
 	if u.Rows || elements != nil { // the fields of a hash have no order
 		slices.Sort(parts)
@@ -61,7 +61,7 @@ func (u Unordered) Digest(text []byte, elements [][2][]byte) Digest {
 // aggregateDepth is the number of nested JSON values in which arrays are sorted. Deeper ones must be equal.
 const aggregateDepth = 8
 
-func (u Unordered) normal(text []byte) []byte {
+func (u Unordered) normalize(text []byte) []byte {
 	if !u.Aggregates {
 		return text
 	}

@@ -7,19 +7,19 @@ import (
 )
 
 // mostRecent is the number of noticed keys that a Sample keeps. Each further one replaces the oldest.
-const mostRecent = 32
+const maxRecent = 32
 
 // Sample chooses the keys of one origin and shard actor that are verified. Half of them have had a notice lately,
 // because a race between a notice and a load is the likeliest cause of a wrong value.
 type Sample struct {
-	recent [mostRecent][]byte // empty: the place is free
+	recent [maxRecent][]byte // empty: the place is free
 	next   int
 }
 
 // Noticed notes a notice for a cached key.
 func (s *Sample) Noticed(key []byte) {
 	s.recent[s.next] = append(s.recent[s.next][:0], key...)
-	s.next = (s.next + 1) % mostRecent
+	s.next = (s.next + 1) % maxRecent
 }
 
 // Choose returns copies of at most n different keys that are fit. It reorders cached, a sample of the cached keys.
