@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Expected is the old value from which the commands of a Write have computed the new one. A table stores the write only
-// if its row still has this value, so that no update of another writer is lost.
+// Expected is the old value that a Write's new value was computed from. A table only stores the write if its row still
+// has this value (a compare-and-swap), so that another writer's update is never lost.
 type Expected struct {
 	Exists bool
 	Value  []byte
@@ -21,7 +21,7 @@ func (e *Expected) Uses(field []byte) bool {
 	return e.Whole || slices.ContainsFunc(e.Used, func(name []byte) bool { return bytes.Equal(name, field) })
 }
 
-// ErrConflict is the error of a store with a write whose key does not have the Expected value.
+// ErrConflict means that a store failed because a key no longer has its Expected value.
 var ErrConflict = Refused{
 	Reason: "other writers have changed the row during each attempt; try again, or raise the timeout of the line",
 }

@@ -6,8 +6,8 @@ import (
 	"strconv"
 )
 
-// FieldsOf returns the fields of a hash that a command sets or deletes. args are those of the command, with its name first. ok is false
-// if the command may change the value in another way.
+// FieldsOf returns the hash fields that a command sets or deletes. args includes the command's name. ok is false if the
+// command may change the value in some other way.
 func FieldsOf(command string, args [][]byte) (fields [][]byte, ok bool) {
 	switch command {
 	case "hset", "hmset", "hsetnx", "hincrby", "hincrbyfloat":
@@ -42,8 +42,8 @@ func ReadsFields(command string, args [][]byte) bool {
 // DeletesFields reports whether a command changes a hash only by deleting some of its fields.
 func DeletesFields(command string) bool { return command == "hdel" || command == "hgetdel" }
 
-// ExpiresFields reports whether a command gives deadlines to fields of a hash. A table cannot have them: after a deadline the next write
-// would set the column to NULL.
+// ExpiresFields reports whether a command sets TTLs on hash fields. A table can't support those: once a field expired,
+// the next write would set its column to NULL.
 func ExpiresFields(command string, args [][]byte) bool {
 	switch command {
 	case "hexpire", "hpexpire", "hexpireat", "hpexpireat":
@@ -55,7 +55,7 @@ func ExpiresFields(command string, args [][]byte) bool {
 	return false
 }
 
-// fieldWidth returns the number of arguments for each field behind the word FIELDS.
+// fieldWidth returns the number of arguments per field after the FIELDS keyword.
 func fieldWidth(command string) int {
 	if command == "hsetex" {
 		return 2
@@ -63,8 +63,8 @@ func fieldWidth(command string) int {
 	return 1
 }
 
-// cutFields divides the arguments behind the key into the options, and the list behind "FIELDS count". Both are empty if the arguments are
-// wrong.
+// cutFields splits the arguments after the key into the options and the list that follows "FIELDS count". Both are
+// empty if the arguments are invalid.
 func cutFields(command string, args [][]byte) (options, list [][]byte) {
 	args = args[2:]
 	at := slices.IndexFunc(args, func(arg []byte) bool { return isWord(arg, "fields") })

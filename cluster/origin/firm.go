@@ -2,26 +2,28 @@ package origin
 
 import "maps"
 
-// Firm has the keys of one line whose values must not be used after their deadlines, even while the origin is down: a session that has
-// ended, or a reply with must-revalidate. Keys are known by their hashes. Times are in Unix milliseconds.
+// Firm tracks an origin's keys that have a hard TTL, meaning that they must not be served after they expire, even while
+// the origin is down. Examples are an ended session, or a reply with must-revalidate. Keys are identified by hash, and
+// times are in Unix milliseconds.
 type Firm struct {
 	deadlines map[uint64]int64
 	limit     int
-	purged    int64 // when the past deadlines were last removed
+	purged    int64 // when expired entries were last removed
 
-	// If there are more keys than most, all keys count as firm until the last deadline of the others.
+	// overflow is the latest deadline of any key that didn't fit in deadlines. Every key that expires by then counts as
+	// firm.
 	overflow int64
 }
 
-// firmAfter is the time for which a key stays in a Firm after its deadline, so that the cache deletes the value first.
+// firmGraceMillis is how long a key stays in a Firm after it expires, so that the cache deletes the value first.
 const firmGraceMillis = 10_000
 
-// NewFirm returns the Firm of one owner.
+// NewFirm returns a Firm for one of owners shard actors, which share the limit on keys equally.
 func NewFirm(owners int) *Firm {
 	return &Firm{deadlines: map[uint64]int64{}, limit: 1 + maxKeys/owners}
 }
 
-// Add notes that the value of a key must end at its deadline.
+// Add records that a key's value must not be served after deadline.
 func (f *Firm) Add(hash uint64, deadline, now int64) {
 	if len(f.deadlines) >= f.limit && now >= f.purged+firmGraceMillis {
 		f.purged = now
@@ -34,10 +36,10 @@ func (f *Firm) Add(hash uint64, deadline, now int64) {
 	}
 }
 
-// Remove notes that a key has a value that may be used for longer.
+// Remove records that a key no longer has a hard TTL.
 func (f *Firm) Remove(hash uint64) { delete(f.deadlines, hash) }
 
-// Has reports whether the value of a key, which has a deadline, must end then.
+// Has reports whether a key that expires at deadline has a hard TTL.
 func (f *Firm) Has(hash uint64, deadline int64) bool {
 	_, ok := f.deadlines[hash]
 	return ok || deadline <= f.overflow

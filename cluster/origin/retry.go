@@ -2,17 +2,17 @@ package origin
 
 import "slices"
 
-// A refused write may be sent again, but not after a newer write of its key: it would overwrite that one. Several refused writes of a
-// key can be sent again in their order.
+// A refused write may be retried, but not after a newer write to its key, which it would overwrite. Several refused
+// writes to one key can be retried in their original order.
 
-// CanRetry reports whether the origin has no newer write of a refused write's key, and none is on its way.
+// CanRetry reports whether no newer write to refused's key has reached the origin or is waiting to be sent.
 func (b *Backlog) CanRetry(refused *Owed) bool {
 	newest := b.Newest(refused.Name)
 	return !refused.outdated && (newest == nil || newest.retried)
 }
 
-// Retry adds a refused write again and returns it. The result is nil if there is none with this number for which CanRetry is true. Lead
-// must be called before.
+// Retry requeues the refused write with the given number, and returns it. It returns nil if there is no such write, or
+// if CanRetry is false. Lead must be called first.
 func (b *Backlog) Retry(number uint64, now int64) *Owed {
 	at := slices.IndexFunc(b.refused, func(u *Owed) bool { return u.Number == number })
 	if at < 0 || !b.CanRetry(b.refused[at]) {
@@ -25,7 +25,7 @@ func (b *Backlog) Retry(number uint64, now int64) *Owed {
 	return &again
 }
 
-// overtake notes that the origin has some writes, which are newer than the refused ones of their keys.
+// overtake marks refused writes as outdated once newer writes to their keys have arrived at the origin.
 func (b *Backlog) overtake(arrived []*Owed) {
 	if len(b.refused) == 0 {
 		return
@@ -39,8 +39,8 @@ func (b *Backlog) overtake(arrived []*Owed) {
 	b.outdate(func(u *Owed) bool { return keys[string(u.Name)] })
 }
 
-// overtaken reports whether there is a newer write than one that the origin has refused again, together with all others up to a number.
-// Its new number does not say so.
+// overtaken reports whether a newer write exists for the key of again, a retried write that the origin has just refused
+// in a batch ending at to. We can't tell from again.Number, because the retry renumbered it.
 func (b *Backlog) overtaken(again *Owed, to uint64) bool {
 	return b.Newest(again.Name).Number > to || slices.ContainsFunc(b.refused, func(u *Owed) bool { return !u.outdated && string(u.Name) == string(again.Name) })
 }

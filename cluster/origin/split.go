@@ -5,29 +5,29 @@ import (
 	"slices"
 )
 
-// When a shard splits, each child takes the writes of its keys, with their numbers and under a name of its own. The
-// origin may have some of them already, and a store of the parent's leader may still be on its way. So a child first
-// closes the former names: it adds closed to their positions. A late store then fails, and each child can still read
-// how far the parent has come.
+// When a shard splits, each child takes over the unsent writes to its keys. They keep their numbers, but get a new
+// outbox name. The origin may already have some of them, and a store from the parent's leader may still be in flight.
+// So a child first closes the parent's outboxes, by adding the constant closed to their positions. A late store then
+// fails, and each child can still read how far the parent got.
 //
-// The newest name is closed first. A leader of the parent takes a closed name for a complete one, and must not be
-// able to continue with the next.
+// The newest outbox is closed first. The parent's leader mistakes a closed outbox for a completed one, and must not be
+// able to move on to the next.
 
-// closed exceeds the position of each name that accepts writes.
+// closed is greater than the position of any open outbox.
 const closed = 1 << 62
 
-// formerName is a name under which an ancestor may have sent writes up to the number last.
+// formerName is an outbox through which an ancestor shard may have sent writes, up to number last.
 type formerName struct {
 	Name
 	last uint64
 }
 
-// Part returns the Backlog of a child of the shard: the unsent and refused writes of the keys that it has. child is the
-// number of its shard.
+// Part returns the Backlog for the child shard numbered child. It holds the unsent and refused writes to the keys for
+// which has is true.
 func (b *Backlog) Part(child int, has func(key []byte) bool) *Backlog {
 	part := NewBacklog()
 	part.Stored, part.Last = b.Stored, b.Last
-	joined := false // the part has an earlier write of the present command
+	joined := false // part already has an earlier write of the current command
 	for _, u := range b.unsent {
 		joined = joined && u.Joined
 		if has(u.Name) {
@@ -60,17 +60,17 @@ func (b *Backlog) Part(child int, has func(key []byte) bool) *Backlog {
 	return part
 }
 
-// closing is the way of a Sender through the former names of its Backlog.
+// closing tracks a Sender's progress in closing its Backlog's former outboxes.
 type closing struct {
 	open     []formerName
-	position uint64 // of the last one in open, as far as it is known
-	reached  uint64 // number of the last write that the origin has under a closed name
+	position uint64 // last known position of the last outbox in open
+	reached  uint64 // number of the last write that the origin received through a closed outbox
 }
 
-// Uncounted tells a new Sender that the origin keeps no positions, so that there is nothing to close.
+// Uncounted tells a new Sender that the origin doesn't track outbox positions, so there is nothing to close.
 func (s *Sender) Uncounted() { s.closing.open = nil }
 
-// endClosing is End for a store that closes a name.
+// endClosing is End for a store that closes an outbox.
 func (s *Sender) endClosing(err error) Report {
 	c := s.closing
 	elsewhere, moved := errors.AsType[Elsewhere](err)

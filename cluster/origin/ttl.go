@@ -6,14 +6,14 @@ import (
 	"duva/config"
 )
 
-// Deadline returns when a loaded value expires in the cache; 0: never. ttl is that of the key's line. seed shortens the
-// lifetime by up to a tenth, so that keys which are loaded together expire apart.
+// Deadline returns when a loaded value expires in the cache, or 0 for never. line is the key's origin. seed shortens
+// the TTL by up to 10%, so that keys loaded together don't all expire together.
 func (f *Found) Deadline(line *config.Origin, now int64, seed uint64) int64 {
 	ttl := f.TTL
 	switch {
 	case f.Final(line):
 		return now + ttl.Milliseconds()
-	case f.Firm && ttl > 0 && line.Expires != "": // EXPIRE with GT or LT compares it
+	case f.Firm && ttl > 0 && line.Expires != "": // keep it exact, because EXPIRE GT and LT compare with it
 		return now + max(1, ttl.Milliseconds())
 	case f.Dump != nil:
 		ttl = line.TTL
@@ -32,8 +32,8 @@ func (f *Found) Deadline(line *config.Origin, now int64, seed uint64) int64 {
 	return now + max(1, ttl.Milliseconds())
 }
 
-// Final reports whether a key from a Redis server expires there before the ttl of its line is over. Then it expires at the same
-// time in the cache, and is not loaded ahead.
+// Final reports whether a key from a Redis origin expires there within the origin's ttl option. It then expires at the
+// same time in the cache, and is not refreshed ahead of time.
 func (f *Found) Final(line *config.Origin) bool {
 	return f.Dump != nil && f.TTL > 0 && (line.TTL == 0 || f.TTL <= line.TTL)
 }

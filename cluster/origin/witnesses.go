@@ -5,21 +5,22 @@ import (
 	"slices"
 )
 
-// Witnesses chooses the keys with which a server finds out whether an origin works. A key may fail by itself, for example because a
-// service crashes on its value. So only keys that the origin has answered before can show that it is down, and any key that it is up.
+// Witnesses chooses the keys to probe when checking an origin's health. A single key may fail on its own, for example
+// because the service crashes on its value. So only a key that has worked before can show that the origin is down,
+// while any key can show that it is up.
 //
 // The zero value is ready to use.
 type Witnesses struct {
-	good   []Key // that the origin has answered, the most trusted one last; mostGood at most
-	failed Key   // of the last failure
-	wanted Key   // the last one that a client did not get because the origin is down
+	good   []Key // up to maxGood keys that have worked, most trusted last
+	failed Key   // the key that failed last
+	wanted Key   // the last key that a client couldn't get because the origin was down
 	tried  bool  // Next has returned wanted
 	turn   int
 }
 
 const maxGood = 4
 
-// Answered notes that the origin has loaded or stored a key.
+// Answered records that the origin has loaded or stored key.
 func (w *Witnesses) Answered(key Key) {
 	if at := w.find(key); at >= 0 {
 		w.good = slices.Delete(w.good, at, at+1)
@@ -29,13 +30,13 @@ func (w *Witnesses) Answered(key Key) {
 	w.good = append(w.good, key)
 }
 
-// Failed notes that a load or store of a client's key has failed.
+// Failed records that a client's load or store of key has failed.
 func (w *Witnesses) Failed(key Key) {
 	w.failed = key
 	w.Doubt(key)
 }
 
-// Doubt notes that a key has failed which the origin may have answered before. The other good keys come first then.
+// Doubt records that key has failed. If it is a good key, it becomes the least trusted one.
 func (w *Witnesses) Doubt(key Key) {
 	if at := w.find(key); at > 0 {
 		copy(w.good[1:], w.good[:at])
@@ -43,14 +44,14 @@ func (w *Witnesses) Doubt(key Key) {
 	}
 }
 
-// Wanted notes that a client has asked for a key while the origin is down.
+// Wanted records that a client asked for key while the origin was down.
 func (w *Witnesses) Wanted(key Key) { w.wanted, w.tried = key, false }
 
 func (w *Witnesses) find(key Key) int {
 	return slices.IndexFunc(w.good, func(k Key) bool { return bytes.Equal(k.Name, key.Name) })
 }
 
-// Good returns the most trusted key. ok is false if the origin has answered none.
+// Good returns the most trusted key. ok is false if no key has worked yet.
 func (w *Witnesses) Good() (key Key, ok bool) {
 	if len(w.good) == 0 {
 		return Key{}, false
@@ -58,8 +59,8 @@ func (w *Witnesses) Good() (key Key, ok bool) {
 	return w.good[len(w.good)-1], true
 }
 
-// Next returns the key for the next probe of an origin that is down. Good keys take turns with the others, so no bad key can keep the
-// origin down. ok is false if there is no key.
+// Next returns the key for the next probe of an origin that is down. It alternates between good keys and the others, so
+// that one bad key can't keep the origin down. ok is false if there is no key.
 func (w *Witnesses) Next() (key Key, ok bool) {
 	w.turn++
 	good, ok := w.Good()
