@@ -9,13 +9,13 @@ import (
 	"duva/cluster/origin"
 )
 
-// expectation is the condition of a write with an origin.Expected.
+// expectation is the precondition of a write that has an origin.Expected.
 type expectation struct {
-	row           // its cells have the old values; those with changes set are compared
+	row           // the old values; only cells with changes set are compared
 	exists, whole bool
 }
 
-// expectationOf returns nil if e is nil.
+// expectationOf converts e to an expectation. It returns nil if e is nil.
 func (t *table) expectationOf(e *origin.Expected, hash bool) *expectation {
 	if e == nil {
 		return nil
@@ -25,7 +25,7 @@ func (t *table) expectationOf(e *origin.Expected, hash bool) *expectation {
 	if !e.Exists || !hash && json.Unmarshal(e.Value, &members) != nil {
 		return x
 	}
-	if hash { // a write without changes is never refused
+	if hash { // readHash can't fail for a partial write without changes
 		_ = x.readHash(&origin.Write{Fields: e.Fields, Partial: true})
 	}
 	for i := len(t.key); i < len(t.fields); i++ {
@@ -34,13 +34,13 @@ func (t *table) expectationOf(e *origin.Expected, hash bool) *expectation {
 		if given {
 			*c = memberCell(f, member)
 		}
-		known := hash || given || !f.filled // an object is cached as it was written, without the defaults
+		known := hash || given || !f.filled // objects are cached as written, without defaults
 		c.changes = known && !f.generated && f.plain != t.deadline && e.Uses([]byte(f.plain))
 	}
 	return x
 }
 
-// form returns a text that is the same for all expectations with the same condition.
+// form returns a cache key that is the same for all expectations with the same SQL.
 func (x *expectation) form() string {
 	if x == nil {
 		return ""
@@ -68,10 +68,11 @@ func (x *expectation) appendArgs(args []Arg) []Arg {
 	return args
 }
 
-// broken returns the condition that the row is not the expected one. Its parameters follow the given one. It locks the
-// row, so it waits for an open transaction that has changed the row, and sees the result.
+// broken returns an SQL condition that is true if the row is not as expected. Its parameters are numbered from
+// parameter+1. It locks the row, so it waits for any open transaction that has changed the row, and sees the outcome.
 //
-// A column is as expected if it has the text in the cache, or the value that this text would give it: 1.5 is 1.50.
+// A column is as expected if it matches the cached text, or the value that storing this text would produce: 1.5 matches
+// 1.50.
 func (x *expectation) broken(parameter int) string {
 	t := x.table
 	all := []string{"true"}
@@ -102,8 +103,8 @@ func (x *expectation) broken(parameter int) string {
 	return "coalesce(" + matches + ", EXISTS (SELECT" + from + "))"
 }
 
-// insertedMeanwhile returns the action of an ON CONFLICT that ends the transaction. No lock can keep others from
-// inserting a row.
+// failOnConflict returns an ON CONFLICT action that aborts the transaction with conflictMark. It is needed because no
+// lock can stop others from inserting the row.
 func (t *table) failOnConflict(assignments []string) string {
 	key := t.key[0].name
 	first := slices.Concat(assignments, []string{key + " = DEFAULT"})[0]

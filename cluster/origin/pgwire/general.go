@@ -2,16 +2,16 @@ package pgwire
 
 import "slices"
 
-// Query is the Talk for any statement. Its results are text.
+// Query is the Talk for an arbitrary statement. Its results are in text format.
 type Query struct {
 	SQL  string
 	Args []Arg
 
-	Name   string // under which the server keeps the statement; "": it does not
-	Parsed bool   // the server has the statement under its Name already
+	Name   string // name of the prepared statement; if empty, the server doesn't keep it
+	Parsed bool   // the statement is already prepared under Name
 
 	Rows [][][]byte // NULL is nil
-	Err  error      // the reason why the server refuses
+	Err  error      // set if the server rejects the statement
 }
 
 // Begin implements Talk.
@@ -32,8 +32,8 @@ func (q *Query) Receive(kind byte, body, out []byte) (answer []byte, done bool, 
 	return out, kind == kindReady, err
 }
 
-// Scan returns the first message in the input and its size n, which is 0 if the message is not complete yet. It is for
-// connections on which the server speaks unasked. If the message reports an error, err is that *Error.
+// Scan returns the first message in the input and its size n, which is 0 if the message is incomplete. It is for
+// connections that receive asynchronous messages. For an error message, err is the *Error.
 func Scan(in []byte) (kind byte, body []byte, n int, err error) {
 	if kind, body, n, err = scan(in, rowBytes); kind == kindError {
 		err = parseError(body)

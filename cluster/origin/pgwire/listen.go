@@ -7,11 +7,14 @@ import (
 	"duva/cluster/internal/origincache/driver/postgres/pgtrigger"
 )
 
-// inspection describes the table $1 and its triggers with the name $2. The first column changes whenever rows may have changed
-// without a notice: when a table or partition is replaced, added, removed, emptied or gets other columns, and when a trigger is
-// switched off or on. The others name a table without the trigger, one whose trigger does not always run, and say whether the
-// trigger makes keys with other settings than this session, or from other columns than those of the primary key. The settings count
-// only for keys whose text depends on them.
+// inspection is a query about table $1 and its triggers named $2. It returns these columns:
+//
+//   - a hash that changes whenever rows may have changed without a notification: when a table or partition is replaced,
+//     added, removed, truncated or altered, and when a trigger is disabled or enabled
+//   - a table whose trigger is missing or disabled
+//   - a table whose trigger is not ENABLE ALWAYS
+//   - whether the trigger differs from this session in one of the settings $3, which affect how keys are spelled
+//   - whether the trigger builds keys from other columns than the primary key
 var inspection = pgtrigger.Tree("to_regclass($1::text)") + `
 SELECT hashtextextended(string_agg(concat_ws(' ', c.oid, c.relfilenode, g.oid, g.xmin, ` + layoutOf("c.oid") + `), ',' ORDER BY c.oid), 0),
 min(c.oid::regclass::text) FILTER (WHERE g.oid IS NULL OR g.tgenabled IN ('D', 'R')),
@@ -22,7 +25,7 @@ ARRAY(SELECT a.attname::text FROM pg_index i CROSS JOIN unnest(i.indkey::int2[])
 ON a.attrelid = i.indrelid AND a.attnum = k.number WHERE i.indrelid = to_regclass($1::text) AND i.indisprimary AND k.place <= i.indnkeyatts ORDER BY k.place))
 FROM tree JOIN pg_class c USING (oid) LEFT JOIN pg_trigger g ON g.tgrelid = c.oid AND g.tgname = $2::text::name LEFT JOIN pg_proc p ON p.oid = g.tgfoid`
 
-// settingsOfOutput has the settings on which the text of a type depends, by the function that makes it.
+// settingsOfOutput lists the settings that affect how a type is printed, by output function.
 var settingsOfOutput = map[string][]string{
 	"timestamptz_out": {"TimeZone", "DateStyle"},
 	"timestamp_out":   {"DateStyle"},
@@ -31,18 +34,19 @@ var settingsOfOutput = map[string][]string{
 	"byteaout":        {"bytea_output"},
 }
 
-// Listen begins to listen for changes, and then reads the notices. If the line has a table, its trigger must exist. The caller sends
-// AppendCheck from time to time, because a migration can replace the table or remove the trigger without a notice.
+// Listen is the Talk that runs LISTEN, and then reads notifications. If the origin has a table, its trigger must exist.
+// The caller sends AppendCheck periodically, because a migration can replace the table or drop the trigger without a
+// notification.
 type Listen struct {
-	Err error // the reason why there will be no notices
-	Gap error // the reason why some changes cause no notice
+	Err error // why there will be no notifications
+	Gap error // why some changes send no notification
 
 	table, trigger string
-	settings       string // the names of those that concern the keys, as an array; a slice would make Listen incomparable
+	settings       string // SQL array of the settings that affect keys; a slice would make Listen incomparable
 	state          string // the first column of the last inspection
 }
 
-// NewListen returns the Talk for a line with a pattern.
+// NewListen returns the Listen for the origin with the given key pattern.
 func NewListen(s *Statements, pattern string) *Listen {
 	if s.own {
 		return &Listen{}
@@ -61,7 +65,7 @@ func NewListen(s *Statements, pattern string) *Listen {
 // Begin implements Talk.
 func (l *Listen) Begin(out []byte) []byte { return l.AppendCheck(appendRun(out, "LISTEN "+Channel)) }
 
-// AppendCheck appends a request that the server answers at once. Notices reads the answer.
+// AppendCheck appends a request that inspects the table, if any, and gets an immediate reply. Notices reads the reply.
 func (l *Listen) AppendCheck(out []byte) []byte {
 	if l.table != "" {
 		out = appendRun(out, inspection, Arg{Value: []byte(l.table)}, Arg{Value: []byte(l.trigger)}, Arg{Value: []byte(l.settings)})
@@ -80,7 +84,8 @@ func (l *Listen) Receive(kind byte, body, out []byte) (answer []byte, done bool,
 	return out, kind == kindReady, err
 }
 
-// inspect reads the result of an inspection, and sets Err and Gap. changed reports whether it differs from the last one.
+// inspect decodes an inspection's result, and sets Err and Gap. changed reports whether its hash differs from the last
+// one.
 func (l *Listen) inspect(body []byte) (changed bool, err error) {
 	row, err := parseRow(nil, body)
 	if err != nil || len(row) != 5 {
@@ -96,15 +101,16 @@ func (l *Listen) inspect(body []byte) (changed bool, err error) {
 	case string(row[4]) == "t":
 		l.Gap = fmt.Errorf("the trigger of the table %s was made for another primary key: %s", l.table, advice)
 	case string(row[3]) == "t":
-		l.Gap = fmt.Errorf("the trigger of the table %s writes keys with another time zone or format than this server: %s", l.table, advice)
+		l.Gap = fmt.Errorf("the trigger of the table %s writes keys with another time zone or format than this server: %s",
+			l.table, advice)
 	case row[2] != nil:
 		l.Gap = fmt.Errorf("the trigger of the table %s misses changes in the replication role: %s", row[2], advice)
 	}
 	return changed, nil
 }
 
-// Notices returns the keys in the messages of the connection. all means that any key may have changed. It sets Err and Gap if the
-// answer to a check is among the messages. The caller keeps the input after the first used bytes.
+// Notices returns the changed keys in the input. all means that any key may have changed. If the input includes the
+// reply to a check, it sets Err and Gap. The caller must pass in[used:] again, with more data.
 func (l *Listen) Notices(in []byte) (keys [][]byte, all bool, used int, err error) {
 	for {
 		kind, body, n, err := scan(in[used:], loginBytes)
@@ -124,7 +130,7 @@ func (l *Listen) Notices(in []byte) (keys [][]byte, all bool, used int, err erro
 			if len(body) < 4 {
 				return keys, all, used, unexpected(kind)
 			}
-			_, key, _ := bytes.Cut(body[4:], []byte{0}) // after the process and the channel
+			_, key, _ := bytes.Cut(body[4:], []byte{0}) // skip the process ID and the channel
 			key, _, _ = bytes.Cut(key, []byte{0})
 			all = all || len(key) == 0
 			keys = append(keys, bytes.Clone(key))
@@ -132,23 +138,24 @@ func (l *Listen) Notices(in []byte) (keys [][]byte, all bool, used int, err erro
 	}
 }
 
-// Notices is Listen.Notices for a connection without checks.
+// Notices is like Listen.Notices, for a connection that sends no checks.
 func Notices(in []byte) (keys [][]byte, all bool, used int, err error) {
 	return new(Listen).Notices(in)
 }
 
-// AppendPing appends a request that the server answers at once.
+// AppendPing appends a request that gets an immediate reply.
 func AppendPing(out []byte) []byte { return appendSync(out) }
 
-// A pooler may accept LISTEN, and then give the session to other clients. These statements find that out: a connection that has run
-// TrialListen must receive a notice when another one runs TrialNotify.
+// A pooler may accept LISTEN, and then hand the session to other clients. These statements detect that: a connection
+// that has run TrialListen must receive a notification when another one runs TrialNotify.
 const (
 	TrialListen = "LISTEN " + Channel + "_trial"
 	TrialNotify = "NOTIFY " + Channel + "_trial"
 	TrialEnd    = "UNLISTEN " + Channel + "_trial"
 )
 
-// Run is the Talk for a statement without parameters whose result does not matter. An error of the server ends the connection.
+// Run is the Talk for a statement without parameters, whose result is ignored. A server error is fatal to the
+// connection.
 type Run string
 
 // Begin implements Talk.

@@ -2,13 +2,13 @@ package pgwire
 
 import "duva/cluster/internal/binreader"
 
-// Noticed is a Talk that also keeps the details of the server's notices.
+// Noticed wraps a Talk, and collects the DETAIL field of each notice from the server.
 type Noticed struct {
 	Talk
 	Details []string
 }
 
-// mostDetailBytes is the size above which a detail is dropped.
+// maxNoticeBytes is the size above which a notice is ignored.
 const maxNoticeBytes = 4 << 20
 
 func (n *Noticed) notice(body []byte) {

@@ -9,20 +9,21 @@ import (
 	"duva/cluster/origin"
 )
 
-// A statement that writes to a table returns 1 if a load would return something else than the write has, and else 0. If the write must
-// not count as stored, the statement converts one of these marks to a number, and so ends its transaction.
+// A statement that writes to a table returns 1 if a load would return something other than the written value, and 0
+// otherwise. If the write must not count as stored, the statement aborts its transaction by casting one of these marks
+// to an integer. The mark then appears in the error message.
 const (
-	skippedMark  = "duva-skipped"  // a trigger or a policy has left the row as it was
+	skippedMark  = "duva-skipped"  // a trigger or a policy left the row unchanged
 	pastMark     = "duva-past"     // see row.spares
 	conflictMark = "duva-conflict" // see expectation
 )
 
-// inserts reports whether the write creates its row if there is none. One that only deletes fields does not.
+// inserts reports whether the write creates a missing row. One that only deletes fields doesn't.
 func (r *row) inserts() bool {
 	return !r.partial || slices.ContainsFunc(r.cells, func(c cell) bool { return c.source != lacking && c.source != asExpiry })
 }
 
-// deadlineCell returns the cell for the column that says when a row expires, or nil.
+// deadlineCell returns the cell for the expiration column, or nil.
 func (r *row) deadlineCell() *cell {
 	if r.table.deadline == "" {
 		return nil
@@ -30,20 +31,23 @@ func (r *row) deadlineCell() *cell {
 	return &r.cells[r.table.places[r.table.deadline]]
 }
 
-// spares reports whether the write leaves a deadline alone that it would clear if the line named the column. Such a write is refused
-// if the deadline has passed: the row may be a record that people keep, and no client could read the new value.
+// spares reports whether the write leaves the expiration column alone only because the expires option doesn't name it.
+// Such a write is refused if that time has passed: the row may be a record that people want to keep, and no client
+// could read the new value.
 func (r *row) spares() bool { return r.table.guessed && !r.keep && !r.deadlineCell().changes }
 
-// renews reports whether the write replaces all columns of a row that has expired, because they belong to an earlier value of the key.
+// renews reports whether the write replaces all columns if the row has expired, since they belong to the key's previous
+// value.
 func (r *row) renews() bool {
 	return r.table.deadline != "" && !r.keep && r.inserts() && (!r.table.guessed || r.deadlineCell().source == asExpiry)
 }
 
-// expired returns the condition that the row t has expired.
+// expired returns the SQL condition that the row aliased t has expired.
 func (t *table) expired() string { return "(t." + quoteName(t.deadline) + " <= now())" }
 
-// returning returns the end of a change, whose column differs says whether the cache has to read the row. A hash needs all columns,
-// which types and triggers may have changed. A JSON object stays as it was written, unless its row has a deadline.
+// returning returns a RETURNING clause, whose column differs says whether the cache must read the row back. A hash
+// always must, because it holds all columns, and types and triggers may have changed them. A JSON object stays as
+// written, unless its row has an expiration time.
 func (r *row) returning() string {
 	differs, deadline := "false", r.deadlineCell()
 	switch {
@@ -55,11 +59,11 @@ func (r *row) returning() string {
 	return " RETURNING " + differs + " AS differs"
 }
 
-// outcome returns the end of the statement for the row. steps are the names of its changes, and same are the conditions under which
-// the row has the new values already. A trigger may skip such an update. broken is that of the expectation, or "".
-// It comes first, because the changes run only when their results are needed.
+// outcome returns the statement's final SELECT. steps names the CTEs that modify the row. same holds the conditions
+// under which the row already has the new values, in which case a trigger may skip the update. broken is the result of
+// expectation.broken, or "". It is tested first, because the CTEs only run once their results are needed.
 //
-// FOR KEY SHARE leaves out a row that somebody else has just deleted. The write counts as one before the deletion then.
+// FOR KEY SHARE skips a row that another transaction has just deleted. The write then counts as preceding the deletion.
 func (r *row) outcome(broken string, steps, same []string) string {
 	t := r.table
 	row := "SELECT FROM " + t.path + " t" + t.where()
@@ -83,8 +87,8 @@ func (r *row) outcome(broken string, steps, same []string) string {
 	return sql + "\nELSE '1' END::int"
 }
 
-// del returns the statement that deletes a row. It fails if the row stays. Rules may replace a deletion, and do not work in WITH.
-// further is added to its condition.
+// del returns the statement that deletes a row, with further appended to its WHERE clause. The statement fails if the
+// row survives, except for a table with rules, which may replace the deletion and don't work inside WITH.
 func (t *table) del(further string) string {
 	del := "DELETE FROM " + t.path + " t" + t.where() + further
 	if t.ruled {
@@ -94,7 +98,7 @@ func (t *table) del(further string) string {
 		" FOR KEY SHARE) THEN '" + skippedMark + "' ELSE '0' END::int"
 }
 
-// marked returns the refusal for an error with one of the marks, or nil.
+// marked returns the refusal that the mark in e stands for, or nil if there is no mark.
 func (t *table) marked(e *Error) error {
 	switch {
 	case e.parameter || e.within:
@@ -108,7 +112,7 @@ func (t *table) marked(e *Error) error {
 	return nil
 }
 
-// changedNoRow reports whether the body of a CommandComplete is that of an INSERT, UPDATE or MERGE without a row.
+// changedNoRow reports whether a CommandComplete body is from an INSERT, UPDATE or MERGE that affected no rows.
 func changedNoRow(body []byte) bool {
 	return slices.Contains([]string{"INSERT 0 0", "UPDATE 0", "MERGE 0"}, string(bytes.TrimSuffix(body, []byte{0})))
 }

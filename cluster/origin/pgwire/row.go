@@ -14,39 +14,39 @@ import (
 	"duva/cluster/origin"
 )
 
-// row is the effect of a write on the row of its key. Writes with the same form share a statement.
+// row is the effect of a write on its key's row. Writes with the same form share a prepared statement.
 type row struct {
 	table *table
 	hash  bool
-	cells []cell // for each of the table's fields
-	keep  bool   // the write leaves the deadline as it is
+	cells []cell // one per field of the table
+	keep  bool   // the write leaves the expiration time unchanged
 
-	partial bool // the write concerns only some columns
-	emptied bool // it has deleted the last fields that the cache knows
+	partial bool // the write affects only some columns
+	emptied bool // the write deleted the last fields that the cache knows of
 
-	expects *expectation // nil: the write has no condition
+	expects *expectation // nil if the write is unconditional
 }
 
 // cell is the effect of a write on one column.
 type cell struct {
 	source  source
-	changes bool   // an existing row gets the value, too
-	value   []byte // for the parameter; nil: NULL
-	shown   []byte // the value as the client has written it
+	changes bool   // the value also applies to an existing row
+	value   []byte // the parameter's value; nil for NULL
+	shown   []byte // the value as the client wrote it
 }
 
-// source says how the value of a cell travels to the server.
+// source says how a cell's value is sent to the server.
 type source uint8
 
 const (
-	lacking  source = iota // not at all: a new row gets the default, and a change sets NULL
-	asText                 // the server parses it by the type of the column
+	lacking  source = iota // not sent: an insert uses the default, and an update sets NULL
+	asText                 // the server parses it as the column's type
 	asBytes                // for bytea
 	asJSON                 // the server converts it as json_to_record does
-	asExpiry               // the deadline of the key
+	asExpiry               // the key's expiration time
 )
 
-// rowOf returns the effect of a write, or the reason why the table cannot have its value.
+// rowOf returns the effect of a write, or the reason why the table can't store it.
 func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
 	r := &row{table: t, hash: hash, cells: make([]cell, len(t.fields)), keep: w.Keep, partial: w.Partial, emptied: w.Emptied()}
 	r.expects = t.expectationOf(w.Expects, hash)
@@ -55,7 +55,7 @@ func (t *table) rowOf(w *origin.Write, hash bool, now time.Time) (*row, error) {
 	case err != nil:
 	case hash:
 		err = r.readHash(w)
-	case !w.Partial: // otherwise only the deadline changes
+	case !w.Partial: // a partial write to a JSON object only changes the expiration time
 		err = r.readJSON(w.Value)
 	}
 	if err != nil {
@@ -95,7 +95,8 @@ func (t *table) unchangeable(f *field) error {
 	return refuse("the column %s of the table %s is GENERATED ALWAYS, so a write cannot change it", f.name, t.name)
 }
 
-// readHash fills the cells with the fields of a hash. A field that the write does not change may be that of a column which was dropped.
+// readHash fills the cells from a hash's fields. It ignores unknown fields that the write doesn't change, because their
+// columns may have been dropped.
 func (r *row) readHash(w *origin.Write) error {
 	for pair := range slices.Chunk(w.Fields, 2) {
 		name, value := pair[0], append([]byte{}, pair[1]...)
@@ -113,7 +114,7 @@ func (r *row) readHash(w *origin.Write) error {
 	return nil
 }
 
-// readJSON fills the cells with the members of a JSON object.
+// readJSON fills the cells from the members of a JSON object.
 func (r *row) readJSON(value []byte) error {
 	var members map[string]json.RawMessage
 	if json.Unmarshal(value, &members) != nil || members == nil {
@@ -129,7 +130,7 @@ func (r *row) readJSON(value []byte) error {
 	return nil
 }
 
-// memberCell returns the cell for the JSON of one column. null means NULL, except in a column of JSON that does not allow NULL.
+// memberCell returns the cell for one member of a JSON object. null means SQL NULL, except in a NOT NULL JSON column.
 func memberCell(f *field, member []byte) cell {
 	c := cell{source: asText, value: member, shown: member}
 	switch {
@@ -141,7 +142,7 @@ func memberCell(f *field, member []byte) cell {
 	case member[0] == '"':
 		var text string
 		if !utf8.Valid(member) || bytes.Contains(member, []byte(`\u`)) || json.Unmarshal(member, &text) != nil {
-			c.source = asJSON // package json would replace wrong characters, which the server refuses
+			c.source = asJSON // encoding/json would replace invalid characters; the server rejects them
 			break
 		}
 		c.value = append([]byte{}, text...)
@@ -149,7 +150,7 @@ func memberCell(f *field, member []byte) cell {
 	return c
 }
 
-// form returns a text that is the same for all rows with the same statement.
+// form returns a cache key that is the same for all rows with the same SQL.
 func (r *row) form() string {
 	form := make([]byte, 0, len(r.cells)+1)
 	for _, c := range r.cells {
@@ -167,18 +168,18 @@ func (r *row) form() string {
 	return string(form) + r.expects.form()
 }
 
-// travels reports whether the statement has a parameter for the value of the i-th cell.
+// hasParam reports whether the statement has a parameter for the value of cell i.
 func (r *row) hasParam(i int) bool {
 	return r.cells[i].source != lacking && (i >= len(r.table.key) || r.cells[i].changes)
 }
 
-// compares reports whether the statement has a further parameter, with which it compares the column.
+// compares reports whether the statement has an extra parameter to compare with cell i's column; see row.same.
 func (r *row) compares(i int) bool {
 	c := &r.cells[i]
 	return i >= len(r.table.key) && c.changes && (c.source == asText || c.source == asJSON)
 }
 
-// appendArgs appends the arguments of the statement that follow those of the key.
+// appendArgs appends the statement's arguments that follow the key's.
 func (r *row) appendArgs(args []Arg) []Arg {
 	for i, c := range r.cells {
 		if r.hasParam(i) {
@@ -191,7 +192,7 @@ func (r *row) appendArgs(args []Arg) []Arg {
 	return r.expects.appendArgs(args)
 }
 
-// value returns the expression for the value of the i-th cell, which is in a parameter.
+// value returns the SQL for the value of cell i, which is passed in the given parameter.
 func (r *row) value(i, parameter int) string {
 	switch f := &r.table.fields[i]; r.cells[i].source {
 	case asJSON:
@@ -203,8 +204,8 @@ func (r *row) value(i, parameter int) string {
 	}
 }
 
-// same returns the condition that a load would return the text in a parameter for a column. Such a column keeps its value, because
-// the text may say less: JSON has one null for NULL and for the null of a jsonb, and no bounds of arrays.
+// same returns the SQL condition that loading column f would return the text in the given parameter. Such a column is
+// left as it is, because the text may be lossy: JSON can't tell SQL NULL from a jsonb null, and has no array bounds.
 func (r *row) same(f *field, parameter int) string {
 	text := "t." + f.name + "::text"
 	if !r.hash {
@@ -213,13 +214,13 @@ func (r *row) same(f *field, parameter int) string {
 	return fmt.Sprintf(`%s = $%d::text COLLATE "C"`, text, parameter)
 }
 
-// identityMark stands before the number of a field in the error for a write that would change an identity.
+// identityMark precedes the field's index in the error for a write that would change an identity column.
 const identityMark = "duva-identity:"
 
-// sql returns the statement for the row. It updates the changed columns, or inserts all given ones if there is no row. An INSERT with
-// ON CONFLICT alone would use up a number of each sequence and run the triggers of an INSERT with each write.
+// sql returns the statement for the row. It updates the changed columns, or inserts all given columns if there is no
+// row. A plain INSERT with ON CONFLICT would consume sequence values and fire INSERT triggers on every write.
 //
-// The division fails if the key has another form than its column, or if the value contains another key.
+// The statement divides by zero if the key is not spelled like its columns, or if the value contains a different key.
 func (r *row) sql() string {
 	t := r.table
 	var keys, names, values, fits, changes, renewals, conflicts, unchanged []string
@@ -264,7 +265,7 @@ func (r *row) sql() string {
 			unchanged = append(unchanged, fmt.Sprintf("t.%s::text IS NOT DISTINCT FROM %s::text", f.name, value))
 		}
 	}
-	onConflict := "NOTHING" // somebody else has inserted the row at the same time
+	onConflict := "NOTHING" // another transaction inserted the row concurrently
 	if conflicts != nil {
 		onConflict = "UPDATE SET " + strings.Join(conflicts, ", ")
 	}
@@ -274,7 +275,7 @@ func (r *row) sql() string {
 	}
 	absent := "= 0"
 	if !r.inserts() {
-		absent = "< 0" // never, but the checks run
+		absent = "< 0" // never true, but the checks still run
 	}
 	steps, with := r.updates(changes, renewals)
 	return fmt.Sprintf(`WITH %[9]sadded AS (INSERT INTO %[1]s AS t (%s) OVERRIDING SYSTEM VALUE SELECT %s
@@ -284,7 +285,8 @@ ON CONFLICT (%[7]s) DO %s%[11]s)
 		with, absent, r.returning()) + r.outcome(broken, append(steps, "added"), unchanged)
 }
 
-// updates returns the parts of a WITH clause that change an existing row, and their names. renewals replace all of its columns: see renews.
+// updates returns the CTEs that update an existing row, and their names. renewals holds the assignments for an expired
+// row; see renews.
 func (r *row) updates(changes, renewals []string) (names []string, with string) {
 	update := func(name string, assignments []string, end string) {
 		if assignments != nil {

@@ -9,9 +9,9 @@ import (
 	"duva/cluster/internal/sliceutil"
 )
 
-// This file has the parts of a load that the options columns, rows and depends add.
+// This file implements the columns, rows and depends options for loads.
 
-// restrict removes the fields that Source.Columns leaves out, so that no statement mentions them.
+// restrict removes the fields that Source.Columns omits, so that no statement mentions them.
 func (t *table) restrict(s *Source) error {
 	if s.Columns == "" {
 		return nil
@@ -20,7 +20,7 @@ func (t *table) restrict(s *Source) error {
 	if s.Expires != "" && s.Expires != "no" && !slices.Contains(names, s.Expires) {
 		names = append(names, s.Expires)
 	}
-	for _, f := range t.key { // without them, a hash would be absent while its row has only NULLs
+	for _, f := range t.key { // otherwise a row of only NULLs would be an empty, missing hash
 		if s.Write && !slices.Contains(names, f.plain) {
 			return refuse("writes need the primary key in the option columns: add %s", f.plain)
 		}
@@ -44,14 +44,14 @@ func (t *table) restrict(s *Source) error {
 	return nil
 }
 
-// queryOf returns the query that loads a key. d describes get.
+// queryOf returns the query that loads a key. d is the server's description of get.
 func (p *Prepare) queryOf(get string, d description) (q *query, err error) {
 	s := &p.Source
 	if s.Table != "" {
 		return shape(get, s.As, p.table.deadline, d.columns)
 	}
 	if s.Canonical {
-		if slices.Contains(d.params, kindBytea) { // the key has its bytes, but a change has its text
+		if slices.Contains(d.params, kindBytea) { // keys hold the raw bytes, but changes hold the text form
 			return nil, refuse("depends cannot name keys with a star of the type bytea; use $1::text::bytea")
 		}
 		get = onlyCanonical(get, d.params)
@@ -70,7 +70,7 @@ func (p *Prepare) queryOf(get string, d description) (q *query, err error) {
 	return q, err
 }
 
-// shapeRows returns a query whose rows a sqlrows.Value can take.
+// shapeRows wraps get so that its rows can be passed to a sqlrows.Value.
 func shapeRows(get string, form sqlrows.Form, columns []string) (*query, error) {
 	switch {
 	case form.Objects(len(columns)):
@@ -81,14 +81,14 @@ func shapeRows(get string, form sqlrows.Form, columns []string) (*query, error) 
 	return &query{statement: statement{sql: get}, form: form, further: form.Most}, form.Check(columns)
 }
 
-// spellingMark is in the error of a load whose key is not canonical. An empty result could not say so, because it may
-// be a value.
+// spellingMark appears in the error for a load whose key is not spelled canonically. An empty result can't signal that,
+// because it may be a valid value.
 const spellingMark = "duva-spelling"
 
-const kindNumeric = 1700 // the OID of the type
+const kindNumeric = 1700 // type OID
 
-// onlyCanonical returns a query that fails with spellingMark unless the server writes each parameter as the key does.
-// It has the parameters a second time, as text: see table.where.
+// onlyCanonical wraps get so that it fails with spellingMark unless the server prints each parameter exactly as the key
+// spells it. It takes each parameter a second time, as text; see table.where.
 func onlyCanonical(get string, params []int32) string {
 	same := []string{"true"}
 	for i, kind := range params {
@@ -102,5 +102,5 @@ func onlyCanonical(get string, params []int32) string {
 		get, strings.Join(same, " AND "), spellingMark)
 }
 
-// misspelled reports whether an error is that of onlyCanonical.
+// misspelled reports whether err came from the check in onlyCanonical.
 func misspelled(err error) bool { return unfit(err) && strings.Contains(err.Error(), spellingMark) }

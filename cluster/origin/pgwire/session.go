@@ -8,27 +8,27 @@ import (
 const sessionQuery = `SELECT pg_backend_pid(), pg_is_in_recovery(), current_setting('transaction_read_only'),
 current_database() || ' at the server started ' || (to_json(pg_postmaster_start_time() AT TIME ZONE 'UTC') #>> '{}')`
 
-// watchClient makes the server end a statement whose client has left, even while it waits for a lock. That needs
-// PostgreSQL 14, which refuses it on other systems than Linux.
+// watchClient makes the server cancel a statement whose client has disconnected, even while it waits for a lock. That
+// needs PostgreSQL 14, which only supports it on Linux.
 const watchClient = `SELECT set_config('client_connection_check_interval', '1s', false)
 WHERE current_setting('client_connection_check_interval', true) = '0' AND version() LIKE '%linux%'`
 
-// Session asks what kind of server is behind a connection. It follows a Login. If the session is direct, it also
-// asks the server to watch for the end of the connection.
+// Session is the Talk that finds out what kind of server a connection has reached. It runs after Login. If the session
+// is direct, it also runs watchClient.
 type Session struct {
 	Login *Login
 
-	Server   string // differs between servers, and between their databases
-	Standby  bool   // the server replays the log of another one
-	ReadOnly bool   // it accepts no writes, as a standby or because of its settings
+	Server   string // identifies the server and the database
+	Standby  bool   // the server is in recovery
+	ReadOnly bool   // it rejects writes, as a standby or because of its settings
 
-	// Direct reports whether the process that has answered is the one that the Login has named. A pooler such as PgBouncer names a
-	// process that does not exist, because each transaction may run in another one.
+	// Direct reports whether the backend's process ID is the one announced at login. A pooler such as PgBouncer
+	// announces a fake ID, because each transaction may run in a different backend.
 	Direct bool
 
-	Err error // the reason why the server does not answer the question; the other results are false then
+	Err error // set if the server rejects the query; the other results are then false
 
-	watching bool // the server answers watchClient
+	watching bool // waiting for the reply to watchClient
 }
 
 // Begin implements Talk.
@@ -63,7 +63,7 @@ func (s *Session) Receive(kind byte, body, out []byte) (answer []byte, done bool
 	return out, kind == kindReady, nil
 }
 
-// Lacks returns the reason why the server is not of the kind that a value of target_session_attrs names, or "".
+// Lacks returns why the server doesn't match kind, a target_session_attrs value, or "" if it does.
 func (s *Session) Lacks(kind string) string {
 	switch {
 	case kind == "" || kind == "any":

@@ -5,24 +5,25 @@ import (
 	"slices"
 )
 
-// statement is SQL that runs again and again. A parameter or column of the type bytea is sent as bytes, and all others as text.
+// statement is SQL that runs repeatedly. Parameters and columns of type bytea are sent in binary, and all others as
+// text.
 type statement struct {
-	name   string // "": the connection does not keep it, so each pipeline parses it again
+	name   string // if empty, the server doesn't keep it, so each pipeline parses it again
 	sql    string
-	parsed bool // the connection has it under its name
+	parsed bool // it is already prepared under name
 
 	described description
-	params    []bool // whether a parameter is sent as bytes
-	columns   []bool // the same for the columns of the result
+	params    []bool // whether each parameter is sent in binary
+	columns   []bool // whether each result column is
 }
 
-// description is the server's answer to the question for the parameters and columns of a statement.
+// description is the server's reply to Describe: a statement's parameter types and columns.
 type description struct {
 	params  []int32
 	columns []column
 }
 
-// errChanged ends a connection whose statements do not fit the tables any more. A new connection prepares them again.
+// errChanged closes a connection whose statements no longer match the tables. A new connection prepares them again.
 var errChanged = errors.New("the columns of a table have changed")
 
 func (s *statement) describe(d *description) {
@@ -35,8 +36,8 @@ func (s *statement) describe(d *description) {
 	}
 }
 
-// verify compares a ParameterDescription or a RowDescription with the first one. The server does so itself only for statements
-// that it keeps.
+// verify compares a ParameterDescription or RowDescription with the original one. The server only does this itself for
+// named statements.
 func (s *statement) verify(kind byte, body []byte) (err error) {
 	d := s.described
 	if kind == kindParameters {
@@ -50,14 +51,14 @@ func (s *statement) verify(kind byte, body []byte) (err error) {
 	return err
 }
 
-// SameParameters reports whether the parameters of other statements for the same Source have the same types.
+// SameParameters reports whether other, which was prepared for the same Source, has the same parameter types.
 func (s *Statements) SameParameters(other *Statements) bool {
 	same := func(a, b *statement) bool { return slices.Equal(a.described.params, b.described.params) }
 	return same(&s.get.statement, &other.get.statement) && same(&s.set, &other.set) && same(&s.del, &other.del) &&
 		s.table.where() == other.table.where()
 }
 
-// appendArgs appends the first values as arguments, as many as the statement has parameters.
+// appendArgs appends as many of values as the statement has parameters.
 func (s *statement) appendArgs(args []Arg, values ...[]byte) []Arg {
 	for i, binary := range s.params {
 		args = append(args, Arg{values[i], binary})
@@ -65,14 +66,14 @@ func (s *statement) appendArgs(args []Arg, values ...[]byte) []Arg {
 	return args
 }
 
-// pipeline makes the requests up to a Sync, which are one transaction. A pooler may give each transaction another session of the
-// server, so a pipeline relies on no unnamed statement of an earlier one.
+// pipeline builds the requests up to a Sync, which form one transaction. A pooler may run each transaction in a
+// different session, so a pipeline never relies on an earlier pipeline's unnamed statement.
 type pipeline struct {
-	unnamed *statement   // the last one
-	named   []*statement // that the pipeline parses. The server has them only if it does not skip them after an error
+	unnamed *statement   // the current unnamed statement
+	named   []*statement // parsed by this pipeline, unless the server skips them after an error
 }
 
-// execute appends the requests to run a statement, and to return its first rows: all if rows is 0.
+// execute appends the requests that run s. rows limits the result, unless it is 0.
 func (p *pipeline) execute(out []byte, s *statement, rows int, args []Arg) []byte {
 	switch {
 	case s.name == "" && p.unnamed != s:
@@ -83,7 +84,7 @@ func (p *pipeline) execute(out []byte, s *statement, rows int, args []Arg) []byt
 	return appendExecute(out, s.name, args, s.columns, rows)
 }
 
-// succeeded notes that the server has answered all requests without an error.
+// succeeded records that the server processed all requests without an error.
 func (p *pipeline) succeeded() {
 	for _, s := range p.named {
 		s.parsed = true
