@@ -10,8 +10,8 @@ import (
 	"duva/resp/proctest"
 )
 
-// Pooler starts PgBouncer before the server, and returns its URL. mode is session or transaction. It gives each transaction the session
-// that has been idle for the longest time.
+// Pooler starts PgBouncer in front of the server, and returns its URL. mode is "session" or "transaction". The pooler
+// assigns server sessions round-robin.
 func (s *Server) Pooler(mode string) string {
 	s.t.Helper()
 	port := strconv.Itoa(porttest.Free(s.t, 1)[0])
@@ -34,7 +34,7 @@ server_round_robin = 1
 	return "postgres://postgres:secret@127.0.0.1:" + port + "/postgres"
 }
 
-// Serve starts a program that ends with the test, and waits until it listens on a port of 127.0.0.1.
+// Serve starts a program that is stopped when the test ends, and waits until it listens on 127.0.0.1:port.
 func Serve(t testing.TB, port, program string, args ...string) {
 	t.Helper()
 	path, err := exec.LookPath(program)
@@ -53,7 +53,7 @@ func Serve(t testing.TB, port, program string, args ...string) {
 	})
 }
 
-// Psql returns the command for a query with psql. Its environment is that of the test.
+// Psql returns a command that runs query with psql, in the test's environment.
 func (s *Server) Psql(url, query string) *exec.Cmd {
 	return exec.Command(s.bin+"/psql", url, "-XAtqw", "-c", query)
 }
