@@ -10,8 +10,8 @@ var mysqlParameters = []string{
 	"sslmode", "sslrootcert", "sslcrl", "sslcert", "sslkey", "connect_timeout", "user", "password",
 }
 
-// ParseMySQL reads the URL of a MySQL or MariaDB database. It has the form of Parse with one host and fewer parameters,
-// and no part of it comes from the environment. A host that begins with a slash is the file of a Unix socket.
+// ParseMySQL parses a MySQL or MariaDB URL. The format is as for Parse, but with one host, fewer parameters and no
+// defaults from the environment. A host that starts with a slash is the path of a Unix socket.
 func ParseMySQL(text string) (*Target, error) {
 	scheme, rest, _ := strings.Cut(text, "://")
 	place, query, _ := strings.Cut(rest, "?")

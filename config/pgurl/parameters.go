@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// parameter is a parameter of libpq, with the environment variable that has its default.
+// parameter is a libpq connection parameter, with the environment variable that supplies its default.
 type parameter struct {
 	name, variable string
-	set            setter // nil: parse uses the value itself, or it has no effect
+	set            setter // nil if parse handles the value itself, or it has no effect
 }
 
-// setter stores a value that is not empty, or returns the values that it wants.
+// setter stores a non-empty value. If the value is invalid, it returns a description of the valid ones.
 type setter func(t *Target, value string) (want string)
 
 var parameters = []parameter{
@@ -32,7 +32,7 @@ var parameters = []parameter{
 	{"fallback_application_name", "", nil},
 	{"options", "PGOPTIONS", text(func(t *Target, v string) { t.Options = v })},
 	{"client_encoding", "PGCLIENTENCODING", text(func(t *Target, v string) {
-		if v != "auto" { // a server has no locale, so the default is UTF8
+		if v != "auto" { // a server process has no locale, so keep the default, UTF8
 			t.Encoding = v
 		}
 	})},
@@ -45,7 +45,7 @@ var parameters = []parameter{
 	{"keepalives_idle", "", number(func(t *Target, n int) { t.KeepAlive.Idle = seconds(n) })},
 	{"keepalives_interval", "", number(func(t *Target, n int) { t.KeepAlive.Interval = seconds(n) })},
 	{"keepalives_count", "", number(func(t *Target, n int) { t.KeepAlive.Count = max(n, 0) })},
-	{"tcp_user_timeout", "", number(func(*Target, int) {})}, // the timeout of the origin ends each wait
+	{"tcp_user_timeout", "", number(func(*Target, int) {})}, // the origin's timeout already limits every wait
 
 	{"sslmode", "PGSSLMODE", oneOf(func(t *Target, v string) { t.TLS = v }, "disable", "allow", "prefer", "require", "verify-ca", "verify-full")},
 	{"requiressl", "PGREQUIRESSL", nil},
@@ -55,14 +55,14 @@ var parameters = []parameter{
 	{"sslcrldir", "PGSSLCRLDIR", text(func(t *Target, v string) { t.RevokedDir = v })},
 	{"sslcert", "PGSSLCERT", text(func(t *Target, v string) { t.Certificate = v })},
 	{"sslkey", "PGSSLKEY", text(func(t *Target, v string) { t.Key = v })},
-	{"sslpassword", "", nil}, // a key that needs it is refused when it is read
+	{"sslpassword", "", nil}, // an encrypted key is rejected when it is read
 	{"sslcertmode", "PGSSLCERTMODE", oneOf(func(t *Target, v string) { t.CertificateMode = v }, "disable", "allow", "require")},
 	{"sslsni", "PGSSLSNI", text(func(t *Target, v string) { t.NoServerName = !isOn(v) })},
 	{"sslcompression", "PGSSLCOMPRESSION", nil}, // no server supports it
 	{"ssl_min_protocol_version", "PGSSLMINPROTOCOLVERSION", version(func(t *Target, v uint16) { t.LeastTLS = v })},
 	{"ssl_max_protocol_version", "PGSSLMAXPROTOCOLVERSION", version(func(t *Target, v uint16) { t.MostTLS = v })},
 
-	// A demand that Duva cannot meet is an error, because the connection would be less safe than the URL says.
+	// A requirement that Duva can't meet is an error, because the connection would be less secure than the URL says.
 	{"gssencmode", "PGGSSENCMODE", only("disable or prefer, because Duva has no GSSAPI", "disable", "prefer")},
 	{"requirepeer", "PGREQUIREPEER", only("left out, because Duva does not check the owner of a socket")},
 	{"replication", "", only("left out, because Duva needs an ordinary session", "0", "false", "off", "no")},
@@ -71,7 +71,7 @@ var parameters = []parameter{
 	{"gssdelegation", "PGGSSDELEGATION", nil},
 }
 
-// idleOwnParameters are those of libpq that have no effect.
+// ignoredLibpqParameters lists the libpq parameters that are accepted, but have no effect.
 var ignoredLibpqParameters = []string{
 	"tcp_user_timeout", "sslpassword", "sslcompression", "krbsrvname", "gsslib", "gssdelegation",
 }
@@ -80,8 +80,8 @@ func known(name string) bool {
 	return slices.ContainsFunc(parameters, func(p parameter) bool { return p.name == name })
 }
 
-// isOn reads a switch. libpq takes only a 1 for on, so that true would mean its opposite. Any other word means
-// off, so the words for yes cannot be those of a URL of Redis.
+// isOn parses a boolean. libpq only accepts 1, which would make "true" mean off, so we accept some words too.
+// Everything else means off, so we can't use the wider set that Redis URLs accept.
 func isOn(value string) bool {
 	return strings.HasPrefix(value, "1") || slices.Contains([]string{"true", "yes", "on"}, strings.ToLower(value))
 }
@@ -124,7 +124,7 @@ func number(set func(*Target, int)) setter {
 
 func seconds(n int) time.Duration { return time.Duration(max(n, 0)) * time.Second }
 
-// The numbers of TLS versions in a handshake.
+// TLS protocol version numbers.
 const (
 	tls10 = 0x0301
 	tls12 = 0x0303
@@ -152,7 +152,7 @@ func setMethods(t *Target, value string) (want string) {
 	return ""
 }
 
-// unlessDefault returns the value of a variable such as PGTZ, or "" if it asks for the default of the server.
+// unlessDefault returns the value of a variable such as PGTZ, or "" if it asks for the server's default.
 func unlessDefault(value string) string {
 	if strings.EqualFold(value, "default") {
 		return ""

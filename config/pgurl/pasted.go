@@ -9,17 +9,17 @@ import (
 	"strings"
 )
 
-// pastedScheme matches the schemes of JDBC, SQLAlchemy, Rails and Django. The drivers are listed, because another
-// suffix, such as +ssl, may ask for something.
+// pastedScheme matches the URL schemes of JDBC, SQLAlchemy, Rails and Django. It lists the driver suffixes explicitly,
+// because an unknown suffix, such as +ssl, may express a requirement.
 var pastedScheme = regexp.MustCompile(`^(?i)(jdbc:)?(?:(postgres|postgresql|postgis|pgsql)|mysql2?|mariadb|trilogy)` +
 	`(?:\+(?:psycopg\w*|asyncpg|pg8000|pymysql|mysqldb|mysqlconnector|mariadbconnector|aiomysql|asyncmy|cymysql))?$`)
 
-// Translate converts the URL of a database from the form of another library to that of Parse or ParseMySQL:
+// Translate converts a database URL from another library's format to the format of Parse or ParseMySQL:
 //
 //	jdbc:mysql://db/shop?user=app&useSSL=true&autoReconnect=true    mysql://db/shop?user=app&sslmode=require
 //
-// It does not change a URL that these accept, or that has another scheme. Unknown parameters stay, so that they are
-// refused. If several parameters concern TLS, the strictest one counts.
+// It leaves a URL unchanged if they already accept it, or if its scheme is unknown. Unknown parameters are kept, so
+// that parsing rejects them. If several parameters configure TLS, the strictest one wins.
 func Translate(text string) (string, error) {
 	scheme, rest, found := strings.Cut(text, "://")
 	match := pastedScheme.FindStringSubmatch(scheme)
@@ -45,7 +45,7 @@ func Translate(text string) (string, error) {
 	return strings.TrimSuffix(scheme+"://"+place+"?"+t.query(), "?"), nil
 }
 
-// Unused returns the names of the parameters that have no effect in a URL for Translate.
+// Unused returns the names of the parameters that have no effect. text is a URL as passed to Translate.
 func Unused(text string) (names []string) {
 	scheme, rest, _ := strings.Cut(text, "://")
 	_, query, _ := strings.Cut(rest, "?")
@@ -54,38 +54,39 @@ func Unused(text string) (names []string) {
 	}
 	for pair := range strings.SplitSeq(query, "&") {
 		name, _, _ := strings.Cut(pair, "=")
-		if slices.Contains(ignoredLibpqParameters, name) || !known(name) && slices.Contains(ignoredParameters, folded(name)) {
+		if slices.Contains(ignoredLibpqParameters, name) ||
+			!known(name) && slices.Contains(ignoredParameters, folded(name)) {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// isOwn reports whether ParseMySQL accepts a URL, or Parse in some environment.
+// isNative reports whether ParseMySQL accepts the URL, or Parse would with suitable environment variables.
 func isNative(text string) bool {
-	strictest := map[string]string{"sslmode": "verify-full"} // which contradicts no parameter
+	strictest := map[string]string{"sslmode": "verify-full"} // a default that conflicts with no other parameter
 	_, asPostgres := parse(text, strictest, func(string) string { return "" }, "")
 	_, asMySQL := ParseMySQL(text)
 	return asPostgres == nil || asMySQL == nil
 }
 
-// translation has the parameters of a URL during Translate.
+// translation holds a URL's parameters during Translate.
 type translation struct {
 	jdbc, postgres bool
-	mariaDB        bool // the URL is for the JDBC driver of MariaDB, in which useSsl also verifies the server
+	mariaDB        bool // the URL is for MariaDB's JDBC driver, whose useSsl also verifies the server
 
-	values  map[string]string // by their names in libpq, with percent encoding
-	unknown []string          // with their values
+	values  map[string]string // by libpq name, percent-encoded
+	unknown []string          // name=value pairs
 
 	mode       string // the strictest sslmode that other parameters ask for
-	ssl        bool   // the URL of PostgreSQL has ssl=true
-	prisma     bool   // it has sslaccept
+	ssl        bool   // it is a PostgreSQL URL with ssl=true
+	prisma     bool   // it has Prisma's sslaccept
 	searchPath string
 }
 
-// The tables have names in lower case, without - and _.
+// The parameter names in these tables are lowercase, without - and _; see folded.
 var (
-	// idleParameters tune the pool or the driver of the application.
+	// ignoredParameters only tune the application's connection pool or driver.
 	ignoredParameters = strings.Fields(`pgbouncer connectionlimit pooltimeout sockettimeout statementcachesize pool supa
 		maxconnectionlifetime maxidleconnectionlifetime poolmaxconns poolminconns preparedstatements checkouttimeout
 		preparedstatementcachesize preparethreshold rewritebatchedinserts rewritebatchedstatements tcpkeepalive
@@ -99,7 +100,7 @@ var (
 		"channelbinding": "channel_binding", "gssencmode": "gssencmode", "sslnegotiation": "sslnegotiation",
 	}
 
-	// modes are the values of sslmode, the strictest last.
+	// modes lists the values of sslmode, from least to most strict.
 	modes = []string{"disable", "allow", "prefer", "require", "verify-ca", "verify-full"}
 
 	modeWords = map[string]string{
@@ -113,7 +114,7 @@ var (
 	utf8Words = map[string]string{"utf8": "", "utf8mb4": "", "unicode": ""}
 	utcWords  = map[string]string{"utc": "", "z": ""}
 
-	// choices has the values that a parameter may have, each with the sslmode that it asks for, or "".
+	// choices maps each parameter's allowed values to the sslmode that they ask for, or to "".
 	choices = map[string]map[string]string{
 		"sslmode": modeWords, "ssl": modeWords, "tls": modeWords,
 		"charset": utf8Words, "encoding": utf8Words, "characterencoding": utf8Words,
@@ -132,7 +133,7 @@ var separators = strings.NewReplacer("-", "", "_", "")
 
 func folded(word string) string { return separators.Replace(strings.ToLower(word)) }
 
-// add takes one parameter with its value.
+// add translates one name=value pair.
 func (t *translation) add(pair string) error {
 	name, value, found := strings.Cut(pair, "=")
 	plain, err := url.PathUnescape(value)
@@ -153,7 +154,7 @@ func (t *translation) add(pair string) error {
 	return nil
 }
 
-// addForeign takes a parameter of another library. plain is its value without percent encoding.
+// addForeign translates another library's parameter. plain is its percent-decoded value.
 func (t *translation) addForeign(name, value, plain string) error {
 	switch key := folded(name); {
 	case choices[key] != nil:
@@ -168,10 +169,10 @@ func (t *translation) addForeign(name, value, plain string) error {
 		t.mode, t.prisma = stricter(t.mode, mode), t.prisma || key == "sslaccept"
 	case renamedParameters[key] != "":
 		t.values[renamedParameters[key]] = value
-		if strings.HasPrefix(renamedParameters[key], "ssl") { // in other libraries a certificate turns TLS on
+		if strings.HasPrefix(renamedParameters[key], "ssl") { // in other libraries, a certificate enables TLS
 			t.mode = stricter(t.mode, "require")
 		}
-	case t.postgres && key == "schema": // one name, whose capitals count
+	case t.postgres && key == "schema": // a single, case-sensitive name
 		t.searchPath = `"` + strings.ReplaceAll(plain, `"`, `""`) + `"`
 	case t.postgres && (key == "currentschema" || key == "searchpath"):
 		t.searchPath = plain
@@ -188,10 +189,10 @@ func stricter(a, b string) string {
 	return a
 }
 
-// settleTLS sets sslmode, and the authorities that the other library would trust.
+// settleTLS sets sslmode, and the CAs that the other library would trust.
 func (t *translation) settleTLS() {
 	v := t.values
-	if t.prisma && v["sslkey"]+v["sslrootcert"] == "" { // for Prisma, sslcert is the certificate of the authority
+	if t.prisma && v["sslkey"]+v["sslrootcert"] == "" { // in Prisma, sslcert is the CA certificate
 		v["sslrootcert"], v["sslcert"] = v["sslcert"], ""
 	}
 	if t.mode == "verify-full" && v["sslrootcert"] == "" {
@@ -203,14 +204,14 @@ func (t *translation) settleTLS() {
 	case t.ssl, isOn(v["requiressl"]):
 		t.mode = stricter(t.mode, "require")
 	}
-	if own, _ := url.PathUnescape(v["sslmode"]); own == "" || slices.Contains(modes, own) { // Parse refuses the others
+	if own, _ := url.PathUnescape(v["sslmode"]); own == "" || slices.Contains(modes, own) { // Parse rejects the rest
 		v["sslmode"] = stricter(own, t.mode)
 	}
 }
 
 // query returns the translated parameters.
 func (t *translation) query() string {
-	// The schema public is the default, and poolers refuse options.
+	// Skip the schema public: it is the default, and poolers reject the options parameter.
 	if name := strings.Trim(t.searchPath, `"`); name != "" && name != "public" {
 		option := "-csearch_path=" + strings.NewReplacer(`\`, `\\`, " ", `\ `).Replace(t.searchPath)
 		option = strings.ReplaceAll(url.QueryEscape(option), "+", "%20")

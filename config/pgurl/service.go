@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// ParseService is Parse for a URL whose Target has a Service. files are the texts of the service files, in the order in which they are
-// searched. The first section with the name of the service has parameters that the URL lacks:
+// ParseService is like Parse, for a URL whose Target has a Service. files holds the contents of the service files, in
+// search order. The first section named service supplies defaults for the URL's parameters:
 //
 //	[shop]
 //	host=db
