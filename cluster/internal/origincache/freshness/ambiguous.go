@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// mostSplits limits the results of Splits. It suffices for two timestamps and a number between colons.
+// maxSplits limits the results of Splits. It is enough for two timestamps and a number, separated by colons.
 const maxSplits = 32
 
-// Splits returns the ways in which the stars of a pattern can match a key that fits it. There are several if a column
-// contains the text between two stars. In the first one each star but the last is as short as possible.
+// Splits returns the possible wildcard values for a key that matches pattern. There are several if a value contains the
+// separator between two wildcards. In the first result, every wildcard but the last is as short as possible.
 func Splits(pattern string, key []byte) (all [][][]byte) {
 	parts := strings.Split(pattern, "*")
 	last := len(parts) - 1
@@ -32,7 +32,7 @@ func Splits(pattern string, key []byte) (all [][][]byte) {
 			end += distance
 			before := len(all)
 			split(append(stars, rest[:end]), rest[end+len(separators[0]):], separators[1:])
-			if len(all) == before { // a longer star would leave even less for the others
+			if len(all) == before { // a longer value would leave even less for the other wildcards
 				return
 			}
 		}

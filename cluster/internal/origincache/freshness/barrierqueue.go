@@ -5,20 +5,20 @@ import (
 	"time"
 )
 
-// BarrierQueue lets the callers of ORIGIN SYNC share the barriers of one origin, as group commit shares an fsync. A
-// barrier for each caller would load the database. A caller never joins the barrier in flight, which may have begun
-// before the caller's commit and so may miss it. It waits for the next one.
+// BarrierQueue lets ORIGIN SYNC callers share one origin's barriers, as group commit shares an fsync. A barrier per
+// caller would put load on the database. A caller always waits for the next barrier, because the one in flight may have
+// started before the caller's commit, and so may miss it.
 type BarrierQueue struct {
 	inFlight, next []Caller
 }
 
 // Caller waits for a barrier.
 type Caller struct {
-	Until time.Duration // afterwards the queue may drop it, so that callers do not pile up behind a slow barrier
+	Until time.Duration // the queue may then drop the caller, so that callers don't pile up behind a slow barrier
 	Done  func(error)
 }
 
-// Add adds a caller, and reports whether a barrier has to begin.
+// Add adds a caller, and reports whether a barrier must be started.
 func (q *BarrierQueue) Add(c Caller, now time.Duration) (begin bool) {
 	if q.inFlight == nil {
 		q.inFlight = []Caller{c}
@@ -31,7 +31,7 @@ func (q *BarrierQueue) Add(c Caller, now time.Duration) (begin bool) {
 	return false
 }
 
-// End returns the callers of the barrier that has ended, and reports whether the next one has to begin.
+// End returns the callers of the barrier that just finished, and reports whether another must be started.
 func (q *BarrierQueue) End() (served []Caller, begin bool) {
 	served = q.inFlight
 	*q = BarrierQueue{inFlight: q.next}

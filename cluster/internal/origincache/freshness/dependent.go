@@ -2,14 +2,14 @@ package freshness
 
 import "duva/cluster/origin"
 
-// Dependent is an origin that compares the option depends with its query.
+// Dependent is an origin that checks its depends options against its query.
 type Dependent interface {
-	// Dependencies returns the options for which "depends auto" stands, and the reason why keys may stay old. Each may
+	// Dependencies returns the options that "depends auto" expands to, and a warning if keys may go stale. Either may
 	// be "". It does not block.
 	Dependencies() (derived, warning string)
 }
 
-// Dependencies calls that method of an origin, if it is a Dependent.
+// Dependencies calls o.Dependencies if o is a Dependent.
 func Dependencies(o origin.Origin) (derived, warning string) {
 	if d, ok := o.(Dependent); ok {
 		return d.Dependencies()
@@ -17,7 +17,7 @@ func Dependencies(o origin.Origin) (derived, warning string) {
 	return "", ""
 }
 
-// ListDependencies returns the end of an origin's line in ORIGIN LIST.
+// ListDependencies returns the text that ORIGIN LIST appends to an origin's line.
 func ListDependencies(o origin.Origin) (text string) {
 	derived, warning := Dependencies(o)
 	if derived != "" {

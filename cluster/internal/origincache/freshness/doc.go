@@ -1,35 +1,36 @@
-// Package freshness keeps the promise of a followed origin: while the database answers, a value is at most lag behind
-// its rows, and after ORIGIN SYNC not at all.
+// Package freshness enforces the guarantee of a followed origin: while the database is reachable, a cached value trails
+// its rows by at most the lag option, and is current after ORIGIN SYNC.
 //
-// [Barriers] and [Follower] extend the ports of package origin. They know no database. The other types decide for a
-// node, and their times are those of a clock that never jumps:
+// [Barriers] and [Follower] extend the interfaces of package origin, independently of any database. The other types
+// make a node's decisions, and take times from a clock that never jumps:
 //
 //   - [BarrierQueue] lets callers share barriers.
-//   - [Lag] says when the keys of an origin are too old.
+//   - [Lag] says when an origin's keys are too old.
 //   - [Recordings] says which keys a new leader may keep.
-//   - [Sample], [Check] and [Unordered] choose and judge the keys of the option verify.
-//   - [Invalidations] counts why all keys were invalidated.
-//   - [DueQueue] has the keys that need work although no client asks for them.
+//   - [Sample], [Check] and [Unordered] choose and compare keys for the verify option.
+//   - [Invalidations] counts the reasons why all keys were invalidated.
+//   - [DueQueue] holds the keys that need background work.
 //
-// # Changes of the leader
+// # Leader changes
 //
-// All nodes receive the notices of an origin, but only the leader of a shard deletes keys. A new leader cannot know
-// which notices the old one has missed, so it makes all followed keys stale. A planned [Handover] avoids that:
+// Every node receives an origin's change notifications, but only a shard's leader deletes keys. A new leader cannot
+// know which notifications the old one missed, so it marks all followed keys as stale. A planned [Handover] avoids
+// that:
 //
 //	leader                               each replica
-//	  | ---------- Record(token) ---------> keeps all further notices
+//	  | ---------- Record(token) ---------> records all later notifications
 //	  | <----------------------------------
 //	Prove: a barrier, and its deletions are committed
-//	  | ---------- Vouch(token) ----------> now knows each key that may be old
+//	  | ---------- Vouch(token) ----------> now knows every key that may be stale
 //
-// A change before the barrier has left the cache. The notice of a later one reaches a replica after its Record. So
-// whichever of them leads next deletes only the keys that it has recorded.
+// Keys that changed before the barrier have been deleted. Notifications of later changes reach each replica after its
+// Record. So whichever replica leads next only has to delete the keys that it recorded.
 //
 // # Design
 //
-// A mark in the log would save the messages. But a replica may apply it at any later time, so only clocks could tell
-// which of its notices the mark covers.
+// A marker in the Raft log would save the messages. But a replica may apply it at any later time, so only clocks could
+// tell which of its notifications the marker covers.
 //
-// An origin that lags makes its keys stale again and again, instead of shortening their TTL. That also covers cached
-// misses, written values and EXPIRE, and leaves alone the deadlines that clients can see.
+// When an origin lags, we repeatedly mark its keys as stale instead of shortening their TTLs. That also covers cached
+// misses, written values and EXPIRE, and doesn't change the TTLs that clients can see.
 package freshness

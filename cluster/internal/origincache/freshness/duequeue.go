@@ -2,13 +2,11 @@ package freshness
 
 import "container/list"
 
-// DueQueue schedules work for keys that no client asks for, such as a reload after an outage. A timer for each key
-// would cost too much, and a scan of the cache would take too long. So each sweep takes the keys that are due from this
-// queue.
+// DueQueue schedules background work for keys, such as a reload after an outage. A timer per key would cost too much,
+// and scanning the cache would take too long, so each expiration cycle takes the due keys from this queue instead.
 //
-// All keys of a queue wait equally long, so they leave in the order in which they were added, and no heap is necessary.
-// A key is in the queue once at most. Times are in Unix milliseconds. A DueQueue needs a Limit, and must not be copied
-// after use.
+// All keys in a queue have the same delay, so it is a FIFO and needs no heap. It holds each key at most once. Times are
+// in Unix milliseconds. Limit must be set, and a DueQueue must not be copied after first use.
 type DueQueue struct {
 	Limit int // bytes of memory
 
@@ -21,11 +19,11 @@ type DueQueue struct {
 type DueKey struct {
 	Key      string
 	Due      int64
-	Deadline int64 // of the cached value, for callers that have to recognize it
-	Failures int   // of the work for which the key is due
+	Deadline int64 // the cached value's expiration time, for callers that need to recognize the value
+	Failures int   // how often the work has failed
 }
 
-// dueKeyBytes is the memory of a DueKey in a DueQueue, without its key.
+// dueKeyBytes is the memory overhead of a queued DueKey, excluding its key.
 const dueKeyBytes = 128
 
 // Add adds a key, or replaces its entry. It returns false if there is no room for a new key.
@@ -58,7 +56,7 @@ func (q *DueQueue) Remove(key string) {
 	delete(q.places, key)
 	q.bytes -= dueKeyBytes + len(key)
 	if q.bytes == 0 {
-		q.places = nil // a map never shrinks
+		q.places = nil // release it, because Go maps never shrink
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Limits of a recording. Beyond them it is dropped, so a new leader keeps no key of its origin.
+// Limits on a recording. Beyond them it is dropped, and a new leader keeps none of its origin's keys.
 const (
 	RecordingTime     = 15 * time.Second // after its last Record
 	maxRecordingBytes = 4 << 20
@@ -13,25 +13,25 @@ const (
 
 const (
 	keyOverhead = 24 // bytes
-	maxTokens   = 16 // of one recording; it forgets the oldest one
+	maxTokens   = 16 // per recording; the oldest is dropped
 )
 
-// Part names the keys of an origin in the hash slots from First up to, but without, End.
+// Part identifies an origin's keys in the hash slots [First, End).
 type Part struct{ Origin, First, End int }
 
 func (p Part) covers(other Part) bool {
 	return p.Origin == other.Origin && p.First <= other.First && other.End <= p.End
 }
 
-// Recordings spares a planned change of the leader a cold cache. Only a leader deletes the keys that notices name, so a
-// new leader cannot know which notices the old one has handled, and would have to invalidate all followed keys. During
-// a handover each replica therefore records the notices of the shard. When the old leader vouches that it has handled
-// all earlier ones, only the recorded keys may be old.
+// Recordings keeps the cache warm across a planned leader change. Only a leader deletes changed keys, so a new leader
+// cannot know which notifications the old one handled, and would have to invalidate all followed keys. During a
+// handover, each replica therefore records the shard's notifications. Once the old leader vouches that it has handled
+// all earlier ones, only the recorded keys may be stale.
 //
 // Each shard actor has one Recordings. It is empty except during handovers.
 type Recordings struct{ all []*recording }
 
-// recording has all notices for a part since the first of its tokens.
+// recording holds the keys of all notifications for a Part since its first token.
 type recording struct {
 	Part
 	tokens  []uint64
@@ -41,7 +41,7 @@ type recording struct {
 	bytes   int
 }
 
-// Record begins a recording, or extends the life of the one that the part has.
+// Record starts a recording for p, or extends the existing one.
 func (s *Recordings) Record(p Part, token uint64, now time.Duration) {
 	i := slices.IndexFunc(s.all, func(r *recording) bool { return r.Part == p })
 	if i < 0 {
@@ -54,7 +54,7 @@ func (s *Recordings) Record(p Part, token uint64, now time.Duration) {
 	r.tokens, r.until = append(r.tokens, token), now+RecordingTime
 }
 
-// Vouch notes that the leader of a part has deleted all keys that changed before the Record with a token.
+// Vouch records that p's leader has deleted all keys that changed before the Record call with token.
 func (s *Recordings) Vouch(p Part, token uint64) {
 	for _, r := range s.all {
 		if r.Part == p && slices.Contains(r.tokens, token) {
@@ -63,7 +63,7 @@ func (s *Recordings) Vouch(p Part, token uint64) {
 	}
 }
 
-// Changed records a notice. The memory of the key must not change.
+// Changed records a changed key, which must not be modified afterwards.
 func (s *Recordings) Changed(origin, slot int, key []byte) {
 	for _, r := range s.all {
 		if r.covers(Part{origin, slot, slot + 1}) {
@@ -84,8 +84,8 @@ func (s *Recordings) Expire(now time.Duration) {
 	s.all = slices.DeleteFunc(s.all, func(r *recording) bool { return r.until <= now })
 }
 
-// Suspects returns the keys of a part that may be old. After a split, those of its sibling are among them. If known is
-// false, any key may be old.
+// Suspects returns p's keys that may be stale. After a split, they include the sibling shard's keys. If known is false,
+// any key may be stale.
 func (s *Recordings) Suspects(p Part) (keys [][]byte, known bool) {
 	for _, r := range slices.Backward(s.all) {
 		if r.vouched && r.covers(p) {

@@ -5,7 +5,7 @@ import "time"
 // Reason says why all keys of an origin are invalidated.
 type Reason uint8
 
-// The reasons. The table below has their meanings.
+// The reasons, which are described in the table below.
 const (
 	Connect Reason = iota
 	Schema
@@ -18,10 +18,11 @@ const (
 	Failover
 	Command
 
-	Reasons // their number
+	Reasons // the number of reasons
 )
 
-// reasons has the texts for operators. A lag and a failover have findings of their own, and a command needs none.
+// reasons holds the text shown to operators. Late and Failover need no cause because they have their own findings, and
+// Command needs no finding.
 var reasons = [Reasons]struct{ name, cause string }{
 	Connect:  {"connect", "the connection that reports changes drops and reconnects"},
 	Schema:   {"schema", "a table's schema changes"},
@@ -39,21 +40,21 @@ var reasons = [Reasons]struct{ name, cause string }{
 // String returns the name of the reason in INFO and metrics.
 func (r Reason) String() string { return reasons[r].name }
 
-// Cause describes the reason by a clause that can follow "because".
+// Cause describes the reason in a clause that can follow "because".
 func (r Reason) Cause() string { return reasons[r].cause }
 
-// A reason repeats if it has occurred so often within this time. It then counts until it has paused for repeatPause.
+// A reason counts as repeating if it occurs repeats times within repeatWindow, until it has stopped for repeatPause.
 const (
 	repeats      = 5
 	repeatWindow = 30 * time.Minute
 	repeatPause  = 10 * time.Minute
 )
 
-// Invalidations shows an operator why the hit rate of an origin is low. Each invalidation of all its keys makes clients
-// load them again, so the reasons are counted, and one that repeats becomes a finding. The zero value has none.
+// Invalidations shows an operator why an origin's hit rate is low. Each invalidation of all keys makes clients reload
+// them, so we count the reasons, and report a repeating one as a finding. The zero value is ready to use.
 type Invalidations struct {
 	Counts [Reasons]int64
-	times  [Reasons][repeats]time.Duration // the latest first
+	times  [Reasons][repeats]time.Duration // most recent first
 }
 
 // With returns a copy with one more invalidation.
@@ -64,7 +65,7 @@ func (v Invalidations) With(r Reason, now time.Duration) *Invalidations {
 	return &v
 }
 
-// Repeated returns the reasons that repeat, and that have a Cause.
+// Repeated returns the repeating reasons that have a Cause.
 func (v *Invalidations) Repeated(now time.Duration) (repeated []Reason) {
 	for r, times := range v.times {
 		often := v.Counts[r] >= repeats && times[0]-times[repeats-1] <= repeatWindow

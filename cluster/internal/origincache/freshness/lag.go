@@ -3,37 +3,37 @@ package freshness
 import "time"
 
 const (
-	// Tick is the time between two calls of Lag.Step.
+	// Tick is the interval between calls to Lag.Step.
 	Tick = 250 * time.Millisecond
 
 	probePeriod = time.Second
 )
 
-// Lag enforces the option lag. If the notices of an origin come late or not at all, the cache would serve old values
-// until they expire. So Lag measures how far the notices are behind, and demands a purge before any value exceeds the
-// limit.
+// Lag enforces the lag option. If an origin's notifications were late or missing, the cache would serve stale values
+// until they expired. So Lag measures how far behind the notifications are, and requests a purge before any value
+// exceeds the limit.
 //
-// A probe is a call of Barriers.CatchUp, and a purge makes all keys of the origin stale. One of each is in flight at a
-// time.
+// A probe is a call to Barriers.CatchUp, and a purge marks all of the origin's keys as stale. At most one of each is in
+// flight.
 type Lag struct {
 	limit time.Duration
 
-	current time.Duration // all earlier changes have been noticed
+	current time.Duration // all changes before this time have been reported
 	probed  time.Duration // when the last probe began
-	owed    time.Duration // when the first probe after current began; it counts if owes is set
-	took    time.Duration // by the last probe that has succeeded
+	owed    time.Duration // when the first probe after current began; only valid if owes is set
+	took    time.Duration // duration of the last successful probe
 	purged  time.Duration // when the last purge began
 
 	probing, owes, purging bool
 }
 
-// NewLag returns the Lag of an origin that has no keys yet.
+// NewLag returns a Lag for an origin that has no cached keys yet.
 func NewLag(limit, now time.Duration) *Lag {
 	return &Lag{limit: limit, current: now, probed: now, purged: now}
 }
 
-// Step reports what has to begin now. down means that loads fail. One purge is enough then, because no new value enters
-// the cache, and the option stale decides about the old ones.
+// Step reports whether to start a probe or a purge now. down means that loads are failing. One purge is then enough,
+// because no new values enter the cache, and the stale option governs the old ones.
 func (l *Lag) Step(now time.Duration, down bool) (probe, purge bool) {
 	probe = !l.probing && (l.owes || now-l.probed >= probePeriod)
 	if probe {
@@ -49,10 +49,10 @@ func (l *Lag) Step(now time.Duration, down bool) (probe, purge bool) {
 	return probe, purge
 }
 
-// expires reports whether a value that was right at some time would reach the limit by the next Step.
+// expires reports whether a value that was current at validAt would reach the limit by the next Step.
 func (l *Lag) expires(validAt, now time.Duration) bool { return now+Tick-validAt >= l.limit }
 
-// Probed notes the end of a probe.
+// Probed records that a probe has finished.
 func (l *Lag) Probed(now time.Duration, err error) {
 	l.probing = false
 	if err == nil {
@@ -60,14 +60,14 @@ func (l *Lag) Probed(now time.Duration, err error) {
 	}
 }
 
-// Purged notes the end of a purge.
+// Purged records that a purge has finished.
 func (l *Lag) Purged() { l.purging = false }
 
-// Behind returns the time that a change needs to leave the cache, and reports whether that causes purges.
+// Behind returns how long it takes for a change to invalidate its key, and whether that is late enough to cause purges.
 func (l *Lag) Behind(now time.Duration) (by time.Duration, late bool) {
 	by = l.took
 	if l.owes {
 		by = max(by, now-l.owed)
 	}
-	return by, l.expires(l.current, now) || l.expires(0, 2*l.took) // slow probes follow each other
+	return by, l.expires(l.current, now) || l.expires(0, 2*l.took) // slow probes run back to back
 }

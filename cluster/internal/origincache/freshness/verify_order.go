@@ -12,12 +12,12 @@ import (
 	"duva/cluster/internal/sliceutil"
 )
 
-// Unordered prevents false alarms of the option verify. A query without ORDER BY may return the same rows in another
-// order each time, so two right results may differ. Unordered says where a query leaves the order to the database, and
-// its digest ignores the order there.
+// Unordered prevents false alarms from the verify option. A query without ORDER BY may return the same rows in a
+// different order each time, so two correct results may differ. Unordered says where a query's order is unspecified,
+// and its Digest ignores the order there.
 type Unordered struct {
-	Rows       bool // of the whole result
-	Aggregates bool // in any JSON array within a row
+	Rows       bool // the order of the result's rows
+	Aggregates bool // the order of any JSON array within a row
 }
 
 var (
@@ -26,8 +26,8 @@ var (
 	quoteOrComment = regexp.MustCompile(`(?s)'[^']*'|"[^"]*"|--[^\n]*|/\*.*?\*/`)
 )
 
-// UnorderedIn estimates the unordered parts of a query from its words. allRows means that a value has all its rows. A
-// mistake concerns only the alarms of the option verify.
+// UnorderedIn guesses a query's unordered parts from its keywords. allRows means that a value holds all of the query's
+// rows. A wrong guess only affects the verify option's alarms.
 func UnorderedIn(query string, allRows bool) Unordered {
 	query = quoteOrComment.ReplaceAllString(query, " ")
 	outer, inner := 0, 0
@@ -41,8 +41,8 @@ func UnorderedIn(query string, allRows bool) Unordered {
 	return Unordered{Rows: allRows && outer == 0, Aggregates: len(aggregate.FindAllString(query, -1)) > inner}
 }
 
-// Digest returns the same digest for values that differ only in an open order. A value is a text, or else the elements
-// of a list, or the fields of a hash with their values.
+// Digest returns the same digest for values that differ only where the order is unspecified. A string value is passed
+// in text, and a list's elements or a hash's field-value pairs in elements.
 func (u Unordered) Digest(text []byte, elements [][2][]byte) Digest {
 	var rows []json.RawMessage
 	if text != nil && (!u.Rows || json.Unmarshal(text, &rows) != nil) {
@@ -52,13 +52,13 @@ func (u Unordered) Digest(text []byte, elements [][2][]byte) Digest {
 	for _, e := range elements {
 		parts = append(parts, fmt.Sprintf("%q%q", u.normalize(e[0]), u.normalize(e[1])))
 	}
-	if u.Rows || elements != nil { // the fields of a hash have no order
+	if u.Rows || elements != nil { // a hash's fields have no order
 		slices.Sort(parts)
 	}
 	return sha1.Sum(fmt.Appendf(nil, "%q", parts))
 }
 
-// aggregateDepth is the number of nested JSON values in which arrays are sorted. Deeper ones must be equal.
+// aggregateDepth limits the JSON nesting depth to which arrays are sorted. Deeper arrays must match exactly.
 const aggregateDepth = 8
 
 func (u Unordered) normalize(text []byte) []byte {
@@ -68,7 +68,7 @@ func (u Unordered) normalize(text []byte) []byte {
 	return sortArrays(text, aggregateDepth)
 }
 
-// sortArrays returns JSON with sorted arrays, and any other text as it is.
+// sortArrays sorts the arrays in a JSON value. It returns anything else unchanged.
 func sortArrays(text []byte, depth int) []byte {
 	var array []json.RawMessage
 	var object map[string]json.RawMessage
@@ -79,7 +79,7 @@ func sortArrays(text []byte, depth int) []byte {
 			array[i] = sortArrays(array[i], depth-1)
 		}
 		slices.SortFunc(array, func(a, b json.RawMessage) int { return bytes.Compare(a, b) })
-		text, _ = json.Marshal(array) // its elements are valid
+		text, _ = json.Marshal(array) // can't fail: the elements are valid JSON
 	case json.Unmarshal(text, &object) == nil:
 		for name, value := range object {
 			object[name] = sortArrays(value, depth-1)

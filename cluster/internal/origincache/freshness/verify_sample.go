@@ -6,23 +6,24 @@ import (
 	"slices"
 )
 
-// mostRecent is the number of noticed keys that a Sample keeps. Each further one replaces the oldest.
+// maxRecent is the number of recently changed keys that a Sample keeps. Each new one replaces the oldest.
 const maxRecent = 32
 
-// Sample chooses the keys of one origin and shard actor that are verified. Half of them have had a notice lately,
-// because a race between a notice and a load is the likeliest cause of a wrong value.
+// Sample chooses the keys to verify, for one origin and shard actor. Half of them are recently changed keys, because a
+// race between a notification and a load is the most likely cause of a wrong value.
 type Sample struct {
-	recent [maxRecent][]byte // empty: the place is free
+	recent [maxRecent][]byte // ring buffer; an empty entry is free
 	next   int
 }
 
-// Noticed notes a notice for a cached key.
+// Noticed records a change notification for a cached key.
 func (s *Sample) Noticed(key []byte) {
 	s.recent[s.next] = append(s.recent[s.next][:0], key...)
 	s.next = (s.next + 1) % maxRecent
 }
 
-// Choose returns copies of at most n different keys that are fit. It reorders cached, a sample of the cached keys.
+// Choose returns copies of up to n distinct keys that satisfy fit. cached is a sample of the cached keys, which Choose
+// shuffles.
 func (s *Sample) Choose(n int, cached [][]byte, seed uint64, fit func(key []byte) bool) (keys [][]byte) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	take := func(key []byte) bool {
@@ -45,13 +46,13 @@ func (s *Sample) Choose(n int, cached [][]byte, seed uint64, fit func(key []byte
 	return keys
 }
 
-// Digest identifies a value. It is zero for a missing one.
+// Digest is a hash of a value. It is zero for a missing value.
 type Digest = [20]byte
 
-// Check compares one cached value with its origin. A difference alone proves nothing, because its notice may be in
-// flight. So a barrier and a second load follow, and any notice or write of the key voids the check.
+// Check compares one cached value with its origin. A single mismatch proves nothing, because a notification may be in
+// flight. So a barrier and a second load follow, and any notification or write for the key voids the check.
 type Check struct {
-	Cached Digest // when the check began
+	Cached Digest // the cached value when the check began
 	Void   bool
 
 	first   Digest
@@ -63,13 +64,13 @@ type Verdict uint8
 
 // The verdicts.
 const (
-	Undecided Verdict = iota // the key has changed meanwhile, or its query gives another result each time
+	Undecided Verdict = iota // the key changed during the check, or its query is not deterministic
 	Right
-	Doubtful // pass a barrier, and load again
+	Doubtful // wait for a barrier, and load again
 	Wrong
 )
 
-// Judge takes the result of a load, and the value that the cache has by now.
+// Judge compares a loaded value with the value that is now cached.
 func (c *Check) Judge(loaded, cached Digest) Verdict {
 	switch {
 	case loaded == c.Cached:
