@@ -1,8 +1,8 @@
-// Package idempotency decides what a web service means by 409 Conflict in reply to a write.
+// Package idempotency decides what a web service means when it replies to a write with 409 Conflict.
 //
-// A service that supports Idempotency-Key replies 409 while an earlier attempt of the same write is still running. If
-// the sender took that for a refusal, its next write could overtake the earlier one. The driver describes each attempt
-// with [Unanswered] and [Conflict], and the sender of a queue passes the results through a [History].
+// A service that supports Idempotency-Key replies 409 while an earlier attempt at the same write is still running. If
+// the sender treated that as a refusal, its next write could overtake the earlier one. The driver describes each
+// attempt with [Unanswered] or [Conflict], and the queue's sender passes the results through a [History].
 package idempotency
 
 import (
@@ -13,11 +13,11 @@ import (
 	"duva/cluster/origin"
 )
 
-// patience is how long a write is retried after its first Conflict. Then it is refused, so that a real conflict cannot
-// block the queue.
+// patience is the timeout for retrying a write after its first Conflict. After that the write is refused, so that a
+// real conflict cannot block the queue.
 const patience = 30 * time.Second
 
-// Unanswered is the error of an attempt that the service may still be running.
+// Unanswered is the error for an attempt that the service may still be running.
 type Unanswered struct{ Reason error }
 
 func (u Unanswered) Error() string { return u.Reason.Error() }
@@ -28,20 +28,20 @@ func (u Unanswered) Unwrap() error { return u.Reason }
 // Conflict is a refusal, unless an earlier attempt is still running.
 type Conflict struct {
 	origin.Refused
-	Resent bool // the connection broke, and the driver has sent the request again
+	Resent bool // the connection broke, and the driver resent the request
 }
 
 // Unwrap returns the refusal.
 func (c Conflict) Unwrap() error { return c.Refused }
 
-// History tracks the attempts of the write at the head of a queue. The zero value is ready to use.
+// History tracks the attempts for the write at the head of a queue. The zero value is ready to use.
 type History struct {
 	Unanswered bool          // an attempt may still be running
-	until      time.Duration // the end of the patience; 0: there was no Conflict yet
+	until      time.Duration // when to stop retrying; 0 before the first Conflict
 }
 
-// Judge returns the result of an attempt as the queue must treat it. A Conflict that may mean "still in progress"
-// becomes an origin.Unwritable, so the write is retried.
+// Judge returns the error that the queue should act on for an attempt. A Conflict that may mean "still in progress"
+// becomes an origin.Unwritable, so that the write is retried.
 func (h *History) Judge(err error, now time.Duration) error {
 	if conflict, ok := errors.AsType[Conflict](err); ok && (h.Unanswered || conflict.Resent) {
 		h.Unanswered = true
