@@ -1,5 +1,5 @@
-// Package originkeys says how a key from an RDB file or from another server relates to the origins. Such a key is
-// an old copy and not a client's write, so a start, a takeover, a restore and an import must keep it from its origin.
+// Package originkeys says how a key from an RDB file or another server relates to the origins. Such a key is an old
+// copy, not a client's write, so startup, takeover, restore and import must not send it to its origin.
 package originkeys
 
 import (
@@ -9,13 +9,13 @@ import (
 	"duva/config"
 )
 
-// Lines are the origins of a server. They are immutable, and nil has none.
+// Lines holds a server's origins, one per origin setting. It is immutable, and a nil *Lines has no origins.
 type Lines struct {
 	lines    []config.Origin
 	patterns []origin.Pattern
 }
 
-// New returns the Lines of the setting origin.
+// New returns the Lines for the origin settings.
 func New(lines []config.Origin) *Lines {
 	l := &Lines{lines: lines}
 	for _, line := range lines {
@@ -38,14 +38,14 @@ func (l *Lines) Of(db int, key []byte) *config.Origin {
 	return nil
 }
 
-// Receives reports whether an origin would receive a client's write of a key.
+// Receives reports whether a client's write to key would be sent to an origin.
 func (l *Lines) Receives(db int, key []byte) bool {
 	line := l.Of(db, key)
 	return line != nil && writes(line)
 }
 
-// Owns reports whether only its origin knows the current value of a key. An old copy would overwrite that value, or
-// has missed the notices of its changes.
+// Owns reports whether only key's origin knows its current value. An old copy would overwrite that value, or has missed
+// change notifications.
 func (l *Lines) Owns(db int, key []byte) bool {
 	line := l.Of(db, key)
 	return line != nil && owns(line)
