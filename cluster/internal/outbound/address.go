@@ -6,8 +6,8 @@ import (
 	"syscall"
 )
 
-// FileAddress returns the address of the socket file at path. As in Redis, a path that begins with @ is a file, too; Go
-// would take it for a name in Linux's abstract namespace.
+// FileAddress returns the address of the Unix socket file at path. As in Redis, a path that starts with @ is a file
+// too, whereas Go would treat it as a name in Linux's abstract namespace.
 func FileAddress(path string) string {
 	if strings.HasPrefix(path, "@") {
 		return "./" + path
@@ -15,7 +15,7 @@ func FileAddress(path string) string {
 	return path
 }
 
-// NobodyListens reports whether a connection has failed because no server listens at its address.
+// NobodyListens reports whether err means "connection refused".
 func NobodyListens(err error) bool {
 	const onWindows = syscall.Errno(10061) // WSAECONNREFUSED
 	return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, onWindows)

@@ -1,5 +1,5 @@
-// Package outbound has the parts that all outgoing connections share: waits that end with a context, errors without
-// addresses, files of certificates, and a client of Redis.
+// Package outbound provides what all outgoing connections share: I/O that a context can interrupt, errors without
+// socket addresses, certificate loading, and a Redis client.
 package outbound
 
 import (
@@ -12,36 +12,36 @@ import (
 	"time"
 )
 
-// ConnectTime is the longest time to open a connection. The tests raise it.
+// ConnectTime is the timeout for opening a connection. Tests raise it.
 var ConnectTime = 5 * time.Second
 
-// IdleBytes is the size of the input buffer that an idle connection may keep.
+// IdleBytes is the largest input buffer that an idle connection may keep.
 const IdleBytes = 64 << 10
 
-// Conn is a connection with its buffers. Its errors are those of Reason.
+// Conn is a connection with its buffers. Its I/O helpers pass errors through Reason.
 type Conn struct {
 	net.Conn
-	Running       context.Context // its end ends all waits
-	stopInterrupt func() bool     // see Interrupt
+	Running       context.Context // canceling it interrupts all I/O
+	stopInterrupt func() bool     // undoes Interrupt
 	Opened        time.Time
-	Used          bool // the connection has answered a pipeline, or was idle
+	Used          bool // the connection has completed a pipeline, or has been idle
 
-	// Abandoned means that the other end may still work on a request, as after a timeout.
+	// Abandoned means that the peer may still be working on a request, for example after a timeout.
 	Abandoned atomic.Bool
 
-	In  []byte // input that is not used yet
+	In  []byte // unconsumed input
 	Out []byte
 }
 
-// NewConn returns a connection whose waits end when running ends.
+// NewConn wraps nc. Canceling running interrupts its I/O.
 func NewConn(running context.Context, nc net.Conn) *Conn {
 	return &Conn{Conn: nc, Running: running, stopInterrupt: Interrupt(running, nc), Opened: time.Now()}
 }
 
-// Wire returns c. So each type that embeds a Conn can show it through an interface.
+// Wire returns c, so that types that embed a Conn can expose it through an interface.
 func (c *Conn) Wire() *Conn { return c }
 
-// Send writes requests. deadline is also that of their answers.
+// Send writes requests. The deadline also applies to their replies.
 func (c *Conn) Send(requests []byte, deadline time.Time) error {
 	if err := c.Until(deadline); err != nil || len(requests) == 0 {
 		return err
@@ -50,7 +50,7 @@ func (c *Conn) Send(requests []byte, deadline time.Time) error {
 	return c.reason(err)
 }
 
-// reason is Reason, and notes a timeout.
+// reason calls Reason, and sets Abandoned after a timeout.
 func (c *Conn) reason(err error) error {
 	err = Reason(err)
 	if err == ErrNoAnswer {
@@ -59,16 +59,16 @@ func (c *Conn) reason(err error) error {
 	return err
 }
 
-// Until sets the time at which the next answers must be there.
+// Until sets the deadline for further I/O. It fails if Running has been canceled.
 func (c *Conn) Until(deadline time.Time) error {
 	_ = c.SetDeadline(deadline)
 	if c.Running.Err() != nil {
-		return net.ErrClosed // SetDeadline may have replaced the deadline that ends the connection
+		return net.ErrClosed // SetDeadline may have overwritten the deadline set by Interrupt
 	}
 	return nil
 }
 
-// Fill reads further input into the room behind In.
+// Fill reads more input into In's spare capacity.
 func (c *Conn) Fill() error {
 	n, err := c.Read(c.In[len(c.In):cap(c.In)])
 	if n == 0 && err != nil {
@@ -84,14 +84,14 @@ func (c *Conn) Close() error {
 	return c.Conn.Close()
 }
 
-// Results of Reason.
+// Errors returned by Reason.
 var (
 	ErrNoAnswer = errors.New("no answer in time")
 	ErrClosed   = errors.New("the other end has closed the connection")
 )
 
-// Reason returns the reason for the end of a connection, without the addresses: the local port differs each time, and the
-// caller names the other end.
+// Reason simplifies a connection error by removing the socket addresses. The local port differs every time, and the
+// caller already names the peer.
 func Reason(err error) error {
 	var op *net.OpError
 	var network net.Error
@@ -108,15 +108,15 @@ func Reason(err error) error {
 	return err
 }
 
-// Past is a deadline that ends a wait at once.
+// Past is a deadline that interrupts I/O immediately.
 var Past = time.Unix(1, 0)
 
-// Interrupt ends all waits of a connection when ctx ends. The result is that of context.AfterFunc.
+// Interrupt arranges for nc's I/O to fail when ctx is canceled. stop is as for context.AfterFunc.
 func Interrupt(ctx context.Context, nc net.Conn) (stop func() bool) {
 	return context.AfterFunc(ctx, func() { _ = nc.SetDeadline(Past) })
 }
 
-// Sleep waits for some time. It returns false if ctx ends before.
+// Sleep waits for length. It returns false if ctx is canceled first.
 func Sleep(ctx context.Context, length time.Duration) bool {
 	select {
 	case <-time.After(length):
@@ -126,7 +126,7 @@ func Sleep(ctx context.Context, length time.Duration) bool {
 	}
 }
 
-// Signal wakes the reader of a channel with room for one value.
+// Signal wakes the reader of c, which must have a capacity of 1. It never blocks.
 func Signal(c chan struct{}) {
 	select {
 	case c <- struct{}{}:

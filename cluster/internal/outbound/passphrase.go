@@ -21,7 +21,7 @@ var (
 	errEncryption = errors.New("the encryption of the key is not supported: convert it with openssl pkey -aes256")
 )
 
-// decryptKey returns a key in PEM without its encryption, if it has one.
+// decryptKey decrypts a PEM key. It returns an unencrypted key unchanged.
 func decryptKey(text []byte, passphrase string) ([]byte, error) {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		switch {
@@ -40,7 +40,7 @@ func decryptKey(text []byte, passphrase string) ([]byte, error) {
 	return text, nil
 }
 
-// encryptedKey is a key in PKCS #8 with PBES2 and PBKDF2: see RFC 5958 and RFC 8018.
+// encryptedKey is a PKCS #8 key encrypted with PBES2 and PBKDF2; see RFC 5958 and RFC 8018.
 type encryptedKey struct {
 	Scheme struct {
 		ID     asn1.ObjectIdentifier
@@ -65,7 +65,7 @@ type encryptedKey struct {
 
 const (
 	pbkdf2ID  = "1.2.840.113549.1.5.12"
-	maxRounds = 10_000_000 // a file with more is refused, because it would stall the server
+	maxRounds = 10_000_000 // more PBKDF2 iterations are rejected, because they would stall the server
 )
 
 var keyHashes = map[string]func() hash.Hash{
@@ -73,7 +73,7 @@ var keyHashes = map[string]func() hash.Hash{
 	"1.2.840.113549.2.10": sha512.New384, "1.2.840.113549.2.11": sha512.New,
 }
 
-// keyCiphers all use CBC.
+// keyCiphers holds the supported ciphers by OID. All use CBC mode.
 var keyCiphers = map[string]struct {
 	create   func(key []byte) (cipher.Block, error)
 	keyBytes int

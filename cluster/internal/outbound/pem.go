@@ -13,7 +13,7 @@ import (
 	"duva/config"
 )
 
-// ReadRoots returns the certificates of the authorities in a file.
+// ReadRoots reads the CA certificates in a file.
 func ReadRoots(name string) (*x509.CertPool, error) {
 	all, err := readCertificates(name)
 	return poolOf(all), err
@@ -33,7 +33,7 @@ func readCertificates(name string) (all []*x509.Certificate, err error) {
 	return all, err
 }
 
-// poolOf returns a pool with some certificates, or nil for none.
+// poolOf returns a pool of the certificates, or nil if there are none.
 func poolOf(all []*x509.Certificate) *x509.CertPool {
 	if len(all) == 0 {
 		return nil
@@ -45,10 +45,11 @@ func poolOf(all []*x509.Certificate) *x509.CertPool {
 	return pool
 }
 
-// zeroAfterBlock matches the zero byte with which MySQL ends its PEM files. Concatenated files have one for each part.
+// zeroAfterBlock matches the NUL byte that MySQL writes at the end of its PEM files. A concatenation of such files has
+// several.
 var zeroAfterBlock = regexp.MustCompile(`-----\s*\x00+`)
 
-// ReadPEM returns a file with certificates or a key in the strict form that package pem needs.
+// ReadPEM reads a certificate or key file, and normalizes it to the strict form that encoding/pem needs.
 func ReadPEM(name string) ([]byte, error) {
 	data, err := os.ReadFile(name)
 	if err != nil {
@@ -69,7 +70,8 @@ func ReadPEM(name string) ([]byte, error) {
 	return strict, nil
 }
 
-// derTool returns the openssl command that converts data if it is a certificate or a private key in DER, or else "".
+// derTool returns the openssl subcommand that converts data if it is a DER certificate or private key, and ""
+// otherwise.
 func derTool(data []byte) string {
 	if _, err := x509.ParseCertificate(data); err == nil {
 		return "x509"
@@ -83,7 +85,7 @@ func derTool(data []byte) string {
 	return ""
 }
 
-// ReadKeyPair reads the certificate of a client and its key.
+// ReadKeyPair reads a client certificate and its key.
 func ReadKeyPair(certificate, key string) (tls.Certificate, error) {
 	return keyFiles{cert: certificate, key: key}.read()
 }

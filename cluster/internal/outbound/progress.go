@@ -5,10 +5,11 @@ import (
 	"time"
 )
 
-// progressPeriod is the time between two lines of a Progress.
+// progressPeriod is the interval between a Progress's log messages.
 const progressPeriod = 10 * time.Second
 
-// Progress logs how many bytes a long transfer has moved. A short one logs nothing. One goroutine owns it.
+// Progress periodically logs how many bytes a long transfer has moved. A short transfer logs nothing. It is not safe
+// for concurrent use.
 type Progress struct {
 	log     *slog.Logger
 	message string
@@ -16,7 +17,7 @@ type Progress struct {
 	logged  time.Time
 }
 
-// NewProgress returns the Progress of a transfer that begins now.
+// NewProgress returns a Progress for a transfer that starts now.
 func NewProgress(log *slog.Logger, message string) *Progress {
 	return &Progress{log: log, message: message, logged: time.Now()}
 }

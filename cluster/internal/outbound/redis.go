@@ -19,20 +19,20 @@ import (
 	"duva/resp"
 )
 
-// RedisServer is a Redis server, or another one with its protocol.
+// RedisServer describes how to connect to Redis or a compatible server.
 type RedisServer struct {
 	Address  string
 	Database int
-	login    [][]string  // the commands that begin a connection
-	tls      *tls.Config // nil: no TLS
+	login    [][]string  // commands to send after connecting
+	tls      *tls.Config // nil for plaintext
 }
 
-// ParseRedisURL parses a URL like that of redis-cli: redis://user:password@host:port/database. With rediss the connection
-// has TLS, and the parameters cacert, cert, key and insecure mean the same as the options of redis-cli.
+// ParseRedisURL parses a URL in redis-cli's format: redis://user:password@host:port/database. The rediss scheme enables
+// TLS, and the parameters cacert, cert, key and insecure work like the redis-cli options.
 func ParseRedisURL(text string) (*RedisServer, error) {
 	u, err := url.Parse(text)
 	if err != nil || strings.Contains(u.Host, "=") { // as in host,password=secret
-		return nil, errors.New("the URL is wrong") // err would show its password
+		return nil, errors.New("the URL is wrong") // err would reveal the password
 	}
 	host, port := cmp.Or(u.Hostname(), "127.0.0.1"), cmp.Or(u.Port(), "6379")
 	s := &RedisServer{Address: net.JoinHostPort(host, port)}
@@ -43,7 +43,7 @@ func ParseRedisURL(text string) (*RedisServer, error) {
 	}
 	if db := strings.Trim(u.Path, "/"); db != "" {
 		s.login = append(s.login, []string{"SELECT", db})
-		s.Database, _ = strconv.Atoi(db) // the server refuses any other text
+		s.Database, _ = strconv.Atoi(db) // SELECT fails if db is not a number
 	}
 	if !strings.EqualFold(u.Scheme, "rediss") {
 		return s, nil
@@ -60,13 +60,13 @@ func ParseRedisURL(text string) (*RedisServer, error) {
 	return s, err
 }
 
-// IsYes reports whether the value of a URL's parameter turns it on. So does a parameter without a value.
+// IsYes reports whether a URL parameter's value means "on". An empty value does.
 func IsYes(value string) bool {
 	yes := []string{"", "1", "t", "true", "y", "yes", "on", "enable", "enabled"}
 	return slices.Contains(yes, strings.ToLower(value))
 }
 
-// isOn reports whether a URL has a parameter, and each time turns it on.
+// isOn reports whether a URL parameter is present, and is on in every occurrence.
 func isOn(values []string) bool {
 	for _, value := range values {
 		if !IsYes(value) {
@@ -76,7 +76,7 @@ func isOn(values []string) bool {
 	return len(values) > 0
 }
 
-// Dial opens a connection and logs in. All waits of the connection end when running ends.
+// Dial connects and authenticates. Canceling running interrupts the connection's I/O.
 func (s *RedisServer) Dial(running context.Context) (*RedisConn, error) {
 	ctx, cancel := context.WithTimeout(running, ConnectTime)
 	defer cancel()
@@ -101,18 +101,18 @@ func (s *RedisServer) Dial(running context.Context) (*RedisConn, error) {
 // RedisConn is a connection to a Redis server.
 type RedisConn struct {
 	*Conn
-	Name string // of the server, for errors
-	Buf  []byte // the memory of In
+	Name string // the server's name in error messages
+	Buf  []byte // backing array of In
 }
 
-// Reply reads the next reply. Its memory is valid until the next call. The buffer grows with the bytes that arrive, not with the
-// lengths that the server announces.
+// Reply reads the next reply, which is valid until the next call. The buffer grows with the bytes that actually arrive,
+// not with the lengths that the server announces.
 func (c *RedisConn) Reply() (resp.Value, error) { return c.replyWithin(math.MaxInt) }
 
-// mostAnswer is the length of the longest reply to a command about the server itself, such as INFO, in bytes.
+// maxAdminReplyBytes limits the reply to a command about the server itself, such as INFO.
 const maxAdminReplyBytes = 1 << 20
 
-// replyWithin is Reply for replies with a limited length in bytes.
+// replyWithin is like Reply, but fails if more than limit bytes arrive without completing the reply.
 func (c *RedisConn) replyWithin(limit int) (resp.Value, error) {
 	for {
 		v, n, err := resp.Decode(c.In)
@@ -132,7 +132,7 @@ func (c *RedisConn) replyWithin(limit int) (resp.Value, error) {
 	}
 }
 
-// More reads further input.
+// More reads more input into In, growing it if necessary.
 func (c *RedisConn) More() error {
 	if free := cap(c.In) - len(c.In); free < 4096 {
 		c.Buf = append(make([]byte, 0, max(16<<10, 2*len(c.In))), c.In...)
@@ -141,10 +141,11 @@ func (c *RedisConn) More() error {
 	return c.Fill()
 }
 
-// Do sends a command and returns its reply, which may be an error reply and have any length. The deadline may be zero.
+// Do sends a command and returns its reply, which may be an error reply, and has no size limit. The deadline may be
+// zero.
 func (c *RedisConn) Do(deadline time.Time, args ...string) (resp.Value, error) {
 	err := c.Send(resp.AppendCommandString(nil, args...), deadline)
-	var scanner resp.Scanner // Reply alone would decode a long array again after each read
+	var scanner resp.Scanner // Reply alone would decode a long array from the start after every read
 	for scanned := 0; err == nil; err = c.More() {
 		n, done, err := scanner.Scan(c.In[scanned:])
 		if done || err != nil {
@@ -155,7 +156,7 @@ func (c *RedisConn) Do(deadline time.Time, args ...string) (resp.Value, error) {
 	return resp.Value{}, err
 }
 
-// Ask sends a command and returns its reply, or an error reply as the error.
+// Ask sends a command and returns its reply. It converts an error reply to an error.
 func (c *RedisConn) Ask(args ...string) (resp.Value, error) {
 	if err := c.Send(resp.AppendCommandString(nil, args...), time.Now().Add(ConnectTime)); err != nil {
 		return resp.Value{}, err
@@ -167,7 +168,7 @@ func (c *RedisConn) Ask(args ...string) (resp.Value, error) {
 	return v, err
 }
 
-// Ping checks that the server works. A user without the right to PING gets a refusal, which shows as well that the server works.
+// Ping checks that the server is working. A permission error counts as success, since it also shows that.
 func (c *RedisConn) Ping(deadline time.Time) error {
 	if err := c.Send(resp.AppendCommandString(c.Out[:0], "PING"), deadline); err != nil {
 		return err
@@ -179,7 +180,7 @@ func (c *RedisConn) Ping(deadline time.Time) error {
 	return err
 }
 
-// Tidy moves the input that is not used yet to the beginning of its buffer, and releases a large buffer.
+// Tidy moves unconsumed input to the start of the buffer, and releases the buffer if it is large.
 func (c *RedisConn) Tidy() {
 	if cap(c.Buf) > IdleBytes {
 		c.Buf = nil
@@ -187,16 +188,16 @@ func (c *RedisConn) Tidy() {
 	c.In = append(c.Buf[:0], c.In...)
 }
 
-// AppendFetch appends the commands that read a key with its lifetime. read is DUMP, or another command that returns the value as one
-// string. ReadFetch reads the replies.
+// AppendFetch appends the commands that read a key's TTL and value. read is DUMP, or another command that returns the
+// value as one string. ReadFetch reads the replies.
 func AppendFetch(b []byte, read string, key []byte) []byte {
 	return resp.AppendCommand(resp.AppendCommand(b, []byte("PTTL"), key), []byte(read), key)
 }
 
-// ErrUnexpected is the error for a reply of the wrong form.
+// ErrUnexpected means that a reply had the wrong type or shape.
 var ErrUnexpected = errors.New("the server sent an unexpected reply")
 
-// ReadFetch reads the replies to AppendFetch. fault concerns the key, and err the connection.
+// ReadFetch reads the replies to AppendFetch. keyErr is a failure for this key, and err a connection failure.
 func (c *RedisConn) ReadFetch() (found origin.Found, keyErr, err error) {
 	ttl, err := c.Reply()
 	if err != nil {
@@ -216,16 +217,17 @@ func (c *RedisConn) ReadFetch() (found origin.Found, keyErr, err error) {
 		return found, nil, nil
 	}
 	found = origin.Found{Exists: true, Dump: slices.Clone(dump.Text)}
-	if ttl.Int >= 0 { // 0: less than a millisecond
+	if ttl.Int >= 0 { // 0 means less than a millisecond
 		found.TTL = time.Duration(min(max(ttl.Int, 1), maxRedisTTL)) * time.Millisecond
 	}
 	return found, nil, nil
 }
 
-// maxRedisTTL is the longest lifetime in milliseconds that a time.Duration can have: 292 years.
+// maxRedisTTL is the longest TTL, in milliseconds, that fits in a time.Duration: 292 years.
 const maxRedisTTL = int64(1<<63-1) / int64(time.Millisecond)
 
-// RedisError returns an origin.Refused for an error reply, or another error if the server does not work at the moment.
+// RedisError converts an error reply to an origin.Refused, or to a plain error if it means that the server is
+// temporarily unavailable.
 func RedisError(text string) error {
 	switch code, _, _ := strings.Cut(text, " "); code {
 	case "LOADING", "MASTERDOWN", "CLUSTERDOWN", "TRYAGAIN", "BUSY", "NOAUTH", "MISCONF", "OOM", "READONLY", "NOREPLICAS":
@@ -234,7 +236,8 @@ func RedisError(text string) error {
 	return origin.Refused{Reason: text}
 }
 
-// Exchange sends n commands to a node and returns their replies and the size of these. If they have more than most bytes, it returns only the size.
+// Exchange sends n commands to a node, and returns the raw replies and their size. If they exceed limit bytes, it
+// returns only the size.
 func Exchange(nc net.Conn, commands []byte, n, limit int) (answer []byte, size int, err error) {
 	if _, err := nc.Write(commands); err != nil {
 		return nil, 0, err
@@ -256,7 +259,7 @@ func Exchange(nc net.Conn, commands []byte, n, limit int) (answer []byte, size i
 	return answer, size, nil
 }
 
-// Print prints a reply as redis-cli does when its output is not a terminal: each text on a line of its own.
+// Print prints a reply as redis-cli does when its output is not a terminal, with one value per line.
 func Print(out io.Writer, v resp.Value) (err error) {
 	for i := 0; i < len(v.List) && err == nil; i++ {
 		err = Print(out, v.List[i])

@@ -8,16 +8,16 @@ import (
 	"duva/resp"
 )
 
-// Replies counts the replies that a node still owes on a connection.
+// Replies counts the replies that are still expected from a node on a connection.
 type Replies struct {
 	Left    int
 	scanner resp.Scanner
 }
 
-// leastRead is the room that a buffer must have for a read.
+// minReadBytes is the minimum free space in the buffer for a read.
 const minReadBytes = 512
 
-// Append reads once, and appends the bytes to a buffer. After an error it has appended nothing.
+// Append reads once from the reader, and appends the bytes to the buffer. On error, it appends nothing.
 func (r *Replies) Append(to []byte, from io.Reader) ([]byte, error) {
 	old := len(to)
 	if cap(to)-old < minReadBytes {

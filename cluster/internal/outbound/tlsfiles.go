@@ -16,13 +16,13 @@ import (
 	"duva/config"
 )
 
-// TLSFiles names the certificates and keys in the settings of a server. It is comparable.
+// TLSFiles names the certificate and key files in a server's configuration. It is comparable.
 type TLSFiles struct {
 	server, client  keyFiles
 	roots, rootsDir string
 }
 
-// TLSFilesOf returns the files of some settings.
+// TLSFilesOf returns the files that cfg names.
 func TLSFilesOf(cfg *config.Config) TLSFiles {
 	f := TLSFiles{
 		server: keyFiles{cfg.TLSCertFile, cfg.TLSKeyFile, cfg.TLSKeyPass},
@@ -35,7 +35,7 @@ func TLSFilesOf(cfg *config.Config) TLSFiles {
 	return f
 }
 
-// HasRoots reports whether the settings name authorities.
+// HasRoots reports whether a CA file or directory is configured.
 func (f TLSFiles) HasRoots() bool { return f.roots != "" || f.rootsDir != "" }
 
 // Names returns the files that Server reads.
@@ -43,10 +43,9 @@ func (f TLSFiles) Names() []string {
 	return append(f.inRootsDir(), f.server.cert, f.server.key, f.roots)
 }
 
-// inRootsDir returns the files with authorities in the directory. As in Redis, only those count that have the names
-// of openssl rehash.
+// inRootsDir returns the files in the CA directory. As in Redis, only those named by openssl rehash count.
 func (f TLSFiles) inRootsDir() (names []string) {
-	entries, _ := os.ReadDir(f.rootsDir) // readRoots reports that there is no certificate
+	entries, _ := os.ReadDir(f.rootsDir) // readRoots reports an error if there are no certificates
 	for _, e := range entries {
 		if hashedName.MatchString(e.Name()) {
 			names = append(names, filepath.Join(f.rootsDir, e.Name()))
@@ -57,12 +56,12 @@ func (f TLSFiles) inRootsDir() (names []string) {
 
 var hashedName = regexp.MustCompile(`^[0-9a-f]{8}\.[0-9]+$`)
 
-// Server reads the server's certificate, and the authorities. Without any, roots is nil.
+// Server reads the server's certificate and the CAs. roots is nil if there are no CAs.
 func (f TLSFiles) Server() (pair tls.Certificate, roots *x509.CertPool, err error) {
 	return f.read(f.server)
 }
 
-// Client returns the settings for a connection to another server. After an error they have no certificate.
+// Client returns the TLS configuration for connecting to another server. On error, it has no client certificate.
 func (f TLSFiles) Client() (*tls.Config, error) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12}
 	if f.client.cert == "" {
@@ -77,8 +76,8 @@ func (f TLSFiles) Client() (*tls.Config, error) {
 	return c, err
 }
 
-// read reads a certificate and the authorities. Like OpenSSL, it takes the intermediate certificates from these if
-// the certificate's file has none.
+// read reads a certificate and the CAs. Like OpenSSL, it takes intermediate certificates from the CAs if the
+// certificate's file has none.
 func (f TLSFiles) read(own keyFiles) (tls.Certificate, *x509.CertPool, error) {
 	pair, err := own.read()
 	if err != nil {
@@ -91,9 +90,9 @@ func (f TLSFiles) read(own keyFiles) (tls.Certificate, *x509.CertPool, error) {
 	return pair, poolOf(roots), err
 }
 
-// intermediates returns the chain above a certificate, without the root.
+// intermediates returns the certificate chain above last, without the root.
 func intermediates(last *x509.Certificate, authorities []*x509.Certificate) (chain [][]byte) {
-	for range authorities { // so a cycle ends
+	for range authorities { // bounded, in case of a cycle
 		at := slices.IndexFunc(authorities, func(c *x509.Certificate) bool {
 			return bytes.Equal(c.RawSubject, last.RawIssuer) && last.CheckSignatureFrom(c) == nil &&
 				time.Now().Before(c.NotAfter)
@@ -107,13 +106,13 @@ func intermediates(last *x509.Certificate, authorities []*x509.Certificate) (cha
 	return chain
 }
 
-// Expiry returns the time at which a certificate that Server has read expires, or a CA that it depends on.
+// Expiry returns when pair, which came from Server, expires, or a CA in its chain if that is sooner.
 func (f TLSFiles) Expiry(pair tls.Certificate) time.Time {
-	sent, _ := x509.ParseCertificates(slices.Concat(pair.Certificate[1:]...)) // clients refuse a malformed one anyway
+	sent, _ := x509.ParseCertificates(slices.Concat(pair.Certificate[1:]...)) // clients reject a malformed chain anyway
 	roots, _ := f.readRoots()
 	own, ofChain := pair.Leaf.NotAfter, chainExpiry(pair.Leaf, slices.Concat(sent, roots))
 	if ofChain.Before(own) {
-		// A public CA may add an expired cross-signature, which clients with the roots of the system do not need.
+		// A public CA may include an expired cross-signature, which clients that use the system roots don't need.
 		if _, err := pair.Leaf.Verify(x509.VerifyOptions{Intermediates: poolOf(sent), CurrentTime: own}); err == nil {
 			return own
 		}
@@ -121,8 +120,8 @@ func (f TLSFiles) Expiry(pair tls.Certificate) time.Time {
 	return ofChain
 }
 
-// chainExpiry returns the earliest expiry in the chain from c upwards. Of several chains, as with a renewed CA, the one
-// that lasts longest counts.
+// chainExpiry returns the earliest expiry in the chain from c to its root. If there are several chains, as with a
+// renewed CA, it uses the one that lasts longest.
 func chainExpiry(c *x509.Certificate, authorities []*x509.Certificate) time.Time {
 	if c.CheckSignatureFrom(c) == nil {
 		return c.NotAfter
@@ -144,7 +143,7 @@ func (f TLSFiles) readRoots() (all []*x509.Certificate, err error) {
 		all, err = readCertificates(f.roots)
 	}
 	for _, name := range f.inRootsDir() {
-		more, _ := readCertificates(name) // a link may have outlived its file
+		more, _ := readCertificates(name) // a symlink may be dangling
 		all = append(all, more...)
 	}
 	if err == nil && f.HasRoots() && len(all) == 0 {
@@ -153,14 +152,14 @@ func (f TLSFiles) readRoots() (all []*x509.Certificate, err error) {
 	return all, err
 }
 
-// AcceptAnyName makes a client verify only that an authority has signed the server's certificate.
+// AcceptAnyName makes a client verify the server's certificate chain, but not its host name.
 func AcceptAnyName(c *tls.Config) {
-	c.InsecureSkipVerify = true // VerifyConnection takes its place
+	c.InsecureSkipVerify = true // VerifyConnection replaces the standard verification
 	c.VerifyConnection = func(s tls.ConnectionState) error { return VerifyServer(s.PeerCertificates, c.RootCAs) }
 }
 
-// VerifyServer returns an error unless one of roots has signed a certificate for a server, with any name. It never
-// falls back to the authorities of the system, which sign for anybody.
+// VerifyServer checks that chain is a server certificate signed by one of roots, for any host name. It never falls back
+// to the system roots, because anyone can get a certificate from those.
 func VerifyServer(chain []*x509.Certificate, roots *x509.CertPool) error {
 	if len(chain) == 0 || roots == nil {
 		return errors.New("there is no certificate, or no CA for it")
@@ -169,7 +168,7 @@ func VerifyServer(chain []*x509.Certificate, roots *x509.CertPool) error {
 	return err
 }
 
-// Encrypt makes the connections to s use TLS. It completes c with the name of s.
+// Encrypt makes connections to s use TLS. It sets c.ServerName to s's host.
 func (s *RedisServer) Encrypt(c *tls.Config) {
 	c.ServerName, _, _ = net.SplitHostPort(s.Address)
 	s.tls = c
