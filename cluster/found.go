@@ -38,7 +38,7 @@ func (m *Member) markFounding(f founding) error {
 	}
 	err := vfs.WriteFile(m.ports.Disk, foundingMark, []byte(text))
 	if err != nil {
-		return fmt.Errorf("the cluster cannot be created: %w", err)
+		return fmt.Errorf("cannot create the cluster: %w", err)
 	}
 	return nil
 }

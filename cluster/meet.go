@@ -275,7 +275,7 @@ func (a *memberActor) abandon(newID bool, then func()) {
 				err = a.m.removeTexts()
 			}
 			if err != nil {
-				a.m.ports.Stop(fmt.Errorf("the log cannot be deleted: %w", err))
+				a.m.ports.Stop(fmt.Errorf("cannot delete the write-ahead log: %w", err))
 				return
 			}
 			a.emptyShards(func(a *memberActor) {

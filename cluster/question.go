@@ -82,7 +82,7 @@ func (a *answer) lists(id raft.NodeID) bool {
 	return slices.ContainsFunc(a.Members, func(p peer.Address) bool { return p.Node == id })
 }
 
-var errAnswer = errors.New("the answer cannot be read: the node runs another version")
+var errAnswer = errors.New("cannot decode the reply: the node runs a different version")
 
 func encode(v any) []byte {
 	b, err := json.Marshal(v)
@@ -223,8 +223,8 @@ func (a *memberActor) answer(q asked) {
 
 // Errors of a response, beside those of the connection.
 var (
-	errAbsent    = errors.New("the member is silent, and was not asked")
-	errOtherNode = errors.New("another node runs at the address of the member")
+	errAbsent    = errors.New("the node is not responding, so it was not asked")
+	errOtherNode = errors.New("another node has taken over this node's address")
 )
 
 // response is the outcome of a question to one node.

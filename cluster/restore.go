@@ -130,7 +130,7 @@ func (a *memberActor) endFounding(unstored error) {
 	}
 	err := a.m.founded()
 	if err != nil {
-		a.m.ports.Stop(fmt.Errorf("the cluster cannot be created: %w", err))
+		a.m.ports.Stop(fmt.Errorf("cannot create the cluster: %w", err))
 		return
 	}
 	a.life.takesOver, a.restore.founds = false, false

@@ -16,7 +16,7 @@ const (
 // ready, and several goroutines may use it.
 //
 //	if n := s.resets.Count(time.Now()); n > 0 {
-//		log.Info("client cut off", "reason", err, "clients", n)
+//		log.Info("connection lost", "reason", err, "clients", n)
 //	}
 type Seldom struct {
 	mu    sync.Mutex

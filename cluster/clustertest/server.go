@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"maps"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -246,7 +247,7 @@ func (s *server) startLater() {
 func (s *server) stop(why error) {
 	if s.dying == nil {
 		s.dying = fmt.Errorf("the process ends: %w", why)
-		if s.full && strings.Contains(s.dying.Error(), "cannot be created") { // a server without a log needs room for one
+		if s.full && cannotCreate.MatchString(s.dying.Error()) { // a server without a log needs room for one
 			s.hurt = true
 		}
 		if s.restored && strings.Contains(s.dying.Error(), "data directory") { // its life is not the latest one: the supervisor starts it again
@@ -300,6 +301,9 @@ func (s *server) crash(power bool) {
 	w.net.disconnect(s, notice)
 	w.checkPremise()
 }
+
+// cannotCreate matches the errors of a startup that cannot create its first files.
+var cannotCreate = regexp.MustCompile(`cannot create the (cluster|write-ahead log)|cannot be created`)
 
 // logs is the handler for the log of a server. It counts the messages as labels, and writes them to the trace.
 type logs struct{ s *server }

@@ -175,7 +175,7 @@ func TestAClientThatNeverReadsIsCutOff(t *testing.T) { // seed:Q7
 					}
 				}
 			}()
-			n.log.wait(t, "client cut off", "client="+decimal(id), "client-write-timeout")
+			n.log.wait(t, "client disconnected", "client="+decimal(id), "client-write-timeout")
 			limit("60000")
 			n.until("forget "+name, func() bool { return n.line(id) == "" })
 			p.ended()

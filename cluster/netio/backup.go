@@ -276,7 +276,7 @@ func (p *Peers) fetch(ctx context.Context, address string, request []byte, w io.
 			return refusal
 		}
 		if kind != peer.Answer || len(body) == 0 {
-			return errors.New("the node sent something else than a dump")
+			return errors.New("the node sent something other than an RDB file")
 		}
 		switch body[0] {
 		case copyEnd:

@@ -211,11 +211,12 @@ func TestRefusedNodesAreNamedOnceWithTheReason(t *testing.T) {
 		"the dialling node has a secret":             func(n *testPeer) { n.secret = "" },
 		"runs at this address, not 0200000000000000": func(n *testPeer) { n.self.Node = raft.NodeID{3} },
 	} {
-		a := newTestPeer(t, 1, func(n *testPeer) { n.secret = "a" })
+		a := newTestPeer(t, 1, func(n *testPeer) { n.secret, n.self.Client = "a", "a:6379" })
 		b := newTestPeer(t, 2, func(n *testPeer) { n.secret = "a" }, change)
 		a.keep(b)
 		a.log.wait(t, reason)
 		b.log.wait(t, "rejected a connection on the cluster port", reason)
+		assert.Contains(t, b.log.String(), `peer=a:6379 side="this is the dialled node"`)
 		assert.Equal(t, 1, strings.Count(a.log.String(), "cannot connect to a node"), "%s", a.log)
 		assert.Empty(t, a.links)
 	}

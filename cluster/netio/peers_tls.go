@@ -104,7 +104,8 @@ func (p *Peers) dial(ctx context.Context, address string, opt peer.Options) (net
 	return conn, in, who, again
 }
 
-var errTLS = errors.New("no TLS with the node, which needs tls-cert-file, tls-key-file and tls-ca-cert-file from the same CA")
+var errTLS = errors.New("TLS handshake with the node failed: it needs tls-cert-file, tls-key-file and " +
+	"tls-ca-cert-file from the same CA")
 
 // tlsFailure marks the error of a handshake over TLS with errTLS, unless the other node has explained it or was only slow.
 func tlsFailure(err error) error {
@@ -128,7 +129,8 @@ func (in *incoming) open(input *peer.Input) error {
 		return nil
 	}
 	if in.peers.keys == nil {
-		return errors.New("the other end uses TLS, and this node lacks tls-cert-file, tls-key-file or tls-ca-cert-file")
+		return errors.New("the other end uses TLS, but this node has no tls-cert-file, tls-key-file or " +
+			"tls-ca-cert-file")
 	}
 	m := in.peers.keys.current()
 	in.stream = tls.Server(&begun{in.conn.(*net.TCPConn), io.MultiReader(bytes.NewReader(first[:]), in.conn)}, m.forNode())

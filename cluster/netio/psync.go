@@ -35,7 +35,7 @@ const (
 )
 
 var (
-	errReplicaLeft = errors.New("it has closed the connection")
+	errReplicaLeft = errors.New("the replica closed the connection")
 	errFeedStopped = errors.New("this server stops")
 )
 
@@ -185,7 +185,7 @@ func (l *replicaLink) readAcks() error {
 			return err
 		}
 	}
-	return errors.New("it has sent a long command in place of REPLCONF ACK")
+	return errors.New("the replica sent a long command instead of REPLCONF ACK")
 }
 
 func (l *replicaLink) takeAcks(input *resp.Parser) error {

@@ -50,6 +50,6 @@ func TestAPipelineBeyondTheQueryBufferLimitEndsItsClient(t *testing.T) {
 	id := p.id()
 	_, err := p.Write([]byte(strings.Repeat(request("ECHO", strings.Repeat("v", pageBytes)), 4*longPipeline)))
 	require.Error(t, err)
-	n.log.wait(t, "client cut off", "client="+decimal(id), "client-query-buffer-limit")
+	n.log.wait(t, "client disconnected", "client="+decimal(id), "client-query-buffer-limit")
 	assert.Contains(t, n.ask("INFO", "stats"), "client_query_buffer_limit_disconnections:1\r\n")
 }

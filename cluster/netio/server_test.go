@@ -54,7 +54,7 @@ func TestIdleClientsAreCutOff(t *testing.T) {
 		assert.Empty(t, idle.rest())
 		assert.Empty(t, half.rest())
 		n.control = nil
-		n.log.wait(t, "client cut off", "idle for longer than the timeout")
+		n.log.wait(t, "client disconnected", "idle for longer than the timeout")
 	})
 }
 
@@ -65,7 +65,7 @@ func TestCutEndsAnIdleClientAndABusyOne(t *testing.T) {
 		c := n.client(idle.id())
 		c.Disconnect("the test wants it")
 		assert.Empty(t, idle.rest())
-		n.log.wait(t, "client cut off", "client="+decimal(c.ID()), "the test wants it")
+		n.log.wait(t, "client disconnected", "client="+decimal(c.ID()), "the test wants it")
 		assert.False(t, n.push(c, "+late\r\n"))
 
 		b := n.client(busy.id())
@@ -79,7 +79,7 @@ func TestCutEndsAnIdleClientAndABusyOne(t *testing.T) {
 		assert.Equal(t, "+PONG\r\n", busy.read())
 		b.Disconnect("the test cuts it off, too")
 		busy.ended()
-		n.log.wait(t, "client cut off", "client="+decimal(b.ID()), "the test cuts it off, too")
+		n.log.wait(t, "client disconnected", "client="+decimal(b.ID()), "the test cuts it off, too")
 	})
 }
 
@@ -101,10 +101,10 @@ func TestCutEndsAClientThatDoesNotRead(t *testing.T) {
 			}()
 			p.begins()
 			c.Disconnect("the test wants it")
-			n.log.wait(t, "client cut off", "client="+decimal(c.ID()), "the test wants it")
+			n.log.wait(t, "client disconnected", "client="+decimal(c.ID()), "the test wants it")
 			n.until("forget it", func() bool { return n.line(c.ID()) == "" })
 		}
-		n.log.wait(t, "client cut off")
+		n.log.wait(t, "client disconnected")
 	})
 }
 
@@ -124,7 +124,7 @@ func TestPushesThatPileUpEndTheClient(t *testing.T) { // seed:Q7
 		}
 		assert.LessOrEqual(t, pushed, 100<<20/len(message))
 		p.ended()
-		n.log.wait(t, "client cut off", "client="+decimal(id), "it does not read its messages")
+		n.log.wait(t, "client disconnected", "client="+decimal(id), "it does not read its messages")
 	})
 }
 

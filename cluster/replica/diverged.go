@@ -16,7 +16,7 @@ const (
 	divergedSpare  = 256 << 20
 )
 
-var errNoRoomForDump = errors.New("the disk has too little room")
+var errNoRoomForDump = errors.New("not enough disk space")
 
 // divergedDump saves the state of a replica that differs from the majority of its group (raft.View.Odd), before the
 // leader's snapshot replaces it. Without it, the repair would destroy the evidence, and the only right data in case

@@ -13,7 +13,7 @@ type Limits struct {
 }
 
 // ErrSlow closes a reader that exceeds Limits.Reader.
-var ErrSlow = errors.New("it is further behind than client-output-buffer-limit allows a replica to be")
+var ErrSlow = errors.New("the replica fell further behind than client-output-buffer-limit allows")
 
 const blockBytes = 64 << 10
 

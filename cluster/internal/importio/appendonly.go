@@ -171,7 +171,8 @@ func (a *AppendOnly) replay(ctx context.Context,
 		case left > 0 && !a.cfg.AOFLoadTruncated:
 			return nil, nil, a.fault(name, errors.New("its last write is incomplete, and aof-load-truncated is no"))
 		case left > 0:
-			warnings = append(warnings, fmt.Sprintf("the last %d bytes of %s are left out: Redis has not completed this write", left, name))
+			warnings = append(warnings, fmt.Sprintf("the last %d bytes of %s are left out, because Redis did not "+
+				"complete that write", left, name))
 		}
 	}
 	if err := allowsDatabase(a.cfg, r.LastDatabase()); err != nil {
@@ -182,7 +183,7 @@ func (a *AppendOnly) replay(ctx context.Context,
 		if "module "+module == searchModule {
 			remedy = "they are the definitions of indexes; create these with FT.CREATE, or use IMPORT"
 		}
-		warnings = append(warnings, fmt.Sprintf("data of the module %s are left out: %s", module, remedy))
+		warnings = append(warnings, fmt.Sprintf("skipped the data of the module %s: %s", module, remedy))
 	}
 	return r, warnings, nil
 }

@@ -104,16 +104,17 @@ func stampOf(path string) string {
 // or a backup of that log.
 func unloadedDump(cfg *config.Config) (warnings []string) {
 	if isOwnBackup(cfg) {
-		return []string{fmt.Sprintf("%s is an earlier backup of this server, which continues with its log; to return to "+
-			"the backup, send it to /api/restore?replace, or stop the server with SHUTDOWN NOSAVE and move %s away",
+		return []string{fmt.Sprintf("%s is an earlier backup of this server, and is not loaded because there is a "+
+			"write-ahead log; to return to the backup, send it to /api/restore?replace, or stop the server with "+
+			"SHUTDOWN NOSAVE and move %s away",
 			cfg.DBFilename, datadir.LogFiles())}
 	}
 	if _, stamp := inspectDump(dumpPath(cfg)); stamp == "" || stamp == readTaken(cfg.Dir).dump {
 		return nil
 	}
-	return []string{fmt.Sprintf("Redis has written %[1]s, but the server continues with its log, which may lack these keys; to start with the "+
-		"dump instead, stop the server with SHUTDOWN NOSAVE and move %[3]s away. The server keeps the file as %[1]s%[2]s when it "+
-		"writes a dump of its own", cfg.DBFilename, redisDumpSuffix, datadir.LogFiles())}
+	return []string{fmt.Sprintf("Redis has written %[1]s, but the server loads its write-ahead log, which may not "+
+		"have these keys; to load the RDB file instead, stop the server with SHUTDOWN NOSAVE and move %[3]s away. The "+
+		"next save will rename the file to %[1]s%[2]s", cfg.DBFilename, redisDumpSuffix, datadir.LogFiles())}
 }
 
 // CheckDirectory reads the dump or the append-only files that the next start would load, and returns its warnings and its error. logged
@@ -239,10 +240,10 @@ func (k *dumpKeeper) Rename(from, to string) error {
 	defer k.mu.Unlock()
 	dump, next := filepath.Join(k.dir, to), stampOf(filepath.Join(k.dir, from))
 	if err := k.keep(dump); err != nil {
-		return fmt.Errorf("the dump of Redis cannot be kept: %w", err)
+		return fmt.Errorf("cannot preserve the RDB file that Redis wrote: %w", err)
 	}
 	if err := k.keepOther(dump); err != nil {
-		return fmt.Errorf("the dump of another server cannot be kept: %w", err)
+		return fmt.Errorf("cannot preserve the RDB file that another server wrote: %w", err)
 	}
 	err := k.Disk.Rename(from, to)
 	if err == nil {

@@ -15,7 +15,7 @@ import (
 const shortageTerm = 10 * time.Minute
 
 var errContentNotKept = errors.New(
-	"the server was at its limit of open files, and has not kept the content: take a backup")
+	"the server was at its open file limit, so it no longer has the contents: take a backup")
 
 // inodeOnly takes the place of file.content during a shortage. It knows only the inode.
 type inodeOnly struct {

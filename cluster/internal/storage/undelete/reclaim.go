@@ -13,7 +13,8 @@ import (
 	"duva/persist/vfs"
 )
 
-var errForeign = errors.New("it has the log of another server, or of another start of this one: move that away")
+var errForeign = errors.New("it contains the write-ahead log of another server, or of another run of this one: move " +
+	"that away")
 
 // reclaim locks the directory again, or takes a new one if it is gone. After a failure, all operations fail.
 func (d *Disk) reclaim() (err error) {
