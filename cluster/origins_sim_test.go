@@ -141,6 +141,6 @@ func TestADumpWithoutItsLogReportsTheUnsentWrites(t *testing.T) { // origin:O6
 		logged = false
 		w.Restart()
 		logged = true
-		assert.Contains(t, said.String(), `send ORIGIN WAIT" writes=1`)
+		assert.Contains(t, said.String(), `run ORIGIN WAIT" writes=1`)
 	})
 }

@@ -143,7 +143,7 @@ func TestTheServerWorksWhileNobodyReadsItsLog(t *testing.T) {
 	go p.read(lines)
 	p.ask("SHUTDOWN NOSAVE")
 	<-p.ended
-	assert.Equal(t, 2, strings.Count(p.said.String(), "msg=saved "), "no line may be lost while the queue has room")
+	assert.Equal(t, 2, strings.Count(p.said.String(), "RDB file saved"), "no line may be lost while the queue has room")
 }
 
 // TestMain runs the program itself if startProcess has started this process.

@@ -116,17 +116,18 @@ func TestRepeatedFailuresOfADumpAreLoggedOnce(t *testing.T) {
 		w.Disk.Faults.Capacity = 1
 		d.Do("SET", "k", "v")
 		w.RunFor(time.Minute)
-		for line, times := range map[string]int{"asks for a dump": 1, "saving a dump": 1, "the dump failed": 1} {
+		want := map[string]int{"save point reached": 1, "saving the RDB file": 1, "RDB save failed;": 1}
+		for line, times := range want {
 			assert.Equal(t, times, strings.Count(log.String(), line), "%s: %s", line, log.String())
 		}
 		assert.Contains(t, d.Text("LATENCY", "DOCTOR"), "the server is rejecting writes until a save succeeds")
 		assert.Contains(t, log.String(), `level=ERROR msg="finding raised" finding=dump-failed`)
 		d.Do("BGSAVE")
 		w.RunFor(time.Second)
-		assert.Equal(t, 2, strings.Count(log.String(), "the dump failed"), "the log has the result of each BGSAVE")
+		assert.Equal(t, 2, strings.Count(log.String(), "RDB save failed;"), "the log has the result of each BGSAVE")
 		w.Disk.Faults.Capacity = 0
 		w.RunFor(time.Minute)
-		assert.Equal(t, 1, strings.Count(log.String(), "msg=saved"))
+		assert.Equal(t, 1, strings.Count(log.String(), "RDB file saved"))
 		assert.NotContains(t, d.Text("LATENCY", "DOCTOR"), "rejecting writes")
 		d.Close()
 	})

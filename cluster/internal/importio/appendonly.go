@@ -171,8 +171,8 @@ func (a *AppendOnly) replay(ctx context.Context,
 		case left > 0 && !a.cfg.AOFLoadTruncated:
 			return nil, nil, a.fault(name, errors.New("its last write is incomplete, and aof-load-truncated is no"))
 		case left > 0:
-			warnings = append(warnings, fmt.Sprintf("the last %d bytes of %s are left out, because Redis did not "+
-				"complete that write", left, name))
+			warnings = append(warnings, fmt.Sprintf("the last %d bytes of %s are left out: Redis has not completed "+
+				"this write", left, name))
 		}
 	}
 	if err := allowsDatabase(a.cfg, r.LastDatabase()); err != nil {
