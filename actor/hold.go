@@ -107,8 +107,14 @@ func (h *Hold) StartInBackground(s *System, d time.Duration, run func(), on ...T
 	slice := func() {
 		s.background <- struct{}{}
 		defer func() { <-s.background }()
-		if s.Yield(); !s.Stopped() {
-			h.start(0, run, on)
+		if s.Yield(); s.Stopped() {
+			return
+		}
+		began := time.Now()
+		h.start(0, run, on)
+		if s.backgroundTime.Add(int64(time.Since(began))) >= int64(backgroundStretch) {
+			s.backgroundTime.Store(0)
+			releaseCore()
 		}
 	}
 	if d == 0 {
@@ -117,6 +123,10 @@ func (h *Hold) StartInBackground(s *System, d time.Duration, run func(), on ...T
 		time.AfterFunc(d, slice)
 	}
 }
+
+// backgroundStretch is how long background slices run before they release their core for a moment. The kernel tends to
+// wake a local client on the core that sent its reply, where the client would otherwise wait for several milliseconds.
+const backgroundStretch = time.Millisecond
 
 // backgroundSlices returns the number of slices that may run at once. GOMAXPROCS may exceed the cores.
 func backgroundSlices() int { return max(1, min(runtime.NumCPU(), runtime.GOMAXPROCS(0))-1) }

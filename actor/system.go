@@ -45,6 +45,8 @@ type System struct {
 
 	background chan struct{} // has a value for each running slice of Hold.StartInBackground
 
+	backgroundTime atomic.Int64 // nanoseconds that background slices have run since they last released their core
+
 	makeYielder sync.Once
 	yielder     *yielder
 

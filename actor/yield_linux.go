@@ -63,3 +63,10 @@ func (y *yielder) ringOnce(fd uintptr) (over bool) {
 	_, _, errno := syscall.RawSyscall(syscall.SYS_WRITE, fd, uintptr(unsafe.Pointer(&one)), unsafe.Sizeof(one))
 	return errno != 0
 }
+
+// releaseCore lets the kernel run another thread on this core, by sleeping for the shortest possible time: about 50 us.
+// time.Sleep would take a millisecond, and on a busy machine sched_yield would give up a whole time slice.
+func releaseCore() {
+	shortest := syscall.Timespec{Nsec: 1}
+	_, _, _ = syscall.RawSyscall(syscall.SYS_NANOSLEEP, uintptr(unsafe.Pointer(&shortest)), 0, 0)
+}

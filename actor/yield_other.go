@@ -11,3 +11,5 @@ func newYielder() *yielder { return &yielder{} }
 func (*yielder) yield() { runtime.Gosched() }
 
 func (*yielder) close() {}
+
+func releaseCore() {}
