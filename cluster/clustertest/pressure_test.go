@@ -14,6 +14,7 @@ import (
 
 	"duva/actor/sim/simtest"
 	"duva/cluster/node/nodetest"
+	"duva/resp"
 )
 
 // filler is the script of a client that writes an endless stream of new keys.
@@ -199,6 +200,33 @@ func TestScenarioNoWriteWaitsForKeysOfOtherShards(t *testing.T) {
 				refused++
 			}
 			require.Less(t, w.Elapsed()-began, time.Second, "the write waits in simulated time")
+		}
+	})
+}
+
+func TestScenarioAHungDiskDoesNotStallAFullShardedCache(t *testing.T) {
+	simtest.Slow(t)
+	p := Plan{Servers: 3, Shards: 6, Factor: 3, Policy: "allkeys-lru", Memory: []int{8 << 20, 8 << 20, 8 << 20}}
+	runQuiet(t, p, func(t *testing.T, w *World) {
+		w.pass(calmTime)
+		w.until(restWithin, w.unrest)
+		c := w.plain(w.servers[0])
+		for i := range 450 {
+			require.Equal(t, "+OK", c.do("SET", fmt.Sprint("old", i), strings.Repeat("v", 20_000)))
+		}
+		w.Hamper(2, time.Hour, 0)
+		for i := range 30 { // the other nodes take over a shard when a write finds its leader stuck
+			w.plain(w.servers[0]).line.Send(resp.AppendCommandString(nil, "SET", fmt.Sprint("probe", i), "v"))
+		}
+		w.pass(15 * time.Second)
+		for i := range 60 {
+			began := w.Elapsed()
+			require.Equal(t, "+OK", c.do("SET", fmt.Sprint("page", i), strings.Repeat("v", 300_000)))
+			require.Less(t, w.Elapsed()-began, time.Second, "the write waits in simulated time")
+			w.pass(50 * time.Millisecond)
+		}
+		for _, s := range w.servers {
+			assert.LessOrEqual(t, w.fullness(t, s), 1.1, s.name)
 		}
 	})
 }

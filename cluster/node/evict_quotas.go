@@ -31,6 +31,7 @@ type quotaActor struct {
 	ticking    bool          // a reportDue of the period is on its way
 	hurrying   bool          // an earlier one is on its way
 	nextUrgent bool          // the next report is urgent
+	stall      quota.Stall
 }
 
 // heardReport is a report, with the node that has sent it. The zero id stands for this node.
@@ -178,9 +179,20 @@ func (q *quotaActor) report(now time.Duration) {
 		}
 	}
 	if tell := n.ports.TellMemory; tell != nil {
-		tell(r.Encode())
+		told := *r
+		if q.stalled(r, now) {
+			told.Limit = 0 // the others treat this node as if it were silent
+		}
+		tell(told.Encode())
 	}
 	q.hear(heardReport{Report: r}, now)
+}
+
+// stalled reports whether this node must withdraw its quotas: see quota.Stall. A replicated cluster never needs that,
+// because its only shard can always evict its own keys.
+func (q *quotaActor) stalled(own *quota.Report, now time.Duration) bool {
+	behind := slices.ContainsFunc(*q.heard.Load(), func(h heardReport) bool { return own.Behind(h.Report) })
+	return q.stall.Note(own, behind, now) && !q.node.Replicated()
 }
 
 // The nodes split a shard at slightly different times. Until a node reports quotas for the children, they share the

@@ -16,7 +16,7 @@ import (
 //
 // Numbers are little-endian. Bit 0 of flags is Evicts, bit 1 is Urgent, and bit 2 is Keeps.
 type Report struct {
-	Limit  int64          // maxmemory; 0: the node has none, and sets no quotas
+	Limit  int64          // maxmemory; 0: the node has none or is stalled, and sets no quotas
 	Free   int64          // negative: the node exceeds its limit
 	Floor  cache.Coldness // see Divide
 	Evicts bool           // one of its shards has keys that may be evicted
