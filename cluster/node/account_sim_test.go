@@ -10,8 +10,11 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"duva/actor"
 	"duva/actor/sim/simtest"
+	"duva/cluster/node"
 	"duva/cluster/node/nodetest"
+	"duva/config"
 	"duva/resp"
 )
 
@@ -61,6 +64,10 @@ func TestNoKeyIsEvictedForUnauthenticatedClients(t *testing.T) { // seed:X36
 func TestClientsLeaveHalfOfMaxmemoryToKeys(t *testing.T) {
 	const limit = 8 << 20
 	o := nodetest.Options{Settings: []string{"--maxmemory", "8mb", "--maxmemory-policy", "allkeys-lru", "--shards", "4"}, Cores: 2, Seeds: 2}
+	o.Node = func(sys *actor.System, cfg *config.Config, ports node.Ports) *node.Node {
+		ports.Memory = 44 << 20 // a larger machine would have room for the messages
+		return node.New(sys, cfg, ports)
+	}
 	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
 		d := w.Direct()
 		for i := range 4000 {
@@ -142,6 +149,7 @@ func TestTrackingTableShrinksBeforeKeysAreEvicted(t *testing.T) {
 				require.Equal(t, "OK", d.Text("SET", "k", "v"))
 			}
 			w.RunFor(time.Second)
+			reader.Do("PING") // receives the invalidations, which may exceed maxmemory while they are unread
 			facts := d.Text("INFO")
 			assert.Equal(t, int64(keys+1), d.Int("DBSIZE"))
 			assert.Zero(t, fact(t, facts, "evicted_keys"))

@@ -14,7 +14,7 @@ import (
 // updated only once a second.
 func (n *Node) Audit() error {
 	var charged, small [2]int64 // of authenticated clients, then of the others
-	var pushed, exemptUnsent, exemptOutput, cuts int64
+	var pushed, exemptOutput, cuts int64
 	messages := map[*pubsubqueue.Message]bool{}
 	var subscriptions, subscribers [channelKinds]int
 	for _, c := range n.nodeActor.clients {
@@ -29,7 +29,6 @@ func (n *Node) Audit() error {
 		small[who] += c.small()
 		c.inbox.mu.Lock()
 		pushed += int64(c.inbox.pushed.Audit(messages))
-		exemptUnsent += int64(c.inbox.exempt)
 		exemptOutput += int64(c.inbox.output)
 		c.inbox.mu.Unlock()
 	}
@@ -42,7 +41,6 @@ func (n *Node) Audit() error {
 	sums := []sum{
 		{"clients", m.clients.Load(), charged[0]},
 		{"inboxes", m.inboxes.Load(), pushed},
-		{"exemptions of subscribers", m.exemptUnsent.Load(), exemptUnsent},
 		{"exempt output", m.exemptOutput.Load(), exemptOutput},
 		{"clients without the password", m.strangers.Load(), charged[1]},
 		{"small buffers", m.smallClients.Load(), small[0]},

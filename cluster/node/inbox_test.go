@@ -36,9 +36,9 @@ func TestOnlyDangerDisconnectsTheSubscriberThatIsFurthestBehind(t *testing.T) {
 	}
 	publish("far", 18)
 	require.Empty(t, far.DisconnectReason(), "the machine still has room")
-	publish("near", 6)
+	publish("near", 8)
 	assert.Equal(t, furthestBehind, far.DisconnectReason())
 	assert.Empty(t, near.DisconnectReason())
-	assert.Less(t, n.memory.inboxes.Load(), int64(7<<20))
+	assert.Less(t, n.memory.inboxes.Load(), int64(9<<20))
 	assert.Contains(t, converse(publisher, "INFO stats\r\n"), "evicted_subscribers:1\r\n")
 }

@@ -38,7 +38,6 @@ type memory struct {
 	clientsLimit                 atomic.Int64 // maxmemory-clients, for the sum of ofClients and ofStrangers; 0: no limit
 	watching                     atomic.Bool  // the node actor has a message to compare that sum with clientsLimit
 
-	exemptUnsent atomic.Int64 // the sum of inbox.exempt
 	exemptOutput atomic.Int64 // the sum of inbox.output
 
 	compression compression
