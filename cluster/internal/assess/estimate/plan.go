@@ -19,11 +19,14 @@ type plan struct {
 	replicated      bool
 	ram             float64
 	loggedRAM, disk float64 // with a write-ahead log
+	limit           float64 // maxmemory, or room if the source has no limit
+	dump            float64 // the standard RDB file of a full server; 0: it has no save points
 }
 
 const (
 	growth           = 1.25 // the room that maxmemory leaves beyond the upper end of the estimate
 	memoryStep       = 32 << 20
+	largeDump        = 1 << 30 // from this size on, a shutdown can exceed the 10 s that Docker allows
 	defaultDatabases = 16
 	defaultSave      = "3600 1 300 100 60 10000"
 	passwordFile     = "password.txt"
@@ -64,6 +67,13 @@ func (r *Result) plan(cores int) plan {
 	p.flags, p.leftOut = append(p.flags, kept...), named
 	add(source.Password, "--requirepass-file", passwordFile)
 
+	p.limit = float64(cfg.MaxMemory)
+	if !known || save != "" {
+		p.dump = p.limit
+		if cfg.Compression { // LZF saves about half as much as the dictionaries do in memory
+			p.dump *= (1 + r.total.raw/r.total.packed) / 2
+		}
+	}
 	p.ram = float64(cfg.NeededRAM(cores))
 	cfg.AppendOnly = true
 	p.loggedRAM = float64(cfg.NeededRAM(cores))

@@ -215,8 +215,27 @@ func (r *Result) memoryAdvice(p plan) []string {
 	return lines
 }
 
+// saveAdvice lists the alternatives to a large RDB file. The command includes neither, because the first loses the
+// keys at a restart, and the second complicates a rollback.
+func (r *Result) saveAdvice(p plan) []string {
+	if p.dump < largeDump || p.replicated {
+		return nil
+	}
+	condition := "If the keys need not survive a restart"
+	if r.survey.source.appendOnly {
+		condition = "If the write-ahead log is enough"
+	}
+	text := "Its RDB file can grow to about " + memory(p.dump) + ", a save needs room for a second one, and a " +
+		"shutdown waits for a save. " + condition + `, add --save "".`
+	if r.total.gains() {
+		text += " Otherwise, --save-compressed yes makes restarts several times faster and the file about " +
+			memory(p.limit) + ", but Redis cannot read it (see cache.md in the manual)."
+	}
+	return []string{text}
+}
+
 func (r *Result) advice(p plan) []string {
-	source, lines := r.survey.source, r.memoryAdvice(p)
+	source, lines := r.survey.source, append(r.memoryAdvice(p), r.saveAdvice(p)...)
 	note := func(applies bool, text string) {
 		if applies {
 			lines = append(lines, text)

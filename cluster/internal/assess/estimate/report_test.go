@@ -3,6 +3,7 @@ package estimate
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -178,4 +179,27 @@ func TestATinyDataSetExplainsWhyASmallerSizeIsNoSaving(t *testing.T) {
 	assert.Contains(t, estimate(t, fetch(s)).Report(commands(), 2), reason)
 	assert.NotContains(t, reportOn(t, 90, ""), reason, "Duva's size is the larger one")
 	assert.NotContains(t, reportOn(t, 200, "mem_clients_normal:104857600"), reason, "another line explains it")
+}
+
+func TestOnlyALargeRDBFileGetsAdviceOnSaving(t *testing.T) {
+	const advice = `If the keys need not survive a restart, add --save "".`
+	assert.Contains(t, reportOn(t, 100, "maxmemory:8589934592"), advice)
+	assert.NotContains(t, reportOn(t, 100, "maxmemory:209715200"), advice)
+
+	s, _ := partialSurvey(0, "maxmemory:8589934592")
+	s.source.Settings = Info{"save": ""}
+	assert.Zero(t, estimate(t, fetch(s)).plan(2).dump, "the source doesn't save")
+}
+
+func TestADumpWithCompressedValuesIsAssessed(t *testing.T) {
+	file, err := os.Open("../../../../testdata/dumps/compressed/all-types.rdb")
+	require.NoError(t, err)
+	defer file.Close()
+	s, err := SurveyFile(file, 0)
+	require.NoError(t, err)
+	assert.EqualValues(t, 1510, s.source.Databases[0].keys)
+
+	s.source.limit = 8 << 30
+	r := estimate(t, s)
+	assert.Contains(t, r.saveAdvice(r.plan(2))[0], "--save-compressed yes")
 }
