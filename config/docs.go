@@ -10,7 +10,7 @@ import (
 const summary = `Usage: duva [config-file] [--name value ...]
 
 Start a standalone cache:
-  duva --maxmemory 1gb --maxmemory-policy allkeys-lhd --compression yes
+  duva --maxmemory 1gb --maxmemory-policy allkeys-lhd --compression yes --save ""
 Start one of three replicated nodes, each with all keys (change --bind for the other two):
   duva --replicated --bind 10.0.0.1 --requirepass s3cret --join 10.0.0.1:6379,b:6379,c:6379
 Start one of three sharded nodes, which divide the keys as Redis Cluster does:
