@@ -32,8 +32,9 @@ var completions = map[string]string{
 
 const settingsFile = "/etc/duva/duva.conf"
 
-// packagedSettings never change, because dpkg would stop each upgrade of an edited file with a question. The present
-// examples are in .deploy/duva.conf, which the package has beside its manual.
+// packagedSettings is the conffile that dpkg tracks. It must never change, because dpkg prompts everyone with an edited
+// file when two packages differ in it. Dropping it would cause the same prompt on a downgrade. Instead, postinst
+// replaces it with .deploy/duva.conf in a new installation, which dpkg treats like any other local edit.
 //
 //go:embed debian/duva.conf
 var packagedSettings []byte
@@ -48,6 +49,7 @@ func (r *release) debian(program []byte, arch string) ([]byte, error) {
 		{"." + settingsFile, 0o640, packagedSettings},
 		{"./usr/bin/duva", 0o755, program},
 		{"./usr/lib/systemd/system/duva.service", 0o644, []byte(unit)},
+		{"./usr/share/duva/duva.conf", 0o644, r.texts[".deploy/duva.conf"]}, // small images omit /usr/share/doc
 		{"./usr/share/doc/duva/copyright", 0o644, r.texts["LICENSE"]},
 	}
 	manual, err := r.manual("./usr/share/doc/duva")
