@@ -29,9 +29,9 @@ var pageFiles = map[string][]string{
 		"edit.js", "manage.js", "documents.js", "indexes.js", "clients.js", "shell.js", "prefixes.js", "views.js"},
 }
 
-// padding matches indentation, and the comments that fill a line of a script. Browsers get neither, which keeps the
-// page small. So no string in the files may span several lines.
-var padding = regexp.MustCompile(`(?m)^ *//.*|^ +`)
+// padding matches indentation, blank lines and the // comments in scripts. Browsers get none of these, which keeps the
+// page small. So no string in the files may span several lines, or contain // between spaces.
+var padding = regexp.MustCompile(`(?m)^ *(//.*)?\n|^ +| // .*`)
 
 // console serves the page. Its files are public; only the API knows anything about the server.
 func (h *Handler) console(m *http.ServeMux) {

@@ -37,6 +37,7 @@ function collect(n, unit, {from, names, rows}) {
   const first = Math.round((from + past.shift) / step) + 1, columns = recorded.map(name => names.indexOf(names.includes(name) ? name : formerly[name]));
   rows.forEach((row, i) => { past[unit][first + i] = columns.map(c => row[c] ?? 0); });
   if (rows.length !== few || isCurrent(n, unit)) n.collected = {...n.collected, [unit]: Date.now()};
+  if (unit === 'SECONDS' && rows.length) n.sample = Object.fromEntries(names.map((name, i) => [name, rows.at(-1)[i]]));
   if (rows.length) n.newest = {...n.newest, [unit]: first + rows.length - 1};
 }
 
@@ -125,16 +126,36 @@ function chart(figure, slots, scale, layers, describe) {
   point();
 }
 
+// colored lists the nodes in the order of their colors. It includes dead nodes and only grows, so that no node changes color.
+const colored = [];
+const colorOf = name => 'node' + colored.indexOf(name) % 6;
+
+// gapOf describes the period for which a node has no samples, or returns ''. Nodes never start or reply at quite the same
+// time, so it ignores up to three slots unless the node is down.
+function gapOf(n, slots) {
+  const absent = slots.filter(slot => !pasts[n.name]?.[span][slot]), time = slot => clock(slot * spans[span].step);
+  if (absent.length <= (n.alive ? 3 : 0)) return '';
+  if (absent.length === slots.length) return `${n.name} for the whole period`;
+  const runs = absent.filter((slot, i) => absent[i - 1] !== slot - 1).map(first => [first, absent.find((slot, i) => slot >= first && absent[i + 1] !== slot + 1)])
+    .filter(([first, last]) => last - first >= 3 || !n.alive && last === slots.at(-1)).slice(-3)
+    .map(([first, last]) => first === slots[0] ? `before ${time(last + 1)}` : last === slots.at(-1) ? `since ${time(first)}` : `from ${time(first)} to ${time(last)}`);
+  return runs.length ? `${n.name} ${runs.join(' and ')}` : '';
+}
+
 // traffic draws the requests of each node on top of each other, and the latency of the slowest node.
 function traffic() {
-  const slots = slotsOf(span), names = Object.keys(pasts).sort().filter(name => slots.some(slot => pasts[name][span][slot]));
+  const slots = slotsOf(span), drawn = Object.keys(pasts).sort().filter(name => slots.some(slot => pasts[name][span][slot]));
+  const names = [...new Set([...nodes.map(n => n.name), ...drawn])].sort();
+  colored.push(...names.filter(name => !colored.includes(name)));
   let calls = slots.map(() => 0);
-  const layers = names.map((name, i) => {
+  const layers = drawn.map(name => {
     const floor = calls;
     calls = series(span, slots, 'requests', add, [pasts[name]]).map((v, j) => floor[j] + v);
-    return {name: 'node' + i % 6, values: calls, floor};
+    return {name: colorOf(name), values: calls, floor};
   });
-  $('legend').replaceChildren(...names.length < 2 ? [] : names.map((name, i) => el('em', {className: layers[i].name}, name + (nodes.some(n => n.name === name && n.alive) ? '' : ' (down)'))));
+  $('legend').replaceChildren(...names.length < 2 ? [] : names.map(name => el('em', {className: colorOf(name)}, name + (nodes.some(n => n.name === name && n.alive) ? '' : ' (down)'))));
+  const gaps = nodes.map(n => gapOf(n, slots)).filter(gap => gap);
+  $('missing').textContent = gaps.length ? `▲ Missing from these charts: the history of ${gaps.join(', and of ')}.` : '';
   $('slowest').hidden = names.length < 2;
   chart($('calls'), slots, linearScale(Math.max(0, ...calls)), layers, i => short(calls[i]) + '/s');
 

@@ -34,6 +34,10 @@ function memoryCurve() {
     shape('path', {d: trace(points.map(p => p.rate), i => x(points[i].size), y)}));
 
   $('curve').querySelector('span').textContent = 'Estimated hit rate' + (nodes.length > 1 ? ` on ${node.name}` : '');
+  $('curve').querySelector('p').textContent = [
+    points[0].size > present * .26 ? `No estimate below ${bytes(points[0].size)}: too few keys were sampled, or data that cannot be evicted would not fit.` : '',
+    points.at(-1).size < present * 3.9 ? `No estimate above ${bytes(points.at(-1).size)}: too few keys were sampled.` : '',
+  ].join(' ');
   const describe = p => { note.textContent = `${p.rate.toFixed(1)}% with ${bytes(p.size)}`; };
   svg.onpointermove = e => describe(nearest(p => Math.abs(x(p.size) - (e.clientX - svg.getBoundingClientRect().left))));
   svg.onpointerleave = () => describe(today);

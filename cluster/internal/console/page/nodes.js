@@ -53,7 +53,7 @@ async function look() {
   const samples = unit => ['HEALTH', 'SAMPLES', unit, String(lacking(asked.filter(n => n.alive !== false), unit))];
   const commands = [listing, ['HEALTH', 'FINDINGS'], samples('SECONDS')];
   if (whole) commands.push(['INFO', 'server', 'memory', 'stats', 'replication', 'keyspace', 'cluster', 'backup', 'origin', 'duva'], ['SLOWLOG', 'GET', '20'], ['HOTKEYS', 'GET', 'SAMPLED'], ['HEALTH', 'EVENTS', '20'], samples('MINUTES'), ['MEMORY', 'CURVE'], ['MEMORY', 'PREFIXES']);
-  else if (nodes.length > 1) commands.push(['INFO', 'replication']);
+  else if (nodes.length > 1) commands.push(['INFO', 'replication', 'cluster']);
   const answers = await (await post('look', {nodes: asked.map(n => n.here ? '' : n.id), commands})).json();
 
   let refusal = '';

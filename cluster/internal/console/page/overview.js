@@ -17,12 +17,26 @@ function gather() {
   return [...problems.values()].sort((a, b) => (b.severity === 'critical') - (a.severity === 'critical'));
 }
 
+// outageOf returns {state, name, shards, total, text} if a node knows no leader for some shards. A brief election is only a
+// warning. The server counts the slots of a shard as failed once its leader or a majority of its voters is down.
+function outageOf(n) {
+  const shards = numbersIn(n.alive && n.info?.cluster_shards_without_leader || '');
+  if (!shards.length) return;
+  const count = Number(n.info.cluster_shards), lost = n.info.cluster_slots_fail > 0, name = lost ? 'No quorum' : 'No leader';
+  const state = lost || n.findings?.some(f => f.id === 'shard-without-leader') ? 'critical' : 'warning';
+  return {state, name, shards, total: shards.length >= count, text: count > 1 ? `${name} for ${shards.length} of ${count} shards` : name};
+}
+
+// worstOutage returns the critical outage that affects the most shards, if there is one.
+const worstOutage = () => nodes.map(outageOf).filter(o => o?.state === 'critical').sort((a, b) => b.shards.length - a.shards.length)[0];
+
 // findingItem shows a finding from gather.
 function findingItem(p) {
   const source = p.varies ? `As reported by ${p.nodes[0]}. ` : '';
   const since = p.since ? `Since ${clock(p.since)}. ` : '';
+  const command = p.id === 'node-dead' && !worstOutage() ? el('small', {}, 'To remove it permanently: ', el('code', {}, 'CLUSTER FORGET ' + p.subject)) : '';
   return el('li', {title: p.varies ? p.reports.join('\n') : ''}, el('span', {className: p.severity}, '▲ '),
-    el('b', {}, `On ${p.nodes.join(', ')}: `), p.meaning, el('small', {}, source + since + p.advice));
+    el('b', {}, `On ${p.nodes.join(', ')}: `), p.meaning, el('small', {}, source + since + p.advice), command);
 }
 
 function overview() {
@@ -30,7 +44,9 @@ function overview() {
   const problems = gather();
   const worst = problems[0]?.severity;
   const living = nodes.filter(n => n.alive).length;
-  if (problems.length) say(worst, `${problems.length === 1 ? '1 problem needs' : problems.length + ' problems need'} attention${living < nodes.length ? `: ${living} of ${nodes.length} nodes up` : ''}`);
+  const outage = worstOutage() ?? (problems.length ? null : outageOf(here));
+  if (outage) say(outage.state, `${outage.text}: ${living} of ${nodes.length} nodes up`);
+  else if (problems.length) say(worst, `${problems.length === 1 ? '1 problem needs' : problems.length + ' problems need'} attention${living < nodes.length ? `: ${living} of ${nodes.length} nodes up` : ''}`);
   else if (living < nodes.length) say('warning', `${living} of ${nodes.length} nodes up`);
   else if (nodes.some(catchingUp)) say('warning', `Catching up: ${nodes.filter(catchingUp).map(n => n.name).join(', ')}`);
   else say('ok', nodes.length > 1 ? `Healthy: ${nodes.length} nodes up, ${here.info.replicated === '1' ? 'leader is ' + here.info.replicated_leader : `all ${here.info.cluster_shards} shards have a leader`}` : `Healthy, up for ${lasting(Number(here.info.uptime_in_seconds))}`);
@@ -46,7 +62,7 @@ function overview() {
   const merged = name => nodes.flatMap(n => n.alive && Array.isArray(n[name]) ? n[name].map(e => ({n, e})) : []);
   rows($('events').lastElementChild, latestEvents(merged('events')), 'No events since startup.');
   rows($('hot').lastElementChild, hotKeys(merged('hot')), 'No hot keys.');
-  rows($('slow').lastElementChild, merged('slow').sort((a, b) => b.e[2] - a.e[2]).slice(0, 8).map(({n, e}) => { const words = e[3].map(a => text(a)).join(' '); return [el('span', {title: `${clock(e[1] * 1000)}, on ${n.name}, from ${e[4]}\n${words}`}, words), micros(e[2])]; }), 'No slow commands.');
+  rows($('slow').lastElementChild, merged('slow').sort((a, b) => b.e[2] - a.e[2]).slice(0, 8).map(({n, e}) => { const words = e[3].map(a => text(a)).join(' '); return [el('span', {title: `From ${e[4]}\n${words}`}, words, el('small', {}, clock(e[1] * 1000) + (nodes.length > 1 ? ` on ${n.name}` : ''))), micros(e[2])]; }), 'No slow commands.');
   memoryCurve();
   prefixTable();
   explainWithheld(here);
@@ -86,13 +102,19 @@ function latestEvents(reports) {
 
 function figures() {
   const slots = slotsOf('SECONDS', 60), minute = (name, join) => series('SECONDS', slots, name, join), now = (name, join) => minute(name, join).at(-1) ?? 0;
-  const misses = minute('misses'), rates = minute('hits').map((h, i) => h + misses[i] ? 100 * h / (h + misses[i]) : null), rate = rates.findLast(r => r !== null);
+  // Without a leader, requests wait for seconds before they fail, so most samples have no requests, errors or hits at all.
+  const outage = worstOutage(), failed = minute('errors').reduce(add, 0);
+  const misses = minute('misses'), rates = minute('hits').map((h, i) => h + misses[i] ? 100 * h / (h + misses[i]) : null);
+  const rate = (outage ? rates.slice(-1) : rates).findLast(r => r !== null);
   const counts = [...databases().values()], keys = counts.reduce((t, d) => t + d.keys, 0), expiring = counts.reduce((t, d) => t + d.expires, 0);
-  const expiry = !keys ? 'the server is empty' : expiring ? `${expiring < keys / 100 ? '<1' : Math.round(100 * expiring / keys)}% have a TTL` : 'none have a TTL';
-  const p99 = minute('request_p99_usec', Math.max), tiles = [
-    ['Requests/s', short(now('requests')), `${short(now('errors'))} failed/s`, minute('requests')],
-    ['Latency p99', p99.at(-1) ? micros(p99.at(-1)) : '–', p99.at(-1) ? `p50 ${micros(now('request_p50_usec', Math.max))}${mainCause(now)}` : 'no requests', p99],
-    ['Hit rate', rate === undefined ? '–' : rate.toFixed(1) + '%', rate === undefined ? 'no reads in the last minute' : `${short(now('misses'))} misses/s`, rates.filter(r => r !== null)],
+  const expiry = outage && sharded ? 'in available shards' : !keys ? 'the server is empty' : expiring ? `${expiring < keys / 100 ? '<1' : Math.round(100 * expiring / keys)}% have a TTL` : 'none have a TTL';
+  const p99 = minute('request_p99_usec', Math.max), latency = Math.max(0, ...p99.slice(outage ? -10 : -1));
+  const latencyNote = outage ? 'highest in the last 10 s' : latency ? `p50 ${micros(now('request_p50_usec', Math.max))}${mainCause(now)}` : 'no requests';
+  const rateNote = rate !== undefined ? `${short(now('misses'))} misses/s` : outage ? 'no successful reads' : 'no reads in the last minute';
+  const tiles = [
+    ['Requests/s', short(now('requests')), `${short(failed)} failed in the last minute`, minute('requests'), outage?.name, outage?.state],
+    ['Latency p99', latency ? micros(latency) : '–', latencyNote, p99, outage?.name, outage?.state],
+    ['Hit rate', rate === undefined ? '–' : rate.toFixed(1) + '%', rateNote, outage ? rates : rates.filter(r => r !== null), outage?.name, outage?.state],
     memoryTile(slots),
     ['Keys', short(keys), expiry, minute('keys', Math.max)], // a sum would count the copies, and fall when a node dies
     ['Clients', short(now('clients')), `${short(now('blocked_clients'))} blocked`, minute('clients')],
@@ -100,9 +122,9 @@ function figures() {
     ...freshness(),
     ...certificate(),
   ];
-  $('figures').replaceChildren(...tiles.map(([name, value, note, line, gain]) => el('div', {},
+  $('figures').replaceChildren(...tiles.map(([name, value, note, line, remark, state]) => el('div', {className: state ?? ''},
     el('span', {}, name), el('strong', {}, value), el('small', {title: note}, note),
-    gain ? el('b', {className: 'ok'}, gain) : '', spark(line))));
+    remark ? el('b', {className: state ?? 'ok'}, remark) : '', spark(line))));
 }
 
 // mainCause names the longest wait of the requests in the last second, if it is a quarter of their time or more.
@@ -195,32 +217,47 @@ const numbersIn = list => [...list.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, fi
 
 // rolesOf describes a node's replicas in words: "Follower" for a single shard, and "Leader of 4, follower of 8" for several.
 function rolesOf(replicas, single) {
-  const held = replicas.filter(r => !['none', 'vacant'].includes(r.role)), late = held.filter(r => r.late).length;
+  const held = replicas.filter(r => !r.leaderless && !['none', 'vacant'].includes(r.role)), late = held.filter(r => r.late).length;
   const roles = [...new Set(['leader', ...held.map(r => r.role)])].map(role => [role, held.filter(r => r.role === role).length]).filter(([, count]) => count);
-  const word = role => role === 'learner' ? 'syncing' : role;
+  const word = role => ({learner: 'syncing', 'pre-voting': 'in election', candidate: 'in election'})[role] ?? role;
   const parts = roles.map(([role, count]) => single ? word(role) : ['leader', 'follower'].includes(role) ? `${role} of ${count}` : `${count} ${word(role)}`);
   if (late) parts.push(single ? 'lagging' : `${late} lagging`);
   return (parts.join(', ') || 'no replicas').replace(/^./, c => c.toUpperCase());
 }
 
-// map shows the roles of each node. INFO replication has a line for each: "shard3:role=leader,term=2,hwm=6,applied=6".
+// figuresOf returns the cells that follow a node's role in the table. Lag is unknown while there is no leader to compare with.
+function figuresOf({info, sample = {}}, outage) {
+  const lag = Math.max(sample.behind_entries ?? 0, info.catch_up_entries ?? 0), limit = Number(info.maxmemory);
+  const cell = (value, title = '', state = '') => el('td', {className: 'n ' + state, title}, value);
+  return [
+    cell(short(sample.requests ?? sample.calls ?? 0)),
+    cell(bytes(sample.memory_bytes ?? 0), limit ? `of ${bytes(limit)}` : 'no limit'),
+    cell(sample.disk_free_bytes ? bytes(sample.disk_free_bytes) : '–'),
+    cell(outage?.total ? '–' : short(lag), 'Committed log entries that this node has not applied yet', lag > 1000 ? 'warning' : ''),
+    cell(info.duva_version?.split('+')[0] ?? '–', info.duva_version),
+  ];
+}
+
+// map shows the roles and figures of each node. INFO replication has a line for each: "shard3:role=leader,term=2,hwm=6,applied=6".
 function map() {
   const info = nodes.find(n => n.here).info, splitting = numbersIn(info.cluster_shards_splitting);
   const single = numbersIn(info.cluster_shard_numbers).length === 1; // as in a replicated cluster, whose users know no shards
   const title = (single ? 'Role' : `Role in shards ${info.cluster_shard_numbers.replaceAll('-', ' to ').replaceAll(',', ', ')}`) +
     (splitting.length ? ` (splitting${single ? '' : ' shard ' + info.cluster_shards_splitting}: see CLUSTER MOVES)` : '');
   $('squares').hidden = single;
-  const head = el('tr', {}, el('th', {}, 'Node'), el('th', {}, title), el('th', {className: 'n'}, 'Requests/s'));
+  const head = el('tr', {}, el('th', {}, 'Node'), el('th', {}, title), ...['Requests/s', 'Memory', 'Disk free', 'Lag', 'Version'].map(name => el('th', {className: 'n'}, name)));
   $('map').replaceChildren(head, ...nodes.map(n => {
-    const name = el('td', {title: `${n.name} ${n.id}`}, el('span', {className: n.alive ? 'ok' : 'critical'}, n.alive ? '● ' : '▲ '), n.name);
-    if (!n.alive || !n.info) return el('tr', {}, name, el('td', {colSpan: 2, className: 'critical'}, 'Not responding'));
+    const outage = outageOf(n), state = n.alive ? outage?.state ?? 'ok' : 'critical';
+    const name = el('td', {title: `${n.name} ${n.id}`}, el('span', {className: state}, state === 'ok' ? '● ' : '▲ '), n.name);
+    if (!n.alive || !n.info) return el('tr', {}, name, el('td', {colSpan: 6, className: 'critical'}, 'Not responding'));
     const replicas = numbersIn(info.cluster_shard_numbers).map(s => {
       const shard = fields((n.info['shard' + s] ?? 'role=none').split(','), '='), behind = shard.hwm - shard.applied;
-      return {role: shard.role, late: behind > 1000, title: `${single ? '' : `shard ${s}: `}${shard.role}${behind > 0 ? `, ${behind} entries behind` : ''}`};
+      return {role: shard.role, leaderless: outage?.shards.includes(s), late: behind > 1000, title: `${single ? '' : `shard ${s}: `}${shard.role}${behind > 0 ? `, ${behind} entries behind` : ''}`};
     });
-    const roles = el('div', single ? {className: replicas[0].role, title: replicas[0].title} : {}, rolesOf(replicas, single));
-    const cells = single ? '' : el('div', {className: 'cells'}, ...replicas.map(r => el('i', {className: r.late ? 'late' : r.role, title: r.title})));
-    return el('tr', {}, name, el('td', {}, roles, cells, catchingUp(n) ? el('small', {className: 'warning'}, progressOf(n.info)) : ''), el('td', {className: 'n'}, short(pasts[n.name]?.SECONDS[n.newest?.SECONDS]?.[recorded.indexOf('requests')] ?? 0)));
+    const roles = outage?.total ? '' : el('div', single ? {className: replicas[0].role, title: replicas[0].title} : {}, rolesOf(replicas, single));
+    const cells = single ? '' : el('div', {className: 'cells'}, ...replicas.map(r => el('i', {className: r.leaderless ? 'leaderless' : r.late ? 'late' : r.role, title: r.title})));
+    return el('tr', {}, name, el('td', {}, outage ? el('div', {className: state}, outage.text) : '', roles, cells,
+      catchingUp(n) ? el('small', {className: 'warning'}, progressOf(n.info)) : ''), ...figuresOf(n, outage));
   }));
 }
 

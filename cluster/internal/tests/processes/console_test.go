@@ -282,6 +282,11 @@ func TestBrowserDrawsTheMemoryCurve(t *testing.T) {
 	b.await(textIs("curve", "% with 4.0 MB") + " && " + textIs("curve", "current") + " && " + textIs("curve", "16 MB"))
 	b.eval("document.getElementById('curve').scrollIntoView()")
 	b.picture("curve")
+
+	const partial = `nodes[0].curve = [[2 << 20, .5], [4 << 20, .6], [8 << 20, .7]];
+		memoryCurve();
+		document.getElementById('curve').innerText`
+	assert.Regexp(t, `(?s)No estimate below 2\.0 MB.*No estimate above 8\.0 MB`, b.eval(partial))
 	assert.Empty(t, b.faults)
 }
 
