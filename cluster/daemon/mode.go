@@ -32,7 +32,9 @@ func standalone(j *cluster.Journal) mode {
 
 // start starts the server: alone, with or without a log, or as a member of a cluster if the settings or an existing log ask
 // for one. stop gets the reason if the process must end later. For crowded see process.
-func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Logger, stop func(error), crowded error) (n *node.Node, end mode, err error) {
+// For exhausted see netio.Peers.Exhausted.
+func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Logger, stop func(error), crowded error,
+	exhausted func() bool) (n *node.Node, end mode, err error) {
 	journal := cluster.JournalPorts{Node: ports, Disk: ports.Disk, Boot: machine.BootID(), Stop: stop}
 	if err := cluster.HandOver(func() *actor.System { return actor.New(actor.Options{Logger: log}) }, cfg, journal); err != nil {
 		return nil, end, err
@@ -86,6 +88,7 @@ func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Lo
 		Node: ports,
 		Links: func(h peer.Handler) peer.Links {
 			peers = netio.NewPeers(listeners, h, secret, log)
+			peers.Exhausted = exhausted
 			return peers
 		},
 		Packets: packets, Secret: secret,

@@ -123,10 +123,11 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 		listeners.Close()
 		return listenError("cannot listen for HTTP", err)
 	}
-	ports := p.ports(disk, level)
+	collector := machine.NewCollector()
+	ports := p.ports(disk, level, collector)
 	p.origins, ports.Origins = origins, origins
 	ports.Users, ports.NextSettings = users, p.nextSettings
-	p.node, p.mode, err = start(p.sys, p.cfg, ports, p.log, p.fail, p.crowded)
+	p.node, p.mode, err = start(p.sys, p.cfg, ports, p.log, p.fail, p.crowded, collector.Exhausted)
 	if err != nil {
 		listeners.Close()
 		web.Close()
@@ -155,8 +156,7 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 }
 
 // ports returns everything that the node needs from the operating system.
-func (p *process) ports(disk vfs.Disk, level *slog.LevelVar) node.Ports {
-	collector := machine.NewCollector()
+func (p *process) ports(disk vfs.Disk, level *slog.LevelVar, collector *machine.Collector) node.Ports {
 	return node.Ports{
 		Logger:    p.log,
 		Process:   machine.Stats,
@@ -171,7 +171,8 @@ func (p *process) ports(disk vfs.Disk, level *slog.LevelVar) node.Ports {
 		Pace:      collector.Pace,
 		Witness:   cluster.NewWitness(disk, p.cfg.Dir, p.log),
 
-		InBackground: func(task func()) { go task() },
+		InBackground:      func(task func()) { go task() },
+		UnthrottledMemory: collector.UnthrottledMemory,
 
 		// The few short values of most tests would never get a dictionary.
 		CompressAll: p.cfg.Compression && os.Getenv("TEST_COMPRESS_ALL") != "",

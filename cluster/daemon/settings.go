@@ -65,7 +65,7 @@ func settle(cfg *config.Config) error {
 		}
 		cfg.MaxClients = limit
 	}
-	err = cfg.LimitMemory(machine.Memory())
+	err = machine.ResolveMaxMemory(cfg)
 	if persist.Exists(vfs.OS(dir)) != nil {
 		err = errors.Join(err, cfg.CheckWithoutLog())
 	}

@@ -25,6 +25,8 @@ const (
 // on a busy machine, so they run on goroutines of their own.
 type Collector struct {
 	memory          atomic.Int64 // the last known result of the function Memory
+	high            atomic.Int64 // the last known result of memoryHigh
+	exhausted       atomic.Bool
 	purging, pacing background
 
 	mutex           sync.Mutex // guards the rest
@@ -58,9 +60,17 @@ func adjustAfterCollections(collector weak.Pointer[Collector]) {
 func (c *Collector) Memory(wait bool) int64 {
 	if wait {
 		c.memory.Store(cmp.Or(Memory(), c.memory.Load()))
+		c.high.Store(cmp.Or(memoryHigh(), c.high.Load()))
 	}
 	return c.memory.Load()
 }
+
+// UnthrottledMemory implements node.Ports.UnthrottledMemory.
+func (c *Collector) UnthrottledMemory() int64 { return unthrottled(c.memory.Load(), c.high.Load()) }
+
+// Exhausted reports whether the last collection found more live memory than the hard limit allows, which means that the
+// operating system is about to kill the process.
+func (c *Collector) Exhausted() bool { return c.exhausted.Load() }
 
 // Purge returns free memory to the operating system. It waits for the end, or else returns at once.
 func (c *Collector) Purge(wait bool) {
@@ -91,7 +101,8 @@ func (c *Collector) adjust() {
 	defer c.mutex.Unlock()
 	live, other := heapInUse()
 	percent := garbagePercent(max(c.used, live), c.maxMemory)
-	limit := memoryLimit(c.Memory(false), dataLimit(), live+other)
+	limit := memoryLimit(c.UnthrottledMemory(), dataLimit(), live+other)
+	c.exhausted.Store(live+other > ledger.Machine{RAM: c.Memory(false), DataLimit: dataLimit()}.RuntimeLimit())
 	// Every change stops the program for a moment, so ignore small ones.
 	if differs(percent, c.percent, 0.1) && os.Getenv("GOGC") == "" {
 		c.percent = percent

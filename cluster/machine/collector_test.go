@@ -59,4 +59,5 @@ func setMemory(t *testing.T, bytes int64) {
 	before := Memory
 	t.Cleanup(func() { Memory = before })
 	Memory = func() int64 { return bytes }
+	setMemoryHigh(t, bytes)
 }

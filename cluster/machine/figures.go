@@ -62,12 +62,13 @@ func numberAfter(text, label string) int64 {
 
 // Memory returns the bytes that this process may use: the memory of its container, or else of the machine. It returns 0 if neither is
 // known. Each call reads the limits again.
-var Memory = func() int64 { return memoryOf(os.DirFS("/")) }
+var Memory = func() int64 { return memoryOf(os.DirFS("/"), "memory.max") }
 
 // memoryOf returns the lowest limit among the process's control group, the groups around it, and the machine. The files are
 // described in the kernel's cgroup-v2.rst and cgroup-v1/memory.rst. In a container, the process sees only its own group, as the root.
 // The result is 0 if the process has run out of file descriptors, because the unread file may have the lowest limit.
-func memoryOf(root fs.FS) int64 {
+// limitFile is the name of the limit under cgroup v2.
+func memoryOf(root fs.FS, limitFile string) int64 {
 	complete := true
 	read := func(name ...string) string {
 		text, err := fs.ReadFile(root, path.Join(name...))
@@ -83,7 +84,7 @@ func memoryOf(root fs.FS) int64 {
 		for group := path.Clean("/" + parts[2]); ; group = path.Dir(group) {
 			var n int64
 			if dir := "sys/fs/cgroup/memory" + group; parts[1] == "" {
-				n = numberAfter(read("sys/fs/cgroup", group, "memory.max"), "")
+				n = numberAfter(read("sys/fs/cgroup", group, limitFile), "")
 			} else { // only memory.stat has the limits of hidden groups, such as that of a task of Amazon ECS
 				n = cmp.Or(numberAfter(read(dir, "memory.stat"), "hierarchical_memory_limit "),
 					numberAfter(read(dir, "memory.limit_in_bytes"), ""))

@@ -44,7 +44,7 @@ func TestMemoryIsTheLowestLimit(t *testing.T) {
 		for name, text := range tt.files {
 			root[name] = &fstest.MapFile{Data: []byte(text + "\n")}
 		}
-		assert.Equal(t, tt.want, memoryOf(root), tt.name)
+		assert.Equal(t, tt.want, memoryOf(root, "memory.max"), tt.name)
 	}
 }
 
@@ -60,6 +60,6 @@ func (c crowdedFS) Open(name string) (fs.File, error) {
 
 func TestAnUnreadLimitIsNotTakenForNone(t *testing.T) {
 	root := fstest.MapFS{"proc/meminfo": {Data: []byte("MemTotal: 8 kB")}, "proc/self/cgroup": {Data: []byte("0::/")}}
-	assert.EqualValues(t, 8<<10, memoryOf(root))
-	assert.Zero(t, memoryOf(crowdedFS{root}))
+	assert.EqualValues(t, 8<<10, memoryOf(root, "memory.max"))
+	assert.Zero(t, memoryOf(crowdedFS{root}, "memory.max"))
 }

@@ -35,6 +35,7 @@ const patience = 60 * time.Second
 // The machine of a test may stop for seconds. These limits would then end connections that work.
 func init() {
 	handshakeTime, unackedTime, forwardTime, handshakeLimit, outbound.ConnectTime = patience, patience, patience, patience, patience
+	stalledWrite = patience
 	importio.CatchUpTime, importio.ReconnectPause = patience, time.Millisecond
 }
 

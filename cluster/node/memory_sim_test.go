@@ -163,3 +163,19 @@ func TestPercentagesAndBudgetsFollowAResizedContainer(t *testing.T) {
 		d.Close()
 	})
 }
+
+func TestMemoryHighSizesAPercentageButRefusesNoWrite(t *testing.T) {
+	o := nodetest.Options{Seeds: 1, Node: func(sys *actor.System, cfg *config.Config, ports node.Ports) *node.Node {
+		ports.Memory = 1 << 30
+		ports.UnthrottledMemory = func() int64 { return 4 << 20 }
+		return node.New(sys, cfg, ports)
+	}}
+	nodetest.Run(t, o, func(t *testing.T, w *nodetest.World) {
+		d := w.Direct()
+		d.Do("CONFIG", "SET", "maxmemory", "50%")
+		assert.Contains(t, d.Text("INFO", "memory"), "maxmemory_human:2.00M")
+		require.Equal(t, "OK", d.Text("CONFIG", "SET", "maxmemory", "100mb"))
+		assert.Empty(t, d.Do("EVAL", "return redis.call('SETRANGE', KEYS[1], 8000000, 'x')", "1", "k").Err())
+		d.Close()
+	})
+}

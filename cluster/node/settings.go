@@ -37,7 +37,11 @@ func configSet(a *nodeActor, c *Client, call *cache.Call) {
 	}
 	if err == nil {
 		resized := next.MaxMemory != a.node.Config().MaxMemory // then the container may just have been resized too
-		err = next.LimitMemory(a.node.measureMachine(a.node.Config(), resized, a.node.ports.Process().DataLimit))
+		ram := a.node.measureMachine(a.node.Config(), resized, a.node.ports.Process().DataLimit)
+		if unthrottled := a.node.ports.UnthrottledMemory; unthrottled != nil {
+			ram = unthrottled()
+		}
+		err = next.LimitMemory(ram)
 	}
 	if err == nil {
 		err = a.node.checkLevelOf(next)

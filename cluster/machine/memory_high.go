@@ -1,0 +1,37 @@
+package machine
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"runtime"
+
+	"duva/config"
+)
+
+// Above its cgroup's memory.high (MemoryHigh in systemd), a process is not killed, but throttled until it nearly stops.
+// So that limit sizes a percentage in maxmemory and paces the garbage collector. Only the hard limit, Memory, may cause
+// a refusal or a disconnection.
+
+// memoryHigh is like Memory, but reads memory.high instead of memory.max.
+var memoryHigh = func() int64 { return memoryOf(os.DirFS("/"), "memory.high") }
+
+// unthrottled returns the memory that the process can use at full speed, given the results of Memory and memoryHigh.
+func unthrottled(memory, high int64) int64 { return min(memory, cmp.Or(high, memory)) }
+
+// ResolveMaxMemory converts a percentage in maxmemory to bytes. It adds a warning to cfg if the kernel would throttle a
+// full cache.
+func ResolveMaxMemory(cfg *config.Config) error {
+	memory := Memory()
+	usable := unthrottled(memory, memoryHigh())
+	if err := cfg.LimitMemory(usable); err != nil {
+		return err
+	}
+	need := cfg.NeededRAM(cmp.Or(cfg.Threads, runtime.GOMAXPROCS(0)))
+	if usable < memory && need > usable {
+		cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("maxmemory: the server needs up to %d MB, but the kernel "+
+			"throttles it above %d MB; lower maxmemory, or raise the cgroup's memory.high (MemoryHigh in systemd)",
+			need>>20, usable>>20))
+	}
+	return nil
+}

@@ -1,0 +1,28 @@
+package netio
+
+import "time"
+
+// harmlessBacklog is the size of the pub/sub messages that may always wait for a node. Beyond it, see shedBacklog.
+const harmlessBacklog = 4 << 20
+
+// stalledWrite is how long a write must have been blocked before its node counts as stalled. Without this delay, one
+// large message would disconnect a healthy node's subscribers. The tests raise it.
+var stalledWrite = 250 * time.Millisecond
+
+// shedBacklog closes the connection and discards all that waits for it, if pub/sub messages pile up for a stalled node
+// while this process is running out of memory. That node will notice the gap and disconnect its subscribers, as it does
+// after unackedTime. Dropping only new messages would cause the same gap, but free nothing. The caller holds mu.
+func (o *outlet) shedBacklog() {
+	p := o.link.peers
+	if o.waiting.broadcasts <= harmlessBacklog || p.Exhausted == nil || !p.Exhausted() {
+		return
+	}
+	if o.writing.IsZero() || time.Since(o.writing) < stalledWrite {
+		return
+	}
+	p.log.Warn("out of memory; discarding the pub/sub messages queued for a stalled node, which will disconnect its "+
+		"subscribers", "node", nodeName(o.link.node), "bytes", o.waiting.broadcasts)
+	o.open = false
+	o.waiting = batch{}
+	o.abort()
+}
