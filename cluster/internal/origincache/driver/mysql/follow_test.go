@@ -69,6 +69,9 @@ func TestTheDriverWithEachProduct(t *testing.T) {
 			run("renames", aKeyColumnCanBeRenamed)
 			run("types", theLogHasKeysOfEachTypeBehindColumnsOfEachType)
 			run("transactions", eachKindOfTransactionIsFollowed)
+			if product == mysqltest.MySQL {
+				run("partial JSON", partialJSONUpdatesInvalidateOnlyTheirRows)
+			}
 			run("cascades", cascadesAreFollowed)
 			run("versioned cascades", cascadesFromVersionedTablesAreFollowed)
 			run("depends", dependenciesAreFollowed)
@@ -207,6 +210,19 @@ func eachKindOfTransactionIsFollowed(db *fixture) {
 	}
 	db.sql("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ") // which the next format needs
 	db.expect("SET binlog_format = STATEMENT; DELETE FROM t", "all")
+}
+
+// Nine JSON columns need a bitmap of two bytes, even if the after image contains only one of them.
+func partialJSONUpdatesInvalidateOnlyTheirRows(db *fixture) {
+	db.sql(`CREATE TABLE t (a JSON, b JSON, c JSON, d JSON, e JSON, f JSON, g JSON, h JSON, j JSON,
+id int PRIMARY KEY, v int);
+INSERT t (id, j) VALUES (1, JSON_OBJECT('n', 1, 'pad', REPEAT('x', 200))), (2, NULL), (3, NULL);
+SET binlog_row_value_options = PARTIAL_JSON`)
+	db.follow("*", "table t")
+	db.expect("UPDATE t SET v = 1 WHERE id = 2", "2")
+	db.expect("UPDATE t SET j = JSON_SET(j, '$.n', 2), v = 2 WHERE id < 3", "1 2")
+	db.expect("UPDATE t SET j = JSON_SET(j, '$.n', 3), id = 4 WHERE id = 1", "1 4")
+	db.expect("SET binlog_row_image = MINIMAL; UPDATE t SET j = JSON_REMOVE(j, '$.n'), id = 5 WHERE id = 4", "4 5")
 }
 
 func cascadesAreFollowed(db *fixture) {

@@ -208,9 +208,9 @@ func (d *Decoder) extend(kind byte, f *fields, whole bool, tables *Tables) (last
 	case insertID, randomSeed, userVariable: // values for the next statement
 	case tableMap:
 		t.mapTable(f, tables)
-	case writeRows1, updateRows1, deleteRows1, writeRows2, updateRows2, deleteRows2:
+	case writeRows1, updateRows1, deleteRows1, writeRows2, updateRows2, deleteRows2, partialRows:
 		t.addRows(kind, f, whole)
-	case partialRows, zippedWrite, zippedUpdate, zippedDelete:
+	case zippedWrite, zippedUpdate, zippedDelete:
 		t.addRows(kind, f, false)
 	case query, zippedQuery, compressed:
 		if kind == query && whole {

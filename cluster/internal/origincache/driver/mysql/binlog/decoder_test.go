@@ -25,9 +25,22 @@ const (
 	branch   = opening + updated + "|" + sql + "XA END x|\x26\x00|" + fifth + "|" + sql
 )
 
+// The same table with a JSON column in place of the VARCHAR, and a partial update up to the options of its first row.
+const (
+	mappedJSON = "\x13id-one--\x04shop\x00\x01t\x00\x02\xf5\x01\x01\x04\x00"
+	partial    = fifth + "|" + sql + "BEGIN|" + mappedJSON + "|\x27id-one--\x02\x00\x02\x03\x03" + jsonRow + "\x01"
+	jsonRow    = "\x00\x02\x00\x00\x00{}" // without its key
+	jsonDiff   = "\x01\x01\x00\x04\x00\x00\x00diff"
+)
+
 var logs = []struct{ name, events, want string }{
 	{"insertion", opening + inserted + commit, "[-1][9]"},
 	{"new key", opening + updated + commit, "[1][2]"},
+	{"partial update", partial + jsonDiff + "\x01" + commit, "[1]"},
+	{"partial update without a diff", partial + "\x00" + jsonRow + "\x02" + commit, "[1][2]"},
+	{"two partial rows", partial + jsonDiff + "\x01" + jsonRow + "\x03" + jsonDiff + "\x04" + commit, "[1][3][4]"},
+	{"partial update with unknown options", partial + "\x02" + jsonRow + "\x01" + commit, "all"},
+	{"cut partial update", partial + jsonDiff + commit, "all"},
 	{"open transaction", opening + updated, ""},
 	{"cut row", opening + updated[:len(updated)-1] + commit, "all"},
 	{"image without the key", opening + "\x19id-one--\x02\x01\x01" + commit, "all"},

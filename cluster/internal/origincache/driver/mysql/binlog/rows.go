@@ -55,6 +55,10 @@ func (t *openTransaction) addRows(kind byte, f *fields, legible bool) {
 // decode adds the changes of rows to a commit, and reports whether it could read them all.
 func (m *mappedTable) decode(kind byte, f fields, c *changes.Commit) bool {
 	f.Take(2) // flags
+	partial := kind == partialRows
+	if partial {
+		kind = updateRows2
+	}
 	if kind >= writeRows2 {
 		f.Take(f.Little(2) - 2) // the partition
 		kind -= writeRows2 - writeRows1
@@ -73,6 +77,9 @@ func (m *mappedTable) decode(kind byte, f fields, c *changes.Commit) bool {
 	for {
 		left := len(f.Rest)
 		m.read(&f, before)
+		if partial && !m.skipValueOptions(&f) {
+			return false
+		}
 		m.read(&f, after)
 		if f.Bad || len(f.Rest) == left {
 			return false
@@ -84,6 +91,26 @@ func (m *mappedTable) decode(kind byte, f fields, c *changes.Commit) bool {
 			return true
 		}
 	}
+}
+
+// skipValueOptions skips the binlog_row_value_options that precede each after image in a partial update, and reports
+// whether it knows them all.
+//
+// PARTIAL_JSON adds a bitmap that says, for every JSON column of the table, whether the image holds a diff instead of
+// the value. We can ignore it, because a diff has the same length prefix as a value, and keys are never made from JSON.
+func (m *mappedTable) skipValueOptions(f *fields) bool {
+	const partialJSON = 1
+	options := f.Packed()
+	if options == partialJSON {
+		columns := 0
+		for _, s := range m.layout {
+			if s.kind == typeJSON {
+				columns++
+			}
+		}
+		f.bitmap(columns)
+	}
+	return options&^partialJSON == 0
 }
 
 func newImage(logged bitmap, columns int) []cell {
