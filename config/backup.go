@@ -23,12 +23,15 @@ type S3 struct {
 	Region          string
 	CredentialsFile string // "": the key is in the environment
 	CACertFile      string // "": the authorities of the system
+	SSE             string // the server-side encryption to request; "" leaves it to the bucket
+	SSEKMSKeyID     string // "" selects the AWS managed key
 }
 
 var (
 	schemePattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+]+:`) // one letter would be a drive of Windows
 	bucketPattern = regexp.MustCompile(`^s3://(\w[\w.-]*)((?:/[^?[:cntrl:]]*)?)$`)
 	regionPattern = regexp.MustCompile(`^[\w.-]+$`)
+	kmsKeyPattern = regexp.MustCompile(`^[[:graph:]]*$`) // it is sent in an HTTP header
 
 	errLocation = errors.New("want a directory or s3://bucket/prefix; the address of the service belongs into " +
 		"s3-endpoint, and the key into s3-credentials-file")
@@ -76,6 +79,16 @@ func (c *Config) backupFaults() (all []Fault) {
 	}
 	if !regionPattern.MatchString(c.S3.Region) {
 		add("s3-region", c.S3.Region, "want a name such as eu-west-1")
+	}
+	usesKMS := c.S3.SSE == "aws:kms" || c.S3.SSE == "aws:kms:dsse"
+	if c.S3.SSE != "" && c.S3.SSE != "AES256" && !usesKMS {
+		add("s3-sse", c.S3.SSE, "expected AES256, aws:kms or aws:kms:dsse")
+	}
+	switch id := c.S3.SSEKMSKeyID; {
+	case id != "" && !usesKMS:
+		add("s3-sse-kms-key-id", id, "a KMS key requires s3-sse; set that to aws:kms or aws:kms:dsse")
+	case !kmsKeyPattern.MatchString(id):
+		add("s3-sse-kms-key-id", id, "expected a key ID, ARN or alias, in ASCII and without spaces")
 	}
 	if c.Backup.RestoreFrom != "" && c.InMemory() {
 		add("restore-from", c.Backup.RestoreFrom, "nodes with storage memory load no file: send the backup to /api/restore")

@@ -349,6 +349,13 @@ var Settings = []Setting{
 	{Name: "s3-ca-cert-file", Group: "Backups", Kind: Text, Default: "",
 		Effect: "CA certificates for verifying s3-endpoint; `\"\"` uses the system's",
 		field:  func(c *Config) any { return &c.S3.CACertFile }, nodes: perNode},
+	{Name: "s3-sse", Group: "Backups", Kind: Text, Default: "",
+		Effect: "server-side encryption to request for uploads: `AES256`, `aws:kms` or `aws:kms:dsse`; " +
+			"`\"\"` uses the bucket's default",
+		field: func(c *Config) any { return &c.S3.SSE }, nodes: perNode},
+	{Name: "s3-sse-kms-key-id", Group: "Backups", Kind: Text, Default: "",
+		Effect: "ID, ARN or alias of the KMS key for s3-sse; `\"\"` uses the AWS managed key",
+		field:  func(c *Config) any { return &c.S3.SSEKMSKeyID }, nodes: perNode},
 
 	{Name: "loglevel", Group: "Process", Kind: Level, Default: "info", Runtime: true,
 		Values: []string{"debug", "info", "warn", "error"},

@@ -78,6 +78,9 @@ type request struct {
 	query  url.Values
 	body   []byte
 	from   int64 // the first byte that a GET wants
+
+	// createsObject marks PutObject and CreateMultipartUpload. S3 rejects the encryption headers on other requests.
+	createsObject bool
 }
 
 // call sends a request until it succeeds or fails for good, and returns the header of the reply.
@@ -188,6 +191,12 @@ func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	if r.method == http.MethodPut { // Object Lock demands a checksum, and all stores know this one
 		sum := md5.Sum(r.body)
 		out.Header.Set("Content-MD5", base64.StdEncoding.EncodeToString(sum[:]))
+	}
+	if r.createsObject && c.settings.SSE != "" {
+		out.Header.Set("X-Amz-Server-Side-Encryption", c.settings.SSE)
+		if c.settings.SSEKMSKeyID != "" {
+			out.Header.Set("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id", c.settings.SSEKMSKeyID)
+		}
 	}
 	key.sign(out, r.body, c.settings.Region, time.Now())
 	reply, err := c.transport.RoundTrip(out)

@@ -99,7 +99,7 @@ func (u *upload) Write(b []byte) (written int, err error) {
 
 func (u *upload) sendPart() error {
 	if u.id == "" {
-		r := request{method: http.MethodPost, key: u.key, query: url.Values{"uploads": {""}}}
+		r := request{method: http.MethodPost, key: u.key, query: url.Values{"uploads": {""}}, createsObject: true}
 		reply, err := callXML[begun](u.ctx, u.client, r)
 		if err != nil {
 			return err
@@ -121,7 +121,7 @@ func (u *upload) finish() error {
 	case u.err != nil:
 		return u.err
 	case u.id == "":
-		_, err := u.client.call(u.ctx, request{method: http.MethodPut, key: u.key, body: u.buffer})
+		_, err := u.client.call(u.ctx, request{method: http.MethodPut, key: u.key, body: u.buffer, createsObject: true})
 		return err
 	}
 	size := int64(len(u.parts))*int64(u.partBytes) + int64(len(u.buffer))
