@@ -31,6 +31,9 @@ var bloomCommands = []Command{
 		Group: "bloom", Since: "1.0.0", Complexity: "O(N) where N is the size of the chunk", Summary: "Returns a Bloom filter in chunks for BF.LOADCHUNK"},
 }
 
+// IsBloomFull reports whether an error reply says that a Bloom filter is full, and would be full in Redis too.
+func IsBloomFull(reply string) bool { return bloom.IsFull(reply) }
+
 // BloomDefaults describe a Bloom filter that is created without options. The zero value has the defaults of Redis.
 type BloomDefaults struct {
 	Rate     float64 // bf-error-rate

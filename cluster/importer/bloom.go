@@ -28,3 +28,7 @@ func (p *Plan) withBloomDefaults(name string, args [][]byte) [][]byte {
 	}
 	return args
 }
+
+// SetBloomDefaults sets the defaults for filters that the files create implicitly. As when Redis loads the files, they
+// come from the configuration.
+func (r *Replay) SetBloomDefaults(defaults cache.BloomDefaults) { r.space.SetBloomDefaults(defaults) }

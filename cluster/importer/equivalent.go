@@ -33,6 +33,13 @@ func equivalent(name string, args [][]byte, to [][][]byte) [][][]byte {
 			}
 			return to
 		}
+	case "json.mset": // Redis skips a value whose parent is missing. JSON.SET does too, but our JSON.MSET would fail.
+		if len(args)%3 == 1 {
+			for triple := range slices.Chunk(args[1:], 3) {
+				to = append(to, command("JSON.SET", triple...))
+			}
+			return to
+		}
 	case "hsetex":
 		if options, fields, ok := cutList(args[2:], "fields", 2); ok {
 			options = slices.DeleteFunc(slices.Clone(options), func(option []byte) bool { return isAny(option, "nx", "xx", "fnx", "fxx") })

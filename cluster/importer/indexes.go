@@ -17,7 +17,7 @@ func appendIndexChange(to [][][]byte, name string, args [][]byte) (_ [][][]byte,
 	case "ft.create", "ft._createifnx":
 		return append(to, command("FT.DROPINDEX", args[1]), command("FT.CREATE", args[1:]...)), true
 	case "ft.dropindex", "ft._dropindexifx":
-		keeps = keeps || len(args) == 2
+		keeps = keeps || len(args) == 2 || len(args) == 3 && len(args[2]) == 0
 	case "ft.alter", "ft._alterifnx":
 		return append(to, command("FT.ALTER", args[1:]...)), true
 	case "ft.aliasadd", "ft._aliasaddifnx", "ft.aliasupdate":
@@ -61,6 +61,9 @@ func (r *Replay) changeIndex(args [][]byte) error {
 		more, err = r.indexes.Edited(args)
 	} else {
 		more, err = r.indexes.WithText(resp.AppendCommand(nil, args...))
+	}
+	if err != nil && repeatsEdit(args, err.Error()) { // Redis ignores it too
+		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("this server cannot create the index %.64q (%w): drop it in Redis and send BGREWRITEAOF there, or use IMPORT with FINISH FORCE", args[1], err)

@@ -197,7 +197,8 @@ func (r *Replay) run(db int, args [][]byte) error {
 		if cmd == nil || !cmd.AllowsArity(len(same)) || !follows(cmd) {
 			return errNoEquivalent(args, "it does not know the command in this form")
 		}
-		if fault := r.do(db, cmd, same, r.timeFor(db, cmd, same)).Err(); fault != "" && !harmless(fault) {
+		fault := r.do(db, cmd, same, r.timeFor(db, cmd, same)).Err()
+		if fault != "" && !harmless(fault) && !cache.IsBloomFull(fault) { // Redis logs a BF.ADD that it has rejected
 			if name == "restore" && strings.HasSuffix(fault, rdb.ErrType.Error()) {
 				return r.lose(UnknownValue(Key{db, string(args[1])}), args)
 			}

@@ -70,13 +70,15 @@ func TestAnIncompleteEndIsLeftOut(t *testing.T) {
 
 func TestACommandWithoutAnEquivalentIsRefused(t *testing.T) {
 	for lines, want := range map[string]string{
-		"TS.ADD series * 1":          `offset 27: this server cannot run ["TS.ADD" "series"]`,
-		"MULTI; LPUSH a x; EXEC":     `["LPUSH" "a"] (WRONGTYPE`,
-		"EVAL return 0":              "BGREWRITEAOF",
-		"SELECT -1":                  "the file is damaged",
-		"SELECT 16; SET a 1":         "--databases 17",
-		"SELECT x":                   "damaged",
-		"FUNCTION RESTORE something": "checksum",
+		"TS.ADD series * 1":            `offset 27: this server cannot run ["TS.ADD" "series"]`,
+		"MULTI; LPUSH a x; EXEC":       `["LPUSH" "a"] (WRONGTYPE`,
+		"BF.RESERVE f 1e-9 1000000000": "larger than 512 MiB",
+		"JSON.MSET d $.n 1":            "created at the root",
+		"EVAL return 0":                "BGREWRITEAOF",
+		"SELECT -1":                    "the file is damaged",
+		"SELECT 16; SET a 1":           "--databases 17",
+		"SELECT x":                     "damaged",
+		"FUNCTION RESTORE something":   "checksum",
 	} {
 		_, _, err := replayed(t, appendOnly("SET a 1; "+lines))
 		assert.ErrorContains(t, err, want, lines)
@@ -134,4 +136,36 @@ func TestAValueWithAChangedLineEndIsRefused(t *testing.T) {
 		_, _, err := replayed(t, append([]byte(changed), rest...))
 		assert.ErrorContains(t, err, "the file is damaged")
 	}
+}
+
+func TestWritesThatRedisLogsButIgnoresAreSkipped(t *testing.T) {
+	const full = "BF.RESERVE f 0.001 2 NONSCALING; BF.MADD f a b"
+	const doc = `JSON.SET d $ {"n":1}`
+	const index = "FT.CREATE i SCHEMA n NUMERIC"
+	const tiny = "BF.RESERVE f 1e-320 1 EXPANSION 1" // after about ten layers, the error rate cannot be halved again
+	const items = " a b c d e f g h i j k l m n o p"
+	for logged, effective := range map[string]string{
+		full + "; BF.ADD f c; SET k v":                       full + "; SET k v",
+		full + "; MULTI; BF.ADD f c; SET k v; EXEC":          full + "; SET k v",
+		full + "; BF.MADD f c d; BF.INSERT f ITEMS e":        full,
+		doc + "; JSON.MSET d $.no.parent 1":                  doc,
+		doc + "; JSON.MSET d $.n.scalar 1 e $ 2 d .n 3":      `JSON.SET d $ {"n":3}; JSON.SET e $ 2`,
+		index + "; FT._ALIASDELIFX unknown":                  index,
+		index + "; _FT._ALTERIFNX i SCHEMA ADD n NUMERIC":    index,
+		tiny + strings.ReplaceAll(items, " ", "; BF.ADD f "): tiny + "; BF.MADD f" + items,
+	} {
+		want, _, err := replayed(t, appendOnly(effective))
+		require.NoError(t, err, effective)
+		got, _, err := replayed(t, appendOnly(logged))
+		if assert.NoError(t, err, logged) {
+			assert.Equal(t, want, got, logged)
+		}
+	}
+}
+
+func TestAnIndexIsDroppedWithAnEmptyOption(t *testing.T) {
+	drop := resp.AppendCommandString(nil, "FT.DROPINDEX", "i", "")
+	got, _, err := replayed(t, append(appendOnly("FT.CREATE i SCHEMA n NUMERIC; HSET h n 1"), drop...))
+	require.NoError(t, err)
+	assert.Equal(t, []string{"0 HSET h n 1"}, got)
 }

@@ -15,6 +15,11 @@ var (
 	errExhausted = errors.New("the filter cannot add a layer with a lower error rate; reserve a new one with a larger capacity or expansion")
 )
 
+// IsFull reports whether an error reply says that a filter cannot grow, for a reason that applies in RedisBloom too.
+func IsFull(reply string) bool {
+	return reply == "ERR "+errFull.Error() || reply == "ERR "+errExhausted.Error()
+}
+
 // header is the start of a value.
 type header struct {
 	options   uint32

@@ -14,6 +14,7 @@ import (
 	"runtime/debug"
 	"time"
 
+	"duva/cache"
 	"duva/cluster/importer"
 	"duva/cluster/internal/storage/datadir"
 	"duva/cluster/node"
@@ -161,6 +162,7 @@ func (a *AppendOnly) replay(ctx context.Context,
 	report func(*rdb.Loss)) (r *importer.Replay, warnings []string, err error) {
 	r = importer.NewReplay(a.cfg.Databases, [2]uint64{rand.Uint64(), rand.Uint64()}, time.Now().UnixMilli())
 	r.Losses = lossesFor(a.cfg, report)
+	r.SetBloomDefaults(cache.BloomDefaultsOf(a.cfg.BloomErrorRate, a.cfg.BloomCapacity))
 	for i, name := range a.files {
 		left, err := a.read(ctx, r, name)
 		switch {

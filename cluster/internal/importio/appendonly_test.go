@@ -136,3 +136,21 @@ func TestAppendOnlyFilesBringTheirIndexes(t *testing.T) {
 	_, err = takeOver(create("places", "GEOSHAPE"))
 	assert.ErrorContains(t, err, `cannot create the index "places"`)
 }
+
+// Under the built-in default, the filter would be full after 100 items, and the rest would be skipped.
+func TestFiltersInAppendOnlyFilesGetTheConfiguredCapacity(t *testing.T) {
+	commands := request("BF.INSERT", "f", "NONSCALING", "ITEMS", "a")
+	dumpOf := func(commands string, capacity int64) string {
+		cfg := redisDirectory(t, "yes", "appendonly.aof", commands)
+		cfg.BloomCapacity = capacity
+		_, err := EnterDirectory(t.Context(), cfg, false, slog.New(slog.DiscardHandler))
+		require.NoError(t, err)
+		file, err := os.ReadFile(filepath.Join(cfg.Dir, "dump.rdb"))
+		require.NoError(t, err)
+		_, restore, err := importer.NewDump(strings.NewReader(string(file)), int64(len(file)), false).Next()
+		require.NoError(t, err)
+		return string(resp.AppendCommand(nil, restore...))
+	}
+	explicit := request("BF.RESERVE", "f", "0.01", "500", "NONSCALING") + commands
+	assert.Equal(t, dumpOf(explicit, 100), dumpOf(commands, 500))
+}
