@@ -105,7 +105,8 @@ func ftCreate(a *nodeActor, c *Client, call *cache.Call) {
 
 // ftDropIndex: FT.DROPINDEX index. The session divides the command if it has the option DD.
 func ftDropIndex(_ *nodeActor, c *Client, call *cache.Call) {
-	if len(call.Args) > 2 {
+	emptyOption := len(call.Args) == 3 && len(call.Args[2]) == 0 // redis-py 4.6 to 5.3 sends it in place of DD
+	if len(call.Args) > 2 && !emptyOption {
 		call.Reply.Error(cache.ErrSyntax)
 		return
 	}

@@ -110,3 +110,18 @@ func TestAnIndexIsBuiltInTheBackgroundAndDroppedWithItsKeys(t *testing.T) {
 		assert.Contains(t, d.Text("INFO", "search"), "search_number_of_indexes:0\r\nsearch_used_memory_indexes:0\r\n")
 	})
 }
+
+// redis-py 4.6 to 5.3 sends an empty argument in place of DD.
+func TestDropIndexWithAnEmptyOptionKeepsTheKeys(t *testing.T) {
+	withAndWithoutLog(t, func(t *testing.T, w *nodetest.World, _ bool) {
+		d := w.Direct()
+		expectReplies(t, d, `
+			HSET doc:1 color red => :1
+			FT.CREATE docs SCHEMA color TAG => +OK`)
+		assert.Contains(t, d.Do("FT.DROPINDEX", "docs", "", "DD").String(), "-ERR")
+		assert.Equal(t, "+OK", d.Do("FT.DROPINDEX", "docs", "").String())
+		expectReplies(t, d, `
+			FT.INFO docs => -Unknown index name
+			EXISTS doc:1 => :1`)
+	})
+}

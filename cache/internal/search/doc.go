@@ -23,7 +23,7 @@
 //
 // # Queries
 //
-//	query       union [ "=>[KNN" k "@"field "$"vector { option value } "]" [ attributes ] ]
+//	query       [ union [ "=>[KNN" k "@"field "$"vector { option value } "]" [ attributes ] ] ]
 //	union       operands { "|" operands }
 //	operands    operand { operand }
 //	operand     ( "-" operand | "~" operand | "(" union ")" | "ismissing(@" field ")" | "@" condition | words ) [ attributes ]

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // parser converts the text of a query to nodes: see the grammar in doc.go. After the first error it is at the end of the text, and its
@@ -95,8 +96,11 @@ func (p *parser) countTerm() {
 	}
 }
 
-// query parses the whole text.
+// query parses the whole text. As in Redis, a query that is empty or has only separators matches nothing.
 func (p *parser) query() *node {
+	if p.skipSeparators() == 0 {
+		return &node{op: opOr}
+	}
 	n := p.union(p.q.textFields)
 	if n.stop {
 		n = &node{op: opOr}
@@ -172,18 +176,25 @@ func (p *parser) ignore() *node {
 	return &node{op: opOr, stop: true}
 }
 
-// seesOperand skips punctuation that only separates words, and reports whether an operand follows.
-func (p *parser) seesOperand() bool {
+// separators is the punctuation that means nothing between operands.
+const separators = ".,/?!&#+^`=<>"
+
+// skipSeparators is like peek, but also skips separators and the apostrophe after a word. It stops at the arrow =>.
+func (p *parser) skipSeparators() byte {
 	for {
-		switch b := p.peek(); {
-		case b == 0 || b == ')' || b == '|' || p.sees("=>"):
-			return false
-		case b == '\'' && p.at > 0 && isWordByte(p.text[p.at-1]), bytes.IndexByte([]byte(".,/?!&#+^`"), b) >= 0:
-			p.at++
-		default:
-			return true
+		b := p.peek()
+		apostrophe := b == '\'' && p.at > 0 && isWordByte(p.text[p.at-1])
+		if !apostrophe && strings.IndexByte(separators, b) < 0 || p.sees("=>") {
+			return b
 		}
+		p.at++
 	}
+}
+
+// seesOperand skips separators, and reports whether an operand follows.
+func (p *parser) seesOperand() bool {
+	b := p.skipSeparators()
+	return b != 0 && b != ')' && b != '|' && !p.sees("=>")
 }
 
 // seesSign reports whether a hyphen and a digit follow. As in Redis, they begin a negative number and negate nothing.
@@ -210,6 +221,7 @@ func (p *parser) operand(scope *[]int) (n *node) {
 		return p.fail(fmt.Sprintf("a query has at most %d levels", maxDepth))
 	}
 	p.countTerm()
+	p.skipSeparators()
 	switch {
 	case !p.seesSign() && p.take("-"):
 		n = p.prefixed(opNot, p.operand(scope))
