@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+
+	"duva/cache/internal/aggregate"
 )
 
 // load reads the content of a hit from the keyspace. That counts as a use of the key, so eviction spares what searches find.
@@ -82,6 +84,9 @@ func (s *Search) loadColumn(h *hit, c *column) (err error) {
 		value, ok, err = r.all(&c.location)
 	default:
 		value, ok, err = r.first(&c.location)
+		if kind, number := kindOf(value, r.foundNumber(c)); kind == aggregate.Number {
+			value = r.formatWhole(value, number)
+		}
 	}
 	s.left -= visitWork + len(r.value.JSON)/2
 	if !ok || err != nil {

@@ -65,6 +65,7 @@ func (t fieldType) String() string { return fieldTypeNames[t] }
 type location struct {
 	identifier []byte        // the field of a hash, or the text of path
 	path       *jsondoc.Path // nil in a hash
+	fallback   *jsondoc.Path // used if path has no match; usually nil, see fallbackFor
 }
 
 // field is one attribute of a schema.
@@ -266,8 +267,29 @@ func (d *Definition) locate(a *arguments, identifier string) location {
 		if err := l.path.Parse(l.identifier); err != nil {
 			a.fail(fmt.Sprintf("%s: %v", quoted(identifier), err))
 		}
+		l.fallback = fallbackFor(identifier)
 	}
 	return l
+}
+
+// fallbackFor returns $.city for a path such as $city, and nil for any other path.
+//
+// In an index, Redis makes the dot after $ optional, whereas JSON.GET reads $city as the member named "$city". Existing
+// indexes may rely on the second meaning for members such as "$type", so it takes precedence in each document.
+func fallbackFor(path string) *jsondoc.Path {
+	steps, rooted := strings.CutPrefix(path, "$")
+	if !rooted || !jsondoc.IsLegacyPath([]byte(path)) {
+		return nil
+	}
+	steps = strings.TrimLeft(steps, " ")
+	if jsondoc.IsLegacyPath([]byte("$" + steps)) {
+		steps = "." + steps
+	}
+	fallback := new(jsondoc.Path)
+	if fallback.Parse([]byte("$"+steps)) != nil {
+		return nil
+	}
+	return fallback
 }
 
 func (f *field) has(flag string) bool { return slices.Contains(f.flags, flag) }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strconv"
 
 	"duva/cache/internal/jsondoc"
 )
@@ -49,6 +50,7 @@ type Reader struct {
 	timer     int64       // when the record ceases to be true, because the key or one of the fields expires; 0: never
 
 	data, tag, stem    []byte
+	digits             []byte // the result of formatWhole
 	oldWords, newWords []posting
 	oldKeys, newKeys   []uint64
 }
@@ -155,18 +157,22 @@ func (r *Reader) add(f *field, value []byte) (err error) {
 	return nil
 }
 
-// find returns the matches of a path in the open document.
-func (r *Reader) find(path *jsondoc.Path) ([]jsondoc.Match, error) {
+// find returns the matches of a location in the open document.
+func (r *Reader) find(l *location) ([]jsondoc.Match, error) {
 	if r.value.Type != JSON {
 		return nil, nil
 	}
 	r.json.Begin(len(r.value.JSON))
-	return r.json.Find(path, r.value.JSON)
+	matches, err := r.json.Find(l.path, r.value.JSON)
+	if len(matches) == 0 && err == nil && l.fallback != nil {
+		return r.json.Find(l.fallback, r.value.JSON)
+	}
+	return matches, err
 }
 
 // readJSONField takes the matches of the path, and the elements of those that are arrays. null is no value.
 func (r *Reader) readJSONField(f *field, v *[]float32) (present bool, err error) {
-	matches, err := r.find(f.path)
+	matches, err := r.find(&f.location)
 	for i := 0; i < len(matches) && err == nil; i++ {
 		value := matches[i].In(r.value.JSON)
 		switch {
@@ -250,7 +256,7 @@ func (r *Reader) first(l *location) (value []byte, ok bool, err error) {
 		}
 		return value, ok, nil
 	}
-	matches, err := r.find(l.path)
+	matches, err := r.find(l)
 	if len(matches) == 0 {
 		return nil, false, err
 	}
@@ -272,9 +278,32 @@ func (r *Reader) first(l *location) (value []byte, ok bool, err error) {
 	}
 }
 
+// foundNumber reports whether the value that first has just returned for a column counts as a number.
+func (r *Reader) foundNumber(c *column) bool {
+	return c.numeric || c.path != nil && r.kind == jsondoc.Number
+}
+
+// formatWhole formats a whole number as an integer, as Redis does: 1999.0 becomes 1999. text is the stored form of f.
+// It is returned unchanged if f has a fraction or does not fit an int64. The result is valid until the next call.
+func (r *Reader) formatWhole(text []byte, f float64) []byte {
+	if f != math.Trunc(f) || math.Abs(f) >= 1<<63 {
+		return text
+	}
+	n := int64(f)
+	if math.Abs(f) >= 1<<53 { // f may be rounded, so prefer the stored digits
+		digits, fraction, _ := bytes.Cut(text, []byte("."))
+		exact, err := strconv.ParseInt(string(digits), 10, 64)
+		if err == nil && len(bytes.Trim(fraction, "0")) == 0 {
+			n = exact
+		}
+	}
+	r.digits = strconv.AppendInt(r.digits[:0], n, 10)
+	return r.digits
+}
+
 // all is first for dialect 3, where a path yields a JSON array of its matches.
 func (r *Reader) all(l *location) (value []byte, ok bool, err error) {
-	matches, err := r.find(l.path)
+	matches, err := r.find(l)
 	value = append(value, '[')
 	for _, m := range matches {
 		value = append(append(value, m.In(r.value.JSON)...), ',')

@@ -33,6 +33,7 @@ type request struct {
 	tabular     bool // the content of a hit has cells: see rows.go
 	streams     bool // all matches become rows
 	fromRecords bool // see table.groupsRecords
+	loadsHash   bool // LOAD * returns each hash as stored, so its numbers are not reformatted
 	listsTags   bool // the command is FT.TAGVALS
 
 	scorer       scorer

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"duva/cache/internal/aggregate"
-	"duva/cache/internal/jsondoc"
 )
 
 // For FT.AGGREGATE and FT.HYBRID, the content of a hit has a cell for each column of the request, without names. A
@@ -206,7 +205,10 @@ func (s *Search) cell(v *aggregate.Value, doc uint32, c *column) (err error) {
 		v.Text, ok, err = r.all(&c.location)
 	default:
 		v.Text, ok, err = r.first(&c.location)
-		v.Kind, v.Number = kindOf(v.Text, c.numeric || c.path != nil && r.kind == jsondoc.Number)
+		v.Kind, v.Number = kindOf(v.Text, r.foundNumber(c))
+		if v.Kind == aggregate.Number && !s.q.loadsHash {
+			v.Text = r.formatWhole(v.Text, v.Number)
+		}
 	}
 	if !ok {
 		*v = aggregate.Value{}

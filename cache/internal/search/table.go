@@ -110,6 +110,7 @@ func (t *table) loadAll(a *arguments) {
 	if t.q.def.on == JSON {
 		t.load(a, "$", "$")
 	} else if !t.loadsAll {
+		t.q.loadsHash = true
 		t.names = append(t.names, heading{shown: t.input(a, column{distance: none, whole: true}), whole: true})
 	}
 	t.loadsAll = true
