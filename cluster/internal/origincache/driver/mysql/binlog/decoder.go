@@ -33,11 +33,11 @@ const (
 	allOrigins  = ^changes.OriginSet(0)
 
 	// The changes of prepared XA transactions are kept within these limits. The commit of another outdates all keys.
-	mostPrepared      = 1024
-	mostPreparedBytes = 64 << 10 // of one transaction in the log
+	maxPrepared      = 1024
+	maxPreparedBytes = 64 << 10 // of one transaction in the log
 
 	// A transaction with statements beyond this size in the log outdates all keys.
-	mostStatementBytes = 64 << 10
+	maxStatementBytes = 64 << 10
 )
 
 // ErrNoGTID means that nothing tells when a commit of MySQL becomes visible.
@@ -73,10 +73,10 @@ type Decoder struct {
 
 type openTransaction struct {
 	Transaction
-	start   uint64
-	several bool   // it does not end with its first statement
-	branch  string // the XID of its XA END
-	mapped  map[uint64]*mappedTable
+	start          uint64
+	multiStatement bool   // it does not end with its first statement
+	branch         string // the XID of its XA END
+	mapped         map[uint64]*mappedTable
 }
 
 // NewDecoder returns a decoder for the log from a position on.
@@ -175,23 +175,23 @@ func (d *Decoder) begin(kind byte, f *fields) {
 	case mariaGTID:
 		const standalone = 1
 		f.Take(12) // sequence number and domain
-		t.several = f.Little(1)&standalone == 0
+		t.multiStatement = f.Little(1)&standalone == 0
 	}
 }
 
 // taggedID reads a GTID with a tag. Each field follows its index.
 func taggedID(f *fields) uint64 {
 	for range 6 { // version, size, last required index, index, flags, index
-		f.varying()
+		f.varint()
 	}
 	var uuid [16]byte
 	for i := range uuid {
-		uuid[i] = byte(f.varying())
+		uuid[i] = byte(f.varint())
 	}
-	f.varying()
-	number := f.varying() >> 1 // without its sign
-	f.varying()
-	return gtidBase(hex.EncodeToString(uuid[:]), string(f.Take(f.varying()))) + number
+	f.varint()
+	number := f.varint() >> 1 // without its sign
+	f.varint()
+	return gtidBase(hex.EncodeToString(uuid[:]), string(f.Take(f.varint()))) + number
 }
 
 // extend adds an event to the open transaction, and reports whether it is the last one.
@@ -217,7 +217,7 @@ func (d *Decoder) extend(kind byte, f *fields, whole bool, tables *Tables) (last
 			return d.statement(f, tables)
 		}
 		t.All, t.Doubt = allOrigins, kind != compressed
-		return !t.several
+		return !t.multiStatement
 	default:
 		t.All = allOrigins
 	}
@@ -228,11 +228,11 @@ func (d *Decoder) extend(kind byte, f *fields, whole bool, tables *Tables) (last
 func (d *Decoder) prepare() {
 	t := d.open
 	t.Distrust()
-	if t.branch == "" || len(d.prepared) == mostPrepared {
+	if t.branch == "" || len(d.prepared) == maxPrepared {
 		clear(d.prepared)
 	}
 	delete(d.prepared, t.branch)
-	if len(t.Changes) == 0 || d.position-t.start <= mostPreparedBytes {
+	if len(t.Changes) == 0 || d.position-t.start <= maxPreparedBytes {
 		d.prepared[t.branch] = t.Commit
 	}
 	t.Commit = changes.Commit{}
@@ -252,7 +252,7 @@ func (d *Decoder) statement(f *fields, tables *Tables) (last bool) {
 	case sql == "COMMIT" || sql == "ROLLBACK":
 		return true
 	case sql == "BEGIN" || begins("XA START "):
-		t.several = true
+		t.multiStatement = true
 	case begins("SAVEPOINT ") || begins("ROLLBACK TO "):
 	case begins("XA END "):
 		t.branch = lastWord
@@ -267,13 +267,13 @@ func (d *Decoder) statement(f *fields, tables *Tables) (last bool) {
 	case begins("XA ROLLBACK "):
 		delete(d.prepared, lastWord)
 		return true
-	case !t.several || begins("CREATE TABLE "):
+	case !t.multiStatement || begins("CREATE TABLE "):
 		t.All, t.Doubt = t.All|tables.namedIn(schema, sql), true
 	default:
 		t.Statements = append(t.Statements, Statement{schema, sql})
-		if d.position-t.start > mostStatementBytes {
+		if d.position-t.start > maxStatementBytes {
 			t.Distrust()
 		}
 	}
-	return !t.several
+	return !t.multiStatement
 }

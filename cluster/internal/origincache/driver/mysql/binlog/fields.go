@@ -10,7 +10,7 @@ import (
 type fields struct{ binreader.Cursor }
 
 // varying reads a number whose lowest bits are a one for each further byte, and then a zero.
-func (f *fields) varying() uint64 {
+func (f *fields) varint() uint64 {
 	first := f.Little(1)
 	further := uint64(bits.TrailingZeros64(^first))
 	if further == 8 {

@@ -10,8 +10,8 @@ import (
 
 // The rows of tables beyond these limits are not decoded, and outdate all keys.
 const (
-	mostMapped  = 4096 // in one transaction
-	mostColumns = 4096
+	maxMapped  = 4096 // in one transaction
+	maxColumns = 4096
 )
 
 // mappedTable is a table as the log describes it before its rows.
@@ -34,18 +34,18 @@ func (t *openTransaction) mapTable(f *fields, tables *Tables) {
 	if m.watches != nil {
 		m.layout = layoutOf(f.Take(f.Packed()), f.Take(f.Packed()))
 	}
-	if len(t.mapped) == mostMapped {
+	if len(t.mapped) == maxMapped {
 		clear(t.mapped)
 	}
 	t.mapped[id], t.Version = m, cmp.Or(t.Version, tables.Version)
 }
 
 // addRows adds the changes in an event with rows. Unless it is legible, only its table is known.
-func (t *openTransaction) addRows(kind byte, f *fields, legible bool) {
+func (t *openTransaction) addRows(kind byte, f *fields, decodable bool) {
 	switch m := t.mapped[f.Little(6)]; {
 	case m == nil:
 		t.All = allOrigins
-	case !legible || m.layout == nil || !m.decode(kind, *f, &t.Commit):
+	case !decodable || m.layout == nil || !m.decode(kind, *f, &t.Commit):
 		for _, w := range m.watches {
 			t.All.Add(w.Origin)
 		}

@@ -37,7 +37,7 @@ func layoutOf(kinds, parameters []byte) (layout []storage) {
 	f := &fields{binreader.At(parameters)}
 	for _, kind := range kinds {
 		s := storageOf(kind, f)
-		if s.size+s.prefix == 0 || f.Bad || len(layout) == mostColumns {
+		if s.size+s.prefix == 0 || f.Bad || len(layout) == maxColumns {
 			return nil
 		}
 		layout = append(layout, s)
