@@ -13,7 +13,7 @@ import (
 	"duva/cluster/internal/origincache/driver/changes"
 )
 
-// The kinds of events. Those from 160 on are MariaDB's.
+// Event types. Those from 160 on are MariaDB's.
 const (
 	query, stop, rotate, format, xid, tableMap  = 2, 3, 4, 15, 16, 19
 	insertID, randomSeed, userVariable          = 5, 13, 14
@@ -32,40 +32,41 @@ const (
 	headerBytes = 19
 	allOrigins  = ^changes.OriginSet(0)
 
-	// The changes of prepared XA transactions are kept within these limits. The commit of another outdates all keys.
+	// Limits on the prepared XA transactions whose changes we remember. Committing any other invalidates all keys.
 	maxPrepared      = 1024
-	maxPreparedBytes = 64 << 10 // of one transaction in the log
+	maxPreparedBytes = 64 << 10 // binlog size of one transaction
 
-	// A transaction with statements beyond this size in the log outdates all keys.
+	// A statement-logged transaction that is larger than this in the binlog invalidates all keys.
 	maxStatementBytes = 64 << 10
 )
 
-// ErrNoGTID means that nothing tells when a commit of MySQL becomes visible.
+// ErrNoGTID means that MySQL logs no GTIDs, so we can't tell when a commit becomes visible.
 var ErrNoGTID = errors.New("the binlog has no GTIDs: set gtid_mode and enforce_gtid_consistency to ON, see ORIGIN SQL")
 
-// Transaction is a commit. Its ID is for Executed.Has with MySQL, and is its End with MariaDB.
+// Transaction is a decoded commit. With MySQL, its ID is derived from the GTID; see Executed.Has. With MariaDB, its ID
+// is its End.
 type Transaction struct {
 	changes.Commit
-	XID string // of an XA COMMIT, as X'global',X'branch',format
+	XID string // set for an XA COMMIT, as X'global',X'branch',format
 
-	// Statements has the writes that were logged without their rows. The caller must find out what they have changed.
+	// Statements holds the writes that were logged as SQL instead of rows. The caller must work out what they changed.
 	Statements []Statement
 }
 
-// Statement is some SQL with the default schema of its session.
+// Statement is logged SQL, with its session's default schema.
 type Statement struct{ Schema, SQL string }
 
-// Distrust replaces the statements, if there are any, by a change of all keys.
+// Distrust replaces the statements, if there are any, with an invalidation of all keys.
 func (t *Transaction) Distrust() {
 	if t.Statements != nil {
 		t.All, t.Statements = allOrigins, nil
 	}
 }
 
-// Decoder reads the answer to Dump.
+// Decoder decodes the events that the server sends in reply to Dump.
 type Decoder struct {
 	position  uint64
-	described bool // a format event has arrived
+	described bool // a format description event has arrived
 	checksums bool
 	open      *openTransaction // nil between transactions
 	prepared  map[string]changes.Commit
@@ -74,17 +75,18 @@ type Decoder struct {
 type openTransaction struct {
 	Transaction
 	start          uint64
-	multiStatement bool   // it does not end with its first statement
-	branch         string // the XID of its XA END
+	multiStatement bool   // it doesn't end with its first statement
+	branch         string // the XID from its XA END
 	mapped         map[uint64]*mappedTable
 }
 
-// NewDecoder returns a decoder for the log from a position on.
+// NewDecoder returns a decoder for a stream that starts at position.
 func NewDecoder(position uint64) *Decoder {
 	return &Decoder{position: position, prepared: map[string]changes.Commit{}}
 }
 
-// Decode takes the next event, or the beginning of a large one. The result has an End unless a transaction is open.
+// Decode decodes the next event, or the first part of a large one. The result has an End unless a transaction is still
+// open.
 func (d *Decoder) Decode(event []byte, tables *Tables) (Transaction, error) {
 	if len(event) < headerBytes+crc32.Size && (d.checksums || len(event) < headerBytes) {
 		return Transaction{}, fmt.Errorf("an event of the binlog has only %d bytes", len(event))
@@ -101,7 +103,7 @@ func (d *Decoder) Decode(event []byte, tables *Tables) (Transaction, error) {
 	case whole && d.checksums:
 		event = event[:len(event)-crc32.Size]
 	}
-	if end != 0 && kind != format && kind != encryption { // these two are repeated from the head of the file
+	if end != 0 && kind != format && kind != encryption { // these two are replayed from the file's start
 		if err := d.advance(d.position&^math.MaxUint32 | end); err != nil {
 			return Transaction{}, err
 		}
@@ -128,7 +130,8 @@ func (d *Decoder) advance(position uint64) error {
 	return nil
 }
 
-// rotate moves to the next file. The event may precede the format that says whether it has a checksum.
+// rotate moves to the next file. The event may arrive before the format description that says whether it has a
+// checksum.
 func (d *Decoder) rotate(event []byte) error {
 	if !d.described {
 		return nil
@@ -140,7 +143,7 @@ func (d *Decoder) rotate(event []byte) error {
 	return cmp.Or(err, d.advance(position))
 }
 
-// step returns the transaction that an event ends, if any.
+// step handles one event, and returns the transaction that it ends, if any.
 func (d *Decoder) step(kind byte, f *fields, whole bool, tables *Tables) (ended Transaction) {
 	switch kind {
 	case format, stop, ignorable, rowsQuery, earlierGTIDs, viewChange, annotation, checkpoint, gtidList, encryption:
@@ -149,7 +152,7 @@ func (d *Decoder) step(kind byte, f *fields, whole bool, tables *Tables) (ended 
 	default:
 		t := d.open
 		if t == nil {
-			ended.All = allOrigins // an incident, for example
+			ended.All = allOrigins // for example, an incident event
 		} else if d.extend(kind, f, whole, tables) {
 			t.ID, d.open = cmp.Or(t.ID, d.position), nil
 			ended = t.Transaction
@@ -158,7 +161,7 @@ func (d *Decoder) step(kind byte, f *fields, whole bool, tables *Tables) (ended 
 	return ended
 }
 
-// begin opens a transaction. It takes over the changes of one whose end was not understood.
+// begin opens a transaction. If we missed the end of the previous one, the new one inherits its changes.
 func (d *Decoder) begin(kind byte, f *fields) {
 	t := &openTransaction{start: d.position, mapped: map[uint64]*mappedTable{}}
 	if d.open != nil {
@@ -179,7 +182,7 @@ func (d *Decoder) begin(kind byte, f *fields) {
 	}
 }
 
-// taggedID reads a GTID with a tag. Each field follows its index.
+// taggedID decodes a tagged GTID, in which each field is preceded by its index.
 func taggedID(f *fields) uint64 {
 	for range 6 { // version, size, last required index, index, flags, index
 		f.varint()
@@ -189,7 +192,7 @@ func taggedID(f *fields) uint64 {
 		uuid[i] = byte(f.varint())
 	}
 	f.varint()
-	number := f.varint() >> 1 // without its sign
+	number := f.varint() >> 1 // drop the sign bit
 	f.varint()
 	return gtidBase(hex.EncodeToString(uuid[:]), string(f.Take(f.varint()))) + number
 }
@@ -238,12 +241,12 @@ func (d *Decoder) prepare() {
 	t.Commit = changes.Commit{}
 }
 
-// statement is extend for an event with SQL.
+// statement is extend for a query event.
 func (d *Decoder) statement(f *fields, tables *Tables) (last bool) {
-	f.Take(8) // thread and duration
+	f.Take(8) // thread ID and execution time
 	length := f.Little(1)
 	f.Take(2)           // error code
-	f.Take(f.Little(2)) // settings of the session
+	f.Take(f.Little(2)) // session settings
 	schema := f.name(length)
 	t, sql := d.open, string(f.Rest)
 	begins := func(words string) bool { return strings.HasPrefix(sql, words) }

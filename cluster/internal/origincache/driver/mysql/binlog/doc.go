@@ -1,14 +1,15 @@
-// Package binlog turns the binary log of MySQL and MariaDB into commits. A [Decoder] takes one event after the other,
-// and [Tables] says which rows matter. Numbers are little-endian, and each event has this form:
+// Package binlog decodes the binary log of MySQL and MariaDB into commits. A [Decoder] takes one event at a time, and
+// [Tables] says which rows matter. Numbers are little-endian, and each event has this layout:
 //
 //	+----------+----------+------------+----------+---------+-----------+======+--------------+
 //	| time (4) | kind (1) | server (4) | size (4) | end (4) | flags (2) | body | crc (0 or 4) |
 //	+----------+----------+------------+----------+---------+-----------+======+--------------+
 //
-// A transaction begins with its GTID. Then comes a single statement, or table maps and rows up to a commit.
+// A transaction starts with its GTID, followed by either a single statement, or table maps and rows up to a commit.
 //
 // # Design
 //
-// Only the columns of keys are decoded. An event that cannot be read, because it is compressed, too large or of an
-// unknown kind, outdates all keys that it may concern. So a new feature of a server costs misses, never a stale value.
+// Only the columns that keys are built from are decoded. An event that we can't read, because it is compressed, too
+// large or of an unknown type, invalidates all keys that it may affect. So a new server feature costs cache misses, but
+// never causes a stale value.
 package binlog

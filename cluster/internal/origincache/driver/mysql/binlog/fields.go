@@ -9,7 +9,7 @@ import (
 // fields reads the parts of an event.
 type fields struct{ binreader.Cursor }
 
-// varying reads a number whose lowest bits are a one for each further byte, and then a zero.
+// varint reads a variable-length integer. Its lowest bits hold a 1 for each additional byte, followed by a 0.
 func (f *fields) varint() uint64 {
 	first := f.Little(1)
 	further := uint64(bits.TrailingZeros64(^first))
@@ -19,14 +19,14 @@ func (f *fields) varint() uint64 {
 	return (f.Little(further)<<8 | first) >> (further + 1)
 }
 
-// name reads a text of some length, and the zero after it.
+// name reads a string of the given length, and its terminating NUL.
 func (f *fields) name(length uint64) string {
 	name := string(f.Take(length))
 	f.Take(1)
 	return name
 }
 
-// bitmap has a bit for each column, the lowest first.
+// bitmap has one bit per column, least significant first.
 type bitmap []byte
 
 func (f *fields) bitmap(columns int) bitmap { return f.Take(uint64(columns+7) / 8) }

@@ -13,7 +13,8 @@ import (
 	"duva/cluster/internal/binreader"
 )
 
-// Position returns a place in the log as a number: that of the file in the upper half, and the offset in the lower.
+// Position encodes a binlog position as one number: the file's sequence number in the upper 32 bits, and the offset in
+// the lower.
 func Position(file, offset string) (uint64, error) {
 	number, badFile := strconv.ParseUint(file[strings.LastIndexByte(file, '.')+1:], 10, 32)
 	at, badOffset := strconv.ParseUint(offset, 10, 64)
@@ -23,27 +24,27 @@ func Position(file, offset string) (uint64, error) {
 	return number<<32 | min(at, math.MaxUint32), nil
 }
 
-// Dump returns the command that asks for the log from a position on.
+// Dump returns the command that requests the binlog, starting at position.
 func Dump(file string, position uint64, serverID uint32) []byte {
 	const comBinlogDump = 0x12
 	b := binary.LittleEndian.AppendUint32([]byte{comBinlogDump}, uint32(position))
-	b = binary.LittleEndian.AppendUint32(append(b, 0, 0), serverID) // without flags
+	b = binary.LittleEndian.AppendUint32(append(b, 0, 0), serverID) // no flags
 	return append(b, file...)
 }
 
-// gtidBase returns the number to which that of a GTID is added to make the ID of its commit. The bases of different
-// servers and tags lie far apart, because they are hashes.
+// gtidBase returns the base for the commit IDs of one server and tag. A commit's ID is this base plus its GTID's
+// sequence number. The bases are hashes, so they lie far apart.
 func gtidBase(hexUUID, tag string) uint64 {
 	sum := sha256.Sum256([]byte(strings.ToLower(hexUUID + tag)))
 	return binreader.LittleEndian(sum[:8])
 }
 
-// Executed is a set of MySQL's transactions.
+// Executed is a MySQL GTID set.
 type Executed []interval
 
 type interval struct{ first, further uint64 }
 
-// ParseExecuted reads a set of GTIDs, such as "uuid:1-5:7:tag:1,uuid:3".
+// ParseExecuted parses a GTID set, such as "uuid:1-5:7:tag:1,uuid:3".
 func ParseExecuted(text string) (set Executed, err error) {
 	for _, source := range strings.Fields(strings.ReplaceAll(text, ",", " ")) {
 		uuid, parts, _ := strings.Cut(source, ":")
@@ -65,7 +66,7 @@ func ParseExecuted(text string) (set Executed, err error) {
 	return set, nil
 }
 
-// Has reports whether the set has the commit with an ID.
+// Has reports whether the set contains the commit with the given ID.
 func (e Executed) Has(id uint64) bool {
 	return slices.ContainsFunc(e, func(i interval) bool { return id-i.first <= i.further })
 }

@@ -8,22 +8,22 @@ import (
 	"duva/cluster/internal/origincache/driver/changes"
 )
 
-// The rows of tables beyond these limits are not decoded, and outdate all keys.
+// The rows of tables beyond these limits are not decoded, and invalidate all keys.
 const (
-	maxMapped  = 4096 // in one transaction
+	maxMapped  = 4096 // tables per transaction
 	maxColumns = 4096
 )
 
-// mappedTable is a table as the log describes it before its rows.
+// mappedTable is a table as described by the table map event that precedes its rows.
 type mappedTable struct {
 	watches []Watch
-	layout  []storage // nil: unknown
+	layout  []storage // nil if unknown
 }
 
-// cell is a column in the image of a row.
+// cell is one column of a row image.
 type cell struct {
 	logged bool
-	value  []byte // nil: NULL
+	value  []byte // nil for NULL
 }
 
 func (t *openTransaction) mapTable(f *fields, tables *Tables) {
@@ -40,7 +40,7 @@ func (t *openTransaction) mapTable(f *fields, tables *Tables) {
 	t.mapped[id], t.Version = m, cmp.Or(t.Version, tables.Version)
 }
 
-// addRows adds the changes in an event with rows. Unless it is legible, only its table is known.
+// addRows adds the changes in a rows event. If decodable is false, only the event's table is known.
 func (t *openTransaction) addRows(kind byte, f *fields, decodable bool) {
 	switch m := t.mapped[f.Little(6)]; {
 	case m == nil:
@@ -52,7 +52,7 @@ func (t *openTransaction) addRows(kind byte, f *fields, decodable bool) {
 	}
 }
 
-// decode adds the changes of rows to a commit, and reports whether it could read them all.
+// decode adds the changed rows to c, and reports whether it could read them all.
 func (m *mappedTable) decode(kind byte, f fields, c *changes.Commit) bool {
 	f.Take(2) // flags
 	partial := kind == partialRows
@@ -60,7 +60,7 @@ func (m *mappedTable) decode(kind byte, f fields, c *changes.Commit) bool {
 		kind = updateRows2
 	}
 	if kind >= writeRows2 {
-		f.Take(f.Little(2) - 2) // the partition
+		f.Take(f.Little(2) - 2) // extra data, such as the partition
 		kind -= writeRows2 - writeRows1
 	}
 	n := len(m.layout)
@@ -121,7 +121,8 @@ func newImage(logged bitmap, columns int) []cell {
 	return image
 }
 
-// read fills an image with the next row: a bit for each logged column that says NULL, and the values of the others.
+// read fills image from the next row, which consists of a NULL bitmap for the logged columns, followed by the non-NULL
+// values.
 func (m *mappedTable) read(f *fields, image []cell) {
 	logged := 0
 	for _, c := range image {
@@ -141,7 +142,7 @@ func (m *mappedTable) read(f *fields, image []cell) {
 	}
 }
 
-// report adds the changes of one row to a commit. An insertion has no image before, and a deletion none after.
+// report adds one row's changes to c. An insert has no before image, and a delete has no after image.
 func (m *mappedTable) report(w Watch, before, after []cell, c *changes.Commit) {
 	if c.All.Has(w.Origin) {
 		return
@@ -167,7 +168,7 @@ func (c cell) equal(d cell) bool {
 	return c.logged == d.logged && (c.value == nil) == (d.value == nil) && bytes.Equal(c.value, d.value)
 }
 
-// change returns the watched columns of an image. It has no values if one of them is unknown.
+// change returns the Change for an image's watched columns. It has no values if any of them is unknown.
 func (m *mappedTable) change(w Watch, image []cell) changes.Change {
 	change := changes.Change{Origin: w.Origin, Source: w.Source}
 	values := make([][]byte, len(w.Columns))

@@ -7,7 +7,7 @@ import (
 	"duva/cluster/internal/origincache/driver/changes"
 )
 
-// Tables says which rows concern which lines. It never changes.
+// Tables says which tables and columns each origin watches. It is immutable.
 type Tables struct {
 	Version uint64           // see changes.Commit
 	Watches map[Name][]Watch // by Name.Folded
@@ -16,7 +16,7 @@ type Tables struct {
 // Name is the name of a table.
 type Name struct{ Schema, Table string }
 
-// Folded returns the name in lower case, since some servers ignore the case.
+// Folded returns the name in lowercase, since some servers ignore case.
 func (n Name) Folded() Name { return Name{strings.ToLower(n.Schema), strings.ToLower(n.Table)} }
 
 // String returns the name as SQL.
@@ -24,24 +24,24 @@ func (n Name) String() string {
 	return "`" + strings.ReplaceAll(n.Schema, "`", "``") + "`.`" + strings.ReplaceAll(n.Table, "`", "``") + "`"
 }
 
-// Watch is the interest of a line in a table. See changes.Change.
+// Watch describes what one origin needs from a table; see changes.Change.
 type Watch struct {
 	Origin, Source int
-	Columns        []Column // none: each row concerns all keys
+	Columns        []Column // if empty, every row affects all keys
 
-	// If one of these is set, a foreign key passes deletions, or updates of Columns, on to a table of the line. The log
-	// lacks those rows, so all keys are outdated.
+	// OnDelete and OnUpdate mean that a foreign key cascades deletes, or updates of Columns, to one of the origin's
+	// tables. The binlog omits cascaded rows, so all keys are invalidated.
 	OnDelete, OnUpdate bool
 }
 
-// namedIn returns the lines with a table that a statement may name. schema is the default of its session.
+// namedIn returns the origins that watch a table which sql may name. schema is the session's default.
 func (t *Tables) namedIn(schema, sql string) (origins changes.OriginSet) {
 	separates := func(r rune) bool { return r != '_' && (r < 'a' || r > 'z') && (r < '0' || r > '9') }
 	words := strings.FieldsFunc(strings.ToLower(sql), separates)
 	if len(words) > 0 && slices.Contains([]string{"analyze", "optimize", "flush", "grant"}, words[0]) {
 		return 0
 	}
-	// The spelling of an unusual name depends on quotes and on the character set of the session.
+	// An unusual name always matches, because its spelling depends on quoting and on the session's character set.
 	named := func(name string) bool { return strings.ContainsFunc(name, separates) || slices.Contains(words, name) }
 	for name, watches := range t.Watches {
 		if named(name.Table) && (strings.EqualFold(name.Schema, schema) || named(name.Schema)) {

@@ -11,7 +11,7 @@ import (
 	"duva/cluster/internal/origincache/driver/keyvariants"
 )
 
-// The types of columns in the log.
+// Column type codes in the binlog.
 const (
 	typeTiny, typeShort, typeLong, typeFloat, typeDouble        = 1, 2, 3, 4, 5
 	typeLongLong, typeMedium, typeDate, typeYear                = 8, 9, 10, 13
@@ -22,17 +22,18 @@ const (
 
 var fixedSizes = [256]uint8{
 	typeTiny: 1, typeShort: 2, typeMedium: 3, typeLong: 4, typeLongLong: 8, typeYear: 1, typeDate: 3,
-	typeTime: 3, typeTimestamp: 4, typeDatetime: 5, // without fractions of a second
+	typeTime: 3, typeTimestamp: 4, typeDatetime: 5, // excluding fractional seconds
 }
 
-// storage is the form of a column in the log.
+// storage describes how a column is encoded in the binlog.
 type storage struct {
 	kind         byte
-	size, prefix uint64 // the bytes of each value, or those of the length before it
-	digits       uint64 // of the fractions of a second
+	size, prefix uint64 // size of a fixed-length value, or of the length prefix of a variable one
+	digits       uint64 // fractional second digits
 }
 
-// layoutOf returns the columns with some types and their parameters, or nil if one is unknown.
+// layoutOf returns the storage of each column, given a table map's types and metadata. It returns nil if any type is
+// unknown.
 func layoutOf(kinds, parameters []byte) (layout []storage) {
 	f := &fields{binreader.At(parameters)}
 	for _, kind := range kinds {
@@ -55,7 +56,7 @@ func storageOf(kind byte, f *fields) storage {
 		s.size += (s.digits + 1) / 2
 	case typeBit:
 		s.size = min(f.Little(1), 1) + f.Little(1)
-	case typeDecimal: // nine digits take four bytes, on each side of the point
+	case typeDecimal: // four bytes per nine digits, on each side of the decimal point
 		size := func(digits uint64) uint64 { return digits/9*4 + (digits%9+1)/2 }
 		precision, scale := f.Little(1), f.Little(1)
 		s.size = size(precision-scale) + size(scale)
@@ -69,24 +70,24 @@ func storageOf(kind byte, f *fields) storage {
 			s.kind, s.size = byte(actual), length
 		case typeChar:
 			s.prefix = 1
-		default: // the type holds the upper bits of the length
+		default: // the type byte holds the length's upper bits
 			s.prefix = 2
 		}
 	}
 	return s
 }
 
-// Column is a column from which keys are made, with the facts that the log lacks.
+// Column is a column that keys are built from, with the properties that the binlog omits.
 type Column struct {
-	At       int // in the table, from 0
+	At       int // position in the table, from 0
 	Unsigned bool
-	Latin    bool // its character set agrees with UTF-8 only in ASCII
-	Trimmed  bool // keys lack its trailing spaces, which comparisons may ignore
-	Width    int  // of a BINARY, whose trailing zeros are not logged
-	UUID     bool // it has the type uuid of MariaDB, which is logged as a BINARY(16)
+	Latin    bool // its character set matches UTF-8 only for ASCII
+	Trimmed  bool // keys omit its trailing spaces, which comparisons may ignore
+	Width    int  // width of a BINARY column, whose trailing zeros are not logged
+	UUID     bool // it has MariaDB's UUID type, which is logged as BINARY(16)
 }
 
-// keyText returns a stored value as keys spell it, in new memory, or nil if that is unknown.
+// keyText returns a copy of a stored value as keys spell it, or nil if that is unknown.
 func (c Column) keyText(s storage, value []byte) []byte {
 	switch s.kind {
 	case typeTiny, typeShort, typeMedium, typeLong, typeLongLong:
@@ -127,7 +128,7 @@ func (c Column) keyText(s storage, value []byte) []byte {
 	return nil
 }
 
-// appendFraction appends the fractions of a second, which are stored with an even number of digits.
+// appendFraction appends fractional seconds, which are stored with an even number of digits.
 func (s storage) appendFraction(text, fraction []byte) []byte {
 	if s.digits == 0 {
 		return text
