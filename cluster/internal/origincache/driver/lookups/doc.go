@@ -13,7 +13,7 @@
 //
 // All numbers of a frame are unsigned varints:
 //
-//	frame  | line | all: 0 or 1 | n | n IDs of 16 bytes | m | m rows |
+//	frame  | origin | all: 0 or 1 | n | n IDs of 16 bytes | m | m rows |
 //	row    | n | n values |
 //	value  | length + 1, or 0 for NULL | bytes |
 //
