@@ -2,7 +2,7 @@
 // its rows by at most the lag option, and is current after ORIGIN SYNC.
 //
 // [Barriers] and [Follower] extend the interfaces of package origin, independently of any database. The other types
-// make a node's decisions, and take times from a clock that never jumps:
+// make a node's decisions. Except for DueQueue, they take times from a clock that never jumps:
 //
 //   - [BarrierQueue] lets callers share barriers.
 //   - [Lag] says when an origin's keys are too old.
