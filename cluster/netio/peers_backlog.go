@@ -5,9 +5,16 @@ import "time"
 // harmlessBacklog is the size of the pub/sub messages that may always wait for a node. Beyond it, see shedBacklog.
 const harmlessBacklog = 4 << 20
 
-// stalledWrite is how long a write must have been blocked before its node counts as stalled. Without this delay, one
-// large message would disconnect a healthy node's subscribers. The tests raise it.
-var stalledWrite = 250 * time.Millisecond
+// stalledWrite is how long a write must have been blocked before its node counts as stalled. It is short, because busy
+// publishers queue more than 100 MB per second. The tests raise it.
+var stalledWrite = 25 * time.Millisecond
+
+// Even a healthy node needs a while for a frame that is longer than largeFrame. While one is queued or being written,
+// the write may take largeFrameFactor times as long, so that one large message does not disconnect any subscribers.
+const (
+	largeFrame       = 1 << 20
+	largeFrameFactor = 10
+)
 
 // shedBacklog closes the connection and discards all that waits for it, if pub/sub messages pile up for a stalled node
 // while this process is running out of memory. That node will notice the gap and disconnect its subscribers, as it does
@@ -17,7 +24,11 @@ func (o *outlet) shedBacklog() {
 	if o.waiting.broadcasts <= harmlessBacklog || p.Exhausted == nil || !p.Exhausted() {
 		return
 	}
-	if o.writing.IsZero() || time.Since(o.writing) < stalledWrite {
+	grace := stalledWrite
+	if max(o.longest, o.waiting.longest) > largeFrame {
+		grace *= largeFrameFactor
+	}
+	if o.writing.IsZero() || time.Since(o.writing) < grace {
 		return
 	}
 	p.log.Warn("out of memory; discarding the pub/sub messages queued for a stalled node, which will disconnect its "+

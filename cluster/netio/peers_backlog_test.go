@@ -13,19 +13,25 @@ import (
 )
 
 func TestMessagesForAStalledNodeAreDiscardedOnlyWhenMemoryRunsOut(t *testing.T) {
+	const mib = 1 << 20
+	small, large := []int{mib, mib, mib, mib, mib}, []int{5 * mib}
 	for _, tt := range []struct {
 		name      string
 		exhausted bool
 		blocked   time.Duration
+		inFlight  int // the longest frame of the blocked write
 		kind      peer.Kind
-		mebibytes int
+		queued    []int
 		discards  bool
 	}{
-		{"all conditions hold", true, stalledWrite, peer.Broadcast, 5, true},
-		{"enough memory", false, stalledWrite, peer.Broadcast, 5, false},
-		{"a write that has just begun", true, 0, peer.Broadcast, 5, false},
-		{"a short backlog", true, stalledWrite, peer.Broadcast, 3, false},
-		{"log entries", true, stalledWrite, peer.RaftData, 5, false},
+		{"all conditions hold", true, stalledWrite, mib, peer.Broadcast, small, true},
+		{"enough memory", false, stalledWrite, mib, peer.Broadcast, small, false},
+		{"a write that has just begun", true, 0, mib, peer.Broadcast, small, false},
+		{"a short backlog", true, stalledWrite, mib, peer.Broadcast, small[:3], false},
+		{"log entries", true, stalledWrite, mib, peer.RaftData, small, false},
+		{"a large message is queued", true, stalledWrite, mib, peer.Broadcast, large, false},
+		{"a large frame is being written", true, stalledWrite, 5 * mib, peer.Broadcast, small, false},
+		{"a long stall with large frames", true, largeFrameFactor * stalledWrite, 5 * mib, peer.Broadcast, large, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			a, b := newTestPeer(t, 1), newTestPeer(t, 2)
@@ -41,24 +47,28 @@ func TestMessagesForAStalledNodeAreDiscardedOnlyWhenMemoryRunsOut(t *testing.T) 
 			a.Send(b.id, peer.RaftData, nil)
 			<-stalled
 
-			large := make([]byte, 48<<20) // more than the sockets hold
-			a.Send(b.id, peer.RaftData, large)
 			o := &(*a.Peers.links.Load())[b.id].data
+			require.Eventually(t, func() bool { return !o.congested() }, patience, time.Millisecond)
+			body := make([]byte, 5*mib)
+			for queued := 0; queued < 48*mib; queued += tt.inFlight { // more than the sockets hold
+				a.Queue(b.id, peer.RaftData, body[:tt.inFlight])
+			}
+			a.Flush(b.id)
 			require.Eventually(t, func() bool {
 				c, _ := o.state()
 				return c.Used == 0
-			}, patience, time.Millisecond, "the writing goroutine takes the frame")
+			}, patience, time.Millisecond, "the writing goroutine takes the frames")
 			o.mu.Lock()
 			o.writing = o.writing.Add(-tt.blocked)
 			o.mu.Unlock()
 
-			for range tt.mebibytes {
-				a.Send(b.id, tt.kind, large[:1<<20])
+			for _, length := range tt.queued {
+				a.Send(b.id, tt.kind, body[:length])
 			}
 			c, open := o.state()
 			if !tt.discards {
 				assert.True(t, open)
-				assert.Greater(t, c.Used, tt.mebibytes<<20)
+				assert.Greater(t, c.Used, len(tt.queued)*tt.queued[0])
 				return
 			}
 			require.Zero(t, c.Used)
