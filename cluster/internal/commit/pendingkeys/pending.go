@@ -1,11 +1,12 @@
-// Package pendingkeys knows which keys the entries of a log may change that a follower has received, but not applied. With
-// a lease, the follower answers all other reads by itself: see rule 5 in raft/lease.go.
+// Package pendingkeys tracks which keys may be changed by log entries that a follower has received but not yet applied.
+// A follower with a lease can serve reads of all other keys locally; see rule 5 in raft/lease.go.
 //
 // # Design
 //
-// A slot has the index of the last entry with one of its keys. So applying an entry frees all its slots with one
-// store, where counters would have to be lowered for each key. A collision only costs a round trip. Keys of different
-// databases share a slot, which covers MOVE and a script's SELECT.
+// Keys hash to a fixed number of slots, and each slot holds the index of the last entry that touched it. Applying an
+// entry therefore releases all its slots with a single store, whereas counters would have to be decremented for each
+// key. A hash collision only costs a round trip. The database is not part of the hash, which takes care of MOVE and of
+// SELECT in scripts.
 package pendingkeys
 
 import (
@@ -13,10 +14,11 @@ import (
 	"sync/atomic"
 )
 
-// slots limits the memory. With as many keys in flight, most reads wait, as they would without a lease.
+// slots bounds the memory used. With this many keys in flight, most reads wait, as they would without a lease.
 const slots = 4096
 
-// Keys belongs to one unbroken series of entries. One goroutine writes it, and any other may read it.
+// Keys is the set of pending keys for one contiguous run of log entries. It allows one writer and any number of
+// concurrent readers.
 type Keys struct {
 	applied atomic.Uint64
 	last    atomic.Uint64 // index of the last entry
@@ -30,16 +32,16 @@ func (k *Keys) slot(key []byte) *atomic.Uint64 {
 	return &k.byHash[crc32.Checksum(key, castagnoli)%slots]
 }
 
-// Begin notes the next entry. Add or AddAll follow for it.
+// Begin starts recording the entry at index. Follow it with Add or AddAll.
 func (k *Keys) Begin(index uint64) { k.last.Store(index) }
 
-// Add notes that the last entry may change a key.
+// Add records that the last entry may change key.
 func (k *Keys) Add(key []byte) { k.slot(key).Store(k.last.Load()) }
 
-// AddAll notes that the entries so far may change any key.
+// AddAll records that the entries so far may change any key.
 func (k *Keys) AddAll() { k.unknown.Store(k.last.Load()) }
 
-// Applied notes that the state contains the entries up to an index.
+// Applied records that all entries up to index have been applied.
 func (k *Keys) Applied(index uint64) { k.applied.Store(index) }
 
 // Last returns the index of the last entry.
@@ -48,7 +50,7 @@ func (k *Keys) Last() uint64 { return k.last.Load() }
 // Empty reports whether all entries are applied.
 func (k *Keys) Empty() bool { return k.last.Load() <= k.applied.Load() }
 
-// Has reports whether an entry may still change a key.
+// Has reports whether an unapplied entry may change key.
 func (k *Keys) Has(key []byte) bool {
 	return max(k.unknown.Load(), k.slot(key).Load()) > k.applied.Load()
 }
