@@ -10,41 +10,41 @@ import (
 	"duva/resp"
 )
 
-// A call without KEYS names no shard. So a scout runs it without any effect up to its first key, the anchor, and the
-// call is rewritten to declare that key:
+// A call without KEYS cannot be routed to a shard. To route it anyway, a scout (a dry run with no side effects) runs
+// the script until it first uses a key. That key is the anchor, and the call is rewritten to declare it:
 //
 //	EVALSHA digest 0 news   ->   EVALSHA \x7fdigest 1 {channel:news} news
 //
-// From there on it is redirected, forwarded, queued and logged like any other call. Only the script does not see the
-// anchor in KEYS. A wrong anchor costs the error for a key of another shard, which the call would also get without one.
+// The call is then redirected, forwarded, queued and logged like any other, but the script does not see the anchor in
+// KEYS. If the anchor is wrong, the script gets the error for a non-local key, as it would have without an anchor.
 //
-// If the script scans before it uses a key, the scout continues as if there were no keys: see Plan.
+// If the script scans before it uses a key, the scout continues as if the keyspace were empty; see Plan.
 
-// anchorMark begins the first argument of a call with an anchor. No program, digest or name of a function begins with
-// it. A client that sends it gains nothing, because the anchor is checked like any declared key.
+// anchorMark prefixes the first argument of an anchored call. No script, digest or function name can start with this
+// byte. A client gains nothing by forging it, because the anchor is checked like any declared key.
 const anchorMark = 0x7f
 
-// scoutSteps is the budget of a scout, beside one step for each byte of ARGV. It is small, because the scout delays the
-// other clients of its thread. A script that needs more to reach a key gets no anchor.
+// scoutSteps is a scout's step budget, plus one step per byte of ARGV. It is small because a scout blocks the other
+// clients on its thread. A script that needs more steps to reach its first key gets no anchor.
 const scoutSteps = 100_000
 
-// scout is the state of an engine that looks for anchors.
+// scout holds the state of a dry run that looks for a script's first key.
 type scout struct {
 	steps  int64
-	anchor []byte // nil: none has been found
+	anchor []byte // nil until a key is found
 	ended  bool
 
-	pattern   []byte // of the first scan; nil: there has been none
-	scattered bool   // the scans have no common hash tag
-	resumes   bool   // a scan has begun with another cursor than 0
+	pattern   []byte // pattern of the first scan, or nil if there was none
+	scattered bool   // the scan patterns don't share a hash tag
+	resumes   bool   // a scan started from a nonzero cursor
 	publishes bool
 }
 
-// Plan says where a call without KEYS can run in a sharded cluster. If it is empty, the call cannot use keys.
+// Plan describes how to route a call without KEYS in a sharded cluster. If it is empty, the call cannot use keys.
 type Plan struct {
-	Anchor  []byte // the first key, if the script does not scan before it
-	Pattern []byte // can be the anchor, because all scans are for its hash tag
-	Sweep   *Sweep // is set if the script may write, but does nothing unless its scans find keys
+	Anchor  []byte // the first key used, unless the script scans before that
+	Pattern []byte // a scan pattern that can serve as the anchor, because all scans use its hash tag
+	Sweep   *Sweep // set if the script may write, but does nothing unless its scans find keys
 	Scans   bool   // the script begins with a scan, so it can become a SingleSweep
 
 	publishes bool
@@ -52,7 +52,8 @@ type Plan struct {
 
 var errScouted = errors.New("the scout has ended")
 
-// Anchored returns a call that has no KEYS with its anchor, or nil if it finds none. Any goroutine may call it.
+// Anchored rewrites a call without KEYS to declare its anchor. It returns nil if it finds no anchor. It is safe for
+// concurrent use.
 func (s *Store) Anchored(script *Script, args [][]byte, micros int64) [][]byte {
 	if anchor := s.Plan(script, args, micros, 2).Anchor; anchor != nil {
 		return WithAnchor(args, anchor)
@@ -60,7 +61,7 @@ func (s *Store) Anchored(script *Script, args [][]byte, micros int64) [][]byte {
 	return nil
 }
 
-// Plan scouts a call that has no KEYS, for a client with a version of RESP. Any goroutine may call it.
+// Plan dry-runs a call without KEYS. proto is the client's RESP version. It is safe for concurrent use.
 func (s *Store) Plan(script *Script, args [][]byte, micros int64, proto int8) Plan {
 	return s.scout(script, args[3:], micros, proto)
 }
@@ -77,19 +78,19 @@ func (s *Store) scout(script *Script, arguments [][]byte, micros int64, proto in
 	return e.plan(script, arguments, micros, proto)
 }
 
-// WithAnchor returns a call that has no KEYS with an anchor.
+// WithAnchor rewrites a call without KEYS to declare anchor as its only key.
 func WithAnchor(args [][]byte, anchor []byte) [][]byte {
 	return slices.Concat([][]byte{args[0], marked(args[1]), []byte("1"), anchor}, args[3:])
 }
 
 func marked(name []byte) []byte { return slices.Concat([]byte{anchorMark}, name) }
 
-// hasAnchor reports whether the arguments of EVAL or a similar command are a result of Anchored.
+// hasAnchor reports whether args, the arguments of EVAL or a related command, were rewritten by WithAnchor.
 func hasAnchor(args [][]byte) bool {
 	return len(args) > 3 && len(args[1]) > 0 && args[1][0] == anchorMark && string(args[2]) == "1"
 }
 
-// NameIn returns the text, digest or name of a function in a call, which may have an anchor.
+// NameIn returns the script source, digest or function name in a call, without any anchorMark.
 func NameIn(args [][]byte) []byte {
 	if hasAnchor(args) {
 		return args[1][1:]
@@ -97,7 +98,7 @@ func NameIn(args [][]byte) []byte {
 	return args[1]
 }
 
-// TextFor returns the argument that replaces the digest in a call of the script, which may have an anchor.
+// TextFor returns the script source to substitute for the digest in args, keeping any anchorMark.
 func (s *Script) TextFor(args [][]byte) []byte {
 	if hasAnchor(args) {
 		return marked(s.Text)
@@ -105,7 +106,7 @@ func (s *Script) TextFor(args [][]byte) []byte {
 	return s.Text
 }
 
-// ClientArgs returns the arguments of any call as its client has sent them, that is without an anchor.
+// ClientArgs returns the arguments of any call as the client sent them, that is, without an anchor.
 func ClientArgs(c *cache.Call) [][]byte {
 	s, _ := Of(c.Cmd)
 	if s == nil && c.Cmd.Scope != cache.ScopeScript || !hasAnchor(c.Args) {
@@ -114,7 +115,7 @@ func ClientArgs(c *cache.Call) [][]byte {
 	return slices.Concat([][]byte{c.Args[0], NameIn(c.Args), []byte("0")}, c.Args[4:])
 }
 
-// newScout returns an engine without keys. It has an empty store, so it neither logs nor counts anything.
+// newScout returns an engine for dry runs. It has no keys and an empty store, so it neither logs nor counts anything.
 func newScout(table *cache.Table) *Engine {
 	e := &Engine{store: &Store{Table: table}, scout: new(scout), bounded: true}
 	e.start()
@@ -127,7 +128,7 @@ func newScout(table *cache.Table) *Engine {
 	return e
 }
 
-// plan runs a script in a scout. The real run reports the errors of the script.
+// plan dry-runs a script on a scout engine. Reporting script errors is left to the real run.
 func (e *Engine) plan(script *Script, arguments [][]byte, micros int64, proto int8) (plan Plan) {
 	defer e.release()
 	*e.scout = scout{steps: scoutSteps}
@@ -153,7 +154,7 @@ func (e *Engine) plan(script *Script, arguments [][]byte, micros int64, proto in
 	return plan
 }
 
-// scoutedResult returns the reply of a script that a scout has run to its end.
+// scoutedResult returns the reply of a script whose dry run completed.
 func (e *Engine) scoutedResult(script *Script, results []lua.Value, err error, proto int8) resp.Value {
 	out := resp.Reply{Proto: proto}
 	switch {
@@ -168,7 +169,7 @@ func (e *Engine) scoutedResult(script *Script, results []lua.Value, err error, p
 	return v
 }
 
-// scoutScan answers KEYS or SCAN without any keys.
+// scoutScan records a KEYS or SCAN, and replies as if the keyspace were empty.
 func (e *Engine) scoutScan(cmd *cache.Command, args [][]byte) {
 	seen, pattern := e.scout, patternOf(cmd, args)
 	if seen.pattern == nil {
@@ -184,7 +185,8 @@ func (e *Engine) scoutScan(cmd *cache.Command, args [][]byte) {
 	e.reply.Array(0)
 }
 
-// scoutCommand stands in for Engine.do. It ends the script at a key, or at a command whose reply needs a server.
+// scoutCommand replaces Engine.do in a dry run. It stops the script at the first command that uses a key or needs a
+// real server.
 func (e *Engine) scoutCommand(cmd *cache.Command, args [][]byte) {
 	switch cmd.Name {
 	case "ping", "echo", "time", "wait", "cluster|keyslot":

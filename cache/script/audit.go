@@ -6,20 +6,20 @@ import (
 	"duva/cache"
 )
 
-// Audited is a command of a script for the audit log.
+// Audited is an audit log record for a command that a script called.
 type Audited struct {
 	Traced
 	Outcome Outcome
 }
 
-// Limits of Invocation.Audited, which leaves out the rest.
+// Limits on Invocation.Audited. Anything beyond them is dropped.
 const (
 	maxAuditedAlike = 16 // calls of one command with the same outcome
 	maxAuditedArgs  = 8
-	maxAuditedBytes = 256 // of an argument
+	maxAuditedBytes = 256 // per argument
 )
 
-// audit notes the present command if the invocation asks for it.
+// audit records the current command if the invocation audits it.
 func (e *Engine) audit(cmd *cache.Command, outcome Outcome) {
 	in := e.invocation
 	if in == nil || in.Audits == nil || !in.Audits[cmd.ID] {

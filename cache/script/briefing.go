@@ -9,24 +9,24 @@ import (
 	"duva/resp"
 )
 
-// This file answers INFO and LASTSAVE from the Conditions of a script: see Needs.
+// This file answers INFO and LASTSAVE from data that was collected before the script started; see Needs and Conditions.
 
-// lastSaveSection has the reply to LASTSAVE.
+// lastSaveSection is the INFO section that contains the reply to LASTSAVE.
 const lastSaveSection = "persistence"
 
-// describesRole reports whether a section is about the role of a node. A script that writes runs on a master, whichever
-// node has received it.
+// describesRole reports whether an INFO section describes the node's role. A script that writes always sees itself as
+// running on a master, whichever node received it.
 func describesRole(section string) bool { return section == "replication" || section == "cluster" }
 
-// InfoSections is a copy of some sections of INFO.
+// InfoSections is an encoded snapshot of some INFO sections.
 type InfoSections string
 
-// With adds the text of a section. usual reports whether INFO shows it without arguments.
+// With returns s with a section added. usual is true if INFO includes the section by default.
 func (s InfoSections) With(name, text string, usual bool) InfoSections {
 	return InfoSections(resp.AppendCommandString([]byte(s), name, text, strconv.FormatBool(usual)))
 }
 
-// infoSection is one of InfoSections.
+// infoSection is a decoded element of InfoSections.
 type infoSection struct {
 	name, text string
 	usual      bool
@@ -40,8 +40,8 @@ func (s infoSection) selectedBy(args [][]byte) bool {
 	})
 }
 
-// briefedSections returns the sections in the conditions of the script.
-func (e *Engine) briefedSections() (sections []infoSection) {
+// prefetchedSections decodes the INFO sections in the script's Conditions.
+func (e *Engine) prefetchedSections() (sections []infoSection) {
 	for record := range records(string(e.conditions.Info)) {
 		e.spend(len(record[1]))
 		sections = append(sections, infoSection{string(record[0]), string(record[1]), string(record[2]) == "true"})
@@ -49,8 +49,8 @@ func (e *Engine) briefedSections() (sections []infoSection) {
 	return sections
 }
 
-// steadySections returns the sections with the fields that are equal on all nodes.
-func (e *Engine) steadySections() []infoSection {
+// deterministicSections returns INFO sections reduced to the fields that are the same on all nodes.
+func (e *Engine) deterministicSections() []infoSection {
 	mode, enabled := "standalone", "0"
 	if e.bounded {
 		mode, enabled = "cluster", "1"
@@ -62,16 +62,16 @@ func (e *Engine) steadySections() []infoSection {
 	}
 }
 
-// info: INFO [section ...]
+// info implements INFO [section ...].
 func info(e *Engine, args [][]byte, out *resp.Reply) {
-	sections := e.briefedSections()
+	sections := e.prefetchedSections()
 	if e.logged {
-		for _, steady := range e.steadySections() {
-			switch i := slices.IndexFunc(sections, func(s infoSection) bool { return s.name == steady.name }); {
+		for _, fixed := range e.deterministicSections() {
+			switch i := slices.IndexFunc(sections, func(s infoSection) bool { return s.name == fixed.name }); {
 			case i < 0:
-				sections = append(sections, steady)
-			case describesRole(steady.name):
-				sections[i] = steady
+				sections = append(sections, fixed)
+			case describesRole(fixed.name):
+				sections[i] = fixed
 			}
 		}
 	}
@@ -82,19 +82,19 @@ func info(e *Engine, args [][]byte, out *resp.Reply) {
 		}
 	}
 	switch {
-	case texts != nil, e.briefed():
+	case texts != nil, e.hasPrefetchedState():
 		out.Verbatim("txt", strings.Join(texts, "\r\n"))
 	case e.logged:
-		out.Error("ERR " + errNotSteady)
+		out.Error("ERR " + errNondeterministic)
 	default:
 		askServer(e, args, out)
 	}
 }
 
-// lastSave: LASTSAVE
+// lastSave implements LASTSAVE.
 func lastSave(e *Engine, args [][]byte, out *resp.Reply) {
 	_, rest, known := strings.Cut(string(e.conditions.Info), "\nrdb_last_save_time:")
-	if !known && !e.briefed() {
+	if !known && !e.hasPrefetchedState() {
 		askServer(e, args, out)
 		return
 	}
@@ -104,8 +104,8 @@ func lastSave(e *Engine, args [][]byte, out *resp.Reply) {
 	out.Int(seconds)
 }
 
-// listenersLevel is the first level on which the Conditions of a script meet all its Needs.
+// listenersLevel is the first level at which a script's Conditions cover all of its Needs.
 const listenersLevel = 7
 
-// briefed reports whether the script is in a log, and its conditions lack no fact that it uses.
-func (e *Engine) briefed() bool { return e.logged && !e.call.Below(listenersLevel) }
+// hasPrefetchedState reports whether the script is logged, and its Conditions contain all the server state it uses.
+func (e *Engine) hasPrefetchedState() bool { return e.logged && !e.call.Below(listenersLevel) }

@@ -5,16 +5,16 @@ import (
 	"duva/cache/lua"
 )
 
-// limits of each script. All nodes have the same, so a script that is too long ends at the same place everywhere.
+// limits is every script's budget. It is the same on all nodes, so a runaway script stops at the same point everywhere.
 var limits = lua.Limits{Steps: 50_000_000, Bytes: 512 << 20}
 
-// liveLevel is the first level on which scripts have lua.Limits.Live.
+// liveLevel is the first level at which scripts run with lua.Limits.Live.
 const liveLevel = 5
 
-// portableLevel is the first level on which scripts have lua.Limits.Portable.
+// portableLevel is the first level at which scripts run with lua.Limits.Portable.
 const portableLevel = 7
 
-// budget returns the limits of the script that runs.
+// budget returns the limits for the running script.
 func (e *Engine) budget() lua.Limits {
 	budget := limits
 	budget.Live = !e.call.Below(liveLevel)
@@ -26,20 +26,20 @@ func (e *Engine) budget() lua.Limits {
 	return budget
 }
 
-// stepWork is the work of commands that counts as one step of Lua before the discount.
+// stepWork is how much command work counts as one Lua step, before the discount.
 const stepWork cache.Work = 32
 
-// discountLevel is the first level on which the budget pays for only a third of the work of most commands. A loop of
-// dear commands then ends about as late as one of cheap commands, whose time is mostly that of the calls themselves.
+// discountLevel is the first level at which most commands are charged for only a third of their work. A loop of
+// expensive commands then runs about as long as a loop of cheap ones, whose time is mostly call overhead.
 //
-// No price may ever rise, because a script that has finished so far would be ended.
+// Prices must never rise, because that would abort scripts that currently finish.
 const discountLevel = 12
 
-// usualDiscount is the number by which the work of most commands is divided.
+// usualDiscount is the divisor applied to the work of most commands.
 const usualDiscount = 3
 
-// discountOf returns the number by which the work of a command is divided. It is lower if the estimate of that work has
-// less margin, or also limits the memory of messages.
+// discountOf returns the divisor applied to a command's work. It is lower if the work estimate has less safety margin,
+// or if the estimate also serves to limit the memory of published messages.
 func discountOf(cmd *cache.Command) int {
 	switch cmd.Name {
 	case "sunion", "sunionstore", "keys", "scan":
@@ -52,14 +52,14 @@ func discountOf(cmd *cache.Command) int {
 	return usualDiscount
 }
 
-// spend counts the work of a command. If the script must end, spend panics: see lua.State.Spend.
+// spend charges command work to the script's budget. It panics if the script must stop; see lua.State.Spend.
 func (e *Engine) spend(work cache.Work) {
 	if !e.legacy {
 		e.spendDiscounted(work*(lua.Step/stepWork), e.discount)
 	}
 }
 
-// spendDiscounted is lua.State.Spend with a discount, if the level of the script has discounts.
+// spendDiscounted is like lua.State.Spend, but divides units by discount from discountLevel on.
 func (e *Engine) spendDiscounted(units, discount int) {
 	if discount > 1 && !e.call.Below(discountLevel) {
 		paid := (units + discount - 1) / discount
@@ -69,9 +69,9 @@ func (e *Engine) spendDiscounted(units, discount int) {
 	e.state.Spend(units)
 }
 
-// spent returns the work of the script so far in the unit of lua.Step, before the discount. Estimates of its time and
-// of the data that it may have added follow from this.
+// spent returns the script's undiscounted work so far, in units where one step is lua.Step. It is used to estimate how
+// long the script has run and how much data it may have added.
 func (e *Engine) spent() int64 { return limits.Steps*lua.Step - e.state.Left() + e.waived }
 
-// steps is spent in whole steps.
+// steps is like spent, but in whole steps.
 func (e *Engine) steps() int64 { return limits.Steps - e.state.StepsLeft() + e.waived/lua.Step }

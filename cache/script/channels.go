@@ -12,7 +12,7 @@ import (
 	"duva/resp"
 )
 
-// ChannelKind says how clients have subscribed.
+// ChannelKind is the type of a subscription.
 type ChannelKind uint8
 
 const (
@@ -22,7 +22,7 @@ const (
 	channelKinds
 )
 
-// Channels are the channels of a node that have subscribers.
+// Channels gives access to the channels that have subscribers on a node.
 type Channels interface {
 	// Len returns the number of channels of a kind.
 	Len(kind ChannelKind) int
@@ -32,17 +32,17 @@ type Channels interface {
 	Subscribers(kind ChannelKind, name []byte) int
 }
 
-// ChannelList is a copy of some Channels for a log. It is empty if they are not known.
+// ChannelList is an encoded snapshot of Channels that can be stored in a log entry. Empty means unknown.
 type ChannelList string
 
 // errManyChannels is the reply to PUBSUB in an entry below listenersLevel that has no ChannelList.
 const errManyChannels = "ERR A script that may write can use PUBSUB only if the word is in its text or its arguments, and if the server has at most " +
 	"1000 channels with 64 KiB of names. A script with the flag no-writes has no such limit"
 
-// ListChannels copies the channels.
+// ListChannels takes a snapshot of all channels.
 func ListChannels(of Channels) ChannelList { return ChannelQuery{All: true}.List(of) }
 
-// List copies the selected channels that have subscribers.
+// List takes a snapshot of the channels that q selects and that have subscribers.
 func (q ChannelQuery) List(of Channels) ChannelList {
 	if cached, ok := of.(listKeeper); ok && q.All {
 		return cached.KeptList(func() ChannelList { return q.list(of) })
@@ -50,7 +50,7 @@ func (q ChannelQuery) List(of Channels) ChannelList {
 	return q.list(of)
 }
 
-// listKeeper is an optional interface of Channels.
+// listKeeper is optionally implemented by Channels to cache the full list.
 type listKeeper interface {
 	// KeptList returns the result of list, perhaps from an earlier call if no subscription has changed since.
 	KeptList(list func() ChannelList) ChannelList
@@ -73,7 +73,7 @@ func (q ChannelQuery) list(of Channels) ChannelList {
 // noChannels is the list of a node without subscribers.
 var noChannels = ListChannels(make(listedChannels, channelKinds))
 
-// Plus adds the subscribers of other nodes. It returns the list unchanged if that is empty.
+// Plus returns l with the subscriber counts of other nodes added. An empty (unknown) list stays empty.
 func (l ChannelList) Plus(others []ChannelList) ChannelList {
 	if l == "" || !slices.ContainsFunc(others, func(other ChannelList) bool { return other != noChannels }) {
 		return l
@@ -110,7 +110,7 @@ func (l listedChannels) Subscribers(kind ChannelKind, name []byte) int {
 	return l[kind][string(name)]
 }
 
-// parsedList remembers the last ChannelList of an engine, because the next script usually has the same one.
+// parsedList caches the last ChannelList that an engine parsed, because the next script usually has the same one.
 type parsedList struct {
 	list   ChannelList
 	parsed listedChannels
@@ -118,23 +118,23 @@ type parsedList struct {
 
 func (p *parsedList) parse(l ChannelList) listedChannels {
 	if l != p.list {
-		*p = parsedList{ChannelList(strings.Clone(string(l))), l.parse()} // l may alias an entry
+		*p = parsedList{ChannelList(strings.Clone(string(l))), l.parse()} // l may alias a log entry
 	}
 	return p.parsed
 }
 
-// Amounts of work.
+// Work charged for pub/sub operations.
 const (
-	channelWork cache.Work = 300 // to sort a name and to match it
-	messageWork cache.Work = 500 // to keep a message and to send it later; it also bounds the memory of the messages
+	channelWork cache.Work = 300 // to sort and match one name
+	messageWork cache.Work = 500 // to queue and later send one message; also bounds the memory of queued messages
 )
 
-// channels returns the channels that the script sees. If they are not known, it appends the error and returns nil.
+// channels returns the channels visible to the script. If they are unknown, it writes an error to out and returns nil.
 func (e *Engine) channels(out *resp.Reply) Channels {
 	switch {
 	case !e.logged && e.store.Channels != nil && e.conditions.Channels == "":
 		return e.store.Channels
-	case e.conditions.Channels == "" && e.briefed():
+	case e.conditions.Channels == "" && e.hasPrefetchedState():
 		return make(listedChannels, channelKinds)
 	case e.conditions.Channels == "":
 		out.Error(errManyChannels)
@@ -145,7 +145,7 @@ func (e *Engine) channels(out *resp.Reply) Channels {
 	return e.listed
 }
 
-// listChannels returns the function of PUBSUB CHANNELS [pattern], or of PUBSUB SHARDCHANNELS.
+// listChannels returns the handler for PUBSUB CHANNELS [pattern] or PUBSUB SHARDCHANNELS.
 func listChannels(kind ChannelKind) ownCommand {
 	return func(e *Engine, args [][]byte, out *resp.Reply) {
 		if len(args) > 3 {
@@ -170,7 +170,7 @@ func listChannels(kind ChannelKind) ownCommand {
 	}
 }
 
-// countSubscribers returns the function of PUBSUB NUMSUB [channel ...], or of PUBSUB SHARDNUMSUB.
+// countSubscribers returns the handler for PUBSUB NUMSUB [channel ...] or PUBSUB SHARDNUMSUB.
 func countSubscribers(kind ChannelKind) ownCommand {
 	return func(e *Engine, args [][]byte, out *resp.Reply) {
 		if channels := e.channels(out); channels != nil {
@@ -183,7 +183,7 @@ func countSubscribers(kind ChannelKind) ownCommand {
 	}
 }
 
-// countPatterns: PUBSUB NUMPAT
+// countPatterns implements PUBSUB NUMPAT.
 func countPatterns(e *Engine, _ [][]byte, out *resp.Reply) {
 	if channels := e.channels(out); channels != nil {
 		out.Int(int64(channels.Len(ChannelPatterns)))
@@ -193,7 +193,7 @@ func countPatterns(e *Engine, _ [][]byte, out *resp.Reply) {
 // countingLevel is the first level on which PUBLISH in a script counts subscribers.
 const countingLevel = 5
 
-// receivers returns the subscribers that a message will reach, or 0 if the script does not use their number.
+// receivers returns how many subscribers a message will reach, or 0 if the script doesn't use that number.
 func (e *Engine) receivers(kind ChannelKind, name []byte) int64 {
 	if e.call.Below(countingLevel) || e.conditions.Channels == "" && (e.logged || !e.mayCount) {
 		return 0
@@ -214,41 +214,41 @@ func (e *Engine) receivers(kind ChannelKind, name []byte) int64 {
 	return int64(n)
 }
 
-// countsForReply reports whether the script may return the number of subscribers of a message, but has no ChannelList.
-// The number has no effect then, so only the client's node finds it, when the script has ended. Until then the script
-// has Engine.uncounted in its place.
+// countsForReply reports whether the script may return the result of PUBLISH, does nothing else with it, and has no
+// ChannelList. The count then cannot affect any keys, so only the client's node computes it, after the script ends.
+// Until then, the script sees a placeholder; see Engine.countPlaceholder.
 func (e *Engine) countsForReply(script *Script) bool {
 	asks := script.facts.queries != nil && !script.facts.usesCounts && e.conditions.Channels == "" && e.scout == nil
 	return asks && e.store.Receivers != nil && e.marks&cache.Unheard == 0 && !e.call.Below(countingLevel)
 }
 
-// uncountedExponent makes the numbers of uncounted so small that no script returns one of its own.
-const uncountedExponent = -1000
+// placeholderExponent makes placeholders so tiny that no script would return such a number on its own.
+const placeholderExponent = -1000
 
-// uncounted returns the value that stands for the number of subscribers of the last message. It is a number, too, so
-// the script needs the same memory on all replicas.
-func (e *Engine) uncounted() lua.Value {
-	return lua.Number(math.Ldexp(float64(len(e.space.Events(e.call))), uncountedExponent))
+// countPlaceholder returns a placeholder for the subscriber count of the last message. It is a Lua number, like the
+// real count, so the script uses the same amount of memory on all replicas.
+func (e *Engine) countPlaceholder() lua.Value {
+	return lua.Number(math.Ldexp(float64(len(e.space.Events(e.call))), placeholderExponent))
 }
 
-// counted returns the number for which the result of a script stands, or else the result itself.
+// counted returns the real subscriber count if result is a placeholder, and result itself otherwise.
 func (e *Engine) counted(result lua.Value) lua.Value {
 	f, isNumber := result.Float()
-	events, n := e.space.Events(e.call), math.Ldexp(f, -uncountedExponent)
+	events, n := e.space.Events(e.call), math.Ldexp(f, -placeholderExponent)
 	if !isNumber || !(n >= 1 && n <= float64(len(events))) || events[int(n)-1].Message == cache.NoMessage {
 		return result
 	}
 	return lua.Number(float64(e.store.Receivers(e.call, &events[int(n)-1])))
 }
 
-// publish sends a message when the script has ended.
+// publish implements PUBLISH. The message is sent after the script ends.
 func publish(e *Engine, args [][]byte, out *resp.Reply) {
 	e.spend(messageWork + 4*(len(args[1])+len(args[2])))
 	e.space.Message(e.call, string(args[1]), string(args[2]))
 	out.Int(e.receivers(PlainChannels, args[1]))
 }
 
-// publishShard is publish for SPUBLISH. In a cluster only the leader of the channel's shard has subscribers.
+// publishShard implements SPUBLISH. In a cluster, only the leader of the channel's shard has subscribers.
 func publishShard(e *Engine, args [][]byte, out *resp.Reply) {
 	if channel := e.key(args[1]); e.bounded && !e.inShard(&channel) && (len(e.call.Keys) > 0 || !e.space.Has(&channel) || !e.space.Leads(&channel)) {
 		out.Error("ERR " + errNotLocal)

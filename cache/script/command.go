@@ -11,30 +11,30 @@ import (
 	"duva/resp"
 )
 
-// This file has the way of a command from redis.call to its reply.
+// This file follows a command from redis.call to its reply.
 
-// treatment says how an engine runs a command.
+// treatment describes how an engine dispatches and charges for a command.
 type treatment struct {
-	allowed bool
-	own     ownCommand    // nil: the cache runs it
-	steady  steadyCommand // runs it in a script that a log repeats; nil: its usual reply is steady
-	cost    cache.Cost
+	allowed       bool
+	own           ownCommand           // nil if package cache runs the command
+	deterministic deterministicCommand // used in logged scripts; nil if the normal reply is deterministic
+	cost          cache.Cost
 
 	discount int // see discountOf
 }
 
-// treatmentsOf returns the treatments of a table's commands by their ID.
+// treatmentsOf returns the treatment of each command in table, indexed by command ID.
 func treatmentsOf(table *cache.Table, legacy bool) []treatment {
 	all := make([]treatment, len(table.All()))
 	for id, cmd := range table.All() {
 		t := treatment{own: legacyCommands[cmd.Name], discount: discountOf(cmd)}
 		t.allowed = cmd.Flags&cache.NoScript == 0 && (cmd.Run != nil || t.own != nil)
 		if !legacy {
-			t.steady, t.cost = steadyCommands[cmd.Name], cache.CostOf(cmd)
+			t.deterministic, t.cost = deterministicCommands[cmd.Name], cache.CostOf(cmd)
 			switch own := ownCommands[cmd.Name]; {
 			case own != nil:
 				t.own, t.allowed = own, true
-			case cmd.Flags&cache.Blocking != 0: // it does not wait, as in a transaction
+			case cmd.Flags&cache.Blocking != 0: // returns at once, as in a transaction
 				t.allowed = true
 			case !t.allowed && cmd.Flags&cache.NoScript == 0:
 				t.own, t.allowed = askServer, true
@@ -45,11 +45,11 @@ func treatmentsOf(table *cache.Table, legacy bool) []treatment {
 	return all
 }
 
-// longArgument is the length beyond which the bytes of an argument get the discount.
+// longArgument is the number of bytes per argument that are charged in full. Further bytes are discounted.
 const longArgument = 1 << 10
 
-// readArguments converts the arguments of a command into e.args. It returns an error if they are no strings or numbers.
-func (e *Engine) readArguments(values []lua.Value) (fault string) {
+// readArguments converts Lua values into command arguments in e.args. It fails unless all are strings or numbers.
+func (e *Engine) readArguments(values []lua.Value) (errText string) {
 	if len(values) == 0 {
 		return "ERR " + errNoArguments
 	}
@@ -61,7 +61,7 @@ func (e *Engine) readArguments(values []lua.Value) (fault string) {
 			if len(text) > longArgument {
 				e.spendDiscounted(len(text)-longArgument, usualDiscount)
 			}
-			// The arguments need no copy: the cache copies short ones, and nobody changes long ones.
+			// No copy is needed: the cache copies short arguments, and nothing modifies long ones.
 			args[i] = unsafe.Slice(unsafe.StringData(text), len(text))
 		} else if f, ok := v.Float(); ok {
 			e.state.Spend(2 * lua.Step)
@@ -75,7 +75,7 @@ func (e *Engine) readArguments(values []lua.Value) (fault string) {
 	return ""
 }
 
-// resized returns a list of n elements for the caller to overwrite. It clears only the elements that it cuts off,
+// resized returns list with length n, for the caller to overwrite. It clears only the elements that it cuts off,
 // because clearing pointers is slow.
 func resized[T any](list []T, n int) []T {
 	if n > cap(list) {
@@ -87,10 +87,10 @@ func resized[T any](list []T, n int) []T {
 	return list[:n]
 }
 
-// command runs a command of the script.
+// command implements redis.call (if raises is set) and redis.pcall.
 func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
-	if fault := e.readArguments(values); fault != "" {
-		return e.raise(t, fault, raises)
+	if errText := e.readArguments(values); errText != "" {
+		return e.raise(t, errText, raises)
 	}
 	args := e.args
 	cmd := e.find(args)
@@ -99,19 +99,20 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 	}
 	e.reply.Reset()
 	e.discount = e.treatments[cmd.ID].discount
-	fault := e.check(cmd, args)
+	errText := e.check(cmd, args)
 	switch {
-	case fault != "":
+	case errText != "":
 	case e.sweep != nil:
-		fault = e.doSweeping(cmd, args)
+		errText = e.doSweeping(cmd, args)
 	default:
-		fault = e.do(cmd, args)
+		errText = e.do(cmd, args)
 	}
-	if fault != "" {
+	if errText != "" {
 		e.count(cmd, Refused)
-		return e.refuse(t, fault, raises)
+		return e.refuse(t, errText, raises)
 	}
-	if err := t.Afford(e.reply.Len()); err != nil { // the reply may refer to a large value many times, and replyBytes copies each
+	// The reply may reference a large value many times, and replyBytes copies it each time.
+	if err := t.Afford(e.reply.Len()); err != nil {
 		return err
 	}
 	r := reader{t: t, rest: e.replyBytes(), modern: e.reply.Proto == 3}
@@ -119,7 +120,7 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 		e.sweep.noteScan(cmd, r.rest)
 	}
 	v := r.value(0)
-	if cap(e.flat) > resp.PieceBytes { // the next reply or the result of the script needs that memory
+	if cap(e.flat) > resp.PieceBytes { // free it for the next reply or the script's result
 		e.flat = nil
 	}
 	if r.err != nil {
@@ -136,15 +137,16 @@ func (e *Engine) command(t *lua.Thread, values []lua.Value, raises bool) error {
 		e.count(cmd, Succeeded)
 	}
 	if e.countsLater && cmd.Flags&cache.MayReplicate != 0 && cmd.Flags&cache.PubSub != 0 && !r.failed {
-		v = e.uncounted()
+		v = e.countPlaceholder()
 	}
 	return deliver(t, v, raises && r.failed)
 }
 
-// find returns the row of a command that the script calls, or nil.
+// find looks up a command that the script calls. It returns nil if the command is unknown.
 //
-// A script from a log does not know the commands and options of later levels. It gets the same errors as on a replica of an
-// earlier release, because it can store them. If it fails after such a command, its client gets the true reason, e.tooNew.
+// A logged script cannot use commands and options from later levels than its entry. It must get the same error as on a
+// replica that runs an older release, because it could store that error in a key. If the script fails after such a
+// command, the client is told the real reason, which is saved in e.tooNew.
 func (e *Engine) find(args [][]byte) *cache.Command {
 	cmd := e.store.Table.Find(args)
 	level := int(e.call.Level)
@@ -161,7 +163,7 @@ func (e *Engine) find(args [][]byte) *cache.Command {
 	return cmd.AtLevel(level)
 }
 
-// count adds a command to the statistics of the node whose client has sent the script.
+// count audits a command, and adds it to the statistics if this node received the script from the client.
 func (e *Engine) count(cmd *cache.Command, outcome Outcome) {
 	e.audit(cmd, outcome)
 	if e.store.Count != nil && e.marks&cache.Unheard == 0 {
@@ -169,8 +171,9 @@ func (e *Engine) count(cmd *cache.Command, outcome Outcome) {
 	}
 }
 
-// check returns the error for a command that the script must not run whatever its keys are, or "". The checks are in Redis's order.
-func (e *Engine) check(cmd *cache.Command, args [][]byte) (fault string) {
+// check returns the error for a command that the script may not run on any keys, or "". It checks in the same order as
+// Redis.
+func (e *Engine) check(cmd *cache.Command, args [][]byte) (errText string) {
 	switch {
 	case !cmd.AllowsArity(len(args)):
 		return "ERR " + errArity
@@ -194,13 +197,13 @@ func (e *Engine) check(cmd *cache.Command, args [][]byte) (fault string) {
 	return ""
 }
 
-// denies reports whether the user may not run a command, and why.
+// denies reports whether the user's ACL forbids a command, and why.
 func (e *Engine) denies(cmd *cache.Command, args [][]byte) (d Denial, refused bool) {
 	if e.guard.rights == nil {
 		return d, false
 	}
 	checked := len(args)
-	if cmd.Flags&cache.PubSub == 0 && !e.call.Below(discountLevel) { // the rules are not compared with values
+	if cmd.Flags&cache.PubSub == 0 && !e.call.Below(discountLevel) { // values are never matched against ACL rules
 		keys, _ := cmd.CountKeys(args)
 		checked = min(checked, 1+max(keys, 0))
 	}
@@ -208,10 +211,10 @@ func (e *Engine) denies(cmd *cache.Command, args [][]byte) (d Denial, refused bo
 	return e.guard.rights.Refuses(e.db, cmd, args)
 }
 
-// checkCommand is redis.acl_check_cmd. It reports whether the user may run a command.
+// checkCommand implements redis.acl_check_cmd, which reports whether the user may run a command.
 func (e *Engine) checkCommand(t *lua.Thread, a lua.Arguments) error {
-	if fault := e.readArguments(a.Values); fault != "" {
-		return e.raise(t, fault, true)
+	if errText := e.readArguments(a.Values); errText != "" {
+		return e.raise(t, errText, true)
 	}
 	cmd := e.find(e.args)
 	switch {
@@ -225,8 +228,9 @@ func (e *Engine) checkCommand(t *lua.Thread, a lua.Arguments) error {
 	return nil
 }
 
-// do runs a command that check has allowed. It returns an error if the command must not run with its keys, or if there is no memory for it.
-func (e *Engine) do(cmd *cache.Command, args [][]byte) (fault string) {
+// do runs a command that has passed check. It returns an error if the command may not run on its keys, or if memory is
+// full.
+func (e *Engine) do(cmd *cache.Command, args [][]byte) (errText string) {
 	if e.scout != nil {
 		e.scoutCommand(cmd, args)
 		return ""
@@ -237,8 +241,8 @@ func (e *Engine) do(cmd *cache.Command, args [][]byte) (fault string) {
 	return e.perform(cmd, args)
 }
 
-// perform is do on the keys of the engine's space.
-func (e *Engine) perform(cmd *cache.Command, args [][]byte) (fault string) {
+// perform runs a command against the engine's space. Unlike do, it does not divert to a scout or trial.
+func (e *Engine) perform(cmd *cache.Command, args [][]byte) (errText string) {
 	treatment := &e.treatments[cmd.ID]
 	if treatment.own != nil {
 		e.trace(cmd, args)
@@ -251,14 +255,14 @@ func (e *Engine) perform(cmd *cache.Command, args [][]byte) (fault string) {
 			return ""
 		}
 	}
-	c, fault := e.newCall(cmd, args)
-	if fault == "" && cmd.Flags&cache.Write != 0 {
-		fault = e.admitWrite(c)
-	} else if fault == "" && e.guard.origins != nil {
-		fault = e.checkLoaded(c)
+	c, errText := e.newCall(cmd, args)
+	if errText == "" && cmd.Flags&cache.Write != 0 {
+		errText = e.admitWrite(c)
+	} else if errText == "" && e.guard.origins != nil {
+		errText = e.checkLoaded(c)
 	}
-	if fault != "" {
-		return fault
+	if errText != "" {
+		return errText
 	}
 	e.trace(cmd, args)
 	if e.invocation != nil && e.invocation.Tracks && cmd.Flags&cache.ReadOnly != 0 {
@@ -267,8 +271,8 @@ func (e *Engine) perform(cmd *cache.Command, args [][]byte) (fault string) {
 	switch {
 	case e.legacy:
 		e.runLegacy(c)
-	case treatment.steady != nil && (e.logged || e.bounded && listsAllKeys(cmd) && len(e.call.Keys) > 0):
-		treatment.steady(e, c)
+	case treatment.deterministic != nil && (e.logged || e.bounded && listsAllKeys(cmd) && len(e.call.Keys) > 0):
+		treatment.deterministic(e, c)
 	default:
 		e.runOnKeys(c)
 	}
@@ -281,8 +285,9 @@ func (e *Engine) trace(cmd *cache.Command, args [][]byte) {
 	}
 }
 
-// newCall returns the call of a command. It returns an error if a key is elsewhere, or a cluster does not allow the command.
-func (e *Engine) newCall(cmd *cache.Command, args [][]byte) (c *cache.Call, fault string) {
+// newCall builds the cache.Call for a command. It returns an error if a key is not local, or if the command is not
+// allowed in a cluster.
+func (e *Engine) newCall(cmd *cache.Command, args [][]byte) (c *cache.Call, errText string) {
 	n, _ := cmd.CountKeys(args)
 	e.keys = resized(e.keys, n)
 	for i := range n {
@@ -296,7 +301,7 @@ func (e *Engine) newCall(cmd *cache.Command, args [][]byte) (c *cache.Call, faul
 		e.state.Check()
 	}
 	c = &e.inner
-	*c = cache.Call{} // this is faster than one literal, which is created elsewhere and copied
+	*c = cache.Call{} // faster than one literal, which would be built elsewhere and copied
 	c.Cmd, c.Args, c.Keys, c.Reply = cmd, args, e.keys, &e.reply
 	c.DB, c.Now, c.Seed, c.Client = e.db, e.call.Now, e.call.Seed, e.call.Client
 	if e.call.Below(distinctLevel) {
@@ -306,8 +311,8 @@ func (e *Engine) newCall(cmd *cache.Command, args [][]byte) (c *cache.Call, faul
 	}
 	c.Marks, c.Level, c.Verdict, c.Logged = e.marks, e.call.Level, e.call.Verdict, e.call.Logged
 	if e.bounded {
-		if fault := e.checkBounds(c); fault != "" {
-			return nil, "ERR " + fault
+		if errText := e.checkBounds(c); errText != "" {
+			return nil, "ERR " + errText
 		}
 	}
 	if r := e.call.Rehearsal; r != nil {
@@ -319,30 +324,32 @@ func (e *Engine) newCall(cmd *cache.Command, args [][]byte) (c *cache.Call, faul
 	return c, ""
 }
 
-// admitWrite returns the error for a write that must not run. Otherwise nothing but its budget ends the script from now on.
-func (e *Engine) admitWrite(c *cache.Call) (fault string) {
+// admitWrite returns the error for a write that must not run, or "". Once a write is admitted, the script can no longer
+// be killed; only its budget can stop it.
+func (e *Engine) admitWrite(c *cache.Call) (errText string) {
 	if e.guard.origins != nil {
-		if fault = e.checkOrigins(c); fault != "" {
-			return fault
+		if errText = e.checkOrigins(c); errText != "" {
+			return errText
 		}
 	}
 	if e.needsRoom && c.Cmd.Flags&cache.DenyOOM != 0 && e.full(c) {
 		return cache.ErrMemory
 	}
-	if e.growth.Refuses(c) && !e.passesCeiling() { // only in an entry of level 9
+	if e.growth.Refuses(c) && !e.passesCeiling() { // only in level 9 entries
 		return errCeiling
 	}
 	e.needsRoom = false
 	if !e.writes {
 		e.writes = true
 		if e.long.call != nil {
-			e.state.Check() // either it ends here, or no later kill is accepted
+			e.state.Check() // last chance for a pending kill; later ones are refused
 		}
 	}
 	return ""
 }
 
-// full reports whether there is no memory for a call. With a log the leader has decided this, so that all replicas agree.
+// full reports whether there is no memory for a call. For a logged script, the leader has already decided this, so that
+// all replicas agree.
 func (e *Engine) full(c *cache.Call) bool {
 	if e.logged {
 		return e.call.Full
@@ -353,7 +360,7 @@ func (e *Engine) full(c *cache.Call) bool {
 	return verdict == cache.NoMemory
 }
 
-// runOnKeys runs a call on the keys that the script may see, and counts its work.
+// runOnKeys runs a call on the keys visible to the script, and charges for its work.
 func (e *Engine) runOnKeys(c *cache.Call) {
 	space := e.space
 	if e.bounded && len(c.Keys) == 0 && len(e.call.Keys) > 0 {
@@ -366,7 +373,7 @@ func (e *Engine) runOnKeys(c *cache.Call) {
 	e.runWithinBound(space, c)
 }
 
-// key returns a key. The call of the script has most of them already.
+// key returns the cache.Key for name. Most keys come from KEYS, so it tries to reuse those of the script's call.
 func (e *Engine) key(name []byte) cache.Key {
 	for i := range min(len(e.call.Keys), 4) {
 		if k := &e.call.Keys[i]; len(k.Bytes) == len(name) && unsafe.SliceData(k.Bytes) == unsafe.SliceData(name) {
@@ -376,20 +383,20 @@ func (e *Engine) key(name []byte) cache.Key {
 	return e.space.Layout().Key(name)
 }
 
-// replyBytes returns the reply of a command in one piece.
+// replyBytes returns the last command's reply as one contiguous slice.
 func (e *Engine) replyBytes() []byte {
 	if !e.reply.HasParts() {
 		return e.reply.Buf
 	}
 	e.flat = e.reply.AppendTo(slices.Grow(e.flat[:0], e.reply.Len()))
-	if resp.Kind(e.flat[0]) != resp.KindError { // or else a long reply would be in memory three times
+	if resp.Kind(e.flat[0]) != resp.KindError { // otherwise a long reply would be in memory three times
 		e.reply.Recycle()
 	}
 	return e.flat
 }
 
-// appendArgument appends a number as an argument of a command, with the fewest digits that read back as the number. With legacy set it
-// has 17 digits, as in Redis 7.0.
+// appendArgument formats a number as a command argument, with the fewest digits that round-trip. If legacy is set, it
+// uses 17 significant digits, like Redis 7.0.
 func appendArgument(b []byte, f float64, legacy bool) []byte {
 	whole := math.Abs(f) <= 1<<62
 	if legacy {

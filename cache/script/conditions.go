@@ -12,34 +12,35 @@ import (
 	"duva/resp"
 )
 
-// Conditions are the facts of a server on which the effect of a script depends, beside its keys and arguments. They may differ between
-// nodes and change over time. So the node that receives a call decides them, and a log has them with the call.
+// Conditions is the server state that a script's effect depends on, apart from keys and arguments. That state can
+// differ between nodes and change over time, so the node that receives a call captures it, and it is logged with the
+// call.
 //
-// The zero value is right for a user with all rights on a server without origins.
+// The zero value describes a user with all permissions on a server without origins.
 type Conditions struct {
-	User    string // the name of a user who may not do everything
-	Rules   string // the rights of this user: see Store.Rights
+	User    string // user name, if the user is restricted
+	Rules   string // that user's ACL rules; see Store.Rights
 	Debug   bool   // the client may use DEBUG
 	Origins Origins
 
 	// OneDatabase is set in a cluster whose nodes have not agreed on the number of databases.
 	OneDatabase bool
 
-	// ExpectsAll is set if the client takes a sharded cluster for one server. The script must then not take the keys of
-	// its shard for all keys. It is false below level 6, whose nodes would ignore it.
+	// ExpectsAll is set if the client treats a sharded cluster as a single server. The script must then not mistake its
+	// shard's keys for the whole keyspace. It is false below level 6, because older nodes would ignore it.
 	ExpectsAll bool
 
-	// Followed is set if database 0 must not be swapped, because its keys would miss the changes of their rows.
+	// Followed is set if database 0 must not be swapped, because its keys would then miss changes to their origin rows.
 	Followed bool
 
-	// Channels has those of Needs.Channels, if a log repeats the script or other nodes have subscribers. Other scripts
-	// ask Store.Channels.
+	// Channels holds the channels selected by Needs.Channels, if the script is logged or other nodes have subscribers.
+	// Other scripts use Store.Channels.
 	Channels ChannelList
 
-	// Info has the sections of Needs.Sections. It is empty below level 6, whose nodes cannot read it.
+	// Info holds the sections selected by Needs.Sections. It is empty below level 6, because older nodes can't read it.
 	Info InfoSections
 
-	anchored bool // stands for anchorMark in a log
+	anchored bool // replaces anchorMark in a log entry
 }
 
 // Empty reports whether no condition is set.
@@ -47,14 +48,14 @@ type Conditions struct {
 // Deprecated: Compare with the zero value.
 func (c *Conditions) Empty() bool { return *c == Conditions{} }
 
-// sealMark begins an argument that has conditions. Neither a program nor the name of a function can begin with it.
+// sealMark prefixes an argument that carries Conditions. No script or function name can start with this byte.
 //
 //	+---+=============================================================+==========================+
 //	| 0 | user, rules, flags, origins, channels, [info], as a command | text, or a function name |
 //	+---+=============================================================+==========================+
 const sealMark = 0
 
-// Seal returns the first argument of a script with the conditions before it, for a log or another node.
+// Seal prepends the encoded conditions to arg, the first argument of a script call, for a log or another node.
 func (c Conditions) Seal(arg []byte) []byte {
 	if c == (Conditions{}) {
 		return arg
@@ -82,7 +83,8 @@ func (c Conditions) Seal(arg []byte) []byte {
 	return append(resp.AppendCommandString([]byte{sealMark}, parts...), arg...)
 }
 
-// Unseal reverses Seal. The results alias sealed. It must not be an argument of a client, who could choose any rights in this way.
+// Unseal reverses Seal. The results alias sealed. Never pass it an argument from a client, which could then give itself
+// any permissions.
 func Unseal(sealed []byte) (c Conditions, arg []byte) {
 	if len(sealed) == 0 || sealed[0] != sealMark {
 		return c, sealed
@@ -93,7 +95,7 @@ func Unseal(sealed []byte) (c Conditions, arg []byte) {
 		parts = append(parts, nil)
 	}
 	if !ok || len(parts) != len(room) {
-		return c, sealed // it is no program, so the call fails
+		return c, sealed // not valid Lua, so the call fails
 	}
 	text := func(i int) string { return unsafe.String(unsafe.SliceData(parts[i]), len(parts[i])) }
 	return Conditions{User: text(0), Rules: text(1), Debug: strings.HasPrefix(text(2), "debug"), OneDatabase: strings.HasSuffix(text(2), "0"),
@@ -102,7 +104,7 @@ func Unseal(sealed []byte) (c Conditions, arg []byte) {
 		ExpectsAll: strings.Contains(text(2), "*"), Followed: strings.Contains(text(2), "f")}, arg
 }
 
-// records returns the commands that resp.AppendCommand has written into a text.
+// records iterates over the RESP commands in text, as written by resp.AppendCommand.
 func records(text string) iter.Seq[[][]byte] {
 	return func(yield func([][]byte) bool) {
 		for rest := []byte(text); len(rest) > 0; {
@@ -115,10 +117,11 @@ func records(text string) iter.Seq[[][]byte] {
 	}
 }
 
-// Origins lists the patterns of the keys that have an origin. The first one that matches a key counts.
+// Origins is an encoded list of the key patterns that have an origin. The first match wins.
 type Origins string
 
-// With adds a pattern, in which only '*' is special. writes reports whether the origin receives the new values of its keys.
+// With returns o with a pattern added, in which only '*' is special. writes is true if new values are written to the
+// origin.
 func (o Origins) With(pattern string, writes bool) Origins {
 	if writes {
 		return Origins(resp.AppendCommandString([]byte(o), pattern, "write"))
@@ -126,24 +129,24 @@ func (o Origins) With(pattern string, writes bool) Origins {
 	return Origins(resp.AppendCommandString([]byte(o), pattern))
 }
 
-// WithBehind is With for an origin that receives the new values after the reply.
+// WithBehind is like With, for a write-behind origin, which receives new values after the client has its reply.
 func (o Origins) WithBehind(pattern string) Origins {
 	return Origins(resp.AppendCommandString([]byte(o), pattern, "write", "behind"))
 }
 
-// Rights decide what a user may do.
+// Rights checks a user's ACL permissions.
 type Rights interface {
-	// Refuses reports whether the user may not run a command, and why. The number of arguments is right.
+	// Refuses reports whether the user may not run a command, and why. The caller has already checked the arity.
 	Refuses(db int, cmd *cache.Command, args [][]byte) (d Denial, refused bool)
 }
 
-// Denial is the reason why a user may not run a command of a script.
+// Denial describes why a user may not run a command that a script called.
 type Denial struct {
 	Of     Denied
 	Object string // the name of the command, the key or the channel
 }
 
-// Denied says what a user may not use.
+// Denied is the kind of object that a user may not access.
 type Denied uint8
 
 const (
@@ -153,7 +156,7 @@ const (
 	DeniedDatabase
 )
 
-// text returns the error of Redis's script.c.
+// text returns the error message, worded as in Redis's script.c.
 func (d Denial) text(user string) string {
 	const prefix = "ACL failure in script: "
 	switch d.Of {
@@ -167,29 +170,29 @@ func (d Denial) text(user string) string {
 	return prefix + "User " + user + " has no permissions to run the '" + d.Object + "' command"
 }
 
-// guard has the parsed rights and origins of some Conditions.
+// guard holds the parsed ACL rules and origins from a Conditions.
 type guard struct {
-	rights  Rights // nil: all
-	origins []originLine
+	rights  Rights // nil if the user is unrestricted
+	origins []origin
 }
 
-type originLine struct {
+type origin struct {
 	pattern string
 	keys    cache.Pattern
 	writes  bool
 	behind  bool
 }
 
-// guardName identifies a guard.
+// guardName is the cache key for a guard.
 type guardName struct {
 	rules   string
 	origins Origins
 }
 
-// maxGuards limits the guards that an engine keeps. Beyond it, the engine forgets all of them.
+// maxGuards limits an engine's cache of guards. When the cache is full, it is cleared.
 const maxGuards = 1024
 
-// guardOf returns the guard for the conditions of the script that begins.
+// guardOf returns the guard for c, parsing and caching it if necessary.
 func (e *Engine) guardOf(c *Conditions) guard {
 	if c.Rules == "" && c.Origins == "" {
 		return guard{}
@@ -205,7 +208,7 @@ func (e *Engine) guardOf(c *Conditions) guard {
 	for line := range records(string(name.origins)) {
 		pattern := string(line[0])
 		keys := cache.NewPattern([]byte(glob.FromStars(pattern)))
-		g.origins = append(g.origins, originLine{pattern, keys, len(line) > 1, len(line) > 2})
+		g.origins = append(g.origins, origin{pattern, keys, len(line) > 1, len(line) > 2})
 	}
 	if e.guards == nil || len(e.guards) == maxGuards {
 		e.guards = map[guardName]guard{}
@@ -214,24 +217,25 @@ func (e *Engine) guardOf(c *Conditions) guard {
 	return g
 }
 
-// behindLevel is the first level on which a script cannot flush keys with write behind. The leader cannot foresee such
-// a flush, so the next writes in the log would compute from missing keys.
+// behindLevel is the first level at which scripts cannot flush write-behind keys. The leader cannot predict such a
+// flush, so the next writes in the log would compute their results from missing keys.
 const behindLevel = 5
 
-// followedLevel is the first level on which all nodes obey Conditions.Followed.
+// followedLevel is the first level at which all nodes honor Conditions.Followed.
 const followedLevel = 6
 
-// checkOrigins returns the error for a write that an origin would miss, or that needs a value which nobody has loaded; or "".
+// checkOrigins returns an error if a write would bypass an origin, or needs a value that was not loaded. Otherwise it
+// returns "".
 func (e *Engine) checkOrigins(c *cache.Call) string {
 	if c.Cmd.Empties(0, c.DB) && !e.call.Below(behindLevel) {
-		at := slices.IndexFunc(e.guard.origins, func(o originLine) bool { return o.behind })
+		at := slices.IndexFunc(e.guard.origins, func(o origin) bool { return o.behind })
 		if at >= 0 {
 			return "ORIGIN refused: scripts cannot flush database 0, because " + e.guard.origins[at].pattern +
 				" has the option write behind. Send the flush as a command"
 		}
 	}
 	if c.Cmd.Has(cache.Swaps) && swapsZero(c.Args) {
-		if at := slices.IndexFunc(e.guard.origins, func(o originLine) bool { return o.writes }); at >= 0 {
+		if at := slices.IndexFunc(e.guard.origins, func(o origin) bool { return o.writes }); at >= 0 {
 			return "ORIGIN refused: the origin of " + e.guard.origins[at].pattern + " receives the values of database 0, so SWAPDB cannot replace them"
 		}
 		if e.conditions.Followed && !e.call.Below(followedLevel) {
@@ -240,63 +244,66 @@ func (e *Engine) checkOrigins(c *cache.Call) string {
 	}
 	for i := range c.Keys {
 		key := c.Keys[i].Bytes
-		line := e.guard.lineOf(key)
+		o := e.guard.originOf(key)
 		switch {
-		case line == nil || !c.InZero(i):
-		case line.writes && (len(c.Keys) == 1 || c.Alters(i)):
-			return "ORIGIN refused: scripts cannot write keys of " + line.pattern + ", because its line has the option write. Use a command or a transaction"
+		case o == nil || !c.InZero(i):
+		case o.writes && (len(c.Keys) == 1 || c.Alters(i)):
+			return "ORIGIN refused: scripts cannot write keys of " + o.pattern + ", because its line has the option write. Use a command or a transaction"
 		case c.Needs(i) && !e.declares(key):
-			return line.undeclared()
+			return o.undeclared()
 		}
 	}
 	return e.checkPatterns(c)
 }
 
-// patternsLevel is the first level on which the patterns of SORT cannot name a key that nobody has tried to load.
+// patternsLevel is the first level at which SORT's BY and GET patterns cannot refer to an origin key that was never
+// loaded.
 const patternsLevel = 6
 
-// checkPatterns returns the error for such a SORT, or "". After a rehearsal, the command itself does.
-func (e *Engine) checkPatterns(c *cache.Call) (fault string) {
+// checkPatterns returns the error for a SORT that breaks the rule of patternsLevel, or "". If the call has a Rehearsal,
+// SORT checks this itself.
+func (e *Engine) checkPatterns(c *cache.Call) (errText string) {
 	if c.Rehearsal != nil || e.call.Below(patternsLevel) {
 		return ""
 	}
-	if !slices.ContainsFunc(e.guard.origins, func(o originLine) bool { return c.PatternsOverlap(o.pattern) }) {
+	if !slices.ContainsFunc(e.guard.origins, func(o origin) bool { return c.PatternsOverlap(o.pattern) }) {
 		return ""
 	}
 	e.space.PatternKeys(c, c, c.Now, func(k cache.Key) (lacks bool) {
 		e.spend(1)
-		line := e.guard.lineOf(k.Bytes)
+		line := e.guard.originOf(k.Bytes)
 		if line != nil && !e.space.Exists(0, &k, c.Now) && !e.declares(k.Bytes) {
-			fault = max(fault, line.undeclared()) // neither this nor the work may depend on the order of a set
+			errText = max(errText, line.undeclared()) // neither the error nor the work may depend on set order
 		}
-		return fault != ""
+		return errText != ""
 	})
-	return fault
+	return errText
 }
 
-// checkLoaded returns the error for a read of a key that the cache lacks and nobody has tried to load; or "".
+// checkLoaded returns an error if a read needs an origin key that is neither cached nor in KEYS, so that no load was
+// attempted. Otherwise it returns "".
 func (e *Engine) checkLoaded(c *cache.Call) string {
 	for i := range c.Keys {
 		k := &c.Keys[i]
 		if !c.InZero(i) || !c.Needs(i) {
 			continue
 		}
-		if line := e.guard.lineOf(k.Bytes); line != nil && !e.declares(k.Bytes) && !e.space.Exists(0, k, c.Now) {
-			return line.undeclared()
+		if o := e.guard.originOf(k.Bytes); o != nil && !e.declares(k.Bytes) && !e.space.Exists(0, k, c.Now) {
+			return o.undeclared()
 		}
 	}
 	return e.checkPatterns(c)
 }
 
-func (l *originLine) undeclared() string {
+func (l *origin) undeclared() string {
 	return "ORIGIN refused: the command needs the value of a key of " + l.pattern + ", which is loaded only if the key is in KEYS"
 }
 
 // swapsZero reports whether the arguments of SWAPDB exchange database 0 with another one.
 func swapsZero(args [][]byte) bool { return (string(args[1]) == "0") != (string(args[2]) == "0") }
 
-// lineOf returns the origin of a key, or nil.
-func (g *guard) lineOf(key []byte) *originLine {
+// originOf returns the origin of a key, or nil.
+func (g *guard) originOf(key []byte) *origin {
 	for i := range g.origins {
 		if g.origins[i].keys.Match(key) {
 			return &g.origins[i]

@@ -12,54 +12,56 @@ import (
 	"duva/resp"
 )
 
-// A log repeats a script on other nodes, and after a restart. Some replies would differ there, because they depend on the hash key of the
-// process, on its memory, on its settings or on the reads that it has served. A script that a log repeats gets steady replies instead.
+// A logged script is replayed on other nodes and after a restart. Some commands would reply differently there, because
+// they depend on the process's hash seed, its memory, its settings or the reads that it has served. Logged scripts get
+// deterministic versions of those commands instead.
 
-// steadyCommand runs a call so that its reply follows from the content of the keys alone.
-type steadyCommand func(e *Engine, c *cache.Call)
+// deterministicCommand runs a call so that its reply depends only on the contents of the keys.
+type deterministicCommand func(e *Engine, c *cache.Call)
 
-// steadyCommands has the commands of the cache whose usual reply is not steady.
-var steadyCommands = map[string]steadyCommand{
+// deterministicCommands has the replacement for each cache command whose normal reply is nondeterministic.
+var deterministicCommands = map[string]deterministicCommand{
 	"keys":                  sortedKeys,
-	"scan":                  paged(steadyScan),
-	"randomkey":             paged(steadyRandomKey),
+	"scan":                  paged(deterministicScan),
+	"randomkey":             paged(deterministicRandomKey),
 	"zscan":                 paged((*Engine).scanAll),
 	"hscan":                 paged((*Engine).runOnKeys),
 	"sscan":                 paged((*Engine).runOnKeys),
 	"cluster|getkeysinslot": keysInSlot,
-	"memory|usage":          steadyUsage,
+	"memory|usage":          deterministicUsage,
 	"object|encoding":       portrayed(func(p cache.Portrait, out *resp.Reply) { out.BulkString(p.Encoding) }),
 	"object|refcount":       constant(1),
 	"object|idletime":       unknownUsage,
 	"object|freq":           unknownUsage,
-	"memory|survey":         func(e *Engine, _ *cache.Call) { e.reply.Error("ERR " + errNotSteady) },
+	"memory|survey":         func(e *Engine, _ *cache.Call) { e.reply.Error("ERR " + errNondeterministic) },
 }
 
-// pagedLevel is the first level on which the cache itself pages the scans of a script alike on all replicas.
+// pagedLevel is the first level at which package cache itself pages a script's scans identically on all replicas.
 const pagedLevel = 5
 
-// paged returns a command that the cache keeps steady. earlier runs the calls below pagedLevel.
-func paged(earlier steadyCommand) steadyCommand {
+// paged returns a command that relies on package cache to be deterministic. Below pagedLevel, it calls earlier instead.
+func paged(earlier deterministicCommand) deterministicCommand {
 	return func(e *Engine, c *cache.Call) {
 		if c.Below(pagedLevel) {
 			earlier(e, c)
 			return
 		}
-		c.Level = max(c.Level, pagedLevel) // the cache knows a call from a log by its level
+		c.Level = max(c.Level, pagedLevel) // the cache recognizes a logged call by its nonzero level
 		e.runOnKeys(c)
 	}
 }
 
-const errNotSteady = "The reply of this command differs between replicas and after a restart, so a script that may write cannot use it. " +
+const errNondeterministic = "The reply of this command differs between replicas and after a restart, so a script that may write cannot use it. " +
 	"Give the script the flag no-writes"
 
-// listWork is the work for an element of a reply that is decoded and sorted.
+// listWork is the work charged to decode and sort one element of a reply.
 const listWork cache.Work = 400
 
-// everything is a COUNT that ends no scan.
+// everything is a COUNT so large that a scan finishes in one call.
 var everything = []byte(strconv.Itoa(math.MaxInt64))
 
-// decoded runs a call and takes its reply. If the call fails, ok is false and the reply stays.
+// decoded runs a call, and decodes and consumes its reply. If the call fails, ok is false and the error stays in
+// e.reply.
 func (e *Engine) decoded(c *cache.Call) (v resp.Value, ok bool) {
 	e.runOnKeys(c)
 	if e.reply.Failed(c.From, c.To) {
@@ -79,14 +81,14 @@ func (e *Engine) sortedNames(c *cache.Call) (names resp.Value, ok bool) {
 	return names, ok
 }
 
-// sortedKeys: KEYS pattern
+// sortedKeys implements KEYS pattern.
 func sortedKeys(e *Engine, c *cache.Call) {
 	if names, ok := e.sortedNames(c); ok {
 		e.reply.Value(names)
 	}
 }
 
-// keysInSlot: CLUSTER GETKEYSINSLOT slot count
+// keysInSlot implements CLUSTER GETKEYSINSLOT slot count.
 func keysInSlot(e *Engine, c *cache.Call) {
 	count, valid := cache.ParseInt(c.Args[3])
 	if valid && count >= 0 { // otherwise the command fails
@@ -98,8 +100,8 @@ func keysInSlot(e *Engine, c *cache.Call) {
 	}
 }
 
-// steadyRandomKey: RANDOMKEY
-func steadyRandomKey(e *Engine, c *cache.Call) {
+// deterministicRandomKey implements RANDOMKEY.
+func deterministicRandomKey(e *Engine, c *cache.Call) {
 	c.Args = [][]byte{[]byte("KEYS"), []byte("*")}
 	c.Cmd = e.store.Table.Find(c.Args)
 	names, ok := e.decoded(c)
@@ -113,15 +115,15 @@ func steadyRandomKey(e *Engine, c *cache.Call) {
 	}
 }
 
-// scanned is a key with its position in the order of steadyScan.
+// scanned is a key with its position in the order used by deterministicScan.
 type scanned struct {
-	position uint64 // a cursor: see cache.FirstScriptCursor
+	position uint64 // doubles as a cursor; see cache.FirstScriptCursor
 	name     []byte
 }
 
 var positionTable = crc64.MakeTable(crc64.ECMA)
 
-// positioned gives keys their positions. Each seed leads to another order.
+// positioned assigns each key a position by hashing its name. Each seed gives a different order.
 func positioned(names []resp.Value, seed uint64) []scanned {
 	const mixer = 0x9e3779b97f4a7c15
 	keys := make([]scanned, len(names))
@@ -139,16 +141,17 @@ func byPosition(a, b scanned) int {
 	return bytes.Compare(a.name, b.name)
 }
 
-// iteration is the last SCAN of the script that runs.
+// iteration caches the keys of the running script's last SCAN.
 type iteration struct {
-	options string    // the database and the arguments behind the cursor
-	keys    []scanned // all that match, in their order
+	options string    // the database and the arguments after the cursor
+	keys    []scanned // all matching keys, sorted by position
 }
 
-// steadyScan: SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]. The first step of a script finds all keys that match. Each step
-// returns COUNT of them, and its cursor is the position of the next one. So the cursor stays valid in later scripts. For a cursor of the
-// usual SCAN, the step returns all keys, because it cannot tell which of them the client has seen.
-func steadyScan(e *Engine, c *cache.Call) {
+// deterministicScan implements SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]. A script's first call collects
+// all matching keys. Each call returns COUNT of them, and the cursor is the position of the next key, so it stays valid
+// in later scripts. Given a cursor from a normal SCAN, it returns all keys, because it cannot tell which ones the
+// client has already seen.
+func deterministicScan(e *Engine, c *cache.Call) {
 	cursor, err := strconv.ParseUint(string(c.Args[1]), 10, 64)
 	if err != nil {
 		e.reply.Error("ERR invalid cursor")
@@ -180,7 +183,7 @@ func steadyScan(e *Engine, c *cache.Call) {
 	}
 }
 
-// scanCount returns the COUNT among the valid options of SCAN.
+// scanCount returns the COUNT in SCAN's options, which must be valid.
 func scanCount(options [][]byte) int64 {
 	count := int64(10)
 	for pair := range slices.Chunk(options, 2) {
@@ -191,7 +194,8 @@ func scanCount(options [][]byte) int64 {
 	return count
 }
 
-// page returns the keys from a position on, and the position of the next one, or 0 at the end. It never separates equal positions.
+// page returns about count keys starting at cursor, and the next cursor, or 0 at the end. Keys with the same position
+// always go on the same page.
 func (it *iteration) page(cursor uint64, count int64) (keys []scanned, next uint64) {
 	from, _ := slices.BinarySearchFunc(it.keys, cursor, func(key scanned, cursor uint64) int { return cmp.Compare(key.position, cursor) })
 	keys = it.keys[from:]
@@ -203,11 +207,11 @@ func (it *iteration) page(cursor uint64, count int64) (keys []scanned, next uint
 	return keys, 0
 }
 
-// scanAll runs ZSCAN as a single step that returns all members in their order, as it does for a small set. The steps through a large
-// set differ between nodes.
+// scanAll runs ZSCAN as a single step that returns all members in sorted order, as it does for a small set. Paging
+// through a large set would differ between nodes.
 func (e *Engine) scanAll(c *cache.Call) {
 	options, width := slices.Clone(c.Args[3:]), 2
-	for at := 0; at < len(options) && !e.legacy; at += 2 { // the order needs the scores
+	for at := 0; at < len(options) && !e.legacy; at += 2 { // sorting needs the scores
 		if cache.Is(options[at], "noscores") {
 			options, width, at = slices.Delete(options, at, at+1), 1, at-2
 		}
@@ -232,8 +236,9 @@ func (e *Engine) scanAll(c *cache.Call) {
 	e.reply.Value(reply)
 }
 
-// portrayed returns a command that describes its key. The usual command checks the arguments, and answers if there is no key.
-func portrayed(reply func(cache.Portrait, *resp.Reply)) steadyCommand {
+// portrayed returns a command that replies from its key's cache.Portrait. The normal command runs first, to check the
+// arguments and to handle a missing key.
+func portrayed(reply func(cache.Portrait, *resp.Reply)) deterministicCommand {
 	return func(e *Engine, c *cache.Call) {
 		e.runOnKeys(c)
 		if e.reply.Failed(c.From, c.To) {
@@ -247,8 +252,9 @@ func portrayed(reply func(cache.Portrait, *resp.Reply)) steadyCommand {
 	}
 }
 
-// steadyUsage: MEMORY USAGE key [SAMPLES count]. The usual command would visit each block of a container in vain.
-func steadyUsage(e *Engine, c *cache.Call) {
+// deterministicUsage implements MEMORY USAGE key [SAMPLES count]. It runs only the checks of the normal command, which
+// would needlessly visit every block of a container.
+func deterministicUsage(e *Engine, c *cache.Call) {
 	row := *c.Cmd
 	row.Run, c.Cmd = cache.CheckMemoryUsage, &row
 	portrayed(func(p cache.Portrait, out *resp.Reply) { out.Int(int64(p.Bytes)) })(e, c)
@@ -257,23 +263,23 @@ func steadyUsage(e *Engine, c *cache.Call) {
 // sampledLevel is the first level on which MEMORY USAGE and OBJECT ENCODING read only a sample of a large value.
 const sampledLevel = 6
 
-// leastSamples is the size of that sample, unless the option SAMPLES asks for more.
-const leastSamples = 64
+// minSamples is the sample size, unless the SAMPLES option asks for more.
+const minSamples = 64
 
-// samplesOf returns the number of elements that a valid call of one of these commands reads; 0: all.
+// samplesOf returns how many elements a valid MEMORY USAGE or OBJECT ENCODING call samples, or 0 for all.
 func samplesOf(c *cache.Call) int {
-	n := int64(leastSamples)
+	n := int64(minSamples)
 	if len(c.Args) > 3 {
 		n, _ = cache.ParseInt(c.Args[len(c.Args)-1])
 	}
 	if n == 0 || c.Below(sampledLevel) {
 		return 0
 	}
-	return int(min(max(n, leastSamples), math.MaxInt32))
+	return int(min(max(n, minSamples), math.MaxInt32))
 }
 
-// constant returns a command that replies with the same number for each key that exists.
-func constant(n int64) steadyCommand {
+// constant returns a command that replies with n if its key exists, and with null otherwise.
+func constant(n int64) deterministicCommand {
 	return func(e *Engine, c *cache.Call) {
 		if e.space.Exists(c.DB, &c.Keys[0], c.Now) {
 			e.reply.Int(n)

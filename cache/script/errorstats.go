@@ -7,8 +7,8 @@ import (
 	"duva/resp"
 )
 
-// noteError notes the first word of a command's error. It is counted only at the next error or at the end of the
-// script, because an error that becomes the script's reply is counted as that, and must not count twice.
+// noteError records the code (first word) of a command's error. Counting is deferred until the next error or the end of
+// the script, because an error that becomes the script's reply is counted there and must not be counted twice.
 func (e *Engine) noteError(code []byte) {
 	if len(e.errorCode) > 0 && e.store.CountError != nil && e.marks&cache.Unheard == 0 {
 		e.store.CountError(e.errorCode)
@@ -16,7 +16,7 @@ func (e *Engine) noteError(code []byte) {
 	e.errorCode = append(e.errorCode[:0], code...)
 }
 
-// noteFailure is noteError for the reply of the last command.
+// noteFailure calls noteError if the last command replied with an error.
 func (e *Engine) noteFailure() {
 	var start resp.Mark
 	if e.reply.Failed(start, e.reply.Mark()) {
@@ -24,7 +24,7 @@ func (e *Engine) noteFailure() {
 	}
 }
 
-// settleErrors counts the last error of a script, unless that is its reply, which begins at from.
+// settleErrors counts the script's last error, unless it is also the script's reply, which starts at from.
 func (e *Engine) settleErrors(reply *resp.Reply, from resp.Mark) {
 	if len(e.errorCode) == 0 {
 		return

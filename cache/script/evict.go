@@ -8,14 +8,14 @@ import (
 	"sync/atomic"
 )
 
-// Limits of each pool. Beyond one of them, the store evicts the half of that pool that was used least recently.
-// Clients send a text again when they learn that the server does not know it, as after a restart.
+// Limits on each pool. When one is exceeded, the store evicts the least recently used half of that pool. Clients resend
+// a script when they get NOSCRIPT, as they do after a restart.
 const (
-	maxScripts = 50_000   // each takes entryBytes beside its text
-	maxTexts   = 64 << 20 // bytes of all texts
+	maxScripts = 50_000   // each uses entryBytes in addition to its source
+	maxTexts   = 64 << 20 // total bytes of source
 )
 
-// pool counts texts that can evict only each other.
+// pool accounts for a group of scripts that can only evict each other.
 type pool struct{ texts, bytes int }
 
 func (p *pool) fits(bytes int) bool { return p.texts < maxScripts && p.bytes+bytes <= maxTexts }
@@ -23,28 +23,29 @@ func (p *pool) add(bytes int)       { p.texts, p.bytes = p.texts+1, p.bytes+byte
 func (p *pool) remove(bytes int)    { p.texts, p.bytes = p.texts-1, p.bytes-bytes }
 func (p *pool) memory() int64       { return int64(p.bytes + p.texts*entryBytes) }
 
-// entry is a script that clients can call. The mutex of the store guards kept, script and scriptBytes.
+// entry is a script that clients can call. Store.mutex guards kept, script and scriptBytes.
 type entry struct {
 	text   string
 	digest [sha1.Size]byte
-	kept   bool         // it is in the pool Store.kept
-	used   atomic.Int64 // Store.added at its last use
+	kept   bool         // belongs to the pool Store.kept
+	used   atomic.Int64 // value of Store.added at the last use
 
-	script      *Script // nil: it must be compiled again
+	script      *Script // nil if it must be recompiled
 	scriptBytes int
 }
 
-// entryBytes is the memory of an entry and of its places in the maps of the store.
+// entryBytes is the memory used by an entry and its slots in the store's maps.
 const entryBytes = 160
 
-// touch notes the use of a script. It writes nothing while no new scripts arrive.
+// touch marks a script as recently used. It writes to memory only if a script has been added since the last use.
 func (s *Store) touch(e *entry) {
 	if now := s.added.Load(); e.used.Load() != now {
 		e.used.Store(now)
 	}
 }
 
-// add stores a script, or moves it to the pool of the kept ones. It returns the script that the store has for the text.
+// add stores a script. If it is already stored and keep is set, it moves to the kept pool. add returns the store's
+// Script for text.
 func (s *Store) add(text string, script *Script, keep bool) *Script {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -71,11 +72,11 @@ func (s *Store) add(text string, script *Script, keep bool) *Script {
 	return s.attach(e, script)
 }
 
-// leastScripts is the number of scripts from EVAL that stay under any limit of LimitTexts. Redis keeps as many.
-const leastScripts = 500
+// minScripts is how many EVAL scripts are retained regardless of LimitTexts. Redis keeps the same number.
+const minScripts = 500
 
-// LimitTexts limits the memory of the texts that have not come by SCRIPT LOAD; 0: only the limits of the pool apply.
-// Beyond it, the store evicts the eighth that was used least recently, but keeps 500 scripts.
+// LimitTexts limits the memory of script sources that did not come from SCRIPT LOAD. With 0, only the pool's own limits
+// apply. Above the limit, the store evicts the least recently used eighth, but keeps 500 scripts.
 func (s *Store) LimitTexts(bytes int64) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -91,8 +92,8 @@ func (s *Store) LimitedBytes() int64 {
 	return limited
 }
 
-// Memory divides the bytes of Size. limited is within LimitTexts, programs is what LimitPrograms limits, and kept is the
-// rest.
+// Memory breaks down Size: limited is the part within LimitTexts, programs is the part that LimitPrograms limits, and
+// kept is the rest.
 func (s *Store) Memory() (kept, limited, programs int64) {
 	s.mutex.RLock()
 	defer s.mutex.RUnlock()
@@ -101,15 +102,15 @@ func (s *Store) Memory() (kept, limited, programs int64) {
 	return kept, limited, int64(s.programs.bytes)
 }
 
-// trimTexts carries out LimitTexts. The caller holds the lock.
+// trimTexts enforces LimitTexts. The caller holds the lock.
 func (s *Store) trimTexts() {
-	within := func(bytes int64) bool { return s.passing.texts <= leastScripts || s.passing.memory() <= bytes }
+	within := func(bytes int64) bool { return s.passing.texts <= minScripts || s.passing.memory() <= bytes }
 	if s.textLimit != 0 && !within(s.textLimit) {
 		s.evict(&s.passing, func() bool { return within(s.textLimit - s.textLimit/8) })
 	}
 }
 
-// evict forgets the least recently used scripts of a pool until that is enough. The caller holds the lock.
+// evict removes scripts from p, least recently used first, until enough returns true. The caller holds the lock.
 func (s *Store) evict(p *pool, enough func() bool) {
 	all := make([]*entry, 0, p.texts)
 	for _, e := range s.byText {
@@ -134,7 +135,7 @@ func (s *Store) evict(p *pool, enough func() bool) {
 func sortByLastUse(entries []*entry) {
 	type candidate struct {
 		entry *entry
-		used  int64 // a copy, because Find needs no lock
+		used  int64 // copied because Find updates it without the lock
 	}
 	all := make([]candidate, len(entries))
 	for i, e := range entries {

@@ -7,36 +7,37 @@ import (
 	"duva/cache/lua"
 )
 
-// facts say what the runs of a script may do. They follow from its lua.Outline, so they leave out nothing. They decide
-// what a node puts into a log, but never how an entry is applied. So a later release may know more.
+// facts is the result of static analysis: what any run of a script might do. It is derived from lua.Outline, so it may
+// overestimate but never misses anything. Facts affect what a node writes to a log, but never how an entry is applied,
+// so a later release is free to make them more precise.
 type facts struct {
 	store *Store
 	loops bool
 
-	habits  habits      // of the program, and of the commands that its text names
-	named   lua.Operand // the names of commands that come from KEYS or ARGV
-	queries []query
-	sorts   []query
+	behaviors behaviors   // of the Lua code, and of the commands whose names are constants
+	named     lua.Operand // command names that come from KEYS or ARGV
+	queries   []query
+	sorts     []query
 
-	usesCounts bool // it may do more with a number of subscribers than to return that of a message
+	usesCounts bool // may use a subscriber count other than by returning the result of PUBLISH
 }
 
-// habits say what a script or one of its commands may do.
-type habits uint8
+// behaviors is a set of things that a script or command may do.
+type behaviors uint8
 
 const (
-	lasts     habits = 1 << iota // it may take any time
-	usesTime                     // it starts a TTL, or reads the time
-	debugs                       // it runs DEBUG
-	publishes                    // it sends a message
-	allHabits = lasts | usesTime | debugs | publishes
+	runsUnbounded behaviors = 1 << iota // running time is unbounded
+	usesTime                            // sets a relative TTL, or reads the time
+	debugs                              // runs DEBUG
+	publishes                           // publishes a message
+	allBehaviors  = runsUnbounded | usesTime | debugs | publishes
 )
 
 // factsOf returns the facts of a script or a library.
 func (s *Store) factsOf(o lua.Outline) facts {
 	f := facts{store: s, loops: o.Loops}
 	if !o.Linear {
-		f.habits = lasts
+		f.behaviors = runsUnbounded
 	}
 	for _, site := range o.Sites {
 		for _, form := range site.Argument(0) {
@@ -51,34 +52,34 @@ func (s *Store) factsOf(o lua.Outline) facts {
 	return f
 }
 
-// addName notes a form that the name of a command may have.
+// addName records one possible form of the command name at a call site.
 func (f *facts) addName(form []lua.Piece, site lua.Site) {
 	switch first := form[0]; {
 	case len(form) == 1 && first.From == lua.FromText:
 		count, more := site.Count()
-		f.habits |= habitsOf(f.store.Table.Lookup([]byte(first.Text)), more || count > plainSet)
+		f.behaviors |= behaviorsOf(f.store.Table.Lookup([]byte(first.Text)), more || count > plainSet)
 	case len(form) > 1 || first.Index == 0 || first.Decoded:
-		f.habits = allHabits
+		f.behaviors = allBehaviors
 	default:
 		f.named = append(f.named, form)
 	}
 }
 
-// may reports whether a call of the script may have a habit.
-func (f *facts) may(h habits, args [][]byte) bool {
-	return f.habits&h != 0 || len(f.named) > 0 && slices.ContainsFunc(f.named, func(form []lua.Piece) bool {
+// may reports whether a call of the script with args may have any of the behaviors in h.
+func (f *facts) may(h behaviors, args [][]byte) bool {
+	return f.behaviors&h != 0 || len(f.named) > 0 && slices.ContainsFunc(f.named, func(form []lua.Piece) bool {
 		names := inputOf(args).elements(form[0])
-		return len(names) > 0 && habitsOf(f.store.Table.Lookup(names[0]), true)&h != 0
+		return len(names) > 0 && behaviorsOf(f.store.Table.Lookup(names[0]), true)&h != 0
 	})
 }
 
 // plainSet is the number of words in a SET without options.
 const plainSet = 3
 
-// habitsOf returns the habits of a command, which may be nil. options reports whether it may exceed plainSet.
-func habitsOf(cmd *cache.Command, options bool) (h habits) {
+// behaviorsOf returns the behaviors of cmd, which may be nil. options is true if it may have more than plainSet words.
+func behaviorsOf(cmd *cache.Command, options bool) (h behaviors) {
 	if cmd == nil {
-		return 0 // the call is an error
+		return 0 // the call will fail
 	}
 	switch cmd.Name {
 	case "set":
@@ -89,44 +90,44 @@ func habitsOf(cmd *cache.Command, options bool) (h habits) {
 	case "time":
 		return usesTime
 	case "debug":
-		return debugs | lasts
+		return debugs | runsUnbounded
 	case "publish", "spublish":
 		return publishes
 	case "del", "mset", "msetnx":
 		return 0
 	}
 	if cmd.Has(cache.TakesPayload) {
-		return usesTime | lasts
+		return usesTime | runsUnbounded
 	}
 	if cmd.Has(cache.TakesSeconds|cache.TakesMillis|cache.TakesLifetime) && !cmd.Has(cache.TakesUnixTime) {
 		return usesTime
 	}
 	if cmd.Flags&(cache.Fast|cache.Module) != cache.Fast || cmd.Long || cmd.Has(cache.Pops) {
-		return lasts
+		return runsUnbounded
 	}
 	return 0
 }
 
-// Unbounded reports whether a row runs a script that may take any time. The others have no loop, and take time in
-// proportion to the strings that they read and write.
+// Unbounded reports whether row runs a script whose running time is unbounded. Other scripts have no loops, and take
+// time proportional to the size of the strings that they read and write.
 func Unbounded(row *cache.Command, args [][]byte) bool {
 	s, _ := Of(row)
-	return s != nil && s.facts.may(lasts, args)
+	return s != nil && s.facts.may(runsUnbounded, args)
 }
 
-// UsesTime reports whether a command or a script may start a TTL, or read the time.
+// UsesTime reports whether a command or script may set a relative TTL, or read the time.
 func UsesTime(row *cache.Command, args [][]byte) bool {
 	if s, _ := Of(row); s != nil {
 		return s.facts.may(usesTime, args)
 	}
-	return habitsOf(row, len(args) > plainSet)&usesTime != 0
+	return behaviorsOf(row, len(args) > plainSet)&usesTime != 0
 }
 
-// MayPublish reports whether a row runs a script that may send a message.
+// MayPublish reports whether row runs a script that may publish a message.
 func MayPublish(row *cache.Command, args [][]byte) bool {
 	s, _ := Of(row)
 	return s != nil && s.facts.may(publishes, args)
 }
 
-// MayDebug reports whether a call of the script may run DEBUG. args begin with the name of EVAL or its relative.
+// MayDebug reports whether a call of the script may run DEBUG. args starts with the command name, such as EVAL.
 func (s *Script) MayDebug(args [][]byte) bool { return s.facts.may(debugs, args) }

@@ -6,31 +6,31 @@ import (
 	"duva/cache"
 )
 
-// Only log entries of level 9 reach this file. Stored logs depend on its decisions, so these never change.
+// This file applies only to level 9 log entries. Stored logs depend on its decisions, so they must never change.
 
-// errCeiling is the error for the first write of a producer: see cache.Gain.Refuses.
+// errCeiling is the error for the first write of a script that looks like a queue producer; see cache.Gain.Refuses.
 const errCeiling = "OOM command not allowed: the keys fill the memory of the server, so scripts cannot add data. " +
 	"Delete keys, set maxmemory, or give the server more memory."
 
 // fillingWords matches the text of a script that may fill a queue, or repeat its writes.
 var fillingWords = regexp.MustCompile(`(?i)\b([lr]pushx?|[sxz]add|for|while|repeat|function)\b`)
 
-// prose matches the comments and strings of Lua, whose words must not count. Its first group is a string of a single
-// word, which may name a command.
-var prose = regexp.MustCompile(`('\w+'|"\w+")|'(\\.|[^'\\])*'|"(\\.|[^"\\])*"|--(\[=*\[(?s:.*?)\]=*\]|.*)`)
+// commentsAndStrings matches Lua comments and string literals, so that fillingWords can ignore them. Its first group
+// captures single-word strings, which are kept because they may be command names.
+var commentsAndStrings = regexp.MustCompile(`('\w+'|"\w+")|'(\\.|[^'\\])*'|"(\\.|[^"\\])*"|--(\[=*\[(?s:.*?)\]=*\]|.*)`)
 
-// passesCeiling reports whether the running script may write although it begins like a producer. Locks, sessions and
-// rate limiters begin so too, but add no more than a few commands, which the ceiling does not refuse either. In a
-// transaction, a refusal means that the earlier scripts have used up the bound.
+// passesCeiling reports whether the running script may write even though it starts like a producer. Locks, sessions and
+// rate limiters start that way too, but add only as much as a few plain commands, which the memory ceiling would not
+// refuse either. In a transaction, a refusal means that earlier scripts have used up the bound.
 func (e *Engine) passesCeiling() bool {
 	s := e.script
 	if s.flags&allowOOM != 0 {
 		return true
 	}
-	return !e.call.InTxn && s.library == nil && !fillingWords.Match(prose.ReplaceAll(s.Text, []byte(" $1")))
+	return !e.call.InTxn && s.library == nil && !fillingWords.Match(commentsAndStrings.ReplaceAll(s.Text, []byte(" $1")))
 }
 
-// RunsAway reports false.
+// RunsAway always returns false.
 //
 // Deprecated: No script is refused because of its earlier calls.
 func (s *Script) RunsAway(cache.Mebibytes) bool { return false }

@@ -8,23 +8,23 @@ import (
 	"duva/cache/lua"
 )
 
-// growth limits the memory of the running script.
+// growth enforces the running script's memory limit, which is called its bound.
 type growth struct {
 	cache.Gain
-	bound cache.Mebibytes // 0: it has none
-	fault error           // ends the script; nil: it is within its bound
+	bound cache.Mebibytes // 0 if unlimited
+	fault error           // if not nil, aborts the script
 
-	mostRoom int64 // the highest Gain.Room that was seen in this script
-	reported int64 // the last argument of Store.Grown
+	peakRoom int64 // the highest Gain.Room seen in this script
+	reported int64 // the last value passed to Store.Grown
 
-	// The last answers of Store.Bound and Store.Spare, the time of their calls, and the work of the scripts since.
+	// Cached results of Store.Bound and Store.Spare, when they were fetched, and how much work scripts have done since.
 	asked   cache.Mebibytes
 	spare   cache.Mebibytes
 	askedAt cache.Millis
 	since   int64
 }
 
-// askWork is the work of scripts without a log after which Store.Bound is asked again, even within a millisecond.
+// askWork is how much work unlogged scripts may do before Store.Bound is called again within the same millisecond.
 const askWork = 100_000
 
 func (g *growth) start(e *Engine) {
@@ -33,7 +33,7 @@ func (g *growth) start(e *Engine) {
 	g.Spent = func() int64 { return e.spent() / int64(lua.Step/stepWork) }
 }
 
-// beginGrowth gives the script that begins its bound. In a log it is that of the entry, or none if that states none.
+// beginGrowth sets the bound for a script that is about to run. A logged script gets the bound in its entry, if any.
 func (e *Engine) beginGrowth() {
 	g := &e.growth
 	switch {
@@ -49,38 +49,39 @@ func (e *Engine) beginGrowth() {
 	}
 	usable, _ := g.bound.Usable(g.Spare)
 	g.Begin(e.call)
-	g.bound = usable // for the error
-	// A longer reply ends the script. The limit lies beyond the room, so a replica that copies less of it does so too.
-	most := limits.Bytes
-	g.mostRoom, g.reported = g.Room(), 0
-	if g.mostRoom != 0 {
-		most = min((g.mostRoom>>20+2)<<20, most)
+	g.bound = usable // for the error message
+	// A reply longer than maxReply aborts the script. The limit is above the script's remaining room, so a replica that
+	// copies less of the reply aborts too.
+	maxReply := limits.Bytes
+	g.peakRoom, g.reported = g.Room(), 0
+	if g.peakRoom != 0 {
+		maxReply = min((g.peakRoom>>20+2)<<20, maxReply)
 	}
-	if bounds := e.reply.Bounds; bounds.Most.Load() != most {
-		bounds.Most.Store(most)
+	if bounds := e.reply.Bounds; bounds.Most.Load() != maxReply {
+		bounds.Most.Store(maxReply)
 	}
 }
 
-// reportedGrowth is the growth of a script between two calls of Store.Grown.
+// reportedGrowth is how many bytes a script must grow by between calls to Store.Grown.
 const reportedGrowth = 4 << 20
 
-// reportGrowth calls Store.Grown if that is due. It changes nothing that the script can see.
+// reportGrowth calls Store.Grown if the script has grown enough. It has no effect that the script can observe.
 func (e *Engine) reportGrowth() {
 	g := &e.growth
-	if g.mostRoom == 0 || e.store.Grown == nil {
+	if g.peakRoom == 0 || e.store.Grown == nil {
 		return
 	}
 	room := g.Room()
-	g.mostRoom = max(g.mostRoom, room) // the first write adds to the room
-	// With this tolerance, Held does not count the values again, which would cost the script steps.
-	taken := g.mostRoom - room + e.state.Held(math.MaxInt64)
+	g.peakRoom = max(g.peakRoom, room) // the first write increases the room
+	// An unlimited tolerance keeps Held from recounting live values, which would cost the script steps.
+	taken := g.peakRoom - room + e.state.Held(math.MaxInt64)
 	if taken >= g.reported+reportedGrowth {
 		g.reported = taken
 		e.store.Grown(taken)
 	}
 }
 
-// endGrowth follows the run of a script. It returns the most bytes that its result may have.
+// endGrowth is called after a script has run. It returns the maximum size of the script's result in bytes.
 func (e *Engine) endGrowth() (result int64) {
 	g := &e.growth
 	if result = g.Room(); result == 0 || result > 2*limits.Bytes {
@@ -90,7 +91,7 @@ func (e *Engine) endGrowth() (result int64) {
 		g.since += g.Spent()
 	}
 	g.End(e.space)
-	g.fault, g.mostRoom = nil, 0
+	g.fault, g.peakRoom = nil, 0
 	return result
 }
 

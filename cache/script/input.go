@@ -9,13 +9,13 @@ import (
 	"duva/cache/lua"
 )
 
-// input has the KEYS and ARGV of a call, which turn a lua.Operand into strings.
+// input holds a call's KEYS and ARGV, which are needed to resolve a lua.Operand to strings.
 type input struct {
 	keys, arguments [][]byte
-	unknown         bool // it stands for all calls
+	unknown         bool // KEYS and ARGV could be anything
 }
 
-// inputOf returns the input of EVAL or a similar command, whose number of keys is valid.
+// inputOf returns the input of EVAL or a related command, whose numkeys argument must be valid.
 func inputOf(args [][]byte) input {
 	if hasAnchor(args) {
 		return input{arguments: args[4:]}
@@ -24,12 +24,12 @@ func inputOf(args [][]byte) input {
 	return input{keys: args[3 : 3+n], arguments: args[3+n:]}
 }
 
-// knows reports whether the values of a piece can be listed.
+// knows reports whether the possible values of p can be enumerated.
 func (in input) knows(p lua.Piece) bool {
 	return p.From == lua.FromText || p.From != lua.FromAnywhere && !p.Decoded && !in.unknown
 }
 
-// elements returns the keys or arguments for which a piece may stand.
+// elements returns the keys or arguments that p may refer to.
 func (in input) elements(p lua.Piece) [][]byte {
 	list := in.arguments
 	if p.From == lua.FromKeys {
@@ -44,7 +44,7 @@ func (in input) elements(p lua.Piece) [][]byte {
 	return list[p.Index-1 : p.Index]
 }
 
-// mayBe reports whether an operand may be one of some words in lower case. Letters of either case are equal.
+// mayBe reports whether o may equal one of words, ignoring case. The words must be lowercase.
 func (in input) mayBe(o lua.Operand, words ...string) bool {
 	for _, form := range o {
 		if slices.ContainsFunc(words, func(word string) bool { return in.spells(form, word) }) {
@@ -54,12 +54,12 @@ func (in input) mayBe(o lua.Operand, words ...string) bool {
 	return false
 }
 
-// spells is mayBe for one form and a word of less than 64 bytes.
+// spells is mayBe for a single form and a single word, which must be shorter than 64 bytes.
 func (in input) spells(form []lua.Piece, word string) bool {
 	if len(form) == 1 && form[0].Decoded && !in.unknown {
 		return slices.ContainsFunc(in.elements(form[0]), func(text []byte) bool { return mayEncode(text, word) })
 	}
-	ends := uint64(1) // has a bit for each length of a prefix that the pieces so far may spell
+	ends := uint64(1) // bit n is set if the pieces so far may spell word[:n]
 	for _, p := range form {
 		starts := ends
 		ends = 0
@@ -72,8 +72,8 @@ func (in input) spells(form []lua.Piece, word string) bool {
 	return ends>>len(word)&1 != 0
 }
 
-// mayEncode reports whether a text of JSON or MessagePack may have a word of letters as a value. Both keep letters as
-// they are, unless JSON writes them as \u0041 and so on.
+// mayEncode reports whether JSON or MessagePack data may contain word, which consists of letters, as a value. Both
+// formats store letters verbatim, except that JSON may escape them, as in \u0041.
 func mayEncode(text []byte, word string) bool {
 	for i := 0; i+len(word) <= len(text); i++ {
 		if text[i]|0x20 == word[0] && cache.Is(text[i:i+len(word)], word) {
@@ -83,7 +83,7 @@ func mayEncode(text []byte, word string) bool {
 	return bytes.Contains(text, []byte(`\u00`))
 }
 
-// prefixes returns a bit for each length of a prefix of a word that a piece may be.
+// prefixes returns a bitmask in which bit n is set if p may equal word[:n].
 func (in input) prefixes(p lua.Piece, word string) (lengths uint64) {
 	switch {
 	case !in.knows(p):
@@ -100,13 +100,13 @@ func (in input) prefixes(p lua.Piece, word string) (lengths uint64) {
 	return lengths
 }
 
-// Limits of input.values. Beyond one of them, the values count as unknown.
+// Limits on input.values. If either is exceeded, the values are treated as unknown.
 const (
-	mostValues     = 4096
-	mostValueBytes = 256 << 10
+	maxValues     = 4096
+	maxValueBytes = 256 << 10
 )
 
-// values appends all strings that an operand may be, and reports whether they are known.
+// values appends every possible value of o to all, and reports whether they could be enumerated.
 func (in input) values(all []string, o lua.Operand) (_ []string, known bool) {
 	size := 0
 	for _, form := range o {
@@ -123,7 +123,7 @@ func (in input) values(all []string, o lua.Operand) (_ []string, known bool) {
 			for _, text := range texts {
 				for _, part := range parts {
 					size += len(text) + len(part)
-					if size > mostValueBytes || len(all)+len(longer) >= mostValues {
+					if size > maxValueBytes || len(all)+len(longer) >= maxValues {
 						return nil, false
 					}
 					longer = append(longer, text+string(part))

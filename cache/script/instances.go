@@ -6,18 +6,18 @@ import (
 	"duva/cache/lua"
 )
 
-// instanceLevel is the first level on which the top level of a library does not count in the budget of a function.
-// Below it, the top level runs before each call.
+// instanceLevel is the first level at which a library's top-level code is not charged to a function's budget. Below it,
+// the top-level code runs before every call.
 const instanceLevel = 6
 
-// instanceBytes limits the instances of an engine. Beyond it, the engine forgets all but the newest.
+// instanceBytes limits an engine's cache of instances. When it is exceeded, all but the newest are dropped.
 const instanceBytes = 64 << 20
 
-// instances are the libraries whose top level an engine has run. No result depends on which ones it has.
+// instances caches the libraries whose top-level code an engine has run. Its contents never affect a result.
 type instances struct {
 	bySum   map[[sha256.Size]byte]*lua.Instance
 	bytes   int64
-	current *Libraries // when they change, the engine forgets all instances, and so those of deleted libraries
+	current *Libraries // the cache is cleared when this changes, which frees deleted libraries
 }
 
 // runInstance runs a function in the instance of its library.
@@ -48,7 +48,7 @@ func (all *instances) add(library *Library, in *lua.Instance) {
 	all.bySum[library.source.Sum] = in
 }
 
-// takeCallbacks returns the functions that a library has registered, in their order, and forgets them.
+// takeCallbacks returns the functions that a library has registered, in order, and resets the registrations.
 func (e *Engine) takeCallbacks() []lua.Value {
 	callbacks := make([]lua.Value, len(e.registered))
 	for i := range e.registered {

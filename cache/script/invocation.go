@@ -7,25 +7,25 @@ import (
 	"duva/cache"
 )
 
-// Invocation is a call of a script that has Conditions, or whose client wants to know what the script does. Other calls need none: see
-// [Script.Row].
+// Invocation holds per-call state for a script that has Conditions, or whose commands must be tracked, traced or
+// audited. Other calls don't need one; see [Script.Row].
 //
-// It belongs to the owner of the cache.Call that has its row.
+// It belongs to the owner of the cache.Call that uses its row.
 type Invocation struct {
 	Script     *Script
 	Conditions Conditions
-	Tracks     bool // the client keeps copies of the keys that the script reads: see cache.Remembers
-	Traces     bool // the script fills Trace
+	Tracks     bool // the client caches the keys that the script reads; see cache.Remembers
+	Traces     bool // record commands in Trace
 
-	Trace   []Traced // the commands that have run, in their order
+	Trace   []Traced // the commands that ran, in order
 	Denials []Denial // the commands that the user was not allowed to run
 
-	Audits  []bool    // by the ID of a command: whether Audited gets it; nil: none
-	Audited []Audited // in their order
+	Audits  []bool    // which commands to record in Audited, by command ID; nil for none
+	Audited []Audited // in call order
 
 	traced int // bytes in Trace
 	row    cache.Command
-	shared *cache.Command // of which row is a copy
+	shared *cache.Command // the row that row was copied from
 }
 
 // Traced is a command that a script has run.
@@ -35,7 +35,7 @@ type Traced struct {
 	DB   int
 }
 
-// Limits of an Invocation. It leaves out further commands and denials.
+// Limits on an Invocation. Further commands and denials are not recorded.
 const (
 	maxTrace   = 16 << 20 // bytes
 	maxDenials = 16
@@ -49,7 +49,7 @@ func (in *Invocation) Row(of *cache.Command, form Form) *cache.Command {
 	return &in.row
 }
 
-// Shared returns a row that is the same for all calls of a script. For the row of another command, it returns that row.
+// Shared returns the row that all calls of a script share, given an Invocation's row. Other rows are returned as is.
 func Shared(row *cache.Command) *cache.Command {
 	if in, ok := row.Handler.(*Invocation); ok {
 		return in.shared
@@ -57,7 +57,8 @@ func Shared(row *cache.Command) *cache.Command {
 	return row
 }
 
-// Of returns the script that a row runs, and its invocation if it has one. Both are nil if the row is not from a method Row.
+// Of returns the script that row runs, and its invocation if it has one. Both are nil unless row came from Script.Row
+// or Invocation.Row.
 func Of(row *cache.Command) (*Script, *Invocation) {
 	switch h := row.Handler.(type) {
 	case *Script:
@@ -68,14 +69,14 @@ func Of(row *cache.Command) (*Script, *Invocation) {
 	return nil, nil
 }
 
-// sealed is the last result of Logged or LoggedBeside for a script.
+// sealed caches the last result of Logged or LoggedBeside for a script.
 type sealed struct {
 	conditions Conditions
 	sent       []byte
 }
 
-// Logged returns the first argument with which a log repeats a call: the output of [Script.Sent] with the conditions of the call. It
-// returns nil if the call runs no script.
+// Logged returns the first argument to store in the log for a call: the result of [Script.Sent], sealed with the call's
+// conditions. It returns nil if c is not a script call.
 func Logged(c *cache.Call) []byte {
 	s, _ := Of(c.Cmd)
 	if s == nil {
@@ -84,13 +85,14 @@ func Logged(c *cache.Call) []byte {
 	return seal(c, s.Sent(), &s.sealed)
 }
 
-// LoggedBeside is Logged for a call whose Source the log has: only its conditions, and the name of its function.
+// LoggedBeside is like Logged, for a call whose Source the log already has. It encodes only the conditions and the
+// function name.
 func LoggedBeside(c *cache.Call) []byte {
 	s, _ := Of(c.Cmd)
 	return seal(c, s.name, &s.sealedName)
 }
 
-// seal puts the conditions of a call before an argument. memo has the last result for this argument.
+// seal prepends the conditions of c to arg. memo caches the last result for arg.
 func seal(c *cache.Call, arg []byte, memo *atomic.Pointer[sealed]) []byte {
 	var conditions Conditions
 	if _, in := Of(c.Cmd); in != nil {
@@ -104,14 +106,14 @@ func seal(c *cache.Call, arg []byte, memo *atomic.Pointer[sealed]) []byte {
 		return last.sent
 	}
 	last := &sealed{sent: conditions.Seal(arg)}
-	last.conditions, _ = Unseal(last.sent) // those of the call may alias the buffer of a connection
+	last.conditions, _ = Unseal(last.sent) // the call's own conditions may alias a connection buffer
 	memo.Store(last)
 	return last.sent
 }
 
-// trace notes a command that is about to run.
+// trace records a command that is about to run.
 func (in *Invocation) trace(cmd *cache.Command, args [][]byte, db int) {
-	const overhead = 48 // bytes for an argument
+	const overhead = 48 // bytes per argument
 	for _, arg := range args {
 		in.traced += overhead + len(arg)
 	}
@@ -125,7 +127,7 @@ func (in *Invocation) trace(cmd *cache.Command, args [][]byte, db int) {
 	in.Trace = append(in.Trace, Traced{cmd, copies, db})
 }
 
-// deny notes that the user may not run a command.
+// deny records an ACL denial.
 func (in *Invocation) deny(d Denial) {
 	if len(in.Denials) < maxDenials {
 		in.Denials = append(in.Denials, d)

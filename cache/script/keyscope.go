@@ -7,8 +7,8 @@ import (
 	"duva/cache"
 )
 
-// bound sets the rules for the script that begins. A replicated cluster is sharded from the split of its only shard
-// on, which all replicas apply at the same place in its log.
+// bound decides whether the script that is about to run is restricted to one shard. A replicated cluster becomes
+// sharded when its only shard splits, which all replicas apply at the same log position.
 func (e *Engine) bound(script *Script) {
 	layout := e.space.Layout()
 	e.bounded = e.sharded || layout.Numbers() > layout.Shards
@@ -47,7 +47,7 @@ func (e *Engine) strays(c *cache.Call) bool {
 	return false
 }
 
-// stray calls Store.Strayed, once for a run.
+// stray reports through Store.Strayed that a shard split could break the script. It does so at most once per run.
 func (e *Engine) stray() {
 	shard := 0
 	if len(e.call.Keys) > 0 {

@@ -1,10 +1,10 @@
 package script
 
-// named are the values of a nameTree.
+// named is the set of value types for a nameTree.
 type named interface{ *Library | *Function }
 
-// nameTree is an AVL tree of values by their names, which never changes. A new version shares all nodes with the old
-// one, but for those on the path to the change. nil is the empty tree.
+// nameTree is a persistent (immutable) AVL tree keyed by name. An update copies the path to the changed node and shares
+// all other nodes with the old version. nil is the empty tree.
 type nameTree[V named] struct {
 	name        string
 	value       V
@@ -12,7 +12,7 @@ type nameTree[V named] struct {
 	levels      int
 }
 
-// get returns the value with a name, or nil.
+// get returns the value for name, or nil.
 func (t *nameTree[V]) get(name []byte) V {
 	for t != nil {
 		switch {
@@ -35,7 +35,7 @@ func (t *nameTree[V]) appendTo(all []V) []V {
 	return t.right.appendTo(append(t.left.appendTo(all), t.value))
 }
 
-// with returns the tree in which a name has a value.
+// with returns a copy of t in which name maps to value.
 func (t *nameTree[V]) with(name string, value V) *nameTree[V] {
 	switch {
 	case t == nil:
@@ -48,7 +48,7 @@ func (t *nameTree[V]) with(name string, value V) *nameTree[V] {
 	return &nameTree[V]{name, value, t.left, t.right, t.levels}
 }
 
-// without returns the tree without a name.
+// without returns a copy of t without name.
 func (t *nameTree[V]) without(name string) *nameTree[V] {
 	switch {
 	case t == nil:
@@ -67,25 +67,25 @@ func (t *nameTree[V]) without(name string) *nameTree[V] {
 	return next.balanced(t.left, t.right.without(next.name))
 }
 
-// balanced is between for subtrees whose heights may differ by two.
+// balanced is like withChildren, but rotates if the heights of left and right differ by two.
 func (t *nameTree[V]) balanced(left, right *nameTree[V]) *nameTree[V] {
 	switch excess := left.height() - right.height(); {
 	case excess > 1 && left.left.height() >= left.right.height():
-		return left.between(left.left, t.between(left.right, right))
+		return left.withChildren(left.left, t.withChildren(left.right, right))
 	case excess > 1:
 		top := left.right
-		return top.between(left.between(left.left, top.left), t.between(top.right, right))
+		return top.withChildren(left.withChildren(left.left, top.left), t.withChildren(top.right, right))
 	case excess < -1 && right.right.height() >= right.left.height():
-		return right.between(t.between(left, right.left), right.right)
+		return right.withChildren(t.withChildren(left, right.left), right.right)
 	case excess < -1:
 		top := right.left
-		return top.between(t.between(left, top.left), right.between(top.right, right.right))
+		return top.withChildren(t.withChildren(left, top.left), right.withChildren(top.right, right.right))
 	}
-	return t.between(left, right)
+	return t.withChildren(left, right)
 }
 
-// between returns a copy of the node t with other subtrees.
-func (t *nameTree[V]) between(left, right *nameTree[V]) *nameTree[V] {
+// withChildren returns a copy of the node t with the given subtrees.
+func (t *nameTree[V]) withChildren(left, right *nameTree[V]) *nameTree[V] {
 	return &nameTree[V]{t.name, t.value, left, right, 1 + max(left.height(), right.height())}
 }
 

@@ -8,14 +8,14 @@ import (
 	"duva/cache/lua"
 )
 
-// Needs are the facts about its server for which a call of a script may ask. A script cannot wait for other actors or
-// nodes, and each replica must give it the same replies. So its node collects them before it begins: see Conditions.
+// Needs describes the server state that a script call may query. A script cannot wait for other actors or nodes, and
+// must get the same replies on every replica, so the node collects this state before the script starts; see Conditions.
 type Needs struct {
 	Sections []string // arguments of INFO, in lower case
 	Channels ChannelQuery
 }
 
-// Needs returns the needs of a call. args begin with the name of EVAL or its relative, and have a valid number of keys.
+// Needs returns the needs of a call. args starts with the command name, such as EVAL, and must have a valid numkeys.
 func (s *Script) Needs(args [][]byte) Needs {
 	if s.facts.queries == nil {
 		return Needs{}
@@ -23,11 +23,11 @@ func (s *Script) Needs(args [][]byte) Needs {
 	return s.facts.needs(inputOf(args))
 }
 
-// Sections returns Needs.Sections for all calls of the script.
+// Sections returns the INFO sections that any call of the script may need.
 func (s *Script) Sections() []string { return s.facts.needs(input{unknown: true}).Sections }
 
-// Mentions reports whether a call of the script may count subscribers, and whether it may run DEBUG. args has its keys
-// and its other arguments.
+// Mentions reports whether a call of the script may count subscribers, and whether it may run DEBUG. args holds the
+// call's KEYS and ARGV.
 func (s *Script) Mentions(args [][]byte) (pubsub, debug bool) {
 	named := func(words ...string) bool {
 		return input{arguments: args}.mayBe(lua.Operand{{{From: lua.FromArguments}}}, words...)
@@ -36,39 +36,40 @@ func (s *Script) Mentions(args [][]byte) (pubsub, debug bool) {
 		in := input{unknown: named(countingCommands...)}
 		pubsub = pubsub || in.mayBe(q.name, countingCommands...)
 	}
-	return pubsub, s.facts.habits&debugs != 0 || s.facts.named != nil && named("debug")
+	return pubsub, s.facts.behaviors&debugs != 0 || s.facts.named != nil && named("debug")
 }
 
-// The commands that have needs.
+// The commands whose replies depend on server state.
 var (
 	countingCommands   = []string{"publish", "spublish", "pubsub"}
 	describingCommands = []string{"info", "lastsave"}
 )
 
-// query is a place in a script that may run one of these commands, and uses the reply.
+// query is a call site that may run one of those commands and use its reply.
 type query struct {
 	name, first, rest lua.Operand
-	least             int  // number of words
+	minWords          int  // the command has at least this many words
 	more              bool // it may have more
 }
 
-// queryOf returns the query of a site, and reports whether it is one.
+// queryOf returns the query at site, and reports whether there is one.
 func queryOf(site lua.Site) (q query, asks bool) {
 	q.name = site.Argument(0)
 	in := input{unknown: true}
-	if site.Dropped && !in.mayBe(constantForms(q.name), "pubsub", "info", "lastsave") { // they fail below listenersLevel
+	// PUBSUB, INFO and LASTSAVE matter even if their reply is discarded, because they can fail below listenersLevel.
+	if site.Dropped && !in.mayBe(constantForms(q.name), "pubsub", "info", "lastsave") {
 		return q, false
 	}
 	if !in.mayBe(q.name, countingCommands...) && !in.mayBe(q.name, describingCommands...) {
 		return q, false
 	}
 	q.first, q.rest = site.Argument(1), site.ArgumentsFrom(2)
-	q.least, q.more = site.Count()
+	q.minWords, q.more = site.Count()
 	return q, true
 }
 
-// usesCount reports whether the program may do more with a number of subscribers from the query's site than to return
-// that of a message.
+// usesCount reports whether the script may use a subscriber count from site other than by returning the result of
+// PUBLISH.
 func (q *query) usesCount(site lua.Site) bool {
 	in := input{unknown: true}
 	return in.mayBe(q.name, "pubsub") || !site.Returned && in.mayBe(q.name, countingCommands...)
@@ -80,8 +81,8 @@ func constantForms(o lua.Operand) lua.Operand {
 	return slices.DeleteFunc(slices.Clone(o), computed)
 }
 
-// mayHave reports whether the command may have a number of words.
-func (q *query) mayHave(words int) bool { return q.least == words || q.more && q.least < words }
+// mayHave reports whether the command may have exactly the given number of words.
+func (q *query) mayHave(words int) bool { return q.minWords == words || q.more && q.minWords < words }
 
 func (f *facts) needs(in input) (n Needs) {
 	for i := range f.queries {
@@ -91,7 +92,7 @@ func (f *facts) needs(in input) (n Needs) {
 		}
 		switch {
 		case !in.mayBe(q.name, "pubsub"):
-		case q.least <= 3 && in.mayBe(q.first, "channels", "shardchannels", "numpat"):
+		case q.minWords <= 3 && in.mayBe(q.first, "channels", "shardchannels", "numpat"):
 			n.Channels = ChannelQuery{All: true}
 		case in.mayBe(q.first, "numsub", "shardnumsub"):
 			n.Channels.add(in, q.rest)
@@ -114,7 +115,7 @@ func (f *facts) needs(in input) (n Needs) {
 	return n
 }
 
-// sections returns the arguments of INFO that cover a query.
+// sections returns the INFO arguments that select every section that q may ask for.
 func (f *facts) sections(q *query, in input) (names []string) {
 	if q.mayHave(1) {
 		names = append(names, "default")
@@ -138,15 +139,15 @@ func (f *facts) sections(q *query, in input) (names []string) {
 // ChannelQuery selects channels for a ChannelList. The zero value selects none.
 type ChannelQuery struct {
 	All   bool
-	Names []string // plain and shard channels, with the patterns that match them
+	Names []string // plain and shard channels; patterns that match them are selected too
 }
 
 // Empty reports whether the query selects nothing.
 func (q ChannelQuery) Empty() bool { return !q.All && len(q.Names) == 0 }
 
-// Add makes the query select the channels of another one, too.
+// Add extends q to also select the channels that other selects.
 func (q *ChannelQuery) Add(other ChannelQuery) {
-	if q.All || other.All || len(q.Names)+len(other.Names) > mostValues {
+	if q.All || other.All || len(q.Names)+len(other.Names) > maxValues {
 		*q = ChannelQuery{All: true}
 		return
 	}

@@ -187,21 +187,21 @@ func TestAListHasAnyNumberOfChannels(t *testing.T) {
 
 func TestOnlyAProofMakesAScriptBounded(t *testing.T) {
 	store := NewStore(newTable())
-	for text, want := range map[string]habits{
+	for text, want := range map[string]behaviors{
 		`return redis.call('set', KEYS[1], math.floor(ARGV[1]) + 1) -- for`: 0,
 		`return redis.call(ARGV[3], KEYS[1])`:                               0,
 		`return redis.call('set', KEYS[1], unpack(ARGV))`:                   usesTime,
-		`for i = 1, ARGV[1] do end`:                                         lasts,
-		`local function f() f() end f()`:                                    lasts,
-		`return ARGV[1]:find('.*.*.*x')`:                                    lasts,
-		`local s = 'x'` + strings.Repeat(` s = s .. s`, 28):                 lasts,
-		`return redis.call('sunionstore', KEYS[1], KEYS[1])`:                lasts,
-		`return redis.call(redis.call('get', KEYS[1]))`:                     allHabits,
+		`for i = 1, ARGV[1] do end`:                                         runsUnbounded,
+		`local function f() f() end f()`:                                    runsUnbounded,
+		`return ARGV[1]:find('.*.*.*x')`:                                    runsUnbounded,
+		`local s = 'x'` + strings.Repeat(` s = s .. s`, 28):                 runsUnbounded,
+		`return redis.call('sunionstore', KEYS[1], KEYS[1])`:                runsUnbounded,
+		`return redis.call(redis.call('get', KEYS[1]))`:                     allBehaviors,
 	} {
 		s, err := store.Load([]byte(text))
 		require.NoError(t, err)
 		row := s.Row(&Commands[0], All)
-		assert.Equal(t, want&lasts != 0, Unbounded(row, exampleCall), text)
+		assert.Equal(t, want&runsUnbounded != 0, Unbounded(row, exampleCall), text)
 		assert.Equal(t, want&usesTime != 0, UsesTime(row, exampleCall), text)
 		assert.Equal(t, want&debugs != 0, s.MayDebug(exampleCall), text)
 	}

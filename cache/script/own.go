@@ -5,10 +5,10 @@ import (
 	"duva/resp"
 )
 
-// ownCommand runs a command that scripts may call although the cache does not run it.
+// ownCommand is the engine's own implementation of a command that scripts may call, but package cache does not run.
 type ownCommand func(e *Engine, args [][]byte, out *resp.Reply)
 
-// legacyCommands are the own commands of a call below level 4.
+// legacyCommands are the engine's own commands for calls below level 4.
 var legacyCommands = map[string]ownCommand{
 	"ping":    ping,
 	"echo":    func(_ *Engine, args [][]byte, out *resp.Reply) { out.Bulk(args[1]) },
@@ -17,7 +17,7 @@ var legacyCommands = map[string]ownCommand{
 	"publish": publish,
 }
 
-// ownCommands are those that other calls have in addition. Store.Server answers all remaining ones.
+// ownCommands are the additional ones from level 4 on. Any other command that the cache lacks goes to Store.Server.
 var ownCommands = map[string]ownCommand{
 	"spublish":             publishShard,
 	"pubsub|channels":      listChannels(PlainChannels),
@@ -58,7 +58,7 @@ func selectDB(e *Engine, args [][]byte, out *resp.Reply) {
 
 const errAlone = "ERR This instance has cluster support disabled"
 
-// keySlot: CLUSTER KEYSLOT key
+// keySlot implements CLUSTER KEYSLOT key.
 func keySlot(e *Engine, args [][]byte, out *resp.Reply) {
 	if !e.bounded {
 		out.Error(errAlone)
@@ -68,7 +68,8 @@ func keySlot(e *Engine, args [][]byte, out *resp.Reply) {
 	out.Int(int64(e.space.Layout().Slot(args[2])))
 }
 
-// wait: WAIT numreplicas timeout. A script cannot wait, and no other node has acknowledged its writes yet.
+// wait implements WAIT numreplicas timeout. It returns 0, because a script cannot block and no other node has
+// acknowledged its writes yet.
 func wait(_ *Engine, args [][]byte, out *resp.Reply) {
 	_, counted := cache.ParseInt(args[1])
 	switch limit, timed := cache.ParseInt(args[2]); {
@@ -85,7 +86,7 @@ func wait(_ *Engine, args [][]byte, out *resp.Reply) {
 
 const errDebug = "ERR Scripts can use DEBUG PROTOCOL, and DEBUG DIGEST-VALUE and DEBUG OBJECT with a key in KEYS"
 
-// debug: DEBUG PROTOCOL type, DEBUG DIGEST-VALUE key and DEBUG OBJECT key
+// debug implements DEBUG PROTOCOL type, DEBUG DIGEST-VALUE key and DEBUG OBJECT key.
 func debug(e *Engine, args [][]byte, out *resp.Reply) {
 	switch {
 	case len(args) == 3 && cache.Is(args[1], "protocol"):
@@ -100,22 +101,22 @@ func debug(e *Engine, args [][]byte, out *resp.Reply) {
 	c := &cache.Call{Args: args, Keys: []cache.Key{e.key(args[2])}, DB: e.db, Now: e.call.Now, Marks: e.marks, Reply: out}
 	c.Level = e.call.Level
 	p, _ := e.space.Portray(c)
-	e.spend(16*p.Work + 4*p.Bytes) // both read the whole value
+	e.spend(16*p.Work + 4*p.Bytes) // both subcommands read the whole value
 	switch {
 	case cache.Is(args[1], "digest-value"):
 		e.space.DigestValues(c)
 	case !cache.Is(args[1], "object"):
 		out.Error(errDebug)
 	case e.logged:
-		out.Error("ERR " + errNotSteady)
+		out.Error("ERR " + errNondeterministic)
 	default:
 		e.space.Describe(c)
 	}
 }
 
-// The work of a command that Store.Server answers.
+// Work charged for a command that Store.Server answers.
 const (
-	serverWork cache.Work = 200_000 // below discountLevel; no later price exceeds it
+	serverWork cache.Work = 200_000 // flat price below discountLevel, and the cap on the discounted price
 
 	questionWork   cache.Work = 10_000
 	answerByteWork cache.Work = 30
@@ -129,7 +130,7 @@ func askServer(e *Engine, args [][]byte, out *resp.Reply) {
 	}
 	switch {
 	case e.logged:
-		out.Error("ERR " + errNotSteady)
+		out.Error("ERR " + errNondeterministic)
 	case e.store.Server == nil || !e.store.Server(args, out):
 		out.Error("ERR " + errNotAllowed)
 	}

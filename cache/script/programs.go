@@ -9,34 +9,35 @@ import (
 	"duva/cache/lua"
 )
 
-// A compiled script takes ten to twenty times the memory of its text. So the store keeps only the recently used ones,
-// and compiles the others again when a client calls them. That happens before the run and outside its budget, and gives
-// the same program. The script is then as new as after a restart, which no result depends on.
+// A compiled script uses 10 to 20 times as much memory as its source. The store therefore keeps only recently used
+// scripts compiled, and recompiles the others on demand. Recompiling happens before the run, is not charged to the
+// budget, and produces the same program. The script loses its run history, as after a restart, but no result depends on
+// that.
 
-// The range of the limit for compiled scripts. At the limit, the store drops the half that was used least recently.
+// Bounds on the memory limit for compiled scripts. At the limit, the store drops the least recently used half.
 const (
-	leastPrograms = 4 << 20 // enough for the scripts of a large job queue
-	mostPrograms  = 64 << 20
+	minProgramBytes = 4 << 20 // enough for the scripts of a large job queue
+	maxProgramBytes = 64 << 20
 )
 
-// programs are the entries that have a compiled script.
+// programs tracks the entries that currently have a compiled script.
 type programs struct {
 	entries []*entry
 	bytes   int
 }
 
-// LimitPrograms limits the memory of compiled scripts to between 4 and 64 MiB. The limit is 4 MiB at first. It does not
-// change which scripts clients can call.
+// LimitPrograms sets the memory limit for compiled scripts, clamped to between 4 MiB (the default) and 64 MiB. It does
+// not affect which scripts clients can call.
 func (s *Store) LimitPrograms(bytes int64) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	s.programLimit.Store(min(bytes, mostPrograms))
-	if len(s.programs.entries) > 1 { // like attach, it keeps a single script of any size
+	s.programLimit.Store(min(bytes, maxProgramBytes))
+	if len(s.programs.entries) > 1 { // like attach, keep a single script of any size
 		s.trimPrograms(0)
 	}
 }
 
-// trimPrograms makes room for some more bytes within the limit. The caller holds the lock.
+// trimPrograms drops compiled scripts if adding more bytes would exceed the limit. The caller holds the lock.
 func (s *Store) trimPrograms(more int) {
 	if room := s.roomForPrograms(); s.programs.bytes+more > room {
 		sortByLastUse(s.programs.entries)
@@ -44,9 +45,9 @@ func (s *Store) trimPrograms(more int) {
 	}
 }
 
-func (s *Store) roomForPrograms() int { return int(max(s.programLimit.Load(), leastPrograms)) }
+func (s *Store) roomForPrograms() int { return int(max(s.programLimit.Load(), minProgramBytes)) }
 
-// compileScript returns a script without an entry. The error is the reply to a client whose text is no script.
+// compileScript compiles text into a Script that has no entry yet. The error is worded as a reply to the client.
 func (s *Store) compileScript(text string) (*Script, error) {
 	f, rest, err := parseShebang(text)
 	if err != nil {
@@ -71,13 +72,13 @@ func (s *Store) recompile(e *entry) *Script {
 	}
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	if s.byText[e.text] != e { // it was flushed or evicted meanwhile, and must not return
+	if s.byText[e.text] != e { // flushed or evicted during compilation; don't resurrect it
 		return script
 	}
 	return s.attach(e, script)
 }
 
-// attach gives an entry a script unless it has one, and returns the one that it has. The caller holds the lock.
+// attach stores script in e, unless e already has one, and returns e's script. The caller holds the lock.
 func (s *Store) attach(e *entry, script *Script) *Script {
 	e.used.Store(s.added.Add(1))
 	if e.script != nil {
@@ -91,8 +92,8 @@ func (s *Store) attach(e *entry, script *Script) *Script {
 	return script
 }
 
-// dropPrograms drops the compiled scripts that a function selects. Calls that have one go on with it. The caller holds
-// the lock.
+// dropPrograms drops the compiled scripts for which selected returns true. Calls in progress keep using theirs. The
+// caller holds the lock.
 func (s *Store) dropPrograms(selected func(*entry) bool) {
 	var rest []*entry
 	for _, e := range s.programs.entries {
@@ -107,10 +108,10 @@ func (s *Store) dropPrograms(selected func(*entry) bool) {
 	s.forgetRecent()
 }
 
-// callableBytes is the memory of a Script with the row that its calls use.
+// callableBytes is the size of a Script plus the command row that its calls use.
 const callableBytes = int(unsafe.Sizeof(Script{}) + unsafe.Sizeof(cache.Command{}))
 
-// bytes estimates the memory of a script that is no function. The text counts twice, because a log needs a copy.
+// bytes estimates the memory of a script that is not a function. The source counts twice, because logging needs a copy.
 func (s *Script) bytes() int {
 	return callableBytes + 2*len(s.Text) + s.program.Bytes() + s.facts.bytes()
 }
@@ -135,8 +136,8 @@ func operandBytes(o lua.Operand) (n int) {
 	return n
 }
 
-// addLibrary stores a compiled library. If the new ones exceed the limit for programs, it first forgets those that
-// clients cannot call. The caller holds the lock.
+// addLibrary caches a compiled library. If the libraries added since the last cleanup exceed the limit for compiled
+// scripts, it first drops all that clients cannot call. The caller holds the lock.
 func (s *Store) addLibrary(library *Library) {
 	if s.libraryBytes-s.callableLibraryBytes > s.roomForPrograms() {
 		clear(s.libraries)

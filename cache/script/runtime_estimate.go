@@ -6,23 +6,23 @@ import (
 	"duva/cache"
 )
 
-// Commands that share a round or a log entry get their time together, so a TTL behind a long script would begin too
-// early. This file counts the work of a run, by which all replicas end an entry at the same place. It also predicts
-// the next run. That only saves time, so nodes may disagree.
+// Commands in the same round or log entry share one timestamp, so a TTL set after a long script would start too early.
+// This file counts the work of each run, which lets all replicas cut an entry short at the same point. It also predicts
+// the next run's work. Predictions are only an optimization, so nodes may disagree on them.
 
 const (
-	slowSteps = 1_000   // some 40 us, beside which a look at the clock is cheap
-	longSteps = 250_000 // some 10 ms
-	probation = 100     // short runs after which a long one is forgotten
+	slowSteps = 1_000   // about 40 us, compared with which reading the clock is cheap
+	longSteps = 250_000 // about 10 ms
+	probation = 100     // number of short runs after which a long one is forgotten
 )
 
-// MayRunLong reports whether one of the last runs of the script was long. Before the first run, it reports whether the
+// MayRunLong reports whether one of the script's recent runs was long. Before the first run, it reports whether the
 // script may have a loop.
 func (s *Script) MayRunLong() bool {
 	return s.suspected.Load() > 0 || s.facts.loops && !s.hasRun.Load()
 }
 
-// Straight reports whether the script is no more than a few of its Commands: it has no loop, and its runs were short.
+// Straight reports whether the script amounts to a few of its Commands: it has no loop, and its runs have been short.
 func (s *Script) Straight() bool {
 	return s.Confined && !s.facts.loops && s.hasRun.Load() && s.Foresee() == 0
 }
@@ -35,13 +35,13 @@ func (s *Script) Foresee() cache.Work {
 	return int(s.lastSteps.Load()) * workPerStep
 }
 
-// These numbers decide cache.Call.Work, so a change needs a new level.
+// These constants determine cache.Call.Work, so changing them requires a new level.
 const (
 	workPerStep  = cache.LongWork / longSteps
-	removalSteps = 12 // for an element that a command removes, which the budget leaves out
+	removalSteps = 12 // per element that a command removes, which the budget does not charge for
 )
 
-// ran notes the steps that a call of the script has taken. Usually it writes no memory that processors share.
+// ran records how many steps a call took. In the common case, it avoids writing to memory shared between CPUs.
 func (s *Script) ran(c *cache.Call, steps int64) {
 	c.Work = int32(min(steps*int64(workPerStep), math.MaxInt32))
 	if steps >= slowSteps {

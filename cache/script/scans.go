@@ -9,7 +9,7 @@ import (
 const errSomeKeys = "A script sees only the keys of one shard: send this command outside of the script, " +
 	"or scan a pattern with the {tag} of KEYS[1]"
 
-// missesKeys reports whether the reply to a call would lack keys of other shards than that of the script.
+// missesKeys reports whether the reply to c would be incomplete because it may cover keys in other shards.
 func (e *Engine) missesKeys(c *cache.Call) bool {
 	if !c.Cmd.Has(cache.AllKeys) || c.Cmd.Flags&cache.Write != 0 {
 		return false
@@ -19,7 +19,7 @@ func (e *Engine) missesKeys(c *cache.Call) bool {
 	return !fixed || !e.inShard(&key)
 }
 
-// noteMissedKeys calls MissedKeys at the node whose client has sent the script.
+// noteMissedKeys calls MissedKeys if this node received the script from the client.
 func (e *Engine) noteMissedKeys(failed bool) {
 	if e.MissedKeys != nil && e.marks&cache.Unheard == 0 {
 		e.MissedKeys(failed)
@@ -32,7 +32,7 @@ func listsAllKeys(cmd *cache.Command) bool { return cmd.Name == "keys" }
 
 func hasCursor(cmd *cache.Command) bool { return cmd.Name == "scan" }
 
-// patternOf returns the pattern of the keys that a command for all keys reads.
+// patternOf returns the pattern of KEYS or SCAN, or "*" if the command has none.
 func patternOf(cmd *cache.Command, args [][]byte) []byte {
 	pattern := []byte("*")
 	switch cmd.Name {
@@ -56,8 +56,8 @@ func cursorOf(cmd *cache.Command, args [][]byte) string {
 	return "0"
 }
 
-// leadingTag returns the hash tag that a pattern has before its first special character, or nil. All matching keys then
-// have the slot of the pattern itself.
+// leadingTag returns the hash tag that precedes a pattern's first special character, or nil. If there is one, all
+// matching keys hash to the same slot as the pattern itself.
 func leadingTag(pattern []byte) []byte {
 	if special := bytes.IndexAny(pattern, `*?[\`); special >= 0 {
 		pattern = pattern[:special]
@@ -68,8 +68,9 @@ func leadingTag(pattern []byte) []byte {
 	return nil
 }
 
-// hashedPart returns the text that decides the slot of the keys that match a pattern: its hash tag, or the only key.
-// fixed is false if that text has wildcards. Those before a tag are taken to match no other tag, as in *:{user1}.
+// hashedPart returns the text that determines the slot of keys that match pattern: its hash tag, or the whole key if
+// there are no wildcards. fixed is false if that text contains wildcards. Wildcards before a tag, as in *:{user1}, are
+// assumed not to match another tag.
 func hashedPart(pattern []byte) (text []byte, fixed bool) {
 	wild := false
 	for i := 0; i < len(pattern); i++ {

@@ -9,7 +9,7 @@ import (
 
 var sortCommands = []string{"sort", "sort_ro"}
 
-// addSort notes a site that may run SORT by a name from the text or the arguments of the script.
+// addSort records a call site that may run SORT, if the command name comes from the script's source or arguments.
 func (f *facts) addSort(site lua.Site) {
 	name := slices.DeleteFunc(slices.Clone(site.Argument(0)), func(form []lua.Piece) bool {
 		return !slices.ContainsFunc(form, func(p lua.Piece) bool { return p.From != lua.FromAnywhere })
@@ -19,9 +19,9 @@ func (f *facts) addSort(site lua.Site) {
 	}
 }
 
-// SortPatterns returns the words that a call of the script may pass to SORT with BY or GET at such a site. If they name
-// keys of origins, it needs a cache.Rehearsal. Any other SORT can use only those keys of origins that are cached or in
-// KEYS, like other commands.
+// SortPatterns returns the arguments that a call may pass to a SORT with BY or GET, at the sites that addSort found. If
+// they can refer to origin keys, the call needs a cache.Rehearsal. Any other SORT, like other commands, can only use
+// origin keys that are cached or in KEYS.
 func (in *Invocation) SortPatterns(args [][]byte) []string { return in.Script.SortPatterns(args) }
 
 // SortPatterns is [Invocation.SortPatterns].
@@ -39,7 +39,8 @@ func (s *Script) SortPatterns(args [][]byte) (words []string) {
 	return words
 }
 
-// taggedSortLevel is the first level on which a sharded cluster allows patterns of SORT in the slot of its key.
+// taggedSortLevel is the first level at which a sharded cluster allows SORT patterns that stay in the sorted key's
+// slot.
 const taggedSortLevel = 10
 
 // deniedPatterns returns the option of a SORT that the script cannot use in a sharded cluster, or "".
@@ -50,8 +51,8 @@ func (e *Engine) deniedPatterns(cmd *cache.Command, args [][]byte) string {
 	return e.conditions.Origins.DeniedPatterns(e.space.Layout(), e.db, cmd, args)
 }
 
-// DeniedPatterns returns the option of a SORT that a sharded cluster with these origins refuses, or "". Such a cluster
-// loads no keys for patterns.
+// DeniedPatterns returns the SORT option that a sharded cluster with these origins refuses, or "". A sharded cluster
+// never loads keys from an origin for SORT patterns.
 func (o Origins) DeniedPatterns(l *cache.Layout, db int, cmd *cache.Command, args [][]byte) string {
 	call := cache.Call{Cmd: cmd, Args: args, DB: db}
 	for line := range records(string(o)) {

@@ -8,12 +8,12 @@ import (
 	"duva/cache"
 )
 
-// Source is the text of a script or library that a log keeps for all its calls. Any goroutine may use it.
+// Source is the text of a script or library, which a log stores once for all its calls. It is safe for concurrent use.
 type Source struct {
-	// Sum is the SHA-256 of the text. A client could send two texts with the same SHA-1, and replicas would diverge.
+	// Sum is the SHA-256 of the text. SHA-1 won't do: a client could send colliding texts and make replicas diverge.
 	Sum [sha256.Size]byte
 
-	text   unique.Handle[string] // all shards share its memory
+	text   unique.Handle[string] // interned, so that all shards share one copy
 	digest []byte                // see Digest
 	rows   [6]atomic.Pointer[cache.Command]
 }
@@ -26,7 +26,8 @@ func NewSource(text []byte) *Source {
 // Text returns the text.
 func (s *Source) Text() string { return s.text.Value() }
 
-// Row returns the row with which one of the Commands runs the text. Args[1] of its calls is from LoggedBeside.
+// Row returns a variant of the row of, one of Commands, that runs this source. Args[1] of its calls must come from
+// LoggedBeside.
 func (s *Source) Row(of *cache.Command) *cache.Command {
 	place := &s.rows[indexOf(of)]
 	if place.Load() == nil {
@@ -37,8 +38,8 @@ func (s *Source) Row(of *cache.Command) *cache.Command {
 	return place.Load()
 }
 
-// SourceOf returns the Source of a call, or nil if there is none that is worth keeping. That of a script counts from
-// its second run on, because some clients generate a text for each call.
+// SourceOf returns the Source of a call, or nil if it has none worth storing. A plain script qualifies only from its
+// second run on, because some clients generate a new script for every call.
 func SourceOf(c *cache.Call) *Source {
 	s, _ := Of(c.Cmd)
 	switch {
@@ -52,7 +53,7 @@ func SourceOf(c *cache.Call) *Source {
 	return nil
 }
 
-// ownSource returns the Source of a script that is no function.
+// ownSource returns the Source of a script that is not a function.
 func (s *Script) ownSource() *Source {
 	if s.source.Load() == nil {
 		s.source.CompareAndSwap(nil, NewSource(s.Text))
@@ -60,7 +61,7 @@ func (s *Script) ownSource() *Source {
 	return s.source.Load()
 }
 
-// scriptOf is Load for a Source. Usually it does not read the text.
+// scriptOf is like Load, but takes a Source, and can usually avoid reading the text.
 func (s *Store) scriptOf(source *Source) (*Script, error) {
 	if known := s.Find(source.digest); known != nil && known.ownSource().Sum == source.Sum {
 		return known, nil
@@ -68,7 +69,7 @@ func (s *Store) scriptOf(source *Source) (*Script, error) {
 	return s.Load([]byte(source.Text()))
 }
 
-// libraryOf is Library for a Source. Usually it does not read the text.
+// libraryOf is like Library, but takes a Source, and can usually avoid reading the text.
 func (s *Store) libraryOf(source *Source) (*Library, error) {
 	s.mutex.RLock()
 	known := s.bySum[source.Sum]

@@ -11,21 +11,21 @@ import (
 	"duva/resp"
 )
 
-// A sweep is a call without KEYS that scans for keys and deletes them. On level 10, a sharded cluster runs it once in
-// each shard; for later levels see sweep_single.go. Each such part is an ordinary call with an anchor, whose name
-// begins with sweepAnchor:
+// A sweep is a script call without KEYS that scans for keys and deletes them. At level 10, a sharded cluster runs it
+// once per shard; for later levels, see sweep_single.go. Each per-shard run, or part, is an ordinary anchored call
+// whose anchor starts with sweepAnchor:
 //
 //	EVAL text 0 page:*   ->   EVAL \x7ftext 1 \x7fsweep{3560} page:*, ...
 //
-// This file has the rules for one part. Its reply has the script's result behind a report of what the script has done,
-// from which a Sweep makes the reply to the whole call.
+// This file has the rules for one part. A part replies with a report of what the script did, followed by the script's
+// result. A Sweep merges these into the client's reply.
 
 // sweepLevel is the first level with sweeps.
 const sweepLevel = 10
 
 const sweepAnchor = "\x7fsweep"
 
-// maxSweepPatterns limits the different patterns that a part scans for. The scan for a further one fails.
+// maxSweepPatterns limits how many distinct patterns a part may scan for. Scanning for another one fails.
 const maxSweepPatterns = 256
 
 const (
@@ -36,7 +36,8 @@ const (
 	errSweepReplies  = errSweep + "it must return a number or a list if its replies differ between them"
 )
 
-// repeatableWrites do no harm if they run twice. After a change of leaders, two masters sweep the same shard.
+// repeatableWrites are the writes that are safe to run twice. After a leader change, two masters can sweep the same
+// shard.
 var repeatableWrites = []string{
 	"del", "unlink", "getdel", "delex", "delifeq", "hdel", "hgetdel", "srem", "xdel",
 	"zrem", "zremrangebyscore", "zremrangebylex",
@@ -44,40 +45,40 @@ var repeatableWrites = []string{
 	"hexpire", "hpexpire", "hexpireat", "hpexpireat", "hpersist", "hgetex",
 }
 
-// sweepPart has what a script has done in a part of a sweep.
+// sweepPart records what a script has done in one part of a sweep.
 type sweepPart struct {
-	// forecast is set in a cluster that has yet to split. The rules then only decide whether a split would break the
-	// script, and refuse nothing.
+	// forecast is set in a cluster that has not split yet. The rules then refuse nothing, and only predict whether a
+	// split would break the script.
 	forecast bool
-	blank    []byte // for a forecast: the text of Sweep.blank
+	blank    []byte // for a forecast, the text of Sweep.blank
 
-	// single is set if the forecast is for a SingleSweep, which fails only if both of the flags below are set.
+	// single is set when forecasting a SingleSweep, which fails only if both flags below are set.
 	single    *cache.Layout
-	needsSlot bool // see the function
-	spread    bool // it has found or used a key outside the home
+	needsSlot bool // a command was one for which needsSlot returns true
+	spread    bool // the script found or used a key outside the home shard
 
-	patterns [][]byte // for which it has scanned
-	cursor   string   // with which it has to continue its scan; "": none is unfinished
+	patterns [][]byte // the patterns scanned so far
+	cursor   string   // the cursor of the unfinished scan, or "" if there is none
 	found    bool     // a scan has returned a key
-	used     bool     // it has tried to use a key
+	used     bool     // the script tried to use a key
 	wrote    bool
-	spared   int64  // the keys that its scans have returned, less those that it has tried to write
-	fault    string // the first rule that it has broken; redis.pcall does not hide it
+	skipped  int64  // keys returned by scans, minus keys that the script tried to write
+	errText  string // the first rule violation; redis.pcall cannot hide it
 }
 
-// A report is a list of sweepAnchor and these fields.
+// A report is an array that holds sweepAnchor, followed by these fields.
 const (
-	reportEnd      = 1 + iota // the slot behind the shard, which may have split since the part was planned
-	reportPatterns            // a digest of them
+	reportEnd      = 1 + iota // the shard's end slot (exclusive); it may have split since the part was planned
+	reportPatterns            // digest of the scanned patterns
 	reportFound
 	reportUsed
 	reportWrote
-	reportComplete // the script has finished its scans, and has kept the rules
+	reportComplete // the script finished its scans and broke no rule
 	reportResult
 	reportLength
 )
 
-// beginSweep notes whether the script that begins is a part of a sweep.
+// beginSweep determines whether the script that is about to run is part of a sweep.
 func (e *Engine) beginSweep() {
 	e.sweep, e.tagged = nil, nil
 	if !e.bounded || !e.conditions.anchored || e.call.Below(sweepLevel) {
@@ -92,23 +93,23 @@ func (e *Engine) beginSweep() {
 // sweeps reports whether the script runs as a part of a sweep.
 func (e *Engine) sweeps() bool { return e.sweep != nil && !e.sweep.forecast }
 
-// doSweeping is Engine.do for a script that has a sweepPart.
-func (e *Engine) doSweeping(cmd *cache.Command, args [][]byte) (fault string) {
+// doSweeping wraps Engine.do for a script that has a sweepPart.
+func (e *Engine) doSweeping(cmd *cache.Command, args [][]byte) (errText string) {
 	p := e.sweep
-	p.fault = cmp.Or(p.fault, p.admit(cmd, args))
-	if p.fault != "" && !p.forecast {
-		return p.fault
+	p.errText = cmp.Or(p.errText, p.admit(cmd, args))
+	if p.errText != "" && !p.forecast {
+		return p.errText
 	}
-	fault = e.do(cmd, args)
-	if fault == "ERR "+errNotLocal || fault == "ERR "+errSomeKeys {
-		p.fault = fault
+	errText = e.do(cmd, args)
+	if errText == "ERR "+errNotLocal || errText == "ERR "+errSomeKeys {
+		p.errText = errText
 	}
-	p.wrote = p.wrote || fault == "" && cmd.Flags&cache.Write != 0
-	return fault
+	p.wrote = p.wrote || errText == "" && cmd.Flags&cache.Write != 0
+	return errText
 }
 
-// admit notes a command, and returns the error if it breaks a rule.
-func (p *sweepPart) admit(cmd *cache.Command, args [][]byte) (fault string) {
+// admit records a command, and returns an error if it breaks a sweep rule.
+func (p *sweepPart) admit(cmd *cache.Command, args [][]byte) (errText string) {
 	if p.single != nil {
 		p.needsSlot = p.needsSlot || needsSlot(cmd, args)
 		return ""
@@ -117,7 +118,7 @@ func (p *sweepPart) admit(cmd *cache.Command, args [][]byte) (fault string) {
 	if keys, _ := cmd.CountKeys(args); keys > 0 && !publishes {
 		p.used = true
 		if cmd.Flags&cache.Write != 0 {
-			p.spared -= int64(keys)
+			p.skipped -= int64(keys)
 		}
 	}
 	if publishes || cmd.Flags&cache.Write != 0 && !slices.Contains(repeatableWrites, cmd.Name) {
@@ -145,12 +146,12 @@ func isPublish(cmd *cache.Command) bool {
 	return cmd.Flags&cache.PubSub != 0 && cmd.Flags&cache.MayReplicate != 0
 }
 
-// noteKey takes a key that the script of a forecast for a SingleSweep has found or used.
+// noteKey records a key that the script found or used while forecasting a SingleSweep.
 func (p *sweepPart) noteKey(key []byte) {
 	p.spread = p.spread || !p.single.HasHome() || p.single.Spreads(key)
 }
 
-// noteScan takes the reply to KEYS or SCAN.
+// noteScan records the reply to KEYS or SCAN.
 func (p *sweepPart) noteScan(cmd *cache.Command, reply []byte) {
 	if resp.Kind(reply[0]) == resp.KindError {
 		return
@@ -172,44 +173,44 @@ func (p *sweepPart) noteScan(cmd *cache.Command, reply []byte) {
 	header, _, _ := bytes.Cut(reply, []byte("\r\n"))
 	keys, _ := resp.ParseInt(header[1:])
 	p.found = p.found || keys > 0
-	p.spared += keys
+	p.skipped += keys
 }
 
-// endSweep appends the report of a part up to its result. It returns the error that replaces the result, or "".
-// failed reports whether the script has ended with an error.
-func (e *Engine) endSweep(results []lua.Value, failed bool) (fault string) {
+// endSweep appends a part's report, except for the result. It returns an error to send instead of the result, or "".
+// failed is true if the script ended with an error.
+func (e *Engine) endSweep(results []lua.Value, failed bool) (errText string) {
 	p, out := e.sweep, e.call.Reply
 	if p.cursor != "" && !failed {
-		p.fault = cmp.Or(p.fault, errSweepCursor)
+		p.errText = cmp.Or(p.errText, errSweepCursor)
 	}
 	if p.single != nil {
-		if e.mayStray && p.needsSlot && (p.spread || p.fault != "") { // a cursor does not outlast a SingleSweep
+		if e.mayStray && p.needsSlot && (p.spread || p.errText != "") { // cursors end with their SingleSweep
 			e.stray()
 		}
 		return ""
 	}
 	if p.forecast {
-		// A script that spares keys may choose them by comparing or counting, which a part cannot do across shards.
-		if e.mayStray && (p.fault != "" || p.spared > 0 || p.textDependsOnKeys(results)) {
+		// A script that skips some keys may be choosing them by comparing or counting, which won't work across shards.
+		if e.mayStray && (p.errText != "" || p.skipped > 0 || p.textDependsOnKeys(results)) {
 			e.stray()
 		}
 		return ""
 	}
-	if p.fault != "" && p.used {
+	if p.errText != "" && p.used {
 		e.noteMissedKeys(true)
 	}
 	out.Array(reportLength)
 	out.BulkString(sweepAnchor)
 	out.Int(int64(e.space.Layout().EndSlot(int(e.call.Keys[0].Shard))))
 	out.BulkString(Digest(resp.AppendCommand(nil, p.patterns...)))
-	for _, flag := range []bool{p.found, p.used, p.wrote, p.fault == "" && p.cursor == ""} {
+	for _, flag := range []bool{p.found, p.used, p.wrote, p.errText == "" && p.cursor == ""} {
 		out.BulkString(strconv.FormatBool(flag))
 	}
-	return p.fault
+	return p.errText
 }
 
-// textDependsOnKeys reports whether a script has returned another text than it does without keys. The texts of several
-// shards could not be joined.
+// textDependsOnKeys reports whether the script returned a string that differs from its result for an empty keyspace.
+// Such strings from several shards could not be merged.
 func (p *sweepPart) textDependsOnKeys(results []lua.Value) bool {
 	if len(results) == 0 {
 		return false
@@ -218,7 +219,7 @@ func (p *sweepPart) textDependsOnKeys(results []lua.Value) bool {
 	return isText && text != string(p.blank)
 }
 
-// straysOrScans is Engine.strays, but knows which scans of a call without KEYS still work after a split.
+// straysOrScans is like Engine.strays, but tolerates scans in a call without KEYS that would still work after a split.
 func (e *Engine) straysOrScans(c *cache.Call) bool {
 	undecided := e.sweep == nil && e.tagged == nil
 	if undecided && len(e.keyNames) == 0 && isScan(c.Cmd) && !e.call.Below(sweepLevel) {
@@ -226,11 +227,11 @@ func (e *Engine) straysOrScans(c *cache.Call) bool {
 		e.tagged = plan.Pattern
 		switch {
 		case e.tagged != nil, e.bounded:
-		case plan.Scans && e.logged && !e.call.Below(singleSweepLevel): // only an entry tells the level of the cluster
+		case plan.Scans && e.logged && !e.call.Below(singleSweepLevel): // only an entry knows the cluster's level
 			e.sweep = &sweepPart{forecast: true, single: e.space.Layout(), needsSlot: plan.publishes}
 		case plan.Sweep != nil:
 			e.sweep = &sweepPart{forecast: true, blank: plan.Sweep.blank.Text}
-			e.sweep.fault = e.sweep.admit(c.Cmd, c.Args)
+			e.sweep.errText = e.sweep.admit(c.Cmd, c.Args)
 		}
 	}
 	switch {
@@ -254,7 +255,7 @@ func (e *Engine) inTaggedSlot(pattern []byte) bool {
 	return leadingTag(pattern) != nil && e.scansFor(pattern)
 }
 
-// scansFor reports whether a key is among those that the scans of the script cover.
+// scansFor reports whether the script's scans cover key.
 func (e *Engine) scansFor(key []byte) bool {
 	if layout := e.space.Layout(); e.tagged != nil {
 		return layout.Slot(key) == layout.Slot(e.tagged)

@@ -8,27 +8,27 @@ import (
 	"duva/resp"
 )
 
-// This file has the rules by which a shard runs the requests of a SingleSweep. A client that makes up their anchors
-// gains only the scans of one shard, with its usual rights.
+// This file has the shard's side of the requests that a SingleSweep sends. A client that forges their anchors only
+// gains the ability to scan one shard, with its usual permissions.
 
 // singleSweepLevel is the first level on which these anchors have an effect.
 const singleSweepLevel = 11
 
-// The anchors begin with these words, and a hash tag follows.
+// Anchor prefixes. Each is followed by a hash tag.
 const (
-	askAnchor   = "\x7fask"   // the script may scan; the reply has the slot behind the shard, and then the result
-	writeAnchor = "\x7fwrite" // the script has the same effect as with any anchor, so also on level 10
-	slotAnchor  = "\x7fslot"  // the script may scan for the queries whose digests follow the tag
+	askAnchor   = "\x7fask"   // the script may scan; the reply is the shard's end slot, then the result
+	writeAnchor = "\x7fwrite" // behaves like any other anchor, so it also works at level 10
+	slotAnchor  = "\x7fslot"  // the script may run the scans whose digests follow the tag
 )
 
 const errUnlisted = "The keys of other shards have not been listed for this command, because the script took another " +
 	"course than in its trial: send the command outside of the script"
 
-// keyQuery has the arguments of a scan that select its keys.
+// keyQuery holds the arguments of a scan that determine which keys match.
 type keyQuery struct {
 	db      int
 	pattern string
-	kind    string // "=" and the option TYPE; "": it has none
+	kind    string // "=" plus the TYPE option, or "" if there is none
 }
 
 func scanQuery(db int, cmd *cache.Command, args [][]byte) keyQuery {
@@ -41,18 +41,18 @@ func scanQuery(db int, cmd *cache.Command, args [][]byte) keyQuery {
 	return q
 }
 
-// digest returns the name of the query in a log.
+// digest identifies the query in a log entry.
 func (q keyQuery) digest() string {
 	return Digest(resp.AppendCommandString(nil, strconv.Itoa(q.db), q.pattern, q.kind))
 }
 
-// anchoredBy reports whether the running script has one of these anchors.
+// anchoredBy reports whether the running script's anchor has the prefix word.
 func (e *Engine) anchoredBy(word string) bool {
 	return e.conditions.anchored && e.bounded && !e.call.Below(singleSweepLevel) &&
 		bytes.HasPrefix(e.call.Keys[0].Bytes, []byte(word))
 }
 
-// beginRequest precedes a script with an anchor.
+// beginRequest applies the rules for the anchor's prefix before an anchored script runs.
 func (e *Engine) beginRequest() {
 	switch {
 	case e.anchoredBy(askAnchor):
@@ -60,13 +60,13 @@ func (e *Engine) beginRequest() {
 		e.call.Reply.Int(int64(e.space.Layout().EndSlot(int(e.call.Keys[0].Shard))))
 		e.mayStray = false
 	case e.anchoredBy(sweepAnchor) && e.splitSinceTrial():
-		e.sweep.fault = errSweepSplit // so all commands of the script fail
+		e.sweep.errText = errSweepSplit // makes every command in the script fail
 	case e.anchoredBy(writeAnchor), e.anchoredBy(slotAnchor):
 		e.mayStray = false
 	}
 }
 
-// splitSinceTrial reports whether the anchor names another end of its shard than the present one: see SingleSweep.Pin.
+// splitSinceTrial reports whether the shard's end slot differs from the one pinned in the anchor; see SingleSweep.Pin.
 func (e *Engine) splitSinceTrial() bool {
 	anchor := e.call.Keys[0]
 	_, digits, _ := bytes.Cut(anchor.Bytes, []byte("}"))
@@ -74,7 +74,7 @@ func (e *Engine) splitSinceTrial() bool {
 	return pinned && int(end) != e.space.Layout().EndSlot(int(anchor.Shard))
 }
 
-// mayScanShard reports whether a call is a scan for which a sweep takes care of the other shards.
+// mayScanShard reports whether c is a scan that may cover just this shard, because a sweep handles the others.
 func (e *Engine) mayScanShard(c *cache.Call) bool {
 	switch {
 	case !isScan(c.Cmd):

@@ -8,24 +8,24 @@ import (
 	"duva/resp"
 )
 
-// Sweep joins the replies of a call that runs once in each shard: see sweep.go.
+// Sweep merges the replies of a call that runs once per shard; see sweep.go.
 type Sweep struct {
-	blank resp.Value // the result of the script if its scans find nothing
+	blank resp.Value // the script's result when its scans find nothing
 
-	results  []resp.Value // those that differ from blank, and are no errors
-	patterns []byte       // see reportPatterns; nil: no part has reported
-	fault    string       // the first error
+	results  []resp.Value // the parts' results, except errors and those equal to blank
+	patterns []byte       // see reportPatterns; nil until a part has reported
+	errText  string       // the first error
 
-	found, used, wrote bool // in any part: see sweepPart
+	found, used, wrote bool // true if set in any sweepPart
 }
 
-// Part returns the call for the shard of a hash tag, which has its braces.
+// Part returns the call to send to the shard that owns tag, a hash tag including its braces.
 func (*Sweep) Part(args [][]byte, tag string) [][]byte {
 	return WithAnchor(args, []byte(sweepAnchor+tag))
 }
 
-// Add takes the reply to a part, and returns the slot behind the shard that it has covered. ok is false if the leader
-// of that shard has yet to reach the level of sweeps.
+// Add records the reply to a part, and returns the end slot (exclusive) of the shard that it covered. ok is false if
+// that shard's leader has not reached sweepLevel yet.
 func (s *Sweep) Add(reply resp.Value) (end int, ok bool) {
 	report := reply.List
 	if len(report) != reportLength || string(report[0].Text) != sweepAnchor {
@@ -39,14 +39,14 @@ func (s *Sweep) Add(reply resp.Value) (end int, ok bool) {
 	result := report[reportResult]
 	empty := has(reportComplete) && !has(reportFound)
 	switch failed := result.Err() != ""; {
-	case equal(result, s.blank) && (empty || !failed): // DEL unpack(keys) fails in an empty shard, which is no fault
+	case equal(result, s.blank) && (empty || !failed): // DEL unpack(keys) may fail in an empty shard
 	case failed:
-		s.fault = cmp.Or(s.fault, result.Err())
+		s.errText = cmp.Or(s.errText, result.Err())
 	default:
 		s.results = append(s.results, result)
 	}
 	if s.patterns != nil && !bytes.Equal(s.patterns, report[reportPatterns].Text) {
-		s.fault = cmp.Or(s.fault, errSweepPatterns)
+		s.errText = cmp.Or(s.errText, errSweepPatterns)
 	}
 	s.patterns = report[reportPatterns].Text
 	return int(report[reportEnd].Int), true
@@ -55,37 +55,38 @@ func (s *Sweep) Add(reply resp.Value) (end int, ok bool) {
 // Wrote reports whether a part has run a write.
 func (s *Sweep) Wrote() bool { return s.wrote }
 
-// OnlyScanned reports whether the script has used no key in any part, although its result may depend on the scans. It
-// was no sweep then, and has had no effect. So the caller runs it undivided, which gives the exact result if seesAll
-// is true, and otherwise an error.
+// OnlyScanned reports whether no part used a key, although the result may depend on the scans. The script was then not
+// a sweep, and had no effect. The caller should run it unmodified, which gives the exact result if seesAll is true, and
+// an error otherwise.
 func (s *Sweep) OnlyScanned(seesAll bool) bool {
 	switch {
 	case s.used:
 		return false
 	case seesAll:
-		return s.found || s.fault != "" || s.results != nil || s.patterns == nil
+		return s.found || s.errText != "" || s.results != nil || s.patterns == nil
 	}
-	return s.found && s.fault == "" && s.results != nil
+	return s.found && s.errText == "" && s.results != nil
 }
 
-// Join appends the reply to the whole call.
+// Join appends the merged reply for the client.
 func (s *Sweep) Join(to *resp.Reply) {
 	result, ok := joined(s.blank, s.results)
 	if !ok {
-		s.fault = cmp.Or(s.fault, errSweepReplies)
+		s.errText = cmp.Or(s.errText, errSweepReplies)
 	}
 	switch {
-	case s.fault != "" && s.wrote:
-		to.Error("UNKNOWN the script has changed keys, but perhaps not all: " + s.fault)
-	case s.fault != "":
-		to.Error(s.fault)
+	case s.errText != "" && s.wrote:
+		to.Error("UNKNOWN the script has changed keys, but perhaps not all: " + s.errText)
+	case s.errText != "":
+		to.Error(s.errText)
 	default:
 		to.Value(result)
 	}
 }
 
-// joined adds integers and concatenates lists. Other results must be equal. Those that equal blank do not count, so a
-// constant such as 1 stays as it is. A list that has elements even without keys is joined element by element.
+// joined merges results by adding integers and concatenating arrays. Other results must be equal. Results equal to
+// blank are ignored, so a constant such as 1 is not summed. If blank is a non-empty array, the arrays are merged
+// element by element.
 func joined(blank resp.Value, results []resp.Value) (whole resp.Value, ok bool) {
 	results = slices.DeleteFunc(results, func(v resp.Value) bool { return equal(v, blank) })
 	switch {

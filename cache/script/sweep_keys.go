@@ -7,37 +7,38 @@ import (
 	"duva/resp"
 )
 
-// sweptKey is a key as its shard has reported it. It is small, because a sweep may have several hundred thousand.
+// sweptKey is what a sweep knows about a key from its shard. It is kept small, because a sweep may hold several hundred
+// thousand.
 type sweptKey struct {
 	name          string
-	*keyContent         // nil: the key has not been read
-	number        int32 // counts the keys of the sweep from 0
+	*keyContent         // nil until the key has been read
+	number        int32 // index of the key within the sweep
 	db            int32
 	slot          int16
 	known, wanted detail
 	exists        bool
-	listed        bool // a scan has returned it
-	vanished      bool // it was gone when its writes arrived
-	charged       bool // SingleSweep.held includes its copiedKeyBytes
+	listed        bool // returned by a scan
+	vanished      bool // no longer existed when its writes arrived
+	charged       bool // its copiedKeyBytes are included in SingleSweep.held
 }
 
 type keyContent struct {
 	kind     string // the reply to TYPE
 	deadline int64  // the reply to PEXPIRETIME
-	content  []byte // its DUMP with wholeContent, and otherwise its answers in RESP
-	bytes    int64  // that SingleSweep.held includes for the content
+	content  []byte // the DUMP at wholeContent, otherwise the answers to questions in RESP
+	bytes    int64  // how much of SingleSweep.held is for content
 }
 
-// hasStandIn reports whether the key has been read, but a mere string takes its place in a trial.
+// hasStandIn reports whether the key has been read only in part, so that trials use a dummy string in its place.
 func (k *sweptKey) hasStandIn() bool { return k.known >= typeAndTTL && k.known < wholeContent }
 
-// keyTable is a hash table with linear probing. A map would take more memory than the keys themselves. Keys and names
-// are allocated in blocks, because the garbage collector would spend much time on so many small objects.
+// keyTable is a hash table with linear probing. A Go map would use more memory than the keys themselves. Keys and names
+// are allocated in blocks, because so many small objects would slow down the garbage collector.
 type keyTable struct {
-	places []keyPlace // a power of two, of which at most half are taken
-	blocks []*[keysPerBlock]sweptKey
-	names  strings.Builder // the last block of names
-	count  int
+	buckets []keyBucket // the length is a power of two; at most half are in use
+	blocks  []*[keysPerBlock]sweptKey
+	names   strings.Builder // the block that new names are appended to
+	count   int
 }
 
 const (
@@ -45,8 +46,8 @@ const (
 	nameBlockBytes = 4096
 )
 
-type keyPlace struct {
-	hash   uint32 // odd; 0: the place is free
+type keyBucket struct {
+	hash   uint32 // always odd, or 0 if the bucket is empty
 	number int32
 }
 
@@ -54,41 +55,41 @@ func (t *keyTable) at(number int32) *sweptKey {
 	return &t.blocks[number/keysPerBlock][number%keysPerBlock]
 }
 
-// place returns the first place for a hash that is free or has a matching key.
-func (t *keyTable) place(hash uint32, matches func(*sweptKey) bool) *keyPlace {
+// probe returns the first bucket in the probe sequence for hash that is empty or holds a matching key.
+func (t *keyTable) probe(hash uint32, matches func(*sweptKey) bool) *keyBucket {
 	for i := int(hash >> 1); ; i++ {
-		p := &t.places[i&(len(t.places)-1)]
+		p := &t.buckets[i&(len(t.buckets)-1)]
 		if p.hash == 0 || p.hash == hash && matches(t.at(p.number)) {
 			return p
 		}
 	}
 }
 
-// grow doubles the places.
+// grow doubles the number of buckets.
 func (t *keyTable) grow() {
-	old := t.places
-	t.places = make([]keyPlace, max(16, 2*len(old)))
+	old := t.buckets
+	t.buckets = make([]keyBucket, max(16, 2*len(old)))
 	for _, p := range old {
 		if p.hash != 0 {
-			*t.place(p.hash, func(*sweptKey) bool { return false }) = p
+			*t.probe(p.hash, func(*sweptKey) bool { return false }) = p
 		}
 	}
 }
 
-// get returns a key, and reports whether it has added it.
+// get looks up a key, adding it if necessary, and reports whether it was added.
 func (t *keyTable) get(db int, key cache.Key) (k *sweptKey, added bool) {
-	if 2*t.count == len(t.places) {
+	if 2*t.count == len(t.buckets) {
 		t.grow()
 	}
 	hash := uint32(key.Hash) | 1
-	p := t.place(hash, func(k *sweptKey) bool { return int(k.db) == db && k.name == string(key.Bytes) })
+	p := t.probe(hash, func(k *sweptKey) bool { return int(k.db) == db && k.name == string(key.Bytes) })
 	if p.hash != 0 {
 		return t.at(p.number), false
 	}
 	if t.count%keysPerBlock == 0 {
 		t.blocks = append(t.blocks, new([keysPerBlock]sweptKey))
 	}
-	*p = keyPlace{hash, int32(t.count)}
+	*p = keyBucket{hash, int32(t.count)}
 	t.count++
 	k = t.at(p.number)
 	*k = sweptKey{name: t.copyName(key.Bytes), number: p.number, db: int32(db)}
@@ -115,7 +116,7 @@ func (s *SingleSweep) key(db int, name []byte) *sweptKey {
 	return k
 }
 
-// charge counts the memory of a key that is read or copied.
+// charge accounts for the memory of a key that is read or copied, once per key.
 func (s *SingleSweep) charge(k *sweptKey) {
 	if !k.charged {
 		k.charged = true
@@ -123,18 +124,18 @@ func (s *SingleSweep) charge(k *sweptKey) {
 	}
 }
 
-// keyUse has what a trial has done with a key.
+// keyUse records what a trial has done with a key.
 type keyUse struct {
-	writes  *keyWrite   // the last one; nil: none
-	removed questionSet // whose elements the script has removed from a key with a stand-in
+	writes  *keyWrite   // the latest write, or nil
+	removed questionSet // for a stand-in: the questions whose elements the script has removed
 	needs   detail
-	local   bool // the private keyspace has its state, because it has been copied or deleted
+	local   bool // the key was copied or deleted, so the private keyspace is authoritative
 }
 
-// keyWrite is a write of a key, with the earlier ones. It never changes, so keys can share it.
+// keyWrite is a linked list of the writes to a key, newest first. It is immutable, so keys can share it.
 type keyWrite struct {
 	cmd     *cache.Command
-	rest    string // the arguments behind the keys, in RESP
+	rest    string // the arguments after the keys, in RESP
 	earlier *keyWrite
 }
 

@@ -10,16 +10,18 @@ import (
 	"duva/resp"
 )
 
-// A trial does not copy a large value for a command that needs only a little of it. It asks the shard a question
-// instead, which is a read that tells the reply:
+// A trial avoids copying a large value for a command that needs only a small part of it. Instead, it sends the shard a
+// question: a read from which the command's reply can be derived.
 //
 //	HGET k f     ->   HGET k f
 //	SREM k a b   ->   SISMEMBER k a, SISMEMBER k b
 //
-// A script usually treats its keys alike, so a sweep has one list of questions, and a key has the answers to its
-// beginning. They describe one moment, like a DUMP. Whatever they cannot tell exactly needs wholeContent.
+// A script usually treats all its keys alike, so a sweep has one list of questions, and each key holds the answers to a
+// prefix of that list. Like a DUMP, a key's answers describe a single instant. Any reply that they cannot determine
+// exactly needs wholeContent.
 
-// A value is copied beyond these limits, and below the last two, because questions would then cost more.
+// The whole value is copied if a max limit is exceeded, or if the value is small, because questions would then cost
+// more.
 const (
 	maxQuestions      = 32 // the bits of a questionSet
 	maxQuestionBytes  = 1024
@@ -30,7 +32,7 @@ const (
 	smallValueBytes    = 1024
 )
 
-// kindOfReads has the reads that can be questions, with the type of their keys. All replicas reply alike.
+// kindOfReads maps each read that can be a question to the key type that it applies to. All of them are deterministic.
 var kindOfReads = map[string]string{
 	"strlen": "string", "xlen": "stream",
 	"llen": "list", "lindex": "list", "lrange": "list",
@@ -40,10 +42,10 @@ var kindOfReads = map[string]string{
 	"zrange": "zset", "zrevrange": "zset", "zrangebyscore": "zset",
 }
 
-// sizeReads has the read that counts the elements of each type.
+// sizeReads maps each type to the command that counts its elements.
 var sizeReads = map[string]string{"list": "llen", "set": "scard", "hash": "hlen", "zset": "zcard", "stream": "xlen"}
 
-// removals has the writes whose replies follow from a read.
+// removals maps a write to the read from which its reply can be derived.
 var removals = map[string]struct {
 	read   string
 	byName bool // each argument names an element, and is a question of its own
@@ -58,16 +60,17 @@ type question struct {
 	arguments [][]byte
 }
 
-// questionSet has a bit for each place in SingleSweep.questions.
+// questionSet is a bitmask of indexes into SingleSweep.questions.
 type questionSet uint32
 
 func (set questionSet) has(place int) bool { return set&(1<<place) != 0 }
 
-// questionFunctions returns Lua that takes the result of appendQuestions from ARGV, and sets "at" behind it. Its
-// function "answers" returns the replies of a key to the first questions in RESP, or nil if one is long or an error.
+// questionFunctions returns Lua code that parses the output of appendQuestions from ARGV, and leaves "at" pointing past
+// it. It defines "answers", which returns a key's answers to the first count questions in RESP, or nil if one is too
+// long or an error.
 func questionFunctions() string {
 	text := "local reads = {}\n"
-	for _, name := range slices.Sorted(maps.Keys(kindOfReads)) { // a computed name would count as a write
+	for _, name := range slices.Sorted(maps.Keys(kindOfReads)) { // a computed command name would count as a write
 		text += fmt.Sprintf("function reads.%s(...) return redis.pcall('%[1]s', ...) end\n", name)
 	}
 	return text + fmt.Sprintf(`local questions, at = {}, 2
@@ -95,8 +98,8 @@ end
 `, maxAnswerElements)
 }
 
-// sizeFunctions returns Lua with a function that reports whether a key is worth questions. It counts the elements
-// first, because MEMORY USAGE takes longer for a larger value.
+// sizeFunctions returns Lua code that defines "large", which reports whether a key is big enough for questions to pay
+// off. It counts elements first, because MEMORY USAGE is slower on large values.
 func sizeFunctions() string {
 	text := "local sizes = {}\n"
 	for _, kind := range slices.Sorted(maps.Keys(sizeReads)) {
@@ -109,7 +112,7 @@ local function large(key, kind) return sizes[kind] and sizes[kind](key) > %d or 
 `, smallValueElements, smallValueBytes)
 }
 
-// appendQuestions appends the number of questions. Each follows as its number of words, its type and its command.
+// appendQuestions appends the number of questions, then each one's word count, key type, command and arguments.
 func (s *SingleSweep) appendQuestions(args [][]byte) [][]byte {
 	args = append(args, decimal(len(s.questions)))
 	for _, q := range s.questions {
@@ -119,10 +122,11 @@ func (s *SingleSweep) appendQuestions(args [][]byte) [][]byte {
 	return args
 }
 
-// allAnswers returns the detail of a key that has answered all present questions.
+// allAnswers returns the detail of a key that has answers to all current questions.
 func (s *SingleSweep) allAnswers() detail { return typeAndTTL + detail(len(s.questions)) }
 
-// ask returns a question, which it adds if the limits allow that, and the detail that has its answer.
+// ask finds or adds a question, and returns it with the detail that includes its answer. If adding it would exceed a
+// limit, ask returns wholeContent.
 func (s *SingleSweep) ask(read string, arguments ...[]byte) (questionSet, detail) {
 	place := slices.IndexFunc(s.questions, func(q question) bool {
 		return q.read == read && slices.EqualFunc(q.arguments, arguments, bytes.Equal)
@@ -142,8 +146,7 @@ func (s *SingleSweep) ask(read string, arguments ...[]byte) (questionSet, detail
 	return 1 << place, typeAndTTL + detail(place+1)
 }
 
-// questionsFor returns the questions that tell the reply to a command on a key, if there are any, and the detail that
-// the command needs.
+// questionsFor returns the questions, if any, that determine the reply to cmd on k, and the detail that cmd needs.
 func (t *trial) questionsFor(k *sweptKey, cmd *cache.Command, args [][]byte) (asked questionSet, needed detail) {
 	s, read := t.sweep, cmd.Name
 	removal, removes := removals[cmd.Name]
@@ -153,11 +156,11 @@ func (t *trial) questionsFor(k *sweptKey, cmd *cache.Command, args [][]byte) (as
 	switch kind := kindOfReads[read]; {
 	case kind == "", s.engine.reply.Proto == 3:
 		return 0, wholeContent
-	case !k.listed: // it is probably an index, which would get a question for each listed key
+	case !k.listed: // probably an index, which would get one question per listed key
 		return 0, wholeContent
 	case k.hasStandIn() && k.kind != kind && kind == "string":
 		return 0, wholeContent
-	case k.hasStandIn() && k.kind != kind: // the stand-in gives the same error
+	case k.hasStandIn() && k.kind != kind: // the stand-in gives the same WRONGTYPE error
 		return 0, typeAndTTL
 	case read == sizeReads[kind]:
 		return s.ask(read)
@@ -178,7 +181,7 @@ func (t *trial) questionsFor(k *sweptKey, cmd *cache.Command, args [][]byte) (as
 	return asked, needed
 }
 
-// answer replaces the reply that a command has got from the stand-in of a key.
+// answer replaces the reply that cmd got from k's stand-in with the one derived from k's answers.
 func (t *trial) answer(k *sweptKey, cmd *cache.Command, asked questionSet) {
 	reply, use := &t.sweep.engine.reply, t.useOf(k)
 	reply.Reset()
@@ -196,8 +199,8 @@ func (t *trial) answer(k *sweptKey, cmd *cache.Command, asked questionSet) {
 	}
 }
 
-// deleteIfEmptied deletes the stand-in of a key whose last element the script has removed. Only the next use of the key
-// calls it, so that a mere removal does not depend on the size of a busy key.
+// deleteIfEmptied deletes k's stand-in if the script has removed its last element. This is deferred until the key's
+// next use, so that a removal alone does not depend on the size of a frequently changing key.
 func (t *trial) deleteIfEmptied(k *sweptKey) {
 	removed := t.useOf(k).removed
 	if removed == 0 {
@@ -210,7 +213,7 @@ func (t *trial) deleteIfEmptied(k *sweptKey) {
 	}
 }
 
-// answers returns the replies to some questions that the key has answered.
+// answers returns k's answers to the questions in asked, which it must have.
 func (k *sweptKey) answers(asked questionSet) (replies []resp.Value) {
 	for rest := k.content; asked != 0; asked >>= 1 {
 		reply, length, _ := resp.Decode(rest)
@@ -222,7 +225,7 @@ func (k *sweptKey) answers(asked questionSet) (replies []resp.Value) {
 	return replies
 }
 
-// elements returns the number of elements that some questions have found.
+// elements returns the total number of elements that the questions in asked found.
 func (k *sweptKey) elements(asked questionSet) (count int64) {
 	for _, reply := range k.answers(asked) {
 		if reply.Kind == resp.KindInt {

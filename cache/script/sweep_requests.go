@@ -10,27 +10,28 @@ import (
 	"duva/resp"
 )
 
-// The requests of a SingleSweep are scripts with anchors. So they wait for leaders, travel and are logged like any
-// other script, and they can select a database. Each copes with a shard that has split since it was planned.
+// A SingleSweep sends its requests to shards as anchored scripts. That way they wait for a leader, are forwarded and
+// are logged like any other script, and they can select a database. Every request handles a shard that has split since
+// the request was planned.
 
-// Estimates of the memory of a sweep.
+// Estimates of a sweep's memory use.
 const (
-	sweptKeyBytes  = 112 // for each key, in the tables of the sweep and its trial
-	copiedKeyBytes = 208 // in addition, if a key is read or a trial copies it
-	sweptCopies    = 4   // for each byte of a name or a value
+	sweptKeyBytes  = 112 // per key, in the tables of the sweep and its trial
+	copiedKeyBytes = 208 // extra, per key that is read or copied into a trial
+	sweptCopies    = 4   // per byte of a name or value
 )
 
-// Limits of requests. The rest follows in further ones.
+// Limits on requests. Whatever doesn't fit goes into later requests.
 const (
-	maxSweepWave     = 16 // requests side by side
+	maxSweepWave     = 16 // concurrent requests
 	maxRequestKeys   = 2048
 	maxRequestGroups = 256 // see writeScript; each key of readScript counts as one
 	maxRequestBytes  = 128 << 10
 )
 
-// listScript takes its room, and the three fields of each query. It returns whether it has had room for all keys, and
-// a list for each query that it has begun. A list has two texts for each page: the joined names, and their lengths with
-// blanks between them. A reply for each name would take many times the memory.
+// listScript lists keys. Its arguments are a memory budget (room) and the three fields of each keyQuery. It returns
+// whether all keys fit in the budget, and a list of pages for each query that it started. A page is two strings: the
+// concatenated names, and their space-separated lengths. One reply element per name would use many times more memory.
 var listScript = fmt.Appendf(nil, `local room, lists = tonumber(ARGV[1]), {}
 for i = 2, #ARGV, 3 do
 	local pages, sizes, cursor, kind = {}, {}, '0', {}
@@ -54,7 +55,7 @@ for i = 2, #ARGV, 3 do
 end
 return {1, lists}`, sweptKeyBytes, sweptCopies)
 
-// keyFunctions begins the scripts for lists of keys.
+// keyFunctions is the Lua prelude shared by readScript and writeScript.
 const keyFunctions = `local selected
 local function choose(db)
 	if db ~= selected then redis.call('select', db) end
@@ -64,9 +65,10 @@ local function failed(reply) return type(reply) == 'table' and reply.err end
 local function moved(reply) return failed(reply) == 'ERR ` + errNotLocal + `' end
 `
 
-// readScript takes the questions, its room, and for each key the database, the name, and a result of wantedWord. It
-// returns a row for each key until the room ends: the type, the deadline, and perhaps the memory, the content and
-// whether that is a DUMP. The row of a key of another shard is empty. TYPE fails for an absent key with an origin.
+// readScript reads keys. Its arguments are the questions, a memory budget (room), and each key's database, name and
+// wantedWord. It returns one row per key until the budget runs out: the type, the expiration time, and optionally the
+// memory cost, the content and whether the content is a DUMP. The row is empty if the key has moved to another shard.
+// TYPE needs pcall because it fails for a missing key that has an origin.
 var readScript = fmt.Appendf(nil, `%slocal room, rows = tonumber(ARGV[at]), {}
 for i = at + 1, #ARGV, 3 do
 	choose(ARGV[i])
@@ -89,7 +91,7 @@ for i = at + 1, #ARGV, 3 do
 end
 return rows`, keyFunctions+questionFunctions()+sizeFunctions(), sweptCopies)
 
-// wantedWord names a detail for readScript.
+// wantedWord encodes a detail for readScript.
 func wantedWord(wanted detail) string {
 	switch {
 	case wanted == wholeContent:
@@ -100,9 +102,10 @@ func wantedWord(wanted detail) string {
 	return "type"
 }
 
-// writeScript takes the questions, and groups of keys that get the same writes. A group has the database, the expected
-// state, the number of answers in it or 0, the numbers of keys and of writes, and the names. Each write follows as its
-// number of words and these. The script returns a letter for each key: see keyWritten.
+// writeScript applies writes to keys that are still in their expected state. Its arguments are the questions, followed
+// by groups of keys that get the same writes. A group consists of the database, the expected state, the number of
+// answers in that state (or 0), the key count, the write count, the key names, and the writes, each preceded by its
+// word count. The script returns one status letter per key; see keyWritten.
 var writeScript = []byte(keyFunctions + questionFunctions() + writeFunctions() + `
 local function check(key, expected, asked)
 	local kind = redis.pcall('type', key)
@@ -140,7 +143,7 @@ while at <= #args do
 end
 return table.concat(letters)`)
 
-// The letters of writeScript.
+// The status letters that writeScript returns.
 const (
 	keyWritten  = 'w'
 	keyVanished = 'v'
@@ -148,7 +151,8 @@ const (
 	keyMoved    = 'm' // to another shard
 )
 
-// writeFunctions returns a table of Lua with a function for each write. A computed name would cost more: see Needs.
+// writeFunctions returns Lua code for a table with one function per write. A computed command name would be more
+// expensive; see Needs.
 func writeFunctions() string {
 	text := "local writes = {}\n"
 	for _, name := range repeatableWrites {
@@ -166,15 +170,15 @@ const (
 	runCall // the client's own script
 )
 
-// request is a part of a SingleSweep.
+// request is one script call that a SingleSweep sends to a shard.
 type request struct {
 	kind  requestKind
-	alone bool // its share of the room was too small, so it gets all of it
+	alone bool // its share of the memory budget was too small, so it runs alone with all of it
 
-	from, end int         // the slots of listKeys
-	queries   []keyQuery  // of listKeys
-	keys      []*sweptKey // of readKeys and writeKeys
-	args      [][]byte    // of runCall
+	from, end int         // slot range, for listKeys
+	queries   []keyQuery  // for listKeys
+	keys      []*sweptKey // for readKeys and writeKeys
+	args      [][]byte    // for runCall
 }
 
 func (s *SingleSweep) requestLists(queries []keyQuery) {
@@ -187,9 +191,9 @@ func (s *SingleSweep) requestLists(queries []keyQuery) {
 	}
 }
 
-// requestKeys asks for the details that a trial has lacked. A made-up reply may end each trial at its first unknown
-// key, so from the second time on, it asks for the same detail of all listed keys. That leaves out a new question,
-// which may concern only one key.
+// requestKeys fetches the key details that trial t was missing. A guessed reply can stop each trial at its first
+// unknown key, so from the second round on, the same detail is fetched for all listed keys. New questions are exempt
+// from that, because they may concern only one key.
 func (s *SingleSweep) requestKeys(t *trial) {
 	var keys []*sweptKey
 	want := func(k *sweptKey, d detail) {
@@ -202,17 +206,17 @@ func (s *SingleSweep) requestKeys(t *trial) {
 		}
 		k.wanted = max(k.wanted, d)
 	}
-	most := noDetail
+	maxDetail := noDetail
 	for _, k := range t.order {
 		needs := t.useOf(k).needs
 		want(k, needs)
 		if k.exists && k.known < needs && (needs <= s.asked || needs == wholeContent) {
-			most = max(most, needs)
+			maxDetail = max(maxDetail, needs)
 		}
 	}
 	if s.asked != noDetail {
 		for k := range s.withListed(nil) {
-			want(k, most)
+			want(k, maxDetail)
 		}
 	}
 	s.asked = s.allAnswers()
@@ -223,7 +227,7 @@ func (s *SingleSweep) requestKeys(t *trial) {
 	s.requestFor(readKeys, keys)
 }
 
-// requestFor adds requests for keys, each for those of one shard.
+// requestFor queues requests for keys, batched by shard.
 func (s *SingleSweep) requestFor(kind requestKind, keys []*sweptKey) {
 	type filling struct{ place, groups, bytes int }
 	open := map[int]*filling{}
@@ -242,7 +246,7 @@ func (s *SingleSweep) requestFor(kind requestKind, keys []*sweptKey) {
 		}
 		r.keys = append(r.keys, k)
 		f.bytes += len(k.name)
-		if kind == writeKeys { // the shard runs each write for each key, even if they share a group
+		if kind == writeKeys { // the shard runs each write once per key, even within a group
 			for w := s.chosen.useOf(k).writes; w != nil; w = w.earlier {
 				f.bytes += w.size()
 			}
@@ -256,10 +260,11 @@ func (t *trial) sameGroup(a, b *sweptKey) bool {
 	return a.db == b.db && max(first.needs, second.needs) == existence && first.writes.equal(second.writes)
 }
 
-// Privileged reports whether the present parts run with all rights, because the trial checks those of the user.
+// Privileged reports whether the pending parts run with all permissions, which they can because the trial checks the
+// user's.
 func (s *SingleSweep) Privileged() bool { return len(s.requests) > 0 && s.requests[0].kind != runCall }
 
-// Part returns the command that is i places behind the next one, or nil if none can run beside those before it.
+// Part returns the i-th pending command, or nil if there is none that can run concurrently with those before it.
 func (s *SingleSweep) Part(i int) [][]byte {
 	if i >= min(len(s.requests), maxSweepWave) {
 		return nil
@@ -303,8 +308,9 @@ func (s *SingleSweep) Part(i int) [][]byte {
 	return args
 }
 
-// overloads reports whether a request would make a wave write more than maxRequestKeys. Shards share their cores, so it
-// and other clients would wait behind long scripts, and a write fails if it waits too long for its log.
+// overloads reports whether adding request i would make the concurrent requests write more than maxRequestKeys keys.
+// Shards share CPU cores, so this request and other clients would wait behind long scripts, and a write fails if it
+// waits too long for its log.
 func (s *SingleSweep) overloads(i int) bool {
 	if s.requests[i].kind != writeKeys {
 		return false
@@ -343,16 +349,16 @@ func (t *trial) appendWrites(args [][]byte, group []*sweptKey) [][]byte {
 	return args
 }
 
-// Skip replaces Add for a part that has not run, and has to be sent again.
+// Skip is called instead of Add for a part that did not run. It requeues the part.
 func (s *SingleSweep) Skip() { s.requests = append(s.requests[1:], s.requests[0]) }
 
-// Add takes the reply to the next part. After an error it returns false, and the caller must send no further part.
+// Add records the reply to the next part. If it returns false, the caller must not send any more parts.
 func (s *SingleSweep) Add(reply resp.Value) bool {
 	r := s.requests[0]
 	s.requests = s.requests[1:]
 	switch {
 	case strings.HasPrefix(reply.Err(), "ERR "+errSomeKeys) && s.call.Plan.Sweep != nil:
-		// A leader that has yet to learn the level refuses the first scan, before the script has used a key.
+		// A leader that doesn't know the new level yet refuses the first scan, before the script has used a key.
 		s.end(inEachShard, nil)
 		return false
 	case r.kind == runCall:
@@ -377,14 +383,16 @@ func (s *SingleSweep) Add(reply resp.Value) bool {
 	return true
 }
 
-// mayHaveRun reports whether a script that has got an error may have begun.
-func mayHaveRun(fault string) bool {
-	return strings.HasPrefix(fault, "UNKNOWN") || strings.HasPrefix(fault, "ERR")
+// mayHaveRun reports whether a script that failed with errText may have started running.
+func mayHaveRun(errText string) bool {
+	return strings.HasPrefix(errText, "UNKNOWN") || strings.HasPrefix(errText, "ERR")
 }
 
-// addLists takes the result of listScript from a shard that ends before a slot.
+// addLists records the result of listScript from a shard whose slots stop before end.
 func (s *SingleSweep) addLists(r request, end int, result []resp.Value) {
-	if end < r.end { // it precedes the repeated requests, so that each shard is asked before the room can end
+	// If the shard has split, list its other half before any retries, so that every shard is asked before memory runs
+	// out.
+	if end < r.end {
 		at := slices.IndexFunc(s.requests, func(r request) bool { return r.alone })
 		if at < 0 {
 			at = len(s.requests)
@@ -402,7 +410,7 @@ func (s *SingleSweep) addLists(r request, end int, result []resp.Value) {
 	}
 }
 
-// addPage takes a page of listScript.
+// addPage records one page from listScript.
 func (s *SingleSweep) addPage(q keyQuery, names, sizes []byte) {
 	list := s.lists[q]
 	for digits := range bytes.SplitSeq(sizes, []byte(" ")) {
@@ -421,14 +429,15 @@ func (s *SingleSweep) addPage(q keyQuery, names, sizes []byte) {
 	s.lists[q] = list
 }
 
-// repeatAlone follows a request that has lacked room.
+// repeatAlone retries a request that ran out of memory, with the whole budget. If it already had that, the sweep has
+// exceeded its limits.
 func (s *SingleSweep) repeatAlone(r request) {
 	s.exceeded = s.exceeded || r.alone
 	r.alone = true
 	s.requests = append(s.requests, r)
 }
 
-// addRows takes the result of readScript.
+// addRows records the result of readScript.
 func (s *SingleSweep) addRows(r request, rows []resp.Value) {
 	var moved []*sweptKey
 	for i, row := range rows {
@@ -460,7 +469,8 @@ func (s *SingleSweep) addRows(r request, rows []resp.Value) {
 	}
 }
 
-// addLetters takes the result of writeScript. The first key has the slot of the anchor, so each request makes progress.
+// addLetters records the result of writeScript. The first key is in the anchor's slot and cannot have moved, so every
+// request makes progress.
 func (s *SingleSweep) addLetters(r request, reply resp.Value) {
 	if len(reply.List) > 0 { // a write has failed
 		s.Outcome.Fault = reply.List[0].Err()

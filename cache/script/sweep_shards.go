@@ -7,13 +7,13 @@ import (
 	"duva/resp"
 )
 
-// This file decides whether a SingleSweep may run its script in each shard. Trials show that only for the present
-// shards: after a split, a guard would count for each child. So each part names the end of the shard that was tried,
-// and a shard that has split since refuses it.
+// This file decides whether a SingleSweep may run its script once per shard. Trials can only show that for the current
+// shards: after a split, a safety check in the script would apply to each child separately. So each part is pinned to
+// the end slot of the shard that was tried, and a shard that has split since refuses it.
 
 const errSweepSplit = "TRYAGAIN a shard has split, and the script would have another result in its parts"
 
-// slotRange has the slots of a shard.
+// slotRange is the half-open range of slots that a shard owns.
 type slotRange struct{ from, end int }
 
 func (r slotRange) has(slot int) bool { return r.from <= slot && slot < r.end }
@@ -23,11 +23,11 @@ func (s *SingleSweep) shardOf(slot int) int {
 	return slices.IndexFunc(s.shards, func(r slotRange) bool { return r.has(slot) })
 }
 
-// Pin returns the text that follows the hash tag in the part for a slot.
+// Pin returns the text to append to the hash tag in the part for slot: the end slot of the shard that was tried.
 func (s *SingleSweep) Pin(slot int) string { return strconv.Itoa(s.shards[s.shardOf(slot)].end) }
 
-// Replans reports whether a shard has refused the pinned part for a slot. If so, the sweep has chosen its Outcome
-// anew, and the caller continues with Advance.
+// Replans reports whether reply says that the shard has split and refused the pinned part for slot. If so, the sweep
+// has updated its Outcome, and the caller continues with Advance.
 func (s *SingleSweep) Replans(slot int, reply resp.Value) bool {
 	if len(reply.List) != reportLength || reply.List[reportResult].Err() != errSweepSplit {
 		return false
@@ -48,7 +48,8 @@ func (s *SingleSweep) Replans(slot int, reply resp.Value) bool {
 	return true
 }
 
-// sameInEachShard reports whether a run in each shard has the writes and the reply of a trial with all keys.
+// sameInEachShard reports whether running the script once per shard gives the same writes and reply as whole, a trial
+// over all keys.
 func (s *SingleSweep) sameInEachShard(whole *trial) bool {
 	if s.call.Plan.Sweep == nil {
 		return false
@@ -61,11 +62,11 @@ func (s *SingleSweep) sameInEachShard(whole *trial) bool {
 	if !same || equal(reply, whole.reply) {
 		return same
 	}
-	return reply.Kind == resp.KindArray && equal(reply, s.try(view{byShard: true}).reply) // Redis has no order of keys
+	return reply.Kind == resp.KindArray && equal(reply, s.try(view{byShard: true}).reply) // key order is unspecified
 }
 
-// failsInParts reports whether the known keys prove that the script cannot run once for each part of its keys. One of
-// the parts has a single key, which is below any limit that the script may have.
+// failsInParts reports whether the keys known so far prove that the script cannot be run separately on subsets of its
+// keys. One of the subsets tried is a single key, which is below any threshold that the script may check.
 func (s *SingleSweep) failsInParts(whole *trial) bool {
 	if whole.guessed { // only the keys whose details have arrived can prove anything
 		whole = s.tryWithout(func(k *sweptKey) bool { return k.known < k.wanted })
@@ -79,24 +80,24 @@ func (s *SingleSweep) failsInParts(whole *trial) bool {
 	}
 	keys := s.lists[s.queries[at]]
 	first := view{has: func(k *sweptKey) bool { return k == keys[0] }}
-	if whole.exhausted || whole.lacks() {
+	if whole.exhausted || whole.incomplete() {
 		t := s.try(first)
-		return (t.exhausted || s.engine.sweep.fault == errSweepWrites) && !t.lacks()
+		return (t.exhausted || s.engine.sweep.errText == errSweepWrites) && !t.incomplete()
 	}
 	reply, same := s.tryParts(whole, first, view{has: func(k *sweptKey) bool { return k != keys[0] }})
 	return !same || reply.Kind != resp.KindArray && !equal(reply, whole.reply)
 }
 
-// tryParts tries the script as level 10 runs it. It returns the joined reply, and reports whether the parts together
-// have the writes of whole. It gives up when they have taken more than maxPartSteps.
+// tryParts runs one trial per part, the way level 10 runs the script. It returns the merged reply, and reports whether
+// the parts together make the same writes as whole. It gives up after maxPartSteps.
 func (s *SingleSweep) tryParts(whole *trial, parts ...view) (reply resp.Value, same bool) {
-	joiner := Sweep{blank: s.call.Plan.Sweep.blank}
+	merged := Sweep{blank: s.call.Plan.Sweep.blank}
 	together := trial{uses: make([]keyUse, s.keys.count)}
-	most := s.steps + maxPartSteps
+	maxSteps := s.steps + maxPartSteps
 	for _, part := range parts {
 		t := s.try(part)
-		_, reported := joiner.Add(t.reply)
-		if !reported || t.lacks() || t.exhausted || s.steps > most {
+		_, reported := merged.Add(t.reply)
+		if !reported || t.incomplete() || t.exhausted || s.steps > maxSteps {
 			return reply, false
 		}
 		for _, k := range t.written() {
@@ -104,7 +105,7 @@ func (s *SingleSweep) tryParts(whole *trial, parts ...view) (reply resp.Value, s
 		}
 	}
 	out := resp.Reply{Proto: s.call.Proto}
-	joiner.Join(&out)
+	merged.Join(&out)
 	reply, _, _ = resp.Decode(out.AppendTo(nil))
 	for number := range int32(s.keys.count) {
 		if k := s.keys.at(number); !together.useOf(k).writes.equal(whole.useOf(k).writes) {

@@ -10,28 +10,30 @@ import (
 	"duva/resp"
 )
 
-// From level 11 on, a sweep divides the commands of its script instead of the script:
+// From level 11 on, a sweep can run its script on one node and send only the commands to the shards:
 //
-//  1. A trial runs the script on the client's node, without an effect. It notes which lists and keys it has lacked.
-//  2. The shards supply these, and step 1 is repeated until a trial lacks nothing.
-//  3. The sweep ends in one of the ways of sweep_ways.go.
+//  1. A trial (a dry run) executes the script on the client's node, and records which lists and keys were missing.
+//  2. The shards supply them, and step 1 repeats until nothing is missing.
+//  3. The sweep finishes with one of the strategies in sweep_ways.go.
 
-// Limits of the trials that collect lists and keys. Beyond them, see SingleSweep.chooseBeyondLimits.
+// Limits on the trials that collect lists and keys. If one is exceeded, see SingleSweep.chooseBeyondLimits.
 const (
 	maxTrials     = maxSweepPatterns + 16
-	maxTrialSteps = 50_000_000 // of all together; the last one still has its whole budget
+	maxTrialSteps = 50_000_000 // across all trials; the last one still gets its full budget
 )
 
-// manyWrites is the number of keys from which a run in each shard is preferred, because it needs fewer log entries.
+// manyWrites is the number of written keys above which running once per shard is preferred, because it needs fewer log
+// entries.
 const manyWrites = 10_000
 
-// A purge needs no trial: see lua.IsPurge. Listing its keys only pays if they are few, so that no replica has to scan.
+// A purge (see lua.IsPurge) needs no trial. Listing its keys saves the replicas a scan, but pays off only for a few
+// keys.
 const (
-	maxPurgeRoom = 32 << 10 // for the list of a shard, about 200 keys; beyond it, the script runs in each shard
-	maxPurgeText = 4 << 10  // a longer script counts as no purge, because each call parses it
+	maxPurgeRoom = 32 << 10 // per shard's list, about 200 keys; above this, the script runs once per shard
+	maxPurgeText = 4 << 10  // longer scripts aren't treated as purges, because every call parses the source
 )
 
-// maxPartSteps limits the trials of SingleSweep.tryParts together.
+// maxPartSteps limits the total steps of the trials in SingleSweep.tryParts.
 const maxPartSteps = 3 * maxTrialSteps
 
 const (
@@ -47,7 +49,7 @@ const (
 	errSweepChanged = "TRYAGAIN another client has changed a key since the script read it, so that key was not written"
 )
 
-// SweepCall is a call without KEYS whose Plan has Scans, with the facts of its client.
+// SweepCall describes a call without KEYS whose Plan.Scans is set, along with its client's state.
 type SweepCall struct {
 	Script     *Script
 	Plan       Plan
@@ -59,59 +61,59 @@ type SweepCall struct {
 	Micros     int64
 	Seed       uint64
 
-	Layout  *cache.Layout // which the caller keeps up to date
-	Shards  []int         // that the scans cover
-	SeesAll bool          // the undivided script would see all keys that its client expects
+	Layout  *cache.Layout // kept up to date by the caller
+	Shards  []int         // the shards that the scans cover
+	SeesAll bool          // the script, run unmodified, would see all keys that its client expects
 }
 
-// SweepOutcome is the end of a SingleSweep.
+// SweepOutcome is the result of a SingleSweep.
 type SweepOutcome struct {
 	Reply    resp.Value
-	Fault    string   // replaces Reply
+	Fault    string   // if set, the error to send instead of Reply
 	Wrote    bool     // a key may have changed
 	PerShard bool     // nothing has changed, and the caller has to continue with Plan.Sweep
-	Pinned   bool     // that is right only for the shards that were tried: see SingleSweep.Pin
+	Pinned   bool     // PerShard is valid only for the shards that were tried; see SingleSweep.Pin
 	Outgrown bool     // nothing has changed, and the caller has to begin a new sweep without an Allowance
 	Denials  []Denial // see Invocation
 }
 
-// SingleSweep plans the commands of a sweep. Its caller repeats Advance, Part and Add until there is no part.
+// SingleSweep plans the commands of a sweep. The caller repeats Advance, Part and Add until no parts remain.
 type SingleSweep struct {
 	Outcome SweepOutcome
 
-	// Allowance limits the lists and keys to fewer bytes than the room; 0: it does not. Unlike the room, it decides no
-	// result: see SweepOutcome.Outgrown. A sweep that has had an allowance must keep one.
+	// Allowance, if nonzero, is a tighter memory limit for lists and keys than the room passed to Advance. Unlike the
+	// room, it never affects the result; see SweepOutcome.Outgrown. Once set, it must not be reset to 0.
 	Allowance int64
 
 	call   SweepCall
 	store  *Store
-	engine *Engine     // for trials
-	shards []slotRange // that the scans cover
+	engine *Engine     // runs the trials
+	shards []slotRange // the shards that the scans cover
 	purge  bool        // see lua.IsPurge
 
-	queries []keyQuery // in the order in which the script has asked for them
+	queries []keyQuery // in the order in which the script first made them
 	lists   map[keyQuery][]*sweptKey
 	keys    keyTable
 
 	questions []question
-	asked     detail // allAnswers when the shards were last asked for keys; noDetail: they never were
+	asked     detail // allAnswers as of the last time that keys were fetched, or noDetail before that
 
-	room, held  int64 // bytes that the lists and keys may take, and an estimate of those that they do
+	room, held  int64 // memory limit for lists and keys, and their estimated size, in bytes
 	trials      int
-	steps       int64 // of all trials
+	steps       int64 // total for all trials
 	onePage     bool  // SCAN ignores its COUNT
-	pagesByCall bool  // the script would otherwise return a cursor
+	pagesByCall bool  // without onePage, the script would return a cursor to its client
 	exceeded    bool  // the sweep has reached a limit
 	unlisted    bool  // a shard has failed to list any keys
 
-	requests []request // without a reply
-	way      way       // once it is decided, the remaining requests end the sweep
-	chosen   *trial    // whose writes the shards get; nil: none
-	compared *trial    // with which a run in each shard agrees; nil: none
-	vanished bool      // see sweptKey
+	requests []request // still awaiting a reply
+	strategy strategy  // once decided, the remaining requests finish the sweep
+	chosen   *trial    // the trial whose writes are sent to the shards, or nil
+	compared *trial    // the trial that per-shard runs were found to match, or nil
+	vanished bool      // some key has sweptKey.vanished set
 }
 
-// NewSweep begins a sweep. Any goroutine may call it.
+// NewSweep starts a sweep. It is safe for concurrent use.
 func (s *Store) NewSweep(call SweepCall) *SingleSweep {
 	text := call.Script.Text
 	var shards []slotRange
@@ -128,10 +130,10 @@ func (s *Store) NewSweep(call SweepCall) *SingleSweep {
 	}
 }
 
-// Advance plans further parts if all have their replies. room is the memory that the sweep may take, in bytes.
+// Advance plans more parts once all pending ones have replies. room is the memory that the sweep may use, in bytes.
 func (s *SingleSweep) Advance(room int64) {
 	s.room = room
-	for s.way == undecided {
+	for s.strategy == undecided {
 		if s.Allowance != 0 && (s.exceeded || s.held > s.Allowance) {
 			s.requests = nil
 			s.Outcome.Outgrown = true
@@ -151,32 +153,33 @@ func (s *SingleSweep) Advance(room int64) {
 // Held estimates the bytes of the lists and keys.
 func (s *SingleSweep) Held() int64 { return s.held }
 
-// explore runs a trial, and requests the facts that it has lacked. If there are none, it decides how the sweep ends.
+// explore runs a trial and requests whatever it was missing. If nothing was, it chooses the strategy.
 func (s *SingleSweep) explore() {
 	for q, keys := range s.lists {
 		slices.SortFunc(keys, func(a, b *sweptKey) int { return strings.Compare(a.name, b.name) })
 		s.lists[q] = slices.Compact(keys)
 	}
 	t := s.try(view{})
-	if t.exhausted && s.shortenLists() { // a trial that reaches the end of the script tells more about it
+	if t.exhausted && s.shortenLists() { // a trial that reaches the end reveals more about the script
 		s.exceeded = true
 		t = s.try(view{})
 	}
-	// The keys that are missing from an incomplete list may be those that the script would write.
+	// An incomplete list may be missing exactly the keys that the script would write.
 	mayWriteLater := s.call.Plan.Sweep != nil && (t.exhausted || t.asksServer || s.exceeded && t.cursor == 0)
-	onlyScans := len(t.order) == 0 && !t.lacks() && !mayWriteLater
+	onlyScans := len(t.order) == 0 && !t.incomplete() && !mayWriteLater
 	spent := s.exceeded || s.trials >= maxTrials || s.steps >= maxTrialSteps || s.held > s.room
 	switch {
 	case s.call.SeesAll && onlyScans && (s.keys.count > 0 || t.needsSlot || t.needsAll || t.asksServer):
-		s.end(undivided, t) // it only scans, and a cursor in its reply must be a real one
-	case s.exceeded, t.exhausted && !t.lacks(), t.lacks() && spent, len(s.queries)+len(t.missing) > maxSweepPatterns:
+		s.end(undivided, t) // the script only scans, and a cursor in its reply must be a real one
+	case s.exceeded, t.exhausted && !t.incomplete(), t.incomplete() && spent, len(s.queries)+len(t.missing) > maxSweepPatterns:
 		s.chooseBeyondLimits(t)
 	case len(t.missing) > 0:
 		s.requestLists(t.missing)
-	case t.guessed && !t.asksUse: // fetching a value would count as a use of its key
+	case t.guessed && !t.asksUsage: // fetching a value would count as a use of its key
 		s.requestKeys(t)
 	case t.shortened, t.returnsCursor():
-		// The script relies on a large COUNT, or on a later call, which could not continue. COUNT is only a hint.
+		// The script relies on a large COUNT, or on resuming in a later call, which a trial's cursor doesn't allow.
+		// COUNT is only a hint, so return all keys at once.
 		s.pagesByCall = t.returnsCursor()
 		s.onePage = true
 	default:
@@ -184,8 +187,8 @@ func (s *SingleSweep) explore() {
 	}
 }
 
-// shortenLists drops the keys for whose copies there is no room, and reports whether there were any. A list with
-// several slots keeps at least two, for commonSlot.
+// shortenLists drops the keys whose copies would not fit in memory, and reports whether it dropped any. A list that
+// spans several slots keeps keys from at least two, so that commonSlot stays correct.
 func (s *SingleSweep) shortenLists() (shortened bool) {
 	if int64(s.keys.count)*(sweptKeyBytes+copiedKeyBytes) <= s.room {
 		return false
@@ -203,7 +206,7 @@ func (s *SingleSweep) shortenLists() (shortened bool) {
 	return shortened
 }
 
-// commonSlot returns the slot of the listed keys and those that a trial has used, and reports whether it is only one.
+// commonSlot reports whether all listed keys and all keys used by t are in a single slot, and returns that slot.
 func (s *SingleSweep) commonSlot(t *trial) (slot int, single bool) {
 	found := false
 	for k := range s.withListed(t.order) {
@@ -215,7 +218,7 @@ func (s *SingleSweep) commonSlot(t *trial) (slot int, single bool) {
 	return slot, true
 }
 
-// withListed yields some keys, followed by those of all lists. A key may occur several times.
+// withListed yields keys, followed by the keys of all lists. A key may occur more than once.
 func (s *SingleSweep) withListed(keys []*sweptKey) iter.Seq[*sweptKey] {
 	lists := [][]*sweptKey{keys}
 	for _, q := range s.queries {
@@ -232,8 +235,9 @@ func (s *SingleSweep) withListed(keys []*sweptKey) iter.Seq[*sweptKey] {
 	}
 }
 
-// finish follows the writes of the chosen trial. If some keys were gone by then, the script must neither count nor
-// return them, or two clients could claim the same key. So a trial without them takes its place.
+// finish runs after the chosen trial's writes have been applied. If some keys had vanished by then, the script must
+// neither count nor return them, or two clients could claim the same key. In that case, the trial is redone without
+// them.
 func (s *SingleSweep) finish() {
 	t := s.chosen
 	s.chosen = nil
@@ -248,7 +252,7 @@ func (s *SingleSweep) finish() {
 	}
 }
 
-// tryWithout drops some keys from the lists, and runs a trial.
+// tryWithout removes the keys for which dropped returns true from the lists, and runs a trial.
 func (s *SingleSweep) tryWithout(dropped func(*sweptKey) bool) *trial {
 	for q, keys := range s.lists {
 		s.lists[q] = slices.DeleteFunc(keys, dropped)
@@ -256,12 +260,12 @@ func (s *SingleSweep) tryWithout(dropped func(*sweptKey) bool) *trial {
 	return s.try(view{})
 }
 
-// replace chooses a trial without the vanished keys, and requests its further writes. The sweep fails if that trial
-// lacks any write that done has made, or needs further writes beyond the limits of trials.
+// replace redoes the trial done without the vanished keys, and requests any additional writes. The sweep fails if the
+// new trial omits a write that was already applied, or needs more writes when the trial limits are used up.
 func (s *SingleSweep) replace(done *trial) {
 	s.vanished = false
 	t := s.tryWithout(func(k *sweptKey) bool { return k.vanished })
-	valid := !t.lacks() && !t.needsSlot && !t.asksServer && !t.needsAll && !t.exhausted && !t.returnsCursor()
+	valid := !t.incomplete() && !t.needsSlot && !t.asksServer && !t.needsAll && !t.exhausted && !t.returnsCursor()
 	for _, k := range done.written() {
 		valid = valid && (k.vanished || t.useOf(k).writes.equal(done.useOf(k).writes))
 	}

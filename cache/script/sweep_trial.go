@@ -12,83 +12,83 @@ import (
 	"duva/resp"
 )
 
-// A trial runs the script of a SingleSweep in a private keyspace, so its commands have their usual replies and checks.
-// A key is copied there at its first use, but only with the detail that the script needs. A key that is only
-// deleted needs no copy.
+// A trial runs a SingleSweep's script in a private keyspace, so that commands have their usual replies and checks. A
+// key is copied in on first use, but only in as much detail as the script needs. A key that is only deleted needs no
+// copy.
 
 // detail says how much is known about a key, or how much a command needs to know.
 type detail uint8
 
 const (
 	noDetail   detail = iota
-	existence         // a scan has returned it
-	typeAndTTL        // or that it does not exist
+	existence         // a scan has returned the key
+	typeAndTTL        // its type and TTL, or that it doesn't exist
 
 	// Each detail in between adds the answer to one more question: see sweep_questions.go.
 
-	wholeContent = typeAndTTL + maxQuestions + 1 // its DUMP, too
+	wholeContent = typeAndTTL + maxQuestions + 1 // the key's DUMP as well
 )
 
-// detailOfCommands has the commands that do not need wholeContent.
+// detailOfCommands lists the commands that need less than wholeContent.
 var detailOfCommands = map[string]detail{
 	"del": existence, "unlink": existence,
 	"expire": existence, "pexpire": existence, "expireat": existence, "pexpireat": existence,
-	"object|idletime": existence, "object|freq": existence, // see trial.asksUse and unknownUsage
+	"object|idletime": existence, "object|freq": existence, // see trial.asksUsage and unknownUsage
 	"exists": typeAndTTL, "type": typeAndTTL, "persist": typeAndTTL,
 	"ttl": typeAndTTL, "pttl": typeAndTTL, "expiretime": typeAndTTL, "pexpiretime": typeAndTTL,
 }
 
-// detailFor returns the detail of its keys on which the reply and the effect of a command depend.
+// detailFor returns how much must be known about a command's keys to determine its reply and effect.
 func detailFor(cmd *cache.Command, args [][]byte) detail {
 	needed, listed := detailOfCommands[cmd.Name]
 	switch {
 	case !listed:
 		return wholeContent
-	case cmd.HasOneKey() && len(args) > 3: // EXPIRE has a condition
+	case cmd.HasOneKey() && len(args) > 3: // EXPIRE with a condition such as NX
 		return typeAndTTL
 	}
 	return needed
 }
 
-// view says which keys a trial finds. The zero value has all, in the order of their names.
+// view determines which keys a trial sees. The zero value shows all keys, sorted by name.
 type view struct {
-	has     func(*sweptKey) bool // if it is set, the trial is a part by the rules of sweep.go
-	shard   bool                 // the part cannot use other keys, and each SCAN takes several steps
-	byShard bool                 // the keys of each shard come together
+	has     func(*sweptKey) bool // if set, filters the keys, and the trial runs as a part under the rules of sweep.go
+	shard   bool                 // simulate a shard: other keys are non-local, and a SCAN takes several steps
+	byShard bool                 // group the keys by shard
 }
 
-// trial is one run of a script without an effect.
+// trial is one dry run of a sweep's script.
 type trial struct {
 	view
 	sweep      *SingleSweep
 	invocation Invocation
-	lists      map[keyQuery][]*sweptKey // in the view
+	lists      map[keyQuery][]*sweptKey // as filtered and ordered by the view
 	scratch    resp.Reply
-	heldBefore int64 // SingleSweep.held at its beginning
-	mostSteps  int64
+	heldBefore int64 // SingleSweep.held when the trial started
+	maxSteps   int64
 
-	present []*sweptKey // those keys of the running command that exist
-	command []byte      // a buffer for its words in RESP
-	options []byte      // of the last valid SCAN, in RESP
+	present []*sweptKey // the current command's keys that exist
+	command []byte      // buffer for the current command in RESP
+	options []byte      // options of the last valid SCAN, in RESP
 
-	order []*sweptKey // those that the script has used
+	order []*sweptKey // the keys that the script has used, in order of first use
 	uses  []keyUse    // by sweptKey.number
-	last  *keyWrite   // nil: it has not written
+	last  *keyWrite   // the latest write, or nil
 	reply resp.Value
 	logs  []logLine
-	noted int64 // bytes of writes and logs; beyond the room of the sweep, the trial is exhausted
+	noted int64 // bytes of recorded writes and logs; the trial is exhausted if this exceeds the sweep's room
 
-	missing   []keyQuery // that it has answered without keys
-	guessed   bool       // it has lacked a detail of a key, and has continued only to find further such keys
-	judges    bool       // it needs more than the lists
-	needsSlot bool       // a command can only run in the script itself
-	needsAll  bool       // a command cannot even run there
-	exhausted bool       // it has run out of steps or memory
-	shortened bool       // its last SCAN has not reached the end only because of maxTrialPage
-	cursor    int64      // that its last SCAN has returned
+	missing      []keyQuery // scans whose lists weren't available, and that returned no keys
+	guessed      bool       // a key's detail was missing, and the trial continued only to find more such keys
+	inspectsKeys bool       // the script needs to know more about its keys than that they exist
+	needsSlot    bool       // a command works only if the script itself runs in a single slot
+	needsAll     bool       // a command would not work even then
+	exhausted    bool       // the trial ran out of steps or memory
+	shortened    bool       // the last SCAN would have finished if not for maxTrialPage
+	cursor       int64      // the cursor returned by the last SCAN
 
-	asksServer bool // it has got the replies of an empty server: see isBriefed
-	asksUse    bool // a read-only script asks when or how often a key was used, which its copy cannot tell
+	asksServer bool // the script queried server state, and saw an empty server; see needsServerState
+	asksUsage  bool // a read-only script asked for a key's idle time or frequency, which a copy doesn't have
 }
 
 type logLine struct {
@@ -105,7 +105,7 @@ func (s *SingleSweep) try(v view) *trial {
 		heldBefore: s.held,
 		lists:      map[keyQuery][]*sweptKey{},
 		uses:       make([]keyUse, s.keys.count),
-		mostSteps:  leastTrialSteps + trialStepsPerByte*(s.held+copiedKeyBytes*int64(s.keys.count)),
+		maxSteps:   minTrialSteps + trialStepsPerByte*(s.held+copiedKeyBytes*int64(s.keys.count)),
 	}
 	layout := cache.Layout{
 		Shards: 1, Owners: 1, Databases: call.Layout.Databases, HashKey: call.Layout.HashKey, Spread: call.Layout.Spread,
@@ -134,12 +134,12 @@ func (s *SingleSweep) try(v view) *trial {
 	return t
 }
 
-// end takes the error of the script, which may be nil.
+// end is called when the script finishes, with its error or nil.
 func (t *trial) end(err error) {
 	if err == nil {
 		return
 	}
-	// The keys of each shard may fit into unpack, although all together do not.
+	// Overflowing unpack counts as exhaustion, because each shard's keys may fit even though all keys together don't.
 	text := errorText(err.(*lua.Error))
 	if strings.Contains(text, "script ended: ") || strings.Contains(text, "too many results to unpack") {
 		t.exhausted = true
@@ -148,30 +148,31 @@ func (t *trial) end(err error) {
 
 var errTried = errors.New("the trial has ended")
 
-// The first trial delays the other clients of its thread, and nobody can kill any. So the steps of a trial follow from
-// the amount of its keys. It never has more than any script.
+// The first trial blocks the other clients on its thread, and no trial can be killed. So a trial's step limit grows
+// with the size of its keys. The normal script budget still applies on top of that.
 const (
-	leastTrialSteps   = 2_000_000
-	trialStepsPerByte = 16 // of the keys and their copies
+	minTrialSteps     = 2_000_000
+	trialStepsPerByte = 16 // per byte of keys and their copies
 )
 
 // checkSteps returns an error if the trial has used up its steps.
 func (t *trial) checkSteps() error {
-	if t.sweep.engine.steps() <= t.mostSteps {
+	if t.sweep.engine.steps() <= t.maxSteps {
 		return nil
 	}
 	t.exhausted = true
 	return errTried
 }
 
-// stop ends the script with a panic, which redis.pcall does not hide.
+// stop aborts the script with a panic that redis.pcall cannot catch.
 func (t *trial) stop() {
 	e := t.sweep.engine
 	e.growth.fault = errTried
 	e.state.Check()
 }
 
-// note counts memory that the trial keeps. Lists may fill the room, so other keys of the script get as much again.
+// note accounts for memory that the trial retains, and aborts the trial if there is too much. The lists alone may fill
+// the sweep's room, so the script's other keys get the same amount again.
 func (t *trial) note(bytes int) {
 	t.noted += int64(bytes)
 	if s := t.sweep; t.noted > s.room || s.held-t.heldBefore > s.room {
@@ -186,15 +187,15 @@ func (t *trial) log(level int, text string) {
 	t.note(overhead + len(text))
 }
 
-// lacks reports whether the trial has made up a reply, so that its result does not count.
-func (t *trial) lacks() bool { return t.guessed || len(t.missing) > 0 }
+// incomplete reports whether the trial had to guess a reply, which makes its result invalid.
+func (t *trial) incomplete() bool { return t.guessed || len(t.missing) > 0 }
 
 // written returns the keys that have writes.
 func (t *trial) written() []*sweptKey {
 	return slices.DeleteFunc(slices.Clone(t.order), func(k *sweptKey) bool { return t.useOf(k).writes == nil })
 }
 
-// useOf returns the use of any key of the sweep. The pointer is valid until the next call.
+// useOf returns the keyUse for any key of the sweep. The pointer is valid until the next call.
 func (t *trial) useOf(k *sweptKey) *keyUse {
 	for int(k.number) >= len(t.uses) {
 		t.uses = append(t.uses, keyUse{})
@@ -202,17 +203,17 @@ func (t *trial) useOf(k *sweptKey) *keyUse {
 	return &t.uses[k.number]
 }
 
-// do stands in for Engine.do.
-func (t *trial) do(cmd *cache.Command, args [][]byte) (fault string) {
+// do replaces Engine.do during a trial.
+func (t *trial) do(cmd *cache.Command, args [][]byte) (errText string) {
 	e := t.sweep.engine
-	if isBriefed(cmd) {
+	if needsServerState(cmd) {
 		t.asksServer = true
 		return e.perform(cmd, args)
 	}
 	if cmd.Name == "object|idletime" || cmd.Name == "object|freq" {
-		t.asksUse = e.reads || e.script.reads
+		t.asksUsage = e.reads || e.script.reads
 	}
-	t.needsSlot = t.needsSlot || t.asksUse || needsSlot(cmd, args)
+	t.needsSlot = t.needsSlot || t.asksUsage || needsSlot(cmd, args)
 	switch keys, _ := cmd.CountKeys(args); {
 	case isScan(cmd):
 		t.scan(cmd, args)
@@ -231,15 +232,15 @@ func (t *trial) do(cmd *cache.Command, args [][]byte) (fault string) {
 	return ""
 }
 
-// isBriefed reports whether a command gets its reply from Conditions that only a real run has.
-func isBriefed(cmd *cache.Command) bool {
+// needsServerState reports whether a command is answered from Conditions that only a real run has.
+func needsServerState(cmd *cache.Command) bool {
 	return cmd.Name == "info" || cmd.Name == "lastsave" || strings.HasPrefix(cmd.Name, "pubsub|")
 }
 
 // selfContained are the commands without keys that need no server.
 var selfContained = []string{"ping", "echo", "time", "wait", "select", "cluster|keyslot"}
 
-// needsSlot reports whether a sweep can run a command only if all its keys have one slot.
+// needsSlot reports whether a sweep can run a command only if all of the sweep's keys are in one slot.
 func needsSlot(cmd *cache.Command, args [][]byte) bool {
 	switch keys, _ := cmd.CountKeys(args); {
 	case keys == 0:
@@ -250,7 +251,7 @@ func needsSlot(cmd *cache.Command, args [][]byte) bool {
 	return isPublish(cmd) || cmd.Scope == cache.ScopePatterns && cmd.Patterns(args) != ""
 }
 
-func (t *trial) doOnKeys(cmd *cache.Command, args [][]byte, keys int) (fault string) {
+func (t *trial) doOnKeys(cmd *cache.Command, args [][]byte, keys int) (errText string) {
 	e := t.sweep.engine
 	needed, deletes := detailFor(cmd, args), cmd.Name == "del" || cmd.Name == "unlink"
 	present, asked := t.present[:0], questionSet(0)
@@ -275,12 +276,12 @@ func (t *trial) doOnKeys(cmd *cache.Command, args [][]byte, keys int) (fault str
 		e.reply.Simple(present[0].kind)
 		return ""
 	}
-	fault = e.perform(cmd, args)
-	if fault == "" && asked != 0 && len(present) == 1 && present[0].hasStandIn() && present[0].known >= needed {
+	errText = e.perform(cmd, args)
+	if errText == "" && asked != 0 && len(present) == 1 && present[0].hasStandIn() && present[0].known >= needed {
 		t.answer(present[0], cmd, asked)
 	}
-	if fault != "" || cmd.Flags&cache.Write == 0 || e.reply.Failed(resp.Mark{}, e.reply.Mark()) {
-		return fault
+	if errText != "" || cmd.Flags&cache.Write == 0 || e.reply.Failed(resp.Mark{}, e.reply.Mark()) {
+		return errText
 	}
 	if deletes {
 		t.deleteUncopied()
@@ -291,7 +292,8 @@ func (t *trial) doOnKeys(cmd *cache.Command, args [][]byte, keys int) (fault str
 	return ""
 }
 
-// deleteUncopied follows a DEL or UNLINK in the private keyspace. It adds the keys without a copy to its reply.
+// deleteUncopied runs after a DEL or UNLINK in the private keyspace. It corrects the reply to include the keys that
+// were never copied in.
 func (t *trial) deleteUncopied() {
 	reply := &t.sweep.engine.reply
 	deleted, _ := resp.ParseInt(bytes.TrimSpace(reply.Buf[1:]))
@@ -305,7 +307,8 @@ func (t *trial) deleteUncopied() {
 	reply.Int(deleted)
 }
 
-// noteWrite adds the running command to the writes of its present keys. No repeatable write creates a key.
+// noteWrite records the current command as a write to each of its keys that exists. Missing keys can be skipped,
+// because no repeatable write creates a key.
 func (t *trial) noteWrite(cmd *cache.Command, rest [][]byte) {
 	t.command = resp.AppendCommand(t.command[:0], rest...)
 	for _, k := range t.present {
@@ -318,7 +321,7 @@ func (t *trial) noteWrite(cmd *cache.Command, rest [][]byte) {
 	}
 }
 
-// use notes that a command needs a key.
+// use records that a command needs k in the given detail.
 func (t *trial) use(k *sweptKey, needed detail) {
 	use := t.useOf(k)
 	if use.needs == noDetail {
@@ -327,10 +330,11 @@ func (t *trial) use(k *sweptKey, needed detail) {
 	}
 	use.needs = max(use.needs, needed)
 	t.guessed = t.guessed || k.known < needed
-	t.judges = t.judges || needed > existence || k.known > existence
+	t.inspectsKeys = t.inspectsKeys || needed > existence || k.known > existence
 }
 
-// copyIn creates a key in the private keyspace. Without its DUMP it gets a stand-in, a string that suits most scripts.
+// copyIn creates k in the private keyspace. If its DUMP is unknown, it gets a stand-in: a dummy string that works for
+// most scripts.
 func (t *trial) copyIn(k *sweptKey) {
 	use := t.useOf(k)
 	if use.local {
@@ -347,13 +351,13 @@ func (t *trial) copyIn(k *sweptKey) {
 	} else {
 		t.prepare(k, []byte("restore"), name, zero, k.content)
 	}
-	// The key exists, even if the clock of this node is ahead of its leader's.
+	// Keep the key alive even if this node's clock is ahead of the shard leader's.
 	if k.keyContent != nil && k.deadline > 0 {
 		t.prepare(k, []byte("pexpireat"), name, decimal(max(k.deadline, t.sweep.engine.call.Now+1)))
 	}
 }
 
-// prepare runs a command on a key that the script does not see.
+// prepare runs a setup command on k in the private keyspace, without the script seeing the reply.
 func (t *trial) prepare(k *sweptKey, args ...[]byte) {
 	e := t.sweep.engine
 	t.scratch.Reset()
@@ -381,10 +385,11 @@ func (t *trial) finds(k *sweptKey) bool {
 }
 
 const (
-	// maxTrialPage limits the keys of a SCAN, because unpack takes only 8,000. A script may rely on rare matches.
+	// maxTrialPage limits the keys per SCAN reply. Lua's unpack takes only 8,000 values, and a script with a huge COUNT
+	// may rely on matches being rare.
 	maxTrialPage = 4000
 
-	// The cursors of a trial are positions in a list, counted from firstTrialCursor. Lua prints 14 digits exactly.
+	// A trial's cursors are list positions plus firstTrialCursor. They have 14 digits, which Lua prints exactly.
 	firstTrialCursor = 73_915_280_000_000
 )
 
@@ -427,7 +432,7 @@ func (t *trial) acceptsOptions(cmd *cache.Command, args [][]byte) bool {
 	return false
 }
 
-// list returns the keys of the view that matched a query when the shards were asked.
+// list returns the keys in the view that matched q when the shards were asked.
 func (t *trial) list(q keyQuery) []*sweptKey {
 	keys, known := t.lists[q]
 	if known {
@@ -468,7 +473,7 @@ func (t *trial) page(all []*sweptKey, args [][]byte) (keys []*sweptKey, next int
 		size = left
 	}
 	t.shortened = size < left && count >= left
-	if size == left && !(t.shard && begins) { // the other keys of a real shard may need a further step
+	if size == left && !(t.shard && begins) { // a real shard's non-matching keys may take another step
 		return keys, 0
 	}
 	return keys[:size], firstTrialCursor + from + size

@@ -1,21 +1,21 @@
 package script
 
-// way says how a SingleSweep ends. .docs/dev/architecture.md has a table of the ways and their conditions.
-type way uint8
+// strategy is how a SingleSweep is finally executed. .docs/dev/architecture.md has a table of when each one is used.
+type strategy uint8
 
 const (
-	undecided        way = iota
-	undivided            // the script runs as its client has sent it
-	inOneSlot            // it runs in the slot of all its keys
-	bySentWrites         // the shards get the writes of its trial, and the client gets the reply of that
-	inEachTriedShard     // it runs in each shard, for which trials have shown the same result: see sweep_shards.go
-	inEachShard          // it runs in each shard without such trials: see sweep.go
-	refusal              // it gets an error before any change
+	undecided        strategy = iota
+	undivided                 // run the script as the client sent it
+	inOneSlot                 // run it in the one slot that has all its keys
+	bySentWrites              // send the trial's writes to the shards, and its reply to the client
+	inEachTriedShard          // run it once per shard, which trials have shown to be equivalent; see sweep_shards.go
+	inEachShard               // run it once per shard without such trials; see sweep.go
+	refusal                   // return an error before changing anything
 )
 
-// end carries out a way. t is the last trial, and may be nil for inEachShard.
-func (s *SingleSweep) end(w way, t *trial) {
-	s.way = w
+// end commits to strategy w and starts it. t is the last trial, and may be nil for inEachShard.
+func (s *SingleSweep) end(w strategy, t *trial) {
+	s.strategy = w
 	switch w {
 	case undivided:
 		s.requests = []request{{kind: runCall, args: s.call.Args}}
@@ -38,7 +38,7 @@ func (s *SingleSweep) end(w way, t *trial) {
 	}
 }
 
-// choose decides how a sweep ends whose trial has lacked nothing.
+// choose picks the strategy after a trial t that was missing nothing.
 func (s *SingleSweep) choose(t *trial) {
 	_, single := s.commonSlot(t)
 	single = single && !s.pagesByCall // a real SCAN would obey its COUNT
@@ -47,22 +47,22 @@ func (s *SingleSweep) choose(t *trial) {
 		s.refuse(errSweepAllKeys)
 	case single && (t.needsSlot || t.asksServer || len(t.order) > 0):
 		s.end(inOneSlot, t)
-	case t.asksUse:
+	case t.asksUsage:
 		s.refuse(errSweepUse)
 	case t.needsSlot, t.asksServer && !s.sameInEachShard(t):
 		s.refuse(errSweepSlots)
 	case t.asksServer: // only a real run gets the true replies
 		s.end(inEachTriedShard, t)
-	case (t.judges && t.last != nil || len(t.written()) > manyWrites) && s.sameInEachShard(t):
-		// Each shard then reads and writes in one step. A conditional write would always fail for a busy counter.
+	case (t.inspectsKeys && t.last != nil || len(t.written()) > manyWrites) && s.sameInEachShard(t):
+		// Each shard then reads and writes atomically. A conditional write would always fail on a busy counter.
 		s.end(inEachTriedShard, t)
 	default:
 		s.end(bySentWrites, t)
 	}
 }
 
-// chooseBeyondLimits decides how a sweep ends that this node cannot try as a whole. It runs as on level 10, unless the
-// known keys show that to be wrong. t is a trial with these keys.
+// chooseBeyondLimits picks the strategy for a sweep that is too large for a complete trial on this node. It runs once
+// per shard, as at level 10, unless the keys known so far show that to be wrong. t is a trial with those keys.
 func (s *SingleSweep) chooseBeyondLimits(t *trial) {
 	_, single := s.commonSlot(t)
 	switch {
@@ -77,10 +77,10 @@ func (s *SingleSweep) chooseBeyondLimits(t *trial) {
 	}
 }
 
-// refuse ends a sweep that has changed nothing. It counts as a refused SCAN, so that the operator gets a finding.
-func (s *SingleSweep) refuse(fault string) {
-	s.way = refusal
-	s.Outcome.Fault = fault
+// refuse fails a sweep that has changed nothing. It is counted as a refused SCAN, so that the operator gets a finding.
+func (s *SingleSweep) refuse(errText string) {
+	s.strategy = refusal
+	s.Outcome.Fault = errText
 	if s.store.Count != nil {
 		s.store.Count(0, s.store.Table.Lookup([]byte("scan")), Refused)
 	}

@@ -7,10 +7,11 @@ import (
 	"duva/resp"
 )
 
-// Rate limiters name requests by TIME, so it has to rise from script to script. A script that runs with a log entry
-// gets its time from there, as cache.Call.Tick. The others read the clock when they first ask, and set that field.
+// Rate limiters use TIME as a request ID, so it must increase from one script to the next. A logged script gets its
+// time from the log entry, as cache.Call.Tick. Other scripts read the clock when they first call TIME, and set that
+// field.
 
-// timeNow returns the time of the script, which stands still while it runs.
+// timeNow implements TIME. The time is frozen for the duration of a script.
 func timeNow(e *Engine, _ [][]byte, out *resp.Reply) {
 	if e.micros == 0 {
 		e.micros = e.chooseTime()
@@ -24,7 +25,7 @@ func timeNow(e *Engine, _ [][]byte, out *resp.Reply) {
 func (e *Engine) chooseTime() int64 {
 	c, shown := e.call, &e.store.shown
 	began := c.Now * 1000
-	if c.Below(distinctLevel) || c.Level != 0 && c.Tick == 0 { // a call from a log never reads a clock
+	if c.Below(distinctLevel) || c.Level != 0 && c.Tick == 0 { // a logged call never reads the clock
 		return began
 	}
 	keys := c.Keys
@@ -39,21 +40,24 @@ func (e *Engine) chooseTime() int64 {
 	if e.store.Micros != nil {
 		now = max(now, e.store.Micros())
 	}
-	if now > began+999 { // the batch needs a new time, and the scripts of all shards compete for its last microsecond
+	// If the call's millisecond has passed, the batch needs a new timestamp. Scripts on all shards then compete for
+	// that millisecond's last microsecond, so treat this one as using all shards.
+	if now > began+999 {
 		c.Slow, keys = true, nil
 	}
-	// The time stays in the millisecond by which the script's keys expire, unless another script has seen a later one.
-	micros := max(min(now, began+999), shown.latest(keys, now+mostAhead)+1)
+	// Stay within the millisecond that is used to expire the script's keys, unless another script saw a later time.
+	micros := max(min(now, began+999), shown.latest(keys, now+maxAhead)+1)
 	shown.note(keys, micros)
 	c.Tick, c.Clocked = micros, true
 	return micros
 }
 
-// mostAhead is the largest step back of the clock, in microseconds, that TIME does not follow.
-const mostAhead = 2_000_000
+// maxAhead is how far, in microseconds, TIME may run ahead of a clock that was set back. After a larger step, TIME goes
+// back too.
+const maxAhead = 2_000_000
 
-// shownTimes has the last TIME of the scripts for each group of shards. With a single counter, many processors
-// together could count faster than the clock. A script without keys counts as one that uses all shards.
+// shownTimes holds the last TIME returned to a script, per group of shards. With a single counter, many CPUs together
+// could advance it faster than the clock. A script without keys is treated as using all shards.
 type shownTimes struct {
 	all    timeCell
 	shards [timeGroups]timeCell
@@ -67,7 +71,7 @@ type timeCell struct {
 	_ [56]byte
 }
 
-// latest returns the last time that a script with one of the keys has seen. It ignores times beyond a limit.
+// latest returns the latest TIME returned to a script on the shards of keys, ignoring times after limit.
 func (s *shownTimes) latest(keys []cache.Key, limit int64) (micros int64) {
 	see := func(cell *timeCell) {
 		if t := cell.Load(); t <= limit {
@@ -94,11 +98,11 @@ func (s *shownTimes) note(keys []cache.Key, micros int64) {
 	}
 }
 
-// raise stores a time if it is later, or if the clock has been set back.
+// raise stores micros if it is later than the current value, or if the clock was set back by more than maxAhead.
 func (c *timeCell) raise(micros int64) {
 	for {
 		old := c.Load()
-		if old >= micros && old <= micros+mostAhead || c.CompareAndSwap(old, micros) {
+		if old >= micros && old <= micros+maxAhead || c.CompareAndSwap(old, micros) {
 			return
 		}
 	}

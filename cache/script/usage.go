@@ -2,19 +2,19 @@ package script
 
 import "duva/cache"
 
-// Reads are in no log, so replicas cannot agree on when or how often a key was used. The time of its last write would
-// make scripts delete keys that clients still read, and an error would end them between two writes. So a script that a
-// log repeats gets 0, and the operator gets a warning.
+// Reads are not logged, so replicas cannot agree on when or how often a key was used. Reporting the time of the last
+// write would make scripts delete keys that clients still read, and an error would abort them between two writes. So a
+// logged script gets 0, and the operator gets a warning.
 
 const (
 	usageWarning = "OBJECT IDLETIME and OBJECT FREQ return 0 in a script that may write, because the log has no " +
 		"reads. Ask with the command itself or with EVAL_RO, and write in a second call"
 
 	logWarning                     = 3         // see Store.Log
-	usageWarningPause cache.Millis = 3_600_000 // an engine drops further warnings for this time
+	usageWarningPause cache.Millis = 3_600_000 // minimum interval between an engine's warnings
 )
 
-// unknownUsage: OBJECT IDLETIME key, OBJECT FREQ key
+// unknownUsage implements OBJECT IDLETIME key and OBJECT FREQ key for logged scripts.
 func unknownUsage(e *Engine, c *cache.Call) {
 	if e.store.Log != nil && e.marks&cache.Unheard == 0 && c.Now >= e.warnsFrom {
 		e.warnsFrom = c.Now + usageWarningPause
