@@ -24,14 +24,14 @@ func (n *Node) level() int {
 }
 
 // LevelOf returns the level that a log entry states, even if this release does not know it, or 0 if it states none.
-func LevelOf(data []byte) int { return entry.TermsOf(data).Level }
+func LevelOf(data []byte) int { return entry.HeaderOf(data).Level }
 
 // auxLevel is the name of the field with the level of a snapshot. It precedes all data.
 const auxLevel = "duva-level"
 
 // termsOf returns the terms of an entry at a level, by the settings.
-func termsOf(cfg *config.Config, at int) entry.Terms {
-	return entry.Terms{
+func termsOf(cfg *config.Config, at int) entry.Header {
+	return entry.Header{
 		Level:   at,
 		Streams: cache.StreamSettingsOf(cfg.StreamNodeEntries, cfg.StreamIDMPDuration, cfg.StreamIDMPMaxSize),
 		Bloom:   cache.BloomDefaultsOf(cfg.BloomErrorRate, cfg.BloomCapacity),

@@ -44,7 +44,7 @@ func (n *Node) beganReplicated() bool { return n.ports.Submitter != nil }
 // Submitted passes on an entry that another node has given to Submitter.Submit. The node keeps the entry, and changes it. Any goroutine may
 // call Submitted.
 func (n *Node) Submitted(from [20]byte, term uint64, data []byte) {
-	if len(data) >= entry.HeaderBytes && !n.tellFromPeer(submission{From: from, Term: term, Data: data}) {
+	if len(data) >= entry.PrefixBytes && !n.tellFromPeer(submission{From: from, Term: term, Data: data}) {
 		n.ports.Submitter.Decline(from, entry.ID(data), Busy)
 	}
 }

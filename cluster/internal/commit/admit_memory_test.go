@@ -35,7 +35,7 @@ func withCredit(credit int64) *tightLog {
 func (*tightLog) Due() bool { return true }
 
 func (l *tightLog) Prepare() {
-	l.Terms = entry.Terms{Level: l.level}
+	l.Terms = entry.Header{Level: l.level}
 	l.Allow(l.room, l.room.Credit, func(bytes int64, _ int) *Request {
 		l.evicted = max(l.evicted, bytes)
 		return nil

@@ -24,7 +24,7 @@ type committed struct {
 	watched  bool          // by the Witness
 	time     cache.Millis
 	id       uint64
-	terms    entry.Terms
+	terms    entry.Header
 	recorder cache.Recorder
 	listed   []*script.Source // see entry.Reader.Listed
 	checks   bool             // it may have checkpoints
@@ -131,7 +131,7 @@ func (p *Pipeline) progress() Progress {
 func (p *Pipeline) open(e *Entry) {
 	p.witnessOpen(e)
 	c, space := &p.committed, p.executor.space
-	c.opened, c.time, c.id, c.terms, c.place = true, entry.Time(e.Data), entry.ID(e.Data), entry.TermsOf(e.Data), 0
+	c.opened, c.time, c.id, c.terms, c.place = true, entry.Time(e.Data), entry.ID(e.Data), entry.HeaderOf(e.Data), 0
 	c.terms.Configure(space)
 	p.clock, p.logged = max(p.clock, c.time), max(p.logged, c.time)
 	timing := entry.TimingOf(e.Data)

@@ -39,9 +39,9 @@ func NewExecutor(space *cache.Space) *Executor { return &Executor{space: space, 
 type Pipeline struct {
 	Ports
 	Memory
-	Terms     entry.Terms // of the next entry
-	Texts     entry.Texts // after the entries that have been opened; the owner puts them into snapshots
-	Suspended bool        // the keys are incomplete, so reads return to their senders
+	Terms     entry.Header // of the next entry
+	Texts     entry.Texts  // after the entries that have been opened; the owner puts them into snapshots
+	Suspended bool         // the keys are incomplete, so reads return to their senders
 
 	executor *Executor
 	leads    bool

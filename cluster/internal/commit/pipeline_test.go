@@ -62,7 +62,7 @@ func (*replica) Decline(_ [20]byte, _ uint64, _ End) { panic("no node submits") 
 func (*replica) Follow([][]byte) cache.Recorder      { return nil }
 
 func (r *replica) Prepare() {
-	r.Terms = entry.Terms{Level: r.level}
+	r.Terms = entry.Header{Level: r.level}
 	r.Allow(quota.Unlimited, 0, nil)
 }
 

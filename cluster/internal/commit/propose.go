@@ -237,7 +237,7 @@ func (p *Pipeline) stops(r *Request, c *cache.Call, judge Judge) bool {
 // level.Terms refuse an entry of more than cache.MaxReplicated bytes, so there the rest of the entry counts, too.
 func (p *Pipeline) tooLong(length int) bool {
 	if p.Terms.Level < level.Terms {
-		length += entry.HeaderBytes + len(p.preamble)
+		length += entry.PrefixBytes + len(p.preamble)
 	}
 	return length > cache.MaxReplicated
 }

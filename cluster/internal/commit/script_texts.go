@@ -48,5 +48,5 @@ func (p *Pipeline) applyTexts(data []byte) []byte {
 	if p.Hook != nil {
 		p.Hook.Ended(c.id, false)
 	}
-	return data[:entry.HeaderBytes]
+	return data[:entry.PrefixBytes]
 }

@@ -24,7 +24,7 @@ func (p *Pipeline) MayStall(entries []Entry) bool {
 			return true
 		}
 		// From this level on, an entry with an unbounded script is Long, however quick the script has been so far.
-		brief := length <= briefBytes && !timing.Long && entry.TermsOf(e.Data).Level >= level.Durations
+		brief := length <= briefBytes && !timing.Long && entry.HeaderOf(e.Data).Level >= level.Durations
 		if !brief && entry.HasScript(e.Data, &words) {
 			return true
 		}

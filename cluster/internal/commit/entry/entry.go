@@ -9,19 +9,19 @@ import (
 	"duva/resp"
 )
 
-// HeaderBytes is the length of the header of an entry.
-const HeaderBytes = 16
+// PrefixBytes is the length of an entry's fixed-size prefix, which holds its time and ID.
+const PrefixBytes = 16
 
 // Time returns the time at which the commands of an entry run.
 func Time(data []byte) cache.Millis { return cache.Millis(binary.LittleEndian.Uint64(data)) }
 
-// SetTime changes the time of an entry that is not in a log yet.
+// SetTime changes the time of an entry that has not been appended to a log yet.
 func SetTime(data []byte, at cache.Millis) { binary.LittleEndian.PutUint64(data, uint64(at)) }
 
 // ID returns the id of an entry.
 func ID(data []byte) uint64 { return binary.LittleEndian.Uint64(data[8:]) }
 
-// Commands has all commands that an entry may contain.
+// Commands is the table of all commands that an entry may contain.
 var Commands = cache.NewTable(cache.Commands, script.Commands, cache.Messages,
 	[]cache.Command{cache.ExpireDue, cache.Evict, cache.ClearShard, cache.Load, cache.Unload, cache.Outdate, cache.RestoreParts, cache.Spare},
 	[]cache.Command{
@@ -41,14 +41,14 @@ var Commands = cache.NewTable(cache.Commands, script.Commands, cache.Messages,
 		{Name: "past", Arity: 2},
 	})
 
-// Rows of Commands. This package does not know the meaning of the arguments of Preamble and Record.
+// Entries in the Commands table. The arguments of Preamble and Record are opaque to this package.
 var (
-	Preamble = row("behind")        // stands before the writes of an entry, and concerns all of them
-	Record   = row("backlog")       // changes replicated state beside the keys; it is ordered like a write
-	Rewind   = row("rewind")        // sets the clock of the log back from Call.Now to the time of the entry
-	Load     = row(cache.Load.Name) // stores a value that no client has written
+	Preamble = row("behind")        // precedes an entry's writes, and applies to all of them
+	Record   = row("backlog")       // changes replicated state other than keys; ordered like a write
+	Rewind   = row("rewind")        // sets the log's clock back from Call.Now to the entry's time
+	Load     = row(cache.Load.Name) // stores a value that did not come from a client
 
-	Checkpoint = row("check") // the entry ends here if its scripts have run long
+	Checkpoint = row("check") // the entry stops here if its scripts have run too long
 
 	levelRow  = row("level")
 	timingRow = row("timing")
@@ -63,12 +63,12 @@ var (
 
 func row(name string) *cache.Command { return Commands.Lookup([]byte(name)) }
 
-// HasScript reports whether an entry may run a script. It reads at most *words arguments and subtracts their number. It reports true for an
-// entry that has more, or is damaged.
+// HasScript reports whether an entry may run a script. *words is a budget: HasScript reads at most that many arguments,
+// and subtracts the number that it read. If the entry exceeds the budget or is damaged, it conservatively returns true.
 func HasScript(data []byte, words *int) bool {
-	var room [128][]byte // only a longer command allocates
-	for rest, _ := cutUsualTerms(data); len(rest) > 0; {
-		args, after, ok := resp.CutCommand(room[:0], rest)
+	var buf [128][]byte // only a longer command allocates
+	for rest, _ := cutUsualHeader(data); len(rest) > 0; {
+		args, after, ok := resp.CutCommand(buf[:0], rest)
 		if *words -= len(args); !ok || *words < 0 || bytes.HasPrefix(args[0], []byte("eval")) || bytes.HasPrefix(args[0], []byte("fcall")) {
 			return true
 		}

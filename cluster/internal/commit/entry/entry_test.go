@@ -22,23 +22,23 @@ import (
 // example is an entry at index 7 of a log. Each step is a database and a command, or begins or ends a transaction.
 type example struct {
 	name     string
-	terms    Terms
+	terms    Header
 	preamble string
 	steps    []string
 }
 
 var examples = []example{
-	{"level-3", Terms{Level: 3}, "", []string{"0 SET k v", "0 del k"}},
-	{"level-4", Terms{Level: 4}, "", []string{"0 SET k v", "0 del k"}},
-	{"full", Terms{Level: 4, Full: true}, "", []string{"0 del k"}},
-	{"full-on-level-3", Terms{Level: 3, Full: true}, "", []string{"0 del k"}},
-	{"stream-nodes", Terms{Level: 4, Streams: cache.StreamSettings{Nodes: 7}}, "", []string{"0 xadd s * f v"}},
-	{"stream-settings", Terms{Level: 4, Full: true, Streams: cache.StreamSettings{Nodes: 7, Window: stream.Window{Seconds: 5, Names: 9}}}, "", []string{"0 xadd s * f v"}},
-	{"databases", Terms{Level: 4}, "", []string{"3 set a 1", "3 set b 2", "0 set c 3", "15 flushdb"}},
-	{"transaction", Terms{Level: 4}, "", []string{"0 set a 1", "multi", "2 incr b", "2 incr c", "exec", "0 set d 4"}},
-	{"watched", Terms{Level: 3}, "", []string{"multi 7", "0 incr b", "0 incr c", "exec", "0 set d 4"}},
-	{"scripts", Terms{Level: 4}, "", []string{"0 EVAL redis.call('set','a',1) 0", "0 eval redis.call('del','b') 1 b", "0 EVAL redis.call('set','a',1) 0 x", "0 eval redis.call('del','b') 0"}},
-	{"records", Terms{Level: 4}, "behind 42 +row:*", []string{"0 set row:1 v", "0 backlog arrived row:* 0 1 60000", "0 del row:2"}},
+	{"level-3", Header{Level: 3}, "", []string{"0 SET k v", "0 del k"}},
+	{"level-4", Header{Level: 4}, "", []string{"0 SET k v", "0 del k"}},
+	{"full", Header{Level: 4, Full: true}, "", []string{"0 del k"}},
+	{"full-on-level-3", Header{Level: 3, Full: true}, "", []string{"0 del k"}},
+	{"stream-nodes", Header{Level: 4, Streams: cache.StreamSettings{Nodes: 7}}, "", []string{"0 xadd s * f v"}},
+	{"stream-settings", Header{Level: 4, Full: true, Streams: cache.StreamSettings{Nodes: 7, Window: stream.Window{Seconds: 5, Names: 9}}}, "", []string{"0 xadd s * f v"}},
+	{"databases", Header{Level: 4}, "", []string{"3 set a 1", "3 set b 2", "0 set c 3", "15 flushdb"}},
+	{"transaction", Header{Level: 4}, "", []string{"0 set a 1", "multi", "2 incr b", "2 incr c", "exec", "0 set d 4"}},
+	{"watched", Header{Level: 3}, "", []string{"multi 7", "0 incr b", "0 incr c", "exec", "0 set d 4"}},
+	{"scripts", Header{Level: 4}, "", []string{"0 EVAL redis.call('set','a',1) 0", "0 eval redis.call('del','b') 1 b", "0 EVAL redis.call('set','a',1) 0 x", "0 eval redis.call('del','b') 0"}},
+	{"records", Header{Level: 4}, "behind 42 +row:*", []string{"0 set row:1 v", "0 backlog arrived row:* 0 1 60000", "0 del row:2"}},
 }
 
 const (
@@ -91,7 +91,7 @@ func readAll(data []byte, index uint64) (calls []cache.Call, err error) {
 
 // entryOf returns an entry with any commands.
 func entryOf(commands ...string) []byte {
-	data := make([]byte, HeaderBytes)
+	data := make([]byte, PrefixBytes)
 	for _, c := range commands {
 		data = resp.AppendCommand(data, words(c)...)
 	}
@@ -127,7 +127,7 @@ func TestTheReaderReadsTheRecordedCalls(t *testing.T) {
 	for _, e := range examples {
 		calls, err := readAll(all[e.name], 7)
 		require.Equal(t, io.EOF, err, e.name)
-		assert.Equal(t, e.terms.Streams, TermsOf(all[e.name]).Streams, e.name)
+		assert.Equal(t, e.terms.Streams, HeaderOf(all[e.name]).Streams, e.name)
 		assert.Equal(t, e.name == "scripts", HasScript(all[e.name], new(100)), e.name)
 		if e.preamble != "" {
 			assert.Equal(t, cache.Call{Cmd: Preamble, Args: words(e.preamble)}, calls[0])
@@ -172,7 +172,7 @@ func TestTheReaderRefusesWhatNoWriterWrites(t *testing.T) {
 		assert.Equal(t, ErrDamaged, err, command)
 	}
 	data := entryOf("set k v")
-	for n := HeaderBytes + 1; n < len(data); n++ {
+	for n := PrefixBytes + 1; n < len(data); n++ {
 		_, err := readAll(data[:n], 1)
 		assert.Equal(t, ErrDamaged, err, "%q", data[:n])
 	}
@@ -189,7 +189,7 @@ func TestAMeasuredEntryFitsTheMemoryThatItAsksFor(t *testing.T) {
 			length, extra := w.Measure(c)
 			size += length + extra
 		}
-		w.Start(1, 2, Terms{Level: level.Newest}, nil, size+selectBytes) // the way back to database 0 is not measured
+		w.Start(1, 2, Header{Level: level.Newest}, nil, size+selectBytes) // the way back to database 0 is not measured
 		for _, c := range calls {
 			w.Call(c)
 		}
@@ -211,14 +211,14 @@ func FuzzReader(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		HasScript(data, new(100))
-		if len(data) < HeaderBytes {
+		if len(data) < PrefixBytes {
 			return
 		}
-		TermsOf(data)
+		HeaderOf(data)
 		ReliefOf(data)
 		calls, _ := readAll(data, 7)
 		var w Writer
-		w.Start(Time(data), ID(data), Terms{Level: level.Newest}, nil, 0)
+		w.Start(Time(data), ID(data), Header{Level: level.Newest}, nil, 0)
 		for i := range calls {
 			w.Call(&calls[i])
 		}

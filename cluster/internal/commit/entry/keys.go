@@ -7,20 +7,21 @@ import (
 	"duva/resp"
 )
 
-// longestNoted limits the time of NoteKeys, which delays the answer to the leader. A longer entry counts for all keys.
-const longestNoted = 2 << 20
+// maxScannedBytes bounds the time spent in NoteKeys, which delays the reply to the leader. A longer entry is assumed to
+// change all keys.
+const maxScannedBytes = 2 << 20
 
-// NoteKeys notes the keys that an entry may change. In any doubt, these are all.
+// NoteKeys adds the keys that an entry may change to the set to. If in doubt, it adds all keys.
 func NoteKeys(data []byte, to *pendingkeys.Keys) {
-	if len(data) > longestNoted || TermsOf(data).Level < level.FollowerLeases || !noteNamedKeys(data, to) {
+	if len(data) > maxScannedBytes || HeaderOf(data).Level < level.FollowerLeases || !noteNamedKeys(data, to) {
 		to.AddAll()
 	}
 }
 
-// noteNamedKeys notes the keys that the commands name, and reports whether they change no others.
+// noteNamedKeys adds the keys in the entry's arguments, and reports whether those are the only keys that it can change.
 func noteNamedKeys(data []byte, to *pendingkeys.Keys) (complete bool) {
 	args, confined := make([][]byte, 0, 32), false
-	for rest, _ := cutUsualTerms(data); len(rest) > 0; {
+	for rest, _ := cutUsualHeader(data); len(rest) > 0; {
 		var ok bool
 		if args, rest, ok = resp.CutCommand(args[:0], rest); !ok {
 			return false

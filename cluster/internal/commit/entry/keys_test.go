@@ -12,7 +12,7 @@ import (
 )
 
 func withCommands(commands string) []byte {
-	data := make([]byte, HeaderBytes)
+	data := make([]byte, PrefixBytes)
 	for command := range strings.SplitSeq(commands, ";") {
 		data = resp.AppendCommandString(data, strings.Fields(command)...)
 	}
@@ -53,7 +53,7 @@ func TestNotingKeysAllocatesNothing(t *testing.T) {
 }
 
 func FuzzNoteKeys(f *testing.F) {
-	f.Add(withCommands("zunionstore a 2 b c; xread streams a 0; timing x; sort a store")[HeaderBytes:])
+	f.Add(withCommands("zunionstore a 2 b c; xread streams a 0; timing x; sort a store")[PrefixBytes:])
 	f.Fuzz(func(t *testing.T, rest []byte) {
 		assert.True(t, notedKeys(append(withCommands("level 9; del k"), rest...)).Has([]byte("k")))
 	})

@@ -10,7 +10,7 @@ import (
 )
 
 func TestAnOutlineCoversAllWritesOfAnEntry(t *testing.T) {
-	data := make([]byte, HeaderBytes)
+	data := make([]byte, PrefixBytes)
 	SetTime(data, 7)
 	flush := emptyingRows[0].Name
 	for _, command := range []string{"set k v", flush + " 0", "get k", "incr n", "set k w"} {

@@ -10,15 +10,15 @@ import (
 	"duva/resp"
 )
 
-// ErrDamaged means that an entry has bytes which no Writer of this release writes. A later release may have written them.
+// ErrDamaged means that this release could not have written an entry. It is corrupt, or comes from a later release.
 var ErrDamaged = errors.New("the entry is damaged")
 
-// Reader decodes an entry. It never changes the entry, and the arguments that it returns are parts of it.
+// Reader decodes an entry. It never modifies the entry, and the arguments that it returns alias it.
 type Reader struct {
 	// Listed is the result of Texts.Apply for the entry. The caller sets it after Open.
 	Listed []*script.Source
 
-	// Past is the argument of the record PAST, once Next has read it.
+	// Past is the argument of the PAST record (the causal dependencies), once Next has read it.
 	Past []byte
 
 	rest  []byte
@@ -27,27 +27,27 @@ type Reader struct {
 	id    uint64
 
 	place   uint64 // number of writes so far, including skipped ones
-	tick    int64  // TIME of the next script; 0: the entry has no Timing
+	tick    int64  // TIME for the next script, or 0 if the entry has no Timing
 	db      int
 	bound   cache.Mebibytes
 	spare   cache.Mebibytes
-	terms   Terms
+	header  Header
 	scripts scriptTable
 
-	rehearsal *cache.Rehearsal // of the next write
+	rehearsal *cache.Rehearsal // for the next write
 
-	txn   bool // rest begins inside a transaction
-	begun bool // Next has returned a call of this transaction
-	skips bool // the transaction is for another index
+	txn   bool // between MULTI and EXEC
+	begun bool // Next has returned a call from this transaction
+	skips bool // this transaction is skipped, because it was meant for another log index
 }
 
-// Open begins to read the entry at an index of the log. data has at least HeaderBytes.
+// Open starts reading the entry data, which is at the given log index. data must be at least PrefixBytes long.
 func (r *Reader) Open(data []byte, index uint64) {
-	commands, usual := cutUsualTerms(data)
+	commands, usual := cutUsualHeader(data)
 	*r = Reader{}
 	r.rest, r.index, r.time, r.id = commands, index, Time(data), ID(data)
 	if usual {
-		r.terms.Level = level.Newest
+		r.header.Level = level.Newest
 	}
 }
 
@@ -60,45 +60,45 @@ func (r *Reader) Abandon() { r.rest = r.rest[len(r.rest):] }
 // Place returns the number of writes that have been read or skipped.
 func (r *Reader) Place() uint64 { return r.place }
 
-// InTxn reports whether the Reader stands between MULTI and EXEC.
+// InTxn reports whether the Reader is between MULTI and EXEC.
 func (r *Reader) InTxn() bool { return r.txn }
 
-// TxnBegun reports whether Next has returned a call of the transaction in which the Reader stands.
+// TxnBegun reports whether Next has returned a call from the current transaction.
 func (r *Reader) TxnBegun() bool { return r.begun }
 
-// Next sets c to the next write, Preamble, Record, Checkpoint or Rewind.
-// A write is ready to run once the caller has added its keys. Next appends the arguments to
-// room and returns the result. The error is io.EOF at the end of the entry, or ErrDamaged. databases is the number of databases.
-func (r *Reader) Next(c *cache.Call, room [][]byte, databases int) ([][]byte, error) {
+// Next sets c to the next write, Preamble, Record, Checkpoint or Rewind. A write is ready to run once the caller has
+// filled in its keys. Next appends the call's arguments to buf, and returns the extended slice. The error is io.EOF at
+// the end of the entry, or ErrDamaged. databases is the number of databases that SELECT may choose from.
+func (r *Reader) Next(c *cache.Call, buf [][]byte, databases int) ([][]byte, error) {
 	for len(r.rest) > 0 {
-		all, rest, ok := resp.CutCommand(room, r.rest)
+		all, rest, ok := resp.CutCommand(buf, r.rest)
 		if !ok {
-			return room, ErrDamaged
+			return buf, ErrDamaged
 		}
-		args := all[len(room):len(all):len(all)]
+		args := all[len(buf):len(all):len(all)]
 		cmd := Commands.Find(args)
 		if cmd == nil || !cmd.AllowsArity(len(args)) || cmd.Scope == cache.ScopeScript && !r.resolve(&args[1]) {
-			return room, ErrDamaged
+			return buf, ErrDamaged
 		}
 		switch cmd {
 		case levelRow, timingRow, textsRow, skipRow, rehearsedRow, boundRow, selectRow, multiRow, execRow, pastRow:
 			if !r.control(cmd, args, databases) {
-				return room, ErrDamaged
+				return buf, ErrDamaged
 			}
 		case Preamble:
 			*c, r.rest = cache.Call{Cmd: cmd, Args: args}, rest
 			return all, nil
 		case Checkpoint:
-			if r.txn || r.terms.Level < level.Durations {
-				return room, ErrDamaged
+			if r.txn || r.header.Level < level.Durations {
+				return buf, ErrDamaged
 			}
 			*c, r.rest = cache.Call{Cmd: cmd, Args: args}, rest
 			return all, nil
 		case Rewind:
 			from, isTime := cache.ParseInt(args[1])
 			index, isIndex := cache.ParseInt(args[2])
-			if !isTime || !isIndex || r.terms.Level < level.Rewind {
-				return room, ErrDamaged
+			if !isTime || !isIndex || r.header.Level < level.Rewind {
+				return buf, ErrDamaged
 			}
 			if uint64(index) == r.index {
 				*c, r.rest = cache.Call{Cmd: cmd, Args: args, Now: from}, rest
@@ -113,16 +113,16 @@ func (r *Reader) Next(c *cache.Call, room [][]byte, databases int) ([][]byte, er
 			if r.place++; !r.skips {
 				r.write(c, cmd, args)
 				if cmd.Scope == cache.ScopeScript && !r.bind(c) {
-					return room, ErrDamaged
+					return buf, ErrDamaged
 				}
 				c.Tick, r.rest = tick, rest
 				return all, nil
 			}
 		}
 		clear(args)
-		room, r.rest = all[:len(room)], rest
+		buf, r.rest = all[:len(buf)], rest
 	}
-	return room, io.EOF
+	return buf, io.EOF
 }
 
 // takeTick returns cache.Call.Tick for the write that has just been read.
@@ -134,13 +134,13 @@ func (r *Reader) takeTick(cmd *cache.Command) int64 {
 	return r.tick - 1
 }
 
-// write sets c to the write that has just been read.
+// write fills in c for the write that has just been read.
 func (r *Reader) write(c *cache.Call, cmd *cache.Command, args [][]byte) {
-	if row := cmd.AtLevel(r.terms.effective()); row != nil {
-		cmd = row // it finds the keys as the leader did
+	if row := cmd.AtLevel(r.header.effective()); row != nil {
+		cmd = row // so that keys are extracted as they were on the leader
 	}
 	*c = cache.Call{Cmd: cmd, Args: args, DB: r.db, Now: r.time, Seed: r.id + r.place - 1, Verdict: cache.Accepted, Marks: cache.Unheard}
-	r.terms.impose(c)
+	r.header.applyTo(c)
 	if r.rehearsal != nil {
 		c.Rehearsal, c.Seed, r.rehearsal = r.rehearsal, r.rehearsal.Seed, nil
 	}
@@ -151,43 +151,43 @@ func (r *Reader) write(c *cache.Call, cmd *cache.Command, args [][]byte) {
 	r.begun, c.InTxn = r.txn, r.txn
 }
 
-// control handles a control record that only the Reader needs. It reports whether the record is valid.
+// control handles a control record that is not returned to the caller. It reports whether the record is valid.
 func (r *Reader) control(cmd *cache.Command, args [][]byte, databases int) (ok bool) {
 	switch cmd {
 	case levelRow:
-		r.terms, ok = parseTerms(args)
+		r.header, ok = parseHeader(args)
 		return ok
 	case timingRow:
 		if len(args[1]) != timingValue {
 			return false
 		}
 		r.tick = parseTiming(args[1]).First
-		return r.terms.Level >= level.Timing
+		return r.header.Level >= level.Timing
 	case textsRow:
-		return r.terms.Level >= level.Texts && len(args)-1 == len(r.Listed)
+		return r.header.Level >= level.Texts && len(args)-1 == len(r.Listed)
 	case rehearsedRow:
 		r.rehearsal = parseRehearsal(args)
-		return r.rehearsal != nil && r.terms.Level >= level.Rehearsals
+		return r.rehearsal != nil && r.header.Level >= level.Rehearsals
 	case pastRow:
 		r.Past = args[1]
-		return r.terms.Level >= level.Pasts
+		return r.header.Level >= level.Pasts
 	case skipRow:
 		n, ok := cache.ParseInt(args[1])
 		r.tick += n
-		return ok && r.terms.Level >= level.Timing
+		return ok && r.header.Level >= level.Timing
 	case boundRow:
 		r.bound, ok = parseMebibytes(args[1])
 		if r.spare = 0; ok && len(args) > 2 {
 			r.spare, ok = parseMebibytes(args[2])
-			return ok && len(args) == 3 && r.terms.Level >= level.Budget
+			return ok && len(args) == 3 && r.header.Level >= level.Budget
 		}
-		return ok && r.terms.Level >= level.Bounds
+		return ok && r.header.Level >= level.Bounds
 	case selectRow:
 		db, ok := cache.ParseInt(args[1])
 		r.db = int(db)
 		return ok && db >= 0 && db < int64(databases)
 	}
-	r.rehearsal = nil // of a skipped write
+	r.rehearsal = nil // may be left over from a skipped write
 	r.txn, r.begun, r.skips = cmd == multiRow, false, false
 	if r.txn && len(args) == 2 {
 		index, ok := cache.ParseInt(args[1])
@@ -202,7 +202,8 @@ func parseMebibytes(text []byte) (cache.Mebibytes, bool) {
 	return cache.Mebibytes(n), ok && int64(cache.Mebibytes(n)) == n
 }
 
-// resolve replaces the number of a script by its text. It reports whether the entry has such a script.
+// resolve replaces *arg, if it is a number, with the earlier script argument that it refers to. It reports false if
+// there is no such script.
 func (r *Reader) resolve(arg *[]byte) bool {
 	number, isNumber := cache.ParseInt(*arg)
 	switch {

@@ -11,13 +11,13 @@ import (
 
 var rehearsedRow = row("rehearsed")
 
-// appendRehearsal appends the record REHEARSED.
+// appendRehearsal appends a REHEARSED record.
 func appendRehearsal(data []byte, r *cache.Rehearsal) []byte {
 	head := []string{rehearsedRow.Name, strconv.FormatUint(r.Seed, 10), strconv.Itoa(len(r.Origins))}
 	return resp.AppendCommandString(data, slices.Concat(head, r.Origins, slices.Sorted(maps.Keys(r.Absent)))...)
 }
 
-// parseRehearsal returns the content of that record, or nil if it is damaged.
+// parseRehearsal decodes a REHEARSED record. It returns nil if the record is damaged.
 func parseRehearsal(args [][]byte) *cache.Rehearsal {
 	seed, err := strconv.ParseUint(string(args[1]), 10, 64)
 	origins, ok := cache.ParseInt(args[2])

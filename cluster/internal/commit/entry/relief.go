@@ -7,20 +7,20 @@ import (
 	"duva/resp"
 )
 
-// Relief says how a write can help a log whose disk is full. Such a log refuses all writes that offer none.
+// Relief classifies a write by whether it can free disk space. A log whose disk is full refuses all NoRelief writes.
 type Relief uint8
 
-// The kinds of relief, from the least to the greatest.
+// The kinds of relief, in increasing order.
 const (
 	NoRelief Relief = iota // the write may add data
-	Deletes                // it needs no memory, so that it would also run at maxmemory
+	Deletes                // it needs no memory, so it would also be allowed at maxmemory
 	Empties                // it deletes all keys of a database
 )
 
 var emptyingRows = [...]*cache.Command{row("flushall"), row("flushdb"), row(cache.ClearShard.Name)}
 
-// ReliefOfWrite returns the relief of a write. It goes by the arguments, which are the same in a call and in its entry: the call of a script
-// has another row.
+// ReliefOfWrite classifies one write. It looks up the command from args, which are the same in a call and in its entry,
+// whereas a script call's Cmd is not.
 func ReliefOfWrite(args [][]byte) Relief {
 	cmd := Commands.Find(args)
 	if slices.Contains(emptyingRows[:], cmd) {
@@ -32,18 +32,18 @@ func ReliefOfWrite(args [][]byte) Relief {
 	return Deletes
 }
 
-// ReliefOf returns the least relief among the writes of an entry.
+// ReliefOf returns the lowest Relief of any write in an entry.
 func ReliefOf(data []byte) Relief {
-	least := Empties
+	lowest := Empties
 	var args [][]byte
-	for rest := data[HeaderBytes:]; len(rest) > 0 && least != NoRelief; {
+	for rest := data[PrefixBytes:]; len(rest) > 0 && lowest != NoRelief; {
 		var ok bool
 		if args, rest, ok = resp.CutCommand(args[:0], rest); !ok {
 			return NoRelief
 		}
 		if cmd := Commands.Find(args); cmd == nil || cmd.Flags&cache.Write != 0 || cmd.Scope == cache.ScopeScript {
-			least = min(least, ReliefOfWrite(args))
+			lowest = min(lowest, ReliefOfWrite(args))
 		}
 	}
-	return least
+	return lowest
 }

@@ -10,22 +10,22 @@ import (
 	"duva/resp"
 )
 
-// Terms are the conditions under which the commands of an entry run. The leader decides them for all replicas, and writes them as the
-// first command of the entry:
+// Header holds the feature level and the settings under which an entry's commands run. The leader chooses them for all
+// replicas, and writes them as the entry's first command:
 //
 //	LEVEL n [FULL] [NODES limit] [BLOOM rate capacity] [IDMP seconds names]
 //
-// A release that does not know this command stops at it, and so never gives an entry another effect.
-type Terms struct {
+// A release that doesn't know this command stops there, so it can never apply the entry with a different effect.
+type Header struct {
 	Level int
-	Full  bool // no memory was left: see cache.Call.Full
+	Full  bool // no memory was left; see cache.Call.Full
 
-	Streams cache.StreamSettings // by the settings of the leader
-	Bloom   cache.BloomDefaults  // likewise; entries below level.BloomDefaults do not state them
+	Streams cache.StreamSettings // from the leader's configuration
+	Bloom   cache.BloomDefaults  // likewise; not encoded below level.BloomDefaults
 }
 
-// usualTerms and fullTerms are encoded in advance for each level.
-var usualTerms, fullTerms = func() (usual, full [level.Newest + 1][]byte) {
+// usualHeaders and fullHeaders are pre-encoded for each level: without any options, and with only FULL.
+var usualHeaders, fullHeaders = func() (usual, full [level.Newest + 1][]byte) {
 	for l := level.Terms; l <= level.Newest; l++ {
 		usual[l] = resp.AppendCommandString(nil, "level", strconv.Itoa(l))
 		full[l] = resp.AppendCommandString(nil, "level", strconv.Itoa(l), "full")
@@ -33,8 +33,8 @@ var usualTerms, fullTerms = func() (usual, full [level.Newest + 1][]byte) {
 	return usual, full
 }()
 
-// encoded returns the command that states the terms. It is empty below level.Terms.
-func (t Terms) encoded() []byte {
+// encoded returns the LEVEL command for t, or nil below level.Terms.
+func (t Header) encoded() []byte {
 	bloom := t.Bloom != cache.BloomDefaults{} && t.Level >= level.BloomDefaults
 	switch {
 	case t.Level < level.Terms:
@@ -56,27 +56,27 @@ func (t Terms) encoded() []byte {
 		}
 		return resp.AppendCommandString(nil, words...)
 	case t.Full:
-		return fullTerms[t.Level]
+		return fullHeaders[t.Level]
 	}
-	return usualTerms[t.Level]
+	return usualHeaders[t.Level]
 }
 
-// cutUsualTerms returns the commands of an entry, without the first one if that states the newest level and no more.
-func cutUsualTerms(data []byte) (commands []byte, usual bool) {
-	return bytes.CutPrefix(data[min(HeaderBytes, len(data)):], usualTerms[level.Newest])
+// cutUsualHeader returns an entry's commands. If the header is the usual one (the newest level, no options), it is
+// stripped and usual is true.
+func cutUsualHeader(data []byte) (commands []byte, usual bool) {
+	return bytes.CutPrefix(data[min(PrefixBytes, len(data)):], usualHeaders[level.Newest])
 }
 
-// Plain reports whether an entry has the usual terms of the newest level, no listed texts and no Preamble, and
-// will not run long.
+// Plain reports whether an entry has the usual header, no TEXTS record and no Preamble, and is not marked Timing.Long.
 func Plain(data []byte) bool {
-	commands, usual := cutUsualTerms(data)
+	commands, usual := cutUsualHeader(data)
 	timing, commands := cutTiming(commands)
 	return usual && (timing == nil || !parseTiming(timing).Long) && !beginsWithTexts(commands) &&
 		!bytes.HasPrefix(commands[bytes.IndexByte(commands, '$')+1:], []byte("6\r\nbehind\r\n"))
 }
 
-// parseTerms decodes the command that states the terms. ok is false if this release does not know the level.
-func parseTerms(args [][]byte) (t Terms, ok bool) {
+// parseHeader decodes a LEVEL command. ok is false if it is malformed, or if this release doesn't know the level.
+func parseHeader(args [][]byte) (t Header, ok bool) {
 	stated, ok := cache.ParseInt(args[1])
 	t.Level, args = int(stated), args[2:]
 	if t.Full = len(args) > 0 && cache.Is(args[0], "full"); t.Full {
@@ -100,41 +100,41 @@ func parseTerms(args [][]byte) (t Terms, ok bool) {
 	return t, ok && len(args) == 0 && stated >= level.Terms && stated <= level.Newest
 }
 
-// TermsOf returns the terms that an entry states.
-func TermsOf(data []byte) Terms {
-	commands, usual := cutUsualTerms(data)
+// HeaderOf returns an entry's header, or the zero Header if it has none.
+func HeaderOf(data []byte) Header {
+	commands, usual := cutUsualHeader(data)
 	if usual {
-		return Terms{Level: level.Newest}
+		return Header{Level: level.Newest}
 	}
-	t, _ := cutTerms(commands)
+	t, _ := cutHeader(commands)
 	return t
 }
 
-// Configure puts the settings of the terms in force in a space.
-func (t Terms) Configure(space *cache.Space) {
+// Configure applies the header's settings to space.
+func (t Header) Configure(space *cache.Space) {
 	space.SetStreamSettings(t.Streams)
 	space.SetBloomDefaults(t.Bloom)
 }
 
-// cutTerms returns the terms if some commands begin with them, and the other commands. The Reader reports damage.
-func cutTerms(commands []byte) (t Terms, rest []byte) {
-	const name = "\r\n$5\r\nlevel\r\n" // behind "*" and the number of words
+// cutHeader decodes and strips the header if commands starts with one. Reporting damage is left to the Reader.
+func cutHeader(commands []byte) (t Header, rest []byte) {
+	const name = "\r\n$5\r\nlevel\r\n" // follows "*" and the word count
 	if !bytes.HasPrefix(commands[max(0, bytes.IndexByte(commands, '\r')):], []byte(name)) {
 		return t, commands
 	}
-	var room [11][]byte
-	args, rest, ok := resp.CutCommand(room[:0], commands)
+	var buf [11][]byte
+	args, rest, ok := resp.CutCommand(buf[:0], commands)
 	if !ok || len(args) < 2 {
 		return t, commands
 	}
-	t, _ = parseTerms(args)
+	t, _ = parseHeader(args)
 	return t, rest
 }
 
-// impose marks a call of an entry with the terms.
-func (t Terms) impose(c *cache.Call) {
+// applyTo copies the level and the Full flag to one of the entry's calls.
+func (t Header) applyTo(c *cache.Call) {
 	c.Level, c.Full = uint8(t.effective()), t.Full && t.Level >= level.Terms
 }
 
-// effective returns the level whose effects the commands have.
-func (t Terms) effective() int { return max(t.Level, level.Oldest) }
+// effective returns the level whose semantics the entry's commands have.
+func (t Header) effective() int { return max(t.Level, level.Oldest) }

@@ -10,51 +10,53 @@ import (
 	"duva/resp"
 )
 
-// These limits decide which entries are void, so a change needs a new level.
+// These limits determine which entries are void, so changing them requires a new level.
 const (
-	// Beyond one of these, Texts forgets those that were used least recently. It always keeps the last one.
-	keptTexts     = 512
-	keptTextBytes = 4 << 20
+	// If either limit is exceeded, Texts evicts the least recently used scripts. It always keeps the newest one.
+	maxTexts          = 512
+	maxTotalTextBytes = 4 << 20
 
-	listedTexts  = 64              // in one entry; further ones are in their calls
-	shortestText = 2 * sha256.Size // shorter ones are in their calls, so no text has the length of a digest
-	longestText  = script.MaxLibraryBytes
+	maxListedTexts = 64              // per entry; further scripts are inlined in their calls
+	minListedBytes = 2 * sha256.Size // shorter scripts are inlined, so a script can't be mistaken for a digest
+	maxListedBytes = script.MaxLibraryBytes
 )
 
-// listedMark begins the first argument of a call whose text is in the record TEXTS. No other one can begin with it.
+// listedMark starts the first argument of a call whose script is in the TEXTS record. No other first argument can start
+// with this byte.
 //
 //	+---+-------------------------+=====================+
-//	| 1 | place in the record (1) | script.LoggedBeside |
+//	| 1 | index in the record (1) | script.LoggedBeside |
 //	+---+-------------------------+=====================+
 const listedMark = 1
 
-// Texts are the scripts and libraries that the entries of a log may name by digest. They are replicated state: only
-// entries change them, and snapshots contain them. The zero value is empty.
+// Texts is a log's LRU cache of script and library sources, which its entries may refer to by digest. It is replicated
+// state: only entries change it, and snapshots include it. The zero value is empty.
 type Texts struct {
-	all   []*script.Source // in the order of their last use
+	all   []*script.Source // least recently used first
 	bytes int
 }
 
-// All returns the texts in the order in which Add restores them. It is valid until the next change.
+// All returns the sources in LRU order, so that calling Add on each restores the cache. The slice is valid until the
+// next change.
 func (t *Texts) All() []*script.Source { return t.all }
 
 // Clone returns a copy.
 func (t *Texts) Clone() Texts { return Texts{slices.Clone(t.all), t.bytes} }
 
-// Add makes a text the one that was used last.
+// Add inserts s if necessary, and marks it as the most recently used.
 func (t *Texts) Add(s *script.Source) {
 	if i := t.find(s.Sum); i >= 0 {
 		t.all = append(slices.Delete(t.all, i, i+1), s)
 		return
 	}
 	t.all, t.bytes = append(t.all, s), t.bytes+len(s.Text())
-	for len(t.all) > keptTexts || t.bytes > keptTextBytes && len(t.all) > 1 {
+	for len(t.all) > maxTexts || t.bytes > maxTotalTextBytes && len(t.all) > 1 {
 		t.bytes -= len(t.all[0].Text())
 		t.all = slices.Delete(t.all, 0, 1)
 	}
 }
 
-// find returns the place of a text, or -1.
+// find returns the index of the source with the given digest, or -1.
 func (t *Texts) find(sum [sha256.Size]byte) int {
 	i := len(t.all) - 1
 	for i >= 0 && t.all[i].Sum != sum {
@@ -63,17 +65,18 @@ func (t *Texts) find(sum [sha256.Size]byte) int {
 	return i
 }
 
-// Apply applies the record TEXTS of an entry, and returns its texts for Reader.Listed in the memory of room. If one is
-// missing, the entry is void: nothing has changed, and none of its commands may run.
-func (t *Texts) Apply(data []byte, room []*script.Source) (listed []*script.Source, void bool) {
-	_, commands := cutTerms(data[HeaderBytes:])
+// Apply updates the cache from an entry's TEXTS record, and returns the record's sources for Reader.Listed, reusing
+// buf. If the record refers to a source that is not cached, the entry is void: the cache is unchanged, and none of the
+// entry's commands may run.
+func (t *Texts) Apply(data []byte, buf []*script.Source) (listed []*script.Source, void bool) {
+	_, commands := cutHeader(data[PrefixBytes:])
 	_, commands = cutTiming(commands)
 	if !beginsWithTexts(commands) {
-		return room[:0], false
+		return buf[:0], false
 	}
-	var words [1 + listedTexts][]byte
+	var words [1 + maxListedTexts][]byte
 	args, _, _ := resp.CutCommand(words[:0], commands) // the Reader reports damage
-	listed = room[:0]
+	listed = buf[:0]
 	for _, arg := range args[min(1, len(args)):] {
 		if len(arg) != sha256.Size {
 			listed = append(listed, script.NewSource(arg))
@@ -95,22 +98,23 @@ func beginsWithTexts(commands []byte) bool {
 	return bytes.HasPrefix(commands[bytes.IndexByte(commands, '$')+1:], []byte("5\r\ntexts\r\n"))
 }
 
-// listing is the part of a Writer that builds the record TEXTS.
+// listing is the part of a Writer that builds the TEXTS record.
 type listing struct {
 	measured []*script.Source
-	listed   []*script.Source // those of them that the entry needs
-	firsts   []byte           // memory for the first arguments of calls
+	listed   []*script.Source // the subset of measured that the entry uses
+	firsts   []byte           // buffer for the first arguments of calls
 }
 
-// measureText lets the entry list the text of a call if it can, and returns the most that this adds to its length.
+// measureText makes c's script a candidate for the TEXTS record if possible, and returns the most bytes that this adds
+// to the entry.
 func (w *Writer) measureText(c *cache.Call) int {
-	const framing = 32 // of the argument, and of the record
+	const framing = 32 // RESP overhead for the argument and the record
 	s := script.SourceOf(c)
-	if s == nil || w.Known == nil || len(w.measured) == listedTexts || slices.Contains(w.measured, s) {
+	if s == nil || w.Known == nil || len(w.measured) == maxListedTexts || slices.Contains(w.measured, s) {
 		return 0
 	}
 	length := len(s.Text())
-	if length < shortestText || length > longestText {
+	if length < minListedBytes || length > maxListedBytes {
 		return 0
 	}
 	w.measured = append(w.measured, s)
@@ -120,8 +124,8 @@ func (w *Writer) measureText(c *cache.Call) int {
 	return framing + length
 }
 
-// List notes, before Start, that the entry will have a measured call. It reports whether the entry may be void because
-// of this call.
+// List declares that the next entry will contain c. Call it after Measure and before Start. It reports whether it added
+// a script that is referenced only by digest, in which case the entry could turn out to be void.
 func (w *Writer) List(c *cache.Call) (byDigest bool) {
 	s := script.SourceOf(c)
 	if !slices.Contains(w.measured, s) || slices.Contains(w.listed, s) {
@@ -133,7 +137,7 @@ func (w *Writer) List(c *cache.Call) (byDigest bool) {
 
 var textsName = []byte(textsRow.Name)
 
-// appendTexts appends the record, if the entry needs one.
+// appendTexts appends the TEXTS record, if the entry needs one.
 func (w *Writer) appendTexts(data []byte) []byte {
 	if len(w.listed) == 0 {
 		return data
@@ -149,7 +153,8 @@ func (w *Writer) appendTexts(data []byte) []byte {
 	return resp.AppendCommand(data, w.args...)
 }
 
-// firstOf returns the first argument of a script in an entry that lists some texts. It is valid until reset.
+// firstOf returns the first argument for the script call c, in an entry whose TEXTS record holds texts. The result is
+// valid until reset.
 func (l *listing) firstOf(c *cache.Call, texts []*script.Source) []byte {
 	place := slices.Index(texts, script.SourceOf(c))
 	if place < 0 {
@@ -170,7 +175,7 @@ func (l *listing) reset() {
 	}
 }
 
-// bind connects the call of a script with its text, if that is a listed one. It reports whether the call is valid.
+// bind points a script call at its source, if that is in the TEXTS record. It reports whether the call is valid.
 func (r *Reader) bind(c *cache.Call) bool {
 	first := c.Args[1]
 	if len(first) < 2 || first[0] != listedMark {

@@ -44,7 +44,7 @@ func TestAFunctionIsWrittenWithItsLibraryAndThenWithADigest(t *testing.T) {
 		length, _ := w.Measure(c)
 		w.List(c)
 		w.Timing.Scripts = 1
-		w.Start(1, 2, Terms{Level: level.Texts}, nil, length)
+		w.Start(1, 2, Header{Level: level.Texts}, nil, length)
 		w.Call(c)
 		data := w.Finish()
 		listed, _ = w.Known.Apply(data, listed)
@@ -63,7 +63,7 @@ func TestAFunctionIsWrittenWithItsLibraryAndThenWithADigest(t *testing.T) {
 // No bytes make Apply or the Reader panic.
 func FuzzTexts(f *testing.F) {
 	for _, call := range []string{"eval \x01\x00 0", "eval \x01\x01 0", "texts a b"} {
-		f.Add(entryOf("level 6", "texts return(1)", call)[HeaderBytes:])
+		f.Add(entryOf("level 6", "texts return(1)", call)[PrefixBytes:])
 	}
 	f.Fuzz(func(t *testing.T, commands []byte) {
 		data := append(entryOf(), commands...)

@@ -8,21 +8,21 @@ import (
 	"duva/cache/script"
 )
 
-// Timing is the record that directly follows the terms of an entry with scripts or with a long command. Its argument
-// has a fixed length, so that a leader can change it in the entry of another node:
+// Timing is the record that directly follows the header in an entry with scripts or a long-running command. Its
+// argument has a fixed length, so that a leader can patch it in an entry that another node proposed:
 //
 //	+-----------+-------------+-----------+
 //	| first (8) | scripts (4) | flags (1) |
 //	+-----------+-------------+-----------+
 type Timing struct {
-	First   int64  // TIME of the first script in microseconds; each further script has one more
-	Scripts uint32 // their number, including those that only read: see Writer.Skip
+	First   int64  // TIME for the first script, in microseconds; each later script gets one more
+	Scripts uint32 // number of scripts, including read-only ones; see Writer.Skip
 	Long    bool   // the entry may take long to apply
 
-	Confined bool // its scripts use only the keys that their calls name; from level.FollowerLeases on
+	Confined bool // the scripts use only their declared keys; from level.FollowerLeases on
 }
 
-// The flags.
+// Bits in the flags byte.
 const (
 	isLong = 1 << iota
 	isConfined
@@ -34,7 +34,7 @@ const (
 	timingBytes = len(timingHead) + timingValue + len("\r\n")
 )
 
-// End returns the earliest TIME of a script in the next entry.
+// End returns the earliest TIME that a script in the next entry may have.
 func (t Timing) End() int64 { return t.First + int64(t.Scripts) }
 
 // IsScript reports whether a call counts in Timing.Scripts.
@@ -51,22 +51,22 @@ func TimingOf(data []byte) Timing {
 	return Timing{}
 }
 
-// SetFirst changes Timing.First of an entry that has a Timing, and is not in a log yet.
+// SetFirst patches Timing.First in an entry that has a Timing and has not been appended to a log yet.
 func SetFirst(data []byte, micros int64) {
 	binary.LittleEndian.PutUint64(findTiming(data), uint64(micros))
 }
 
-// findTiming returns the argument of the record in an entry, or nil.
+// findTiming returns the argument of an entry's TIMING record, or nil.
 func findTiming(data []byte) []byte {
-	commands, usual := cutUsualTerms(data)
+	commands, usual := cutUsualHeader(data)
 	if !usual {
-		_, commands = cutTerms(commands)
+		_, commands = cutHeader(commands)
 	}
 	value, _ := cutTiming(commands)
 	return value
 }
 
-// cutTiming returns the argument of the record if some commands begin with it, and the other commands.
+// cutTiming strips a leading TIMING record from commands, and returns its argument, or nil if there is none.
 func cutTiming(commands []byte) (value, rest []byte) {
 	if len(commands) < timingBytes || !bytes.HasPrefix(commands, []byte(timingHead)) {
 		return nil, commands

@@ -22,45 +22,45 @@ const (
 	pastBytes   = 32 // without its argument
 )
 
-// Writer encodes the entries of one log, one after another. Its zero value is ready.
+// Writer encodes the entries of one log, one at a time. The zero value is ready to use.
 //
-// The caller first measures the calls, because an entry has a limit and a long one must not be copied to grow. Then it writes them in the
-// same order:
+// The caller measures the calls first, because entries have a size limit, and growing a large entry would copy it. It
+// then writes them in the same order:
 //
 //	length, extra := w.Measure(c)
 //	w.List(c)
-//	w.Start(now, id, terms, nil, length+extra)
+//	w.Start(now, id, header, nil, length+extra)
 //	w.Call(c)
 //	data := w.Finish()
 type Writer struct {
-	// Make returns an empty slice with room for an entry. If it is nil, each entry gets new memory.
+	// Make returns an empty slice with capacity for an entry of n bytes. If it is nil, each entry is newly allocated.
 	Make func(n int) []byte
 
-	// Timing is that of the next entry, from level.Timing on. Finish clears it.
+	// Timing is written to the next entry, from level.Timing on. Finish clears it.
 	Timing Timing
 
-	// Bound and Spare are those of all writes in the next entry, from level.Budget on. Finish clears them.
+	// Bound and Spare apply to all writes in the next entry, from level.Budget on. Finish clears them.
 	Bound, Spare cache.Mebibytes
 
-	// Past is that of the next entry, from level.Pasts on, or nil. Finish clears it.
+	// Past holds the next entry's causal dependencies, from level.Pasts on. It may be nil. Finish clears it.
 	Past []byte
 
-	// Known are the texts that the next entry may name by digest. If it is nil, all texts are in their calls.
+	// Known holds the scripts that the next entry may refer to by digest. If it is nil, all scripts are inlined.
 	Known *Texts
 	listing
 
 	data    []byte
-	terms   Terms
-	db      int             // of the last call
-	bound   cache.Mebibytes // of the last call that checks it
+	header  Header
+	db      int             // the database of the last call
+	bound   cache.Mebibytes // the last BOUND written
 	skipped int64           // see Skip
 	scripts scriptTable
 
-	args   [][]byte // memory for argsOf
+	args   [][]byte // scratch space for argsOf
 	number [20]byte // likewise
 }
 
-// Measure returns the length of a call in the next entry, and the most that its control records may add.
+// Measure returns the encoded length of c in the next entry, and the most bytes that its control records may add.
 func (w *Writer) Measure(c *cache.Call) (length, extra int) {
 	if c.DB != 0 {
 		extra = selectBytes
@@ -77,9 +77,10 @@ func (w *Writer) Measure(c *cache.Call) (length, extra int) {
 	return length + resp.CommandLen(w.argsOf(c, w.measured)), extra
 }
 
-// Start begins an entry. preamble is an encoded Preamble, or nil. size is the expected length of all further commands.
-func (w *Writer) Start(at cache.Millis, id uint64, terms Terms, preamble []byte, size int) {
-	level := terms.encoded()
+// Start begins an entry. preamble is an encoded Preamble, or nil. size is the expected length of the remaining
+// commands.
+func (w *Writer) Start(at cache.Millis, id uint64, header Header, preamble []byte, size int) {
+	level := header.encoded()
 	if w.Bound != 0 {
 		size += boundBytes
 	}
@@ -90,14 +91,14 @@ func (w *Writer) Start(at cache.Millis, id uint64, terms Terms, preamble []byte,
 	if timed {
 		size += timingBytes
 	}
-	data := w.room(HeaderBytes + len(level) + len(preamble) + size)[:HeaderBytes]
+	data := w.alloc(PrefixBytes + len(level) + len(preamble) + size)[:PrefixBytes]
 	SetTime(data, at)
 	binary.LittleEndian.PutUint64(data[8:], id)
 	data = append(data, level...)
 	if timed {
 		data = w.appendTexts(w.Timing.appendTo(data))
 	}
-	w.data, w.terms, w.db = append(data, preamble...), terms, 0
+	w.data, w.header, w.db = append(data, preamble...), header, 0
 	if w.Past != nil {
 		w.data = resp.AppendCommand(w.data, pastName, w.Past)
 	}
@@ -105,21 +106,22 @@ func (w *Writer) Start(at cache.Millis, id uint64, terms Terms, preamble []byte,
 	w.scripts.reset()
 }
 
-func (w *Writer) room(n int) []byte {
+func (w *Writer) alloc(n int) []byte {
 	if w.Make == nil {
 		return bulk.Make(0, n)
 	}
 	return w.Make(n)
 }
 
-// Call adds a write. It also marks the call with the terms, so that it has the same effect here as on the replicas that read the entry.
+// Call adds a write. It also applies the header to c, so that c has the same effect here as on the replicas that decode
+// the entry.
 func (w *Writer) Call(c *cache.Call) {
-	w.terms.impose(c)
+	w.header.applyTo(c)
 	if w.skipped > 0 && IsScript(c) {
 		w.data = resp.AppendCommandString(w.data, skipRow.Name, strconv.FormatInt(w.skipped, 10))
 		w.skipped = 0
 	}
-	shared := w.terms.Level >= level.Budget
+	shared := w.header.Level >= level.Budget
 	if shared {
 		c.Bound, c.Spare = w.Bound, w.Spare
 	}
@@ -143,7 +145,7 @@ func (w *Writer) Call(c *cache.Call) {
 	w.data = appendCommand(w.data, w.argsOf(c, w.listed))
 }
 
-// appendCommand is resp.AppendCommand with the faster copy of package bulk for large arguments.
+// appendCommand is like resp.AppendCommand, but copies large arguments with the faster bulk.Append.
 func appendCommand(dst []byte, args [][]byte) []byte {
 	if !slices.ContainsFunc(args, func(arg []byte) bool { return len(arg) >= resp.OwnedBytes }) {
 		return resp.AppendCommand(dst, args...)
@@ -158,10 +160,10 @@ func appendCommand(dst []byte, args [][]byte) []byte {
 
 var boundName, pastName = []byte(boundRow.Name), []byte(pastRow.Name)
 
-// checksBound reports whether a call below level.Budget looks at its Bound when it runs.
+// checksBound reports whether c enforces its Bound below level.Budget.
 func checksBound(c *cache.Call) bool { return c.Cmd.StoreAt != 0 || IsScript(c) }
 
-// Skip leaves a microsecond of the Timing to a script that runs between the writes, but is not in the entry.
+// Skip reserves a microsecond of the Timing for a script that runs between the writes, but is not logged.
 func (w *Writer) Skip() { w.skipped++ }
 
 const checkpoint = "*1\r\n$5\r\ncheck\r\n"
@@ -181,27 +183,28 @@ func (w *Writer) BeginTxn(index uint64) {
 // EndTxn ends a transaction.
 func (w *Writer) EndTxn() { w.data = resp.AppendCommandString(w.data, execRow.Name) }
 
-// Rewind adds the record that sets the log's clock back from a time, if the entry gets this index.
+// Rewind adds a record that sets the log's clock back from the time from, provided that the entry ends up at index.
 func (w *Writer) Rewind(from cache.Millis, index uint64) {
 	w.data = resp.AppendCommandString(w.data, Rewind.Name, strconv.FormatInt(from, 10), strconv.FormatUint(index, 10))
 }
 
-// Finish returns the entry, or nil if none was started. The Writer forgets all calls that it has measured or written.
+// Finish returns the entry, or nil if none was started, and resets the Writer for the next one.
 func (w *Writer) Finish() []byte {
 	data := w.data
 	w.data, w.Timing, w.Bound, w.Spare, w.skipped, w.Past = nil, Timing{}, 0, 0, 0, nil
 	w.scripts.reset()
 	w.listing.reset()
-	if clear(w.args[:cap(w.args)]); cap(w.args) > keptArguments {
+	if clear(w.args[:cap(w.args)]); cap(w.args) > maxRetainedArgs {
 		w.args = nil
 	}
 	return data
 }
 
-// keptArguments limits the table that a Writer keeps for the next entry.
-const keptArguments = 64
+// maxRetainedArgs is the largest capacity of Writer.args that is kept for the next entry.
+const maxRetainedArgs = 64
 
-// argsOf returns the arguments of a call in an entry that lists some texts. They are valid until its next call.
+// argsOf returns the arguments to log for c, in an entry whose TEXTS record holds texts. They are valid until the next
+// call to argsOf.
 func (w *Writer) argsOf(c *cache.Call, texts []*script.Source) [][]byte {
 	if s, _ := script.Of(c.Cmd); s == nil {
 		return c.Args
@@ -221,7 +224,7 @@ func (w *Writer) argsOf(c *cache.Call, texts []*script.Source) [][]byte {
 	return w.args
 }
 
-// scriptNames has the names of the commands that run scripts, in lower case: see HasScript.
+// scriptNames holds the names of the script commands. They are logged in lowercase, which HasScript relies on.
 var scriptNames = func() map[string][]byte {
 	names := map[string][]byte{}
 	for i := range script.Commands {
@@ -230,7 +233,8 @@ var scriptNames = func() map[string][]byte {
 	return names
 }()
 
-// scriptTable has the texts of the first scripts in an entry. Further texts are repeated in each call.
+// scriptTable holds the first few distinct script arguments in an entry, so that later calls can refer to them by
+// number. Any others are repeated in each call.
 type scriptTable struct {
 	texts [16][]byte
 	n     int
