@@ -59,6 +59,7 @@ func compareFullCaches(b *testing.B, caches []*fullCache, reads lookAside) {
 		b.Run(name, func(b *testing.B) {
 			replayInTurns(b, caches, load, shape, requests)
 			for i, c := range caches {
+				require.Zero(b, c.refused, "%s has refused writes", c.name)
 				b.ReportMetric(c.seconds*1e6/float64(requests), c.name+"-us")
 				b.ReportMetric(100*float64(c.hits)/float64(requests), c.name+"-%hits")
 				logs[i] += math.Log(c.seconds / caches[0].seconds)
@@ -146,6 +147,7 @@ type fullCache struct {
 	*deployment
 	connections []*proctest.Client
 	idle        float64 // the part of a core that it takes without requests
+	refused     int     // the number of writes that failed with OOM
 
 	// Of the last replayInTurns.
 	seconds float64 // of CPU time
@@ -254,8 +256,20 @@ func (c *fullCache) serve(b *testing.B, pipelines [][]cacheRequest) {
 	}
 	for i, commands := range writes {
 		for range commands {
-			c.expect(b, i, "OK")
+			c.expectStored(b, i)
 		}
+	}
+}
+
+// expectStored reads the reply to a SET, and counts it if it is an OOM error. A large Redis cache can return one even
+// though it has keys to evict.
+func (c *fullCache) expectStored(b *testing.B, client int) {
+	reply, err := c.connections[client].Receive()
+	switch {
+	case bytes.HasPrefix(reply.Text, []byte("OOM ")):
+		c.refused++
+	case err != nil || string(reply.Text) != "OK":
+		b.Fatalf("%s did not store a value: %.80q, %v", c.name, reply.Text, err)
 	}
 }
 

@@ -119,7 +119,7 @@ func (c *scaledCache) fill(b *testing.B) {
 		}
 		for i := range c.connections {
 			for range fillingShape.pipeline {
-				c.expect(b, i, "OK")
+				c.expectStored(b, i)
 			}
 		}
 	}
@@ -168,6 +168,8 @@ func (c *scaledCache) measure(b *testing.B) {
 	b.ReportMetric(100*float64(c.hits)/requests, "%hits")
 	b.ReportMetric(latencies[len(latencies)*99/100].Seconds()*1e3, "p99-ms")
 	b.ReportMetric(slices.Max(latencies).Seconds()*1e3, "max-ms")
+	b.ReportMetric(float64(c.refused), "OOM-errors") // since the previous report
+	c.refused = 0
 	b.ReportMetric(0, "ns/op")
 }
 
