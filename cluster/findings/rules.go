@@ -231,7 +231,7 @@ var rules = []rule{
 	{id: "node-dead", severity: Warning, after: 2 * time.Second, rest: 2 * time.Second,
 		when: "a cluster member is not responding",
 		advice: "Restart the node, or fix the reported problem. If the node is permanently lost, add a new one and " +
-			"run CLUSTER FORGET with the old node's ID." +
+			"run CLUSTER FORGET with the old node's address." +
 			unlessMostAreLost,
 		find: func(f *Facts, found func(string, string)) {
 			if f.Cluster == nil {
