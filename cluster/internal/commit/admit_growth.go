@@ -6,27 +6,28 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// The writes of an entry share one bound, which the proposer writes into the entry. Each replica measures them against
-// it while they run, in a cache.Tally.
+// The writes in an entry share one bound on how much memory they may add. The proposer records the bound in the entry,
+// and each replica enforces it with a cache.Tally while the writes run.
 //
-// The proposer only foresees what a command or a transaction will add at least. So it can refuse a transaction before
-// any of it runs, and a command below level.Budget, where replicas do not measure it.
+// The proposer only forecasts the minimum that a command or transaction will add. That lets it reject a transaction
+// before any part of it runs, and reject a command below level.Budget, where replicas don't measure commands.
 
-// setBound gives the next entry its bound at the first write that needs one.
+// setBound sets the next entry's bound when it meets the first write that needs one.
 func (p *Pipeline) setBound(c *cache.Call) {
 	f := &p.filling
 	if f.bound != 0 || !c.Amplifies() || p.Terms.Level < level.Bounds {
 		return
 	}
 	f.bound, f.spare = p.Env.Bound()
-	// If an entry of an earlier level stated that the keys are at their ceiling, its replicas would end or refuse the
-	// scripts of workers.
+	// Below this level, an entry must not state that the keyspace is at its ceiling, because replicas would then abort
+	// or reject the scripts of queue workers.
 	if p.Terms.Level < level.AdmittedScripts {
 		f.bound, f.spare = f.bound.Usable(f.spare)
 	}
 }
 
-// setTxnBound is setBound for all writes of a transaction, so that foresee counts the deletions among the first ones.
+// setTxnBound calls setBound for every write in a transaction up front, so that forecast also counts the deletions
+// among its first writes.
 func (p *Pipeline) setTxnBound(b *cache.Batch) {
 	for c := b.First; c != nil; c = c.Next {
 		if c.Cmd.Flags&cache.Write != 0 {
@@ -35,14 +36,14 @@ func (p *Pipeline) setTxnBound(b *cache.Batch) {
 	}
 }
 
-// room returns the bytes that the writes of the entry may add.
+// room returns how many bytes the entry's writes may add.
 func (f *filling) room() int64 {
 	bound, _ := f.bound.Usable(f.spare)
 	return bound.Bytes()
 }
 
-// foresee gives a write for the next entry its cache.Call.Bound. It returns the bytes that the write is expected to add
-// together with the earlier ones in a Tally.
+// forecast sets cache.Call.Bound on a write for the next entry. It returns how many bytes the write is expected to add,
+// together with the writes already counted in earlier.
 func (p *Pipeline) foresee(c *cache.Call, earlier *cache.Tally) (adds int64) {
 	p.setBound(c)
 	f := &p.filling
@@ -58,21 +59,22 @@ func (p *Pipeline) foresee(c *cache.Call, earlier *cache.Tally) (adds int64) {
 	return adds
 }
 
-// grows counts the expected bytes of a command or transaction, and reports whether the entry has to end with it. The
-// next entry then waits for it, because its bound follows from the memory that this one leaves.
+// grows adds the expected growth of a command or transaction, and reports whether the entry must end after it. If so,
+// the next entry waits for this one, because its bound depends on how much memory is left afterwards.
 func (f *filling) grows(adds int64) (long bool) {
 	f.adds += adds
 	return adds > 0 && f.adds > f.room()/16
 }
 
-// tallies has the cache.Tally of the open entry, and those of entries whose writes have yet to run: see joinNext.
+// tallies holds the cache.Tally of the open entry, and those of earlier entries whose writes have not run yet; see
+// joinNext.
 type tallies struct {
 	ring  [decodeCalls + 1]cache.Tally
 	open  int
-	taken bool // a write has ring[open]
+	taken bool // whether a write is using ring[open]
 }
 
-// next begins an entry.
+// next switches to an empty Tally for a new entry.
 func (t *tallies) next() {
 	if t.taken {
 		t.open = (t.open + 1) % len(t.ring)
@@ -80,12 +82,12 @@ func (t *tallies) next() {
 	}
 }
 
-// share gives a write of the open entry its Tally, if it needs one.
+// share gives a write in the open entry the entry's Tally, if the write needs one.
 func (t *tallies) share(c *cache.Call) {
 	if c.Tally = nil; c.Bound != 0 && (c.Level >= level.Budget || entry.IsScript(c)) {
 		c.Tally, t.taken = &t.ring[t.open], true
 	}
 }
 
-// exceeded reports whether further scripts of the open entry need a new bound.
+// exceeded reports whether the open entry's remaining scripts need a new bound.
 func (t *tallies) exceeded() bool { return t.ring[t.open].Exceeded() }

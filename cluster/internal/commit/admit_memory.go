@@ -9,27 +9,29 @@ import (
 	"duva/cluster/internal/crossnode/quota"
 )
 
-// allowance decides which writes may enter the next entry of a log while memory is limited. They run later and on several nodes, so it
-// works with estimates: see cache.Growth. If the estimate of a write is high, the writes behind it wait until it has been applied and
-// its true size is known. An estimate only delays: keys are evicted, and writes are refused, for the measured memory
-// and for the bytes that writes bring. Pipeline.Allow renews it before each entry. The zero value admits all writes.
+// allowance decides which writes may go into the next entry when memory is limited. The writes run later and on several
+// nodes, so it works with estimates; see cache.Growth. If a write's estimate is high, the writes behind it wait until
+// it has been applied and its real size is known.
+//
+// An estimate can only delay a write. Evictions and rejections are based on measured memory and on the size of the
+// writes' arguments. Pipeline.Allow recomputes the allowance before each entry. The zero value admits every write.
 type allowance struct {
-	space *cache.Space // nil: memory is not limited
+	space *cache.Space // nil if memory is not limited
 
-	bytes    int64 // that the writes of the entry may still bring
-	headroom int64 // likewise, if all admitted writes add as much as their estimates
-	reach    int64 // that a write can get by waiting
-	limit    int64 // a value of this size cannot stay on some node that holds the keys
-	ahead    int64 // estimate.content of the writes which have been admitted, but not applied
-	settled  bool  // no such write exists, so reach is exact
+	bytes    int64 // how many more bytes of arguments the entry may take
+	headroom int64 // like bytes, but assuming that every admitted write grows by its full estimate
+	reach    int64 // how many bytes a write could get by waiting
+	limit    int64 // a value of this size would not fit on one of the replicas
+	ahead    int64 // total estimate.content of the writes that are admitted but not yet applied
+	settled  bool  // there are no such writes, so reach is exact
 
-	entry   balance  // of the entry that is being closed
-	last    estimate // of the last admitted write
-	starved bool     // the next write waits for room
-	unknown bool     // the entry has a write whose growth is unknown
+	entry   balance  // totals for the entry being built
+	last    estimate // estimate for the last admitted write
+	starved bool     // the next write is waiting for memory
+	unknown bool     // the entry contains a write whose growth is unknown
 
-	// learned has the bytes that calls with an unknown growth have added lately, by their row. Each script has rows of its own. The map
-	// is emptied when it has learnedRows.
+	// learned records, per command definition, how many bytes recent calls with unknown growth really added. Each
+	// script has its own definitions. The map is cleared when it reaches learnedRows entries.
 	learned map[*cache.Command]int64
 }
 
@@ -37,31 +39,33 @@ type allowance struct {
 const SmallWrite = 64 << 10
 
 const (
-	learnedRows  = 256
-	mostCopied   = 1 << 50         // more than any memory; the estimate of a huge transaction must not overflow
-	longestStuck = 5 * time.Second // after this time without progress, for example for lack of other leaders, writes get an OOM error
-	freedAtOnce  = 64              // slices of cache.Space.Free after an entry: some 6 ms for 32 MB of deleted containers
+	learnedRows = 256
+	mostCopied  = 1 << 50 // more than any machine has; keeps a huge transaction's estimate from overflowing
+	// Writes get an OOM error after this long without progress, for example because other shards have no leader.
+	longestStuck = 5 * time.Second
+	freedAtOnce  = 64 // cache.Space.Free slices per entry: about 6 ms, for 32 MB of deleted containers
 )
 
-// Memory is the effect of a log on the memory of its replicas.
+// Memory tracks how a log affects the memory usage of its replicas.
 type Memory struct {
 	Ledger   quota.Ledger
-	Target   int64 // the growth that the leader wants: see quota.Ledger.Grown
-	Asked    int64 // the bytes that the writes brought when Target was set
-	Evicting bool  // a request with evictions is under way; the owner resets this when it completes the request
+	Target   int64 // the growth that the leader is aiming for; see quota.Ledger.Grown
+	Asked    int64 // the size of the writes' arguments when Target was set
+	Evicting bool  // an eviction request is in flight; the owner clears this when it completes the request
 
-	opened  balance       // of the entry that is being applied, if this Pipeline has proposed it
-	growing int64         // bytes that this entry has added so far
-	stuck   time.Duration // since when writes wait although nothing is admitted or evicted; 0: they do not
-	eased   int64         // the most free memory that the fullest node has had since then
+	opened  balance       // for the entry being applied, if this Pipeline proposed it
+	growing int64         // bytes that the entry being applied has added so far
+	stuck   time.Duration // when writes began to wait with nothing being admitted or evicted, or 0
+	eased   int64         // the peak free memory on the fullest node since then
 }
 
-// Wants returns the bytes by which the log has yet to grow. Deletions since Target was set do not add to them, or else
-// other keys would be evicted for these.
+// Wants returns how many more bytes the log needs to reach Target. Deletions since Target was set don't increase the
+// result, or other keys would be evicted to make up for them.
 func (m *Memory) Wants() int64 { return min(max(0, m.Target-m.Ledger.Grown()), m.Asked) }
 
-// Allow decides how much memory the next entry may take, and puts the evictions that it needs in front of the writes. free is the memory that
-// this node has left. evict returns a request that frees some bytes for a number of writes, or nil.
+// Allow decides how much memory the next entry may use, and queues any evictions that it needs ahead of the writes.
+// free is the memory left on this node. evict returns a request that frees the given bytes for the given number of
+// writes, or nil.
 func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, writes int) *Request) {
 	w, under := &p.allowance, p.opened
 	if room == quota.Unlimited {
@@ -77,7 +81,7 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 	}
 	*w = allowance{space: p.executor.space, limit: room.Limit, reach: room.Reach, ahead: under.content, settled: p.settled() && !p.proposing(), learned: w.learned}
 	need, calls := w.need(&p.writes, min(EntryBytes, neededSlacks*room.Slack))
-	if need > room.Reach { // the rest will be refused, so no key is evicted for it
+	if need > room.Reach { // the excess will be rejected, so don't evict keys for it
 		need = max(0, room.Reach)
 	}
 	short, freed := need+under.net()-room.Credit, int64(0)
@@ -93,41 +97,43 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 	if freed >= short {
 		w.bytes = max(w.bytes, min(need, freed))
 	} else if freed > 0 {
-		w.bytes = max(w.bytes, freed*3/4) // maxmemory has been lowered: writes continue while the log shrinks
+		w.bytes = max(w.bytes, freed*3/4) // maxmemory was lowered: keep accepting writes while the shard shrinks
 	} else if p.Evicting {
-		w.bytes = 0 // a few writes would make the others wait for another round trip
+		w.bytes = 0 // admitting a few writes would make the rest wait for another round trip
 	}
-	// Without the slack, each script of a full cache would need an entry of its own. Later evictions must be able to
-	// make up for it.
+	// Without the slack, every script would need its own entry when the cache is full. The slack is limited to what
+	// later evictions can recover.
 	w.headroom = max(w.bytes, left+min(room.Slack, room.Reach-credit)) - under.estimated()
 	p.Target, p.Asked = p.Ledger.Grown()+under.net()-freed+need, under.brings+need
-	if p.waitedInVain() && freed == 0 { // an error is better than an endless wait
+	if p.waitedInVain() && freed == 0 { // an error is better than waiting forever
 		w.reach = 0
 	}
 	p.Terms.Full = w.reach <= 0 && w.bytes <= 0 || w.space.AtCeiling()
 }
 
-// toEvict returns the bytes that the next entry should evict. Its writes bring need bytes. Together with the entries
-// under way, they exceed the credit by short bytes.
+// toEvict returns how many bytes the next entry should evict. need is the size of its writes' arguments, and short is
+// how far these and the entries in flight exceed the credit.
 func (p *Pipeline) toEvict(room quota.Room, under balance, need, short int64) int64 {
 	switch {
-	case p.Evicting: // a second request would choose the same keys, and count them twice
+	case p.Evicting: // a second request would pick the same keys and count them twice
 		return 0
-	case under.estimated() > room.Slack: // the writes wait for the true size, and then share an entry with evictions
+	case under.estimated() > room.Slack: // the writes wait for the real size, then share an entry with the evictions
 		return 0
 	}
-	// An entry under way may only replace values, and a node that is ahead has counted it in its report already.
+	// An entry in flight may just be overwriting values, and a node that is ahead of us has already counted it in its
+	// report.
 	short -= max(0, under.net()-room.Slack)
-	if !p.leads { // all nodes see the same excess, so followers leave it to the leader
+	if !p.leads { // every node sees the same excess, so followers leave it to the leader
 		return min(short, need+room.Slack)
 	}
 	return short
 }
 
-// Freeing returns the bytes of the evictions in the entry that is being applied. The memory shows some of them already.
+// Freeing returns how many bytes the entry being applied evicts. Some of them may already have been freed.
 func (p *Pipeline) Freeing() int64 { return p.opened.frees }
 
-// Ease lets waiting writes wait on as long as the fullest node gains memory, by the evictions of other shards. free is the memory that it has left.
+// Ease restarts the timeout of waiting writes whenever the fullest node gains memory through evictions in other shards.
+// free is the memory left on that node.
 func (p *Pipeline) Ease(free int64) {
 	if p.stuck == 0 {
 		p.eased = free
@@ -136,7 +142,8 @@ func (p *Pipeline) Ease(free int64) {
 	}
 }
 
-// starves notes whether writes still wait for room after fill. It reports whether they do although no eviction is under way.
+// starves records whether writes are still waiting for memory after fill. It returns true if they are and no eviction
+// is in flight.
 func (p *Pipeline) starves() bool {
 	w := &p.allowance
 	switch {
@@ -148,19 +155,19 @@ func (p *Pipeline) starves() bool {
 	return w.starved && !p.Evicting
 }
 
-// waitedInVain reports whether writes have waited for room so long that they and further ones are refused.
+// waitTimedOut reports whether writes have waited for memory so long that they, and later writes, must be rejected.
 func (p *Pipeline) waitedInVain() bool { return p.stuck != 0 && p.Env.Elapsed()-p.stuck > longestStuck }
 
-// endWait forgets a wait for room whose writes have left early, as they do for a new leader. Otherwise the time without
-// any write would count against the next one.
+// endWait resets the timeout if the waiting writes have left the queue, as they do when the leader changes. Otherwise
+// the idle time would count against the next write.
 func (p *Pipeline) endWait() {
 	if p.writes.first == nil && !p.waitedInVain() {
 		p.stuck = 0
 	}
 }
 
-// weigh returns the memory of the keys. If it is limited, weigh first frees that of deleted containers, so that it counts for the entry
-// that has deleted them.
+// measureKeys returns the memory used by keys. If memory is limited, it first frees deleted containers, so that the
+// saving is attributed to the entry that deleted them.
 func (p *Pipeline) weigh() int64 {
 	space := p.executor.space
 	if p.allowance.space != nil || p.Env.Limited() {
@@ -175,7 +182,7 @@ type balance struct {
 	brings  int64 // the sum of cache.Growth.Brings
 	adds    int64 // the sum of cache.Growth.Most
 	content int64 // the sum of estimate.content
-	frees   int64 // by evictions
+	frees   int64 // the bytes evicted
 }
 
 func (b *balance) add(other balance) {
@@ -185,13 +192,13 @@ func (b *balance) add(other balance) {
 	b.frees += other.frees
 }
 
-// net returns the growth without any estimate.
+// net returns the growth that is known without estimating: arguments minus evictions.
 func (b *balance) net() int64 { return b.brings - b.frees }
 
-// estimated returns the most that the writes add beyond their arguments.
+// estimated returns the most that the writes can add on top of their arguments.
 func (b *balance) estimated() int64 { return b.adds - b.brings }
 
-// admission is the decision about a write.
+// admission is the result of allowance.admit.
 type admission uint8
 
 const (
@@ -200,16 +207,17 @@ const (
 	noRoom // the write fails with an OOM error
 )
 
-// estimate is the growth of a call or a transaction that follows other writes.
+// estimate is the expected growth of a call or transaction, taking earlier writes into account.
 type estimate struct {
 	cache.Growth
 
-	// content is Most by the present values. A later copy may get all of it, but only once, because a union has no
-	// element twice.
+	// content is Most, computed from the current values only. A later command that copies values may copy all of it,
+	// but only once, because a union contains no duplicates.
 	content int64
 }
 
-// growth returns the estimate for a call, or for all calls of a transaction. refusable is false if these run without memory too.
+// growth returns the estimate for a call or, if whole is set, for all calls in a transaction. refusable is false if the
+// calls may run even when memory is full.
 func (w *allowance) growth(first *cache.Call, whole bool) (sum estimate, refusable bool) {
 	for c := first; c != nil; c = c.Next {
 		g := w.space.Growth(c)
@@ -229,14 +237,14 @@ func (w *allowance) growth(first *cache.Call, whole bool) (sum estimate, refusab
 		}
 	}
 	if sum.Brings > cache.MaxReplicated {
-		return estimate{}, false // no log accepts it
+		return estimate{}, false // too large for any log to accept
 	}
 	return sum, refusable
 }
 
-// admit decides about a write of a request, or about the whole request if it is a transaction.
+// admit decides whether there is memory for a write, or for the whole request if it is a transaction.
 //
-// Loaded values and the pops of waiting clients are always admitted: their memory has been judged before.
+// Loaded values and the pops of blocked clients are always admitted, because their memory was checked earlier.
 func (w *allowance) admit(r *Request, c *cache.Call) admission {
 	if w.space == nil {
 		return admitted
@@ -244,44 +252,46 @@ func (w *allowance) admit(r *Request, c *cache.Call) admission {
 	g, refusable := w.growth(c, r.Batch.Whole)
 	switch {
 	case g.Brings == 0, c.Cmd == entry.Load, r.Pop:
-	case refusable && max(g.Brings, g.Value) >= w.limit: // all keys would be evicted for it, in vain
+	case refusable && max(g.Brings, g.Value) >= w.limit: // it wouldn't fit even if every key were evicted
 		return noRoom
 	case g.Brings <= min(w.bytes, w.headroom):
 	case g.Brings <= max(w.bytes, w.reach), !w.settled && (refusable || w.reach > 0):
 		// Evictions will make room, or the estimates of the writes in flight may turn out too high.
 		w.starved = true
 		return waitsForRoom
-	case refusable && (w.reach <= 0 || g.Brings >= SmallWrite): // a script runs on, because it may only remove
+	case refusable && (w.reach <= 0 || g.Brings >= SmallWrite): // scripts still run, since they may only be deleting
 		return noRoom
 	}
 	w.last = g
 	w.bytes -= g.Brings
 	w.headroom -= g.Most
-	if g.Unknown { // it may take all the room, so later writes wait for its true size
+	if g.Unknown { // it may use all the room, so later writes wait until its real size is known
 		w.headroom, w.unknown = min(w.headroom, 0), true
 	}
 	w.ahead, w.settled = w.ahead+g.content, false
 	return admitted
 }
 
-// enter notes that the entry has taken the last admitted write. One that waits for the next entry must not count twice.
+// enter adds the last admitted write to the entry's totals. It is separate from admit so that a write which ends up
+// waiting for the next entry isn't counted twice.
 func (w *allowance) enter() {
 	w.entry.brings += w.last.Brings
 	w.entry.adds += w.last.Most
 	w.entry.content += w.last.content
 }
 
-// neededSlacks limits the writes for which one entry evicts keys, in units of quota.Room.Slack. They may only replace
-// values, so a small cache must not give up a whole entry for each of its shards. Further writes wait.
+// neededSlacks limits the size of the writes that one entry evicts keys for, in units of quota.Room.Slack. The writes
+// may just be overwriting values, so a small cache should not evict a full entry's worth for each of its shards. Writes
+// beyond the limit wait.
 const neededSlacks = 4
 
-// need returns the bytes that the first writes in a queue bring, and the number of these writes. Only a single one may
-// exceed most.
+// need returns the total argument size and the number of the writes at the front of a queue. The total exceeds limit
+// only if a single write does.
 func (w *allowance) need(writes *Queue, most int64) (bytes int64, calls int) {
 	for r := writes.first; r != nil; r = r.next {
 		for c := r.Batch.First; c != nil; c = c.Next {
 			g, _ := w.growth(c, r.Batch.Whole)
-			if max(g.Brings, g.Value) < w.limit { // no key is evicted for a value that cannot fit
+			if max(g.Brings, g.Value) < w.limit { // don't evict keys for a value that can never fit
 				if bytes > 0 && bytes+g.Brings > most {
 					return bytes, calls
 				}
@@ -296,7 +306,7 @@ func (w *allowance) need(writes *Queue, most int64) (bytes int64, calls int) {
 	return bytes, calls
 }
 
-// learn notes how much memory the calls from first up to end have added together.
+// learn records that the calls from first up to, but not including, end added bytes in total.
 func (w *allowance) learn(first, end *cache.Call, bytes int64) {
 	unknown := int64(0)
 	for c := first; c != end; c = c.Next {

@@ -9,38 +9,38 @@ import (
 	"duva/cluster/internal/commit/entry"
 )
 
-// sliceCalls and sliceBytes bound the commands that one call of Apply runs: some 0.1 ms of work. A transaction, or a
-// group of decoded commands, may exceed them.
+// sliceCalls and sliceBytes limit one call of Apply to about 0.1 ms of work. A transaction or a group of decoded
+// commands may exceed them.
 const (
 	sliceCalls = 512
 	sliceBytes = 256 << 10
 )
 
-// committed has the entries that are being applied, and the position in the first one.
+// committed holds the entries being applied, and the position within the first one.
 type committed struct {
 	entries  []Entry
-	spent    time.Duration // in Apply since Begin
-	opened   bool          // the fields below describe entries[0]
-	watched  bool          // by the Witness
+	spent    time.Duration // time spent in Apply since Begin
+	opened   bool          // whether the fields below describe entries[0]
+	watched  bool          // the Witness is watching the entry
 	time     cache.Millis
 	id       uint64
 	terms    entry.Header
 	recorder cache.Recorder
 	listed   []*script.Source // see entry.Reader.Listed
-	checks   bool             // it may have checkpoints
-	work     int64            // that its scripts have done so far, if so
+	checks   bool             // the entry may contain checkpoints
+	work     int64            // work done by the entry's scripts so far, if checks is set
 	tallies  tallies
-	logged   cache.Logged // of the last call that has been stamped or decoded
+	logged   cache.Logged // position of the last call that was stamped or decoded
 
-	// If this node has proposed the entry and the clients still wait:
-	parts Queue  // the batches that have not run
-	begun bool   // the first of them has run in part
-	place uint64 // number of writes before them
-	tick  int64  // TIME of their first script; 0: the entry has no Timing
+	// If this node proposed the entry and its clients are still waiting:
+	parts Queue  // the batches that have not run yet
+	begun bool   // the first batch in parts has partly run
+	place uint64 // the number of writes that precede parts
+	tick  int64  // TIME for the first script in parts, or 0 if the entry has no Timing
 
 	// Otherwise:
 	reader  entry.Reader
-	decoded *decoder // has commands of the entry, one of which takes long and has run a slice only; or nil
+	decoded *decoder // holds decoded commands while a long one is paused between slices; otherwise nil
 }
 
 // Progress is the result of Apply.
@@ -49,33 +49,33 @@ type Progress uint8
 // The results of Apply.
 const (
 	Done     Progress = iota // all entries have been applied
-	More                     // the owner serves other messages, and calls Apply again
-	NeedsAll                 // the owner calls Apply again with Executor.HoldsAll set
+	More                     // the owner should handle other messages, then call Apply again
+	NeedsAll                 // the owner should call Apply again with Executor.HoldsAll set
 )
 
-// Begin takes the next committed entries. They belong to the Pipeline until End.
+// Begin hands the next committed entries to the Pipeline, which owns them until End.
 func (p *Pipeline) Begin(entries []Entry) { p.applying, p.committed.entries = true, entries }
 
-// End follows when Apply has returned Done.
+// End must be called after Apply has returned Done.
 func (p *Pipeline) End() {
 	p.pasts.read = slices.Delete(p.pasts.read, 0, len(p.pasts.read))
 	p.spent.Store(int64(p.committed.spent))
 	p.applying, p.committed.entries, p.committed.spent = false, nil, 0
 }
 
-// Spent returns the time that Apply has taken for the entries before the last End. Any goroutine may call it.
+// Spent returns how long Apply took for the entries finished by the last End. It is safe for concurrent use.
 func (p *Pipeline) Spent() time.Duration { return time.Duration(p.spent.Load()) }
 
-// Applying reports whether the Pipeline is between Begin and End, and returns the entries that are not applied completely.
+// Applying returns the entries that are not yet fully applied, and whether the Pipeline is between Begin and End.
 func (p *Pipeline) Applying() (rest []Entry, applying bool) { return p.committed.entries, p.applying }
 
-// InEntry reports whether an entry has been applied in part.
+// InEntry reports whether an entry is partly applied.
 func (p *Pipeline) InEntry() bool { return p.committed.opened }
 
 // settled reports whether all entries that the Pipeline has received are applied.
 func (p *Pipeline) settled() bool { return len(p.committed.entries) == 0 }
 
-// Apply runs a slice of the committed entries, so that other requests can run in between.
+// Apply runs the committed entries for one short slice of time, so that other requests can run in between.
 func (p *Pipeline) Apply() Progress {
 	c, space := &p.committed, p.executor.space
 	if space.Record(c.recorder); c.opened {
@@ -109,7 +109,7 @@ func (p *Pipeline) Apply() Progress {
 		}
 		calls += int(c.place+c.reader.Place()-before) + 1
 		if c.parts.first == nil && len(c.reader.Rest()) == 0 {
-			e = &c.entries[0] // see joinNext
+			e = &c.entries[0] // joinNext may have moved on to a later entry
 			after := p.weigh()
 			p.Ledger.Add(e.Index, p.growing+after-live)
 			live = after
@@ -119,7 +119,7 @@ func (p *Pipeline) Apply() Progress {
 	return Done
 }
 
-// progress returns the result of an Apply that has not reached the end.
+// progress returns Apply's result when there is work left.
 func (p *Pipeline) progress() Progress {
 	if r := p.committed.parts.first; r != nil && r.Exclusive {
 		return NeedsAll
@@ -127,7 +127,8 @@ func (p *Pipeline) progress() Progress {
 	return More
 }
 
-// open begins an entry. If it is one of this Pipeline, the next one can be on its way to the other replicas while this one is applied.
+// open starts applying an entry. If this Pipeline proposed it, open also proposes the next entry, so that replication
+// overlaps with applying.
 func (p *Pipeline) open(e *Entry) {
 	p.witnessOpen(e)
 	c, space := &p.committed, p.executor.space
@@ -171,13 +172,13 @@ func (p *Pipeline) open(e *Entry) {
 	p.lap()
 }
 
-// follow puts the preamble of the open entry in force.
+// follow activates the open entry's preamble.
 func (p *Pipeline) follow(preamble [][]byte) {
 	p.committed.recorder = p.State.Follow(preamble)
 	p.executor.space.Record(p.committed.recorder)
 }
 
-// close ends the open entry.
+// close finishes the open entry.
 func (p *Pipeline) close(e *Entry) {
 	p.witnessClose()
 	c := &p.committed
@@ -192,13 +193,14 @@ func (p *Pipeline) close(e *Entry) {
 	}
 	if c.id == p.long {
 		p.long = 0
-		if own { // the nodes take turns
+		if own { // give the other nodes' entries a turn
 			p.admitGuests()
 		}
 	}
 }
 
-// runNext runs the next batch of the open entry, or its next commands. It returns false if Apply has to continue with the same ones.
+// runNext runs the open entry's next batch, or its next decoded commands. It returns false if they have not finished,
+// in which case the next Apply resumes them.
 func (p *Pipeline) runNext() (ended bool) {
 	parts := &p.committed.parts
 	if parts.first == nil {
@@ -220,7 +222,8 @@ func (p *Pipeline) runNext() (ended bool) {
 	return ended
 }
 
-// beginPart prepares a batch of the open entry. It returns false if the batch needs no runPart.
+// beginPart prepares a batch of the open entry. It returns false if it has handled the batch itself, so that runPart
+// must not be called.
 func (p *Pipeline) beginPart(r *Request) bool {
 	c, b := &p.committed, r.Batch
 	c.stamp(r)
@@ -238,7 +241,7 @@ func (p *Pipeline) beginPart(r *Request) bool {
 		p.continues(r)
 	case r.Pop:
 		p.Waiters.Serve(r)
-		p.servePops(r) // of clients that wait for the destination of BLMOVE
+		p.servePops(r) // serves the clients blocked on BLMOVE's destination
 	default:
 		return true
 	}
@@ -246,7 +249,7 @@ func (p *Pipeline) beginPart(r *Request) bool {
 	return false
 }
 
-// stamp gives the calls of a batch in the open entry their time, their seeds, their positions and their tally.
+// stamp sets the time, seed, log position and tally on a batch's calls in the open entry.
 func (c *committed) stamp(r *Request) {
 	joined := false
 	for call := r.Batch.First; call != r.last.Next; call = call.Next {
@@ -279,8 +282,8 @@ func (c *committed) nextPosition() cache.Logged {
 	return c.logged
 }
 
-// runPart runs the calls of a batch that belong to the open entry. It returns false if it has run only a slice of
-// them, or of one that takes long: see cache.Job.
+// runPart runs those calls of a batch that belong to the open entry. It returns false if it stopped at the end of a
+// slice, either between calls or within a long one; see cache.Job.
 func (p *Pipeline) runPart(r *Request) (ended bool) {
 	b, first := r.Batch, r.Batch.First
 	b.Timing.Began = p.lapped
@@ -303,7 +306,7 @@ func (p *Pipeline) runPart(r *Request) (ended bool) {
 		p.Waiters.Block(r, first)
 	}
 	if b.First != nil && (b.Full == 0 || b.Reply.Held() < b.Full) {
-		b.First.Now = p.Env.Now() // the rest waits for the log from now on: see Retry
+		b.First.Now = p.Env.Now() // the remaining calls start a new timeout; see Retry
 		p.continues(r)
 	} else {
 		p.finished(r)
@@ -311,7 +314,7 @@ func (p *Pipeline) runPart(r *Request) (ended bool) {
 	return true
 }
 
-// runSection is runPart for the calls up to last, and for their number of pops.
+// runSection is like runPart, but only runs the calls through last and the given number of attached pops.
 func (p *Pipeline) runSection(r *Request, last *cache.Call, pops int) (ended bool) {
 	space, b := p.executor.space, r.Batch
 	rest, full, first := last.Next, b.Full, b.First
@@ -319,7 +322,7 @@ func (p *Pipeline) runSection(r *Request, last *cache.Call, pops int) (ended boo
 	if r.Exclusive {
 		p.Cluster.RunExclusive(r)
 	}
-	pauses := !b.Whole || pops == 0 // else runPops begins the transaction
+	pauses := !b.Whole || pops == 0 // otherwise runPops has already begun the transaction
 	p.runPops(r, pops)
 	b.Pauses = pauses
 	if p.allowance.space == nil {
@@ -340,13 +343,13 @@ func (p *Pipeline) runSection(r *Request, last *cache.Call, pops int) (ended boo
 	return true
 }
 
-// continues puts the rest of a batch whose first part has run back at the head of the writes.
+// continues puts the rest of a partly run batch back at the front of the write queue.
 func (p *Pipeline) continues(r *Request) {
 	r.last = nil
 	p.writes.pushFront(r)
 }
 
-// runPops runs the first n attached pops of a request, and the calls before them.
+// runPops runs a request's first n attached pops, and the calls that precede them.
 func (p *Pipeline) runPops(r *Request, n int) {
 	for i, a := range r.Pops[:n] {
 		if i == 0 || r.Pops[i-1].after != a.after {
@@ -362,7 +365,7 @@ func (p *Pipeline) runPops(r *Request, n int) {
 	}
 }
 
-// servePops runs the attached pops of a request without its calls.
+// servePops runs a request's attached pops without running its calls.
 func (p *Pipeline) servePops(r *Request) {
 	for _, a := range r.Pops {
 		p.Waiters.Serve(a.Pop)

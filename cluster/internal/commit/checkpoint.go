@@ -6,22 +6,22 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// Nobody can know in advance how long a script with a loop will run. Such scripts share an entry all the same, but an
-// entry.Checkpoint follows each of them, or its transaction. All replicas count the same work for a script. If the
-// scripts of the entry have run long at a checkpoint, the entry ends there on each replica, and the proposer puts the
-// remaining commands into a new entry, which has a new time.
+// It is impossible to predict how long a script with a loop will run. Such scripts still share an entry, but each one
+// (or its transaction) is followed by an entry.Checkpoint. Every replica counts the same amount of work for a script.
+// If the entry's scripts have done too much work when a checkpoint is reached, every replica ends the entry there, and
+// the proposer moves the remaining commands to a new entry with a new time.
 //
 //	entry 7, 12:00:00   EVAL quick  CHECK  EVAL slow  CHECK | SET lock 1 PX 300
 //	entry 8, 12:00:02   SET lock 1 PX 300
 //
-// No other entry follows one with checkpoints before that has been applied: see awaitsLong. So no write was admitted on
-// the assumption that the remaining commands would run.
+// No entry is proposed while one with checkpoints is still unapplied; see awaitsLong. So no write is ever admitted on
+// the assumption that the remaining commands will run.
 
-// checkpointWork is the work from which an entry ends at a checkpoint. A change needs a new level. It is more than
-// cache.LongWork, so that an entry which meets its forecast runs to its end.
+// checkpointWork is the amount of work at which an entry ends at its next checkpoint. Changing it requires a new
+// feature level. It exceeds cache.LongWork, so that an entry whose forecast was right runs to its end.
 const checkpointWork = 12_000_000
 
-// placeCheckpoints sets cache.Call.Checked for the calls of an entry that is being closed.
+// placeCheckpoints sets cache.Call.Checked on the calls of the entry being built.
 func (p *Pipeline) placeCheckpoints(e *proposal) {
 	due := false
 	for r := e.parts.first; r != nil; r = r.next {
@@ -32,27 +32,28 @@ func (p *Pipeline) placeCheckpoints(e *proposal) {
 	}
 }
 
-// hasCheckpoints reports whether an entry may have checkpoints. long is its entry.Timing.Long.
+// hasCheckpoints reports whether an entry at the given feature level may contain checkpoints. long is the entry's
+// Timing.Long.
 func hasCheckpoints(at int, long bool) bool { return long && at >= level.Durations }
 
-// count adds the work of the calls from first up to end, which have run.
+// count adds up the work done by the calls from first up to, but not including, end.
 func (c *committed) count(first, end *cache.Call) {
 	for call := first; c.checks && call != end; call = call.Next {
-		// The call of a decoded script has no flag Write. Reads and refused writes are not in the entry.
+		// A decoded script call doesn't have the Write flag. Reads and rejected writes are not part of the entry.
 		if c.reader.Rest() != nil || proposed(call) {
 			c.work += int64(call.Work)
 		}
 	}
 }
 
-// overran reports whether the open entry ends at its next checkpoint. It also does if its scripts have used
-// much of the bound, so that the scripts of other clients get a new one.
+// overran reports whether the open entry must end at its next checkpoint. That is also the case if its scripts have
+// used up much of the memory bound, so that other clients' scripts get a new one.
 func (c *committed) overran() bool {
 	return c.checks && (c.work >= checkpointWork || c.tallies.exceeded())
 }
 
-// section returns the last call of a request before its next checkpoint or slice, and the number of its pops up to
-// there. A transaction is one section.
+// section returns a request's last call before the next checkpoint or the end of the slice, and the number of pops
+// attached up to that call. A transaction is always a single section.
 func (c *committed) section(r *Request) (last *cache.Call, pops int) {
 	if r.Batch.Whole {
 		return r.last, len(r.Pops)
@@ -69,7 +70,8 @@ func (c *committed) section(r *Request) (last *cache.Call, pops int) {
 	}
 }
 
-// endWithin ends the open entry at a checkpoint in the middle of a request. The caller places the request.
+// endWithin ends the open entry at a checkpoint in the middle of a request. The caller must requeue or finish the
+// request.
 func (p *Pipeline) endWithin(r *Request) {
 	for _, a := range r.Pops {
 		p.Waiters.Release(a.Pop)
@@ -81,7 +83,8 @@ func (p *Pipeline) endWithin(r *Request) {
 	p.proposeAgain(&p.committed.parts)
 }
 
-// proposeAgain returns batches of the open entry, which no replica will run, to the head of the writes.
+// proposeAgain requeues batches of the open entry that no replica will run. They go to the front of the write queue, or
+// back to their senders if this node can no longer propose.
 func (p *Pipeline) proposeAgain(parts *Queue) {
 	p.detach(parts, true)
 	dropNextBatches(parts)

@@ -6,34 +6,36 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// The times of a log's entries do not fall, or a key that one command saw as expired would return for the next one. So
-// after an entry from a clock that was ahead, the log's clock stands still until the real time has caught up, and every
-// TTL lasts that much longer.
+// Entry times never decrease, or a key that one command saw as expired could reappear for the next. So after an entry
+// from a clock that was ahead, the log's clock stands still until real time catches up, and every TTL lasts that much
+// longer.
 //
-// Beyond mostAhead, the leader therefore sets the clock back before it accepts another write. It proposes an
-// entry.Rewind, at which each replica deletes the keys that were expired by the old clock. Other keys keep their
-// expiry times. The entry counts only at the index for which it was proposed: anywhere else it might follow another
-// rewind, and delete keys that were written since.
+// If the log is more than maxAhead ahead, the leader therefore sets its clock back before accepting another write. It
+// proposes an entry.Rewind, which makes each replica delete the keys that had expired according to the old clock. Other
+// keys keep their expiration times. The entry is only valid at the index that it was proposed for: anywhere else, it
+// might follow another rewind and delete keys that were written since then.
 
-// mostAhead is well above the difference between the clocks that the members of a cluster use.
+// maxAhead is how far the log's clock may be ahead before it is rewound. It is well above the skew between the clocks
+// that cluster members use.
 const mostAhead cache.Millis = 2000
 
-// Time returns the time at which a command takes effect now.
+// Time returns the timestamp for a command that takes effect now.
 func (p *Pipeline) Time() cache.Millis {
 	now := p.Env.Now()
 	if p.clock-now > mostAhead && p.idle() {
-		p.clock = p.logged // entries that were never applied do not count
+		p.clock = p.logged // ignore entries that were never applied
 	}
 	return max(now, p.clock)
 }
 
-// AppliedTime returns the latest time of an entry that has been applied.
+// AppliedTime returns the latest time of any applied entry.
 func (p *Pipeline) AppliedTime() cache.Millis { return p.logged }
 
-// idle reports whether no entry that this Pipeline knows is in flight.
+// idle reports whether the Pipeline knows of no entry that is in flight or unapplied.
 func (p *Pipeline) idle() bool { return len(p.guests) == 0 && !p.proposing() && p.settled() }
 
-// awaitsRewind reports whether writes have to wait until the clock is set back. It proposes that as soon as it can.
+// awaitsRewind reports whether writes must wait for the log's clock to be set back. It proposes the rewind as soon as
+// it can.
 func (p *Pipeline) awaitsRewind() bool {
 	now := p.Env.Now()
 	if p.logged-now <= mostAhead || !p.leads || !p.Env.ClockAgreed() {
@@ -54,7 +56,7 @@ func (p *Pipeline) awaitsRewind() bool {
 	return true
 }
 
-// rewindFailed notes that the log has not taken the rewind. The next attempt waits for Retry.
+// rewindFailed handles a rewind that the log did not accept. The next attempt waits for Retry.
 func (p *Pipeline) rewindFailed(end End) {
 	p.rewind, p.held = 0, true
 	if end != DiskFull {
@@ -69,7 +71,7 @@ func (p *Pipeline) rewindFailed(end End) {
 	p.lobby = nil
 }
 
-// setBack applies the rewind in the open entry. from is the time that the log had reached.
+// setBack applies the open entry's rewind. from is the time that the log's clock had reached.
 func (p *Pipeline) setBack(from cache.Millis) {
 	shard, marks := p.Number, cache.Unheard
 	if p.Cluster == nil {
@@ -83,7 +85,7 @@ func (p *Pipeline) setBack(from cache.Millis) {
 	space.HearHome(p.HearsHome)
 	space.ExpireAll(shard, from, marks)
 	space.HearHome(false)
-	if p.HearsHome { // other nodes ask for events by the index of their entry
+	if p.HearsHome { // other nodes request events by entry index
 		events := space.Events(rewind)[earlier:]
 		for i := range events {
 			events[i].Logged.Index = rewind.Logged.Index
@@ -92,7 +94,8 @@ func (p *Pipeline) setBack(from cache.Millis) {
 	p.clock, p.logged, p.tick = p.committed.time, p.committed.time, 0
 }
 
-// forgetClock drops a clock that is far ahead when a snapshot replaces the keys, which may be from after a rewind.
+// forgetClock discards a clock that is far ahead. It is called when a snapshot replaces the keys, because the snapshot
+// may have been taken after a rewind.
 func (p *Pipeline) forgetClock() {
 	if p.clock-p.Env.Now() > mostAhead {
 		p.clock = 0

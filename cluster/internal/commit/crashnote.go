@@ -1,9 +1,9 @@
 package commit
 
-// Witness learns which entry a Pipeline is applying, so that it can name one that ends the process.
+// Witness is told which entry a Pipeline is applying, so that it can identify an entry that crashes the process.
 type Witness interface {
-	// Opens is called before the first command of an entry runs. If it returns true, Closed follows after the last one,
-	// and no later entry of the shard begins before that.
+	// Opens is called before an entry's first command runs. If it returns true, Closed is called after the last
+	// command, and before any later entry of the shard is opened.
 	Opens(shard int, e *Entry) (watched bool)
 	Closed(shard int)
 }

@@ -11,21 +11,21 @@ import (
 )
 
 const (
-	decodeCalls   = 64   // commands that are decoded together, so that the cache can overlap their lookups
-	keptArguments = 4096 // limits the tables that a decoder keeps
+	decodeCalls   = 64   // commands decoded at a time, so that the cache can overlap their lookups
+	keptArguments = 4096 // limits the argument and key slices that a decoder retains
 )
 
-// decoder has the next commands of an entry that no client of this node waits for. Its memory is used again and again.
+// decoder holds the next commands of an entry that no local client is waiting for. Its memory is reused.
 type decoder struct {
 	args   [][]byte
 	keys   []cache.Key
 	calls  [decodeCalls]cache.Call
 	n      int // number of calls in batch
 	batch  cache.Batch
-	record *cache.Call // a Record or a Checkpoint that follows the batch; may be nil
+	record *cache.Call // a Record or Checkpoint that follows the batch, or nil
 }
 
-// decodedReplyBytes limits the reply to a decoded command, which may repeat a value any number of times.
+// decodedReplyBytes limits the reply to a decoded command, which could otherwise repeat a value any number of times.
 const decodedReplyBytes = 8 << 20
 
 func newDecoder() *decoder {
@@ -34,8 +34,8 @@ func newDecoder() *decoder {
 	return d
 }
 
-// runDecoded runs the next commands of the open entry. It returns false if one of them takes long and has run a slice only. If the commands
-// belong to a transaction, this happens only before the first of them.
+// runDecoded decodes and runs the open entry's next commands. It returns false if a long command paused at the end of a
+// slice. In a transaction, that can only happen before the first command.
 func (p *Pipeline) runDecoded() (ended bool) {
 	c, x := &p.committed, p.executor
 	d := c.decoded
@@ -53,7 +53,7 @@ func (p *Pipeline) runDecoded() (ended bool) {
 	x.space.HearHome(false)
 	if d.batch.First != nil {
 		if c.decoded == nil {
-			c.decoded, x.decoder = d, nil // the other pipelines take a new one
+			c.decoded, x.decoder = d, nil // the other pipelines will allocate a new decoder
 		}
 		return false
 	}
@@ -77,7 +77,7 @@ func (p *Pipeline) runDecoded() (ended bool) {
 	return true
 }
 
-// decode reads the next commands of the open entry.
+// decode reads the open entry's next commands into d.
 func (p *Pipeline) decode(d *decoder) {
 	reader, layout := &p.committed.reader, p.executor.space.Layout()
 	d.batch.Known, d.batch.Pauses, d.batch.Whole = true, !reader.TxnBegun(), false
@@ -109,12 +109,13 @@ func (p *Pipeline) decode(d *decoder) {
 	}
 }
 
-// joinedBytes is the length of the longest entry that joins the batch of the entry before it.
+// joinedBytes is the maximum size of an entry that may share a batch with the previous entry.
 const joinedBytes = 1 << 10
 
-// joinNext opens the next entry before the commands of the open one have run, and reports whether it has. With many
-// shards most entries have one command, whose lookup would overlap with no other. Both entries then count as one that
-// is applied in part, so nothing on this node may wait for the end of the first.
+// joinNext tries to open the next entry before the current entry's commands have run, and reports whether it did. With
+// many shards, most entries contain a single command, whose lookup could not otherwise overlap with any other. The two
+// entries then count as one partly applied entry, so they are only joined if nothing on this node is waiting for the
+// first to finish.
 func (p *Pipeline) joinNext() bool {
 	c := &p.committed
 	if len(c.entries) < 2 || c.watched || p.Cluster == nil || p.Hook != nil || p.Proposes() || p.proposing() {
@@ -127,21 +128,21 @@ func (p *Pipeline) joinNext() bool {
 	writes := c.place + c.reader.Place()
 	c.entries = c.entries[1:]
 	p.open(next)
-	c.place = writes // Apply counts them
+	c.place = writes // Apply needs the running total
 	return true
 }
 
-// damaged stops the server, because its keys would differ from those of the other replicas.
+// damaged stops the server, because its keys would otherwise diverge from the other replicas.
 func (p *Pipeline) damaged() {
 	c := &p.committed
 	panic(fmt.Sprintf("commit: entry %d of shard %d is damaged: %.80q", c.entries[0].Index, p.Number, c.reader.Rest()))
 }
 
-// add completes a write and adds it to the batch.
+// add fills in a decoded write's keys and appends it to the batch.
 func (d *decoder) add(c *cache.Call, layout *cache.Layout) {
 	for i, arg := range c.Args {
 		if len(arg) >= resp.OwnedBytes && !c.Cmd.Borrows(arg) {
-			c.Args[i] = bulk.Clone(arg) // the cache keeps it, and must not keep the entry
+			c.Args[i] = bulk.Clone(arg) // the cache keeps the argument, which must not pin the whole entry
 		}
 	}
 	first := len(d.keys)

@@ -1,8 +1,9 @@
-// Package commit is the way of commands through a log. A [Pipeline] collects the writes of many clients in entries, proposes these, and
-// applies the committed entries to the keys. It also holds reads back until the keys are known to be new enough.
+// Package commit passes commands through a log. A [Pipeline] batches the writes of many clients into entries, proposes
+// them, and applies committed entries to the keyspace. It also delays reads until the keyspace is known to be up to
+// date.
 //
-// The same Pipeline serves each kind of log: that of a shard in a cluster, that of a replicated server, and that of a server alone. It has no
-// goroutine and no lock. Its owner, an actor, tells it what has happened, and then calls Advance:
+// The same Pipeline serves a cluster's shards, replicated servers and standalone servers. It has no goroutines or
+// locks. Its owner, an actor, tells it what has happened and then calls Advance:
 //
 //	a client sends a batch       p.Add(r)
 //	the log commits entries      p.Begin(entries); p.Apply() until it returns Done; p.End()
@@ -11,35 +12,37 @@
 //	the leader changes           p.Lead(leads)
 //	the shard splits             p.Seal()
 //
-// Afterwards the owner completes the requests in [Executor].Finished.
+// Afterwards, the owner completes the requests in [Executor].Finished.
 //
 // # Writes
 //
-// A batch with a write waits until an entry has room for it:
+// A batch that contains a write waits until an entry has room for it:
 //
-//	Add -> writes -> Log.Propose: an entry under way -> Apply: its batches run, reads included
+//	Add -> writes -> Log.Propose: an entry in flight -> Apply: its batches run, reads included
 //	         ^                                       -> Ended: they fail, or return to their clients
 //	         +---- Busy, or the rest of a batch that was too long for its entry
 //
-// The proposer recognizes its entry by the id, and runs the batches of its clients, which have the calls and take the replies. All other
-// replicas decode the entry and drop the replies. So does the proposer, if it has given the entry up or has started again.
+// The proposer recognizes its own entry by its id, and runs its clients' original batches, which hold the calls and
+// receive the replies. All other replicas decode the entry and discard the replies. So does the proposer if it has
+// given up on the entry or has restarted.
 //
-// The transactions of a pipeline are batches of their own, which share an entry: see pipelined_txns.go.
+// Pipelined transactions are separate batches that share an entry; see pipelined_txns.go.
 //
 // # Reads
 //
-// A batch without a write waits for a confirmation that was requested after its arrival. One confirmation serves all batches that wait:
+// A read-only batch waits for a confirmation (a Raft read index) that was requested after the batch arrived. One
+// confirmation serves all waiting batches:
 //
-//	Add -> reads -> Cluster.Confirm: a read index under way -> Confirmed: its batches run
+//	Add -> reads -> Cluster.Confirm: a read index in flight -> Confirmed: its batches run
 //
 // # Features
 //
-// The Pipeline knows no feature. Clients that wait for values take part through [Waiters]. Other features take part through a [Hook] on the
-// leader, and through a [State] on all replicas.
+// The Pipeline knows nothing about individual features. Blocked clients plug in through [Waiters]. Other features plug
+// in through a [Hook] on the leader and a [State] on every replica.
 //
 // # Limits
 //
-// Each client has at most one batch in the queues of a log, so no more batches wait than there are clients. Four
-// entries and four read indexes are under way at most. Neither writes nor reads allocate: Ports.Make supplies the
-// memory of an entry.
+// Each client has at most one batch in a log's queues, so the number of clients limits their length. At most four
+// entries and four read indexes are in flight. Neither writes nor reads allocate: Ports.Make supplies the memory for
+// entries.
 package commit

@@ -5,19 +5,20 @@ import (
 	"duva/cluster/internal/commit/entry"
 )
 
-// Ended reports the end of an entry that will not be applied, or may only be applied after its clients have been answered.
+// Ended tells the Pipeline that an entry will never be applied, or that its outcome is unknown and it may be applied
+// after its clients have been answered.
 func (p *Pipeline) Ended(id uint64, end End) {
 	if id == p.rewind {
 		p.rewindFailed(end)
 		return
 	}
 	if end == Elsewhere && (p.Submits || p.Cluster == nil) {
-		end = Busy // the next leader takes the writes from here, or there is no other node
+		end = Busy // we will submit the writes to the next leader, or there is no other node
 	}
 	from, guest := p.guests[id]
 	delete(p.guests, id)
 	switch {
-	case end == Unclear && (guest || p.Submits): // a later term will tell
+	case end == Unclear && (guest || p.Submits): // an entry from a later term will settle the outcome
 	case guest:
 		p.Cluster.Decline(from, id, end)
 	default:
@@ -25,7 +26,7 @@ func (p *Pipeline) Ended(id uint64, end End) {
 	}
 }
 
-// abort handles an entry that will not be applied, or that this Pipeline will not recognize if it is applied.
+// abort handles an entry that will not be applied, or that this Pipeline will no longer recognize as its own if it is.
 func (p *Pipeline) abort(id uint64, end End) {
 	parts := p.take(id).parts
 	p.detach(&parts, end == Busy)
@@ -45,17 +46,18 @@ func (p *Pipeline) abort(id uint64, end End) {
 	p.putBack(&parts, &p.writes, end)
 }
 
-// putBack places the batches of an entry or a read index that has failed. They have come from the queue waiting.
+// putBack requeues, returns or fails the batches of a failed entry or read index. waiting is the queue that they came
+// from.
 func (p *Pipeline) putBack(parts, waiting *Queue, end End) {
 	switch end {
 	case Busy:
-		waiting.precede(parts) // fill judges writes anew
+		waiting.precede(parts) // fill will check the writes again
 		p.held = true
 	case Elsewhere:
 		p.back.add(parts)
 		p.held = true
 	case Unclear:
-		parts.add(waiting) // these wait for the same log, so they fail too
+		parts.add(waiting) // these are waiting for the same log, so they fail too
 		for r := parts.Pop(); r != nil; r = parts.Pop() {
 			p.fail(r)
 		}
@@ -64,8 +66,9 @@ func (p *Pipeline) putBack(parts, waiting *Queue, end End) {
 	}
 }
 
-// detach removes the attached pops from requests that are no longer in an entry. With again set, the requests will be in another
-// entry, and Waiters.Attach will find the clients again. Otherwise the pops end like the requests.
+// detach removes the attached pops from requests that are no longer in an entry. If again is set, the requests will go
+// into another entry, and Waiters.Attach will find the blocked clients again. Otherwise the pops are added to parts,
+// and share the requests' outcome.
 func (p *Pipeline) detach(parts *Queue, again bool) {
 	var all Queue
 	for r := parts.Pop(); r != nil; r = parts.Pop() {
@@ -82,7 +85,7 @@ func (p *Pipeline) detach(parts *Queue, again bool) {
 	*parts = all
 }
 
-// fail makes all calls of a batch fail. Those in an entry may still be executed.
+// fail fails every call in a batch. Calls that were already in an entry may still be executed.
 func (p *Pipeline) fail(r *Request) {
 	uncertain := r.last != nil
 	r.until = nil
@@ -105,7 +108,7 @@ func (p *Pipeline) fail(r *Request) {
 	p.ready.Push(r)
 }
 
-// Refuse gives a verdict to the writes of a batch, or to all calls of a transaction, and places the batch.
+// Refuse rejects a batch's writes, or a whole transaction, with verdict v, and queues the batch to be answered.
 func (p *Pipeline) Refuse(r *Request, v cache.Verdict) {
 	for c := r.Batch.First; c != nil; c = c.Next {
 		if r.Batch.Whole || c.Cmd.Flags&cache.Write != 0 {
@@ -115,7 +118,8 @@ func (p *Pipeline) Refuse(r *Request, v cache.Verdict) {
 	p.refused(r)
 }
 
-// refused places a batch whose writes have all been refused. If it also reads, it waits like other reads.
+// refused queues a batch whose writes have all been rejected. If the batch also contains reads, it waits for a
+// confirmation like any other read.
 func (p *Pipeline) refused(r *Request) {
 	r.last = nil
 	if r.Batch.Whole {
@@ -131,7 +135,7 @@ func (p *Pipeline) refused(r *Request) {
 	p.ready.Push(r)
 }
 
-// reliefs returns the least and the greatest relief among the writes that a request has in its entry.
+// reliefs returns the lowest and highest entry.Relief among the request's writes that are in its entry.
 func (r *Request) reliefs() (least, most entry.Relief) {
 	least = entry.Empties
 	for c := r.Batch.First; ; c = c.Next {
@@ -144,8 +148,9 @@ func (r *Request) reliefs() (least, most entry.Relief) {
 	}
 }
 
-// diskRefused handles the batches of an entry for which the disk had no room. If some of their writes offer more relief than others,
-// they get another entry without those. Otherwise one client's SET would keep the DEL of another one from making room.
+// diskRefused handles the batches of an entry that did not fit on the disk. If some of their writes free more space
+// than others, those are retried in a new entry without the rest. Otherwise one client's SET could prevent another
+// client's DEL from making room.
 func (p *Pipeline) diskRefused(parts *Queue) {
 	least, most := entry.Empties, entry.NoRelief
 	for r := parts.first; r != nil; r = r.next {
@@ -166,7 +171,7 @@ func (p *Pipeline) diskRefused(parts *Queue) {
 	}
 }
 
-// relieving returns the judge for the next entry. After diskRefused, it refuses the writes that offer too little relief.
+// relieving returns the judge for the entry after diskRefused. It rejects writes whose entry.Relief is too low.
 func (p *Pipeline) relieving(judge Judge) Judge {
 	least := p.relief
 	p.relief = entry.NoRelief

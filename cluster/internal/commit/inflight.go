@@ -5,37 +5,39 @@ import (
 	"time"
 )
 
-// This file decides how many entries of a log are in flight at once.
+// This file decides how many of a log's entries are in flight at once.
 //
-// An entry costs three nodes as much work as some twenty writes, and each of their disks a sync. So where the nodes are
-// near each other, writes wait for the entry in flight, unless that is full. Where the network takes most of the time,
-// that wait would add up to a round trip. There UnderWay entries leave at even intervals, and so do read indexes.
+// On three nodes, an entry costs as much work as about twenty writes, plus an fsync on each disk. So if the nodes are
+// close together, writes wait for the entry in flight, unless that entry is full. If network latency dominates, waiting
+// would add up to one round trip, so up to UnderWay entries are sent at even intervals instead. The same goes for read
+// indexes.
 //
-// These entries belong to different clients, so any of them may be lost. The times below decide no result.
+// Concurrent entries belong to different clients, so it is safe to lose any one of them. The times below only affect
+// performance, never results.
 
 const (
-	nearIndexes = 2                      // read indexes in flight between near nodes
-	leastTrip   = 500 * time.Microsecond // nodes with a shorter round trip are near each other
-	probeEvery  = 16                     // after so many entries without a read, a confirmation measures the round trip
+	nearIndexes = 2                      // maximum read indexes in flight between nearby nodes
+	leastTrip   = 500 * time.Microsecond // nodes with a shorter round trip count as nearby
+	probeEvery  = 16                     // measure the round trip after this many entries without a read
 )
 
-// inFlightTimes has the times by which entries and read indexes follow each other. They are values of Env.Elapsed.
+// inFlightTimes holds the measurements used to pace entries and read indexes. All times come from Env.Elapsed.
 type inFlightTimes struct {
-	trips    [16]time.Duration // of the latest confirmations, which wait for no disk
-	oldest   int               // place in trips
-	sum      time.Duration     // of trips
-	trip     time.Duration     // that the network takes; 0: the nodes are near each other
-	unprobed int               // entries that writes have waited for since the last confirmation
-	commit   time.Duration     // that an entry usually takes
+	trips    [16]time.Duration // round trips of the latest confirmations, which never wait for a disk
+	oldest   int               // index of the oldest element in trips
+	sum      time.Duration     // sum of trips
+	trip     time.Duration     // estimated network round trip, or 0 if the nodes are nearby
+	unprobed int               // entries that writes had to wait for since the last confirmation
+	commit   time.Duration     // moving average of the time to commit an entry
 
-	proposed, asked time.Duration // when the last entry and the last read index left
+	proposed, asked time.Duration // when the last entry and the last read index were sent
 
-	due    bool // an entry may follow those in flight, as of the last call of propose
-	waking bool // Advance will be called for the next entry
+	due    bool // whether another entry may join those in flight, as of the last call to propose
+	waking bool // a timer will call Advance for the next entry
 }
 
-// confirmed notes the time that a confirmation has taken. A network takes about the same time for each. If they differ
-// much, they have waited for a processor, which more entries would only burden.
+// confirmed records how long a confirmation took. Network latency is fairly constant, so if the times vary a lot, the
+// confirmations were waiting for a CPU, and more entries would only add to the load.
 func (c *inFlightTimes) confirmed(took time.Duration) {
 	c.sum += took - c.trips[c.oldest]
 	c.trips[c.oldest], c.oldest = took, (c.oldest+1)%len(c.trips)
@@ -45,7 +47,7 @@ func (c *inFlightTimes) confirmed(took time.Duration) {
 	}
 }
 
-// committed notes the time that an entry has taken, and whether writes have waited for it.
+// committed records how long an entry took, and whether any writes had to wait for it.
 func (c *inFlightTimes) committed(took time.Duration, awaited bool) {
 	c.commit += (took - c.commit) / 4
 	if awaited && took >= leastTrip {
@@ -53,19 +55,20 @@ func (c *inFlightTimes) committed(took time.Duration, awaited bool) {
 	}
 }
 
-// probeDue reports whether a confirmation should measure the round trip. Reads under a lease measure nothing, so the
-// first probes follow each other closely.
+// probeDue reports whether to send a confirmation just to measure the round trip. Reads under a lease provide no
+// measurements, so probes are sent in quick succession until trips is full.
 func (c *inFlightTimes) probeDue() bool {
 	return c.unprobed >= probeEvery || c.unprobed > 0 && c.trips[c.oldest] == 0
 }
 
-// asksAgain reports whether another read index may follow those in flight.
+// asksAgain reports whether another read index may be requested in addition to those in flight.
 func (c *inFlightTimes) asksAgain(underWay int, now time.Duration) bool {
 	return underWay < nearIndexes || underWay < UnderWay && c.trip > 0 && now >= c.asked+c.trip/UnderWay
 }
 
-// entryDue reports whether it is time for an entry to follow those in flight. If it will be, Advance is called then.
-// A Hook admits calls as if all earlier entries ran, which the log may refuse. So with one, no entry is due by time.
+// entryDue reports whether it is time to send another entry in addition to those in flight. If it is too early,
+// entryDue schedules a call to Advance. It is always false with a Hook, because a Hook admits calls on the assumption
+// that all earlier entries will run, and the log may still reject them.
 func (p *Pipeline) entryDue() bool {
 	c := &p.inFlight
 	if p.Hook != nil || p.writes.first == nil || !p.proposing() {
@@ -73,7 +76,7 @@ func (p *Pipeline) entryDue() bool {
 	}
 	network := c.trip
 	if !p.leads {
-		network *= 2 // to the leader, and from there to a majority
+		network *= 2 // one round trip to the leader, and one from there to a quorum
 	}
 	if 2*network <= c.commit || network == 0 {
 		return false
@@ -91,8 +94,8 @@ func (p *Pipeline) wake() {
 	p.Advance()
 }
 
-// slot returns the place for another entry, or nil if the waiting writes must stay together. The entries in flight
-// never have more bytes than two full ones, for the sake of raft.Options.TailBytes.
+// slot returns a free slot for another entry, or nil if the waiting writes must wait and share a later one. The entries
+// in flight never exceed the size of two full entries, because of raft.Options.TailBytes.
 func (p *Pipeline) slot() *proposal {
 	if p.awaitsLong() {
 		return nil

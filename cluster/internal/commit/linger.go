@@ -2,29 +2,30 @@ package commit
 
 import "time"
 
-// linger decides whether the writes that wait for a log should wait for further ones. An entry costs three nodes
-// as much work as some twenty writes. Clients that have received the replies to an entry usually send their next writes soon,
-// but not all at the same instant. If the first of these writes left at once, the others would have to wait for it, and would
-// need another entry.
+// linger decides whether queued writes should wait for more to arrive. On three nodes, an entry costs as much work as
+// about twenty writes. Clients that have just received their replies usually send their next writes soon, but not all
+// at the same instant. If the first write were proposed immediately, the rest would have to wait for it and would need
+// another entry.
 //
-// So a Pipeline expects as many batches as the last entry had and as waited at its end. It waits for them at most twice as long
-// as that entry took. This is for clients with goroutines of their own. A loop collects the writes of its clients in a batch instead.
+// So the Pipeline expects as many batches as were in the last entry, plus those that were queued when it committed. It
+// waits for them for at most twice as long as that entry took. This is only for clients that have their own goroutines.
+// An event loop collects its clients' writes in a batch instead.
 type linger struct {
 	expected int
-	proposed time.Duration // when the last entry left, by Env.Elapsed
-	returned time.Duration // when it came back
+	proposed time.Duration // when the last entry was proposed, according to Env.Elapsed
+	returned time.Duration // when it was committed
 
-	vain int // waits after which most of the expected batches were missing, one after the other
-	skip int // the number of next entries that do not wait, because of vain
+	vain int // consecutive waits in which fewer than half of the expected batches arrived
+	skip int // how many of the next entries skip the wait because of misses
 }
 
 const (
 	longestLinger = 5 * time.Millisecond
-	fewVain       = 3 // after so many waits in vain, the Pipeline waits less and less often
-	mostVain      = 9 // after so many, one entry in 64 waits
+	fewVain       = 3 // beyond this many misses, the Pipeline waits exponentially less often
+	mostVain      = 9 // at this many, only one entry in 64 waits
 )
 
-// Linger returns how long the writes that wait should wait for others. A Log may use it in Due.
+// Linger returns how long the queued writes should wait for more to arrive. A Log may use it in Due.
 func (p *Pipeline) Linger() time.Duration {
 	if p.proposing() {
 		return 0
@@ -32,7 +33,7 @@ func (p *Pipeline) Linger() time.Duration {
 	return p.linger.wait(p.writes.n, p.Env.Elapsed())
 }
 
-// wait returns how long n waiting batches should wait for others.
+// wait returns how long n queued batches should wait for more.
 func (l *linger) wait(n int, now time.Duration) time.Duration {
 	if n >= l.expected || l.skip > 0 {
 		return 0
@@ -40,7 +41,7 @@ func (l *linger) wait(n int, now time.Duration) time.Duration {
 	return max(0, l.returned+min(2*(l.returned-l.proposed), longestLinger)-now)
 }
 
-// left notes that an entry with n batches leaves.
+// left records that an entry with n batches is being proposed.
 func (l *linger) left(n int, now time.Duration) {
 	switch {
 	case l.skip > 0:
@@ -56,5 +57,5 @@ func (l *linger) left(n int, now time.Duration) {
 	l.proposed = now
 }
 
-// back notes that the last entry has come back. n is the number of its batches and of those that wait.
+// back records that the last entry was committed. n counts its batches plus those in the queue.
 func (l *linger) back(n int, now time.Duration) { l.expected, l.returned = n, now }

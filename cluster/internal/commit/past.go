@@ -10,18 +10,19 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// pasts has the records PAST of a log, which give its messages an order with those of other ways: see Ports.AppendPast.
+// pasts holds a log's PAST records. A past is the set of causal dependencies that orders the entry's Pub/Sub messages
+// relative to messages sent by other routes; see Ports.AppendPast.
 type pasts struct {
-	next []byte     // memory for that of the next entry
-	read []readPast // since Begin, by index
+	next []byte     // buffer for the next entry's record
+	read []readPast // the records decoded since Begin, sorted by index
 }
 
 type readPast struct {
 	index uint64
-	past  []byte // a part of the entry
+	past  []byte // points into the entry
 }
 
-// pastOf returns the past that an entry has to state, or nil.
+// pastOf returns the PAST record that an entry needs, or nil.
 func (p *Pipeline) pastOf(e *proposal) []byte {
 	if p.AppendPast == nil || p.Terms.Level < level.Pasts {
 		return nil
@@ -33,7 +34,7 @@ func (p *Pipeline) pastOf(e *proposal) []byte {
 				continue
 			}
 			if c.Cmd.Flags&(cache.Write|cache.ReadOnly) == 0 {
-				r.sendsPlain = true // its messages are neither in the entry, nor have they been sent yet
+				r.sendsPlain = true // its messages are not in the entry, and have not been sent yet
 			}
 			publishes = publishes || proposed(c)
 		}
@@ -49,7 +50,7 @@ func (p *Pipeline) pastOf(e *proposal) []byte {
 	return p.pasts.next
 }
 
-// Past returns a copy of the past of an entry that has been decoded since Begin, or nil.
+// Past returns a copy of the PAST record of an entry decoded since Begin, or nil.
 func (p *Pipeline) Past(index uint64) []byte {
 	byIndex := func(r readPast, index uint64) int { return cmp.Compare(r.index, index) }
 	if at, found := slices.BinarySearchFunc(p.pasts.read, index, byIndex); found {

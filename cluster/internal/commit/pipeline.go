@@ -11,76 +11,77 @@ import (
 
 // Limits of a Pipeline.
 const (
-	UnderWay   = 4       // entries, and read indexes, at the same time: see inflight.go. Meanwhile the next ones grow
-	EntryBytes = 1 << 20 // of the commands in an entry, unless it has only one command
+	UnderWay   = 4       // maximum entries in flight, and likewise read indexes; see inflight.go
+	EntryBytes = 1 << 20 // maximum size of an entry's commands, unless there is only one
 
-	// Patience is the time for which batches wait for a log that refuses them. Then they fail. SubmitPatience takes its place with Ports.Submits,
-	// and also limits the wait for the outcome of an entry.
+	// Patience is the timeout after which batches fail if the log keeps rejecting them. With Ports.Submits,
+	// SubmitPatience applies instead, and also limits the wait for an entry's outcome.
 	Patience       = time.Second
 	SubmitPatience = 5 * time.Second
 )
 
-// Executor is what the pipelines of one actor share.
+// Executor holds the state shared by all of an actor's pipelines.
 type Executor struct {
-	Finished Queue // requests that have run or return to their senders; the owner completes them
-	HoldsAll bool  // the present turn may use the keys of all shards
+	Finished Queue // requests that have run or must go back to their senders; the owner completes them
+	HoldsAll bool  // the current turn may access the keys of all shards
 
 	Reads ReadCounts
 
 	space   *cache.Space
 	judge   Judge    // space.Judge
-	decoder *decoder // nil: none has been needed yet, or a Pipeline has taken it
+	decoder *decoder // nil until first needed, and after a Pipeline has taken it
 }
 
 // NewExecutor returns an Executor for the keys of a space.
 func NewExecutor(space *cache.Space) *Executor { return &Executor{space: space, judge: space.Judge} }
 
-// Pipeline orders the commands of one log, and runs them.
+// Pipeline orders and runs the commands of one log.
 type Pipeline struct {
 	Ports
 	Memory
-	Terms     entry.Header // of the next entry
-	Texts     entry.Texts  // after the entries that have been opened; the owner puts them into snapshots
-	Suspended bool         // the keys are incomplete, so reads return to their senders
+	Terms     entry.Header // for the next entry
+	Texts     entry.Texts  // the script cache as of the last opened entry; the owner saves it in snapshots
+	Suspended bool         // the keyspace is incomplete, so reads go back to their senders
 
 	executor *Executor
 	leads    bool
 	sealed   bool
-	held     bool          // the log has refused something: nothing is proposed or confirmed until Retry
+	held     bool          // the log rejected a request, so nothing is proposed or confirmed until Retry
 	clock    cache.Millis  // time of the newest entry that was proposed or applied
-	logged   cache.Millis  // ... that was applied
-	rewind   uint64        // id of the entry in flight that sets both back; 0: there is none
-	tick     int64         // the earliest TIME of the next script: see timing.go
-	long     uint64        // id of the last entry that may run long; 0: it has been applied
-	index    uint64        // of the last entry that has been applied completely
-	lapped   time.Duration // see lap
+	logged   cache.Millis  // time of the newest entry that was applied
+	rewind   uint64        // id of the rewind entry in flight, or 0 if there is none
+	tick     int64         // the earliest TIME for the next script; see timing.go
+	long     uint64        // id of the last entry that may run long, or 0 once it has been applied
+	index    uint64        // index of the last fully applied entry
+	lapped   time.Duration // time of the last call to lap
 
 	writes  Queue
 	entries [UnderWay]proposal
 	reads   Queue
 	indexes [UnderWay]readIndex
 	ready   Queue // batches to run now
-	sliced  Queue // confirmed batches that wait for their next slice
+	sliced  Queue // confirmed batches waiting for their next slice
 	back    Queue // batches to return to their senders
 
 	// For the next entry:
 	most         int      // EntryBytes; tests lower it
 	preamble     []byte   // encoded; may be nil
-	preambleArgs [][]byte // without the name
+	preambleArgs [][]byte // the preamble's arguments, without the command name
 	allowance    allowance
-	relief       entry.Relief // the least that its writes must offer: see diskRefused
-	resends      bool         // an entry was void, so it names no text by digest
+	relief       entry.Relief // the minimum that the entry's writes must offer; see diskRefused
+	resends      bool         // an earlier entry was void, so send scripts in full instead of by digest
 	linger       linger
 	inFlight     inFlightTimes
 	filling      filling
 	writer       entry.Writer
 
-	// unclear has the ids of the last entries whose clients were answered without an outcome. If one of them is applied
-	// after all, this node still sends its messages. If it is too old for that, their subscribers are disconnected.
+	// unclear holds the ids of the latest entries whose clients were told that the outcome is unknown. If one of them
+	// is applied after all, this node still sends its Pub/Sub messages. If its id is no longer here, the subscribers
+	// are disconnected instead.
 	unclear [2 * UnderWay]uint64
 
-	guests map[uint64][20]byte // the nodes whose entries this leader has passed on to its log, by the ids of these entries
-	lobby  []Submission        // further ones, which wait
+	guests map[uint64][20]byte // other nodes' entries that this leader has proposed: entry id to node id
+	lobby  []Submission        // other nodes' entries that are waiting to be proposed
 
 	applying  bool // between Begin and End
 	committed committed
@@ -88,15 +89,15 @@ type Pipeline struct {
 	spent     atomic.Int64 // see Spent
 }
 
-// Start makes a Pipeline ready once it has its Ports.
+// Start initializes a Pipeline. Its Ports must already be set.
 func (p *Pipeline) Start(x *Executor) { p.executor, p.most, p.writer.Make = x, EntryBytes, p.Make }
 
-// SetPreamble gives all further entries an entry.Preamble with these arguments.
+// SetPreamble adds an entry.Preamble with these arguments to all future entries.
 func (p *Pipeline) SetPreamble(args [][]byte) {
 	p.preambleArgs, p.preamble = args, resp.AppendCommand(nil, append([][]byte{[]byte(entry.Preamble.Name)}, args...)...)
 }
 
-// Add accepts a request.
+// Add queues a request.
 func (p *Pipeline) Add(r *Request) {
 	r.last, r.until, r.confirmed, r.replies, r.ran = nil, nil, false, 0, 0
 	switch {
@@ -107,7 +108,8 @@ func (p *Pipeline) Add(r *Request) {
 	case r.Urgent:
 		p.writes.pushFront(r)
 	case p.Publishes && !p.Proposes() && !r.Batch.Whole && firstWrite(r.Batch) != r.Batch.First:
-		// A replicated node has lost the lead in the middle of a batch. The sender forwards writes, but no reads.
+		// A replicated node lost leadership in the middle of a batch. The sender forwards writes but not reads, so run
+		// the leading reads here.
 		r.until = firstWrite(r.Batch)
 		p.reads.Push(r)
 	case HasWrite(r.Batch):
@@ -117,7 +119,8 @@ func (p *Pipeline) Add(r *Request) {
 	}
 }
 
-// Advance does all that can be done now: it proposes entries, asks for confirmations, and runs or returns the batches that are ready.
+// Advance makes all the progress that is possible now: it proposes entries, requests confirmations, and runs or returns
+// the batches that are ready.
 func (p *Pipeline) Advance() {
 	pops := p.Waiters.Offer()
 	p.writes.precede(&pops)
@@ -128,7 +131,7 @@ func (p *Pipeline) Advance() {
 	}
 	p.endWait()
 	if p.idle() {
-		p.admitGuests() // no transaction waits for the log any more
+		p.admitGuests() // no transaction is waiting for the log to drain any more
 	}
 	if p.Cluster != nil {
 		p.confirm()
@@ -142,8 +145,8 @@ func (p *Pipeline) Advance() {
 	}
 }
 
-// Lead notes whether this node leads the log. If another node takes over, the writes that are in no entry return to their senders. The others
-// wait until their entries end.
+// Lead tells the Pipeline whether this node leads the log. If another node takes over, writes that are not yet in an
+// entry go back to their senders. Writes that are in an entry wait for its outcome.
 func (p *Pipeline) Lead(leads bool) {
 	p.rewind = 0
 	p.back.add(&p.sliced)
@@ -155,7 +158,7 @@ func (p *Pipeline) Lead(leads bool) {
 	}
 }
 
-// Retry lets the Pipeline try again after the log has refused something. Batches that have waited for too long fail.
+// Retry lets the Pipeline try again after the log has rejected a request. Batches that have waited too long fail.
 func (p *Pipeline) Retry() {
 	if p.held = false; p.Cluster == nil {
 		return
@@ -169,14 +172,14 @@ func (p *Pipeline) Retry() {
 		for q.first != nil && q.first.Batch.First.Now < oldest {
 			r := q.Pop()
 			if p.Submits {
-				r.last = nil // an entry that had its calls has ended as Busy, so none of them will run
+				r.last = nil // any entry that held its calls ended as Busy, so none of them will run
 			}
 			p.fail(r)
 		}
 	}
 }
 
-// ReturnWaiting returns all batches to their senders that are in no entry and no read index.
+// ReturnWaiting sends back every batch that is not part of an entry or read index in flight.
 func (p *Pipeline) ReturnWaiting() {
 	p.back.add(&p.writes)
 	p.back.add(&p.reads)
@@ -186,22 +189,22 @@ func (p *Pipeline) ReturnWaiting() {
 // Leads reports whether this node leads the log.
 func (p *Pipeline) Leads() bool { return p.leads }
 
-// Proposes reports whether this node closes entries.
+// Proposes reports whether this node builds entries, either as the leader or to submit them to the leader.
 func (p *Pipeline) Proposes() bool { return p.leads || p.Submits }
 
-// CanPropose reports whether an entry could be closed now.
+// CanPropose reports whether an entry could be proposed now.
 func (p *Pipeline) CanPropose() bool {
 	return (p.leads || p.Submits && p.writes.first != nil) && !p.held && p.HasSlot()
 }
 
-// HasSlot reports whether the entries under way allow another one.
+// HasSlot reports whether the entries in flight leave room for another.
 func (p *Pipeline) HasSlot() bool { return p.slot() != nil }
 
-// Writes returns the number of batches that wait for an entry.
+// Writes returns the number of batches waiting for an entry.
 func (p *Pipeline) Writes() int { return p.writes.n }
 
-// Writing reports whether writes of this node's clients may be under way: proposed, or partly applied.
+// Writing reports whether writes from this node's clients may be in flight, either proposed or partly applied.
 func (p *Pipeline) Writing() bool { return p.applying || p.proposing() }
 
-// Index returns the index of the last entry that has been applied completely.
+// Index returns the index of the last fully applied entry.
 func (p *Pipeline) Index() uint64 { return p.index }

@@ -2,16 +2,18 @@ package commit
 
 import "duva/cache"
 
-// A pipeline of transactions has one batch for each. With an entry for each batch, the client would wait for a round
-// trip and a sync after each transaction. So its batches are linked by Request.Then, and share an entry.
+// When a client pipelines transactions, each one is a separate batch. If every batch needed its own entry, the client
+// would wait for a round trip and an fsync per transaction. So the batches are linked through Request.Then, and share
+// an entry.
 //
-// Only the first of them, the head, ever waits in a queue or is finished. The next ones join its entry as far as each
-// fits completely. When the head has run, the next batch becomes the head. If an entry does not run a later batch, the
-// client submits that batch again.
+// Only the first batch, the head, is ever queued or finished. The following batches join its entry for as long as each
+// one fits completely. Once the head has run, the next batch becomes the head. If the entry doesn't run one of the
+// later batches, the client submits that batch again.
 //
-// So a client has commands in one entry at a time, and no failover can lose an earlier batch but keep a later one.
+// A client therefore has commands in only one entry at a time, so a failover cannot lose an earlier batch while keeping
+// a later one.
 
-// addNextBatches adds the batches that follow a request to its entry. The results are those of fit.
+// addNextBatches adds the batches linked after r to r's entry. It returns the same results as fit.
 func (p *Pipeline) addNextBatches(r *Request, e *proposal, size int, judge Judge) (_ int, full bool) {
 	for ; !full && r.Then != nil && r.last == r.Batch.Last && p.takesNextBatch(r); r = r.Then {
 		next := r.Then
@@ -27,8 +29,8 @@ func (p *Pipeline) addNextBatches(r *Request, e *proposal, size int, judge Judge
 	return size, full
 }
 
-// takesNextBatch reports whether another batch may follow one that is completely in the entry. A batch cannot stop
-// there, so the replies must be short, and nothing may have run long.
+// takesNextBatch reports whether another batch may follow r, which is entirely in the entry. Execution cannot pause
+// between them, so the replies so far must be small, and nothing so far may run long.
 func (p *Pipeline) takesNextBatch(r *Request) bool {
 	f := &p.filling
 	for c := r.Batch.First; c != nil && r.Batch.Whole && p.allowance.space != nil; c = c.Next {
@@ -37,10 +39,10 @@ func (p *Pipeline) takesNextBatch(r *Request) bool {
 	return p.Hook == nil && !f.uncounted && f.work < cache.LongWork && f.copied < pipelinedReplyBytes
 }
 
-// pipelinedReplyBytes is the memory of replies from which linked batches return to their client.
+// pipelinedReplyBytes is the total reply size at which linked batches go back to their client.
 const pipelinedReplyBytes = 256 << 10
 
-// finished ends a request that has run, or lets its next batch take its place.
+// finished completes a request that has run, unless its next batch is in the same entry and becomes the new head.
 func (p *Pipeline) finished(r *Request) {
 	if r.Then != nil && r.Then.follows {
 		r.Then.follows = false
@@ -49,7 +51,7 @@ func (p *Pipeline) finished(r *Request) {
 	p.executor.Finished.Push(r)
 }
 
-// dropNextBatches keeps only the heads of batches that their entry will not run.
+// dropNextBatches removes all but the heads from a queue of batches that their entry will not run.
 func dropNextBatches(parts *Queue) {
 	var heads Queue
 	for r := parts.Pop(); r != nil; r = parts.Pop() {
@@ -62,7 +64,7 @@ func dropNextBatches(parts *Queue) {
 	*parts = heads
 }
 
-// clients returns the number of requests that are heads.
+// clients returns the number of clients with requests in the queue, by counting the heads.
 func (q *Queue) clients() (n int) {
 	for r := q.first; r != nil; r = r.next {
 		if !r.follows {
@@ -72,7 +74,7 @@ func (q *Queue) clients() (n int) {
 	return n
 }
 
-// nextRead returns the batch that shares the confirmation of one that has run, or nil.
+// nextRead returns the read-only batch after r if it can reuse r's confirmation, or nil. r has already run.
 func (r *Request) nextRead() *Request {
 	next, replies := r.Then, r.replies+r.Batch.Reply.Held()
 	if next == nil || r.Batch.First != nil || replies >= pipelinedReplyBytes || HasWrite(next.Batch) {

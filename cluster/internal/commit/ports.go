@@ -6,74 +6,77 @@ import (
 	"duva/cache"
 )
 
-// Ports connect a Pipeline with its owner. The Pipeline calls them only during calls of its own methods.
+// Ports connects a Pipeline to its owner. The Pipeline only calls them from within its own methods.
 type Ports struct {
-	Make func(n int) []byte // see entry.Writer
+	Make func(n int) []byte // allocates entries; see entry.Writer
 
-	// AppendPast appends the argument of the record PAST, for an entry of a shard that may publish. It may be nil.
+	// AppendPast appends the argument of the PAST record for a shard's entry that may publish messages. It may be nil.
 	AppendPast func(b []byte, shard int) []byte
 
-	Number int // of the shard
+	Number int // the shard's number
 
 	Env     Env
 	Log     Log
 	Waiters Waiters
 	State   State
-	Cluster Cluster // nil: the log has no other replicas, so reads need no confirmation, and writes wait for it without a limit
-	Hook    Hook    // nil: no feature takes part
+	Cluster Cluster // nil if the log has no other replicas: reads need no confirmation, and writes never time out
+	Hook    Hook    // may be nil
 	Witness Witness // may be nil
 
-	Submits   bool // followers close entries too, and the leader appends them: see Pipeline.Receive
-	Publishes bool // entries of other nodes cause keyspace events here, too
-	HearsHome bool // the same, but only for the keys of the home
-	Slotless  bool // clients may know no slots, so errors mention none
+	Submits   bool // followers build entries too, and the leader appends them; see Pipeline.Receive
+	Publishes bool // other nodes' entries also raise keyspace events on this node
+	HearsHome bool // like Publishes, but only for the home shard's keys
+	Slotless  bool // clients may not know about slots, so errors don't mention them
 }
 
-// Env is the server around a Pipeline.
+// Env gives a Pipeline access to the rest of the server.
 type Env interface {
 	Now() cache.Millis      // the time at which commands take effect
-	Micros() int64          // the same in microseconds
-	ClockAgreed() bool      // the clocks of most members confirm Now
-	Elapsed() time.Duration // a clock that never jumps
+	Micros() int64          // like Now, but in microseconds
+	ClockAgreed() bool      // whether a majority of the members' clocks agree with Now
+	Elapsed() time.Duration // a monotonic clock
 	Random() uint64
-	Paused() bool  // writes have to return to their clients, which wait for the end of the pause
-	Limited() bool // the server has a maxmemory
-	RetryLater()   // asks for a call of Pipeline.Retry in a few milliseconds
+	Paused() bool  // writes must go back to their clients, which wait for the pause to end
+	Limited() bool // whether maxmemory is set
+	RetryLater()   // schedules a call to Pipeline.Retry in a few milliseconds
 
-	// Bound returns the most memory that the writes of an entry may take now; 0: any amount. See cache.Call.Bound
-	// and cache.Call.Spare.
+	// Bound returns how much memory an entry's writes may currently add, or 0 if there is no limit. See
+	// cache.Call.Bound and cache.Call.Spare.
 	Bound() (bound, spare cache.Mebibytes)
 }
 
-// Log takes the entries of a Pipeline, and decides when they are closed.
+// Log accepts a Pipeline's entries, and decides when to build the next one.
 type Log interface {
-	// Due reports whether the Pipeline should try to close an entry now. Advance asks again after each entry.
+	// Due reports whether the Pipeline should try to build an entry now. Advance calls it again after each entry.
 	Due() bool
 
-	// Prepare sets Pipeline.Terms and calls Pipeline.Allow for that entry.
+	// Prepare sets Pipeline.Header and calls Pipeline.Allow for the next entry.
 	Prepare()
 
-	// Propose passes an entry to the log. Unless ok is false, exactly one of Begin and Ended follows for it. term counts only with
-	// Ports.Submits: the log may append the entry only in this term, and may lose it without notice.
+	// Propose passes an entry to the log. If ok is true, the entry later arrives in exactly one call to Begin or Ended.
+	// term only matters with Ports.Submits: the log may only append the entry in that term, and may lose it silently.
 	Propose(id uint64, data []byte) (term uint64, ok bool)
 }
 
-// Cluster has what only the log of a shard needs, which has replicas on other nodes.
+// Cluster provides the operations that are only needed for a log with replicas on other nodes.
 type Cluster interface {
-	// Confirm asks for a moment at which the keys contain every acknowledged write. Unless it returns false, Pipeline.Confirmed answers once.
+	// Confirm requests a read index: a point at which the keyspace reflects every acknowledged write. If it returns
+	// true, Pipeline.Confirmed is called exactly once with the answer.
 	Confirm(id uint64) bool
 
-	// After calls f in a turn of the owner, after a pause.
+	// After calls f on the owning actor after a delay.
 	After(pause time.Duration, f func())
 
-	// Starved reports that writes wait for memory although no eviction is under way.
+	// Starved is called when writes are waiting for memory and no eviction is in flight.
 	Starved()
 
-	// HoldAll calls f soon after the present turn, while Executor.HoldsAll is set. RunExclusive then runs an exclusive request.
+	// HoldAll calls f soon after the current turn, with Executor.HoldsAll set. While it is set, RunExclusive can run an
+	// exclusive request.
 	HoldAll(f func())
 	RunExclusive(r *Request)
 
-	// Append is Log.Propose for the entry that another node has submitted in a term. Decline tells that node that its entry will never be applied.
+	// Append is like Log.Propose, but for an entry that another node submitted in the given term. Decline tells that
+	// node that its entry will never be applied.
 	Append(term, id uint64, data []byte) bool
 	Decline(to [20]byte, id uint64, end End)
 }
@@ -81,83 +84,90 @@ type Cluster interface {
 // Judge decides whether a write may run.
 type Judge func(*cache.Call) cache.Verdict
 
-// Waiters are the clients that wait for values, as with BLPOP. Their pops pass the log like other writes.
+// Waiters manages the clients that are blocked in commands such as BLPOP. Their pops go through the log like any other
+// write.
 type Waiters interface {
-	// Block makes the client of a call wait, if the call blocks. It has found no value.
+	// Block is called when a call found no value. If the call is a blocking one, its client starts waiting.
 	Block(r *Request, c *cache.Call)
 
-	// Attach adds the pops that will follow from a write, or from a whole transaction, to its request: see Request.Attach. It returns the
-	// length of their commands, which exceeds room by one command at most.
+	// Attach attaches the pops that a write or a whole transaction will trigger to its request; see Request.Attach. It
+	// returns the size of their commands, which may exceed room by at most one command.
 	Attach(r *Request, c *cache.Call, room int, now cache.Millis, judge Judge) (size int)
 
-	// Ran notes the values that the calls from first up to end have created. Offer returns the pops for these values.
+	// Ran records the values created by the calls from first up to, but not including, end. Offer returns the pops for
+	// those values.
 	Ran(first, end *cache.Call)
 	Offer() Queue
 
-	// Serve runs a pop whose entry is being applied. Release returns the client of an attached pop to its place.
+	// Serve runs a pop whose entry is being applied. Release puts an attached pop's client back in its place in line.
 	Serve(pop *Request)
 	Release(pop *Request)
 }
 
-// Decision is the answer of a Hook about a call.
+// Decision is a Hook's ruling on a call.
 type Decision uint8
 
 // The decisions.
 const (
 	Proceed Decision = iota
-	Wait             // the entry ends before the call; Hook.Park or Hook.Forget follows, unless earlier calls return to the client first
-	Refuse           // the Hook has set the verdict of the call to cache.Unloaded
+	// Wait ends the batch's part of the entry before this call. Hook.Park or Hook.Forget follows, unless earlier calls
+	// go back to the client first.
+	Wait
+	Refuse // the Hook has set the call's verdict to cache.Unloaded
 )
 
-// Hook lets a feature decide which calls enter the entries of a leader, and follow these entries. now is the time of the entry.
+// Hook lets a feature decide which calls go into the leader's entries, and track what happens to those entries. The now
+// parameters are the entry's time.
 type Hook interface {
-	// Previews reports whether Admit has to see the values on which a call will run. The call, or its transaction,
-	// then waits until all earlier writes have been applied.
+	// Previews reports whether Admit needs to see the values that a call will run on. If so, the call or its
+	// transaction waits until all earlier writes have been applied.
 	Previews(c *cache.Call) bool
 
-	// Admit decides whether the keys of a call are ready for it. The call may be a read.
+	// Admit decides whether a call's keys are ready for it. The call may be a read.
 	Admit(r *Request, c *cache.Call, now cache.Millis) Decision
 
-	// Divert decides whether the feature carries out an admitted call itself, or the transaction that begins with it.
+	// Divert decides whether the feature itself executes an admitted call, or the transaction that starts with it.
 	Divert(r *Request, c *cache.Call, now cache.Millis, judge Judge) Decision
 
-	// Accept notes that the next entry has a write.
+	// Accept is called for each write that goes into the next entry.
 	Accept(c *cache.Call, now cache.Millis)
 
-	// Withhold reports whether a confirmed read must return to its sender instead of running.
+	// Withhold reports whether a confirmed read must go back to its sender instead of running.
 	Withhold(r *Request) bool
 
-	// Park takes over a request whose batch has stopped because of the feature, and reports whether it has. Forget takes its place if the first
-	// calls of the batch are in an entry: the request does not wait yet.
+	// Park takes ownership of a request if the feature stopped its batch, and reports whether it did. Forget is called
+	// instead if the batch's first calls went into an entry, because the request then doesn't have to wait yet.
 	Park(r *Request) bool
 	Forget()
 
-	// Closed notes that an entry is complete. Ended notes that it has been applied, or never will be. It is called for the entries of other nodes too.
+	// Closed is called when an entry has been built. Ended is called when an entry has been applied or never will be,
+	// including other nodes' entries.
 	Closed(id uint64)
 	Ended(id uint64, applied bool)
 
-	// Replayed notes a call that has run from an entry for which no client of this node waits.
+	// Replayed is called for each call that ran from an entry that no local client is waiting for.
 	Replayed(c *cache.Call)
 }
 
-// State is replicated state beside the keys. Only entries change it, so it is equal on all replicas.
+// State is replicated state other than the keys. Only entries change it, so it is identical on all replicas.
 type State interface {
-	// Follow takes the arguments of an entry's preamble, or nil. It returns the recorder for the writes of the entry, or nil.
+	// Follow is given the arguments of an entry's preamble, or nil. It returns the recorder for the entry's writes, or
+	// nil.
 	Follow(preamble [][]byte) cache.Recorder
 
 	// Change applies an entry.Record. It reports whether the record is valid.
 	Change(space *cache.Space, args [][]byte, now cache.Millis, seed uint64) bool
 }
 
-// End is the end of a proposal that has not been applied, or the answer to a Confirm.
+// End is the outcome of a proposal that was not applied, or the answer to a Confirm.
 type End uint8
 
-// The ends.
+// The possible outcomes.
 const (
-	Elsewhere End = iota + 1 // the entry will never be applied: this node does not lead the shard, or another entry took its place
-	Busy                     // the entry will never be applied: a limit was reached, and the node may propose it again
-	DiskFull                 // the entry will never be applied: the disk is full
-	Unclear                  // the entry may still be applied
+	Elsewhere End = iota + 1 // will never be applied: this node is not the leader, or another entry replaced it
+	Busy                     // will never be applied: a limit was reached, and the node may propose it again
+	DiskFull                 // will never be applied: the disk is full
+	Unclear                  // may still be applied
 	Fresh                    // only for Confirm: the shard may be read now
 )
 
@@ -165,7 +175,7 @@ func (e End) String() string {
 	return [...]string{"0", "Elsewhere", "Busy", "DiskFull", "Unclear", "Fresh"}[e]
 }
 
-// Entry is a committed entry of a log. Nobody ever changes Data. An entry without Data has no commands.
+// Entry is a committed log entry. Data is immutable. An entry with empty Data contains no commands.
 type Entry struct {
 	Index uint64
 	Data  []byte

@@ -9,23 +9,23 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// proposal is an entry under way.
+// proposal is an entry in flight.
 type proposal struct {
 	id    uint64
-	parts Queue // the batches whose commands it has; empty: there is no such entry
-	full  bool  // it had no room for all batches that waited
-	vague bool  // its effect on memory is known only when it has been applied
-	bytes int   // of its commands
+	parts Queue // the batches whose commands are in the entry; empty if this slot is unused
+	full  bool  // the entry had no room for some of the waiting batches
+	vague bool  // its effect on memory is unknown until it has been applied
+	bytes int   // size of its commands
 	balance
 
 	left  time.Duration // when it was proposed
-	term  uint64        // in which it was submitted
-	until time.Duration // when the Pipeline gives it up, if it was submitted
+	term  uint64        // the Raft term in which it was submitted
+	until time.Duration // when the Pipeline gives up on it, if it was submitted
 }
 
-// propose closes the next entry and passes it to the log. It reports whether there was one.
+// propose builds the next entry and passes it to the log. It returns false if there was nothing to propose.
 func (p *Pipeline) propose() bool {
-	p.inFlight.due = p.entryDue() // once, because Allow and fill must agree
+	p.inFlight.due = p.entryDue() // computed once, because Allow and fill must agree
 	if p.CanPropose() && p.awaitsRewind() {
 		return false
 	}
@@ -60,16 +60,16 @@ func (p *Pipeline) propose() bool {
 	return true
 }
 
-// fill moves waiting batches to the next entry, if slot has a place for it. size is the length of its commands, or 0 if there is no entry.
-// A refused write keeps its place in its batch.
+// fill moves waiting batches into the next entry, if a slot is free. size is the length of the entry's commands, or 0
+// if there is no entry. A rejected write keeps its place in its batch.
 //
-// If a batch does not fit, the rest of it waits until its first part has been applied. Otherwise the first part could be
-// refused and run again after the second.
+// If only part of a batch fits, the rest waits until the first part has been applied. Otherwise the log could reject
+// the first part, which would then be retried after the second.
 func (p *Pipeline) fill() (e *proposal, size int) {
 	switch {
 	case p.held || p.writes.first == nil:
 		return nil, 0
-	case !p.Proposes(): // the batches return to their sessions, which find the new leader
+	case !p.Proposes(): // the batches go back to their sessions, which will find the new leader
 		p.back.add(&p.writes)
 		p.held = true
 		return nil, 0
@@ -89,7 +89,7 @@ func (p *Pipeline) fill() (e *proposal, size int) {
 		p.filling.built, p.filling.uncounted, p.filling.copied = 0, false, 0
 		size, full = p.fitRequest(r, e, size, judge)
 		switch {
-		case size > before: // it has writes in the entry, so it waits for the commit
+		case size > before: // the batch has writes in the entry, so it waits for the commit
 			e.parts.Push(p.writes.Pop())
 			if r.until = nil; r.waits {
 				p.Hook.Forget()
@@ -97,14 +97,14 @@ func (p *Pipeline) fill() (e *proposal, size int) {
 			if r.Then != nil && !full {
 				size, full = p.addNextBatches(r, e, size, judge)
 			}
-		case r.until != nil: // its first calls write nothing, and must run before the rest is judged
+		case r.until != nil: // its first calls don't write, and must run before the rest is checked
 			p.refused(p.writes.Pop())
-		case r.waits: // at the head of the queue, it would make all clients wait for its origin
+		case r.waits: // left at the head of the queue, it would make every client wait for its origin
 			r.Batch.Waits++
 			if !p.Hook.Park(p.writes.Pop()) {
 				panic("commit: a request waits for nothing")
 			}
-		case !full: // all its writes are refused; if the entry were full, it would have to keep its place
+		case !full: // all its writes were rejected; if the entry were full, it would have to stay queued
 			p.refused(p.writes.Pop())
 		}
 	}
@@ -115,7 +115,7 @@ func (p *Pipeline) fill() (e *proposal, size int) {
 	return e, size
 }
 
-// fitRequest is fit or fitTxn.
+// fitRequest calls fitTxn for a transaction, and fit for any other batch.
 func (p *Pipeline) fitRequest(r *Request, e *proposal, size int, judge Judge) (_ int, full bool) {
 	r.last, r.until, r.waits, r.confirmed = nil, nil, false, false
 	if r.Batch.Whole {
@@ -124,28 +124,29 @@ func (p *Pipeline) fitRequest(r *Request, e *proposal, size int, judge Judge) (_
 	return p.fit(r, size, judge)
 }
 
-// fit judges the writes of a batch and sets last to the last call for which an entry has room. size is the length of the
-// commands in the entry, before and after the batch. full is true if the entry has no room for the whole batch.
+// fit checks a batch's writes, and sets r.last to the last call that fits in the entry. It takes the length of the
+// entry's commands before the batch, and returns the length after it. full is true if the entry has no room for the
+// whole batch.
 func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 	if r.Judge != nil {
 		judge = r.Judge
 	}
 	for c := r.Batch.First; c != nil; r.last, c = c, c.Next {
-		if c.Answered() { // it has taken effect elsewhere, and must not run twice
+		if c.Answered() { // it already took effect elsewhere, and must not run twice
 			continue
 		}
-		// A batch cannot stop within an entry, and its client may not read.
+		// Limit the buffered replies: a batch cannot pause within an entry, and its client may not be reading.
 		if p.filling.copied > int64(r.Batch.Full) {
 			r.until = c
 			return size, false
 		}
-		// An earlier call may run for an unknown time, which a TTL in the same entry would lose.
+		// An earlier call may run for an unknown time, which would shorten a TTL set in the same entry.
 		if p.filling.uncounted && c.Cmd.Flags&cache.Write != 0 && script.UsesTime(c.Cmd, c.Args) {
 			r.until = c
 			return size, false
 		}
 		work := p.examine(c)
-		// A long call would delay the replies of the entry so far, and a preview must see their effects.
+		// A long call would delay the replies to the calls already in the entry, and a preview must see their effects.
 		if work >= cache.LongWork && size > 0 || p.awaitsPreview(c, size) {
 			return size, true
 		}
@@ -156,19 +157,19 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 		}
 		if write && c.Verdict != cache.Unloaded {
 			switch p.allowance.admit(r, c) {
-			case waitsForRoom: // the entry ends, or else smaller writes would take the room that evictions make
+			case waitsForRoom: // end the entry, or smaller writes would take the memory that evictions free
 				return size, true
 			case noRoom: // the later calls still run, because they may free memory
 				c.Verdict = cache.NoMemory
 				continue
 			}
 		}
-		// A call that waits for its origin holds back only its own client, so the entry stays open.
+		// A call that is waiting for its origin only blocks its own client, so the entry stays open.
 		if p.Hook != nil && p.stops(r, c, judge) {
 			r.waits = true
 			return size, false
 		}
-		// The writes behind a long read need a later time than this entry has.
+		// Writes that follow a long read need a later time than this entry's.
 		if long && !write && c.Next != nil {
 			r.until = c.Next
 			return size, false
@@ -177,7 +178,8 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 			continue
 		}
 		adds := p.foresee(c, new(cache.Tally))
-		// At these levels no replica measures a command, so only the estimate keeps it from killing all of them.
+		// Replicas don't measure commands at these levels, so only the estimate keeps a huge one from crashing them
+		// all.
 		if adds > p.filling.bound.Bytes() && p.Terms.Level < level.Budget {
 			c.Verdict = cache.Outgrown
 			continue
@@ -189,7 +191,7 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 		if c.Verdict != cache.Accepted {
 			continue
 		}
-		if size > 0 && size+length+extra > p.most { // an empty entry takes it anyway, or it would wait forever
+		if size > 0 && size+length+extra > p.most { // an empty entry must take it, or it would wait forever
 			return size, true
 		}
 		size += length + extra
@@ -198,7 +200,7 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 			p.Hook.Accept(c, p.clock)
 		}
 		size += p.Waiters.Attach(r, c, p.most-size, p.clock, judge)
-		// The next write needs a bound from the memory that this one leaves, and a time after its end.
+		// The next write needs a bound based on the memory left after this one, and a time after this one ends.
 		if p.filling.grows(adds) || long {
 			r.last, p.filling.long = c, true
 			return size, true
@@ -207,8 +209,8 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 	return size, false
 }
 
-// replyBytes estimates the memory of the reply to a read. For a slow command it is a guess, which lets one slice of
-// them share an entry.
+// replyBytes estimates the size of a read's reply. For slow commands it is a guess, chosen so that one slice's worth of
+// them can share an entry.
 func (p *Pipeline) replyBytes(c *cache.Call) int64 {
 	if c.Cmd.Flags&(cache.Fast|cache.ReadOnly) == cache.ReadOnly {
 		return pipelinedReplyBytes * slowCost / sliceCalls
@@ -216,12 +218,12 @@ func (p *Pipeline) replyBytes(c *cache.Call) int64 {
 	return p.allowance.space.Copies(c)
 }
 
-// awaitsPreview reports whether a call has to wait for earlier writes: see Hook.Previews. For size see fit.
+// awaitsPreview reports whether a call must wait for earlier writes; see Hook.Previews. size is as in fit.
 func (p *Pipeline) awaitsPreview(c *cache.Call, size int) bool {
 	return p.Hook != nil && p.Hook.Previews(c) && (size > 0 || !p.settled() || p.besides(nil))
 }
 
-// stops reports whether the Hook ends the entry before a call. The calls before a diverted one have to run first.
+// stops reports whether the Hook stops a batch before call c. Calls that precede a diverted call must run first.
 func (p *Pipeline) stops(r *Request, c *cache.Call, judge Judge) bool {
 	if d := p.Hook.Admit(r, c, p.clock); d != Proceed {
 		return d == Wait
@@ -233,8 +235,8 @@ func (p *Pipeline) stops(r *Request, c *cache.Call, judge Judge) bool {
 	return waits
 }
 
-// tooLong reports whether an entry cannot have a command or transaction of this length. Nodes that know only the levels below
-// level.Terms refuse an entry of more than cache.MaxReplicated bytes, so there the rest of the entry counts, too.
+// tooLong reports whether a command or transaction of this length is too large for an entry. Nodes that predate
+// level.Terms reject any entry larger than cache.MaxReplicated, so at those levels the rest of the entry counts too.
 func (p *Pipeline) tooLong(length int) bool {
 	if p.Terms.Level < level.Terms {
 		length += entry.PrefixBytes + len(p.preamble)
@@ -242,7 +244,7 @@ func (p *Pipeline) tooLong(length int) bool {
 	return length > cache.MaxReplicated
 }
 
-// encode returns the bytes of an entry. committed.stamp counts its writes in the same order.
+// encode serializes an entry. It must number the writes in the same order as committed.stamp.
 func (p *Pipeline) encode(e *proposal, size int) []byte {
 	w := &p.writer
 	w.Timing, w.Bound, w.Spare = p.timingOf(e), p.filling.bound, p.filling.spare
@@ -282,8 +284,8 @@ func (p *Pipeline) encode(e *proposal, size int) []byte {
 	return w.Finish()
 }
 
-// take ends the entry under way with an id, and returns it. It has no parts if there is no such entry: then another
-// node or an earlier process has proposed it, or this Pipeline has given it up.
+// take removes and returns the in-flight entry with the given id. The result has no parts if there is no such entry,
+// which means that another node or an earlier process proposed it, or that this Pipeline gave up on it.
 func (p *Pipeline) take(id uint64) (taken proposal) {
 	for i := range p.entries {
 		if e := &p.entries[i]; e.id == id && e.parts.first != nil {
@@ -294,7 +296,7 @@ func (p *Pipeline) take(id uint64) (taken proposal) {
 	return taken
 }
 
-// proposing reports whether an entry is under way.
+// proposing reports whether any of this Pipeline's own entries is in flight.
 func (p *Pipeline) proposing() bool {
 	for i := range p.entries {
 		if p.entries[i].parts.first != nil {

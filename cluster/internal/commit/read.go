@@ -9,22 +9,22 @@ import (
 	"duva/cluster/internal/commit/pendingkeys"
 )
 
-// ReadCounts counts the calls of batches without writes. Any goroutine may read it.
+// ReadCounts counts the calls in read-only batches. Any goroutine may read it.
 type ReadCounts struct {
-	Remote     atomic.Int64 // have waited for Cluster.Confirm, or were forwarded by another node
-	Local      atomic.Int64 // have run under the lease of a leader, or without any
-	AtFollower atomic.Int64 // have run under the lease of a follower
+	Remote     atomic.Int64 // calls that waited for Cluster.Confirm, or were forwarded by another node
+	Local      atomic.Int64 // calls that ran under a leader's lease, or needed no lease
+	AtFollower atomic.Int64 // calls that ran under a follower's lease
 }
 
-// readIndex is a Cluster.Confirm under way.
+// readIndex is a Cluster.Confirm in flight.
 type readIndex struct {
 	id    uint64
-	open  bool // false: there is no such Confirm
+	open  bool // false if this slot is unused
 	asked time.Duration
-	reads Queue // empty: it only measures the round trip
+	reads Queue // empty if the request only measures the round trip
 }
 
-// confirm asks for confirmations while reads wait and a readIndex is free.
+// confirm requests confirmations as long as reads are waiting and a readIndex slot is free.
 func (p *Pipeline) confirm() {
 	for !p.held && (p.reads.first != nil || p.inFlight.probeDue() && !p.sealed) {
 		i, underWay, now := 0, 0, p.Env.Elapsed()
@@ -48,7 +48,8 @@ func (p *Pipeline) confirm() {
 	}
 }
 
-// Confirmed takes the answer to Cluster.Confirm. The ids that are under way differ modulo UnderWay, so the caller can keep the answers in an array.
+// Confirmed delivers the answer to Cluster.Confirm. The ids in flight are distinct modulo UnderWay, so the caller can
+// keep the answers in an array.
 func (p *Pipeline) Confirmed(id uint64, end End) {
 	var reads Queue
 	if q := &p.indexes[id%UnderWay]; q.id == id && q.open {
@@ -64,13 +65,13 @@ func (p *Pipeline) Confirmed(id uint64, end End) {
 		}
 		p.ready.add(&reads)
 	case p.Submits:
-		p.putBack(&reads, &p.reads, Busy) // the node asks the next leader
+		p.putBack(&reads, &p.reads, Busy) // retry with the next leader
 	default:
 		p.putBack(&reads, &p.reads, end)
 	}
 }
 
-// ConfirmsScript reports whether the reads that wait for a confirmation contain a script.
+// ConfirmsScript reports whether the reads waiting for confirmation id include a script.
 func (p *Pipeline) ConfirmsScript(id uint64) bool {
 	q := &p.indexes[id%UnderWay]
 	for r := q.reads.first; r != nil && q.id == id; r = r.next {
@@ -90,7 +91,7 @@ func hasScript(b *cache.Batch) bool {
 	return false
 }
 
-// Unaffected reports whether no pending entry can change the replies to a batch of reads.
+// Unaffected reports whether the replies to a read-only batch are independent of all pending entries.
 func (r *Request) Unaffected(by *pendingkeys.Keys) bool {
 	if by.Empty() {
 		return true
@@ -108,7 +109,7 @@ func (r *Request) Unaffected(by *pendingkeys.Keys) bool {
 	return !r.Batch.Whole || r.Sender.Watches() == 0
 }
 
-// namesItsKeys reports whether a call surely uses no other keys than those in its arguments.
+// usesOnlyItsKeys reports whether a call is certain to access only the keys in its arguments.
 func namesItsKeys(c *cache.Call) bool {
 	s, _ := script.Of(c.Cmd)
 	return len(c.Keys) > 0 && c.Cmd.Scope == cache.ScopeKeys && (s == nil || s.Confined)
@@ -119,7 +120,7 @@ func (p *Pipeline) runReady() {
 	if p.ready.first == nil {
 		return
 	}
-	now := p.Time() // all these batches have arrived before it, and are answered after it
+	now := p.Time() // after all these batches arrived, and before any of them is answered
 	p.lap()
 	for r := p.ready.Pop(); r != nil; r = p.ready.Pop() {
 		fails := r.last != nil
@@ -139,8 +140,7 @@ func (p *Pipeline) runReady() {
 	}
 }
 
-// readsOn queues the reads that the confirmation of a batch covers beside those that have run, and reports whether
-// there are any.
+// continueReads queues the remaining reads that are covered by r's confirmation, and reports whether there are any.
 func (p *Pipeline) readsOn(r *Request, sliced bool) bool {
 	if !sliced {
 		if r = r.nextRead(); r == nil {
@@ -159,16 +159,16 @@ func (p *Pipeline) readsOn(r *Request, sliced bool) bool {
 	return true
 }
 
-// readSlices runs the next slice of each long batch of reads.
+// readSlices runs the next slice of each long read-only batch.
 func (p *Pipeline) readSlices() {
 	p.ready.add(&p.sliced)
 	p.Advance()
 }
 
-// slowCost is the number of fast commands that take as long as any other, for sliceCalls.
+// slowCost is how much a command without the Fast flag counts toward sliceCalls. A fast command counts as 1.
 const slowCost = 4
 
-// cost returns the part of sliceCalls that a call takes.
+// cost returns how much a call counts toward sliceCalls.
 func cost(c *cache.Call) int {
 	if c.Cmd.Flags&cache.Fast != 0 {
 		return 1
@@ -176,7 +176,7 @@ func cost(c *cache.Call) int {
 	return slowCost
 }
 
-// nextSlice returns the first call of a batch of reads that has to wait for another turn, or nil.
+// nextSlice returns the first call in a read-only batch that must wait for a later turn, or nil.
 func nextSlice(b *cache.Batch) *cache.Call {
 	c := b.First
 	for spent := 0; c != nil && spent < sliceCalls; c = c.Next {
@@ -185,7 +185,8 @@ func nextSlice(b *cache.Batch) *cache.Call {
 	return c
 }
 
-// runHolding is a function of its own because a closure in the loop of runReady would allocate for each request.
+// runHolding runs an exclusive request once all shards are held. It is a separate function because a closure in
+// runReady's loop would allocate for every request.
 func (p *Pipeline) runHolding(r *Request) {
 	p.Cluster.HoldAll(func() {
 		p.ready.Push(r)
@@ -193,32 +194,34 @@ func (p *Pipeline) runHolding(r *Request) {
 	})
 }
 
-// Finish ends a request after Read, unless the Hook parks it.
+// Finish completes a request after Read, unless the Hook parks it.
 func (p *Pipeline) Finish(r *Request) {
 	if p.Hook == nil || !p.Hook.Park(r) {
 		p.finished(r)
 	}
 }
 
-// Read runs a batch at once. It must change nothing: its writes, if it has any, have been refused or find nothing to do at this time.
+// Read runs a batch immediately. The batch must not change anything: any writes in it must have been rejected, or have
+// nothing to do at time now.
 func (p *Pipeline) Read(r *Request, now cache.Millis) {
 	p.lap()
 	p.read(r, now)
 }
 
-// lap returns the time since its last call. Batches that run one after the other share a look at the clock, which takes as long as a GET.
+// lap returns the time since it was last called. Consecutive batches share one clock reading, because reading the clock
+// takes as long as a GET.
 func (p *Pipeline) lap() time.Duration {
 	last := p.lapped
 	p.lapped = p.Env.Elapsed()
 	return p.lapped - last
 }
 
-// spend adds the time of a slice to its batch.
+// spend charges the time of the last slice to its batch.
 func (p *Pipeline) spend(b *cache.Batch) {
 	b.Spent += p.lap()
 }
 
-// read runs a batch, and reports whether it has stopped only because its slice has ended.
+// read runs a batch, and reports whether it stopped only because its slice ended.
 func (p *Pipeline) read(r *Request, now cache.Millis) (sliced bool) {
 	b, first := r.Batch, r.Batch.First
 	b.Timing.Began = p.lapped
@@ -236,7 +239,7 @@ func (p *Pipeline) read(r *Request, now cache.Millis) (sliced bool) {
 		defer cutBefore(b, r.until)()
 		r.until = nil
 	}
-	if full := b.Full; r.last != nil { // all calls fail, and none may remain for another node
+	if full := b.Full; r.last != nil { // every call fails, and none may be left over for another node
 		b.Full = 0
 		p.executor.space.Run(b)
 		b.Full = full
@@ -254,7 +257,7 @@ func (p *Pipeline) read(r *Request, now cache.Millis) (sliced bool) {
 	return sliced && b.First == nil
 }
 
-// cutBefore ends a batch before one of its calls. The function that it returns adds the rest again.
+// cutBefore truncates a batch before the call rest. It returns a function that reattaches the remaining calls.
 func cutBefore(b *cache.Batch, rest *cache.Call) func() {
 	last := b.First
 	for last.Next != rest {

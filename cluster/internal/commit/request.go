@@ -2,52 +2,53 @@ package commit
 
 import "duva/cache"
 
-// Request is a batch on its way through a Pipeline. It belongs to the Pipeline from Add until it is in Executor.Finished, or the Hook parks it.
-// Calls that remain in the batch then have not run, and the sender finds out where to run them.
+// Request is a batch passing through a Pipeline. The Pipeline owns it from Add until it appears in Executor.Finished or
+// the Hook parks it. Any calls left in the batch at that point have not run, and the sender must work out where to run
+// them.
 type Request struct {
 	Batch  *cache.Batch
 	Sender Sender
 
-	Judge     Judge // replaces cache.Space.Judge, and the request gets only one entry if the disk is full; may be nil
+	Judge     Judge // if set, replaces cache.Space.Judge, and the request is not retried if the disk is full
 	Frees     int64 // bytes that the batch evicts
-	Urgent    bool  // it precedes the writes that wait
-	Exclusive bool  // it is a transaction that uses other shards too: see Cluster.HoldAll
-	Pop       bool  // it is the pop of a waiting client: see Waiters
+	Urgent    bool  // goes ahead of the queued writes
+	Exclusive bool  // a transaction that also uses other shards; see Cluster.HoldAll
+	Pop       bool  // a blocked client's pop; see Waiters
 
-	Pops []Attached // in the entry, in the order of their calls
+	Pops []Attached // the pops in the same entry, in the order of the calls that they follow
 
-	// Then is the next batch of the same client, which may run with this one: see pipelined_txns.go. Neither watches
-	// keys.
+	// Then is the same client's next batch, which may run together with this one; see pipelined_txns.go. Neither batch
+	// watches keys.
 	Then    *Request
-	follows bool // it is in an entry behind the batch whose Then it is
-	replies int  // bytes of those to the earlier batches that share its confirmation
-	ran     int  // calls of those batches in the present turn
+	follows bool // this batch is in an entry as the Then of the previous batch
+	replies int  // size of the replies to the earlier batches that share its confirmation
+	ran     int  // how many calls of those batches ran in the current turn
 
-	confirmed  bool // it may read
-	sendsPlain bool // it publishes outside the log, perhaps only after its rest has been proposed: see pastOf
+	confirmed  bool // its reads have been confirmed
+	sendsPlain bool // it publishes outside the log, possibly after its remaining calls are proposed; see pastOf
 
 	next  *Request
-	last  *cache.Call // the last call that runs with the entry; nil: not in an entry, and the batch may stop when it is full
-	until *cache.Call // the request returns to its client before this call, which the Hook diverts or long replies precede; nil: it has none
-	waits bool        // the Hook has stopped the first call that is not in the entry
-	tries uint8       // number of entries that were at another index than at
-	at    uint64      // the only index at which the entry may run the transaction; 0: any
+	last  *cache.Call // the last call that runs with the entry; if nil, it is in no entry and may stop when full
+	until *cache.Call // if set, go back to the client before this call, e.g. after large replies or for the Hook
+	waits bool        // the Hook stopped the first call that is not in the entry
+	tries uint8       // how many of its entries landed at the wrong index
+	at    uint64      // the only log index at which the transaction may run, or 0 for any
 }
 
-// Sender is the client of a Request, or a part of the server. It knows the keys that a transaction watches.
+// Sender is the client, or the part of the server, that sent a Request. It knows which keys a transaction watches.
 type Sender interface {
 	Watches() int                  // the number of watched keys
-	Watched(k *cache.Key) bool     // reports whether this is one of them, in any database
-	Touched(now cache.Millis) bool // reports whether one of them has changed
+	Watched(k *cache.Key) bool     // reports whether k is watched, in any database
+	Touched(now cache.Millis) bool // reports whether a watched key has changed
 }
 
-// Attached is the pop of a waiting client in the entry of another client's call.
+// Attached is a blocked client's pop that shares an entry with another client's call.
 type Attached struct {
 	after *cache.Call
 	Pop   *Request
 }
 
-// Attach makes a pop run directly after a call of the request. In a transaction, after is the last call.
+// Attach schedules a pop to run directly after one of the request's calls. In a transaction, after is the last call.
 func (r *Request) Attach(after *cache.Call, pop *Request) {
 	pop.last = pop.Batch.First
 	r.Pops = append(r.Pops, Attached{after, pop})
@@ -65,12 +66,12 @@ func firstWrite(b *cache.Batch) *cache.Call {
 	return c
 }
 
-// proposed reports whether a call of a batch in an entry is in the entry itself.
+// proposed reports whether a call is encoded in its batch's entry. Reads and rejected writes are not.
 func proposed(c *cache.Call) bool {
 	return c.Cmd.Flags&cache.Write != 0 && c.Verdict == cache.Accepted
 }
 
-// Queue is a list of requests. A request is in one queue at a time.
+// Queue is a linked list of requests. A request can only be in one queue at a time.
 type Queue struct {
 	first, last *Request
 	n           int

@@ -5,11 +5,12 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// A proposer names a script by its digest if Pipeline.Texts has it. That is a guess, because entries that it has not
-// applied yet may displace the text. All replicas then find the entry void, and the proposer puts its writes into
-// another one with whole texts. So a wrong guess costs one round trip, whatever the proposer believes about the log.
+// The proposer refers to a script by its digest if the script is in Pipeline.Texts. This is a guess, because entries
+// that it has not applied yet may evict the script. Every replica then finds the entry void, and the proposer retries
+// its writes in a new entry with the full sources. So however stale the proposer's view of the log is, a wrong guess
+// only costs one round trip.
 
-// noTexts stays empty.
+// noTexts is always empty.
 var noTexts entry.Texts
 
 // knownTexts returns entry.Writer.Known for the next entry.
@@ -29,13 +30,14 @@ func (p *Pipeline) listTexts(e *proposal) {
 	for r := e.parts.first; r != nil; r = r.next {
 		for c := r.Batch.First; c != r.last.Next; c = c.Next {
 			if proposed(c) && p.writer.List(c) && p.Hook != nil {
-				e.full = false // the Hook would admit the calls of a further entry as if this one had run
+				e.full = false // don't send another entry early: the Hook would assume that this one had run
 			}
 		}
 	}
 }
 
-// applyTexts applies the texts of an entry that is being opened. It returns the entry, without commands if it is void.
+// applyTexts updates the script cache from an entry that is being opened. It returns the entry, stripped of its
+// commands if it is void.
 func (p *Pipeline) applyTexts(data []byte) []byte {
 	c, void := &p.committed, false
 	c.listed, void = p.Texts.Apply(data, c.listed)

@@ -6,15 +6,16 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// These limit the entries that the reader of a socket applies at a time. Waking a worker takes less time than applying
-// more, or than a longer search for scripts.
+// These limit how much the goroutine that reads a socket applies at a time. Beyond them, waking a worker is cheaper
+// than applying the entries or searching them for scripts.
 const (
-	briefBytes    = 16 << 10 // of any commands, and of scripts without loops: about a millisecond
-	searchedWords = 1 << 10  // of further entries, which may have a few large values
+	briefBytes    = 16 << 10 // ordinary commands and scripts without loops: about a millisecond
+	searchedWords = 1 << 10  // for searching the other entries, which may contain a few large values
 	searchedBytes = 1 << 20
 )
 
-// MayStall reports whether Apply may keep its goroutine for long with some entries. No result depends on the answer.
+// MayStall reports whether applying entries may block the calling goroutine for a long time. It only affects
+// scheduling, never results.
 func (p *Pipeline) MayStall(entries []Entry) bool {
 	words, length := searchedWords, 0
 	for _, e := range entries {
@@ -32,8 +33,8 @@ func (p *Pipeline) MayStall(entries []Entry) bool {
 	return false
 }
 
-// runsUnbounded reports whether a batch that waits for an entry has an unbounded script. If that only reads, the entry
-// does not contain it.
+// runsUnbounded reports whether a batch waiting for entry id contains an unbounded script. The entry alone doesn't
+// tell, because it omits read-only scripts.
 func (p *Pipeline) runsUnbounded(id uint64) bool {
 	parts := p.committed.parts
 	for i := range p.entries {

@@ -6,29 +6,30 @@ import (
 	"duva/cluster/internal/commit/entry"
 )
 
-// With Ports.Submits, the Pipeline of each node closes entries with the writes of its own clients. A follower submits its entries to the
-// leader, which appends them as guests. The follower recognizes them when they are applied, and answers its clients. So no reply travels, and
-// a client's pipeline stays one.
+// With Ports.Submits, every node's Pipeline builds entries from its own clients' writes. A follower submits its entries
+// to the leader, which appends them to the log. The follower recognizes them when it applies them, and answers its
+// clients. So replies never cross the network, and a client's pipeline is not split up.
 //
 //	follower: Pipeline --Log.Propose--> leader: Receive --Cluster.Append--> the log
 //	replies <-- follower: Apply <----------------------------------------------+
 //
-// An entry may only be appended in the term in which it was submitted. Terms never fall in a log. So when a node applies an entry of a later
-// term, it knows that its older entries under way will never be applied, and submits their writes again. No write takes effect twice, and
-// the log has to remember nothing for that.
+// An entry may only be appended in the term in which it was submitted, and terms never decrease in a log. So when a
+// node applies an entry from a later term, it knows that its older in-flight entries will never be applied, and it
+// resubmits their writes. No write takes effect twice, and the log needs no deduplication state.
 
-// MostGuests limits the entries of other nodes that a leader holds. Each node has UnderWay at most. Further ones are declined.
+// MostGuests is the maximum number of forwarded entries ("guests") that a leader holds for other nodes. Any more are
+// declined. Each node has at most UnderWay entries in flight.
 const MostGuests = 64
 
-// Submission is an entry that another node has submitted in a term. Data has at least a header.
+// Submission is an entry that another node submitted in a given term. Data contains at least the entry's prefix.
 type Submission struct {
 	From [20]byte
 	Term uint64
 	Data []byte
 }
 
-// Receive takes an entry of another node, and changes its time. The entry waits while a transaction with watched keys needs a log without
-// entries under way.
+// Receive accepts another node's entry, whose time it will overwrite. The entry is queued while a transaction with
+// watched keys is waiting for the log to drain.
 func (p *Pipeline) Receive(s Submission) {
 	if len(p.guests)+len(p.lobby) >= MostGuests {
 		p.Cluster.Decline(s.From, entry.ID(s.Data), Busy)
@@ -40,7 +41,7 @@ func (p *Pipeline) Receive(s Submission) {
 	}
 }
 
-// admitGuests passes the waiting entries of other nodes to the log.
+// appendForwarded passes the queued entries from other nodes to the log.
 func (p *Pipeline) admitGuests() {
 	if len(p.lobby) == 0 || p.awaitsRewind() {
 		return
@@ -62,24 +63,25 @@ func (p *Pipeline) admitGuests() {
 	p.lobby = slices.Delete(p.lobby, 0, taken)
 }
 
-// GiveUp ends the submitted entries whose outcome has not become known in time, for example because the connection to the leader has lost
-// them. It reports whether any submitted entry was under way.
+// GiveUp times out the submitted entries whose outcome is still unknown, for example because they were lost on the way
+// to the leader. It reports whether any submitted entry was in flight.
 func (p *Pipeline) GiveUp() bool {
 	submitted, now := p.Submits && p.proposing(), p.Env.Elapsed()
 	p.endSubmitted(Unclear, func(e *proposal) bool { return e.until < now })
 	return submitted
 }
 
-// Reset notes that a snapshot replaces the keys. It may contain the submitted entries.
+// Reset tells the Pipeline that a snapshot is replacing the keyspace. The snapshot may or may not include the submitted
+// entries.
 func (p *Pipeline) Reset() {
 	p.endSubmitted(Unclear, func(*proposal) bool { return true })
-	p.back.add(&p.sliced) // their confirmation was for the former keys
+	p.back.add(&p.sliced) // their confirmation was for the old keyspace
 	p.index = 0
 	p.Texts = entry.Texts{}
 	p.forgetClock()
 }
 
-// fence ends the submitted entries from terms before that of an entry which is being applied.
+// fence aborts the entries that were submitted before term, which is the term of the entry being applied.
 func (p *Pipeline) fence(term uint64) {
 	p.endSubmitted(Busy, func(e *proposal) bool { return e.term < term })
 }

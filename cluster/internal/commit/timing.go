@@ -7,17 +7,18 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// The commands of an entry get their time before they run. Two rules keep clients from noticing that.
+// An entry's commands are given their time before they run. Two rules keep clients from noticing.
 //
-// Each script has a microsecond of its own, its tick. The leader hands them out in the order of the log, and writes
-// them into the entry.Timing. So a replica needs no state to agree on them. It only remembers the last one, in case
-// that it becomes the leader with a clock that is behind.
+// First, each script gets its own microsecond, called its tick. The leader assigns ticks in log order and records them
+// in the entry.Timing, so replicas agree on them without any state. A replica only remembers the last tick, in case it
+// becomes the leader while its clock is behind.
 //
-// If an entry may run long, the next one gets its time only when that one has been applied. Otherwise a TTL could end
-// before its command has run. Commands share an entry until they are expected to run long together. For a script that
-// is only a forecast, which saves resending: checkpoint.go says what happens if it is wrong.
+// Second, if an entry may run long, the next entry is not given its time until that one has been applied. Otherwise a
+// TTL could expire before the command that sets it has run. Commands share an entry until their combined work is
+// expected to be long. For scripts, that is only a forecast, which saves resending commands; checkpoint.go explains
+// what happens if it is wrong.
 
-// timingOf returns the Timing of an entry that is being closed.
+// timingOf returns the Timing for the entry being built.
 func (p *Pipeline) timingOf(e *proposal) entry.Timing {
 	if p.Terms.Level < level.Timing || !p.filling.scripts && !p.filling.long {
 		return entry.Timing{}
@@ -35,7 +36,7 @@ func (p *Pipeline) timingOf(e *proposal) entry.Timing {
 	return t
 }
 
-// retime gives the entry of another node its time in the log of this leader, so that times never fall.
+// retime stamps another node's entry with this leader's time, so that times in the log never decrease.
 func (p *Pipeline) retime(data []byte) {
 	p.clock = p.Time()
 	entry.SetTime(data, p.clock)
@@ -48,7 +49,7 @@ func (p *Pipeline) retime(data []byte) {
 	}
 }
 
-// takeTicks returns the first of n ticks for the next entry.
+// takeTicks reserves n ticks for the next entry, and returns the first.
 func (p *Pipeline) takeTicks(n uint32) int64 {
 	began := p.clock * 1000
 	if p.tick > began+mostAhead*1000 { // the clock has been set back
@@ -59,7 +60,7 @@ func (p *Pipeline) takeTicks(n uint32) int64 {
 	return first
 }
 
-// stampTicks gives the scripts of a batch in the open entry their ticks.
+// stampTicks assigns ticks to a batch's scripts in the open entry.
 func (c *committed) stampTicks(r *Request) {
 	for call := r.Batch.First; call != r.last.Next; call = call.Next {
 		if entry.IsScript(call) {
@@ -69,29 +70,29 @@ func (c *committed) stampTicks(r *Request) {
 	}
 }
 
-// filling describes the entry that is being filled.
+// filling describes the entry being built.
 type filling struct {
-	scripts bool       // it may have scripts
-	long    bool       // it may run long
-	work    cache.Work // that its commands are expected to take
+	scripts bool       // the entry may contain scripts
+	long    bool       // the entry may run long
+	work    cache.Work // the expected work of its commands
 
-	bound cache.Mebibytes // of its commands; 0: none has needed it yet
-	spare cache.Mebibytes // goes with bound
-	adds  int64           // bytes that they are expected to add beside their arguments
+	bound cache.Mebibytes // memory bound for its commands, or 0 until one of them needs it
+	spare cache.Mebibytes // see cache.Call.Spare
+	adds  int64           // bytes that its commands are expected to add on top of their arguments
 
-	// Of the calls of the present client so far:
-	copied    int64      // bytes of their replies, if memory is limited
-	built     cache.Work // a measure of the values that they may have built: see cache.Space.ForeseeAfter
-	uncounted bool       // one is a script that may run long, but only here, so no checkpoint can follow it
+	// For the current client's calls so far:
+	copied    int64      // size of their replies, if memory is limited
+	built     cache.Work // a measure of the values that they may have built; see cache.Space.ForeseeAfter
+	uncounted bool       // one is a read-only script that may run long; no checkpoint can count its work
 }
 
-// add counts the work of a command or transaction, and reports whether the entry has to end with it.
+// add adds the work of a command or transaction, and reports whether the entry must end after it.
 func (f *filling) add(work cache.Work) (long bool) {
 	f.work = min(f.work+work, cache.LongWork)
 	return work > 0 && f.work == cache.LongWork
 }
 
-// examine notes whether a call for the next entry is a script, and returns the work that it is expected to take.
+// examine returns the expected work of a call for the next entry, and records whether it is a script.
 func (p *Pipeline) examine(c *cache.Call) cache.Work {
 	f := &p.filling
 	if !entry.IsScript(c) {
@@ -114,7 +115,8 @@ func (p *Pipeline) examine(c *cache.Call) cache.Work {
 	return max(s.Foresee(), leastScriptWork)
 }
 
-// leastScriptWork is the most that a script does whose forecast is 0. So many quick ones end no entry at a checkpoint.
+// minScriptWork is the minimum work assumed for an unbounded script. It is the most that a script with a forecast of 0
+// does, so a run of quick scripts never ends an entry at a checkpoint.
 const leastScriptWork = 40_000
 
 // awaitsLong reports whether an entry that may run long is in flight, or is being applied.

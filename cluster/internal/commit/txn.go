@@ -5,21 +5,25 @@ import (
 	"duva/cluster/internal/commit/entry"
 )
 
-// A transaction is in one entry, so a crash never shows half of it, and replicas run it in one turn. Whether it may run depends on the keys
-// that its client watches. The Pipeline knows this for the entries that have been applied. So it proposes such a transaction only if no other
-// entry is under way, and writes the index that the entry will have behind MULTI. If the log has another entry at that index, perhaps one of an
-// earlier leader, all replicas skip the transaction, and the Pipeline judges it anew. So no update is lost, whatever it believes about the log.
+// A transaction is always in a single entry, so a crash never exposes half of it, and replicas run it in one turn.
+//
+// Whether it may run depends on the keys that its client watches, and the Pipeline only knows their state as of the
+// entries applied so far. So it proposes such a transaction only when no other entry is in flight, and writes the
+// entry's expected index after MULTI. If the entry lands at a different index, perhaps because an earlier leader's
+// entry came first, every replica skips the transaction, and the Pipeline checks it again. So no update is lost,
+// however stale the Pipeline's view of the log is.
 
-// Limits of transactions whose clients watch keys.
+// Limits for transactions with watched keys.
 const (
-	txnTries = 3       // after so many entries at a wrong index, the client's reply is the one for a changed key
-	txnLooks = 1 << 16 // comparisons of keys for one transaction. If it needs more, it waits for the next entry
+	txnTries = 3       // after this many entries at the wrong index, reply as if a watched key had changed
+	txnLooks = 1 << 16 // key comparisons per transaction; one that needs more waits for the next entry
 )
 
-// CheckTxn returns the verdict of a transaction: it is refused if a watched key has changed, or if judge refuses one of its calls.
+// CheckTxn returns a transaction's verdict. It is rejected if a watched key has changed, or if judge rejects any of its
+// calls.
 func CheckTxn(b *cache.Batch, touched bool, judge Judge) cache.Verdict {
 	if b.First.Answered() {
-		return cache.Accepted // it has taken effect elsewhere
+		return cache.Accepted // it already took effect elsewhere
 	}
 	if touched {
 		return cache.Touched
@@ -32,8 +36,8 @@ func CheckTxn(b *cache.Batch, touched bool, judge Judge) cache.Verdict {
 	return cache.Accepted
 }
 
-// fitTxn is fit for a transaction, which an entry contains as a whole or not at all. full is also true if the
-// transaction has to wait until other entries have been applied, or if writes in the same entry may change a watched key.
+// fitTxn is like fit, but for a transaction, which goes into an entry entirely or not at all. full is also true if the
+// transaction must wait for other entries to be applied, or if writes in the same entry may change a watched key.
 func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int, full bool) {
 	b := r.Batch
 	if b.First.Answered() {
@@ -76,23 +80,23 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 		}
 	}
 	switch {
-	case r.tries >= txnTries: // a client that watches keys expects this reply, and tries again by itself
+	case r.tries >= txnTries: // a client that watches keys expects this reply, and will retry
 		verdict = cache.Touched
 	case p.tooLong(length):
 		verdict = cache.TooLong
 	case verdict == cache.Outgrown:
-		b.Last.Bound, b.Last.Spare = p.filling.bound, p.filling.spare // EXEC has the error of the last call
+		b.Last.Bound, b.Last.Spare = p.filling.bound, p.filling.spare // EXEC reports the last call's error
 	}
 	b.Refuse(verdict)
 	r.at = 0
 	if verdict != cache.Accepted {
 		return size, false
 	}
-	if work == cache.LongWork && size > 0 { // it would delay the replies of the entry so far
+	if work == cache.LongWork && size > 0 { // it would delay the replies to the calls already in the entry
 		return size, true
 	}
 	watches := r.Sender.Watches() > 0
-	// Touched knows only the applied writes. One that is still in flight could change a watched key unnoticed.
+	// Touched only knows about applied writes. A write that is still in flight could change a watched key unnoticed.
 	if size > 0 && size+length > p.most || watches && (!p.settled() || p.besides(e) || e.changes(r.Sender)) {
 		return size, true
 	}
@@ -107,7 +111,7 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 			}
 		}
 	}
-	if r.last = b.Last; watches { // at any other index, an entry that this node does not know comes first
+	if r.last = b.Last; watches { // any other index would mean that an entry unknown to this node came first
 		r.at = p.index + 1
 	}
 	size += length
@@ -117,7 +121,7 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 	return size + p.Waiters.Attach(r, b.First, p.most-size, p.clock, judge), long
 }
 
-// besides reports whether another entry than e is under way.
+// othersInFlight reports whether any entry other than e is in flight.
 func (p *Pipeline) besides(e *proposal) bool {
 	for i := range p.entries {
 		if other := &p.entries[i]; other != e && other.parts.first != nil {
@@ -127,7 +131,7 @@ func (p *Pipeline) besides(e *proposal) bool {
 	return len(p.guests) > 0
 }
 
-// changes reports whether writes in an entry may change a key that a client watches.
+// changes reports whether the entry's writes may change a key that client watches.
 func (e *proposal) changes(client Sender) bool {
 	looks := 0
 	for r := e.parts.first; r != nil; r = r.next {
@@ -152,5 +156,5 @@ func (e *proposal) changes(client Sender) bool {
 	return false
 }
 
-// misses reports whether a transaction must not run with the entry at an index.
+// misses reports whether the transaction must be skipped because its entry landed at the wrong index.
 func (r *Request) misses(index uint64) bool { return r.at != 0 && r.at != index }
