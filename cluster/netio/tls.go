@@ -105,10 +105,17 @@ type stamp struct {
 
 // forClient returns the settings of one handshake. It disables the resumption of sessions: with it, a
 // client could keep using the permissions of an old certificate.
-func (k *keys) forClient(*tls.ClientHelloInfo) (*tls.Config, error) {
+func (k *keys) forClient(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	m := k.current()
 	c := &tls.Config{
 		MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{m.pair}, ClientCAs: m.clients, SessionTicketsDisabled: true,
+	}
+	// In TLS 1.3, the client sends the last message of the handshake, and without a session ticket nothing answers it.
+	// Nagle's algorithm would hold back the first request until the kernel's delayed acknowledgment, 40 ms later.
+	// VerifyConnection runs after the server's last write, and unlike Server.shake it also covers the HTTP port.
+	c.VerifyConnection = func(tls.ConnectionState) error {
+		quickAck(hello.Conn)
+		return nil
 	}
 	if m.clients == nil {
 		c.ClientCAs = x509.NewCertPool() // trusts nobody; nil would mean the system's roots
