@@ -94,7 +94,7 @@ var Commands = []cache.Command{
 				Traits:  trait.ThisNode | trait.Inspects,
 				Summary: "Returns the id of the client that receives the connection's invalidations"},
 			{Name: "client|caching", Handler: handler(clientCaching), Flags: always | cache.NoScript, Since: "6.0.0", Complexity: "O(1)",
-				Traits: trait.ThisNode, Syntax: "<YES|NO>",
+				Traits: trait.ThisNode | trait.Readmittable, Syntax: "<YES|NO>",
 				Summary: "Sets whether the client caches the keys that the next command reads"},
 			{Name: "client|no-touch", Handler: handler(clientNoTouch), Flags: always | cache.NoScript, Since: "7.2.0", Complexity: "O(1)",
 				Traits: trait.ThisNode, Syntax: "<ON|OFF>", Summary: "Sets whether the connection's commands leave the last access of keys unchanged"},

@@ -362,7 +362,9 @@ func (s *Session) StepExec(r *Round) (node bool) {
 			c.To = r.mine.End(c.From)
 		}
 	}
-	s.tracking &^= cachingSaid
+	if s.multi == nil { // otherwise readmitExec has reopened the transaction
+		s.tracking &^= cachingSaid
+	}
 	return false
 }
 

@@ -77,6 +77,7 @@ func (s *Session) Forwarded(r *Round, ran bool) {
 			s.watches.at = nowhere
 		}
 		s.Repeat(c.Args, c.silent)
+		s.restoreCaching(c.caching)
 	case isWatch && s.watches == nil && !r.mine.Failed(c.From, c.To):
 		slot := s.shared.Layout.Slot(c.Args[1])
 		shard := r.routes.Layout.Shard(slot)

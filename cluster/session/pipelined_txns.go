@@ -53,7 +53,7 @@ func (s *Session) pipelinedTxnShard(r *Round) (shard int, away bool) {
 	if r.routes == nil || !s.shared.SharesTrips || !pipelined || r.txns.barred || s.relay && !s.chained() {
 		return nobody, false
 	}
-	plain := s.watches == nil && s.readmitted == nil && s.audit == nil && s.tracking&cachingSaid == 0
+	plain := s.watches == nil && s.readmitted == nil && s.audit == nil
 	if !plain || len(t.queue) == 0 || slices.ContainsFunc(t.queue, s.needsExecRound) {
 		return nobody, false
 	}

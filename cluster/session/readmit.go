@@ -24,16 +24,18 @@ type readmission struct {
 	multi   *transaction
 	held    [][]byte
 	closing bool
+	caching bool // see Session.CachingSaid
 }
 
 // readmittedCall is a command that has yet to run, or the reply to one that has run.
 type readmittedCall struct {
-	args   [][]byte       // nil: it has run, and has been counted
-	multi  *transaction   // of EXEC
-	cmd    *cache.Command // of a read that has run in a parallelRead
-	reply  []byte
-	db     int
-	silent bool
+	args    [][]byte       // nil: it has run, and has been counted
+	multi   *transaction   // of EXEC
+	cmd     *cache.Command // of a read that has run in a parallelRead
+	reply   []byte
+	db      int
+	silent  bool
+	caching bool // CLIENT CACHING applies to it
 }
 
 // adopt returns the routes in force, and makes the session follow their mode.
@@ -51,13 +53,13 @@ func (s *Session) outgrew(shard int) bool { return s.grown && shard == 0 }
 func (s *Session) readmit(r *Round) {
 	b := &r.batches[r.calls[r.emitted].by]
 	t := &readmission{db: s.db, proto: s.proto, mute: s.mute, multi: s.multi,
-		held: cloneArgs(s.held), closing: s.closing}
+		held: cloneArgs(s.held), closing: s.closing, caching: s.CachingSaid()}
 	if s.multi != nil {
 		s.multi.keep()
 	}
 	for i := r.emitted; i < len(r.calls); i++ {
 		c := &r.calls[i]
-		taken := readmittedCall{db: c.DB, silent: c.silent}
+		taken := readmittedCall{db: c.DB, silent: c.silent, caching: c.caching}
 		switch {
 		case c.by == own:
 			taken.reply = r.mine.AppendRange(nil, c.From, c.To)
@@ -91,7 +93,8 @@ func (s *Session) readmit(r *Round) {
 // before returns the commands of a round that has been readmitted for the second time, followed by the rest.
 func (t *readmission) before(rest *readmission) *readmission {
 	if t.held != nil {
-		t.calls = append(t.calls, readmittedCall{args: t.held, multi: t.multi, db: t.db, silent: t.mute.skip})
+		held := readmittedCall{args: t.held, multi: t.multi, db: t.db, silent: t.mute.skip, caching: t.caching}
+		t.calls = append(t.calls, held)
 	}
 	rest.calls = append(t.calls, rest.calls...)
 	return rest
@@ -110,6 +113,7 @@ func (s *Session) nextReadmitted(r *Round) {
 	t := s.readmitted
 	if len(t.calls) == 0 {
 		s.db, s.proto, s.mute, s.multi, s.held, s.closing = t.db, t.proto, t.mute, t.multi, t.held, t.closing
+		s.restoreCaching(t.caching)
 		s.readmitted = nil
 		s.revision++
 		return
@@ -118,6 +122,7 @@ func (s *Session) nextReadmitted(r *Round) {
 	t.calls, s.mute = t.calls[1:], mute{skip: next.silent}
 	if !next.ran() {
 		s.held, s.multi, s.db = next.args, next.multi, next.db
+		s.restoreCaching(next.caching)
 		return
 	}
 	c := s.addOwn(r)

@@ -41,6 +41,7 @@ type call struct {
 	by      int  // the number of the batch that has the call, or own
 	silent  bool // drop the reply
 	refused bool // not run; Cmd may still be set, for the statistics
+	caching bool // CLIENT CACHING applies to it, which matters if it is admitted again
 
 	replied uint32 // bytes of a reply with a remainder so far, at most math.MaxUint32: see Sized
 }

@@ -802,6 +802,7 @@ func (s *Session) addError(r *Round, cmd *cache.Command, args [][]byte, text str
 
 func (s *Session) add(r *Round) *call {
 	c := r.addCall()
+	c.caching = s.CachingSaid()
 	if s.mute != (mute{}) && s.division == nil {
 		c.silent = s.mute.next()
 		r.silence = true

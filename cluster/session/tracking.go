@@ -71,6 +71,14 @@ func (s *Session) remembers() bool {
 	return s.tracking != 0 && s.tracking&Broadcast == 0 && (s.tracking&OptIn == 0 || said) && (s.tracking&OptOut == 0 || !said)
 }
 
+// restoreCaching sets whether CLIENT CACHING applies to the next command, when commands are admitted again.
+func (s *Session) restoreCaching(said bool) {
+	s.tracking &^= cachingSaid
+	if said && s.tracking != 0 { // a later RESET may have ended tracking
+		s.tracking |= cachingSaid
+	}
+}
+
 // endCaching ends the effect of CLIENT CACHING after the command or the transaction that follows it. Other CLIENT
 // commands in between do not count.
 func (s *Session) endCaching(args [][]byte) {
