@@ -137,3 +137,27 @@ func TestScenarioAPipelineRemovesNothingBeforeItsMessageHasLeft(t *testing.T) {
 		}
 	})
 }
+
+func TestScenarioPipelinedShardMessagesKeepTheirKindAndOrder(t *testing.T) {
+	runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+		check := func() {
+			for _, s := range w.servers {
+				c, listener := w.talk(s), w.talk(w.servers[0])
+				listener.pipe("SSUBSCRIBE a", "SSUBSCRIBE b", "SUBSCRIBE c")
+				c.pipe("ACL SETUSER app on nopass +@all &a &b &c", "AUTH app x")
+				w.pass(100 * time.Millisecond)
+				replies := c.pipe("SPUBLISH a 1", "PUBLISH a 2", "SPUBLISH b 3", "SPUBLISH c 4", "PUBLISH c 5",
+					"SPUBLISH a 6", "SPUBLISH secret 7", "SPUBLISH a", "SPUBLISH b 8")
+				assert.Regexp(t, `^:1,:0,:1,:0,:1,:1,-NOPERM.*,-ERR wrong number.*,:1$`, strings.Join(replies, ","))
+				listener.reply(7)
+				assert.Equal(t, []string{`["smessage" "a" "1"]`, `["smessage" "b" "3"]`, `["message" "c" "5"]`,
+					`["smessage" "a" "6"]`, `["smessage" "b" "8"]`}, listener.replies[3:])
+				listener.pipe("SUNSUBSCRIBE a", "SUNSUBSCRIBE b", "UNSUBSCRIBE c")
+			}
+		}
+		check()
+		w.splitBeside(t, 0, func() {})
+		w.until(restWithin, w.unrest)
+		check()
+	})
+}

@@ -37,6 +37,7 @@ func TestRoundTripsOfAReplicatedCluster(t *testing.T) {
 		{"20 transactions", times(20, "MULTI", "INCR n", "EXEC", "GET n"), writes},
 		{"20 that only read", times(20, "MULTI", "GET n", "EXEC"), reads},
 		{"20 PUBLISH", times(20, "PUBLISH news #"), reads},
+		{"20 SPUBLISH and PUBLISH", times(10, "SPUBLISH news #", "PUBLISH news #"), reads},
 		{"20 cached reads", append([]string{"CLIENT TRACKING ON OPTIN"},
 			times(20, "CLIENT CACHING YES", "MULTI", "PTTL k#", "GET k#", "EXEC")...), reads},
 	})

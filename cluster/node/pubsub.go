@@ -186,7 +186,7 @@ func (a *nodeActor) publishCounted(m broadcast.Message, w *work) {
 	w.later = !counted
 }
 
-// receipt is the outcome of a PUBLISH that shares its round.
+// receipt is the outcome of a PUBLISH or SPUBLISH that shares its round.
 type receipt struct {
 	subscribers int
 	fault       string
@@ -205,7 +205,7 @@ func (a *nodeActor) publishAll(w *work) {
 	last := began
 	for i := range w.round.Messages() {
 		call := w.round.Message(i)
-		m := broadcast.Message{Channel: call.Args[1], Text: call.Args[2]}
+		m := broadcast.Message{Channel: call.Args[1], Text: call.Args[2], Shard: call.Cmd.Name == "spublish"}
 		fault := cmp.Or(w.client.sess.RecheckMessage(call), a.refusesMessage(w.client, m))
 		w.receipts = append(w.receipts, receipt{fault: fault})
 		if fault != "" {

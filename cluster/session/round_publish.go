@@ -10,10 +10,10 @@ import (
 	"duva/resp"
 )
 
-// Where PUBLISH counts the subscribers of all nodes, it waits for a round trip. So consecutive ones share a Node round.
-// Messages bypass the log, so no other command joins them. Only an error may follow, which ends the round.
+// Where PUBLISH and SPUBLISH count the subscribers of all nodes, they wait for a round trip. So consecutive ones share
+// a Node round. Messages bypass the log, so no other command joins them. Only an error may follow, which ends the round.
 
-// Messages returns the number of PUBLISH commands with which a Node round begins, if they may share it.
+// Messages returns the number of these commands with which a Node round begins, if they may share it.
 func (r *Round) Messages() int { return r.messages }
 
 // MessagesDue reports false.
@@ -48,7 +48,13 @@ func (r *Round) AnswerMessages(reply func(i int)) {
 	}
 }
 
-// sharesMessages reports whether further PUBLISH commands may join one. Those of a subscriber must not, because it
+// isMessage reports whether cmd may share a round of messages. An SPUBLISH that another node has forwarded may not,
+// because it has to wait for the sender's earlier messages: see Past.
+func (s *Session) isMessage(cmd *cache.Command) bool {
+	return cmd == s.shared.publish || cmd == s.shared.spublish && !s.relay
+}
+
+// sharesMessages reports whether further messages may join one. Those of a subscriber must not, because it
 // gets each reply beside its message.
 func (s *Session) sharesMessages(r *Round) bool {
 	return r.routes != nil && r.supplied() && s.shared.LooksStandalone() && !s.PublishesHere() && !s.subscribed

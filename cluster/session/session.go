@@ -432,7 +432,7 @@ func (s *Session) admit(r *Round, args [][]byte, seed uint64) bool {
 	if r.parallelReads && (len(r.calls) >= maxParallelReads || !s.readsInParallel(cmd, args)) {
 		return false
 	}
-	if r.messages > 0 && cmd != s.shared.publish {
+	if r.messages > 0 && !s.isMessage(cmd) {
 		return false
 	}
 	if cmd == nil && r.routes != nil {
@@ -571,7 +571,7 @@ func (s *Session) admitForNode(r *Round, cmd *cache.Command, args [][]byte, seed
 		return false
 	}
 	switch {
-	case cmd == s.shared.publish && (r.messages > 0 || s.sharesMessages(r)):
+	case s.isMessage(cmd) && (r.messages > 0 || s.sharesMessages(r)):
 		r.messages++
 	case s.dividesForIndexes(cmd, args):
 		return s.divide(r, cmd, args, false)
