@@ -39,11 +39,20 @@ func (m *Member) ChangeUsers(change func(*acl.Users) (*acl.Users, error), done f
 			stored = a.m.Node.BareUsers()
 		}
 		changes := shareddefs.UserChanges(stored, next)
-		// A first change that leaves no user to store would have no effect, so the cluster takes them over before it.
-		if onlyTakesOver = len(changes) == 0 && len(shareddefs.UserChanges(stored, present)) > 0; onlyTakesOver {
-			changes = shareddefs.UserChanges(stored, present)
+		// In two cases, the cluster takes over the users before the first change. If the change leaves no user to
+		// store, it would have no effect. If it modifies a user, replaceUsers would disconnect that user's clients.
+		takeover := shareddefs.UserChanges(stored, present)
+		if onlyTakesOver = len(takeover) > 0 && (len(changes) == 0 || modifiesUser(present, next)); onlyTakesOver {
+			return takeover, nil
 		}
 		return changes, nil
+	})
+}
+
+// modifiesUser reports whether a user other than the default one exists in both sets, with different rules.
+func modifiesUser(present, next *acl.Users) bool {
+	return slices.ContainsFunc(shareddefs.UserChanges(present, next), func(c topology.TextChange) bool {
+		return !c.Delete && c.Name != acl.Default && present.Get(c.Name) != nil
 	})
 }
 

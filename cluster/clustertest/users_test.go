@@ -324,3 +324,24 @@ func TestNoClientGainsPermissionsWhenItsServerLeavesTheCluster(t *testing.T) {
 		assert.Equal(t, own, operator.say("ACL LIST"))
 	})
 }
+
+func TestAClientThatChangesItsOwnUserGetsTheReply(t *testing.T) {
+	replies := map[string]string{"SETUSER admin >new": "+OK", "SETUSER admin off": "+OK", "DELUSER admin": ":1"}
+	for change, want := range replies {
+		runQuiet(t, threeAsOne, func(t *testing.T, w *World) {
+			for _, s := range w.servers {
+				s.restartWithUsers("admin on >secret ~* &* +@all")
+			}
+			var clients []*talk
+			for _, s := range w.servers {
+				clients = append(clients, w.loggedIn(t, s, "admin"))
+			}
+			require.Equal(t, want, clients[w.Rand.IntN(len(clients))].say("ACL "+change), change)
+			w.pass(time.Second)
+			for i, s := range w.servers {
+				assert.Equal(t, change == "DELUSER admin", clients[i].line.Ended(), change)
+				assert.Equal(t, change == "SETUSER admin >new", w.login(s, "admin", "secret") == "+OK", change)
+			}
+		})
+	}
+}

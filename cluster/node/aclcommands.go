@@ -18,7 +18,25 @@ func (c *Client) changeUsers(call *cache.Call, change func(*acl.Users) (*acl.Use
 		handler.ErrorOr("ERR ", c.node.UpdateUsers(change), write)(call.Reply)
 		return
 	}
-	c.node.changeUsers(change, c.laterOr("ERR ", write))
+	c.node.changeUsers(change, c.awaitUsers(write))
+}
+
+// awaitUsers is laterOr for a command that changes the users. If the command deletes the client's own user, the client
+// still gets the reply before its connection closes, as in Redis.
+func (c *Client) awaitUsers(write func(*resp.Reply)) (done func(error)) {
+	reply := c.later()
+	c.awaitsUsers = true
+	return func(err error) {
+		reply(func(to *resp.Reply) {
+			c.awaitsUsers = false
+			handler.ErrorOr("ERR ", err, write)(to)
+			if user := c.sess.User(); user != nil {
+				if _, deleted := c.node.Users().Present(user); deleted {
+					c.sess.Hangup()
+				}
+			}
+		})
+	}
 }
 
 // changeUsers changes the users of this server, or of all nodes of its cluster. done may be called in a turn of any actor.

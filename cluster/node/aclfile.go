@@ -14,6 +14,7 @@ import (
 	"duva/cluster/internal/storage/datadir"
 	"duva/config"
 	"duva/persist/vfs"
+	"duva/resp"
 )
 
 // maxACLBytes limits the size of a file of users.
@@ -169,7 +170,7 @@ func aclLoad(a *nodeActor, c *Client, call *cache.Call) {
 		call.Reply.Error(errNoACLFile)
 		return
 	}
-	done := c.laterOK("ERR ")
+	done := c.awaitUsers((*resp.Reply).OK)
 	n.withFiles(func() {
 		next, err := readACLFile(n.Users(), n.Config(), n.ports.Files)
 		if err == nil {

@@ -40,6 +40,7 @@ func (a *nodeActor) expel() {
 			continue
 		}
 		switch user, deleted := users.Present(p.user); {
+		case deleted && c.awaitsUsers: // awaitUsers closes the connection after the reply
 		case deleted:
 			c.Disconnect("its user was deleted")
 		case c.public.follows.Load() && !user.ReadsAllKeys():
