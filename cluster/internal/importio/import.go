@@ -24,6 +24,8 @@ import (
 	"log/slog"
 	"net"
 	"net/url"
+	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -72,6 +74,9 @@ type importing struct {
 	moved   chan struct{} // handled has grown, or a lane has received replies: see await
 	asked   chan struct{} // the source asks for an acknowledgement
 
+	sourceMemory int64 // the source's used_memory when the import began
+	valkey9      bool  // the source is Valkey 9 or later
+
 	read     atomic.Int64          // position of the present pass over the dump
 	only     map[importer.Key]bool // the keys that a further pass of a restore writes; nil: all
 	recopies atomic.Bool           // the recopier has further batches
@@ -97,6 +102,8 @@ type importing struct {
 	before   targetStats // before the import
 	flushes  int64       // FLUSHALL and FLUSHDB that the lanes have got
 	result   finished    // of FINISH
+
+	sizeEstimated bool // size is an estimate, because a diskless dump is still arriving; mu guards it too
 }
 
 // importState is the state of an import, as IMPORT STATUS shows it.
@@ -246,7 +253,9 @@ func (m *importing) begin() (*sourceConn, error) {
 	}
 	context.AfterFunc(m.running, m.stream.Close)
 	before, unknown := m.askTargetStats() // all evictions of a server that is missing count
-	switch facts := importer.Facts(string(info.Text)); {
+	facts := importer.Facts(string(info.Text))
+	m.noteSource(facts)
+	switch {
 	case facts["duva_version"] == "":
 	case unknown != nil:
 		return nil, fmt.Errorf("it is not known whether the source is a node of this cluster: %w", unknown)
@@ -261,6 +270,14 @@ func (m *importing) begin() (*sourceConn, error) {
 	m.mu.Unlock()
 	m.openLanes()
 	return m.askDump()
+}
+
+// noteSource keeps what the sync needs from the source's INFO. A missing field counts as 0.
+func (m *importing) noteSource(facts map[string]string) {
+	m.sourceMemory, _ = strconv.ParseInt(facts["used_memory"], 10, 64)
+	major, _, _ := strings.Cut(facts["valkey_version"], ".")
+	version, _ := strconv.Atoi(major)
+	m.valkey9 = version >= 9
 }
 
 // run imports the dump and then the stream.
@@ -346,6 +363,9 @@ func (m *importing) status() string {
 		text += fmt.Sprintf("error:%.500s\r\n", m.fault)
 	}
 	text += fmt.Sprintf("dump_bytes:%d\r\ndump_received_bytes:%d\r\ndump_keys:%d\r\n", m.size, m.got, m.keys)
+	if m.sizeEstimated {
+		text += "dump_bytes_estimated:1\r\n"
+	}
 	text += fmt.Sprintf("dump_read_bytes:%d\r\n", m.read.Load())
 	text += fmt.Sprintf("stream_offset:%d\r\nstream_behind_bytes:%d\r\n", m.received, m.received-m.appliedLocked())
 	if m.target.Origins.OwnsAny() {

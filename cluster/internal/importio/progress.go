@@ -23,6 +23,6 @@ func (d watchedDump) ReadAt(b []byte, offset int64) (int, error) {
 func (m *importing) watch(file io.ReaderAt, size int64) *io.SectionReader {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.size, m.got = size, size
+	m.size, m.got, m.sizeEstimated = size, size, false
 	return io.NewSectionReader(watchedDump{m, file}, 0, size)
 }

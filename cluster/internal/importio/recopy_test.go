@@ -20,7 +20,7 @@ func TestABatchOfCopiesNotesTheOffsetOfItsSource(t *testing.T) {
 		_, _ = far.Read(make([]byte, 64))
 		_, _ = fmt.Fprintf(far, "$%d\r\n%s\r\n", len(info), info)
 	}()
-	r := recopier{m: m, source: &sourceConn{&outbound.RedisConn{Conn: outbound.NewConn(t.Context(), near)}}}
+	r := recopier{m: m, source: &sourceConn{RedisConn: &outbound.RedisConn{Conn: outbound.NewConn(t.Context(), near)}}}
 	defer r.close()
 	require.NoError(t, r.next())
 	assert.EqualValues(t, 77, m.early)

@@ -58,5 +58,5 @@ func (m *importing) redialToAllowWrites(before writeSettings) error {
 		return err
 	}
 	defer c.Close()
-	return (&sourceConn{c}).allowWrites(before)
+	return (&sourceConn{RedisConn: c}).allowWrites(before)
 }

@@ -205,7 +205,7 @@ func (m *importing) roomFor(key []byte) room {
 		return r
 	}
 	r.free = max(0, r.limit-figure("used_memory")+figure("mem_not_counted_for_evict"))
-	compression, _ := (&sourceConn{c}).setting("compression") // older releases lack it
+	compression, _ := (&sourceConn{RedisConn: c}).setting("compression") // older releases lack it
 	r.compresses = compression == "yes"
 	if !m.source.Replace {
 		return r

@@ -24,14 +24,17 @@ const (
 var ReconnectPause = time.Second
 
 // sourceConn is a connection to the source.
-type sourceConn struct{ *outbound.RedisConn }
+type sourceConn struct {
+	*outbound.RedisConn
+	queued bool // the source has delayed the sync, and its reply to PSYNC is still to come
+}
 
 func (m *importing) dial() (*sourceConn, error) {
 	c, err := m.server.Dial(m.running)
 	if err != nil {
 		return nil, err
 	}
-	return &sourceConn{c}, nil
+	return &sourceConn{RedisConn: c}, nil
 }
 
 // await reads further input, for which the source has sourceSilence.
@@ -64,38 +67,71 @@ func (c *sourceConn) line() (string, error) {
 	}
 }
 
-// psync asks for the history of the source from an offset on. Without the capability eof, the source announces the size of its
-// dump, and begins at once instead of waiting for other replicas.
-func (c *sourceConn) psync(id string, offset int64) (a importer.Answer, err error) {
+// psync asks for the history of the source from an offset on, and waits for the first byte in response.
+func (c *sourceConn) psync(id string, offset int64, valkey9 bool) error {
 	c.Buf = make([]byte, 0, sourceBuffer)
 	c.In = c.Buf
-	if _, err := c.Ask("REPLCONF", "capa", "psync2", "capa", "duva"); err != nil {
-		return a, err
+	if valkey9 { // otherwise a diskless sync uses an older RDB version, and fails if a hash field has a TTL
+		if _, err := c.Ask("REPLCONF", "version", "9.0.0"); err != nil {
+			return err
+		}
+	}
+	// Without the capability eof, the source would have to write the dump to its own disk, and would leave it there.
+	if _, err := c.Ask("REPLCONF", "capa", "eof", "capa", "psync2", "capa", "duva"); err != nil {
+		return err
 	}
 	if err := c.Send(resp.AppendCommandString(nil, "PSYNC", id, strconv.FormatInt(offset, 10)), time.Now().Add(outbound.ConnectTime)); err != nil {
-		return a, err
+		return err
 	}
-	line, err := c.line()
-	if err != nil {
-		return a, err
-	}
-	return importer.ParseAnswer(line)
+	return c.await()
 }
 
-// askDump connects to the source and asks for a dump.
+// answer reads the reply to PSYNC.
+func (m *importing) answer(c *sourceConn) (importer.Answer, error) {
+	line, err := c.line()
+	if err != nil {
+		return importer.Answer{}, err
+	}
+	a, err := importer.ParseAnswer(line)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if err == nil && !m.over() {
+		m.fault = nil
+	}
+	return a, err
+}
+
+// askDump connects to the source and asks for a dump. A diskless source first waits for other replicas, by default for
+// 5 seconds, and sends an empty line every second. IMPORT FROM takes that as consent, because its client may time out.
 func (m *importing) askDump() (*sourceConn, error) {
-	c, a, err := m.connect("?", -1)
+	c, err := m.connect("?", -1)
 	if err != nil {
 		return nil, err
 	}
-	if a.Continues {
+	if c.queued = bytes.HasPrefix(c.In, []byte("\n")); c.queued {
+		return c, nil
+	}
+	if err := m.beginDump(c); err != nil {
 		_ = c.Close()
-		return nil, errors.New("the source did not begin with a dump")
+		return nil, err
+	}
+	return c, nil
+}
+
+// beginDump reads the reply to the PSYNC of askDump.
+func (m *importing) beginDump(c *sourceConn) error {
+	a, err := m.answer(c)
+	if err != nil {
+		return err
+	}
+	if a.Continues {
+		return errors.New("the source did not begin with a dump")
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.id, m.first, m.received, m.handled, m.size, m.got = a.ID, a.Offset, a.Offset, a.Offset, 0, 0
-	return c, nil
+	m.id, m.first, m.received, m.handled = a.ID, a.Offset, a.Offset, a.Offset
+	m.size, m.got, m.sizeEstimated = 0, 0, false
+	return nil
 }
 
 // receive stores the dump in a file. If the connection is lost meanwhile, it begins again, for no key has changed yet.
@@ -120,9 +156,17 @@ func (m *importing) receive(c *sourceConn) (TempFile, int64, *sourceConn, error)
 
 // receiveDump stores a dump in a file. lost reports whether the error belongs to the connection.
 func (m *importing) receiveDump(c *sourceConn) (dump TempFile, size int64, lost bool, err error) {
+	if c.queued {
+		if err := m.beginDump(c); err != nil {
+			return dump, 0, true, err
+		}
+	}
 	line, err := c.line()
 	if err != nil {
 		return dump, 0, true, err
+	}
+	if mark, ok := strings.CutPrefix(line, markPrefix); ok && len(mark) == markLength {
+		return m.receiveDiskless(c, []byte(mark))
 	}
 	if size, err = importer.ParseSize(line); err != nil {
 		return dump, 0, true, err
@@ -170,28 +214,23 @@ func (m *importing) interrupted(err error) bool {
 }
 
 // connect connects to the source and asks for its history.
-func (m *importing) connect(id string, offset int64) (*sourceConn, importer.Answer, error) {
+func (m *importing) connect(id string, offset int64) (*sourceConn, error) {
 	c, err := m.dial()
 	if err != nil {
-		return nil, importer.Answer{}, err
+		return nil, err
 	}
-	a, err := c.psync(id, offset)
-	if err != nil {
+	if err := c.psync(id, offset, m.valkey9); err != nil {
 		_ = c.Close()
-		return nil, a, err
+		return nil, err
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if !m.over() {
-		m.fault = nil
-	}
-	return c, a, nil
+	return c, nil
 }
 
 // follow moves the stream into the spool. If the connection is lost, it continues at the same offset.
 func (m *importing) follow(c *sourceConn) {
 	for {
 		m.setLink(c)
+		outbound.Signal(m.asked) // after a diskless dump, the source sends no writes before the first acknowledgment
 		err, lost := m.pull(c)
 		m.setLink(nil)
 		_ = c.Close()
@@ -206,8 +245,13 @@ func (m *importing) follow(c *sourceConn) {
 			m.mu.Lock()
 			id, from := m.id, m.received+1
 			m.mu.Unlock()
+			if c, err = m.connect(id, from); err != nil {
+				continue
+			}
 			var a importer.Answer
-			if c, a, err = m.connect(id, from); err != nil {
+			if a, err = m.answer(c); err != nil {
+				_ = c.Close()
+				c = nil
 				continue
 			}
 			if !a.Continues {
