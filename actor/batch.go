@@ -7,38 +7,41 @@ import (
 	"time"
 )
 
-// Stage is the place of postponed work in a batch. Work of a stage runs only when no work of an earlier stage waits.
+// Stage orders the postponed work in a batch. A stage runs only when no earlier stage has work pending.
 type Stage uint8
 
-// The stages are named after the work for which a node uses them.
+// The stages are named after what a node uses them for.
 const (
-	Collect Stage = iota // join the requests of many senders
-	Decide               // handle all that was collected
-	Emit                 // pass the results on to other machines
+	Collect Stage = iota // merge the requests of many senders
+	Decide               // process everything that was collected
+	Emit                 // send the results to other machines
 	stages
 )
 
-// batches has the work that waits for the end of the open batches.
+// batches holds the work that is postponed until the end of the open batches.
 type batches struct {
-	open atomic.Int32 // changes under mu
+	open atomic.Int32 // number of open batches; modified under mu
 
 	mu      sync.Mutex
-	began   time.Duration // the last call of BeginBatch
-	stalled bool          // a timer has found the batches too old: nothing is postponed until the next one begins
+	began   time.Duration // time of the last call to BeginBatch
+	stalled bool          // the batch has run too long, so nothing is postponed until the next one begins
 	waiting [stages][]func()
 	delay   delay
 }
 
 const (
-	// stalledBatch is the age of a batch from which on a timer runs its work, because the owner is busy with something long.
+	// stalledBatch is the age at which a batch is considered stalled because its owner is busy with something slow. A
+	// timer then runs its postponed work.
 	stalledBatch = 5 * time.Millisecond
 
-	// batchSteps bounds the repetitions of stages in one RunBatch. Work that keeps postponing further work continues on workers after EndBatch.
+	// batchSteps limits the number of stages that one call to RunBatch runs. Work that keeps postponing more work
+	// continues on the workers after EndBatch.
 	batchSteps = 32
 )
 
-// BeginBatch announces that the caller is about to send many messages, for example one for each socket with input. Until EndBatch, actors
-// may postpone work that is cheaper for all of them together, and TellNext wakes no worker. Batches of several goroutines may overlap.
+// BeginBatch announces that the caller is about to send many messages, for example one for each socket with input.
+// Until EndBatch, actors may postpone work that is cheaper to do in bulk, and TellNext does not wake a worker. Batches
+// on different goroutines may overlap.
 //
 //	sys.BeginBatch()
 //	for each input { ref.Post(...) }
@@ -46,7 +49,7 @@ const (
 //	write the answers that are complete
 //	sys.EndBatch()
 //
-// None of the three may be called inside a turn.
+// None of these three methods may be called inside a turn.
 func (s *System) BeginBatch() {
 	b, now := &s.batches, s.Elapsed()
 	b.mu.Lock()
@@ -56,13 +59,15 @@ func (s *System) BeginBatch() {
 	b.mu.Unlock()
 }
 
-// Batching reports whether a batch was open a moment ago.
+// Batching reports whether a batch is open. The result may already be out of date.
 func (s *System) Batching() bool { return s.batches.open.Load() > 0 }
 
-// Postpone makes f run in a stage of an open batch, outside of any turn. It returns false, and does nothing, if there is no such batch. The
-// number of postponed functions is bounded by their callers, each of which waits for its last one. Postpone may be called inside a turn.
+// Postpone schedules f to run in the given stage of an open batch, outside any turn. It does nothing and returns false
+// if no batch is open or the batch has stalled. The queue is bounded because each caller waits for its previous
+// function to run. Postpone may be called inside a turn.
 //
-// A simulation has no batches. There Postpone succeeds at random, and f runs at any later step of the same instant.
+// A simulation has no batches. In a simulation, Postpone succeeds at random, and f runs at an arbitrary later step of
+// the same instant.
 func (s *System) Postpone(stage Stage, f func()) bool {
 	if s.sched != nil {
 		if s.sched.Uint64()%2 == 0 {
@@ -84,8 +89,8 @@ func (s *System) Postpone(stage Stage, f func()) bool {
 	return true
 }
 
-// RunBatch runs the postponed work, stage by stage. Before Emit it lets the workers run that this work has woken, because their results may
-// join the stage.
+// RunBatch runs the postponed work, stage by stage. Before Emit, it yields to any workers that the earlier stages have
+// woken, so that their results can be emitted in the same batch.
 func (s *System) RunBatch() {
 	started := s.workers.started.Load()
 	for range batchSteps {
@@ -112,8 +117,8 @@ func (s *System) EndBatch() {
 	}
 }
 
-// runStage runs the actors that TellNext has made ready, and then the work of the first stage up to last that has some. It reports whether there
-// was such a stage.
+// runStage runs the actors that TellNext has made ready, and then the work of the earliest non-empty stage up to last.
+// It reports whether there was such a stage.
 func (s *System) runStage(last Stage) bool {
 	s.runReady()
 	var room [16]func()
@@ -132,7 +137,7 @@ func (s *System) runReady() {
 	}
 }
 
-// take moves the work of the first stage up to last that has some to the end of work.
+// take removes the functions of the earliest non-empty stage up to last, and appends them to work.
 func (b *batches) take(last Stage, work []func()) []func() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -147,7 +152,8 @@ func (b *batches) take(last Stage, work []func()) []func() {
 	return work
 }
 
-// rescueBatch runs the postponed work if the owner of a batch has stalled. Each timer calls it, so an actor with timers never stands still.
+// rescueBatch runs the postponed work if the batch's owner has stalled. Every timer calls it, so an actor with timers
+// always makes progress.
 func (s *System) rescueBatch() {
 	if !s.Batching() {
 		return
@@ -161,6 +167,6 @@ func (s *System) rescueBatch() {
 	}
 }
 
-// Working returns the number of workers that were running an actor a moment ago. Such an actor may be waiting for a disk, and continues only
-// if the Go scheduler gets to run.
+// Working returns a snapshot of the number of workers that are running an actor. Such an actor may be waiting for the
+// disk, and it can resume only if the Go scheduler gets a chance to run.
 func (s *System) Working() int { return int(s.workers.busy.Load()) }

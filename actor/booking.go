@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 )
 
-// Booking is a message that takes effect at the same instant as messages to other actors: see Book. The sender owns it,
-// but must not touch it from Book until it has run.
+// Booking is a message that takes effect atomically with messages to other actors (see Book). The sender owns it, but
+// must not touch it between calling Book and its delivery.
 type Booking[M any] struct {
 	To      Ref[M]
 	Message M
@@ -16,26 +16,28 @@ type Booking[M any] struct {
 
 func (b *Booking[M]) deliver() { b.To.a.receiver.Receive(b.Message) }
 
-// booking links a Booking into an agenda.
+// booking is a Booking's node in a mailbox's linked list of booked messages.
 type booking struct {
 	next   *booking
 	task   task
-	number uint64 // of its call of Book
+	number uint64 // sequence number of the Book call
 }
 
-// ledger numbers the calls of Book in a System. The padding keeps its writes off the cache lines that all senders read.
+// ledger assigns sequence numbers to the Book calls in a System. The padding keeps its writes off the cache lines that
+// every sender reads.
 type ledger struct {
 	_    [64]byte
-	mu   sync.Mutex    // held by Book, so that all agendas have the same order
-	last atomic.Uint64 // the bookings up to this number are in their agendas, and may run
+	mu   sync.Mutex    // held by Book, so that all mailboxes see bookings in the same order
+	last atomic.Uint64 // bookings up to this number are fully queued and may run
 	_    [48]byte
 }
 
-// Book queues messages for several actors of one System at one instant. Each turn that begins afterwards, that of a
-// Hold included, first runs the booked messages of its actors. So no turn can tell that they have not all run at that
-// instant, although no actor waits for another.
+// Book atomically queues messages for several actors of one System. Every turn that starts afterwards, including a
+// Hold, first runs the booked messages of its actors. The messages therefore appear to have all run at the instant of
+// the call, even though no actor waits for another.
 //
-// Book wakes no actor: send each of them another message. It may be called inside a turn, and does not allocate.
+// Book does not wake the actors, so send each of them another message afterwards. It may be called inside a turn, and
+// does not allocate.
 func Book[M any](all []Booking[M]) {
 	l := &all[0].To.a.sys.ledger
 	l.mu.Lock()
@@ -61,21 +63,21 @@ func (b *mailbox) book(n *booking) {
 	}
 }
 
-// catchUp runs the booked messages. The caller owns the token.
+// catchUp runs the booked messages. The caller must hold the actor's token.
 func (b *mailbox) catchUp() {
 	if b.booked.Load() != nil || b.agenda != nil {
 		b.runBooked(b.sys.ledger.last.Load())
 	}
 }
 
-// catchUpHeld brings b and the other actors of its Hold to the same instant.
+// catchUpHeld runs the booked messages of b and the other actors in its Hold, all up to the same sequence number.
 func (b *mailbox) catchUpHeld() {
 	for last := b.sys.ledger.last.Load(); b != nil; b = b.link {
 		b.runBooked(last)
 	}
 }
 
-// runBooked runs the bookings up to a number, in their order.
+// runBooked runs the bookings with sequence numbers up to last, in order.
 func (b *mailbox) runBooked(last uint64) {
 	for {
 		if b.agenda == nil && b.booked.Load() != nil {

@@ -5,20 +5,21 @@ import (
 	"time"
 )
 
-// delay is work that waits for a later batch. Go's timers cannot replace it: an idle process rounds them up to 1 ms.
-// The fields change under batches.mu.
+// delay holds work that is waiting for a later batch. We cannot use a Go timer, because an idle process rounds timers
+// up to 1 ms. The fields are modified under batches.mu.
 type delay struct {
 	crowded atomic.Bool
-	due     atomic.Int64 // by Elapsed; 0: no work waits
+	due     atomic.Int64 // on the System.Elapsed clock; 0 if no work is waiting
 	work    func()
 }
 
-// A simulation has no batches. It alternates between periods of this length with and without a crowd.
+// A simulation has no batches, so it alternates between crowded and uncrowded periods of this length.
 const simulatedCrowd = 100 * time.Millisecond
 
-// Crowd reports whether the caller's batches have many senders, so that it pays to wait for further messages. It
-// returns the time until the work of Delay is due, or 0 if there is none. The caller must begin a batch by then.
-// So it calls Crowd(false) before it waits for input. Only one goroutine may call Crowd.
+// Crowd tells the System whether the caller's batches are crowded, meaning that they have so many senders that it pays
+// to wait for more messages. It returns the time until the work passed to Delay is due, or 0 if there is none. The
+// caller must begin a batch by then, so it should call Crowd(false) before blocking on input. Only one goroutine may
+// call Crowd.
 func (s *System) Crowd(many bool) (left time.Duration) {
 	d := &s.batches.delay
 	if d.crowded.Load() != many {
@@ -33,9 +34,9 @@ func (s *System) Crowd(many bool) (left time.Duration) {
 	return max(1, due-s.Elapsed())
 }
 
-// Delay makes f run in the stage Decide of the first batch after a short wait. It returns false, and does nothing,
-// unless batches are crowded and no other work is delayed. If their owner stalls, f is late, so the caller needs
-// a timer as well.
+// Delay schedules f to run in the Decide stage of the first batch that begins after wait has elapsed. It does nothing
+// and returns false unless batches are crowded and no other work is delayed. If the goroutine that runs the batches
+// stalls, f runs late, so the caller needs a timer as a fallback.
 func (s *System) Delay(wait time.Duration, f func()) bool {
 	if s.sched != nil {
 		if s.Elapsed()/simulatedCrowd%2 == 0 {
@@ -55,7 +56,7 @@ func (s *System) Delay(wait time.Duration, f func()) bool {
 	return true
 }
 
-// endDelay adds the delayed work to the batch that begins, if it is due. The caller holds mu.
+// endDelay adds the delayed work to the new batch if it is due. The caller must hold mu.
 func (b *batches) endDelay() {
 	if d := &b.delay; d.work != nil && int64(b.began) >= d.due.Load() {
 		b.waiting[Decide], d.work = append(b.waiting[Decide], d.work), nil
