@@ -7,11 +7,12 @@ import (
 
 const redacted = "*redacted*"
 
-// quotation matches from the first quote or parenthesis of a text to the last. Errors show keys and values that way.
+// quotation matches from the first quote or parenthesis in a string to the last. Error messages show keys and values
+// inside such delimiters.
 var quotation = regexp.MustCompile(`(?s)("|\B'|\().*["')]`)
 
-// HideUserData is a function for slog.HandlerOptions.ReplaceAttr that removes keys, commands, names of users, and
-// quoted text.
+// HideUserData is a slog.HandlerOptions.ReplaceAttr function that redacts keys, commands, user names and quoted
+// strings.
 func HideUserData(_ []string, a slog.Attr) slog.Attr {
 	switch a.Key {
 	case slog.MessageKey, "stack":
