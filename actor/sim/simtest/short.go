@@ -8,7 +8,7 @@ import (
 // shortDivisor is the factor by which a short run shrinks the numbers of seeds and random rounds.
 const shortDivisor = 10
 
-// Short reports whether the tests run in their short versions. They do unless the environment has TEST_LENGTH=long.
+// Short reports whether the tests should run their short versions. This is the default unless TEST_LENGTH=long is set.
 func Short() bool { return testing.Short() || os.Getenv("TEST_LENGTH") != "long" }
 
 // Rounds returns n, the number of seeds or rounds of a random test. In a short run it returns a tenth of n, rounded up.
@@ -19,8 +19,8 @@ func Rounds[N int | uint64](n N) N {
 	return n
 }
 
-// Slow is for tests that take more than some 0.1 s and cannot shrink, because they need large values, real time or the
-// compiler. It skips them as Long does, but not with TEST_LENGTH=medium, which each change must pass.
+// Slow marks a test that takes more than about 0.1 s and cannot be scaled down, because it needs large values, real
+// time or the compiler. It skips the test like Long, except with TEST_LENGTH=medium, which every change must pass.
 func Slow(t *testing.T) {
 	t.Helper()
 	if os.Getenv("TEST_LENGTH") != "medium" {
