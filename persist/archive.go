@@ -14,25 +14,25 @@ import (
 	"duva/persist/vfs"
 )
 
-// Archive is all that can be read from the files of a log that is not in use. Unlike a Log, it has the entries before
-// and after damage, those below the snapshots, and the files of Log.Keep.
+// Archive holds everything that can be read from the files of a log that is not in use. Unlike a Log, it includes the
+// entries on both sides of any damage, entries that a snapshot already covers, and the files retained by Log.Keep.
 type Archive struct {
 	Identity Identity
 	Strands  []*Strand
 	Damages  []*Damage
-	Kept     []int64 // the arguments of Log.Keep that are still known, ascending
+	Kept     []int64 // the times passed to Log.Keep that are still on record, in ascending order
 
 	log *Log
 }
 
 // Snapshot is a snapshot file in an Archive.
 type Snapshot struct {
-	Name    string // for Archive.Open
+	Name    string // file name to pass to Archive.Open
 	Index   uint64
-	Damaged bool // it differs from its record
+	Damaged bool // the file is unreadable or does not match its record in the log
 }
 
-// Inspect reads a log without changing or locking a file. Of the options it uses only Chain. The error is
+// Inspect reads a log without modifying or locking any file. Chain is the only option that it uses. It returns
 // fs.ErrNotExist if there is no log.
 func Inspect(disk vfs.Disk, opt Options) (*Archive, error) {
 	if err := Exists(disk); err != nil {
@@ -60,7 +60,7 @@ func (a *Archive) Open(name string) (vfs.File, error) { return a.log.disk.Open(n
 // Close closes the segments.
 func (a *Archive) Close() { a.log.release() }
 
-// list is vfs.Disk.List for a directory that may be missing.
+// list is like vfs.Disk.List, but treats a missing directory as empty.
 func (a *Archive) list(dir string) ([]vfs.Info, error) {
 	files, err := a.log.disk.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -76,7 +76,7 @@ func (a *Archive) readSegments(c *collector) error {
 	if err != nil {
 		return err
 	}
-	c.oldest, super.oldest = super.oldest, 0 // so the scan reads the kept segments, too
+	c.oldest, super.oldest = super.oldest, 0 // make the scan read the kept segments too
 	l.super = super
 	files, err := a.list("log")
 	if err != nil {
@@ -109,7 +109,7 @@ func (a *Archive) readSegments(c *collector) error {
 	return err
 }
 
-// collect reads and applies all flushes, also those that a start would write again.
+// collect reads and applies all flushes, including those that Open would rewrite.
 func (s *scan) collect(bad int) error {
 	err := s.read(bad)
 	if err == nil {
@@ -121,7 +121,8 @@ func (s *scan) collect(bad int) error {
 	return err
 }
 
-// findSnapshots adds the snapshots to the strands. It goes by the files, because damage may have hidden their records.
+// findSnapshots adds the snapshots to the strands. It lists the files on disk, because damage may have destroyed their
+// records in the log.
 func (a *Archive) findSnapshots(c *collector) error {
 	for _, g := range slices.Sorted(maps.Keys(c.groups)) {
 		name := c.groups[g].snapshot
@@ -147,7 +148,8 @@ func (a *Archive) findSnapshots(c *collector) error {
 	return err
 }
 
-// addSnapshot adds a file to the strands that pass its point. If none does, it gets a strand without entries.
+// addSnapshot adds a snapshot file to every strand that includes its index and term. If there is no such strand, it
+// creates one without entries.
 func (a *Archive) addSnapshot(c *collector, g Group, file string) {
 	var index, term uint64
 	file, kept := strings.CutSuffix(file, keptSuffix)
@@ -174,7 +176,7 @@ func (a *Archive) addSnapshot(c *collector, g Group, file string) {
 	}
 }
 
-// matches reports whether a file can be read, and has the length and checksum of its record.
+// matches reports whether the named file is readable and has the length and checksum given in record.
 func (a *Archive) matches(name string, record *Snap) bool {
 	file, err := a.Open(name)
 	if err != nil {

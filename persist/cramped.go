@@ -8,8 +8,9 @@ import (
 	"duva/persist/vfs"
 )
 
-// makeRoom frees space for the first segment of a life, on a disk that is full. It deletes unfinished snapshots and prepared segments,
-// and cuts the zeros off the ends of the other segments. It removes no byte that a scan would look at, so a crash may interrupt it.
+// makeRoom frees space on a full disk so that Open can create its first segment. It deletes unfinished snapshots and
+// obsolete or preallocated segments, and truncates the trailing zeros of the remaining segments. It removes nothing
+// that a scan would read, so it is safe to crash partway through.
 func (s *scan) makeRoom() error {
 	l := s.l
 	if err := s.removeUnfinished(); err != nil {
@@ -41,7 +42,8 @@ func (s *scan) makeRoom() error {
 	return l.disk.SyncDir("log")
 }
 
-// cutOff shortens a segment to a size. The superblock learns of it first, or the next start would take it for damage.
+// cutOff truncates seg to size. It updates the superblock first, because otherwise the next startup would mistake the
+// shorter file for corruption.
 func (s *scan) cutOff(seg *segment, size int64) error {
 	l := s.l
 	if size >= seg.size || l.superFile == nil {
@@ -69,7 +71,7 @@ func (s *scan) cutOff(seg *segment, size int64) error {
 	return errors.Join(err, file.Close())
 }
 
-// removeUnfinished deletes the snapshot files that the last life has not completed.
+// removeUnfinished deletes the incomplete snapshot files left by the previous run.
 func (s *scan) removeUnfinished() error {
 	dirs, err := s.l.disk.List("snap")
 	for _, d := range dirs {

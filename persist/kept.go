@@ -13,38 +13,45 @@ import (
 	"duva/persist/vfs"
 )
 
-// After Keep, the log renames the files that it needed at that moment instead of deleting them. Only Inspect reads
-// them. They hold no later entry back, so their size does not grow with further writes.
+// Keep retains the files that the log needs at the time of the call. When such a file becomes obsolete, the log renames
+// it instead of deleting it, and only Inspect reads it from then on. Kept files do not prevent later entries from being
+// deleted, so their size does not grow with further writes.
 
 const (
 	keptSuffix = ".kept"
 
-	// keptList has a line for each file to keep: its first name, and the argument of Keep. It is written when a
-	// snapshot replaces one of them. Until then a start applies the same entries, and its owner calls Keep again.
+	// keptList is the file that lists the kept files, one per line, with the original name and the time passed to Keep.
+	// It is written once a snapshot makes one of those files obsolete. If the node restarts before that, it replays the
+	// same entries, so the log's owner calls Keep again.
 	keptList = "kept"
 
-	// timeMark begins the name in a line without a file. It records a Keep whose files a later one may take over.
+	// timeMark is the name prefix of a line that refers to no file. Such a line records the time of a Keep call, which
+	// would otherwise be lost if a later call took over all of its files.
 	timeMark = "at-"
 
-	maxKeptList = 64 << 20 // bytes; a longer list counts as empty
+	maxKeptList = 64 << 20 // in bytes; a longer list is treated as empty
 )
 
-// keeping is the state of keptList.
+// keeping tracks the kept files. It is the in-memory form of keptList.
 type keeping struct {
-	since   map[string]int64 // by file
-	bytes   map[string]int64 // by file that has keptSuffix by now
-	changed bool             // the list on disk is older
+	since   map[string]int64 // latest time passed to Keep, by original file name
+	bytes   map[string]int64 // sizes of the files that have been renamed, by original name
+	changed bool             // the list on disk is out of date
 	stored  bool             // there may be a list on disk
 
-	limit   int64          // of the last Measure
-	yielded int64          // the last Keep that has ended for lack of room; 0: none has
+	limit   int64          // argument of the last call to Measure
+	yielded int64          // time of the last Keep whose files were deleted to free space, or 0
 	data    func() int64   // see ObserveKept; may be nil
-	report  func(at int64) // likewise
+	report  func(at int64) // see ObserveKept; may be nil
 }
 
-// ObserveKept lets the owner take part in the release of kept files. data returns the present size of the state. It
-// bounds that of the next snapshot, for which the log otherwise leaves as much room as if nothing had been deleted.
-// report gets the argument of a Keep whose files were deleted for lack of room, also if Open has done so.
+// ObserveKept registers two callbacks for the release of kept files.
+//
+// data returns the current size of the dataset, which is an upper bound for the next snapshot. Without it, the log
+// reserves as much space for that snapshot as if no keys had been deleted.
+//
+// report is called with the time of a Keep whose files were deleted to free space. If that has already happened, for
+// example during Open, it is called immediately.
 func (l *Log) ObserveKept(data func() int64, report func(at int64)) {
 	l.kept.data, l.kept.report = data, report
 	if l.kept.yielded != 0 {
@@ -52,7 +59,7 @@ func (l *Log) ObserveKept(data func() int64, report func(at int64)) {
 	}
 }
 
-// noteYield notes that files of a Keep were deleted for lack of room.
+// noteYield records and reports that the files of Keep(at) were deleted to free space.
 func (k *keeping) noteYield(at int64) {
 	if at != k.yielded && k.report != nil {
 		k.report(at)
@@ -60,8 +67,8 @@ func (k *keeping) noteYield(at int64) {
 	k.yielded = at
 }
 
-// Keep keeps the present snapshots and the entries after them until Release, or until writes need their room.
-// at is a time in any unit. Keep does not use the disk.
+// Keep retains the current snapshots and the entries after them until Release is called or writes need the space. at is
+// a timestamp in any unit. Keep does no I/O.
 func (l *Log) Keep(at int64) {
 	k := &l.kept
 	k.changed = true
@@ -79,7 +86,8 @@ func (l *Log) Keep(at int64) {
 	}
 }
 
-// Release ends the calls of Keep up to a time, and deletes their files. After an error the log remains usable.
+// Release cancels the Keep calls with times up to and including upTo, and deletes their obsolete files. The log remains
+// usable after an error.
 func (l *Log) Release(upTo int64) (err error) {
 	k := &l.kept
 	var due []string
@@ -95,7 +103,8 @@ func (l *Log) Release(upTo int64) (err error) {
 	for _, name := range due {
 		_, renamed := k.bytes[name]
 		if renamed {
-			err = errors.Join(err, l.disk.Remove(name+keptSuffix)) // if a crash undoes it, Open repeats it
+			// if a crash undoes this, Open deletes the file again
+			err = errors.Join(err, l.disk.Remove(name+keptSuffix))
 		}
 		delete(k.since, name)
 		delete(k.bytes, name)
@@ -107,13 +116,13 @@ func (l *Log) Release(upTo int64) (err error) {
 	return err
 }
 
-// remove deletes a segment or snapshot that the log no longer needs, unless it has to keep the file.
+// remove deletes a segment or snapshot that the log no longer needs. If the file is kept, it is renamed instead.
 func (l *Log) remove(name string, size int64) error {
 	at, kept := l.kept.since[name]
 	if !kept {
 		return l.disk.Remove(name)
 	}
-	if !l.storeKept() || l.disk.Rename(name, name+keptSuffix) != nil { // both fail on a full disk
+	if !l.storeKept() || l.disk.Rename(name, name+keptSuffix) != nil { // either can fail on a full disk
 		l.kept.noteYield(at)
 		return l.disk.Remove(name)
 	}
@@ -121,14 +130,14 @@ func (l *Log) remove(name string, size int64) error {
 	return nil
 }
 
-// keeps reports whether a file is one that remove has renamed.
+// keeps reports whether file is a kept file that remove has renamed.
 func (l *Log) keeps(file string) bool {
 	name, renamed := strings.CutSuffix(file, keptSuffix)
 	_, listed := l.kept.since[name]
 	return renamed && listed
 }
 
-// storeKept updates the list on disk, and reports whether it is current.
+// storeKept writes the list to disk if it has changed, and reports whether the copy on disk is now up to date.
 func (l *Log) storeKept() bool {
 	k := &l.kept
 	switch {
@@ -146,7 +155,8 @@ func (l *Log) storeKept() bool {
 	return !k.changed
 }
 
-// readKept returns the readable part of the list. Kept files are no reason to refuse a start.
+// readKept returns whatever it can read of the list. It ignores errors, because a problem with kept files should not
+// prevent startup.
 func readKept(disk vfs.Disk) keeping {
 	list, err := vfs.ReadFile(disk, keptList, maxKeptList)
 	k := keeping{since: map[string]int64{}, bytes: map[string]int64{}, stored: !errors.Is(err, fs.ErrNotExist)}
@@ -164,15 +174,15 @@ func readKept(disk vfs.Disk) keeping {
 	return k
 }
 
-// openKept continues with the kept files of the last life, or releases them. It deletes segments that the list lacks;
-// sweepAll does that for snapshots.
+// openKept loads the list of kept files from the previous run, and deletes the files if release is set. It also deletes
+// renamed segments that are missing from the list. sweepAll does the same for snapshots.
 func (l *Log) openKept(release bool) error {
 	l.kept = readKept(l.disk)
 	if release {
 		if len(l.kept.bytes) > 0 {
 			l.kept.noteYield(slices.Max(slices.Collect(maps.Values(l.kept.since))))
 		}
-		_ = l.Release(math.MaxInt64) // the list no longer has the files, so they get a second attempt
+		_ = l.Release(math.MaxInt64) // files that it fails to delete are now unlisted, so they are retried
 	}
 	files, err := l.disk.List("log")
 	for _, f := range files {
@@ -184,8 +194,8 @@ func (l *Log) openKept(release bool) error {
 	return err
 }
 
-// keptCrowd reports whether kept files take room that writes need before the next Measure: for the pending flush, the
-// following entries, or the snapshot that will replace them.
+// keptCrowd reports whether kept files occupy space that writes will need before the next Measure: for the pending
+// flush, the entries that follow it, or the snapshot that will replace those entries.
 func (l *Log) keptCrowd() bool {
 	k := &l.kept
 	if len(k.bytes) == 0 || l.err != nil {
@@ -202,7 +212,8 @@ func (l *Log) keptCrowd() bool {
 	return l.cramped() || free < entries+l.nextSnapshotBytes()
 }
 
-// nextSnapshotBytes estimates the largest snapshot that the log may soon want. It wants none for its last segment.
+// nextSnapshotBytes estimates the size of the largest snapshot that the log may soon request. It returns 0 if only the
+// last segment is in use, because the log requests no snapshot for that one.
 func (l *Log) nextSnapshotBytes() (most int64) {
 	if n := len(l.segments); n < 2 || !l.pinned(l.segments[n-2]) {
 		return 0
@@ -220,7 +231,7 @@ func (l *Log) nextSnapshotBytes() (most int64) {
 	return most
 }
 
-// size returns the size of the renamed files whose names begin with a prefix.
+// size returns the total size of the renamed files whose names start with prefix.
 func (k *keeping) size(prefix string) (sum int64) {
 	for name, size := range k.bytes {
 		if strings.HasPrefix(name, prefix) {
@@ -230,10 +241,10 @@ func (k *keeping) size(prefix string) (sum int64) {
 	return sum
 }
 
-// oldest returns the earliest time of a file. There must be one.
+// oldest returns the earliest time in the list, which must not be empty.
 func (k *keeping) oldest() int64 { return slices.Min(slices.Collect(maps.Values(k.since))) }
 
-// keptDisk opens kept files by their first names, too.
+// keptDisk is a Disk that can also open renamed kept files by their original names.
 type keptDisk struct{ vfs.Disk }
 
 func (d keptDisk) Open(name string, mode vfs.Mode) (vfs.File, error) {

@@ -2,14 +2,14 @@ package persist
 
 import "duva/persist/vfs"
 
-// Level returns the highest result of Options.Level that the log on disk has stored. It returns 0 if there is none,
-// or no intact superblock. It changes and locks no file.
+// Level returns the highest value of Options.Level that the log on disk has stored, or 0 if it has stored none or has
+// no intact superblock. It does not modify or lock any file.
 func Level(disk vfs.Disk) (int, error) {
 	s, _, err := readSuper(disk)
 	return s.level, err
 }
 
-// level returns the level that the superblock should state. It never falls.
+// level returns the level that the superblock should record. It never decreases.
 func (l *Log) level() int {
 	if l.opt.Level == nil {
 		return l.super.level
@@ -17,7 +17,8 @@ func (l *Log) level() int {
 	return max(l.super.level, l.opt.Level())
 }
 
-// storeLevel writes a level that has risen to both slots of the superblock, because a start may read either.
+// storeLevel persists the level if it has increased. It writes both superblock slots, because either one may be read at
+// startup.
 func (l *Log) storeLevel() error {
 	if level := l.level(); l.err == nil && level != l.super.level {
 		l.super.level = level

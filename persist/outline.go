@@ -1,15 +1,16 @@
 package persist
 
-// A scan must check all flushes before it may apply the first one. To apply a flush, it needs only its outline: the
-// records without the data of commands. It keeps the outlines, so that it need not read the log again.
+// A scan must verify every flush before it can apply the first one. Applying a flush requires only its outline, which
+// is its records without the command payloads. The scan keeps the outlines in memory to avoid reading the log twice.
 
-// The outlines take at most outlineBytes and one outlinePart of the flushes. Beyond that, a flush is read again.
+// Outlines are limited to outlineBytes plus 1/outlineDivisor of the bytes scanned. Beyond that, flushes are reread from
+// disk.
 const (
 	outlineBytes = 2 << 20
 	outlinePart  = 32
 )
 
-// outline returns the outline of the records of an intact flush, or nil if the scan does not keep it.
+// outline returns the outline of an intact flush's records, or nil if the scan should not keep it.
 func (s *scan) outline(records []byte) (outline []byte) {
 	if s.collector != nil || s.outlined > outlineBytes+s.rep.Bytes/outlinePart {
 		return nil
@@ -28,7 +29,8 @@ func (s *scan) outline(records []byte) (outline []byte) {
 	return outline
 }
 
-// recordsOf returns the records of an intact flush. If they come from its outline, the data of commands is arbitrary.
+// recordsOf returns the records of an intact flush. If they are rebuilt from its outline, the command payloads contain
+// garbage.
 func (s *scan) recordsOf(f *found) ([]byte, error) {
 	if f.outline == nil && f.bytes > 0 {
 		return s.reread(f)

@@ -1,31 +1,33 @@
 package persist
 
-// A start reads the whole log, and replays the entries since the last snapshots. So the log is only as long as its aim
-// while that has a use: it spares fast writers frequent snapshots, and it lets an absent peer catch up without one.
-// Otherwise it follows the size of the snapshots. Only the aim makes writes wait, so the shorter goal never does.
+// Startup reads the whole log and replays the entries since the last snapshots, so a short log is better. A long log is
+// useful in only two cases: it spares a heavy write load frequent snapshots, and it lets a lagging peer catch up
+// without one. In those cases the log may grow to its soft limit. Otherwise it is kept at a shorter goal, which follows
+// the size of the snapshots. Write stalls depend on the soft limit and not on the goal, so a short goal never delays
+// writes.
 
-// calmBytes is the least part of the goal that does not depend on the data.
+// minGoalBytes is the minimum for the part of the goal that does not depend on the size of the data.
 const calmBytes = 16 << 20
 
-// paceSeconds is the time over which the log measures the rate of its writes. Steady writers cause a snapshot about
-// that often, and so does each longer pause between bursts. A few seconds would cost noticeable CPU time.
+// paceSeconds is the window over which the log measures its write rate. A steady write load triggers a snapshot about
+// once per window, as does every longer pause between bursts. A window of a few seconds would cost noticeable CPU time.
 const paceSeconds = 60
 
-// Usage is what the owner of a log knows about its entries.
+// Usage describes how the log's entries will be used, which only the log's owner knows.
 type Usage struct {
 	PeerLags   bool // another node will ask for old entries
-	SlowReplay bool // a byte of an entry costs many times as much as a byte of a snapshot
+	SlowReplay bool // replaying entries costs many times more per byte than loading a snapshot
 }
 
-// pace is the result of Tick.
+// pace holds the state that Tick maintains.
 type pace struct {
 	Usage
 	ticks   uint64
-	written [paceSeconds]int64 // Log.written at the last ticks, by ticks modulo paceSeconds
+	written [paceSeconds]int64 // ring buffer of Log.written at recent ticks, indexed by ticks % paceSeconds
 }
 
-// Tick lets the log follow the rate of its writes. Call it every second, or never to keep the log long. It reports
-// whether the log should now be shorter, so that it is time for Wanted and Clean.
+// Tick samples the write rate so that the log can adapt its length. Call it every second. If it is never called, the
+// log stays long. Tick reports whether the goal has decreased, in which case the owner should call Wanted and Clean.
 func (l *Log) Tick(u Usage) (shorter bool) {
 	before, p := l.goal(), &l.pace
 	p.Usage = u
@@ -34,7 +36,7 @@ func (l *Log) Tick(u Usage) (shorter bool) {
 	return p.ticks > 1 && l.goal() < before // at the first tick, the owner does not know its peers yet
 }
 
-// goal returns the length at which Wanted and Clean keep the log. It is at most the aim.
+// goal returns the log length that Wanted and Clean try to maintain. It never exceeds softLimit.
 func (l *Log) goal() int64 {
 	p := &l.pace
 	if p.ticks == 0 || p.PeerLags {

@@ -8,52 +8,53 @@ import (
 	"duva/persist/vfs"
 )
 
-// The log shares the disk with the snapshots, and only new snapshots let it delete entries. So it never takes the space that they need.
-// It divides the space that it may use, which is the free space and its own files:
+// The log shares the disk with the snapshots, and it can delete entries only after a new snapshot has been written. It
+// must therefore never take the space that snapshots need. The space available to it (the free space plus its own
+// files) is divided as follows:
 //
 //	| snapshots | a second copy of the largest |<------------------ usable ------------------>|
 //	                                           | segments | growth of the snapshots | spare |
 //	                                           0         3/8                       3/4
 //
-// The snapshots usually grow by no more than the entries that they replace. Writes of clients wait when the segments reach their
-// limit, and the spare part is for entries that were under way by then, and for deletions. The snapshots of a full
-// cache cannot grow, so its segments get up to 7/8: see bonus.
+// Snapshots usually grow by no more than the size of the entries that they replace. Client writes stall when the
+// segments reach their limit. The spare part is for entries that were already in flight, and for deletions. The
+// snapshots of a full cache cannot grow, so its segments may use up to 7/8 (see bonus).
 
 const (
-	leanBytes    = 64 << 20  // length at which the log aims if there is no data, unless Options.MaxBytes is less
-	roomyBytes   = 256 << 20 // the most that takes its place: see lean
-	roomyPart    = 16        // ... and the part of the disk's space that it may be
-	leastSegment = 2 << 20   // size of the segments on a disk with little room, unless Options.SegmentBytes is less
+	leanBytes    = 64 << 20  // soft limit for a log with no data, unless Options.MaxBytes is lower
+	roomyBytes   = 256 << 20 // replaces leanBytes on a large disk; see baseLength
+	roomyPart    = 16        // the base length grows to at most 1/16 of the available space
+	leastSegment = 2 << 20   // segment size when space is tight, unless Options.SegmentBytes is lower
 	reserveBytes = 1 << 20   // see reserve
 
-	unlimited = math.MaxInt64 / 4 // more than any disk has; sums of it do not overflow
+	unlimited = math.MaxInt64 / 4 // larger than any disk, but small enough that sums do not overflow
 )
 
-// space is the result of Measure.
+// space holds the results of the last Measure.
 type space struct {
-	total    int64 // the most that segments and snapshots may take together
-	segments int64 // the most that the disk can hold in segments, beside the present snapshot files and the spare for further ones
-	lean     int64 // see Log.lean
+	total    int64 // maximum combined size of segments and snapshots
+	segments int64 // maximum size of the segments, given the current snapshot files and Log.spare
+	lean     int64 // see Log.baseLength
 	capacity int64 // see Options.Capacity
 }
 
-// Room says which entries the owner of a log should append. Votes and the records of snapshots are always welcome.
+// Room tells the log's owner which entries it may append. Votes and snapshot records are always allowed.
 type Room struct {
-	Long  bool // the log is much longer than the data needs: writes should wait while snapshots shorten it
-	Short bool // the log has reached the limit that the disk sets: writes must wait for snapshots, and fail if those do not help
-	Full  bool // snapshots cannot help, because the data is too large for the disk, or the disk has refused a segment: writes must fail
+	Long  bool // the log is much longer than the data requires: writes should wait for snapshots to shorten it
+	Short bool // the log has reached its disk limit: writes must wait for snapshots, and fail if that doesn't help
+	Full  bool // the data is too large for the disk, or a segment could not be created: writes must fail
 
-	Urgent bool // the log nears its limit or has reached its Budget: no snapshot may be put off
+	Urgent bool // the log is near its limit or has reached its Budget: snapshots must not be postponed
 
-	Entries int64 // bytes that the disk can still take in entries; one that deletes keys is welcome even if the disk is Full
-	Follow  int64 // the same with a part of the reserve, for short entries of a leader that has a little more room
-	Last    int64 // the same with a reserve, for entries that delete all keys; the rest is for the next start
+	Entries int64 // bytes left for entries; an entry that deletes keys is allowed even if Full is set
+	Follow  int64 // Entries plus part of the reserve, for small entries from a leader that has slightly more room
+	Last    int64 // Entries plus most of the reserve, for entries that delete all keys; the rest is for startup
 }
 
-// Room returns the state of the disk, by the last Measure and the flushes since.
+// Room returns the state of the disk, based on the last Measure and the flushes since then.
 func (l *Log) Room() Room {
 	live, usable := l.live(), l.usable()
-	writable := l.space.segments - l.Bytes() // in a further segment
+	writable := l.space.segments - l.Bytes() // space for another segment
 	if seg := l.segment(); seg != nil {
 		writable = max(writable, seg.size-seg.end)
 	}
@@ -66,15 +67,15 @@ func (l *Log) Room() Room {
 	return r
 }
 
-// Measure looks how much space the disk has. limit is the most that segments and snapshots should take together, or 0 for no limit.
-// Call it every second, and whenever Stale reports true.
-// If writes need the room of kept files, it releases them, the oldest first.
+// Measure checks how much disk space is available. limit is the maximum combined size of segments and snapshots, or 0
+// for no limit. Call it every second, and whenever Stale reports true. If writes need the space that kept files occupy,
+// Measure releases those files, oldest first.
 func (l *Log) Measure(limit int64) {
 	l.kept.limit = limit
 	released := int64(0)
 	for l.measure(limit); l.keptCrowd(); l.measure(limit) {
 		released = l.kept.oldest()
-		_ = l.Release(released) // the next start deletes a file that stays
+		_ = l.Release(released) // a file that cannot be deleted now is deleted at the next startup
 	}
 	if released != 0 {
 		l.kept.noteYield(released)
@@ -94,8 +95,8 @@ func (l *Log) measure(limit int64) {
 		return
 	}
 	segments, snapshots := l.Bytes(), l.snapshots().all
-	if free < 8*(leanBytes+2*snapshots) { // else unfinished files make no difference, and listing them takes time
-		yielding := l.kept.size("snap/") // a long entry can have their room
+	if free < 8*(leanBytes+2*snapshots) { // with more space, unfinished files don't matter, and listing is slow
+		yielding := l.kept.size("snap/") // kept snapshots can be released to make room for a large entry
 		segments, snapshots = l.sizeOfDir("log")+yielding, l.sizeOfDir("snap")-yielding
 	}
 	total := min(l.space.total, free+segments+snapshots)
@@ -105,8 +106,9 @@ func (l *Log) measure(limit int64) {
 	}
 }
 
-// lean returns the part of the aim that does not depend on the data. With little data, a log of leanBytes fills within seconds, and its
-// snapshots take a fifth of the processor time. So on a large disk the log also uses the room that the data may need later.
+// baseLength returns the part of the soft limit that does not depend on the size of the data. With little data, a log
+// of leanBytes fills within seconds, and the resulting snapshots take a fifth of the CPU time. On a large disk, the log
+// therefore also borrows the space that the data may need later.
 func (l *Log) lean(total int64) int64 {
 	if l.opt.Capacity == nil {
 		return leanBytes
@@ -118,10 +120,12 @@ func (l *Log) lean(total int64) int64 {
 	return max(bytes, leanBytes)
 }
 
-// Stale reports whether the log has written so much since the last Measure that it is time for the next one, and for Wanted and Clean.
+// Stale reports whether so much has been written since the last Measure that the owner should call Measure, Wanted and
+// Clean now.
 func (l *Log) Stale() bool { return l.written-l.measured >= l.goal()/16 }
 
-// sizeOfDir returns the size of the files in and below a directory. Files that cannot be listed do not count, which is the safe side.
+// sizeOfDir returns the total size of the files under dir. Files that cannot be listed are not counted, which errs on
+// the safe side.
 func (l *Log) sizeOfDir(dir string) (bytes int64) {
 	files, _ := l.disk.List(dir)
 	for _, f := range files {
@@ -132,7 +136,7 @@ func (l *Log) sizeOfDir(dir string) (bytes int64) {
 	return bytes
 }
 
-// sizes are the sizes of the snapshots that records name.
+// sizes summarizes the sizes of the replicas' current snapshots.
 type sizes struct{ all, largest int64 }
 
 func (l *Log) snapshots() (s sizes) {
@@ -144,7 +148,7 @@ func (l *Log) snapshots() (s sizes) {
 	return s
 }
 
-// live returns the size of the segments without the part that is not written yet.
+// live returns the total size of the segments, excluding the unwritten end of the current one.
 func (l *Log) live() int64 {
 	if seg := l.segment(); seg != nil {
 		return l.Bytes() - (seg.size - seg.end)
@@ -152,20 +156,22 @@ func (l *Log) live() int64 {
 	return l.Bytes()
 }
 
-// usable returns the space for segments and for the growth of the snapshots. It is negative if a snapshot cannot be replaced.
+// usable returns the space available for segments and for snapshot growth. It is negative if there is no room to
+// replace the largest snapshot.
 func (l *Log) usable() int64 {
 	s := l.snapshots()
 	return l.space.total - s.all - s.largest
 }
 
-// limit returns the greatest length of the log that leaves room for the snapshots that shorten it.
+// limit returns the maximum log length that still leaves room for the snapshots needed to shorten the log.
 func (l *Log) limit() int64 { return l.share() + l.bonus() }
 
-// share returns the part of the limit that holds however the data grows.
+// baseLimit returns the part of limit that is safe no matter how much the data grows.
 func (l *Log) share() int64 { return l.usable() / 8 * 3 }
 
-// bonus returns the room that the snapshots cannot need, because the data is near its capacity. With only its share, a
-// full cache on a disk of three times its size would write all keys again whenever a fifth of them has changed.
+// bonus returns the extra log space available when the data is near its capacity, so that the snapshots cannot grow
+// much. With only baseLimit, a full cache on a disk three times its size would rewrite all keys whenever a fifth of
+// them had changed.
 func (l *Log) bonus() int64 {
 	growth := l.space.capacity - l.snapshots().all
 	if l.space.capacity == 0 || growth < 0 || !l.fits() {
@@ -174,10 +180,10 @@ func (l *Log) bonus() int64 {
 	return max(0, l.usable()/2-growth-2*min(l.opt.SegmentBytes, leastSegment))
 }
 
-// usesBonus reports whether this is the log of a full cache, on a disk whose share would be too short for it.
+// usesBonus reports whether bonus raises the soft limit, which happens when a full cache is on a small disk.
 func (l *Log) usesBonus() bool { return l.aim() > l.aimWith(0) }
 
-// least returns the shortest log with which a node can work. With less, it would do little else than write snapshots.
+// minLength returns the shortest log that a node can work with. With less, it would do little but write snapshots.
 func (l *Log) least() int64 {
 	return max(2*min(l.opt.SegmentBytes, leastSegment), l.snapshots().all/16)
 }
@@ -185,10 +191,10 @@ func (l *Log) least() int64 {
 // fits reports whether the disk has room for the data and a log.
 func (l *Log) fits() bool { return l.share() >= l.least() }
 
-// Needs returns the free space below which the disk is Full, even if the log is as short as it can be.
+// Needs returns the free space below which Room reports Full, even if the log is as short as possible.
 func (l *Log) Needs() int64 { return max(0, l.snapshots().largest+(l.least()/3+1)*8-l.Bytes()) }
 
-// Space returns the most that segments and snapshots may take together, or 0 if no limit is known.
+// Space returns the maximum combined size of segments and snapshots, or 0 if no limit is known.
 func (l *Log) Space() int64 {
 	if l.space.total == unlimited {
 		return 0
@@ -196,14 +202,15 @@ func (l *Log) Space() int64 {
 	return l.space.total
 }
 
-// FitsCopies reports whether the disk would still have room for a log with further copies of its largest snapshots.
+// FitsCopies reports whether the disk would still have room for a log if it held extra copies of the n largest
+// snapshots.
 func (l *Log) FitsCopies(n int64) bool {
 	s := l.snapshots()
 	return l.share()-min(s.all, n*s.largest)/8*3 >= l.least()
 }
 
-// aim returns the length that the log should not exceed. If the disk has room, the snapshots, the one that is being written and the
-// log then take three times the data and the result of lean.
+// softLimit returns the length that the log aims not to exceed. On a disk with enough room, the snapshots, the snapshot
+// being written and the log then add up to three times the size of the data, plus baseLength.
 func (l *Log) aim() int64 { return l.aimWith(l.bonus()) }
 
 func (l *Log) aimWith(bonus int64) int64 {
@@ -215,9 +222,9 @@ func (l *Log) aimWith(bonus int64) int64 {
 	return min(min(l.opt.MaxBytes, lean)+2*s.all-s.largest, max(l.share(), l.least())/3*2+bonus)
 }
 
-// bulkRoom returns the bytes of long flushes that do not count towards the length of a log with Options.Short. Large
-// values fill leanBytes several times a second, and the snapshots would then take a third of the disk's bandwidth and of
-// the processor time. A start replays such entries quickly.
+// bulkRoom returns how many bytes of large flushes are exempt from the soft limit when Options.Short is set. Large
+// values can fill leanBytes several times a second, and snapshots would then take a third of the disk bandwidth and CPU
+// time. Such entries are quick to replay at startup.
 func (l *Log) bulkRoom() (bytes int64) {
 	if !l.opt.Short {
 		return 0
@@ -228,42 +235,44 @@ func (l *Log) bulkRoom() (bytes int64) {
 	return max(0, min(bytes, l.space.lean-leanBytes))
 }
 
-// Together returns the number of bytes that snapshots may have which are written at the same time. A single one may be larger.
-// Their buffers may take as much memory again, so a small cache gets less.
+// Together returns the maximum combined size of snapshots that are written concurrently. A single snapshot may be
+// larger. Their buffers can take the same amount of memory, so the limit is lower for a small cache.
 func (l *Log) Together() int64 {
 	return min(l.aimWith(0), leanBytes, cmp.Or(l.space.capacity, leanBytes)) / 8
 }
 
-// segmentBytes returns the size of the next segment. The log can only delete whole segments, so it needs several of them.
+// segmentBytes returns the size of the next segment. The log can only delete whole segments, so it needs several of
+// them.
 func (l *Log) segmentBytes() int64 {
 	length := l.aimWith(0)
 	if goal := l.goal(); goal < length {
-		// The goal can rise with each write. Unless it is rounded, Prepare extends and syncs the next segment as often.
+		// The goal can rise with every write. Without rounding, Prepare would extend and sync the next segment each
+		// time.
 		length = goal / calmBytes * calmBytes
 	}
 	return min(l.opt.SegmentBytes, max(length/8, leastSegment)) &^ (blockBytes - 1)
 }
 
-// spare returns the space that stays free for the snapshots of empty shards.
+// spare returns the space that is kept free for the snapshots of empty shards.
 func (l *Log) spare() int64 { return l.reserve() / 4 &^ (blockBytes - 1) }
 
-// reserve returns the space in the segments that other entries leave for starts, their elections, and entries that empty the
-// shards. Those may take nearly all of it, because they end the shortage.
+// reserve returns the segment space that ordinary entries may not use. It is set aside for startup, the elections that
+// follow, and entries that empty the shards. The latter may use nearly all of it, because they end the shortage.
 func (l *Log) reserve() int64 { return min(reserveBytes, l.opt.SegmentBytes/4) }
 
-// affordable returns the size of a further segment that the disk has room for: wanted, or less.
+// affordable returns the largest size, up to wanted, of a new segment that fits on the disk.
 func (l *Log) affordable(wanted int64) int64 {
 	return min(wanted, l.space.segments-l.Bytes()) &^ (blockBytes - 1)
 }
 
-// shorten gives the end of a prepared segment back to the disk. After an error the file only takes more space.
+// shorten truncates a preallocated segment to free disk space. An error is ignored, because it only wastes space.
 func (s *segment) shorten(size int64) {
 	s.size = size
 	_ = s.file.Truncate(size)
 }
 
-// tighten replaces segments that have become too large for the disk, because other files or the data have grown. It begins a new
-// segment if the present one is the only one, so that Clean can delete it.
+// tighten replaces segments that have become too large for the disk because the data or other files have grown. If the
+// current segment is the only one, it starts a new segment so that Clean can delete the current one.
 func (l *Log) tighten() error {
 	size := l.segmentBytes()
 	if l.err != nil || l.fits() && l.live() < l.limit() {

@@ -5,25 +5,25 @@ import (
 	"slices"
 )
 
-// Strand is a series of entries of one replica without a gap. An intact log has one for each replica. Damage, an
-// installed snapshot and the end of kept segments begin another one.
+// Strand is a contiguous run of one replica's entries. An intact log has one strand per replica. A new strand starts
+// after damage, after a snapshot is installed, and at the gap that follows kept segments.
 type Strand struct {
 	Group     Group
-	From      Point // before the first entry; after damage its Term is 0
-	Hard      Hard  // after the last entry
+	From      Point // position before the first entry; its Term is 0 after damage
+	Hard      Hard  // state after the last entry
 	LastTerm  uint64
 	Config    []byte // the last known configuration; may be nil
 	Snapshots []Snapshot
 
 	Dropped bool   // the node has deleted the replica, so the group may have any number of later entries
-	Halted  string // the cause of a Votes doubt, if there is one
-	Kept    int64  // the argument of the latest Log.Keep at which the strand had all entries of its replica; 0: none
+	Halted  string // cause of the replica's Votes doubt, if any
+	Kept    int64  // time of the latest Log.Keep at which the strand held all of the replica's entries, or 0
 
 	log     *Log
 	entries replica
 }
 
-// Read passes the entries with the indexes after+1 to last to visit, a part at a time. It checks all bytes.
+// Read calls visit with the entries from index after+1 through last, in batches. It verifies all the data it reads.
 func (s *Strand) Read(after, last uint64, visit func([]Entry) error) error {
 	m := &s.entries
 	for i := range m.stretches {
@@ -46,7 +46,7 @@ func (s *Strand) Read(after, last uint64, visit func([]Entry) error) error {
 	return nil
 }
 
-// passes reports whether the strand has an entry, or begins right after it.
+// includes reports whether the strand contains the given entry or starts immediately after it.
 func (s *Strand) passes(index, term uint64) bool {
 	if index == s.From.Index {
 		return s.From.Term == term || s.From.Term == 0
@@ -54,37 +54,38 @@ func (s *Strand) passes(index, term uint64) bool {
 	return s.From.Index < index && index <= s.Hard.Last && s.entries.termAt(index) == term
 }
 
-// confirm notes that the entries so far are those that the replica had.
+// confirm marks the entries collected so far as verified to match the replica's log.
 func (s *Strand) confirm() {
 	m := &s.entries
 	s.Hard.Last, s.Hard.Chain, s.LastTerm = m.Hard.Last, m.Hard.Chain, m.LastTerm
 	s.Hard.Commit = min(s.Hard.Commit, s.Hard.Last)
 }
 
-// dropUnconfirmed drops the entries after the last confirm. Damage may have hidden a truncation before them.
+// dropUnconfirmed drops the entries added since the last confirm, because damage may have hidden a truncation record
+// before them.
 func (s *Strand) dropUnconfirmed() {
 	chain := binary.LittleEndian.AppendUint64(nil, s.Hard.Chain)
-	_ = s.entries.truncate(&record{index: s.Hard.Last, term: s.LastTerm, data: chain}) // the strand has this index
+	_ = s.entries.truncate(&record{index: s.Hard.Last, term: s.LastTerm, data: chain}) // cannot fail: the index exists
 }
 
-// collector divides the records of a scan into strands.
+// collector groups the records of a scan into strands.
 type collector struct {
 	log     *Log
-	oldest  uint64 // the lower segments are kept ones
+	oldest  uint64 // segments with lower numbers are kept files
 	groups  map[Group]*collected
 	strands []*Strand
-	snaps   map[string]*Snap // by file
+	snaps   map[string]*Snap // by file name
 }
 
-// collected is the state of a group after the records so far.
+// collected is the state of one group after the records seen so far.
 type collected struct {
-	open     *Strand // nil: the next entry has no known predecessor
+	open     *Strand // strand being extended, or nil if the next entry has no known predecessor
 	replica  uint64
-	snapshot string // the file that a start would need
+	snapshot string // name of the snapshot file that startup would load
 }
 
-// skips reports whether the flushes between two others were deleted on purpose, and then notes the end of the kept
-// segments. c, prev and next may be nil.
+// skips reports whether the flushes between prev and next were deleted on purpose, because prev is in a kept segment.
+// If so, it sets Kept on the open strands. c, prev and next may be nil.
 func (c *collector) skips(prev, next *found) bool {
 	if c == nil || prev == nil || next == nil || prev.seg == next.seg || prev.seg.number >= c.oldest {
 		return false
@@ -97,7 +98,7 @@ func (c *collector) skips(prev, next *found) bool {
 	return true
 }
 
-// record takes the next readable record. Earlier ones may be missing.
+// record processes the next readable record. Earlier records may be missing.
 func (c *collector) record(r *record, seg *segment, off int64, joined bool) {
 	g := c.groups[r.group]
 	if g == nil {
@@ -147,7 +148,7 @@ func (c *collector) row(g *collected, row *State) {
 	g.doubt(row.Doubt)
 }
 
-// reach returns the strand that ends as h says: the open one, or else a new one.
+// strandEndingAt returns the group's open strand if it ends at the position in h, and otherwise starts a new one there.
 func (c *collector) reach(group Group, id uint64, h Hard, lastTerm uint64) *Strand {
 	g := c.groups[group]
 	s := g.open
@@ -181,7 +182,7 @@ func (c *collector) truncate(g *collected, r *record) {
 	s := g.open
 	switch {
 	case s == nil:
-	case r.index < s.From.Index: // it deletes the whole strand
+	case r.index < s.From.Index: // the truncation deletes the whole strand
 		fields := cursor{p: r.data}
 		c.strands = slices.DeleteFunc(c.strands, func(other *Strand) bool { return other == s })
 		c.reach(r.group, g.replica, Hard{Last: r.index, Chain: fields.u64()}, r.term)
@@ -192,7 +193,7 @@ func (c *collector) truncate(g *collected, r *record) {
 	}
 }
 
-// finish returns the strands after the last record.
+// finish returns the strands. Call it after the last record.
 func (c *collector) finish() []*Strand {
 	for _, s := range c.strands {
 		s.dropUnconfirmed()

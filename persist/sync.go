@@ -9,8 +9,8 @@ import (
 
 // Sync makes all flushes durable. After an error they may be lost, and the node must stop.
 //
-// It panics between BeginSync and Synced. The system may report an error to only one of two syncs, and the other one would then
-// take lost flushes for durable.
+// Sync panics if it is called between BeginSync and Synced. The kernel may report an I/O error to only one of two
+// concurrent syncs, and the other would then consider lost flushes durable.
 func (l *Log) Sync() error {
 	if l.err != nil || l.durable == l.number {
 		return l.err
@@ -20,63 +20,66 @@ func (l *Log) Sync() error {
 	return l.Synced(s)
 }
 
-// Syncing is a sync of the flushes up to a number. Run does not use the Log, so another actor may call it while the Log continues.
-// Afterwards pass the Syncing to Log.Synced.
+// Syncing is an in-progress sync of the flushes up to a given number. Run does not access the Log, so another actor may
+// call it while the Log keeps working. Afterwards, pass the Syncing to Log.Synced.
 //
-// Until then the Log must not sync: its owner does not call Sync, Sweep, SetFsync or Close, and calls Flush only if Waits reports false.
-// Clean does nothing.
+// Until then, the Log must not start another sync. Its owner must not call Sync, Sweep, SetFsync or Close, and may call
+// Flush only if Waits reports false. Clean does nothing during this time.
 type Syncing struct {
 	file   vfs.File
 	number uint64
 	err    error
 }
 
-// Run waits for the disk.
+// Run performs the sync, blocking until the disk has finished.
 func (s *Syncing) Run() { s.err = s.file.Sync() }
 
-// BeginSync begins to make all flushes durable that were written so far. The log must not have failed.
+// BeginSync prepares a sync of all flushes written so far. The log must not have failed.
 func (l *Log) BeginSync() *Syncing {
 	if l.syncing.file != nil {
 		panic(fmt.Sprintf("persist: sync of flush %d during that of flush %d", l.number, l.syncing.number))
 	}
 	seg := l.segment()
-	gap := wholeBlocks(seg.end) - seg.end // the next flush begins in a new block, because a torn write may damage all of its block
+	// start the next flush in a new block: a torn write can damage its whole block
+	gap := wholeBlocks(seg.end) - seg.end
 	seg.end, l.written = seg.end+gap, l.written+gap
 	l.syncing, l.synced = Syncing{file: seg.file, number: l.number}, l.written
 	return &l.syncing
 }
 
-// Synced ends a sync whose Run has ended. After an error its flushes may be lost, and the node must stop.
+// Synced completes a sync after its Run has returned. After an error its flushes may be lost, and the node must stop.
 func (l *Log) Synced(s *Syncing) error {
-	// The error stays, because a second sync may succeed although the system has dropped the pages.
+	// The error is sticky, because a second sync may succeed even though the kernel has dropped the dirty pages.
 	if s.err != nil {
 		l.err = fmt.Errorf("log: %w", s.err)
 	} else {
-		// Flushes that were written during the sync may have missed it, so l.number would claim too much.
+		// The sync may have missed flushes that were written while it ran, so l.number is not known to be durable.
 		l.durable = s.number
 	}
 	l.syncing = Syncing{}
 	return l.err
 }
 
-// Waits reports whether the next Flush, or the Sweep that follows it, may wait for a sync. Otherwise Flush only writes to the page cache.
+// Waits reports whether the next Flush, or the Sweep that follows it, may wait for a sync. Otherwise Flush only writes
+// to the page cache.
 func (l *Log) Waits() bool {
 	return l.opt.Fsync == FsyncAlways || l.weighty || !l.segment().holds(l.Pending())
 }
 
-// weighs reports whether a Save changes more than the commands and the commit index of a replica.
+// weighs reports whether s must be synced immediately under any fsync policy, which is the case if it changes more than
+// the replica's commands and commit index.
 func (m *replica) weighs(s *Save) bool {
-	// A replica that forgets a configuration would count on another majority than the rest of its group.
+	// A replica that lost a configuration entry would use a different quorum from the rest of its group.
 	if slices.ContainsFunc(s.Entries, func(e Entry) bool { return e.Kind == ConfigEntry }) {
 		return true
 	}
-	// A forgotten term, vote or doubt could elect a wrong leader, and the other records let Sweep delete files.
+	// Losing a term, vote or doubt could elect the wrong leader, and the other records allow Sweep to delete files.
 	return s.Reset != nil || s.Snap != nil || s.Doubt != nil || s.Drop != 0 || s.Hard.Term != m.Hard.Term || s.Hard.Vote != m.Hard.Vote
 }
 
-// Behind reports whether so much was written since the last sync began that the next one should begin now. The flush that begins the
-// next segment then has little to wait for.
+// Behind reports whether so much has been written since the last sync began that the next one should begin now. This
+// keeps the wait short for the flush that starts the next segment.
 func (l *Log) Behind() bool { return l.written-l.synced >= max(l.segment().size/4, behindBytes) }
 
-// behindBytes is the least amount for which Behind reports true.
+// behindBytes is the minimum amount of unsynced data for which Behind reports true.
 const behindBytes = 1 << 20
