@@ -4,17 +4,17 @@ import "encoding/binary"
 
 const (
 	blockBytes = 64
-	foldedFrom = 4 * blockBytes // the tables are faster for a shorter input
-	stepBytes  = 1 << 20        // are folded at once, because the scheduler cannot interrupt that
+	foldedFrom = 4 * blockBytes // table lookup is faster for shorter inputs
+	stepBytes  = 1 << 20        // maximum bytes per call to fold, which the scheduler cannot preempt
 )
 
-// Table has the constants of a polynomial.
+// Table holds the precomputed constants for one polynomial.
 type Table struct {
 	sums    [8][256]uint64 // sums[k][b] is the checksum of b followed by k zero bytes
-	factors [2]uint64      // move the halves of 16 bytes ahead by one block
+	factors [2]uint64      // multipliers that advance each half of a 16-byte lane by one block
 }
 
-// NewTable returns the table of a polynomial whose bits are reversed.
+// NewTable returns the table for a polynomial, which is given in bit-reversed form.
 func NewTable(polynomial uint64) *Table {
 	shift := func(crc uint64, bits int) uint64 {
 		for range bits {
@@ -22,7 +22,7 @@ func NewTable(polynomial uint64) *Table {
 		}
 		return crc
 	}
-	// The product of two reversed numbers lies one bit too far, so the factors have one bit less.
+	// The product of two bit-reversed numbers is shifted by one bit, so the factors compensate with one bit less.
 	const one, distance = 1 << 63, 8*blockBytes - 1
 	t := &Table{factors: [2]uint64{shift(one, distance+64), shift(one, distance)}}
 	for b := range t.sums[0] {
@@ -46,7 +46,7 @@ func (t *Table) Update(crc uint64, p []byte) uint64 {
 	return t.lookUp(crc, p)
 }
 
-// lookUp is Update with the tables, eight bytes at a time.
+// lookUp implements Update by table lookup, eight bytes at a time.
 func (t *Table) lookUp(crc uint64, p []byte) uint64 {
 	s := &t.sums
 	for ; len(p) >= 8; p = p[8:] {
