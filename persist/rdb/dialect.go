@@ -6,16 +6,16 @@ import (
 	"io"
 )
 
-// Dragonfly, KeyDB and Redis 8.10 add to the format, and use the same numbers for different types. The version tells
-// these dialects apart. The Reader reports their values with the ordinary types that have the same contents.
+// Dragonfly, KeyDB and Redis 8.10 extend the RDB format, and use the same numbers for different types. The RDB version
+// distinguishes these dialects. The Reader reports their values as the equivalent standard types.
 const (
-	versionForks     = 9  // that of Redis 5 and 6, which Dragonfly and KeyDB write, too
-	versionTemplates = 15 // that of Redis 8.10
+	versionForks     = 9  // RDB version of Redis 5 and 6, which Dragonfly and KeyDB also write
+	versionTemplates = 15 // RDB version of Redis 8.10
 )
 
 func hasTemplates(version int) bool { return versionTemplates <= version && version < VersionValkey }
 
-// ordinary returns the type that a caller sees for a type of a dialect. It returns any other type itself.
+// ordinary returns the standard type that callers see in place of a dialect's type. Other types are returned unchanged.
 func (t Type) ordinary(version int) Type {
 	switch {
 	case version == versionForks && t == typeDragonflyJSON:
@@ -28,7 +28,7 @@ func (t Type) ordinary(version int) Type {
 	return t
 }
 
-// dialectItem reads a value with a type of a dialect, or the beginning of such a container.
+// dialectItem reads a value of a dialect-specific type. For a container, it reads only the header.
 func (r *Reader) dialectItem(e *Event) error {
 	r.keepKey()
 	stored := e.Type
@@ -42,7 +42,7 @@ func (r *Reader) dialectItem(e *Event) error {
 	return r.compactHash(stored, e)
 }
 
-// dialectOpcode reads a part that only a dialect has, and that is no event.
+// dialectOpcode reads a dialect-specific opcode that produces no event.
 func (r *Reader) dialectOpcode(op byte) error {
 	switch {
 	case op == opTemplate && hasTemplates(r.version):
@@ -53,12 +53,12 @@ func (r *Reader) dialectOpcode(op byte) error {
 	return fmt.Errorf("%w %d", ErrOpcode, op)
 }
 
-// PayloadType returns the type of a DUMP payload, which must not be empty. For a type of Dragonfly or Redis 8.10 it
-// returns the ordinary one that a Reader reports.
+// PayloadType returns the type of a DUMP payload, which must not be empty. For a type specific to Dragonfly or Redis
+// 8.10, it returns the standard type that a Reader would report.
 func PayloadType(p []byte) Type { return Type(p[0]).ordinary(PayloadVersion(p)) }
 
-// InDialect reports whether a DUMP payload has a type of Dragonfly or Redis 8.10, or the time stamp of KeyDB. most is
-// as for NewPayloadReader.
+// InDialect reports whether a DUMP payload has a type specific to Dragonfly or Redis 8.10, or ends with KeyDB's
+// timestamp. maxBytes limits the size of compressed strings, as in NewPayloadReader.
 func InDialect(p []byte, most int) bool {
 	if len(p) > 0 && PayloadType(p) != Type(p[0]) {
 		return true
@@ -66,7 +66,7 @@ func InDialect(p []byte, most int) bool {
 	if PayloadVersion(p) != versionForks || !bytes.Contains(p, []byte(keyDBStamp)) {
 		return false
 	}
-	// These bytes may also be a part of the value.
+	// The marker could also be part of the value, so parse the payload to find out.
 	r, err := NewPayloadReader(p, most, Options{Modules: func(string) bool { return true }})
 	for err == nil {
 		var e Event
@@ -77,12 +77,12 @@ func InDialect(p []byte, most int) bool {
 	return false
 }
 
-// supply begins a container whose n elements come from a function.
+// supply starts a container whose n elements are produced by calling next.
 func (c *container) supply(n int64, next func() (Element, error)) {
 	c.open, c.left, c.supplier = true, n, next
 }
 
-// supplied returns the next element of such a container.
+// supplied returns the next element of a container that was started with supply.
 func (c *container) supplied() (Element, error) {
 	if c.left == 0 {
 		c.open, c.supplier = false, nil
@@ -92,7 +92,7 @@ func (c *container) supplied() (Element, error) {
 	return c.supplier()
 }
 
-// field reads a field and its value. They are valid until the next part begins.
+// field reads a hash field and its value. Both are valid until the next call to s.begin.
 func (c *container) field(s *source) (name, value text, err error) {
 	s.begin()
 	if name, err = s.text(&c.textSpace); err == nil {
@@ -101,7 +101,7 @@ func (c *container) field(s *source) (name, value text, err error) {
 	return name, value, err
 }
 
-// part reads a string as a part of its own, so earlier texts become invalid.
+// part calls begin, which invalidates the strings read earlier, and then reads one string.
 func (s *source) part(space *[]byte) ([]byte, error) {
 	s.begin()
 	t, err := s.text(space)

@@ -6,40 +6,41 @@ import (
 	"strconv"
 )
 
-// The types and opcodes of Dragonfly. Its later releases write typeValkeyHash instead of typeDragonflyHash. Source:
+// Dragonfly's types and opcodes. Later Dragonfly releases write typeValkeyHash instead of typeDragonflyHash. Source:
 // dragonfly src/server/rdb_extensions.h and rdb_save.cc.
 const (
-	typeDragonflyJSON  = 30 // the text
-	typeDragonflyHash  = 31 // count, each: field, value, deadline
-	typeDragonflySet   = 32 // count, each: member, deadline
+	typeDragonflyJSON  = 30 // the JSON text
+	typeDragonflyHash  = 31 // count, then field, value and expiration time for each field
+	typeDragonflySet   = 32 // count, then member and expiration time for each member
 	typeDragonflyBloom = 33
 	typeDragonflyLast  = 37
 
 	opDragonflyZstd  = 201 // a compressed block
 	opDragonflyLZ4   = 202
-	opDragonflyFlags = 220 // 4 bytes about the next item, and 4 more with flagMemcached
+	opDragonflyFlags = 220 // 4 bytes of flags for the next item, plus 4 more if flagMemcached is set
 
 	flagSticky    = 1 << 0 // the key is never evicted
 	flagMemcached = 1 << 1
 
-	// dragonflyEpoch is February 1, 2023. The deadline of an element is a string with the seconds since then, or -1.
+	// dragonflyEpoch is February 1, 2023. An element's expiration time is stored as a decimal string of seconds since
+	// then, or -1 for none.
 	dragonflyEpoch = 1675209600
 )
 
-// RedisJSON stores the text of a document as the value of this module type.
+// RedisJSON stores a document as JSON text in a value of this module type and version.
 const (
 	jsonModule      = "ReJSON-RL"
 	jsonTextVersion = 3
 )
 
-// dragonflyOpcode skips the flags of the next item, and refuses compressed blocks.
+// dragonflyOpcode skips the flags of the next item. It returns an error for compressed blocks.
 func (s *source) dragonflyOpcode(op byte) error {
 	if op != opDragonflyFlags {
 		return fmt.Errorf("%w %d: if the file is from Dragonfly, write it there with SAVE RDB", ErrOpcode, op)
 	}
 	flags, err := s.fixed(4)
 	switch {
-	case flags&^(flagSticky|flagMemcached) != 0: // they may announce further bytes
+	case flags&^(flagSticky|flagMemcached) != 0: // unknown flags may be followed by more bytes
 		err = fmt.Errorf("%w %d: the flags %#x of Dragonfly", ErrOpcode, op, flags)
 	case flags&flagMemcached != 0:
 		_, err = s.fixed(4)
@@ -81,7 +82,7 @@ func (r *Reader) dragonflyHash(t Type, e *Event) (err error) {
 	return nil
 }
 
-// decimal reads a deadline that is stored as a string.
+// decimal reads an expiration time that is stored as a decimal string.
 func (s *source) decimal(space *[]byte, least, most int64) (int64, error) {
 	t, err := s.text(space)
 	if err != nil {

@@ -5,22 +5,22 @@ import (
 	"math"
 )
 
-// Hashes whose fields may have deadlines have three types. The Reader reports each of them as TypeExpiringHash.
+// There are three RDB types for hashes whose fields can expire. The Reader reports all of them as TypeExpiringHash.
 //
-//	22  count, each: field, value, deadline (8; -1: none)           only in Valkey
-//	24  first deadline (8), count, each: distance, field, value     the distance is a length: deadline - first + 1; 0: none
-//	25  first deadline (8), a listpack of field, value, deadline    0: none
+//	22  count, then (field, value, expiry)...                     Valkey only; expiry is 8 bytes, -1 for none
+//	24  first expiry (8 bytes), count, (offset, field, value)...  offset is a length: expiry - first + 1, or 0 for none
+//	25  first expiry (8 bytes), listpack of field, value, expiry  expiry is 0 for none
 const (
 	typeValkeyHash       = 22
 	typeExpiringListpack = 25
 )
 
-// HasFieldDeadlines reports whether a DUMP payload has one of these types.
+// HasFieldDeadlines reports whether a DUMP payload holds a hash of a type that supports field expiration.
 func HasFieldDeadlines(payload []byte) bool {
 	return len(payload) > 0 && PayloadType(payload).plain() == TypeExpiringHash
 }
 
-// expiringField reads a field of the type 22 or 24.
+// expiringField reads one field of a hash of type 22 or 24.
 func (c *container) expiringField(s *source) (e Element, err error) {
 	if c.typ == TypeExpiringHash {
 		distance, err := s.length()
@@ -46,7 +46,7 @@ func (c *container) expiringField(s *source) (e Element, err error) {
 	return e, nil
 }
 
-// deadline reads the third entry of a field in the type 25.
+// deadline reads a field's expiration time, which is its third listpack entry in type 25.
 func (p *packed) deadline() (int64, error) {
 	at, ok, err := p.next()
 	switch {
@@ -58,10 +58,10 @@ func (p *packed) deadline() (int64, error) {
 	return at.n, nil
 }
 
-// beginExpiring appends the beginning of a hash of the type 22 or 24.
+// beginExpiring appends the header of a hash of type 22 or 24.
 //
-// The Encoder does not know the first deadline yet. Redis only adds the distances to this number, so it is 1, and each distance
-// equals its deadline.
+// The Encoder does not know the earliest expiration time yet. Redis uses that number only as the base for the offsets,
+// so we write 1, which makes each offset equal to its expiration time.
 func (e *Encoder) beginExpiring(dst []byte, fields int) []byte {
 	if !e.Valkey {
 		dst = binary.LittleEndian.AppendUint64(dst, 1)
@@ -69,7 +69,7 @@ func (e *Encoder) beginExpiring(dst []byte, fields int) []byte {
 	return appendLength(dst, uint64(fields))
 }
 
-// appendExpiring appends a field of the type 22 or 24.
+// appendExpiring appends one field of a hash of type 22 or 24.
 func (e *Encoder) appendExpiring(dst []byte, el *Element) []byte {
 	if !e.Valkey {
 		dst = appendLength(dst, uint64(el.Deadline))

@@ -5,12 +5,12 @@ import (
 	"math/bits"
 )
 
-// FlippedBit finds the one bit whose change would make the checksum at the end of a file right. It returns the offset
-// of its byte and a mask, which is 0 if there is no such bit. Other damage looks like such a bit with a probability of
-// 2^-64 for each bit of the file.
+// FlippedBit finds the single bit that, if flipped, would make the checksum at the end of file correct. It returns the
+// byte offset and a bit mask, which is 0 if there is no such bit. Other kinds of corruption are mistaken for a flipped
+// bit with a probability of 2^-64 per bit in the file.
 //
-// The checksum of a whole intact file is 0, and checksums are linear. So that of a damaged file is the checksum of the
-// damage alone, and computing it backwards leads to the place.
+// The CRC of an intact file, including its trailing checksum, is 0, and CRCs are linear. The CRC of a corrupt file is
+// therefore the CRC of the error pattern alone, and running it backwards leads to the error's position.
 func FlippedBit(file io.Reader) (offset int64, mask byte, err error) {
 	w := NewWriter(io.Discard, true)
 	size, err := io.Copy(w, file)
@@ -27,7 +27,7 @@ func FlippedBit(file io.Reader) (offset int64, mask byte, err error) {
 	return 0, 0, nil
 }
 
-// backwardTable returns the table that undoes one byte of a checksum. Its index is the highest byte of that checksum.
+// backwardTable returns the table that undoes one byte of a CRC computation. It is indexed by the CRC's high byte.
 func backwardTable() (table [256]uint64) {
 	for b := range uint64(len(table)) {
 		sum := checksum(0, []byte{byte(b)})

@@ -6,16 +6,18 @@ import (
 	"math"
 )
 
-// KeyDB puts auxiliary fields behind values. These are their opcodes and names. Source: KeyDB src/rdb.cpp.
+// KeyDB writes auxiliary fields after values. Each constant is the opcode followed by the field's name. Source: KeyDB
+// src/rdb.cpp.
 const (
-	keyDBMember   = "\xfa\x13keydb-subexpire-key"  // in a file: an element that EXPIREMEMBER has given a deadline
-	keyDBDeadline = "\xfa\x14keydb-subexpire-when" // follows it, with Unix milliseconds
+	keyDBMember   = "\xfa\x13keydb-subexpire-key"  // in a file: an element that has a TTL from EXPIREMEMBER
+	keyDBDeadline = "\xfa\x14keydb-subexpire-when" // follows keyDBMember: the expiration time in Unix ms
 	keyDBStamp    = "\xfa\x0bmvcc-tstamp"          // in a payload: the time of the last write
 )
 
 const typeKeyDBCron = 64
 
-// accept skips some bytes if they come next, and reports whether they do. The next read reports an error of the input.
+// accept consumes the bytes in next if the input continues with them, and reports whether it did. An input error is
+// left for the next read to report.
 func (s *source) accept(next string) bool {
 	if s.need(len(next)) != nil || string(s.buf[s.from:s.from+len(next)]) != next {
 		return false
@@ -24,7 +26,7 @@ func (s *source) accept(next string) bool {
 	return true
 }
 
-// endPayload checks that nothing but the time stamp of KeyDB follows the value of a payload.
+// endPayload checks that nothing follows the value in a payload, except for KeyDB's timestamp.
 func (s *source) endPayload(version int) error {
 	if version == versionForks && s.accept(keyDBStamp) {
 		if _, err := s.text(new([]byte)); err != nil {
@@ -38,7 +40,8 @@ func (s *source) endPayload(version int) error {
 	return nil
 }
 
-// memberDeadlines reads the deadlines behind a container, by element. It returns nil if there are none.
+// memberDeadlines reads the expiration times that follow a container, keyed by element. It returns nil if there are
+// none.
 func (r *Reader) memberDeadlines() (deadlines map[string]int64, err error) {
 	s := &r.src
 	for s.begin(); s.accept(keyDBMember); s.begin() {
@@ -62,8 +65,8 @@ func (r *Reader) memberDeadlines() (deadlines map[string]int64, err error) {
 	return deadlines, nil
 }
 
-// readAhead reads the hash that has just begun into memory, because its type depends on the deadlines behind it.
-// Nothing in a file says that KeyDB has written it.
+// readAhead buffers the whole of the current hash in memory, because its type depends on whether expiration times
+// follow it. Nothing in a file indicates in advance that KeyDB wrote it.
 func (r *Reader) readAhead(e *Event) error {
 	c := &r.elements
 	c.ahead = c.ahead[:0]
@@ -96,7 +99,8 @@ func (r *Reader) readAhead(e *Event) error {
 	return err
 }
 
-// lostDeadlines reads the deadlines behind the last container, which is no hash. It returns nil if there are none.
+// lostDeadlines reads the expiration times that follow a container other than a hash, and reports them as a Loss. It
+// returns nil if there are none.
 func (r *Reader) lostDeadlines() (*Loss, error) {
 	offset := r.src.offset()
 	deadlines, err := r.memberDeadlines()

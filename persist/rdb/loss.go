@@ -2,16 +2,17 @@ package rdb
 
 import "fmt"
 
-// Loss describes a value that Duva cannot hold, or a part of one.
+// Loss describes a value, or part of a value, that Duva cannot load.
 type Loss struct {
 	offset  int64
 	DB      int
 	Key     string
 	What    string // such as "an array"
-	Partial bool   // the key is loaded, and lacks only the deadlines of its members
+	Partial bool   // the key is loaded, but its members' TTLs are lost
 }
 
-// Refusal returns the error that ends a load, or nil if it may go on. skip is the setting skip-unknown-types.
+// Refusal returns the error that should abort the load, or nil if loading may continue. skip is the value of the
+// skip-unknown-types setting.
 func (l *Loss) Refusal(skip bool) error {
 	if skip || l.Partial {
 		return nil
@@ -20,7 +21,7 @@ func (l *Loss) Refusal(skip bool) error {
 	return &Error{Offset: l.offset, Key: l.Key[:min(len(l.Key), keyShown)], Err: err}
 }
 
-// String returns the warning of a load that goes on.
+// String returns the warning to log when loading continues.
 func (l *Loss) String() string {
 	if l.Partial {
 		return fmt.Sprintf("key %.1000q in database %d loses %s, so they never expire", l.Key, l.DB, l.What)
@@ -30,13 +31,13 @@ func (l *Loss) String() string {
 
 const typeArray = 28
 
-// lackedType is a type whose values the Reader does not return.
+// unsupportedType describes a type whose values the Reader cannot return.
 type lackedType struct {
 	name string
-	skip func(*skipper) // nil: the end of a value is unknown
+	skip func(*skipper) // nil if we don't know how to find the end of a value
 }
 
-// lacked returns such a type. ok is false for all others.
+// lacked returns the description of t if it is a known but unsupported type. Otherwise ok is false.
 func (r *Reader) lacked(t Type) (_ lackedType, ok bool) {
 	switch {
 	case t == typeArray && r.knows(t):
@@ -54,7 +55,8 @@ func (r *Reader) lacked(t Type) (_ lackedType, ok bool) {
 	return lackedType{}, false
 }
 
-// lose skips the value of an item, and makes its event a KindLoss.
+// lose skips an item's value and turns e into a KindLoss event. It returns an error if skipping is disabled or
+// impossible.
 func (r *Reader) lose(e *Event, t lackedType) error {
 	if !r.losses || t.skip == nil {
 		r.src.at = e.Offset
@@ -67,7 +69,7 @@ func (r *Reader) lose(e *Event, t lackedType) error {
 	return s.err
 }
 
-// skipper passes over a value, with one string in memory at a time. After an error it reads no more.
+// skipper skips over a value, holding only one string in memory at a time. It stops reading after the first error.
 type skipper struct {
 	r   *Reader
 	err error
@@ -87,7 +89,7 @@ func (s *skipper) text() {
 	}
 }
 
-// number skips an integer or a double of 8 bytes.
+// number skips an 8-byte integer or double.
 func (s *skipper) number() {
 	if s.err == nil {
 		_, s.err = s.r.src.fixed(8)
@@ -113,7 +115,7 @@ func (s *skipper) array() {
 	const integer, double, forms = 1, 2, 4 // the other two are strings
 	elements := s.length()
 	if s.choice(2) == 1 {
-		s.length() // the position of ARINSERT
+		s.length() // the ARINSERT position
 	}
 	s.repeat(elements, func() {
 		s.length() // the index
@@ -146,7 +148,7 @@ func (s *skipper) cron() {
 	s.repeat(s.length(), s.text) // arguments
 }
 
-// lackedModule returns the type of a module whose id has been read.
+// unsupportedModule returns the unsupportedType for a module value whose ID has already been read.
 func (r *Reader) lackedModule(name string) lackedType {
 	if !r.losses {
 		return lackedType{name: TypeModule.String()}

@@ -7,25 +7,26 @@ import (
 	"strings"
 )
 
-// Module is a value of TypeModule. In a file it is an id, fields that each begin with their form, and a zero:
+// Module is a value of TypeModule. It is encoded as an ID, a sequence of fields that each start with their form (a type
+// tag), and a terminating zero:
 //
 //	id  | nine letters of the name (6 bits each) | version (10 bits) |
 //
 // Source: redis src/module.c, moduleTypeNameByID, and src/rdb.h.
 type Module struct {
-	Name    string // of the type: nine of the characters A-Z, a-z, 0-9, - and _
-	Version int    // of the layout of the fields; at most 1023
+	Name    string // type name: nine characters from A-Z, a-z, 0-9, - and _
+	Version int    // encoding version, at most 1023
 	Fields  []ModuleField
 }
 
-// ModuleField is a number or a string in the value of a module.
+// ModuleField is a number or a string in a module value.
 type ModuleField struct {
 	Form   ModuleForm
-	Number uint64 // the bits of a number
-	Bytes  []byte // of a ModuleString
+	Number uint64 // the raw bits, if the field is a number
+	Bytes  []byte // the contents, if Form is ModuleString
 }
 
-// ModuleForm is the form of a ModuleField, as a number in the file.
+// ModuleForm is the type tag of a ModuleField, numbered as in the file.
 type ModuleForm uint8
 
 const (
@@ -42,12 +43,12 @@ const (
 	moduleNameLength  = 9
 	moduleVersionBits = 10
 
-	// mostModuleFields limits the fields of a value, because each takes far more memory than its two bytes in a file. A value with more
-	// is an error.
+	// maxModuleFields limits the number of fields in a value, because a field that takes two bytes in the file takes
+	// far more in memory. Reaching the limit is an error.
 	mostModuleFields = 1 << 20
 )
 
-// moduleName returns the name in the id of a module type.
+// moduleName extracts the name from a module type ID.
 func moduleName(id uint64) string {
 	name := make([]byte, moduleNameLength)
 	for i := range name {
@@ -56,12 +57,12 @@ func moduleName(id uint64) string {
 	return string(name)
 }
 
-// AppendModule appends an item with the value of a module. deadline is as for AppendString.
+// AppendModule appends an item with a module value. deadline has the same meaning as in AppendString.
 func (e *Encoder) AppendModule(dst, key []byte, m *Module, deadline int64) []byte {
 	return e.appendModule(e.appendKey(dst, key, TypeModule, deadline), m)
 }
 
-// AppendModulePayload appends the DUMP payload of the value of a module.
+// AppendModulePayload appends the DUMP payload of a module value.
 func (e *Encoder) AppendModulePayload(dst []byte, m *Module) []byte {
 	return appendFooter(e.appendModule(append(dst, byte(TypeModule)), m), len(dst), 0, Version)
 }
@@ -90,7 +91,7 @@ func (e *Encoder) appendModule(dst []byte, m *Module) []byte {
 	return append(dst, byte(moduleEnd))
 }
 
-// moduleItem reads the value of a module, if the caller wants its type.
+// moduleItem reads a module value if Options.Modules accepts its type, and otherwise treats it as unsupported.
 func (r *Reader) moduleItem(e *Event) error {
 	id, err := r.src.length()
 	if err != nil {
@@ -103,7 +104,7 @@ func (r *Reader) moduleItem(e *Event) error {
 	return err
 }
 
-// owned returns a string of the input in memory that the caller may keep.
+// owned returns b, a string read from the input, in memory that the caller may retain. Short strings are copied.
 func owned(b []byte) []byte {
 	if len(b) < OwnedBytes {
 		return slices.Clone(b)
@@ -111,7 +112,7 @@ func owned(b []byte) []byte {
 	return b
 }
 
-// module reads the value of a module behind its id.
+// module reads the rest of a module value whose ID has already been read.
 func (r *Reader) module(id uint64) (*Module, error) {
 	m := &Module{Name: moduleName(id), Version: int(id & (1<<moduleVersionBits - 1))}
 	for len(m.Fields) < mostModuleFields {
@@ -129,8 +130,8 @@ func (r *Reader) module(id uint64) (*Module, error) {
 	return nil, fmt.Errorf("%w %s: a value has %d fields or more", ErrModule, m.Name, mostModuleFields)
 }
 
-// moduleAux skips the data of a module that belong to no item, and returns the name of the module.
-// It reports whether they are a list of spelling dictionaries without any, which RediSearch 2 writes into each dump.
+// moduleAux skips a module's auxiliary data, which belongs to no key, and returns the module's name. void reports
+// whether the data is an empty list of spelling dictionaries, which RediSearch 2 writes to every RDB file.
 func (r *Reader) moduleAux() (_ []byte, void bool, _ error) {
 	id, err := r.src.length()
 	name := moduleName(id)
@@ -139,7 +140,7 @@ func (r *Reader) moduleAux() (_ []byte, void bool, _ error) {
 		var form uint64
 		switch form, err = r.moduleForm(); {
 		case err != nil:
-		case first && form != uint64(ModuleUint): // the data begin with the time at which the module loads them: before or after the items
+		case first && form != uint64(ModuleUint): // the first field says whether to load before or after the keys
 			err = fmt.Errorf("%w %s: %d instead of the time to load them", ErrModule, name, form)
 		case form == uint64(moduleEnd):
 			return []byte(name), void, nil
@@ -152,13 +153,13 @@ func (r *Reader) moduleAux() (_ []byte, void bool, _ error) {
 	return nil, false, err
 }
 
-// moduleForm begins the next field, so the bytes of the last one become invalid.
+// moduleForm reads the type tag of the next field. This invalidates the bytes of the previous field.
 func (r *Reader) moduleForm() (uint64, error) {
 	r.src.begin()
 	return r.src.length()
 }
 
-// moduleField reads a field behind its form.
+// moduleField reads a field whose type tag has already been read.
 func (r *Reader) moduleField(name string, form uint64) (f ModuleField, err error) {
 	s := &r.src
 	if form > uint64(ModuleString) {

@@ -4,19 +4,19 @@ import (
 	"fmt"
 )
 
-// This file knows the types that Redis has written since 7.4 and Valkey since 9.0. The hashes are in expiring.go, and the streams in
-// stream.go and streamproducer.go.
+// This file handles the types added since Redis 7.4 and Valkey 9.0. The hash encodings are in expiring.go, and the
+// stream encodings are in stream.go and streamproducer.go.
 
 const leastOpcode = 128 // types count up from 0, and opcodes down from 255
 
 var errUnowned = fmt.Errorf("%w stream: the consumers of a group have not the entries that are pending", ErrPacked)
 
-// knows reports whether the Reader knows the meaning that a type has in its input.
+// knows reports whether the Reader knows what t means in the RDB version that it is reading.
 func (r *Reader) knows(t Type) bool {
 	return t.known() && (r.version < VersionValkey || t <= typeValkeyHash)
 }
 
-// plain returns the type that a caller sees, which has the same elements as t.
+// plain returns the type that callers see in place of t. Both types have the same elements.
 func (t Type) plain() Type {
 	switch {
 	case t == typeStream4, t == typeStream5:
@@ -29,7 +29,7 @@ func (t Type) plain() Type {
 	return t
 }
 
-// written returns the type that the Encoder writes for a value of a type.
+// written returns the type that the Encoder writes for a value of type t.
 func (e *Encoder) written(t Type) Type {
 	if t == TypeExpiringHash && e.Valkey {
 		return typeValkeyHash
@@ -40,7 +40,7 @@ func (e *Encoder) written(t Type) Type {
 	return t
 }
 
-// versionFor returns the lowest version that holds a value of a type.
+// versionFor returns the lowest RDB version that can hold a value of type t.
 func (e *Encoder) versionFor(t Type) int {
 	switch e.written(t) {
 	case typeValkeyHash:

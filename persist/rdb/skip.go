@@ -5,10 +5,10 @@ import (
 	"math"
 )
 
-// Skipped returns the total length of the strings that the Reader has left out because of Options.SkipAbove.
+// Skipped returns the total length of the strings that the Reader has skipped because of Options.SkipAbove.
 func (r *Reader) Skipped() int64 { return r.src.skipped }
 
-// value is text for a string that Options.SkipAbove covers. A skipped string is empty.
+// value reads a string like text, but applies Options.SkipAbove. A skipped string is returned as empty.
 func (s *source) value(space *[]byte) (text, error) {
 	if s.skipAbove > 0 {
 		if skipped, err := s.skipLong(); skipped || err != nil {
@@ -18,9 +18,9 @@ func (s *source) value(space *[]byte) (text, error) {
 	return s.text(space)
 }
 
-// skipLong passes over the next string if it is longer than skipAbove. Otherwise it leaves the position unchanged.
+// skipLong skips the next string if it is longer than skipAbove. Otherwise it leaves the position unchanged.
 func (s *source) skipLong() (skipped bool, err error) {
-	start := s.from - s.mark // the buffer may move
+	start := s.from - s.mark // relative, because the buffer may move
 	stored, length, err := s.stringLengths()
 	if err != nil {
 		return false, err
@@ -36,8 +36,8 @@ func (s *source) skipLong() (skipped bool, err error) {
 	return true, s.discard(stored)
 }
 
-// stringLengths reads the beginning of a string, and returns its length in the file and after decompression. Both are 0
-// for a number.
+// stringLengths reads a string's header and returns its stored and decompressed lengths. Both are 0 for an
+// integer-encoded string.
 func (s *source) stringLengths() (stored, length uint64, err error) {
 	n, coded, err := s.prefix()
 	switch {
@@ -53,7 +53,7 @@ func (s *source) stringLengths() (stored, length uint64, err error) {
 	return stored, length, err
 }
 
-// discard reads n bytes only for the checksum.
+// discard skips n bytes. It still has to read them to update the checksum.
 func (s *source) discard(n uint64) error {
 	buffered := min(n, uint64(s.to-s.from))
 	s.from += int(buffered)

@@ -6,12 +6,12 @@ import (
 	"hash/crc32"
 )
 
-// These types are private to Duva, which uses them in snapshots and with save-compressed. They hold a value as it is
-// in memory, in bytes that this package does not interpret:
+// These types are private to Duva, which uses them in snapshots and with save-compressed. They hold a value in its
+// in-memory representation, which this package does not interpret:
 //
-//	| type | key | value, as a string | CRC-32C of the key and the value, which begins with the type (4) |
+//	| type | key | value, as a string | CRC-32C of the key and the value, seeded with the type (4 bytes) |
 //
-// One wrong bit can change all of a compressed value. Each item has a checksum, so that the other items of a
+// A single flipped bit can corrupt an entire compressed value. Each item has a checksum, so that the other items of a
 // damaged file can still be recovered.
 const (
 	TypeStoredPart Type = 62 // the next item continues the value

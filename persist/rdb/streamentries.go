@@ -6,8 +6,8 @@ import (
 	"strconv"
 )
 
-// StreamEntries returns the live entries in a StreamNode that a Reader has returned. Each is in the form of XADD: its
-// id, and the name and value of each field. It is valid until the next one.
+// StreamEntries returns the live entries in a StreamNode element from a Reader. Each entry is laid out like the
+// arguments of XADD: the ID, followed by each field's name and value. An entry is valid only until the next iteration.
 func StreamEntries(node *Element) iter.Seq[[][]byte] {
 	return func(yield func([][]byte) bool) {
 		var c nodeChecker

@@ -5,12 +5,12 @@ import (
 	"io"
 )
 
-// This file reads the state of XADD IDMP, which ends a stream of the type 26 or 27:
+// This file reads the idempotency state of XADD IDMP, which comes at the end of a stream of type 26 or 27:
 //
-//	seconds, most names, producers, each producer, messages added, duplicates
-//	producer: name, count, each: name of a message, id of its entry as two lengths
+//	seconds, maximum number of message names, producer count, producers..., messages added, duplicates
+//	producer: name, message count, then for each message its name and its entry ID as two lengths
 
-// window reads the beginning of the state. It returns io.EOF if the state is the initial one.
+// window reads the header of the idempotency state. It returns io.EOF if the state is empty and has the default limits.
 func (r *streamReader) window(s *source) (Element, error) {
 	s.begin()
 	limits, err := twoLengths(s)
@@ -37,7 +37,7 @@ func (r *streamReader) window(s *source) (Element, error) {
 	return r.element(StreamWindow, nil, seconds, names, uint64(r.producers)), nil
 }
 
-// idempotence returns the next element behind the window.
+// idempotence returns the next element of the idempotency state after the header that window has read.
 func (r *streamReader) idempotence(s *source, space *[]byte) (Element, error) {
 	s.begin()
 	switch {

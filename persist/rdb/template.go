@@ -2,8 +2,8 @@ package rdb
 
 import "fmt"
 
-// The compact hashes of Redis 8.10 share the names of their fields in a template. A file has each template once, and a
-// payload has its own fields:
+// In Redis 8.10, compact hashes share their field names through a template. A file contains each template once, whereas
+// a DUMP payload includes its own field names. The layouts below use these building blocks:
 //
 //	names   count, strings
 //	fields  fieldsPacked and a listpack, or fieldsPlain and names
@@ -37,7 +37,7 @@ func (r *Reader) template() error {
 	return err
 }
 
-// fieldNames reads one or more different names.
+// fieldNames reads one or more distinct field names.
 func (r *Reader) fieldNames(form uint64) (names [][]byte, err error) {
 	var n int64
 	next := r.nextString
@@ -71,7 +71,7 @@ func (r *Reader) fieldNames(form uint64) (names [][]byte, err error) {
 	return names, nil
 }
 
-// compactHash begins a hash of the types 29 to 32.
+// compactHash starts reading a hash of types 29 to 32.
 func (r *Reader) compactHash(t Type, e *Event) error {
 	names, err := r.leadingNames(t)
 	next := r.nextString
@@ -91,7 +91,8 @@ func (r *Reader) compactHash(t Type, e *Event) error {
 	return nil
 }
 
-// leadingNames reads the part before the values, and returns the names of the fields, or nil if there is no such part.
+// leadingNames reads the fields or template ID that precede the values, and returns the field names. It returns nil for
+// typePackedOfTemplate, whose ID is inside the listpack.
 func (r *Reader) leadingNames(t Type) ([][]byte, error) {
 	if t == typePackedOfTemplate {
 		return nil, nil
@@ -106,7 +107,7 @@ func (r *Reader) leadingNames(t Type) ([][]byte, error) {
 	return r.fieldNames(n)
 }
 
-// packedValues opens the listpack with the values. It returns names, or those of the template if they are nil.
+// packedValues opens the listpack that holds the values. It returns names, or the template's names if names is nil.
 func (r *Reader) packedValues(names [][]byte) ([][]byte, error) {
 	n, err := r.openListpack()
 	if err != nil {

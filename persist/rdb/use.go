@@ -1,15 +1,16 @@
 package rdb
 
-// Use says how an item has been used. Redis writes the idle time under an LRU policy, and the frequency under an LFU
-// policy. It loads files with both, and takes the one that its policy needs. The zero value has neither.
+// Use holds an item's access statistics for eviction. Redis writes the idle time under an LRU policy and the frequency
+// under an LFU policy. It can load files that have both, and uses the one that its policy needs. The zero value has
+// neither.
 type Use struct {
 	Idle uint32 // seconds since the last use
 	Freq uint8  // the counter of OBJECT FREQ
 
 	HasIdle, HasFreq bool
 
-	// Ticks is the age under an LHD policy, for which seconds are too coarse. It needs HasIdle. A file has it as a
-	// further idle time before the true one, because Redis takes the last.
+	// Ticks is the item's age under an LHD policy, for which seconds are too coarse. It requires HasIdle. It is written
+	// as an extra idle time before the real one, because Redis uses only the last.
 	Ticks    uint16
 	HasTicks bool
 }
