@@ -8,17 +8,18 @@ import (
 	"unsafe"
 )
 
-// A direct write (O_DIRECT) passes the page cache by. So it neither copies its bytes nor takes pages for them, and one order both writes
-// and syncs. Its offset, its length and the address of its bytes must be multiples of directBlock.
+// A direct write (O_DIRECT) bypasses the page cache, so it neither copies the data nor allocates pages, and a single
+// request can both write and sync. Its offset, length and buffer address must be multiples of directBlock.
 const directBlock = 4096
 
-// The file systems that get direct writes. They keep the page cache in step with such writes, which not all others do.
+// We use direct writes only on these file systems. They keep the page cache coherent with direct writes, which some
+// others do not.
 const (
 	ext4Magic = 0xef53
 	xfsMagic  = 0x58465342
 )
 
-// openDirect opens a file once more, for direct writes. It returns nil if that is impossible.
+// openDirect reopens f for direct writes. It returns nil if that is not possible.
 func openDirect(f *os.File, flags int) *os.File {
 	var info syscall.Statfs_t
 	if syscall.Fstatfs(int(f.Fd()), &info) != nil || info.Type != ext4Magic && info.Type != xfsMagic {
@@ -28,13 +29,13 @@ func openDirect(f *os.File, flags int) *os.File {
 	return direct
 }
 
-// aligned returns the part of p that begins at a multiple of directBlock in memory.
+// aligned returns the longest suffix of p whose address is a multiple of directBlock.
 func aligned(p []byte) []byte {
 	return p[min(len(p), int(-uintptr(unsafe.Pointer(unsafe.SliceData(p)))%directBlock)):]
 }
 
-// zeroDirectly writes zeros from at up to end, and returns the offset that it has reached. The caller writes the rest in the ordinary way,
-// which also reports any error.
+// zeroDirectly fills f with zeros from offset at up to end using direct writes, and returns the offset that it reached.
+// The caller writes the rest with ordinary writes, which will also surface any error.
 func zeroDirectly(f *os.File, at, end int64) int64 {
 	if at%directBlock != 0 || end-at < directBlock {
 		return at
@@ -53,7 +54,8 @@ func zeroDirectly(f *os.File, at, end int64) int64 {
 	return at
 }
 
-// writeDirectly writes whole blocks to allocated space, and waits until they are durable. It returns false if the caller has to write and sync.
+// writeDirectly writes whole blocks to preallocated space and waits until they are durable. If ok is false, the caller
+// must fall back to an ordinary write and sync.
 func (f osFile) writeDirectly(p []byte, off int64) (errno syscall.Errno, ok bool) {
 	if len(p) == 0 || (int64(len(p))|off)%directBlock != 0 || off < 0 || off+int64(len(p)) > f.allocated.Load() {
 		return 0, false
@@ -65,12 +67,14 @@ func (f osFile) writeDirectly(p []byte, off int64) (errno syscall.Errno, ok bool
 	return theSyncer.write(f.direct.file.Fd(), p, off)
 }
 
-// stagedBytes is the length up to which a syncer copies the bytes of a direct write to an aligned buffer. Go aligns longer objects by itself.
+// stagedBytes is the largest direct write that a syncer will copy to an aligned buffer. Go already aligns larger
+// allocations.
 const stagedBytes = 32 << 10
 
-// write writes to a file that is open with O_DIRECT and O_DSYNC. It returns false if the caller has to write all of p in another way.
+// write writes p to a file opened with O_DIRECT and O_DSYNC. If ok is false, the caller must write all of p in some
+// other way.
 func (s *syncer) write(fd uintptr, p []byte, off int64) (errno syscall.Errno, ok bool) {
-	if resting() || !s.mu.TryLock() { // io_submit itself passes the bytes to the disk, and a bad one may hold it up
+	if resting() || !s.mu.TryLock() { // io_submit sends the data to the disk, so a bad disk can block it
 		return 0, false
 	}
 	defer s.mu.Unlock()

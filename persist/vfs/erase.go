@@ -6,7 +6,8 @@ import (
 	"io/fs"
 )
 
-// Erase deletes a file durably. It changes nothing if the file does not exist, so the disk may be read-only then.
+// Erase durably deletes a file. If the file does not exist, it writes nothing, and so succeeds even on a read-only
+// disk.
 func Erase(disk Disk, name string) error {
 	file, err := disk.Open(name, Read)
 	if errors.Is(err, fs.ErrNotExist) {

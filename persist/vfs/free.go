@@ -1,7 +1,7 @@
 package vfs
 
-// Free returns the number of bytes that the process may still write to a disk, and reports whether that is known. A Disk of another
-// package can have a method Free with these results.
+// Free returns the number of bytes that the process can still write to disk, and reports whether that number is known.
+// A Disk implemented in another package can support this by providing a Free method with the same results.
 func Free(disk Disk) (bytes int64, known bool) {
 	if d, ok := disk.(interface{ Free() (int64, bool) }); ok {
 		return d.Free()
@@ -9,7 +9,7 @@ func Free(disk Disk) (bytes int64, known bool) {
 	return 0, false
 }
 
-// Free returns the rest of Faults.Capacity. It is not known without a capacity.
+// Free returns the unused part of Faults.Capacity. If no capacity is set, the free space is unknown.
 func (s *Sim) Free() (bytes int64, known bool) {
 	if s.Faults.Capacity == 0 {
 		return 0, false

@@ -7,5 +7,5 @@ import (
 	"os"
 )
 
-// flock fails, because the standard library has no portable lock that ends with its process.
+// flock always fails, because the standard library has no portable lock that is released when the process exits.
 func flock(*os.File) error { return errors.ErrUnsupported }

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// again repeats a system call until no signal interrupts it.
+// again retries a system call for as long as it fails with EINTR.
 func again(call func() error) error {
 	for {
 		if err := call(); err != syscall.EINTR {
@@ -24,8 +24,8 @@ func flock(f *os.File) error {
 	return err
 }
 
-// Free returns the free space of the file system, without the part that is reserved for root. Some file systems, such as ramfs, report
-// no size.
+// Free returns the free space of the file system, without the part that is reserved for root. Some file systems, such
+// as ramfs, report no size.
 func (d osDisk) Free() (bytes int64, known bool) {
 	var s syscall.Statfs_t
 	if again(func() error { return syscall.Statfs(d.top, &s) }) != nil || s.Blocks == 0 {

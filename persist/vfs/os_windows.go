@@ -15,14 +15,15 @@ var (
 	getDiskFreeSpace = kernel.NewProc("GetDiskFreeSpaceExW")
 )
 
-// Errors of Windows that package syscall does not name.
+// Windows error codes that package syscall does not define.
 const (
 	errorLockViolation  = syscall.Errno(33)
 	errorHandleDiskFull = syscall.Errno(39)
 	errorDiskFull       = syscall.Errno(112)
 )
 
-// openFile is os.OpenFile, but the file can be renamed and deleted while it is open. A new file inherits the rights of its directory.
+// openFile is like os.OpenFile, but the file can be renamed or deleted while it is open. A new file inherits its
+// directory's permissions.
 func openFile(name string, flags int, _ fs.FileMode) (*os.File, error) {
 	access, creation := uint32(syscall.GENERIC_READ), uint32(syscall.OPEN_EXISTING)
 	if flags&os.O_RDWR != 0 {
@@ -46,7 +47,8 @@ func openFile(name string, flags int, _ fs.FileMode) (*os.File, error) {
 	return os.NewFile(uintptr(handle), name), nil
 }
 
-// rename is os.Rename within a directory. If the file that it replaces is open, only the system call of os.Root succeeds.
+// rename renames a file within its directory. os.Rename fails if the file being replaced is open, so we fall back to
+// os.Root, which uses a different system call.
 func rename(from, to string) error {
 	err := os.Rename(from, to)
 	if !errors.Is(err, fs.ErrPermission) {
@@ -60,7 +62,7 @@ func rename(from, to string) error {
 	return dir.Rename(filepath.Base(from), filepath.Base(to))
 }
 
-// portable turns an error about a full disk into one that is ErrNoSpace.
+// portable converts the Windows disk-full errors so that they match ErrNoSpace.
 func portable(err error) error {
 	if p, ok := errors.AsType[*fs.PathError](err); ok && (p.Err == errorDiskFull || p.Err == errorHandleDiskFull) {
 		p.Err = ErrNoSpace
@@ -68,8 +70,8 @@ func portable(err error) error {
 	return err
 }
 
-// flock locks one byte far beyond the end of a file, because a lock of Windows keeps others from reading and writing its bytes. A
-// directory cannot be locked.
+// flock locks a single byte far beyond the end of f, because a Windows lock prevents other processes from reading and
+// writing the locked range. Directories cannot be locked.
 func flock(f *os.File) error {
 	if info, err := f.Stat(); err == nil && info.IsDir() {
 		return errors.ErrUnsupported
@@ -85,7 +87,7 @@ func flock(f *os.File) error {
 	return err
 }
 
-// Free returns the space that this user may still take on the disk.
+// Free returns the disk space available to the current user.
 func (d osDisk) Free() (bytes int64, known bool) {
 	dir, err := syscall.UTF16PtrFromString(d.top)
 	if err != nil {

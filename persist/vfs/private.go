@@ -5,27 +5,28 @@ import (
 	"os"
 )
 
-// Private returns a view of a disk for files with secrets. OpenNew, and so Replace and WriteFile, give a file the mode
-// 0600 there, from its creation on and whatever the umask.
+// Private returns a view of disk for files that contain secrets. Files created through it with OpenNew (and therefore
+// with Replace or WriteFile) have mode 0600 from the start, regardless of the umask.
 //
-// The file still gets the owner and the group of its model. That group keeps its permissions if a person has evidently
-// chosen them: if a new file would have another group, or if the model is closed to other users.
+// The file still inherits the owner and group of OpenNew's model file. The group keeps its permissions if they were
+// evidently set on purpose: that is, if the model's group differs from the default for new files, or if the model is
+// not accessible to other users.
 func Private(disk Disk) Disk { return privateDisk{disk} }
 
 type privateDisk struct{ Disk }
 
-// privateMark begins the model of a private file, and so passes through all disks that wrap that of OS. No system
-// allows it in a name.
+// privateMark is prefixed to the model's name to mark a file as private. This way the flag passes through any Disk that
+// wraps the OS disk. No operating system allows this character in a file name.
 const privateMark = "\x00"
 
 func (d privateDisk) OpenNew(name, model string) (File, error) {
 	return d.Disk.OpenNew(name, privateMark+model)
 }
 
-// makePrivate sets the access of a new private file. model is nil if there is none.
+// makePrivate sets the permissions of a new private file. model may be nil.
 func makePrivate(f *os.File, model fs.FileInfo) {
 	if model == nil {
-		_ = f.Chmod(0o600) // if this fails, the umask has left even less
+		_ = f.Chmod(0o600) // if this fails, the file keeps an even stricter mode from the umask
 		return
 	}
 	mode := fs.FileMode(0o600)
@@ -36,7 +37,7 @@ func makePrivate(f *os.File, model fs.FileInfo) {
 	copyAccess(f, withMode{model, mode})
 }
 
-// withMode describes a file as if it had another mode.
+// withMode overrides the mode of a FileInfo.
 type withMode struct {
 	fs.FileInfo
 	mode fs.FileMode

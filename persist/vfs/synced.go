@@ -2,9 +2,10 @@ package vfs
 
 import "io/fs"
 
-// WriteSynced writes p, and returns when it is durable. Other changes of the file may remain as they are, so call Sync if there are any.
-// For whole blocks of 4 KiB in allocated space it takes less processor time than WriteAt and Sync. After an error the program must stop,
-// as after one of Sync. A File of another package can have a method WriteSynced for this.
+// WriteSynced writes p at off and returns once it is durable. It may not sync other changes to the file, so call Sync
+// if there are any. For whole 4 KiB blocks in preallocated space, it uses less CPU than WriteAt followed by Sync. As
+// with Sync, the program must stop after an error. A File implemented in another package can provide its own
+// WriteSynced method.
 func WriteSynced(file File, p []byte, off int64) error {
 	if f, ok := file.(interface{ WriteSynced([]byte, int64) error }); ok {
 		return f.WriteSynced(p, off)
