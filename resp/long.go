@@ -1,23 +1,24 @@
 package resp
 
-// Go cannot interrupt a copy, nor the growth of a slice by append. With many megabytes of new memory, either keeps the
-// garbage collector, and so the whole process, waiting for up to a second on a busy machine.
+// Go cannot preempt a copy, including the one that append makes to grow a slice. Copying many megabytes into fresh
+// memory can therefore stall the garbage collector, and with it the whole process, for up to a second on a busy
+// machine. The functions in this file copy in small steps instead.
 
 const (
-	stepBytes = 1 << 20 // are copied at once
+	stepBytes = 1 << 20 // bytes copied per step
 	heapPage  = 8 << 10 // the allocator rounds long slices up to a multiple of this
 )
 
-// longCopy returns a copy of b with at least this capacity.
+// longCopy returns a copy of b with at least the given capacity.
 func longCopy(b []byte, capacity int) []byte {
 	return appendInSteps(make([]byte, 0, (capacity+heapPage-1)/heapPage*heapPage), b)
 }
 
-// appendLongBulk is AppendBulk for more than stepBytes.
+// appendLongBulk implements AppendBulk for values longer than stepBytes.
 func appendLongBulk(dst, b []byte) []byte {
 	dst = appendNumber(dst, '$', int64(len(b)))
 	if cap(dst)-len(dst) < len(b)+2 {
-		dst = longCopy(dst, len(dst)+len(dst)/4+len(b)+heapPage) // with room for further short arguments
+		dst = longCopy(dst, len(dst)+len(dst)/4+len(b)+heapPage) // leave room for more short arguments
 	}
 	return append(appendInSteps(dst, b), '\r', '\n')
 }
@@ -30,7 +31,8 @@ func appendInSteps(dst, b []byte) []byte {
 	return dst
 }
 
-// appendStep appends the beginning of b, and returns the rest. The scheduler can interrupt a goroutine at its call.
+// appendStep appends up to stepBytes of b to dst, and also returns the rest of b. It is not inlined, so that each call
+// is a preemption point.
 //
 //go:noinline
 func appendStep(dst, b []byte) (_, rest []byte) {

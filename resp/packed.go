@@ -2,51 +2,52 @@ package resp
 
 import "sync"
 
-// A cache with compression holds many times its memory in values. So a long reply keeps them compressed, too, as packed
-// parts. These are values of a Shared, and Join unpacks one at a time while the client reads. A packed part lies inside
-// a bulk string, so no reply begins or ends with one.
+// With compression, a cache holds values whose total size is many times its memory. A long reply therefore keeps its
+// values compressed as well, as "packed" parts. Packed parts are stored in a Shared, and Join unpacks them one at a
+// time as the client reads. A packed part is always inside a bulk string, so it is never the start or end of a reply.
 
 // Codec compresses values. It must be comparable, and safe for concurrent use.
 type Codec interface {
-	// Pack appends the packed form of a value to that value. It appends nothing if the value shrinks too little.
-	// Equal values give equal bytes.
+	// Pack appends the compressed form of value to value itself. It appends nothing if compression saves too little.
+	// Equal values must produce equal bytes.
 	Pack(value []byte) []byte
-	// Unpack appends the value of this length to dst.
+	// Unpack decompresses packed and appends the result to dst. length is the uncompressed length.
 	Unpack(dst, packed []byte, length int) []byte
 }
 
 const (
-	// plainPieces is the length of a reply, in pieces, from which it may have packed parts. Plain ones are faster.
+	// plainPieces is the length, in pieces, that a reply must reach before it uses packed parts. Uncompressed parts are
+	// faster.
 	plainPieces = 4
-	// longestPacked limits the time of one call of Codec.Pack. Longer values stay plain.
+	// maxPackedBytes bounds the duration of one call to Codec.Pack. Longer values are left uncompressed.
 	longestPacked = 1 << 20
-	// unpackSlack is spare room behind an unpacked value, with which a codec need not move the buffer.
+	// unpackSlack is spare capacity after an unpacked value, so that the codec does not have to reallocate the buffer.
 	unpackSlack = 64
 )
 
-// packing says how the bytes of a shared value are packed. It is zero if they are plain.
+// packing describes how a shared value is compressed. The zero value means uncompressed.
 type packing struct {
 	codec  Codec
-	length int // unpacked
+	length int // uncompressed length
 }
 
-// PackWith names a codec that suits the following values. It holds until Reset.
+// PackWith sets the codec to use for the values that follow. It stays in effect until Reset.
 func (r *Reply) PackWith(codec Codec) {
 	if r.long && r.canShare() {
 		r.claimed().codec = codec
 	}
 }
 
-// Packed appends a bulk string of some length, and keeps a copy of its packed form. It appends nothing and returns
-// false if the reply needs the plain bytes, as a short one does.
+// Packed appends a bulk string of the given uncompressed length by keeping a copy of its compressed form. It appends
+// nothing and returns false if the reply needs the uncompressed bytes, for example because the reply is short.
 func (r *Reply) Packed(codec Codec, packed []byte, length int) bool {
 	if !r.long || length < sharedFrom || !r.mayPack() || !r.canShare() {
-		return r.over // such a reply needs no bytes at all
+		return r.over // a reply that has overflowed discards the value anyway
 	}
 	return r.appendPacked(packed, packing{codec, length}, true)
 }
 
-// BulkPiece is Raw for bytes inside a bulk string. Unlike Raw, it may pack them.
+// BulkPiece appends bytes that are inside a bulk string. It is like Raw, but may compress them.
 func (r *Reply) BulkPiece(b []byte) {
 	if len(b) < sharedFrom || !r.packs() || r.claim.copies(len(b)) || !r.pack(b, false) {
 		r.Raw(b)
@@ -55,19 +56,20 @@ func (r *Reply) BulkPiece(b []byte) {
 
 func (r *Reply) mayPack() bool { return r.length >= plainPieces*r.Bounds.piece() }
 
-// packs reports whether the reply tries to pack the values that it shares.
+// packs reports whether the reply should try to compress the values that it shares.
 func (r *Reply) packs() bool { return r.claim != nil && r.claim.codec != nil && !r.over && r.mayPack() }
 
 var packBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// pack is appendPacked for plain bytes.
+// pack compresses b and appends it with appendPacked. It returns false if the caller must append b itself.
 func (r *Reply) pack(b []byte, whole bool) bool {
 	p := packing{r.claim.codec, len(b)}
 	return r.withPacked(b, func(packed []byte) bool { return r.appendPacked(packed, p, whole) })
 }
 
-// withPacked lends the packed form of b to use, and returns its result, or false if b has no such form. The codec gets
-// a copy, because otherwise all arguments of Bulk would escape to the heap.
+// withPacked compresses b into a temporary buffer, calls use with it, and returns the result. It returns false if b is
+// too long or does not compress well. The codec is given a copy of b, because otherwise every argument of Bulk would
+// escape to the heap.
 func (r *Reply) withPacked(b []byte, use func(packed []byte) bool) bool {
 	if len(b) > longestPacked {
 		return false
@@ -79,8 +81,8 @@ func (r *Reply) withPacked(b []byte, use func(packed []byte) bool) bool {
 	return len(packed) > 0 && use(packed)
 }
 
-// appendPacked appends a packed part, and makes it a whole bulk string if whole is set. It reports whether the reply
-// has dealt with the value.
+// appendPacked appends a packed part. If whole is set, it adds the framing for a complete bulk string. It returns false
+// if the caller must append the value in some other way.
 func (r *Reply) appendPacked(packed []byte, p packing, whole bool) bool {
 	r.need(headBytes)
 	if r.over || r.tooLong(len(r.Buf)+len(packed)) {
@@ -102,7 +104,7 @@ func (r *Reply) appendPacked(packed []byte, p packing, whole bool) bool {
 	return true
 }
 
-// packed returns the value of a packed part, or else nil.
+// packed returns the part's shared value if it is compressed, and nil otherwise.
 func (p *part) packed() *sharedValue {
 	if p.shared != nil && p.shared.codec != nil {
 		return p.shared
@@ -110,7 +112,8 @@ func (p *part) packed() *sharedValue {
 	return nil
 }
 
-// packedBefore returns the value of the bytes behind which next has moved a mark, or nil if they are not packed.
+// packedBefore returns the compressed value that b belongs to, or nil if b is not compressed. b must be the bytes that
+// next has just advanced m past.
 func (r *Reply) packedBefore(m Mark, b []byte) *sharedValue {
 	if m.offset != 0 || len(b) == 0 {
 		return nil
@@ -118,7 +121,7 @@ func (r *Reply) packedBefore(m Mark, b []byte) *sharedValue {
 	return r.parts[m.part-1].packed()
 }
 
-// length returns the number of bytes that the client gets for a part.
+// length returns the number of bytes that the client will receive for the part.
 func (p *part) length() int {
 	if v := p.packed(); v != nil {
 		return v.length

@@ -2,20 +2,21 @@ package resp
 
 import "slices"
 
-// Short elements are too small to be packed one by one, and no error may replace a Vital reply that outgrows the
-// machine. So such a reply packs its full buffers. Unlike a packed value, a packed piece may have marks inside, whose
-// offsets count its plain bytes.
+// A Vital reply must not be replaced by an error, even if it outgrows the machine's memory, and its elements may be too
+// short to compress individually. Such a reply therefore compresses whole buffers (pieces) as they fill up. Unlike a
+// packed value, a packed piece may contain marks, whose offsets refer to the uncompressed bytes.
 
-// plainVitalPieces is the length of a Vital reply, in pieces, from which it packs them.
+// plainVitalPieces is the length, in pieces, at which a Vital reply starts to compress its pieces.
 const plainVitalPieces = 16
 
-// unpackedPiece is the packed piece that was read last. Many short replies in a row need the same one.
+// unpackedPiece caches the most recently decompressed piece, because many consecutive short replies read the same one.
 type unpackedPiece struct {
 	of    *packing
-	bytes []byte // never used for another piece, because other replies may refer to them
+	bytes []byte // never reused for another piece, because other replies may still refer to it
 }
 
-// packLastPiece packs the part that grow has just sealed, if the reply needs that and the part has its whole buffer.
+// packLastPiece compresses the part that grow has just sealed, if the reply is a long Vital one and the part owns its
+// whole buffer.
 func (r *Reply) packLastPiece() {
 	p := &r.parts[len(r.parts)-1]
 	if !r.Vital || !r.packs() || r.length < plainVitalPieces*r.Bounds.piece() || p.held != len(p.bytes) {
@@ -28,7 +29,7 @@ func (r *Reply) packLastPiece() {
 	})
 }
 
-// partBytes returns the bytes of a sealed part to which its marks refer.
+// partBytes returns the bytes of sealed part i that mark offsets refer to, decompressing a packed piece if necessary.
 func (r *Reply) partBytes(i int) []byte {
 	if p := &r.parts[i]; p.piece != nil {
 		return r.claim.unpacked.read(p)
@@ -43,7 +44,7 @@ func (u *unpackedPiece) read(p *part) []byte {
 	return u.bytes
 }
 
-// unpackPiece makes a part plain again if it is a packed piece.
+// unpackPiece decompresses part i in place if it is a packed piece.
 func (r *Reply) unpackPiece(i int) {
 	if p := &r.parts[i]; p.piece != nil {
 		r.held += p.piece.length - p.held

@@ -2,35 +2,35 @@ package resp
 
 import "slices"
 
-// RecycledBytes is the length of the longest value whose memory is used again.
+// RecycledBytes is the length of the longest value whose buffer is reused.
 const RecycledBytes = 4 << 20
 
-// Recycler keeps the memory of large values for later ones. Their lengths are from OwnedBytes to RecycledBytes. It
-// must be safe for concurrent use.
+// Recycler is a pool of buffers for large values, from OwnedBytes to RecycledBytes in length. It must be safe for
+// concurrent use.
 type Recycler interface {
-	// Make returns an empty slice with room for n bytes, which may not be zeros.
+	// Make returns an empty slice with capacity for n bytes. The memory is not necessarily zeroed.
 	Make(n int) []byte
 	// Clone returns a copy of b.
 	Clone(b []byte) []byte
-	// Free takes a result of Make or Clone that nobody uses any more. It returns the number of bytes, of this slice or
-	// of others, that it has left to the garbage collector.
+	// Free returns a buffer from Make or Clone to the pool. The buffer must no longer be in use. The result is the
+	// number of bytes, from this buffer or others, that the pool dropped for the garbage collector.
 	Free(b []byte) (dropped int)
 }
 
-// loan is the buffer of a large argument that has come from the Recycler.
+// loan is a buffer borrowed from the Recycler for a large argument.
 type loan struct {
 	buf      []byte
 	returned bool // see Parser.Return
 }
 
-// mostLoans limits the loans of a round. The buffers of further arguments are left to the garbage collector.
+// maxLoans limits the number of loans per round. Any further arguments get ordinary garbage-collected buffers.
 const mostLoans = 32
 
 // HasLoans reports whether Return may have an effect in this round.
 func (p *Parser) HasLoans() bool { return p.foreign && p.table != nil && len(p.table.loans) > 0 }
 
-// Return gives up the right to keep a large argument of this round. It then becomes invalid together with the short
-// ones, and its memory goes to the Recycler. Return ignores all other slices.
+// Return declares that the caller will not retain arg, a large argument of the current round. arg then becomes invalid
+// at the same time as the short arguments, and its buffer goes back to the Recycler. Return ignores any other slice.
 func (p *Parser) Return(arg []byte) {
 	if len(arg) < OwnedBytes || !p.HasLoans() {
 		return
@@ -42,7 +42,7 @@ func (p *Parser) Return(arg []byte) {
 	}
 }
 
-// moveOwned gives the large argument its next buffer, which begins with a copy of b.
+// moveOwned allocates the next buffer for the large argument being read, and copies b into it.
 func (p *Parser) moveOwned(b []byte) {
 	size := p.nextOwned()
 	if p.Recycler == nil || size < p.bulk || size > RecycledBytes || p.table == nil || len(p.table.loans) == mostLoans {
@@ -53,7 +53,7 @@ func (p *Parser) moveOwned(b []byte) {
 	p.table.loans = append(p.table.loans, loan{buf: p.own[:size]})
 }
 
-// endLoans frees the buffers that were returned, and forgets the others.
+// endLoans gives the returned buffers back to the Recycler, and stops tracking the rest.
 func (p *Parser) endLoans() {
 	for _, l := range p.table.loans {
 		if l.returned {

@@ -10,28 +10,29 @@ import (
 )
 
 const (
-	// privateBytes limits the values that all long replies together copy for themselves, which is faster. They share
-	// all further ones.
+	// privateBytes limits the total size of the private copies of values that all long replies hold. Copying is faster
+	// than sharing, so replies share values only beyond this limit.
 	privateBytes = 8 << 20
 
-	// sharedFrom is the length of the shortest value that is worth sharing.
+	// minSharedBytes is the length of the shortest value that is worth sharing.
 	sharedFrom = 256
 
-	// The memory of a shared value beside its bytes, and that of each reference to it.
+	// The memory overhead of each shared value, and of each reference to one.
 	valueOverhead, referenceBytes = 112, 96
 
-	// crowdedFrom is the memory of a reply from which Shared.Room applies. The process has a reserve for shorter ones.
+	// minRoom is the lower bound for Shared.Room. The process keeps a reserve that covers replies up to this size.
 	crowdedFrom = 16 << 20
 )
 
-// Shared lets long replies keep one copy of equal values. So clients that do not read take no more memory for their
-// values than these take in the cache, whatever their number and their commands. It is safe for concurrent use.
+// Shared deduplicates the values in long replies. As a result, the values buffered for clients that do not read take no
+// more memory than the same values do in the cache, regardless of how many clients there are or which commands they
+// send. It is safe for concurrent use.
 type Shared struct {
-	// WhenGarbage arranges a call of f when an object has become unreachable, like runtime.AddCleanup. It must be set.
+	// WhenGarbage arranges for f to be called once object becomes unreachable, like runtime.AddCleanup. It must be set.
 	WhenGarbage func(object *byte, f func()) (stop func())
 
-	// Room returns the memory that the machine has for the shared values and one long reply. A reply that needs more is
-	// replaced by an error. Room may be nil.
+	// Room returns the memory available for the shared values plus one long reply. A reply that needs more is replaced
+	// by an error. Room may be nil.
 	Room func() int64
 
 	private atomic.Int64 // see privateBytes
@@ -43,13 +44,14 @@ type Shared struct {
 }
 
 type sharedValue struct {
-	bulk       []byte // encoded; it never changes
+	bulk       []byte // the encoded value; immutable
 	hash       uint64
 	references int
 	packing
 }
 
-// hashValue needs no secret, because a value whose hash is taken is only copied.
+// hashValue hashes b. It needs no random seed, because a collision only causes the value to be copied instead of
+// shared.
 func hashValue(b []byte) (hash uint64) {
 	mix := func(hash uint64, block []byte) uint64 {
 		x, y := binary.LittleEndian.Uint64(block), binary.LittleEndian.Uint64(block[8:])
@@ -64,13 +66,13 @@ func hashValue(b []byte) (hash uint64) {
 	return mix(hash, last[:])
 }
 
-// Bytes returns the memory of the shared values.
+// Bytes returns the memory used by the shared values.
 func (s *Shared) Bytes() int64 { return s.bytes.Load() }
 
-// PackedBytes returns the part of Bytes that is packed by a Codec.
+// PackedBytes returns the part of Bytes that is compressed by a Codec.
 func (s *Shared) PackedBytes() int64 { return s.packed.Load() }
 
-// Fits reports whether Room allows a reply that has so many bytes beside the shared values. s may be nil.
+// Fits reports whether a reply of the given size fits in Room alongside the shared values. s may be nil.
 func (s *Shared) Fits(bytes int64) bool {
 	if s == nil || s.Room == nil {
 		return true
@@ -78,9 +80,12 @@ func (s *Shared) Fits(bytes int64) bool {
 	return bytes+s.Bytes() <= max(s.Room(), crowdedFrom)
 }
 
-// acquire returns a reference to a bulk string with a copy of b, or nil if another value has the same hash. If owned
-// is not nil, it has the bytes of b, and becomes the value without a copy or a header. It is a parameter of its own so
-// that b does not escape to the heap. Packed bytes are copied without a header.
+// acquire returns a new reference to the shared value for b, creating the value if necessary. It returns nil on a hash
+// collision.
+//
+// A new value is normally a copy of b, framed as a bulk string. Compressed bytes are copied without framing. If owned
+// is not nil, it must equal b, and it becomes the value without being copied or framed. It is a separate parameter so
+// that b does not escape to the heap.
 func (s *Shared) acquire(b, owned []byte, p packing) *sharedValue {
 	var room [headBytes]byte
 	var head []byte
@@ -115,26 +120,27 @@ func (s *Shared) acquire(b, owned []byte, p packing) *sharedValue {
 	return v
 }
 
-// claim is the part of a Shared that one reply uses.
+// claim records what one reply holds in a Shared.
 type claim struct {
 	of      *Shared
-	private int64          // its part of Shared.private
-	left    int            // the bytes of that part that the reply has not used yet
-	values  []*sharedValue // one for each shared part of the reply, in their order
-	bytes   int            // of these values
+	private int64          // this reply's share of Shared.private
+	left    int            // unused bytes of that share
+	values  []*sharedValue // one per shared part of the reply, in order
+	bytes   int            // total length of values
 	codec   Codec          // see Reply.PackWith; may be nil
 
 	unpacked unpackedPiece
 }
 
-// claimant ends its claim when it becomes garbage, because the reply of an abandoned command gets no Reset.
+// claimant wraps a claim and releases it when the claimant is garbage collected. This is needed because Reset is never
+// called on the reply of an abandoned command.
 type claimant struct {
 	*claim
-	anchor byte   // for Shared.WhenGarbage
-	stop   func() // its result
+	anchor byte   // the object passed to Shared.WhenGarbage
+	stop   func() // cancels the cleanup
 }
 
-// copies reports whether the reply may copy n more bytes for itself.
+// tryReserve reserves n bytes for a private copy, and reports whether it succeeded.
 func (c *claim) copies(n int) bool {
 	if n > c.left {
 		more := max(n, PieceBytes)
@@ -172,17 +178,17 @@ func (c *claim) keep(from, to int) {
 	}
 	c.values = c.values[from:to]
 	if len(s.values) == 0 {
-		s.values = nil // a map never shrinks
+		s.values = nil // free the map, which would never shrink
 	}
 }
 
-// end releases everything.
+// end releases everything that the claim holds.
 func (c *claim) end() {
 	c.keep(0, 0)
 	c.of.private.Add(-c.private)
 }
 
-// Shared returns the part of Held that counts in Shared.Bytes.
+// Shared returns the part of Held that is counted in Shared.Bytes.
 func (r *Reply) Shared() int {
 	if r.claim == nil {
 		return 0
@@ -190,11 +196,11 @@ func (r *Reply) Shared() int {
 	return r.claim.bytes
 }
 
-// mayShare reports whether a value of n bytes and the reply are long enough for share.
+// mayShare reports whether both a value of n bytes and the reply are long enough to be worth sharing.
 func (r *Reply) mayShare(n int) bool { return n >= sharedFrom && r.held+n > PieceBytes/2 }
 
-// Owned is Blobs for a value that was made for this reply and never changes. Equal parts of other replies may replace
-// its parts.
+// Owned is like Blobs, but for an immutable value that was allocated for this reply. Its parts may be deduplicated with
+// equal parts of other replies.
 func (r *Reply) Owned(parts ...[]byte) {
 	r.blobs(parts, func(b []byte) {
 		if len(b) < sharedFrom || !r.share(b, b) {
@@ -203,7 +209,8 @@ func (r *Reply) Owned(parts ...[]byte) {
 	})
 }
 
-// share appends the result of Shared.acquire. It appends nothing and returns false if the reply has to keep b itself.
+// share appends b as a shared value. See Shared.acquire for owned. It appends nothing and returns false if the reply
+// must store b itself.
 func (r *Reply) share(b, owned []byte) bool {
 	if !r.canShare() {
 		return false
@@ -232,7 +239,7 @@ func (r *Reply) share(b, owned []byte) bool {
 
 func (r *Reply) canShare() bool { return r.Bounds != nil && r.Bounds.Shared != nil && !r.over }
 
-// claimed returns the claim of a reply that can share.
+// claimed returns the reply's claim, creating it on first use. canShare must be true.
 func (r *Reply) claimed() *claimant {
 	if r.claim == nil {
 		r.claim = &claimant{claim: &claim{of: r.Bounds.Shared}}
@@ -241,7 +248,7 @@ func (r *Reply) claimed() *claimant {
 	return r.claim
 }
 
-// referShared appends a result of Shared.acquire.
+// referShared appends v, a reference obtained from Shared.acquire.
 func (r *Reply) referShared(v *sharedValue) {
 	r.refer(v.bulk)
 	last, c := &r.parts[len(r.parts)-1], r.claim
@@ -252,7 +259,7 @@ func (r *Reply) referShared(v *sharedValue) {
 	runtime.KeepAlive(c)
 }
 
-// unshare releases the values of some parts at the beginning and at the end of the reply.
+// unshare releases the shared values in first and last, which must be a prefix and a suffix of the reply's parts.
 func (r *Reply) unshare(first, last []part) {
 	if r.Shared() > 0 {
 		r.claim.keep(countShared(first), len(r.claim.values)-countShared(last))
@@ -269,7 +276,7 @@ func countShared(parts []part) (n int) {
 	return n
 }
 
-// takeClaim moves the claim of src, whose parts follow those of r, to r.
+// takeClaim transfers src's claim to r. src's parts must come after r's.
 func (r *Reply) takeClaim(src *Reply) {
 	switch to, from := r.claim, src.claim; {
 	case to == nil:
@@ -284,7 +291,7 @@ func (r *Reply) takeClaim(src *Reply) {
 	src.claim = nil
 }
 
-// endClaim releases all that the reply uses of its Shared.
+// endClaim releases everything that the reply holds in its Shared.
 func (r *Reply) endClaim() {
 	if c := r.claim; c != nil {
 		c.stop()

@@ -1,18 +1,18 @@
 package resp
 
-// ShelvedBytes is the length of the longest input for which Shelve frees the buffers.
+// ShelvedBytes is the maximum amount of buffered input for which Shelve frees the buffers.
 const ShelvedBytes = smallBytes
 
 const (
-	// optionArgs is the number of arguments behind a value that Expected takes for short options, as in SET.
+	// optionArgs is the number of arguments after a value that Expected assumes are short options, as in SET.
 	optionArgs = 6
 
-	// guessedBytes limits the part of Expected that no header has announced.
+	// maxGuessedBytes caps the part of Expected's result that is extrapolated instead of read from a length header.
 	guessedBytes = 1 << 20
 )
 
-// Expected estimates the whole length of the incomplete command, after Next has asked for more input. If many
-// arguments are still to come, it assumes that they resemble the earlier ones.
+// Expected estimates the total length of the incomplete command, after Next has asked for more input. If many arguments
+// are still to come, it assumes that they are similar in size to the earlier ones.
 func (p *Parser) Expected() int {
 	known := p.Buffered()
 	if p.state == inBulk || p.state == inOwned {
@@ -25,8 +25,8 @@ func (p *Parser) Expected() int {
 	return known
 }
 
-// Shelve is Release for a caller that will not read for a while. It frees the buffers even if the input ends with the
-// beginning of a large argument.
+// Shelve is like Release, but for a caller that will not read for a while. It frees the buffers even if the input ends
+// with the start of a large argument.
 func (p *Parser) Shelve() {
 	if p.state == inOwned && p.own == nil && p.in.block != nil && p.Buffered() <= ShelvedBytes {
 		p.state = inBulk // the bytes are still in the block, and Release makes the parser read the header again
