@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Patience is the longest wait for a condition or a reply. It only ends a test that hangs.
+// Patience is the timeout for any condition or reply. Its only purpose is to end a test that hangs.
 var Patience = flag.Duration("processes.patience", time.Minute, "the longest wait for anything")
 
 // packageDir is the directory of the package under test. It is read before a test can change the directory.
@@ -25,9 +25,9 @@ func Await(t testing.TB, try func() error) {
 	}
 }
 
-// AwaitSetUp is Await for a condition that the test needs before it begins, such as the first start of its servers.
-// CI repeats the test once after this timeout. So use Await for all that the server promises: a restart, a failover,
-// or a value that must arrive.
+// AwaitSetUp is like Await, but for a precondition of the test, such as the initial startup of its servers. CI retries
+// the test once if this wait times out, so use Await for anything that the server guarantees, such as a restart, a
+// failover or the arrival of a value.
 func AwaitSetUp(t testing.TB, try func() error) {
 	t.Helper()
 	err := poll(try)
@@ -42,7 +42,8 @@ func AwaitSetUp(t testing.TB, try func() error) {
 	t.Fatalf("timeout in the set-up after %v: %v", *Patience, err)
 }
 
-// poll returns nil as soon as try does, or else the error of an attempt that began after Patience had passed.
+// poll calls try until it returns nil. Otherwise it returns the error from the first attempt that starts after Patience
+// has elapsed.
 func poll(try func() error) error {
 	const longestPause = 10 * time.Millisecond
 	end := time.Now().Add(*Patience)
@@ -55,8 +56,8 @@ func poll(try func() error) error {
 	}
 }
 
-// Missing fails a test because the machine lacks what it needs. If the variable TEST_ALLOW_MISSING is set, it skips
-// the test instead, and calls LeaveOut.
+// Missing fails a test because a prerequisite is missing from this machine. If $TEST_ALLOW_MISSING is set, it calls
+// LeaveOut and skips the test instead.
 func Missing(t testing.TB, what, why string) {
 	t.Helper()
 	if os.Getenv("TEST_ALLOW_MISSING") == "" {
@@ -66,14 +67,15 @@ func Missing(t testing.TB, what, why string) {
 	t.Skipf("this test needs %s: %s", what, why)
 }
 
-// LeaveOut adds a check that has not run to the file in TEST_LEFT_OUT_FILE, which CI prints in its last line.
+// LeaveOut records a skipped check in the file named by $TEST_LEFT_OUT_FILE. CI lists these checks in its last line of
+// output.
 func LeaveOut(t testing.TB, what string) {
 	if file := os.Getenv("TEST_LEFT_OUT_FILE"); file != "" {
 		appendLine(t, file, what)
 	}
 }
 
-// appendLine adds a line with one write, because the tests of several packages share the file.
+// appendLine appends a line with a single write, because the tests of several packages share the file.
 func appendLine(t testing.TB, path, line string) {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 	require.NoError(t, err)

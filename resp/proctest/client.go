@@ -12,14 +12,14 @@ import (
 	"duva/resp"
 )
 
-// Client is one connection to a server. It never connects again, and never repeats a command.
+// Client is a single connection to a server. It never reconnects or retries a command.
 type Client struct {
 	net.Conn
-	In      *bufio.Reader // the input, for tests that read other bytes than replies
-	Timeout time.Duration // for each read and each Send; 0: Patience
+	In      *bufio.Reader // buffered input, for tests that read something other than replies
+	Timeout time.Duration // applies to each read and each Send; 0 means Patience
 }
 
-// ReplyError is an error reply. It begins with its code.
+// ReplyError is an error reply. It starts with the error code.
 type ReplyError string
 
 func (e ReplyError) Error() string { return string(e) }
@@ -40,7 +40,7 @@ func Dial(network, address string) (*Client, error) {
 	return NewClient(conn), nil
 }
 
-// Connect connects to a server that must be listening. The end of the test closes the client.
+// Connect connects to a server that must already be listening. The client is closed when the test ends.
 func Connect(t testing.TB, network, address string) *Client {
 	t.Helper()
 	c, err := Dial(network, address)
@@ -49,7 +49,7 @@ func Connect(t testing.TB, network, address string) *Client {
 	return c
 }
 
-// Ask runs a command on a TCP connection of its own.
+// Ask runs one command on a new TCP connection.
 func Ask(address string, args ...string) (resp.Value, error) {
 	c, err := Dial("tcp", address)
 	if err != nil {
@@ -91,7 +91,8 @@ func (c *Client) Receive() (resp.Value, error) {
 	return v, err
 }
 
-// Read fills In. It renews the deadline each time, because a conversation may take longer in all.
+// Read is the source of In. It resets the deadline on every call, because a whole exchange may take longer than the
+// timeout.
 func (c *Client) Read(b []byte) (int, error) {
 	_ = c.SetReadDeadline(c.deadline()) // Read reports a closed connection
 	return c.Conn.Read(b)

@@ -9,14 +9,14 @@ import (
 // maxRedirects limits the attempts for one command. After them, Do returns the MOVED reply.
 const maxRedirects = 8
 
-// ClusterClient follows MOVED. After a connection has failed, the next command opens a new one. It repeats no command
-// that may have taken effect.
+// ClusterClient is a client that follows MOVED redirects. If a connection fails, the next command reconnects. It never
+// retries a command that may have taken effect.
 type ClusterClient struct {
-	Home    string // the address that gets each command first
+	Home    string // address to which every command is sent first
 	clients map[string]*Client
 }
 
-// Do is Client.Do at the server that has the command's keys.
+// Do runs a command on the server that owns its keys.
 func (c *ClusterClient) Do(args ...string) (v resp.Value, err error) {
 	address := c.Home
 	for range maxRedirects {
@@ -29,7 +29,7 @@ func (c *ClusterClient) Do(args ...string) (v resp.Value, err error) {
 	return v, err
 }
 
-// DoAt is Client.Do at one server.
+// DoAt runs a command on the server at address, without following redirects.
 func (c *ClusterClient) DoAt(address string, args ...string) (resp.Value, error) {
 	if c.clients == nil {
 		c.clients = map[string]*Client{}

@@ -11,10 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Machine shows programs another size of memory and another boot id in /proc. Nothing enforces that size.
+// Machine runs programs with a fake memory size and boot ID in /proc. The memory size is not enforced.
 type Machine struct{ dir string }
 
-// Boot returns a machine with a new boot id.
+// Boot returns a machine with a new boot ID.
 func Boot(t testing.TB, memoryBytes int) Machine {
 	t.Helper()
 	m := Machine{t.TempDir()}
@@ -32,7 +32,8 @@ func Boot(t testing.TB, memoryBytes int) Machine {
 	return m
 }
 
-// Command is exec.Command on the machine. The program keeps the id of the process, so signals reach it.
+// Command is like exec.Command, but runs the program on the machine. The wrappers exec the program without changing the
+// PID, so signals reach it.
 func (m Machine) Command(program string, args ...string) *exec.Cmd {
 	const script = `mount --bind "$0/meminfo" /proc/meminfo &&
 		mount --bind "$0/boot_id" /proc/sys/kernel/random/boot_id && exec "$@"`

@@ -12,33 +12,33 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Ready is in the output of Duva, Redis and Valkey when they listen.
+// Ready is the message that Duva, Redis and Valkey print once they are listening.
 const Ready = "Ready to accept connections"
 
-// shownBytes is the longest part of a process's output that a failed test prints.
+// shownBytes is the maximum amount of a process's output that a failed test prints.
 const shownBytes = 6000
 
-// crashMarks begin the reports of faults that no test may overlook, even if all replies were right. Replicas that
-// differ are among them, because their repair would hide the bug.
+// crashMarks are strings in a process's output that fail the test even if every reply was correct. They include replica
+// divergence, because the automatic repair would otherwise hide the bug.
 var crashMarks = []string{"WARNING: DATA RACE", "\npanic: ", "\nfatal error: ", "actor panicked", "replicas differ"}
 
-// Process is a program that runs until its test ends, at the latest.
+// Process is a running program. It is killed when its test ends.
 type Process struct {
 	t       testing.TB
 	cmd     *exec.Cmd
-	files   []string      // have its output
+	files   []string      // files that contain its output
 	ended   chan struct{} // closed when status is valid
 	status  error
-	awaited bool // the test has asked for its end
+	awaited bool // the test has waited for it to exit
 }
 
-// Start starts a program, and records its standard output and error. logs are the files that it logs to, if any.
-// When the test ends, the process is killed, and the test fails if the output reports a panic, a data race or
-// replicas that differ.
-// A failed test prints the last output of each process that it has not stopped.
+// Start starts a program and records its standard output and standard error. logs lists any files that it logs to.
+//
+// When the test ends, the process is killed, and the test fails if the output reports a panic, a data race or diverged
+// replicas. A failed test prints the end of the output of every process that it did not stop.
 func Start(t testing.TB, cmd *exec.Cmd, logs ...string) *Process {
 	t.Helper()
-	out, err := os.Create(filepath.Join(t.TempDir(), "output")) // Wait would wait for children that inherit a pipe
+	out, err := os.Create(filepath.Join(t.TempDir(), "output")) // with a pipe, Wait would also wait for child processes
 	require.NoError(t, err)
 	defer out.Close()
 	cmd.Stdout, cmd.Stderr = out, out
@@ -53,7 +53,7 @@ func Start(t testing.TB, cmd *exec.Cmd, logs ...string) *Process {
 	return p
 }
 
-// StartServer starts Duva, Redis or Valkey, and waits until it listens. This wait belongs to the set-up of the test.
+// StartServer starts Duva, Redis or Valkey, and waits with AwaitSetUp until it is listening.
 func StartServer(t testing.TB, cmd *exec.Cmd) *Process {
 	t.Helper()
 	p := Start(t, cmd)
@@ -76,7 +76,7 @@ func (p *Process) cleanUp() {
 	}
 }
 
-// Pid returns the id of the process.
+// Pid returns the process ID.
 func (p *Process) Pid() int { return p.cmd.Process.Pid }
 
 // Output returns the content of the logs, followed by all that the process has printed so far.
@@ -89,8 +89,8 @@ func (p *Process) Output() string {
 	return all.String()
 }
 
-// Printed returns a condition for Await and AwaitSetUp: the output contains a text. The test fails at once if the
-// process ends without it.
+// Printed returns a condition for Await or AwaitSetUp that is met once the output contains text. The test fails
+// immediately if the process exits without printing it.
 func (p *Process) Printed(text string) func() error {
 	return func() error {
 		ended := p.Ended()
@@ -129,14 +129,14 @@ func (p *Process) Wait() error {
 	return p.status
 }
 
-// Stop sends a signal and calls Wait.
+// Stop sends a signal and waits for the process to exit.
 func (p *Process) Stop(signal os.Signal) error {
 	p.t.Helper()
 	p.Signal(signal)
 	return p.Wait()
 }
 
-// Kill ends the process as a crash would, and waits for that.
+// Kill kills the process, simulating a crash, and waits for it to exit.
 func (p *Process) Kill() {
 	p.Signal(os.Kill)
 	<-p.ended
