@@ -7,13 +7,13 @@ import (
 	"testing"
 )
 
-// Redis returns the path of redis-server 8.8, which is in the variable REDIS8. The test fails without it.
+// Redis returns the path of redis-server 8.8, taken from $REDIS8. It fails the test if the program is missing.
 func Redis(t testing.TB) string {
 	t.Helper()
 	return program(t, "REDIS8", "redis-server", "8.8.0")
 }
 
-// Valkey returns the path of valkey-server 9.1, which is in the variable VALKEY9. The test fails without it.
+// Valkey returns the path of valkey-server 9.1, taken from $VALKEY9. It fails the test if the program is missing.
 func Valkey(t testing.TB) string {
 	t.Helper()
 	return program(t, "VALKEY9", "valkey-server", "9.1.0")
@@ -25,7 +25,8 @@ func Tool(t testing.TB, name string) string {
 	return filepath.Join(filepath.Dir(Redis(t)), name)
 }
 
-// program returns the path in a variable. name and version are those of the package in conda-forge.
+// program returns the path in the given environment variable. name and version identify the conda-forge package to
+// suggest if the program is missing.
 func program(t testing.TB, variable, name, version string) string {
 	t.Helper()
 	problem := "is not set"
