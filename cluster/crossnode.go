@@ -10,13 +10,13 @@ import (
 	"duva/raft"
 )
 
-// Some features send messages between nodes without the log, because they work on if a message is lost. The packages
-// that decide about them know no topology. This file chooses the receivers for them, and drops the messages of nodes
-// that are no members:
+// Some features tolerate lost messages, so they send them directly between nodes instead of through the replication
+// log. The packages that implement them know nothing about the topology. This file chooses the recipients of their
+// messages, and drops messages from non-members:
 //
 //	client hints    see package clienthints
-//	lookups         the results of queries that only one node runs on an origin: see package lookups
-//	memory reports  for maxmemory across the replicas of a shard: see package quota
+//	lookups         results of origin queries that only one node runs; see package lookups
+//	memory reports  for enforcing maxmemory across a shard's replicas; see package quota
 
 // hintLinks implements clienthints.Links.
 type hintLinks struct{ m *Member }
@@ -52,18 +52,18 @@ func (l hintLinks) Holders(slot int) []clienthints.NodeID {
 // Send implements clienthints.Links.
 func (l hintLinks) Send(to clienthints.NodeID, frame []byte) { l.m.links.Send(to, peer.Hint, frame) }
 
-// hearHint passes a hint to the server, unless its sender is no member.
+// hearHint passes a hint to the node, unless the sender is not a member.
 func (m *Member) hearHint(from raft.NodeID, frame []byte) {
 	if m.linked.Load() && m.view.Load().Topology.Member(from) != nil {
 		m.Node.HearHint(from, frame)
 	}
 }
 
-// lookupPeers implements lookups.Peers. The runner is the leader of the first slot, so the leader of a replicated
-// cluster waits for no other node.
+// lookupPeers implements lookups.Peers. The leader of slot 0 runs the lookups, so that the leader of a replicated
+// cluster never has to wait for another node.
 type lookupPeers struct{ m *Member }
 
-// shareLookups connects the origins with those of the other members.
+// shareLookups lets this node's origins exchange lookup results with the other members.
 func (m *Member) shareLookups() {
 	for _, o := range m.ports.Node.Origins {
 		if s, ok := o.(lookups.Sharer); ok {
@@ -101,7 +101,7 @@ func (p lookupPeers) Send(r *lookups.Result) {
 	}
 }
 
-// hearLookup passes a result to its origin, unless its sender is no member.
+// hearLookup passes a lookup result to the origin that it belongs to, unless the sender is not a member.
 func (m *Member) hearLookup(from raft.NodeID, frame []byte) {
 	if !m.linked.Load() || m.view.Load().Topology.Member(from) == nil {
 		return
@@ -135,7 +135,8 @@ func (m *Member) tellMemory(report []byte) {
 	}
 }
 
-// hearMemory passes the report of a member to the node: see node.Node.HearMemory. A node that has been removed limits no shard.
+// hearMemory passes a member's memory report to node.Node.HearMemory. Reports from non-members are dropped, so that a
+// removed node cannot limit a shard.
 func (m *Member) hearMemory(from raft.NodeID, report []byte) {
 	if report != nil && m.view.Load().Topology.Member(from) == nil {
 		return

@@ -10,26 +10,26 @@ import (
 	"duva/persist/vfs"
 )
 
-// A node needs the number of databases before it reads its log, but the number on which the members have agreed is in
-// the topology, and so in that log. Therefore databasesFile has a copy, with the id of the cluster. The number then
-// replaces the setting, as the number of shards does.
+// databasesFile caches the cluster's number of databases, along with the cluster ID. A node needs this number before it
+// reads its log, but the agreed value is part of the topology, which is stored in that log. The cached number overrides
+// the databases setting, just as the stored number of shards overrides that setting.
 const databasesFile = datadir.Databases
 
-// keptDatabases is the state of databasesFile.
+// keptDatabases tracks the state of databasesFile.
 type keptDatabases struct {
-	clusterDatabases               // the content; zero: there is no file
-	writing          bool          // the writer is busy
-	again            time.Duration // the earliest time of the next attempt after an error
+	clusterDatabases               // the file's contents, or zero if there is no file
+	writing          bool          // a write is in progress
+	again            time.Duration // the earliest time to retry after an error
 	writer           *actor.Ref[clusterDatabases]
 }
 
-// clusterDatabases is the number of databases of a cluster.
+// clusterDatabases is a cluster's number of databases.
 type clusterDatabases struct {
-	cluster string // its id
+	cluster string // the cluster ID
 	number  int
 }
 
-// readDatabases returns the content of databasesFile, or zero if there is none for the cluster with the given id.
+// readDatabases returns the contents of databasesFile, or zero if the file is missing, invalid or not for cluster repl.
 func readDatabases(disk vfs.Disk, repl [20]byte) (d clusterDatabases) {
 	text, _ := vfs.ReadFile(disk, databasesFile, 64)
 	if _, err := fmt.Sscanln(string(text), &d.cluster, &d.number); err != nil || d.cluster != idText(repl) || d.number < 1 {
@@ -38,8 +38,8 @@ func readDatabases(disk vfs.Disk, repl [20]byte) (d clusterDatabases) {
 	return d
 }
 
-// inForce returns the number of databases of a cluster, or 0 if its members have not agreed on one. agreed is the
-// number in the topology. After a start, the file knows it earlier.
+// inForce returns the cluster's number of databases, or 0 if its members have not agreed on one. agreed is the number
+// in the topology. Right after startup the topology may not have it yet, so we fall back to the file.
 func (k *keptDatabases) inForce(cluster [20]byte, agreed int) int {
 	if agreed == 0 && k.cluster == idText(cluster) {
 		return k.number
@@ -47,7 +47,7 @@ func (k *keptDatabases) inForce(cluster [20]byte, agreed int) int {
 	return agreed
 }
 
-// keep writes databasesFile once the topology has the number that this node uses.
+// keep writes databasesFile once the number in the topology matches the one that this node uses.
 func (k *keptDatabases) keep(m *Member, agreed int) {
 	if agreed != m.cfg.Databases || k.writing || m.sys.Elapsed() < k.again {
 		return
@@ -62,9 +62,9 @@ func (k *keptDatabases) keep(m *Member, agreed int) {
 	k.writing = k.writer.Tell(want)
 }
 
-// databasesWriter writes databasesFile, so that the member actor does not wait for the disk.
+// databasesWriter writes databasesFile, so that the member actor never blocks on the disk.
 //
-// Mailbox: one message, since the member actor waits for the end of each write.
+// Mailbox: one message, since the member actor starts no new write until the previous one has finished.
 type databasesWriter struct{ m *Member }
 
 // Receive implements actor.Receiver.
@@ -88,13 +88,14 @@ func (w databasesWriter) Receive(d clusterDatabases) {
 	}})
 }
 
-// directory keeps Member.Close and the databasesWriter apart, so that no file appears after the server has ended.
+// directory synchronizes Member.Close with the databasesWriter, so that no file is created after the server has
+// stopped.
 type directory struct {
 	sync.Mutex
 	left bool
 }
 
-// leave waits for a write that is under way, and prevents further ones.
+// leave waits for any write in progress, and prevents further writes.
 func (d *directory) leave() {
 	d.Lock()
 	defer d.Unlock()

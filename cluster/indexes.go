@@ -6,7 +6,7 @@ import (
 	"duva/cluster/topology"
 )
 
-// indexPort is the node's port to the definitions.
+// indexPort gives the node access to the cluster's search index definitions.
 type indexPort struct{ m *Member }
 
 // Change implements indexset.Cluster.
@@ -25,10 +25,10 @@ func (p indexPort) Refresh(done func(error)) {
 	p.m.certainly(answered{func(a *memberActor) { a.readMeta(done) }})
 }
 
-// applyIndexes puts the definitions of the cluster in force instead of the present ones, and returns them.
+// applyIndexes replaces the node's current index definitions with those in next, and returns the new set.
 func (m *Member) applyIndexes(present *indexset.Set, next *topology.Texts) *indexset.Set {
-	set, faults := shareddefs.UpdateIndexes(present, next)
-	for _, err := range faults {
+	set, errs := shareddefs.UpdateIndexes(present, next)
+	for _, err := range errs {
 		m.log.Error("this version cannot read one of the cluster's index definitions, so the index is missing on this "+
 			"node", "error", err)
 	}

@@ -14,12 +14,13 @@ import (
 	"duva/raft"
 )
 
-// With --storage memory a node has no log and writes no file. Raft is safe only if no replica forgets its vote, so each
-// start is a new node with a new id. The cluster replaces the old id as it does after the loss of a disk.
-// inmemory_quorumloss.go handles the groups that lose their majority.
+// With --storage memory, a node has no write-ahead log and writes no files. Raft is only safe if replicas never forget
+// their votes, so each restart creates a new node with a new ID. The cluster replaces the old ID just as it would after
+// a disk loss. inmemory_quorumloss.go handles groups that lose their quorum.
 
-// CheckStorage returns an error if a node without files would start in a directory that has keys. It must not load them, because their
-// values are old, and must not pretend that they are safe. With disks, it returns an error if the directory is a known copy.
+// CheckStorage returns an error if an in-memory node would start in a directory that contains data. It must neither
+// load that data, which is stale, nor give the impression that the data is safe. For a node with a disk, it returns an
+// error if the directory is known to be a copy of another node's.
 func CheckStorage(cfg *config.Config, disk vfs.Disk) error {
 	if !cfg.InMemory() {
 		return refuseCopy(disk)
@@ -38,7 +39,8 @@ func CheckStorage(cfg *config.Config, disk vfs.Disk) error {
 	return nil
 }
 
-// withStorage returns the ports of a node with the given settings. A node in memory discards the files of a member, and takes no dumps.
+// withStorage adapts the ports to the storage setting. An in-memory node discards the member's files and writes no RDB
+// files.
 func (p Ports) withStorage(cfg *config.Config) Ports {
 	if cfg.InMemory() {
 		p.Disk, p.Node.Disk = vfs.Discard, nil
@@ -46,7 +48,8 @@ func (p Ports) withStorage(cfg *config.Config) Ports {
 	return p
 }
 
-// runVolatile starts the replicas of a node in memory. If founder is not zero, it is this node, and all groups begin here.
+// runVolatile starts the replicas of an in-memory node. founder is either zero or this node's ID, in which case this
+// node founds all groups.
 func (m *Member) runVolatile(founder raft.NodeID) {
 	self := *m.self.Load()
 	self.Life = 1
@@ -78,7 +81,8 @@ func (m *Member) runVolatile(founder raft.NodeID) {
 	m.watchNodes(self)
 }
 
-// followBranches moves the replicas of this node to the branches of the topology. It repeats an order until a report shows its effect.
+// followBranches moves this node's replicas to the branches that the topology specifies. It keeps requesting a restart
+// until the replica's report shows that it has taken effect.
 func (a *memberActor) followBranches() {
 	host := a.m.logs.host.Load()
 	reports := a.known().Reports

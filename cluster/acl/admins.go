@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// Admins returns the SHA-256 of the passwords that give all rights: those of the users who may run ACL SETUSER. Those of the default user come
-// first. guarded reports whether the server asks for passwords at all, and nobody gets all rights without one.
+// Admins returns the SHA-256 hashes of the passwords that grant full control, which are those of the users who may run
+// ACL SETUSER. If the default user is among them, one of its passwords comes first. guarded is true if the server uses
+// passwords and no one can get full control without one.
 func (us *Users) Admins() (passwords [][sha256.Size]byte, guarded bool) {
 	setUser := us.catalog.Table.LookupFull([]byte("acl|setuser"))
 	for _, u := range us.list {

@@ -11,11 +11,11 @@ import (
 	"duva/cluster/internal/sliceutil"
 )
 
-// everyDatabase stands for the number of a database where all are needed.
+// everyDatabase is passed instead of a database number when access to all databases is required.
 const everyDatabase = -1
 
-// setDatabases applies the rule db=, which replaces the databases of the selector by a list such as "0,3".
-func (s *selector) setDatabases(list string) (fault string) {
+// setDatabases applies the db= rule, which replaces the selector's databases with a list such as "0,3".
+func (s *selector) setDatabases(list string) (reason string) {
 	var databases []int
 	for text := range strings.SplitSeq(list, ",") {
 		db, err := strconv.ParseInt(text, 10, 64)
@@ -32,7 +32,8 @@ func (s *selector) setDatabases(list string) (fault string) {
 	return ""
 }
 
-// databaseRules returns the rule for databases. It is empty if all are allowed, so that Redis and earlier releases can read the user.
+// databaseRules formats the selector's database rule. It returns "" if all databases are allowed, so that Redis and
+// earlier releases can still parse the user.
 func (s *selector) databaseRules() string {
 	switch {
 	case !s.someDatabases:
@@ -43,7 +44,7 @@ func (s *selector) databaseRules() string {
 	return "db=" + sliceutil.Join(s.databases, ",", strconv.Itoa)
 }
 
-// Databases returns the rule for databases of each of the Selectors. It is "" for one that allows all.
+// Databases returns the database rule for each of the user's Selectors, or "" for a selector that allows all databases.
 func (u *User) Databases() []string {
 	list := make([]string, len(u.selectors))
 	for i := range u.selectors {
@@ -52,7 +53,7 @@ func (u *User) Databases() []string {
 	return list
 }
 
-// LimitsDatabases reports whether a selector of the user does not allow all databases.
+// LimitsDatabases reports whether any of the user's selectors restricts databases.
 func (u *User) LimitsDatabases() bool {
 	return slices.ContainsFunc(u.selectors, func(s selector) bool { return s.someDatabases })
 }
@@ -61,7 +62,8 @@ func (s *selector) allowsDatabase(db int) bool {
 	return !s.someDatabases || slices.Contains(s.databases, db)
 }
 
-// withTraits returns a row, or its namesake in the table if it has no traits. Each row of a table has some.
+// withTraits returns cmd if it has traits, and otherwise the table's command of the same name, if there is one. Every
+// command in a table has traits.
 func (c *Catalog) withTraits(cmd *cache.Command) *cache.Command {
 	if cmd.Traits != 0 {
 		return cmd
@@ -69,9 +71,10 @@ func (c *Catalog) withTraits(cmd *cache.Command) *cache.Command {
 	return cmp.Or(c.Table.LookupFull([]byte(cmd.Name)), cmd)
 }
 
-// checkDatabases reports whether the selector allows all databases that a command uses while db is selected. If not, at is as in Refusal.
+// checkDatabases reports whether the selector allows every database that the command uses while db is selected. If not,
+// at is the index of the offending argument, as in Refusal.
 func (s *selector) checkDatabases(db int, cmd *cache.Command, args [][]byte) (at int, ok bool) {
-	var named []int // positions of the databases among the arguments
+	var named []int // indexes of the arguments that are database numbers
 	selected := cmd.AllCategories()&(cache.CategoryKeyspace|cache.CategoryRead|cache.CategoryWrite) != 0 ||
 		cmd.Scope == cache.ScopeWalk || cmd.HasKeys() && cmd.Flags&cache.PubSub == 0
 	switch {
@@ -89,7 +92,8 @@ func (s *selector) checkDatabases(db int, cmd *cache.Command, args [][]byte) (at
 		}
 	}
 	for _, at := range named {
-		if n, isNumber := cache.ParseInt(args[at]); isNumber && (n > math.MaxInt32 || n < 0 || !s.allowsDatabase(int(n))) { // else the command fails
+		// An argument that is not a number makes the command fail anyway.
+		if n, isNumber := cache.ParseInt(args[at]); isNumber && (n > math.MaxInt32 || n < 0 || !s.allowsDatabase(int(n))) {
 			return at, false
 		}
 	}

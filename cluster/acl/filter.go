@@ -7,9 +7,9 @@ import (
 	"duva/cache"
 )
 
-// KeyFilter returns a function that reports whether the user may use a key of database 0 in a command that finds its keys by itself, such
-// as FT.SEARCH. A command that writes needs the right to write the key, any other one the right to read it. The result is nil if the user
-// may use every key.
+// KeyFilter returns a predicate that reports whether the user may access a key in database 0, for commands such as
+// FT.SEARCH that find their own keys. Write commands need write permission for the key, and all others need read
+// permission. KeyFilter returns nil if the user may access every key.
 func (u *User) KeyFilter(cmd *cache.Command, args [][]byte) func(key []byte) bool {
 	needs := reads
 	if cmd.Flags&cache.Write != 0 {
@@ -30,7 +30,8 @@ func (u *User) KeyFilter(cmd *cache.Command, args [][]byte) func(key []byte) boo
 	}
 }
 
-// WritesPrefix reports whether the user may write every key of database 0 that begins with a prefix, in a command without keys.
+// WritesPrefix reports whether the user may write every key in database 0 that starts with prefix, using a command that
+// has no key arguments.
 func (u *User) WritesPrefix(cmd *cache.Command, args [][]byte, prefix string) bool {
 	covers := func(k keyPattern) bool { return k.allows&writes != 0 && k.covers(prefix) }
 	return slices.ContainsFunc(u.selectors, func(s selector) bool {
@@ -39,6 +40,7 @@ func (u *User) WritesPrefix(cmd *cache.Command, args [][]byte, prefix string) bo
 }
 
 // covers reports whether the pattern matches every key that begins with a prefix.
-func (k keyPattern) covers(prefix string) bool { // the longer key rules out a pattern whose last * is escaped
+// The second match rules out a pattern whose trailing * is escaped.
+func (k keyPattern) covers(prefix string) bool {
 	return strings.HasSuffix(k.text, "*") && k.glob.Match([]byte(prefix)) && k.glob.Match([]byte(prefix+"\x00"))
 }

@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// Public returns the reason of the error for a log. rules are all rules of the user. For a syntax error it adds the number of the rule, and
-// the rule itself unless that may be a password: one that lacks its ">", or the rest of one with a blank.
+// Public returns a description of the error that is safe to log. rules must be all of the user's rules. For a syntax
+// error, it includes the rule's position, and also quotes the rule unless it could be a password: either one that is
+// missing its ">", or the remainder of one that contains a space.
 func (e *RuleError) Public(rules []string) string {
 	if joined, err := joinSelectors(rules); err == nil {
 		rules = joined

@@ -11,34 +11,34 @@ import (
 	"duva/resp"
 )
 
-// announcers checks that a message of a transaction or script is one of its effects. Clients at all servers append
-// their names to one list and publish them in the same step, with plain messages in between. So the list shows in which
-// order each subscriber must get these names.
+// announcers checks that a message published by a transaction or script is delivered as one of its effects. Clients on
+// every server atomically append a name to a shared list and publish that name, mixed with plain PUBLISH commands. The
+// list therefore defines the order in which every subscriber must receive the names.
 type announcers struct {
 	disconnections
-	series    int            // connections of publishers so far
-	places    map[string]int // in the list, from 1, as the replies have shown them
+	series    int            // number of series started so far
+	places    map[string]int // each name's 1-based position in the list, according to the replies
 	listeners []*listener
-	timing    *timing // nil: checkDelays is not running
+	timing    *timing // nil unless checkDelays is running
 }
 
-// listener is one connection of a subscriber.
+// listener is one subscriber connection.
 type listener struct {
 	at    *server
-	heard []string    // names
-	last  map[int]int // by series: the number of the last message, with the plain ones
+	heard []string    // the names received, excluding plain messages
+	last  map[int]int // per series, the number of the last message received, including plain ones
 
-	open bool // its subscription is confirmed, and has not ended
-	due  int  // the index of the first message in announcers.sent that must arrive
+	open bool // the subscription is confirmed and has not ended
+	due  int  // index in announcers.sent of the first message that must arrive
 }
 
 const (
-	announcedKey = "announced" // also the channel
+	announcedKey = "announced" // also the name of the channel
 
 	announceScript = `local n = redis.call('RPUSH', KEYS[1], ARGV[1]) redis.call('PUBLISH', KEYS[1], ARGV[1]) return n`
 )
 
-// newAnnouncers starts a publisher and a subscriber at each server.
+// newAnnouncers starts a publisher and a subscriber on each server.
 func (w *World) newAnnouncers() *announcers {
 	a := &announcers{disconnections: w.newDisconnections(), places: map[string]int{}}
 	for _, s := range w.servers {
@@ -48,7 +48,7 @@ func (w *World) newAnnouncers() *announcers {
 	return a
 }
 
-// whenUp is World.whenUp, but also connects clients during checkDelays.
+// whenUp is like World.whenUp, but also connects clients while checkDelays is running.
 func (a *announcers) whenUp(s *server, f func()) {
 	if a.timing != nil && s.up {
 		a.w.After(a.w.upTo(closeTime), f)
@@ -77,18 +77,20 @@ func (a *announcers) announceAt(s *server) {
 			case w.OneIn(3):
 				name += " plain"
 				commands = [][]string{{"PUBLISH", announcedKey, name}}
-				if w.OneIn(4) { // only its WATCH sends it to a leader
+				if w.OneIn(4) { // a transaction that goes to a leader only because of its WATCH
 					commands = [][]string{watch, {"MULTI"}, commands[0], {"EXEC"}}
 				}
 			case w.OneIn(2):
 				push, publish := []string{"RPUSH", announcedKey, name}, []string{"PUBLISH", announcedKey, name}
 				commands = [][]string{{"MULTI"}, push, publish, {"EXEC"}}
-				if w.OneIn(2) { // a replicated follower forwards it
+				if w.OneIn(2) { // WATCH makes a replicated follower forward the transaction
 					commands = slices.Insert(commands, 0, watch)
 				}
 			}
 			m = a.noteSent(s, id, sent, len(commands) > 1 || !isPlain(name))
-			m.ran = isPlain(name) // the list does not show a transaction that only publishes, so it counts unless refused
+			// A transaction that only publishes leaves no trace in the list, so assume that it ran unless it is
+			// refused.
+			m.ran = isPlain(name)
 			a.excuseNonMembers()
 			awaited = len(commands)
 			l.SendCommands(commands...)
@@ -110,7 +112,7 @@ func (a *announcers) announceAt(s *server) {
 			} else if m.writes && !strings.HasPrefix(string(v.Text), "UNKNOWN") {
 				m.ran = len(m.heardAt) > 0
 			}
-			if v.Kind == resp.KindError { // the write may take effect after later ones
+			if v.Kind == resp.KindError { // start a new series: this write may take effect after later ones
 				a.series++
 				id = a.series
 			}
@@ -156,7 +158,7 @@ func (a *announcers) received(l *listener, name string) {
 	}
 }
 
-// excuseNonMembers expects none of the messages so far at servers that are still waiting to join the cluster.
+// excuseNonMembers stops expecting the messages sent so far on servers that are still waiting to join the cluster.
 func (a *announcers) excuseNonMembers() {
 	for _, l := range a.listeners {
 		if m := l.at.member; l.open && m.Audit().Topology.Member(m.Self().Node) == nil {
@@ -165,10 +167,10 @@ func (a *announcers) excuseNonMembers() {
 	}
 }
 
-// revealGaps publishes again if a subscriber lacks a message, and a process has ended. A node without a replica notices
-// only by the next message of a shard that the last one has died with its sender.
+// revealGaps publishes more messages if a subscriber is missing one and a process has died. A node without a replica
+// only notices that a message was lost with its sender when the shard's next message arrives.
 func (a *announcers) revealGaps() {
-	const gapTime = 10 * time.Second // for which a node waits for the message before that one
+	const gapTime = 10 * time.Second // how long a node waits for a gap to be filled
 	if a.missing() == "" || a.w.lastDeath == 0 {
 		return
 	}
@@ -176,19 +178,20 @@ func (a *announcers) revealGaps() {
 	a.w.pass(gapTime)
 }
 
-// announceEverywhere sends a write with a message to each server, and waits for the replies.
+// announceEverywhere sends each server a write that publishes a message, and waits for the replies.
 func (a *announcers) announceEverywhere() {
-	for _, s := range a.w.servers { // those that do not lead may redirect
+	for _, s := range a.w.servers { // try them all, because non-leaders may redirect
 		a.series++
 		a.w.ask(s, "EVAL", announceScript, "1", announcedKey, fmt.Sprint(a.series, 1))
 	}
 }
 
-// check judges all messages and disconnections so far. The cluster must be at rest.
+// check verifies all messages and disconnections so far. The cluster must be at rest.
 func (a *announcers) check() {
 	a.revealGaps()
 	a.w.soon(a.missing)
-	if len(a.doubtful) > 0 && !a.w.Failed() { // a write may have run although nobody has got its reply or its message
+	// A write may have run even though no one received its reply or its message.
+	if len(a.doubtful) > 0 && !a.w.Failed() {
 		list := a.w.insist("LRANGE", announcedKey, "0", "-1")
 		for _, m := range a.sent {
 			m.ran = m.ran || strings.Contains(list, fmt.Sprintf("\n%d %d\r", m.series, m.number))
@@ -199,7 +202,7 @@ func (a *announcers) check() {
 	}
 }
 
-// missing describes the message of an acknowledged write that a connected subscriber lacks, or returns "".
+// missing describes a connected subscriber that has not received an acknowledged write's message, or returns "".
 func (a *announcers) missing() string {
 	for _, l := range a.listeners {
 		for _, m := range a.sent[l.due:] {
@@ -212,11 +215,11 @@ func (a *announcers) missing() string {
 	return ""
 }
 
-// disorder describes a subscriber whose messages are not in the order of their writes, or that lacks one between
-// its first and its last. Otherwise it returns "".
+// disorder describes a subscriber that received messages out of write order, or with a gap between its first and last
+// message. It returns "" if there is none.
 func (a *announcers) disorder() string {
 	for _, l := range a.listeners {
-		last, unknown := 0, 0 // the last place that a reply has shown, and the messages since then
+		last, unknown := 0, 0 // the last known position, and the number of messages since then
 		for _, name := range l.heard {
 			place, known := a.places[name]
 			switch {

@@ -8,10 +8,10 @@ import (
 	"duva/persist/vfs"
 )
 
-// bandwidth is a number of bytes per second. 0 means that there is no limit.
+// bandwidth is a rate in bytes per second, or 0 for unlimited.
 type bandwidth int
 
-// timeFor returns the time that n bytes need.
+// timeFor returns how long it takes to transfer n bytes.
 func (b bandwidth) timeFor(n int) time.Duration {
 	if b == 0 {
 		return 0
@@ -19,15 +19,16 @@ func (b bandwidth) timeFor(n int) time.Duration {
 	return time.Duration(n) * time.Second / time.Duration(b)
 }
 
-// inlet is the link over which a server receives the frames of all others.
+// inlet is a server's inbound network link, which is shared by the frames from all other servers.
 type inlet struct {
 	rate    bandwidth
-	latency time.Duration // of each frame, in one direction
-	free    time.Duration // when the link has carried all data so far
-	bytes   int           // of all frames so far
+	latency time.Duration // one-way latency of each frame
+	free    time.Duration // the time at which all data sent so far will have been transferred
+	bytes   int           // total size of all frames so far
 }
 
-// carry returns the time that a frame spends on the link. Heartbeats overtake the data, which waits at its senders.
+// carry returns how long a frame spends on the link. Only data frames queue, since they wait at their senders and
+// heartbeats overtake them.
 func (in *inlet) carry(now time.Duration, purpose peer.Purpose, bytes int) time.Duration {
 	in.bytes += bytes
 	if purpose != peer.Data || in.rate == 0 {
@@ -37,18 +38,18 @@ func (in *inlet) carry(now time.Duration, purpose peer.Purpose, bytes int) time.
 	return in.free - now + in.latency
 }
 
-// strikeBandwidth limits the link or the disk of a server for some seconds.
+// strikeBandwidth throttles a server's link or disk for a few seconds.
 func (w *World) strikeBandwidth(s *server) {
-	rate, fault := &s.inlet.rate, "narrow link"
+	rate, label := &s.inlet.rate, "narrow link"
 	if !w.Plan.Volatile && w.OneIn(2) {
-		rate, fault = &s.diskRate, "narrow disk"
+		rate, label = &s.diskRate, "narrow disk"
 	}
-	w.struck(s, fault)
+	w.struck(s, label)
 	*rate = 32 << 10 << w.Rand.IntN(6)
 	w.After(w.upTo(4*time.Second), func() { *rate = 0 })
 }
 
-// pacedDisk is the disk of a server, with writes that take the time of server.diskRate.
+// pacedDisk is a server's disk, with writes throttled to server.diskRate.
 type pacedDisk struct {
 	*vfs.Sim
 	s *server

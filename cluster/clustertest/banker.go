@@ -8,22 +8,22 @@ import (
 	"duva/resp"
 )
 
-// banker is the script of a client of a replicated server. It moves amounts between accounts in many slots and in two databases, by
-// transactions and by scripts, and counts its transfers in the same step. So the accounts must always add up to 0, and its count shows a
-// transfer that is lost or takes effect twice.
+// banker is a client workload for a replicated server. It uses transactions and scripts to transfer amounts between
+// accounts that span many slots and two databases, and increments its own transfer count in the same atomic step. The
+// accounts must always sum to 0, and the count reveals a transfer that is lost or applied twice.
 type banker struct {
 	w      *World
 	name   string
-	behind [][]string // of the present command: see form
+	behind [][]string // commands to run in a transaction with the current one; see form
 
 	count  int64 // as of the last reply
-	doubts int64 // transfers whose outcome is not known, and that the count does not show
+	doubts int64 // transfers with an unknown outcome that count does not include
 }
 
 const (
-	accounts = 6 // the odd ones are in database 1
+	accounts = 6 // odd-numbered accounts are in database 1
 
-	// No script declares a key.
+	// Neither script declares its keys.
 	transferText = `
 redis.call('SELECT', ARGV[2] % 2) redis.call('DECRBY', 'account' .. ARGV[2], ARGV[4])
 redis.call('SELECT', ARGV[3] % 2) redis.call('INCRBY', 'account' .. ARGV[3], ARGV[4])
@@ -54,7 +54,7 @@ func (b *banker) next() []string {
 }
 
 func (b *banker) replied(args []string, r nodetest.Reply) {
-	least := b.count + 1
+	minCount := b.count + 1
 	switch {
 	case r.Kind != resp.KindInt || args[0] == "EVAL_RO" && r.Int != 0:
 		b.w.Failf("%s: %.20q returns %.100q", b.name, args, r.Raw)
@@ -62,13 +62,13 @@ func (b *banker) replied(args []string, r nodetest.Reply) {
 	case args[0] == "EVAL_RO":
 		return
 	case args[0] == "INCRBY":
-		least--
+		minCount--
 	}
-	if r.Int < least || r.Int > least+b.doubts {
-		b.w.Failf("%s counts %d transfers, want %d and up to %d unclear ones", b.name, r.Int, least, b.doubts)
+	if r.Int < minCount || r.Int > minCount+b.doubts {
+		b.w.Failf("%s counts %d transfers, want %d and up to %d unclear ones", b.name, r.Int, minCount, b.doubts)
 	}
 	b.w.sometimes("transfer counted")
-	b.count, b.doubts = r.Int, b.doubts-(r.Int-least)
+	b.count, b.doubts = r.Int, b.doubts-(r.Int-minCount)
 }
 
 func (b *banker) unclear(args []string, _ time.Duration, _ bool) {

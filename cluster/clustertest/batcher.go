@@ -11,15 +11,16 @@ import (
 	"duva/resp"
 )
 
-// batcher sends pipelines of transactions that the sessions divide by shard. Each appends its number to some pairs of
-// keys, and reads all of them. The keys of a pair have neighbouring slots, which no split separates. So they differ
-// only if a part is not atomic, and each shows a part that is lost, repeated or out of order.
+// batcher sends pipelines of transactions that sessions have to divide by shard. Each transaction appends its number to
+// several pairs of keys, and then reads them all. The two keys of a pair are in adjacent slots, which a split never
+// separates, so their values only differ if a per-shard part was not atomic. Each value also reveals parts that were
+// lost, repeated or reordered.
 type batcher struct {
 	w        *World
-	keys     []string       // pair after pair
-	outcomes []batchOutcome // by the number of the transaction
-	busy     *nodetest.Line // has the pipeline in flight; nil: there is none
-	checked  int            // replies with values
+	keys     []string       // consecutive keys form a pair
+	outcomes []batchOutcome // indexed by transaction number
+	busy     *nodetest.Line // the connection with a pipeline in flight, or nil
+	checked  int            // number of replies whose values were checked
 }
 
 type batchOutcome uint8
@@ -27,7 +28,7 @@ type batchOutcome uint8
 const (
 	batchUnclear batchOutcome = iota
 	batchAcknowledged
-	batchWithoutEffect // it was refused, or only reads
+	batchWithoutEffect // refused or read-only
 )
 
 func (w *World) newBatcher() *batcher {
@@ -51,7 +52,7 @@ func (b *batcher) next() {
 	}
 }
 
-// send sends some transactions on a new connection.
+// send sends a pipeline of transactions on a new connection.
 func (b *batcher) send(to *server, transactions int, writes bool) {
 	var request []byte
 	commands, first := 0, len(b.outcomes)
@@ -110,15 +111,15 @@ func (b *batcher) executed(number int, v resp.Value) {
 	}
 	values := v.List[len(v.List)-1].List
 	for i := 0; i < len(values); i += 2 {
-		if fault := judgePair(b.outcomes, string(values[i].Text), string(values[i+1].Text)); fault != "" {
-			b.w.Failf("batch %d reads %s and %s from %q: %s", number, values[i], values[i+1], b.keys[i:i+2], fault)
+		if why := judgePair(b.outcomes, string(values[i].Text), string(values[i+1].Text)); why != "" {
+			b.w.Failf("batch %d reads %s and %s from %q: %s", number, values[i], values[i+1], b.keys[i:i+2], why)
 		}
 	}
 	b.w.sometimes("batch checked")
 	b.checked++
 }
 
-// judgePair returns the reason why the values of a pair contradict the outcomes of the transactions, or "".
+// judgePair explains how a pair's values contradict the transactions' outcomes, or returns "" if they do not.
 func judgePair(outcomes []batchOutcome, one, other string) string {
 	if one != other {
 		return "a part is not atomic"
@@ -144,7 +145,7 @@ func judgePair(outcomes []batchOutcome, one, other string) string {
 	return ""
 }
 
-// check sends a last transaction to a cluster at rest, which must run it.
+// check sends a final transaction, which must succeed because the cluster is at rest.
 func (b *batcher) check() {
 	idle := func() bool { return b.busy == nil }
 	b.w.Await("the end of a batch", restWithin, idle)

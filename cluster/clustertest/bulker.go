@@ -10,20 +10,21 @@ import (
 	"duva/resp"
 )
 
-// bulker sends pipelines that are longer than a round, and now and then longer than a log entry. Their commands and
-// transactions add 2 to a counter, or read it. So the replies show a step that is lost, repeated, torn or out of order.
+// bulker sends pipelines that do not fit in one round, and occasionally not in one log entry. Each command or
+// transaction either adds 2 to a counter or reads it, so the replies reveal any step that is lost, repeated, torn or
+// reordered.
 type bulker struct {
 	w         *World
 	name      string
 	pipelines int
-	checked   int // replies with a count
+	checked   int // number of counter values checked
 
-	due    []bulkStep // for each command in flight; the zero value stands for MULTI, and for a queued command
+	due    []bulkStep // one per command in flight; the zero value for MULTI and queued commands
 	count  int64      // as of the last reply
-	doubts int64      // that steps with an unknown outcome may add
+	doubts int64      // how much the steps with an unknown outcome may still add
 }
 
-// bulkStep is a command or transaction whose reply ends with the count. KEY stands for the counter.
+// bulkStep is a command or transaction whose reply ends with the counter's value. KEY is a placeholder for the counter.
 type bulkStep struct {
 	commands []string
 	adds     int64
@@ -35,7 +36,7 @@ var bulkSteps = []bulkStep{
 	{[]string{"MULTI", "INCR KEY", "INCR KEY", "EXEC"}, 2},
 	{[]string{"MULTI", "SET {KEY}absent PADDING XX", "INCRBY KEY 2", "GET KEY", "EXEC"}, 2},
 	{[]string{"MULTI", "GET KEY", "EXEC"}, 0},
-	{[]string{"MULTI", "INCR KEY", "INCR", "EXEC"}, 0}, // EXEC is refused
+	{[]string{"MULTI", "INCR KEY", "INCR", "EXEC"}, 0}, // EXEC fails
 }
 
 func (w *World) newBulker(name string) *bulker {
@@ -72,7 +73,7 @@ func (b *bulker) next() {
 	l.Send(b.draw())
 }
 
-// draw returns the next pipeline.
+// draw generates a random pipeline.
 func (b *bulker) draw() (request []byte) {
 	w, steps, padding := b.w, 10, "x"
 	switch {
@@ -116,13 +117,13 @@ func (b *bulker) replied(r nodetest.Reply) {
 	if len(v.List) > 0 {
 		v = v.List[len(v.List)-1]
 	}
-	count, least := v.Int, b.count+step.adds
+	count, minCount := v.Int, b.count+step.adds
 	if v.Kind != resp.KindInt {
-		count, _ = resp.ParseInt(v.Text) // a missing key is 0
+		count, _ = resp.ParseInt(v.Text) // a missing key counts as 0
 	}
-	if count < least || count > least+b.doubts || count%2 != 0 {
-		b.w.Failf("%q of a long pipeline counts %d, want %d and up to %d more", step.commands, count, least, b.doubts)
+	if count < minCount || count > minCount+b.doubts || count%2 != 0 {
+		b.w.Failf("%q of a long pipeline counts %d, want %d and up to %d more", step.commands, count, minCount, b.doubts)
 	}
-	b.count, b.doubts = count, b.doubts-(count-least)
+	b.count, b.doubts = count, b.doubts-(count-minCount)
 	b.checked++
 }

@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// correctClocks puts the clocks of all servers an hour ahead for a write, and then corrects them one by one. A lock
-// that is taken afterwards must end in time, and a key that has expired meanwhile must not return.
+// correctClocks sets all server clocks an hour ahead, performs a write, and then corrects the clocks one by one. A lock
+// taken afterwards must expire on time, and a key that expired while the clocks were ahead must not come back.
 func (w *World) correctClocks() {
 	set := func(ahead time.Duration) {
 		for _, s := range w.servers {
 			s.host.Ahead = ahead
 			w.pass(w.upTo(200 * time.Millisecond))
 		}
-		w.pass(2 * time.Second) // the servers hear each other's clocks
+		w.pass(2 * time.Second) // let the servers learn each other's clocks
 	}
 	w.insist("SET", "{clock}minute", "v", "EX", "60")
 	deadline := func(key string) int {
@@ -23,7 +23,7 @@ func (w *World) correctClocks() {
 	}
 	end := deadline("{clock}minute")
 	set(time.Hour)
-	w.until(restWithin, func() string { // the clock of a server that has just left counts for a while
+	w.until(restWithin, func() string { // the clock of a server that just left still counts for a while
 		if w.insist("SET", "{clock}any", "v", "EX", "60"); deadline("{clock}any") < end+120 {
 			return "the time of the log has not followed the clocks"
 		}

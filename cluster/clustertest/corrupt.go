@@ -11,25 +11,26 @@ import (
 	"duva/raft"
 )
 
-// A corrupted replica has one key that no entry has written, in a database that no client uses. So all checks of the
-// clients stay in force during its repair, and two replicas may differ by exactly that key.
+// We corrupt a replica by planting a key that no log entry wrote, in a database that no client uses. All client checks
+// therefore remain valid during the repair, and two replicas may differ by exactly that key.
 const (
 	plantedDB    = 9
 	plantedKey   = "planted"
 	plantedValue = "by a fault"
 )
 
-// healWithin is the time for some repairs of one replica, with their pauses.
+// healWithin allows enough time for several repairs of one replica, including the pauses between them.
 const healWithin = 5 * time.Minute
 
-// corruption is the state of that fault.
+// corruption holds the state of the corruption fault.
 type corruption struct {
-	period   time.Duration // between two comparisons of a group; 0: the default
-	expected []raft.Group  // the groups whose replicas may differ, and so may their descendants
-	hash     uint64        // of the planted key; 0: there is none
+	period   time.Duration // interval between a group's replica comparisons; 0 for the default
+	expected []raft.Group  // groups whose replicas may differ; this extends to their descendants
+	hash     uint64        // hash of the planted key, or 0 if there is none
 }
 
-// planCorruption lets comparisons meet the other faults, and corrupts replicas if the plan says so.
+// planCorruption makes replica comparisons frequent enough to overlap with the other faults. It also schedules
+// corruptions if the plan asks for them.
 func (w *World) planCorruption() {
 	w.corruption.period = 200*time.Millisecond + w.upTo(2*time.Second)
 	if w.Plan.Faults == 0 || !w.Plan.Corrupts {
@@ -40,7 +41,7 @@ func (w *World) planCorruption() {
 	}
 }
 
-// strikeReplica corrupts a replica as soon as it finds a complete one, unless the faults end before.
+// strikeReplica corrupts a replica as soon as it finds a complete one, unless the fault phase ends first.
 func (w *World) strikeReplica() {
 	if w.healing {
 		return
@@ -54,7 +55,7 @@ func (w *World) strikeReplica() {
 	w.corruption.hash = planted.State()
 }
 
-// corrupt sets a key on one server alone. It returns false if that has no complete replica of the key's shard now.
+// corrupt sets a key on s only. It returns false if s does not currently have a complete replica of the key's shard.
 func (w *World) corrupt(s *server, db int, key, value string) bool {
 	if !s.up || s.member == nil {
 		return false
@@ -69,11 +70,11 @@ func (w *World) corrupt(s *server, db int, key, value string) bool {
 	return true
 }
 
-// alike reports whether two hashes of a shard are equal but for the planted key.
+// alike reports whether two shard hashes are equal, apart from the planted key.
 func (c *corruption) alike(a, b uint64) bool { return a == b || a-b == c.hash || b-a == c.hash }
 
-// checkAlarm checks raft:S14 for a line of the log: replicas differ only where the test has corrupted one. Otherwise
-// a repair could hide a bug.
+// checkAlarm checks a server log record against raft:S14: replicas may only differ where the test has corrupted one.
+// Without this check, an automatic repair could hide a bug.
 func (s *server) checkAlarm(r *slog.Record) {
 	if !strings.HasPrefix(r.Message, "replicas differ") {
 		return
@@ -87,7 +88,7 @@ func (s *server) checkAlarm(r *slog.Record) {
 	})
 }
 
-// descends reports whether a group is the group of a shard, or has come from it by splits.
+// descends reports whether group g is the same as group of, or was created from it by splits.
 func (s *server) descends(g, of raft.Group) bool {
 	if g <= of {
 		return g == of
@@ -96,8 +97,8 @@ func (s *server) descends(g, of raft.Group) bool {
 	return slices.ContainsFunc(children, func(child int) bool { return s.descends(g, raft.Group(child+1)) })
 }
 
-// awaitRepairs waits until no replica has the planted key, or all have it, which happens if a leader has passed it on
-// in a snapshot. If exactly half of them have it, the leader must say so.
+// awaitRepairs waits until either no replica has the planted key or all of them do, which happens if a leader has
+// spread it in a snapshot. If exactly half of the replicas have it, the leader must report the dispute.
 func (w *World) awaitRepairs() {
 	if w.corruption.hash == 0 {
 		return
@@ -110,7 +111,7 @@ func (w *World) awaitRepairs() {
 	})
 }
 
-// unrepaired returns the reason why the repairs of a shard at rest have not ended, or "".
+// unrepaired explains why the repair of a shard at rest is unfinished, or returns "" if it is done.
 func (w *World) unrepaired(shard int) string {
 	g := raft.Group(shard + 1)
 	leader := w.leader(g)
@@ -130,7 +131,8 @@ func (w *World) unrepaired(shard int) string {
 	return fmt.Sprintf("%d of %d replicas of shard %d differ from the leader", others, len(holders), shard)
 }
 
-// corruptionIsDisputed reports whether the replicas of the planted key's shard still differ, without a majority.
+// corruptionIsDisputed reports whether the replicas of the planted key's shard still differ, with no majority either
+// way.
 func (w *World) corruptionIsDisputed() bool {
 	g := raft.Group(w.topology().Layout().Shard(w.slotOf(plantedKey)) + 1)
 	return w.corruption.hash != 0 && w.leader(g).report(g).View.Disputed

@@ -5,23 +5,25 @@ import (
 	"time"
 )
 
-// The random faults overlap and end soon, so no node is healthy for long, and no wait reaches its end. So the delay of
-// messages is checked afterwards: first without a fault, and then while one machine is lost for some seconds.
+// Random faults overlap and are short-lived, so no node stays healthy for long and no timeout runs to completion. We
+// therefore check message latency in a separate phase afterwards: first without faults, and then while one machine is
+// unreachable for a few seconds.
 
-// These are the longest times from the reply to a publisher until the subscribers at healthy nodes have its message.
+// The maximum time between a publisher's reply and the delivery of its message to the subscribers on healthy nodes.
 const (
-	usualDelay = 150 * time.Millisecond // less than a replica waits before it publishes a message from its log
-	lossDelay  = 4 * time.Second        // after the loss of a machine, as the manual says
+	usualDelay = 150 * time.Millisecond // shorter than a replica waits before publishing from its log
+	lossDelay  = 4 * time.Second        // after losing a machine, as documented in the manual
 )
 
-// timing describes the messages whose delay is limited at present.
+// timing describes the latency limit that is currently being checked.
 type timing struct {
-	since time.Duration // they were sent after this time
-	limit time.Duration // 0: there is none
-	lost  *server       // its clients are exempt; nil: all servers are healthy
+	since time.Duration // only messages sent after this time are checked
+	limit time.Duration // 0 for no limit
+	lost  *server       // the server whose clients are exempt, or nil if all are healthy
 }
 
-// checkDelays lets the clients continue in a cluster at rest, of which one machine loses its links and returns.
+// checkDelays resumes the clients on a cluster at rest, and checks message latency while one machine loses its links
+// and then recovers.
 func (a *announcers) checkDelays() {
 	w := a.w
 	a.resume()
@@ -35,11 +37,11 @@ func (a *announcers) checkDelays() {
 			w.rush()
 			w.pass(w.upTo([]time.Duration{rushTime, time.Second, 3 * time.Second / 2}[w.Rand.IntN(3)]))
 			w.cutLink(lost, other)
-			a.announceAt(lost) // its other clients may be waiting for the peer that it has lost
+			a.announceAt(lost) // add publishers, because the existing ones may be blocked on the lost peer
 			a.announceAt(lost)
 		}
 	}
-	for _, s := range w.servers { // likewise
+	for _, s := range w.servers { // publishers on the other servers may be blocked too
 		a.announceAt(s)
 	}
 	a.limitDelay(lossDelay, lost, 2*time.Second)
@@ -51,10 +53,10 @@ func (a *announcers) checkDelays() {
 	a.check()
 }
 
-// resume connects the clients again, and ends the waits for messages that the random faults have lost.
+// resume reconnects the clients, and clears any waits for messages that were lost during the random faults.
 func (a *announcers) resume() {
 	w := a.w
-	for _, s := range w.servers { // a link that was narrow is healthy only when the frames of that time have arrived
+	for _, s := range w.servers { // a throttled link is only healthy again once its backlog has drained
 		if left := s.inlet.free - w.Elapsed(); left > 0 {
 			w.pass(left)
 		}
@@ -74,7 +76,8 @@ func (a *announcers) resume() {
 	}
 }
 
-// limitDelay checks the messages that are sent and acknowledged within the next d. After a loss, the clients then stop.
+// limitDelay applies limit to the messages that are sent and acknowledged within the next d. If lost is set, the
+// clients stop afterwards.
 func (a *announcers) limitDelay(limit time.Duration, lost *server, d time.Duration) {
 	a.timing = &timing{a.w.Elapsed(), limit, lost}
 	a.w.pass(d)
@@ -84,7 +87,7 @@ func (a *announcers) limitDelay(limit time.Duration, lost *server, d time.Durati
 	a.w.pass(limit)
 }
 
-// think returns the longest time between two messages of a client.
+// think returns the maximum time between a client's messages.
 func (a *announcers) think() time.Duration {
 	if a.timing != nil {
 		return 400 * time.Millisecond
@@ -92,7 +95,7 @@ func (a *announcers) think() time.Duration {
 	return a.w.Plan.Think
 }
 
-// expectInTime fails the run if a message that a server has just acknowledged is late.
+// expectInTime fails the run if m, which the server has just acknowledged, is delivered late.
 func (a *announcers) expectInTime(from *server, m *sentMessage) {
 	if a.timing == nil || a.timing.limit == 0 || m.at < a.timing.since || from == a.timing.lost {
 		return

@@ -14,31 +14,32 @@ import (
 	"duva/raft"
 )
 
-// disconnections checks that a server disconnects a subscriber only for a cause. Either the server ends or leaves the
-// cluster, or it lacks a message that may be gone. The check uses what has happened to the processes and the network,
-// and ignores the reason that the server gives. Stalls, pauses and failovers are no cause, unless together they
-// keep two processes apart for longer than a sender keeps its messages, or until one counts as dead.
+// disconnections checks that a server only disconnects a subscriber for a valid reason: either the server stops or
+// leaves the cluster, or it is missing a message that is unrecoverable. The check is based on what actually
+// happened to the processes and the network, and ignores the reason that the server gives. Stalls, pauses and failovers
+// are not valid reasons, unless together they separate two processes for longer than a sender retains its messages, or
+// until one is declared dead.
 type disconnections struct {
 	w     *World
 	sent  []*sentMessage
-	heard map[seriesAt]int // the number of the last message that a subscriber has got
+	heard map[seriesAt]int // the number of the last message delivered to a subscriber
 
-	// heardOlder has the processes that have delivered a message from before their start. The next messages may be
-	// gone with the process before, because a restart publishes none again.
+	// heardOlder marks the processes that have delivered a message sent before they started. The messages after it may
+	// have been lost with the previous process, because nothing is republished after a restart.
 	heardOlder map[*process]bool
 
 	doubtful []disconnection
-	settled  int // so many messages are too old to excuse a disconnection
+	settled  int // sent[:settled] are too old to justify a disconnection
 }
 
-// disconnection is the end of a subscription that has a cause only if one of some writes has run.
+// disconnection is a dropped subscription that is only justified if one of the writes in excuses actually ran.
 type disconnection struct {
 	at      *server
 	time    time.Duration
 	excuses []excuse
 }
 
-// excuse is a message that may be gone, with the reason.
+// excuse is a message that may have been lost, and why.
 type excuse struct {
 	*sentMessage
 	why string
@@ -48,42 +49,43 @@ type excuse struct {
 type sentMessage struct {
 	series, number int
 	at             time.Duration
-	writes         bool       // it is an effect of a write
-	olderLevel     bool       // the rules of older levels may give it up after a timeout
-	joining        *process   // its sender, if that was no member yet, and so had no receivers
-	ran            bool       // it is plain, or its write has run. That may show only at the end
-	heardAt        []*process // whose subscribers have got it
+	writes         bool       // the message is an effect of a write
+	olderLevel     bool       // sent at an older feature level, which may drop it after a timeout
+	joining        *process   // the sender, if it was not a member yet and so had no receivers
+	ran            bool       // the message is plain, or its write ran; may only be known at the end
+	heardAt        []*process // the processes whose subscribers received it
 }
 
-// seriesAt names the messages of one publisher at one receiver.
+// seriesAt identifies one publisher's messages at one receiving process.
 type seriesAt struct {
 	series int
 	at     *process
 }
 
-// process is the history of one life of a server.
+// process records the history of one run of a server, from startup until it stops.
 type process struct {
 	began    time.Duration
-	age      func() time.Duration       // by its own monotonic clock
+	age      func() time.Duration       // according to its own monotonic clock
 	paused   time.Duration              // when its last pause began
-	snapshot time.Duration              // when the last part of a snapshot arrived; 0: never
-	greeted  map[*process]time.Duration // when the first probe of another process arrived
-	skipped  time.Duration              // when the last of these came from an older process that had published; 0: never
-	reached  map[*process]time.Duration // when the last frame of another process arrived
-	expired  time.Duration              // a sender has been unable to repeat its messages up to this time; 0: never
-	gaveUp   map[string]time.Duration   // by node id: until when that has counted as dead here
+	snapshot time.Duration              // when the last snapshot chunk arrived, or 0
+	greeted  map[*process]time.Duration // when the first probe from each other process arrived
+	// skipped is the last time that a first probe came from an older process that had already published, or 0.
+	skipped time.Duration
+	reached map[*process]time.Duration // when the last frame from each other process arrived
+	expired time.Duration              // messages sent up to this time may no longer be resent; 0 if none
+	gaveUp  map[string]time.Duration   // by node ID, until when this process considered the node dead
 }
 
-// repeatTime is the time for which the manual says that a sender can repeat a message.
+// repeatTime is how long a sender can resend a message, according to the manual.
 const repeatTime = 10 * time.Second
 
-// closeTime is the longest time until a client notices that a running server has closed its connection.
+// closeTime is the maximum time that a client takes to notice that a running server has closed its connection.
 const closeTime = 100 * time.Millisecond
 
-// longestStall is the longest time for which planStalls cuts a link.
+// longestStall is the maximum time for which planStalls cuts a link.
 const longestStall = 5 * time.Second
 
-// planStalls lets single links stall in both directions during the faults.
+// planStalls schedules stalls of individual links, in both directions, during the fault phase.
 func (w *World) planStalls() {
 	for range min(w.Plan.Faults, 2) {
 		w.After(w.upTo(w.Plan.Duration), func() {
@@ -99,14 +101,14 @@ func (w *World) planStalls() {
 	}
 }
 
-// cutLink cuts both wires between two servers.
+// cutLink cuts the link between two servers in both directions.
 func (w *World) cutLink(a, b *server) {
 	w.Tracef("%s and %s do not reach each other", a.name, b.name)
 	w.net.cuts[wire{a.number, b.number}] = true
 	w.net.cuts[wire{b.number, a.number}] = true
 }
 
-// noteReached notes that a process handles a frame of another one.
+// noteReached records that p is handling a frame from another process.
 func (p *process) noteReached(from *process, now time.Duration) {
 	if p.reached == nil {
 		p.reached = map[*process]time.Duration{}
@@ -117,14 +119,14 @@ func (p *process) noteReached(from *process, now time.Duration) {
 	p.reached[from] = now
 }
 
-// noteFrame notes a frame that the process of a server receives.
+// noteFrame records a frame that the server's current process has received.
 func (s *server) noteFrame(from *process, f peer.Frame) {
 	s.process.noteReached(from, s.w.Elapsed())
-	const probe, numberAt, ageAt = 2, 10, 26 // of the frame with which package broadcast begins on a link
+	const probe, numberAt, ageAt = 2, 10, 26 // layout of the first frame that package broadcast sends on a link
 	if here := s.process; f.Kind == peer.Broadcast && f.Body[0] == probe && here.greeted[from] == 0 {
 		here.greeted[from] = s.w.Elapsed()
 		age := time.Duration(binary.LittleEndian.Uint64(f.Body[ageAt:]))
-		older := from.began < here.began || age > here.age() // a suspend shortens either age
+		older := from.began < here.began || age > here.age() // a suspend can shorten either age
 		if older && binary.LittleEndian.Uint64(f.Body[numberAt:]) > 0 {
 			here.skipped = s.w.Elapsed()
 		}
@@ -141,7 +143,7 @@ func (s *server) noteFrame(from *process, f peer.Frame) {
 	}
 }
 
-// noteVerdict follows the lines of a server's failure detector.
+// noteVerdict tracks the server's failure detector by watching its log records.
 func (s *server) noteVerdict(r *slog.Record) {
 	until := s.w.Elapsed()
 	switch r.Message {
@@ -157,7 +159,7 @@ func (s *server) noteVerdict(r *slog.Record) {
 	})
 }
 
-// gaveUpSince reports whether a node has counted as dead at a server after a time, and whether such a node has just
+// gaveUpSince reports whether s has considered any node dead at some point after t, and whether such a node has just
 // been in contact again.
 func (s *server) gaveUpSince(t time.Duration) (gaveUp, returned bool) {
 	for _, other := range s.w.servers {
@@ -177,10 +179,11 @@ func (w *World) newDisconnections() disconnections {
 	return disconnections{w: w, heard: map[seriesAt]int{}, heardOlder: map[*process]bool{}}
 }
 
-// hasOlderLevel reports whether a server has yet to learn that its cluster has the newest level.
+// hasOlderLevel reports whether s still believes that the cluster is below the newest feature level.
 func (s *server) hasOlderLevel() bool { return s.member.Audit().Topology.Level < level.Newest }
 
-// runsAfter returns a time, or the end of the server's last pause if that began right after it.
+// runsAfter returns t, or the end of the server's last pause if that is later and the pause began no more than
+// closeTime after t.
 func (s *server) runsAfter(t time.Duration) time.Duration {
 	if s.process.paused <= t+closeTime {
 		return max(t, s.stalled)
@@ -188,7 +191,7 @@ func (s *server) runsAfter(t time.Duration) time.Duration {
 	return t
 }
 
-// noteSent notes that a client has sent a message to a server.
+// noteSent records that a client has sent a message to s.
 func (d *disconnections) noteSent(s *server, series, number int, writes bool) *sentMessage {
 	m := &sentMessage{series: series, number: number, at: d.w.Elapsed(), writes: writes, olderLevel: s.hasOlderLevel()}
 	m.ran = !writes
@@ -199,7 +202,7 @@ func (d *disconnections) noteSent(s *server, series, number int, writes bool) *s
 	return m
 }
 
-// noteHeard notes that a subscriber at a server has got a message.
+// noteHeard records that a subscriber on s has received a message.
 func (d *disconnections) noteHeard(s *server, series, number int) {
 	d.heard[seriesAt{series, s.process}] = number
 	for _, m := range slices.Backward(d.sent) {
@@ -211,14 +214,15 @@ func (d *disconnections) noteHeard(s *server, series, number int) {
 	}
 }
 
-// judge notes the end of a subscriber's connection to a server, for needless.
+// judge records that a subscriber's connection to s has ended. Unless there is an obvious reason, needless checks it
+// later.
 func (d *disconnections) judge(s *server) {
 	switch here := s.process; {
 	case !s.up || s.stopping() || s.dying != nil || s.dismissed:
 	case s.hasOlderLevel():
 		d.w.sometimes("subscriber disconnected: older level")
 	case here.skipped > 0 && d.w.Elapsed() <= s.runsAfter(here.skipped)+closeTime:
-		// A new process cannot tell which of the earlier messages its clients have got from the process before it.
+		// A new process cannot tell which earlier messages its clients received from the previous process.
 		d.w.sometimes("subscriber disconnected: the first link to an older process skips its messages")
 	default:
 		d.w.Tracef("%s disconnects a subscriber", s.name)
@@ -226,7 +230,7 @@ func (d *disconnections) judge(s *server) {
 	}
 }
 
-// needless describes the first disconnection without cause since its last call, or returns "".
+// needless describes the first unjustified disconnection since the previous call, or returns "".
 func (d *disconnections) needless() string {
 	for _, c := range d.doubtful {
 		at := slices.IndexFunc(c.excuses, func(e excuse) bool { return e.ran })
@@ -241,11 +245,11 @@ func (d *disconnections) needless() string {
 	return ""
 }
 
-// excuses returns the messages for which a running member may disconnect a subscriber now.
+// excuses returns the messages that would justify s, a running member, in disconnecting a subscriber now.
 func (d *disconnections) excuses(s *server) (all []excuse) {
 	here := s.process
 	removal := slices.ContainsFunc(d.w.servers, func(s *server) bool { return s.dismissed })
-	// If each server has kept its replica, its log brings the messages of a node that is cut off.
+	// If every server still has its replica, the log delivers the messages of a node that is cut off.
 	logged := d.settled > 0 && d.w.topology().Factor >= len(d.w.servers)
 	for _, m := range d.sent[d.settled:] {
 		if slices.Contains(m.heardAt, here) {
@@ -258,7 +262,7 @@ func (d *disconnections) excuses(s *server) (all []excuse) {
 		case m.number <= d.heard[seriesAt{m.series, here}]:
 		case m.writes && m.at <= here.snapshot:
 			why = "a snapshot may have replaced a message"
-		case m.at < here.began && !d.heardOlder[here]: // no subscriber here can see a gap
+		case m.at < here.began && !d.heardOlder[here]: // no subscriber on this process can see a gap
 		case m.at >= here.began && m.at < d.w.Elapsed()-here.age():
 			why = "a suspend has made a message seem older than the process"
 		case m.at <= here.expired:
@@ -267,7 +271,8 @@ func (d *disconnections) excuses(s *server) (all []excuse) {
 			why = "a node took longer to join than a message is kept"
 		case m.writes && m.olderLevel:
 			why = "a message is of an older level"
-		case m.writes && !logged && (m.at <= d.w.lastDeath || removal || gaveUp): // plain messages leave no gap
+		// A lost plain message leaves no gap, so only writes count.
+		case m.writes && !logged && (m.at <= d.w.lastDeath || removal || gaveUp):
 			why = "a message may be gone with a node"
 		}
 		if why != "" {

@@ -9,9 +9,9 @@ import (
 	"duva/resp"
 )
 
-// documenter is the script of a client that changes JSON documents and Bloom filters. Like the packer it does not check
-// their content, but in the end all replicas must have the same bytes, whether they have run the commands, read their log,
-// or installed a snapshot.
+// documenter is a client workload that modifies JSON documents and Bloom filters. Like packer, it does not check their
+// contents. At the end, however, all replicas must hold the same bytes, whether they ran the commands, replayed their
+// log or installed a snapshot.
 type documenter struct {
 	w    *World
 	name string
@@ -27,7 +27,8 @@ func (d *documenter) next() []string {
 	key := family + "document"
 	fresh := `{"n": ` + number + `, "price": 1.10, "on": true, "text": "caf\u00e9", "list": [{"n": 0.1}]}`
 	if r.IntN(12) == 0 {
-		fresh = `{"padding": "` + strings.Repeat("x", 5000) + `", ` + fresh[1:] // the value leaves its record
+		// too large to be stored inline in its record
+		fresh = `{"padding": "` + strings.Repeat("x", 5000) + `", ` + fresh[1:]
 	}
 	choices := [][]string{
 		{"JSON.SET", key, "$", fresh},
@@ -51,7 +52,7 @@ func (d *documenter) next() []string {
 }
 
 func (d *documenter) changeFilter(key, number string) []string {
-	items := []string{"BF.INSERT", key, "CAPACITY", "8", "ERROR", "0.02", "ITEMS"} // so small that it gets more layers
+	items := []string{"BF.INSERT", key, "CAPACITY", "8", "ERROR", "0.02", "ITEMS"} // small, to force extra layers
 	for range 1 + d.w.Rand.IntN(20) {
 		items = append(items, strconv.Itoa(d.w.Rand.IntN(400)))
 	}

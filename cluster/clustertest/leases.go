@@ -8,8 +8,8 @@ import (
 
 const leaseAll = "lease-all"
 
-// driftingClock returns the clock of a process's replicas, or nil for an exact one. With leases at followers, two
-// clocks differ by up to 8 per mille, which is nearly all that raft.Options.LeaseDrift allows.
+// driftingClock returns the clock for the process's replicas, or nil to use an exact one. With follower leases, any two
+// clocks drift apart by up to 0.8%, which is nearly the maximum that raft.Options.LeaseDrift allows.
 func (s *server) driftingClock() func() time.Duration {
 	if s.w.Plan.Reads != leaseAll {
 		return nil
@@ -23,10 +23,10 @@ func (s *server) driftingClock() func() time.Duration {
 
 var followerReadsField = regexp.MustCompile(`follower_lease_reads:(\d+)`)
 
-// followerReads returns the number of reads that the present process has answered under the lease of a follower.
+// followerReads returns the number of reads that the current process has served under a follower lease.
 func (s *server) followerReads() (n int) {
 	if field := followerReadsField.FindStringSubmatch(s.w.ask(s, "INFO", "duva")); field != nil {
-		n, _ = strconv.Atoi(field[1]) // it has only digits
+		n, _ = strconv.Atoi(field[1]) // the pattern only matches digits
 	}
 	return n
 }

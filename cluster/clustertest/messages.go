@@ -10,33 +10,33 @@ import (
 	"duva/resp"
 )
 
-// messages checks that a subscriber gets each message once and in order, or loses its connection. Each connection of a
-// publisher sends a series of numbered messages. Only the last ones of a series may be missing, and only if the
-// publisher's process has ended or has left the cluster.
+// messages checks that a subscriber either receives each message exactly once and in order, or is disconnected. Each
+// publisher connection sends a series of numbered messages. Only the tail of a series may be missing, and only if the
+// publisher's server has stopped or left the cluster.
 type messages struct {
 	disconnections
 	series      []*series
 	subscribers []*subscriber
 }
 
-// series is one connection of a publisher.
+// series is one publisher connection.
 type series struct {
 	at                 *server
 	sent, acknowledged int
 	ended              bool
-	refused            bool // by a node that the cluster has removed; the series ends there
+	refused            bool // a node that was removed from the cluster refused a message, which ends the series
 }
 
-// subscriber is one connection of a subscriber.
+// subscriber is one subscriber connection.
 type subscriber struct {
 	at    *server
 	began time.Duration
-	due   map[int]int // by series: the messages after this one must arrive; nil: SUBSCRIBE has no reply yet
-	last  map[int]int // by series: the last message that has arrived
+	due   map[int]int // per series, all messages after this one must arrive; nil until SUBSCRIBE is confirmed
+	last  map[int]int // per series, the last message received
 	ended bool
 }
 
-// newMessages starts a publisher and a subscriber at each server.
+// newMessages starts a publisher and a subscriber on each server.
 func (w *World) newMessages() *messages {
 	m := &messages{disconnections: w.newDisconnections()}
 	for _, s := range w.servers {
@@ -51,7 +51,7 @@ func (w *World) connect(s *server, replied func(nodetest.Reply), ended func()) *
 	return s.connect(w.net.delay, replied, ended)
 }
 
-// connect is World.connect with another delay.
+// connect is like World.connect, but with a custom network delay.
 func (s *server) connect(delay func() time.Duration, replied func(nodetest.Reply), ended func()) *nodetest.Line {
 	l := &line{to: s, orphan: func(string) { ended() }}
 	l.line = s.w.Line(s.host, s.member.Node, delay, replied, l.lost)
@@ -59,7 +59,7 @@ func (s *server) connect(delay func() time.Duration, replied func(nodetest.Reply
 	return l.line
 }
 
-// whenUp calls f after a rest, as soon as a server runs, unless the faults end before.
+// whenUp calls f after a pause, as soon as s is running. It gives up when the fault phase ends.
 func (w *World) whenUp(s *server, f func()) {
 	w.rest(min(w.Plan.Think, 200*time.Millisecond), func() {
 		switch {
@@ -123,12 +123,13 @@ func (m *messages) subscribeAt(s *server) {
 	})
 }
 
-// noteRemoval follows the lines in which a server logs its removal and its return.
+// noteRemoval watches the server's log for its removal from the cluster and its readmission.
 func (s *server) noteRemoval(line string) {
 	switch {
 	case strings.HasPrefix(line, "the cluster has removed this node"):
 		s.removed = math.MaxInt64
-		// Disks that were set back may have dropped the server, which then applies that before its return.
+		// Rolled-back disks may have dropped the server from the cluster. It then applies the removal before its
+		// readmission.
 		if !s.dismissed && !s.w.forked && s.w.topology().Member(s.member.Self().Node) != nil {
 			s.w.Failf("%s considers itself removed, although it is a member", s.name)
 		}
@@ -140,8 +141,8 @@ func (s *server) noteRemoval(line string) {
 	}
 }
 
-// refusedAsRemoved reports whether a reply is the refusal of a removed server. The test fails if the server has been a
-// member ever since the command was sent.
+// refusedAsRemoved reports whether r is the error that a removed server returns. It fails the test if the server has
+// been a member ever since the command was sent.
 func (m *messages) refusedAsRemoved(s *server, r nodetest.Reply, sent time.Duration) bool {
 	refused := r.Kind == resp.KindError && strings.HasPrefix(string(r.Text), "CLUSTERDOWN the cluster has removed")
 	if refused && (s.removed == 0 || s.removed < sent) {
@@ -152,7 +153,7 @@ func (m *messages) refusedAsRemoved(s *server, r nodetest.Reply, sent time.Durat
 
 func (m *messages) received(sub *subscriber, r nodetest.Reply) {
 	if m.refusedAsRemoved(sub.at, r, sub.began) {
-		return // the connection has to end
+		return // the server must now close the connection
 	}
 	if sub.due == nil {
 		sub.due = map[int]int{}
@@ -172,8 +173,8 @@ func (m *messages) received(sub *subscriber, r nodetest.Reply) {
 	m.w.sometimes("message received")
 }
 
-// missing describes an acknowledged message that a connected subscriber lacks, or returns "". Unless all is set, it
-// leaves out the publishers whose process has ended.
+// missing describes an acknowledged message that a connected subscriber has not received, or returns "". Unless all is
+// set, it ignores publishers whose server process has ended.
 func (m *messages) missing(all bool) string {
 	for _, sub := range m.subscribers {
 		for id, p := range m.series {

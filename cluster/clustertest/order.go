@@ -8,13 +8,13 @@ import (
 	"duva/resp"
 )
 
-// orderer has a writer and a reader that know no clusters, and checks their pipelines with a nodetest.Order.
+// orderer runs a writer and a reader that are not cluster-aware, and checks their pipelines with a nodetest.Order.
 type orderer struct {
 	w        *World
 	order    *nodetest.Order
-	orders   int // so far
-	inFlight int // pipelines
-	checked  int // pipelines of the reader
+	orders   int // number of Orders created so far
+	inFlight int // number of pipelines in flight
+	checked  int // number of reader pipelines checked
 }
 
 func (w *World) newOrderer() *orderer {
@@ -24,13 +24,13 @@ func (w *World) newOrderer() *orderer {
 	return c
 }
 
-// renew turns to new keys, where no write with an unknown outcome can take effect.
+// renew switches to fresh keys, which no earlier write with an unknown outcome can affect.
 func (c *orderer) renew() {
 	c.orders++
 	c.order = nodetest.NewOrder("ordered"+strconv.Itoa(c.orders), 6)
 }
 
-// next lets both clients send a pipeline, unless one is still in flight.
+// next sends a pipeline from each client, unless one is still in flight.
 func (c *orderer) next() {
 	if c.w.healing {
 		return
@@ -57,7 +57,7 @@ func (c *orderer) read(s *server, o *nodetest.Order) {
 	c.send(s, o.Reads(), func(replies []string) {
 		versions := make([]int, len(replies))
 		for i, reply := range replies {
-			versions[i], _ = strconv.Atoi(reply) // a missing key is 0
+			versions[i], _ = strconv.Atoi(reply) // a missing key counts as 0
 		}
 		c.check(o.Saw(versions))
 		c.checked++
@@ -70,7 +70,7 @@ func (c *orderer) check(err error) {
 	}
 }
 
-// send sends a pipeline on a new connection. done gets the replies up to the first error or the end of the connection.
+// send sends a pipeline on a new connection. done receives the replies up to the first error or disconnection.
 func (c *orderer) send(s *server, commands [][]string, done func(replies []string)) {
 	var opened *nodetest.Line
 	var replies []string

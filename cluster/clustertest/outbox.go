@@ -10,48 +10,49 @@ import (
 	"duva/resp"
 )
 
-// outbox checks that the writes and the messages of one pipeline take effect in their order. Each write creates a key,
-// and each message has its position in the pipeline.
+// outbox checks that the writes and PUBLISH commands in one pipeline take effect in order. Each write creates a key,
+// and each message carries its position in the pipeline.
 //
-// After a message, a reader must find the keys of all earlier writes that succeed. And when it has found a key, it
-// publishes that position at the node of the pipeline. The messages of a node keep their order, so no earlier message
-// of the pipeline may follow. Two subscribers, one of them with a pattern, must also get all messages in one order.
+// Once a message has arrived, a reader must find the keys of all earlier successful writes. Conversely, when the reader
+// finds a key, a witness publishes that key's position on the pipeline's node. A node's messages stay in order, so no
+// earlier message from the pipeline may arrive after the witness's. In addition, two subscribers, one of which uses a
+// pattern, must receive all messages in the same order.
 type outbox struct {
 	w    *World
-	name string // of the channel; also the prefix of the keys
+	name string // the channel name, and the prefix of the keys
 
 	writer, reader, witness *nodetest.Line
 	lines                   []*nodetest.Line
 	ended                   bool
 
 	steps   []outboxStep
-	replies int          // to the writer
-	reads   []outboxRead // in flight
+	replies int          // number of replies that the writer has received
+	reads   []outboxRead // reads in flight
 	polls   int
-	found   int      // the highest position of a key that the witness has published
-	heard   [2][]int // by subscriber: positions, which are negative for those of the witness
+	found   int      // the highest key position that the witness has published
+	heard   [2][]int // the positions that each subscriber received; the witness's are negative
 }
 
 // outboxStep is a write or a message.
 type outboxStep struct {
-	key       string // "": it is a message
-	replies   int    // of the pipeline up to its end
+	key       string // "" for a message
+	replies   int    // number of commands in the pipeline up to and including this step
 	succeeded bool
-	overtaken bool // its key was missing after a later message
+	overtaken bool // the key was missing after a later message had arrived
 }
 
-// outboxRead asks for the key of a step.
+// outboxRead is a check for the existence of a step's key.
 type outboxRead struct {
 	step int
-	due  bool // a later message has arrived
+	due  bool // a later message has arrived, so the key must exist
 }
 
 const (
 	outboxSteps = 6
-	outboxPolls = 24 // limits the reads that wait for a key
+	outboxPolls = 24 // maximum number of reads that poll for keys
 )
 
-// sendOutboxes sends one pipeline after another, until the faults end.
+// sendOutboxes keeps sending pipelines until the fault phase ends.
 func (w *World) sendOutboxes(number int) {
 	w.rest(min(w.Plan.Think, time.Second/2), func() {
 		if w.healing {
@@ -62,7 +63,8 @@ func (w *World) sendOutboxes(number int) {
 	})
 }
 
-// checkOutboxes sends some pipelines to a cluster at rest. During the faults, most of them end early with an error.
+// checkOutboxes sends a few pipelines to a cluster at rest, because most of those sent during the fault phase fail
+// early.
 func (w *World) checkOutboxes() {
 	var all []*outbox
 	for i := range 12 {
@@ -77,10 +79,10 @@ func (w *World) checkOutboxes() {
 	})
 }
 
-// sendOutbox begins a pipeline at a random server, if that runs.
+// sendOutbox starts a pipeline on a random server, if that server is up.
 func (w *World) sendOutbox(number int) *outbox {
 	o, at, readsAt := &outbox{w: w, name: fmt.Sprint("outbox", number)}, w.anyServer(), w.anyServer()
-	if leader := w.leader(1); leader != nil && !w.OneIn(4) { // it is the first to know of a commit
+	if leader := w.leader(1); leader != nil && !w.OneIn(4) { // the leader is the first to learn of a commit
 		readsAt = leader
 	}
 	if at.up && readsAt.up {
@@ -106,8 +108,8 @@ func (o *outbox) start(at, readsAt *server) {
 	}
 }
 
-// connect opens a connection of a client that knows no clusters. It is faster than the links between the nodes, so that
-// it sees even a brief disorder.
+// connect opens a connection for a client that is not cluster-aware. The connection is faster than the links between
+// nodes, so that it can observe even a brief reordering.
 func (o *outbox) connect(s *server, replied func(nodetest.Reply)) *nodetest.Line {
 	l := s.connect(func() time.Duration { return time.Microsecond }, func(r nodetest.Reply) {
 		if !o.ended {
@@ -129,7 +131,7 @@ func (o *outbox) end() {
 	o.lines = nil
 }
 
-// send draws the pipeline and sends it.
+// send generates a random pipeline and sends it.
 func (o *outbox) send() {
 	var pipeline [][]string
 	prefix := []string{o.name, "{" + o.name + "}"}[o.w.Rand.IntN(2)]
@@ -152,7 +154,7 @@ func (o *outbox) send() {
 	o.poll(1 + o.w.Rand.IntN(outboxSteps/2))
 }
 
-// drawWrite returns commands that create a key.
+// drawWrite returns a randomly chosen sequence of commands that creates key.
 func (o *outbox) drawWrite(key string) [][]string {
 	all := [][][]string{
 		{{"SET", key, "v"}},
@@ -181,7 +183,7 @@ func (o *outbox) written(r nodetest.Reply) {
 	}
 }
 
-// poll asks for the first key from a position on.
+// poll checks for the key of the first write at or after position from.
 func (o *outbox) poll(from int) {
 	next := slices.IndexFunc(o.steps[from:], func(s outboxStep) bool { return s.key != "" })
 	if o.polls++; next >= 0 && o.polls <= outboxPolls && !o.ended {

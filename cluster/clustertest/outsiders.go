@@ -10,20 +10,21 @@ import (
 	"duva/persist/vfs"
 )
 
-// Outsiders are processes on the same network that must stay out of the cluster: copies of its nodes, and nodes of
-// another cluster at its addresses.
+// Outsiders are processes on the same network that must be kept out of the cluster: clones of its nodes, and nodes of
+// another cluster that reuse its addresses.
 //
-// No node can tell a copy from a moved node while the original is down or cut off. Nor can a new process tell its
-// cluster from another one unless some node remembers it. So each intrusion has a premise, and ends with it.
+// While the original node is down or cut off, no one can tell a clone from a node that has moved. Similarly, a new
+// process cannot tell its own cluster from another unless some node remembers it. Each intrusion therefore has a
+// premise, and ends as soon as the premise no longer holds.
 
-// intrusion is a fault with outsiders. A world has one at a time.
+// intrusion is a fault that involves outsiders. A World has at most one at a time.
 type intrusion struct {
 	outsiders []*server
 	premise   func() bool
-	breach    func() string // describes the harm that the outsiders have done, or returns ""
+	breach    func() string // describes any harm that the outsiders have done, or returns ""
 }
 
-// firstOutsider is the number of the first outsider. Those of the servers are lower.
+// firstOutsider is the number of the first outsider. Regular servers have lower numbers.
 const firstOutsider = 100
 
 // machines returns the outsiders and the servers.
@@ -34,7 +35,7 @@ func (w *World) machines() []*server {
 	return slices.Concat(w.intrusion.outsiders, w.servers)
 }
 
-// newOutsider adds a machine with an address of its own and the mode of the servers. Its process does not run yet.
+// newOutsider adds a machine with its own address and the same mode as the servers. It does not start the process.
 func (w *World) newOutsider(image *vfs.Image) *server {
 	number := firstOutsider + w.lastOutsider
 	w.lastOutsider++
@@ -48,7 +49,7 @@ func (w *World) newOutsider(image *vfs.Image) *server {
 
 func (s *server) outsider() bool { return s.number >= firstOutsider }
 
-// planIntrusions adds intrusions to the faults of a third of the worlds.
+// planIntrusions schedules intrusions in a third of the worlds that have faults.
 func (w *World) planIntrusions() {
 	if w.Plan.Faults == 0 || !w.OneIn(3) {
 		return
@@ -58,7 +59,7 @@ func (w *World) planIntrusions() {
 	}
 }
 
-// intrude begins an intrusion as soon as all servers know each other, unless the faults end before.
+// intrude starts an intrusion as soon as all servers know each other, unless the fault phase ends first.
 func (w *World) intrude() {
 	switch {
 	case w.healing:
@@ -73,7 +74,8 @@ func (w *World) intrude() {
 	}
 }
 
-// acquainted reports whether there are several servers, and each has all others as members and is connected to them.
+// acquainted reports whether there are at least two servers, and each knows all others as members and is connected to
+// them.
 func (w *World) acquainted() bool {
 	if len(w.servers) < 2 || !w.allMembers() {
 		return false
@@ -91,14 +93,14 @@ func (w *World) acquainted() bool {
 	return true
 }
 
-// answers reports whether a process runs, and all servers can reach it.
+// answers reports whether the process is running and reachable from all servers.
 func (l *links) answers() bool {
 	s, w := l.s, l.s.w
 	cut := func(other *server) bool { return !w.net.open(s.number, other.number) }
 	return l.alive() && w.Elapsed() >= s.stalled && !slices.ContainsFunc(w.servers, cut)
 }
 
-// copyOf returns an outsider with a snapshot of the disk of a server.
+// copyOf returns an outsider whose disk is a snapshot of the disk of s.
 func (w *World) copyOf(s *server) *server {
 	c := w.newOutsider(s.disk.Durable())
 	c.flags = []string{"--join", c.client}
@@ -112,7 +114,8 @@ func (w *World) separate(outsider *server, from ...*server) {
 	}
 }
 
-// strikeWithCopies starts copies of some disks, and checks cluster:I19. An original that ends fails the run, too.
+// strikeWithCopies starts clones of some servers' disks and checks cluster:I19. The run also fails if an original
+// exits.
 func (w *World) strikeWithCopies() {
 	var all, originals []*links
 	first := w.anyServer()
@@ -158,7 +161,7 @@ func (w *World) admittedCopy() string {
 	return ""
 }
 
-// reuseAddress ends a server, and starts a cluster of two outsiders, of which the second has its address.
+// reuseAddress crashes s and starts a new cluster of two outsiders, the second of which takes over the address of s.
 func (w *World) reuseAddress(s *server) (founder, stranger *server) {
 	w.struck(s, "address reused")
 	s.crash(false)
@@ -171,7 +174,7 @@ func (w *World) reuseAddress(s *server) (founder, stranger *server) {
 	return founder, stranger
 }
 
-// strikeWithStranger gives the address of a server to another cluster for a while, and checks cluster:I20.
+// strikeWithStranger temporarily gives a server's address to another cluster, and checks cluster:I20.
 func (w *World) strikeWithStranger() {
 	if len(w.intrusion.outsiders) > 0 || !w.acquainted() {
 		return
@@ -204,7 +207,7 @@ func (w *World) strikeWithStranger() {
 	w.watchIntrusion(w.Elapsed() + lasts)
 }
 
-// hasLog reports whether the disk of a server names its cluster.
+// hasLog reports whether the server's disk records which cluster it belongs to.
 func (s *server) hasLog() bool {
 	_, err := persist.Owner(s.disk)
 	return err == nil
@@ -222,7 +225,7 @@ func (w *World) merged() string {
 	return ""
 }
 
-// watchIntrusion looks for a breach each millisecond, and ends the intrusion at the time until.
+// watchIntrusion checks for a breach every millisecond, and ends the intrusion at time until.
 func (w *World) watchIntrusion(until time.Duration) {
 	w.checkPremise()
 	if w.intrusion.premise == nil {
@@ -260,7 +263,8 @@ func (w *World) endIntrusion() {
 	}
 }
 
-// relaysTo reports whether the process can forward commands to a server. Only outsiders need the handshake for that.
+// relaysTo reports whether the process can forward commands to the server to. It only simulates the handshake if an
+// outsider is involved.
 func (l *links) relaysTo(to *server) bool {
 	if to == nil || !to.up || !l.s.w.net.open(l.s.number, to.number) {
 		return false

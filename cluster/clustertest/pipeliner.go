@@ -8,16 +8,17 @@ import (
 	"duva/resp"
 )
 
-// pipeliner is a client that knows no clusters, and sends pipelines in which an ECHO with a new number follows each
-// step. Reply n must belong to command n, so each number must arrive at its place, unless the connection ends.
+// pipeliner is a client that is not cluster-aware. It sends pipelines in which each step is followed by an ECHO of a
+// unique number. Reply n must belong to command n, so each number must come back in its place, unless the connection
+// ends.
 type pipeliner struct {
 	w     *World
-	line  *nodetest.Line // nil: it has no connection
-	due   []string       // for each command in flight, the number of its ECHO, or ""
+	line  *nodetest.Line // nil while disconnected
+	due   []string       // for each command in flight, its number if it is an ECHO, or ""
 	marks int
 }
 
-// pipelinedSteps are the commands whose replies take different ways between the nodes.
+// pipelinedSteps are commands whose replies take different paths between nodes.
 var pipelinedSteps = [][][]string{
 	{{"INCR", "piped"}},
 	{{"GET", "piped"}},

@@ -2,8 +2,8 @@ package clustertest
 
 import "slices"
 
-// Send sends a pipeline, as the lines of package netio do. The replies arrive in pieces that end anywhere. If the
-// connection ends, the replies before that arrive, too.
+// Send sends a pipeline, like the connections in package netio. Replies arrive in pieces that are split at arbitrary
+// points. If the connection ends, the replies sent before that are still delivered.
 func (r *reserved) Send(proto int8, commands []byte, n int, received func([]byte, bool, error)) {
 	r.piped = true
 	r.Forward(proto, slices.Clone(commands), n, func(answer []byte, sent bool, err error) {
@@ -12,7 +12,7 @@ func (r *reserved) Send(proto int8, commands []byte, n int, received func([]byte
 	})
 }
 
-// Receive appends the next piece of the replies to a buffer.
+// Receive appends the next piece of the replies to buffer.
 func (r *reserved) Receive(buffer []byte, received func([]byte, bool, error)) {
 	n, err, w := len(r.unread), r.err, r.links.s.w
 	if n > 1 && w.OneIn(2) {

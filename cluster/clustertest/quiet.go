@@ -9,9 +9,10 @@ import (
 	"duva/cluster/node/nodetest"
 )
 
-// This file serves tests outside of package cluster, which drive the clients and the faults themselves.
+// This file supports tests outside package cluster that drive their own clients and faults.
 
-// StartQuiet starts a cluster without faults and clients, and runs it until it is at rest. All servers get the flags.
+// StartQuiet starts a cluster with no faults or clients, and runs it until it is at rest. flags are passed to every
+// server.
 func StartQuiet(bare *nodetest.World, p Plan, flags ...string) *World {
 	w := newWorld(bare, p)
 	for _, s := range w.servers {
@@ -25,7 +26,7 @@ func StartQuiet(bare *nodetest.World, p Plan, flags ...string) *World {
 	return w
 }
 
-// Dial is nodetest.World.Socket for a server, unless that is down. It calls lost when the process ends.
+// Dial opens a nodetest.World.Socket to a server, unless the server is down. It calls lost when the process ends.
 func (w *World) Dial(number int, delay func() time.Duration, arrived, lost func()) (_ nodetest.Socket, up bool) {
 	s := w.servers[number]
 	if !s.up {
@@ -36,16 +37,16 @@ func (w *World) Dial(number int, delay func() time.Duration, arrived, lost func(
 	return socket, true
 }
 
-// Terminate sends SIGTERM to a server. Soon after its end, it starts with the newest release.
+// Terminate sends SIGTERM to a server. Shortly after it exits, it restarts with the newest release.
 func (w *World) Terminate(number int) {
 	w.servers[number].level = 0
 	w.servers[number].terminate()
 }
 
-// Kill ends the process of a server like kill -9.
+// Kill crashes a server's process, like kill -9.
 func (w *World) Kill(number int) { w.servers[number].crash(false) }
 
-// Revive starts a server after Kill, with its disk or an empty one.
+// Revive restarts a server after Kill, with either its old disk or an empty one.
 func (w *World) Revive(number int, empty bool) {
 	s := w.servers[number]
 	if empty {
@@ -55,13 +56,14 @@ func (w *World) Revive(number int, empty bool) {
 	s.start()
 }
 
-// Hamper adds a time to each sync of a server, and limits the bytes per second that it receives. 0 ends either.
+// Hamper adds a delay to each of a server's fsyncs, and limits its inbound bandwidth to linkRate bytes per second.
+// Passing 0 removes the delay or the limit.
 func (w *World) Hamper(number int, sync time.Duration, linkRate int) {
 	s := w.servers[number]
 	s.slow, s.inlet.rate = sync, bandwidth(linkRate)
 }
 
-// Unready returns the reason why a server is not ready, as /readyz does, or "".
+// Unready returns the reason that /readyz would give for a server not being ready, or "" if it is ready.
 func (w *World) Unready(number int) string {
 	s := w.servers[number]
 	if !s.up || s.stopping() {
@@ -76,5 +78,5 @@ func (w *World) CompareReplicas() {
 	w.compare()
 }
 
-// LastRelease returns the path of the program of the last release.
+// LastRelease returns the path of the previous release's binary.
 func LastRelease(t testing.TB) string { return releasetest.Program(t, releasetest.Last) }

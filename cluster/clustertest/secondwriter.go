@@ -9,22 +9,22 @@ import (
 	"duva/cluster/origin"
 )
 
-// An application beside the cluster changes two rows of a database that receives writes. It sends no notices, so the
-// cached copies are outdated most of the time.
+// An application outside the cluster modifies two rows of a writable origin. It sends no invalidations, so the cached
+// copies are stale most of the time.
 const (
-	theirRow  = "theirs" // clients only read it and let its copy expire, so the cluster must never write it
-	sharedRow = "shared" // with write through, a client appends words to it, too
+	theirRow  = "theirs" // clients only read it and expire it, so the cluster must never write it
+	sharedRow = "shared" // with write-through, a client also appends words to it
 )
 
-// secondWriter is the script of the client that uses these rows. The application acts between its commands and during
-// them.
+// secondWriter is the workload of the client that uses these rows. It also simulates the outside application, which
+// writes between and during the client's commands.
 type secondWriter struct {
 	*behind
-	prefix  string // of the keys
+	prefix  string // key prefix
 	appends bool
 	words   int
-	stored  []string // words that the shared row must have
-	failed  []string // ... and must not have
+	stored  []string // words that the shared row must contain
+	failed  []string // words that it must not contain
 }
 
 func (o *behind) addSecondWriter(prefix string, appends bool) {
@@ -70,7 +70,8 @@ func (s *secondWriter) replied(args []string, r nodetest.Reply) {
 func (s *secondWriter) unclear([]string, time.Duration, bool) {}
 func (s *secondWriter) refused()                              {}
 
-// judge checks that only writes of clients reach the database, and compares the old values as a table does.
+// judge checks that only client writes reach the database, and performs the compare-and-set check that a real table
+// would.
 func (o *behind) judge(writes []origin.Write) error {
 	written := map[string]string{}
 	for _, w := range writes {
@@ -91,7 +92,8 @@ func (o *behind) judge(writes []origin.Write) error {
 	return nil
 }
 
-// checkWords checks that the shared row has each acknowledged word of both writers once, and no failed one.
+// checkWords checks that the shared row contains each writer's acknowledged words exactly once, and none of the failed
+// ones.
 func (s *secondWriter) checkWords() {
 	row := s.values[s.prefix+sharedRow]
 	for want, words := range [][]string{s.failed, s.stored} {

@@ -4,27 +4,27 @@ import "time"
 
 // pace decides when clients send their commands.
 //
-// A fault shows a defect only if commands are under way when it strikes, or right after the cluster has recovered. Commands at other
-// times mostly cost processor time. So a rush begins shortly before each fault, and whenever a group has a new leader: all clients
-// send their next commands at once. Between the rushes they take their time.
+// A fault only exposes a bug if commands are in flight when it strikes, or right after the cluster recovers. Commands
+// at other times mostly waste CPU. We therefore start a "rush", in which all clients send their next commands at once,
+// shortly before each fault and whenever a group elects a new leader. Between rushes, clients send slowly.
 type pace struct {
-	until   time.Duration // the end of the latest rush
-	resting []rest        // all rests that have begun since then
+	until   time.Duration // when the latest rush ends
+	resting []rest        // the rests that have started since the last rush
 }
 
-// rest is the time between two commands of a client.
+// rest is a client's pause between two commands.
 type rest struct {
 	next func()
 	stop func() bool
 }
 
 const (
-	rushTime  = 2 * time.Millisecond   // a fault strikes within this time after the beginning of its rush
+	rushTime  = 2 * time.Millisecond   // a fault strikes within this time after its rush starts
 	rushThink = 500 * time.Microsecond // the longest rest during a rush
-	rushGap   = 20 * time.Millisecond  // between two rushes for new leaders, because many groups elect one at the same time
+	rushGap   = 20 * time.Millisecond  // minimum gap between election rushes; many groups elect at once
 )
 
-// rest calls next after a random time of up to d, or when a rush begins.
+// rest calls next after a random delay of up to d, or earlier if a rush starts.
 func (w *World) rest(d time.Duration, next func()) {
 	if w.Elapsed() < w.pace.until {
 		w.After(w.upTo(rushThink), next)
@@ -33,7 +33,7 @@ func (w *World) rest(d time.Duration, next func()) {
 	w.pace.resting = append(w.pace.resting, rest{next, w.After(w.upTo(d), next)})
 }
 
-// rush wakes all clients that rest.
+// rush wakes up all resting clients.
 func (w *World) rush() {
 	w.pace.until = w.Elapsed() + rushTime
 	for _, r := range w.pace.resting {
@@ -44,7 +44,7 @@ func (w *World) rush() {
 	w.pace.resting = nil
 }
 
-// elected begins a rush soon after a group has a new leader, unless there just was one.
+// elected starts a rush shortly after a group elects a new leader, unless there has just been a rush.
 func (w *World) elected() {
 	w.After(w.upTo(rushTime+2*w.Plan.SyncMax), func() {
 		if w.Elapsed() > w.pace.until+rushGap {

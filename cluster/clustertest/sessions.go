@@ -9,20 +9,21 @@ import (
 	"duva/resp"
 )
 
-// sessions checks that a listener at any server gets the keyspace events of the home once and in order, or loses its
-// connection. Each write counts up, and causes an event for the key with its number.
+// sessions checks that a listener on any server either receives the home shard's keyspace events exactly once and in
+// order, or is disconnected. Each write increments a counter and triggers an event for a key that ends in the new
+// value.
 type sessions struct {
 	w            *World
-	acknowledged int // the highest number in a reply
+	acknowledged int // the highest counter value seen in a reply
 	listeners    []*sessionListener
 }
 
 // sessionListener is one connection that subscribes to the events.
 type sessionListener struct {
 	at          *server
-	open        bool // its subscription is confirmed, and has not ended
-	first, last int  // the numbers that it has got; 0: none
-	due         int  // the lowest number of a write that was sent after the confirmation; 0: there is none
+	open        bool // the subscription is confirmed and has not ended
+	first, last int  // the first and last numbers received, or 0
+	due         int  // the lowest number of any write sent after the subscription was confirmed, or 0
 }
 
 const (
@@ -32,7 +33,7 @@ const (
 		redis.call('SET', KEYS[1] .. n, '') redis.call('DEL', KEYS[1] .. n) return n`
 )
 
-// newSessions starts a writer and a listener at each server.
+// newSessions starts a writer and a listener on each server.
 func (w *World) newSessions() *sessions {
 	e := &sessions{w: w}
 	for _, s := range w.servers {
@@ -59,7 +60,7 @@ func (e *sessions) writeAt(s *server) {
 	})
 }
 
-// acknowledge notes the reply to a write, before which some listeners had subscribed.
+// acknowledge records that write n was acknowledged. open lists the listeners that were subscribed before it was sent.
 func (e *sessions) acknowledge(n int, open []*sessionListener) {
 	e.acknowledged = max(e.acknowledged, n)
 	for _, l := range open {
@@ -96,8 +97,8 @@ func (e *sessions) received(l *sessionListener, r nodetest.Reply) {
 	e.w.sometimes("event of the home received")
 }
 
-// missing describes a connected listener that lacks an event, or returns "". It leaves out replicated clusters, whose
-// spares publish no events, and those in which a server has an older release.
+// missing describes a connected listener that has missed an event, or returns "". It skips replicated clusters, whose
+// spare nodes publish no events, and clusters in which a server runs an older release.
 func (e *sessions) missing() string {
 	for _, s := range e.w.servers {
 		if s.level != 0 || s.member.Node.Replicated() {

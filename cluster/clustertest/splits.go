@@ -12,10 +12,10 @@ import (
 	"duva/raft"
 )
 
-// A split has dangerous moments of a few milliseconds, which faults at random times hardly hit. So in a world with
-// splits, a fault may follow whenever a replica reaches the next stage of one.
+// The critical moments of a split last only a few milliseconds, so randomly timed faults rarely hit them. In a world
+// with splits, we therefore may inject a fault whenever a replica reaches the next stage of a split.
 
-// DrawSplitPlan draws a plan in which the operator splits shards.
+// DrawSplitPlan generates a random plan in which the operator splits shards.
 func DrawSplitPlan(w *nodetest.World) Plan {
 	draw := DrawPlan
 	if w.OneIn(4) {
@@ -23,14 +23,14 @@ func DrawSplitPlan(w *nodetest.World) Plan {
 	}
 	p := draw(w)
 	p.Splits, p.Shards, p.Faults = 1+w.Rand.IntN(3), min(p.Shards, 2), p.Faults/3
-	p.AutoSplit = w.Seed()%41 == 0 // such a world has up to 64 shards, and takes long
+	p.AutoSplit = w.Seed()%41 == 0 // rarely, because such a world has up to 64 shards and is slow
 	if p.Replicated {
-		p.Copiers = 0 // tracking ends with the split
+		p.Copiers = 0 // client tracking ends with the split
 	}
 	return p
 }
 
-// stage is how far a replica has come in a split.
+// stage is a replica's progress through a split.
 type stage uint8
 
 const (
@@ -42,14 +42,14 @@ const (
 
 var stageNames = [...]string{"open", "seal appended", "seal committed", "parent dropped"}
 
-// sealOf names the seal of one history of a group.
+// sealOf identifies the seal of one branch of a group's history.
 type sealOf struct {
 	cluster clusterID
 	group   raft.Group
 	branch  uint32
 }
 
-// planSplits orders the splits. Half of them name the slot of a shared key, so its shard splits again and again.
+// planSplits schedules the splits. Half of them target the slot of a shared key, so that its shard splits repeatedly.
 func (w *World) planSplits() {
 	for range w.Plan.Splits {
 		slot := w.slotOf("r0")
@@ -60,7 +60,7 @@ func (w *World) planSplits() {
 	}
 }
 
-// orderSplit repeats CLUSTER SPLIT until a node accepts it, or the faults end.
+// orderSplit retries CLUSTER SPLIT until a node accepts it or the fault phase ends.
 func (w *World) orderSplit(slot int) {
 	if w.healing {
 		return
@@ -106,7 +106,7 @@ func (s *server) lookAtSplit(id clusterID, r *replica.Report) {
 	}
 }
 
-// ambush makes the clients rush, and sometimes strikes a server that has reached a stage of a split, or another one.
+// ambush starts a rush when s reaches a new stage of a split, and sometimes injects a fault into s or another server.
 func (w *World) ambush(s *server) {
 	if w.Plan.Splits == 0 || w.healing {
 		return
@@ -141,7 +141,7 @@ func (w *World) ambush(s *server) {
 	})
 }
 
-// unsplit returns the reason why a split has not ended on a server, or "".
+// unsplit describes a split that is still in progress on s, or returns "".
 func (s *server) unsplit() string {
 	a := s.member.Audit()
 	for shard := range len(a.Groups) - 1 {
@@ -153,7 +153,7 @@ func (s *server) unsplit() string {
 	return ""
 }
 
-// report returns the last report of a server about a group, which it need not know.
+// report returns the server's latest report for group g, or an empty report if the server does not know the group.
 func (s *server) report(g raft.Group) *replica.Report {
 	if all := s.member.Audit().Groups; int(g) < len(all) {
 		return &all[g]
@@ -161,7 +161,7 @@ func (s *server) report(g raft.Group) *replica.Report {
 	return &replica.Report{Group: g}
 }
 
-// topology returns the latest topology among those of the running servers.
+// topology returns the newest topology that any running server has.
 func (w *World) topology() *topology.Topology {
 	latest := topology.New(w.Plan.Shards)
 	for _, s := range w.servers {

@@ -2,7 +2,8 @@ package clustertest
 
 import "duva/cache"
 
-// spreadLists are the values of spread-keys. Each workload is in the home with one list, and spread with another.
+// spreadLists are the values used for spread-keys. Each workload stays in the home shard under one list, and is spread
+// across shards under another.
 var spreadLists = []string{
 	"*",
 	"spread:*",
@@ -10,7 +11,8 @@ var spreadLists = []string{
 	"spread:*,r1*,i1*,private*,row:*,later:*,now:*,jobs*,bulker*,documenter*,planted*",
 }
 
-// drawSpread gives a third of the worlds a list. Most of those with a home publish keyspace events.
+// drawSpread gives some worlds (10 in 23) a spread-keys list. Most of the worlds with a home shard also enable keyspace
+// events.
 func (p *Plan) drawSpread(seed uint64) {
 	if n := int(seed % 23); n < 10 {
 		p.SpreadKeys = spreadLists[(n+2)%len(spreadLists)]
@@ -20,16 +22,16 @@ func (p *Plan) drawSpread(seed uint64) {
 	}
 }
 
-// servesAll reports whether each node answers for all keys, instead of redirecting.
+// servesAll reports whether every node serves all keys instead of redirecting.
 func (p *Plan) servesAll() bool { return p.Replicated || p.SpreadKeys != "" }
 
-// takesSpread reports whether a server is given no list, so that it has to take the one that its cluster has stored.
+// takesSpread reports whether s starts without a spread-keys list, and so has to adopt the one stored in its cluster.
 func (s *server) takesSpread() bool {
 	p := &s.w.Plan
 	return s.number >= p.Servers && !s.outsider() && !p.Replicated && !p.Volatile
 }
 
-// slotOf returns the slot of a key under the list of the plan.
+// slotOf returns the key's slot under the plan's spread-keys.
 func (w *World) slotOf(key string) int {
 	layout := cache.Layout{Spread: cache.NewSpread(w.Plan.SpreadKeys)}
 	return layout.Slot([]byte(key))

@@ -9,10 +9,11 @@ import (
 	"duva/resp"
 )
 
-// stopGrace is the time in which the clients of a stopping server must get their last replies.
+// stopGrace is the time within which a stopping server's clients must receive their last replies.
 const stopGrace = 5 * time.Second
 
-// planStops lets servers of half of the worlds get SIGTERM during the faults. No server may have started yet.
+// planStops schedules SIGTERMs during the fault phase in half of the worlds. It must be called before any server
+// starts.
 func (w *World) planStops() {
 	if w.Plan.Faults == 0 || w.OneIn(2) {
 		return
@@ -34,7 +35,7 @@ func (w *World) planStops() {
 	}
 }
 
-// terminate stops the process in the steps that the program takes after SIGTERM, and starts another one later.
+// terminate stops the process with the same steps as the real server takes on SIGTERM, and restarts it later.
 func (s *server) terminate() {
 	if !s.up || s.stopping() {
 		return
@@ -46,7 +47,7 @@ func (s *server) terminate() {
 	s.member.Node.PrepareRestart(0, s.leave)
 }
 
-// leave is the part of a stop that follows the last snapshots.
+// leave performs the shutdown steps that follow the final snapshots.
 func (s *server) leave() {
 	w := s.w
 	s.member.BeginLeave(func() {
@@ -55,10 +56,10 @@ func (s *server) leave() {
 	})
 }
 
-// stopping reports whether the present process has got SIGTERM.
+// stopping reports whether the current process has received SIGTERM.
 func (s *server) stopping() bool { return s.up && s.stopped == s.lives }
 
-// closeLines ends the process when all its connections have ended, or at the time until.
+// closeLines ends the process once all of its connections have closed, or at time until.
 func (s *server) closeLines(until time.Duration) {
 	w, life := s.w, s.lives
 	for _, l := range s.lines {
@@ -79,7 +80,7 @@ func (s *server) closeLines(until time.Duration) {
 	})
 }
 
-// unblock sends CLIENT UNBLOCK for a forwarded command until that has ended.
+// unblock keeps sending CLIENT UNBLOCK until the forwarded command has finished.
 func (w *World) unblock(forwarded *line, how string) {
 	if forwarded.orphan == nil {
 		return

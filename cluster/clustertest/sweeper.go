@@ -8,7 +8,7 @@ import (
 	"duva/resp"
 )
 
-// These scripts declare no keys, delete those that match ARGV[1], and return their number.
+// These scripts declare no keys. They delete the keys that match ARGV[1] and return how many they deleted.
 const (
 	sweepByScan = `local at, gone = '0', 0
 		repeat
@@ -25,20 +25,21 @@ const (
 		end
 		return gone`
 
-	// sweepAllOrNone does nothing unless it sees ARGV[2] keys, so it must run only once.
+	// sweepAllOrNone does nothing unless it sees exactly ARGV[2] keys, so it only works if it runs once rather than per
+	// shard.
 	sweepAllOrNone = "if #redis.call('KEYS', ARGV[1]) ~= tonumber(ARGV[2]) then return 0 end " + sweepByValue
 )
 
 // sweptKeys is the number of keys that a sweeper deletes at a time.
 const sweptKeys = 6
 
-// sweeper stores a new group of keys and one other key, and deletes the group with a script. Unless the script fails,
-// it must have deleted and counted each key of the group. The other key must stay in any case.
+// sweeper stores a new group of keys plus one unrelated key, and then deletes the group with a script. If the script
+// succeeds, it must have deleted and counted every key in the group. The unrelated key must always survive.
 type sweeper struct {
 	w       *World
-	groups  int // so far
+	groups  int // number of groups so far
 	busy    bool
-	checked int // sweeps that have succeeded
+	checked int // number of successful sweeps
 }
 
 func (w *World) newSweeper() *sweeper {
@@ -77,7 +78,8 @@ func (c *sweeper) next() {
 	line.Send(request)
 }
 
-// draw returns a SET for each key, the script, and a DEL for each key, which shows whether it was left.
+// draw builds the pipeline: a SET for each key, then the script, then a DEL for each key to find out whether it
+// survived.
 func (c *sweeper) draw() (request []byte, commands int) {
 	prefix := []string{"spread:swept", "spread:swept", "swept", "{swept}"}[c.w.Rand.IntN(4)] + strconv.Itoa(c.groups)
 	keys := []string{prefix + "-other"}
@@ -88,7 +90,7 @@ func (c *sweeper) draw() (request []byte, commands int) {
 		request = resp.AppendCommandString(request, "SET", key, "1")
 	}
 	scripts := []string{sweepByScan, sweepByKeys, sweepByValue}
-	if !c.w.Plan.Upgrades { // the level before runs a script in each shard
+	if !c.w.Plan.Upgrades { // the previous feature level runs the script once per shard
 		scripts = append(scripts, sweepAllOrNone)
 	}
 	script := scripts[c.w.Rand.IntN(len(scripts))]
@@ -104,7 +106,7 @@ func (c *sweeper) check(replies []string) {
 	stored, count, other, left := replies[:keys], replies[keys], replies[keys+1], replies[keys+2:]
 	for _, reply := range stored {
 		if reply != "+OK" {
-			return // the key may appear at any time
+			return // a failed SET may still take effect at any time
 		}
 	}
 	if other == ":0" {

@@ -8,7 +8,7 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// Labels.
+// Labels for World.sometimes.
 const (
 	levelOrdered = "upgrade: next level ordered"
 	levelRaised  = "upgrade: level raised"
@@ -16,8 +16,8 @@ const (
 	compressedLoad = "compressed snapshot installed"
 )
 
-// planUpgrade starts the first servers with the level before the newest, and upgrades them during the faults. No server
-// may have started yet.
+// planUpgrade starts the initial servers at the previous feature level, and upgrades them during the fault phase. It
+// must be called before any server starts.
 func (w *World) planUpgrade() {
 	if !w.Plan.Upgrades || w.Plan.Volatile || w.Plan.Faults == 0 {
 		return
@@ -32,7 +32,8 @@ func (w *World) planUpgrade() {
 	}
 }
 
-// continueUpgrade upgrades the next server, or else raises the level. If the faults end first, the levels stay mixed.
+// continueUpgrade upgrades the next server, or raises the feature level once all are upgraded. If the fault phase ends
+// first, the cluster keeps running mixed releases.
 func (w *World) continueUpgrade() {
 	if w.healing || w.labels[levelRaised] > 0 {
 		return
@@ -49,13 +50,13 @@ func (w *World) continueUpgrade() {
 		}, "LEVEL", strconv.Itoa(level.Newest))
 		return
 	}
-	// A server that is no member yet might create the cluster with its new level.
+	// Only upgrade members. A server that has not joined yet might create the cluster at its new level.
 	if s := w.servers[next]; s.up && s.member.Audit().Topology.Version > 0 {
 		s.upgrade()
 	}
 }
 
-// upgrade gives the server the newest release, and restarts it if it runs.
+// upgrade switches the server to the newest release, and restarts it if it is running.
 func (s *server) upgrade() {
 	s.level = 0
 	if s.up {
@@ -65,8 +66,8 @@ func (s *server) upgrade() {
 	}
 }
 
-// upgradeForRepairs upgrades the remaining servers when the faults end. Only replicas of one release are compared (see
-// raft.Options.Release), so a corrupted one could not be repaired otherwise.
+// upgradeForRepairs upgrades the remaining servers at the end of the fault phase. Replicas are only compared if they
+// run the same release (see raft.Options.Release), so a corrupted one could not be repaired otherwise.
 func (w *World) upgradeForRepairs() {
 	for _, s := range w.servers {
 		if s.level != 0 {
@@ -75,7 +76,7 @@ func (w *World) upgradeForRepairs() {
 	}
 }
 
-// strikeSnapshot lets a server that compresses take snapshots, and ends its process meanwhile or soon after.
+// strikeSnapshot makes a server with compression take snapshots, and crashes it during or shortly after them.
 func (w *World) strikeSnapshot() {
 	i := slices.IndexFunc(w.servers, (*server).compressesAll)
 	if i < 0 || w.healing {
@@ -91,12 +92,12 @@ func (w *World) strikeSnapshot() {
 	})
 }
 
-// compressesAll reports whether the present process compresses each value.
+// compressesAll reports whether the current process compresses every value.
 func (s *server) compressesAll() bool {
 	return s.w.Plan.Compresses && (s.w.Seed()/3+uint64(s.number+s.lives))%3 == 0
 }
 
-// noteCompressedLoad checks and counts a line of the log, if it reports a snapshot with compressed values.
+// noteCompressedLoad checks and counts the log messages that report loading a snapshot with compressed values.
 func (s *server) noteCompressedLoad(message string) {
 	w := s.w
 	if message != "loaded a snapshot with compressed values" {

@@ -10,16 +10,17 @@ import (
 	"duva/resp"
 )
 
-// A world with --storage memory has one of two operators. A careful one ends a process only while all are ready, and then nothing may be
-// lost: the clients and checks are those of worlds with disks. A reckless one ends any processes at any time. Then keys may vanish, but no
-// old value may return, and the cluster must come to rest by itself.
+// A world with --storage memory has either a careful or a reckless operator. The careful one only stops a process while
+// all servers are ready. No data may be lost in that case, so we use the same clients and checks as with disks. The
+// reckless one stops any process at any time. Keys may then disappear, but an old value must never come back, and the
+// cluster must recover without help.
 
-// DrawVolatilePlan draws a plan with --storage memory from the world's seed.
+// DrawVolatilePlan generates a plan with --storage memory from the world's seed.
 func DrawVolatilePlan(w *nodetest.World) Plan {
 	one := func(of ...int) int { return of[w.Rand.IntN(len(of))] }
 	p := DrawPlan(w)
 	p.Volatile, p.Behind, p.SyncMax, p.Duration = true, 0, 0, p.Duration*3/2
-	if w.Seed()%2 == 1 { // these snapshots are loaded while they arrive
+	if w.Seed()%2 == 1 { // use small chunks, so that snapshots are loaded while they arrive
 		p.ChunkBytes = 32
 		if p.Hoarders > 0 {
 			p.ChunkBytes = 8 << 10
@@ -36,7 +37,8 @@ func DrawVolatilePlan(w *nodetest.World) Plan {
 	}
 }
 
-// strikeVolatile carries out a random fault in a world without disks. A server keeps its address, because only that tells the others of its end.
+// strikeVolatile injects a random fault in a world without disks. Servers keep their addresses, because that is the
+// only way for the other nodes to learn that the old process has died.
 func (w *World) strikeVolatile(s *server) {
 	switch n := w.Rand.IntN(16); {
 	case n < 5 && w.Plan.Reckless:
@@ -68,7 +70,7 @@ func (w *World) strikeVolatile(s *server) {
 	}
 }
 
-// restart ends the process of a server, and starts another one later.
+// restart crashes the server's process and starts a new one later.
 func (s *server) restart() {
 	if s.up && slices.Contains(s.w.servers, s) {
 		s.crash(s.w.OneIn(2))
@@ -77,7 +79,7 @@ func (s *server) restart() {
 	}
 }
 
-// split cuts the wires between two random sets of servers, for longer than a census needs.
+// split partitions the servers into two random sets, possibly for longer than a census takes.
 func (w *World) split() {
 	w.sometimes("split")
 	sides := w.Uint64()
@@ -92,8 +94,8 @@ func (w *World) split() {
 	w.After(w.upTo(6*time.Second), w.net.heal)
 }
 
-// whenReady calls f as soon as all servers are ready, unless the faults end before. After a change of the members it also waits until the
-// copies have moved.
+// whenReady calls f as soon as all servers are ready, unless the fault phase ends first. After a membership change, it
+// also waits for the replicas to finish moving.
 func (w *World) whenReady(f func()) {
 	unready := func(s *server) bool { return !s.up || s.stopping() || s.member.Obstacle() != "" }
 	switch {
@@ -105,8 +107,8 @@ func (w *World) whenReady(f func()) {
 	}
 }
 
-// branchOf returns the branch to which the items of a shard belong if they contain the entry with an index. It returns false if the reports
-// of the server are too old to tell.
+// branchOf returns the branch that a shard's data belongs to, given that it includes the entry at index. It returns
+// false if the server's reports are too old to tell.
 func (s *server) branchOf(shard int, index uint64) (branch uint32, known bool) {
 	a := s.member.Audit()
 	if !a.Topology.Has(shard) {
@@ -119,7 +121,8 @@ func (s *server) branchOf(shard int, index uint64) (branch uint32, known bool) {
 	return branch, r.Standing.Branch == branch+1 && r.View.Applied >= raft.Index(index)
 }
 
-// lookAtLosses checks cluster:I16: a cluster in memory empties no shard as long as only a minority has ended, and it writes no file.
+// lookAtLosses checks cluster:I16: an in-memory cluster never empties a shard while only a minority has stopped, and
+// never writes a file.
 func (w *World) lookAtLosses() {
 	if !w.Plan.Volatile {
 		return
@@ -134,18 +137,18 @@ func (w *World) lookAtLosses() {
 	}
 }
 
-// versions checks cluster:I15: no read returns a value that an acknowledged write has replaced before the read began, whatever was lost in
-// between. Each write has a value of its own, which is its number.
+// versions checks cluster:I15: even if data is lost, a read never returns a value that an acknowledged write had
+// replaced before the read began. Each write stores its own sequence number, so values are unique.
 type versions struct {
 	w      *World
 	moment int
 	writes []versionWrite
 }
 
-// versionWrite is a write with the moments of its call and its reply.
+// versionWrite is a write, with the logical times of its call and its reply.
 type versionWrite struct {
 	key           string
-	called, acked int // acked is 0 without the reply OK: the write may take effect at any later time
+	called, acked int // acked is 0 until OK arrives; until then, the write may take effect at any time
 	refused       bool
 }
 
@@ -154,8 +157,9 @@ func (v *versions) now() int {
 	return v.moment
 }
 
-// fault returns the reason why a read that began at a moment must not return a value, or "".
-func (v *versions) fault(key string, called int, value string) string {
+// violation explains why a read of key that started at time called must not return value. It returns "" if the value is
+// legal.
+func (v *versions) violation(key string, called int, value string) string {
 	n, err := strconv.Atoi(value)
 	if err != nil || n < 0 || n >= len(v.writes) || v.writes[n].key != key || v.writes[n].refused {
 		return "nobody has written that"
@@ -169,12 +173,12 @@ func (v *versions) fault(key string, called int, value string) string {
 	return ""
 }
 
-// versioner is the script of a client that writes and reads versions.
+// versioner is a client workload that writes and reads versions.
 type versioner struct {
 	*versions
-	reads  bool // it never writes
+	reads  bool // the client only reads
 	called int
-	write  int // the number of the command under way, if it writes
+	write  int // the number of the write in flight, or -1 for a read
 }
 
 func (c *versioner) next() []string {
@@ -196,8 +200,8 @@ func (c *versioner) replied(args []string, r nodetest.Reply) {
 		c.w.sometimes("version missing")
 	default:
 		c.w.sometimes("version judged")
-		if fault := c.fault(args[1], c.called, string(v.Text)); fault != "" {
-			c.w.Failf("cluster:I15: %q returns %v, but %s", args, v, fault)
+		if why := c.violation(args[1], c.called, string(v.Text)); why != "" {
+			c.w.Failf("cluster:I15: %q returns %v, but %s", args, v, why)
 		}
 	}
 }
@@ -210,7 +214,7 @@ func (c *versioner) refused() {
 	}
 }
 
-// newVersioners adds the clients of a reckless world.
+// newVersioners adds the clients for a reckless world.
 func (w *World) newVersioners() {
 	v := &versions{w: w}
 	for i := range 6 {

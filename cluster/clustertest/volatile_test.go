@@ -31,7 +31,7 @@ func TestAReplacedVersionIsFound(t *testing.T) { // cluster:I15
 		{"replaced during the read", []versionWrite{{called: 1, acked: 2}, {called: 3, acked: 6}}, false},
 		{"followed by a write without a reply", []versionWrite{{called: 1, acked: 2}, {called: 3}}, false},
 	} {
-		assert.Equal(t, tt.wrong, (&versions{writes: tt.writes}).fault("", 5, "0") != "", tt.name)
+		assert.Equal(t, tt.wrong, (&versions{writes: tt.writes}).violation("", 5, "0") != "", tt.name)
 	}
 }
 

@@ -7,8 +7,8 @@
 //		server.FastForward(time.Hour)
 //	}
 //
-// Each server has its own keys, port and clock, so tests may run in parallel. The package changes nothing in the
-// process: no signal handler, flag, working directory or setting of the garbage collector. See .docs/go-tests.md.
+// Each server has its own keys, port and clock, so tests may run in parallel. The package does not touch process-wide
+// state such as signal handlers, flags, the working directory or garbage collector settings. See .docs/go-tests.md.
 package duvatest
 
 import (
@@ -29,20 +29,20 @@ import (
 	"duva/persist/vfs"
 )
 
-// cores determines the number of a server's actors, so that it is as cheap on a large machine as on a small one.
+// cores fixes the number of actors per server, so that a server is as cheap on a large machine as on a small one.
 const cores = 2
 
-// Server is a running server. Several goroutines may use it at the same time.
+// Server is a running server. It is safe for concurrent use.
 type Server struct {
 	addr  string
-	ahead atomic.Int64 // nanoseconds by which its clock is ahead of the machine's
+	ahead atomic.Int64 // how far the server's clock is ahead of the machine's, in nanoseconds
 }
 
-// Run starts an empty server on a free port of the loopback address, and stops it at the end of the test. The settings
-// have the form of the command line, as in Run(t, "--maxmemory", "10mb").
+// Run starts an empty server on a free loopback port, and stops it when the test ends. Settings are given as
+// command-line arguments, as in Run(t, "--maxmemory", "10mb").
 //
-// The server keeps its keys only in memory. Run fails the test if a setting is wrong, or asks for a cluster, for stored
-// keys, backups or the HTTP port. Settings of the process, such as threads and logfile, have no effect.
+// The server keeps its keys only in memory. Run fails the test if a setting is invalid, or enables clustering,
+// persistence, backups or the HTTP port. Process-wide settings, such as threads and logfile, have no effect.
 func Run(t testing.TB, settings ...string) *Server {
 	t.Helper()
 	if len(settings) > 0 && !strings.HasPrefix(settings[0], "--") {
@@ -59,8 +59,9 @@ func Run(t testing.TB, settings ...string) *Server {
 // Addr returns the address for clients, such as "127.0.0.1:49152".
 func (s *Server) Addr() string { return s.addr }
 
-// FastForward sets the server's clock forward, so that later commands find no key whose TTL was at most d. The clock
-// also keeps running by itself. Timeouts, such as that of BLPOP, take real time. FastForward panics if d is negative.
+// FastForward advances the server's clock by d, so that keys whose TTL was at most d have expired for later commands.
+// The clock also keeps advancing in real time. Timeouts, such as BLPOP's, are not affected. FastForward panics if d is
+// negative.
 func (s *Server) FastForward(d time.Duration) {
 	if d < 0 {
 		panic(fmt.Sprintf("duvatest: FastForward(%v): the clock cannot go back", d))
@@ -89,8 +90,8 @@ func (s *Server) start(t testing.TB, cfg *config.Config) error {
 	}
 	s.addr, cfg.Port = listeners[0].Addr().String(), listeners.Port()
 
-	// SHUTDOWN runs in an actor, which must not wait for the end of the connections. t.Context would end too early:
-	// the test's own cleanups may still need the server.
+	// SHUTDOWN runs in an actor, which must not wait for connections to close, so it only cancels this context. We
+	// cannot use t.Context, which is canceled before the test's own cleanups, and those may still need the server.
 	running, shutdown := context.WithCancel(context.Background())
 	var server *netio.Server
 	n := testnode.Start(t, cfg, node.Ports{
@@ -102,7 +103,7 @@ func (s *Server) start(t testing.TB, cfg *config.Config) error {
 	return nil
 }
 
-// listen opens a free port even beside a Unix socket, because Addr promises one.
+// listen opens a free TCP port even if a Unix socket is configured, because Addr must return one.
 func listen(cfg *config.Config, log *slog.Logger) (netio.Listeners, error) {
 	listeners, err := netio.Listen(cfg, log)
 	if err != nil || listeners[0].Addr().Network() != "unix" {
@@ -118,7 +119,7 @@ func listen(cfg *config.Config, log *slog.Logger) (netio.Listeners, error) {
 	return append(ports, listeners...), nil
 }
 
-// checkSupported refuses settings that would have no effect, so that a test does not pass without what it asks for.
+// checkSupported rejects settings that would have no effect, so that a test cannot pass without a feature it asked for.
 func checkSupported(cfg *config.Config) error {
 	var what string
 	switch {

@@ -18,7 +18,7 @@ func cpuTime() (user, system time.Duration) {
 	return time.Duration(usage.Utime.Nano()), time.Duration(usage.Stime.Nano())
 }
 
-// freeBytes returns the free space of the disk with the working directory.
+// freeBytes returns the free space on the file system that contains the working directory.
 func freeBytes() int64 {
 	var disk syscall.Statfs_t
 	if syscall.Statfs(".", &disk) != nil {
@@ -27,22 +27,22 @@ func freeBytes() int64 {
 	return int64(disk.Bavail) * int64(disk.Bsize)
 }
 
-// bootID returns the UUID that the kernel has chosen at its start.
+// bootID returns the UUID that the kernel generated at boot.
 func bootID() (id [16]byte) {
 	text := strings.ReplaceAll(strings.TrimSpace(bootUUID()), "-", "")
-	_, _ = hex.Decode(id[:], []byte(text[:min(len(text), 2*len(id))])) // zeros mean that the id is not known
+	_, _ = hex.Decode(id[:], []byte(text[:min(len(text), 2*len(id))])) // all zeros if unknown
 	return id
 }
 
-// reservedFiles is the number of file descriptors for other uses than clients: listeners, log, poller. A loop that serves clients
-// needs filesPerLoop, and there is one for each processor.
+// File descriptors that are not available to clients. reservedFiles covers the listeners, the log and the poller. In
+// addition, there is one event loop per processor, and each needs filesPerLoop.
 const (
 	reservedFiles = 32
 	filesPerLoop  = 3
 )
 
-// MaxClients returns the number of clients that the limit of open files allows. The Go runtime has already raised the soft limit to
-// the hard one.
+// MaxClients returns the number of clients that fit within the open file limit. The Go runtime has already raised the
+// soft limit to the hard limit.
 func MaxClients() int {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {

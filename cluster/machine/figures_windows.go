@@ -15,20 +15,20 @@ func cpuTime() (user, system time.Duration) {
 	return duration(u.UserTime), duration(u.KernelTime)
 }
 
-// duration converts a span of time, whose unit is 100 ns.
+// duration converts a Filetime that holds an interval in units of 100 ns.
 func duration(t syscall.Filetime) time.Duration {
 	return time.Duration(int64(t.HighDateTime)<<32|int64(t.LowDateTime)) * 100
 }
 
 var getDiskFreeSpace = syscall.NewLazyDLL("kernel32.dll").NewProc("GetDiskFreeSpaceExW")
 
-// freeBytes returns the free space of the disk with the working directory.
+// freeBytes returns the free space on the disk that contains the working directory.
 func freeBytes() (bytes int64) {
-	_, _, _ = getDiskFreeSpace.Call(0, uintptr(unsafe.Pointer(&bytes)), 0, 0) // after an error bytes is 0
+	_, _, _ = getDiskFreeSpace.Call(0, uintptr(unsafe.Pointer(&bytes)), 0, 0) // bytes stays 0 on error
 	return bytes
 }
 
-// bootID returns the number of starts of Windows, which the registry counts, or zeros if it is not known.
+// bootID returns the boot counter from the Windows registry, or zeros if it is unavailable.
 func bootID() (id [16]byte) {
 	path, _ := syscall.UTF16PtrFromString(`SYSTEM\CurrentControlSet\Control\Session Manager\Memory Management\PrefetchParameters`)
 	name, _ := syscall.UTF16PtrFromString("BootId")
@@ -42,5 +42,5 @@ func bootID() (id [16]byte) {
 	return id
 }
 
-// MaxClients returns the same ceiling as on other systems. Windows has no lower limit of open files.
+// MaxClients returns the upper bound that applies on other systems, since Windows has no open file limit below it.
 func MaxClients() int { return 1 << 20 }

@@ -9,9 +9,9 @@ import (
 	"duva/config"
 )
 
-// Above its cgroup's memory.high (MemoryHigh in systemd), a process is not killed, but throttled until it nearly stops.
-// So that limit sizes a percentage in maxmemory and paces the garbage collector. Only the hard limit, Memory, may cause
-// a refusal or a disconnection.
+// A process that exceeds its cgroup's memory.high (MemoryHigh in systemd) is not killed, but is throttled until it
+// nearly stops. We therefore use memory.high to resolve a percentage in maxmemory and to pace the garbage collector.
+// Only the hard limit, Memory, may cause requests to be rejected or clients to be disconnected.
 
 // memoryHigh is like Memory, but reads memory.high instead of memory.max.
 var memoryHigh = func() int64 { return memoryOf(os.DirFS("/"), "memory.high") }

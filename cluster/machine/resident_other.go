@@ -2,5 +2,5 @@
 
 package machine
 
-// residentBytes returns 0, because only Linux has the figure in /proc.
+// residentBytes returns 0, because the resident set size is only read from /proc on Linux.
 func residentBytes() int64 { return 0 }

@@ -15,12 +15,14 @@ import (
 	"duva/persist/vfs"
 )
 
-// pinFile keeps a service in its state directory. The units before 0.5.0 overrode dir, so the settings of such a server
-// may name any directory. The Debian package creates the file when it replaces one of these units.
+// pinFile is a marker file that makes a service ignore dir and keep using its state directory. The systemd units before
+// 0.5.0 overrode dir, so the configuration of such a server may contain any value for it. The Debian package creates
+// the file when it replaces one of those units.
 const pinFile = "ignore-dir"
 
-// PlaceService sets the directory of a server with --state-dir, which the systemd unit passes. It never lets a server
-// begin without keys in another directory while the state directory has some. writable probes a directory.
+// PlaceService chooses the data directory for a server started with --state-dir, which the systemd unit passes. It
+// never lets the server start empty in another directory while the state directory holds data. writable checks that a
+// directory can be written to.
 func PlaceService(cfg *config.Config, writable func(dir string) error) error {
 	state, pin := cfg.StateDir, filepath.Join(cfg.StateDir, pinFile)
 	if state == "" {
@@ -38,7 +40,7 @@ func PlaceService(cfg *config.Config, writable func(dir string) error) error {
 	switch {
 	case sameFile(dir, state):
 		if !cfg.Check {
-			_ = os.Remove(pin) // a later dir is meant; if the file stays, the warning below names it
+			_ = os.Remove(pin) // honor future changes to dir; if removal fails, the warning below mentions the file
 		}
 		return nil
 	case exists(pin):
@@ -66,7 +68,8 @@ func PlaceService(cfg *config.Config, writable func(dir string) error) error {
 	return nil
 }
 
-// PlaceInFolder creates the dir of a node from --init, if that is missing. A service uses its state directory instead.
+// PlaceInFolder creates the data directory of a node that was set up with --init, if it does not exist yet. A systemd
+// service uses its state directory instead.
 func PlaceInFolder(cfg *config.Config) error {
 	folder := cfg.Folder()
 	switch {
@@ -76,12 +79,12 @@ func PlaceInFolder(cfg *config.Config) error {
 			cfg.Dir = cfg.StateDir
 		}
 	case exists(cfg.Dir) || !sameFile(filepath.Dir(cfg.Dir), folder):
-	case cfg.Do != nil || cfg.HealthCheck || cfg.ScaleTo != nil || cfg.InMemory(): // these use no data
+	case cfg.Do != nil || cfg.HealthCheck || cfg.ScaleTo != nil || cfg.InMemory(): // these need no data
 		cfg.Dir = folder
-	case hasData(cfg, folder): // as the folders of 0.6.0 do
+	case hasData(cfg, folder): // 0.6.0 kept the data directly in the folder
 		cfg.Warnings = append(cfg.Warnings, "dir is "+folder+", because it has data, and "+cfg.Dir+" does not exist")
 		cfg.Dir = folder
-	case cfg.Check: // it changes nothing
+	case cfg.Check: // a configuration check must not create anything
 		cfg.Dir = folder
 	default:
 		return vfs.OS(folder).MakeDir(datadir.Subfolder)
@@ -89,14 +92,14 @@ func PlaceInFolder(cfg *config.Config) error {
 	return nil
 }
 
-// errElsewhere is the error of a server that would begin without the keys in another directory.
+// errElsewhere returns the error for a server that would start empty in dir although other contains data.
 func errElsewhere(dir, other string) error {
 	return fmt.Errorf("dir: %s has no data, but %s does, so the server would start without those keys: "+
 		"move the files to %[1]s, or delete them", dir, other)
 }
 
-// AdviseService adds to an error the steps that let the systemd service write to a directory. It leaves other errors
-// unchanged, and so those of a server without --state-dir.
+// AdviseService extends err with instructions for giving the systemd service write access to dir. It returns err
+// unchanged if the error is not about access, or if the server was started without --state-dir.
 func AdviseService(cfg *config.Config, dir string, err error) error {
 	denied := errors.Is(err, syscall.EROFS) || errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist)
 	if cfg.StateDir == "" || !denied || !filepath.IsAbs(dir) {
@@ -117,7 +120,8 @@ func AdviseService(cfg *config.Config, dir string, err error) error {
 		err, dir, edit, lines)
 }
 
-// inPrivateTmp reports whether a directory lies in a mount of PrivateTmp=. mounts has the form of mountinfo in proc(5).
+// inPrivateTmp reports whether dir is on a mount created by systemd's PrivateTmp=. mounts is in the mountinfo format
+// described in proc(5).
 func inPrivateTmp(mounts, dir string) (private bool) {
 	const source, target = 3, 4
 	nearest := ""
@@ -130,7 +134,7 @@ func inPrivateTmp(mounts, dir string) (private bool) {
 	return private
 }
 
-// hasData reports whether a directory has files from which a server would load keys.
+// hasData reports whether dir contains files from which the server would load keys.
 func hasData(cfg *config.Config, dir string) bool {
 	names := []string{datadir.Super, cfg.DBFilename, cfg.AppendDirName, cfg.AppendFileName}
 	return slices.ContainsFunc(names, func(name string) bool { return name != "" && exists(filepath.Join(dir, name)) })
@@ -146,5 +150,5 @@ func exists(path string) bool {
 func sameFile(a, b string) bool {
 	first, _ := os.Stat(a)
 	second, _ := os.Stat(b)
-	return os.SameFile(first, second) // false if one is missing
+	return os.SameFile(first, second) // false if either is missing
 }

@@ -13,17 +13,18 @@ import (
 	"duva/config"
 )
 
-// nobody is the user of the plain image.
+// nobody is the user ID that the plain container image runs as.
 const nobody = 65534
 
-// account is a user with a group.
+// account is a user ID and a group ID.
 type account struct{ user, group int }
 
-// TakeVolume makes a server that starts as root in the image for Compose an unprivileged one that can write to dir.
-// In all other cases it does nothing.
+// TakeVolume drops root privileges when the server starts as root in the Compose image, and makes sure that it can
+// still write to dir. In all other cases it does nothing.
 //
-// The server becomes the owner of the directory, such as the user of Redis, so it can also read the certificates and
-// other files that were prepared for that user. A directory of root, as Docker creates it, is given to nobody.
+// The server switches to the user who owns the directory, such as the redis user, so that it can also read certificates
+// and other files that were prepared for that user. A directory owned by root, which is how Docker creates it, is
+// handed over to the user "nobody".
 func TakeVolume(cfg *config.Config) error {
 	if cfg.Image != config.ComposeImage || os.Geteuid() != 0 {
 		return nil
@@ -33,7 +34,7 @@ func TakeVolume(cfg *config.Config) error {
 		return fmt.Errorf("dir: %w", err)
 	}
 	server := ownerOf(dir).unprivileged()
-	if err := server.take(cfg); err != nil { // the volume may be read-only, or writable for everybody
+	if err := server.chownData(cfg); err != nil { // only warn: the volume may be read-only or world-writable
 		cfg.Warnings = append(cfg.Warnings, fmt.Sprintf("cannot change the owner of %s to user %d: %v", cfg.Dir,
 			server.user, err))
 	}
@@ -49,15 +50,15 @@ func ownerOf(file fs.FileInfo) account {
 	return account{int(stat.Uid), int(stat.Gid)}
 }
 
-// unprivileged returns the account without the user and the group of root.
+// unprivileged returns a with the root user replaced by "nobody", and the root group replaced by the user's ID.
 func (a account) unprivileged() account {
 	user := cmp.Or(a.user, nobody)
 	return account{user, cmp.Or(a.group, user)}
 }
 
-// take makes the account the owner of dir, and of the files of Duva and Redis in it. Other files keep their owner,
-// because people also mount the directory of a whole project. It follows no link, and returns the first error.
-func (a account) take(cfg *config.Config) error {
+// chownData makes the account the owner of dir and of the Duva and Redis files in it. Other files keep their owner,
+// because people sometimes mount a whole project directory. It does not follow symlinks, and returns the first error.
+func (a account) chownData(cfg *config.Config) error {
 	root, err := os.OpenRoot(cfg.Dir)
 	if err != nil {
 		return err
@@ -66,8 +67,8 @@ func (a account) take(cfg *config.Config) error {
 	var first error
 	_ = fs.WalkDir(root.FS(), ".", func(path string, entry fs.DirEntry, err error) error {
 		switch top, _, _ := strings.Cut(path, "/"); {
-		case top == "." || isServersFile(cfg, top):
-			first = cmp.Or(first, err, a.takeFile(root, path))
+		case top == "." || isServerFile(cfg, top):
+			first = cmp.Or(first, err, a.chownFile(root, path))
 		case entry.IsDir():
 			return fs.SkipDir
 		}
@@ -76,7 +77,7 @@ func (a account) take(cfg *config.Config) error {
 	return first
 }
 
-func (a account) takeFile(root *os.Root, path string) error {
+func (a account) chownFile(root *os.Root, path string) error {
 	file, err := root.Lstat(path)
 	if err != nil || ownerOf(file).user == a.user {
 		return err
@@ -84,15 +85,16 @@ func (a account) takeFile(root *os.Root, path string) error {
 	return root.Lchown(path, a.user, a.group)
 }
 
-// isServersFile reports whether the server reads or writes a file or directory with this name in dir.
-func isServersFile(cfg *config.Config, name string) bool {
+// isServerFile reports whether name is a file or directory in dir that the server reads or writes.
+func isServerFile(cfg *config.Config, name string) bool {
 	named := []string{cfg.DBFilename, cfg.AppendDirName, cfg.AppendFileName, cfg.ACLFile, cfg.LogFile, cfg.UnixSocket}
 	return slices.Contains(named, name) || slices.Contains(named, cfg.Dir+"/"+name) ||
 		strings.HasPrefix(name, cfg.DBFilename+".") ||
 		slices.ContainsFunc(datadir.Files, func(f datadir.File) bool { return f.Name == name })
 }
 
-// become changes the account of all threads for good. The process keeps the groups that the container has added.
+// become permanently switches all threads to the account. The process keeps the supplementary groups that the container
+// added, except for root's.
 func (a account) become() error {
 	groups, err := syscall.Getgroups()
 	if err != nil {

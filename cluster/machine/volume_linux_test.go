@@ -22,7 +22,7 @@ func TestOnlyTheFilesOfTheServerChangeTheirOwner(t *testing.T) {
 	const own, others = "data/my.rdb data/my.rdb.redis data/appendonlydir/a data/log/1", "data/a data/src/log outside/a"
 	top := treeOf(t, own+" "+others)
 	require.NoError(t, os.Symlink("../outside", top+"/data/snap"))
-	require.NoError(t, account{7, 8}.take(settingsOf(t, "--dir", top+"/data", "--dbfilename", "my.rdb")))
+	require.NoError(t, account{7, 8}.chownData(settingsOf(t, "--dir", top+"/data", "--dbfilename", "my.rdb")))
 	for names, want := range map[string]int{own + " data data/log": 7, others + " data/src outside": 0} {
 		for name := range strings.FieldsSeq(names) {
 			file, err := os.Stat(top + "/" + name)

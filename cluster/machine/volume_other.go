@@ -4,5 +4,5 @@ package machine
 
 import "duva/config"
 
-// TakeVolume does nothing, because there are images only for Linux.
+// TakeVolume does nothing, because container images only exist for Linux.
 func TakeVolume(*config.Config) error { return nil }

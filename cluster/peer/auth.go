@@ -8,29 +8,30 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// DoorLevel is the first level whose releases prove keys in the handshake.
+// DoorLevel is the first feature level at which nodes prove their knowledge of keys during the handshake.
 const DoorLevel = level.Door
 
-// MaxKeys is the most keys that a node proves or checks in a handshake. It ignores further ones.
+// MaxKeys is the maximum number of keys that a node proves or checks in a handshake. Any further keys are ignored.
 const MaxKeys = 24
 
-// Key is the key of a cluster, or the SHA-256 of a password.
+// Key is either the cluster's key or the SHA-256 hash of a password.
 type Key = [sha256.Size]byte
 
-// Door says what a node demands from the other end of a connection. The zero value demands nothing.
+// Door is a node's peer authentication policy: what it requires of the other end of a connection. The zero value
+// requires nothing.
 type Door struct {
-	Keys      []Key // that this node knows; they have no effect if the cluster has a secret
-	Locked    bool  // the other node must know one of them
+	Keys      []Key // the keys that this node knows; ignored if the cluster has a secret
+	Locked    bool  // the peer must know one of Keys
 	Encrypted bool  // the connection must use TLS
 }
 
-// Doorkeeper is a Handler that demands more than the secret of the cluster.
+// Doorkeeper is implemented by a Handler that has requirements beyond the cluster secret.
 type Doorkeeper interface {
-	// Door returns the present demands. It is called for each handshake. The caller does not change the keys.
+	// Door returns the current policy. It is called for each handshake. The caller must not modify the keys.
 	Door() Door
 }
 
-// DoorOf returns the demands of a Handler.
+// DoorOf returns h's policy, or the zero Door if h is not a Doorkeeper.
 func DoorOf(h Handler) Door {
 	if keeper, ok := h.(Doorkeeper); ok {
 		return keeper.Door()
@@ -38,18 +39,18 @@ func DoorOf(h Handler) Door {
 	return Door{}
 }
 
-// provesKeys reports whether the handshake has proofs of keys. Both ends come to the same result.
+// provesKeys reports whether the handshake includes key proofs. Both ends compute the same result.
 func (h *Handshake) provesKeys() bool {
 	return h.secured() == 0 && h.opt.Self.Level >= DoorLevel && h.Peer.Level >= DoorLevel
 }
 
-// demandsKey reports whether the other end must prove a key. A node may ask any other one, because it must find out whether that node has a
-// cluster, and of which release.
+// demandsKey reports whether the peer must prove that it knows a key. Outgoing Ask connections are exempt, because a
+// node must be able to find out whether any other node belongs to a cluster, and which release it runs.
 func (h *Handshake) demandsKey() bool {
 	return h.secured() == 0 && h.opt.Door.Locked && !(h.dialled && h.Purpose == Ask)
 }
 
-// checkRelease refuses a node that must prove a key and cannot.
+// checkRelease rejects a peer that must prove a key but runs a release that cannot.
 func (h *Handshake) checkRelease() *Refusal {
 	if h.demandsKey() && !h.provesKeys() {
 		return refuse(WrongSecret, "one node has a password, and the release of the other one cannot prove that it knows it: upgrade that node")
@@ -59,7 +60,7 @@ func (h *Handshake) checkRelease() *Refusal {
 
 func (h *Handshake) keys() []Key { return h.opt.Door.Keys[:min(len(h.opt.Door.Keys), MaxKeys)] }
 
-// keyProofs returns a proof of each key, for the ready of the dialling node.
+// keyProofs returns a proof for each key. The dialling node sends them in its ready frame.
 func (h *Handshake) keyProofs() (proofs []byte) {
 	for _, key := range h.keys() {
 		proofs = append(proofs, h.sign(key[:], "dialling key")...)
@@ -67,8 +68,8 @@ func (h *Handshake) keyProofs() (proofs []byte) {
 	return proofs
 }
 
-// admit checks the proofs of the dialling node, and returns the last frame of the handshake. This node proves only a key that the other one
-// has proved, so a stranger gets nothing against which to try passwords.
+// admit checks the dialling node's proofs and returns the last frame of the handshake. This node only proves a key that
+// the peer has already proved, so an unauthenticated peer gets nothing that it could use to guess passwords offline.
 func (h *Handshake) admit(proofs []byte) ([]byte, *Refusal) {
 	if len(proofs)%sha256.Size != 0 || len(proofs) > MaxKeys*sha256.Size {
 		return nil, refuse(NotANode, "the proofs of the dialling node are malformed")
@@ -89,7 +90,7 @@ func (h *Handshake) admit(proofs []byte) ([]byte, *Refusal) {
 	return AppendFrame(nil, ready, own), nil
 }
 
-// admitted checks the proof of the dialled node.
+// admitted checks the dialled node's proof.
 func (h *Handshake) admitted(proof []byte) *Refusal {
 	known := slices.ContainsFunc(h.keys(), func(key Key) bool { return hmac.Equal(proof, h.sign(key[:], "dialled key")) })
 	if !known && h.demandsKey() {

@@ -6,22 +6,23 @@ import (
 	"duva/raft"
 )
 
-// A frame of the kind Bundle has the Raft messages of all groups that one turn sends to a node on the connection Data.
-// So they share a checksum, a lock and a place in the queue. Each message follows its length.
+// lengthBytes is the size of the length prefix before each message in a Bundle frame. A Bundle carries the Raft
+// messages of all groups that one turn sends to a node on the Data connection, so that they share one checksum, one
+// lock acquisition and one queue slot.
 const lengthBytes = 4
 
-// bundleBytes limits the entries in a bundle, roughly. A full bundle is queued at once, and a longer message gets a
-// frame of its own.
-const bundleBytes = 48 << 10
+// maxBundleBytes is the approximate size limit of a bundle. A full bundle is queued immediately, and a larger message
+// gets its own frame.
+const maxBundleBytes = 48 << 10
 
-// bundle has the messages for a node that are not queued yet.
+// bundle holds the messages for one node that have not been queued yet.
 type bundle struct {
 	to        raft.NodeID
 	body      []byte
-	congested bool // the connection, when the Sender has last used it
+	congested bool // whether the connection was congested when the Sender last used it
 }
 
-// bundleFor returns the bundle for a node, or nil if the nodes do not understand bundles.
+// bundleFor returns the open bundle for a node, or nil if the cluster does not support bundles.
 func (s *Sender) bundleFor(to raft.NodeID) *bundle {
 	for i := range s.bundles[:s.open] {
 		if s.bundles[i].to == to {
@@ -40,17 +41,18 @@ func (s *Sender) bundleFor(to raft.NodeID) *bundle {
 	return b
 }
 
-// join adds a message to a bundle, and reports whether it has. If not, the earlier messages have been queued.
+// join adds m to b and reports whether it fit. If it returns false, b has been flushed, so the caller can send m
+// separately without reordering messages.
 func (s *Sender) join(b *bundle, m *raft.Message) bool {
 	size := len(m.Data)
 	for i := range m.Entries {
-		size += len(m.Entries[i].Data) + entryHeadBytes
+		size += len(m.Entries[i].Data) + maxEntryOverhead
 	}
-	if len(b.body)+size > bundleBytes {
+	if len(b.body)+size > maxBundleBytes {
 		s.queueBundle(b)
 		b.congested = size > keptBytes || Congested(s.Links, b.to)
 	}
-	if size > bundleBytes {
+	if size > maxBundleBytes {
 		return false
 	}
 	at := len(b.body)
@@ -59,24 +61,25 @@ func (s *Sender) join(b *bundle, m *raft.Message) bool {
 	return true
 }
 
-// entryHeadBytes is the most that an entry adds to its data in a message.
-const entryHeadBytes = 20
+// maxEntryOverhead is the maximum number of bytes that an encoded entry needs in addition to its data.
+const maxEntryOverhead = 20
 
-// queueBundle passes the messages of a bundle to the Links, and empties it.
+// queueBundle passes b's messages to the Links and empties b.
 func (s *Sender) queueBundle(b *bundle) {
 	if len(b.body) > 0 {
 		b.body = s.queue(b.to, Bundle, b.body, nil)
 	}
 }
 
-// Messages reads the encoded Raft messages among some frames.
+// Messages iterates over the encoded Raft messages in a list of frames.
 type Messages struct {
-	Frames []Frame // that have not been read
+	Frames []Frame // the frames that have not been read yet
 
-	rest []byte // of a bundle
+	rest []byte // the unread part of the current bundle
 }
 
-// Next returns the next message for ParseMessage. The rest of a malformed bundle counts as one empty message.
+// Next returns the next encoded message, to be passed to ParseMessage. If a bundle is malformed, its remainder is
+// returned as one empty message.
 func (r *Messages) Next() (message []byte, ok bool) {
 	for len(r.rest) == 0 {
 		if len(r.Frames) == 0 {

@@ -47,8 +47,8 @@ func (l *keepingLinks) messages(t *testing.T) (all []*raft.Message) {
 }
 
 func TestBundlesKeepTheOrderOfMessages(t *testing.T) {
-	half := appendOf(1, bundleBytes/2)
-	sent := []*raft.Message{appendOf(2, 9), heartbeat(), half, half, appendOf(1, bundleBytes), heartbeat()}
+	half := appendOf(1, maxBundleBytes/2)
+	sent := []*raft.Message{appendOf(2, 9), heartbeat(), half, half, appendOf(1, maxBundleBytes), heartbeat()}
 	for understood, want := range map[bool][]Kind{
 		true:  {Bundle, Bundle, RaftData, Bundle},
 		false: slices.Repeat([]Kind{RaftData}, len(sent)),

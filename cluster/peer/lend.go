@@ -8,18 +8,19 @@ import (
 	"duva/raft"
 )
 
-// Lender is implemented by Links that can write long entries from where they are.
+// Lender is implemented by Links that can send large entries without copying them.
 type Lender interface {
-	// QueueParts is Queue for a body in parts. Those of up to 4 MiB may change after the call, the others never.
+	// QueueParts is like Queue, but takes the body in parts. The caller may reuse the parts after the call if they
+	// total at most 4 MiB. Otherwise it must never modify them.
 	QueueParts(to raft.NodeID, kind Kind, parts [][]byte)
 }
 
-// headLender is a Lender that takes the head of the frame from its caller, who already has the checksums of the entries.
+// headLender is a Lender that accepts a precomputed frame header, since the caller already has the entries' checksums.
 type headLender interface {
 	QueueWithHead(to raft.NodeID, head [HeadBytes]byte, parts [][]byte)
 }
 
-// HeadOfParts is Head for a body in parts. It also returns the length of the body.
+// HeadOfParts is like Head, but takes the body in parts. It also returns the body's total length.
 func HeadOfParts(kind Kind, parts [][]byte) (_ [HeadBytes]byte, length int) {
 	crc := uint32(kind)
 	for _, p := range parts {
@@ -28,12 +29,12 @@ func HeadOfParts(kind Kind, parts [][]byte) (_ [HeadBytes]byte, length int) {
 	return newHead(kind, length, crc), length
 }
 
-// lentBytes is the length of the shortest entry whose copies take longer than a write of its own.
-const lentBytes = 64 << 10
+// minLentBytes is the entry size from which copying costs more than a separate write.
+const minLentBytes = 64 << 10
 
-func isLent(e raft.Entry) bool { return len(e.Data) >= lentBytes }
+func isLent(e raft.Entry) bool { return len(e.Data) >= minLentBytes }
 
-// lend queues a message without a copy of its long entries. It returns false if there are none, or no Lender.
+// lend queues m without copying its large entries. It returns false if m has none, or if the Links are not a Lender.
 func (s *Sender) lend(to raft.NodeID, kind Kind, m *raft.Message) bool {
 	lender, ok := s.Links.(Lender)
 	if !ok || !slices.ContainsFunc(m.Entries, isLent) {
@@ -67,24 +68,24 @@ func (s *Sender) lend(to raft.NodeID, kind Kind, m *raft.Message) bool {
 	return true
 }
 
-// headOfLent is HeadOfParts for the parts of lend, of which every second one is a long entry. It does not read those,
-// because they have their checksums.
+// headOfLent is a faster HeadOfParts for the parts built by lend, where every second part is a large entry. It uses
+// those entries' stored checksums instead of reading their data.
 func headOfLent(kind Kind, parts [][]byte, entries []raft.Entry) [HeadBytes]byte {
 	crc, length := sum(kind, parts[0]), len(parts[0])
 	for _, e := range entries {
 		if isLent(e) {
 			parts = parts[2:]
-			crc = crc32.Update(joinSums(crc, e.Sum, len(e.Data)), castagnoli, parts[0])
+			crc = crc32.Update(combineCRC(crc, e.Sum, len(e.Data)), castagnoli, parts[0])
 			length += len(e.Data) + len(parts[0])
 		}
 	}
 	return newHead(kind, length, crc)
 }
 
-// joinSums returns the checksum of two pieces from their checksums and the length of the second one.
+// combineCRC returns the checksum of two concatenated pieces, given their checksums and the length of the second.
 //
-// A checksum is a polynomial with reversed bits, and each further byte multiplies it by x^8.
-func joinSums(first, second uint32, length int) uint32 {
+// A CRC is a polynomial with its bits reversed, and appending a byte multiplies it by x^8.
+func combineCRC(first, second uint32, length int) uint32 {
 	const one = 1 << 31
 	for power := uint32(one >> 8); length > 0; length, power = length/2, multiply(power, power) {
 		if length%2 == 1 {
@@ -94,7 +95,7 @@ func joinSums(first, second uint32, length int) uint32 {
 	return first ^ second
 }
 
-// multiply returns the product of two such polynomials, modulo that of CRC-32C.
+// multiply returns the product of two bit-reversed polynomials, modulo the CRC-32C polynomial.
 func multiply(a, b uint32) (product uint32) {
 	for ; a != 0; a <<= 1 {
 		product ^= a >> 31 * b

@@ -25,7 +25,7 @@ func (l *lendingLinks) QueueParts(_ raft.NodeID, _ Kind, parts [][]byte) {
 
 func TestLongEntriesAreSentWithoutACopy(t *testing.T) {
 	var l lendingLinks
-	s, m := Sender{Links: &l}, appendOf(3, lentBytes)
+	s, m := Sender{Links: &l}, appendOf(3, minLentBytes)
 	m.Entries[1].Data, m.Fence.Branch = []byte("short"), 7 // the branch follows the entries
 	s.Send(nodeB, m)
 	require.Len(t, l.parts, 5)
@@ -48,7 +48,7 @@ func (l *headLendingLinks) QueueWithHead(_ raft.NodeID, head [HeadBytes]byte, pa
 func TestTheChecksumOfAFrameFollowsFromThoseOfItsEntries(t *testing.T) {
 	var l headLendingLinks
 	s, random := Sender{Links: &l}, rand.NewChaCha8([32]byte{})
-	for _, sizes := range [][]int{{lentBytes}, {5, lentBytes + 1, 0, 100_003}, {1<<20 - 1, lentBytes, 7}} {
+	for _, sizes := range [][]int{{minLentBytes}, {5, minLentBytes + 1, 0, 100_003}, {1<<20 - 1, minLentBytes, 7}} {
 		m := appendOf(len(sizes), 0)
 		for i, size := range sizes {
 			e := &m.Entries[i]

@@ -6,24 +6,25 @@ import (
 	"slices"
 )
 
-// The file with the secret may change while a node runs, and not at the same time on all nodes. So a node may know
-// several secrets, but the dialled node has to prove one first. To help it choose, the nonce of the dialling node ends
-// with a hint at its newest secret. Without a known hint, as from an older release, the dialled node uses the secret of
-// its start. The hint only selects a secret; both ends still prove it.
+// The secret file may change while the cluster is running, and not on all nodes at once. A node may therefore know
+// several secrets, but the dialled node has to send its proof first. To help it choose, the dialling node ends its
+// nonce with a hint derived from its newest secret. If the dialled node does not recognize the hint, for example
+// because the peer runs an older release, it uses the secret that it loaded at startup. The hint only selects a secret;
+// both ends still have to prove that they know it.
 
-// hintAt is the offset of the hint in a nonce.
-const hintAt = 13
+// hintOffset is where the hint starts in a nonce.
+const hintOffset = 13
 
-// withHint returns the nonce with the hint at a secret.
+// withHint returns nonce with its last bytes replaced by the hint for secret.
 func withHint(nonce [16]byte, secret []byte) [16]byte {
 	mac := hmac.New(sha256.New, secret)
 	mac.Write([]byte("hint"))
-	mac.Write(nonce[:hintAt])
-	copy(nonce[hintAt:], mac.Sum(nil))
+	mac.Write(nonce[:hintOffset])
+	copy(nonce[hintOffset:], mac.Sum(nil))
 	return nonce
 }
 
-// diallingNonce returns the nonce of a hello.
+// diallingNonce returns the nonce to send in a hello frame.
 func (o *Options) diallingNonce() [16]byte {
 	switch {
 	case len(o.Secret) == 0:
@@ -34,7 +35,7 @@ func (o *Options) diallingNonce() [16]byte {
 	return withHint(o.Nonce, o.LaterSecrets[len(o.LaterSecrets)-1])
 }
 
-// adoptSecret continues the handshake with a later secret, if one fits.
+// adoptSecret switches the handshake to the first of LaterSecrets that satisfies fits, if any.
 func (h *Handshake) adoptSecret(fits func(secret []byte) bool) {
 	i := slices.IndexFunc(h.opt.LaterSecrets, fits)
 	if i >= 0 {

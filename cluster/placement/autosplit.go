@@ -1,14 +1,14 @@
 package placement
 
-// The shares of the slots that a node may lead, in percent of the mean.
+// The acceptable range for the number of slots that a node leads, as a percentage of the mean.
 const (
-	leastShare = 75
-	mostShare  = 115
+	minShare = 75
+	maxShare = 115
 )
 
-// Outgrown returns the shards that have to split before each node can lead about the same number of slots.
-// A split cannot be undone, so it returns none while members come or go. A single shard has features that several
-// lack, and never splits by itself.
+// Outgrown returns the shards that must split before each node can lead about the same number of slots. A split cannot
+// be undone, so it returns nothing while members are joining or leaving. A cluster with a single shard never splits
+// automatically, because some features only work with one shard.
 func Outgrown(in *Input) (shards []int) {
 	t := in.Topology
 	layout, present, nodes := t.Layout(), t.Present(), len(t.Members)
@@ -36,6 +36,6 @@ func Outgrown(in *Input) (shards []int) {
 }
 
 func sharesEvenly(shards, nodes int) bool {
-	least, most := shards/nodes, (shards+nodes-1)/nodes
-	return 100*least*nodes >= leastShare*shards && 100*most*nodes <= mostShare*shards
+	minShards, maxShards := shards/nodes, (shards+nodes-1)/nodes
+	return 100*minShards*nodes >= minShare*shards && 100*maxShards*nodes <= maxShare*shards
 }

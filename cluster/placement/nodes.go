@@ -2,11 +2,12 @@ package placement
 
 import "math/bits"
 
-// nodes is a set of nodes: bit i stands for the topology's member i. raft.MaxMembers fit.
-// It is no array, because the compiler keeps only a struct in registers.
+// nodes is a bit set in which bit i represents the topology's member i. It has room for raft.MaxMembers. It is a struct
+// because the compiler keeps structs in registers, but not arrays.
 type nodes struct{ a, b, c, d uint64 }
 
-// only returns the set of one node. A shift by 64 or more gives 0, also if the count has wrapped around.
+// only returns the set that contains just node. It relies on shifts by 64 or more yielding 0, which includes the shifts
+// whose unsigned count has wrapped around.
 func only(node int) nodes {
 	i := uint(node)
 	return nodes{1 << i, 1 << (i - 64), 1 << (i - 128), 1 << (i - 192)}

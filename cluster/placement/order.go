@@ -8,15 +8,15 @@ import (
 	"duva/cluster/topology"
 )
 
-// orderLeaders lets the nodes of a new cluster lead ranges of slots in the order of their addresses, as redis-cli
-// creates a cluster. Predis assumes that order until it is redirected.
+// orderLeaders assigns a new cluster's slot ranges to leaders in address order, as redis-cli does when it creates a
+// cluster. Predis assumes this order until it is redirected.
 //
-// It acts only while all shards have the same replicas and leader. They can then exchange their planned seats without
-// a further copy, and each node keeps its share.
+// It only acts while all shards still have the same replicas and leader. At that point, shards can swap their planned
+// placements without copying any extra data, and each node's share stays the same.
 func (p *plan) orderLeaders(in *Input) {
 	t := in.Topology
 	if p.count == 0 || len(p.shards)%p.count != 0 {
-		return // Predis also assumes equal ranges
+		return // Predis also assumes that the ranges have equal sizes
 	}
 	first := t.Shards[0]
 	for s, shard := range t.Shards {
@@ -36,7 +36,7 @@ func (p *plan) orderLeaders(in *Input) {
 
 var number = regexp.MustCompile(`[0-9]+`)
 
-// sortable pads the numbers in an address, so that 10.0.0.9 precedes 10.0.0.10.
+// sortable zero-pads the numbers in an address, so that 10.0.0.9 sorts before 10.0.0.10.
 func sortable(address string) string {
 	const width = 10
 	return number.ReplaceAllStringFunc(address, func(digits string) string {

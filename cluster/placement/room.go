@@ -7,22 +7,22 @@ import (
 	"duva/raft"
 )
 
-// tolerance is the part of its limit by which a plan may overfill a node. Sizes are estimates, and a new node must be
-// able to replace a full one with the same limit.
+// tolerance lets a plan exceed a node's memory limit by 1/tolerance of that limit. Sizes are estimates, and a new node
+// must be able to replace a full one that has the same limit.
 const tolerance = 32
 
-// room is the memory that the nodes have left for further replicas. The zero value limits nothing.
+// room tracks how much memory each node has left for additional replicas. The zero value imposes no limits.
 type room struct {
-	sizes   []int64 // by shard
-	largest int64   // of the sizes
+	sizes   []int64 // indexed by shard
+	largest int64   // the maximum of sizes
 	limited nodes
-	tight   nodes   // those that lack room for the largest shard
-	left    []int64 // by node, if it is limited
-	counted []nodes // by shard: the nodes that had or awaited a replica before the plan
+	tight   nodes   // nodes without enough room for the largest shard
+	left    []int64 // free bytes per node; only valid for limited nodes
+	counted []nodes // per shard, the nodes that held or were assigned a replica before this plan
 }
 
-// newRoom counts the replicas that the nodes have or await. One that leaves makes room only when it is gone, because
-// its successor is copied first.
+// newRoom charges each node for the replicas that it holds or has been assigned. A replica that is moving away frees
+// its memory only once it is gone, because its replacement is copied first.
 func newRoom(in *Input, index map[raft.NodeID]int) room {
 	if len(in.Limits) == 0 {
 		return room{}
@@ -59,7 +59,7 @@ func newRoom(in *Input, index map[raft.NodeID]int) room {
 	return r
 }
 
-// change adds to the room of a limited node.
+// change adjusts a limited node's free memory by bytes.
 func (r *room) change(node int, bytes int64) {
 	r.left[node] += bytes
 	r.tight = r.tight.without(node)
@@ -68,7 +68,7 @@ func (r *room) change(node int, bytes int64) {
 	}
 }
 
-// cost returns the room that a replica of a shard takes from a node.
+// cost returns how much additional memory a replica of shard would use on node.
 func (r *room) cost(shard, node int) int64 {
 	if !r.limited.has(node) || r.counted[shard].has(node) {
 		return 0
@@ -76,20 +76,20 @@ func (r *room) cost(shard, node int) int64 {
 	return r.sizes[shard]
 }
 
-// book records that a node gets one replica of a shard more, or with -1 one less.
+// book records that node gains (replicas = 1) or loses (replicas = -1) a replica of shard.
 func (r *room) book(shard, node int, replicas int64) {
 	if r.limited.has(node) {
 		r.change(node, -replicas*r.cost(shard, node))
 	}
 }
 
-// takers returns the nodes that may get a further replica of a shard.
-func (p *plan) takers(shard int) nodes {
-	return p.roomy(shard, p.take.except(p.holders(shard)))
+// candidates returns the nodes that may receive a new replica of shard.
+func (p *plan) candidates(shard int) nodes {
+	return p.withRoom(shard, p.take.except(p.holders(shard)))
 }
 
-// roomy returns the nodes of a set that hold a shard, or have room for it.
-func (p *plan) roomy(shard int, set nodes) nodes {
+// withRoom returns the nodes in set that already hold shard or have room for it.
+func (p *plan) withRoom(shard int, set nodes) nodes {
 	tight := set.and(p.room.tight)
 	if tight.empty() {
 		return set
@@ -102,7 +102,7 @@ func (p *plan) roomy(shard int, set nodes) nodes {
 	return set
 }
 
-// Copied returns the shards of which a plan makes further replicas.
+// Copied returns the shards for which the planned places require a new replica to be copied.
 func Copied(t *topology.Topology, places []topology.Place) (shards []int) {
 	for _, p := range places {
 		if slices.ContainsFunc(p.Want, func(w topology.Want) bool { return !t.Shards[p.Shard].Wants(w.Node) }) {
@@ -112,12 +112,12 @@ func Copied(t *topology.Topology, places []topology.Place) (shards []int) {
 	return shards
 }
 
-// Stranded returns the shards that would stay on a member after its drain, only because no other node has room.
+// Stranded returns the shards that could not be drained from member id solely because no other node has room for them.
 func Stranded(in Input, id raft.NodeID) (shards []int) {
 	t := *in.Topology
 	t.Members = slices.Clone(t.Members)
 	t.Member(id).Draining = true
-	in.Topology, in.Even, in.Have = &t, false, nil // the moves under way will end
+	in.Topology, in.Even, in.Have = &t, false, nil // assume that the moves in progress complete
 	after := func() []topology.Shard {
 		all := slices.Clone(t.Shards)
 		for _, p := range Plan(&in) {

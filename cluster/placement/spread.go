@@ -7,31 +7,32 @@ import (
 
 // flow describes how load may move between nodes.
 type flow struct {
-	ways func(shard int, from seat) (to nodes) // one unit of the shard's load may move to any of these
-	cost func(shard, from, to int) int         // the cheapest shard moves
-	move func(shard, from, to int)             // also updates the load
+	ways func(shard int, from seat) (to nodes) // nodes that could take a unit of the shard's load
+	cost func(shard, from, to int) int         // the shard with the lowest cost is moved
+	move func(shard, from, to int)             // must also update the load
 }
 
-// spreader is the state of plan.spread. A move costs time for the shards of the nodes concerned, not for all shards.
+// spreader holds the state of plan.spread. It is indexed so that a move takes time proportional to the shards on the
+// nodes involved, not to all shards.
 type spreader struct {
 	*plan
 	flow
-	units  []int     // by node: its load
-	offers [][]offer // by node, in the order of the shards
-	next   []nodes   // by node, if it is known: the nodes to which it can give load
+	units  []int     // load per node
+	offers [][]offer // per node, sorted by shard
+	next   []nodes   // per node, the cached result of reach; valid if the node is in known
 	known  nodes
 
-	before, queue []int // scratch space of search
+	before, queue []int // scratch space for search
 }
 
-// offer has the nodes to which one node can give its load of a shard, if they have room.
+// offer lists the nodes that could take over one node's load for a shard, provided that they have room.
 type offer struct {
 	shard int
 	to    nodes
 }
 
-// spread moves load from the node with most to the node with least until they differ by less than 2. If no shard can
-// move between the two, one moves to a third node and another one from there.
+// spread moves load from the most loaded node to the least loaded one until they differ by less than 2. If no shard can
+// move directly between the two, load is passed along a path of intermediate nodes.
 func (p *plan) spread(load []int, f flow) {
 	if len(load) == 0 || slices.Max(load)-slices.Min(load) < 2 {
 		return
@@ -42,7 +43,7 @@ func (p *plan) spread(load []int, f flow) {
 		s.list(shard)
 	}
 	for path := s.path(); path != nil; path = s.path() {
-		for i := len(path) - 1; i > 0; i-- { // the last hop first: it makes no other hop impossible
+		for i := len(path) - 1; i > 0; i-- { // start with the last hop, which cannot invalidate the earlier ones
 			s.hop(path[i-1], path[i])
 		}
 	}
@@ -52,14 +53,14 @@ func (s *spreader) find(node, shard int) (int, bool) {
 	return slices.BinarySearchFunc(s.offers[node], shard, func(o offer, shard int) int { return o.shard - shard })
 }
 
-// list updates the offers of the holders of a shard.
+// list updates the offers of all nodes that hold shard.
 func (s *spreader) list(shard int) {
 	for _, w := range s.shards[shard] {
 		s.offer(w.node, offer{shard, s.ways(shard, w)})
 	}
 }
 
-// offer replaces the offer of a node for a shard.
+// offer replaces node's offer for o.shard.
 func (s *spreader) offer(node int, o offer) {
 	i, found := s.find(node, o.shard)
 	switch {
@@ -73,35 +74,35 @@ func (s *spreader) offer(node int, o offer) {
 	s.known = s.known.without(node)
 }
 
-// hop moves the cheapest shard between two nodes.
+// hop moves the cheapest shard from giver to taker.
 func (s *spreader) hop(giver, taker int) {
-	best, least, to := -1, math.MaxInt, only(taker)
+	best, minCost, to := -1, math.MaxInt, only(taker)
 	for _, o := range s.offers[giver] {
-		if s.roomy(o.shard, o.to.and(to)).empty() {
+		if s.withRoom(o.shard, o.to.and(to)).empty() {
 			continue
 		}
 		cost := s.cost(o.shard, giver, taker)
-		if cost < least {
-			best, least = o.shard, cost
+		if cost < minCost {
+			best, minCost = o.shard, cost
 		}
 	}
 	wasTight := s.room.tight.has(giver)
 	s.move(best, giver, taker)
 	s.offer(giver, offer{shard: best})
 	s.list(best)
-	if wasTight || s.room.tight.has(taker) { // other shards may fit now, or no longer
+	if wasTight || s.room.tight.has(taker) { // the set of shards that fit on these nodes may have changed
 		s.known = nodes{}
 	}
 }
 
-// reach returns the nodes to which a node can give load.
+// reach returns the nodes to which node can pass load directly.
 func (s *spreader) reach(node int) nodes {
 	if !s.known.has(node) {
 		var to nodes
 		for _, o := range s.offers[node] {
 			further := o.to.except(to)
 			if !further.empty() {
-				to = to.or(s.roomy(o.shard, further))
+				to = to.or(s.withRoom(o.shard, further))
 			}
 		}
 		s.next[node], s.known = to, s.known.with(node)
@@ -109,22 +110,24 @@ func (s *spreader) reach(node int) nodes {
 	return s.next[node]
 }
 
-// path returns the shortest path from the node with most load that can give some to a node with at least 2 less.
+// path returns the shortest path from an overloaded node to a node whose load is lower by at least 2, or nil if there
+// is none. It tries the most loaded nodes first.
 func (s *spreader) path() []int {
-	var seen nodes // a search that has failed rules out all that it has reached, since later sources have no more load
-	least := slices.Min(s.units)
+	// Nodes reached by a failed search can be skipped in later ones, because later sources have no more load.
+	var seen nodes
+	minLoad := slices.Min(s.units)
 	for {
-		source, most := -1, least+1
+		source, maxLoad := -1, minLoad+1
 		for i, units := range s.units {
-			if units > most && len(s.offers[i]) > 0 && !seen.has(i) {
-				source, most = i, units
+			if units > maxLoad && len(s.offers[i]) > 0 && !seen.has(i) {
+				source, maxLoad = i, units
 			}
 		}
 		if source < 0 {
 			return nil
 		}
-		best := s.search(source, least, &seen)
-		if most-s.units[best] < 2 {
+		best := s.search(source, minLoad, &seen)
+		if maxLoad-s.units[best] < 2 {
 			continue
 		}
 		path := []int{best}
@@ -135,11 +138,12 @@ func (s *spreader) path() []int {
 	}
 }
 
-// search returns the nearest of the emptiest nodes that the load of a source can reach. No node has less than least.
-func (s *spreader) search(source, least int, seen *nodes) (best int) {
+// search runs a breadth-first search from source and returns the least loaded node that it reaches, preferring the
+// nearest. It stops early at minLoad, the lowest load in the cluster.
+func (s *spreader) search(source, minLoad int, seen *nodes) (best int) {
 	best, *seen = source, seen.with(source)
 	s.queue = append(s.queue[:0], source)
-	for i := 0; i < len(s.queue) && s.units[best] > least; i++ {
+	for i := 0; i < len(s.queue) && s.units[best] > minLoad; i++ {
 		found := s.reach(s.queue[i]).except(*seen)
 		for node := range found.all {
 			s.before[node], s.queue = s.queue[i], append(s.queue, node)

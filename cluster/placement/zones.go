@@ -6,7 +6,7 @@ import (
 	"duva/cluster/topology"
 )
 
-// zonesOf returns for each member the other members of its zone. A member without a zone has none.
+// zonesOf returns, for each member, the other members in the same zone. The set is empty for a member without a zone.
 func zonesOf(members []topology.Member) []nodes {
 	near := make([]nodes, len(members))
 	zones := map[string]nodes{}
@@ -21,21 +21,21 @@ func zonesOf(members []topology.Member) []nodes {
 	return near
 }
 
-// crowd returns how many nodes of a set share the zone of a node, without that node itself.
+// crowd returns the number of other nodes in set that are in the same zone as node.
 func (p *plan) crowd(node int, set nodes) int { return p.near[node].and(set).len() }
 
-// within returns those candidates that share their zone with at most the given number of nodes of a set.
-// No candidate may be in the set.
-func (p *plan) within(candidates, set nodes, most int) nodes {
+// within returns the candidates that share their zone with at most limit nodes in set. candidates and set must be
+// disjoint.
+func (p *plan) within(candidates, set nodes, limit int) nodes {
 	for i := range set.all {
-		if p.crowd(i, set) >= most {
+		if p.crowd(i, set) >= limit {
 			candidates = candidates.except(p.near[i])
 		}
 	}
 	return candidates
 }
 
-// apart returns those candidates whose zones have the fewest nodes of a set, and this number.
+// apart returns the candidates whose zones contain the fewest nodes from set, along with that count.
 func (p *plan) apart(candidates, set nodes) (best nodes, crowd int) {
 	if candidates.empty() {
 		return candidates, math.MaxInt
@@ -46,15 +46,15 @@ func (p *plan) apart(candidates, set nodes) (best nodes, crowd int) {
 	return p.within(candidates, set, crowd), crowd
 }
 
-// newcomer returns the best node for a further replica of a shard beside those on the nodes of a set, or -1 if no node can take one.
-// crowd is the number of these replicas in its zone.
+// newcomer returns the best node for a new replica of shard, given that the nodes in beside hold the other replicas. It
+// returns -1 if no node can take one. crowd is the number of those replicas in the chosen node's zone.
 func (p *plan) newcomer(shard int, beside nodes) (node, crowd int) {
-	best, crowd := p.apart(p.takers(shard), beside)
+	best, crowd := p.apart(p.candidates(shard), beside)
 	return p.emptiest(best), crowd
 }
 
-// separate moves replicas of a shard to other zones, as long as those have fewer of them. Each move makes the zones more even, so it
-// ends. The preferred leader moves last.
+// separate moves a shard's replicas to zones that have fewer of them, for as long as that is possible. It terminates
+// because each move makes the distribution more even. The preferred leader is moved last.
 func (p *plan) separate(shard int) {
 	for i := len(p.shards[shard]) - 1; i >= 0; i-- {
 		from := p.shards[shard][i].node
@@ -70,7 +70,8 @@ func (p *plan) separate(shard int) {
 	}
 }
 
-// separateVoters lets a learner vote in place of a voter, if the zone of the learner has fewer votes. That costs a copy of the data.
+// separateVoters swaps the roles of a learner and a voter if the learner's zone has fewer votes. A swap costs a copy of
+// the data.
 func (p *plan) separateVoters(shard int) {
 	seats := p.shards[shard]
 	for i := range seats {
@@ -84,12 +85,13 @@ func (p *plan) separateVoters(shard int) {
 	}
 }
 
-// mostCrowdedVoter returns the last of those voting replicas of a shard that share their zone with the most nodes of a set.
+// mostCrowdedVoter returns the index of the shard's voter that shares its zone with the most nodes in set. Ties go to
+// the last one.
 func (p *plan) mostCrowdedVoter(shard int, set nodes) (best int) {
-	most := -1
+	maxCrowd := -1
 	for i, w := range p.shards[shard] {
-		if crowd := p.crowd(w.node, set); w.voter && crowd >= most {
-			best, most = i, crowd
+		if crowd := p.crowd(w.node, set); w.voter && crowd >= maxCrowd {
+			best, maxCrowd = i, crowd
 		}
 	}
 	return best

@@ -9,17 +9,17 @@ import (
 	"duva/raft"
 )
 
-// In a cluster without disks, a shard that has lost its majority begins anew, without keys. That takes two entries. The first one closes the
-// shard, and each member drops its replica when it learns of that. The second one follows when all members have done so, or have ended. It
-// names the nodes that begin the next history of the shard.
+// In a cluster without disks, a shard that has lost its quorum restarts empty, on a new branch of its history. This
+// takes two entries. The first closes the shard, and each member drops its replica when it sees that. The second is
+// proposed once every member has either done so or stopped. It lists the nodes that found the new branch.
 
-// BranchLevel is the lowest level on which a shard can begin anew.
+// BranchLevel is the lowest feature level at which a shard can restart empty.
 const BranchLevel = level.Branches
 
-// Closed reports whether the shard waits until no member has a replica of it.
+// Closed reports whether the shard is waiting for all members to drop their replicas before it restarts.
 func (s *Shard) Closed() bool { return s.Branch%2 == 1 }
 
-// branch closes the shards whose places in the entry are empty, and opens the others.
+// branch applies a branch entry. It closes each listed shard that has an empty placement, and reopens the rest.
 func (t *Topology) branch(e *Entry) (refusal string) {
 	switch {
 	case t.Level < BranchLevel:
@@ -52,7 +52,7 @@ func (t *Topology) branch(e *Entry) (refusal string) {
 	return ""
 }
 
-// appendBranch appends the branch of a shard, if the level has any.
+// appendBranch encodes a shard's branch and founders, if the feature level supports them.
 func (t *Topology) appendBranch(dst []byte, s *Shard) []byte {
 	if t.Level < BranchLevel {
 		return dst
@@ -64,7 +64,7 @@ func (t *Topology) appendBranch(dst []byte, s *Shard) []byte {
 	return dst
 }
 
-// shard decodes the wanted replicas of a shard, and the output of appendBranch.
+// shard decodes a shard's desired replicas, followed by the output of appendBranch.
 func (d *decoder) shard(level int) Shard {
 	s := Shard{Want: d.want()}
 	if level >= BranchLevel {

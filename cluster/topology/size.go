@@ -7,7 +7,7 @@ import (
 	"duva/raft"
 )
 
-// checkSize returns the reason why the cluster cannot have a further member, or "".
+// checkSize returns the reason why the cluster cannot accept another member, or "" if it can.
 func (t *Topology) checkSize() string {
 	n := len(t.Members)
 	full := fmt.Sprintf("the cluster has %d members, which is the limit", n)

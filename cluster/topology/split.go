@@ -9,12 +9,13 @@ import (
 	"duva/raft"
 )
 
-// A split takes two entries. SplitEntry marks shards, whose leaders then seal their groups. SplitDoneEntry follows when
-// a majority has replicas of the children, and replaces the shards by these. Only then may their members change.
+// A split takes two entries. SplitEntry marks the shards as splitting, and their leaders then seal their Raft groups.
+// Once a majority has replicas of the child shards, SplitDoneEntry replaces the parents with their children. Only then
+// may the children's membership change.
 //
-// Topology.Shards is a table by number, in which only the present shards have wanted replicas.
+// Topology.Shards is indexed by shard number. Only the present shards have desired replicas.
 
-// Layout returns the numbers and slots of the shards. The caller must not split it.
+// Layout returns the mapping between shard numbers and slots. It is shared, so the caller must not call Split on it.
 func (t *Topology) Layout() *cache.Layout {
 	if t.layout == nil {
 		return &cache.Layout{Shards: len(t.Shards)}
@@ -34,16 +35,16 @@ func (t *Topology) Groups() []raft.Group {
 	return groups
 }
 
-// Has reports whether a shard is present.
+// Has reports whether a shard is present, that is, created and not yet split.
 func (t *Topology) Has(shard int) bool { return t.Layout().Has(shard) }
 
-// HasSplit reports whether children have replaced a shard.
+// HasSplit reports whether a shard has been replaced by its children.
 func (t *Topology) HasSplit(shard int) bool {
 	l := t.Layout()
 	return l.Names(shard) && l.Shard(l.FirstSlot(shard)) > shard
 }
 
-// CheckSplit returns the reason why a shard cannot begin to split, or "".
+// CheckSplit returns the reason why a shard cannot start splitting, or "" if it can.
 func (t *Topology) CheckSplit(shard int) (refusal string) {
 	switch l := t.Layout(); {
 	case t.Level < level.Splits:
@@ -75,7 +76,8 @@ func (t *Topology) beginSplits(e *Entry) (refusal string) {
 	return ""
 }
 
-// endSplits needs no mark, which the meta group may have lost under a weak fsync policy.
+// endSplits replaces the entry's shards with their children. It does not require them to be marked as splitting,
+// because the meta group may have lost that entry under a weak fsync policy.
 func (t *Topology) endSplits(e *Entry) (refusal string) {
 	for _, p := range e.Places {
 		if refusal = t.CheckSplit(p.Shard); refusal != "" {
@@ -84,7 +86,7 @@ func (t *Topology) endSplits(e *Entry) (refusal string) {
 		if !t.FixesSpread() {
 			t.SpreadKeys = e.SpreadKeys
 		}
-		if len(t.Shards) == 1 { // the operator has chosen to grow
+		if len(t.Shards) == 1 { // splitting the only shard means that the operator has chosen to grow
 			t.SizedFor = 0
 		}
 		t.Split(p.Shard)
@@ -92,15 +94,15 @@ func (t *Topology) endSplits(e *Entry) (refusal string) {
 	return ""
 }
 
-// Split replaces a present shard by its children. Copies of t do not change.
+// Split replaces a present shard with its children. Existing copies of t are not affected.
 func (t *Topology) Split(shard int) {
 	finer := t.Layout().Fork()
 	finer.Split(shard)
 	*t = t.Refined(finer)
 }
 
-// Refined returns a copy with a layout that has all splits of t, and perhaps further ones.
-// New shards inherit the wanted replicas and the branch of their ancestors.
+// Refined returns a copy of t with the layout finer, which must include all of t's splits and may have more. New shards
+// inherit their ancestor's desired replicas and branch.
 func (t *Topology) Refined(finer *cache.Layout) Topology {
 	next, coarser := *t, t.Layout()
 	next.layout, next.Shards = finer, make([]Shard, finer.Numbers())
@@ -121,7 +123,7 @@ func (t *Topology) enterLevel(next int) {
 	t.Level = next
 }
 
-// appendSplits appends the fields that concern splits, if the level has any.
+// appendSplits encodes the split-related fields, if the feature level supports splits.
 func (t *Topology) appendSplits(dst []byte) []byte {
 	if t.Level < level.Splits {
 		return dst

@@ -7,13 +7,15 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// Each member announces its list of spread-keys among its traits. The entry that creates a sharded cluster, or the one
-// that begins the first split, fixes the list. Entries and snapshots without any list have no bytes for it.
+// Each member announces its spread-keys list as part of its Traits. The cluster's list becomes permanent with the entry
+// that creates a sharded cluster, or with the entry that starts the first split. If all lists are empty, entries and
+// snapshots omit them entirely.
 
-// maxSpread is the longest list.
+// maxSpread is the maximum length of a spread-keys list, in bytes.
 const maxSpread = 1024
 
-// withSpread is added to the kind of an entry that ends with two lists: its own one, and that of its node.
+// withSpread is a flag in an entry's kind. It means that the entry ends with two spread-keys lists: the entry's own,
+// and its node's.
 const withSpread = 0x40
 
 // FixesSpread reports whether SpreadKeys can no longer change.
@@ -21,7 +23,8 @@ func (t *Topology) FixesSpread() bool {
 	return t.SpreadKeys != "" || len(t.Shards) > 1 || t.Shards[0].Splitting
 }
 
-// fixSpread fixes the list of the node that has proposed the first split, if all members have that list.
+// fixSpread makes list, which comes from the node that proposed the first split, the cluster's permanent spread-keys.
+// It refuses unless all members have announced the same list.
 func (t *Topology) fixSpread(list string) (refusal string) {
 	if t.FixesSpread() {
 		return ""
@@ -37,7 +40,7 @@ func (t *Topology) fixSpread(list string) (refusal string) {
 	return ""
 }
 
-// checkSpread returns the reason why a node cannot be a member with the list that it has announced, or "".
+// checkSpread returns the reason why m's announced spread-keys prevent it from being a member, or "" if they do not.
 func (t *Topology) checkSpread(m *Member) (refusal string) {
 	if m.Traits == (Traits{}) || !t.FixesSpread() || m.SpreadKeys == t.SpreadKeys {
 		return ""
@@ -46,13 +49,13 @@ func (t *Topology) checkSpread(m *Member) (refusal string) {
 		t.SpreadKeys, m.ID, m.SpreadKeys)
 }
 
-func (t *Topology) hasLists() bool {
+func (t *Topology) hasSpreadKeys() bool {
 	return t.SpreadKeys != "" || slices.ContainsFunc(t.Members, func(m Member) bool { return m.SpreadKeys != "" })
 }
 
-// appendSpread appends the lists of the cluster and its members, if there are any.
+// appendSpread encodes the spread-keys lists of the cluster and its members, unless they are all empty.
 func (t *Topology) appendSpread(dst []byte) []byte {
-	if !t.hasLists() {
+	if !t.hasSpreadKeys() {
 		return dst
 	}
 	dst = appendString(dst, t.SpreadKeys)
@@ -62,7 +65,7 @@ func (t *Topology) appendSpread(dst []byte) []byte {
 	return dst
 }
 
-// spread decodes the output of appendSpread, which is the end of a snapshot.
+// spread decodes the output of appendSpread, which comes last in a snapshot.
 func (d *decoder) spread(t *Topology) {
 	if t.Level < level.Spread || len(d.Rest) == 0 {
 		return
@@ -71,14 +74,15 @@ func (d *decoder) spread(t *Topology) {
 	for i := range t.Members {
 		t.Members[i].SpreadKeys = d.text(maxSpread)
 	}
-	if !t.hasLists() {
+	if !t.hasSpreadKeys() {
 		d.Fail()
 	}
 }
 
-// checkSpreadLevel refuses an entry with a list that the snapshots of its level could not hold.
+// checkSpreadLevel rejects an entry that sets a spread-keys list if snapshots cannot store it at the current feature
+// level.
 func (t *Topology) checkSpreadLevel() (refusal string) {
-	if t.Level < level.Spread && t.hasLists() {
+	if t.Level < level.Spread && t.hasSpreadKeys() {
 		return fmt.Sprintf("spread-keys needs level %d", level.Spread)
 	}
 	return ""

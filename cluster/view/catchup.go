@@ -1,6 +1,6 @@
 package view
 
-// catchUpFields returns the fields of INFO replication that show the progress of a catch-up.
+// catchUpFields returns the INFO replication fields that show this node's progress in catching up.
 func (v *View) catchUpFields() [][2]string {
 	c := &v.CatchUp
 	return pairs("catch_up_shards", c.Shards, "catch_up_entries", c.Entries,

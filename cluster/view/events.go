@@ -6,8 +6,9 @@ import (
 	"duva/raft"
 )
 
-// ReplicaEvents returns the channels and messages by which Sentinel reports the followers that have come, failed or
-// returned between two views. Libraries read the list of replicas again after each. Both views have a leader.
+// ReplicaEvents returns the Sentinel events, as pairs of channel and message, for the followers that were added, failed
+// or recovered between two views. Client libraries reload the replica list after each event. Both views must have a
+// leader.
 func ReplicaEvents(from, to *View) (events [][2]string) {
 	master := to.leader()
 	for i := range to.nodes {
@@ -34,21 +35,21 @@ func ReplicaEvents(from, to *View) (events [][2]string) {
 	return events
 }
 
-// down reports whether clients of Sentinel should avoid a node.
+// down reports whether Sentinel clients should avoid the node.
 func (n *node) down() bool { return n.Health >= Suspect || !n.Linked }
 
-// Successor returns the follower that SENTINEL FAILOVER makes the leader: the healthy voter with the most entries.
-// Without one it returns the error for the client.
-func (v *View) Successor() (id raft.NodeID, fault string) {
+// Successor returns the follower that SENTINEL FAILOVER promotes: the healthy voter with the highest replication
+// offset. If there is none, it returns an error reply for the client.
+func (v *View) Successor() (id raft.NodeID, errReply string) {
 	if v.leader() == nil {
 		return id, errNoMaster
 	}
-	fault, offset := "NOGOODSLAVE No suitable replica to promote", int64(-1)
+	errReply, offset := "NOGOODSLAVE No suitable replica to promote", int64(-1)
 	for i := range v.nodes {
 		n := &v.nodes[i]
 		if n.Health == Online && n.Linked && !n.Draining && n.Offset > offset && len(v.Failover(n.ID)) > 0 {
-			id, fault, offset = n.ID, "", n.Offset
+			id, errReply, offset = n.ID, "", n.Offset
 		}
 	}
-	return id, fault
+	return id, errReply
 }

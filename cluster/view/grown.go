@@ -6,13 +6,13 @@ import (
 	"duva/cluster/topology"
 )
 
-// A replicated cluster that has become sharded still looks like one server while its nodes forward commands. Clients of
-// Sentinel need a master. Any node would do, so all name the leader of slot 0.
+// A replicated cluster that has been split into shards still looks like a single server as long as its nodes forward
+// commands. Sentinel clients need a master. Any node could serve as one, so all nodes report the leader of slot 0.
 
-// grown reports whether this is a node of such a cluster.
+// grown reports whether the cluster still presents itself as replicated, but has more than one shard.
 func (v *View) grown() bool { return v.Replicated && len(v.present) > 1 }
 
-// headShard returns the shard whose leader is the master for clients of Sentinel.
+// headShard returns the shard whose leader is reported to Sentinel clients as the master.
 func (v *View) headShard() int {
 	if !v.grown() {
 		return 0
@@ -20,8 +20,8 @@ func (v *View) headShard() int {
 	return v.present[0]
 }
 
-// exchangeHead returns the places that make node i the master, or nil if it does not vote in the headShard. The old
-// master leads one of its shards instead, so that no move for even shares takes the failover back.
+// exchangeHead returns the placements that make node i the master, or nil if i is not a voter of the head shard. In
+// exchange, the old master takes over one of the shards that i leads, so that rebalancing does not undo the failover.
 func (v *View) exchangeHead(i int) []topology.Place {
 	head := v.headShard()
 	places := v.preferring(head, i)
@@ -33,7 +33,8 @@ func (v *View) exchangeHead(i int) []topology.Place {
 	return places
 }
 
-// preferring returns the place that makes node i the preferred leader of a shard, or none if it does not vote there.
+// preferring returns the placement that makes node i the shard's preferred leader, or nil if i is not one of its
+// voters.
 func (v *View) preferring(shard, i int) []topology.Place {
 	want := v.Topology.Shards[shard].Want
 	at := slices.Index(want, topology.Want{Node: v.nodes[i].ID, Voter: true})

@@ -7,15 +7,16 @@ import (
 	"duva/resp"
 )
 
-// Each node of a replicated server accepts writes, so it shows itself as the master of a Redis without a cluster, and counts the others as its
-// replicas. The operator sees the real roles in CLUSTER MEMBERS, and in the fields of leaderFields.
+// Every node of a replicated server accepts writes, so each presents itself as a non-cluster Redis master and lists the
+// other nodes as its replicas. Operators can see the real roles in CLUSTER MEMBERS and in the INFO fields from
+// leaderFields.
 
-// errNoCluster is the error of Redis without a cluster. Some libraries compare the whole text.
+// errNoCluster is the error that Redis returns when cluster mode is disabled. Some libraries compare the whole string.
 const errNoCluster = "ERR This instance has cluster support disabled"
 
-// asOne has the errors of a replicated server that differ from those of a cluster. Libraries find out whether they talk to a cluster with
-// the first four commands.
-var asOne = map[string]string{
+// replicatedErrors maps commands to the errors that a replicated server returns instead of a sharded cluster's replies.
+// Client libraries use the first four commands to detect cluster mode.
+var replicatedErrors = map[string]string{
 	"cluster slots":  errNoCluster,
 	"cluster shards": errNoCluster,
 	"cluster nodes":  errNoCluster,
@@ -27,25 +28,26 @@ var asOne = map[string]string{
 
 const errNoReplica = "ERR the nodes of a replicated server choose their leader themselves. To copy the keys of a Redis server, send IMPORT FROM host port"
 
-// refuseAsOne appends the error of asOne for a command, and reports whether there is one.
+// refuseAsOne appends the command's error from replicatedErrors, if it has one, and reports whether it did.
 func refuseAsOne(args [][]byte, out *resp.Reply) bool {
 	name := strings.ToLower(string(args[0]))
 	if name == "cluster" && len(args) > 1 {
 		name += " " + strings.ToLower(string(args[1]))
 	}
-	text, found := asOne[name]
+	text, found := replicatedErrors[name]
 	if found {
 		out.Error(text)
 	}
 	return found
 }
 
-// ShowsReplica reports whether INFO, ROLE and HELLO call this node a replica.
+// ShowsReplica reports whether INFO, ROLE and HELLO describe this node as a replica.
 func (v *View) ShowsReplica() bool {
 	return v.Replica() && (!v.Replicated || v.FollowerIsReplica) || v.cutOff()
 }
 
-// cutOff reports whether this is a replicated node that cannot serve keys. Load balancers notice that by its role.
+// cutOff reports whether this is a replicated node that cannot serve any keys. Such a node reports itself as a replica,
+// so that load balancers notice.
 func (v *View) cutOff() bool {
 	led := func(shard int) bool { return v.Shards[shard].Led }
 	return v.Replicated && v.LongLeaderless && !slices.ContainsFunc(v.present, led)
@@ -59,7 +61,7 @@ func (v *View) leader() *node {
 	return &v.nodes[v.master[v.headShard()]]
 }
 
-// leaderFields returns the fields of INFO replication that only a replicated server has.
+// leaderFields returns the INFO replication fields that are specific to a replicated server.
 func (v *View) leaderFields() [][2]string {
 	if !v.Replicated {
 		return nil

@@ -8,27 +8,29 @@ import (
 	"duva/resp"
 )
 
-// Each node of a replicated server also acts as a Sentinel that watches the leader. The fields of the replies are those of redis-sentinel
-// 8.8, in its order. Those that have no meaning here are constant.
+// Each node of a replicated server also acts as a Sentinel that monitors the leader. Replies have the same fields, in
+// the same order, as in redis-sentinel 8.8. Fields that do not apply to Duva have constant values.
 
-// SwitchChannel is the channel of the messages of [Switch].
+// SwitchChannel is the Pub/Sub channel on which the messages from [Switch] are published.
 const SwitchChannel = "+switch-master"
 
 const (
 	errNoSentinel   = "ERR SENTINEL needs a replicated server: start the nodes with --replicated"
 	errNoSuchMaster = "ERR No such master with that name"
 
-	// A client that gets an error asks its next Sentinel, which may be among the majority.
+	// After an error, a client tries its next Sentinel, which may be on the majority side of the partition.
 	errNoMaster = "CLUSTERDOWN this node knows no master, because it does not reach a majority of the nodes"
 )
 
-// SentinelReplies is the Sentinel of a node, as the clients of one port see it.
+// SentinelReplies answers Sentinel commands for the clients of one of the node's ports.
 type SentinelReplies struct {
 	*View
-	OwnPort bool // the port is that of the setting sentinel-port, so the clients may lack the password of the others
+	// OwnPort is true for the dedicated sentinel-port, whose clients may not know the password for the regular client
+	// ports.
+	OwnPort bool
 }
 
-// sentinelCommands are the subcommands of SENTINEL, with their number of arguments.
+// sentinelCommands lists the subcommands of SENTINEL with their arities.
 var sentinelCommands = map[string]struct {
 	arity int
 	run   func(s SentinelReplies, out *resp.Reply)
@@ -67,22 +69,23 @@ func (s SentinelReplies) Sentinel(args [][]byte, out *resp.Reply) {
 	}
 }
 
-// redisSpelling translates the subcommands of Valkey.
+// redisSpelling translates Valkey's subcommand names to their Redis equivalents.
 var redisSpelling = strings.NewReplacer("primaries", "masters", "primary", "master")
 
-// asksForFailover reports whether a SENTINEL command is a valid FAILOVER. Every failover is coordinated.
+// asksForFailover reports whether args is a valid SENTINEL FAILOVER. The COORDINATED option makes no difference,
+// because every failover is coordinated.
 func (v *View) asksForFailover(args [][]byte) bool {
 	valid := len(args) == 3 || len(args) == 4 && strings.EqualFold(string(args[3]), "coordinated")
 	return valid && v.Replicated && strings.EqualFold(string(args[1]), "failover") && string(args[2]) == v.MasterName
 }
 
-// refuseFailover: SENTINEL FAILOVER name, at the sentinel-port
+// refuseFailover rejects SENTINEL FAILOVER on the sentinel-port.
 func (SentinelReplies) refuseFailover(out *resp.Reply) {
 	out.Error("NOPERM the sentinel-port has no password, so it changes nothing: send SENTINEL FAILOVER to the client port")
 }
 
-// namedMaster returns the node to which clients should send their writes, and whether they can succeed. During an election that is this
-// node, because it keeps writes until there is a leader.
+// namedMaster returns the node to which clients should send writes, and whether writes can succeed there. During an
+// election it returns this node, which holds writes until there is a leader.
 func (v *View) namedMaster() (master *node, up bool) {
 	if l := v.leader(); l != nil {
 		return l, true
@@ -90,8 +93,8 @@ func (v *View) namedMaster() (master *node, up bool) {
 	return &v.nodes[v.self], v.member && v.electable(v.headShard())
 }
 
-// Switch returns the message for SwitchChannel if the leader in a view differs from that in an earlier one, and nil otherwise. Both views
-// have a leader.
+// Switch returns the message to publish on SwitchChannel if the leader changed between two views, or nil if it did not.
+// Both views must have a leader.
 func Switch(from, to *View) []byte {
 	old, next := from.leader(), to.leader()
 	if old.Client == next.Client {
@@ -103,7 +106,7 @@ func Switch(from, to *View) []byte {
 // HasMaster reports whether this is a node of a replicated server that knows its leader.
 func (v *View) HasMaster() bool { return v.Replicated && v.leader() != nil }
 
-// masterAddress: SENTINEL GET-MASTER-ADDR-BY-NAME name
+// masterAddress implements SENTINEL GET-MASTER-ADDR-BY-NAME.
 func (s SentinelReplies) masterAddress(out *resp.Reply) {
 	master, up := s.namedMaster()
 	if !up {
@@ -115,13 +118,13 @@ func (s SentinelReplies) masterAddress(out *resp.Reply) {
 	out.BulkString(master.port)
 }
 
-// quorum returns the number of nodes that elect a leader.
+// quorum returns the number of votes needed to elect a leader.
 func (v *View) quorum() int {
 	_, voters, _ := v.voters(v.headShard())
 	return voters/2 + 1
 }
 
-// checkQuorum: SENTINEL CKQUORUM name
+// checkQuorum implements SENTINEL CKQUORUM.
 func (s SentinelReplies) checkQuorum(out *resp.Reply) {
 	if _, up := s.namedMaster(); !up {
 		out.Error(fmt.Sprintf("NOQUORUM %d usable Sentinels. Not enough available Sentinels to reach the majority and authorize a failover", s.live()))
@@ -148,13 +151,13 @@ func appendAll(out *resp.Reply, list []fields) {
 	}
 }
 
-// instance returns the fields that all kinds have.
+// instance returns the fields that masters, replicas and Sentinels have in common.
 func (s SentinelReplies) instance(n *node, name, port, flags string) fields {
 	return pairs("name", name, "ip", n.host, "port", port, "runid", n.id, "flags", flags, "link-pending-commands", 0, "link-refcount", 1,
 		"last-ping-sent", 0, "last-ok-ping-reply", 0, "last-ping-reply", 0, "down-after-milliseconds", s.TTL)
 }
 
-// flagsOf returns the flags of a node that is not the master. Clients avoid one with s_down.
+// flagsOf returns the flags of a replica or Sentinel. Clients avoid nodes that are flagged s_down.
 func flagsOf(kind string, n *node) string {
 	if n.down() {
 		return "s_down," + kind + ",disconnected"
@@ -162,7 +165,7 @@ func flagsOf(kind string, n *node) string {
 	return kind
 }
 
-// showMaster: SENTINEL MASTER name
+// showMaster implements SENTINEL MASTER.
 func (s SentinelReplies) showMaster(out *resp.Reply) {
 	master, up := s.namedMaster()
 	flags := "master"
@@ -174,7 +177,7 @@ func (s SentinelReplies) showMaster(out *resp.Reply) {
 		"quorum", s.quorum(), "failover-timeout", s.TTL, "parallel-syncs", 1)...).appendTo(out)
 }
 
-// showReplicas: SENTINEL REPLICAS name
+// showReplicas implements SENTINEL REPLICAS.
 func (s SentinelReplies) showReplicas(out *resp.Reply) { appendAll(out, s.replicasOfMaster()) }
 
 func (s SentinelReplies) replicasOfMaster() (list []fields) {
@@ -194,10 +197,11 @@ func (s SentinelReplies) replicasOfMaster() (list []fields) {
 	return list
 }
 
-// showSentinels: SENTINEL SENTINELS name
+// showSentinels implements SENTINEL SENTINELS.
 func (s SentinelReplies) showSentinels(out *resp.Reply) { appendAll(out, s.otherSentinels()) }
 
-// otherSentinels describes the other nodes. Clients add them to their lists, so they get ports of the kind that they use.
+// otherSentinels describes the other nodes as Sentinels. Clients add these addresses to their Sentinel lists, so we
+// report the same kind of port that the client is connected to.
 func (s SentinelReplies) otherSentinels() (list []fields) {
 	for i := range s.nodes {
 		n := &s.nodes[i]
@@ -213,7 +217,7 @@ func (s SentinelReplies) otherSentinels() (list []fields) {
 	return list
 }
 
-// SentinelInfo returns the fields of the section Sentinel of INFO.
+// SentinelInfo returns the fields of INFO's Sentinel section.
 func (s SentinelReplies) SentinelInfo() [][2]string {
 	master, up := s.namedMaster()
 	status := "ok"

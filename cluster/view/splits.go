@@ -11,10 +11,10 @@ import (
 // Split is a shard that is being replaced by its children.
 type Split struct {
 	Shard int
-	State string // "preparing", "finishing", or "waiting: " and a reason
+	State string // "preparing", "finishing", or "waiting: " followed by a reason
 }
 
-// addSplits adds the shards that split to those whose members change.
+// addSplits merges the splits in progress into the list of shards whose membership is changing.
 func (v *View) addSplits(all []move) []move {
 	for _, s := range v.Splits {
 		i := slices.IndexFunc(all, func(m move) bool { return m.shard == s.Shard })
@@ -29,7 +29,7 @@ func (v *View) addSplits(all []move) []move {
 // splitFields returns the number of fields that appendSplit appends.
 func (m *move) splitFields() int { return 2 * min(1, len(m.split)) }
 
-// appendSplit appends the fields of CLUSTER MOVES that only a shard has which splits.
+// appendSplit appends the extra CLUSTER MOVES fields for a shard that is splitting.
 func (v *View) appendSplit(m *move, out *resp.Reply) {
 	if m.split == "" {
 		return
@@ -44,14 +44,14 @@ func (v *View) appendSplit(m *move, out *resp.Reply) {
 	out.BulkString(m.split)
 }
 
-// splitting returns the shards that split, such as "0-3,7".
+// splitting lists the shards that are splitting, in the form "0-3,7".
 func (v *View) splitting() string {
 	return List(len(v.Shards), func(shard int) bool {
 		return slices.ContainsFunc(v.Splits, func(s Split) bool { return s.Shard == shard })
 	})
 }
 
-// waitingSplit describes the first split that waits, or returns "".
+// waitingSplit explains why the first blocked split is waiting. It returns "" if no split is blocked.
 func (v *View) waitingSplit() string {
 	for _, s := range v.Splits {
 		if why, waits := strings.CutPrefix(s.State, "waiting: "); waits {
@@ -61,7 +61,7 @@ func (v *View) waitingSplit() string {
 	return ""
 }
 
-// unled reports whether a shard is present and has no leader.
+// unled reports whether a shard currently exists but has no leader.
 func (v *View) unled(shard int) bool {
 	return !v.Shards[shard].Led && (v.Topology == nil || v.Topology.Has(shard))
 }

@@ -10,7 +10,7 @@ import (
 // zoneFields returns the number of fields that appendZone appends.
 func (n *node) zoneFields() int { return min(1, len(n.Zone)) }
 
-// appendZone appends the zone of a node as a field of a map, as Valkey does. It appends nothing if the node has no zone.
+// appendZone appends the node's zone as a map entry, as Valkey does. It appends nothing if the node has no zone.
 func (n *node) appendZone(out *resp.Reply) {
 	if n.Zone != "" {
 		out.BulkString("availability-zone")
@@ -18,7 +18,8 @@ func (n *node) appendZone(out *resp.Reply) {
 	}
 }
 
-// zoneFacts describes what the loss of a zone would do to the wanted replicas.
+// zoneFacts reports which zones the shards cannot afford to lose, given their desired placement, and which nodes have
+// no zone.
 func (v *View) zoneFacts() (f findings.Zones) {
 	t := v.Topology
 	var zones []string

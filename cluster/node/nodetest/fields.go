@@ -6,19 +6,19 @@ import (
 	"strconv"
 )
 
-// Fields is the script of a client that gives short lifetimes to the fields of its own hash, and watches it. It predicts each reply from
-// the time of its command, so it notices a field that is seen a millisecond too long.
+// Fields is a client Script that sets short TTLs on the fields of its own hash, and WATCHes the hash. It predicts each
+// reply from the time at which the command ran, so it detects a field that stays visible even a millisecond too long.
 type Fields struct {
 	w         *World
 	key       string
-	deadlines map[string]int64 // of the fields that the client has set
-	rest      []Command        // of the transaction that it has begun
-	until     int64            // the first deadline after its WATCH
+	deadlines map[string]int64 // expiration times of the fields that the client has set
+	rest      []Command        // the remaining commands of the current transaction
+	until     int64            // the earliest expiration time after the WATCH
 
-	Aborted int // transactions that did not run, because a field had expired
+	Aborted int // number of transactions that were aborted because a field had expired
 }
 
-// NewFields uses a key that does not exist.
+// NewFields returns a Fields that uses key, which must not exist yet.
 func NewFields(w *World, key string) *Fields {
 	return &Fields{w: w, key: key, deadlines: map[string]int64{}}
 }
@@ -71,7 +71,7 @@ func (f *Fields) Next() Command {
 	}, "WATCH", f.key)
 }
 
-// command returns a command whose reply is the result of want. The expired fields are forgotten before.
+// command returns a Command that expects the reply computed by want. Expired fields are dropped before want is called.
 func (f *Fields) command(want func(now int64) string, args ...string) Command {
 	return Command{Args: args, Judge: func(r Reply) error {
 		maps.DeleteFunc(f.deadlines, func(_ string, deadline int64) bool { return deadline <= r.Millis() })
@@ -79,8 +79,8 @@ func (f *Fields) command(want func(now int64) string, args ...string) Command {
 	}}
 }
 
-// judgeExec requires that a transaction fails if a field has expired since its WATCH. It may also fail because the sweep has deleted a
-// field that expired earlier.
+// judgeExec checks that the transaction fails if a field has expired since its WATCH. It is also allowed to fail
+// otherwise, because the expiration cycle may have deleted a field that expired earlier.
 func (f *Fields) judgeExec(r Reply) error {
 	if f.until == 0 || r.Millis() < f.until {
 		return nil

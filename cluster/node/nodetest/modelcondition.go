@@ -5,14 +5,15 @@ import (
 	"strconv"
 )
 
-// This file has the model of the commands with conditions, and their random calls. Their options are valid and in capitals.
+// This file models the conditional commands, and generates random calls to them. The model assumes that options are
+// valid and in uppercase.
 
-// meets reports whether an entry, which may be nil, meets a condition with IFEQ or IFNE.
+// meets reports whether e, which may be nil, satisfies an IFEQ or IFNE condition.
 func (e *entry) meets(word, value string) bool {
 	return (e != nil && e.value == value) == (word == "IFEQ")
 }
 
-// deleteIf deletes the key if it meets a condition.
+// deleteIf deletes the key if it satisfies the condition.
 func (c *call) deleteIf(word, value string) {
 	if e := c.get(c.args[1]); e == nil || !e.meets(word, value) {
 		c.out.Int(0)
@@ -78,7 +79,7 @@ func (c *call) increx() {
 			return
 		}
 	}
-	near := min(max(old, -1<<40), 1<<40) // the sum with it cannot overflow, and is beyond the same bound
+	near := min(max(old, -1<<40), 1<<40) // clamped to avoid overflow; the sum still crosses the same bound
 	sum := min(max(near+by, low), high)
 	switch {
 	case sum != near+by && !saturates:
@@ -96,7 +97,7 @@ func (c *call) increx() {
 	c.out.Int(sum - old)
 }
 
-// drawConditional returns a command with a condition. It uses few values, so that many conditions hold.
+// drawConditional returns a random conditional command. It uses only a few values, so that conditions often hold.
 func (p *Private) drawConditional() []string {
 	value := func() string { return pick(p.w, "1", "2", "one") }
 	var args []string

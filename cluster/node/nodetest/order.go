@@ -5,21 +5,21 @@ import (
 	"strconv"
 )
 
-// Order checks that others see the commands of one client take effect in their order, across keys. The writer sets
-// each key to a version, from the first key to the last. Readers get them from the last to the first, so the versions
-// that one pipeline reads must not fall.
+// Order checks that other clients see one client's commands take effect in order, even across keys. The writer sets
+// every key to the same version, from the first key to the last. Readers get the keys from the last to the first, so
+// the versions that one pipeline reads must never decrease.
 //
-// A version counts only as far as the writer has got OK for it, so that writes may fail. They must not take effect
-// after those of a later version, though: after a failure, the writer continues with another Order.
+// Writes may fail, so a violation is only reported once the writer has received OK for the write that was missed. A
+// failed write could still take effect after a later version, so the writer must switch to a new Order after a failure.
 type Order struct {
 	Keys []string
 
-	written  int            // the last version
-	accepted int            // the number of writes that have returned OK, before any other reply
-	doubts   map[int]string // by the number of a write: what is wrong if it returns OK
+	written  int            // the last version written
+	accepted int            // number of writes that returned OK before any other kind of reply
+	doubts   map[int]string // by write number, the violation to report if that write returns OK
 }
 
-// NewOrder returns a check with n keys of its own.
+// NewOrder returns an Order with n keys of its own.
 func NewOrder(name string, n int) *Order {
 	o := &Order{doubts: map[int]string{}}
 	for i := range n {
@@ -37,7 +37,7 @@ func (o *Order) Writes() (commands [][]string) {
 	return commands
 }
 
-// Accepted notes that the next write has returned OK.
+// Accepted records that the next write has returned OK.
 func (o *Order) Accepted() error {
 	o.accepted++
 	return o.verdict(o.accepted - 1)
@@ -51,7 +51,7 @@ func (o *Order) Reads() (commands [][]string) {
 	return commands
 }
 
-// Saw takes the versions that the commands of Reads have returned, with 0 for a missing key.
+// Saw checks the versions returned by the commands from Reads. A missing key has version 0.
 func (o *Order) Saw(versions []int) error {
 	for i := 1; i < len(versions); i++ {
 		if versions[i] < versions[i-1] {

@@ -8,26 +8,26 @@ import (
 	"duva/cluster/origin"
 )
 
-// Notices is the connection on which a simulated database reports its commits to one node. Like logical replication, it
-// may announce a commit before loads can see it. It implements freshness.Barriers.
+// Notices simulates the connection on which a database streams its commits to one node. Like logical replication, it
+// may announce a commit before that commit is visible to loads. It implements freshness.Barriers.
 type Notices struct {
-	Later   func(f func())                       // calls f after the latency of the connection
-	Sending func(keys [][]byte) (handled func()) // observes each notice; nil keys mean all. It may be nil
-	Stalled bool                                 // nothing arrives, but the connection seems to work; see Resume
-	Syncs   int                                  // calls of Sync
+	Later   func(f func())                       // calls f after the connection's latency
+	Sending func(keys [][]byte) (handled func()) // optional; observes each notice, where nil keys means all keys
+	Stalled bool                                 // nothing arrives, although the connection seems up; see Resume
+	Syncs   int                                  // number of calls to Sync
 
-	follower origin.Follower // nil: nobody wants notices
-	link     int             // number of the present connection; 0: there is none
+	follower origin.Follower // nil until Follow is called
+	link     int             // number of the current connection, or 0 while disconnected
 	links    int
 	waiting  []*announcement
-	sending  bool // a notice is in flight, or the node handles it
+	sending  bool // a notice is in flight or is being handled by the node
 }
 
 // announcement is a commit or a barrier.
 type announcement struct {
 	key     []byte
 	visible bool
-	passed  func(error) // of a barrier
+	passed  func(error) // the callback, if this is a barrier
 }
 
 // Follow implements origin.Origin.
@@ -44,7 +44,7 @@ func (n *Notices) connect() {
 	})
 }
 
-// Cut ends the connection. after has to delay the next one.
+// Cut drops the connection. after must call connect after a delay, to reconnect.
 func (n *Notices) Cut(after func(connect func())) {
 	if n.link == 0 {
 		return
@@ -62,7 +62,7 @@ func (n *Notices) Cut(after func(connect func())) {
 	after(n.connect)
 }
 
-// Announce reports a commit. Call visible when loads can see it.
+// Announce reports a commit. The caller must call visible once loads can see that commit.
 func (n *Notices) Announce(key string) (visible func()) {
 	a := &announcement{key: []byte(key)}
 	n.waiting = append(n.waiting, a)
@@ -97,7 +97,8 @@ func (n *Notices) Resume() {
 	n.send()
 }
 
-// send delivers the next barrier, or the visible commits before it, when the node has handled all earlier ones.
+// send delivers the next barrier, or the visible commits that precede it, once the node has handled all earlier
+// notices.
 func (n *Notices) send() {
 	if n.sending || n.Stalled || n.link == 0 || len(n.waiting) == 0 || !n.waiting[0].visible {
 		return
@@ -122,7 +123,7 @@ func (n *Notices) send() {
 	})
 }
 
-// handled returns the done of a notice.
+// handled returns the callback that the node calls when it has handled a notice.
 func (n *Notices) handled(keys [][]byte) func() {
 	link, observed := n.link, func() {}
 	if n.Sending != nil {

@@ -1,5 +1,6 @@
-// Package pubsubqueue keeps the messages that clients have not read yet. Each client has a Queue. The queues of all
-// subscribers refer to one Message, whose memory counts once, until the last of them has passed it on.
+// Package pubsubqueue buffers the Pub/Sub messages that clients have not read yet. Each client has a Queue. The queues
+// of all subscribers share a single Message, whose memory is counted once until the last queue releases it.
 //
-// Each method that changes a queue returns the memory that it has taken or freed, and the caller keeps the sum.
+// Every method that modifies a queue returns the number of bytes that it allocated or freed, and the caller keeps the
+// total.
 package pubsubqueue

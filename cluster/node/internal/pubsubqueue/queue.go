@@ -7,37 +7,39 @@ import (
 )
 
 const (
-	messageBytes   = 32 // the memory of a Message without its bytes
-	referenceBytes = 10 // the memory of a reference to it, with the spare room of a list
+	messageBytes   = 32 // size of a Message, excluding its payload
+	referenceBytes = 10 // size of a reference to a Message, including spare slice capacity
 
-	// pieceBytes is the size of a new piece for small messages.
+	// pieceBytes is the maximum size of a buffer into which small messages are packed.
 	pieceBytes = 64 << 10
 
-	// keptPieces is the number of messages that Keep refers to. It copies further ones, which then take less memory.
+	// keptPieces is the number of pieces up to which Keep avoids copying. Later messages are copied, because they take
+	// less memory when packed together.
 	keptPieces = 16
 )
 
-// Message is a message for many clients. Queues that belong to different goroutines may share it.
+// Message is a message for many clients. It may be shared by queues that belong to different goroutines.
 type Message struct {
-	Bytes  []byte // they never change
+	Bytes  []byte // immutable
 	queues atomic.Int32
 }
 
 func (m *Message) memory() int { return messageBytes + cap(m.Bytes) }
 
-// Queue has the messages of one client. Each message lies within one piece. A full piece is never moved to a larger
-// one: a queue may hold 64 MB, and whoever adds a message would have to wait for the copy. The caller limits Len.
+// Queue holds one client's pending messages in a list of buffers, or pieces. A message never spans pieces. We add a
+// piece instead of growing a full one, because a queue may hold 64 MB, and the publisher would have to wait for the
+// copy. The caller is responsible for limiting Len.
 type Queue struct {
-	order []*Message // one for each piece; nil stands for the next element of own
+	order []*Message // one per piece; nil stands for the next element of own
 	own   [][]byte
-	taken int // the bytes of the first piece that Take has returned
+	taken int // how much of the first piece Take has already returned
 	bytes int
 }
 
-// Len returns the number of bytes that the client has yet to get.
+// Len returns the number of bytes that are still to be sent to the client.
 func (q *Queue) Len() int { return q.bytes }
 
-// Share appends a message that other queues may have too.
+// Share appends a message that other queues may also hold.
 func (q *Queue) Share(m *Message) (memory int) {
 	q.order = append(q.order, m)
 	q.bytes += len(m.Bytes)
@@ -47,7 +49,7 @@ func (q *Queue) Share(m *Message) (memory int) {
 	return referenceBytes
 }
 
-// Keep appends b, which must not change, without a copy if few other messages wait.
+// Keep appends b, without copying it if the queue is short. The caller must not modify b afterwards.
 func (q *Queue) Keep(b []byte) (memory int) {
 	if len(q.own) >= keptPieces || len(b) == 0 {
 		return q.Copy(b)
@@ -75,7 +77,7 @@ func (q *Queue) Copy(b []byte) (memory int) {
 	return len(b)
 }
 
-// Pieces returns the bytes of the queue in their order. The caller must not change them.
+// Pieces iterates over the queued bytes in order. The caller must not modify them.
 func (q *Queue) Pieces() iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		own, skip := q.own, q.taken
@@ -94,7 +96,7 @@ func (q *Queue) Pieces() iter.Seq[[]byte] {
 	}
 }
 
-// Take moves up to n bytes to dst. They may end within a message.
+// Take moves up to n bytes from the queue to dst. It may stop in the middle of a message.
 func (q *Queue) Take(dst []byte, n int) (_ []byte, freed int) {
 	for n > 0 && q.bytes > 0 {
 		piece := q.first()
@@ -108,7 +110,7 @@ func (q *Queue) Take(dst []byte, n int) (_ []byte, freed int) {
 		}
 	}
 	if q.bytes == 0 {
-		*q = Queue{} // the empty ends of long lists would keep all their memory
+		*q = Queue{} // the empty tails of the slices would pin their whole backing arrays
 	}
 	return dst, freed
 }
@@ -136,7 +138,7 @@ func (q *Queue) removeFirst() (freed int) {
 	return referenceBytes
 }
 
-// Clear empties the queue. It keeps short lists for the next messages.
+// Clear empties the queue. It keeps small slices for reuse.
 func (q *Queue) Clear() (freed int) {
 	empty := Queue{order: q.order[:0], own: q.own[:0]}
 	for len(q.order) > 0 {
@@ -152,7 +154,8 @@ func (q *Queue) Clear() (freed int) {
 	return freed
 }
 
-// Audit adds up the memory of the queue without the messages in seen, and adds its messages to these.
+// Audit recomputes the queue's memory, skipping shared messages that are already in seen, and adds its messages to
+// seen.
 func (q *Queue) Audit(seen map[*Message]bool) (memory int) {
 	for _, piece := range q.own {
 		memory += len(piece)

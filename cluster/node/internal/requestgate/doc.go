@@ -1,20 +1,22 @@
-// Package requestgate decides when a server reads a large request. While the large requests in flight hold their share of
-// memory, further ones stay in their sockets. They continue in the order of their arrival, and none is refused.
+// Package requestgate applies backpressure to large requests. While the large requests in flight use up their share of
+// memory, the server leaves further ones unread in their sockets. They are admitted in arrival order, and none is
+// rejected.
 //
-// Each client has a Ticket, which passes through these states:
+// Each client has a Ticket, which moves through these states:
 //
 //	     Ask            Admit             Upload              Run            Leave
 //	idle --> waiting --------> admitted --------> uploading ------> running ------> idle
 //
-// Run and Leave may follow any state, because a request can arrive in one read, and a connection can end at any time.
-// Abandon takes the place of Admit if the client leaves while it waits.
-// The caller calls Admit after each change, and Tick once in each TickTime while the Gate is Active.
+// Run and Leave are valid in any state, because a request can arrive in a single read, and a connection can close at
+// any time. Abandon replaces Admit if the client disconnects while waiting. The caller must call Admit after every
+// change, and Tick every TickTime while the Gate is Active.
 //
 // # Design
 //
-// A request in flight may depend on one that waits: a single thread may write to both connections. So no request
-// counts for ever. An upload lapses after a tenth of a second, and all requests lapse if none has ended for a second.
-// A request that has lapsed continues, but does not count. While it runs, others take longer to lapse.
+// A request in flight may depend on one that is waiting, for example if a single client thread writes to both
+// connections. To avoid deadlock, no request holds its memory reservation forever. An upload's reservation lapses after
+// 100 ms, and all reservations lapse if no request has finished for a second. A lapsed request continues, but no longer
+// counts toward the share. While lapsed requests are still running, the one-second timeout grows.
 //
-// The gate counts ticks and reads no clock, so nothing lapses while the whole process stands still.
+// The gate counts ticks instead of reading a clock, so nothing lapses while the whole process is paused.
 package requestgate

@@ -6,20 +6,21 @@ import (
 )
 
 const (
-	// LargeBytes is the length from which a request may have to wait.
+	// LargeBytes is the minimum size of a request that may have to wait.
 	LargeBytes = 8 << 10
 
-	// TickTime is the time between two calls of Gate.Tick.
+	// TickTime is the interval between calls to Gate.Tick.
 	TickTime = 25 * time.Millisecond
 
-	slowTicks  = 4  // after so many, an upload lapses
-	stallTicks = 40 // after so many without the end of a request, all requests lapse
+	slowTicks  = 4  // an upload lapses after this many ticks
+	stallTicks = 40 // all requests lapse if none has finished for this many ticks
 
-	// stallTicks doubles for each share that has lapsed in this way and still runs, but at most so often. Otherwise a
-	// slow disk or slow scripts would let in another share in each second.
-	mostDoublings = 4
+	// The stallTicks timeout doubles for each Share of overdue requests, up to maxDoublings times. Otherwise a slow
+	// disk or slow scripts would let another Share in every second.
+	maxDoublings = 4
 
-	// overheadBytes is the memory of a request beside its arguments: a buffer for input, and its round.
+	// overheadBytes is the memory that a request needs in addition to its arguments, for its input buffer and its
+	// round.
 	overheadBytes = 40 << 10
 )
 
@@ -29,70 +30,71 @@ const (
 	idle state = iota
 	waiting
 	lapsed
-	overdue  // it has lapsed while it ran
-	admitted // this state and the following ones count
+	overdue  // lapsed while running
+	admitted // this and the following states count toward the share
 	uploading
 	running
 )
 
-// Ticket is the place of one client at a Gate. The zero value has no request.
+// Ticket tracks one client's request at a Gate. The zero value is idle.
 type Ticket[C any] struct {
 	Client C
 
 	bytes     int64
-	abandoned int64         // its part of Gate.abandoned
-	place     *list.Element // in Gate.queue, while it waits
-	index     int32         // in Gate.holders, while it counts
+	abandoned int64         // this ticket's contribution to Gate.abandoned
+	place     *list.Element // element in Gate.queue, while waiting
+	index     int32         // index in Gate.holders, while it counts toward the share
 	state     state
-	slow      bool  // it depends on a client or on another server, and lapses after slowTicks
-	ticks     uint8 // since it became slow
-	asked     bool  // the request has passed through the queue, or has found room
+	slow      bool  // depends on the client or another server, so it lapses after slowTicks
+	ticks     uint8 // ticks since it became slow
+	asked     bool  // the request went through Ask, whether or not it had to wait
 }
 
-// Waits reports whether the server must not read the rest of the request yet.
+// Waits reports whether the server must hold off reading the rest of the request.
 func (t *Ticket[C]) Waits() bool { return t.state == waiting }
 
-// Gate counts the large requests of one server. The zero value admits all of them.
+// Gate limits the memory used by a server's large requests. The zero value admits everything.
 type Gate[C any] struct {
-	Share int64 // the memory for large requests; 0: no limit
+	Share int64 // memory budget for large requests, or 0 for no limit
 
-	queue   list.List    // of *Ticket; at most one for each client
-	holders []*Ticket[C] // the tickets that count
-	held    int64        // their bytes
-	slow    int64        // the part of held whose tickets are slow
+	queue   list.List    // waiting *Tickets, at most one per client
+	holders []*Ticket[C] // the tickets that count toward the share
+	held    int64        // total bytes of holders
+	slow    int64        // the part of held that belongs to slow tickets
 
-	// lapses has the bytes of the slow tickets that have lapsed in each of the last ticks. As many more may be slow
-	// without counting. Otherwise each few stalled uploads in the queue would delay the rest by another slowTicks.
+	// lapses records how many bytes of slow tickets lapsed in each recent tick. The same amount of other slow tickets
+	// is exempt from the share. Otherwise every few stalled uploads in the queue would delay the rest by another
+	// slowTicks.
 	lapses [slowTicks]int64
 
-	// owed has the bytes of requests that have ended without having asked. As many bytes of the queue are admitted even
-	// if the gate is full, so that such requests cannot starve it.
+	// owed is the total size of the finished requests that bypassed the queue because they never called Ask. The same
+	// amount is admitted from the queue even if the gate is full, so that such requests cannot starve it.
 	owed int64
 
 	abandoned int64 // see Figures
-	overdue   int64 // bytes of the overdue tickets
-	stalled   int   // ticks since a running request has ended
+	overdue   int64 // total bytes of overdue tickets
+	stalled   int   // ticks since a running request last finished
 	delays    int64 // see Figures
 }
 
-// Figures describe a Gate.
+// Figures holds a Gate's statistics.
 type Figures struct {
-	Bytes     int64 // of the requests that count
-	Waiting   int   // requests
-	Delays    int64 // requests that have had to wait so far
-	Abandoned int64 // bytes of the requests that Abandon has admitted, until they end
+	Bytes     int64 // total size of the requests that count toward the share
+	Waiting   int   // number of requests waiting now
+	Delays    int64 // number of requests that have ever had to wait
+	Abandoned int64 // total size of the unfinished requests that Abandon admitted
 }
 
-// Figures returns the present figures.
+// Figures returns the current statistics.
 func (g *Gate[C]) Figures() Figures { return Figures{g.held, g.queue.Len(), g.delays, g.abandoned} }
 
-// Congested reports whether the sockets of the waiting requests and the abandoned requests may exceed a share.
+// Congested reports whether the socket buffers of the waiting requests, plus the abandoned requests, may exceed share.
 func (f Figures) Congested(share int64) bool {
-	const socketBytes = 64 << 10 // Linux holds about that much of a request that nobody reads
+	const socketBytes = 64 << 10 // roughly what Linux buffers for an unread request
 	return int64(f.Waiting)*socketBytes+f.Abandoned > share
 }
 
-// Active reports whether any request counts or waits.
+// Active reports whether the gate has anything to do on Tick.
 func (g *Gate[C]) Active() bool {
 	return len(g.holders) > 0 || g.queue.Len() > 0 || g.lapses != [slowTicks]int64{}
 }
@@ -108,16 +110,17 @@ func (g *Gate[C]) full() bool {
 	return g.Share != 0 && g.held-min(g.slow, excused) >= g.Share
 }
 
-// weigh returns the bytes that a request of some length counts. No single request fills the gate.
+// weigh returns how much a request of the given length counts toward the share. The cap keeps a single request from
+// filling the gate.
 func (g *Gate[C]) weigh(length int) int64 { return min(int64(length)+overheadBytes, g.Share/2) }
 
-// Ask announces an incomplete request, or corrects its length. A request that was admitted never waits again.
+// Ask announces an incomplete request, or updates its length. Once admitted, a request never waits again.
 func (g *Gate[C]) Ask(t *Ticket[C], length int) {
 	bytes := g.weigh(length)
 	switch {
 	case t.state >= admitted:
 		g.hold(t, t.state, bytes, t.slow)
-	case t.state == overdue: // it keeps the bytes that Gate.overdue has
+	case t.state == overdue: // leave t.bytes alone, because Gate.overdue includes it
 	case t.state != idle:
 		t.bytes = bytes
 	case g.Shut():
@@ -130,7 +133,7 @@ func (g *Gate[C]) Ask(t *Ticket[C], length int) {
 	t.asked = true
 }
 
-// Admit returns the next ticket that need not wait any longer, or nil.
+// Admit returns the next waiting ticket that may proceed, or nil.
 func (g *Gate[C]) Admit() *Ticket[C] {
 	if g.queue.Len() == 0 {
 		g.owed = 0
@@ -145,8 +148,9 @@ func (g *Gate[C]) Admit() *Ticket[C] {
 	return t
 }
 
-// Abandon admits a waiting request whose client has closed its connection. The client takes the request for past, so it
-// must not run after the commands that the application sends next. Only Figures.Congested limits such requests.
+// Abandon immediately admits a waiting request whose client has closed the connection. The application considers that
+// request finished, so it must not run after the commands that the application sends next. Such requests are only
+// limited by Figures.Congested.
 func (g *Gate[C]) Abandon(t *Ticket[C]) {
 	if t.state == waiting {
 		t.abandoned = t.bytes
@@ -155,7 +159,8 @@ func (g *Gate[C]) Abandon(t *Ticket[C]) {
 	}
 }
 
-// Upload reports that the server is ready for the rest of an admitted request, so that any delay is the client's.
+// Upload records that the server is ready to read the rest of an admitted request, so any further delay is the
+// client's.
 func (g *Gate[C]) Upload(t *Ticket[C]) {
 	if t.state == admitted {
 		t.ticks = 0
@@ -163,13 +168,14 @@ func (g *Gate[C]) Upload(t *Ticket[C]) {
 	}
 }
 
-// Run reports that a request is complete. slow says whether it may wait for another server, such as an origin.
+// Run records that a request has been read completely. slow indicates that it may wait for another server, such as an
+// origin.
 func (g *Gate[C]) Run(t *Ticket[C], length int, slow bool) {
 	t.ticks = 0
 	g.hold(t, running, g.weigh(length), slow)
 }
 
-// Leave reports that a request has ended, or has begun a wait that may take any time.
+// Leave records that a request has finished, or has started a wait that could last indefinitely.
 func (g *Gate[C]) Leave(t *Ticket[C]) {
 	if t.state == running || t.state == overdue {
 		g.stalled = 0
@@ -183,13 +189,13 @@ func (g *Gate[C]) Leave(t *Ticket[C]) {
 	t.abandoned = 0
 }
 
-// Tick lets the requests lapse that take too long.
+// Tick lapses the requests that are taking too long.
 func (g *Gate[C]) Tick() {
 	copy(g.lapses[1:], g.lapses[:])
 	g.lapses[0] = 0
 	g.stalled++
-	stalled := g.stalled >= stallTicks<<min(g.overdue/max(g.Share, 1), mostDoublings)
-	for i := len(g.holders) - 1; i >= 0; i-- { // backwards, because remove moves the last ticket
+	stalled := g.stalled >= stallTicks<<min(g.overdue/max(g.Share, 1), maxDoublings)
+	for i := len(g.holders) - 1; i >= 0; i-- { // iterate backwards, because remove swaps in the last ticket
 		t := g.holders[i]
 		if t.slow {
 			t.ticks++
@@ -210,7 +216,7 @@ func (g *Gate[C]) Tick() {
 	}
 }
 
-// hold moves a ticket to a state that counts.
+// hold moves a ticket to a state that counts toward the share.
 func (g *Gate[C]) hold(t *Ticket[C], next state, bytes int64, slow bool) {
 	g.remove(t, next)
 	t.bytes, t.slow = bytes, slow
@@ -222,7 +228,7 @@ func (g *Gate[C]) hold(t *Ticket[C], next state, bytes int64, slow bool) {
 	}
 }
 
-// remove takes a ticket from the queue or from the holders, and sets its state.
+// remove takes a ticket out of the queue or the holders, and sets its state to next.
 func (g *Gate[C]) remove(t *Ticket[C], next state) {
 	switch {
 	case t.state == waiting:

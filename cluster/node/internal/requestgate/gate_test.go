@@ -127,7 +127,7 @@ func TestTimeAloneEmptiesTheGateAfterAnyHistory(t *testing.T) {
 			}
 			admitAll(g)
 		}
-		for range len(tickets) * stallTicks << mostDoublings {
+		for range len(tickets) * stallTicks << maxDoublings {
 			g.Tick()
 			admitAll(g)
 		}

@@ -1,7 +1,8 @@
-// Package spill keeps the bytes of a snapshot that its reader is too slow for, in a [Queue] on the disk.
+// Package spill buffers snapshot data in an on-disk [Queue] when the reader cannot keep up.
 //
 // # Design
 //
-// The file has encoded parts, and not the items of the cut, so it needs no format of its own. It is never synced, and
-// loses its name at once where the system allows that, so a crash leaves nothing behind.
+// The file holds snapshot bytes that are already encoded, rather than the items of the copy-on-write snapshot, so it
+// needs no format of its own. It is never synced, and is unlinked right after creation if the OS allows that, so a
+// crash leaves nothing behind.
 package spill

@@ -7,18 +7,19 @@ import (
 	"duva/persist/vfs"
 )
 
-// ErrNoRoom refuses bytes with which a Queue would take over half of the free space. The log needs the disk, too.
+// ErrNoRoom is returned by Push if the Queue would take more than half of the free disk space, which the write-ahead
+// log needs too.
 var ErrNoRoom = errors.New("the temporary file would take more than half of the free disk space")
 
-// Queue is a queue of bytes in a temporary file. It has one owner.
+// Queue is a FIFO of bytes in a temporary file. It is not safe for concurrent use.
 type Queue struct {
 	disk          vfs.Disk
 	file          vfs.File
-	name          string // "": the file has none any more
-	read, written int64  // positions in the file
+	name          string // "" once the file is unlinked
+	read, written int64  // file offsets
 }
 
-// Open creates a queue in a new file, with the permissions of the file model if that exists.
+// Open creates a queue in a new file. If the file model exists, the new file gets the same permissions.
 func Open(disk vfs.Disk, name, model string) (*Queue, error) {
 	file, err := disk.OpenNew(name, model)
 	if err != nil {
@@ -34,7 +35,7 @@ func Open(disk vfs.Disk, name, model string) (*Queue, error) {
 // Empty reports whether the queue has no bytes. q may be nil.
 func (q *Queue) Empty() bool { return q == nil || q.read == q.written }
 
-// Push adds bytes. After an error the queue is as before.
+// Push appends b. On error, the queue is unchanged.
 func (q *Queue) Push(b []byte) error {
 	if q.Empty() {
 		q.read, q.written = 0, 0
@@ -50,9 +51,9 @@ func (q *Queue) Push(b []byte) error {
 	return err
 }
 
-// Pop removes up to most of the oldest bytes, and returns them in the memory of buf.
-func (q *Queue) Pop(buf []byte, most int) ([]byte, error) {
-	n := int(min(int64(most), q.written-q.read))
+// Pop removes up to limit bytes from the front of the queue and returns them, reusing buf.
+func (q *Queue) Pop(buf []byte, limit int) ([]byte, error) {
+	n := int(min(int64(limit), q.written-q.read))
 	buf = slices.Grow(buf[:0], n)[:n]
 	_, err := q.file.ReadAt(buf, q.read)
 	if err != nil {
@@ -62,7 +63,7 @@ func (q *Queue) Pop(buf []byte, most int) ([]byte, error) {
 	return buf, nil
 }
 
-// Close deletes the file. q may be nil. Errors do not matter, because nobody needs the content.
+// Close deletes the file. q may be nil. Errors are ignored, because the contents are no longer needed.
 func (q *Queue) Close() {
 	if q == nil {
 		return

@@ -1,8 +1,8 @@
-// Package stopwatch measures requests as clients see them: from their arrival to their replies. The command statistics
-// of Redis have only the time for which a command runs, which is a small part of that if it waits for a disk.
+// Package stopwatch measures request latency as clients see it, from arrival to reply. Redis's command statistics only
+// cover execution time, which is a small part of the latency when a command waits for the disk.
 //
-// The commands that a client has sent together get their replies in one write, so they have the same duration. A
-// [Watch] follows them, and divides their time among some causes. A [Tally] adds up the results of all clients:
+// Commands that a client sends together get their replies in a single write, so they all have the same latency. A
+// [Watch] tracks such a group and attributes its time to a few causes. A [Tally] aggregates the results of all clients:
 //
 //	input arrives            w.Start(now)
 //	a round ends             w.Blame(cause, w.Lap(now)); w.Answer(requests)
@@ -10,7 +10,7 @@
 //
 // # Design
 //
-// A look at the clock takes as long as a GET, so the package does not time single commands, and a pipeline costs two
-// atomic additions in all. The histograms of package session end at a second, as those of Redis do. That is too short
-// for the wait for an origin or an election.
+// Reading the clock takes as long as a GET, so the package does not time individual commands, and a whole pipeline
+// costs two atomic additions. We cannot reuse the histograms in package session. Like Redis's, they end at one second,
+// which is too short for requests that wait for an origin or an election.
 package stopwatch

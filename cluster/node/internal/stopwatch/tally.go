@@ -8,19 +8,19 @@ import (
 	"time"
 )
 
-// Tally adds up the requests of all clients. Any goroutine may use it. Its counters exist in several copies, so that
-// the additions of different clients rarely collide.
+// Tally aggregates the request latencies of all clients. It is safe for concurrent use. The counters are striped to
+// reduce contention between clients.
 type Tally struct {
 	stripes [stripes]struct {
 		counts [buckets]atomic.Int64
-		micros [Causes]atomic.Int64 // a busy server would fill a sum of nanoseconds within days
+		micros [Causes]atomic.Int64 // a sum of nanoseconds would overflow within days on a busy server
 	}
 }
 
-const stripes = 8 // a power of two
+const stripes = 8 // must be a power of two
 
-// There are 8 buckets for each doubling of a duration, so a percentile is at most 1/8 too high. The first 16 have one
-// unit each. The last one ends at 34 s, but also has all longer durations.
+// There are 8 buckets per doubling of the duration, so a percentile is overestimated by at most 1/8. The first 16
+// buckets are one unit wide. The last one nominally ends at 34 s, but also counts all longer durations.
 const (
 	unit     = 1024 * time.Nanosecond
 	stepBits = 3
@@ -35,20 +35,20 @@ func bucketOf(d time.Duration) int {
 	return min(shift*steps+int(n>>shift), buckets-1)
 }
 
-// endOf returns the shortest duration behind a bucket.
+// endOf returns the exclusive upper bound of a bucket.
 func endOf(bucket int) time.Duration {
 	shift := max(0, bucket/steps-1)
 	return unit * time.Duration(bucket-shift*steps+1) << shift
 }
 
-// Totals is a state of a Tally, or the difference of two states.
+// Totals is a snapshot of a Tally, or the difference between two snapshots.
 type Totals struct {
 	Requests int64
-	Micros   [Causes]int64 // the time of all requests
+	Micros   [Causes]int64 // total time of all requests, by cause
 	counts   [buckets]int64
 }
 
-// Totals returns the sums since the start.
+// Totals returns the cumulative totals.
 func (t *Tally) Totals() (sum Totals) {
 	for i := range t.stripes {
 		s := &t.stripes[i]
@@ -64,7 +64,7 @@ func (t *Tally) Totals() (sum Totals) {
 	return sum
 }
 
-// Since returns the requests that were added after an earlier state.
+// Since returns the totals of the requests that were recorded after the snapshot before.
 func (t Totals) Since(before *Totals) Totals {
 	t.Requests -= before.Requests
 	for b, n := range before.counts {
@@ -76,18 +76,19 @@ func (t Totals) Since(before *Totals) Totals {
 	return t
 }
 
-// Percentile returns a duration that a percentage of the requests does not exceed, or 0 if there are none.
+// Percentile returns an upper bound for the given latency percentile, or 0 if there are no requests.
 func (t *Totals) Percentile(percent float64) time.Duration {
-	lacking := int64(math.Ceil(percent * float64(t.Requests) / 100))
+	remaining := int64(math.Ceil(percent * float64(t.Requests) / 100))
 	for b, n := range t.counts {
-		if lacking -= n; n > 0 && lacking <= 0 {
+		if remaining -= n; n > 0 && remaining <= 0 {
 			return endOf(b)
 		}
 	}
 	return 0
 }
 
-// Doublings yields the limits 16 µs, 33 µs and so on up to 17 s, each with the number of shorter requests.
+// Doublings yields a cumulative histogram whose bounds double from 16 µs to 17 s. Each bound comes with the number of
+// requests that took less.
 func (t *Totals) Doublings() iter.Seq2[time.Duration, int64] {
 	return func(yield func(time.Duration, int64) bool) {
 		shorter := int64(0)

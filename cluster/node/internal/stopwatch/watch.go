@@ -2,16 +2,16 @@ package stopwatch
 
 import "time"
 
-// Cause is the reason for a part of a request's time.
+// Cause is a category to which part of a request's latency is attributed.
 type Cause uint8
 
 // The causes.
 const (
-	Disk     Cause = iota // the log of this node
-	Majority              // the other replicas, or the election of a leader
-	Leader                // the node to which the request was forwarded, with all of its waits
+	Disk     Cause = iota // this node's write-ahead log
+	Majority              // replication to a quorum, or a leader election
+	Leader                // the node that the request was forwarded to, including its own waits
 	Origin                // a database or service behind the cache
-	Other                 // the work itself, the commands of other clients, and pauses
+	Other                 // execution, other clients' commands, and pauses
 	Causes                // the number of causes
 )
 
@@ -19,48 +19,50 @@ func (c Cause) String() string {
 	return [Causes]string{"disk", "majority", "leader", "origin", "other"}[c]
 }
 
-// Watch times the requests that have arrived together. The zero value is stopped. All times are those of a clock that
-// never jumps.
+// Watch times a group of requests that arrived together. The zero value is stopped. All times must come from a
+// monotonic clock.
 type Watch struct {
 	running  bool
-	answered int32 // requests with a reply that Record has yet to count
+	answered int32 // answered requests that Record has not counted yet
 	arrived  time.Duration
-	last     time.Duration // of Start or Lap
+	last     time.Duration // time of the last Start or Lap
 	waits    [Other]time.Duration
 }
 
-// Running reports whether the watch has been started, and not stopped.
+// Running reports whether the watch has been started and not yet stopped.
 func (w *Watch) Running() bool { return w.running }
 
-// Start notes the arrival of requests.
+// Start records the arrival of a group of requests.
 func (w *Watch) Start(now time.Duration) {
 	w.running, w.arrived, w.last = true, now, now
 	clear(w.waits[:])
 }
 
-// Stop notes that no request is under way.
+// Stop records that no request is in flight.
 func (w *Watch) Stop() { w.running = false }
 
-// Lap returns the time since the last call of Start or Lap. Its cause is Other, unless Blame or Skip follows.
+// Lap returns the time since the last call to Start or Lap. That time is attributed to Other, unless the caller passes
+// it to Blame or Skip.
 func (w *Watch) Lap(now time.Duration) (passed time.Duration) {
 	passed, w.last = now-w.last, now
 	return passed
 }
 
-// Blame gives a part of the last lap a cause.
+// Blame attributes part of the last lap to cause c.
 func (w *Watch) Blame(c Cause, part time.Duration) {
 	if c != Other {
 		w.waits[c] += part
 	}
 }
 
-// Skip leaves out a part of the last lap, because the client has asked for that wait.
+// Skip excludes part of the last lap from the latency, for waits that the client asked for.
 func (w *Watch) Skip(part time.Duration) { w.arrived += part }
 
-// Answer notes that n more requests have their replies. It is -1 for a request that will be answered a second time.
+// Answer records that n more requests have been answered. Pass -1 for a request that will be answered again.
 func (w *Watch) Answer(n int) { w.answered += int32(n) }
 
-// Record counts the answered requests with the time up to the last lap. id is that of their client.
+// Record adds the answered requests to t, with their latency up to the last lap. id is the client's ID, which selects
+// the stripe.
 func (w *Watch) Record(t *Tally, id int64) {
 	n, s := int64(w.answered), &t.stripes[id&(stripes-1)]
 	if n <= 0 {

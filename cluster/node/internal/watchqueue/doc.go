@@ -1,22 +1,23 @@
-// Package watchqueue makes clients take turns that compete for a key with WATCH.
+// Package watchqueue makes clients take turns when they compete for a key with WATCH, so that remote clients do not
+// starve.
 //
-// Of all clients that have read the same value, the one whose EXEC reaches the leader first wins. A remote client,
-// whose commands another node forwards, needs more round trips than a client of the leader, and would always lose. So
-// the loss of a remote client opens a queue for the key. The reply to each WATCH then waits until the clients before
-// it have ended their transactions:
+// Among the clients that have read the same value, the first whose EXEC reaches the leader wins. A remote client, whose
+// commands are forwarded by another node, needs more round trips than a client connected to the leader, and would
+// always lose. When a remote client loses, we therefore open a queue for the key. The reply to each WATCH is then
+// delayed until the clients ahead of it have finished their transactions:
 //
 //	EXEC of a remote client fails    t.Begin(key, now)
 //	WATCH                            if !t.Wait(key, client, now) { watch the key, and reply }
 //	EXEC, UNWATCH, a disconnect      t.Leave(key, id, changed, now)
 //	each TickPeriod                  t.Tick(now), while t.Len() > 0
 //
-// A turn is no lock. It delays only WATCH, and for a limited time, and EXEC checks the watched keys as always.
+// A turn is not a lock. It only delays WATCH, and only for a limited time. EXEC still checks the watched keys as usual.
 //
 // # Design
 //
-// Turns cost little if each client changes the key, because all transactions but one would fail. If clients only read
-// it, they could run side by side, so the queue ends.
+// Taking turns costs little if every client modifies the key, because all but one of the concurrent transactions would
+// have failed anyway. Clients that only read the key could run concurrently, so in that case the queue is closed.
 //
-// Precedence for the loser alone would delay fewer clients, but the leader cannot recognize it: the clients of another
-// node use its connections in turn.
+// Giving priority to just the losing client would delay fewer clients. But the leader cannot recognize that client,
+// because a forwarding node's clients share a pool of connections.
 package watchqueue

@@ -5,19 +5,19 @@ import (
 	"time"
 )
 
-// TickPeriod is the time between two calls of Table.Tick.
+// TickPeriod is the interval between calls to Table.Tick.
 const TickPeriod = 20 * time.Millisecond
 
-// Limits of a Table. A client waits in one queue at most, so the number of clients limits the queues.
+// Limits of a Table. A client waits in at most one queue, so the queues' lengths are bounded by the number of clients.
 const (
-	longestTurn = 100 * time.Millisecond // then the next turn begins, although the client still watches the key
-	longestWait = 500 * time.Millisecond // then a client continues without a turn
-	lifetime    = time.Second            // a queue ends after so long without a remote client
-	mostUnused  = 3                      // a queue ends after so many turns in a row without a change of the key
-	mostKeys    = 1024                   // further keys get no queue
+	maxTurn   = 100 * time.Millisecond // the next turn then starts, even if the key is still watched
+	maxWait   = 500 * time.Millisecond // the client then proceeds without a turn
+	lifetime  = time.Second            // a queue closes after this long without a remote client
+	maxUnused = 3                      // a queue closes after this many consecutive turns with no write
+	maxKeys   = 1024                   // additional keys get no queue
 )
 
-// Key identifies a key. Keys with the same hash share their turns.
+// Key identifies a key. Keys with the same hash share a queue.
 type Key struct {
 	DB   int
 	Hash uint64
@@ -25,23 +25,23 @@ type Key struct {
 
 // Client is the sender of a WATCH.
 type Client struct {
-	ID     int64 // not 0
+	ID     int64 // must not be 0
 	Remote bool
-	Resume func() // ends the wait; it must not call the Table
+	Resume func() // ends the wait; must not call back into the Table
 }
 
-// Table has the queues for the keys of one actor. The zero value is empty.
+// Table holds the queues for one actor's keys. The zero value is an empty table.
 type Table struct {
 	byKey map[Key]*queue
-	all   []*queue // in the order of their beginning, so that a simulation repeats
+	all   []*queue // in creation order, to keep simulations deterministic
 }
 
 type queue struct {
 	key     Key
 	until   time.Duration
-	holder  int64         // the client that has the turn; 0: none, and nobody waits
-	since   time.Duration // the beginning of this turn
-	unused  int           // see mostUnused
+	holder  int64         // the client whose turn it is; if 0, no one is waiting either
+	since   time.Duration // when the current turn started
+	unused  int           // consecutive turns that did not modify the key
 	waiting []waiter
 }
 
@@ -53,25 +53,25 @@ type waiter struct {
 // Len returns the number of queues.
 func (t *Table) Len() int { return len(t.all) }
 
-// Has reports whether clients take turns for a key.
+// Has reports whether key has an open queue.
 func (t *Table) Has(key Key, now time.Duration) bool {
 	c := t.byKey[key]
 	return c != nil && now < c.until
 }
 
-// Holds reports whether a client has the turn for a key.
+// Holds reports whether it is client's turn for key.
 func (t *Table) Holds(key Key, client int64) bool {
 	c := t.byKey[key]
 	return c != nil && c.holder == client
 }
 
-// Begin notes that a change of a key has made the transaction of a remote client fail.
+// Begin opens or extends the queue for key. Call it when a change to key has aborted a remote client's transaction.
 func (t *Table) Begin(key Key, now time.Duration) {
 	if c := t.byKey[key]; c != nil {
 		c.until = now + lifetime
 		return
 	}
-	if len(t.all) == mostKeys {
+	if len(t.all) == maxKeys {
 		return
 	}
 	if t.byKey == nil {
@@ -81,8 +81,9 @@ func (t *Table) Begin(key Key, now time.Duration) {
 	t.byKey[key], t.all = c, append(t.all, c)
 }
 
-// Wait reports whether a client has to wait before it watches a key. If so, a later call of the Table calls Resume.
-// A client that has a turn must not ask for another one, or two clients could wait for each other.
+// Wait reports whether client must wait before it watches key. If so, a later call to one of the Table's methods
+// invokes Resume. A client that holds a turn must not ask for another, or two clients could end up waiting for each
+// other.
 func (t *Table) Wait(key Key, client Client, now time.Duration) bool {
 	if !t.Has(key, now) {
 		return false
@@ -99,20 +100,20 @@ func (t *Table) Wait(key Key, client Client, now time.Duration) bool {
 	return true
 }
 
-// Leave notes that a client no longer watches a key. changed reports whether the key has changed since its WATCH.
+// Leave records that client is no longer watching key. changed indicates whether the key was modified after its WATCH.
 func (t *Table) Leave(key Key, client int64, changed bool, now time.Duration) {
 	if t.Holds(key, client) {
 		t.byKey[key].endTurn(changed, now)
 	}
 }
 
-// Tick enforces the limits of time, and deletes the queues that have ended.
+// Tick enforces the time limits and deletes closed queues.
 func (t *Table) Tick(now time.Duration) {
 	t.all = slices.DeleteFunc(t.all, func(c *queue) bool {
-		if c.holder != 0 && now-c.since >= longestTurn {
+		if c.holder != 0 && now-c.since >= maxTurn {
 			c.endTurn(false, now)
 		}
-		for len(c.waiting) > 0 && now-c.waiting[0].since >= longestWait {
+		for len(c.waiting) > 0 && now-c.waiting[0].since >= maxWait {
 			c.resumeFirst()
 		}
 		if now < c.until {
@@ -132,7 +133,7 @@ func (c *queue) endTurn(changed bool, now time.Duration) {
 		c.unused = 0
 	}
 	switch {
-	case c.unused == mostUnused:
+	case c.unused == maxUnused:
 		c.end()
 	case len(c.waiting) > 0:
 		c.holder, c.since = c.waiting[0].ID, now
@@ -140,7 +141,7 @@ func (c *queue) endTurn(changed bool, now time.Duration) {
 	}
 }
 
-// end lets all clients continue.
+// end closes the queue and resumes all waiting clients.
 func (c *queue) end() {
 	for len(c.waiting) > 0 {
 		c.resumeFirst()

@@ -33,24 +33,24 @@ func TestClientsGetTheirTurnsInOrder(t *testing.T) {
 
 func TestASlowClientLosesItsTurn(t *testing.T) {
 	table, resumed := queued(t, 3)
-	table.Tick(longestTurn - 1)
+	table.Tick(maxTurn - 1)
 	require.Empty(t, *resumed)
-	table.Tick(longestTurn)
-	table.Leave(key, 1, true, longestTurn)
+	table.Tick(maxTurn)
+	table.Leave(key, 1, true, maxTurn)
 	require.Equal(t, []int64{2}, *resumed)
 }
 
 func TestTheWaitHasALimit(t *testing.T) {
 	table, resumed := queued(t, 4)
-	table.Leave(key, 1, true, longestWait)
-	table.Tick(longestWait)
+	table.Leave(key, 1, true, maxWait)
+	table.Tick(maxWait)
 	require.Equal(t, []int64{2, 3, 4}, *resumed)
 	require.True(t, table.Holds(key, 2))
 }
 
 func TestReadersEndAContest(t *testing.T) {
 	table, resumed := queued(t, 9)
-	for id := range int64(mostUnused) {
+	for id := range int64(maxUnused) {
 		table.Leave(key, id+1, false, 0)
 	}
 	require.Len(t, *resumed, 8)
@@ -68,8 +68,8 @@ func TestOnlyRemoteClientsProlongAContest(t *testing.T) {
 
 func TestTheNumberOfContestsHasALimit(t *testing.T) {
 	var table Table
-	for hash := range uint64(mostKeys + 1) {
+	for hash := range uint64(maxKeys + 1) {
 		table.Begin(Key{Hash: hash}, 0)
 	}
-	require.Equal(t, mostKeys, table.Len())
+	require.Equal(t, maxKeys, table.Len())
 }
