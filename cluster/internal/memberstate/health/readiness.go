@@ -16,6 +16,7 @@ import (
 const (
 	leaderlessTime = 10 * time.Second // a node that knows no leader of any shard for this long is no longer ready
 	copyTime       = 10 * time.Second // a new node in memory allows this for the copies that replace a dead member
+	dnsTime        = 45 * time.Second // how long after startup a DNS cache may be stale; CoreDNS keeps addresses for 30 s
 )
 
 // Readiness decides whether clients should connect to this node, and which of its replicas they may use.
@@ -120,7 +121,32 @@ func (r *Readiness) unprepared(f *Facts) string {
 			return lack(f.Reports, s)
 		}
 	}
+	if why := r.unconnected(f); why != "" {
+		return why
+	}
 	return r.unplaced(f, me)
+}
+
+// unconnected returns the reason why this node and a running member are connected in only one direction, or "". That
+// happens while one of them still resolves the other's name to an old address. If the leader stopped then, the two
+// could not elect a new one. A member that is down has no connection in either direction, so it causes no delay.
+// Facts.Dead is no help here: a member that answers probes at the old address looks dead too.
+func (r *Readiness) unconnected(f *Facts) string {
+	if f.Now >= dnsTime || r.InMemory { // in memory, uncopied waits for every voter
+		return ""
+	}
+	for _, m := range f.Topology.Members {
+		if m.ID == f.Self {
+			continue
+		}
+		switch n := f.Neighbours.Of(m.ID); {
+		case n.Linked && n.Heard == 0: // pulses arrive only on a connection that the sender has opened
+			return "node " + m.Client + " has not connected to this node yet"
+		case !n.Linked && n.Heard != 0 && n.Silence(f.Now) < neighbours.CallAfter:
+			return "this node has not connected to node " + m.Client + " yet"
+		}
+	}
+	return ""
 }
 
 // Removal returns the reason why this node serves no keys since it has left its cluster, or "".

@@ -77,3 +77,37 @@ func TestANewClusterWaitsForCopiesWhileTheyMakeProgress(t *testing.T) {
 	assert.Equal(t, "shard 0", c.Update(n.Facts(), nobodyDead, false))
 	assert.False(t, c.Pending())
 }
+
+func TestARestartedNodeWaitsForBothConnectionsToEachRunningPeer(t *testing.T) {
+	for name, tt := range map[string]struct {
+		linked, heard, dead bool
+		later               time.Duration
+		want                string
+	}{
+		"connected":            {linked: true, heard: true},
+		"down":                 {dead: true},
+		"has our old address":  {linked: true, want: "has not connected to this node yet"},
+		"we have its old one":  {heard: true, want: "this node has not connected to"},
+		"never connects":       {linked: true, later: time.Minute},
+		"only looks dead":      {linked: true, dead: true, want: "has not connected to this node yet"},
+		"died after its pulse": {heard: true, later: 2 * time.Second},
+	} {
+		n, r := groupstest.NewNode(1), new(Readiness)
+		n.Now = time.Second
+		f := factsOf(n)
+		r.ReadEnded(0, true)
+		if tt.linked {
+			f.Neighbours.Connected(groupstest.C)
+		}
+		if tt.heard {
+			f.Neighbours.Hear(f.Facts, groupstest.C, new(neighbours.Pulse))
+		}
+		f.Dead = func(raft.NodeID) bool { return tt.dead }
+		f.Now += tt.later
+		if tt.want == "" {
+			assert.Empty(t, r.Obstacle(f), name)
+		} else {
+			assert.Contains(t, r.Obstacle(f), tt.want, name)
+		}
+	}
+}
