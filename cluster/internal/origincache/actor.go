@@ -11,80 +11,82 @@ import (
 	"duva/config"
 )
 
-// originActor stands between the shard actors and one origin. The origin may be slow or down, and a restarted database
-// would collapse under all the loads that have piled up. So shard actors never call it. They send their loads and
-// stores to this actor, whose circuit breaker lets them fail at once during an outage, and passes more and more of them
-// on while the origin recovers.
+// originActor sits between the shard actors and one origin. The origin may be slow or down, and a database that has
+// just restarted would collapse under all the loads that piled up, so shard actors never call it directly. They send
+// their loads and stores to this actor, whose circuit breaker fails them immediately during an outage and ramps the
+// traffic back up while the origin recovers.
 //
-// Mailbox: the shard actors bound the number of loads, each of which is in it once at a time. Each of them, and each
-// backlog, has one store. The breaker bounds the number of probes, and mostChecks that of checks.
+// Mailbox bounds: the shard actors limit the number of loads, and each load has at most one message in the mailbox.
+// Each shard actor and each backlog has one store in flight. The breaker limits probes, and maxChecks limits health
+// checks.
 type originActor struct {
 	engine  *Engine
 	ref     actor.Ref[originMessage]
 	cfg     *config.Origin
-	id      int // see Engine
+	id      int // the origin's ID; see Engine
 	port    origin.Origin
 	breaker origin.Breaker
-	waiting []*loadedKey // loads that begin when others have ended
-	size    int64        // of the largest values lately: see measure
-	again   bool         // a beginAgain is on its way
+	waiting []*loadedKey // loads that have not been sent to the origin yet
+	size    int64        // size of the largest recent values; see measure
+	again   bool         // a beginAgain message is scheduled
 	stores  []*storeRequest
-	last    error // the error of the last failure
-	guessed bool  // a warning has said that a column counts as the TTL although the settings do not name it
-	partial bool  // a warning has said that a value lacks rows or columns
+	last    error // the error from the most recent failure
+	guessed bool  // already warned that the expires_at column is used as the TTL without being configured
+	partial bool  // already warned that a value is missing rows or columns
 
 	fresh     freshnessState
 	relisting relisting
 	witnesses origin.Witnesses
 	heard     time.Duration // when the last load, store or check ended
-	briefest  time.Duration // the shortest lifetime that the origin has given to a value; 0: none
-	checks    int           // in flight
-	probing   bool          // a probeAgain is on its way
-	suspect   bool          // the last load, store or check has failed, so the next check does not wait for idle time
-	verifying bool          // a probe decides whether the origin is down: see keyEnded
+	briefest  time.Duration // the shortest TTL that the origin has given a value, or 0 if none
+	checks    int           // health checks in flight
+	probing   bool          // a probeAgain message is scheduled
+	suspect   bool          // the last load, store or check failed, so don't wait for idle time to check again
+	verifying bool          // a probe is in flight to decide whether the origin is down; see keyEnded
 
-	leaving    bool  // an ORIGIN REMOVE waits for the last writes; changes only while all shard actors are held
-	completing bool  // an ORIGIN REMOVE makes sure that the cache has all keys; the same
-	filled     int64 // outdated when the last whole ORIGIN FILL began that has succeeded; of the node actor
+	leaving    bool  // ORIGIN REMOVE is waiting for the last writes; changed only while holding all shard actors
+	completing bool  // ORIGIN REMOVE is loading the keys that are not cached yet; changed like leaving
+	filled     int64 // the value of outdated when the last successful full ORIGIN FILL began; owned by the node actor
 
-	// Other actors may use the following, too.
-	failingSince atomic.Int64               // Unix milliseconds: see noteFailing; 0: the origin works
-	cachedUntil  atomic.Int64               // the last deadline of a value of the origin in the cache
-	example      atomic.Pointer[origin.Key] // a key of such a value; not nil if cachedUntil is set
-	warmed       atomic.Bool                // an ORIGIN FILL of all keys has begun
-	indexed      atomic.Bool                // a search index has needed a key
-	gaps         atomic.Int64               // how often keys may have left the cache, apart from evicted and stale ones
-	removed      atomic.Bool                // see removal
-	warned       atomic.Int64               // when refusedLater has logged something; 0: never
+	// The following fields are shared with other actors.
+	failingSince atomic.Int64               // Unix milliseconds, or 0 if the origin is healthy; see noteFailing
+	cachedUntil  atomic.Int64               // the latest expiration time of any value cached from this origin
+	example      atomic.Pointer[origin.Key] // the key of a cached value; non-nil if cachedUntil is set
+	warmed       atomic.Bool                // an ORIGIN FILL of all keys has been started
+	indexed      atomic.Bool                // a search index has needed one of the origin's keys
+	// times that keys may have left the cache, not counting evicted and stale keys
+	gaps    atomic.Int64
+	removed atomic.Bool  // see removal
+	warned  atomic.Int64 // when warnLateRefusal last logged, or 0 if never
 
-	// Other actors may read the following faults, for INFO and ORIGIN LIST. Each is nil if there is none.
+	// Current errors, which other actors read for INFO and ORIGIN LIST. Each is nil if there is no such error.
 	shown      atomic.Pointer[outage] // the origin is down
-	unstored   atomic.Pointer[outage] // the last store has failed
-	unfollowed atomic.Pointer[string] // the reason why it does not report changes although it should
-	unreadable atomic.Pointer[string] // the fault of the setup for which the last load was refused
+	unstored   atomic.Pointer[outage] // the last store failed
+	unfollowed atomic.Pointer[string] // why an origin with the follow option is not reporting changes
+	unreadable atomic.Pointer[string] // the configuration error that caused the last load to be rejected
 
-	// Other actors may use the following figures, too.
+	// Statistics, which are also shared with other actors.
 	found, absent, failed atomic.Int64 // loads by result
-	joined                atomic.Int64 // clients that have joined a load
-	took                  atomic.Int64 // microseconds of all loads
-	notices               atomic.Int64 // keys that others have changed in the origin
-	stale                 atomic.Int64 // how often a value was kept longer because the origin is down
-	outdated              atomic.Int64 // how often a value has become a stale copy
-	written, refused      atomic.Int64 // changes that the origin has accepted, and has refused
-	unsent                atomic.Int64 // changes that it does not have yet
-	unsentBytes, age      atomic.Int64 // with `write behind`: see Engine.PublishBacklogs
+	joined                atomic.Int64 // clients that shared a load already in flight
+	took                  atomic.Int64 // total duration of all loads, in microseconds
+	notices               atomic.Int64 // keys reported as changed in the origin
+	stale                 atomic.Int64 // times that a value was kept longer because the origin was down
+	outdated              atomic.Int64 // times that a value was turned into a stale copy
+	written, refused      atomic.Int64 // writes that the origin accepted and refused
+	unsent                atomic.Int64 // writes that have not reached the origin yet
+	unsentBytes, age      atomic.Int64 // only for `write behind`; see Engine.PublishBacklogs
 	setAside              atomic.Int64 // refused writes in the logs that this node leads
-	backlog               atomic.Int64 // bytes of the unsent writes in all logs, also in those that another node leads
+	backlog               atomic.Int64 // bytes of unsent writes in all logs, including those led by other nodes
 }
 
 // originMessage is a message to an originActor: wantedKey, endedLoad, endedProbe, probeAgain, beginAgain,
 // *storeRequest, endedStore or originTask.
 type originMessage interface{ toOrigin() }
 
-// wantedKey asks for a key. The originActor completes the loadedKey and sends it back to the shard actor.
+// wantedKey requests a load. The originActor fills in the loadedKey and sends it back to the shard actor.
 type wantedKey struct{ *loadedKey }
 
-// endedLoad has the result of the port.
+// endedLoad carries the driver's result for a load.
 type endedLoad struct {
 	*loadedKey
 	began time.Duration
@@ -97,7 +99,7 @@ func (wantedKey) toOrigin()  {}
 func (endedLoad) toOrigin()  {}
 func (originTask) toOrigin() {}
 
-// outage is the time since which an origin is down, and the error.
+// outage records when an origin went down, and with what error.
 type outage struct {
 	since time.Duration
 	err   string
@@ -106,12 +108,13 @@ type outage struct {
 // load asks the actor to load a key. It is called in a turn of a shard actor.
 func (a *originActor) load(m *loadedKey) { a.certain(a.ref.TellNext(wantedKey{m})) }
 
-// after runs a task after a pause, unless stop is called first. Any goroutine may call it.
+// after runs t on the actor after a delay, unless stop is called first. Any goroutine may call it.
 func (a *originActor) after(pause time.Duration, t originTask) (stop func()) {
 	return actor.After(a.engine.sys, pause, a.ref, originMessage(t))
 }
 
-// certain stops the node if an actor has refused a message about a load, because clients would wait for ever.
+// mustSend takes the result of sending a message, and panics if the mailbox was full. Dropping the message would leave
+// clients waiting forever.
 func (a *originActor) certain(taken bool) {
 	if !taken && !a.engine.sys.Stopped() {
 		panic(fmt.Sprintf("node: a mailbox is too small for the loads of %s", a.cfg.Pattern))
@@ -172,13 +175,13 @@ func (a *originActor) begin(now time.Duration) {
 	}
 }
 
-// answer returns a load to the shard actor of the key.
+// answer sends a finished load back to the shard actor that owns the key.
 func (a *originActor) answer(m *loadedKey) {
 	s := a.engine.shards[m.owner]
 	a.certain(s.port.TellNext(func() { s.loaded(m) }))
 }
 
-// count notes the result of a load.
+// count records the result of a load in the statistics and the circuit breaker.
 func (a *originActor) count(m endedLoad, now time.Duration) {
 	a.took.Add((now - m.began).Microseconds())
 	switch {
@@ -217,7 +220,7 @@ func (a *originActor) count(m endedLoad, now time.Duration) {
 	a.keyEnded(m.load.Key, m.err, now)
 }
 
-// ended notes the end of a load or store that the breaker has allowed.
+// ended reports the result of a load or store to the circuit breaker, and handles the start or end of an outage.
 func (a *originActor) ended(err error, now time.Duration) {
 	failed := origin.IsOutage(err)
 	if a.heard, a.suspect = now, failed; failed {
@@ -246,8 +249,8 @@ func (a *originActor) ended(err error, now time.Duration) {
 	a.scheduleProbe()
 }
 
-// refusedLater logs that the origin has refused a write whose client had its reply before: once a minute at most. Any
-// actor may call it.
+// warnLateRefusal logs that the origin refused a write that was already acknowledged to the client. It logs at most
+// once a minute. Any actor may call it.
 func (a *originActor) refusedLater(reason string) {
 	now, last := int64(a.engine.sys.Elapsed()), a.warned.Load()
 	if (last == 0 || now-last >= int64(time.Minute)) && a.warned.CompareAndSwap(last, max(now, 1)) {
@@ -256,7 +259,7 @@ func (a *originActor) refusedLater(reason string) {
 	}
 }
 
-// endedStore has the result of the port.
+// endedStore carries the driver's result for a store.
 type endedStore struct{ *storeRequest }
 
 func (*storeRequest) toOrigin() {}
@@ -292,7 +295,7 @@ func (a *originActor) beginStores(now time.Duration) {
 	}
 }
 
-// storeEnded returns a store to the shard actor of its keys.
+// storeEnded records the result of a store and sends it back to the actor that requested it.
 func (a *originActor) storeEnded(m endedStore, now time.Duration) {
 	err := m.err
 	if errors.As(err, &origin.Elsewhere{}) {
@@ -303,7 +306,7 @@ func (a *originActor) storeEnded(m endedStore, now time.Duration) {
 	} else {
 		a.unstored.Store(nil)
 	}
-	if origin.IsUnwritable(err) { // the origin answers, so loads continue
+	if origin.IsUnwritable(err) { // the origin is responding, so loads can continue
 		err = nil
 	}
 	if len(m.writes) > 0 {
@@ -315,11 +318,11 @@ func (a *originActor) storeEnded(m endedStore, now time.Duration) {
 	a.returnStore(m.storeRequest)
 }
 
-// storeFaultTerm is the time for which the failure of a store counts, in addition to the timeout of the next one.
-// Without a further store nobody knows whether the fault is still there.
+// storeErrorTTL, plus the origin's timeout, is how long a failed store is still reported. Until the next store, there
+// is no way to know whether the problem persists.
 const storeFaultTerm = 5 * time.Second
 
-// storeFault returns the error of the last store if it has failed a short time ago, and else "". Any actor may call it.
+// storeError returns the last store's error if it failed recently, or "" otherwise. Any actor may call it.
 func (a *originActor) storeFault(now time.Duration) string {
 	if o := a.unstored.Load(); o != nil && now-o.since < storeFaultTerm+a.cfg.Timeout {
 		return o.err
@@ -327,15 +330,15 @@ func (a *originActor) storeFault(now time.Duration) string {
 	return ""
 }
 
-// returnStore returns a store to the actor that has asked for it.
+// returnStore sends a store back to the actor that requested it.
 func (a *originActor) returnStore(m *storeRequest) {
 	a.certain(m.replyTo.TellNext(func() { m.ended(m) }))
 }
 
-// storeRequest asks an originActor to store writes. The actor completes it, and then runs ended in a turn of the
-// sender.
+// storeRequest asks an originActor to store writes. The actor fills in the result and then has the sender run the ended
+// callback.
 type storeRequest struct {
-	outbox   string // by which the origin knows the writes
+	outbox   string // the name that identifies this sequence of stores to the origin
 	from, to uint64
 	writes   []origin.Write
 	replyTo  Mailbox
@@ -343,14 +346,14 @@ type storeRequest struct {
 
 	refused int
 	err     error
-	unsent  bool // the origin is down and has not received the writes
+	unsent  bool // the origin is down and never received the writes
 }
 
-// storePause is the time between a failed store and its repetition.
+// storePause is the delay before a failed store is retried.
 const storePause = 50 * time.Millisecond
 
-// pauseAfter returns the time until a store that has failed is sent again. A fault of the setup lasts until a person
-// repairs it, and each attempt adds an error to the log of the database.
+// pauseAfter returns the delay before retrying a store that failed with err. It is longer for a configuration error,
+// which lasts until someone fixes it, and which adds a line to the database's log on every attempt.
 func pauseAfter(err error) time.Duration {
 	if origin.IsUnwritable(err) {
 		return time.Second

@@ -11,14 +11,13 @@ import (
 	"duva/cluster/origin"
 )
 
-// An originActor finds out in three ways whether its origin works, apart from the loads and stores of clients:
+// Besides watching the results of client loads and stores, an originActor tests its origin's health in three ways:
 //
-//   - A check is a cheap question to an origin that gets nothing else, so that its end is noticed before its keys have
-//     expired.
-//   - Before several failures in a row make an origin down, it is asked for a key that it has answered before.
-//   - While it is down, probes load keys: see origin.Witnesses.
+//   - It sends an idle origin a cheap health check, so that an outage is noticed before the origin's keys expire.
+//   - Before declaring the origin down after several consecutive failures, it loads a key that has worked before.
+//   - While the origin is down, it probes it by loading keys. See origin.Witnesses.
 
-// endedProbe has the result of a probe or check. The value is not used.
+// endedProbe carries the result of a probe or health check. The loaded value is discarded.
 type endedProbe struct {
 	key   origin.Key
 	found origin.Found
@@ -26,18 +25,18 @@ type endedProbe struct {
 	check bool
 }
 
-// probeAgain asks an originActor for the next probe or check.
+// probeAgain tells an originActor that the next probe or health check is due.
 type probeAgain struct{}
 
 func (endedProbe) toOrigin() {}
 func (probeAgain) toOrigin() {}
 
 const (
-	checkEvery = time.Second // while an origin gets nothing else
-	mostChecks = 4           // in flight; no further one begins
+	checkEvery = time.Second // interval between health checks of an idle origin
+	mostChecks = 4           // health checks in flight; further ones are skipped
 )
 
-// Web services often have quotas, so they get fewer checks if their values live long.
+// Web services often have quotas, so they are checked less often if their values have long TTLs.
 const (
 	checksPerTTL    = 60
 	longestCheckGap = 5 * time.Minute
@@ -52,7 +51,7 @@ func (a *originActor) checkGap() time.Duration {
 	return min(max(ttl/checksPerTTL, checkEvery), longestCheckGap)
 }
 
-// scheduleProbe makes the actor probe or check its origin after some time, unless it will anyway or has no reason to.
+// scheduleProbe schedules the next probe or health check, unless one is already scheduled or none is needed.
 func (a *originActor) scheduleProbe() {
 	_, down := a.breaker.Down()
 	_, checks := a.port.(origin.Checker)
@@ -62,8 +61,8 @@ func (a *originActor) scheduleProbe() {
 	}
 }
 
-// probeAgain probes the origin while no client does, so that it works again before the first one needs it. If it works,
-// it is checked.
+// probeAgain probes an origin that is down, so that its recovery is noticed before a client needs it. An origin that is
+// up gets a health check instead.
 func (a *originActor) probeAgain(now time.Duration) {
 	a.probing = false
 	if a.removed.Load() {
@@ -86,13 +85,13 @@ func (a *originActor) probeNext() {
 	}
 }
 
-// probe loads a key to find out whether the origin works. No client waits for that.
+// probe loads a key to test whether the origin works. No client waits for the result.
 func (a *originActor) probe(key origin.Key) {
 	a.port.Load(key, func(found origin.Found, err error) { a.certain(a.ref.Tell(endedProbe{key, found, err, false})) })
 }
 
-// check checks an origin with keys in the cache if it has been idle for a while, or if the last thing that it got has
-// failed.
+// check sends a health check if the origin has keys in the cache, and either has been idle for a while or failed its
+// last request.
 func (a *originActor) check(now time.Duration) {
 	checker, ok := a.port.(origin.Checker)
 	idle := a.breaker.Idle() && now-a.heard > a.checkGap()-origin.ProbeEvery
@@ -128,7 +127,7 @@ func (a *originActor) probeEnded(m *endedProbe, now time.Duration) {
 		a.witnesses.Doubt(m.key)
 		a.noteFailing()
 	case m.check && a.failingSince.Load() == 0:
-		// Loads may fail all the same, for example on a locked table, so their failures still count.
+		// Loads can fail even though checks pass, for example on a locked table, so don't reset the failure count.
 		a.heard = now
 		a.breaker.Unasked()
 		return
@@ -138,8 +137,8 @@ func (a *originActor) probeEnded(m *endedProbe, now time.Duration) {
 	a.ended(m.err, now)
 }
 
-// keyEnded notes the end of a load or store for a client. If its failure would make the origin down, a probe takes its
-// place.
+// keyEnded records the result of a client's load or store. If a failure would open the circuit breaker, it probes a key
+// that has worked before and counts that result instead.
 func (a *originActor) keyEnded(key origin.Key, err error, now time.Duration) {
 	if err == nil {
 		a.witnesses.Answered(key)
@@ -160,15 +159,15 @@ func (a *originActor) keyEnded(key origin.Key, err error, now time.Duration) {
 	}
 }
 
-// reconnected notes that the origin reports its changes again. It has probably restarted, and a read after the next
-// ORIGIN SYNC must not fail only because no probe was due.
+// reconnected closes the circuit breaker when the origin resumes reporting changes. The origin has probably restarted,
+// and a read after the next ORIGIN SYNC must not fail just because no probe has run yet.
 func (a *originActor) reconnected() {
 	if a.breaker.Recover() {
 		a.recovered(a.engine.sys.Elapsed())
 	}
 }
 
-// recovered announces the end of an outage.
+// recovered logs the end of an outage and clears it.
 func (a *originActor) recovered(now time.Duration) {
 	since, _ := a.breaker.Down()
 	a.engine.logger.Info("an origin recovered",
@@ -176,12 +175,12 @@ func (a *originActor) recovered(now time.Duration) {
 	a.shown.Store(nil)
 }
 
-// noteFailing notes that the origin seems to be down. From now on, values of the origin that expire become stale
-// copies.
+// noteFailing records that the origin appears to be down. From then on, its values become stale copies when they
+// expire.
 func (a *originActor) noteFailing() { a.failingSince.CompareAndSwap(0, a.engine.now()) }
 
-// staleUntil returns the end of the time in which expired values are used. It is 0 if the origin works. Any actor may
-// call it.
+// staleUntil returns the time until which expired values may be served, or 0 if they may not, as when the origin is
+// healthy. Any actor may call it.
 func (a *originActor) staleUntil() cache.Millis {
 	since := a.failingSince.Load()
 	if since == 0 || a.cfg.KeepsLifetimes() {
@@ -190,7 +189,8 @@ func (a *originActor) staleUntil() cache.Millis {
 	return since + a.cfg.Stale.Milliseconds()
 }
 
-// noteCached notes that the cache has a key of the origin until a deadline; 0: for ever. Any actor may call it.
+// noteCached records that one of the origin's keys is cached until deadline, or forever if deadline is 0. Any actor may
+// call it.
 func (a *originActor) noteCached(key []byte, deadline cache.Millis) {
 	if a.example.Load() == nil {
 		name := append([]byte{}, key...)
@@ -203,7 +203,7 @@ func (a *originActor) noteCached(key []byte, deadline cache.Millis) {
 	}
 }
 
-// usualDeadline returns when a value expires that gets the TTL of the origin now; 0: never.
+// usualDeadline returns the expiration time of a value that is cached now with the origin's TTL, or 0 for never.
 func (a *originActor) usualDeadline() cache.Millis {
 	return new(origin.Found).Deadline(a.cfg, a.engine.now(), 0)
 }

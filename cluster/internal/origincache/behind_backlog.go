@@ -12,9 +12,9 @@ import (
 	"duva/resp"
 )
 
-// backlogs has the writes of one log that their origins do not have yet. With `write behind`, a client has its reply as
-// soon as its write is in the log, so a failover or a restart must not lose the duty to send it. The backlogs are
-// therefore a part of the replicated state. Only entries change them:
+// backlogs holds one log's writes that have not reached their origins yet. With `write behind`, a write is acknowledged
+// as soon as it is in the log, so it must still be sent after a failover or a restart. The backlogs are therefore part
+// of the replicated state, and only log entries change them:
 //
 //	client   SET k v ---> leader --entry--> log
 //	client   +OK <------- the entry is applied, and each replica adds the write to its backlogs
@@ -23,34 +23,34 @@ import (
 //	                      leader   <--storeRequest-- originActor
 //	                      leader   `backlog stored ..` --entry--> log: each replica removes the write
 //
-// So they are the same on all replicas, and a new leader continues where the last one has stopped. backlogs implements
-// commit.State and cache.Recorder.
+// This keeps them identical on all replicas, so a new leader can continue where the previous one stopped. backlogs
+// implements commit.State and cache.Recorder.
 type backlogs struct {
 	all   []*backlog
-	whole bool // the log has the whole keyspace
+	whole bool // the log covers the whole keyspace
 
 	memory  []originMemory
-	counted int64 // bytes in Options.UnsentBytes
-	txn     int   // number of the present command or transaction
+	counted int64 // bytes currently included in Options.UnsentBytes
+	txn     int   // sequence number of the current command or transaction
 
-	// The origins up to the last one with `write behind`, as the leader had them when it wrote the present entry. The
-	// first one whose pattern fits a key counts.
+	// origins lists the origins that the leader had configured when it wrote the current entry, up to the last one with
+	// `write behind`. A key belongs to the first origin whose pattern matches.
 	origins []preambleOrigin
-	words   string // the words from which origins was made
-	leader  uint64 // a random number of the node that has written the entry, for this log
+	words   string // the preamble that origins was parsed from
+	leader  uint64 // a random ID, specific to this log, of the node that wrote the entry
 
-	leaders      []leaderOutboxes // of the last leader, for each origin with `write through`
+	leaders      []leaderOutboxes // the latest leader's outboxes, for each origin with `write through`
 	cleanupState cleanupState
 }
 
-// backlog has the unsent writes of one origin.
+// backlog holds the unsent writes for one origin.
 type backlog struct {
 	*origin.Backlog
 	pattern   string
 	partition int // see journalPartitions
-	txn       int // that of the newest write
+	txn       int // backlogs.txn at the time of the newest write
 	delivery
-	dropping bool // an ORIGIN DROP is in progress, so no store begins: see headDrop
+	dropping bool // ORIGIN DROP is in progress, so no new store may start; see headDrop
 }
 
 // preambleOrigin is an origin as the preamble of an entry describes it.
@@ -61,13 +61,13 @@ type preambleOrigin struct {
 	form   cache.OriginForm
 }
 
-// journalPartitions is the number of backlogs that an origin has if the log has the whole keyspace. Their writes are
-// stored at the same time. The slot of a key determines its partition, so another number would mix up the writes of a
-// key.
+// journalPartitions is the number of backlogs per origin when one log covers the whole keyspace. The partitions are
+// stored concurrently. A key's slot determines its partition, so changing this number could reorder a key's writes.
 const journalPartitions = 4
 
-// preambleWords describes the origins for entries: a word for each origin, with + before the pattern for `write
-// behind`. Before them stands a random number of this node for the log. The result is nil if no origin has this option.
+// preambleWords encodes the origins for the preamble of log entries. The first word is leader, this node's random ID
+// for the log. One word per origin follows: its pattern, prefixed with + for `write behind` and - otherwise. The result
+// is nil if no origin has `write behind`.
 func preambleWords(cfgs []config.Origin, leader uint64) (words [][]byte) {
 	for i, last := range cfgs {
 		if !last.Behind {
@@ -87,7 +87,7 @@ func preambleWords(cfgs []config.Origin, leader uint64) (words [][]byte) {
 	return words
 }
 
-// Follow sets the origins for the following commands: see preambleWords.
+// Follow parses an entry's preamble, which sets the origins for the commands that follow. See preambleWords.
 func (bs *backlogs) Follow(words [][]byte) cache.Recorder {
 	if text := string(bytes.Join(words, []byte{0})); text != bs.words {
 		bs.words, bs.origins = text, nil
@@ -109,11 +109,11 @@ func (bs *backlogs) Follow(words [][]byte) cache.Recorder {
 	return bs.recorder()
 }
 
-// Recorder returns the recorder for the writes of the entry that is being applied, or nil if no origin receives them
-// later. The node needs it if it runs a part of the entry on another cache.Space.
+// Recorder returns the recorder for the writes of the entry being applied, or nil if the entry has no write-behind
+// origins. The node needs it to run part of the entry on another cache.Space.
 func (l *Log) Recorder() cache.Recorder { return l.backlogs.recorder() }
 
-// recorder returns the Recorder for the present entry, or nil.
+// recorder returns the Recorder for the current entry, or nil.
 func (bs *backlogs) recorder() cache.Recorder {
 	if len(bs.origins) == 0 {
 		return nil
@@ -121,7 +121,7 @@ func (bs *backlogs) recorder() cache.Recorder {
 	return bs
 }
 
-// originOf returns the origin of a key, or nil if it has none with `write behind`.
+// originOf returns a key's origin if it has `write behind`, or nil otherwise.
 func (bs *backlogs) originOf(key []byte) *preambleOrigin {
 	var stars [9][]byte
 	for i := range bs.origins {
@@ -149,7 +149,7 @@ func (bs *backlogs) Wrote(c *cache.Call, k *cache.Key, v cache.DraftValue, same 
 	w.Write = origin.Write{
 		Key: origin.Key{Name: name, Stars: stars}, Delete: !v.Exists, Value: v.Text, Fields: v.Fields, Dump: v.Payload,
 	}
-	w.Deadline, w.Keep = v.Deadline, same && v.Deadline != 0 // this may be the lifetime of the copy in the cache
+	w.Deadline, w.Keep = v.Deadline, same && v.Deadline != 0 // an unchanged TTL may belong only to the cached copy
 	if (v.Fields != nil || origin.DeletesFields(c.Cmd.Name)) && !c.Below(4) {
 		w.Changed, w.Partial = origin.FieldsOf(c.Cmd.Name, c.Args)
 	}
@@ -165,7 +165,7 @@ func (bs *backlogs) Wrote(c *cache.Call, k *cache.Key, v cache.DraftValue, same 
 	b.Add(w)
 }
 
-// partition returns which of the backlogs of its origin has a key.
+// partition returns the partition of the backlog that a key's writes go to.
 func (bs *backlogs) partition(key []byte) int {
 	if !bs.whole {
 		return 0
@@ -173,7 +173,7 @@ func (bs *backlogs) partition(key []byte) int {
 	return int(cache.Slot(key)) % journalPartitions
 }
 
-// find returns a backlog, or nil.
+// find returns the backlog for a pattern and partition, or nil if there is none.
 func (bs *backlogs) find(pattern string, partition int) *backlog {
 	for _, b := range bs.all {
 		if b.partition == partition && b.pattern == pattern {
@@ -189,20 +189,20 @@ func (bs *backlogs) add(pattern string, partition int) *backlog {
 	return b
 }
 
-// recordCommand is a command that reports the end of writes to all replicas:
+// recordCommand is the log command that replicates changes to this state, such as the outcome of a store:
 //
-//	backlog arrived  pattern partition number ttl ..  the origin has all writes up to a number: see rowsOf
-//	backlog stored   pattern partition number ttl ..  the same from level 6 on, and all these values count as loaded
+//	backlog arrived  pattern partition number ttl ..  the origin has all writes up to number; see rowsOf
+//	backlog stored   pattern partition number ttl ..  like arrived, but marks the values as loaded (level 6 and up)
 //	backlog refused  pattern partition from to reason
-//	backlog retried  pattern partition number checks  ORIGIN RETRY; from level 4 on, checks is 1: see Backlog.Retry
+//	backlog retried  pattern partition number checks  ORIGIN RETRY; checks is 1 at level 4 and up, see Backlog.Retry
 //	backlog dropped  pattern partition number 0       ORIGIN DROP
 //	backlog led      pattern 0 id number              see leaderOutboxes
 //	backlog cleaned  "" 0 term 0                      see cleanupState
 //
-// The copies of the writes that have arrived expire after ttl.
+// Once a write has reached the origin, its cached copy expires after ttl.
 var recordCommand = entry.Record
 
-// Change runs a recordCommand. It returns false if the command is damaged.
+// Change applies a recordCommand. It returns false if the command is malformed.
 func (bs *backlogs) Change(space *cache.Space, args [][]byte, now cache.Millis, seed uint64) (ok bool) {
 	partition, ok := cache.ParseInt(args[3])
 	number, valid := cache.ParseInt(args[4])
@@ -221,7 +221,7 @@ func (bs *backlogs) Change(space *cache.Space, args [][]byte, now cache.Millis, 
 	}
 	b := bs.find(string(args[2]), int(partition))
 	if b == nil {
-		return true // the shard was emptied meanwhile
+		return true // the shard has been cleared in the meantime
 	}
 	switch string(args[1]) {
 	case "arrived", "stored":
@@ -232,10 +232,10 @@ func (bs *backlogs) Change(space *cache.Space, args [][]byte, now cache.Millis, 
 		}
 		for i, u := range last {
 			switch k := space.Layout().Key(u.Name); {
-			case u.Partial && u.Keep, space.IsFirm(&k): // the value is a copy again
+			case u.Partial && u.Keep, space.IsFirm(&k): // mark the value as a copy of the origin's again
 				space.Loaded(&k, now)
 			case !u.Delete && u.Deadline == 0 && !u.Keep && ttl > 0:
-				// The jitter lets copies of the same age expire apart.
+				// Add jitter so that values written together don't all expire together.
 				short := (seed + uint64(i)*0x9e3779b97f4a7c15) >> 32 % uint64(ttl/10+1)
 				space.Expire(&k, now, now+ttl-int64(short))
 			case !u.Delete && string(args[1]) == "stored":
@@ -268,7 +268,7 @@ func (bs *backlogs) Change(space *cache.Space, args [][]byte, now cache.Millis, 
 	return true
 }
 
-// leaderOf returns the outboxes of the last leader for an origin with `write through`.
+// leaderOf returns the latest leader's outboxes for an origin with `write through`.
 func (bs *backlogs) leaderOf(pattern string) (last leaderOutboxes) {
 	for _, o := range bs.leaders {
 		if o.pattern == pattern {
@@ -278,12 +278,12 @@ func (bs *backlogs) leaderOf(pattern string) (last leaderOutboxes) {
 	return last
 }
 
-// unload deletes the copy of a key whose origin has another value.
+// unload deletes a key's cached copy, because the origin has a different value.
 func unload(space *cache.Space, key []byte, now cache.Millis) {
 	changeCopy(space, &cache.Unload, unloadCommand(key), now)
 }
 
-// changeCopy runs a command for one key that is no write of a client.
+// changeCopy runs a single-key command that does not count as a client write.
 func changeCopy(space *cache.Space, cmd *cache.Command, args [][]byte, now cache.Millis) {
 	keys := []cache.Key{space.Layout().Key(args[1])}
 	space.Do(&cache.Call{

@@ -14,33 +14,34 @@ import (
 	"duva/persist/rdb"
 )
 
-// delivery is the leader's part of a backlog. If each replica sent the writes, the origin would receive them several
-// times and out of order. So only the leader does, one store at a time, and it tells the others through the log which
-// writes have arrived. A delivery is zero on all other nodes.
+// delivery is the leader's state for a backlog, and is zero on all other nodes. If every replica sent the writes, the
+// origin would receive them several times and out of order. Only the leader sends them, one store at a time, and it
+// tells the other replicas through the log which writes have arrived.
 type delivery struct {
 	sender  *origin.Sender
 	to      *originActor
-	arrived uint64         // number of the last write that the origin has; the next record tells the log
-	refusal *origin.Report // of the first writes after it; nil: there is none
-	reports bool           // a record is on its way through the log
-	failure error          // of the last store; nil: it has not failed
-	later   bool           // the delivery pauses, for example because a store has failed
-	rows    returnedRows   // that differ from their writes
-	missed  bool           // the settings have no such origin, and the server has logged that
+	arrived uint64         // number of the last write that reached the origin; the next record replicates it
+	refusal *origin.Report // the origin's refusal of the writes right after arrived, or nil
+	reports bool           // a record is in flight in the log
+	failure error          // the last store's error, or nil if it succeeded
+	later   bool           // delivery is paused, for example after a failed store
+	rows    returnedRows   // rows that differ from what was written
+	missed  bool           // already warned that the origin is no longer configured
 
 	attempts idempotency.History
-	refused  bool // the origin has refused a write, so an earlier leader cannot have sent the later ones
+	refused  bool // the origin refused a write, so no earlier leader can have sent the writes after it
 }
 
-// BacklogMessages is the number of messages that a backlog may have in the mailbox of its actor: a store, the end of a
-// pause, a record and its end, as many from the last time that this node has led the shard, and a step of a headDrop.
+// BacklogMessages is the maximum number of messages that one backlog can have in its actor's mailbox: four for the
+// current leadership (a store, a retry timer, a record and the record's completion), four left over from the previous
+// time that this node led the shard, and one step of a headDrop.
 const BacklogMessages = 9
 
-// JournalMessages is BacklogMessages for all backlogs that one origin has in the journal.
+// JournalMessages is the corresponding maximum for all of one origin's backlogs in the journal.
 const JournalMessages = BacklogMessages * journalPartitions
 
-// Deliver counts the memory of the backlogs, and sends their next writes to the origins if this node leads the log. The
-// node calls it after entries have been applied, after the lead has changed, and after Clear.
+// Deliver updates the memory accounting for the backlogs and, if this node leads the log, sends their next writes to
+// the origins. The node calls it after applying entries, after a leadership change, and after Clear.
 func (l *Log) Deliver() {
 	l.countUnsent()
 	for _, b := range l.backlogs.all {
@@ -72,8 +73,9 @@ func (l *Log) Deliver() {
 	}
 }
 
-// adapt changes writes for an origin. Only a Redis server can have all types, and the same lifetimes as the cache.
-// adapt returns the first write that another origin cannot have, with an error, or -1.
+// adapt converts writes in place to the form that an origin stores. Only a Redis server supports all types and the same
+// TTLs as the cache. For other origins, adapt returns the index of the first unsupported write and an error. It returns
+// -1 if all writes are supported.
 func adapt(writes []origin.Write, cfg *config.Origin) (refused int, err error) {
 	types := cfg.Types()
 	for i := range writes {
@@ -92,7 +94,7 @@ func adapt(writes []origin.Write, cfg *config.Origin) (refused int, err error) {
 	return -1, nil
 }
 
-// behindOrigin returns the origin with `write behind` that has a pattern, or nil.
+// behindOrigin returns the write-behind origin with the given pattern, or nil.
 func (e *Engine) behindOrigin(pattern string) *originActor {
 	for _, o := range e.origins {
 		if o.cfg.Behind && o.cfg.Pattern == pattern {
@@ -102,11 +104,11 @@ func (e *Engine) behindOrigin(pattern string) *originActor {
 	return nil
 }
 
-// beginDelivery returns false if the settings have no such origin.
+// beginDelivery sets up delivery for a backlog. It returns false if the backlog's origin is no longer configured.
 func (l *Log) beginDelivery(b *backlog) bool {
 	if o := l.engine.behindOrigin(b.pattern); o != nil {
 		b.to, b.sender = o, origin.NewSender(b.Backlog, o.cfg.Together())
-		if !o.cfg.Counts() { // a store of the last leader may still be on its way
+		if !o.cfg.Counts() { // a store from the previous leader may still be in flight
 			l.deliverLater(b, o.cfg.Timeout)
 			b.sender.Uncounted()
 		}
@@ -120,8 +122,7 @@ func (l *Log) beginDelivery(b *backlog) bool {
 	return false
 }
 
-// continueDelivery takes a step of the delivery that has a sender, unless this node has ceased to lead the log since
-// that delivery began.
+// continueDelivery runs step, unless this node has lost leadership since sender was created, and then calls Deliver.
 func (l *Log) continueDelivery(b *backlog, sender *origin.Sender, step func()) {
 	if b.sender == sender {
 		step()
@@ -129,7 +130,7 @@ func (l *Log) continueDelivery(b *backlog, sender *origin.Sender, step func()) {
 	l.Deliver()
 }
 
-// deliverLater lets a delivery pause.
+// deliverLater pauses a backlog's delivery for the given time.
 func (l *Log) deliverLater(b *backlog, pause time.Duration) {
 	sender := b.sender
 	b.later = true
@@ -165,7 +166,7 @@ func (l *Log) delivered(b *backlog, m *storeRequest) {
 	}
 }
 
-// logResults writes the result of stores to the log, unless an earlier record is on its way.
+// logResults replicates the outcome of stores through the log, unless an earlier record is still in flight.
 func (l *Log) logResults(b *backlog) {
 	sender, refuses := b.sender, b.arrived <= b.Stored
 	if b.reports || b.later || refuses && b.refusal == nil {
@@ -217,8 +218,8 @@ func (e *Engine) startBacklogs(cfgs []config.Origin) {
 	}
 }
 
-// setPreamble describes the origins with `write behind` in the entries of a log. Each log has a number of its own,
-// because the names of its backlogs follow from the number.
+// setPreamble makes the log's entries describe the write-behind origins. Each log gets its own random ID, because the
+// names of its backlogs are derived from that ID.
 func (l *Log) setPreamble() {
 	if !l.engine.behind {
 		return
@@ -230,7 +231,7 @@ func (l *Log) setPreamble() {
 	l.SetPreamble(append(preambleWords(cfgs, l.engine.sys.Uint64()), l.engine.formsWord()))
 }
 
-// backlogOf is unsentBacklog for the name of a key.
+// backlogOf returns the backlog that holds an unsent write of key, or nil. See unsentBacklog.
 func (e *Engine) backlogOf(key []byte) *origin.Backlog {
 	k := e.layout.Key(key)
 	if b := e.unsentBacklog(&k); b != nil {
@@ -239,8 +240,8 @@ func (e *Engine) backlogOf(key []byte) *origin.Backlog {
 	return nil
 }
 
-// unsentBacklog returns the backlog with an unsent write of a key, or nil. It may be that of an origin which the
-// settings no longer have; that of the present origin comes first. The caller holds the owner of the key.
+// unsentBacklog returns the backlog that holds an unsent write of k, or nil. It prefers the backlog of the current
+// origin, but may return one whose origin is no longer configured. The caller holds the key's owner.
 func (e *Engine) unsentBacklog(k *cache.Key) (found *backlog) {
 	if !e.hasLog() {
 		return nil
@@ -253,7 +254,8 @@ func (e *Engine) unsentBacklog(k *cache.Key) (found *backlog) {
 	return found
 }
 
-// loadUnsent completes a load if the newest value of the key is not in the origin yet.
+// loadUnsent answers a load from the backlog if the key's newest value has not reached the origin yet. It reports
+// whether it did.
 func (e *Engine) loadUnsent(m *loadedKey) (ok bool) {
 	key, allTypes := m.load.Key.Name, e.origins[m.load.Line].cfg.Types() == config.AllTypes
 	m.found, ok = e.backlogOf(key).Find(key, e.now(), allTypes)

@@ -8,21 +8,21 @@ import (
 	"duva/cluster/internal/commit"
 )
 
-// If the writes that an origin does not have yet need too much memory, clients wait before they write more: for the
-// timeout of the origin at most. Then their writes fail.
+// This file implements backpressure for write-behind. If an origin's unsent writes use too much memory, further writes
+// wait for up to the origin's timeout, and then fail.
 
-// originMemory is the memory that the unsent writes of one origin need in one log.
+// originMemory tracks the memory that one origin's unsent writes use in one log.
 type originMemory struct {
 	pattern string
-	of      *originActor // nil: the settings have no such origin
+	of      *originActor // nil if the origin is no longer configured
 	bytes   int64
-	counted int64 // in originActor.backlog
+	counted int64 // bytes currently included in originActor.backlog
 
-	setAside, countedSetAside int64 // the number of refused writes, and its part in originActor.setAside
+	setAside, countedSetAside int64 // refused writes, and how many are included in originActor.setAside
 }
 
-// countUnsent publishes how much memory the unsent and the refused writes of a log need, and the number of the refused
-// ones if this node leads the log.
+// countUnsent publishes the memory used by the log's unsent and refused writes. If this node leads the log, it also
+// publishes the number of refused writes.
 func (l *Log) countUnsent() {
 	e, bs, all := l.engine, &l.backlogs, int64(0)
 	ours := len(bs.all) > 0 && l.port.Ours()
@@ -57,14 +57,14 @@ func (l *Log) countUnsent() {
 	}
 }
 
-// heldPeriod is the longest time between two looks at the clients that wait.
+// heldPeriod is the maximum interval at which held requests are rechecked.
 const heldPeriod = 10 * time.Millisecond
 
-// fullOrigin returns the origin whose backlog has no room for the writes of a batch, or nil. The caller holds the
-// owners of the keys.
+// fullOrigin returns an origin that the batch writes to and whose backlog is full, or nil. The caller holds the keys'
+// owners.
 func (e *Engine) fullOrigin(b *cache.Batch) *originActor {
 	if !e.behind || e.unsentBytes.Load() < e.leastBacklog {
-		return nil // nearly always
+		return nil // the common case
 	}
 	for c := b.First; c != nil; c = c.Next {
 		if c.Cmd.Flags&cache.Write == 0 || c.Marks&cache.Loaded != 0 {
@@ -82,9 +82,9 @@ func (e *Engine) fullOrigin(b *cache.Batch) *originActor {
 	return nil
 }
 
-// HoldBack reports whether it has taken over a client's request, which the node was about to add to the pipeline. It
-// does so if an origin has no room for the writes, or if the request has to wait for a split or a cleanup. It adds the
-// request itself later, or refuses it.
+// HoldBack intercepts a client's request that the node is about to add to the pipeline, and reports whether it took it.
+// It takes a request that writes to a full backlog, or that must wait for a split or a cleanup. The Log later adds the
+// request to the pipeline itself, or refuses it.
 func (l *Log) HoldBack(r *commit.Request) bool {
 	if l.hook == nil || !senderOf(r).FromClient() {
 		return false
@@ -104,20 +104,21 @@ func (l *Log) hold(r *commit.Request) {
 	l.heldBack.Push(r)
 }
 
-// releaseAfter calls releaseHeld after a pause.
+// releaseAfter calls releaseHeld after a delay.
 func (l *Log) releaseAfter(pause time.Duration) {
 	l.port.After(pause, func() { l.releaseHeld(pause) })
 }
 
-// ReleaseAll passes the requests that HoldBack has kept to the pipeline. The node calls it when it has sealed the log,
-// which then returns them to their clients.
+// ReleaseAll adds all requests held by HoldBack to the pipeline. The node calls it after sealing the log, so the
+// pipeline returns them to their clients.
 func (l *Log) ReleaseAll() {
 	for l.heldBack.Len() > 0 {
 		l.Add(l.heldBack.Pop())
 	}
 }
 
-// releaseHeld returns requests that may continue to their log. The writes of those that have waited too long fail.
+// releaseHeld adds the held requests that can now proceed to the log, and fails the writes of those that have timed
+// out. pause is the delay that preceded this call.
 func (l *Log) releaseHeld(pause time.Duration) {
 	held := l.heldBack
 	l.heldBack = commit.Queue{}

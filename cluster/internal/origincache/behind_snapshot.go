@@ -11,21 +11,21 @@ import (
 	"duva/persist/rdb"
 )
 
-// The names of the fields in a snapshot that have the replicated state of origins.
+// Names of the snapshot's aux fields that hold the origins' replicated state.
 const (
 	AuxLeader  = "duva-origin-leader" // the arguments of a `backlog led` record
 	AuxBacklog = "duva-backlog"       // the partition and the pattern of a backlog
-	AuxRecord  = "duva-record"        // the next record of that backlog
+	AuxRecord  = "duva-record"        // that backlog's next record
 	AuxCleaned = "duva-cleaned"       // cleanupState.cleaned, if the cleanup is done
 )
 
-// Image is the replicated state of origins on its way to a snapshot. A snapshot replaces the entries before it, so
-// without this state it would lose the writes that the origins do not have yet. An Image is a copy, so another actor
-// may write it while the log continues. It is empty when its length is 0.
+// Image is a copy of the origins' replicated state, to be written to a snapshot. A snapshot replaces the entries before
+// it, so without this state it would lose the unsent writes. Because an Image is a copy, another actor can write it
+// while the log continues. It is empty when its length is 0.
 type Image []backlogImage
 
-// Image returns a copy of the replicated state. The node calls it in the turn in which it begins a snapshot of the
-// keys.
+// Image returns a copy of the replicated state. The node calls it in the same turn in which it starts the snapshot of
+// the keys.
 func (l *Log) Image() (all Image) {
 	bs := &l.backlogs
 	for _, b := range bs.all {
@@ -40,17 +40,17 @@ func (l *Log) Image() (all Image) {
 	return all
 }
 
-// backlogImage is a backlog on its way to a snapshot.
+// backlogImage is one element of an Image: a backlog, a leader's outboxes, or the cleanup state.
 type backlogImage struct {
 	*origin.Backlog
 	pattern   string
 	partition int
-	next      int            // record
-	leader    leaderOutboxes // if there is no Backlog
-	cleaned   uint64         // see AuxCleaned; unless it is 0, the image has nothing else
+	next      int            // index of the next record to write
+	leader    leaderOutboxes // used if Backlog is nil
+	cleaned   uint64         // see AuxCleaned; if nonzero, the other fields are unused
 }
 
-// Append moves the next fields from the Image to buf, until buf has limit bytes or the Image is empty.
+// Append consumes fields from the Image and appends them to buf, until buf reaches limit bytes or the Image is empty.
 func (im *Image) Append(buf []byte, limit int) []byte {
 	for len(*im) > 0 && len(buf) < limit {
 		b := &(*im)[0]
@@ -75,11 +75,11 @@ func (im *Image) Append(buf []byte, limit int) []byte {
 	return buf
 }
 
-// Restored collects the replicated state of origins while a snapshot is read. The Log takes it only when the snapshot
-// is complete. The zero value is empty. It belongs to the actor that reads the snapshot, until Log.Adopt.
+// Restored collects the origins' replicated state while a snapshot is being read. The Log adopts it only once the
+// snapshot is complete, and until then it belongs to the actor that reads the snapshot. The zero value is empty.
 type Restored struct{ backlogs backlogs }
 
-// Restore takes the field AuxLeader, AuxBacklog, AuxRecord or AuxCleaned. It returns an error if the value is damaged.
+// Restore parses an AuxLeader, AuxBacklog, AuxRecord or AuxCleaned field. It returns an error if the value is corrupt.
 func (r *Restored) Restore(name string, value []byte) error {
 	bs := &r.backlogs
 	if name == AuxCleaned {
@@ -113,18 +113,18 @@ func (r *Restored) Restore(name string, value []byte) error {
 	return nil
 }
 
-// Adopt replaces the replicated state by that of a snapshot, whose keys the node has installed.
+// Adopt replaces the replicated state with a snapshot's, after the node has installed the snapshot's keys.
 func (l *Log) Adopt(r *Restored) {
 	bs, from := &l.backlogs, &r.backlogs
 	bs.all, bs.leaders, bs.cleanupState = slices.Clip(from.all), from.leaders, from.cleanupState
 }
 
-// Clear drops the replicated state, because the node empties the shard for a snapshot or a reset.
+// Clear drops the replicated state. The node calls it when it empties the shard for a snapshot or a reset.
 func (l *Log) Clear() {
 	l.backlogs.all, l.backlogs.leaders, l.backlogs.cleanupState = nil, nil, cleanupState{}
 }
 
-// Missing returns the number of writes that the origins lack, including refused ones.
+// Missing returns the number of writes that have not reached their origins, including refused ones.
 func (l *Log) Missing() (writes int) {
 	for _, b := range l.backlogs.all {
 		writes += b.Len() + len(b.Refused())
@@ -132,11 +132,10 @@ func (l *Log) Missing() (writes int) {
 	return writes
 }
 
-// AuxUnsent is the name of a field in a dump with the number of writes that only the log had.
+// AuxUnsent names the RDB aux field that holds the number of unsent writes, which only the log contains.
 const AuxUnsent = "duva-unsent"
 
-// Unsent returns the number of writes that wait in the logs for their origins, for AuxUnsent. The caller holds all
-// shard actors.
+// Unsent returns the number of unsent writes in all logs, for AuxUnsent. The caller holds all shard actors.
 func (e *Engine) Unsent() (writes int) {
 	for _, l := range e.server.Logs() {
 		for _, b := range l.backlogs.all {
@@ -146,8 +145,8 @@ func (e *Engine) Unsent() (writes int) {
 	return writes
 }
 
-// LogLostWrites warns the operator if a dump with the field AuxUnsent has taken the place of its log. writes is the
-// value of the field, or "" if there is none. Any goroutine may call it.
+// LogLostWrites warns the operator that an RDB file with an AuxUnsent field was loaded in place of its log. writes is
+// the field's value, or "" if the field is missing. Any goroutine may call it.
 func (e *Engine) LogLostWrites(writes string) {
 	if writes != "" {
 		e.logger.Error("the RDB file was saved with writes still queued for their origins; unless they were sent "+

@@ -16,12 +16,12 @@ import (
 
 // Command is a subcommand of ORIGIN.
 type Command struct {
-	cache.Command // its row in the table of commands
+	cache.Command // its entry in the command table
 
 	// Run runs the command in a turn of the node actor. It appends the reply to call.Reply, or uses Caller.Later.
 	Run func(e *Engine, c Caller, call *cache.Call)
 
-	HoldsShards bool // the node must hold all shard actors for Run, too
+	HoldsShards bool // the node must also hold all shard actors while it calls Run
 }
 
 // Commands are the subcommands of ORIGIN, in the order in which clients see them. The node adds HELP.
@@ -112,7 +112,7 @@ var Commands = []Command{
 	}},
 }
 
-// originList: ORIGIN LIST
+// originList implements ORIGIN LIST.
 func originList(e *Engine, _ Caller, call *cache.Call) {
 	r, now := call.Reply, e.sys.Elapsed()
 	e.PublishBacklogs(e.server.SumBacklogs())
@@ -156,7 +156,7 @@ func (a *originActor) state(now time.Duration) string {
 	return "up"
 }
 
-// originStale: ORIGIN STALE pattern
+// originStale implements ORIGIN STALE pattern.
 func originStale(e *Engine, c Caller, call *cache.Call) {
 	glob, join, reply := bytes.Clone(call.Args[2]), new(actor.Join), c.Later()
 	for _, o := range e.presentOrigins() {
@@ -190,7 +190,7 @@ func originStale(e *Engine, c Caller, call *cache.Call) {
 	join.Done()
 }
 
-// originSQL: ORIGIN SQL pattern
+// originSQL implements ORIGIN SQL pattern.
 func originSQL(e *Engine, c Caller, call *cache.Call) {
 	for _, o := range e.presentOrigins() {
 		if o.cfg.Pattern != string(call.Args[2]) {

@@ -14,9 +14,9 @@ import (
 	"duva/resp"
 )
 
-// fill is an ORIGIN FILL in progress, which warms the cache. A table may have more keys than the node can load at once.
-// So the node actor asks one origin after another for its keys, page by page. The shard actors load the keys of a page,
-// and all of these loads have ended before the next page begins:
+// fill is a running ORIGIN FILL, which warms the cache. A table may have more keys than the node can load at once, so
+// the node actor lists each origin's keys one page at a time. The shard actors load a page's keys, and the next page
+// starts only when all of those loads have finished:
 //
 //	node actor --origin.Origin.List--> fillPage --> node actor --fillPart--> shard actors
 //	    ^                                                                         |
@@ -24,30 +24,30 @@ import (
 type fill struct {
 	engine  *Engine
 	glob    string
-	pending []int  // origins that are left, the present one first
-	after   []byte // position in the present one
-	last    bool   // it has no further page
-	began   int64  // its originActor.outdated before the first page; -1: the fill will not load all of its keys
-	able    bool   // an origin can list its keys
-	fault   error  // of the first origin or key that has failed; the others go on
+	pending []int  // IDs of the remaining origins, starting with the current one
+	after   []byte // cursor within the current origin
+	last    bool   // the current origin has no more pages
+	began   int64  // the current origin's outdated counter before its first page, or -1 if the fill is partial
+	able    bool   // at least one origin can list its keys
+	fault   error  // the first error from an origin or key; the fill continues with the rest
 	parts   []*fillPart
-	left    int // keys of the page that the last round has not completed
-	rounds  int // in a row that have completed no key
+	left    int // keys of the page that the last round did not complete
+	rounds  int // consecutive rounds that completed no key
 	n       int // keys loaded so far
 
-	losses    int64       // the result of Engine.losses at the beginning
-	originIDs []int       // the origins to which that refers
-	done      func(error) // is called while all actors are held
+	losses    int64       // the result of Engine.losses when the fill started
+	originIDs []int       // the origins that losses covers
+	done      func(error) // called while holding all actors
 }
 
-// newFill makes a fill the one in progress. The caller holds all actors.
+// newFill creates a fill and registers it as the running one. The caller holds all actors.
 func (e *Engine) newFill(glob string, ids []int, done func(error)) *fill {
 	e.fill = &fill{engine: e, glob: glob, pending: ids, originIDs: ids, losses: e.losses(ids), done: done}
 	return e.fill
 }
 
-// losses returns a number that grows whenever keys may have left the cache although some origins have them. The caller
-// holds all shard actors.
+// losses returns a counter that increases whenever keys of the given origins may have left the cache while still
+// existing in the origin. The caller holds all shard actors.
 func (e *Engine) losses(ids []int) int64 {
 	sum := int64(e.all.Counts().Evicted)
 	for _, id := range ids {
@@ -59,29 +59,29 @@ func (e *Engine) losses(ids []int) int64 {
 var errKeysLost = errors.New("keys have left the cache meanwhile, because the memory is full, " +
 	"a database was emptied, or they became stale")
 
-// fillPage has some keys of an origin.
+// fillPage is one page of an origin's keys.
 type fillPage struct {
 	keys [][]byte
 	next []byte
 	err  error
 }
 
-// fillPart has the keys of a page that belong to one shard actor. Each completes a part of done when it is loaded.
+// fillPart holds the keys of a page that belong to one shard actor. done is signaled once for each key.
 type fillPart struct {
 	keys [][]byte
 	done *actor.Join
 
 	n     int      // keys that were loaded
-	left  [][]byte // keys that have to be tried again: there were too many loads, or a client has changed them
-	fault error    // of the first key that cannot be loaded
+	left  [][]byte // keys to retry, because too many loads were in flight or a client changed them
+	fault error    // the error from the first key that could not be loaded
 }
 
 const (
-	fillPause  = 10 * time.Millisecond // after which ORIGIN FILL tries keys again
-	mostRounds = 1000                  // in a row that complete no key; then the command fails
+	fillPause  = 10 * time.Millisecond // delay before ORIGIN FILL retries keys
+	mostRounds = 1000                  // consecutive rounds without progress before the command fails
 )
 
-// originFill: ORIGIN FILL pattern. There is one at a time. It begins while all actors are held.
+// originFill implements ORIGIN FILL pattern. Only one fill runs at a time. The caller holds all actors.
 func originFill(e *Engine, c Caller, call *cache.Call) {
 	if e.fill != nil {
 		call.Reply.Error("ORIGIN another FILL is under way")
@@ -103,8 +103,8 @@ func originFill(e *Engine, c Caller, call *cache.Call) {
 	f.next()
 }
 
-// overlap reports whether a key may fit the pattern of an origin and a glob pattern: one begins with the plain text
-// before the first wildcard of the other.
+// overlap reports whether some key might match both an origin's pattern and glob. It compares only their literal
+// prefixes, up to the first wildcard.
 func overlap(pattern, glob string) bool {
 	pattern, _, _ = strings.Cut(pattern, "*")
 	if at := strings.IndexAny(glob, `*?[\`); at >= 0 {
@@ -113,16 +113,16 @@ func overlap(pattern, glob string) bool {
 	return strings.HasPrefix(pattern, glob) || strings.HasPrefix(glob, pattern)
 }
 
-// wants reports whether a key fits the pattern of the command.
+// wants reports whether a key matches the command's pattern.
 func (f *fill) wants(key []byte) bool { return cache.Match([]byte(f.glob), key, false) }
 
-// skip leaves out the rest of the present origin, because it does not work.
+// skip skips the rest of the current origin after an error.
 func (f *fill) skip(fault error) {
 	f.lacks(fault)
 	f.able, f.last = true, true
 }
 
-// lacks notes that a key of the present origin is left out.
+// noteSkipped records that a key of the current origin was not loaded.
 func (f *fill) lacks(fault error) { f.fault, f.began = cmp.Or(f.fault, fault), -1 }
 
 // next begins the next step, or ends the command.
@@ -162,7 +162,7 @@ func (f *fill) next() {
 		f.end(fmt.Errorf("the memory is full after %d keys", f.n))
 	case e.origins[f.pending[0]].shown.Load() != nil:
 		o := e.origins[f.pending[0]]
-		// The outage explains the failures of earlier keys.
+		// Report the outage, which explains any errors from earlier keys.
 		f.fault = fmt.Errorf("%s is %s", o.cfg.Pattern, o.state(e.sys.Elapsed()))
 		f.skip(f.fault)
 		f.next()
@@ -227,7 +227,7 @@ func (f *fill) load(m *fillPage) {
 	join.Done()
 }
 
-// refuse returns keys that have to be tried again.
+// refuse marks keys to be retried in the next round.
 func (p *fillPart) refuse(keys [][]byte) {
 	p.left = append(p.left, keys...)
 	for range keys {
@@ -235,7 +235,7 @@ func (p *fillPart) refuse(keys [][]byte) {
 	}
 }
 
-// end ends the command. It has not succeeded if keys may have left the cache while others were loaded.
+// end finishes the command. It fails if keys may have left the cache while others were being loaded.
 func (f *fill) end(err error) {
 	e := f.engine
 	e.server.HoldAll(0, func() {
@@ -247,7 +247,7 @@ func (f *fill) end(err error) {
 	})
 }
 
-// fill begins to load those keys that the cache does not have.
+// fill starts loading the keys of p that are not cached.
 func (s *Shard) fill(p *fillPart) {
 	now := s.engine.now()
 	for i, key := range p.keys {
@@ -273,7 +273,7 @@ func (s *Shard) fill(p *fillPart) {
 	}
 }
 
-// without completes a key that has no value, because it does not exist or because of a fault.
+// completeMissing completes a key that has no value, either because it does not exist or because of an error.
 func (p *fillPart) without(key []byte, fault string) {
 	switch {
 	case strings.HasSuffix(fault, " is busy"):

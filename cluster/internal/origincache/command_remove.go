@@ -12,28 +12,28 @@ import (
 	"duva/resp"
 )
 
-// removal is an ORIGIN REMOVE in progress, as at the end of a migration. Afterwards the cache is the only place of the
-// origin's keys, so a key that it lacks then is lost. New writes of these keys wait until the origin has all earlier
-// ones.
+// removal is a running ORIGIN REMOVE, typically the last step of a migration. Afterwards the origin's keys exist only
+// in the cache, so any key that is not cached by then is lost. New writes to these keys wait until all earlier ones
+// have reached the origin.
 //
-// If the keys move here from a Redis server, a fill comes first. It finds those that the server has got or the cache
-// has lost since the last ORIGIN FILL. Keys that others change during that fill are loaded again afterwards: see
-// loader.noteMissed.
+// When keys are migrating from a Redis server, a fill runs first. It picks up the keys that the server has gained or
+// the cache has lost since the last ORIGIN FILL. Keys that other clients change during that fill are reloaded
+// afterwards; see loader.noteMissed.
 type removal struct {
 	engine *Engine
 	origin *originActor
-	force  bool          // keys may be left out
-	fills  bool          // a fill has to come first
-	losses int64         // the result of Engine.losses at the beginning
-	until  time.Duration // by actor.System.Elapsed; 0: the wait for the writes has not begun
+	force  bool          // FORCE was given, so missing keys are acceptable
+	fills  bool          // a fill must run first
+	losses int64         // the result of Engine.losses when the removal started
+	until  time.Duration // deadline for the last writes, in actor.System.Elapsed time; 0 before the wait starts
 	done   func(error)
 
 	searched bool // the databaseSearch has begun
 }
 
-const removePause = time.Millisecond // between two looks at the number of changes in flight
+const removePause = time.Millisecond // interval for polling the number of writes in flight
 
-// originRemove: ORIGIN REMOVE pattern [FORCE]. It runs while all shard actors are held.
+// originRemove implements ORIGIN REMOVE pattern [FORCE]. The caller holds all shard actors.
 func originRemove(e *Engine, c Caller, call *cache.Call) {
 	id := slices.IndexFunc(e.origins, func(o *originActor) bool {
 		return !o.removed.Load() && o.cfg.Pattern == string(call.Args[2])
@@ -68,14 +68,14 @@ func originRemove(e *Engine, c Caller, call *cache.Call) {
 	r.finish()
 }
 
-// hasStale reports whether values of an origin may have become stale copies since the last ORIGIN FILL. Clients would
-// not see them any more.
+// hasStale reports whether any of the origin's values may have become stale copies since the last ORIGIN FILL. Those
+// would no longer be visible to clients after the removal.
 func (r *removal) hasStale() bool {
 	o := r.origin
 	return r.engine.makesStale() || isEntire(o.cfg) && o.outdated.Load() != o.filled
 }
 
-// makesStale reports whether commands that make stale copies are on their way through the log.
+// makesStale reports whether commands that create stale copies are in flight in the log.
 func (e *Engine) makesStale() bool {
 	return slices.ContainsFunc(e.shards, func(s *Shard) bool { return s.loader.staleJobs > 0 })
 }
@@ -98,19 +98,20 @@ func (r *removal) beginFill() {
 	})
 }
 
-// databases is an origin whose server has more databases than the one that it serves. Any goroutine may call done.
+// databases is implemented by an origin whose server has other databases besides the configured one. The done callbacks
+// may run on any goroutine.
 type databases interface {
 	OtherDatabases(done func(numbers []int, err error))
 	ListIn(db int, glob string, after []byte, done func(keys [][]byte, next []byte, err error))
 }
 
-// databaseSearch looks for missing keys in the other databases of a removal's server. No fill loads these, and they are
-// lost if the operator deletes that server after the removal.
+// databaseSearch looks for uncached keys in the other databases of the server being removed. A fill does not load those
+// keys, so they would be lost if the operator deleted the server after the removal.
 type databaseSearch struct {
 	*removal
 	server  databases
-	pending []int    // the present one is the first
-	lacked  []string // those with missing keys, as INFO names them
+	pending []int    // the remaining databases, starting with the current one
+	lacked  []string // the databases that have uncached keys, named as in INFO
 }
 
 func (s *databaseSearch) begin() {
@@ -130,7 +131,7 @@ func (s *databaseSearch) resume(err error, step func()) {
 	s.engine.server.After(0, func() { s.engine.server.HoldAll(0, step) })
 }
 
-// next checks a page of the present database, or ends the search.
+// next checks the next page of the current database, or ends the search.
 func (s *databaseSearch) next(after []byte) {
 	if len(s.pending) == 0 {
 		s.conclude()
@@ -154,7 +155,8 @@ func (s *databaseSearch) next(after []byte) {
 	})
 }
 
-// has reports whether the cache has a key of another database. Its own database 0 has the keys from that of the URL.
+// has reports whether a key of the server's database db is in the same database of the cache. This is never true for
+// database 0, which in the cache holds the keys of the database in the origin's URL.
 func (s *databaseSearch) has(db int, key []byte) bool {
 	e := s.engine
 	k := e.layout.Key(key)
@@ -170,7 +172,7 @@ func (s *databaseSearch) conclude() {
 		"move them as described in migrate.md, or add FORCE to go on without them", strings.Join(s.lacked, ", ")))
 }
 
-// globOf returns the glob pattern for the keys that fit the pattern of an origin.
+// globOf converts an origin's pattern to the equivalent glob pattern.
 var globOf = strings.NewReplacer(`\`, `\\`, "?", `\?`, "[", `\[`).Replace
 
 func keptBecause(err error) error {
@@ -178,10 +180,10 @@ func keptBecause(err error) error {
 		"try again, or add FORCE to go on without them", err)
 }
 
-// mostMissed is the number of keys in loader.missed. If there are more, ORIGIN REMOVE fails.
+// maxMissed limits the number of keys in loader.missed. If there are more, ORIGIN REMOVE fails.
 const mostMissed = 10_000
 
-// noteMissed notes that an origin may have a value for a key that the cache lacks.
+// noteMissed records that an origin may have a value for a key that is not cached.
 func (ld *loader) noteMissed(id int, key []byte) {
 	ld.maintenance[id].changed(key)
 	switch o := ld.engine.origins[id]; {
@@ -193,7 +195,7 @@ func (ld *loader) noteMissed(id int, key []byte) {
 	}
 }
 
-// takeMissed returns the keys of all calls of noteMissed since the last time. The caller holds all shard actors.
+// takeMissed returns and clears the keys recorded by noteMissed. The caller holds all shard actors.
 func (e *Engine) takeMissed() (keys [][]byte) {
 	for _, s := range e.shards {
 		keys, s.loader.missed = append(keys, s.loader.missed...), nil
@@ -201,7 +203,7 @@ func (e *Engine) takeMissed() (keys [][]byte) {
 	return keys
 }
 
-// finish removes the origin if it has all writes, or looks again later. The caller holds the tokens of all actors.
+// finish removes the origin once all writes have reached it, polling until then. The caller holds all actors.
 func (r *removal) finish() {
 	e, o, now := r.engine, r.origin, r.engine.sys.Elapsed()
 	if r.until == 0 {
@@ -248,8 +250,7 @@ func (r *removal) finish() {
 	r.end(err)
 }
 
-// end lets the writes continue that wait for a removal, and answers its client. The caller holds the tokens of all
-// actors.
+// end resumes the writes that were waiting for the removal, and replies to the client. The caller holds all actors.
 func (r *removal) end(err error) {
 	e, o := r.engine, r.origin
 	o.leaving, o.completing = false, false

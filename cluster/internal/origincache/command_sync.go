@@ -18,7 +18,7 @@ import (
 	"duva/resp"
 )
 
-// originSync: ORIGIN SYNC milliseconds [key]
+// originSync implements ORIGIN SYNC milliseconds [key].
 func originSync(e *Engine, c Caller, call *cache.Call) {
 	if len(call.Args) > 4 {
 		call.Reply.Error(cache.ErrSyntax)
@@ -54,8 +54,9 @@ func originSync(e *Engine, c Caller, call *cache.Call) {
 	w.start(cmp.Or(limit, handler.LongestWait))
 }
 
-// laterSynced is Caller.LaterOr for ORIGIN SYNC. If the lead has moved, the session routes the command again, unless it
-// then would skip that shard. For a part or a forwarded command, the sender does that when it gets the error.
+// laterSynced is like Caller.LaterOr, but handles ErrSyncMoved. If leadership has moved, the session routes the command
+// again, unless doing so would skip that shard. If the command was forwarded or is one part of a larger one, the error
+// is returned, and the sender retries.
 func (e *Engine) laterSynced(c Caller, call *cache.Call) (done func(error)) {
 	reply, began := c.Later(), e.sys.Elapsed()
 	followsLead := len(call.Args) > call.Cmd.FirstKey || c.Session().SyncsAllShards()
@@ -72,41 +73,41 @@ func (e *Engine) laterSynced(c Caller, call *cache.Call) (done func(error)) {
 	}
 }
 
-// ShortenSync takes the time of an attempt from the timeout of an ORIGIN SYNC that will run again.
+// ShortenSync subtracts the time spent on an attempt from the timeout of an ORIGIN SYNC that is about to be retried.
 func ShortenSync(call *cache.Call, spent time.Duration) {
 	if millis, ok := cache.ParseInt(call.Args[2]); ok && millis > 0 {
 		call.Args[2] = strconv.AppendInt(nil, max(1, millis-spent.Milliseconds()), 10)
 	}
 }
 
-// syncWait lets an application read its own writes to the database, as with ORIGIN SYNC. Notices are asynchronous, so
-// the cache may still have the old row after a commit. A syncWait waits until all changes that were committed before it
-// have left the cache.
+// syncWait waits until all changes that were committed to the origins before it started have been invalidated in the
+// cache. Notices are asynchronous, so the cache may still hold the old row after a commit. ORIGIN SYNC uses this wait
+// to let an application read its own writes to the database.
 //
-// Each origin passes a barrier. Then each shard actor confirms that it leads its shards, because a deposed leader could
-// not delete the keys, and waits for the deletions that it has put off. Only the lead at the end matters, because a
-// cleanup makes up for the notices before it.
+// First, each origin passes a barrier. Then each shard actor confirms that it leads its shards, because a deposed
+// leader could not have deleted the keys, and waits for the deletions that it has postponed. Only leadership at the end
+// matters, because a new leader's cleanup covers any earlier notices.
 type syncWait struct {
 	engine  *Engine
 	origins []*originActor
 	shards  []int  // only in a cluster
-	key     []byte // the only one that matters; nil: all
+	key     []byte // the only key to wait for, or nil for all keys
 	done    func(error)
 
 	stopTimer func()
 	ended     atomic.Bool
 }
 
-// syncPeriod is the time between two looks at a shard that is not ready.
+// syncPeriod is the interval for polling a shard that is not ready.
 const syncPeriod = 2 * time.Millisecond
 
 var errSyncTimeout = errors.New("ORIGIN the changes have not left the cache within the timeout: see ORIGIN LIST")
 
-// ErrSyncMoved is the reply to an ORIGIN SYNC if this node has lost the lead of a shard meanwhile. A node that has
-// forwarded the command sends it again then.
+// ErrSyncMoved is the reply to ORIGIN SYNC if this node lost leadership of a shard during the wait. A node that
+// forwarded the command retries it when it gets this error.
 var ErrSyncMoved = errors.New("TRYAGAIN the leader of a shard has changed: send ORIGIN SYNC again")
 
-// start begins the wait. Any goroutine may call it, and any may run done.
+// start begins the wait. Any goroutine may call it, and done may run on any goroutine.
 func (w *syncWait) start(limit time.Duration) {
 	e, barriers := w.engine, new(actor.Join)
 	w.stopTimer = w.origins[0].after(limit, func() { w.report(errSyncTimeout) })
@@ -129,14 +130,14 @@ func (w *syncWait) end(err error) {
 	w.report(err)
 }
 
-// report calls done, unless it has been called.
+// report calls done, at most once.
 func (w *syncWait) report(err error) {
 	if w.ended.CompareAndSwap(false, true) {
 		w.done(err)
 	}
 }
 
-// settleAll follows the barriers. It ends the wait when each log has deleted the keys of the earlier notices.
+// settleAll runs after the barriers. It ends the wait once every log has deleted the keys of all earlier notices.
 func (w *syncWait) settleAll() {
 	e, settled := w.engine, new(actor.Join)
 	settle := func(s *Shard, log int) {
@@ -162,14 +163,15 @@ func (w *syncWait) settleAll() {
 	settled.OnZero(func() { w.end(nil) })
 }
 
-// again repeats a step after a pause, unless the wait has ended.
+// again retries step after a delay, unless the wait has ended.
 func (w *syncWait) again(s *Shard, step func()) {
 	if !w.ended.Load() {
 		s.port.After(syncPeriod, step)
 	}
 }
 
-// postponed returns the keys whose notices wait for a write behind, each with this write: see loader.postpone.
+// postponed returns the keys whose notices are waiting for an unsent write, each mapped to that write. See
+// loader.postpone.
 func (w *syncWait) postponed(s *Shard, log int) map[string]*origin.Owed {
 	writes := map[string]*origin.Owed{}
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(s.loader.postponed)), maps.Keys(s.loader.following.unloading))
@@ -181,12 +183,13 @@ func (w *syncWait) postponed(s *Shard, log int) map[string]*origin.Owed {
 	return writes
 }
 
-// covers reports whether a log has a slot, or had it before its split.
+// covers reports whether a slot belongs to a log, or did before the log's shard was split.
 func (w *syncWait) covers(log, slot int) bool {
 	return log == Whole || w.engine.layout.FirstSlot(log) <= slot && slot < w.engine.layout.EndSlot(log)
 }
 
-// awaitWrites calls then when each of these writes has arrived and its key is deleted, or has given way to a newer one.
+// awaitWrites calls then once each write has either reached the origin and had its key deleted, or been superseded by a
+// newer write.
 func (w *syncWait) awaitWrites(s *Shard, writes map[string]*origin.Owed, then func()) {
 	maps.DeleteFunc(writes, func(key string, write *origin.Owed) bool {
 		if newest := w.engine.backlogOf([]byte(key)).Newest([]byte(key)); newest != nil {
@@ -201,7 +204,8 @@ func (w *syncWait) awaitWrites(s *Shard, writes map[string]*origin.Owed, then fu
 	w.again(s, func() { w.awaitWrites(s, writes, then) })
 }
 
-// confirm calls then if this node leads a log, or its children after a split, and has cleaned up their keys.
+// confirm calls then once this node has confirmed that it leads the log (or its children, after a split) and has
+// finished cleaning up its keys.
 func (w *syncWait) confirm(s *Shard, log int, then func()) {
 	retry := func() { w.again(s, func() { w.confirm(s, log, then) }) }
 	if log == Whole {
@@ -226,11 +230,11 @@ func (w *syncWait) confirm(s *Shard, log int, then func()) {
 	})
 }
 
-// ledShards returns the present parts of a shard, and reports whether all are ready. It ends the wait if this node does
-// not expect to lead one of them.
+// ledShards returns the logs that currently make up a shard, and reports whether all of them are ready. It ends the
+// wait if this node does not expect to lead one of them.
 func (w *syncWait) ledShards(s *Shard, shard int) (logs []*Log, ready bool) {
 	e, routes := w.engine, w.engine.shared.Routes()
-	if e.server.Log(shard) == nil { // the routes are ahead of a split
+	if e.server.Log(shard) == nil { // the routes include a split that this node has not applied yet
 		return nil, false
 	}
 	logs = e.server.Log(shard).descendants()
@@ -246,7 +250,7 @@ func (w *syncWait) ledShards(s *Shard, shard int) (logs []*Log, ready bool) {
 	return logs, len(logs) > 0
 }
 
-// awaitBarrier makes a caller wait for the next barrier of the origin. Any goroutine may call it.
+// awaitBarrier queues c for the origin's next barrier. Any goroutine may call it.
 func (a *originActor) awaitBarrier(c freshness.Caller) {
 	a.after(0, func() {
 		if a.fresh.barriers.Add(c, a.engine.sys.Elapsed()) {
@@ -255,7 +259,7 @@ func (a *originActor) awaitBarrier(c freshness.Caller) {
 	})
 }
 
-// serveCallers passes one barrier after the other, for as long as callers wait.
+// serveCallers runs barriers back to back for as long as callers are waiting.
 func (a *originActor) serveCallers() {
 	a.passBarrier(freshness.Barriers.Sync, func(err error) {
 		served, begin := a.fresh.barriers.End()
@@ -268,7 +272,8 @@ func (a *originActor) serveCallers() {
 	})
 }
 
-// passBarrier calls a method of freshness.Barriers, and then done in a later turn of the actor.
+// passBarrier calls barrier, a method of freshness.Barriers, and passes its result to done in a later turn of the
+// actor.
 func (a *originActor) passBarrier(barrier func(freshness.Barriers, func(error)), done func(error)) {
 	ended := func(err error) {
 		if reason := a.unfollowed.Load(); reason != nil {

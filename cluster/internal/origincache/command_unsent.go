@@ -14,18 +14,19 @@ import (
 	"duva/resp"
 )
 
-// unsentWait is an ORIGIN WAIT, by which an operator makes sure that the origins have all writes, as before a shutdown.
-// Clients may go on writing, so the backlogs may never be empty. It therefore marks the newest write of each backlog,
-// and polls until these have arrived.
+// unsentWait is a running ORIGIN WAIT, which an operator uses to make sure that all writes have reached the origins,
+// for example before a shutdown. Clients may keep writing, so the backlogs may never be empty. The command therefore
+// marks the newest write in each backlog, and polls until those writes have arrived.
 type unsentWait struct {
 	engine *Engine
 	until  time.Duration
 	marks  []backlogMark
-	unread []*Log // logs that were being replaced by a snapshot when the command began; they have no marks yet
+	unread []*Log // logs that have no marks yet, because they were installing a snapshot
 	reply  func(func(*resp.Reply))
 }
 
-// backlogMark is the newest write in a backlog when the command began. A snapshot may replace the backlog meanwhile.
+// backlogMark identifies the write that was newest in a backlog when the command started. It does not point to the
+// backlog, which a snapshot may replace during the wait.
 type backlogMark struct {
 	log       *Log
 	pattern   string
@@ -33,11 +34,11 @@ type backlogMark struct {
 	last      uint64
 }
 
-const unsentPeriod = 10 * time.Millisecond // between two looks
+const unsentPeriod = 10 * time.Millisecond // polling interval
 
-// originWait: ORIGIN WAIT milliseconds. It waits until the origins have all writes up to now, and returns the number of
-// those that are missing. Refused writes are missing, too, but it does not wait for them. It also counts the writes of
-// shards that other nodes lead, because a shard may have no leader at the moment.
+// originWait implements ORIGIN WAIT milliseconds. It waits until all writes so far have reached the origins, and
+// returns the number that have not. That includes refused writes, although it does not wait for them. It also counts
+// writes in shards that this node does not lead, because a shard may currently have no leader.
 func originWait(e *Engine, c Caller, call *cache.Call) {
 	limit, ok := handler.ParseTimeout(call, call.Args[2])
 	if !ok {
@@ -47,7 +48,7 @@ func originWait(e *Engine, c Caller, call *cache.Call) {
 		limit = handler.LongestWait
 	}
 	w := &unsentWait{engine: e, until: e.sys.Elapsed() + limit, unread: slices.Clone(e.server.Logs())}
-	if e.sharded() && (c.Session().Relays() || c.Session().Divided()) { // the numbers of all leaders are added up
+	if e.sharded() && (c.Session().Relays() || c.Session().Divided()) { // the sender adds up the leaders' counts
 		w.unread = nil
 		e.eachLed(func(l *Log) { w.unread = append(w.unread, l) })
 	}
@@ -59,13 +60,13 @@ func originWait(e *Engine, c Caller, call *cache.Call) {
 	w.later()
 }
 
-// later calls look after a pause.
+// later schedules the next poll.
 func (w *unsentWait) later() {
 	w.engine.server.HoldShards(unsentPeriod, w.look)
 }
 
-// missing returns the numbers of the writes that have not arrived: those that still may, and those that wait for ORIGIN
-// RETRY or DROP.
+// missing counts the writes that have not reached their origins: those that still may, and those that are waiting for
+// ORIGIN RETRY or DROP.
 func (w *unsentWait) missing() (unsent, refused int) {
 	w.followSplits()
 	w.unread = slices.DeleteFunc(w.unread, func(l *Log) bool {
@@ -88,8 +89,8 @@ func (w *unsentWait) missing() (unsent, refused int) {
 	return unsent, refused
 }
 
-// followSplits replaces the logs of shards that have split by their descendants, in which the writes keep their
-// numbers.
+// followSplits replaces the logs of shards that have split with their descendants. Writes keep their numbers across a
+// split.
 func (w *unsentWait) followSplits() {
 	unread, marks := w.unread, w.marks
 	w.unread, w.marks = nil, nil
@@ -103,7 +104,7 @@ func (w *unsentWait) followSplits() {
 	}
 }
 
-// look answers the client if no write is missing or the timeout has passed. The caller holds all shard actors.
+// poll replies to the client if no writes are unsent or the timeout has expired. The caller holds all shard actors.
 func (w *unsentWait) look() {
 	unsent, refused := w.missing()
 	if unsent > 0 && w.engine.sys.Elapsed() < w.until {
@@ -113,7 +114,7 @@ func (w *unsentWait) look() {
 	w.reply(func(r *resp.Reply) { r.Int(int64(unsent + refused)) })
 }
 
-// originRefused: ORIGIN REFUSED. It lists the writes that origins have refused, with their ids.
+// originRefused implements ORIGIN REFUSED, which lists the refused writes with their IDs.
 func originRefused(e *Engine, _ Caller, call *cache.Call) {
 	var all []string
 	e.eachLed(func(l *Log) {
@@ -126,7 +127,7 @@ func originRefused(e *Engine, _ Caller, call *cache.Call) {
 	handler.AppendList(call.Reply, all)
 }
 
-// findRefused returns the place of a refused write, whose id is that of ORIGIN REFUSED.
+// findRefused looks up a refused write by the ID that ORIGIN REFUSED shows. The results are nil if there is none.
 func (e *Engine) findRefused(id string) (in *Log, of *backlog, write *origin.Owed) {
 	parts := strings.Split(id, "-")
 	if len(parts) != 3 {
@@ -149,7 +150,7 @@ func (e *Engine) findRefused(id string) (in *Log, of *backlog, write *origin.Owe
 const errOvertaken = "ORIGIN refused: the key has a newer write, which this one would overwrite; " +
 	"use ORIGIN DROP, and write the value again if you want it"
 
-// changeRefused returns the function of ORIGIN RETRY or DROP. change is that of a recordCommand.
+// changeRefused returns the handler for ORIGIN RETRY or DROP. change is the recordCommand's first argument.
 func changeRefused(change string) func(*Engine, Caller, *cache.Call) {
 	return func(e *Engine, c Caller, call *cache.Call) {
 		l, b, u := e.findRefused(string(call.Args[2]))
@@ -186,11 +187,11 @@ func changeRefused(change string) func(*Engine, Caller, *cache.Call) {
 	}
 }
 
-// An origin may fail on one write as if it were down, for example with a timeout. Such a write holds up all later ones
-// in its backlog. It becomes the first one there, because the stores shrink after failures: see origin.Sender. The
-// operator can then drop it.
+// A single write can make an origin fail as if it were down, for example with a timeout, and so block all later writes
+// in its backlog. Because stores get smaller after failures (see origin.Sender), that write ends up at the head of the
+// backlog, where the operator can drop it.
 
-// writeID returns the id of a write in the backlog with a number in a log.
+// writeID returns the ID under which a write is shown to clients. backlog is an index into the log's backlogs.
 func writeID(log *Log, backlog int, u *origin.Owed) string {
 	return fmt.Sprintf("%s-%d-%d", log.port.Name(), backlog, u.Number)
 }
@@ -206,7 +207,7 @@ func (e *Engine) eachHead(f func(id string, log *Log, b *backlog, u *origin.Owed
 	})
 }
 
-// originUnsent: ORIGIN UNSENT. It lists the first write of each backlog.
+// originUnsent implements ORIGIN UNSENT, which lists the first write of each backlog.
 func originUnsent(e *Engine, _ Caller, call *cache.Call) {
 	var all []string
 	e.eachHead(func(id string, _ *Log, b *backlog, u *origin.Owed) {
@@ -223,7 +224,7 @@ func originUnsent(e *Engine, _ Caller, call *cache.Call) {
 	handler.AppendList(call.Reply, all)
 }
 
-// originDrop: ORIGIN DROP id. The write is a refused one, or the first one of its backlog.
+// originDrop implements ORIGIN DROP id. The write must be a refused one, or the first in its backlog.
 func originDrop(e *Engine, c Caller, call *cache.Call) {
 	var d *headDrop
 	e.eachHead(func(id string, l *Log, b *backlog, u *origin.Owed) {
@@ -242,8 +243,9 @@ func originDrop(e *Engine, c Caller, call *cache.Call) {
 	}
 }
 
-// headDrop is an ORIGIN DROP of an unsent write. No further store of its backlog begins. When the present one has
-// ended, the write is set aside like a refused one, and then forgotten. Each step is a turn of the log.
+// headDrop is a running ORIGIN DROP of an unsent write. It stops the backlog from starting new stores and waits for the
+// current one to finish. Then it sets the write aside as if it had been refused, and discards it. Each step runs on the
+// log's actor.
 type headDrop struct {
 	engine *Engine
 	log    *Log
@@ -252,7 +254,7 @@ type headDrop struct {
 	reply  func(func(*resp.Reply))
 }
 
-// setAside takes the first step. It repeats itself while a store is in flight.
+// setAside is the first step. It reschedules itself while a store is in flight.
 func (d *headDrop) setAside() {
 	switch b := d.of; {
 	case !d.log.Leads() || d.log.backlogs.find(b.pattern, b.partition) != b:
@@ -268,7 +270,7 @@ func (d *headDrop) setAside() {
 	}
 }
 
-// report writes a change of the backlog to the log, and continues with next if it has been applied.
+// report writes a backlog record to the log, and calls next if the record is applied.
 func (d *headDrop) report(next func(), change string, args ...string) {
 	d.log.logRecord(d.of, []cache.Key{d.engine.layout.Key(d.write.Name)}, func(ran bool) {
 		if ran {
@@ -279,7 +281,7 @@ func (d *headDrop) report(next func(), change string, args ...string) {
 	}, change, args...)
 }
 
-// end lets the delivery continue, and answers the client with an error, or with OK if fault is "".
+// end resumes delivery and replies to the client with errMsg, or with OK if errMsg is "".
 func (d *headDrop) end(fault string) {
 	d.of.dropping = false
 	d.log.Deliver()

@@ -13,13 +13,13 @@ import (
 	"duva/config"
 )
 
-// Engine keeps the cache of one node consistent with its origins. The work is spread over the shard actors, the logs
-// and one actor for each origin. The Engine has what they share, and finds the right one for a key.
+// Engine keeps one node's cache consistent with its origins. The work is spread over the shard actors, the logs and one
+// actor per origin. The Engine holds their shared state and finds the right one for a key.
 //
-// It is no actor itself. Its fields do not change after Start, are atomic, or name the actor to which they belong. A
-// node without origins has an Engine too, whose frequent methods return at once.
+// It is not an actor itself. Each field is either constant after Start, atomic, or owned by the actor that its comment
+// mentions. A node without origins also has an Engine, whose hot-path methods return immediately.
 //
-// An origin's id is its position in the settings, which package origin calls its line. A removed origin keeps its id.
+// An origin's ID is its index in the configuration, which package origin calls its line. A removed origin keeps its ID.
 type Engine struct {
 	server      Server
 	sys         *actor.System
@@ -32,18 +32,18 @@ type Engine struct {
 	unsentBytes *atomic.Int64
 
 	all     *cache.Space   // all keys, for functions that hold all shard actors; nil without origins
-	shards  []*Shard       // by the number of the shard actor
-	origins []*originActor // by id; nil: the node has no origins
+	shards  []*Shard       // indexed by shard actor number
+	origins []*originActor // indexed by ID; nil if the node has no origins
 
 	loadWaits    atomic.Int64 // requests that wait for missing keys
 	loadBudget   loadBudget
-	behind       bool  // an origin has `write behind`
-	leastBacklog int64 // the smallest value of the option backlog
+	behind       bool  // at least one origin has `write behind`
+	leastBacklog int64 // the smallest backlog option among those origins
 
-	fill *fill // the ORIGIN FILL in progress, or nil; it belongs to the node actor
+	fill *fill // the running ORIGIN FILL, or nil; owned by the node actor
 }
 
-// allOrigins stands for the ids of all origins.
+// allOrigins is used in place of an origin's ID to select all origins.
 const allOrigins = -1
 
 // Options are the parts of a node that an Engine uses.
@@ -55,11 +55,11 @@ type Options struct {
 	Logger *slog.Logger
 
 	Clustered  bool   // the node is a member of a cluster
-	RunID      string // differs for each start of the node
-	MostShards int    // the number of shards that the node can come to know
+	RunID      string // changes every time the node starts
+	MostShards int    // the maximum number of shards that the node can ever know about
 
-	// UnsentBytes is the memory of the writes that origins do not have yet, or have refused. The Engine keeps it up to
-	// date, and the node counts it against maxmemory.
+	// UnsentBytes is the memory used by unsent and refused writes. The Engine keeps it up to date, and the node counts
+	// it toward maxmemory.
 	UnsentBytes *atomic.Int64
 }
 
@@ -71,8 +71,9 @@ func (e *Engine) Init(o Options) {
 	}
 }
 
-// Start starts an actor for each origin, and makes the cache ask for missing keys. all has all keys, and ports has the
-// driver for each of cfgs. A node with origins calls it once, when its shard actors and logs exist and no client does.
+// Start spawns an actor for each origin and makes the cache load missing keys. all covers the whole keyspace, and ports
+// holds the driver for each of cfgs. A node with origins calls it once, after creating its shard actors and logs and
+// before accepting clients.
 func (e *Engine) Start(all *cache.Space, cfgs []config.Origin, ports []origin.Origin) {
 	e.all = all
 	for id := range cfgs {
@@ -95,18 +96,18 @@ func (e *Engine) Start(all *cache.Space, cfgs []config.Origin, ports []origin.Or
 	all.SetOrigins(func(owner int) cache.Origins { return e.shards[owner].loader })
 }
 
-// Any reports whether the node has started with origins. Any goroutine may call it.
+// Any reports whether the node was started with any origins. Any goroutine may call it.
 func (e *Engine) Any() bool { return e.origins != nil }
 
 // Len returns the number of origins, including removed ones. Any goroutine may call it.
 func (e *Engine) Len() int { return len(e.origins) }
 
-// presentOrigins returns the origins that were not removed.
+// presentOrigins returns the origins that have not been removed.
 func (e *Engine) presentOrigins() []*originActor {
 	return slices.DeleteFunc(slices.Clone(e.origins), func(o *originActor) bool { return o.removed.Load() })
 }
 
-// originOf returns the origin of a key, or nil. Unlike configOf, it needs no shard actor.
+// originOf returns a key's origin, or nil. Unlike configOf, it can be called without holding a shard actor.
 func (e *Engine) originOf(key []byte) *originActor {
 	for _, o := range e.presentOrigins() {
 		if _, fits := origin.NewPattern(o.cfg.Pattern).Match(nil, key); fits {
@@ -116,7 +117,7 @@ func (e *Engine) originOf(key []byte) *originActor {
 	return nil
 }
 
-// configOf returns the settings of a key's origin, or nil. The caller holds the owner of the key.
+// configOf returns the configuration of a key's origin, or nil. The caller holds the key's owner.
 func (e *Engine) configOf(k *cache.Key) *config.Origin {
 	id := e.loaderOf(k).table.Line(k.Bytes)
 	if id < 0 {
@@ -140,10 +141,10 @@ func (e *Engine) now() cache.Millis { return e.server.Now() }
 // sharded reports whether the node is a member of a cluster whose keys are divided by slot.
 func (e *Engine) sharded() bool { return e.clustered && !e.server.Replicated() }
 
-// hasLog reports whether changes of keys have to pass a log: in a cluster, or because of appendonly.
+// hasLog reports whether writes go through a log, as they do in a cluster or with appendonly.
 func (e *Engine) hasLog() bool { return e.clustered || e.shared.Logged() }
 
-// inLog reports whether a key belongs to the log of a shard. The log Whole has all keys.
+// inLog reports whether a key belongs to a shard's log. Every key belongs to the log numbered Whole.
 func (e *Engine) inLog(shard int, key []byte) bool {
 	return shard == Whole || e.layout.Shard(e.layout.Slot(key)) == shard
 }

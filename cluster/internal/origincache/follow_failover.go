@@ -12,27 +12,27 @@ import (
 	"duva/cluster/internal/origincache/freshness"
 )
 
-// cleanup deletes the followed keys that the last leader of a log may have left behind. Only a leader acts on notices,
-// so those that arrive during a failover are lost, and their old values would stay until they expire. A new leader
-// therefore makes all followed keys of the log stale, and clients wait until their key has been treated. Package
-// freshness explains how a planned handover keeps most keys.
+// cleanup invalidates the followed keys that a log's previous leader may have failed to delete. Only a leader acts on
+// notices, so notices that arrive during a failover are lost, and the old values would stay until they expire. A new
+// leader therefore makes all of the log's followed keys stale, and clients wait until their key has been handled.
+// Package freshness explains how a planned handover keeps most keys.
 //
-// A cleanup exists while its commands pass the log.
+// A cleanup exists for as long as its commands are in flight in the log.
 type cleanup struct {
-	unknown map[int]func(key []byte) bool // by origin: the keys that become stale
-	wanted  map[uint64]time.Duration      // by the hash of a key: until when its clients wait; see holds
+	unknown map[int]func(key []byte) bool // by origin ID; selects the keys to make stale
+	wanted  map[uint64]time.Duration      // by key hash; when clients stop waiting for the key (see holds)
 }
 
-// mostWanted limits cleanup.wanted. Then it is emptied, so some keys are loaded once more.
+// maxWanted limits the size of cleanup.wanted. At the limit the map is cleared, so some keys are loaded an extra time.
 const mostWanted = 65_536
 
-// cleanUp begins a cleanup, because this node has begun to lead a log.
+// cleanUp starts a cleanup when this node becomes the leader of a log.
 func (s *Shard) cleanUp(log int) {
 	e, f := s.engine, &s.loader.following
 	c := &cleanup{unknown: map[int]func([]byte) bool{}, wanted: map[uint64]time.Duration{}}
 	f.cleanups[log] = c
 	f.voidChecks(func(key []byte) bool { return e.inLog(log, key) })
-	now, left := e.now(), 1 // updates in flight, and this function
+	now, left := e.now(), 1 // counts the updates in flight, plus one for this function
 	ended := func() {
 		if left--; left == 0 && f.cleanups[log] == c {
 			delete(f.cleanups, log)
@@ -61,12 +61,13 @@ func (s *Shard) cleanUp(log int) {
 	ended()
 }
 
-// outdates reports whether a key of an origin becomes stale.
+// outdates reports whether the cleanup makes a key of origin id stale.
 func (c *cleanup) outdates(id int, key []byte) bool {
 	return c.unknown[id] != nil && c.unknown[id](key)
 }
 
-// unknownKeys returns a test for the keys whose notices a new leader may miss, or nil if there are none.
+// unknownKeys returns a predicate for the keys whose notices a new leader may have missed, or nil if there are none.
+// recorded says whether the node recorded notices during a planned handover.
 func (a *originActor) unknownKeys(recorded bool) func(key []byte) bool {
 	if !recorded {
 		return func([]byte) bool { return true }
@@ -77,15 +78,16 @@ func (a *originActor) unknownKeys(recorded bool) func(key []byte) bool {
 	return nil
 }
 
-// failedOver counts that a new leader invalidates the keys of the origin in a log. A standalone server has just
-// started.
+// failedOver counts an invalidation of the origin's keys by a new leader. On a standalone server this is just startup,
+// which is not counted.
 func (a *originActor) failedOver(log int) {
 	if log != Whole {
 		a.invalidated(freshness.Failover)
 	}
 }
 
-// suspects is freshness.Recordings.Suspects for the keys of an origin in a log.
+// suspects returns the origin's keys in a log that may be stale after a handover. If known is false, any key may be.
+// See freshness.Recordings.Suspects.
 func (s *Shard) suspects(o *originActor, log int) (keys [][]byte, known bool) {
 	if log == Whole || o.followFault() != "" {
 		return nil, false
@@ -93,13 +95,13 @@ func (s *Shard) suspects(o *originActor, log int) (keys [][]byte, known bool) {
 	return s.loader.following.recordings.Suspects(o.partIn(log))
 }
 
-// partIn names the keys of the origin in a shard.
+// partIn returns the freshness.Part that identifies the origin's keys in a shard.
 func (a *originActor) partIn(shard int) freshness.Part {
 	return freshness.Part{Origin: a.id, First: a.engine.layout.FirstSlot(shard), End: a.engine.layout.EndSlot(shard)}
 }
 
-// postponeUnsent assumes a notice for each write behind. The last leader may have stored it, and others may have
-// changed the row after that.
+// postponeUnsent acts as if a notice had arrived for each unsent write. The previous leader may have stored the write,
+// and another program may have changed the row since.
 func (s *Shard) postponeUnsent(o *originActor, log int) {
 	for _, b := range s.engine.server.Log(log).backlogs.all {
 		if b.pattern != o.cfg.Pattern || b.Len() == 0 {
@@ -113,7 +115,8 @@ func (s *Shard) postponeUnsent(o *originActor, log int) {
 	}
 }
 
-// postponeAllUnsent is postponeUnsent for the logs that this node leads. A write may set only some columns of a row.
+// postponeAllUnsent calls postponeUnsent for each log that this node leads. An unsent write may set only some of a
+// row's columns, so it does not override all changes by others.
 func (s *Shard) postponeAllUnsent(o *originActor) {
 	for _, log := range s.logNumbers() {
 		if o.cfg.Behind && o.cfg.Counts() && s.engine.server.Log(log).Leads() {
@@ -122,11 +125,11 @@ func (s *Shard) postponeAllUnsent(o *originActor) {
 	}
 }
 
-// CleansUp reports whether this node has begun to lead the shard, and may still have old values of followed keys. The
-// node must not read under its lease then.
+// CleansUp reports whether this node has just become the shard's leader and may still hold old values of followed keys.
+// If so, the node must not serve reads under its lease.
 func (l *Log) CleansUp() bool { return l.cleanup() != nil }
 
-// cleanup returns the cleanup of a shard that this node leads, or nil.
+// cleanup returns the running cleanup if this node leads the shard, or nil.
 func (l *Log) cleanup() *cleanup {
 	if l.hook == nil || l.shard == nil || !l.Leads() {
 		return nil
@@ -137,7 +140,7 @@ func (l *Log) cleanup() *cleanup {
 // awaitsCleanup reports whether a batch has to wait, because it may use a value that is about to become stale.
 func (l *Log) awaitsCleanup(b *cache.Batch) (waits bool) {
 	work := l.cleanup()
-	if work == nil || l.engine.server.Paused() { // a log accepts no changes then
+	if work == nil || l.engine.server.Paused() { // the log accepts no writes during a pause
 		return false
 	}
 	for c := b.First; c != nil; c = c.Next {
@@ -148,8 +151,8 @@ func (l *Log) awaitsCleanup(b *cache.Batch) (waits bool) {
 	return waits
 }
 
-// holds reports whether the clients of a key have to wait. The key then becomes stale ahead of the others, so the size
-// of the shard does not matter to them. If the log refuses that for the timeout of the origin, they get the old value.
+// holds reports whether clients that use k must wait. If so, it makes k stale ahead of the other keys, so that the wait
+// does not depend on the shard's size. If that takes longer than the origin's timeout, the clients get the old value.
 func (c *cleanup) holds(s *Shard, k *cache.Key) bool {
 	id := s.loader.table.Line(k.Bytes)
 	if !c.outdates(id, k.Bytes) {
@@ -168,8 +171,8 @@ func (c *cleanup) holds(s *Shard, k *cache.Key) bool {
 	return s.engine.sys.Elapsed() < c.wanted[hash]
 }
 
-// Handover returns the part of this node in planned changes of a leader, or nil if it follows no origin. Any goroutine
-// may call it.
+// Handover returns this node's side of planned leadership transfers, or nil if it follows no origin. Any goroutine may
+// call it.
 func (e *Engine) Handover() freshness.Handover {
 	if len(e.followedOrigins()) == 0 {
 		return nil
@@ -223,24 +226,25 @@ func (h handover) Vouch(shard int, token uint64, patterns []string, done func())
 	})
 }
 
-// cleanupState keeps the option lag true for reads on followers. Only a new leader knows which keys its cleanup has yet
-// to reach. So from the first entry of its term, followers do not trust their copies of keys with that option, and
-// treat reads of them as misses. That ends with a record which the leader writes after its cleanup.
+// cleanupState upholds the lag option's guarantee for reads on followers. Only a new leader knows which keys its
+// cleanup has not reached yet. So from the first entry of a new term, followers distrust their copies of keys with that
+// option and treat reads of them as misses, until the leader logs a record that its cleanup is done.
 //
 // The zero value has seen no such record.
 type cleanupState struct {
-	term    uint64 // of the newest entry that has reached the shard actor
+	term    uint64 // the term of the newest entry that has reached the shard actor
 	cleaned uint64 // the term of the last `backlog cleaned`
 }
 
 // done reports whether the newest leader has completed its cleanup.
 func (c cleanupState) done() bool { return c.cleaned != 0 && c.cleaned == c.term }
 
-// NoteTerm takes the term of the newest entry, before the node applies a series of entries to a shard.
+// NoteTerm records the newest entry's term. The node calls it before applying a run of entries to a shard.
 func (l *Log) NoteTerm(term uint64) { l.backlogs.cleanupState.term = term }
 
-// announceCleanups writes the records that let followers read again. Each sweep calls it, so a lost record is repeated.
-// An unused log gets none: it has no keys, and its node could no longer join another cluster.
+// announceCleanups logs the records that let followers serve reads again. Every sweep calls it, so a lost record is
+// retried. It skips unused logs, which have no keys, because a record would prevent the node from joining another
+// cluster.
 func (s *Shard) announceCleanups() {
 	e, f := s.engine, &s.loader.following
 	if !f.hasLag || !e.clustered || e.server.Level() < level.Cleanups {
@@ -256,8 +260,8 @@ func (s *Shard) announceCleanups() {
 	}
 }
 
-// MayReadStale reports whether a client's batch may read a value that the last leader of a shard has failed to delete.
-// The node must not run it as a local read then.
+// MayReadStale reports whether a client's batch might read a value that the shard's previous leader failed to delete.
+// If so, the node must not run it as a local read.
 func (l *Log) MayReadStale(r *commit.Request) bool {
 	if l.hook == nil || !l.engine.clustered || !senderOf(r).FromClient() {
 		return false
@@ -265,7 +269,7 @@ func (l *Log) MayReadStale(r *commit.Request) bool {
 	switch b := r.Batch; {
 	case !l.shard.loader.following.hasLag, l.backlogs.cleanupState.done():
 		return false
-	case b.First == nil, b.First.Answered(), b.Slices() > 0: // the call has begun here
+	case b.First == nil, b.First.Answered(), b.Slices() > 0: // the call has already started on this node
 		return false
 	case l.Leads(): // the batch may have arrived before the election
 		return l.awaitsCleanup(b)
@@ -273,7 +277,7 @@ func (l *Log) MayReadStale(r *commit.Request) bool {
 	return l.engine.namesLagKey(r.Batch)
 }
 
-// namesLagKey reports whether a batch has a key whose origin has the option lag.
+// namesLagKey reports whether a batch uses a key whose origin has the lag option.
 func (e *Engine) namesLagKey(b *cache.Batch) bool {
 	for c := b.First; c != nil; c = c.Next {
 		for i := range c.Keys {

@@ -8,21 +8,21 @@ import (
 	"duva/cluster/internal/origincache/freshness"
 )
 
-// freshnessState is the part of an originActor that keeps the promise of package freshness.
+// freshnessState is an originActor's state for the guarantees described in package freshness.
 type freshnessState struct {
 	barriers freshness.BarrierQueue
 
-	// Other actors may use the following, too.
+	// The following fields are shared with other actors.
 	behind          atomic.Int64 // a time.Duration: see freshness.Lag.Behind
 	late            atomic.Bool
 	verified, wrong atomic.Int64
 	lastWrong       atomic.Pointer[wrongKey]
 	invalidations   atomic.Pointer[freshness.Invalidations]
 	invalidatedAt   atomic.Int64        // Unix milliseconds of the last invalidation of all keys
-	unordered       freshness.Unordered // constant
+	unordered       freshness.Unordered // never changes after Start
 }
 
-// watchLag carries out the option lag. It repeats itself until the origin is removed.
+// watchLag enforces the lag option. It reschedules itself until the origin is removed.
 func (a *originActor) watchLag(lag *freshness.Lag) {
 	if a.removed.Load() {
 		return
@@ -41,10 +41,10 @@ func (a *originActor) watchLag(lag *freshness.Lag) {
 	a.after(freshness.Tick, func() { a.watchLag(lag) })
 }
 
-// lag returns the time that a change needs to leave the cache. It is 0 without the option lag.
+// lag returns how long a change in the origin takes to invalidate the cache. It is 0 without the lag option.
 func (a *originActor) lag() time.Duration { return time.Duration(a.fresh.behind.Load()) }
 
-// followFault returns the reason why the notices do not keep the cache up to date, or "". Any actor may call it.
+// followError returns the reason why notices are not keeping the cache up to date, or "". Any actor may call it.
 func (a *originActor) followFault() string {
 	if reason := a.unfollowed.Load(); reason != nil {
 		return *reason

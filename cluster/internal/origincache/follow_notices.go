@@ -11,25 +11,25 @@ import (
 	"duva/config"
 )
 
-// follower receives the notices of one origin with the option follow. Without them, a row that another application
-// changes would stay old in the cache until its TTL ends. The follower passes each changed key to its shard actor,
-// which deletes it. Notices may be lost with the connection. So when they begin again, everything loaded before becomes
-// a stale copy.
+// follower receives the notices of one origin with the follow option. Without notices, a row that another application
+// changes would stay outdated in the cache until its TTL expires. The follower passes each changed key to its shard
+// actor, which deletes it. Notices can be lost when the connection drops, so when they resume, everything that was
+// loaded earlier becomes a stale copy.
 //
-// It implements freshness.Follower, and the goroutines of the driver call it.
+// It implements freshness.Follower and is called from the driver's goroutines.
 type follower struct{ *originActor }
 
-// followState is the part of a loader that keeps the promise of package freshness.
+// followState is a loader's state for the guarantees described in package freshness.
 type followState struct {
 	recordings freshness.Recordings
-	cleanups   map[int]*cleanup // by the number of a log
-	hasLag     bool             // some origin has the option lag
+	cleanups   map[int]*cleanup // by log number
+	hasLag     bool             // at least one origin has the lag option
 
-	unloading map[string]int // deletions of unloadPostponed in flight, by key
+	unloading map[string]int // number of deletions in flight from unloadPostponed, by key
 
 	samples []freshness.Sample          // by origin
-	checks  map[string]*freshness.Check // in flight, by key
-	scratch *cache.Draft                // nil: no check has needed it yet
+	checks  map[string]*freshness.Check // verify checks in flight, by key
+	scratch *cache.Draft                // created when a check first needs it
 }
 
 func newFollowState(cfgs []config.Origin) followState {
@@ -40,30 +40,31 @@ func newFollowState(cfgs []config.Origin) followState {
 	}
 }
 
-// voidChecks ends the checks of the keys that fit without a result.
+// voidChecks cancels the verify checks of the keys that satisfy fits.
 func (f *followState) voidChecks(fits func(key []byte) bool) {
 	for key, c := range f.checks {
 		c.Void = c.Void || fits([]byte(key))
 	}
 }
 
-// notice has the keys of one shard actor that others have changed in an origin.
+// notice tells one shard actor which of its keys have changed in an origin.
 type notice struct {
 	originID int // or allOrigins
 	keys     [][]byte
-	all      bool   // all loaded keys of the origin may have changed
-	glob     []byte // only those that fit this pattern; nil: all
-	found    int    // their number
+	all      bool   // any key loaded from the origin may have changed
+	glob     []byte // if non-nil, restricts all to the keys that match
+	found    int    // result: the number of keys that all made stale
 	done     *actor.Join
 }
 
-// notify passes a notice to a shard actor, and reports whether its mailbox has room. It has for one notice of each
-// origin.
+// notify sends a notice to a shard actor. It returns false if the mailbox is full. The mailbox has room for one notice
+// per origin.
 func (e *Engine) notify(owner int, m *notice) bool {
 	return e.shards[owner].port.Tell(func() { e.shards[owner].noticed(m) })
 }
 
-// Follow asks the origins with the option follow for notices. The node calls it once, when it is complete.
+// Follow subscribes to the notices of all origins with the follow option. The node calls it once, when it is fully
+// initialized.
 func (e *Engine) Follow() {
 	for _, o := range e.followedOrigins() {
 		lost := "they have not begun yet"
@@ -78,7 +79,7 @@ func (e *Engine) Follow() {
 	}
 }
 
-// followedOrigins returns the present origins with the option follow.
+// followedOrigins returns the origins that have the follow option and have not been removed.
 func (e *Engine) followedOrigins() []*originActor {
 	return slices.DeleteFunc(e.presentOrigins(), func(o *originActor) bool { return !o.cfg.Follow })
 }
@@ -93,10 +94,11 @@ func (f follower) Began(done func()) {
 	})
 }
 
-// ChangedAll implements freshness.Follower. The option lag calls it too, so it cannot count on the room of notify.
+// ChangedAll implements freshness.Follower. watchLag also calls it, so it cannot rely on the single mailbox slot that
+// notify uses.
 func (f follower) ChangedAll(why freshness.Reason, done func()) {
 	f.invalidated(why)
-	if f.cfg.KeepsLifetimes() { // the server may have further keys by now
+	if f.cfg.KeepsLifetimes() { // the Redis server may have gained keys by now
 		f.gaps.Add(1)
 	}
 	join := new(actor.Join)
@@ -105,7 +107,7 @@ func (f follower) ChangedAll(why freshness.Reason, done func()) {
 		s.port.After(0, func() { s.noticed(&notice{originID: f.id, all: true, done: join}) })
 	}
 	join.OnZero(func() {
-		if why != freshness.Late { // otherwise the notices will name the new rows, or begin again
+		if why != freshness.Late { // late notices will still report the new rows, or the stream will restart
 			f.after(0, f.relist)
 		}
 		done()
@@ -146,10 +148,10 @@ func (f follower) Lost(err error) {
 	}
 }
 
-// noticed deletes keys from the cache, because others have changed them in their origin.
+// noticed deletes keys from the cache that have changed in their origin.
 func (s *Shard) noticed(m *notice) {
 	now, f := s.engine.now(), &s.loader.following
-	left := 1 // updates in flight, and this function
+	left := 1 // counts the updates in flight, plus one for this function
 	ended := func() {
 		if left--; left == 0 {
 			m.done.Done()
@@ -179,7 +181,8 @@ func (s *Shard) noticed(m *notice) {
 	ended()
 }
 
-// touchMissing aborts the transactions that watch a changed key, unless its deletion from the cache will do so.
+// touchMissing aborts the transactions that watch a changed key that is not cached. For a cached key, the deletion
+// aborts them.
 func (s *Shard) touchMissing(key []byte, now cache.Millis) {
 	if s.watched.Len() == 0 {
 		return
@@ -189,7 +192,7 @@ func (s *Shard) touchMissing(key []byte, now cache.Millis) {
 	}
 }
 
-// unload deletes a key that others have changed in its origin.
+// unload deletes a key that has changed in its origin, and calls ended when it is done.
 func (s *Shard) unload(key []byte, now cache.Millis, ended func()) {
 	k := s.engine.layout.Key(key)
 	cached := s.space.Exists(0, &k, now) || s.space.HasStale(&k, now) || s.loader.pending.has(&k)
@@ -213,18 +216,19 @@ func (s *Shard) unload(key []byte, now cache.Millis, ended func()) {
 		return
 	default:
 		s.store(now, 0, unloadCommand(key))
-		s.port.Announce() // clients with copies of the old value receive their invalidations first
+		s.port.Announce() // send tracking invalidations before releasing the waiting clients
 	}
 	release(waiting)
 	ended()
 }
 
-// mostPostponed is the number of keys in loader.postponed. If there are more, a change by others may stay hidden until
-// the value in the cache expires.
+// maxPostponed limits the number of keys in loader.postponed. Beyond the limit, a change in the origin may stay hidden
+// until the cached value expires.
 const mostPostponed = 10_000
 
-// postpone notes a notice for a key whose newest write is not in its origin yet, as far as the log knows. Clients read
-// this write until then, also after the key was deleted from the cache. It returns false if there is no such write.
+// postpone defers a notice for a key whose newest write, according to the log, has not reached the origin yet. Until it
+// does, clients would read that write even if the key were deleted from the cache. postpone returns false if there is
+// no such write, or if maxPostponed is reached.
 func (ld *loader) postpone(key []byte) bool {
 	if len(ld.postponed) >= mostPostponed || ld.engine.backlogOf(key).Newest(key) == nil {
 		return false
@@ -236,8 +240,8 @@ func (ld *loader) postpone(key []byte) bool {
 	return true
 }
 
-// unloadPostponed deletes the keys from the cache whose writes have arrived. Others may have changed them in the origin
-// after that.
+// unloadPostponed deletes the postponed keys whose writes have reached the origin, because another program may have
+// changed them there afterwards.
 func (s *Shard) unloadPostponed(now cache.Millis) {
 	if len(s.loader.postponed) == 0 {
 		return

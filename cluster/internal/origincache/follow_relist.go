@@ -8,22 +8,22 @@ import (
 	"duva/cluster/origin"
 )
 
-// After ORIGIN FILL, a search index on an origin without the option ttl expects all rows of its table. An invalidation
-// of all keys does not name the new ones, so the origin lists its keys again, and the maintenance of each shard actor
-// loads those that are missing.
+// After ORIGIN FILL, a search index on an origin without the ttl option is expected to cover every row of the table. An
+// invalidation of all keys does not say which rows are new, so the origin's keys are listed again, and each shard
+// actor's maintenance loads the missing ones.
 
-// relisting is the state of that work. It belongs to the originActor.
+// relisting tracks the passes that list an origin's keys again. It belongs to the originActor.
 type relisting struct {
 	running bool
-	owed    bool // another pass has to begin
+	owed    bool // another pass must follow the current one
 }
 
 const (
-	relistPause   = time.Second // after a failure, and between two passes
-	relistBacklog = 1000        // wanted keys of a shard actor at which the next page waits
+	relistPause   = time.Second // delay after a failure, and between passes
+	relistBacklog = 1000        // the next page waits while a shard actor has this many wanted keys
 )
 
-// relist begins a pass if the origin needs one, or plans it after the present one.
+// relist starts a pass if the origin needs one. If a pass is already running, it schedules another.
 func (a *originActor) relist() {
 	if a.cfg.TTL != 0 || a.cfg.Table == "" || !a.warmed.Load() || !a.indexed.Load() {
 		return
@@ -35,7 +35,8 @@ func (a *originActor) relist() {
 	}
 }
 
-// relistFrom asks for the page after a position. The pass ends early if the origin is removed or the memory is full.
+// relistFrom requests the page that follows the cursor after. The pass ends early if the origin is removed or memory is
+// full.
 func (a *originActor) relistFrom(after []byte) {
 	if a.removed.Load() || a.engine.server.MemoryFull() {
 		a.relisting = relisting{}
@@ -63,7 +64,7 @@ func (a *originActor) relisted() {
 	}
 }
 
-// wantAll passes keys to their maintenance, and then calls done. Any goroutine may call it.
+// wantAll hands keys to the maintenance of their shard actors, and then calls done. Any goroutine may call it.
 func (a *originActor) wantAll(keys [][]byte, done func()) {
 	e, taken := a.engine, new(actor.Join)
 	parts := make([][][]byte, len(e.shards))
@@ -78,7 +79,7 @@ func (a *originActor) wantAll(keys [][]byte, done func()) {
 	taken.OnZero(done)
 }
 
-// wantPage calls unindexed for the missing ones of some keys, as soon as few others wait.
+// wantPage waits until the wanted queue is short enough, and then calls reloadIfIndexed for each key that is missing.
 func (m *maintenance) wantPage(keys [][]byte, done func()) {
 	if m.wanted.Len() >= relistBacklog && !m.origin.removed.Load() {
 		m.shard.port.After(fillPause, func() { m.wantPage(keys, done) })

@@ -9,33 +9,33 @@ import (
 	"duva/cluster/origin"
 )
 
-// verifier carries out the option verify for one origin. A wrong trigger or dependency loses notices without any error,
-// so the cache would serve old values unnoticed. The verifier compares a few cached keys with the origin each second,
-// and deletes and reports those that differ.
+// verifier implements the verify option for one origin. A misconfigured trigger or dependency loses notices silently,
+// so the cache would serve old values without anyone knowing. Every second, the verifier compares a few cached keys
+// with the origin, and deletes and reports those that differ.
 //
-// It belongs to its originActor, and asks one shard actor after the other for a round of checks. Their loads bypass the
-// cache and the figures of the origin.
+// It belongs to its originActor, and asks each shard actor in turn for a round of checks. The checks' loads bypass the
+// cache and are not included in the origin's load statistics.
 type verifier struct {
 	*originActor
-	credit int  // keys that are left for this second
-	idle   int  // rounds in a row that have found no key
-	owner  int  // of the last round
+	credit int  // keys that may still be checked this second
+	idle   int  // consecutive rounds that found no key
+	owner  int  // the shard actor that ran the last round
 	busy   bool // a round is in flight
 
-	staleCount int64         // originActor.stale at the last look
-	resumes    time.Duration // until then the cache may have values from before an outage
+	staleCount int64         // the last observed value of originActor.stale
+	resumes    time.Duration // checks pause until then, because stale values from an outage may remain
 }
 
 const (
-	roundKeys      = 16               // checks of an origin in flight; further ones wait
-	sampledKeys    = 256              // among which a round chooses
-	verifyTimeout  = 5 * time.Second  // for the barrier of a check, which then ends without a result
+	roundKeys      = 16               // maximum checks in flight per origin; further ones wait
+	sampledKeys    = 256              // size of the sample that a round chooses from
+	verifyTimeout  = 5 * time.Second  // if a check's barrier takes longer, the check ends without a result
 	staleServedFor = 20 * time.Second // see origin.Table.Extend
-	wrongShownFor  = 10 * time.Minute // by the finding origin-differs
-	expiresSoon    = 1000             // milliseconds; by the clock of the database, such a row may have expired
+	wrongShownFor  = 10 * time.Minute // how long the origin-differs finding is shown
+	expiresSoon    = 1000             // milliseconds; a row this close to expiry may be gone by the database's clock
 )
 
-// tick repeats itself each second until the origin is removed.
+// tick runs once a second until the origin is removed.
 func (v *verifier) tick() {
 	if v.removed.Load() {
 		return
@@ -76,12 +76,12 @@ type verification struct {
 	shard      *Shard
 	of         *originActor
 	key        cache.Key
-	writes     uint32 // at its beginning: see writeCounts
-	staleCount int64  // likewise originActor.stale
+	writes     uint32 // the key's counter in writeCounts when the check started
+	staleCount int64  // originActor.stale when the check started
 	ended      func()
 }
 
-// verify runs a round, and calls done with the number of its keys.
+// verify runs a round of checks, and calls done with the number of keys checked.
 func (s *Shard) verify(o *originActor, most int, staleCount int64, done func(keys int)) {
 	e, f := s.engine, &s.loader.following
 	cached := s.space.SomeLoaded(sampledKeys, e.sys.Uint64(), e.now())
@@ -103,7 +103,8 @@ func (s *Shard) verify(o *originActor, most int, staleCount int64, done func(key
 	}
 }
 
-// verifiable reports whether this node answers for a key of an origin, and the origin should have its cached value.
+// verifiable reports whether this node is responsible for one of o's keys, and the cached value should match the
+// origin's.
 func (s *Shard) verifiable(o *originActor, key []byte) bool {
 	ld, k, now := s.loader, s.engine.layout.Key(key), s.engine.now()
 	if !s.leads(&k) || ld.table.Line(key) != o.id || !s.space.IsLoaded(&k) || ld.maintenance[o.id].isEdited(&k) {
@@ -120,7 +121,7 @@ func (v *verification) load() {
 	})
 }
 
-// unless takes the next step in a turn of the actor, or ends the check after an error.
+// continueOrEnd runs next while holding the shard actor, or ends the check if err is not nil.
 func (v *verification) unless(err error, next func()) {
 	if err != nil {
 		next = v.ended
@@ -133,7 +134,7 @@ func (v *verification) judge(found *origin.Found) {
 	s, e, figures := v.shard, v.shard.engine, &v.of.fresh
 	v.key = e.layout.Key(v.key.Bytes) // its shard may have split
 	replaced := *s.loader.writes.of(v.key.Hash) != v.writes || v.of.stale.Load() != v.staleCount
-	arbitrary := found.Warning != "" // the query has several rows
+	arbitrary := found.Warning != "" // the query may have returned several rows
 	v.Void = v.Void || replaced || arbitrary || !s.verifiable(v.of, v.key.Bytes)
 
 	switch v.Judge(v.digestOf(found), v.digestIn(s.space)) {
@@ -172,7 +173,7 @@ func (v *verification) digestOf(found *origin.Found) (sum freshness.Digest) {
 	return sum
 }
 
-// digestIn returns the digest of the key's value. An order that the query leaves open does not count.
+// digestIn returns the digest of the key's value in s. It ignores any order that the query leaves unspecified.
 func (v *verification) digestIn(s *cache.Space) freshness.Digest {
 	now := v.shard.engine.now()
 	if unordered := v.of.fresh.unordered; unordered != (freshness.Unordered{}) {
@@ -183,13 +184,13 @@ func (v *verification) digestIn(s *cache.Space) freshness.Digest {
 	return s.Fingerprint(&v.key, now)
 }
 
-// wrongKey is a key whose value has differed from its origin.
+// wrongKey records a key whose cached value differed from the origin's.
 type wrongKey struct {
 	quoted string
 	at     time.Duration
 }
 
-// differs returns the last wrong key of the origin in quotes, or "" if there was none lately.
+// recentWrongKey returns the origin's last wrong key, quoted, or "" if there was none recently.
 func (a *originActor) differs(now time.Duration) string {
 	if last := a.fresh.lastWrong.Load(); last != nil && now-last.at < wrongShownFor {
 		return last.quoted
@@ -197,9 +198,9 @@ func (a *originActor) differs(now time.Duration) string {
 	return ""
 }
 
-// A client may change the copy of a followed row although its origin receives no writes, as with HINCRBY. The value
-// still has the other columns, so it stays a copy, and leaves the cache with all others. Only verify must not compare
-// it.
+// A client may edit the cached copy of a followed row, for example with HINCRBY, even though the origin is read-only.
+// The value still contains the row's other columns, so it remains a copy and is invalidated like any other. The only
+// difference is that verify must skip it.
 
 // Edits implements cache.OriginEdits.
 func (ld *loader) Edits(key []byte) (staysCopy bool) {
@@ -207,7 +208,7 @@ func (ld *loader) Edits(key []byte) (staysCopy bool) {
 	return m != nil && m.edit(key)
 }
 
-// edit notes that a client may have changed a copy, and reports whether such values stay copies.
+// edit records that a client may have changed a cached copy, and reports whether the value remains a copy.
 func (m *maintenance) edit(key []byte) (staysCopy bool) {
 	cfg := m.origin.cfg
 	staysCopy = cfg.Follow && cfg.Counts() && !cfg.Writes()
@@ -223,7 +224,7 @@ func (m *maintenance) isEdited(k *cache.Key) bool {
 	return m.edited.Has(k.Bytes) || m.lacksEdits && looksEdited(deadline, m.shard.space.IsFirm(k))
 }
 
-// looksEdited reports whether a copy has the kind of deadline that an edit leaves.
+// looksEdited reports whether a copy has the kind of deadline that an edit leaves behind: a firm one, or none.
 func looksEdited(deadline cache.Millis, firm bool) bool { return firm || deadline == 0 }
 
 var _ cache.OriginEdits = (*loader)(nil)

@@ -9,18 +9,18 @@ import (
 	"duva/cluster/internal/commit/entry"
 )
 
-// Whole is the number of the only log of a standalone server, which has the keys of all shards. No shard has it.
+// Whole is the number of a standalone server's only log, which covers the keys of all shards. No shard has this number.
 const Whole = cache.ShardNumbers
 
-// Log is the part of an Engine in one log: the Raft log of a shard, or the journal of a standalone server. Replicas
-// must stay equal, but an origin would give each of them another answer. So only the leader talks to the origins, and
-// it puts each result into the log as a command. A Log has the leader's state for that, and the replicated state from
+// Log is the Engine's state for one log: a shard's Raft log, or a standalone server's journal. Replicas must stay
+// identical, but an origin could give each of them a different answer. So only the leader talks to the origins, and it
+// writes each result to the log as a command. A Log holds the leader's state for this, and the replicated state from
 // which the next leader continues.
 //
-// Every log needs one, even on a node without origins, because it may have unsent writes for an origin that the
-// settings no longer have. Only a holder of the log's keys may call its methods: its actor, or one that holds all.
+// Every log needs a Log, even on a node without origins, because it may contain unsent writes for an origin that is no
+// longer configured. Callers of its methods must hold the log's keys, by running on its actor or by holding all actors.
 type Log struct {
-	*commit.Pipeline // of the log; the node owns it
+	*commit.Pipeline // owned by the node
 
 	engine *Engine
 	port   LogPort
@@ -28,26 +28,26 @@ type Log struct {
 	owners []int
 	shard  *Shard
 
-	backlogs backlogs         // replicated: the writes that the origins do not have yet
-	hook     *logHook         // nil: the node has no origins
+	backlogs backlogs         // the unsent writes; replicated
+	hook     *logHook         // nil if the node has no origins
 	heldBack commit.Queue     // requests that wait before they enter the log: see HoldBack
-	fencings []*writerFencing // by origin, for those with `write through`; nil: this node does not lead the log
+	fencings []*writerFencing // by origin ID, set for `write through`; nil unless this node leads the log
 	position int              // see Engine.logPosition
-	drains   int              // calls of PrepareSplit that hold back writes
-	ledSince cache.Millis     // when the lead last changed
+	drains   int              // number of PrepareSplit calls that are holding back writes
+	ledSince cache.Millis     // when leadership last changed
 }
 
 // LogOptions are the parts of a log that a Log uses.
 type LogOptions struct {
 	Port     LogPort
-	Pipeline *commit.Pipeline // it has its Number
-	Space    *cache.Space     // on which the entries run
+	Pipeline *commit.Pipeline // its Number must already be set
+	Space    *cache.Space     // the keyspace that entries are applied to
 	Owners   []int            // the shard actors that own the keys
-	Shard    *Shard           // that of the only owner; nil: the log is the journal
+	Shard    *Shard           // the only owner's Shard, or nil if the log is the journal
 }
 
-// Init connects a Log with its pipeline, whose State it becomes. The node calls it before each start of the pipeline. A
-// journal starts again after CONFIG SET appendonly no, and keeps its backlogs then. The Log must not be copied
+// Init connects a Log to its pipeline and sets the pipeline's State. The node calls it every time before it starts the
+// pipeline. A journal that is restarted after CONFIG SET appendonly no keeps its backlogs. The Log must not be copied
 // afterwards.
 func (l *Log) Init(e *Engine, o LogOptions) {
 	l.Pipeline, l.engine, l.port = o.Pipeline, e, o.Port
@@ -56,8 +56,8 @@ func (l *Log) Init(e *Engine, o LogOptions) {
 	l.State = &l.backlogs
 }
 
-// LeadChanged notes that this node has begun or ceased to lead the log. It ends the writes of the last term. A new
-// leader then fences its predecessor, and cleans up the followed keys. The node calls it after the pipeline knows.
+// LeadChanged handles this node gaining or losing leadership of the log. It ends the previous term's writes. A new
+// leader then fences its predecessor and cleans up the followed keys. The node calls it after informing the pipeline.
 func (l *Log) LeadChanged(leads bool) {
 	l.ledSince = l.engine.now()
 	l.hook.leadMoved(l.Number, leads)
@@ -74,25 +74,25 @@ func (l *Log) LeadChanged(leads bool) {
 	}
 }
 
-// proceed lets the log handle the requests that a task has added. The journal does that at the end of each turn.
+// proceed makes the log process the requests that a task has added. The journal does so anyway at the end of each turn.
 func (l *Log) proceed() {
 	if l.Number != Whole {
 		l.Advance()
 	}
 }
 
-// Proposal has commands that the node passes to a log by itself, because of an origin.
+// Proposal holds commands that the node itself, rather than a client, submits to a log on behalf of an origin.
 type Proposal struct {
 	Calls  []cache.Call
-	Atomic bool         // they run as one transaction
-	Judge  commit.Judge // see commit.Request; it may be nil
-	Urgent bool         // they precede the writes that wait
+	Atomic bool         // run the calls as one transaction
+	Judge  commit.Judge // optional; see commit.Request
+	Urgent bool         // put the calls ahead of waiting writes
 }
 
 // Batch is a Proposal in flight. The node allocates it together with its own request: see LogPort.Submit.
 type Batch struct {
 	cache.Batch
-	Done actor.Join // ends when the commands have run, or have been returned
+	Done actor.Join // completes when the commands have been applied or returned
 
 	calls []cache.Call
 }
@@ -110,7 +110,7 @@ func (b *Batch) Init(p Proposal) {
 // applied reports whether the commands have been applied.
 func (b *Batch) applied() bool { return b.First == nil && b.calls[0].Verdict == cache.Accepted }
 
-// keyCall returns the call of a command for one key that the node issues by itself.
+// keyCall builds the call for a single-key command that the node itself issues.
 func (e *Engine) keyCall(args [][]byte, now cache.Millis, client int64, marks cache.Marks) cache.Call {
 	return cache.Call{
 		Cmd: entry.Commands.Lookup(args[0]), Args: args, Keys: []cache.Key{e.layout.Key(args[1])},
@@ -118,8 +118,8 @@ func (e *Engine) keyCall(args [][]byte, now cache.Millis, client int64, marks ca
 	}
 }
 
-// logRecord passes a recordCommand to the log. change is its first argument. It may delete the copies of some keys.
-// ended is called in a turn of the log when the command has run, or has been returned.
+// logRecord submits a recordCommand to the log. change is its first argument, and keys are the keys whose cached copies
+// it may delete. ended is called on the log's actor once the command has been applied or returned.
 func (l *Log) logRecord(b *backlog, keys []cache.Key, ended func(ran bool), change string, args ...string) {
 	l.submitRecord(l.newRecord(b, keys, change, args...), nil, ended)
 }
@@ -129,7 +129,7 @@ func (l *Log) newRecord(b *backlog, keys []cache.Key, change string, args ...str
 	c := cache.Call{Cmd: recordCommand, Now: l.engine.now(), Keys: keys}
 	c.Args = [][]byte{[]byte(recordCommand.Name), []byte(change), []byte(b.pattern), []byte(strconv.Itoa(b.partition))}
 	if keys == nil {
-		c.Marks = cache.Loaded // it changes no value
+		c.Marks = cache.Loaded // the record changes no values
 	}
 	for _, arg := range args {
 		c.Args = append(c.Args, []byte(arg))
@@ -137,15 +137,15 @@ func (l *Log) newRecord(b *backlog, keys []cache.Key, change string, args ...str
 	return c
 }
 
-// emptyRecord returns a record that changes nothing. Its end shows that this node still leads the log, and that all
-// earlier writes have been applied.
+// emptyRecord returns a no-op record. Once it is applied, the caller knows that this node still leads the log and that
+// all earlier writes have been applied.
 func emptyRecord(now cache.Millis) cache.Call {
 	return cache.Call{Cmd: recordCommand, Now: now, Args: emptyRecordArgs, Marks: cache.Loaded}
 }
 
 var emptyRecordArgs = [][]byte{[]byte(recordCommand.Name), []byte("arrived"), {}, []byte("0"), []byte("0"), []byte("0")}
 
-// submitRecord passes a record to the log. judge may be nil. For ended, see logRecord.
+// submitRecord submits a record to the log. judge may be nil. ended is called as for logRecord.
 func (l *Log) submitRecord(record cache.Call, judge commit.Judge, ended func(ran bool)) {
 	b := l.port.Submit(Proposal{Calls: []cache.Call{record}, Judge: judge})
 	b.Done.OnZero(func() { l.port.MustTellNext(func() { ended(b.applied()) }) })

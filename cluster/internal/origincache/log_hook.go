@@ -11,40 +11,41 @@ import (
 	"duva/cluster/origin"
 )
 
-// logHook makes sure that the commands of an entry find their keys. Replicas apply an entry without asking an origin,
-// so a key that is missing then would count as absent, and an INCR would begin at 0. The leader therefore loads the
-// keys of a batch before it writes the batch to the log. A loaded value is itself a command in the log, like the writes
-// of clients:
+// logHook makes sure that the keys an entry's commands need are cached when the entry is applied. Replicas apply
+// entries without consulting the origin, so an uncached key would be treated as nonexistent, and INCR would start from
+// 0. The leader therefore loads a batch's keys before it writes the batch to the log. A loaded value is itself a
+// command in the log, just like a client's write:
 //
 //	client   GET k ---------------> Missing --wantedKey--> originActor
 //	client   ... waits              loaded  <--loadedKey-- originActor
 //	                                | `load k ..`: pipeline, entry, log
 //	client   GET k <--- value ----- updatesEnded, after the command has been applied
 //
-// The leader has to know which keys exist when the next entry is applied: those that exist now, unless an entry in
-// flight may delete them. So the hook has the entries in flight, with the keys of origins that they write. While such
-// an entry is in flight, its keys are not loaded, and clients that miss one wait for the entry.
+// The leader must know which keys will exist when the next entry is applied. These are the keys that exist now, except
+// for those that an entry in flight may delete. The hook therefore tracks the entries in flight and the origin keys
+// that they write. While such an entry is in flight, its keys are not loaded, and clients that miss on one of them wait
+// for the entry.
 //
-// It implements commit.Hook, and belongs to the actor of its log.
+// It implements commit.Hook and belongs to its log's actor.
 type logHook struct {
 	engine  *Engine
 	log     *Log
-	owners  []int           // of the keys in the log
-	entries []*pendingEntry // the oldest first
-	next    *pendingEntry   // the entry that is being closed; nil: it writes no key of an origin yet
+	owners  []int           // the shard actors that own the log's keys
+	entries []*pendingEntry // the entries in flight, oldest first
+	next    *pendingEntry   // the entry being built, or nil if it writes no origin key yet
 
-	announcing bool // a record of announceCleanups is in flight
-	holding    bool // the request of this turn waits for the default of a column
+	announcing bool // a record from announceCleanups is in flight
+	holding    bool // the current request is waiting for a column's default
 }
 
-// pendingEntry is an entry in flight that concerns keys of origins.
+// pendingEntry is an entry in flight that affects origin keys.
 type pendingEntry struct {
 	seed  uint64
 	keys  []pendingKey
-	loads []pendingKey // the keys whose loaded values it stores
-	whole bool         // it deletes all keys
+	loads []pendingKey // the keys whose loaded values the entry stores
+	whole bool         // the entry deletes all keys
 
-	closed bool // it takes no further calls
+	closed bool // the entry accepts no more calls
 	ended  bool
 }
 
@@ -52,36 +53,36 @@ type pendingEntry struct {
 type pendingKey struct {
 	owner int
 	hash  uint64
-	sent  bool // the origin receives the new value
+	sent  bool // the new value will be sent to the origin
 }
 
-// pendingWrites has the keys of one shard actor that entries in flight write. They are known by their hashes: two keys
-// with the same one are as unlikely as a damaged memory.
+// pendingWrites tracks which of a shard actor's keys are written by entries in flight. Keys are identified by their
+// hashes, since a collision is about as unlikely as memory corruption.
 type pendingWrites struct {
 	keys    map[uint64]pendingWrite
-	emptied *pendingEntry // deletes all keys; nil: there is none
+	emptied *pendingEntry // the entry that deletes all keys, or nil
 	waiting map[uint64][]origin.Waiter
-	updates []*updateQueue // of each log
+	updates []*updateQueue // one queue per log
 	loads   map[uint64]pendingLoad
 }
 
 // pendingLoad is a loaded value in an entry in flight. The entry may be applied after its load has timed out, so a
-// notice has to delete the key although neither the cache nor the table of loads has it.
+// notice must delete the key even if it is neither cached nor in the table of loads.
 type pendingLoad struct {
-	by       *pendingEntry // the last one
+	by       *pendingEntry // the last entry that stores a loaded value for the key
 	key      []byte
 	deadline cache.Millis
 }
 
-// pendingWrite describes the writes of one key in the entries in flight.
+// pendingWrite describes the writes to one key in the entries in flight.
 type pendingWrite struct {
-	by    *pendingEntry // the last one
-	until cache.Millis  // after it, the key exists for certain before this time
+	by    *pendingEntry // the last entry that writes the key
+	until cache.Millis  // once that entry is applied, the key is certain to exist until this time
 
-	creator *pendingEntry // the last one that may create the row; nil: none does
+	creator *pendingEntry // the last entry that may create the row, or nil
 }
 
-// startHooks prepares the logs. The origins are known.
+// startHooks attaches a logHook to each log. The origins must already be set up.
 func (e *Engine) startHooks() {
 	if !e.hasLog() {
 		return
@@ -111,7 +112,7 @@ func (w *pendingWrites) has(k *cache.Key) bool {
 	return ok || w.emptied != nil
 }
 
-// lacks asks for the keys that a call needs and that may not exist when the next entry is applied.
+// loadMissing requests the keys that a call needs and that may not exist when the next entry is applied.
 func (h *logHook) lacks(c *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
 	if c.Marks&cache.Loaded != 0 || len(c.Keys) == 0 {
 		return cache.Unknown, ""
@@ -141,8 +142,8 @@ func (h *logHook) lacks(c *cache.Call, now cache.Millis) (next cache.Absence, fa
 	return next, fault
 }
 
-// writesThrough reports whether the new values of a call, or of a transaction that begins with it, have to be in an
-// origin first.
+// writesThrough reports whether the call first writes to a write-through origin. If whole is true, it checks the entire
+// transaction that starts with first.
 func (h *logHook) writesThrough(first *cache.Call, whole bool) bool {
 	for c := first; c != nil; c = c.Next {
 		if len(c.Keys) > 0 && c.Marks&cache.Loaded == 0 && c.Cmd.Flags&cache.Write != 0 {
@@ -162,14 +163,14 @@ func (h *logHook) writesThrough(first *cache.Call, whole bool) bool {
 	return false
 }
 
-// RefusesPop reports whether the log will refuse a blocking pop, because only its other key is written through. Its
-// client must not wait for a value then.
+// RefusesPop reports whether the log will refuse a blocking pop because it uses a write-through key other than its
+// first. If so, the client must not block waiting for a value.
 func (l *Log) RefusesPop(c *cache.Call) bool {
 	return l.hook != nil && !l.engine.loaderOf(&c.Keys[0]).Entire(&c.Keys[0]) && l.hook.writesThrough(c, false)
 }
 
-// store passes the new values of a batch's first call to their origin, and those of the next calls, so that a pipeline
-// of writes does not wait for one after the other.
+// store sends the new values of a batch's first call to their origin. It also sends those of the following calls, so
+// that pipelined writes do not each wait for the previous one.
 func (h *logHook) store(b *cache.Batch, now cache.Millis, judge commit.Judge) (next cache.Absence, fault string) {
 	next, fault = h.storeTxn(b, b.First, now)
 	for c := b.First.Next; next == cache.Awaited && b.First.Sent != nil && c != nil; c = c.Next {
@@ -189,7 +190,7 @@ func (h *logHook) store(b *cache.Batch, now cache.Millis, judge commit.Judge) (n
 	return next, fault
 }
 
-// storeTxn passes the new values of a call to their origin, or those of the transaction that is the batch.
+// storeTxn sends a call's new values to their origin, or the whole batch's if it is a transaction.
 func (h *logHook) storeTxn(b *cache.Batch, first *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
 	for c := first; c != nil; c = c.Next {
 		if c.Now, c.Sent = now, nil; c.Reply == nil {
@@ -211,8 +212,8 @@ func (h *logHook) storeTxn(b *cache.Batch, first *cache.Call, now cache.Millis) 
 	}
 }
 
-// Admit ends the entry before a call that needs a key which has to be loaded first. If the key cannot be loaded, the
-// call fails.
+// Admit ends the entry before any call that needs a key to be loaded first. If the key cannot be loaded, the call
+// fails.
 func (h *logHook) Admit(r *commit.Request, c *cache.Call, now cache.Millis) commit.Decision {
 	if r.Pop || r.Batch.Borrows() {
 		return commit.Proceed // see waiter.pop in package node, and Divert
@@ -254,11 +255,11 @@ func (h *logHook) Admit(r *commit.Request, c *cache.Call, now cache.Millis) comm
 	return commit.Refuse
 }
 
-// Divert ends the entry before a call or a transaction whose new values have to be in their origin first. The calls
-// before it run before the origin receives the values.
+// Divert ends the entry before a call or transaction whose new values must reach their origin first. The preceding
+// calls run before the origin receives the values.
 func (h *logHook) Divert(r *commit.Request, c *cache.Call, now cache.Millis, judge commit.Judge) commit.Decision {
 	b := r.Batch
-	if c != b.First && b.Borrows() { // the first call runs as a read, because an entry cannot use a loan
+	if c != b.First && b.Borrows() { // the first call must run as a read, because an entry cannot use a cache.Loan
 		return commit.Wait
 	}
 	if c != b.First && h.Previews(c) {
@@ -274,7 +275,7 @@ func (h *logHook) Divert(r *commit.Request, c *cache.Call, now cache.Millis, jud
 	} else if c == b.First {
 		next, fault = h.store(b, now, judge)
 		if next == cache.Awaited && c.Sent == nil && b.Waits >= cache.MaxWaits {
-			// It has waited too often for a key that it deletes, or for the next value.
+			// The call has waited too many times, for a key that it deletes or for the next value.
 			h.Forget()
 			next, fault = cache.Failed, cache.Unloaded.Fault(c)
 		}
@@ -291,7 +292,7 @@ func (h *logHook) Divert(r *commit.Request, c *cache.Call, now cache.Millis, jud
 	return commit.Refuse
 }
 
-// Park makes a request wait for the keys at which its batch has stopped. The client sends it again then.
+// Park makes a request wait for the keys that stopped its batch. The client then resubmits it.
 func (h *logHook) Park(r *commit.Request) bool {
 	if h.holding {
 		h.holdForDefault(r)
@@ -300,7 +301,7 @@ func (h *logHook) Park(r *commit.Request) bool {
 	return h.park(r)
 }
 
-// Forget forgets the keys that a call lacks, because its request does not wait for them yet.
+// Forget discards the list of keys that a call is missing, because its request is not going to wait for them yet.
 func (h *logHook) Forget() {
 	h.holding = false
 	for _, o := range h.owners {
@@ -308,10 +309,10 @@ func (h *logHook) Forget() {
 	}
 }
 
-// Accept notes that the next entry has a call. The loads of its keys are outdated.
+// Accept records that a call is part of the next entry. Loads of the keys that it writes become outdated.
 func (h *logHook) Accept(c *cache.Call, now cache.Millis) {
 	if c.Marks&cache.Loaded != 0 {
-		if c.Cmd.Name == cache.Unload.Name { // the origin may have the key
+		if c.Cmd.Name == cache.Unload.Name { // the key may still exist in the origin
 			h.noteChange(&c.Keys[0], now, 0, false)
 		} else if c.Cmd == entry.Load {
 			k := &c.Keys[0]
@@ -327,7 +328,7 @@ func (h *logHook) Accept(c *cache.Call, now cache.Millis) {
 			ld := h.engine.shards[o].loader
 			ld.Emptied()
 			ld.pending.emptied = h.open()
-			if c.Cmd.Handler == nil { // a script cannot flush keys with write behind
+			if c.Cmd.Handler == nil { // a script cannot flush write-behind keys
 				ld.pending.noteFlush()
 			}
 		}
@@ -341,20 +342,20 @@ func (h *logHook) Accept(c *cache.Call, now cache.Millis) {
 			continue
 		}
 		alters, fate := c.Alters(i) || ld.retimes(c), c.Fate(i)
-		if alters || c.Cmd.Handler != nil { // a script may change each of its keys
+		if alters || c.Cmd.Handler != nil { // a script may change any of its keys
 			release(ld.table.Written(k.Bytes))
 		} else if fate == cache.Kept && !c.Retimes() {
 			continue
 		}
 		until := ld.existsUntilAfter(c, i, now)
 		if !alters && fate == cache.Kept && until >= ld.existsUntil(k, now) {
-			continue // this EXPIRE does not shorten the life of a copy
+			continue // this EXPIRE does not shorten the cached copy's TTL
 		}
 		h.noteChange(k, now, until, alters && c.Cmd.Name != cache.Unload.Name && h.engine.configOf(k).Behind)
 	}
 }
 
-// noteChange notes that the next entry changes a key. For until see pendingWrite, and for sent pendingKey.
+// noteChange records that the next entry changes a key. See pendingWrite.until and pendingKey.sent for the parameters.
 func (h *logHook) noteChange(k *cache.Key, now, until cache.Millis, sent bool) {
 	ld := h.engine.loaderOf(k)
 	creator := ld.pending.keys[k.Hash].creator
@@ -365,7 +366,7 @@ func (h *logHook) noteChange(k *cache.Key, now, until cache.Millis, sent bool) {
 	h.next.keys = append(h.next.keys, pendingKey{ld.shard.owner, k.Hash, sent})
 }
 
-// open returns the entry that is being closed, and creates it if necessary.
+// open returns the entry being built, creating it if necessary.
 func (h *logHook) open() *pendingEntry {
 	if h.next == nil {
 		h.next = new(pendingEntry)
@@ -373,7 +374,7 @@ func (h *logHook) open() *pendingEntry {
 	return h.next
 }
 
-// Closed notes that the entry is complete.
+// Closed records that the entry being built is complete.
 func (h *logHook) Closed(seed uint64) {
 	if h.next != nil {
 		h.next.seed, h.next.closed = seed, true
@@ -382,7 +383,8 @@ func (h *logHook) Closed(seed uint64) {
 	}
 }
 
-// Ended notes that an entry will never be applied, or that it has been. Then all earlier ones have ended, too.
+// Ended records that an entry has been applied, or never will be. If it was applied, all earlier entries have ended
+// too.
 func (h *logHook) Ended(seed uint64, applied bool) {
 	switch i := slices.IndexFunc(h.entries, func(p *pendingEntry) bool { return p.seed == seed }); {
 	case i < 0:
@@ -394,8 +396,8 @@ func (h *logHook) Ended(seed uint64, applied bool) {
 	}
 }
 
-// leadMoved notes that the node has begun or ceased to lead a shard. Another leader knows nothing of the loads of this
-// one, and may write their keys, so they are outdated.
+// leadMoved handles this node gaining or losing leadership of a shard. On a loss, the loads in flight become outdated,
+// because the next leader does not know about them and may write their keys.
 func (h *logHook) leadMoved(shard int, leads bool) {
 	if h == nil {
 		return
@@ -452,8 +454,8 @@ func (h *logHook) end(from, to int) {
 	release(waiting)
 }
 
-// Replayed notes the loaded values that entries store. If this node leads the shard later, it loads their keys again in
-// time.
+// Replayed records the loaded values that log entries store, so that this node refreshes them in time if it later
+// becomes the shard's leader.
 func (h *logHook) Replayed(c *cache.Call) {
 	if c.Cmd != entry.Load {
 		return
@@ -475,7 +477,7 @@ func (h *logHook) Replayed(c *cache.Call) {
 	}
 }
 
-// existsUntil returns the time before which a key exists for certain when the entries in flight have been applied.
+// existsUntil returns the time until which a key is certain to exist once the entries in flight have been applied.
 func (ld *loader) existsUntil(k *cache.Key, now cache.Millis) cache.Millis {
 	switch w := ld.pending.keys[k.Hash]; {
 	case !ld.pending.has(k):
@@ -487,7 +489,7 @@ func (ld *loader) existsUntil(k *cache.Key, now cache.Millis) cache.Millis {
 	}
 }
 
-// cachedUntil is existsUntil without the entries in flight.
+// cachedUntil is like existsUntil, but ignores the entries in flight.
 func (ld *loader) cachedUntil(k *cache.Key, now cache.Millis) cache.Millis {
 	deadline, exists := ld.shard.space.Deadline(k, now)
 	if exists && deadline == 0 {
@@ -499,7 +501,8 @@ func (ld *loader) cachedUntil(k *cache.Key, now cache.Millis) cache.Millis {
 	return 0
 }
 
-// existsUntilAfter is existsUntil for the i-th key of a call that follows those entries.
+// existsUntilAfter returns the time until which c's i-th key is certain to exist once the entries in flight and then c
+// have been applied.
 func (ld *loader) existsUntilAfter(c *cache.Call, i int, now cache.Millis) cache.Millis {
 	k, fate := &c.Keys[i], c.Fate(i)
 	switch {
@@ -512,18 +515,18 @@ func (ld *loader) existsUntilAfter(c *cache.Call, i int, now cache.Millis) cache
 	switch {
 	case before <= now && fate == cache.Kept:
 		return 0
-	case before <= now && ld.pending.has(k): // an earlier call of the transaction may have set any deadline
+	case before <= now && ld.pending.has(k): // an earlier call in the transaction may have set any deadline
 		return now + 1
 	case before <= now:
 		return forever
-	case named != forever && (!c.Retimes() || len(c.Args) == 3): // it has no condition
+	case named != forever && (!c.Retimes() || len(c.Args) == 3): // the deadline is set unconditionally
 		return named
 	}
 	return min(before, named)
 }
 
-// rebuildPending notes the keys of the entries in flight again, after a later entry that had taken their place was
-// refused.
+// rebuildPending records the keys of the entries in flight again. It is needed when a later entry that had replaced
+// their records is refused.
 func (h *logHook) rebuildPending() {
 	for _, p := range h.entries {
 		for _, k := range p.keys {

@@ -7,19 +7,20 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// Replicas must agree on the effect of SORT, but only the leader knows which missing keys their origin lacks too. So it
-// loads the keys of BY and GET before the command enters the log.
+// Replicas must agree on the result of SORT, but only the leader knows which uncached keys are also absent from their
+// origin. It therefore loads the keys that BY and GET refer to before the command enters the log.
 
-// Overlaps reports whether the patterns of a call, such as BY and GET of SORT, may name keys of an origin. The call may
-// then have to wait for loads. Any goroutine may call it.
+// Overlaps reports whether a call's key patterns, such as SORT's BY and GET, may match keys of an origin. Such a call
+// may have to wait for loads. Any goroutine may call it.
 func (e *Engine) Overlaps(c *cache.Call) bool {
 	return slices.ContainsFunc(e.origins, func(o *originActor) bool { return c.PatternsOverlap(o.cfg.Pattern) })
 }
 
-// Previews reports whether a call may read keys of an origin by the patterns of SORT.
+// Previews reports whether a call may read origin keys through SORT's patterns.
 func (h *logHook) Previews(c *cache.Call) bool { return h.log.space.SortsRows(c) }
 
-// lacksSorted is lacks for such keys. It asks for them at the first call of a batch, or at the last of a transaction.
+// loadSortKeys is like loadMissing, for the keys that SORT's patterns refer to. It requests them at the first call of a
+// batch, or at the last call of a transaction.
 func (h *logHook) lacksSorted(b *cache.Batch, c *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
 	if b.Whole && c.Next != nil || !b.Whole && c != b.First {
 		return cache.Unknown, ""
@@ -32,7 +33,7 @@ func (h *logHook) lacksSorted(b *cache.Batch, c *cache.Call, now cache.Millis) (
 		return cache.Unknown, ""
 	}
 	for c := range b.Unit() {
-		c.Bound, c.Spare = h.log.port.Bound() // for the rehearsal; the entry sets its own
+		c.Bound, c.Spare = h.log.port.Bound() // only for the dry run; the entry sets its own limits
 	}
 	next, fault = space.LoadSorted(b, b.First, now)
 	if next != cache.Unknown || h.log.Terms.Level >= level.Rehearsals {
@@ -52,7 +53,7 @@ func (h *logHook) lacksSorted(b *cache.Batch, c *cache.Call, now cache.Millis) (
 	return next, fault
 }
 
-// Patterns returns those of the origins, unless the cluster is sharded and so refuses a SORT by their keys.
+// Patterns returns the origins' patterns. It returns nil in a sharded cluster, which refuses to SORT by their keys.
 func (ld *loader) Patterns() (all []string) {
 	if ld.engine.sharded() {
 		return nil
@@ -63,5 +64,5 @@ func (ld *loader) Patterns() (all []string) {
 	return all
 }
 
-// Writes returns the counter of a key in writeCounts.
+// Writes returns a key's counter in writeCounts.
 func (ld *loader) Writes(k *cache.Key) uint32 { return *ld.writes.of(k.Hash) }

@@ -7,23 +7,23 @@ import (
 	"duva/cache"
 )
 
-// To an origin, a split is a change of the leader: the children inherit the outboxes that their leaders must close, and
-// the backlogs of their keys. That is safe at any time. PrepareSplit only spares the clients errors, and keeps the
-// writes of one transaction in one store.
+// To an origin, a split looks like a leadership change: the child shards inherit the outboxes that their leaders must
+// close, and the backlogs for their keys. That is safe at any time. PrepareSplit only spares clients errors, and keeps
+// a transaction's writes in a single store.
 
-// drainTime limits the time for which PrepareSplit delays writes. Then the split waits. It is well below
-// commit.Patience and the default timeout of an origin, after which such writes would fail.
+// drainTime limits how long PrepareSplit delays writes. After that, the split is postponed. It is well below
+// commit.Patience and an origin's default timeout, either of which would make the writes fail.
 const drainTime = 500 * time.Millisecond
 
-// Obstacles to a split.
+// Reasons why a shard cannot be split yet.
 const (
 	originLags  = "its origin has not taken all writes yet"
 	leaderMoved = "its leader has changed"
 )
 
-// PrepareSplit holds back the writes of a shard for its origins, until these have all earlier ones. It calls ready
-// once, in a turn of an actor: with "" if the leader may seal the log now, or else with the reason why not. Call resume
-// once in any case, also after the split. Any goroutine may call both.
+// PrepareSplit holds back a shard's writes to its origins until all earlier writes have reached them. It calls ready
+// once, on an actor, with "" if the leader may seal the log now, or otherwise with the reason why it may not. The
+// caller must always call resume once, even after a successful split. Any goroutine may call PrepareSplit and resume.
 func (e *Engine) PrepareSplit(shard int, ready func(obstacle string)) (resume func()) {
 	l := e.server.Log(shard)
 	if l == nil {
@@ -41,11 +41,11 @@ type drain struct {
 	report func(obstacle string)
 	until  time.Duration
 
-	holds   bool // it counts in Log.drains
-	flushed bool // the writes that had entered the log before have been applied
+	holds   bool // this drain is counted in Log.drains
+	flushed bool // all writes that were already in the log have been applied
 }
 
-// step repeats itself until the origins are ready, or cannot be in time.
+// step reschedules itself until the origins are ready, or cannot become ready in time.
 func (d *drain) step() {
 	switch {
 	case d.resumed || !d.log.Leads():
@@ -71,7 +71,7 @@ func (d *drain) originStuck() bool {
 	return stuck
 }
 
-// emptyBacklogs holds back further writes with `write behind`, and reports whether the origins have all earlier ones.
+// emptyBacklogs holds back new write-behind writes, and reports whether all earlier ones have reached the origins.
 func (d *drain) emptyBacklogs() bool {
 	if !d.engine.behind {
 		return true
@@ -101,7 +101,7 @@ func (d *drain) end() {
 	d.resume()
 }
 
-// awaitsSplit reports whether a batch has to wait, because it may add to a backlog that PrepareSplit empties.
+// awaitsSplit reports whether a batch must wait because it may add to a backlog that PrepareSplit is draining.
 func (l *Log) awaitsSplit(b *cache.Batch) bool {
 	if l.drains == 0 || !l.Leads() {
 		return false
@@ -117,12 +117,11 @@ func (l *Log) awaitsSplit(b *cache.Batch) bool {
 	return false
 }
 
-// Split moves the replicated state of a sealed log to its children. The owner of the shard calls it when they are
-// present.
+// Split moves a sealed log's replicated state to its children. The shard's owner calls it once the children exist.
 func (l *Log) Split(children []*Log) {
 	from := l.backlogs
 	l.Clear()
-	l.Deliver() // it counts their memory
+	l.Deliver() // updates the memory accounting
 	for _, child := range children {
 		child.backlogs.leaders = slices.Clone(from.leaders)
 		for _, b := range from.all {
@@ -133,8 +132,8 @@ func (l *Log) Split(children []*Log) {
 	}
 }
 
-// AddLog connects the origins with a log that begins while the node runs, after a split or its reversal. The node calls
-// it after Log.Init, while Server.Log does not return the log yet.
+// AddLog registers a log that is created at run time, by a split or its reversal. The node calls it after Log.Init and
+// before Server.Log starts returning the new log.
 func (s *Shard) AddLog(l *Log) {
 	if s.loader == nil {
 		return
@@ -142,7 +141,7 @@ func (s *Shard) AddLog(l *Log) {
 	e, ld := s.engine, s.loader
 	l.setPreamble()
 	l.attachHook()
-	earlier := e.server.Log(l.Number) // from before UnsplitShards
+	earlier := e.server.Log(l.Number) // non-nil if the shard existed before UnsplitShards
 	if earlier != nil {
 		l.position = earlier.position
 		return
@@ -157,7 +156,7 @@ func (s *Shard) AddLog(l *Log) {
 	}
 }
 
-// descendants returns a log, or its present descendants if its shard has split. The caller holds its owner.
+// descendants returns l itself, or its current descendants if its shard has split. The caller holds the log's owner.
 func (l *Log) descendants() []*Log {
 	if !l.Sealed() {
 		return []*Log{l}

@@ -2,30 +2,30 @@ package origincache
 
 import "duva/cache"
 
-// update is a change of the cache that follows from the end of a load, or from a notice.
+// update is a change to the cache that results from a finished load or from a notice.
 type update struct {
-	*loadedKey                  // nil: a notice
-	args           [][]byte     // a command for the key; nil: the cache stays as it is
+	*loadedKey                  // nil for a notice
+	args           [][]byte     // the command to run on the key, or nil to leave the cache unchanged
 	client         int64        // LoadingClient or SilentClient
-	deadline       cache.Millis // of the value
-	overLimitUntil cache.Millis // the end of a value without room; 0: there is room
-	fault          string       // the reason why the cache cannot have the value
+	deadline       cache.Millis // the value's expiration time
+	overLimitUntil cache.Millis // when a value that exceeds maxmemory expires, or 0 if the value fits
+	fault          string       // why the value cannot be cached
 	unfit          bool         // the log has no room for the value
-	ended          func()       // of a notice
+	ended          func()       // for a notice, called when the update is done
 }
 
-// updateQueue passes the updates for the keys of one log to this log. A thousand loads may end at once, and a request
-// for each would overflow the mailbox of the log. So one batch of them is in flight at a time, and the next one grows
-// meanwhile. The limits for loads and notices bound their number.
+// updateQueue batches the updates for one log. A thousand loads may finish at once, and one request for each would
+// overflow the log's mailbox. So only one batch is in flight at a time, while the next one accumulates. The limits on
+// loads and notices bound the number of updates.
 //
-// A client may write a key while its update waits. judge therefore decides only when the entry is formed whether the
-// update is still right.
+// A client may write a key while its update is queued, so judge checks that the update is still valid only when the
+// entry is built.
 type updateQueue struct {
 	loader  *loader
 	log     int // the number of the log
 	waiting []*update
-	held    bool // the log has refused a notice: nothing is sent until the next sweep
-	urgent  bool // the batch has such a notice, and precedes the writes of clients, which could be in its way again
+	held    bool // the log refused a notice, so nothing is sent until the next sweep
+	urgent  bool // the next batch retries such a notice, so it goes ahead of client writes that could block it again
 	sent    []*update
 }
 
@@ -36,12 +36,12 @@ func (s *Shard) propose(u *update, now cache.Millis) {
 	q.send(now)
 }
 
-// updatesFor returns the update queue of the log that has the key of an update now.
+// updatesFor returns the queue for the log that currently owns an update's key.
 func (s *Shard) updatesFor(u *update) *updateQueue {
 	return s.loader.pending.updates[s.engine.logPosition(int(s.engine.layout.Key(u.args[1]).Shard))]
 }
 
-// send sends the updates that wait, unless others are in flight.
+// send submits the waiting updates, unless a batch is already in flight.
 func (q *updateQueue) send(now cache.Millis) {
 	if q.held || len(q.sent) > 0 || len(q.waiting) == 0 {
 		return
@@ -59,8 +59,8 @@ func (q *updateQueue) send(now cache.Millis) {
 	s.afterBatch(b, func() { s.updatesEnded(q, b) })
 }
 
-// judge decides whether an update may be in the next entry. Its call has the number of the update as its seed until it
-// runs.
+// judge decides whether an update may go into the next entry. Until the call runs, its Seed holds the update's index in
+// q.sent.
 func (q *updateQueue) judge(c *cache.Call) cache.Verdict {
 	ld, u := q.loader, q.sent[c.Seed]
 	switch k := &c.Keys[0]; {
@@ -68,15 +68,15 @@ func (q *updateQueue) judge(c *cache.Call) cache.Verdict {
 		return cache.Touched // the load is outdated
 	case c.Cmd.Name != cache.Outdate.Name:
 	case !ld.shard.space.IsLoaded(k) && ld.pending.loads[k.Hash].by == nil:
-		return cache.Touched // the value is from a client
+		return cache.Touched // a client wrote the value
 	case ld.pending.has(k):
-		// An earlier call may write the key, or may not, as a script does. The update is sent again.
+		// An earlier call, such as a script, may or may not write the key, so retry the update later.
 		return cache.Down
 	}
 	return cache.Accepted
 }
 
-// updatesEnded completes the loads and notices whose updates have been applied, or have not.
+// updatesEnded completes the loads and notices of a finished batch, and requeues the notices that the log refused.
 func (s *Shard) updatesEnded(q *updateQueue, b *Batch) {
 	now, sent, ran := s.timeIn(q.log), q.sent, true
 	replies := b.Reply.AppendTo(nil)
@@ -106,8 +106,8 @@ func (s *Shard) updatesEnded(q *updateQueue, b *Batch) {
 	q.send(now)
 }
 
-// unstored notes that the log has not accepted a loaded value. If the log never will, the waiting clients receive the
-// value nevertheless. Otherwise they ask again, perhaps on another node.
+// unstored handles a loaded value that the log did not accept. If the log never will, the waiting clients get the value
+// anyway. Otherwise they retry, possibly on another node.
 func (s *Shard) unstored(u *update, never bool) {
 	u.args, u.fault, u.unfit = nil, "", never
 	if !never {
@@ -115,7 +115,7 @@ func (s *Shard) unstored(u *update, never bool) {
 	}
 }
 
-// sendAgain sends the notices that the log has refused.
+// sendAgain retries the notices that the log refused.
 func (s *Shard) sendAgain(now cache.Millis) {
 	for _, q := range s.loader.pending.updates {
 		if q.held {

@@ -9,28 +9,28 @@ import (
 	"duva/cluster/origin"
 )
 
-// loadBudget limits the memory of loaded values that maxmemory does not count: those of the loads in flight, and those
-// that the cache keeps for a moment although it has no room for them. Without it, a thousand misses of large rows could
-// exhaust the memory of the machine.
+// loadBudget limits the memory of loaded values that maxmemory does not cover: values of loads in flight, and values
+// that the cache keeps briefly even though it has no room for them. Without it, a thousand misses on large rows could
+// exhaust the machine's memory.
 //
-// All origins of a node share it. If it is full, further loads wait, and fail after the timeout of their origin. A
-// value that is larger than the limit is loaded alone.
+// All of a node's origins share the budget. When it is used up, new loads wait, and fail after their origin's timeout.
+// A value that is larger than the whole budget is loaded on its own.
 type loadBudget struct{ bytes atomic.Int64 }
 
 const (
 	loadBudgetBytes = 32 << 20
 	firstSize       = 64 << 10              // the assumed size of an origin's values before the first load
-	budgetPause     = 10 * time.Millisecond // until a load is tried again
-	overLimitTime   = cache.Millis(1000)    // the longest time for which a value stays without room
+	budgetPause     = 10 * time.Millisecond // delay before a waiting load is retried
+	overLimitTime   = cache.Millis(1000)    // how long a value may stay cached beyond maxmemory
 )
 
-// full reports whether there is no room for a further value.
+// full reports whether there is no room for another value of the given size.
 func (b *loadBudget) full(size int64) bool {
 	n := b.bytes.Load()
 	return n > 0 && n+size > loadBudgetBytes
 }
 
-// beginAgain asks an originActor to begin loads that have waited for the budget.
+// beginAgain tells an originActor to retry the loads that are waiting for the budget.
 type beginAgain struct{}
 
 func (beginAgain) toOrigin() {}
@@ -54,7 +54,7 @@ func (a *originActor) awaitsBudget(now time.Duration) bool {
 	return true
 }
 
-// next removes the load that has waited longest.
+// next dequeues the oldest waiting load.
 func (a *originActor) next() *loadedKey {
 	m := a.waiting[0]
 	a.waiting[0] = nil
@@ -62,14 +62,14 @@ func (a *originActor) next() *loadedKey {
 	return m
 }
 
-// reserve reserves memory for the value of a load that begins. Its size is not known yet.
+// reserve reserves an estimated amount of memory for a load that is starting.
 func (a *originActor) reserve(m *loadedKey) {
 	m.size = a.size
 	a.engine.loadBudget.bytes.Add(m.size)
 }
 
-// measure replaces the reservation with the size of the value. The next loads reserve as much, and then less and less
-// if their values are smaller.
+// measure replaces a load's reservation with the value's actual size, and updates the estimate. The estimate rises
+// immediately after a large value, and decays gradually after smaller ones.
 func (a *originActor) measure(m *loadedKey) {
 	size := m.found.Size()
 	a.engine.loadBudget.bytes.Add(size - m.size)
@@ -77,14 +77,14 @@ func (a *originActor) measure(m *loadedKey) {
 	a.size = max(size, a.size-a.size/8)
 }
 
-// overLimit counts loaded values for which maxmemory has no room. They stay for a second at most, so that the waiting
-// clients can read them. Values that expire at about the same time share one overLimit.
+// overLimit accounts for loaded values that do not fit in maxmemory. They stay cached for at most a second, so that the
+// waiting clients can read them. Values that expire at about the same time share one overLimit.
 type overLimit struct{ until, bytes int64 }
 
-const overLimitGroup = 100 // milliseconds between the deadlines of two groups, at least
+const overLimitGroup = 100 // minimum milliseconds between the deadlines of two groups
 
-// releaseBudget notes that the value of a load is in the cache, or dropped. until is 0 if the cache has room for it.
-// Otherwise it stays in the budget until then.
+// releaseBudget releases a load's share of the budget once its value has been cached or dropped. If the value does not
+// fit in maxmemory, until is its expiration time, and the share is released only then. Otherwise until is 0.
 func (s *Shard) releaseBudget(m *loadedKey, until cache.Millis) {
 	ld := s.loader
 	switch last := len(ld.overLimit) - 1; {
@@ -98,7 +98,7 @@ func (s *Shard) releaseBudget(m *loadedKey, until cache.Millis) {
 	}
 }
 
-// expireOverLimit removes the values from the budget that have expired.
+// expireOverLimit releases the budget held by over-limit values that have expired.
 func (s *Shard) expireOverLimit(now cache.Millis) {
 	ld := s.loader
 	for len(ld.overLimit) > 0 && ld.overLimit[0].until <= now {

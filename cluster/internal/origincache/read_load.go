@@ -15,49 +15,49 @@ import (
 	"duva/resp"
 )
 
-// loader loads the missing keys of one shard actor. The actor must not wait for a database, because that would stop all
-// its other keys, and many clients that miss the same key must not cause a query each. So a batch that needs a missing
-// key stops, and its request stays open until the one load of this key has ended:
+// loader loads the missing keys of one shard actor. The actor must not wait for a database, because that would stall
+// all its other keys, and many clients that miss on the same key must not each cause a query. So a batch that needs a
+// missing key stops, and its request stays open until the key's single shared load has finished:
 //
 //	shard actor  a batch misses a key          --wantedKey-->  originActor
 //	                                                              | origin.Origin.Load
 //	shard actor  stores the value, and         <--loadedKey--  originActor
 //	             completes the requests that wait for the key: their clients continue the batches
 //
-// The shard actor sees all writes of its keys, so it knows whether a key was written while it was being loaded. Such a
-// load is outdated: its value is dropped, and the clients ask again. Otherwise the old row would overwrite the new
-// value. See origin.Table.
+// The shard actor sees every write to its keys, so it knows whether a key was written while it was being loaded. Such a
+// load is outdated: its value is dropped, and the clients retry. Otherwise the old row would overwrite the new value.
+// See origin.Table.
 //
-// A loader belongs to its shard actor, and implements cache.Origins. So it is also the place of the actor's state for
-// the other modes.
+// A loader belongs to its shard actor. Because it implements cache.Origins, it also holds the actor's state for the
+// other modes.
 type loader struct {
 	engine  *Engine
 	shard   *Shard
 	table   *origin.Table
-	asked   [][]byte // keys that are being loaded and that the batch of this turn needs
-	foreign bool     // the batch of this turn needs a key that another node has to load
+	asked   [][]byte // keys being loaded that the current batch needs
+	foreign bool     // the current batch needs a key that another node must load
 	writes  writeCounts
 
-	// build reuses these.
+	// Scratch space that build reuses.
 	batch cache.Batch
 	call  cache.Call
 	keys  [1]cache.Key
 
-	overLimit []overLimit   // in the order in which they expire
-	queues    *writeQueues  // nil: no origin accepts writes
-	entire    bool          // there is an origin for which isEntire is true
+	overLimit []overLimit   // in order of expiration
+	queues    *writeQueues  // nil if no origin has `write through`
+	entire    bool          // isEntire is true for at least one origin
 	pending   pendingWrites // only if the node has a log
 
 	following followState
 
 	firm        []*origin.Firm  // by origin
 	maintenance []*maintenance  // by origin
-	missed      [][]byte        // keys that have left the cache during an ORIGIN REMOVE: see noteMissed
-	postponed   map[string]bool // keys with notices that have to be handled again: see postpone
-	staleJobs   int             // number of calls of makeStale whose commands are on their way through the log
+	missed      [][]byte        // keys that left the cache during an ORIGIN REMOVE; see noteMissed
+	postponed   map[string]bool // keys whose notices have been deferred; see postpone
+	staleJobs   int             // makeStale calls whose commands are in flight in the log
 }
 
-// newLoader returns the loader of a shard actor. The actors of the origins exist.
+// newLoader returns the loader for a shard actor. The origins' actors must already exist.
 func newLoader(s *Shard, cfgs []config.Origin) *loader {
 	e := s.engine
 	ld := &loader{
@@ -72,7 +72,7 @@ func newLoader(s *Shard, cfgs []config.Origin) *loader {
 	return ld
 }
 
-// loadedKey is the result of a load for the shard actor that has asked for it.
+// loadedKey carries a load to the originActor, and its result back to the shard actor that requested it.
 type loadedKey struct {
 	load  origin.Load
 	owner int
@@ -80,9 +80,9 @@ type loadedKey struct {
 	err   error
 
 	asked time.Duration // when the originActor received it
-	size  int64         // of its value: see loadBudget
+	size  int64         // bytes charged to the loadBudget
 
-	background *backgroundLoad // nil: a client or a refresh needs the load
+	background *backgroundLoad // nil if the load is for a client or a refresh
 	split      int             // see triesNextSplit
 }
 
@@ -115,11 +115,10 @@ func (ld *loader) Missing(k *cache.Key, now cache.Millis) (next cache.Absence, f
 	return cache.Awaited, ""
 }
 
-// begin passes a load to the origin. If the origin does not have the newest value of the key yet, this value is the
-// result.
+// begin starts a load. If the key has an unsent write, the load returns that write without querying the origin.
 func (ld *loader) begin(load origin.Load) { ld.pass(&loadedKey{load: load, owner: ld.shard.owner}) }
 
-// pass is begin for a prepared load.
+// pass is like begin, but takes a prepared loadedKey.
 func (ld *loader) pass(m *loadedKey) {
 	o := ld.engine.origins[m.load.Line]
 	if ld.engine.loadUnsent(m) {
@@ -163,7 +162,7 @@ func (s *Shard) loaded(m *loadedKey) {
 	}
 }
 
-// loadEnded completes a load after its value was stored, or was not.
+// loadEnded completes a load, whether or not its value was stored.
 func (s *Shard) loadEnded(u *update, now cache.Millis) {
 	table, exists := s.loader.table, u.err == nil && u.found.Exists
 	current, waiting := table.End(&u.load, &u.found, u.err, now)
@@ -187,15 +186,15 @@ func (s *Shard) loadEnded(u *update, now cache.Millis) {
 	}
 	s.releaseBudget(u.loadedKey, u.overLimitUntil)
 	s.loader.maintenance[u.load.Line].loadEnded(u, current)
-	s.port.Announce() // clients with copies of an older value receive their invalidations first
+	s.port.Announce() // send tracking invalidations before releasing the waiting clients
 	release(waiting)
 }
 
-// decide sets the update that follows from a load.
+// decide fills in u with the change to the cache that its load calls for.
 func (s *Shard) decide(u *update, now cache.Millis) {
 	_, ahead := u.load.Ahead()
 	switch k := s.space.Layout().Key(u.load.Key.Name); {
-	case s.engine.hasLog() && s.engine.server.Paused(): // a log accepts no changes then
+	case s.engine.hasLog() && s.engine.server.Paused(): // the log accepts no writes during a pause
 	case origin.IsOutage(u.err) && ahead:
 		s.keepStale(u, now)
 	case origin.IsOutage(u.err):
@@ -207,9 +206,9 @@ func (s *Shard) decide(u *update, now cache.Millis) {
 	}
 }
 
-// keep makes the cache store a loaded value. If there is no memory for it, or CLIENT PAUSE forbids changes, the value
-// stays only for as long as the cache remembers a missing key, but at most for overLimitTime, so that the clients which
-// wait for it can read it.
+// keep fills in u to cache a loaded value. If there is no memory for the value, or CLIENT PAUSE forbids writes, it is
+// kept only briefly so that the waiting clients can read it: for as long as a miss would be cached, but no longer than
+// overLimitTime.
 func (s *Shard) keep(u *update, now cache.Millis) {
 	cfg, k := s.engine.origins[u.load.Line].cfg, s.space.Layout().Key(u.load.Key.Name)
 	u.deadline = u.found.Deadline(cfg, now, s.engine.sys.Uint64())
@@ -231,14 +230,14 @@ func (s *Shard) keep(u *update, now cache.Millis) {
 	case !room:
 		u.overLimitUntil = now + min(cfg.Absent.Milliseconds(), overLimitTime)
 		u.deadline = u.overLimitUntil
-	case ahead && exists && given != before: // a client has changed it during the load
+	case ahead && exists && given != before: // a client changed the deadline during the load
 		u.deadline = given
 	}
 	switch {
 	case value != nil:
 		markFirm(value, firm)
 		u.args = loadCommand(k.Bytes, u.deadline, value...)
-		// Commands may change a long value in the cache while a reader has it on loan.
+		// Commands may modify a long cached value in place while a reader still has it as a cache.Loan.
 		if len(u.found.Value) >= resp.OwnedBytes {
 			u.found.Value = slices.Clone(u.found.Value)
 		}
@@ -250,27 +249,28 @@ func (s *Shard) keep(u *update, now cache.Millis) {
 // firm reports whether the origin forbids the use of a loaded value after its deadline.
 func (u *update) firm() bool { return u.found.Firm || u.found.TTL < 0 }
 
-// extend gives a key that has its value already the deadline of the update.
+// extend makes u only set the deadline, for a key that already has the right value.
 func (u *update) extend(key []byte) {
 	u.client = SilentClient
 	u.args = [][]byte{[]byte("pexpireat"), key, strconv.AppendInt(nil, u.deadline, 10)}
 }
 
-// loadCommand returns the command by which the cache stores a value: see cache.Load.
+// loadCommand returns the command that stores a loaded value. See cache.Load.
 func loadCommand(key []byte, deadline cache.Millis, value ...[]byte) [][]byte {
 	return append([][]byte{[]byte(cache.Load.Name), key, strconv.AppendInt(nil, deadline, 10)}, value...)
 }
 
-// LoadCommand returns the command by which a log stores a value as if it had been loaded from its origin. The origin
-// does not receive such a value. payload has the format of DUMP. A firm deadline applies even while the origin is down,
-// and is allowed only if Engine.MarksFirm.
+// LoadCommand returns the log command that stores a value as if it had been loaded from its origin, so the value is not
+// written to the origin. payload is in DUMP format. A firm deadline applies even while the origin is down, and is
+// allowed only if Engine.MarksFirm reports true.
 func LoadCommand(key []byte, deadline cache.Millis, payload []byte, firm bool) [][]byte {
 	args := loadCommand(key, deadline, []byte("dump"), payload)
 	markFirm(args[3:], firm)
 	return args
 }
 
-// newValue returns the type and value of a loaded key for cache.Load, or nil if the key has this value.
+// newValue returns a loaded key's type and value as arguments for cache.Load, or nil if the key already holds that
+// string.
 func (s *Shard) newValue(k *cache.Key, found *origin.Found, now cache.Millis) [][]byte {
 	value := foundValue(found)
 	if string(value[0]) == "string" && s.space.Holds(k, value[1], now) {
@@ -279,7 +279,7 @@ func (s *Shard) newValue(k *cache.Key, found *origin.Found, now cache.Millis) []
 	return value
 }
 
-// foundValue returns the type and value of a loaded key for cache.Load.
+// foundValue returns a loaded key's type and value as arguments for cache.Load.
 func foundValue(found *origin.Found) [][]byte {
 	if found.Dump == nil {
 		return valueOf(found.Value, found.Fields)
@@ -290,8 +290,8 @@ func foundValue(found *origin.Found) [][]byte {
 	return [][]byte{[]byte("dump"), found.Dump}
 }
 
-// store runs a command that changes a key because of its origin. It does not count as a write of a client. fault is its
-// error.
+// store runs a command that changes a key on behalf of its origin, and returns the command's error, or "". The command
+// does not count as a client write.
 func (s *Shard) store(now cache.Millis, client int64, args [][]byte) (fault string) {
 	ld := s.loader
 	b := ld.build(now, args)
@@ -305,7 +305,7 @@ func (s *Shard) store(now cache.Millis, client int64, args [][]byte) (fault stri
 	return fault
 }
 
-// cutFault returns the error that the first reply in b is, or "", and the other replies.
+// cutError splits the first reply off b. It returns that reply's error message, or "" if it is not an error.
 func cutFault(b []byte) (fault string, rest []byte) {
 	reply, n, _ := resp.Decode(b)
 	return strings.TrimPrefix(reply.Err(), "ERR "), b[n:]
@@ -323,7 +323,7 @@ func (ld *loader) build(now cache.Millis, args [][]byte) *cache.Batch {
 	return &ld.batch
 }
 
-// refresh loads keys again whose values expire soon, if clients use them, and runs the maintenance of all origins.
+// refresh reloads the keys that are in use and about to expire, and runs each origin's maintenance.
 func (s *Shard) refresh(now cache.Millis) {
 	loads := s.loader.table.Refresh(now, func(key []byte, deadline, since int64) bool {
 		k := s.space.Layout().Key(key)
@@ -357,8 +357,8 @@ func (s *Shard) keepStale(u *update, now cache.Millis) {
 	}
 }
 
-// triesNextSplit repeats a load that has found no row with the next split of its key, and reports whether there is one.
-// A row that only such a split finds is refused, because writes of the key would miss it.
+// triesNextSplit retries a load that found no row, using the next way of splitting the key into wildcard values, and
+// reports whether it did. A row that is found only this way is refused, because writes to the key would miss it.
 func (s *Shard) triesNextSplit(m *loadedKey) bool {
 	o := s.engine.origins[m.load.Line]
 	if m.err != nil || o.cfg.Table == "" || strings.Count(o.cfg.Pattern, "*") < 2 {
@@ -383,10 +383,10 @@ func (s *Shard) triesNextSplit(m *loadedKey) bool {
 	return true
 }
 
-// unloadCommand returns the command by which the cache forgets a key.
+// unloadCommand returns the command that deletes a key from the cache but not from its origin.
 func unloadCommand(key []byte) [][]byte { return [][]byte{[]byte(cache.Unload.Name), key} }
 
-// valueOf returns the type and the value for cache.Load: a hash if there are fields, and else a string.
+// valueOf returns the type and value as arguments for cache.Load: a hash if there are fields, and a string otherwise.
 func valueOf(text []byte, fields [][]byte) [][]byte {
 	if fields != nil {
 		return append([][]byte{[]byte("hash")}, fields...)

@@ -11,52 +11,54 @@ import (
 	"duva/config"
 )
 
-// maintenance does the work for the keys of one origin and one shard actor that no client asks for. Read-through acts
-// only on a miss. That is not enough for a value that has outlived its TTL during an outage, for a key that a search
-// index needs, or for a nil that a client has cached. Such keys wait in queues of limited size, and each sweep of the
-// actor handles those that are due.
+// maintenance does the background work for one origin's keys in one shard actor. Read-through acts only on a miss,
+// which is not enough for a value that outlived its TTL during an outage, a key that a search index needs, or a nil
+// reply that a client has cached. Such keys wait in bounded queues, and each of the actor's sweeps handles those that
+// are due.
 type maintenance struct {
 	engine *Engine
 	shard  *Shard
 	origin *originActor
 
-	// aging has the values that carry the deadline of their row, because TTL and EXPIRE need it, but must leave after
-	// the TTL of the origin. If it is full, or lacks the loads of an earlier leader or process, a scan finds the
-	// others.
+	// aging holds the values that carry their row's deadline, because TTL and EXPIRE need it, but that must still be
+	// deleted after the origin's TTL. If the queue is full, or is missing the loads of an earlier leader or process, a
+	// scan finds the remaining values.
 	aging   freshness.DueQueue
-	scanAt  cache.Millis // 0: no scan is necessary
-	hasFirm bool         // the cache has had such a value
-	found   [][]byte     // the keys of the last scan that have not left yet
+	scanAt  cache.Millis // when the scan is due, or 0 if none is needed
+	hasFirm bool         // the cache has held a value that needs aging
+	found   [][]byte     // keys from the last scan that have not been deleted yet
 
-	// extended has the values that are served because their load has failed. They are loaded again when the origin
-	// works. If it is full, further ones stay until their next refresh.
+	// extended holds the stale values that are being served because their load failed. They are reloaded when the
+	// origin recovers. If the queue is full, further values stay until their next refresh.
 	extended freshness.DueQueue
 
-	// wanted has the missing keys that a search index needs. If it is full, the log has a warning.
+	// wanted holds the missing keys that a search index needs. If the queue is full, a warning is logged.
 	wanted freshness.DueQueue
 	warned cache.Millis
 
-	// restored has the stale copies from a dump, whose indexes are defined after its keys. It is larger than wanted,
-	// which so gives the warning if it is full.
+	// restored holds the stale copies from an RDB file, whose indexes are defined only after its keys are loaded. It is
+	// larger than wanted, so that an overflow still triggers wanted's warning.
 	restored freshness.DueQueue
 
-	// absent has the missing keys for which clients may cache nil. If it is full, they are invalidated at once.
+	// absent holds the missing keys for which clients may have cached nil. If the queue is full, further keys are
+	// invalidated immediately.
 	absent freshness.DueQueue
 
-	// edited has the copies that clients have changed. If it has been full, verify skips all that look so.
+	// edited holds the copies that clients have changed. Once it has overflowed, verify skips every copy that looks
+	// edited.
 	edited     freshness.DueQueue
 	lacksEdits bool
 
-	loads   int          // in flight for extended and wanted
-	resumes cache.Millis // the last of them has failed, and a single one begins then; 0: it has not
-	answers int64        // the loads of the origin that had succeeded at the last failure
+	loads   int          // loads in flight for extended and wanted
+	resumes cache.Millis // after such a load fails, when to try a single one again; otherwise 0
+	answers int64        // the origin's count of successful loads at the last failure
 }
 
 const (
-	dueQueueBytes   = 64 << 20 // of one queue, for all shard actors together
-	backgroundLoads = 512      // in flight for one origin on a node; further keys wait
+	dueQueueBytes   = 64 << 20 // limit per queue, summed over all shard actors
+	backgroundLoads = 512      // loads in flight per origin and node; further keys wait
 	agedPerSweep    = 4096     // further keys wait for the next sweep
-	mostFailures    = 5        // of a wanted key while others are loaded; then only a client loads it
+	mostFailures    = 5        // a wanted key is dropped after this many failures while other keys load
 
 	retryDelay   = 500    // milliseconds; by then a check has shown whether the origin is down
 	warningPause = 60_000 // milliseconds
@@ -66,7 +68,7 @@ func newMaintenance(s *Shard, o *originActor) *maintenance {
 	m, limit := &maintenance{engine: s.engine, shard: s, origin: o}, dueQueueBytes/s.engine.layout.Owners
 	m.aging.Limit, m.extended.Limit, m.wanted.Limit, m.absent.Limit = limit, limit, limit, limit
 	m.restored.Limit, m.edited.Limit = limit+limit/8, limit
-	m.hasFirm = o.cfg.Behind && o.cfg.Counts() && o.cfg.TTL > 0 // replicas do not note such writes
+	m.hasFirm = o.cfg.Behind && o.cfg.Counts() && o.cfg.TTL > 0 // replicas do not track write-behind deadlines
 	return m
 }
 
@@ -88,14 +90,14 @@ func (m *maintenance) run(now cache.Millis) {
 	m.reload(now)
 }
 
-// exceedsTTL reports whether a firm deadline is later than the option ttl allows, if the origin is a database. Other
-// origins state how long a cache may keep a value, which overrides the ttl.
+// exceedsTTL reports whether the origin is a database and a firm deadline is later than its ttl option allows. Other
+// origins specify how long a value may be cached, which overrides the ttl option.
 func (m *maintenance) exceedsTTL(deadline, now cache.Millis) bool {
 	cfg := m.origin.cfg
 	return cfg.TTL > 0 && deadline > now+cfg.TTL.Milliseconds() && cfg.Counts()
 }
 
-// gotRow notes that the cache receives a row that has just been read.
+// gotRow updates the aging queue for a row that has just been read and is being cached.
 func (m *maintenance) gotRow(key []byte, row *origin.Found) {
 	now := m.engine.now()
 	if !row.Firm || !m.exceedsTTL(now+row.TTL.Milliseconds(), now) {
@@ -105,8 +107,8 @@ func (m *maintenance) gotRow(key []byte, row *origin.Found) {
 	m.age(key, now)
 }
 
-// wroteDeadline notes that the origin has stored a client's write with a deadline. A partial one, such as EXPIRE, does
-// not make the other columns any younger.
+// wroteDeadline updates the aging queue after the origin has stored a client's write with a deadline. A partial write,
+// such as EXPIRE, does not refresh the other columns, so it does not restart their TTL.
 func (m *maintenance) wroteDeadline(key []byte, deadline cache.Millis, partial bool) {
 	switch cfg, now := m.origin.cfg, m.engine.now(); {
 	case cfg.TTL == 0 || !cfg.Counts() || partial && m.aging.Has(key):
@@ -117,7 +119,7 @@ func (m *maintenance) wroteDeadline(key []byte, deadline cache.Millis, partial b
 	}
 }
 
-// age makes a value leave the cache after the TTL of the origin.
+// age schedules a value's deletion after the origin's TTL.
 func (m *maintenance) age(key []byte, now cache.Millis) {
 	m.hasFirm = true
 	if !m.aging.Add(freshness.DueKey{Key: string(key), Due: now + m.origin.cfg.TTL.Milliseconds()}) {
@@ -130,14 +132,14 @@ func (m *maintenance) noteFirm(deadline cache.Millis) {
 	m.hasFirm = m.hasFirm || m.exceedsTTL(deadline, m.engine.now())
 }
 
-// planScan notes that aging may be incomplete.
+// planScan schedules a scan, because the aging queue may be incomplete.
 func (m *maintenance) planScan() {
 	if m.hasFirm && m.scanAt == 0 {
 		m.scanAt = m.origin.usualDeadline()
 	}
 }
 
-// dropAged deletes the values whose TTL has passed before their deadline.
+// dropAged deletes the values that have outlived the origin's TTL but not their own deadline.
 func (m *maintenance) dropAged(now cache.Millis) {
 	s := m.shard
 	if m.scanAt != 0 && m.scanAt <= now && len(m.found) == 0 {
@@ -166,7 +168,7 @@ func (m *maintenance) dropAged(now cache.Millis) {
 	}
 }
 
-// isAged reports whether a key has the value and the deadline of a row that this leader has not read within the ttl.
+// isAged reports whether a key carries its row's deadline and has not been read by this leader within the origin's TTL.
 func (m *maintenance) isAged(key []byte) bool {
 	s := m.shard
 	if m.aging.Has(key) || !s.leadsSoon(key) {
@@ -178,15 +180,15 @@ func (m *maintenance) isAged(key []byte) bool {
 		(s.space.IsLoaded(&k) || m.origin.cfg.Behind)
 }
 
-// unindexed notes that a key leaves the cache because its row may have changed. No search loads a key, so it is loaded
-// again if an index covers it.
+// reloadIfIndexed queues a reload for a key that is being invalidated, if a search index covers it. Searches never load
+// keys themselves.
 func (m *maintenance) unindexed(key []byte) {
 	if m.shard.space.Indexes(key) && m.indexable() {
 		m.want(key)
 	}
 }
 
-// restore is unindexed for a key of the dump that is being loaded.
+// restore is like reloadIfIndexed, for a key in the RDB file that is being loaded.
 func (m *maintenance) restore(key []byte) {
 	if m.indexable() {
 		m.restored.Add(freshness.DueKey{Key: string(key)})
@@ -198,7 +200,7 @@ func (m *maintenance) indexable() bool {
 	return m.origin.cfg.As == "hash" || m.origin.cfg.Types() == config.AllTypes
 }
 
-// changed notes that the origin may have a value for a key that the cache does not get.
+// changed handles a key that may have a new value in the origin that the cache will not receive.
 func (m *maintenance) changed(key []byte) {
 	s, k := m.shard, m.engine.layout.Key(key)
 	s.invalidateNil(key)
@@ -208,7 +210,7 @@ func (m *maintenance) changed(key []byte) {
 	}
 }
 
-// want makes a sweep load a key, if it is missing then.
+// want queues a key for a later sweep to load, if it is still missing then.
 func (m *maintenance) want(key []byte) {
 	e := m.engine
 	m.origin.indexed.Store(true)
@@ -242,8 +244,8 @@ func (m *maintenance) reload(now cache.Millis) {
 	}
 }
 
-// backgroundLoad is the reason for a load that no client waits for. It returns to its queue if the load has to be
-// repeated.
+// backgroundLoad identifies the queued key behind a load that no client is waiting for. The key returns to its queue if
+// the load must be retried.
 type backgroundLoad struct {
 	from *freshness.DueQueue
 	freshness.DueKey
@@ -255,7 +257,7 @@ func (b *backgroundLoad) retry(now cache.Millis) {
 	b.from.Add(b.DueKey)
 }
 
-// begin begins a background load, unless the key has another value by now.
+// begin starts a background load, unless the key has changed since it was queued.
 func (m *maintenance) begin(b *backgroundLoad, now cache.Millis) {
 	s, k := m.shard, m.engine.layout.Key([]byte(b.Key))
 	if !s.leadsSoon(k.Bytes) || s.loader.table.Line(k.Bytes) != m.origin.id {
@@ -279,7 +281,7 @@ func (m *maintenance) begin(b *backgroundLoad, now cache.Millis) {
 	}
 }
 
-// loadEnded notes the end of any load of the origin. current is false if the load is outdated.
+// loadEnded is called after every load from the origin. current is false if the load is outdated.
 func (m *maintenance) loadEnded(u *update, current bool) {
 	key, now, failed := u.load.Key.Name, m.engine.now(), origin.IsOutage(u.err)
 	switch {
@@ -299,15 +301,16 @@ func (m *maintenance) loadEnded(u *update, current bool) {
 		m.countFailure(u.background, now)
 	}
 	persists := u.background.from == &m.wanted && u.background.Failures < mostFailures
-	// An extended key that fails while its origin works is left to its next refresh.
+	// If an extended key fails while its origin is healthy, leave it to its next refresh.
 	if !current || failed && (persists || m.origin.failingSince.Load() != 0) {
 		u.background.retry(now)
 	}
 	m.reload(now)
 }
 
-// countFailure counts a failure against a key if others have been loaded since the last one. Otherwise the table may be
-// locked or missing, as in a migration. Then one key after the other is tried, with pauses, for as long as that lasts.
+// countFailure counts a failure against a key only if other keys have been loaded since the previous failure. Otherwise
+// the whole table may be locked or missing, for example during a migration, so keys are tried one at a time, with
+// delays, for as long as that lasts.
 func (m *maintenance) countFailure(b *backgroundLoad, now cache.Millis) {
 	answers := m.origin.found.Load() + m.origin.absent.Load()
 	if answers == m.answers {
@@ -318,8 +321,8 @@ func (m *maintenance) countFailure(b *backgroundLoad, now cache.Millis) {
 	b.Failures++
 }
 
-// NoteRead notes that a client with CLIENT TRACKING has read a key. If the key is missing in its origin, the client
-// caches nil, and needs an invalidation when the origin may have it.
+// NoteRead records that a client with CLIENT TRACKING has read a key. If the key does not exist in its origin, the
+// client caches nil, and needs an invalidation when the key may have been created.
 func (s *Shard) NoteRead(key []byte) {
 	if s.loader == nil {
 		return
@@ -332,7 +335,8 @@ func (s *Shard) NoteRead(key []byte) {
 	}
 }
 
-// readNil notes that a client may cache the absence of a key. Without follow, that ends like the cached miss here.
+// readNil records that a client may have cached a key's absence. Without the follow option, the client is sent an
+// invalidation after as long as the server caches a miss.
 func (m *maintenance) readNil(key []byte) {
 	cfg, e := m.origin.cfg, m.engine
 	if cfg.Follow || m.absent.Has(key) {
@@ -343,15 +347,15 @@ func (m *maintenance) readNil(key []byte) {
 	}
 }
 
-// invalidateNil sends an invalidation for a key if it is missing, because its origin may have it by now.
+// invalidateNil sends a tracking invalidation for a key that is not cached, because it may now exist in its origin.
 func (s *Shard) invalidateNil(key []byte) {
 	if s.engine.server.Tracks() && s.lacks(key) {
 		s.tracked.Changed(0, key)
 	}
 }
 
-// invalidateNils is invalidateNil for the tracked keys that fits chooses by the id of their origin and their name. It
-// also aborts the transactions that watch such a key.
+// invalidateNils is like invalidateNil, for all tracked keys that fits selects by origin ID and name. It also aborts
+// the transactions that watch such a key.
 func (s *Shard) invalidateNils(fits func(id int, key []byte) bool) {
 	missing := func(key []byte) bool {
 		id := s.loader.table.Line(key)
@@ -361,7 +365,7 @@ func (s *Shard) invalidateNils(fits func(id int, key []byte) bool) {
 	s.watched.TouchFunc(0, missing)
 }
 
-// lacks reports whether a key is missing in a shard that this node leads.
+// isMissing reports whether a key is not cached and belongs to a shard that this node leads, or is about to.
 func (s *Shard) lacks(key []byte) bool {
 	k := s.engine.layout.Key(key)
 	return s.leadsSoon(key) && !s.space.Exists(0, &k, s.engine.now())

@@ -13,10 +13,10 @@ import (
 	"duva/cluster/internal/origincache/freshness"
 )
 
-// makeStale turns loaded values into stale copies: those of the shards that this node leads. It outdates their loads.
-// So the next client that needs such a key waits until it is loaded again. If its origin is down, the client gets the
-// stale copy. fits chooses the keys by the id of their origin and their name. ended is called when no client can
-// see the old values any more.
+// makeStale turns loaded values into stale copies, in the shards that this node leads, and makes their loads outdated.
+// The next client that needs such a key waits for it to be reloaded, and gets the stale copy only if the origin is
+// down. fits selects the keys by origin ID and name. ended is called once no client can see the old values. makeStale
+// returns the number of keys.
 func (s *Shard) makeStale(now cache.Millis, fits func(id int, key []byte) bool, ended func()) (n int) {
 	release(s.loader.table.NoticedAll(func(name string) bool {
 		key := []byte(name)
@@ -24,7 +24,7 @@ func (s *Shard) makeStale(now cache.Millis, fits func(id int, key []byte) bool, 
 		return id >= 0 && fits(id, key)
 	}))
 	s.invalidateNils(fits)
-	s.port.AdoptIndexes() // they say which keys are loaded again, and right after a start no sweep has adopted them
+	s.port.AdoptIndexes() // the indexes decide which keys are reloaded, and no sweep may have adopted them yet
 	var job *staleJob
 	if s.engine.hasLog() {
 		s.loader.staleJobs++
@@ -65,13 +65,13 @@ func (s *Shard) makeStale(now cache.Millis, fits func(id int, key []byte) bool, 
 	return n
 }
 
-// staleBatchKeys is the number of keys that a staleJob proposes at a time, because each time takes as long as a write.
+// staleBatchKeys is the number of keys that a staleJob proposes at once. Each batch takes as long as a write.
 const staleBatchKeys = 1024
 
-// staleJob makes stale copies by commands in the log, staleBatchKeys at a time.
+// staleJob creates stale copies through the log, staleBatchKeys at a time.
 type staleJob struct {
 	shard *Shard
-	names []byte // of the keys that are left, each behind its length
+	names []byte // the remaining keys, each prefixed with its length
 	left  int    // commands in flight
 	ended func()
 }
@@ -116,7 +116,8 @@ func (j *staleJob) next(now cache.Millis) {
 
 var outdate = []byte(cache.Outdate.Name)
 
-// endOfStale returns when the stale copy of a value is deleted. deadline is that of the value; 0: it has none.
+// endOfStale returns when a value's stale copy is to be deleted. deadline is the value's own deadline, or 0 if it has
+// none.
 func (s *Shard) endOfStale(id int, key []byte, now, deadline cache.Millis) cache.Millis {
 	cfg := s.engine.origins[id].cfg
 	end := now + cfg.Stale.Milliseconds()
@@ -127,10 +128,10 @@ func (s *Shard) endOfStale(id int, key []byte, now, deadline cache.Millis) cache
 	return end
 }
 
-// OutdateItems makes stale copies of the items of a dump whose values may be outdated: with `write through`, all of
-// them have to be those of the origin, and with follow, the server has missed the notices since the dump was saved. The
-// other loaded values stay in use, and so do those that clients have written. The actor calls it when it has created
-// the items, after NoteItems.
+// OutdateItems turns the items of an RDB file that may be outdated into stale copies. With `write through`, that is all
+// of them, because they must match the origin. With follow, it is the loaded ones, because the server has missed the
+// notices since the file was saved. All other values stay in use. The actor calls it after creating the items and
+// calling NoteItems.
 func (s *Shard) OutdateItems(items *cache.Items) {
 	if s.loader == nil {
 		return
@@ -153,12 +154,12 @@ func (s *Shard) OutdateItems(items *cache.Items) {
 	}
 }
 
-// MarksFirm reports whether firm deadlines are marked in the cache, so that replicas, snapshots and dumps have them.
-// Any goroutine may call it.
+// MarksFirm reports whether the feature level allows marking firm deadlines in the cache, so that replicas, snapshots
+// and RDB files have them too. Any goroutine may call it.
 func (e *Engine) MarksFirm() bool { return e.server.Level() >= level.OriginDeadlines }
 
-// markFirm changes the type before a value for cache.Load if its deadline is firm. Such a deadline, the hard TTL of the
-// manual, applies even while the origin is down.
+// markFirm adds cache.FirmPrefix to the type in the arguments for cache.Load, if firm is true. A firm deadline, which
+// the manual calls a hard TTL, applies even while the origin is down.
 func markFirm(value [][]byte, firm bool) {
 	if firm {
 		value[0] = append([]byte(cache.FirmPrefix), value[0]...)
@@ -170,8 +171,8 @@ func (ld *loader) isFirm(id int, k *cache.Key, deadline cache.Millis) bool {
 	return ld.shard.space.IsFirm(k) || ld.firm[id].Has(k.Hash, deadline)
 }
 
-// noteCached notes that the cache has a value from an origin. firm means that it must not be used after its deadline,
-// although the cache has no such mark for it.
+// noteCached records that the cache holds a value from an origin. firm means that the value must not be used after its
+// deadline, although it is not marked as firm in the cache.
 func (ld *loader) noteCached(id int, k *cache.Key, deadline cache.Millis, firm bool) {
 	o := ld.engine.origins[id]
 	o.noteCached(k.Bytes, deadline)
@@ -183,8 +184,8 @@ func (ld *loader) noteCached(id int, k *cache.Key, deadline cache.Millis, firm b
 	}
 }
 
-// KeepsExpired reports whether a value whose deadline has passed stays as a stale copy, because its origin is down, and
-// returns until when. The sweep of the actor calls it before it deletes the value.
+// KeepsExpired reports whether an expired value is kept as a stale copy because its origin is down, and until when. The
+// actor's sweep calls it before deleting the value.
 func (s *Shard) KeepsExpired(db int, key []byte, deadline cache.Millis) (end cache.Millis, ok bool) {
 	if s.loader == nil || db != 0 {
 		return 0, false
@@ -192,8 +193,8 @@ func (s *Shard) KeepsExpired(db int, key []byte, deadline cache.Millis) (end cac
 	return s.keptUntil(key, deadline, s.engine.now())
 }
 
-// keptUntil returns until when an expired value stays as a stale copy, because its origin is down. ok is false if it
-// does not.
+// keptUntil returns the time until which an expired value is kept as a stale copy because its origin is down. ok is
+// false if the value is not kept.
 func (s *Shard) keptUntil(key []byte, deadline, now cache.Millis) (end cache.Millis, ok bool) {
 	id := s.loader.table.Line(key)
 	if id < 0 || deadline <= 0 {
@@ -206,7 +207,7 @@ func (s *Shard) keptUntil(key []byte, deadline, now cache.Millis) (end cache.Mil
 	return end, s.space.IsLoaded(&k) && !s.loader.isFirm(id, &k, deadline)
 }
 
-// serveStale puts the stale copy of a key into use again, because its origin is down.
+// serveStale fills in u to put a key's stale copy back into use, because its origin is down.
 func (s *Shard) serveStale(u *update, now cache.Millis) {
 	o, k := s.engine.origins[u.load.Line], s.space.Layout().Key(u.load.Key.Name)
 	payload, end, ok := s.space.StaleCopy(&k, now)
@@ -227,10 +228,12 @@ func (s *Shard) serveStale(u *update, now cache.Millis) {
 	}
 }
 
-// mayServeStale reports whether a stale copy with an end may answer a load that has failed.
+// mayServeStale reports whether a stale copy that is kept until end may be served after a failed load. slow means that
+// the load timed out.
 //
-// While the notices arrive, ORIGIN SYNC succeeds, so only a value that has merely expired in this outage may. Otherwise
-// any copy may, but a slow load alone, as on a locked table, shows no outage.
+// While notices are arriving, ORIGIN SYNC succeeds, so a copy may be served only if it expired during this outage
+// rather than being invalidated. Otherwise any copy may be served, except that a timeout alone, as on a locked table,
+// is not evidence of an outage.
 func (a *originActor) mayServeStale(end cache.Millis, slow bool) bool {
 	since := a.failingSince.Load()
 	if a.notifies() {

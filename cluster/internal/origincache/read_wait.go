@@ -11,15 +11,15 @@ import (
 	"duva/cluster/origin"
 )
 
-// borrowsAt keeps a reader from waiting for ever for a row that changes during each of its loads. It is the number of
-// the first wait whose result a reader uses even if it is outdated: see cache.Loan.
+// borrowsAt keeps a reader from waiting forever for a row that changes during every load. Starting with this wait, a
+// reader uses the load's result even if it is outdated. See cache.Loan.
 //
-// A write cannot use such a value, so it tries again until the timeout of the origin. From this wait on it waits for
-// the end of an outdated load, too, so that it does not begin another one with each change.
+// A writer cannot use such a value, so it retries until the origin's timeout. Starting with this wait, it also lets an
+// outdated load finish, so that it does not start a new load on every change.
 const borrowsAt = 3
 
-// stall notes that a batch waits at its first call, and returns when the client's timeout ends. The caller holds the
-// owners of the keys.
+// stall records that a batch is waiting at its first call, and returns the time at which the client times out. The
+// caller holds the keys' owners.
 func (e *Engine) stall(b *cache.Batch) (until cache.Millis) {
 	if b.Waits <= 1 || b.Stall == nil || b.Stall.Call != b.First {
 		b.Stall = &cache.Stall{Call: b.First, Since: e.now(), Loans: loansOf(b)}
@@ -37,8 +37,8 @@ func (e *Engine) stall(b *cache.Batch) (until cache.Millis) {
 	return until
 }
 
-// loansOf returns empty loans for the next call or transaction of a batch in the order of their keys, or nil if it
-// writes.
+// loansOf returns an empty loan for each key that a batch's next call or transaction needs, sorted by key. It returns
+// nil if the call or transaction writes.
 func loansOf(b *cache.Batch) (loans []cache.Loan) {
 	for c := range b.Unit() {
 		if c.Cmd.Flags&cache.Write != 0 {
@@ -63,7 +63,8 @@ type borrower struct {
 	valid func() bool
 }
 
-// writeCounts counts the writes that clients send to origins. Keys share a counter, which at worst costs another load.
+// writeCounts counts the writes that clients send to origins, by key hash. Keys share counters, which at worst causes
+// an extra load.
 type writeCounts [1024]uint32
 
 func (c *writeCounts) of(hash uint64) *uint32 { return &c[hash%uint64(len(c))] }
@@ -82,11 +83,12 @@ func (ld *loader) awaitKey(key []byte, b *cache.Batch, wait *loadWait) {
 		w = &borrower{wait, loan, valid}
 	}
 	if !ld.table.Wait(key, w) && !ld.awaitEntry(key, w, reads && wait.last) {
-		w.Done() // the batch has written the key after it had asked for it
+		w.Done() // the batch itself wrote the key after requesting it
 	}
 }
 
-// lend gives the result of a load to the readers that have waited too often, or to all if the log has not accepted it.
+// lend gives a load's result directly to the readers that have waited too many times, or to all readers if the value is
+// not being cached.
 func lend(u *update, waiting []origin.Waiter) {
 	if u.err != nil || u.fault != "" {
 		return
@@ -104,19 +106,19 @@ func lend(u *update, waiting []origin.Waiter) {
 	}
 }
 
-// awaitEntry makes a client wait for the entry that writes a key, or for a load if it is its last wait. It returns
-// false if no entry writes the key.
+// awaitEntry makes a client wait for the entry in flight that writes a key, or for a load if this is the client's last
+// wait. It returns false if no entry writes the key.
 func (ld *loader) awaitEntry(key []byte, w origin.Waiter, last bool) bool {
 	k := ld.engine.layout.Key(key)
 	if !ld.pending.has(&k) {
 		return false
 	}
-	// The load of an origin that is down would fail at once, and the client would ask again without a pause.
+	// If the origin is down, the load would fail immediately, and the client would retry in a busy loop.
 	if id := ld.table.Line(key); last && id >= 0 && ld.engine.origins[id].shown.Load() == nil {
 		if state, load, _ := ld.table.Ask(key, ld.engine.now()); state == origin.Begins {
 			ld.begin(load)
 			ld.table.Wait(key, w)
-			ld.table.Written(key) // the load is outdated from the beginning
+			ld.table.Written(key) // the load is outdated from the start
 			return true
 		}
 	}
@@ -124,8 +126,8 @@ func (ld *loader) awaitEntry(key []byte, w origin.Waiter, last bool) bool {
 	return true
 }
 
-// failSoon makes waiting writers give up after cache.MaxWaits loads. The value does not fit into the log, so retries
-// until the timeout would only load the database.
+// failSoon makes waiting writers give up after cache.MaxWaits loads. The value does not fit in the log, so retrying
+// until the timeout would only put load on the database.
 func failSoon(waiting []origin.Waiter) {
 	for _, w := range waiting {
 		if writer, ok := w.(*loadWait); ok {
@@ -134,19 +136,19 @@ func failSoon(waiting []origin.Waiter) {
 	}
 }
 
-// loadWait is a request that waits for an origin. Its batch may need several keys of several shard actors, and each
-// early return would cost the client another round. So the request is completed only when all these keys are loaded or
-// outdated, and all its writes through have ended.
+// loadWait is a request that is waiting for an origin. Its batch may need several keys from several shard actors, and
+// each early return would cost the client another round. So the request completes only when all those keys are loaded
+// or outdated, and all its write-through changes have finished.
 type loadWait struct {
 	engine *Engine
-	left   atomic.Int32 // keys; they may belong to several shard actors
+	left   atomic.Int32 // keys and changes still awaited, possibly on several shard actors
 	done   *actor.Join
-	until  cache.Millis // when the client has waited for the timeout of the origin
+	until  cache.Millis // when the origin's timeout expires for this client
 	last   bool         // see borrowsAt
 
-	repeats bool // cache.MaxWaits leaves the batch room for another load and store
+	repeats bool // the batch can do another load and store without exceeding cache.MaxWaits
 
-	stall     *cache.Stall // of the batch
+	stall     *cache.Stall // the batch's Stall
 	failsSoon atomic.Bool  // see failSoon
 }
 
@@ -164,8 +166,8 @@ func (w *loadWait) Done() {
 	}
 }
 
-// park reports whether a request waits for the keys at which its batch has stopped. The client sends it again when they
-// are loaded. The caller holds the owners, which have just run the batch.
+// park makes a request wait for the keys that stopped its batch, and reports whether it is waiting. The client
+// resubmits the request once they are loaded. The caller holds the owners, which have just run the batch.
 func (h *logHook) park(r *commit.Request) bool {
 	e, sender := h.engine, senderOf(r)
 	done := sender.Completion()
@@ -175,7 +177,7 @@ func (h *logHook) park(r *commit.Request) bool {
 	if ld := e.shards[h.owners[0]].loader; ld.foreign { // in a cluster there is one owner
 		ld.foreign = false
 		sender.SetNeedsLeader(r.Batch.First != nil)
-		r.Batch.Waits = 0 // the leader counts them
+		r.Batch.Waits = 0 // the leader counts its own waits
 		ld.forgetAsked()
 		return false
 	}
@@ -187,22 +189,22 @@ func (h *logHook) park(r *commit.Request) bool {
 	return false
 }
 
-// Asked reports whether the batch of this turn has asked for keys, or has begun to write them through. The actor must
-// call Engine.AwaitLoads then. It asks after each batch, so Asked must stay small enough to be inlined.
+// Asked reports whether the current batch has requested keys or started a write-through. If so, the actor must call
+// Engine.AwaitLoads. Asked is called after every batch, so it must stay small enough to be inlined.
 func (s *Shard) Asked() bool {
 	ld := s.loader
 	return ld != nil && (len(ld.asked) > 0 || ld.queues != nil && len(ld.queues.begun) > 0)
 }
 
-// forgetAsked forgets the keys that the batch of this turn needs.
+// forgetAsked clears the list of keys that the current batch needs.
 func (ld *loader) forgetAsked() {
 	clear(ld.asked)
 	ld.asked = ld.asked[:0]
 }
 
-// AwaitLoads makes the completion of a request wait for the keys at which its batch has stopped, and reports whether
-// there are any. If so, the caller must not complete the request: done.Done is called when they are ready. The caller
-// holds the owners, which have just run the batch.
+// AwaitLoads defers a request's completion until the keys that stopped its batch are ready, and reports whether there
+// are any such keys. If so, the caller must not complete the request, because done.Done is called when they are ready.
+// The caller holds the owners, which have just run the batch.
 func (e *Engine) AwaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool {
 	if e.origins == nil {
 		return false
@@ -234,8 +236,8 @@ func (e *Engine) AwaitLoads(b *cache.Batch, owners []int, done *actor.Join) bool
 	return w != nil
 }
 
-// ManyWait reports whether many clients wait for missing keys, so that the next ones probably have to wait, too. Any
-// goroutine may call it.
+// ManyWait reports whether many clients are waiting for missing keys, so that the next ones will probably have to wait
+// too. Any goroutine may call it.
 func (e *Engine) ManyWait() bool { return e.loadWaits.Load() >= fewWaits }
 
 // fewWaits is the number of clients that may keep large buffers while they wait for missing keys.

@@ -6,13 +6,13 @@ import (
 	"duva/cluster/waiting"
 )
 
-// Shard is the part of an Engine in one shard actor. A load, a notice and a client's write may concern the same key at
-// the same time, and the wrong order would leave an old value in the cache. So all decisions about a key are taken in
-// the turns of the actor that owns it, where they need no lock.
+// Shard is the Engine's state for one shard actor. A load, a notice and a client's write may affect the same key at the
+// same time, and handling them in the wrong order would leave an old value in the cache. So all decisions about a key
+// are made on the actor that owns it, where they need no lock.
 //
-// Only a holder of that actor may call the methods of a Shard. They may be called on a node without origins.
+// Callers of a Shard's methods must hold that actor. The methods are safe to call on a node without origins.
 type Shard struct {
-	loader *loader // nil: the node has no origins. Each request reads it
+	loader *loader // nil if the node has no origins; read on every request
 
 	engine  *Engine
 	port    ShardPort
@@ -38,11 +38,11 @@ func (s *Shard) Init(e *Engine, o ShardOptions) {
 	e.shards = append(e.shards, s)
 }
 
-// SetLogs takes the Logs of the actor's present shards. A member of a cluster calls it whenever they change.
+// SetLogs sets the Logs of the actor's current shards. A cluster member calls it whenever they change.
 func (s *Shard) SetLogs(logs []*Log) { s.logs = logs }
 
-// Sweep does the work that no request causes: it refreshes values before they expire, and repeats the commands that a
-// log has refused. The actor calls it hz times a second, unless a pause forbids changes.
+// Sweep does the periodic background work: it refreshes values before they expire, and retries the commands that a log
+// refused. The actor calls it hz times a second, unless a pause forbids writes.
 func (s *Shard) Sweep(now cache.Millis) {
 	if s.loader == nil {
 		return
@@ -56,8 +56,8 @@ func (s *Shard) Sweep(now cache.Millis) {
 	}
 }
 
-// NoteItems notes the values of origins among the items of a dump or snapshot, which the actor has just created. Such
-// values need the same health checks and maintenance as those that this process has loaded.
+// NoteItems registers the origin values among the items that the actor has just created from an RDB file or snapshot.
+// They need the same health checks and maintenance as values that this process loaded.
 func (s *Shard) NoteItems(items *cache.Items) {
 	for i := items.Cursor(); s.loader != nil && i.Next(); {
 		if id := s.loader.table.Line(i.Key); id >= 0 && i.DB == 0 && i.Loaded {
@@ -73,27 +73,27 @@ func (s *Shard) NoteItems(items *cache.Items) {
 	}
 }
 
-// The calls by which a node changes keys because of their origins have these instead of the id of a client. The node's
-// cache.Watcher recognizes them.
+// Calls that change keys on behalf of an origin use these values in place of a client ID. The node's cache.Watcher
+// recognizes them.
 const (
 	LoadingClient = -1 // a loaded value is stored
 	SilentClient  = -2 // only the deadline of the value changes, so clients may keep their copies
 )
 
-// leads reports whether this node decides about the origin of a key: it is standalone, or leads the shard.
+// leads reports whether this node is the one that talks to a key's origin, because it is standalone or leads the shard.
 func (s *Shard) leads(k *cache.Key) bool {
 	return !s.engine.clustered || s.engine.server.Log(int(k.Shard)).Leads()
 }
 
-// leadsSoon is leads, but also true between a split and the lead of its children. Work that only a leader does waits
-// then, because no other node would do it.
+// leadsSoon is like leads, but is also true after a split while this node waits to lead the child shard. Leader-only
+// work must be kept during that time, because no other node would do it.
 func (s *Shard) leadsSoon(key []byte) bool {
 	k := s.engine.layout.Key(key)
 	return s.leads(&k) || s.engine.server.Log(int(k.Shard)).port.AwaitsLead()
 }
 
 // timeIn returns the time at which a change in a shard takes effect. A former leader with a faster clock may have
-// written the last entry. Then a short TTL would be over at once if it began at the time of this node.
+// written the last entry, in which case a short TTL based on this node's clock would expire immediately.
 func (s *Shard) timeIn(shard int) cache.Millis {
 	if !s.engine.clustered {
 		return s.engine.now()
@@ -101,7 +101,8 @@ func (s *Shard) timeIn(shard int) cache.Millis {
 	return s.engine.server.Log(shard).Time()
 }
 
-// logNumbers returns the numbers of the logs for the actor's keys. Without a log, all keys count as one log, too.
+// logNumbers returns the numbers of the logs for the actor's keys. On a standalone server that is Whole, even if there
+// is no log.
 func (s *Shard) logNumbers() (numbers []int) {
 	if !s.engine.clustered {
 		return []int{Whole}

@@ -12,10 +12,10 @@ import (
 	"duva/config"
 )
 
-// Monitoring must work while a shard actor is busy. So the figures of the origins are atomic values, and any goroutine
-// may call Info, Metrics and Facts.
+// Monitoring must work even while a shard actor is busy, so the origins' statistics are atomic, and any goroutine may
+// call Info, Metrics and Facts.
 
-// Info returns the value of a field in INFO for each origin.
+// Info returns the value of each origin's INFO field.
 func (e *Engine) Info() (fields []string) {
 	for _, o := range e.presentOrigins() {
 		fields = append(fields, o.loadFields()+o.writeFields()+o.freshnessFields()+o.invalidationFields())
@@ -23,7 +23,7 @@ func (e *Engine) Info() (fields []string) {
 	return fields
 }
 
-// loadFields returns the beginning of the origin's field in INFO.
+// loadFields returns the first part of the origin's INFO field: its identity and load statistics.
 func (a *originActor) loadFields() string {
 	loads := a.loads()
 	return fmt.Sprintf("pattern=%s,url=%s,up=%d,loads=%d,found=%d,absent=%d,failed=%d,joined=%d,stale=%d,"+
@@ -34,13 +34,13 @@ func (a *originActor) loadFields() string {
 // loads returns the number of loads that have ended.
 func (a *originActor) loads() int64 { return a.found.Load() + a.absent.Load() + a.failed.Load() }
 
-// writeFields returns the figures of writes for the origin's field in INFO.
+// writeFields returns the write statistics for the origin's INFO field.
 func (a *originActor) writeFields() string {
 	return fmt.Sprintf(",written=%d,refused=%d,unsent=%d,unsent_bytes=%d,unsent_msec=%d,set_aside=%d",
 		a.written.Load(), a.refused.Load(), a.unsent.Load(), a.unsentBytes.Load(), a.age.Load(), a.setAside.Load())
 }
 
-// freshnessFields returns the figures of the option follow for the origin's field in INFO.
+// freshnessFields returns the follow option's statistics for the origin's INFO field.
 func (a *originActor) freshnessFields() string {
 	if !a.cfg.Follow {
 		return ""
@@ -50,7 +50,7 @@ func (a *originActor) freshnessFields() string {
 		a.fresh.verified.Load(), a.fresh.wrong.Load())
 }
 
-// invalidationFields returns the counts for the origin's field in INFO.
+// invalidationFields returns the number of full invalidations, by reason, for the origin's INFO field.
 func (a *originActor) invalidationFields() string {
 	var fields strings.Builder
 	for why, n := range a.fresh.invalidations.Load().Counts {
@@ -59,22 +59,22 @@ func (a *originActor) invalidationFields() string {
 	return fields.String()
 }
 
-// Metric is a figure of the origins for Prometheus.
+// Metric is a Prometheus metric about the origins.
 type Metric struct {
-	Name    string // without the prefix of the server
+	Name    string // without the server's prefix
 	Help    string
-	Counter bool // it only grows; otherwise it is a gauge
+	Counter bool // true for a counter, false for a gauge
 	Samples []Sample
 }
 
 // Sample is a value of a Metric with its labels.
 type Sample struct {
-	Pattern string // of the origin
-	Reason  string // "": the Metric has no such label
+	Pattern string // the origin's pattern
+	Reason  string // empty if the Metric has no such label
 	Value   float64
 }
 
-// Metrics returns the present figures, each with at least one sample. Without origins there are none.
+// Metrics returns the current metrics, each with at least one sample. It returns nil if there are no origins.
 func (e *Engine) Metrics() (all []Metric) {
 	origins := e.presentOrigins()
 	if len(origins) == 0 {
@@ -101,7 +101,7 @@ func (e *Engine) Metrics() (all []Metric) {
 // gauge and counter are the values of Metric.Counter.
 const gauge, counter = false, true
 
-// metrics lists the figures that have one sample for each origin. They are those of INFO's section Origin.
+// metrics lists the metrics that have one sample per origin. They correspond to the Origin section of INFO.
 var metrics = []struct {
 	name   string
 	counts bool
@@ -162,7 +162,7 @@ func (e *Engine) Facts(now time.Duration) (all []findings.Origin) {
 	return all
 }
 
-// repeatedInvalidations returns the text for findings.Origin.Invalidated.
+// repeatedInvalidations explains why all of the origin's keys keep being invalidated, for findings.Origin.Invalidated.
 func (a *originActor) repeatedInvalidations(now time.Duration) string {
 	var causes []string
 	for _, why := range a.fresh.invalidations.Load().Repeated(now) {
@@ -178,10 +178,10 @@ func (a *originActor) repeatedInvalidations(now time.Duration) string {
 	return strings.Join(causes, ", and because ")
 }
 
-// wholeTables returns the tables of the dependencies that name no keys.
+// wholeTables returns the dependency tables that have no key columns, so that any change invalidates all keys.
 func (a *originActor) wholeTables() (tables []string) {
 	depends := a.cfg.Depends
-	if port, ok := a.port.(interface{ Depends() []config.Dependency }); ok { // it has those of depends auto, too
+	if port, ok := a.port.(interface{ Depends() []config.Dependency }); ok { // includes `depends auto`
 		depends = port.Depends()
 	}
 	for _, d := range depends {
@@ -192,11 +192,11 @@ func (a *originActor) wholeTables() (tables []string) {
 	return tables
 }
 
-// BacklogSum describes the writes that an origin with `write behind` does not have yet. They lie in the logs of several
-// shard actors, which monitoring must not hold. So each actor reports its own sums, and the node adds them up.
+// BacklogSum summarizes a write-behind origin's unsent writes. They are spread over the logs of several shard actors,
+// which monitoring must not hold, so each actor reports its own sums and the node adds them up.
 type BacklogSum struct {
 	writes, bytes int64
-	oldest        cache.Millis // 0: there is none
+	oldest        cache.Millis // time of the oldest write, or 0 if there is none
 }
 
 // Add adds the writes of other logs.
@@ -207,8 +207,8 @@ func (s *BacklogSum) Add(o BacklogSum) {
 	}
 }
 
-// SumBacklogs adds up the backlogs of the logs that the actor leads, by origin. The first actor reports those of the
-// journal. The result is nil if no origin has `write behind`.
+// SumBacklogs adds up the backlogs of the logs that the actor leads, by origin ID. The first actor reports the
+// journal's backlogs. The result is nil if no origin has `write behind`.
 func (s *Shard) SumBacklogs() []BacklogSum {
 	e := s.engine
 	if !e.behind {
@@ -230,7 +230,7 @@ func (s *Shard) SumBacklogs() []BacklogSum {
 	return sums
 }
 
-// PublishBacklogs takes the sums of all shard actors for the next results of Info and Metrics. There are Len of them.
+// PublishBacklogs stores the totals over all shard actors, for Info and Metrics to report. sums must have Len elements.
 // The caller holds the node actor.
 func (e *Engine) PublishBacklogs(sums []BacklogSum) {
 	for id, o := range e.origins {

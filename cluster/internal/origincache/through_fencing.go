@@ -9,32 +9,32 @@ import (
 	"duva/cluster/origin"
 )
 
-// writerFencing blocks the previous leader's late writes to an origin with `write through`. A server may die, or lose
-// the lead of a log, while its writes are on their way, and they may arrive much later. The new leader sends its own
-// only after these steps, so an old write cannot overwrite a new one:
+// writerFencing blocks the previous leader's late writes to a write-through origin. A server may crash or lose
+// leadership while its writes are in flight, and they may arrive much later. To keep an old write from overwriting a
+// new one, the new leader takes these steps before it sends any writes:
 //
-//  1. It closes the outboxes of the last leader in the origin: their positions become closedPosition, so a late
-//     transaction fails.
-//  2. It writes to the log how its own outboxes are called, so that the next leader can close them: `backlog led ..`
-//  3. The log may lack values that the origin has accepted. So the copies of the origin's keys become stale, and
-//     clients load them again.
+//  1. It closes the previous leader's outboxes in the origin by setting their positions to closedPosition, so that a
+//     late transaction fails.
+//  2. It logs the names of its own outboxes with `backlog led ..`, so that the next leader can close them.
+//  3. It makes the origin's cached keys stale, so that clients reload them, because the log may be missing values that
+//     the origin accepted.
 //
-// An origin without positions cannot close an outbox. The new leader then waits for as long as a store can take. A
-// planned transfer spares it that wait: see Engine.PauseOrigins.
+// An origin that does not track positions cannot close an outbox, so the new leader waits for as long as a store can
+// take. A planned transfer avoids that wait; see Engine.PauseOrigins.
 //
-// A writerFencing concerns one log and one origin, and belongs to the actor of the log.
+// A writerFencing covers one log and one origin, and belongs to the log's actor.
 type writerFencing struct {
 	log    *Log
 	origin *originActor
-	last   leaderOutboxes // those of the last leader
-	closed int            // the number of them that are closed
-	at     uint64         // position of the next one, as far as it is known
+	last   leaderOutboxes // the previous leader's outboxes
+	closed int            // how many of them are closed
+	at     uint64         // the last known position of the next outbox to close
 }
 
-// closedPosition is the position of an outbox that accepts no more writes. No other one is so large.
+// closedPosition is the position of an outbox that accepts no more writes. No open outbox ever reaches it.
 const closedPosition = 1 << 62
 
-// leaderOutboxes are the outboxes of a leader for an origin. They are a part of the state that the log replicates.
+// leaderOutboxes identifies the n outboxes that a leader uses for an origin. It is part of the replicated state.
 type leaderOutboxes struct {
 	pattern string
 	id      int64 // random
@@ -46,14 +46,14 @@ func (o *leaderOutboxes) name(i int) string {
 	return strconv.FormatInt(o.id, 16) + "-" + strconv.Itoa(i)
 }
 
-// fence begins the fencing for an origin. It takes the place of any earlier one.
+// fence starts fencing for an origin, replacing any fencing in progress.
 func (l *Log) fence(id int) {
 	l.fencings[id] = &writerFencing{log: l, origin: l.engine.origins[id]}
 	l.fencings[id].step()
 }
 
-// fenceAgain begins another fencing, because the origin does not have the position that an outbox should have: perhaps
-// another node leads the log, or the database has been restored from a backup.
+// fenceAgain restarts fencing because the origin has an unexpected position for an outbox. Another node may be leading
+// the log, or the database may have been restored from a backup.
 func (l *Log) fenceAgain(q *writeQueue) {
 	l.port.MustTellNext(func() {
 		if q.abandoned || l.fencings == nil {
@@ -64,12 +64,13 @@ func (l *Log) fenceAgain(q *writeQueue) {
 	})
 }
 
-// current reports whether the fencing still counts. A change of the lead, another fencing and ORIGIN REMOVE end it.
+// current reports whether the fencing is still active. A leadership change, another fencing or ORIGIN REMOVE cancels
+// it.
 func (f *writerFencing) current() bool {
 	return f.log.fencings != nil && f.log.fencings[f.origin.id] == f
 }
 
-// step closes the next outbox of the last leader, or announces those of this one if none is left.
+// step closes the previous leader's next outbox, or announces this leader's outboxes if none is left.
 func (f *writerFencing) step() {
 	if !f.current() {
 		return
@@ -111,10 +112,10 @@ func (f *writerFencing) closeEnded(m *storeRequest) {
 	f.step()
 }
 
-// announce writes the outboxes of this leader to the log, and then opens them.
+// announce writes this leader's outboxes to the log, and then opens them.
 func (f *writerFencing) announce() {
 	l, e, number := f.log, f.log.engine, 0
-	l.eachQueue(f.origin.id, func(s *Shard, _ int, _ **writeQueue) { // earlier loads may have missed the last writes
+	l.eachQueue(f.origin.id, func(s *Shard, _ int, _ **writeQueue) { // earlier loads may predate the last writes
 		release(s.loader.table.Forget(func(key string) bool { return e.inLog(l.Number, []byte(key)) }))
 		number++
 	})
@@ -130,14 +131,15 @@ func (f *writerFencing) announce() {
 	})
 }
 
-// open opens the outboxes of this leader, which the log has by now, and makes clients load all keys again.
+// open opens this leader's outboxes once they are in the log. Unless notices cover the previous leader's writes, it
+// also makes all the origin's keys stale.
 func (f *writerFencing) open(own leaderOutboxes) {
 	l, e, o := f.log, f.log.engine, f.origin
 	l.eachQueue(o.id, func(s *Shard, i int, q **writeQueue) {
 		if _, known := s.suspects(o, l.Number); !known || !o.cfg.Counts() { // a database reports our writes, too
 			fits := func(id int, key []byte) bool { return id == o.id && e.inLog(l.Number, key) }
 			s.makeStale(e.now(), fits, func() {})
-			if known || !o.cfg.Follow { // otherwise cleanUp has counted it
+			if known || !o.cfg.Follow { // otherwise cleanUp has already counted the failover
 				o.failedOver(l.Number)
 			}
 		}
@@ -146,7 +148,7 @@ func (f *writerFencing) open(own leaderOutboxes) {
 	})
 }
 
-// logOutboxes writes the outboxes of this leader to the log. If the lead moves, a replicated node must not submit the
+// logOutboxes writes this leader's outboxes to the log. If leadership moves, a replicated node must not forward the
 // command to the next leader, whose outboxes it would replace.
 func (l *Log) logOutboxes(own leaderOutboxes, ended func(ran bool)) {
 	id, n := strconv.FormatInt(own.id, 10), strconv.Itoa(own.n)
@@ -160,7 +162,7 @@ func (l *Log) logOutboxes(own leaderOutboxes, ended func(ran bool)) {
 	l.submitRecord(record, whileLeading, ended)
 }
 
-// abandon ends all changes of a write queue, and replaces it by a new one.
+// abandon ends all of a write queue's changes and replaces the queue with a new one.
 func (s *Shard) abandon(place **writeQueue) {
 	q := *place
 	ended := q.stored()

@@ -7,11 +7,12 @@ import (
 	"duva/resp"
 )
 
-// With a log, the values that an origin has accepted are installed by commands in the log. Each write queue has one
-// batch of them in flight, and the next one grows meanwhile. The clients have their replies when it has been applied:
-// then this node has led the log all the time.
+// With a log, the values that an origin has accepted are installed in the cache by log commands. Each write queue has
+// one batch of them in flight while the next one accumulates. Clients get their replies once the batch is applied,
+// which proves that this node was the leader throughout.
 
-// mostMessageBytes limits the messages of the changes that share an entry. Further changes wait for the next one.
+// maxMessageBytes limits the total size of the pub/sub messages of the changes that share an entry. Further changes
+// wait for the next entry.
 const mostMessageBytes = 1 << 20
 
 // messageBytes returns the length of a change's messages in an entry.
@@ -22,7 +23,8 @@ func (c *change) messageBytes() (n int) {
 	return n
 }
 
-// call returns the call that sends a message. Only in a cluster is that a write, which the log judges.
+// call returns the call that publishes a message. Publishing counts as a write, which the log must judge, only in a
+// cluster.
 func (m message) call(now cache.Millis) cache.Call {
 	c := cache.Call{Cmd: m.cmd, Args: m.args, Now: now}
 	if m.cmd.Flags&cache.Write == 0 {
@@ -31,7 +33,7 @@ func (m message) call(now cache.Millis) cache.Call {
 	return c
 }
 
-// install begins the next installation of a write queue, if there is something to install.
+// install submits a write queue's next batch of accepted changes to the log, unless one is in flight.
 func (ld *loader) install(q *writeQueue) {
 	if q.installing != nil || len(q.accepted) == 0 {
 		return
@@ -67,7 +69,7 @@ func (ld *loader) installAll(q *writeQueue, changes []*origin.Change) {
 	for _, m := range messages {
 		calls = append(calls, m.call(now))
 	}
-	if calls == nil { // nothing has changed, but the clients need to know that this node leads the log
+	if calls == nil { // nothing changed, but the replies are valid only if this node still leads the log
 		calls = []cache.Call{emptyRecord(now)}
 	}
 	b := e.server.Log(q.log).port.Submit(Proposal{Calls: calls, Atomic: len(calls) > 1})
@@ -83,7 +85,7 @@ func (ld *loader) installAll(q *writeQueue, changes []*origin.Change) {
 	})
 }
 
-// answerMessages keeps the replies to the messages of a batch, which follow so many other calls.
+// answerMessages saves the replies to a batch's messages. others is the number of calls that precede the messages.
 func answerMessages(messages []message, b *Batch, others int) {
 	if len(messages) == 0 {
 		return
@@ -99,8 +101,8 @@ func answerMessages(messages []message, b *Batch, others int) {
 	}
 }
 
-// forgetMessages keeps the messages of changes out of a further entry. The first entry is in the log of a leader, which
-// will apply it, or else lose the lead and abandon the changes.
+// forgetMessages removes the messages from changes, so that a retry does not publish them twice. The first entry is
+// already in the leader's log, and the leader will either apply it or lose leadership and abandon the changes.
 func (ld *loader) forgetMessages(changes []*origin.Change) {
 	for _, all := range changes {
 		c := ld.queues.changes[all]
@@ -111,8 +113,8 @@ func (ld *loader) forgetMessages(changes []*origin.Change) {
 	}
 }
 
-// commandsOf returns the commands for the new values of changes. If these are too long for an entry of the log, the
-// cache forgets some of the keys, and clients that need them load them.
+// commandsOf returns the commands that cache the new values of changes. Values that do not fit in the log entry are
+// deleted from the cache instead, to be loaded when a client needs them.
 func (ld *loader) commandsOf(changes []*origin.Change, now cache.Millis) (all [][][]byte) {
 	room := cache.MaxReplicated - entry.TxnBytes
 	for _, c := range changes {
@@ -137,9 +139,9 @@ func (ld *loader) commandsOf(changes []*origin.Change, now cache.Millis) (all []
 	return all
 }
 
-// installEnded completes the changes that a write queue installs, or installs them again after a while. The later
-// changes wait meanwhile: then the origin gets no further ones, see loader.dispatch, and their number is limited by the
-// Outbox.
+// installEnded completes the changes that a write queue was installing or, if they were not applied, retries after a
+// delay. Later changes wait until then: loader.dispatch stops sending them to the origin, and the Outbox limits their
+// number.
 func (s *Shard) installEnded(q *writeQueue, ran bool) {
 	changes := q.installing
 	if q.abandoned {
@@ -158,8 +160,8 @@ func (s *Shard) installEnded(q *writeQueue, ran bool) {
 	s.loader.dispatch(q)
 }
 
-// commandOf returns the command by which the cache stores a value that its origin has accepted. If there is no memory
-// for it, or others may have changed the key meanwhile, the cache forgets the key.
+// commandOf returns the command that caches a value that its origin has accepted. If there is no memory for the value,
+// or another program may have changed the key since, the command deletes the key from the cache instead.
 func (s *Shard) commandOf(v *newValue, now cache.Millis) [][]byte {
 	key := v.key.Bytes
 	if v.Exists && !s.loader.table.Disputed(key) {
@@ -177,7 +179,7 @@ func (s *Shard) commandOf(v *newValue, now cache.Millis) [][]byte {
 	return unloadCommand(key)
 }
 
-// keepStored notes that the cache has the new values of a change.
+// keepStored does the bookkeeping after a change's new values have been cached, and publishes its keyspace events.
 func (s *Shard) keepStored(c *change) {
 	for i := range c.values {
 		v := &c.values[i]

@@ -7,25 +7,27 @@ import (
 	"duva/cluster/origin"
 )
 
-// A leader that loses its shard between a store and its installation must answer UNKNOWN. So before a planned transfer
-// it pauses its write queues: they complete the stores in flight and begin no others. The changes that wait meanwhile
-// are withdrawn when the lead moves, and run at the next leader.
+// A leader that loses its shard between a store and its installation must reply UNKNOWN. So before a planned transfer,
+// it pauses its write queues: they finish the stores in flight and start no new ones. Changes that queue up in the
+// meantime are withdrawn when leadership moves, and run on the next leader.
 //
-// The next leader would wait for late stores to an origin without positions, and its clients would time out. So such
-// a write queue also retires: it writes to the log that there are no outboxes. If the transfer fails, it revokes that.
+// If an origin does not track outbox positions, the next leader would wait for late stores, and its clients would time
+// out. So a write queue for such an origin also retires, by logging that there are no outboxes. If the transfer fails,
+// it logs its outboxes again.
 
 // pauseCheck is the time between two checks of whether the paused write queues are ready.
 const pauseCheck = 2 * time.Millisecond
 
-// queuePause is the state of a write queue during transfers.
+// queuePause is a write queue's state during leadership transfers.
 type queuePause struct {
-	pauses  int  // calls of PauseOrigins that have not resumed
+	pauses  int  // PauseOrigins calls that have not been resumed yet
 	retired bool // the log may say that there are no outboxes
-	logging bool // an entry that says so, or revokes it, is in flight
+	logging bool // an entry that retires or restores the outboxes is in flight
 }
 
-// PauseOrigins prepares the transfer of a shard's lead. It calls ready when the transfer would leave no write through
-// without its outcome, unless resume is called before. Call resume once in any case. Any goroutine may call both.
+// PauseOrigins prepares to transfer a shard's leadership. It calls ready once a transfer would leave no write-through
+// with an unknown outcome, unless resume is called first. The caller must always call resume once. Any goroutine may
+// call PauseOrigins and resume.
 func (e *Engine) PauseOrigins(shard int, ready func()) (resume func()) {
 	p := &originPause{engine: e, log: e.server.Log(shard), ready: ready}
 	if p.log == nil {
@@ -41,11 +43,11 @@ type originPause struct {
 	engine  *Engine
 	log     *Log
 	ready   func()
-	queues  []*writeQueue // that it has paused
+	queues  []*writeQueue // the queues that it has paused
 	resumed bool
 }
 
-// check pauses all write queues of the log, and repeats itself until they are ready.
+// check pauses all of the log's write queues, and reschedules itself until they are ready.
 func (p *originPause) check() {
 	if p.resumed {
 		return
@@ -57,7 +59,7 @@ func (p *originPause) check() {
 	}
 }
 
-// pauseAll reports whether the write queues are ready.
+// pauseAll pauses the write queues that are not paused yet, and reports whether all are ready.
 func (p *originPause) pauseAll() bool {
 	ready := true
 	p.log.eachQueue(allOrigins, func(_ *Shard, _ int, q **writeQueue) {
@@ -70,7 +72,8 @@ func (p *originPause) pauseAll() bool {
 	return ready
 }
 
-// settle retires a paused write queue when its stores have ended, and reports whether the lead may move.
+// settle retires a paused write queue if necessary, once its stores have finished, and reports whether leadership may
+// move.
 func (p *originPause) settle(q *writeQueue) bool {
 	o := p.engine.origins[q.originID]
 	awaited := func(c *origin.Change) bool { return len(c.Writes) > 0 && !c.Late }
@@ -99,7 +102,7 @@ func (p *originPause) resume() {
 	}
 }
 
-// reopen lets a write queue send again, unless it is still paused or the lead has moved.
+// reopen lets a write queue send again, unless it is still paused or leadership has moved.
 func (p *originPause) reopen(q *writeQueue) {
 	switch e := p.engine; {
 	case q.abandoned || q.pauses > 0 || q.logging:
@@ -118,5 +121,5 @@ func (p *originPause) reopen(q *writeQueue) {
 	}
 }
 
-// paused reports whether the write queue must not send. It still repeats a store that the origin may have.
+// paused reports whether the write queue must not send. A store that the origin may have received is still retried.
 func (q *writeQueue) paused() bool { return (q.pauses > 0 || q.retired) && !q.InFlight() }

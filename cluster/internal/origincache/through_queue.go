@@ -10,83 +10,82 @@ import (
 	"duva/config"
 )
 
-// writeQueues carries out `write through` for the keys of one shard actor, and belongs to this actor. The origin may
-// refuse a write, so no client may see the new value before the origin has it. The commands therefore run on a draft,
-// and not in the cache:
+// writeQueues implements `write through` for one shard actor's keys, and belongs to that actor. The origin may refuse a
+// write, so no client may see the new value before the origin has it. Commands therefore run on a draft rather than on
+// the cache:
 //
 //	shard actor  computes the new values in a draft,     --storeRequest-->  originActor
 //	             and adds them to a writeQueue                                  | origin.Origin.Store
 //	shard actor  stores the values in the cache, and     <--storeRequest--  originActor
 //	             completes the requests that wait for them
 //
-// Clients read the old value until then. The next change of the key begins with the new one in the draft, and does not
-// wait.
+// Until then, clients read the old value. The next write to the key builds on the draft's value and does not wait.
 //
-// If the node has a log, the new values are commands in the log, like loaded values, and the client has its reply when
-// they are applied. See loader.install and writerFencing.
+// If the node has a log, the new values are written to it as commands, like loaded values, and the client gets its
+// reply when they are applied. See loader.install and writerFencing.
 type writeQueues struct {
 	engine   *Engine
 	shard    *Shard
-	byOrigin [][]*writeQueue // then by Log.position; nil: the origin has no `write through`
+	byOrigin [][]*writeQueue // by origin ID, then by Log.position; nil for origins without `write through`
 	draft    *cache.Draft
 	changes  map[*origin.Change]*change
-	begun    []*change // by the batch of this turn, whose client has to wait for them
-	held     []*change // that wait for the end of an ORIGIN REMOVE; they have no values yet
+	begun    []*change // started by the current batch, whose client must wait for them
+	held     []*change // waiting for an ORIGIN REMOVE to finish; they have no values yet
 
-	spanning int // the number of changes that have keys of other actors
+	spanning int // the number of changes that include other actors' keys
 }
 
-// writeQueue sends the changes of one shard actor's keys in one log to one origin. Two stores in flight could overtake
-// each other, so it has one at a time, and the next one takes the changes that have arrived meanwhile. The origin knows
-// the queue as an outbox with a name. A leader has new queues for each term, so that the next one can close them.
+// writeQueue sends one shard actor's changes in one log to one origin. Two stores in flight could be reordered, so it
+// sends one at a time, and the next store takes all changes that arrived in the meantime. The origin knows the queue as
+// a named outbox. A leader creates new queues for each term, so that the next leader can close them.
 type writeQueue struct {
 	*origin.Outbox
 	originID int
-	log      int    // its number
-	name     string // by which the origin knows the outbox; "": it must not be used yet, see writerFencing
+	log      int    // the log's number
+	name     string // the outbox's name in the origin; empty until writerFencing opens the queue
 
-	abandoned bool // this node has ceased to lead the log
+	abandoned bool // replaced by a new queue, usually after a leadership change
 	attempts  idempotency.History
 
-	announced leaderOutboxes // those that this leader has announced; valid if there is a name
+	announced leaderOutboxes // the outboxes that this leader announced; valid if name is set
 	queuePause
 
-	// With a log: the origin has accepted these changes, but the log does not have them yet.
+	// accepted holds the changes that the origin has accepted but that have not been submitted to the log yet.
 	accepted   []*origin.Change
-	installing []*origin.Change // the log is to install these others; nil: none are in flight
+	installing []*origin.Change // the changes in flight in the log, or nil
 }
 
-// change has everything about an origin.Change that the cache needs.
+// change holds the cache's side of an origin.Change.
 type change struct {
 	originID int
 	client   int64
-	sent     []*cache.Sent // of the calls
+	sent     []*cache.Sent // one result per call
 	events   []cache.Event
-	messages []message  // of a transaction
-	values   []newValue // for each write
+	messages []message  // only in a transaction
+	values   []newValue // one per write
 	waiter   *loadWait
-	spans    bool // it has keys of other actors
+	spans    bool // the change includes other actors' keys
 }
 
-// message is a PUBLISH or SPUBLISH of a transaction. It runs when the cache stores the new values, so messages have the
-// order of the writes.
+// message is a PUBLISH or SPUBLISH in a transaction. It runs when the new values are cached, so that messages are
+// published in the same order as the writes.
 type message struct {
 	cmd  *cache.Command
 	args [][]byte
-	sent *cache.Sent // gets its reply
+	sent *cache.Sent // receives the reply
 }
 
-// newValue is the value that the cache stores when the origin has it.
+// newValue is a value to be cached once the origin has accepted it.
 type newValue struct {
 	key cache.Key
 	cache.DraftValue
-	kept bool // there was memory for it
-	same bool // it has the deadline of the value before it
+	kept bool // the value was cached rather than dropped
+	same bool // the value keeps the previous value's deadline
 
 	partial bool // see origin.Write
 }
 
-// newWriteQueues returns nil if no origin accepts writes.
+// newWriteQueues returns nil if no origin has `write through`.
 func newWriteQueues(s *Shard, cfgs []config.Origin) *writeQueues {
 	if !slices.ContainsFunc(cfgs, func(cfg config.Origin) bool { return cfg.Through }) {
 		return nil
@@ -110,7 +109,7 @@ func newWriteQueues(s *Shard, cfgs []config.Origin) *writeQueues {
 func (qs *writeQueues) newQueue(id, log int) *writeQueue {
 	e := qs.engine
 	q := &writeQueue{Outbox: origin.NewOutbox(e.origins[id].cfg.Together(), e.layout.Owners), originID: id, log: log}
-	if !e.hasLog() { // another run of the server has other names, because its outboxes are empty at first
+	if !e.hasLog() { // outboxes start empty after a restart, so each run needs new names
 		q.name = e.runID + "-" + strconv.Itoa(id) + "-" + strconv.Itoa(qs.shard.owner)
 	}
 	return q
@@ -121,8 +120,8 @@ func (qs *writeQueues) of(id int, k *cache.Key) *writeQueue {
 	return qs.byOrigin[id][qs.engine.logPosition(int(k.Shard))]
 }
 
-// eachQueue calls f for the write queues of the log: those of one origin, or of allOrigins. i counts the owners of the
-// log's keys. f may replace the queue.
+// eachQueue calls f for the log's write queues for origin id, which may be allOrigins. i is the index of the queue's
+// shard actor among the log's owners. f may replace the queue.
 func (l *Log) eachQueue(id int, f func(s *Shard, i int, q **writeQueue)) {
 	at := l.engine.logPosition(l.Number)
 	for i, owner := range l.owners {
@@ -138,11 +137,11 @@ func (l *Log) eachQueue(id int, f func(s *Shard, i int, q **writeQueue)) {
 	}
 }
 
-// Changing reports whether a write through of a key is in flight. A client that begins to watch the key then must not
-// rely on its cached value.
+// Changing reports whether a write-through of a key is in flight. A client that starts watching the key during that
+// time must not rely on its cached value.
 func (s *Shard) Changing(key []byte) bool { return s.loader != nil && s.loader.table.Changing(key) }
 
-// latest returns the last value of a key that is on its way to the cache, or nil.
+// latest returns a key's newest value that is not cached yet, or nil.
 func (qs *writeQueues) latest(q *writeQueue, key []byte) *cache.DraftValue {
 	if all, i := q.Latest(key); all != nil {
 		return &qs.changes[all].values[i].DraftValue
@@ -162,20 +161,20 @@ func (q *writeQueue) stored() []*origin.Change {
 	return slices.Concat(q.installing, q.accepted)
 }
 
-// mostAccepted is the number of changes that may wait for the log. Further ones fail.
+// maxAccepted is the number of changes that may wait for the log. Further ones fail.
 const mostAccepted = 10_000
 
-// Full reports whether the write queue accepts no further change. Those without a new value wait only for the log, and
-// not in the Outbox.
+// Full reports whether the write queue can take no more changes. The Outbox's limit is not enough, because changes
+// without new values bypass the Outbox and wait only for the log.
 func (q *writeQueue) Full() bool { return len(q.accepted) >= mostAccepted || q.Outbox.Full() }
 
-// hold makes the batch of this turn wait for the end of an ORIGIN REMOVE.
+// hold makes the current batch wait until an ORIGIN REMOVE finishes.
 func (qs *writeQueues) hold(id int) {
 	c := &change{originID: id}
 	qs.begun, qs.held = append(qs.begun, c), append(qs.held, c)
 }
 
-// resume lets the clients continue that wait for the end of an ORIGIN REMOVE.
+// resume releases the clients that were waiting for an ORIGIN REMOVE to finish.
 func (qs *writeQueues) resume(id int) {
 	if qs == nil {
 		return
@@ -190,7 +189,7 @@ func (qs *writeQueues) resume(id int) {
 	release(waiting)
 }
 
-// count returns the number of changes that the batch of this turn has begun.
+// count returns the number of changes that the current batch has started.
 func (qs *writeQueues) count() int {
 	if qs == nil {
 		return 0
@@ -198,7 +197,7 @@ func (qs *writeQueues) count() int {
 	return len(qs.begun)
 }
 
-// await makes w wait for the changes that the batch of this turn has begun.
+// await makes w wait for the changes that the current batch has started.
 func (qs *writeQueues) await(w *loadWait) {
 	if qs == nil {
 		return
@@ -212,11 +211,12 @@ func (qs *writeQueues) await(w *loadWait) {
 	qs.begun = qs.begun[:0]
 }
 
-// On a standalone server, a write through may have keys of several shard actors. It is still one change in the queue
-// of one of them, so the origin stores it in one transaction. It waits until the keys of the others have no change in
-// flight, and closes them until its own end. So the changes of a key are never in two queues at once.
+// On a standalone server, a write-through may include keys of several shard actors. It is still a single change in one
+// actor's queue, so that the origin stores it in one transaction. It waits until the other actors' keys have no change
+// in flight, and then blocks new changes to them until it finishes. A key's changes are therefore never in two queues
+// at once.
 
-// spans reports whether a writeTxn has keys of other shard actors.
+// spans reports whether a writeTxn includes keys of other shard actors.
 func (ld *loader) spans(t *writeTxn) bool {
 	return slices.ContainsFunc(t.keys, func(k txnKey) bool { return !ld.owns(k.Key) })
 }
@@ -224,7 +224,8 @@ func (ld *loader) spans(t *writeTxn) bool {
 // owns reports whether a key belongs to the loader's shard actor.
 func (ld *loader) owns(k *cache.Key) bool { return ld.engine.loaderOf(k) == ld }
 
-// holding calls f while it holds the owners of all keys in the queues: at once, unless a change spans several.
+// holding calls f while holding the owners of all keys in the queues. It does so immediately, unless a change spans
+// several actors.
 func (qs *writeQueues) holding(f func()) {
 	if qs.spanning == 0 {
 		f()

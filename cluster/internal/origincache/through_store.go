@@ -44,14 +44,14 @@ func (s *Shard) storeEnded(q *writeQueue, m *storeRequest) {
 	case m.unsent:
 		ended = q.Unreachable(faultDown(s.engine.origins[q.originID].cfg, m.err))
 	case s.engine.hasLog() && errors.As(m.err, &elsewhere):
-		// A new leader has closed the outbox, or the origin has the state of a backup.
+		// A new leader has closed the outbox, or the origin has been restored from a backup.
 		s.engine.server.Log(q.log).fenceAgain(q)
 		return
 	default:
 		m.err = q.attempts.Judge(m.err, s.engine.sys.Elapsed())
 		ended = q.End(m.refused, m.err)
 	}
-	repeats := q.Waits() // the calls below may begin the next store, for which the outbox waits, too
+	repeats := q.Waits() // read this now, because the calls below may start the next store and make it true
 	if m.err == nil {
 		ld.takeRows(q, ended, m.writes)
 	}
@@ -103,13 +103,13 @@ func (s *Shard) changesEnded(ended []*origin.Change) {
 	release(waiting)
 }
 
-// faultDown returns the error for a write whose origin is down.
+// downError returns the error for a write whose origin is down.
 func faultDown(cfg *config.Origin, err error) string {
 	return "ORIGIN " + cfg.Pattern + " is down: " + err.Error()
 }
 
-// end completes a change. Without a log, the cache stores its values if the origin has accepted them. It appends the
-// clients that may continue.
+// end completes a change, and appends the clients that may continue to waiting. Without a log, it also caches the
+// change's values if the origin accepted them.
 func (qs *writeQueues) end(all *origin.Change, waiting []origin.Waiter) []origin.Waiter {
 	c := qs.changes[all]
 	delete(qs.changes, all)
@@ -140,7 +140,7 @@ func (qs *writeQueues) end(all *origin.Change, waiting []origin.Waiter) []origin
 		waiting = append(waiting, readers...)
 	}
 	if all.Late {
-		return waiting // the client has its answer
+		return waiting // the client already has its reply
 	}
 	fault := all.Fault
 	switch all.Result {
@@ -153,7 +153,7 @@ func (qs *writeQueues) end(all *origin.Change, waiting []origin.Waiter) []origin
 	return c.answer(cache.Sent{Ended: !again, Again: again, Fault: fault}, waiting)
 }
 
-// answer ends the wait of the client.
+// answer sets the result of the change's calls, and appends its client to waiting.
 func (c *change) answer(end cache.Sent, waiting []origin.Waiter) []origin.Waiter {
 	for _, s := range c.sent {
 		end.Reply, end.Count = s.Reply, s.Count
@@ -165,8 +165,8 @@ func (c *change) answer(end cache.Sent, waiting []origin.Waiter) []origin.Waiter
 	return waiting
 }
 
-// install stores the new values of a change in the cache, and wakes the clients that are blocked on their keys. The
-// node has no log.
+// install caches a change's new values, and wakes the clients that are blocked on their keys. It is used only without a
+// log.
 func (s *Shard) install(c *change) {
 	now := s.engine.now()
 	for i := range c.values {
@@ -190,8 +190,8 @@ func (s *Shard) install(c *change) {
 	}
 }
 
-// ExpireChanges answers the clients whose writes through have waited too long for their origin. Each sweep of the actor
-// calls it, even during a pause.
+// ExpireChanges replies to the clients whose write-through has timed out. The actor calls it on every sweep, even
+// during a pause.
 func (s *Shard) ExpireChanges(now cache.Millis) {
 	if s.loader == nil || s.loader.queues == nil {
 		return
@@ -199,7 +199,7 @@ func (s *Shard) ExpireChanges(now cache.Millis) {
 	s.loader.queues.holding(func() { s.answerLate(now) })
 }
 
-// answerLate is ExpireChanges for a caller that holds the owners of all keys in the queues.
+// answerLate implements ExpireChanges. The caller holds the owners of all keys in the queues.
 func (s *Shard) answerLate(now cache.Millis) {
 	qs := s.loader.queues
 	var waiting []origin.Waiter
@@ -222,7 +222,7 @@ func (s *Shard) answerLate(now cache.Millis) {
 	release(waiting)
 }
 
-// dropConflicts drops the copies from which changes that have ended in a conflict were computed.
+// dropConflicts deletes the cached keys of changes that ended in a conflict or whose outcome is unknown.
 func (s *Shard) dropConflicts(ended []*origin.Change) {
 	for _, c := range ended {
 		if c.Result != origin.Conflict && c.Result != origin.Lost {
@@ -234,8 +234,8 @@ func (s *Shard) dropConflicts(ended []*origin.Change) {
 	}
 }
 
-// afterConflict returns the result that a conflict has for the client of a change. The first few attempts are
-// repeated even after the timeout, which the client may have spent waiting for the log, as in a failover.
+// afterConflict decides whether a change that ended in a conflict is retried or refused. The first few attempts are
+// retried even after the timeout, which the client may have spent waiting for the log, for example during a failover.
 func (c *change) afterConflict(now cache.Millis) origin.Result {
 	if c.waiter != nil && (now < c.waiter.until || c.waiter.repeats) {
 		return origin.Withdrawn
@@ -243,8 +243,8 @@ func (c *change) afterConflict(now cache.Millis) origin.Result {
 	return origin.Refusal
 }
 
-// delayReply keeps the client of a change waiting until dropped is called, or until its timeout. Otherwise its next
-// WATCH could find the outdated copy, whose deletion would abort that transaction too.
+// delayReply keeps a change's client waiting until dropped is called or the client times out. Otherwise the client's
+// next WATCH could find the outdated copy, whose deletion would abort that transaction too.
 func (s *Shard) delayReply(c *origin.Change) (dropped func()) {
 	w := s.loader.queues.changes[c].waiter
 	if w == nil || c.Late || !s.engine.hasLog() {

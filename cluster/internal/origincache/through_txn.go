@@ -12,7 +12,7 @@ import (
 	"duva/resp"
 )
 
-// Store implements cache.Origins. With a log, the hook calls send: see logHook.store.
+// Store implements cache.Origins. With a log it does nothing, because logHook.store calls send instead.
 func (ld *loader) Store(space *cache.Space, first *cache.Call, whole bool) (next cache.Absence, fault string) {
 	if ld.queues == nil || ld.engine.hasLog() {
 		return cache.Unknown, ""
@@ -21,16 +21,17 @@ func (ld *loader) Store(space *cache.Space, first *cache.Call, whole bool) (next
 	if t.originID < 0 {
 		return cache.Unknown, ""
 	}
-	return ld.engine.loaderOf(t.key).send(t) // of a transaction, perhaps another actor's
+	return ld.engine.loaderOf(t.key).send(t) // in a transaction, the key may belong to another actor
 }
 
-// newTxn returns a call or a transaction. Its originID is -1 if it does not write through.
+// newTxn returns a writeTxn for the call first or, if whole is true, for the transaction that starts with it. Its
+// originID is -1 if it does not write through.
 func (ld *loader) newTxn(space *cache.Space, first *cache.Call, whole bool) *writeTxn {
 	t := &writeTxn{space: space, first: first, whole: whole, originID: -1}
 	t.each(func(c *cache.Call) {
 		if len(c.Keys) == 0 || !whole &&
 			(c.Cmd.Flags&cache.Blocking != 0 || c.Cmd.Has(cache.MayRetime) && !ld.retimes(c)) && !ld.anyEntire(c) {
-			// The blocking ones find no value that another origin could have, and GETEX changes the TTL of the copy.
+			// Blocking commands use types that only a Redis origin supports, and GETEX changes only the copy's TTL.
 			return
 		}
 		for i := range c.Keys {
@@ -43,12 +44,13 @@ func (ld *loader) newTxn(space *cache.Space, first *cache.Call, whole bool) *wri
 	return t
 }
 
-// retimes reports whether a call changes only the deadline of a row.
+// retimes reports whether a call changes only a row's deadline, which its origin stores.
 func (ld *loader) retimes(c *cache.Call) bool {
 	return c.Retimes() && storesDeadlines(ld.engine.configOf(&c.Keys[0]))
 }
 
-// Entire implements cache.Origins. A server that receives all writes of another one has to behave like it.
+// Entire implements cache.Origins. It reports whether a key belongs to a Redis origin with `write through`. That server
+// receives every write, so the cache must behave exactly like it.
 func (ld *loader) Entire(k *cache.Key) bool {
 	if !ld.entire {
 		return false
@@ -57,8 +59,8 @@ func (ld *loader) Entire(k *cache.Key) bool {
 	return id >= 0 && isEntire(ld.engine.origins[id].cfg)
 }
 
-// Entire reports whether a key of database 0 belongs to a Redis server with `write through`. That server has to accept
-// even the pop of a blocked client. The caller holds the owner of the key.
+// Entire reports whether a key in database 0 belongs to a Redis origin with `write through`. That server must accept
+// even a blocked client's pop. The caller holds the key's owner.
 func (e *Engine) Entire(k *cache.Key) bool { return e.origins != nil && e.loaderOf(k).Entire(k) }
 
 // Lasting implements cache.FieldGuard.
@@ -72,50 +74,50 @@ func (ld *loader) Lasting(c *cache.Call) bool {
 		(c.Cmd.Flags&cache.Module != 0 || origin.ExpiresFields(c.Cmd.Name, c.Args))
 }
 
-// anyEntire reports whether Entire is true for a key of a call: BLMOVE may name it second.
+// anyEntire reports whether Entire is true for any of a call's keys, such as BLMOVE's destination.
 func (ld *loader) anyEntire(c *cache.Call) bool {
 	return ld.entire && slices.ContainsFunc(c.Keys, func(k cache.Key) bool { return ld.Entire(&k) })
 }
 
-// isEntire reports whether an origin is a Redis server with `write through`. It has all types and the TTLs of its keys,
-// so the cache has to show all of its keys, and not only those that clients have read.
+// isEntire reports whether an origin is a Redis server with `write through`, which the cache mirrors in full. Such an
+// origin stores all types and TTLs, so the cache must show all of its keys, not only those that clients have read.
 func isEntire(cfg *config.Origin) bool { return cfg.Through && cfg.Types() == config.AllTypes }
 
-// writeTxn is a call that changes keys of an origin with `write through`, or a transaction with such a call. Redis runs
-// either atomically, so the origin must not store a part of it. All its new values therefore become one change, which
-// the origin stores in one transaction of its own. A writeTxn is refused if that is impossible, for example because it
-// also uses keys of another origin.
+// writeTxn is a call that writes keys of a write-through origin, or a transaction that contains such a call. Redis runs
+// both atomically, so the origin must store all of it or nothing. All its new values therefore become one change, which
+// the origin stores in a single transaction. A writeTxn is refused if that is impossible, for example because it also
+// uses keys of another origin.
 type writeTxn struct {
 	space *cache.Space
 	first *cache.Call
 	whole bool
 
 	originID int
-	key      *cache.Key // one of its keys
+	key      *cache.Key // any one of its keys
 	keys     []txnKey
-	places   map[string]int // in keys
+	places   map[string]int // each key's index in keys
 
-	retimes  bool                  // a call concerns the deadline of a row
-	ofCopies map[cache.Millis]bool // the deadlines before the calls that are not those of rows
+	retimes  bool                  // some call sets or removes a row's deadline
+	ofCopies map[cache.Millis]bool // the initial deadlines that belong to cached copies rather than rows
 }
 
-// txnKey is a key of a writeTxn, with the effects of the calls on it.
+// txnKey is one of a writeTxn's keys, along with the effects that the calls have on it.
 type txnKey struct {
 	*cache.Key
-	deadline cache.Millis // before the calls
-	existed  bool         // the same
-	firm     bool         // the same
-	created  bool         // the calls have made a new value, or deleted the last fields
+	deadline cache.Millis // the key's deadline before the calls
+	existed  bool         // the key existed before the calls
+	firm     bool         // the deadline was firm before the calls
+	created  bool         // the calls created a new value, or deleted the last fields
 	changed  bool
-	replaced bool     // a call may have changed more than fields of a hash
-	emptied  bool     // the last call that has changed it has deleted fields
-	fields   [][]byte // that the other calls have set or deleted
+	replaced bool     // a call may have changed more than a hash's fields
+	emptied  bool     // the last call that changed the key deleted fields
+	fields   [][]byte // the hash fields that the calls set or deleted
 
-	needed      bool             // it has to be loaded although no call reads it
-	overwritten bool             // a call replaces it without reading it
-	expects     *origin.Expected // nil: its new value does not depend on the old one
-	retimed     bool             // a call has set or removed the deadline of its row
-	lapsed      cache.DraftValue // its value before the last call that has changed it, if that has set a past deadline
+	needed      bool             // the key must be loaded even though no call reads it
+	overwritten bool             // a call replaces the value without reading it
+	expects     *origin.Expected // nil if the new value does not depend on the old one
+	retimed     bool             // a call set or removed the row's deadline
+	lapsed      cache.DraftValue // the previous value, if the last change set a deadline in the past
 }
 
 // each calls f for the calls.
@@ -127,8 +129,8 @@ func (t *writeTxn) each(f func(*cache.Call)) {
 	}
 }
 
-// collect finds all keys of the writeTxn. In a sharded cluster they must share a slot, because a split may part others.
-// That does no harm to a separable call, which the session divides anew.
+// collect gathers all of the writeTxn's keys. In a sharded cluster they must share a slot, because a split could
+// otherwise separate them. A separable call is exempt, because the session would just divide it again.
 func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, layout *cache.Layout, sharded bool) (fault string) {
 	name := cfg.Pattern
 	t.places, t.ofCopies = map[string]int{}, map[cache.Millis]bool{}
@@ -165,9 +167,9 @@ func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, layout *cach
 				t.keys[at].depend(c, i)
 			}
 			if deletes || keepsTTL(c) && (storesDeadlines(cfg) || isEntire(cfg)) {
-				t.keys[at].needed = true // for the reply to DEL, or for its deadline
+				t.keys[at].needed = true // for DEL's reply, or to keep the deadline
 			}
-			if deletes { // the origin may have it in any case
+			if deletes { // the key may exist in the origin even if it is not cached
 				t.keys[at].changed, t.keys[at].replaced = true, true
 			}
 		}
@@ -181,7 +183,7 @@ func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, layout *cach
 	return fault
 }
 
-// mostKeyBytes is the length of all keys and messages in a writeTxn, so that an entry of the log has room for them: see
+// maxKeyBytes limits the total length of a writeTxn's keys and messages, so that they fit in a log entry. See
 // loader.commandsOf.
 const mostKeyBytes = cache.MaxReplicated / 2
 
@@ -244,7 +246,7 @@ func (ld *loader) send(t *writeTxn) (next cache.Absence, fault string) {
 		qs.restore(t, q)
 		return cache.Failed, fault
 	}
-	// If earlier changes have taken the last value for a BLPOP, its client blocks after their end.
+	// If earlier changes took the last value that a BLPOP could pop, its client blocks only after they finish.
 	if t.first.Empty && !t.whole {
 		t.first.Empty = false
 		qs.restore(t, q)
@@ -267,7 +269,7 @@ func (ld *loader) send(t *writeTxn) (next cache.Absence, fault string) {
 		call.Sent = c.sent[n]
 		n++
 	})
-	if nothing && !ld.engine.hasLog() { // in the cache the calls would see the deadline of the copy
+	if nothing && !ld.engine.hasLog() { // run on the cache, the calls would see the copy's deadline
 		c.answer(cache.Sent{Ended: true}, nil)
 		return cache.Awaited, ""
 	}
@@ -292,7 +294,7 @@ func (ld *loader) send(t *writeTxn) (next cache.Absence, fault string) {
 			owner.table.Close(k.Bytes)
 		}
 	}
-	if nothing { // an entry shows that this node still leads the shard, so the reply is right
+	if nothing { // the reply is valid only once an entry proves that this node still leads the shard
 		all.Result = origin.Accepted
 		q.accepted = append(q.accepted, all)
 		ld.install(q)
@@ -343,7 +345,7 @@ func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes
 		key := qs.shard.loader.table.Key(t.originID, v.key.Bytes)
 		w := origin.Effect{Write: origin.Write{Key: key, Delete: !v.Exists, Value: v.Text, Fields: v.Fields}}
 		w.Expects = k.expects
-		w.Differs = cfg.Get != "" && cfg.As == "hash" && v.Fields != nil // only a load shows what set has stored
+		w.Differs = cfg.Get != "" && cfg.As == "hash" && v.Fields != nil // only a load shows what `set` stored
 		k.created = v.Exists && (k.replaced || !k.existed) || !v.Exists && k.emptied
 		if k.retimed && !k.emptied {
 			k.fields = append(k.fields, []byte(origin.DeadlineField))
@@ -367,7 +369,7 @@ func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes
 		case v.Deadline == 0, v.Deadline != k.deadline && !k.retimed && t.ofCopies[v.Deadline]: // after RENAME
 			v.Deadline = new(origin.Found).Deadline(cfg, now, qs.engine.sys.Uint64())
 		case v.Deadline == k.deadline && !k.retimed:
-			w.Keep, v.same, v.Firm = true, true, k.firm // this may be the lifetime of the copy in the cache
+			w.Keep, v.same, v.Firm = true, true, k.firm // an unchanged TTL may belong only to the cached copy
 		default:
 			w.Deadline, v.Firm = v.Deadline, true
 		}
@@ -417,27 +419,27 @@ func (qs *writeQueues) computeCall(t *writeTxn, c *change, call *cache.Call, now
 	return ""
 }
 
-// restore gives the keys of a writeTxn the values in the draft that they had before.
+// restore rolls back a writeTxn's changes to the draft.
 func (qs *writeQueues) restore(t *writeTxn, q *writeQueue) {
 	for _, k := range t.keys {
 		qs.restoreKey(k.Key, q, t.first.Now)
 	}
 }
 
-// restoreKey gives a key the value in the draft that its last change has.
+// restoreKey resets a key in the draft to the value from its last pending change.
 func (qs *writeQueues) restoreKey(k *cache.Key, q *writeQueue, now cache.Millis) {
 	qs.draft.Drop(k)
 	if v := qs.latest(q, k.Bytes); v != nil {
 		qs.draft.Put(k, v)
-	} else if qs.shard.loader.table.Changing(k.Bytes) { // the changes only read it
+	} else if qs.shard.loader.table.Changing(k.Bytes) { // the pending changes only read the key
 		qs.draft.Take(qs.shard.space, k, now)
 	}
 }
 
-// The cached copy of a row may be outdated. So a write through whose result depends on the old value carries that
-// value, and the table compares it. After a conflict the cache drops its copy, and the commands run again.
+// A row's cached copy may be outdated. So a write-through whose result depends on the old value sends that value along,
+// and the database compares it with the row. After a conflict, the cached copy is deleted and the commands run again.
 
-// depend notes how the i-th key of the next call in a writeTxn depends on the value before the writeTxn.
+// depend records how c's effect on its i-th key depends on the value that the key had before the writeTxn.
 func (k *txnKey) depend(c *cache.Call, i int) {
 	if k.overwritten || !c.Alters(i) {
 		return

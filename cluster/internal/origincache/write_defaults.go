@@ -10,17 +10,19 @@ import (
 	"duva/cluster/origin"
 )
 
-// A new row gets the defaults of its table only when the origin has stored it. With write behind, a command that
-// computes with a field which the row lacks so far waits for that. It cannot wait while the origin fails, or within the
-// transaction that creates the row. It is refused then if the column has a preset, and otherwise the field is missing.
+// A new row gets its table's defaults only once the origin has stored it. With write-behind, a command that depends on
+// a field that the row does not have yet waits until then. It cannot wait while the origin is failing, or inside the
+// transaction that creates the row. In those cases it is refused if the column has a preset (a default other than 0 or
+// NULL). Otherwise the field is treated as missing.
 
 // presetOrigin is an origin that knows the defaults of its table.
 type presetOrigin interface {
-	// HasPreset reports whether a column may have another default than 0 or NULL.
+	// HasPreset reports whether a column may have a default other than 0 or NULL.
 	HasPreset(column []byte) bool
 }
 
-// rowOrigin returns the origin of a call whose effect depends on the fields of a row that it writes, or nil.
+// rowOrigin returns the origin of the row that a call writes, if the call's effect depends on the row's fields, or nil
+// otherwise.
 func (e *Engine) rowOrigin(c *cache.Call) *originActor {
 	name := c.Cmd.Name
 	if !origin.ReadsFields(name, c.Args) && !origin.DeletesFields(name) || c.DB != 0 || len(c.Keys) == 0 {
@@ -37,7 +39,7 @@ func (e *Engine) rowOrigin(c *cache.Call) *originActor {
 	return o
 }
 
-// presetAmong returns the first of some columns that has a preset, or nil.
+// presetAmong returns the first of columns that has a preset, or nil.
 func (a *originActor) presetAmong(columns [][]byte) []byte {
 	table, known := a.port.(presetOrigin)
 	for _, column := range columns {
@@ -53,7 +55,8 @@ func fieldsOf(c *cache.Call) [][]byte {
 	return fields
 }
 
-// lacksDefault is lacks for the default of a field. The key of the call is loaded.
+// awaitDefault makes a call wait, or fail, if it needs a column default that is not known yet. Its results are as for
+// loadMissing. The call's key must already be loaded.
 func (h *logHook) lacksDefault(r *commit.Request, c *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
 	o := h.engine.rowOrigin(c)
 	if o == nil || !o.cfg.Behind || !senderOf(r).FromClient() {
@@ -81,7 +84,8 @@ func (h *logHook) lacksDefault(r *commit.Request, c *cache.Call, now cache.Milli
 	return cache.Unknown, ""
 }
 
-// backlogWithout returns the fields of a call that the newest unsent write of its key lacks, and that write's backlog.
+// backlogWithout returns the backlog with the newest unsent write of a call's key, and the call's fields that this
+// write does not have.
 func (e *Engine) backlogWithout(c *cache.Call) (b *backlog, fields [][]byte) {
 	if b = e.unsentBacklog(&c.Keys[0]); b == nil {
 		return nil, nil
@@ -93,7 +97,8 @@ func (e *Engine) backlogWithout(c *cache.Call) (b *backlog, fields [][]byte) {
 	return b, slices.DeleteFunc(fieldsOf(c), u.HasField)
 }
 
-// mayAwait reports whether a request may wait for a backlog: while the origin works, and for its timeout at most.
+// mayAwait reports whether a request may wait for a backlog. It may while the origin works, for up to the origin's
+// timeout.
 func (a *originActor) mayAwait(b *backlog, r *commit.Request) bool {
 	since := b.Oldest()
 	if r.Batch.Waits > 0 && r.Batch.Stall != nil {
@@ -102,14 +107,14 @@ func (a *originActor) mayAwait(b *backlog, r *commit.Request) bool {
 	return b.failure == nil && !senderOf(r).MayBlock() && a.engine.now()-since < a.cfg.Timeout.Milliseconds()
 }
 
-// holdForDefault is Park for a request that lacksDefault has stopped.
+// holdForDefault parks a request that awaitDefault has stopped.
 func (h *logHook) holdForDefault(r *commit.Request) {
 	h.Forget()
 	h.engine.stall(r.Batch)
 	h.log.hold(r)
 }
 
-// awaitsRow reports whether such a request has to wait further.
+// awaitsRow reports whether a request parked by holdForDefault must keep waiting.
 func (l *Log) awaitsRow(r *commit.Request) bool {
 	if r.Batch.Waits == 0 || !l.Leads() {
 		return false
@@ -126,7 +131,7 @@ func (l *Log) awaitsRow(r *commit.Request) bool {
 	return false
 }
 
-// presetRefusal is refusesInTxn for all calls of a writeTxn. Its keys are loaded.
+// presetRefusal returns the first error from refusesInTxn for a writeTxn's calls. The keys must already be loaded.
 func (ld *loader) presetRefusal(t *writeTxn, q *writeQueue) (fault string) {
 	t.each(func(c *cache.Call) {
 		if o := ld.engine.rowOrigin(c); o != nil && fault == "" {
@@ -137,8 +142,9 @@ func (ld *loader) presetRefusal(t *writeTxn, q *writeQueue) (fault string) {
 	return fault
 }
 
-// refusesInTxn returns an error if the transaction that begins with first creates a row, and c needs a preset of it.
-// exists says whether the row exists before the transaction. HSETNX needs none: the row is inserted with its value.
+// refusesInTxn returns an error if the transaction that starts with first creates a row, and c needs one of that row's
+// presets. exists says whether the row exists before the transaction. HSETNX needs no preset, because the row is
+// inserted with its value.
 func (a *originActor) refusesInTxn(first, c *cache.Call, exists bool) (fault string) {
 	onlyInserts := c.Cmd.KeyAccess == "RW insert"
 	if onlyInserts || a.presetAmong(fieldsOf(c)) == nil {

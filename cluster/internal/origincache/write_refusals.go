@@ -10,11 +10,11 @@ import (
 	"duva/config"
 )
 
-// A write behind has its reply before the origin sees it, so it is refused beforehand if the origin cannot store its
-// value. The leader does so if the arguments suffice. Otherwise, as for RENAME, each replica decides when it applies
-// the entry, whose preamble has the forms of the origins.
+// A write-behind is acknowledged before the origin sees it, so it must be refused up front if the origin cannot store
+// its value. The leader does this if it can tell from the arguments. Otherwise, as with RENAME, each replica decides
+// when it applies the entry, whose preamble includes each origin's cache.OriginForm.
 
-// form returns the values that the origin stores.
+// form returns the kinds of values that the origin can store.
 func (a *originActor) form() (form cache.OriginForm) {
 	table, known := a.port.(origin.Tabular)
 	switch rows := known && table.StoresRows(); {
@@ -40,7 +40,7 @@ func storesDeadlines(cfg *config.Origin) bool {
 	return cfg != nil && cfg.Writes() && cfg.Expires != "" && cfg.Expires != "no"
 }
 
-// recordsDeadlines reports whether replicas take each PEXPIREAT for a key of an origin as the write of a client.
+// recordsDeadlines reports whether replicas treat every PEXPIREAT on the origin's keys as a client write.
 func recordsDeadlines(cfg *config.Origin) bool { return storesDeadlines(cfg) && cfg.Behind }
 
 // keepsTTL reports whether a call replaces values and keeps their deadlines.
@@ -65,8 +65,8 @@ func (bs *backlogs) Form(key []byte) cache.OriginForm {
 	return 0
 }
 
-// formsSign begins the last word of a preamble, which has formZero plus the form of each origin. Earlier releases take
-// it for a further origin without `write behind`, which has no effect.
+// The last word of a preamble is formsSign followed by one byte per origin, which is formZero plus the origin's form.
+// Earlier releases parse it as one more origin without `write behind`, which has no effect.
 const (
 	formsSign = '~'
 	formZero  = 'A'
@@ -80,7 +80,7 @@ func (e *Engine) formsWord() []byte {
 	return word
 }
 
-// refusal returns the error for a write of a client that must not enter the log, or "".
+// refusal returns the error for a client write that must not enter the log, or "".
 func (h *logHook) refusal(c *cache.Call, now cache.Millis) string {
 	for i := 0; i < len(c.Keys) && c.Cmd.Flags&cache.Write != 0; i++ {
 		k := &c.Keys[i]
@@ -96,7 +96,7 @@ func (h *logHook) refusal(c *cache.Call, now cache.Millis) string {
 			return "ORIGIN refused: the key has an unsent write of the earlier line " + b.pattern + ", which would " +
 				"overwrite this one; start with that line and send ORIGIN WAIT, or see ORIGIN UNSENT and ORIGIN DROP"
 		}
-		if !o.cfg.Behind || c.Cmd.Flags&cache.Module != 0 || c.Cmd.Handler != nil { // these have errors of their own
+		if !o.cfg.Behind || c.Cmd.Flags&cache.Module != 0 || c.Cmd.Handler != nil { // checked elsewhere
 			continue
 		}
 		fault := cmp.Or(deletionRefusal(c, o.cfg, now), o.form().Refusal(nil, c, i))
@@ -107,20 +107,20 @@ func (h *logHook) refusal(c *cache.Call, now cache.Millis) string {
 	return ""
 }
 
-// A flush or a deadline drops only the copy of a key, and its origin keeps the value. Neither must reach the origin as
-// a deletion, and no later write must take the missing copy for a missing value.
+// A flush or an expiration drops only a key's cached copy, and the origin keeps the value. Neither may reach the origin
+// as a deletion, and no later write may mistake the missing copy for a missing value.
 
 // forever is later than any deadline.
 const forever cache.Millis = math.MaxInt64
 
-// namedDeadline returns the deadline that the arguments of a call have for its keys, or forever.
+// namedDeadline returns the deadline that a call's arguments specify for its keys, or forever.
 func namedDeadline(c *cache.Call, now cache.Millis) cache.Millis {
 	var options [][]byte
 	if c.Cmd.Has(cache.TakesUnixTime) {
 		now = 0
 	}
 	switch cmd := c.Cmd; {
-	case cmd.Group == "hash": // its deadlines are those of fields
+	case cmd.Group == "hash": // hash commands set deadlines on fields, not keys
 	case cmd.Has(cache.TakesSeconds):
 		return deadlineAfter(now, c.Args[2], 1000)
 	case cmd.Has(cache.TakesMillis):
@@ -135,11 +135,11 @@ func namedDeadline(c *cache.Call, now cache.Millis) cache.Millis {
 		return deadlineAfter(now, c.Args[2], 1)
 	case cmd.Has(cache.TakesLifetime):
 		options = c.SetOptions()
-		if options == nil { // no value stands before them
+		if options == nil { // the options directly follow the key
 			options = c.Args[2:]
 		}
 	}
-	for i := len(options) - 1; i > 0; i-- { // the last one counts
+	for i := len(options) - 1; i > 0; i-- { // the last option wins
 		switch name, number := options[i-1], options[i]; {
 		case !isPositive(number):
 		case cache.Is(name, "ex"):
@@ -160,7 +160,7 @@ func isPositive(number []byte) bool {
 	return ok && n > 0
 }
 
-// deadlineAfter adds a number of units to a time. A negative number counts as 0, and an invalid one gives forever.
+// deadlineAfter returns from plus number times unit. A negative number counts as 0, and an invalid one gives forever.
 func deadlineAfter(from cache.Millis, number []byte, unit cache.Millis) cache.Millis {
 	n, ok := cache.ParseInt(number)
 	if !ok || n > (forever-from)/unit {
@@ -197,10 +197,10 @@ func pastDeadlineFault(cfg *config.Origin) string {
 		"origin; give it a later one, or use DEL"
 }
 
-// dropRefusal returns the error for a transaction that drops a copy and then needs it for a write to an origin, or "".
-// No key is loaded in the middle of a transaction.
+// dropRefusal returns the error for a transaction that drops a cached copy and then needs it for a write to an origin,
+// or "". Keys cannot be loaded in the middle of a transaction.
 func (e *Engine) dropRefusal(first *cache.Call, now cache.Millis) string {
-	flushed, dropped := false, map[uint64]bool{} // by the hash of a key; false: it has been replaced since
+	flushed, dropped := false, map[uint64]bool{} // by key hash; false if the key was replaced afterwards
 	for c := first; c != nil; c = c.Next {
 		if flushesCopies(c) && e.hasLog() { // without a log, the flush runs after the writes
 			flushed = true

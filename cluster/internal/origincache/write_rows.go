@@ -11,11 +11,12 @@ import (
 	"duva/cluster/origin"
 )
 
-// A row may have more than the write that has changed it: a new one gets defaults, for example. The next HINCRBY would
-// overwrite them. So the origin returns such rows with the end of the store (origin.Write.Differs), and they take the
-// place of the written values. If that is not possible, the cache forgets the key.
+// A row may contain more than what was written to it. A new row gets defaults, for example, which the next HINCRBY
+// would overwrite if the cache did not have them. So the origin returns such rows with the result of the store
+// (origin.Write.Differs), and they replace the written values. If that is not possible, the key is deleted from the
+// cache.
 
-// takeRows gives changes that were written through the rows of their store.
+// takeRows replaces the values of write-through changes with the rows that their store returned.
 func (ld *loader) takeRows(q *writeQueue, ended []*origin.Change, writes []origin.Write) {
 	e, rows := ld.engine, map[string]*origin.Found{}
 	for i := range writes {
@@ -32,7 +33,7 @@ func (ld *loader) takeRows(q *writeQueue, ended []*origin.Change, writes []origi
 			owner := e.loaderOf(&v.key)
 			switch row, differs := rows[string(v.key.Bytes)]; {
 			case !differs || all.Result != origin.Accepted:
-			case row == nil || q.Has(v.key.Bytes): // later changes have begun with the written value
+			case row == nil || q.Has(v.key.Bytes): // later changes already build on the written value
 				owner.table.Noticed(v.key.Bytes)
 			default:
 				owner.table.Close(v.key.Bytes)
@@ -48,7 +49,8 @@ func (ld *loader) takeRows(q *writeQueue, ended []*origin.Change, writes []origi
 	}
 }
 
-// asWritten reports whether a row that was read back is the hash of a write, so that the next changes can build on it.
+// asWritten reports whether the row that was read back equals the hash that was written, so that later changes can
+// build on it.
 func asWritten(w *origin.Write) bool {
 	if w.Row == nil || w.Row.Firm || !w.Partial || w.Fields == nil || len(w.Fields) != len(w.Row.Fields) {
 		return false
@@ -65,23 +67,24 @@ func asWritten(w *origin.Write) bool {
 	return true
 }
 
-// returnedRows has the rows of keys with `write behind` until the log knows them, which is when the origin has all
-// writes of the key. So it has no more keys than the backlog. A row is nil if it is not known.
+// returnedRows holds the rows returned for write-behind keys until they are written to the log, which happens once all
+// of a key's writes have reached the origin. It therefore never has more keys than the backlog. A nil row is unknown.
 type returnedRows map[string]*origin.Found
 
-// ask makes the origin return the rows that earlier stores have returned, because these writes outdate them.
+// ask marks the writes whose rows are in r, so that the origin returns those rows again. The writes make the earlier
+// rows outdated.
 func (r returnedRows) ask(writes []origin.Write) {
 	for i := range writes {
 		_, writes[i].Differs = r[string(writes[i].Name)]
 	}
 }
 
-// takeRows notes the rows of a store that has brought the origin up to a number.
+// takeRows records the rows returned by a store, after which the origin has all writes up to number to.
 func (b *backlog) takeRows(m *storeRequest, to uint64) {
 	if b.rows == nil {
 		b.rows = returnedRows{}
 	}
-	if m.err != nil || len(m.writes) == 0 { // another store has arrived, and its answer is lost
+	if m.err != nil || len(m.writes) == 0 { // another store succeeded, but its response was lost
 		for _, u := range b.Unsent(max(b.arrived, b.Stored)+1, max(b.arrived, b.Stored, to)) {
 			if _, known := b.rows[string(u.Name)]; known || b.to.cfg.Table != "" && (u.Fields != nil || u.Partial) {
 				b.rows[string(u.Name)] = nil
@@ -107,12 +110,13 @@ func (e *Engine) ageStored(b *backlog) {
 	}
 }
 
-// mostRowBytes is the size of the rows in one record. The cache forgets the keys of further ones.
+// maxRowBytes limits the total size of the rows in one record. The keys of further rows are deleted from the cache.
 const mostRowBytes = 1 << 20
 
-// rowsOf returns the rows for the next `backlog arrived`, and their keys. Each row is these arguments:
+// rowsOf returns the rows for the next `backlog arrived` record, and their keys. Each row is encoded as these
+// arguments:
 //
-//	number of its write, deadline or 0, n, and n arguments for cache.Load; with none the cache forgets the key
+//	its write's number, deadline or 0, n, and n arguments for cache.Load; if n is 0, the cached key is deleted
 func (e *Engine) rowsOf(b *backlog) (keys []cache.Key, args []string) {
 	maps.DeleteFunc(b.rows, func(key string, _ *origin.Found) bool { return b.Newest([]byte(key)) == nil })
 	if len(b.rows) == 0 || e.server.Level() < level.Terms {
@@ -143,8 +147,8 @@ func (e *Engine) rowsOf(b *backlog) (keys []cache.Key, args []string) {
 	return keys, args
 }
 
-// storeRows gives keys the rows in args: see rowsOf. last are the writes that have arrived and whose keys have no newer
-// one. It returns false if args are damaged.
+// storeRows caches the rows in args, which rowsOf encoded. last holds the writes that have reached the origin and are
+// the newest for their keys. storeRows returns false if args are malformed.
 func storeRows(space *cache.Space, last []*origin.Owed, args [][]byte, now cache.Millis) (ok bool) {
 	for len(args) >= 3 {
 		number, _ := cache.ParseInt(args[0])
