@@ -2,7 +2,7 @@ package cache
 
 import "duva/cache/internal/bloom"
 
-// bloomCommands are the commands for Bloom filters. Since is the version of RedisBloom.
+// bloomCommands defines the Bloom filter commands. Since holds the RedisBloom version that introduced each one.
 var bloomCommands = []Command{
 	{Name: "bf.add", Syntax: "key item", Flags: Write | DenyOOM | Module, Level: 4, KeyAccess: "RW insert",
 		Run: moduleRun(bloom.Add), growth: moduleGrowth(bloom.AddGrowth),
@@ -31,16 +31,18 @@ var bloomCommands = []Command{
 		Group: "bloom", Since: "1.0.0", Complexity: "O(N) where N is the size of the chunk", Summary: "Returns a Bloom filter in chunks for BF.LOADCHUNK"},
 }
 
-// IsBloomFull reports whether an error reply says that a Bloom filter is full, and would be full in Redis too.
+// IsBloomFull reports whether reply is the error for a full Bloom filter, in a case where it would be full in Redis
+// too.
 func IsBloomFull(reply string) bool { return bloom.IsFull(reply) }
 
-// BloomDefaults describe a Bloom filter that is created without options. The zero value has the defaults of Redis.
+// BloomDefaults holds the parameters for Bloom filters that are created without options. The zero value selects Redis's
+// defaults.
 type BloomDefaults struct {
 	Rate     float64 // bf-error-rate
 	Capacity int64   // bf-initial-size
 }
 
-// BloomDefaultsOf converts the values of the settings.
+// BloomDefaultsOf returns the BloomDefaults for the given values of bf-error-rate and bf-initial-size.
 func BloomDefaultsOf(rate float64, capacity int64) BloomDefaults {
 	if rate == bloom.DefaultRate && capacity == bloom.DefaultCapacity {
 		return BloomDefaults{}
@@ -48,7 +50,8 @@ func BloomDefaultsOf(rate float64, capacity int64) BloomDefaults {
 	return BloomDefaults{rate, capacity}
 }
 
-// SetBloomDefaults changes the defaults for all following commands. All replicas must run a command with the same ones.
+// SetBloomDefaults sets the defaults for all later commands. Every replica must run a given command with the same
+// defaults.
 func (s *Space) SetBloomDefaults(to BloomDefaults) {
 	for _, st := range s.stores {
 		st.bloom = to

@@ -2,20 +2,21 @@ package cache
 
 import "time"
 
-// Run measures the time of each call that can be slow. A look at the clock takes as long as a GET, so quick calls
-// share the rest of the time of their batch. A call is quick if its command is, if its values and its reply are short,
-// and if it has met nothing laborious. The only call of a batch needs no look either, because it has the batch's time.
+// Run times a call individually only if the call can be slow. Reading the clock costs as much as a GET, so quick calls
+// share whatever remains of their batch's time instead. A call is quick if its command is quick, its arguments and
+// reply are short, and it ran into no expensive work. A batch with a single call needs no extra clock read either,
+// because the call's time is the batch's time.
 
-// Timing describes the calls of a batch that have a time of their own.
+// Timing summarizes the calls in a batch that were timed individually.
 type Timing struct {
-	Calls int           // their part of Batch.Ran
-	Spent time.Duration // their part of Batch.Spent
+	Calls int           // how many of the calls in Batch.Ran were timed
+	Spent time.Duration // how much of Batch.Spent those calls took
 
-	// Began is the present value of Batch.Clock, if the caller of Run has it anyway. Run resets it to 0.
+	// Began lets Run's caller pass in a current reading of Batch.Clock if it already has one. Run resets it to 0.
 	Began time.Duration
 }
 
-// pace says whether a command can be slow although its arguments and its reply are short.
+// pace says whether a command can be slow even when its arguments and reply are short.
 type pace uint8
 
 const (
@@ -25,14 +26,15 @@ const (
 )
 
 const (
-	quickBytes    = 4 << 10 // limits the values of a quick call, and its reply
-	argumentBytes = 128     // that each value counts beside its length
+	quickBytes    = 4 << 10 // limit on a quick call's arguments, and separately on its reply
+	argumentBytes = 128     // added to the length of each argument
 )
 
 func (c *Command) derivePace() pace {
 	readsOrPops := c.Flags&ReadOnly != 0 || c.Has(Pops)
 	switch {
-	case c.Flags&SkipSlowlog != 0 && c.Categories&CategoryTransaction != 0: // EXEC, whose commands are other calls
+	// EXEC: its queued commands are separate calls
+	case c.Flags&SkipSlowlog != 0 && c.Categories&CategoryTransaction != 0:
 		return alwaysQuick
 	case c.Long || c.Flags&Module != 0 || c.FirstKey == 0:
 		return anyPace
@@ -44,7 +46,7 @@ func (c *Command) derivePace() pace {
 	return anyPace
 }
 
-// seemsQuick reports whether a call that has not run yet is quick as far as its request tells.
+// seemsQuick reports whether a call that has not run yet looks quick, judging by its command and arguments.
 func (c *Call) seemsQuick() bool {
 	if c.Cmd.pace == anyPace {
 		return false
@@ -56,7 +58,8 @@ func (c *Call) seemsQuick() bool {
 	return bytes < quickBytes
 }
 
-// noteLabor sets Call.laborious for a command that is mostlyQuick and has just run.
+// noteLabor sets Call.laborious if a mostlyQuick command that has just run decompressed a value or may have updated a
+// search index.
 func (s *Space) noteLabor(c *Call) {
 	for i := range c.Keys {
 		st := s.store(&c.Keys[i])
@@ -66,11 +69,11 @@ func (s *Space) noteLabor(c *Call) {
 	}
 }
 
-// stopwatch measures the calls of one Run.
+// stopwatch times the calls of one Run.
 type stopwatch struct {
-	batch *Batch        // nil: it measures nothing
-	last  time.Duration // the last look at the clock
-	ran   int           // Batch.Ran of a call that can begin with that look
+	batch *Batch        // nil if timing is disabled
+	last  time.Duration // the most recent clock reading
+	ran   int           // if Batch.Ran equals this, no call has run since that reading
 }
 
 func (b *Batch) stopwatch() stopwatch {
@@ -82,29 +85,29 @@ func (b *Batch) stopwatch() stopwatch {
 	if began == 0 {
 		return stopwatch{b, b.Clock(), b.Ran}
 	}
-	return stopwatch{b, began, -1} // the caller may have evicted keys since then
+	return stopwatch{b, began, -1} // -1 because the caller may have evicted keys since began
 }
 
-// start precedes a call that is known to need a time of its own. If that shows only afterwards, its time includes the
-// quick calls since the last look.
+// start is called before a call that is known to need its own timing. If the need only becomes clear afterwards, the
+// call's time also includes the quick calls since the last clock reading.
 func (w *stopwatch) start() {
 	if b := w.batch; b != nil && w.ran != b.Ran {
 		w.last = b.Clock()
 	}
 }
 
-// pause follows a slice of a call.
+// pause is called after each slice of a call, and charges the elapsed time to the call.
 func (w *stopwatch) pause(c *Call) {
 	if b := w.batch; b != nil {
 		now := b.Clock()
-		spent := max(now-w.last, 1) // 0 would mean that the call has no time
+		spent := max(now-w.last, 1) // 0 would mean that the call was not timed
 		c.Spent += spent
 		b.Timing.Spent += spent
 		c.laborious, w.last = true, now
 	}
 }
 
-// stop follows a complete call that Batch.Ran does not count yet.
+// stop is called when a call completes, before it is counted in Batch.Ran.
 func (w *stopwatch) stop(c *Call) {
 	if b := w.batch; b != nil {
 		w.pause(c)

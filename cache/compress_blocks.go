@@ -10,21 +10,23 @@ import (
 	"duva/cache/types"
 )
 
-// A compressed leaf has the vlen of a compressed record, with the length of its used part:
+// A compressed leaf has the same vlen word as a compressed record, where the raw length is that of the leaf's used
+// part:
 //
 //	+------------+----------------------+-----------+------------+===========================================+========+
 //	| number (4) | blockMark | vlen (4) | bytes (3) | length (1) | compressed bytes, or the number of a blob | filter |
 //	+------------+----------------------+-----------+------------+===========================================+========+
 //
-// bytes is the size of the raw block. Each annex numbers its dictionaries itself, so it can pass to another owner.
-// length is that of the filter, which only a leaf of a list has, and only as far as its cell has room left.
+// "bytes" is the size of the raw block. "length" is the length of the filter. Only list leaves have a filter, and it
+// gets whatever room is left in the cell. Each annex numbers its own dictionaries, so that it can be handed to another
+// owner.
 const (
 	leafHeader     = blockHeader + 4
 	filterLengthAt = leafHeader - 1
 	rawBytesMask   = 1<<24 - 1
 )
 
-// sharedLeaf is the length up to which a leaf may have several elements.
+// sharedLeaf is the maximum length of a leaf that holds more than one element.
 const sharedLeaf = 1 << 10
 
 // home returns the store that owns the blocks.
@@ -42,13 +44,13 @@ func (m *containers) cellID(r ref) cellID {
 	return cellID(r)
 }
 
-// header returns the cell of a block, and its word with blockMark.
+// header returns a block's cell, and the header word that contains blockMark.
 func (m *containers) header(block uint32) (r ref, vlen uint32) {
 	r = *m.cells.at(block - 1)
 	return r, binary.LittleEndian.Uint32(m.st.slabs.At(r)[4:])
 }
 
-// rawBytes returns the size that a compressed leaf had as a raw block.
+// rawBytes returns the size of a compressed leaf's block before it was compressed.
 func (m *containers) rawBytes(r ref) int {
 	return int(binary.LittleEndian.Uint32(m.st.slabs.At(r)[blockHeader:]) & rawBytesMask)
 }
@@ -61,31 +63,31 @@ func (m *containers) dictionary(block uint32) *dictcodec.Dictionary {
 	return nil
 }
 
-// filter returns the filter in the cell of a compressed leaf.
+// filter returns the filter that is stored at the end of a compressed leaf's cell.
 func (m *containers) filter(r ref) []byte {
 	cell := m.st.slabs.At(r)[:m.st.slabs.Size(r)]
 	return cell[len(cell)-int(cell[filterLengthAt]):]
 }
 
-// readCell returns a compressed leaf that is about to be decoded.
+// readCell returns a reference to a compressed leaf, and records that the current call is decoding it.
 func (m *containers) readCell(block uint32) compressedCell {
 	r, vlen := m.header(block)
 	z := m.home().compression
 	z.leafDictionary, z.begun = m.leaves.slotOf(vlen).dictionary, true
-	// A queue soon uses the number and the cell of a leaf again, so the name includes some of its bytes.
+	// A queue quickly reuses block numbers and cells, so mix some of the leaf's content into its name.
 	name := block + vlen*binary.LittleEndian.Uint32(m.st.slabs.At(r)[leafHeader:])
 	return compressedCell{m.st, &m.leaves, m.cellID(r), vlen, name}
 }
 
-// decode is At for a compressed leaf.
+// decode implements At for a compressed leaf.
 func (m *containers) decode(block uint32) []byte {
 	home, c := m.home(), m.readCell(block)
 	home.containers.decoded += c.length()
 	return home.decode(&c)
 }
 
-// compressLeaf compresses a leaf with a dictionary, unless it is about as small as it is. It returns the length of the
-// leaf if that was work.
+// compressLeaf compresses a leaf with d, unless that would save too little. It returns the work done, which is the
+// leaf's length if the encoder ran.
 func compressLeaf(kind Kind, leaf types.Leaf, d *dictcodec.Dictionary) (work int) {
 	m := blocksOf(leaf.Memory)
 	if d == nil || m.dictionary(leaf.Block) == d {
@@ -112,7 +114,8 @@ func compressLeaf(kind Kind, leaf types.Leaf, d *dictcodec.Dictionary) (work int
 	return len(value)
 }
 
-// replaceLeaf stores the compressed form of a leaf with the bytes of value, unless there are too many dictionaries.
+// replaceLeaf replaces a leaf with compressed, which is the encoding of value. It does nothing if no dictionary slot is
+// free.
 func replaceLeaf(kind Kind, leaf types.Leaf, d *dictcodec.Dictionary, compressed, value []byte, raw int) {
 	m := blocksOf(leaf.Memory)
 	old, _ := m.header(leaf.Block)
@@ -129,7 +132,7 @@ func replaceLeaf(kind Kind, leaf types.Leaf, d *dictcodec.Dictionary, compressed
 	m.release(old)
 }
 
-// placeCompressed gives a block a new cell with compressed bytes. It returns false if there are too many dictionaries.
+// placeCompressed points a block at a new cell that holds compressed. It returns false if no dictionary slot is free.
 func (m *containers) placeCompressed(block uint32, d *dictcodec.Dictionary, compressed []byte, length, raw int) bool {
 	number, ok := m.leaves.numberOf(d)
 	if !ok {
@@ -152,7 +155,7 @@ func (m *containers) placeCompressed(block uint32, d *dictcodec.Dictionary, comp
 	return true
 }
 
-// countCompressed adds a leaf to the figures, or subtracts it if the sign is -1.
+// countCompressed adds a leaf to the statistics, or subtracts it if sign is -1.
 func (m *containers) countCompressed(r ref, vlen uint32, sign int) {
 	if m.annex != nil {
 		m.annex.change()
@@ -162,7 +165,7 @@ func (m *containers) countCompressed(r ref, vlen uint32, sign int) {
 	}
 }
 
-// releaseCompressed frees all of a compressed leaf but its cell.
+// releaseCompressed frees everything that belongs to a compressed leaf except its cell.
 func (m *containers) releaseCompressed(r ref, vlen uint32) {
 	m.countCompressed(r, vlen, -1)
 	if vlen&isExternal != 0 {
@@ -220,7 +223,7 @@ func (leafCompressor) Copy(to, from types.Memory, block uint32) uint32 {
 func (leafCompressor) Prefix(memory types.Memory, block uint32, need func([]byte) int) []byte {
 	m := blocksOf(memory)
 	home, c := m.home(), m.readCell(block)
-	if c.length() <= sharedLeaf { // to read the name of a long value is no use of that value
+	if c.length() <= sharedLeaf { // reading the field name of a long value doesn't count as an access
 		if whole := home.warmCopy(&c); whole != nil {
 			home.containers.decoded += len(whole)
 			return whole

@@ -5,14 +5,14 @@ import (
 	"duva/resp"
 )
 
-// decoding has the values and leaves that the present call has decoded.
+// decoding holds the values and leaves that the current call has decoded.
 type decoding struct {
 	begun bool
 	arena []byte
-	last  [4]decodedCell // the search for a field goes back and forth between leaves
-	count int            // of the cells that have been added to last
+	last  [4]decodedCell // recently decoded cells; a field lookup alternates between leaves
+	count int            // number of cells added to last
 
-	leafDictionary *dictcodec.Dictionary // of the last leaf; nil: there was none
+	leafDictionary *dictcodec.Dictionary // dictionary of the last leaf decoded, or nil
 }
 
 type decodedCell struct {
@@ -20,13 +20,13 @@ type decodedCell struct {
 	value []byte
 }
 
-// arenaBytes is the size of an arena. A call that decodes more takes a new one, and leaves this one to the garbage
-// collector. So decoded bytes stay valid, but a long MGET does not keep them all.
+// arenaBytes is the size of a decoding arena. A call that fills an arena allocates a new one and leaves the old one to
+// the garbage collector. That way decoded bytes stay valid, but a long MGET does not pin all of them.
 const arenaBytes = 32 << 10
 
 // compressedCell refers to a compressed record or leaf.
 type compressedCell struct {
-	in    *store // whose slabs have it
+	in    *store // the store whose slabs hold the cell
 	cells *compressedCells
 	id    cellID
 	vlen  uint32
@@ -39,7 +39,7 @@ func (st *store) compressedRecord(s *place, vlen uint32) compressedCell {
 
 func (c *compressedCell) length() int { return int(c.vlen & rawLengthMask) }
 
-// decodeInto needs a buffer with room for the value and dictcodec.Slack.
+// decodeInto decodes the cell into buffer, which must have room for the value plus dictcodec.Slack.
 func (c *compressedCell) decodeInto(buffer []byte) []byte {
 	if c.slot().edited {
 		v := c.value()
@@ -47,7 +47,7 @@ func (c *compressedCell) decodeInto(buffer []byte) []byte {
 	}
 	compressed, _ := c.in.payload(ref(c.id), c.vlen)
 	value, ok := c.slot().dictionary.Decode(buffer[:c.length()+dictcodec.Slack], compressed)
-	if !ok { // it was decoded before it was stored
+	if !ok { // the encoding was verified before it was stored
 		panic("cache: a compressed value is damaged in memory")
 	}
 	return value
@@ -58,8 +58,8 @@ func (st *store) decodeRecord(s *place, vlen uint32) []byte {
 	return st.decode(&c)
 }
 
-// decode returns the raw bytes of a cell. They are valid until the end of the call. Like those of a blob,
-// resp.OwnedBytes or more have memory of their own.
+// decode returns a cell's raw bytes, which are valid until the end of the call. As with blobs, a value of at least
+// resp.OwnedBytes gets its own allocation.
 func (st *store) decode(c *compressedCell) []byte {
 	z, length := st.compression, c.length()
 	if value := z.decoded(c.id); value != nil {
@@ -81,7 +81,7 @@ func (st *store) decode(c *compressedCell) []byte {
 	return value
 }
 
-// decoded returns the raw bytes of a cell if the call has just decoded it, or else nil.
+// decoded returns a cell's raw bytes if the current call decoded it recently, and nil otherwise.
 func (d *decoding) decoded(cell cellID) []byte {
 	for i := range min(d.count, len(d.last)) {
 		if d.last[i].cell == cell {
@@ -91,7 +91,7 @@ func (d *decoding) decoded(cell cellID) []byte {
 	return nil
 }
 
-// arenaRoom returns the free part of an arena, which suffices to decode a short value.
+// arenaRoom returns free arena space that is large enough to decode a short value of the given length.
 func (st *store) arenaRoom(length int) []byte {
 	z := st.compression
 	if cap(z.arena)-len(z.arena) < length+dictcodec.Slack {
@@ -101,7 +101,8 @@ func (st *store) arenaRoom(length int) []byte {
 	return z.arena[len(z.arena):]
 }
 
-// warmCopy counts a read of a cell. It returns the raw bytes if the cell is warm or becomes so, and otherwise nil.
+// warmCopy records a read of a cell. It returns the raw bytes if the cell is warm or has just become warm, and nil
+// otherwise.
 func (st *store) warmCopy(c *compressedCell) []byte {
 	w, length := &st.compression.warm, c.length()
 	if length < shortestCopy {
@@ -134,15 +135,16 @@ func (it item) appendCompressed(r *resp.Reply) {
 	}
 }
 
-// borrow passes the raw bytes of a compressed item to a function that neither keeps them nor decodes others. It leaves
-// no garbage, and does not count as a use.
+// borrow decodes a compressed item and passes the raw bytes to use, which must not retain them or decode other values.
+// It creates no garbage, and does not count as an access.
 func (it item) borrow(use func(value []byte)) {
 	st := it.d.st
 	c := st.compressedRecord(it.s, st.header(it.s))
 	st.withBuffer(c.length(), func(buffer []byte) { use(c.decodeInto(buffer)) })
 }
 
-// withBuffer lends the room to decode a value to a function that decodes no other.
+// withBuffer calls use with a temporary buffer for decoding a value of the given length. use must not decode any other
+// value.
 func (st *store) withBuffer(length int, use func(buffer []byte)) {
 	switch {
 	case length < resp.OwnedBytes:
@@ -157,7 +159,7 @@ func (st *store) withBuffer(length int, use func(buffer []byte)) {
 	}
 }
 
-// forgetDecoded must be called when a compressed cell is freed or moved, because another one may take its place.
+// forgetDecoded must be called when a compressed cell is freed or moved, because another value may reuse the cell.
 func (d *decoding) forgetDecoded() {
 	if d.count > 0 {
 		clear(d.last[:])
@@ -165,7 +167,7 @@ func (d *decoding) forgetDecoded() {
 	}
 }
 
-// endDecoding lets the next call use the arenas of some keys again.
+// endDecoding resets the arenas of the stores that own keys, so that the next call can reuse them.
 func (s *Space) endDecoding(keys []Key) {
 	if len(s.stores) == 1 {
 		s.stores[0].endDecoding()
@@ -178,7 +180,7 @@ func (s *Space) endDecoding(keys []Key) {
 
 func (st *store) endDecoding() {
 	z := st.compression
-	if z != nil && z.begun && len(st.jobs) == 0 { // a job may have paused with decoded bytes
+	if z != nil && z.begun && len(st.jobs) == 0 { // a paused job may still refer to decoded bytes
 		z.dropDecoded()
 	}
 }

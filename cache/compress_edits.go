@@ -2,22 +2,23 @@ package cache
 
 import "duva/cache/internal/dictcodec"
 
-// An edit leaves its value raw and warm, so that a busy counter in a hash is not compressed at each HINCRBY. Each edit
-// lies between beginEdit and endEdit, which carry the warm value over to the new record. Most small edits of a long
-// compressed string need none of this: see compress_parts.go.
+// An edit leaves its value raw and warm, so that a hash with a busy counter is not recompressed on every HINCRBY. Every
+// edit is bracketed by beginEdit and endEdit, which carry the warmValue over to the new record. Most small edits to a
+// long compressed string bypass all of this; see compress_parts.go.
 
-// edit is the state of a value before the present edit.
+// edit holds the state that a value had before the current edit.
 type edit struct {
-	warmValue      // its dictionary is nil unless the value was warm or compressed
-	rawLength  int // -1 unless it was raw and warm
+	warmValue      // dictionary is nil unless the value was warm or compressed
+	rawLength  int // -1 unless the value was raw and warm
 	debt, hand int // see limitEdits
-	extensions int // see mostExtensions
+	extensions int // see maxExtensions
 }
 
-// longEdit is the length from which a raw value is not compressed just because the pool has no room for its edits.
+// A raw value of at least longEdit bytes is left raw, and does not become warm, if the pool has no room for it.
+// Otherwise every edit would compress it.
 const longEdit = 16 << 10
 
-// rawWarm returns the warm value of a raw item, or nil.
+// rawWarm returns the item's warmValue if the item is raw and warm, and nil otherwise.
 func (it item) rawWarm() *warmValue {
 	z := it.d.st.compression
 	if z == nil || z.warm.records == 0 {
@@ -29,7 +30,7 @@ func (it item) rawWarm() *warmValue {
 	return nil
 }
 
-// beginEdit precedes a change that leaves a value raw. The store must compress.
+// beginEdit is called before a change that leaves the value raw. st.compression must not be nil.
 func (it item) beginEdit() {
 	st := it.d.st
 	z, e := st.compression, &st.compression.edit
@@ -44,7 +45,7 @@ func (it item) beginEdit() {
 	}
 }
 
-// valueMemory returns the memory of the cell and of the value's blob.
+// valueMemory returns the memory used by the item's cell and by its blob, if any.
 func (it item) valueMemory() int {
 	st := it.d.st
 	if it.s.meta&metaBlob != 0 {
@@ -53,13 +54,13 @@ func (it item) valueMemory() int {
 	return st.slabs.Size(it.s.ref) + max(it.externalBytes()-blobOverhead, 0)
 }
 
-// makeEditable is beginEdit for a change of a value in its own memory.
+// makeEditable calls beginEdit and decompresses the value, so that it can be modified in place.
 func (it item) makeEditable() {
 	it.beginEdit()
 	it.expand()
 }
 
-// endEdit follows the change of a value that is no large container.
+// endEdit is called after a change to any value other than a large container.
 func (it item) endEdit() {
 	st := it.d.st
 	z, e := st.compression, &st.compression.edit
@@ -78,13 +79,13 @@ func (it item) endEdit() {
 		return
 	}
 	memory, spared := it.valueMemory(), 0
-	if e.memory != 0 { // what commands have added counts in full
+	if e.memory != 0 { // bytes that commands have added count in full toward maxmemory
 		spared = max(memory-int(e.memory)-max(length-int(e.length), 0), 0)
 	}
 	it.keepEdit(memory, spared)
 }
 
-// beginWarmth prepares the warm value of an item that was raw and cold, and reports whether it needs one.
+// beginWarmth prepares a warmValue for an item that was raw and cold. It reports whether the item should become warm.
 func (it item) beginWarmth(length int) bool {
 	st := it.d.st
 	form, ok := it.form()
@@ -96,7 +97,7 @@ func (it item) beginWarmth(length int) bool {
 	return d != nil
 }
 
-// forgetEdit removes the warm value that the edited item had.
+// forgetEdit removes the warmValue that the item had before the current edit.
 func (st *store) forgetEdit() {
 	if e := &st.compression.edit; e.rawLength >= 0 {
 		st.forgetWarm(e.cell)
@@ -113,7 +114,8 @@ func (it item) keepEdit(memory, spared int) {
 	st.keepWarm(&e.warmValue)
 }
 
-// beginOverwrite precedes the replacement of a value. If the key is in repeated use, that is an edit.
+// beginOverwrite is called before a value is replaced. If the key is frequently used, the overwrite is treated as an
+// edit.
 func (it item) beginOverwrite() (isEdit bool) {
 	st := it.d.st
 	z := st.compression
@@ -130,7 +132,7 @@ func (it item) beginOverwrite() (isEdit bool) {
 	return isEdit
 }
 
-// endOverwrite follows a beginOverwrite that has returned true.
+// endOverwrite is called after the value is replaced, if beginOverwrite returned true.
 func (it item) endOverwrite() {
 	if _, ok := it.form(); ok && !it.large() {
 		it.endEdit()
@@ -140,16 +142,16 @@ func (it item) endOverwrite() {
 	it.compress(it.length())
 }
 
-// mostPassed limits the values in use that limitEdits passes over. Beyond it, they cool too.
+// maxSkipped limits how many recently used values limitEdits skips. After that, it cools those too.
 const mostPassed = 16
 
-// limitEdits follows a call that has added bytes to the pool, which are its debt. If the pool is full, as many bytes
-// of the store's values cool.
+// limitEdits is called after a call has added edit.debt bytes to the warm pool. If the pool is full, it cools that many
+// bytes of the store's values, which it picks with the CLOCK algorithm.
 func (st *store) limitEdits() {
 	w, e, pool := &st.compression.warm, &st.compression.edit, st.warmPool()
 	most := max(w.bytes-e.debt, st.ownWarmBytes())
 	e.debt = 0
-	if v := w.find(e.cell); v != nil && int(v.bytes) > pool { // it would displace all others in vain
+	if v := w.find(e.cell); v != nil && int(v.bytes) > pool { // too large to fit even if all other values cooled
 		st.cool(v, item.compressWith)
 	}
 	for passed := 0; w.bytes > most && st.warmRoom() < 0; {
@@ -157,7 +159,8 @@ func (st *store) limitEdits() {
 	}
 }
 
-// coolNext cools the next warm value and returns the work, or else passes over that value because it is in use.
+// coolNext advances the clock hand and cools that warm value, or skips it if it was used recently. It returns the work
+// done.
 func (st *store) coolNext(passed *int) (work int) {
 	w, e := &st.compression.warm, &st.compression.edit
 	e.hand = (e.hand + 1) % len(w.all)
@@ -170,7 +173,7 @@ func (st *store) coolNext(passed *int) (work int) {
 	return st.cool(v, item.compressWith)
 }
 
-// cool drops the copy of a warm value, or compresses its record. It returns the work.
+// cool drops a warm value's decoded copy, or compresses its raw record. It returns the work done.
 func (st *store) cool(v *warmValue, compress func(item, *dictcodec.Dictionary)) (work int) {
 	z, cell, d := st.compression, v.cell, v.dictionary
 	var it item
@@ -185,19 +188,19 @@ func (st *store) cool(v *warmValue, compress func(item, *dictcodec.Dictionary)) 
 	z.learning.written += work - int(v.spared)
 	form, _ := it.form()
 	planned, long := z.plan.For(form, it.key()), z.long
-	if !z.plan.Retires(d) { // the dictionary for new values may not suit this one
+	if !z.plan.Retires(d) { // try the old dictionary first, as the one for new values may fit this value badly
 		compress(it, d)
 	}
 	if planned != d && z.long == long {
 		compress(it, planned)
 	}
-	if z.long == long { // otherwise continueLong ends its warmth
+	if z.long == long { // otherwise continueLong removes the warmValue when it finishes
 		st.forgetWarm(cell)
 	}
 	return work
 }
 
-// itemOf returns the item of a record, or the zero item if its database has been flushed.
+// itemOf returns the item for record r, or the zero item if its database has been flushed.
 func (st *store) itemOf(r ref) item {
 	k := st.layout.Key(st.key(r))
 	for d := range st.shards[st.layout.firstAncestor(int(k.Shard))].home(0, &k).whole.eachDict {

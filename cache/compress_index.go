@@ -1,22 +1,22 @@
 package cache
 
-// cellIndex finds the position of a warm value by its cell. Go's map waits for memory several times in a lookup, which
-// takes as long as decoding a short value. This is a table with linear probing, which is at most half full.
+// cellIndex maps a cell to the position of its warmValue. It is a hash table with linear probing that is at most half
+// full. A lookup in a Go map incurs several CPU cache misses, which take as long as decoding a short value.
 type cellIndex []cellSlot
 
 type cellSlot struct {
-	hash uint32 // of the cell; 0: the slot is free
-	at   int32  // in warmValues.all
+	hash uint32 // hash of the cell, or 0 if the slot is free
+	at   int32  // index into warmValues.all
 }
 
 func (c cellID) hash() uint32 { return uint32(c*0x9e3779b97f4a7c15>>32) | 1 }
 
-// first returns the slot at which the search for a hash begins.
+// first returns the slot at which probing for hash starts.
 func (x cellIndex) first(hash uint32) int { return int(uint64(hash) * uint64(len(x)) >> 32) }
 
 func (x cellIndex) next(i int) int { return (i + 1) & (len(x) - 1) }
 
-// add needs a free slot.
+// add inserts s. The table must have a free slot.
 func (x cellIndex) add(s cellSlot) {
 	i := x.first(s.hash)
 	for x[i].hash != 0 {
@@ -25,7 +25,7 @@ func (x cellIndex) add(s cellSlot) {
 	x[i] = s
 }
 
-// doubled returns a table with twice the room.
+// doubled returns a copy of the table with twice the capacity.
 func (x cellIndex) doubled() cellIndex {
 	larger := make(cellIndex, max(2*len(x), 16))
 	for _, s := range x {
@@ -36,7 +36,8 @@ func (x cellIndex) doubled() cellIndex {
 	return larger
 }
 
-// remove frees a slot, which must exist. A search stops at a free slot, so those behind it are added anew.
+// remove deletes s, which must be in the table. Probing stops at a free slot, so the entries that follow s are
+// reinserted.
 func (x cellIndex) remove(s cellSlot) {
 	i := x.first(s.hash)
 	for x[i] != s {
@@ -49,7 +50,7 @@ func (x cellIndex) remove(s cellSlot) {
 	}
 }
 
-// fetchWarm is the step of stages.walk that reads the warm values of the keys, and the start of their copies.
+// fetchWarm is the step of stages.walk that prefetches the keys' warmValues and the start of their decoded copies.
 func (w *stages) fetchWarm(all []staged) {
 	var found [stageKeys]*warmValue
 	for i := range all {

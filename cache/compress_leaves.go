@@ -9,21 +9,22 @@ import (
 	"duva/cache/types"
 )
 
-// Large containers are compressed leaf by leaf: all leaves of a hash with few fields, and those of a list except for
-// the first and the last. This file decides when; compress_blocks.go has the bytes.
+// Large containers are compressed leaf by leaf. That applies to every leaf of a hash with few fields, and to every leaf
+// of a list except the first and last. This file decides when to compress, and compress_blocks.go defines the format.
 const (
-	fewFields    = 512 // as many as a small hash can have
+	fewFields    = 512 // the most that a small hash can have
 	shortestLeaf = 256
-	longestLeaf  = longestCompressed + 4<<10 // with the name of a field
+	longestLeaf  = longestCompressed + 4<<10 // leaves room for a field name
 
-	// mostLeafSweeps limits the containers that wait for their compression. Beyond it, a sweep has to find them.
+	// maxLeafPasses limits the queue of containers waiting to be compressed. When it is full, a recompression pass over
+	// the whole store finds the rest.
 	mostLeafSweeps = 64
 )
 
-// leafChanges describes the last container that a command has changed or built.
+// leafChanges describes the container that a command most recently changed or built.
 type leafChanges struct {
 	types.Changes
-	expandedBy int // bytes
+	expandedBy int // bytes added by decompressing leaves
 }
 
 func (z *compression) takeChanges() leafChanges {
@@ -32,25 +33,25 @@ func (z *compression) takeChanges() leafChanges {
 	return changes
 }
 
-// hasFewFields reports whether a large hash is to be compressed.
+// hasFewFields reports whether a large hash is eligible for compression.
 func hasFewFields(v *types.Container) bool { return visitIfFewFields(v, func(types.Leaf) {}) }
 
-// visitIfFewFields is hasFewFields for a caller that also needs the raw leaves, which saves a pass over all leaves. It
-// may visit some even if it returns false.
+// visitIfFewFields is like hasFewFields, but also calls visit for each raw leaf, which saves the caller a second pass.
+// It may visit some leaves even if it returns false.
 func visitIfFewFields(v *types.Container, visit func(types.Leaf)) bool {
 	return v.Len() <= fewFields && v.RawLeaves(visit) <= longestLeaf
 }
 
-// coversLeaves reports whether the raw leaves of a large hash or list are to be compressed. Lists have no least length,
-// because one that has been drained would then need more memory after a restart.
+// coversLeaves reports whether the raw leaves of a large hash or list should be compressed. There is no minimum length
+// for lists, because a mostly drained list would then need more memory after a restart.
 func (it item) coversLeaves(v *types.Container) bool { return it.kind() == KindList || hasFewFields(v) }
 
-// isEnd reports whether pushes and pops work on a leaf.
+// isEnd reports whether leaf is the first or last in its list, where pushes and pops happen.
 func isEnd(leaf types.Leaf, list *types.Container) bool {
 	return leaf.From == 0 || leaf.To == list.Len()
 }
 
-// compressNewLeaf is compressLeaf for a leaf that is raw, and has not been tried since its size last changed.
+// compressNewLeaf calls compressLeaf if the leaf is raw and has not been tried since its size last changed.
 func compressNewLeaf(kind Kind, leaf types.Leaf, d *dictcodec.Dictionary) (work int) {
 	if _, vlen := blocksOf(leaf.Memory).header(leaf.Block); vlen&(isCompressed|blockTried) != 0 {
 		return 0
@@ -70,7 +71,7 @@ func (it item) compressFields(d *dictcodec.Dictionary) {
 	}
 }
 
-// endFieldEdit is endEdit for a hash, which may be large or have got field TTLs.
+// endFieldEdit is the variant of endEdit for hashes, which may be large or may have gained field TTLs.
 func (it item) endFieldEdit(v *types.Container) {
 	switch changes := it.d.st.compression.takeChanges(); {
 	case it.kind() != KindHash:
@@ -82,7 +83,7 @@ func (it item) endFieldEdit(v *types.Container) {
 	}
 }
 
-// keepRawLeaves makes a large hash warm. Only its raw leaves take room in the pool.
+// keepRawLeaves makes a large hash warm. Only its raw leaves are charged to the pool.
 func (it item) keepRawLeaves(v *types.Container, expandedBy int) {
 	z, memory := it.d.st.compression, 0
 	if !visitIfFewFields(v, func(leaf types.Leaf) { memory += len(leaf.Memory.At(leaf.Block)) }) {
@@ -113,10 +114,11 @@ func (it item) compressChanges(v *types.Container) {
 	if d == nil {
 		return
 	}
-	// The leaves on both sides may have been split off, or have been an end until now.
+	// Include the neighboring leaves, which may have been split off or may have been at an end of the list until now.
 	rank := max(v.LeafAt(min(int(changes.From), v.Len()-1)).From-1, 0)
 	for work, behind := 0, false; rank < v.Len() && !behind; {
-		if work > longestCompressed && !changes.Expanded { // the budget of the command has counted new leaves raw
+		// safe to defer: the command's budget counted new leaves as raw
+		if work > longestCompressed && !changes.Expanded {
 			it.sweepLeaves(rank)
 			return
 		}
@@ -130,14 +132,14 @@ func (it item) compressChanges(v *types.Container) {
 	}
 }
 
-// leafSweep gives the leaves of a container the dictionary of the plan, in slices.
+// leafPass recompresses a container's leaves in slices, using the dictionary from the current plan.
 type leafSweep struct {
 	itemName
 	rank   int
-	gained bool // in this pass; pops shift the ranks, so another pass has to follow
+	gained bool // this pass changed a leaf; pops shift a list's ranks, so it needs another pass
 }
 
-// sweepLeaves leaves the compression of a large container from a rank on to the next slices.
+// queueLeafPass defers the compression of a large container, starting at rank, to later slices.
 func (it item) sweepLeaves(rank int) {
 	z := it.d.st.compression
 	i := slices.IndexFunc(z.leafSweeps, func(s leafSweep) bool { return s.is(it) })
@@ -152,7 +154,7 @@ func (it item) sweepLeaves(rank int) {
 	}
 }
 
-// continueLeaves takes the first leafSweep a slice further, and returns that work.
+// continueLeaves runs one slice of the first leafPass, and returns the work done.
 func (st *store) continueLeaves() (work int) {
 	z, s := st.compression, &st.compression.leafSweeps[0]
 	if it, form, ok := s.find(); ok && it.large() && it.rawWarm() == nil {
@@ -187,7 +189,7 @@ func (st *store) continueLeaves() (work int) {
 	return work
 }
 
-// leafDictionary returns the dictionary of one of the first leaves of a large hash or list, or nil.
+// leafDictionary returns the dictionary used by one of the first few leaves of a large hash or list, or nil.
 func (it item) leafDictionary() (d *dictcodec.Dictionary) {
 	if _, ok := it.form(); !ok || !it.large() {
 		return nil
@@ -200,10 +202,10 @@ func (it item) leafDictionary() (d *dictcodec.Dictionary) {
 	return d
 }
 
-// containerSizes returns about the memory of a container's blocks without compression, and as they are.
+// containerSizes estimates the memory of a container's blocks, both uncompressed and as stored.
 func (it item) containerSizes() (raw, stored int) {
 	v := it.container()
-	// The leaves of a hash that wraps a page differ too much for an estimate from one of them.
+	// The leaves of a hash that wraps a cached page vary too much in size to extrapolate from one of them.
 	if it.d.st.compression != nil && it.kind() == KindHash && v.Len() <= wrapperFields {
 		return v.Sizes()
 	}

@@ -9,34 +9,37 @@ import (
 	"duva/resp"
 )
 
-// Commands read and change a few bytes of a long compressed string without decoding it:
+// Commands can read and modify a few bytes of a long compressed string without decoding all of it:
 //
-//   - A read finds its symbols with a dictcodec.Index, which the first one builds. It changes no record, and an index does
-//     not count towards maxmemory.
-//   - An edit is noted behind the compressed bytes: see dictcodec.Edited and slotUse. Only when the record
-//     has no room for more is the string decoded, and then all its edits share that cost. What a record grows
-//     for its notes does not count towards maxmemory either, or a full server would refuse writes because of them.
+//   - A read locates the symbols that it needs with a seek index (dictcodec.Index), which the first such read builds.
+//     Reads don't modify the record, and seek indexes don't count toward maxmemory.
+//   - An edit is appended to an edit log after the compressed bytes; see dictcodec.Edited and slotUse. The string is
+//     decoded only when the record has no room for more edits, so all of them share that cost. The space that the log
+//     adds to a record doesn't count toward maxmemory either, or it would make a full server reject writes.
 const (
-	shortestInParts = 2 << 10 // a shorter string is compressed again in a few microseconds
+	shortestInParts = 2 << 10 // a shorter string can be recompressed in a few microseconds
 
-	// A record grows for its edits only while they take less than this part of it.
+	// A record grows to hold its edit log only while the log is under 1/editsPart of the compressed size.
 	editsPart = 32
 
-	// With fewer compressed bytes, each read builds its own index. So the kept ones take at most a 32nd of these bytes.
+	// A value with fewer than keptIndexFrom compressed bytes builds a temporary seek index on each read. This keeps
+	// cached indexes within 1/32 of the compressed size.
 	keptIndexFrom = 4 << 10
 	indexOverhead = 64
 
-	// Indexes and the growth for notes may add this part to the pool of warm values, and notes may take half of it.
-	// With the other exceptions, that makes the three fifths that a node allows for. Beyond it, each read builds its
-	// own index, and edits get only the unused bytes of their records.
+	// Seek indexes and edit logs together may use an extra 1/allowancePart of the warm pool's size, and edit logs may
+	// use half of that. Together with ownPart and hotPart, this adds up to the 3/5 overshoot that a node allows for.
+	// Once the allowance is used up, each read builds a temporary index, and edits may use only the slack in their
+	// record.
 	allowancePart  = 10
-	leastAllowance = 512 << 10 // bytes for all owners
+	leastAllowance = 512 << 10 // bytes, for all owners together
 
-	// After so many calls of extend, a string becomes raw instead. So a busy one gets into a full pool.
+	// After maxExtensions calls to extend, the next string is made raw instead. This lets a busy string into a full
+	// pool.
 	mostExtensions = 15
 )
 
-// inParts returns the record of a string, and reports whether it is compressed and long enough for this file.
+// inParts returns a string's record, and reports whether it is compressed and long enough for partial reads and edits.
 func (it item) inParts() (c compressedCell, ok bool) {
 	st := it.d.st
 	if !st.compressed(it.s) {
@@ -48,7 +51,7 @@ func (it item) inParts() (c compressedCell, ok bool) {
 
 func (c *compressedCell) slot() *dictionarySlot { return c.cells.slotOf(c.vlen) }
 
-// memory returns the compressed bytes, and the unused ones behind them.
+// memory returns the compressed bytes, including any slack after them.
 func (c *compressedCell) memory() []byte {
 	b, memory := c.in.payload(ref(c.id), c.vlen)
 	return b[:memory]
@@ -62,8 +65,8 @@ func (c *compressedCell) value() dictcodec.Value {
 	return dictcodec.Value{Dictionary: d, Compressed: c.memory(), Length: c.length()}
 }
 
-// fewBytes returns the bytes from..to of a string that is read in parts. They are valid until the end of the call. It
-// returns nil for other strings, and for many bytes.
+// fewBytes returns bytes [from, to) of a string that supports partial reads. The result is valid until the end of the
+// call. It returns nil for other strings, or if the range is too long.
 func (it item) fewBytes(from, to int) []byte {
 	c, ok := it.inParts()
 	if !ok || to-from >= resp.OwnedBytes || to-from > max(c.length()/8, shortestCompressed) {
@@ -79,7 +82,7 @@ func (it item) fewBytes(from, to int) []byte {
 	return b
 }
 
-// readPart is item.read for a string that is read in parts.
+// readPart implements item.read for a string that supports partial reads.
 func (st *store) readPart(c *compressedCell, to []byte, at int) {
 	if at >= c.length() {
 		return
@@ -95,7 +98,7 @@ func (st *store) readPart(c *compressedCell, to []byte, at int) {
 	var short [keptIndexFrom/dictcodec.IndexedBytes + 1]uint32
 	v, index := c.value(), dictcodec.Index(nil)
 	switch {
-	case at >= v.Length: // only edits have written there
+	case at >= v.Length: // past the compressed part, so only edits have written there
 	case len(v.Compressed) < keptIndexFrom:
 		index = v.AppendIndex(short[:0], at+len(to))
 	default:
@@ -110,11 +113,12 @@ func (st *store) readPart(c *compressedCell, to []byte, at int) {
 	}
 }
 
-// countPartialRead gives a string in repeated use a decoded copy. In a full cache it has to be hot. In a full pool the
-// next edit would drop the copy, so a string with edits gets none there.
+// countPartialRead records a partial read, and gives a frequently read string a decoded copy. If the cache is full, the
+// string must be hot to get one. If the pool is full, a string with an edit log gets no copy, because the next edit
+// would drop it.
 func (st *store) countPartialRead(c *compressedCell) {
 	uses := hotUses
-	if st.poolHolds(st.firstWarmPool() + c.length()) { // the pool has borrowed free memory
+	if st.poolHolds(st.firstWarmPool() + c.length()) { // the pool has borrowed free memory, so the cache is not full
 		uses = warmUses
 	}
 	if st.compression.warm.countUse(c.name) >= uses && (!c.slot().edited || st.poolHolds(c.length())) {
@@ -122,10 +126,10 @@ func (st *store) countPartialRead(c *compressedCell) {
 	}
 }
 
-// poolHolds reports whether the pool has room for a raw string that grows.
+// poolHolds reports whether the pool has room for a raw string of the given length, plus 25% for growth.
 func (st *store) poolHolds(length int) bool { return length+length/4+warmOverhead <= st.warmRoom() }
 
-// seekIndex returns an index for at least the bytes before a position. It keeps a new one if there is room.
+// seekIndex returns a seek index that covers at least the bytes before end. It caches a new index if there is room.
 func (st *store) seekIndex(cell cellID, v *dictcodec.Value, end int) dictcodec.Index {
 	w := &st.compression.warm
 	if index := w.seekIndexes[cell]; index != nil {
@@ -147,12 +151,13 @@ func (st *store) seekIndex(cell cellID, v *dictcodec.Value, end int) dictcodec.I
 	return index
 }
 
-// partsAllowance returns the bytes that the indexes and notes of a store may take beside a pool of a size.
+// partsAllowance returns how many bytes the store's seek indexes and edit logs may use on top of a pool of the given
+// size.
 func (st *store) partsAllowance(pool int) int {
 	return max(pool/allowancePart, leastAllowance) / st.layout.Owners
 }
 
-// seekIndexRoom returns the bytes that further indexes may take, which may be negative.
+// seekIndexRoom returns how many bytes are left for more seek indexes. The result may be negative.
 func (st *store) seekIndexRoom() int {
 	w := &st.compression.warm
 	return st.partsAllowance(st.warmPool()) - w.noteBytes - w.indexBytes
@@ -178,13 +183,13 @@ func (w *warmValues) forgetSeekIndex(cell cellID) {
 		w.outside -= seekIndexBytes(index)
 		delete(w.seekIndexes, cell)
 	}
-	if len(w.seekIndexes) == 0 { // a map never shrinks
+	if len(w.seekIndexes) == 0 { // Go maps never shrink
 		w.seekIndexes = nil
 	}
 }
 
-// editPart changes a string that stays compressed. If it returns false, the caller has to edit the raw string. The
-// caller must have called touch.
+// editPart applies e to a string while keeping it compressed. If it returns false, the caller must edit the raw string
+// instead. The caller must have called touch.
 func (it item) editPart(e dictcodec.Edit) (ok bool) {
 	c, ok := it.inParts()
 	if !ok {
@@ -194,7 +199,7 @@ func (it item) editPart(e dictcodec.Edit) (ok bool) {
 	if !z.covers(length) || it.becomesHyperLogLog(e) {
 		return false
 	}
-	if z.warm.find(c.id) != nil && st.warmRoom() >= 0 { // the raw string takes the place of its copy
+	if z.warm.find(c.id) != nil && st.warmRoom() >= 0 { // the raw string can take the decoded copy's place in the pool
 		return false
 	}
 	if it.noteInPlace(&c, e, length) {
@@ -214,22 +219,22 @@ func (it item) becomesHyperLogLog(e dictcodec.Edit) bool {
 	return string(head[:]) == hyperLogLogMagic
 }
 
-// noteInPlace adds an edit to the others, and reports whether their record has room for it.
+// logEditInPlace appends e to the record's existing edit log. It returns false if there is no log or no room.
 func (it item) noteInPlace(c *compressedCell, e dictcodec.Edit, length int) bool {
 	if !c.slot().edited || !dictcodec.Edited(c.memory()).Add(e) {
 		return false
 	}
 	st, vlen := c.in, c.vlen&^rawLengthMask|uint32(length)
 	binary.LittleEndian.PutUint32(st.slabs.At(it.s.ref)[4:], vlen)
-	st.countCompressed(it.s.ref, vlen, 1) // first, so that the slot keeps its dictionary
+	st.countCompressed(it.s.ref, vlen, 1) // add before subtracting, so that the slot keeps its dictionary
 	st.countCompressed(it.s.ref, c.vlen, -1)
 	st.compression.forgetDecoded()
 	st.forgetWarm(c.id)
 	return true
 }
 
-// grownForNotes returns how much less memory a compressed record would take without its edits. It depends only on the
-// record, so it is the same after a restart.
+// editLogGrowth returns how much less memory a compressed record would use without its edit log. The result depends
+// only on the record, so it is the same after a restart.
 func (st *store) grownForNotes(r ref, vlen uint32) int {
 	if !st.compression.slotOf(vlen).edited {
 		return 0
@@ -240,12 +245,13 @@ func (st *store) grownForNotes(r ref, vlen uint32) int {
 		return max(memory-heapBytes(compressed), 0)
 	}
 	if vlen&isExternal == 0 {
-		memory = 0 // it is part of the cell
+		memory = 0 // already included in the cell's size
 	}
 	return max(st.slabs.Size(r)+memory-slab.CellFor(recordHeader+key+compressed), 0)
 }
 
-// heapBytes returns the memory that Go allocates for a value of at least resp.OwnedBytes.
+// heapBytes returns how much memory Go allocates for a value of the given length, which must be at least
+// resp.OwnedBytes.
 func heapBytes(length int) int {
 	for _, class := range [...]int{24576, 27264, 28672} {
 		if length <= class {
@@ -256,23 +262,25 @@ func heapBytes(length int) int {
 	return (length + page - 1) / page * page
 }
 
-// countNotes adds the growth of a record for its notes to the sums, or subtracts it if the sign is -1.
+// countEditLog adds a record's editLogGrowth to the totals, or subtracts it if sign is -1.
 func (st *store) countNotes(r ref, vlen uint32, sign int) {
 	w, grown := &st.compression.warm, sign*st.grownForNotes(r, vlen)
 	w.noteBytes += grown
 	w.spared += grown
 }
 
-// noteInCopy writes a new record with a further edit. It returns false if the edits would take too much memory.
+// logEditInCopy replaces the record with a new one whose edit log includes e. It returns false if the log would use too
+// much memory.
 func (it item) noteInCopy(c *compressedCell, e dictcodec.Edit, length int) bool {
 	st, z, v := c.in, c.in.compression, c.value()
 	use, most := slotUse{v.Dictionary, true}, len(v.Compressed)/editsPart
 	if z.mode == CompressAll {
 		most += shortestCompressed
 	}
-	// Notes cannot give way when the cache fills, so they borrow no free memory.
+	// Edit logs can't be released when the cache fills up, so their allowance ignores any free memory that the pool has
+	// borrowed.
 	mayGrow := z.warm.noteBytes < st.partsAllowance(st.firstWarmPool())/2
-	if !mayGrow { // unused bytes are zeros, so this estimate saves most copies that would not fit
+	if !mayGrow { // slack is zeroed, so counting trailing zeros avoids most copies that wouldn't fit
 		most = len(v.Compressed) - len(bytes.TrimRight(v.Compressed, "\x00"))
 	}
 	if len(v.Edits)+e.Size() > most || !z.takesUse(use) {
@@ -290,8 +298,8 @@ func (it item) noteInCopy(c *compressedCell, e dictcodec.Edit, length int) bool 
 	return true
 }
 
-// extend compresses the end of a string again, with all edits. It returns false if it is better to make the string raw:
-// the pool has room for it, or most of it would have to be compressed anyway.
+// extend recompresses the tail of a string, with e and all logged edits applied. It returns false if making the string
+// raw is better, because the pool has room for it or because most of it would have to be recompressed anyway.
 func (it item) extend(c *compressedCell, e dictcodec.Edit, length int) (ok bool) {
 	st, z, v := c.in, c.in.compression, c.value()
 	unchanged := min(v.Unchanged(), e.At)

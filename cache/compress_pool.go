@@ -1,17 +1,17 @@
 package cache
 
-// The warm values of all owners share one pool. A node sets its size by the memory that nothing else needs. With a
-// small pool, values that are edited in turn would be decoded and compressed at each edit. The pool does not count
-// towards maxmemory, so no write depends on how fast it shrinks.
+// The warm values of all owners share one pool, which the node sizes according to how much memory is otherwise unused.
+// If the pool is too small, values that are edited in rotation are decoded and recompressed on every edit. The pool
+// does not count toward maxmemory, so no write depends on how fast it shrinks.
 
-// The size of the pool until LimitWarmValues sets another one.
+// The pool's initial size, which applies until LimitWarmValues is called.
 const (
-	poolPart = 32       // of maxmemory
-	mostPool = 64 << 20 // for each owner; without maxmemory, for all
+	poolPart = 32       // the pool gets 1/32 of maxmemory
+	mostPool = 64 << 20 // per owner; without maxmemory, the size of the whole pool
 )
 
-// shrinkingWork limits the bytes that cool in one call of LimitWarmValues, which take about 4 ms. The rest waits for
-// the next call. It is far more than compressionSlice, because it has to keep pace with writes.
+// shrinkingWork limits how many bytes one call to LimitWarmValues cools, which takes about 4 ms. The rest waits for the
+// next call. It is much larger than compressionSlice because cooling has to keep pace with writes.
 const shrinkingWork = 256 << 10
 
 // warmPool returns the size of the pool.
@@ -32,16 +32,16 @@ func (st *store) firstWarmPool() int {
 	return int(min(st.eviction.Limit/poolPart, mostPool*int64(st.layout.Owners)))
 }
 
-// LendToWarmValues is LimitWarmValues for a pool that exceeds its first size by some bytes.
+// LendToWarmValues calls LimitWarmValues with the pool's initial size plus bytes.
 //
 // Deprecated: Use LimitWarmValues.
 func (s *Space) LendToWarmValues(bytes int) (freed, more bool) {
 	return s.LimitWarmValues(s.stores[0].firstWarmPool() + bytes)
 }
 
-// LimitWarmValues sets the size of the pool for the values in repeated use of all owners. If they exceed it by more
-// than three fifths, it cools some. It reports whether that has lowered Used, and whether it has to be called again
-// soon. The Space must have a single owner.
+// LimitWarmValues sets the size of the pool that all owners share for frequently used (warm) values. If those values
+// exceed the new size by more than 3/5, it cools some of them. It reports whether that lowered Used, and whether it
+// needs to be called again soon. The Space must have a single owner.
 func (s *Space) LimitWarmValues(bytes int) (freed, more bool) {
 	st := s.stores[0]
 	z := st.compression
@@ -49,7 +49,7 @@ func (s *Space) LimitWarmValues(bytes int) (freed, more bool) {
 		return false, false
 	}
 	z.warm.pool = max(bytes, 1)
-	if z.warm.bytes != z.warm.published { // a smaller pool needs a more exact total
+	if z.warm.bytes != z.warm.published { // a smaller pool needs a more precise total
 		st.publishWarm()
 	}
 	if st.seekIndexRoom() < 0 {
@@ -70,11 +70,12 @@ func (s *Space) LimitWarmValues(bytes int) (freed, more bool) {
 	return st.itemBytes() < before, st.mustCool()
 }
 
-// mustCool reports whether the pool is overdrawn, and the store has more than its own part of it.
+// mustCool reports whether the pool is overdrawn and the store holds more than its guaranteed share.
 func (st *store) mustCool() bool {
 	bytes := st.compression.warm.bytes
 	return bytes > 0 && st.poolOverdrawn() && bytes > st.ownWarmBytes()
 }
 
-// poolOverdrawn reports whether the warm values exceed the pool and its exceptions. Only a smaller pool causes that.
+// poolOverdrawn reports whether warm values exceed the pool by more than the allowed overshoot. That can only happen
+// after the pool shrinks.
 func (st *store) poolOverdrawn() bool { return st.warmRoom() < -st.warmPool()/5*3 }

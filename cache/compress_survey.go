@@ -8,16 +8,17 @@ import (
 	"duva/cache/internal/dictcodec/training"
 )
 
-// valueSurvey picks values of a store in proportion to their memory. It reads some pages, and then goes on until these
-// explain the memory of the store. So it finds even a single large list among millions of counters.
+// valueSurvey samples a store's values, weighted by their memory. It reads a minimum number of pages, and then
+// continues until the sample accounts for the store's memory. This finds even a single large list among millions of
+// counters.
 type valueSurvey struct {
-	number int // Trainer.steps + 1; 0: there was none
+	number int // Trainer.steps + 1, or 0 before the first survey
 	ended  bool
 
 	walk   pageWalk
-	pages  int // that were in use
-	bytes  int // of their items
-	stride int // bytes from one pick to the next
+	pages  int // number of visited pages that were in use
+	bytes  int // memory of the items on those pages
+	stride int // bytes between picks
 	passed int // bytes since the last pick
 	picks  []surveyPick
 }
@@ -27,14 +28,15 @@ type surveyPick struct {
 	memory, strides int
 }
 
-// Limits for all owners together.
+// These limits are for all owners together.
 const (
-	surveyPages = 128  // at least
-	surveyPicks = 1400 // usually; at three times as many, every other one is dropped
+	surveyPages = 128  // minimum
+	surveyPicks = 1400 // target; at three times as many, every other pick is dropped
 )
 
-// pageWalk visits each page once. A page has the keys of one database and shard, and the pages of these often arise
-// together. So it takes steps of the golden ratio, with which any part of the walk spreads evenly over all pages.
+// pageWalk visits every page once. A page holds keys from a single database and shard, and pages for the same ones tend
+// to be allocated together. The walk therefore uses a golden-ratio stride, which spreads any part of it evenly over all
+// pages.
 type pageWalk struct{ at, step, end, visited uint32 }
 
 func newPageWalk(from, end uint32) pageWalk {
@@ -60,7 +62,7 @@ func (w *pageWalk) next() (pn uint32) {
 	return w.at
 }
 
-// surveyValues takes a survey one slice further, and reports whether it needs another.
+// surveyValues runs one slice of the survey, and reports whether more are needed.
 func (st *store) surveyValues(t *Trainer) (more bool) {
 	z, s := st.compression, &st.compression.learning.survey
 	least := max(surveyPages/st.layout.Owners, 1)
@@ -117,7 +119,7 @@ func (st *store) beginSurvey(number, pages int) {
 
 func (st *store) usualPicks() int { return max(surveyPicks/st.layout.Owners, 8) }
 
-// surveyScale returns the number of pages for which each surveyed one stands.
+// surveyScale returns how many of the store's pages each surveyed page represents.
 func (st *store) surveyScale() float64 {
 	return float64(st.pages.live) / float64(st.compression.learning.survey.pages)
 }
@@ -153,7 +155,7 @@ func (st *store) surveyPage(pn uint32) {
 	}
 }
 
-// doubleStride keeps the picks that a stride of twice the length would have found.
+// doubleStride doubles the stride, keeping only the picks that the longer stride would have found.
 func (s *valueSurvey) doubleStride() {
 	kept, strides := s.picks[:0], 0
 	for _, p := range s.picks {
@@ -174,8 +176,8 @@ func (c *compressedCells) reportUses(t *training.Trainer) {
 	}
 }
 
-// sampledMemory returns the weight of an item in a survey. For a usual string it need not read the record, which is far
-// away.
+// sampledMemory returns an item's weight in a survey. For an ordinary string it avoids reading the record, which would
+// cost a CPU cache miss.
 func (it item) sampledMemory() int {
 	st := it.d.st
 	switch {
@@ -188,7 +190,7 @@ func (it item) sampledMemory() int {
 	return it.valueMemory()
 }
 
-// describe returns an item for the training, and reports whether a dictionary could be of use to it.
+// describe describes the item for the trainer, and reports whether a dictionary could help to compress it.
 func (it item) describe() (described training.Item, ok bool) {
 	if described.Form, ok = it.form(); !ok || it.patchwork() {
 		return described, false
@@ -201,7 +203,7 @@ func (it item) describe() (described training.Item, ok bool) {
 		ok = it.d.st.compressed(it.s) || it.promising()
 		described.Raw, described.Stored = it.length(), it.length()-it.savedBytes()
 	}
-	if v := it.rawWarm(); v != nil && v.memory != 0 { // it must not seem to shrink badly
+	if v := it.rawWarm(); v != nil && v.memory != 0 { // a warm value must not look as if it compressed badly
 		described.Stored = min(int(v.memory)-recordHeader-len(described.Key), described.Raw)
 	} else if v != nil {
 		described.Stored = max(described.Stored-int(v.spared), 1)

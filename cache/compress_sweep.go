@@ -7,26 +7,26 @@ import (
 	"duva/cache/internal/dictcodec/training"
 )
 
-// compressionSweep visits all items of a store after its plan has changed, and gives each its new dictionary.
+// recompressionPass visits every item in a store after the plan changes, and recompresses it with its new dictionary.
 type compressionSweep struct {
 	runs  bool
-	next  uint64 // counts the places of all pages
-	moves uint64 // splits and merges of pages when it began
-	again bool   // it is the second pass, for the items that have moved to visited pages
+	next  uint64 // next place to visit, numbered across all pages
+	moves uint64 // number of page splits and merges when the pass began
+	again bool   // this is the second pass, for items that moved to already visited pages
 }
 
-// The work of a slice, in bytes of values, takes about 0.2 ms.
+// Work is measured in bytes of values. One slice takes about 0.2 ms.
 const (
 	compressionSlice = 12 << 10
-	visitWork        = 16 // to look at an item
+	visitWork        = 16 // the cost of looking at one item
 )
 
 func (st *store) beginCompressionSweep(again bool) {
 	st.compression.sweep = compressionSweep{runs: true, moves: st.splits + st.merges, again: again}
 }
 
-// Compress compresses a slice of the values that wait for it. It reports whether that has freed memory or is about
-// to, and whether more values wait. The Space must have a single owner.
+// Compress runs one slice of the pending compression work. It reports whether that freed memory or is about to, and
+// whether more work is pending. The Space must have a single owner.
 func (s *Space) Compress() (freed, more bool) {
 	st := s.stores[0]
 	z := st.compression
@@ -54,7 +54,7 @@ func (s *Space) Compress() (freed, more bool) {
 	return st.itemBytes() < before || z.long != nil, z.waits()
 }
 
-// Compresses reports whether values wait for Compress. The Space must have a single owner.
+// Compresses reports whether Compress has pending work. The Space must have a single owner.
 func (s *Space) Compresses() bool {
 	z := s.stores[0].compression
 	return z != nil && z.waits()
@@ -64,9 +64,9 @@ func (z *compression) waits() bool {
 	return z.sweep.runs || z.long != nil || z.warm.unchecked > 0 || len(z.leafSweeps) > 0
 }
 
-// itemName finds an item again, although it may have moved.
+// itemName identifies an item so that it can be found again after it has moved.
 type itemName struct {
-	hash uint32 // of its place
+	hash uint32 // place.hash
 	dict *dict
 	key  []byte
 }
@@ -75,7 +75,7 @@ func (n *itemName) is(it item) bool {
 	return n.hash == it.s.hash && n.dict == it.d && bytes.Equal(n.key, it.key())
 }
 
-// find returns the item, if its key still exists with a value that may be compressed.
+// find returns the item if its key still exists and its value is eligible for compression.
 func (n *itemName) find() (it item, form training.Form, ok bool) {
 	d := n.dict
 	if d.shard == nil || d.keys == 0 {
@@ -88,13 +88,13 @@ func (n *itemName) find() (it item, form training.Form, ok bool) {
 	return it, form, ok
 }
 
-// longValue is a copy of a value whose compression takes several slices.
+// longValue holds a copy of a value that takes several slices to compress.
 type longValue struct {
 	itemName
 	dictcodec.Job
 }
 
-// compressInSlices is compressWith, but it leaves a long value to the next slices.
+// compressInSlices is like compressWith, but defers a long value to later slices.
 func (it item) compressInSlices(d *dictcodec.Dictionary) {
 	st := it.d.st
 	if it.length() <= 2*compressionSlice {
@@ -106,7 +106,7 @@ func (it item) compressInSlices(d *dictcodec.Dictionary) {
 	}
 }
 
-// continueLong takes the long value one slice further, and returns that work.
+// continueLong runs one slice of compressing the long value, and returns the work done.
 func (st *store) continueLong() (work int) {
 	z, v := st.compression, st.compression.long
 	compressed, done := z.needEncoder(st.recycler).Continue(&v.Job, compressionSlice)
@@ -114,7 +114,7 @@ func (st *store) continueLong() (work int) {
 		return compressionSlice
 	}
 	z.long = nil
-	// A command may have replaced or edited the value meanwhile.
+	// A command may have replaced or edited the value in the meantime.
 	it, form, ok := v.find()
 	if !ok || it.length() != len(v.Value) || !bytes.Equal(st.value(it.s), v.Value) {
 		return compressionSlice
@@ -129,7 +129,7 @@ func (st *store) continueLong() (work int) {
 	return compressionSlice
 }
 
-// sweepPlace takes the sweep one place further, and returns the length of the value that it has worked on.
+// recompressNext advances the recompression pass by one place, and returns the length of the value that it processed.
 func (st *store) sweepPlace() (bytes int) {
 	z := st.compression
 	pn, i := uint32(z.sweep.next/pagePlaces), uint32(z.sweep.next%pagePlaces)
@@ -151,10 +151,10 @@ func (st *store) sweepPlace() (bytes int) {
 	return 0
 }
 
-// hasItems reports whether a page belongs to a database, and has not been flushed.
+// hasItems reports whether page pn is in use by a database that has not been flushed.
 func (st *store) hasItems(pn uint32) bool { return st.pages.inUse(pn) && st.owner(pn).shard != nil }
 
-// recompress follows the present plan for an item, and returns the length of its value if that was work.
+// recompress applies the current plan to an item. It returns the length of the value, or 0 if it did no work.
 func (it item) recompress() (bytes int) {
 	form, ok := it.form()
 	if !ok || it.rawWarm() != nil || it.patchwork() {
@@ -181,12 +181,13 @@ func (it item) recompress() (bytes int) {
 	return min(it.length(), longestCompressed)
 }
 
-// keeps reports whether a sweep passes over the values of a dictionary. During a load, the plan may be older than they.
+// keeps reports whether recompression should skip values that use d. While a snapshot is loading, its dictionaries may
+// be newer than the plan.
 func (z *compression) keeps(d *dictcodec.Dictionary) bool {
 	return z.plan.Keeps(d) || d.Loaded() && z.learning.loading > 0
 }
 
-// tendCompression is the part of the periodic sweep.
+// tendCompression does compression's share of the periodic sweep.
 func (st *store) tendCompression(now Millis) {
 	z := st.compression
 	if z == nil {

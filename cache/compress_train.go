@@ -8,54 +8,57 @@ import (
 	"duva/cache/internal/dictcodec/training"
 )
 
-// Trainer learns the dictionaries of a Keyspace, beside its owners. When Space.WantsTraining reports true, its caller
-// runs a round:
+// Trainer trains a Keyspace's dictionaries, concurrently with the keyspace's owners. When Space.WantsTraining returns
+// true, the caller should run a round:
 //
 //	for more := true; more; more = trainer.Step(pause) {
-//		// call Space.Visit for one owner after the other
+//		// call Space.Visit for each owner in turn
 //	}
 //
-// The zero value is ready. It belongs to one goroutine at a time.
+// The zero value is ready to use. A Trainer is not safe for concurrent use.
 type Trainer struct {
 	core    training.Trainer
-	scanned bool // some owner has asked for another visit since the last Step
-	steps   int  // of core
+	scanned bool // an owner has asked for another visit since the last Step
+	steps   int  // number of calls to core.Step
 	forget  bool
 }
 
-// learning is a store's side of the training.
+// learning is a store's state for dictionary training.
 type learning struct {
-	bytes int // its part of the memory of all dictionaries
+	bytes int // the store's share of the dictionaries' memory
 
-	// Reasons for a round.
+	// Reasons to start a training round.
 	due      bool
-	forget   bool // the keys were flushed, or the mode has changed
-	changed  bool // a sweep has ended, or a dictionary has lost its last value here
-	written  int  // bytes since the last survey, after their compression
-	surveyed int  // store.itemBytes at that time
-	saved    int  // by the compression of records, at that time
+	forget   bool // the keys were flushed, or the mode changed
+	changed  bool // a recompression pass ended, or a dictionary lost its last value in this store
+	written  int  // bytes written since the last survey, after compression
+	surveyed int  // store.itemBytes at the last survey
+	saved    int  // bytes saved by compressing records, at the last survey
 	second   int64
 
-	loading int  // seconds for which further compressed values of snapshots are expected
-	arrived bool // some have been loaded since the last survey
+	loading int  // seconds left in which more compressed values from snapshots are expected
+	arrived bool // such values have been loaded since the last survey
 
 	survey valueSurvey
-	first  pageWalk // as that survey began
+	first  pageWalk // the survey's walk in its initial state
 
-	// The search for samples visits the pages in the same order, so it finds what the survey has found.
-	collection int // Trainer.steps of the present one
+	// Sample collection visits pages in the same order as the survey, so that it finds the same values.
+	collection int // Trainer.steps for the current collection
 	walk       pageWalk
-	place      uint32 // the next one in the page of the walk
+	place      uint32 // next place to visit in the walk's current page
 }
 
-// Limits for all owners together.
+// These limits are for all owners together.
 const (
-	surveyBytes     = 256 << 10 // the least growth between two surveys
-	surveyWrites    = 32 << 10  // or the least bytes of writes
-	collectionPages = 8192      // or those of the survey; the training makes do with the samples found by then
+	surveyBytes  = 256 << 10 // minimum growth that triggers another survey
+	surveyWrites = 32 << 10  // minimum bytes written that trigger another survey
+	// Sample collection stops after collectionPages pages, or as many as the survey visited if that is more. Training
+	// makes do with the samples found by then.
+	collectionPages = 8192
 )
 
-// WantsTraining reports whether the values have changed enough for a round. The Space must have a single owner.
+// WantsTraining reports whether the values have changed enough to justify a training round. The Space must have a
+// single owner.
 func (s *Space) WantsTraining() bool {
 	st := s.stores[0]
 	z := st.compression
@@ -65,12 +68,12 @@ func (s *Space) WantsTraining() bool {
 	l := &z.learning
 	least := surveyBytes / st.layout.Owners
 	grown := st.itemBytes() > l.surveyed+l.surveyed/2+least
-	// In a full cache, new values without a dictionary can evict most of the others within a second.
+	// In a full cache, new values that have no dictionary can evict most of the compressed ones within a second.
 	displaced := l.written > l.surveyed/16+least && z.raw-z.stored < l.saved-l.saved/16
 	return l.due || l.forget || z.mode == CompressLearned && (grown || displaced)
 }
 
-// everySecond checks the reasons for a round that could hold all the time.
+// everySecond checks the training triggers that could be true continuously, which limits them to one round per second.
 func (l *learning) everySecond(st *store, second int64) {
 	size := st.itemBytes()
 	turned := st.compression.mode == CompressLearned && l.written > size/4+surveyWrites/st.layout.Owners
@@ -81,14 +84,14 @@ func (l *learning) everySecond(st *store, second int64) {
 	}
 }
 
-// loadPause is the number of seconds that may pass between the snapshots of two shards. After it, rare dictionaries are
-// retired.
+// loadPause is how many seconds may pass between loading one shard's snapshot and the next. After that, rarely used
+// dictionaries are retired.
 const loadPause = 10
 
 func (l *learning) noteLoad() { l.loading, l.arrived = loadPause, true }
 
-// Step ends a visit of all owners, and reports whether the round needs another. It may compute for 50 ms, and calls
-// pause after about every 0.2 ms.
+// Step is called after all owners have been visited, and reports whether the round needs to visit them again. It may
+// compute for 50 ms, and calls pause about every 0.2 ms.
 func (t *Trainer) Step(pause func()) (more bool) {
 	scanned := t.scanned
 	switch t.scanned = false; {
@@ -103,8 +106,8 @@ func (t *Trainer) Step(pause func()) (more bool) {
 	return t.core.Step(pause)
 }
 
-// Visit takes the newest dictionaries from a Trainer, and gives it a slice of what it needs. The Space must have a
-// single owner.
+// Visit installs the Trainer's latest dictionaries, and gives it one slice of the survey data or samples that it needs.
+// The Space must have a single owner.
 func (s *Space) Visit(t *Trainer) {
 	st := s.stores[0]
 	z := st.compression
@@ -135,7 +138,7 @@ func (s *Space) Visit(t *Trainer) {
 	}
 }
 
-// collectValues looks for a slice of samples. It returns false if it has seen enough of the store.
+// collectValues runs one slice of sample collection. It returns false once it has seen enough of the store.
 func (st *store) collectValues(t *Trainer) (scanned bool) {
 	l := &st.compression.learning
 	if l.collection != t.steps {
@@ -144,7 +147,8 @@ func (st *store) collectValues(t *Trainer) (scanned bool) {
 	most := max(uint32(collectionPages/st.layout.Owners), l.survey.walk.visited)
 	for work := 0; work < compressionSlice && !t.core.Full(); work += 2 * visitWork {
 		if l.place == pagePlaces {
-			if l.walk.ended() || l.walk.visited >= most { // a value that is among the samples twice would seem to recur
+			// don't wrap around: a value sampled twice would seem to recur
+			if l.walk.ended() || l.walk.visited >= most {
 				break
 			}
 			l.walk.next()
@@ -156,13 +160,14 @@ func (st *store) collectValues(t *Trainer) (scanned bool) {
 		pn, i := l.walk.at, l.place
 		l.place, scanned = l.place+1, true
 		if st.hasItems(pn) && st.pages.at(pn).used(i) {
-			work += st.owner(pn).item(pn, i).collect(&t.core) / 8 // decoding is that much faster than encoding
+			work += st.owner(pn).item(pn, i).collect(&t.core) / 8 // decoding is 8 times faster than encoding
 		}
 	}
 	return scanned
 }
 
-// collect adds a value, or some of its leaves, to the samples if they are wanted. It returns their length.
+// collect adds the value, or some of its leaves, to the samples if the trainer wants them. It returns their total
+// length.
 func (it item) collect(t *training.Trainer) (bytes int) {
 	described, ok := it.describe()
 	if !ok || !t.Wants(described) {

@@ -6,72 +6,72 @@ import (
 	"duva/cache/internal/dictcodec"
 )
 
-// Values in repeated use are warm, and commands find them raw:
+// Frequently used values are "warm": they are kept decompressed so that commands don't have to decode them.
 //
-//   - A value or leaf that is read repeatedly keeps its decoded copy. So a read changes no record.
-//   - A value that is written stays raw, and is compressed when it cools: see compress_edits.go.
+//   - A value or leaf that is read repeatedly gets a decoded copy, so reads never modify a record.
+//   - A value that is written stays raw, and is compressed when it cools; see compress_edits.go.
 //
-// The memory that this adds does not count towards maxmemory, so it causes neither an eviction nor an OOM error.
-// Instead, all owners share a pool, which the two exceptions below can exceed by a half in all: see compress_pool.go.
-// Beyond the pool, a read keeps no copy, and an edit cools other values.
+// The extra memory does not count toward maxmemory, so it never causes an eviction or an OOM error. Instead, it comes
+// from a pool that all owners share (see compress_pool.go). ownPart and hotPart together can exceed the pool by half.
+// When the pool is full, reads keep no copy, and an edit cools other values.
 const (
-	ownPart      = 4   // of the pool, which is divided among the owners, so that each can keep its last edits
-	hotPart      = 4   // of the pool, which hot values may add
-	warmOverhead = 128 // bytes of a warmValue and its place in the index
-	shortestCopy = 192 // a shorter value is decoded as fast as its copy is found
+	ownPart      = 4   // owners are guaranteed shares of 1/4 of the pool, so that each can keep its last edits
+	hotPart      = 4   // hot values may exceed the pool by 1/4
+	warmOverhead = 128 // bytes for a warmValue and its index entry
+	shortestCopy = 192 // decoding a shorter value is as fast as looking up its copy
 
-	// Numbers of recent uses.
+	// The number of recent accesses that makes a value warm or hot.
 	warmUses = 2
 	hotUses  = 1<<useBits - 1
 
-	// Seconds without a use after which a value cools. The short time holds after a single edit, and
-	// while the pool is full.
+	// A warm value cools after this many idle seconds. The short timeout applies to a value that was only edited once,
+	// and to all values while the pool is full.
 	shortWarmth = 2
 	longWarmth  = 10
 )
 
-// cellID is the ref of a cell. Its upper half is the id of the annex, or 0.
+// cellID identifies a cell. The lower half is its ref, and the upper half is the ID of its annex, or 0.
 type cellID uint64
 
-// warmValue describes a compressed cell with a copy, or else a raw record.
+// warmValue tracks a value that is kept decompressed: either a compressed cell with a decoded copy, or a raw record.
 type warmValue struct {
 	cell    cellID
-	copy    []byte // never changes, so replies and cuts may keep it
-	lastUse uint32 // warmValues.second
+	copy    []byte // immutable, so replies and cuts may retain it
+	lastUse uint32 // warmValues.second at the last access
 	reused  bool
-	marked  bool  // it has been used since limitEdits last passed it
-	bytes   int32 // that it takes of the pool
+	marked  bool  // accessed since the clock hand in limitEdits last passed it
+	bytes   int32 // charged to the pool
 
-	// Only for a raw record.
-	spared         int32 // the part of its memory that does not count
-	length, memory int32 // of the value and the record when they were compressed; 0: they were not
+	// The remaining fields apply only to raw records.
+	spared         int32 // bytes that don't count toward maxmemory
+	length, memory int32 // value length and record size when last compressed, or 0 if never
 	dictionary     *dictcodec.Dictionary
 }
 
-// warmValues has the warm values of a store.
+// warmValues holds a store's warm (frequently used and therefore decompressed) values.
 type warmValues struct {
 	all   []warmValue
 	index cellIndex
-	found cellSlot // of the last result of find
+	found cellSlot // index entry for the last result of find
 
-	bytes, spared int // sums
-	outside       int // bytes of the copies and seekIndexes, and the overhead
-	records       int // number of values without a copy
+	bytes, spared int // sums of the warmValue fields
+	outside       int // bytes outside the slabs and blobs: copies, seek indexes and overhead
+	records       int // number of raw records, as opposed to copies
 
 	seekIndexes  map[cellID]dictcodec.Index // see allowancePart
-	indexBytes   int                        // of them all
-	indexRefused bool                       // one has found no room
-	noteBytes    int                        // the part of spared that is the sum of grownForNotes
+	indexBytes   int                        // total size of seekIndexes
+	indexRefused bool                       // an index could not be cached for lack of room
+	noteBytes    int                        // sum of editLogGrowth; included in spared
 
-	total     *atomic.Int64 // about the bytes of all owners
-	published int           // the store's part of total
-	pool      int           // see LimitWarmValues; 0: it has not been called
+	total     *atomic.Int64 // approximate sum of bytes over all owners
+	published int           // this store's contribution to total
+	pool      int           // set by LimitWarmValues; 0 until then
 
 	second    uint32
-	unchecked int  // the values below this index are still to be checked in this second
-	blind     bool // values are decoded for no client, so that is no use
+	unchecked int  // values below this index are still waiting for checkWarm
+	blind     bool // background work is decoding values, which doesn't count as an access
 
-	// uses has a tag and a count for the cold values that were used last. A collision makes a value begin anew.
+	// uses holds a tag and an access count for recently accessed cold values. A collision resets the count.
 	uses *[1 << usesBits]uint16
 }
 
@@ -80,12 +80,13 @@ const (
 	useBits  = 4
 )
 
-// countUse returns the number of recent uses of a cold value, including this one. name need not be unique.
+// countUse records an access to a cold value, and returns its number of recent accesses including this one. name
+// identifies the value, but need not be unique.
 func (w *warmValues) countUse(name uint32) int {
 	if w.uses == nil {
 		w.uses = new([1 << usesBits]uint16)
 	}
-	// The hash changes with time, which ends old counts and parts values that collide.
+	// The hash changes over time, which expires old counts and separates values that collide.
 	h := mix(uint64(name)^stateSalt, uint64(w.second/longWarmth+1)*stateSalt)
 	counter, tag := &w.uses[h>>(64-usesBits)], uint16(h)&^hotUses
 	if *counter&^hotUses != tag {
@@ -97,7 +98,7 @@ func (w *warmValues) countUse(name uint32) int {
 	return int(*counter & hotUses)
 }
 
-// find returns the warm value of a cell, or nil. It is valid until a value is added or forgotten.
+// find returns the warmValue for a cell, or nil. The pointer is valid until a value is added or removed.
 func (w *warmValues) find(cell cellID) *warmValue {
 	if len(w.all) == 0 {
 		return nil
@@ -118,7 +119,7 @@ func (w *warmValues) use(v *warmValue) {
 	}
 }
 
-// moved follows a cell that the slabs have moved.
+// moved updates the bookkeeping after the slabs have moved a cell.
 func (w *warmValues) moved(from, to cellID) {
 	w.moveSeekIndex(from, to)
 	if v := w.find(from); v != nil {
@@ -128,16 +129,16 @@ func (w *warmValues) moved(from, to cellID) {
 	}
 }
 
-// ownWarmBytes returns the bytes that a store may keep in a full pool.
+// ownWarmBytes returns the store's guaranteed share, which it may keep even when the pool is full.
 func (st *store) ownWarmBytes() int { return st.warmPool() / ownPart / st.layout.Owners }
 
-// warmRoom returns the free bytes of the pool, which may be negative.
+// warmRoom returns the pool's free space in bytes, which may be negative.
 func (st *store) warmRoom() int {
 	w := &st.compression.warm
 	return st.warmPool() - int(w.total.Load()) - (w.bytes - w.published)
 }
 
-// warms counts a use of a cold value, and reports whether it is to become warm.
+// warms records an access to a cold value, and reports whether the value should become warm.
 func (st *store) warms(name uint32, length int) bool {
 	w := &st.compression.warm
 	if w.blind {
@@ -154,7 +155,7 @@ func (st *store) warms(name uint32, length int) bool {
 	return length+warmOverhead <= room
 }
 
-// keepWarm adds a value, or replaces that of the same cell.
+// keepWarm adds v, replacing any warmValue for the same cell.
 func (st *store) keepWarm(v *warmValue) {
 	w := &st.compression.warm
 	v.lastUse = w.second
@@ -172,7 +173,7 @@ func (st *store) keepWarm(v *warmValue) {
 	st.publishWarm()
 }
 
-// forgetWarm removes the warm value of a cell, if there is one. It compresses nothing.
+// forgetWarm removes a cell's warmValue, if any, without compressing the value.
 func (st *store) forgetWarm(cell cellID) {
 	w := &st.compression.warm
 	v := w.find(cell)
@@ -193,7 +194,7 @@ func (st *store) forgetWarm(cell cellID) {
 	st.publishWarm()
 }
 
-// count adds a value to the sums, or subtracts it if the sign is -1.
+// count adds v to the totals, or subtracts it if sign is -1.
 func (w *warmValues) count(v *warmValue, sign int) {
 	w.bytes += sign * int(v.bytes)
 	w.spared += sign * int(v.spared)
@@ -203,7 +204,7 @@ func (w *warmValues) count(v *warmValue, sign int) {
 	}
 }
 
-// publishWarm updates the total. Small changes wait, because all owners write to it.
+// publishWarm updates the shared total. Small changes are deferred to reduce contention between owners.
 func (st *store) publishWarm() {
 	w := &st.compression.warm
 	if more := w.bytes - w.published; max(more, -more)*st.layout.Owners > st.warmPool()/64 {
@@ -212,10 +213,10 @@ func (st *store) publishWarm() {
 	}
 }
 
-// everySecond begins a check of all values, unless the last one is still under way.
+// everySecond starts an idle check of all warm values, unless the previous check is still in progress.
 func (w *warmValues) everySecond() {
 	w.second++
-	if w.indexRefused && w.second%longWarmth == 0 { // those that nobody reads any more have to give way
+	if w.indexRefused && w.second%longWarmth == 0 { // make room by dropping indexes that may no longer be read
 		w.dropSeekIndexes()
 	}
 	if w.unchecked == 0 {
@@ -226,7 +227,8 @@ func (w *warmValues) everySecond() {
 	}
 }
 
-// checkWarm checks the next few values until one has to cool, and returns the work.
+// checkWarm checks the next few warm values, stopping after the first one that it has to cool. It returns the work
+// done.
 func (st *store) checkWarm() (work int) {
 	w, room, pool := &st.compression.warm, st.warmRoom(), st.warmPool()
 	full, shrunk := room < pool/16, st.poolOverdrawn()
@@ -241,7 +243,8 @@ func (st *store) checkWarm() (work int) {
 	return work
 }
 
-// sparedBytes returns the part of the cells and blobs that values take only because they are warm, or have notes.
+// sparedBytes returns the cell and blob memory that is exempt from maxmemory, because values use it only to stay warm
+// or for edit logs.
 func (st *store) sparedBytes() int {
 	if st.compression == nil {
 		return 0

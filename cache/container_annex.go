@@ -8,39 +8,40 @@ import (
 	"duva/cache/types"
 )
 
-// annexBytes is the size at which a container gets an annex at the latest, so it limits what RENAME has to copy. An
-// annex has some 300 KiB of free cells.
+// annexBytes is the size by which a container has moved to an annex, so it bounds how much RENAME has to copy. Each
+// annex has about 300 KiB of free cells.
 const annexBytes = 4 << 20
 
-// annexes has the annexes of a store, and implements types.Annexes. Only a keyspace with several owners uses them.
+// annexes holds a store's annexes, and implements types.Annexes. Only a keyspace with several owners uses annexes.
 type annexes struct {
 	home    *containers
-	changed []*annex // since the last call of settle; each is there once
+	changed []*annex // annexes modified since the last settle, without duplicates
 	total   footprint
 	all     []*annex
 	lastID  uint32
 }
 
-// annex is a store without keys, for the blocks of one container. RENAME hands it to another owner.
+// annex is a per-container arena: a store without keys that holds the blocks of a single container. RENAME can hand it
+// to another owner without copying.
 type annex struct {
 	containers // only its blocks are used
 	owner      *annexes
-	id         uint32    // among the annexes that its owner has had; never 0
-	counted    footprint // its part of annexes.total
+	id         uint32    // unique among the annexes that its owner has had; never 0
+	counted    footprint // this annex's contribution to annexes.total
 	changed    bool
 }
 
-// footprint is the memory of annexes. A store may have thousands, so it keeps their sum.
+// footprint describes the memory of one or more annexes. A store may have thousands, so it keeps a running total.
 type footprint struct {
 	allocated, spare, used, blobBytes, tables int // bytes
 	chunks, blobs                             int
 	exhausted                                 int // number of annexes that must not grow
-	overdrawn                                 int // number of those that end a load
+	overdrawn                                 int // number of annexes so far over their limit that a load must stop
 
 	compressed CompressionStats
 }
 
-// add adds another footprint, or subtracts it if the sign is -1.
+// add adds o to f, or subtracts it if sign is -1.
 func (f *footprint) add(o footprint, sign int) {
 	f.allocated += sign * o.allocated
 	f.spare += sign * o.spare
@@ -56,7 +57,7 @@ func (f *footprint) add(o footprint, sign int) {
 	f.compressed.Stored += sign * o.compressed.Stored
 }
 
-// annexed returns the memory of the store's annexes at the end of the last call.
+// annexed returns the footprint of the store's annexes as of the end of the last call.
 func (st *store) annexed() *footprint { return &st.containers.annexes.total }
 
 // New implements types.Annexes.
@@ -66,7 +67,7 @@ func (x *annexes) New() types.Memory {
 	x.add(a)
 	a.st = &store{containers: &a.containers, recycler: x.home.st.recycler}
 	a.st.slabs.Init(a.st.recordMoved)
-	a.st.slabs.SetDense(true) // so it grows in small steps
+	a.st.slabs.SetDense(true) // makes the annex grow in small steps
 	return a
 }
 
@@ -94,7 +95,7 @@ func (x *annexes) Take(to, from types.Memory, block uint32) uint32 {
 		return 0
 	}
 	b := source.st.blobs.at(binary.LittleEndian.Uint32(cell[blockHeader:]))
-	target, taken := blocksOf(to), to.Alloc(4) // for the number of the blob
+	target, taken := blocksOf(to), to.Alloc(4) // 4 bytes for the blob's number
 	cell = target.st.slabs.At(*target.cells.at(taken - 1))
 	binary.LittleEndian.PutUint32(cell[4:], blockMark)
 	binary.LittleEndian.PutUint32(cell[blockHeader:], target.st.newBlob(*b))
@@ -106,7 +107,7 @@ func (x *annexes) Take(to, from types.Memory, block uint32) uint32 {
 	return taken
 }
 
-// blocksOf returns the blocks of a store or of an annex.
+// blocksOf returns the containers value behind m, which is either a store's or an annex's.
 func blocksOf(m types.Memory) *containers {
 	if a, ok := m.(*annex); ok {
 		return &a.containers
@@ -123,7 +124,7 @@ func (a *annex) Resize(block uint32, n int) { a.change().Resize(block, n) }
 // Free implements types.Memory.
 func (a *annex) Free(block uint32) { a.change().Free(block) }
 
-// change notes that the annex has to be settled, and returns its blocks.
+// change marks the annex as needing to be settled, and returns its blocks.
 func (a *annex) change() *containers {
 	if !a.changed {
 		a.changed = true
@@ -149,7 +150,8 @@ func (x *annexes) settle() {
 	x.changed = x.changed[:0]
 }
 
-// settle frees the released cells, and measures the annex. Its counters pass to the store that owns it.
+// settle frees released cells and measures the annex. It transfers the annex's counters to home, the store that owns
+// it.
 func (a *annex) settle(home *store) {
 	st, slabs := a.st, &a.st.slabs
 	from := min(slabs.Density.From, home.slabs.Density.From)
@@ -168,7 +170,7 @@ func (a *annex) settle(home *store) {
 		overdrawn: int(oneIf(st.chunksOverdrawn())), compressed: a.leaves.stats()}
 }
 
-// adopt takes an annex from another store.
+// adopt takes over an annex from another store.
 func (x *annexes) adopt(a *annex) {
 	old := a.owner
 	old.total.add(a.counted, -1)
@@ -183,11 +185,11 @@ func (x *annexes) adopt(a *annex) {
 	a.change()
 }
 
-// handOver moves the large container of a key to another store. It returns the value for that store, which is valid
-// until the next begin. The caller must have called touch, and must disown the item.
+// handOver moves a key's large container to another store. It returns the value to store there, which is valid until
+// the next begin. The caller must have called touch, and must disown the item.
 func (it item) handOver(k *Key, to *store) []byte {
 	st := it.d.st
-	drafts := slices.ContainsFunc(st.jobs, func(j *Job) bool { // a job may know the container by a former name
+	drafts := slices.ContainsFunc(st.jobs, func(j *Job) bool { // a job may know the container by an earlier key
 		return j.built && (j.changed.Load() || slices.Contains(j.hashes, k.Hash))
 	})
 	v := st.containers.begin(st.value(it.s))

@@ -10,24 +10,26 @@ import (
 	"duva/resp"
 )
 
-// A value can be longer than the longest command that a server accepts: it may have grown by many commands, or come from a dump. The
-// command that creates such a value travels in parts, which wait in a hash of the same slot:
+// A value can be longer than the longest command that the server accepts, because it may have been built by many
+// commands or come from an RDB file. The command that creates such a value is sent in parts, which are staged in a hash
+// in the same slot:
 //
 //	HSET {7}duva:parts:1f0c 0 <the first bytes of the command>
 //	PEXPIRE {7}duva:parts:1f0c 3600000
-//	HSET {7}duva:parts:1f0c 1 <the next ones>
+//	HSET {7}duva:parts:1f0c 1 <the next bytes>
 //	PEXPIRE {7}duva:parts:1f0c 3600000
 //	RESTORE-PARTS key {7}duva:parts:1f0c 2
 //
-// The name of the hash has a digest of the command, so each step may be repeated. The key changes only with the last one. If that
-// never comes, the hash expires.
+// The hash's name includes a digest of the command, so each step can be retried. Only the last step changes the key. If
+// that step never arrives, the hash expires.
 
 const (
-	commandPartBytes = 256 << 10 // a part has less than three times as much, which is below the least proto-max-bulk-len
-	partsTime        = "3600000" // milliseconds
+	// A part is smaller than three times commandPartBytes, which is below the minimum proto-max-bulk-len.
+	commandPartBytes = 256 << 10
+	partsTime        = "3600000" // TTL of the staging hash, in milliseconds
 )
 
-// RestoreParts is the last of the commands that InParts returns. Redis has no such command.
+// RestoreParts is the last command in the sequence that InParts returns. It does not exist in Redis.
 var RestoreParts = Command{
 	Name: "restore-parts", Syntax: "key parts:key count:integer", Level: 4, Flags: Write | Admin | NoScript, Categories: CategoryKeyspace | CategoryDangerous,
 	KeyAccess: "RW update|RW access delete", Run: runRestoreParts,
@@ -35,22 +37,23 @@ var RestoreParts = Command{
 	Summary: "Writes a value that is too long for one command, from the parts that an import or a restore has put into a hash",
 }
 
-// partable has the commands that may travel in parts.
+// partable holds the commands that can be sent in parts.
 var partable = NewTable(slices.DeleteFunc(slices.Clone(Commands), func(c Command) bool {
 	return !c.hasPrivate(loadsDump)
 }))
 
-// Partable reports whether InParts can divide a command.
+// Partable reports whether InParts can split the command in args.
 func Partable(args [][]byte) bool {
 	cmd := partable.Find(args)
 	return cmd != nil && cmd.AllowsArity(len(args))
 }
 
-// InParts returns short commands that together have the effect of a long one, which must be Partable. Their keys have the slot of its
-// key. Only the last one changes that key, and it fails if another one has failed. They share the memory of args.
+// InParts splits a long command, which must be Partable, into short commands that together have the same effect. Their
+// keys are in the same slot as the original key. Only the last command changes that key, and it fails if any earlier
+// one failed. The commands alias args.
 func InParts(args [][]byte) (commands [][][]byte) { return new(Layout).InParts(args) }
 
-// InParts is the function InParts for the slots of this layout.
+// InParts is like the package-level InParts, but uses this layout's slots.
 func (l *Layout) InParts(args [][]byte) (commands [][][]byte) {
 	parts, digest := partsOf(args), sha256.New()
 	for _, part := range parts {
@@ -63,7 +66,7 @@ func (l *Layout) InParts(args [][]byte) (commands [][][]byte) {
 	return append(commands, [][]byte{[]byte("RESTORE-PARTS"), args[1], name, []byte(strconv.Itoa(len(parts)))})
 }
 
-// partsOf returns a command in the form of resp.AppendCommand, in parts. It does not copy long arguments.
+// partsOf encodes a command as resp.AppendCommand does, and returns it in parts. Long arguments are not copied.
 func partsOf(args [][]byte) (parts [][]byte) {
 	short := []byte("*" + strconv.Itoa(len(args)) + "\r\n")
 	for _, arg := range args {
@@ -78,7 +81,8 @@ func partsOf(args [][]byte) (parts [][]byte) {
 	return append(parts, short)
 }
 
-// runRestoreParts runs the command in the parts, and deletes them. It needs no room, because the value takes their place.
+// runRestoreParts runs the command stored in the parts, and deletes them. It needs no extra memory budget, because the
+// value replaces the parts.
 func runRestoreParts(s *Space, c *Call) {
 	count, ok := parseInteger(c, c.Args[3])
 	if !ok {
@@ -92,7 +96,7 @@ func runRestoreParts(s *Space, c *Call) {
 	for i := range min(count, int64(v.Len())) {
 		if part, _, found := getField(&v, strconv.AppendInt(nil, i, 10), c.Now); found {
 			if _, integer := ParseInt(part); integer {
-				part = bytes.Clone(part) // the next field may overwrite its digits
+				part = bytes.Clone(part) // the next getField may overwrite the digits
 			}
 			parts = append(parts, part)
 		}
@@ -110,12 +114,12 @@ func runRestoreParts(s *Space, c *Call) {
 	}
 	for i, arg := range args {
 		if len(arg) >= resp.OwnedBytes && len(arg) < len(joined)-len(joined)/16 {
-			args[i] = bytes.Clone(arg) // the cache keeps it, and must not keep the others
+			args[i] = bytes.Clone(arg) // the cache retains arg, which must not pin the rest of joined
 		}
 	}
 	s.delete(c, &c.Keys[1])
 	inner := *c
 	inner.Cmd, inner.Args, inner.Keys = partable.Find(args), args, c.Keys[:1]
-	inner.stops = false // it cannot begin again as a job, because the parts are gone
+	inner.stops = false // the command can't be restarted as a job, because the parts are gone
 	inner.Cmd.Run(s, &inner)
 }

@@ -7,7 +7,7 @@ import (
 	"duva/persist/rdb"
 )
 
-// writeEffects writes the commands that repeat a complete call: see package replicacmd.
+// writeEffects writes the commands that reproduce a completed call on a Redis replica. See package replicacmd.
 func (s *Space) writeEffects(c *Call, e *collector, began replicacmd.Mark) {
 	form := c.Cmd.form
 	if form == replicacmd.Databases && !c.Reply.Failed(c.From, c.To) {
@@ -26,7 +26,7 @@ func (s *Space) writeEffects(c *Call, e *collector, began replicacmd.Mark) {
 		form = replicacmd.Values
 	case form == replicacmd.Described, e.Mark() != began:
 		form = replicacmd.Described
-	case c.Reply.Failed(c.From, c.To): // the call has done a part of its work, or its reply was too long
+	case c.Reply.Failed(c.From, c.To): // the call did only part of its work, or its reply was too long
 		form = replicacmd.Values
 	}
 	written := s.writeAs(form, c, e, &e.changes[first].Key)
@@ -44,7 +44,8 @@ func (s *Space) writeEffects(c *Call, e *collector, began replicacmd.Mark) {
 	}
 }
 
-// writeAs writes a call whose first changed key is k. It returns false if the values have to be sent instead.
+// writeAs writes the call in the given form. k is the first key that the call changed. It returns false if the keys'
+// values must be sent instead.
 func (s *Space) writeAs(form replicacmd.Form, c *Call, e *collector, k *Key) bool {
 	switch form {
 	case replicacmd.Values:
@@ -64,7 +65,7 @@ func (s *Space) writeAs(form replicacmd.Form, c *Call, e *collector, k *Key) boo
 	case replicacmd.Pop:
 		e.Pop(c.Cmd.Name, c.Args, k.Bytes)
 	case replicacmd.Members:
-		if !s.locate(c.DB, k).ok() { // then the reply may have a Remainder
+		if !s.locate(c.DB, k).ok() { // the key is gone, so part of the reply may be in a Remainder
 			return false
 		}
 		e.RemoveMembers(k.Bytes, c.Reply.AppendRange(e.reply[:0], c.From, c.To))
@@ -90,10 +91,11 @@ func (e *collector) writeFlush(c *Call) {
 	}
 }
 
-// mirrored reports whether a replica has the item. It has no stale copies, because it would show them.
+// mirrored reports whether the item should exist on a Redis replica. Stale copies are left out, because the replica
+// would serve them.
 func (it item) mirrored() bool { return it.ok() && it.deadline() >= 0 }
 
-// writeDeadline writes the deadline of a key, or its deletion.
+// writeDeadline writes a command that sets the key's expiration time, or deletes the key if it is not mirrored.
 func (e *collector) writeDeadline(key []byte, it item) {
 	if it.mirrored() {
 		e.Expire(key, it.deadline())
@@ -102,7 +104,7 @@ func (e *collector) writeDeadline(key []byte, it item) {
 	}
 }
 
-// writeValue writes the value and the deadline of a key, or its deletion.
+// writeValue writes commands that set the key's value and expiration time, or delete the key if it is not mirrored.
 func (e *collector) writeValue(key []byte, it item) {
 	var digits [32]byte
 	switch {
@@ -144,8 +146,8 @@ func (e *collector) writeExpiringHash(key []byte, it item) {
 	}
 }
 
-// writeFields writes the state of the fields that a call names. Deletions come last, because a replica would delete
-// a hash that is empty for a moment.
+// writeFields writes the current state of the hash fields in a call's arguments. Deletions come last, because a replica
+// would delete a hash that is momentarily empty.
 func (e *collector) writeFields(c *Call, it item, withValues bool) {
 	fields, step := replicacmd.NamedFields(c.Cmd.Name, c.Args)
 	key, v := c.Keys[0].Bytes, it.hash()
@@ -165,7 +167,7 @@ func (e *collector) writeFields(c *Call, it item, withValues bool) {
 	}
 }
 
-// sendExpiredField describes the deletion of an expired field.
+// sendExpiredField sends the deletion of an expired hash field.
 func (s *Space) sendExpiredField(k *Key, field []byte) {
 	w := s.store(k).effects()
 	if w != nil {
@@ -173,8 +175,8 @@ func (s *Space) sendExpiredField(k *Key, field []byte) {
 	}
 }
 
-// sendRemovedRanks describes the removal of members of a sorted set by their ranks. A range of names would select
-// other members in Redis if the scores differ.
+// sendRemovedRanks sends the removal of n sorted set members, starting at rank. It uses ranks because a lexicographic
+// range could select different members in Redis if the scores differ.
 func (s *Space) sendRemovedRanks(k *Key, rank, n int) {
 	w := s.store(k).effects()
 	if w != nil {
@@ -182,10 +184,11 @@ func (s *Space) sendRemovedRanks(k *Key, rank, n int) {
 	}
 }
 
-// This file collects the changes of calls while a replica that runs Redis follows. effects.go turns them into commands.
+// The rest of this file collects the changes that calls make while a Redis replica is attached. The code above turns
+// them into commands.
 
-// SendEffects passes the effects of all later writes to a sink, before the owners of their keys are released. nil ends
-// this. The view must have all shards. Items that Load creates and those that Clear deletes are not sent.
+// SendEffects passes the effects of all later writes to a sink, before the owners of their keys are released. A nil
+// sink turns this off. The view must include all shards. Items created by Load or deleted by Clear are not sent.
 func (s *Space) SendEffects(to replicacmd.Sink) {
 	for _, st := range s.stores {
 		st.tap = nil
@@ -195,30 +198,31 @@ func (s *Space) SendEffects(to replicacmd.Sink) {
 	}
 }
 
-// SendsEffects reports whether SendEffects has set a sink. The caller holds any owner.
+// SendsEffects reports whether SendEffects has set a sink. The caller must hold at least one owner.
 func (s *Space) SendsEffects() bool { return s.tapped() }
 
-// tapped reports whether effects are sent. This changes only while all owners are held, so any holder may ask.
+// tapped reports whether effects are being sent. This only changes while all owners are held, so it is safe to call
+// while holding any one of them.
 func (s *Space) tapped() bool { return s.stores[0].tap != nil }
 
-// tap connects a store with a collector. Goroutines share views, so a view cannot have the collector. The holder of
-// several stores lends that of the first one to the others.
+// tap connects a store to a collector. The collector can't live in a view, because goroutines share views. A goroutine
+// that holds several stores lends the first store's collector to the others.
 type tap struct {
-	lent *collector // nil: no write is running
+	lent *collector // nil if no write is running
 	own  collector
 }
 
-// collector has the effects of the calls that one goroutine runs while it holds some stores.
+// collector gathers the effects of the calls that one goroutine runs while it holds a set of stores.
 type collector struct {
 	replicacmd.Writer
-	taps  []*tap // that use it
-	holds int    // the last release flushes the Writer
+	taps  []*tap // the taps that this collector is lent to
+	holds int    // reference count; the last release flushes the Writer
 	whole bool   // all calls belong to one transaction
-	depth int    // of the running call: 0 if there is none, and 2 inside a script
+	depth int    // call nesting: 0 outside a call, 2 inside a script
 
-	// These describe the running call.
+	// The remaining fields describe the running call.
 	changes []change
-	revived bool      // it has replaced an expired item, which a replica would have changed instead
+	revived bool      // the call replaced an expired item, which a replica would have modified instead
 	reply   [256]byte // scratch memory
 }
 
@@ -226,13 +230,13 @@ type collector struct {
 type change struct {
 	Key
 	db      int
-	retimed bool // only its deadline has changed, and not by the command itself
+	retimed bool // only the expiration time changed, and not because of the command itself
 }
 
-// keptChanges limits the list that a collector keeps between calls. A longer one is dropped.
+// keptChanges limits the capacity of the changes slice that a collector reuses between calls. A larger one is dropped.
 const keptChanges = 1024
 
-// hold returns the collector of a store, which the caller must release.
+// hold returns the store's current collector. The caller must release it.
 func (t *tap) hold() *collector {
 	if t.lent == nil {
 		t.own.lend(t)
@@ -247,7 +251,7 @@ func (e *collector) lend(t *tap) {
 	}
 }
 
-// release does nothing for a nil collector.
+// release drops a reference taken by hold. It does nothing if e is nil.
 func (e *collector) release() {
 	if e == nil {
 		return
@@ -263,8 +267,8 @@ func (e *collector) release() {
 	e.taps, e.whole = e.taps[:0], false
 }
 
-// HoldEffects keeps effects back until ReleaseEffects. So a transaction of a log stays in one piece, even if it takes
-// several calls of Run. The caller holds all owners of the view meanwhile.
+// HoldEffects buffers effects until ReleaseEffects, so that a transaction from a log stays in one piece even if it
+// takes several calls to Run. The caller must hold all of the view's owners until then.
 func (s *Space) HoldEffects() {
 	if s.tapped() {
 		e := s.stores[0].tap.hold()
@@ -274,7 +278,7 @@ func (s *Space) HoldEffects() {
 	}
 }
 
-// ReleaseEffects ends HoldEffects.
+// ReleaseEffects sends the effects that were buffered since HoldEffects.
 func (s *Space) ReleaseEffects() {
 	if s.tapped() {
 		s.stores[0].tap.lent.release()
@@ -283,7 +287,7 @@ func (s *Space) ReleaseEffects() {
 
 func (c *Call) mayChange() bool { return c.Cmd.Flags&(Write|MayReplicate) != 0 }
 
-// collectBatch holds one collector for the writes of a batch. It returns nil if there are none.
+// collectBatch holds a single collector for all writes in a batch. It returns nil if the batch has no writes.
 func (s *Space) collectBatch(b *Batch) (e *collector) {
 	for c := b.First; c != nil; c = c.Next {
 		if !c.mayChange() {
@@ -291,7 +295,7 @@ func (s *Space) collectBatch(b *Batch) (e *collector) {
 		}
 		if e == nil {
 			e = s.storeOf(c).tap.hold()
-			e.whole = b.Whole && !b.Known // a log marks the calls of its transactions as Joined
+			e.whole = b.Whole && !b.Known // in a log, the calls of a transaction are marked Joined instead
 		}
 		if len(e.taps) == len(s.stores) {
 			break
@@ -307,7 +311,7 @@ func (s *Space) lendTo(c *Call, e *collector) {
 	s.eachStore(c, func(st *store) { e.lend(st.tap) })
 }
 
-// runCollected surrounds run for a call that may change keys. A job changes them only in its last slice.
+// runCollected wraps run for a call that may change keys. A job only changes keys in its last slice.
 func (s *Space) runCollected(c *Call) {
 	e := s.storeOf(c).tap.hold()
 	if len(e.taps) < len(s.stores) {
@@ -334,7 +338,7 @@ func (s *Space) runCollected(c *Call) {
 	e.release()
 }
 
-// collecting returns the collector of the write that runs on the store, or nil.
+// collecting returns the collector for the write that is running on the store, or nil.
 func (st *store) collecting() *collector {
 	if st.tap == nil || st.tap.lent == nil || st.tap.lent.depth == 0 {
 		return nil
@@ -342,7 +346,7 @@ func (st *store) collecting() *collector {
 	return st.tap.lent
 }
 
-// effects returns the Writer for a command that describes its effects itself, or nil if nobody needs them.
+// effects returns the Writer with which a command describes its own effects, or nil if effects are not being sent.
 func (st *store) effects() *replicacmd.Writer {
 	e := st.collecting()
 	if e == nil {
@@ -351,8 +355,8 @@ func (st *store) effects() *replicacmd.Writer {
 	return &e.Writer
 }
 
-// noteChange notes a change of the running call. It ignores those outside of calls: they belong to a Loan, which is
-// undone at once.
+// noteChange records that the running call changed a key. It ignores changes made outside a call, because those belong
+// to a Loan and are undone immediately.
 func (st *store) noteChange(db int, k *Key, retimed bool) {
 	e := st.collecting()
 	if e == nil {
@@ -365,11 +369,11 @@ func (st *store) noteChange(db int, k *Key, retimed bool) {
 		}
 	}
 	e.changes = append(e.changes, change{})
-	added := &e.changes[len(e.changes)-1] // a literal would be copied twice
+	added := &e.changes[len(e.changes)-1] // a composite literal would be copied twice
 	added.Key, added.db, added.retimed = *k, db, retimed
 }
 
-// noteRevived notes that the running call replaces an expired item.
+// noteRevived records that the running call is replacing an expired item.
 func (st *store) noteRevived() {
 	e := st.collecting()
 	if e != nil {
@@ -377,7 +381,7 @@ func (st *store) noteRevived() {
 	}
 }
 
-// sendDeadline sends a deadline that an origin has caused, perhaps outside of a call.
+// sendDeadline sends an expiration time that was set because of an origin, possibly outside a call.
 func (it item) sendDeadline() {
 	t := it.d.st.tap
 	if t == nil {

@@ -1,25 +1,27 @@
 package cache
 
-// A stamp is the time of an item's last access, in the 24 clock bits of its place. Seconds would be too coarse for a small or busy
-// cache, which replaces all its keys within a few of them: the newest key would be evicted as likely as any other. Milliseconds would
-// repeat after five hours. So recent accesses have fine stamps, and older ones coarse stamps:
+// A stamp records an item's last access time in the 24 clock bits of its place. Seconds would be too coarse for a small
+// or busy cache that turns over all its keys in a few seconds, where the newest key would be as likely to be evicted as
+// any other. Milliseconds would wrap around after five hours. So recent accesses get fine stamps, and older ones coarse
+// stamps:
 //
-//	0 .. 2^19-1       fine: ticks of 8 ms in the present period or the one before; a period has 35 minutes
+//	0 .. 2^19-1       fine: 8 ms ticks in the current or previous period; a period lasts 35 minutes
 //	2^19 .. 2^24-1    coarse: seconds, modulo 188 days
 //
-// The sweep for expired keys begins each period, and then makes the stamps of the period before coarse, some pages at a time. An access
-// at a time outside the present period gets a coarse stamp, so a clock that jumps causes no wrong stamp.
+// The expiration sweep starts each new period, and then converts the previous period's stamps to coarse ones, a few
+// pages at a time. An access at a time outside the current period gets a coarse stamp, so a clock jump never produces a
+// wrong stamp.
 const (
-	tickBits      = 3  // a tick has 2^3 ms, which divide a second
-	periodBits    = 21 // a period has 2^21 ms
+	tickBits      = 3  // a tick is 2^3 ms, which divides a second evenly
+	periodBits    = 21 // a period is 2^21 ms
 	periodTicks   = 1 << (periodBits - tickBits)
 	fineStamps    = 2 * periodTicks
 	coarseSeconds = 1<<24 - fineStamps
 
-	agingSweeps = 1024 // sweeps in which all pages are aged; a period has twice as many at the lowest rate
+	agingSweeps = 1024 // sweeps needed to age all pages; at the lowest rate, a period has twice as many
 )
 
-// stamp returns the stamp for an access.
+// stamp returns the stamp for an access at time now.
 func (st *store) stamp(now Millis) uint32 {
 	if now>>periodBits == st.period {
 		return uint32(now>>tickBits) % fineStamps
@@ -31,8 +33,8 @@ func coarseStamp(at Millis) uint32 {
 	return fineStamps + uint32((at/1000%coarseSeconds+coarseSeconds)%coarseSeconds)
 }
 
-// lastUse returns the time of the last access to an item, which may be after now if the clock was set back. Under an
-// LFU or LHD policy the result is meaningless.
+// lastUse returns an item's last access time, which may be after now if the clock was set back. The result is
+// meaningless under an LFU or LHD policy.
 func (st *store) lastUse(s *place, now Millis) Millis {
 	stamp := int64(s.meta >> metaClock)
 	if stamp < fineStamps {
@@ -49,8 +51,8 @@ func (st *store) lastUse(s *place, now Millis) Millis {
 	return (now/1000 - ago) * 1000
 }
 
-// age makes the old stamps of some pages coarse, and begins a new period when its time has come. If the clock has jumped, it visits all
-// pages at once.
+// age converts the old stamps on a few pages to coarse ones, and starts a new period when one is due. If the clock has
+// jumped, it converts all pages at once.
 func (st *store) age(now Millis) {
 	if st.unaged == 0 {
 		st.formerLHD = formerLHD{}
@@ -77,8 +79,8 @@ func (st *store) agePages(n uint32) {
 	}
 }
 
-// agePage makes the stamps of the period before coarse, and likewise the states that LHD has left. This is no change
-// of the page, because the times stay the same to the second.
+// agePage converts a page's stamps from the previous period, and any states left over from LHD, to coarse stamps. This
+// doesn't count as modifying the page, because the times stay the same to the second.
 func (st *store) agePage(pn uint32) {
 	if st.lfu {
 		return

@@ -2,20 +2,21 @@ package cache
 
 import "math/bits"
 
-// Coldness says how well an item suits eviction, in a form that can be compared between shards, shard actors and nodes: the higher it
-// is, the sooner the item should go. 0 means that there is no item to evict.
+// Coldness rates an item as an eviction candidate, in a form that is comparable across shards, shard actors and nodes.
+// The higher it is, the sooner the item should be evicted. Zero means that there is nothing to evict.
 //
-// It has a class in its upper bits and an amount in the lower ones. Classes are compared exactly, and amounts by their ratio: see Floor.
+// The upper bits hold a class, and the lower bits an amount. Classes are compared exactly, and amounts by their ratio;
+// see Floor.
 //
-//	policy      class                                 amount
-//	LRU         0                                     the idle time of the item
-//	LFU         the lower the counter, the higher     the number of items around it that are used as rarely
-//	LHD         0                                     a time that grows with the cost of a hit
-//	random      0                                     the mean idle time of the items around it
-//	TTL         the nearer the deadline, the higher   the same
+//	policy      class                           amount
+//	LRU         0                               the item's idle time
+//	LFU         higher for a lower counter      the estimated number of items used at most as often
+//	LHD         0                               a time that grows with the cost of a hit
+//	random      0                               the mean idle time of the sampled items
+//	TTL         higher for a nearer deadline    the mean idle time of the sampled items
 //
-// So where a policy leaves a choice, those shards give way whose items have stayed longest or are most numerous. An item that has expired
-// has the highest class.
+// So when the policy leaves a choice, eviction favors the shards whose items are oldest or most numerous. An expired
+// item has the highest class.
 type Coldness uint64
 
 const (
@@ -28,25 +29,25 @@ func coldnessOf(class int, amount int64) Coldness {
 	return Coldness(class)<<amountBits | Coldness(min(amount+1, mostAmount))
 }
 
-// Floor returns the least coldness that counts as equal to c: three quarters of its amount. Samples are not exact, and a shard that may
-// evict its own items need not wait for another one.
+// Floor returns the lowest coldness that counts as equal to c, which has three quarters of c's amount. Sampling is
+// imprecise anyway, and a shard that may evict its own items doesn't have to wait for another shard.
 func (c Coldness) Floor() Coldness { return c - c&mostAmount/4 }
 
-// Victim is an item that the policy evicts next. Key aliases the Space.
+// Victim is an item that the policy would evict next. Key aliases the Space's memory.
 type Victim struct {
 	DB       int
 	Key      []byte
 	Deadline Millis
-	Bytes    int64  // that its eviction frees
-	ID       uint64 // tells it from the other items of the node until the Space changes
+	Bytes    int64  // memory freed by evicting the item
+	ID       uint64 // unique among the node's items until the Space changes
 }
 
-// AllShards stands for all shards of a Space that the node leads.
+// AllShards selects all of a Space's shards that this node leads.
 const AllShards = -1
 
-// Coldest is Victims for a caller that compares shards. The Space must be that of one owner. Coldest visits items of a shard, or of
-// AllShards, whose coldness is at least floor, until they have the given number of bytes. It returns the bytes of the items that it has
-// visited. They may be fewer, because one call visits 16 items at most.
+// Coldest is like Victims, for a caller that compares shards. It visits items in shard (or AllShards) whose coldness is
+// at least floor, until their sizes add up to bytes. It returns the total size visited, which may be less because one
+// call visits at most 16 items. The Space must have a single owner.
 func (s *Space) Coldest(shard int, now Millis, seed uint64, floor Coldness, bytes int64, visit func(Victim)) (visited int64) {
 	st, only, items := s.population(shard)
 	if items == 0 {
@@ -69,11 +70,12 @@ func (s *Space) Coldest(shard int, now Millis, seed uint64, floor Coldness, byte
 	return visited
 }
 
-// Sampled returns the number of items that Coldest and Coldness have rated so far, as a measure of their work. The
-// Space must be that of one owner.
+// Sampled returns how many items Coldest and Coldness have rated so far, as a measure of their work. The Space must
+// have a single owner.
 func (s *Space) Sampled() int { return s.stores[0].found.rated }
 
-// probeVictims is the number of victims that Space.Coldness searches. It rates the last one, so that a rare item does not decide.
+// probeVictims is how many victims Space.Coldness looks for. It rates the last of them, so that one outlier doesn't
+// determine the result.
 const probeVictims = 4
 
 // Coldness returns the coldness of the items that Coldest would find in a shard, or in AllShards.
@@ -84,7 +86,7 @@ func (s *Space) Coldness(shard int, now Millis, seed uint64) Coldness {
 	}
 	found := st.sample(only, now, seed, min(items/maxVictims, probeVictims))
 	if len(found) == 0 {
-		return coldnessOf(0, 0) // the items are rare, and the search continues next time
+		return coldnessOf(0, 0) // evictable items are rare; the search continues on the next call
 	}
 	if st.lhd != nil {
 		return st.coldness(st.lhd.decisive(found), items, now)
@@ -92,7 +94,7 @@ func (s *Space) Coldness(shard int, now Millis, seed uint64) Coldness {
 	return st.coldness(found[len(found)-1], items, now)
 }
 
-// population returns the store and the shard to sample, and the number of the items that may be evicted there.
+// population returns the store and shard to sample, and how many evictable items they contain.
 func (s *Space) population(number int) (st *store, only *shard, items int) {
 	st = s.stores[0]
 	switch {
@@ -104,7 +106,7 @@ func (s *Space) population(number int) (st *store, only *shard, items int) {
 	return st, s.born(number), s.EvictableIn(number)
 }
 
-// coldness rates a candidate of the last search, which sampled the given number of items.
+// coldness rates a candidate from the last search. items is the size of the population that was sampled.
 func (st *store) coldness(c candidate, items int, now Millis) Coldness {
 	found, it := &st.found, st.owner(c.pn).item(c.pn, c.i)
 	switch order := st.eviction.Order; {

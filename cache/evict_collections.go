@@ -6,12 +6,13 @@ import (
 	"duva/cache/internal/lhd"
 )
 
-// A miss brings a cached value back, but not a collection: a set, sorted set, list or stream. A lost set of tags leaves
-// stale entries, and a lost queue loses jobs. So if LHD chooses a collection, the oldest sampled key leaves instead,
-// which may be the collection itself. LRU would have evicted the oldest key of a full cache by now, too.
+// An application reloads a cached value after a miss, but it can't reload a collection (a set, sorted set, list or
+// stream). Losing a set of tags leaves stale entries, and losing a queue loses jobs. So when LHD picks a collection,
+// the oldest sampled key is evicted instead, which may be the collection itself. LRU would also have evicted the oldest
+// key in a full cache by now.
 //
-// Protecting collections for a fixed time would be simpler. But then entries would outlive their tags, and many unread
-// collections would drive out keys that LRU keeps. With this rule, such a cache only becomes more like LRU.
+// It would be simpler to protect collections for a fixed time. But then entries would outlive their tags, and many
+// unread collections would push out keys that LRU keeps. With the rule above, such a cache just behaves more like LRU.
 
 // collection reports whether the item is a set, sorted set, list or stream.
 func (s *place) collection() bool {
@@ -19,8 +20,8 @@ func (s *place) collection() bool {
 	return uint32(collections)>>(s.meta&metaKind)&1 != 0
 }
 
-// ratedSize returns the size by which an item is rated. That of a collection is at most the mean, or else a huge one
-// would make its owner seem the coldest without ever leaving.
+// ratedSize returns the size used to score an item. A collection's size is capped at the mean, because a huge one would
+// otherwise make its owner look the coldest without ever being evicted.
 func (l *lhdStore) ratedSize(pn, i uint32, s *place) int {
 	if s.collection() {
 		return min(l.st.roughSize(pn, i, s), max(1, l.meanBytes))
@@ -28,10 +29,11 @@ func (l *lhdStore) ratedSize(pn, i uint32, s *place) int {
 	return l.st.roughSize(pn, i, s)
 }
 
-// untaggedAge is more than the age of any item that has been used under this policy.
+// untaggedAge exceeds the age of any item that has been accessed under LHD.
 const untaggedAge = 1<<scoreAgeBits - 1
 
-// replaceCollections ends a search. It gives the score of each chosen collection to one of the oldest keys.
+// replaceCollections is the last step of a search. It replaces each chosen collection with one of the oldest keys,
+// which inherits the collection's score.
 func (l *lhdStore) replaceCollections() {
 	found, oldest := &l.st.found, l.oldest.best[:l.oldest.n]
 	if len(oldest) == 0 {
@@ -59,7 +61,7 @@ func (l *lhdStore) replaceCollections() {
 			oldest = oldest[1:]
 		}
 	}
-	if found.n == 0 { // other owners have older keys; with their ages as scores, these count as protected
+	if found.n == 0 { // other owners have older keys; scored by age alone, ours count as protected
 		found.n = copy(found.best[:], oldest)
 	}
 }
@@ -69,7 +71,8 @@ func (l *lhdStore) needsReplacement(c candidate) bool {
 	return !c.protected() && c.score != expiredScore && l.st.pages.at(c.pn).places[c.i].collection()
 }
 
-// leastOldAge returns the age from which a key is among the oldest of all owners. Samples need a margin.
+// minOldAge returns the age at which a key counts as one of the oldest across all owners, with a margin for sampling
+// error.
 func (m *sharedModel) leastOldAge() uint64 {
 	oldest := uint32(0)
 	for _, l := range m.stores {

@@ -10,69 +10,71 @@ import (
 	"duva/cache/internal/prefix"
 )
 
-// lhdStore connects the items of one store with the policy LeastHitDensity, which package lhd explains.
+// lhdStore applies the LeastHitDensity policy to one store's items. Package lhd explains the policy.
 //
-// The clock bits of an item have a tag and its lhd.State:
+// An item's clock bits hold a tag and its lhd.State:
 //
 //	| tag 2 | state 22 |
 //
-// The tag differs from the upper bits that the policy before has written lately. So a change of the policy need not
-// visit any item: those without the tag are still rated by their last use, until they are used again.
+// The tag differs from the upper bits that the previous policy wrote recently, so switching to LHD doesn't need to
+// visit any items. Untagged items are scored by their last access time until they are accessed again.
 type lhdStore struct {
 	st      *store
 	shared  *sharedModel
 	history lhd.History
-	evicted bool // the store has evicted a key so a history is worth its memory
+	evicted bool // the store has evicted a key, so the history is worth its memory
 
 	// historyUncharged is the part of the history's memory that doesn't count toward maxmemory yet. The history grows
 	// in one step, by more than writes may exceed the limit, so charging for it at once would stall them all. Instead,
 	// each new key pays off half of its own size.
 	historyUncharged int
 
-	tag      uint32 // in its place among the clock bits; see chooseTag
-	afterLFU bool   // items without the tag have a counter, and no time
+	tag      uint32 // already shifted into position; see chooseTag
+	afterLFU bool   // untagged items hold an LFU counter instead of a stamp
 
-	// Counts that the shared model does not have yet. If it stays locked, further cells are dropped.
+	// Counts not yet reported to the shared model. If the model stays locked until the slices are full, further cells
+	// are dropped.
 	progress     int
 	evictedBytes int64
 	hits, seen   []lhd.Cell
-	reportAt     int // the progress at which the store adds them
-	reportUsesAt int // replaces reportAt for keys that exist
+	reportAt     int // the store reports when progress reaches this value
+	reportUsesAt int // used instead of reportAt for accesses to existing keys
 
-	keys, bytes             int // its part of these sums in the shared model
-	meanBytes, tickProgress int // by these sums, as of the last tick
+	keys, bytes             int // this store's contribution to the shared model's totals
+	meanBytes, tickProgress int // derived from those totals, as of the last tick
 
-	// A sweep visits all items and the history once in lhd.SweepTicks. The debts count in 1/lhd.SweepTicks of a group
-	// or of a slot.
-	swept                  lhd.Tick // up to which the debts are known
+	// The LHD sweep visits every item and history slot once every lhd.SweepTicks ticks. The debts are the work that is
+	// due, in units of 1/lhd.SweepTicks of a group or slot.
+	swept                  lhd.Tick // the debts include the ticks up to this one
 	groupDebt, historyDebt int
-	nextGroup              uint32 // over all pages
+	nextGroup              uint32 // numbered across all pages
 
 	recentCost float32 // see expectsBetter
 
-	careful, resting int         // the searches that are left of carefulSearches and of restedSearches
+	careful, resting int         // searches left out of carefulSearches and restedSearches
 	proposed         []candidate // see propose
 
-	oldest candidates    // of the present search, with their ages as scores: see replaceCollections
-	oldAge atomic.Uint32 // the lowest of these ages in the last search
+	oldest candidates    // oldest keys in the current search, scored by age; see replaceCollections
+	oldAge atomic.Uint32 // the lowest of those ages in the last search
 }
 
 const (
 	tagMask = 3 << lhd.StateBits
 
-	// reportedCells limits the hits, and the cells of a sweep, that a store collects for one turn at the lock.
+	// reportedCells limits how many hits, and how many swept cells, a store buffers for one report to the shared model.
 	reportedCells = 512
-	// sweptReports limits the work of one periodic sweep. It only has any if other stores have all the traffic.
+	// sweptReports limits the reports in one periodic sweep. That sweep only has work to do if other stores get all the
+	// traffic.
 	sweptReports = 32
 
-	// A cache is far from full while its keys take less than this part of the memory.
+	// A cache is far from full while its keys use less than 1/emptyPart of the memory limit.
 	emptyPart = 16
 
-	// untaggedGap is the idle time, in ticks, that is assumed when an item without the tag is hit.
+	// untaggedGap is the idle time, in ticks, that is assumed when an untagged item is hit.
 	untaggedGap = 32
 )
 
-// setLHD begins or ends the policy. shared is the model of all stores, or nil.
+// setLHD turns LHD on, using the model that all stores share, or off if shared is nil.
 func (st *store) setLHD(shared *sharedModel) {
 	switch l := st.lhd; {
 	case l == nil && shared != nil:
@@ -87,8 +89,8 @@ func (st *store) setLHD(shared *sharedModel) {
 	}
 }
 
-// chooseTag returns the next quarter of all clock bits after the one that the present policy uses. That policy has not
-// used it for at least 22 days. It skips the first quarter, which has the fine stamps.
+// chooseTag returns the quarter of the clock bits' range that follows the one that the current policy is using. That
+// policy has not used it for at least 22 days. The first quarter is skipped, because it holds the fine stamps.
 func (st *store) chooseTag() uint32 {
 	var s place
 	s.setClock(coarseStamp(st.sweepNow))
@@ -98,9 +100,9 @@ func (st *store) chooseTag() uint32 {
 	return max((s.meta>>metaClock+1<<lhd.StateBits)&tagMask, 1<<lhd.StateBits)
 }
 
-// formerLHD turns the states that the policy has left behind into times, until store.age has converted them.
+// formerLHD translates the states left over from LHD into access times, until store.age has converted them to stamps.
 type formerLHD struct {
-	tag        uint32 // 0: no item has a state
+	tag        uint32 // 0 if no item has an LHD state
 	tick       lhd.Tick
 	endedAt    Millis
 	tickMillis float32
@@ -112,7 +114,7 @@ func (f *formerLHD) lastUse(clock uint32) Millis {
 	return f.endedAt - Millis(float32(lhd.State(clock).Age(f.tick))*f.tickMillis)
 }
 
-// state returns the state of an item, unless it has not been used under this policy.
+// state returns an item's LHD state. tagged is false if the item has not been accessed under LHD.
 func (l *lhdStore) state(s *place) (_ lhd.State, tagged bool) {
 	state := s.meta>>metaClock ^ l.tag
 	return lhd.State(state), state&tagMask == 0
@@ -120,10 +122,10 @@ func (l *lhdStore) state(s *place) (_ lhd.State, tagged bool) {
 
 func (l *lhdStore) setState(s *place, state lhd.State) { s.setClock(l.tag | uint32(state)) }
 
-// historyKey returns the hash by which the history knows a key.
+// historyKey returns the hash that identifies a key in the history.
 func historyKey(db int, k *Key) uint64 { return k.Hash + uint64(db)*0x9E3779B97F4A7C15 }
 
-// hit records that a command has needed the value of an item.
+// hit records that a command read an item's value.
 func (l *lhdStore) hit(s *place) {
 	now := l.shared.tick()
 	state, tagged := l.state(s)
@@ -132,14 +134,14 @@ func (l *lhdStore) hit(s *place) {
 		l.advance(lhd.HitProgress)
 		return
 	}
-	if state.Age(now) == 0 && state.Reread() { // a further hit changes nothing
+	if state.Age(now) == 0 && state.Reread() { // another hit would change nothing
 		return
 	}
 	l.setState(s, state.Hit(now))
 	l.countHit(state, now)
 }
 
-// countHit counts a hit of a key that had this state.
+// countHit counts a hit on a key whose state before the hit was state.
 func (l *lhdStore) countHit(state lhd.State, now lhd.Tick) {
 	if state.Age(now) == 0 {
 		return
@@ -150,7 +152,7 @@ func (l *lhdStore) countHit(state lhd.State, now lhd.Tick) {
 	l.advance(lhd.HitProgress)
 }
 
-// missed records a read of a key that the store lacks, and reports whether the policy had evicted it.
+// missed records a read of a missing key, and reports whether LHD had evicted that key.
 func (l *lhdStore) missed(db int, k *Key) (evicted bool) {
 	now := l.shared.tick()
 	state, evicted := l.history.Missed(historyKey(db, k), now)
@@ -160,22 +162,24 @@ func (l *lhdStore) missed(db int, k *Key) (evicted bool) {
 	return evicted
 }
 
-// missedHere is missed for a call at this replica, which also tells the others.
+// missedHere records a miss by a call on this replica. If the key had been evicted, it also lists the miss for the
+// other replicas.
 func (l *lhdStore) missedHere(c *Call, k *Key) {
 	if c.Marks&NoTouch == 0 && !k.awaited && l.missed(c.DB, k) {
 		l.st.reads.add(c.DB, k.Bytes, missedRead)
 	}
 }
 
-// heard records a read of another replica. s is the item that this one has now, or nil.
+// heard records a read that another replica served. s is this replica's current item for the key, or nil.
 func (l *lhdStore) heard(r *heardRead, s *place) {
 	switch {
 	case s == nil:
 		l.missed(r.db, &r.Key)
-	case r.counter == missedRead: // the client has stored the key after its miss
+	case r.counter == missedRead: // the client stored the key after its miss
 		l.hitBeforeWrite(r, s)
 	default:
-		// A client that reads a session writes it back at once, and the log is faster than the list of reads.
+		// A client that reads a session writes it back immediately, and the write reaches us through the log before the
+		// read list does.
 		state, tagged := l.state(s)
 		if !tagged || !state.JustWritten(l.shared.tick()) || !l.hitBeforeWrite(r, s) {
 			l.hit(s)
@@ -186,12 +190,13 @@ func (l *lhdStore) heard(r *heardRead, s *place) {
 		case written.Rewritten():
 			l.setState(s, written)
 		case written.Unread():
-			l.setState(s, state) // it has the kind
+			l.setState(s, state) // restore the old state, which includes the key's kind
 		}
 	}
 }
 
-// hitBeforeWrite counts a read in the state that the item had before its last write, if the history has that state.
+// hitBeforeWrite counts a read against the state that the item had before its last write, if the history still has that
+// state.
 func (l *lhdStore) hitBeforeWrite(r *heardRead, s *place) (counted bool) {
 	state, ok := l.history.MissedBefore(historyKey(r.db, &r.Key))
 	if ok {
@@ -202,7 +207,7 @@ func (l *lhdStore) hitBeforeWrite(r *heardRead, s *place) (counted bool) {
 	return ok
 }
 
-// created gives a new item its state. bytes is the length of its value.
+// created initializes a new item's state. bytes is the length of its value.
 func (l *lhdStore) created(db int, k *Key, s *place, bytes int) {
 	l.setWritten(k.Bytes, s, l.history.Returned(historyKey(db, k), l.shared.tick()), bytes)
 	size := recordHeader + len(k.Bytes) + bytes
@@ -213,10 +218,10 @@ func (l *lhdStore) created(db int, k *Key, s *place, bytes int) {
 	}
 }
 
-// Each group of prefixes has kinds of its own.
+// Each prefix group has its own LHD kinds, so the two packages must agree on the number of groups.
 var _ [lhd.Groups]struct{} = [prefix.Groups]struct{}{}
 
-// setWritten sets the state of an item whose new value has so many bytes.
+// setWritten sets the state of an item that was just written. bytes is the length of the new value.
 func (l *lhdStore) setWritten(key []byte, s *place, state lhd.State, bytes int) {
 	if state.Unread() {
 		state = state.As(lhd.KindOf(l.st.prefixes.shared.small.Load().Group(key), bytes))
@@ -224,7 +229,7 @@ func (l *lhdStore) setWritten(key []byte, s *place, state lhd.State, bytes int) 
 	l.setState(s, state)
 }
 
-// overwritten records that a command has replaced the value of an item. bytes is the length of the new one.
+// overwritten records that a command replaced an item's value. bytes is the length of the new value.
 func (l *lhdStore) overwritten(db int, k *Key, s *place, bytes int) {
 	now := l.shared.tick()
 	state, tagged := l.state(s)
@@ -241,13 +246,13 @@ func (l *lhdStore) overwritten(db int, k *Key, s *place, bytes int) {
 	l.advance(lhd.HitProgress)
 }
 
-// leaves passes the state of an item to the history, before the item is deleted or evicted.
+// leaves saves an item's state in the history before the item is deleted or evicted.
 func (l *lhdStore) leaves(k *Key, it item, evicted bool) {
 	if evicted {
 		l.evicted = true
 		l.evictedBytes += int64(l.st.roughSize(it.pn, it.i, it.s))
 		if l.evictedBytes*int64(l.st.layout.Owners) >= lhd.StepBytes(l.st.eviction.Limit) {
-			l.publishSize() // the turnover must see whether other keys have taken the room
+			l.publishSize() // the turnover needs to know whether other keys have filled the freed memory
 			l.report()
 		}
 	}
@@ -285,7 +290,8 @@ func (l *lhdStore) report() {
 	}
 }
 
-// beginTick does the work that is due once in each tick. A store that is more than a whole sweep behind skips the rest.
+// beginTick does the once-per-tick work. The debts are capped at one full sweep, so a store that falls further behind
+// skips the rest.
 func (l *lhdStore) beginTick(now lhd.Tick) {
 	l.publishSize()
 	l.fitHistory()
@@ -295,7 +301,7 @@ func (l *lhdStore) beginTick(now lhd.Tick) {
 	l.swept = now
 }
 
-// publishSize renews the store's part of the keys in the shared model.
+// publishSize updates this store's contribution to the shared model's key and byte totals.
 func (l *lhdStore) publishSize() {
 	keys, bytes := 0, l.st.itemBytes()
 	for _, d := range l.st.dicts {
@@ -305,16 +311,18 @@ func (l *lhdStore) publishSize() {
 	l.shared.bytes.Add(int64(bytes - l.bytes))
 	l.keys, l.bytes = keys, bytes
 	l.meanBytes, l.tickProgress = int(l.shared.meanBytes()), lhd.TickProgress(int(all))
-	// Together the stores hold back half a tick at most. Each report has room for the sweep of its progress.
+	// Together, the stores hold back at most half a tick of progress. The cap leaves room in each report for the sweep
+	// work that its progress causes.
 	l.reportAt = min(max(1, l.tickProgress/l.st.layout.Owners/2), reportedCells/4)
 	l.reportUsesAt = l.reportAt
-	// With few keys, nearly each use would take the shared lock. A cache that is far from full needs no such fine ages.
+	// With few keys, nearly every access would take the shared lock. A cache that is far from full doesn't need such
+	// precise ages.
 	if !l.evicted && l.shared.bytes.Load() < l.st.eviction.Limit/emptyPart {
 		l.reportUsesAt = reportedCells / 4
 	}
 }
 
-// fitHistory gives the history its size, which is 0 until memory is short.
+// fitHistory resizes the history. It stays empty until the first eviction.
 func (l *lhdStore) fitHistory() {
 	keys := 0
 	for _, d := range l.st.dicts {
@@ -331,11 +339,11 @@ func (l *lhdStore) fitHistory() {
 	}
 }
 
-// sweep notes the cells of the next items and evicted keys, as far as they are due and fit into one report.
+// sweep records the cells of the next items and history entries that are due, up to as many as fit in one report.
 func (l *lhdStore) sweep(now lhd.Tick) {
 	st := l.st
 	for range min(l.groupDebt/lhd.SweepTicks, reportedCells) {
-		if len(l.seen) > reportedCells/2 { // the history needs room, too
+		if len(l.seen) > reportedCells/2 { // leave room for the history
 			break
 		}
 		l.groupDebt -= lhd.SweepTicks
@@ -364,7 +372,7 @@ func (l *lhdStore) sweepGroup(p *page, g uint32, now lhd.Tick) {
 	}
 }
 
-// catchUp is the part of the periodic sweep, which also reaches stores without traffic.
+// catchUp does LHD's share of the periodic sweep, which also runs on stores without traffic.
 func (l *lhdStore) catchUp(now Millis) {
 	l.shared.measureTicks(now)
 	l.publishSize()
@@ -375,11 +383,11 @@ func (l *lhdStore) catchUp(now Millis) {
 	}
 }
 
-// A score of this policy has the cost of a hit, in byte-ticks, as the bits of a float32 above the age of the item. So
-// the older of two equal items leaves first. A protected item has the cost 0.
+// An LHD score holds the cost of a hit, in byte-ticks, as float32 bits above the item's age. Of two items with equal
+// cost, the older is therefore evicted first. A protected item has a cost of 0.
 const scoreAgeBits = 16
 
-// sampleGroup is store.sampleGroup for this policy.
+// sampleGroup implements store.sampleGroup for LHD.
 func (l *lhdStore) sampleGroup(pn, from uint32, now Millis) {
 	for n := range uint32(groups) {
 		if l.rateGroup(pn, (from+n)%groups, now) {
@@ -388,7 +396,7 @@ func (l *lhdStore) sampleGroup(pn, from uint32, now Millis) {
 	}
 }
 
-// rateGroup adds the items of a group to the candidates, and reports whether it has any that may be evicted.
+// rateGroup scores the items in a group as candidates, and reports whether the group has any evictable items.
 func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
 	st, p, tick := l.st, l.st.pages.at(pn), l.shared.tick()
 	best, ages, protection := &st.found, uint32(0), l.shared.protection[0].Load()
@@ -416,7 +424,7 @@ func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
 		switch {
 		case s.meta&metaDeadline != 0 && *st.minimum(pn) <= now && st.deadline(pn, i) <= now:
 			score = expiredScore
-		case !tagged && uint32(tick) < protection: // its last use may have been just before the policy began
+		case !tagged && uint32(tick) < protection: // it may have been accessed just before LHD was enabled
 			score = l.untaggedScore(s, now) & (1<<scoreAgeBits - 1)
 		case !tagged:
 			score = l.untaggedScore(s, now)
@@ -434,10 +442,11 @@ func (l *lhdStore) rateGroup(pn, g uint32, now Millis) (found bool) {
 	return found
 }
 
-// placeBytes is the memory of an item in its page, with its control byte.
+// placeBytes is the memory that an item uses in its page, including its control byte.
 const placeBytes = int(unsafe.Sizeof(place{})) + 1
 
-// roughSize returns about the memory of an item. For a usual string it need not read the record, which is far away.
+// roughSize estimates an item's memory. For an ordinary string it avoids reading the record, which would cost a CPU
+// cache miss.
 func (st *store) roughSize(pn, i uint32, s *place) int {
 	if s.meta&(metaBlob|metaKind) == uint32(KindString) && !st.mayBeExternal(s) {
 		return st.slabs.Size(s.ref) + placeBytes
@@ -445,14 +454,14 @@ func (st *store) roughSize(pn, i uint32, s *place) int {
 	return st.owner(pn).item(pn, i).roughMemory()
 }
 
-// untaggedScore rates an item that has not been used under this policy. It stands for a key of the mean size that is
-// hit once in four times its idle time, so these items leave in the order of the policy before.
+// untaggedScore scores an item that has not been accessed under LHD. It treats the item as a key of mean size whose
+// next hit is four times its idle time away, so untagged items are evicted in the previous policy's order.
 func (l *lhdStore) untaggedScore(s *place, now Millis) uint64 {
 	age := float32(l.untaggedIdle(s, now)+1) / l.shared.tickMillis.load()
 	cost := 4 * age * l.shared.meanBytes()
-	// After a quiet time the ticks count as very long, but the item is still older than each one with the tag.
+	// After a quiet period, ticks are measured as very long, but the item must still be older than every tagged one.
 	age += float32(l.shared.tick())
-	if age > oldestTick { // the first ticks count as very short, and the order must still fit into the bits
+	if age > oldestTick { // early ticks are measured as very short, so compress the age to keep the order
 		age = min(oldestTick*(1+float32(math.Log2(float64(age/oldestTick)))/4), untaggedAge)
 	}
 	return uint64(math.Float32bits(cost))<<scoreAgeBits | uint64(age)
@@ -465,8 +474,8 @@ func (l *lhdStore) untaggedIdle(s *place, now Millis) Millis {
 	return max(0, now-l.st.lastUse(s, now))
 }
 
-// decisive returns the candidate by which a search is rated: the one with which the best ones are as large as all of
-// them would be at the mean size. So a rare item decides only if its eviction would spare many others.
+// decisive returns the candidate that represents a search result. It is the first one at which the cumulative size
+// reaches len(found) keys of mean size. An outlier therefore decides only if evicting it would spare many other keys.
 func (l *lhdStore) decisive(found []candidate) candidate {
 	bytes := len(found) * int(l.shared.meanBytes())
 	for _, c := range found {
@@ -477,17 +486,17 @@ func (l *lhdStore) decisive(found []candidate) candidate {
 	return found[len(found)-1]
 }
 
-// ownerStretch widens the range of ages in which the owners of a standalone node compare their protected keys.
-// Collections and the keys of small prefixes stay beyond the usual protection, and must still leave by their age.
+// ownerStretch widens the range of ages over which a standalone node's owners compare their protected keys. Collections
+// and keys with small prefixes outlast the usual protection, and must still be evicted in order of age.
 const ownerStretch = 8
 
-// coldness converts a score to milliseconds, in which nodes compare their shards, also with nodes that use LRU. It is
-// the geometric mean of the time for a hit and the time in which LRU replaces all keys. The root also keeps the chance
-// of a sample from making one shard seem far colder than its equals.
+// coldness converts a score to milliseconds, the unit in which nodes compare shards, including with nodes that use LRU.
+// The result is the geometric mean of the expected time per hit and the time that LRU takes to replace all keys. The
+// square root also keeps sampling noise from making one shard look much colder than similar ones.
 //
-// Nodes have different models, and without hits the waits grow with the time for which a node has been counting. So a
-// shard is at most as cold as the ages of its keys would make it under LRU. Otherwise a node that has just started
-// would get nearly all memory for the shards that it leads.
+// Each node has its own model, and without hits the expected waits grow with how long the node has been counting. A
+// shard's coldness is therefore capped at what its keys' ages would give under LRU. Otherwise a node that had just
+// started would get nearly all of the memory for the shards that it leads.
 func (l *lhdStore) coldness(score uint64) Coldness {
 	protection := float64(l.shared.protection[0].Load())
 	stretch := 1.0
@@ -496,7 +505,7 @@ func (l *lhdStore) coldness(score uint64) Coldness {
 	}
 	ticks := min(float64(score), protection*stretch)
 	if cost := math.Float32frombits(uint32(score >> scoreAgeBits)); cost != 0 {
-		// With a third more, no protected key of another owner reaches the Floor of this one.
+		// Adding a third keeps other owners' protected keys below this key's Floor.
 		ticks = min(protection, float64(l.shared.tick())) * 4 / 3
 		ticks += math.Sqrt(float64(cost/l.shared.meanBytes()) * lhd.TurnTicks)
 		ticks *= stretch

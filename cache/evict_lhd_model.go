@@ -9,31 +9,31 @@ import (
 	"duva/cache/internal/lhd"
 )
 
-// sharedModel is the one lhd.Model of a keyspace. With a model for each owner, a node with many cores would learn
-// slowly, and could not compare the keys of different owners.
+// sharedModel is the single lhd.Model for a keyspace. With one model per owner, a node with many cores would learn
+// slowly, and could not compare keys across owners.
 //
-// No command ever waits for another owner here. Each collects its counts, and adds them when it finds the lock free.
-// They read the results from atomic fields.
+// Commands never wait for another owner here. Each owner buffers its counts, adds them when it finds the lock free, and
+// reads the results from atomic fields.
 type sharedModel struct {
 	now        atomic.Uint32 // an lhd.Tick
-	tickMillis atomicFloat   // the recent duration of a tick; at least 1
-	keys       atomic.Int64  // of all owners
-	bytes      atomic.Int64  // of these keys
+	tickMillis atomicFloat   // recent duration of a tick; at least 1
+	keys       atomic.Int64  // total over all owners
+	bytes      atomic.Int64  // memory used by those keys
 	waits      [lhd.Cells]atomicFloat
 	protection [lhd.Grades]atomic.Uint32 // see lhd.Turnover.Protection
-	stores     []*lhdStore               // complete before any of them searches
+	stores     []*lhdStore               // fully populated before any store searches
 
 	mu       sync.Mutex
 	model    lhd.Model
 	turnover lhd.Turnover
 	computed lhd.Waits
 
-	began   [lhd.TurnTicks]Millis // the last ticks, in a ring
-	known   lhd.Tick              // the entries of began that are set
-	timed   lhd.Tick              // the last of these ticks
-	timedAt Millis                // the last call of measureTicks; 0: there was none
+	began   [lhd.TurnTicks]Millis // ring buffer of the start times of recent ticks
+	known   lhd.Tick              // number of valid entries in began
+	timed   lhd.Tick              // the latest tick in began
+	timedAt Millis                // time of the last measureTicks call, or 0
 
-	times tickTimes // for the idle times in dumps
+	times tickTimes // converts ages to idle times for RDB files
 }
 
 type atomicFloat struct{ bits atomic.Uint32 }
@@ -56,7 +56,7 @@ func (m *sharedModel) meanBytes() float32 {
 	return float32(max(1, m.bytes.Load())) / float32(max(1, m.keys.Load()))
 }
 
-// add adds the counts of one owner. It returns false if another one is doing so.
+// add adds one owner's counts to the model. It returns false if another owner holds the lock.
 func (m *sharedModel) add(progress int, hits, seen []lhd.Cell, evictedBytes, limit int64) (added bool) {
 	if !m.mu.TryLock() {
 		return false
@@ -70,18 +70,18 @@ func (m *sharedModel) add(progress int, hits, seen []lhd.Cell, evictedBytes, lim
 	if m.model.Advance(progress, int(m.keys.Load())) {
 		m.update()
 	}
-	if stepped || m.model.Now() != m.tick() { // a needless store would take the cache line from all other cores
+	if stepped || m.model.Now() != m.tick() { // a needless store would invalidate the cache line on all other cores
 		m.publishTime()
 	}
 	return true
 }
 
-// forgetTurnover is for ages that come from a file. Keys now leave by their age, until a quarter of the memory has been
-// written.
+// forgetTurnover is called when ages were loaded from a file. Keys are then evicted by age until a quarter of the
+// memory has been written.
 func (m *sharedModel) forgetTurnover() { m.adoptTurnover(nil) }
 
-// adoptTurnover is for ages that come from another replica. The replay of a log has no hits, so the own turnover has
-// counted fewer ticks, and young keys would seem to have outlived their protection.
+// adoptTurnover is called when ages came from another replica. Replaying a log produces no hits, so this node's own
+// turnover has counted fewer ticks, and young keys would appear to have outlived their protection.
 func (m *sharedModel) adoptTurnover(stepAges []uint16) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -89,14 +89,14 @@ func (m *sharedModel) adoptTurnover(stepAges []uint16) {
 	m.publishTime()
 }
 
-// stepAges returns the argument for adoptTurnover at another replica.
+// stepAges returns the turnover's state, for another replica to pass to adoptTurnover.
 func (m *sharedModel) stepAges() []uint16 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.turnover.StepAges(m.model.Now())
 }
 
-// publishLoaded shows loaded keys to the model, which must not take them for writes.
+// publishLoaded tells the model about loaded keys, so that it doesn't mistake them for writes.
 func (s *Space) publishLoaded() {
 	for _, st := range s.stores {
 		if st.lhd != nil {
@@ -106,7 +106,8 @@ func (s *Space) publishLoaded() {
 	}
 }
 
-// publishTime stores the tick last, so that no key seems to have outlived its protection in between.
+// publishTime publishes the protection ages and the current tick. It stores the tick last, so that no key briefly
+// appears to have outlived its protection.
 func (m *sharedModel) publishTime() {
 	for grade := range m.protection {
 		m.protection[grade].Store(m.turnover.Protection(grade, m.model.Now()))
@@ -122,8 +123,9 @@ func (m *sharedModel) update() {
 	}
 }
 
-// measureTicks renews tickMillis as the mean of the last turn, which is about the life of a key. So a pause adds to the
-// idle times of the keys as it does under LRU, and is forgotten when they have left.
+// measureTicks updates tickMillis to the mean over the last lhd.TurnTicks ticks, which is roughly a key's lifetime. A
+// pause in traffic therefore adds to the keys' idle times, as it does under LRU, and is forgotten once those keys are
+// gone.
 func (m *sharedModel) measureTicks(now Millis) {
 	if !m.mu.TryLock() {
 		return

@@ -7,20 +7,23 @@ import (
 	"duva/cache/internal/lhd"
 )
 
-// LHD keeps two promises, whatever its model says. A key stays until a quarter of the memory has been written after its
-// last use. A key of a small prefix stays until all of it has, which is at least as long as under LRU. Protected keys
-// leave only if a search finds no others, and then in the order of LRU.
+// LHD makes two guarantees, whatever its model predicts. A key is kept until a quarter of the memory has been written
+// since its last access. A key with a small prefix (one that uses little memory) is kept until all of the memory has
+// been written, which is at least as long as under LRU. Protected keys are evicted only if a search finds no others,
+// and then in LRU order.
 
 const (
-	// searchRounds limits how often a search draws its samples while it finds only protected keys.
+	// searchRounds limits how many rounds of samples a search draws while it finds only protected keys.
 	searchRounds = 8
-	// After so many rounds in vain, the next restedSearches have one round: all keys seem to be protected.
+	// If searchRounds rounds find only protected keys, all keys are probably protected, so the next restedSearches
+	// searches draw only one round.
 	restedSearches = 128
-	// carefulSearches is the number of searches that read the name of each candidate, after a name has spared one.
+	// carefulSearches is how many searches check every candidate's key name after a candidate was spared because of its
+	// prefix.
 	carefulSearches = 4
 )
 
-// search fills store.found. It has either no protected keys, or only such keys.
+// search fills store.found. The result holds either only unprotected keys or only protected keys.
 func (l *lhdStore) search(now Millis, seed uint64) {
 	found, r, budget := &l.st.found, draws(seed), duePages
 	l.careful, l.resting = max(0, l.careful-1), max(0, l.resting-1)
@@ -28,7 +31,8 @@ func (l *lhdStore) search(now Millis, seed uint64) {
 	defer l.replaceCollections()
 	for round := 1; ; round++ {
 		l.st.drawSamples(&r, &budget, seed, now)
-		// A name is far away in memory. So while small prefixes are rare, only the names of the winners are read.
+		// Reading a key name costs a CPU cache miss, so while small prefixes are rare, only the winners' names are
+		// checked.
 		if l.careful == 0 && slices.ContainsFunc(found.best[:found.n], l.spares) {
 			found.n = 0
 			continue
@@ -43,7 +47,9 @@ func (l *lhdStore) search(now Millis, seed uint64) {
 		case free < 0:
 			l.resting = 0
 			return
-		case l.resting > 0, round >= searchRounds && !l.evicted: // a rest from before the first eviction says nothing
+		// Before the first eviction, finding only protected keys says nothing about later searches, so don't start
+		// resting.
+		case l.resting > 0, round >= searchRounds && !l.evicted:
 			return
 		case round >= searchRounds:
 			l.resting = restedSearches
@@ -52,8 +58,9 @@ func (l *lhdStore) search(now Millis, seed uint64) {
 	}
 }
 
-// expectsBetter reports whether recent searches have found keys whose hits cost far more. A few large keys may take
-// most of the memory. With some of them protected, many samples have none, and small keys would leave instead.
+// expectsBetter reports whether recent searches found keys with a much higher cost per hit. A few large keys may use
+// most of the memory. If some of them are protected, many samples contain no evictable large key, and small keys would
+// be evicted instead.
 func (l *lhdStore) expectsBetter(found *candidates) bool {
 	if found.n == 0 || found.best[0].protected() || found.best[0].score == expiredScore {
 		return false
@@ -65,7 +72,8 @@ func (l *lhdStore) expectsBetter(found *candidates) bool {
 
 func (c candidate) protected() bool { return c.score>>scoreAgeBits == 0 }
 
-// propose adds a candidate to the search. In a careful one it waits for addProposed, which follows each batch.
+// propose adds a candidate to the search. In a careful search, unprotected candidates are queued for addProposed, which
+// runs after each batch of samples.
 func (l *lhdStore) propose(c candidate) {
 	if l.careful > 0 && !c.protected() {
 		l.proposed = append(l.proposed, c)
@@ -74,7 +82,7 @@ func (l *lhdStore) propose(c candidate) {
 	}
 }
 
-// addProposed adds the waiting candidates, best first, until the rest cannot make it into the result.
+// addProposed adds the queued candidates, best first, until the rest can't make it into the result.
 func (l *lhdStore) addProposed() {
 	found := &l.st.found
 	l.st.prefetchRecords(l.proposed)
@@ -97,7 +105,8 @@ func (l *lhdStore) addProposed() {
 	l.proposed = l.proposed[:0]
 }
 
-// spares reports whether a candidate is protected only because its prefix is small. If so, searches become careful.
+// spares reports whether a candidate is protected only because its prefix is small. If so, the next searches are
+// careful ones; see carefulSearches.
 func (l *lhdStore) spares(c candidate) bool {
 	s := &l.st.pages.at(c.pn).places[c.i]
 	state, tagged := l.state(s)

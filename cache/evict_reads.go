@@ -7,43 +7,46 @@ import (
 	"duva/cache/internal/lhd"
 )
 
-// Each replica sees all writes, but only its own reads. So replicas that serve reads list the keys for each other:
+// Each replica sees all writes, but only its own reads. Replicas that serve reads therefore send each other lists of
+// the keys that were read:
 //
 //	| database (varint) | length of key (varint) | LFU counter, or 0 (1) | key | ...
 //
-// The clock bits of an item show whether a read is news, so the list needs no table. Under LRU it has the first read of
-// each key since the last list, and under LFU each read that changes the counter or its minute. Under LHD it has
-// each read that changes the state, and each miss of an evicted key, with missedRead as its counter.
+// An item's clock bits show whether a read needs to be reported, so no separate table is needed for deduplication.
+// Under LRU, the list has the first read of each key since the last list. Under LFU, it has each read that changes the
+// counter or its minute. Under LHD, it has each read that changes the state, and each miss on an evicted key, with
+// missedRead as the counter.
 
-// missedRead is too low to have an effect on a replica that uses LFU. One with LRU takes it for a hit.
+// missedRead is the counter value that marks a miss. It is too low to affect a replica that uses LFU. A replica that
+// uses LRU treats it as a hit.
 const missedRead = 1
 
-// readList has the reads of a store since the last Space.TakeReads.
+// readList holds a store's reads since the last call to Space.TakeReads.
 type readList struct {
-	bytes []byte // reads that would exceed the capacity are left out; the hottest keys tend to come first
-	since uint32 // the stamp of that time
+	bytes []byte // reads beyond the capacity are dropped; the hottest keys tend to come first
+	since uint32 // the stamp when the list was started
 
-	// Under LHD, the first hits of the list before this one, and of this one. Other replicas may not know them yet.
+	// Under LHD, the first hit in the previous list and in this one. Other replicas may not have received them yet.
 	earlierHit, firstHit listedHit
 }
 
-// listedHit is the time of a hit in a list.
+// listedHit is the tick at which a listed hit happened.
 type listedHit struct {
 	tick   lhd.Tick
 	exists bool
 }
 
-const readHeadBytes = 2*binary.MaxVarintLen32 + 1 // of a read before its key, at most
+const readHeadBytes = 2*binary.MaxVarintLen32 + 1 // maximum size of an entry, excluding its key
 
-// TakeReads returns the list of the reads since its last call, for HearReads of other replicas. The next list uses the
-// capacity of next; nil ends the listing. The Space must have a single owner.
+// TakeReads returns the list of reads since the previous call, for other replicas to pass to HearReads. The next list
+// is built in the capacity of next, and a nil next stops the recording. The Space must have a single owner.
 func (s *Space) TakeReads(now Millis, next []byte) (list []byte) {
 	st := s.stores[0]
 	list, st.reads = st.reads.bytes, readList{bytes: next[:0], since: st.stamp(now), earlierHit: st.reads.firstHit}
 	return list
 }
 
-// lookAlone is look for a call that other replicas do not run.
+// lookAlone is like look, for a call that other replicas don't run. It adds the read to the list if necessary.
 func (it item) lookAlone(c *Call, key []byte) {
 	st, before := it.d.st, it.s.meta>>metaClock
 	it.look(c)
@@ -56,17 +59,17 @@ func (it item) lookAlone(c *Call, key []byte) {
 	case st.lfu:
 		counter = byte(after)
 	case st.lhd != nil:
-		if !list.firstHit.exists { // the hit itself may have ended its tick
+		if !list.firstHit.exists { // the hit itself may have advanced the tick
 			now := st.lhd.shared.tick()
 			list.firstHit = listedHit{now - lhd.Tick(lhd.State(after).Age(now)), true}
 		}
 	case list.since < before && before < after:
-		return // the key has been listed, heard of or written since the last list
+		return // the key was already listed, reported by a peer or written since the last list
 	}
 	list.add(it.d.db, key, counter)
 }
 
-// toldUntil returns the tick up to which other replicas know the hits of this one.
+// toldUntil returns the tick up to which other replicas know about this replica's hits.
 func (l *readList) toldUntil(now lhd.Tick) lhd.Tick {
 	return cmp.Or(l.earlierHit, l.firstHit, listedHit{now, true}).tick
 }
@@ -80,8 +83,8 @@ func (l *readList) add(db int, key []byte, counter byte) {
 	}
 }
 
-// HearReads records the reads of another replica as accesses at the time now. The list may be cut off at any byte.
-// The Space must have a single owner, which has all these keys.
+// HearReads records another replica's reads as accesses at time now. The list may be truncated at any byte. The Space
+// must have a single owner, which must own all of the keys.
 func (s *Space) HearReads(now Millis, list []byte) {
 	st := s.stores[0]
 	var reads [stageKeys]heardRead
@@ -99,8 +102,8 @@ func (s *Space) HearReads(now Millis, list []byte) {
 	}
 }
 
-// recordReads records some reads, of which most have been found by their hashes. It does not compare their keys,
-// which would double the waits for memory. After a rare collision, a key just seems to be in use in place of another.
+// recordReads records a batch of reads, most of which were already looked up by hash. It doesn't compare the keys,
+// because that would double the CPU cache misses. A rare collision only credits the access to the wrong key.
 func (s *Space) recordReads(now Millis, reads []heardRead, found []staged) {
 	st := s.stores[0]
 	for i := range reads {
@@ -127,13 +130,14 @@ func (s *Space) recordReads(now Millis, reads []heardRead, found []staged) {
 	}
 }
 
-// heardRead is a read of another replica.
+// heardRead is a read that another replica served.
 type heardRead struct {
 	Key
 	db, counter int
 }
 
-// parse sets r to the first read of a list. It returns nil if the list does not begin with a complete read.
+// parse sets r to the first read in list, and returns the rest. It returns nil if list does not begin with a complete
+// read.
 func (r *heardRead) parse(st *store, list []byte) (rest []byte) {
 	read, key, rest := CutRead(list)
 	db, _ := binary.Uvarint(read)
@@ -144,8 +148,8 @@ func (r *heardRead) parse(st *store, list []byte) (rest []byte) {
 	return rest
 }
 
-// CutRead splits a list of Space.TakeReads after its first read, and also returns the key of that read. All results are
-// nil if the list does not begin with a complete read. Any series of reads is a list again.
+// CutRead splits a list from Space.TakeReads after its first read, and also returns that read's key. All results are
+// nil if the list does not begin with a complete read. Any concatenation of reads is a valid list.
 func CutRead(list []byte) (read, key, rest []byte) {
 	_, n := binary.Uvarint(list)
 	if n <= 0 {

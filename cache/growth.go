@@ -5,31 +5,32 @@ import (
 	"strings"
 )
 
-// Growth is an estimate of the memory that a call adds, in bytes, made before the call runs. The zero value stands for a call that needs
-// no memory.
+// Growth is an estimate, made before a call runs, of how many bytes of memory it will add. The zero value means that
+// the call needs no memory.
 type Growth struct {
-	Brings int64 // its arguments, as the cache stores them
-	Most   int64 // at most: also the values that it builds from other keys, or pads up to an offset
-	Value  int64 // the least length of a value that it pads
+	Brings int64 // size of the arguments as the cache stores them
+	Most   int64 // upper bound, including values built from other keys and padding up to an offset
+	Value  int64 // minimum length of a value that the call pads
 
-	Copies  bool // it builds a value from other keys, so it may add as much again as the calls that run before it
-	Unknown bool // Most is no bound: see Command.GrowthUnknown
+	Copies  bool // the call builds a value from other keys, so it may also copy what earlier calls add
+	Unknown bool // Most is not a true upper bound; see Command.GrowthUnknown
 }
 
-// The memory of an argument and of a key beside their bytes.
+// The memory overhead of each argument and each key.
 const (
 	argumentOverhead = 4
 	keyOverhead      = recordHeader + 20
 )
 
-// Growth estimates the memory that a call adds. It changes no counters.
+// Growth estimates how much memory a call will add. It doesn't update any counters.
 func (s *Space) Growth(c *Call) (g Growth) {
 	cmd, stored := c.Cmd, 1
 	script := cmd.Handler != nil && cmd.Flags&Write != 0
 	if script {
-		stored = 3 // behind its text and the number of keys
+		stored = 3 // skip the script's source and the number of keys
 	}
-	if !script && cmd.Flags&DenyOOM == 0 || c.Job != nil || c.Answered() { // the last two have been admitted before
+	// A job or an answered call has already been admitted.
+	if !script && cmd.Flags&DenyOOM == 0 || c.Job != nil || c.Answered() {
 		return g
 	}
 	g.Brings = 1 + keyOverhead*int64(len(c.Keys))
@@ -58,8 +59,9 @@ func (s *Space) Growth(c *Call) (g Growth) {
 	return g
 }
 
-// Adds estimates from the present values the least that a call adds to a key, in bytes beside its arguments. Replicas
-// may disagree on that, so only a proposer uses it: see Tally.Foresee.
+// Adds uses the current values to estimate a lower bound on the bytes that a call adds to a key, not counting its
+// arguments. It also returns that key. Replicas may disagree on the result, so only a proposer uses it; see
+// Tally.Foresee.
 func (s *Space) Adds(c *Call) (bytes int64, to *Key) {
 	if !c.Cmd.Has(KeepsSource) && !c.Cmd.hasPrivate(unites) {
 		if bytes = s.padding(c); bytes > 0 {
@@ -76,36 +78,36 @@ func (s *Space) Adds(c *Call) (bytes int64, to *Key) {
 		case !ok:
 		case c.Below(netLevel):
 			bytes = max(bytes, it.roughly())
-		default: // the copy needs none of the room that is unused in the blocks of its source
+		default: // the copy doesn't need the slack in its source's blocks
 			bytes = max(bytes, min(it.roughly(), s.sampledWeight(c.DB, &sources[i], c.Now, deleteSamples)))
 		}
 	}
 	return bytes, to
 }
 
-// padding returns the bytes that a call adds to a string or a Bloom filter beside its arguments.
+// padding returns the bytes that a call adds to a string or Bloom filter, not counting its arguments.
 func (s *Space) padding(c *Call) int64 {
 	if cmd := c.Cmd; cmd.Reach == 0 && cmd.reach == nil && (cmd.growth == nil || cmd.Group == "json") {
 		return 0
 	}
 	g := s.Growth(c)
 	if g.Value > maxStringBytes {
-		return 0 // the command fails
+		return 0 // the command will fail
 	}
 	return g.Most - g.Brings
 }
 
-// GrowthUnknown reports whether neither the arguments nor the keys of a write show how much memory it adds: it runs a script, unpacks a
-// payload, or names keys by patterns.
+// GrowthUnknown reports whether the command is a write whose growth can't be told from its arguments and keys, because
+// it runs a script, unpacks a payload, or selects keys by pattern.
 func (c *Command) GrowthUnknown() bool {
 	return c.Flags&Write != 0 &&
 		(c.Handler != nil || c.facts().Has(TakesPayload) || c.Scope == ScopeAll && c.Flags&DenyOOM != 0)
 }
 
-// pads adds the zeros with which a call makes its string reach an offset.
+// pads adds to g the zero bytes that the call needs to extend its string to offset.
 func (s *Space) pads(c *Call, offset int64, g *Growth) {
 	if g.Value = max(0, offset); offset <= 0 || offset > maxStringBytes {
-		return // the call pads nothing, or fails
+		return // the call pads nothing, or will fail
 	}
 	if it, ok := s.find(c, &c.Keys[0]); ok && it.kind() == KindString {
 		offset -= min(offset, int64(it.length()))
@@ -113,7 +115,7 @@ func (s *Space) pads(c *Call, offset int64, g *Growth) {
 	g.Most += offset
 }
 
-// fieldsReach returns the greatest offset in bytes at which a BITFIELD writes.
+// fieldsReach returns the highest byte offset at which a BITFIELD command writes.
 func fieldsReach(args [][]byte) (most int64) {
 	for i := 2; i+2 < len(args); i++ {
 		if !Is(args[i], "set") && !Is(args[i], "incrby") || len(args[i+1]) == 0 {
@@ -129,7 +131,7 @@ func fieldsReach(args [][]byte) (most int64) {
 	return most
 }
 
-// roughly returns the memory of an item's value, in a time that does not depend on its size.
+// roughly estimates the memory of an item's value in constant time.
 func (it item) roughly() int64 {
 	if !it.hasElements() {
 		return int64(it.length())

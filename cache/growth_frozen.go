@@ -1,9 +1,10 @@
 package cache
 
-// This file has the budgets of scripts in entries below admittedLevel. Stored logs and the replicas of earlier releases
-// depend on each of their decisions, so these never change. The logs in testdata/release pin them.
+// This file holds the script budgets for log entries below admittedLevel. Stored logs and replicas running earlier
+// releases depend on every decision that these budgets make, so they must never change. The logs in testdata/release
+// pin their behavior.
 
-// frozenBudgets has the memory for the budget of each level, so that a script allocates none.
+// frozenBudgets preallocates the budget for each level, so that running a script doesn't allocate one.
 type frozenBudgets struct {
 	level7 level7Budget
 	level8 level8Budget
@@ -20,7 +21,7 @@ func (f *frozenBudgets) of(script *Call) budgetRules {
 	return &f.level9
 }
 
-// level7Budget limits only the keys that a script adds once it is measured.
+// level7Budget limits only what a script adds to keys, and only once measuring has started.
 type level7Budget struct{ scriptUsage }
 
 func (b *level7Budget) begin(g *Gain, script *Call, bound Mebibytes) { b.start(g, script, bound) }
@@ -62,8 +63,9 @@ func (b *level7Budget) do(s *Space, c *Call, cost Cost) bool {
 	return b.allows(s, c.Now, 0)
 }
 
-// padding returns the room that a call needs for a string or a Bloom filter. APPEND may move its string, and the
-// earlier places add up to four times its length. For a huge string that matters in any script.
+// padding returns the room that a call needs to grow a string or Bloom filter. APPEND may reallocate its string, and
+// the abandoned copies add up to four times its length. For a huge string, that matters even in a script that is not
+// being measured.
 func (b *level7Budget) padding(s *Space, c *Call) int64 {
 	const hugeBytes = 64 << 20
 	if !c.Cmd.appends() {
@@ -73,13 +75,13 @@ func (b *level7Budget) padding(s *Space, c *Call) int64 {
 	switch {
 	case !b.measured && length <= hugeBytes:
 		return 0
-	case b.own.added+int64(len(c.Args[2])) <= smallRoom: // so little moves a huge string only once
+	case b.own.added+int64(len(c.Args[2])) <= smallRoom: // such small appends move a huge string only once
 		return length
 	}
 	return 4 * length
 }
 
-// allows reports whether the script may go on to add some bytes.
+// allows reports whether the script may add this many more bytes.
 func (b *level7Budget) allows(s *Space, now Millis, bytes int64) bool {
 	if b.own.added+bytes <= b.room+b.room/negligiblePart {
 		return true
@@ -89,11 +91,11 @@ func (b *level7Budget) allows(s *Space, now Millis, bytes int64) bool {
 	return !b.own.exceeded
 }
 
-// level8Budget also limits the values in Lua and the working memory of commands. What a script removes before it is
-// measured does not return to its room.
+// level8Budget also limits Lua values and the working memory of commands. A script gets no credit for what it removes
+// before measuring starts.
 type level8Budget struct {
 	level7Budget
-	full bool // no memory is left, so all that the script writes counts, even if it replaces as much
+	full bool // no memory is left, so every write counts, even one that replaces as much data
 }
 
 func (b *level8Budget) begin(g *Gain, script *Call, bound Mebibytes) {
@@ -153,8 +155,9 @@ func (b *level8Budget) run(s *Space, c *Call, cost Cost, replaced int64) bool {
 	return true
 }
 
-// level9Budget differs from scriptBudget at the ceiling of the keys, and in an overdrawn entry. There it refuses the
-// first write of a script that looks like a producer: one that adds data before it has read any element of a key.
+// level9Budget differs from scriptBudget when the keys are at their ceiling or the entry is overdrawn. It then rejects
+// the first write of a script that looks like a producer, meaning one that adds data before it has read any element of
+// a key.
 type level9Budget struct {
 	scriptBudget
 	refuses bool
@@ -165,7 +168,7 @@ func (b *level9Budget) begin(g *Gain, script *Call, bound Mebibytes) {
 	if reserveIsUsedUp {
 		b.shrinkRoom(smallRoom + b.arguments)
 	}
-	atCeiling := bound == exhausted && !script.InTxn // a transaction must not run in part
+	atCeiling := bound == exhausted && !script.InTxn // a transaction must not be applied partially
 	b.refuses = atCeiling || b.entryIsOverdrawn()
 }
 
@@ -182,7 +185,8 @@ func (b *level9Budget) do(s *Space, c *Call, cost Cost) bool {
 	return fits
 }
 
-// returnedElement reports whether a call on a possible queue has returned more than a number, nil or an empty list.
+// returnedElement reports whether a call on a possible queue returned something other than a number, nil or an empty
+// list.
 func (c *Call) returnedElement() bool {
 	const queues = CategoryList | CategorySet | CategorySortedSet | CategoryStream
 	if len(c.Keys) == 0 || c.Cmd.Categories&queues == 0 {
@@ -191,24 +195,25 @@ func (c *Call) returnedElement() bool {
 	return c.Reply.HasParts() || c.Reply.Len() > len("$-1\r\n") && c.Reply.Buf[0] != ':' && c.Reply.Buf[0] != '-'
 }
 
-// Refuses reports whether a write must fail with OOM because the keys are at their ceiling. That concerns only scripts
-// in log entries of level 9.
+// Refuses reports whether a write must fail with OOM because the keys are at their ceiling. This applies only to
+// scripts in level 9 log entries.
 func (g *Gain) Refuses(c *Call) bool {
 	return g.frozen.level9.refuses && !g.frozen.level9.wrote && c.produces()
 }
 
-// produces reports whether level 9 takes a script that begins with this write for a producer.
+// produces reports whether level 9 treats a script that starts with this write as a producer.
 func (c *Call) produces() bool {
 	const lockBytes = 512
 	if c.Cmd.Flags&DenyOOM == 0 || c.Cmd.takesOut() {
 		return false
 	}
-	// Workers begin some scripts by taking or renewing a lock: a short string with a lifetime or another option.
+	// Some worker scripts start by acquiring or renewing a lock, which is a short string set with a TTL or another
+	// option.
 	locks := c.Cmd.hasPrivate(setsStrings) && len(c.Keys) == 1 && len(c.Args) > 3 && c.brings() <= lockBytes
 	return !locks && !c.lowersCounter()
 }
 
-// lowersCounter reports whether a call lowers a counter, as the release of a reentrant lock does.
+// lowersCounter reports whether a call decreases a counter, as releasing a reentrant lock does.
 func (c *Call) lowersCounter() bool {
 	amount, _ := ParseInt(c.Args[len(c.Args)-1])
 	return c.Cmd.hasPrivate(increments) && amount < 0 || c.Cmd.hasPrivate(decrements) && (amount > 0 || len(c.Args) == 2)

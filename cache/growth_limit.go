@@ -6,37 +6,37 @@ import (
 	"duva/persist/rdb"
 )
 
-// A command is in the log before it runs. If it took more memory than there is, it would end each replica, and again at
-// each start. So an entry has one budget of memory, its bound: see Call.Bound. Everything that takes more than its
-// arguments is measured against it while it runs:
+// A command is logged before it runs. If it used more memory than the machine has, it would crash every replica, and
+// crash it again on every restart. So each log entry has a memory budget, called its bound (see Call.Bound). Anything
+// that can use more memory than its arguments is checked against the bound as it runs:
 //
-//	a command      claims each part of its result and of its working memory, before it changes a key: see Call.takes
-//	a script       has a Gain, which counts its keys, its commands and its values in Lua
-//	the entry      has a Tally of what its commands and scripts have added so far
+//	a command    claims each part of its result and working memory before it changes a key; see Call.takes
+//	a script     has a Gain, which counts its keys, its commands and its Lua values
+//	the entry    has a Tally of what its commands and scripts have added so far
 //
-// The part of the bound that is left for one command or script is its room. Memory that is free again after the entry
-// may exceed the room by the spare memory: see Call.Spare. Memory that a script or a transaction frees returns to its
-// room: see growth_net.go.
+// The part of the bound that is left for one command or script is its room. Temporary memory, which is free again after
+// the entry, may exceed the room by Call.Spare. Memory that a script or transaction frees is credited back to its room;
+// see growth_net.go.
 //
-// Only the content of keys counts, and never their layout in memory, so all replicas refuse the same commands. A change
-// of any number here needs a new level.
+// Only the logical content of keys counts, never their layout in memory, so all replicas reject the same commands.
+// Changing any number here requires a new feature level.
 
-// budgetLevel is the first level on which commands and the values of Lua count. At level 7 only the keys that scripts
-// add do so, and the result of SORT with GET.
+// budgetLevel is the first feature level at which commands and Lua values count toward the bound. At level 7, only the
+// keys that scripts add and the result of SORT with GET count.
 const budgetLevel = 8
 
 const (
-	spareBytes = 16 << 20 // the least Call.Spare; the server keeps a reserve for them
-	indexBytes = 16       // of working memory for each member, while the index of a sorted set is built
+	spareBytes = 16 << 20 // minimum Call.Spare; the server keeps this much in reserve
+	indexBytes = 16       // working memory per member while a sorted set's index is being built
 )
 
-// spareOf returns the bytes that a Call.Spare allows.
+// spareOf converts a Call.Spare to bytes, applying the minimum.
 func spareOf(m Mebibytes) int64 { return max(m.Bytes(), spareBytes) }
 
-// elementBytes has the memory of an element beside its text, by the kind that clients know: see package types.
+// elementBytes is the memory overhead per element for each client-visible kind. See package types.
 var elementBytes = [...]int{KindList: 2, KindHash: 9, KindSet: 7, KindSortedSet: 21, KindStream: 8}
 
-// deadlineBytes is the further memory of a field in a hash with deadlines.
+// deadlineBytes is the extra memory per field in a hash with field TTLs.
 const deadlineBytes = 21
 
 // Mebibytes is an amount of memory.
@@ -45,12 +45,12 @@ type Mebibytes uint32
 // Bytes returns the amount in bytes.
 func (m Mebibytes) Bytes() int64 { return int64(m) << 20 }
 
-// exhausted is no size, but the form in which a log entry states that the keys have reached their ceiling. Its
-// Call.Spare is then what remains of the server's reserve. Usable turns both into sizes.
+// exhausted is a sentinel bound, not a size. A log entry uses it to say that the keys have reached their ceiling, and
+// Call.Spare then holds what is left of the server's reserve. Usable converts the pair to real sizes.
 const exhausted Mebibytes = 1
 
-// Usable returns the Call.Bound and Call.Spare within which the writes of a server run. They differ from the given ones
-// only for the bound 1, which says that the keys have reached their ceiling.
+// Usable returns the effective Call.Bound and Call.Spare for the bound m. They equal m and spare unless m is the
+// sentinel 1, which means that the keys have reached their ceiling.
 func (m Mebibytes) Usable(spare Mebibytes) (Mebibytes, Mebibytes) {
 	if m != exhausted {
 		return m, spare
@@ -58,7 +58,7 @@ func (m Mebibytes) Usable(spare Mebibytes) (Mebibytes, Mebibytes) {
 	return max(spare/2, exhausted+1), spare / 2
 }
 
-// budget returns the bound and the spare memory within which a call runs.
+// budget returns the call's effective bound and spare memory.
 func (c *Call) budget() (bound, spare Mebibytes) {
 	if c.Bound != exhausted || c.Below(netLevel) {
 		return c.Bound, c.Spare
@@ -66,20 +66,20 @@ func (c *Call) budget() (bound, spare Mebibytes) {
 	return c.Bound.Usable(c.Spare)
 }
 
-// Exceeded describes why a command or a script with this bound has failed.
+// Exceeded returns the explanation for a command or script that failed because it exceeded the bound m.
 func (m Mebibytes) Exceeded() string {
 	return "it would add more than " + strconv.Itoa(int(m)) + " MiB to the keys, too much for the free memory. " +
 		"Store less at once, or give the server more memory"
 }
 
-// Amplifies reports whether a write may add much more than its arguments. Only such a call needs a Bound.
+// Amplifies reports whether a write may add much more memory than its arguments. Only such calls need a Bound.
 func (c *Call) Amplifies() bool {
 	cmd := c.Cmd
 	return cmd.Handler != nil || cmd.Long || cmd.growth != nil || cmd.Reach != 0 || cmd.hasPrivate(claims) ||
 		cmd.Categories&CategoryBitmap != 0
 }
 
-// brings returns the bytes of the arguments.
+// brings returns the total length of the call's arguments.
 func (c *Call) brings() (bytes int64) {
 	for _, arg := range c.Args[1:] {
 		bytes += int64(len(arg))
@@ -87,19 +87,19 @@ func (c *Call) brings() (bytes int64) {
 	return bytes
 }
 
-// claim is the memory that a running command has taken, in bytes. It only grows, so a command is refused if and only if
-// its whole work does not fit, however it is divided into slices.
+// claim is the memory that a running command has claimed, in bytes. It only grows, so a command is rejected if and only
+// if its total work doesn't fit, no matter how it is split into slices.
 type claim struct {
-	working int64 // is free again after the command
-	kept    int64 // stays in its keys
+	working int64 // freed when the command ends
+	kept    int64 // remains in the command's keys
 
-	room  int64 // limits kept
-	total int64 // limits the sum; 0: the command has no limits
+	room  int64 // limit on kept
+	total int64 // limit on kept plus working, or 0 if the command is unlimited
 }
 
 func (u *claim) fits() bool { return u.total == 0 || u.kept <= u.room && u.kept+u.working <= u.total }
 
-// claim returns the claim of a call with a Tally.
+// claim returns the call's claim. The call must have a Tally.
 func (c *Call) claim() *claim {
 	if c.Job != nil {
 		return &c.Job.claim
@@ -107,11 +107,12 @@ func (c *Call) claim() *claim {
 	return &c.Tally.claim
 }
 
-// bounded reports whether takes can fail. A command may skip measurements otherwise.
+// bounded reports whether takes can fail. If it can't, the command may skip its measurements.
 func (c *Call) bounded() bool { return c.Tally != nil && c.claim().total != 0 }
 
-// takes claims memory, and reports whether all that the command has claimed so far fits into its bound. If not, the
-// command must end without a change, and call refuse. Its row must make Amplifies true.
+// takes claims memory, and reports whether everything that the command has claimed so far fits within its bound. If
+// not, the command must call refuse and return without changing anything. Amplifies must be true for any command that
+// calls takes.
 func (c *Call) takes(working, kept int) bool {
 	if c.Tally == nil {
 		return true
@@ -121,24 +122,24 @@ func (c *Call) takes(working, kept int) bool {
 	return u.fits()
 }
 
-// affords returns how often a bounded call could take some memory.
+// affords returns how many more times a bounded call could claim the given amounts.
 func (c *Call) affords(working, kept int) int64 {
 	u := c.claim()
 	return max(min((u.room-u.kept)/int64(kept), (u.total-u.kept-u.working)/int64(working+kept)), 0)
 }
 
-// fits reports whether no call of takes has failed.
+// fits reports whether every call to takes has succeeded.
 func (c *Call) fits() bool { return c.Tally == nil || c.claim().fits() }
 
-// refuse replies to a command that has exceeded its bound.
+// refuse writes the error reply for a command that exceeded its bound.
 func (c *Call) refuse() {
-	if j := c.Job; j != nil && j.prepares { // it had only a part of the bound, so it runs again in its transaction
+	if j := c.Job; j != nil && j.prepares { // it had only part of the bound, so rerun it in its transaction
 		j.changed.Store(true)
 	}
 	c.Reply.Error(Outgrown.Fault(c))
 }
 
-// needs is takes and refuse for a command that has not begun its work or its reply.
+// needs calls takes, and refuse if that fails. The command must not have started its work or its reply.
 func (c *Call) needs(working, kept int) bool {
 	fits := c.takes(working, kept)
 	if !fits {
@@ -147,8 +148,8 @@ func (c *Call) needs(working, kept int) bool {
 	return fits
 }
 
-// lengthens is needs for a string or a module's value that gets at least a length. it may be the zero item. Whether the
-// value has to move depends on its history, so the claim assumes that it does.
+// lengthens calls needs for a string or module value that will grow to at least length bytes. The item may be zero.
+// Whether the value has to be reallocated depends on its history, so the claim assumes that it does.
 func (c *Call) lengthens(it item, length int) bool {
 	if c.Tally == nil {
 		return true
@@ -160,7 +161,7 @@ func (c *Call) lengthens(it item, length int) bool {
 	return length <= old || c.needs(old+old/4, length-old)
 }
 
-// needsValue is needs for a copy of the value of a key, which stays if kept is set. It may pause.
+// needsValue calls needs for a copy of a key's value. The copy is temporary unless kept is set. It may pause the call.
 func (s *Space) needsValue(c *Call, k *Key, kept bool) bool {
 	take := func(bytes int) bool {
 		if kept {
@@ -172,7 +173,7 @@ func (s *Space) needsValue(c *Call, k *Key, kept bool) bool {
 		return true
 	}
 	it, found := s.find(c, k)
-	if !found || !it.hasElements() { // copies of a long string share its memory, but only until a restart
+	if !found || !it.hasElements() { // copies of a long string share memory, but only until a restart
 		return !found || take(it.length())
 	}
 	kind, row, v := it.kind().named(), it.row(), s.source(c, it)
@@ -194,7 +195,7 @@ func (s *Space) needsValue(c *Call, k *Key, kept bool) bool {
 	return true
 }
 
-// storedBytes returns the memory of an element in a container of a kind that clients know.
+// storedBytes returns the memory of an element in a container of the given client-visible kind.
 func storedBytes(kind Kind, e *rdb.Element) int {
 	bytes := elementBytes[kind] + len(e.Text) + len(e.Value)
 	if kind == KindHash && e.Deadline != 0 {
@@ -203,39 +204,41 @@ func storedBytes(kind Kind, e *rdb.Element) int {
 	return bytes
 }
 
-// Tally adds up what the commands and scripts that share a bound have added to the keys. Its zero value is ready.
+// Tally sums up what the commands and scripts that share a bound have added to the keys. The zero value is ready to
+// use.
 type Tally struct {
 	sums
 
-	claim    claim      // of the command that runs, unless it is a job
+	claim    claim      // for the running command, unless it is a job
 	built    *builtKeys // may be nil
-	deleted  int64      // by the present transaction, and not freed yet
-	spent    bool       // the scripts have added a good part of the bound
-	stopped  bool       // the present transaction has exceeded the bound
-	overlong bool       // the last reply to a script has exceeded its resp.Bounds
+	deleted  int64      // bytes that the current transaction deleted but that are not freed yet
+	spent    bool       // scripts have used a significant part of the bound
+	stopped  bool       // the current transaction exceeded the bound
+	overlong bool       // the last reply to a script exceeded its resp.Bounds
 }
 
-// sums is the part of a Tally that a script needs of its predecessors.
+// sums is the part of a Tally that a script needs to know about the calls before it.
 type sums struct {
 	added     int64
-	uncounted int64 // the most that scripts may have added before their Gains began to count
+	uncounted int64 // upper bound on what scripts added before their Gains started measuring
 	exceeded  bool
 }
 
-// builtKeys has the part of Tally.added that is in each key. It returns when a later command deletes or replaces the
-// key. Parts below builtFrom never return, so the bound limits the number of keys.
+// builtKeys breaks Tally.added down by key, so that the amount can be credited back when a later command deletes or
+// replaces the key. Amounts below builtFrom are not tracked or credited, so the bound also limits the size of the map.
 type builtKeys struct{ bytes map[gainKey]int64 }
 
 const builtFrom = 256
 
-// Exceeded reports whether further scripts need a new bound: this one has ended a script, or much of it is used up.
+// Exceeded reports whether further scripts need a new bound, because this one has aborted a script or much of it is
+// used up.
 func (t *Tally) Exceeded() bool { return t.exceeded || t.spent }
 
 const errStopped = "OOM command not allowed: an earlier command of the transaction has needed more than the free " +
 	"memory, so the later writes have not run"
 
-// limits returns an empty claim for the next command. If others have used up the bound, small commands still get a
-// little, because they may belong to other clients.
+// limits returns an empty claim with the limits for the next command. Even if earlier commands have used up the bound,
+// a small command still gets a little room, because it may come from a different client.
 func (t *Tally) limits(c *Call) claim {
 	if c.Bound == 0 || c.Cmd.Handler != nil || !c.Amplifies() {
 		return claim{}
@@ -244,16 +247,16 @@ func (t *Tally) limits(c *Call) claim {
 	left := bound.Bytes() - t.added
 	room := max(left, min(left+leastRoom, smallRoom), 0) + c.brings()
 	u := claim{room: room, total: room + spareOf(spare)}
-	if k := c.replaces(); k != nil && !c.Below(netLevel) { // the old value is free as soon as the new one is complete
+	if k := c.replaces(); k != nil && !c.Below(netLevel) { // the old value is freed as soon as the new one is complete
 		u.room += t.in(c.Target(), k)
 	}
 	return u
 }
 
-// begin precedes a command, and each of its slices. It reports whether the command may run. The writes of a transaction
-// end at a refused one, because they may delete the sources of its result.
+// begin is called before a command and before each of its slices, and reports whether the command may run. Once a write
+// in a transaction is rejected, the later writes don't run, because they might delete the sources of its result.
 func (t *Tally) begin(s *Space, c *Call) bool {
-	if c.Marks&Scripted != 0 { // its Gain has set the limits
+	if c.Marks&Scripted != 0 { // the script's Gain has set the limits
 		return true
 	}
 	if t.stopped = t.stopped && c.Marks&Joined != 0; t.stopped {
@@ -263,7 +266,7 @@ func (t *Tally) begin(s *Space, c *Call) bool {
 		t.beginNet(s, c)
 	}
 	t.claim = t.limits(c)
-	if j := c.Job; j != nil && j.prepares { // only now is it known what the earlier commands have left
+	if j := c.Job; j != nil && j.prepares { // only now do we know how much room the earlier commands left
 		if j.claim.room, j.claim.total = t.claim.room, t.claim.total; !j.claim.fits() {
 			j.changed.Store(true)
 		}
@@ -271,7 +274,7 @@ func (t *Tally) begin(s *Space, c *Call) bool {
 	return true
 }
 
-// end follows the last slice of a command, before its reply is complete.
+// end is called after a command's last slice, before its reply is complete.
 func (t *Tally) end(s *Space, c *Call) {
 	if c.Marks&Scripted != 0 {
 		t.overlong = c.Reply.Over()
@@ -297,7 +300,7 @@ func (t *Tally) end(s *Space, c *Call) {
 	s.freeGarbage(c, garbage)
 }
 
-// keep counts the bytes that a command has added. It returns those of an earlier result that it has replaced.
+// keep counts the bytes that a command added. It returns the size of any earlier result that the command replaced.
 func (t *Tally) keep(c *Call, bytes int64) (replaced int64) {
 	switch k := c.replaces(); {
 	case len(c.Keys) == 1:
@@ -311,7 +314,7 @@ func (t *Tally) keep(c *Call, bytes int64) (replaced int64) {
 	return replaced
 }
 
-// follow notes that a command has deleted or moved keys, if it is of such a kind. It returns the bytes that are free.
+// follow updates the tally if the command deleted or moved keys. It returns the bytes freed.
 func (t *Tally) follow(c *Call) (freed int64) {
 	switch cmd := c.Cmd; {
 	case cmd.Has(Swaps):
@@ -329,7 +332,7 @@ func (t *Tally) follow(c *Call) (freed int64) {
 	return freed
 }
 
-// in returns the part of added that is in a key.
+// in returns the part of t.added that is attributed to a key.
 func (t *Tally) in(db int, k *Key) int64 {
 	if t.built == nil {
 		return 0
@@ -337,7 +340,7 @@ func (t *Tally) in(db int, k *Key) int64 {
 	return t.built.bytes[gainKey{db, string(k.Bytes)}]
 }
 
-// take subtracts that part, and returns it.
+// take subtracts the part of t.added that is attributed to a key, and returns it.
 func (t *Tally) take(db int, k *Key) int64 {
 	bytes := t.in(db, k)
 	if bytes > 0 {
@@ -347,7 +350,7 @@ func (t *Tally) take(db int, k *Key) int64 {
 	return bytes
 }
 
-// put adds the part of a key that has none.
+// put adds bytes to t.added and attributes them to a key, which must not have an amount yet.
 func (t *Tally) put(db int, k *Key, bytes int64) {
 	if t.added += bytes; bytes < builtFrom {
 		return
@@ -358,8 +361,9 @@ func (t *Tally) put(db int, k *Key, bytes int64) {
 	t.built.bytes[gainKey{db, string(k.Bytes)}] = bytes
 }
 
-// Foresee counts a write that has not run yet, by the estimate of Space.Adds, and returns the sum so far. So a proposer
-// can refuse a whole transaction that would exceed its bound halfway. The Tally must not be that of an entry.
+// Foresee counts a write that has not run yet, using the estimate from Space.Adds, and returns the running total. This
+// lets a proposer reject a whole transaction that would exceed its bound halfway through. It must not be called on a
+// log entry's Tally.
 func (t *Tally) Foresee(s *Space, c *Call) (added int64) {
 	if !c.Below(netLevel) {
 		t.noteOld(s, c)
@@ -370,17 +374,17 @@ func (t *Tally) Foresee(s *Space, c *Call) (added int64) {
 		}
 		return t.added
 	}
-	if c.Cmd.Reach != 0 && c.Reach() < smallRoom { // saves the lookup for most calls of SETBIT
+	if c.Cmd.Reach != 0 && c.Reach() < smallRoom { // skips the lookup for most SETBIT calls
 		return t.added
 	}
 	if bytes, to := s.Adds(c); to != nil {
-		for i := range c.Keys { // Adds sees the present values, and not those that earlier writes will leave
+		for i := range c.Keys { // Adds sees the current values, not the results of earlier writes
 			if k := &c.Keys[i]; k != c.replaces() {
 				bytes = max(bytes, t.in(c.DB, k))
 			}
 		}
 		_, spare := c.budget()
-		peak := t.added + bytes - spareOf(spare) // the old value and the new one exist side by side
+		peak := t.added + bytes - spareOf(spare) // the old and new values exist at the same time
 		t.take(c.Target(), to)
 		t.put(c.Target(), to, bytes)
 		return max(t.added, peak)
@@ -388,10 +392,10 @@ func (t *Tally) Foresee(s *Space, c *Call) (added int64) {
 	return t.added
 }
 
-// freeGarbage frees about as many bytes of deleted containers as a call has left, because no sweep runs within a
-// transaction or a script.
+// freeGarbage frees roughly the given number of bytes from deleted containers. This is needed because the periodic
+// sweep doesn't run during a transaction or script.
 func (s *Space) freeGarbage(c *Call, bytes int64) {
-	const sliceBytes = freeBlocks * 256 // few blocks are smaller
+	const sliceBytes = freeBlocks * 256 // few blocks are smaller than 256 bytes
 	if bytes >= sliceBytes {
 		s.eachStore(c, func(st *store) { st.freeContainers(int(bytes / sliceBytes)) })
 	}

@@ -6,22 +6,23 @@ import (
 	"duva/cache/stream"
 )
 
-// A script or a transaction that ends between two writes may have removed a job and stored it nowhere. So the bound
-// limits only its net growth, and moving data is free. This file counts what it removes.
+// A script or transaction that is aborted between two writes may have removed a job from a queue without storing it
+// anywhere. So the bound limits only net growth, which makes moving data free. This file counts what gets removed.
 
-// netLevel is the first level with these rules.
+// netLevel is the first feature level at which the bound limits net growth.
 const netLevel = 9
 
-// A large container is deleted or trimmed in constant time, so its size is taken from a sample of its elements.
+// Deleting or trimming a large container takes constant time, so its size is estimated from this many sampled elements.
 const (
 	deleteSamples = 64
 	trimSamples   = 8
 
-	// Most scripts of queues and rate limiters trim a key. Above this room, the sample is not worth their time.
+	// Most queue and rate limiter scripts trim a key. With more room than tightRoom, sampling the key isn't worth the
+	// time.
 	tightRoom = 256 << 20
 )
 
-// sampledWeight is weight in constant time.
+// sampledWeight estimates weight in constant time.
 func (s *Space) sampledWeight(db int, k *Key, now Millis, samples int) int64 {
 	if db < 0 || db >= s.Layout().Databases {
 		return 0
@@ -34,7 +35,7 @@ func (s *Space) sampledWeight(db int, k *Key, now Millis, samples int) int64 {
 	return int64(x.bytes + x.elements*gainPerElement)
 }
 
-// replaces returns the key that a command like COPY gives a new value, or nil.
+// replaces returns the key that a command such as COPY overwrites, or nil.
 func (c *Call) replaces() *Key {
 	switch {
 	case len(c.Keys) < 2 || c.Cmd.Flags&(DenyOOM|Module) != DenyOOM:
@@ -45,8 +46,8 @@ func (c *Call) replaces() *Key {
 	return &c.Keys[len(c.Keys)-1]
 }
 
-// noteOld precedes a command. It notes the values that the command will delete or replace as if the entry had built
-// them, so that their memory returns to the bound.
+// noteOld is called before a command. It records the values that the command will delete or replace as if this entry
+// had built them, so that their memory is credited back to the bound.
 func (t *Tally) noteOld(s *Space, c *Call) {
 	note := func(db int, k *Key) {
 		if t.in(db, k) != 0 {
@@ -66,24 +67,24 @@ func (t *Tally) noteOld(s *Space, c *Call) {
 	}
 }
 
-// oldFrom is the size of the smallest value that noteOld notes. So the deletion of a usual key allocates nothing.
+// oldFrom is the size of the smallest value that noteOld records, so that deleting an ordinary key doesn't allocate.
 const oldFrom = 16 << 10
 
-// beginNet is the part of begin that belongs to netLevel.
+// beginNet is the part of begin that applies from netLevel on.
 func (t *Tally) beginNet(s *Space, c *Call) {
 	switch {
 	case c.Marks&Joined == 0:
-		// The sweep frees what earlier clients have deleted, so it is no room for this one yet.
+		// What earlier clients deleted is left for the sweep to free, so this client can't use it yet.
 		t.added, t.deleted = max(t.added, 0), 0
 	case c.Amplifies():
-		// Only now must the memory be free. A transaction that adds nothing does not wait for that.
+		// The memory doesn't have to be freed until now, so a transaction that adds nothing never waits for that.
 		s.freeGarbage(c, t.deleted)
 		t.deleted = 0
 	}
 	t.noteOld(s, c)
 }
 
-// takesOut reports whether a command removes data that it returns or moves, like LPOP and LMOVE.
+// takesOut reports whether the command removes data and returns or moves it, like LPOP and LMOVE.
 func (c *Command) takesOut() bool { return strings.HasPrefix(c.KeyAccess, "RW access delete") }
 
 // deletedBy returns the size of the values that a call is about to delete.
@@ -91,12 +92,12 @@ func (s *Space) deletedBy(c *Call) (bytes int64) {
 	if len(c.Keys) == 1 {
 		return s.sampledWeight(c.DB, &c.Keys[0], c.Now, deleteSamples)
 	}
-	var t Tally // it counts a key once, however often the call names it
+	var t Tally // counts each key once, even if the call repeats it
 	t.noteOld(s, c)
 	return t.follow(c)
 }
 
-// elementsOf returns the number of elements in the first key of a call.
+// elementsOf returns the number of elements in the call's first key.
 func (s *Space) elementsOf(c *Call) int64 {
 	it, exists := s.find(c, &c.Keys[0])
 	if !exists || !it.hasElements() {

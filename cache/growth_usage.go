@@ -1,27 +1,28 @@
 package cache
 
-// scriptUsage counts the memory of the running script, for the budgets of all levels.
+// scriptUsage tracks the running script's memory, for the budgets of all feature levels.
 //
-// Most scripts are too short to get near their bound, so their growth is only estimated. Once their work allows for a
-// noticeable part of the bound, each key is measured before and after a write. That would take too long for a large
-// container, so there the length of the command is added, until the sum matters.
+// Most scripts are too short to get near their bound, so their growth is only estimated. Once a script has done enough
+// work to have used a noticeable part of the bound, measuring starts: each key is measured before and after every
+// write. That would be too slow for a large container, so for those the command's length is added instead, until the
+// total is large enough to matter.
 type scriptUsage struct {
 	gain      *Gain
 	script    *Call
-	arguments int64 // bytes of KEYS and ARGV
+	arguments int64 // total size of KEYS and ARGV
 
-	bound Mebibytes // of its entry
-	room  int64     // the bytes that it may add to the keys
-	spare int64     // the further bytes for its values and the working memory of its commands
+	bound Mebibytes // the log entry's bound
+	room  int64     // bytes that the script may add to keys
+	spare int64     // extra bytes for its Lua values and its commands' working memory
 
 	own    Tally
-	others sums  // of the commands and scripts before it
-	reply  int64 // bytes of the last reply
+	others sums  // totals for the earlier commands and scripts in the entry
+	reply  int64 // size of the last reply
 
 	measured  bool
-	written   []writtenKey      // by the present command
-	large     map[gainKey]int64 // the containers that it has written, with their sizes; its steps limit them
-	estimated int64             // the part of own.added for large containers since they were measured
+	written   []writtenKey      // keys that the current command may change
+	large     map[gainKey]int64 // sizes of the large containers written; bounded by the script's steps
+	estimated int64             // part of own.added estimated for large containers since they were measured
 }
 
 type gainKey struct {
@@ -35,24 +36,24 @@ type writtenKey struct {
 	size int64
 }
 
-// The writes of an entry may belong to many clients, so each keeps some room when the others have used up the bound.
+// An entry's writes may come from many clients, so each one keeps some room even if the others have used up the bound.
 const (
-	leastRoom      = 1 << 20  // while no script of the entry has exceeded its room
-	smallRoom      = 64 << 10 // afterwards
+	leastRoom      = 1 << 20  // while no script in the entry has exceeded its room
+	smallRoom      = 64 << 10 // after one has
 	tinyRoom       = 4 << 10  // when the entry is overdrawn
-	overdraftBytes = 16 << 20 // beyond its bound, at which an entry is overdrawn
+	overdraftBytes = 16 << 20 // an entry that is this far over its bound is overdrawn
 )
 
 const (
-	unmeasuredBytes = 2 << 20 // that a script can add before it is measured
-	negligiblePart  = 32      // an error below this part of the room is not worth a measurement
+	unmeasuredBytes = 2 << 20 // how much a script can add before measuring starts
+	negligiblePart  = 32      // an error below 1/32 of the room isn't worth a measurement
 
-	gainElements   = 16 // of the largest container that is measured at each write
-	gainPerElement = 16 // bytes beside its text
-	gainPerKey     = 48 // likewise
+	gainElements   = 16 // containers with up to this many elements are measured on every write
+	gainPerElement = 16 // overhead in bytes
+	gainPerKey     = 48 // overhead in bytes
 )
 
-// start prepares a zero scriptUsage for a script.
+// start initializes a zero scriptUsage for a script.
 func (u *scriptUsage) start(g *Gain, script *Call, bound Mebibytes) {
 	u.gain, u.script, u.bound = g, script, bound
 	if script.Tally != nil {
@@ -67,7 +68,7 @@ func (u *scriptUsage) start(g *Gain, script *Call, bound Mebibytes) {
 
 func (u *scriptUsage) entryIsOverdrawn() bool { return u.others.added > u.bound.Bytes()+overdraftBytes }
 
-// left returns what the scripts and commands before this script have left to it.
+// left returns how much of the bound the earlier scripts and commands have left for this script.
 func (u *scriptUsage) left() int64 {
 	bytes := u.bound.Bytes() - u.others.added
 	if u.others.exceeded || u.entryIsOverdrawn() {
@@ -76,7 +77,7 @@ func (u *scriptUsage) left() int64 {
 	return max(bytes, leastRoom)
 }
 
-// addTo counts the script in the Tally of its entry.
+// addTo adds the script's usage to its entry's Tally.
 func (u *scriptUsage) addTo(t *Tally) {
 	t.added += u.own.added
 	t.uncounted += u.own.uncounted
@@ -84,8 +85,8 @@ func (u *scriptUsage) addTo(t *Tally) {
 	t.built = nil // the script may have moved or deleted these keys
 }
 
-// prepareWrite spends the work that is known before a write, and takes it out of the cost. It reports whether the
-// write may replace its keys by other values.
+// prepareWrite charges the work that is known before a write runs, and removes it from cost. It reports whether the
+// write may replace its keys' values with new ones.
 func (u *scriptUsage) prepareWrite(s *Space, c *Call, cost *Cost) (builds bool) {
 	combinesKeys := cost.before != nil && len(c.Keys) > 1
 	if cost.before != nil {
@@ -100,8 +101,8 @@ func (u *scriptUsage) prepareWrite(s *Space, c *Call, cost *Cost) (builds bool) 
 
 func (c *Command) appends() bool { return c.hasPrivate(patchesString) && c.Reach == 0 }
 
-// needsMeasuring notes how much the work of the script may have added, and reports whether that is too much for an
-// estimate. large says that the caller knows so already.
+// needsMeasuring records how much memory the script's work so far could have added, and reports whether that is too
+// much to rely on an estimate. The caller sets large if it already knows that it is.
 func (u *scriptUsage) needsMeasuring(large bool) bool {
 	u.own.uncounted = u.gain.Spent() * bytesPerWork
 	free := int64(unmeasuredBytes)
@@ -114,8 +115,8 @@ func (u *scriptUsage) needsMeasuring(large bool) bool {
 	return u.own.uncounted > free && u.others.uncounted+u.own.uncounted > u.left()/negligiblePart
 }
 
-// runClaimed is Space.DoScripted with a claim, and reports whether that fits. The command may exceed the room by the
-// bytes that it replaces. Unless strict is set, so may its arguments: see mayStore.
+// runClaimed runs Space.DoScripted with a claim, and reports whether the claim fit. The command may exceed the room by
+// the bytes that it replaces. Unless strict is set, its arguments may also exceed the room; see mayStore.
 func (u *scriptUsage) runClaimed(s *Space, c *Call, cost Cost, replaced int64, strict bool) bool {
 	g, taken := u.gain, &u.own.claim
 	room := max(u.room-u.own.added, 0)
@@ -149,14 +150,14 @@ func (u *scriptUsage) runClaimed(s *Space, c *Call, cost Cost, replaced int64, s
 	return true
 }
 
-// needsNoClaim reports whether a call takes no more memory than its arguments and one value.
+// needsNoClaim reports whether the call uses no more memory than its arguments plus one value.
 func (c *Call) needsNoClaim() bool {
 	getsOneString := c.Cmd.Has(GetsStrings) && len(c.Keys) == 1
 	return (c.Cmd.Has(Brief) || getsOneString) && !c.Amplifies()
 }
 
-// mayStore reports whether the arguments of a command may exceed the room by some bytes. Unless these are few, they
-// must fit beside the values in Lua, of which they are a copy.
+// mayStore reports whether a command's arguments may exceed the room by the given number of bytes. Unless the excess is
+// small, it must fit alongside the Lua values that the arguments were copied from.
 func (u *scriptUsage) mayStore(bytes int64) bool {
 	if bytes <= spareBytes+u.arguments {
 		return true
@@ -164,12 +165,13 @@ func (u *scriptUsage) mayStore(bytes int64) bool {
 	return u.gain.Held != nil && bytes <= u.spare-u.gain.Held(u.spare/4)
 }
 
-// freeGarbage frees about as much memory as the last write has left behind.
+// freeGarbage frees about as much memory as the last write left behind as garbage.
 func (u *scriptUsage) freeGarbage(s *Space, c *Call, addedBefore int64) {
 	s.freeGarbage(c, u.own.claim.working+u.own.claim.kept+max(addedBefore-u.own.added, 0))
 }
 
-// followSwap precedes a write. After SWAPDB, the names of the large containers would lead to other values.
+// followSwap is called before a write. It measures and forgets the large containers before SWAPDB, after which their
+// keys would refer to other values.
 func (u *scriptUsage) followSwap(s *Space, c *Call) {
 	if c.Cmd.Has(Swaps) {
 		u.measureLarge(s, c.Now)
@@ -177,21 +179,22 @@ func (u *scriptUsage) followSwap(s *Space, c *Call) {
 	}
 }
 
-// limitEstimates follows a write. Estimates that are much too high would leave too little to the values in Lua.
+// limitEstimates is called after a write, and remeasures if the estimates have grown large. Estimates that are far too
+// high would leave too little memory for Lua values.
 func (u *scriptUsage) limitEstimates(s *Space, now Millis) {
 	if u.estimated > max(u.room/8, spareBytes/4) {
 		u.measureLarge(s, now)
 	}
 }
 
-// correctEstimates follows the script, because the estimates leave out what it has removed.
+// correctEstimates is called when the script ends, because the estimates ignore what it removed.
 func (u *scriptUsage) correctEstimates(s *Space) {
 	if !u.own.exceeded && u.own.added > u.room/negligiblePart {
 		u.measureLarge(s, u.script.Now)
 	}
 }
 
-// measureLarge replaces the estimates for large containers by their sizes.
+// measureLarge replaces the estimates for large containers with their measured sizes.
 func (u *scriptUsage) measureLarge(s *Space, now Millis) {
 	for id, estimate := range u.large {
 		k := s.Layout().Key([]byte(id.name))
@@ -201,11 +204,11 @@ func (u *scriptUsage) measureLarge(s *Space, now Millis) {
 	u.estimated = 0
 }
 
-// before notes the keys that a call may change, with their sizes. It returns the sum of these.
+// before records the keys that a call may change, along with their sizes, and returns the total size.
 func (u *scriptUsage) before(s *Space, c *Call) (sum int64) {
 	u.written = u.written[:0]
 	if c.Cmd.StoreAt != 0 && len(c.Keys) == 1 && !c.Below(realWorkLevel) {
-		return 0 // without STORE it changes nothing, and its cost would not pay for weighing its key
+		return 0 // without STORE it changes nothing, and its cost wouldn't cover weighing the key
 	}
 	var seen map[gainKey]bool
 	note := func(db int, k *Key) {
@@ -235,9 +238,10 @@ func (u *scriptUsage) before(s *Space, c *Call) (sum int64) {
 	return sum
 }
 
-// after counts the changes of these keys. builds reports whether the call may have replaced them by other values.
+// after accounts for the changes to the keys that before recorded. builds says whether the call may have replaced their
+// values.
 func (u *scriptUsage) after(s *Space, c *Call, builds bool) {
-	brought := int64(c.Reply.Len()) // it has the element that LMOVE has added
+	brought := int64(c.Reply.Len()) // the reply contains the element that LMOVE added
 	for _, arg := range c.Args[1:] {
 		brought += gainPerElement + int64(len(arg))
 	}
@@ -259,16 +263,16 @@ func (u *scriptUsage) after(s *Space, c *Call, builds bool) {
 			u.large = map[gainKey]int64{}
 		}
 		u.large[gainKey{w.db, string(w.key.Bytes)}] = size
-		if builds && c.Cmd.Flags&DenyOOM == 0 { // a renamed value has been read only for this
+		if builds && c.Cmd.Flags&DenyOOM == 0 { // charge for weighing a renamed value
 			u.gain.Spend(Work(min(size/gainPerElement, renameWork)))
 		}
 	}
-	if c.Cmd.hasPrivate(claims) && c.Cmd.Group == "hash" { // weight leaves out the room for deadlines
+	if c.Cmd.hasPrivate(claims) && c.Cmd.Group == "hash" { // weight doesn't include the space for field TTLs
 		u.own.added += u.own.claim.kept
 	}
 }
 
-// slowToWeigh reports whether it may take long to measure a value.
+// slowToWeigh reports whether measuring the value may be slow.
 func (it item) slowToWeigh() bool {
 	if !it.hasElements() {
 		return false
@@ -277,7 +281,7 @@ func (it item) slowToWeigh() bool {
 	return it.kind() == KindStream || v.Len() > gainElements
 }
 
-// weight returns the size of a key for a Gain, or 0 if it does not exist.
+// weight returns a key's size as a Gain counts it, or 0 if the key does not exist.
 func (s *Space) weight(db int, k *Key, now Millis) int64 {
 	it, exists := s.findAt(db, k, now)
 	if !exists {

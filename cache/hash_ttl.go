@@ -9,19 +9,20 @@ import (
 	"duva/resp"
 )
 
-// A hash becomes a types.ExpiringHash when one of its fields gets a deadline, and stays one until it is deleted. So other hashes pay
-// nothing for deadlines. No command sees a field after its deadline, and a hash without a living field does not exist: see item.due.
+// A hash becomes a types.ExpiringHash when one of its fields first gets a deadline (a TTL), and stays one until it is
+// deleted. Other hashes therefore pay nothing for field TTLs. Commands never see an expired field, and a hash with no
+// live fields does not exist; see item.due.
 //
-// This file reads such hashes, which changes nothing. hash_ttl_editor.go changes them, and hash_ttl_sweep.go deletes
-// their expired fields.
+// This file has the read-only operations on such hashes. hash_ttl_editor.go modifies them, and hash_ttl_sweep.go
+// deletes their expired fields.
 //
-// A dump has a hash without deadlines as a large plain one, whatever its kind. So replicas may differ in the kind, and no effect of a command
-// may depend on it.
+// A dump stores an expiring hash that has no deadlines left as a large plain hash. Replicas may therefore disagree on
+// the kind, and no command's effect may depend on it.
 
-// lives reports whether a field with a deadline, or 0, exists at the time now.
+// lives reports whether a field with the given deadline (0 for none) is still live at time now.
 func lives(deadline, now Millis) bool { return deadline == 0 || deadline > now }
 
-// fieldDeadlines returns types.Deadlines of a value, which are 0 unless it is an expiring hash.
+// fieldDeadlines returns types.Deadlines for an expiring hash, and zeros for any other value.
 func (it item) fieldDeadlines() (first, end Millis) {
 	if it.kind() != kindExpiringHash {
 		return 0, 0
@@ -29,7 +30,7 @@ func (it item) fieldDeadlines() (first, end Millis) {
 	return types.Deadlines(it.d.st.value(it.s))
 }
 
-// nextFieldDeadline returns the time after now at which the next field of a hash expires, or never.
+// nextFieldDeadline returns the first time after now at which a field of the hash expires, or never.
 func (it item) nextFieldDeadline(now Millis) Millis {
 	first, _ := it.fieldDeadlines()
 	if !lives(first, now) {
@@ -39,8 +40,8 @@ func (it item) nextFieldDeadline(now Millis) Millis {
 	return cmp.Or(first, never)
 }
 
-// NextFieldDeadline returns the time after now at which the value of a key changes by itself, because a field of a hash expires. It
-// returns math.MaxInt64 if there is none.
+// NextFieldDeadline returns the first time after now at which a key's value changes because a hash field expires. It
+// returns math.MaxInt64 if there is no such time.
 func (s *Space) NextFieldDeadline(db int, k *Key, now Millis) Millis {
 	if it, ok := s.findAt(db, k, now); ok {
 		return it.nextFieldDeadline(now)
@@ -48,7 +49,7 @@ func (s *Space) NextFieldDeadline(db int, k *Key, now Millis) Millis {
 	return never
 }
 
-// hash returns the container of a hash for the functions below. It is valid until the next change.
+// hash returns a hash's container, for use with the functions below. It is valid until the next change.
 func (it item) hash() types.Container {
 	v := it.container()
 	if it.kind() == kindExpiringHash {
@@ -57,7 +58,7 @@ func (it item) hash() types.Container {
 	return v
 }
 
-// field returns the value of a field for a call that has not opened the hash.
+// field returns a field's value, for a call that has not opened the hash.
 func (it item) field(c *Call, field []byte) (value []byte, ok bool) {
 	v := it.hash()
 	value, deadline, ok := getField(&v, field, c.Now)
@@ -67,7 +68,7 @@ func (it item) field(c *Call, field []byte) (value []byte, ok bool) {
 	return value, ok
 }
 
-// getField returns the value of a living field of either kind of hash, and its deadline or 0.
+// getField returns a live field's value and its deadline (0 for none). It works on both kinds of hash.
 func getField(v *types.Container, field []byte, now Millis) (value []byte, deadline Millis, ok bool) {
 	if !v.Expiring() {
 		value, ok = v.AsHash().Get(field)
@@ -79,7 +80,7 @@ func getField(v *types.Container, field []byte, now Millis) (value []byte, deadl
 	return value, deadline, ok
 }
 
-// measureField is getField for a caller that needs at most the length of the value.
+// measureField is like getField, for a caller that needs only the value's length or deadline.
 func measureField(v *types.Container, field []byte, now Millis) (length int, deadline Millis, ok bool) {
 	if !v.Expiring() {
 		length, ok = v.AsHash().ValueLength(field)
@@ -89,7 +90,7 @@ func measureField(v *types.Container, field []byte, now Millis) (length int, dea
 	return len(value), deadline, ok
 }
 
-// countFields returns the number of living fields of either kind of hash.
+// countFields returns the number of live fields in either kind of hash.
 func countFields(v *types.Container, now Millis) int {
 	if !v.Expiring() {
 		return v.Len()
@@ -98,7 +99,8 @@ func countFields(v *types.Container, now Millis) int {
 	return living
 }
 
-// replyLiving is hashPart.reply for an expiring hash. Its remainder keeps the time of the call, because the header has the count.
+// replyLiving implements hashPart.reply for an expiring hash. The remainder is encoded as of the call's time, because
+// the reply header already contains the count.
 func (p hashPart) replyLiving(s *Space, c *Call, v *types.Container) {
 	living, expired := v.AsExpiringHash().Count(c.Now)
 	s.examined(c, expired*compareWork)
@@ -110,14 +112,14 @@ func (p hashPart) replyLiving(s *Space, c *Call, v *types.Container) {
 	}
 }
 
-// livingFields encodes the fields of an expiring hash that exist at one time.
+// livingFields encodes the fields of an expiring hash that are live at a fixed time.
 type livingFields struct {
 	part      hashPart
 	now       Millis
-	next, end int // ranks among all fields
+	next, end int // ranks, counting expired fields too
 }
 
-// encode is an encoder that continues where it has stopped.
+// encode is an encoder that resumes where its previous call stopped.
 func (l *livingFields) encode(r *resp.Reply, v *types.Container, _, n, most int) (done int) {
 	v.AsExpiringHash().Each(l.next, l.end-l.next, func(field, value []byte, deadline Millis) bool {
 		if l.next++; lives(deadline, l.now) {
@@ -129,7 +131,7 @@ func (l *livingFields) encode(r *resp.Reply, v *types.Container, _, n, most int)
 	return done
 }
 
-// pickLiving is pick.run for an expiring hash.
+// pickLiving implements pick.run for an expiring hash.
 func (p *pick) pickLiving(s *Space, c *Call, h *types.ExpiringHash) {
 	expired := h.ExpiredRanks(c.Now)
 	s.examined(c, len(expired)*keyWork)
@@ -146,10 +148,10 @@ func (p *pick) pickLiving(s *Space, c *Call, h *types.ExpiringHash) {
 	})
 }
 
-// wholeScan is the number of fields up to which HSCAN returns a hash with deadlines at once, as it does with a small plain one.
+// HSCAN returns an expiring hash with up to wholeScan fields in a single reply, as it does for a small plain hash.
 const wholeScan = 512
 
-// scanLiving is elementScan.run for an expiring hash.
+// scanLiving implements elementScan.run for an expiring hash.
 func (e *elementScan) scanLiving(s *Space, c *Call, h *types.ExpiringHash, visit func(field, value []byte)) {
 	if fields := h.Fields(); e.cursor == 0 && fields <= wholeScan && fields < h.Len() {
 		e.count = max(e.count, fields)
@@ -163,11 +165,12 @@ func (e *elementScan) scanLiving(s *Space, c *Call, h *types.ExpiringHash, visit
 	})
 }
 
-// The functions of the row in kinds. They include expired fields, because the log deletes these on all replicas.
+// The following functions fill the expiring hash's row in kinds. They include expired fields, because those are deleted
+// through the log on all replicas.
 
 func expiringHashForm(v *types.Container) rdb.Type { return formAt(v.AsExpiringHash(), 0) }
 
-// formAt returns the type in a dump of the fields that live at the time now.
+// formAt returns the RDB type for the fields that are live at time now.
 func formAt(h *types.ExpiringHash, now Millis) rdb.Type {
 	if h.NextDeadline(now) == 0 {
 		return rdb.TypeHash
@@ -185,7 +188,7 @@ func eachOfExpiringHash(v *types.Container, rank, n int, visit func(*rdb.Element
 	})
 }
 
-// addToExpiringHash shortens the deadlines after the year 4199, which only Valkey allows.
+// addToExpiringHash adds a loaded field. It clamps deadlines after the year 4199, which only Valkey allows.
 func addToExpiringHash(v *types.Container, _ rdb.Type, e *rdb.Element) bool {
 	_, added := v.AsExpiringHash().Set(e.Text, e.Value, min(e.Deadline, types.MaxDeadline))
 	return added

@@ -7,15 +7,15 @@ import (
 	"duva/cache/types"
 )
 
-// Commands that set and read the deadlines of fields.
+// This file has the commands that set and read the TTLs of hash fields.
 
-// Replies for a single field.
+// Per-field reply codes.
 const (
 	fieldMissing   = -2
-	fieldLasts     = -1 // it has no deadline
-	fieldUnchanged = 0  // the condition is false
+	fieldLasts     = -1 // the field has no TTL
+	fieldUnchanged = 0  // the condition was not met
 	fieldChanged   = 1
-	fieldDeleted   = 2 // the deadline has passed already
+	fieldDeleted   = 2 // the deadline has already passed
 )
 
 const (
@@ -34,7 +34,8 @@ const (
 	errFieldTimeBelow   = "ERR invalid expire time, must be >= 0"
 )
 
-// parseFieldList reads the arguments "FIELDS count field ..." behind the key. If they are invalid, it appends the error to the reply.
+// parseFieldList parses the "FIELDS count field ..." arguments after the key. If they are invalid, it appends an error
+// to the reply.
 func parseFieldList(c *Call) (fields [][]byte, ok bool) {
 	switch n, ok := ParseInt(c.Args[3]); {
 	case !Is(c.Args[2], "fields"):
@@ -49,8 +50,8 @@ func parseFieldList(c *Call) (fields [][]byte, ok bool) {
 	return nil, false
 }
 
-// cutFields reads "count field ..." at the beginning of some arguments, where each field takes width of them. invalid is the error for a
-// wrong count.
+// cutFields parses "count field ..." at the start of args, where each field takes width arguments. invalid is the error
+// reply for a bad count.
 func cutFields(c *Call, args [][]byte, width int, invalid string) (fields [][]byte, ok bool) {
 	switch n, ok := ParseInt(args[0]); {
 	case !ok || n < 1 || n > math.MaxInt32:
@@ -63,7 +64,7 @@ func cutFields(c *Call, args [][]byte, width int, invalid string) (fields [][]by
 	return nil, false
 }
 
-// parseFieldDeadline returns base plus an argument times unit. If that is invalid, it appends the error to the reply.
+// parseFieldDeadline returns base + arg*unit. If that is invalid, it appends an error to the reply.
 func parseFieldDeadline(c *Call, arg []byte, unit, base Millis) (deadline Millis, ok bool) {
 	switch n, ok := parseInteger(c, arg); {
 	case !ok:
@@ -86,7 +87,7 @@ func runHPExpire(s *Space, c *Call)   { expireFields(s, c, 1, c.Now) }
 func runHExpireAt(s *Space, c *Call)  { expireFields(s, c, 1000, 0) }
 func runHPExpireAt(s *Space, c *Call) { expireFields(s, c, 1, 0) }
 
-// expireFields sets the deadline of fields to base plus Args[2] times unit.
+// expireFields sets the deadline of the call's fields to base + Args[2]*unit.
 func expireFields(s *Space, c *Call, unit, base Millis) {
 	var e fieldEditor
 	if s.openFields(c, &e) {
@@ -125,7 +126,7 @@ func (e *fieldEditor) expireFields(c *Call, unit, base Millis) {
 	}
 }
 
-// parseExpireFields reads the arguments of HEXPIRE behind the time. Like Valkey, it accepts XX together with GT or LT.
+// parseExpireFields parses HEXPIRE's arguments after the time. Like Valkey, it accepts XX together with GT or LT.
 func parseExpireFields(c *Call) (fields [][]byte, o expireOptions, ok bool) {
 	for args := c.Args[3:]; len(args) > 0; args = args[1:] {
 		switch arg := args[0]; {
@@ -161,7 +162,7 @@ func runHPTTL(s *Space, c *Call)        { appendFieldDeadlines(s, c, 1, c.Now) }
 func runHExpireTime(s *Space, c *Call)  { appendFieldDeadlines(s, c, 1000, 0) }
 func runHPExpireTime(s *Space, c *Call) { appendFieldDeadlines(s, c, 1, 0) }
 
-// appendFieldDeadlines replies with the time from base to the deadline of each field, rounded up to whole units.
+// appendFieldDeadlines replies with each field's deadline relative to base, rounded up to a whole unit.
 func appendFieldDeadlines(s *Space, c *Call, unit, base Millis) {
 	v, ok := s.openRead(c, &c.Keys[0], KindHash)
 	if !ok || v.Len() > 0 && s.takesMany(c) {
@@ -236,18 +237,19 @@ func (e *fieldEditor) takeFields(c *Call) {
 	}
 }
 
-// fieldOptions are the arguments of HGETEX and HSETEX.
+// fieldOptions holds the arguments of HGETEX or HSETEX.
 type fieldOptions struct {
-	fields   [][]byte // of HSETEX each is followed by its value
-	expires  bool     // the fields get the deadline
+	fields   [][]byte // for HSETEX, each field is followed by its value
+	expires  bool     // set the fields' deadline
 	deadline Millis
-	other    bool // PERSIST of HGETEX, or KEEPTTL of HSETEX
+	other    bool // PERSIST for HGETEX, or KEEPTTL for HSETEX
 
-	fnx, fxx bool // none of the fields may exist, or all must
-	nx, xx   bool // the same for the key, as in Valkey
+	fnx, fxx bool // none of the fields may exist, or all of them must
+	nx, xx   bool // the same conditions on the key, as in Valkey
 }
 
-// parse reads the arguments of HSETEX if sets is true, and otherwise those of HGETEX. If they are invalid, it appends the error to the reply.
+// parse parses the arguments of HSETEX if sets is true, and of HGETEX otherwise. If they are invalid, it appends an
+// error to the reply.
 func (o *fieldOptions) parse(c *Call, sets bool) (ok bool) {
 	width, other, errTwice := 1, "persist", "ERR Only one of EX, PX, EXAT, PXAT or PERSIST arguments can be specified"
 	if sets {
@@ -314,7 +316,8 @@ func (e *fieldEditor) getAndExpire(c *Call) {
 	c.Reply.Array(len(o.fields))
 	var ahead forecast
 	for i, field := range o.fields {
-		if ahead.due(c) && (!o.expires || o.deadline > c.Now) { // otherwise the reply repeats no value
+		// If the fields are being deleted, the reply can't repeat a value.
+		if ahead.due(c) && (!o.expires || o.deadline > c.Now) {
 			c.Reply.Expect(copiedFields(&e.Container, o.fields[i:], c.Now, e.Rest))
 		}
 		value, old, ok := e.get(field)
@@ -367,8 +370,8 @@ func (e *fieldEditor) setAndExpire(c *Call, o *fieldOptions) {
 	c.Reply.Int(1)
 }
 
-// fieldCommands has the rows of the commands in hash_ttl_commands.go. Element is the position of the first field in the
-// usual form of a call.
+// fieldCommands defines the commands in this file. Element is the position of the first field in the usual form of each
+// command.
 var fieldCommands = []Command{
 	{Name: "hexpire", Syntax: "key seconds [NX|XX|GT|LT] FIELDS <numfields:integer field [field ...]>",
 		Flags: Write | Fast, Element: 5, KeyAccess: "RW update", Level: 4, Run: runHExpire,

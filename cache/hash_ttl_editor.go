@@ -1,7 +1,7 @@
 package cache
 
-// fieldEditor changes single fields of a hash of either kind, and notes them for events. It is slower than the methods of a
-// types.Hash, so HSET and the like use it only where needsEditor says so.
+// fieldEditor modifies individual fields in either kind of hash, and records them for keyspace events. It is slower
+// than the methods of types.Hash, so commands such as HSET use it only if needsEditor returns true.
 //
 //	var e fieldEditor
 //	if !s.openFields(c, &e) { return }
@@ -14,16 +14,16 @@ type fieldEditor struct {
 	c *Call
 
 	changes int
-	expired fieldEvent // fields that the call has replaced after their deadline
-	written fieldEvent // fields that have new values
-	last    fieldEvent // fields that it has deleted, or whose deadlines it has changed
+	expired fieldEvent // expired fields that the call overwrote
+	written fieldEvent // fields that got new values
+	last    fieldEvent // fields that were deleted or whose deadlines changed
 }
 
-// fieldEvent is an event about some fields of a hash.
+// fieldEvent is a keyspace event for some fields of a hash.
 type fieldEvent struct {
 	name   string
 	count  int
-	fields []byte // in the form of Event.Fields; empty unless the store collects EventFields
+	fields []byte // encoded like Event.Fields; empty unless the store collects EventFields
 }
 
 // noteField adds a field to an event.
@@ -35,15 +35,15 @@ func (st *store) noteField(to *fieldEvent, name string, field []byte) {
 	}
 }
 
-// needsEditor reports whether a command has to change an open hash through a fieldEditor.
+// needsEditor reports whether a command must use a fieldEditor to modify an open hash.
 func (s *Space) needsEditor(k *Key, o *opened) bool {
 	return o.kind == kindExpiringHash || s.store(k).notify&EventFields != 0
 }
 
-// editor returns an editor for a hash from openWrite or openMany. It takes the place of o.
+// editor returns an editor for a hash that was opened by openWrite or openMany. The caller must use it instead of o.
 func (s *Space) editor(c *Call, o *opened) fieldEditor { return fieldEditor{opened: *o, s: s, c: c} }
 
-// openFields is openMany for the hash of a call.
+// openFields opens the call's hash for editing with openMany.
 func (s *Space) openFields(c *Call, e *fieldEditor) bool {
 	e.s, e.c = s, c
 	return s.openMany(c, &c.Keys[0], KindHash, &e.opened)
@@ -56,22 +56,22 @@ func (e *fieldEditor) note(to *fieldEvent, name string, field []byte) {
 	e.store().noteField(to, name, field)
 }
 
-// get returns the value of a living field and its deadline. A job may pause before.
+// get returns a live field's value and deadline. If the call is a job, it may pause first.
 func (e *fieldEditor) get(field []byte) (value []byte, deadline Millis, ok bool) {
 	e.Rest(findWork)
 	return getField(&e.Container, field, e.c.Now)
 }
 
-// deadlineOf is get without the value, which might have to be decoded.
+// deadlineOf is like get, but skips the value, which might have to be decompressed.
 func (e *fieldEditor) deadlineOf(field []byte) (deadline Millis, ok bool) {
 	e.Rest(findWork)
 	_, deadline, ok = measureField(&e.Container, field, e.c.Now)
 	return deadline, ok
 }
 
-// allowDeadlines converts a plain hash to an expiring one. The command must not have changed a field or replied yet, and must set a
-// deadline afterwards. If the result is false, the hash is large: the command returns at once, and runs again as a job,
-// or has been refused.
+// allowDeadlines converts a plain hash to an expiring one. The command must not have changed a field or replied yet,
+// and must set a deadline afterwards. If it returns false, the hash is large and the command must return immediately:
+// it has either been rejected or will be rerun as a job.
 func (e *fieldEditor) allowDeadlines() bool {
 	if e.c.bounded() && e.lacksDeadlines() && !e.needsConversion() {
 		return false
@@ -100,16 +100,16 @@ func (e *fieldEditor) allowDeadlines() bool {
 		})
 		h.Rest(fillWork * part)
 	}
-	h.Fields() // adds the pending ones to the tree
+	h.Fields() // flushes the pending fields into the tree
 
-	if c.Job == nil { // otherwise closeMany does so
+	if c.Job == nil { // for a job, closeMany discards the old value
 		it, _ = s.find(c, &c.Keys[0])
 		st.containers.discard(st.value(it.s))
 	}
 	return true
 }
 
-// lacksDeadlines reports whether the hash is plain, or is so on a replica that has loaded it from a snapshot.
+// lacksDeadlines reports whether the hash is plain, or would be plain on a replica that loaded it from a snapshot.
 func (e *fieldEditor) lacksDeadlines() bool {
 	if e.kind == KindHash || !e.c.bounded() {
 		return e.kind == KindHash
@@ -122,19 +122,19 @@ func (e *fieldEditor) lacksDeadlines() bool {
 	return first == 0
 }
 
-// needsConversion claims the memory of a conversion. It reads only a sample of the fields, because a hash may lose and
-// get its only deadline again and again.
+// needsConversion claims the memory for converting the hash, and reports whether it fits. It only samples the fields,
+// because a hash may lose and regain its only deadline over and over.
 func (e *fieldEditor) needsConversion() bool {
 	it, found := e.s.find(e.c, &e.c.Keys[0])
 	if !found {
 		return true
 	}
-	const samples = 512 // all fields of a small hash, whose order depends on its kind
+	const samples = 512 // covers all fields of a small hash, whose order depends on its kind
 	x, _ := it.estimate(samples)
 	return e.c.needs(x.bytes+x.elements*elementBytes[KindHash], x.elements*deadlineBytes)
 }
 
-// set sets the value and the deadline of a field, and reports whether the field is new.
+// set sets a field's value and deadline, and reports whether the field is new.
 func (e *fieldEditor) set(field, value []byte, deadline Millis) (added bool) {
 	e.Rest(findWork)
 	if e.kind == KindHash {
@@ -149,7 +149,7 @@ func (e *fieldEditor) set(field, value []byte, deadline Millis) (added bool) {
 	return added
 }
 
-// setDeadline changes the deadline of a living field of an expiring hash; 0 removes it.
+// setDeadline changes the deadline of a live field in an expiring hash. A deadline of 0 removes the TTL.
 func (e *fieldEditor) setDeadline(field []byte, deadline Millis) {
 	e.AsExpiringHash().SetDeadline(field, deadline)
 	e.changes++
@@ -160,7 +160,7 @@ func (e *fieldEditor) setDeadline(field []byte, deadline Millis) {
 	}
 }
 
-// expire gives a living field a deadline, or deletes the field if the deadline has passed.
+// expire sets a live field's deadline, or deletes the field if the deadline has passed.
 func (e *fieldEditor) expire(field []byte, deadline Millis) {
 	if deadline > e.c.Now {
 		e.setDeadline(field, deadline)
@@ -169,7 +169,7 @@ func (e *fieldEditor) expire(field []byte, deadline Millis) {
 	}
 }
 
-// delete deletes a living field.
+// delete deletes a live field.
 func (e *fieldEditor) delete(field []byte) {
 	if e.kind == KindHash {
 		e.AsHash().Delete(field)
@@ -180,7 +180,7 @@ func (e *fieldEditor) delete(field []byte) {
 	e.note(&e.last, "hdel", field)
 }
 
-// close stores the changes and publishes their events. A command must call it even if it has changed nothing.
+// close stores the changes and publishes their events. A command must call it even if nothing changed.
 func (e *fieldEditor) close() {
 	s, c, k, st := e.s, e.c, &e.c.Keys[0], e.store()
 	if e.written.count > 0 && !e.grown && e.Len() > st.encodings.HashFields {
@@ -201,7 +201,7 @@ func (e *fieldEditor) close() {
 	}
 }
 
-// setAll is HSET: it sets fields, each followed by its value, and returns how many of them are new.
+// setAll implements HSET. It sets the given field-value pairs, and returns how many fields are new.
 func (e *fieldEditor) setAll(pairs [][]byte) (added int) {
 	event := eventOf(e.c)
 	for i := 0; i < len(pairs); i += 2 {
@@ -213,7 +213,7 @@ func (e *fieldEditor) setAll(pairs [][]byte) (added int) {
 	return added
 }
 
-// deleteAll is HDEL: it deletes fields, and returns how many of them existed.
+// deleteAll implements HDEL. It deletes the given fields, and returns how many existed.
 func (e *fieldEditor) deleteAll(fields [][]byte) (deleted int) {
 	for _, field := range fields {
 		if _, ok := e.deadlineOf(field); ok {
@@ -224,7 +224,7 @@ func (e *fieldEditor) deleteAll(fields [][]byte) (deleted int) {
 	return deleted
 }
 
-// anyField reports whether one of some fields exists. They are step arguments apart.
+// anyField reports whether any of the fields exists. It looks at every step-th element of fields.
 func (e *fieldEditor) anyField(fields [][]byte, step int) bool {
 	for i := 0; i < len(fields); i += step {
 		if _, ok := e.deadlineOf(fields[i]); ok {
@@ -234,7 +234,7 @@ func (e *fieldEditor) anyField(fields [][]byte, step int) bool {
 	return false
 }
 
-// allFields reports whether each of some fields exists. They are step arguments apart.
+// allFields reports whether all of the fields exist. It looks at every step-th element of fields.
 func (e *fieldEditor) allFields(fields [][]byte, step int) bool {
 	for i := 0; i < len(fields); i += step {
 		if _, ok := e.deadlineOf(fields[i]); !ok {

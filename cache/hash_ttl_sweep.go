@@ -1,19 +1,21 @@
 package cache
 
-// The sweep finds hashes with expired fields as it finds expired keys: each page has a lower bound of the deadlines of its fields. These
-// bounds are apart from the minima of keys, which eviction uses too, and take no memory until a field gets a deadline.
+// The expiration sweep finds hashes with expired fields the same way that it finds expired keys: each page has a lower
+// bound on its field deadlines. These bounds are separate from the ones for keys, which eviction also uses, and they
+// take no memory until a field gets a deadline.
 
 const (
-	// sweptFields is the number of fields that one ExpireDue deletes, in some 0.1 ms. It is a part of the effect of log entries.
+	// sweptFields is how many fields one ExpireDue deletes, which takes about 0.1 ms. The effect of log entries depends
+	// on this value.
 	sweptFields = 256
 
-	// Due names a hash once more for each backlogFields of expired fields, and at most sweepsAtOnce times. So the sweep keeps up with
-	// clients that fill a single hash.
+	// Due reports a hash one extra time for every backlogFields expired fields, up to sweepsAtOnce times in total. This
+	// lets the sweep keep up with clients that fill a single hash.
 	backlogFields = 4096
 	sweepsAtOnce  = 16
 )
 
-// fieldMinimum returns the lower bound of a page; 0: its fields have no deadlines.
+// fieldMinimum returns the lower bound on a page's field deadlines, or 0 if it has none.
 func (st *store) fieldMinimum(pn uint32) Millis {
 	if block := int(pn / headBlock); block < len(st.fieldMinima) {
 		return st.fieldMinima[block][pn%headBlock]
@@ -21,7 +23,7 @@ func (st *store) fieldMinimum(pn uint32) Millis {
 	return 0
 }
 
-// lowerFieldMinimum makes the lower bound of a page cover a deadline.
+// lowerFieldMinimum lowers a page's bound to deadline, if necessary.
 func (st *store) lowerFieldMinimum(pn uint32, deadline Millis) {
 	for int(pn/headBlock) >= len(st.fieldMinima) {
 		st.fieldMinima = append(st.fieldMinima, new([headBlock]Millis))
@@ -31,14 +33,14 @@ func (st *store) lowerFieldMinimum(pn uint32, deadline Millis) {
 	}
 }
 
-// clearFieldMinimum notes that the fields in a page have no deadlines.
+// clearFieldMinimum records that no field in the page has a deadline.
 func (st *store) clearFieldMinimum(pn uint32) {
 	if block := int(pn / headBlock); block < len(st.fieldMinima) {
 		st.fieldMinima[block][pn%headBlock] = 0
 	}
 }
 
-// coverFields makes the lower bound of a page cover one of its items, and returns the first deadline of the item's fields, or 0.
+// coverFields lowers the page's bound to include the item's fields. It returns their earliest deadline, or 0.
 func (it item) coverFields() (first Millis) {
 	if first, _ = it.fieldDeadlines(); first != 0 {
 		it.d.st.lowerFieldMinimum(it.pn, first)
@@ -46,7 +48,8 @@ func (it item) coverFields() (first Millis) {
 	return first
 }
 
-// openFieldsDue is openDue for the hashes with expired fields, unless their keys have expired too.
+// openFieldsDue is the counterpart of openDue for hashes with expired fields. It skips hashes whose keys have expired
+// too.
 func (st *store) openFieldsDue(pn uint32, now Millis, visit func(db int, key []byte, deadline Millis)) (n int) {
 	d := st.owner(pn)
 	st.clearFieldMinimum(pn)
@@ -70,7 +73,8 @@ func (st *store) openFieldsDue(pn uint32, now Millis, visit func(db int, key []b
 	return n
 }
 
-// removeDueFields deletes up to sweptFields expired fields of a hash that has living ones too, and reports whether there were any.
+// removeDueFields deletes up to sweptFields expired fields from a hash that also has live ones. It reports whether any
+// had expired.
 func (s *Space) removeDueFields(c *Call, k *Key) bool {
 	it, found := s.find(c, k)
 	if !found {
@@ -96,8 +100,8 @@ func (s *Space) removeDueFields(c *Call, k *Key) bool {
 	return true
 }
 
-// lapsed counts an item that is about to be deleted or replaced because it is due, and notes its events. It reports whether the key
-// itself has expired, and not only each of its fields.
+// lapsed updates statistics and records events for an expired item that is about to be deleted or replaced. It reports
+// whether the key itself expired, as opposed to all of its fields.
 func (s *Space) lapsed(c *Call, db int, k *Key, it item) (keyExpired bool) {
 	if it.keyDue(c.Now) {
 		s.eventIn(c, db, k, EventExpired, "expired")

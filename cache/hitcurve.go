@@ -7,22 +7,23 @@ import (
 	"duva/cache/internal/hitcurve"
 )
 
-// This file follows a sample of the keys for MEMORY CURVE, under any policy. Package hitcurve explains the method. A
-// key outside the sample costs a command one comparison.
+// This file tracks a sample of the keys for MEMORY CURVE, under any eviction policy. Package hitcurve explains the
+// method. For a key outside the sample, the cost to a command is one comparison.
 
 const (
-	// The owners of a keyspace track so many keys together, in some 350 KB, but each at least leastTrackedKeys.
+	// A keyspace's owners together track trackedKeys keys, in about 350 KB. Each tracks at least minTrackedKeys.
 	trackedKeys      = 8192
 	leastTrackedKeys = 128
 
-	// curveAging is the time after which the window of the reads that count is halved.
+	// curveAging is the interval at which the window of counted reads is halved.
 	curveAging Millis = 60 * 60_000
 
-	// leastCurveRoom is the part of a size that must be left for keys which may be evicted, because it is an estimate.
+	// minCurveRoom is the fraction of a size that must be left for evictable keys for the size to appear in the curve,
+	// because that amount is only an estimate.
 	leastCurveRoom = 0.05
 )
 
-// restartCurve discards the counts, because the hit rate so far is that of another limit or policy.
+// restartCurve discards the counts, because they were measured under a different limit or policy.
 func (st *store) restartCurve(first bool) {
 	if first {
 		st.curve.Init(max(trackedKeys/st.layout.Owners, leastTrackedKeys))
@@ -38,8 +39,8 @@ func (st *store) readTotals() hitcurve.Totals {
 
 func curveKey(db int, k *Key) hitcurve.Key { return hitcurve.Key{Hash: k.Hash, DB: db} }
 
-// Awaits notes that a call has not run yet, and will have to wait for the origin of a key. For a read that is one miss,
-// and trackRead takes back the later lookups of the call. A write counts only if it reads the key, as GETEX does.
+// Awaits records that a call that has not run yet will have to wait for k's origin. For a read, this counts as one
+// miss, and trackRead cancels out the call's later lookups. A write counts only if it reads the key, as GETEX does.
 func (s *Space) Awaits(c *Call, k *Key) {
 	if k.awaited || c.Cmd.Flags&Write != 0 {
 		k.awaited = true
@@ -57,7 +58,7 @@ func (s *Space) Awaits(c *Call, k *Key) {
 	k.awaited = true
 }
 
-// trackRead notes a read of a key that is tracked or was awaited. If it has missed, it is the zero item.
+// trackRead records a read of a key that is tracked or was awaited. On a miss, the item is zero.
 func (st *store) trackRead(c *Call, k *Key, it item) {
 	switch key := curveKey(c.DB, k); {
 	case k.awaited && c.Cmd.Flags&Write != 0:
@@ -77,7 +78,7 @@ func (st *store) trackRead(c *Call, k *Key, it item) {
 	st.foldCurveIfDue(c.Now)
 }
 
-// trackWrites notes the sizes that a write has left its keys with.
+// trackWrites records the sizes of a call's tracked keys after a write.
 func (s *Space) trackWrites(c *Call) {
 	for i := range c.Keys {
 		if k := &c.Keys[i]; s.store(k).curve.Tracks(k.Hash) {
@@ -86,7 +87,8 @@ func (s *Space) trackWrites(c *Call) {
 	}
 }
 
-// trackWrite is trackWrites for one tracked key. Expiry and eviction are no deletions: the tracker knows of them.
+// trackWrite records a write to one tracked key. Expiration and eviction don't count as deletions, because the tracker
+// already models them.
 func (s *Space) trackWrite(c *Call, k *Key) {
 	st := s.store(k)
 	if it := s.locate(c.DB, k); it.ok() {
@@ -107,7 +109,7 @@ func (st *store) foldCurveIfDue(now Millis) {
 	}
 }
 
-// ageCurve is the part of the periodic sweep.
+// ageCurve does the hit curve's share of the periodic sweep.
 func (st *store) ageCurve(now Millis) {
 	if period := now / curveAging; period != st.curvePeriod {
 		st.curvePeriod = period
@@ -115,14 +117,15 @@ func (st *store) ageCurve(now Millis) {
 	}
 }
 
-// ReadSample describes the recent reads of one owner, for HitCurve. It never changes.
+// ReadSample is an immutable summary of one owner's recent reads, for use by HitCurve.
 type ReadSample struct {
 	counts      *hitcurve.Counts
-	items, used int // bytes, as item.memory and Space.Used count them
+	items, used int // bytes, as counted by item.memory and Space.Used
 	evictable   int // the part of items that the policy may evict
 }
 
-// SampleReads returns the present ReadSample. The Space must be that of one owner, and have had a call of SetEviction.
+// SampleReads returns the current ReadSample. The Space must have a single owner, and SetEviction must have been
+// called.
 func (s *Space) SampleReads() *ReadSample {
 	st := s.stores[0]
 	st.curve.Fold(st.readTotals(), st.sweepNow)
@@ -133,26 +136,27 @@ func (s *Space) SampleReads() *ReadSample {
 		sample.items += d.keys*int(unsafe.Sizeof(place{})+1) + d.expires*int(unsafe.Sizeof(Millis(0)))
 	}
 	sample.evictable = sample.items
-	if evictable < keys { // the keys that stay are not estimated themselves: the sample would miss a few long queues
+	if evictable < keys { // estimate the evictable keys, not the rest: the sample would miss a few long queues
 		sample.evictable = min(sample.items, int(float64(evictable)*st.curve.MeanBytes()))
 	}
 	return sample
 }
 
-// CurvePoint is the estimated hit rate with some amount of memory.
+// CurvePoint is the estimated hit rate for one memory size.
 type CurvePoint struct {
-	Factor  float64 // of the present size
+	Factor  float64 // Bytes relative to the current size
 	Bytes   int64
 	HitRate float64 // from 0 to 1
 }
 
-// curveFactors has the sizes of a curve, relative to the present one.
+// curveFactors lists the sizes in a curve, relative to the current size.
 var curveFactors = [...]float64{0.25, 0.3, 0.35, 0.4, 0.5, 0.6, 0.7, 0.85, 1, 1.2, 1.4, 1.7, 2, 2.5, 3, 3.5, 4}
 
-// HitCurve estimates the hit rates from a quarter to four times the limit, from the samples of all owners. Without a
-// limit, the sizes are relative to the memory in use. other is the part of that memory which the owners do not have.
-// The result is nil if there have been too few reads. It leaves out the sizes that the keys which must stay would fill,
-// and those for which it has seen too few keys, but never the present one.
+// HitCurve combines the samples of all owners to estimate hit rates for sizes from a quarter to four times limit. If
+// limit is 0, sizes are relative to the memory in use. other is the memory in use outside the owners.
+//
+// The result is nil if there have been too few reads. It omits sizes that non-evictable keys would fill, and sizes for
+// which too few keys have been seen, but always includes the current size.
 func HitCurve(samples []*ReadSample, limit, other int64) (curve []CurvePoint) {
 	var counts hitcurve.Counts
 	used, items, evictable := 0.0, 1.0, 1.0

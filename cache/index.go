@@ -9,14 +9,15 @@ import (
 	"duva/cache/types"
 )
 
-// Index is the definition of a search index over the hashes or JSON documents in database 0. It never changes, so all goroutines may
-// share it.
+// Index is the definition of a search index over hashes or JSON documents in database 0. It is immutable, and safe for
+// concurrent use.
 //
-// The contents of an index are derived from the keys. Each shard has its own, and they are in no log, dump or snapshot. They count as
-// used memory, but no command has another effect because of them, so replicas stay equal whatever the state of their indexes.
+// An index's contents are derived from the keys. They are kept per shard, and never appear in a log, dump or snapshot.
+// They count as used memory, but don't change the effect of any command, so replicas stay identical whatever state
+// their indexes are in.
 type Index struct{ def *search.Definition }
 
-// ParseIndex parses a whole FT.CREATE command. It keeps no reference to args. The text of the error is the reply.
+// ParseIndex parses a complete FT.CREATE command. It does not retain args. An error's message is the reply to send.
 func ParseIndex(args [][]byte) (*Index, error) {
 	def, err := search.ParseDefinition(args)
 	if err != nil {
@@ -28,20 +29,22 @@ func ParseIndex(args [][]byte) (*Index, error) {
 // Name returns the name of the index.
 func (x *Index) Name() string { return x.def.Name }
 
-// Level returns the lowest level of a cluster that can have the index.
+// Level returns the minimum feature level that a cluster needs for this index.
 func (x *Index) Level() int { return x.def.Level() }
 
-// IdleLimit returns the time without a use after which the index expires, or 0 if it is not TEMPORARY.
+// IdleLimit returns how long the index may go unused before it expires, or 0 if it is not TEMPORARY.
 func (x *Index) IdleLimit() time.Duration { return x.def.IdleLimit() }
 
-// TakeUse reports whether a query has begun, or a key with a prefix of the index has changed, since the last call.
+// TakeUse reports whether, since the last call, a query has started or a key under one of the index's prefixes has
+// changed.
 func (x *Index) TakeUse() bool { return x.def.TakeUse() }
 
-// UnstemmedLanguage returns the LANGUAGE of the index if its texts are not stemmed because of it, and otherwise "".
+// UnstemmedLanguage returns the index's LANGUAGE if stemming is not available for it, and "" otherwise.
 func (x *Index) UnstemmedLanguage() string { return x.def.UnstemmedLanguage() }
 
-// SetIndexes sets the indexes of all owners of the Space, in a time that does not depend on the number of keys. An index that comes from
-// the same command as an existing one keeps its contents. [Space.BuildIndexes] or the first search fills the others.
+// SetIndexes sets the indexes for all of the Space's owners, in time independent of the number of keys. An index
+// created by the same command as an existing one keeps its contents. The others are filled by [Space.BuildIndexes] or
+// by the first search.
 func (s *Space) SetIndexes(all []*Index) {
 	for _, st := range s.stores {
 		if st.indexes == nil {
@@ -54,13 +57,13 @@ func (s *Space) SetIndexes(all []*Index) {
 	}
 }
 
-// Indexes reports whether the prefixes of an index cover a key.
+// Indexes reports whether any index's prefixes cover key.
 func (s *Space) Indexes(key []byte) bool {
 	ix := s.stores[0].indexes
 	return ix != nil && ix.coverage.Covers(key)
 }
 
-// BuildIndexes indexes a slice of the keys that are older than their index, and reports whether more of them remain.
+// BuildIndexes runs one slice of indexing the keys that predate their index, and reports whether more remain.
 func (s *Space) BuildIndexes(now Millis) (more bool) {
 	for _, st := range s.stores {
 		if st.indexes != nil && st.indexes.buildSlice(now) {
@@ -70,36 +73,37 @@ func (s *Space) BuildIndexes(now Millis) (more bool) {
 	return false
 }
 
-// indexes has the contents of all indexes for the shards of one store.
+// indexes holds the contents of all indexes for one store's shards.
 //
-// A change of a key is reported in the middle of its command, when the value may be incomplete. So the key is only marked then, and
-// indexed when the call ends. Indexing it later would hide its memory from eviction.
+// A change to a key is reported in the middle of its command, when the value may be incomplete. So the key is only
+// marked at that point, and is indexed when the call ends. Indexing it any later would hide its memory from eviction.
 type indexes struct {
 	st       *store
 	all      []*storeIndex
 	coverage search.Coverage
-	marked   []Key // changed by the present call; they refer to text
+	marked   []Key // keys changed by the current call; their bytes are in text
 	text     []byte
 	bytes    int
 
-	// unbuilt is where BuildIndexes continues: all parts before it are built. It counts the shards of all indexes.
+	// unbuilt is where BuildIndexes resumes, counting through every shard of every index. All parts before it are
+	// built.
 	unbuilt int
 
 	source indexSource
 	reader search.Reader
 }
 
-// storeIndex is one index in one store.
+// storeIndex holds one index's contents in one store.
 type storeIndex struct {
 	def   *search.Definition
-	parts []*indexPart // by the number of the home; nil or absent until it is used
+	parts []*indexPart // indexed by home number; nil or absent until first used
 }
 
-// indexPart is one index in one shard.
+// indexPart holds one index's contents in one shard.
 type indexPart struct {
 	*search.Index
-	position uint64 // of the walk that builds it; scanEnd when it is built
-	counted  int    // its part of indexes.bytes
+	position uint64 // progress of the initial build; scanEnd when it is complete
+	counted  int    // this part's contribution to indexes.bytes
 }
 
 func newIndexes(st *store) *indexes {
@@ -134,7 +138,7 @@ func (ix *indexes) set(all []*Index) {
 		if x == nil {
 			x = new(storeIndex)
 		}
-		x.def = wanted.def // an equal one would not report its uses
+		x.def = wanted.def // an equal but older definition would not report its uses
 		kept, defs = append(kept, x), append(defs, x.def)
 	}
 	for _, x := range ix.all {
@@ -147,7 +151,7 @@ func (ix *indexes) set(all []*Index) {
 	ix.all, ix.coverage, ix.unbuilt = kept, search.NewCoverage(defs), 0
 }
 
-// drop leaves the contents of an index in a shard to the garbage collector.
+// drop releases an index's contents in one shard to the garbage collector.
 func (ix *indexes) drop(x *storeIndex, shard int) {
 	if p := x.used(shard); p != nil {
 		ix.bytes -= p.counted
@@ -156,7 +160,8 @@ func (ix *indexes) drop(x *storeIndex, shard int) {
 	}
 }
 
-// forgetIndexes must be called when all keys of a database of the shard are deleted or replaced at once. The indexes are built again.
+// forgetIndexes must be called when all keys in one of the shard's databases are deleted or replaced at once. It causes
+// the indexes to be rebuilt.
 func (sh *shard) forgetIndexes(db int) {
 	if ix := sh.st.indexes; ix != nil && db == 0 {
 		for _, x := range ix.all {
@@ -168,7 +173,7 @@ func (sh *shard) forgetIndexes(db int) {
 	}
 }
 
-// beginEmpty notes that there is nothing to build in some new homes.
+// beginEmpty marks all indexes as built in the given homes, which are new and empty.
 func (ix *indexes) beginEmpty(homes []*shard) {
 	for _, x := range ix.all {
 		for _, home := range homes {
@@ -177,7 +182,7 @@ func (ix *indexes) beginEmpty(homes []*shard) {
 	}
 }
 
-// move follows a key to another home, and returns the work that it has done.
+// move updates the indexes when a key moves to another home, and returns the work done.
 func (ix *indexes) move(key []byte, from, to *shard) (work int) {
 	ix.source.now = 0
 	for _, x := range ix.all {
@@ -191,7 +196,7 @@ func (ix *indexes) move(key []byte, from, to *shard) (work int) {
 	return work
 }
 
-// hand passes the contents of all indexes in a home to a new one.
+// hand transfers the contents of all indexes from one home to a new one.
 func (ix *indexes) hand(from, to *shard) {
 	for _, x := range ix.all {
 		x.parts = reaching(x.parts, to.number)
@@ -200,7 +205,7 @@ func (ix *indexes) hand(from, to *shard) {
 	ix.unbuilt = 0
 }
 
-// used returns the contents of the index in a home, or nil.
+// used returns the index's contents in a home, or nil if there are none yet.
 func (x *storeIndex) used(shard int) *indexPart {
 	if shard < len(x.parts) {
 		return x.parts[shard]
@@ -216,7 +221,7 @@ func (x *storeIndex) part(shard int) *indexPart {
 	return x.parts[shard]
 }
 
-// recount must be called after a part has changed.
+// recount updates the memory accounting. It must be called after a part changes.
 func (ix *indexes) recount(p *indexPart) {
 	bytes := p.Bytes()
 	ix.bytes += bytes - p.counted
@@ -224,7 +229,7 @@ func (ix *indexes) recount(p *indexPart) {
 	p.counted = bytes
 }
 
-// mark notes that the present call changes a key.
+// mark records that the current call is changing a key.
 func (ix *indexes) mark(db int, k *Key) {
 	if db != 0 || !ix.coverage.Covers(k.Bytes) {
 		return
@@ -237,7 +242,7 @@ func (ix *indexes) mark(db int, k *Key) {
 	ix.marked = append(ix.marked, Key{Bytes: ix.text[from:], Hash: k.Hash, Shard: k.Shard, endSlot: k.endSlot})
 }
 
-// keptMarks limits the memory that stays after a call with many or long keys.
+// keptMarks limits the buffers that are retained after a call with many or long keys.
 const keptMarks = 1024
 
 // catchUp indexes the marked keys.
@@ -254,7 +259,8 @@ func (ix *indexes) catchUp() {
 	}
 }
 
-// update indexes a key with all its fields. Searches deal with expiry, because they know their time.
+// update indexes a key with all of its fields, even expired ones. Searches handle expiration, because they know the
+// current time.
 func (ix *indexes) update(k *Key) {
 	ix.source.now = 0
 	for _, x := range ix.all {
@@ -267,7 +273,8 @@ func (ix *indexes) update(k *Key) {
 	}
 }
 
-// reindex updates the indexes at once, after a change that Space.changed does not report. The value must be complete.
+// reindex updates the indexes immediately, after a change that Space.changed does not report. The value must be
+// complete.
 func (st *store) reindex(db int, key []byte) {
 	if st.indexes != nil && db == 0 {
 		k := st.layout.Key(key)
@@ -275,7 +282,7 @@ func (st *store) reindex(db int, key []byte) {
 	}
 }
 
-// indexShare estimates the memory that the indexes free when the item is deleted.
+// indexShare estimates how much index memory deleting the item would free.
 func (it item) indexShare() (bytes int) {
 	ix := it.d.st.indexes
 	if ix == nil || it.d.db != 0 {
@@ -290,7 +297,7 @@ func (it item) indexShare() (bytes int) {
 	return bytes
 }
 
-// buildSlice is Space.BuildIndexes for one store.
+// buildSlice implements Space.BuildIndexes for one store.
 func (ix *indexes) buildSlice(now Millis) (more bool) {
 	shards := ix.st.shards
 	for work := 0; ix.unbuilt < len(ix.all)*len(shards); ix.unbuilt++ {
@@ -310,12 +317,12 @@ func (ix *indexes) buildSlice(now Millis) (more bool) {
 }
 
 const (
-	buildKeys   = 16  // that a build visits at once
-	skippedWork = 150 // for visiting a key, in the unit of search.SliceWork
+	buildKeys   = 16  // keys visited in one call to build
+	skippedWork = 150 // cost of visiting a key, in the same unit as search.SliceWork
 )
 
-// build continues the walk over the keys of a shard, and returns the work that it has done. Keys that change meanwhile are indexed at once,
-// wherever the walk is.
+// build continues the walk over a shard's keys, and returns the work done. Keys that change during the build are
+// indexed immediately, wherever the walk is.
 func (ix *indexes) build(x *storeIndex, home *shard, now Millis) (work int) {
 	p := x.part(home.number)
 	ix.source.now = now
@@ -329,15 +336,16 @@ func (ix *indexes) build(x *storeIndex, home *shard, now Millis) (work int) {
 	return work + buildKeys*skippedWork
 }
 
-// Prefixes returns the prefixes of the keys that the index covers. There is at least one, and the empty prefix covers all keys.
+// Prefixes returns the key prefixes that the index covers. There is always at least one, and the empty prefix covers
+// all keys.
 func (x *Index) Prefixes() []string { return x.def.Prefixes() }
 
-// indexSource is database 0 of one store at one time, as a search.Source.
+// indexSource implements search.Source for one store's database 0 at a fixed time.
 type indexSource struct {
 	space Space
 	now   Millis
-	it    item            // of the open key; zero if it does not exist
-	hash  types.Container // of the item, if isHash
+	it    item            // the open key's item; zero if the key does not exist
+	hash  types.Container // the item's container, if isHash
 	uses  uint64
 }
 

@@ -5,7 +5,8 @@ import (
 	"duva/resp"
 )
 
-// Search is a running FT.SEARCH or FT.INFO. It visits shards in any order, in slices, so that other commands run in between:
+// Search is a running FT.SEARCH or FT.INFO. It visits shards in any order, in slices, so that other commands run in
+// between:
 //
 //	q, err := index.Search(args, nil)
 //	for _, shard := range shards {
@@ -19,37 +20,39 @@ import (
 //	q.Merge(partial) // from q.Partial of the same command for other shards
 //	q.Reply(reply)
 //
-// The result for a shard is its exact state at the last slice there. A slice lasts until Busy reports true, or until Partial or Reply:
-// so long the caller holds the owner and passes the same time. One goroutine at a time may use a Search. No Space refers to it, so it can
-// be dropped at any time.
+// A shard's result reflects its exact state at the last slice that ran on it. A slice lasts until Busy reports true, or
+// until Partial or Reply is called. Throughout a slice, the caller must hold the owner and pass the same time. A Search
+// is not safe for concurrent use. No Space refers to it, so it can be dropped at any time.
 type Search struct {
 	s     *search.Search
 	joint *search.Joint
 }
 
-// Search parses a whole FT.SEARCH or FT.INFO command for the index. It keeps no reference to args. The text of the error is the reply.
+// Search parses a complete FT.SEARCH or FT.INFO command for the index. It does not retain args. An error's message is
+// the reply to send.
 //
-// The search sees only keys for which readable returns true, also when it counts matches or selects the nearest ones. nil stands for
-// all keys. It neither stems nor ranks: [Index.Query] does.
+// The search sees only keys for which readable returns true, even when it counts matches or selects nearest neighbors.
+// A nil readable allows all keys. Unlike [Index.Query], it does no stemming or ranking.
 func (x *Index) Search(args [][]byte, readable func(key []byte) bool) (*Search, error) {
 	return x.SearchRound(args, nil, readable)
 }
 
-// Query is a running FT.SEARCH, FT.INFO, FT.AGGREGATE or FT.HYBRID. It needs rounds, in each of which it merges the
-// results of [Index.SearchRound] for all shards: see [Space.Answer].
+// Query is a running FT.SEARCH, FT.INFO, FT.AGGREGATE or FT.HYBRID. It runs in rounds, each of which merges the results
+// of [Index.SearchRound] from all shards. See [Space.Answer].
 type Query = search.Query
 
-// QueryCursor has the unread rows of a Query.
+// QueryCursor holds the rows of a Query that have not been read yet.
 type QueryCursor = search.Cursor
 
-// Query parses a whole command for the index. With literal it has the meaning of [Index.Search]. It keeps no reference
-// to args. The text of the error is the reply.
+// Query parses a complete command for the index. If literal is set, the command is interpreted as by [Index.Search]. It
+// does not retain args. An error's message is the reply to send.
 func (x *Index) Query(args [][]byte, literal bool) (*Query, error) {
 	x.def.NoteUse()
 	return search.NewQuery(x.def, args, literal)
 }
 
-// Answer runs a whole Query in one piece, in a Space that has all shards. The other arguments are those of SearchRound.
+// Answer runs a Query to completion without yielding. The Space must have all shards. args and readable are passed to
+// SearchRound.
 func (s *Space) Answer(q *Query, x *Index, args [][]byte, readable func(key []byte) bool, now Millis) error {
 	for more := true; more; more = q.Next() {
 		part, err := x.SearchRound(args, q.Round(), readable)
@@ -67,7 +70,8 @@ func (s *Space) Answer(q *Query, x *Index, args [][]byte, readable func(key []by
 	return nil
 }
 
-// SearchRound is Search for a round of the Query with the same command. Only that query can merge its result.
+// SearchRound is like Search, but for one round of a Query that was parsed from the same command. Only that query can
+// merge the result.
 func (x *Index) SearchRound(args [][]byte, round []byte, readable func(key []byte) bool) (*Search, error) {
 	s, err := search.NewSearch(x.def, args, round, readable)
 	if err != nil {
@@ -76,8 +80,8 @@ func (x *Index) SearchRound(args [][]byte, round []byte, readable func(key []byt
 	return &Search{s, new(search.Joint)}, nil
 }
 
-// Step runs at most a slice in a shard, which s must have, and reports whether the shard is done. It first completes the index there. If
-// the Space does not have the index, the result of the search is an error.
+// Step runs at most one slice on a shard, which s must contain, and reports whether the shard is done. It first
+// finishes building the index for that shard. If the Space does not have the index, the search fails with an error.
 func (q *Search) Step(s *Space, shard int, now Millis) (done bool) {
 	q.s.Resume()
 	sh := s.born(shard)
@@ -114,14 +118,16 @@ func (q *Search) Step(s *Space, shard int, now Millis) (done bool) {
 	return done
 }
 
-// Busy reports whether the last steps have used up a slice of some 0.2 ms. The next Step begins a new one.
+// Busy reports whether the recent steps have used up a slice, which is about 0.2 ms. If so, the next Step starts a new
+// one.
 func (q *Search) Busy() bool { return q.s.Busy() }
 
-// Partial returns the result so far, in a form that may cross the network.
+// Partial returns the result so far, encoded so that it can be sent over the network.
 func (q *Search) Partial() []byte { return q.s.Partial() }
 
-// Merge adds the Partial of the same command for other shards. If it is damaged or has an error, the result is an error.
+// Merge adds a Partial from running the same command on other shards. If partial is corrupt or holds an error, the
+// search fails with an error.
 func (q *Search) Merge(partial []byte) { q.s.Merge(partial) }
 
-// Reply appends the reply of the command.
+// Reply appends the command's reply to r.
 func (q *Search) Reply(r *resp.Reply) { q.s.Reply(r) }

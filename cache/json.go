@@ -14,7 +14,7 @@ const (
 	jsonLinear = "O(N) where N is the size of the document"
 )
 
-// jsonCommands are the commands for JSON documents. Their Since is the version of Redis that includes RedisJSON.
+// jsonCommands defines the JSON commands. Since holds the Redis version that first bundled RedisJSON.
 var jsonCommands = []Command{
 	{Name: "json.arrappend", Syntax: "key path value [value ...]", Flags: jsonGrow, Level: 4, Long: true, KeyAccess: "RW access insert",
 		Run: moduleRun(json.ArrAppend), growth: moduleGrowth(json.Growth),
@@ -43,7 +43,7 @@ var jsonCommands = []Command{
 		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Deletes the values at a path, or the key if the path is the root"},
 	{Name: "json.forget", Syntax: "key [path]", Flags: jsonWrite, Level: 4, Long: true, KeyAccess: "RW access delete", Run: moduleRun(json.Del),
 		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Deletes the values at a path, like JSON.DEL"},
-	// JSON.GET is not Long, because a read of the root needs no job. It asks for one when it has to scan.
+	// JSON.GET is not marked Long, because reading the root needs no job. It requests one when it has to scan.
 	{Name: "json.get", Syntax: "key [INDENT indent] [NEWLINE newline] [SPACE space] [path ...]", Flags: jsonRead, KeyAccess: "RO access", Run: runJSONGet,
 		Group: "json", Since: "8.0.0", Complexity: jsonLinear, Summary: "Returns the values at paths as JSON text"},
 	{Name: "json.merge", Syntax: "key path value", Flags: jsonGrow, Level: 4, Long: true, KeyAccess: "RW access update",
@@ -89,8 +89,8 @@ func runJSONDebugHelp(_ *Space, c *Call) {
 
 var runJSONGetPaths = moduleRun(json.Get)
 
-// runJSONGet replies with a whole document as GET does with a string, and wraps it in an array for the path $. This is the most
-// frequent JSON command, and the way through the seam would double its time.
+// runJSONGet is a fast path for reading a whole document, which it returns as GET returns a string (wrapped in an array
+// for the path $). This is the most common JSON command, and going through the module interface would double its cost.
 func runJSONGet(s *Space, c *Call) {
 	wrapped := len(c.Args) == 3 && string(c.Args[2]) == "$"
 	if !wrapped && (len(c.Args) > 3 || len(c.Args) == 3 && string(c.Args[2]) != ".") {

@@ -5,20 +5,22 @@ import (
 	"strings"
 )
 
-// A log has commands, so a replica of an earlier release would answer a new command or option with an error, and differ from its
-// leader. Two rules prevent this. A cluster refuses a call until it has the level that the call needs: see Command.Refusal. And a call
-// from a log entry runs as on the level of that entry: see Call.Below and Command.AtLevel.
+// The log contains commands, so a replica running an earlier release would answer a new command or option with an
+// error, and diverge from its leader. Two rules prevent this. A cluster rejects a call until it has reached the feature
+// level that the call needs (see Command.Refusal). And a call from a log entry behaves as it did at that entry's level
+// (see Call.Below and Command.AtLevel).
 
-// legacyLevel is the highest level whose entries do not state it.
+// legacyLevel is the highest feature level whose log entries don't record their level.
 const legacyLevel = 3
 
-// Below reports whether the call is from a log entry below a level. It must then keep the effect that it had there.
+// Below reports whether the call comes from a log entry below the given feature level. If so, it must have the same
+// effect that it had at the entry's level.
 func (c *Call) Below(level int) bool {
 	return c.Level != 0 && int(c.Level) < level || c.Marks&Legacy != 0 && legacyLevel < level
 }
 
-// Refusal returns the error for a call in a cluster whose level is too low for the command or one of its options, or "". The arity allows
-// args.
+// Refusal returns the error reply if the cluster's feature level is too low for the command or one of its options, and
+// "" otherwise. args must have a valid arity.
 func (c *Command) Refusal(args [][]byte, level int) string {
 	needed, option := c.Level, ""
 	if needed <= level && c.OptionLevel != nil {
@@ -34,17 +36,18 @@ func (c *Command) Refusal(args [][]byte, level int) string {
 	return fmt.Sprintf("ERR %s needs level %d, the cluster has %d", name, needed, level)
 }
 
-// LegacyRefusal is Refusal at level 3.
+// LegacyRefusal is equivalent to Refusal at level 3.
 //
 // Deprecated: Use Refusal.
 func (c *Command) LegacyRefusal(args [][]byte) string { return c.Refusal(args, legacyLevel) }
 
-// ForLegacy is AtLevel(3).
+// ForLegacy is equivalent to AtLevel(3).
 //
 // Deprecated: Use AtLevel.
 func (c *Command) ForLegacy() *Command { return c.AtLevel(legacyLevel) }
 
-// AtLevel returns the row that has the arity and finds the keys as on a level, or nil if that level lacks the command.
+// AtLevel returns the command's definition with the arity and key positions that it had at the given feature level, or
+// nil if the command did not exist at that level.
 func (c *Command) AtLevel(level int) *Command {
 	switch {
 	case c.Level > level:
@@ -55,7 +58,7 @@ func (c *Command) AtLevel(level int) *Command {
 	return c
 }
 
-// deriveLegacy creates the row for level 3, if it differs.
+// deriveLegacy creates the command's level 3 definition, if that differs from the current one.
 func (c *Command) deriveLegacy() {
 	if c.LegacyArity == 0 && c.StreamsFrom == 0 {
 		return
@@ -68,8 +71,8 @@ func (c *Command) deriveLegacy() {
 	c.legacy = &row
 }
 
-// wordsOfLevel4 returns an OptionLevel for a command that needs level 4 if one of the words is among its arguments from a position on.
-// The words are in lower case. It suits commands that have no keys, members or other free text there.
+// wordsOfLevel4 returns an OptionLevel function that requires level 4 if any of words, which must be lowercase, appears
+// in args[from:]. It is only suitable for commands that have no keys, members or other free-form arguments there.
 func wordsOfLevel4(from int, words ...string) func([][]byte) (int, string) {
 	return func(args [][]byte) (level int, option string) {
 		for _, arg := range args[min(from, len(args)):] {
@@ -83,7 +86,8 @@ func wordsOfLevel4(from int, words ...string) func([][]byte) (int, string) {
 	}
 }
 
-// wordOfLevel4 is wordsOfLevel4 for one word, in a command that has free text behind the option valued.
+// wordOfLevel4 is like wordsOfLevel4 for a single word, but skips the free-form argument after the option named by
+// valued.
 func wordOfLevel4(from int, word, valued string) func([][]byte) (int, string) {
 	return func(args [][]byte) (level int, option string) {
 		for i := from; i < len(args); i++ {

@@ -12,11 +12,13 @@ import (
 	"duva/resp"
 )
 
-// moduleTypes has the types whose values are of kindModule. The first byte of such a value is the index of its type, and snapshots
-// hold that of JSON. A new type needs an entry here, and one for its rows in moduleCommands.
+// moduleTypes lists the types whose values have kindModule. The first byte of such a value is its index in this list,
+// and snapshots store the index for JSON. A new type needs an entry here, and its commands must be added to
+// moduleCommands.
 var moduleTypes = checkedTypes(json.Type, bloom.Type)
 
-// checkedTypes panics if the name of a type does not fit into a dump. So the program stops at its start, and not at its first snapshot.
+// checkedTypes panics if a type's name can't be encoded in an RDB file, so that the program fails at startup rather
+// than at its first snapshot.
 func checkedTypes(all ...*module.Type) []*module.Type {
 	for _, t := range all {
 		new(rdb.Encoder).AppendModulePayload(nil, &rdb.Module{Name: t.Name, Version: t.Version})
@@ -26,15 +28,15 @@ func checkedTypes(all ...*module.Type) []*module.Type {
 
 var moduleCommands = slices.Concat(jsonCommands, bloomCommands)
 
-// moduleNumber returns the index of the type with a name in moduleTypes, or -1.
+// moduleNumber returns the index of the named type in moduleTypes, or -1.
 func moduleNumber(name string) int {
 	return slices.IndexFunc(moduleTypes, func(t *module.Type) bool { return t.Name == name })
 }
 
-// LoadsModule reports whether the cache has the type of a module with this name. It suits rdb.Options.Modules.
+// LoadsModule reports whether the cache supports the named module type. It can be used as rdb.Options.Modules.
 func LoadsModule(name string) bool { return moduleNumber(name) >= 0 }
 
-// moduleNumber returns the index of the type of a value of kindModule.
+// moduleNumber returns a kindModule value's index in moduleTypes.
 func (it item) moduleNumber() int {
 	if it.d.st.compressed(it.s) {
 		return slices.Index(moduleTypes, json.Type)
@@ -42,7 +44,8 @@ func (it item) moduleNumber() int {
 	return int(it.from(0)[0])
 }
 
-// from returns the stored bytes of a value of kindModule from an offset on. They end with their piece if it has patches.
+// from returns a kindModule value's stored bytes, starting at offset. If the value has patches, the result stops at the
+// end of that piece.
 func (it item) from(offset int) []byte {
 	if b := it.patched(); b != nil {
 		return b.piece(offset / pieceBytes)[offset%pieceBytes:]
@@ -50,14 +53,15 @@ func (it item) from(offset int) []byte {
 	return it.d.st.value(it.s)[offset:]
 }
 
-// holds reports whether the value has the type of a module.
+// holds reports whether the value has module type t.
 func (it item) holds(t *module.Type) bool {
 	return it.kind() == kindModule && moduleTypes[it.moduleNumber()] == t
 }
 
-// moduleBytes returns a value, and reports whether it has the type of a module. The bytes are valid until the next change.
+// moduleBytes returns the value's bytes, and reports whether it has module type t. The bytes are valid until the next
+// change.
 func (it item) moduleBytes(t *module.Type) ([]byte, bool) {
-	if it.kind() != kindModule || it.patched() != nil && !it.holds(t) { // the pieces of another type are not joined
+	if it.kind() != kindModule || it.patched() != nil && !it.holds(t) { // don't join the pieces of another type's value
 		return nil, false
 	}
 	if b := it.d.st.value(it.s); moduleTypes[b[0]] == t {
@@ -66,10 +70,10 @@ func (it item) moduleBytes(t *module.Type) ([]byte, bool) {
 	return nil, false
 }
 
-// dumpModule returns the form that a stored value has in a dump. It refers to the memory of the value.
+// dumpModule returns a stored value's RDB representation, which aliases stored.
 func dumpModule(stored []byte) *rdb.Module { return moduleTypes[stored[0]].Dump(stored[1:]) }
 
-// restoreModule is the reverse of dumpModule. The result has its own memory. pause is module.Reader.Pause.
+// restoreModule is the inverse of dumpModule. The result does not alias m. pause is used as module.Reader.Pause.
 func restoreModule(m *rdb.Module, pause func(work int)) (stored []byte, err error) {
 	n := moduleNumber(m.Name)
 	if n < 0 {
@@ -78,7 +82,7 @@ func restoreModule(m *rdb.Module, pause func(work int)) (stored []byte, err erro
 	return moduleTypes[n].Restore([]byte{byte(n)}, m, pause)
 }
 
-// OwnForm returns the value of a module in a form that RESTORE accepts from level 4 on.
+// OwnForm converts a module value to a form that RESTORE accepts at level 4 and above.
 func OwnForm(m *rdb.Module) (*rdb.Module, error) {
 	if m.Name != json.Type.Name || m.Version != json.CBORVersion {
 		return m, nil
@@ -90,13 +94,13 @@ func OwnForm(m *rdb.Module) (*rdb.Module, error) {
 	return dumpModule(stored), nil
 }
 
-// holdsCBOR reports whether a payload has a JSON document of Redis 8.8.
+// holdsCBOR reports whether a DUMP payload holds a JSON document in the format of Redis 8.8.
 func holdsCBOR(payload []byte) bool { return bytes.HasPrefix(payload, cborHead) }
 
-// cborHead has the type of such a payload, and the nine bytes with the name and the version of its module.
+// cborHead is the prefix of a CBOR payload: the RDB type, and nine bytes that encode the module's name and version.
 var cborHead = new(rdb.Encoder).AppendModulePayload(nil, &rdb.Module{Name: json.Type.Name, Version: json.CBORVersion})[:10]
 
-// parseModule converts the payload of a module's value.
+// parseModule decodes the DUMP payload of a module value.
 func (m *containers) parseModule(c *Call, payload []byte) (value, error) {
 	var pause func(int)
 	if m.job != nil {
@@ -108,7 +112,7 @@ func (m *containers) parseModule(c *Call, payload []byte) (value, error) {
 	}
 	item, err := r.Next()
 	if err == nil {
-		_, err = r.Next() // the end
+		_, err = r.Next() // read the end of the payload
 	}
 	if err != nil {
 		return value{}, err
@@ -120,13 +124,13 @@ func (m *containers) parseModule(c *Call, payload []byte) (value, error) {
 	return moduleValue(stored), nil
 }
 
-// moduleValue converts the bytes of a value of kindModule, which nobody changes any more if they have resp.OwnedBytes. A value
-// that commands edit in place is copied, because a shared one would get patches.
+// moduleValue wraps the bytes of a kindModule value. If there are at least resp.OwnedBytes, nobody may modify them
+// afterwards. A value that commands edit in place is copied, because a shared one would accumulate patches.
 func moduleValue(stored []byte) value {
 	return value{b: stored, flags: uint32(kindModule), keep: len(stored) >= resp.OwnedBytes && moduleTypes[stored[0]].Parsed}
 }
 
-// moduleRun returns the Run of a row whose command is behind the seam.
+// moduleRun adapts a module's command function to Command.Run.
 func moduleRun(run func(*module.Call)) func(*Space, *Call) {
 	return func(s *Space, c *Call) {
 		if c.bounded() && !s.needsGrowth(c) {
@@ -139,14 +143,14 @@ func moduleRun(run func(*module.Call)) func(*Space, *Call) {
 	}
 }
 
-// needsGrowth claims the growth of a value that commands edit in place, such as a Bloom filter. Other commands claim
-// their memory themselves.
+// needsGrowth claims memory for the growth of a value that is edited in place, such as a Bloom filter. Other module
+// commands claim their own memory.
 func (s *Space) needsGrowth(c *Call) bool {
 	if c.Cmd.growth == nil || c.Cmd.Group == "json" {
 		return true
 	}
 	bytes := c.Cmd.growth(s, c)
-	if bytes == 0 || bytes > maxStringBytes { // with more, the command fails
+	if bytes == 0 || bytes > maxStringBytes { // above maxStringBytes, the command will fail
 		return true
 	}
 	it, found := s.find(c, &c.Keys[0])
@@ -156,7 +160,7 @@ func (s *Space) needsGrowth(c *Call) bool {
 	return c.lengthens(it, it.length()+int(bytes))
 }
 
-// settleClaim replaces the reply of a command behind a seam if that has exceeded its bound. The reply begins at from.
+// settleClaim replaces a module command's reply, which starts at from, with an error if the command exceeded its bound.
 func (c *Call) settleClaim(from resp.Mark) {
 	if !c.fits() && !c.long {
 		c.Reply.Truncate(from)
@@ -164,8 +168,8 @@ func (c *Call) settleClaim(from resp.Mark) {
 	}
 }
 
-// moduleGrowth returns the growth of a row whose command is behind the seam. estimate returns the bytes that a call adds beside its
-// arguments. It may read values, and its reply is dropped.
+// moduleGrowth adapts a module's estimate function to Command.growth. estimate returns the bytes that a call adds, not
+// counting its arguments. It may read values, and any reply that it writes is discarded.
 func moduleGrowth(estimate func(*module.Call) int) func(*Space, *Call) int64 {
 	return func(s *Space, c *Call) int64 {
 		m := s.moduleCall(c)
@@ -182,16 +186,17 @@ type moduleCall struct {
 	s    *Space
 	c    *Call
 
-	peeks   bool // the call only estimates its growth, so it records no access
-	writing bool // it has begun to change keys, so it cannot pause
+	peeks   bool // the call is only estimating its growth, so accesses are not recorded
+	writing bool // the call has started to change keys, so it can't pause
 	value   openedValue
 
 	scratch, stored []byte
-	workspaces      []module.Workspace // by the index in moduleTypes
+	workspaces      []module.Workspace // indexed like moduleTypes
 	dropped         resp.Reply
 }
 
-// moduleCall prepares the moduleCall of a call's owner. A job gets its own, because other calls run while it pauses.
+// moduleCall prepares the owner's reusable moduleCall for c. A job gets its own, because other calls run while it is
+// paused.
 func (s *Space) moduleCall(c *Call) *moduleCall {
 	st := s.storeOf(c)
 	m := &st.module
@@ -207,7 +212,7 @@ func (s *Space) moduleCall(c *Call) *moduleCall {
 
 const keptWorkspace = 256 << 10
 
-// end releases the memory of the call, and buffers that have grown large.
+// end drops the references to the call, and any buffers that have grown large.
 func (m *moduleCall) end() {
 	m.call.Args, m.call.Reply, m.c, m.value = nil, nil, nil, openedValue{}
 	if cap(m.scratch) > keptRun {
@@ -250,7 +255,7 @@ func (m *moduleCall) Pause(work int) {
 	m.rest(work)
 }
 
-// rest lets other calls run if the call is a job that has done enough work, and has changed nothing yet.
+// rest yields to other calls if this call is a job that has done enough work and has not changed anything yet.
 func (m *moduleCall) rest(work int) {
 	if m.c.Job != nil && !m.writing {
 		m.s.pause(m.c, work)
@@ -265,7 +270,7 @@ func (m *moduleCall) TakesLong() bool {
 		return false
 	}
 	if len(c.Keys) == 1 && m.value.Exists() {
-		return m.s.takesLong(c, jobFrom) // takes the hit back
+		return m.s.takesLong(c, jobFrom) // undoes the counted hit
 	}
 	c.long = true
 	return true
@@ -301,12 +306,12 @@ func (m *moduleCall) write() {
 	m.writing = true
 }
 
-// openedValue implements module.Value. Its offsets lack the byte for the type.
+// openedValue implements module.Value. Its offsets exclude the leading type byte.
 type openedValue struct {
 	m      *moduleCall
 	k      *Key
 	t      *module.Type
-	it     item // zero: the key does not exist
+	it     item // zero if the key does not exist
 	edited bool // Edit has notified the watcher
 }
 
@@ -342,7 +347,7 @@ func (v *openedValue) At(offset int) []byte { return v.it.from(offset + 1) }
 func (v *openedValue) Edit(offset int) []byte {
 	if !v.edited {
 		v.m.write()
-		v.it.change() // a cut may share the value now
+		v.it.change() // a cut may be sharing the value
 		v.m.s.changed(v.m.c, v.k)
 		v.edited = true
 	}
@@ -367,7 +372,7 @@ func (v *openedValue) Extend(length int) {
 	}
 }
 
-// store makes b the value, and extends it with zeros up to a length.
+// store sets the value to b, padded with zeros to length.
 func (v *openedValue) store(b []byte, length int) {
 	m := v.m
 	result := value{flags: uint32(kindModule), own: 1+length >= resp.OwnedBytes}

@@ -7,18 +7,18 @@ import (
 	"duva/resp"
 )
 
-// The copy of a key that has an origin may have two kinds of deadline. A firm one is that of the value itself: the
-// origin or a client has set it, and it holds even while the origin is down. Any other one only says when the cache
-// drops its copy. The mark stays with an item for as long as the item has a deadline.
+// The cached copy of a key that has an origin can have two kinds of deadline. A firm deadline belongs to the value
+// itself: the origin or a client set it, and it applies even while the origin is down. Any other deadline only says
+// when the cache drops its copy. An item keeps its firm flag for as long as it has a deadline.
 
-// FirmPrefix stands before the type in a Load whose deadline is firm. A log may have it from level 5 on.
+// FirmPrefix precedes the type in a Load whose deadline is firm. It may appear in logs at level 5 and above.
 const FirmPrefix = "firm-"
 
-// firmPlaces has a bit for each place of a page. A place has no bit left, and most servers have no origins, so these
-// lie beside the pages. A bit is valid if metaDeadline is set.
+// firmPlaces holds the firm flag for each place in a page. The flags are stored outside the pages because a place has
+// no spare bit and most servers have no origins. A flag is valid only if metaDeadline is set.
 type firmPlaces [pagePlaces / 64]uint64
 
-// firmPlacesBytes is the memory of an element of store.firm, with its part of the map.
+// firmPlacesBytes is the memory per element of store.firm, including map overhead.
 const firmPlacesBytes = 40
 
 func (st *store) isFirm(pn, i uint32) bool {
@@ -39,13 +39,14 @@ func (st *store) setFirm(pn, i uint32, firm bool) {
 
 func (it item) firm() bool { return it.s.meta&metaDeadline != 0 && it.d.st.isFirm(it.pn, it.i) }
 
-// IsFirm reports whether a key in database 0 has a firm deadline. It may have passed.
+// IsFirm reports whether a key in database 0 has a firm deadline, even one that has passed.
 func (s *Space) IsFirm(k *Key) bool {
 	it := s.locate(0, k)
 	return it.ok() && it.firm()
 }
 
-// retime replaces the deadline of a key in database 0 without a notice to anybody. The key need not exist.
+// retime replaces the deadline of a key in database 0, without notifying watchers or publishing events. The key need
+// not exist.
 func (s *Space) retime(k *Key, deadline Millis, firm bool) {
 	if it := s.locate(0, k); it.ok() {
 		it.setDeadline(deadline)
@@ -55,7 +56,7 @@ func (s *Space) retime(k *Key, deadline Millis, firm bool) {
 	}
 }
 
-// markFirm gives items that have just been created their firm deadlines.
+// markFirm sets the firm deadlines of items that were just loaded from l.
 func (s *Space) markFirm(l *Items) {
 	for i := l.Cursor(); l.anyFirm && i.Next(); {
 		if i.Firm && i.DB == 0 {
@@ -71,14 +72,14 @@ func (d *Draft) Retime(k *Key, deadline Millis, firm bool) { d.space.retime(k, d
 // IsFirm reports whether a key has a firm deadline.
 func (d *Draft) IsFirm(k *Key) bool { return d.space.IsFirm(k) }
 
-// Retimes reports whether a call sets or removes the deadline of its key, and does not change the value.
+// Retimes reports whether the call sets or removes its key's deadline without changing the value.
 func (c *Call) Retimes() bool {
 	cmd := c.Cmd.facts()
 	return cmd.hasPrivate(retimesKey) || cmd.Has(MayRetime) && len(c.Args) > 2
 }
 
-// SomeLoaded returns the keys of about n values from origins. They lie next to each other, at a place that the seed
-// chooses. It looks at n pages of each owner at most. The keys are valid until the Space changes.
+// SomeLoaded returns about n keys whose values were loaded from origins. They come from adjacent pages, starting at a
+// position chosen by seed, and at most n pages per owner are examined. The keys are valid until the Space changes.
 func (s *Space) SomeLoaded(n int, seed uint64, now Millis) (keys [][]byte) {
 	for _, st := range s.stores {
 		pages := uint64(st.pageEnd)
@@ -101,8 +102,8 @@ func (s *Space) SomeLoaded(n int, seed uint64, now Millis) (keys [][]byte) {
 	return keys
 }
 
-// Fingerprint returns a hash of the value of a key in database 0, or zero if there is none. Its deadline and its
-// encoding do not count, and the call is no access.
+// Fingerprint returns a hash of the value of a key in database 0, or zero if the key does not exist. The hash ignores
+// the key's deadline and encoding. The call does not count as an access.
 func (s *Space) Fingerprint(k *Key, now Millis) [20]byte {
 	var d digest
 	if it, ok := s.findAt(0, k, now); ok {
@@ -111,13 +112,14 @@ func (s *Space) Fingerprint(k *Key, now Millis) [20]byte {
 	return d
 }
 
-// Fingerprint returns the Space.Fingerprint that a key would have after a command Load. The draft must lack the key.
+// Fingerprint returns the Space.Fingerprint that k would have after the given Load command. The draft must not contain
+// k.
 func (d *Draft) Fingerprint(k *Key, load [][]byte, now Millis) (sum [20]byte) {
 	d.WithLoaded(k, load, now, func(s *Space) { sum = s.Fingerprint(k, now) })
 	return sum
 }
 
-// WithLoaded calls read with a Space in which a command Load has stored a key. The draft must lack the key.
+// WithLoaded calls read with a Space in which the given Load command has stored k. The draft must not contain k.
 func (d *Draft) WithLoaded(k *Key, load [][]byte, now Millis, read func(*Space)) {
 	defer d.Drop(k)
 	d.changed = nil
@@ -125,8 +127,8 @@ func (d *Draft) WithLoaded(k *Key, load [][]byte, now Millis, read func(*Space))
 	read(d.space)
 }
 
-// Contents returns a copy of a string in database 0, or the elements of a list, or the fields of a hash with their
-// values. ok is false for other types, and for a missing key. The call is no access.
+// Contents returns a copy of a value in database 0: a string, a list's elements, or a hash's fields and values. ok is
+// false for other types and for a missing key. The call does not count as an access.
 func (s *Space) Contents(k *Key, now Millis) (text []byte, elements [][2][]byte, ok bool) {
 	it, ok := s.findAt(0, k, now)
 	if !ok {

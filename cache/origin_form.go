@@ -8,27 +8,28 @@ import (
 	"duva/persist/rdb"
 )
 
-// OriginForm says which values the origin of a key can store. The zero value allows all. Logs contain these bits.
+// OriginForm says which kinds of value a key's origin can store. The zero value allows all kinds. These bits are stored
+// in logs.
 type OriginForm uint8
 
 // The bits of an OriginForm.
 const (
 	HoldsStrings OriginForm = 1 << iota
 	HoldsObjects            // strings that are JSON objects
-	HoldsHashes             // whose fields have no deadlines
+	HoldsHashes             // hashes without field TTLs
 
-	// HoldsDeadlines means that EXPIRE and its relatives concern the origin: see Call.Retimes.
+	// HoldsDeadlines means that EXPIRE and related commands apply to the origin too. See Call.Retimes.
 	HoldsDeadlines
 )
 
-// OriginForms is an optional interface of Origins, for keys that are written through, and of Recorder.
+// OriginForms is an optional interface for a Recorder, and for Origins with write-through keys.
 type OriginForms interface{ Form(key []byte) OriginForm }
 
-// originFormLevel is the level from which the OriginForms of a Recorder count.
+// originFormLevel is the first feature level at which a Recorder's OriginForms are enforced.
 const originFormLevel = 5
 
-// Refusal returns the error for a call that would give its i-th key a value of another form, or "". If s is nil, it
-// allows the calls whose result depends on present values.
+// Refusal returns the error reply if the call would give its i-th key a value that f does not allow, and "" otherwise.
+// If s is nil, calls whose result depends on current values are allowed.
 func (f OriginForm) Refusal(s *Space, c *Call, i int) string {
 	if f == 0 || !c.InZero(i) || !c.Alters(i) || f.allows(s, c, i) {
 		return ""
@@ -51,7 +52,7 @@ func (f OriginForm) allows(s *Space, c *Call, i int) bool {
 		return s == nil || i < len(c.Keys)-1 || c.Target() != 0 || f.holdsSource(s, c)
 	case c.Cmd.Has(TakesPayload):
 		return f.holdsPayload(c.Args[3])
-	case c.Cmd.hasPrivate(sorts) && i == 0, c.Cmd.Flags&DenyOOM == 0 && c.Cmd.Name != "smove": // it creates no value
+	case c.Cmd.hasPrivate(sorts) && i == 0, c.Cmd.Flags&DenyOOM == 0 && c.Cmd.Name != "smove": // creates no value
 		return true
 	case group == "hash":
 		return f&HoldsHashes != 0
@@ -61,7 +62,7 @@ func (f OriginForm) allows(s *Space, c *Call, i int) bool {
 	return false
 }
 
-// holdsSource reports whether the value of a call's first key has the form, or does not exist.
+// holdsSource reports whether the call's first key is missing or has a value that f allows.
 func (f OriginForm) holdsSource(s *Space, c *Call) bool {
 	it, ok := s.find(c, &c.Keys[0])
 	switch {
@@ -81,7 +82,7 @@ func (f OriginForm) holdsSource(s *Space, c *Call) bool {
 	return lasting
 }
 
-// holdsPayload reports whether a value in the format of DUMP has the form. RESTORE itself refuses a damaged one.
+// holdsPayload reports whether f allows the value in a DUMP payload. Corrupt payloads are left for RESTORE to reject.
 func (f OriginForm) holdsPayload(payload []byte) bool {
 	if len(payload) == 0 || rdb.Type(payload[0]) == rdb.TypeString {
 		text, ok := ParseString(payload)
@@ -96,7 +97,7 @@ func (f OriginForm) holdsText(text []byte) bool {
 
 func isObject(text []byte) bool { return json.Valid(text) && bytes.TrimSpace(text)[0] == '{' }
 
-// leavesObject reports whether a command for strings gives its i-th key a JSON object.
+// leavesObject reports whether a string command leaves a JSON object in its i-th key.
 func leavesObject(s *Space, c *Call, i int) bool {
 	switch {
 	case c.Cmd.hasPrivate(setsStrings):
@@ -110,7 +111,7 @@ func leavesObject(s *Space, c *Call, i int) bool {
 	return false
 }
 
-// patchesObject is leavesObject for APPEND and SETRANGE.
+// patchesObject implements leavesObject for APPEND and SETRANGE.
 func patchesObject(s *Space, c *Call) bool {
 	old, patch := s.copyOf(&c.Keys[0], c.Now, new(rdb.Encoder)).Text, c.Args[len(c.Args)-1]
 	at := int64(len(old))

@@ -8,25 +8,25 @@ import (
 	"duva/resp"
 )
 
-// Stall is the state of a batch that has stopped at a call because of an origin. The owners of the keys keep it.
+// Stall is the state of a batch that has stopped at a call to wait for an origin. The keys' owners maintain it.
 type Stall struct {
 	Call  *Call
-	Since Millis // when the batch first stopped there
-	Loans []Loan // one for each key that the call needs; nil: the call writes
+	Since Millis // when the batch first stopped at this call
+	Loans []Loan // one for each key that the call needs; nil if the call is a write
 }
 
-// Loan is the result of a load for one reader. It was current at some moment after the read had begun, so it is a right
-// answer even if the cache has not stored it, or has dropped it since. Without loans nobody could read a row that
-// changes during each load.
+// Loan is the result of an origin load, lent to a single reader. The value was current at some point after the read
+// began, so it is a correct answer even if the cache never stored it or has since dropped it. Without loans, a row that
+// changes during every load could never be read.
 type Loan struct {
 	Key   *Key
-	Value [][]byte    // the type and the value for Load; nil: the origin does not have the key
-	Valid func() bool // reports whether the reader may still use the value; nil: no load has ended yet
+	Value [][]byte    // type and value arguments for Load; nil if the origin doesn't have the key
+	Valid func() bool // reports whether the reader may still use Value; nil until a load finishes
 }
 
 func (l Loan) ready() bool { return l.Valid != nil && l.Valid() }
 
-// Unit yields the first call that has not run, or all calls of a transaction.
+// Unit yields the first call that has not run yet or, for a transaction, all of its calls.
 func (b *Batch) Unit() iter.Seq[*Call] {
 	return func(yield func(*Call) bool) {
 		for c := b.First; c != nil && yield(c) && b.Whole; {
@@ -35,13 +35,14 @@ func (b *Batch) Unit() iter.Seq[*Call] {
 	}
 }
 
-// Borrows reports whether the batch has stopped at a read that has a loan.
+// Borrows reports whether the batch has stopped at a read for which a loan is ready.
 func (b *Batch) Borrows() bool {
 	return b.Waits > 0 && b.Stall != nil && b.Stall.Call == b.First && slices.ContainsFunc(b.Stall.Loans, Loan.ready)
 }
 
-// borrow runs the unit of a batch with its loans, unless it lacks further keys. Their values are in the cache only
-// meanwhile. The Watcher sees them come and go, so a client does not keep a copy or rely on a WATCH.
+// borrow runs the batch's Unit using its loans, unless other keys are still missing. The loaned values are in the cache
+// only while the calls run. The Watcher sees them appear and disappear, so a client doesn't cache a copy or rely on a
+// WATCH.
 func (s *Space) borrow(b *Batch) {
 	now := b.First.Now
 	var used []Loan
@@ -75,8 +76,8 @@ func (s *Space) borrow(b *Batch) {
 	b.Waits, b.Stall = 0, nil
 }
 
-// lend stores the value of a loan, and returns the function that undoes this. An expired value or a stale copy comes
-// back then, because it stays until the log deletes it on all replicas.
+// lend stores a loan's value, and returns a function that undoes this. The undo restores any expired value or stale
+// copy, because that must stay until the log deletes it on all replicas.
 func (s *Space) lend(l Loan, now Millis) (undo func()) {
 	c := &Call{Cmd: &Load, Keys: []Key{*l.Key}, Now: now, Reply: new(resp.Reply), Marks: Loaded | Unheard}
 	if l.Value == nil {

@@ -7,45 +7,47 @@ import (
 	"duva/cache/internal/prefix"
 )
 
-// This file samples keys, reads and removals by prefix, under any policy. MEMORY PREFIXES shows the result, and LHD
-// spares the small prefixes. A read outside the sample costs one decrement.
+// This file samples keys, reads and removals by key prefix, under any eviction policy. MEMORY PREFIXES shows the
+// result, and LHD uses it to protect small prefixes. A read that is not sampled costs one decrement.
 
 const (
-	// The owners of a keyspace together look at the sizes of about scannedKeys, and copy about sampledNames of them.
+	// Together, a keyspace's owners look at the sizes of about scannedKeys keys, and copy the names of about
+	// sampledNames.
 	scannedKeys  = 16384
 	sampledNames = 2048
 
-	// An owner passes on its events when it has countedEvents. If the census stays locked, it drops those beyond
-	// mostEvents.
+	// An owner flushes its events to the census once it has countedEvents. If the census stays locked, events beyond
+	// maxEvents are dropped.
 	countedEvents = 128
 	mostEvents    = 4 * countedEvents
-	// pacedEvents is the argument of prefix.Pace.Take, for all owners together.
+	// pacedEvents is the argument to prefix.Pace.Take, for all owners together.
 	pacedEvents = 4096
 
-	// A sample of the keys is renewed in each samplePeriod if a 64th of them has changed, and else after sampleAge.
+	// The keys are resampled every samplePeriod if 1/64 of them have changed, and after sampleAge otherwise.
 	samplePeriod Millis = 1000
 	sampleAge    Millis = 10_000
-	// Within a period, an eighth must have changed, and at least a number that doubles each time between these two.
+	// Resampling within a period requires that 1/8 of the keys have changed, and a minimum number of changes. That
+	// minimum doubles each time, from minChanges up to maxChanges.
 	leastChanges, mostChanges = 64, 1 << 20
 )
 
-// sharedCensus is the one prefix.Census of a keyspace. No command on keys waits for its lock.
+// sharedCensus is the single prefix.Census for a keyspace. Commands on keys never wait for its lock.
 type sharedCensus struct {
 	small  atomic.Pointer[prefix.Smallness]
-	wanted atomic.Uint32 // counts the calls of WantPrefixes
+	wanted atomic.Uint32 // number of calls to WantPrefixes
 
 	mu     sync.Mutex
 	census *prefix.Census
-	keys   int // of all owners, at their last samples
+	keys   int // total over all owners, as of their last samples
 }
 
-// prefixSampler supplies the samples of one store.
+// prefixSampler supplies one store's samples to the census.
 type prefixSampler struct {
 	st     *store
 	shared *sharedCensus
 	owner  int
-	events prefix.Sample[prefix.Counts] // that the census does not have yet
-	pace   int                          // its part of pacedEvents
+	events prefix.Sample[prefix.Counts] // not yet flushed to the census
+	pace   int                          // this store's share of pacedEvents
 
 	// As of the last sample of the keys.
 	keys      int
@@ -53,12 +55,12 @@ type prefixSampler struct {
 	changes   uint64 // see prefixSampler.changed
 	sampledAt Millis
 
-	patience uint64 // the changes before the next sample within this period
+	patience uint64 // changes required before resampling again within this period
 	period   int64
-	wanted   uint32 // the last request that it has served
+	wanted   uint32 // the last value of shared.wanted that was served
 }
 
-// startCensus begins to sample, unless that has happened. The Space must have all owners.
+// startCensus starts sampling if it has not started yet. The Space must have all owners.
 func (s *Space) startCensus() {
 	if s.stores[0].prefixes != nil {
 		return
@@ -71,7 +73,7 @@ func (s *Space) startCensus() {
 	}
 }
 
-// countRead counts a read for the prefix of its key.
+// countRead counts a read against its key's prefix.
 func (st *store) countRead(k *Key, hit bool) {
 	if st.readPace.Due() {
 		st.sampleRead(k, hit)
@@ -85,7 +87,7 @@ func (st *store) sampleRead(k *Key, hit bool) {
 		return
 	}
 	switch n := st.readPace.Take(p.pace); {
-	case k.awaited: // the read has counted as a miss before it waited for the origin
+	case k.awaited: // the read was counted as a miss before it waited for the origin
 	case hit:
 		p.note(k, prefix.Counts{Hits: n})
 	default:
@@ -93,7 +95,7 @@ func (st *store) sampleRead(k *Key, hit bool) {
 	}
 }
 
-// countRemoval counts an item for its prefix, before it is evicted or expires.
+// countRemoval counts an item against its prefix, just before it is evicted or expires.
 func (st *store) countRemoval(k *Key, it item, now Millis, evicted bool) {
 	p := st.prefixes
 	if p == nil || !st.removalPace.Due() {
@@ -107,7 +109,7 @@ func (st *store) countRemoval(k *Key, it item, now Millis, evicted bool) {
 	}
 }
 
-// unusedFor estimates the time since the last use of an item, under any policy.
+// unusedFor estimates an item's idle time, under any eviction policy.
 func (st *store) unusedFor(s *place, now Millis) Millis {
 	switch l := st.lhd; {
 	case st.lfu:
@@ -136,19 +138,19 @@ func (p *prefixSampler) note(k *Key, counts prefix.Counts) {
 	p.passEvents()
 }
 
-// changed returns the writes and misses since the last sample of the keys. Both may bring new names.
+// changed returns the number of writes and misses since the keys were last sampled. Either can introduce new key names.
 func (p *prefixSampler) changed() uint64 { return p.st.changes + p.st.misses - p.changes }
 
-// outgrown reports whether the memory has grown much since that sample, for which a few large keys suffice.
+// outgrown reports whether memory has grown by over 25% since the last sample, which a few large keys can cause.
 func (p *prefixSampler) outgrown() bool { return p.st.itemBytes() > p.bytes+p.bytes/4 }
 
-// passEvents adds the events to the census. The caller holds the lock.
+// passEvents flushes the events to the census. The caller must hold the lock.
 func (p *prefixSampler) passEvents() {
 	p.shared.census.Count(&p.events)
 	p.events.Reset()
 }
 
-// renew gives the census a new sample of the keys. The caller holds the lock.
+// renew gives the census a new sample of the keys. The caller must hold the lock.
 func (p *prefixSampler) renew() {
 	st, shared, keys := p.st, p.shared, 0
 	for _, d := range st.dicts {
@@ -163,11 +165,11 @@ func (p *prefixSampler) renew() {
 	shared.small.Store(shared.census.Smallness(st.eviction.Limit))
 }
 
-// sampleKeys adds the store's share of the sampled names. It draws half of them by size, because a few large keys may
-// take most of the memory.
+// sampleKeys adds the store's share of the sampled names. Half of them are weighted by size, because a few large keys
+// may use most of the memory.
 func (p *prefixSampler) sampleKeys(sample *prefix.Sample[prefix.Size]) {
 	st := p.st
-	// Until the other owners have reported, this one may seem to have all keys.
+	// Until the other owners have reported, this one may appear to hold all of the keys.
 	all := max(p.shared.keys, p.keys*st.layout.Owners/4)
 	stride, scanned := uint32(1+all/scannedKeys), 0
 	p.eachPage(stride, func(pn uint32) { scanned += int(st.head(pn).count) })
@@ -189,7 +191,8 @@ func (p *prefixSampler) sampleKeys(sample *prefix.Sample[prefix.Size]) {
 	})
 }
 
-// eachPage visits a random one of each so many pages, if it has keys. They stay the same until the next renew.
+// eachPage visits one random page that has keys out of every stride pages. It picks the same pages until the next
+// renew.
 func (p *prefixSampler) eachPage(stride uint32, visit func(pn uint32)) {
 	st, r := p.st, draws(p.changes)
 	for first := uint32(0); first < st.pageEnd; first += stride {
@@ -202,7 +205,7 @@ func (p *prefixSampler) eachPage(stride uint32, visit func(pn uint32)) {
 	}
 }
 
-// sizeTimes returns the size of so many items like this one.
+// sizeTimes returns the total size of the given number of keys like this one.
 func (it item) sizeTimes(keys float64) prefix.Size {
 	size := prefix.Size{Keys: keys, Bytes: keys * float64(it.roughMemory())}
 	size.SavedBytes = keys * float64(it.savedBytes())
@@ -212,8 +215,8 @@ func (it item) sizeTimes(keys float64) prefix.Size {
 	return size
 }
 
-// SamplePrefixes renews the part of one owner in the result of Prefixes, if that is due. The owner calls it about once
-// a second. This method and the following ones need an earlier call of SetEviction.
+// SamplePrefixes refreshes one owner's contribution to Prefixes, if a refresh is due. The owner calls it about once a
+// second. SetEviction must have been called before this method or any of the following ones.
 func (s *Space) SamplePrefixes() {
 	st := s.stores[0]
 	p, now := st.prefixes, st.sweepNow
@@ -233,13 +236,13 @@ func (s *Space) SamplePrefixes() {
 	st.removalPace.Relax()
 }
 
-// WantPrefixes makes the next SamplePrefixes of each owner due. Any goroutine may call it.
+// WantPrefixes makes a refresh due on each owner's next call to SamplePrefixes. Any goroutine may call it.
 func (s *Space) WantPrefixes() { s.stores[0].prefixes.shared.wanted.Add(1) }
 
-// PrefixRow has the estimated figures of the keys with one prefix. The empty prefix stands for all other keys.
+// PrefixRow holds estimated statistics for the keys with one prefix. The empty prefix represents all remaining keys.
 type PrefixRow = prefix.Row
 
-// Prefixes returns the prefixes that many keys share, with the most bytes first. Any goroutine may call it.
+// Prefixes returns the prefixes that many keys share, largest first by bytes. Any goroutine may call it.
 func (s *Space) Prefixes() []PrefixRow {
 	shared := s.stores[0].prefixes.shared
 	shared.mu.Lock()
@@ -247,7 +250,7 @@ func (s *Space) Prefixes() []PrefixRow {
 	return shared.census.Rows()
 }
 
-// PrefixesFor is Prefixes for a reader who may see only some prefixes. The others count for the empty prefix.
+// PrefixesFor is like Prefixes, for a user who may see only some prefixes. The rest are counted under the empty prefix.
 func (s *Space) PrefixesFor(visible func(prefix string) bool) []PrefixRow {
 	shared := s.stores[0].prefixes.shared
 	shared.mu.Lock()
@@ -255,7 +258,7 @@ func (s *Space) PrefixesFor(visible func(prefix string) bool) []PrefixRow {
 	return shared.census.RowsFor(visible)
 }
 
-// ResetPrefixCounts sets the counts of Prefixes to zero. The caller must hold the tokens of all shard actors.
+// ResetPrefixCounts zeroes the counters that Prefixes reports. The caller must hold the tokens of all shard actors.
 func (s *Space) ResetPrefixCounts() {
 	for _, st := range s.stores {
 		st.prefixes.events.Reset()

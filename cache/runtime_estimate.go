@@ -2,21 +2,22 @@ package cache
 
 import "duva/resp"
 
-// LongWork is the Work from which commands run long: the TTLs of later ones must not begin before they have ended.
+// LongWork is the Work at which commands count as long-running. The TTLs of later commands must not start until they
+// have finished.
 const LongWork Work = 10_000_000
 
-// elementWork is the Work that Foresee expects for an element that is combined, sorted or copied.
+// elementWork is the Work that Foresee expects for each element that is combined, sorted or copied.
 const elementWork = 100
 
-// Foresee estimates the Work of a call that reads its values as a whole or removes a range, from their lengths. It is 0
-// for other calls. No effect on the keys may depend on it.
+// Foresee estimates the Work of a call that reads whole values or removes a range, based on the values' lengths. It
+// returns 0 for other calls. No effect on the keys may depend on the result.
 func (s *Space) Foresee(c *Call) Work {
 	work, _ := s.ForeseeAfter(c, 0)
 	return work
 }
 
-// ForeseeAfter is Foresee for a call behind others that have not run yet, and may build its values. built is the sum of
-// their second results, which are the work of reading all that they add.
+// ForeseeAfter is like Foresee, for a call that follows others that have not run yet and may build its input. builds is
+// the work needed to read everything that this call adds, and built is the sum of builds for the earlier calls.
 func (s *Space) ForeseeAfter(c *Call, built Work) (work, builds Work) {
 	writes := c.Cmd.Flags&Write != 0
 	if writes {
@@ -34,7 +35,7 @@ func (s *Space) ForeseeAfter(c *Call, built Work) (work, builds Work) {
 		builds += work
 	}
 	switch {
-	case whole && built > 0 && c.Cmd.Name == "lcs": // short strings suffice
+	case whole && built > 0 && c.Cmd.Name == "lcs": // even short strings make LCS slow
 		return LongWork, builds
 	case whole:
 		return min(work+built, LongWork), builds
@@ -42,7 +43,7 @@ func (s *Space) ForeseeAfter(c *Call, built Work) (work, builds Work) {
 	return work, builds
 }
 
-// foresee returns the work of a call with the present values, and reports whether it combines or copies them.
+// foresee estimates a call's work from the current values, and reports whether the call combines or copies them.
 func (s *Space) foresee(c *Call) (work int64, whole bool) {
 	for i := range c.Keys {
 		if !s.Has(&c.Keys[i]) {
@@ -64,14 +65,14 @@ func (s *Space) foresee(c *Call) (work int64, whole bool) {
 		work += int64(m.length(&c.Keys[i])) / bytesPerWork
 	}
 	_, elements := s.sizeOf(c)
-	copied := int64(0) // a few elements may be long
+	copied := int64(0) // even a few elements may be large
 	for i := 0; whole && !c.Cmd.Least && elements > 0 && i < len(c.Keys); i++ {
 		copied += m.elementBytes(&c.Keys[i])
 	}
 	return work + max(int64(elements)*elementWork, copied/bytesPerWork), whole
 }
 
-// elementBytes estimates the memory of the elements of a key.
+// elementBytes estimates the memory of a key's elements.
 func (m meter) elementBytes(k *Key) int64 {
 	if it, ok := m.space.find(m.call, k); ok && it.hasElements() {
 		return it.roughly()
@@ -79,7 +80,7 @@ func (m meter) elementBytes(k *Key) int64 {
 	return 0
 }
 
-// foresight is Space.foresee for a command whose work does not follow from the sizes of its keys.
+// foresight implements Space.foresee for a command whose work is not proportional to the sizes of its keys.
 type foresight func(meter) (work int64, whole bool)
 
 func foreseeLCS(m meter) (int64, bool) {
@@ -109,10 +110,10 @@ func foreseeSearch(m meter) (int64, bool) {
 
 func foreseeRestore(m meter) (int64, bool) { return int64(len(m.call.Args[3])) * compareWork, true }
 
-// fewMembers is the size up to which inRange takes a sorted set as a whole, which is faster than a search.
+// For a sorted set with up to fewMembers members, inRange just returns the length, which is faster than searching.
 const fewMembers = 128
 
-// inRange returns the most members that a call selects by the range behind its i-th key.
+// inRange returns an upper bound on the members selected by the range that follows the call's i-th key.
 func (s *Space) inRange(c *Call, i int, order rangeOrder) int64 {
 	it, ok := s.find(c, &c.Keys[i])
 	if !ok || it.kind() != KindSortedSet {

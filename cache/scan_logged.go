@@ -9,30 +9,31 @@ import (
 	"duva/cache/internal/keyorder"
 )
 
-// Every replica repeats a script from a log, so the pages, the cursors and the work of its scans must follow from the
-// content of the keys alone. Such a scan orders keys by a hash with the log's key (see SetIndexKey), and then by name.
+// Every replica reruns a logged script, so the pages, cursors and work of its scans must depend only on the content of
+// the keys. Such a scan orders keys by a hash that is keyed with the log's index key (see SetIndexKey), and then by
+// name.
 //
-// A dict gets an index of this order at its first such scan, and keeps it until it is empty. Placing the items
-// themselves by the log's key would save the index, but sessions hash keys before a node knows its cluster, and a
-// client that learnt that key could slow down every lookup on all nodes for good.
+// A dict builds an index of this order on its first such scan, and keeps it until the dict is empty. We could avoid the
+// index by placing the items themselves by the log's key. But sessions hash keys before a node knows its cluster, and a
+// client that learned that key could permanently slow down every lookup on all nodes.
 
 const (
 	loggedScanLevel   = 5
-	firstLoggedCursor = FirstScriptCursor + ScriptCursors // the cursor of position 0; all are below 10^14
+	firstLoggedCursor = FirstScriptCursor + ScriptCursors // the cursor for position 0; all cursors are below 10^14
 
 	randomKeyChoices = 8  // evens out the gaps between positions
-	orderedAtOnce    = 32 // keys whose lookups overlap
+	orderedAtOnce    = 32 // number of keys that are looked up together
 )
 
-// scansAlike reports whether the scan of a call must be the same on all replicas.
+// scansAlike reports whether the call's scan must give the same result on all replicas.
 func (c *Call) scansAlike() bool { return c.Marks&Scripted != 0 && c.Level >= loggedScanLevel }
 
-// orderEntry returns the entry of a key in the order of a dict.
+// orderEntry returns a key's entry in a dict's order index.
 func (st *store) orderEntry(key []byte) keyorder.Entry {
 	return keyorder.NewEntry(uint32(hash(key, st.indexKey)), hash(key, st.layout.HashKey))
 }
 
-// needOrder builds the order of a dict, unless it has one.
+// needOrder builds the dict's order index if it doesn't exist yet.
 func (d *dict) needOrder() {
 	if d.order != nil {
 		return
@@ -49,7 +50,7 @@ func (d *dict) needOrder() {
 	d.st.dirBytes += d.order.Bytes()
 }
 
-// changeOrder adds a key to the order of a dict that has one, or removes it.
+// changeOrder adds a key to, or removes it from, the dict's order index, which must exist.
 func (d *dict) changeOrder(change func(*keyorder.Index, keyorder.Entry), key []byte) {
 	d.st.dirBytes -= d.order.Bytes()
 	change(d.order, d.st.orderEntry(key))
@@ -63,13 +64,14 @@ func (d *dict) dropOrder() {
 	}
 }
 
-// orderedKey is an entry in the order of a dict.
+// orderedKey is an entry in a dict's order index.
 type orderedKey struct {
 	keyorder.Entry
 	d *dict
 }
 
-// matching calls visit for the items that have the tag and the upper half of the key's hash. It reads no record.
+// matching calls visit for each item that matches the tag and upper half of the key's hash. It doesn't read any
+// records.
 func (k orderedKey) matching(visit func(item)) {
 	hash := k.Hash()
 	pn := k.d.pageOf(hash)
@@ -87,7 +89,7 @@ func (k orderedKey) matching(visit func(item)) {
 	}
 }
 
-// mergedOrder reads the orders of several dicts as one, because a standalone server may restart with other shards.
+// mergedOrder merges the order indexes of several dicts, because a standalone server may restart with different shards.
 type mergedOrder []dictCursor
 
 type dictCursor struct {
@@ -95,7 +97,7 @@ type dictCursor struct {
 	d *dict
 }
 
-// take appends the next n keys, and those that share the position of the last one.
+// take appends the next n keys, plus any that share the last one's position.
 func (m mergedOrder) take(keys []orderedKey, n int) []orderedKey {
 	for {
 		least := uint64(math.MaxUint64)
@@ -111,14 +113,14 @@ func (m mergedOrder) take(keys []orderedKey, n int) []orderedKey {
 	}
 }
 
-// orderedItem is the item of an orderedKey.
+// orderedItem is the item that an orderedKey refers to.
 type orderedItem struct {
 	keyorder.Entry
 	it item
 }
 
-// lookUp appends the items of some keys that have not expired, by position and then by name. It works in passes, so
-// that the processor waits for the memory of all keys at once.
+// lookUp appends the unexpired items for keys, sorted by position and then by name. It works in passes so that the CPU
+// cache misses for all keys overlap.
 func lookUp(items []orderedItem, keys []orderedKey, now Millis) []orderedItem {
 	for _, k := range keys {
 		p, g := k.d.st.pages.at(k.d.pageOf(k.Hash())), home(k.Hash())
@@ -142,8 +144,8 @@ func lookUp(items []orderedItem, keys []orderedKey, now Millis) []orderedItem {
 	return items
 }
 
-// scanOrdered visits count live items of the call's database from a position on, and those that share the position of
-// the last one. It returns the position of the next live item, or keyorder.End.
+// scanOrdered visits count live items in the call's database, starting at position from, plus any that share the last
+// one's position. It returns the position of the next live item, or keyorder.End.
 func (s *Space) scanOrdered(c *Call, from uint32, count int64, visit func(item)) (next uint64) {
 	order := make(mergedOrder, 0, 16)
 	for sh := range s.eachHome {
@@ -168,8 +170,9 @@ func (s *Space) scanOrdered(c *Call, from uint32, count int64, visit func(item))
 	}
 }
 
-// runLoggedScan runs a SCAN whose options w holds. A cursor of an earlier level begins again. For one of the usual SCAN
-// the step returns all keys, or a client that alternates between both kinds would never end.
+// runLoggedScan runs a SCAN with the options in w. A cursor from an earlier feature level restarts the scan. A cursor
+// from a regular SCAN returns all keys in one step, because otherwise a client that alternates between the two kinds
+// would never finish.
 func (s *Space) runLoggedScan(c *Call, w *Walk) {
 	cursor, _ := parseCursor(c.Args[1])
 	from, count := cursor-firstLoggedCursor, w.left
@@ -194,7 +197,7 @@ func (s *Space) runLoggedScan(c *Call, w *Walk) {
 	page.finish(c, firstLoggedCursor+next)
 }
 
-// runLoggedRandomKey picks one of the keys behind a random position.
+// runLoggedRandomKey picks one of the few keys that follow a random position.
 func (s *Space) runLoggedRandomKey(c *Call) {
 	r := draws(c.chance())
 	choices := make([]item, 0, randomKeyChoices)
