@@ -11,33 +11,33 @@ import (
 	"duva/raft"
 )
 
-// A replica may have the only copy of some entries when its group replaces it. The machine then orders its state to be
-// set aside: see raft.Options.Guards. The log is shared by all groups, so its files cannot move. The state goes into a
-// file of its own instead, which only an operator deletes.
+// When a group replaces a replica, that replica may hold the only copy of some entries. The Raft machine then asks for
+// its state to be set aside; see raft.Options.Guards. The log's files cannot simply be moved, because all groups share
+// them. Instead, the state is written to a separate file, which only an operator ever deletes.
 
 const (
 	asideDir = "set-aside"
 
-	// asideSpare is the least room that such a file must leave for the log.
+	// asideSpare is the minimum disk space that such a file must leave for the log.
 	asideSpare = 64 << 20
 
 	heldMessage = "cannot set aside a replica that may have writes missing from the cluster, so it will not be " +
 		"replaced: see HEALTH FINDINGS"
 )
 
-// Exporter is a StateMachine whose cuts are no RDB files.
+// Exporter is a StateMachine whose snapshots are not RDB files.
 type Exporter interface {
-	// Export is like Cut, but passes JSON that an operator can read.
+	// Export is like Cut, but produces JSON that an operator can read.
 	Export(to func(p Part, next func()))
 }
 
-// asideOrder is a raft.SnapAside under way.
+// asideOrder is a raft.SnapAside in progress.
 type asideOrder struct {
 	name string
 	news snapNews
 }
 
-// setAside carries out the order of the machine, whose index the state has reached.
+// setAside starts saving the state to a file. The state must have reached the index that the Raft machine asked for.
 func (g *group) setAside() {
 	ref, cut, suffix := *g.aside, g.dump, "rdb"
 	if e, ok := g.state.(Exporter); ok {
@@ -51,7 +51,7 @@ func (g *group) setAside() {
 	cut(d.take)
 }
 
-// endAside reports the result to the machine, which repeats the order after an error.
+// endAside reports the result to the Raft machine, which retries after an error.
 func (g *group) endAside(o *asideOrder, err error) {
 	h := g.driver.host
 	h.aside.changed.Store(true)
@@ -84,23 +84,24 @@ func (g *group) logHalt(e *raft.Evidence) {
 		"group", g.id, "evidence", *e)
 }
 
-// stranded reports whether the cluster may have forgotten this replica, on a node that has set others aside. Nobody
-// contradicts the child of a forgotten split, or a group that has moved to forgotten nodes, so these stay in the log.
+// stranded reports whether the cluster may have forgotten this replica, on a node that has set other replicas aside. If
+// a split was forgotten, or a group moved to nodes that were forgotten, no peer ever contradicts the replica, so it
+// stays in the log instead of being set aside.
 func (g *group) stranded() bool {
 	d, v := g.driver, &g.view
 	if d.host.aside.names.Load() == nil || v.Self == 0 || v.Role == raft.Halted {
 		return false
 	}
-	return v.Leader == 0 || d.groups[0].view.Self == 0 // a member has a replica of the meta group
+	return v.Leader == 0 || d.groups[0].view.Self == 0 // every member has a replica of the meta group
 }
 
-// asideFiles has the names of the files in asideDir, for any goroutine.
+// asideFiles caches the names of the files in asideDir. It is safe for concurrent use.
 type asideFiles struct {
-	names   atomic.Pointer[[]string] // nil: there are none
-	changed atomic.Bool              // there may be further ones
+	names   atomic.Pointer[[]string] // nil if there are none
+	changed atomic.Bool              // a file may have been added
 }
 
-// list updates the names, if there are any or may be. The log actor calls it each second.
+// list refreshes the names, unless the directory is known to be empty. The log actor calls it once a second.
 func (f *asideFiles) list(disk vfs.Disk) {
 	if !f.changed.Swap(false) && f.names.Load() == nil {
 		return
@@ -123,8 +124,8 @@ func (f *asideFiles) list(disk vfs.Disk) {
 	f.names.Store(&names)
 }
 
-// storesHistories reports whether the records of snapshots get a history. A new node may receive a snapshot before it
-// can know that, so the chunks tell it with their field Granted.
+// storesHistories reports whether snapshot records include a history. A new node may receive a snapshot before it can
+// know this, so snapshot chunks carry the answer in their Granted field.
 func (d *driver) storesHistories() bool {
 	allowed := d.host.opt.Ports.Histories
 	d.histories = d.histories || allowed != nil && allowed()

@@ -7,10 +7,11 @@ import (
 	"duva/raft"
 )
 
-// A node that reads many sockets in one turn of its loop opens a batch: see actor.System.BeginBatch. The driver then drains once for all
-// inputs, and sends its messages at the very end, so that the answers of a quick disk leave in the same packets as the new entries.
+// When a node reads many sockets in one turn of its event loop, it opens a batch; see actor.System.BeginBatch. The
+// driver then drains once for all inputs, and sends its messages at the very end. With a fast disk, the
+// acknowledgements then share packets with the new entries.
 
-// postponable is a message of the driver to itself, which may wait for a stage of a batch.
+// postponable is a message from the driver to itself that can be deferred to a later stage of a batch.
 type postponable struct {
 	envelope actor.Envelope[message]
 	post     func()
@@ -21,7 +22,8 @@ type flushPeers struct{}
 
 func (flushPeers) toDriver() {}
 
-// postpone lets a message wait for a stage of an open batch, and reports whether there is one. The last message of p must have arrived.
+// postpone defers m to a stage of the open batch. It returns false if no batch is open. The previous message sent
+// through p must already have been delivered.
 func (d *driver) postpone(p *postponable, stage actor.Stage, m message) bool {
 	if p.post == nil {
 		p.envelope.Message, p.post = m, func() { d.ref.Post(&p.envelope) }
@@ -29,13 +31,13 @@ func (d *driver) postpone(p *postponable, stage actor.Stage, m message) bool {
 	return d.host.sys.Postpone(stage, p.post)
 }
 
-// drainSoon causes a drain, unless one is on its way.
+// drainSoon schedules a drain, unless one is already pending.
 func (d *driver) drainSoon() {
 	d.draining = d.draining || d.postpone(&d.drainLater, actor.Decide, drain{}) || d.ref.Tell(drain{})
 }
 
-// flushSoon sends the messages that Ports.Send has kept: at once, so that the other nodes write the entries at the same time as this one, or
-// at the end of a batch.
+// flushSoon sends the messages that Ports.Send has buffered. If a batch is open, it does so at the end of the batch.
+// Otherwise it sends them immediately, so that the other nodes write the entries at the same time as this one.
 func (d *driver) flushSoon() {
 	if !d.unflushed || d.flushing {
 		return
@@ -52,13 +54,14 @@ func (d *driver) flush() {
 	}
 }
 
-// A flush that only copies to the page cache takes less time than the wake-up of a worker.
+// A flush that only copies to the page cache is faster than waking a worker.
 const (
 	quickFlush = time.Millisecond
 	quickBytes = 256 << 10
 )
 
-// writeInline lets the goroutine of an open batch run the log actor if the flush will probably be quick, and reports whether it does.
+// writeInline runs the log actor on the open batch's goroutine if the flush is likely to be quick, and reports whether
+// it arranged that.
 func (d *driver) writeInline(b *batch) bool {
 	if d.postWrite == nil {
 		d.postWrite = func() { d.host.log.Post(&d.write) }
@@ -77,17 +80,18 @@ type logChores struct{}
 
 func (logChores) toLog() {}
 
-// continueOnWorker makes a worker continue with a message for which the log actor may wait for its disk.
+// continueOnWorker hands m to a worker goroutine, because the log actor may have to wait for the disk to handle it.
 func (a *logActor) continueOnWorker(m logMessage) {
 	a.host.log.Detach()
 	a.host.driver.took(a.host.log.Tell(m))
 }
 
-// vitalPeriod is the time between two heartbeats, or their answers, that a group sends as vital messages.
+// vitalPeriod is the interval at which a group sends a heartbeat, or a heartbeat response, as a vital (non-routine)
+// message.
 const vitalPeriod = 25 * raft.Millisecond
 
-// routine reports whether a message may take the way of the entries: see Ports.SendRoutine. Votes never do, nor the periodic heartbeats and
-// as many answers, on which the leadership depends.
+// routine reports whether a message may be sent along with the entries; see Ports.SendRoutine. Messages that leadership
+// depends on are never routine: votes, the periodic heartbeats, and an equal number of heartbeat responses.
 func (g *group) routine(m *raft.Message) bool {
 	d := g.driver
 	switch m.Kind {
@@ -101,7 +105,7 @@ func (g *group) routine(m *raft.Message) bool {
 	return false
 }
 
-// vitalDue reports whether the Step at the time now is the first one in its vitalPeriod that asks.
+// vitalDue reports whether the Step at time now is the first to call it in the current vitalPeriod.
 func (g *group) vitalDue(now raft.Time) bool {
 	if now/vitalPeriod != g.vital/vitalPeriod {
 		g.vital = now
@@ -109,8 +113,8 @@ func (g *group) vitalDue(now raft.Time) bool {
 	return g.vital == now
 }
 
-// defersApply reports whether a follower leaves its new entries for raft.Machine.NextBatch, because many entries in one
-// span cost less. The driver then wakes the group at that time.
+// defersApply reports whether a follower should delay applying its new entries until raft.Machine.NextBatch, because
+// applying many entries at once is cheaper. If so, the driver wakes the group at that time.
 func (g *group) defersApply(in *raft.Input) bool {
 	d := g.driver
 	opt := &d.host.opt.Raft

@@ -7,49 +7,51 @@ import (
 	"duva/raft"
 )
 
-// A bug or a fault of the memory can make the replicas of a group differ, although they have applied the same entries.
-// Raft does not notice that. So the leader has them compute a digest of their states at the same index now and then. A
-// replica that the majority outvotes saves its state (see diverged.go), and is rebuilt from a snapshot.
+// A bug or a memory error can make a group's replicas diverge even though they have applied the same entries, and Raft
+// would not notice. So the leader periodically has every replica compute a digest of its state at the same index. A
+// replica that is outvoted by the majority (an "odd" one) saves its state, as described in diverged.go, and is rebuilt
+// from a snapshot.
 
 // Digester is a StateMachine whose replicas can be compared.
 type Digester interface {
-	// Digest passes Part.State of the state after all earlier calls to done. It may take long, and the state may
-	// change meanwhile. It may give up, and should do so at the next call.
+	// Digest calls done with a checksum (Part.State) of the state as of all earlier calls. It may take a long time,
+	// during which the state may change. It may give up, and should do so when Digest is called again.
 	Digest(done func(sum uint64, ok bool))
 }
 
-// Repairs describes the results of the comparisons on this node.
+// Repairs describes the results of replica comparisons on this node.
 type Repairs struct {
-	Digests int64 // of shards that this Host has begun
-	Rebuilt int64 // replicas that have got a new state, because they were odd
+	Digests int64 // how many digests of shards this Host has started
+	Rebuilt int64 // how many replicas were rebuilt because they were outvoted
 
 	Odd      []raft.Group // see raft.View
 	Disputed []raft.Group
 	Recent   []raft.Group // rebuilt within the last hour
 
 	Held     []raft.Group // see raft.View
-	SetAside []string     // the files of states that were set aside
+	SetAside []string     // the files that hold set-aside states
 
-	// Stranded has further replicas that may have the only copy, while there are such files: see group.stranded.
+	// Stranded lists other replicas that may hold the only copy of some data. It is only set while SetAside is not
+	// empty; see group.stranded.
 	Stranded []raft.Group
 }
 
-// recentRepair is the time for which a group is in Repairs.Recent.
+// recentRepair is how long a rebuilt group stays in Repairs.Recent.
 const recentRepair = raft.Time(time.Hour)
 
-// health is a group's part of the comparisons and repairs.
+// health holds a group's state for comparisons and repairs.
 type health struct {
 	compareAt raft.Time // when the next comparison is due
 	digests   int64
 
 	backoff   repair.Backoff
 	dumping   bool      // a divergedDump is being written
-	rebuildAt raft.Time // when the odd replica may ask for a new state; 0: it is not odd, or has asked
+	rebuildAt raft.Time // when the outvoted replica may request a rebuild; 0 if not outvoted, or already requested
 	rebuilt   int64
 	rebuiltAt raft.Time
 }
 
-// Repairs returns the results of the comparisons, as of the last report. The caller must not change its slices.
+// Repairs returns the comparison results as of the last report. The caller must not modify its slices.
 func (h *Host) Repairs() (r Repairs) {
 	if published := h.repairs.Load(); published != nil {
 		r = *published
@@ -60,7 +62,7 @@ func (h *Host) Repairs() (r Repairs) {
 	return r
 }
 
-// tendReplicas begins the comparison and the repairs that are due.
+// tendReplicas starts any comparison and repairs that are due.
 func (d *driver) tendReplicas() {
 	compares := d.host.opt.Ports.Compares
 	if compares == nil {
@@ -79,8 +81,8 @@ func (d *driver) tendReplicas() {
 	d.publishRepairs()
 }
 
-// nextToCompare returns the group that has been due longest among those that this node leads, or nil. They take turns,
-// because each digest under way slows down the writes a little.
+// nextToCompare returns the most overdue group among those that this node leads, or nil. Only one group is compared at
+// a time, because each running digest slows writes down a little.
 func (d *driver) nextToCompare() (next *group) {
 	for _, g := range d.groups {
 		if g.view.Comparing {
@@ -98,11 +100,11 @@ func (g *group) postponeComparison() {
 	g.health.compareAt = g.driver.stepped + raft.Time(g.driver.host.opt.ComparePeriod)
 }
 
-// computeDigest carries out the order for a digest, whose index the state has reached.
+// computeDigest starts computing a digest. The state must have reached the index that the Raft machine asked for.
 func (g *group) computeDigest() {
 	news := &snapNews{g, g.epoch, raft.SnapEvent{Kind: raft.SnapDigested, Ref: *g.digest}}
 	g.digest = nil
-	g.postponeComparison() // also on a follower, which may be the next leader
+	g.postponeComparison() // also on a follower, which may become the leader
 	g.health.digests++
 	digest(g.state, func(sum uint64, ok bool) {
 		news.e.Ref.State = sum
@@ -121,7 +123,7 @@ func digest(state StateMachine, done func(sum uint64, ok bool)) {
 	}
 }
 
-// noteHealth handles a new view in which Odd or Disputed has changed.
+// noteHealth handles a change of Odd or Disputed in the group's view.
 func (g *group) noteHealth(v *raft.View) {
 	d, h, log := g.driver, &g.health, g.driver.host.opt.Ports.Log
 	d.changed = true
@@ -148,7 +150,8 @@ func (g *group) noteHealth(v *raft.View) {
 	}
 }
 
-// publishRepairs updates the result of Host.Repairs. It allocates nothing while all is well and nothing changes.
+// publishRepairs updates the value returned by Host.Repairs. It doesn't allocate as long as all replicas are healthy
+// and nothing changes.
 func (d *driver) publishRepairs() {
 	var r Repairs
 	for _, g := range d.groups {

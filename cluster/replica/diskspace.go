@@ -7,51 +7,51 @@ import (
 	"duva/raft"
 )
 
-// A log on a full disk could not even store the deletions and snapshots that would make room. So the log actor tells
-// the driver how much room the disk has, and the driver admits entries accordingly:
+// If the disk filled up completely, the log could not even store the deletions and snapshots that would free space. So
+// the log actor tells the driver how much space is left, and the driver admits entries accordingly:
 //
-//	the log is too long      writes of clients wait in the driver, and are throttled until snapshots have shortened it
-//	the disk is full         they fail, unless they delete keys; other nodes take the lead if they can
-//	most followers are full  they fail in the same way, and so do deletions for which those have no room
-//	its last blocks remain   only entries that delete all keys are appended, on leaders and on followers
+//	the log is too long      client writes wait in the driver, and are throttled until snapshots have shortened it
+//	the disk is full         client writes fail unless they delete keys; other nodes take over leadership if they can
+//	most followers are full  client writes fail likewise, and so do deletions that don't fit on those followers
+//	only a few blocks left   leaders and followers only append entries that delete all keys
 //
-// So the records of snapshots always find room, and a node can delete its way out of a full disk.
+// As a result, snapshot records always fit, and a node can always recover from a full disk by deleting data.
 
-// Effect is the effect of a command on the size of the data.
+// Effect describes how a command affects the size of the data.
 type Effect uint8
 
 const (
 	Adds    Effect = iota // the data may grow
-	Deletes               // it cannot grow
-	Empties               // all of it is deleted, or a whole database
+	Deletes               // the data cannot grow
+	Empties               // all data, or a whole database, is deleted
 )
 
-// Submit is Propose for the commands of clients, which wait while the log is too long. The driver calls effect only if the disk is short
-// of room.
+// Submit is like Propose, but for client commands, which wait while the log is too long. The driver only calls effect
+// if disk space is low.
 func (h *Host) Submit(id raft.Group, p raft.Proposal, effect func(data []byte) Effect) bool {
 	g := h.find(id)
 	return g != nil && h.driver.admit(unusedSubmits.get(submitted{g, p, effect, 0}), 1, &h.driver.calls, h.opt.Limits.Calls, h.driver.ref.TellNext)
 }
 
-// submitted is a proposal of Submit.
+// submitted is a proposal made through Submit.
 type submitted struct {
 	group *group
 	raft.Proposal
 	effect func(data []byte) Effect
-	since  raft.Time // when it reached the driver, roughly
+	since  raft.Time // roughly when it reached the driver
 }
 
-// SetDiskLimit sets the most that the log and the snapshots should take together, in bytes. With 0 they are limited only by the disk.
-// It takes effect within a second.
+// SetDiskLimit sets the maximum combined size of the log and the snapshots, in bytes. If it is 0, only the disk limits
+// them. It takes effect within a second.
 func (h *Host) SetDiskLimit(bytes int64) { h.diskLimit.Store(bytes) }
 
-// allowance is the room that the log actor gives to the driver.
+// allowance tells the driver how much disk space it may use. The log actor computes it.
 type allowance struct {
 	entries, follow, last int64 // see persist.Room
-	waits                 bool  // the commands of clients must wait
-	full                  bool  // they must fail, unless they delete
-	urgent                bool  // no snapshot may be put off
-	earned                int64 // bytes that snapshots have earned for waiting commands since the start: see setRoom
+	waits                 bool  // client commands must wait
+	full                  bool  // client commands must fail, unless they delete
+	urgent                bool  // snapshots must not be postponed
+	earned                int64 // total bytes of write credit earned by snapshot progress; see setRoom
 }
 
 func (*submitted) toDriver() {}
@@ -65,20 +65,21 @@ func (g *group) propose(p raft.Proposal, frees bool) {
 	g.proposals = emptied(g.proposals)
 }
 
-// refuse ends a proposal that the machine has not seen.
+// refuse fails a proposal without passing it to the Raft machine.
 func (g *group) refuse(id uint64, why raft.Reason) {
 	g.driver.host.opt.Ports.Done(g.id, raft.Outcome{ID: id, Of: raft.OfProposal, Result: raft.NotExecuted, Why: why, Leader: g.view.Leader, Node: g.view.Node})
 }
 
-// shortCommands is the most that the commands in a message may have to be appended to the reserve of a disk: enough for a DEL.
+// shortCommands is the maximum total size of a message's commands that may use the disk's reserve. It is enough for a
+// DEL.
 const shortCommands = 256
 
-// Judge is a StateMachine that knows the effects of its commands. The driver calls Effect only if the disk is short of room.
+// Judge is a StateMachine that knows the effects of its commands. The driver only calls Effect if disk space is low.
 type Judge interface {
 	Effect(data []byte) Effect
 }
 
-// receive passes a message to the machine, unless the disk has no room for it.
+// receive passes a message to the Raft machine, unless its entries don't fit on the disk.
 func (g *group) receive(in *raft.Input) {
 	d, m := g.driver, &in.Receive
 	if len(d.parents) > 0 {
@@ -99,7 +100,7 @@ func (g *group) receive(in *raft.Input) {
 		return
 	}
 	room := max(d.room.entries, min(d.room.follow, shortCommands))
-	if g.dropped && g.view.Role != raft.Leader { // no entry can pass the one that does not fit
+	if g.dropped && g.view.Role != raft.Leader { // no later entry can overtake the one that didn't fit
 		room = 0
 	}
 	g.m.SetRoom(room)
@@ -107,11 +108,12 @@ func (g *group) receive(in *raft.Input) {
 	g.step(in)
 }
 
-// hasRoomFor reports whether the disk has room for the entries in a message of a leader. If not, the driver drops the message, and
-// the leader repeats it.
+// hasRoomFor reports whether the entries in a leader's message fit on the disk. If not, the driver drops the message,
+// and the leader resends it.
 //
-// Short commands may take a part of the reserve, so that deletions commit although the leader has a little more room. The rest
-// is for a message that empties the state: this node may lead after the next start, and must then be able to append such an entry itself.
+// Short commands may use part of the reserve, so that deletions commit even if the leader has a little more space than
+// this node. The rest is kept for a message that empties the state, because this node may be the leader after the next
+// restart, and must then be able to append such an entry itself.
 func (d *driver) hasRoomFor(m *raft.Message) bool {
 	bytes := int64(0)
 	for i := range m.Entries {
@@ -120,21 +122,23 @@ func (d *driver) hasRoomFor(m *raft.Message) bool {
 		}
 	}
 	fits := func(room int64) bool { return d.unwritten+bytes <= room }
-	// Noops and configurations always pass, because a group on full disks must still elect and replace members.
+	// No-ops and configurations always pass, because a group with full disks must still elect leaders and replace
+	// members.
 	if bytes == 0 || fits(d.room.entries) || bytes <= shortCommands && fits(d.room.follow) {
 		return true
 	}
 	g := d.host.find(m.Fence.Group)
-	// Beyond this, the next start would have no room for its election.
+	// Beyond this, there would be no space for an election after the next restart.
 	if g == nil || !fits(d.room.last) {
 		return false
 	}
-	// A new leader serves nothing until its noop commits, not even a flush. So the commands before that must pass, too.
+	// A new leader serves nothing, not even a FLUSHALL, until its no-op commits. So the commands before the no-op must
+	// pass too.
 	if fits(d.room.last/2) && slices.ContainsFunc(m.Entries, func(e raft.Entry) bool { return e.Kind == raft.Noop }) {
 		return true
 	}
 	judge, ok := g.state.(Judge)
-	// Such a state cannot be emptied, so it would never commit again if the reserve were kept for that.
+	// A state that is not a Judge cannot be emptied, so saving the reserve for that would block its commits forever.
 	if !ok {
 		return bytes <= shortCommands
 	}
@@ -143,7 +147,7 @@ func (d *driver) hasRoomFor(m *raft.Message) bool {
 
 // tellRoom sends the allowance to the driver, if it has changed.
 func (a *logActor) tellRoom() {
-	const plenty = 1 << 30 // changes of so much room do not matter before the next flush
+	const plenty = 1 << 30 // with this much space, changes don't matter until the next flush
 	old := a.allowed
 	if now := a.allow(); now.waits != old.waits || now.full != old.full || min(now.last, plenty) != min(old.last, plenty) ||
 		min(now.entries, plenty) != min(old.entries, plenty) || now.urgent != old.urgent || now.earned != old.earned {
@@ -151,10 +155,10 @@ func (a *logActor) tellRoom() {
 	}
 }
 
-// shrinkBytes is the least amount by which the data must shrink before the snapshots are replaced for that reason.
+// shrinkBytes is the minimum amount by which the data must shrink to trigger new snapshots.
 const shrinkBytes = 8 << 20
 
-// measureData returns the size of the data, or 0 if it is unknown, and notes its peak.
+// measureData returns the size of the data, or 0 if it is unknown, and updates the peak.
 func (a *logActor) measureData() int64 {
 	if a.host.opt.Ports.Data == nil {
 		return 0
@@ -164,7 +168,7 @@ func (a *logActor) measureData() int64 {
 	return data
 }
 
-// watchData asks for new snapshots after a quarter of the data has been deleted, so that the files shrink, too.
+// watchData requests new snapshots once a quarter of the data has been deleted, so that the files shrink too.
 func (a *logActor) watchData() {
 	data := a.measureData()
 	if data < a.peak-a.peak/4-shrinkBytes {

@@ -11,25 +11,26 @@ import (
 const (
 	divergedDir = "outvoted"
 
-	// The disk must have room for so many times all data, and divergedSpare, so that the log never runs short.
+	// A dump needs free space for divergedCopies times the size of all data, plus divergedSpare, so that the log never
+	// runs short.
 	divergedCopies = 3
 	divergedSpare  = 256 << 20
 )
 
 var errNoRoomForDump = errors.New("not enough disk space")
 
-// divergedDump saves the state of a replica that differs from the majority of its group (raft.View.Odd), before the
-// leader's snapshot replaces it. Without it, the repair would destroy the evidence, and the only right data in case
-// that the majority is wrong. The replica's last snapshot would not do, because the fault may be younger. Each group
-// has one such RDB file, and the next replaces it.
+// divergedDump saves the state of a replica that differs from the majority of its group (raft.View.Odd) before the
+// leader's snapshot replaces it. Otherwise the repair would destroy the evidence and, if the majority is wrong, the
+// only correct data. The replica's last snapshot is not enough, because the divergence may be more recent. Each group
+// has one such RDB file, which the next dump overwrites.
 //
-// It also writes the files of aside.go. A divergedDump belongs to the snapshotter, which passes it to the driver in the
-// end.
+// It also writes the set-aside files; see aside.go. The snapshotter owns a divergedDump, and hands it to the driver
+// when it is finished.
 type divergedDump struct {
 	group *group
 	file  *vfs.Replacement // nil before the first part, and after the end
-	err   error            // further parts are ignored
-	aside *asideOrder      // nil: the replica is outvoted
+	err   error            // once set, the remaining parts are ignored
+	aside *asideOrder      // nil when dumping an outvoted replica
 }
 
 // divergedPart is the next part of a divergedDump.
@@ -42,7 +43,7 @@ type divergedPart struct {
 func (*divergedDump) toDriver()      {}
 func (*divergedPart) toSnapshotter() {}
 
-// dumpDiverged begins to save the present state, unless an earlier dump is still being written.
+// dumpDiverged starts saving the current state, unless an earlier dump is still being written.
 func (g *group) dumpDiverged() {
 	g.mustDump = false
 	if g.health.dumping {
@@ -53,13 +54,13 @@ func (g *group) dumpDiverged() {
 	g.dump(d.take)
 }
 
-// dumper is a StateMachine whose cuts only Install can read.
+// dumper is a StateMachine whose snapshots can only be read by Install.
 type dumper interface {
-	// Dump is like Cut, but passes a file that an operator can restore.
+	// Dump is like Cut, but produces a file that an operator can restore.
 	Dump(to func(p Part, next func()))
 }
 
-// dump passes on the present state for an operator.
+// dump streams the current state in a format that an operator can use.
 func (g *group) dump(to func(p Part, next func())) {
 	if d, ok := g.state.(dumper); ok {
 		d.Dump(to)
@@ -80,7 +81,8 @@ func (d *divergedDump) name() string {
 	return fmt.Sprintf("%s/group-%d.rdb", divergedDir, d.group.id)
 }
 
-// writeDiverged writes a part. After an error it still asks for the others, because the cut ends with the last one.
+// writeDiverged writes one part. After an error, it still requests the remaining parts, because the cut is only
+// released after the last one.
 func (s *snapshotter) writeDiverged(p *divergedPart) {
 	d := p.of
 	if s.ended {
@@ -108,8 +110,8 @@ func (d *divergedDump) write(h *Host, p *Part) error {
 			return err
 		}
 	}
-	// The file stays until an operator comes, so the next replica must fit beside it. The files of several groups grow
-	// at once, so one check at the beginning would not do.
+	// The file stays until an operator deletes it, so the replacement replica must fit alongside it. Several groups'
+	// files can grow at once, so checking only at the start would not be enough.
 	if free, known := vfs.Free(h.opt.Ports.Disk); known && free-int64(len(p.Data)) < h.logNeeds.Load() {
 		return errNoRoomForDump
 	}
@@ -135,14 +137,14 @@ func (d *divergedDump) create(h *Host) (err error) {
 		return err
 	}
 	disk := ports.Disk
-	if d.group.id == 0 { // the meta group has the hashes of the passwords
+	if d.group.id == 0 { // the meta group holds password hashes
 		disk = vfs.Private(disk)
 	}
 	d.file, err = vfs.Replace(disk, d.name())
 	return err
 }
 
-// end lets the repair go on, in a turn of the driver.
+// end lets the repair continue. It runs on the driver.
 func (d *divergedDump) end() {
 	g, log := d.group, d.group.driver.host.opt.Ports.Log
 	if d.aside != nil {

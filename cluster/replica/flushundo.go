@@ -10,10 +10,10 @@ import (
 	"duva/persist/vfs"
 )
 
-// A FLUSHALL by mistake can be undone with duva --recover --until, but only while the snapshots and segments from
-// before it exist. The log would delete them with the next snapshot, so this file makes it keep them for a time.
+// An accidental FLUSHALL can be undone with duva --recover --until, but only while the earlier snapshots and segments
+// exist. The log would normally delete them after the next snapshot, so this file makes it keep them for a while.
 
-// keepTime is the time for which the files from before a flush stay, so that a person can undo it.
+// keepTime is how long the files from before a FLUSHALL are kept, so that an operator can undo it.
 const keepTime = 15 * time.Minute
 
 // Inspect reads the log of a stopped node: see persist.Inspect.
@@ -21,12 +21,12 @@ func Inspect(disk vfs.Disk) (*persist.Archive, error) {
 	return persist.Inspect(disk, persist.Options{Chain: chainOf})
 }
 
-// ReleaseKept lets the log delete the files from before all flushes so far. Rewrite includes that.
+// ReleaseKept lets the log delete the files that it has kept for undoing FLUSHALL. Rewrite does this too.
 //
 // Deprecated: Use Rewrite.
 func (h *Host) ReleaseKept() { actor.After(h.sys, 0, h.log, logMessage(logRelease{})) }
 
-// warnOfEarlyRelease logs that the files from before a flush were deleted for lack of room.
+// warnOfEarlyRelease logs that the files from before a FLUSHALL were deleted early because disk space ran low.
 func (h *Host) warnOfEarlyRelease(flush int64) {
 	h.opt.Ports.Log.Warn("deleted the files from before a flush early to free disk space; --recover can no longer "+
 		"undo the flush from this dir", "flush", time.UnixMilli(flush).UTC())
@@ -37,7 +37,7 @@ type logRelease struct{}
 
 func (logRelease) toLog() {}
 
-// keepBefore learns of the latest flush before a batch replaces the files that are needed to undo it.
+// keepBefore checks for a recent FLUSHALL before a batch replaces the files that would be needed to undo it.
 func (a *logActor) keepBefore(b *batch) {
 	if slices.ContainsFunc(b.parts, func(p savedPart) bool { return p.files || p.void }) {
 		a.keepAfterFlush()
@@ -50,14 +50,15 @@ func (a *logActor) keepAfterFlush() {
 		return
 	}
 	if at := emptied(); at != 0 {
-		a.log.Keep(min(at, a.host.sys.NowMillis()+keepTime.Milliseconds())) // a wrong clock must not keep them for ever
+		// A wrong clock must not keep the files forever.
+		a.log.Keep(min(at, a.host.sys.NowMillis()+keepTime.Milliseconds()))
 	}
 }
 
 func (a *logActor) releaseOld() { a.release(a.host.sys.NowMillis() - keepTime.Milliseconds()) }
 func (a *logActor) releaseAll() { a.release(math.MaxInt64) }
 
-// release deletes the files from before the flushes up to a time.
+// release deletes the files kept for every FLUSHALL up to time upTo.
 func (a *logActor) release(upTo int64) {
 	a.keepAfterFlush()
 	if err := a.log.Release(upTo); err != nil {

@@ -7,39 +7,40 @@ import (
 )
 
 const (
-	leastFlushGroups  = 2        // with fewer groups in the average flush, there are few writers
-	mostFlushBytes    = 32 << 10 // a longer flush gains nothing by growing
-	longestFlushDelay = raft.Time(250 * time.Microsecond)
+	minFlushGroups = 2        // fewer groups in the average flush means that there are few writers
+	maxFlushBytes  = 32 << 10 // a larger flush gains nothing from growing further
+	maxFlushDelay  = raft.Time(250 * time.Microsecond)
 )
 
-// groupCommit lets more writes share one fsync. The end of a sync releases acknowledgements and replies, which soon
-// bring further entries. If the next sync began at once, those would just miss it, and wait for two. So a node with
-// many writers delays the next flush by half the time of the last one, and by longestFlushDelay at most.
+// groupCommit lets more writes share one fsync. When a sync finishes, it releases acknowledgements and replies, which
+// soon trigger more entries. If the next sync started immediately, those entries would just miss it and have to wait
+// for two syncs. So a node with many writers delays the next flush by half the duration of the last one, up to
+// maxFlushDelay.
 type groupCommit struct {
-	groups float64   // in a flush: a moving average
-	began  raft.Time // the last flush
-	until  raft.Time // no flush begins earlier
-	wake   func()    // causes a drain
+	groups float64   // moving average of the number of groups per flush
+	began  raft.Time // when the last flush started
+	until  raft.Time // no flush may start before this time
+	wake   func()    // triggers a drain
 }
 
-// groupCommitDue arrives at the end of the wait.
+// groupCommitDue is sent when the delay ends.
 type groupCommitDue struct{}
 
 func (groupCommitDue) toDriver() {}
 
-// delayNextFlush begins the wait after a flush, if that pays.
+// delayNextFlush is called after a flush, and starts the delay if it is worthwhile.
 func (d *driver) delayNextFlush(b *batch) {
 	w := &d.groupCommit
 	w.until = 0
 	w.groups += (float64(len(b.parts)) - w.groups) / 16
-	if !b.synced || w.groups < leastFlushGroups || b.bytes > mostFlushBytes || d.ending {
+	if !b.synced || w.groups < minFlushGroups || b.bytes > maxFlushBytes || d.ending {
 		return
 	}
 	if w.wake == nil {
 		w.wake = func() { d.ref.TellHere(groupCommitDue{}) }
 	}
 	now := d.host.now()
-	wait := min((now-w.began)/2, longestFlushDelay)
+	wait := min((now-w.began)/2, maxFlushDelay)
 	if d.host.sys.Delay(time.Duration(wait), w.wake) {
 		w.until = now + wait
 	}

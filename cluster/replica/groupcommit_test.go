@@ -20,7 +20,7 @@ func TestOnlySmallSyncsOfManyWritersWaitForEachOther(t *testing.T) {
 		want    raft.Time
 	}{
 		"a quick disk":  {batch{parts: many, synced: true}, quick, true, raft.Time(quick / 2)},
-		"a slow disk":   {batch{parts: many, synced: true}, time.Second, true, longestFlushDelay},
+		"a slow disk":   {batch{parts: many, synced: true}, time.Second, true, maxFlushDelay},
 		"few clients":   {batch{parts: many, synced: true}, quick, false, 0},
 		"one group":     {batch{parts: many[:1], synced: true}, quick, true, 0},
 		"a weak policy": {batch{parts: many}, quick, true, 0},

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 )
 
-// Installation is the progress of a state machine that loads a snapshot.
+// Installation reports a state machine's progress in loading a snapshot.
 type Installation struct {
 	Read, Bytes int64 // Bytes is 0 for a stream
 }
@@ -24,7 +24,7 @@ func (m *meter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// installation describes the snapshot from which the group's present state comes.
+// installation describes the snapshot that the group's current state was loaded from.
 func (g *group) installation() Installation {
 	if g.meter == nil {
 		return Installation{}

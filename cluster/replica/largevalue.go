@@ -6,25 +6,25 @@ import (
 	"duva/raft"
 )
 
-// A node that copies a large value may miss its heartbeats. An election would not help, because the next leader meets
-// the same value. So the timeouts of all groups grow for some seconds after a warning.
+// A node may miss heartbeats while it copies a large value. An election would not help, because the next leader would
+// have to handle the same value. So after a call to Strain, the timeouts of all groups are extended for a few seconds.
 
 const (
-	strainTime  = 10 * time.Second        // for which a call of Strain counts
-	strainGrace = 1500 * time.Millisecond // with an election it is below the time for which commands wait for a leader
+	strainTime  = 10 * time.Second        // how long a call to Strain stays in effect
+	strainGrace = 1500 * time.Millisecond // this plus an election is less than commands wait for a leader
 )
 
-// Strain reports that a node of the cluster handles a large value. For some seconds, all groups then tolerate longer
-// pauses of nodes and disks: see raft.Machine.SetGrace.
+// Strain signals that some node in the cluster is handling a large value. For a few seconds, all groups then tolerate
+// longer node and disk pauses; see raft.Machine.SetGrace.
 func (h *Host) Strain() { h.strained.Store(int64(h.sys.Elapsed() + strainTime)) }
 
-// Strained reports whether the last call of Strain still counts.
+// Strained reports whether the last call to Strain is still in effect.
 func (h *Host) Strained() bool {
 	until := h.strained.Load()
 	return until != 0 && int64(h.sys.Elapsed()) < until
 }
 
-// watchStrain passes the present grace to the groups.
+// watchStrain passes the current grace period to the groups.
 func (d *driver) watchStrain() {
 	var grace time.Duration
 	if d.host.Strained() {

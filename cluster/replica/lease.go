@@ -7,20 +7,21 @@ import (
 	"duva/raft"
 )
 
-// followerLease shows the lease of a follower to other actors: see raft/lease.go.
+// followerLease exposes a follower's lease to other actors; see raft/lease.go.
 type followerLease struct {
-	wanted atomic.Bool               // a read has looked for it since the last report
-	held   atomic.Pointer[heldLease] // nil: there is none
+	wanted atomic.Bool               // a read has asked for the lease since the last report
+	held   atomic.Pointer[heldLease] // nil if there is no lease
 }
 
-// heldLease lasts through renewals. Once it has ended it never changes, so no reader mixes two leases.
+// heldLease represents a lease across all of its renewals. It never changes after the lease has ended, so a reader
+// cannot mix up two leases.
 type heldLease struct {
 	until atomic.Int64
 	keys  pendingkeys.Keys
 }
 
-// FollowerLease returns the keys that this node must not read by itself now, or nil if it has no lease as a follower.
-// It then asks for one. The state must not change between this call and the read.
+// FollowerLease returns the keys that this node must not currently read locally. If the node holds no follower lease,
+// it requests one and returns nil. The state must not change between this call and the read.
 func (h *Host) FollowerLease(id raft.Group) *pendingkeys.Keys {
 	g := h.find(id)
 	if g == nil {
@@ -35,10 +36,11 @@ func (h *Host) FollowerLease(id raft.Group) *pendingkeys.Keys {
 	return nil
 }
 
-// leaseNow returns the time to compare with the end of a lease that this node holds. The machines never see it: as
-// voters, and as leaders that wait for a holder, they must not count time that may not have passed.
+// leaseNow returns the time to compare with the expiry of a lease that this node holds. It includes time for which the
+// machine may have been suspended. The Raft machines never see it, because voters, and leaders waiting for a lease to
+// expire, must not count time that may not have passed.
 func (h *Host) leaseNow() raft.Time {
-	slept := h.slept() // first, because it forgets a suspend when the clock has passed the leases from before
+	slept := h.slept() // call this first: it forgets a suspend once the clock has passed all earlier leases
 	return h.now() + slept
 }
 
@@ -49,8 +51,8 @@ func (h *Host) slept() raft.Time {
 	return 0
 }
 
-// shortenGrant limits a lease that the present Step grants to what remains of the leader's own. The machine still waits
-// for the holder as if that had the whole length.
+// shortenGrant limits a lease granted by the current Step to the remainder of the leader's own lease. The Raft machine
+// still assumes that the holder has the full duration.
 func (d *driver) shortenGrant(grant *raft.Message) {
 	passed := max(0, d.host.leaseNow()-d.stepped)
 	grant.Match -= min(grant.Match, raft.Index(passed))
@@ -61,9 +63,9 @@ func (d *driver) usesLeases() bool {
 	return uses != nil && uses()
 }
 
-// askForLeases tells the machines for which clients have looked for a lease.
+// askForLeases requests a lease for each group whose clients have wanted one.
 func (d *driver) askForLeases() {
-	d.host.slept() // or else the first read after a quiet time would take all steps of the clock since for one
+	d.host.slept() // otherwise the first read after an idle period would see all clock steps since as one jump
 	for _, g := range d.groups {
 		if wanted := &g.followerLease.wanted; wanted.Load() && d.usesLeases() {
 			wanted.Store(false)
@@ -72,7 +74,7 @@ func (d *driver) askForLeases() {
 	}
 }
 
-// publishLease is the part of publish for a follower that has a lease, or has just lost it.
+// publishLease is the part of publish for a follower that holds a lease or has just lost it.
 func (g *group) publishLease(v *raft.View) {
 	l := g.followerLease.held.Load()
 	switch {
@@ -91,7 +93,7 @@ func (g *group) publishLease(v *raft.View) {
 	l.until.Store(int64(v.FollowerLease))
 }
 
-// noteEntries adds the keys of the entries that the present Step has appended.
+// noteEntries adds the keys of the entries appended by the current Step.
 func (g *group) noteEntries(keys *pendingkeys.Keys, last raft.Index) {
 	entries, inMemory := g.m.Entries(raft.Span{From: raft.Index(keys.Last()), To: last})
 	note := g.driver.host.opt.Ports.NoteKeys

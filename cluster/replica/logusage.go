@@ -7,10 +7,10 @@ import (
 	"duva/raft"
 )
 
-// absentAfter is the time without an answer after which a leader keeps a long log for a peer.
+// absentAfter is how long a peer must be silent before its leader keeps a long log for it.
 const absentAfter = 250 * raft.Millisecond
 
-// noteLaggards records whether a peer of a leader is absent or catches up.
+// noteLaggards records whether any of a leader's peers is absent or catching up.
 func (h *Host) noteLaggards(r *Report) {
 	now := h.driver.stepped
 	lags := func(m raft.MemberStatus) bool {
@@ -21,7 +21,7 @@ func (h *Host) noteLaggards(r *Report) {
 	}
 }
 
-// logUsage returns the use of the log since the last call.
+// logUsage describes how the log has been used since the last call.
 func (h *Host) logUsage() persist.Usage {
 	slow := h.opt.Ports.SlowReplay
 	return persist.Usage{PeerLags: h.peerLagged.Swap(false), SlowReplay: slow != nil && slow()}

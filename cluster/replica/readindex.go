@@ -8,51 +8,52 @@ import (
 	"duva/raft"
 )
 
-// Before a linearizable read, a leader must confirm that it still leads (ReadIndex). A node that leads many groups
-// would exchange heartbeats for each of them. A roll call instead confirms the reads of all groups of a drain with one
-// frame to each witness and one answer, and without a Step. A witness is a voter that makes a majority together with
-// the leader: see raft.Claim. A read that the roll call has not confirmed after raft.Options.Lag goes to its machine.
+// Before a linearizable read, a leader must confirm that it is still the leader (Raft's ReadIndex). A node that leads
+// many groups would have to exchange heartbeats for each of them. A roll call instead confirms the reads of all groups
+// in a drain with one frame to each witness and one answer, and without any Step. A witness is a voter that forms a
+// quorum together with the leader; see raft.Claim. If the roll call has not confirmed a read within raft.Options.Lag,
+// the read falls back to its Raft machine. A frame has these fields, with sizes in bytes:
 //
-//	kind 1 | the first bytes of the cluster's id 4 | number 8 | only in a question: claims of 7 uvarints each
+//	kind (1) | prefix of the cluster's id (4) | number (8) | in a question only: claims of 7 uvarints each
 
 // The kinds of frames.
 const (
 	rollQuestion byte = iota + 1
-	rollYes           // to all claims
+	rollYes           // confirms all claims
 	rollNo
 )
 
 const (
 	rollHead = 1 + 4 + 8
 
-	// mostEnrolled limits rollCalls.reads. Further reads go to their machines.
-	mostEnrolled = 1024
+	// maxEnrolled limits rollCalls.reads. Any more reads go to their Raft machines.
+	maxEnrolled = 1024
 
-	// A group rests from roll calls after one has failed, twice as long each time. So a distant witness delays few
-	// reads.
-	leastRollRest, mostRollRest = 20 * raft.Millisecond, 10 * second
+	// After a failed roll call, a group stops using roll calls for a while, with exponential backoff. So a distant
+	// witness only delays a few reads.
+	minRollRest, maxRollRest = 20 * raft.Millisecond, 10 * second
 )
 
-// rollCalls is the driver's part of the roll calls.
+// rollCalls holds the driver's roll call state.
 type rollCalls struct {
-	reads  []enrolled // the oldest first
-	number uint64     // of the last question. The first is random, so that no answer to an earlier process fits
+	reads  []enrolled // oldest first
+	number uint64     // last question's number; starts at random, so that answers to an earlier process don't match
 	frame  []byte
 }
 
-// enrolled is a read in a roll call.
+// enrolled is a read that is waiting for a roll call.
 type enrolled struct {
 	group   *group
 	read    raft.Read
 	claim   raft.Claim
 	witness raft.NodeID
-	index   raft.Index // that the state must contain
+	index   raft.Index // the state must have applied this index
 	until   raft.Time
 	number  uint64
-	last    byte // the kind of the last frame about it; 0: there was none
+	last    byte // the kind of the last frame sent or received for this read, or 0
 }
 
-// rollRest is a group's part of the roll calls.
+// rollRest is a group's backoff after a failed roll call.
 type rollRest struct{ until, length raft.Time }
 
 // rollFrame is a received frame.
@@ -65,8 +66,8 @@ func (*rollFrame) toDriver() {}
 
 var unusedRollFrames boxes[rollFrame]
 
-// ReceiveRollCall takes a copy of a frame that another Host has passed to Ports.RollCall. It drops the
-// frame if too many messages wait. Like ReceiveHere, it must not be called in a turn of an actor.
+// ReceiveRollCall accepts a frame that another Host passed to Ports.RollCall, and copies it. It drops the frame if too
+// many messages are queued. Like ReceiveHere, it must not be called from an actor.
 func (h *Host) ReceiveRollCall(from raft.NodeID, frame []byte) {
 	if len(frame) >= rollHead && [4]byte(frame[1:]) == [4]byte(h.id.Repl[:]) && h.opt.Ports.RollCall != nil {
 		d := h.driver
@@ -75,11 +76,11 @@ func (h *Host) ReceiveRollCall(from raft.NodeID, frame []byte) {
 	}
 }
 
-// enrol leaves the group's new reads to the next roll call if it can, and reports whether it does.
+// enrol tries to add the group's new reads to the next roll call, and reports whether it did.
 func (g *group) enrol() bool {
 	d := g.driver
 	opt := &d.host.opt
-	if opt.Ports.RollCall == nil || d.stepped < g.rollRest.until || len(d.roll.reads)+len(g.reads) > mostEnrolled {
+	if opt.Ports.RollCall == nil || d.stepped < g.rollRest.until || len(d.roll.reads)+len(g.reads) > maxEnrolled {
 		return false
 	}
 	claim, witness, ok := g.m.Claim()
@@ -94,7 +95,7 @@ func (g *group) enrol() bool {
 	return true
 }
 
-// callRoll asks for the new reads, and ends those that are confirmed or have failed.
+// callRoll sends questions for new reads, and completes the reads that have been confirmed or have failed.
 func (d *driver) callRoll() {
 	all, kept := d.roll.reads, 0
 	for i := range all {
@@ -109,7 +110,7 @@ func (d *driver) callRoll() {
 	d.roll.reads = slices.Delete(all, kept, len(all))
 }
 
-// askWitness sends one question for those of some new reads that have a witness.
+// askWitness sends a single question that covers all of the given reads that use this witness.
 func (d *driver) askWitness(witness raft.NodeID, reads []enrolled) {
 	if d.roll.number == 0 {
 		d.roll.number = d.host.sys.Uint64()
@@ -138,7 +139,7 @@ func (d *driver) sendRollFrame(to raft.NodeID) bool {
 	return d.host.opt.Ports.RollCall(to, d.roll.frame)
 }
 
-// hearRoll answers a question, or notes an answer.
+// hearRoll answers a question or records an answer.
 func (d *driver) hearRoll(f rollFrame) {
 	d.peers.Add(-1)
 	defer bufpool.Free(f.body)
@@ -152,7 +153,7 @@ func (d *driver) hearRoll(f rollFrame) {
 	}
 }
 
-// judgeClaims returns the answer to encoded claims.
+// judgeClaims returns rollYes if this node confirms all of the encoded claims, and otherwise rollNo.
 func (d *driver) judgeClaims(claims []byte) byte {
 	for len(claims) > 0 {
 		claim, rest, ok := cutClaim(claims)
@@ -174,7 +175,7 @@ func (c *rollCalls) answered(witness raft.NodeID, number uint64, answer byte) {
 	}
 }
 
-// deadline returns the time at which the oldest read goes to its machine.
+// deadline returns when the oldest read falls back to its Raft machine.
 func (c *rollCalls) deadline() raft.Time {
 	if len(c.reads) == 0 {
 		return raft.Never
@@ -182,7 +183,7 @@ func (c *rollCalls) deadline() raft.Time {
 	return c.reads[0].until
 }
 
-// end reports the outcome of a read or passes it to its machine. It returns false if the read has to wait.
+// end reports a read's outcome or falls back to its Raft machine. It returns false if the read must keep waiting.
 func (r *enrolled) end() bool {
 	g, d := r.group, r.group.driver
 	switch {
@@ -199,7 +200,7 @@ func (r *enrolled) end() bool {
 	case r.last != rollNo && d.stepped < r.until:
 		return false
 	case d.stepped >= g.rollRest.until:
-		g.rollRest.length = min(max(2*g.rollRest.length, leastRollRest), mostRollRest)
+		g.rollRest.length = min(max(2*g.rollRest.length, minRollRest), maxRollRest)
 		g.rollRest.until = d.stepped + g.rollRest.length
 	}
 	in := d.input(raft.InRead)

@@ -11,18 +11,18 @@ import (
 	"duva/raft"
 )
 
-// Longer lists than these are left to the garbage collector instead of being used again.
+// Slices with more capacity than this are left to the garbage collector instead of being reused.
 const (
-	keptMessages = 256 // in a received
-	keptEntries  = 64  // in a message or a Save
-	keptLists    = 256 // in entryLists
+	keptMessages = 256 // messages per received
+	keptEntries  = 64  // entries per message or Save
+	keptLists    = 256 // slices in entryLists
 )
 
-// received has messages of a peer that have arrived together. Their memory is used again, because a message has 350
-// bytes. The messages beyond the length of all are empty, but may have room for entries.
+// received holds messages that arrived together from one peer. It is pooled, because each message takes 350 bytes.
+// Elements beyond len(all) are empty, but their Entries may have spare capacity.
 type received struct{ all []raft.Message }
 
-var unused = sync.Pool{New: func() any { return new(received) }} // of *received
+var unused = sync.Pool{New: func() any { return new(received) }} // holds *received
 
 func newReceived(all ...raft.Message) *received {
 	r := unused.Get().(*received)
@@ -62,15 +62,16 @@ func (r *received) free() {
 	}
 }
 
-// ReceiveDecoded is ReceiveHere for messages in borrowed frames. It calls decode with an empty message, whose Entries
-// may have capacity, until decode returns false. The Host copies the data of entries and chunks of up to 4 MiB.
+// ReceiveDecoded is like ReceiveHere, but for messages that point into borrowed frames. It calls decode with an empty
+// message, whose Entries may have spare capacity, until decode returns false. The Host copies the data of entries and
+// chunks of up to 4 MiB.
 func (h *Host) ReceiveDecoded(decode func(m *raft.Message) bool) {
 	r := newReceived()
 	for m := r.add(); decode(m); m = r.add() {
 		for i := range m.Entries {
 			m.Entries[i].Data = bufpool.Own(m.Entries[i].Data)
 		}
-		if len(m.Data) < bulk.RecycledBytes { // otherwise its frame is longer than that
+		if len(m.Data) < bulk.RecycledBytes { // a longer chunk's frame is too large to be recycled
 			m.Data = bytes.Clone(m.Data)
 		}
 	}
@@ -80,7 +81,7 @@ func (h *Host) ReceiveDecoded(decode func(m *raft.Message) bool) {
 	}
 }
 
-// recycle frees the data of commands that the machine has dropped, if Options.Recycles allows that.
+// recycle frees the data of commands that the Raft machine has dropped, if Options.Recycles allows it.
 func (g *group) recycle(unused [][]byte) {
 	if allowed := g.driver.host.opt.Recycles; len(unused) > 0 && allowed != nil && allowed(g.id) {
 		for _, data := range unused {
@@ -91,7 +92,7 @@ func (g *group) recycle(unused [][]byte) {
 	}
 }
 
-// detached returns a copy of a message that stays valid when the machine has dropped its entries.
+// detached returns a copy of a message that stays valid after the Raft machine has dropped its entries.
 func detached(m *raft.Message) raft.Message {
 	c := m.Clone()
 	for i := range c.Entries {
@@ -100,10 +101,10 @@ func detached(m *raft.Message) raft.Message {
 	return c
 }
 
-// entryLists has empty lists for the entries of Saves.
+// entryLists is a free list of empty slices for the entries of Saves.
 type entryLists [][]persist.Entry
 
-// take returns a list, which may be nil.
+// take returns an empty slice, which may be nil.
 func (l *entryLists) take() (list []persist.Entry) {
 	n := len(*l) - 1
 	if n >= 0 {
@@ -113,7 +114,7 @@ func (l *entryLists) take() (list []persist.Entry) {
 	return list
 }
 
-// keep takes the lists of Saves that nobody uses any more.
+// keep recycles the entry slices of Saves that are no longer in use.
 func (l *entryLists) keep(saves []persist.Save) {
 	for i := range saves {
 		list := saves[i].Entries

@@ -9,41 +9,43 @@ import (
 	"duva/raft"
 )
 
-// Entries take much longer to replay than their keys take to load. So a group takes a snapshot when it learns that a
-// replay is about to come, and the snapshot is the cheaper way: before its node stops, and before it fills a new replica.
+// Replaying entries takes much longer than loading the resulting keys. So when a group knows that a replay is coming,
+// it takes a snapshot first if that is cheaper. This happens before its node stops, and before it brings a new replica
+// up to date.
 
-// leastSaving is the time of entries that is not worth a snapshot.
-const leastSaving = 50 * time.Millisecond
+// minSaving is the time that a snapshot must save to be worth taking.
+const minSaving = 50 * time.Millisecond
 
-// fillWeight is the cost of entries for a new replica, in replays: they are also sent, and written to its log.
+// fillWeight is how much more entries cost for a new replica than in a local replay, because they must also be sent,
+// and written to its log.
 const fillWeight = 3
 
-// savesTime reports whether a snapshot would probably take less time than the entries since the last one, times a
-// weight.
+// savesTime reports whether a snapshot would probably be faster than replaying the entries since the last one. The
+// replay time is multiplied by weight.
 func (g *group) savesTime(weight time.Duration) bool {
 	cost := &g.replayCost
-	return weight*cost.entries > cost.snapshot+leastSaving && g.maySnapshot()
+	return weight*cost.entries > cost.snapshot+minSaving && g.maySnapshot()
 }
 
-// maySnapshot reports whether a snapshot may replace the entries now. Their replay may repair an odd state, and a state
-// that still loads has not reached the index of its snapshot.
+// maySnapshot reports whether a snapshot may replace the entries now. It may not if the replica is outvoted, because a
+// replay might repair its state, or if the state is still loading, because it has not reached its snapshot's index yet.
 func (g *group) maySnapshot() bool { return !g.view.Taking && !g.view.Odd && !g.view.Loading }
 
 // preparation is a call of Host.PrepareRestart.
 type preparation struct {
 	limit  time.Duration
 	done   func()
-	groups []*group // whose snapshots have not ended
+	groups []*group // the groups whose snapshots have not finished
 }
 
-// preparationLate says that the limit of a preparation has passed.
+// preparationLate is sent when a preparation times out.
 type preparationLate struct{ of *preparation }
 
 func (*preparation) toDriver()    {}
 func (preparationLate) toDriver() {}
 
-// PrepareRestart takes the snapshots that make a restart shorter, and that will probably end within a limit. It calls done
-// in a turn of an actor when they have ended, and after the limit at the latest. The replicas keep working.
+// PrepareRestart takes the snapshots that will speed up a restart and are likely to finish within limit. It calls done
+// from an actor when they have finished, or after limit at the latest. The replicas keep working in the meantime.
 func (h *Host) PrepareRestart(limit time.Duration, done func()) {
 	c := &preparation{limit: limit, done: sync.OnceFunc(done)}
 	actor.After(h.sys, 0, h.driver.ref, message(c))
@@ -57,7 +59,7 @@ func (d *driver) prepareRestart(c *preparation) {
 	}
 	left, unlogged := c.limit, d.host.opt.Ports.Unlogged != nil && d.host.opt.Ports.Unlogged()
 	for _, g := range d.groups {
-		// A new snapshot would make a peer that is being filled begin again.
+		// A new snapshot would force a peer that is catching up to start over.
 		helps := g.view.Taking || (g.savesTime(1) || unlogged && g.maySnapshot()) && !g.m.Fills()
 		if !helps || g.replayCost.snapshot > left {
 			continue
@@ -71,7 +73,8 @@ func (d *driver) prepareRestart(c *preparation) {
 	d.preparations = append(d.preparations, c)
 }
 
-// endPreparations ends those whose snapshots have ended. Host.End still writes the records of these snapshots.
+// endPreparations completes the preparations whose snapshots have finished. The snapshots' log records may still be
+// pending, but Host.End writes them.
 func (d *driver) endPreparations() {
 	d.preparations = slices.DeleteFunc(d.preparations, func(c *preparation) bool {
 		c.groups = slices.DeleteFunc(c.groups, func(g *group) bool { return !g.view.Taking && !d.cuts.has(g) })
@@ -82,13 +85,13 @@ func (d *driver) endPreparations() {
 	})
 }
 
-// stepCall steps a change of members or a transfer. If that adds a replica, a snapshot may begin, for which the
-// machine makes the new replica wait.
+// stepCall steps a membership change or a leadership transfer. If that adds a replica, it may start a snapshot, and the
+// Raft machine then makes the new replica wait for it.
 func (g *group) stepCall(in *raft.Input) {
 	version, d := g.view.Version, g.driver
 	g.step(in)
 	added := in.Kind == raft.InChange && in.Change.Kind == raft.AddLearner && g.view.Version != version
-	// Without an earlier snapshot, the replica gets the whole log in any case.
+	// Without an earlier snapshot, the new replica receives the whole log anyway.
 	if !added || g.view.Floor == 0 || !g.savesTime(fillWeight) {
 		return
 	}

@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// progressPeriod is the time between two log lines about a snapshot. A faster snapshot logs nothing.
+// progressPeriod is the interval between progress messages for a snapshot. A snapshot that finishes sooner logs none.
 const progressPeriod = 10 * time.Second
 
-// snapProgress logs how far the writing or the verification of a snapshot has come.
+// snapProgress logs the progress of writing or verifying a snapshot.
 type snapProgress struct {
 	file   string
-	logged time.Duration // the time of the last line, or of the beginning
+	logged time.Duration // when the last line was logged, or when the work started
 }
 
 // log writes a line, if one is due.

@@ -8,23 +8,23 @@ import (
 	"duva/raft"
 )
 
-// The log asks for the snapshots of all groups at about the same time. The driver takes them in turn, because each needs space on the
-// disk beside the one that it replaces, and buffers in memory.
+// The log requests snapshots of all groups at about the same time. The driver takes only a few at a time, because each
+// one needs memory for buffers, and disk space alongside the snapshot that it replaces.
 //
-// A leader that fills a peer puts its snapshot off, and the log grows meanwhile. When persist.Room.Urgent ends that,
-// the peer begins again with the new file.
+// A leader postpones its snapshot while it is bringing a peer up to date, and the log grows in the meantime. If
+// persist.Room.Urgent forces the snapshot, the peer starts over with the new file.
 
-// cutsAtOnce is the greatest number of small snapshots that are taken at the same time for the log.
+// cutsAtOnce is the maximum number of small snapshots that are taken for the log at the same time.
 const cutsAtOnce = 3
 
 // snapRequests asks the driver for snapshots.
 type snapRequests struct {
 	all      []snapRequest
 	together int64 // see persist.Log.Together
-	rewrite  bool  // they come from Host.Rewrite
+	rewrite  bool  // the requests come from Host.Rewrite
 }
 
-// snapRequest names a group, and the size of its last snapshot.
+// snapRequest identifies a group, and gives the size of its last snapshot.
 type snapRequest struct {
 	group *group
 	bytes int64
@@ -32,7 +32,7 @@ type snapRequest struct {
 
 func (*snapRequests) toDriver() {}
 
-// requestSnapshots asks for the snapshots of groups.
+// requestSnapshots asks the driver to snapshot the given groups.
 func (a *logActor) requestSnapshots(groups []persist.Group) {
 	if len(groups) > 0 {
 		a.host.driver.tell(a.requestsFor(groups))
@@ -53,18 +53,18 @@ func (a *logActor) requestsFor(groups []persist.Group) *snapRequests {
 	return m
 }
 
-// Rewrite asks all groups for snapshots, which they take in turn. It reports false if an earlier call is still at work.
-// The Host must have a disk.
+// Rewrite requests a snapshot of every group. The groups take turns. It returns false if an earlier rewrite is still in
+// progress. The Host must have a disk.
 func (h *Host) Rewrite() bool {
 	if h.rewriting.Swap(true) {
 		return false
 	}
-	actor.After(h.sys, 0, h.log, logMessage(logRewrite{})) // a timer's message finds room in a full mailbox
+	actor.After(h.sys, 0, h.log, logMessage(logRewrite{})) // unlike Tell, a timer gets through a full mailbox
 	return true
 }
 
-// Rewriting reports whether snapshots for Rewrite or for the log have yet to end, and whether the latest snapshot has
-// failed.
+// Rewriting reports whether snapshots requested by Rewrite or by the log are still in progress, and whether the latest
+// snapshot failed.
 func (h *Host) Rewriting() (running, failed bool) {
 	return h.rewriting.Load() || h.cutting.Load(), h.cutFailed.Load()
 }
@@ -80,12 +80,12 @@ func (a *logActor) rewrite() {
 	a.host.driver.tell(m)
 }
 
-// cutQueue has the groups that wait for their turn to take a snapshot, and those that have it. A group is in it once at most.
+// cutQueue holds the groups that are waiting to take a snapshot or are taking one. Each group appears at most once.
 type cutQueue struct {
 	waiting  []snapRequest
 	running  []snapRequest
 	together int64
-	rewrite  bool // Host.Rewrite ends when the queue is empty
+	rewrite  bool // a Host.Rewrite is in progress, and ends when the queue is empty
 }
 
 func (q *cutQueue) add(m *snapRequests) {
@@ -97,7 +97,7 @@ func (q *cutQueue) add(m *snapRequests) {
 	}
 }
 
-// has reports whether a group waits for its turn, or has it.
+// has reports whether g is waiting or running.
 func (q *cutQueue) has(g *group) bool {
 	same := func(w snapRequest) bool { return w.group == g }
 	return slices.ContainsFunc(q.waiting, same) || slices.ContainsFunc(q.running, same)
@@ -117,24 +117,24 @@ func (q *cutQueue) hasRoom(bytes int64) bool {
 	return len(q.running) == 0 || len(q.running) < cutsAtOnce && bytes <= q.together
 }
 
-// beginCuts begins the snapshots whose turn has come.
+// beginCuts starts as many of the queued snapshots as there is room for.
 func (d *driver) beginCuts() {
 	q := &d.cuts
 	if len(q.waiting)+len(q.running) == 0 && !q.rewrite {
 		return
 	}
 	q.running = slices.DeleteFunc(q.running, func(w snapRequest) bool { return !w.group.view.Taking })
-	putOff := 0 // so many at the head of the queue
-	for putOff < len(q.waiting) {
-		w := q.waiting[putOff]
+	postponed := 0 // the number of postponed requests at the head of the queue
+	for postponed < len(q.waiting) {
+		w := q.waiting[postponed]
 		if !d.room.urgent && w.group.m.Fills() {
-			putOff++
+			postponed++
 			continue
 		}
 		if !q.hasRoom(w.bytes) {
 			break
 		}
-		q.waiting = slices.Delete(q.waiting, putOff, putOff+1)
+		q.waiting = slices.Delete(q.waiting, postponed, postponed+1)
 		in := d.input(raft.InSnap)
 		in.Snap.Kind = raft.SnapWanted
 		if w.group.step(in); w.group.view.Taking {
@@ -142,8 +142,8 @@ func (d *driver) beginCuts() {
 		}
 	}
 	d.host.cutting.Store(len(q.running) > 0)
-	d.host.putsOff.Store(putOff > 0)
-	if q.rewrite && len(q.running)+putOff == 0 {
+	d.host.putsOff.Store(postponed > 0)
+	if q.rewrite && len(q.running)+postponed == 0 {
 		q.rewrite = false
 		d.host.rewriting.Store(false)
 	}

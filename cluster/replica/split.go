@@ -8,18 +8,20 @@ import (
 	"duva/raft"
 )
 
-// A group splits on each of its nodes by itself, and no key crosses the network:
+// A group splits independently on each of its nodes, so no keys cross the network:
 //
-//	the seal is committed       the replicas of the children are created, and vote
-//	the seal is applied         the state splits; the children serve, and take their first snapshots
-//	Host.Retire                 a majority has them, so the parent is dropped once no child needs its files
+//	the seal is committed       the children's replicas are created, and can vote
+//	the seal is applied         the state splits; the children serve requests, and take their first snapshots
+//	Host.Retire                 a quorum has the children, so the parent is dropped once no child needs its files
 //
-// A start repeats these steps from what the log has. Two rules keep a parent and its children apart:
+// The seal is the parent's last log entry. After a restart, these steps are repeated from the contents of the log. Two
+// rules keep a parent and its children apart:
 //
-//   - Until the state of the parent has split, no message creates the replica of a child, and its state gets no call.
-//   - Once the children have begun, no message creates a replica of the parent.
+//   - Until the parent's state has split, no message can create a child's replica, and the child's state is never
+//     called.
+//   - Once the children have started, no message can create a replica of the parent.
 
-// Lineage says how groups split. A child has a higher number than its parent.
+// Lineage describes how groups split. A child has a higher number than its parent.
 type Lineage interface {
 	Children(g raft.Group) []raft.Group
 	Parent(g raft.Group) (parent raft.Group, ok bool)
@@ -27,40 +29,40 @@ type Lineage interface {
 
 // Splitter is the StateMachine of a group that has children.
 type Splitter interface {
-	// Split hands the state, which may be empty, to the state machines of the children. It is the last call.
+	// Split hands the state, which may be empty, over to the children's state machines. No other call follows it.
 	Split(done func())
 }
 
-// SplitsAtOnce is the number of splits for which HasRoomToSplit looks for room.
+// SplitsAtOnce is the number of concurrent splits that HasRoomToSplit allows for.
 const SplitsAtOnce = 3
 
 const (
-	// mostGroups is the number of groups for which the mailboxes of a Host with a Lineage have room.
-	mostGroups = 4096
+	// maxGroups is the number of groups that the mailboxes of a Host with a Lineage are sized for.
+	maxGroups = 4096
 
-	// retireAfter is the time after which a parent whose children commit entries is dropped without Host.Retire.
-	// Its entries would keep the log from deleting any segment.
+	// retireAfter is how long to wait for Host.Retire before dropping a parent whose children are committing entries.
+	// Otherwise the parent's entries would prevent the log from deleting any segment.
 	retireAfter = 10_000 * raft.Millisecond
 
-	// leaningPause is the time between two attempts at the first snapshot of a child.
+	// leaningPause is the retry interval for a child's first snapshot.
 	leaningPause = 1000 * raft.Millisecond
 )
 
-// splitState is the part of a group that concerns splits.
+// splitState holds a group's state for splits.
 type splitState struct {
 	// As a parent:
-	children      []*group  // nil: this node has not heard of a split
-	childrenBegun bool      // the children have begun, here or elsewhere
+	children      []*group  // nil if this node has not heard of a split
+	childrenBegun bool      // the children have started, on this node or another
 	retired       bool      // see Host.Retire
-	bornAt        raft.Time // when this process has created the children, or found them; 0: it has not
-	ended         bool      // the state has got Split
-	passedState   bool      // ... and had applied the seal
+	bornAt        raft.Time // when this process created or found the children, or 0
+	ended         bool      // Split has been called on the state
+	passedState   bool      // the state had applied the seal when Split was called
 
 	// As a child:
-	awaits       bool          // the state of the parent has not split yet
-	earlyVote    *raft.Message // the last request for a vote before its replica exists
-	lastFileSave raft.Seq      // the last Save that has replaced its files
-	cutAt        raft.Time     // while it leans: the time of the next attempt at a snapshot
+	awaits       bool          // the parent's state has not split yet
+	earlyVote    *raft.Message // the last vote request that arrived before the replica existed
+	lastFileSave raft.Seq      // the last Save that replaced the child's files
+	cutAt        raft.Time     // when to retry the first snapshot, while the child needs its parent's files
 }
 
 type (
@@ -71,22 +73,23 @@ type (
 func (retirement) toDriver() {}
 func (stateSplit) toDriver() {}
 
-// Retire reports that a group has split: a majority of its voters has replicas of the children. Each node needs this
-// call, whether it has a replica or not. Report.Retired shows its effect. It returns false if too many calls wait.
+// Retire tells the Host that a group has split, and that a majority of its voters have replicas of the children. It
+// must be called on every node, whether or not the node has a replica. Report.Retired shows when it has taken effect.
+// Retire returns false if too many calls are queued.
 func (h *Host) Retire(id raft.Group) bool { return h.call(retirement{id}) }
 
-// HasRoomToSplit reports whether the disk can hold the snapshots of children beside those of their parents.
+// HasRoomToSplit reports whether the disk can hold the children's snapshots in addition to their parents'.
 func (h *Host) HasRoomToSplit() bool { return !h.full.Load() && !h.tight.Load() }
 
-// mostGroups returns the number of groups that the Host may come to have.
+// mostGroups returns the maximum number of groups that the Host can ever have.
 func (h *Host) mostGroups() int {
 	if h.opt.Lineage == nil {
 		return len(h.opt.Groups)
 	}
-	return mostGroups
+	return maxGroups
 }
 
-// addGroup adds a place without a replica. No loop over the groups may be running.
+// addGroup adds a group that has no replica yet. It must not be called while iterating over the groups.
 func (d *driver) addGroup(id raft.Group) *group {
 	h := d.host
 	g := &group{driver: d, id: id, state: h.opt.Ports.State(id), epoch: 1}
@@ -103,7 +106,7 @@ func (d *driver) addGroup(id raft.Group) *group {
 	return g
 }
 
-// optionsOf returns the options of a group. No client waits at the followers of a child, so it announces no commits.
+// optionsOf returns a group's Raft options. A child doesn't announce commits, because no clients wait on its followers.
 func (h *Host) optionsOf(id raft.Group) raft.Options {
 	opt := h.opt.Raft
 	opt.Announce = h.announces(id)
@@ -116,8 +119,8 @@ func (h *Host) announces(id raft.Group) bool {
 
 func compareGroup(g *group, id raft.Group) int { return cmp.Compare(g.id, id) }
 
-// descend returns a group that is known to have begun, so all its ancestors have split. It returns nil if the
-// Lineage has no such group.
+// descend returns a group that is known to have started, and records that all of its ancestors must therefore have
+// split. It returns nil if the Lineage has no such group.
 func (d *driver) descend(id raft.Group) *group {
 	if d.host.opt.Lineage == nil {
 		return d.host.find(id)
@@ -131,7 +134,7 @@ func (d *driver) descend(id raft.Group) *group {
 	return d.host.find(id)
 }
 
-// findDescendants adds the groups that the log has from earlier splits.
+// findDescendants adds the groups from earlier splits that are stored in the log.
 func (d *driver) findDescendants(log *persist.Log) {
 	for _, id := range log.Groups() {
 		if s := log.State(id); s.Replica != 0 || s.Tombstone != 0 {
@@ -140,8 +143,9 @@ func (d *driver) findDescendants(log *persist.Log) {
 	}
 }
 
-// bootAfterSplit adds what the other replicas of the log tell. A child is created only from a committed seal, but a
-// commit index alone causes no Save.
+// bootAfterSplit adds to b what can be inferred from the other replicas in the log. If a child exists, the seal must
+// have been committed, although the stored commit index may not show it, because a new commit index alone doesn't cause
+// a Save.
 func (g *group) bootAfterSplit(b *raft.Boot) {
 	b.Leans = g.awaits && b.Snap == nil && b.Floor.Index > 0
 	if n := len(b.Configs); g.childrenBegun && n > 0 && b.Configs[n-1].Sealed {
@@ -168,14 +172,14 @@ func (g *group) addChildren() {
 	}
 }
 
-// watchSplit makes each drain call advanceSplit.
+// watchSplit makes every drain call advanceSplit for the group.
 func (g *group) watchSplit() {
 	if d := g.driver; !slices.Contains(d.parents, g) {
 		d.parents = append(d.parents, g)
 	}
 }
 
-// advanceSplits takes the steps that are due in all splits.
+// advanceSplits advances all splits in progress.
 func (d *driver) advanceSplits() {
 	for _, g := range d.parents {
 		g.advanceSplit()
@@ -190,28 +194,29 @@ func (g *group) advanceSplit() {
 	legacy, sealed := g.m.Legacy()
 	switch {
 	case sealed && g.bornAt == 0:
-		// Only a durable, committed seal may have children: a truncation would open the parent again beside them.
+		// Only create children from a durable, committed seal. If the seal were truncated, the parent would reopen
+		// alongside them.
 		g.createChildren(&legacy)
 	case sealed && g.dispensable(legacy.Index):
-		// An earlier drop would delete the only files of a child, or a seal that another node still lacks.
+		// Dropping the parent any earlier could delete a child's only files, or a seal that another node still needs.
 		g.drop()
 	case sealed:
-		// Without snapshots of their own, the children would keep the parent's files for ever.
+		// Without their own snapshots, the children would need the parent's files forever.
 		g.urgeSnapshots()
 	case g.childrenBegun && legacy.Self != 0:
-		// The group has split without this replica, so no leader may be left to send it the seal.
+		// The group split without this replica, so there may be no leader left to send it the seal.
 		g.dropUnsealed(raft.Message{})
 	}
 
 	applied := sealed && g.view.Applied >= legacy.Index
-	// A state that splits before it has reached the seal would leave the last writes out of the children's.
+	// If the state split before reaching the seal, the children would miss the last writes.
 	if g.childrenBegun && !g.ended && !g.awaits && (applied || g.view.Self == 0) {
 		g.ended, g.passedState = true, applied
 		g.state.(Splitter).Split(func() { g.driver.tell(stateSplit{g}) })
 	}
 }
 
-// createChildren creates the replicas of the children.
+// createChildren creates the children's replicas.
 func (g *group) createChildren(b *raft.Birth) {
 	d := g.driver
 	g.childrenBegun, g.bornAt = true, max(1, d.stepped)
@@ -226,11 +231,12 @@ func (g *group) createChildren(b *raft.Birth) {
 	}
 }
 
-// dropUnsealed drops a replica that has missed its seal, or is damaged. Empty replicas of the children take its votes,
-// so that the death of one more node stops nothing. Damage may have hidden their earlier votes, so then they halt.
+// dropUnsealed drops a replica that missed its seal or is damaged. Empty replicas of the children take over its votes,
+// so that the group can still survive the loss of one more node. If the parent is damaged, they halt instead, because
+// the damage may have hidden votes that they cast earlier.
 //
-// Unless the children on this node have its state, the replica stays until a message of a descendant has shown that
-// the split has included its entries.
+// Unless the children on this node have the parent's state, the replica is kept until a message from a descendant
+// proves that the split included its entries.
 func (g *group) dropUnsealed(ofDescendant raft.Message) {
 	empty, sealed := g.m.Legacy()
 	damaged := g.view.Role == raft.Halted
@@ -247,7 +253,7 @@ func (g *group) dropUnsealed(ofDescendant raft.Message) {
 	if g.view.Self != 0 {
 		return
 	}
-	g.createChildren(&empty) // last, so that a log with a parent and a child proves that the child began at the seal
+	g.createChildren(&empty) // do this last, so that a log with both proves that the child began at the seal
 	for _, child := range g.children {
 		if damaged && child.view.Last == 0 {
 			child.damaged()
@@ -255,8 +261,8 @@ func (g *group) dropUnsealed(ofDescendant raft.Message) {
 	}
 }
 
-// showToAncestors passes a received message to the ancestors of its group that wait to be dropped. A probe
-// may be the question of another such ancestor, which shows nothing about the descendant.
+// showToAncestors passes a received message to those ancestors of its group that are waiting to be dropped. Probes are
+// skipped, because a probe may come from another such ancestor, and then proves nothing about the descendant.
 func (g *group) showToAncestors(in *raft.Input) {
 	d := g.driver
 	if in.Receive.Kind == raft.MsgProbe {
@@ -264,17 +270,17 @@ func (g *group) showToAncestors(in *raft.Input) {
 	}
 	for id, ok := d.host.opt.Lineage.Parent(g.id); ok; id, ok = d.host.opt.Lineage.Parent(id) {
 		if ancestor := d.host.find(id); ancestor.childrenBegun && ancestor.view.Self != 0 {
-			received := *in // the driver has one Input for all Steps
+			received := *in // the driver reuses one Input for all Steps
 			ancestor.dropUnsealed(received.Receive)
 			*in = received
 		}
 	}
 }
 
-// leans reports whether a child needs the files of its parent.
+// leans reports whether a child still depends on its parent's files.
 func (g *group) leans() bool { return g.view.Leans || g.saved < g.lastFileSave }
 
-// dispensable reports whether neither another node needs the seal, nor a child the files.
+// dispensable reports whether the parent can be dropped: no other node needs its seal, and no child needs its files.
 func (g *group) dispensable(seal raft.Index) bool {
 	commits := func(child *group) bool { return child.view.Commit > seal }
 	overdue := g.driver.stepped >= g.bornAt+retireAfter && slices.ContainsFunc(g.children, commits)
@@ -283,7 +289,7 @@ func (g *group) dispensable(seal raft.Index) bool {
 
 func (g *group) drop() { g.step(g.driver.input(raft.InDrop)) }
 
-// urgeSnapshots repeats the first snapshots of the children after a failure.
+// urgeSnapshots retries the children's first snapshots after a failure.
 func (g *group) urgeSnapshots() {
 	d := g.driver
 	for _, child := range g.children {
@@ -295,7 +301,7 @@ func (g *group) urgeSnapshots() {
 	}
 }
 
-// handOn lets the children use their states.
+// handOn lets the children start using their states after the parent's state has split.
 func (g *group) handOn() {
 	d := g.driver
 	for _, child := range g.children {
@@ -307,7 +313,7 @@ func (g *group) handOn() {
 			child.step(&d.in)
 		case child.view.Leans:
 			child.damaged()
-		case g.passedState: // it has a snapshot of its own, or another replica, or none
+		case g.passedState: // the child has its own snapshot, a different replica, or no replica
 			child.state.Reset()
 		}
 		child.start()
@@ -318,7 +324,8 @@ func (g *group) handOn() {
 // hasState reports whether the group may call its state machine.
 func (g *group) hasState() bool { return !g.awaits && !g.ended }
 
-// ignores reports whether a message must not reach the machine, because it might create a replica or replace its state.
+// ignores reports whether a message must be kept from the Raft machine, because it might create a replica or replace
+// its state.
 func (g *group) ignores(m *raft.Message) bool {
 	if !g.awaits {
 		return g.childrenBegun && m.To != g.view.Self

@@ -8,16 +8,18 @@ import (
 	"duva/persist"
 )
 
-// Under FsyncEverySec the syncer waits for the disk, and the log actor goes on writing. The log allows one sync at a time, so a flush
-// that needs its own, a new policy and the end wait until the syncer has finished. All flushes wait for a sync that takes more than
-// a second. So a slow disk sets the pace, and a power cut loses two seconds at most.
+// With FsyncEverySec, the syncer waits for the disk while the log actor keeps writing. The log allows only one sync at
+// a time, so a flush that needs its own sync, a policy change, and shutdown all wait for the syncer. If a sync takes
+// more than a second, every flush waits for it. A slow disk therefore applies backpressure, and a power failure loses
+// at most two seconds of writes.
 
-// syncState is the log actor's part of a sync that the syncer runs. The zero value means that there is none.
+// syncState is the log actor's record of the sync that the syncer is running. The zero value means that none is
+// running.
 type syncState struct {
 	began  int64  // see Host.flushing
-	next   bool   // the next sync is due
-	batch  *batch // its Saves are appended, and its flush waits for the sync
-	policy bool   // a new policy waits for it
+	next   bool   // the next sync is already due
+	batch  *batch // a batch whose Saves are appended, but whose flush is waiting for the sync
+	policy bool   // a policy change is waiting for the sync
 }
 
 func (s *syncState) running() bool { return s.began != 0 }
@@ -25,33 +27,33 @@ func (s *syncState) running() bool { return s.began != 0 }
 // overdue reports whether the sync has taken so long that all flushes must wait for it.
 func (s *syncState) overdue(now int64) bool { return time.Duration(now-s.began) >= time.Second }
 
-// syncEnded returns a sync that the syncer has run.
+// syncEnded hands a finished sync back to the log actor.
 type syncEnded struct{ s *persist.Syncing }
 
 func (syncEnded) toLog() {}
 
-// Sync makes all flushes durable that were written so far, whatever the policy. Then it calls done, in a turn of the log actor. synced is
-// false if the log has ended or failed. The caller bounds the number of calls under way.
+// Sync makes everything flushed so far durable, regardless of the fsync policy, and then calls done from the log actor.
+// synced is false if the log has been closed or has failed. The caller must limit the number of calls in flight.
 func (h *Host) Sync(done func(synced bool)) {
-	actor.After(h.sys, 0, h.log, logMessage(&syncOrder{done: done})) // a timer's message finds room in a full mailbox
+	actor.After(h.sys, 0, h.log, logMessage(&syncOrder{done: done})) // unlike Tell, a timer gets through a full mailbox
 }
 
 // syncOrder is a call of Host.Sync.
 type syncOrder struct {
-	number uint64 // of the last flush that must be durable
+	number uint64 // the last flush that must be durable
 	done   func(synced bool)
 }
 
 func (*syncOrder) toLog() {}
 
-// order accepts a call of Host.Sync.
+// order queues a call to Host.Sync.
 func (a *logActor) order(o *syncOrder) {
 	o.number = a.log.Number()
 	a.orders = append(a.orders, o)
 	a.serveOrders()
 }
 
-// serveOrders ends the calls of Host.Sync whose flushes are durable or never will be, and begins a sync for the others.
+// serveOrders completes the Host.Sync calls whose flushes are durable or never will be, and starts a sync for the rest.
 func (a *logActor) serveOrders() {
 	for len(a.orders) > 0 && (a.ended || a.orders[0].number <= a.log.Durable()) {
 		a.orders[0].done(!a.ended)
@@ -62,7 +64,7 @@ func (a *logActor) serveOrders() {
 	}
 }
 
-// syncer syncs the log. Its turns wait for the disk. Its mailbox has one message at most.
+// syncer is the actor that syncs the log, and so blocks on the disk. Its mailbox holds at most one message.
 type syncer struct{ host *Host }
 
 func (s syncer) Receive(sync *persist.Syncing) {
@@ -72,8 +74,8 @@ func (s syncer) Receive(sync *persist.Syncing) {
 	s.host.log.Tell(syncEnded{sync})
 }
 
-// Syncs returns how often flushes were made durable since the start, and the time that this took. A flush that syncs
-// counts with its write, because one system call may do both.
+// Syncs returns the number of syncs since startup, and their total duration. For a flush that syncs, the duration
+// includes the write, because one system call may do both.
 func (h *Host) Syncs() (count int64, took time.Duration) {
 	return h.syncs.Load(), time.Duration(h.syncTime.Load())
 }
@@ -84,7 +86,7 @@ func (h *Host) countSync(began time.Duration) {
 	h.syncs.Add(1)
 }
 
-// beginSync orders a sync from the syncer, unless one is under way or all flushes are durable.
+// beginSync asks the syncer for a sync, unless one is running or all flushes are already durable.
 func (a *logActor) beginSync() {
 	if a.ended || a.sync.running() || a.log.Durable() == a.log.Number() {
 		return
@@ -94,20 +96,20 @@ func (a *logActor) beginSync() {
 	a.syncer.Tell(a.log.BeginSync())
 }
 
-// synced ends a sync, and does the work that has waited for it.
+// synced handles the end of a sync, and does the work that was waiting for it.
 func (a *logActor) synced(s *persist.Syncing) {
 	ended := a.sync
 	a.sync = syncState{}
 	a.host.flushing.Store(0)
-	// After a failed sync the system may have dropped the pages, so no waiting flush or order may succeed.
+	// After a failed sync, the kernel may have dropped the dirty pages, so no waiting flush or Sync call may succeed.
 	if a.check(a.log.Synced(s)) {
 		return
 	}
-	// The policy comes first, so that a change to FsyncAlways also holds for the flush that has waited.
+	// Set the policy first, so that a change to FsyncAlways also applies to the waiting flush.
 	if ended.policy {
 		a.setPolicy()
 	}
-	// The driver has only this batch, and sends no further Save until it returns.
+	// This is the driver's only batch, so it sends no more Saves until it gets it back.
 	if ended.batch != nil {
 		a.batch = ended.batch
 		a.flush()
@@ -115,7 +117,8 @@ func (a *logActor) synced(s *persist.Syncing) {
 	if !a.ended {
 		a.keepHouse(true) // Clean does nothing during a sync
 	}
-	// A tick has passed meanwhile. Waiting for the next one would let a power cut lose another second.
+	// A tick was missed during the sync. Waiting for the next one would let a power failure lose another second of
+	// writes.
 	if ended.next {
 		a.beginSync()
 	}

@@ -10,27 +10,30 @@ import (
 	"duva/raft"
 )
 
-// Under a weak fsync policy, a restored disk looks like one after a power cut. Only the age of the missing entries
-// tells them apart, and the log has no times. So the log actor samples the commit index of each group, and stores a
-// sample when it is so old that the disks of a majority must have these entries. That becomes raft.Boot.Synced.
+// With a weak fsync policy, a disk restored from a backup looks like a disk after a power failure. Only the age of the
+// missing entries tells them apart, and the log has no timestamps. So the log actor samples each group's commit index,
+// and stores a sample once it is so old that its entries must be on a majority of the disks. The stored sample becomes
+// raft.Boot.Synced.
 //
-// The file has a line "group replica index" for each replica. Without its line, a replica excuses no loss.
+// The file has one line, "group replica index", per replica. A replica without a line doesn't attribute any lost
+// entries to a power failure.
 
 const (
 	syncedName = "synced"
 
-	// syncedAfter is the number of later samples after which a sample is stored. Under FsyncEverySec each tick takes
-	// one. A power cut then loses two seconds at most, and the third is for noticing that the leader is gone.
+	// syncedAfter is how many newer samples must exist before a sample is stored. With FsyncEverySec, one is taken
+	// every tick. A power failure then loses at most two seconds, and the third second allows for noticing that the
+	// leader is gone.
 	syncedAfter = 3
 
-	// ticksUnderNo is the distance of the samples under FsyncNo. Linux writes its page cache back within 35 seconds.
+	// ticksUnderNo is the sampling interval with FsyncNo. Linux writes back its page cache within 35 seconds.
 	ticksUnderNo = 12
 
-	// mostSyncedBytes limits the file. A longer one counts as missing.
-	mostSyncedBytes = 4 << 20
+	// maxSyncedBytes limits the size of the file. A larger file is treated as missing.
+	maxSyncedBytes = 4 << 20
 )
 
-// commitSamples are earlier commit indexes of a replica, the oldest first.
+// commitSamples holds a replica's earlier commit indexes, oldest first.
 type commitSamples [syncedAfter + 1]raft.Index
 
 func samplesAt(index raft.Index) (s commitSamples) {
@@ -40,25 +43,25 @@ func samplesAt(index raft.Index) (s commitSamples) {
 	return s
 }
 
-// replicaKey names a replica on this node.
+// replicaKey identifies a replica on this node.
 type replicaKey struct {
 	group raft.Group
 	id    raft.ReplicaID
 }
 
-// syncedIndexes is the log actor's part of the file.
+// syncedIndexes holds the log actor's state for the file.
 type syncedIndexes struct {
 	samples map[replicaKey]commitSamples
 	ticks   int
-	content []byte // of the file
-	writing bool   // the writer has an order; later samples wait for the next tick
+	content []byte // the file's current contents
+	writing bool   // a write is in flight, so newer samples wait for the next tick
 	writer  actor.Ref[[]byte]
 }
 
 // load reads the file, and starts the writer.
 func (s *syncedIndexes) load(h *Host) {
 	s.writer = actor.Spawn(h.sys, "syncedWriter", 2, actor.Receiver[[]byte](syncedWriter{h}))
-	s.content, _ = vfs.ReadFile(h.opt.Ports.Disk, syncedName, mostSyncedBytes)
+	s.content, _ = vfs.ReadFile(h.opt.Ports.Disk, syncedName, maxSyncedBytes)
 	s.samples = map[replicaKey]commitSamples{}
 	for line := range bytes.Lines(s.content) {
 		var key replicaKey
@@ -74,7 +77,7 @@ func (s *syncedIndexes) of(g raft.Group, id raft.ReplicaID) raft.Index {
 	return s.samples[replicaKey{g, id}][0]
 }
 
-// tick takes the samples that are due, and orders a new file if its content changes.
+// tick takes the samples that are due, and has the file rewritten if its contents changed.
 func (s *syncedIndexes) tick(h *Host, log *persist.Log) {
 	var content []byte
 	if h.opt.Raft.Guards && log.Fsync() != persist.FsyncAlways {
@@ -101,9 +104,9 @@ func (s *syncedIndexes) sample(h *Host, log *persist.Log) (content []byte) {
 		key, commit := replicaKey{g.id, raft.ReplicaID(stored.Replica)}, raft.Index(stored.Hard.Commit)
 		samples, known := before[key]
 		switch {
-		case !known: // its entries may have any age
+		case !known: // the age of its entries is unknown
 			samples = samplesAt(commit)
-		case due && g.hasLeader.Load(): // otherwise the others may have lost their power already, and sync nothing more
+		case due && g.hasLeader.Load(): // without a leader, the other nodes may have lost power and stopped syncing
 			copy(samples[:], samples[1:])
 			samples[syncedAfter] = commit
 		}
@@ -113,18 +116,20 @@ func (s *syncedIndexes) sample(h *Host, log *persist.Log) (content []byte) {
 	return content
 }
 
-// syncedWritten has the content of the file after a turn of the syncedWriter.
+// syncedWritten reports the file's contents after the syncedWriter has run.
 type syncedWritten []byte
 
 func (syncedWritten) toLog() {}
 
-// syncedWriter writes the file, so that no flush waits for it. Its mailbox has one message at most.
+// syncedWriter is the actor that writes the file, so that flushes don't have to wait for it. Its mailbox holds at most
+// one message.
 type syncedWriter struct{ host *Host }
 
 func (w syncedWriter) Receive(content []byte) {
 	disk := w.host.opt.Ports.Disk
 	if content == nil || vfs.WriteFile(disk, syncedName, content) != nil {
-		// An outdated file would excuse the loss of ever more entries. A disk that cannot even delete fails the log.
+		// A stale file would excuse the loss of more and more entries. If even deleting it fails, the log will fail
+		// too.
 		_, content = disk.Remove(syncedName), nil
 	}
 	w.host.log.Tell(syncedWritten(content))

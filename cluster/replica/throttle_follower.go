@@ -5,68 +5,71 @@ import "duva/raft"
 const (
 	second = 1000 * raft.Millisecond
 
-	// longestWait limits the wait of a write. Then it passes, even if the peer loses its stream by that.
-	longestWait = second
+	// maxWait limits how long a write is throttled. After that it is admitted, even if the peer loses its stream as a
+	// result.
+	maxWait = second
 
-	// Bytes of writes for each byte that the peer gets. A stream has its own share: see followerThrottle.follow.
+	// How many bytes may be written for each byte of entries, or of a snapshot file, sent to the peer. The share for a
+	// stream is computed in followerThrottle.follow.
 	entryShare, fileShare = 0.5, 0.25
 
-	// diskBurst is the most credit of a group with a disk.
+	// diskBurst is the maximum credit of a group with a disk.
 	diskBurst = 4 << 20
 
-	// mostSlowdown limits the factor by which a group with a disk slows its writes. A slower peer slows nobody.
-	mostSlowdown = 8
+	// maxSlowdown limits the factor by which a group with a disk slows its writes. A peer that is even slower doesn't
+	// throttle writes at all.
+	maxSlowdown = 8
 
-	// loadRate is a low estimate of the bytes of a stream that a peer installs in a second.
+	// loadRate is a conservative estimate of how many bytes of a stream a peer installs per second.
 	loadRate = 64 << 20
 )
 
-// followerThrottle slows the writes of one group while a follower catches up. A follower never does so while clients
-// write faster than it receives, or if the log drops the entries after its snapshot before that has arrived. The group
-// would then stay without that replica for as long as the load lasts.
+// followerThrottle slows a group's writes while a follower catches up. A follower can never catch up if clients write
+// faster than it receives data, or if the log drops the entries after its snapshot before the snapshot has arrived. The
+// group would then be missing that replica for as long as the load lasts.
 //
-// So while a leader has a raft.Laggard, it admits the writes of clients in proportion to the bytes that it sends to
-// that peer. The windows of package raft tie these to the acknowledged bytes. No write waits longer than longestWait,
-// and with a disk a very slow peer throttles nothing: see mostSlowdown.
+// So while a leader has a raft.Laggard, it admits client writes in proportion to the bytes that it sends to that peer.
+// Raft's flow control windows tie those to the bytes acknowledged. No write waits longer than maxWait, and with a disk,
+// a very slow peer doesn't throttle anything; see maxSlowdown.
 type followerThrottle struct {
-	peer       raft.ReplicaID // 0: no write has to wait
+	peer       raft.ReplicaID // the lagging peer, or 0 if writes are not throttled
 	credit     float64        // bytes that may be written; the last write may overdraw it
 	chunkShare float64
-	followed   raft.Time // the last call of follow
+	followed   raft.Time // when follow was last called
 
 	period   period
-	unslowed float64 // bytes of writes per second, in the last period in which none waited
-	tooSlow  bool    // the peer of the last period would slow the writes by more than mostSlowdown
+	unslowed float64 // bytes written per second in the last period without throttling
+	tooSlow  bool    // the last period's peer would slow writes by more than maxSlowdown
 }
 
-// period has the sums of about a second.
+// period holds totals for about one second.
 type period struct {
 	began           raft.Time
 	written, earned float64
-	throttled       bool // there was a peer at the beginning
+	throttled       bool // there was a lagging peer at the start of the period
 	waited          bool
 }
 
-// backlog describes the memory of a volatile group. It is zero for a group with a disk.
+// backlog describes a volatile group's memory for entries. It is zero for a group with a disk.
 type backlog struct {
 	bytes, free int
-	data        int64 // the length of a stream, roughly
+	data        int64 // the approximate size of a stream
 }
 
-// follow updates the credit before writes are admitted. A stream earns half of the backlog over its whole length.
-// A third is for bursts, and the time of the installation earns what is left.
+// follow updates the credit before writes are admitted. In a volatile group, sending a whole stream earns half of the
+// backlog as credit. A third of the backlog is for bursts, and the rest is earned while the peer installs the stream.
 func (p *followerThrottle) follow(now raft.Time, l raft.Laggard, b backlog) {
-	most, share := float64(diskBurst), fileShare
+	maxCredit, share := float64(diskBurst), fileShare
 	if b.bytes > 0 {
-		most, share = float64(b.free)/3, min(entryShare, float64(b.bytes)/2/float64(b.data+1))
+		maxCredit, share = float64(b.free)/3, min(entryShare, float64(b.bytes)/2/float64(b.data+1))
 	}
 	switch {
 	case p.peer == 0 || p.tooSlow:
-		p.credit = most
+		p.credit = maxCredit
 	case l.Installing:
 		p.credit += float64(b.free) * seconds(now-p.followed) / (1 + float64(b.data)/loadRate)
 	}
-	p.peer, p.credit, p.chunkShare, p.followed = l.Replica, min(p.credit, most), share, now
+	p.peer, p.credit, p.chunkShare, p.followed = l.Replica, min(p.credit, maxCredit), share, now
 	if b.bytes == 0 && now >= p.period.began+second {
 		p.endPeriod(now)
 	}
@@ -79,11 +82,11 @@ func (p *followerThrottle) endPeriod(now raft.Time) {
 	if !p.period.waited {
 		p.unslowed = p.period.written / length
 	}
-	p.tooSlow = p.period.throttled && p.period.earned/length*mostSlowdown < p.unslowed
+	p.tooSlow = p.period.throttled && p.period.earned/length*maxSlowdown < p.unslowed
 	p.period = period{began: now, throttled: p.peer != 0}
 }
 
-// sent adds the credit for a message to the peer.
+// sent adds the credit earned by sending m to the peer.
 func (p *followerThrottle) sent(m *raft.Message) {
 	earned := float64(len(m.Data)) * p.chunkShare
 	for i := range m.Entries {
@@ -93,14 +96,15 @@ func (p *followerThrottle) sent(m *raft.Message) {
 	p.period.earned += earned
 }
 
-// admit reports whether a write may enter the log now, and charges it if so. An overdue write leaves no debt.
+// admit reports whether a write may enter the log now, and if so, charges it against the credit. A write that is
+// admitted because it timed out leaves no debt.
 func (p *followerThrottle) admit(now raft.Time, s *submitted) bool {
 	bytes := float64(len(s.Data))
 	switch {
 	case p.peer == 0 || p.tooSlow:
 	case p.credit > 0:
 		p.credit -= bytes
-	case now >= s.since+longestWait:
+	case now >= s.since+maxWait:
 		p.credit = 0
 	default:
 		p.period.waited = true
@@ -110,8 +114,8 @@ func (p *followerThrottle) admit(now raft.Time, s *submitted) bool {
 	return true
 }
 
-// followLaggard updates the throttle. driver.stepped is at most a heartbeat old on a leader, and cheaper than the
-// clock.
+// followLaggard updates the throttle. It uses driver.stepped, which is cheaper than reading the clock, and at most one
+// heartbeat old on a leader.
 func (g *group) followLaggard() {
 	v, l := g.driver.host.volatile, g.m.Laggard()
 	var b backlog
@@ -121,8 +125,8 @@ func (g *group) followLaggard() {
 	g.throttle.follow(g.driver.stepped, l, b)
 }
 
-// admits reports whether a write may go to the machine now. It also waits for long entries before it: after a refusal,
-// its node would encode and send it again and again.
+// admits reports whether a write may go to the Raft machine now. A write also waits for large entries ahead of it,
+// because if it were rejected, its node would keep encoding and resending it.
 func (g *group) admits(s *submitted) bool {
 	return !g.m.TailWaits(s.Data) && g.throttle.admit(g.driver.stepped, s)
 }

@@ -8,17 +8,17 @@ import (
 	"duva/raft"
 )
 
-// A bulk load can make the log too long before the snapshot that shortens it is complete. That snapshot takes the
-// longer the more data there is, so clients would time out if all writes stopped for it. Instead the writes are
-// throttled in proportion to its progress. They stop only if the disk is short of room, or if the log nears twice its
+// A bulk load can make the log too long before the snapshot that would shorten it has finished. The more data there is,
+// the longer that snapshot takes, so clients would time out if all writes stopped for it. Instead, writes are throttled
+// in proportion to the snapshot's progress. They only stop if disk space is low, or if the log is approaching twice its
 // budget.
 
-// snapshotBytesPerWrite is the number of bytes that a snapshot must write or read back for each byte of writes. So the
-// log grows by a quarter of the snapshots at most.
+// snapshotBytesPerWrite is how many bytes a snapshot must write or read back for each byte of client writes. The log
+// therefore grows by at most a quarter of the snapshots' size.
 const snapshotBytesPerWrite = 8
 
-// setRoom takes an allowance. While the log is too long, snapshotBytesPerWrite bytes of snapshot progress allow one
-// byte of writes. setRoom divides that credit among the groups whose writes wait.
+// setRoom applies a new allowance. While the log is too long, every snapshotBytesPerWrite bytes of snapshot progress
+// earn one byte of writes. setRoom divides that credit among the groups that have waiting writes.
 func (d *driver) setRoom(a allowance) {
 	earned := a.earned - d.room.earned
 	if d.room = a; earned <= 0 {
@@ -37,8 +37,9 @@ func (d *driver) setRoom(a allowance) {
 	}
 }
 
-// stepWaiting passes the submitted proposals of a group to its machine, or refuses them, and returns their number. They stay where they
-// are while the log is too long and the group has used up its snapshotCredit, or until admits lets them pass.
+// stepWaiting passes a group's submitted proposals to its Raft machine or rejects them, and returns how many it
+// handled. Proposals stay queued while the log is too long and the group has used up its snapshotCredit, or until
+// admits lets them through.
 func (g *group) stepWaiting() (n int) {
 	if len(g.waiting) == 0 {
 		return 0
@@ -81,17 +82,18 @@ func (g *group) stepWaiting() (n int) {
 }
 
 const (
-	watchPeriod = 100 * time.Millisecond // between two looks at a log that is too long
-	stuckAfter  = 5                      // looks without a snapshot under way, after which writes stop waiting for one
+	watchPeriod = 100 * time.Millisecond // how often to check a log that is too long
+	stuckAfter  = 5                      // writes stop waiting after this many checks with no snapshot running
 )
 
-// logWatch makes the log actor look at a log that is too long. No flush causes that while the writes wait.
+// logWatch makes the log actor check a log that is too long. It is needed because no flush triggers the check while
+// writes are waiting.
 type logWatch struct{}
 
 func (logWatch) toLog() {}
 
-// watch counts the time for which no snapshot shortens a log that is too long. That happens if snapshots fail, or if a replica needs
-// old entries, because it is damaged or its group has no leader.
+// watch counts the checks in which no snapshot is shortening an overlong log. That happens if snapshots fail, or if a
+// replica needs old entries because it is damaged or its group has no leader.
 func (a *logActor) watch() {
 	a.watching = false
 	if !a.host.cutting.Load() || a.host.cutFailed.Load() {
@@ -102,7 +104,8 @@ func (a *logActor) watch() {
 	a.keepHouse(true)
 }
 
-// allow returns the present allowance, and reports to the groups when the disk becomes full, and when this ends.
+// allow returns the current allowance. It also notifies the groups when the disk becomes full, and when it has space
+// again.
 func (a *logActor) allow() allowance {
 	r := a.log.Room()
 	a.excused = a.host.putsOff.Load() || a.excused && (r.Long || a.host.cutting.Load())

@@ -11,32 +11,33 @@ import (
 	"duva/raft"
 )
 
-// volatile is the part of a Host without a disk that replaces the log: see raft.Options.Volatile. It divides the memory for entries among
-// the groups, and lets one group at a time send a stream. The driver owns the fields that are not atomic.
+// volatile replaces the log in a Host without a disk; see raft.Options.Volatile. It divides the memory for entries
+// among the groups, and lets one group at a time send a snapshot stream. The driver owns the non-atomic fields.
 type volatile struct {
 	host      *Host
 	maxMemory func() int64
-	streams   uint64 // that have begun so far
+	streams   uint64 // the number of the latest stream
 	data      int64  // Ports.Data at the last report
 
-	current  atomic.Uint64 // the number of the stream under way; 0: there is none
-	cuts     atomic.Int64  // that have not delivered their last part
-	buffered atomic.Int64  // bytes of the chunks of all streams, in both directions
+	current  atomic.Uint64 // the number of the stream in progress, or 0
+	cuts     atomic.Int64  // cuts that have not delivered their last part
+	buffered atomic.Int64  // total bytes of buffered chunks, incoming and outgoing
 }
 
-// The entries of all groups may take an eighth of the node's memory. A peer whose entries do not fit gets a stream. The backlog must hold the
-// writes that arrive during a stream, so it grows with the data.
+// The entries of all groups (the backlog) may use an eighth of the node's memory. A peer that needs entries which no
+// longer fit gets a stream instead. The backlog must hold the writes that arrive during a stream, so it grows with the
+// data.
 const (
 	backlogPart    = 8
-	leastBacklog   = 1 << 20
-	defaultBacklog = 256 << 20 // without a limit for the memory, unless an eighth of the data is more
+	minBacklog     = 1 << 20
+	defaultBacklog = 256 << 20 // used if memory is not limited, unless an eighth of the data is larger
 )
 
-// streamWindow is the number of unanswered chunks of a stream.
+// streamWindow is the maximum number of unacknowledged chunks in a stream.
 const streamWindow = 4
 
-// NewVolatile starts a Host without a disk. Its places have no replicas, and are in branch 0 until Restart. It ignores Options.Origin and
-// Ports.Disk. maxMemory returns the limit for the node's memory, or 0 if there is none.
+// NewVolatile starts a Host without a disk. Its groups start without replicas, and are in branch 0 until Restart is
+// called. It ignores Options.Origin and Ports.Disk. maxMemory returns the node's memory limit, or 0 if there is none.
 func NewVolatile(sys *actor.System, id persist.Identity, opt Options, maxMemory func() int64) *Host {
 	h := newHost(sys, id, opt)
 	v := &volatile{host: h, maxMemory: maxMemory}
@@ -63,27 +64,28 @@ func NewVolatile(sys *actor.System, id persist.Identity, opt Options, maxMemory 
 	return h
 }
 
-// Restart moves a group of a volatile Host to a later branch. Report.Standing shows when that is done. Restart returns false if too many
-// calls wait.
+// Restart moves a volatile Host's group to a later branch. Report.Standing shows when it has taken effect. Restart
+// returns false if too many calls are queued.
 func (h *Host) Restart(id raft.Group, r raft.Restart) bool {
 	g := h.find(id)
 	return g != nil && h.call(&called{g, raft.Input{Kind: raft.InRestart, Restart: &r}})
 }
 
-// AfterCalls calls f in a turn of the driver, when it has stepped the calls that were made before. The first inspection may overtake the
-// drain for them, but the second one cannot.
+// AfterCalls calls f from the driver once it has stepped all earlier calls. It inspects twice, because the first
+// inspection may overtake the drain that steps those calls, but the second cannot.
 func (h *Host) AfterCalls(f func()) {
 	h.Inspect(func([]Report) { h.Inspect(func([]Report) { f() }) })
 }
 
-// share gives each group the part of the backlog that the others do not use. So a single group may have all of it while a peer catches up.
+// share lets each group use whatever part of the backlog the other groups are not using. So a single group can have all
+// of it while a peer catches up.
 func (v *volatile) share() {
 	h, backlog := v.host, int64(defaultBacklog)
 	if h.opt.Ports.Data != nil {
 		v.data = h.opt.Ports.Data()
 	}
 	if limit := v.maxMemory(); limit != 0 {
-		backlog = max(limit/backlogPart, leastBacklog)
+		backlog = max(limit/backlogPart, minBacklog)
 	} else {
 		backlog = max(v.data/backlogPart, backlog)
 	}
@@ -94,7 +96,8 @@ func (v *volatile) share() {
 	}
 }
 
-// nextStream begins a stream for the next group that owes one, when the last stream and its cut have ended.
+// nextStream starts a stream for the next group that needs to send one, provided that the previous stream and its cut
+// have finished.
 func (v *volatile) nextStream() {
 	d := v.host.driver
 	for _, g := range d.groups {
@@ -120,14 +123,14 @@ func (v *volatile) nextStream() {
 	}
 }
 
-// shed drops the state of a group and the work on it: see Ports.Sheds.
+// shed discards a group's state and any work in progress on it; see Ports.Sheds.
 func (g *group) shed() {
 	g.epoch++
 	g.progress = progress{}
 	g.state.Install(strings.NewReader(""), func(error) {})
 }
 
-// countedState counts the cuts of a state machine that are under way.
+// countedState wraps a state machine to count its cuts in progress.
 type countedState struct {
 	StateMachine
 	v *volatile
@@ -150,10 +153,11 @@ func (s countedState) Digest(done func(uint64, bool)) { digest(s.StateMachine, d
 // Split implements Splitter.
 func (s countedState) Split(done func()) { s.StateMachine.(Splitter).Split(done) }
 
-// boundless is the room of a Host without a disk.
+// boundless is the allowance of a Host without a disk.
 var boundless = allowance{entries: math.MaxInt64, last: math.MaxInt64}
 
-// noLog stands in for the log actor of a volatile Host. It gets only the few Saves that replace a state, and returns them at once.
+// noLog stands in for the log actor in a volatile Host. It only receives the few Saves that replace a state, and
+// acknowledges them immediately.
 type noLog struct{ host *Host }
 
 // Receive implements actor.Receiver.

@@ -5,26 +5,29 @@ import (
 	"duva/raft"
 )
 
-// A replica without a state installs a long stream while it arrives, and acknowledges a chunk only while few others
-// wait. The machine knows nothing of this: the installation cannot end before the machine has ordered it.
+// A replica with an empty state installs a long stream while it is still arriving, and only acknowledges a chunk if few
+// others are waiting to be read. The Raft machine knows nothing about this, because the installation cannot finish
+// before the machine has asked for it.
 
-// earlyChunks is the number of chunks after which such an installation begins, and which may wait for it.
+// earlyChunks is the number of chunks after which an early installation starts, and the number that may be waiting for
+// it.
 const earlyChunks = 6
 
-// earlyInstall is an installation that has begun before its stream is complete. As a message, it offers the stream.
+// earlyInstall is an installation that starts before its stream is complete. It is also the message that offers the
+// stream to the driver.
 type earlyInstall struct {
 	group  *group
 	epoch  uint64
 	ref    raft.SnapRef
 	stream *incoming
 
-	cancelled bool        // the state has dropped the chunks so far
-	ended     bool        // the state has called done
-	err       error       // ... with this result
-	done      func(error) // nil: the machine has not ordered the installation
+	cancelled bool        // the state has discarded the chunks so far
+	ended     bool        // the state has finished installing
+	err       error       // the result, if ended is set
+	done      func(error) // nil until the Raft machine asks for the installation
 }
 
-// earlyEnded brings the result of an earlyInstall.
+// earlyEnded delivers the result of an earlyInstall.
 type earlyEnded struct {
 	of  *earlyInstall
 	err error
@@ -33,7 +36,7 @@ type earlyEnded struct {
 func (*earlyInstall) toDriver() {}
 func (earlyEnded) toDriver()    {}
 
-// begin begins the installation if the state has nothing to lose. Otherwise the streamer collects the whole stream.
+// begin starts the installation if the state is empty. Otherwise the streamer buffers the whole stream.
 func (e *earlyInstall) begin() {
 	g := e.group
 	empty := g.given == 0 && g.want == 0
@@ -50,7 +53,7 @@ func (e *earlyInstall) begin() {
 
 func (e *earlyInstall) queue() *snapstream.Queue { return &e.stream.Queue }
 
-// end notes the result, and passes it on if the machine waits for it.
+// end records the result, and passes it on if the Raft machine is waiting for it.
 func (e *earlyInstall) end(err error) {
 	e.ended, e.err = true, err
 	if e.done != nil {
@@ -58,8 +61,8 @@ func (e *earlyInstall) end(err error) {
 	}
 }
 
-// completeStream releases a stream that the machine has accepted. It reports whether the state installs that already,
-// and then calls done with the result.
+// completeStream marks a stream as complete once the Raft machine has accepted it. It reports whether the state is
+// already installing the stream, in which case done will be called with the result.
 func (g *group) completeStream(stream *incoming, done func(error)) bool {
 	e := g.early
 	g.early = nil
@@ -74,7 +77,7 @@ func (g *group) completeStream(stream *incoming, done func(error)) bool {
 	return true
 }
 
-// cancelEarly empties the state, because another leader sends the log from its beginning instead of a stream.
+// cancelEarly empties the state because a different leader is sending the log from the beginning instead of a stream.
 func (g *group) cancelEarly() {
 	if e := g.early; e != nil && !e.cancelled {
 		e.cancelled = true
@@ -83,7 +86,7 @@ func (g *group) cancelEarly() {
 	}
 }
 
-// checkStream turns the progress of a stream into a failure if its first chunks are gone.
+// checkStream turns a stream's progress event into a failure if its first chunks have been discarded.
 func (g *group) checkStream(news *raft.SnapEvent) {
 	progress := news.Kind == raft.SnapStored || news.Kind == raft.SnapComplete
 	if e := g.early; e != nil && e.cancelled && progress && sameFile(&e.ref, &news.Ref) {

@@ -11,51 +11,52 @@ import (
 	"duva/raft"
 )
 
-// streamer replaces the snapshotter in a volatile Host. It sends the parts of a cut as the peer takes them, so a sender holds only a few
-// chunks. A receiver frees each chunk when the state machine has read it: see volatile_early.go.
+// streamer replaces the snapshotter in a volatile Host. It sends a cut's parts only as fast as the peer accepts them,
+// so the sender buffers just a few chunks. The receiver frees each chunk once the state machine has read it; see
+// volatile_early.go.
 //
-// The data of a chunk ends with one more byte, which is 1 in the last chunk of a stream and 0 in the others.
+// Each chunk's data ends with an extra byte, which is 1 in a stream's last chunk and 0 otherwise.
 //
-// Its mailbox has the same bounds as that of the snapshotter.
+// The streamer's mailbox has the same limits as the snapshotter's.
 type streamer struct {
 	*volatile
 	out      outflow
 	in       map[raft.Group]*incoming
-	sweeping bool // a streamSweep is on its way
+	sweeping bool // a streamSweep is scheduled
 	ended    bool
 }
 
-// outflow is the stream that this node sends.
+// outflow is the stream that this node is sending.
 type outflow struct {
-	number  uint64   // 0: there is none
+	number  uint64   // 0 if there is no stream
 	first   uint32   // the number of chunks[0]
-	chunks  [][]byte // that the peer may still ask for
-	whole   bool     // the last of them ends the stream
-	more    func()   // asks the cut for its next part; nil: a part is on its way, or none follows
+	chunks  [][]byte // the chunks that the peer may still request
+	whole   bool     // chunks includes the stream's last chunk
+	more    func()   // requests the cut's next part; nil if one is pending or there are no more
 	waiting []*snapTask
 }
 
-// incoming is a stream that this node receives.
+// incoming is a stream that this node is receiving.
 type incoming struct {
-	last *snapTask // that has stored a chunk
-	idle bool      // none has come since the last sweep
+	last *snapTask // the task that stored the latest chunk
+	idle bool      // no chunk has arrived since the last sweep
 	snapstream.Queue
 
-	chunks     uint32      // that have arrived
-	unanswered []*snapTask // of the last ones; the window of the sender limits them
-	paced      atomic.Bool // the state machine reads the chunks already
+	chunks     uint32      // how many chunks have arrived
+	unanswered []*snapTask // tasks of unacknowledged chunks; limited by the sender's window
+	paced      atomic.Bool // the state machine is already reading the chunks
 }
 
 type (
 	streamEnded struct{} // volatile.current has changed
-	streamSweep struct{} // it is time to drop the incoming streams that have stopped
+	streamSweep struct{} // time to drop incoming streams that have stalled
 )
 
 func (*incoming) toSnapshotter()   {} // a chunk has been read
 func (streamEnded) toSnapshotter() {}
 func (streamSweep) toSnapshotter() {}
 
-// sweepPeriod is the time without a chunk after which an incoming stream is dropped, at the earliest.
+// sweepPeriod is the minimum time without a chunk after which an incoming stream is dropped.
 const sweepPeriod = 10 * time.Second
 
 func newStreamer(v *volatile) *streamer {
@@ -120,10 +121,12 @@ func (s *streamer) do(t *snapTask) {
 	}
 }
 
-// part adds the next part of a cut to the outflow. The cut of a stream that has ended runs to its end, because it would remain otherwise.
+// part adds a cut's next part to the outflow. If the stream has ended, the cut is still read to its end, because it
+// would otherwise never be released.
 func (s *streamer) part(p *snapPart) {
 	o, ends := &s.out, p.part.Last || p.part.Err != nil
-	if p.of.order.Ref.Sum != o.number || p.part.Err != nil { // after an error the stream stagnates, and the machine ends it
+	// After an error, the stream stalls, and the Raft machine ends it.
+	if p.of.order.Ref.Sum != o.number || p.part.Err != nil {
 		if !ends {
 			p.next()
 		}
@@ -144,7 +147,7 @@ func (s *streamer) part(p *snapPart) {
 	s.send()
 }
 
-// send sends the chunks that the machine has ordered, and asks the cut for those that are missing.
+// send sends the chunks that the Raft machine has requested, and asks the cut for any that are missing.
 func (s *streamer) send() {
 	o, window := &s.out, uint32(s.host.opt.Raft.ChunkWindow)
 	o.waiting = slices.DeleteFunc(o.waiting, func(t *snapTask) bool {
@@ -159,7 +162,9 @@ func (s *streamer) send() {
 		out := t.order.Out
 		out.Message.Chunk, out.Message.Data = chunk, o.chunks[chunk-o.first]
 		t.group.driver.tell(&chunkRead{t.group, t.epoch, out})
-		for ; o.first+2*window < chunk; o.first++ { // the peer has acknowledged all but a window of chunks; a late answer may name fewer
+		// The peer has acknowledged all but one window of chunks, but a late response may acknowledge fewer, so keep
+		// two.
+		for ; o.first+2*window < chunk; o.first++ {
 			s.buffered.Add(-int64(len(o.chunks[0])))
 			o.chunks = slices.Delete(o.chunks, 0, 1)
 		}
@@ -171,7 +176,7 @@ func (s *streamer) send() {
 	}
 }
 
-// end drops the outflow, and subtracts its bytes from a sum.
+// end discards the outflow, and subtracts its bytes from buffered.
 func (o *outflow) end(buffered *atomic.Int64) {
 	for _, chunk := range o.chunks {
 		buffered.Add(-int64(len(chunk)))
@@ -206,7 +211,7 @@ func (s *streamer) store(in *incoming, t *snapTask) {
 	in.answer()
 }
 
-// answer reports the chunks as stored, unless too many earlier ones wait for the state machine.
+// answer acknowledges the received chunks, unless too many earlier ones are still waiting for the state machine.
 func (in *incoming) answer() {
 	for len(in.unanswered) > 0 && (!in.paced.Load() || in.Len()-len(in.unanswered) < earlyChunks) {
 		t := in.unanswered[0]

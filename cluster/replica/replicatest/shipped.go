@@ -10,10 +10,10 @@ import (
 	"duva/raft"
 )
 
-// Three of four worlds run the options that a server sets, and the rest the defaults of the packages. Splits,
-// comparisons and volatile Hosts need the server's state machines, so package clustertest runs those.
+// Three out of four simulated worlds use the options that a real server sets, and the rest use the packages' defaults.
+// Splits, comparisons and volatile Hosts need the server's state machines, so package clustertest covers those.
 
-// drawShipped draws the options of a server.
+// drawShipped randomly picks a real server's options.
 func (p *Plan) drawShipped(r *rand.Rand) {
 	c := &p.Raft
 	if r.IntN(4) == 0 {
@@ -28,10 +28,10 @@ func (p *Plan) drawShipped(r *rand.Rand) {
 	}
 }
 
-// shipped reports whether the world runs the options of a server.
+// shipped reports whether the world uses a real server's options.
 func (p *Plan) shipped() bool { return p.Raft.Guards }
 
-// addShipped completes the options for one life of the node.
+// addShipped adds a real server's options for one run of the node.
 func (n *node) addShipped(opt *replica.Options, log *persist.Options) {
 	p := &n.w.Plan
 	if !p.shipped() {
@@ -44,7 +44,7 @@ func (n *node) addShipped(opt *replica.Options, log *persist.Options) {
 	opt.Recycles = func(raft.Group) bool { return true }
 
 	ports, send := &opt.Ports, opt.Ports.Send
-	var routine []raft.Outgoing // wait for the next Flush, so other messages overtake them
+	var routine []raft.Outgoing // held until the next Flush, so that other messages overtake them
 	ports.Histories = func() bool { return n.lives > p.Seed%3 }
 	ports.SendRoutine = func(to raft.NodeID, m *raft.Message) {
 		routine = append(routine, raft.Outgoing{Node: to, Message: m.Clone()})
@@ -63,7 +63,7 @@ func (n *node) addShipped(opt *replica.Options, log *persist.Options) {
 	}
 }
 
-// rollCall is the kind of a message whose Data is a frame of replica.Ports.RollCall.
+// rollCall is the message kind for carrying a replica.Ports.RollCall frame in Data.
 const rollCall raft.MessageKind = 0
 
 // receive passes a message from the network to the Host.
@@ -76,7 +76,7 @@ func (n *node) receive(m *raft.Message) {
 	n.host.Receive(copyOf(m))
 }
 
-// copyOf returns a message that shares no entry with m, because a Host uses their memory again.
+// copyOf returns a copy of m that shares no entries with it, because a Host reuses their memory.
 func copyOf(m *raft.Message) *raft.Message {
 	c := m.Clone()
 	for i := range c.Entries {
