@@ -44,7 +44,7 @@ func (f *filling) room() int64 {
 
 // forecast sets cache.Call.Bound on a write for the next entry. It returns how many bytes the write is expected to add,
 // together with the writes already counted in earlier.
-func (p *Pipeline) foresee(c *cache.Call, earlier *cache.Tally) (adds int64) {
+func (p *Pipeline) forecast(c *cache.Call, earlier *cache.Tally) (adds int64) {
 	p.setBound(c)
 	f := &p.filling
 	if c.Bound, c.Spare, c.Tally = f.bound, f.spare, nil; f.bound == 0 {

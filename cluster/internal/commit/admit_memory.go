@@ -40,10 +40,10 @@ const SmallWrite = 64 << 10
 
 const (
 	learnedRows = 256
-	mostCopied  = 1 << 50 // more than any machine has; keeps a huge transaction's estimate from overflowing
+	maxCopied   = 1 << 50 // more than any machine has; keeps a huge transaction's estimate from overflowing
 	// Writes get an OOM error after this long without progress, for example because other shards have no leader.
-	longestStuck = 5 * time.Second
-	freedAtOnce  = 64 // cache.Space.Free slices per entry: about 6 ms, for 32 MB of deleted containers
+	maxStuck    = 5 * time.Second
+	freedAtOnce = 64 // cache.Space.Free slices per entry: about 6 ms, for 32 MB of deleted containers
 )
 
 // Memory tracks how a log affects the memory usage of its replicas.
@@ -53,10 +53,10 @@ type Memory struct {
 	Asked    int64 // the size of the writes' arguments when Target was set
 	Evicting bool  // an eviction request is in flight; the owner clears this when it completes the request
 
-	opened  balance       // for the entry being applied, if this Pipeline proposed it
-	growing int64         // bytes that the entry being applied has added so far
-	stuck   time.Duration // when writes began to wait with nothing being admitted or evicted, or 0
-	eased   int64         // the peak free memory on the fullest node since then
+	opened   balance       // for the entry being applied, if this Pipeline proposed it
+	growing  int64         // bytes that the entry being applied has added so far
+	stuck    time.Duration // when writes began to wait with nothing being admitted or evicted, or 0
+	peakFree int64         // the peak free memory on the fullest node since then
 }
 
 // Wants returns how many more bytes the log needs to reach Target. Deletions since Target was set don't increase the
@@ -67,7 +67,7 @@ func (m *Memory) Wants() int64 { return min(max(0, m.Target-m.Ledger.Grown()), m
 // free is the memory left on this node. evict returns a request that frees the given bytes for the given number of
 // writes, or nil.
 func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, writes int) *Request) {
-	w, under := &p.allowance, p.opened
+	w, pending := &p.allowance, p.opened
 	if room == quota.Unlimited {
 		*w = allowance{}
 		p.Terms.Full = p.executor.space.AtCeiling()
@@ -77,22 +77,22 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 		return
 	}
 	for i := range p.entries {
-		under.add(p.entries[i].balance)
+		pending.add(p.entries[i].balance)
 	}
-	*w = allowance{space: p.executor.space, limit: room.Limit, reach: room.Reach, ahead: under.content, settled: p.settled() && !p.proposing(), learned: w.learned}
+	*w = allowance{space: p.executor.space, limit: room.Limit, reach: room.Reach, ahead: pending.content, settled: p.settled() && !p.proposing(), learned: w.learned}
 	need, calls := w.need(&p.writes, min(EntryBytes, neededSlacks*room.Slack))
 	if need > room.Reach { // the excess will be rejected, so don't evict keys for it
 		need = max(0, room.Reach)
 	}
-	short, freed := need+under.net()-room.Credit, int64(0)
-	if bytes := p.toEvict(room, under, need, short); bytes > 0 {
+	short, freed := need+pending.net()-room.Credit, int64(0)
+	if bytes := p.toEvict(room, pending, need, short); bytes > 0 {
 		if r := evict(bytes, calls); r != nil {
 			freed, p.Evicting = r.Frees, true
 			p.writes.pushFront(r)
 		}
 	}
 	credit := min(room.Credit, free)
-	left := credit - under.net() + freed
+	left := credit - pending.net() + freed
 	w.bytes = left
 	if freed >= short {
 		w.bytes = max(w.bytes, min(need, freed))
@@ -103,9 +103,9 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 	}
 	// Without the slack, every script would need its own entry when the cache is full. The slack is limited to what
 	// later evictions can recover.
-	w.headroom = max(w.bytes, left+min(room.Slack, room.Reach-credit)) - under.estimated()
-	p.Target, p.Asked = p.Ledger.Grown()+under.net()-freed+need, under.brings+need
-	if p.waitedInVain() && freed == 0 { // an error is better than waiting forever
+	w.headroom = max(w.bytes, left+min(room.Slack, room.Reach-credit)) - pending.estimated()
+	p.Target, p.Asked = p.Ledger.Grown()+pending.net()-freed+need, pending.brings+need
+	if p.waitTimedOut() && freed == 0 { // an error is better than waiting forever
 		w.reach = 0
 	}
 	p.Terms.Full = w.reach <= 0 && w.bytes <= 0 || w.space.AtCeiling()
@@ -113,16 +113,16 @@ func (p *Pipeline) Allow(room quota.Room, free int64, evict func(bytes int64, wr
 
 // toEvict returns how many bytes the next entry should evict. need is the size of its writes' arguments, and short is
 // how far these and the entries in flight exceed the credit.
-func (p *Pipeline) toEvict(room quota.Room, under balance, need, short int64) int64 {
+func (p *Pipeline) toEvict(room quota.Room, pending balance, need, short int64) int64 {
 	switch {
 	case p.Evicting: // a second request would pick the same keys and count them twice
 		return 0
-	case under.estimated() > room.Slack: // the writes wait for the real size, then share an entry with the evictions
+	case pending.estimated() > room.Slack: // the writes wait for the real size, then share an entry with the evictions
 		return 0
 	}
 	// An entry in flight may just be overwriting values, and a node that is ahead of us has already counted it in its
 	// report.
-	short -= max(0, under.net()-room.Slack)
+	short -= max(0, pending.net()-room.Slack)
 	if !p.leads { // every node sees the same excess, so followers leave it to the leader
 		return min(short, need+room.Slack)
 	}
@@ -136,9 +136,9 @@ func (p *Pipeline) Freeing() int64 { return p.opened.frees }
 // free is the memory left on that node.
 func (p *Pipeline) Ease(free int64) {
 	if p.stuck == 0 {
-		p.eased = free
-	} else if free > p.eased {
-		p.stuck, p.eased = p.Env.Elapsed(), free
+		p.peakFree = free
+	} else if free > p.peakFree {
+		p.stuck, p.peakFree = p.Env.Elapsed(), free
 	}
 }
 
@@ -156,19 +156,19 @@ func (p *Pipeline) starves() bool {
 }
 
 // waitTimedOut reports whether writes have waited for memory so long that they, and later writes, must be rejected.
-func (p *Pipeline) waitedInVain() bool { return p.stuck != 0 && p.Env.Elapsed()-p.stuck > longestStuck }
+func (p *Pipeline) waitTimedOut() bool { return p.stuck != 0 && p.Env.Elapsed()-p.stuck > maxStuck }
 
 // endWait resets the timeout if the waiting writes have left the queue, as they do when the leader changes. Otherwise
 // the idle time would count against the next write.
 func (p *Pipeline) endWait() {
-	if p.writes.first == nil && !p.waitedInVain() {
+	if p.writes.first == nil && !p.waitTimedOut() {
 		p.stuck = 0
 	}
 }
 
 // measureKeys returns the memory used by keys. If memory is limited, it first frees deleted containers, so that the
 // saving is attributed to the entry that deleted them.
-func (p *Pipeline) weigh() int64 {
+func (p *Pipeline) measureKeys() int64 {
 	space := p.executor.space
 	if p.allowance.space != nil || p.Env.Limited() {
 		for i := 0; i < freedAtOnce && space.Free(); i++ {
@@ -222,7 +222,7 @@ func (w *allowance) growth(first *cache.Call, whole bool) (sum estimate, refusab
 	for c := first; c != nil; c = c.Next {
 		g := w.space.Growth(c)
 		if g.Copies {
-			sum.Most = min(sum.Most+w.ahead+sum.content, mostCopied)
+			sum.Most = min(sum.Most+w.ahead+sum.content, maxCopied)
 		}
 		if known, ok := w.learned[script.Shared(c.Cmd)]; g.Unknown && ok {
 			g.Most = max(g.Most, known)
@@ -287,12 +287,12 @@ const neededSlacks = 4
 
 // need returns the total argument size and the number of the writes at the front of a queue. The total exceeds limit
 // only if a single write does.
-func (w *allowance) need(writes *Queue, most int64) (bytes int64, calls int) {
+func (w *allowance) need(writes *Queue, limit int64) (bytes int64, calls int) {
 	for r := writes.first; r != nil; r = r.next {
 		for c := r.Batch.First; c != nil; c = c.Next {
 			g, _ := w.growth(c, r.Batch.Whole)
 			if max(g.Brings, g.Value) < w.limit { // don't evict keys for a value that can never fit
-				if bytes > 0 && bytes+g.Brings > most {
+				if bytes > 0 && bytes+g.Brings > limit {
 					return bytes, calls
 				}
 				bytes += g.Brings

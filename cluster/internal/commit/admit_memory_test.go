@@ -103,7 +103,7 @@ func TestASlowEntryRefusesNothingForAnEstimate(t *testing.T) {
 	l.span[0] = Entry{Index: l.Index() + 1, Data: l.proposals[0]}
 	l.Begin(l.span[:])
 	l.open(&l.span[0])
-	l.elapsed += 2 * longestStuck
+	l.elapsed += 2 * maxStuck
 	l.Advance()
 	assert.False(t, l.full)
 }
@@ -114,7 +114,7 @@ func TestTheWaitOfAWriteThatHasLeftRefusesNoLaterOne(t *testing.T) {
 	l.send("incr visits")
 	l.ReturnWaiting() // as after a change of the leader
 	l.Advance()
-	l.elapsed += 2 * longestStuck
+	l.elapsed += 2 * maxStuck
 	later := l.send("incr visits")
 	assert.False(t, l.full)
 	l.room.Credit = SmallWrite
@@ -127,7 +127,7 @@ func TestAfterAWaitInVainFurtherWritesAreRefusedAtOnce(t *testing.T) {
 	l := withCredit(0)
 	l.elapsed = time.Second
 	l.send("incr visits")
-	l.elapsed += 2 * longestStuck
+	l.elapsed += 2 * maxStuck
 	l.Advance()
 	l.send("incr visits")
 	assert.True(t, l.full)

@@ -24,7 +24,7 @@ type committed struct {
 	watched  bool          // the Witness is watching the entry
 	time     cache.Millis
 	id       uint64
-	terms    entry.Header
+	header   entry.Header
 	recorder cache.Recorder
 	listed   []*script.Source // see entry.Reader.Listed
 	checks   bool             // the entry may contain checkpoints
@@ -79,7 +79,7 @@ func (p *Pipeline) settled() bool { return len(p.committed.entries) == 0 }
 func (p *Pipeline) Apply() Progress {
 	c, space := &p.committed, p.executor.space
 	if space.Record(c.recorder); c.opened {
-		c.terms.Configure(space)
+		c.header.Configure(space)
 		p.lap()
 	}
 	began := p.Env.Elapsed()
@@ -110,7 +110,7 @@ func (p *Pipeline) Apply() Progress {
 		calls += int(c.place+c.reader.Place()-before) + 1
 		if c.parts.first == nil && len(c.reader.Rest()) == 0 {
 			e = &c.entries[0] // joinNext may have moved on to a later entry
-			after := p.weigh()
+			after := p.measureKeys()
 			p.Ledger.Add(e.Index, p.growing+after-live)
 			live = after
 			p.close(e)
@@ -132,17 +132,17 @@ func (p *Pipeline) progress() Progress {
 func (p *Pipeline) open(e *Entry) {
 	p.witnessOpen(e)
 	c, space := &p.committed, p.executor.space
-	c.opened, c.time, c.id, c.terms, c.place = true, entry.Time(e.Data), entry.ID(e.Data), entry.HeaderOf(e.Data), 0
-	c.terms.Configure(space)
+	c.opened, c.time, c.id, c.header, c.place = true, entry.Time(e.Data), entry.ID(e.Data), entry.HeaderOf(e.Data), 0
+	c.header.Configure(space)
 	p.clock, p.logged = max(p.clock, c.time), max(p.logged, c.time)
 	timing := entry.TimingOf(e.Data)
 	c.tick, p.tick = timing.First, max(p.tick, timing.End())
-	c.checks, c.work = hasCheckpoints(c.terms.Level, timing.Long), 0
+	c.checks, c.work = hasCheckpoints(c.header.Level, timing.Long), 0
 	c.tallies.next()
 	if c.id == p.rewind {
 		p.rewind = 0
 	}
-	delete(p.guests, c.id)
+	delete(p.forwarded, c.id)
 	data := e.Data
 	if timing.Scripts > 0 {
 		data = p.applyTexts(data)
@@ -194,7 +194,7 @@ func (p *Pipeline) close(e *Entry) {
 	if c.id == p.long {
 		p.long = 0
 		if own { // give the other nodes' entries a turn
-			p.admitGuests()
+			p.appendForwarded()
 		}
 	}
 }

@@ -17,12 +17,12 @@ import (
 
 // maxAhead is how far the log's clock may be ahead before it is rewound. It is well above the skew between the clocks
 // that cluster members use.
-const mostAhead cache.Millis = 2000
+const maxAhead cache.Millis = 2000
 
 // Time returns the timestamp for a command that takes effect now.
 func (p *Pipeline) Time() cache.Millis {
 	now := p.Env.Now()
-	if p.clock-now > mostAhead && p.idle() {
+	if p.clock-now > maxAhead && p.idle() {
 		p.clock = p.logged // ignore entries that were never applied
 	}
 	return max(now, p.clock)
@@ -32,13 +32,13 @@ func (p *Pipeline) Time() cache.Millis {
 func (p *Pipeline) AppliedTime() cache.Millis { return p.logged }
 
 // idle reports whether the Pipeline knows of no entry that is in flight or unapplied.
-func (p *Pipeline) idle() bool { return len(p.guests) == 0 && !p.proposing() && p.settled() }
+func (p *Pipeline) idle() bool { return len(p.forwarded) == 0 && !p.proposing() && p.settled() }
 
 // awaitsRewind reports whether writes must wait for the log's clock to be set back. It proposes the rewind as soon as
 // it can.
 func (p *Pipeline) awaitsRewind() bool {
 	now := p.Env.Now()
-	if p.logged-now <= mostAhead || !p.leads || !p.Env.ClockAgreed() {
+	if p.logged-now <= maxAhead || !p.leads || !p.Env.ClockAgreed() {
 		return false
 	}
 	p.Log.Prepare()
@@ -65,10 +65,10 @@ func (p *Pipeline) rewindFailed(end End) {
 	for r := p.writes.Pop(); r != nil; r = p.writes.Pop() {
 		p.Refuse(r, cache.DiskFull)
 	}
-	for _, s := range p.lobby {
+	for _, s := range p.forwardQueue {
 		p.Cluster.Decline(s.From, entry.ID(s.Data), DiskFull)
 	}
-	p.lobby = nil
+	p.forwardQueue = nil
 }
 
 // setBack applies the open entry's rewind. from is the time that the log's clock had reached.
@@ -97,7 +97,7 @@ func (p *Pipeline) setBack(from cache.Millis) {
 // forgetClock discards a clock that is far ahead. It is called when a snapshot replaces the keys, because the snapshot
 // may have been taken after a rewind.
 func (p *Pipeline) forgetClock() {
-	if p.clock-p.Env.Now() > mostAhead {
+	if p.clock-p.Env.Now() > maxAhead {
 		p.clock = 0
 	}
 	p.logged = 0

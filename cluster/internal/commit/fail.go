@@ -15,11 +15,11 @@ func (p *Pipeline) Ended(id uint64, end End) {
 	if end == Elsewhere && (p.Submits || p.Cluster == nil) {
 		end = Busy // we will submit the writes to the next leader, or there is no other node
 	}
-	from, guest := p.guests[id]
-	delete(p.guests, id)
+	from, forwarded := p.forwarded[id]
+	delete(p.forwarded, id)
 	switch {
-	case end == Unclear && (guest || p.Submits): // an entry from a later term will settle the outcome
-	case guest:
+	case end == Unclear && (forwarded || p.Submits): // an entry from a later term will settle the outcome
+	case forwarded:
 		p.Cluster.Decline(from, id, end)
 	default:
 		p.abort(id, end)
@@ -136,14 +136,14 @@ func (p *Pipeline) refused(r *Request) {
 }
 
 // reliefs returns the lowest and highest entry.Relief among the request's writes that are in its entry.
-func (r *Request) reliefs() (least, most entry.Relief) {
-	least = entry.Empties
+func (r *Request) reliefs() (lowest, highest entry.Relief) {
+	lowest = entry.Empties
 	for c := r.Batch.First; ; c = c.Next {
 		if proposed(c) {
-			least, most = min(least, entry.ReliefOfWrite(c.Args)), max(most, entry.ReliefOfWrite(c.Args))
+			lowest, highest = min(lowest, entry.ReliefOfWrite(c.Args)), max(highest, entry.ReliefOfWrite(c.Args))
 		}
 		if c == r.last {
-			return least, most
+			return lowest, highest
 		}
 	}
 }
@@ -152,31 +152,31 @@ func (r *Request) reliefs() (least, most entry.Relief) {
 // than others, those are retried in a new entry without the rest. Otherwise one client's SET could prevent another
 // client's DEL from making room.
 func (p *Pipeline) diskRefused(parts *Queue) {
-	least, most := entry.Empties, entry.NoRelief
+	lowest, highest := entry.Empties, entry.NoRelief
 	for r := parts.first; r != nil; r = r.next {
 		l, m := r.reliefs()
-		least, most = min(least, l), max(most, m)
+		lowest, highest = min(lowest, l), max(highest, m)
 	}
 	var again Queue
 	for r := parts.Pop(); r != nil; r = parts.Pop() {
-		if _, m := r.reliefs(); m == most && most > least && r.Judge == nil {
+		if _, m := r.reliefs(); m == highest && highest > lowest && r.Judge == nil {
 			again.Push(r)
 		} else {
 			p.Refuse(r, cache.DiskFull)
 		}
 	}
 	if again.first != nil {
-		p.relief = most
+		p.relief = highest
 		p.writes.precede(&again)
 	}
 }
 
 // relieving returns the judge for the entry after diskRefused. It rejects writes whose entry.Relief is too low.
 func (p *Pipeline) relieving(judge Judge) Judge {
-	least := p.relief
+	minRelief := p.relief
 	p.relief = entry.NoRelief
 	return func(c *cache.Call) cache.Verdict {
-		if c.Cmd.Flags&cache.Write != 0 && entry.ReliefOfWrite(c.Args) < least {
+		if c.Cmd.Flags&cache.Write != 0 && entry.ReliefOfWrite(c.Args) < minRelief {
 			return cache.DiskFull
 		}
 		return judge(c)

@@ -16,9 +16,9 @@ import (
 // performance, never results.
 
 const (
-	nearIndexes = 2                      // maximum read indexes in flight between nearby nodes
-	leastTrip   = 500 * time.Microsecond // nodes with a shorter round trip count as nearby
-	probeEvery  = 16                     // measure the round trip after this many entries without a read
+	nearIndexes   = 2                      // maximum read indexes in flight between nearby nodes
+	minRemoteTrip = 500 * time.Microsecond // nodes with a shorter round trip count as nearby
+	probeEvery    = 16                     // measure the round trip after this many entries without a read
 )
 
 // inFlightTimes holds the measurements used to pace entries and read indexes. All times come from Env.Elapsed.
@@ -42,7 +42,7 @@ func (c *inFlightTimes) confirmed(took time.Duration) {
 	c.sum += took - c.trips[c.oldest]
 	c.trips[c.oldest], c.oldest = took, (c.oldest+1)%len(c.trips)
 	c.trip = slices.Min(c.trips[:])
-	if mean := c.sum / time.Duration(len(c.trips)); c.trip < max(leastTrip, mean*2/3) {
+	if mean := c.sum / time.Duration(len(c.trips)); c.trip < max(minRemoteTrip, mean*2/3) {
 		c.trip = 0
 	}
 }
@@ -50,7 +50,7 @@ func (c *inFlightTimes) confirmed(took time.Duration) {
 // committed records how long an entry took, and whether any writes had to wait for it.
 func (c *inFlightTimes) committed(took time.Duration, awaited bool) {
 	c.commit += (took - c.commit) / 4
-	if awaited && took >= leastTrip {
+	if awaited && took >= minRemoteTrip {
 		c.unprobed++
 	}
 }
@@ -62,8 +62,8 @@ func (c *inFlightTimes) probeDue() bool {
 }
 
 // asksAgain reports whether another read index may be requested in addition to those in flight.
-func (c *inFlightTimes) asksAgain(underWay int, now time.Duration) bool {
-	return underWay < nearIndexes || underWay < UnderWay && c.trip > 0 && now >= c.asked+c.trip/UnderWay
+func (c *inFlightTimes) asksAgain(inFlight int, now time.Duration) bool {
+	return inFlight < nearIndexes || inFlight < UnderWay && c.trip > 0 && now >= c.asked+c.trip/UnderWay
 }
 
 // entryDue reports whether it is time to send another entry in addition to those in flight. If it is too early,
@@ -101,16 +101,16 @@ func (p *Pipeline) slot() *proposal {
 		return nil
 	}
 	var free, last *proposal
-	underWay, bytes, known := 0, 0, true
+	inFlight, bytes, known := 0, 0, true
 	for i := range p.entries {
 		e := &p.entries[i]
 		if e.parts.first == nil {
 			free = e
 			continue
 		}
-		last, underWay, bytes, known = e, underWay+1, bytes+e.bytes, known && !e.vague
+		last, inFlight, bytes, known = e, inFlight+1, bytes+e.bytes, known && !e.unknownGrowth
 	}
-	if underWay == 0 || underWay == 1 && last.full || p.inFlight.due && known && bytes <= p.most {
+	if inFlight == 0 || inFlight == 1 && last.full || p.inFlight.due && known && bytes <= p.most {
 		return free
 	}
 	return nil

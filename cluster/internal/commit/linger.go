@@ -15,14 +15,14 @@ type linger struct {
 	proposed time.Duration // when the last entry was proposed, according to Env.Elapsed
 	returned time.Duration // when it was committed
 
-	vain int // consecutive waits in which fewer than half of the expected batches arrived
-	skip int // how many of the next entries skip the wait because of misses
+	misses int // consecutive waits in which fewer than half of the expected batches arrived
+	skip   int // how many of the next entries skip the wait because of misses
 }
 
 const (
-	longestLinger = 5 * time.Millisecond
-	fewVain       = 3 // beyond this many misses, the Pipeline waits exponentially less often
-	mostVain      = 9 // at this many, only one entry in 64 waits
+	maxLinger       = 5 * time.Millisecond
+	toleratedMisses = 3 // beyond this many misses, the Pipeline waits exponentially less often
+	maxMisses       = 9 // at this many, only one entry in 64 waits
 )
 
 // Linger returns how long the queued writes should wait for more to arrive. A Log may use it in Due.
@@ -38,7 +38,7 @@ func (l *linger) wait(n int, now time.Duration) time.Duration {
 	if n >= l.expected || l.skip > 0 {
 		return 0
 	}
-	return max(0, l.returned+min(2*(l.returned-l.proposed), longestLinger)-now)
+	return max(0, l.returned+min(2*(l.returned-l.proposed), maxLinger)-now)
 }
 
 // left records that an entry with n batches is being proposed.
@@ -47,11 +47,11 @@ func (l *linger) left(n int, now time.Duration) {
 	case l.skip > 0:
 		l.skip--
 	case 2*n >= l.expected:
-		l.vain = 0
+		l.misses = 0
 	default:
-		l.vain = min(l.vain+1, mostVain)
-		if l.vain > fewVain {
-			l.skip = 1 << (l.vain - fewVain)
+		l.misses = min(l.misses+1, maxMisses)
+		if l.misses > toleratedMisses {
+			l.skip = 1 << (l.misses - toleratedMisses)
 		}
 	}
 	l.proposed = now

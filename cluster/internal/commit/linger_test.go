@@ -21,7 +21,7 @@ func TestWritesWaitForTheClientsOfTheLastEntry(t *testing.T) {
 
 	g.left(20, 20*ms)
 	g.back(20, 60*ms)
-	assert.Equal(t, longestLinger, g.wait(1, 60*ms), "the log was slow")
+	assert.Equal(t, maxLinger, g.wait(1, 60*ms), "the log was slow")
 }
 
 func TestWritesWaitSeldomForClientsThatDoNotReturn(t *testing.T) {

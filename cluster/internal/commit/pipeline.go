@@ -39,7 +39,7 @@ func NewExecutor(space *cache.Space) *Executor { return &Executor{space: space, 
 type Pipeline struct {
 	Ports
 	Memory
-	Terms     entry.Header // for the next entry
+	Terms     entry.Header // the header for the next entry
 	Texts     entry.Texts  // the script cache as of the last opened entry; the owner saves it in snapshots
 	Suspended bool         // the keyspace is incomplete, so reads go back to their senders
 
@@ -64,7 +64,7 @@ type Pipeline struct {
 	back    Queue // batches to return to their senders
 
 	// For the next entry:
-	most         int      // EntryBytes; tests lower it
+	most         int      // the size limit: EntryBytes, unless a test lowers it
 	preamble     []byte   // encoded; may be nil
 	preambleArgs [][]byte // the preamble's arguments, without the command name
 	allowance    allowance
@@ -80,8 +80,8 @@ type Pipeline struct {
 	// are disconnected instead.
 	unclear [2 * UnderWay]uint64
 
-	guests map[uint64][20]byte // other nodes' entries that this leader has proposed: entry id to node id
-	lobby  []Submission        // other nodes' entries that are waiting to be proposed
+	forwarded    map[uint64][20]byte // other nodes' entries that this leader has proposed: entry id to node id
+	forwardQueue []Submission        // other nodes' entries that are waiting to be proposed
 
 	applying  bool // between Begin and End
 	committed committed
@@ -131,7 +131,7 @@ func (p *Pipeline) Advance() {
 	}
 	p.endWait()
 	if p.idle() {
-		p.admitGuests() // no transaction is waiting for the log to drain any more
+		p.appendForwarded() // no transaction is waiting for the log to drain any more
 	}
 	if p.Cluster != nil {
 		p.confirm()

@@ -50,7 +50,7 @@ type Log interface {
 	// Due reports whether the Pipeline should try to build an entry now. Advance calls it again after each entry.
 	Due() bool
 
-	// Prepare sets Pipeline.Header and calls Pipeline.Allow for the next entry.
+	// Prepare sets Pipeline.Terms and calls Pipeline.Allow for the next entry.
 	Prepare()
 
 	// Propose passes an entry to the log. If ok is true, the entry later arrives in exactly one call to Begin or Ended.

@@ -11,11 +11,11 @@ import (
 
 // proposal is an entry in flight.
 type proposal struct {
-	id    uint64
-	parts Queue // the batches whose commands are in the entry; empty if this slot is unused
-	full  bool  // the entry had no room for some of the waiting batches
-	vague bool  // its effect on memory is unknown until it has been applied
-	bytes int   // size of its commands
+	id            uint64
+	parts         Queue // the batches whose commands are in the entry; empty if this slot is unused
+	full          bool  // the entry had no room for some of the waiting batches
+	unknownGrowth bool  // its effect on memory is unknown until it has been applied
+	bytes         int   // size of its commands
 	balance
 
 	left  time.Duration // when it was proposed
@@ -56,7 +56,7 @@ func (p *Pipeline) propose() bool {
 	if e.term, ok = p.Log.Propose(id, data); !ok {
 		p.abort(id, Busy)
 	}
-	p.admitGuests()
+	p.appendForwarded()
 	return true
 }
 
@@ -110,7 +110,7 @@ func (p *Pipeline) fill() (e *proposal, size int) {
 	}
 	if size > 0 {
 		e.full, e.balance = full && !p.allowance.starved, p.allowance.entry
-		e.bytes, e.vague = size, p.allowance.unknown
+		e.bytes, e.unknownGrowth = size, p.allowance.unknown
 	}
 	return e, size
 }
@@ -177,7 +177,7 @@ func (p *Pipeline) fit(r *Request, size int, judge Judge) (_ int, full bool) {
 		if !write || c.Verdict == cache.Unloaded {
 			continue
 		}
-		adds := p.foresee(c, new(cache.Tally))
+		adds := p.forecast(c, new(cache.Tally))
 		// Replicas don't measure commands at these levels, so only the estimate keeps a huge one from crashing them
 		// all.
 		if adds > p.filling.bound.Bytes() && p.Terms.Level < level.Budget {

@@ -27,15 +27,15 @@ type readIndex struct {
 // confirm requests confirmations as long as reads are waiting and a readIndex slot is free.
 func (p *Pipeline) confirm() {
 	for !p.held && (p.reads.first != nil || p.inFlight.probeDue() && !p.sealed) {
-		i, underWay, now := 0, 0, p.Env.Elapsed()
+		i, inFlight, now := 0, 0, p.Env.Elapsed()
 		for k := range p.indexes {
 			if p.indexes[k].open {
-				underWay++
+				inFlight++
 			} else {
 				i = k
 			}
 		}
-		if !p.inFlight.asksAgain(underWay, now) {
+		if !p.inFlight.asksAgain(inFlight, now) {
 			return
 		}
 		id := p.Env.Random()/UnderWay*UnderWay + uint64(i)
@@ -97,7 +97,7 @@ func (r *Request) Unaffected(by *pendingkeys.Keys) bool {
 		return true
 	}
 	for c := r.Batch.First; c != nil; c = c.Next {
-		if !namesItsKeys(c) && c.Cmd.Categories&cache.CategoryTransaction == 0 { // EXEC only completes the reply
+		if !usesOnlyItsKeys(c) && c.Cmd.Categories&cache.CategoryTransaction == 0 { // EXEC only completes the reply
 			return false
 		}
 		for i := range c.Keys {
@@ -110,7 +110,7 @@ func (r *Request) Unaffected(by *pendingkeys.Keys) bool {
 }
 
 // usesOnlyItsKeys reports whether a call is certain to access only the keys in its arguments.
-func namesItsKeys(c *cache.Call) bool {
+func usesOnlyItsKeys(c *cache.Call) bool {
 	s, _ := script.Of(c.Cmd)
 	return len(c.Keys) > 0 && c.Cmd.Scope == cache.ScopeKeys && (s == nil || s.Confined)
 }
@@ -131,7 +131,7 @@ func (p *Pipeline) runReady() {
 		if fails || !p.Suspended && (p.Hook == nil || !p.Hook.Withhold(r)) {
 			ran := r.Batch.Ran
 			if sliced := p.read(r, now); r.confirmed {
-				if p.executor.Reads.Remote.Add(int64(r.Batch.Ran - ran)); p.readsOn(r, sliced) {
+				if p.executor.Reads.Remote.Add(int64(r.Batch.Ran - ran)); p.continueReads(r, sliced) {
 					continue
 				}
 			}
@@ -141,7 +141,7 @@ func (p *Pipeline) runReady() {
 }
 
 // continueReads queues the remaining reads that are covered by r's confirmation, and reports whether there are any.
-func (p *Pipeline) readsOn(r *Request, sliced bool) bool {
+func (p *Pipeline) continueReads(r *Request, sliced bool) bool {
 	if !sliced {
 		if r = r.nextRead(); r == nil {
 			return false

@@ -13,7 +13,7 @@ func (p *Pipeline) Seal() {
 		p.back.add(&p.indexes[i].reads)
 	}
 	p.ReturnWaiting()
-	p.guests, p.lobby = nil, nil // the nodes that submitted them will apply the seal too
+	p.forwarded, p.forwardQueue = nil, nil // the nodes that submitted them will apply the seal too
 	p.held, p.writer = false, entry.Writer{}
 }
 

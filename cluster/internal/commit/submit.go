@@ -31,36 +31,36 @@ type Submission struct {
 // Receive accepts another node's entry, whose time it will overwrite. The entry is queued while a transaction with
 // watched keys is waiting for the log to drain.
 func (p *Pipeline) Receive(s Submission) {
-	if len(p.guests)+len(p.lobby) >= MostGuests {
+	if len(p.forwarded)+len(p.forwardQueue) >= MostGuests {
 		p.Cluster.Decline(s.From, entry.ID(s.Data), Busy)
 		return
 	}
-	p.lobby = append(p.lobby, s)
+	p.forwardQueue = append(p.forwardQueue, s)
 	if first := p.writes.first; first == nil || first.Sender.Watches() == 0 {
-		p.admitGuests()
+		p.appendForwarded()
 	}
 }
 
 // appendForwarded passes the queued entries from other nodes to the log.
-func (p *Pipeline) admitGuests() {
-	if len(p.lobby) == 0 || p.awaitsRewind() {
+func (p *Pipeline) appendForwarded() {
+	if len(p.forwardQueue) == 0 || p.awaitsRewind() {
 		return
 	}
 	taken := 0
-	for ; taken < len(p.lobby) && !p.awaitsLong(); taken++ {
-		s := p.lobby[taken]
+	for ; taken < len(p.forwardQueue) && !p.awaitsLong(); taken++ {
+		s := p.forwardQueue[taken]
 		id := entry.ID(s.Data)
 		p.retime(s.Data)
 		if !p.leads || p.Env.Paused() || !p.Cluster.Append(s.Term, id, s.Data) {
 			p.Cluster.Decline(s.From, id, Busy)
 			continue
 		}
-		if p.guests == nil {
-			p.guests = map[uint64][20]byte{}
+		if p.forwarded == nil {
+			p.forwarded = map[uint64][20]byte{}
 		}
-		p.guests[id] = s.From
+		p.forwarded[id] = s.From
 	}
-	p.lobby = slices.Delete(p.lobby, 0, taken)
+	p.forwardQueue = slices.Delete(p.forwardQueue, 0, taken)
 }
 
 // GiveUp times out the submitted entries whose outcome is still unknown, for example because they were lost on the way

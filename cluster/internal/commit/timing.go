@@ -28,7 +28,7 @@ func (p *Pipeline) timingOf(e *proposal) entry.Timing {
 		for c := r.Batch.First; c != r.last.Next; c = c.Next {
 			if entry.IsScript(c) {
 				t.Scripts++
-				t.Confined = t.Confined && (namesItsKeys(c) || !proposed(c))
+				t.Confined = t.Confined && (usesOnlyItsKeys(c) || !proposed(c))
 			}
 		}
 	}
@@ -52,7 +52,7 @@ func (p *Pipeline) retime(data []byte) {
 // takeTicks reserves n ticks for the next entry, and returns the first.
 func (p *Pipeline) takeTicks(n uint32) int64 {
 	began := p.clock * 1000
-	if p.tick > began+mostAhead*1000 { // the clock has been set back
+	if p.tick > began+maxAhead*1000 { // the clock has been set back
 		p.tick = 0
 	}
 	first := max(min(p.Env.Micros(), began+999), began, p.tick, 1)
@@ -112,12 +112,12 @@ func (p *Pipeline) examine(c *cache.Call) cache.Work {
 		return s.Foresee()
 	}
 	f.long, f.built = true, cache.LongWork
-	return max(s.Foresee(), leastScriptWork)
+	return max(s.Foresee(), minScriptWork)
 }
 
 // minScriptWork is the minimum work assumed for an unbounded script. It is the most that a script with a forecast of 0
 // does, so a run of quick scripts never ends an entry at a checkpoint.
-const leastScriptWork = 40_000
+const minScriptWork = 40_000
 
 // awaitsLong reports whether an entry that may run long is in flight, or is being applied.
 func (p *Pipeline) awaitsLong() bool {
@@ -129,6 +129,6 @@ func (p *Pipeline) awaitsLong() bool {
 			return true
 		}
 	}
-	_, guest := p.guests[p.long]
-	return guest || p.committed.opened && p.committed.id == p.long
+	_, forwarded := p.forwarded[p.long]
+	return forwarded || p.committed.opened && p.committed.id == p.long
 }

@@ -15,8 +15,8 @@ import (
 
 // Limits for transactions with watched keys.
 const (
-	txnTries = 3       // after this many entries at the wrong index, reply as if a watched key had changed
-	txnLooks = 1 << 16 // key comparisons per transaction; one that needs more waits for the next entry
+	maxTxnTries    = 3       // after this many entries at the wrong index, reply as if a watched key had changed
+	maxComparisons = 1 << 16 // key comparisons per transaction; one that needs more waits for the next entry
 )
 
 // CheckTxn returns a transaction's verdict. It is rejected if a watched key has changed, or if judge rejects any of its
@@ -69,7 +69,7 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 	for c := b.First; c != nil; c = c.Next {
 		work = min(work+p.examine(c), cache.LongWork)
 		if c.Cmd.Flags&cache.Write != 0 {
-			adds = max(adds, p.foresee(c, expected))
+			adds = max(adds, p.forecast(c, expected))
 			if adds > p.filling.room() && verdict == cache.Accepted {
 				verdict = cache.Outgrown
 			}
@@ -80,7 +80,7 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 		}
 	}
 	switch {
-	case r.tries >= txnTries: // a client that watches keys expects this reply, and will retry
+	case r.tries >= maxTxnTries: // a client that watches keys expects this reply, and will retry
 		verdict = cache.Touched
 	case p.tooLong(length):
 		verdict = cache.TooLong
@@ -121,19 +121,19 @@ func (p *Pipeline) fitTxn(r *Request, e *proposal, size int, judge Judge) (_ int
 	return size + p.Waiters.Attach(r, b.First, p.most-size, p.clock, judge), long
 }
 
-// othersInFlight reports whether any entry other than e is in flight.
+// besides reports whether any entry other than e is in flight.
 func (p *Pipeline) besides(e *proposal) bool {
 	for i := range p.entries {
 		if other := &p.entries[i]; other != e && other.parts.first != nil {
 			return true
 		}
 	}
-	return len(p.guests) > 0
+	return len(p.forwarded) > 0
 }
 
 // changes reports whether the entry's writes may change a key that client watches.
 func (e *proposal) changes(client Sender) bool {
-	looks := 0
+	comparisons := 0
 	for r := e.parts.first; r != nil; r = r.next {
 		if r.Pops != nil {
 			return true
@@ -142,8 +142,8 @@ func (e *proposal) changes(client Sender) bool {
 			if !proposed(c) || c.Cmd.Flags&cache.PubSub != 0 {
 				continue
 			}
-			looks += 1 + len(c.Keys)*client.Watches()
-			if len(c.Keys) == 0 || c.Cmd.Undeclared || c.Cmd.Scope == cache.ScopeAll || looks > txnLooks {
+			comparisons += 1 + len(c.Keys)*client.Watches()
+			if len(c.Keys) == 0 || c.Cmd.Undeclared || c.Cmd.Scope == cache.ScopeAll || comparisons > maxComparisons {
 				return true
 			}
 			for i := range c.Keys {
