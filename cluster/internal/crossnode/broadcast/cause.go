@@ -6,35 +6,38 @@ import (
 	"time"
 )
 
-// A client's messages travel in the stream of its node. But if that node forwards a script or a transaction, the leader
-// sends its messages. So the client passes from one stream to another and back, and the second stream must follow the
-// first one: each of its further messages names the last message of the first stream as a Cause.
+// A client's messages travel in its node's stream. But when the node forwards a script or a transaction, the leader
+// sends the resulting messages, so the client moves to another stream and back. To keep the client's messages in order,
+// the second stream must "follow" the first: each of its later messages lists the first stream's last message as a
+// Cause.
 //
-//	node of the client                               leader
+//	client's node                                    leader
 //	its Past, and the command  ------------------->  follows the Past, and runs the command
 //	follows the leader         <-------------------  handover: "my last message is 7"
 //	                           ------------------->  takeover
 //	                           <-------------------  the reply
 //
-// A node follows a message when that has passed its own Merger, so that no two messages wait for each other. If a link
-// stalls, it follows after Patience. Then its messages wait instead of its clients.
+// A node follows a message only after the message has passed the node's own Merger, so that two messages never wait for
+// each other. If a link stalls, the node follows anyway after WaitTimeout. From then on, its messages wait instead of
+// its clients.
 
-// Cause is a message of another stream that a message must not overtake.
+// Cause is a causal dependency: a message in another stream that must be delivered first.
 type Cause struct {
 	Stream, Number uint64
 
-	// Noted is the time since which the message is a cause. It is negative if that was before this process began.
+	// Noted is when the message became a cause. It is negative if that was before this process started.
 	Noted time.Duration
 }
 
 const (
-	// causeTime is how long messages name a cause. Long before its end, a node has the message, or cannot get it any more.
+	// causeTime is how long a cause stays attached to messages. Well before it expires, every node either has the
+	// message or can no longer get it.
 	causeTime = logTime + 3*keptTime
 
-	// mostCauses limits the streams that a node follows. Beyond it, it forgets the one that it has followed first.
+	// maxCauses limits the streams that a node follows. Beyond it, the node forgets the stream that it followed first.
 	mostCauses = 1024
 
-	// handoverTime is the longest wait for a takeover. The other node may itself wait for Patience.
+	// handoverTime is the timeout for a takeover. The other node may itself wait for up to WaitTimeout.
 	handoverTime = 3 * Patience
 
 	causeBytes = 3 * 8
@@ -52,7 +55,7 @@ func appendCauses(b []byte, causes []Cause, now time.Duration) []byte {
 	return b
 }
 
-// parseCauses reverses appendCauses.
+// parseCauses is the inverse of appendCauses.
 func parseCauses(b []byte, now time.Duration) (causes []Cause) {
 	for ; len(b) >= causeBytes; b = b[causeBytes:] {
 		causes = append(causes, parseCause(b, now))
@@ -66,25 +69,25 @@ func parseCause(b []byte, now time.Duration) Cause {
 	return Cause{Stream: le.Uint64(b), Number: le.Uint64(b[8:]), Noted: now - age}
 }
 
-// Past has the messages that those of a forwarded command must follow.
+// Past is the causal past of a forwarded command: the messages that must precede any that the command publishes.
 type Past struct {
-	Node   NodeID // that forwards the command
+	Node   NodeID // the node that forwards the command
 	Causes []Cause
 }
 
-// Append appends the form in which a Past travels with a command.
+// Append appends the encoding of p that is sent along with the command.
 func (p Past) Append(b []byte, now time.Duration) []byte {
 	return appendCauses(append(b, p.Node[:]...), p.Causes, now)
 }
 
-// ParsePast reverses Past.Append.
+// ParsePast is the inverse of Past.Append.
 func ParsePast(b []byte, now time.Duration) (p Past) {
 	p.Causes = parseCauses(b[copy(p.Node[:], b):], now)
 	return p
 }
 
-// Follow makes the further messages of this node follow some others. It returns all causes of these further messages,
-// in a list that never changes.
+// Follow adds causes to all future messages from this node. It returns the complete list of their causes, which is
+// immutable.
 func (h *Hub) Follow(causes []Cause, now time.Duration) []Cause {
 	all := slices.DeleteFunc(slices.Clone(h.causes), func(c Cause) bool { return now-c.Noted >= causeTime })
 	for _, c := range causes {
@@ -100,7 +103,7 @@ func (h *Hub) Follow(causes []Cause, now time.Duration) []Cause {
 	return h.causes
 }
 
-// pendingHandover is a call of HandOver that waits.
+// pendingHandover is a HandOver call that is waiting for its takeover.
 type pendingHandover struct {
 	to          NodeID
 	number      uint64
@@ -108,8 +111,8 @@ type pendingHandover struct {
 	done        func(ok bool)
 }
 
-// HandOver makes the further messages of another node follow all that this node has sent. It calls done when they will,
-// or with false after handoverTime. It may do so at once.
+// HandOver makes another node's future messages follow everything that this node has sent. It calls done with true once
+// that node has confirmed, or with false after handoverTime. done may be called synchronously.
 func (h *Hub) HandOver(to NodeID, now time.Duration, done func(ok bool)) {
 	if r := h.receiverOf(to); h.last == 0 || r != nil && r.follows == h.last {
 		done(true)
@@ -124,7 +127,7 @@ func (h *Hub) sendHandover(p *pendingHandover, now time.Duration) {
 	h.ports.Send(p.to, frame{kind: handover, stream: h.stream, number: p.number, time: now}.encode())
 }
 
-// tickHandovers repeats the handovers that have no answer, or gives them up.
+// tickHandovers retries unanswered handovers, and fails those that have timed out.
 func (h *Hub) tickHandovers(now time.Duration) {
 	h.endHandovers(false, func(p pendingHandover) bool { return now-p.began >= handoverTime })
 	for i := range h.handovers {
@@ -146,7 +149,7 @@ func (h *Hub) receiveTakeover(from NodeID, f frame) {
 	h.endHandovers(true, func(p pendingHandover) bool { return p.to == from && p.number <= f.number })
 }
 
-// endHandovers ends the selected handovers with a result.
+// endHandovers completes the selected handovers with the result ok.
 func (h *Hub) endHandovers(ok bool, selects func(pendingHandover) bool) {
 	var ended []func(bool)
 	h.handovers = slices.DeleteFunc(h.handovers, func(p pendingHandover) bool {

@@ -1,49 +1,54 @@
-// Package broadcast carries published messages from one node to all others. Each node receives the messages of another
-// one once and in order, or learns that it has missed some. It then disconnects its subscribers, which is how
-// libraries know of a gap.
+// Package broadcast carries Pub/Sub messages from one node to all others. Each node either receives another node's
+// messages once and in order, or learns that it has missed some. In that case it disconnects its subscribers, which is
+// how client libraries detect a gap.
 //
-// A [Hub] is one node's end. It is a core: its owner passes in frames and the time, and implements [Ports]. A
-// [Merger] takes the messages of all nodes, and puts those of transactions and scripts into the order of their writes.
+// Each node has one [Hub]. The Hub is a core: its owner passes in frames and the time, and implements [Ports]. A
+// [Merger] combines the messages from all nodes, and orders those published by transactions and scripts like their
+// writes.
+//
+// A message published by a write has a [Place] in a shard's log, and can arrive twice: as the "stream copy" from the
+// node that proposed the write, and as the "log copy" when the entry is applied. All other messages are "plain".
 //
 // # Protocol
 //
-// Each process numbers its messages from 1, in a stream with a random id. A receiver accepts only the next number.
+// Each process numbers its messages from 1, in a stream with a random ID. A receiver accepts only the next number.
 //
 //	sender                          receiver
 //	message 7  ------------------>  accepted
 //	message 8  --x                  the connection breaks
 //	message 9  ------------------>  ignored
-//	probe      ------------------>  "my last message is 9, and I can repeat those after 2"
-//	           <------------------  receipt: "I have 7 and lack some"
+//	probe      ------------------>  "my last message is 9, and I can resend those after 2"
+//	           <------------------  receipt: "I have 7 and am missing some"
 //	8, 9       ------------------>  accepted
 //
-// A sender probes a node until that has confirmed the last message, so an idle cluster sends nothing. If the
-// publisher wants the number of subscribers, each receiver also sends a receipt for the message itself.
+// A sender probes a node only until the node has acknowledged the last message, so an idle cluster sends nothing. If
+// the publisher needs the number of subscribers, each receiver also sends a receipt for the message itself.
 //
 // # Frame
 //
-//	| kind (1) | flags (1) | stream (8) | number (8) | count (8) | time (8) | [places (48)] | [causes] | channel | text |
+//	| kind (1) | flags (1) | stream (8) | number (8) | count (8) | time (8) |
+//	| [places (48)] | [causes] | channel | text |
 //
-// Numbers are little-endian. Type frame explains the fields. The places are Message.Place and Message.After, each
-// with the fields of [Place] in their order. The causes begin with their length in bytes (2): see cause.go. The text
-// of a probe has the last place of its stream in each shard, after their number (4), and then Hub.gapOf.
+// Numbers are little-endian. See type frame for the fields. The places are Message.Place and Message.After, each
+// encoded as the fields of [Place] in order. The causes are prefixed with their length in bytes (2); see cause.go. A
+// probe's text holds a count (4), the stream's last place in each shard, and then the result of Hub.gapOf.
 //
 // # Limits
 //
-// If a process ends before it has reached another node, that node never learns of its last plain messages. It gets
-// those of writes from its replica, or else from other nodes: see relay.go.
+// If a process exits before its last plain messages reach another node, that node never learns of them. It gets the
+// messages of writes from its replica, or else from other nodes; see relay.go.
 //
-// An entry names the earlier messages of its node, and not those of its client: see past.go. So a stalled plain message
-// also delays the writes' messages of other clients. Below level.Pasts it names none, and a subscriber is disconnected
-// if a log may have overtaken a stream: see [Lead].
+// An entry depends on all earlier messages from its node, not just those from its client; see past.go. A stalled plain
+// message therefore also delays the messages of other clients' writes. Below level.Pasts, entries have no dependencies,
+// and a subscriber is disconnected if a log may have overtaken a stream; see [Lead].
 //
-// The times of entries decide where no fact is known: see Merger.historic and Place.before.
+// Entry timestamps are used only where there is no better evidence; see Merger.historic and Place.before.
 //
 // # Design
 //
-// Plain messages bypass the logs. There each would cost a sync, need a majority, and miss the nodes without a replica.
+// Plain messages bypass the logs, where each would cost an fsync, need a quorum, and miss the nodes without a replica.
 //
-// The message of a write could come from the log alone. But its copy in the stream also reaches the nodes without a
-// replica, orders the later messages of its node, and counts the subscribers. A count after the push would miss those
-// that have left on receipt. So the log's copy waits a moment for the one in the stream.
+// A write's message could come from the log alone. But the stream copy also reaches nodes without a replica, orders its
+// node's later messages, and counts the subscribers. Counting after the push would miss subscribers that left as soon
+// as they received the message. The log copy therefore waits briefly for the stream copy.
 package broadcast

@@ -12,36 +12,36 @@ const (
 	message kind = iota + 1
 	probe
 	receipt
-	handover // from level.Messages on: see Hub.HandOver
-	takeover // its answer
-	relay    // a message outside any stream: see Hub.Relay. Release 0.6.0 ignores it
+	handover // requires level.Messages; see Hub.HandOver
+	takeover // the answer to a handover
+	relay    // a message outside any stream; see Hub.Relay. Release 0.6.0 ignores it
 )
 
 type flags uint8
 
 const (
 	sharded flags = 1 << iota // message: the channel is a shard channel
-	counted                   // message: the sender waits for a receipt. Receipt: it answers such a message
-	lacking                   // receipt: the receiver lacks messages that the probe has named
-	placed                    // message: it has its places, from level.Messages on
-	caused                    // message: it has causes, likewise
-	holding                   // message: its publisher waits for this receiver, for holdTime at least
+	counted                   // message: the sender wants a receipt; receipt: it answers such a message
+	lacking                   // receipt: the receiver is missing messages that the probe announced
+	placed                    // message: it includes places (requires level.Messages)
+	caused                    // message: it includes causes (requires level.Messages)
+	holding                   // message: its publisher waits for this receiver for at least holdTime
 )
 
-// frame is the decoded form of all kinds.
+// frame is a decoded frame of any kind.
 type frame struct {
 	kind   kind
 	flags  flags
 	stream uint64
 
-	// number is that of the message, of the last one sent (probe, handover), or of the last one accepted (receipt,
-	// takeover).
+	// number is a sequence number: the message's own, the last one sent (probe, handover), or the last one accepted
+	// (receipt, takeover).
 	number uint64
-	// count is the length of the channel (message), the number of messages that cannot be repeated (probe), or the
-	// number of subscribers (counted receipt). In another receipt it is the number of the last message that its own node
-	// has sent. Releases before 0.9.0 send 0 there, and ignore it.
+	// count is the length of the channel name (message), the number of messages that can no longer be resent (probe),
+	// or the number of subscribers (counted receipt). In other receipts, it is the number of the last message that the
+	// acknowledging node has itself sent. Releases before 0.9.0 send 0 in that case, and ignore the field.
 	count uint64
-	// time is the age of the stream's process when it sent the message or probe. A receipt returns it.
+	// time is the age of the stream's process when it sent the message or probe. A receipt echoes it.
 	time time.Duration
 
 	place, after  Place
@@ -54,7 +54,7 @@ const (
 	placeBytes = 4 + 4 + 8 + 8
 )
 
-// frameOf returns a frame with the channel, the text and the places of a message, and with some causes.
+// frameOf returns a frame with m's channel, text and places, and the given causes.
 func frameOf(k kind, m *Message, causes []Cause, now time.Duration) frame {
 	f := frame{kind: k, count: uint64(len(m.Channel)), channel: m.Channel, text: m.Text}
 	if f.causes = appendCauses(nil, causes, now); f.causes != nil {
@@ -69,13 +69,13 @@ func frameOf(k kind, m *Message, causes []Cause, now time.Duration) frame {
 	return f
 }
 
-// message returns the message of a frame.
+// message converts the frame to a Message.
 func (f frame) message(now time.Duration) Message {
 	return Message{Channel: f.channel, Text: f.text, Shard: f.flags&sharded != 0, Place: f.place, After: f.after,
 		Stream: f.stream, Number: f.number, Causes: parseCauses(f.causes, now)}
 }
 
-// withoutHolding returns an encoded frame without the flag holding. It does not change b.
+// withoutHolding returns an encoded frame with the holding flag cleared. It does not modify b.
 func withoutHolding(b []byte) []byte {
 	if flags(b[1])&holding != 0 {
 		b = bytes.Clone(b)
@@ -117,7 +117,7 @@ func parsePlaces(b []byte) (places []Place) {
 	return places
 }
 
-// cutPlaces divides the text of a probe after its first list of places, which begins with their number.
+// cutPlaces splits a probe's text after its first list of places, which is prefixed with a count.
 func cutPlaces(text []byte) (places, rest []byte) {
 	if len(text) < 4 { // release 0.6.0 sends no text
 		return nil, nil

@@ -5,43 +5,43 @@ import (
 	"time"
 )
 
-// A Merger waits for a message as long as that can still come. The end of a wait never changes an order: the Merger
-// notes what it has given up, and disconnects the subscribers that would get it late, or may lack it.
+// A Merger waits for a message for as long as it can still arrive. A timeout never reorders messages: the Merger
+// records what it has given up on, and disconnects the subscribers that would receive it late or might miss it.
 //
-// The first row that applies decides. All waits also end beyond mostWaitingBytes.
+// The first matching row applies. All waits also end when the Merger exceeds maxWaitingBytes.
 //
-//	a message awaits                                  at most   who is disconnected then
+//	a message waits for                               timeout      who is disconnected on timeout
 //
-//	a cause that waits in its own stream, or that     logTime   the subscribers of the cause, at its turn
-//	    follows a log's copy with such a cause
-//	a cause whose sender has an earlier entry that    logTime   the subscribers of the cause, if it still comes
-//	    is not yet the next one of the same log
-//	a cause whose sender is dead, or has brought      Patience  the subscribers of the cause, if it still comes
+//	a cause that is queued in its own stream, or that logTime      the cause's subscribers, when its turn comes
+//	    follows a log copy with such a cause
+//	a cause whose sender has an earlier entry that    logTime      the cause's subscribers, if it arrives later
+//	    is not yet next in the same log
+//	a cause whose sender is dead, or has delivered    WaitTimeout  the cause's subscribers, if it arrives later
 //	    nothing since the last wait for it
-//	any other cause                                   keptTime  likewise
-//	its write, which the local replica will apply     logTime   its own subscribers
-//	a historic predecessor that is not unsent         grace     the subscribers of the predecessor, if it still comes
-//	a predecessor that a log will bring               logTime   all subscribers, unless that is historic or expected
-//	a predecessor that no living peer has sent        Patience  likewise
-//	any other predecessor                             keptTime  likewise
-//	its write, in any other case                      keptTime  its own subscribers
+//	any other cause                                   keptTime     same as above
+//	its write, which the local replica will apply     logTime      its own subscribers
+//	a historic predecessor that is not unsent         grace        the predecessor's subscribers, if it arrives later
+//	a predecessor that a log will deliver             logTime      all subscribers, unless it is historic or expected
+//	a predecessor that no live peer has sent          WaitTimeout  same as above
+//	any other predecessor                             keptTime     same as above
+//	its write, in any other case                      keptTime     its own subscribers
 //
-// Only with reads local does a message await its write. Streams that await each other do so for Patience. The log's
-// copy of a message also awaits the copy in the stream for grace, or for keptTime if that is unsent.
+// A message waits for its write only with "reads local". Streams that wait for each other time out after WaitTimeout. A
+// log copy also waits for the stream copy, for grace, or for keptTime if the message is unsent.
 //
-// These words describe a message with a place:
+// These terms describe a message that has a place:
 //
-//	applied   this node's replica has run its write
-//	expected  its copy from a log waits here
-//	passed    it was pushed or given up, so a later copy costs its subscribers, unless it is settled
-//	settled   a later copy is ignored: a log has brought it, or no present subscriber can miss it
-//	historic  it is older than all subscribers: see start.go
-//	replayed  it was found to be historic, and stays so whatever happens to the clocks
-//	unsent    it is historic, but its living sender has yet to send it
+//	applied   this node's replica has applied its write
+//	expected  its log copy is waiting in the Merger
+//	passed    it was pushed or given up on, so a later copy disconnects its subscribers unless it is settled
+//	settled   later copies are ignored, because a log has delivered it or no current subscriber can miss it
+//	historic  it is older than all subscribers; see start.go
+//	replayed  it was found to be historic, and stays historic whatever happens to the clocks
+//	unsent    it is historic, but its sender is alive and has not sent it yet
 
 const (
-	// logTime limits the wait for a replica, because a log that has begun anew never brings its old messages. After the
-	// same time, a replica of Redis gives up its link.
+	// logTime limits the wait for a replica, because a log that has restarted from scratch never delivers its old
+	// messages. A Redis replica gives up on its link after the same time.
 	logTime = time.Minute
 
 	logTicks     = int(logTime / TickPeriod)
@@ -49,35 +49,37 @@ const (
 	patientTicks = int(Patience / TickPeriod)
 )
 
-// outOfPatience reports whether a message has waited long enough for those before it.
+// timedOut reports whether a message has waited long enough for the messages before it.
 func (g *Merger) outOfPatience(w *waiting) bool { return g.overdue(w, g.patience(w)) }
 
-// patience returns the number of ticks for which a message waits.
+// timeoutTicks returns how many ticks a message may wait.
 func (g *Merger) patience(w *waiting) int {
 	m := &w.Message
 	c, waits := g.awaitedCause(m)
 	switch {
-	case waits && g.followsStream(c): // the wait of that stream has its own end
+	case waits && g.followsStream(c): // that stream's wait has its own timeout
 		return logTicks
-	case waits && g.followsEntry(m, c): // and so has that of the log
+	case waits && g.followsEntry(m, c): // the log's wait has its own timeout
 		return logTicks
 	case waits && (!g.subscribers.Lives(c.Stream) || g.overtaken[c.Stream] > g.subscribers.Received(c.Stream)):
-		return patientTicks // its sender has died, or has brought nothing since the last wait for it has ended
+		return patientTicks // the sender is dead, or has delivered nothing since the last wait for it timed out
 	case waits:
 		return keptTicks
 	case !g.readable(m) && g.willApply(m.Place):
 		return logTicks
 	case g.lacksPredecessor(m) && g.historic(m.After) && g.readable(m) && !g.awaitsSender(m.After):
-		return graceTicks // the predecessor can only still arrive if clocks differ
+		return graceTicks // the predecessor can still arrive only if clocks are skewed
 	case g.lacksPredecessor(m) && g.Coming(m.After):
 		return logTicks
-	case g.lacksPredecessor(m) && g.overdue(w, patientTicks) && g.isGone(w): // the replicas have had time to relay it
+	// The replicas have had time to relay the predecessor.
+	case g.lacksPredecessor(m) && g.overdue(w, patientTicks) && g.isGone(w):
 		return patientTicks
 	}
 	return keptTicks
 }
 
-// followsStream reports whether a cause cannot pass, or be given up, before a message that waits in a stream.
+// followsStream reports whether a cause is blocked by a message that is waiting in a stream, so that it can neither
+// pass nor be given up on before that message.
 func (g *Merger) followsStream(c Cause) bool {
 	if g.streamWith(c) != nil {
 		return true
@@ -92,8 +94,8 @@ func (g *Merger) followsStream(c Cause) bool {
 	})
 }
 
-// followsEntry reports whether the sender of a message's cause has an earlier entry in the log of that message, which
-// waits behind the entry of another node. To give up the cause first would cost the subscribers of that earlier entry.
+// followsEntry reports whether the sender of cause c has an earlier entry in m's log that is waiting behind another
+// node's entry. Giving up on the cause first would disconnect the subscribers of that earlier entry.
 func (g *Merger) followsEntry(m *Message, c Cause) bool {
 	if !m.placed() {
 		return false
@@ -103,7 +105,7 @@ func (g *Merger) followsEntry(m *Message, c Cause) bool {
 	return slices.IndexFunc(earlier, func(e *waiting) bool { return e.Stream == c.Stream && e.Number < c.Number }) > 0
 }
 
-// isGone reports whether the peers have confirmed that no stream has the predecessor of a message. It asks them once.
+// isGone reports whether the peers have confirmed that no stream has w's predecessor. The first call asks them.
 func (g *Merger) isGone(w *waiting) bool {
 	if w.asked == 0 {
 		w.asked = g.subscribers.Ask()
@@ -111,14 +113,14 @@ func (g *Merger) isGone(w *waiting) bool {
 	return g.subscribers.Drained(w.asked)
 }
 
-// giveUpCause makes one step towards the end of a wait for a cause that has taken too long, if there is such a wait.
+// giveUpCause takes one step toward ending a timed-out wait for a cause. It returns false if there is no such wait.
 func (g *Merger) giveUpCause() bool {
 	for _, s := range g.streams {
 		if g.giveUpCauseOf(s.waiting[0]) {
 			return true
 		}
 	}
-	for i := 0; i < len(g.logs); i++ { // the list may grow meanwhile
+	for i := 0; i < len(g.logs); i++ { // the list may grow during the loop
 		if l := g.logs[i]; len(l.expected) > 0 && g.giveUpCauseOf(l.expected[0]) {
 			return true
 		}
@@ -132,16 +134,16 @@ func (g *Merger) giveUpCauseOf(w *waiting) bool {
 		return false
 	}
 	g.gaveUp = g.subscribers.Now()
-	if l := g.proposedBefore(c); l != nil { // it may be the cause, and would cost its subscribers afterwards
+	if l := g.proposedBefore(c); l != nil { // it may be the cause; passing it later would drop its subscribers
 		g.passExpected(l)
-	} else { // the cause shows its channel if it still comes, so nobody is disconnected yet
+	} else { // don't disconnect anyone yet: if the cause still arrives, it reveals its channel
 		g.overtake(&Message{Causes: []Cause{c}})
 	}
 	return true
 }
 
-// proposedBefore returns the log whose next message has the earliest entry among those that the sender of a cause has
-// proposed before it, or nil.
+// proposedBefore looks at the next message of each log, and returns the log in which it is the earliest that c's sender
+// proposed before c. It returns nil if there is none.
 func (g *Merger) proposedBefore(c Cause) (first *logOrder) {
 	for i := 0; i < len(g.logs); i++ {
 		l := g.logs[i]
@@ -155,7 +157,7 @@ func (g *Merger) proposedBefore(c Cause) (first *logOrder) {
 	return first
 }
 
-// willApply reports whether this node's replica has yet to reach a place.
+// willApply reports whether this node has a replica that has yet to reach p.
 func (g *Merger) willApply(p Place) bool {
 	return g.log(p.Shard).applied.before(p) && g.subscribers.Replicates(p.Shard)
 }
@@ -164,7 +166,7 @@ func (g *Merger) overdue(w *waiting, ticks int) bool {
 	return g.ticks-w.since >= ticks || g.bytes > mostWaitingBytes
 }
 
-// overtake gives up the causes of a message that have not passed. If one comes later, its subscribers are disconnected.
+// overtake gives up on m's causes that have not passed. If one arrives later, its subscribers are disconnected.
 func (g *Merger) overtake(m *Message) {
 	for _, c := range g.causesOf(m) {
 		if g.streamWith(c) == nil && !g.lacks(c) || g.precedesStream(m, c.Stream) {
@@ -177,7 +179,7 @@ func (g *Merger) overtake(m *Message) {
 	}
 }
 
-// giveUpBefore publishes the log's copies that precede a message, and gives up all else that it waits for.
+// giveUpBefore publishes the log copies that precede m, and gives up on everything else that m is waiting for.
 func (g *Merger) giveUpBefore(m *Message) {
 	if _, waits := g.awaitedCause(m); waits {
 		g.gaveUp = g.subscribers.Now()
@@ -195,13 +197,13 @@ func (g *Merger) giveUpBefore(m *Message) {
 	g.skipGap(m)
 }
 
-// skipGap gives up the predecessor of a message, if that has not passed.
+// skipGap gives up on m's predecessor, unless it has already passed.
 func (g *Merger) skipGap(m *Message) {
 	if !g.lacksPredecessor(m) {
 		return
 	}
 	l := g.log(m.After.Shard)
-	if !g.historic(m.After) { // no copy has shown its channel, so any subscriber may lack it
+	if !g.historic(m.After) { // its channel is unknown, so any subscriber may have missed it
 		g.subscribers.DropAll()
 		l.settled = m.After
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// NodeID names a member of the cluster.
+// NodeID identifies a cluster member.
 type NodeID = [20]byte
 
 // Message is a published message.
@@ -14,95 +14,95 @@ type Message struct {
 	Channel, Text []byte
 	Shard         bool // the channel is a shard channel
 
-	// Place is set if the message is an effect of a log entry. After is then the place of the message before it in that
-	// log, or in the log of the shard's parent. It is zero for the first one.
+	// Place is set if a log entry published the message. After is then the place of the previous message in that log or
+	// in the parent shard's log, or zero if this is the first message.
 	Place, After Place
 
-	// Stream is the one in which it travels, and Number is its number there. The copy from a log has the last number
-	// before its entry instead, or neither: see SetPast.
+	// Stream and Number identify the message within its sender's stream. In a log copy, Number is instead the last
+	// number sent before the entry, and both may be unset; see SetPast.
 	Stream, Number uint64
 	Causes         []Cause
 
-	// Sent is the earliest time at which its client can have continued, or else the time at which a log has brought it.
-	// It is zero for a message of this node that has no causes.
+	// Sent is the earliest time at which the publishing client could have continued or, for a log copy, the time at
+	// which the log delivered it. It is zero for a local message that has no causes.
 	Sent   time.Duration
-	logged bool // it comes from a log, and not from a stream
+	logged bool // this is a log copy
 }
 
 func (m *Message) placed() bool { return m.Place != Place{} }
 
-// MaxBytes is the greatest length of a channel and its text together that the links between nodes carry.
+// MaxBytes is the maximum combined length of a channel name and a message that can be sent between nodes.
 const MaxBytes = 64 << 20
 
 // Peer is another member, as this node sees it.
 type Peer struct {
 	ID    NodeID
-	Link  uint64 // differs for each new connection to it; 0: there is none
-	Heard bool   // it is connected and has sent a pulse lately, so publishers may wait for it
-	Dead  bool   // it has no link, and the failure detector, which also asks the other members, has given it up
+	Link  uint64 // identifies the current connection to the peer; 0 if there is none
+	Heard bool   // the peer is connected and sent a pulse recently, so publishers may wait for it
+	Dead  bool   // there is no link, and the failure detector, which also asks other members, considers it dead
 }
 
 // Audience describes the receivers of a node's messages.
 type Audience struct {
 	Self   NodeID
-	Peers  []Peer // the other members that know this protocol
-	Older  bool   // some member does not know it
+	Peers  []Peer // the other members that support this protocol
+	Older  bool   // some member does not support this protocol
 	Member bool   // this node is a member, so the others send their messages to it
 
-	Removed bool // the cluster has removed this node, so no message passes between the two
+	Removed bool // this node was removed from the cluster, so it exchanges no messages with it
 }
 
-// Equal reports whether two descriptions are the same.
+// Equal reports whether a and b are the same.
 func (a Audience) Equal(b Audience) bool {
 	return a.Self == b.Self && a.Older == b.Older && a.Member == b.Member && a.Removed == b.Removed &&
 		slices.Equal(a.Peers, b.Peers)
 }
 
-// Ports carry out the decisions of a Hub. They must call no methods of the Hub but Follow, and those that
-// Subscribers names.
+// Ports carries out a Hub's decisions. Its methods must not call back into the Hub, except for Follow and the methods
+// listed in Subscribers.
 type Ports interface {
-	// Send sends a frame, which never changes. Frames to one node may be lost, but usually keep their order.
+	// Send sends an immutable frame. Frames to one node may be lost, but usually arrive in order.
 	Send(to NodeID, frame []byte)
-	// Deliver passes a message to the subscribers of this node, and returns their number.
+	// Deliver passes a message to this node's subscribers, and returns how many there are.
 	Deliver(m Message) int
-	// Relayed takes a message of Hub.Relay.
+	// Relayed receives a message sent with Hub.Relay.
 	Relayed(m Message)
-	// Passed and Coming are those of the Merger.
+	// Passed and Coming call the Merger methods of the same names.
 	Passed(p Place) bool
 	Coming(p Place) bool
-	// Missed reports that messages of another node will never be delivered. It precedes all later ones. last has
-	// the last place in each shard among them.
+	// Missed reports that some messages from another node will never be delivered. It is called before any later
+	// message is delivered. last holds the last missed place in each shard.
 	Missed(last []Place)
-	// Follow calls Hub.Follow and then done, at the end of Merger.Await.
+	// Follow waits for causes with Merger.Await, and then calls Hub.Follow and done.
 	Follow(causes []Cause, done func())
 }
 
-// Hub sends and receives the Pub/Sub messages of one process. A connection between two nodes may break and lose
-// messages, while the subscribers stay connected and would never notice. So a Hub numbers its messages, repeats those
-// that a peer lacks, and reports a gap that it cannot close. All times count from the start of the process.
+// Hub sends and receives the Pub/Sub messages of one process. A connection between two nodes can break and lose
+// messages while subscribers stay connected and never notice. A Hub therefore numbers its messages, resends those that
+// a peer is missing, and reports any gap that it cannot fill. All times are relative to the start of the process.
 type Hub struct {
 	ports Ports
 	sender
-	sources []source // the most recently heard one comes last
+	sources []source // ordered from least to most recently heard
 }
 
-// source is the stream of another process.
+// source is the receiver's state for another process's stream.
 type source struct {
 	stream uint64
-	node   NodeID // the sender of its probes
-	number uint64 // of the last message that was delivered or given up
-	older  bool   // it began before this process, and nothing of it has been delivered or given up yet
+	node   NodeID // the node that sends the stream's probes
+	number uint64 // the last message that was delivered or skipped
+	older  bool   // the stream predates this process, and nothing has been delivered or skipped yet
 	clock  remoteClock
 }
 
-// mostSources limits the streams that a Hub remembers. It forgets the one that has been silent for longest, whose
-// process has probably ended.
+// maxSources limits the streams that a Hub remembers. At the limit, it forgets the stream that has been silent the
+// longest, whose process has probably exited.
 const mostSources = 1024
 
 // New returns a Hub without peers. stream is a random number.
 func New(stream uint64, ports Ports) *Hub { return &Hub{ports: ports, sender: sender{stream: stream}} }
 
-// Receive handles a frame of another Hub. It may keep the frame, and ignores one that it cannot read.
+// Receive handles a frame from another Hub. It may retain body, and it ignores malformed frames.
 func (h *Hub) Receive(from NodeID, body []byte, now time.Duration) {
 	f, ok := parse(body)
 	switch {
@@ -122,8 +122,8 @@ func (h *Hub) Receive(from NodeID, body []byte, now time.Duration) {
 	}
 }
 
-// Received returns the number of the last message of a stream that was delivered or given up. For the Hub's own stream,
-// that is the last one which it has sent.
+// Received returns the number of the last message in a stream that was delivered or skipped. For the Hub's own stream,
+// it returns the number of the last message sent.
 func (h *Hub) Received(stream uint64) uint64 {
 	if stream == h.stream {
 		return h.last
@@ -136,7 +136,7 @@ func (h *Hub) Received(stream uint64) uint64 {
 	return 0
 }
 
-// Lives reports whether a stream may belong to a running peer, so that its missing messages can still come.
+// Lives reports whether a stream may belong to a running peer, so that its missing messages can still arrive.
 func (h *Hub) Lives(stream uint64) bool {
 	known := slices.ContainsFunc(h.sources, func(s source) bool { return s.stream == stream })
 	return slices.ContainsFunc(h.receivers, func(r receiver) bool {
@@ -144,19 +144,19 @@ func (h *Hub) Lives(stream uint64) bool {
 	})
 }
 
-// Hears reports whether a stream is known to be that of a peer that does not count as dead.
+// Hears reports whether a stream is known to belong to a peer that is not considered dead.
 func (h *Hub) Hears(stream uint64) bool {
 	return slices.ContainsFunc(h.receivers, func(r receiver) bool { return !r.Dead && r.stream == stream })
 }
 
-// Ask lets the next ticks probe all peers until they have answered. It returns the argument for Drained.
+// Ask makes subsequent ticks probe every peer until it answers. It returns the argument for Drained.
 func (h *Hub) Ask(now time.Duration) time.Duration {
 	h.asked = now
 	return now
 }
 
-// Drained reports whether this node has all messages that the living peers had sent at a call of Ask. A node that takes
-// most members for dead cannot tell, because it may be cut off itself.
+// Drained reports whether this node has all messages that live peers had sent when Ask was called. It returns false if
+// a majority of the members appear dead, because this node may be the one that is partitioned.
 func (h *Hub) Drained(asked time.Duration) bool {
 	dead := 0
 	for _, r := range h.receivers {
@@ -201,15 +201,15 @@ func (h *Hub) receiveProbe(from NodeID, f frame, now time.Duration) {
 	}
 	last, gap := cutPlaces(f.text)
 	switch {
-	case s.older: // the process before this one may have delivered its messages to the same clients
+	case s.older: // the previous process may already have delivered these messages to the same clients
 		h.skip(s, f.number, last)
 	case s.number >= f.count:
 	case s.lacksOnly(gap, h.ports.Passed):
 		s.number = f.count
 	case s.lacksOnly(gap, func(p Place) bool { return h.ports.Passed(p) || h.ports.Coming(p) }):
-		return // the stream continues with the first probe after the logs have closed the gap
+		return // the stream resumes with the first probe after the logs have filled the gap
 	default:
-		h.skip(s, f.number, last) // no subscriber remains for the messages that could be repeated
+		h.skip(s, f.number, last) // no subscriber is left for the messages that could be resent
 	}
 	r := frame{kind: receipt, stream: f.stream, number: s.number, count: h.last, time: f.time}
 	if s.number < f.number {
@@ -218,8 +218,8 @@ func (h *Hub) receiveProbe(from NodeID, f frame, now time.Duration) {
 	h.ports.Send(from, r.encode())
 }
 
-// lacksOnly reports whether all messages that a stream cannot repeat have places, of which the last in each shard is
-// selected. gap is from Hub.gapOf.
+// lacksOnly reports whether all missing messages that the stream cannot resend have places, and selects accepts the
+// last such place in each shard. gap comes from Hub.gapOf.
 func (s *source) lacksOnly(gap []byte, selects func(Place) bool) bool {
 	if len(gap) < 8 || binary.LittleEndian.Uint64(gap) > s.number { // release 0.6.0 does not describe the gap
 		return false
@@ -227,7 +227,7 @@ func (s *source) lacksOnly(gap []byte, selects func(Place) bool) bool {
 	return !slices.ContainsFunc(parsePlaces(gap[8:]), func(p Place) bool { return !selects(p) })
 }
 
-// sourceOf returns the stream of a frame.
+// sourceOf returns the state of a frame's stream, creating it if necessary, and marks it as most recently heard.
 func (h *Hub) sourceOf(f frame, now time.Duration) *source {
 	i := len(h.sources) - 1
 	for i >= 0 && h.sources[i].stream != f.stream {
@@ -246,7 +246,7 @@ func (h *Hub) sourceOf(f frame, now time.Duration) *source {
 	return &h.sources[len(h.sources)-1]
 }
 
-// lastStreamOf returns the stream of a node that was heard last, or 0.
+// lastStreamOf returns a node's most recently heard stream, or 0.
 func (h *Hub) lastStreamOf(id NodeID) uint64 {
 	for _, s := range slices.Backward(h.sources) {
 		if s.node == id {
@@ -256,7 +256,7 @@ func (h *Hub) lastStreamOf(id NodeID) uint64 {
 	return 0
 }
 
-// skip gives up the messages of a stream up to a number. last has their last places, encoded.
+// skip gives up on a stream's messages up to number. last is the encoded list of their last places.
 func (h *Hub) skip(s *source, number uint64, last []byte) {
 	if s.older = false; number > s.number {
 		s.number = number

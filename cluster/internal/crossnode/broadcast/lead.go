@@ -2,18 +2,18 @@ package broadcast
 
 import "time"
 
-// This file guesses the order of a log's copy whose entry has no past: see past.go. It serves clusters below
-// level.Pasts, and entries between whose messages their proposer sends plain ones.
+// This file guesses the order of log copies whose entries have no past (see past.go). That is the case in clusters
+// below level.Pasts, and when the proposer sends plain messages between the messages of one entry.
 
-// Lead describes the messages that a subscriber has got from a log, ahead of their streams. A log does not name the
-// client of a write, so any message that was under way at that time may be an earlier one of the same client. The
-// zero value describes no message.
+// Lead summarizes the messages that a subscriber has received from a log ahead of their streams. A log doesn't record
+// which client made a write, so any message that was in flight at the time could be an earlier message from the same
+// client. The zero value describes no messages.
 type Lead struct {
-	applied time.Duration // Message.Sent of the last one
-	place   Place         // of the latest one
+	applied time.Duration // the latest Message.Sent among the messages
+	place   Place         // the place with the latest time
 }
 
-// Note adds a message of Subscribers.PushLogged, unless that has waited for its past.
+// Note adds a message passed to Subscribers.PushLogged. It ignores messages that have waited for their past.
 func (l *Lead) Note(m *Message) {
 	if m.hasPast() {
 		return
@@ -24,32 +24,33 @@ func (l *Lead) Note(m *Message) {
 	}
 }
 
-// Overtook reports whether the client of a message may have published it before one of these.
+// Overtook reports whether m's client may have published m before one of the messages in l.
 func (l *Lead) Overtook(m *Message) bool {
 	switch {
-	case m.placed() && m.Place.Shard == l.place.Shard: // the Merger keeps the order of one log
+	case m.placed() && m.Place.Shard == l.place.Shard: // the Merger preserves the order within one log
 		return false
-	case m.logged: // its replica is behind the other one. The writes that one stall has caught lie closer together
+	case m.logged: // its replica lags the other; writes delayed by a single stall are closer together than this
 		return m.Place.Time+grace.Milliseconds() < l.place.Time
 	}
 	return l.sentBefore(m)
 }
 
-// sentBefore reports whether a message of another node was under way when the last of these was applied. One tick
-// allows for the error of a remoteClock.
+// sentBefore reports whether m, a message from another node, was in flight when the last message in l was applied. It
+// allows one tick for remoteClock's error.
 func (l *Lead) sentBefore(m *Message) bool {
 	return l.applied > 0 && m.Sent > 0 && m.Sent < l.applied+TickPeriod
 }
 
-// dropAhead disconnects the subscribers of a message to which a log may have brought a later one of its client.
+// dropAhead disconnects m's subscribers if a log may have given them a later message from the same client.
 func (g *Merger) dropAhead(m *Message) {
 	if g.lead.sentBefore(m) && !g.isSettled(m) {
 		g.subscribers.DropAhead(*m)
 	}
 }
 
-// dropAheadOfStalled follows the push of a log's copy. If a stream has waited in vain for a cause, that copy may have
-// been the cause, but also a later message. So the waiting messages count as if they had arrived after it.
+// dropAheadOfStalled is called after a log copy is pushed. If a stream has timed out waiting for a cause, that copy may
+// have been the cause, but it may also have been a later message. The stream's waiting messages are therefore treated
+// as if they had arrived after it.
 func (g *Merger) dropAheadOfStalled() {
 	for _, s := range g.streams {
 		if _, waits := g.awaitedCause(&s.waiting[0].Message); !waits || !g.outOfPatience(s.waiting[0]) {
@@ -61,21 +62,21 @@ func (g *Merger) dropAheadOfStalled() {
 	}
 }
 
-// roundTrip measures the present connection to a peer. A remoteClock cannot see a delay that all frames have, but that
-// delay is part of each round trip.
+// roundTrip measures the round-trip time of the current connection to a peer. A remoteClock cannot detect a delay that
+// is common to all frames, but every round trip includes that delay.
 type roundTrip struct {
-	asked   time.Duration // the time of the first probe; 0: there was none
-	fastest time.Duration // 0: no receipt has arrived
+	asked   time.Duration // when the first probe was sent; 0 if none was
+	fastest time.Duration // 0 until a receipt arrives
 }
 
-// note takes the time of a frame, and that of the arrival of its receipt.
+// note records a frame's send time and the arrival time of its receipt.
 func (r *roundTrip) note(sent, now time.Duration) {
 	if took := max(1, now-sent); r.fastest == 0 || took < r.fastest {
 		r.fastest = took
 	}
 }
 
-// clockError returns by how much a remoteClock may be late, beyond the tick that a Lead allows for.
+// clockError returns how late a remoteClock may be, beyond the one tick that Lead allows for.
 func (r *roundTrip) clockError(now time.Duration) time.Duration {
 	delay := r.fastest
 	if delay == 0 && r.asked > 0 {
@@ -84,14 +85,14 @@ func (r *roundTrip) clockError(now time.Duration) time.Duration {
 	return max(0, delay-TickPeriod)
 }
 
-// remoteClock converts the times of another process to those of this one, by the fastest of its recent frames. Older
-// frames do not count, because clocks drift, and one may stand still with its computer.
+// remoteClock converts another process's times to local times, using the offset of its fastest recent frame. Older
+// frames are ignored, because clocks drift, and stop when their machine is suspended.
 type remoteClock struct {
-	ends             time.Duration // of the present period; 0: no frame has arrived
-	present, earlier time.Duration // least difference between the clocks, in this period and in the one before
+	ends             time.Duration // end of the current period; 0 until a frame arrives
+	present, earlier time.Duration // minimum clock offset in the current and the previous period
 }
 
-// note takes the time in a frame, and that of its arrival.
+// note records a frame's timestamp and its arrival time.
 func (c *remoteClock) note(sent, now time.Duration) {
 	switch difference := now - sent; {
 	case c.ends == 0:
@@ -103,12 +104,12 @@ func (c *remoteClock) note(sent, now time.Duration) {
 	}
 }
 
-// local returns the time at which a frame would have arrived without a delay. It is positive.
+// local returns the local time at which a frame would have arrived with no delay. The result is always positive.
 func (c *remoteClock) local(sent time.Duration) time.Duration {
 	return max(1, sent+min(c.present, c.earlier))
 }
 
-// lacksCause reports whether the first message of a stream still waits for a cause that has not arrived.
+// lacksCause reports whether a stream's first message is still waiting for a cause that has not arrived.
 func (g *Merger) lacksCause(s *stream) bool {
 	w := s.waiting[0]
 	c, waits := g.awaitedCause(&w.Message)

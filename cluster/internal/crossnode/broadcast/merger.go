@@ -8,117 +8,120 @@ import (
 	"time"
 )
 
-// Subscribers are those of this node, for a Merger. Their methods must not call the Merger.
+// Subscribers is a Merger's interface to this node's subscribers. Its methods must not call back into the Merger.
 type Subscribers interface {
-	// Push passes a message to its subscribers, and returns their number. Count only returns the number.
+	// Push delivers a message to its subscribers, and returns how many there are. Count only counts them.
 	Push(m Message) int
 	Count(m Message) int
 
-	// PushLogged is Push for a message from a log, and adds it to the Lead of its subscribers. DropAhead disconnects the
-	// subscribers of a message whose Lead has overtaken it.
+	// PushLogged is like Push for a log copy, and also adds the message to each subscriber's Lead. DropAhead
+	// disconnects those subscribers of m whose Lead has overtaken m.
 	PushLogged(m Message)
 	DropAhead(m Message)
 
-	// Drop disconnects the subscribers of a message that they cannot get in its order. DropAll disconnects all
-	// subscribers, because the channel of such a message is not known.
+	// Drop disconnects the subscribers of a message that cannot be delivered in order. DropAll disconnects all
+	// subscribers, and is used when that message's channel is unknown.
 	Drop(m Message)
 	DropAll()
 
-	// ReadLocally reports whether clients may read this node's replica of a shard even if it is behind.
+	// ReadLocally reports whether clients may read this node's replica of a shard even when it lags.
 	ReadLocally(shard uint32) bool
 
-	// Replicates reports whether this node has a replica of a shard, however far that is behind.
+	// Replicates reports whether this node has a replica of a shard, however far behind.
 	Replicates(shard uint32) bool
 
-	// These five methods are those of the Hub.
+	// These five methods call the Hub methods of the same names.
 	Ask() time.Duration
 	Drained(asked time.Duration) bool
 	Lives(stream uint64) bool
 	Hears(stream uint64) bool
 	Received(stream uint64) uint64
 
-	// None reports whether this node has no subscriber. Alone also requires that it has no link for relaying a message.
+	// None reports whether this node has no subscribers. Alone also requires that it has no link to relay messages
+	// over.
 	None() bool
 	Alone() bool
 
-	// Now returns the time of the cluster, in Unix milliseconds. Began returns that of the start or the last Reset. It
-	// counts back from the present, because a node learns the time of the cluster only after its start.
+	// Now returns the cluster time in Unix milliseconds. Began returns the cluster time of startup or of the last
+	// Reset. It is computed backward from Now, because a node learns the cluster time only after startup.
 	Now() int64
 	Began() int64
 }
 
-// Merger puts the messages of all nodes into one order for the subscribers of this node.
+// Merger puts the messages from all nodes into a single order for this node's subscribers.
 //
-// The message of a write travels in the stream of the node that has proposed the write, so it keeps its order with the
-// plain messages of its client. But the writes of one shard come from several nodes, whose streams overtake each other.
-// So such a message names its place in the log and that of its predecessor, and waits until the predecessor has passed.
-// Any message also waits for its causes.
+// A write's message travels in the stream of the node that proposed the write, so it stays in order with its client's
+// plain messages. But the writes to one shard come from several nodes, whose streams can overtake each other. Such a
+// message therefore carries its own place in the log and its predecessor's, and waits until the predecessor has passed.
+// Every message also waits for its causes.
 //
-// A stream may stall, or end with its node. So a log brings each such message a second time, and after a short grace
-// that copy is published as soon as the past of its entry has passed. For the end of all waits see giveup.go.
+// A stream can stall, or end when its node dies, so the log delivers each write's message a second time. After a short
+// grace period, this log copy is published as soon as its entry's past has passed. See giveup.go for all timeouts and
+// for terms such as "passed".
 type Merger struct {
 	subscribers Subscribers
-	streams     []*stream // that have waiting messages
+	streams     []*stream // only the streams that have waiting messages
 	logs        []*logOrder
 	callers     []caller
 	arrivals    uint64 // number of messages that have had to wait
-	ticks       int    // calls of Tick. Unlike a clock they stand still while the process does
-	bytes       int    // memory of the waiting and the expected messages
+	ticks       int    // number of calls to Tick; unlike a clock, it stops while the process is paused
+	bytes       int    // memory used by waiting and expected messages
 
-	// overtaken has the number of the last cause in each stream that was given up. It is emptied at mostSources.
+	// overtaken maps a stream to the number of its last cause that was given up on. It is cleared at maxSources
+	// entries.
 	overtaken map[uint64]uint64
-	gaveUp    int64 // when a wait for a cause last ended without it, in Unix milliseconds
-	lead      Lead  // of all subscribers together
+	gaveUp    int64 // when a wait for a cause last timed out, in Unix milliseconds
+	lead      Lead  // the combined Lead of all subscribers
 }
 
-// stream has the waiting messages of one process, in their order.
+// stream holds one process's waiting messages, in order.
 type stream struct {
 	id      uint64
 	waiting []*waiting
 }
 
-// waiting is a message that has arrived too early, or the log's copy of one that is expected.
+// waiting is a message that arrived too early, or the log copy of an expected message.
 type waiting struct {
 	Message
-	text    string // replaces Text in the log's copy, which shares it with its event
+	text    string // replaces Text in a log copy, which shares the string with its event
 	arrival uint64
-	since   int           // Merger.ticks
-	asked   time.Duration // see Merger.isGone; 0: the peers have not been asked
+	since   int           // Merger.ticks when the wait began
+	asked   time.Duration // see Merger.isGone; 0 until the peers have been asked
 }
 
-// caller is a call of Await. Each client has one at most.
+// caller is a pending Await call. Each client has at most one.
 type caller struct {
 	*waiting
 	done func()
 }
 
-// logOrder is the state of the messages of one shard.
+// logOrder tracks the order of one shard's messages.
 type logOrder struct {
 	shard    uint32
-	passed   Place      // the last message that was pushed or given up; zero: none yet
-	settled  Place      // streams need not bring this message or earlier ones any more
+	passed   Place      // the last message that was pushed or given up on; zero if none
+	settled  Place      // stream copies of this and earlier messages are no longer needed
 	applied  Place      // the last message that this node's replica has applied
 	replayed Place      // the last message that was found to be historic
-	rewound  Place      // the last message before the clock of the log was set back
-	waiting  []*waiting // by place
-	expected []*waiting // the log's copies of the messages that have not passed; by place
+	rewound  Place      // the last message before the log's clock was set back
+	waiting  []*waiting // stream copies, sorted by place
+	expected []*waiting // log copies of messages that have not passed, sorted by place
 }
 
 const (
-	// grace is the time that a healthy stream may need. After it, neither the log's copy of a message nor other streams
-	// wait for that stream.
+	// grace is the delay allowed for a healthy stream. After it, neither log copies nor other streams wait for that
+	// stream.
 	grace      = 200 * time.Millisecond
 	graceTicks = int(grace / TickPeriod)
 
-	// mostWaitingBytes limits the memory of a Merger. Beyond it all waits end.
+	// maxWaitingBytes limits a Merger's memory. Above it, all waits time out.
 	mostWaitingBytes = 64 << 20
-	waitingOverhead  = 192 // bytes of memory for a waiting message, beside its channel and text
+	waitingOverhead  = 192 // bytes of memory per waiting message, excluding its channel and text
 )
 
 // NewMerger returns an empty Merger.
 func NewMerger(subscribers Subscribers) *Merger { return &Merger{subscribers: subscribers} }
 
-// Add takes the next message of a stream, and returns the number of its subscribers. It keeps no memory of m.
+// Add accepts the next message of a stream, and returns its number of subscribers. It does not retain m's buffers.
 func (g *Merger) Add(m Message) int {
 	g.dropAhead(&m)
 	if len(g.streams) == 0 && len(g.callers) == 0 && g.ready(&m) {
@@ -136,7 +139,7 @@ func (g *Merger) Add(m Message) int {
 	return n
 }
 
-// Await calls done when some messages have passed, or after Patience. It may do so at once.
+// Await calls done once all causes have passed, or after WaitTimeout. done may be called synchronously.
 func (g *Merger) Await(causes []Cause, done func()) {
 	m := Message{Causes: causes}
 	if _, waits := g.awaitedCause(&m); !waits {
@@ -146,28 +149,29 @@ func (g *Merger) Await(causes []Cause, done func()) {
 	g.callers = append(g.callers, caller{g.keep(m), done})
 }
 
-// Applied notes that this node's replica has applied the write of a message. It follows Expect, or else the message
-// counts as one that a snapshot has skipped.
+// Applied records that this node's replica has applied the write of the message at p. Call Expect first; otherwise the
+// message is treated as one that a snapshot skipped.
 func (g *Merger) Applied(p Place) {
 	g.skipReplay(p)
 	l := g.log(p.Shard)
 	l.noteRewind(l.applied, p)
 	l.applied = p
-	// The log has not begun anew, so these only seem to be later because its clock was set back: see passExpected.
+	// The log has not restarted, so these copies only appear later because its clock was set back. See passExpected.
 	for l.passed.covers(p) && len(l.expected) > 0 && l.expected[0].Place.Index < p.Index {
 		g.popExpected(l)
 	}
 	g.advance()
 }
 
-// Expect takes the log's copy of a message that another node has to send. It keeps no memory of m.
+// Expect accepts the log copy of a message that another node is due to send. It does not retain m's buffers.
 func (g *Merger) Expect(m Message, text string) {
 	l := g.log(m.Place.Shard)
 	switch {
 	case g.discardReplay(&m): // a replay would repeat messages that clients got on earlier connections
-	case m.Place.Index < l.passed.Index && m.Place.Time <= g.subscribers.Began(): // likewise, after a clock was set back
-	case g.reaches(l.passed, m.Place), g.isSettled(&m): // its stream was faster
-	case l.expects(m.Place): // both the replica and the leader have brought it
+	// The message is also a replay, but a clock was set back.
+	case m.Place.Index < l.passed.Index && m.Place.Time <= g.subscribers.Began():
+	case g.reaches(l.passed, m.Place), g.isSettled(&m): // the stream copy arrived first
+	case l.expects(m.Place): // both the replica and the leader delivered it
 	default:
 		m.Text, m.logged = nil, true
 		w := g.keep(m)
@@ -177,10 +181,10 @@ func (g *Merger) Expect(m Message, text string) {
 	}
 }
 
-// Passed reports whether no subscriber waits for the message at a place, or for an earlier one of its shard.
+// Passed reports whether the message at p and all earlier ones in its shard have passed, so no subscriber awaits them.
 func (g *Merger) Passed(p Place) bool { return g.reaches(g.log(p.Shard).passed, p) }
 
-// Coming reports whether the message at a place has not passed yet, but will even without its stream.
+// Coming reports whether the message at p has not passed yet, but will do so even without its stream copy.
 func (g *Merger) Coming(p Place) bool {
 	return !g.Passed(p) && (g.log(p.Shard).expects(p) || g.willApply(p))
 }
@@ -190,17 +194,17 @@ func (l *logOrder) expects(p Place) bool {
 	return at > 0 && l.expected[at-1].Place == p
 }
 
-// Reset forgets all messages. Call it when all subscribers have been disconnected. missed has the last places that a
-// stream has skipped: their copies in a log must not follow the later messages of that stream.
+// Reset forgets all messages. Call it after all subscribers have been disconnected. missed holds the last places that a
+// stream skipped, whose log copies must not be delivered after that stream's later messages.
 func (g *Merger) Reset(missed ...Place) {
 	callers := g.callers
 	g.streams, g.callers, g.bytes = nil, nil, 0
 	for _, l := range g.logs {
-		if n := len(l.waiting); n > 0 { // their streams skip these, too
+		if n := len(l.waiting); n > 0 { // their streams skip these too
 			missed = append(slices.Clip(missed), l.waiting[n-1].Place)
 		}
 		*l = logOrder{shard: l.shard, applied: l.applied, rewound: l.rewound, settled: cmp.Or(l.passed, l.settled)}
-		if l.settled.before(l.applied) { // these writes precede each further subscription
+		if l.settled.before(l.applied) { // these writes precede any future subscription
 			l.settled = l.applied
 		}
 	}
@@ -217,13 +221,13 @@ func (g *Merger) Reset(missed ...Place) {
 // Busy reports whether the Merger needs another Tick.
 func (g *Merger) Busy() bool { return g.bytes > 0 }
 
-// Tick ends the waits that have taken too long. Call it every TickPeriod while the Merger is Busy.
+// Tick ends the waits that have timed out. Call it every TickPeriod while the Merger is Busy.
 func (g *Merger) Tick() {
 	g.ticks++
 	g.advance()
 }
 
-// advance passes all messages that need not wait any longer, and ends the calls of Await for them.
+// advance passes every message that no longer needs to wait, and completes the Await calls for them.
 func (g *Merger) advance() {
 	for g.Busy() && g.step() {
 	}
@@ -240,7 +244,7 @@ func (g *Merger) step() bool {
 	var next *stream
 	var circular bool
 	if len(g.streams) > 0 {
-		// Messages pass in the order of their arrival, because an application may publish at one node after another.
+		// Messages pass in arrival order, because an application may publish on one node and then on another.
 		if next, circular = g.nextStream(); g.firstIsReady(next) {
 			g.passFirst(next)
 			return true
@@ -255,7 +259,7 @@ func (g *Merger) step() bool {
 		g.giveUpBefore(&next.waiting[0].Message)
 		g.passFirst(next)
 	case other >= 0 && (due != nil || g.overdue(next.waiting[0], graceTicks)):
-		// A sick node must not hold back this stream. Nor may the log's copy overtake it, as they may share a client.
+		// A sick node must not block this stream. The log copy must not overtake it either, as they may share a client.
 		g.passFirst(g.streams[other])
 	case due != nil:
 		guessed := !due.expected[0].hasPast()
@@ -270,16 +274,16 @@ func (g *Merger) step() bool {
 
 func (g *Merger) firstIsReady(s *stream) bool { return g.ready(&s.waiting[0].Message) }
 
-// passFirst ends the wait of the first message of a stream.
+// passFirst dequeues and passes a stream's first message.
 func (g *Merger) passFirst(s *stream) {
 	w := s.waiting[0]
 	g.remove(s)
 	g.pass(&w.Message)
 }
 
-// dueLog returns the log whose first expected message has waited long enough for its stream, or nil.
+// dueLog returns the log whose first expected message has waited long enough for its stream copy, or nil.
 func (g *Merger) dueLog() (due *logOrder) {
-	for i := 0; i < len(g.logs); i++ { // the list may grow meanwhile
+	for i := 0; i < len(g.logs); i++ { // the list may grow during the loop
 		l := g.logs[i]
 		if len(l.expected) == 0 {
 			continue
@@ -287,8 +291,9 @@ func (g *Merger) dueLog() (due *logOrder) {
 		e := l.expected[0]
 		switch _, waits := g.awaitedCause(&e.Message); {
 		case waits, g.awaitsSender(e.Place):
-		case len(l.waiting) > 0 && e.Place.covers(l.waiting[0].Place): // a stream has brought it, or an earlier one
-		case g.lacksPredecessor(&e.Message) && !g.outOfPatience(e): // a stream may still bring what a snapshot skipped
+		case len(l.waiting) > 0 && e.Place.covers(l.waiting[0].Place): // a stream has this or an earlier message
+		// a stream may still deliver what a snapshot skipped
+		case g.lacksPredecessor(&e.Message) && !g.outOfPatience(e):
 		case due == nil || e.Place.Time < due.expected[0].Place.Time: // one client may have written to both shards
 			due = l
 		}
@@ -297,13 +302,13 @@ func (g *Merger) dueLog() (due *logOrder) {
 		return nil
 	}
 	if !due.expected[0].hasPast() && slices.ContainsFunc(g.streams, g.lacksCause) {
-		return nil // an earlier message of the same client may be in that stream
+		return nil // that stream may hold an earlier message from the same client
 	}
 	return due
 }
 
-// nextStream returns the stream with the oldest message, or else the one with the message that this one waits for.
-// circular reports that streams wait for each other.
+// nextStream returns the stream with the oldest message or, if that message is blocked, the stream that it is waiting
+// for. circular reports whether streams are waiting for each other.
 func (g *Merger) nextStream() (s *stream, circular bool) {
 	s = g.streams[0]
 	for _, other := range g.streams[1:] {
@@ -312,7 +317,7 @@ func (g *Merger) nextStream() (s *stream, circular bool) {
 		}
 	}
 	before := s
-	for range g.streams { // without a circle, the last step stays at its stream
+	for range g.streams { // without a cycle, the last iteration stays on the same stream
 		w := s.waiting[0]
 		before = s
 		if g.ready(&w.Message) {
@@ -324,15 +329,15 @@ func (g *Merger) nextStream() (s *stream, circular bool) {
 		}
 		first := g.log(w.Place.Shard).waiting[0]
 		if parent := g.log(w.After.Shard); g.lacksPredecessor(&w.Message) && len(parent.waiting) > 0 {
-			first = parent.waiting[0] // the same, except after a split
+			first = parent.waiting[0] // the same log, except after a split
 		}
 		s = g.streamOf(first.Stream)
 	}
 	return s, s != before
 }
 
-// awaitedCause returns a cause of a message that has not passed. A message need not wait for one from before this
-// process, because no subscriber here can miss that.
+// awaitedCause returns a cause of m that has not passed. m need not wait for the arrival of a cause that predates this
+// process, because no local subscriber can miss it.
 func (g *Merger) awaitedCause(m *Message) (_ Cause, waits bool) {
 	for _, c := range g.causesOf(m) {
 		if (g.streamWith(c) != nil || c.Noted >= 0 && g.lacks(c)) && !g.precedesStream(m, c.Stream) {
@@ -342,8 +347,8 @@ func (g *Merger) awaitedCause(m *Message) (_ Cause, waits bool) {
 	return Cause{}, false
 }
 
-// causesOf returns the causes of a message. A stream names all that its node had followed when it sent the message,
-// which may be long after the write. So the past of the entry replaces these, if the log's copy is here.
+// causesOf returns m's causes. A stream copy lists everything that its node was following when it was sent, which may
+// be long after the write. If the log copy has arrived, its entry's past is therefore used instead.
 func (g *Merger) causesOf(m *Message) []Cause {
 	if len(m.Causes) == 0 || !m.placed() || m.logged {
 		return m.Causes
@@ -355,9 +360,9 @@ func (g *Merger) causesOf(m *Message) []Cause {
 	return m.Causes
 }
 
-// precedesStream reports whether a log has a message before the first one that waits in a stream. Then the rest of that
-// stream was sent after the write of the message. Its sender has only followed that rest for other clients, before it
-// got to send the message, and both streams would wait for each other.
+// precedesStream reports whether m comes before the first waiting message of stream id in the same log. If so, the rest
+// of that stream was sent after m's write, and m's sender followed it only on behalf of other clients before it got to
+// send m. Waiting for it would deadlock the two streams.
 func (g *Merger) precedesStream(m *Message, id uint64) bool {
 	return m.placed() && slices.ContainsFunc(g.streams, func(s *stream) bool {
 		first := s.waiting[0]
@@ -365,7 +370,7 @@ func (g *Merger) precedesStream(m *Message, id uint64) bool {
 	})
 }
 
-// streamWith returns the stream in which a cause or an earlier message waits, or nil.
+// streamWith returns c's stream if c or an earlier message is waiting in it, or else nil.
 func (g *Merger) streamWith(c Cause) *stream {
 	for _, s := range g.streams {
 		if s.id == c.Stream && s.waiting[0].Number <= c.Number && g.overtaken[c.Stream] < c.Number {
@@ -375,7 +380,7 @@ func (g *Merger) streamWith(c Cause) *stream {
 	return nil
 }
 
-// lacks reports whether a cause has neither arrived nor been given up.
+// lacks reports whether a cause has neither arrived nor been given up on.
 func (g *Merger) lacks(c Cause) bool {
 	return g.subscribers.Received(c.Stream) < c.Number && g.overtaken[c.Stream] < c.Number
 }
@@ -386,14 +391,14 @@ func (g *Merger) ready(m *Message) bool {
 		return false // its client may have published the cause through another node
 	}
 	if !m.placed() {
-		return true // it has no write, so only its stream gives it an order
+		return true // a plain message is ordered only by its stream
 	}
 	l := g.log(m.Place.Shard)
 	precedes := func(list []*waiting) bool { return len(list) > 0 && list[0].Place.before(m.Place) }
 	if g.reaches(l.passed, m.Place) || g.reaches(l.settled, m.Place) {
-		return true // it will not be pushed, so a wait would only delay its stream
+		return true // it won't be pushed, so waiting would only delay its stream
 	}
-	// The lists show earlier messages even if the sender has not known its predecessor.
+	// The lists reveal earlier messages even if the sender didn't know the predecessor.
 	return !g.lacksPredecessor(m) && !precedes(l.expected) && !precedes(l.waiting) && g.readable(m)
 }
 
@@ -405,26 +410,26 @@ func (g *Merger) lacksPredecessor(m *Message) bool {
 	return !g.reaches(l.passed, m.After) && !g.reaches(l.settled, m.After)
 }
 
-// readable reports whether the clients of this node can read the write of a message.
+// readable reports whether this node's clients can already read the write that published m.
 func (g *Merger) readable(m *Message) bool {
 	return g.log(m.Place.Shard).applied.covers(m.Place) || !g.subscribers.ReadLocally(m.Place.Shard)
 }
 
-// isSettled reports whether a message has been published from its log, or its subscribers have been disconnected.
+// isSettled reports whether m has been published from its log, or its subscribers have been disconnected.
 func (g *Merger) isSettled(m *Message) bool {
 	return m.placed() && g.reaches(g.log(m.Place.Shard).settled, m.Place)
 }
 
-// pass pushes a message whose turn it is, and returns the number of its subscribers.
+// pass handles a message whose turn has come, and returns its number of subscribers.
 func (g *Merger) pass(m *Message) int {
 	if g.overtake(m); !m.placed() {
 		return g.push(m)
 	}
 	l := g.log(m.Place.Shard)
 	switch {
-	case g.reaches(l.settled, m.Place): // a push would double it, but its publisher still wants the number
+	case g.reaches(l.settled, m.Place): // a push would duplicate it, but its publisher still needs the count
 		return g.subscribers.Count(*m)
-	case g.reaches(l.passed, m.Place): // subscribers would take it for newer than the later write that they know
+	case g.reaches(l.passed, m.Place): // subscribers would mistake it for newer than a later write they have seen
 		g.subscribers.Drop(*m)
 		return 0
 	}
@@ -435,7 +440,7 @@ func (g *Merger) pass(m *Message) int {
 	return g.push(m)
 }
 
-// push passes a message to its subscribers, unless it has been overtaken or they could not read its write.
+// push delivers m to its subscribers. If m was overtaken or they cannot read its write, it disconnects them instead.
 func (g *Merger) push(m *Message) int {
 	if last, ok := g.overtaken[m.Stream]; ok && m.Number <= last || m.placed() && !g.readable(m) {
 		g.subscribers.Drop(*m)
@@ -444,18 +449,18 @@ func (g *Merger) push(m *Message) int {
 	return g.subscribers.Push(*m)
 }
 
-// passExpected publishes the log's copy of the first expected message of a shard.
+// passExpected publishes the log copy of a shard's first expected message.
 func (g *Merger) passExpected(l *logOrder) {
 	w := g.popExpected(l)
 	m := &w.Message
-	if g.reaches(l.passed, m.Place) { // it lies in a gap that was given up
+	if g.reaches(l.passed, m.Place) { // it is in a gap that was skipped
 		return
 	}
-	if g.skipReplay(m.Place) { // this node has learned the time of the cluster meanwhile
+	if g.skipReplay(m.Place) { // this node has learned the cluster time since the copy arrived
 		return
 	}
-	// Its index has passed, but its time is later. The log may have begun anew, or its clock was set back after this
-	// message, which a push would then double.
+	// Its index has passed, but its time is later. Either the log has restarted, or its clock was set back after this
+	// message, in which case a push would duplicate it.
 	if m.Place.Index < l.passed.Index {
 		g.subscribers.Drop(*m)
 		return
@@ -464,7 +469,7 @@ func (g *Merger) passExpected(l *logOrder) {
 	l.notePassed(m)
 	l.settled = m.Place
 	g.overtake(m)
-	// It may be a cause that was given up, and that a later message of its client has overtaken.
+	// It may be a cause that was given up on, and has since been overtaken by a later message from its client.
 	if m.Number < g.overtaken[m.Stream] || !m.hasPast() && m.Place.Time <= g.gaveUp {
 		g.subscribers.Drop(*m)
 		return
@@ -475,7 +480,7 @@ func (g *Merger) passExpected(l *logOrder) {
 	g.subscribers.PushLogged(*m)
 }
 
-// keep returns a copy of a message, and counts its memory.
+// keep returns a copy of m, and adds its size to the Merger's memory use.
 func (g *Merger) keep(m Message) *waiting {
 	m.Channel, m.Text = bytes.Clone(m.Channel), bytes.Clone(m.Text)
 	g.arrivals++
@@ -508,7 +513,7 @@ func (g *Merger) popExpected(l *logOrder) *waiting {
 	return w
 }
 
-// positionFor returns the index at which a place belongs in a sorted list.
+// positionFor returns the index at which p belongs in a sorted list, which is after any element with the same place.
 func positionFor(list []*waiting, p Place) int {
 	return sort.Search(len(list), func(i int) bool { return p.before(list[i].Place) })
 }
@@ -520,7 +525,7 @@ func withoutAt(list []*waiting, at int) []*waiting {
 	return list[1:]
 }
 
-// streamOf returns the stream with an id. If it has no waiting messages, the caller must add one.
+// streamOf returns the stream with the given ID, creating it if needed. The caller must add a message to a new stream.
 func (g *Merger) streamOf(id uint64) *stream {
 	at := slices.IndexFunc(g.streams, func(s *stream) bool { return s.id == id })
 	if at < 0 {

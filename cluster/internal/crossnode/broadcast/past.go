@@ -2,22 +2,23 @@ package broadcast
 
 import "time"
 
-// From level.Pasts on, an entry that may publish states its past: the messages that its proposer had sent or followed.
-// The log's copy of a message waits for these, as the copy in the stream does by its position. All of them were sent
-// before the entry was proposed, so none of them waits for the entry.
+// From level.Pasts on, an entry that may publish includes its causal past: the messages that its proposer had sent or
+// followed. A log copy waits for these messages, just as the stream copy does through its position in the stream. They
+// were all sent before the entry was proposed, so none of them can be waiting for the entry.
 //
-// A past has the form of a list of causes. The first one is no cause, but the last message of the proposer's stream.
+// A past is encoded as a list of causes. The first element is not a cause, but identifies the last message in the
+// proposer's stream.
 
 // Tail describes the last messages of a stream.
 type Tail struct {
-	Last uint64 // number of the last one
+	Last uint64 // number of the last message
 
-	// All messages after the one with the number other have places in this shard.
+	// Every message after number other has a place in this shard.
 	shard uint32
 	other uint64
 }
 
-// Add notes the next message.
+// Add records the stream's next message.
 func (t *Tail) Add(m *Message) {
 	switch t.Last++; {
 	case !m.placed():
@@ -27,8 +28,9 @@ func (t *Tail) Add(m *Message) {
 	}
 }
 
-// AppendPast appends the past of an entry for a shard. followed is the last result of Hub.Follow. The past omits the
-// last messages of the same shard, because the log orders these. So a stream with no others never delays that log.
+// AppendPast appends the past of an entry for a shard. followed is the latest result of Hub.Follow. The past omits
+// trailing messages from the same shard, because the log already orders them. A stream that contains only such messages
+// therefore never delays that log.
 func (t Tail) AppendPast(b []byte, stream uint64, shard uint32, followed []Cause, now time.Duration) []byte {
 	own := []Cause{{stream, t.Last, now}, {stream, t.Last, now}}
 	if shard == t.shard {
@@ -40,7 +42,7 @@ func (t Tail) AppendPast(b []byte, stream uint64, shard uint32, followed []Cause
 	return appendCauses(appendCauses(b, own, now), followed, now)
 }
 
-// SetPast gives the log's copy of a message the past of its entry, which may be empty.
+// SetPast attaches an entry's past, which may be empty, to a log copy.
 func (m *Message) SetPast(past []byte, now time.Duration) {
 	if len(past) >= causeBytes {
 		last := parseCause(past, now)
@@ -48,5 +50,5 @@ func (m *Message) SetPast(past []byte, now time.Duration) {
 	}
 }
 
-// hasPast reports whether the log's copy of a message has a past. For the others see lead.go.
+// hasPast reports whether a log copy has a past. See lead.go for copies that don't.
 func (m *Message) hasPast() bool { return m.Stream != 0 }

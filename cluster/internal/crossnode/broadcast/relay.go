@@ -2,12 +2,12 @@ package broadcast
 
 import "time"
 
-// recentBytes and keptTime limit the last messages of each peer's writes that a Hub can relay. If the peer dies, a node
-// that has no replica and lacks an earlier one disconnects its subscribers.
+// recentBytes and keptTime limit the recent write messages that a Hub keeps from each peer for relaying. If the peer
+// dies, a node that has no replica and is missing an older message disconnects its subscribers.
 const recentBytes = 64 << 10
 
-// Relay sends a message of a log that its own stream may not bring, for the peers without a replica. It is not
-// repeated: a peer that lacks it learns of the gap from the next message of the shard.
+// Relay sends a log copy whose stream copy may never arrive, for the benefit of peers without a replica. It is never
+// resent: a peer that misses it detects the gap from the shard's next message.
 func (h *Hub) Relay(m Message) {
 	f := frameOf(relay, &m, m.Causes, m.Sent)
 	f.stream, f.number = m.Stream, m.Number
@@ -17,13 +17,13 @@ func (h *Hub) Relay(m Message) {
 	}
 }
 
-// recentFrames has the last frames of a peer whose messages have a place.
+// recentFrames holds a peer's most recent messages that have a place.
 type recentFrames struct {
 	all   []kept
 	bytes int
 }
 
-// add keeps a frame that has just arrived, and forgets the oldest ones beyond recentBytes.
+// add stores a frame that has just arrived, and drops the oldest frames to stay within recentBytes.
 func (r *recentFrames) add(body []byte, now time.Duration) {
 	r.all = append(r.all, kept{body, now})
 	r.bytes += len(body) + keptOverhead
@@ -34,12 +34,12 @@ func (r *recentFrames) add(body []byte, now time.Duration) {
 	}
 }
 
-// relayRecent relays the last messages of a peer that has fallen silent. It may have died after it had reached the
-// replicas, which then publish nothing from their logs, but before it had reached the other nodes.
+// relayRecent relays the last messages of a peer that has gone silent. The peer may have died after reaching the
+// replicas, which then publish nothing from their logs, but before reaching the other nodes.
 func (h *Hub) relayRecent(r *receiver, now time.Duration) {
 	var tail Tail
 	for _, k := range r.recent.all {
-		f, _ := parse(k.frame) // Receive has checked it
+		f, _ := parse(k.frame) // Receive has already validated it
 		m := f.message(now)
 		if tail.Last != m.Number-1 {
 			tail = Tail{Last: m.Number - 1, other: m.Number - 1}

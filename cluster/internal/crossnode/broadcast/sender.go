@@ -8,41 +8,41 @@ import (
 )
 
 const (
-	// TickPeriod is the time between two calls of Hub.Tick while the Hub is Busy.
+	// TickPeriod is the interval between calls to Hub.Tick while the Hub is Busy.
 	TickPeriod = 50 * time.Millisecond
 
-	// Patience is the longest wait for receipts. A node that needs longer still gets all messages, but nobody waits for
-	// it until it answers in half this time, or has caught up.
+	// WaitTimeout is the longest wait for receipts. A node that takes longer is marked late. It still gets all
+	// messages, but nobody waits for it until it answers within half this time or catches up.
 	Patience = time.Second
 
-	// holdTime is the wait that the flag holding promises. It is shorter, because the first wait that lasts for Patience
-	// ends the later ones, too.
+	// holdTime is the wait that the holding flag promises. It is shorter than WaitTimeout, because the first wait to
+	// time out also ends the later ones.
 	holdTime = Patience / 2
 
-	// A sender can repeat messages within these limits. A node that lacks an older one disconnects its subscribers,
-	// unless a log has brought it.
+	// These limits bound the messages that a sender keeps for resending. A node that is missing an older message
+	// disconnects its subscribers, unless a log has delivered it.
 	keptBytes = 1 << 20
 	keptTime  = 10 * time.Second
 
-	keptOverhead = 48 // bytes of memory for a kept message, beside its frame
+	keptOverhead = 48 // bytes of memory per kept message, excluding its frame
 )
 
-// sender is the part of a Hub for its own stream.
+// sender is the part of a Hub that manages its own stream.
 type sender struct {
 	stream    uint64
 	last      uint64 // number of the last message
-	kept      []kept // the last messages, without a gap
-	bytes     int    // memory of kept
+	kept      []kept // the most recent messages, with no gaps
+	bytes     int    // memory used by kept
 	receivers []receiver
-	waits     []wait        // by number; each client has one at most
+	waits     []wait        // sorted by number; at most one per client
 	asked     time.Duration // see Hub.Ask
 
-	lastSent   []numberedPlace // the last message of each shard
-	lastPlain  uint64          // number of the last forgotten message without a place
+	lastSent   []numberedPlace // the last message sent for each shard
+	lastPlain  uint64          // number of the last forgotten plain message
 	lastPlaced []numberedPlace // the last forgotten message of each shard
 
-	causes    []Cause           // of the further messages
-	handovers []pendingHandover // each client has one at most
+	causes    []Cause           // attached to future messages
+	handovers []pendingHandover // at most one per client
 }
 
 type kept struct {
@@ -52,26 +52,26 @@ type kept struct {
 
 type numberedPlace struct {
 	Place
-	number uint64 // in the stream
+	number uint64 // sequence number in the stream
 }
 
-// receiver is the sender's knowledge about a peer.
+// receiver is what the sender knows about a peer.
 type receiver struct {
 	Peer
-	stream   uint64        // of its last probe, with which each connection begins; 0: none has come
-	number   uint64        // of the last message that it has confirmed
-	follows  uint64        // number of the last message that it has taken over
-	holds    uint64        // number of the last message with the flag holding on the present connection
-	greeted  bool          // it has sent a receipt since the present connection began
-	late     bool          // see Patience
-	repeated time.Duration // when messages were last repeated; receipts for earlier probes are out of date
-	answered time.Duration // the time of the last probe that it has answered
-	last     uint64        // number of its own last message at that answer
+	stream   uint64        // the peer's stream, from the probe that starts each connection; 0 if none yet
+	number   uint64        // the last message that the peer has acknowledged
+	follows  uint64        // the last message that the peer has taken over
+	holds    uint64        // the last message sent with the holding flag on the current connection
+	greeted  bool          // the peer has sent a receipt on the current connection
+	late     bool          // see WaitTimeout
+	repeated time.Duration // when messages were last resent; receipts for earlier probes are stale
+	answered time.Duration // the send time of the last probe that the peer has answered
+	last     uint64        // the number of the peer's own last message at that answer
 	trip     roundTrip
 	recent   recentFrames
 }
 
-// wait is a caller that waits until the peers have a message.
+// wait is a caller that is waiting for the peers to acknowledge a message.
 type wait struct {
 	number      uint64
 	until       time.Duration
@@ -89,7 +89,7 @@ func (h *Hub) SetPeers(peers []Peer) {
 			if known.Link != p.Link {
 				all[i].greeted, all[i].holds, all[i].trip = false, 0, roundTrip{}
 			}
-		} else { // its probe may have come before this node knew of it, and an idle peer sends no other
+		} else { // its probe may have arrived before we knew the peer, and an idle peer doesn't send another
 			all[i].stream = h.lastStreamOf(p.ID)
 		}
 		all[i].Peer = p
@@ -106,8 +106,8 @@ func (h *Hub) receiverOf(id NodeID) *receiver {
 	return &h.receivers[i]
 }
 
-// Publish sends a copy of a message to all peers. done may be nil. Otherwise it is called as by Await, with the number
-// of subscribers at the peers that have answered.
+// Publish sends a copy of m to all peers. If done is not nil, it is called as in Await, with the number of subscribers
+// on the peers that answered.
 func (h *Hub) Publish(m Message, now time.Duration, done func(subscribers int)) {
 	if h.last++; m.placed() {
 		h.lastSent = withLast(h.lastSent, numberedPlace{m.Place, h.last})
@@ -137,13 +137,14 @@ func (h *Hub) Publish(m Message, now time.Duration, done func(subscribers int)) 
 	}
 }
 
-// Await calls done when the peers that answer have all messages so far, or after Patience. It may do so at once.
+// Await calls done once all responsive peers have every message sent so far, or after WaitTimeout. done may be called
+// synchronously.
 func (h *Hub) Await(now time.Duration, done func(subscribers int)) {
 	h.waits = append(h.waits, wait{number: h.last, until: now + Patience, done: done})
 	h.endWaits()
 }
 
-// Flush is Await, but it also asks the peers for receipts unless the last message has done so.
+// Flush is like Await, but also asks the peers for receipts, unless the last message already did.
 func (h *Hub) Flush(now time.Duration, done func()) {
 	h.Await(now, func(int) { done() })
 	if len(h.kept) == 0 || !Awaited(h.kept[len(h.kept)-1].frame) {
@@ -161,7 +162,7 @@ func (h *Hub) forget(now time.Duration) {
 	}
 }
 
-// noteForgotten notes the oldest kept message for gapOf.
+// noteForgotten records, for gapOf, that the oldest kept message is being dropped.
 func (h *Hub) noteForgotten(body []byte) {
 	if flags(body[1])&placed == 0 {
 		h.lastPlain = h.forgotten() + 1
@@ -170,7 +171,7 @@ func (h *Hub) noteForgotten(body []byte) {
 	h.lastPlaced = withLast(h.lastPlaced, numberedPlace{parsePlace(body[headBytes:]), h.forgotten() + 1})
 }
 
-// withLast replaces the place of a shard in a list, or adds it.
+// withLast replaces the list's element for p's shard, or appends p if there is none.
 func withLast(list []numberedPlace, p numberedPlace) []numberedPlace {
 	if at := slices.IndexFunc(list, func(q numberedPlace) bool { return q.Shard == p.Shard }); at >= 0 {
 		list[at] = p
@@ -179,8 +180,8 @@ func withLast(list []numberedPlace, p numberedPlace) []numberedPlace {
 	return append(list, p)
 }
 
-// gapOf describes the forgotten messages that a peer has not confirmed: the number of the last plain one, and the last
-// place in each shard.
+// gapOf describes the forgotten messages that a peer has not acknowledged: the number of the last plain message, and
+// the last place in each shard.
 func (h *Hub) gapOf(r *receiver) []byte {
 	gap := binary.LittleEndian.AppendUint64(nil, h.lastPlain)
 	for _, p := range h.lastPlaced {
@@ -191,7 +192,7 @@ func (h *Hub) gapOf(r *receiver) []byte {
 	return gap
 }
 
-// forgotten returns the number of the last message that cannot be repeated.
+// forgotten returns the number of the last message that can no longer be resent.
 func (h *Hub) forgotten() uint64 { return h.last - uint64(len(h.kept)) }
 
 // Busy reports whether the Hub needs another Tick.
@@ -203,7 +204,7 @@ func (h *Hub) needsProbe(r receiver) bool {
 	return r.Link != 0 && (!r.greeted || r.number < h.last || r.answered < h.asked)
 }
 
-// Tick probes the peers that may lack messages, and ends the waits that have taken too long.
+// Tick probes the peers that may be missing messages, and ends the waits that have timed out.
 func (h *Hub) Tick(now time.Duration) {
 	h.forget(now)
 	overdue := uint64(0)
@@ -248,11 +249,11 @@ func (h *Hub) receiveReceipt(from NodeID, f frame, now time.Duration) {
 	r.late = r.late && r.number < h.last && now-f.time > Patience/2
 	if f.flags&lacking != 0 && f.time > r.repeated {
 		r.repeated = now
-		if r.number < h.forgotten() { // under load each probe is out of date when its receipt arrives
+		if r.number < h.forgotten() { // under load, every probe is stale by the time its receipt arrives
 			h.probe(r, now)
 		}
 		for _, k := range h.kept[max(r.number, h.forgotten())-h.forgotten():] {
-			h.ports.Send(from, withoutHolding(k.frame)) // the wait has ended with the connection
+			h.ports.Send(from, withoutHolding(k.frame)) // the wait ended when the connection broke
 		}
 	}
 	byNumber := func(w wait, n uint64) int { return cmp.Compare(w.number, n) }
@@ -263,7 +264,7 @@ func (h *Hub) receiveReceipt(from NodeID, f frame, now time.Duration) {
 	h.endWaits()
 }
 
-// endWaits ends the waits whose messages have reached all peers that answer in time.
+// endWaits completes the waits whose messages have reached all peers that answer on time.
 func (h *Hub) endWaits() {
 	reached := h.last
 	for _, r := range h.receivers {

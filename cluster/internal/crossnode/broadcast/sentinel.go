@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// sentinelEvents are the channels on which a Sentinel of Redis or Valkey reports, without their leading + or -.
+// sentinelEvents lists the channels on which Redis or Valkey Sentinel publishes events, without the leading + or -.
 var sentinelEvents = strings.Fields(`
 	config-update-from convert-to-slave dup-sentinel elected-leader failover-abort-no-good-slave
 	failover-abort-not-elected failover-abort-slave-timeout failover-detected failover-end failover-end-for-timeout
@@ -15,8 +15,8 @@ var sentinelEvents = strings.Fields(`
 	sentinel-address-update sentinel-invalid-addr set slave slave-reconf-done slave-reconf-inprog slave-reconf-sent
 	slave-reconf-sent-be slave-reconf-sent-timeout switch-master tilt try-failover vote-for-leader`)
 
-// OfSentinel reports whether clients of Sentinel take the messages of a channel for news about the servers. They send
-// their password to the addresses in such messages.
+// OfSentinel reports whether Sentinel clients interpret messages on a channel as topology updates. Such clients send
+// their password to the addresses in these messages.
 func OfSentinel(channel string) bool {
 	signed := strings.HasPrefix(channel, "+") || strings.HasPrefix(channel, "-")
 	return signed && slices.Contains(sentinelEvents, channel[1:])

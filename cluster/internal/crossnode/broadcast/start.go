@@ -1,17 +1,17 @@
 package broadcast
 
-// A log also brings the messages from before the start of its node, which clients have got on earlier connections.
-// This file tells these from the ones that the present subscribers need.
+// A log also delivers messages from before the node started, which clients already received on earlier connections.
+// This file distinguishes them from the messages that current subscribers need.
 
-// historic reports whether no subscriber can miss a message, because it is older than they are. Once a message of its
-// shard has passed, they would see the gap. Only if no fact is known does the time of its entry decide: a node that was
-// not running has no other way to tell when a dead one has published.
+// historic reports whether a message is older than all subscribers, so that none of them can miss it. That no longer
+// holds once any message of its shard has passed, because they would see the gap. The entry's time is used only as a
+// last resort: a node that wasn't running has no other way to tell when a dead node published the message.
 func (g *Merger) historic(p Place) bool {
 	l := g.log(p.Shard)
 	return l.passed == Place{} && (g.reaches(l.replayed, p) || p.Time <= g.subscribers.Began())
 }
 
-// skipReplay reports whether nobody needs the log's copy of a message. That message then stays historic, whatever
+// skipReplay reports whether nobody needs the log copy of the message at p. If so, the message stays historic, whatever
 // happens to the clocks.
 func (g *Merger) skipReplay(p Place) bool {
 	l := g.log(p.Shard)
@@ -22,27 +22,27 @@ func (g *Merger) skipReplay(p Place) bool {
 	return skips
 }
 
-// discardReplay reports whether the Merger need not keep the log's copy of a message.
+// discardReplay reports whether the Merger can discard a log copy.
 func (g *Merger) discardReplay(m *Message) bool {
 	if !g.skipReplay(m.Place) {
 		return false
 	}
 	l := g.log(m.Place.Shard)
 	if g.subscribers.None() && m.hasPast() && !g.isSettled(m) && g.ready(m) {
-		l.settled = m.Place // its turn precedes each subscription, so a late copy in its stream reveals no gap
+		l.settled = m.Place // it precedes every subscription, so a late stream copy does not indicate a gap
 	}
-	return !g.unsent(m) && !g.awaitsSender(m.Place) // after an unsent message, subscribers need all further ones
+	return !g.unsent(m) && !g.awaitsSender(m.Place) // after an unsent message, subscribers need all later ones
 }
 
-// unsent reports whether a historic message can still come in its stream, because its write was committed or applied
-// late. Otherwise the first probe of that stream would have settled it. The log's copy must not replace it: a sender
-// omits the writes that it has got in a snapshot, and these may be of any age.
+// unsent reports whether a historic message can still arrive in its stream, because its write was committed or applied
+// late. Otherwise the stream's first probe would have settled it. The log copy must not be published instead, because a
+// sender omits the writes that it received in a snapshot, and those can be arbitrarily old.
 func (g *Merger) unsent(m *Message) bool {
 	return m.hasPast() && !g.isSettled(m) && g.historic(m.Place) && g.subscribers.Hears(m.Stream)
 }
 
-// awaitsSender reports whether the Merger waits for an unsent message at a place or before it. After keptTime, it
-// discards that message like any historic one.
+// awaitsSender reports whether the Merger is waiting for an unsent message at or before p. After keptTime, it discards
+// that message like any other historic one.
 func (g *Merger) awaitsSender(p Place) bool {
 	l := g.log(p.Shard)
 	if len(l.expected) == 0 {
