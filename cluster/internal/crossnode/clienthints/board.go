@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// Queue identifies the clients that compete for the same elements. If two keys have the same Queue, a client may yield
-// in vain.
+// Queue identifies the clients that compete for the same elements. It is a hash, so a collision between two keys may
+// make a client yield unnecessarily.
 type Queue uint64
 
-// QueueOf returns the queue for a key. class is the type of the awaited value, and group is that of a consumer.
+// QueueOf returns the queue for a key. class is the type of the awaited value, and group is the consumer group, if any.
 func QueueOf(db int, class uint8, key, group []byte) Queue {
 	h := fnv.New64a()
 	h.Write([]byte{byte(db), byte(db >> 8), class, byte(len(key))})
@@ -22,22 +22,22 @@ func QueueOf(db int, class uint8, key, group []byte) Queue {
 	return Queue(h.Sum64())
 }
 
-// Ticket orders blocked clients, the oldest first. It is a Unix time in microseconds, but later than all tickets of
-// which its node has heard. So a slow clock gives no advantage.
+// Ticket orders blocked clients, oldest first. It is a Unix time in microseconds, raised above every ticket that the
+// issuing node has seen, so that a slow clock gives no advantage.
 type Ticket int64
 
 const (
-	// Patience is the time for which a client yields to the same client of another node: see Board.Distrust.
+	// YieldTimeout is how long a client yields to any one client on another node. See Board.Distrust.
 	Patience = 300 * time.Millisecond
 
 	distrustTime = 2 * time.Second
-	silentTime   = time.Second // after which the tickets of a silent node are dropped
-	askAgainTime = time.Second // between two requests for all tickets of a node
+	silentTime   = time.Second // a node's tickets are dropped after this much silence
+	askAgainTime = time.Second // minimum interval between requests for all of a node's tickets
 
-	sharedRest = time.Millisecond // see Board.Rest
+	sharedRest = time.Millisecond // see Board.FlushInterval
 	loneRest   = 10 * time.Millisecond
 
-	// mostPlaces limits the pairs of a client and a key that a node announces. Other nodes do not yield to further ones.
+	// maxPlaces limits the (client, key) pairs that a node announces. Other nodes don't yield to unannounced clients.
 	mostPlaces = 16 << 10
 	placeBytes = 8 + 8
 )
@@ -48,41 +48,41 @@ type place struct {
 }
 
 // Board keeps BLPOP and other blocking commands fair across the nodes of a replicated cluster. Redis serves the client
-// that has waited longest, but each node knows only its own clients, so those of the fastest node would always win.
-// Therefore the nodes announce a Ticket for each blocked client, and a client yields to older ones elsewhere. A Board
-// has the tickets of all nodes' blocked clients, as far as one node knows them.
+// that has waited longest, but each node knows only its own clients, so the fastest node's clients would always win. To
+// prevent this, nodes announce a Ticket for each blocked client, and a client yields to older clients on other nodes. A
+// Board is one node's view of all these tickets.
 type Board struct {
 	links  Links
 	latest Ticket
 
 	own     map[place]bool
-	changes []byte // since the last frame
-	number  uint64 // of that frame
+	changes []byte // encoded changes since the last frame
+	number  uint64 // sequence number of the last frame
 
 	others []*other
 }
 
-// other is another node that has blocked clients, or has had some lately.
+// other is another node that has blocked clients, or had some recently.
 type other struct {
 	id      NodeID
-	queues  map[Queue][]Ticket // in ascending order; nil: a frame is missing
-	number  uint64             // of its last frame
+	queues  map[Queue][]Ticket // in ascending order; nil after a missed frame
+	number  uint64             // sequence number of its last frame
 	heard   time.Duration
-	askFrom time.Duration // the earliest time of the next request for all tickets
+	askFrom time.Duration // the earliest time at which we may request all of its tickets again
 }
 
-// NewBoard returns the board of one node. random tells its frames from those of the node's earlier processes.
+// NewBoard returns an empty Board. random distinguishes its frames from those of the node's earlier processes.
 func NewBoard(links Links, random uint64) *Board {
 	return &Board{links: links, own: map[place]bool{}, number: random}
 }
 
-// Draw returns the ticket for a client that blocks now.
+// Draw returns the ticket for a client that is about to block.
 func (b *Board) Draw(unixMicros int64) Ticket {
 	b.latest = max(b.latest+1, Ticket(unixMicros))
 	return b.latest
 }
 
-// Join notes that a client of this node waits in a queue. Flush announces it.
+// Join records that a local client is waiting in a queue. The next Flush announces it.
 func (b *Board) Join(q Queue, t Ticket) {
 	p := place{q, t}
 	if len(b.own) < mostPlaces && !b.own[p] {
@@ -91,7 +91,7 @@ func (b *Board) Join(q Queue, t Ticket) {
 	}
 }
 
-// Leave reverses Join.
+// Leave undoes Join.
 func (b *Board) Leave(q Queue, t Ticket) {
 	if b.own[place{q, t}] {
 		delete(b.own, place{q, t})
@@ -103,8 +103,8 @@ func (p place) appendTo(dst []byte) []byte {
 	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(dst, uint64(p.queue)), uint64(p.ticket))
 }
 
-// Flush sends the changes since its last call. If all tickets take no more room, it sends these instead. So the first
-// client of a node needs no request.
+// Flush sends the changes since the last call, or the full list of tickets if that is no larger. As a result, peers
+// learn of a node's first blocked client without having to request the list.
 func (b *Board) Flush() {
 	b.number++
 	frame := newFrame(changesFrame, b.number, b.changes)
@@ -117,8 +117,8 @@ func (b *Board) Flush() {
 	}
 }
 
-// Rest returns the least time between two calls of Flush, so that busy workers share a frame. It is longer while no
-// other node has blocked clients that could yield. Hear may shorten it.
+// FlushInterval returns the minimum time between calls to Flush, which lets busy workers share a frame. It is longer
+// while no other node has blocked clients that could yield, so Receive may shorten it.
 func (b *Board) Rest() time.Duration {
 	if len(b.others) == 0 {
 		return loneRest
@@ -126,7 +126,7 @@ func (b *Board) Rest() time.Duration {
 	return sharedRest
 }
 
-// all returns the frame with all tickets. It may anticipate changes, because a repeated change has no effect.
+// all returns a frame with all local tickets. It may include unflushed changes, because changes are idempotent.
 func (b *Board) all() []byte {
 	frame := newFrame(allFrame, b.number, nil)
 	byAge := func(p, q place) int { return cmp.Or(cmp.Compare(p.ticket, q.ticket), cmp.Compare(p.queue, q.queue)) }
@@ -136,7 +136,7 @@ func (b *Board) all() []byte {
 	return frame
 }
 
-// Tick shows the other nodes that the clients of this one still wait, and forgets silent nodes.
+// Tick sends a heartbeat while local clients are blocked, and forgets silent nodes.
 func (b *Board) Tick(now time.Duration) {
 	if len(b.own) > 0 {
 		b.Flush()
@@ -147,7 +147,7 @@ func (b *Board) Tick(now time.Duration) {
 // Idle reports whether the board needs no Tick.
 func (b *Board) Idle() bool { return len(b.own) == 0 && len(b.others) == 0 }
 
-// Hear takes any frame of another node.
+// Receive handles a frame from another node. It ignores frames that are not meant for a Board.
 func (b *Board) Hear(from NodeID, frame []byte, now time.Duration) {
 	k, number, body := parse(frame)
 	if k == missedFrame {
@@ -182,7 +182,7 @@ func (b *Board) other(id NodeID) *other {
 	return b.others[i]
 }
 
-// change adds a ticket to a queue, or removes a negative one.
+// change adds ticket t to a queue, or removes -t if t is negative.
 func (o *other) change(q Queue, t Ticket) {
 	tickets := o.queues[q]
 	i, found := slices.BinarySearch(tickets, max(t, -t))
@@ -196,7 +196,7 @@ func (o *other) change(q Queue, t Ticket) {
 	}
 }
 
-// Ahead returns the number of other nodes' clients in a queue that are older than a ticket, and the oldest ticket.
+// Ahead returns how many clients on other nodes are ahead of ticket t in a queue, and the oldest ticket.
 func (b *Board) Ahead(q Queue, t Ticket) (clients int, oldest Ticket) {
 	oldest = t
 	for _, o := range b.others {
@@ -208,8 +208,9 @@ func (b *Board) Ahead(q Queue, t Ticket) (clients int, oldest Ticket) {
 	return clients, oldest
 }
 
-// Distrust drops the tickets of a node whose oldest client in a queue does not take its element: the node may be dead
-// or far behind. If it is alive, the board asks for them again after distrustTime.
+// Distrust drops the tickets of the node that holds the oldest ticket in a queue. Call it when that client fails to
+// take its element, since the node may be dead or far behind. If the node is alive, the board requests its tickets
+// again after distrustTime.
 func (b *Board) Distrust(q Queue, oldest Ticket, now time.Duration) {
 	for _, o := range b.others {
 		if slices.Contains(o.queues[q], oldest) {

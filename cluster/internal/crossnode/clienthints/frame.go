@@ -8,17 +8,17 @@ import (
 // NodeID identifies a member.
 type NodeID = [20]byte
 
-// Links carry frames to the other members, in order. They may lose some.
+// Links carries frames to the other members. Frames arrive in order, but may be lost.
 type Links interface {
 	// Peers returns the other members that understand hints.
 	Peers() []NodeID
-	// Holders returns those of them that have a replica of the shard with a hash slot.
+	// Holders returns the peers that have a replica of the shard that owns a hash slot.
 	Holders(slot int) []NodeID
-	// Send sends a frame, which nobody changes afterwards.
+	// Send sends a frame, which must not be modified afterwards.
 	Send(to NodeID, frame []byte)
 }
 
-// Period is the time between two calls of Reads.Send, and of Board.Tick.
+// Period is the interval between calls to Reads.Send, and between calls to Board.Tick.
 const Period = 100 * time.Millisecond
 
 type kind byte
@@ -48,7 +48,7 @@ func parse(frame []byte) (k kind, number uint64, body []byte) {
 	return kind(frame[0]), binary.LittleEndian.Uint64(frame[1:]), frame[headBytes:]
 }
 
-// OfReads reports whether a frame is for Reads. All others are for a Recall or a Board.
+// IsForReads reports whether a frame is for Reads. All other frames are for a Recall or a Board.
 func OfReads(frame []byte) bool {
 	k, _, _ := parse(frame)
 	return k == readsFrame || k == receiptFrame

@@ -7,31 +7,33 @@ import (
 )
 
 const (
-	// MostReadBytes limits the list of one Period: some 3,000 keys of 20 bytes. Other nodes miss further reads.
+	// MaxReadBytes limits the list of reads for one Period, to about 3,000 keys of 20 bytes. Further reads are not
+	// reported to other nodes.
 	MostReadBytes = 64 << 10
 
-	leastReadBytes = 8 << 10               // of each list that a node gets however slow its link is
-	mostDelay      = 25 * time.Millisecond // beyond the quickest receipt; a later one halves the next list
-	receiptTerm    = time.Second           // without any receipt for so long, a node gets the shortest lists
+	leastReadBytes = 8 << 10               // the size limit never drops below this, however slow the link
+	mostDelay      = 25 * time.Millisecond // a round trip this much slower than the fastest halves the limit
+	receiptTerm    = time.Second           // after this long without a receipt, the limit is minReadBytes
 )
 
-// Reads sends lists of reads. They share a connection with the log, so they are cut when their receipts come late.
+// Reads exchanges lists of recently read keys. The lists share a connection with the log, so they are truncated when
+// their receipts (acknowledgments) arrive late.
 type Reads struct {
 	links Links
 	paces map[NodeID]pace
 }
 
-// pace is the state of the link to one node.
+// pace is the congestion control state of the link to one node.
 type pace struct {
-	bytes    int           // of the next list, at most
-	quickest time.Duration // round trip
-	heard    time.Duration // when the last receipt came
+	bytes    int           // size limit for the next list
+	quickest time.Duration // the fastest round trip so far
+	heard    time.Duration // when the last receipt arrived
 }
 
-// NewReads returns the sender and receiver of one node.
+// NewReads returns a Reads that sends and receives over links.
 func NewReads(links Links) *Reads { return &Reads{links: links, paces: map[NodeID]pace{}} }
 
-// Send sends each peer a copy of its list, or of the beginning.
+// Send sends each peer a copy of its list, truncated to the link's current limit.
 func (r *Reads) Send(lists map[NodeID][]byte, now time.Duration) {
 	peers := r.links.Peers()
 	maps.DeleteFunc(r.paces, func(id NodeID, _ pace) bool { return !slices.Contains(peers, id) })
@@ -47,7 +49,7 @@ func (r *Reads) Send(lists map[NodeID][]byte, now time.Duration) {
 	}
 }
 
-// Hear takes any frame of another node. It returns the list of reads, if the frame has one.
+// Receive handles a frame from another node, and returns its list of reads if it has one.
 func (r *Reads) Hear(from NodeID, frame []byte, now time.Duration) (list []byte) {
 	k, sent, body := parse(frame)
 	switch trip := now - time.Duration(sent); {

@@ -6,33 +6,34 @@ import (
 )
 
 const (
-	answerTerm   = 2 * time.Second // without an answer for so long, a Recall begins again with the next node
-	mostSilences = 10              // after so many terms it gives up, and the replica keeps the uses that it has
+	answerTerm   = 2 * time.Second // after this long without an answer, a Recall restarts with the next node
+	mostSilences = 10              // after this many timeouts it gives up, keeping what it has fetched
 
-	recallBytes = 2 * 8 // of a frame, between its head and its list
+	recallBytes = 2 * 8 // size of the fields between a frame's header and its list
 )
 
-// Recall fetches the last uses of a shard's keys for a replica that has started or has installed a snapshot. Its log
-// has no reads, so after a rolling restart no node would know which keys are in use. It asks one node for one list at
-// a time, and answers the questions of others once it has ended. The zero value has not begun.
+// Recall fetches the last-use times of a shard's keys for a replica that has just started or installed a snapshot.
+// Reads are not in the log, so without it no node would know which keys are hot after a rolling restart. A Recall
+// requests one list at a time from one node. Once it has ended, it answers requests from other nodes. The zero value
+// has not begun.
 type Recall struct {
 	begun, ended bool
-	since        time.Duration // when it has begun, or ended
+	since        time.Duration // when the recall began or ended
 
 	peer     NodeID
 	cursor   uint64
-	asking   bool          // a question is under way, or there is no node to ask
-	askedAt  time.Duration // the time of that question
-	index    uint64        // that the replica must have applied, or older writes would overwrite the uses
+	asking   bool          // a request is in flight, or there is no node to ask
+	askedAt  time.Duration // when that request was made
+	index    uint64        // the replica must apply this first, or older writes would overwrite the uses
 	refusals int
 	silences int
 }
 
-// Ended reports whether the recall needs no further call of Ask.
+// Ended reports whether the recall is over, so that Ask need not be called again.
 func (r *Recall) Ended() bool { return r.ended }
 
-// Ask sends the next question if it is due, and reports whether it has. slot is one of the shard, and applied is the
-// index of the replica's last entry.
+// Ask sends the next request if one is due, and reports whether it did. slot is any hash slot of the shard, and applied
+// is the replica's applied index.
 func (r *Recall) Ask(links Links, shard, slot int, applied uint64, now time.Duration) bool {
 	if !r.begun {
 		r.begun, r.since = true, now
@@ -45,7 +46,7 @@ func (r *Recall) Ask(links Links, shard, slot int, applied uint64, now time.Dura
 		r.cursor = 0
 	}
 	r.asking, r.askedAt = true, now
-	if r.cursor == 0 { // a cursor is valid at one node only
+	if r.cursor == 0 { // a cursor is valid only on the node that issued it
 		holders := links.Holders(slot)
 		if r.silences == mostSilences || r.refusals >= max(1, len(holders)) {
 			r.end(now)
@@ -64,14 +65,15 @@ func (r *Recall) end(now time.Duration) { *r = Recall{begun: true, ended: true, 
 // UseLister is cache.Space.AppendUses for one shard.
 type UseLister func(dst []byte, cursor uint64) (list []byte, next uint64)
 
-// Hear takes a frame for which OfRecall has named its shard. It answers a question, and returns the list of an answer.
+// Receive handles a frame that RecallShard has assigned to this shard. It answers a request, or returns the list
+// contained in an answer.
 func (r *Recall) Hear(links Links, from NodeID, frame []byte, applied uint64, now time.Duration,
 	uses UseLister) []byte {
 	k, shard, body := parse(frame)
 	cursor, number, list := binary.LittleEndian.Uint64(body), binary.LittleEndian.Uint64(body[8:]), body[recallBytes:]
 	if k == askUsesFrame {
 		answer := recallFrame(usesFrame, int(shard), 0, applied)
-		// Replicas that have begun together, as after a split, have nothing to tell each other.
+		// Replicas that started together, for example after a split, have nothing to tell each other.
 		if r.ended && now-r.since > time.Duration(number) {
 			answer, cursor = uses(answer, cursor)
 			binary.LittleEndian.PutUint64(answer[headBytes:], cursor)
@@ -103,7 +105,7 @@ func recallFrame(k kind, shard int, cursor, number uint64) []byte {
 	return binary.LittleEndian.AppendUint64(frame, number)
 }
 
-// OfRecall reports whether a frame is for the Recall of a shard.
+// RecallShard reports whether a frame is for a Recall, and if so, for which shard.
 func OfRecall(frame []byte) (shard int, ok bool) {
 	k, number, body := parse(frame)
 	return int(number), (k == askUsesFrame || k == usesFrame) && len(body) >= recallBytes
