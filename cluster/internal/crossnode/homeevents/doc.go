@@ -1,34 +1,38 @@
-// Package homeevents brings the keyspace events of the home to each node of a sharded cluster, once and in order.
+// Package homeevents delivers the home shard's keyspace events to every node of a sharded cluster, once and in order.
 //
-// All replicas of the home's shard derive the same events from its log, whose indexes continue after a split. So one
-// [Position] says which events a node has published, wherever they came from. A [Feed] is one node's end. It is a
-// core: its owner reports what the replica applies, passes in frames, and implements [Ports].
+// All replicas of the home shard derive the same events from its log, whose indexes continue across a split. A single
+// [Position] therefore records which events a node has published, regardless of where it got them. Each node has one
+// [Feed]. The Feed is a core: its owner reports what the local replica applies, passes in frames, and implements
+// [Ports].
 //
 // # Protocol
 //
-// A node publishes the events of its own replica, if that continues from the node's position. Otherwise it asks the
-// leader, or all peers if the leader is silent or lacks the events. Each replica keeps its last events for that.
+// A node publishes events from its own replica if the replica's history continues from the node's position. Otherwise
+// it asks the leader, or all peers if the leader is silent or doesn't have the events. Each replica keeps its recent
+// events in order to answer these requests.
 //
 //	node                            replica
 //	poll: after 7  -------------->
 //	               <--------------  answer: the events after 7 and through 9
-//	wait: after 9  -------------->  the answer follows the next event
+//	wait: after 9  -------------->  the answer is sent after the next event
 //
-// Questions and answers may be lost, repeated or late, because each answer states its range. Time only decides when a
-// node asks again. A node skips events, and disconnects their listeners, if no peer that it hears still has them.
+// Requests and answers may be lost, duplicated or delayed, because each answer states the range that it covers. Time
+// only determines when a node retries. If no reachable peer still has some events, the node skips them and disconnects
+// their listeners.
 //
-// A new process has no position. It takes that of a peer, or of its replica when that leads. So the replay of a log
-// publishes nothing. It disconnects only the listeners that are older than the last event before that position.
+// A new process has no position. It adopts a peer's position, or its own replica's once that replica is the leader, so
+// replaying a log publishes nothing. It disconnects only the listeners that subscribed before the last event preceding
+// that position.
 //
 // # Frame
 //
 //	| kind (1) | searching (1) | asked | floor | through | quiet | events |
 //	event: | position | database | name | key | fields |
 //
-// Numbers are unsigned varints, and each text begins with its length.
+// Numbers are unsigned varints, and strings are length-prefixed.
 //
 // # Design
 //
-// The leader could send events like published messages. But its last ones would be lost with it, and replicas would
-// receive what they have already.
+// The leader could broadcast events like Pub/Sub messages, but its last events would be lost if it crashed, and
+// replicas would receive events that they already have.
 package homeevents

@@ -5,54 +5,55 @@ import (
 	"time"
 )
 
-// NodeID names a member of the cluster.
+// NodeID identifies a cluster member.
 type NodeID = [20]byte
 
-// Cluster is what a member provides for the Feed of its node. Any goroutine may call it.
+// Cluster is the part of a cluster member that the node's Feed needs. It is safe for concurrent use.
 type Cluster interface {
-	// Send sends a frame to the Feed of another member. It may be lost.
+	// Send sends a frame to another member's Feed. The frame may be lost.
 	Send(to NodeID, frame []byte)
-	// Leader returns the last known leader of the home.
+	// Leader returns the last known leader of the home shard.
 	Leader() NodeID
-	// Knows reports whether a member knows this protocol.
+	// Knows reports whether a member supports this protocol.
 	Knows(id NodeID) bool
-	// Origin returns the origin of the branch to which a term belongs.
+	// Origin returns the starting position of the log branch that a Raft term belongs to.
 	Origin(term uint64) Position
 }
 
-// Ports carry out the decisions of a Feed. They must not call it.
+// Ports carries out a Feed's decisions. Its methods must not call back into the Feed.
 type Ports interface {
-	// Send and Leader are those of Cluster.
+	// Send and Leader are the same as in Cluster.
 	Send(to NodeID, frame []byte)
 	Leader() NodeID
-	// Peers returns the other members that know this protocol, and that this node hears.
+	// Peers returns the other members that support this protocol and that this node has heard from recently.
 	Peers() []NodeID
-	// Publish passes an event to the listeners of this node.
+	// Publish delivers an event to this node's listeners.
 	Publish(e Event)
-	// Missed reports that some events may never be published here. It precedes all later ones. None of them has
-	// happened within the time quiet, so a listener that has subscribed since then lacks nothing.
+	// Missed reports that some events may never be published on this node. It is called before any later event is
+	// published. All missed events are older than quiet, so a listener that subscribed more recently has missed
+	// nothing.
 	Missed(quiet time.Duration)
 	// Elapsed returns the age of the process.
 	Elapsed() time.Duration
 }
 
-// Feed decides which events of the home a node publishes, and where it gets them.
+// Feed decides which of the home shard's events a node publishes, and where it gets them.
 type Feed struct {
 	ports    Ports
-	position Position // the events up to here are published or given up
+	position Position // all events up to here have been published or skipped
 
-	own      history // it outlasts its replica, because the next replica may lack the events
-	applying bool    // the replica continues own
-	attached bool    // the replica continues position too, so the Feed needs no peer
+	own      history // the local replica's events; outlives the replica, whose successor may not have them
+	applying bool    // the replica is appending to own
+	attached bool    // the replica also continues from position, so no peer is needed
 
 	unanswered bool     // the leader has not answered since the last Tick
-	resume     Position // the latest end of a history that begins after position; 0: no gap is known
-	lacking    []NodeID // the peers that cannot continue position
+	resume     Position // the latest end of any history that starts after position; 0 if no gap is known
+	lacking    []NodeID // the peers that don't have the events after position
 
-	waiting []question // each peer has one at most, until the second Tick
+	waiting []question // at most one per peer; each expires at its second Tick
 }
 
-// question is that of a peer which waits for the next event.
+// question is a pending request from a peer that is waiting for the next event.
 type question struct {
 	from  NodeID
 	asked Position
@@ -62,30 +63,30 @@ type question struct {
 // New returns a Feed without a position.
 func New(ports Ports) *Feed { return &Feed{ports: ports} }
 
-// Begin reports that the replica will note all events after a position. blank says that there has been none before.
+// Begin reports that the replica will add every event after p. blank means that there were no earlier events.
 func (f *Feed) Begin(p Position, blank bool) {
 	f.own = history{floor: p, through: p, blank: blank, changed: f.ports.Elapsed()}
 	f.applying, f.attached = true, false
 	f.attach()
 }
 
-// Continue is Begin for a node whose listeners lack no earlier event.
+// Continue is like Begin, for a node whose listeners have not missed any earlier event.
 func (f *Feed) Continue(p Position, blank bool) {
 	f.advance(max(f.position, p))
 	f.Begin(p, blank)
 	f.answerWaiting()
 }
 
-// End reports that the replica was removed, or skips entries.
+// End reports that the replica was removed or is skipping entries.
 func (f *Feed) End() { f.applying, f.attached = false, false }
 
 // Applying reports whether the Feed is between Begin and End.
 func (f *Feed) Applying() bool { return f.applying }
 
-// Bytes returns the memory of the events that the Feed keeps for its peers.
+// Bytes returns the memory used by the events that the Feed keeps for its peers.
 func (f *Feed) Bytes() int { return f.own.bytes }
 
-// Add takes the next event of the replica.
+// Add records the replica's next event, and publishes it if the Feed is attached.
 func (f *Feed) Add(e Event) {
 	f.own.add(e, f.ports.Elapsed())
 	if f.attached && e.At > f.position {
@@ -93,7 +94,7 @@ func (f *Feed) Add(e Event) {
 	}
 }
 
-// Applied reports that the replica has added all events up to a position.
+// Applied reports that the replica has added all events up to p.
 func (f *Feed) Applied(p Position) {
 	f.own.through = p
 	if f.attached {
@@ -102,7 +103,7 @@ func (f *Feed) Applied(p Position) {
 	f.answerWaiting()
 }
 
-// Lead reports that the replica leads, so the entries after a position are no replay.
+// Lead reports that the replica is the leader, so the entries after p are new rather than replayed.
 func (f *Feed) Lead(p Position) {
 	switch {
 	case !f.applying || f.position != 0:
@@ -113,7 +114,7 @@ func (f *Feed) Lead(p Position) {
 	}
 }
 
-// Tick repeats the question of a Feed that needs its peers. Call it regularly.
+// Tick expires pending requests, and retries this Feed's request if it depends on its peers. Call it periodically.
 func (f *Feed) Tick() {
 	f.waiting = slices.DeleteFunc(f.waiting, func(q question) bool { return q.aged })
 	for i := range f.waiting {
@@ -123,7 +124,7 @@ func (f *Feed) Tick() {
 	f.unanswered = !f.attached
 }
 
-// Ask asks for the next events, unless the replica brings them. Call it when the leader or the replica has changed.
+// Ask requests the next events, unless the local replica supplies them. Call it when the leader or the replica changes.
 func (f *Feed) Ask() {
 	f.skipIfGone()
 	if f.attached {
@@ -138,13 +139,13 @@ func (f *Feed) Ask() {
 	}
 }
 
-// Receive handles a frame of another Feed. It ignores one that it cannot read.
+// Receive handles a frame from another Feed. It ignores malformed frames.
 func (f *Feed) Receive(from NodeID, body []byte) {
 	switch m, ok := parse(body); {
 	case !ok:
 	case m.kind == poll || m.kind == wait:
 		f.receiveQuestion(from, m)
-	case !f.attached && m.asked == f.position: // otherwise another answer was faster
+	case !f.attached && m.asked == f.position: // otherwise another answer arrived first
 		f.receiveAnswer(from, m)
 	}
 }
@@ -161,9 +162,9 @@ func (f *Feed) receiveQuestion(from NodeID, m frame) {
 	}
 }
 
-// answer returns the answer for a peer at a position, and reports whether it ends a wait.
+// answer builds the answer for a peer at position asked. news reports whether the answer ends the peer's wait.
 func (f *Feed) answer(asked Position) (a frame, news bool) {
-	if asked == 0 && (!f.attached || f.own.through < f.position) { // the peer would begin with old events
+	if asked == 0 && (!f.attached || f.own.through < f.position) { // the peer would start with stale events
 		return frame{kind: answer}, false
 	}
 	a = f.own.answer(asked)
@@ -205,7 +206,7 @@ func (f *Feed) receiveAnswer(from NodeID, m frame) {
 	f.askAgain(from)
 }
 
-// askAgain follows an answer that has advanced the position.
+// askAgain sends the next request after an answer has advanced the position.
 func (f *Feed) askAgain(from NodeID) {
 	if f.attached || f.resume != 0 {
 		f.Ask()
@@ -218,16 +219,16 @@ func (f *Feed) askAgain(from NodeID) {
 	}
 }
 
-// noteLacking notes that a peer has no entry to continue the position.
+// noteLacking records that a peer does not have the entry that follows our position.
 func (f *Feed) noteLacking(from NodeID, m frame) {
 	known := f.resume != 0
 	if m.floor > f.position {
 		f.resume = max(f.resume, m.floor, m.through)
 	}
-	if f.resume == 0 { // there is no gap, and the peer may still get the next entry
+	if f.resume == 0 { // there is no gap, and the peer may still receive the next entry
 		return
 	}
-	// An answer to a question from before the gap may be older than the entries that are missing.
+	// If the request was sent before we knew of the gap, its answer may predate the missing entries.
 	if m.searching && !slices.Contains(f.lacking, from) {
 		f.lacking = append(f.lacking, from)
 	}
@@ -236,17 +237,17 @@ func (f *Feed) noteLacking(from NodeID, m frame) {
 	}
 }
 
-// skipIfGone gives up the events of a gap if all peers lack them, and reports whether it has.
+// skipIfGone skips a gap if no peer has its events, and reports whether it did.
 func (f *Feed) skipIfGone() bool {
 	mayHave := func(id NodeID) bool { return !slices.Contains(f.lacking, id) }
 	if f.resume == 0 || slices.ContainsFunc(f.ports.Peers(), mayHave) {
 		return false
 	}
-	f.skip(max(f.resume, f.own.through), 0) // no listener remains for the events that are still kept
+	f.skip(max(f.resume, f.own.through), 0) // no listener is left for the events that are still kept
 	return true
 }
 
-// skip continues after a later position. For quiet see Ports.Missed.
+// skip jumps ahead to p. See Ports.Missed for the meaning of quiet.
 func (f *Feed) skip(p Position, quiet time.Duration) {
 	f.ports.Missed(quiet)
 	f.advance(p)
@@ -256,7 +257,7 @@ func (f *Feed) skip(p Position, quiet time.Duration) {
 
 func (f *Feed) advance(p Position) { f.position, f.resume, f.lacking = p, 0, nil }
 
-// attach changes over to the events of the replica, if these continue the position.
+// attach switches to the local replica's events if they continue from the position.
 func (f *Feed) attach() {
 	if !f.applying || f.position == 0 {
 		return

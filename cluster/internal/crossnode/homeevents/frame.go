@@ -8,19 +8,19 @@ import (
 type kind uint8
 
 const (
-	poll   kind = iota + 1 // asks for an answer at once
-	wait                   // asks for an answer as soon as there are events
-	answer                 // has the events after asked, unless floor is later
+	poll   kind = iota + 1 // requests an immediate answer
+	wait                   // requests an answer as soon as there are events
+	answer                 // carries the events after asked, unless floor is later
 )
 
-// frame is the decoded form of all kinds.
+// frame is a decoded frame of any kind.
 type frame struct {
 	kind      kind
-	searching bool          // the node that asks knows of a gap
-	asked     Position      // of the node that asks; 0: it has none
-	floor     Position      // the sender lacks the events up to here
-	through   Position      // the end of the answer; 0: the sender has no events to offer
-	quiet     time.Duration // for a node without a position: see Ports.Missed
+	searching bool          // the requester knows of a gap
+	asked     Position      // the requester's position, or 0 if it has none
+	floor     Position      // the sender doesn't have the events up to here
+	through   Position      // the end of the answer, or 0 if the sender has no events to offer
+	quiet     time.Duration // set for a requester without a position; see Ports.Missed
 	events    []Event
 }
 
@@ -43,7 +43,7 @@ func (f frame) encode() []byte {
 	return b
 }
 
-// parse reverses encode.
+// parse is the inverse of encode.
 func parse(b []byte) (f frame, ok bool) {
 	r := reader{rest: b}
 	f = frame{kind: kind(r.number()), searching: r.number() != 0}
@@ -56,7 +56,7 @@ func parse(b []byte) (f frame, ok bool) {
 	return f, !r.failed && f.kind >= poll && f.kind <= answer
 }
 
-// reader takes the fields of a frame. After a failure it returns zero values.
+// reader decodes the fields of a frame. After a failure, it returns zero values.
 type reader struct {
 	rest   []byte
 	failed bool

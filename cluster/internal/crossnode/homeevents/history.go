@@ -6,13 +6,14 @@ import (
 	"time"
 )
 
-// Position names an entry in the log of the home. Later entries have higher positions. 0 is no position.
+// Position identifies an entry in the home shard's log. Later entries have higher positions. 0 means no position.
 type Position uint64
 
-// indexBits suffice for five years of 100,000 entries per second. A log that exceeds them still has rising positions.
+// indexBits is enough for five years at 100,000 entries per second. Positions keep increasing even if a log exceeds it.
 const indexBits = 44
 
-// Origin returns the position before the first entry of a branch: see raft.BranchOf. Add an entry's index to it.
+// Origin returns the position before the first entry of a branch (see raft.BranchOf). An entry's position is the origin
+// plus its index.
 func Origin(branch uint32) Position { return Position(branch+1) << indexBits }
 
 // Event is a keyspace event: see cache.Event.
@@ -23,28 +24,28 @@ type Event struct {
 }
 
 const (
-	// historyBytes limits the events that a replica keeps. A node that lacks an older one disconnects its listeners.
+	// historyBytes limits the events that a replica keeps. A node that needs an older event disconnects its listeners.
 	historyBytes = 8 << 20
 
-	// answerBytes is the size after which an answer takes no further entry.
+	// answerBytes is the size at which an answer stops accepting further entries.
 	answerBytes = 1 << 20
 
-	eventOverhead = 64 // bytes of memory for an Event, beside its texts
+	eventOverhead = 64 // bytes of memory per Event, excluding its strings
 )
 
 func (e *Event) bytes() int { return eventOverhead + len(e.Key) + len(e.Fields) }
 
-// history has all events that a replica has noted after floor.
+// history holds all events that a replica has recorded after floor.
 type history struct {
 	floor   Position
-	through Position      // the entries up to here are complete; 0: there is no history
-	blank   bool          // there has been no event so far, not even before floor
-	changed time.Duration // the age of the process at the last event, or else at the beginning
+	through Position      // entries up to here are complete; 0 if there is no history
+	blank   bool          // there has never been an event, even before floor
+	changed time.Duration // the process age at the last event, or when the history began
 	events  []Event
 	bytes   int
 }
 
-// add appends an event, and forgets the oldest ones beyond historyBytes.
+// add appends an event, and drops the oldest events to stay within historyBytes.
 func (h *history) add(e Event, now time.Duration) {
 	h.blank, h.changed = false, now
 	h.events = append(h.events, e)
@@ -57,7 +58,7 @@ func (h *history) add(e Event, now time.Duration) {
 	}
 }
 
-// quiet returns a time for which there has been no event.
+// quiet returns a lower bound on the time since the last event.
 func (h *history) quiet(now time.Duration) time.Duration {
 	if h.blank {
 		return math.MaxInt64
@@ -65,12 +66,12 @@ func (h *history) quiet(now time.Duration) time.Duration {
 	return now - h.changed
 }
 
-// after returns the part of a sorted list that follows a position.
+// after returns the events that follow p. The list must be sorted.
 func after(events []Event, p Position) []Event {
 	return events[sort.Search(len(events), func(i int) bool { return events[i].At > p }):]
 }
 
-// answer returns the events after a position. It has only whole entries, so that another replica can continue it.
+// answer returns the events after asked. It never splits an entry, so another replica can continue where it ends.
 func (h *history) answer(asked Position) frame {
 	f := frame{kind: answer, asked: asked, floor: h.floor, through: h.through}
 	if asked < h.floor {
