@@ -7,28 +7,28 @@ import (
 	"duva/cluster/internal/sliceutil"
 )
 
-// Never is the floor of a node that has free memory: no key is cold enough to be evicted for it.
+// Never is the floor of a node that has free memory: no key is cold enough to be evicted on its behalf.
 const Never cache.Coldness = math.MaxUint64
 
-// reservePart makes a node keep a 64th of its limit free, so that warm shards can grow while cold ones make room.
+// reservePart makes a node keep 1/64 of its limit free, so that warm shards can grow while cold ones make room.
 const reservePart = 64
 
-// Need is the state of a shard, as a node that holds it knows it.
+// Need is what a node knows about the memory demand of a shard that it holds.
 type Need struct {
-	Cold  cache.Coldness // of the keys that its leader would evict; 0: it can evict none
-	Wants int64          // bytes by which its writes would make it grow
+	Cold  cache.Coldness // coldness of the keys that its leader would evict next; 0 if it can evict none
+	Wants int64          // bytes by which its writes would grow it
 }
 
-// Divide divides the memory of a node among its shards. It sets quotas[i] to the bytes by which the shard of needs[i] may grow, or must
-// shrink, and returns the floor: the least coldness of the keys that may be evicted for this node. The quotas add up to the free memory
-// at most.
+// Divide divides a node's memory among its shards. It sets quotas[i] to the number of bytes by which the shard of
+// needs[i] may grow or, if negative, must shrink. It returns the floor, which is the minimum coldness of keys that may
+// be evicted on this node's behalf. The quotas add up to at most the free memory.
 func Divide(limit, used int64, needs []Need, quotas []int64) (floor cache.Coldness) {
 	left, reserve := max(0, limit-used), limit/reservePart
 	spare := limit - used - reserve
 	var coldest cache.Coldness
 	for i, n := range needs {
 		coldest, spare, quotas[i] = max(coldest, n.Cold), spare-n.Wants, 0
-		if n.Wants <= left { // half of the room would be of no use to a large write
+		if n.Wants <= left { // all or nothing, because a partial quota is useless to a large write
 			quotas[i], left = n.Wants, left-n.Wants
 		}
 	}
@@ -39,9 +39,9 @@ func Divide(limit, used int64, needs []Need, quotas []int64) (floor cache.Coldne
 	floor = max(1, coldest.Floor())
 	cold := func(n Need) bool { return n.Cold >= floor }
 	for i, n := range needs {
-		// The leader of the only shard evicts in any case, also if this node does not know its coldness yet.
+		// With only one shard, its leader always evicts, even if this node doesn't know its coldness yet.
 		if (cold(n) || len(needs) == 1) && quotas[i] < n.Wants {
-			// Its leader evicts what the quota lacks. Other shards pay only when it has no cold keys left.
+			// The leader evicts to cover the shortfall. Other shards pay only once it has no cold keys left.
 			quotas[i] = max(0, left-reserve)
 			left, spare = left-quotas[i], spare+n.Wants-quotas[i]
 		}
@@ -55,7 +55,7 @@ func Divide(limit, used int64, needs []Need, quotas []int64) (floor cache.Coldne
 	return floor
 }
 
-// spread adds equal parts of some bytes to the quotas of the chosen shards. It rounds down.
+// spread distributes bytes evenly over the quotas of the chosen shards, rounding down.
 func spread(bytes int64, needs []Need, quotas []int64, chosen func(Need) bool) {
 	n := int64(sliceutil.Count(needs, chosen))
 	if bytes < 0 {

@@ -2,17 +2,17 @@ package quota
 
 import "time"
 
-// lastingPeriod is longer than the way of a large entry through a log.
+// lastingPeriod is longer than a large entry takes to pass through a log.
 const lastingPeriod = time.Second
 
-// Lasting separates the memory that stays in use from a peak, for which no key should be evicted. The zero value is
-// ready.
+// Lasting is a sliding minimum that separates sustained memory use from a brief spike, which should not cause
+// evictions. The zero value is ready to use.
 type Lasting struct {
-	least [2]int64 // in the present period and in the one before
+	least [2]int64 // the minimums of the current and the previous period
 	end   time.Duration
 }
 
-// Note takes the bytes in use at a time, and returns their minimum over the last one or two periods.
+// Note records the bytes in use now, and returns the minimum over the last one or two periods.
 func (l *Lasting) Note(now time.Duration, bytes int64) int64 {
 	if now >= l.end {
 		l.least, l.end = [2]int64{bytes, l.least[0]}, now+lastingPeriod

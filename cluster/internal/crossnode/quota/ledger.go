@@ -6,25 +6,25 @@ import (
 	"duva/cache"
 )
 
-// ledgerEntries is the number of entries that a Ledger remembers. For a follower that lags further, the oldest one stands in, so that
-// node may exceed its limit by the growth in between, until it has caught up.
+// ledgerEntries is the number of entries that a Ledger remembers. If a follower lags by more, the oldest remembered
+// entry is used instead, so that node may exceed its limit by the growth in between until it catches up.
 const ledgerEntries = 128
 
-// Ledger lets a leader apply a quota that a follower has computed some entries ago. The writes since then have used a
-// part of it, and the follower would exceed its maxmemory if they did not count. So a Ledger records how much a replica
-// has grown with each of its last entries. Only differences between its figures have a meaning. The zero value is
-// ready.
+// Ledger records how much a replica has grown with each of its recent entries. It lets a leader apply a quota that a
+// follower computed several entries ago: the writes since then have used part of the quota, and ignoring them would
+// push the follower over its maxmemory. Only differences between a Ledger's values are meaningful. The zero value is
+// ready to use.
 type Ledger struct {
-	marks [ledgerEntries]mark // a ring
+	marks [ledgerEntries]mark // a ring buffer
 	added int
 }
 
 type mark struct {
 	index uint64
-	grown int64 // after the entry
+	grown int64 // total growth after the entry
 }
 
-// Add records that an entry has been applied, and has made the replica grow by some bytes.
+// Add records that the entry at index has been applied and has grown the replica by bytes.
 func (l *Ledger) Add(index uint64, bytes int64) {
 	grown := l.Grown()
 	if l.added == 0 || index <= l.mark(0).index { // the first entry, or the replica has been reset
@@ -34,10 +34,10 @@ func (l *Ledger) Add(index uint64, bytes int64) {
 	l.added++
 }
 
-// Grown returns the growth up to now.
+// Grown returns the total growth so far.
 func (l *Ledger) Grown() int64 { return l.mark(0).grown }
 
-// At returns the growth up to an index. For an index that is not applied yet, this is Grown.
+// At returns the total growth up to index. If index has not been applied yet, it returns Grown.
 func (l *Ledger) At(index uint64) int64 {
 	ago := 0
 	for ago < min(l.added, ledgerEntries)-1 && l.mark(ago).index > index {
@@ -48,18 +48,18 @@ func (l *Ledger) At(index uint64) int64 {
 
 func (l *Ledger) mark(ago int) mark { return l.marks[(l.added-1-ago+ledgerEntries)%ledgerEntries] }
 
-// Grant is the quota of one node for one shard. Its figures are values that Ledger.Grown may reach.
+// Grant is one node's quota for one shard. Ceiling and Free are limits on Ledger.Grown.
 type Grant struct {
 	Report  *Report
-	Ceiling int64 // as the node allows now
-	Free    int64 // if the shard got all free memory of the node
+	Ceiling int64 // what the node currently allows
+	Free    int64 // the limit if the shard got all of the node's free memory
 
-	next  uint64 // the entry after that of the report, until Review has seen it applied
-	ahead *Row   // nil: this replica had applied the entry of the report when that arrived
+	next  uint64 // the index after the report's; 0 once Review has seen it applied
+	ahead *Row   // the report's row, if this replica had not yet applied its entry when it arrived
 }
 
-// Grant translates the row of a report. A row without an index counts from now: the snapshot of its node includes the
-// earlier growth, and keys would be evicted for it a second time.
+// Grant converts a row of a report into a Grant. A row without an index is relative to the current entry: its node's
+// snapshot already includes the earlier growth, and counting that again would evict keys for it twice.
 func (l *Ledger) Grant(r *Report, row *Row) Grant {
 	index := cmp.Or(row.Index, l.mark(0).index)
 	at := l.At(index)
@@ -70,12 +70,14 @@ func (l *Ledger) Grant(r *Report, row *Row) Grant {
 	return g
 }
 
-// negligible bytes may count twice. Otherwise a second small write could follow the one that exceeds the limit.
+// Up to negligible bytes may be counted twice. Correcting such small amounts could admit a second small write after the
+// one that exceeds the limit.
 const negligible = 128 << 10
 
-// Review corrects a grant for the entries that its report has counted already: the node may have been ahead of this
-// replica, or in the middle of its next entry. If they counted twice, writes that fit would be refused. The ceiling
-// follows only the entries that the report is sure to have, so writes may wait for evictions or for the next report.
+// Review corrects a grant for entries that its report has already counted, because the reporting node may have been
+// ahead of this replica or partway through its next entry. Counting them twice would reject writes that fit. The
+// ceiling is corrected only for entries that the report certainly includes, so writes may have to wait for evictions or
+// for the next report.
 func (l *Ledger) Review(g *Grant) {
 	if g.next == 0 {
 		return
@@ -91,23 +93,23 @@ func (l *Ledger) Review(g *Grant) {
 	}
 }
 
-// Room is the memory that all nodes together leave to a shard, in bytes.
+// Room is the memory available to a shard under the quotas of all nodes, in bytes.
 type Room struct {
-	Credit int64          // by which it may grow now; negative: it has to shrink
-	Floor  cache.Coldness // of the keys that may be evicted for more credit
-	Reach  int64          // by which it may grow after all possible evictions
+	Credit int64          // how much it may grow now; negative if it must shrink
+	Floor  cache.Coldness // minimum coldness of keys that may be evicted for more credit
+	Reach  int64          // how much it could grow after all possible evictions
 	Limit  int64          // the lowest maxmemory
-	Slack  int64          // by which it may miss its credit for a moment, so that writes need not wait for exact figures
+	Slack  int64          // allowed temporary overshoot of Credit, so writes need not wait for exact figures
 }
 
 // Unlimited is the Room of a shard on nodes without maxmemory.
 var Unlimited = Room{Credit: boundless, Floor: Never, Reach: boundless, Limit: boundless}
 
-// boundless is more than any memory, and far from an overflow.
+// boundless is larger than any real memory size, but small enough not to overflow.
 const boundless = 1 << 60
 
-// Within returns the room that is left if a grant holds too. evicts reports whether the policy of the leader evicts, and own whether the
-// shard has keys for that.
+// Within returns r further restricted by g. evicts says whether the leader's policy allows eviction, and own says
+// whether this shard has keys that can be evicted.
 func (r Room) Within(g Grant, grown int64, evicts, own bool) Room {
 	if credit := g.Ceiling - grown; credit < r.Credit {
 		r.Credit, r.Floor = credit, g.Report.Floor
@@ -119,7 +121,7 @@ func (r Room) Within(g Grant, grown int64, evicts, own bool) Room {
 	return r
 }
 
-// WithReserves raises the credit to at most some bytes, as far as all nodes have them below their maxmemory.
+// WithReserves raises the credit toward limit, as far as every node has that much memory free below its maxmemory.
 func (r Room) WithReserves(grants []Grant, grown, most int64) Room {
 	for _, g := range grants {
 		most = min(most, g.Free-grown)

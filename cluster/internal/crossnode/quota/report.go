@@ -7,7 +7,7 @@ import (
 	"duva/cache"
 )
 
-// Report is the news about its memory that a node sends to all others. Nobody changes a report.
+// Report is the memory status that a node sends to all other nodes. It is immutable.
 //
 //	+-----------+----------+-----------+-----------+======+
 //	| limit (8) | free (8) | floor (8) | flags (1) | rows |
@@ -16,22 +16,22 @@ import (
 //
 // Numbers are little-endian. Bit 0 of flags is Evicts, bit 1 is Urgent, and bit 2 is Keeps.
 type Report struct {
-	Limit  int64          // maxmemory; 0: the node has none or is stalled, and sets no quotas
-	Free   int64          // negative: the node exceeds its limit
+	Limit  int64          // maxmemory; 0 if the node has none or is stalled, and so sets no quotas
+	Free   int64          // negative if the node is over its limit
 	Floor  cache.Coldness // see Divide
-	Evicts bool           // one of its shards has keys that may be evicted
-	Urgent bool           // writes wait for room, or the node exceeds its limit: the other nodes should report at once
-	Keeps  bool           // its policy is noeviction
-	Rows   []Row          // one for each shard that the node holds, in their order
+	Evicts bool           // one of the node's shards has keys that can be evicted
+	Urgent bool           // writes are waiting for room, or the node is over its limit; peers should report now
+	Keeps  bool           // the node's policy is noeviction
+	Rows   []Row          // one per shard that the node holds, in shard order
 }
 
 // Row is the part of a report about one shard.
 type Row struct {
 	Shard int
-	Index uint64 // the last entry that the node has applied, or 0 after a snapshot; Quota and Wants count from there
+	Index uint64 // the node's applied index, or 0 after a snapshot; Quota and Wants are relative to it
 	Quota int64
 	Leads bool
-	Need  // if the node leads the shard
+	Need  // set if the node leads the shard
 }
 
 const (
@@ -39,7 +39,7 @@ const (
 	rowBytes  = 2 + 1 + 8 + 8 + 8 + 8
 )
 
-// Row returns the row about a shard, or nil if the node does not hold it.
+// Row returns the row for a shard, or nil if the node does not hold it.
 func (r *Report) Row(shard int) *Row {
 	for i := range r.Rows {
 		if r.Rows[i].Shard == shard {
@@ -49,7 +49,7 @@ func (r *Report) Row(shard int) *Row {
 	return nil
 }
 
-// Encode returns the bytes of a report.
+// Encode returns the report in its wire format.
 func (r *Report) Encode() []byte {
 	le := binary.LittleEndian
 	b := make([]byte, 0, headBytes+len(r.Rows)*rowBytes)
@@ -70,7 +70,7 @@ func bit(set bool) byte {
 	return 0
 }
 
-// ErrLength is the error for bytes that cannot be a report.
+// ErrLength is returned by Parse if the input's length is not valid for a report.
 var ErrLength = errors.New("a report about memory has a wrong length")
 
 // Parse is the inverse of Encode. The report does not alias b.
