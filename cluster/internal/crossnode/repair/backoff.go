@@ -9,14 +9,14 @@ const (
 	forgetAfter  = 24 * time.Hour
 )
 
-// Backoff delays the repeated repairs of a replica. A fault that always returns would otherwise keep its leader busy
-// with snapshots.
+// Backoff delays repeated repairs of the same replica. Otherwise a recurring bug would keep the leader busy sending
+// snapshots.
 type Backoff struct {
 	last  time.Duration
-	pause time.Duration // before the next repair
+	pause time.Duration // the delay before the next repair
 }
 
-// Next records that the replica is found wrong now, and returns the time for which its repair must wait.
+// Next records that the replica has been found to diverge, and returns how long its repair must wait.
 func (b *Backoff) Next(now time.Duration) time.Duration {
 	pause := b.pause
 	if now-b.last >= forgetAfter {

@@ -1,12 +1,13 @@
-// Package repair decides how much time the comparison and the repair of replicas may take. Package raft decides which
-// replica is wrong.
+// Package repair limits the time spent on comparing and repairing replicas. Package raft decides which replica has
+// diverged.
 //
-//	Budget   the processor time for the digests of one node
-//	Backoff  the pause between the repairs of one replica
+//	Budget   the CPU time for one node's digests
+//	Backoff  the delay between repairs of one replica
 //
 // # Design
 //
-// A digest covers a whole shard at one entry of its log, and is computed in slices from a cut. Digests of key ranges
-// would need no cut, but each node orders its keys by a hash of its own, so every range would cost a walk of all keys.
-// A running sum that each write updates would slow down the writes, and miss a value that changes by itself.
+// A digest covers a whole shard as of one log entry, and is computed incrementally from a copy-on-write snapshot (a
+// cut). Digests of key ranges would need no snapshot, but each node orders its keys by its own hash function, so every
+// range would require a scan of all keys. A running checksum, updated by each write, would slow down writes and would
+// miss a value that is corrupted without one.
 package repair
