@@ -7,17 +7,17 @@ import (
 	"duva/config"
 )
 
-// maxTextBytes limits the values of another node. A longer text counts as empty.
+// maxTextBytes limits the size of another node's encoded values. Longer input is treated as empty.
 const maxTextBytes = 64 << 10
 
-// Compared returns the values in which a node should not differ from the others, as a text for Parse.
+// Compared returns the values that should be the same on all nodes, in the format that Parse reads.
 func Compared(cfg *config.Config) string {
 	values := Values(cfg.Compared())
 	maps.Copy(values, Of(cfg))
 	return values.lines()
 }
 
-// Parse returns the values in a text that has one name=value in each line.
+// Parse decodes a string with one name=value pair per line.
 func Parse(text string) Values {
 	values := Values{}
 	if len(text) > maxTextBytes {
@@ -31,8 +31,8 @@ func Parse(text string) Values {
 	return values
 }
 
-// Differing returns the settings for which another node has other values, by name. Releases have different settings, so
-// it leaves out those that only one of the nodes has.
+// Differing returns the sorted names of the settings whose values differ in other. It omits settings that only one side
+// has, because different releases have different settings.
 func (v Values) Differing(other Values) (names []string) {
 	for _, name := range v.names() {
 		if value, known := other[name]; known && value != v[name] {

@@ -1,23 +1,24 @@
-// Package settings decides the values of the settings that the nodes of a replicated cluster share: see [Of].
+// Package settings determines the values of the settings that the nodes of a replicated cluster share. See [Of].
 //
-// The meta group stores two kinds of texts:
+// The meta group stores two kinds of records (topology.Text):
 //
-//	maxmemory-policy   3 allkeys-lru                  how often the setting has been set, and its last value
-//	node 4f07...       maxmemory-policy=noeviction    the values with which a node last started, one in each line
+//	maxmemory-policy   3 allkeys-lru                  how many times the setting has been set, and its last value
+//	node 4f07...       maxmemory-policy=noeviction    the values that a node last started with, one per line
 //
-// A setting without a text has its start value on each node. A setting with a text has that value on all nodes, also
-// after a restart. But if a node starts with another value than before, somebody has edited its settings, and the new
-// value replaces the stored one. A new node adopts the stored values. newer.go has the values that older releases do
-// not know.
+// A setting without a record keeps its startup value on each node. A setting with a record has the recorded value on
+// all nodes, even after a restart. However, if a node starts with a different value than last time, someone has edited
+// its configuration, and the new value replaces the stored one. A new node adopts the stored values. newer.go handles
+// values that older releases don't support.
 //
-// A cluster that began sharded shares only notify-keyspace-events, and only if it has a home, because a node without a
-// replica of the home gets the events that the replicas select. It stores nothing before the first CONFIG SET.
+// A cluster that was created sharded shares only notify-keyspace-events, and only if it has a home shard, because a
+// node without a replica of that shard receives the events that the replicas select. Such a cluster stores nothing
+// until the first CONFIG SET.
 //
-// Start values can differ, and so can the other values in a sharded cluster. So the nodes of any cluster send each
-// other the values on which they must agree, and report a difference: see [Compared].
+// Startup values can differ between nodes, and so can the unshared values in a sharded cluster. The nodes of any
+// cluster therefore exchange the values that must match, and report any difference. See [Compared].
 //
 // # Design
 //
-// One start value for the whole cluster would not do. It cannot tell an edited file from one that has always differed,
-// and a file that returns to its first value would have no effect.
+// A single startup value for the whole cluster would not be enough. It could not distinguish an edited file from one
+// that has always differed, and reverting a file to its original value would have no effect.
 package settings

@@ -8,17 +8,18 @@ import (
 	"duva/config"
 )
 
-// A node of an older release refuses all shared settings if one has a value that it does not know. So the text of such
-// a setting has the nearest older value, and a second text, which older nodes ignore, has the real one:
+// A node running an older release rejects all shared settings if any of them has a value that it doesn't know. The
+// record for such a setting therefore holds the closest older value, and a second record, which older nodes ignore,
+// holds the real one:
 //
 //	maxmemory-policy         3 allkeys-lru
 //	newer maxmemory-policy   3 allkeys-lhd
 //
-// The second text holds only while both have the same count, because an older node changes only the first.
+// The second record is valid only while both have the same count, because an older node updates only the first.
 
 const newerPrefix = "newer "
 
-// olderValue returns the value that stands in for another one at older nodes. It is the same one if all know it.
+// olderValue returns the substitute for value on older nodes, or value itself if all releases support it.
 func olderValue(name, value string) string {
 	switch policy := config.Policy(value); {
 	case name != "maxmemory-policy":
@@ -41,12 +42,12 @@ func textsFor(name string, count int, value string) []topology.TextChange {
 	return changes
 }
 
-// lookup returns how often a setting has been stored, and its last value.
+// lookup returns how many times a setting has been stored, and its last value.
 func (n *Node) lookup(name string) (count int, value string) {
 	number, value, _ := strings.Cut(n.stored[name], " ")
 	if newer, ok := strings.CutPrefix(n.stored[newerPrefix+name], number+" "); ok {
 		value = newer
 	}
-	count, _ = strconv.Atoi(number) // without a text it is 0
+	count, _ = strconv.Atoi(number) // 0 if there is no record
 	return count, value
 }

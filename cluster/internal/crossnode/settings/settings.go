@@ -10,13 +10,15 @@ import (
 	"duva/config"
 )
 
-// Values are the values of some settings, by name.
+// Values maps setting names to values.
 type Values map[string]string
 
-// Fence is the setting that stops all writes. Nodes share it, but unlike the others it is in no backup.
+// Fence is the setting that can block all writes. It is shared between nodes but, unlike the other shared settings, is
+// not included in backups.
 const Fence = "min-replicas-to-write"
 
-// Of returns the values of a node. A Fence that stops no writes counts as 0, because it has no effect.
+// Of returns a node's values for the shared settings. A Fence that doesn't block writes has no effect, so it is
+// reported as 0.
 func Of(cfg *config.Config) Values {
 	values := Values(cfg.Shared())
 	values[Fence] = "0"
@@ -26,10 +28,10 @@ func Of(cfg *config.Config) Values {
 	return values
 }
 
-// events is the only setting that a cluster shares if it began sharded.
+// events is the only setting that is shared in a cluster that was created sharded.
 const events = "notify-keyspace-events"
 
-// Sharded returns those of the values that a cluster which began sharded can share.
+// Sharded returns the subset of v that can be shared in a cluster that was created sharded.
 func (v Values) Sharded() Values {
 	if value, ok := v[events]; ok {
 		return Values{events: value}
@@ -39,34 +41,34 @@ func (v Values) Sharded() Values {
 
 // Cluster is the port through which CONFIG SET reaches the other nodes.
 type Cluster interface {
-	// Share makes values the cluster's, and calls done once, on any goroutine. If stored is true, they are in force on
-	// all nodes that answer. Otherwise they are in force on this node, which stores them as soon as it can.
+	// Share applies values to the whole cluster, and calls done once, on any goroutine. If stored is true, they are in
+	// effect on all responsive nodes. Otherwise they are in effect on this node, which stores them as soon as it can.
 	Share(values Values, done func(stored bool))
 }
 
 const nodePrefix = "node "
 
-// mostTexts is the number of texts beyond which those of former members are deleted. They are not deleted at once,
-// because a node in memory is no member while it restarts.
+// maxTexts is the number of records above which the records of former members are deleted. They aren't deleted
+// immediately, because an in-memory node is not a member while it restarts.
 const mostTexts = 64
 
-// Node is the view of one node.
+// Node is one node's view of the shared settings.
 type Node struct {
 	start    Values
-	stored   Values // the texts of the meta group
-	unstored Values // set on this node, and not stored yet
+	stored   Values // the meta group's records
+	unstored Values // set on this node, but not stored yet
 }
 
-// NewNode returns the view of a node that has started with these values.
+// NewNode returns the view of a node with the given startup values.
 func NewNode(start Values) *Node { return &Node{start: start, unstored: Values{}} }
 
-// Set puts values in force until the cluster stores the next ones for the same settings.
+// Set applies values locally, until the cluster next stores values for the same settings.
 func (n *Node) Set(values Values) { maps.Copy(n.unstored, values) }
 
-// Unused reports whether no value has been set, neither on this node nor in its cluster.
+// Unused reports whether no value has been set, either on this node or in its cluster.
 func (n *Node) Unused() bool { return len(n.stored) == 0 && len(n.unstored) == 0 }
 
-// Learn takes the next version of the cluster's texts.
+// Learn updates the view with the latest version of the cluster's records.
 func (n *Node) Learn(texts []topology.Text) {
 	next := Values{}
 	for _, t := range texts {
@@ -78,7 +80,7 @@ func (n *Node) Learn(texts []topology.Text) {
 	n.stored = next
 }
 
-// InForce returns the values of all shared settings. self is a name of this node that outlasts a restart.
+// InForce returns the effective values of all shared settings. self is a name for this node that survives restarts.
 func (n *Node) InForce(self string) Values {
 	all := maps.Clone(n.start)
 	for _, name := range all.names() {
@@ -91,7 +93,7 @@ func (n *Node) InForce(self string) Values {
 	return all
 }
 
-// Changes returns the changes that store values, together with all that the cluster does not know of this node yet.
+// Changes returns the record changes that store values, plus anything else about this node that isn't stored yet.
 func (n *Node) Changes(self string, members []string, values Values) (changes []topology.TextChange) {
 	news := n.news(self)
 	maps.Copy(news, values)
@@ -112,7 +114,7 @@ func (n *Node) Changes(self string, members []string, values Values) (changes []
 	return changes
 }
 
-// news returns the values of this node that are newer than the stored ones.
+// news returns this node's values that are newer than the stored ones.
 func (n *Node) news(self string) Values {
 	news := Values{}
 	for line := range strings.SplitSeq(n.stored[nodePrefix+self], "\n") {
@@ -126,7 +128,7 @@ func (n *Node) news(self string) Values {
 	return news
 }
 
-// Pairs returns names and values in turn, as CONFIG SET takes them.
+// Pairs returns alternating names and values, as in the arguments of CONFIG SET.
 func (v Values) Pairs() (pairs []string) {
 	for _, name := range v.names() {
 		pairs = append(pairs, name, v[name])

@@ -2,8 +2,8 @@ package settings
 
 import "duva/cluster/topology"
 
-// Stored returns the values with which a node has last started, and those that are in force there. Both are empty if
-// the cluster has stored nothing about the node.
+// Stored returns the values that a node last started with, and the values in effect on it. Both are empty if the
+// cluster has stored nothing about the node.
 func Stored(texts []topology.Text, self string) (start, inForce Values) {
 	n := NewNode(nil)
 	n.Learn(texts)
