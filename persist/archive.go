@@ -165,7 +165,7 @@ func (a *Archive) addSnapshot(c *collector, g Group, file string) {
 	}
 	passed := false
 	for _, s := range a.Strands {
-		if s.Group == g && s.passes(index, term) {
+		if s.Group == g && s.includes(index, term) {
 			s.Snapshots, passed = append(s.Snapshots, snap), true
 		}
 	}

@@ -208,13 +208,13 @@ func (l *Log) keptCrowd() bool {
 	if k.limit > 0 {
 		free = min(free, k.limit-l.Bytes()-l.snapshots().all-k.size(""))
 	}
-	entries := int64(l.Pending()) + l.segmentBytes() + max(l.segmentBytes(), l.aim()/16) // see Stale
+	entries := int64(l.Pending()) + l.segmentBytes() + max(l.segmentBytes(), l.softLimit()/16) // see Stale
 	return l.cramped() || free < entries+l.nextSnapshotBytes()
 }
 
 // nextSnapshotBytes estimates the size of the largest snapshot that the log may soon request. It returns 0 if only the
 // last segment is in use, because the log requests no snapshot for that one.
-func (l *Log) nextSnapshotBytes() (most int64) {
+func (l *Log) nextSnapshotBytes() (largest int64) {
 	if n := len(l.segments); n < 2 || !l.pinned(l.segments[n-2]) {
 		return 0
 	}
@@ -223,12 +223,12 @@ func (l *Log) nextSnapshotBytes() (most int64) {
 		if m.Snap != nil {
 			size += int64(m.Snap.Bytes)
 		}
-		most = max(most, size)
+		largest = max(largest, size)
 	}
 	if l.kept.data != nil {
-		most = min(most, l.kept.data())
+		largest = min(largest, l.kept.data())
 	}
-	return most
+	return largest
 }
 
 // size returns the total size of the renamed files whose names start with prefix.

@@ -6,13 +6,13 @@ package persist
 // Outlines are limited to outlineBytes plus 1/outlineDivisor of the bytes scanned. Beyond that, flushes are reread from
 // disk.
 const (
-	outlineBytes = 2 << 20
-	outlinePart  = 32
+	outlineBytes   = 2 << 20
+	outlineDivisor = 32
 )
 
 // outline returns the outline of an intact flush's records, or nil if the scan should not keep it.
 func (s *scan) outline(records []byte) (outline []byte) {
-	if s.collector != nil || s.outlined > outlineBytes+s.rep.Bytes/outlinePart {
+	if s.collector != nil || s.outlined > outlineBytes+s.rep.Bytes/outlineDivisor {
 		return nil
 	}
 	for len(records) > 0 {

@@ -7,7 +7,7 @@ package persist
 // writes.
 
 // minGoalBytes is the minimum for the part of the goal that does not depend on the size of the data.
-const calmBytes = 16 << 20
+const minGoalBytes = 16 << 20
 
 // paceSeconds is the window over which the log measures its write rate. A steady write load triggers a snapshot about
 // once per window, as does every longer pause between bursts. A window of a few seconds would cost noticeable CPU time.
@@ -40,13 +40,13 @@ func (l *Log) Tick(u Usage) (shorter bool) {
 func (l *Log) goal() int64 {
 	p := &l.pace
 	if p.ticks == 0 || p.PeerLags {
-		return l.aim()
+		return l.softLimit()
 	}
-	fixed := int64(calmBytes)
+	fixed := int64(minGoalBytes)
 	if !p.SlowReplay {
 		recent := l.written - p.written[p.ticks%paceSeconds]
 		fixed = max(fixed, 2*recent)
 	}
 	s := l.snapshots()
-	return min(l.aim(), fixed+2*s.all-s.largest)
+	return min(l.softLimit(), fixed+2*s.all-s.largest)
 }

@@ -30,7 +30,7 @@ func TestTheLogIsLongOnlyForFastWritersAndLaggingPeers(t *testing.T) {
 			l.written += tt.perSecond
 		}
 		assert.Equal(t, tt.want+10*mb, l.goal(), tt.name)
-		assert.EqualValues(t, 266*mb, l.aim(), "writes wait no earlier: %s", tt.name)
+		assert.EqualValues(t, 266*mb, l.softLimit(), "writes wait no earlier: %s", tt.name)
 	}
 }
 
@@ -39,7 +39,7 @@ func TestALogShrinksAfterABurstOfWrites(t *testing.T) {
 	l := o.log
 	l.opt.SegmentBytes, l.opt.MaxBytes, l.opt.SnapshotBytes = 1<<20, 1<<30, 1<<30
 	l.Tick(Usage{})
-	for l.written <= calmBytes {
+	for l.written <= minGoalBytes {
 		flush(t, l, o.groups[0].add(strings.Repeat("x", 1<<20)))
 		o.keepHouse()
 	}
@@ -50,7 +50,7 @@ func TestALogShrinksAfterABurstOfWrites(t *testing.T) {
 		}
 	}
 	assert.EqualValues(t, 1, o.snapshots)
-	assert.Less(t, l.Bytes(), int64(calmBytes))
+	assert.Less(t, l.Bytes(), int64(minGoalBytes))
 }
 
 func TestALogStaysLongBetweenBurstsOfWrites(t *testing.T) {

@@ -21,21 +21,21 @@ import (
 // snapshots of a full cache cannot grow, so its segments may use up to 7/8 (see bonus).
 
 const (
-	leanBytes    = 64 << 20  // soft limit for a log with no data, unless Options.MaxBytes is lower
-	roomyBytes   = 256 << 20 // replaces leanBytes on a large disk; see baseLength
-	roomyPart    = 16        // the base length grows to at most 1/16 of the available space
-	leastSegment = 2 << 20   // segment size when space is tight, unless Options.SegmentBytes is lower
-	reserveBytes = 1 << 20   // see reserve
+	leanBytes       = 64 << 20  // soft limit for a log with no data, unless Options.MaxBytes is lower
+	maxBaseBytes    = 256 << 20 // replaces leanBytes on a large disk; see baseLength
+	baseDivisor     = 16        // the base length grows to at most 1/16 of the available space
+	minSegmentBytes = 2 << 20   // segment size when space is tight, unless Options.SegmentBytes is lower
+	reserveBytes    = 1 << 20   // see reserve
 
 	unlimited = math.MaxInt64 / 4 // larger than any disk, but small enough that sums do not overflow
 )
 
 // space holds the results of the last Measure.
 type space struct {
-	total    int64 // maximum combined size of segments and snapshots
-	segments int64 // maximum size of the segments, given the current snapshot files and Log.spare
-	lean     int64 // see Log.baseLength
-	capacity int64 // see Options.Capacity
+	total      int64 // maximum combined size of segments and snapshots
+	segments   int64 // maximum size of the segments, given the current snapshot files and Log.spare
+	baseLength int64 // see Log.baseLength
+	capacity   int64 // see Options.Capacity
 }
 
 // Room tells the log's owner which entries it may append. Votes and snapshot records are always allowed.
@@ -58,7 +58,7 @@ func (l *Log) Room() Room {
 	if seg := l.segment(); seg != nil {
 		writable = max(writable, seg.size-seg.end)
 	}
-	r := Room{Long: live >= l.aim()/2*3, Short: live >= l.limit(), Full: l.noRoom || !l.fits() || l.Overfull(),
+	r := Room{Long: live >= l.softLimit()/2*3, Short: live >= l.limit(), Full: l.noRoom || !l.fits() || l.Overfull(),
 		Entries: max(0, writable-l.reserve()), Follow: max(0, writable-l.reserve()/8*5), Last: max(0, writable-l.reserve()/8)}
 	r.Urgent = r.Full || live >= min(l.limit()/6*5, l.Budget())
 	if l.fits() && live >= usable/2+l.bonus()/8*7 {
@@ -83,7 +83,7 @@ func (l *Log) Measure(limit int64) {
 }
 
 func (l *Log) measure(limit int64) {
-	l.space, l.measured = space{total: unlimited, segments: unlimited, lean: leanBytes}, l.written
+	l.space, l.measured = space{total: unlimited, segments: unlimited, baseLength: leanBytes}, l.written
 	if l.opt.Capacity != nil {
 		l.space.capacity = l.opt.Capacity()
 	}
@@ -100,7 +100,7 @@ func (l *Log) measure(limit int64) {
 		segments, snapshots = l.sizeOfDir("log")+yielding, l.sizeOfDir("snap")-yielding
 	}
 	total := min(l.space.total, free+segments+snapshots)
-	l.space = space{total, segments + max(0, free-l.spare()), l.lean(total), l.space.capacity}
+	l.space = space{total, segments + max(0, free-l.spare()), l.baseLength(total), l.space.capacity}
 	if p := l.prepared; p != nil && free < l.spare() && p.size >= l.reserve()*3/2+l.spare() {
 		p.shorten(p.size - l.spare()) // after FLUSHALL, the snapshots need a few blocks
 	}
@@ -109,13 +109,13 @@ func (l *Log) measure(limit int64) {
 // baseLength returns the part of the soft limit that does not depend on the size of the data. With little data, a log
 // of leanBytes fills within seconds, and the resulting snapshots take a fifth of the CPU time. On a large disk, the log
 // therefore also borrows the space that the data may need later.
-func (l *Log) lean(total int64) int64 {
+func (l *Log) baseLength(total int64) int64 {
 	if l.opt.Capacity == nil {
 		return leanBytes
 	}
-	bytes := min(roomyBytes, total/roomyPart)
+	bytes := min(maxBaseBytes, total/baseDivisor)
 	if capacity := l.space.capacity; capacity > 0 {
-		bytes = min(bytes, leanBytes+2*min(capacity-l.snapshots().all, roomyBytes))
+		bytes = min(bytes, leanBytes+2*min(capacity-l.snapshots().all, maxBaseBytes))
 	}
 	return max(bytes, leanBytes)
 }
@@ -164,10 +164,10 @@ func (l *Log) usable() int64 {
 }
 
 // limit returns the maximum log length that still leaves room for the snapshots needed to shorten the log.
-func (l *Log) limit() int64 { return l.share() + l.bonus() }
+func (l *Log) limit() int64 { return l.baseLimit() + l.bonus() }
 
 // baseLimit returns the part of limit that is safe no matter how much the data grows.
-func (l *Log) share() int64 { return l.usable() / 8 * 3 }
+func (l *Log) baseLimit() int64 { return l.usable() / 8 * 3 }
 
 // bonus returns the extra log space available when the data is near its capacity, so that the snapshots cannot grow
 // much. With only baseLimit, a full cache on a disk three times its size would rewrite all keys whenever a fifth of
@@ -177,22 +177,22 @@ func (l *Log) bonus() int64 {
 	if l.space.capacity == 0 || growth < 0 || !l.fits() {
 		return 0
 	}
-	return max(0, l.usable()/2-growth-2*min(l.opt.SegmentBytes, leastSegment))
+	return max(0, l.usable()/2-growth-2*min(l.opt.SegmentBytes, minSegmentBytes))
 }
 
 // usesBonus reports whether bonus raises the soft limit, which happens when a full cache is on a small disk.
-func (l *Log) usesBonus() bool { return l.aim() > l.aimWith(0) }
+func (l *Log) usesBonus() bool { return l.softLimit() > l.softLimitWith(0) }
 
 // minLength returns the shortest log that a node can work with. With less, it would do little but write snapshots.
-func (l *Log) least() int64 {
-	return max(2*min(l.opt.SegmentBytes, leastSegment), l.snapshots().all/16)
+func (l *Log) minLength() int64 {
+	return max(2*min(l.opt.SegmentBytes, minSegmentBytes), l.snapshots().all/16)
 }
 
 // fits reports whether the disk has room for the data and a log.
-func (l *Log) fits() bool { return l.share() >= l.least() }
+func (l *Log) fits() bool { return l.baseLimit() >= l.minLength() }
 
 // Needs returns the free space below which Room reports Full, even if the log is as short as possible.
-func (l *Log) Needs() int64 { return max(0, l.snapshots().largest+(l.least()/3+1)*8-l.Bytes()) }
+func (l *Log) Needs() int64 { return max(0, l.snapshots().largest+(l.minLength()/3+1)*8-l.Bytes()) }
 
 // Space returns the maximum combined size of segments and snapshots, or 0 if no limit is known.
 func (l *Log) Space() int64 {
@@ -206,20 +206,20 @@ func (l *Log) Space() int64 {
 // snapshots.
 func (l *Log) FitsCopies(n int64) bool {
 	s := l.snapshots()
-	return l.share()-min(s.all, n*s.largest)/8*3 >= l.least()
+	return l.baseLimit()-min(s.all, n*s.largest)/8*3 >= l.minLength()
 }
 
 // softLimit returns the length that the log aims not to exceed. On a disk with enough room, the snapshots, the snapshot
 // being written and the log then add up to three times the size of the data, plus baseLength.
-func (l *Log) aim() int64 { return l.aimWith(l.bonus()) }
+func (l *Log) softLimit() int64 { return l.softLimitWith(l.bonus()) }
 
-func (l *Log) aimWith(bonus int64) int64 {
+func (l *Log) softLimitWith(bonus int64) int64 {
 	s := l.snapshots()
-	lean := l.space.lean
+	lean := l.space.baseLength
 	if l.opt.Short {
 		lean = leanBytes + l.bulkRoom()
 	}
-	return min(min(l.opt.MaxBytes, lean)+2*s.all-s.largest, max(l.share(), l.least())/3*2+bonus)
+	return min(min(l.opt.MaxBytes, lean)+2*s.all-s.largest, max(l.baseLimit(), l.minLength())/3*2+bonus)
 }
 
 // bulkRoom returns how many bytes of large flushes are exempt from the soft limit when Options.Short is set. Large
@@ -232,25 +232,25 @@ func (l *Log) bulkRoom() (bytes int64) {
 	for _, seg := range l.segments {
 		bytes += seg.bulky
 	}
-	return max(0, min(bytes, l.space.lean-leanBytes))
+	return max(0, min(bytes, l.space.baseLength-leanBytes))
 }
 
 // Together returns the maximum combined size of snapshots that are written concurrently. A single snapshot may be
 // larger. Their buffers can take the same amount of memory, so the limit is lower for a small cache.
 func (l *Log) Together() int64 {
-	return min(l.aimWith(0), leanBytes, cmp.Or(l.space.capacity, leanBytes)) / 8
+	return min(l.softLimitWith(0), leanBytes, cmp.Or(l.space.capacity, leanBytes)) / 8
 }
 
 // segmentBytes returns the size of the next segment. The log can only delete whole segments, so it needs several of
 // them.
 func (l *Log) segmentBytes() int64 {
-	length := l.aimWith(0)
+	length := l.softLimitWith(0)
 	if goal := l.goal(); goal < length {
 		// The goal can rise with every write. Without rounding, Prepare would extend and sync the next segment each
 		// time.
-		length = goal / calmBytes * calmBytes
+		length = goal / minGoalBytes * minGoalBytes
 	}
-	return min(l.opt.SegmentBytes, max(length/8, leastSegment)) &^ (blockBytes - 1)
+	return min(l.opt.SegmentBytes, max(length/8, minSegmentBytes)) &^ (blockBytes - 1)
 }
 
 // spare returns the space that is kept free for the snapshots of empty shards.

@@ -143,7 +143,7 @@ func TestOnlyASegmentOfBulkyFlushesEndsTheZeros(t *testing.T) {
 }
 
 func TestLongFlushesLengthenAShortLogWithinItsRoom(t *testing.T) {
-	const more = roomyBytes - leanBytes
+	const more = maxBaseBytes - leanBytes
 	for _, tt := range []struct {
 		name                        string
 		disk, capacity, bulky, want int64
@@ -158,11 +158,11 @@ func TestLongFlushesLengthenAShortLogWithinItsRoom(t *testing.T) {
 		l.opt.Short, l.opt.MaxBytes, l.opt.Capacity = true, 1<<30, func() int64 { return tt.capacity }
 		l.Measure(0)
 		flush(t, l, o.groups[0].add("short"))
-		require.EqualValues(t, leanBytes, l.aim(), tt.name)
+		require.EqualValues(t, leanBytes, l.softLimit(), tt.name)
 		flush(t, l, o.groups[0].add(strings.Repeat("x", bulkyFlush)))
 		require.Greater(t, l.segment().bulky, int64(bulkyFlush), tt.name)
 		l.segment().bulky = tt.bulky
-		assert.Equal(t, leanBytes+tt.want, l.aim(), tt.name)
+		assert.Equal(t, leanBytes+tt.want, l.softLimit(), tt.name)
 	}
 }
 
@@ -272,7 +272,7 @@ func TestALargeDiskHasALongerLogAsFarAsTheDataMayGrow(t *testing.T) {
 		opt.MaxBytes, opt.Capacity = 0, func() int64 { return tt.capacity }
 		l, _ := open(t, vfs.NewSim(nil, vfs.Faults{Capacity: tt.disk}, vfs.Mildest), opt)
 		l.Measure(tt.limit)
-		assert.InDelta(t, tt.aim, l.aim(), mb, tt.name)
+		assert.InDelta(t, tt.aim, l.softLimit(), mb, tt.name)
 	}
 }
 

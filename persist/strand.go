@@ -47,7 +47,7 @@ func (s *Strand) Read(after, last uint64, visit func([]Entry) error) error {
 }
 
 // includes reports whether the strand contains the given entry or starts immediately after it.
-func (s *Strand) passes(index, term uint64) bool {
+func (s *Strand) includes(index, term uint64) bool {
 	if index == s.From.Index {
 		return s.From.Term == term || s.From.Term == 0
 	}
@@ -115,13 +115,13 @@ func (c *collector) record(r *record, seg *segment, off int64, joined bool) {
 		var m replica
 		*g = collected{}
 		if m.reset(r) == nil {
-			c.reach(r.group, m.Replica, m.Hard, m.LastTerm).Config = m.Floor.Config
+			c.strandEndingAt(r.group, m.Replica, m.Hard, m.LastTerm).Config = m.Floor.Config
 		}
 	case recDrop:
 		*g = collected{}
 	case recHard:
 		h := Hard{Term: r.term, Vote: fields.u64(), Commit: fields.u64(), Last: r.index, Chain: fields.u64()}
-		c.reach(r.group, r.replica(), h, 0)
+		c.strandEndingAt(r.group, r.replica(), h, 0)
 	case recSnap:
 		c.snap(r.group, fields.snap(r.index, r.term))
 	case recDoubt:
@@ -140,7 +140,7 @@ func (c *collector) row(g *collected, row *State) {
 		*g = collected{}
 		return
 	}
-	c.reach(row.Group, row.Replica, row.Hard, row.LastTerm).Config = row.Floor.Config
+	c.strandEndingAt(row.Group, row.Replica, row.Hard, row.LastTerm).Config = row.Floor.Config
 	g.snapshot = ""
 	if row.Snap != nil {
 		c.snap(row.Group, row.Snap)
@@ -149,7 +149,7 @@ func (c *collector) row(g *collected, row *State) {
 }
 
 // strandEndingAt returns the group's open strand if it ends at the position in h, and otherwise starts a new one there.
-func (c *collector) reach(group Group, id uint64, h Hard, lastTerm uint64) *Strand {
+func (c *collector) strandEndingAt(group Group, id uint64, h Hard, lastTerm uint64) *Strand {
 	g := c.groups[group]
 	s := g.open
 	if s == nil || g.replica != id || s.entries.Hard.Last != h.Last || s.entries.Hard.Chain != h.Chain {
@@ -185,7 +185,7 @@ func (c *collector) truncate(g *collected, r *record) {
 	case r.index < s.From.Index: // the truncation deletes the whole strand
 		fields := cursor{p: r.data}
 		c.strands = slices.DeleteFunc(c.strands, func(other *Strand) bool { return other == s })
-		c.reach(r.group, g.replica, Hard{Last: r.index, Chain: fields.u64()}, r.term)
+		c.strandEndingAt(r.group, g.replica, Hard{Last: r.index, Chain: fields.u64()}, r.term)
 	case s.entries.truncate(r) == nil:
 		s.confirm()
 	default:

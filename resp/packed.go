@@ -20,7 +20,7 @@ const (
 	// faster.
 	plainPieces = 4
 	// maxPackedBytes bounds the duration of one call to Codec.Pack. Longer values are left uncompressed.
-	longestPacked = 1 << 20
+	maxPackedBytes = 1 << 20
 	// unpackSlack is spare capacity after an unpacked value, so that the codec does not have to reallocate the buffer.
 	unpackSlack = 64
 )
@@ -41,7 +41,7 @@ func (r *Reply) PackWith(codec Codec) {
 // Packed appends a bulk string of the given uncompressed length by keeping a copy of its compressed form. It appends
 // nothing and returns false if the reply needs the uncompressed bytes, for example because the reply is short.
 func (r *Reply) Packed(codec Codec, packed []byte, length int) bool {
-	if !r.long || length < sharedFrom || !r.mayPack() || !r.canShare() {
+	if !r.long || length < minSharedBytes || !r.mayPack() || !r.canShare() {
 		return r.over // a reply that has overflowed discards the value anyway
 	}
 	return r.appendPacked(packed, packing{codec, length}, true)
@@ -49,7 +49,7 @@ func (r *Reply) Packed(codec Codec, packed []byte, length int) bool {
 
 // BulkPiece appends bytes that are inside a bulk string. It is like Raw, but may compress them.
 func (r *Reply) BulkPiece(b []byte) {
-	if len(b) < sharedFrom || !r.packs() || r.claim.copies(len(b)) || !r.pack(b, false) {
+	if len(b) < minSharedBytes || !r.packs() || r.claim.tryReserve(len(b)) || !r.pack(b, false) {
 		r.Raw(b)
 	}
 }
@@ -71,7 +71,7 @@ func (r *Reply) pack(b []byte, whole bool) bool {
 // too long or does not compress well. The codec is given a copy of b, because otherwise every argument of Bulk would
 // escape to the heap.
 func (r *Reply) withPacked(b []byte, use func(packed []byte) bool) bool {
-	if len(b) > longestPacked {
+	if len(b) > maxPackedBytes {
 		return false
 	}
 	buffer := packBuffers.Get().(*[]byte)

@@ -24,7 +24,7 @@ type loan struct {
 }
 
 // maxLoans limits the number of loans per round. Any further arguments get ordinary garbage-collected buffers.
-const mostLoans = 32
+const maxLoans = 32
 
 // HasLoans reports whether Return may have an effect in this round.
 func (p *Parser) HasLoans() bool { return p.foreign && p.table != nil && len(p.table.loans) > 0 }
@@ -45,7 +45,7 @@ func (p *Parser) Return(arg []byte) {
 // moveOwned allocates the next buffer for the large argument being read, and copies b into it.
 func (p *Parser) moveOwned(b []byte) {
 	size := p.nextOwned()
-	if p.Recycler == nil || size < p.bulk || size > RecycledBytes || p.table == nil || len(p.table.loans) == mostLoans {
+	if p.Recycler == nil || size < p.bulk || size > RecycledBytes || p.table == nil || len(p.table.loans) == maxLoans {
 		p.own = newOwned(p.bulk, size, b)
 		return
 	}

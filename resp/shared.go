@@ -15,12 +15,13 @@ const (
 	privateBytes = 8 << 20
 
 	// minSharedBytes is the length of the shortest value that is worth sharing.
-	sharedFrom = 256
+	minSharedBytes = 256
 
 	// The memory overhead of each shared value, and of each reference to one.
 	valueOverhead, referenceBytes = 112, 96
 
-	// minRoom is the lower bound for Shared.Room. The process keeps a reserve that covers replies up to this size.
+	// crowdedFrom is the reply size at which Shared.Room starts to apply. The process keeps a reserve that covers
+	// smaller replies.
 	crowdedFrom = 16 << 20
 )
 
@@ -141,7 +142,7 @@ type claimant struct {
 }
 
 // tryReserve reserves n bytes for a private copy, and reports whether it succeeded.
-func (c *claim) copies(n int) bool {
+func (c *claim) tryReserve(n int) bool {
 	if n > c.left {
 		more := max(n, PieceBytes)
 		if len(c.values) > 0 || c.of.private.Load()+int64(more) > privateBytes {
@@ -197,13 +198,13 @@ func (r *Reply) Shared() int {
 }
 
 // mayShare reports whether both a value of n bytes and the reply are long enough to be worth sharing.
-func (r *Reply) mayShare(n int) bool { return n >= sharedFrom && r.held+n > PieceBytes/2 }
+func (r *Reply) mayShare(n int) bool { return n >= minSharedBytes && r.held+n > PieceBytes/2 }
 
 // Owned is like Blobs, but for an immutable value that was allocated for this reply. Its parts may be deduplicated with
 // equal parts of other replies.
 func (r *Reply) Owned(parts ...[]byte) {
 	r.blobs(parts, func(b []byte) {
-		if len(b) < sharedFrom || !r.share(b, b) {
+		if len(b) < minSharedBytes || !r.share(b, b) {
 			r.refer(b)
 		}
 	})
@@ -223,7 +224,7 @@ func (r *Reply) share(b, owned []byte) bool {
 	}
 	c := r.claimed()
 	defer runtime.KeepAlive(c)
-	if c.copies(len(b)) {
+	if c.tryReserve(len(b)) {
 		return false
 	}
 	if r.packs() && r.pack(b, owned == nil) {

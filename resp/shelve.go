@@ -8,7 +8,7 @@ const (
 	optionArgs = 6
 
 	// maxGuessedBytes caps the part of Expected's result that is extrapolated instead of read from a length header.
-	guessedBytes = 1 << 20
+	maxGuessedBytes = 1 << 20
 )
 
 // Expected estimates the total length of the incomplete command, after Next has asked for more input. If many arguments
@@ -20,7 +20,7 @@ func (p *Parser) Expected() int {
 	}
 	if later := p.left - 1; later > optionArgs {
 		average := known / (len(p.args) - p.first + 1)
-		known += int(min(int64(average)*int64(later), guessedBytes))
+		known += int(min(int64(average)*int64(later), maxGuessedBytes))
 	}
 	return known
 }

@@ -59,7 +59,7 @@ func PayloadType(p []byte) Type { return Type(p[0]).ordinary(PayloadVersion(p)) 
 
 // InDialect reports whether a DUMP payload has a type specific to Dragonfly or Redis 8.10, or ends with KeyDB's
 // timestamp. maxBytes limits the size of compressed strings, as in NewPayloadReader.
-func InDialect(p []byte, most int) bool {
+func InDialect(p []byte, maxBytes int) bool {
 	if len(p) > 0 && PayloadType(p) != Type(p[0]) {
 		return true
 	}
@@ -67,7 +67,7 @@ func InDialect(p []byte, most int) bool {
 		return false
 	}
 	// The marker could also be part of the value, so parse the payload to find out.
-	r, err := NewPayloadReader(p, most, Options{Modules: func(string) bool { return true }})
+	r, err := NewPayloadReader(p, maxBytes, Options{Modules: func(string) bool { return true }})
 	for err == nil {
 		var e Event
 		if e, err = r.Next(); e.Kind == KindEnd {

@@ -83,13 +83,13 @@ func (r *Reader) dragonflyHash(t Type, e *Event) (err error) {
 }
 
 // decimal reads an expiration time that is stored as a decimal string.
-func (s *source) decimal(space *[]byte, least, most int64) (int64, error) {
+func (s *source) decimal(space *[]byte, minValue, maxValue int64) (int64, error) {
 	t, err := s.text(space)
 	if err != nil {
 		return 0, err
 	}
 	n, err := strconv.ParseInt(string(s.bytes(t)), 10, 64)
-	if err != nil || n < least || n > most {
+	if err != nil || n < minValue || n > maxValue {
 		return 0, fmt.Errorf("%w deadline of an element: %.40q", ErrPacked, s.bytes(t))
 	}
 	return n, nil

@@ -32,32 +32,32 @@ func (l *Loss) String() string {
 const typeArray = 28
 
 // unsupportedType describes a type whose values the Reader cannot return.
-type lackedType struct {
+type unsupportedType struct {
 	name string
 	skip func(*skipper) // nil if we don't know how to find the end of a value
 }
 
 // lacked returns the description of t if it is a known but unsupported type. Otherwise ok is false.
-func (r *Reader) lacked(t Type) (_ lackedType, ok bool) {
+func (r *Reader) lacked(t Type) (_ unsupportedType, ok bool) {
 	switch {
 	case t == typeArray && r.knows(t):
-		return lackedType{t.String(), (*skipper).array}, true
+		return unsupportedType{t.String(), (*skipper).array}, true
 	case r.version != versionForks:
 	case t == typeDragonflySet:
-		return lackedType{"a set of Dragonfly whose members have TTLs", (*skipper).expiringSet}, true
+		return unsupportedType{"a set of Dragonfly whose members have TTLs", (*skipper).expiringSet}, true
 	case t == typeDragonflyBloom:
-		return lackedType{"a Bloom filter of Dragonfly", (*skipper).bloom}, true
+		return unsupportedType{"a Bloom filter of Dragonfly", (*skipper).bloom}, true
 	case typeDragonflyBloom < t && t <= typeDragonflyLast:
-		return lackedType{"a filter or a sketch of Dragonfly", nil}, true
+		return unsupportedType{"a filter or a sketch of Dragonfly", nil}, true
 	case t == typeKeyDBCron:
-		return lackedType{"a cron job of KeyDB", (*skipper).cron}, true
+		return unsupportedType{"a cron job of KeyDB", (*skipper).cron}, true
 	}
-	return lackedType{}, false
+	return unsupportedType{}, false
 }
 
 // lose skips an item's value and turns e into a KindLoss event. It returns an error if skipping is disabled or
 // impossible.
-func (r *Reader) lose(e *Event, t lackedType) error {
+func (r *Reader) lose(e *Event, t unsupportedType) error {
 	if !r.losses || t.skip == nil {
 		r.src.at = e.Offset
 		return fmt.Errorf("%s: %w", t.name, ErrType)
@@ -149,11 +149,11 @@ func (s *skipper) cron() {
 }
 
 // unsupportedModule returns the unsupportedType for a module value whose ID has already been read.
-func (r *Reader) lackedModule(name string) lackedType {
+func (r *Reader) unsupportedModule(name string) unsupportedType {
 	if !r.losses {
-		return lackedType{name: TypeModule.String()}
+		return unsupportedType{name: TypeModule.String()}
 	}
-	return lackedType{"a module value of the type " + name, func(s *skipper) {
+	return unsupportedType{"a module value of the type " + name, func(s *skipper) {
 		for form := s.length(); s.err == nil && form != uint64(moduleEnd); form = s.length() {
 			_, s.err = r.moduleField(name, form)
 		}

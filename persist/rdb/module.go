@@ -45,7 +45,7 @@ const (
 
 	// maxModuleFields limits the number of fields in a value, because a field that takes two bytes in the file takes
 	// far more in memory. Reaching the limit is an error.
-	mostModuleFields = 1 << 20
+	maxModuleFields = 1 << 20
 )
 
 // moduleName extracts the name from a module type ID.
@@ -98,7 +98,7 @@ func (r *Reader) moduleItem(e *Event) error {
 		return err
 	}
 	if name := moduleName(id); !r.modules(name) {
-		return r.lose(e, r.lackedModule(name))
+		return r.lose(e, r.unsupportedModule(name))
 	}
 	e.Module, err = r.module(id)
 	return err
@@ -115,7 +115,7 @@ func owned(b []byte) []byte {
 // module reads the rest of a module value whose ID has already been read.
 func (r *Reader) module(id uint64) (*Module, error) {
 	m := &Module{Name: moduleName(id), Version: int(id & (1<<moduleVersionBits - 1))}
-	for len(m.Fields) < mostModuleFields {
+	for len(m.Fields) < maxModuleFields {
 		form, err := r.moduleForm()
 		if err != nil || form == uint64(moduleEnd) {
 			return m, err
@@ -127,7 +127,7 @@ func (r *Reader) module(id uint64) (*Module, error) {
 		f.Bytes = owned(f.Bytes)
 		m.Fields = append(m.Fields, f)
 	}
-	return nil, fmt.Errorf("%w %s: a value has %d fields or more", ErrModule, m.Name, mostModuleFields)
+	return nil, fmt.Errorf("%w %s: a value has %d fields or more", ErrModule, m.Name, maxModuleFields)
 }
 
 // moduleAux skips a module's auxiliary data, which belongs to no key, and returns the module's name. void reports

@@ -3,14 +3,14 @@ package rdb
 import "encoding/binary"
 
 // minPaddedEntry is the size of the smallest listpack entry for which appendBack writes a redundant byte.
-const leastPadded = 1<<14 - 1
+const minPaddedEntry = 1<<14 - 1
 
 // withShortBacks converts a valid listpack to the Redis 8.8 encoding, in which the back length that follows each entry
 // has no redundant byte. Redis 8.8 misreads the encoding that appendBack writes, and all earlier versions misread the
 // 8.8 encoding. If the two encodings are identical, withShortBacks returns b itself.
 func withShortBacks(b []byte) []byte {
 	var p packed
-	if len(b) < leastPadded || p.open(listpack, b) != nil {
+	if len(b) < minPaddedEntry || p.open(listpack, b) != nil {
 		return b
 	}
 	var short []byte
@@ -21,7 +21,7 @@ func withShortBacks(b []byte) []byte {
 			break
 		}
 		const head = 5 // header size of a long string
-		if back := p.last + head + len(e.text); head+len(e.text) >= leastPadded && b[back] == 0 {
+		if back := p.last + head + len(e.text); head+len(e.text) >= minPaddedEntry && b[back] == 0 {
 			short = append(append(short, b[copied:back]...), b[back+1]&^128)
 			copied = back + 2
 		}
