@@ -10,11 +10,11 @@ import (
 
 // Catalog is the listing of a store.
 type Catalog struct {
-	complete []Name   // the highest number first
-	strays   []string // RDB files and manifests that belong to no complete backup
+	complete []Name   // sorted by number, highest first
+	strays   []string // RDB files and manifests that are not part of a complete backup
 }
 
-// NewCatalog returns the catalog of a store that has these files.
+// NewCatalog returns the catalog of a store that contains the given files.
 func NewCatalog(files []string) (c Catalog) {
 	files = slices.Compact(slices.Sorted(slices.Values(files)))
 	has := func(file string) bool {
@@ -37,7 +37,7 @@ func NewCatalog(files []string) (c Catalog) {
 	return c
 }
 
-// Of returns the backups of an owner, the newest first.
+// Of returns an owner's backups, newest first.
 func (c Catalog) Of(owner string) []Name {
 	return slices.DeleteFunc(slices.Clone(c.complete), func(n Name) bool { return n.Owner != owner })
 }
@@ -55,8 +55,8 @@ func (c Catalog) lastNumber(owner string) int64 {
 	return own[0].Number
 }
 
-// Rival returns a backup that another owner has taken since the oldest one of this owner, or "". A predecessor is no
-// rival.
+// Rival returns a backup that another owner took after this owner's oldest backup, or "". An owner that stopped before
+// then is a predecessor, not a rival.
 func (c Catalog) Rival(owner string) (file string) {
 	own := c.Of(owner)
 	for _, n := range c.complete {
@@ -67,8 +67,8 @@ func (c Catalog) Rival(owner string) (file string) {
 	return ""
 }
 
-// Newest returns the last RDB file of the last owner, or "" if the store has none. It returns an error if a
-// person has to choose.
+// Newest returns the most recent owner's latest RDB file, or "" if the store has none. It returns an error if the
+// choice is ambiguous and must be left to the operator.
 func (c Catalog) Newest() (file string, err error) {
 	const choose = "add the name of the right RDB file to the setting"
 	switch {

@@ -6,18 +6,18 @@ import (
 	"slices"
 )
 
-// Choice is the backup from which a new server starts.
+// Choice is the backup that a new server starts from.
 type Choice struct {
-	Manifest        // zero: the store has no backup
-	Doubt    string `json:"doubt,omitempty"` // why a person may want another backup; "": there is no reason
+	Manifest        // zero if the store has no backup
+	Doubt    string `json:"doubt,omitempty"` // why the operator may prefer another backup, if there is a reason
 }
 
-// Choose returns the newest backup, but skips the owners whose last one is empty: a supervisor starts a server without
-// its disk before anybody can restore it. If such an owner once had about as many keys as its predecessor, its backup
-// from before the loss wins. Choose returns an error if a person has to choose.
+// Choose returns the newest backup, but skips owners whose last backup is empty, because a supervisor may restart a
+// server without its disk before anyone can restore it. If such an owner once had about as many keys as its
+// predecessor, its backup from before the loss is chosen. Choose returns an error if the operator has to decide.
 func (c Catalog) Choose(read func(Name) (Manifest, error)) (Choice, error) {
-	var empty Manifest // the newest one
-	var lost []Content // what the skipped owners had, the newest first
+	var empty Manifest // the newest empty backup
+	var lost []Content // the skipped owners' backups from before their loss, newest first
 	all, strays := c, c.strays
 	for {
 		file, err := c.Newest()
@@ -46,7 +46,7 @@ func (c Catalog) Choose(read func(Name) (Manifest, error)) (Choice, error) {
 	}
 }
 
-// firstAbove returns the first of some backups that still exists and has more than a number of keys.
+// firstAbove returns the first of backups that still exists and has more than the given number of keys.
 func (c Catalog) firstAbove(keys int64, backups []Content) (Name, bool) {
 	for _, b := range backups {
 		at := slices.IndexFunc(c.complete, func(n Name) bool { return n.Data() == b.File })
@@ -57,12 +57,12 @@ func (c Catalog) firstAbove(keys int64, backups []Content) (Name, bool) {
 	return Name{}, false
 }
 
-// without returns the complete backups of all other owners.
+// without returns a catalog of the complete backups of all other owners.
 func (c Catalog) without(owner string) Catalog {
 	return Catalog{complete: slices.DeleteFunc(slices.Clone(c.complete), func(n Name) bool { return n.Owner == owner })}
 }
 
-// lastContent returns the newest backup, or zero if it cannot be read: it only serves for a comparison.
+// lastContent returns the newest backup, or zero if it cannot be read. It is only used for comparison.
 func (c Catalog) lastContent(read func(Name) (Manifest, error)) Content {
 	if len(c.complete) == 0 {
 		return Content{}
@@ -71,8 +71,8 @@ func (c Catalog) lastContent(read func(Name) (Manifest, error)) Content {
 	return m.Content
 }
 
-// lostSuccessor names a newer backup of which only the manifest is left. No interruption causes that, because a
-// manifest is written last and deleted first.
+// lostSuccessor returns a warning if a newer backup has only its manifest left. An interruption cannot cause that,
+// because the manifest is written last and deleted first.
 func (c Content) lostSuccessor(strays []string) string {
 	for _, file := range slices.Backward(strays) {
 		name, ok := ParseName(file)
@@ -83,7 +83,8 @@ func (c Content) lostSuccessor(strays []string) string {
 	return ""
 }
 
-// doubt names the first of some other backups that has twice the keys, or is newer and not much smaller.
+// doubt returns a warning about the first of others that has at least twice as many keys as c, or that is newer and has
+// more than half as many. It returns "" if there is none.
 func (c Content) doubt(others ...Content) string {
 	for _, o := range others {
 		if o.Keys > 0 && c.Keys <= o.Keys/2 || o.Keys > c.Keys/2 && o.Time().After(c.Time()) {

@@ -1,5 +1,5 @@
-// Package backup decides when a backup is due, which backups to keep, and which one to restore. It sees a store as a
-// list of names. A backup is two files:
+// Package backup decides when a backup is due, which backups to keep, and which one to restore. It sees a store only as
+// a list of file names. A backup consists of two files:
 //
 //	duva-20261227-100000.012-3f9a1c07b2e4-41-9c1d44e0.rdb    the keys
 //	duva-20261227-100000.012-3f9a1c07b2e4-41-9c1d44e0.json   its Manifest
@@ -7,13 +7,13 @@
 //	                                      number
 //
 // The manifest is written last and deleted first, so a backup that has both files is complete and verified. The owner
-// is the cluster or standalone server, which numbers its backups and deletes no others.
+// is the cluster or standalone server that took it. Each owner numbers its own backups, and never deletes another's.
 //
 // # Design
 //
-// No name is ever written twice. So the store needs neither conditional writes nor links, and two nodes that both
-// believe that they lead only take one backup too many.
+// No name is ever written twice, so the store needs neither conditional writes nor links. If two nodes both believe
+// that they are the leader, the only result is one extra backup.
 //
-// The numbers order an owner's backups, and retention counts backups and not their age. So neither a wrong clock nor a
-// long outage can delete the last backups, or make an old one the newest.
+// An owner's backups are ordered by number, and retention is based on their count rather than their age. As a result,
+// neither a wrong clock nor a long outage can delete the last backups or make an old one look newest.
 package backup

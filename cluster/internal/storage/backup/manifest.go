@@ -10,26 +10,26 @@ import (
 	"time"
 )
 
-// MaxManifestBytes limits how much of a manifest is read. A longer one counts as damaged.
+// MaxManifestBytes limits how much of a manifest is read. A larger manifest is treated as damaged.
 const MaxManifestBytes = 64 << 20
 
-// ErrDamaged is the error of a manifest that cannot be used.
+// ErrDamaged is returned for a manifest that cannot be used.
 var ErrDamaged = errors.New("the manifest is damaged")
 
-// Manifest describes an RDB file that was read back from the store. It is stored as JSON.
+// Manifest describes an RDB file that has been verified by reading it back from the store. It is stored as JSON.
 type Manifest struct {
 	Content
 	Bytes  int64  `json:"bytes"`
 	SHA256 string `json:"sha256"`
-	Millis int64  `json:"milliseconds"` // for writing and reading back
+	Millis int64  `json:"milliseconds"` // time taken to write the file and read it back
 
-	// BeforeLoss is the last backup before the keys fell by half. Each manifest passes it on to the next one.
+	// BeforeLoss is the last backup before the key count halved. Each manifest carries it forward to the next.
 	BeforeLoss Content `json:"before_loss,omitzero"`
 
 	Setup Setup `json:"setup,omitzero"`
 }
 
-// Content names an RDB file and counts its keys.
+// Content identifies an RDB file and records its number of keys.
 type Content struct {
 	File string `json:"file"`
 	Keys int64  `json:"keys"`
@@ -38,13 +38,13 @@ type Content struct {
 // ParseManifest reads the manifest of a backup.
 func ParseManifest(of Name, text []byte) (Manifest, error) { return ParseManifestOf(of.Data(), text) }
 
-// ManifestOf returns the name of the manifest beside an RDB file.
+// ManifestOf returns the name of an RDB file's manifest.
 func ManifestOf(file string) string { return strings.TrimSuffix(file, DataSuffix) + ManifestSuffix }
 
-// Describes reports whether a text begins like the manifest that --recover writes for an RDB file. Beside a file whose
-// name a person has chosen, another program may have put any JSON.
+// Describes reports whether text starts like the manifest that --recover writes for an RDB file. The check is needed
+// because another program may have put unrelated JSON next to a file that a user named.
 func Describes(file string, text []byte) bool {
-	name, _ := json.Marshal(file) // a string always has an encoding
+	name, _ := json.Marshal(file) // marshaling a string cannot fail
 	return bytes.HasPrefix(text, fmt.Appendf(nil, `{"file":%s,"keys":`, name))
 }
 
@@ -63,11 +63,11 @@ func (c Content) Time() time.Time {
 	return name.Time
 }
 
-// lossTime is how long a loss outweighs later ones that are much smaller. After a FLUSHALL, the few keys that clients
-// write again may well fall by half.
+// lossTime is how long a loss takes precedence over later, much smaller losses. After a FLUSHALL, the few keys that
+// clients write back can easily halve again.
 const lossTime = 7 * day
 
-// Follow sets BeforeLoss from the manifest of the previous backup, which is zero if there is none.
+// Follow sets BeforeLoss from the previous backup's manifest, which is zero if there is none.
 func (m *Manifest) Follow(previous Manifest) {
 	held := previous.BeforeLoss
 	m.BeforeLoss = held

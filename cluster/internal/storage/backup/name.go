@@ -7,18 +7,18 @@ import (
 	"time"
 )
 
-// The suffixes of the two files of a backup.
+// The suffixes of a backup's two files.
 const (
 	DataSuffix     = ".rdb"
 	ManifestSuffix = ".json"
 )
 
-// OwnerBytes is the length of an owner's id before it is written in hexadecimal.
+// OwnerBytes is the length of an owner ID before hex encoding.
 const OwnerBytes = 6
 
 // Name identifies a backup. It is part of the stored format.
 type Name struct {
-	Time   time.Time // of the beginning, in UTC and whole milliseconds
+	Time   time.Time // when the backup began, in UTC and whole milliseconds
 	Owner  string
 	Number int64 // 1 for the owner's first backup
 	Random uint32
@@ -29,14 +29,14 @@ const timeLayout = "20060102-150405.000"
 var filePattern = regexp.MustCompile(
 	`^duva-(\d{8}-\d{6}\.\d{3})-([0-9a-f]{12})-([1-9]\d{0,14})-([0-9a-f]{8})\.(?:rdb|json)$`)
 
-// ParseName returns the backup to which a file belongs, if any.
+// ParseName returns the backup that a file belongs to, if any.
 func ParseName(file string) (n Name, ok bool) {
 	parts := filePattern.FindStringSubmatch(file)
 	if parts == nil {
 		return n, false
 	}
 	at, err := time.Parse(timeLayout, parts[1])
-	number, _ := strconv.ParseInt(parts[3], 10, 64) // the pattern allows no wrong number
+	number, _ := strconv.ParseInt(parts[3], 10, 64) // the pattern matches only valid numbers
 	random, _ := strconv.ParseUint(parts[4], 16, 32)
 	return Name{at, parts[2], number, uint32(random)}, err == nil
 }

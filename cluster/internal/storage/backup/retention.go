@@ -4,13 +4,14 @@ import "time"
 
 const day = 24 * time.Hour
 
-// Retention says which backups stay.
+// Retention specifies which backups to keep.
 type Retention struct {
-	Newest int // at least 1
-	Days   int // the last backup of so many earlier days in UTC; days without one do not count
+	Newest int // keep this many of the newest backups; at least 1
+	Days   int // also keep the last backup of this many earlier UTC days, not counting days without one
 }
 
-// Expired returns the backups that the owner of a new one deletes. It returns none unless the catalog has the new one.
+// Expired returns the backups to delete after their owner has taken the backup last. It returns nothing unless last is
+// that owner's newest backup in the catalog.
 func (c Catalog) Expired(last Manifest, keep Retention) (expired []Name) {
 	name, _ := ParseName(last.File)
 	own, days := c.Of(name.Owner), 0
@@ -29,8 +30,8 @@ func (c Catalog) Expired(last Manifest, keep Retention) (expired []Name) {
 	return expired
 }
 
-// Leftovers returns the files of an owner's interrupted backups and deletions. It spares a file that another node may
-// still be verifying, and that would then be the newest backup.
+// Leftovers returns the files left by an owner's interrupted backups and deletions. It spares a file that another node
+// may still be verifying, and that would then become the newest backup.
 func (c Catalog) Leftovers(owner string, now time.Time) (files []string) {
 	last := c.lastNumber(owner)
 	for _, file := range c.strays {

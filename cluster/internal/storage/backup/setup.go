@@ -6,31 +6,32 @@ import (
 	"strconv"
 )
 
-// Setup is the state of a server or cluster that no RDB file has. Only manifests carry it, so no download reveals it.
+// Setup is the state of a server or cluster that is not in an RDB file. It is stored only in manifests, so downloading
+// an RDB file never reveals it.
 type Setup struct {
-	Users    []Item `json:"users,omitempty"`    // their rules have the hashes of the passwords
-	Settings []Item `json:"settings,omitempty"` // the shared ones; a name may repeat with the Start of each node
+	Users    []Item `json:"users,omitempty"`    // their rules include password hashes
+	Settings []Item `json:"settings,omitempty"` // shared settings; a name may repeat, once per node's Start
 
-	// The cluster kept its users itself, so those in the settings had no effect, and their Start is not known. Only
-	// --recover sets this. The user default followed requirepass, unless StoredDefault is set, too.
+	// StoredUsers means that the cluster stored its own users, so the configured users had no effect and their Start is
+	// unknown. Only --recover sets it. The default user followed requirepass, unless StoredDefault is also set.
 	StoredUsers   bool `json:"stored_users,omitempty"`
 	StoredDefault bool `json:"stored_default,omitempty"`
 
-	Split       bool `json:"split,omitempty"`        // a replicated cluster has become sharded
-	Factor      int  `json:"factor,omitempty"`       // the replication factor; 0: the keys were not sharded
-	StartFactor int  `json:"start_factor,omitempty"` // the setting replication-factor
+	Split       bool `json:"split,omitempty"`        // a replicated cluster was split into shards
+	Factor      int  `json:"factor,omitempty"`       // the replication factor; 0 if the keys were not sharded
+	StartFactor int  `json:"start_factor,omitempty"` // the replication-factor setting
 
-	SpreadKeys string `json:"spread_keys,omitempty"` // the list by which the keys were divided
+	SpreadKeys string `json:"spread_keys,omitempty"` // the spread-keys list used to distribute the keys
 }
 
-// Item is a user or a setting. A user who does not exist has an empty text.
+// Item is a user or a setting. An empty value means that the user does not exist.
 type Item struct {
 	Name  Text `json:"name"`
-	Start Text `json:"start"` // by the settings with which the server has started
-	Value Text `json:"value"` // at the time of the backup
+	Start Text `json:"start"` // the value in the configuration that the server started with
+	Value Text `json:"value"` // the value at the time of the backup
 }
 
-// Items returns an Item for each name in either map, in the order of the names.
+// Items returns an Item for each name in either map, sorted by name.
 func Items(start, now map[string]string) (all []Item) {
 	names := slices.Concat(slices.Sorted(maps.Keys(start)), slices.Sorted(maps.Keys(now)))
 	slices.Sort(names)
@@ -40,9 +41,10 @@ func Items(start, now map[string]string) (all []Item) {
 	return all
 }
 
-// Lacking returns the items that a new server with these start values has to set. If it starts with another value than
-// its predecessor, somebody has edited the settings, and these win. So a backup never undoes a new password.
-// Settings without any user but default count as lost with the disk, and not as edited.
+// Lacking returns the items that a new server with the given startup values must restore. If it starts with a different
+// value than its predecessor did, someone has edited the configuration, and the edit wins. A backup therefore never
+// reverts a new password. A configuration with no user except default is assumed to have been lost with the disk,
+// rather than edited.
 func Lacking(items []Item, start map[string]string) []Item {
 	return slices.DeleteFunc(slices.Clone(items), func(item Item) bool {
 		own, has := start[string(item.Name)]
@@ -50,7 +52,7 @@ func Lacking(items []Item, start map[string]string) []Item {
 	})
 }
 
-// Text is stored with the escapes of Go, because JSON would replace bytes that are not UTF-8.
+// Text is a string that is stored with Go escapes, because JSON would replace bytes that are not valid UTF-8.
 type Text string
 
 // MarshalText implements encoding.TextMarshaler.
