@@ -15,7 +15,7 @@ import (
 	"duva/cluster/internal/outbound"
 )
 
-// Cluster is the cluster of a node. Package cluster describes the methods at its type Member.
+// Cluster is the node's cluster. Its methods are documented on cluster.Member.
 type Cluster interface {
 	Factor() int
 	Settled(done func(bool))
@@ -25,24 +25,24 @@ type Cluster interface {
 const (
 	lookPeriod   = 100 * time.Millisecond
 	reportPeriod = time.Second
-	settleTime   = time.Minute      // then the restore begins, although a node is missing or a shard cannot move
-	mostPause    = 30 * time.Second // between two attempts
+	settleTime   = time.Minute      // after this, the restore starts even if a node is missing or a shard can't move
+	mostPause    = 30 * time.Second // the longest delay between attempts
 )
 
-// job is the restore of a cluster.
+// job is a cluster restore in progress.
 type job struct {
 	*Restorer
-	abandon  context.CancelFunc // ends the job, because this node is no longer the restorer
+	abandon  context.CancelFunc // cancels the job when this node is no longer the restorer
 	state    findings.Restore
 	reported time.Time
 	reached  int64 // the most bytes that any attempt has restored
 
-	prepared bool     // a further attempt keeps the settings, which a person may have changed so that it succeeds
-	doubts   []string // of prepare
+	prepared bool     // retries leave the settings alone, as an operator may have changed them to fix a failure
+	doubts   []string // warnings from prepare
 }
 
-// Run restores the cluster. It tries until it succeeds or ctx ends, because a person can remove the cause of a failure
-// while the nodes run, and clients must not see a part of the keys.
+// Run restores the cluster. It retries until it succeeds or ctx is done, because an operator can fix the cause of a
+// failure while the nodes are running, and clients must not see a partial data set.
 func (r *Restorer) Run(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -83,7 +83,7 @@ func (j *job) attempt(ctx context.Context) (missing []string, err error) {
 	}
 	j.Log.Info("restoring the keys", "file", file.Name(), "bytes", size)
 	return j.Fill(ctx, io.NewSectionReader(file, 0, size), func(done int64) {
-		if done > j.reached { // so the cause of the last failure is gone
+		if done > j.reached { // we got further than before, so the last failure's cause is gone
 			j.reached, j.state.Problem = done, ""
 		}
 		if time.Since(j.reported) < reportPeriod {
@@ -97,7 +97,7 @@ func (j *job) attempt(ctx context.Context) (missing []string, err error) {
 	})
 }
 
-// openDump opens the RDB file. A node that has replaced the first restorer has to fetch it.
+// openDump opens the RDB file, fetching it first if this node has taken over from the original restorer.
 func (j *job) openDump(ctx context.Context) (*os.File, error) {
 	path := filepath.Join(j.Config.Dir, j.Config.DBFilename)
 	_, err := os.Stat(path)
@@ -110,7 +110,8 @@ func (j *job) openDump(ctx context.Context) (*os.File, error) {
 	return os.Open(path)
 }
 
-// prepare restores all that the manifest has. The nodes join before, because they may need the present passwords.
+// prepare restores everything in the manifest. It waits for the nodes to join first, because they may need the current
+// passwords to do so.
 func (j *job) prepare(ctx context.Context) error {
 	choice, err := readChoice(j.Config)
 	if err != nil {
@@ -128,7 +129,7 @@ func (j *job) prepare(ctx context.Context) error {
 	return err
 }
 
-// settle waits until the shards are on their nodes, for settleTime at most.
+// settle waits up to settleTime for the shards to be placed on their nodes.
 func (j *job) settle(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
@@ -142,7 +143,7 @@ func (j *job) settle(ctx context.Context) {
 	}
 }
 
-// end lets the cluster serve its clients.
+// end marks the restore as finished, which lets the cluster serve clients.
 func (j *job) end(ctx context.Context, missing []string) {
 	j.state.Done, j.state.Ended = j.state.Bytes, j.Node.Now()
 	j.state.Problem = j.conclude(slices.Concat(missing, j.doubts))
@@ -151,7 +152,7 @@ func (j *job) end(ctx context.Context, missing []string) {
 	}
 }
 
-// report waits until the cluster has stored the state. It returns false if the job has ended instead.
+// report waits until the cluster has stored the job's state. It returns false if the job is canceled first.
 func (j *job) report(ctx context.Context) bool {
 	for {
 		result := make(chan error, 1)

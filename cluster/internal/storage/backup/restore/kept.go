@@ -9,13 +9,13 @@ import (
 	"duva/persist/vfs"
 )
 
-// keptItems is a file with the users or the settings that a standalone server has only from a backup. The server sets
-// them at each start, because its own settings may be flags or read-only. The commands that store the present users or
-// settings delete the file.
+// keptItems is a file that holds the users or settings that a standalone server got from a backup and that are not in
+// its configuration. The server reapplies them on every startup, because its configuration may come from flags or be
+// read-only. The commands that save the current users or settings delete the file.
 type keptItems struct {
 	disk vfs.Disk
 	name string
-	own  map[string]string // the values with which the server has started
+	own  map[string]string // the values that the server started with
 }
 
 func (r *Restorer) keptUsers() keptItems {
@@ -26,7 +26,7 @@ func (r *Restorer) keptSettings() keptItems {
 	return keptItems{vfs.OS(r.Config.Dir), r.Config.DBFilename + datadir.SettingsSuffix, r.Config.Shared()}
 }
 
-// keep replaces the file by those items that the server lacks.
+// keep replaces the file's contents with the items that the server's configuration is missing.
 func (k keptItems) keep(items []backup.Item) error {
 	items = backup.Lacking(items, k.own)
 	if len(items) == 0 {
@@ -38,7 +38,7 @@ func (k keptItems) keep(items []backup.Item) error {
 	return writeNote(k.disk, k.name, items)
 }
 
-// load returns the items of the file. It deletes those that somebody has edited in the server's own settings since.
+// load returns the items in the file, after deleting any that have since been edited in the server's configuration.
 func (k keptItems) load() (items []backup.Item, err error) {
 	items, err = readNote[[]backup.Item](k.disk, k.name)
 	if err != nil {

@@ -1,11 +1,12 @@
-// Package restore brings a backup into a new server or cluster. Fetch makes it the RDB file of the directory, which is
-// then loaded like any other: package importio compares the ways. In the restore of a cluster, one node does this:
+// Package restore loads a backup into a new server or cluster. Fetch saves the backup as the data directory's RDB file,
+// which is then loaded like any other; package importio compares the ways to do that. To restore a cluster, one node
+// takes these steps:
 //
-//  1. It waits until the shards are on their nodes, so that no node gets more than its share.
-//  2. It restores the users, the shared settings and the division into shards.
-//  3. It sends each key to its shard, with package importio.
+//  1. It waits for the shards to be placed on their nodes, so that no node gets more than its share.
+//  2. It restores the users, the shared settings and the shard layout.
+//  3. It sends each key to its shard, using package importio.
 //
-// Clients get -LOADING meanwhile. So nobody else changes a key, and after any failure the restore can begin again.
+// Clients get -LOADING throughout. Nobody else can change a key, so the restore can start over after any failure.
 package restore
 
 import (
@@ -28,23 +29,23 @@ import (
 	"duva/persist/vfs"
 )
 
-// Restorer restores the server or cluster of one node.
+// Restorer restores the server or cluster that a node belongs to.
 type Restorer struct {
 	*importio.Server
-	Config  *config.Config // with which the node has started
-	Users   *acl.Users     // those of Config
-	Cluster Cluster        // nil: the server is standalone
+	Config  *config.Config // the configuration that the node started with
+	Users   *acl.Users     // the users defined in Config
+	Cluster Cluster        // nil for a standalone server
 }
 
-// Fetch puts the backup of restore-from into the directory, unless that has keys of its own. logged reports whether it
-// has a log with keys.
+// Fetch copies the backup specified by restore-from into the data directory, unless the directory already has keys.
+// logged says whether it has a write-ahead log with keys.
 func Fetch(ctx context.Context, cfg *config.Config, logged bool, log *slog.Logger) error {
 	if cfg.Backup.RestoreFrom == "" {
 		return nil
 	}
 	if why := Ignored(cfg, logged); why != "" {
 		log.Warn(why)
-		if logged { // the restore of a cluster may be about to begin again
+		if logged { // a cluster restore may be about to start over
 			return nil
 		}
 		return removeChoice(cfg)
@@ -62,7 +63,7 @@ func Fetch(ctx context.Context, cfg *config.Config, logged bool, log *slog.Logge
 	return nil
 }
 
-// Ignored returns the reason why Fetch would ignore restore-from, or "".
+// Ignored returns the reason why Fetch would ignore restore-from, or "" if it wouldn't.
 func Ignored(cfg *config.Config, logged bool) string {
 	if cfg.Backup.RestoreFrom == "" {
 		return ""
@@ -79,7 +80,8 @@ func Ignored(cfg *config.Config, logged bool) string {
 		"/api/restore?skip", cfg.Dir, own)
 }
 
-// readNote returns the content of a JSON file: the backup that Fetch has left, or keptItems. It may be missing.
+// readNote decodes a JSON file that holds either the backup chosen by Fetch or keptItems. A missing file is not an
+// error.
 func readNote[T backup.Choice | []backup.Item](disk vfs.Disk, name string) (content T, err error) {
 	text, err := vfs.ReadFile(disk, name, 2*backup.MaxManifestBytes)
 	if err == nil {
@@ -108,7 +110,7 @@ func readChoice(cfg *config.Config) (backup.Choice, error) {
 
 func removeChoice(cfg *config.Config) error { return vfs.Erase(vfs.OS(cfg.Dir), datadir.Manifest) }
 
-// conclude logs the end of a restore, and joins those descriptions of missing data that are not empty.
+// conclude logs the end of a restore, and returns the non-empty descriptions of missing data, joined together.
 func (r *Restorer) conclude(missing []string) (problem string) {
 	problem = strings.Join(slices.DeleteFunc(missing, func(text string) bool { return text == "" }), "; ")
 	if problem != "" {

@@ -13,7 +13,7 @@ import (
 	"duva/cluster/internal/storage/backup"
 )
 
-// Setup returns the present state that a restore needs beside the RDB file. Any goroutine may call it.
+// Setup returns the current state that a restore needs in addition to the RDB file. It is safe for concurrent use.
 func (r *Restorer) Setup() backup.Setup {
 	s := backup.Setup{
 		Users:    backup.Items(rulesOf(r.Users), rulesOf(r.Node.Users())),
@@ -38,7 +38,8 @@ func rulesOf(users *acl.Users) map[string]string {
 
 func (r *Restorer) sharded() bool { return len(r.Node.RoutedLayout().Present()) > 1 }
 
-// restoreShape divides the keys as the old cluster did, if this one is of the same kind. Otherwise they may not fit.
+// restoreShape shards the keys as the old cluster did, if this cluster is of the same kind. Without that, the keys
+// might not fit.
 func (r *Restorer) restoreShape(ctx context.Context, s backup.Setup) (err error) {
 	if s.Factor == 0 || s.Split != r.Config.Replicated {
 		return nil
@@ -57,8 +58,9 @@ func (r *Restorer) restoreShape(ctx context.Context, s backup.Setup) (err error)
 	return err
 }
 
-// overrule returns the users of a setup. Those that a cluster has stored get this server's own as their Start, so they
-// win over its settings, as at a restart of that cluster. But they never remove the password of the user default.
+// overrule returns the users to restore from s. Users that the old cluster stored get this server's configured rules as
+// their Start, so they override its configuration, as they would have when that cluster restarted. However, they never
+// remove the default user's password.
 func (r *Restorer) overrule(s backup.Setup) []backup.Item {
 	if !s.StoredUsers {
 		return s.Users
@@ -84,16 +86,16 @@ func (r *Restorer) overrule(s backup.Setup) []backup.Item {
 	return append(users, usual...)
 }
 
-// invalid matches the errors about a user or a setting that no further attempt would mend.
+// invalid matches the errors about a user or a setting that a retry would not fix.
 var invalid = regexp.MustCompile(`Error in ACL SETUSER|CONFIG SET|the limit is`)
 
-// restoreSetup sets the users and settings that the server lacks. It describes those that the server has refused,
-// and a password that its own settings have dropped.
+// restoreSetup applies the users and settings that the server is missing. It returns a warning for each one that the
+// server rejects, and another if the server's configuration has dropped the default user's password.
 func (r *Restorer) restoreSetup(ctx context.Context, s backup.Setup) (refused []string, err error) {
 	set := func(kind string, name backup.Text, shards iter.Seq[int], command ...string) error {
 		for shard := range shards {
 			_, err := r.ask(ctx, shard, command...)
-			if err != nil && invalid.MatchString(err.Error()) { // the reply may quote a hash
+			if err != nil && invalid.MatchString(err.Error()) { // don't report the reply, which may quote a hash
 				refused = append(refused, fmt.Sprintf("this server rejected the %s %q from the backup's manifest",
 					kind, name))
 				return nil
@@ -124,13 +126,13 @@ func (r *Restorer) restoreSetup(ctx context.Context, s backup.Setup) (refused []
 	return refused, nil
 }
 
-// guardsDefault reports whether some users include a default user that is disabled or has a password.
+// guardsDefault reports whether users includes a default user that is disabled or has a password.
 func guardsDefault(users []backup.Item) bool {
 	guarded := func(user backup.Item) bool { return user.Name == acl.Default && !isOpen(string(user.Value)) }
 	return slices.ContainsFunc(users, guarded)
 }
 
-// isOpen reports whether anybody can log in as the user with these rules.
+// isOpen reports whether a user with these rules is enabled and needs no password.
 func isOpen(rules string) bool {
 	words := acl.Words(rules)
 	return slices.Contains(words, "on") && slices.Contains(words, "nopass")
@@ -143,7 +145,7 @@ func userCommand(user backup.Item) []string {
 	return append([]string{"ACL", "SETUSER", string(user.Name), "reset"}, acl.Words(string(user.Value))...)
 }
 
-// ask runs a command with all rights at the leader of a shard, and returns the text of the reply.
+// ask runs a command with full permissions on a shard's leader, and returns the reply's text.
 func (r *Restorer) ask(ctx context.Context, shard int, command ...string) (string, error) {
 	nc, err := r.Dial(ctx, shard)
 	if err != nil {

@@ -12,9 +12,9 @@ import (
 	"duva/cluster/internal/storage/backup"
 )
 
-// Standalone gives a standalone server the users and settings of the backup that it has fetched, at this start or an
-// earlier one. Call it before the first client connects. The result of the restore is published when the server has
-// loaded the keys.
+// Standalone applies the users and settings from the backup that a standalone server fetched during this or an earlier
+// startup. Call it before the first client connects. The result of the restore is published once the server has loaded
+// its keys.
 func (r *Restorer) Standalone(ctx context.Context) error {
 	if r.Config.Backup.RestoreFrom == "" {
 		return r.restoreKept(ctx)
@@ -47,7 +47,7 @@ func (r *Restorer) Standalone(ctx context.Context) error {
 	return removeChoice(r.Config)
 }
 
-// restoreKept sets the users and settings of an earlier restore again.
+// restoreKept reapplies the users and settings from an earlier restore.
 func (r *Restorer) restoreKept(ctx context.Context) error {
 	users, err := r.keptUsers().load()
 	if err != nil {
@@ -64,7 +64,8 @@ func (r *Restorer) restoreKept(ctx context.Context) error {
 	return err
 }
 
-// shortage says how much memory a standalone server needs for the keys that it has loaded, or "" if they fit.
+// shortage returns a message saying how much memory a standalone server needs for the keys it has loaded, or "" if they
+// fit.
 func (r *Restorer) shortage(ctx context.Context) string {
 	info, err := r.ask(ctx, 0, "INFO", "memory", "stats", "persistence")
 	if err != nil {
@@ -72,7 +73,7 @@ func (r *Restorer) shortage(ctx context.Context) string {
 	}
 	facts := importer.Facts(info)
 	figure := func(name string) int64 {
-		n, _ := strconv.ParseInt(facts[name], 10, 64) // INFO has all of them
+		n, _ := strconv.ParseInt(facts[name], 10, 64) // INFO always includes these fields
 		return n
 	}
 	limit, used := figure("maxmemory"), figure("used_memory")-figure("mem_not_counted_for_evict")
