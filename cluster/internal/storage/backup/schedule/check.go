@@ -14,11 +14,11 @@ import (
 	"duva/config"
 )
 
-// checkPatience repeats no request, because a person waits.
+// checkTimeouts disables retries, because a user is waiting.
 var checkPatience = store.Patience{Stall: 10 * time.Second}
 
-// CheckTarget returns the reason why backups to backup-to would fail. It lists the store, and writes, reads and deletes
-// a small file.
+// CheckTarget returns an error if backups to backup-to would fail. It lists the store, and then writes, reads and
+// deletes a small file.
 func CheckTarget(ctx context.Context, cfg *config.Config) error {
 	if cfg.Backup.To == "" {
 		return nil
@@ -27,7 +27,7 @@ func CheckTarget(ctx context.Context, cfg *config.Config) error {
 	if err != nil {
 		return err
 	}
-	_, err = to.List(ctx) // first, because some stores create a missing bucket at a write
+	_, err = to.List(ctx) // list first, because some stores create a missing bucket on write
 	if err != nil {
 		return err
 	}
@@ -46,8 +46,8 @@ func CheckTarget(ctx context.Context, cfg *config.Config) error {
 	return cmp.Or(err, to.Delete(ctx, name), to.Abort(ctx, func(file string) bool { return file == name }))
 }
 
-// CheckSource returns the reason why a new server could not get its backup from restore-from. It writes nothing, and
-// adds a warning to cfg if there is no backup, or perhaps a better one.
+// CheckSource returns an error if a new server could not fetch its backup from restore-from. It writes nothing. It adds
+// a warning to cfg if there is no backup, or if another backup may be a better choice.
 func CheckSource(ctx context.Context, cfg *config.Config) error {
 	if cfg.Backup.RestoreFrom == "" {
 		return nil

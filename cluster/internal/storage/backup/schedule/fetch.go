@@ -19,7 +19,8 @@ import (
 	"duva/config"
 )
 
-// Fetch writes the backup that restore-from names to w, and verifies it. If there is none, the result has no File.
+// Fetch writes the backup specified by restore-from to w, and verifies it. If there is no backup, File is empty in the
+// result.
 func Fetch(ctx context.Context, cfg *config.Config, w io.Writer, log *slog.Logger) (backup.Choice, error) {
 	return fetch(ctx, cfg, usualPatience, w, log)
 }
@@ -54,7 +55,7 @@ func fetch(ctx context.Context, cfg *config.Config, p store.Patience, w io.Write
 	return want, nil
 }
 
-// withoutManifest returns a warning if a file comes without a manifest, or "".
+// withoutManifest returns a warning if the chosen file has no manifest, or else "".
 func withoutManifest(c backup.Choice) string {
 	if c.SHA256 != "" {
 		return ""
@@ -65,10 +66,10 @@ func withoutManifest(c backup.Choice) string {
 
 const chooseAnother = "to start from another backup, set restore-from to the full path of its RDB file"
 
-// searchTime limits the search of subfolders, which may be huge or on a volume that hangs. Then it finds nothing.
+// searchTime limits the search of subfolders, which may be huge or on a hung volume. On timeout, it finds nothing.
 const searchTime = 5 * time.Second
 
-// searchSubfolders returns the path of any RDB file below a store, or "".
+// searchSubfolders returns the path of any RDB file in a store or its subfolders, or "".
 func searchSubfolders(ctx context.Context, from store.Store) string {
 	ctx, cancel := context.WithTimeout(ctx, searchTime)
 	defer cancel()
@@ -82,8 +83,8 @@ func searchSubfolders(ctx context.Context, from store.Store) string {
 	}
 }
 
-// find returns the store of restore-from and the manifest of the backup there, which is zero if there is none. If the
-// setting names a file without a manifest, only File is set.
+// find returns the store for restore-from and the manifest of the chosen backup, which is zero if there is none. If the
+// setting specifies a file that has no manifest, only File is set.
 func find(ctx context.Context, cfg *config.Config, p store.Patience) (from store.Store, m backup.Choice, err error) {
 	location := cfg.Backup.RestoreFrom
 	if strings.HasSuffix(location, backup.DataSuffix) {
@@ -118,8 +119,8 @@ func find(ctx context.Context, cfg *config.Config, p store.Patience) (from store
 	return from, m, err
 }
 
-// readRecovered returns the manifest that --recover has written beside a file. If the JSON there is something else,
-// or the server has no right to it, the manifest has only File.
+// readRecovered returns the manifest that --recover wrote next to a file. If that JSON file is something else, or the
+// server has no permission to read it, the manifest has only File set.
 func readRecovered(ctx context.Context, from store.Store, file string) (c backup.Choice, err error) {
 	c.File = file
 	text, err := readSmall(ctx, from, backup.ManifestOf(file))

@@ -1,13 +1,14 @@
-// Package schedule takes the scheduled backups of a node, and fetches the one from which a new server starts. Package
-// backup decides, and package store has the files. A backup has these steps, and may end after any of them:
+// Package schedule takes a node's scheduled backups, and fetches the backup that a new server starts from. The policy
+// is in package backup, and file access is in package store. A backup can safely be interrupted after any of its steps:
 //
-//  1. Delete what earlier attempts have left, because it may fill the store.
+//  1. Delete the leftovers of earlier attempts, which could fill the store.
 //  2. Write the RDB file under a new name.
 //  3. Read it back, parse it, and compare its hash.
 //  4. Write the manifest. Only now does the backup exist.
-//  5. Delete the expired backups, each one's manifest first.
+//  5. Delete the expired backups, removing each one's manifest first.
 //
-// The store is the only shared state. Each node reads it, so that all report the last backup, and any can take the next.
+// The store is the only shared state. Every node reads it, so all nodes report the last backup, and any of them can
+// take the next one.
 package schedule
 
 import (
@@ -26,9 +27,9 @@ import (
 	"duva/config"
 )
 
-// Source is the node whose keys a Keeper saves.
+// Source is the node whose keys a Keeper backs up.
 type Source interface {
-	// State describes the node now.
+	// State returns the node's current state.
 	State() State
 	// Dump writes an RDB file with all keys of the server or cluster.
 	Dump(ctx context.Context, w io.Writer) error
@@ -40,18 +41,18 @@ type Source interface {
 
 // State is the state of a Source.
 type State struct {
-	Ready   bool   // the node has loaded its keys, and serves clients
-	Leads   bool   // it takes the backups
-	Cluster string // equal on all nodes of a cluster, for its whole life; "": the server is standalone
-	Bytes   int64  // about the length of a dump
+	Ready   bool   // the node has loaded its keys and is serving clients
+	Leads   bool   // this node is responsible for taking backups
+	Cluster string // the cluster's permanent identity, the same on all nodes; "" if standalone
+	Bytes   int64  // the approximate size of a dump
 }
 
-// usualPatience is that of backups and restores.
+// defaultTimeouts applies to backups and restores.
 var usualPatience = store.Patience{Stall: time.Minute, Retry: time.Minute, Backoff: 200 * time.Millisecond}
 
-// Keeper takes the scheduled backups of one node. A timer would not do: restarts and failovers would skip backups or
-// repeat them. So a Keeper looks in the store whether the present period has its backup, and takes it only if that is
-// missing and up to this node. One goroutine owns it.
+// Keeper takes a node's scheduled backups. A simple timer would skip or repeat backups across restarts and failovers.
+// Instead, a Keeper checks the store for the current period's backup, and takes it only if it is missing and this node
+// is responsible. A Keeper is owned by a single goroutine.
 type Keeper struct {
 	cfg      *config.Config
 	source   Source
@@ -62,17 +63,17 @@ type Keeper struct {
 	store   store.Store
 	owner   string
 	catalog backup.Catalog
-	last    backup.Manifest // zero: the owner has no backup
+	last    backup.Manifest // zero if the owner has no backup
 	status  findings.Backups
 	misses  int // see backup.Pause
 }
 
-// New returns the Keeper for settings with backup-to.
+// New returns a Keeper for a configuration that has backup-to set.
 func New(cfg *config.Config, source Source, log *slog.Logger) *Keeper {
 	return &Keeper{cfg: cfg, source: source, log: log, patience: usualPatience, now: time.Now}
 }
 
-// Run takes backups until ctx ends.
+// Run takes backups until ctx is done.
 func (k *Keeper) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		k.step(ctx)
@@ -80,7 +81,7 @@ func (k *Keeper) Run(ctx context.Context) {
 	}
 }
 
-// step visits the store if the period lacks a backup, and reports the result.
+// step checks the store if the current period has no backup yet, and reports the result.
 func (k *Keeper) step(ctx context.Context) {
 	if !k.due() {
 		return
@@ -102,7 +103,7 @@ func (k *Keeper) step(ctx context.Context) {
 
 func (k *Keeper) due() bool { return backup.Due(k.last.Time(), k.now(), k.cfg.Backup.Every) }
 
-// visit looks for the backup of this period, and takes it if that is up to this node.
+// visit looks for the current period's backup, and takes it if it is missing and this node is responsible.
 func (k *Keeper) visit(ctx context.Context, state State) (err error) {
 	k.owner, err = ownerOf(k.cfg, state.Cluster)
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"duva/persist/vfs"
 )
 
-// ownerOf returns the id in the names of a server's backups. For cluster see State. A standalone server keeps a random
-// text in its directory, which it may share with servers that have another dbfilename.
+// ownerOf returns the owner ID used in the names of a server's backups. cluster is State.Cluster. A standalone server
+// derives its ID from a random string stored in its directory and from dbfilename, since servers may share a directory.
 func ownerOf(cfg *config.Config, cluster string) (string, error) {
 	identity := []byte(cluster)
 	if cluster == "" {

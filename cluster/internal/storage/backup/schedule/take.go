@@ -16,14 +16,14 @@ import (
 	"duva/cluster/internal/storage/backup/store"
 )
 
-// take takes a backup of about so many bytes.
+// take takes a backup. about is its estimated size in bytes.
 func (k *Keeper) take(ctx context.Context, about int64) error {
 	name := k.catalog.Next(k.owner, k.now(), rand.Uint32())
 	m, err := k.write(ctx, name, about)
 	if err != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), store.CleanupTime)
 		defer cancel()
-		_ = k.delete(ctx, name) // a later sweep tries again
+		_ = k.delete(ctx, name) // a later sweep retries
 		return err
 	}
 	k.last = m
@@ -52,18 +52,18 @@ func (k *Keeper) write(ctx context.Context, name backup.Name, about int64) (m ba
 	return m, k.store.Put(ctx, name.Manifest(), 0, func(w io.Writer) error { return json.NewEncoder(w).Encode(m) })
 }
 
-// previous returns the owner's last backup. Before the first one it returns that of the predecessor, so that the loss
-// of all disks shows like any other loss of keys.
+// previous returns the owner's last backup. If there is none yet, it returns the predecessor's, so that losing all
+// disks is detected like any other loss of keys.
 func (k *Keeper) previous(ctx context.Context) backup.Manifest {
 	if k.last.File != "" {
 		return k.last
 	}
 	read := func(name backup.Name) (backup.Manifest, error) { return readManifest(ctx, k.store, name) }
-	choice, _ := k.catalog.Choose(read) // the files of others must not prevent a backup
+	choice, _ := k.catalog.Choose(read) // other owners' files must not prevent a backup
 	return choice.Manifest
 }
 
-// sweep deletes the files of the owner's attempts that were interrupted.
+// sweep deletes the files left by the owner's interrupted attempts.
 func (k *Keeper) sweep(ctx context.Context) error {
 	err := k.store.Abort(ctx, func(file string) bool {
 		name, ok := backup.ParseName(file)
@@ -75,7 +75,7 @@ func (k *Keeper) sweep(ctx context.Context) error {
 	return err
 }
 
-// prune deletes the backups that have expired with the last one.
+// prune deletes the backups that have expired now that a new one exists.
 func (k *Keeper) prune(ctx context.Context) error {
 	err := k.refresh(ctx)
 	if err != nil {

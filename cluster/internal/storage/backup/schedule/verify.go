@@ -14,7 +14,7 @@ import (
 	"duva/cluster/internal/storage/backup/store"
 )
 
-// verify parses an RDB file in a store while it copies the file to w. It also compares the SHA-256 unless want is "".
+// verify parses an RDB file in a store while copying it to w. Unless want is "", it also checks the file's SHA-256.
 func verify(ctx context.Context, from store.Store, file, want string, w io.Writer) (m backup.Manifest, err error) {
 	content, size, err := from.Get(ctx, file)
 	if err != nil {
