@@ -24,10 +24,10 @@ import (
 
 const (
 	maxBackoff    = 10 * time.Second
-	maxReplyBytes = 8 << 20 // of XML; a longer reply is cut off, and so fails to parse
+	maxReplyBytes = 8 << 20 // limit for XML replies; a longer one is truncated and fails to parse
 )
 
-// client sends signed requests to one bucket. It follows no redirection.
+// client sends signed requests to one bucket. It does not follow redirects.
 type client struct {
 	bucket    url.URL
 	settings  config.S3
@@ -55,7 +55,7 @@ func newClient(bucket url.URL, settings config.S3, patience Patience) (*client, 
 	return &client{bucket: bucket, settings: settings, patience: patience, transport: t}, nil
 }
 
-// stallConn fails if no bytes pass in either direction for some time. A slow transfer may take as long as it needs.
+// stallConn fails if no bytes move in either direction for limit. A slow transfer may take as long as it needs.
 type stallConn struct {
 	net.Conn
 	limit time.Duration
@@ -71,19 +71,19 @@ func (c stallConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// request is a request that may be repeated.
+// request is a retryable S3 request.
 type request struct {
 	method string
-	key    string // "": the bucket
+	key    string // "" for the bucket itself
 	query  url.Values
 	body   []byte
-	from   int64 // the first byte that a GET wants
+	from   int64 // the offset at which a GET starts
 
 	// createsObject marks PutObject and CreateMultipartUpload. S3 rejects the encryption headers on other requests.
 	createsObject bool
 }
 
-// call sends a request until it succeeds or fails for good, and returns the header of the reply.
+// call sends a request, retrying temporary failures, and returns the reply's headers.
 func (c *client) call(ctx context.Context, r request) (header http.Header, err error) {
 	err = c.retry(ctx, r, func() (err error) {
 		header, _, err = c.exchange(ctx, r)
@@ -92,7 +92,7 @@ func (c *client) call(ctx context.Context, r request) (header http.Header, err e
 	return header, err
 }
 
-// callXML is call for a reply in XML. The field XMLName of T tells such a reply from any other page.
+// callXML is like call, but decodes an XML reply. T's XMLName field distinguishes that reply from any other page.
 func callXML[T listing | uploads | begun | completed](ctx context.Context, c *client, r request) (reply T, err error) {
 	err = c.retry(ctx, r, func() error {
 		_, body, err := c.exchange(ctx, r)
@@ -120,14 +120,14 @@ func (c *client) exchange(ctx context.Context, r request) (http.Header, []byte, 
 	}
 	defer reply.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(reply.Body, maxReplyBytes))
-	if refused := parseRefusal(reply, body); refused.Code != "" { // a completion can fail after its status 200
+	if refused := parseRefusal(reply, body); refused.Code != "" { // CompleteMultipartUpload can fail after a 200
 		err = refused
 	}
 	return reply.Header, body, err
 }
 
-// isCutOff reports whether a reply that does not parse may be the beginning of one. S3 sends the status of a completion
-// at once, and then spaces until it has the result.
+// isCutOff reports whether a reply that fails to parse may simply be truncated. For CompleteMultipartUpload, S3 sends
+// the status immediately, and then spaces until it has the result.
 func isCutOff(body []byte, err error) bool {
 	syntax, _ := errors.AsType[*xml.SyntaxError](err)
 	body = bytes.TrimSpace(body)
@@ -136,8 +136,8 @@ func isCutOff(body []byte, err error) bool {
 
 var characterReference = regexp.MustCompile(`&#(x[0-9a-fA-F]+|[0-9]+);`)
 
-// withoutIllegalCharacters replaces the characters that XML forbids by spaces. S3 lists them if a key has some, which
-// no file of a Store does.
+// withoutIllegalCharacters replaces characters that XML forbids with spaces. S3 includes them in a listing if a key
+// contains them, which is never the case for a Store's own files.
 func withoutIllegalCharacters(body []byte) []byte {
 	legal := func(r rune) rune {
 		if r < ' ' && r != '\t' && r != '\n' && r != '\r' || r == 0xFFFE || r == 0xFFFF {
@@ -157,7 +157,7 @@ func withoutIllegalCharacters(body []byte) []byte {
 	})
 }
 
-// retry repeats an attempt while its error is temporary, within the client's patience.
+// retry repeats attempt while its error is temporary, for up to Timeouts.Retry.
 func (c *client) retry(ctx context.Context, r request, attempt func() error) error {
 	err := attempt()
 	end := time.Now().Add(c.patience.Retry)
@@ -170,12 +170,12 @@ func (c *client) retry(ctx context.Context, r request, attempt func() error) err
 	return nil
 }
 
-// locate adds the request to its error.
+// locate wraps err with the request's method and URL.
 func (c *client) locate(r request, err error) error {
 	return fmt.Errorf("%s %s: %w", r.method, canonical(c.bucket, r.key, nil), err)
 }
 
-// send sends a request once. It reads the key each time, so that a new one needs no restart.
+// send sends a request once. It reloads the credentials each time, so that they can be rotated without a restart.
 func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	key, err := c.key(ctx, time.Now())
 	if err != nil {
@@ -188,7 +188,7 @@ func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	if r.from > 0 {
 		out.Header.Set("Range", fmt.Sprintf("bytes=%d-", r.from))
 	}
-	if r.method == http.MethodPut { // Object Lock demands a checksum, and all stores know this one
+	if r.method == http.MethodPut { // Object Lock requires a checksum, and all stores support MD5
 		sum := md5.Sum(r.body)
 		out.Header.Set("Content-MD5", base64.StdEncoding.EncodeToString(sum[:]))
 	}
@@ -207,7 +207,7 @@ func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 		return reply, err
 	}
 	defer reply.Body.Close()
-	body, _ := io.ReadAll(io.LimitReader(reply.Body, maxReplyBytes)) // the status is reason enough
+	body, _ := io.ReadAll(io.LimitReader(reply.Body, maxReplyBytes)) // the status alone is enough to report the error
 	refused := parseRefusal(reply, body)
 	refused.Code = cmp.Or(refused.Code, http.StatusText(reply.StatusCode))
 	if refused.Code == "ExpiredToken" && c.role.forget() {

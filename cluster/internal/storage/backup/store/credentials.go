@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// credentials are an access key. token is "" unless the key is temporary.
+// credentials holds an access key. token is "" unless the key is temporary.
 type credentials struct{ id, secret, token string }
 
-// errNoKey means that neither a file nor the environment has a key.
+// errNoKey means that no access key was found in a file or in the environment.
 var errNoKey = errors.New("there is no key for S3: set s3-credentials-file, or the variables AWS_ACCESS_KEY_ID and " +
 	"AWS_SECRET_ACCESS_KEY, or give the pod or container a role")
 
@@ -34,7 +34,7 @@ func readCredentials(file string) (credentials, error) {
 	return c, nil
 }
 
-// profileValue returns a value of the default profile in a file of the AWS CLI, or in a file of variables.
+// profileValue returns a value from the default profile of an AWS CLI credentials file, or from an environment file.
 func profileValue(text, name string) (value string) {
 	inDefault := true
 	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {

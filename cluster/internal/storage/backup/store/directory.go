@@ -15,11 +15,11 @@ import (
 	"duva/persist/vfs"
 )
 
-// directory is a Store in a directory that exists. It is never created, because it may be a volume that is not
-// mounted. It uses neither locks nor links, which network file systems may lack.
+// directory is a Store in an existing directory. It never creates the directory, because that could hide a volume that
+// is not mounted. It uses neither locks nor links, which network file systems may not support.
 type directory string
 
-// unfinishedSuffix ends the name of a file until it is complete.
+// unfinishedSuffix is appended to a file's name until the file is complete.
 const unfinishedSuffix = ".tmp"
 
 func (d directory) path(name string) string { return filepath.Join(string(d), name) }
@@ -38,7 +38,7 @@ func (d directory) Put(ctx context.Context, name string, _ int64, write func(io.
 		err = os.Rename(f.Name(), d.path(name))
 	}
 	if err != nil {
-		_ = os.Remove(f.Name()) // Abort tries again
+		_ = os.Remove(f.Name()) // if this fails, Abort retries
 		return err
 	}
 	return vfs.OS(string(d)).SyncDir(".")
@@ -105,10 +105,10 @@ func (d directory) Abort(ctx context.Context, match func(string) bool) error {
 	return err
 }
 
-// syncBytes is the number of bytes between two syncs. One sync at the end would stall a log on the same disk.
+// syncBytes is how much is written between syncs. A single sync at the end would stall a log on the same disk.
 const syncBytes = 4 << 20
 
-// file is an open file that fails when its context ends.
+// file is an open file whose reads and writes fail once its context is done.
 type file struct {
 	ctx      context.Context
 	os       *os.File

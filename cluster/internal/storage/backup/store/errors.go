@@ -10,21 +10,21 @@ import (
 	"strings"
 )
 
-// refusal is an error reply of S3. Its other fields are left out, because they may repeat the session token.
+// s3Error is an error reply from S3. It omits the reply's other fields, because they may echo the session token.
 type refusal struct {
 	XMLName       xml.Name `xml:"Error"`
 	Code, Message string
 	status        int
 }
 
-// parseRefusal returns the error in a reply. Its Code is "" if the body has none.
+// parseS3Error returns the error in a reply. Its Code is "" if the body contains no error.
 func parseRefusal(reply *http.Response, body []byte) *refusal {
 	r := &refusal{status: reply.StatusCode}
 	_ = xml.Unmarshal(body, r)
 	return r
 }
 
-// remedies has advice for the codes that wrong settings cause.
+// remedies holds advice for the error codes that misconfiguration causes.
 var remedies = map[string]string{
 	"NoSuchBucket":                 "create the bucket, or correct its name",
 	"InvalidAccessKeyId":           "correct the access key id",
@@ -47,15 +47,15 @@ func (r *refusal) Error() string {
 	return text
 }
 
-// Is makes a missing right an fs.ErrPermission, as in a directory.
+// Is makes AccessDenied match fs.ErrPermission, as it would for a directory.
 func (r *refusal) Is(target error) bool {
 	return target == fs.ErrPermission && r.Code == "AccessDenied"
 }
 
-// permanent marks an error on this side that would only occur again.
+// permanent marks a client-side error that a retry would not fix.
 type permanent struct{ error }
 
-// temporary reports whether a request may succeed if it is repeated.
+// temporary reports whether a request may succeed if it is retried.
 func temporary(err error) bool {
 	r, refused := errors.AsType[*refusal](err)
 	if !refused {
@@ -70,10 +70,10 @@ func temporary(err error) bool {
 	return r.status >= http.StatusInternalServerError || slices.Contains(temporaryCodes, r.Code)
 }
 
-// temporaryCodes come with a status of 400 or 409, but AWS asks clients to repeat the request.
+// temporaryCodes have status 400 or 409, but AWS asks clients to retry them.
 var temporaryCodes = []string{"RequestTimeout", "OperationAborted", "ConditionalRequestConflict", "BadDigest"}
 
-// unlessGone returns the error of a deletion, or nil if there was nothing to delete.
+// unlessGone returns the error from a deletion, or nil if there was nothing to delete.
 func unlessGone(err error) error {
 	r, refused := errors.AsType[*refusal](err)
 	if refused && (r.Code == "NoSuchKey" || r.Code == "NoSuchUpload") {

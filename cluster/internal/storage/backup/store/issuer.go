@@ -14,22 +14,22 @@ import (
 	"strings"
 )
 
-// issuer is a service that gives out the temporary keys of a role: STS, or the agent of a container.
+// issuer is a service that issues temporary credentials for a role: either STS or a container agent.
 type issuer struct {
 	address          string
-	roleARN, session string // "": it is the agent of a container
-	token, tokenFile string // the proof of this server's identity; the file has precedence
+	roleARN, session string // "" for a container agent
+	token, tokenFile string // proves this server's identity; the file takes precedence
 }
 
-// ecsAgent is the host to which AWS_CONTAINER_CREDENTIALS_RELATIVE_URI is relative by definition.
+// ecsAgent is the host that AWS_CONTAINER_CREDENTIALS_RELATIVE_URI is defined to be relative to.
 const ecsAgent = "169.254.170.2"
 
-// localAgents are the hosts besides loopback addresses that need no TLS, as in the SDKs of AWS.
+// localAgents lists the hosts other than loopback addresses that don't require TLS, as in the AWS SDKs.
 var localAgents = []string{"localhost", ecsAgent, "169.254.170.23", "fd00:ec2::23"}
 
 var regionName = regexp.MustCompile(`^[a-z0-9-]+$`)
 
-// chooseIssuer returns the issuer that the standard variables name, or errNoKey. It contacts nothing.
+// chooseIssuer returns the issuer specified by the standard environment variables, or errNoKey. It does no network I/O.
 func chooseIssuer(env func(string) string) (i issuer, err error) {
 	i.tokenFile = env("AWS_WEB_IDENTITY_TOKEN_FILE")
 	if i.tokenFile == "" {
@@ -45,7 +45,7 @@ func chooseIssuer(env func(string) string) (i issuer, err error) {
 	return i, err
 }
 
-// stsAddress has no default, because a token for another provider must not go to AWS.
+// stsAddress returns the STS endpoint. There is no default, because another provider's token must not be sent to AWS.
 func stsAddress(env func(string) string) (string, error) {
 	address := cmp.Or(env("AWS_ENDPOINT_URL_STS"), env("AWS_ENDPOINT_URL"))
 	region := cmp.Or(env("AWS_REGION"), env("AWS_DEFAULT_REGION"))
@@ -65,7 +65,7 @@ func stsAddress(env func(string) string) (string, error) {
 func agentAddress(env func(string) string) (string, error) {
 	path, address := env("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"), env("AWS_CONTAINER_CREDENTIALS_FULL_URI")
 	host := hostOf(address)
-	ip, _ := netip.ParseAddr(host) // a name gives the zero address
+	ip, _ := netip.ParseAddr(host) // a hostname yields the zero address
 	switch {
 	case strings.HasPrefix(path, "/"):
 		return "http://" + ecsAgent + path, nil
@@ -80,7 +80,7 @@ func agentAddress(env func(string) string) (string, error) {
 		"or the address of the agent of ECS or EKS")
 }
 
-// hostOf returns the host of a URL for HTTP without a user, and "" for any other text.
+// hostOf returns the host of an HTTP or HTTPS URL without user info, or "" for any other string.
 func hostOf(address string) string {
 	u, err := url.Parse(address)
 	if err != nil || u.User != nil || u.Scheme != "http" && u.Scheme != "https" {
@@ -89,7 +89,7 @@ func hostOf(address string) string {
 	return u.Hostname()
 }
 
-// request returns the request for a key. It reads the token each time, because the platform rotates it.
+// request builds the request for credentials. It rereads the token each time, because the platform rotates it.
 func (i issuer) request(ctx context.Context) (*http.Request, error) {
 	token := i.token
 	if i.tokenFile != "" {

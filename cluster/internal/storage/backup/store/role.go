@@ -14,17 +14,17 @@ import (
 	"time"
 )
 
-// role keeps the temporary key of a role.
+// role caches a role's temporary credentials.
 type role struct {
-	mu             sync.Mutex // held while a key is fetched
+	mu             sync.Mutex // held while credentials are fetched
 	key            credentials
 	renew, expires time.Time
 }
 
-// errRoleExpired is temporary, because the next attempt fetches a new key.
+// errRoleExpired is a temporary error, because the next attempt fetches new credentials.
 var errRoleExpired = errors.New("S3 refuses the key of the role as expired")
 
-// key returns the key for a request: that of the file or the variables, or else that of the role.
+// key returns the credentials for a request: from the file or the environment, or else from the role.
 func (c *client) key(ctx context.Context, now time.Time) (credentials, error) {
 	key, err := readCredentials(c.settings.CredentialsFile)
 	switch {
@@ -36,8 +36,8 @@ func (c *client) key(ctx context.Context, now time.Time) (credentials, error) {
 	return key, nil
 }
 
-// current renews the key when half of its remaining time has passed. If that fails, the old key serves until it
-// expires.
+// current returns the role's credentials, renewing them once half of their remaining lifetime has passed. If renewal
+// fails, the old credentials are used until they expire.
 func (r *role) current(ctx context.Context, transport *http.Transport, now time.Time) (credentials, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -58,7 +58,7 @@ func (r *role) current(ctx context.Context, transport *http.Transport, now time.
 	return r.key, nil
 }
 
-// forget makes the next request fetch a key, and reports whether the role is in use.
+// forget makes the next request fetch new credentials, and reports whether the role is in use.
 func (r *role) forget() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -66,8 +66,8 @@ func (r *role) forget() bool {
 	return r.key.id != ""
 }
 
-// grant is the reply of an issuer: XML from STS, and JSON from an agent. The message of an error is left out, because
-// it may repeat the token.
+// grant is an issuer's reply: XML from STS, or JSON from an agent. It omits the error message, which may echo the
+// token.
 type grant struct {
 	AccessKeyID     string    `xml:"AssumeRoleWithWebIdentityResult>Credentials>AccessKeyId"`
 	SecretAccessKey string    `xml:"AssumeRoleWithWebIdentityResult>Credentials>SecretAccessKey"`
@@ -76,7 +76,7 @@ type grant struct {
 	Code            string    `xml:"Error>Code"`
 }
 
-// fetchGrant asks an issuer once. It follows no redirection.
+// fetchGrant makes a single request to an issuer. It does not follow redirects.
 func fetchGrant(ctx context.Context, transport *http.Transport, from issuer) (g grant, err error) {
 	request, err := from.request(ctx)
 	if err != nil {
@@ -107,14 +107,14 @@ func fetchGrant(ctx context.Context, transport *http.Transport, from issuer) (g 
 	return g, nil
 }
 
-// issuerError returns the error for a refusal. STS sends some temporary ones with the status 400.
+// issuerError returns the error for a rejected request. STS reports some temporary errors with status 400.
 func issuerError(status int, code string) error {
 	err := fmt.Errorf("%d %.64s", status, cmp.Or(code, http.StatusText(status)))
 	if temporary(&refusal{status: status}) || code == "Throttling" || code == "IDPCommunicationError" {
 		return err
 	}
 	err = fmt.Errorf("%w: check the token, and that the role trusts it", err)
-	if code == "InvalidIdentityToken" { // STS also says so if it cannot get the provider's keys in time
+	if code == "InvalidIdentityToken" { // STS also returns this if it times out fetching the provider's keys
 		return err
 	}
 	return permanent{err}

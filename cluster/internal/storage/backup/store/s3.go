@@ -14,11 +14,11 @@ import (
 // s3Store is a Store in a bucket.
 type s3Store struct {
 	*client
-	prefix    string // "", or it ends with a slash
+	prefix    string // empty, or ends with a slash
 	leastPart int
 }
 
-// maxPages limits a listing, whose pages have up to 1,000 names. A longer one fails.
+// maxPages limits a listing, whose pages hold up to 1,000 names each. A longer listing fails.
 const maxPages = 1000
 
 var errEndless = errors.New("the listing does not end: choose a prefix that has only backups")
@@ -53,7 +53,7 @@ func (s *s3Store) Search(ctx context.Context, suffix string) (found string) {
 	return found
 }
 
-// list passes the keys of a listing to visit, until that is done.
+// list calls visit for each key in a listing, until visit returns true.
 func (s *s3Store) list(ctx context.Context, query url.Values, visit func(key string) (done bool)) error {
 	r := request{method: http.MethodGet, query: query}
 	for range maxPages {
@@ -69,7 +69,7 @@ func (s *s3Store) list(ctx context.Context, query url.Values, visit func(key str
 	return s.locate(r, errEndless)
 }
 
-// nameOf returns the name of a key, and reports whether it lies directly below the prefix.
+// nameOf returns the file name for a key, and reports whether the key is directly below the prefix.
 func (s *s3Store) nameOf(key string) (name string, ok bool) {
 	name, ok = strings.CutPrefix(key, s.prefix)
 	return name, ok && name != "" && !strings.Contains(name, "/")
@@ -91,12 +91,12 @@ func (s *s3Store) Get(ctx context.Context, name string) (io.ReadCloser, int64, e
 	return d, d.size, nil
 }
 
-// download reads an object. If its connection breaks, it asks for the rest.
+// download reads an object. If the connection breaks, it resumes with a range request.
 type download struct {
 	ctx     context.Context
 	client  *client
-	request request       // from counts the bytes that were read
-	body    io.ReadCloser // nil: there is no connection
+	request request       // request.from counts the bytes read so far
+	body    io.ReadCloser // nil while there is no connection
 	size    int64
 }
 

@@ -12,7 +12,8 @@ import (
 	"time"
 )
 
-// sign adds AWS Signature Version 4 to a request whose URL is from canonical. It covers all headers and the body.
+// sign signs a request with AWS Signature Version 4, covering all headers and the body. The URL must come from
+// canonical.
 func (c credentials) sign(r *http.Request, body []byte, region string, now time.Time) {
 	const algorithm = "AWS4-HMAC-SHA256"
 	stamp, bodyHash := now.UTC().Format("20060102T150405Z"), hexHash(body)
@@ -32,7 +33,7 @@ func (c credentials) sign(r *http.Request, body []byte, region string, now time.
 	}
 	requestHash := hexHash([]byte(strings.Join(append(lines, "", signed, bodyHash), "\n")))
 
-	// Each part of the scope derives the next key, and the last key signs.
+	// Each part of the scope derives the next key, and the last key produces the signature.
 	parts := []string{stamp[:len("20060102")], region, "s3", "aws4_request"}
 	scope, key := strings.Join(parts, "/"), []byte("AWS4"+c.secret)
 	for _, text := range append(parts, algorithm+"\n"+stamp+"\n"+scope+"\n"+requestHash) {
@@ -46,8 +47,8 @@ func (c credentials) sign(r *http.Request, body []byte, region string, now time.
 
 func hexHash(b []byte) string { return fmt.Sprintf("%x", sha256.Sum256(b)) }
 
-// canonical returns the URL of a key, or of the bucket if key is "". It has the escapes that a signature needs: all
-// bytes but letters, digits and -._~ have one.
+// canonical returns the URL of a key, or of the bucket if key is "". As signing requires, it escapes every byte except
+// letters, digits and -._~.
 func canonical(bucket url.URL, key string, query url.Values) string {
 	if key != "" || bucket.Path == "" {
 		bucket.Path += "/" + key

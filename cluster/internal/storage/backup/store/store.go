@@ -1,6 +1,6 @@
-// Package store keeps files in a directory, or below a prefix in an S3 bucket. It does not know their meaning.
+// Package store stores opaque files in a directory, or under a prefix in an S3 bucket.
 //
-// A file appears as a whole or not at all. Names have no slash.
+// Files appear atomically. Names must not contain a slash.
 package store
 
 import (
@@ -11,31 +11,32 @@ import (
 	"duva/config"
 )
 
-// Store is a place for files. Its errors name the file and never have a secret.
+// Store is a flat collection of files. Its errors include the file name, and never contain secrets.
 type Store interface {
-	// Put creates a file with the bytes that write writes. about is their number, or at least half of it. After an
-	// error the file is complete or absent.
+	// Put creates a file with the bytes that write produces. about estimates their number, and must be at least half of
+	// it. After an error, the file is either complete or absent.
 	Put(ctx context.Context, name string, about int64, write func(io.Writer) error) error
 	// Get opens a file.
 	Get(ctx context.Context, name string) (content io.ReadCloser, size int64, err error)
 	// List returns the names of all files.
 	List(ctx context.Context) ([]string, error)
-	// Search returns the path of a file with a suffix, here or in any subfolder that it can read, or "".
+	// Search returns the path of any file with the given suffix, here or in a readable subfolder, or "" if there is
+	// none.
 	Search(ctx context.Context, suffix string) (path string)
 	// Delete deletes a file, which need not exist.
 	Delete(ctx context.Context, name string) error
-	// Abort deletes the unfinished files whose names match. A Put that still writes one of them fails.
+	// Abort deletes the unfinished files whose names match. A Put that is still writing one of them fails.
 	Abort(ctx context.Context, match func(name string) bool) error
 }
 
-// Patience limits the waits for a bucket.
+// Timeouts holds the timeouts and retry policy for requests to a bucket.
 type Patience struct {
-	Stall   time.Duration // a request fails after so long without progress
-	Retry   time.Duration // a request is repeated for so long after its first temporary failure
-	Backoff time.Duration // the first pause before that; it doubles up to maxBackoff
+	Stall   time.Duration // a request fails after this long without progress
+	Retry   time.Duration // a request is retried for this long after its first temporary failure
+	Backoff time.Duration // the delay before the first retry; it doubles up to maxBackoff
 }
 
-// Open returns the store at a location as in the setting backup-to. It does not contact the store.
+// Open returns the store at location, which has the syntax of the backup-to setting. It does not contact the store.
 func Open(location string, s3 config.S3, patience Patience) (Store, error) {
 	bucket, prefix, err := s3.Locate(location)
 	switch {

@@ -13,18 +13,19 @@ import (
 	"time"
 )
 
-// All parts of an upload but the last have the same length, because some stores demand that. One part is in memory.
+// All parts of an upload except the last have the same size, because some stores require that. One part at a time is
+// buffered in memory.
 const (
 	leastPart = 16 << 20
 	mostPart  = 1 << 30
-	maxParts  = 10_000  // the limit of S3; an upload that needs more fails
-	smallFile = 1 << 20 // up to this length the buffer grows with the file
+	maxParts  = 10_000  // S3's limit; an upload that needs more parts fails
+	smallFile = 1 << 20 // up to this size, the buffer grows with the file
 )
 
-// CleanupTime limits the deletion of an unfinished file, so that it does not delay a shutdown for long.
+// CleanupTime is the timeout for deleting an unfinished file, so that cleanup does not delay shutdown for long.
 const CleanupTime = 2 * time.Second
 
-// The bodies of a multipart upload.
+// The XML bodies of multipart upload requests and replies.
 type (
 	begun struct {
 		XMLName xml.Name `xml:"InitiateMultipartUploadResult"`
@@ -64,21 +65,21 @@ func (s *s3Store) Put(ctx context.Context, name string, about int64, write func(
 	if err != nil && u.id != "" {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), CleanupTime)
 		defer cancel()
-		_ = s.abort(ctx, u.key, u.id) // Abort tries again
+		_ = s.abort(ctx, u.key, u.id) // if this fails, Abort retries
 	}
 	return err
 }
 
-// upload writes an object: with one request if it fits into a part, and otherwise as a multipart upload.
+// upload writes an object, with a single request if it fits in one part, and otherwise as a multipart upload.
 type upload struct {
 	ctx       context.Context
 	client    *client
 	key       string
 	partBytes int
 	buffer    []byte
-	id        string // "": no part was sent
+	id        string // "" until the multipart upload has been started
 	parts     []part
-	err       error // of a part
+	err       error // the error from sending a part
 }
 
 func (u *upload) Write(b []byte) (written int, err error) {
@@ -129,7 +130,7 @@ func (u *upload) finish() error {
 	if err != nil {
 		return err
 	}
-	body, _ := xml.Marshal(completion{Parts: u.parts}) // numbers and strings cannot fail
+	body, _ := xml.Marshal(completion{Parts: u.parts}) // marshaling numbers and strings cannot fail
 	r := request{method: http.MethodPost, key: u.key, query: url.Values{"uploadId": {u.id}}, body: body}
 	_, err = callXML[completed](u.ctx, u.client, r)
 	if err != nil && u.exists(size) {
@@ -138,8 +139,8 @@ func (u *upload) finish() error {
 	return err
 }
 
-// exists reports whether the object is complete. A store may take minutes to join the parts. If the connection ends
-// meanwhile, the repeated request finds no upload any more.
+// exists reports whether the object is complete. A store may take minutes to assemble the parts. If the connection
+// breaks during that time, the retried request finds that the upload no longer exists.
 func (u *upload) exists(size int64) bool {
 	d := &download{ctx: u.ctx, client: u.client, request: request{method: http.MethodGet, key: u.key}}
 	defer d.Close()
@@ -152,8 +153,8 @@ func (s *s3Store) Abort(ctx context.Context, match func(string) bool) error {
 	for i := range maxPages {
 		page, err := callXML[uploads](ctx, s.client, r)
 		if i == 0 && err == nil && page.Upload == nil && !page.IsTruncated && s.prefix != "" {
-			// MinIO takes the prefix for a whole key, but lists all uploads in one page without it. The rights in
-			// another store may cover only the prefix, so a refusal means nothing, whatever its code.
+			// MinIO treats the prefix as a whole key, but without a prefix it lists all uploads in one page. In other
+			// stores, our permissions may cover only the prefix, so a rejection is ignored, whatever its code.
 			r.query.Del("prefix")
 			page, err = callXML[uploads](ctx, s.client, r)
 			refused, ok := errors.AsType[*refusal](err)
