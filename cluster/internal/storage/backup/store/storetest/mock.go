@@ -1,4 +1,4 @@
-// Package storetest has S3 servers on the loopback address: a mock that fails on request, and a real one.
+// Package storetest provides S3 servers on the loopback address: a mock with fault injection, and a real server.
 package storetest
 
 import (
@@ -26,14 +26,14 @@ import (
 	"duva/config"
 )
 
-// The bucket and the key of both servers.
+// The bucket and credentials that both servers use.
 const (
 	Bucket = "backups"
 	KeyID  = "test-id"
 	Secret = "test/secret+key"
 )
 
-// Settings returns the settings for a server and a key.
+// Settings returns the S3 settings for an endpoint and an access key.
 func Settings(t testing.TB, endpoint, id, secret string) config.S3 {
 	file := filepath.Join(t.TempDir(), "credentials")
 	text := "[default]\naws_access_key_id = " + id + "\naws_secret_access_key = " + secret + "\n"
@@ -41,18 +41,18 @@ func Settings(t testing.TB, endpoint, id, secret string) config.S3 {
 	return config.S3{Endpoint: endpoint, Region: "us-east-1", CredentialsFile: file}
 }
 
-// Fault answers a request in place of the mock. serve gives the usual answer.
+// Fault handles a request instead of the mock. It can call serve to send the normal reply.
 type Fault func(w http.ResponseWriter, r *http.Request, serve http.HandlerFunc)
 
-// Mock is an S3 server in memory. It checks the id of the key, but no signature. It demands checksums, as a bucket
-// with Object Lock does.
+// Mock is an in-memory S3 server. It checks the access key ID, but not the signature. It requires checksums, like a
+// bucket with Object Lock.
 type Mock struct {
 	Settings config.S3
 
 	mu      sync.Mutex // held during a request
 	fault   Fault
 	objects map[string][]byte
-	uploads map[string]map[int][]byte // the parts by key, which is also the id of the upload
+	uploads map[string]map[int][]byte // parts by object key, which doubles as the upload ID
 }
 
 // StartMock starts a Mock that runs until the end of the test.
@@ -64,7 +64,7 @@ func StartMock(t testing.TB) *Mock {
 	return m
 }
 
-// SetFault passes all further requests to f, one at a time. nil ends that.
+// SetFault routes all later requests to f, one at a time. A nil f restores normal behavior.
 func (m *Mock) SetFault(f Fault) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -90,7 +90,7 @@ func (m *Mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// Refuse answers with an error of S3.
+// Refuse replies with an S3 error.
 func Refuse(w http.ResponseWriter, status int, code string) {
 	w.WriteHeader(status)
 	fmt.Fprintf(w, "\n <Error><Code>%s</Code></Error>", code)

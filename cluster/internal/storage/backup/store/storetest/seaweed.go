@@ -16,15 +16,15 @@ import (
 	"duva/resp/proctest"
 )
 
-// StartSeaweed starts the SeaweedFS that the variable WEED names, with Bucket. It accepts only signed requests, listens
-// only on the loopback address, and sends no telemetry.
+// StartSeaweed starts the SeaweedFS binary specified by $WEED, and creates Bucket. The server accepts only signed
+// requests, listens only on the loopback address, and sends no telemetry.
 func StartSeaweed(t testing.TB) config.S3 {
 	if test, ok := t.(*testing.T); ok {
 		simtest.Slow(test)
 	}
 	program := os.Getenv("WEED")
 	require.NotEmpty(t, program, "set WEED to the path of the program weed of SeaweedFS")
-	dir, ports := t.TempDir(), porttest.Free(t, 4) // each service also takes the port 10,000 above its own
+	dir, ports := t.TempDir(), porttest.Free(t, 4) // each service also uses its port plus 10,000
 	users := fmt.Appendf(nil, `{"identities": [{"name": "test", "actions": ["Read", "Write", "List"],
 		"credentials": [{"accessKey": %q, "secretKey": %q}]}]}`, KeyID, Secret)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "s3.json"), users, 0o600))
@@ -43,7 +43,7 @@ func StartSeaweed(t testing.TB) config.S3 {
 	return Settings(t, endpoint, KeyID, Secret)
 }
 
-// await repeats a request without a signature until it gets a status.
+// await repeats an unsigned request until it gets the given status.
 func await(t testing.TB, method, url string, status int) {
 	r, err := http.NewRequest(method, url, nil)
 	require.NoError(t, err)
