@@ -10,43 +10,43 @@ import (
 )
 
 const (
-	lastEntries = 256 // of each log, which every start notes
+	lastEntries = 256 // how many entries at the end of each log are always noted
 	lineBytes   = 256
-	maxBytes    = 4 << 20 // a longer file counts as empty
+	maxBytes    = 4 << 20 // a larger file is treated as empty
 )
 
-// Note describes an entry during which a start has ended.
+// Note describes an entry that was being applied when a startup died.
 type Note struct {
 	Shard    int
-	Index    uint64 // 0: one before the last entries
+	Index    uint64 // 0 for an unknown entry before the last lastEntries
 	Time     int64  // Unix milliseconds
-	Starts   int    // how many have ended there
-	Commands string // without blanks; a long text is cut off
+	Starts   int    // how many startups have died at this entry
+	Commands string // contains no spaces; truncated if long
 }
 
-// Log has the entries of a shard that a start has found: those after Floor up to Last.
+// Log is the range of a shard's entries found at startup: after Floor, up to and including Last.
 type Log struct {
 	Shard       int
 	Floor, Last uint64
 }
 
-// NoteFile lets the next start tell at which log entry this one has died. An entry that kills the process does so at
-// each start, and the operator needs its time to recover the keys before it. So NoteFile notes an entry before it is
-// applied, and erases the note afterwards.
+// NoteFile lets the next startup tell which log entry this one died at. An entry that kills the process does so on
+// every startup, and the operator needs its timestamp to recover the keys from before it. NoteFile therefore notes each
+// entry before it is applied, and erases the note afterwards.
 //
-// The calls for different shards may overlap. It ignores errors of the disk, because a start must not fail for lack of
-// a note.
+// Calls for different shards may run concurrently. Disk errors are ignored, because a missing note must not fail
+// startup.
 type NoteFile struct {
 	file   vfs.File
-	shards []shard // by number
+	shards []shard // indexed by shard number
 }
 
 type shard struct {
-	offset      int64  // of its lines
-	first, last uint64 // of the entries to note
+	offset      int64  // file offset of the shard's lines
+	first, last uint64 // the range of entries to note
 	begun       bool
-	open        uint64 // the noted entry
-	earlier     Note   // zero: there is none
+	open        uint64 // the index of the entry that was noted last
+	earlier     Note   // where earlier startups died; zero if none did
 }
 
 // read returns all notes in the file.
@@ -62,10 +62,10 @@ func read(disk vfs.Disk) (all []Note) {
 	return all
 }
 
-// Suspects returns the entries during which the most starts have ended.
+// Suspects returns the entries at which the most startups have died.
 func Suspects(disk vfs.Disk) []Note { return likeliest(read(disk)) }
 
-// likeliest drops the entries that other shards happened to apply at the moment of a death.
+// likeliest keeps the notes with the most crashes. That drops entries that other shards just happened to be applying.
 func likeliest(notes []Note) []Note {
 	most := 1
 	for _, n := range notes {
@@ -74,7 +74,7 @@ func likeliest(notes []Note) []Note {
 	return slices.DeleteFunc(notes, func(n Note) bool { return n.Starts < most })
 }
 
-// Begin begins the NoteFile of a start. It also returns those Suspects that the start will apply again.
+// Begin creates the NoteFile for this startup. It also returns the Suspects that this startup will apply again.
 func Begin(disk vfs.Disk, logs []Log) (f *NoteFile, suspects []Note) {
 	f, notes := new(NoteFile), read(disk)
 	var text []byte
@@ -109,7 +109,7 @@ func newShard(log Log, notes []Note) shard {
 	return s
 }
 
-// Wants is called before each entry, and reports whether Open and Close must surround it.
+// Wants must be called before each entry. It reports whether applying the entry must be wrapped in Open and Close.
 func (f *NoteFile) Wants(shard int, index uint64) bool {
 	if shard >= len(f.shards) || index > f.shards[shard].last {
 		return false
@@ -132,9 +132,9 @@ func (f *NoteFile) Open(n Note) {
 	f.write(n.line(), s.offset)
 }
 
-// Close notes that the process has survived that entry.
+// Close records that the process has survived the entry passed to Open.
 func (f *NoteFile) Close(shard int) {
-	if shard >= len(f.shards) { // the entry is from a log that the node has replaced meanwhile
+	if shard >= len(f.shards) { // the entry is from a log that the node has since replaced
 		return
 	}
 	s := &f.shards[shard]
@@ -145,7 +145,7 @@ func (f *NoteFile) Close(shard int) {
 	}
 }
 
-// End closes the file. Later notes are lost.
+// End closes the file. Later notes are discarded.
 func (f *NoteFile) End() {
 	if f.file != nil {
 		f.file.Close()
