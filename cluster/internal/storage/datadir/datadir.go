@@ -1,5 +1,5 @@
-// Package datadir lists the files that a server keeps in its directory. Messages and the manual take the names from
-// here, so a new file needs a row in Files.
+// Package datadir lists the files that a server keeps in its data directory. Error messages and the manual take the
+// names from here, so every new file needs a row in Files.
 package datadir
 
 import (
@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// The names of the files. They are part of the stored format. Package persist chooses the first three itself.
+// File names, which are part of the on-disk format. The first three are chosen by package persist.
 const (
 	Super     = "super"
 	Log       = "log"
@@ -38,33 +38,33 @@ const (
 	BackupOwner = "backup-owner"
 )
 
-// Subfolder is the dir in the folder that --init makes for a node.
+// Subfolder is the name of the data directory inside the node folder that --init creates.
 const Subfolder = "data"
 
-// The suffixes of an RDB file that the server has set aside instead of overwriting it.
+// Suffixes for an RDB file that the server has set aside instead of overwriting it.
 const (
 	RedisSuffix = ".redis"
 	OtherSuffix = ".other"
 )
 
-// FenceSuffix follows the name of the RDB file in that of the file which marks a write stop.
+// FenceSuffix is appended to the RDB file's name to form the marker file that records that writes are blocked.
 const FenceSuffix = ".stopped"
 
-// BackupField is a field before the keys of an RDB file that only backups have.
+// BackupField is an RDB auxiliary field that appears only in backups.
 const BackupField = "duva-shard"
 
-// LogField is a field in the header of a backup, with the LogMark of the log from which the backup was taken.
+// LogField is an auxiliary field in a backup that holds the LogMark of the log that the backup was taken from.
 const LogField = "duva-log"
 
-// LogMark identifies a log by the beginning of its id, which all nodes of a cluster share. It does not reveal these
-// bytes, because they are also the secret key of hash tables.
+// LogMark returns a fingerprint of a log, given the prefix of its ID that all nodes in a cluster share. It hashes these
+// bytes because they are also the secret key for hash tables.
 func LogMark(id [16]byte) string { return fmt.Sprintf("%.16x", sha256.Sum256(id[:])) }
 
-// File is a file or a directory in dir.
+// File describes a file or subdirectory in the data directory.
 type File struct {
 	Name    string
-	Owner   string // the servers that write it
-	OfLog   bool   // it is copied, moved and deleted together with the log
+	Owner   string // which kinds of server write it
+	OfLog   bool   // it must be copied, moved and deleted together with the log
 	Content string
 }
 
@@ -73,11 +73,11 @@ const (
 	standalone = "standalone server"
 	member     = "cluster node"
 
-	rdbFile = "dump.rdb" // the default of dbfilename
+	rdbFile = "dump.rdb" // the default value of dbfilename
 )
 
-// Files lists all files but temporary ones. Those of a cluster node carry the id of their cluster, so a new log
-// ignores them.
+// Files lists all files except temporary ones. A cluster node's files contain their cluster's ID, so a new log ignores
+// them.
 var Files = []File{
 	{Super, anyServer, true, "the log's identity"},
 	{Log, anyServer, true, "recent writes"},
@@ -117,7 +117,7 @@ var Files = []File{
 	{Handover, anyServer, false, "marks a standalone log that is being deleted"},
 }
 
-// LogFiles names the files of the log in a phrase for messages.
+// LogFiles returns a phrase that lists the log's files, for use in messages.
 func LogFiles() string {
 	var names []string
 	for _, f := range Files {
@@ -128,7 +128,7 @@ func LogFiles() string {
 	return "the files of the log (any of " + strings.Join(names, ", ") + ")"
 }
 
-// Table returns Files as a table in Markdown.
+// Table returns Files as a Markdown table.
 func Table() string {
 	text := "| file | written by | part of the log | content |\n|---|---|---|---|\n"
 	for _, f := range Files {

@@ -2,7 +2,7 @@ package datadir
 
 import "strings"
 
-// Find returns the row of Files with a name, or the zero File.
+// Find returns the row of Files with the given name, or the zero File.
 func Find(name string) File {
 	for _, f := range Files {
 		if f.Name == name {
@@ -15,7 +15,7 @@ func Find(name string) File {
 // OfMember reports whether only cluster nodes write the file.
 func (f File) OfMember() bool { return f.Owner == member }
 
-// Secret reports whether a file in dir has password hashes or the key of a cluster, and is no part of the log.
+// Secret reports whether a file outside the log contains password hashes or a cluster key.
 func Secret(name string) bool {
 	return name == Users || name == Door || name == Manifest || strings.HasSuffix(name, UsersSuffix)
 }

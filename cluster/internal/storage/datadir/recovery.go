@@ -1,11 +1,11 @@
 package datadir
 
-// The files that help --recover.
+// Files that --recover uses.
 const (
 	Applying       = "applying"
 	DroppedIndexes = "dropped-indexes"
 )
 
-// TimeField is a field before the keys of a snapshot or backup, with the Unix milliseconds at which it began.
-// Snapshots have it since 0.5.0.
+// TimeField is an RDB auxiliary field that holds the time at which a snapshot or backup began, in Unix milliseconds.
+// Snapshots have included it since 0.5.0.
 const TimeField = "duva-time"

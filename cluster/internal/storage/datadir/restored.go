@@ -1,7 +1,7 @@
 package datadir
 
-// The suffixes of the files with the users and the settings that a standalone server has from a backup. They follow the
-// name of the RDB file, because servers may share a directory.
+// Suffixes of the files that hold the users and settings that a standalone server restored from a backup. They are
+// appended to the RDB file's name, because several servers may share a directory.
 const (
 	UsersSuffix    = ".users"
 	SettingsSuffix = ".settings"
