@@ -8,22 +8,24 @@ import (
 	"duva/cache"
 )
 
-// After a clock was set back, a log has some times twice, so a time alone does not name a place in it. But the usual
-// reason for --until is the first flush at or after it. Its entry is the cut of a shard: neither it nor any later entry
-// or snapshot counts as older than --until, whatever its time.
+// After a clock is set back, some times occur twice in a log, so a time alone does not identify a position. But the
+// usual reason for --until is the first flush at or after that time. We call that flush's entry the shard's cut. The
+// cut and all later entries and snapshots are never treated as older than --until, whatever their timestamps say.
 //
-//	times    58 59 FLUSHALL at 60 | 01 02 snapshot at 03
-//	count as 58 59             60 | 60 60             60
+//	timestamps  58 59 FLUSHALL at 60 | 01 02 snapshot at 03
+//	treated as  58 59             60 | 60 60             60
 
-// cutSpread is the most by which the times of one flush differ between shards, whose leaders have their own clocks.
+// cutSpread is the maximum difference between the times of one flush in different shards, whose leaders each use their
+// own clock.
 const cutSpread cache.Millis = 10_000
 
-// read passes the entries to their histories. entries lists those of one. With an until, it is called twice for each.
+// read feeds each history its entries. entries iterates over one history's entries. If until is set, it is called twice
+// per history.
 func (p *planner) read(entries func(h *history, take func(step))) {
 	cuts := p.findCuts(entries)
 	for _, shard := range slices.Sorted(maps.Keys(p.histories)) {
 		for _, h := range p.histories[shard] {
-			for _, s := range p.lineage(shard) { // that of the first ancestor comes first in the log
+			for _, s := range p.lineage(shard) { // the oldest ancestor's cut wins, as it comes first in the log
 				h.cut = cmp.Or(cuts[s], h.cut)
 			}
 			for i := range h.bases {
@@ -38,7 +40,7 @@ func (p *planner) read(entries func(h *history, take func(step))) {
 	}
 }
 
-// findCuts returns the cuts by shard. It leaves out those that belong to a later flush than the others.
+// findCuts returns each shard's cut. It omits cuts that belong to a later flush than the other shards' cuts.
 func (p *planner) findCuts(entries func(*history, func(step))) map[int]step {
 	cuts, nearest := map[int]step{}, never
 	if p.until == never {
@@ -49,7 +51,7 @@ func (p *planner) findCuts(entries func(*history, func(step))) map[int]step {
 			deposed := h.Kept == 0 && slices.ContainsFunc(all, func(o *history) bool { return o.LastTerm > h.LastTerm })
 			entries(h, func(s step) {
 				distance, best := s.distance(p.until), cuts[shard]
-				if distance == never || deposed && s.index > h.Hard.Commit { // another leader may have replaced it
+				if distance == never || deposed && s.index > h.Hard.Commit { // another leader may have overwritten it
 					return
 				}
 				if cmp.Or(cmp.Compare(distance, best.distance(p.until)), cmp.Compare(s.index, best.index)) < 0 {
@@ -62,8 +64,9 @@ func (p *planner) findCuts(entries func(*history, func(step))) map[int]step {
 	return cuts
 }
 
-// distance is the lower the likelier the entry is the reason for until, and never if it cannot be. Most scripts do not
-// flush, so one counts only with the exact time, and after the flushes that the report shows under this time.
+// distance scores how likely the entry is to be the reason for until. Lower is likelier, and never means impossible.
+// Most scripts don't flush, so a script counts only if its time matches exactly, and ranks after the flushes that the
+// report lists under that time.
 func (s step) distance(until cache.Millis) cache.Millis {
 	switch {
 	case s.harmful && s.time >= until:
@@ -74,11 +77,11 @@ func (s step) distance(until cache.Millis) cache.Millis {
 	return never
 }
 
-// reachesCut reports whether an index is that of the cut, or a later one.
+// reachesCut reports whether index is at or after the cut.
 func (h *history) reachesCut(index uint64) bool { return h.cut.index != 0 && index >= h.cut.index }
 
-// setsClockBackToCut reports whether the next entry has set the clock back for the very flush that until names. A log
-// does that only when a write arrives, so no entry with a time before until may lie between the two.
+// setsClockBackToCut reports whether the next entry, s, sets the clock back for the very flush that until refers to. A
+// log's clock is set back only when a write arrives, so there may be no entry in between with a time before until.
 func (h *history) setsClockBackToCut(s step, until cache.Millis) bool {
 	if s.time == 0 || s.index > h.cut.index || s.time > h.cut.time || h.cut.time-until >= flushSpread {
 		return false

@@ -16,16 +16,16 @@ import (
 	"duva/persist/vfs"
 )
 
-// directory is the dir of a stopped server.
+// directory is a stopped server's data directory.
 type directory struct {
 	path     string
 	disk     vfs.Disk
 	unlock   func() error
-	archive  *persist.Archive // nil: the keys are in the server's RDB file
+	archive  *persist.Archive // nil if the keys are in the server's RDB file
 	suspects []crashloop.Note
 }
 
-// openDirectories opens those of the directories that have readable keys, at least one.
+// openDirectories opens the directories that contain readable keys. It fails if there are none.
 func (r *recovery) openDirectories(paths []string) error {
 	var seen []fs.FileInfo
 	for _, path := range paths {
@@ -52,7 +52,7 @@ func (r *recovery) openDirectories(paths []string) error {
 func (r *recovery) openDirectory(path string) (err error) {
 	r.progress.begin("reading " + path)
 	d := &directory{path: path, disk: vfs.OS(path)}
-	d.unlock, err = d.disk.Lock(".") // as with a server, a file system without locks is no obstacle
+	d.unlock, err = d.disk.Lock(".") // like the server, tolerate a file system without locks
 	if errors.Is(err, vfs.ErrLocked) {
 		return fmt.Errorf("a server is running in %s: stop it first", path)
 	}
@@ -87,7 +87,7 @@ func (r *recovery) openDirectory(path string) (err error) {
 	return nil
 }
 
-// open finds the files from which a start would take the keys.
+// open finds the files that the server would load its keys from at startup.
 func (d *directory) open(dump string) error {
 	archive, err := replica.Inspect(d.disk)
 	switch {
@@ -110,7 +110,7 @@ func (d *directory) open(dump string) error {
 		"data directory, or set --dbfilename", dump)
 }
 
-// usesLog reports whether a log has replaced the RDB file. That of a standalone server does with its first snapshot.
+// usesLog reports whether the log supersedes the RDB file. A standalone server's log does once it has a snapshot.
 func (d *directory) usesLog(a *persist.Archive) bool {
 	if a.Identity.Shards != 0 {
 		return true
@@ -133,7 +133,7 @@ func (d *directory) close() {
 		d.archive.Close()
 	}
 	if d.unlock != nil {
-		_ = d.unlock() // the lock also ends with the process
+		_ = d.unlock() // the lock is released at process exit anyway
 	}
 }
 

@@ -1,25 +1,26 @@
-// Package recovery is duva --recover. [Run] turns the directories of stopped servers into an RDB file and a manifest.
+// Package recovery implements duva --recover. [Run] turns the data directories of stopped servers into an RDB file and
+// a manifest.
 //
-//	directory.go  opens the logs as archives, whose strands are series of entries without a gap
+//	directory.go  opens the logs as archives, whose strands are contiguous runs of entries
 //	history.go    reads each strand, and finds its last entry before --until
-//	cut.go        finds the flush that --until means, even if a clock was set back
-//	plan.go       lists the routes to each shard, the best first; it only computes
-//	replay.go     follows a route in a node.Offline, and the next one if that fails
-//	salvage.go    saves as much of a damaged snapshot or dump as possible
+//	cut.go        finds the flush that --until refers to, even if a clock was set back
+//	plan.go       lists the routes that can rebuild each shard, best first; it does no I/O
+//	replay.go     replays a route in a node.Offline, falling back to the next route on failure
+//	salvage.go    saves as much of a damaged snapshot or RDB file as possible
 //	setup.go      finds the users, settings, functions and indexes
-//	output.go     joins the dumps of the shards
+//	output.go     concatenates the shards' dumps
 //
-// A route begins at a snapshot or at an empty log, and follows entries. The child of a split that has no snapshot yet
-// continues a route of its parent:
+// A route starts from a snapshot or an empty log, and replays entries from there. If a shard was created by a split and
+// has no snapshot yet, its route continues one of its parent's:
 //
 //	snapshot 40 --entries of shard 0--> seal 90 --split--> --entries of shard 2--> 130
 //
 // # Design
 //
 // The newest replica is the one that Raft would elect: its last entry has the highest term, and then the highest index.
-// All its entries count. A follower learns of a commit only after the client, so its last entries are usually
-// acknowledged ones.
+// All of its entries are used. A follower learns of a commit later than the client does, so its last entries have
+// usually been acknowledged.
 //
-// A command that lets a minority continue would need no copy. But a lost node that returns would then find a cluster of
-// the same identity with another history. A new cluster cannot be mistaken for the old one.
+// A command that lets a minority keep running would avoid copying the data. But a lost node that came back would then
+// find a cluster with the same identity and a different history. A new cluster cannot be mistaken for the old one.
 package recovery

@@ -19,7 +19,7 @@ type dump struct {
 	size int64
 }
 
-// openDump takes the results of an Open.
+// openDump wraps the results of an Open call in a dump.
 func openDump(file vfs.File, err error) (dump, error) {
 	if err != nil {
 		return dump{}, err
@@ -33,10 +33,11 @@ func openDump(file vfs.File, err error) (dump, error) {
 
 func (d dump) whole() io.Reader { return io.NewSectionReader(d, 0, d.size) }
 
-// mostFields is the number of fields among which headOf looks. Snapshots may have any number of further ones.
+// maxFields is the number of auxiliary fields that headOf examines. A snapshot may have any number of further fields.
 const mostFields = 16
 
-// headOf returns the latest time at which an RDB file can have begun, or never, and the number of its unsent writes.
+// headOf reads an RDB file's header. It returns the latest time at which the save can have begun, or never if that is
+// unknown, and the number of writes not yet sent to their origins.
 func headOf(file io.Reader) (began cache.Millis, unsent int) {
 	in, began := rdb.NewReader(file, rdb.Options{}), never
 	for range mostFields {
@@ -58,7 +59,7 @@ func headOf(file io.Reader) (began cache.Millis, unsent int) {
 	return began, unsent
 }
 
-// timeOf returns the time of a snapshot, or never.
+// timeOf returns a snapshot's time, or never if it is unknown.
 func (d *directory) timeOf(snapshot string) cache.Millis {
 	file, err := openDump(d.archive.Open(snapshot))
 	if err != nil {
@@ -69,7 +70,7 @@ func (d *directory) timeOf(snapshot string) cache.Millis {
 	return began
 }
 
-// copyDump recovers a server without a log.
+// copyDump recovers a server that has no write-ahead log, by copying its RDB file.
 func (r *recovery) copyDump(d *directory, out *output) error {
 	name := r.Config.DBFilename
 	file, err := openDump(d.disk.Open(name, vfs.Read))
@@ -102,8 +103,8 @@ func (r *recovery) copyDump(d *directory, out *output) error {
 	return err
 }
 
-// mentionDump tells the operator of a dump beside a damaged log. Only the operator can choose between the two, because
-// the dump may have keys that were changed or deleted later.
+// mentionDump tells the operator about an RDB file next to a damaged log. Only the operator can choose between the two,
+// because the RDB file may contain keys that were later changed or deleted.
 func (r *recovery) mentionDump(d *directory) {
 	file, err := openDump(d.disk.Open(r.Config.DBFilename, vfs.Read))
 	if err != nil {

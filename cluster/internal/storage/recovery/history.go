@@ -14,7 +14,7 @@ import (
 
 const metaGroup persist.Group = 0
 
-// position is a place in the log of a shard. A child has a higher number than its parent, and continues its log.
+// position is a position in a shard's log. A child shard has a higher number than its parent, and continues its log.
 type position struct {
 	shard       int
 	term, index uint64
@@ -24,45 +24,45 @@ func (p position) compare(q position) int {
 	return cmp.Or(cmp.Compare(p.shard, q.shard), cmp.Compare(p.term, q.term), cmp.Compare(p.index, q.index))
 }
 
-// history is a series of a shard's entries without a gap (a persist.Strand), with their times. The directories may have
-// several such series of each shard, of different ages. To choose among them, and to stop at --until, the planner needs
-// to know where each ends, and when its writes happened.
+// history is a contiguous run of a shard's entries (a persist.Strand), together with their times. The directories may
+// hold several histories of each shard, of different ages. To choose among them and to stop at --until, the planner
+// needs to know where each one ends and when its writes happened.
 type history struct {
 	*persist.Strand
 	dir    *directory
 	node   raft.NodeID
 	shard  int
-	config raft.Configuration // at its end; zero: not known
+	config raft.Configuration // the configuration at its end; zero if unknown
 	bases  []base
 
-	cut        step         // see cut.go; it may be in another history of the shard or an ancestor; zero: none
-	previous   position     // of the last entry that add has taken
-	stop       position     // of the last entry that --until allows
-	refused    uint64       // the index of the write after it; 0: there is none
-	firstWrite cache.Millis // the earliest time; 0: the strand has no write
-	lastWrite  cache.Millis // the last time, likewise
-	early      bool         // a write is older than --until, and so are all before the strand
+	cut        step         // see cut.go; may be in another history of this shard or an ancestor; zero if none
+	previous   position     // the last entry passed to add
+	stop       position     // the last entry that --until allows
+	refused    uint64       // the index of the first write that --until excludes; 0 if none
+	firstWrite cache.Millis // the time of the earliest write; 0 if the strand has none
+	lastWrite  cache.Millis // the time of the last write; 0 if the strand has none
+	early      bool         // some write is older than --until, so everything before the strand is too
 }
 
-// base is a snapshot at which a route can begin. The zero value stands for no snapshot.
+// base is a snapshot that a route can start from. The zero value means no snapshot.
 type base struct {
 	persist.Snapshot
-	latest cache.Millis // it has no later write
+	latest cache.Millis // the snapshot contains no write later than this
 }
 
 // step is an entry without its data.
 type step struct {
 	term, index uint64
-	time        cache.Millis // 0: it has no commands
-	harmful     bool         // it has a flush, or a start has died at it
-	scripted    bool         // it has a script, which may flush
+	time        cache.Millis // 0 if the entry has no commands
+	harmful     bool         // the entry contains a flush, or a startup died while applying it
+	scripted    bool         // the entry contains a script, which might flush
 }
 
 func (h *history) end() position { return position{h.shard, h.LastTerm, h.Hard.Last} }
 
-// add takes the next entry. Many entries can share a millisecond, so in that of until all count up to one that may be
-// the reason for it. An earlier time after a later one means that a clock was ahead, and the entries before it count
-// again, but only before the cut.
+// add processes the next entry. Many entries can share a millisecond, so within until's own millisecond, entries are
+// kept up to the first that may be the reason for until. If the time goes backward, a clock was ahead, so the entries
+// excluded until then are included again. That applies only before the cut.
 func (h *history) add(s step, until cache.Millis) {
 	at := s.time
 	if at != 0 && h.reachesCut(s.index) {
@@ -89,7 +89,7 @@ func (h *history) add(s step, until cache.Millis) {
 	}
 }
 
-// histories returns the histories by shard. They have not taken their entries yet.
+// histories returns the histories by shard. Their entries have not been read yet.
 func (r *recovery) histories() map[int][]*history {
 	all := map[int][]*history{}
 	for _, d := range r.dirs {
@@ -117,7 +117,7 @@ func newHistory(d *directory, s *persist.Strand) *history {
 	return h
 }
 
-// readEntries passes the entries of a history to take.
+// readEntries calls take for each entry in a history.
 func (r *recovery) readEntries(h *history, take func(step)) {
 	err := h.Read(h.From.Index, h.Hard.Last, func(entries []persist.Entry) error {
 		for _, e := range entries {
@@ -140,7 +140,7 @@ func (r *recovery) readEntries(h *history, take func(step)) {
 	}
 }
 
-// isSuspect reports whether a start of any node has died at an entry.
+// isSuspect reports whether any node died during startup while applying an entry.
 func (r *recovery) isSuspect(shard int, index uint64) bool {
 	names := func(n crashloop.Note) bool { return n.Shard == shard && n.Index == index }
 	return slices.ContainsFunc(r.dirs, func(d *directory) bool { return slices.ContainsFunc(d.suspects, names) })

@@ -14,8 +14,8 @@ import (
 	"duva/raft"
 )
 
-// readCluster finds the newest state of the meta group. The files beside the logs have copies of its texts, which help
-// if its replicas are damaged.
+// readCluster finds the meta group's newest state. The files next to the logs hold copies of its users, settings,
+// libraries and indexes, which help if its replicas are damaged.
 func (r *recovery) readCluster() {
 	t, unfinished := &r.setup.cluster, true
 	for i, d := range r.dirs {
@@ -44,7 +44,8 @@ func (r *recovery) readCluster() {
 	}
 }
 
-// withoutSecrets hides the private files of a node from a user who may read only its log. That has the same texts.
+// withoutSecrets treats a node's unreadable private files as missing, for a user who may read only the log. The log
+// contains the same definitions.
 type withoutSecrets struct{ vfs.Disk }
 
 func (d withoutSecrets) Open(name string, mode vfs.Mode) (vfs.File, error) {
@@ -55,8 +56,8 @@ func (d withoutSecrets) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	return file, err
 }
 
-// replayMetaGroup learns the topology from each snapshot on. Uncommitted entries count only if no replica has a later
-// term, because another leader may have replaced them.
+// replayMetaGroup rebuilds the topology from each replica of the meta group. Uncommitted entries are used only if no
+// replica has a later term, because another leader may have overwritten them.
 func (r *recovery) replayMetaGroup() {
 	var all []leg
 	lastTerm := uint64(0)
@@ -78,7 +79,7 @@ func (r *recovery) replayMetaGroup() {
 	}
 }
 
-// replayMetaStrand begins as early as it can, so that it sees the indexes from before a flush.
+// replayMetaStrand starts as early as possible, so that it sees the indexes from before a flush.
 func (r *recovery) replayMetaStrand(l leg) error {
 	if l.From.Index == 0 {
 		return r.applyMeta(topology.New(r.shape.Shards), l)
@@ -125,7 +126,7 @@ func (r *recovery) applyMeta(t *topology.Topology, l leg) error {
 				return err
 			}
 			before := t.Indexes
-			t.Apply(raft.Index(e.Index), &change) // a refused entry has no effect
+			t.Apply(raft.Index(e.Index), &change) // a rejected entry has no effect
 			if len(t.Indexes.List) == 0 && r.undoesDrop(change.Time) {
 				r.setup.dropped = r.withIndexes(r.setup.dropped, before)
 			}
@@ -134,7 +135,7 @@ func (r *recovery) applyMeta(t *topology.Topology, l leg) error {
 	})
 }
 
-// learn takes those parts of a topology that are newer than the known ones.
+// learn adopts the parts of other that are newer than what we already know.
 func (r *recovery) learn(other *topology.Topology) {
 	t, known := &r.setup.cluster, r.setup.cluster
 	if other.Version > t.Version {
@@ -144,7 +145,8 @@ func (r *recovery) learn(other *topology.Topology) {
 	t.Libraries, t.Indexes = newer(known.Libraries, other.Libraries), newer(known.Indexes, other.Indexes)
 }
 
-// newer prefers b if the versions are equal: the logs are read last, and only they have checksums.
+// newer returns the newer of a and b. It prefers b on a tie, because the logs are read last and only they have
+// checksums.
 func newer(a, b topology.Texts) topology.Texts {
 	if a.Version > b.Version {
 		return a
@@ -152,7 +154,7 @@ func newer(a, b topology.Texts) topology.Texts {
 	return b
 }
 
-// withIndexes returns a set with those definitions whose names it lacks.
+// withIndexes returns set plus the definitions whose names are not in it yet.
 func (r *recovery) withIndexes(set *indexset.Set, definitions topology.Texts) *indexset.Set {
 	for _, text := range definitions.List {
 		if set.Get(text.Name) != nil {

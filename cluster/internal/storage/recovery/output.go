@@ -18,7 +18,8 @@ import (
 
 const temporarySuffix = ".tmp"
 
-// output is the RDB file, which has a temporary name until commit. It is private, and so is its manifest.
+// output is the RDB file being written. It has a temporary name until commit. Only its owner can read it and its
+// manifest.
 type output struct {
 	path    string // absolute
 	name    string
@@ -26,10 +27,10 @@ type output struct {
 	file    vfs.File // nil after commit
 	writer  *rdb.Writer
 	header  []byte
-	version int // the highest one of an included file
+	version int // the highest RDB version among the included files
 }
 
-// createOutput begins the file, unless that would change one of the directories, or replace a file of somebody else.
+// createOutput creates the output file, unless that would modify one of dirs or overwrite an unrelated file.
 func createOutput(path string, dirs []string) (*output, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -50,7 +51,7 @@ func createOutput(path string, dirs []string) (*output, error) {
 		return nil, fmt.Errorf("--recover: %s already exists: delete it, or choose another name",
 			filepath.Join(parent, name))
 	}
-	_ = o.disk.RemoveAbandoned(o.name + temporarySuffix) // OpenNew reports one that stays
+	_ = o.disk.RemoveAbandoned(o.name + temporarySuffix) // if it remains, OpenNew fails
 	o.file, err = o.disk.OpenNew(o.name+temporarySuffix, o.name)
 	if err != nil {
 		return nil, fmt.Errorf("--recover: %w", err)
@@ -59,7 +60,7 @@ func createOutput(path string, dirs []string) (*output, error) {
 	return o, nil
 }
 
-// contains reports whether dir is inner, or a directory above it. inner is absolute and has no links.
+// contains reports whether dir is inner or one of its ancestors. inner must be absolute and free of symlinks.
 func contains(dir, inner string) bool {
 	a, errA := os.Stat(dir)
 	b, errB := os.Stat(inner)
@@ -67,14 +68,14 @@ func contains(dir, inner string) bool {
 	return errA == nil && errB == nil && os.SameFile(a, b) || above != inner && contains(dir, above)
 }
 
-// foreignFile returns the name of a file that is in the way and no earlier result, or "".
+// foreignFile returns the name of a file that would be overwritten and is not the output of an earlier run, or "".
 func (o *output) foreignFile() string {
 	text, err := vfs.ReadFile(o.disk, backup.ManifestOf(o.name), backup.MaxManifestBytes)
 	_, scheduled := backup.ParseName(o.name)
 	if !errors.Is(err, fs.ErrNotExist) && (scheduled || !backup.Describes(o.name, text)) {
 		return backup.ManifestOf(o.name)
 	}
-	earlier, _ := backup.ParseManifestOf(o.name, text) // without one, only an empty file may be replaced
+	earlier, _ := backup.ParseManifestOf(o.name, text) // without a manifest, only an empty file may be replaced
 	if info, err := o.disk.Stat(o.name); err == nil && (info.Dir || info.Size != earlier.Bytes) {
 		return o.name
 	}
@@ -87,7 +88,7 @@ func (o *output) begin(header []byte) error {
 	return err
 }
 
-// include adds the content of the RDB file that write produces.
+// include appends the contents of the RDB file that write produces.
 func (o *output) include(write func(io.Writer) error, p *progress) error {
 	part := o.writer.Include()
 	if err := write(io.MultiWriter(part, p.counting("written"))); err != nil {
@@ -97,8 +98,8 @@ func (o *output) include(write func(io.Writer) error, p *progress) error {
 	return part.Close()
 }
 
-// commit completes the file, and writes its manifest. That comes first, so that no server starts without the users.
-// dir is the path of a recovered directory.
+// commit finishes the file and writes its manifest. The manifest is put in place first, so that no server starts
+// without its users. dir is the path of one of the recovered directories.
 func (o *output) commit(keys int64, setup backup.Setup, dir string) error {
 	m, err := o.seal()
 	if err != nil {
@@ -121,7 +122,7 @@ func (o *output) commit(keys int64, setup backup.Setup, dir string) error {
 	return errors.Join(err, o.disk.SyncDir("."))
 }
 
-// seal passes over the file again, because its version is known only now, and both checksums cover that.
+// seal makes a second pass over the file, because its version is only known now, and both checksums cover the version.
 func (o *output) seal() (m backup.Manifest, err error) {
 	header, size := int64(len(o.header)), o.writer.Bytes()
 	if err := o.writer.Finish(); err != nil {
@@ -130,7 +131,7 @@ func (o *output) seal() (m backup.Manifest, err error) {
 	hash := sha256.New()
 	w := rdb.NewWriter(io.MultiWriter(io.NewOffsetWriter(o.file, 0), hash), true)
 	rdb.SetVersion(o.header, o.version)
-	_, _ = w.Write(o.header) // the next calls return the error, too
+	_, _ = w.Write(o.header) // later calls return the same error
 	_, err = io.Copy(w, io.NewSectionReader(o.file, header, size-header))
 	if err == nil {
 		err = w.Finish()
@@ -145,6 +146,6 @@ func (o *output) seal() (m backup.Manifest, err error) {
 func (o *output) close() {
 	if o.file != nil {
 		o.file.Close()
-		_ = o.disk.Remove(o.name + temporarySuffix) // else the next run does
+		_ = o.disk.Remove(o.name + temporarySuffix) // if this fails, the next run removes it
 	}
 }

@@ -2,5 +2,5 @@
 
 package recovery
 
-// handOver does nothing, because a file inherits the rights of its directory.
+// handOver does nothing, because a file inherits its directory's permissions.
 func handOver(_, _ string) {}

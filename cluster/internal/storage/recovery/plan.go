@@ -10,31 +10,31 @@ import (
 	"duva/raft"
 )
 
-// planner chooses among the replicas. It reads no file.
+// planner chooses among the replicas. It does no I/O.
 type planner struct {
-	layout    *cache.Layout // as the meta group has it; nil: the server is standalone
+	layout    *cache.Layout // the meta group's layout; nil for a standalone server
 	until     cache.Millis
 	histories map[int][]*history // by shard
 }
 
-// plan has the ways to rebuild a shard.
+// plan lists the ways to rebuild a shard.
 type plan struct {
 	shard  int
-	root   int // its first ancestor
+	root   int // the shard's oldest ancestor
 	slots  string
-	routes []route // the best first; none: the slots are missing
-	stale  bool    // all of them are from nodes that had missed writes: see absentees
+	routes []route // best first; empty if the slots cannot be recovered
+	stale  bool    // every route comes from a node that had missed writes; see absentees
 }
 
-// route leads from a base through the logs of one shard, or of ancestors and their descendants.
+// route is one way to rebuild a shard: a base, followed by entries from the logs of the shard or its ancestors.
 type route struct {
 	base      base
 	legs      []leg
 	committed uint64 // the entries up to this index are known to be committed
-	behind    bool   // there were later entries before --until, or may have been
+	behind    bool   // the route is, or may be, missing entries from before --until
 }
 
-// leg has the entries after+1 to last of a history.
+// leg is the range of a history's entries from after+1 to last.
 type leg struct {
 	*history
 	after, last uint64
@@ -42,15 +42,15 @@ type leg struct {
 
 func (r route) final() leg { return r.legs[len(r.legs)-1] }
 
-// upTo returns the route without the entries after an index.
+// upTo returns the route without the entries after index.
 func (r route) upTo(index uint64) route {
 	r.legs = slices.DeleteFunc(slices.Clone(r.legs), func(l leg) bool { return l.after > index })
 	r.legs[len(r.legs)-1].last = min(r.final().last, index)
 	return r
 }
 
-// planAll returns the plans in the order of their slots. If the files do not reach until, earliest is the next time
-// that they do, and otherwise 0.
+// planAll returns the plans in slot order. If the files don't go back as far as until, earliest is the first later time
+// that can be recovered. Otherwise it is 0.
 func (p *planner) planAll() (plans []plan, earliest cache.Millis) {
 	absent := p.absentees()
 	for _, shard := range p.shards() {
@@ -67,10 +67,10 @@ func (p *planner) planAll() (plans []plan, earliest cache.Millis) {
 	return plans, earliest
 }
 
-// absenceTime is much more than the usual lag of a follower.
+// absenceTime is far longer than a follower normally lags.
 const absenceTime cache.Millis = 5000
 
-// absentees returns the nodes that had stopped, or were cut off, while other replicas of their shards took writes.
+// absentees returns the nodes that were down or partitioned while other replicas of their shards accepted writes.
 func (p *planner) absentees() map[raft.NodeID]bool {
 	lastWrite, absent := map[raft.NodeID]cache.Millis{}, map[raft.NodeID]bool{}
 	for _, all := range p.histories {
@@ -89,7 +89,8 @@ func (p *planner) absentees() map[raft.NodeID]bool {
 	return absent
 }
 
-// beginning returns the earliest time in the files. An --until before it is a mistake, and not a wish for no keys.
+// beginning returns the earliest time in the files. An --until before that is treated as a mistake, not as a request
+// for an empty data set.
 func (p *planner) beginning() cache.Millis {
 	first := never
 	for _, all := range p.histories {
@@ -103,7 +104,7 @@ func (p *planner) beginning() cache.Millis {
 	return first
 }
 
-// shards returns the shards that have not split. The replica of a child may be newer than the layout.
+// shards returns the shards that have not been split. A child's replica may be newer than the layout.
 func (p *planner) shards() []int {
 	if p.layout == nil {
 		return []int{node.Whole}
@@ -190,17 +191,18 @@ func (p *planner) routes(lineage []int) []route {
 		}
 		whole := leg{h, h.From.Index, h.stop.index}
 		switch {
-		case h.From.Chain != 0 || h.Hard.Last == 0: // it lacks the first entries, or waits for its copy
+		case h.From.Chain != 0 || h.Hard.Last == 0: // it is missing the first entries, or is awaiting a copy
 		case len(lineage) > 1:
 			all = append(all, continued(inherited, lineage[1], whole)...)
-		case h.From.Index == 0 && p.layout != nil: // a standalone log begins with the keys of an RDB file
+		case h.From.Index == 0 && p.layout != nil: // a standalone log starts from an RDB file's keys
 			all = append(all, route{legs: []leg{whole}})
 		}
 	}
 	return all
 }
 
-// continued adds the first entries of a child to the routes that reach the seal of its parent on the same node.
+// continued appends a child's first entries to each route that reaches the parent's seal (its last entry before the
+// split) on the same node.
 func continued(routes []route, parent int, child leg) (all []route) {
 	for _, r := range routes {
 		l := r.final()
@@ -214,13 +216,13 @@ func continued(routes []route, parent int, child leg) (all []route) {
 	return all
 }
 
-// isMember reports false if the replica had not caught up with the entry that added it, or if it had been removed.
+// isMember returns false if the replica had not yet caught up to the entry that added it, or had been removed.
 func (h *history) isMember() bool {
 	isSelf := func(m raft.Member) bool { return m.Node == h.node }
 	return len(h.config.Members) == 0 || slices.ContainsFunc(h.config.Members, isSelf)
 }
 
-// passesUntil reports whether a history has all writes before --until, whatever has followed it.
+// passesUntil reports whether a history has all writes before --until, regardless of what came after it.
 func (p *planner) passesUntil(h *history) bool {
 	return h.refused != 0 && h.refused <= h.Hard.Commit || h.Kept >= p.until && !h.config.Sealed
 }
@@ -239,8 +241,8 @@ func (p *planner) nextBase(shard int) (earliest cache.Millis) {
 	return earliest
 }
 
-// committed returns the index up to which a history is known to be committed: by the commit index of a replica, or
-// because most voters have stored the entries in the term of their leader.
+// committed returns the index up to which a history is known to be committed, either from a replica's commit index, or
+// because a majority of voters stored the entries during their leader's term.
 func (p *planner) committed(h *history) uint64 {
 	index, stored := h.Hard.Commit, map[raft.NodeID]uint64{}
 	for _, other := range p.histories[h.shard] {

@@ -8,7 +8,7 @@ import (
 
 const progressPeriod = 2 * time.Second
 
-// progress writes a line for each task, and further ones while it lasts.
+// progress prints a line when a task begins, and periodic updates while it runs.
 type progress struct {
 	to    io.Writer
 	shown time.Time
@@ -19,7 +19,7 @@ func (p *progress) begin(task string) {
 	fmt.Fprintln(p.to, task)
 }
 
-// show writes the state of the task, if a line is due.
+// show prints the task's state if an update is due.
 func (p *progress) show(state func() string) {
 	if time.Since(p.shown) >= progressPeriod {
 		p.begin("  " + state())
@@ -28,7 +28,7 @@ func (p *progress) show(state func() string) {
 
 func (p *progress) reading(r io.Reader) io.Reader { return io.TeeReader(r, p.counting("read")) }
 
-// counting returns a writer that shows how many bytes it has got.
+// counting returns a writer that reports how many bytes it has received.
 func (p *progress) counting(verb string) io.Writer { return &counter{progress: p, verb: verb} }
 
 type counter struct {

@@ -18,12 +18,12 @@ import (
 	"duva/persist/vfs"
 )
 
-// Job is a call of --recover.
+// Job describes one run of --recover.
 type Job struct {
-	Config *config.Config // has a Recovery; its settings stand for those with which the servers have started
-	Users  *acl.Users     // those of Config
+	Config *config.Config // Recovery is set; the other settings stand in for the servers' startup settings
+	Users  *acl.Users     // the users defined in Config
 
-	// Member reads the files beside the log of a cluster node. With an error it returns the readable ones.
+	// Member reads the files next to a cluster node's log. On error, it still returns what it could read.
 	Member func(vfs.Disk, persist.Identity) (Member, error)
 
 	// CheckLevel returns an error if the log in a directory needs a newer release.
@@ -32,17 +32,18 @@ type Job struct {
 	Report, Progress io.Writer
 }
 
-// Member is the content of the files beside the log of a cluster node.
+// Member holds the contents of the files next to a cluster node's log.
 type Member struct {
 	node.Shape                   // Databases may be 0
-	Texts      topology.Topology // has only the texts
-	Restoring  bool              // the cluster had not received all keys of its backup
+	Texts      topology.Topology // only the topology.Texts fields are set
+	Restoring  bool              // the cluster had not finished restoring its backup
 }
 
 const (
 	never cache.Millis = math.MaxInt64
 
-	// garbagePercent keeps the process near the size of one shard. Keys have few pointers, so collections are cheap.
+	// garbagePercent is the GOGC value. It keeps the process close to the size of one shard. Keys contain few pointers,
+	// so collections are cheap.
 	garbagePercent = 20
 )
 
@@ -56,10 +57,10 @@ type recovery struct {
 	shape    node.Shape
 	setup    setup
 
-	databasesKnown bool // the files have the number in shape
+	databasesKnown bool // shape.Databases came from the files
 }
 
-// Run writes the two files and the report. complete is false if slots are missing or files are damaged.
+// Run writes the RDB file, its manifest and the report. complete is false if slots are missing or files are damaged.
 func Run(job Job) (complete bool, err error) {
 	defer debug.SetGCPercent(debug.SetGCPercent(garbagePercent))
 	flags := job.Config.Recovery

@@ -12,18 +12,18 @@ import (
 	"duva/persist"
 )
 
-// mostDatabases is the limit of the setting databases.
+// maxDatabases is the maximum value of the databases setting.
 const mostDatabases = 16384
 
 // rebuilt is a shard in memory.
 type rebuilt struct {
 	*node.Offline
 	row
-	corrected bool // its snapshot had only a flipped bit
+	corrected bool // the only damage to its snapshot was one flipped bit
 }
 
-// recoverShard writes a shard by the first route that works. It returns only the errors of the output, and a
-// downgrade.Error.
+// recoverShard writes a shard using the first route that works. It returns only output errors and downgrade.Error.
+// Other failures go into the report.
 func (r *recovery) recoverShard(p plan, out *output) error {
 	for _, route := range p.routes {
 		h := route.final().history
@@ -56,7 +56,7 @@ func (r *recovery) recoverShard(p plan, out *output) error {
 	return nil
 }
 
-// rebuildAsFarAsPossible is rebuild with the remedies for its failures.
+// rebuildAsFarAsPossible is like rebuild, but on failure retries with more databases, or stops before a failing entry.
 func (r *recovery) rebuildAsFarAsPossible(p plan, route route) (*rebuilt, error) {
 	shard, err := r.rebuild(p, route, r.shape)
 	if err != nil && !r.databasesKnown {
@@ -76,9 +76,9 @@ func (r *recovery) rebuildAsFarAsPossible(p plan, route route) (*rebuilt, error)
 	return shard, err
 }
 
-// rebuild follows a route.
+// rebuild replays a route.
 func (r *recovery) rebuild(p plan, route route, shape node.Shape) (*rebuilt, error) {
-	debug.FreeOSMemory() // of the last shard
+	debug.FreeOSMemory() // release the previous shard's memory
 	offline, err := node.NewOffline(shape, p.root)
 	if err != nil {
 		return nil, err
@@ -151,7 +151,7 @@ func (r *recovery) apply(s *rebuilt, l leg, committed uint64) error {
 		s.lastWrite, s.roughly = cmp.Or(node.OutlineOf(lastWrite).Time, s.lastWrite), s.roughly && lastWrite == nil
 		r.progress.show(func() string { return fmt.Sprintf("entry %d of %d", entries[0].Index, l.last) })
 		flushes, err := s.Apply(span)
-		r.flushes = append(r.flushes, flushes...) // the outlines do not show those of scripts
+		r.flushes = append(r.flushes, flushes...) // outlines don't show the flushes made by scripts
 		return err
 	})
 }

@@ -18,27 +18,28 @@ import (
 const (
 	allSlots = "0-16383"
 
-	// flushSpread is the time within which flushes share a line, because each shard has an entry of its own for one.
+	// flushSpread is the window within which flushes are reported on one line, because a single flush has a separate
+	// entry in each shard.
 	flushSpread cache.Millis = 1000
 )
 
-// report is the result for the operator.
+// report is the summary printed for the operator.
 type report struct {
 	rows     []row
 	flushes  []cache.Millis
 	notes    []string
-	problems []string // each makes the result incomplete
+	problems []string // any problem makes the result incomplete
 }
 
-// row describes a shard in the file.
+// row describes one shard in the output file.
 type row struct {
 	shard       int
 	slots, from string
 	keys        int64
-	lastWrite   cache.Millis // 0: there was none; never: not known
-	roughly     bool         // the last write may be older
+	lastWrite   cache.Millis // 0 if there was none; never if unknown
+	roughly     bool         // lastWrite is only an upper bound
 	uncertain   int          // entries that may not have been committed
-	unsent      int          // writes that their origins lack
+	unsent      int          // writes not yet sent to their origins
 }
 
 func (r *report) note(format string, args ...any) { r.notes = appendOnce(r.notes, format, args...) }
@@ -117,19 +118,19 @@ func (r *report) printFlushes(w io.Writer) {
 	}
 }
 
-// FormatTime returns a time as --until takes it.
+// FormatTime formats a time for use with --until.
 func FormatTime(at cache.Millis) string {
 	return time.UnixMilli(at).UTC().Format("2006-01-02T15:04:05.000Z07:00")
 }
 
-// CommandLine returns the line for a shell that recovers a directory up to a time.
+// CommandLine returns the shell command that recovers a directory up to the given time.
 func CommandLine(dir string, until cache.Millis) string {
 	return "duva --recover recovered.rdb --from " + quoted(dir) + " --until " + FormatTime(until)
 }
 
 var plainPath = regexp.MustCompile(`^[\w/.:@+-]+$`)
 
-// quoted returns a path as one word of a shell.
+// quoted quotes a path as a single shell word, if necessary.
 func quoted(path string) string {
 	if plainPath.MatchString(path) {
 		return path

@@ -13,18 +13,18 @@ import (
 	"duva/persist/vfs"
 )
 
-// A damaged RDB file has three remedies. The checksum of the file locates a single flipped bit, even in a length or a
-// dictionary. After other damage, each compressed value with a wrong checksum is left out. If the next item cannot be
-// found, the file ends there.
+// There are three ways to salvage a damaged RDB file. A single flipped bit can be located from the file's checksum,
+// even in a length or a dictionary. For other damage, each compressed value with a bad checksum is skipped. If the next
+// item cannot be found, the file is truncated there.
 
-// mostNamed is the number of lost keys that the report names for a file. It counts the others.
+// maxNamed is the number of lost keys that the report lists for each file. The rest are only counted.
 const mostNamed = 1000
 
-// salvage passes an RDB file with the usable parts of another one to use, and reports the damage.
+// salvage calls use with an RDB file built from the usable parts of file, and reports the damage.
 func (r *recovery) salvage(file dump, name string, use func(io.Reader) error) (survey, error) {
 	s := file.survey(&r.progress)
 	if !s.intact() {
-		// After an error of the disk there is no mask, and the survey has that error, too.
+		// After a disk error, mask is 0, and the survey already has that error.
 		if offset, mask, _ := rdb.FlippedBit(r.progress.reading(file.whole())); mask != 0 {
 			r.problem("%s has a flipped bit at offset %d, which was corrected using the checksum: check the disk",
 				name, offset)
@@ -34,7 +34,7 @@ func (r *recovery) salvage(file dump, name string, use func(io.Reader) error) (s
 		}
 	}
 	err := use(file.usable(s))
-	if err != nil && s.lost > 0 { // a wrong length can make other bytes look like items
+	if err != nil && s.lost > 0 { // a corrupt length can make other bytes look like items
 		s.usable, s.damage = s.beforeLoss, err
 		err = use(file.usable(s))
 	}
@@ -53,7 +53,7 @@ func (r *recovery) salvage(file dump, name string, use func(io.Reader) error) (s
 	return s, err
 }
 
-// correctedFile is a file whose reads have one bit inverted.
+// correctedFile is a file that has one bit inverted when it is read.
 type correctedFile struct {
 	vfs.File
 	offset int64
@@ -69,19 +69,19 @@ func (f correctedFile) ReadAt(p []byte, from int64) (int, error) {
 	return n, err
 }
 
-// prefix is the beginning of a file, up to the end of a key or of another part.
+// prefix measures the start of a file, up to the end of a key or other record.
 type prefix struct{ bytes, keys int64 }
 
-// survey says which parts of a file can be used.
+// survey describes which parts of a file are usable.
 type survey struct {
 	usable     prefix
 	beforeLoss prefix         // ends before the first lost key
-	orphans    map[int64]bool // the offsets of the intact items of containers that have a damaged one, too
-	lost       int            // keys
-	named      []string       // the first of them
+	orphans    map[int64]bool // offsets of intact items whose container also has a damaged item
+	lost       int            // number of lost keys
+	named      []string       // the first maxNamed lost keys
 	lastLost   string
-	damage     error // that has ended the reading
-	corrected  bool  // the file is intact after the correction of a bit
+	damage     error // the error that stopped the reading
+	corrected  bool  // the file is intact after correcting one bit
 }
 
 func (s *survey) intact() bool { return s.damage == nil && s.lost == 0 }
@@ -90,8 +90,8 @@ func (s *survey) intact() bool { return s.damage == nil && s.lost == 0 }
 func (d dump) survey(p *progress) survey {
 	s, in := survey{orphans: map[int64]bool{}}, d.parts(p.reading(d.whole()))
 	var read prefix
-	var open []int64 // the offsets of the items of a container that lacks its last one
-	aligned := true  // the damage of an item may be in its length, so only a later checksum shows that items follow
+	var open []int64 // offsets of the items of a container whose last item hasn't been read yet
+	aligned := true  // a damaged item's length may be wrong, so only a later checksum proves that we're in sync
 	for {
 		e, err := in.next()
 		if err == nil && len(open) > 0 && !e.Type.Stored() {
@@ -124,7 +124,7 @@ func (d dump) survey(p *progress) survey {
 	}
 }
 
-// lose notes an item that is left out, and the earlier items of its container.
+// lose records that an item is skipped, along with the earlier items of its container.
 func (s *survey) lose(e *rdb.Event, earlier []int64) {
 	for _, offset := range earlier {
 		s.orphans[offset] = true
@@ -143,7 +143,7 @@ func (s *survey) lose(e *rdb.Event, earlier []int64) {
 	}
 }
 
-// usable returns an RDB file with the usable parts.
+// usable returns an RDB file that contains the usable parts.
 func (d dump) usable(s survey) io.Reader {
 	var end bytes.Buffer
 	if s.usable.bytes == 0 {
@@ -156,14 +156,14 @@ func (d dump) usable(s survey) io.Reader {
 	return io.MultiReader(&lossFilter{survey: s, in: d.parts(d.whole()), original: bufio.NewReader(d.whole())}, &end)
 }
 
-// lossFilter reads a file without its lost keys. It encodes the compressed items anew, because their dictionaries may
-// lie in items that it leaves out.
+// lossFilter reads a file, omitting its lost keys. It re-encodes the compressed items, because their dictionaries may
+// be stored in items that it omits.
 type lossFilter struct {
 	survey
 	in       *partReader
-	original *bufio.Reader // the same bytes
+	original *bufio.Reader // a second reader of the same bytes
 	stored   cache.StoredWriter
-	part     io.LimitedReader // the rest of the present part
+	part     io.LimitedReader // the unread remainder of the current part
 }
 
 // Read implements io.Reader.
@@ -202,7 +202,7 @@ func (f *lossFilter) advance() error {
 type partReader struct {
 	*rdb.Reader
 	stored cache.StoredReader
-	item   cache.Items // has the last part if that is a usable compressed item
+	item   cache.Items // holds the last part, if that was a usable compressed item
 }
 
 func (d dump) parts(content io.Reader) *partReader {
@@ -210,7 +210,8 @@ func (d dump) parts(content io.Reader) *partReader {
 	return &partReader{Reader: rdb.NewReader(content, o)}
 }
 
-// next reads a part with all its elements. A compressed item is a KindLoss if it is damaged, or needs a lost one.
+// next reads a part with all its elements. A compressed item is returned as KindLoss if it is damaged or depends on a
+// lost item.
 func (r *partReader) next() (rdb.Event, error) {
 	r.item.Clear()
 	e, err := r.Next()

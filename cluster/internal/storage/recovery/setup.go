@@ -24,18 +24,18 @@ import (
 )
 
 const (
-	maxSetupBytes = 128 << 20 // a longer file with definitions or users is damaged
+	maxSetupBytes = 128 << 20 // a larger file of definitions or users is treated as damaged
 
-	// dropLead is the longest time between the two steps of a flush: it drops the indexes, and then deletes the keys.
+	// dropLead is the maximum time between the two steps of a flush: dropping the indexes, and then deleting the keys.
 	dropLead cache.Millis = 10_000
 )
 
-// setup is the state beside the keys.
+// setup is the recovered state other than the keys.
 type setup struct {
-	cluster   topology.Topology // the newest of each part; zero for a standalone server
+	cluster   topology.Topology // the newest version of each part; zero for a standalone server
 	libraries [][]byte
 	indexes   *indexset.Set
-	dropped   *indexset.Set // by flushes that --until undoes
+	dropped   *indexset.Set // indexes dropped by flushes that --until undoes
 }
 
 func (r *recovery) readSetup() {
@@ -60,12 +60,12 @@ func (r *recovery) readSetup() {
 	})
 }
 
-// undoesDrop reports whether --until undoes the drop of all indexes at a time.
+// undoesDrop reports whether --until undoes a drop of all indexes at the given time.
 func (r *recovery) undoesDrop(at cache.Millis) bool {
 	return r.until != never && at >= r.until-dropLead
 }
 
-// readFile passes a file to parse, if it exists.
+// readFile passes a file's contents to parse, if the file exists.
 func (r *recovery) readFile(d *directory, name string, parse func([]byte) error) {
 	content, err := vfs.ReadFile(d.disk, name, maxSetupBytes)
 	if err == nil {
@@ -76,7 +76,7 @@ func (r *recovery) readFile(d *directory, name string, parse func([]byte) error)
 	}
 }
 
-// header returns the beginning of the RDB file, with the indexes and functions.
+// header returns the start of the RDB file, including the indexes and functions.
 func (r *recovery) header(now cache.Millis) []byte {
 	indexes, err := r.setup.dropped.Merged(r.setup.indexes)
 	if err != nil {
@@ -91,13 +91,13 @@ func (r *recovery) header(now cache.Millis) []byte {
 	for _, text := range r.setup.libraries {
 		header = encoder.AppendFunction(header, text)
 	}
-	if r.shape.Shards == 0 { // the shards of a cluster bring this field along
+	if r.shape.Shards == 0 { // in a cluster, each shard's dump includes this field
 		header = rdb.AppendAux(header, datadir.BackupField, "all")
 	}
 	return header
 }
 
-// manifestSetup returns the users and settings as a backup would have them.
+// manifestSetup returns the users and settings as a backup would record them.
 func (r *recovery) manifestSetup() (s backup.Setup) {
 	own, t := map[string]string{}, &r.setup.cluster
 	for _, u := range r.Users.All() {
@@ -133,11 +133,11 @@ func (r *recovery) manifestSetup() (s backup.Setup) {
 	return s
 }
 
-// sharedSettings returns the settings with the start values of each last member. So a new node that has the usual
-// settings of any of them does not count as edited.
+// sharedSettings returns the shared settings with the startup values of each of the cluster's final members. That way,
+// a new node configured like any one of them is not treated as edited.
 func (r *recovery) sharedSettings() (all []backup.Item) {
 	nodes := sliceutil.Map(r.setup.cluster.Members, func(m topology.Member) raft.NodeID { return m.ID })
-	for _, d := range r.dirs { // the members are not known if the meta group is damaged
+	for _, d := range r.dirs { // the members are unknown if the meta group is damaged
 		nodes = append(nodes, d.archive.Identity.Node)
 	}
 	for _, id := range nodes {
@@ -147,7 +147,7 @@ func (r *recovery) sharedSettings() (all []backup.Item) {
 	return all
 }
 
-// withRestored adds the users or settings that a standalone server has from an earlier restore to its own.
+// withRestored combines a standalone server's own users or settings with those it has from an earlier restore.
 func (r *recovery) withRestored(own map[string]string, suffix string) []backup.Item {
 	var restored []backup.Item
 	parse := func(text []byte) error { return json.Unmarshal(text, &restored) }
