@@ -1,7 +1,7 @@
-// Package snapstream lets a node without a disk load a snapshot while it arrives. Raw values may take several times the
-// node's memory, so it cannot collect them first.
+// Package snapstream lets a diskless node load a snapshot while it is still arriving. The node cannot buffer the whole
+// snapshot first, because the raw values may be several times larger than its memory.
 //
 //	network --Add--> Queue --Read--> Parser --events--> loader
 //
-// Nothing blocks. A call that lacks bytes returns ErrWait, and its caller repeats it after Queue.Notify.
+// Nothing blocks. A call that needs more input returns ErrWait, and the caller retries it when Queue.Notify fires.
 package snapstream

@@ -8,16 +8,16 @@ import (
 	"duva/persist/rdb"
 )
 
-// Parser is an rdb.Reader whose input may return ErrWait. The call then returns that too, and continues when it is
-// repeated. No other call but Offset may come between.
+// Parser is like rdb.Reader, but its input may return ErrWait. The current call then returns ErrWait too, and resumes
+// when it is retried. Only Offset may be called in between.
 type Parser struct {
 	from    io.Reader
 	routine *routine
 	resume  func() (struct{}, bool)
 }
 
-// routine runs the rdb.Reader as a coroutine, which can pause in the middle of a value. It refers neither to the
-// Parser nor to the input, so that the garbage collector can end it.
+// routine runs the rdb.Reader as a coroutine, so that it can pause in the middle of a value. It holds no reference to
+// the Parser or the input, so that it is stopped when the Parser is garbage collected.
 type routine struct {
 	reader *rdb.Reader
 	yield  func(struct{}) bool
@@ -26,12 +26,12 @@ type routine struct {
 	event        rdb.Event
 	element      rdb.Element
 
-	into []byte // of the read for which it has paused; nil: the call has ended
+	into []byte // the buffer of the read that it is paused in; nil once the call has ended
 	n    int    // the result of that read
-	err  error  // of the read or the call
+	err  error  // the error from the read or the call
 }
 
-// NewParser is rdb.NewReader.
+// NewParser is like rdb.NewReader.
 func NewParser(from io.Reader, o rdb.Options) *Parser {
 	r := new(routine)
 	r.reader = rdb.NewReader(r, o)
@@ -41,7 +41,7 @@ func NewParser(from io.Reader, o rdb.Options) *Parser {
 	return p
 }
 
-// Next is rdb.Reader.Next.
+// Next is like rdb.Reader.Next.
 func (p *Parser) Next() (rdb.Event, error) {
 	if err := p.call(false); err != nil {
 		return rdb.Event{}, err
@@ -49,7 +49,7 @@ func (p *Parser) Next() (rdb.Event, error) {
 	return p.routine.event, nil
 }
 
-// Element is rdb.Reader.Element.
+// Element is like rdb.Reader.Element.
 func (p *Parser) Element() (rdb.Element, error) {
 	if err := p.call(true); err != nil {
 		return rdb.Element{}, err
@@ -57,10 +57,10 @@ func (p *Parser) Element() (rdb.Element, error) {
 	return p.routine.element, nil
 }
 
-// Offset is rdb.Reader.Offset.
+// Offset is like rdb.Reader.Offset.
 func (p *Parser) Offset() int64 { return p.routine.reader.Offset() }
 
-// call begins or continues a call, and serves its reads.
+// call starts or resumes a call to the rdb.Reader, and serves its reads.
 func (p *Parser) call(element bool) error {
 	defer runtime.KeepAlive(p)
 	r := p.routine

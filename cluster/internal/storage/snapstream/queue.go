@@ -8,30 +8,31 @@ import (
 )
 
 var (
-	// ErrWait means that a call must be repeated after Queue.Notify.
+	// ErrWait means that the call must be retried when Queue.Notify fires.
 	ErrWait = errors.New("the next bytes of the snapshot have not arrived")
 
 	errClosed = errors.New("the transfer of the snapshot was given up")
 )
 
-// Queue has the chunks of a stream that have not been read. Its writer limits their number, by Len. All methods are
-// safe for concurrent use.
+// Queue holds the unread chunks of a stream. The writer must limit their number by checking Len. All methods are safe
+// for concurrent use.
 type Queue struct {
-	Buffered *atomic.Int64 // includes the bytes of the chunks
-	Taken    func()        // follows each chunk that is read before Complete, and each Close
+	Buffered *atomic.Int64 // a shared counter, to which the size of the queued chunks is added
+	Taken    func()        // called after each chunk that is read before Complete, and on each Close
 
 	mu       sync.Mutex
 	chunks   [][]byte
-	turn     int // chunks that have been read since the last ErrWait
+	turn     int // chunks read since the last ErrWait
 	complete bool
 	closed   bool
 	wake     func() // see Notify
 }
 
-// turnChunks is the number of chunks after which Read returns ErrWait in any case, so that several streams take turns.
+// turnChunks is the number of chunks after which Read returns ErrWait even if more are queued, so that concurrent
+// streams take turns.
 const turnChunks = 8
 
-// Add adds a chunk, which must not change any more. A closed Queue drops it.
+// Add appends a chunk, which must not be modified afterwards. A closed Queue drops it.
 func (q *Queue) Add(chunk []byte) {
 	q.change(func() {
 		if !q.closed && len(chunk) > 0 {
@@ -41,8 +42,8 @@ func (q *Queue) Add(chunk []byte) {
 	})
 }
 
-// Complete says that the stream has ended and counts. Until then the Queue holds its last chunk back, so that no
-// load can succeed.
+// Complete marks the stream as finished and valid. Until then, the Queue holds back its last chunk, so that a load
+// cannot succeed prematurely.
 func (q *Queue) Complete() { q.change(func() { q.complete = true }) }
 
 // Close drops all chunks, and makes Read fail.
