@@ -10,21 +10,21 @@ import (
 	"duva/persist/vfs"
 )
 
-// dataDir is the vfs.Disk of one directory, under whatever path that has. It does not touch another directory that
-// takes the path, because that may belong to another server.
+// dataDir is a vfs.Disk that stays bound to one directory, even if the directory is moved. It never touches a different
+// directory that appears at the same path, because that one may belong to another server.
 type dataDir struct {
 	diskAt func(dir string) vfs.Disk
 	log    *slog.Logger
 
 	mu     sync.Mutex
 	path   string
-	disk   vfs.Disk // at path
-	dir    *os.File // open, so that no other directory gets its inode; nil: any directory at path will do
-	barred bool     // another server has files in dir
+	disk   vfs.Disk // the disk rooted at path
+	dir    *os.File // kept open so that its inode isn't reused; if nil, any directory at path is accepted
+	barred bool     // dir contains another server's files
 }
 
-// noDirectoryError is the failure of an operation while the server has no directory. Old files are missing, and there
-// is no room for new ones, so the log waits as it does on a full disk.
+// noDirectoryError is returned while the server has no directory. It matches both "file not found" and "no space", so
+// the log waits as it would on a full disk.
 type noDirectoryError struct{ path string }
 
 func (e noDirectoryError) Error() string {
@@ -33,10 +33,11 @@ func (e noDirectoryError) Error() string {
 
 func (noDirectoryError) Unwrap() []error { return []error{fs.ErrNotExist, vfs.ErrNoSpace} }
 
-// inode is an open file or directory of the operating system.
+// inode is an open operating system file or directory.
 type inode interface{ Stat() (fs.FileInfo, error) }
 
-// elsewhere reports whether a path leads to nothing, or to another file. Other failures prove neither.
+// elsewhere reports whether path is missing or refers to a different file than opened. It returns false for any other
+// error, which proves neither.
 func elsewhere(opened inode, path string) bool {
 	there, err := os.Stat(path)
 	if err != nil {
@@ -46,7 +47,8 @@ func elsewhere(opened inode, path string) bool {
 	return err == nil && !os.SameFile(own, there)
 }
 
-// bind binds d to the directory that is now at a path. A process that has worked in the last one moves along.
+// bind binds d to the directory that is now at path. If the old directory was the process's working directory, the
+// process changes to the new one.
 func (d *dataDir) bind(path string) error {
 	dir, err := os.Open(path)
 	if err != nil {
@@ -56,7 +58,7 @@ func (d *dataDir) bind(path string) error {
 	defer d.mu.Unlock()
 	if d.dir != nil {
 		if !elsewhere(d.dir, ".") {
-			_ = dir.Chdir() // otherwise a move looks like a deletion
+			_ = dir.Chdir() // otherwise a later move would look like a deletion
 		}
 		_ = d.dir.Close() // nothing was written
 	}
@@ -67,7 +69,8 @@ func (d *dataDir) bind(path string) error {
 	return nil
 }
 
-// leave unbinds d from an intact directory. A lost one stays lost, so that nobody deletes the log in its place.
+// leave unbinds d if its directory is intact. If the directory was lost, d stays bound, so that nobody deletes a log
+// that has taken its place.
 func (d *dataDir) leave() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -77,21 +80,21 @@ func (d *dataDir) leave() {
 	}
 }
 
-// bar makes all operations fail until bind.
+// bar makes all operations fail until the next bind.
 func (d *dataDir) bar() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.barred = true
 }
 
-// place is the last known path of a directory.
+// place is the last known location of a directory.
 type place struct {
 	path         string
 	disk         vfs.Disk
 	gone, barred bool
 }
 
-// locate finds the directory. The server works in it, so the system knows its path after a move.
+// locate finds the directory. It is the server's working directory, so the OS knows its new path after a move.
 func (d *dataDir) locate() place {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -107,7 +110,7 @@ func (d *dataDir) locate() place {
 	return place{d.path, d.disk, gone, d.barred}
 }
 
-// do runs an operation in the directory, and repeats it if a move has made it fail.
+// do runs an operation in the directory, and retries it if it failed because the directory was moved.
 func (d *dataDir) do(operation func(vfs.Disk) error) error {
 	for n := 1; ; n++ {
 		at := d.locate()
@@ -121,7 +124,7 @@ func (d *dataDir) do(operation func(vfs.Disk) error) error {
 	}
 }
 
-// get is do for an operation with a result.
+// get is like do, for an operation that returns a result.
 func get[T any](d *dataDir, operation func(vfs.Disk) (T, error)) (result T, err error) {
 	err = d.do(func(disk vfs.Disk) error {
 		result, err = operation(disk)

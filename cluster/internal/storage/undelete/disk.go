@@ -16,37 +16,38 @@ import (
 	"duva/persist/vfs"
 )
 
-// Disk protects a running server against a cleaning job or an operator that deletes its files. The server would go on
-// with the descriptors that it has, and the loss of all keys would show only at the next start. So Disk, a vfs.Disk of
-// the operating system, keeps each such file open, and writes it anew from that descriptor when its name is gone.
+// Disk protects a running server from a cleanup job or an operator that deletes its files. Without it, the server would
+// carry on with its open descriptors, and the loss of all keys would only show at the next startup. Disk is an
+// OS-backed vfs.Disk that keeps each important file open, and recreates the file from that descriptor if it is deleted.
 //
-// Any goroutine may use it. The order of its locks is restoring, then that of a file, then mu, then that of dataDir.
+// Disk is safe for concurrent use. The lock order is restoring, file.mu, mu, dataDir.mu.
 type Disk struct {
-	vfs.Disk // dataDir
+	vfs.Disk // the same value as dataDir
 	dataDir  *dataDir
-	top      string // the path of the directory at the start
+	top      string // the directory's path at startup
 	log      *slog.Logger
 
-	mu    sync.Mutex       // also held while the name of a protected file changes
-	files map[string]*file // nil: the log is closed
+	mu    sync.Mutex       // also held while a protected file is renamed
+	files map[string]*file // nil while the log is closed
 
 	freeing  freeing
-	shortage atomic.Pointer[time.Time] // when the process last lacked a descriptor; nil: not within shortageTerm
+	shortage atomic.Pointer[time.Time] // when the process last ran out of descriptors; nil after shortageDuration
 
 	restoring sync.Mutex
-	unlock    func() error // of lockName; nil: this process does not have that lock
-	unlockDir func()       // of a directory that was taken over; the process keeps that lock, as it does the first
-	inherited []string     // the vital files that were in that directory, until the repair is complete
+	unlock    func() error // releases lockName; nil if this process doesn't hold that lock
+	unlockDir func()       // unlocks a directory that was taken over; the process keeps that lock, like the original
+	inherited []string     // the vital files found in that directory, until the repair is complete
 	loss      atomic.Pointer[loss]
 }
 
-// New returns a Disk for the directory top. diskAt returns the disk below it, at first and after each move.
+// New returns a Disk for the directory top. diskAt returns the underlying disk for a path, and is called initially and
+// after each move.
 func New(diskAt func(dir string) vfs.Disk, top string, log *slog.Logger) *Disk {
 	h := &dataDir{diskAt: diskAt, log: log, path: top, disk: diskAt(top)}
 	return &Disk{Disk: h, dataDir: h, top: top, log: log, unlockDir: func() {}}
 }
 
-// vital reports whether a file belongs to the log. Unfinished files and those that were set aside do not.
+// vital reports whether a file is part of the log. Unfinished and set-aside files are not.
 func vital(name string) bool {
 	switch first, _, _ := strings.Cut(name, "/"); first {
 	case datadir.Log:
@@ -57,14 +58,14 @@ func vital(name string) bool {
 	return datadir.Find(name).OfLog
 }
 
-// protected reports whether a file is restored after a deletion. Those that are not vital return only together with
-// others, so an operator can still delete a single mark.
+// protected reports whether a file is restored after being deleted. Non-vital files are restored only along with
+// others, so an operator can still delete a single marker file.
 func protected(name string) bool { return vital(name) || datadir.Find(name).OfMember() }
 
-// Free serves vfs.Free.
+// Free returns the free space on the disk, for vfs.Free.
 func (d *Disk) Free() (int64, bool) { return d.freeing.free(d.Disk) }
 
-// find returns a protected file or nil, and reports whether the log is open.
+// find returns the protected file with the given name, or nil, and reports whether the log is open.
 func (d *Disk) find(name string) (f *file, open bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -78,14 +79,14 @@ func (d *Disk) all() []*file {
 	return slices.Collect(maps.Values(d.files))
 }
 
-// attempts bounds the repetitions of an operation while a deletion goes on. Then it fails as on any disk.
+// attempts limits how often an operation is tried while files are being deleted. After that, it fails as on any disk.
 const attempts = 5
 
-// retry repeats an operation in a directory that fails because of a deletion.
+// retry runs an operation in dir. If the operation fails because of a deletion, it restores the files and tries again.
 func (d *Disk) retry(dir string, operation func() error) error {
 	err := d.withDescriptors(operation)
 	for n := 1; n < attempts && errors.Is(err, fs.ErrNotExist) && d.restore(); n++ {
-		_ = d.Disk.MakeDir(dir) // the operation reports a failure
+		_ = d.Disk.MakeDir(dir) // if this fails, so does the operation
 		err = d.withDescriptors(operation)
 	}
 	return err
@@ -109,7 +110,7 @@ func (d *Disk) Open(name string, mode vfs.Mode) (opened vfs.File, err error) {
 	return opened, err
 }
 
-// openPlain opens a file without a handle that follows it to a copy.
+// openPlain opens a file without wrapping it in a handle, so it does not follow the file to a restored copy.
 func (d *Disk) openPlain(name string, mode vfs.Mode) (opened vfs.File, err error) {
 	err = d.withDescriptors(func() error {
 		opened, err = d.Disk.Open(name, mode)
@@ -156,7 +157,7 @@ func (d *Disk) create(name string) (vfs.File, error) {
 	return h, nil
 }
 
-// holdOpen opens the file that has the name present, and will be known by name.
+// holdOpen opens the file that is currently called present, to be tracked as name.
 func (d *Disk) holdOpen(present, name string) (*file, error) {
 	content, err := d.openPlain(present, vfs.Read)
 	if err != nil {
@@ -165,7 +166,7 @@ func (d *Disk) holdOpen(present, name string) (*file, error) {
 	return &file{name: name, content: content}, nil
 }
 
-// keep adds a file that has its name already.
+// keep starts protecting a file that already exists under its name.
 func (d *Disk) keep(f *file) {
 	d.mu.Lock()
 	unused := d.put(f.name, f)
@@ -174,7 +175,7 @@ func (d *Disk) keep(f *file) {
 	d.adjust(f)
 }
 
-// put gives a name to a file, or to none if f is nil. The caller holds mu, and afterwards releases the result.
+// put maps name to f, or unmaps it if f is nil. The caller must hold mu, and release the result after unlocking.
 func (d *Disk) put(name string, f *file) (unused *file) {
 	if d.files == nil {
 		return f
@@ -187,11 +188,11 @@ func (d *Disk) put(name string, f *file) (unused *file) {
 	return unused
 }
 
-// Rename implements vfs.Disk. The file must not change afterwards through a handle that is open already.
+// Rename implements vfs.Disk. Afterwards, the file must not be modified through a handle opened before the rename.
 func (d *Disk) Rename(from, to string) error {
 	switch f, open := d.find(from); {
 	case f != nil:
-		if d.lost(f) { // an outdated copy may have its name
+		if d.lost(f) { // its name may now refer to an outdated copy
 			d.restore()
 		}
 		return d.retry(path.Dir(from), func() error { return d.rename(from, to) })
@@ -223,7 +224,7 @@ func (d *Disk) rename(from, to string) (err error) {
 	return err
 }
 
-// Remove implements vfs.Disk. It is no error if somebody else has deleted a protected file first.
+// Remove implements vfs.Disk. It is not an error if someone else has already deleted a protected file.
 func (d *Disk) Remove(name string) error {
 	d.mu.Lock()
 	f := d.put(name, nil)

@@ -10,16 +10,17 @@ import (
 	"duva/persist/vfs"
 )
 
-// Clients may take nearly all descriptors of the process, and a log that cannot open a file ends the server. So when
-// none is left, the Disk closes its own for shortageTerm. Meanwhile it notices a deletion, but cannot undo it.
+// Clients may use up nearly all of the process's file descriptors, and the server exits if the log cannot open a file.
+// So when descriptors run out, the Disk closes its own for shortageDuration. During that time it still detects a
+// deletion, but cannot undo it.
 const shortageTerm = 10 * time.Minute
 
 var errContentNotKept = errors.New(
 	"the server was at its open file limit, so it no longer has the contents: take a backup")
 
-// inodeOnly takes the place of file.content during a shortage. It knows only the inode.
+// inodeOnly replaces file.content during a shortage. It remembers only the file's inode.
 type inodeOnly struct {
-	vfs.File // nil, because nobody writes to file.content
+	vfs.File // nil, because nothing writes to file.content
 	info     fs.FileInfo
 }
 
@@ -28,7 +29,8 @@ func (inodeOnly) ReadAt([]byte, int64) (int, error) { return 0, errContentNotKep
 func (inodeOnly) Size() (int64, error)              { return 0, errContentNotKept }
 func (inodeOnly) Close() error                      { return nil }
 
-// withDescriptors runs an operation, and once more if it has lacked a descriptor. The caller holds no lock of a file.
+// withDescriptors runs an operation, and retries it once if it ran out of descriptors. The caller must not hold any
+// file.mu.
 func (d *Disk) withDescriptors(operation func() error) error {
 	if err := operation(); !errors.Is(err, syscall.EMFILE) {
 		return err
@@ -37,7 +39,7 @@ func (d *Disk) withDescriptors(operation func() error) error {
 	return operation()
 }
 
-// beginShortage begins a shortage, or prolongs it.
+// beginShortage starts or extends a descriptor shortage.
 func (d *Disk) beginShortage() {
 	if d.shortage.Swap(new(time.Now())) == nil {
 		d.log.Warn("the open file limit was reached, so for a while deleted write-ahead log files cannot be "+
@@ -48,7 +50,7 @@ func (d *Disk) beginShortage() {
 	}
 }
 
-// review ends a shortage after its term. It begins one if no descriptor is left, because sockets need them, too.
+// review ends a shortage after shortageDuration. It starts one if no descriptor is left, since sockets need them too.
 func (d *Disk) review(now time.Time) {
 	d.restoring.Lock()
 	defer d.restoring.Unlock()
@@ -65,7 +67,7 @@ func (d *Disk) review(now time.Time) {
 	}
 }
 
-// adjust closes the descriptor of a file during a shortage, and otherwise opens it. A deleted file stays as it is.
+// adjust closes f's descriptor during a shortage, and reopens it afterwards. It leaves a deleted file alone.
 func (d *Disk) adjust(f *file) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

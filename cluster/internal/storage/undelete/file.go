@@ -9,16 +9,16 @@ import (
 	"duva/persist/vfs"
 )
 
-// file is a protected file, with the descriptor that keeps its content after a deletion.
+// file is a protected file.
 type file struct {
 	name string
 
-	mu      sync.RWMutex // the operations of handles share it, and a copy excludes them
-	content vfs.File     // keeps the content after a deletion; nil: the server no longer needs it
+	mu      sync.RWMutex // held shared by handle operations, and exclusively while copying
+	content vfs.File     // keeps the contents after a deletion; nil once the server no longer needs the file
 	handles []*handle
 }
 
-// displaced reports whether the name of the file leads to nothing, or to another file. The caller holds mu.
+// displaced reports whether f's name is missing or refers to a different file. The caller must hold mu.
 func (f *file) displaced(dir *dataDir) bool {
 	content, needed := f.content.(inode)
 	return needed && elsewhere(content, filepath.Join(dir.locate().path, f.name))
@@ -38,21 +38,22 @@ func (f *file) open(dir *dataDir, mode vfs.Mode) (vfs.File, error) {
 	return f.adopt(opened, mode), nil
 }
 
-// adopt returns a handle that follows the file to its copies. The caller holds mu, or has not shared f yet.
+// adopt wraps opened in a handle that follows the file to its copies. The caller must hold mu, unless f isn't shared
+// yet.
 func (f *file) adopt(opened vfs.File, mode vfs.Mode) *handle {
 	h := &handle{of: f, mode: mode, opened: opened}
 	f.handles = append(f.handles, h)
 	return h
 }
 
-// release lets the system free a deleted file as soon as its handles are closed. f may be nil.
+// release lets the OS free a deleted file once its handles are closed. f may be nil.
 func (f *file) release() {
 	if f != nil {
 		_ = f.detach().Close() // nothing was written
 	}
 }
 
-// detach ends the protection of a file, and returns its descriptor.
+// detach stops protecting f, and returns its descriptor.
 func (f *file) detach() (content vfs.File) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -60,14 +61,14 @@ func (f *file) detach() (content vfs.File) {
 	return content
 }
 
-// handle implements vfs.File, and serves vfs.Reserve and vfs.WriteSynced.
+// handle implements vfs.File, and supports vfs.Reserve and vfs.WriteSynced.
 type handle struct {
 	of     *file
 	mode   vfs.Mode
 	opened vfs.File
 }
 
-// hold returns the present file. It stays the same until done.
+// hold returns the current underlying file, which is not replaced until done is called.
 func (h *handle) hold() vfs.File {
 	h.of.mu.RLock()
 	return h.opened

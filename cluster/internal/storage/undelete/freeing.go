@@ -6,20 +6,20 @@ import (
 	"duva/persist/vfs"
 )
 
-// The system frees the blocks of a deleted file when its last descriptor is closed, which can take a second for each
-// GB. The log deletes old snapshots and segments between two writes, on all replicas at about the same time. So it
-// must not wait for that.
+// The OS frees a deleted file's blocks when its last descriptor is closed, which can take a second per GB. The log must
+// not wait for that, because it deletes old snapshots and segments between writes, and does so on all replicas at about
+// the same time.
 const (
-	ampleRoom  = 256 << 20 // with fewer free bytes a deletion waits, because the next writes may need its space
-	maxFreeing = 4096      // files that wait to be closed; the deletion of a further one waits for its own blocks
+	ampleRoom  = 256 << 20 // below this much free space, deletions block, as the next writes may need the room
+	maxFreeing = 4096      // limit on files waiting to be closed; further deletions block
 )
 
-// freeing closes deleted files in the background, one after the other.
+// freeing closes deleted files in the background, one at a time.
 type freeing struct {
 	mu       sync.Mutex
-	files    []sized // a goroutine is closing the first
-	bytes    int64   // of files
-	expected int64   // the free bytes after the last file, if nothing is written meanwhile
+	files    []sized // a goroutine is closing the first one
+	bytes    int64   // total size of files
+	expected int64   // free space after the last file is closed, assuming no writes until then
 }
 
 type sized struct {
@@ -27,7 +27,7 @@ type sized struct {
 	bytes int64
 }
 
-// add takes over the descriptor of a file that was deleted from a disk.
+// add takes ownership of the descriptor of a file that was deleted from disk.
 func (q *freeing) add(disk vfs.Disk, f vfs.File) {
 	free, _ := vfs.Free(disk)
 	if free < ampleRoom || !q.enqueue(f, free) {
@@ -64,11 +64,11 @@ func (q *freeing) run() {
 	}
 }
 
-// free is vfs.Free as if all files were closed already.
+// free is like vfs.Free, but counts the queued files as already closed.
 func (q *freeing) free(disk vfs.Disk) (bytes int64, known bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	bytes, known = vfs.Free(disk)
-	// The system may count a part of the first file as free already, so the sum can be too high.
+	// The OS may already count part of the first file as free, so the sum can be too high.
 	return max(bytes, min(bytes+q.bytes, q.expected)), known
 }

@@ -16,13 +16,13 @@ import (
 var errForeign = errors.New("it contains the write-ahead log of another server, or of another run of this one: move " +
 	"that away")
 
-// reclaim locks the directory again, or takes a new one if it is gone. After a failure, all operations fail.
+// reclaim locks the directory again, or takes over a new one if it is gone. If that fails, all operations fail.
 func (d *Disk) reclaim() (err error) {
-	_ = d.releaseLock() // its file is probably deleted
+	_ = d.releaseLock() // the lock file has probably been deleted
 	at := d.dataDir.locate()
 	if at.gone {
 		if _, err := os.Stat(at.path); err != nil {
-			at.path = d.top // the next start looks there
+			at.path = d.top // the next startup will look there
 		}
 		err = d.takeOver(at.path)
 	} else {
@@ -41,18 +41,18 @@ func (d *Disk) reclaim() (err error) {
 	return nil
 }
 
-// takeOver locks a directory that is missing, has no log, or has a copy of this one.
+// takeOver locks a directory that is missing, has no log, or holds a copy of our log.
 func (d *Disk) takeOver(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
 	d.unlockDir()
 	disk := vfs.OS(dir)
-	switch unlock, err := disk.Lock("."); { // as at a start, a directory that has no locks is no obstacle
+	switch unlock, err := disk.Lock("."); { // as at startup, tolerate a lack of lock support
 	case errors.Is(err, vfs.ErrLocked):
 		return err
 	case err == nil:
-		d.unlockDir = func() { _ = unlock() } // it fails only if it is repeated
+		d.unlockDir = func() { _ = unlock() } // fails only if called twice
 	}
 	if err := d.lockLog(disk, func(string) bool { return true }); err != nil {
 		d.unlockDir()
@@ -63,14 +63,14 @@ func (d *Disk) takeOver(dir string) error {
 		if vital(name) {
 			d.inherited = append(d.inherited, name)
 		} else if unfinished, _ := path.Match("*.[0-9]*.tmp", path.Base(name)); unfinished {
-			_ = disk.RemoveAbandoned(name) // the writer of the original would give this part the name of the whole
+			_ = disk.RemoveAbandoned(name) // otherwise the original's writer would rename this partial copy into place
 		}
 	}
 	return nil
 }
 
-// lockLog takes the lock of the log, unless that is foreign. The superblock tells. Without one, no file of the log may
-// be strange, which means that this process has not put it there.
+// lockLog takes the log's lock, unless the log belongs to someone else. The superblock decides that. If there is no
+// superblock, none of the log's files may be strange, which means that this process didn't put them there.
 func (d *Disk) lockLog(disk vfs.Disk, strange func(name string) bool) error {
 	super, err := disk.Open(datadir.Super, vfs.Read)
 	switch {
@@ -82,7 +82,7 @@ func (d *Disk) lockLog(disk vfs.Disk, strange func(name string) bool) error {
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	case slices.ContainsFunc(namesIn(disk, "."), func(name string) bool {
-		return vital(name) && strange(name) && !lacks(disk, name) // a deletion may still go on
+		return vital(name) && strange(name) && !lacks(disk, name) // the deletion may still be in progress
 	}):
 		return errForeign
 	}
@@ -90,7 +90,7 @@ func (d *Disk) lockLog(disk vfs.Disk, strange func(name string) bool) error {
 	return err
 }
 
-// hasWritten reports whether a superblock is a copy of that of the open log, on which no server has started.
+// hasWritten reports whether super is a copy of the open log's superblock that no other server has started from.
 func (d *Disk) hasWritten(super vfs.File) bool {
 	own, _ := d.find(datadir.Super)
 	if own == nil {
@@ -101,7 +101,7 @@ func (d *Disk) hasWritten(super vfs.File) bool {
 	return own.content != nil && persist.SameLife(own.content, super)
 }
 
-// dropOutdated deletes the files that a copy has brought back after the server had removed them.
+// dropOutdated deletes files that the server had already removed, but that came back with a copy of the directory.
 func (d *Disk) dropOutdated() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

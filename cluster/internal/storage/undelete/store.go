@@ -10,18 +10,18 @@ import (
 	"duva/persist/vfs"
 )
 
-// copyBytes are written between two syncs, so that the log does not wait long for the disk.
+// copyBytes is how much is written between syncs, so that the log never waits long for the disk.
 const copyBytes = 4 << 20
 
-// store gives the name of a deleted file to a copy of it, and moves its handles there.
+// store recreates a deleted file from its descriptor, and switches its handles to the copy.
 func (d *Disk) store(f *file) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.content == nil {
 		return nil
 	}
-	temporary := f.name + ".0.tmp" // vfs.Replace counts its writers from 1
-	defer d.Disk.Remove(temporary) // unless it has got its name
+	temporary := f.name + ".0.tmp" // vfs.Replace numbers its writers from 1
+	defer d.Disk.Remove(temporary) // no effect if it has been renamed
 	err := d.copy(f, temporary)
 	if err == nil {
 		err = d.move(f, temporary)
@@ -32,7 +32,7 @@ func (d *Disk) store(f *file) error {
 	return nil
 }
 
-// copy writes a durable copy of a file. It does not begin one that would fill the disk.
+// copy writes a durable copy of a file. It fails up front if the copy would fill the disk.
 func (d *Disk) copy(f *file, name string) error {
 	from := f.content
 	size, err := from.Size()
@@ -49,7 +49,7 @@ func (d *Disk) copy(f *file, name string) error {
 	if datadir.Secret(f.name) {
 		disk = vfs.Private(disk)
 	}
-	_ = disk.Remove(name) // a crash may have left it; OpenNew reports one that stays
+	_ = disk.Remove(name) // a crash may have left it behind; if it remains, OpenNew fails
 	to, err := disk.OpenNew(name, name)
 	if err != nil {
 		return err
@@ -61,15 +61,15 @@ func (d *Disk) copy(f *file, name string) error {
 	return errors.Join(err, to.Close())
 }
 
-// move renames the copy of a file, and replaces all its descriptors. It opens the new ones first, because the name may
-// be deleted again at once. The caller holds f.mu.
+// move renames the copy into place, and replaces all of f's descriptors. It opens the new descriptors first, because
+// the file may be deleted again immediately. The caller must hold f.mu.
 func (d *Disk) move(f *file, temporary string) error {
 	content := &handle{mode: vfs.Read, opened: f.content}
 	handles := append([]*handle{content}, f.handles...)
 	var spare []vfs.File
 	defer func() {
 		for _, opened := range spare {
-			_ = opened.Close() // nobody needs its content
+			_ = opened.Close() // nobody needs its contents
 		}
 	}()
 	for _, h := range handles {
@@ -81,7 +81,7 @@ func (d *Disk) move(f *file, temporary string) error {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.files[f.name] != f { // the server has removed or replaced it meanwhile
+	if d.files[f.name] != f { // the server has removed or replaced it in the meantime
 		return nil
 	}
 	if err := d.Disk.Rename(temporary, f.name); err != nil {

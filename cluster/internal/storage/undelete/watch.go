@@ -16,15 +16,15 @@ import (
 )
 
 const (
-	lockName    = "lock" // package persist holds it while the log is open
+	lockName    = "lock" // package persist holds this lock while the log is open
 	watchPeriod = time.Second
-	lossTerm    = 10 * time.Minute // for which Loss tells of a deletion
+	lossTerm    = 10 * time.Minute // how long Loss keeps reporting a deletion
 )
 
-// loss is the latest deletion.
+// loss describes the most recent deletion.
 type loss struct {
 	at  time.Time
-	err error // nil: all files are back
+	err error // nil if all files were restored
 }
 
 // Loss reports whether files were deleted within the last 10 minutes. If some are still missing, err is the reason.
@@ -36,10 +36,12 @@ func (d *Disk) Loss() (deleted bool, err error) {
 	return true, l.err
 }
 
-// Lock implements vfs.Disk. The lock of the log keeps the files open until unlock, which restores them a last time.
+// Lock implements vfs.Disk. Taking the log's lock starts protecting the files. Unlocking restores them one last time,
+// and then closes them.
 func (d *Disk) Lock(name string) (unlock func() error, err error) {
 	unlock, err = d.Disk.Lock(name)
-	if err != nil || name != lockName || runtime.GOOS == "windows" { // there an open file may keep its name in use
+	// on Windows, an open file may keep its name in use
+	if err != nil || name != lockName || runtime.GOOS == "windows" {
 		return unlock, err
 	}
 	d.restoring.Lock()
@@ -60,7 +62,7 @@ func (d *Disk) Lock(name string) (unlock func() error, err error) {
 	}), nil
 }
 
-// namesIn lists the files in a directory, and in those of the log below it.
+// namesIn lists the files in dir, including those in the log's subdirectories.
 func namesIn(disk vfs.Disk, dir string) (names []string) {
 	all, _ := disk.List(dir)
 	for _, info := range all {
@@ -74,7 +76,8 @@ func namesIn(disk vfs.Disk, dir string) (names []string) {
 	return names
 }
 
-// holdAllOpen opens the existing protected files. The log reports those that it needs and cannot read.
+// holdAllOpen opens all existing protected files. It ignores errors, since the log reports any file that it needs but
+// cannot read.
 func (d *Disk) holdAllOpen() {
 	for _, name := range namesIn(d.Disk, ".") {
 		if protected(name) {
@@ -121,7 +124,7 @@ func (d *Disk) watch(stop <-chan struct{}) {
 	}
 }
 
-// restore stores the deleted files anew. It reports whether the directory belongs to an open log of this process.
+// restore recreates the deleted files. It reports whether the directory belongs to this process's open log.
 func (d *Disk) restore() (owned bool) {
 	d.restoring.Lock()
 	defer d.restoring.Unlock()
@@ -139,7 +142,7 @@ func (d *Disk) restore() (owned bool) {
 			"dir", d.dataDir.locate().path, "files", len(missing))
 	}
 	err := d.reclaim()
-	missing = d.missing() // in the directory that the server has now
+	missing = d.missing() // check again, because the directory may have changed
 	for i := 0; i < len(missing) && d.unlock != nil; i++ {
 		err = cmp.Or(err, d.store(missing[i]))
 	}
@@ -156,7 +159,8 @@ func (d *Disk) restore() (owned bool) {
 	return d.unlock != nil
 }
 
-// missing returns the lost files. The superblock precedes the segments, so a start after a crash misses them.
+// missing returns the lost files. The superblock sorts before the segments, so that after a crash partway through the
+// restore, startup notices that segments are missing.
 func (d *Disk) missing() []*file {
 	all := slices.DeleteFunc(d.all(), func(f *file) bool { return !d.lost(f) })
 	slices.SortFunc(all, func(a, b *file) int { // the top directory, then the segments, then the snapshots
@@ -165,12 +169,12 @@ func (d *Disk) missing() []*file {
 	return all
 }
 
-// lost reports whether somebody else has deleted or replaced a file.
+// lost reports whether someone else has deleted or replaced a file.
 func (d *Disk) lost(f *file) bool {
 	f.mu.RLock()
 	displaced := f.displaced(d.dataDir)
 	f.mu.RUnlock()
-	present, _ := d.find(f.name) // afterwards, because the server may have removed it meanwhile
+	present, _ := d.find(f.name) // check last, because the server itself may have just removed it
 	return displaced && present == f
 }
 
