@@ -11,12 +11,12 @@ import (
 	"duva/config"
 )
 
-// A group in memory whose majority has restarted can never elect a leader again. clusterjoin.QuorumLossCheck decides
-// when that is certain. This file sends its polls and carries out its tasks: a lost shard begins anew without keys, and
-// after the loss of the meta group the survivors leave and form a new cluster.
+// An in-memory group can never elect a leader again once a majority of its replicas has restarted.
+// clusterjoin.QuorumLossCheck decides when that is certain. This file sends the check's polls and executes its tasks: a
+// lost shard restarts empty, and if the meta group is lost, the survivors leave and form a new cluster.
 
-// checkQuorumLoss does the periodic work of clusterjoin.QuorumLossCheck, which finds the groups in memory that have lost
-// their majority.
+// checkQuorumLoss does the periodic work of clusterjoin.QuorumLossCheck, which detects in-memory groups that have lost
+// their quorum.
 func (a *memberActor) checkQuorumLoss() {
 	if !a.m.cfg.InMemory() {
 		return
@@ -28,7 +28,7 @@ func (a *memberActor) checkQuorumLoss() {
 	}
 }
 
-// runQuorumTask carries out a task of that check.
+// runQuorumTask executes a task returned by the quorum loss check.
 func (a *memberActor) runQuorumTask(task clusterjoin.Task) {
 	switch task {
 	case clusterjoin.CallSilent:
@@ -54,8 +54,8 @@ func (a *memberActor) runQuorumTask(task clusterjoin.Task) {
 	}
 }
 
-// answerPoll handles the question of a member, and returns the replica states of this node, or nil if it has none for
-// that cluster.
+// answerPoll answers a member's quorum loss poll with this node's replica states. It returns nil if this node has no
+// replicas in the sender's cluster.
 func (a *memberActor) answerPoll(from *peer.Identity, q *question) *clusterjoin.ReplicaStates {
 	switch {
 	case a.homeless():
@@ -69,7 +69,7 @@ func (a *memberActor) answerPoll(from *peer.Identity, q *question) *clusterjoin.
 	return a.known().Reports.States(a.topo.Version)
 }
 
-// pollMembers begins a poll.
+// pollMembers asks the other members for their replica states, and acts on the result.
 func (a *memberActor) pollMembers() {
 	poll, others := a.quorumLoss.NewPoll(a.facts(), listOf(a.addresses()), *a.known().Reports.States(a.topo.Version))
 	q := question{Kind: askCensus, Dissolved: a.quorumLoss.Dissolved}
@@ -84,7 +84,7 @@ func (a *memberActor) pollMembers() {
 	})
 }
 
-// tellSilent names the addresses that keep the polls from having a result.
+// tellSilent logs the unreachable addresses that prevent the polls from reaching a verdict.
 func (a *memberActor) tellSilent(list string) {
 	advice := "if they are permanently gone, restart all nodes without them in join, which deletes all keys"
 	if a.groups.LeadsMeta() {
@@ -104,7 +104,7 @@ func (a *memberActor) dissolve() {
 	a.followBranches()
 }
 
-// startOver leaves a cluster that has ended. The node then looks for a cluster as a new process does.
+// startOver leaves a dissolved cluster. The node then looks for a cluster as if it had just started.
 func (a *memberActor) startOver() {
 	shape := a.former.with(a.leftReplicated(), a.m.Node.Config().Redirect)
 	newID := a.quorumLoss.NeedsNewID(a.facts())
@@ -112,7 +112,7 @@ func (a *memberActor) startOver() {
 	a.dissolve()
 	a.life.abandoned = true
 	a.publish()
-	a.later(0, func(a *memberActor) { // the rest of this turn may need the replicas
+	a.later(0, func(a *memberActor) { // deferred, because the rest of this turn may need the replicas
 		a.abandon(newID, func() {
 			a.discovery, a.former = next, shape
 			a.lookForCluster()
@@ -120,16 +120,18 @@ func (a *memberActor) startOver() {
 	})
 }
 
-// A cluster in memory that loses its majority forms anew from the command lines of its nodes. These still say
-// --replicated after a split, but the clients may need a sharded cluster by then. So each survivor repeats the split.
+// An in-memory cluster that loses its quorum forms again from its nodes' command lines. Those still say --replicated
+// after a split, although clients may depend on a sharded cluster by then. Each survivor therefore asks the new cluster
+// to repeat the split.
 
-// formerShape has the properties of a dissolved cluster that the new one still lacks.
+// formerShape holds the properties of a dissolved cluster that have yet to be restored in the new one.
 type formerShape struct {
-	split     bool // it was replicated, and had become sharded
-	redirects bool // it had the setting redirect moved
+	split     bool // the cluster started out replicated and was later sharded
+	redirects bool // the redirect setting was "moved"
 }
 
-// with returns the shape to keep when this node leaves its cluster. split reports whether that has become sharded.
+// with returns the shape to remember when this node leaves its cluster. split indicates that the cluster was sharded
+// after starting out replicated.
 func (f formerShape) with(split bool, redirect config.Redirect) formerShape {
 	if !f.split && !split {
 		return formerShape{}
@@ -142,8 +144,8 @@ func (a *memberActor) leftReplicated() bool {
 	return a.m.cfg.Replicated && a.topo.Version != 0 && (a.topo.HasSplit(0) || a.topo.Shards[0].Splitting)
 }
 
-// splitAgain asks the leader of the meta group for the former shape. Each period of the check repeats the request until
-// the topology shows its effect, so the replies do not matter.
+// splitAgain asks the meta group's leader to restore the former shape. The periodic check repeats the request until the
+// topology reflects it, so the replies are ignored.
 func (a *memberActor) splitAgain() {
 	former := &a.former
 	if !former.split || !a.storesSettings() {
@@ -165,7 +167,7 @@ func (a *memberActor) splitAgain() {
 	}
 }
 
-// noteEmptied records the loss of the keys of some shards for the events and the findings.
+// noteEmptied records that the given shards have lost their keys, for use in events and findings.
 func (m *Member) noteEmptied(known *topology.Topology, shards []int) {
 	m.emptied.Store(m.emptied.Load().With(known, shards, m.sys.Elapsed()))
 	m.Node.Note(findings.EmptiedEvent,

@@ -6,17 +6,17 @@ import (
 	"duva/cluster/peer"
 )
 
-// Each node copies a large value several times, into memory that the kernel has yet to provide. On a busy machine that
-// keeps it from its heartbeats for longer than an election timeout, and the next leader would meet the same value. So
-// the first node that sees such a value warns all others. For some seconds they then tolerate longer pauses: see
-// replica.Host.Strain. Older releases ignore the warning.
+// Each node copies a large value several times, into memory that the kernel still has to fault in. On a busy machine,
+// this can delay its heartbeats for longer than an election timeout, and the next leader would then stall on the same
+// value. The first node that sees such a value therefore warns the others, which tolerate longer pauses for a few
+// seconds (see replica.Host.Strain). Older releases ignore the warning.
 
 const (
-	largeValueBytes  = 4 << 20     // the length from which a request, a frame or a snapshot is large
-	largeValuePeriod = time.Second // a node sends one warning in this time at most
+	largeValueBytes  = 4 << 20     // minimum size of a large request, frame or snapshot
+	largeValuePeriod = time.Second // a node sends at most one warning per period
 )
 
-// noteLength warns all members if something of this length is large. Any goroutine may call it.
+// noteLength warns all members if a value of the given size counts as large. It is safe for concurrent use.
 func (m *Member) noteLength(bytes int) {
 	if bytes < largeValueBytes || !m.linked.Load() {
 		return
@@ -34,7 +34,7 @@ func (m *Member) noteLength(bytes int) {
 	}
 }
 
-// extendTimeouts passes a warning to the replicas.
+// extendTimeouts passes a large-value warning to this node's replicas.
 func (m *Member) extendTimeouts() {
 	h := m.logs.host.Load()
 	if h != nil {
@@ -42,7 +42,7 @@ func (m *Member) extendTimeouts() {
 	}
 }
 
-// silentTime returns the constant of that name, or more after a warning.
+// silentTime returns the silentTime constant, doubled while a large-value warning is in effect.
 func (m *Member) silentTime() time.Duration {
 	if m.handlesLargeValue() {
 		return 2 * silentTime
@@ -50,7 +50,7 @@ func (m *Member) silentTime() time.Duration {
 	return silentTime
 }
 
-// handlesLargeValue reports whether a warning still counts.
+// handlesLargeValue reports whether a large-value warning is in effect.
 func (m *Member) handlesLargeValue() bool {
 	h := m.logs.host.Load()
 	return h != nil && h.Strained()

@@ -11,24 +11,25 @@ import (
 	"duva/persist/vfs"
 )
 
-// During a rolling upgrade, nodes of different releases share logs and messages. The level of the cluster says which
-// formats they may use: see package internal/level. This file keeps a node from opening a log of a later level, and
-// decides which level it announces. raise in place.go proposes the next one.
+// During a rolling upgrade, nodes that run different releases share logs and messages. The cluster's feature level
+// determines which formats they may use (see package internal/level). This file prevents a node from opening a log
+// written at a higher level, and decides which level the node announces. raise, in place.go, proposes the next level.
 
-// CheckLevel returns an error if the log on disk needs a newer release. dir is the name of the disk in that error.
-// Call it before anything else reads or changes the directory, whose other files may have newer formats, too.
+// CheckLevel returns an error if the write-ahead log on disk requires a newer release. dir is only used in the error
+// message. Call it before anything else reads or modifies the directory, because other files may have newer formats
+// too.
 func CheckLevel(dir string, disk vfs.Disk) error { return checkLevel(dir, disk, Level) }
 
-// checkLevel is CheckLevel for a server with Ports.Level.
+// checkLevel is like CheckLevel, for a server whose highest level is overridden by Ports.Level.
 func checkLevel(dir string, disk vfs.Disk, known int) error {
-	stated, err := persist.Level(disk) // persist.Open reports the errors of the disk
+	stated, err := persist.Level(disk) // I/O errors are reported later, by persist.Open
 	if errors.Is(err, persist.ErrVersion) {
 		return unusableLog(dir, fmt.Errorf("%w of Duva: keep all files, and use that release", err))
 	}
 	if stated <= max(known, Level) {
 		return nil
 	}
-	if _, err := disk.Stat(handOverMark); err == nil && HasJournal(disk) { // the dump has replaced the log
+	if _, err := disk.Stat(handOverMark); err == nil && HasJournal(disk) { // the RDB file has superseded the log
 		return nil
 	}
 	return unusableLog(dir, downgrade.Error{Level: stated})
@@ -38,11 +39,11 @@ func unusableLog(dir string, why error) error {
 	return fmt.Errorf("the log in %s cannot be used: %w", dir, why)
 }
 
-// announcedLevel returns the highest level that a node announces to its cluster, given the level of its
-// topology and the highest one that it knows.
+// announcedLevel returns the highest level that a node announces to its cluster, given its topology's level and the
+// highest level that it supports.
 //
-// A topology accepts only members that are at most one level ahead of it, and released nodes apply that rule. So a node
-// that has skipped a release announces one level at a time.
+// A topology only accepts members that are at most one level ahead of it, and existing releases enforce that rule. A
+// node that has skipped a release therefore announces one level at a time.
 func (j *joining) announcedLevel(inTopology, known int) int {
 	present := max(inTopology, j.level)
 	if present < level.Oldest {
@@ -51,8 +52,9 @@ func (j *joining) announcedLevel(inTopology, known int) int {
 	return min(known, present+1)
 }
 
-// founder returns this node as the first member of a topology, which begins at the level that this member announces.
-// All nodes that form the cluster must know that level. The node announces its own one afterwards: see register.
+// founder describes this node as the first member of a new topology. The topology starts at the level that its first
+// member announces, so that must be a level that all founding nodes support. The node announces its real level
+// afterwards; see register.
 func (a *memberActor) founder() topology.Member {
 	me := a.member()
 	if a.join.commonLevel >= level.Oldest {
@@ -61,7 +63,8 @@ func (a *memberActor) founder() topology.Member {
 	return me
 }
 
-// learnLevel takes the level of the cluster from the refusal of an older release, which reveals it in no other way.
+// learnLevel parses the cluster's level from an older release's refusal message, which is the only place where such a
+// release reveals it.
 func (j *joining) learnLevel(refusal string) {
 	var node string
 	var present int
@@ -71,17 +74,19 @@ func (j *joining) learnLevel(refusal string) {
 	}
 }
 
-// hasLevel reports whether this node belongs to a cluster of at least some level. Any goroutine may call it.
+// hasLevel reports whether this node belongs to a cluster at feature level minLevel or higher. It is safe for
+// concurrent use.
 func (m *Member) hasLevel(least int) bool {
 	v := m.view.Load()
 	return v != nil && v.Topology.Level >= least
 }
 
-// A member announces its zone and its number of databases together with its addresses: see register. Releases below
-// topology.TraitsLevel cannot read an entry with them, so no entry has them until the cluster has that level.
+// A member announces its traits, such as its zone and number of databases, together with its addresses (see register).
+// Releases below topology.TraitsLevel cannot decode an entry that contains traits, so entries omit them until the
+// cluster reaches that level.
 
-// traits returns what this node announces to a cluster with the given topology. A node without one does not know the
-// level, so it leaves the decision to the proposer.
+// traits returns the traits that this node announces to a cluster with topology t. A node that has no topology yet does
+// not know the level, so it sends all traits and lets the proposer filter them.
 func (m *Member) traits(t *topology.Topology) topology.Traits {
 	if t.Version != 0 && t.Level < topology.TraitsLevel {
 		return topology.Traits{}
@@ -93,7 +98,7 @@ func (m *Member) traits(t *topology.Topology) topology.Traits {
 	return own
 }
 
-// hideTraits removes the traits from an entry unless all members of a cluster at that level can read them.
+// hideTraits removes from e any traits that the members of a cluster at level present might not be able to decode.
 func hideTraits(e *topology.Entry, present int) {
 	if e.Kind == topology.CreateEntry {
 		present = e.Node.Highest

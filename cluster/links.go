@@ -8,7 +8,7 @@ import (
 	"duva/raft"
 )
 
-// countedLinks count the messages that this node sends, for CLUSTER INFO.
+// countedLinks wraps peer.Links to count the messages that this node sends, for CLUSTER INFO.
 type countedLinks struct {
 	peer.Links
 	sent atomic.Int64
@@ -49,7 +49,7 @@ func (l *countedLinks) QueueParts(to raft.NodeID, kind peer.Kind, parts [][]byte
 	l.Queue(to, kind, slices.Concat(parts...))
 }
 
-// QueueWithHead is QueueParts for a caller that has the result of peer.HeadOfParts.
+// QueueWithHead is like QueueParts, but takes a frame header already computed by peer.HeadOfParts.
 func (l *countedLinks) QueueWithHead(to raft.NodeID, head [peer.HeadBytes]byte, parts [][]byte) {
 	type headLender interface {
 		QueueWithHead(raft.NodeID, [peer.HeadBytes]byte, [][]byte)

@@ -9,10 +9,10 @@ import (
 	"duva/raft"
 )
 
-// This file connects the replicas with the links to other nodes: it passes on the Raft messages that arrive, and limits
-// the entries in flight, so that a full connection drops none.
+// This file connects the replicas to the peer links. It delivers incoming Raft messages, and limits the entries in
+// flight so that they are not dropped by a full connection.
 
-// rollCallPort returns replica.Ports.RollCall.
+// rollCallPort returns the implementation of replica.Ports.RollCall.
 func (m *Member) rollCallPort(sender *peer.Sender) func(raft.NodeID, []byte) bool {
 	return func(to raft.NodeID, frame []byte) bool {
 		return m.hasLevel(level.RollCalls) && sender.SendRollCall(to, frame)
@@ -25,7 +25,7 @@ func (*Member) BorrowsFrames() {}
 // BorrowsLongFrames implements peer.LongBorrower.
 func (*Member) BorrowsLongFrames() {}
 
-// receiveRaft passes the Raft messages among the frames of another node to the replicas, all in one turn.
+// receiveRaft passes the Raft messages in a peer's frames to the replicas, all in one turn.
 func (m *Member) receiveRaft(from raft.NodeID, frames []peer.Frame) {
 	h := m.logs.host.Load()
 	if h == nil {
@@ -51,18 +51,20 @@ func (m *Member) receiveRaft(from raft.NodeID, frames []peer.Frame) {
 	})
 }
 
-// flightBytes is the length of the entries that all groups together may have in flight to one node, and twice that of
-// their chunks. Further ones wait for acknowledgements. It is well below the length at which a connection drops frames.
+// flightBytes limits the total size of the entries that all groups may have in flight to one node. Snapshot chunks get
+// half as much. Anything more waits for acknowledgements. The limit is well below the backlog at which a connection
+// drops frames.
 const flightBytes = 32 << 20
 
-// batchBytes is raft.Options.BatchBytes of a sharded cluster.
+// batchBytes is the value of raft.Options.BatchBytes in a sharded cluster.
 const batchBytes = 32 << 10
 
-// shareFlight divides flightBytes among the groups. A few groups get wide windows, which fill a link with a long delay.
+// shareFlight divides flightBytes among the groups. With few groups, each gets a window large enough to saturate a
+// high-latency link.
 func shareFlight(opt *replica.Options) {
-	const appends, chunkBytes = 2, 256 << 10 // the long messages in a Window, and the default of ChunkBytes
+	const appends, chunkBytes = 2, 256 << 10 // full-size appends per Window, and the default ChunkBytes
 	share := flightBytes / len(opt.Groups)
 	opt.Raft.AppendBytes = cmp.Or(opt.Raft.AppendBytes, min(share/appends, 1<<20))
-	opt.Raft.Window = cmp.Or(opt.Raft.Window, 8) // for the short entries that several nodes have in flight
+	opt.Raft.Window = cmp.Or(opt.Raft.Window, 8) // room for small entries from several nodes at once
 	opt.Raft.ChunkWindow = cmp.Or(opt.Raft.ChunkWindow, min(max(share/2/chunkBytes, 2), 8))
 }

@@ -8,10 +8,10 @@ import (
 	"duva/config"
 )
 
-// Package clusterjoin decides which cluster a node joins and which process speaks for it, but it asks no node and reads
-// no state. This file translates the state of the member actor and the answers of other nodes for it.
+// Package clusterjoin decides which cluster a node joins and which process may act as that node, but it does no I/O and
+// reads no state itself. This file supplies it with the member actor's state and with other nodes' answers.
 
-// facts describes this node.
+// facts describes this node's state for package clusterjoin.
 func (a *memberActor) facts() clusterjoin.Facts {
 	meta := a.groups.Report(groups.Meta)
 	return clusterjoin.Facts{
@@ -25,14 +25,14 @@ func (a *memberActor) facts() clusterjoin.Facts {
 	}
 }
 
-// askWho asks who runs at an address.
+// askWho asks the process at address to identify itself.
 func (a *memberActor) askWho(address string, then func(*clusterjoin.Contact)) {
 	a.ask(address, question{Kind: askWho}, func(from peer.Identity, ans answer, err error) {
 		then(contactOf(address, from, &ans, err))
 	})
 }
 
-// contactOf returns the outcome of a question to an address.
+// contactOf converts the answer or error from an address to a clusterjoin.Contact.
 func contactOf(address string, from peer.Identity, ans *answer, err error) *clusterjoin.Contact {
 	if err != nil && err != errOtherNode {
 		return &clusterjoin.Contact{Target: address, Peer: address, Err: err}
@@ -45,14 +45,15 @@ func contactOf(address string, from peer.Identity, ans *answer, err error) *clus
 	}
 }
 
-// contactsOf returns the outcomes of gather.
+// contactsOf converts the responses from gather to Contacts.
 func contactsOf(all []response) []clusterjoin.Contact {
 	return sliceutil.Map(all, func(r response) clusterjoin.Contact {
 		return *contactOf(r.to.Peer, r.from, &r.answer, r.err)
 	})
 }
 
-// heard learns from any answer: the address of a member, or that another cluster has an address of this one.
+// heard processes any answer from another node. It learns either a member's address, or that another cluster is using
+// one of this cluster's addresses.
 func (a *memberActor) heard(address string, from peer.Identity, ans *answer) {
 	if from.Repl != a.m.Self().Repl {
 		a.discovery.Deployment.Observe(a.facts(), a.joinAddresses(), contactOf(address, from, ans, nil))
@@ -66,7 +67,7 @@ func (a *memberActor) heard(address string, from peer.Identity, ans *answer) {
 	})
 }
 
-// recordMembers passes on the members of a new topology.
+// recordMembers passes a new topology's members to the admission policy and to discovery.
 func (a *memberActor) recordMembers() {
 	a.m.admission.use(func(g *admission) { g.Record(a.topo.Members) })
 	members := make([]clusterjoin.Address, len(a.topo.Members))
@@ -76,7 +77,7 @@ func (a *memberActor) recordMembers() {
 	a.discovery.Deployment.RecordMembers(a.m.Self().Repl, members)
 }
 
-// joinAddresses returns the addresses for other nodes of the servers at which this node looks for its cluster.
+// joinAddresses returns the cluster port addresses of the servers that this node contacts to find its cluster.
 func (a *memberActor) joinAddresses() []string {
 	return sliceutil.Map(a.discovery.Targets, config.PeerAddress)
 }
@@ -89,7 +90,7 @@ func addressesOf(members []clusterjoin.Address) []peer.Address {
 	return sliceutil.Map(members, func(m clusterjoin.Address) peer.Address { return peer.Address(m) })
 }
 
-// storageMark returns clusterjoin.MemoryMark or 0, as the settings require.
+// storageMark returns clusterjoin.MemoryMark for an in-memory node, and 0 otherwise.
 func storageMark(cfg *config.Config) int {
 	if cfg.InMemory() {
 		return clusterjoin.MemoryMark

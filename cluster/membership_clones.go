@@ -16,26 +16,26 @@ import (
 	"duva/raft"
 )
 
-// Two servers on copies of one data directory would vote as the same replica. This file keeps such a copy out of the
-// cluster, from both sides: a restarted node looks for its original (clusterjoin.CloneCheck), and each member admits
-// only one process of any other node (clusterjoin.Admission).
+// Two servers running on copies of the same data directory would vote as the same replica. This file keeps such a clone
+// out of the cluster, from both sides. A restarted node checks whether its original is still running
+// (clusterjoin.CloneCheck), and each member admits only one process per node (clusterjoin.Admission).
 
 const (
-	replayTime      = 10 * time.Second      // after which a clone check begins without the latest topology of the log
-	cloneCheckPause = 20 * time.Millisecond // before a further question of a clone check
-	verdictTime     = 5 * time.Second       // the longest wait of the member actor for a pending verdict
+	replayTime      = 10 * time.Second      // how long the clone check waits for the log's latest topology
+	cloneCheckPause = 20 * time.Millisecond // delay before the clone check asks an address again
+	verdictTime     = 5 * time.Second       // how long the member actor waits for a pending verdict
 
-	unconfirmedBytes = 4 << 20 // of the entries that unconfirmedRecords reads; it ignores further ones
+	unconfirmedBytes = 4 << 20 // unconfirmedRecords ignores entries beyond this total size
 )
 
-// cloneCheck is the state of a restarted node until it knows that it is no copy.
+// cloneCheck is the state of a restarted node until it has verified that it is not a clone.
 type cloneCheck struct {
-	*clusterjoin.CloneCheck // nil until the replica of the meta group has applied its log
+	*clusterjoin.CloneCheck // nil until the meta group's replica has applied its log
 
-	begins time.Duration // at the latest
+	begins time.Duration // when the check starts even if the log is still being applied
 }
 
-// beginCloneCheck begins the clone check as soon as this node knows the members that its log has.
+// beginCloneCheck starts the clone check once this node has learned the members from its log.
 func (a *memberActor) beginCloneCheck() {
 	q, v := a.cloneCheck, &a.groups.Report(groups.Meta).View
 	replays := v.Role != raft.Halted && (v.Installing || v.Applied < v.Commit)
@@ -52,10 +52,10 @@ func (a *memberActor) beginCloneCheck() {
 	a.continueCloneCheck(q, addresses)
 }
 
-// continueCloneCheck acts on the verdict, or asks some addresses while there is none.
+// continueCloneCheck acts on the check's verdict, or queries addresses if there is no verdict yet.
 func (a *memberActor) continueCloneCheck(q *cloneCheck, addresses []string) {
 	switch verdict := q.Verdict(); {
-	case a.cloneCheck != q: // it has ended, perhaps by CLUSTER RESET
+	case a.cloneCheck != q: // the check is over, possibly because of CLUSTER RESET
 	case verdict.Accepts():
 		a.cloneCheck = nil
 		a.m.admission.use(func(g *admission) { g.closed = false })
@@ -75,30 +75,30 @@ func (a *memberActor) continueCloneCheck(q *cloneCheck, addresses []string) {
 	}
 }
 
-// admission shares a clusterjoin.Admission between the member actor and the goroutines of connections, which cannot wait
-// for a turn.
+// admission guards a clusterjoin.Admission with a mutex. The member actor shares it with the connection goroutines,
+// which cannot wait for the actor's turn.
 type admission struct {
 	mu sync.Mutex
 	clusterjoin.Admission
-	closed bool // during the clone check
+	closed bool // true during the clone check
 
-	refused sync.Once // this process has been told to stop
+	refused sync.Once // makes Replaced stop this process only once
 }
 
-// use calls f with the lock held. f must not call the links, which call Admit with their own lock.
+// use calls f with the lock held. f must not call into the links, because they call Admit while holding their own lock.
 func (g *admission) use(f func(*admission)) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	f(g)
 }
 
-// unconfirmedRecords returns the members in those entries of the meta group whose commit a log has not stored.
+// unconfirmedRecords returns the members from the meta group's join entries that log does not record as committed.
 func unconfirmedRecords(log *persist.Log) (records []topology.Member) {
 	state := log.State(persist.Group(groups.Meta))
 	if state == nil {
 		return nil
 	}
-	// The replica reads the same entries, and reports their errors.
+	// Ignore errors. The replica reads the same entries and reports them.
 	entries, _, _ := log.Load(state.Group, max(state.Hard.Commit, state.Floor.Index), unconfirmedBytes)
 	for _, e := range entries {
 		if e.Kind != persist.Command {
@@ -114,8 +114,8 @@ func unconfirmedRecords(log *persist.Log) (records []topology.Member) {
 // peerHandler is the peer.Handler of a Member.
 type peerHandler struct{ *Member }
 
-// Admit returns the reason why the links must close a new connection of a node of this cluster, or nil. connected
-// reports whether that node has an open connection to this one already.
+// Admit returns the reason why the links must reject a new connection from a node of this cluster, or nil to accept it.
+// connected indicates that the node already has an open connection to this one.
 func (h peerHandler) Admit(who peer.Identity, connected bool) *peer.Refusal {
 	if self := h.Self(); who.Node == self.Node && who.Salt == self.Salt {
 		return nil
@@ -137,7 +137,7 @@ func (h peerHandler) Admit(who peer.Identity, connected bool) *peer.Refusal {
 	return nil
 }
 
-// probe carries out a probe of the admission, unless it is nil.
+// probe runs a probe that the admission policy asked for. It does nothing if p is nil.
 func (m *Member) probe(p *clusterjoin.Probe) {
 	if p == nil {
 		return
@@ -154,7 +154,8 @@ func (m *Member) probe(p *clusterjoin.Probe) {
 	}})
 }
 
-// judge returns the verdict on a process that has asked or answered. It accepts those of other clusters.
+// judge returns the admission verdict for a process that has sent a question or an answer. Processes from other
+// clusters are always accepted.
 func (m *Member) judge(who *peer.Identity) (verdict clusterjoin.Verdict) {
 	self, proc := m.self.Load(), clusterjoin.Process(*who)
 	if who.Repl != self.Repl || who.Repl == (clusterjoin.Cluster{}) || who.Node == self.Node && who.Salt == self.Salt {
@@ -165,7 +166,7 @@ func (m *Member) judge(who *peer.Identity) (verdict clusterjoin.Verdict) {
 	}
 	var holds bool
 	m.admission.use(func(g *admission) { holds = g.Admitted(proc) })
-	if holds { // the usual case, which needs no list of connections
+	if holds { // fast path that avoids listing the connections
 		return clusterjoin.Verdict{}
 	}
 	incoming := func(c peer.Connection) bool { return c.Node == who.Node && !c.To }
@@ -176,8 +177,8 @@ func (m *Member) judge(who *peer.Identity) (verdict clusterjoin.Verdict) {
 	return verdict
 }
 
-// whenJudged calls then with the verdict on a process as soon as it is no longer pending, or after verdictTime. It is
-// pending until this node has applied the log of the meta group up to an index.
+// whenJudged calls then with the verdict for a process once it is no longer pending, or after verdictTimeout. The
+// verdict stays pending at least until this node has applied the meta group's log up to index.
 func (a *memberActor) whenJudged(who peer.Identity, index raft.Index, then func(clusterjoin.Verdict)) {
 	verdict := clusterjoin.Verdict{Pending: true}
 	a.when(func() bool {
@@ -198,7 +199,8 @@ func (m *Member) Replaced(why string) {
 	})
 }
 
-// markCopy keeps the log from starting again. The file has the id of the node, so a new log ignores it.
+// markCopy marks the data directory as a copy, so that the server will refuse to start from it again. The marker
+// contains the node ID, so it does not apply to a new log in the same directory.
 func (m *Member) markCopy() {
 	err := vfs.WriteFile(m.ports.Disk, datadir.Copied, []byte(idText(m.Self().Node)))
 	if err != nil {
@@ -207,11 +209,11 @@ func (m *Member) markCopy() {
 	}
 }
 
-// refuseCopy returns an error if markCopy has marked the log on a disk.
+// refuseCopy returns an error if markCopy has marked the log on disk as a copy.
 func refuseCopy(disk vfs.Disk) error {
 	marked, err := vfs.ReadFile(disk, datadir.Copied, 1<<10)
 	if err != nil {
-		return nil // the clone check decides again
+		return nil // leave the decision to the clone check
 	}
 	owner, err := persist.Owner(disk)
 	if err != nil || string(marked) != idText(owner.Node) {

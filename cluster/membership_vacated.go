@@ -11,26 +11,26 @@ import (
 	"duva/persist/vfs"
 )
 
-// A node that was removed and reset, or that has lost its disk, may still get the clients of its old cluster. It is
-// then vacated, and serves no keys: see clusterjoin.ReuseGuard. This file keeps that state on disk, and calls the
-// addresses of missing members, so that an empty server there learns of its past.
+// A node that was removed and reset, or that has lost its disk, may still receive clients of its old cluster. Such a
+// node is "vacated" and serves no keys (see clusterjoin.ReuseGuard). This file persists that state. It also contacts
+// the addresses of missing members, so that an empty server at one of them learns that it used to belong to a cluster.
 
 // vacatedFile exists while the node is vacated.
 const vacatedFile = datadir.Vacated
 
-// listen begins clusterjoin.ListenTime.
+// listen starts the clusterjoin.ListenTime period, and publishes the node's state again when it ends.
 func (a *memberActor) listen() {
 	a.reuseGuard.Listen(a.now())
 	a.later(clusterjoin.ListenTime, (*memberActor).publish)
 }
 
-// wasVacated reports whether the node was vacated when its last run ended.
+// wasVacated reports whether the node was vacated when it last stopped.
 func wasVacated(disk vfs.Disk) bool {
 	_, err := disk.Stat(vacatedFile)
 	return err == nil
 }
 
-// markVacated makes the node vacated after its next start.
+// markVacated persists the vacated state, so that it applies after the next restart.
 func (m *Member) markVacated() error { return vfs.WriteFile(m.ports.Disk, vacatedFile, nil) }
 
 // unvacate lets a vacated node serve keys again.
@@ -49,14 +49,14 @@ func (a *memberActor) unvacate() {
 	}
 }
 
-// claimSlots carries out CLUSTER ADDSLOTS: the operator wants this node to serve keys.
+// claimSlots implements CLUSTER ADDSLOTS, by which the operator tells this node to serve keys.
 func (a *memberActor) claimSlots() {
 	a.reuseGuard.Claimed = true
 	a.unvacate()
 	a.publish()
 }
 
-// callMissing tells the servers at the addresses of missing members that their cluster still runs.
+// callMissing tells the servers at the addresses of missing members that their cluster is still running.
 func (a *memberActor) callMissing(addresses []string, linked int) {
 	leader, known := a.known().Leader(groups.Meta)
 	led := known && a.neighbours.Linked(leader)
@@ -68,7 +68,7 @@ func (a *memberActor) callMissing(addresses []string, linked int) {
 	}
 }
 
-// missed handles such a call from another cluster.
+// missed handles a callMissing message from another cluster.
 func (a *memberActor) missed(by *peer.Identity) {
 	if !a.reuseGuard.Missed(a.facts(), clusterjoin.Process(*by)) {
 		return

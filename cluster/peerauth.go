@@ -17,23 +17,23 @@ import (
 	"duva/persist/vfs"
 )
 
-// Package peerauth decides what this node demands on its cluster port. This file proposes its texts, and reads and
-// writes its files.
+// Package peerauth decides what this node requires of peers on its cluster port. This file proposes the records that
+// the policy stores in the meta group, and reads and writes its files.
 
 // Door implements peer.Doorkeeper.
 func (m *Member) Door() peer.Door { return m.peerAuth.Demands() }
 
-// authCluster describes the members of a topology for the policy. The links need not be open yet.
+// authCluster describes the members of t for package peerauth. It may be called before the links are open.
 func (m *Member) authCluster(t *topology.Topology) peerauth.Cluster {
 	connections := func() []peer.Connection { return m.links.Connections() }
 	return peerauth.Cluster{Self: m.self.Load().Node, Topology: t, Connections: connections}
 }
 
-// demandsPeriod is the time between two proposals of demands.
+// demandsPeriod is the minimum interval between proposals by proposeDemands.
 const demandsPeriod = time.Second
 
-// proposeDemands proposes the texts that this node needs for its demands. After an error, a later beat tries again, and
-// a finding reports the open port meanwhile.
+// proposeDemands proposes any missing meta group records that this node's peer authentication policy needs. After an
+// error, a later beat retries. Until then, a finding reports that the port is open.
 func (a *memberActor) proposeDemands() {
 	missing := func() []topology.TextChange {
 		return a.m.peerAuth.Changes(a.m.authCluster(&a.topo), a.texts.Of(shareddefs.Demands))
@@ -45,19 +45,19 @@ func (a *memberActor) proposeDemands() {
 	a.queueEdit(ownEdit(shareddefs.Demands, missing, func(error) {}))
 }
 
-// CheckDoor returns warnings about the cluster port of a server with these settings and users, whose directory is disk.
-// The server may run meanwhile.
+// CheckDoor returns security warnings about the cluster port of a server with the given configuration, users and data
+// directory. It is safe to call while the server is running.
 func CheckDoor(cfg *config.Config, users *acl.Users, disk vfs.Disk) (warnings []string) {
 	if users == nil {
 		return nil
 	}
-	dir, _ := readAuthFiles(disk) // the start reports a damaged file
+	dir, _ := readAuthFiles(disk) // a damaged file is reported at startup
 	return dir.CheckPort(cfg, users)
 }
 
-// CheckPassword returns an error if a member that has had a password would start without one, and a warning if
-// requirepass has no effect. users are those of the settings, and disk is the directory of the server, which may run
-// meanwhile.
+// CheckPassword returns an error if a member that used to have a password would start without one, and a warning if
+// requirepass has no effect. users are the users from the configuration, and disk is the server's data directory. It is
+// safe to call while the server is running.
 func CheckPassword(cfg *config.Config, users *acl.Users, disk vfs.Disk) (warnings []string, err error) {
 	if users == nil {
 		return nil, nil
@@ -69,7 +69,8 @@ func CheckPassword(cfg *config.Config, users *acl.Users, disk vfs.Disk) (warning
 	return dir.CheckPassword(cfg, users)
 }
 
-// readAuthFiles reads the files that decide who may connect. It returns an error only if the users cannot be read.
+// readAuthFiles reads the files that determine who may connect. It returns an error only if the stored users cannot be
+// read.
 func readAuthFiles(disk vfs.Disk) (dir peerauth.Directory, err error) {
 	id, err := persist.Owner(disk)
 	if err != nil || id.Shards == 0 {
@@ -81,45 +82,45 @@ func readAuthFiles(disk vfs.Disk) (dir peerauth.Directory, err error) {
 	return dir, err
 }
 
-// Each member has a requirepass of its own, and an administrator of one member rules the whole cluster. So a member
-// that restarts without its password would open a cluster that is closed otherwise. A file reminds it of the password,
-// and then it refuses to start.
+// Each member has its own requirepass, and an administrator of any member controls the whole cluster. A member that
+// restarted without its password would therefore expose an otherwise protected cluster. To prevent that, a marker file
+// records that the member had a password, and it refuses to start without one.
 
-// passwordMarkFile has the id of the cluster in which this node asks clients for a password, while a secret or a key
-// protects the cluster port.
+// passwordMarkFile contains the cluster ID. It is written when this node requires a password from clients and the
+// cluster port is protected by a secret or a key.
 const passwordMarkFile = datadir.HadPassword
 
-// passwordMark is the state of passwordMarkFile.
+// passwordMark tracks the state of passwordMarkFile.
 type passwordMark struct {
-	repl    [20]byte      // the content; zero: there is no file
-	writing bool          // the writer is busy
-	again   time.Duration // the earliest time of the next attempt after an error
+	repl    [20]byte      // the file's contents, or zero if there is no file
+	writing bool          // a write is in progress
+	again   time.Duration // the earliest time to retry after an error
 	writer  *actor.Ref[[20]byte]
 }
 
-// readPasswordMark returns the content of passwordMarkFile, or zero if there is none.
+// readPasswordMark returns the contents of passwordMarkFile, or zero if it does not exist.
 func readPasswordMark(disk vfs.Disk) (repl [20]byte) {
 	b, _ := vfs.ReadFile(disk, passwordMarkFile, int64(len(repl)))
 	copy(repl[:], b)
 	return repl
 }
 
-// keep writes passwordMarkFile when the node is protected, and deletes it when somebody has removed the password of the
-// running node.
+// keep writes passwordMarkFile once the node is protected, and deletes it if the password is removed while the node is
+// running.
 func (p *passwordMark) keep(m *Member, demands *topology.Texts) {
 	want := m.peerAuth.PasswordMark(p.repl, m.self.Load().Repl, demands)
 	if want == p.repl || p.writing || m.sys.Elapsed() < p.again {
 		return
 	}
-	if p.writer == nil { // most nodes never write the file
+	if p.writer == nil { // spawned lazily, because most nodes never write the file
 		p.writer = new(actor.Spawn[[20]byte](m.sys, "guard", 1, passwordMarkWriter{m}))
 	}
 	p.writing = p.writer.Tell(want)
 }
 
-// passwordMarkWriter writes passwordMarkFile, so that the member actor does not wait for the disk.
+// passwordMarkWriter writes passwordMarkFile, so that the member actor never blocks on the disk.
 //
-// Mailbox: one message, since the member actor waits for the end of each write.
+// Mailbox: one message, since the member actor starts no new write until the previous one has finished.
 type passwordMarkWriter struct{ m *Member }
 
 // Receive implements actor.Receiver.

@@ -11,13 +11,13 @@ import (
 	"duva/raft"
 )
 
-// Moving a leader or removing a replica would leave the clients with writes in flight without an outcome, so they would
-// get UNKNOWN. This file prepares both steps: release precedes a removal (see package moves), and transfer moves the
-// lead.
+// Abruptly moving a leader or removing a replica would leave in-flight writes without an outcome, and their clients
+// would get UNKNOWN. This file makes both steps graceful: release runs before a replica is removed (see package moves),
+// and transfer hands over leadership.
 
-const askRelease questionKind = "release" // stop using the replica of Group for clients
+const askRelease questionKind = "release" // stop serving clients from the replica of Group
 
-// release answers askRelease. Any goroutine may call done.
+// release handles askRelease. done may be called on any goroutine.
 func (a *memberActor) release(g raft.Group, done func()) {
 	a.mover.Release(a.known(), g)
 	a.publish()
@@ -29,12 +29,12 @@ func (a *memberActor) usable(f groups.Facts, shard int) bool {
 	return a.readiness.Usable(f, shard) && !a.mover.Released(f, groups.Of(shard))
 }
 
-// storesTime limits the wait of a transfer for the writes that are on their way to origins. Then the transfer begins,
-// and their clients may get UNKNOWN.
+// storesTimeout is how long a transfer waits for in-flight writes to origins. After that the transfer starts anyway,
+// and the clients of those writes may get UNKNOWN.
 const storesTime = 5 * time.Second
 
-// transfer passes the lead of a group to a replica; 0 means the one with the longest log. id is a result of await. If
-// transfer returns false, no outcome follows.
+// transfer hands the leadership of g to replica to, or to the replica with the longest log if to is 0. id must come
+// from await. If transfer returns false, no outcome will be delivered for id.
 func (a *memberActor) transfer(g raft.Group, to raft.ReplicaID, id uint64) bool {
 	host, order := a.m.logs.host.Load(), raft.Transfer{ID: id, To: to}
 	if g == groups.Meta || !a.m.Node.WritesThrough() && a.m.Node.Handover() == nil {
@@ -60,7 +60,8 @@ func (a *memberActor) transfer(g raft.Group, to raft.ReplicaID, id uint64) bool 
 	})
 	then := a.waiting[id]
 	a.waiting[id] = func(o raft.Outcome) {
-		if o.Result == raft.Committed || o.Why == raft.NotLeader { // the shard may not know yet that the lead has moved
+		// Delay resuming, because the shard may not know yet that leadership has moved.
+		if o.Result == raft.Committed || o.Why == raft.NotLeader {
 			a.later(moves.TransferPeriod, func(*memberActor) { resume() })
 		} else {
 			resume()
@@ -70,21 +71,23 @@ func (a *memberActor) transfer(g raft.Group, to raft.ReplicaID, id uint64) bool 
 	return true
 }
 
-// Before a transfer or a split, a leader shows the replicas that its followed keys are current, so that the next leader
-// keeps them: see freshness.Handover. Nodes of earlier releases refuse both questions.
+// Before a transfer or a split, the leader proves to the replicas that the keys it tracks through an origin's change
+// feed are up to date, so that the next leader can keep them (see freshness.Handover). Earlier releases reject both
+// questions.
 const (
-	askRecord questionKind = "record" // record the notices for the Group under the Token
-	askVouch  questionKind = "vouch"  // the lines with the patterns in Args have passed a barrier since then
+	askRecord questionKind = "record" // start recording the change notices for Group under Token
+	askVouch  questionKind = "vouch"  // the origins whose patterns are in Args have since passed a barrier
 )
 
-// After these times a handover continues without the replicas or lines that are missing. Their keys are loaded again.
+// After these timeouts, a handover continues without the replicas or origins that have not responded. The affected keys
+// are reloaded.
 const (
 	replicasTime = 500 * time.Millisecond
 	proofTime    = 1500 * time.Millisecond
 )
 
-// proveFreshness prepares the replicas of a shard's group for its next leader. It calls then in any case, and at once
-// if this node follows no origin.
+// proveFreshness prepares a shard's replicas to keep their cached origin keys under the next leader. It always calls
+// then, and does so immediately if this node follows no origin.
 func (a *memberActor) proveFreshness(g raft.Group, then func()) {
 	h := a.m.Node.Handover()
 	if h == nil {
@@ -101,7 +104,7 @@ func (a *memberActor) proveFreshness(g raft.Group, then func()) {
 	})
 }
 
-// askReplicas takes a step of a handover on some nodes, and calls then with those that have taken it in time.
+// askReplicas runs one step of a handover on nodes, and calls then with the nodes that completed it in time.
 func (a *memberActor) askReplicas(nodes []raft.NodeID, q question, then func(agreed []raft.NodeID)) {
 	var agreed []raft.NodeID
 	left := len(nodes)
@@ -126,7 +129,7 @@ func (a *memberActor) askReplicas(nodes []raft.NodeID, q question, then func(agr
 	a.when(func() bool { return left == 0 }, a.now()+replicasTime, func() { then(slices.Clone(agreed)) })
 }
 
-// answerHandover carries out askRecord or askVouch, and calls done in a turn of the member actor.
+// answerHandover handles askRecord or askVouch, and calls done on the member actor.
 func (m *Member) answerHandover(q *question, done func(ok bool)) {
 	h, shard := m.Node.Handover(), groups.Shard(q.Group)
 	taken := func() { m.certainly(answered{func(*memberActor) { done(true) }}) }

@@ -7,10 +7,10 @@ import (
 	"duva/raft"
 )
 
-// This file asks and answers the questions of a moves.Survey.
+// This file sends and answers the questions of a moves.Survey, which collects shard sizes and memory limits.
 
-// surveyed calls then with the input for a plan that knows the sizes: at once if the last survey is valid, and
-// otherwise after the next one.
+// surveyed calls then with a placement input that includes shard sizes. It does so immediately if the last survey is
+// still valid, and otherwise after a new one.
 func (a *memberActor) surveyed(then func(*placement.Input)) {
 	deliver := func() {
 		in := a.moveFacts().Input()
@@ -27,8 +27,8 @@ func (a *memberActor) surveyed(then func(*placement.Input)) {
 	}
 }
 
-// takeSurvey asks all members that are not silent. A node of an earlier release has no measures, and counts as one
-// without a limit.
+// takeSurvey collects measurements from all members that are not silent. A node on an earlier release reports none, and
+// is treated as having no memory limit.
 func (a *memberActor) takeSurvey() {
 	version, others := a.topo.Version, a.neighbours.Others(a.known(), a.moveFacts().Silent)
 	q := question{Kind: askMeasures, Waiting: a.m.copiesWaiting(), Pinned: a.pinned.At(a.now())}
@@ -52,7 +52,7 @@ func (a *memberActor) takeSurvey() {
 	})
 }
 
-// measure calls then with the measures of this node, in a later turn of the actor.
+// measure calls then with this node's measurements, in a later turn of the actor.
 func (a *memberActor) measure(then func(moves.Measures)) {
 	m := a.m
 	m.Node.MeasureShards(func(sizes []int64) {
@@ -72,7 +72,7 @@ func (a *memberActor) measure(then func(moves.Measures)) {
 	})
 }
 
-// noteCopiesWaiting records which shards wait for room; "": none does.
+// noteCopiesWaiting records the shards whose new replicas are waiting for free memory, or "" if there are none.
 func (m *Member) noteCopiesWaiting(shards string) {
 	if shards != "" && m.copiesWaiting() == "" {
 		m.log.Warn("cannot place replicas, because no node has enough free memory: raise maxmemory, or add a node",
@@ -81,7 +81,7 @@ func (m *Member) noteCopiesWaiting(shards string) {
 	m.waitingCopies.Store(new(moves.NewNotice(shards, m.sys.Elapsed())))
 }
 
-// copiesWaiting returns the shards that wait for room. Any goroutine may call it.
+// copiesWaiting returns the shards whose new replicas are waiting for free memory. It is safe for concurrent use.
 func (m *Member) copiesWaiting() string {
 	w := m.waitingCopies.Load()
 	if w == nil {

@@ -5,7 +5,7 @@ import (
 	"duva/cluster/node"
 )
 
-// A node finds these methods of its ports by type assertions, so the compiler checks them here.
+// Package node discovers these optional interfaces through type assertions, so we check them at compile time here.
 var (
 	_ node.Acknowledger              = memberPort{}
 	_ node.LogSyncer                 = memberPort{}

@@ -20,14 +20,14 @@ import (
 	"duva/raft"
 )
 
-// Recover carries out --recover. users are those of the settings. complete is false if the file lacks slots, or if
-// there are damaged files. After an error there is no new file.
+// Recover implements --recover. users are the users from the configuration. complete is false if the output file is
+// missing some slots, or if any input files are damaged. On error, no output file is created.
 func Recover(cfg *config.Config, users *acl.Users, report, progress io.Writer) (complete bool, err error) {
 	return recovery.Run(recovery.Job{Config: cfg, Users: users, Member: readMember, CheckLevel: CheckLevel,
 		Report: report, Progress: progress})
 }
 
-// readMember reads the files that a member has beside its log.
+// readMember reads the files that a cluster member keeps next to its log.
 func readMember(disk vfs.Disk, id persist.Identity) (m recovery.Member, err error) {
 	m.Shape = node.Shape{Shards: id.Shards, Databases: readDatabases(disk, id.Repl).number}
 	if id.Shards == replicatedShards {
@@ -55,17 +55,18 @@ func readMember(disk vfs.Disk, id persist.Identity) (m recovery.Member, err erro
 	return m, err
 }
 
-// NewWitness returns a node.Ports.Witness with which a start names the log entry at which the last one has died. dir is
-// the path of the disk.
+// NewWitness returns a node.Ports.Witness that lets the server report which log entry killed its previous startup. dir
+// is the path of disk.
 func NewWitness(disk vfs.Disk, dir string, log *slog.Logger) node.Witness {
 	w := &replayWatch{disk: disk, dir: dir, log: log}
 	w.notes.Store(new(crashloop.NoteFile))
 	return w
 }
 
-// replayWatch helps the operator out of a crash loop. If a log entry kills the process, for example by lack of memory,
-// each start applies it again and dies again. replayWatch tells package crashloop which entries a start applies, so
-// that the next one can name the entry, and the --recover command that saves the keys before it.
+// replayWatch helps the operator out of a crash loop. If a log entry kills the process, for example by exhausting its
+// memory, every restart replays the entry and dies again. replayWatch tells package crashloop which entries are being
+// replayed, so that the next startup can report the entry, along with the --recover command that saves the keys written
+// before it.
 type replayWatch struct {
 	disk  vfs.Disk
 	dir   string
@@ -73,7 +74,8 @@ type replayWatch struct {
 	notes atomic.Pointer[crashloop.NoteFile]
 }
 
-// watchReplay tells the replayWatch of a node, if it has one, which entries the start will apply.
+// watchReplay tells the node's replayWatch, if it has one, which entries this startup will replay. It also logs the
+// entries at which the previous startup died.
 func watchReplay(n *node.Node, log *persist.Log) {
 	w, ok := n.Witness().(*replayWatch)
 	if !ok {

@@ -18,26 +18,26 @@ import (
 	"duva/raft"
 )
 
-// A replicated server is a cluster with a single shard, whose nodes all accept writes: see node.Submitter. This file carries the entries
-// of the followers to the leader, and its refusals back.
+// A replicated server is a single-shard cluster in which every node accepts writes (see node.Submitter). This file
+// carries the followers' entries to the leader, and the leader's rejections back, in these frames:
 //
 //	Submit    | term (8) | entry |
 //	Declined  | id (8) | node.End (1) |
 
-// replicatedShards stands for the number of shards in the identity of a replicated server.
+// replicatedShards is stored in place of the number of shards in a replicated server's identity.
 const replicatedShards = clusterjoin.ReplicatedShards
 
 var errSharded = errors.New("this directory contains the write-ahead log of a sharded cluster, which cannot be " +
 	"converted to a replicated one: start the server without --replicated, or take a backup and restore it into new " +
 	"nodes")
 
-// termLeader is a term of the only shard, and its leader. It never changes.
+// termLeader is a Raft term of the only shard, together with that term's leader. It is immutable.
 type termLeader struct {
 	term   raft.Term
 	leader raft.NodeID
 }
 
-// noteTermLeader publishes the leader that this node's replica follows. It runs in turns of the replicas' driver.
+// noteTermLeader publishes the leader that this node's replica follows. It runs on the replica driver actor.
 func (m *Member) noteTermLeader(reports []replica.Report) {
 	for i := range reports {
 		v := &reports[i].View
@@ -55,10 +55,11 @@ func (m *Member) noteTermLeader(reports []replica.Report) {
 	}
 }
 
-// reachable tracks the nodes to which this one can send. After a start, it may hear a leader before that.
+// reachable tracks the nodes that this node can send to. Right after startup, it may hear from a leader that it cannot
+// send to yet.
 type reachable struct {
 	mu    sync.Mutex
-	nodes []raft.NodeID // one for each link that is up; a new link may come up before the old one is down
+	nodes []raft.NodeID // one entry per live link; a new link may come up before the old one goes down
 }
 
 func (r *reachable) set(id raft.NodeID, up bool) {
@@ -88,7 +89,7 @@ func (s submitter) Submit(id uint64, entry []byte, leads bool) (term uint64, ok 
 		return 0, false
 	case leads:
 		return uint64(r.term), s.Append(uint64(r.term), id, entry)
-	case !s.reachable.has(r.leader): // the frame would be dropped, and the outcome of its writes unknown
+	case !s.reachable.has(r.leader): // the frame would be dropped, leaving its writes' outcome unknown
 		return 0, false
 	}
 	s.queueEntry(r.leader, uint64(r.term), entry)
@@ -96,7 +97,7 @@ func (s submitter) Submit(id uint64, entry []byte, leads bool) (term uint64, ok 
 	return uint64(r.term), true
 }
 
-// queueEntry queues a frame of the kind Submit, and takes the memory of the entry.
+// queueEntry queues a Submit frame. It takes ownership of entry.
 func (s submitter) queueEntry(to raft.NodeID, term uint64, entry []byte) {
 	if len(entry) > bulk.ShortBytes {
 		s.links.QueueParts(to, peer.Submit, [][]byte{binary.LittleEndian.AppendUint64(nil, term), entry})
@@ -127,17 +128,18 @@ func (s submitter) Committed() uint64 {
 	return 0
 }
 
-// submitters has the followers that have submitted entries in the present period.
+// submitters tracks the followers that have submitted entries in the current waitingPeriod.
 type submitters struct {
 	mu     sync.Mutex
 	period time.Duration
-	nodes  []raft.NodeID // at most all members
+	nodes  []raft.NodeID // bounded by the number of members
 }
 
-// waitingPeriod is the time after which the replicas learn again that clients of a follower wait.
+// waitingPeriod is how often the replicas are reminded that a follower has clients waiting.
 const waitingPeriod = 250 * time.Millisecond
 
-// noteWaiting makes the leader serve a follower at once, because its clients wait for their entries.
+// noteWaiting makes the leader replicate to follower without delay, because the follower's clients are waiting for
+// their entries.
 func (m *Member) noteWaiting(follower raft.NodeID) {
 	s, h := &m.submitters, m.logs.host.Load()
 	s.mu.Lock()
@@ -151,7 +153,7 @@ func (m *Member) noteWaiting(follower raft.NodeID) {
 	}
 }
 
-// receiveSubmit handles a frame of the kind Submit or Declined.
+// receiveSubmit handles a Submit or Declined frame.
 func (m *Member) receiveSubmit(from raft.NodeID, f peer.Frame) {
 	if !m.cfg.Replicated || len(f.Body) <= 8 || !m.linked.Load() {
 		return
@@ -166,8 +168,8 @@ func (m *Member) receiveSubmit(from raft.NodeID, f peer.Frame) {
 	}
 }
 
-// looksStandalone reports whether clients see one server with Sentinels. A replicated cluster that has become sharded
-// keeps that look for as long as it forwards commands.
+// looksStandalone reports whether clients see the cluster as a single server with Sentinels. A replicated cluster that
+// has been sharded keeps that appearance as long as it forwards commands.
 func (a *memberActor) looksStandalone() bool {
 	sharded := len(a.known().Shown.Shards) > 1
 	return a.m.cfg.Replicated && (!sharded || a.m.Node.Config().Redirect == config.RedirectForward)

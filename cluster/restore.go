@@ -15,28 +15,30 @@ import (
 	"duva/persist/vfs"
 )
 
-// A new cluster may begin with a dump that is too large for one node, where a takeover would put all keys. A restore
-// lets the cluster form first, and then one member, the restorer, sends each key to its shard. A text in
-// topology.Topology.Door keeps clients out meanwhile:
+// A new cluster may start from an RDB file that is too large for a takeover, which loads all keys on one node. A
+// restore instead lets the cluster form first, after which one member, the restorer, sends each key to its shard. A
+// marker record in topology.Topology.Door keeps clients out until the restore is done:
 //
-//  1. The founder stores the text before it accepts a member, so no member can miss it. Then it deletes foundingMark.
-//  2. The restorer writes the keys, and its progress into the text. After a restart it begins again.
-//  3. It notes the end in the text, and all nodes serve clients.
+//  1. The founder stores the marker before it accepts any member, so that no member can miss it. It then deletes
+//     foundingMark.
+//  2. The restorer writes the keys and records its progress in the marker. After a restart, it starts over.
+//  3. The restorer records the end time in the marker, and all nodes start serving clients.
 //
-// The meta group confirms a report before each attempt. So a node with an old copy of the text overwrites no key.
+// Before each attempt, the restorer has the meta group confirm a progress report. A node with a stale copy of the
+// marker therefore cannot overwrite any keys.
 
-// restoreText is the name of that text.
+// restoreText is the name of the marker record.
 const restoreText = "restore"
 
 const (
-	mostProblemBytes = 850      // the rest is cut off, so that the text fits the topology
-	largeDumpBytes   = 64 << 20 // for a node without maxmemory
+	mostProblemBytes = 850      // longer problem descriptions are truncated to fit in the topology
+	largeDumpBytes   = 64 << 20 // threshold for using a restore on a node without maxmemory
 )
 
-// restoreMark is the content of restoreText.
+// restoreMark is the decoded restoreText record.
 type restoreMark struct {
 	findings.Restore
-	restorer string // its id
+	restorer string // the restorer's node ID
 }
 
 func (r restoreMark) change() []topology.TextChange {
@@ -46,25 +48,25 @@ func (r restoreMark) change() []topology.TextChange {
 
 func parseRestoreMark(body string) (r restoreMark) {
 	body, r.Problem, _ = strings.Cut(body, "\n")
-	_, _ = fmt.Sscan(body, &r.restorer, &r.Began, &r.Ended, &r.Done, &r.Bytes) // only change writes the text
+	_, _ = fmt.Sscan(body, &r.restorer, &r.Began, &r.Ended, &r.Done, &r.Bytes) // only written by change
 	return r
 }
 
-// restoring is this node's part in a restore.
+// restoring holds this node's state in a restore.
 type restoring struct {
-	mark    restoreMark // zero: the cluster has not begun with a restore
+	mark    restoreMark // zero unless the cluster started with a restore
 	founds  bool        // this node has yet to complete step 1
-	started bool        // it has called Ports.Restore
+	started bool        // this node has called Ports.Restore
 }
 
-// begin makes this node the restorer of the cluster that it creates, and keeps clients out.
+// begin makes this node the restorer of the cluster that it is creating, and blocks clients.
 func (r *restoring) begin(m *Member) {
 	r.founds = true
 	r.mark = restoreMark{findings.Restore{Began: m.sys.NowMillis()}, idText(m.self.Load().Node)}
 	m.Node.ShowRestore(r.mark.Restore)
 }
 
-// learn puts restoreText in force, if it is among the texts.
+// learn applies the restoreText record, if texts contains one.
 func (r *restoring) learn(n *node.Node, texts []topology.Text) {
 	for _, t := range texts {
 		if t.Name == restoreText {
@@ -74,13 +76,14 @@ func (r *restoring) learn(n *node.Node, texts []topology.Text) {
 	}
 }
 
-// leave forgets the restore of the cluster that this node leaves.
+// leave clears the restore state when this node leaves its cluster.
 func (r *restoring) leave(n *node.Node) {
 	*r = restoring{}
 	n.ShowRestore(findings.Restore{})
 }
 
-// restoresDump reports whether the cluster that this node creates gets its dump by a restore, and not by a takeover.
+// restoresDump reports whether the cluster that this node is creating loads its RDB file with a restore rather than a
+// takeover.
 func (a *memberActor) restoresDump() bool {
 	m, founders := a.m, a.firstCopies.Founders()
 	switch {
@@ -88,16 +91,16 @@ func (a *memberActor) restoresDump() bool {
 		return false
 	case a.join.fetched && m.fileSize(datadir.Manifest) > 0:
 		return true
-	case founders < 2 || len(m.cfg.Origins) > 0: // only a takeover keeps the values with write behind
+	case founders < 2 || len(m.cfg.Origins) > 0: // only a takeover preserves write-behind values
 		return false
 	case m.cfg.MaxMemory <= 0:
 		return m.fileSize(m.cfg.DBFilename) > largeDumpBytes
 	}
-	// The file is compressed, so even a short one may have more keys than one node holds.
+	// The file is compressed, so even a small one may contain more keys than fit on one node.
 	return founders > m.cfg.FirstFactor(founders) || m.fileSize(m.cfg.DBFilename) > m.cfg.MaxMemory/4
 }
 
-// fileSize returns the length of a file, or 0 if it cannot be read.
+// fileSize returns the size of a file, or 0 if it cannot be read.
 func (m *Member) fileSize(name string) int64 {
 	f, err := m.ports.Disk.Open(name, vfs.Read)
 	if err != nil {
@@ -108,7 +111,7 @@ func (m *Member) fileSize(name string) int64 {
 	return size
 }
 
-// keepRestore takes the next step of a restore. After a failed edit, a later beat tries again.
+// keepRestore takes the next step of a restore. If an edit fails, a later beat retries it.
 func (a *memberActor) keepRestore() {
 	r := &a.restore
 	switch {
@@ -118,12 +121,13 @@ func (a *memberActor) keepRestore() {
 	case a.restores() && a.m.ports.Restore != nil:
 		r.started = true
 		a.m.ports.Restore()
-	case a.groups.LeadsMeta() && a.replaceRestorer() != nil && !a.m.hasDump(): // a dump of this node has other keys
+	// A node that has its own RDB file must not take over, because that file holds different keys.
+	case a.groups.LeadsMeta() && a.replaceRestorer() != nil && !a.m.hasDump():
 		a.queueEdit(ownEdit(shareddefs.Demands, a.replaceRestorer, func(error) {}))
 	}
 }
 
-// endFounding completes step 1, unless the text could not be stored.
+// endFounding completes step 1, unless storing the marker failed.
 func (a *memberActor) endFounding(unstored error) {
 	if unstored != nil {
 		return
@@ -136,13 +140,13 @@ func (a *memberActor) endFounding(unstored error) {
 	a.life.takesOver, a.restore.founds = false, false
 }
 
-// restores reports whether this node is the restorer of a running restore.
+// restores reports whether a restore is in progress with this node as the restorer.
 func (a *memberActor) restores() bool {
 	return a.restore.mark.Running() && a.restore.mark.restorer == idText(a.self()) && !a.life.forgotten
 }
 
-// replaceRestorer returns the change that makes this node the restorer if the cluster has removed the last one, as
-// after the loss of its disk. Otherwise it returns nil.
+// replaceRestorer returns the change that makes this node the restorer, if the previous restorer has been removed from
+// the cluster, for example after losing its disk. Otherwise it returns nil.
 func (a *memberActor) replaceRestorer() []topology.TextChange {
 	mark := a.restore.mark
 	isRestorer := func(m topology.Member) bool { return idText(m.ID) == mark.restorer }
@@ -153,8 +157,8 @@ func (a *memberActor) replaceRestorer() []topology.TextChange {
 	return mark.change()
 }
 
-// ReportRestore tells all nodes the state of the restore that Ports.Restore has asked for. It calls done once, on any
-// goroutine. Without an error, restores reports whether this node was still the restorer.
+// ReportRestore publishes the progress of the restore that Ports.Restore started to all nodes. It calls done exactly
+// once, on any goroutine. If err is nil, restores indicates whether this node was still the restorer.
 func (m *Member) ReportRestore(r findings.Restore, done func(restores bool, err error)) {
 	m.certainly(answered{func(a *memberActor) {
 		restores := false
@@ -169,19 +173,20 @@ func (m *Member) ReportRestore(r findings.Restore, done func(restores bool, err 
 	}})
 }
 
-// Factor returns the replication factor of the cluster.
+// Factor returns the cluster's replication factor.
 func (m *Member) Factor() int { return m.view.Load().Topology.Factor }
 
-// Settled tells done, on any goroutine, whether the nodes have joined, and no shard is about to split or move.
+// Settled calls done, on any goroutine, with true if the nodes have joined and no shard is about to split or move.
 func (m *Member) Settled(done func(bool)) {
 	m.certainly(answered{func(a *memberActor) {
 		done(!a.firstCopies.Pending() && a.moveFacts().AtRest(m.Node.Config().AutoSplit, len(m.cfg.Join)))
 	}})
 }
 
-// fetchesBackup reports whether the creation of the cluster has to wait for the backup of restore-from, and begins to
-// fetch it. Only the node that is about to create the cluster does so, because all wait if several have a dump. Its
-// claim keeps the others waiting. Afterwards it asks them again, because their answers are old by then.
+// fetchesBackup reports whether creating the cluster must wait for the restore-from backup, and if so starts fetching
+// it. Only the node that is about to create the cluster fetches it, because all nodes would wait if several had an RDB
+// file. Its claim makes the other nodes wait during the download. Afterwards it polls them again, because their earlier
+// answers are stale.
 func (a *memberActor) fetchesBackup() bool {
 	m := a.m
 	if m.cfg.Backup.RestoreFrom == "" || m.ports.FetchBackup == nil || a.join.fetched {

@@ -9,13 +9,14 @@ import (
 	"duva/raft"
 )
 
-// A node of a replicated server tells each node to which it connects the value of its setting sentinel-port, for SENTINEL SENTINELS.
+// Each node of a replicated server sends its sentinel-port setting to every node that it connects to, for use in
+// SENTINEL SENTINELS:
 //
 //	SentinelPort  | port (2) |
 
-// SentinelPort serves the port of the setting sentinel-port. Its methods must not block.
+// SentinelPort is the server that listens on sentinel-port. Its methods must not block.
 type SentinelPort interface {
-	// Show replaces the view from which the port answers.
+	// Show replaces the view used to answer commands.
 	Show(v *view.View)
 	// Switched sends a message to the subscribers of view.SwitchChannel.
 	Switched(message []byte)
@@ -28,7 +29,7 @@ func (m *Member) tellSentinelPort(to raft.NodeID) {
 	}
 }
 
-// hearSentinelPort handles a frame of tellSentinelPort.
+// hearSentinelPort handles a frame sent by tellSentinelPort.
 func (m *Member) hearSentinelPort(from raft.NodeID, body []byte) {
 	if len(body) == 2 {
 		port := int(binary.LittleEndian.Uint16(body))
@@ -36,15 +37,15 @@ func (m *Member) hearSentinelPort(from raft.NodeID, body []byte) {
 	}
 }
 
-// sentinelEvents tells the clients of Sentinel about failovers. They wait for the message +switch-master, but a node
-// has only successive views of its cluster. So it compares each view that has a leader with the last such one. Views
-// without a leader are skipped, because the message names both the old master and the new one.
+// sentinelEvents notifies Sentinel clients of failovers. They wait for a +switch-master message, but a node only has
+// successive views of its cluster, so we compare each view that has a leader with the previous such view. Leaderless
+// views are skipped, because the message must contain both the old and the new master.
 type sentinelEvents struct {
-	lastLed   *view.View    // the last view of a replicated server with a leader; nil: there was none
-	lastLedAt time.Duration // when it was published
+	lastLed   *view.View    // the last replicated view that had a leader, or nil
+	lastLedAt time.Duration // when lastLed was published
 }
 
-// show passes a new view to the clients of Sentinel, and announces a new leader to them.
+// show passes a new view to the Sentinel port, and announces leader and replica changes to Sentinel clients.
 func (s *sentinelEvents) show(m *Member, v *view.View) {
 	port := m.ports.Sentinel
 	if port != nil {
@@ -72,12 +73,12 @@ func (s *sentinelEvents) show(m *Member, v *view.View) {
 	}
 }
 
-// announcer is a SentinelPort that has further channels.
+// announcer is implemented by a SentinelPort that can publish on other channels too.
 type announcer interface {
 	Announce(channel string, message []byte)
 }
 
-// leaderlessTime is the time without a leader after which a replicated node fails the checks of load balancers.
+// leaderlessTime is how long a replicated node can be without a leader before it fails load balancer health checks.
 const leaderlessTime = 5 * time.Second
 
 // longLeaderless reports whether no view has had a leader within leaderlessTime.
@@ -85,7 +86,7 @@ func (s *sentinelEvents) longLeaderless(now time.Duration) bool {
 	return s.lastLed == nil || now-s.lastLedAt > leaderlessTime
 }
 
-// sentinelFailover: SENTINEL FAILOVER name
+// sentinelFailover implements SENTINEL FAILOVER.
 func (a *memberActor) sentinelFailover(reply func(string)) {
 	id, fault := a.m.view.Load().Successor()
 	if fault != "" {

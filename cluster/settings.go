@@ -14,15 +14,16 @@ import (
 	"duva/raft"
 )
 
-// sharedSettings are the settings that the nodes of a replicated cluster share: see package settings. Clients see one
-// server there, so a CONFIG SET on one node must hold on all, also after a failover. The meta group therefore stores
-// the values as texts. A cluster that began sharded shares only settings.Values.Sharded.
+// sharedSettings holds the settings that a replicated cluster's nodes share (see package settings). Clients see such a
+// cluster as one server, so a CONFIG SET on any node must apply to all of them and survive a failover. The values are
+// therefore stored in the meta group. A cluster that started out sharded only shares settings.Values.Sharded.
 type sharedSettings struct {
-	view    *settings.Node // nil: see values
-	settled bool           // the cluster has stored all that this node has to tell it
+	view    *settings.Node // created lazily by values
+	settled bool           // the meta group has stored all of this node's pending changes
 }
 
-// values returns this node's values and those of its cluster. It begins with those with which the node has started.
+// values returns this node's and the cluster's setting values, initializing them from the startup configuration if
+// necessary.
 func (s *sharedSettings) values(m *Member) *settings.Node {
 	if s.view == nil {
 		start := settings.Of(m.cfg)
@@ -34,25 +35,26 @@ func (s *sharedSettings) values(m *Member) *settings.Node {
 	return s.view
 }
 
-// changes returns the texts that a cluster with these members has to store for this node and for some new values.
+// changes returns the updates that the meta group must store for this node and for the new values, given the cluster's
+// members.
 func (s *sharedSettings) changes(m *Member, members []topology.Member, values settings.Values) []topology.TextChange {
 	names := sliceutil.Map(members, m.lastingName)
 	return s.values(m).Changes(m.ownLastingName(), names, values)
 }
 
-// show passes the values to the server. done is called on any goroutine when they are in force.
+// show applies the values to the server. done is called on any goroutine once they have taken effect.
 func (s *sharedSettings) show(m *Member, done func()) {
 	m.Node.AdoptSettings(s.values(m).InForce(m.ownLastingName()), done)
 }
 
-// learn puts the values of the cluster in force.
+// learn applies the values stored by the cluster.
 func (s *sharedSettings) learn(m *Member, stored []topology.Text) {
 	s.settled = false
 	s.values(m).Learn(stored)
 	s.show(m, func() {})
 }
 
-// leave returns to the values with which this node has started.
+// leave reverts to the values that this node started with.
 func (s *sharedSettings) leave(m *Member) {
 	if s.view != nil {
 		s.view = nil
@@ -60,7 +62,8 @@ func (s *sharedSettings) leave(m *Member) {
 	}
 }
 
-// lastingName returns a name of a member that outlasts its restart. A node in memory gets a new id then.
+// stableName returns a name for member that survives a restart. An in-memory node gets a new ID on restart, so we use
+// its address.
 func (m *Member) lastingName(member topology.Member) string {
 	if m.cfg.InMemory() {
 		return member.Client
@@ -72,7 +75,7 @@ func (m *Member) ownLastingName() string {
 	return m.lastingName(topology.Member{ID: m.self.Load().Node, Client: m.ports.Client})
 }
 
-// settingsTime is the time for which CONFIG SET waits until another node has a stored value.
+// settingsTimeout is how long CONFIG SET waits for another node to receive a stored value.
 const settingsTime = time.Second
 
 // settingsPort implements settings.Cluster.
@@ -93,7 +96,8 @@ func (a *memberActor) shareSettings(values settings.Values, done func(stored boo
 		keep()
 		return
 	}
-	// The server has the values already, and another change must not take them back meanwhile.
+	// The server has already applied the values, and a concurrent change must not revert them while they are being
+	// stored.
 	a.settings.values(a.m).Set(values)
 	a.storeSettings(values, func(err error) {
 		if err != nil {
@@ -104,13 +108,13 @@ func (a *memberActor) shareSettings(values settings.Values, done func(stored boo
 	})
 }
 
-// storesSettings reports whether the meta group can store settings, at the latest after its election. A leader of the
-// shard shows that there is a majority, and after a restart the shard may well have its leader first.
+// storesSettings reports whether the meta group can store settings, possibly after an election. After a restart, the
+// shard may well elect its leader first, which also proves that there is a quorum.
 func (a *memberActor) storesSettings() bool {
 	f := a.known()
 	led := f.Led(groups.Meta) || f.Led(groups.Of(0))
 	least := level.Settings
-	if !a.m.cfg.Replicated { // an older node would take the first text as a reason to reset all its settings
+	if !a.m.cfg.Replicated { // an older node would reset all its settings on seeing the first record
 		least = level.SharedEvents
 	}
 	return a.topo.Level >= least && led && f.IsMember()
@@ -121,7 +125,7 @@ func (a *memberActor) storeSettings(values settings.Values, done func(error)) {
 	a.queueEdit(ownEdit(shareddefs.Settings, changes, done))
 }
 
-// keepSettings stores the start values of this node, and the values that CONFIG SET could not store.
+// keepSettings stores this node's startup values, and any values that CONFIG SET failed to store.
 func (a *memberActor) keepSettings() {
 	if a.settings.settled || a.edits.Busy() || !a.storesSettings() {
 		return
@@ -129,26 +133,27 @@ func (a *memberActor) keepSettings() {
 	unused := !a.m.cfg.Replicated && a.settings.values(a.m).Unused()
 	a.settings.settled = unused || len(a.settings.changes(a.m, a.topo.Members, nil)) == 0
 	if !a.settings.settled {
-		a.storeSettings(nil, func(error) {}) // after an error, the next beat tries again
+		a.storeSettings(nil, func(error) {}) // on error, the next beat retries
 	}
 }
 
-// awaitOthersSettings calls then when the members that answer have this node's version of the settings in force.
-// A missing answer is no error: the settings are stored, and such a member gets them from the meta group.
+// awaitOthersSettings calls then once all responsive members have applied this node's version of the settings. A
+// missing answer is not an error, because the settings are already stored, and that member will get them from the meta
+// group.
 func (a *memberActor) awaitOthersSettings(then func()) {
 	absent := func(id raft.NodeID) bool { return !slices.Contains(a.routes.Peers, a.topo.Member(id).Peer) }
 	q := question{Kind: askSettings, Version: a.texts.Of(shareddefs.Settings).Version}
 	gather(a.ask, a.neighbours.Others(a.known(), absent), q, func([]response) { then() })
 }
 
-// answerSettings answers askSettings.
+// answerSettings handles askSettings.
 func (a *memberActor) answerSettings(q *question, reply func([]byte)) {
 	a.awaitTexts(shareddefs.Settings, q.Version, a.now()+settingsTime, func(error) {
 		a.afterSettings(func() { reply(encode(answer{})) })
 	})
 }
 
-// afterSettings calls done when the values are in force, and the replies about the cluster follow redirect.
+// afterSettings calls done once the values have taken effect, and the published view reflects the redirect setting.
 func (a *memberActor) afterSettings(done func()) {
 	shown := answered{func(a *memberActor) {
 		if a.m.view.Load().Replicated != a.looksStandalone() {
@@ -159,7 +164,8 @@ func (a *memberActor) afterSettings(done func()) {
 	a.settings.show(a.m, func() { a.m.certainly(shown) })
 }
 
-// afterSettingsFile calls done when a restart would begin with the present values, or at a deadline if the disk is slow.
+// afterSettingsFile calls done once the current values are on disk and would survive a restart, or at deadline if the
+// disk is slow.
 func (a *memberActor) afterSettingsFile(deadline time.Duration, done func()) {
 	if !a.texts.Writing(shareddefs.Settings) || a.now() >= deadline {
 		done()
@@ -168,8 +174,8 @@ func (a *memberActor) afterSettingsFile(deadline time.Duration, done func()) {
 	a.later(time.Millisecond, func(a *memberActor) { a.afterSettingsFile(deadline, done) })
 }
 
-// compareSettings sends the settings of this node to the other members, and compares them with theirs, if that is due.
-// It does so in any kind of cluster.
+// compareSettings periodically sends this node's settings to the other members, and compares them with theirs. It runs
+// in every kind of cluster.
 func (a *memberActor) compareSettings() {
 	if !a.neighbours.ComparisonDue(a.now()) {
 		return
@@ -188,7 +194,7 @@ func (a *memberActor) compareSettings() {
 	a.m.differences.Store(&c.Differences)
 }
 
-// hearSettings handles a frame of compareSettings.
+// hearSettings handles a frame sent by compareSettings.
 func (m *Member) hearSettings(from raft.NodeID, body []byte) {
 	values := settings.Parse(string(body))
 	m.fromOutside(answered{func(a *memberActor) { a.neighbours.HearSettings(from, values, a.now()) }})

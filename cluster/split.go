@@ -8,10 +8,10 @@ import (
 	"duva/raft"
 )
 
-// Package splits decides when a shard splits. This file proposes the beginning and the end of a split, and retires the
-// parent. split_seal.go has the steps in between.
+// Package splits decides when a shard splits. This file proposes the start and end of a split, and retires the parent
+// shard. The steps in between are in split_seal.go.
 
-// split: CLUSTER SPLIT [shard | SLOT slot] [FORCE].
+// split implements CLUSTER SPLIT [shard | SLOT slot] [FORCE].
 func (a *memberActor) split(args []string, reply func(string)) {
 	r, refusal := splits.ParseRequest(&a.topo, args[2:])
 	if refusal != "" {
@@ -32,7 +32,8 @@ func (a *memberActor) split(args []string, reply func(string)) {
 	})
 }
 
-// splitLargeShards marks the shards that are too large for the number of nodes, unless a node or its clients object.
+// splitLargeShards starts splitting the shards that are too large for the number of nodes, unless a node's settings or
+// its clients' usage prevent it.
 func (a *memberActor) splitLargeShards() {
 	maySurvey := a.mayPlan() && len(a.afterSurvey) == 0 && a.m.Node.Config().AutoSplit
 	if !maySurvey || !a.splits.BeginSurvey(a.moveFacts()) {
@@ -54,8 +55,8 @@ func (a *memberActor) splitLargeShards() {
 	})
 }
 
-// endSplits tells the replicas which shards of the topology have split, until a report shows the effect. At the leader
-// of the meta group, it also records the end of further splits there.
+// endSplits retires the local replicas of shards that the topology shows as split, repeating until their reports
+// confirm it. On the meta group's leader, it also proposes the end of any further splits that are complete.
 func (a *memberActor) endSplits() {
 	for shard := range a.topo.Shards {
 		if g := groups.Of(shard); a.topo.HasSplit(shard) && !a.groups.Report(g).Retired {
@@ -70,8 +71,9 @@ func (a *memberActor) endSplits() {
 	}
 }
 
-// outlives reports whether a group that has a leader descends from a retired replica of this node. A forgotten node
-// retires that here, because no topology tells it of the split. After a restart it has no topology at all.
+// outlives reports whether g, a group that has a leader, descends from a retired replica on this node. A node that was
+// removed from the cluster retires the parent here, because it receives no topology that shows the split. After a
+// restart, it has no topology at all.
 func (a *memberActor) outlives(g raft.Group) bool {
 	f := a.known()
 	l := groups.Lineage{Layout: f.Shown.Layout()}
@@ -85,7 +87,7 @@ func (a *memberActor) outlives(g raft.Group) bool {
 	return f.Reports[parent].Retired
 }
 
-// splitExamples names, by shard, two keys of such a use as splitHazards returns.
+// splitExamples returns, for each shard, two example keys that illustrate one of its splitHazards.
 func (m *Member) splitExamples(shards []int) map[int]string {
 	all := map[int]string{}
 	for _, shard := range shards {
@@ -96,12 +98,12 @@ func (m *Member) splitExamples(shards []int) map[int]string {
 	return all
 }
 
-// splitHazards returns, by shard, what clients of this node have used that a split would break.
+// splitHazards returns, for each shard, the features used by this node's clients that a split would break.
 func (a *memberActor) splitHazards(shards []int) map[int][]string {
 	all := map[int][]string{}
 	for _, shard := range shards {
 		used := a.m.Node.SplitHazards(shard)
-		if objection := a.earlySpread(); objection != "" { // an older leader knows no other kind of objection
+		if objection := a.earlySpread(); objection != "" { // older leaders understand no other kind of objection
 			used = append(used, objection)
 		}
 		if len(used) > 0 {

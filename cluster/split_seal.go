@@ -10,14 +10,14 @@ import (
 	"duva/raft"
 )
 
-// This file carries out the attempts of a splits.Sealer, and answers the questions of other nodes' attempts.
+// This file executes the attempts of a splits.Sealer, and answers the questions sent by other nodes' attempts.
 
 const (
-	askDivide     questionKind = "divide"      // prepare the split of Group, and refuse while it is not ready
-	askSplitWaits questionKind = "split-waits" // note that the split of Group waits, for the reason in Waiting
+	askDivide     questionKind = "divide"      // prepare to split Group; refuse until ready
+	askSplitWaits questionKind = "split-waits" // the split of Group is blocked, for the reason in Waiting
 )
 
-// sealMarked continues the splits of the shards that this node leads.
+// sealMarked advances the splits of the shards that this node leads.
 func (a *memberActor) sealMarked() {
 	f := a.known()
 	for _, at := range a.sealer.Attempts(f) {
@@ -33,7 +33,7 @@ func (a *memberActor) sealMarked() {
 	}
 }
 
-// askToDivide asks all members of a shard's group whether they are ready, and continues with the seal if so.
+// askToDivide asks all members of a shard's group whether they are ready to split, and seals the shard if they are.
 func (a *memberActor) askToDivide(at *splits.Attempt) {
 	g := groups.Of(at.Shard)
 	config, obstacle := a.groups.Report(g).Config, a.divide(g)
@@ -60,7 +60,8 @@ func (a *memberActor) askToDivide(at *splits.Attempt) {
 	})
 }
 
-// divide lets this node's replica divide its tables, and returns the reason why it is not ready for a seal, or "".
+// divide makes this node's replica start dividing its tables. It returns the reason why the replica is not ready to be
+// sealed, or "".
 func (a *memberActor) divide(g raft.Group) string {
 	f, host, name := a.known(), a.m.logs.host.Load(), a.m.self.Load().Client
 	if host == nil || !f.Shown.Has(groups.Shard(g)) || !a.usable(f, groups.Shard(g)) {
@@ -80,7 +81,7 @@ func (a *memberActor) divide(g raft.Group) string {
 	return ""
 }
 
-// seal appends the seal when the origins are ready, unless the members have changed since the version base.
+// seal appends the seal entry once the origins are ready, unless the group's membership has changed since version base.
 func (a *memberActor) seal(at *splits.Attempt, base raft.Index) {
 	m, host, shard := a.m, a.m.logs.host.Load(), at.Shard
 	var resume func()

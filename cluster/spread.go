@@ -23,24 +23,27 @@ import (
 	"duva/raft"
 )
 
-// Package spreadkeys decides which list of spread-keys a node uses. This file puts the list in force, keeps its record
-// in the directory, and holds back the first split until that record has the cluster's list.
+// Package spreadkeys decides which spread-keys list a node uses. This file applies that list, records it in the data
+// directory, and holds back the first split until the record contains the cluster's list. A list is "fixed" once the
+// cluster has made it permanent.
 
-// spreadState belongs to the member actor, but outlasts its cluster.
+// spreadState is owned by the member actor, but survives when the node leaves its cluster.
 type spreadState struct {
-	given   string            // by the settings
-	cluster spreadkeys.Choice // zero: the node does not know of a fixed list
-	stored  spreadkeys.Record // zero: the directory has none for this cluster
-	again   time.Duration     // the earliest time of the next attempt to store it
-	splits  []func()          // wait until unsure is false; only the first shard of a replicated cluster can
+	given   string            // the list from the configuration
+	cluster spreadkeys.Choice // the cluster's fixed list, or zero if the node knows of none
+	stored  spreadkeys.Record // the record on disk, or zero if there is none for this cluster
+	again   time.Duration     // the earliest time to retry storing the record
+	splits  []func()          // splits waiting for unsure to clear; only in a replicated cluster's first split
 
-	unsure atomic.Bool // the list in force may be wrong, so no table may be divided. Any goroutine may read it
+	// unsure is set while the active list may be wrong, in which case no table may be divided. It may be read from any
+	// goroutine.
+	unsure atomic.Bool
 }
 
-// spreadList returns the list in force.
+// spreadList returns the active spread-keys list.
 func (m *Member) spreadList() string { return m.Node.Layout().Spread.String() }
 
-// chooseSpread returns the list with which this node continues in a cluster, or joins it.
+// chooseSpread returns the list that this node uses when it joins or rejoins a cluster that has the given list.
 func (m *Member) chooseSpread(cluster spreadkeys.Choice) (spreadkeys.Choice, error) {
 	given := m.spread.given
 	if cluster.Fixed && cluster.List != "" && cluster.List != given && cluster.List == m.cfg.LastSpreadList() {
@@ -51,7 +54,7 @@ func (m *Member) chooseSpread(cluster spreadkeys.Choice) (spreadkeys.Choice, err
 	return spreadkeys.Choose(given, cluster)
 }
 
-// readSpread returns the record in a directory, or zero if there is none for the cluster with the given id.
+// readSpread returns the record in the data directory, or zero if there is none for cluster repl.
 func readSpread(disk vfs.Disk, repl [20]byte) (r spreadkeys.Record, err error) {
 	text, err := vfs.ReadFile(disk, datadir.SpreadKeys, spreadkeys.MaxRecordBytes)
 	if err == nil {
@@ -66,7 +69,7 @@ func readSpread(disk vfs.Disk, repl [20]byte) (r spreadkeys.Record, err error) {
 	return r, nil
 }
 
-// storeSpread writes the record of a node with some list in force, unless the directory has it or needs none.
+// storeSpread writes the record for a node whose active list is list, unless it is already stored or none is needed.
 func (m *Member) storeSpread(list string) error {
 	s := &m.spread
 	want := spreadkeys.Record{Cluster: idText(m.self.Load().Repl), Choice: s.cluster}
@@ -94,7 +97,8 @@ func (m *Member) writeSpread(r spreadkeys.Record) error {
 	return vfs.WriteFile(m.ports.Disk, datadir.SpreadKeys, r.Encode())
 }
 
-// resumeSpread completes the settings of a server that starts with a log, before it has a node.
+// resumeSpread fills in the spread-keys setting for a server that restarts with an existing log. It runs before the
+// Node is created.
 func (m *Member) resumeSpread(log *persist.Log) (err error) {
 	s := &m.spread
 	s.stored, err = readSpread(m.ports.Disk, log.Identity().Repl)
@@ -128,7 +132,7 @@ func (m *Member) resumeSpread(log *persist.Log) (err error) {
 	return m.storeSpread(own.List)
 }
 
-// takeSpread chooses the list of a node without keys that enters a cluster. Member.begin stores it.
+// takeSpread chooses the list for an empty node that is entering a cluster. Member.begin stores it.
 func (m *Member) takeSpread(cluster spreadkeys.Choice) error {
 	s := &m.spread
 	cluster.Fixed = cluster.Fixed || !m.cfg.Replicated
@@ -146,7 +150,8 @@ func (m *Member) takeSpread(cluster spreadkeys.Choice) error {
 	return m.Node.AdoptSpread(own.List)
 }
 
-// agreeOnSpread notes the list of the servers that are about to form a cluster, or returns the reason why they wait.
+// agreeOnSpread records the list shared by the servers that are about to form a cluster, or returns the reason why they
+// must wait.
 func (a *memberActor) agreeOnSpread(contacts []clusterjoin.Contact) (obstacle string) {
 	var all []spreadkeys.Founder
 	for _, c := range contacts {
@@ -155,13 +160,14 @@ func (a *memberActor) agreeOnSpread(contacts []clusterjoin.Contact) (obstacle st
 		}
 	}
 	a.join.commonSpread, obstacle = spreadkeys.Agree(all)
-	if a.m.cfg.Replicated { // its first split demands the agreement
+	if a.m.cfg.Replicated { // a replicated cluster only needs to agree at its first split
 		return ""
 	}
 	return obstacle
 }
 
-// foundSpread chooses the list of the cluster that this node creates. The settings win over the manifest of a backup.
+// foundSpread chooses the list for the cluster that this node is creating. The configuration takes precedence over a
+// backup's manifest.
 func (a *memberActor) foundSpread(restores bool) error {
 	m := a.m
 	first := spreadkeys.Choice{List: cmp.Or(m.spread.given, a.join.commonSpread), Fixed: !m.cfg.Replicated}
@@ -172,7 +178,7 @@ func (a *memberActor) foundSpread(restores bool) error {
 		}
 		if first.Fixed || old.Split {
 			first.List = cmp.Or(first.List, old.SpreadKeys)
-			first.Fixed = first.Fixed || first.List != "" // the restore splits at once
+			first.Fixed = first.Fixed || first.List != "" // the restore splits immediately
 		}
 	}
 	if first.Fixed && first.List != "" && a.founder().Highest < level.Spread {
@@ -182,7 +188,7 @@ func (a *memberActor) foundSpread(restores bool) error {
 	return m.takeSpread(first)
 }
 
-// fetchedSetup returns the setup in the manifest of restore-from, or zero if there is none.
+// fetchedSetup returns the setup from the manifest of the restore-from backup, or zero if there is no manifest.
 func (m *Member) fetchedSetup() (backup.Setup, error) {
 	var fetched backup.Choice
 	text, err := vfs.ReadFile(m.ports.Disk, datadir.Manifest, 2*backup.MaxManifestBytes)
@@ -195,7 +201,7 @@ func (m *Member) fetchedSetup() (backup.Setup, error) {
 	return fetched.Setup, nil
 }
 
-// offeredSpread returns the list for a node that may join this one.
+// offeredSpread returns the list to offer to a node that may join this one.
 func (a *memberActor) offeredSpread() spreadkeys.Record {
 	if fixed := a.m.spread.cluster; fixed.Fixed && !a.homeless() {
 		return spreadkeys.Record{Cluster: idText(a.m.self.Load().Repl), Choice: fixed}
@@ -203,7 +209,7 @@ func (a *memberActor) offeredSpread() spreadkeys.Record {
 	return spreadkeys.Record{Choice: spreadkeys.Choice{List: a.m.spreadList()}}
 }
 
-// refuseSpread returns an error if this node could not join a cluster that offers some list.
+// refuseSpread returns an error if this node could not join a cluster that uses the offered list.
 func (m *Member) refuseSpread(offered spreadkeys.Choice) error {
 	own, err := m.chooseSpread(offered)
 	if err == nil {
@@ -212,7 +218,8 @@ func (m *Member) refuseSpread(offered spreadkeys.Choice) error {
 	return err
 }
 
-// hearSpread learns the fixed list from the answer of another node. A node that the cluster refuses has no topology.
+// hearSpread learns the fixed list from another node's answer. This is needed because a node that the cluster rejects
+// never receives the topology.
 func (a *memberActor) hearSpread(offered spreadkeys.Record) {
 	if s := &a.m.spread; offered.Fixed && !s.cluster.Fixed && offered.Cluster == idText(a.m.self.Load().Repl) {
 		s.cluster = offered.Choice
@@ -220,8 +227,9 @@ func (a *memberActor) hearSpread(offered spreadkeys.Record) {
 	}
 }
 
-// keepSpread stores the list once the cluster has fixed it. Then the first split continues if this node has that list.
-// A member with another list serves until the shard splits, because slots place nothing before.
+// keepSpread stores the list once the cluster has fixed it. If this node uses the same list, the first split can then
+// continue. A member with a different list keeps serving until the shard splits, because slots do not affect placement
+// before then.
 func (a *memberActor) keepSpread() {
 	m, s := a.m, &a.m.spread
 	if fixed := spreadkeys.InTopology(&a.topo, m.cfg.Replicated); fixed.Fixed {
@@ -251,7 +259,8 @@ func (s *spreadState) resumeSplits() {
 	s.splits = nil
 }
 
-// spreadObstacle says why an unsure node does not divide its tables, in words that follow its name.
+// spreadObstacle explains why a node whose list is unconfirmed does not divide its tables. The result is appended to
+// the node's name.
 func (m *Member) spreadObstacle() string {
 	if fixed := m.spread.cluster; fixed.Fixed && fixed.List != m.spreadList() {
 		return " has other spread-keys than the split has fixed: start it again without the setting"
@@ -259,7 +268,8 @@ func (m *Member) spreadObstacle() string {
 	return " has not stored spread-keys yet"
 }
 
-// stateSpread puts the list into an entry that may fix it. It returns the reason why the entry cannot have it, or "".
+// stateSpread adds the list to an entry that may fix it. It returns the reason why the entry cannot carry the list, or
+// "".
 func (a *memberActor) stateSpread(e *topology.Entry) (refusal string) {
 	list := a.m.spreadList()
 	isSplit := e.Kind == topology.SplitEntry || e.Kind == topology.SplitDoneEntry
@@ -274,8 +284,8 @@ func (a *memberActor) stateSpread(e *topology.Entry) (refusal string) {
 	return ""
 }
 
-// earlySpread returns the reason why this node objects to a split below the level of its list, or "". The leader of
-// the meta group does not know of that list, and would fix an empty one for good.
+// earlySpread returns this node's objection to a split if it has a list but the feature level does not support one yet,
+// and "" otherwise. The meta group's leader would not know about the list, and would permanently fix an empty one.
 func (a *memberActor) earlySpread() (objection string) {
 	if a.m.spreadList() == "" || a.topo.Version == 0 || a.topo.Level >= level.Spread {
 		return ""
@@ -283,13 +293,14 @@ func (a *memberActor) earlySpread() (objection string) {
 	return splits.EarlySpread
 }
 
-// memberShard is the state of a shard in a cluster.
+// memberShard is a shard's state machine on a cluster member.
 type memberShard struct {
 	shardState
 	m *Member
 }
 
-// Split implements replica.Splitter. A node that has missed the beginning of the first split waits for the list.
+// Split implements replica.Splitter. A node that missed the start of the first split waits until it knows the fixed
+// list.
 func (s memberShard) Split(done func()) {
 	spread := &s.m.spread
 	split := func() { s.node.SplitShard(s.shard, done) }

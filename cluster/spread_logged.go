@@ -8,12 +8,12 @@ import (
 	"duva/raft"
 )
 
-// maxTopologyBytes limits a snapshot of the meta group. A longer one counts as damaged.
+// maxTopologyBytes is the maximum size of a meta group snapshot. A larger one is treated as damaged.
 const maxTopologyBytes = 16 << 20
 
-// loggedSpread returns the list in a log's replica of the meta group, for a directory that has divided keys and no
-// record. The shards would otherwise serve by a wrong list until that replica has applied its entries. It reads as far
-// as it can, and leaves damage for the replica to report.
+// loggedSpread recovers the spread-keys list from the meta group's replica in log. It is needed if a directory has
+// sharded data but no spread-keys record, because the shards would otherwise serve with the wrong list until that
+// replica has applied its entries. It reads as much as it can, and leaves it to the replica to report any damage.
 func loggedSpread(disk vfs.Disk, log *persist.Log, shards int) string {
 	state := log.State(persist.Group(groups.Meta))
 	if state == nil || state.Replica == 0 {

@@ -15,15 +15,15 @@ import (
 	"duva/persist/vfs"
 )
 
-// A standalone server can gain and lose its log, and must keep its keys even if the process ends halfway. This file has
-// the three changes, and journal.go has the log itself:
+// A standalone server can turn its write-ahead log on and off, and must not lose keys even if the process dies halfway
+// through. The log itself is in journal.go. This file implements the three transitions:
 //
-//	CONFIG SET appendonly yes  Journal.begin creates the log of a running server
-//	CONFIG SET appendonly no   the methods of journalPort end the log, after a dump has all keys
-//	--replicated               HandOver replaces the log by a dump, which the new cluster takes over
+//	CONFIG SET appendonly yes  Journal.begin creates a log for a running server
+//	CONFIG SET appendonly no   journalPort's methods end the log, once all keys are in an RDB file
+//	--replicated               HandOver replaces the log with an RDB file, which the new cluster takes over
 
-// StartAlone starts a server without a log. CONFIG SET appendonly yes begins one, unless refusal is the reason why the directory
-// must have none. Close does nothing until then.
+// StartAlone starts a standalone server without a write-ahead log. CONFIG SET appendonly yes creates one, or fails with
+// refusal if that is not nil. Close does nothing until there is a log.
 func StartAlone(sys *actor.System, cfg *config.Config, ports JournalPorts, refusal error) *Journal {
 	j := newJournal(sys, &ports)
 	if refusal != nil {
@@ -34,9 +34,9 @@ func StartAlone(sys *actor.System, cfg *config.Config, ports JournalPorts, refus
 	return j
 }
 
-// begin creates the log of a running server.
+// begin creates a write-ahead log for a running server.
 func (j *Journal) begin(cfg *config.Config, ports *JournalPorts, snapshotted func(error)) error {
-	if j.void { // the mark would make the next start delete the new log
+	if j.void { // a leftover handOverMark would make the next startup delete the new log
 		if err := (journalPort{j}).Delete(); err != nil {
 			return err
 		}
@@ -55,8 +55,8 @@ func (j *Journal) begin(cfg *config.Config, ports *JournalPorts, snapshotted fun
 			log.Close("the log cannot begin")
 		}
 	}
-	if err != nil && len(others) == 0 { // Delete would take the files of other programs, too
-		_ = persist.Delete(ports.Disk) // it fails if the log has no file yet
+	if err != nil && len(others) == 0 { // Delete would also remove other programs' files
+		_ = persist.Delete(ports.Disk) // fails if the log has no files yet
 	}
 	if err != nil && persist.Exists(ports.Disk) == nil {
 		return fmt.Errorf("%w; delete %s, or the next start uses them", err, datadir.LogFiles())
@@ -64,16 +64,17 @@ func (j *Journal) begin(cfg *config.Config, ports *JournalPorts, snapshotted fun
 	return err
 }
 
-// errFirstSnapshot is the reply to CONFIG SET.
+// errFirstSnapshot is the reply to CONFIG SET appendonly yes if the new log's first snapshot fails.
 var errFirstSnapshot = errors.New("the log has begun, but its first snapshot has failed: see the log of the server. It tries again; " +
 	"until then a crash loses all writes since the last dump")
 
-// The node calls these methods for CONFIG SET appendonly no, after it has written a dump. If the process ends in
-// between, HandOver deletes the rest of the log at the next start.
+// The node calls the following methods for CONFIG SET appendonly no, after it has written an RDB file. If the process
+// dies partway through, HandOver deletes the rest of the log on the next startup.
 
 var errRetired = errors.New("the log is ending")
 
-// Void makes the next start ignore the log. After an error the log is still valid, or the process ends.
+// Void marks the log as obsolete, so that the next startup ignores it. On error, either the log remains valid or the
+// process is stopped.
 func (p journalPort) Void() error {
 	disk := p.ports.Disk
 	err := vfs.WriteFile(disk, handOverMark, nil)
@@ -91,16 +92,16 @@ func (p journalPort) Void() error {
 	return err
 }
 
-// Retire allows no further snapshot, and reports whether the last one has ended. The shard actors would otherwise keep
-// copying pages for a snapshot that nobody reads.
+// Retire prevents further snapshots, and reports whether the last one has finished. Otherwise the shard actors would
+// keep copying pages for a snapshot that no one reads.
 func (p journalPort) Retire() bool {
 	p.retired.Store(true)
 	return p.began.Load() == 0
 }
 
-// End closes the log, and prepares the Journal for another one.
+// End closes the log, and resets the Journal so that it can start a new one.
 func (p journalPort) End(done func()) {
-	p.logs.host.Swap(nil).End("appendonly is turned off", func(error) { // nobody needs its last entries
+	p.logs.host.Swap(nil).End("appendonly is turned off", func(error) { // the log's last entries are not needed
 		p.complete, p.opened, p.taking = false, false, false
 		p.serving, p.floor = groups.Serving{}, 0
 		p.leads.Store(false)
@@ -112,17 +113,18 @@ func (p journalPort) End(done func()) {
 	})
 }
 
-// Delete deletes the files of a void log.
+// Delete deletes the files of a log that Void has marked as obsolete.
 func (p journalPort) Delete() error {
 	err := deleteJournal(p.ports.Disk)
 	p.void = err != nil
 	return err
 }
 
-// A standalone server with a log becomes the first node of a replicated server through its dump. It reads the log,
-// writes the dump, and deletes the log. From then on it is a server with a dump, which the new cluster takes over.
+// A standalone server with a write-ahead log becomes the first node of a replicated server by way of an RDB file. It
+// replays the log, writes the RDB file, and deletes the log. The new cluster then takes over that file like any other.
 
-// handOverMark is a file that exists while the log is being deleted. The dump has all keys then, and the rest of the log must not be read.
+// handOverMark is a file that exists while the log is being deleted. At that point the RDB file contains all keys, and
+// what remains of the log must not be read.
 const handOverMark = datadir.Handover
 
 var errOriginsInLog = errors.New("this directory contains a standalone server's write-ahead log, which may hold " +
@@ -130,9 +132,9 @@ var errOriginsInLog = errors.New("this directory contains a standalone server's 
 	"ORIGIN LIST shows no pending writes, run SAVE, stop the server, and move " +
 	datadir.LogFiles() + " away")
 
-// HandOver replaces the log of a standalone server by a dump, if cfg asks for a replicated server. With any settings it
-// completes an earlier call that was interrupted. newSystem returns the actors that read the log. No server may run on
-// the disk.
+// HandOver replaces a standalone server's write-ahead log with an RDB file, if cfg asks for a replicated server.
+// Regardless of cfg, it also completes an earlier call that was interrupted. newSystem creates the actor system that
+// replays the log. No server may be running on the disk.
 func HandOver(newSystem func() *actor.System, cfg *config.Config, ports JournalPorts) error {
 	disk := ports.Disk
 	switch mark, err := disk.Open(handOverMark, vfs.Read); {
@@ -159,11 +161,12 @@ func HandOver(newSystem func() *actor.System, cfg *config.Config, ports JournalP
 	return nil
 }
 
-// dumpJournal runs a standalone server without clients until it has read its log and written its dump. It stops sys.
+// dumpJournal runs a standalone server without clients until it has replayed its log and written an RDB file. It then
+// stops sys.
 func dumpJournal(sys *actor.System, cfg config.Config, ports JournalPorts) error {
 	defer sys.Stop()
 	cfg.Cluster, cfg.Replicated, cfg.Join = false, false, nil
-	cfg.MaxMemory = 0 // so no key is evicted
+	cfg.MaxMemory = 0 // so that no key is evicted
 	ended := make(chan error, 1)
 	end := func(err error) {
 		select {
@@ -183,7 +186,7 @@ func dumpJournal(sys *actor.System, cfg config.Config, ports JournalPorts) error
 	return cmp.Or(err, j.Close("the keys move to a replicated server"))
 }
 
-// deleteJournal deletes the log of a standalone server, and then handOverMark.
+// deleteJournal deletes a standalone server's log, and then handOverMark.
 func deleteJournal(disk vfs.Disk) error {
 	if !HasMembersLog(disk) {
 		if err := persist.Delete(disk); err != nil && !errors.Is(err, fs.ErrNotExist) {

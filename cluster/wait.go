@@ -10,10 +10,11 @@ import (
 	"duva/raft"
 )
 
-// WAIT and WAITAOF ask how far the writes of a client have come. Package node waits and counts. This file tells it how
-// many replicas have the entries, and syncs the log for it.
+// WAIT and WAITAOF ask how far a client's writes have been replicated or persisted. Package node does the waiting. This
+// file tells it how many replicas have the entries, and syncs the log on its behalf.
 
-// Acknowledged implements node.Acknowledger. The marks are the commit indexes by shard, and 0 for a shard that another node leads.
+// Acknowledged implements node.Acknowledger. marks holds the commit index of each shard, or 0 for a shard led by
+// another node.
 func (m *Member) Acknowledged(marks []uint64, done func(marks []uint64, nodes int)) {
 	host, view := m.logs.host.Load(), m.view.Load()
 	if host == nil {
@@ -44,8 +45,9 @@ func commitMarks(reports []replica.Report, shards int) []uint64 {
 	return marks
 }
 
-// acknowledgedBy returns how many other replicas have reached the mark of their shard, in the shard with the fewest. complete reports
-// whether all have. Nothing is known about a shard that this node has ceased to lead.
+// acknowledgedBy counts the other replicas that have reached their shard's mark, and returns the minimum over all
+// shards. complete reports whether every replica has. Once this node stops leading a shard, it knows nothing about that
+// shard's progress.
 func acknowledgedBy(reports []replica.Report, marks []uint64) (least int, complete bool) {
 	least, complete = -1, true
 	for i := range reports {
@@ -67,7 +69,7 @@ func acknowledgedBy(reports []replica.Report, marks []uint64) (least int, comple
 	return max(0, least), complete && least >= 0
 }
 
-// inheritMarks passes the marks of shards that have split on to their children, whose logs continue their indexes.
+// inheritMarks passes the marks of split shards on to their children, whose logs continue from the parent's indexes.
 func inheritMarks(marks []uint64, reports []replica.Report, layout *cache.Layout) []uint64 {
 	for i := range reports {
 		shard := groups.Shard(reports[i].Group)
@@ -98,8 +100,8 @@ func (l *logs) sync(done func(synced bool)) {
 	done(false)
 }
 
-// SyncTime returns the time that the syncs of the log have taken since the start. The node learns from it which part of
-// a write's time is that of the disk. Any goroutine may call it.
+// SyncTime returns the total time spent syncing the log since startup. The node uses it to work out how much of a
+// write's latency is due to the disk. It is safe for concurrent use.
 func (p memberPort) SyncTime() (took time.Duration) {
 	if host := p.logs.host.Load(); host != nil {
 		_, took = host.Syncs()
