@@ -9,22 +9,22 @@ import (
 	"duva/cluster/internal/command/auditlog"
 )
 
-// auditLimit limits the lines of the audit log, so that a client that repeats a command cannot fill the disk. The lines
-// are rare, so the drivers of all clients share one lock.
+// auditLimit rate-limits the audit log, so that a client cannot fill the disk by repeating a command. Audit records are
+// rare, so all clients share one lock.
 type auditLimit struct {
 	mu sync.Mutex
 	auditlog.Limiter
 }
 
-// logAudit writes the new records of the client's session.
+// logAudit writes the session's pending audit records.
 func (c *Client) logAudit() {
 	for _, r := range c.sess.TakeAudit(c.work.round) {
 		c.logRecord(r)
 	}
 }
 
-// AuditRequest writes a line of the audit log for an HTTP request of the client's user. status is 0 unless the request
-// was refused or has failed.
+// AuditRequest writes an audit record for an HTTP request made by the client's user. status is 0 unless the request was
+// rejected or failed.
 func (c *Client) AuditRequest(path, request string, outcome auditlog.Outcome, status int) {
 	r := auditlog.Record{Kind: auditlog.Kind{Action: path, Outcome: outcome, User: c.sess.User().Name()}, Command: request}
 	if status != 0 {
@@ -54,7 +54,7 @@ func (c *Client) logRecord(r auditlog.Record) {
 	c.node.writeAudit(r.Kind, facts...)
 }
 
-// logOmittedAudits writes the number of records that have got no line in the last second.
+// logOmittedAudits logs how many records the rate limit has suppressed in the last second.
 func (a *nodeActor) logOmittedAudits() {
 	limit := &a.watched.audit
 	limit.mu.Lock()
@@ -65,8 +65,8 @@ func (a *nodeActor) logOmittedAudits() {
 	}
 }
 
-// writeAudit writes a line of the audit log. It is no warning, but loglevel warning, which is common in production,
-// must not lose it.
+// writeAudit writes a line to the audit log. The line has level Info, but is also written under loglevel warning, which
+// is common in production.
 func (n *Node) writeAudit(k auditlog.Kind, facts ...slog.Attr) {
 	ctx, handler := context.Background(), n.ports.Logger.Handler()
 	if !handler.Enabled(ctx, slog.LevelWarn) {
@@ -75,5 +75,5 @@ func (n *Node) writeAudit(k auditlog.Kind, facts ...slog.Attr) {
 	line := slog.NewRecord(n.sys.Now(), slog.LevelInfo, "audit", 0)
 	line.Add("action", k.Action, "outcome", string(k.Outcome), "user", k.User)
 	line.AddAttrs(facts...)
-	_ = handler.Handle(ctx, line) // the log counts the lines that it loses
+	_ = handler.Handle(ctx, line) // the logger counts any lines that it drops
 }

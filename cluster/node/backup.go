@@ -16,11 +16,11 @@ import (
 	"duva/persist/vfs"
 )
 
-// A backup is a dump that the node passes to its caller in parts, instead of writing it to its own disk. SYNC, the HTTP
-// port and the schedule of backups take them. snapshot.go has the parts that they share with the snapshots of Raft.
+// A backup is an RDB file that the node streams to its caller in parts, instead of writing it to its own disk. SYNC,
+// the HTTP port and scheduled backups all use it. The code that backups share with Raft snapshots is in snapshot.go.
 
-// BackupAll does the same as BackupShard for all shards of a node that stands alone, as they are at one instant. Do not call it from
-// a turn of an actor.
+// BackupAll is like BackupShard, but takes a point-in-time backup of all shards of a standalone node. It must not be
+// called from an actor.
 func (n *Node) BackupAll(to func(part CutPart, next func())) bool {
 	s := n.newBackup(Whole, to)
 	if s == nil {
@@ -35,13 +35,14 @@ func (n *Node) BackupAll(to func(part CutPart, next func())) bool {
 	return true
 }
 
-// wholeBackupHeader is BackupHeader for a cut of all shards, with the field that tells a backup from a save.
+// wholeBackupHeader is like BackupHeader, for a backup of all shards. It adds the field that distinguishes a backup
+// from a save.
 func (n *Node) wholeBackupHeader() []byte {
 	header := rdb.AppendAux(n.BackupHeader(), datadir.BackupField, "all")
 	return rdb.AppendAux(header, "duva-time", strconv.FormatInt(n.sys.NowMillis(), 10))
 }
 
-// appendLogMark appends the field by which a server recognizes a backup of its own log: see Joined.
+// appendLogMark appends the field that lets a server recognize a backup of its own log. See Joined.
 func (n *Node) appendLogMark(header []byte) []byte {
 	key := n.indexKey.Load()
 	if key == nil {
@@ -53,8 +54,8 @@ func (n *Node) appendLogMark(header []byte) []byte {
 	return rdb.AppendAux(header, datadir.LogField, datadir.LogMark(id))
 }
 
-// BackupConfirmed is BackupShardAs for a dump that has every acknowledged write. If this node cannot be sure of that,
-// for example because it is a deposed leader, the only part has an error.
+// BackupConfirmed is like BackupShardAs, but guarantees that the backup contains every acknowledged write. If this node
+// cannot be sure of that, for example because it is a deposed leader, it delivers a single part with an error.
 func (n *Node) BackupConfirmed(shard int, wanted BackupPart, to func(part CutPart, next func())) bool {
 	if !n.Clustered() || wanted == OnlyVersion {
 		return n.BackupShardAs(shard, wanted, to)
@@ -78,8 +79,8 @@ func (n *Node) BackupConfirmed(shard int, wanted BackupPart, to func(part CutPar
 	return true
 }
 
-// SyncedShards returns the shards that SYNC sends from a node of a cluster: those of its part, as in
-// session.Route.Dumped, or all if clients see the cluster as one server.
+// SyncedShards returns the shards that SYNC sends from this cluster node. These are the node's own share (see
+// session.Route.Dumped), or all shards if clients see the cluster as one server.
 func (n *Node) SyncedShards() (shards []int, err error) {
 	routes := n.shared.Routes()
 	if !routes.Member {
@@ -93,8 +94,8 @@ func (n *Node) SyncedShards() (shards []int, err error) {
 	return shards, nil
 }
 
-// BackupScope returns a secret text that identifies the cluster for its whole life, or "" if the node is in none. bytes
-// estimates the data of all shards. Any goroutine may call it.
+// BackupScope returns a secret string that identifies the cluster for its whole lifetime, or "" if the node has no
+// cluster. bytes is an estimate of the data size of all shards. It is safe for concurrent use.
 func (n *Node) BackupScope() (cluster string, bytes int64) {
 	key, routes, bytes := n.indexKey.Load(), n.shared.Routes(), n.DataBytes()
 	if key == nil || routes == nil {
@@ -103,8 +104,8 @@ func (n *Node) BackupScope() (cluster string, bytes int64) {
 	return fmt.Sprintf("%x %x", key[0], key[1]), bytes * int64(min(1+len(routes.Peers), len(routes.Layout.Present())))
 }
 
-// backupStatus has the state of the scheduled backups and of a restore. Both run outside the node, and report here, so
-// that INFO, the metrics and the findings can show them. Any goroutine may use it.
+// backupStatus holds the state of scheduled backups and of a restore. Both run outside the node and report here, so
+// that INFO, metrics and findings can show them. It is safe for concurrent use.
 type backupStatus struct {
 	node      *Node
 	scheduled atomic.Pointer[findings.Backups] // see Node.ReportBackups
@@ -112,11 +113,10 @@ type backupStatus struct {
 	importing atomic.Pointer[string]           // see Node.ReportImport
 }
 
-// ReportBackups publishes the state of the scheduled backups for INFO, the metrics and the findings. Any goroutine may
-// call it.
+// ReportBackups publishes the state of scheduled backups for INFO, metrics and findings. It is safe for concurrent use.
 func (n *Node) ReportBackups(state findings.Backups) { n.backups.scheduled.Store(&state) }
 
-// ReportImport publishes the state of the latest import or restore for INFO. Any goroutine may call it.
+// ReportImport publishes the state of the latest import or restore for INFO. It is safe for concurrent use.
 func (n *Node) ReportImport(state string) { n.backups.importing.Store(&state) }
 
 func (s *backupStatus) importState() string {
@@ -126,7 +126,7 @@ func (s *backupStatus) importState() string {
 	return "none"
 }
 
-// state returns the last report.
+// state returns the most recently reported state.
 func (s *backupStatus) state() (state findings.Backups) {
 	reported, settings := s.scheduled.Load(), &s.node.Config().Backup
 	if reported != nil {
@@ -153,7 +153,7 @@ func infoBackup(a *nodeActor, w *facts) {
 	w.add("import_state", a.node.backups.importState())
 }
 
-// writeMetrics writes the metrics of the scheduled backups.
+// writeMetrics writes the metrics for scheduled backups.
 func (s *backupStatus) writeMetrics(to *strings.Builder) {
 	write := func(name, kind string, value float64, help string) {
 		m := metric{name: "backup_" + name, kind: kind, help: help}
@@ -169,8 +169,8 @@ func (s *backupStatus) writeMetrics(to *strings.Builder) {
 	write("failures_total", counter, float64(b.Failures), "Failed attempts of this node to find, take or prune backups")
 }
 
-// ShowRestore publishes the state of the restore with which the server or its cluster begins. While that runs, clients
-// get -LOADING, and the node saves nothing. Only one goroutine may call it at a time.
+// ShowRestore publishes the state of the initial restore of the server or its cluster. While the restore is running,
+// clients get -LOADING and the node does not save. It must not be called concurrently.
 func (n *Node) ShowRestore(r findings.Restore) {
 	before := n.backups.restoreState()
 	n.backups.restore.Store(&r)
@@ -179,8 +179,8 @@ func (n *Node) ShowRestore(r findings.Restore) {
 	}
 }
 
-// discardRestored deletes the file with the users or the settings of a backup, which the next start would set again.
-// Call it in a fileTask, when the server's own files have the present ones.
+// discardRestored deletes a backup's users or settings file, which the next startup would otherwise apply again. Call
+// it from a fileTask, once the server's own files hold the current values.
 func (n *Node) discardRestored(suffix string) error {
 	if n.ports.Disk == nil || n.Clustered() {
 		return nil

@@ -9,31 +9,32 @@ import (
 	"duva/cluster/internal/crossnode/clienthints"
 )
 
-// Redis serves the client that has been blocked longest. In a replicated cluster each node pops for its own blocked
-// clients, and the node of the pusher would always be first, so workers at other nodes could starve. So the nodes tell
-// each other of their blocked clients (see blockedHints), and a client yields to older clients of other nodes while a
-// key has too few elements for all of them. It stays in its queues meanwhile, and each Offer looks at it again.
+// Redis serves the client that has been blocked longest. In a replicated cluster, each node pops for its own blocked
+// clients. The pusher's node would always get there first, so workers on other nodes could starve. To prevent that,
+// nodes tell each other about their blocked clients (see blockedHints), and a client yields to older clients on other
+// nodes while a key has too few elements for all of them. A yielding client stays in its queues, and each Offer
+// reconsiders it.
 
-// clusterPosition is the place of a waiter among those of all nodes.
+// clusterPosition is a waiter's position among the waiters of all nodes.
 type clusterPosition struct {
-	hints  *blockedHints // nil: only this node has waiters for the log
+	hints  *blockedHints // nil if only this node has waiters for the log
 	ticket clienthints.Ticket
 
-	yields   bool               // the last Offer had an element for the client, and has left it to others
-	yieldsTo clienthints.Ticket // the oldest of them
-	since    time.Duration      // when the client began to yield to that one
-	overdue  bool               // its timeout has passed meanwhile; it must not get nil for a key that has elements
+	yields   bool               // the last Offer had an element for this client, but left it to others
+	yieldsTo clienthints.Ticket // the oldest of those clients
+	since    time.Duration      // when this client started yielding to yieldsTo
+	overdue  bool               // timed out while yielding; it must not get nil for a key that has elements
 }
 
-// fair reports whether other nodes may have waiters for the same keys.
+// fair reports whether cluster-wide fairness applies, because other nodes may have waiters for the same keys.
 func (s *poppers) fair() bool { return s.hints != nil && s.of.Submits }
 
-// queueOf returns the queue in which a blocking call competes for one of its keys.
+// queueOf returns the queue in which a blocking call competes for its key at index key.
 func queueOf(c *cache.Call, key int) clienthints.Queue {
 	return clienthints.QueueOf(c.DB, uint8(c.Cmd.Awaits()), c.Keys[key].Bytes, c.ConsumerGroup())
 }
 
-// advertise tells the other nodes that a client waits, unless it takes nothing from their clients.
+// advertise tells the other nodes that a client is waiting, unless it does not compete with their clients for elements.
 func (s *poppers) advertise(w *waiter) {
 	if !s.fair() || w.call.Cmd.Flags&cache.Write == 0 || w.Remind != nil {
 		return
@@ -46,7 +47,7 @@ func (s *poppers) advertise(w *waiter) {
 	s.hints.flushSoon()
 }
 
-// stopAdvertising reverses advertise.
+// stopAdvertising undoes advertise.
 func (w *waiter) stopAdvertising() {
 	if w.hints == nil {
 		return
@@ -57,7 +58,8 @@ func (w *waiter) stopAdvertising() {
 	w.hints.flushSoon()
 }
 
-// remoteAhead returns the number of older clients that wait for a key at other nodes, and the oldest ticket.
+// remoteAhead returns the number of older clients on other nodes that are waiting for a key, and the oldest one's
+// ticket.
 func (w *waiter) remoteAhead(key int) (clients int, oldest clienthints.Ticket) {
 	if w.hints == nil {
 		return 0, 0
@@ -65,8 +67,8 @@ func (w *waiter) remoteAhead(key int) (clients int, oldest clienthints.Ticket) {
 	return w.hints.board.Ahead(queueOf(&w.call, key), w.ticket)
 }
 
-// mustQueue reports whether a new blocking pop has to queue although it would find an element, because clients of
-// other nodes wait for the key. With plenty of elements it need not.
+// mustQueue reports whether a new blocking pop must queue even though an element is available, because clients on other
+// nodes are waiting for the key. It need not queue if there are plenty of elements.
 func (s *poppers) mustQueue(c *cache.Call, now cache.Millis) bool {
 	if !s.fair() || c.Reads() {
 		return false
@@ -82,14 +84,14 @@ func (s *poppers) mustQueue(c *cache.Call, now cache.Millis) bool {
 	return false
 }
 
-// yield reports whether a waiter leaves the elements of a key to older clients of other nodes. before is the number of
-// older clients at this node.
+// yield reports whether w must leave a key's elements to older clients on other nodes. before is the number of older
+// clients on this node.
 func (s *poppers) yield(w *waiter, key, before int) bool {
 	ahead, oldest := w.remoteAhead(key)
 	if ahead == 0 || w.Reader == nil && (s.on.space.Elements(w.DB, &w.Keys[key])-ahead)/(before+1) >= w.call.Pops() {
 		return false
 	}
-	if w.yields { // for another of its keys, whose older client it watches
+	if w.yields { // already yielding on another key; keep timing that key's older client
 		return true
 	}
 	now := s.on.Elapsed()
@@ -104,17 +106,18 @@ func (s *poppers) yield(w *waiter, key, before int) bool {
 	return true
 }
 
-// beginYields prepares an Offer to the clients that have yielded in the last one, and returns them for endYields.
+// beginYields makes the next Offer reconsider the clients that yielded in the previous one. It returns them for
+// endYields.
 func (s *poppers) beginYields() (yielded []*waiter) {
 	yielded, s.yielding = s.yielding, nil
 	for _, w := range yielded {
 		w.yields = false
-		s.review(w) // also if it has left, for the clients behind it
+		s.review(w) // even if it has left, so that the clients behind it are considered
 	}
 	return yielded
 }
 
-// endYields follows that Offer.
+// endYields runs after that Offer. It times out the overdue clients that are no longer yielding.
 func endYields(yielded []*waiter) {
 	for _, w := range yielded {
 		if w.yields {
@@ -127,8 +130,8 @@ func endYields(yielded []*waiter) {
 	}
 }
 
-// timeOut ends the wait after its timeout, or as soon as the client no longer yields. A busy queue cannot keep it for
-// long, because it yields only to older clients.
+// timeOut ends a wait whose timeout has expired, or defers that until the client stops yielding. Even a busy queue
+// cannot delay it for long, because it only yields to older clients.
 func (w *waiter) timeOut() {
 	w.overdue = true
 	if !w.yields {
@@ -136,26 +139,26 @@ func (w *waiter) timeOut() {
 	}
 }
 
-// blockedHints tells the other nodes of a replicated cluster which clients are blocked here, and learns theirs: see
-// clienthints.Board. The hints bypass the log, so a lost one costs an unfair turn and never an element. It belongs to
-// the only shard actor.
+// blockedHints exchanges information about blocked clients with the other nodes of a replicated cluster (see
+// clienthints.Board). Hints bypass the log, so losing one may cause unfairness, but never loses an element. It is owned
+// by the node's only shard actor.
 type blockedHints struct {
 	log     *logState
-	queued  atomic.Int32 // frames in the actor's mailbox
-	ticking bool         // a tick is on its way
+	queued  atomic.Int32 // number of frames in the actor's mailbox
+	ticking bool         // a tick is scheduled
 
 	board   *clienthints.Board
-	flushed time.Duration // the time of its last flush
-	due     time.Duration // the earliest time of the flush that is on its way; 0: there is none
+	flushed time.Duration // when the board was last flushed
+	due     time.Duration // when the scheduled flush is due, or 0 if there is none
 }
 
-const mostHints = 64 // frames that wait for the shard actor; further ones are dropped
+const mostHints = 64 // frames queued for the shard actor beyond this are dropped
 
 func newBlockedHints(log *logState, links clienthints.Links) *blockedHints {
 	return &blockedHints{log: log, board: clienthints.NewBoard(links, log.on.Random())}
 }
 
-// HearHint passes on a frame that another node has given to Ports.Hints. Any goroutine may call it.
+// HearHint delivers a frame that another node sent through Ports.Hints. It is safe for concurrent use.
 func (n *Node) HearHint(from [20]byte, frame []byte) {
 	if clienthints.OfReads(frame) {
 		n.shards[0].reads.relay.ref.Tell(heardReads{from, frame})
@@ -186,7 +189,7 @@ func (h *blockedHints) hear(from clienthints.NodeID, frame []byte) {
 	h.resume()
 }
 
-// resume lets the clients that yield look at the board again.
+// resume makes the yielding clients check the board again.
 func (h *blockedHints) resume() {
 	if len(h.log.yielding) > 0 {
 		h.log.Advance()
@@ -194,13 +197,13 @@ func (h *blockedHints) resume() {
 	h.wake()
 }
 
-// wake starts the ticks if there is work for them.
+// wake schedules a tick if the board has work to do.
 func (h *blockedHints) wake() {
 	if h.ticking || h.board.Idle() {
 		return
 	}
 	h.ticking = true
-	h.log.after(clienthints.Period-h.log.on.Elapsed()%clienthints.Period, h.tick) // together with the sweeps
+	h.log.after(clienthints.Period-h.log.on.Elapsed()%clienthints.Period, h.tick) // aligned with the expiration cycle
 }
 
 func (h *blockedHints) tick() {
@@ -209,7 +212,7 @@ func (h *blockedHints) tick() {
 	h.resume()
 }
 
-// flushSoon announces the changes of the board after the present turn and the board's rest.
+// flushSoon announces the board's changes after the current turn, once its minimum interval between flushes has passed.
 func (h *blockedHints) flushSoon() {
 	due := h.flushed + h.board.Rest()
 	if h.due != 0 && h.due <= due {
@@ -217,7 +220,7 @@ func (h *blockedHints) flushSoon() {
 	}
 	h.due = due
 	h.log.after(max(0, due-h.log.on.Elapsed()), func() {
-		if h.due != due { // an earlier flush has replaced this one
+		if h.due != due { // superseded by an earlier flush
 			return
 		}
 		h.due, h.flushed = 0, h.log.on.Elapsed()

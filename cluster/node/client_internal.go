@@ -6,9 +6,9 @@ import (
 	"duva/resp"
 )
 
-// internalClient lets the node send one command to itself, such as the FT.DROPINDEX for an expired index. The command
-// may concern shards that other nodes lead, and only the path of a client knows how to reach their logs. So this type
-// drives a Client without a connection. Its steps run one after the other, outside the turns of actors.
+// internalClient lets the node send a command to itself, such as FT.DROPINDEX for an expired index. The command may
+// involve shards led by other nodes, and only the client code path knows how to reach their logs, so this type drives a
+// Client that has no connection. Its steps run sequentially, outside any actor.
 type internalClient struct {
 	client *Client
 	out    resp.Reply
@@ -17,8 +17,8 @@ type internalClient struct {
 
 var errInternalCommandWaits = errors.New("clients are paused, or a shard has no leader")
 
-// runInternalCommand runs a command with all rights, and gives up if it has to wait.
-// done holds the token of the node actor.
+// runInternalCommand runs a command with full permissions, and fails if the command would have to wait. done is called
+// with the node actor's token held.
 func (n *Node) runInternalCommand(command []string, done func(error)) {
 	n.sys.After(0, func() {
 		o := &internalClient{client: n.Connect("self:0", "self:0"), done: done}
@@ -29,7 +29,7 @@ func (n *Node) runInternalCommand(command []string, done func(error)) {
 	})
 }
 
-// await calls step when the actors have done their part.
+// await calls step once the actors have finished the client's current work.
 func (o *internalClient) await(step func()) {
 	o.client.OnDone(func() { o.client.node.sys.After(0, step) })
 }

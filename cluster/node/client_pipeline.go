@@ -11,14 +11,15 @@ import (
 	"duva/config"
 )
 
-// atomicRound keeps the order of a pipeline on a standalone server. Redis runs SET a 1 and SET b 2 one after the other,
-// so no client can read the new b and then the old a. Here the two keys may belong to different shard actors, which
-// work in parallel. So the batches of such a round take effect at one instant: actor.Book queues ("books") them at all
-// their actors at once, ahead of each turn that begins later.
+// atomicRound preserves the order of a pipeline on a standalone server. Redis runs SET a 1 and SET b 2 in sequence, so
+// no client can read the new b and then the old a. In Duva, the two keys may belong to different shard actors, which
+// run in parallel. We therefore make all batches of such a round take effect at the same instant: actor.Book queues
+// ("books") them on all their actors at once, ahead of any turn that starts later.
 //
-// The client posts its requests as usual. The first actor that receives one books all of them, or refuses. It decides
-// on state that changes only while all shard actors are held, and such a Hold runs the booked batches first. So the
-// decision is still right when they run. The rest of a refused round runs as one batch that holds its actors.
+// The client posts its requests as usual. The first actor to receive one either books all of them or refuses. That
+// decision depends on state that only changes while a Hold has all shard actors, and a Hold runs the booked batches
+// first, so the decision is still valid when they run. If the round is refused, the rest of it runs as a single batch
+// that holds all of its actors.
 type atomicRound struct {
 	work    *work
 	decided sync.Once
@@ -26,20 +27,20 @@ type atomicRound struct {
 	batches []actor.Booking[shardMessage]
 }
 
-// atomicPart is the state of a request that belongs to an atomicRound.
+// atomicPart is a request's state within an atomicRound.
 type atomicPart struct {
-	round    *atomicRound // nil: the request belongs to none
-	received bool         // the actor has received the request before
+	round    *atomicRound // nil if the request is not part of an atomicRound
+	received bool         // the actor has already received this request once
 	events   bool         // the result of announce
 	changes  uint64       // cache.Space.Changes when the batch stopped
 }
 
-// bookedRequest is the message that actor.Book queues. It makes the actor run the batch of the request.
+// bookedRequest is the message that actor.Book queues. It makes the actor run the request's batch.
 type bookedRequest request
 
 func (*bookedRequest) toShard() {}
 
-// makeAtomic makes the round an atomicRound. None of its requests has been posted.
+// makeAtomic turns the round into an atomicRound. It must be called before any request is posted.
 func (w *work) makeAtomic() {
 	k := &w.atomicRound
 	*k = atomicRound{work: w, batches: slices.Grow(k.batches[:0], w.asked)[:w.asked]}
@@ -63,7 +64,7 @@ func (a *shardActor) receiveAtomic(r *request) {
 		})
 		r.atomic.received = true
 		a.node.shardRefs[a.owner].CatchUp()
-	case r.atomic.changes == a.space.Changes() && !r.wide: // the remaining reads find the keys of the booked instant
+	case r.atomic.changes == a.space.Changes() && !r.wide: // no writes since the booked instant; keep reading
 		a.runBooked(r)
 	default:
 		k.refused = true
@@ -71,7 +72,7 @@ func (a *shardActor) receiveAtomic(r *request) {
 	a.completeRun(r.done, r.atomic.events)
 }
 
-// runBooked runs one batch of an atomicRound. It may stop only if the round can be repeated.
+// runBooked runs one batch of an atomicRound. The batch may only stop early if the round can be repeated.
 func (a *shardActor) runBooked(r *request) {
 	b, full, began := r.batch, r.batch.Full, a.node.sys.Elapsed()
 	if !r.atomic.round.work.round.Repeatable() {
@@ -85,10 +86,10 @@ func (a *shardActor) runBooked(r *request) {
 	}
 }
 
-// mustFinish reports whether runBooked has forbidden a batch to stop.
+// mustFinish reports whether runBooked has forbidden b to stop early.
 func mustFinish(b *cache.Batch) bool { return b.Full == 0 && !b.Whole }
 
-// canBook reports whether each actor can run its batch of a round alone, without a wait.
+// canBook reports whether every actor can run its batch of r independently and without waiting.
 func (a *shardActor) canBook(r *session.Round) bool {
 	n := a.node
 	switch {
@@ -108,14 +109,14 @@ func (a *shardActor) canBook(r *session.Round) bool {
 	return limit == 0 || n.memory.counted(limit)+bytesOfWrites(r) <= limit+limit/slackPart
 }
 
-// streamsWrites reports whether subscribers or Redis replicas learn of writes in the order in which actors run them.
+// streamsWrites reports whether subscribers or Redis replicas observe writes in the order in which actors run them.
 func (n *Node) streamsWrites() bool {
 	const others = config.EventExpired | config.EventEvicted | config.EventMissed |
 		config.ByKey | config.ByName
 	return n.Config().Events&^others != 0 || n.all.SendsEffects()
 }
 
-// bytesOfWrites estimates the memory that the brief commands of a round need, without a look at their keys.
+// bytesOfWrites estimates the memory that a round's short commands will need, without looking up their keys.
 func bytesOfWrites(r *session.Round) (bytes int64) {
 	const perArgument = 32
 	for i := range r.Targets() {
@@ -128,26 +129,28 @@ func bytesOfWrites(r *session.Round) (bytes int64) {
 	return bytes
 }
 
-// In a cluster each round waits for other nodes. A pipeline that arrives in several reads would pay that round trip for
-// each of them. So a round may read on, and borrow memory for further commands: a long round. For this, work implements
-// session.Supplier.
+// In a cluster, every round waits for other nodes, so a pipeline that arrives in several reads would pay one round trip
+// per read. To avoid that, a round may keep reading, and borrow memory for the extra commands. We call this a long
+// round. work implements session.Supplier to support it.
 
 const (
-	// longInput limits the bytes that rounds read after a call of Filled, so that a round fits into one entry.
+	// maxLongInput limits how much the rounds may read after one call to Filled, so that a round fits in one log entry.
 	longInput = commit.EntryBytes * 7 / 8
 
-	// longRoundsBytes limits the memory of all long rounds of a node. Beyond it rounds stay short. So it also limits
-	// the commands behind which the write of another client may have to wait.
+	// maxLongRoundsBytes limits the total memory of a node's long rounds. Beyond it, rounds stay short. This also
+	// bounds the backlog that another client's write may have to wait behind.
 	longRoundsBytes = 4 * commit.EntryBytes
 )
 
-// Input is a connection that may have received more than the driver has read.
+// Input is a connection that may have received more data than the driver has read.
 type Input interface {
-	// ReadArrived reads without waiting. It returns 0 if there is no input, and leaves errors to the driver's next read.
+	// ReadArrived reads without blocking. It returns 0 if there is no input, and leaves errors for the driver's next
+	// read.
 	ReadArrived(buffer []byte) int
 }
 
-// ReadOn follows Filled if there may be more input. In a cluster, Start then reads it for a long pipeline.
+// ReadOn is called after Filled if more input may be available. In a cluster, Start then reads it to build a long
+// round.
 func (c *Client) ReadOn(in Input) {
 	if !c.admission.probes {
 		c.source, c.readable = in, longInput
@@ -168,7 +171,8 @@ func (w *work) Read(buffer []byte) int {
 	return n
 }
 
-// Lend charges the client. But neither keys nor clients are evicted for the sake of a long round.
+// Lend charges the client for a long round's extra memory, or returns false if none is available. Neither keys nor
+// clients are ever evicted to make room for a long round.
 func (w *work) Lend(bytes int) bool {
 	m := &w.node.memory
 	limit := m.clientsLimit.Load()
@@ -184,7 +188,7 @@ func (w *work) Lend(bytes int) bool {
 	return true
 }
 
-// repay ends all that Lend has allowed.
+// repay returns all memory granted by Lend.
 func (w *work) repay() {
 	if lent := int64(w.lent); lent != 0 {
 		w.client.charge(&w.lent, 0)
@@ -193,13 +197,13 @@ func (w *work) repay() {
 	}
 }
 
-// sendPipelinedTxns sends a round with pipelined transactions (session.Round.Convoy). It posts only the first batch,
-// and links the others to it, so that they can share its log entry instead of waiting for one each.
+// sendPipelinedTxns sends a round of pipelined transactions (session.Round.Convoy). It posts only the first batch and
+// chains the others to it, so that they can share its log entry instead of each waiting for its own.
 func (c *Client) sendPipelinedTxns(w *work) {
 	for i, shard := range w.round.Targets() {
 		ask := w.prepare(i, shard, &c.join)
 		if i > 0 {
-			ask.routes = nil // if it stays behind, it is sent at once
+			ask.routes = nil // if it is left out of that entry, it is sent immediately
 			w.asks[i-1].turn.Then = ask.ordered()
 		}
 	}

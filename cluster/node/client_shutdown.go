@@ -7,15 +7,15 @@ import (
 	"duva/resp"
 )
 
-// errStopping answers the paused commands of a pipeline whose later commands have run.
+// errStopping is the reply to the paused commands of a pipeline whose later commands have already run.
 const errStopping = "ERR the server is stopping and has not run this command: connect again and repeat it"
 
-// Withdraw ends the session because the server stops, and reports whether the driver may close the connection. The
-// driver calls it between rounds, after it has written the output of EmitPushed.
+// Withdraw ends the session because the server is stopping, and reports whether the driver may close the connection.
+// The driver calls it between rounds, after writing the output of EmitPushed.
 //
-// The result is false while a command may have had an effect and has no reply yet, such as a BLPOP whose pop is in a
-// log. The driver then continues as for any client that is Postponed, until it is Closing. A blocked client that
-// nothing has served gets no reply, as in Redis.
+// It returns false while a command may have taken effect but has no reply yet, such as a BLPOP whose pop is already in
+// a log. The driver then treats the client like any other Postponed client, until it is Closing. As in Redis, a blocked
+// client that has not been served gets no reply.
 func (c *Client) Withdraw() (closes bool) {
 	first := !c.withdrawn
 	c.withdrawn = true
@@ -38,8 +38,8 @@ func (c *Client) Withdraw() (closes bool) {
 // awaitsAnswer reports whether the client is blocked, or its reply is still in the inbox.
 func (c *Client) awaitsAnswer() bool { return c.waits && !c.answered }
 
-// endWait ends the wait of a blocked client without a reply, unless it is being served. The caller holds the tokens
-// of all actors.
+// endWait unblocks the client without a reply, unless it is already being served. The caller must hold the tokens of
+// all actors.
 func (c *Client) endWait() {
 	switch {
 	case c.waiter != nil:
@@ -52,7 +52,8 @@ func (c *Client) endWait() {
 	}
 }
 
-// forClient returns the answer without the error by which the other node confirms Client.endWait.
+// forClient returns the answer to pass to the client. It drops the error with which the other node confirms
+// Client.endWait.
 func (m farAnswer) forClient() farAnswer {
 	if m.wait.withdrawn && bytes.HasPrefix(m.answer, []byte("-UNBLOCKED ")) {
 		m.answer = nil
@@ -60,7 +61,7 @@ func (m farAnswer) forClient() farAnswer {
 	return m
 }
 
-// interrupt wakes one waiting client, which checks its next command again.
+// interrupt wakes the paused client c, which then checks its next command again.
 func (p *pauses) interrupt(c *Client) {
 	p.mu.Lock()
 	woken := p.take(func(other *Client) bool { return other == c })

@@ -8,15 +8,16 @@ import (
 	"duva/resp"
 )
 
-// A load balancer spreads the connections of one application over the nodes of a replicated cluster. So client ids are
-// unique in the cluster, CLIENT LIST has the clients of all nodes, and a command that names a client finds it anywhere.
+// A load balancer spreads an application's connections across the nodes of a replicated cluster. Client IDs are
+// therefore unique across the cluster, CLIENT LIST shows the clients of all nodes, and a command that targets a client
+// finds it on any node.
 
-// firstClientID returns the number after which the ids of a replicated node begin. The ranges of two nodes with a
-// million connections each overlap once in two billion starts. All ids fit into a double.
+// firstClientID returns the number after which a replicated node's client IDs start. For two nodes with a million
+// connections each, the ranges overlap in one of two billion startups. Every ID fits exactly in a double.
 func firstClientID(random uint64) int64 { return int64(1<<32 + random>>12) }
 
-// askOthers sends a command about clients to the nodes that answer, and then replies by join. A node that fails gives
-// an error value. It reports false, and does nothing, if the command concerns only this node.
+// askOthers sends a CLIENT command to the reachable nodes, and builds the reply with join. A node that fails
+// contributes an error value. If the command only concerns this node, askOthers does nothing and returns false.
 func (c *Client) askOthers(call *cache.Call, join replyJoin) bool {
 	if !c.concernsOthers() {
 		return false
@@ -25,17 +26,17 @@ func (c *Client) askOthers(call *cache.Call, join replyJoin) bool {
 	return true
 }
 
-// concernsOthers reports whether the client's commands about clients concern other nodes that answer.
+// concernsOthers reports whether this client's CLIENT commands must also go to other nodes.
 func (c *Client) concernsOthers() bool {
 	routes := c.node.shared.Routes()
 	return c.sess.SeesOneServer() && routes.Level >= level.ClientIDs && len(routes.Peers) > 0
 }
 
-// replyJoin appends the reply to a command that other nodes have run too.
+// replyJoin merges the other nodes' replies to a command, and appends the result.
 type replyJoin func(replies []resp.Value, to *resp.Reply)
 
-// askPeers sends a command to the other members, and then replies by join. It leaves out the absent ones, so that an
-// operator can manage the clients and settings of the others while a node is down. Any goroutine may call it.
+// askPeers sends a command to the other members, and builds the reply with join. It skips absent members, so that an
+// operator can still manage clients and settings while a node is down. It is safe for concurrent use.
 func (n *Node) askPeers(command []byte, reply func(func(*resp.Reply)), join replyJoin) {
 	n.gather(gathering{command: command}, func(all []peerReply) {
 		var replies []resp.Value
@@ -48,7 +49,7 @@ func (n *Node) askPeers(command []byte, reply func(func(*resp.Reply)), join repl
 	})
 }
 
-// joinedOKs is the join of a command that each node has to run. It replies with the first error, or else OK.
+// joinedOKs is the replyJoin for a command that must succeed on every node. It replies with the first error, or OK.
 func joinedOKs(replies []resp.Value, to *resp.Reply) {
 	for _, r := range replies {
 		if r.Kind == resp.KindError {
@@ -59,7 +60,8 @@ func joinedOKs(replies []resp.Value, to *resp.Reply) {
 	to.OK()
 }
 
-// joinedLists returns the join of CLIENT LIST. The reply has this node's lines since a mark.
+// joinedLists returns the replyJoin for CLIENT LIST. The reply must already contain this node's lines, starting at
+// from.
 func joinedLists(from resp.Mark) func([]resp.Value, *resp.Reply) {
 	return func(replies []resp.Value, to *resp.Reply) {
 		for _, r := range replies {
@@ -73,7 +75,8 @@ func joinedLists(from resp.Mark) func([]resp.Value, *resp.Reply) {
 	}
 }
 
-// joinedCounts returns the join of CLIENT KILL and CLIENT UNBLOCK, which have found some clients on this node.
+// joinedCounts returns the replyJoin for CLIENT KILL and CLIENT UNBLOCK. found is the number of matching clients on
+// this node.
 func joinedCounts(found int64) func([]resp.Value, *resp.Reply) {
 	return func(replies []resp.Value, to *resp.Reply) {
 		none := resp.Value{Kind: resp.KindInt} // the reply if no node has the client

@@ -6,18 +6,18 @@ import (
 	"duva/cluster/internal/command/handler"
 )
 
-// Some applications send INFO for each web page, beside thousands of idle connections. So the node actor keeps the sums
-// of all clients, and visits only those that have changed since its last count. Shared counters would be simpler, but
-// all cores would write to them for each command.
+// Some applications send INFO on every page load while thousands of idle connections are open. The node actor therefore
+// keeps running totals over all clients, and only revisits the clients that changed since the last count. Shared
+// counters would be simpler, but every core would write to them on every command.
 
-// clientSums has the figures of one client or of all clients together.
+// clientSums holds the statistics of one client, or the totals over all clients.
 type clientSums struct {
 	totals
 	small, smallOfStrangers                 int64 // see Client.small
 	blocked, subscribers, watching, watched int
 }
 
-// replace exchanges the former figures of a client for its present ones.
+// replace updates the totals by replacing a client's former statistics with its current ones.
 func (s *clientSums) replace(former *clientSums, now clientSums) {
 	s.commands += now.commands - former.commands
 	s.in += now.in - former.in
@@ -33,7 +33,8 @@ func (s *clientSums) replace(former *clientSums, now clientSums) {
 	*former = now
 }
 
-// sums returns the present figures of the client. Each change of their sources needs a call of noteChange after it.
+// sums returns the client's current statistics. Every change to the underlying fields must be followed by a call to
+// noteChange.
 func (c *Client) sums() clientSums {
 	p, watched := &c.public, int(c.public.watched.Load())
 	s := clientSums{
@@ -47,13 +48,14 @@ func (c *Client) sums() clientSums {
 	return s
 }
 
-// changedClients lists the clients to count again. It has each at most once, and each tick empties it.
+// changedClients lists the clients that need to be recounted. Each appears at most once, and the list is emptied on
+// every tick.
 type changedClients struct {
 	mu         sync.Mutex
 	ids, spare []int64 // only the node actor uses spare
 }
 
-// noteChange lists the client for the next count. Any goroutine may call it.
+// noteChange marks the client for recounting. It is safe for concurrent use.
 func (c *Client) noteChange() {
 	if c.public.counted.Load() && c.public.counted.Swap(false) {
 		list := &c.node.nodeActor.changed
@@ -63,19 +65,20 @@ func (c *Client) noteChange() {
 	}
 }
 
-// setBlocked notes whether the client waits, and returns whether it did so before.
+// setBlocked records whether the client is blocked, and returns the previous value.
 func (c *Client) setBlocked(blocked bool) bool {
 	defer c.noteChange()
 	return c.public.blocked.Swap(blocked)
 }
 
-// count renews the part of a client in the sums.
+// count updates c's contribution to the totals.
 func (a *nodeActor) count(c *Client) {
-	c.public.counted.Store(true) // first, so that a concurrent change lists the client again
+	c.public.counted.Store(true) // set first, so that a concurrent change marks the client again
 	a.sums.replace(&c.summed, c.sums())
 }
 
-// countChanged brings the sums up to date, and returns them. Their totals include the clients that have left.
+// countChanged brings the sums up to date and returns them. The cumulative totals include clients that have
+// disconnected.
 func (a *nodeActor) countChanged() clientSums {
 	list := &a.changed
 	list.mu.Lock()

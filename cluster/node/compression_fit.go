@@ -7,31 +7,32 @@ import (
 	"duva/cluster/session"
 )
 
-// A dump, a log and some snapshots have raw values, which arrive faster than the node learns to compress them. They
-// have fitted before, so when they near maxmemory, the node first runs a round of training and waits for its sweep.
-// Meanwhile it evicts nothing, and the loader pauses.
+// RDB files, logs and some snapshots contain raw values, which load faster than the node can learn to compress them.
+// The data fit in memory before, so when it approaches maxmemory, the node runs a training round and waits for the
+// recompression pass instead of evicting. We call this a fitting. While it runs, nothing is evicted and the loader
+// pauses.
 
-// fitting is the state of that work.
+// fitting holds the state of the current fitting, and the outcome of earlier ones.
 type fitting struct {
 	runs  atomic.Bool
-	tight atomic.Bool  // the last one has ended near the limit, so the next one begins only above it
-	rest  atomic.Int64 // bytes to load before the next one, because the last one was in vain
+	tight atomic.Bool  // the last fitting ended near the limit, so the next one only starts above it
+	rest  atomic.Int64 // bytes to load before trying again, after an unsuccessful fitting
 
-	// These belong to the trainer actor.
-	misses  int64 // fittings that were in vain
-	trained bool  // a round has begun for it
-	saved   int64 // compression.saved at that time
+	// The remaining fields are owned by the trainer actor.
+	misses  int64 // number of unsuccessful fittings
+	trained bool  // this fitting has started a training round
+	saved   int64 // compression.saved when that round started
 }
 
-// fittingMargin is the room for the parts that are on their way to one shard actor when the loader pauses.
+// fittingMargin is the headroom for the parts that are still in flight to one shard actor when the loader pauses.
 const fittingMargin = loadAhead * 64 << 10
 
-// nearLimit returns the counted memory from which a fitting is due.
+// nearLimit returns the memory usage at which a fitting is due.
 func (n *Node) nearLimit(limit int64) int64 {
 	return limit - min(limit/16, fittingMargin*int64(len(n.shards)))
 }
 
-// wantsFitting begins a fitting if one is due, and reports whether one runs.
+// wantsFitting starts a fitting if one is due, and reports whether one is running.
 func (a *shardActor) wantsFitting() bool {
 	n, limit := a.node, a.limits.bytes
 	f := &n.memory.compression.fitting
@@ -48,7 +49,7 @@ func (a *shardActor) wantsFitting() bool {
 	return f.runs.Load()
 }
 
-// recovers reports whether the actor gets keys from a file, or from entries that are older than the process.
+// recovers reports whether the actor is loading keys from a file, or replaying entries that predate this process.
 func (a *shardActor) recovers() bool {
 	start := 1000 * (a.node.nodeActor.began + 1)
 	for _, s := range a.ownLogs {
@@ -59,7 +60,8 @@ func (a *shardActor) recovers() bool {
 	return a.node.shared.Refuses(session.Loading)
 }
 
-// continueFitting follows a round or its sweep, and reports whether the trainer has further work.
+// continueFitting is called after a training round or a recompression pass, and reports whether the trainer has more
+// work.
 func (a *trainerActor) continueFitting(swept bool) bool {
 	n, limit := a.node, a.node.Config().MaxMemory
 	c := &n.memory.compression
@@ -69,7 +71,7 @@ func (a *trainerActor) continueFitting(swept bool) bool {
 	switch {
 	case !f.runs.Load():
 		return false
-	case tight && (!f.trained || gained): // the survey of an earlier round may have missed the newest keys
+	case tight && (!f.trained || gained): // an earlier round's sample may have missed the newest keys
 		f.trained, f.saved = true, c.saved.Load()
 		a.visit(0)
 		return true
@@ -86,7 +88,8 @@ func (a *trainerActor) continueFitting(swept bool) bool {
 	return false
 }
 
-// awaitSweep tells the trainer when the shard actors from one on have nothing left to compress, or the node has room.
+// awaitSweep notifies the trainer once the shard actors from owner onwards have nothing left to compress, or the node
+// has room.
 func (a *trainerActor) awaitSweep(owner int) {
 	n := a.node
 	if owner == len(n.shards) {
@@ -103,7 +106,7 @@ func (a *trainerActor) awaitSweep(owner int) {
 	}, n.shardRefs[owner].Token())
 }
 
-// shrinkValues compresses a slice of values, and reports whether more may follow.
+// shrinkValues compresses a slice of values, and reports whether there may be more to do.
 func (a *shardActor) shrinkValues() bool {
 	_, more := a.space.Compress()
 	freed := a.space.Free()

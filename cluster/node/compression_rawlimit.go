@@ -5,11 +5,12 @@ import (
 	"duva/cluster/internal/level"
 )
 
-// A cluster below level.CompressedSnapshots has raw snapshots, so there the raw size of the keys must fit on the disk.
-// No other node needs this file.
+// Below level.CompressedSnapshots, snapshots are uncompressed, so the raw size of the data must fit on disk. This file
+// only matters for clusters below that level.
 
-// compressesSnapshots reports whether the level allows that. After a start, the routes have an older level until the
-// meta group has replayed its log, and no key may be evicted for that.
+// compressesSnapshots reports whether the feature level allows compressed snapshots. It also considers the level at
+// startup, because the routes show an older level until the meta group has replayed its log, and that must not cause
+// evictions.
 func (n *Node) compressesSnapshots() bool {
 	reached := n.level()
 	if n.ports.LevelAtStart != nil {
@@ -18,7 +19,7 @@ func (n *Node) compressesSnapshots() bool {
 	return reached >= level.CompressedSnapshots
 }
 
-// followDisk renews the raw limit, and completes the facts about the disk.
+// followDisk updates the raw size limit, and fills in the compression-related fields of d.
 func (n *Node) followDisk(d *findings.Disk) {
 	m, maxMemory := &n.memory, n.Config().MaxMemory
 	d.Saved = m.compression.saved.Load()
@@ -30,21 +31,21 @@ func (n *Node) followDisk(d *findings.Disk) {
 	d.Needed = m.diskNeeded(maxMemory)
 }
 
-// The manual's rule for the disk of a log is diskFactor times the data, and diskBase.
+// The manual recommends a disk of diskFactor times the data size, plus diskBase, for a node with a write-ahead log.
 const (
 	diskFactor = 3
 	diskBase   = 128 << 20
 )
 
-// limitRaw derives the most raw data from the space of the log. Snapshots have the raw size, and on a disk that they
-// have outgrown, all writes would fail. So at this limit the node acts as it does at maxmemory.
+// limitRaw derives the maximum raw data size from the disk space available to the log. Snapshots are stored at their
+// raw size, and all writes would fail if they outgrew the disk, so the node treats this limit like maxmemory.
 func (m *memory) limitRaw(space, maxMemory int64) {
 	c := &m.compression
 	if space == 0 || maxMemory == 0 {
 		c.rawLimit.Store(0)
 		return
 	}
-	// Another program may fill the disk for a moment, for which no key that fitted before is evicted.
+	// Another program may fill the disk briefly. That must not evict keys that fit before.
 	fitted := min(c.rawLimit.Load(), m.raw())
 	c.rawLimit.Store(max(maxMemory, (space-diskBase)/diskFactor, fitted))
 }
@@ -52,7 +53,8 @@ func (m *memory) limitRaw(space, maxMemory int64) {
 // raw returns the memory that the keys would take without compression.
 func (m *memory) raw() int64 { return m.ofOwners() + m.compression.saved.Load() }
 
-// limitRoom lowers the room below maxmemory to that below the raw limit, counted in compressed bytes.
+// limitRoom caps room, the headroom below maxmemory, at the headroom below the raw limit, converted to compressed
+// bytes.
 func (c *compression) limitRoom(used, room int64) int64 {
 	saved := c.saved.Load()
 	if saved <= 0 || c.rawLimit.Load() == 0 {
@@ -62,8 +64,8 @@ func (c *compression) limitRoom(used, room int64) int64 {
 	return min(room, int64((float64(c.rawLimit.Load())-raw)*float64(used)/raw))
 }
 
-// diskNeeded returns the space that the log needs when maxmemory is full of values like the present ones, or 0 if that
-// cannot be told yet.
+// diskNeeded estimates the disk space that the log will need once maxmemory is filled with values like the current
+// ones. It returns 0 if it is too early to tell.
 func (m *memory) diskNeeded(maxMemory int64) int64 {
 	used := m.ofOwners()
 	if m.compression.saved.Load() <= max(used/8, maxMemory/32) || maxMemory == 0 {
@@ -72,7 +74,7 @@ func (m *memory) diskNeeded(maxMemory int64) int64 {
 	return int64(float64(m.raw())/float64(used)*float64(maxMemory))*diskFactor + diskBase
 }
 
-// Capacity returns the most that the snapshots of all keys can take, or 0 if nothing limits them.
+// Capacity returns an upper bound on the total size of the snapshots of all keys, or 0 if there is none.
 func (n *Node) Capacity() int64 {
 	c := &n.memory.compression
 	if !n.compressesSnapshots() && (n.Config().Compression || c.saved.Load() > 0) {

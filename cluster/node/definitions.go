@@ -16,14 +16,14 @@ type definitionSet interface {
 	*script.Libraries | *indexset.Set
 }
 
-// definitionStore keeps one kind of definitions of a standalone server: its libraries of functions or its search
-// indexes. They are not keys, so the log does not have them, and a crash would lose them. So with a log they are in a
-// file that belongs to the log, and each change is on disk before it takes effect. Without a log they are only in the
-// RDB file.
+// definitionStore persists one kind of definitions on a standalone server: function libraries or search indexes. These
+// are not keys, so they are not in the write-ahead log, and a crash would lose them. A server with a log therefore
+// keeps them in a file next to it, and writes each change to disk before it takes effect. Without a log, they are only
+// stored in the RDB file.
 type definitionStore[T definitionSet] struct {
-	what     string // for errors
+	what     string // for error messages
 	file     string
-	maxBytes int64 // a longer file is damaged
+	maxBytes int64 // a larger file is treated as damaged
 
 	get    func(*Node) T
 	set    func(*Node, T)
@@ -31,7 +31,7 @@ type definitionStore[T definitionSet] struct {
 	decode func(*Node, []byte) (T, error)
 }
 
-// libraryStore writes the payload of FUNCTION DUMP.
+// libraryStore stores function libraries in the FUNCTION DUMP format.
 var libraryStore = definitionStore[*script.Libraries]{
 	what: "the libraries", file: datadir.Functions, maxBytes: 2 * script.MaxLibraryBytes,
 	get:    (*Node).Libraries,
@@ -46,7 +46,7 @@ var libraryStore = definitionStore[*script.Libraries]{
 	},
 }
 
-// indexStore writes an RDB file without keys.
+// indexStore stores index definitions as an RDB file without keys.
 var indexStore = definitionStore[*indexset.Set]{
 	what: "the definitions of the indexes", file: datadir.Indexes, maxBytes: 2 * indexset.MaxBytes,
 	get:    func(n *Node) *indexset.Set { return n.indexes.set.Load() },
@@ -55,7 +55,7 @@ var indexStore = definitionStore[*indexset.Set]{
 	decode: func(_ *Node, file []byte) (*indexset.Set, error) { return indexset.ParseFile(file) },
 }
 
-// change is apply for the node actor, which must not wait for the disk. It calls done with the result.
+// change is an asynchronous apply for the node actor, which must not block on the disk. It calls done with the result.
 func (s *definitionStore[T]) change(n *Node, change func(T) (T, error), done func(error)) {
 	if !n.journaled() {
 		done(s.apply(n, change))
@@ -64,7 +64,7 @@ func (s *definitionStore[T]) change(n *Node, change func(T) (T, error), done fun
 	n.withFiles(func() { done(s.apply(n, change)) }, done)
 }
 
-// apply replaces the definitions by the result of change. With a log they are on disk before they take effect.
+// apply replaces the definitions with the result of change. If there is a log, it writes them to disk first.
 func (s *definitionStore[T]) apply(n *Node, change func(T) (T, error)) error {
 	next, err := change(s.get(n))
 	if err != nil {
@@ -103,8 +103,8 @@ func (s *definitionStore[T]) read(n *Node) error {
 	return nil
 }
 
-// openDefinitions reads the definitions of the log. A new log takes them from the RDB file, like its keys, so it
-// deletes those that an earlier log has left behind.
+// openDefinitions loads the definitions that belong to the log. A new log gets its definitions from the RDB file, like
+// its keys, so in that case it deletes any files left behind by an earlier log.
 func (n *Node) openDefinitions() error {
 	if !n.ports.Journal.Complete() {
 		return n.removeDefinitions()
