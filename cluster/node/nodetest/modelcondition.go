@@ -53,8 +53,8 @@ func (c *call) msetex() {
 	c.out.Int(1)
 }
 
-// increx runs INCREX key BYINT number LBOUND number UBOUND number [SATURATE] [EX|PX|EXAT|PXAT number [ENX]|PERSIST], with small
-// numbers.
+// increx runs INCREX key BYINT number LBOUND number UBOUND number [SATURATE]
+// [EX|PX|EXAT|PXAT number [ENX]|PERSIST]. It only supports small numbers.
 func (c *call) increx() {
 	number := func(i int) int64 {
 		n, _ := strconv.ParseInt(c.args[i], 10, 64)
