@@ -10,8 +10,8 @@ import (
 
 // Lender is implemented by Links that can send large entries without copying them.
 type Lender interface {
-	// QueueParts is like Queue, but takes the body in parts. The caller may reuse the parts after the call if they
-	// total at most 4 MiB. Otherwise it must never modify them.
+	// QueueParts is like Queue, but takes the body in parts. After the call, the caller may reuse any part of up to
+	// 4 MiB, but must never modify a larger one.
 	QueueParts(to raft.NodeID, kind Kind, parts [][]byte)
 }
 
