@@ -10,17 +10,17 @@ import (
 	"duva/resp"
 )
 
-// mostInOneRun is the number of elements up to which a container may lie outside a tree.
+// maxInOneRun is the most elements that a container can have without being stored as a tree.
 const mostInOneRun = 512
 
-// hashedElement is an element with its position in a scan.
+// hashedElement is an element together with its position in scan order.
 type hashedElement struct {
 	position    uint32
 	name, value []byte
 }
 
-// widenCompact makes the scan of a tree return all elements if OBJECT ENCODING shows a compact encoding, as Redis does.
-// The scripts of a log must not depend on that name, so scanSmall decides for them.
+// widenCompact makes a scan of a tree return all elements at once if OBJECT ENCODING reports a compact encoding, as
+// Redis does. Logged scripts must not depend on the reported encoding, so scanSmall handles those.
 func (s *Space) widenCompact(c *Call, v *types.Container, e *elementScan) {
 	if c.Below(loggedScanLevel) || c.scansAlike() || !v.Large() {
 		return
@@ -30,13 +30,13 @@ func (s *Space) widenCompact(c *Call, v *types.Container, e *elementScan) {
 	}
 }
 
-// formerTTLLevel is the first level on which a logged script scans a hash whose field TTLs are gone as a plain one,
-// which it is on a replica that has loaded it from a snapshot.
+// formerTTLLevel is the first feature level at which a logged script scans a hash with no field TTLs left as a plain
+// hash. Such a hash is plain on a replica that loaded it from a snapshot.
 const formerTTLLevel = 6
 
-// scanSmall answers the scan of a container with few elements, and reports whether it has. Redis returns all elements
-// at once only in a compact encoding, but Duva keeps larger containers outside a tree too, and replicas may differ in
-// that. So the encoding decides, and the cursors are those of a tree.
+// scanSmall handles a scan of a container with few elements, and reports whether it replied. Redis returns all elements
+// at once only for compact encodings, but Duva also keeps larger containers outside a tree, and replicas may differ on
+// that. So the decision is based on the encoding, and the cursors are the same as for a tree.
 func (s *Space) scanSmall(c *Call, v *types.Container, e *elementScan) bool {
 	if c.Below(loggedScanLevel) || v.Len() > mostInOneRun || v.Large() && !c.scansAlike() {
 		return false
@@ -76,13 +76,13 @@ func (s *Space) scanSmall(c *Call, v *types.Container, e *elementScan) bool {
 	return true
 }
 
-// hashedElements returns the elements of the item's container in their usual order.
+// hashedElements returns the container's elements in their normal iteration order.
 func (it item) hashedElements() []hashedElement {
 	v := it.container()
 	all := make([]hashedElement, 0, v.Len())
 	var copies keeper
 	lasting := func(text []byte) []byte {
-		if _, integer := ParseInt(text); integer { // its digits are valid only during the visit
+		if _, integer := ParseInt(text); integer { // an integer's digits are only valid during the callback
 			return copies.keep(text)
 		}
 		return text
@@ -98,7 +98,7 @@ func (it item) hashedElements() []hashedElement {
 	return all
 }
 
-// pageOf returns count elements from a cursor on, and those that share the position of the last one.
+// pageOf returns count elements starting at cursor, plus any that share the last one's position.
 func pageOf(all []hashedElement, cursor uint64, count int) (page []hashedElement, next uint64) {
 	page = slices.DeleteFunc(all, func(e hashedElement) bool { return uint64(e.position)+1 < cursor })
 	slices.SortFunc(page, func(a, b hashedElement) int {

@@ -11,52 +11,53 @@ import (
 	"duva/resp"
 )
 
-// Work is an estimate of the time that a command takes, in nanoseconds of a typical processor. Scripts have a budget of it.
+// Work estimates the time that a command takes, in nanoseconds on a typical CPU. Scripts have a Work budget.
 //
-// All replicas must end a script at the same command. So Work follows only from the arguments and from the content of keys, and never from
-// their layout in memory, which differs after a snapshot. It is a part of the effect of log entries: another estimate needs a new level.
+// All replicas must abort a script at the same command. Work therefore depends only on the arguments and the content of
+// keys, and never on their layout in memory, which differs after loading a snapshot. The effect of log entries depends
+// on it, so changing an estimate requires a new feature level.
 //
-// Work leaves out what a script counts by itself: the length of the arguments and of the reply. It also leaves out the removal of elements,
-// because a script can remove only those that exist or that it has added.
+// Work excludes the lengths of the arguments and the reply, which the script counts itself. It also excludes removing
+// elements, because a script can only remove elements that already exist or that it added.
 type Work = int
 
-// Amounts of work.
+// The cost of basic operations.
 const (
-	bytesPerWork = 4   // to copy or compare
-	bitsPerWork  = 128 // to count or search
+	bytesPerWork = 4   // bytes copied or compared per unit of work
+	bitsPerWork  = 128 // bits counted or searched per unit of work
 
-	compareWork   = 3 // for an element of a list that is searched
+	compareWork   = 3 // per element when searching a list
 	copyWork      = module.CopyWork
-	matchWork     = 40 // for each unit of Pattern.work
+	matchWork     = 40 // per unit of Pattern.work
 	combineWork   = module.CombineWork
 	scoreWork     = module.ScoreWork
-	placeWork     = 100 // for a member whose distance is computed
-	sortWork      = 15  // for an element, and each doubling of their number
+	placeWork     = 100 // per member whose distance is computed
+	sortWork      = 15  // per element, times log2 of the number of elements
 	keyWork       = module.KeyWork
-	cellWork      = 3      // for a cell in the table of LCS
-	floatWork     = 1500   // for arithmetic with the precision of long double
-	exponentWork  = 30_000 // for the conversion of a number whose exponent may have four digits
+	cellWork      = 3      // per cell of the LCS table
+	floatWork     = 1500   // arithmetic with long double precision
+	exponentWork  = 30_000 // converting a number whose exponent may have four digits
 	nodeWork      = module.NodeWork
 	registersWork = 40_000
 	databasesWork = 2_000
 	selfTestWork  = 1_000_000_000
 )
 
-// realWorkLevel is the first level on which a command that may end early, or may skip a part of its keys, counts only
-// the work that it does.
+// realWorkLevel is the first feature level at which a command that can end early, or skip part of its keys, is charged
+// only for the work that it actually does.
 const realWorkLevel = 12
 
-// Cost estimates the work of a command. The zero value is right for a command that looks at no more than its arguments and its reply,
-// or that counts the rest while it runs: see Space.examined.
+// Cost estimates a command's work. The zero value is correct for a command that looks only at its arguments and its
+// reply, or that counts any other work as it runs (see Space.examined).
 type Cost struct {
-	before func(m meter) // looks at the keys that the command is about to read
-	after  func(m meter) // looks at the key that it has written
+	before func(m meter) // charges for the keys that the command is about to read
+	after  func(m meter) // charges for the key that the command wrote
 }
 
-// CostOf returns the cost of a command.
+// CostOf returns a command's cost.
 func CostOf(cmd *Command) Cost { return cmd.facts().cost }
 
-// The costs in the rows of commands.
+// The costs that command definitions refer to.
 var (
 	unionCost       = Cost{before: func(m meter) { m.all(combineWork) }}
 	scoredUnionCost = Cost{before: func(m meter) { m.all(scoreWork) }}
@@ -84,22 +85,23 @@ var (
 	argumentsCost   = Cost{before: func(m meter) { m.spend(keyWork * len(m.call.Args)) }}
 )
 
-// fixed returns the cost of a command that takes the same time for each of its keys.
+// fixed returns a Cost that charges the same work for each key.
 func fixed(work Work) Cost {
 	return Cost{before: func(m meter) { m.spend(work * max(1, len(m.call.Keys))) }}
 }
 
-// examined counts work of a call that depends on how far it has to search.
+// examined charges a running call for work that depends on how far it has to search.
 func (s *Space) examined(c *Call, work Work) { s.storeOf(c).work += work }
 
-// performed is examined for work that a Cost counts in advance below realWorkLevel.
+// performed is like examined, but does nothing below realWorkLevel, where the command's Cost charges for the work in
+// advance.
 func (s *Space) performed(c *Call, work Work) {
 	if !c.Below(realWorkLevel) {
 		s.examined(c, work)
 	}
 }
 
-// meter passes the work of a call to spend, which may panic to end the script.
+// meter passes a call's work to spend, which may panic to abort the script.
 type meter struct {
 	space *Space
 	call  *Call
@@ -114,7 +116,7 @@ func (m meter) sources() []Key {
 	return m.call.Keys
 }
 
-// all counts a command that reads all elements of its sources.
+// all charges for reading every element of every source.
 func (m meter) all(each Work) {
 	sources := m.sources()
 	for i := range sources {
@@ -134,7 +136,7 @@ func (m meter) smallest() *Key {
 	return &sources[least]
 }
 
-// elements returns the number of elements in a list, a hash, a set or a sorted set, and otherwise 0.
+// elements returns the number of elements in a list, hash, set or sorted set, and 0 for anything else.
 func (m meter) elements(k *Key) int {
 	it, ok := m.space.find(m.call, k)
 	if !ok || !it.hasElements() || it.kind() == KindStream {
@@ -144,8 +146,8 @@ func (m meter) elements(k *Key) int {
 	return v.Len()
 }
 
-// probes counts a command that looks for the elements of one key in all of its sources. From realWorkLevel on, the
-// command counts its probes while it runs, because LIMIT or the first sources may spare it most of them.
+// probes charges for looking up k's elements in every source. From realWorkLevel on, the command counts its lookups as
+// it runs, because LIMIT or the first few sources may eliminate most of them.
 func (m meter) probes(k *Key, each Work) {
 	it, ok := m.space.find(m.call, k)
 	if !ok {
@@ -156,9 +158,10 @@ func (m meter) probes(k *Key, each Work) {
 		m.spend(it.extent().work(each) * sources)
 		return
 	}
-	// A small key counts less, because the sum must stay within the earlier price after a script's discount.
+	// Charge less for a small key, so that after a script's discount the total does not exceed the cost at earlier
+	// levels.
 	m.spend(min(m.elements(k)/2*each, openingWork) * sources)
-	if sources > 2 { // nothing interrupts the command, so it must not begin if its many keys may take very long
+	if sources > 2 { // the command can't be interrupted, so don't start it if it could take very long
 		x, _ := it.estimate(workSamples)
 		if most := x.work(each) * (sources - 2); most > endlessWork {
 			m.spend(most)
@@ -167,24 +170,24 @@ func (m meter) probes(k *Key, each Work) {
 }
 
 const (
-	openingWork = 1_000 // to open a source
-	workSamples = 64    // elements from which the bytes of a key are estimated
-	endlessWork = 10e9  // twice as much as any script may spend
+	openingWork = 1_000 // opening one source
+	workSamples = 64    // elements sampled to estimate a key's size
+	endlessWork = 10e9  // twice the most that any script may spend
 )
 
-// copy counts COPY, unless it will refuse to replace its destination.
+// copy charges for COPY, unless the command will refuse to overwrite its destination.
 func (m meter) copy() {
 	if len(m.call.Args) > 3 || !m.findsDestination() {
 		m.weigh(&m.call.Keys[0], copyWork)
 	}
 }
 
-// findsDestination reports whether the second key exists. It is false below realWorkLevel.
+// findsDestination reports whether the call's second key exists. It always returns false below realWorkLevel.
 func (m meter) findsDestination() bool {
 	return !m.call.Below(realWorkLevel) && m.space.Exists(m.call.DB, &m.call.Keys[1], m.call.Now)
 }
 
-// bitSources counts the sources of BITOP, which it reads as fast as BITCOUNT does.
+// bitSources charges for BITOP's sources, which it reads as fast as BITCOUNT does.
 func (m meter) bitSources() {
 	if m.call.Below(realWorkLevel) {
 		m.all(0)
@@ -196,7 +199,7 @@ func (m meter) bitSources() {
 	}
 }
 
-// bitResult counts the string that BITOP has built.
+// bitResult charges for the string that BITOP built.
 func (m meter) bitResult() {
 	if m.call.Below(realWorkLevel) {
 		m.created()
@@ -205,21 +208,21 @@ func (m meter) bitResult() {
 	m.weigh(&m.call.Keys[0], 0)
 }
 
-// sketches counts PFCOUNT and PFMERGE below realWorkLevel. Later they count their work while they run.
+// sketches charges for PFCOUNT and PFMERGE below realWorkLevel. At later levels, they count their work as they run.
 func (m meter) sketches() {
 	if m.call.Below(realWorkLevel) {
 		registersCost.before(m)
 	}
 }
 
-// The work on HyperLogLogs.
+// The cost of HyperLogLog operations.
 const (
-	tallyWork = 4_000  // to estimate the elements from all registers
-	packWork  = 20_000 // to store all registers
-	raiseWork = 60     // for each byte of a sparse result, whose registers are set one by one
+	tallyWork = 4_000  // estimating the cardinality from all registers
+	packWork  = 20_000 // storing all registers
+	raiseWork = 60     // per byte of a sparse result, whose registers are set one at a time
 )
 
-// sketchWork returns the work to read the registers of a HyperLogLog.
+// sketchWork returns the cost of reading a HyperLogLog's registers.
 func sketchWork(b []byte) Work {
 	if hyperloglog.Dense(b) {
 		return 2_000
@@ -227,10 +230,11 @@ func sketchWork(b []byte) Work {
 	return min(300+12*len(b), registersWork/2)
 }
 
-// comparedBytes returns the bytes of each element that count when a call searches its list for a text. An element of
-// another length is not compared at all.
+// comparedBytes returns how many bytes per element to charge when a call searches its list for text. Elements of a
+// different length are not compared at all.
 func (s *Space) comparedBytes(c *Call, text []byte, compared int) int {
-	if c.Marks&Scripted == 0 || c.Below(realWorkLevel) || len(text)*compared < 1<<20 { // a sample would not pay
+	// Below 1 MiB, sampling isn't worth it.
+	if c.Marks&Scripted == 0 || c.Below(realWorkLevel) || len(text)*compared < 1<<20 {
 		return len(text)
 	}
 	it, _ := s.find(c, &c.Keys[0])
@@ -238,30 +242,31 @@ func (s *Space) comparedBytes(c *Call, text []byte, compared int) int {
 	return min(len(text), x.bytes/x.elements)
 }
 
-// weigh counts the elements and the bytes of a key.
+// weigh charges for a key's elements and bytes.
 func (m meter) weigh(k *Key, each Work) {
 	if it, ok := m.space.find(m.call, k); ok {
 		m.spend(it.extent().work(each))
 	}
 }
 
-// created counts the value of the first key, which the command has built.
+// created charges for the value that the command built in its first key.
 func (m meter) created() { m.weigh(&m.call.Keys[0], scoreWork) }
 
-// stored counts the value that the option STORE has built.
+// stored charges for the value built by the STORE option.
 func (m meter) stored() {
 	if len(m.call.Keys) > 1 {
 		m.weigh(&m.call.Keys[1], keyWork)
 	}
 }
 
-// annexLevel is the first level on which RENAME in a script reads only a sample, and counts at most renameWork.
+// annexLevel is the first feature level at which RENAME in a script only samples the value, and costs at most
+// renameWork.
 const annexLevel = 6
 
-const renameWork = 2_000_000 // to copy a container that is just too small for an annex
+const renameWork = 2_000_000 // copying a container that is just too small for an annex
 
-// rename counts a copy unless both names have the same slot, because they may have different owners on some node.
-// It ignores spread-keys, in which replicas may differ before the first split.
+// rename charges for a copy unless both keys are in the same slot, because otherwise they may have different owners on
+// some node. It ignores spread-keys, which may differ between replicas before the first split.
 func (m meter) rename() {
 	keys := m.call.Keys
 	switch it, ok := m.space.find(m.call, &keys[0]); {
@@ -269,7 +274,7 @@ func (m meter) rename() {
 	case m.call.Below(annexLevel):
 		m.weigh(&keys[0], copyWork)
 	case m.call.Cmd.Name == "renamenx" && m.findsDestination():
-	case it.kind() == KindString && !m.call.Below(realWorkLevel): // a longer string is handed over without a copy
+	case it.kind() == KindString && !m.call.Below(realWorkLevel): // longer strings are moved without copying
 		m.spend(min(it.length(), resp.BlobBytes) / bytesPerWork)
 	default:
 		x, _ := it.estimate(workSamples)
@@ -277,7 +282,7 @@ func (m meter) rename() {
 	}
 }
 
-// sort counts the elements that SORT reads and compares, and the lookups of BY and GET.
+// sort charges for the elements that SORT reads and compares, and for the BY and GET lookups.
 func (m meter) sort() {
 	if m.call.Below(realWorkLevel) {
 		m.sortAtWorst()
@@ -295,7 +300,7 @@ func (m meter) sort() {
 		m.spend(returned * lookup(pattern))
 	}
 	it, _ := m.space.find(m.call, k)
-	if r.unsorted && it.kind() != KindSet { // a script gets a set sorted anyway
+	if r.unsorted && it.kind() != KindSet { // in a script, a set is sorted anyway
 		m.spend(skipped/skipsPerWork + returned*combineWork)
 		return
 	}
@@ -304,16 +309,16 @@ func (m meter) sort() {
 		each += lookup(r.by)
 	}
 	x := it.extent()
-	if r.alpha && r.by == nil { // texts with a common beginning are compared in full, so their bytes have no margin
+	if r.alpha && r.by == nil { // strings with a common prefix are compared in full, so add a margin
 		x.bytes *= 3
 	}
 	m.spend(x.work(each))
 }
 
-// skipsPerWork is the number of elements before the offset of an unsorted SORT that count as one unit of work.
+// skipsPerWork is how many elements an unsorted SORT skips per unit of work to reach its offset.
 const skipsPerWork = 8
 
-// sortAtWorst counts the comparisons of SORT, and a lookup of each element for each option.
+// sortAtWorst charges for SORT's comparisons, plus one lookup per element and option.
 func (m meter) sortAtWorst() {
 	k, options := &m.call.Keys[0], m.call.Args[2:]
 	each := sortWork*bits.Len(uint(m.elements(k))) + keyWork*(len(options)/2)
@@ -323,14 +328,14 @@ func (m meter) sortAtWorst() {
 	m.weigh(k, each)
 }
 
-// lcs counts the table of LCS, unless the command refuses its size.
+// lcs charges for the LCS table, unless the command will reject it as too large.
 func (m meter) lcs() {
 	if cells := m.length(&m.call.Keys[0]) * m.length(&m.call.Keys[1]); cells <= maxStringBytes/4 {
 		m.spend(cells * cellWork)
 	}
 }
 
-// float counts the addition of the last argument.
+// float charges for adding the last argument as a floating-point number.
 func (m meter) float() {
 	number := m.call.Args[len(m.call.Args)-1]
 	m.spend(floatWork + sortWork*len(number))
@@ -339,10 +344,11 @@ func (m meter) float() {
 	}
 }
 
-// digits counts the conversion of the number in the reply.
+// digits charges for formatting the number in the reply.
 func (m meter) digits() { m.spend(sortWork * m.call.Reply.Len()) }
 
-// addEntry counts a command that adds an entry to a stream. Its options may remove some, which searches a node.
+// addEntry charges for adding a stream entry. The command's options may also trim entries, which requires searching a
+// node.
 func (m meter) addEntry() {
 	if args := m.call.Args; Is(args[2], "maxlen") || Is(args[2], "minid") || Is(args[2], "nomkstream") {
 		m.spend(nodeWork)
@@ -350,10 +356,11 @@ func (m meter) addEntry() {
 	m.spend(scoreWork)
 }
 
-// countedNodes is the greatest number of nodes that XINFO STREAM visits.
+// countedNodes is the maximum number of nodes that XINFO STREAM visits.
 const countedNodes = 10_000
 
-// nodes counts the visit of the nodes of a stream. A snapshot keeps the nodes, because they determine how XTRIM with ~ works.
+// nodes charges for visiting a stream's nodes. The count is the same on all replicas: snapshots preserve the nodes,
+// because they determine how XTRIM with ~ behaves.
 func (m meter) nodes() {
 	if it, ok := m.space.find(m.call, &m.call.Keys[0]); ok && it.kind() == KindStream {
 		v := it.container()
@@ -362,7 +369,7 @@ func (m meter) nodes() {
 	}
 }
 
-// length returns the length of a string, and otherwise 0.
+// length returns the length of a string, and 0 for anything else.
 func (m meter) length(k *Key) int {
 	if it, ok := m.space.find(m.call, k); ok && it.kind() == KindString {
 		return it.length()
@@ -370,7 +377,7 @@ func (m meter) length(k *Key) int {
 	return 0
 }
 
-// extent is the size of a value as clients can see it.
+// extent is a value's logical size, as clients see it.
 type extent struct{ elements, bytes int }
 
 // add counts one more element.
@@ -379,13 +386,13 @@ func (x *extent) add(element []byte) {
 	x.bytes += len(element)
 }
 
-// work returns the work of a command that reads all bytes, and needs some work for each element. A command that needs more
-// for an element also hashes or compares its bytes.
+// work returns the cost of reading all bytes and spending each on every element. A command with a higher cost per
+// element also hashes or compares the bytes, so it pays more for those too.
 func (x extent) work(each Work) Work {
 	return x.elements*each + x.bytes/bytesPerWork*(1+each/combineWork)
 }
 
-// extent reads all elements of a container.
+// extent measures a value exactly, reading all elements of a container if necessary.
 func (it item) extent() (x extent) {
 	if !it.hasElements() {
 		return extent{bytes: it.length()}

@@ -5,10 +5,10 @@ import (
 	"duva/persist/rdb"
 )
 
-// This file has the ways in which scripts use a Space.
+// This file has the Space methods that scripts use.
 
-// DoScripted is Do for a call that a script makes. It passes the work of the call to spend, as far as possible before the call runs. spend
-// may panic to end the script: the call has then run completely or not at all.
+// DoScripted is like Do, for a call made by a script. It passes the call's work to spend, before the call runs where
+// possible. spend may panic to abort the script, in which case the call has run either completely or not at all.
 func (s *Space) DoScripted(c *Call, cost Cost, spend func(Work)) {
 	m, st, work := meter{s, c, spend}, s.storeOf(c), 0
 	if cost.before != nil {
@@ -38,11 +38,11 @@ func (s *Space) DoScripted(c *Call, cost Cost, spend func(Work)) {
 		cost.after(m)
 	}
 	if c.Cmd.Long && c.Cmd.Flags&Write != 0 {
-		s.store(&c.Keys[0]).freeContainers(32) // no sweep runs during a script
+		s.store(&c.Keys[0]).freeContainers(32) // the periodic sweep doesn't run during a script
 	}
 }
 
-// freeContainers frees the memory of deleted containers, as much as some slices of Free do.
+// freeContainers frees the memory of deleted containers, doing as much work as the given number of Free slices.
 func (st *store) freeContainers(slices int) {
 	for range slices {
 		freed := st.containers.Store.Free(freeBlocks)
@@ -53,33 +53,34 @@ func (st *store) freeContainers(slices int) {
 	}
 }
 
-// Remember notifies the Watcher that a client may keep a copy of a key.
+// Remember tells the Watcher that a client may cache a copy of a key.
 func (s *Space) Remember(client int64, k Key) {
 	if w := s.store(&k).watcher; w != nil {
 		w.Read(client, k.Bytes)
 	}
 }
 
-// Leads reports whether this node leads the shard of a key, which the view has.
+// Leads reports whether this node leads a key's shard. The shard must be in the view.
 func (s *Space) Leads(k *Key) bool { return !s.first(k).home(0, k).whole.follows }
 
-// Portrait describes a value by its content alone, so it is equal on all replicas.
+// Portrait describes a value based only on its content, so it is the same on all replicas.
 type Portrait struct {
 	Bytes    int    // an estimate for MEMORY USAGE
-	Encoding string // for OBJECT ENCODING, with the default settings
-	Work     Work   // that it took to read the value
+	Encoding string // for OBJECT ENCODING, assuming the default settings
+	Work     Work   // the cost of reading the value
 }
 
-// Estimates for Portrait.Bytes, beside the bytes of keys and values.
+// The overheads that Portrait.Bytes adds to the lengths of keys and values.
 const (
 	itemOverhead    = 32
 	elementOverhead = 8
 )
 
-// Portray describes the first key of a call, and reports whether it exists. It records no access.
+// Portray describes a call's first key, and reports whether it exists. It does not count as an access.
 func (s *Space) Portray(c *Call) (p Portrait, exists bool) { return s.PortraySample(c, 0) }
 
-// PortraySample is Portray, but estimates the size of a container from so many elements; 0: it reads all.
+// PortraySample is like Portray, but estimates a container's size from the given number of elements. If samples is 0,
+// it reads all of them.
 func (s *Space) PortraySample(c *Call, samples int) (p Portrait, exists bool) {
 	it, exists := s.find(c, &c.Keys[0])
 	if !exists {
@@ -91,10 +92,10 @@ func (s *Space) PortraySample(c *Call, samples int) (p Portrait, exists bool) {
 	return p, true
 }
 
-// sampleRuns is the number of evenly spaced places at which estimate reads elements.
+// sampleRuns is the number of evenly spaced positions at which estimate reads elements.
 const sampleRuns = 8
 
-// estimate is extent from a sample of the elements. read is the number of elements that it has read.
+// estimate approximates extent from a sample of the elements, and also returns how many elements it read.
 func (it item) estimate(samples int) (x extent, read int) {
 	if !it.hasElements() {
 		return it.extent(), 0
@@ -122,7 +123,7 @@ func (it item) estimate(samples int) (x extent, read int) {
 	return extent{elements: n, bytes: int(bytes * int64(n) / int64(read))}, read
 }
 
-// usualEncoding returns the encoding that a new key with the same value would have with the default settings.
+// usualEncoding returns the encoding that a new key with the same value would have under the default settings.
 func (it item) usualEncoding() string {
 	row := it.row()
 	if it.kind() == kindModule {
@@ -142,7 +143,7 @@ func (it item) usualEncoding() string {
 	if v := it.container(); row.grown != nil && row.large != "" {
 		n := row.len(&v)
 		row.each(&v, 0, n, func(e *rdb.Element) bool {
-			grown = row.grown(&defaultEncodings, rdb.TypeHash, n, e) // only for this type does the length of a field count
+			grown = row.grown(&defaultEncodings, rdb.TypeHash, n, e) // field lengths count only for TypeHash
 			return !grown
 		})
 	}

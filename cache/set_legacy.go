@@ -5,11 +5,11 @@ import (
 	"duva/cache/types"
 )
 
-// Scripts in log entries of level 3 see the memory of a set with keys, although it is bare after a snapshot has been
-// loaded: see types.Set.AddKeys.
+// Scripts in level 3 log entries must see the memory usage of a set with keys, even though loading a snapshot makes the
+// set bare. See types.Set.AddKeys.
 
-// addKeysForLegacy turns the bare sets of a write of level 3 into sets with keys. It stores them at once, because a
-// command that changes nothing would lose their blocks.
+// addKeysForLegacy converts the bare sets used by a level 3 write into sets with keys. It stores them immediately,
+// because their blocks would be lost if the command changed nothing.
 func (s *Space) addKeysForLegacy(c *Call) {
 	if !c.Below(legacyLevel + 1) {
 		return
@@ -24,7 +24,7 @@ func (s *Space) addKeysForLegacy(c *Call) {
 	}
 }
 
-// prepareSet prepares an open set for the members that a call adds, and returns it.
+// prepareSet prepares an open set for a call to add members, and returns it.
 func prepareSet(c *Call, v *types.Container) *types.Set {
 	m := v.AsSet()
 	if !c.Below(legacyLevel + 1) {
@@ -41,7 +41,7 @@ func (it item) isBareSet() bool {
 	return v.AsSet().Bare()
 }
 
-// formerSetMemory is formerMemory for a bare set. It measures a copy with keys.
+// formerSetMemory implements formerMemory for a bare set, by measuring a copy with keys.
 func (it item) formerSetMemory() int {
 	v := it.container()
 	v.AsSet().AddKeys()

@@ -1,11 +1,11 @@
 package cache
 
-// Parts are the commands with which a node runs a command for all keys on one shard of a cluster, whose number is the first argument.
-// Clients cannot issue them. ClearShard is such a command too.
+// Parts holds the internal commands that a node uses to run a keyspace-wide command on one shard of a cluster. The
+// first argument is the shard number. Clients cannot issue them. ClearShard is one of them.
 //
 //	shardsize shard                        DBSIZE
 //	shardrandomkey shard                   RANDOMKEY
-//	shardscan shard cursor [options]       SCAN; the cursor is one for the whole cluster: see ShardOfCursor
+//	shardscan shard cursor [options]       SCAN; the cursor is cluster-wide: see ShardOfCursor
 //	slotscan shard slot cursor [options]   the same for the keys of one slot
 //	shardstamp shard, shardsame shard ...  see shard_stamp.go
 var Parts = []*Command{
@@ -20,7 +20,8 @@ var Parts = []*Command{
 
 const errAbsent = "TRYAGAIN the shard is splitting: repeat the command"
 
-// inNamed runs a command in a view of the shard that a call of Parts names. The caller has checked the number.
+// inNamed wraps run so that it runs in a view of the shard in the call's first argument. The caller must have validated
+// the number.
 func inNamed(run func(*Space, *Call)) func(*Space, *Call) {
 	return func(s *Space, c *Call) {
 		number, _ := ParseInt(c.Args[1])
@@ -34,13 +35,14 @@ func inNamed(run func(*Space, *Call)) func(*Space, *Call) {
 
 func runShardScan(s *Space, c *Call) { s.scanPart(c, c.Args[2:], func(*Walk) {}) }
 
-// runSlotScan visits as many keys as it may, whatever COUNT says, because most keys of the shard are in other slots.
+// runSlotScan ignores COUNT and visits as many keys as allowed, because most of the shard's keys are in other slots.
 func runSlotScan(s *Space, c *Call) {
 	slot, _ := ParseInt(c.Args[2])
 	s.scanPart(c, c.Args[3:], func(w *Walk) { w.slots, w.slot, w.left = true, int(slot), mostPartCount })
 }
 
-// scanPart runs a SCAN on the shard that a call of Parts names. args are the cursor and the options. adjust may narrow the walk.
+// scanPart runs a SCAN on the shard in the call's first argument. args holds the cursor and the options. adjust may
+// narrow the walk.
 func (s *Space) scanPart(c *Call, args [][]byte, adjust func(*Walk)) {
 	shard, _ := ParseInt(c.Args[1])
 	scan := *c
@@ -63,5 +65,5 @@ func (s *Space) scanPart(c *Call, args [][]byte, adjust func(*Walk)) {
 	w.Finish()
 }
 
-// mostPartCount limits the COUNT of a shardscan, which runs in one turn: some 0.5 ms.
+// maxPartCount limits the COUNT of a shardscan, which runs in a single turn, to about 0.5 ms of work.
 const mostPartCount = 4000

@@ -5,19 +5,19 @@ import (
 	"strconv"
 )
 
-// A node that reads keys of several shards side by side asks afterwards whether they have changed:
+// A node that reads keys from several shards concurrently checks afterwards whether they changed:
 //
-//	shardstamp shard                                  three numbers, the stamp
+//	shardstamp shard                                  returns the stamp, which is three numbers
 //	... the reads ...
-//	shardsame shard history count time key [key ...]  how many of the first keys are surely the same as at the stamp
+//	shardsame shard history count time key [key ...]  returns how many leading keys are certainly unchanged since then
 //
-// The shard keeps nothing for a reader. It only has a history of its latest changes, from the first stamp on.
+// The shard keeps no per-reader state, only a history of its recent changes, which starts with the first stamp.
 
-// history has the latest changes of the keys of a store.
+// history records the most recent changes to a store's keys.
 type history struct {
-	id     uint64       // random, so that the stamp of another store or process fits no count
-	count  uint64       // of all changes
-	hashes [4096]uint64 // of their keys, by count. For a stamp before the oldest, all keys count as changed
+	id     uint64       // random, so that a stamp from another store or process never matches
+	count  uint64       // total number of changes
+	hashes [4096]uint64 // ring buffer of key hashes; for a stamp older than this, all keys count as changed
 }
 
 func (h *history) add(k *Key) {
@@ -25,7 +25,7 @@ func (h *history) add(k *Key) {
 	h.count++
 }
 
-// since returns the sorted hashes of the keys that have changed after a stamp. h may be nil.
+// since returns the sorted hashes of the keys that have changed since a stamp. h may be nil.
 func (h *history) since(id, count uint64) (hashes []uint64, known bool) {
 	if h == nil || id != h.id || h.count-count > uint64(len(h.hashes)) {
 		return nil, false
@@ -37,7 +37,7 @@ func (h *history) since(id, count uint64) (hashes []uint64, known bool) {
 	return hashes, true
 }
 
-// inPresent runs a command of Parts with the store of its shard, which must not have split.
+// inPresent wraps run so that it gets the store of the call's shard. The call fails if the shard has split.
 func inPresent(run func(*Space, *store, *Call)) func(*Space, *Call) {
 	return func(s *Space, c *Call) {
 		number, _ := ParseInt(c.Args[1])
@@ -77,7 +77,7 @@ func runShardSame(s *Space, st *store, c *Call) {
 	c.Reply.Int(int64(same))
 }
 
-// expiresBetween reports whether a key or one of its fields expires after one time, and up to another.
+// expiresBetween reports whether a key or one of its fields expires in the interval (from, to].
 func (s *Space) expiresBetween(db int, k *Key, from, to Millis) bool {
 	return s.Exists(db, k, from) != s.Exists(db, k, to) || s.NextFieldDeadline(db, k, from) <= to
 }

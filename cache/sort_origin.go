@@ -7,43 +7,43 @@ import (
 	"strings"
 )
 
-// The patterns of SORT name keys that are not among its arguments. A survey finds those that the cache lacks, and the
-// call waits while they are loaded. Surveys are repeated until none is lacking, because the keys for GET depend on the
-// values for BY, and other clients write meanwhile.
+// SORT's BY and GET patterns refer to keys that are not among its arguments. A survey finds the ones that are missing
+// from the cache, and the call waits while they are loaded from their origins. The survey is repeated until no key is
+// missing, because the keys for GET depend on the values for BY, and because other clients keep writing.
 
 // patternOrigins is an optional interface of Origins.
 type patternOrigins interface {
-	// Patterns returns those of all origins whose keys a SORT can read.
+	// Patterns returns the key patterns of all origins whose keys SORT can read.
 	Patterns() []string
-	// Writes returns a number that changes whenever a client's write of a key goes to its origin.
+	// Writes returns a number that changes whenever a client's write to k is sent to the key's origin.
 	Writes(k *Key) uint32
 }
 
 // sorter is an optional interface of Command.Handler.
 type sorter interface {
-	// SortPatterns returns the patterns by which a call of a script may SORT.
+	// SortPatterns returns the BY and GET patterns that a script call may pass to SORT.
 	SortPatterns(args [][]byte) []string
 }
 
-// sortLoads is the progress of the loads for a call or a transaction. It has no more keys than their SORTs read.
+// sortLoads tracks the loads for a call or transaction. It holds no more keys than its SORT commands read.
 type sortLoads struct {
-	lacking []Key // in the last survey, and not asked for yet
+	lacking []Key // missing in the last survey, and not requested yet
 	asked   []Key
 	fault   string
 
-	absent map[string]uint32 // with Writes. The cache may forget a miss before the last key is loaded
+	absent map[string]uint32 // keys that the origin doesn't have, with Writes; the cache may forget a miss too soon
 
-	sources map[*Key]uint64 // the keys of the calls that existed at the last look, with the evictions of their owners
+	sources map[*Key]uint64 // argument keys that existed at the last check, with their owners' eviction counts
 
-	surveys, loads, most int // most is the number of lacking keys in the largest survey
+	surveys, loads, most int // maxMissing is the most keys missing in one survey
 }
 
 const (
-	// sortWindow is the number of keys that a call asks for at a time, so that other clients' loads wait little.
+	// sortWindow is how many keys a call requests at a time, so that it doesn't hold up other clients' loads for long.
 	sortWindow = 64
 
-	// A call fails after so many surveys, or after it has loaded each key so often and sortSlack further ones. Then
-	// its keys do not fit into the cache together, or change faster than they are loaded.
+	// A call fails after maxSurveys surveys, or after sortReloads loads per key plus sortSlack more. At that point, its
+	// keys either don't fit in the cache together or change faster than they can be loaded.
 	mostSurveys = 100
 	sortReloads = 3
 	sortSlack   = 1000
@@ -52,10 +52,10 @@ const (
 const errSortLoads = "ORIGIN a key cannot be loaded: the keys for BY and GET of SORT change too fast, or do not fit " +
 	"into maxmemory together; sort fewer elements"
 
-// SortsRows reports whether a call may read keys of origins by the patterns of SORT.
+// SortsRows reports whether a call may read keys that have origins through SORT patterns.
 func (s *Space) SortsRows(c *Call) bool {
 	if c.Cmd.Handler == nil && c.Cmd.Scope == ScopeKeys {
-		return false // nearly always
+		return false // the common case
 	}
 	origins, ok := s.stores[0].origins.(patternOrigins)
 	if script, is := c.Cmd.Handler.(sorter); is {
@@ -67,8 +67,9 @@ func (s *Space) SortsRows(c *Call) bool {
 	return ok && c.sortPatterns() != nil && slices.ContainsFunc(origins.Patterns(), c.PatternsOverlap)
 }
 
-// LoadSorted asks the origins for such keys of a call, or of the transaction that begins with it. The keys of their
-// arguments are loaded. If the result is Unknown, the calls must run before any other write.
+// LoadSorted requests the keys that SORT patterns refer to from their origins, for the call first or the transaction
+// that starts with it. The keys in the calls' arguments must already be loaded. If the result is Unknown, the calls
+// must run before any other write.
 func (s *Space) LoadSorted(b *Batch, first *Call, now Millis) (next Absence, fault string) {
 	end := first.Next
 	if b.Whole {
@@ -101,7 +102,8 @@ func (s *Space) LoadSorted(b *Batch, first *Call, now Millis) (next Absence, fau
 	return Unknown, ""
 }
 
-// guardSources marks the keys of a call as used. The call fails if its loads may have evicted one all the same.
+// guardSources marks a call's keys as accessed, to protect them from eviction. The call fails if its loads may have
+// evicted one of them anyway.
 func (l *sortLoads) guardSources(s *Space, c *Call, now Millis) {
 	for i := range c.Keys {
 		k := &c.Keys[i]
@@ -117,7 +119,8 @@ func (l *sortLoads) guardSources(s *Space, c *Call, now Millis) {
 	}
 }
 
-// askNext notes the results of the last window and begins the next one. It reports whether the call has to wait.
+// askNext collects the results of the last window of requests and starts the next window. It reports whether the call
+// has to wait.
 func (l *sortLoads) askNext(s *Space, now Millis) (waits bool) {
 	for i := range l.asked {
 		waits = l.ask(s, &l.asked[i], now) || waits
@@ -132,7 +135,7 @@ func (l *sortLoads) askNext(s *Space, now Millis) (waits bool) {
 	return waits || l.asked != nil
 }
 
-// ask reports whether a key is being loaded.
+// ask requests k from its origin if it is missing, and reports whether a load is in progress.
 func (l *sortLoads) ask(s *Space, k *Key, now Millis) bool {
 	if l.fault != "" || !l.lacks(s, k, now) {
 		return false
@@ -154,7 +157,7 @@ func (l *sortLoads) lacks(s *Space, k *Key, now Millis) bool {
 	return !absent || writes != s.store(k).origins.(patternOrigins).Writes(k)
 }
 
-// survey finds the keys that the calls from first up to end lack.
+// survey finds the keys that are missing for the calls from first up to, but not including, end.
 func (s *Space) survey(first, end *Call, now Millis) {
 	l := first.sorts
 	note := func(k Key) {
@@ -180,7 +183,8 @@ func (s *Space) survey(first, end *Call, now Millis) {
 	}
 }
 
-// unloadedFault returns an error if patterns name a key for the elements that is not loaded, or "".
+// unloadedFault returns an error reply if the patterns, applied to elements, refer to a key that is not loaded.
+// Otherwise it returns "".
 func (s *Space) unloadedFault(c *Call, r *sortRequest, elements [][]byte, patterns ...[]byte) (fault string) {
 	lacks := r.lacks
 	if lacks == nil {
@@ -203,10 +207,10 @@ func (s *Space) unloadedFault(c *Call, r *sortRequest, elements [][]byte, patter
 	return fault
 }
 
-// PatternKeys calls lacks for each key that a SORT would read for BY at some time. If none is lacking, it does the same
-// for GET. It changes nothing. The bytes of a key are valid only during the call of lacks.
+// PatternKeys calls isMissing for each key that the SORT call c would read for BY at time now. If none is missing, it
+// does the same for GET. It changes nothing. A key's bytes are valid only during the callback.
 //
-// The calls from first up to c will run before the SORT. known is false if their effect on it cannot be foreseen.
+// The calls from first up to c will run before the SORT. known is false if their effect on it can't be predicted.
 func (s *Space) PatternKeys(first, c *Call, now Millis, lacks func(Key) bool) (known bool) {
 	calls := causesOf(first, c.Next, func(other *Call) bool { return other == c })
 	writes, trial := calls[:len(calls)-1], trialOf(c, now)
@@ -225,7 +229,7 @@ func (s *Space) PatternKeys(first, c *Call, now Millis, lacks func(Key) bool) (k
 	return true
 }
 
-// trySort is PatternKeys for a SORT that runs now.
+// trySort implements PatternKeys for a SORT with no calls before it.
 func (s *Space) trySort(trial *Call, lacks func(Key) bool) {
 	r, text := parseSort(trial.Cmd, trial.Args)
 	r.lacks = lacks
@@ -234,7 +238,7 @@ func (s *Space) trySort(trial *Call, lacks func(Key) bool) {
 	}
 }
 
-// sortPatterns returns the values of BY and GET if a call is a valid SORT, and else nil.
+// sortPatterns returns the BY and GET patterns if the call is a valid SORT, and nil otherwise.
 func (c *Call) sortPatterns() [][]byte {
 	if !c.Cmd.facts().hasPrivate(sorts) {
 		return nil
@@ -246,7 +250,7 @@ func (c *Call) sortPatterns() [][]byte {
 	return append(r.get, r.by)
 }
 
-// PatternsOverlap reports whether a call is a SORT whose BY or GET may name keys with the pattern of an origin.
+// PatternsOverlap reports whether the call is a SORT whose BY or GET may refer to keys that match an origin's pattern.
 func (c *Call) PatternsOverlap(origin string) bool {
 	return c.DB == 0 && slices.ContainsFunc(c.sortPatterns(), func(p []byte) bool { return overlap(p, origin) })
 }

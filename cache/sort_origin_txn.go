@@ -8,25 +8,27 @@ import (
 	"duva/resp"
 )
 
-// The keys that a SORT reads depend on the earlier writes of its transaction or script, which cannot stop for a load.
-// So these calls first run on copies of their keys. That shows which keys to load, but it is no proof: a script may act
-// on the time, for example. So the real SORT fails if it misses a key that the rehearsal did not.
+// The keys that a SORT reads depend on the earlier writes in its transaction or script, which can't pause for a load.
+// So those calls are first rehearsed (dry-run) on copies of their keys. That shows which keys to load, but is no
+// guarantee, because a script may depend on the time, for example. The real SORT therefore fails if it misses a key
+// that the rehearsal did not.
 
-// Rehearsal is what a run on copies has found out about a call. A log has it before the call, so that replicas agree.
+// Rehearsal is the result of a call's dry run on copies of its keys. It is logged ahead of the call, so that replicas
+// agree.
 type Rehearsal struct {
-	Seed    uint64          // the call keeps it, so that it draws the same random numbers again
-	Origins []string        // the patterns of the keys with origins, as for KEYS
-	Absent  map[string]bool // such keys that SORT may take for absent
+	Seed    uint64          // reused by the real call, so that it draws the same random numbers
+	Origins []string        // KEYS-style patterns for the keys that have origins
+	Absent  map[string]bool // keys with origins that SORT may treat as absent
 
-	copies *copies // nil: the rehearsal has ended
+	copies *copies // nil once the rehearsal has ended
 }
 
-// copies is the keyspace of a rehearsal. It takes each key from the real one when a call first names it.
+// copies is the keyspace for a rehearsal. It copies each key from the real keyspace when a call first refers to it.
 type copies struct {
 	*Draft
 	real    *Space
 	taken   map[copiedKey]bool
-	missing func(Key) // learns the keys of origins that SORT reads and the real keyspace lacks
+	missing func(Key) // called for each key with an origin that SORT reads and that is not cached
 }
 
 type copiedKey struct {
@@ -34,10 +36,10 @@ type copiedKey struct {
 	hash uint64
 }
 
-// Supply prepares a command of a script that has the Rehearsal.
+// Supply attaches the Rehearsal to one of a script's commands. During the rehearsal, it also copies the command's keys.
 func (r *Rehearsal) Supply(c *Call) {
 	c.Rehearsal = r
-	if r.copies == nil || c.Cmd.Handler != nil { // the commands of a script take their own keys
+	if r.copies == nil || c.Cmd.Handler != nil { // a script's commands copy their own keys
 		return
 	}
 	for i := range c.Keys {
@@ -54,7 +56,7 @@ func (p *copies) take(db int, k *Key, now Millis) {
 	}
 }
 
-// holder returns the keyspace in which a SORT looks for a key that a pattern names. These keys are not copied.
+// holder returns the keyspace in which SORT should look up a key from a pattern. Such keys are not copied.
 func (s *Space) holder(c *Call, k *Key) *Space {
 	r := c.Rehearsal
 	if r == nil || r.copies == nil || r.copies.taken[copiedKey{c.DB, k.Hash}] || !r.copies.real.Has(k) {
@@ -63,7 +65,7 @@ func (s *Space) holder(c *Call, k *Key) *Space {
 	return r.copies.real
 }
 
-// unforeseen reports whether a rehearsed SORT misses a key that its origin may have.
+// unforeseen reports whether a SORT missed a key that its origin may have, and that its rehearsal didn't find absent.
 func (s *Space) unforeseen(c *Call, k Key) bool {
 	r := c.Rehearsal
 	matches := func(pattern string) bool { return Match([]byte(pattern), k.Bytes, false) }
@@ -90,19 +92,19 @@ func (p *copies) rehearse(c *Call, now Millis, origins []string) *Rehearsal {
 	}
 	trial := trialOf(c, now)
 	r.Supply(trial)
-	*p.space.Attachment(trial) = *p.real.Attachment(c) // the engine for scripts
+	*p.space.Attachment(trial) = *p.real.Attachment(c) // share the script engine
 	p.space.Do(trial)
 	p.changed, r.copies = nil, nil
 	return r
 }
 
-// trialOf returns a copy of a call whose run nobody hears of.
+// trialOf returns a copy of a call that runs without being observed.
 func trialOf(c *Call, now Millis) *Call {
 	return &Call{Cmd: c.Cmd, Args: bytesOf(c.Args), Keys: c.Keys, DB: c.DB, Now: now, Seed: c.Seed, Bound: c.Bound,
 		Spare: c.Spare, Marks: c.Marks&Scripted | Unheard, Verdict: Accepted, Reply: new(resp.Reply), Tally: new(Tally)}
 }
 
-// causesOf returns the calls from first up to end that are wanted, and the writes on which these may depend.
+// causesOf returns the wanted calls from first up to end, along with the writes that they may depend on.
 func causesOf(first, end *Call, wanted func(*Call) bool) (causes []*Call) {
 	var all []*Call
 	for c := first; c != end; c = c.Next {
@@ -119,7 +121,7 @@ func causesOf(first, end *Call, wanted func(*Call) bool) (causes []*Call) {
 	return causes
 }
 
-// inputs are the keys that some calls may read, in any database.
+// inputs is the set of keys that some calls may read, in any database.
 type inputs struct {
 	keys     map[uint64]bool // by hash
 	prefixes [][]byte
@@ -149,12 +151,12 @@ func (in *inputs) changedBy(c *Call) bool {
 	})
 }
 
-// roams reports whether a call is a script that may use other keys than those of its arguments.
+// roams reports whether the call is a script that may use keys that are not among its arguments.
 func (c *Call) roams() bool {
 	return c.Cmd.Handler != nil && (c.Cmd.Undeclared || c.Cmd.Scope == ScopeAll)
 }
 
-// unpredictable reports whether the effect of a write may depend on more than its arguments and its inputs.
+// unpredictable reports whether a write's effect may depend on more than its arguments and input keys.
 func (c *Call) unpredictable() bool {
 	return len(c.Keys) == 0 || c.Cmd.Handler != nil || c.Cmd.Name == "spop"
 }

@@ -8,35 +8,37 @@ import (
 	"duva/cache/internal/search"
 )
 
-// A shard divides its tables before it splits. Its children exist from then on, but only as homes of keys: their dicts
-// and indexes count as those of the parent. The keys of the first child stay where they are. A walk in the order of the
-// hashes moves the places of all others, and records stay in their slabs. So the slot and the hash of a key say which
-// dict has it, and a lookup reads one table.
+// A shard divides its tables before it splits. Its children exist from then on, but only as homes for keys: their dicts
+// and indexes still count as the parent's. The first child's keys stay where they are. A walk in hash order moves the
+// places of all other keys, while the records stay in their slabs. A key's slot and hash therefore determine which dict
+// holds it, and a lookup reads only one table.
 
-// division is the state of a shard from the first Divide on.
+// division is a shard's state from the first call to Divide onward.
 type division struct {
 	children []*shard
 	bounds   [singleChildren - 1]int32 // the last slots of the first two children
-	passed   []uint64                  // by database: where the walk continues; scanEnd for all further databases
+	passed   []uint64                  // the walk's position in each database; scanEnd is implied past the end
 	split    bool
 }
 
-// The work of the walk, in the unit of search.SliceWork.
+// The cost of the walk, in the same unit as search.SliceWork.
 const (
-	sortedWork = 200  // for finding the child of a key, besides one for each of its bytes
-	movedWork  = 500  // for moving a place
-	orderWork  = 1000 // for moving an entry of dict.order
+	sortedWork = 200  // finding a key's child, plus one per byte of the key
+	movedWork  = 500  // moving a place
+	orderWork  = 1000 // moving a dict.order entry
 )
 
-// dividedTo is the most items in a page that the walk merges. With mergedTo, most pages would stay half empty.
+// dividedTo is the maximum number of items in a page that the walk merges. Using mergedTo would leave most pages half
+// empty.
 const dividedTo = splitAt - 4
 
-// child returns the index of the child that has a slot. A branch would be mispredicted for every other key.
+// child returns the index of the child that owns slot. It is branchless, because a branch would be mispredicted for
+// every other key.
 func (v *division) child(slot int) int {
 	return int(uint32(v.bounds[0]-int32(slot))>>31 + uint32(v.bounds[1]-int32(slot))>>31)
 }
 
-// home returns the shard whose dicts and indexes are those for a key. sh is the first shard of the key.
+// home returns the shard whose dicts and indexes hold a key. sh must be the key's initial shard.
 func (sh *shard) home(db int, k *Key) *shard {
 	if sh.division == nil {
 		return sh
@@ -62,15 +64,15 @@ func (sh *shard) descend(db int, k *Key) *shard {
 	return sh
 }
 
-// Divide does some 0.2 ms of the work that prepares a present shard for Split, and reports whether all of it is done.
-// From then on the shard stays divided, whatever happens to its keys. No command's effect depends on Divide.
+// Divide does about 0.2 ms of the work that prepares a present shard for Split, and reports whether all of it is done.
+// The shard then stays divided, whatever happens to its keys. Divide does not change the effect of any command.
 func (s *Space) Divide(shard int) (done bool) { return s.born(shard).divide(search.SliceWork) }
 
-// mostCopied is the memory of the copies for cuts at which a walk should pause.
+// maxCopied is how much memory a cut's copies may use before the walk should pause.
 const mostCopied = 4 << 20
 
-// CutsLag reports whether Divide should wait for the cuts of a present shard. It copies each item that it moves for
-// the cuts that still need it, which would be half of the shard beside a slow backup.
+// CutsLag reports whether Divide should wait for a present shard's cuts to catch up. Divide copies each item that it
+// moves for any cut that still needs it, which could amount to half of the shard during a slow backup.
 func (s *Space) CutsLag(shard int) bool {
 	sh := s.born(shard)
 	if sh.division != nil && sh.division.passed == nil {
@@ -119,7 +121,7 @@ func (sh *shard) beginDivision() {
 	}
 }
 
-// setHomes replaces the homes of a shard, also among those of its ancestors.
+// setHomes replaces a shard's homes, and updates its ancestors' homes to match.
 func (sh *shard) setHomes(homes []*shard) {
 	sh.homes = homes
 	if sh.parent != nil {
@@ -134,7 +136,7 @@ func (v *division) homes() (all []*shard) {
 	return all
 }
 
-// dividePage continues the walk to the end of a page, or until it has done the most work. It returns its work.
+// dividePage continues the walk to the end of a page, or until it has done maxWork. It returns the work done.
 func (sh *shard) dividePage(d *dict, most int) (work int) {
 	st, v := sh.st, sh.division
 	passed := &v.passed[d.db]
@@ -142,10 +144,10 @@ func (sh *shard) dividePage(d *dict, most int) (work int) {
 	pn := d.pageOf(from << 32)
 	end, p := d.pageEnd(from), st.pages.at(pn)
 	if pn < st.unaged {
-		st.agePage(pn) // its items may move to a page that age has passed
+		st.agePage(pn) // its items may move to a page that has already been aged
 	}
 	st.fetch(p)
-	leaving := make([]uint64, 0, pagePlaces) // position, child and place
+	leaving := make([]uint64, 0, pagePlaces) // each packs a position, a child and a place
 	for i, s := range p.each {
 		key := st.key(s.ref)
 		work += sortedWork + len(key)
@@ -155,7 +157,8 @@ func (sh *shard) dividePage(d *dict, most int) (work int) {
 	}
 	slices.Sort(leaving)
 	for len(leaving) > 0 {
-		// Keys that no page can separate move together, or new keys could take their room.
+		// Keys that can't be separated into different pages move together, because otherwise new keys could take their
+		// room.
 		*passed = leaving[0]>>32 | (1<<(32-st.maxDepth) - 1) + 1
 		moved := make([]item, 0, 4)
 		for ; len(leaving) > 0 && leaving[0]>>32 < *passed; leaving = leaving[1:] {
@@ -181,13 +184,13 @@ func (sh *shard) dividePage(d *dict, most int) (work int) {
 	return work + pageWork*movedWork
 }
 
-// moveTo moves the place of an item to another dict of its store, and returns the work. To a cut, the item is deleted
-// and a new one is created. The other places of its page stay valid.
+// moveTo moves an item's place to another dict in the same store, and returns the work done. A cut sees this as a
+// deletion and a creation. The other places in the page stay valid.
 func (it item) moveTo(to *dict) (work int) {
 	st, old, deadline, firm := to.st, *it.s, it.deadline(), it.firm()
 	hash := uint64(old.hash)<<32 | st.pages.at(it.pn).tag(it.i)
 	if it.d.order != nil && to.keys == 0 {
-		to.needOrder() // or the next scan would build it in one piece
+		to.needOrder() // otherwise the next scan would build it all at once
 	}
 	if to.order != nil {
 		to.changeOrder((*keyorder.Index).Add, it.key())
@@ -205,7 +208,7 @@ func (it item) moveTo(to *dict) (work int) {
 	return work + movedWork
 }
 
-// swap exchanges the positions of the walk in two databases.
+// swap exchanges the walk's positions in two databases.
 func (v *division) swap(a, b int) {
 	if v == nil || min(a, b) >= len(v.passed) {
 		return
@@ -216,11 +219,12 @@ func (v *division) swap(a, b int) {
 	v.passed[a], v.passed[b] = v.passed[b], v.passed[a]
 }
 
-// Split replaces a shard by its children, also in the layout, which must be a Fork. Divide must have returned true.
-// The time does not depend on the number of keys. The node does not lead the children: see SetLed.
+// Split replaces a shard with its children, both in the Space and in its layout, which must come from Fork. Divide must
+// have returned true. The time taken is independent of the number of keys. The node does not lead the children; see
+// SetLed.
 //
-// Keys, views, cuts, walks and searches that name the shard refer to the items of its descendants afterwards.
-// ClearShard, SetLed, expiry and eviction do not: for them it has no items.
+// Afterwards, keys, views, cuts, walks and searches that specify the old shard refer to its descendants' items.
+// ClearShard, SetLed, expiration and eviction don't: to them, the old shard is empty.
 func (s *Space) Split(shard int) {
 	s.born(shard).split()
 	s.layout.Split(shard)
@@ -247,12 +251,12 @@ func (sh *shard) split() {
 	}
 }
 
-// reaching extends a table so that it has an index.
+// reaching grows table, if necessary, so that index is valid.
 func reaching[T any](table []T, index int) []T {
 	return append(table, make([]T, max(0, index+1-len(table)))...)
 }
 
-// followLayout splits an empty shard as far as it has split in the layout.
+// followLayout splits an empty shard recursively until it matches the layout.
 func (sh *shard) followLayout() {
 	if sh.st.layout.Has(sh.number) {
 		return
@@ -264,7 +268,7 @@ func (sh *shard) followLayout() {
 	}
 }
 
-// Unsplit deletes all items, and returns to the first shards, also in the layout. The Space must be Keyspace.All.
+// Unsplit deletes all items and reverts the Space and its layout to the initial shards. The Space must be Keyspace.All.
 func (s *Space) Unsplit() {
 	s.Clear()
 	for _, sh := range s.shards {

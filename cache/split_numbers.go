@@ -6,33 +6,34 @@ import (
 	"sync/atomic"
 )
 
-// The slots of a shard never change. A shard that splits ends, and its children continue under new numbers:
+// A shard's slots never change. When a shard splits, it ceases to exist, and its children get new numbers:
 //
-//	|       0       |       1       |       2       |    the S first shards
+//	|       0       |       1       |       2       |    the S initial shards
 //	|   3   |   4   |   5   |   6   |   7   |   8   |    shard n has the children S+2n and S+2n+1
 //	| 9 |10 |11 |12 |13 |14 |15 |16 |17 |18 |19 |20 |
 //
-// So slots and ancestors follow from a number, and each row has the boundaries of a layout with as many first shards.
-// A single shard has three children instead, one for each node of a small cluster.
+// A shard's slots and ancestors can therefore be computed from its number, and each row has the same boundaries as a
+// layout with that many initial shards. If there is only one initial shard, it has three children instead, one for each
+// node of a small cluster.
 
 const (
-	// finestShards is the length of the last row. Its shards have ten slots or more, and do not split.
+	// finestShards is the length of the last row. Its shards have at least ten slots each, and can't be split.
 	finestShards = 1536
 
-	// ShardNumbers exceeds the number of each shard that a split can create.
+	// ShardNumbers is an exclusive upper bound on the shard numbers that splits can create.
 	ShardNumbers = 2 * finestShards
 
 	singleChildren = 3
 )
 
-// partition has the present shards of a layout after a split. It never changes.
+// partition is an immutable list of a layout's present shards after a split.
 type partition struct {
-	finest  []uint16 // by position in the longest row that has a present shard
+	finest  []uint16 // the present shard for each position in the longest row that has one
 	present []int
 	numbers int
 }
 
-// row returns the length of a shard's row, and the position of the shard in it.
+// row returns the length of a shard's row, and the shard's position in it.
 func (l *Layout) row(shard int) (length, position int) {
 	first := l.Shards
 	if first == 1 && shard > 0 {
@@ -42,25 +43,25 @@ func (l *Layout) row(shard int) (length, position int) {
 	return length, shard + first - length
 }
 
-// Fraction returns the number of shards of this size that have all slots together.
+// Fraction returns how many shards of this shard's size it takes to cover all slots.
 func (l *Layout) Fraction(shard int) int {
 	length, _ := l.row(shard)
 	return length
 }
 
-// FirstSlot returns the first slot of a shard, whether it is present or not.
+// FirstSlot returns a shard's first slot, whether or not the shard is present.
 func (l *Layout) FirstSlot(shard int) int {
 	length, position := l.row(shard)
 	return position << slotBits / length
 }
 
-// EndSlot returns the slot after the last one of a shard.
+// EndSlot returns one more than a shard's last slot.
 func (l *Layout) EndSlot(shard int) int {
 	length, position := l.row(shard)
 	return (position + 1) << slotBits / length
 }
 
-// Children returns the shards into which a shard splits, in the order of their slots, or nil if it is too small.
+// Children returns the shards that a shard splits into, in slot order, or nil if it is too small to split.
 func (l *Layout) Children(shard int) []int {
 	length, position := l.row(shard)
 	switch first := shard + length + position; {
@@ -72,7 +73,7 @@ func (l *Layout) Children(shard int) []int {
 	return nil
 }
 
-// Parent returns the shard whose split creates a shard. ok is false for the first shards.
+// Parent returns the shard whose split creates the given shard. ok is false for the initial shards.
 func (l *Layout) Parent(shard int) (parent int, ok bool) {
 	if shard < l.Shards || l.Shards == 1 && shard <= singleChildren {
 		return 0, shard >= l.Shards
@@ -81,7 +82,7 @@ func (l *Layout) Parent(shard int) (parent int, ok bool) {
 	return shard - position - length/2 + position/2, true
 }
 
-// Names reports whether a number is that of a shard which exists at first, or which splits can create.
+// Names reports whether shard is a valid shard number: an initial shard, or one that splits can create.
 func (l *Layout) Names(shard int) bool {
 	if shard < l.Shards || shard >= ShardNumbers {
 		return 0 <= shard && shard < l.Shards
@@ -90,10 +91,10 @@ func (l *Layout) Names(shard int) bool {
 	return length <= finestShards
 }
 
-// Has reports whether a shard is present: it has been created, and has not split.
+// Has reports whether a shard is present, meaning that it has been created and has not split.
 func (l *Layout) Has(shard int) bool { return l.Names(shard) && l.Shard(l.FirstSlot(shard)) == shard }
 
-// Present returns the present shards in the order of their slots. The caller must not change the result.
+// Present returns the present shards in slot order. The caller must not modify the result.
 func (l *Layout) Present() []int { return l.presentIn(l.partition()) }
 
 func (l *Layout) presentIn(p *partition) []int {
@@ -107,7 +108,8 @@ func (l *Layout) presentIn(p *partition) []int {
 	return all
 }
 
-// Numbers returns the length of a table by shard: it exceeds the numbers of the present shards and their ancestors.
+// Numbers returns the length needed for a table indexed by shard number. It covers the present shards and their
+// ancestors.
 func (l *Layout) Numbers() int {
 	if p := l.partition(); p != nil {
 		return p.numbers
@@ -115,7 +117,7 @@ func (l *Layout) Numbers() int {
 	return l.Shards
 }
 
-// partition returns nil if no shard has split.
+// partition returns the current partition, or nil if no shard has split.
 func (l *Layout) partition() *partition {
 	if l.splits == nil {
 		return nil
@@ -123,9 +125,9 @@ func (l *Layout) partition() *partition {
 	return l.splits.Load()
 }
 
-// Fork returns a layout with the same present shards, which split independently from now on. Only such a layout can
-// split. Plain copies of it share its splits, and all goroutines may use them. It shares the Spread of l, or has
-// a new one without a list.
+// Fork returns a layout that has the same present shards as l, but splits independently from now on. Only forked
+// layouts can split. Plain copies of a fork share its splits, and are safe for concurrent use. The fork shares l's
+// Spread, or gets a new empty one if l has none.
 func (l *Layout) Fork() *Layout {
 	fork := *l
 	if fork.Spread == nil {
@@ -136,7 +138,7 @@ func (l *Layout) Fork() *Layout {
 	return &fork
 }
 
-// Split replaces a present shard by its children. For the layout of a keyspace, call Space.Split instead.
+// Split replaces a present shard with its children. For a keyspace's layout, call Space.Split instead.
 func (l *Layout) Split(shard int) {
 	children := l.Children(shard)
 	for {
@@ -144,7 +146,7 @@ func (l *Layout) Split(shard int) {
 		present := l.presentIn(old)
 		i := slices.Index(present, shard)
 		next := l.newPartition(slices.Concat(present[:i], children, present[i+1:]))
-		if l.splits.CompareAndSwap(old, next) { // or another owner has split one of its shards meanwhile
+		if l.splits.CompareAndSwap(old, next) { // fails if another owner split one of its shards concurrently
 			return
 		}
 	}

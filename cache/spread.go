@@ -8,35 +8,37 @@ import (
 	"sync/atomic"
 )
 
-// homeSlot is the slot of all keys that a list does not name. Its shard is the home.
+// homeSlot is the slot for all keys that don't match the spread-keys list. Its shard is the home shard.
 const homeSlot = 0
 
-// reservedPrefix is part of each list, so that the server can make up a key for any slot: see Layout.TagFor.
+// reservedPrefix is implicitly part of every list, so that the server can construct a key for any slot. See
+// Layout.TagFor.
 const reservedPrefix = "duva:slot:"
 
-// Spread holds the list of the setting spread-keys. Keys that the list names have their usual slots, and all others
-// have slot 0. The prefixes apply to the hash tag of a key if it has one, so keys with the same tag stay together.
+// Spread holds the list of prefixes from the spread-keys setting. Keys that match the list have their usual slots, and
+// all other keys have slot 0. If a key has a hash tag, the prefixes are matched against the tag, so keys with the same
+// tag stay together.
 //
-// A nil or zero Spread has no list, and then all keys have their usual slots. All goroutines may use a Spread.
+// A nil or zero Spread has no list, in which case all keys have their usual slots. A Spread is safe for concurrent use.
 type Spread struct {
 	list atomic.Pointer[spreadList]
 }
 
-// spreadList never changes.
+// spreadList is a parsed spread-keys list. It is immutable.
 type spreadList struct {
 	text     string
 	prefixes []string
 }
 
-// NewSpread returns a Spread with a list: see Set.
+// NewSpread returns a Spread with the given list. See Set.
 func NewSpread(list string) *Spread {
 	s := new(Spread)
 	s.Set(list)
 	return s
 }
 
-// Set puts a list such as "cache:*,page:*" in force, or none for "". The tables of a keyspace and each Key remember
-// slots, so the list must not change while there are any keys.
+// Set installs a list such as "cache:*,page:*", or removes the list if given "". Slots are cached in a keyspace's
+// tables and in every Key, so the list must not change while any keys exist.
 func (s *Spread) Set(list string) {
 	if list == "" {
 		s.list.Store(nil)
@@ -64,7 +66,7 @@ func (s *Spread) load() *spreadList {
 	return s.list.Load()
 }
 
-// names reports whether the hashed text of a key begins with one of the prefixes.
+// matches reports whether the hashed part of key (its hash tag, if it has one) starts with one of the prefixes.
 func (l *spreadList) names(key []byte) bool {
 	hashed := hashedText(key)
 	for _, prefix := range l.prefixes {
@@ -75,25 +77,26 @@ func (l *spreadList) names(key []byte) bool {
 	return false
 }
 
-// Slot returns the slot of a key in this layout. It is that of the function Slot, unless a list omits the key.
+// Slot returns a key's slot in this layout. It equals the package-level Slot, unless there is a spread-keys list that
+// the key doesn't match.
 func (l *Layout) Slot(key []byte) int { return slotBy(l.Spread, key) }
 
-// HasSpread reports whether the layout has a list.
+// HasSpread reports whether the layout has a spread-keys list.
 func (l *Layout) HasSpread() bool { return l.Spread.load() != nil }
 
-// HasHome reports whether the layout has a list that omits some keys.
+// HasHome reports whether the layout has a spread-keys list that doesn't match every key.
 func (l *Layout) HasHome() bool {
 	list := l.Spread.load()
 	return list != nil && !slices.Contains(list.prefixes, "")
 }
 
-// Spreads reports whether the layout has a list that names a key.
+// Spreads reports whether the layout has a spread-keys list that matches key.
 func (l *Layout) Spreads(key []byte) bool {
 	list := l.Spread.load()
 	return list != nil && list.names(key)
 }
 
-// TagFor returns a hash tag, with its braces, that has a slot. The first call takes some milliseconds.
+// TagFor returns a hash tag, including its braces, that maps to slot. The first call takes a few milliseconds.
 func (l *Layout) TagFor(slot int) string {
 	if l.HasHome() {
 		return "{" + reservedPrefix + strconv.Itoa(int(reservedTags()[slot])) + "}"
@@ -106,7 +109,8 @@ var (
 	reservedTags = sync.OnceValue(func() *[slots]int32 { return findTags(reservedPrefix) })
 )
 
-// findTags returns for each slot the lowest positive number whose digits have that slot if they follow a prefix.
+// findTags returns, for each slot, the lowest positive number that maps to that slot when its digits are appended to
+// prefix.
 func findTags(prefix string) *[slots]int32 {
 	tags := new([slots]int32)
 	text := []byte(prefix)

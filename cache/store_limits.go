@@ -10,41 +10,45 @@ import (
 	"duva/cache/types"
 )
 
-// An owner refers to its records, blobs and elements by numbers of 32 bits. A ceiling lies far enough below the end of
-// such numbers for all commands that have been accepted before. The third one is that of slab.Allocator.Exhausted.
+// An owner refers to its records, blobs and elements by 32-bit numbers. Each ceiling is far enough below overflow to
+// leave room for all commands that were already accepted. Besides the ceilings on keys and elements, there is one on
+// slab chunks; see slab.Allocator.Exhausted.
 const (
-	// mostKeys limits the keys of an owner, and also its blobs, whose numbers have 31 bits. With many more keys,
-	// pages would reach maxDepth by chance.
+	// mostKeys is the maximum number of keys per owner, and also of blobs, whose numbers have 31 bits. With many more
+	// keys, pages would reach maxDepth by chance.
 	mostKeys = 2_100_000_000
 
-	// mostElements limits the elements of one container.
+	// mostElements is the maximum number of elements in one container.
 	mostElements = 4_000_000_000
 
-	// mostPending limits the pending entries of all groups of a stream. Each of them is up to three elements.
+	// mostPending is the maximum number of pending entries across all of a stream's consumer groups. Each one takes up
+	// to three elements.
 	mostPending = 1_000_000_000
 
-	// elementsLevel is the first level at which mostElements and mostPending count.
+	// elementsLevel is the first feature level at which mostElements and mostPending are enforced.
 	elementsLevel = 7
 
-	// evictedPart makes evictions begin a 32nd below a ceiling, so that no write is refused while they catch up.
+	// Eviction starts 1/evictedPart below a ceiling, so that writes are not rejected while it catches up.
 	evictedPart = 32
 
-	// overdrawnPart lets a dump or snapshot exceed a ceiling by a 50th, because accepted commands may have done so.
+	// A dump or snapshot may exceed a ceiling by 1/overdrawnPart, because accepted commands may have done so.
 	overdrawnPart = 50
 )
 
-// ceilings is shared by all owners of a keyspace.
+// ceilings holds the limits that all of a keyspace's owners share.
 type ceilings struct {
 	keys, elements, pending int // mostKeys, mostElements and mostPending; tests lower them
 
-	// long is set once any container has had half of elements. Until then no call has to look at its containers.
+	// long is set once any container has reached half of the elements limit. Until then, calls don't need to check
+	// their containers.
 	long atomic.Bool
 }
 
-// LimitKeys lowers the number of keys that each owner of the keyspace can hold, so that a test can reach it.
+// LimitKeys lowers the number of keys that each of the keyspace's owners can hold, so that a test can reach the limit.
 func (s *Space) LimitKeys(keys int) { s.stores[0].ceilings.keys = min(keys, mostKeys) }
 
-// AtCeiling reports whether some owner refuses the commands that need memory, however much memory is left.
+// AtCeiling reports whether any owner has reached a ceiling, and so rejects commands that need memory no matter how
+// much is free.
 func (s *Space) AtCeiling() bool {
 	return slices.ContainsFunc(s.stores, (*store).atCeiling)
 }
@@ -56,7 +60,7 @@ func (st *store) atCeiling() bool {
 var errOverdrawn = errors.New("the key or its shard is larger than the limits allow: " +
 	"load the dump with more shards, or divide the largest keys")
 
-// overdrawn reports whether a load must stop, because the numbers of the owner are about to run out.
+// overdrawn reports whether a load must stop because the owner's 32-bit numbers are about to run out.
 func (st *store) overdrawn() bool {
 	return overdraws(st.numbered(), st.ceilings.keys) || st.chunksOverdrawn() || st.annexed().overdrawn > 0
 }
@@ -73,12 +77,12 @@ func (l *ceilings) pendingFor(c *Call) int64 {
 	return int64(l.pending)
 }
 
-// numbered returns the number of records or that of blobs, whichever is higher.
+// numbered returns the number of records or the number of blobs, whichever is higher.
 func (st *store) numbered() int { return max(st.slabs.Live-st.containers.cells.live, st.blobs.live) }
 
-// Headroom estimates how many bytes of items like its present ones an owner can add, before it has to evict some
-// because of a ceiling. The result is negative if it has to evict now. near is false, and there is no estimate, until
-// the owner is halfway there. The Space must be that of one owner.
+// Headroom estimates how many more bytes of similar items an owner can add before a ceiling forces it to evict. The
+// result is negative if it has to evict now. Until the owner is halfway to a ceiling, near is false and there is no
+// estimate. The Space must have a single owner.
 func (s *Space) Headroom() (bytes int64, near bool) {
 	st := s.stores[0]
 	keys, chunks := st.numbered(), st.slabs.Numbered()
@@ -89,15 +93,15 @@ func (s *Space) Headroom() (bytes int64, near bool) {
 	return int64(float64(st.used()) * ((1-1.0/evictedPart)/filled - 1)), true
 }
 
-// noteLength must be called with the number of elements of a container that has got a new block.
+// noteLength must be called with a container's length whenever the container gets a new block.
 func (l *ceilings) noteLength(elements int) {
 	if elements >= l.elements/2 {
 		l.long.Store(true)
 	}
 }
 
-// overfills reports whether a call that begins now has a key whose container is full. Unlike the other ceilings,
-// this one is the same on all replicas, so it also holds for calls from a log.
+// overfills reports whether a call that is about to start has a key whose container is full. Unlike the other ceilings,
+// this one is the same on all replicas, so it also applies to calls from a log.
 func (s *Space) overfills(c *Call) bool {
 	if c.Job != nil || c.Below(elementsLevel) {
 		return false
@@ -114,13 +118,13 @@ func (s *Space) overfills(c *Call) bool {
 	return false
 }
 
-// elementsFault returns the error for a container that cannot grow.
+// elementsFault returns the error reply for a container that can't grow.
 func (l *ceilings) elementsFault() string {
 	return fmt.Sprintf("OOM a key cannot have more than %d elements: remove some, or use several keys", l.elements)
 }
 
-// storeResult is replace for the result of a command such as SUNIONSTORE, which may be longer than each of its
-// sources. It replies with the number of elements.
+// storeResult calls replace to store the result of a command such as SUNIONSTORE, after checking the limits, because
+// the result may be longer than any of its sources. It replies with the number of elements.
 func (s *Space) storeResult(c *Call, k *Key, kind Kind, v *types.Container, grown bool) {
 	st := s.store(k)
 	if !c.fits() {

@@ -10,35 +10,38 @@ import (
 	"duva/persist/rdb"
 )
 
-// A cut for a snapshot takes compressed values as they are: see package dictsnapshot. In Items, such a value is
+// A cut for a snapshot takes compressed values without decoding them; see package dictsnapshot. In Items, such a value
+// is encoded as
 //
 //	| number of pieces (4) | body |
 //
-// and Items.dictionaries has an element for each piece.
+// and Items.dictionaries has one element per piece.
 const storedHeader = 4
 
-// KeepCompressed gives the compressed values of the cut the types rdb.TypeStored and rdb.TypeStoredPart. Only a
-// StoredWriter and Space.Load can use such items. The caller still holds the owners with which it began the cut.
+// KeepCompressed makes the cut emit compressed values as they are, with the types rdb.TypeStored and
+// rdb.TypeStoredPart. Only StoredWriter and Space.Load can use such items. The caller must still hold the owners with
+// which it began the cut.
 func (c *Cut) KeepCompressed() {
 	for i := range c.parts {
 		c.parts[i].keepsCompressed = true
 	}
 }
 
-// UseLevel follows KeepCompressed, and allows the stored forms of a level. Without it, a cut has those of level 10.
+// UseLevel allows the stored forms of the given feature level. Call it after KeepCompressed. The default is level 10.
 func (c *Cut) UseLevel(level int) {
 	for i := range c.parts {
 		c.parts[i].level = level
 	}
 }
 
-// editedStringLevel is the first level with dictsnapshot.EditedString.
+// editedStringLevel is the first feature level that supports dictsnapshot.EditedString.
 const editedStringLevel = 11
 
-// StoredWriter encodes the compressed values of one snapshot. Its zero value is ready.
+// StoredWriter encodes the compressed values of one snapshot. The zero value is ready to use.
 type StoredWriter struct{ heads dictsnapshot.Writer }
 
-// Append appends the item of a cursor, whose type is Stored, and the dictionaries that the file still lacks for it.
+// Append appends the cursor's item, which must have a Stored type, along with any dictionaries that it needs and that
+// are not in the file yet.
 func (w *StoredWriter) Append(dst []byte, enc *rdb.Encoder, c *Cursor) []byte {
 	return enc.AppendStored(dst, c.Key, c.Type, w.heads.Head(c.pieces), c.stored, c.Deadline)
 }
@@ -47,8 +50,8 @@ var recordForms = [...]dictsnapshot.Form{
 	training.String: dictsnapshot.String, training.Hash: dictsnapshot.SmallHash, training.Document: dictsnapshot.Document,
 }
 
-// addCompressed adds an item that is no large container, if it is compressed or counts as such. It reports whether it
-// has done so.
+// addCompressed adds an item other than a large container if it is compressed, or is accounted as compressed while
+// warm. It reports whether it added the item.
 func (l *Items) addCompressed(it item, db, level int) bool {
 	st := it.d.st
 	var p dictsnapshot.Piece
@@ -77,7 +80,7 @@ func (l *Items) addCompressed(it item, db, level int) bool {
 	return true
 }
 
-// withEditsApplied converts a piece for a level that lacks dictsnapshot.EditedString.
+// withEditsApplied applies a piece's edit log, for feature levels that don't support dictsnapshot.EditedString.
 func (st *store) withEditsApplied(p *dictsnapshot.Piece) dictsnapshot.Piece {
 	z, v := st.compression, dictcodec.Edited(p.Bytes).Value(p.Dictionary)
 	plain := dictsnapshot.Piece{Dictionary: p.Dictionary, RawLength: p.RawLength}
@@ -92,7 +95,8 @@ func (st *store) withEditsApplied(p *dictsnapshot.Piece) dictsnapshot.Piece {
 	return plain
 }
 
-// sparingDictionary returns the dictionary of a warm value that is raw but counts as compressed, or else nil.
+// sparingDictionary returns the dictionary of a warm value that is stored raw but accounted as compressed. It returns
+// nil for any other value.
 func (it item) sparingDictionary() *dictcodec.Dictionary {
 	if v := it.rawWarm(); v != nil && v.spared > 0 {
 		return v.dictionary
@@ -100,8 +104,8 @@ func (it item) sparingDictionary() *dictcodec.Dictionary {
 	return nil
 }
 
-// pieceOf returns a compressed record or leaf. A cell does not know where its compressed bytes end, so the piece
-// includes the zeros behind them.
+// pieceOf returns a compressed record or leaf as a Piece. A cell doesn't record where its compressed bytes end, so the
+// piece includes the zero padding.
 func (st *store) pieceOf(cells *compressedCells, r ref, vlen uint32) dictsnapshot.Piece {
 	b, memory := st.payload(r, vlen)
 	slot := cells.slotOf(vlen)
@@ -112,8 +116,8 @@ func (st *store) pieceOf(cells *compressedCells, r ref, vlen uint32) dictsnapsho
 		RawLength: int(vlen & rawLengthMask), Compressed: true, Edited: slot.edited}
 }
 
-// chooseLeaves lets the cut take the container of an item leaf by leaf, if any leaf in its memory is compressed. To
-// look at its own leaves would take too long.
+// chooseLeaves makes the cut take the item's container leaf by leaf if any leaf in the same store or annex is
+// compressed. Checking the container's own leaves would take too long.
 func (v *viewed) chooseLeaves(it item) {
 	if _, ok := it.form(); ok {
 		v.sparing = it.sparingDictionary()
@@ -121,7 +125,7 @@ func (v *viewed) chooseLeaves(it item) {
 	}
 }
 
-// takeLeaves takes the next leaves, until the items have so many bytes.
+// takeLeaves adds the next leaves to into, until it holds the given number of bytes.
 func (v *viewed) takeLeaves(into *Items, bytes int) {
 	form, first, pieces := dictsnapshot.List, v.rank, 0
 	if v.kind == KindHash {
@@ -142,7 +146,7 @@ func (v *viewed) takeLeaves(into *Items, bytes int) {
 		into.addPiece(&p)
 		v.rank = leaf.To
 		raw += p.RawLength
-		full = into.Bytes() >= bytes || raw >= longSlice // the loader decodes a part in one turn
+		full = into.Bytes() >= bytes || raw >= longSlice // the loader decodes each part in one turn
 	}
 	if v.rank < v.view.Len() {
 		into.endStored(rdb.TypeStoredPart, first, pieces)
@@ -151,7 +155,7 @@ func (v *viewed) takeLeaves(into *Items, bytes int) {
 	}
 }
 
-// beginStored begins a record. The caller appends a body, and calls endStored.
+// beginStored starts a record. The caller then appends a body and calls endStored.
 func (l *Items) beginStored(db int, key []byte, deadline Millis) {
 	l.last = len(l.buf)
 	l.head(db, key, 0, deadline, 0)
@@ -163,7 +167,7 @@ func (l *Items) addPiece(p *dictsnapshot.Piece) {
 	l.dictionaries = append(l.dictionaries, p.Dictionary)
 }
 
-// endStored completes the header of the last record. rank is that of its first element.
+// endStored completes the last record's header. rank is the rank of the record's first element.
 func (l *Items) endStored(t rdb.Type, rank, pieces int) {
 	record := l.buf[l.last:]
 	value := record[itemHeader+binary.LittleEndian.Uint32(record):]
@@ -175,11 +179,11 @@ func (l *Items) endStored(t rdb.Type, rank, pieces int) {
 	}
 }
 
-// openStored is the part of Next for an item whose type is Stored.
+// openStored implements Next for an item with a Stored type.
 func (c *Cursor) openStored() {
 	pieces := binary.LittleEndian.Uint32(c.Value)
 	c.pieces, c.dictionaries = c.dictionaries[:pieces], c.dictionaries[pieces:]
 	c.stored, c.Value = c.Value[storedHeader:], nil
-	body, _ := dictsnapshot.OpenBody(c.stored, c.pieces) // it is from a cut, or StoredReader has opened it before
+	body, _ := dictsnapshot.OpenBody(c.stored, c.pieces) // can't fail: it is from a cut, or StoredReader checked it
 	c.Rank = body.Rank
 }

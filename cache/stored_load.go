@@ -19,20 +19,20 @@ var (
 
 func damagedValue(cause error) error { return fmt.Errorf("cannot load a compressed value: %w", cause) }
 
-// StoredReader reads the compressed values of one snapshot after the other. Its zero value is ready.
+// StoredReader reads the compressed values from a sequence of snapshots. The zero value is ready to use.
 type StoredReader struct {
 	heads dictsnapshot.Reader
 
-	// The container whose next part must follow.
+	// The container whose next part is expected, if any.
 	incomplete bool
 	db         int
 	key        []byte
 }
 
-// Sibling returns a reader for a snapshot that takes turns with others. They share equal dictionaries.
+// Sibling returns a reader for a snapshot that is read interleaved with others. Siblings share identical dictionaries.
 func (r *StoredReader) Sibling() StoredReader { return StoredReader{heads: r.heads.Sibling()} }
 
-// Add adds an item whose type is Stored. Space.Load checks its pieces.
+// Add adds an item with a Stored type. Its pieces are validated later, by Space.Load.
 func (r *StoredReader) Add(to *Items, e *rdb.Event) error {
 	dictionaries, b, err := r.heads.Head(to.dictionaries, e.Value)
 	if err != nil {
@@ -59,14 +59,15 @@ func (r *StoredReader) Add(to *Items, e *rdb.Event) error {
 	return nil
 }
 
-// Skip notes that an item is left out, because it is damaged or Add has refused it. From then on, Add refuses the other
-// parts of its container, and the values that need a dictionary in that item.
+// Skip records that an item is being skipped because it is corrupt or Add rejected it. Add then rejects the remaining
+// parts of that container, and any values that need a dictionary from that item.
 func (r *StoredReader) Skip() {
 	r.incomplete = false
 	r.heads.Skip()
 }
 
-// EndFile must follow each snapshot, even after an error. It returns an error if a container lacks its last part.
+// EndFile must be called after each snapshot, even after an error. It returns an error if a container's last part is
+// missing.
 func (r *StoredReader) EndFile() error {
 	r.heads.EndFile()
 	if !r.incomplete {
@@ -76,8 +77,8 @@ func (r *StoredReader) EndFile() error {
 	return fmt.Errorf("key %q: %w", shown(r.key, shownKey), damagedValue(errStoredParts))
 }
 
-// AcceptCompressed must precede the first Load of compressed values. They stay compressed even with CompressNone. The
-// caller holds all owners of the keyspace, because values pass between them.
+// AcceptCompressed must be called before the first Load of compressed values. They stay compressed even with
+// CompressNone. The caller must hold all of the keyspace's owners, because values move between them.
 func (s *Space) AcceptCompressed() {
 	warmBytes := new(atomic.Int64)
 	for _, st := range s.stores {
@@ -87,19 +88,19 @@ func (s *Space) AcceptCompressed() {
 	}
 }
 
-// AdoptDictionaries asks for a round of training, after which new values use the dictionaries of the loaded ones. The
-// Space must have a single owner, and accept compressed values.
+// AdoptDictionaries requests a training round, after which new values use the dictionaries of the loaded values. The
+// Space must have a single owner, and must accept compressed values.
 func (s *Space) AdoptDictionaries() {
 	l := &s.stores[0].compression.learning
 	l.noteLoad()
 	l.due = true
 }
 
-// loadedSlots is the number of slots that loaded dictionaries can fill. Values with further ones are decoded, and the
-// other slots let the node compress them with dictionaries of its own.
+// loadedSlots is how many slots loaded dictionaries may fill. Values that use any further dictionaries are decoded, and
+// the remaining slots let the node recompress them with its own dictionaries.
 const loadedSlots = dictionarySlots - 32
 
-// takes reports whether loaded cells can keep a dictionary.
+// takes reports whether a slot is available for the loaded dictionary d.
 func (c *compressedCells) takes(d *dictcodec.Dictionary) bool {
 	return c.takesUse(slotUse{dictionary: d})
 }
@@ -122,7 +123,7 @@ func (c *compressedCells) takesUse(use slotUse) bool {
 	return used < loadedSlots
 }
 
-// loadStored is the part of Load for an item whose type is Stored.
+// loadStored implements Load for an item with a Stored type.
 func (s *Space) loadStored(c *Call, k *Key, i *Cursor) error {
 	body, err := dictsnapshot.OpenBody(i.stored, i.pieces)
 	if err != nil {
@@ -131,7 +132,7 @@ func (s *Space) loadStored(c *Call, k *Key, i *Cursor) error {
 	return s.loadBody(c, k, &body, i.Deadline)
 }
 
-// loadBody creates a key from the body of an item, or adds the next part to its container.
+// loadBody creates a key from an item's body, or adds the next part to the key's container.
 func (s *Space) loadBody(c *Call, k *Key, body *dictsnapshot.Body, deadline Millis) (err error) {
 	st := s.store(k)
 	z := st.compression
@@ -147,7 +148,7 @@ func (s *Space) loadBody(c *Call, k *Key, body *dictsnapshot.Body, deadline Mill
 	return err
 }
 
-// rawPiece returns the raw bytes of a piece. They are valid until the next call.
+// rawPiece returns a piece's raw bytes, which are valid until the next call.
 func (z *compression) rawPiece(p *dictsnapshot.Piece) []byte {
 	if !p.Compressed {
 		return p.Bytes
@@ -156,7 +157,7 @@ func (z *compression) rawPiece(p *dictsnapshot.Piece) []byte {
 	return z.loadBuffer
 }
 
-// loadRecord creates a key whose value is one piece.
+// loadRecord creates a key whose value is a single piece.
 func (s *Space) loadRecord(c *Call, k *Key, body *dictsnapshot.Body, deadline Millis) error {
 	p, err := body.Next()
 	if err != nil {
@@ -182,7 +183,7 @@ func (s *Space) loadRecord(c *Call, k *Key, body *dictsnapshot.Body, deadline Mi
 	return nil
 }
 
-// checkRecord checks the structure of a value, and returns its flags for meta.
+// checkRecord validates a value's structure, and returns its meta flags.
 func (st *store) checkRecord(form dictsnapshot.Form, p *dictsnapshot.Piece) (flags uint32, err error) {
 	switch form {
 	case dictsnapshot.Document:
@@ -201,7 +202,7 @@ func (st *store) checkRecord(form dictsnapshot.Form, p *dictsnapshot.Piece) (fla
 }
 
 func checkDocument(b []byte) error {
-	if b[0] != 0 { // the index in moduleTypes
+	if b[0] != 0 { // JSON's index in moduleTypes
 		return errors.New("it is no JSON document")
 	}
 	compact, err := restoreModule(dumpModule(b), nil)
@@ -211,7 +212,7 @@ func checkDocument(b []byte) error {
 	return err
 }
 
-// loadLeaves adds the leaves of a part to their container, which the first part creates.
+// loadLeaves adds a part's leaves to their container. The first part creates the container.
 func (s *Space) loadLeaves(c *Call, k *Key, body *dictsnapshot.Body, deadline Millis) (err error) {
 	st, kind := s.store(k), KindList
 	if body.Form == dictsnapshot.LargeHash {
@@ -232,13 +233,13 @@ func (s *Space) loadLeaves(c *Call, k *Key, body *dictsnapshot.Body, deadline Mi
 			old.flags = metaRaw
 		}
 	}
-	if v.Len() > 0 { // after an error too, so that the blocks are freed with the key
+	if v.Len() > 0 { // even after an error, so that the blocks are freed with the key
 		s.endPart(c, k, it, value{b: st.containers.end(&v), flags: uint32(kind) | old.flags}, deadline)
 	}
 	return err
 }
 
-// loadLeaf appends the next piece to a container. For grown see kindRow.
+// loadLeaf appends the next piece to a container. See kindRow for the meaning of grown.
 func (st *store) loadLeaf(kind Kind, v *types.Container, body *dictsnapshot.Body) (grown bool, err error) {
 	p, err := body.Next()
 	if err != nil {

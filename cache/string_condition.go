@@ -5,7 +5,7 @@ import (
 	"encoding/hex"
 )
 
-// Conditions on the string of a key: the options of SET and DELEX, with DELIFEQ and DIGEST.
+// This file implements conditions on a key's string value: the SET and DELEX options, DELIFEQ and DIGEST.
 
 const (
 	errDigest        = "ERR must be exactly 16 hexadecimal characters"
@@ -13,7 +13,7 @@ const (
 	errConditionType = "ERR Key should be of string type if conditions are specified"
 )
 
-// comparison is the option of a condition.
+// comparison identifies a condition's option, such as IFEQ.
 type comparison uint8
 
 const (
@@ -41,14 +41,14 @@ func comparisonNamed(option []byte) comparison {
 
 func isComparison(option []byte) bool { return comparisonNamed(option) != noComparison }
 
-// condition compares the string of a key, or its digest, with an argument.
+// condition compares a key's string value, or its digest, with an argument.
 type condition struct {
 	comparison comparison
 	with       []byte
 }
 
-// holds reports whether the condition is true for an item, which is the zero item if the key does not exist. A missing key differs from
-// every string. fault is the error if the condition cannot be tested.
+// holds reports whether the condition is true for an item, which is zero if the key does not exist. A missing key
+// differs from every string. If the condition can't be evaluated, errReply is the error reply.
 func (t condition) holds(s *Space, c *Call, it item) (holds bool, fault string) {
 	wantsEqual := t.comparison == ifEqual || t.comparison == ifEqualDigest
 	switch {
@@ -69,7 +69,7 @@ func (t condition) holds(s *Space, c *Call, it item) (holds bool, fault string) 
 
 const digestDigits = 16
 
-// digestOf returns the digest of a string in hexadecimal digits.
+// digestOf returns a string's digest in hexadecimal.
 func (s *Space) digestOf(c *Call, it item) (digits [digestDigits]byte) {
 	var tmp [32]byte
 	text := it.bytes(&tmp)
@@ -117,7 +117,7 @@ func runDelIfEq(s *Space, c *Call) {
 	s.deleteIf(c, it, condition{ifEqual, c.Args[2]})
 }
 
-// deleteIf deletes the key of a call if its item meets a condition, and appends the reply.
+// deleteIf deletes the call's key if its item meets the condition, and appends the reply.
 func (s *Space) deleteIf(c *Call, it item, t condition) {
 	holds, fault := t.holds(s, c, it)
 	if fault != "" {

@@ -1,65 +1,65 @@
 package cache
 
-// Traits are facts that several commands share. Unlike Flags, clients do not see them. The upper 24 bits belong to the
-// packages that add rows of their own.
+// Traits are properties that several commands share. Unlike Flags, they are not visible to clients. The upper 24 bits
+// are reserved for packages that define their own commands.
 type Traits uint64
 
-// The traits of commands that work on data.
+// The traits of data commands.
 const (
-	// Brief commands have short replies, and take time and memory in proportion to their arguments. A command that
-	// lacks this trait only makes the rounds of a pipeline shorter.
+	// Brief commands have short replies, and use time and memory in proportion to their arguments. The only effect of
+	// omitting this trait is that pipelines run in shorter rounds.
 	Brief Traits = 1 << iota
 
-	AllKeys      // it needs the keys of all shards, like DBSIZE
-	Flushes      // it empties the selected database, or all
-	AllDatabases // it deletes keys in every database, whichever is selected
-	Swaps        // it exchanges the databases Args[1] and Args[2]
-	PerKey       // it does the same for each key: see Command.Separable
-	Deletes      // it deletes its keys, whatever they hold
-	Overwrites   // the new values and deadlines of its keys never depend on the old ones
-	Transfers    // it moves or copies a whole value with its deadline
-	KeepsSource  // it transfers a copy
-	TwoDatabases // it may name a second database: see Call.Target
-	Pops         // it removes elements and returns them, so a count may make it long although it is Fast
-	RemovesRange // it may remove any number of elements, and replies with that number
-	GetsStrings  // its reply has the strings of its keys
+	AllKeys      // needs the keys of all shards, like DBSIZE
+	Flushes      // empties the selected database, or all databases
+	AllDatabases // deletes keys in every database, whichever is selected
+	Swaps        // swaps databases Args[1] and Args[2]
+	PerKey       // does the same thing to each key; see Command.Separable
+	Deletes      // deletes its keys, whatever they hold
+	Overwrites   // its keys' new values and deadlines never depend on the old ones
+	Transfers    // moves or copies a whole value along with its deadline
+	KeepsSource  // with Transfers: copies rather than moves
+	TwoDatabases // may specify a second database; see Call.Target
+	Pops         // removes and returns elements, so a count can make it slow even though it is Fast
+	RemovesRange // may remove any number of elements, and replies with that number
+	GetsStrings  // replies with its keys' string values
 
-	TakesSeconds  // Args[2] is a lifetime in seconds: of fields in the group "hash", and else of the key
-	TakesMillis   // the same in milliseconds
-	TakesUnixTime // that argument counts from 1970, and not from now
-	TakesLifetime // it has the options EX, PX, EXAT and PXAT
-	TakesPayload  // Args[3] is a result of DUMP, and Args[2] its lifetime as in RESTORE
-	MayRetime     // it counts as a write only because its options change the deadline of its key
+	TakesSeconds  // Args[2] is a TTL in seconds, for fields in the "hash" group and otherwise for the key
+	TakesMillis   // like TakesSeconds, but in milliseconds
+	TakesUnixTime // Args[2] is a Unix time rather than a TTL
+	TakesLifetime // has the options EX, PX, EXAT and PXAT
+	TakesPayload  // Args[3] is a DUMP payload and Args[2] is its TTL, as in RESTORE
+	MayRetime     // counts as a write only because its options can change its key's deadline
 
-	ByDigest      // it names its script by the SHA-1 digest
-	CallsFunction // it names a function of a library
+	ByDigest      // identifies its script by SHA-1 digest
+	CallsFunction // calls a function from a library
 
-	GetsField // its reply is the value of one field
+	GetsField // replies with the value of one field
 
-	inTable // NewTable has completed the row, so its Traits are not 0
+	inTable // set by NewTable, so that the Traits of a completed definition are never 0
 )
 
-// privateTraits are the traits that no other package states or asks for.
+// privateTraits are traits that no other package sets or tests.
 type privateTraits uint32
 
 const (
-	retimesKey privateTraits = 1 << iota // it changes only the deadline of its key
+	retimesKey privateTraits = 1 << iota // changes only its key's deadline
 
-	retimesFields // it changes only the deadlines of fields
-	describesItem // it concerns an item of the cache or its lifetime there, and no origin unless that is entire
-	upkeep        // the shard actor issues it, and it never needs a key of an origin
-	unrecorded    // it writes keys, but their origins have the values already
-	conditional   // it needs the old value, although KeyAccess does not show that
-	needsReplace  // it changes its last key only if the key does not exist, or with the option REPLACE
-	setsStrings   // a new string follows each key
-	patchesString // it writes its last argument into a string
+	retimesFields // changes only the deadlines of fields
+	describesItem // is about the cached item or its TTL, so it involves an origin only if that is entire
+	upkeep        // is issued by the shard actor, and never needs a key from an origin
+	unrecorded    // writes keys whose origins already have the values
+	conditional   // needs the old value, even though KeyAccess doesn't say so
+	needsReplace  // changes its last key only if that doesn't exist or REPLACE is given
+	setsStrings   // each key argument is followed by a new string value
+	patchesString // writes its last argument into a string
 	unites        // its destination may become as large as its largest source
-	claims        // it calls Call.takes, although nothing else in its row makes Call.Amplifies true
-	sorts         // it has the options of SORT
+	claims        // calls Call.takes, though nothing else in its definition makes Call.Amplifies true
+	sorts         // has SORT's options
 	borrows       // see Command.Borrows
-	loadsDump     // it creates the keys of a dump, so it may travel in parts: see RestoreParts
-	increments    // it adds its last argument to an integer
-	decrements    // it subtracts its last argument from an integer, or 1 if that is its key
+	loadsDump     // creates keys from a dump, so it can be sent in parts; see RestoreParts
+	increments    // adds its last argument to an integer
+	decrements    // subtracts its last argument from an integer, or 1 if the key is the only argument
 )
 
 // Has reports whether the command has at least one of the traits.
@@ -68,15 +68,17 @@ func (c *Command) Has(traits Traits) bool { return c.Traits&traits != 0 }
 // hasPrivate reports whether the command has at least one of the private traits.
 func (c *Command) hasPrivate(traits privateTraits) bool { return c.private&traits != 0 }
 
-// Empties reports whether the command flushes the database db if a client has selected the given one.
+// Empties reports whether the command flushes database db when the client has database selected.
 func (c *Command) Empties(db, selected int) bool {
 	return c.Has(Flushes) && (db == selected || c.Has(AllDatabases))
 }
 
-// A program may write its own row for a known command, such as FLUSHALL. Unless that row states traits, it has the
-// facts of its namesake. Rights, origins and replicas depend on them.
+// A program may supply its own definition of a known command, such as FLUSHALL. Unless that definition sets traits, it
+// inherits the properties of the built-in command with the same name, because permissions, origins and replicas depend
+// on them.
 
-// namesakes has the known rows by name. An initializer cannot fill it, because the functions of the rows refer to it.
+// namesakes holds the built-in definitions by name. It is filled by init rather than an initializer, because the
+// commands' functions refer to it.
 var namesakes = map[string]*Command{
 	"select":            {DatabaseAt: 1},
 	"cluster|flushslot": {Traits: AllDatabases},
@@ -91,13 +93,14 @@ func init() {
 
 func addNamesakes(rows ...*Command) {
 	for _, row := range rows {
-		known := *row // a program may replace the exported row
+		known := *row // copy, because a program may replace the exported definition
 		namesakes[row.Name] = &known
 		addNamesakes(row.Sub...)
 	}
 }
 
-// facts returns the row with the facts about a command. For a row of a Table, that is the row itself.
+// facts returns the definition that holds the command's traits and related properties. For a command in a Table, that
+// is c itself.
 func (c *Command) facts() *Command {
 	if c.Traits == 0 && c.private == 0 {
 		if known := namesakes[c.Name]; known != nil {
@@ -107,7 +110,7 @@ func (c *Command) facts() *Command {
 	return c
 }
 
-// inherit gives a new row in a Table its facts.
+// inherit fills in those properties for a command that is being added to a Table.
 func (c *Command) inherit() {
 	from := c.facts()
 	c.Traits, c.DatabaseAt = from.Traits|inTable, from.DatabaseAt

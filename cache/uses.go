@@ -9,25 +9,25 @@ import (
 	"duva/persist/rdb"
 )
 
-// This file converts the clock bits of an item to an rdb.Use and back, so that a restart remembers which keys are in
-// use. No digest covers them, because they differ between replicas.
+// This file converts an item's clock bits to and from an rdb.Use (its access statistics), so that a restarted server
+// remembers which keys are in use. Digests exclude them, because they differ between replicas.
 //
-//	policy    Idle                          Freq                                Ticks
-//	LRU, LRM  seconds since the last use
-//	LFU                                     the counter
-//	LHD       seconds since its tick ended  that of a new item, plus the hits   the age
+//	policy    Idle                           Freq                              Ticks
+//	LRU, LRM  seconds since the last access
+//	LFU                                      the counter
+//	LHD       seconds since its tick ended   the initial count plus the hits   the age
 
-// UseTime says how the idle times of some items were measured.
+// UseTime describes how a set of idle times was measured.
 type UseTime struct {
-	At          Millis // when they ended; 0: they end when the items are loaded, so a downtime does not count
-	TickSeconds uint32 // unless 0, the idle times are ages under LHD times this factor, as in files of 0.7.0
-	TickMillis  uint32 // unless 0, the recent duration of a tick of LHD when they were measured
+	At          Millis // time of measurement; if 0, the load time is used, so downtime doesn't count
+	TickSeconds uint32 // if not 0, the idle times are LHD ages times this factor, as in 0.7.0 files
+	TickMillis  uint32 // if not 0, the recent duration of an LHD tick at the time of measurement
 }
 
-// useClock is an instant at which uses are measured. With the zero value, items have none.
+// useClock is the instant as of which access statistics are measured. With the zero value, items get no statistics.
 type useClock struct {
 	UseTime
-	model *sharedModel // nil: the policy is not LHD
+	model *sharedModel // nil unless the policy is LHD
 	tick  lhd.Tick
 }
 
@@ -39,7 +39,7 @@ func (st *store) useClock(now Millis) useClock {
 	return useClock{UseTime{At: now, TickMillis: uint32(model.tickMillis.load())}, model, model.tick()}
 }
 
-// KeepUses gives the items of a new cut their Cursor.Use. The caller still holds the owners.
+// KeepUses makes a new cut record each item's Cursor.Use. The caller must still hold the owners.
 func (c *Cut) KeepUses(now Millis) {
 	for i := range c.parts {
 		if p := &c.parts[i]; !p.ended {
@@ -49,10 +49,10 @@ func (c *Cut) KeepUses(now Millis) {
 	}
 }
 
-// UseTime describes the uses of the items. Any goroutine may call it.
+// UseTime describes how the cut's idle times were measured. Any goroutine may call it.
 func (c *Cut) UseTime() UseTime { return c.useTime }
 
-// useOf returns the use of an item. An item that was used after the instant has not been idle.
+// useOf returns an item's access statistics. An item that was accessed after u's instant has no idle time.
 func (u *useClock) useOf(it item) rdb.Use {
 	switch st := it.d.st; {
 	case u.At == 0:
@@ -61,7 +61,7 @@ func (u *useClock) useOf(it item) rdb.Use {
 		return rdb.Use{Freq: uint8(st.frequency(it.s, u.At)), HasFreq: true}
 	case st.lhd == nil:
 		return rdb.Use{Idle: uint32(it.idle(u.At)), HasIdle: true}
-	case st.lhd.shared != u.model: // the policy has changed since the instant
+	case st.lhd.shared != u.model: // the policy has changed since u was taken
 		return rdb.Use{}
 	}
 	state, tagged := it.d.st.lhd.state(it.s)
@@ -77,27 +77,27 @@ func (u *useClock) useOf(it item) rdb.Use {
 	}
 }
 
-// untaggedUse is useOf for an item that has not been used since the policy has become LHD.
+// untaggedUse implements useOf for an item that has not been accessed since the policy became LHD.
 func (u *useClock) untaggedUse(it item) rdb.Use {
 	l := it.d.st.lhd
 	rated := l.untaggedIdle(it.s, u.At)
 	idle := uint32(rated / 1000)
-	if l.afterLFU { // then the rating is no time, and only the minute of the last use is known
+	if l.afterLFU { // rated is not a real time then, and only the minute of the last access is known
 		idle = uint32(max(0, it.s.unusedMinutes(u.At)-1) * 60)
 	}
 	ticks := min(float32(rated)/u.model.tickMillis.load()+float32(u.tick), oldestTick) // see untaggedScore
 	return rdb.Use{Idle: idle, HasIdle: true, Ticks: uint16(ticks), HasTicks: true}
 }
 
-// oldestTick is the highest age that LHD keeps.
+// oldestTick is the highest age that LHD tracks.
 const oldestTick = timedTicks / 2
 
-// takesUse reports whether a use has what the policy needs.
+// takesUse reports whether use has the fields that the store's policy needs.
 func (st *store) takesUse(use rdb.Use) bool {
 	return use.HasIdle && !st.lfu || use.HasFreq && (st.lfu || st.lhd != nil)
 }
 
-// setUse gives an item a use that the store takes.
+// setUse sets an item's clock bits from use, for which takesUse must be true.
 func (st *store) setUse(it item, use rdb.Use, t UseTime, now Millis) {
 	switch s := it.s; {
 	case st.lfu:
@@ -116,7 +116,7 @@ func (st *store) setUse(it item, use rdb.Use, t UseTime, now Millis) {
 	}
 }
 
-// lastUse returns the beginning of an idle time, as far as a stamp can hold it.
+// lastUse returns the access time that use's idle time implies, clamped to the range of a stamp.
 func (t UseTime) lastUse(use rdb.Use, now Millis) Millis {
 	end := now
 	if t.At > 0 {
@@ -125,8 +125,9 @@ func (t UseTime) lastUse(use rdb.Use, now Millis) Millis {
 	return max(end-1000*Millis(use.Idle), now-1000*(coarseSeconds-aheadMost))
 }
 
-// ticks returns the age of an item of so many bytes under LHD. The pace of a cache with another policy is unknown, so
-// then only the order of the items is kept. The root fits both seconds and weeks into the range of ages.
+// ticks returns the LHD age for an item of the given size. If the statistics come from another policy, the tick rate is
+// unknown, so only the order of the items is preserved. The square root fits both seconds and weeks into the range of
+// ages.
 func (t UseTime) ticks(use rdb.Use, bytes int) uint32 {
 	switch {
 	case use.HasTicks:
@@ -137,17 +138,17 @@ func (t UseTime) ticks(use rdb.Use, bytes int) uint32 {
 		return use.Idle / t.TickSeconds
 	}
 	ticks := 4 * math.Sqrt(float64(use.Idle))
-	// By the root alone, all keys of a cache that turns over in seconds would soon seem equally old. The pace may be
-	// that of a burst or a pause, so it only adds to the root, which keeps the order.
+	// With the square root alone, all keys in a cache that turns over in seconds would soon look equally old.
+	// TickMillis may reflect a burst or a pause, so its term is only added to the root, which preserves the order.
 	if t.TickMillis != 0 {
-		// The order within a second is unknown, so there the larger items count as older, and leave first.
+		// The order within a second is unknown, so treat larger items as older, which evicts them first.
 		seconds := float64(use.Idle) + float64(bits.Len(uint(bytes)))/32
 		ticks += min(1000*seconds/float64(t.TickMillis), oldestTick/2)
 	}
 	return uint32(ticks)
 }
 
-// The sizes of a use in Items, and in the lists of AppendUses, where it ends before Ticks:
+// The encoded size of an rdb.Use in Items, and in the lists from AppendUses, which omit Ticks:
 //
 //	| Idle (4) | Freq (1) | HasIdle + 2 x HasFreq (1) | Ticks + 1, or 0 (2) |
 const (

@@ -8,24 +8,25 @@ import (
 	"duva/persist/rdb"
 )
 
-// A log has no reads. So a replica that has started asks another one for the uses of all keys, list by list:
+// Reads are not logged, so after startup a replica asks another replica for the access statistics of all keys, one list
+// at a time:
 //
 //	list   | Order (1) | time (8) | item | item | ... | [steps]
 //	item   | database (4) | length of key (2) | use (6) | key |
 //	steps  | stepsMark (6) | age (2) | age (2) | ...
 //
-// The steps are lhd.Turnover.StepAges. Older releases take them for an incomplete item, and ignore them.
+// The steps are lhd.Turnover.StepAges. Older releases mistake them for an incomplete item, and ignore them.
 const (
 	useListHeader = 1 + 8
 	useItemHeader = 4 + 2 + listedUseBytes
 	stepsMark     = "\xff\xff\xff\xff\xff\xff"
 
-	longestListedKey = 1 << 10 // longer keys are left out, so that the items of a page fit into a frame
-	listedPages      = 64      // limits the time for a list if the pages are nearly empty
+	longestListedKey = 1 << 10 // longer keys are omitted, so that a page's items fit in a frame
+	listedPages      = 64      // bounds the time per list when pages are nearly empty
 )
 
-// AppendUses appends a list with the uses of some keys of a shard, until dst has at least so many bytes. The first
-// cursor is 0, and so is next after the last list. The lists end early if the shard splits.
+// AppendUses appends a list of access statistics for some of a shard's keys, until dst holds at least the given number
+// of bytes. Pass 0 as the first cursor; next is 0 after the last list. The sequence ends early if the shard splits.
 func (s *Space) AppendUses(dst []byte, shard int, cursor uint64, bytes int, now Millis) (list []byte, next uint64) {
 	sh := s.born(shard)
 	if !sh.present() || sh.division != nil {
@@ -75,7 +76,7 @@ func (u *useClock) appendPage(dst []byte, d *dict, pn uint32) []byte {
 			dst = binary.LittleEndian.AppendUint32(dst, uint32(d.db))
 			dst = binary.LittleEndian.AppendUint16(dst, uint16(len(key)))
 			use := u.useOf(it)
-			if use.HasTicks { // a list has room for only one of them
+			if use.HasTicks { // a list entry has room for only one of Idle and Ticks
 				use.Idle = uint32(use.Ticks)
 			}
 			dst = append(appendListedUse(dst, use), key...)
@@ -84,17 +85,18 @@ func (u *useClock) appendPage(dst []byte, d *dict, pn uint32) []byte {
 	return dst
 }
 
-// UseMark is an instant in the time of the eviction policy.
+// UseMark is an instant on the eviction policy's clock.
 type UseMark uint32
 
-// UseMark returns the present one, or that of the first read which is still on its way to the other replicas.
+// UseMark returns the current instant, or the instant of the earliest read that is still on its way to the other
+// replicas.
 func (s *Space) UseMark() UseMark {
 	st := s.stores[0]
 	return UseMark(st.reads.toldUntil(st.useClock(0).tick))
 }
 
-// HearUses takes a list of AppendUses for which this replica has asked at some instant. It ignores the list of a
-// replica with another policy. The Space must have a single owner.
+// HearUses applies a list from AppendUses, which this replica requested at the instant asked. It ignores lists from
+// replicas with a different eviction policy. The Space must have a single owner.
 func (s *Space) HearUses(list []byte, shard int, asked UseMark, now Millis) {
 	st := s.stores[0]
 	if len(list) < useListHeader || Order(list[0]) != st.eviction.Order || !s.born(shard).present() {
@@ -117,7 +119,7 @@ func (s *Space) HearUses(list []byte, shard int, asked UseMark, now Millis) {
 	}
 }
 
-// learnsFrom reports whether the use of an item at another replica replaces its own.
+// learnsFrom reports whether another replica's statistics for an item should replace this replica's.
 func (st *store) learnsFrom(s *place, use rdb.Use, t UseTime, asked lhd.Tick, now Millis) bool {
 	switch {
 	case st.lfu:
@@ -125,14 +127,15 @@ func (st *store) learnsFrom(s *place, use rdb.Use, t UseTime, asked lhd.Tick, no
 	case st.lhd == nil:
 		return use.HasIdle && t.lastUse(use, now)/1000 > st.lastUse(s, now)/1000
 	}
-	// The own age is too low, because no hits have advanced the ticks while the log was replayed. So it counts only if
-	// the other replica may not know the last use. An item that the other one has not used under LHD has no Freq.
+	// The local age is too low, because no hits advanced the ticks during log replay. So keep it only if the other
+	// replica may not know about the last access. An item that the other replica has not accessed under LHD has no
+	// Freq.
 	state, tagged := st.lhd.state(s)
 	tick := st.lhd.shared.tick()
 	return use.HasFreq && (!tagged || state.Age(tick) > uint32(tick-asked))
 }
 
-// HearIdleTime takes the reply of another replica to an OBJECT IDLETIME that was sent at some time.
+// HearIdleTime applies another replica's reply to an OBJECT IDLETIME command that was sent at time asked.
 func (s *Space) HearIdleTime(db int, k *Key, seconds int64, asked Millis) {
 	it := s.locate(db, k)
 	if it.ok() && !it.d.st.lfu && it.d.st.lhd == nil && seconds < it.idle(asked) {

@@ -1,14 +1,16 @@
 package cache
 
-// ResumeUses corrects the uses of a shard, or of AllShards, after a restart with a log. A log has no reads, so it is
-// unknown which keys were in use between the snapshot and the start. That time therefore does not count as idle, as in
-// Redis. snapshot is 0 if there was none. Uses after the start stay as they are.
+// ResumeUses corrects the access statistics of a shard (or AllShards) after a restart that replayed a log. Reads are
+// not logged, so we don't know which keys were in use between the snapshot and startup. As in Redis, that interval
+// therefore doesn't count as idle time. snapshot is 0 if there was no snapshot. Accesses after start are left
+// unchanged.
 func (s *Space) ResumeUses(shard int, snapshot, start Millis) {
 	switch s.stores[0].eviction.Order {
-	case LeastModified: // the log has all writes
-	case LeastHitDensity: // its ages do not grow with the time
-		// Logs that replay one after the other look like writes. A long replay of the only log stays counted: its ages
-		// lack the reads, so sizes and prefixes are a better guide than the age alone.
+	case LeastModified: // the log has all writes, so nothing is missing
+	case LeastHitDensity: // LHD ages don't advance with wall-clock time
+		// Replaying several logs one after another looks like write traffic, so forget the turnover. After a long
+		// replay of a single log, keep it: the ages don't reflect reads, so sizes and prefixes are a better guide than
+		// age alone.
 		several := shard != AllShards && len(s.layout.Present()) > 1
 		if m := s.stores[0].lhd.shared; several || m.protection[0].Load() >= timedTicks {
 			m.forgetTurnover()
@@ -32,11 +34,11 @@ func (s *Space) resumeIdleTimes(shard int, snapshot, start Millis) {
 			}
 		})
 	}
-	logSpan := Millis(0) // from the snapshot to the last write
+	logSpan := Millis(0) // time from the snapshot to the last write
 	eachEarlier(func(_ *place, used Millis) { logSpan = max(logSpan, used-snapshot) })
 	eachEarlier(func(p *place, used Millis) {
-		// The keys of the log count as just used, although they may have been idle for its whole span. A key of the
-		// snapshot that was idle for less must not leave before them.
+		// Keys written by the log count as just accessed, even though they may have been idle for its whole span. A key
+		// from the snapshot that was idle for less than that must not be evicted before them.
 		idle := (snapshot/1000 - used/1000) * 1000
 		if idle <= logSpan {
 			idle = 0

@@ -6,9 +6,9 @@ import (
 	"duva/cache/internal/lhd"
 )
 
-// tickTimes has for each tick of LHD the latest Unix second at which a key with that tick may have been used. Ticks
-// follow the traffic, so no mean duration can turn an age into a time. It is a ring with as many ticks as an lhd.State
-// tells apart, and 0 stands for an unknown time. Any goroutine may call its methods.
+// tickTimes maps each LHD tick to the latest Unix second at which a key with that tick may have been accessed. Ticks
+// advance with traffic, so a mean tick duration can't convert an age to a time. It is a ring buffer with as many ticks
+// as an lhd.State can distinguish, and 0 means that the time is unknown. Any goroutine may call its methods.
 type tickTimes struct {
 	seconds [timedTicks]atomic.Uint32
 	open    atomic.Uint32 // the first lhd.Tick that is not known to have ended
@@ -16,7 +16,7 @@ type tickTimes struct {
 
 const timedTicks = 1 << 14
 
-// endBefore notes that all ticks before one have ended by now. One goroutine at a time may call it.
+// endBefore records that all ticks before tick have ended by now. It must not be called concurrently with itself.
 func (t *tickTimes) endBefore(tick lhd.Tick, now Millis) {
 	for back := range min(tick-lhd.Tick(t.open.Load()), timedTicks) {
 		t.note(tick-1-back, now)
@@ -24,7 +24,7 @@ func (t *tickTimes) endBefore(tick lhd.Tick, now Millis) {
 	t.open.Store(uint32(tick))
 }
 
-// note records that a key with a tick may have been used at some time.
+// note records that a key with the given tick may have been accessed at time at.
 func (t *tickTimes) note(tick lhd.Tick, at Millis) {
 	latest, second := &t.seconds[tick%timedTicks], uint32(max(0, at/1000))
 	for {
@@ -35,7 +35,7 @@ func (t *tickTimes) note(tick lhd.Tick, at Millis) {
 	}
 }
 
-// idle returns the seconds for which a key with a tick has at least been unused.
+// idle returns a lower bound on the idle time, in seconds, of a key with the given tick.
 func (t *tickTimes) idle(tick lhd.Tick, now Millis) uint32 {
 	ended := int32(t.open.Load()-uint32(tick)) > 0
 	latest := t.seconds[tick%timedTicks].Load()

@@ -2,27 +2,28 @@ package cache
 
 import "duva/resp"
 
-// New memory for a large value has to be cleared, and causes garbage collections. That takes longer than a copy. So
-// the store copies values of up to resp.RecycledBytes, and the memory on both sides of the copy is used again:
+// Allocating fresh memory for a large value means zeroing it and triggering garbage collections, which is slower than
+// copying. So the store copies values of up to resp.RecycledBytes, and the memory on both sides of the copy is
+// recycled:
 //
-//   - The caller may reuse an argument if Command.Borrows says so.
-//   - The store frees a blob that has never been shared. Commands may change such a blob in place, so nobody else can
-//     refer to it.
+//   - The caller may reuse an argument if Command.Borrows returns true.
+//   - The store recycles a blob that has never been shared. Commands may modify such a blob in place, so nothing else
+//     can be referring to it.
 //
-// No references are counted. All other memory is left to the garbage collector, so a missing case costs only time.
+// There is no reference counting. All other memory is left to the garbage collector, so a missed case only costs time.
 
-// mostReleased limits store.released. Further blobs are left to the garbage collector.
+// maxReleased limits the length of store.released. Further blobs are left to the garbage collector.
 const mostReleased = 64
 
-// SetRecycler sets the source of memory for large values. The Space must have no items.
+// SetRecycler sets the allocator for large values. The Space must be empty.
 func (s *Space) SetRecycler(r resp.Recycler) {
 	for _, st := range s.stores {
 		st.recycler = r
 	}
 }
 
-// Borrows reports whether the command treats a large argument like a short one: neither the keyspace nor the reply
-// refers to it after the call.
+// Borrows reports whether the command treats the large argument arg like a short one, so that neither the keyspace nor
+// the reply refers to it after the call.
 func (c *Command) Borrows(arg []byte) bool {
 	return recyclable(len(arg)) && c.facts().hasPrivate(borrows)
 }
@@ -48,10 +49,10 @@ func (st *store) makeBlob(n int) blob {
 	return recycledBlob(st.recycler.Make(n), n)
 }
 
-// recycledBlob hides the capacity of its memory, so that no figure depends on the state of the recycler.
+// recycledBlob wraps recycled memory and hides its capacity, so that statistics don't depend on the recycler's state.
 func recycledBlob(memory []byte, n int) blob { return blob{b: memory[:n:n], recycled: memory[:n]} }
 
-// releaseBlob empties a blob. Like those of a cell, its bytes stay valid until the end of the call.
+// releaseBlob clears a blob. As with a cell, its bytes stay valid until the end of the call.
 func (st *store) releaseBlob(b *blob) {
 	st.blobBytes -= b.memory()
 	unused := !b.shared && len(st.jobs) == 0 // a job may have paused in the middle of the value
@@ -63,12 +64,12 @@ func (st *store) releaseBlob(b *blob) {
 	*b = blob{}
 }
 
-// hasRecycled reports whether the bytes of the blob are in memory of the recycler.
+// hasRecycled reports whether the blob's bytes are in memory from the recycler.
 func (b *blob) hasRecycled() bool {
 	return b.recycled != nil && len(b.b) > 0 && &b.b[0] == &b.recycled[0]
 }
 
-// recycle frees the memory of the released blobs. No call may be using it.
+// recycle returns the released blobs' memory to the recycler. No call may still be using it.
 func (st *store) recycle() {
 	for i, b := range st.released {
 		st.dropped += uint64(st.recycler.Free(b))

@@ -5,7 +5,8 @@ import (
 	"math/bits"
 )
 
-// XXH3 with 64 bits, the default secret and the seed 0. Clients compute the same digests, so no bit of it may change.
+// This file implements 64-bit XXH3 with the default secret and seed 0. Clients compute the same digests, so the output
+// must never change.
 
 var xxh3Secret = [192]byte([]byte("" +
 	"\xb8\xfe\x6c\x39\x23\xa4\x4b\xbe\x7c\x01\x81\x2c\xf7\x21\xad\x1c\xde\xd4\x6d\xe9\x83\x90\x97\xdb\x72\x40\xa4\xa4\xb7\xb3\x67\x1f" +
@@ -15,7 +16,7 @@ var xxh3Secret = [192]byte([]byte("" +
 	"\xea\xc5\xac\x83\x34\xd3\xeb\xc3\xc5\x81\xa0\xff\xfa\x13\x63\xeb\x17\x0d\xdd\x51\xb7\xf0\xda\x49\xd3\x16\x55\x26\x29\xd4\x68\x9e" +
 	"\x2b\x16\xbe\x58\x7d\x47\xa1\xfc\x8f\xf8\xb8\xd1\x7a\xd0\x31\xce\x45\xcb\x3a\x8f\x95\x16\x04\x28\xaf\xd7\xfb\xca\xbb\x4b\x40\x7e"))
 
-// The primes of xxHash, with 32 and with 64 bits.
+// The 32-bit and 64-bit xxHash primes.
 const (
 	xxhShort1, xxhShort2, xxhShort3 = 0x9e3779b1, 0x85ebca77, 0xc2b2ae3d
 
@@ -23,7 +24,7 @@ const (
 	xxhLong4, xxhLong5           = 0x85ebca77c2b2ae63, 0x27d4eb2f165667c5
 )
 
-// xxh3 returns the hash of b. Each range of lengths has an algorithm of its own.
+// xxh3 returns the hash of b. Each range of lengths uses a different algorithm.
 func xxh3(b []byte) uint64 {
 	secret, n := xxh3Secret[:], len(b)
 	switch {
@@ -62,8 +63,8 @@ func xxh3(b []byte) uint64 {
 	return xxh3Long(b)
 }
 
-// xxh3Long adds stripes of 64 bytes to eight lanes, and scrambles the lanes after every 16 stripes. The last stripe ends with b, so it may
-// overlap the one before.
+// xxh3Long accumulates 64-byte stripes into eight lanes, and scrambles the lanes after every 16 stripes. The last
+// stripe is aligned with the end of b, so it may overlap the previous one.
 func xxh3Long(b []byte) uint64 {
 	const stripe, round = 64, 1024
 	secret := xxh3Secret[:]
@@ -84,7 +85,8 @@ func xxh3Long(b []byte) uint64 {
 	return xxh3Avalanche(h)
 }
 
-// xxh3Stripes adds whole stripes to the lanes. The secret moves on by 8 bytes for each. It takes two lanes at a time, which stay in registers.
+// xxh3Stripes accumulates whole stripes into the lanes, advancing the secret by 8 bytes per stripe. It processes two
+// lanes at a time so that they stay in registers.
 func xxh3Stripes(lanes *[8]uint64, stripes, secret []byte) {
 	le := binary.LittleEndian
 	for i := 0; i < len(lanes); i += 2 {
@@ -100,7 +102,7 @@ func xxh3Stripes(lanes *[8]uint64, stripes, secret []byte) {
 	}
 }
 
-// xxh3Block mixes 16 bytes with as many of the secret.
+// xxh3Block mixes 16 bytes of b with 16 bytes of the secret.
 func xxh3Block(b, secret []byte) uint64 {
 	return mix(read8(b)^read8(secret), read8(b[8:])^read8(secret[8:]))
 }
