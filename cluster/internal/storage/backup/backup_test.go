@@ -136,7 +136,7 @@ func TestAManifestNeedsItsFileLengthAndDigest(t *testing.T) {
 }
 
 func TestThePauseDoublesUpToItsLimits(t *testing.T) {
-	for misses, want := range map[int]time.Duration{0: time.Second, 3: 8 * time.Second, 34: mostPause, 999: mostPause} {
+	for misses, want := range map[int]time.Duration{0: time.Second, 3: 8 * time.Second, 34: maxPause, 999: maxPause} {
 		assert.Equal(t, want, Pause(misses, time.Hour), misses)
 	}
 	assert.Equal(t, 15*time.Second, Pause(9, time.Minute))

@@ -9,12 +9,12 @@ func Due(last, now time.Time, every time.Duration) bool {
 
 // The bounds of Pause.
 const (
-	leastPause = time.Second
-	mostPause  = 5 * time.Minute
+	minPause = time.Second
+	maxPause = 5 * time.Minute
 )
 
 // Pause returns how long a node waits before checking the store again. misses is the number of consecutive checks that
 // left the period without a backup.
 func Pause(misses int, every time.Duration) time.Duration {
-	return min(leastPause<<min(misses, 16), mostPause, every/4)
+	return min(minPause<<min(misses, 16), maxPause, every/4)
 }

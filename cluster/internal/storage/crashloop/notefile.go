@@ -67,11 +67,11 @@ func Suspects(disk vfs.Disk) []Note { return likeliest(read(disk)) }
 
 // likeliest keeps the notes with the most crashes. That drops entries that other shards just happened to be applying.
 func likeliest(notes []Note) []Note {
-	most := 1
+	maxStarts := 1
 	for _, n := range notes {
-		most = max(most, n.Starts)
+		maxStarts = max(maxStarts, n.Starts)
 	}
-	return slices.DeleteFunc(notes, func(n Note) bool { return n.Starts < most })
+	return slices.DeleteFunc(notes, func(n Note) bool { return n.Starts < maxStarts })
 }
 
 // Begin creates the NoteFile for this startup. It also returns the Suspects that this startup will apply again.

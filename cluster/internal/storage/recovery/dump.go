@@ -34,13 +34,13 @@ func openDump(file vfs.File, err error) (dump, error) {
 func (d dump) whole() io.Reader { return io.NewSectionReader(d, 0, d.size) }
 
 // maxFields is the number of auxiliary fields that headOf examines. A snapshot may have any number of further fields.
-const mostFields = 16
+const maxFields = 16
 
 // headOf reads an RDB file's header. It returns the latest time at which the save can have begun, or never if that is
 // unknown, and the number of writes not yet sent to their origins.
 func headOf(file io.Reader) (began cache.Millis, unsent int) {
 	in, began := rdb.NewReader(file, rdb.Options{}), never
-	for range mostFields {
+	for range maxFields {
 		e, err := in.Next()
 		if err != nil || e.Kind != rdb.KindAux {
 			break

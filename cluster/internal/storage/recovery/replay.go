@@ -13,7 +13,7 @@ import (
 )
 
 // maxDatabases is the maximum value of the databases setting.
-const mostDatabases = 16384
+const maxDatabases = 16384
 
 // rebuilt is a shard in memory.
 type rebuilt struct {
@@ -61,7 +61,7 @@ func (r *recovery) rebuildAsFarAsPossible(p plan, route route) (*rebuilt, error)
 	shard, err := r.rebuild(p, route, r.shape)
 	if err != nil && !r.databasesKnown {
 		wide := r.shape
-		wide.Databases = mostDatabases
+		wide.Databases = maxDatabases
 		if shard, err := r.rebuild(p, route, wide); err == nil {
 			r.note("The server had more than %d databases: set --databases on the new one.", r.shape.Databases)
 			return shard, nil

@@ -18,7 +18,7 @@ import (
 // item cannot be found, the file is truncated there.
 
 // maxNamed is the number of lost keys that the report lists for each file. The rest are only counted.
-const mostNamed = 1000
+const maxNamed = 1000
 
 // salvage calls use with an RDB file built from the usable parts of file, and reports the damage.
 func (r *recovery) salvage(file dump, name string, use func(io.Reader) error) (survey, error) {
@@ -138,7 +138,7 @@ func (s *survey) lose(e *rdb.Event, earlier []int64) {
 	}
 	s.lastLost = key
 	s.lost++
-	if len(s.named) < mostNamed {
+	if len(s.named) < maxNamed {
 		s.named = append(s.named, key)
 	}
 }

@@ -13,7 +13,7 @@ import (
 // Clients may use up nearly all of the process's file descriptors, and the server exits if the log cannot open a file.
 // So when descriptors run out, the Disk closes its own for shortageDuration. During that time it still detects a
 // deletion, but cannot undo it.
-const shortageTerm = 10 * time.Minute
+const shortageDuration = 10 * time.Minute
 
 var errContentNotKept = errors.New(
 	"the server was at its open file limit, so it no longer has the contents: take a backup")
@@ -43,7 +43,7 @@ func (d *Disk) withDescriptors(operation func() error) error {
 func (d *Disk) beginShortage() {
 	if d.shortage.Swap(new(time.Now())) == nil {
 		d.log.Warn("the open file limit was reached, so for a while deleted write-ahead log files cannot be "+
-			"recreated: raise the limit, or lower maxclients", "for", shortageTerm)
+			"recreated: raise the limit, or lower maxclients", "for", shortageDuration)
 	}
 	for _, f := range d.all() {
 		d.adjust(f)
@@ -55,7 +55,7 @@ func (d *Disk) review(now time.Time) {
 	d.restoring.Lock()
 	defer d.restoring.Unlock()
 	since := d.shortage.Load()
-	if since != nil && now.Sub(*since) > shortageTerm && d.shortage.CompareAndSwap(since, nil) {
+	if since != nil && now.Sub(*since) > shortageDuration && d.shortage.CompareAndSwap(since, nil) {
 		for _, f := range d.all() {
 			d.adjust(f)
 		}

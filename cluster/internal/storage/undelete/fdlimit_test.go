@@ -70,7 +70,7 @@ func TestClientsGetTheDescriptorsOfTheTethersForATime(t *testing.T) {
 	d.review(time.Now())
 	assert.Equal(t, "super", contentOf(plain, "super"))
 	free()
-	d.review(time.Now().Add(2 * shortageTerm))
+	d.review(time.Now().Add(2 * shortageDuration))
 	wipe(t, d)
 	assert.Equal(t, "log/1.seg", contentOf(d, "log/1.seg"))
 }

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	lockName    = "lock" // package persist holds this lock while the log is open
-	watchPeriod = time.Second
-	lossTerm    = 10 * time.Minute // how long Loss keeps reporting a deletion
+	lockName     = "lock" // package persist holds this lock while the log is open
+	watchPeriod  = time.Second
+	lossDuration = 10 * time.Minute // how long Loss keeps reporting a deletion
 )
 
 // loss describes the most recent deletion.
@@ -30,7 +30,7 @@ type loss struct {
 // Loss reports whether files were deleted within the last 10 minutes. If some are still missing, err is the reason.
 func (d *Disk) Loss() (deleted bool, err error) {
 	l := d.loss.Load()
-	if l == nil || time.Since(l.at) > lossTerm {
+	if l == nil || time.Since(l.at) > lossDuration {
 		return false, nil
 	}
 	return true, l.err

@@ -23,10 +23,10 @@ type Cluster interface {
 }
 
 const (
-	lookPeriod   = 100 * time.Millisecond
+	pollPeriod   = 100 * time.Millisecond
 	reportPeriod = time.Second
 	settleTime   = time.Minute      // after this, the restore starts even if a node is missing or a shard can't move
-	mostPause    = 30 * time.Second // the longest delay between attempts
+	maxPause     = 30 * time.Second // the longest delay between attempts
 )
 
 // job is a cluster restore in progress.
@@ -47,7 +47,7 @@ func (r *Restorer) Run(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	j := &job{Restorer: r, abandon: cancel, state: findings.Restore{Began: r.Node.Now()}}
-	for pause := time.Second; j.report(ctx); pause = min(2*pause, mostPause) {
+	for pause := time.Second; j.report(ctx); pause = min(2*pause, maxPause) {
 		missing, err := j.attempt(ctx)
 		if ctx.Err() != nil {
 			return
@@ -133,7 +133,7 @@ func (j *job) prepare(ctx context.Context) error {
 func (j *job) settle(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
-	for settled := false; !settled && outbound.Sleep(ctx, lookPeriod); {
+	for settled := false; !settled && outbound.Sleep(ctx, pollPeriod); {
 		answer := make(chan bool, 1)
 		j.Cluster.Settled(func(is bool) { answer <- is })
 		select {
@@ -164,7 +164,7 @@ func (j *job) report(ctx context.Context) bool {
 		})
 		select {
 		case err := <-result:
-			if err == nil || !outbound.Sleep(ctx, lookPeriod) {
+			if err == nil || !outbound.Sleep(ctx, pollPeriod) {
 				j.reported = time.Now()
 				return ctx.Err() == nil
 			}

@@ -37,7 +37,7 @@ func (r *Restorer) Standalone(ctx context.Context) error {
 	}
 	r.Group.Go(func() {
 		for r.Node.Obstacle() != "" {
-			if !outbound.Sleep(ctx, lookPeriod) {
+			if !outbound.Sleep(ctx, pollPeriod) {
 				return
 			}
 		}

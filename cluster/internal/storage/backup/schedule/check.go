@@ -15,7 +15,7 @@ import (
 )
 
 // checkTimeouts disables retries, because a user is waiting.
-var checkPatience = store.Patience{Stall: 10 * time.Second}
+var checkTimeouts = store.Timeouts{Stall: 10 * time.Second}
 
 // CheckTarget returns an error if backups to backup-to would fail. It lists the store, and then writes, reads and
 // deletes a small file.
@@ -23,7 +23,7 @@ func CheckTarget(ctx context.Context, cfg *config.Config) error {
 	if cfg.Backup.To == "" {
 		return nil
 	}
-	to, err := store.Open(cfg.Backup.To, cfg.S3, checkPatience)
+	to, err := store.Open(cfg.Backup.To, cfg.S3, checkTimeouts)
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func CheckSource(ctx context.Context, cfg *config.Config) error {
 	if cfg.Backup.RestoreFrom == "" {
 		return nil
 	}
-	m, err := fetch(ctx, cfg, checkPatience, io.Discard, slog.New(slog.DiscardHandler))
+	m, err := fetch(ctx, cfg, checkTimeouts, io.Discard, slog.New(slog.DiscardHandler))
 	if err == nil && m.File == "" {
 		const empty = "restore-from has no backup, so a new server would start empty"
 		cfg.Warnings = append(cfg.Warnings, strings.TrimSuffix(empty+"; "+m.Doubt, "; "))

@@ -22,10 +22,10 @@ import (
 // Fetch writes the backup specified by restore-from to w, and verifies it. If there is no backup, File is empty in the
 // result.
 func Fetch(ctx context.Context, cfg *config.Config, w io.Writer, log *slog.Logger) (backup.Choice, error) {
-	return fetch(ctx, cfg, usualPatience, w, log)
+	return fetch(ctx, cfg, defaultTimeouts, w, log)
 }
 
-func fetch(ctx context.Context, cfg *config.Config, p store.Patience, w io.Writer,
+func fetch(ctx context.Context, cfg *config.Config, p store.Timeouts, w io.Writer,
 	log *slog.Logger) (backup.Choice, error) {
 	log.Info("looking for a backup", "location", cfg.Backup.RestoreFrom)
 	from, want, err := find(ctx, cfg, p)
@@ -85,7 +85,7 @@ func searchSubfolders(ctx context.Context, from store.Store) string {
 
 // find returns the store for restore-from and the manifest of the chosen backup, which is zero if there is none. If the
 // setting specifies a file that has no manifest, only File is set.
-func find(ctx context.Context, cfg *config.Config, p store.Patience) (from store.Store, m backup.Choice, err error) {
+func find(ctx context.Context, cfg *config.Config, p store.Timeouts) (from store.Store, m backup.Choice, err error) {
 	location := cfg.Backup.RestoreFrom
 	if strings.HasSuffix(location, backup.DataSuffix) {
 		location, m.File = filepath.Split(location)

@@ -48,7 +48,7 @@ type State struct {
 }
 
 // defaultTimeouts applies to backups and restores.
-var usualPatience = store.Patience{Stall: time.Minute, Retry: time.Minute, Backoff: 200 * time.Millisecond}
+var defaultTimeouts = store.Timeouts{Stall: time.Minute, Retry: time.Minute, Backoff: 200 * time.Millisecond}
 
 // Keeper takes a node's scheduled backups. A simple timer would skip or repeat backups across restarts and failovers.
 // Instead, a Keeper checks the store for the current period's backup, and takes it only if it is missing and this node
@@ -57,7 +57,7 @@ type Keeper struct {
 	cfg      *config.Config
 	source   Source
 	log      *slog.Logger
-	patience store.Patience
+	timeouts store.Timeouts
 	now      func() time.Time
 
 	store   store.Store
@@ -70,7 +70,7 @@ type Keeper struct {
 
 // New returns a Keeper for a configuration that has backup-to set.
 func New(cfg *config.Config, source Source, log *slog.Logger) *Keeper {
-	return &Keeper{cfg: cfg, source: source, log: log, patience: usualPatience, now: time.Now}
+	return &Keeper{cfg: cfg, source: source, log: log, timeouts: defaultTimeouts, now: time.Now}
 }
 
 // Run takes backups until ctx is done.
@@ -109,7 +109,7 @@ func (k *Keeper) visit(ctx context.Context, state State) (err error) {
 	if err != nil {
 		return err
 	}
-	k.store, err = store.Open(k.cfg.Backup.To, k.cfg.S3, k.patience)
+	k.store, err = store.Open(k.cfg.Backup.To, k.cfg.S3, k.timeouts)
 	if err != nil {
 		return err
 	}

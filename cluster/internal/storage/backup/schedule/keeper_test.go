@@ -67,7 +67,7 @@ func newServer(t *testing.T, location string, s3 config.S3) *server {
 
 func (s *server) restart() {
 	s.keeper = New(s.cfg, s, quiet)
-	s.keeper.now, s.keeper.patience = func() time.Time { return s.now }, store.Patience{Stall: time.Minute}
+	s.keeper.now, s.keeper.timeouts = func() time.Time { return s.now }, store.Timeouts{Stall: time.Minute}
 }
 
 // after lets some hours pass, and takes a step with these keys.
@@ -275,7 +275,7 @@ func TestAFileWithoutItsManifestIsReported(t *testing.T) {
 func TestAFileIsRestoredBesideJSONThatTheServerMayNotRead(t *testing.T) {
 	mock := storetest.StartMock(t)
 	s := newServer(t, inBucket, mock.Settings)
-	to, err := store.Open(inBucket, mock.Settings, checkPatience)
+	to, err := store.Open(inBucket, mock.Settings, checkTimeouts)
 	require.NoError(t, err)
 	for _, name := range []string{"all.rdb", "all.json"} {
 		require.NoError(t, to.Put(t.Context(), name, 0, func(w io.Writer) error {

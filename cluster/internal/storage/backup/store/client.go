@@ -31,19 +31,19 @@ const (
 type client struct {
 	bucket    url.URL
 	settings  config.S3
-	patience  Patience
+	timeouts  Timeouts
 	transport *http.Transport
 	role      role
 }
 
-func newClient(bucket url.URL, settings config.S3, patience Patience) (*client, error) {
-	t := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableCompression: true, IdleConnTimeout: patience.Stall / 4}
+func newClient(bucket url.URL, settings config.S3, timeouts Timeouts) (*client, error) {
+	t := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableCompression: true, IdleConnTimeout: timeouts.Stall / 4}
 	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		nc, err := (&net.Dialer{Timeout: patience.Stall}).DialContext(ctx, network, address)
+		nc, err := (&net.Dialer{Timeout: timeouts.Stall}).DialContext(ctx, network, address)
 		if err != nil {
 			return nil, err
 		}
-		return stallConn{nc, patience.Stall}, nil
+		return stallConn{nc, timeouts.Stall}, nil
 	}
 	if settings.CACertFile != "" {
 		roots, err := outbound.ReadRoots(settings.CACertFile)
@@ -52,7 +52,7 @@ func newClient(bucket url.URL, settings config.S3, patience Patience) (*client, 
 		}
 		t.TLSClientConfig = &tls.Config{RootCAs: roots}
 	}
-	return &client{bucket: bucket, settings: settings, patience: patience, transport: t}, nil
+	return &client{bucket: bucket, settings: settings, timeouts: timeouts, transport: t}, nil
 }
 
 // stallConn fails if no bytes move in either direction for limit. A slow transfer may take as long as it needs.
@@ -120,7 +120,7 @@ func (c *client) exchange(ctx context.Context, r request) (http.Header, []byte, 
 	}
 	defer reply.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(reply.Body, maxReplyBytes))
-	if refused := parseRefusal(reply, body); refused.Code != "" { // CompleteMultipartUpload can fail after a 200
+	if refused := parseS3Error(reply, body); refused.Code != "" { // CompleteMultipartUpload can fail after a 200
 		err = refused
 	}
 	return reply.Header, body, err
@@ -160,8 +160,8 @@ func withoutIllegalCharacters(body []byte) []byte {
 // retry repeats attempt while its error is temporary, for up to Timeouts.Retry.
 func (c *client) retry(ctx context.Context, r request, attempt func() error) error {
 	err := attempt()
-	end := time.Now().Add(c.patience.Retry)
-	for pause := c.patience.Backoff; err != nil; pause = min(2*pause, maxBackoff) {
+	end := time.Now().Add(c.timeouts.Retry)
+	for pause := c.timeouts.Backoff; err != nil; pause = min(2*pause, maxBackoff) {
 		if !temporary(err) || time.Until(end) <= pause || !outbound.Sleep(ctx, pause) {
 			return c.locate(r, err)
 		}
@@ -208,7 +208,7 @@ func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	}
 	defer reply.Body.Close()
 	body, _ := io.ReadAll(io.LimitReader(reply.Body, maxReplyBytes)) // the status alone is enough to report the error
-	refused := parseRefusal(reply, body)
+	refused := parseS3Error(reply, body)
 	refused.Code = cmp.Or(refused.Code, http.StatusText(reply.StatusCode))
 	if refused.Code == "ExpiredToken" && c.role.forget() {
 		return nil, errRoleExpired

@@ -11,15 +11,15 @@ import (
 )
 
 // s3Error is an error reply from S3. It omits the reply's other fields, because they may echo the session token.
-type refusal struct {
+type s3Error struct {
 	XMLName       xml.Name `xml:"Error"`
 	Code, Message string
 	status        int
 }
 
 // parseS3Error returns the error in a reply. Its Code is "" if the body contains no error.
-func parseRefusal(reply *http.Response, body []byte) *refusal {
-	r := &refusal{status: reply.StatusCode}
+func parseS3Error(reply *http.Response, body []byte) *s3Error {
+	r := &s3Error{status: reply.StatusCode}
 	_ = xml.Unmarshal(body, r)
 	return r
 }
@@ -37,7 +37,7 @@ var remedies = map[string]string{
 	"RequestTimeTooSkewed":         "correct the clock of this machine",
 }
 
-func (r *refusal) Error() string {
+func (r *s3Error) Error() string {
 	text := fmt.Sprintf("%d %.64s", r.status, r.Code)
 	for _, more := range []string{strings.TrimSuffix(r.Message, "."), remedies[r.Code]} {
 		if more != "" {
@@ -48,7 +48,7 @@ func (r *refusal) Error() string {
 }
 
 // Is makes AccessDenied match fs.ErrPermission, as it would for a directory.
-func (r *refusal) Is(target error) bool {
+func (r *s3Error) Is(target error) bool {
 	return target == fs.ErrPermission && r.Code == "AccessDenied"
 }
 
@@ -57,7 +57,7 @@ type permanent struct{ error }
 
 // temporary reports whether a request may succeed if it is retried.
 func temporary(err error) bool {
-	r, refused := errors.AsType[*refusal](err)
+	r, refused := errors.AsType[*s3Error](err)
 	if !refused {
 		return !errors.As(err, new(permanent))
 	}
@@ -75,7 +75,7 @@ var temporaryCodes = []string{"RequestTimeout", "OperationAborted", "Conditional
 
 // unlessGone returns the error from a deletion, or nil if there was nothing to delete.
 func unlessGone(err error) error {
-	r, refused := errors.AsType[*refusal](err)
+	r, refused := errors.AsType[*s3Error](err)
 	if refused && (r.Code == "NoSuchKey" || r.Code == "NoSuchUpload") {
 		return nil
 	}

@@ -110,7 +110,7 @@ func fetchGrant(ctx context.Context, transport *http.Transport, from issuer) (g 
 // issuerError returns the error for a rejected request. STS reports some temporary errors with status 400.
 func issuerError(status int, code string) error {
 	err := fmt.Errorf("%d %.64s", status, cmp.Or(code, http.StatusText(status)))
-	if temporary(&refusal{status: status}) || code == "Throttling" || code == "IDPCommunicationError" {
+	if temporary(&s3Error{status: status}) || code == "Throttling" || code == "IDPCommunicationError" {
 		return err
 	}
 	err = fmt.Errorf("%w: check the token, and that the role trusts it", err)

@@ -14,8 +14,8 @@ import (
 // s3Store is a Store in a bucket.
 type s3Store struct {
 	*client
-	prefix    string // empty, or ends with a slash
-	leastPart int
+	prefix  string // empty, or ends with a slash
+	minPart int
 }
 
 // maxPages limits a listing, whose pages hold up to 1,000 names each. A longer listing fails.

@@ -30,14 +30,14 @@ type Store interface {
 }
 
 // Timeouts holds the timeouts and retry policy for requests to a bucket.
-type Patience struct {
+type Timeouts struct {
 	Stall   time.Duration // a request fails after this long without progress
 	Retry   time.Duration // a request is retried for this long after its first temporary failure
 	Backoff time.Duration // the delay before the first retry; it doubles up to maxBackoff
 }
 
 // Open returns the store at location, which has the syntax of the backup-to setting. It does not contact the store.
-func Open(location string, s3 config.S3, patience Patience) (Store, error) {
+func Open(location string, s3 config.S3, timeouts Timeouts) (Store, error) {
 	bucket, prefix, err := s3.Locate(location)
 	switch {
 	case err != nil:
@@ -45,9 +45,9 @@ func Open(location string, s3 config.S3, patience Patience) (Store, error) {
 	case bucket == nil:
 		return directory(location), nil
 	}
-	c, err := newClient(*bucket, s3, patience)
+	c, err := newClient(*bucket, s3, timeouts)
 	if err != nil {
 		return nil, err
 	}
-	return &s3Store{client: c, prefix: prefix, leastPart: leastPart}, nil
+	return &s3Store{client: c, prefix: prefix, minPart: minPart}, nil
 }

@@ -24,13 +24,13 @@ import (
 	"duva/config"
 )
 
-var patient = Patience{Stall: time.Minute, Retry: time.Minute, Backoff: time.Microsecond}
+var patient = Timeouts{Stall: time.Minute, Retry: time.Minute, Backoff: time.Microsecond}
 
 // openBucket opens a store whose prefix needs escapes in URLs and in XML.
-func openBucket(t *testing.T, settings config.S3, partBytes int, p Patience) Store {
+func openBucket(t *testing.T, settings config.S3, partBytes int, p Timeouts) Store {
 	s, err := Open("s3://"+storetest.Bucket+"/a b+c/ü&=~", settings, p)
 	require.NoError(t, err)
-	s.(*s3Store).leastPart = partBytes
+	s.(*s3Store).minPart = partBytes
 	return s
 }
 
@@ -137,7 +137,7 @@ func TestOnlyAWholeListingCounts(t *testing.T) {
 	for _, page := range []string{"", "<html>Welcome</html>", "<ListBucketResult><Contents>",
 		"<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"} {
 		mock.SetFault(func(w http.ResponseWriter, _ *http.Request, _ http.HandlerFunc) { _, _ = io.WriteString(w, page) })
-		_, err := openBucket(t, mock.Settings, 100, Patience{Stall: time.Minute}).List(t.Context())
+		_, err := openBucket(t, mock.Settings, 100, Timeouts{Stall: time.Minute}).List(t.Context())
 		assert.Error(t, err, page)
 	}
 }
@@ -187,7 +187,7 @@ func TestAStoreMayRefuseAllRequestsBeyondThePrefix(t *testing.T) {
 func TestASilentServerIsAnError(t *testing.T) {
 	mock := storetest.StartMock(t)
 	mock.SetFault(func(_ http.ResponseWriter, r *http.Request, _ http.HandlerFunc) { <-r.Context().Done() })
-	_, err := openBucket(t, mock.Settings, 100, Patience{Stall: 10 * time.Millisecond}).List(t.Context())
+	_, err := openBucket(t, mock.Settings, 100, Timeouts{Stall: 10 * time.Millisecond}).List(t.Context())
 	assert.ErrorContains(t, err, "timeout")
 }
 

@@ -16,8 +16,8 @@ import (
 // All parts of an upload except the last have the same size, because some stores require that. One part at a time is
 // buffered in memory.
 const (
-	leastPart = 16 << 20
-	mostPart  = 1 << 30
+	minPart   = 16 << 20
+	maxPart   = 1 << 30
 	maxParts  = 10_000  // S3's limit; an upload that needs more parts fails
 	smallFile = 1 << 20 // up to this size, the buffer grows with the file
 )
@@ -56,7 +56,7 @@ type (
 
 // Put implements Store.
 func (s *s3Store) Put(ctx context.Context, name string, about int64, write func(io.Writer) error) error {
-	partBytes := max(s.leastPart, int(min(about/(maxParts/2), mostPart)))
+	partBytes := max(s.minPart, int(min(about/(maxParts/2), maxPart)))
 	u := &upload{ctx: ctx, client: s.client, key: s.prefix + name, partBytes: partBytes}
 	err := write(u)
 	if err == nil {
@@ -157,7 +157,7 @@ func (s *s3Store) Abort(ctx context.Context, match func(string) bool) error {
 			// stores, our permissions may cover only the prefix, so a rejection is ignored, whatever its code.
 			r.query.Del("prefix")
 			page, err = callXML[uploads](ctx, s.client, r)
-			refused, ok := errors.AsType[*refusal](err)
+			refused, ok := errors.AsType[*s3Error](err)
 			if ok && refused.status < http.StatusInternalServerError && !temporary(err) {
 				return nil
 			}
