@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// The functions for dates count seconds since 1970, in UTC. They return Null for a value that is no time.
+// The date functions work on Unix seconds in UTC. They return Null for a value that is not a valid time.
 
-// maxSeconds is the distance from 1970 up to which a number can count single seconds.
+// maxSeconds is the largest Unix time that a float64 can represent to the second.
 const maxSeconds = 1 << 53
 
-// isoLayout is the layout of timefmt and parsetime if they get none.
+// isoLayout is the default layout for timefmt and parsetime.
 const isoLayout = "%FT%TZ"
 
-// time returns an operand, and reports whether it is a time.
+// time evaluates operand i as a time, and reports whether it is a valid one.
 func (c call) time(i int) (time.Time, bool) {
 	x, ok := c.value(i).number()
 	if !ok || math.IsNaN(x) || math.Abs(x) > maxSeconds {
@@ -29,7 +29,7 @@ func ofTime[N ~int | int64](f func(time.Time) N) *function {
 	}}
 }
 
-// startOf returns a function that rounds a time down to a period.
+// startOf returns a function that rounds a time down to a multiple of seconds.
 func startOf(seconds float64) *function {
 	return &function{1, 1, func(c call) Value {
 		x, ok := c.value(0).number()
@@ -41,7 +41,8 @@ func startOfMonth(t time.Time) int64 {
 	return time.Date(t.Year(), t.Month(), 1, 0, 0, 0, 0, time.UTC).Unix()
 }
 
-// layout returns the second operand, and reports whether it exists and the row can afford it.
+// layout evaluates the second operand as a time layout. It returns false if the operand is null or missing, or if the
+// row's work limit is exceeded.
 func (c call) layout() (string, bool) {
 	layout, ok := c.textOr(1, isoLayout)
 	c.spend(4 * valueWork * len(layout))

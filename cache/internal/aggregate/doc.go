@@ -1,7 +1,7 @@
-// Package aggregate runs the steps of FT.AGGREGATE and FT.HYBRID on rows of values. It knows no index and no command,
-// and it knows columns by their numbers.
+// Package aggregate runs the steps of FT.AGGREGATE and FT.HYBRID on rows of values. It knows nothing about indexes or
+// commands, and identifies columns by number.
 //
-// A [Pipeline] has steps: [Apply] and [Filter] with an [Expression], [Group], [Sort] and [Limit].
+// A [Pipeline] is a sequence of steps: [Apply] and [Filter] with an [Expression], [Group], [Sort] and [Limit].
 //
 //	p := aggregate.New(steps)
 //	for !p.Advance(work, nextRow) {
@@ -9,8 +9,8 @@
 //	}
 //	rows, total, err := p.Result()
 //
-// Rows may arrive in any order. The result is as if they had arrived by [Row.Order], so it does not depend on the
-// shards in which the documents lie. Only the steps that need this order pay for it.
+// Rows may arrive in any order. The result is as if they had arrived sorted by [Row.Order], so it does not depend on
+// which shards hold the documents. Only the steps that need this order pay for it.
 //
 // # Expressions
 //
@@ -21,8 +21,9 @@
 //
 // # Design
 //
-// Shards could reduce their own groups and send only those. But a shard is read in slices, and must take back the rows
-// of documents that change meanwhile, which MIN or COUNT_DISTINCT cannot do. So one node runs all steps.
+// Shards could aggregate locally and send only their groups. But a shard is read in slices, and must retract the rows
+// of documents that change in between, which is impossible for MIN or COUNT_DISTINCT. One node therefore runs all the
+// steps.
 //
-// Sorting uses heaps, because they can stop after any row.
+// Sorting uses heaps, because a heapsort can pause after any row.
 package aggregate

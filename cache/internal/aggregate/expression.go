@@ -10,21 +10,21 @@ import (
 	"duva/cache/geo"
 )
 
-// Expression computes a value from a row: by a function, from a column, or as a constant.
+// Expression computes a value from a row. It is a function call, a column reference or a constant.
 type Expression struct {
 	function *function
 	operands []*Expression
 	column   int
-	constant Value // Missing in the other cases
+	constant Value // Missing unless the expression is a constant
 }
 
 // function is an operator or a named function. It evaluates only those operands that it needs.
 type function struct {
-	least, most int // operands
-	compute     func(c call) Value
+	minArgs, maxArgs int // allowed number of operands
+	compute          func(c call) Value
 }
 
-// call gives a function its operands.
+// call is the context in which a function evaluates its operands.
 type call struct {
 	*meter
 	row      *Row
@@ -47,7 +47,8 @@ func (e *Expression) evaluate(m *meter, r *Row) (v Value) {
 
 func (c call) value(i int) Value { return c.operands[i].evaluate(c.meter, c.row) }
 
-// number returns an operand, and reports whether it exists. It is an error if it is something else than a number.
+// number evaluates operand i as a number, and reports whether it is one. Any other value except Null or Missing fails
+// the pipeline.
 func (c call) number(i int) (float64, bool) {
 	v := c.value(i)
 	x, ok := v.number()
@@ -59,7 +60,7 @@ func (c call) number(i int) (float64, bool) {
 
 var errList = errors.New("a step needs a text or a number, but a row has a list: GROUPBY makes a row of each element")
 
-// text returns an operand, and reports whether it exists.
+// text evaluates operand i as a string, and reports whether it exists (is not Null or Missing).
 func (c call) text(i int) ([]byte, bool) {
 	v := c.value(i)
 	if v.Kind == List {
@@ -68,7 +69,7 @@ func (c call) text(i int) ([]byte, bool) {
 	return v.spelling(), v.exists()
 }
 
-// onlyIf returns a result if its operands exist, and otherwise Null.
+// onlyIf returns v if exist is true, and Null otherwise.
 func onlyIf(exist bool, v Value) Value {
 	if !exist {
 		return Value{Kind: Null}
@@ -106,8 +107,9 @@ func ofTexts(f func(a, b []byte) Value) *function {
 	}}
 }
 
-// comparison returns an operator, given its results for a first operand that is less, equal and greater. A text is
-// compared with a number as the number that it spells. Otherwise values of different kinds are only unequal.
+// comparison returns a comparison operator. The arguments are its results when the first operand is less than, equal
+// to, and greater than the second. A numeric string is compared with a number by value. Otherwise, values of different
+// kinds are unequal but unordered.
 func comparison(less, equal, greater bool) *function {
 	return &function{2, 2, func(c call) Value {
 		a, b := c.value(0).shown(), c.value(1).shown()
@@ -123,7 +125,7 @@ func comparison(less, equal, greater bool) *function {
 	}}
 }
 
-// operators has the binary operators. A token comes before those that it begins with.
+// operators lists the binary operators. Each token must come before any token that is a prefix of it.
 var operators = []struct {
 	token      string
 	precedence int
@@ -145,7 +147,7 @@ var operators = []struct {
 	{"^", powerPrecedence, ofNumbers(math.Pow)},
 }
 
-// powerPrecedence is the highest one. Its operator groups from the right.
+// powerPrecedence is the highest precedence. It belongs to ^, which is right-associative.
 const powerPrecedence = 6
 
 var signs = map[byte]*function{
@@ -197,7 +199,8 @@ func choose(c call) Value {
 	return c.value(2)
 }
 
-// geoDistance returns the metres between two places, with two decimals. Each place is one text or two numbers.
+// geoDistance returns the distance between two points in meters, rounded to two decimals. Each point is given as one
+// string or as two numbers.
 func geoDistance(c call) Value {
 	degrees := make([]float64, 0, 8)
 	for i := range c.operands {
@@ -224,8 +227,8 @@ func geoDistance(c call) Value {
 	return Value{}
 }
 
-// ParsePlace parses a longitude and a latitude with a comma or a space between them, and reports whether they are a
-// valid place.
+// ParsePlace parses a longitude and a latitude separated by a comma or a space, and reports whether they form a valid
+// point.
 func ParsePlace(text []byte) (geo.Place, bool) {
 	left, right, found := bytes.Cut(text, []byte(","))
 	if !found {

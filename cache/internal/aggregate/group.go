@@ -5,30 +5,30 @@ import (
 	"encoding/binary"
 )
 
-// Group makes one row of all rows that have equal values in the columns By. It has these values, and in other columns
-// the results of the reducers. A group takes the place of its first row in the order.
+// Group merges all rows with equal values in the By columns into one row. That row holds those values, plus the
+// reducers' results in other columns. Groups are ordered by their first rows.
 //
-// A row with a List joins the group of each element, or that of Null if there is none.
+// A row with a List in a By column joins one group per element, or the Null group if the list is empty.
 type Group struct {
 	By       []int
 	Reducers []Reducer
 
 	byIdentity map[string]*group
-	groups     []*group // that have not been released
+	groups     []*group // groups that have not been released yet
 
-	// These describe the row that it is taking.
+	// The remaining fields describe the row being processed.
 	identity []byte
-	elements []Value // by By: the present element of each List
-	joined   uint32  // groups so far
+	elements []Value // the current element of each List, indexed like By
+	joined   uint32  // number of groups that the row has joined so far
 }
 
 type group struct {
 	row          Row
-	accumulators []accumulator // of the last reducers, whose results are not in the row yet
-	place        uint32        // among the groups of its first row
+	accumulators []accumulator // one for each remaining reducer whose result is not in row yet
+	place        uint32        // position among the groups that share the same first row
 }
 
-// The memory of a group beside its row, and of an accumulator or one of the values that it keeps.
+// The memory overhead of a group in addition to its row, and of an accumulator or each value that it stores.
 const (
 	groupBytes       = 64
 	accumulatorBytes = 64
@@ -43,7 +43,7 @@ func (g *Group) take(m *meter, r *Row) bool {
 	return false
 }
 
-// spread adds a row to a group for each combination of its values from By[i] on.
+// spread adds r to one group for each combination of its values in the columns By[i:].
 func (g *Group) spread(m *meter, r *Row, i int) {
 	for ; i < len(g.By) && m.err == nil && r.Values[g.By[i]].Kind != List; i++ {
 		g.identify(m, &r.Values[g.By[i]])
@@ -71,7 +71,7 @@ func (g *Group) identify(m *meter, v *Value) {
 	g.identity = v.appendIdentity(g.identity)
 }
 
-// join adds a row to the group whose identity is in g.
+// join adds r to the group identified by g.identity.
 func (g *Group) join(m *meter, r *Row) {
 	found := g.byIdentity[string(g.identity)]
 	if found == nil {
@@ -88,14 +88,14 @@ func (g *Group) join(m *meter, r *Row) {
 	}
 }
 
-// open adds the group of a row, whose identity is in g.
+// open creates the group identified by g.identity, with r as its first row.
 func (g *Group) open(m *meter, r *Row) *group {
 	added := &group{Row{r.Order, make([]Value, len(r.Values))}, make([]accumulator, len(g.Reducers)), g.joined}
 	for i, column := range g.By {
 		v := r.Values[column]
 		if v.Kind == List {
 			v = g.elements[i]
-			v.Text = bytes.Clone(v.Text) // an element would keep the memory of its list
+			v.Text = bytes.Clone(v.Text) // don't keep the whole list alive
 		}
 		added.row.Values[column] = v.canonical()
 	}

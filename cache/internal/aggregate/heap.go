@@ -1,6 +1,6 @@
 package aggregate
 
-// heap is a binary heap. The zero value is empty. All calls must pass the same order, whose least element is the top.
+// heap is a binary min-heap. The zero value is empty. All calls must pass the same comparison function.
 type heap[T interface{ *Row | *Value }] []T
 
 func (h *heap[T]) push(x T, compare func(a, b T) int) {
@@ -11,7 +11,7 @@ func (h *heap[T]) push(x T, compare func(a, b T) int) {
 	}
 }
 
-// pop removes the top, and leaves it in the place that becomes free at the end of the slice.
+// pop removes and returns the top element. It also leaves the element in the freed slot just past the end of the slice.
 func (h *heap[T]) pop(compare func(a, b T) int) T {
 	s, last := *h, len(*h)-1
 	s[0], s[last] = s[last], s[0]

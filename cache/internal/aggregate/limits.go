@@ -2,18 +2,18 @@ package aggregate
 
 import "fmt"
 
-// Limits of an expression. Parse refuses one that exceeds them.
+// Limits on an expression. Parse returns an error if they are exceeded.
 const (
 	maxExpressionBytes = 64 << 10
 	maxOperands        = 4096
-	maxDepth           = 64 // of parentheses, signs and functions
+	maxDepth           = 64 // nesting of parentheses, unary operators and calls
 )
 
-// Limits of a pipeline. It ends with an error as soon as it exceeds them.
+// Limits on a pipeline. It fails as soon as one is exceeded.
 const (
-	maxRows    = 1_000_000 // that one step holds, such as its groups
-	maxBytes   = 256 << 20 // that all steps hold
-	maxRowWork = 1e8       // of one row, which is not divided into slices
+	maxRows    = 1_000_000 // rows or groups held by one step
+	maxBytes   = 256 << 20 // memory held by all steps together
+	maxRowWork = 1e8       // work for one row, which cannot be split into slices
 )
 
 var (
@@ -22,8 +22,8 @@ var (
 	errWork = fmt.Errorf("the steps read more than %d MB for one row: use fewer or shorter texts", int(maxRowWork/1e6))
 )
 
-// Work is counted in units of about a nanosecond. Each byte of a text costs one.
+// Work is counted in units of about a nanosecond. Each byte of a string costs one unit.
 const (
 	valueWork = 40   // computing, copying or comparing a value
-	heapWork  = 1000 // adding to a heap, or taking from it
+	heapWork  = 1000 // a heap push or pop
 )

@@ -8,10 +8,10 @@ import (
 	"unicode/utf8"
 )
 
-// Names has the meanings of the names in an expression.
+// Names resolves the column and parameter names in an expression.
 type Names struct {
 	Column    func(name string) (int, error)
-	Parameter func(name string) ([]byte, error) // the expression keeps the bytes
+	Parameter func(name string) ([]byte, error) // the expression retains the returned bytes
 }
 
 // Parse parses an expression: see the grammar in doc.go. It keeps no reference to the text.
@@ -27,11 +27,11 @@ func Parse(text []byte, names Names) (*Expression, error) {
 	return e, p.err
 }
 
-// parser reads an expression from left to right. After the first error it is at the end of the text.
+// parser reads an expression from left to right. After the first error it skips to the end of the input.
 type parser struct {
 	names           Names
 	rest            string
-	size            int // of the whole text
+	size            int // length of the whole input
 	depth, operands int
 	err             error
 }
@@ -47,7 +47,7 @@ func (p *parser) fail(text string) *Expression {
 	return nil
 }
 
-// skipSpace reports whether anything follows the white space.
+// skipSpace skips white space, and reports whether any input remains.
 func (p *parser) skipSpace() bool {
 	p.rest = strings.TrimLeft(p.rest, " \t\r\n")
 	return p.rest != ""
@@ -65,7 +65,7 @@ func (p *parser) expect(token string) {
 	}
 }
 
-// expression parses operands with those operators between them whose precedence is above a given one.
+// expression parses operands joined by operators whose precedence is greater than above.
 func (p *parser) expression(above int) *Expression {
 	left := p.operand()
 	for more := true; more; {
@@ -124,7 +124,8 @@ func isNameByte(b byte) bool {
 
 func (p *parser) name() string { return string(p.unescape(isNameByte)) }
 
-// unescape returns the next bytes that belong together. A backslash makes punctuation or a space belong to them.
+// unescape consumes and returns bytes for as long as belongs accepts them. Punctuation or a space that is escaped with
+// a backslash is always accepted.
 func (p *parser) unescape(belongs func(byte) bool) (text []byte) {
 	for ; p.rest != ""; p.rest = p.rest[1:] {
 		if p.rest[0] == '\\' && len(p.rest) > 1 && !isNameByte(p.rest[1]) {
@@ -154,7 +155,7 @@ func (p *parser) number() *Expression {
 	return &Expression{constant: NumberOf(x)}
 }
 
-// named parses the rest of a constant or a call.
+// named parses the rest of a named constant or function call, after its name.
 func (p *parser) named(name string) *Expression {
 	e := &Expression{function: functions[name]}
 	switch {
@@ -170,7 +171,7 @@ func (p *parser) named(name string) *Expression {
 	for more := true; more; more = p.take(",") {
 		e.operands = append(e.operands, p.expression(0))
 	}
-	if len(e.operands) < e.function.least || len(e.operands) > e.function.most {
+	if len(e.operands) < e.function.minArgs || len(e.operands) > e.function.maxArgs {
 		return p.fail(fmt.Sprintf("%s cannot take %d arguments", name, len(e.operands)))
 	}
 	p.expect(")")

@@ -8,11 +8,11 @@ import (
 
 // Row has a value for each column.
 type Row struct {
-	Order  []byte // differs between any two rows, like the key of a document
+	Order  []byte // unique sort key that defines the input order, such as the document's key
 	Values []Value
 }
 
-// Bytes returns the memory of the row.
+// Bytes returns the memory used by the row.
 func (r *Row) Bytes() int {
 	n := int(unsafe.Sizeof(*r)) + len(r.Order) + len(r.Values)*valueBytes
 	for i := range r.Values {
@@ -21,21 +21,22 @@ func (r *Row) Bytes() int {
 	return n
 }
 
-// Step is a part of one pipeline.
+// Step is one stage of a pipeline. It cannot be shared between pipelines.
 type Step interface {
-	// take gets a row, which it may change but not keep. It reports whether the row passes on to the next step.
+	// take processes a row, which it may modify but not retain. It reports whether the row passes on to the next step.
 	take(m *meter, r *Row) bool
 }
 
-// holder is a step that passes nothing on before it has seen all rows.
+// holder is a blocking step: it emits nothing until it has seen all rows.
 type holder interface {
-	// release does a little work, and reports whether there was any left. It may return a row for the next step.
+	// release does a small amount of work, and may return a row for the next step. more is false if there was nothing
+	// left to do.
 	release(m *meter) (r *Row, more bool)
 }
 
-// meter counts the work and the memory of a pipeline, and has its first error.
+// meter tracks a pipeline's work and memory, and records its first error.
 type meter struct {
-	left  int // work, in this slice
+	left  int // work remaining in this slice
 	bytes int
 	err   error
 }
@@ -53,7 +54,8 @@ func (m *meter) spend(work int) {
 	}
 }
 
-// hold counts more memory for a step, which now has some rows.
+// hold accounts for bytes of additional memory in a step that now holds the given number of rows, and enforces the
+// limits.
 func (m *meter) hold(bytes, rows int) {
 	m.bytes += bytes
 	switch {
@@ -64,29 +66,29 @@ func (m *meter) hold(bytes, rows int) {
 	}
 }
 
-// Pipeline passes rows through steps, in slices.
+// Pipeline passes rows through a sequence of steps, a slice of work at a time.
 type Pipeline struct {
 	meter
 	steps   []Step
-	fed     int // the steps before this one have taken all their rows
-	counted int // the step whose rows make the total
+	fed     int // the steps before this index have received all their rows
+	counted int // index of the step whose input rows are counted in total
 	total   int
 	output  output
 }
 
-// New returns a pipeline with some steps, which belong to it from then on.
+// New returns a pipeline that takes ownership of steps.
 func New(steps []Step) *Pipeline {
 	p := new(Pipeline)
-	var sorted *Sort // has put the rows in order; nil: they are in none
-	complete := true // no step since then drops rows
+	var sorted *Sort // the step that ordered the rows, or nil if they are unordered
+	complete := true // no step since sorted drops rows
 	for _, step := range append(slices.Clip(steps), &p.output) {
 		limit, limits := step.(*Limit)
 		if sorted == nil && (limits || step == &p.output) {
-			sorted, complete = &Sort{Most: All}, true
+			sorted, complete = &Sort{MaxRows: All}, true
 			p.steps = append(p.steps, sorted)
 		}
 		if limits && complete {
-			sorted.Most = min(sorted.Most, limit.Offset+limit.Count)
+			sorted.MaxRows = min(sorted.MaxRows, limit.Offset+limit.Count)
 		}
 		p.steps = append(p.steps, step)
 		switch step := step.(type) {
@@ -103,8 +105,8 @@ func New(steps []Step) *Pipeline {
 	return p
 }
 
-// Advance does about the given work, in nanoseconds, and reports whether the pipeline is complete. next returns the
-// next row, or nil after the last one. It may reuse the row, but not its bytes.
+// Advance runs for about work nanoseconds, and reports whether the pipeline is complete. next must return the next
+// input row, or nil after the last one. It may reuse the Row, but not the bytes that the Row refers to.
 func (p *Pipeline) Advance(work int, next func() *Row) (done bool) {
 	for p.left = work; p.err == nil && p.fed < len(p.steps); {
 		if p.left <= 0 {
@@ -120,7 +122,8 @@ func (p *Pipeline) Advance(work int, next func() *Row) (done bool) {
 	return true
 }
 
-// produce is holder.release for the origin of the rows of the step p.fed.
+// produce returns the next row for step p.fed, from the input or from the preceding step. Its results have the same
+// meaning as those of holder.release.
 func (p *Pipeline) produce(next func() *Row) (r *Row, more bool) {
 	if p.fed == 0 {
 		r = next()
@@ -145,14 +148,14 @@ func (p *Pipeline) pass(r *Row) {
 	}
 }
 
-// Result returns the rows of a complete pipeline, in which each Number has its spelling. total is the number of rows
-// that have left the last Filter or Group, or else of all rows.
+// Result returns the rows of a complete pipeline. Every Number in them has its Text set. total is the number of rows
+// output by the last Filter or Group, or the number of input rows if there is neither.
 func (p *Pipeline) Result() (rows []*Row, total int, err error) { return p.output.rows, p.total, p.err }
 
-// Bytes returns the memory of the result.
+// Bytes returns the memory used by the result.
 func (p *Pipeline) Bytes() int { return p.output.bytes }
 
-// output is the last step. It copies the texts, so that the result does not keep the memory of all other rows.
+// output is the last step. It copies the strings, so that the result does not keep the other rows' memory alive.
 type output struct {
 	rows  []*Row
 	bytes int

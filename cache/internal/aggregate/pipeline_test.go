@@ -118,7 +118,7 @@ func TestTheOrderOfArrivalDoesNotShow(t *testing.T) {
 	slices.SortStableFunc(want, func(a, b *Row) int { return cmp.Compare(a.Values[0].Number, b.Values[0].Number) })
 	r.Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
 
-	got, turns, err := run(rows, &Sort{Keys: []SortKey{{Column: 0}}, Most: All}, &Limit{Offset: 20, Count: 100})
+	got, turns, err := run(rows, &Sort{Keys: []SortKey{{Column: 0}}, MaxRows: All}, &Limit{Offset: 20, Count: 100})
 	require.NoError(t, err)
 	require.Len(t, got, 100)
 	assert.Greater(t, turns, 20)

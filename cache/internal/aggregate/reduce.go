@@ -9,33 +9,33 @@ import (
 // Reducer computes one value from the rows of a group.
 type Reducer struct {
 	Function Reduction
-	Of       int      // the column that it reads
-	Column   int      // of the result
-	Share    float64  // of Quantile, from 0 to 1
-	By       *SortKey // of First; nil: the order of the rows
+	Of       int      // input column
+	Column   int      // output column
+	Share    float64  // for Quantile: the quantile, from 0 to 1
+	By       *SortKey // for First: the sort key, or nil to use the row order
 }
 
-// Reduction is the function of a Reducer. Those for numbers skip all other values.
+// Reduction is the function that a Reducer computes. The numeric functions skip non-numeric values.
 type Reduction uint8
 
 // The functions of reducers.
 const (
-	Count Reduction = iota // of the rows
+	Count Reduction = iota // number of rows
 	Sum
 	Mean
 	Min
 	Max
-	Deviation // the standard deviation of a sample
+	Deviation // sample standard deviation
 	Quantile
 	CountDistinct
-	Distinct // a sorted List
+	Distinct // the distinct values, as a sorted List
 	First
 )
 
 // accumulator is the state of a reducer in one group.
 type accumulator interface {
 	add(m *meter, reducer *Reducer, r *Row)
-	// result does a little work, and reports whether it has reached the result.
+	// result does a small amount of work toward the result. v is valid once done is true.
 	result(m *meter, reducer *Reducer) (v Value, done bool)
 }
 
@@ -48,10 +48,11 @@ func (f Reduction) newAccumulator() accumulator {
 	case First:
 		return new(first)
 	}
-	return &moments{least: math.Inf(1), most: math.Inf(-1)}
+	return &moments{minimum: math.Inf(1), maximum: math.Inf(-1)}
 }
 
-// total is a sum that keeps its rounding errors (Neumaier, 1974), so that the order of the rows does not show in it.
+// total is a compensated sum (Neumaier, 1974). It tracks rounding errors so that the order of the rows does not affect
+// the result.
 type total struct{ rounded, lost float64 }
 
 func (t *total) add(x float64) {
@@ -67,11 +68,11 @@ func (t *total) add(x float64) {
 
 func (t *total) value() float64 { return t.rounded + t.lost }
 
-// moments serves the reducers that need constant memory.
+// moments is the accumulator for the reducers that need only constant memory.
 type moments struct {
-	count, least, most float64
-	sum, squares       total
-	origin             float64 // Deviation subtracts the first number from all, or large ones would lose their digits
+	count, minimum, maximum float64
+	sum, squares            total
+	origin                  float64 // for Deviation: the first number, subtracted from all to preserve precision
 }
 
 func (a *moments) add(_ *meter, reducer *Reducer, r *Row) {
@@ -91,7 +92,7 @@ func (a *moments) add(_ *meter, reducer *Reducer, r *Row) {
 		a.squares.add(x * x)
 	}
 	a.count++
-	a.least, a.most = min(a.least, x), max(a.most, x)
+	a.minimum, a.maximum = min(a.minimum, x), max(a.maximum, x)
 	a.sum.add(x)
 }
 
@@ -103,9 +104,9 @@ func (a *moments) result(_ *meter, reducer *Reducer) (Value, bool) {
 	case Mean:
 		x /= a.count
 	case Min:
-		x = a.least
+		x = a.minimum
 	case Max:
-		x = a.most
+		x = a.maximum
 	case Deviation:
 		x = math.Sqrt(max(0, a.squares.value()-x*x/max(a.count, 1)) / max(a.count-1, 1))
 	}
@@ -114,7 +115,7 @@ func (a *moments) result(_ *meter, reducer *Reducer) (Value, bool) {
 
 func ascending(a, b *Value) int { return compare(*a, *b) }
 
-// quantile finds the least number that a share of all numbers does not exceed.
+// quantile finds the smallest number that is greater than or equal to the given fraction of all numbers.
 type quantile struct {
 	numbers heap[*Value]
 	popped  int
@@ -139,10 +140,10 @@ func (a *quantile) result(m *meter, reducer *Reducer) (Value, bool) {
 	return *v, float64(a.popped)/float64(a.popped+len(a.numbers)) >= reducer.Share
 }
 
-// distinct counts or lists the different values.
+// distinct counts or lists the distinct values.
 type distinct struct {
 	seen   map[string]struct{}
-	values heap[*Value] // that are not in the list yet
+	values heap[*Value] // values not yet moved to list
 	list   []byte
 }
 

@@ -7,16 +7,17 @@ import (
 	"slices"
 )
 
-// All is the Most of a Sort that drops no rows.
+// All is the value of Sort.MaxRows that keeps every row.
 const All = math.MaxInt
 
-// Sort orders the rows, and passes the first Most. Equal rows keep their order, or reverse it if the last key descends.
+// Sort orders the rows and passes on the first MaxRows. Equal rows keep their order, or reverse it if the last key is
+// descending.
 type Sort struct {
-	Keys []SortKey
-	Most int
+	Keys    []SortKey
+	MaxRows int
 
-	rows     heap[*Row] // the last one is the top
-	count    int        // of the rows; they are sorted in place, behind the end of the heap
+	rows     heap[*Row] // the row that sorts last is on top
+	count    int        // number of rows; popping sorts them in place, past the end of the heap
 	released int
 }
 
@@ -33,7 +34,7 @@ func (k SortKey) compare(a, b Value) int {
 	return compare(a, b)
 }
 
-// reversed is negative if row b comes before row a.
+// reversed compares rows in reverse order: it is negative if b sorts before a.
 func (s *Sort) reversed(a, b *Row) int {
 	for _, k := range s.Keys {
 		order := k.compare(b.Values[k.Column], a.Values[k.Column])
@@ -49,8 +50,8 @@ func (s *Sort) reversed(a, b *Row) int {
 
 func (s *Sort) take(m *meter, r *Row) bool {
 	m.spend(valueWork * (1 + len(s.Keys)))
-	if len(s.rows) == s.Most {
-		if s.Most == 0 || s.reversed(r, s.rows[0]) < 0 {
+	if len(s.rows) == s.MaxRows {
+		if s.MaxRows == 0 || s.reversed(r, s.rows[0]) < 0 {
 			return false
 		}
 		m.bytes -= s.rows.pop(s.reversed).Bytes()
@@ -80,5 +81,5 @@ func (s *Sort) release(m *meter) (r *Row, more bool) {
 	return r, true
 }
 
-// Position returns the Order of the n-th of some rows that are in order already.
+// Position returns the Row.Order for the row at index n of an already sorted sequence.
 func Position(n int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(n)) }

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// The layouts of times are those of POSIX in the C locale, with the flags -, _ and 0 of GNU for the padding of numbers.
+// Time layouts follow POSIX in the C locale, plus the GNU padding flags -, _ and 0.
 
-// shorthands replaces the directives that stand for others.
+// shorthands expands the directives that are abbreviations for others.
 var shorthands = strings.NewReplacer("%%", "%%", "%c", "%a %b %_d %H:%M:%S %Y", "%D", "%m/%d/%y", "%x", "%m/%d/%y",
 	"%F", "%Y-%m-%d", "%T", "%H:%M:%S", "%X", "%H:%M:%S", "%R", "%H:%M", "%r", "%I:%M:%S %p", "%h", "%b",
 	"%e", "%_d", "%k", "%_H", "%l", "%_I", "%-e", "%-d", "%-k", "%-H", "%-l", "%-I", "%n", "\n", "%t", "\t")
 
-// numerals has the directives that stand for a number.
+// numerals describes the numeric directives.
 var numerals = map[byte]struct {
 	digits, least, most int
 	of                  func(time.Time) int
@@ -41,21 +41,21 @@ var numerals = map[byte]struct {
 
 func isoWeekday(t time.Time) int { return cmp.Or(int(t.Weekday()), 7) }
 
-// thursday returns the day that decides the year and the number of a week in ISO 8601.
+// thursday returns the Thursday of t's week, which determines the ISO 8601 year and week number.
 func thursday(t time.Time) time.Time { return t.AddDate(0, 0, 4-isoWeekday(t)) }
 
-// goLayouts has the directives that package time writes.
+// goLayouts maps the directives that package time can format to their Go layouts.
 var goLayouts = map[byte]string{
 	'a': "Mon", 'A': "Monday", 'b': "Jan", 'B': "January", 'p': "PM", 'P': "pm", 'z': "-0700", 'Z': "GMT",
 }
 
-// directive is a part of a layout.
+// directive is one element of a layout: a conversion or a literal byte.
 type directive struct {
 	letter byte
-	flag   byte // 0: the letter stands for itself
+	flag   byte // padding flag, or 0 if letter is a literal
 }
 
-// cutDirective returns the first part of a layout that is not empty.
+// cutDirective splits off the first directive in layout, which must not be empty.
 func cutDirective(layout string) (d directive, rest string) {
 	switch {
 	case layout[0] != '%' || len(layout) == 1:
@@ -73,7 +73,7 @@ func (d directive) unsupported(function string) error {
 		function, []byte{'%', d.letter})
 }
 
-// strftime writes a time in a layout.
+// strftime formats t according to layout.
 func strftime(t time.Time, layout string) (text []byte, err error) {
 	for layout = shorthands.Replace(layout); layout != ""; {
 		var d directive

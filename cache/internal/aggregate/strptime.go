@@ -23,8 +23,8 @@ type timeReader struct {
 	zone                   int // minutes east of UTC
 }
 
-// strptime reverses strftime, and reports whether the start of the text fits the layout. The parts that the layout
-// lacks are those of the first second of 1900.
+// strptime parses text according to layout, and reports whether a prefix of text matches it. Fields that are missing
+// from the layout default to 1900-01-01 00:00:00.
 func strptime(text, layout string) (t time.Time, fits bool, err error) {
 	r := timeReader{rest: text, year: 1900, month: 1, day: 1}
 	for layout = shorthands.Replace(layout); layout != "" && err == nil; {
@@ -56,7 +56,7 @@ func (r *timeReader) read(d directive) error {
 	case 'Y':
 		r.year = x
 	case 'y':
-		r.year = 1969 + (x+31)%100 // up to 2068
+		r.year = 1969 + (x+31)%100 // 1969 to 2068
 	case 'm':
 		r.month = x
 	case 'b', 'B':
@@ -83,14 +83,14 @@ func (r *timeReader) read(d directive) error {
 		r.name("UTC", "GMT", "Z")
 	case 'a', 'A':
 		r.name(dayNames...)
-	case 'u', 'w': // the date decides the weekday
+	case 'u', 'w': // ignored, because the date determines the weekday
 	default:
 		return d.unsupported("parsetime")
 	}
 	return nil
 }
 
-// take skips a byte, and reports whether it was there.
+// take consumes b if it comes next, and reports whether it did.
 func (r *timeReader) take(b byte) bool {
 	found := r.rest != "" && r.rest[0] == b
 	if found {
@@ -110,7 +110,7 @@ func (r *timeReader) number(digits, least, most int) (x int) {
 	return x
 }
 
-// name reads one of some names, or its first three letters, and returns its index.
+// name reads one of names, in full or as its first three letters, and returns its index.
 func (r *timeReader) name(names ...string) int {
 	for i, name := range names {
 		for _, n := range [...]int{len(name), min(len(name), 3)} {

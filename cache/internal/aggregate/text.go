@@ -6,8 +6,8 @@ import (
 	"math"
 )
 
-// substring takes a text, an offset and a count of bytes. A negative offset counts from the end, and a negative count
-// leaves out that many bytes at the end.
+// substring implements substr(string, offset, count), measured in bytes. A negative offset counts from the end, and a
+// negative count omits that many bytes at the end.
 func substring(c call) Value {
 	text, hasText := c.text(0)
 	offset, hasOffset := c.number(1)
@@ -16,10 +16,10 @@ func substring(c call) Value {
 		return Value{Kind: Null}
 	}
 	text = text[positionIn(text, offset):]
-	return TextOf(bytes.Clone(text[:positionIn(text, count)])) // a part would keep the memory of the whole
+	return TextOf(bytes.Clone(text[:positionIn(text, count)])) // copy, so that the whole string is not kept alive
 }
 
-// positionIn returns the position in a text that is nearest to x, which counts from the end if it is negative.
+// positionIn converts x to a position in text, clamped to its bounds. A negative x counts from the end.
 func positionIn(text []byte, x float64) int {
 	x = math.Trunc(x)
 	if x < 0 {
@@ -28,7 +28,7 @@ func positionIn(text []byte, x float64) int {
 	return int(max(0, min(x, float64(len(text)))))
 }
 
-// countParts counts the positions at which the first text has the second one. These parts may overlap.
+// countParts counts the occurrences of the second operand in the first, including overlapping ones.
 func countParts(c call) Value {
 	text, hasText := c.text(0)
 	part, hasPart := c.text(1)
@@ -43,7 +43,7 @@ func countParts(c call) Value {
 	return onlyIf(hasText, NumberOf(count))
 }
 
-// textOr is text for an operand that may be left out.
+// textOr is like text, but returns a default value if the operand is omitted.
 func (c call) textOr(i int, usual string) (string, bool) {
 	if i >= len(c.operands) {
 		return usual, true
@@ -52,8 +52,7 @@ func (c call) textOr(i int, usual string) (string, bool) {
 	return string(text), ok
 }
 
-// split takes a text, the characters that separate its parts, and those to trim from each part. It returns a List of
-// the parts that are not empty.
+// split implements split(string, separators, characters to trim). It returns a List of the non-empty parts.
 func split(c call) Value {
 	text, hasText := c.text(0)
 	separators, hasSeparators := c.textOr(1, ",")

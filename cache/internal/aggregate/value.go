@@ -9,13 +9,13 @@ import (
 	"unsafe"
 )
 
-// Value is one cell of a row. The zero value is Missing. The bytes of a value never change.
+// Value is one cell of a row. The zero value is Missing. Its bytes are immutable.
 type Value struct {
 	Kind   Kind
-	Number float64 // of a Number; the length of a List
+	Number float64 // the value of a Number, or the length of a List
 
-	// Text has the bytes of a Text, the spelling of a Number if it has one, or the elements of a List, each of them
-	// after its length as a varint.
+	// Text holds the bytes of a Text, the textual form of a Number if it has one, or the elements of a List, each
+	// prefixed by its length as a varint.
 	Text []byte
 }
 
@@ -24,7 +24,7 @@ type Kind uint8
 
 // The kinds of values.
 const (
-	Missing Kind = iota // a reply leaves it out
+	Missing Kind = iota // omitted from replies
 	Null
 	Number
 	Text
@@ -48,7 +48,7 @@ func truth(b bool) Value {
 
 func (v Value) exists() bool { return v.Kind > Null }
 
-// shown returns Null for a value that is Missing.
+// shown returns v, with Missing converted to Null.
 func (v Value) shown() Value {
 	v.Kind = max(v.Kind, Null)
 	return v
@@ -56,7 +56,7 @@ func (v Value) shown() Value {
 
 func (v Value) isTrue() bool { return v.Number != 0 || v.Kind == Text && len(v.Text) > 0 }
 
-// number returns the number that a value is or spells, and reports whether there is one.
+// number returns v as a number, parsing it if it is a Text, and reports whether that succeeded.
 func (v Value) number() (float64, bool) {
 	if v.Kind != Text {
 		return v.Number, v.Kind == Number
@@ -65,7 +65,7 @@ func (v Value) number() (float64, bool) {
 	return f, err == nil && !math.IsNaN(f)
 }
 
-// spelling returns the text of a value. As in Redis, a number that is no integer has 12 significant digits.
+// spelling returns v as a string. As in Redis, non-integers are formatted with 12 significant digits.
 func (v Value) spelling() []byte {
 	switch f := v.Number; {
 	case v.Kind != Number || v.Text != nil:
@@ -82,12 +82,12 @@ func (v Value) spelling() []byte {
 	return strconv.AppendFloat(nil, v.Number, 'g', 12, 64)
 }
 
-// canonical returns the one form of all values that are equal to v.
+// canonical returns the canonical representation of v, which is the same for all equal values.
 func (v Value) canonical() Value {
 	switch {
 	case v.Kind != Number:
 		return v.shown()
-	case v.Number == 0: // also -0
+	case v.Number == 0: // includes -0
 		return NumberOf(0)
 	case math.IsNaN(v.Number):
 		return NumberOf(math.NaN())
@@ -95,7 +95,7 @@ func (v Value) canonical() Value {
 	return NumberOf(v.Number)
 }
 
-// appendIdentity appends bytes that only equal values share.
+// appendIdentity appends an encoding of v that is the same for two values only if they are equal.
 func (v *Value) appendIdentity(dst []byte) []byte {
 	dst = append(dst, byte(max(v.Kind, Null)))
 	if v.Kind == Number {
@@ -108,7 +108,8 @@ func appendText(dst, text []byte) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(text))), text...)
 }
 
-// cutText reverses appendText. It accepts any bytes, because a List may come from another node.
+// cutText decodes a string written by appendText. It tolerates malformed input, because a List may come from another
+// node.
 func cutText(list []byte) (text, rest []byte) {
 	n, head := binary.Uvarint(list)
 	if head <= 0 || n > uint64(len(list)-head) {
@@ -117,7 +118,7 @@ func cutText(list []byte) (text, rest []byte) {
 	return list[head:][:n], list[head:][n:]
 }
 
-// compareLists orders the texts of two Lists by their first different elements.
+// compareLists compares two encoded Lists lexicographically by element.
 func compareLists(a, b []byte) (order int) {
 	for order == 0 && len(a) > 0 && len(b) > 0 {
 		x, restA := cutText(a)
@@ -127,7 +128,7 @@ func compareLists(a, b []byte) (order int) {
 	return cmp.Or(order, cmp.Compare(len(a), len(b)))
 }
 
-// compare orders values by their kinds, and then by their contents.
+// compare orders values by kind, and then by content.
 func compare(a, b Value) int {
 	switch {
 	case a.Kind != b.Kind:

@@ -15,13 +15,13 @@ type Error string
 
 func (e Error) Error() string { return string(e) }
 
-// ErrUnknownIndex has Redis's text, because libraries compare it.
+// ErrUnknownIndex uses Redis's exact wording, because client libraries match on it.
 const ErrUnknownIndex Error = "Unknown index name"
 
-// shownBytes is how much of a client's text an error repeats.
+// shownBytes limits how much of a client's input an error message quotes.
 const shownBytes = 64
 
-// quoted returns a client's text for an error.
+// quoted quotes and truncates a client's input for use in an error message.
 func quoted[T ~string | ~[]byte](text T) string {
 	if len(text) > shownBytes {
 		return strconv.Quote(string(text[:shownBytes])) + "..."
@@ -29,8 +29,8 @@ func quoted[T ~string | ~[]byte](text T) string {
 	return strconv.Quote(string(text))
 }
 
-// arguments reads the arguments of a command from left to right. After the first error there are no more arguments, so a parser
-// checks err only once, at its end.
+// arguments reads a command's arguments from left to right. After the first error it behaves as if no arguments were
+// left, so a parser needs to check err only once, at the end.
 type arguments struct {
 	rest [][]byte
 	err  error
@@ -45,12 +45,12 @@ func (a *arguments) fail(text string) {
 	a.rest = nil
 }
 
-// unsupported fails for a feature of Redis that is left out. advice says what to do instead.
+// unsupported reports an error for a Redis feature that Duva does not implement. advice says what to do instead.
 func (a *arguments) unsupported(feature, advice string) {
 	a.fail(feature + " is not supported: " + advice)
 }
 
-// take skips the next argument if it is a keyword, and reports whether it was.
+// take consumes the next argument if it matches keyword, and reports whether it did.
 func (a *arguments) take(keyword string) bool {
 	if !a.more() || !module.Is(a.rest[0], keyword) {
 		return false
@@ -59,7 +59,7 @@ func (a *arguments) take(keyword string) bool {
 	return true
 }
 
-// value returns the next argument, which belongs to an option.
+// value consumes and returns the next argument. option is used in the error message if the argument is missing.
 func (a *arguments) value(option string) []byte {
 	if !a.more() {
 		a.fail(option + " lacks an argument")
@@ -70,13 +70,13 @@ func (a *arguments) value(option string) []byte {
 	return value
 }
 
-// keyword returns the next argument in upper case. One that is too long for a keyword is cut.
+// keyword returns the next argument in upper case, truncated if it is too long to be a keyword.
 func (a *arguments) keyword(option string) string {
 	word := a.value(option)
 	return strings.ToUpper(string(word[:min(len(word), shownBytes+1)]))
 }
 
-// text is value for an argument of at most maxNameBytes, which it copies.
+// text returns a copy of the next argument, which may be at most maxNameBytes long.
 func (a *arguments) text(option string) string {
 	value := a.value(option)
 	if len(value) > maxNameBytes {
@@ -95,7 +95,7 @@ func (a *arguments) integer(option string, least, most int) int {
 	return n
 }
 
-// number reads a finite number that is not negative.
+// number reads a finite, non-negative number.
 func (a *arguments) number(option string) float64 {
 	value := a.value(option)
 	f, ok := parseNumber(value)
@@ -117,7 +117,7 @@ func (a *arguments) list(option string, most int) [][]byte {
 	return list
 }
 
-// within reads a list of arguments with parse, which must take at least one each time.
+// within calls parse repeatedly until it has consumed list. Each call must consume at least one argument.
 func (a *arguments) within(list [][]byte, parse func(*arguments)) {
 	inner := arguments{rest: list}
 	for inner.more() {
@@ -126,14 +126,14 @@ func (a *arguments) within(list [][]byte, parse func(*arguments)) {
 	a.adopt(inner.err)
 }
 
-// adopt fails with the error of another parser, if there is one.
+// adopt records err, which comes from another parser, unless it is nil or there is already an error.
 func (a *arguments) adopt(err error) {
 	if err != nil && a.err == nil {
 		a.err, a.rest = err, nil
 	}
 }
 
-// alias reads AS and a name, or else returns the given one.
+// alias reads an optional "AS alias" clause. It returns the alias, or name if there is none.
 func (a *arguments) alias(name string) string {
 	if a.take("AS") {
 		return a.text("AS")
@@ -153,7 +153,7 @@ func (a *arguments) seesInteger() (ok bool) {
 	return ok
 }
 
-// maxNumberBytes is more than the longest decimal form of a float64.
+// maxNumberBytes exceeds the length of the longest decimal representation of a float64.
 const maxNumberBytes = 1100
 
 func parseInteger(text []byte, least, most int) (int, bool) {
@@ -166,7 +166,7 @@ func parseInteger(text []byte, least, most int) (int, bool) {
 
 // parseNumber accepts decimal numbers and infinities.
 func parseNumber(text []byte) (float64, bool) {
-	if len(text) > maxNumberBytes || bytes.ContainsAny(text, "_xX") { // ParseFloat accepts the literals of Go
+	if len(text) > maxNumberBytes || bytes.ContainsAny(text, "_xX") { // ParseFloat would accept Go literal syntax
 		return 0, false
 	}
 	f, err := strconv.ParseFloat(string(text), 64)

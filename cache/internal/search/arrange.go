@@ -6,21 +6,22 @@ import (
 	"duva/cache/internal/aggregate"
 )
 
-// arrangement has the last SORTBY and the last LIMIT since a GROUPBY. As in Redis they are one step in either order,
-// which sorts all rows and then takes the page. The last count, of LIMIT or MAX, replaces an earlier one.
+// arrangement tracks the last SORTBY and the last LIMIT since the previous GROUPBY. As in Redis, the two act as a
+// single step regardless of their order: it sorts all rows and then selects the page. The last count given, whether by
+// LIMIT or by MAX, overrides any earlier one.
 type arrangement struct {
 	sort    *aggregate.Sort
 	page    *aggregate.Limit
-	hasMax  bool // of sort
-	settled bool // a FILTER has got the rows since then, so a LIMIT takes its page from those that remain
+	hasMax  bool // the SORTBY has a MAX
+	settled bool // a FILTER has run since, so a later LIMIT applies to the rows that remain
 }
 
 // limit adds a LIMIT.
 func (t *table) limit(offset, count int) {
 	last := &t.arranged
 	if last.sort != nil && !(last.hasMax && last.settled) {
-		t.q.revised = t.q.revised || last.hasMax && last.sort.Most < offset+count
-		last.sort.Most = aggregate.All
+		t.q.revised = t.q.revised || last.hasMax && last.sort.MaxRows < offset+count
+		last.sort.MaxRows = aggregate.All
 	}
 	if last.page != nil && !last.settled {
 		t.withdrawPage()
@@ -29,23 +30,24 @@ func (t *table) limit(offset, count int) {
 	t.steps, t.limited = append(t.steps, last.page), true
 }
 
-// sort adds a SORTBY, whose Most is its MAX or 0. A second one sorts the rows that the first has kept.
+// sort adds a SORTBY step. step.MaxRows must be its MAX, or 0 if it has none. A second SORTBY sorts only the rows that
+// the first one kept.
 func (t *table) sort(step *aggregate.Sort) {
-	next := arrangement{sort: step, hasMax: step.Most > 0}
+	next := arrangement{sort: step, hasMax: step.MaxRows > 0}
 	t.steps = append(t.steps, step)
 	switch {
 	case t.arranged.page != nil && t.arranged.sort == nil:
 		t.withdrawPage()
 		next.page = t.arranged.page
 		if next.hasMax {
-			next.page.Count = min(step.Most, aggregate.All-next.page.Offset)
+			next.page.Count = min(step.MaxRows, aggregate.All-next.page.Offset)
 		}
-		t.steps, step.Most = append(t.steps, next.page), aggregate.All
+		t.steps, step.MaxRows = append(t.steps, next.page), aggregate.All
 	case next.hasMax:
 	case t.limited:
-		step.Most = aggregate.All
+		step.MaxRows = aggregate.All
 	default:
-		step.Most = defaultRows
+		step.MaxRows = defaultRows
 	}
 	t.arranged = next
 }

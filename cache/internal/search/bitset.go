@@ -2,7 +2,7 @@ package search
 
 import "math/bits"
 
-// bitset is a set of documents. The zero value is empty.
+// bitset is a set of document numbers. The zero value is empty.
 type bitset []uint64
 
 func (s bitset) has(doc uint32) bool { return int(doc/64) < len(s) && s[doc/64]&(1<<(doc%64)) != 0 }
@@ -14,7 +14,7 @@ func (s *bitset) add(doc uint32) {
 	(*s)[doc/64] |= 1 << (doc % 64)
 }
 
-// remove reports whether the set had the document.
+// remove removes doc and reports whether it was in the set.
 func (s bitset) remove(doc uint32) bool {
 	had := s.has(doc)
 	if had {

@@ -6,16 +6,16 @@ import (
 	"unicode/utf8"
 )
 
-// Chinese has no spaces between words. So in an index with LANGUAGE chinese each character counts as a word, and a word
-// of a query is a phrase of its characters. Single characters are too common to select candidates, so the trees also
-// have each pair of neighbours. That needs no dictionary.
+// Chinese has no spaces between words. In an index with LANGUAGE chinese, each character is therefore treated as a
+// word, and a query word becomes a phrase of its characters. Single characters are too common to select candidates, so
+// the trees also index each pair of adjacent characters (bigram). This approach needs no dictionary.
 //
 //	text     Redis很好，欢迎
 //	record   redis 很 好 (gap) 欢 迎
 //	pairs    很好 欢迎
 
-// gapWord stands between two Chinese characters that are no neighbours. It does not count, because it begins like
-// emptyWord.
+// gapWord separates two Chinese characters that were not adjacent in the original text. It starts with emptyWord, so it
+// does not count toward positions or the document length.
 const gapWord = "\x01\x01"
 
 func (d *Definition) isChinese() bool { return d.language == "CHINESE" }
@@ -26,8 +26,8 @@ func isHan(word []byte) bool {
 	return unicode.Is(unicode.Han, r)
 }
 
-// appendChinese appends a result of appendWords, or a part of one, with each Chinese character as a word. Punctuation
-// and spaces beyond ASCII separate words too.
+// appendChinese appends words, which is all or part of the output of appendWords, with each Chinese character as a
+// separate word. Non-ASCII punctuation and spaces also separate words.
 func appendChinese(dst, words []byte) []byte {
 	start, afterHan, apart := len(dst), false, false
 	endWord := func() {
@@ -55,7 +55,7 @@ func appendChinese(dst, words []byte) []byte {
 	return dst
 }
 
-// pairKey returns the key of two successive words in a tree, or 0 if they are no pair.
+// pairKey returns the tree key for two consecutive words, or 0 unless both are Chinese characters in a Chinese index.
 func (d *Definition) pairKey(first, second []byte) uint64 {
 	if !d.isChinese() || !isHan(first) || !isHan(second) {
 		return 0
@@ -64,7 +64,7 @@ func (d *Definition) pairKey(first, second []byte) uint64 {
 	return wordKey(append(append(memory[:0], first...), second...))
 }
 
-// chinese is inFields for a Chinese index. Outside quotes, punctuation between characters works like a space.
+// chinese implements inFields for a Chinese index. Outside quotes, punctuation between characters acts like a space.
 func (p *parser) chinese(scope []int, words []byte, unquoted bool) *node {
 	p.q.revised, words = true, appendChinese(nil, words)
 	if !unquoted {

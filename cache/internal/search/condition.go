@@ -10,7 +10,7 @@ import (
 	"duva/cache/internal/vector"
 )
 
-// condition parses what follows after @: the name of a field, and a condition that suits its type.
+// condition parses what follows an @: a field name, and a condition that is valid for the field's type.
 func (p *parser) condition(scope *[]int) *node {
 	fields := []int{p.field()}
 	for p.takeAdjacent('|') {
@@ -89,7 +89,7 @@ func (p *parser) tag() (tag pattern) {
 	return tag
 }
 
-// bareTag returns a tag without quotes, with its backslashes but without the white space after it.
+// bareTag parses an unquoted tag. The result keeps its backslashes, but has no trailing white space.
 func (p *parser) bareTag() []byte {
 	from, end := p.at, p.at
 	for p.at < len(p.text) && !strings.Contains("|}*", string(p.text[p.at:p.at+1])) {
@@ -153,7 +153,8 @@ func (p *parser) integer(name string, least, most int) int {
 	return n
 }
 
-// bound parses one end of a range, and returns the key of the last number that it includes. inward is 1 for the lower end, else -1.
+// bound parses one end of a range and returns its inclusive numberKey. inward is 1 for the lower bound and -1 for the
+// upper bound.
 func (p *parser) bound(inward int) uint64 {
 	if p.take("(") {
 		return numberKey(p.number()) + uint64(inward)
@@ -205,10 +206,10 @@ type vectorClause struct {
 	vector []float32
 	radius float32
 	effort int    // EF_RUNTIME
-	name   string // of the distance in the reply; may be empty for a range
+	name   string // name of the distance in the reply; may be empty for a range
 }
 
-// decode sets the vector of a clause for a field.
+// decode sets the clause's vector from blob, using the vector type of field f.
 func (c *vectorClause) decode(f *field, blob []byte) (err error) {
 	c.vector, err = f.vector.Decode(nil, blob)
 	if err != nil {
@@ -217,7 +218,7 @@ func (c *vectorClause) decode(f *field, blob []byte) (err error) {
 	return nil
 }
 
-// addClause parses the parameter with the vector of a new clause, and returns the number of the clause.
+// addClause parses the parameter that holds a query vector, adds a clause for it, and returns the clause's index.
 func (p *parser) addClause(field int, radius float32) int {
 	f := &p.q.def.fields[field]
 	c := &vectorClause{field: field, radius: radius, effort: f.effort}
@@ -270,7 +271,8 @@ func (p *parser) nearest() {
 	}
 }
 
-// attributes parses the attributes of a node up to the closing brace, and returns the node with its weight.
+// attributes parses n's attributes up to the closing brace. It returns n, wrapped in an opWeight node if there is a
+// weight.
 func (p *parser) attributes(n *node) *node {
 	weighted := n
 	for p.err == nil && !p.take("}") {
@@ -297,7 +299,7 @@ func (p *parser) vectorAttribute(c *vectorClause, name string) {
 		c.name = string(p.value())
 	case "EF_RUNTIME", "SEARCH_WINDOW_SIZE":
 		c.effort = p.integer(name, 1, math.MaxInt32)
-	case "EPSILON", "BATCH_SIZE", "SHARD_K_RATIO", "SEARCH_BUFFER_CAPACITY": // these only tune Redis
+	case "EPSILON", "BATCH_SIZE", "SHARD_K_RATIO", "SEARCH_BUFFER_CAPACITY": // Redis tuning; ignored
 		p.number()
 	case "HYBRID_POLICY", "USE_SEARCH_HISTORY":
 		p.value()

@@ -10,7 +10,8 @@ import (
 	"duva/cache/internal/aggregate"
 )
 
-// load reads the content of a hit from the keyspace. That counts as a use of the key, so eviction spares what searches find.
+// load reads a hit's content from the keyspace. This counts as an access to the key, so that eviction spares keys that
+// searches find.
 func (s *Search) load(h *hit) {
 	r, left, size := s.scan.reader, s.left, h.size()
 	if s.q.knn != none {
@@ -25,7 +26,7 @@ func (s *Search) load(h *hit) {
 	for i := 0; i < len(s.q.columns) && !s.q.noContent && s.result.err == ""; i++ {
 		c := &s.q.columns[i]
 		switch err := s.loadColumn(h, c); {
-		case err == nil: // the next case allocates
+		case err == nil: // checked first because the next case allocates
 		case errors.Is(err, errTooLarge):
 			s.Fail(errTooLarge)
 		default:
@@ -37,14 +38,15 @@ func (s *Search) load(h *hit) {
 	s.grow(h.size() - size)
 }
 
-// postpones reports whether the hits of the present index are loaded only at the end of the slice. By then the next shards have replaced
-// most of them. That work is not sliced, so it is only for a few small values; distances and scores need the index.
+// postpones reports whether loading the current index's hits is deferred to the end of the slice. By then, hits from
+// later shards will have displaced most of them. The deferred work cannot be split into slices, so it is limited to a
+// few small values. It also excludes queries that would still need the index to compute distances or scores.
 func (s *Search) postpones() bool {
 	return s.q.keep() <= usualHits && !s.scan.index.large && len(s.q.vectors) == 0 && (s.q.ranked || !s.q.withScores)
 }
 
 func (s *Search) loadPostponed() {
-	for i := 0; i < min(len(s.result.hits), usualHits); i++ { // an error empties the result
+	for i := 0; i < min(len(s.result.hits), usualHits); i++ { // an error clears the hits
 		if h := &s.result.hits[i]; h.postponed {
 			h.postponed = false
 			s.load(h)
@@ -53,7 +55,7 @@ func (s *Search) loadPostponed() {
 	}
 }
 
-// loadFields is loadColumn for a whole hash.
+// loadFields adds all fields of the open hash to h, except for those that already have their own column.
 func (s *Search) loadFields(h *hit) (err error) {
 	s.scan.reader.Source.EachField(func(name, value []byte) bool {
 		s.left -= visitWork
@@ -95,12 +97,12 @@ func (s *Search) loadColumn(h *hit, c *column) (err error) {
 	return h.addContent(c.name, value, value != nil)
 }
 
-// addContent appends a name and a value, which is null unless it is present.
+// addContent appends a name and a value to the hit's content. The value is null if present is false.
 func (h *hit) addContent(name, value []byte, present bool) error {
 	if len(h.content)+len(name)+len(value) > maxResultBytes {
 		return errTooLarge
 	}
-	const usualBytes = 64 // one allocation suffices for a few short values
+	const usualBytes = 64 // enough for a few short values in one allocation
 	h.content = slices.Grow(h.content, max(len(name)+len(value)+2*binary.MaxVarintLen32, usualBytes-len(h.content)))
 	h.content = appendField(appendBytes(h.content, name), value, present)
 	h.values++

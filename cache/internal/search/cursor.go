@@ -9,12 +9,12 @@ import (
 	"duva/resp"
 )
 
-// Cursor has the rows of a result that the client has not read yet. It does not depend on the index or its keys.
+// Cursor holds the result rows that the client has not read yet. It does not refer to the index or its keys.
 type Cursor struct {
-	Idle  time.Duration // after which it may be dropped
-	Bytes int           // its memory, before any page was read
+	Idle  time.Duration // the cursor may be dropped after being idle for this long
+	Bytes int           // memory used before any page was read
 
-	count int // of the rows of a page
+	count int // rows per page
 	names []heading
 	rows  []*aggregate.Row
 	total int
@@ -38,10 +38,10 @@ func parseCursor(a *arguments) *Cursor {
 // Ends reports whether the next page is the last one.
 func (c *Cursor) Ends() bool { return len(c.rows) <= min(c.count, maxHits) }
 
-// Resize sets the number of rows of the next pages, which must be positive.
+// Resize sets the number of rows in subsequent pages. count must be positive.
 func (c *Cursor) Resize(count int) { c.count = count }
 
-// Read appends the next page with the id of the cursor.
+// Read appends the next page to r, followed by the cursor ID.
 func (c *Cursor) Read(r *resp.Reply, id int64) {
 	r.Array(2)
 	n := min(c.count, maxHits, len(c.rows))
@@ -103,7 +103,7 @@ func (c *Cursor) replyRow(r *resp.Reply, row *aggregate.Row) {
 	})
 }
 
-// eachValue visits the values that the reply shows of a row.
+// eachValue calls visit for each value of row that appears in the reply.
 func (c *Cursor) eachValue(row *aggregate.Row, visit func(name string, v aggregate.Value)) {
 	for _, h := range c.names {
 		switch v := row.Values[h.shown]; {

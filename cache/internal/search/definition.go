@@ -15,34 +15,35 @@ import (
 	"duva/resp"
 )
 
-// Definition is the meaning of an FT.CREATE command. Only used changes, so all goroutines may share it.
+// Definition is a parsed FT.CREATE command. It is immutable apart from the atomic used flag, so goroutines can share
+// it.
 type Definition struct {
 	Name string
 
-	command   string   // in RESP
+	command   string   // the original command, RESP-encoded
 	prefixes  []string // at least one; the empty prefix covers all keys
 	on        KeyType
 	score     float64
 	language  string
-	options   []string // without an argument, for FT.INFO
-	stopWords []string // in lower case; nil: the default ones
+	options   []string // options that take no argument, for FT.INFO
+	stopWords []string // in lower case; nil means defaultStopWords
 	fields    []field
 
-	stops         map[string]bool // the stop words in force
+	stops         map[string]bool // the stop words in effect
 	longestStop   int
-	textsEnd      int // no field from this one on has indexed text
+	textsEnd      int // one past the index of the last indexed TEXT field
 	noFrequencies bool
 
 	idleLimit time.Duration
 	used      atomic.Bool // see NoteUse
 }
 
-// KeyType is the type of a value, as far as indexes tell types apart.
+// KeyType is the type of a key's value. It distinguishes only the types that can be indexed.
 type KeyType uint8
 
 // The types of keys.
 const (
-	Other KeyType = iota // also a key that does not exist
+	Other KeyType = iota // any other type, or a key that does not exist
 	Hash
 	JSON
 )
@@ -61,23 +62,23 @@ var fieldTypeNames = [...]string{"TAG", "NUMERIC", "TEXT", "VECTOR", "GEO"}
 
 func (t fieldType) String() string { return fieldTypeNames[t] }
 
-// location says where a value lies in a key.
+// location identifies a value inside a hash or JSON document.
 type location struct {
-	identifier []byte        // the field of a hash, or the text of path
-	path       *jsondoc.Path // nil in a hash
+	identifier []byte        // a hash field name, or the source text of path
+	path       *jsondoc.Path // nil for a hash
 	fallback   *jsondoc.Path // used if path has no match; usually nil, see fallbackFor
 }
 
 // field is one attribute of a schema.
 type field struct {
 	location
-	name  string // in queries
+	name  string // the name that queries use
 	typ   fieldType
 	flags []string // as given, for FT.INFO
 
-	separator     string // of tags: one byte, or none
+	separator     string // tag separator: one byte, or empty
 	caseSensitive bool
-	unindexed     bool // NOINDEX: the field serves only to sort, and satisfies no condition
+	unindexed     bool // NOINDEX: the field is only for sorting, and matches no condition
 	stemmed       bool
 	weight        float64
 
@@ -133,21 +134,21 @@ func (d *Definition) listStopWords() {
 	}
 }
 
-// isEnglish reports whether the argument of LANGUAGE, which may be missing, selects the only stemmer that there is.
+// isEnglish reports whether a LANGUAGE argument, which may be empty, selects English. We have no other stemmer.
 func isEnglish(language string) bool { return language == "" || language == "ENGLISH" }
 
 // Equal reports whether two definitions come from the same command.
 func (d *Definition) Equal(other *Definition) bool { return d.command == other.command }
 
-// Covers reports whether a key has one of the prefixes.
+// Covers reports whether key starts with one of the index's prefixes.
 func (d *Definition) Covers(key []byte) bool {
 	return slices.ContainsFunc(d.prefixes, func(prefix string) bool { return hasPrefix(key, prefix) })
 }
 
-// Coverage has the prefixes of several definitions. They are sorted, and none begins with another one.
+// Coverage is the union of several definitions' prefixes. They are sorted, and none is a prefix of another.
 type Coverage []string
 
-// NewCoverage returns the coverage of some definitions.
+// NewCoverage returns the combined coverage of the definitions.
 func NewCoverage(all []*Definition) (c Coverage) {
 	var prefixes []string
 	for _, d := range all {
@@ -172,7 +173,7 @@ func hasPrefix(key []byte, prefix string) bool {
 	return len(key) >= len(prefix) && string(key[:len(prefix)]) == prefix
 }
 
-// field returns the number of the field with a name, or -1.
+// field returns the index of the named field, or -1.
 func (d *Definition) field(name string) int {
 	return slices.IndexFunc(d.fields, func(f field) bool { return f.name == name })
 }
@@ -259,7 +260,7 @@ func (d *Definition) parseField(a *arguments) {
 	d.fields = append(d.fields, f)
 }
 
-// locate returns the location that an identifier names.
+// locate parses identifier as a hash field name or a JSON path, depending on the type of the index.
 func (d *Definition) locate(a *arguments, identifier string) location {
 	l := location{identifier: []byte(identifier)}
 	if d.on == JSON {
@@ -296,7 +297,7 @@ func (f *field) has(flag string) bool { return slices.Contains(f.flags, flag) }
 
 func (f *field) wantsStems() bool { return f.typ == textField && !f.unindexed && !f.has("NOSTEM") }
 
-// fieldFlags has the options without an argument for each type.
+// fieldFlags lists, for each field type, the options that take no argument.
 var fieldFlags = [...][]string{
 	tagField:     {"SORTABLE", "UNF", "NOINDEX", "INDEXMISSING", "INDEXEMPTY", "WITHSUFFIXTRIE", "CASESENSITIVE"},
 	numericField: {"SORTABLE", "UNF", "NOINDEX", "INDEXMISSING"},
@@ -305,7 +306,7 @@ var fieldFlags = [...][]string{
 	geoField:     {"SORTABLE", "UNF", "NOINDEX", "INDEXMISSING"},
 }
 
-// parseOption reads an option of the field, and reports whether there was one.
+// parseOption reads one field option, and reports whether there was one.
 func (f *field) parseOption(a *arguments) bool {
 	switch {
 	case f.typ == tagField && a.take("SEPARATOR"):
@@ -331,13 +332,14 @@ func (f *field) parseOption(a *arguments) bool {
 	return false
 }
 
-// vamana is another graph of Redis. Like HNSW, it asks for an approximate search.
+// vamana is Redis's other graph algorithm. Like HNSW, it selects approximate search.
 const vamana = "SVS-VAMANA"
 
-// compressions are the ways in which Redis may trade precision for memory. Here all vectors stay whole.
+// compressions lists Redis's vector compression modes. We accept them, but never compress vectors.
 var compressions = []string{"LVQ4", "LVQ8", "LVQ4X4", "LVQ4X8", "LEANVEC4X8", "LEANVEC8X8", "NO_COMPRESSION"}
 
-// parseVamanaOption reads the value of an option, and reports whether vamana has it. Most tune only Redis's graph.
+// parseVamanaOption reads the value of an SVS-VAMANA option, and reports whether option is one. Most of them only tune
+// Redis's graph and are ignored.
 func (f *field) parseVamanaOption(a *arguments, option string) bool {
 	switch option {
 	case "SEARCH_WINDOW_SIZE":
@@ -397,8 +399,8 @@ func (f *field) parseVector(a *arguments) {
 	}
 }
 
-// inStore reports whether the field has at most one vector for each document, which a vector.Store holds. If a path may select several
-// vectors, they are in the record.
+// inStore reports whether the field's vectors are kept in a vector.Store, which holds at most one per document. If the
+// field's path can match several vectors, they are kept in the record instead.
 func (f *field) inStore() bool { return f.typ == vectorField && (f.path == nil || f.path.IsStatic()) }
 
 // foldsCase reports whether the values of the field are sorted and grouped in lower case.
@@ -406,7 +408,8 @@ func (f *field) foldsCase() bool {
 	return f.typ != numericField && f.has("SORTABLE") && !f.has("UNF") && !f.caseSensitive
 }
 
-// sortText returns the text by which a value of a tag or text field is sorted. As in Redis, case counts unless the field is SORTABLE.
+// sortText returns the sort key for a TAG or TEXT value. As in Redis, sorting is case-sensitive unless the field is
+// SORTABLE.
 func (f *field) sortText(value []byte) []byte {
 	if f.foldsCase() {
 		return appendLower(nil, value)

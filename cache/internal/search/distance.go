@@ -6,11 +6,12 @@ import (
 	"duva/cache/internal/vector"
 )
 
-// probe measures the distances from the vector of a clause.
+// probe measures distances from the query vector of one clause.
 type probe struct {
 	*vector.Search
 
-	// If the vectors of the field are in the records, the search belongs to a store that gets one of them at a time.
+	// If the field's vectors are kept in the records, Search runs on scratch, which is loaded with one vector at a
+	// time.
 	scratch    *vector.Store
 	components []float32
 }
@@ -25,7 +26,8 @@ func (x *Index) newProbe(c *vectorClause) (p probe) {
 	return p
 }
 
-// distance returns the distance of a document's nearest vector from that of a clause, and reports whether it has one within the radius.
+// distance returns the distance between a clause's query vector and the document's nearest vector. ok is false if the
+// document has no vector within the clause's radius.
 func (s *Search) distance(clause int, doc uint32) (distance float32, ok bool) {
 	c, p := s.q.vectors[clause], &s.scan.probes[clause]
 	if p.scratch == nil {
@@ -37,7 +39,7 @@ func (s *Search) distance(clause int, doc uint32) (distance float32, ok bool) {
 	s.left -= visitWork + len(data)
 	spec := vector.Spec{Type: vector.Float32, Dim: len(c.vector)}
 	for blob := range slices.Chunk(data, 4*spec.Dim) {
-		p.components, _ = spec.Decode(p.components, blob) // it was checked when the document was indexed
+		p.components, _ = spec.Decode(p.components, blob) // validated when the document was indexed
 		p.scratch.Set(0, p.components)
 		if d, _ := p.Distance(0); d <= c.radius && (!ok || d < distance) {
 			distance, ok = d, true

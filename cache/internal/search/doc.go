@@ -1,8 +1,10 @@
-// Package search is the engine of the FT. commands. It indexes hashes and JSON documents by tags, numbers, places, words and
-// vectors. It sees the keyspace only through a [Source], and knows neither shards nor nodes.
+// Package search implements the FT.* commands. It indexes hashes and JSON documents by tags, numbers, geographic
+// points, words and vectors. It sees the keyspace only through a [Source], and knows nothing about shards or nodes.
 //
-// A [Definition] is a parsed FT.CREATE. An [Index] has the documents of one definition in one shard. A [Query] is a parsed command with
-// its result so far, and a [Search] runs one of its rounds in some shards. A [Reader] has the scratch memory of one goroutine.
+// A [Definition] is a parsed FT.CREATE. An [Index] holds the documents of one definition in one shard. A [Query] is a
+// parsed command with its result so far, and a [Search] runs one of its rounds in some shards. A [Reader] holds one
+// goroutine's scratch memory. Long operations run in slices, which are short bursts of work between which other
+// commands can run.
 //
 //	def, err := search.ParseDefinition(create)
 //	index, reader := search.NewIndex(def), &search.Reader{Source: keyspace}
@@ -36,29 +38,33 @@
 //	            field ":[VECTOR_RANGE" radius "$"vector "]"
 //	attributes  "=>{" { "$"name ":" value [ ";" ] } "}"
 //
-// limits.go has the limits of definitions, queries and results.
+// limits.go defines the limits on definitions, queries and results.
 //
 // # How a search works
 //
-// Each document has a record with the terms of its fields, and each field has a tree that leads from terms and numbers to documents. A
-// search counts the entries that each part of its query has in the trees, and takes its candidates from the rarest part that all matches
-// share. If there is none, all documents are candidates. Then it tests the whole query on the record of each candidate. So the trees
-// decide only how long a search takes, and never what it finds.
+// Each document has a record with the terms of its fields, and each field has a tree that maps terms and numbers to
+// documents (its postings). A search counts the entries that each part of its query has in the trees, and takes its
+// candidates from the most selective part that every match must satisfy. If there is none, all documents are
+// candidates. Then it tests the whole query on the record of each candidate. The trees therefore affect only how long a
+// search takes, never what it finds.
 //
-// Another tree has the time at which each record ceases to be true because the key or a field expires. A search first updates those
-// documents, so it never depends on the sweep.
+// Another tree holds the time at which each record becomes stale because the key or a field expires. A search first
+// updates those documents, so it never depends on the expiration cycle.
 //
-// An index remembers its last changes. Between two slices a search takes back what it has concluded about these documents and tests
-// them again. So the result of an index is its exact state at the last slice, and writes never wait for a search.
+// An index remembers which documents changed most recently. At the start of each slice, a search discards what it knew
+// about those documents and tests them again. As a result, it returns the exact state of the index as of its last
+// slice, and writes never wait for a search.
 //
 // # Design
 //
-// The usual inverted index has a dictionary of terms and a compressed list for each. It is smaller for long texts, but deleting from
-// it needs a garbage collector, which a cache with constant eviction would keep busy, and its memory would not fall when a key is
-// evicted. A tree of fixed entries frees memory at once, has no pointers in its leaves, and serves tags, words, prefixes, ranges and
-// deadlines alike. The record costs about the size of the indexed text. It is needed anyway to find the entries of a value that has
-// been overwritten, and it replaces the positions of words that phrases would need.
+// The usual inverted index has a dictionary of terms and a compressed posting list for each. It is smaller for long
+// texts, but deleting from it needs a garbage collector, which a cache with constant eviction would keep busy, and its
+// memory would not fall when a key is evicted. A tree of fixed-size entries frees memory at once, has no pointers in
+// its leaves, and serves tags, words, prefixes, ranges and expiration times alike. The record costs about the size of
+// the indexed text. It is needed anyway to find the entries of a value that has been overwritten, and it replaces the
+// word positions that phrase queries would otherwise need.
 //
-// Redis scores each shard with its own statistics, so ranks depend on where keys lie. Here a survey of all shards comes
-// first. It costs a round trip, which a query is spared if its order follows from the lengths of the documents alone.
+// Redis scores each shard with its own statistics, so its ranking depends on how keys are distributed. We first collect
+// global statistics from all shards in a round called the survey. This costs a round trip, which is skipped if the
+// order depends only on document lengths.
 package search

@@ -8,7 +8,7 @@ import (
 	"duva/cache/internal/vector"
 )
 
-// FT.HYBRID runs one search by text and one by vector, and joins their best hits. Source of the defaults and formulas:
+// FT.HYBRID runs a text search and a vector search, and fuses their best hits. The defaults and formulas come from
 // RediSearch, src/hybrid.
 
 // The positions of the two searches in command.requests.
@@ -17,24 +17,24 @@ const (
 	byVector
 )
 
-// fusion says how FT.HYBRID joins its two lists.
+// fusion describes how FT.HYBRID combines its two lists of hits.
 type fusion struct {
-	window   int  // the hits that count in each list
-	linear   bool // it sums weighted scores, and not 1 / (constant + rank)
+	window   int  // number of hits taken from each list
+	linear   bool // LINEAR: sum the weighted scores; otherwise RRF: sum 1 / (constant + rank)
 	weights  [2]float64
 	constant float64
 	metric   vector.Metric
 
-	name    string    // of the joint score; may be empty
-	names   [2]string // likewise, of the scores in the lists
+	name    string    // name of the combined score; may be empty
+	names   [2]string // names of the per-list scores; may be empty
 	columns [2]int
 }
 
-// similar has the arguments of VSIM.
-type similar struct {
+// vsimClause holds the arguments of VSIM.
+type vsimClause struct {
 	vectorClause
 	parameter string
-	k         int // none for a range
+	k         int // the constant none for a RANGE query
 	filter    []byte
 }
 
@@ -50,7 +50,7 @@ func (c *command) parseHybrid(a *arguments, q *request) {
 		switch option := a.keyword("FT.HYBRID"); {
 		case option == "COMBINE":
 			f.parseCombine(a)
-		case option == "NOSORT": // any order will do
+		case option == "NOSORT": // ignored, since any order is acceptable
 		case option == "WITHCURSOR" || option == "EXPLAINSCORE":
 			a.unsupported(option+" in FT.HYBRID", "use LIMIT for pages, and YIELD_SCORE_AS for the parts of a score")
 		case !t.parseStep(a, option) && !q.parseCommonOption(a, option):
@@ -73,7 +73,7 @@ func (c *command) parseHybrid(a *arguments, q *request) {
 	}
 }
 
-// parseSearch reads the part SEARCH, and returns its query.
+// parseSearch reads the SEARCH clause and returns its query string.
 func (f *fusion) parseSearch(a *arguments, q *request) (text []byte) {
 	if !a.take("SEARCH") {
 		a.fail("FT.HYBRID needs SEARCH and a query after the name of the index")
@@ -92,8 +92,8 @@ func (f *fusion) parseSearch(a *arguments, q *request) (text []byte) {
 }
 
 // parseSimilar reads the arguments of VSIM.
-func (f *fusion) parseSimilar(a *arguments, d *Definition) *similar {
-	v := &similar{k: 10, filter: []byte("*")}
+func (f *fusion) parseSimilar(a *arguments, d *Definition) *vsimClause {
+	v := &vsimClause{k: 10, filter: []byte("*")}
 	name, parameter := a.text("VSIM"), a.value("VSIM")
 	v.field, v.radius = d.field(strings.TrimPrefix(name, "@")), vector.Anywhere
 	if v.field == none || d.fields[v.field].typ != vectorField || !hasPrefix(parameter, "$") {
@@ -112,7 +112,7 @@ func (f *fusion) parseSimilar(a *arguments, d *Definition) *similar {
 	}
 	for filtered := false; ; {
 		switch {
-		case !filtered && a.take("FILTER"): // a second one is a step
+		case !filtered && a.take("FILTER"): // a second FILTER is a pipeline step
 			v.filter, filtered = parseVectorFilter(a), true
 		case a.take("YIELD_SCORE_AS"):
 			f.names[byVector] = a.text("YIELD_SCORE_AS")
@@ -122,7 +122,7 @@ func (f *fusion) parseSimilar(a *arguments, d *Definition) *similar {
 	}
 }
 
-func (f *fusion) parseSimilarOption(a *arguments, v *similar) {
+func (f *fusion) parseSimilarOption(a *arguments, v *vsimClause) {
 	switch option := a.keyword("VSIM"); {
 	case option == "K" && v.k != none:
 		v.k = a.integer(option, 1, math.MaxInt)
@@ -139,7 +139,8 @@ func (f *fusion) parseSimilarOption(a *arguments, v *similar) {
 	}
 }
 
-// parseVectorFilter reads a query. A count may precede it, and options that only tune Redis may follow.
+// parseVectorFilter reads the query string of a VSIM FILTER. It skips an optional count before the query, and Redis's
+// tuning options after it.
 func parseVectorFilter(a *arguments) []byte {
 	text := a.value("FILTER")
 	_, counted := parseInteger(text, 1, 5)
@@ -152,8 +153,8 @@ func parseVectorFilter(a *arguments) []byte {
 	return text
 }
 
-// addTo adds the vector to the request for the filter.
-func (v *similar) addTo(a *arguments, q *request) {
+// addTo adds the vector clause to q, the request whose query is the VSIM filter.
+func (v *vsimClause) addTo(a *arguments, q *request) {
 	a.adopt(v.decode(&q.def.fields[v.field], q.parameter(a, v.parameter)))
 	q.vectors, q.sortDistance = []*vectorClause{&v.vectorClause}, 0
 	if v.k == none {
@@ -194,7 +195,7 @@ func (f *fusion) parseCombine(a *arguments) {
 	}
 }
 
-// buildTable adds the columns and steps. The first step orders the rows by their joint score.
+// buildTable adds the columns and steps to t. The first step sorts the rows by their combined score.
 func (f *fusion) buildTable(a *arguments, t *table) {
 	if !t.loads {
 		t.name("__key", keyColumn)
@@ -211,21 +212,21 @@ func (f *fusion) buildTable(a *arguments, t *table) {
 		t.name("__score", scoreColumn)
 	}
 	best := []aggregate.SortKey{{Column: scoreColumn, Descending: true}, {Column: keyColumn}}
-	t.steps = append(t.steps, &aggregate.Sort{Keys: best, Most: aggregate.All})
+	t.steps = append(t.steps, &aggregate.Sort{Keys: best, MaxRows: aggregate.All})
 	t.build(a)
 	if !t.limited {
 		t.limit(0, defaultRows)
 	}
 }
 
-// fused is a hit of either search.
+// fused is a hit from one or both searches, with its combined score.
 type fused struct {
 	*hit
 	joint  float64
 	scores [2]aggregate.Value
 }
 
-// join returns the hits of both searches, each key once.
+// join merges the hits of both searches by key, and computes their combined scores.
 func (f *fusion) join(searches []*Search) (all []fused) {
 	places := map[string]int{}
 	for list, s := range searches {
@@ -251,7 +252,7 @@ func (f *fusion) join(searches []*Search) (all []fused) {
 	return all
 }
 
-// similarity converts a distance to a score that is 1 for equal vectors of length 1.
+// similarity converts a distance to a score, which is 1 for identical unit vectors.
 func (f *fusion) similarity(distance float64) float64 {
 	if f.metric == vector.L2 {
 		return 1 / (1 + distance)

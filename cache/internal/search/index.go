@@ -8,32 +8,36 @@ import (
 	"duva/cache/internal/vector"
 )
 
-// Index has the documents of one definition in one shard. A document is a key with a fitting prefix and type, and has a small number.
+// Index holds the documents of one definition in one shard. A document is a key that has a matching prefix and type.
+// Each document is identified by a small integer.
 type Index struct {
 	def *Definition
 
-	pages  [][]document // of pageDocs each; the test of a pointer to an array for nil would cost a search a cache miss for each match
-	used   bitset       // the numbers that have a document
-	count  int          // of used
-	failed int          // of used, whose values do not suit the schema; no search finds these
-	end    uint32       // all numbers in use are below this one
-	hole   uint32       // all numbers below this one are in use
+	// pages holds pageDocs documents per page. Pages are slices because the nil check on an array pointer would cost a
+	// search one cache miss per match.
+	pages  [][]document
+	used   bitset // document numbers in use
+	count  int    // size of used
+	failed int    // documents whose values don't fit the schema; searches never return them
+	end    uint32 // all numbers in use are below end
+	hole   uint32 // all numbers below hole are in use
 
-	unaltered bitset // the hashes whose tag fields each have one tag, which the record spells as the key does
+	// unaltered is the set of hashes in which every tag field holds a single tag that the record stores verbatim.
+	unaltered bitset
 
-	keys     tree            // by the hash of the key
-	timers   tree            // by document.timer
+	keys     tree            // documents by key hash
+	timers   tree            // documents by document.timer
 	postings []tree          // by field
 	vectors  []*vector.Store // by field; nil unless field.inStore
 
-	length      int // of all documents: see Definition.length
+	length      int // total length of all documents; see Definition.length
 	recordBytes int
-	large       bool    // it has had a value that takes more than some 30 µs to read
-	fetched     byte    // prevents the compiler from removing the reads of prefetch
-	failure     failure // the last one, as long as its key has not changed
+	large       bool    // some value has taken more than about 30 µs to read
+	fetched     byte    // keeps the compiler from optimizing away the reads in prefetch
+	failure     failure // the last indexing failure, until its key changes
 
-	// recent has the documents of the last changes, at changes modulo its length. Searches that continue in another slice read it. It
-	// is nil until there is such a search.
+	// recent is a ring buffer of the most recently changed documents, indexed by changes modulo its length. Searches
+	// that span several slices read it. It is nil until there has been such a search.
 	recent  *[recentChanges]uint32
 	changes uint64
 }
@@ -43,13 +47,14 @@ type document struct {
 	timer  int64 // see Reader.timer
 }
 
-// failure says why a key is not in the index.
+// failure records why a key could not be indexed.
 type failure struct{ key, reason string }
 
 const (
 	pageDocs = 32
 
-	// recentChanges is the number of changes between two slices that a search can follow. After more it begins again with longer slices.
+	// recentChanges is the number of changes between two slices that a search can catch up on. If there are more, it
+	// restarts with longer slices.
 	recentChanges = 2048
 )
 
@@ -64,7 +69,7 @@ func NewIndex(d *Definition) *Index {
 	return x
 }
 
-// Bytes returns the memory of the index.
+// Bytes returns the memory used by the index.
 func (x *Index) Bytes() int {
 	n := int(unsafe.Sizeof(*x)) + x.recordBytes + x.keys.bytes + x.timers.bytes + len(x.pages)*pageDocs*int(unsafe.Sizeof(document{}))
 	n += int(unsafe.Sizeof([]document{}))*cap(x.pages) + 8*(cap(x.used)+cap(x.unaltered))
@@ -80,7 +85,8 @@ func (x *Index) Bytes() int {
 	return n
 }
 
-// Share estimates the memory that the index frees if a key is deleted: a part of the whole in proportion to its record.
+// Share estimates how much index memory deleting key would free. It is a fraction of the total, based on the size of
+// the key's record.
 func (x *Index) Share(key []byte, hash uint64) int {
 	doc, ok := x.find(key, hash)
 	if !ok {
@@ -97,7 +103,7 @@ func (x *Index) Share(key []byte, hash uint64) int {
 	return fixed/x.count + int(float64(varying)*float64(cap(x.document(doc).record))/float64(x.recordBytes))
 }
 
-// document returns a document with a number below end. Its record is nil if the number is not in use.
+// document returns the document numbered doc, which must be below end. Its record is nil if the number is not in use.
 func (x *Index) document(doc uint32) *document { return &x.pages[doc/pageDocs][doc%pageDocs] }
 
 func (x *Index) key(doc uint32) []byte { return x.document(doc).record.key() }
@@ -115,8 +121,8 @@ func (x *Index) find(key []byte, hash uint64) (doc uint32, ok bool) {
 	}
 }
 
-// prefetch reads the records of the entries up to a key, and returns their number. Each loop follows one pointer, so the processor waits for the
-// memory of many documents at once.
+// prefetch pulls the records of the leading entries whose keys are at most last into the CPU cache, and returns the
+// number of those entries. Each loop follows only one pointer per document, so that the cache misses overlap.
 func (x *Index) prefetch(entries []entry, last uint64) (n int) {
 	var documents [fanOut]*document
 	var records [fanOut]record
@@ -134,7 +140,7 @@ func (x *Index) prefetch(entries []entry, last uint64) (n int) {
 	return n
 }
 
-// Update makes the index agree with the present value of a key that the definition covers, and returns the work that it has done.
+// Update reindexes key, which the definition must cover, from its current value. It returns the work done.
 func (x *Index) Update(r *Reader, key []byte) (work int) {
 	r.open(key)
 	doc, known := x.find(key, r.value.KeyHash)
@@ -147,7 +153,7 @@ func (x *Index) Update(r *Reader, key []byte) (work int) {
 	return 2 * lookupWork
 }
 
-// put indexes the open key, which has the number doc if it is known.
+// put indexes the open key. If known is true, the key already has the document number doc.
 func (x *Index) put(r *Reader, key []byte, doc uint32, known bool) (work int) {
 	if !known {
 		doc = x.allocate()
@@ -196,8 +202,8 @@ func (x *Index) allocate() uint32 {
 	return doc
 }
 
-// compact gives the last documents lower numbers if many numbers are free. Otherwise an index that shrinks would keep the pages of its
-// largest size, and eviction would delete all keys in its attempt to free them.
+// compact renumbers the highest documents when many lower numbers are free. Otherwise a shrinking index would keep all
+// the pages from its peak size, and eviction would delete every key while trying to free them.
 func (x *Index) compact(r *Reader) (work int) {
 	for moved := 0; moved < 2 && int(x.end)-x.count > x.count/8+pageDocs; moved++ {
 		key := x.key(x.end - 1)
@@ -210,8 +216,8 @@ func (x *Index) compact(r *Reader) (work int) {
 	return work
 }
 
-// replace gives a document a copy of a new record with the vectors of the Reader, or no record. It changes only those entries of
-// the trees in which the records differ.
+// replace sets a document's record to a copy of next, which may be nil, and its vectors to those in r. It updates only
+// the tree entries that differ between the two records.
 func (x *Index) replace(r *Reader, doc uint32, next record, timer int64) (work int) {
 	d := x.document(doc)
 	x.noteFailure(d.record, next)
@@ -257,7 +263,7 @@ func (x *Index) replace(r *Reader, doc uint32, next record, timer int64) (work i
 	return work + 3*lookupWork + 4*len(next)
 }
 
-// noteFailure keeps failed and failure true when a document gets another record.
+// noteFailure updates failed and failure when a document's record changes from old to next.
 func (x *Index) noteFailure(old, next record) {
 	if old != nil && len(old.fields()) == 0 {
 		x.failed--
@@ -275,7 +281,7 @@ func distinct(keys []uint64) []uint64 {
 	return slices.Compact(keys)
 }
 
-// exchange replaces the entries of a document, given their sorted keys. It returns the number of changes.
+// exchange replaces a document's entries, given the sorted old and new keys. It returns the number of changes.
 func (t *tree) exchange(doc uint32, old, next []uint64) (changes int) {
 	for len(old)+len(next) > 0 {
 		switch {
@@ -292,7 +298,8 @@ func (t *tree) exchange(doc uint32, old, next []uint64) (changes int) {
 	return changes
 }
 
-// outdated returns the key of a document whose record is not true any more at the time now, and reports whether there is one.
+// outdated returns the key of a document whose record is stale at time now, because the key or a field has expired. ok
+// is false if there is none.
 func (x *Index) outdated(now int64) (key []byte, ok bool) {
 	first := x.timers.from(entry{})
 	if len(first) == 0 || int64(first[0].key()) > now {

@@ -7,7 +7,7 @@ import (
 	"duva/resp"
 )
 
-// pair is a name in the reply of FT.INFO, and a function that appends its value.
+// pair is a field of a map reply, such as FT.INFO's: a name, and a function that appends the value.
 type pair struct {
 	name  string
 	value func(r *resp.Reply)
@@ -46,7 +46,8 @@ func replyPairs(r *resp.Reply, pairs []pair) {
 	}
 }
 
-// appendZeros appends figures that only Redis has. Some libraries read the reply by position, so they need them.
+// appendZeros appends zeros for statistics that only Redis has. They are needed because some client libraries read the
+// reply by position.
 func appendZeros(pairs []pair, names string) []pair {
 	for name := range strings.FieldsSeq(names) {
 		if strings.HasSuffix(name, "_mb") || strings.HasSuffix(name, "_avg") {
@@ -58,8 +59,8 @@ func appendZeros(pairs []pair, names string) []pair {
 	return pairs
 }
 
-// replyInfo appends the reply of FT.INFO. Libraries rebuild the schema from it. The command has completed the index, so it never reports
-// a build.
+// replyInfo appends the FT.INFO reply, from which client libraries reconstruct the schema. The command waits for the
+// index to be fully built, so it never reports indexing in progress.
 func (d *Definition) replyInfo(r *resp.Reply, found *result) {
 	on := "HASH"
 	if d.on == JSON {
@@ -101,7 +102,7 @@ func (d *Definition) replyInfo(r *resp.Reply, found *result) {
 	replyPairs(r, pairs)
 }
 
-// replyInfo appends an attribute. In RESP2 its flags follow the pairs as single words.
+// replyInfo appends one attribute. In RESP2, its flags follow the name-value pairs as single words.
 func (f *field) replyInfo(r *resp.Reply) {
 	pairs := []pair{textPair("identifier", string(f.identifier)), textPair("attribute", f.name), textPair("type", f.typ.String())}
 	switch f.typ {

@@ -2,12 +2,12 @@ package search
 
 import "math"
 
-// Joint is the state of a search in several indexes between which documents move: those of a shard that is about to
-// split. It visits their candidates in slices, and concludes all of them in one. So the result is exact at that slice,
-// as for a single index.
+// Joint is the state of a search across the indexes of a shard that is about to split, between which documents can
+// move. It visits their candidates over many slices, but finishes all the indexes in a single slice. The result is
+// therefore exact as of that slice, just as for a single index.
 type Joint struct{ scans []scan }
 
-// Step is Search.Step for all indexes of a shard.
+// Step is like Search.Step, but for all of a shard's indexes.
 func (j *Joint) Step(s *Search, all []*Index, r *Reader, now int64) (done bool) {
 	if len(all) == 1 {
 		return s.Step(all[0], r, now)
@@ -40,7 +40,8 @@ func (j *Joint) Step(s *Search, all []*Index, r *Reader, now int64) (done bool) 
 	return true
 }
 
-// visitCandidates is Step without the conclusion. It reports whether only that remains.
+// visitCandidates is like Step, but stops before finishing the scan. It reports whether all candidates have been
+// visited.
 func (s *Search) visitCandidates(x *Index, now int64) (ready bool) {
 	sc := &s.scan
 	if !s.expire(x, now) {
@@ -60,7 +61,7 @@ func (s *Search) visitCandidates(x *Index, now int64) (ready bool) {
 	return true
 }
 
-// Remove deletes the document of a key that another index has from now on, and returns the work that it has done.
+// Remove deletes the document for a key that has moved to another index, and returns the work done.
 func (x *Index) Remove(r *Reader, key []byte) (work int) {
 	r.open(key)
 	doc, known := x.find(key, r.value.KeyHash)

@@ -1,47 +1,48 @@
 package search
 
-// Limits of a definition. FT.CREATE refuses one that exceeds them.
+// Limits on a definition. FT.CREATE returns an error if they are exceeded.
 const (
-	maxDefinitionBytes = 64 << 10 // of all arguments
+	maxDefinitionBytes = 64 << 10 // total size of the arguments
 	maxFields          = 1024
-	maxNameBytes       = 1024 // of an index, a field, a path, a prefix or a parameter
-	maxListed          = 1024 // prefixes, stop words, and the arguments of RETURN, INFIELDS and PARAMS
+	maxNameBytes       = 1024 // length of an index name, field, path, prefix or parameter name
+	maxListed          = 1024 // number of prefixes, stop words, or arguments of RETURN, INFIELDS or PARAMS
 )
 
-// maxRecordBytes limits the values that an index takes from one key, and so the time of one Update. A larger key counts as a failure.
+// maxRecordBytes limits the size of the values indexed from one key, and thus the duration of one Update. A larger key
+// counts as an indexing failure.
 const maxRecordBytes = 8 << 20
 
-// Limits of a search. FT.SEARCH answers with an error if it exceeds them.
+// Limits on a search. FT.SEARCH returns an error if they are exceeded.
 const (
-	maxQueryBytes  = 256 << 10 // with the texts of its parameters, but without vectors
-	maxTerms       = 16_384    // words, tags and ranges of a query; keys of INKEYS
-	maxDepth       = 64        // of parentheses, negations and fields
-	maxVectors     = 16        // clauses with a vector
-	maxHits        = 100_000   // up to the end of the page that LIMIT selects; also the K of KNN
-	maxResultBytes = 256 << 20 // of the keys, sort keys and contents of these hits
-	maxMatchWork   = 1e9       // of testing one document, which is not divided into slices
+	maxQueryBytes  = 256 << 10 // including substituted parameters, but not vectors
+	maxTerms       = 16_384    // words, tags and ranges in a query, or keys in INKEYS
+	maxDepth       = 64        // nesting of parentheses, negations and fields
+	maxVectors     = 16        // vector clauses
+	maxHits        = 100_000   // hits up to the end of the LIMIT page; also the K of KNN
+	maxResultBytes = 256 << 20 // total size of the hits' keys, sort keys and contents
+	maxMatchWork   = 1e9       // work to test one document, which cannot be split into slices
 
-	maxEdits        = 3 // of a fuzzy word
+	maxEdits        = 3 // edit distance of a fuzzy word
 	maxFuzzyLetters = 100
 )
 
-// Limits of FT.AGGREGATE and FT.HYBRID, which answer with an error beyond them. Package aggregate has more.
+// Limits on FT.AGGREGATE and FT.HYBRID, which return an error if they are exceeded. Package aggregate has more.
 const (
 	maxSteps    = 128
 	maxColumns  = 1024 + commonColumns
-	maxSortKeys = 8      // with a direction each
-	maxWindow   = 10_000 // of COMBINE, whose lists are joined in one piece
+	maxSortKeys = 8      // each may be followed by a direction
+	maxWindow   = 10_000 // WINDOW of COMBINE; the lists are fused in a single slice
 )
 
-// A higher value than one of these counts as the limit.
+// Values above these limits are silently clamped.
 const (
 	maxWeight     = 1e6
-	maxIdleMillis = 300_000 // of a cursor, as in Redis
+	maxIdleMillis = 300_000 // a cursor's MAXIDLE, as in Redis
 )
 
 // Work is counted in units of about a nanosecond.
 const (
-	// SliceWork is the work of one slice of a search or a build.
+	// SliceWork is the work budget for one slice of a search or an index build.
 	SliceWork = 200_000
 
 	lookupWork = 300 // finding a key in the keyspace, or an entry in a tree

@@ -6,28 +6,28 @@ import (
 	"slices"
 )
 
-// node is a part of a query. It belongs to one search.
+// node is a node in a query's syntax tree. Nodes are not shared between searches.
 type node struct {
 	op       operator
 	operands []*node
 
-	field       int       // of all operators from opTags on
-	tags        [][]byte  // opTags: sorted; opKeys: the sorted keys
+	field       int       // for opTags and all later operators
+	tags        [][]byte  // opTags: the sorted tags; opKeys: the sorted keys
 	patterns    []pattern // opTags
-	words       []byte    // opWords, opPhrase: the bytes to find in the result of appendWords
-	first, last uint64    // opRange: results of numberKey
+	words       []byte    // opWords, opPhrase: the bytes to find in the output of appendWords
+	first, last uint64    // opRange: inclusive bounds, from numberKey
 	clause      int       // opNear: index in request.vectors
 	circle      *circle   // opWithin
 	weight      float64   // opWeight
 
-	scope   bitset // the fields of an operator for texts
+	scope   bitset // text operators: the fields to search
 	word    *word  // opWord
-	pair    uint64 // opWord in a phrase: its pairKey with the word before it
+	pair    uint64 // opWord in a phrase: pairKey of the previous word and this one
 	letters []rune // opFuzzy
 	edits   int    // opFuzzy
-	term    int    // opWord, opTags: where its terms begin in request.scored
+	term    int    // opWord, opTags: index of the node's first term in request.scored
 
-	stop bool // the node has only stop words
+	stop bool // the node contains only stop words
 }
 
 type operator uint8
@@ -35,13 +35,13 @@ type operator uint8
 const (
 	opAll operator = iota
 	opAnd
-	opOr // without operands it matches nothing
+	opOr // matches nothing if it has no operands
 	opNot
 	opOptional
 	opWeight
 	opWord
-	opWords  // a pattern, or any words of a literal search
-	opPhrase // it finds its first word by its bytes, and has all words as operands
+	opWords  // a word with a wildcard, or any words in a literal search (see Round)
+	opPhrase // words holds the first word, and operands holds all words
 	opFuzzy
 	opKeys
 	opTags
@@ -53,7 +53,7 @@ const (
 
 func (n *node) isText() bool { return opWord <= n.op && n.op <= opFuzzy }
 
-// pattern is a tag with a * at one end or at both.
+// pattern is a tag or word that may have a * wildcard at either end.
 type pattern struct {
 	text             []byte
 	anyStart, anyEnd bool
@@ -69,8 +69,8 @@ func (p *pattern) matches(tag []byte) bool {
 	return bytes.Contains(tag, p.text)
 }
 
-// matches reports whether a valid document satisfies a node. It looks only at the record, whose fields it gets, and at the vectors. So it
-// is exact whichever candidates the trees have supplied.
+// matches reports whether a successfully indexed document satisfies n. fields comes from the document's record. matches
+// looks only at the record and the vectors, so it is exact no matter which candidates the trees supplied.
 func (s *Search) matches(n *node, doc uint32, fields []byte) bool {
 	s.left -= termWork
 	switch n.op {
@@ -116,7 +116,7 @@ func (s *Search) matches(n *node, doc uint32, fields []byte) bool {
 	return n.hasTag(data)
 }
 
-// exhausted reports whether the present document has taken too much work. Then the search fails.
+// exhausted reports whether the current document has exceeded its work limit. If so, it fails the search.
 func (s *Search) exhausted() bool {
 	if s.left >= s.scan.floor {
 		return false
@@ -157,21 +157,21 @@ func (n *node) hasTag(data []byte) bool {
 	return false
 }
 
-// span is a range of entries in the tree of a field.
+// span is a range of entries in one field's tree.
 type span struct {
 	field int
-	next  entry // the first one that has not been visited
+	next  entry // the first entry not yet visited
 	last  uint64
 }
 
-// plan is a set of spans in which all matches of a query have an entry.
+// plan is a set of spans that together contain an entry for every match of a query.
 type plan struct {
 	spans   []span
 	entries int
 }
 
-// cover adds spans for the matches of a node to a plan. It reports false if it knows none with at most the given number of entries
-// in the whole plan. Then the plan is of no use.
+// cover adds spans to p that contain every match of n. It returns false if it cannot do so while keeping the whole plan
+// within limit entries, in which case p must be discarded.
 func (x *Index) cover(p *plan, n *node, most int) bool {
 	switch n.op {
 	case opAnd, opPhrase, opWeight:
@@ -190,7 +190,7 @@ func (x *Index) cover(p *plan, n *node, most int) bool {
 	return false
 }
 
-// coverRarest adds the alternative with the fewest entries to a plan. Each of the n alternatives covers all matches.
+// coverRarest tries n alternative ways to cover the same matches, and adds the one with the fewest entries to p.
 func (x *Index) coverRarest(p *plan, n, most int, cover func(p *plan, i, most int) bool) (ok bool) {
 	var rarest plan
 	most -= p.entries
@@ -218,7 +218,7 @@ func (x *Index) coverTags(p *plan, n *node, most int) bool {
 	return true
 }
 
-// coverWords uses the rarest of the words whose start is known.
+// coverWords covers n using the rarest of its words that has no leading wildcard.
 func (x *Index) coverWords(p *plan, n *node, field, most int) bool {
 	parts := bytes.Split(n.words, []byte{wordEnd})[1:]
 	return x.coverRarest(p, len(parts), most, func(p *plan, i, most int) bool {

@@ -6,15 +6,16 @@ import (
 	"duva/cache/internal/vector"
 )
 
-// nearest supplies the candidates of a KNN query from a scan of all vectors.
+// nearest supplies the candidates for a KNN query by scanning all vectors.
 type nearest struct {
 	search *vector.Search
 	room   int
 
-	// keys has the keys that the accepted documents had then. They order equal distances, also after a document has changed.
+	// keys remembers each document's key as of when the document was accepted. Keys break ties between equal distances,
+	// and that order must hold even if a document changes later.
 	keys map[uint32][]byte
 
-	matches []vector.Match // that have not been visited, once the scan is complete
+	matches []vector.Match // matches not yet visited, once scanned is true
 	scanned bool
 }
 
@@ -45,7 +46,8 @@ func (s *Search) newNearest() *nearest {
 	return n
 }
 
-// stepVectors is the number of vectors that a step of a scan compares. A vector.Search takes no smaller steps.
+// stepVectors is the number of vectors compared in one step of a scan. It is the smallest step that a vector.Search
+// takes.
 const stepVectors = 256
 
 func (s *Search) advanceNearest() {

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// parser converts the text of a query to nodes: see the grammar in doc.go. After the first error it is at the end of the text, and its
-// methods return nodes that are not used.
+// parser converts a query string to a tree of nodes. See doc.go for the grammar. After the first error it skips to the
+// end of the input, and its methods return placeholder nodes.
 type parser struct {
 	q     *request
 	text  []byte
@@ -16,9 +16,9 @@ type parser struct {
 	err   error
 	depth int
 	terms int
-	bytes int // of the text and the parameters that it has named
+	bytes int // size of the query plus the parameters substituted so far
 
-	ignored int // calls of ignore
+	ignored int // number of calls to ignore
 }
 
 func (p *parser) fail(text string) *node {
@@ -54,7 +54,7 @@ func (p *parser) sees(token string) bool {
 	return len(p.text)-p.at >= len(token) && bytes.EqualFold(p.text[p.at:p.at+len(token)], []byte(token))
 }
 
-// take skips a token, and reports whether it was there.
+// take consumes token if it comes next, and reports whether it did.
 func (p *parser) take(token string) bool {
 	seen := p.sees(token)
 	if seen {
@@ -63,7 +63,7 @@ func (p *parser) take(token string) bool {
 	return seen
 }
 
-// takeAdjacent is take for one byte without white space before it.
+// takeAdjacent consumes b if it comes next, without skipping white space, and reports whether it did.
 func (p *parser) takeAdjacent(b byte) bool {
 	seen := p.next() == b
 	if seen {
@@ -78,7 +78,7 @@ func (p *parser) expect(token string) {
 	}
 }
 
-// takeArrow skips => and the bracket after it, and reports whether they were there.
+// takeArrow consumes => followed by bracket if they come next, and reports whether it did.
 func (p *parser) takeArrow(bracket string) bool {
 	from := p.at
 	if p.take("=>") && p.take(bracket) {
@@ -115,10 +115,10 @@ func (p *parser) query() *node {
 	return n
 }
 
-// ambiguous is the error for a query that has another meaning in dialect 1 than in the later ones.
+// ambiguous is the error for a query that means something different in dialect 1 than in later dialects.
 const ambiguous = "dialect 1 has an unusual precedence of spaces, | and -, which is not supported; add parentheses or DIALECT 2"
 
-// union parses operands with | between them. Words are searched in the fields of scope.
+// union parses operands separated by |. scope lists the fields in which to search for words.
 func (p *parser) union(scope []int) *node {
 	var operands []*node
 	mixed := false
@@ -132,13 +132,13 @@ func (p *parser) union(scope []int) *node {
 	return p.combine(opOr, operands)
 }
 
-// intersection parses operands with nothing between them, and reports whether there were several.
+// intersection parses a sequence of adjacent operands, and reports whether there was more than one.
 func (p *parser) intersection(scope *[]int) (n *node, several bool) {
 	var operands []*node
-	var prefix byte // of the last operand
+	var prefix byte // the previous operand's prefix operator
 	for outer := *scope; p.seesOperand(); {
 		next := p.prefix()
-		if prefix != 0 && p.q.dialect == 1 { // there it extends up to the same prefix, or up to ~
+		if prefix != 0 && p.q.dialect == 1 { // in dialect 1, a prefix extends to the next equal prefix or ~
 			if next != prefix && next != '~' {
 				return p.fail(ambiguous), false
 			}
@@ -169,14 +169,14 @@ func (p *parser) prefixed(op operator, operand *node) *node {
 	return &node{op: op, operands: []*node{operand}}
 }
 
-// ignore returns a node that counts as a stop word even if its field has nothing else.
+// ignore returns a node that is dropped like a stop word, even if it is the only operand for its field.
 func (p *parser) ignore() *node {
 	p.ignored++
 	p.q.revised = true
 	return &node{op: opOr, stop: true}
 }
 
-// separators is the punctuation that means nothing between operands.
+// separators lists the punctuation that is ignored between operands.
 const separators = ".,/?!&#+^`=<>"
 
 // skipSeparators is like peek, but also skips separators and the apostrophe after a word. It stops at the arrow =>.
@@ -197,12 +197,14 @@ func (p *parser) seesOperand() bool {
 	return b != 0 && b != ')' && b != '|' && !p.sees("=>")
 }
 
-// seesSign reports whether a hyphen and a digit follow. As in Redis, they begin a negative number and negate nothing.
+// seesSign reports whether a hyphen followed by a digit comes next. As in Redis, that is a negative number and not a
+// negation.
 func (p *parser) seesSign() bool {
 	return p.sees("-") && p.at+1 < len(p.text) && '0' <= p.text[p.at+1] && p.text[p.at+1] <= '9'
 }
 
-// combine joins operands. It leaves out stop words unless there is nothing else. Then the result counts as a stop word.
+// combine joins operands with op, dropping stop words. If all operands are stop words, it keeps them and marks the
+// result as a stop word.
 func (p *parser) combine(op operator, operands []*node) *node {
 	stop := len(operands) > 0 && !slices.ContainsFunc(operands, func(n *node) bool { return !n.stop })
 	if !stop {
@@ -214,7 +216,8 @@ func (p *parser) combine(op operator, operands []*node) *node {
 	return &node{op: op, operands: operands, stop: stop}
 }
 
-// operand parses one operand with its attributes. In dialect 1 a text field also applies to the words after it, so it changes scope.
+// operand parses one operand and its attributes. In dialect 1, a text field also applies to the words that follow it,
+// so operand may change scope.
 func (p *parser) operand(scope *[]int) (n *node) {
 	p.depth++
 	if p.depth > maxDepth {
@@ -225,7 +228,7 @@ func (p *parser) operand(scope *[]int) (n *node) {
 	switch {
 	case !p.seesSign() && p.take("-"):
 		n = p.prefixed(opNot, p.operand(scope))
-	case p.take("~"): // an optional operand only affects ranks
+	case p.take("~"): // an optional operand affects only the score
 		n = p.prefixed(opOptional, p.operand(scope))
 	case p.take("("):
 		n = p.union(*scope)
@@ -249,7 +252,7 @@ func (p *parser) operand(scope *[]int) (n *node) {
 	return n
 }
 
-// word returns the next bytes that belong to a word, with their backslashes.
+// word consumes and returns the next word, with its backslashes intact.
 func (p *parser) word() []byte {
 	from := p.at
 	for ; p.at < len(p.text); p.at++ {
@@ -278,7 +281,7 @@ func (p *parser) name() string {
 	return string(name)
 }
 
-// field parses the name of a field, and returns its number.
+// field parses a field name and returns the field's index.
 func (p *parser) field() int {
 	from := p.at
 	name := p.name()
@@ -300,7 +303,7 @@ func (p *parser) parameter() []byte {
 	return value
 }
 
-// textParameter is parameter for a value that the query copies.
+// textParameter is like parameter, but counts the value toward maxQueryBytes, because the query copies it.
 func (p *parser) textParameter() []byte {
 	value := p.parameter()
 	p.bytes += len(value)
@@ -311,7 +314,7 @@ func (p *parser) textParameter() []byte {
 	return value
 }
 
-// string parses a text in the quotes that come next, and returns it with its backslashes.
+// string parses the quoted string that comes next, and returns its contents with the backslashes intact.
 func (p *parser) string() []byte {
 	quote, from := p.next(), p.at+1
 	for end := from; end < len(p.text); end++ {
@@ -327,7 +330,7 @@ func (p *parser) string() []byte {
 	return nil
 }
 
-// words parses a word, a phrase, a part of a word with *, or * alone.
+// words parses a word, a phrase, a word with a * wildcard, or a lone *.
 func (p *parser) words(scope []int) *node {
 	if p.peek() == '\'' && p.q.dialect == 1 && !p.q.literal && !p.sees("''") {
 		return p.looseWords(scope, p.string())
@@ -361,7 +364,8 @@ func (p *parser) words(scope []int) *node {
 	return p.wordIn(scope, pattern{text, anyStart, anyEnd}, plain)
 }
 
-// wordIn returns the node for a word or a part of one. plain is false for a parameter, which is never a stop word.
+// wordIn returns the node for a word, which may have wildcards. plain is false for a parameter, which is never treated
+// as a stop word.
 func (p *parser) wordIn(scope []int, word pattern, plain bool) *node {
 	words, anyStart, anyEnd := appendWords(nil, word.text), word.anyStart, word.anyEnd
 	stop := plain && len(words) > 1 && !anyStart && !anyEnd && !p.q.keepsStopWords && p.q.def.isStopWord(words[1:len(words)-1])

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// inFields returns a node that finds a part of a result of appendWords in any of some fields. If that is one whole
-// word, inflects says whether its other forms count too.
+// inFields returns a node that searches the fields in scope for words, which is all or part of the output of
+// appendWords. If words is a single complete word, inflects says whether other words with the same stem also match.
 func (p *parser) inFields(scope []int, words []byte, inflects bool) *node {
 	if p.q.def.isChinese() {
 		return p.chinese(scope, words, inflects)
@@ -15,9 +15,9 @@ func (p *parser) inFields(scope []int, words []byte, inflects bool) *node {
 	return p.sequence(scope, words, inflects)
 }
 
-// sequence is inFields for words in the form that records have.
+// sequence implements inFields for words that are already in the form used in records.
 func (p *parser) sequence(scope []int, words []byte, inflects bool) *node {
-	if len(bytes.Trim(words, "\x00")) == 0 { // the text had only punctuation
+	if len(bytes.Trim(words, "\x00")) == 0 { // only punctuation
 		return &node{op: opOr}
 	}
 	p.terms += len(scope) * bytes.Count(words[1:], []byte{wordEnd})
@@ -47,8 +47,8 @@ func (p *parser) sequence(scope []int, words []byte, inflects bool) *node {
 	return n
 }
 
-// looseWords returns the node for a text in single quotes in dialect 1, where they make no phrase. redis-om for Node.js
-// sends ordinary words like that.
+// looseWords returns the node for a single-quoted string in dialect 1, where single quotes do not form a phrase.
+// redis-om for Node.js sends ordinary words this way.
 func (p *parser) looseWords(scope []int, text []byte) *node {
 	var operands []*node
 	for len(text) > 0 && p.err == nil {
@@ -63,7 +63,7 @@ func (p *parser) looseWords(scope []int, text []byte) *node {
 		if !bytes.HasSuffix(word.text, []byte(`\*`)) {
 			word.text, word.anyEnd = bytes.CutSuffix(word.text, []byte("*"))
 		}
-		if len(word.text) > 0 && len(appendWords(nil, word.text)) > 1 { // it is more than punctuation
+		if len(word.text) > 0 && len(appendWords(nil, word.text)) > 1 { // not just punctuation
 			operands = append(operands, p.wordIn(scope, word, true))
 		}
 		text = text[min(end+1, len(text)):]
@@ -74,13 +74,14 @@ func (p *parser) looseWords(scope []int, text []byte) *node {
 	return p.combine(opAnd, operands)
 }
 
-// stems reports whether a word is stemmed for some fields. A query in another language than English has no stems.
+// stems reports whether query words should be stemmed for any field in scope. Only English queries are stemmed.
 func (p *parser) stems(scope []int) bool {
 	return !p.q.verbatim && isEnglish(p.q.language) &&
 		slices.ContainsFunc(scope, func(i int) bool { return p.q.def.fields[i].stemmed })
 }
 
-// fuzzy parses a word between percent signs. The word itself is a part of its own, so that it ranks before the others.
+// fuzzy parses a word between percent signs. The exact word becomes a separate operand, so that exact matches rank
+// above fuzzy ones.
 func (p *parser) fuzzy(scope []int) *node {
 	if p.q.literal {
 		return p.fail("fuzzy words need cluster level 5; upgrade all nodes")
@@ -109,7 +110,7 @@ func (p *parser) fuzzy(scope []int) *node {
 	return &node{op: opOr, operands: []*node{exact, n}}
 }
 
-// weigh parses the value of the attribute $weight of a node.
+// weigh parses the value of a $weight attribute, and wraps n in an opWeight node.
 func (p *parser) weigh(n *node) *node {
 	weight := p.number()
 	if weight < 0 && !p.q.literal {

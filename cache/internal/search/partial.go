@@ -6,12 +6,12 @@ import (
 	"math"
 )
 
-// A partial result crosses the network between nodes. Numbers are varints, and each text follows its length:
+// A partial result is sent between nodes in the following format. Numbers are varints, and strings are length-prefixed.
 //
-//	partialFormat, error, total, bytes of the indexes, failed keys, a failed key, its reason, number of hits
+//	partialFormat, error, total, index bytes, number of failed keys, one failed key, its reason, number of hits
 //	each hit: key, bits of the distance, 1 if it is sortable, number, text, content
 //
-// Unless the search is literal, these follow: the score of each hit, the counts of a survey, and the rows.
+// Unless the search is literal (see Round), this is followed by each hit's score, the survey counts, and the rows.
 const partialFormat = 1
 
 const errDamaged Error = "ERR another node has sent a damaged result, or one of a later release; try again when all nodes run the same release"
@@ -53,18 +53,18 @@ func (s *Search) Partial() []byte {
 	return b
 }
 
-// Merge adds the partial result of the same command in other shards. It keeps no reference to the bytes. If they are damaged or hold an
-// error, the result of the search is an error.
+// Merge adds a partial result of the same command from other shards. It does not retain partial. If partial is corrupt
+// or contains an error, the search fails.
 func (s *Search) Merge(partial []byte) { s.adopt(bytes.Clone(partial)) }
 
-// adopt is Merge for bytes that never change, which it keeps.
+// adopt is like Merge, but retains partial, which must not be modified afterwards.
 func (s *Search) adopt(partial []byte) {
 	d := decoder{rest: partial}
 	if d.number(math.MaxUint8) != partialFormat {
 		s.Fail(errDamaged)
 		return
 	}
-	const most = 1 << 48 // sums of such numbers do not overflow
+	const most = 1 << 48 // small enough that sums do not overflow
 	part := result{err: Error(d.bytes()), total: int(d.number(most)), indexBytes: int(d.number(most)), failed: int(d.number(most))}
 	part.failure = failure{string(d.bytes()), string(d.bytes())}
 	n := int(d.number(uint64(min(s.q.keep(), len(partial)))))
@@ -89,7 +89,7 @@ func (s *Search) adopt(partial []byte) {
 	s.add(&part)
 }
 
-// decoder reads bytes that it does not trust. After damage it returns zero values.
+// decoder reads untrusted bytes. Once it has detected corruption, it returns zero values.
 type decoder struct {
 	rest    []byte
 	damaged bool
@@ -116,7 +116,7 @@ func (d *decoder) take(n uint64) (b []byte) {
 
 func (d *decoder) bytes() []byte { return d.take(d.number(math.MaxUint64)) }
 
-// hit reads a hit. Cells are checked later, when they become a row.
+// hit reads one hit. If tabular is set, its cells are validated later, when they are converted to a row.
 func (d *decoder) hit(tabular bool) hit {
 	h := hit{
 		key: d.bytes(), distance: math.Float32frombits(uint32(d.number(math.MaxUint32))),

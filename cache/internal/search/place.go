@@ -10,7 +10,7 @@ import (
 	"duva/cache/internal/aggregate"
 )
 
-// The key of a place in a record and in a tree is the score that GEOADD gives it, so distances are those of GEOSEARCH.
+// Records and trees store a point as the score that GEOADD would give it, so distances agree with GEOSEARCH.
 
 var errNotPlace = errors.New(`the value is not "longitude,latitude" within 180 and 85.05 degrees`)
 
@@ -25,7 +25,7 @@ func appendPlace(data, text []byte) ([]byte, error) {
 // circle is the condition on a GEO field.
 type circle struct {
 	finder geo.Finder
-	areas  []geo.Range // have all its places; nil: they may lie anywhere
+	areas  []geo.Range // score ranges that cover the circle; nil if its points may be anywhere
 }
 
 var metresByUnit = map[string]float64{"m": 1, "km": 1000, "ft": 0.3048, "mi": 1609.34}
@@ -46,7 +46,7 @@ func newCircle(field int, longitude, latitude, radius float64, unit []byte) (*no
 	return &node{op: opWithin, field: field, circle: c}, true
 }
 
-// circle parses a centre, a radius and a unit up to the closing bracket.
+// circle parses a center, a radius and a unit, up to the closing bracket.
 func (p *parser) circle(field int) *node {
 	n, ok := newCircle(field, p.number(), p.number(), p.number(), p.value())
 	if !ok {
@@ -73,7 +73,7 @@ func (q *request) parseGeoFilter(a *arguments) *node {
 	return n
 }
 
-// has reports whether one of the places of a field is in the circle.
+// has reports whether any of the points in a field's data is inside the circle.
 func (c *circle) has(data []byte) (found bool) {
 	for ; len(data) > 0 && !found; data = data[8:] {
 		_, found = c.finder.Find(float64(binary.LittleEndian.Uint64(data)))

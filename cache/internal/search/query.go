@@ -11,12 +11,12 @@ import (
 	"duva/resp"
 )
 
-// command is the meaning of FT.SEARCH, FT.INFO, FT.TAGVALS, FT.AGGREGATE or FT.HYBRID.
+// command is a parsed FT.SEARCH, FT.INFO, FT.TAGVALS, FT.AGGREGATE or FT.HYBRID command.
 type command struct {
-	requests []*request // the searches that it needs
+	requests []*request // the searches to run
 	table    *table     // nil for FT.SEARCH and FT.INFO
-	fusion   *fusion    // of FT.HYBRID
-	cursor   *Cursor    // of WITHCURSOR
+	fusion   *fusion    // nil except for FT.HYBRID
+	cursor   *Cursor    // nil without WITHCURSOR
 }
 
 func parseCommand(d *Definition, args [][]byte, literal bool) (*command, error) {
@@ -37,36 +37,38 @@ func parseCommand(d *Definition, args [][]byte, literal bool) (*command, error) 
 	for _, q := range c.requests {
 		q.planScores(a)
 		q.parameters = nil
-		q.revised = q.revised || d.isChinese() && (q.ranked || q.surveyed) // the lengths of documents differ
+		// Release 0.3.0 computes different lengths for Chinese documents.
+		q.revised = q.revised || d.isChinese() && (q.ranked || q.surveyed)
 	}
 	return c, a.err
 }
 
-// Round tells the shards which part of a command to run. It may cross the network:
+// Round tells the shards which part of a command to run. It may be sent between nodes, and is encoded as:
 //
-//	number of the request, 1 for its survey or else 0, then for a search the statistics as float64
+//	request index, 1 for a survey or 0 for a search, then for a search the statistics as float64
 //
-// The empty round is a literal search, which is the only kind that the nodes of a cluster below level 5 share: words
-// have no stems, all scores are 1, and equal values are sorted by rising keys.
+// An empty Round means a literal search, the only kind that all nodes support below feature level 5. In a literal
+// search, words are not stemmed, all scores are 1, and ties are broken by ascending key.
 //
-// Each node parses the command for itself. A request is revised if the shards of release 0.3.0 would find other rows
-// for it. Its rounds begin with revisedMark, so that an upgrade yields an error instead of a mixture of two meanings.
+// Each node parses the command independently. A request is called revised if release 0.3.0 would find different rows
+// for it. Its rounds start with revisedMark, so that during a rolling upgrade it fails instead of mixing the two
+// behaviors.
 type Round []byte
 
-// revisedMark is not the number of any request, so earlier releases refuse it.
+// revisedMark is not a valid request index, so earlier releases reject it.
 const revisedMark = 0x7f
 
-// cutMark returns the round without revisedMark, and reports whether it had that.
+// cutMark returns the round without revisedMark, and reports whether the mark was present.
 func (r Round) cutMark() (Round, bool) { return bytes.CutPrefix(r, []byte{revisedMark}) }
 
-// Query runs a command in rounds. In each of them all shards run a [Search], and the query merges their results.
+// Query runs a command in rounds. In each round, every shard runs a [Search] and the Query merges the results.
 type Query struct {
 	command  *command
 	round    Round
-	searches []*Search // by request; the last one merges the present round
+	searches []*Search // one per request; the last one merges the current round
 	pipeline *aggregate.Pipeline
 	next     func() *aggregate.Row // feeds the pipeline
-	rows     *Cursor               // its result
+	rows     *Cursor               // the pipeline's result
 }
 
 // NewQuery parses a whole command, and begins its first round. It keeps no reference to args. For literal, see [Round].
@@ -81,7 +83,8 @@ func NewQuery(d *Definition, args [][]byte, literal bool) (*Query, error) {
 	return q, nil
 }
 
-// begin begins a round for a request. counts has the result of its survey, or is nil if that has not run.
+// begin starts a round for the request with the given index. counts is the result of the request's survey, or nil if
+// the survey has not run.
 func (q *Query) begin(number int, counts []int) {
 	s := &Search{q: q.command.requests[number]}
 	q.searches = append(q.searches[:number], s)
@@ -93,7 +96,7 @@ func (q *Query) begin(number int, counts []int) {
 	default:
 		st := s.q.statistics(counts)
 		q.round = appendFloat(Round{byte(number), 0}, st.meanLength)
-		for _, rarity := range st.rarity {
+		for _, rarity := range st.idf {
 			q.round = appendFloat(q.round, rarity)
 		}
 	}
@@ -106,7 +109,7 @@ func (s *Search) beginSurvey() {
 	s.survey, s.result.counts = new(survey), make([]int, termCounts+len(s.q.scored))
 }
 
-// join prepares a search for a round that is not empty, and reports whether the round suits the command.
+// join prepares s to run a non-empty round, and reports whether the round is valid for c.
 func (s *Search) join(c *command, round Round) bool {
 	d := decoder{rest: round}
 	s.q = c.requests[d.number(uint64(len(c.requests)-1))]
@@ -114,25 +117,27 @@ func (s *Search) join(c *command, round Round) bool {
 		s.beginSurvey()
 	} else {
 		s.statistics = statistics{d.float(), make([]float64, len(s.q.scored))}
-		for i := range s.statistics.rarity {
-			s.statistics.rarity[i] = d.float()
+		for i := range s.statistics.idf {
+			s.statistics.idf[i] = d.float()
 		}
 	}
 	return !d.damaged && len(d.rest) == 0
 }
 
-// Round returns the present round. It never changes, so other goroutines may read it.
+// Round returns the current round. The bytes are immutable, so other goroutines may read them.
 func (q *Query) Round() Round { return q.round }
 
 func (q *Query) present() *Search { return q.searches[len(q.searches)-1] }
 
-// Merge is [Search.Merge] for the present round, but it keeps the bytes: a copy of many rows would delay other clients.
+// Merge is like [Search.Merge] for the current round, but retains partial, because copying many rows would delay other
+// clients.
 func (q *Query) Merge(partial []byte) { q.present().adopt(partial) }
 
-// Outdated reports whether the query has failed because some shard no longer has its definition.
+// Outdated reports whether the query failed because some shard no longer has the index definition.
 func (q *Query) Outdated() bool { return q.present().result.err == ErrUnknownIndex }
 
-// Next ends a round that has the results of all shards, and reports whether another one has begun.
+// Next ends the current round, once the results of all shards have been merged. It reports whether another round has
+// begun.
 func (q *Query) Next() bool {
 	s, number := q.present(), len(q.searches)-1
 	s.normalize()
@@ -149,7 +154,7 @@ func (q *Query) Next() bool {
 	return true
 }
 
-// normalize completes the scores of BM25STD.NORM.
+// normalize divides the scores by the highest one if the scorer is BM25STD.NORM.
 func (s *Search) normalize() {
 	if s.q.scorer != bm25Norm {
 		return
@@ -163,7 +168,7 @@ func (s *Search) normalize() {
 	}
 }
 
-// Finish runs a slice of the steps that follow the last round, and reports whether the reply is ready.
+// Finish runs one slice of the aggregation steps that follow the last round, and reports whether the reply is ready.
 func (q *Query) Finish() (done bool) {
 	s, t := q.present(), q.command.table
 	if t == nil || s.result.err != "" {
@@ -233,7 +238,7 @@ func (q *Query) source() func() *aggregate.Row {
 	}
 }
 
-// Cursor returns nil unless the command has WITHCURSOR and has not failed. After Finish, it takes the place of Reply.
+// Cursor returns the cursor of a successful WITHCURSOR command, or nil. After Finish, use it instead of calling Reply.
 func (q *Query) Cursor() *Cursor {
 	if q.present().result.err != "" {
 		return nil
@@ -241,7 +246,7 @@ func (q *Query) Cursor() *Cursor {
 	return q.command.cursor
 }
 
-// Reply appends the reply of a finished command, which has taken some time.
+// Reply appends the reply to a finished command. took is the execution time, which FT.HYBRID reports.
 func (q *Query) Reply(r *resp.Reply, took time.Duration) {
 	switch s := q.present(); {
 	case q.rows == nil || s.result.err != "":

@@ -11,14 +11,14 @@ import (
 	"duva/cache/internal/jsondoc"
 )
 
-// Source is the keyspace at one time: it has no key and no field that has expired by then. The bytes that it returns are valid until
-// its next call.
+// Source is a view of the keyspace at one point in time. It hides keys and fields that have expired by then. The bytes
+// that it returns are valid until the next call.
 type Source interface {
-	// Open looks up a key, to which the other methods refer afterwards.
+	// Open looks up a key and makes it the open key, on which the other methods operate.
 	Open(key []byte) Value
-	// Expect announces keys of one index that will be opened soon, so that their memory is fetched together.
+	// Expect announces keys of one index that will be opened soon, so that their memory can be prefetched together.
 	Expect(keys [][]byte)
-	// Field returns a field of a hash, with its deadline or 0.
+	// Field returns a hash field's value and its expiration time, which is 0 if it has none.
 	Field(name []byte) (value []byte, deadline int64, ok bool)
 	// EachField visits the fields of a hash until visit returns false.
 	EachField(visit func(name, value []byte) bool)
@@ -28,26 +28,27 @@ type Source interface {
 
 // Value describes the value of a key.
 type Value struct {
-	KeyHash  uint64 // also if the key does not exist
+	KeyHash  uint64 // set even if the key does not exist
 	Type     KeyType
-	Fields   int    // of a hash
-	Deadline int64  // when the key ceases to exist; 0: never
-	JSON     []byte // the compact text of a document; valid until the next change of the keyspace
+	Fields   int    // number of fields in a hash
+	Deadline int64  // expiration time, or 0 if there is none
+	JSON     []byte // the document as compact JSON; valid until the keyspace changes
 }
 
-// Reader converts the values of a Source to records. It has the scratch memory for that, so the indexes of one goroutine share it.
+// Reader converts the values in a Source to records. It holds the scratch memory for doing so, and all the indexes of
+// one goroutine share it.
 type Reader struct {
 	Source Source
 
-	value Value // of the open key
+	value Value // the open key's value
 	json  jsondoc.Workspace
-	kind  jsondoc.Kind // of the last value that first has found in a JSON document
+	kind  jsondoc.Kind // kind of the last JSON value that the first method returned
 
 	record    []byte
-	chinese   bool        // of its index
+	chinese   bool        // the record is for a Chinese index
 	unaltered bool        // see Index.unaltered
 	vectors   [][]float32 // by field; empty if the document has none
-	timer     int64       // when the record ceases to be true, because the key or one of the fields expires; 0: never
+	timer     int64       // earliest expiration time of the key and its indexed fields, or 0
 
 	data, tag, stem    []byte
 	digits             []byte // the result of formatWhole
@@ -65,7 +66,7 @@ func (r *Reader) open(key []byte) {
 	r.value = r.Source.Open(key)
 }
 
-// read builds the record of the open key. After an error the record has only the key.
+// read builds the record for the open key. After an error, the record contains only the key.
 func (r *Reader) read(d *Definition, key []byte) error {
 	r.record, r.timer = appendBytes(r.record[:0], key), r.value.Deadline
 	for len(r.vectors) < len(d.fields) {
@@ -107,7 +108,7 @@ func (r *Reader) readHashField(f *field, v *[]float32) (present bool, err error)
 		r.timer = deadline
 	}
 	switch {
-	case len(value) == 0 && f.typ != tagField && f.typ != textField: // libraries write this for "no value"
+	case len(value) == 0 && f.typ != tagField && f.typ != textField: // client libraries write "" for no value
 		return false, nil
 	case f.typ == vectorField:
 		*v, err = f.vector.Decode(*v, value)
@@ -121,7 +122,7 @@ func (r *Reader) readHashField(f *field, v *[]float32) (present bool, err error)
 	return true, err
 }
 
-// add appends the terms of a value to data.
+// add appends the terms of value to r.data.
 func (r *Reader) add(f *field, value []byte) (err error) {
 	if len(r.record)+len(r.data)+len(value) > maxRecordBytes {
 		return errTooLong
@@ -170,7 +171,7 @@ func (r *Reader) find(l *location) ([]jsondoc.Match, error) {
 	return matches, err
 }
 
-// readJSONField takes the matches of the path, and the elements of those that are arrays. null is no value.
+// readJSONField reads every match of the field's path, flattening arrays by one level. It skips nulls.
 func (r *Reader) readJSONField(f *field, v *[]float32) (present bool, err error) {
 	matches, err := r.find(&f.location)
 	for i := 0; i < len(matches) && err == nil; i++ {
@@ -210,7 +211,7 @@ func (r *Reader) addJSON(f *field, value jsondoc.Value) error {
 	return r.add(f, value)
 }
 
-// addJSONVector appends one of several vectors to data. v is scratch memory.
+// addJSONVector appends a vector to r.data, for a field that can have several. v is scratch memory.
 func (r *Reader) addJSONVector(f *field, value jsondoc.Value, v *[]float32) error {
 	if len(r.record)+len(r.data)+4*f.vector.Dim > maxRecordBytes {
 		return errTooLong
@@ -223,7 +224,7 @@ func (r *Reader) addJSONVector(f *field, value jsondoc.Value, v *[]float32) erro
 	return err
 }
 
-// readJSONVector appends the components of a vector to the empty v. An empty array is no vector.
+// readJSONVector appends a vector's components to v, which must be empty. An empty array counts as no vector.
 func (r *Reader) readJSONVector(f *field, value jsondoc.Value, v *[]float32) error {
 	if value.Kind() != jsondoc.Array {
 		return errNotVector
@@ -237,7 +238,7 @@ func (r *Reader) readJSONVector(f *field, value jsondoc.Value, v *[]float32) err
 		}
 		x := c.Value().Float()
 		if math.Abs(x) > math.MaxFloat32 {
-			x = math.Inf(1) // Check refuses it
+			x = math.Inf(1) // rejected by Check below
 		}
 		*v = append(*v, float32(x))
 	}
@@ -247,8 +248,8 @@ func (r *Reader) readJSONVector(f *field, value jsondoc.Value, v *[]float32) err
 	return f.vector.Check(*v)
 }
 
-// first returns the first value at a location of the open key as clients receive it, and reports whether there is one. For JSON's null the
-// value is nil. It is valid until the next call.
+// first returns the first value at l in the open key, formatted for clients, and reports whether there is one. A JSON
+// null is returned as nil. The value is valid until the next call.
 func (r *Reader) first(l *location) (value []byte, ok bool, err error) {
 	if l.path == nil {
 		if value, _, ok = r.Source.Field(l.identifier); value == nil {
@@ -301,7 +302,7 @@ func (r *Reader) formatWhole(text []byte, f float64) []byte {
 	return r.digits
 }
 
-// all is first for dialect 3, where a path yields a JSON array of its matches.
+// all returns a JSON array of all the matches at l. It is used instead of first in dialect 3.
 func (r *Reader) all(l *location) (value []byte, ok bool, err error) {
 	matches, err := r.find(l)
 	value = append(value, '[')

@@ -2,7 +2,7 @@ package search
 
 import "encoding/binary"
 
-// record holds the key of a document and the terms of its fields. It never changes, so searches may keep parts of it.
+// record holds a document's key and the terms of its fields. It is immutable, so searches may retain slices of it.
 //
 //	record    length, key, then for each field of the schema: 0 if it is missing, else length + 1, data;
 //	          if the schema has texts, 4 bytes of Definition.length
@@ -20,13 +20,13 @@ func (r record) key() []byte {
 	return key
 }
 
-// fields returns the part behind the key, for cutField.
+// fields returns the part of the record after the key, to be read with cutField.
 func (r record) fields() []byte {
 	_, rest := cutBytes(r)
 	return rest
 }
 
-// nthField returns the data of the field with a number, and reports whether the document has the field.
+// nthField returns the data of field n, and reports whether the document has that field.
 func nthField(fields []byte, n int) (data []byte, present bool) {
 	for range n + 1 {
 		data, present, fields = cutField(fields)
@@ -41,7 +41,7 @@ func appendField(dst, data []byte, present bool) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(data))+1), data...)
 }
 
-// cutField reverses appendField. Behind the end of a record all fields are missing.
+// cutField decodes a field written by appendField. Past the end of a record, every field is reported as missing.
 func cutField(b []byte) (data []byte, present bool, rest []byte) {
 	n, head := cutLength(b)
 	if n == 0 {
@@ -55,13 +55,13 @@ func appendBytes(dst, b []byte) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(b))), b...)
 }
 
-// cutBytes reverses appendBytes. It trusts b.
+// cutBytes decodes a string written by appendBytes. It does not validate b.
 func cutBytes(b []byte) (first, rest []byte) {
 	n, head := cutLength(b)
 	return b[head : head+n], b[head+n:]
 }
 
-// cutLength is binary.Uvarint for bytes that it trusts, and so faster.
+// cutLength is a faster binary.Uvarint that does not validate b.
 func cutLength(b []byte) (n, head int) {
 	for i, c := range b {
 		if n |= int(c&0x7f) << (7 * uint(i) & 63); c < 0x80 {

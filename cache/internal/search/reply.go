@@ -2,7 +2,7 @@ package search
 
 import "duva/resp"
 
-// Reply appends the reply of the command, in the form that Redis 8 has for the protocol of r.
+// Reply appends the command's reply, in the format that Redis 8 uses for r's protocol version.
 func (s *Search) Reply(r *resp.Reply) {
 	s.loadPostponed()
 	total, hits, err := s.page()
@@ -54,7 +54,8 @@ func (q *request) replyMap(r *resp.Reply, total int, hits []hit) {
 	})
 }
 
-// replyResults appends a reply in RESP3 with count results. write appends the given number of pairs for one of them.
+// replyResults appends a RESP3 reply with count results. write(i) must append exactly pairs name-value pairs for result
+// i.
 func replyResults(r *resp.Reply, total, count, pairs int, write func(i int)) {
 	r.Map(5)
 	r.Simple("attributes")
@@ -75,7 +76,7 @@ func replyResults(r *resp.Reply, total, count, pairs int, write func(i int)) {
 	r.Array(0)
 }
 
-// partsOfHit counts the key, the score and the content.
+// partsOfHit returns the number of reply elements per hit: the key, and optionally the score and the content.
 func (q *request) partsOfHit() int {
 	n := 1
 	if q.withScores {

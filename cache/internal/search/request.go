@@ -8,12 +8,12 @@ import (
 	"strings"
 )
 
-// request is what a command needs from each shard.
+// request describes one search that a command runs on every shard.
 type request struct {
 	def     *Definition
 	info    bool // the command is FT.INFO, which counts all documents
 	literal bool // see Round
-	revised bool // likewise
+	revised bool // see Round
 
 	root    *node
 	terms   int
@@ -22,7 +22,7 @@ type request struct {
 	k       int
 
 	offset, limit int
-	sortField     int // number of a field, or none
+	sortField     int // index of a field, or none
 	sortDistance  int // index in vectors, or none
 	descending    bool
 
@@ -30,22 +30,22 @@ type request struct {
 	noContent   bool
 	withScores  bool
 	dialect     int
-	tabular     bool // the content of a hit has cells: see rows.go
-	streams     bool // all matches become rows
+	tabular     bool // a hit's content consists of cells; see rows.go
+	streams     bool // every match becomes a row
 	fromRecords bool // see table.groupsRecords
 	loadsHash   bool // LOAD * returns each hash as stored, so its numbers are not reformatted
 	listsTags   bool // the command is FT.TAGVALS
 
 	scorer       scorer
 	scored       []term
-	ranked       bool // scores order the hits
-	surveyed     bool // they need a survey
-	unranked     bool // they must not order the hits
+	ranked       bool // hits are ordered by score
+	surveyed     bool // scoring needs a survey round
+	unranked     bool // hits must not be ordered by score
 	unscoredTags bool
 
-	// These matter only while the query is parsed.
+	// The remaining fields are used only during parsing.
 	parameters     map[string][]byte
-	textFields     []int // for words without a field
+	textFields     []int // fields searched for words that specify no field
 	keepsStopWords bool
 	verbatim       bool
 	language       string
@@ -54,21 +54,22 @@ type request struct {
 
 const none = -1
 
-// column is a part of the content of a hit.
+// column describes one value to load into each hit's content.
 type column struct {
 	name     []byte
 	distance int  // index in request.vectors, or none
 	whole    bool // all fields of a hash
-	key      bool // the name of the key
+	key      bool // the key name
 	location
 
-	// These matter only for a cell.
+	// The remaining fields are used only for cells.
 	numeric, tag bool
-	field        int  // of the schema, if it is one of these
-	allMatches   bool // of its path
+	field        int  // index in the schema, if numeric or tag is set
+	allMatches   bool // load all matches of the path, not just the first
 }
 
-// options has the options of FT.SEARCH that depend on the query, which in turn depends on other options.
+// options holds the FT.SEARCH options that are applied after the query is parsed. The query itself can be parsed only
+// once the other options are known.
 type options struct {
 	returned [][]byte
 	sortBy   *string
@@ -88,7 +89,7 @@ func newRequest(d *Definition, literal bool) *request {
 	return q
 }
 
-// parseQuery parses the text of the query. Read all options first.
+// parseQuery parses the query string. All options must have been read first.
 func (q *request) parseQuery(a *arguments, text []byte) {
 	if len(text) > maxQueryBytes {
 		a.fail(fmt.Sprintf("the query has %d bytes; the limit is %d", len(text), maxQueryBytes))
@@ -149,7 +150,8 @@ func (q *request) parseOption(a *arguments, o *options) {
 	}
 }
 
-// parseCommonOption reads the arguments of an option that all commands with a query have, and reports whether it is one.
+// parseCommonOption reads the arguments of an option that all query commands share, and reports whether option is one
+// of them.
 func (q *request) parseCommonOption(a *arguments, option string) bool {
 	switch option {
 	case "NOSTOPWORDS":
@@ -169,7 +171,7 @@ func (q *request) parseCommonOption(a *arguments, option string) bool {
 	case "LANGUAGE":
 		q.language = a.keyword(option)
 	case "WITHCOUNT", "WITHOUTCOUNT": // the total is always exact
-	case "TIMEOUT": // a search never returns a part of its result
+	case "TIMEOUT": // ignored, because a search never returns partial results
 		a.integer(option, 0, math.MaxInt)
 	case "SLOP", "INORDER", "EXPANDER":
 		a.unsupported(option, "a phrase is written in quotes, and VERBATIM turns stemming off")
@@ -188,7 +190,7 @@ func (o *options) filter(a *arguments, n *node) {
 	}
 }
 
-// fieldOf reads the name of a field of a type, and returns its number.
+// fieldOf reads the name of a field, which must have type typ, and returns the field's index.
 func (q *request) fieldOf(a *arguments, option string, typ fieldType) int {
 	name := a.text(option)
 	i := q.def.field(name)
@@ -212,7 +214,7 @@ func parseKeys(a *arguments) *node {
 	return n
 }
 
-// parseBound is parser.bound for an argument of FILTER.
+// parseBound is like parser.bound, but reads an argument of FILTER.
 func parseBound(a *arguments, inward int) uint64 {
 	text, open := bytes.CutPrefix(a.value("FILTER"), []byte("("))
 	f, ok := parseNumber(text)
@@ -225,7 +227,7 @@ func parseBound(a *arguments, inward int) uint64 {
 	return numberKey(f)
 }
 
-// distanceNamed returns the index of the vector clause whose distance has a name, or none.
+// distanceNamed returns the index of the vector clause whose distance has the given name, or none.
 func (q *request) distanceNamed(name string) int {
 	return slices.IndexFunc(q.vectors, func(c *vectorClause) bool { return c.name == name && name != "" })
 }
@@ -239,8 +241,8 @@ func (q *request) sortBy(a *arguments, name string) {
 	}
 }
 
-// chooseColumns translates the arguments of RETURN. Without any, a hit has the distances and the whole value. As in Redis, a JSON document
-// also has the field by which it is sorted.
+// chooseColumns converts the arguments of RETURN to columns. Without RETURN, a hit includes the distances and the whole
+// value. As in Redis, a JSON document also includes the SORTBY field.
 func (q *request) chooseColumns(a *arguments, returned [][]byte) {
 	a.within(returned, func(a *arguments) {
 		source := a.text("RETURN")
@@ -264,7 +266,7 @@ func (q *request) chooseColumns(a *arguments, returned [][]byte) {
 	q.addColumn(a, "$", "$")
 }
 
-// addColumn adds a distance, a field of the schema, another field of a hash, or a path.
+// addColumn adds a column for source, which is a distance, a schema field, another hash field, or a JSON path.
 func (q *request) addColumn(a *arguments, source, name string) {
 	c, exists := q.column(a, strings.TrimPrefix(source, "@"), name)
 	if exists && !q.hasColumn(c.name) {
@@ -272,7 +274,7 @@ func (q *request) addColumn(a *arguments, source, name string) {
 	}
 }
 
-// column returns the column for a source, and reports whether any document can have it.
+// column returns the column for source. exists is false if no document can have such a value.
 func (q *request) column(a *arguments, source, name string) (c column, exists bool) {
 	c = column{name: []byte(name), distance: q.distanceNamed(source)}
 	switch field := q.def.field(source); {
@@ -294,7 +296,7 @@ func (q *request) hasColumn(name []byte) bool {
 	return slices.ContainsFunc(q.columns, func(c column) bool { return !c.whole && bytes.Equal(c.name, name) })
 }
 
-// keep returns the number of hits that each part of the result needs.
+// keep returns the number of best hits that each partial result must keep.
 func (q *request) keep() int {
 	switch {
 	case q.knn != none:

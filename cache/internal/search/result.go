@@ -11,10 +11,10 @@ import (
 type result struct {
 	err   Error
 	total int
-	hits  []hit // the best ones, in the order of request.compare
+	hits  []hit // the best hits, ordered by request.compare
 
-	counts   []int    // of a survey
-	rows     [][]byte // chunks
+	counts   []int    // survey counts
+	rows     [][]byte // chunks of encoded rows; see rows.go
 	rowBytes int
 
 	// For FT.INFO.
@@ -26,21 +26,21 @@ type result struct {
 // hit is a document that may be part of the reply.
 type hit struct {
 	key      []byte
-	distance float32 // of KNN
+	distance float32 // KNN distance
 	score    float64
 
-	// The value for SORTBY.
+	// The SORTBY key.
 	sortable bool
 	number   uint64
 	text     []byte
 
-	content   []byte // for each value: appendBytes of its name, and appendField
+	content   []byte // each value is encoded as appendBytes(name) followed by appendField(value)
 	values    int
-	postponed bool // the content is missing: see Search.postpones
+	postponed bool // the content has not been loaded yet; see Search.postpones
 
-	// These matter only during the scan.
+	// The remaining fields are used only during the scan.
 	doc  uint32
-	work int // of loading the content; 0: it has not been loaded
+	work int // work spent loading the content, or 0 if it is not loaded
 }
 
 func (h *hit) size() int { return len(h.key) + len(h.text) + len(h.content) }
@@ -51,7 +51,7 @@ var (
 	errTooMany   = Error(fmt.Sprintf("ERR LIMIT reaches beyond the first %d matches: narrow the query, for example by a range of the sorted field", maxHits))
 )
 
-// compare orders hits by how much they deserve a place in the result. No two hits are equal.
+// compare orders hits from best to worst. Hits with different keys never compare equal.
 func (q *request) compare(a, b *hit) int {
 	if q.ranked && a.score != b.score {
 		return cmp.Compare(b.score, a.score)
@@ -65,12 +65,12 @@ func (q *request) compare(a, b *hit) int {
 	return bytes.Compare(a.key, b.key)
 }
 
-// byKey reports whether the keys alone order the hits.
+// byKey reports whether hits are ordered by key alone.
 func (q *request) byKey() bool {
 	return !q.ranked && q.knn == none && q.sortField == none && q.sortDistance == none
 }
 
-// compareSorted orders hits as SORTBY says. Those without a value come last in both directions, and the key decides between equal ones.
+// compareSorted orders hits by SORTBY. Hits without a value come last in either direction, and ties are broken by key.
 func (q *request) compareSorted(a, b *hit) int {
 	switch {
 	case a.sortable && b.sortable:
@@ -106,7 +106,7 @@ func (s *Search) admits(h *hit) bool {
 	return last == nil || s.q.compare(h, last) < 0
 }
 
-// entering returns how many of some sorted hits would enter the result together.
+// entering returns how many of the given sorted hits would enter the result if they were all merged into it.
 func (s *Search) entering(hits []hit) (n int) {
 	old, keep := s.result.hits, s.q.keep()
 	for before := 0; n < len(hits) && n+before < keep; {
@@ -119,7 +119,7 @@ func (s *Search) entering(hits []hit) (n int) {
 	return n
 }
 
-// add merges the result of other shards into that of the search.
+// add merges a result from other shards into s.result.
 func (s *Search) add(part *result) {
 	if part.err != "" {
 		s.Fail(part.err)
@@ -144,7 +144,7 @@ func (s *Search) add(part *result) {
 	}
 }
 
-// addHits merges hits that all enter the result, from the back.
+// addHits merges sorted hits into the result in place, from back to front. All of them must make the cut.
 func (s *Search) addHits(added []hit) {
 	r := &s.result
 	old := min(len(r.hits), s.q.keep()-len(added))

@@ -10,46 +10,47 @@ import (
 	"duva/cache/internal/aggregate"
 )
 
-// For FT.AGGREGATE and FT.HYBRID, the content of a hit has a cell for each column of the request, without names. A
-// search that needs all its matches keeps no hits. It streams rows into chunks instead:
+// For FT.AGGREGATE and FT.HYBRID, a hit's content consists of one unnamed cell per column of the request. A search that
+// needs every match does not keep hits. Instead it appends encoded rows to chunks:
 //
-//	row    1, or 0 if it has been taken back; key; the score if the request has withScores; content
+//	row    1, or 0 if it has been retracted; key; the score if the request has withScores; content
 //	cell   aggregate.Kind; for a Number its 8 bytes; text
 
-// From these sizes on, a chunk gets no more rows. Only the first one grows, because most searches have few rows.
+// A chunk is full once it reaches these sizes. The first chunk grows on demand instead of being preallocated, because
+// most searches have few rows.
 const (
 	chunkBytes      = 64 << 10
 	firstChunkBytes = 4 << 10
 )
 
-// sheet has the rows of a scan.
-type sheet struct {
+// rowBuffer holds the rows of one scan.
+type rowBuffer struct {
 	chunks [][]byte
-	places map[uint32]*[placeDocs]rowPlace // by document / placeDocs; valid for the matched documents
-	page   uint32                          // of the last row, as a key of places
-	recent *[placeDocs]rowPlace            // its value
-	spare  []*[placeDocs]rowPlace          // from earlier scans
+	places map[uint32]*[placeDocs]rowPlace // row locations in pages, by doc / placeDocs; valid for matched docs
+	page   uint32                          // key in places of the most recently used page
+	recent *[placeDocs]rowPlace            // places[page]
+	spare  []*[placeDocs]rowPlace          // pages left over from earlier scans
 }
 
 const placeDocs = 256
 
-// rowPlace is where a row begins. chunkBytes and maxResultBytes keep both numbers within their range.
+// rowPlace is the location of a row. chunkBytes and maxResultBytes ensure that both numbers fit in 16 bits.
 type rowPlace struct{ chunk, offset uint16 }
 
 var errTooManyRows = Error(fmt.Sprintf(
 	"ERR the keys and loaded fields of the matches have more than %d MiB: narrow the query, or load less",
 	maxResultBytes>>20))
 
-// rowQueue has the matches whose keys will be read together. It is empty whenever a scan pauses or ends.
+// rowQueue holds matches whose keys will be read in one batch. It is empty whenever a scan pauses or ends.
 type rowQueue struct {
 	docs []uint32
 	keys [][]byte
 }
 
-// queuedCells is the number of cells at which the queue is loaded. That work is not divided into slices.
+// queuedCells is the number of cells at which the queue is flushed. A flush cannot be split into slices.
 const queuedCells = 64
 
-// queueRow loads a match, now or with the next ones.
+// queueRow loads a match's row, either immediately or in the next batch.
 func (s *Search) queueRow(doc uint32, key []byte) {
 	if s.recordSuffices(doc) || s.scan.index.large || s.q.withScores {
 		s.addRow(doc, key)
@@ -76,9 +77,9 @@ func (s *Search) recordSuffices(doc uint32) bool {
 	return s.q.listsTags || s.q.fromRecords && s.scan.index.unaltered.has(doc)
 }
 
-// addRow loads a match.
+// addRow loads a match and appends its row to the buffer.
 func (s *Search) addRow(doc uint32, key []byte) {
-	sh, h := &s.scan.sheet, &s.row
+	sh, h := &s.scan.rows, &s.row
 	h.doc, h.key, h.content = doc, key, h.content[:0]
 	if s.recordSuffices(doc) {
 		s.loadRecord(h)
@@ -108,8 +109,8 @@ func (s *Search) addRow(doc uint32, key []byte) {
 	}
 }
 
-// turnTo makes a page of places the recent one.
-func (sh *sheet) turnTo(page uint32) {
+// turnTo makes the given page of places the current one, allocating it if necessary.
+func (sh *rowBuffer) turnTo(page uint32) {
 	sh.page, sh.recent = page, sh.places[page]
 	switch n := len(sh.spare); {
 	case sh.recent != nil:
@@ -122,13 +123,13 @@ func (sh *sheet) turnTo(page uint32) {
 	sh.places[page] = sh.recent
 }
 
-// emptied returns a sheet for the next index, which uses the pages of this one again.
-func (sh *sheet) emptied() sheet {
-	return sheet{spare: slices.AppendSeq(sh.spare, maps.Values(sh.places))}
+// emptied returns an empty buffer for the next index that reuses this buffer's pages.
+func (sh *rowBuffer) emptied() rowBuffer {
+	return rowBuffer{spare: slices.AppendSeq(sh.spare, maps.Values(sh.places))}
 }
 
-// takeBack withdraws the row of a matched document, if the search has rows.
-func (sh *sheet) takeBack(doc uint32) {
+// retract marks a matched document's row as invalid. It does nothing if the search has no rows.
+func (sh *rowBuffer) retract(doc uint32) {
 	if sh.places != nil {
 		at := sh.places[doc/placeDocs][doc%placeDocs]
 		sh.chunks[at.chunk][at.offset] = 0
@@ -169,7 +170,7 @@ func (s *Search) nextRow(h *hit) bool {
 	return false
 }
 
-// loadCell is loadColumn for a row.
+// loadCell implements loadColumn for a tabular request.
 func (s *Search) loadCell(h *hit, c *column) error {
 	var v aggregate.Value
 	err := s.cell(&v, h.doc, c)
@@ -189,8 +190,8 @@ func (h *hit) addCell(v *aggregate.Value) {
 	h.content = appendBytes(h.content, v.Text)
 }
 
-// cell sets v, which is Missing, to a value of the open key. Here and below, a Value is set field by field, because
-// the copies of a returned one are slow.
+// cell sets v, which must be Missing, to column c of the open key. Here and below, a Value is set field by field
+// through a pointer, because returning one by value is slow.
 func (s *Search) cell(v *aggregate.Value, doc uint32, c *column) (err error) {
 	r, ok := s.scan.reader, true
 	switch {
@@ -216,7 +217,7 @@ func (s *Search) cell(v *aggregate.Value, doc uint32, c *column) (err error) {
 	return err
 }
 
-// namesAndValues returns the open hash as the text of a List. It stops beyond maxResultBytes.
+// namesAndValues returns the open hash encoded as the Text of a List. It stops once the result exceeds maxResultBytes.
 func (r *Reader) namesAndValues() (list []byte) {
 	r.Source.EachField(func(name, value []byte) bool {
 		list = appendBytes(appendBytes(list, name), value)
@@ -225,7 +226,8 @@ func (r *Reader) namesAndValues() (list []byte) {
 	return list
 }
 
-// kindOf describes a result of Reader.first. A number also keeps its spelling, so that a loaded one loses no digits.
+// kindOf classifies a value returned by Reader.first. Callers keep the original text of a number too, so that a loaded
+// number loses no digits.
 func kindOf(text []byte, numeric bool) (kind aggregate.Kind, number float64) {
 	switch {
 	case text == nil:
@@ -241,7 +243,7 @@ func kindOf(text []byte, numeric bool) (kind aggregate.Kind, number float64) {
 	return aggregate.Text, 0
 }
 
-// cell sets v, which is Missing, to the next cell.
+// cell decodes the next cell into v, which must be Missing.
 func (d *decoder) cell(v *aggregate.Value) {
 	v.Kind = aggregate.Kind(d.number(uint64(aggregate.List)))
 	if v.Kind == aggregate.Number {

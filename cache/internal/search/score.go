@@ -6,17 +6,17 @@ import (
 	"slices"
 )
 
-// scorer is a formula for scores. Source of the formulas: RediSearch, src/ext/default.c.
+// scorer selects a scoring formula. The formulas come from RediSearch, src/ext/default.c.
 type scorer uint8
 
 const (
 	bm25      scorer = iota
-	bm25Tanh         // squeezed below 1
+	bm25Tanh         // mapped to a value below 1 with tanh
 	bm25Norm         // divided by the best score
 	oldBM25          // ignores the length of a document
-	tfidf            // divided by the frequency of the commonest word
-	tfidfNorm        // divided by the length
-	disMax           // sums frequencies, and takes the best part of a union
+	tfidf            // divided by the frequency of the most common word
+	tfidfNorm        // divided by the document length
+	disMax           // sums frequencies, but takes the maximum over a union
 	docScore
 	hamming // compares payloads, which no document has
 )
@@ -33,7 +33,8 @@ const (
 	lengthShare = 0.75                  // b
 )
 
-// planScores decides whether the search computes scores, and whether it needs a survey for them. Call it last.
+// planScores decides whether the search computes scores, and whether they need a survey. Call it after all other
+// parsing.
 func (q *request) planScores(a *arguments) {
 	orders := q.knn == none && q.sortField == none && q.sortDistance == none && !q.unranked
 	if q.literal || a.err != nil || !q.withScores && !orders || q.keep() == 0 && !q.streams {
@@ -47,17 +48,19 @@ func (q *request) planScores(a *arguments) {
 	case q.scorer == bm25Norm && !orders && q.knn == none:
 		a.unsupported("SCORER BM25STD.NORM for matches that are not ordered by score or KNN", "use BM25STD.TANH")
 	}
-	q.surveyed = q.enrol(q.root) || q.withScores || q.scorer != bm25
-	q.ranked = orders && (q.surveyed || q.def.textsEnd > 0 && q.root.adds())
+	q.surveyed = q.collectTerms(q.root) || q.withScores || q.scorer != bm25
+	q.ranked = orders && (q.surveyed || q.def.textsEnd > 0 && q.root.hasScore())
 }
 
-// statistics is the result of a survey. One node computes it, because logarithms differ between architectures.
+// statistics holds the values derived from a survey. A single node computes them, because logarithms can differ between
+// architectures.
 type statistics struct {
 	meanLength float64
-	rarity     []float64 // the inverse document frequency, by request.scored
+	idf        []float64 // inverse document frequency of each term in request.scored
 }
 
-// statistics converts the counts of a survey. Without one, it returns values that serve as well for the order.
+// statistics derives the statistics from a survey's counts. If counts is nil because no survey was needed, it returns
+// placeholder values that produce the same order.
 func (q *request) statistics(counts []int) statistics {
 	st := statistics{1, slices.Repeat([]float64{1}, len(q.scored))}
 	if counts == nil {
@@ -68,24 +71,24 @@ func (q *request) statistics(counts []int) statistics {
 	for i, count := range counts[termCounts:] {
 		having := min(float64(count), all)
 		if q.scorer.standard() {
-			st.rarity[i] = math.Log(1 + (all-having+0.5)/(having+0.5))
+			st.idf[i] = math.Log(1 + (all-having+0.5)/(having+0.5))
 		} else {
-			st.rarity[i] = math.Logb(1 + (all+1)/max(having, 1))
+			st.idf[i] = math.Logb(1 + (all+1)/max(having, 1))
 		}
 	}
 	return st
 }
 
-// scoring computes the score of one document. Each product is rounded before it is added, so that all architectures
-// agree.
+// scoring computes one document's score. Each product is explicitly rounded before it is added, which prevents fused
+// multiply-add, so that all architectures agree.
 type scoring struct {
 	*Search
 	doc     uint32
 	fields  []byte
-	damping float64 // the denominator of BM25, without the frequency
+	damping float64 // the BM25 denominator, minus the term frequency
 }
 
-// score returns the score of a valid document, and reports whether it satisfies the query.
+// score returns the score of a successfully indexed document, and reports whether it matches the query.
 func (s *Search) score(doc uint32, fields []byte) (score float64, ok bool) {
 	c, length := scoring{s, doc, fields, saturation}, float64(s.q.def.length(fields))
 	switch mean := s.statistics.meanLength; {
@@ -119,7 +122,7 @@ func (s *Search) score(doc uint32, fields []byte) (score float64, ok bool) {
 }
 
 // term returns the score of a term.
-func (c *scoring) term(rarity, frequency float64) float64 {
+func (c *scoring) term(idf, frequency float64) float64 {
 	if c.q.def.noFrequencies {
 		frequency = min(frequency, 1)
 	}
@@ -127,14 +130,14 @@ func (c *scoring) term(rarity, frequency float64) float64 {
 	case disMax:
 		return frequency
 	case tfidf, tfidfNorm:
-		return float64(rarity * frequency)
+		return float64(idf * frequency)
 	case oldBM25:
-		return rarity * frequency / (frequency + c.damping)
+		return idf * frequency / (frequency + c.damping)
 	}
-	return rarity * frequency * (saturation + 1) / (frequency + c.damping)
+	return idf * frequency * (saturation + 1) / (frequency + c.damping)
 }
 
-// either joins the scores of two parts of a union.
+// either combines the scores of two operands of a union.
 func (c *scoring) either(a, b float64) float64 {
 	if c.q.scorer == disMax {
 		return max(a, b)
@@ -142,7 +145,7 @@ func (c *scoring) either(a, b float64) float64 {
 	return a + b
 }
 
-// of is Search.matches with a score, which is 0 unless the document satisfies the node.
+// of returns the document's score for n, and reports whether it matches n. The score is 0 if it does not.
 func (c *scoring) of(n *node) (score float64, ok bool) {
 	c.left -= termWork
 	switch n.op {
@@ -195,7 +198,8 @@ func (c *scoring) ofAll(n *node) (score float64, ok bool) {
 	return score, true
 }
 
-// ofWord scores the forms that occur in the fields of the node. As in Redis, their frequencies are those in all fields.
+// ofWord scores the forms of a word that occur in n's fields. As in Redis, their frequencies are counted across all
+// fields.
 func (c *scoring) ofWord(n *node) (score float64, ok bool) {
 	if c.exhausted() {
 		return 0, false
@@ -213,32 +217,34 @@ func (c *scoring) ofWord(n *node) (score float64, ok bool) {
 			if form == inflected {
 				weight /= 5
 			}
-			frequencies[form] += float64(count) * occurrence(weight)
+			frequencies[form] += float64(count) * occurrenceWeight(weight)
 			found[form] = found[form] || n.scope.has(uint32(i))
 		}
 	}
 	for form := range forms {
 		if found[form] {
-			score, ok = c.either(score, c.term(c.statistics.rarity[n.term+form], frequencies[form])), true
+			score, ok = c.either(score, c.term(c.statistics.idf[n.term+form], frequencies[form])), true
 		}
 	}
 	return score, ok
 }
 
-// ofPattern treats all words that fit a pattern as one term. Its rarity is 1, because no tree counts their documents.
+// ofPattern treats all words that match a pattern as one term. Its IDF is 1, because no tree counts the documents that
+// contain them.
 func (c *scoring) ofPattern(n *node) (score float64, ok bool) {
 	frequency := 0.0
 	c.left -= termWork * c.q.def.textsEnd
 	for i, data := range c.q.def.texts(c.fields) {
 		if n.scope.has(uint32(i)) {
 			f := &c.q.def.fields[i]
-			frequency += float64(c.frequency(n, f, data)) * occurrence(f.weight)
+			frequency += float64(c.frequency(n, f, data)) * occurrenceWeight(f.weight)
 		}
 	}
 	return c.term(1, frequency), frequency > 0
 }
 
-// ofTags scores a document that has one of the tags. The patterns count like one of words, if no whole tag does.
+// ofTags scores a document that matches a tag node. If it matches only through a pattern, it is scored as one term with
+// an IDF of 1.
 func (c *scoring) ofTags(n *node) (score float64) {
 	found := make([]uint64, 0, 16)
 	for data, _ := nthField(c.fields, n.field); len(data) > 0; {
@@ -254,7 +260,7 @@ func (c *scoring) ofTags(n *node) (score float64) {
 		return c.term(1, 1)
 	}
 	for _, i := range distinct(found) {
-		score = c.either(score, c.term(c.statistics.rarity[i], 1))
+		score = c.either(score, c.term(c.statistics.idf[i], 1))
 	}
 	return score
 }

@@ -6,63 +6,64 @@ import (
 	"slices"
 )
 
-// Search is a running [Round] of a command. It scans the indexes of some shards one after the other, in slices, and merges the results of
-// other searches. No index refers to it, so it can be dropped at any time.
+// Search runs one [Round] of a command. It scans the indexes of several shards one after another, in slices, and can
+// merge the results of other searches. No index refers to a Search, so it can be abandoned at any time.
 type Search struct {
-	// Slice is the work of a slice. Tests lower it.
+	// Slice is the work budget of one slice. Tests lower it.
 	Slice int
 
 	q        *request
 	readable func(key []byte) bool
-	left     int // work, in this slice
+	left     int // work remaining in this slice
 	scan     scan
 	result   result
 
-	survey     *survey // nil unless the round is one
+	survey     *survey // nil unless the round is a survey
 	statistics statistics
-	row        hit // scratch
+	row        hit // scratch space for addRow
 	queue      rowQueue
 }
 
 // scan is the state of a search in one index.
 //
-// The index may change between slices. Then the scan takes back what it has concluded about the changed documents, and visits them again.
-// So its result is exact at its last slice.
+// The index may change between slices. When it does, the scan discards what it knew about the changed documents and
+// visits them again, so its result is exact as of its last slice.
 type scan struct {
 	index   *Index
 	reader  *Reader
 	seen    uint64 // Index.changes at the end of the last slice
-	retries int    // each one quadruples the work of a slice and the spare hits
+	retries int    // each retry quadruples the slice budget and the number of spare hits
 
-	// The candidates are the matches of nearest if it is not nil. Otherwise they are the entries of the spans, or all documents from next on.
+	// The candidates come from nearest if it is not nil. Otherwise they are the entries in spans, or all documents from
+	// next onward.
 	nearest *nearest
 	spans   []span
 	next    uint32
 
-	probes  []probe // by clause
+	probes  []probe // one per vector clause
 	matched bitset
 	total   int
-	floor   int     // the present document may lower Search.left to this
-	score   float64 // of the present document, if the search is ranked
-	sheet   sheet
+	floor   int     // the current document is too costly if Search.left falls below this
+	score   float64 // the current document's score, if the search is ranked
+	rows    rowBuffer
 
-	// hits has each match so far that can be part of the result and does not come after bound. It has spare ones to replace those that
-	// change later.
+	// hits holds every match so far that could enter the result and does not sort after bound. It includes spare hits,
+	// to replace any that change later.
 	hits    []hit
 	bound   hit
 	bounded bool
 	sorted  bool
-	bytes   int // of the hits
+	bytes   int // total size of hits
 }
 
-// spareHits is the number of hits that a scan keeps beyond those that it needs.
+// spareHits is the number of extra hits that a scan keeps.
 const spareHits = 4
 
-// usualHits is the number of hits that few pages exceed.
+// usualHits is a page size that few queries exceed.
 const usualHits = 16
 
-// NewSearch parses a whole command for one of its rounds. It keeps no reference to args. The search sees only the keys for which readable
-// returns true; nil stands for all. The error is an [Error].
+// NewSearch parses a whole command and prepares to run the given round. It keeps no reference to args. The search sees
+// only the keys for which readable returns true, or all keys if readable is nil. The error is an [Error].
 func NewSearch(d *Definition, args [][]byte, round Round, readable func(key []byte) bool) (*Search, error) {
 	round, revised := round.cutMark()
 	c, err := parseCommand(d, args, len(round) == 0)
@@ -76,10 +77,10 @@ func NewSearch(d *Definition, args [][]byte, round Round, readable func(key []by
 	return s, nil
 }
 
-// Definition returns the definition of the index that is searched.
+// Definition returns the definition of the index being searched.
 func (s *Search) Definition() *Definition { return s.q.def }
 
-// Busy reports whether the work of the slice is used up.
+// Busy reports whether the current slice's work budget is used up.
 func (s *Search) Busy() bool { return s.left <= 0 }
 
 // Resume begins a new slice if the last one is used up. Call it before Step.
@@ -89,30 +90,31 @@ func (s *Search) Resume() {
 	}
 }
 
-// Spend counts work that the caller has done for the search.
+// Spend charges the current slice for work that the caller has done on the search's behalf.
 func (s *Search) Spend(work int) {
 	s.left -= work
 	s.endSlice()
 }
 
-// endSlice completes the result if the slice is used up, because the keyspace may change before the next one.
+// endSlice loads any postponed hits if the slice is used up, because the keyspace may change before the next one.
 func (s *Search) endSlice() {
 	if s.Busy() {
 		s.loadPostponed()
 	}
 }
 
-// Fail makes an error the result, unless there is one already.
+// Fail sets the search's result to err, unless it has already failed.
 func (s *Search) Fail(err Error) {
 	if s.result.err == "" {
 		s.result = result{err: err}
 	}
 }
 
-// Step continues the search in an index until the slice is used up, and reports whether it is done with this index. The index must agree with
-// the keyspace, except for expiry. The source of the Reader must have the time now. If the index is another one than in the last slice, the
-// search begins there and forgets its unfinished work. The keyspace and the time must not change until the search is Busy, or its result
-// has been taken.
+// Step continues the search in x until the slice is used up, and reports whether it is done with x.
+//
+// x must be in sync with the keyspace, except for expired keys and fields, and r's Source must be a view as of now. If
+// x is not the index from the previous slice, the search discards its unfinished work and starts over in x. The
+// keyspace and the time must not change until the search is Busy or its result has been taken.
 func (s *Search) Step(x *Index, r *Reader, now int64) (done bool) {
 	sc := &s.scan
 	if sc.reader != r {
@@ -138,11 +140,11 @@ func (s *Search) Step(x *Index, r *Reader, now int64) (done bool) {
 	}
 	s.loadQueue()
 	clear(sc.hits)
-	*sc = scan{reader: r, matched: sc.matched[:0], hits: sc.hits[:0], sheet: sc.sheet.emptied()}
+	*sc = scan{reader: r, matched: sc.matched[:0], hits: sc.hits[:0], rows: sc.rows.emptied()}
 	return true
 }
 
-// expire updates the documents that are outdated, and reports whether the slice was enough for that.
+// expire reindexes the documents whose key or fields have expired, and reports whether it finished within the slice.
 func (s *Search) expire(x *Index, now int64) (done bool) {
 	for key, ok := x.outdated(now); ok; key, ok = x.outdated(now) {
 		s.left -= x.Update(s.scan.reader, key)
@@ -153,7 +155,7 @@ func (s *Search) expire(x *Index, now int64) (done bool) {
 	return true
 }
 
-// follow makes the scan agree with an index at the start of a slice.
+// follow brings the scan up to date with x at the start of a slice.
 func (s *Search) follow(x *Index) {
 	switch sc := &s.scan; {
 	case sc.index != x:
@@ -165,7 +167,7 @@ func (s *Search) follow(x *Index) {
 	}
 }
 
-// pause loads the queued rows, and makes the index note its changes until the next slice.
+// pause loads the queued rows, and makes the index record its changes until the next slice.
 func (s *Search) pause() {
 	sc := &s.scan
 	s.loadQueue()
@@ -175,11 +177,11 @@ func (s *Search) pause() {
 	sc.seen = sc.index.changes
 }
 
-// begin chooses the candidates.
+// begin starts a scan of x and chooses where its candidates come from.
 func (s *Search) begin(x *Index) {
 	sc := &s.scan
 	*sc = scan{index: x, reader: sc.reader, retries: sc.retries, matched: sc.matched[:0], hits: sc.hits[:0], next: noDoc,
-		sheet: sc.sheet.emptied()}
+		rows: sc.rows.emptied()}
 	for _, c := range s.q.vectors {
 		sc.probes = append(sc.probes, x.newProbe(c))
 	}
@@ -191,7 +193,7 @@ func (s *Search) begin(x *Index) {
 	most := x.count
 	stored := s.q.knn != none && x.def.fields[s.q.vectors[s.q.knn].field].inStore()
 	if stored {
-		most /= 4 // otherwise it is cheaper to test only the near documents
+		most /= 4 // with more candidates, it is cheaper to scan the vectors and test only the nearest
 	}
 	var p plan
 	s.left -= (1 + 2*s.q.terms) * lookupWork
@@ -211,13 +213,15 @@ func (s *Search) countsAll() bool {
 	return s.q.root.op == opAll && s.q.keep() == 0 && !s.q.streams && s.readable == nil
 }
 
-// retry begins again. Slices grow each time, so that a search ends however many documents change.
+// retry restarts the scan. Slices get longer with each retry, so the search terminates no matter how many documents
+// change.
 func (s *Search) retry() {
 	s.scan.retries++
 	s.begin(s.scan.index)
 }
 
-// revise follows the changes since the last slice. Its work does not count, so that each slice makes progress.
+// revise retests the documents that have changed since the last slice. Its work is not charged to the slice, so that
+// every slice makes progress.
 func (s *Search) revise() {
 	sc, left := &s.scan, s.left
 	changed := make([]uint32, 0, sc.index.changes-sc.seen)
@@ -227,7 +231,7 @@ func (s *Search) revise() {
 		changed = append(changed, doc)
 		if sc.matched.remove(doc) {
 			sc.total--
-			sc.sheet.takeBack(doc)
+			sc.rows.retract(doc)
 		}
 	}
 	if sc.total < matched {
@@ -235,7 +239,7 @@ func (s *Search) revise() {
 			lost := !sc.matched.has(h.doc)
 			if lost {
 				sc.bytes -= h.size()
-				left += h.work // for loading it again
+				left += h.work // allow for loading it again
 			}
 			return lost
 		})
@@ -284,7 +288,8 @@ func (s *Search) advanceSpan(p *span) {
 	}
 }
 
-// accepts returns the key of a document, and reports whether it satisfies the query, apart from KNN, and the user may read it.
+// accepts returns a document's key, and reports whether the document matches the query (ignoring KNN) and the user may
+// read it.
 func (s *Search) accepts(doc uint32) (key []byte, ok bool) {
 	s.left -= visitWork
 	s.scan.floor = s.left - maxMatchWork
@@ -345,7 +350,7 @@ func (s *Search) visit(doc uint32) {
 	}
 }
 
-// addSortKey finds the value by which SORTBY orders a hit. Texts come from the keyspace, because records have only their terms.
+// addSortKey sets h's SORTBY key. Strings are read from the keyspace, because records contain only their terms.
 func (s *Search) addSortKey(h *hit) {
 	switch q := s.q; {
 	case q.sortDistance != none:
@@ -359,7 +364,7 @@ func (s *Search) addSortKey(h *hit) {
 	default:
 		f, r := &q.def.fields[q.sortField], s.scan.reader
 		r.open(h.key)
-		value, ok, _ := r.first(&f.location) // the path has worked when the document was indexed
+		value, ok, _ := r.first(&f.location) // the path was evaluated without error at indexing time
 		if ok && value != nil {
 			h.text, h.sortable = f.sortText(value), true
 		}
@@ -370,7 +375,8 @@ func (s *Search) addSortKey(h *hit) {
 // room returns the number of hits that the scan keeps.
 func (s *Search) room() int { return s.q.keep() + spareHits<<min(2*s.scan.retries, 20) }
 
-// grow counts memory for the hits of the scan. They may take twice the limit of a result, because some are not needed in the end.
+// grow accounts for memory used by the scan's hits. They may use twice the limit for a result, because some are
+// discarded in the end.
 func (s *Search) grow(bytes int) {
 	s.scan.bytes += bytes
 	if s.scan.bytes > 2*maxResultBytes {
@@ -391,7 +397,7 @@ func (s *Search) prune() {
 	}
 }
 
-// limitTo drops all hits that come after a bound, now and later.
+// limitTo drops all current and future hits that sort after bound.
 func (s *Search) limitTo(bound hit) {
 	sc := &s.scan
 	if sc.bounded && s.q.compare(&sc.bound, &bound) <= 0 {
@@ -429,7 +435,7 @@ func (s *Search) finish() (done bool) {
 		}
 	}
 	x := sc.index
-	part := result{total: sc.total, hits: best, rows: sc.sheet.chunks, indexBytes: x.Bytes(), failed: x.failed}
+	part := result{total: sc.total, hits: best, rows: sc.rows.chunks, indexBytes: x.Bytes(), failed: x.failed}
 	if s.countsAll() {
 		part.total = x.count - x.failed
 	}

@@ -7,11 +7,12 @@ import (
 	"duva/cache/internal/aggregate"
 )
 
-// Most of the time of a row is the way to its key, through memory that no cache has. A GROUPBY of tags and numbers is
-// spared that for each hash whose record has its tags as they are stored: see Index.unaltered.
+// Most of the cost of loading a row is the CPU cache misses on the way to its key. A GROUPBY over tags and numbers
+// avoids them by reading the record instead, for each hash whose record stores its tags verbatim (see Index.unaltered).
 
-// groupsRecords reports whether the records of unaltered documents have all that the steps need. They lack the spelling
-// of numbers, which any other step than a GROUPBY, or FIRST_VALUE, could show.
+// groupsRecords reports whether the records of unaltered documents contain everything that the steps need. Records do
+// not preserve the original text of numbers, so the first step must be a GROUPBY without FIRST_VALUE. Anything else
+// could expose that text.
 func (t *table) groupsRecords() bool {
 	if len(t.steps) == 0 {
 		return false
@@ -22,7 +23,7 @@ func (t *table) groupsRecords() bool {
 	return groups && !slices.ContainsFunc(g.Reducers, shows) && !slices.ContainsFunc(t.q.columns, lacking)
 }
 
-// loadRecord is Search.load for such steps.
+// loadRecord is like Search.load, but reads the cells from the document's record instead of the keyspace.
 func (s *Search) loadRecord(h *hit) {
 	fields := s.scan.index.document(h.doc).record.fields()
 	for i := range s.q.columns {

@@ -5,9 +5,10 @@ import (
 	"slices"
 )
 
-// The scorers from before Redis 8 need two more figures of a document. Both are computed from its words when needed.
+// The scorers that predate Redis 8 need two more statistics about a document. Both are computed on demand from its
+// words.
 
-// topFrequency returns the weighted frequency of the commonest word.
+// topFrequency returns the weighted frequency of the document's most common word.
 func (c *scoring) topFrequency() (top float64) {
 	frequencies := map[uint64]float64{}
 	for i, data := range c.q.def.texts(c.fields) {
@@ -15,7 +16,7 @@ func (c *scoring) topFrequency() (top float64) {
 			c.left -= visitWork
 			if c.q.def.counts(word) {
 				key := termKey(word)
-				frequencies[key] += occurrence(c.q.def.fields[i].weight)
+				frequencies[key] += occurrenceWeight(c.q.def.fields[i].weight)
 				top = max(top, frequencies[key])
 			}
 		}
@@ -23,8 +24,9 @@ func (c *scoring) topFrequency() (top float64) {
 	return top
 }
 
-// spread measures how far apart the matching parts of the query lie: it is the Euclidean length of the gaps between
-// neighbours, rounded down. Without gaps it is their number. It is at least 1.
+// spread measures how far apart the matching parts of the query are in the document. It is the Euclidean norm of the
+// gaps between consecutive parts, rounded down. If all gaps are zero, it is the number of matching parts minus one. It
+// is always at least 1.
 func (c *scoring) spread() float64 {
 	root := c.q.root
 	for root.op == opWeight || root.op == opOptional {
@@ -39,7 +41,7 @@ func (c *scoring) spread() float64 {
 		parts++
 		positions := c.positions(part)
 		if len(positions) > 0 {
-			gap := float64(leastGap(before, positions))
+			gap := float64(minGap(before, positions))
 			squares, before = squares+gap*gap, positions
 		}
 	}
@@ -49,7 +51,7 @@ func (c *scoring) spread() float64 {
 	return math.Floor(math.Sqrt(squares))
 }
 
-// positions returns the positions of the words that a node names, counted through all fields.
+// positions returns the positions of the words that match n, counting across all fields.
 func (c *scoring) positions(n *node) (list []int) {
 	position := 0
 	for i, data := range c.q.def.texts(c.fields) {
@@ -57,7 +59,7 @@ func (c *scoring) positions(n *node) (list []int) {
 			word, rest := cutWord(data)
 			if c.q.def.counts(word) {
 				position++
-				if c.names(n, &c.q.def.fields[i], data[:len(word)+2]) {
+				if c.matchesWord(n, &c.q.def.fields[i], data[:len(word)+2]) {
 					list = append(list, position)
 				}
 			}
@@ -67,17 +69,18 @@ func (c *scoring) positions(n *node) (list []int) {
 	return list
 }
 
-// names reports whether some part of a node, other than a negated one, matches the data of a single word.
-func (c *scoring) names(n *node, f *field, data []byte) bool {
+// matchesWord reports whether any non-negated part of n matches data, which holds a single word.
+func (c *scoring) matchesWord(n *node, f *field, data []byte) bool {
 	c.left -= 2 * termWork
 	if n.isText() && n.op != opPhrase {
 		return c.frequency(n, f, data) > 0
 	}
-	return n.op != opNot && slices.ContainsFunc(n.operands, func(part *node) bool { return c.names(part, f, data) })
+	return n.op != opNot && slices.ContainsFunc(n.operands, func(part *node) bool { return c.matchesWord(part, f, data) })
 }
 
-// leastGap returns the least difference between the elements of two sorted lists, or 0 if the first is empty.
-func leastGap(a, b []int) int {
+// minGap returns the smallest difference between an element of a and an element of b, or 0 if a is empty. Both must be
+// sorted.
+func minGap(a, b []int) int {
 	if len(a) == 0 {
 		return 0
 	}

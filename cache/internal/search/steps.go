@@ -10,10 +10,11 @@ import (
 	"duva/cache/internal/aggregate"
 )
 
-// defaultRows is the number of rows that a SORTBY without MAX or LIMIT keeps, and an FT.HYBRID without LIMIT.
+// defaultRows is the number of rows kept by a SORTBY without MAX or LIMIT, and by an FT.HYBRID without LIMIT.
 const defaultRows = 10
 
-// parseStep reads the arguments of a step, and reports whether an option is one. build adds the step.
+// parseStep reads the arguments of a pipeline step, and reports whether option is a step. The step is added later, by
+// build.
 func (t *table) parseStep(a *arguments, option string) bool {
 	var add func()
 	switch option {
@@ -53,7 +54,7 @@ func (t *table) parseStep(a *arguments, option string) bool {
 	return true
 }
 
-// build adds the steps.
+// build adds the steps that parseStep has read.
 func (t *table) build(a *arguments) {
 	for i := 0; i < len(t.pending) && a.err == nil; i++ {
 		t.pending[i]()
@@ -91,7 +92,7 @@ func (t *table) expression(a *arguments, step string, text []byte) *aggregate.Ex
 	return e
 }
 
-// parameter returns a value of PARAMS.
+// parameter returns the value that PARAMS gives to name.
 func (q *request) parameter(a *arguments, name string) []byte {
 	value, ok := q.parameters[name]
 	if !ok {
@@ -126,7 +127,7 @@ func (t *table) parseLoad(a *arguments) (add func()) {
 func (t *table) parseSort(a *arguments) (add func()) {
 	list, step := a.list("SORTBY", 2*maxSortKeys), new(aggregate.Sort)
 	if a.take("MAX") {
-		step.Most = a.integer("MAX", 0, math.MaxInt)
+		step.MaxRows = a.integer("MAX", 0, math.MaxInt)
 	}
 	return func() {
 		a.within(list, func(a *arguments) { step.Keys = append(step.Keys, t.sortKey(a, "SORTBY")) })
@@ -144,7 +145,7 @@ var reductions = map[string]aggregate.Reduction{
 	"COUNT_DISTINCTISH": aggregate.CountDistinct, "TOLIST": aggregate.Distinct, "FIRST_VALUE": aggregate.First,
 }
 
-// reduce has the arguments of a REDUCE.
+// reduce holds the arguments of a REDUCE clause.
 type reduce struct {
 	function, name string
 	args           [][]byte
@@ -242,8 +243,8 @@ func (c *command) parseAggregate(a *arguments, q *request) {
 	q.fromRecords = !q.withScores && c.table.groupsRecords()
 }
 
-// selectsEarly lets the shards select the rows if the first steps keep only a page of them, by key or by a numeric
-// field. It reports whether they do.
+// selectsEarly pushes row selection down to the shards if the first steps keep only one page of rows, ordered by key or
+// by a numeric field. It reports whether it did.
 func (t *table) selectsEarly() bool {
 	most, field, descending := aggregate.All, none, false
 	for _, step := range t.steps {
@@ -254,7 +255,7 @@ func (t *table) selectsEarly() bool {
 			most = min(most, step.Offset+step.Count)
 		case *aggregate.Sort:
 			if field == none && len(step.Keys) == 1 && t.numericField(step.Keys[0].Column) != none {
-				most, field, descending = step.Most, t.numericField(step.Keys[0].Column), step.Keys[0].Descending
+				most, field, descending = step.MaxRows, t.numericField(step.Keys[0].Column), step.Keys[0].Descending
 				continue
 			}
 		}
@@ -267,10 +268,12 @@ func (t *table) selectsEarly() bool {
 	return true
 }
 
-// earlyRows is the largest page that shards select. They sort a page in one piece.
+// earlyRows is the largest page whose selection is pushed down to the shards, because they sort a page in a single
+// slice.
 const earlyRows = 2000
 
-// numericField returns the numeric field of a hash that a column has, or none. That of a JSON document may be an array.
+// numericField returns the index of the numeric hash field that column holds, or none. JSON fields are excluded because
+// they may be arrays.
 func (t *table) numericField(column int) int {
 	i := slices.Index(t.inputs, column)
 	if i == none || !t.q.columns[i].numeric || t.q.def.on != Hash {

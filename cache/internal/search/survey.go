@@ -2,12 +2,13 @@ package search
 
 import "slices"
 
-// Scores depend on the number and the lengths of all documents, and on how many of them have each term. A survey sums
-// these over all shards before the search, so that scores do not depend on where keys lie.
+// Scores depend on the number of documents, their lengths, and how many of them contain each term. A survey is a round
+// before the search that sums these statistics over all shards, so that scores do not depend on how keys are
+// distributed.
 
-// term is a word, a stem or a tag of a query that adds to scores.
+// term is a word, stem or tag in a query that contributes to the score.
 type term struct {
-	field int // of a tag; none stands for all text fields
+	field int // the tag's field, or none for all text fields
 	key   uint64
 }
 
@@ -15,11 +16,12 @@ type term struct {
 const (
 	documentCount = iota
 	lengthCount
-	termCounts // by request.scored
+	termCounts // start of the counts for the terms in request.scored
 )
 
-// enrol adds the terms of a node to q.scored. It reports whether the node ranks its matches by more than their lengths.
-func (q *request) enrol(n *node) (varies bool) {
+// collectTerms adds n's terms to q.scored. It reports whether the ranking of n's matches depends on more than document
+// length.
+func (q *request) collectTerms(n *node) (varies bool) {
 	n.term = len(q.scored)
 	switch n.op {
 	case opNot:
@@ -40,21 +42,21 @@ func (q *request) enrol(n *node) (varies bool) {
 		return len(n.tags)+len(n.patterns) > 1
 	}
 	for _, operand := range n.operands {
-		varies = q.enrol(operand) || varies
+		varies = q.collectTerms(operand) || varies
 	}
-	return varies || (n.op == opOr || n.op == opOptional) && n.adds()
+	return varies || (n.op == opOr || n.op == opOptional) && n.hasScore()
 }
 
-// adds reports whether a node has a part with a score by BM25STD.
-func (n *node) adds() bool {
-	return n.op == opAll || n.op == opTags || n.isText() || n.op != opNot && slices.ContainsFunc(n.operands, (*node).adds)
+// hasScore reports whether any part of n contributes to a BM25STD score.
+func (n *node) hasScore() bool {
+	return n.op == opAll || n.op == opTags || n.isText() || n.op != opNot && slices.ContainsFunc(n.operands, (*node).hasScore)
 }
 
-// survey is the state of a survey in one index. Counts that change between its slices are not revised.
+// survey is the state of a survey in one index. Counts are not corrected if the index changes between slices.
 type survey struct {
 	index  *Index
-	counts []int  // the last one is incomplete while there are spans
-	spans  []span // whose documents count if the user may read them
+	counts []int  // the last count is incomplete while spans is not empty
+	spans  []span // entries still to be counted, if the user may read their documents
 }
 
 // advanceSurvey does some work, and reports whether the survey of an index is complete.
@@ -91,7 +93,8 @@ func (s *Search) countTerm(t term) {
 	}
 }
 
-// countReadable counts the next entries of a span. Otherwise scores would tell a user which words other keys have.
+// countReadable counts the next entries in p whose keys the user may read. Counting the others would leak, through the
+// scores, which words they contain.
 func (s *Search) countReadable(p *span) {
 	v := s.survey
 	s.left -= lookupWork

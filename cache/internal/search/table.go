@@ -8,19 +8,19 @@ import (
 	"duva/cache/internal/aggregate"
 )
 
-// table has the columns and steps of FT.AGGREGATE or FT.HYBRID. Each value of a row has its own column, so a step
-// that reuses a name gets a new one.
+// table holds the columns and steps of FT.AGGREGATE or FT.HYBRID. Every value in a row has its own column, so a step
+// that reuses a name gets a new column.
 type table struct {
-	q      *request // loads the cells
-	inputs []int    // the column of each cell
+	q      *request // the request that loads the cells
+	inputs []int    // the column that each loaded cell goes to
 	width  int      // the number of columns
 	names  []heading
 	steps  []aggregate.Step
 	folds  []fold
 
-	// These matter only while the command is parsed.
-	pending  []func() // add the steps, once the query and the parameters are known
-	bytes    int      // of the expressions
+	// The remaining fields are used only during parsing.
+	pending  []func() // functions that add the steps once the query and parameters are known
+	bytes    int      // total size of the expressions
 	loads    bool     // there is a LOAD
 	loadsAll bool     // there is a LOAD *
 	grouped  bool
@@ -28,16 +28,16 @@ type table struct {
 	arranged arrangement
 }
 
-// heading is a name that steps can use, and that the reply shows.
+// heading is a column name that steps can refer to and that appears in the reply.
 type heading struct {
 	name   string
 	column int
-	shown  int  // the column of the reply, which differs for a JSON path in dialect 3
-	whole  bool // it has all fields of a hash, and no name
+	shown  int  // the column shown in the reply; differs from column for a JSON path in dialect 3
+	whole  bool // the column holds all fields of a hash, and has no name
 }
 
-// fold is a column with the text of another one in lower case. As in Redis, steps see a SORTABLE field of a hash like
-// that until LOAD names it.
+// fold pairs a column with a lowercase copy of it. As in Redis, steps see a SORTABLE hash field in lower case until it
+// is explicitly loaded with LOAD.
 type fold struct{ stored, lower int }
 
 // All rows begin with these columns.
@@ -65,7 +65,7 @@ func (t *table) find(name string) int {
 	return slices.IndexFunc(t.names, func(h heading) bool { return h.name == name && !h.whole })
 }
 
-// name gives a column a name, which another column may have had until now.
+// name binds a name to column, replacing any previous binding.
 func (t *table) name(name string, column int) *heading {
 	i := t.find(name)
 	if i == none {
@@ -75,13 +75,14 @@ func (t *table) name(name string, column int) *heading {
 	return &t.names[i]
 }
 
-// input lets the shards load a cell, and returns its column.
+// input asks the shards to load c, and returns the column that will hold it.
 func (t *table) input(a *arguments, c column) int {
 	t.q.columns, t.inputs = append(t.q.columns, c), append(t.inputs, t.newColumn(a))
 	return t.inputs[len(t.inputs)-1]
 }
 
-// load adds the key, the score, a distance, a field or a path under a name, unless that exists already.
+// load binds name to source, which is the key, the score, a distance, a field or a path. It does nothing if name is
+// already bound.
 func (t *table) load(a *arguments, source, name string) {
 	switch {
 	case t.find(name) != none || a.err != nil:
@@ -105,7 +106,7 @@ func (t *table) load(a *arguments, source, name string) {
 	}
 }
 
-// loadAll is LOAD *.
+// loadAll implements LOAD *.
 func (t *table) loadAll(a *arguments) {
 	if t.q.def.on == JSON {
 		t.load(a, "$", "$")
@@ -119,7 +120,7 @@ func (t *table) loadAll(a *arguments) {
 	}
 }
 
-// unfold lets a name stand for the stored spelling of its field.
+// unfold rebinds name from the lowercase copy of its field, if any, to the value as stored.
 func (t *table) unfold(name string) {
 	i := t.find(name)
 	for _, f := range t.folds {
@@ -129,7 +130,7 @@ func (t *table) unfold(name string) {
 	}
 }
 
-// loadImplied is load for a name that a step uses without LOAD.
+// loadImplied loads a name that a step uses without an explicit LOAD.
 func (t *table) loadImplied(a *arguments, name string) {
 	if t.find(name) != none {
 		return
@@ -144,7 +145,8 @@ func (t *table) loadImplied(a *arguments, name string) {
 	}
 }
 
-// resolve returns the column with a name for a step. It loads a field of the schema if the step does so in Redis.
+// resolve returns the column that name refers to in a step. It implicitly loads a schema field if Redis would do so for
+// that step.
 func (t *table) resolve(a *arguments, step, name string) int {
 	name = strings.TrimPrefix(name, "@")
 	field := t.q.def.field(name)
@@ -163,7 +165,7 @@ func (t *table) resolve(a *arguments, step, name string) int {
 	return 0
 }
 
-// fill makes a row of a hit, and reports whether its content is intact.
+// fill decodes h into r, and reports whether h's content was well-formed.
 func (t *table) fill(r *aggregate.Row, h *hit) bool {
 	r.Order, r.Values = h.key, append(r.Values[:0], make([]aggregate.Value, t.width)...)
 	key, score := &r.Values[keyColumn], &r.Values[scoreColumn]

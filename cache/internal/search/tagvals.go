@@ -7,8 +7,9 @@ import (
 	"duva/resp"
 )
 
-// parseTagValues parses FT.TAGVALS. The trees have only hashes of tags, and a user must not see the tags of forbidden
-// keys. So it is an aggregation that groups all documents by the tags in their records.
+// parseTagValues parses FT.TAGVALS. The command cannot use the trees, because they contain only hashes of tags and a
+// user must not see the tags of keys that they may not read. Instead it runs as an aggregation that groups all
+// documents by the tags in their records.
 func (c *command) parseTagValues(a *arguments, q *request) {
 	name := a.text("FT.TAGVALS")
 	field := q.def.field(name)
@@ -24,12 +25,12 @@ func (c *command) parseTagValues(a *arguments, q *request) {
 	tags := c.table.input(a, column{field: field})
 	c.table.steps = []aggregate.Step{
 		&aggregate.Group{By: []int{tags}},
-		&aggregate.Sort{Keys: []aggregate.SortKey{{Column: tags}}, Most: aggregate.All},
+		&aggregate.Sort{Keys: []aggregate.SortKey{{Column: tags}}, MaxRows: aggregate.All},
 	}
 	q.listsTags, q.streams, q.unranked, q.revised, q.limit = true, true, true, true, 0
 }
 
-// replyTags appends the reply of FT.TAGVALS. As in Redis, the empty tag needs INDEXEMPTY.
+// replyTags appends the FT.TAGVALS reply. As in Redis, the empty tag is included only if the field has INDEXEMPTY.
 func (t *table) replyTags(r *resp.Reply, rows []*aggregate.Row) {
 	column, showsEmpty := t.inputs[0], t.q.def.fields[t.q.columns[0].field].has("INDEXEMPTY")
 	rows = slices.DeleteFunc(slices.Clone(rows), func(row *aggregate.Row) bool {

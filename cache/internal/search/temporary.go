@@ -2,18 +2,18 @@ package search
 
 import "time"
 
-// temporaryLevel is the first level on which an index can be TEMPORARY.
+// temporaryLevel is the first feature level that supports TEMPORARY indexes.
 const temporaryLevel = 7
 
-// maxIdleSeconds is a century. A larger argument of TEMPORARY counts as this one, so that no deadline overflows.
+// maxIdleSeconds is a century. A larger TEMPORARY argument is clamped to it, so that expiration times cannot overflow.
 const maxIdleSeconds = 100 * 365 * 24 * 60 * 60
 
-// IdleLimit returns the time without a use after which the index expires, or 0 if it is not TEMPORARY.
+// IdleLimit returns how long the index may go unused before it expires, or 0 if it is not TEMPORARY.
 func (d *Definition) IdleLimit() time.Duration { return d.idleLimit }
 
-// NoteUse notes a query, or a change of a covered key.
+// NoteUse records that the index was queried, or that a key it covers has changed.
 func (d *Definition) NoteUse() {
-	if !d.used.Load() { // a store would take the cache line from the other processors
+	if !d.used.Load() { // an unconditional store would bounce the cache line between cores
 		d.used.Store(true)
 	}
 }

@@ -7,14 +7,14 @@ import (
 	"unicode/utf8"
 )
 
-// Documents and queries bring words, tags and numbers into one form, in which equal terms have equal bytes.
+// Documents and queries normalize words, tags and numbers in the same way, so that equal terms have equal bytes.
 
 const (
-	wordEnd   = 0 // precedes and follows each word of a text; no word contains it
-	emptyWord = 1 // the only word of the empty text
+	wordEnd   = 0 // precedes and follows every word; never occurs inside one
+	emptyWord = 1 // the single word that represents an empty string
 )
 
-// isWordByte reports whether a byte is part of a word without a backslash before it.
+// isWordByte reports whether b is part of a word even when it is not escaped with a backslash.
 func isWordByte(b byte) bool {
 	return 'a' <= b|0x20 && b|0x20 <= 'z' || '0' <= b && b <= '9' || b == '_' || b >= utf8.RuneSelf
 }
@@ -22,7 +22,7 @@ func isWordByte(b byte) bool {
 // mayBeUpper reports whether a byte can be part of a capital letter.
 func mayBeUpper(b byte) bool { return 'A' <= b && b <= 'Z' || b >= utf8.RuneSelf }
 
-// appendLower appends a text in lower case. Bytes that are not UTF-8 stay as they are.
+// appendLower appends text in lower case. Invalid UTF-8 is copied unchanged.
 func appendLower(dst, text []byte) []byte {
 	for len(text) > 0 {
 		var n int
@@ -32,12 +32,13 @@ func appendLower(dst, text []byte) []byte {
 	return dst
 }
 
-// appendFirstLower appends the first character of a text in lower case, and returns its length in the text.
+// appendFirstLower appends the first character of text in lower case, and also returns its length in text.
 func appendFirstLower(dst, text []byte) ([]byte, int) {
 	b := text[0]
 	if b >= utf8.RuneSelf {
 		if r, n := utf8.DecodeRune(text); n > 1 {
-			return utf8.AppendRune(dst, unicode.ToLower(unicode.ToUpper(r))), n // some capitals have two small forms
+			// some capitals have two lowercase forms
+			return utf8.AppendRune(dst, unicode.ToLower(unicode.ToUpper(r))), n
 		}
 	} else if 'A' <= b && b <= 'Z' {
 		b += 'a' - 'A'
@@ -45,8 +46,8 @@ func appendFirstLower(dst, text []byte) ([]byte, int) {
 	return append(dst, b), 1
 }
 
-// appendWords appends the words of a text in lower case, with wordEnd before, between and after them. So a word, a phrase, and the
-// start or the end of a word are all found by searching for bytes. A backslash makes the next character part of the word.
+// appendWords appends the words of text in lower case, with wordEnd before, between and after them. A plain byte search
+// can then find a word, a phrase, a prefix or a suffix. A backslash makes the next character part of the word.
 func appendWords(dst, text []byte) []byte {
 	dst = append(dst, wordEnd)
 	if len(text) == 0 {
@@ -71,7 +72,7 @@ func appendWords(dst, text []byte) []byte {
 	return dst
 }
 
-// appendTag appends one tag of the field, without its length.
+// appendTag appends tag, converted to lower case unless the field is case-sensitive. It adds no length prefix.
 func (f *field) appendTag(dst, tag []byte) []byte {
 	if f.caseSensitive {
 		return append(dst, tag...)
@@ -79,8 +80,8 @@ func (f *field) appendTag(dst, tag []byte) []byte {
 	return appendLower(dst, tag)
 }
 
-// termKey returns the key of a word or tag in a tree: its first four bytes, and 32 bits of its FNV-1a hash. So terms with a common
-// prefix are neighbours, and the tree needs no dictionary. Different terms may have the same key.
+// termKey returns the tree key for a word or tag: its first four bytes, followed by its 32-bit FNV-1a hash. Terms with
+// a common prefix are therefore adjacent, and the tree needs no dictionary. Different terms may have the same key.
 func termKey(term []byte) uint64 {
 	hash := uint32(2166136261)
 	for _, b := range term {
@@ -90,7 +91,7 @@ func termKey(term []byte) uint64 {
 	return first | uint64(hash)
 }
 
-// prefixKeys returns the lowest and the highest key that a term with a prefix can have.
+// prefixKeys returns the lowest and highest keys that a term starting with prefix can have.
 func prefixKeys(prefix []byte) (first, last uint64) {
 	var head [8]byte
 	n := copy(head[:4], prefix)
@@ -98,9 +99,9 @@ func prefixKeys(prefix []byte) (first, last uint64) {
 	return first, first | math.MaxUint64>>(8*n)
 }
 
-// numberKey returns an integer with the same order as the number.
+// numberKey maps f to an integer, preserving order.
 func numberKey(f float64) uint64 {
-	if f >= 0 { // also -0
+	if f >= 0 { // includes -0
 		return math.Float64bits(f) | 1<<63
 	}
 	return ^math.Float64bits(f)
@@ -114,7 +115,7 @@ func numberOf(key uint64) float64 {
 	return math.Float64frombits(^key)
 }
 
-// appendKeys appends the keys under which a tree has the tags, numbers or places of a record. They may repeat.
+// appendKeys appends the tree keys for the tags, numbers or points in a field's data. The keys may contain duplicates.
 func (f *field) appendKeys(keys []uint64, data []byte) []uint64 {
 	for len(data) > 0 {
 		var term []byte

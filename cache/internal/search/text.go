@@ -11,25 +11,25 @@ import (
 	"duva/cache/internal/stem"
 )
 
-// The tree of a text field has an entry for each word of a document, and one for each stem that differs from its word.
-// Records have no stems, because a search needs only those of a few words.
+// A text field's tree has an entry for each word in a document, and another for each stem that differs from its word.
+// Records do not store stems, because a search needs to stem only a few of their words.
 
 const (
-	// Shorter and longer words of a document have no stem.
+	// Document words outside this range of lengths are not stemmed.
 	minStemmedBytes = 4
 	maxStemmedBytes = 64
 
-	stemMark = 2 // begins the term of a stem; no word contains it
+	stemMark = 2 // prefix that marks a term as a stem; never occurs in a word
 
-	// repeated is set in the key of a term if an earlier field of the document has the term too. So the entries without
-	// it count the documents with a term.
+	// repeated is a bit that is set in a term's key if an earlier field of the same document also contains the term.
+	// Counting the entries without this bit gives the number of documents that contain the term.
 	repeated = 1
 )
 
-// wordKey returns the key of a word or a marked stem, without the bit repeated.
+// wordKey returns the tree key for a word or a marked stem, with the repeated bit cleared.
 func wordKey(term []byte) uint64 { return termKey(term) &^ repeated }
 
-// eachWord returns the words in the data of a text field. Empty ones separate the texts of an array.
+// eachWord iterates over the words in a text field's data. An empty word separates the elements of an array.
 func eachWord(data []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for rest := data; len(rest) > 1; {
@@ -42,18 +42,19 @@ func eachWord(data []byte) iter.Seq[[]byte] {
 	}
 }
 
-// cutWord returns the first word of some data. Both the data and the rest begin with wordEnd.
+// cutWord splits off the first word in data. Both data and rest start with wordEnd.
 func cutWord(data []byte) (word, rest []byte) {
 	end := 1 + bytes.IndexByte(data[1:], wordEnd)
 	return data[1:end], data[end:]
 }
 
-// counts reports whether a result of eachWord has a position and adds to the length of a document.
+// counts reports whether a word from eachWord occupies a position and adds to the document's length.
 func (d *Definition) counts(word []byte) bool {
 	return len(word) > 0 && word[0] != emptyWord && !d.isStopWord(word)
 }
 
-// stemOf returns the marked stem of a word of a document, in the memory of scratch. It is empty if there is none.
+// stemOf returns the marked stem of a document word, reusing scratch. The result is empty if the word has no separate
+// stem.
 func (d *Definition) stemOf(scratch, word []byte) []byte {
 	if len(word) < minStemmedBytes || len(word) > maxStemmedBytes || word[0] == '\'' || word[len(word)-1] < 'a' {
 		return scratch[:0]
@@ -65,10 +66,10 @@ func (d *Definition) stemOf(scratch, word []byte) []byte {
 	return scratch
 }
 
-// occurrence returns how much a word adds to frequencies and lengths in a field with a weight.
-func occurrence(weight float64) float64 { return max(1, math.Floor(min(weight, maxWeight))) }
+// occurrenceWeight returns how much one word adds to frequencies and lengths in a field with the given weight.
+func occurrenceWeight(weight float64) float64 { return max(1, math.Floor(min(weight, maxWeight))) }
 
-// texts returns the numbers and the data of the text fields of a record.
+// texts iterates over a record's indexed text fields, yielding each field's index and data.
 func (d *Definition) texts(fields []byte) iter.Seq2[int, []byte] {
 	return func(yield func(int, []byte) bool) {
 		rest := fields
@@ -82,14 +83,14 @@ func (d *Definition) texts(fields []byte) iter.Seq2[int, []byte] {
 	}
 }
 
-// appendLength completes a record with the length of its texts.
+// appendLength completes a record by appending the document's length (see length).
 func (d *Definition) appendLength(r record) record {
 	if d.textsEnd == 0 {
 		return r
 	}
 	length := 0.0
 	for i, data := range d.texts(r.fields()) {
-		each := occurrence(d.fields[i].weight)
+		each := occurrenceWeight(d.fields[i].weight)
 		for word := range eachWord(data) {
 			if d.counts(word) {
 				length += each
@@ -99,7 +100,7 @@ func (d *Definition) appendLength(r record) record {
 	return binary.LittleEndian.AppendUint32(r, uint32(min(length, math.MaxInt32)))
 }
 
-// length returns the weighted number of words of a document.
+// length returns the weighted number of words in a document.
 func (d *Definition) length(fields []byte) int {
 	if d.textsEnd == 0 || len(fields) == 0 {
 		return 0
@@ -107,7 +108,7 @@ func (d *Definition) length(fields []byte) int {
 	return int(binary.LittleEndian.Uint32(fields[len(fields)-4:]))
 }
 
-// posting is an entry that a document has in the tree of a text field.
+// posting is one of a document's entries in a text field's tree.
 type posting struct {
 	key   uint64
 	field int
@@ -120,7 +121,7 @@ func comparePostings(a, b posting) int {
 	return a.field - b.field
 }
 
-// postings returns the sorted postings of a record, in the memory of list.
+// postings returns a record's sorted postings, reusing list.
 func (r *Reader) postings(list []posting, d *Definition, fields []byte) []posting {
 	list = list[:0]
 	for i, data := range d.texts(fields) {
@@ -153,7 +154,7 @@ func (r *Reader) postings(list []posting, d *Definition, fields []byte) []postin
 	return list
 }
 
-// replaceTexts changes the entries in which the texts of two records differ, and returns the work that it has done.
+// replaceTexts updates the tree entries that differ between the text fields of two records, and returns the work done.
 func (x *Index) replaceTexts(r *Reader, doc uint32, before, after []byte) (work int) {
 	x.length += x.def.length(after) - x.def.length(before)
 	r.oldWords, r.newWords = r.postings(r.oldWords, x.def, before), r.postings(r.newWords, x.def, after)

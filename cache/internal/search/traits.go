@@ -2,10 +2,11 @@ package search
 
 import "slices"
 
-// Prefixes returns the prefixes of the keys that the index covers. There is at least one, and the empty prefix covers all keys.
+// Prefixes returns the prefixes of the keys that the index covers. There is at least one, and the empty prefix covers
+// all keys.
 func (d *Definition) Prefixes() []string { return slices.Clone(d.prefixes) }
 
-// Level returns the lowest level of a cluster whose nodes all know the parts of the definition.
+// Level returns the lowest feature level that supports everything in the definition.
 func (d *Definition) Level() int {
 	if d.idleLimit > 0 {
 		return temporaryLevel
@@ -16,7 +17,8 @@ func (d *Definition) Level() int {
 	return 4
 }
 
-// UnstemmedLanguage returns the LANGUAGE of the index if it has texts that Redis would stem and Duva cannot, else "".
+// UnstemmedLanguage returns the index's LANGUAGE if it has text fields that Redis would stem but Duva cannot. Otherwise
+// it returns "".
 func (d *Definition) UnstemmedLanguage() string {
 	if !d.isChinese() && slices.ContainsFunc(d.fields, func(f field) bool { return f.wantsStems() && !f.stemmed }) {
 		return d.language

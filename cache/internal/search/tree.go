@@ -6,7 +6,8 @@ import (
 	"unsafe"
 )
 
-// entry says that a document has a term, a number or a deadline. The key is in two halves so that an entry takes 12 bytes.
+// entry maps a key (a term, a number or an expiration time) to a document. The key is split into two halves so that an
+// entry takes only 12 bytes.
 type entry struct{ high, low, doc uint32 }
 
 func entryOf(key uint64, doc uint32) entry { return entry{uint32(key >> 32), uint32(key), doc} }
@@ -15,24 +16,28 @@ func (e entry) key() uint64 { return uint64(e.high)<<32 | uint64(e.low) }
 
 func (e entry) less(o entry) bool { return e.key() < o.key() || e.key() == o.key() && e.doc < o.doc }
 
-// noDoc is above the numbers of all documents.
+// noDoc is greater than every document number.
 const noDoc = math.MaxUint32
 
-// tree is an ordered set of entries: a B+ tree whose nodes know the number of entries below them. The zero value is empty.
+// tree is an ordered set of entries, implemented as a B+ tree in which each node counts the entries in its subtree. The
+// zero value is empty.
 type tree struct {
 	root  treeNode
 	bytes int
 }
 
-// treeNode is a leaf if it has no children.
+// treeNode is a node in a tree. It is a leaf if it has no children.
 type treeNode struct {
-	least    entry // no entry of the node is lower, and all entries of the node before it are; meaningless in the first node of a level
-	count    int
-	entries  []entry
-	children []treeNode
+	// lowerBound is at most every entry in this node, and greater than every entry in the previous node. It is
+	// meaningless in the first node of a level.
+	lowerBound entry
+	count      int
+	entries    []entry
+	children   []treeNode
 }
 
-// fanOut is the largest number of entries or children of a node. A full leaf takes 1,536 bytes, which is a size class of Go.
+// fanOut is the maximum number of entries or children in a node. A full leaf takes 1,536 bytes, which is one of Go's
+// allocation size classes.
 const fanOut = 128
 
 func (n *treeNode) width() int { return len(n.entries) + len(n.children) }
@@ -41,7 +46,7 @@ func (n *treeNode) bytes() int {
 	return cap(n.entries)*int(unsafe.Sizeof(entry{})) + cap(n.children)*int(unsafe.Sizeof(treeNode{}))
 }
 
-// position returns the number of entries of a leaf that are below e.
+// position returns the number of entries in a leaf that are less than e.
 func (n *treeNode) position(e entry) int {
 	low, high := 0, len(n.entries)
 	for low < high {
@@ -58,7 +63,7 @@ func (n *treeNode) position(e entry) int {
 func (n *treeNode) child(e entry) int {
 	low, high := 1, len(n.children)
 	for low < high {
-		if middle := (low + high) / 2; e.less(n.children[middle].least) {
+		if middle := (low + high) / 2; e.less(n.children[middle].lowerBound) {
 			high = middle
 		} else {
 			low = middle + 1
@@ -67,7 +72,8 @@ func (n *treeNode) child(e entry) int {
 	return low - 1
 }
 
-// from returns the first entries that are not below e, as far as they lie in one leaf. They are valid until the next change.
+// from returns the entries starting at the first one that is not less than e, up to the end of that entry's leaf. They
+// are valid until the tree changes.
 func (t *tree) from(e entry) []entry { return t.root.from(e) }
 
 func (n *treeNode) from(e entry) []entry {
@@ -82,7 +88,8 @@ func (n *treeNode) from(e entry) []entry {
 	return nil
 }
 
-// between returns the number of entries that are below to, but not below from. It adds up counts only where the ways to both part.
+// between returns the number of entries in the range [from, to). It sums counts only from the node where the paths to
+// the two bounds diverge.
 func (t *tree) between(from, to entry) int {
 	n := &t.root
 	for n.children != nil {
@@ -99,7 +106,7 @@ func (t *tree) between(from, to entry) int {
 	return n.position(to) - n.position(from)
 }
 
-// rank returns the number of the node's entries below e.
+// rank returns the number of entries in the subtree that are less than e.
 func (n *treeNode) rank(e entry) (rank int) {
 	for n.children != nil {
 		i := n.child(e)
@@ -131,10 +138,11 @@ func (t *tree) insert(e entry) {
 	t.bytes += n.bytes()
 }
 
-// capacities are those of nodes. For entries each fills a size class of Go, and they are close, so leaves waste little.
+// capacities lists the allowed node capacities. For entries, each one fills a Go size class, and they are closely
+// spaced so that leaves waste little memory.
 var capacities = []int{4, 8, 16, 32, 64, 85, 106, fanOut}
 
-// withRoom returns s with the capacity for n more elements, which must not exceed fanOut.
+// withRoom returns s with capacity for n more elements. The total must not exceed fanOut.
 func withRoom[T entry | treeNode](s []T, n int) []T {
 	if len(s)+n <= cap(s) {
 		return s
@@ -143,10 +151,11 @@ func withRoom[T entry | treeNode](s []T, n int) []T {
 	return append(make([]T, 0, capacities[i]), s...)
 }
 
-// spareEntries is the room that a leaf keeps after a deletion, so that it does not shrink and grow in turns.
+// spareEntries is the spare capacity that a leaf keeps after a deletion, so that it does not alternately shrink and
+// grow.
 const spareEntries = 8
 
-// shrink gives a leaf a lower capacity, if one suffices for n entries.
+// shrink reallocates a leaf with a smaller capacity, if there is one that holds n entries.
 func (t *tree) shrink(leaf *treeNode, n int) {
 	i, _ := slices.BinarySearch(capacities, min(n, fanOut))
 	if capacities[i] < cap(leaf.entries) {
@@ -156,8 +165,8 @@ func (t *tree) shrink(leaf *treeNode, n int) {
 	}
 }
 
-// split divides child i of a node before e is inserted. If e is the highest entry of a leaf, the leaf stays nearly full, because
-// timestamps and the numbers of documents mostly arrive in ascending order.
+// split splits child i of parent before e is inserted. If e belongs at the end of a leaf, the leaf is left nearly full,
+// because timestamps and document numbers mostly arrive in ascending order.
 func (t *tree) split(parent *treeNode, i int, e entry) {
 	left, at := &parent.children[i], fanOut/2
 	var right treeNode
@@ -166,12 +175,12 @@ func (t *tree) split(parent *treeNode, i int, e entry) {
 			at = fanOut - 1
 		}
 		right.entries = append(withRoom(right.entries, fanOut/2), left.entries[at:]...)
-		right.least, right.count = right.entries[0], len(right.entries)
+		right.lowerBound, right.count = right.entries[0], len(right.entries)
 		left.entries = left.entries[:at]
 		t.shrink(left, at)
 	} else {
 		right.children = append(make([]treeNode, 0, fanOut), left.children[at:]...)
-		right.least, left.children = right.children[0].least, slices.Delete(left.children, at, fanOut)
+		right.lowerBound, left.children = right.children[0].lowerBound, slices.Delete(left.children, at, fanOut)
 		for j := range right.children {
 			right.count += right.children[j].count
 		}
@@ -209,7 +218,8 @@ func (t *tree) deleteBelow(n *treeNode, e entry) {
 	}
 }
 
-// merge joins the children i and i+1 of a node if both exist and some room remains, and reports whether it did.
+// merge merges children i and i+1 of parent if both exist and the result would not be nearly full. It reports whether
+// it did.
 func (t *tree) merge(parent *treeNode, i int) bool {
 	if i < 0 || i+1 == len(parent.children) {
 		return false

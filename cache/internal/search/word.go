@@ -10,20 +10,20 @@ import (
 	"duva/cache/internal/stem"
 )
 
-// A word of a query stands for up to three terms. For "running" they are these:
+// A query word expands to up to three terms, called its forms. The comments show the forms of "running".
 const (
 	written   = iota // "running"
-	inflected        // the marked stem, which "runs" and "running" have
+	inflected        // the marked stem, which "runs" and "running" share
 	bare             // "run"
 	forms
 )
 
-// word is a word of a query.
+// word is a word in a query.
 type word struct {
-	terms [forms][]byte // nil: the word lacks this form
-	root  []byte        // begins all words that have one of the terms
+	terms [forms][]byte // nil for a form that the word does not have
+	root  []byte        // common prefix of all words that can match one of the terms
 
-	inflections []inflection // the first words with the root that the search has met, so that it stems them only once
+	inflections []inflection // cache of the first words seen with this root, so that each is stemmed only once
 }
 
 type inflection struct {
@@ -31,7 +31,7 @@ type inflection struct {
 	hasStem bool
 }
 
-// maxInflections limits word.inflections. Further words are stemmed each time.
+// maxInflections limits the size of word.inflections. Any further words are stemmed every time.
 const maxInflections = 8
 
 func (d *Definition) newWord(text []byte, stemmed bool) *word {
@@ -70,8 +70,8 @@ func (s *Search) occurrences(w *word, f *field, data []byte) (counts [forms]int)
 	return counts
 }
 
-// wordWith returns the position of the wordEnd before the first word that begins with a root, or -1. It tests eight
-// positions at once, whereas bytes.Index would stop wherever a word contains the root's first letter.
+// wordWith returns the position of the wordEnd before the first word that starts with root, or -1. It tests eight
+// positions at once, whereas bytes.Index would stop at every occurrence of root's first letter.
 func wordWith(data, root []byte) int {
 	if len(root) == 0 {
 		return -1
@@ -95,7 +95,7 @@ func wordWith(data, root []byte) int {
 	return -1
 }
 
-// inflects reports whether a word of a document has the stem of w.
+// inflects reports whether the document word found has the same stem as w.
 func (s *Search) inflects(w *word, found []byte) bool {
 	for _, known := range w.inflections {
 		if bytes.Equal(known.word, found) {
@@ -112,7 +112,7 @@ func (s *Search) inflects(w *word, found []byte) bool {
 	return hasStem
 }
 
-// frequency returns how often the data of a field satisfies a node for texts. A word may count for several forms.
+// frequency returns how many times text node n matches in a field's data. A word may be counted for more than one form.
 func (s *Search) frequency(n *node, f *field, data []byte) (count int) {
 	if s.exhausted() {
 		return 0
@@ -123,7 +123,7 @@ func (s *Search) frequency(n *node, f *field, data []byte) (count int) {
 		return counts[written] + counts[inflected] + counts[bare]
 	case opFuzzy:
 		for word := range eachWord(data) {
-			if s.resembles(word, n.letters, n.edits) && s.q.def.counts(word) {
+			if s.withinEditDistance(word, n.letters, n.edits) && s.q.def.counts(word) {
 				count++
 			}
 		}
@@ -140,7 +140,7 @@ func (s *Search) frequency(n *node, f *field, data []byte) (count int) {
 	return count
 }
 
-// continues reports whether some data begins with the words of a phrase. It may have more stop words than the phrase.
+// continues reports whether data starts with the words of phrase. data may contain extra stop words between them.
 func (s *Search) continues(data []byte, phrase []*node) bool {
 	for len(phrase) > 0 && len(data) > 1 {
 		var word []byte
@@ -155,15 +155,15 @@ func (s *Search) continues(data []byte, phrase []*node) bool {
 	return len(phrase) == 0
 }
 
-// resembles reports whether some insertions, deletions or replacements of characters turn a word into given letters.
-func (s *Search) resembles(word []byte, letters []rune, edits int) bool {
+// withinEditDistance reports whether the Levenshtein distance between word and letters is at most edits.
+func (s *Search) withinEditDistance(word []byte, letters []rune, edits int) bool {
 	s.left -= termWork + len(word)
 	longer := utf8.RuneCount(word) - len(letters)
 	if longer > edits || -longer > edits {
 		return false
 	}
 	var memory [maxFuzzyLetters + 1]uint8
-	row := memory[:len(letters)+1] // the distances of the word so far from each start of the letters (Levenshtein)
+	row := memory[:len(letters)+1] // distance from the part of word seen so far to each prefix of letters
 	for i := range row {
 		row[i] = uint8(i)
 	}
@@ -184,7 +184,7 @@ func (s *Search) resembles(word []byte, letters []rune, edits int) bool {
 	return int(row[len(letters)]) <= edits
 }
 
-// hasText reports whether one of the fields of a node for texts satisfies it.
+// hasText reports whether text node n matches in any of its fields.
 func (s *Search) hasText(n *node, fields []byte) bool {
 	s.left -= termWork * s.q.def.textsEnd
 	for i, data := range s.q.def.texts(fields) {
@@ -195,7 +195,7 @@ func (s *Search) hasText(n *node, fields []byte) bool {
 	return false
 }
 
-// coverText is Index.cover for opWord and opWords.
+// coverText implements Index.cover for opWord and opWords.
 func (x *Index) coverText(p *plan, n *node, most int) bool {
 	for field := range x.def.textsEnd {
 		switch {
