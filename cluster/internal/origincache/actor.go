@@ -30,14 +30,14 @@ type originActor struct {
 	size    int64        // size of the largest recent values; see measure
 	again   bool         // a beginAgain message is scheduled
 	stores  []*storeRequest
-	last    error // the error from the most recent failure
+	lastErr error // the error from the most recent failure
 	guessed bool  // already warned that the expires_at column is used as the TTL without being configured
 	partial bool  // already warned that a value is missing rows or columns
 
 	fresh     freshnessState
 	relisting relisting
 	witnesses origin.Witnesses
-	heard     time.Duration // when the last load, store or check ended
+	lastEnded time.Duration // when the last load, store or check ended
 	briefest  time.Duration // the shortest TTL that the origin has given a value, or 0 if none
 	checks    int           // health checks in flight
 	probing   bool          // a probeAgain message is scheduled
@@ -60,7 +60,7 @@ type originActor struct {
 	warned  atomic.Int64 // when warnLateRefusal last logged, or 0 if never
 
 	// Current errors, which other actors read for INFO and ORIGIN LIST. Each is nil if there is no such error.
-	shown      atomic.Pointer[outage] // the origin is down
+	down       atomic.Pointer[outage] // the origin is down
 	unstored   atomic.Pointer[outage] // the last store failed
 	unfollowed atomic.Pointer[string] // why an origin with the follow option is not reporting changes
 	unreadable atomic.Pointer[string] // the configuration error that caused the last load to be rejected
@@ -106,7 +106,7 @@ type outage struct {
 }
 
 // load asks the actor to load a key. It is called in a turn of a shard actor.
-func (a *originActor) load(m *loadedKey) { a.certain(a.ref.TellNext(wantedKey{m})) }
+func (a *originActor) load(m *loadedKey) { a.mustSend(a.ref.TellNext(wantedKey{m})) }
 
 // after runs t on the actor after a delay, unless stop is called first. Any goroutine may call it.
 func (a *originActor) after(pause time.Duration, t originTask) (stop func()) {
@@ -115,7 +115,7 @@ func (a *originActor) after(pause time.Duration, t originTask) (stop func()) {
 
 // mustSend takes the result of sending a message, and panics if the mailbox was full. Dropping the message would leave
 // clients waiting forever.
-func (a *originActor) certain(taken bool) {
+func (a *originActor) mustSend(taken bool) {
 	if !taken && !a.engine.sys.Stopped() {
 		panic(fmt.Sprintf("node: a mailbox is too small for the loads of %s", a.cfg.Pattern))
 	}
@@ -162,7 +162,7 @@ func (a *originActor) begin(now time.Duration) {
 			if permission == origin.Probe {
 				a.probeNext()
 			}
-			m.err = a.last
+			m.err = a.lastErr
 			a.failed.Add(1)
 			a.answer(m)
 			continue
@@ -170,7 +170,7 @@ func (a *originActor) begin(now time.Duration) {
 		a.reserve(m)
 		a.port.Load(m.load.Key, func(found origin.Found, err error) {
 			m.found, m.err = found, err
-			a.certain(a.ref.Tell(endedLoad{m, now}))
+			a.mustSend(a.ref.Tell(endedLoad{m, now}))
 		})
 	}
 }
@@ -178,7 +178,7 @@ func (a *originActor) begin(now time.Duration) {
 // answer sends a finished load back to the shard actor that owns the key.
 func (a *originActor) answer(m *loadedKey) {
 	s := a.engine.shards[m.owner]
-	a.certain(s.port.TellNext(func() { s.loaded(m) }))
+	a.mustSend(s.port.TellNext(func() { s.loaded(m) }))
 }
 
 // count records the result of a load in the statistics and the circuit breaker.
@@ -223,8 +223,8 @@ func (a *originActor) count(m endedLoad, now time.Duration) {
 // ended reports the result of a load or store to the circuit breaker, and handles the start or end of an outage.
 func (a *originActor) ended(err error, now time.Duration) {
 	failed := origin.IsOutage(err)
-	if a.heard, a.suspect = now, failed; failed {
-		a.last = err
+	if a.lastEnded, a.suspect = now, failed; failed {
+		a.lastErr = err
 	} else {
 		a.failingSince.Store(0)
 	}
@@ -244,14 +244,14 @@ func (a *originActor) ended(err error, now time.Duration) {
 		text += ", and writes are queued until it recovers"
 	}
 	a.engine.logger.Warn(text, "pattern", a.cfg.Pattern, "url", a.cfg.Shown, "error", err)
-	a.shown.Store(&outage{since, err.Error()})
+	a.down.Store(&outage{since, err.Error()})
 	a.noteFailing()
 	a.scheduleProbe()
 }
 
 // warnLateRefusal logs that the origin refused a write that was already acknowledged to the client. It logs at most
 // once a minute. Any actor may call it.
-func (a *originActor) refusedLater(reason string) {
+func (a *originActor) warnLateRefusal(reason string) {
 	now, last := int64(a.engine.sys.Elapsed()), a.warned.Load()
 	if (last == 0 || now-last >= int64(time.Minute)) && a.warned.CompareAndSwap(last, max(now, 1)) {
 		a.engine.logger.Warn("an origin rejected writes that were already acknowledged to clients; ORIGIN REFUSED "+
@@ -284,13 +284,13 @@ func (a *originActor) beginStores(now time.Duration) {
 			a.probeNext()
 		}
 		if permission != origin.Now {
-			m.unsent, m.err = true, a.last
+			m.unsent, m.err = true, a.lastErr
 			a.returnStore(m)
 			continue
 		}
 		a.port.Store(m.outbox, m.from, m.to, m.writes, func(refused int, err error) {
 			m.refused, m.err = refused, err
-			a.certain(a.ref.Tell(endedStore{m}))
+			a.mustSend(a.ref.Tell(endedStore{m}))
 		})
 	}
 }
@@ -320,11 +320,11 @@ func (a *originActor) storeEnded(m endedStore, now time.Duration) {
 
 // storeErrorTTL, plus the origin's timeout, is how long a failed store is still reported. Until the next store, there
 // is no way to know whether the problem persists.
-const storeFaultTerm = 5 * time.Second
+const storeErrorTTL = 5 * time.Second
 
 // storeError returns the last store's error if it failed recently, or "" otherwise. Any actor may call it.
-func (a *originActor) storeFault(now time.Duration) string {
-	if o := a.unstored.Load(); o != nil && now-o.since < storeFaultTerm+a.cfg.Timeout {
+func (a *originActor) storeError(now time.Duration) string {
+	if o := a.unstored.Load(); o != nil && now-o.since < storeErrorTTL+a.cfg.Timeout {
 		return o.err
 	}
 	return ""
@@ -332,7 +332,7 @@ func (a *originActor) storeFault(now time.Duration) string {
 
 // returnStore sends a store back to the actor that requested it.
 func (a *originActor) returnStore(m *storeRequest) {
-	a.certain(m.replyTo.TellNext(func() { m.ended(m) }))
+	a.mustSend(m.replyTo.TellNext(func() { m.ended(m) }))
 }
 
 // storeRequest asks an originActor to store writes. The actor fills in the result and then has the sender run the ended

@@ -33,7 +33,7 @@ func (probeAgain) toOrigin() {}
 
 const (
 	checkEvery = time.Second // interval between health checks of an idle origin
-	mostChecks = 4           // health checks in flight; further ones are skipped
+	maxChecks  = 4           // health checks in flight; further ones are skipped
 )
 
 // Web services often have quotas, so they are checked less often if their values have long TTLs.
@@ -87,18 +87,18 @@ func (a *originActor) probeNext() {
 
 // probe loads a key to test whether the origin works. No client waits for the result.
 func (a *originActor) probe(key origin.Key) {
-	a.port.Load(key, func(found origin.Found, err error) { a.certain(a.ref.Tell(endedProbe{key, found, err, false})) })
+	a.port.Load(key, func(found origin.Found, err error) { a.mustSend(a.ref.Tell(endedProbe{key, found, err, false})) })
 }
 
 // check sends a health check if the origin has keys in the cache, and either has been idle for a while or failed its
 // last request.
 func (a *originActor) check(now time.Duration) {
 	checker, ok := a.port.(origin.Checker)
-	idle := a.breaker.Idle() && now-a.heard > a.checkGap()-origin.ProbeEvery
+	idle := a.breaker.Idle() && now-a.lastEnded > a.checkGap()-origin.ProbeEvery
 	if !ok || a.cfg.Stale == 0 || a.cachedUntil.Load() < a.engine.now() {
 		return
 	}
-	if a.checks >= mostChecks || !idle && !a.suspect {
+	if a.checks >= maxChecks || !idle && !a.suspect {
 		return
 	}
 	key, ok := a.witnesses.Good()
@@ -108,7 +108,7 @@ func (a *originActor) check(now time.Duration) {
 	}
 	if a.breaker.Begin(now) == origin.Now {
 		a.checks, a.suspect = a.checks+1, a.failingSince.Load() != 0
-		checker.Check(key, func(err error) { a.certain(a.ref.Tell(endedProbe{key: key, err: err, check: true})) })
+		checker.Check(key, func(err error) { a.mustSend(a.ref.Tell(endedProbe{key: key, err: err, check: true})) })
 	}
 }
 
@@ -128,7 +128,7 @@ func (a *originActor) probeEnded(m *endedProbe, now time.Duration) {
 		a.noteFailing()
 	case m.check && a.failingSince.Load() == 0:
 		// Loads can fail even though checks pass, for example on a locked table, so don't reset the failure count.
-		a.heard = now
+		a.lastEnded = now
 		a.breaker.Unasked()
 		return
 	case m.err == nil:
@@ -172,7 +172,7 @@ func (a *originActor) recovered(now time.Duration) {
 	since, _ := a.breaker.Down()
 	a.engine.logger.Info("an origin recovered",
 		"pattern", a.cfg.Pattern, "url", a.cfg.Shown, "after", (now - since).Round(time.Millisecond))
-	a.shown.Store(nil)
+	a.down.Store(nil)
 }
 
 // noteFailing records that the origin appears to be down. From then on, its values become stale copies when they

@@ -68,7 +68,7 @@ func (l *Log) Deliver() {
 				b.to.returnStore(request)
 				continue
 			}
-			b.to.certain(b.to.ref.TellNext(request))
+			b.to.mustSend(b.to.ref.TellNext(request))
 		}
 	}
 }
@@ -156,7 +156,7 @@ func (l *Log) delivered(b *backlog, m *storeRequest) {
 		b.arrived = r.To
 	case origin.Refuses:
 		b.to.refused.Add(int64(len(b.Unsent(r.From, r.To))))
-		b.to.refusedLater(r.Reason)
+		b.to.warnLateRefusal(r.Reason)
 		b.refusal = &r
 		b.refused = true
 	case origin.Fails:
@@ -207,10 +207,10 @@ func (e *Engine) startBacklogs(cfgs []config.Origin) {
 	if !e.behind {
 		return
 	}
-	e.leastBacklog = math.MaxInt64
+	e.minBacklog = math.MaxInt64
 	for i := range cfgs {
 		if cfgs[i].Behind {
-			e.leastBacklog = min(e.leastBacklog, cfgs[i].Backlog)
+			e.minBacklog = min(e.minBacklog, cfgs[i].Backlog)
 		}
 	}
 	for _, l := range e.server.Logs() {

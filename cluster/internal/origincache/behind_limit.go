@@ -63,7 +63,7 @@ const heldPeriod = 10 * time.Millisecond
 // fullOrigin returns an origin that the batch writes to and whose backlog is full, or nil. The caller holds the keys'
 // owners.
 func (e *Engine) fullOrigin(b *cache.Batch) *originActor {
-	if !e.behind || e.unsentBytes.Load() < e.leastBacklog {
+	if !e.behind || e.unsentBytes.Load() < e.minBacklog {
 		return nil // the common case
 	}
 	for c := b.First; c != nil; c = c.Next {

@@ -141,16 +141,16 @@ func originList(e *Engine, _ Caller, call *cache.Call) {
 
 // state describes the state of the origin for ORIGIN LIST.
 func (a *originActor) state(now time.Duration) string {
-	if o := a.shown.Load(); o != nil {
+	if o := a.down.Load(); o != nil {
 		return "down for " + (now - o.since).Truncate(time.Second).String() + ": " + o.err
 	}
 	if reason := a.unreadable.Load(); reason != nil {
 		return "up, but no key can be loaded: " + *reason
 	}
-	if reason := a.storeFault(now); reason != "" {
+	if reason := a.storeError(now); reason != "" {
 		return "up, but the last write has failed: " + reason
 	}
-	if reason := a.followFault(); reason != "" {
+	if reason := a.followError(); reason != "" {
 		return "up, but without notices of changes: " + reason
 	}
 	return "up"

@@ -29,7 +29,7 @@ type fill struct {
 	last    bool   // the current origin has no more pages
 	began   int64  // the current origin's outdated counter before its first page, or -1 if the fill is partial
 	able    bool   // at least one origin can list its keys
-	fault   error  // the first error from an origin or key; the fill continues with the rest
+	err     error  // the first error from an origin or key; the fill continues with the rest
 	parts   []*fillPart
 	left    int // keys of the page that the last round did not complete
 	rounds  int // consecutive rounds that completed no key
@@ -71,14 +71,14 @@ type fillPart struct {
 	keys [][]byte
 	done *actor.Join
 
-	n     int      // keys that were loaded
-	left  [][]byte // keys to retry, because too many loads were in flight or a client changed them
-	fault error    // the error from the first key that could not be loaded
+	n    int      // keys that were loaded
+	left [][]byte // keys to retry, because too many loads were in flight or a client changed them
+	err  error    // the error from the first key that could not be loaded
 }
 
 const (
-	fillPause  = 10 * time.Millisecond // delay before ORIGIN FILL retries keys
-	mostRounds = 1000                  // consecutive rounds without progress before the command fails
+	fillPause = 10 * time.Millisecond // delay before ORIGIN FILL retries keys
+	maxRounds = 1000                  // consecutive rounds without progress before the command fails
 )
 
 // originFill implements ORIGIN FILL pattern. Only one fill runs at a time. The caller holds all actors.
@@ -117,13 +117,13 @@ func overlap(pattern, glob string) bool {
 func (f *fill) wants(key []byte) bool { return cache.Match([]byte(f.glob), key, false) }
 
 // skip skips the rest of the current origin after an error.
-func (f *fill) skip(fault error) {
-	f.lacks(fault)
+func (f *fill) skip(err error) {
+	f.noteSkipped(err)
 	f.able, f.last = true, true
 }
 
 // noteSkipped records that a key of the current origin was not loaded.
-func (f *fill) lacks(fault error) { f.fault, f.began = cmp.Or(f.fault, fault), -1 }
+func (f *fill) noteSkipped(err error) { f.err, f.began = cmp.Or(f.err, err), -1 }
 
 // next begins the next step, or ends the command.
 func (f *fill) next() {
@@ -132,15 +132,15 @@ func (f *fill) next() {
 	for _, p := range f.parts {
 		f.n += p.n
 		left = append(left, p.left...)
-		if p.fault != nil {
-			f.lacks(p.fault)
+		if p.err != nil {
+			f.noteSkipped(p.err)
 		}
 	}
 	if f.rounds++; len(left) != f.left {
 		f.rounds = 0
 	}
-	if len(left) > 0 && f.rounds >= mostRounds {
-		f.lacks(fmt.Errorf("the cache does not keep the key %.100q, or it is written all the time", left[0]))
+	if len(left) > 0 && f.rounds >= maxRounds {
+		f.noteSkipped(fmt.Errorf("the cache does not keep the key %.100q, or it is written all the time", left[0]))
 		left = nil
 	}
 	f.parts, f.left = nil, len(left)
@@ -154,17 +154,17 @@ func (f *fill) next() {
 	case len(f.pending) == 0 && !f.able:
 		f.end(fmt.Errorf("%w, so FILL is not supported for %s; it needs Redis, or a line with table",
 			origin.ErrNoList, e.origins[f.originIDs[0]].cfg.Pattern))
-	case len(f.pending) == 0 && f.fault != nil && f.n > 0:
-		f.end(fmt.Errorf("%w; %d keys were loaded", f.fault, f.n))
+	case len(f.pending) == 0 && f.err != nil && f.n > 0:
+		f.end(fmt.Errorf("%w; %d keys were loaded", f.err, f.n))
 	case len(f.pending) == 0:
-		f.end(f.fault)
+		f.end(f.err)
 	case e.server.MemoryFull():
 		f.end(fmt.Errorf("the memory is full after %d keys", f.n))
-	case e.origins[f.pending[0]].shown.Load() != nil:
+	case e.origins[f.pending[0]].down.Load() != nil:
 		o := e.origins[f.pending[0]]
 		// Report the outage, which explains any errors from earlier keys.
-		f.fault = fmt.Errorf("%s is %s", o.cfg.Pattern, o.state(e.sys.Elapsed()))
-		f.skip(f.fault)
+		f.err = fmt.Errorf("%s is %s", o.cfg.Pattern, o.state(e.sys.Elapsed()))
+		f.skip(f.err)
 		f.next()
 	case len(left) > 0:
 		page := &fillPage{keys: left, next: f.after}
@@ -191,7 +191,7 @@ func (f *fill) load(m *fillPage) {
 	case some:
 		unnamed.Keys = slices.DeleteFunc(unnamed.Keys, func(key []byte) bool { return !f.wants(key) })
 		if len(unnamed.Keys) > 0 {
-			f.lacks(unnamed)
+			f.noteSkipped(unnamed)
 		}
 	case errors.Is(m.err, origin.ErrNoList):
 		f.next()
@@ -263,23 +263,23 @@ func (s *Shard) fill(p *fillPart) {
 			p.refuse(p.keys[i:])
 			return
 		}
-		state, load, fault := s.loader.table.Ask(key, now)
+		state, load, errMsg := s.loader.table.Ask(key, now)
 		if state == origin.Begins {
 			s.loader.begin(load)
 		}
 		if !s.loader.table.Wait(key, &fillWaiter{s, p, k}) {
-			p.without(key, fault)
+			p.completeMissing(key, errMsg)
 		}
 	}
 }
 
 // completeMissing completes a key that has no value, either because it does not exist or because of an error.
-func (p *fillPart) without(key []byte, fault string) {
+func (p *fillPart) completeMissing(key []byte, errMsg string) {
 	switch {
-	case strings.HasSuffix(fault, " is busy"):
+	case strings.HasSuffix(errMsg, " is busy"):
 		p.left = append(p.left, key)
-	case fault != "" && p.fault == nil:
-		p.fault = fmt.Errorf("the key %.100q was left out: %s", key, strings.TrimPrefix(fault, "ORIGIN "))
+	case errMsg != "" && p.err == nil:
+		p.err = fmt.Errorf("the key %.100q was left out: %s", key, strings.TrimPrefix(errMsg, "ORIGIN "))
 	}
 	p.done.Done()
 }
@@ -293,12 +293,12 @@ type fillWaiter struct {
 
 // Done implements origin.Waiter. The caller holds the owner of the key.
 func (w *fillWaiter) Done() {
-	switch fault, ended := w.shard.loader.table.Outcome(w.key.Bytes); {
+	switch errMsg, ended := w.shard.loader.table.Outcome(w.key.Bytes); {
 	case w.shard.space.Exists(0, &w.key, w.shard.engine.now()):
 		w.of.n++
 		w.of.done.Done()
 	case ended:
-		w.of.without(w.key.Bytes, fault)
+		w.of.completeMissing(w.key.Bytes, errMsg)
 	default: // the load is outdated
 		w.of.refuse([][]byte{w.key.Bytes})
 	}

@@ -109,9 +109,9 @@ type databases interface {
 // keys, so they would be lost if the operator deleted the server after the removal.
 type databaseSearch struct {
 	*removal
-	server  databases
-	pending []int    // the remaining databases, starting with the current one
-	lacked  []string // the databases that have uncached keys, named as in INFO
+	server     databases
+	pending    []int    // the remaining databases, starting with the current one
+	incomplete []string // the databases that have uncached keys, named as in INFO
 }
 
 func (s *databaseSearch) begin() {
@@ -144,7 +144,7 @@ func (s *databaseSearch) next(after []byte) {
 		}
 		s.resume(err, func() {
 			if slices.ContainsFunc(keys, func(key []byte) bool { return !s.has(db, key) }) {
-				s.lacked = append(s.lacked, fmt.Sprint("db", db))
+				s.incomplete = append(s.incomplete, fmt.Sprint("db", db))
 				next = nil
 			}
 			if next == nil {
@@ -164,12 +164,12 @@ func (s *databaseSearch) has(db int, key []byte) bool {
 }
 
 func (s *databaseSearch) conclude() {
-	if s.lacked == nil {
+	if s.incomplete == nil {
 		s.finish()
 		return
 	}
 	s.end(fmt.Errorf("the line stays, because an origin moves only one database, and the cache lacks keys of %.200s; "+
-		"move them as described in migrate.md, or add FORCE to go on without them", strings.Join(s.lacked, ", ")))
+		"move them as described in migrate.md, or add FORCE to go on without them", strings.Join(s.incomplete, ", ")))
 }
 
 // globOf converts an origin's pattern to the equivalent glob pattern.
@@ -181,14 +181,14 @@ func keptBecause(err error) error {
 }
 
 // maxMissed limits the number of keys in loader.missed. If there are more, ORIGIN REMOVE fails.
-const mostMissed = 10_000
+const maxMissed = 10_000
 
 // noteMissed records that an origin may have a value for a key that is not cached.
 func (ld *loader) noteMissed(id int, key []byte) {
 	ld.maintenance[id].changed(key)
 	switch o := ld.engine.origins[id]; {
 	case !o.completing:
-	case len(ld.missed) < mostMissed:
+	case len(ld.missed) < maxMissed:
 		ld.missed = append(ld.missed, bytes.Clone(key))
 	default:
 		o.gaps.Add(1)

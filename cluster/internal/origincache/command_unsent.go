@@ -62,7 +62,7 @@ func originWait(e *Engine, c Caller, call *cache.Call) {
 
 // later schedules the next poll.
 func (w *unsentWait) later() {
-	w.engine.server.HoldShards(unsentPeriod, w.look)
+	w.engine.server.HoldShards(unsentPeriod, w.poll)
 }
 
 // missing counts the writes that have not reached their origins: those that still may, and those that are waiting for
@@ -105,7 +105,7 @@ func (w *unsentWait) followSplits() {
 }
 
 // poll replies to the client if no writes are unsent or the timeout has expired. The caller holds all shard actors.
-func (w *unsentWait) look() {
+func (w *unsentWait) poll() {
 	unsent, refused := w.missing()
 	if unsent > 0 && w.engine.sys.Elapsed() < w.until {
 		w.later()
@@ -282,14 +282,14 @@ func (d *headDrop) report(next func(), change string, args ...string) {
 }
 
 // end resumes delivery and replies to the client with errMsg, or with OK if errMsg is "".
-func (d *headDrop) end(fault string) {
+func (d *headDrop) end(errMsg string) {
 	d.of.dropping = false
 	d.log.Deliver()
 	d.reply(func(r *resp.Reply) {
-		if fault == "" {
+		if errMsg == "" {
 			r.OK()
 		} else {
-			r.Error(fault)
+			r.Error(errMsg)
 		}
 	})
 }

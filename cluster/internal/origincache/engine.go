@@ -28,17 +28,17 @@ type Engine struct {
 	logger      *slog.Logger
 	clustered   bool
 	runID       string
-	mostShards  int
+	maxShards   int
 	unsentBytes *atomic.Int64
 
 	all     *cache.Space   // all keys, for functions that hold all shard actors; nil without origins
 	shards  []*Shard       // indexed by shard actor number
 	origins []*originActor // indexed by ID; nil if the node has no origins
 
-	loadWaits    atomic.Int64 // requests that wait for missing keys
-	loadBudget   loadBudget
-	behind       bool  // at least one origin has `write behind`
-	leastBacklog int64 // the smallest backlog option among those origins
+	loadWaits  atomic.Int64 // requests that wait for missing keys
+	loadBudget loadBudget
+	behind     bool  // at least one origin has `write behind`
+	minBacklog int64 // the smallest backlog option among those origins
 
 	fill *fill // the running ORIGIN FILL, or nil; owned by the node actor
 }
@@ -54,9 +54,9 @@ type Options struct {
 	Shared *session.Shared
 	Logger *slog.Logger
 
-	Clustered  bool   // the node is a member of a cluster
-	RunID      string // changes every time the node starts
-	MostShards int    // the maximum number of shards that the node can ever know about
+	Clustered bool   // the node is a member of a cluster
+	RunID     string // changes every time the node starts
+	MaxShards int    // the maximum number of shards that the node can ever know about
 
 	// UnsentBytes is the memory used by unsent and refused writes. The Engine keeps it up to date, and the node counts
 	// it toward maxmemory.
@@ -67,7 +67,7 @@ type Options struct {
 func (e *Engine) Init(o Options) {
 	*e = Engine{
 		server: o.Server, sys: o.System, layout: o.Layout, shared: o.Shared, logger: o.Logger,
-		clustered: o.Clustered, runID: o.RunID, mostShards: o.MostShards, unsentBytes: o.UnsentBytes,
+		clustered: o.Clustered, runID: o.RunID, maxShards: o.MaxShards, unsentBytes: o.UnsentBytes,
 	}
 }
 
@@ -81,7 +81,7 @@ func (e *Engine) Start(all *cache.Space, cfgs []config.Origin, ports []origin.Or
 		a.fresh.invalidations.Store(new(freshness.Invalidations))
 		a.fresh.unordered = freshness.UnorderedIn(a.cfg.Get, a.cfg.Rows > 0)
 		loads := e.layout.Owners * (1 + origin.MostLoads(e.layout.Owners))
-		a.ref = actor.Spawn[originMessage](e.sys, "origin", 2*(loads+e.mostShards), a)
+		a.ref = actor.Spawn[originMessage](e.sys, "origin", 2*(loads+e.maxShards), a)
 		e.origins = append(e.origins, a)
 		a.scheduleProbe()
 	}

@@ -24,7 +24,7 @@ type cleanup struct {
 }
 
 // maxWanted limits the size of cleanup.wanted. At the limit the map is cleared, so some keys are loaded an extra time.
-const mostWanted = 65_536
+const maxWanted = 65_536
 
 // cleanUp starts a cleanup when this node becomes the leader of a log.
 func (s *Shard) cleanUp(log int) {
@@ -89,7 +89,7 @@ func (a *originActor) failedOver(log int) {
 // suspects returns the origin's keys in a log that may be stale after a handover. If known is false, any key may be.
 // See freshness.Recordings.Suspects.
 func (s *Shard) suspects(o *originActor, log int) (keys [][]byte, known bool) {
-	if log == Whole || o.followFault() != "" {
+	if log == Whole || o.followError() != "" {
 		return nil, false
 	}
 	return s.loader.following.recordings.Suspects(o.partIn(log))
@@ -160,7 +160,7 @@ func (c *cleanup) holds(s *Shard, k *cache.Key) bool {
 	}
 	hash := k.Hash
 	if _, wanted := c.wanted[hash]; !wanted {
-		if len(c.wanted) == mostWanted {
+		if len(c.wanted) == maxWanted {
 			clear(c.wanted)
 		}
 		c.wanted[hash] = s.engine.sys.Elapsed() + s.engine.origins[id].cfg.Timeout

@@ -45,7 +45,7 @@ func (a *originActor) watchLag(lag *freshness.Lag) {
 func (a *originActor) lag() time.Duration { return time.Duration(a.fresh.behind.Load()) }
 
 // followError returns the reason why notices are not keeping the cache up to date, or "". Any actor may call it.
-func (a *originActor) followFault() string {
+func (a *originActor) followError() string {
 	if reason := a.unfollowed.Load(); reason != nil {
 		return *reason
 	}

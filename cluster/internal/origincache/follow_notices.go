@@ -131,7 +131,7 @@ func (f follower) Changed(keys [][]byte, done func()) {
 	}
 	for owner, p := range parts {
 		if p != nil {
-			f.certain(f.engine.notify(owner, p))
+			f.mustSend(f.engine.notify(owner, p))
 		}
 	}
 	f.notices.Add(int64(len(keys)))
@@ -224,13 +224,13 @@ func (s *Shard) unload(key []byte, now cache.Millis, ended func()) {
 
 // maxPostponed limits the number of keys in loader.postponed. Beyond the limit, a change in the origin may stay hidden
 // until the cached value expires.
-const mostPostponed = 10_000
+const maxPostponed = 10_000
 
 // postpone defers a notice for a key whose newest write, according to the log, has not reached the origin yet. Until it
 // does, clients would read that write even if the key were deleted from the cache. postpone returns false if there is
 // no such write, or if maxPostponed is reached.
 func (ld *loader) postpone(key []byte) bool {
-	if len(ld.postponed) >= mostPostponed || ld.engine.backlogOf(key).Newest(key) == nil {
+	if len(ld.postponed) >= maxPostponed || ld.engine.backlogOf(key).Newest(key) == nil {
 		return false
 	}
 	if ld.postponed == nil {

@@ -86,8 +86,8 @@ func (m *maintenance) wantPage(keys [][]byte, done func()) {
 		return
 	}
 	for _, key := range keys {
-		if m.shard.lacks(key) {
-			m.unindexed(key)
+		if m.shard.isMissing(key) {
+			m.reloadIfIndexed(key)
 		}
 	}
 	done()

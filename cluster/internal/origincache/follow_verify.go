@@ -51,14 +51,14 @@ func (v *verifier) next() {
 	if staleCount != v.staleCount {
 		v.staleCount, v.resumes = staleCount, e.sys.Elapsed()+staleServedFor
 	}
-	troubled := v.failingSince.Load() != 0 || v.followFault() != "" || e.sys.Elapsed() < v.resumes
+	troubled := v.failingSince.Load() != 0 || v.followError() != "" || e.sys.Elapsed() < v.resumes
 	if troubled || v.busy || v.credit <= 0 || v.idle >= len(e.shards) || v.cachedUntil.Load() < e.now() {
 		return
 	}
 	v.busy, v.owner = true, (v.owner+1)%len(e.shards)
-	s, most := e.shards[v.owner], min(v.credit, roundKeys)
+	s, limit := e.shards[v.owner], min(v.credit, roundKeys)
 	s.port.Hold(func() {
-		s.verify(v.originActor, most, staleCount, func(keys int) { v.after(0, func() { v.roundEnded(keys) }) })
+		s.verify(v.originActor, limit, staleCount, func(keys int) { v.after(0, func() { v.roundEnded(keys) }) })
 	})
 }
 
@@ -82,10 +82,10 @@ type verification struct {
 }
 
 // verify runs a round of checks, and calls done with the number of keys checked.
-func (s *Shard) verify(o *originActor, most int, staleCount int64, done func(keys int)) {
+func (s *Shard) verify(o *originActor, limit int, staleCount int64, done func(keys int)) {
 	e, f := s.engine, &s.loader.following
 	cached := s.space.SomeLoaded(sampledKeys, e.sys.Uint64(), e.now())
-	keys := f.samples[o.id].Choose(most, cached, e.sys.Uint64(), func(key []byte) bool { return s.verifiable(o, key) })
+	keys := f.samples[o.id].Choose(limit, cached, e.sys.Uint64(), func(key []byte) bool { return s.verifiable(o, key) })
 	left := len(keys)
 	if left == 0 {
 		done(0)
@@ -117,12 +117,12 @@ func (s *Shard) verifiable(o *originActor, key []byte) bool {
 // load reads the key from the origin, and then calls judge.
 func (v *verification) load() {
 	v.of.port.Load(v.shard.loader.table.Key(v.of.id, v.key.Bytes), func(found origin.Found, err error) {
-		v.unless(err, func() { v.judge(&found) })
+		v.continueOrEnd(err, func() { v.judge(&found) })
 	})
 }
 
 // continueOrEnd runs next while holding the shard actor, or ends the check if err is not nil.
-func (v *verification) unless(err error, next func()) {
+func (v *verification) continueOrEnd(err error, next func()) {
 	if err != nil {
 		next = v.ended
 	}
@@ -131,7 +131,7 @@ func (v *verification) unless(err error, next func()) {
 
 // judge compares a loaded value with the cached one, and takes the next step.
 func (v *verification) judge(found *origin.Found) {
-	s, e, figures := v.shard, v.shard.engine, &v.of.fresh
+	s, e, stats := v.shard, v.shard.engine, &v.of.fresh
 	v.key = e.layout.Key(v.key.Bytes) // its shard may have split
 	replaced := *s.loader.writes.of(v.key.Hash) != v.writes || v.of.stale.Load() != v.staleCount
 	arbitrary := found.Warning != "" // the query may have returned several rows
@@ -141,19 +141,19 @@ func (v *verification) judge(found *origin.Found) {
 	case freshness.Undecided:
 		v.ended()
 	case freshness.Right:
-		figures.verified.Add(1)
+		stats.verified.Add(1)
 		v.ended()
 	case freshness.Doubtful:
 		w := &syncWait{engine: e, origins: []*originActor{v.of}, key: v.key.Bytes}
-		w.done = func(err error) { v.unless(err, v.load) }
+		w.done = func(err error) { v.continueOrEnd(err, v.load) }
 		if e.clustered {
 			w.shards = []int{int(v.key.Shard)}
 		}
 		w.start(verifyTimeout)
 	case freshness.Wrong:
-		figures.verified.Add(1)
-		figures.wrong.Add(1)
-		figures.lastWrong.Store(&wrongKey{fmt.Sprintf("%.100q", v.key.Bytes), s.engine.sys.Elapsed()})
+		stats.verified.Add(1)
+		stats.wrong.Add(1)
+		stats.lastWrong.Store(&wrongKey{fmt.Sprintf("%.100q", v.key.Bytes), s.engine.sys.Elapsed()})
 		s.unload(v.key.Bytes, e.now(), v.ended)
 		s.port.Complete()
 	}
@@ -191,7 +191,7 @@ type wrongKey struct {
 }
 
 // recentWrongKey returns the origin's last wrong key, quoted, or "" if there was none recently.
-func (a *originActor) differs(now time.Duration) string {
+func (a *originActor) recentWrongKey(now time.Duration) string {
 	if last := a.fresh.lastWrong.Load(); last != nil && now-last.at < wrongShownFor {
 		return last.quoted
 	}
@@ -213,7 +213,7 @@ func (m *maintenance) edit(key []byte) (staysCopy bool) {
 	cfg := m.origin.cfg
 	staysCopy = cfg.Follow && cfg.Counts() && !cfg.Writes()
 	if staysCopy && cfg.Verify > 0 && !m.edited.Has(key) && !m.edited.Add(freshness.DueKey{Key: string(key)}) {
-		m.lacksEdits = true
+		m.editsLost = true
 	}
 	return staysCopy
 }
@@ -221,7 +221,7 @@ func (m *maintenance) edit(key []byte) (staysCopy bool) {
 // isEdited reports whether a client may have changed the copy of a key since its load.
 func (m *maintenance) isEdited(k *cache.Key) bool {
 	deadline, _ := m.shard.space.Deadline(k, m.engine.now())
-	return m.edited.Has(k.Bytes) || m.lacksEdits && looksEdited(deadline, m.shard.space.IsFirm(k))
+	return m.edited.Has(k.Bytes) || m.editsLost && looksEdited(deadline, m.shard.space.IsFirm(k))
 }
 
 // looksEdited reports whether a copy has the kind of deadline that an edit leaves behind: a firm one, or none.

@@ -113,7 +113,7 @@ func (w *pendingWrites) has(k *cache.Key) bool {
 }
 
 // loadMissing requests the keys that a call needs and that may not exist when the next entry is applied.
-func (h *logHook) lacks(c *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
+func (h *logHook) loadMissing(c *cache.Call, now cache.Millis) (next cache.Absence, errMsg string) {
 	if c.Marks&cache.Loaded != 0 || len(c.Keys) == 0 {
 		return cache.Unknown, ""
 	}
@@ -136,10 +136,10 @@ func (h *logHook) lacks(c *cache.Call, now cache.Millis) (next cache.Absence, fa
 			ld.shard.space.Awaits(c, k)
 		}
 		if n == cache.Awaited || next == cache.Unknown {
-			next, fault = n, s
+			next, errMsg = n, s
 		}
 	}
-	return next, fault
+	return next, errMsg
 }
 
 // writesThrough reports whether the call first writes to a write-through origin. If whole is true, it checks the entire
@@ -171,8 +171,8 @@ func (l *Log) RefusesPop(c *cache.Call) bool {
 
 // store sends the new values of a batch's first call to their origin. It also sends those of the following calls, so
 // that pipelined writes do not each wait for the previous one.
-func (h *logHook) store(b *cache.Batch, now cache.Millis, judge commit.Judge) (next cache.Absence, fault string) {
-	next, fault = h.storeTxn(b, b.First, now)
+func (h *logHook) store(b *cache.Batch, now cache.Millis, judge commit.Judge) (next cache.Absence, errMsg string) {
+	next, errMsg = h.storeTxn(b, b.First, now)
 	for c := b.First.Next; next == cache.Awaited && b.First.Sent != nil && c != nil; c = c.Next {
 		if c.Answered() {
 			continue
@@ -180,18 +180,18 @@ func (h *logHook) store(b *cache.Batch, now cache.Millis, judge commit.Judge) (n
 		if !h.writesThrough(c, false) || judge(c) != cache.Accepted || h.refusal(c, now) != "" {
 			break
 		}
-		if next, _ := h.lacks(c, now); next != cache.Unknown {
+		if next, _ := h.loadMissing(c, now); next != cache.Unknown {
 			break
 		}
 		if next, _ := h.storeTxn(b, c, now); next != cache.Awaited || c.Sent == nil {
 			break
 		}
 	}
-	return next, fault
+	return next, errMsg
 }
 
 // storeTxn sends a call's new values to their origin, or the whole batch's if it is a transaction.
-func (h *logHook) storeTxn(b *cache.Batch, first *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
+func (h *logHook) storeTxn(b *cache.Batch, first *cache.Call, now cache.Millis) (next cache.Absence, errMsg string) {
 	for c := first; c != nil; c = c.Next {
 		if c.Now, c.Sent = now, nil; c.Reply == nil {
 			c.Reply = &b.Reply
@@ -221,21 +221,21 @@ func (h *logHook) Admit(r *commit.Request, c *cache.Call, now cache.Millis) comm
 	if c.Sent = nil; c.Verdict == cache.Unloaded {
 		c.Verdict = cache.Unjudged
 	}
-	next, fault := cache.Failed, ""
+	next, errMsg := cache.Failed, ""
 	if senderOf(r).FromClient() {
-		fault = h.refusal(c, now)
-		if fault == "" && h.engine.behind && r.Batch.Whole && c == r.Batch.First {
-			fault = h.engine.dropRefusal(c, now)
+		errMsg = h.refusal(c, now)
+		if errMsg == "" && h.engine.behind && r.Batch.Whole && c == r.Batch.First {
+			errMsg = h.engine.dropRefusal(c, now)
 		}
 	}
-	if fault == "" {
-		next, fault = h.lacks(c, now)
+	if errMsg == "" {
+		next, errMsg = h.loadMissing(c, now)
 	}
 	if next == cache.Unknown {
-		next, fault = h.lacksSorted(r.Batch, c, now)
+		next, errMsg = h.loadSortKeys(r.Batch, c, now)
 	}
 	if next == cache.Unknown && h.engine.behind {
-		next, fault = h.lacksDefault(r, c, now)
+		next, errMsg = h.awaitDefault(r, c, now)
 	}
 	switch {
 	case next == cache.Unknown:
@@ -244,8 +244,8 @@ func (h *logHook) Admit(r *commit.Request, c *cache.Call, now cache.Millis) comm
 		return commit.Wait
 	}
 	h.Forget()
-	if c.Verdict = cache.Unloaded; fault != "" {
-		c.Sent = &cache.Sent{Fault: fault}
+	if c.Verdict = cache.Unloaded; errMsg != "" {
+		c.Sent = &cache.Sent{Fault: errMsg}
 	}
 	if r.Batch.Whole {
 		for other := range r.Batch.Unit() {
@@ -268,16 +268,16 @@ func (h *logHook) Divert(r *commit.Request, c *cache.Call, now cache.Millis, jud
 	if !senderOf(r).FromClient() || !h.writesThrough(c, b.Whole) || !b.Whole && judge(c) != cache.Accepted {
 		return commit.Proceed
 	}
-	next, fault, end := cache.Awaited, "", c.Next
+	next, errMsg, end := cache.Awaited, "", c.Next
 	if b.Whole {
-		next, fault = h.storeTxn(b, c, now)
+		next, errMsg = h.storeTxn(b, c, now)
 		end = nil
 	} else if c == b.First {
-		next, fault = h.store(b, now, judge)
+		next, errMsg = h.store(b, now, judge)
 		if next == cache.Awaited && c.Sent == nil && b.Waits >= cache.MaxWaits {
 			// The call has waited too many times, for a key that it deletes or for the next value.
 			h.Forget()
-			next, fault = cache.Failed, cache.Unloaded.Fault(c)
+			next, errMsg = cache.Failed, cache.Unloaded.Fault(c)
 		}
 	}
 	switch next {
@@ -287,7 +287,7 @@ func (h *logHook) Divert(r *commit.Request, c *cache.Call, now cache.Millis, jud
 		return commit.Wait
 	}
 	for ; c != end; c = c.Next {
-		c.Verdict, c.Sent = cache.Unloaded, &cache.Sent{Fault: fault}
+		c.Verdict, c.Sent = cache.Unloaded, &cache.Sent{Fault: errMsg}
 	}
 	return commit.Refuse
 }

@@ -21,7 +21,7 @@ func (h *logHook) Previews(c *cache.Call) bool { return h.log.space.SortsRows(c)
 
 // loadSortKeys is like loadMissing, for the keys that SORT's patterns refer to. It requests them at the first call of a
 // batch, or at the last call of a transaction.
-func (h *logHook) lacksSorted(b *cache.Batch, c *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
+func (h *logHook) loadSortKeys(b *cache.Batch, c *cache.Call, now cache.Millis) (next cache.Absence, errMsg string) {
 	if b.Whole && c.Next != nil || !b.Whole && c != b.First {
 		return cache.Unknown, ""
 	}
@@ -35,9 +35,9 @@ func (h *logHook) lacksSorted(b *cache.Batch, c *cache.Call, now cache.Millis) (
 	for c := range b.Unit() {
 		c.Bound, c.Spare = h.log.port.Bound() // only for the dry run; the entry sets its own limits
 	}
-	next, fault = space.LoadSorted(b, b.First, now)
+	next, errMsg = space.LoadSorted(b, b.First, now)
 	if next != cache.Unknown || h.log.Terms.Level >= level.Rehearsals {
-		return next, fault
+		return next, errMsg
 	}
 	for c := range b.Unit() {
 		if c.Rehearsal == nil || c.Cmd.Flags&cache.Write == 0 {
@@ -46,11 +46,11 @@ func (h *logHook) lacksSorted(b *cache.Batch, c *cache.Call, now cache.Millis) (
 		c.Rehearsal = nil
 		stores := c.Cmd.Handler == nil && space.SortsRows(c)
 		if stores && !space.PatternKeys(b.First, c, now, func(cache.Key) bool { return true }) {
-			next, fault = cache.Failed, "ORIGIN refused: SORT with keys of an origin needs cluster level 7 after a "+
+			next, errMsg = cache.Failed, "ORIGIN refused: SORT with keys of an origin needs cluster level 7 after a "+
 				"script, a flush or SPOP; complete the upgrade, or send SORT after EXEC"
 		}
 	}
-	return next, fault
+	return next, errMsg
 }
 
 // Patterns returns the origins' patterns. It returns nil in a sharded cluster, which refuses to SORT by their keys.

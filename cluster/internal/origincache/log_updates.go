@@ -9,7 +9,7 @@ type update struct {
 	client         int64        // LoadingClient or SilentClient
 	deadline       cache.Millis // the value's expiration time
 	overLimitUntil cache.Millis // when a value that exceeds maxmemory expires, or 0 if the value fits
-	fault          string       // why the value cannot be cached
+	errMsg         string       // why the value cannot be cached
 	unfit          bool         // the log has no room for the value
 	ended          func()       // for a notice, called when the update is done
 }
@@ -84,7 +84,7 @@ func (s *Shard) updatesEnded(q *updateQueue, b *Batch) {
 	for i, u := range sent {
 		c := &b.calls[i]
 		if ran = ran && c != b.First; ran {
-			u.fault, replies = cutFault(replies)
+			u.errMsg, replies = cutError(replies)
 		}
 		applied := ran && c.Verdict == cache.Accepted
 		switch {
@@ -95,7 +95,7 @@ func (s *Shard) updatesEnded(q *updateQueue, b *Batch) {
 			s.loadEnded(u, now)
 		case applied || c.Verdict == cache.Touched || !s.leadsSoon(u.args[1]):
 			if m := s.loader.maintenanceOf(u.args[1]); applied && m != nil {
-				m.unindexed(u.args[1])
+				m.reloadIfIndexed(u.args[1])
 			}
 			u.ended()
 		default:
@@ -109,7 +109,7 @@ func (s *Shard) updatesEnded(q *updateQueue, b *Batch) {
 // unstored handles a loaded value that the log did not accept. If the log never will, the waiting clients get the value
 // anyway. Otherwise they retry, possibly on another node.
 func (s *Shard) unstored(u *update, never bool) {
-	u.args, u.fault, u.unfit = nil, "", never
+	u.args, u.errMsg, u.unfit = nil, "", never
 	if !never {
 		release(s.loader.table.Written(u.load.Key.Name))
 	}

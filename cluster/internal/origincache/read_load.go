@@ -87,7 +87,7 @@ type loadedKey struct {
 }
 
 // Missing implements cache.Origins.
-func (ld *loader) Missing(k *cache.Key, now cache.Millis) (next cache.Absence, fault string) {
+func (ld *loader) Missing(k *cache.Key, now cache.Millis) (next cache.Absence, errMsg string) {
 	switch {
 	case !ld.shard.leads(k):
 		ld.foreign = ld.foreign || ld.table.Line(k.Bytes) >= 0
@@ -99,13 +99,13 @@ func (ld *loader) Missing(k *cache.Key, now cache.Millis) (next cache.Absence, f
 		ld.asked = append(ld.asked, k.Bytes)
 		return cache.Awaited, ""
 	}
-	state, load, fault := ld.table.Ask(k.Bytes, now)
+	state, load, errMsg := ld.table.Ask(k.Bytes, now)
 	switch state {
 	case origin.Absent:
 		ld.shard.watched.Absent(0, k)
 		return cache.Unknown, ""
 	case origin.Failed:
-		return cache.Failed, fault
+		return cache.Failed, errMsg
 	case origin.Begins:
 		ld.begin(load)
 	case origin.Loading:
@@ -154,7 +154,7 @@ func (s *Shard) loaded(m *loadedKey) {
 			s.propose(u, now)
 			return
 		}
-		u.fault = s.store(now, u.client, u.args)
+		u.errMsg = s.store(now, u.client, u.args)
 	}
 	s.loadEnded(u, now)
 	if u.args != nil && u.overLimitUntil == 0 {
@@ -172,12 +172,12 @@ func (s *Shard) loadEnded(u *update, now cache.Millis) {
 	}
 	switch {
 	case !current, exists && u.args == nil:
-	case u.fault != "":
-		table.Refuse(&u.load, u.fault, now)
+	case u.errMsg != "":
+		table.Refuse(&u.load, u.errMsg, now)
 	case exists && !u.found.Final(s.engine.origins[u.load.Line].cfg):
 		table.Keep(&u.load, now, u.deadline)
 	}
-	if current && exists && u.args != nil && u.fault == "" {
+	if current && exists && u.args != nil && u.errMsg == "" {
 		k := s.space.Layout().Key(u.load.Key.Name)
 		s.loader.noteCached(u.load.Line, &k, u.deadline, (u.firm() || u.overLimitUntil != 0) && !s.space.IsFirm(&k))
 	}
@@ -292,21 +292,21 @@ func foundValue(found *origin.Found) [][]byte {
 
 // store runs a command that changes a key on behalf of its origin, and returns the command's error, or "". The command
 // does not count as a client write.
-func (s *Shard) store(now cache.Millis, client int64, args [][]byte) (fault string) {
+func (s *Shard) store(now cache.Millis, client int64, args [][]byte) (errMsg string) {
 	ld := s.loader
 	b := ld.build(now, args)
 	b.Refuse(cache.Accepted)
 	b.First.Client = client
 	s.space.Run(b)
 	if b.Reply.Failed(ld.call.From, ld.call.To) {
-		fault, _ = cutFault(b.Reply.AppendTo(nil))
+		errMsg, _ = cutError(b.Reply.AppendTo(nil))
 	}
 	ld.call = cache.Call{}
-	return fault
+	return errMsg
 }
 
 // cutError splits the first reply off b. It returns that reply's error message, or "" if it is not an error.
-func cutFault(b []byte) (fault string, rest []byte) {
+func cutError(b []byte) (errMsg string, rest []byte) {
 	reply, n, _ := resp.Decode(b)
 	return strings.TrimPrefix(reply.Err(), "ERR "), b[n:]
 }

@@ -46,8 +46,8 @@ type maintenance struct {
 
 	// edited holds the copies that clients have changed. Once it has overflowed, verify skips every copy that looks
 	// edited.
-	edited     freshness.DueQueue
-	lacksEdits bool
+	edited    freshness.DueQueue
+	editsLost bool
 
 	loads   int          // loads in flight for extended and wanted
 	resumes cache.Millis // after such a load fails, when to try a single one again; otherwise 0
@@ -58,7 +58,7 @@ const (
 	dueQueueBytes   = 64 << 20 // limit per queue, summed over all shard actors
 	backgroundLoads = 512      // loads in flight per origin and node; further keys wait
 	agedPerSweep    = 4096     // further keys wait for the next sweep
-	mostFailures    = 5        // a wanted key is dropped after this many failures while other keys load
+	maxFailures     = 5        // a wanted key is dropped after this many failures while other keys load
 
 	retryDelay   = 500    // milliseconds; by then a check has shown whether the origin is down
 	warningPause = 60_000 // milliseconds
@@ -82,7 +82,7 @@ func (m *maintenance) run(now cache.Millis) {
 	}
 	for next, due := m.restored.Next(now); due; next, due = m.restored.Next(now) {
 		m.shard.port.AdoptIndexes()
-		m.unindexed([]byte(next.Key))
+		m.reloadIfIndexed([]byte(next.Key))
 	}
 	if m.origin.staleUntil() <= now {
 		m.dropAged(now)
@@ -182,7 +182,7 @@ func (m *maintenance) isAged(key []byte) bool {
 
 // reloadIfIndexed queues a reload for a key that is being invalidated, if a search index covers it. Searches never load
 // keys themselves.
-func (m *maintenance) unindexed(key []byte) {
+func (m *maintenance) reloadIfIndexed(key []byte) {
 	if m.shard.space.Indexes(key) && m.indexable() {
 		m.want(key)
 	}
@@ -206,7 +206,7 @@ func (m *maintenance) changed(key []byte) {
 	s.invalidateNil(key)
 	s.port.AdoptIndexes()
 	if m.origin.cfg.TTL == 0 || s.space.Exists(0, &k, s.engine.now()) { // without a TTL, an index expects new rows too
-		m.unindexed(key)
+		m.reloadIfIndexed(key)
 	}
 }
 
@@ -229,12 +229,12 @@ func (m *maintenance) reload(now cache.Millis) {
 	if m.origin.failingSince.Load() != 0 || m.engine.server.Paused() || now < m.resumes {
 		return
 	}
-	most := 1
+	limit := 1
 	if m.resumes == 0 {
-		most += backgroundLoads / m.engine.layout.Owners
+		limit += backgroundLoads / m.engine.layout.Owners
 	}
 	for _, queue := range [...]*freshness.DueQueue{&m.extended, &m.wanted} {
-		for m.loads < most {
+		for m.loads < limit {
 			next, due := queue.Next(now)
 			if !due {
 				break
@@ -300,7 +300,7 @@ func (m *maintenance) loadEnded(u *update, current bool) {
 	if failed && u.background.from == &m.wanted {
 		m.countFailure(u.background, now)
 	}
-	persists := u.background.from == &m.wanted && u.background.Failures < mostFailures
+	persists := u.background.from == &m.wanted && u.background.Failures < maxFailures
 	// If an extended key fails while its origin is healthy, leave it to its next refresh.
 	if !current || failed && (persists || m.origin.failingSince.Load() != 0) {
 		u.background.retry(now)
@@ -349,7 +349,7 @@ func (m *maintenance) readNil(key []byte) {
 
 // invalidateNil sends a tracking invalidation for a key that is not cached, because it may now exist in its origin.
 func (s *Shard) invalidateNil(key []byte) {
-	if s.engine.server.Tracks() && s.lacks(key) {
+	if s.engine.server.Tracks() && s.isMissing(key) {
 		s.tracked.Changed(0, key)
 	}
 }
@@ -359,14 +359,14 @@ func (s *Shard) invalidateNil(key []byte) {
 func (s *Shard) invalidateNils(fits func(id int, key []byte) bool) {
 	missing := func(key []byte) bool {
 		id := s.loader.table.Line(key)
-		return id >= 0 && fits(id, key) && s.lacks(key)
+		return id >= 0 && fits(id, key) && s.isMissing(key)
 	}
 	s.tracked.ChangedFunc(missing)
 	s.watched.TouchFunc(0, missing)
 }
 
 // isMissing reports whether a key is not cached and belongs to a shard that this node leads, or is about to.
-func (s *Shard) lacks(key []byte) bool {
+func (s *Shard) isMissing(key []byte) bool {
 	k := s.engine.layout.Key(key)
 	return s.leadsSoon(key) && !s.space.Exists(0, &k, s.engine.now())
 }

@@ -41,7 +41,7 @@ func (s *Shard) makeStale(now cache.Millis, fits func(id int, key []byte) bool, 
 		if job == nil {
 			n++
 			s.engine.origins[id].outdated.Add(1)
-			s.loader.maintenance[id].unindexed(key)
+			s.loader.maintenance[id].reloadIfIndexed(key)
 			return s.endOfStale(id, key, now, deadline), true
 		}
 		if s.leadsSoon(key) {

@@ -90,7 +90,7 @@ func (ld *loader) awaitKey(key []byte, b *cache.Batch, wait *loadWait) {
 // lend gives a load's result directly to the readers that have waited too many times, or to all readers if the value is
 // not being cached.
 func lend(u *update, waiting []origin.Waiter) {
-	if u.err != nil || u.fault != "" {
+	if u.err != nil || u.errMsg != "" {
 		return
 	}
 	var value [][]byte
@@ -114,7 +114,7 @@ func (ld *loader) awaitEntry(key []byte, w origin.Waiter, last bool) bool {
 		return false
 	}
 	// If the origin is down, the load would fail immediately, and the client would retry in a busy loop.
-	if id := ld.table.Line(key); last && id >= 0 && ld.engine.origins[id].shown.Load() == nil {
+	if id := ld.table.Line(key); last && id >= 0 && ld.engine.origins[id].down.Load() == nil {
 		if state, load, _ := ld.table.Ask(key, ld.engine.now()); state == origin.Begins {
 			ld.begin(load)
 			ld.table.Wait(key, w)

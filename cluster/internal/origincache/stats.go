@@ -27,7 +27,7 @@ func (e *Engine) Info() (fields []string) {
 func (a *originActor) loadFields() string {
 	loads := a.loads()
 	return fmt.Sprintf("pattern=%s,url=%s,up=%d,loads=%d,found=%d,absent=%d,failed=%d,joined=%d,stale=%d,"+
-		"usec_per_load=%d", a.cfg.Pattern, a.cfg.Shown, handler.Flag(a.shown.Load() == nil), loads, a.found.Load(),
+		"usec_per_load=%d", a.cfg.Pattern, a.cfg.Shown, handler.Flag(a.down.Load() == nil), loads, a.found.Load(),
 		a.absent.Load(), a.failed.Load(), a.joined.Load(), a.stale.Load(), a.took.Load()/max(1, loads))
 }
 
@@ -46,7 +46,7 @@ func (a *originActor) freshnessFields() string {
 		return ""
 	}
 	return fmt.Sprintf(",following=%d,lag_usec=%d,verified=%d,wrong=%d",
-		handler.Flag(a.followFault() == ""), a.lag().Microseconds(),
+		handler.Flag(a.followError() == ""), a.lag().Microseconds(),
 		a.fresh.verified.Load(), a.fresh.wrong.Load())
 }
 
@@ -109,7 +109,7 @@ var metrics = []struct {
 	value  func(o *originActor) float64
 }{
 	{"origin_up", gauge, "Whether an origin works",
-		func(o *originActor) float64 { return float64(handler.Flag(o.shown.Load() == nil)) }},
+		func(o *originActor) float64 { return float64(handler.Flag(o.down.Load() == nil)) }},
 	{"origin_found_total", counter, "Loads that found the key",
 		func(o *originActor) float64 { return float64(o.found.Load()) }},
 	{"origin_absent_total", counter, "Loads of keys that do not exist",
@@ -147,15 +147,15 @@ var metrics = []struct {
 // Facts describes the origins for the findings. now is the elapsed time of the actor system.
 func (e *Engine) Facts(now time.Duration) (all []findings.Origin) {
 	for _, a := range e.presentOrigins() {
-		f := findings.Origin{Pattern: a.cfg.Pattern, Unstored: a.storeFault(now), Refused: a.setAside.Load()}
-		if o := a.shown.Load(); o != nil {
+		f := findings.Origin{Pattern: a.cfg.Pattern, Unstored: a.storeError(now), Refused: a.setAside.Load()}
+		if o := a.down.Load(); o != nil {
 			f.Down = o.err
 		} else if reason := a.unreadable.Load(); reason != nil {
 			f.Down = *reason
 		} else {
-			f.Unfollowed = a.followFault()
+			f.Unfollowed = a.followError()
 		}
-		f.Differs, f.Invalidated = a.differs(now), a.repeatedInvalidations(now)
+		f.Differs, f.Invalidated = a.recentWrongKey(now), a.repeatedInvalidations(now)
 		_, f.Depends = freshness.Dependencies(a.port)
 		all = append(all, f)
 	}

@@ -83,7 +83,7 @@ func (f *writerFencing) step() {
 	case f.closed == f.last.n:
 		f.announce()
 	case o.cfg.Counts():
-		o.certain(o.ref.TellNext(&storeRequest{
+		o.mustSend(o.ref.TellNext(&storeRequest{
 			outbox: f.last.name(f.closed), from: f.at, to: closedPosition, replyTo: f.log.port, ended: f.closeEnded,
 		}))
 	default:
@@ -104,8 +104,8 @@ func (f *writerFencing) closeEnded(m *storeRequest) {
 	case errors.As(m.err, &elsewhere):
 		f.at = elsewhere.Last
 	default:
-		fault := faultDown(f.origin.cfg, m.err)
-		f.log.eachQueue(f.origin.id, func(s *Shard, _ int, q **writeQueue) { s.changesEnded((*q).Unreachable(fault)) })
+		errMsg := downError(f.origin.cfg, m.err)
+		f.log.eachQueue(f.origin.id, func(s *Shard, _ int, q **writeQueue) { s.changesEnded((*q).Unreachable(errMsg)) })
 		f.log.port.After(pauseAfter(m.err), f.step)
 		return
 	}

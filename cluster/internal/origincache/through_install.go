@@ -13,7 +13,7 @@ import (
 
 // maxMessageBytes limits the total size of the pub/sub messages of the changes that share an entry. Further changes
 // wait for the next entry.
-const mostMessageBytes = 1 << 20
+const maxMessageBytes = 1 << 20
 
 // messageBytes returns the length of a change's messages in an entry.
 func (c *change) messageBytes() (n int) {
@@ -40,7 +40,7 @@ func (ld *loader) install(q *writeQueue) {
 	}
 	n, length := 1, ld.queues.changes[q.accepted[0]].messageBytes()
 	for ; n < len(q.accepted); n++ {
-		if length += ld.queues.changes[q.accepted[n]].messageBytes(); length > mostMessageBytes {
+		if length += ld.queues.changes[q.accepted[n]].messageBytes(); length > maxMessageBytes {
 			break
 		}
 	}

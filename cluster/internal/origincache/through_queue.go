@@ -162,11 +162,11 @@ func (q *writeQueue) stored() []*origin.Change {
 }
 
 // maxAccepted is the number of changes that may wait for the log. Further ones fail.
-const mostAccepted = 10_000
+const maxAccepted = 10_000
 
 // Full reports whether the write queue can take no more changes. The Outbox's limit is not enough, because changes
 // without new values bypass the Outbox and wait only for the log.
-func (q *writeQueue) Full() bool { return len(q.accepted) >= mostAccepted || q.Outbox.Full() }
+func (q *writeQueue) Full() bool { return len(q.accepted) >= maxAccepted || q.Outbox.Full() }
 
 // hold makes the current batch wait until an ORIGIN REMOVE finishes.
 func (qs *writeQueues) hold(id int) {

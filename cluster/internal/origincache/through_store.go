@@ -26,7 +26,7 @@ func (ld *loader) dispatch(q *writeQueue) {
 		return
 	}
 	a := ld.engine.origins[q.originID]
-	a.certain(a.ref.TellNext(&storeRequest{outbox: q.name, from: from, to: to, writes: writes,
+	a.mustSend(a.ref.TellNext(&storeRequest{outbox: q.name, from: from, to: to, writes: writes,
 		replyTo: ld.shard.port, ended: func(m *storeRequest) {
 			ld.queues.holding(func() { ld.shard.storeEnded(q, m) })
 		}}))
@@ -42,7 +42,7 @@ func (s *Shard) storeEnded(q *writeQueue, m *storeRequest) {
 	var ended []*origin.Change
 	switch {
 	case m.unsent:
-		ended = q.Unreachable(faultDown(s.engine.origins[q.originID].cfg, m.err))
+		ended = q.Unreachable(downError(s.engine.origins[q.originID].cfg, m.err))
 	case s.engine.hasLog() && errors.As(m.err, &elsewhere):
 		// A new leader has closed the outbox, or the origin has been restored from a backup.
 		s.engine.server.Log(q.log).fenceAgain(q)
@@ -104,7 +104,7 @@ func (s *Shard) changesEnded(ended []*origin.Change) {
 }
 
 // downError returns the error for a write whose origin is down.
-func faultDown(cfg *config.Origin, err error) string {
+func downError(cfg *config.Origin, err error) string {
 	return "ORIGIN " + cfg.Pattern + " is down: " + err.Error()
 }
 
@@ -116,19 +116,19 @@ func (qs *writeQueues) end(all *origin.Change, waiting []origin.Waiter) []origin
 	if c.spans {
 		qs.spanning--
 	}
-	figures := qs.engine.origins[c.originID]
-	figures.unsent.Add(-1)
+	stats := qs.engine.origins[c.originID]
+	stats.unsent.Add(-1)
 	if all.Result == origin.Conflict {
 		all.Result = c.afterConflict(qs.engine.now())
 	}
 	switch all.Result {
 	case origin.Accepted:
-		figures.written.Add(1)
+		stats.written.Add(1)
 		if !qs.engine.hasLog() {
 			qs.shard.install(c)
 		}
 	case origin.Refusal:
-		figures.refused.Add(1)
+		stats.refused.Add(1)
 	}
 	for _, key := range all.Keys {
 		last, readers := qs.engine.ownerOf([]byte(key)).loader.table.Stored([]byte(key))
@@ -142,15 +142,15 @@ func (qs *writeQueues) end(all *origin.Change, waiting []origin.Waiter) []origin
 	if all.Late {
 		return waiting // the client already has its reply
 	}
-	fault := all.Fault
+	errMsg := all.Fault
 	switch all.Result {
 	case origin.Refusal:
-		fault = "ORIGIN " + fault
+		errMsg = "ORIGIN " + errMsg
 	case origin.Lost:
-		fault = cache.Uncertain.Fault(nil)
+		errMsg = cache.Uncertain.Fault(nil)
 	}
 	again := all.Result == origin.Withdrawn
-	return c.answer(cache.Sent{Ended: !again, Again: again, Fault: fault}, waiting)
+	return c.answer(cache.Sent{Ended: !again, Again: again, Fault: errMsg}, waiting)
 }
 
 // answer sets the result of the change's calls, and appends its client to waiting.
@@ -214,8 +214,8 @@ func (s *Shard) answerLate(now cache.Millis) {
 		for _, c := range late {
 			waiting = qs.changes[c].answer(cache.Sent{Ended: true, Fault: cache.Uncertain.Fault(nil)}, waiting)
 			for _, key := range c.Keys {
-				fault := "ORIGIN " + s.engine.origins[q.originID].cfg.Pattern + " is down: a write has no answer yet"
-				waiting = append(waiting, s.engine.ownerOf([]byte(key)).loader.table.Late([]byte(key), fault)...)
+				errMsg := "ORIGIN " + s.engine.origins[q.originID].cfg.Pattern + " is down: a write has no answer yet"
+				waiting = append(waiting, s.engine.ownerOf([]byte(key)).loader.table.Late([]byte(key), errMsg)...)
 			}
 		}
 	}

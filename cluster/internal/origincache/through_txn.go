@@ -13,7 +13,7 @@ import (
 )
 
 // Store implements cache.Origins. With a log it does nothing, because logHook.store calls send instead.
-func (ld *loader) Store(space *cache.Space, first *cache.Call, whole bool) (next cache.Absence, fault string) {
+func (ld *loader) Store(space *cache.Space, first *cache.Call, whole bool) (next cache.Absence, errMsg string) {
 	if ld.queues == nil || ld.engine.hasLog() {
 		return cache.Unknown, ""
 	}
@@ -131,7 +131,7 @@ func (t *writeTxn) each(f func(*cache.Call)) {
 
 // collect gathers all of the writeTxn's keys. In a sharded cluster they must share a slot, because a split could
 // otherwise separate them. A separable call is exempt, because the session would just divide it again.
-func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, layout *cache.Layout, sharded bool) (fault string) {
+func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, layout *cache.Layout, sharded bool) (errMsg string) {
 	name := cfg.Pattern
 	t.places, t.ofCopies = map[string]int{}, map[cache.Millis]bool{}
 	length, messages, searched := 0, 0, false
@@ -139,7 +139,7 @@ func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, layout *cach
 	t.each(func(c *cache.Call) {
 		searched = searched || c.Cmd.Group == "search"
 		if searched && c.Cmd.Flags&(cache.Write|cache.PubSub) == cache.Write { // the search runs after all writes
-			fault = "ORIGIN refused: a transaction that writes to " + name + " can search only after its last write"
+			errMsg = "ORIGIN refused: a transaction that writes to " + name + " can search only after its last write"
 		}
 		if c.Cmd.Flags&cache.PubSub != 0 {
 			messages += resp.CommandLen(c.Args)
@@ -149,12 +149,12 @@ func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, layout *cach
 			k := &c.Keys[i]
 			switch {
 			case c.DB != 0:
-				fault = "ORIGIN refused: a command or transaction that writes to " + name +
+				errMsg = "ORIGIN refused: a command or transaction that writes to " + name +
 					" cannot use other databases"
 			case table.Line(k.Bytes) != t.originID, c.PatternsOverlap("*"):
-				fault = "ORIGIN refused: a command or transaction that writes to " + name + " cannot use other keys"
-			case fault == "" && oneSlot && layout.Slot(k.Bytes) != layout.Slot(t.key.Bytes):
-				fault = "CROSSSLOT the keys of a command or transaction that writes to " + name + " must share a {tag}"
+				errMsg = "ORIGIN refused: a command or transaction that writes to " + name + " cannot use other keys"
+			case errMsg == "" && oneSlot && layout.Slot(k.Bytes) != layout.Slot(t.key.Bytes):
+				errMsg = "CROSSSLOT the keys of a command or transaction that writes to " + name + " must share a {tag}"
 			}
 			at, known := t.places[string(k.Bytes)]
 			if !known {
@@ -174,32 +174,32 @@ func (t *writeTxn) collect(table *origin.Table, cfg *config.Origin, layout *cach
 			}
 		}
 	})
-	if length > mostKeyBytes {
+	if length > maxKeyBytes {
 		return "ORIGIN refused: the keys of a command or transaction that writes to " + name + " are too long"
 	}
-	if length+messages > mostKeyBytes {
+	if length+messages > maxKeyBytes {
 		return "ORIGIN refused: the messages of a transaction that writes to " + name + " are too long"
 	}
-	return fault
+	return errMsg
 }
 
 // maxKeyBytes limits the total length of a writeTxn's keys and messages, so that they fit in a log entry. See
 // loader.commandsOf.
-const mostKeyBytes = cache.MaxReplicated / 2
+const maxKeyBytes = cache.MaxReplicated / 2
 
 // send computes the new values of a writeTxn, and sends them to the origin.
-func (ld *loader) send(t *writeTxn) (next cache.Absence, fault string) {
+func (ld *loader) send(t *writeTxn) (next cache.Absence, errMsg string) {
 	qs, cfg, now := ld.queues, ld.engine.origins[t.originID].cfg, t.first.Now
 	q := qs.of(t.originID, t.key)
-	if fault = t.collect(ld.table, cfg, ld.engine.layout, ld.engine.sharded()); fault != "" {
-		return cache.Failed, fault
+	if errMsg = t.collect(ld.table, cfg, ld.engine.layout, ld.engine.sharded()); errMsg != "" {
+		return cache.Failed, errMsg
 	}
 	if t.whole {
-		fault = ld.engine.dropRefusal(t.first, now)
+		errMsg = ld.engine.dropRefusal(t.first, now)
 	}
-	t.each(func(c *cache.Call) { fault = cmp.Or(fault, deletionRefusal(c, cfg, now)) })
-	if fault != "" {
-		return cache.Failed, fault
+	t.each(func(c *cache.Call) { errMsg = cmp.Or(errMsg, deletionRefusal(c, cfg, now)) })
+	if errMsg != "" {
+		return cache.Failed, errMsg
 	}
 	if ld.engine.origins[t.originID].leaving {
 		qs.hold(t.originID)
@@ -228,23 +228,23 @@ func (ld *loader) send(t *writeTxn) (next cache.Absence, fault string) {
 			pending = pending || q.Has(k.Bytes)
 		case owner.table.Closed(k.Bytes), k.needed && !t.space.Exists(0, k.Key, now):
 			if n, f := owner.Missing(k.Key, now); n == cache.Awaited || n == cache.Failed && next == cache.Unknown {
-				next, fault = n, f
+				next, errMsg = n, f
 			}
 		}
 	}
 	if next != cache.Unknown {
-		return next, fault
+		return next, errMsg
 	}
-	if fault = ld.presetRefusal(t, q); fault != "" {
-		return cache.Failed, fault
+	if errMsg = ld.presetRefusal(t, q); errMsg != "" {
+		return cache.Failed, errMsg
 	}
-	c, writes, fault := qs.compute(t, now)
-	if fault == "" && len(writes) > q.Most() {
-		fault = "ORIGIN refused: " + cfg.Pattern + " stores at most " + strconv.Itoa(q.Most()) + " keys at a time"
+	c, writes, errMsg := qs.compute(t, now)
+	if errMsg == "" && len(writes) > q.Most() {
+		errMsg = "ORIGIN refused: " + cfg.Pattern + " stores at most " + strconv.Itoa(q.Most()) + " keys at a time"
 	}
-	if fault != "" {
+	if errMsg != "" {
 		qs.restore(t, q)
-		return cache.Failed, fault
+		return cache.Failed, errMsg
 	}
 	// If earlier changes took the last value that a BLPOP could pop, its client blocks only after they finish.
 	if t.first.Empty && !t.whole {
@@ -306,7 +306,7 @@ func (ld *loader) send(t *writeTxn) (next cache.Absence, fault string) {
 }
 
 // compute runs the calls of a writeTxn in the draft, and returns their effects.
-func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes []origin.Effect, fault string) {
+func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes []origin.Effect, errMsg string) {
 	cfg := qs.engine.origins[t.originID].cfg
 	for i := range t.keys {
 		k := &t.keys[i]
@@ -332,7 +332,7 @@ func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes
 			}
 			return
 		}
-		fault = cmp.Or(qs.computeCall(t, c, call, now), fault)
+		errMsg = cmp.Or(qs.computeCall(t, c, call, now), errMsg)
 	})
 	types := cfg.Types()
 	for i := range t.keys {
@@ -356,16 +356,16 @@ func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes
 		v.Firm, v.partial = false, w.Partial
 		switch {
 		case k.lapsed.Exists && !cfg.Counts():
-			fault = pastDeadlineFault(cfg)
+			errMsg = pastDeadlineError(cfg)
 		case k.lapsed.Text != nil || k.lapsed.Fields != nil: // the row stays
 			w.Delete, w.Value, w.Fields, w.Deadline = false, k.lapsed.Text, k.lapsed.Fields, now
 		case !v.Exists:
 		case types == config.AllTypes:
 			w.Dump, w.Deadline = v.Payload, v.Deadline
 		case v.Text == nil && (v.Fields == nil || types == "strings"):
-			fault = "ORIGIN refused: " + cfg.Pattern + " can have " + types + " only"
+			errMsg = "ORIGIN refused: " + cfg.Pattern + " can have " + types + " only"
 		case v.ExpiringFields:
-			fault = cache.Lasting.Fault(t.first)
+			errMsg = cache.Lasting.Fault(t.first)
 		case v.Deadline == 0, v.Deadline != k.deadline && !k.retimed && t.ofCopies[v.Deadline]: // after RENAME
 			v.Deadline = new(origin.Found).Deadline(cfg, now, qs.engine.sys.Uint64())
 		case v.Deadline == k.deadline && !k.retimed:
@@ -376,11 +376,11 @@ func (qs *writeQueues) compute(t *writeTxn, now cache.Millis) (c *change, writes
 		qs.draft.Retime(k.Key, qs.draft.Deadline(k.Key, now), v.Firm)
 		c.values, writes = append(c.values, v), append(writes, w)
 	}
-	return c, writes, fault
+	return c, writes, errMsg
 }
 
 // computeCall runs one call of a writeTxn in the draft. It adds the reply to c, and notes how the keys have changed.
-func (qs *writeQueues) computeCall(t *writeTxn, c *change, call *cache.Call, now cache.Millis) (fault string) {
+func (qs *writeQueues) computeCall(t *writeTxn, c *change, call *cache.Call, now cache.Millis) (errMsg string) {
 	cfg, first := qs.engine.origins[t.originID].cfg, &t.keys[t.places[string(call.Keys[0].Bytes)]]
 	var before cache.DraftValue
 	if call.Retimes() && !isEntire(cfg) {
@@ -414,7 +414,7 @@ func (qs *writeQueues) computeCall(t *writeTxn, c *change, call *cache.Call, now
 	}
 	c.sent, c.events = append(c.sent, &cache.Sent{Reply: reply}), append(c.events, events...)
 	if !ok {
-		return otherDatabaseFault(cfg)
+		return otherDatabaseError(cfg)
 	}
 	return ""
 }

@@ -57,7 +57,7 @@ func fieldsOf(c *cache.Call) [][]byte {
 
 // awaitDefault makes a call wait, or fail, if it needs a column default that is not known yet. Its results are as for
 // loadMissing. The call's key must already be loaded.
-func (h *logHook) lacksDefault(r *commit.Request, c *cache.Call, now cache.Millis) (next cache.Absence, fault string) {
+func (h *logHook) awaitDefault(r *commit.Request, c *cache.Call, now cache.Millis) (next cache.Absence, errMsg string) {
 	o := h.engine.rowOrigin(c)
 	if o == nil || !o.cfg.Behind || !senderOf(r).FromClient() {
 		return cache.Unknown, ""
@@ -68,11 +68,11 @@ func (h *logHook) lacksDefault(r *commit.Request, c *cache.Call, now cache.Milli
 		return ld.Missing(k, now) // waits for the entry
 	}
 	if r.Batch.Whole {
-		fault = o.refusesInTxn(r.Batch.First, c, now < ld.existsUntil(k, now))
+		errMsg = o.refusesInTxn(r.Batch.First, c, now < ld.existsUntil(k, now))
 	}
 	switch b, fields := h.engine.backlogWithout(c); {
-	case fault != "":
-		return cache.Failed, fault
+	case errMsg != "":
+		return cache.Failed, errMsg
 	case len(fields) == 0:
 	case o.mayAwait(b, r):
 		h.holding = true
@@ -132,20 +132,20 @@ func (l *Log) awaitsRow(r *commit.Request) bool {
 }
 
 // presetRefusal returns the first error from refusesInTxn for a writeTxn's calls. The keys must already be loaded.
-func (ld *loader) presetRefusal(t *writeTxn, q *writeQueue) (fault string) {
+func (ld *loader) presetRefusal(t *writeTxn, q *writeQueue) (errMsg string) {
 	t.each(func(c *cache.Call) {
-		if o := ld.engine.rowOrigin(c); o != nil && fault == "" {
+		if o := ld.engine.rowOrigin(c); o != nil && errMsg == "" {
 			k := &c.Keys[0]
-			fault = o.refusesInTxn(t.first, c, q.Has(k.Bytes) || t.space.Exists(0, k, c.Now))
+			errMsg = o.refusesInTxn(t.first, c, q.Has(k.Bytes) || t.space.Exists(0, k, c.Now))
 		}
 	})
-	return fault
+	return errMsg
 }
 
 // refusesInTxn returns an error if the transaction that starts with first creates a row, and c needs one of that row's
 // presets. exists says whether the row exists before the transaction. HSETNX needs no preset, because the row is
 // inserted with its value.
-func (a *originActor) refusesInTxn(first, c *cache.Call, exists bool) (fault string) {
+func (a *originActor) refusesInTxn(first, c *cache.Call, exists bool) (errMsg string) {
 	onlyInserts := c.Cmd.KeyAccess == "RW insert"
 	if onlyInserts || a.presetAmong(fieldsOf(c)) == nil {
 		return ""

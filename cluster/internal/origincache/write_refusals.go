@@ -99,9 +99,9 @@ func (h *logHook) refusal(c *cache.Call, now cache.Millis) string {
 		if !o.cfg.Behind || c.Cmd.Flags&cache.Module != 0 || c.Cmd.Handler != nil { // checked elsewhere
 			continue
 		}
-		fault := cmp.Or(deletionRefusal(c, o.cfg, now), o.form().Refusal(nil, c, i))
-		if fault != "" {
-			return fault
+		errMsg := cmp.Or(deletionRefusal(c, o.cfg, now), o.form().Refusal(nil, c, i))
+		if errMsg != "" {
+			return errMsg
 		}
 	}
 	return ""
@@ -181,18 +181,18 @@ func flushesCopies(c *cache.Call) bool {
 func deletionRefusal(c *cache.Call, cfg *config.Origin, now cache.Millis) string {
 	switch {
 	case c.Cmd.DatabaseAt != 0 && c.DB == 0 && c.Target() != 0:
-		return otherDatabaseFault(cfg)
+		return otherDatabaseError(cfg)
 	case c.Retimes() || namedDeadline(c, now) > now || storesDeadlines(cfg) || cfg.Types() == config.AllTypes:
 		return ""
 	}
-	return pastDeadlineFault(cfg)
+	return pastDeadlineError(cfg)
 }
 
-func otherDatabaseFault(cfg *config.Origin) string {
+func otherDatabaseError(cfg *config.Origin) string {
 	return "ORIGIN refused: the keys of " + cfg.Pattern + " are in database 0"
 }
 
-func pastDeadlineFault(cfg *config.Origin) string {
+func pastDeadlineError(cfg *config.Origin) string {
 	return "ORIGIN refused: a write to " + cfg.Pattern + " with a TTL in the past would delete the key in its " +
 		"origin; give it a later one, or use DEL"
 }

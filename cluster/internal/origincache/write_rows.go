@@ -111,7 +111,7 @@ func (e *Engine) ageStored(b *backlog) {
 }
 
 // maxRowBytes limits the total size of the rows in one record. The keys of further rows are deleted from the cache.
-const mostRowBytes = 1 << 20
+const maxRowBytes = 1 << 20
 
 // rowsOf returns the rows for the next `backlog arrived` record, and their keys. Each row is encoded as these
 // arguments:
@@ -122,7 +122,7 @@ func (e *Engine) rowsOf(b *backlog) (keys []cache.Key, args []string) {
 	if len(b.rows) == 0 || e.server.Level() < level.Terms {
 		return nil, nil
 	}
-	room := int64(mostRowBytes)
+	room := int64(maxRowBytes)
 	for _, u := range b.Unsent(b.Stored+1, b.arrived) {
 		row, differs := b.rows[string(u.Name)]
 		if !differs || b.Newest(u.Name) != u {
