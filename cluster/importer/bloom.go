@@ -6,11 +6,11 @@ import (
 	"duva/cache"
 )
 
-// SetBloomDefaults sets the options of BF.INSERT that stand for the settings of the source. The filters that its
-// commands create get them, unless a command has its own.
+// SetBloomDefaults sets the BF.INSERT options that correspond to the source's configuration. They apply to the filters
+// that the source's commands create, unless a command overrides them.
 func (p *Plan) SetBloomDefaults(options [][]byte) { p.bloom = options }
 
-// withBloomDefaults returns a command that creates the same filter here as the given one at the source.
+// withBloomDefaults rewrites a command so that it creates the same filter here as it did on the source.
 func (p *Plan) withBloomDefaults(name string, args [][]byte) [][]byte {
 	if len(p.bloom) == 0 || len(args) < 3 {
 		return args
@@ -18,7 +18,7 @@ func (p *Plan) withBloomDefaults(name string, args [][]byte) [][]byte {
 	switch name {
 	case "bf.add", "bf.madd":
 		return slices.Concat(command("BF.INSERT", args[1]), p.bloom, command("ITEMS", args[2:]...))
-	case "bf.insert": // the last value of an option counts
+	case "bf.insert": // the last value of an option wins
 		return slices.Concat(args[:2], p.bloom, args[2:])
 	case "bf.reserve":
 		at := slices.IndexFunc(p.bloom, func(word []byte) bool { return cache.Is(word, "expansion") })
@@ -29,6 +29,6 @@ func (p *Plan) withBloomDefaults(name string, args [][]byte) [][]byte {
 	return args
 }
 
-// SetBloomDefaults sets the defaults for filters that the files create implicitly. As when Redis loads the files, they
-// come from the configuration.
+// SetBloomDefaults sets the defaults for filters that the files create implicitly. They come from the configuration, as
+// they do when Redis loads the files.
 func (r *Replay) SetBloomDefaults(defaults cache.BloomDefaults) { r.space.SetBloomDefaults(defaults) }

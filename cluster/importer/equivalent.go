@@ -6,10 +6,10 @@ import (
 	"duva/cache"
 )
 
-// equivalent appends commands of this server that have the effect which a command had at the source. name is in lower case. Most
-// commands are their own equivalent.
+// equivalent translates a command from the source into commands that have the same effect on this server, and appends
+// them. name must be lowercase. Most commands are appended unchanged.
 //
-// A source passes on only commands that have changed something, so their conditions were true there and are left out.
+// A source replicates only commands that changed something, so their conditions were true there and are dropped.
 func equivalent(name string, args [][]byte, to [][][]byte) [][][]byte {
 	if len(args) < 2 {
 		return append(to, args)
@@ -53,7 +53,7 @@ func equivalent(name string, args [][]byte, to [][][]byte) [][][]byte {
 		if _, fields, ok := cutList(args[2:], "fields", 1); ok {
 			args = append(command("HDEL", key), fields...)
 		}
-	case "pfcount", "script": // they fill caches
+	case "pfcount", "script": // these only fill caches
 		return to
 	case "xadd", "xtrim":
 		return appendStreamChange(to, args)
@@ -63,7 +63,7 @@ func equivalent(name string, args [][]byte, to [][][]byte) [][][]byte {
 
 func command(name string, args ...[]byte) [][]byte { return append([][]byte{[]byte(name)}, args...) }
 
-// isAny reports whether an argument is one of some words in lower case.
+// isAny reports whether arg equals one of words, ignoring case. The words must be lowercase.
 func isAny(arg []byte, words ...string) bool {
 	return slices.ContainsFunc(words, func(word string) bool { return cache.Is(arg, word) })
 }
@@ -71,7 +71,7 @@ func isAny(arg []byte, words ...string) bool {
 // isLifetime reports whether an option is followed by a deadline or a time to live.
 func isLifetime(option []byte) bool { return isAny(option, "pxat", "exat", "px", "ex") }
 
-// withoutConditions returns the options of SET or MSETEX that change the result.
+// withoutConditions returns the options of SET or MSETEX without the conditions and GET.
 func withoutConditions(options [][]byte) (kept [][]byte) {
 	for i := 0; i < len(options); i++ {
 		switch {
@@ -84,7 +84,7 @@ func withoutConditions(options [][]byte) (kept [][]byte) {
 	return kept
 }
 
-// cutList divides arguments of the form "options word count list". Each item of the list has width arguments.
+// cutList splits arguments of the form "options word count list". Each item in the list has width arguments.
 func cutList(args [][]byte, word string, width int64) (options, list [][]byte, ok bool) {
 	at := slices.IndexFunc(args, func(arg []byte) bool { return cache.Is(arg, word) })
 	if at < 0 || at+2 >= len(args) {

@@ -9,8 +9,9 @@ import (
 	"duva/resp"
 )
 
-// appendIndexChange is equivalent for the commands that create, change and drop indexes. ok is false for any other command. Redis passes them on
-// under names of its own, with an underscore first if it has a coordinator for clusters. It passes on the keys that a drop deletes as DEL.
+// appendIndexChange implements equivalent for the commands that create, alter and drop indexes. ok is false for any
+// other command. Redis replicates these commands under internal names, with a leading underscore if it has a cluster
+// coordinator. It replicates the keys that a drop deletes as separate DELs.
 func appendIndexChange(to [][][]byte, name string, args [][]byte) (_ [][][]byte, ok bool) {
 	keeps := len(args) == 3 && isAny(args[2], "_forcekeepdocs", "keepdocs")
 	switch strings.TrimPrefix(name, "_") {
@@ -34,14 +35,14 @@ func appendIndexChange(to [][][]byte, name string, args [][]byte) (_ [][][]byte,
 	return to, keeps
 }
 
-// changesIndex reports whether a command creates, changes or drops an index, and changes no key.
+// changesIndex reports whether a command creates, alters or drops an index without changing any key.
 func changesIndex(args [][]byte) bool {
 	return cache.Is(args[0], "ft.create") && len(args) > 1 || cache.Is(args[0], "ft.dropindex") && len(args) == 2 ||
 		indexset.IsEdit(args)
 }
 
-// repeatsEdit reports whether an error says that a command has its effect already. That happens because an import reads
-// the definitions after the dump.
+// repeatsEdit reports whether an error reply means that an index edit has already been applied. That happens because an
+// import reads the index definitions after the dump.
 func repeatsEdit(args [][]byte, reply string) bool {
 	exists := strings.HasPrefix(reply, "ERR Duplicate field")
 	return indexset.IsEdit(args) && (exists || reply == string(indexset.ErrUnknownAlias))

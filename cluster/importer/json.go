@@ -8,28 +8,31 @@ import (
 	"duva/persist/rdb"
 )
 
-// The type of JSON documents in a dump, and the versions in which a document is its text or CBOR.
+// The module type of JSON documents in an RDB file, and the encoding versions that store a document as text and as
+// CBOR.
 const (
 	jsonModule      = "ReJSON-RL"
 	jsonTextVersion = 3
 	jsonCBORVersion = 4
 )
 
-// ErrBinaryJSON is the error for a JSON document in a form that only the source can read, which is neither text nor CBOR.
+// ErrBinaryJSON is returned for a JSON document that is neither text nor CBOR, but in a format that only the source can
+// read.
 var ErrBinaryJSON = errors.New("the JSON document has a binary form that only Redis can read: load the file there, and use IMPORT")
 
 func isBinaryJSON(m *rdb.Module) bool {
 	return m != nil && m.Name == jsonModule && m.Version != jsonTextVersion && m.Version != jsonCBORVersion
 }
 
-// JSONPayload returns the DUMP payload of a document with a text.
+// JSONPayload returns the DUMP payload for a JSON document, given its text.
 func JSONPayload(text []byte) []byte {
 	return new(rdb.Encoder).AppendModulePayload(nil,
 		&rdb.Module{Name: jsonModule, Version: jsonTextVersion, Fields: []rdb.ModuleField{{Form: rdb.ModuleString, Bytes: text}}})
 }
 
-// CopiedEarly notes that a key has got the value that the source has now, instead of that in the dump. The next commands of the stream may
-// be in this value already. So each of them puts its keys aside, until PassedEarlyCopies.
+// CopiedEarly records that a key was given the source's current value rather than the one in the dump. That value may
+// already include the next commands in the replication stream. So until PassedEarlyCopies, any command that uses the
+// key sets its keys aside to be copied again.
 func (p *Plan) CopiedEarly(key Key) {
 	if p.early == nil {
 		p.early = map[uint64]struct{}{}
@@ -37,10 +40,11 @@ func (p *Plan) CopiedEarly(key Key) {
 	p.early[p.target.Key([]byte(key.Name)).Hash] = struct{}{}
 }
 
-// PassedEarlyCopies notes that the source has run all further commands of the stream after the last copy.
+// PassedEarlyCopies records that the stream has caught up with the copies: the source ran all remaining commands after
+// the last copy was taken.
 func (p *Plan) PassedEarlyCopies() { p.early, p.recopy.batch = nil, nil }
 
-// avoidEarlyCopies puts the keys of a command aside if one of them was copied early, in any database.
+// avoidEarlyCopies sets a command's keys aside if any of them was copied early, in any database.
 func (p *Plan) avoidEarlyCopies(cmd *cache.Command, args [][]byte) error {
 	if p.early == nil {
 		return nil

@@ -10,33 +10,36 @@ import (
 	"duva/resp"
 )
 
-// A command runs here later than at the source, while the dump is being loaded by minutes. A key may have expired here in between,
-// although the source still had it and perhaps gave it a new deadline. So a Plan notes the deadline of each key, and puts the keys
-// of a late command aside. Most of them return soon, because the source sends DEL for each key that expires there.
+// A command runs here later than it ran on the source, by minutes if the dump is still loading. In that time a key may
+// expire here, even though it still existed on the source when the command ran, and may have been given a new deadline
+// there. So a Plan tracks each key's deadline, and sets aside the keys of a command that came too late, to be copied
+// from the source. Most of them soon no longer need a copy, because the source sends DEL for each key that expires
+// there.
 
 const (
-	// clockMargin is the time in milliseconds by which the clock of another node may be ahead of this one.
+	// clockMargin is how far, in milliseconds, another node's clock may be ahead of this one's.
 	clockMargin = 100
 
-	// maxKeys limits the keys with a deadline in a database, and those that are aside. Beyond it the import fails.
+	// maxKeys limits the number of keys with a deadline in each database, and the number of keys set aside. Beyond it
+	// the import fails.
 	maxKeys = 1<<31 - 1
 )
 
-// Result is the end of a command in a lane.
+// Result is the outcome of a command that was sent on a lane (a pipelined connection).
 type Result struct {
-	Fault      string       // the error reply, or the reason why there is no reply; "": the command has run
-	Sent, Came cache.Millis // it has run between these times
+	Fault      string       // the error reply, or the reason why there is no reply; "" on success
+	Sent, Came cache.Millis // when the command was sent and when its reply arrived
 }
 
-// place is a key of a command.
+// place identifies one of a command's keys.
 type place struct {
 	db   int
 	name []byte
 	hash uint64
 }
 
-// Ended handles the result of a command, given in the form of resp.AppendCommand. The results of each lane come in their order. An
-// error ends the import.
+// Ended handles the result of a command, which is encoded as by resp.AppendCommand. Each lane's results must be
+// reported in order. An error ends the import.
 func (p *Plan) Ended(db int, command []byte, r Result) error {
 	p.args, _, _ = resp.CutCommand(p.args[:0], command)
 	args, cmd := p.args, p.table.Find(p.args)
@@ -54,7 +57,7 @@ func (p *Plan) Ended(db int, command []byte, r Result) error {
 		for _, k := range keys {
 			p.replaced(k)
 		}
-	case slices.ContainsFunc(keys, doubtful): // the other keys may have received a wrong value from it
+	case slices.ContainsFunc(keys, doubtful): // the command may have given the other keys a wrong value too
 		for _, k := range keys {
 			if err := p.putAside(Key{k.db, string(k.name)}, untilReplaced); err != nil {
 				return err
@@ -70,7 +73,7 @@ func (p *Plan) Ended(db int, command []byte, r Result) error {
 	return p.noteDeadlines(db, cmd, args, keys, r.Sent)
 }
 
-// places returns the keys of a command. The destination of MOVE and COPY is the second one.
+// places returns a command's keys. For MOVE and COPY, the second one is the destination.
 func (p *Plan) places(db int, cmd *cache.Command, args [][]byte) []place {
 	keys := p.keys[:0]
 	n, valid := cmd.CountKeys(args)
@@ -94,18 +97,19 @@ func number(arg []byte) int {
 	return int(n)
 }
 
-// overwrites reports whether the values and deadlines of a command's keys do not depend on the earlier ones.
+// overwrites reports whether a command replaces its keys' values and deadlines regardless of the old ones.
 func overwrites(cmd *cache.Command, args [][]byte) bool {
 	return cmd.Has(cache.Overwrites) || cmd.Name == "set" && (len(args) == 3 || isLifetime(args[3]))
 }
 
-// aboutValue reports whether an error means that a command has had no effect, because a key is missing or has another value.
+// aboutValue reports whether an error reply means that the command had no effect because a key is missing or has an
+// unexpected value.
 func aboutValue(fault string) bool {
 	code, _, _ := strings.Cut(fault, " ")
 	return code == "ERR" || code == "WRONGTYPE" || code == "NOGROUP" || code == "BUSYGROUP" || code == "BUSYKEY"
 }
 
-// replaced notes that a key has the same value as at the source, and no deadline.
+// replaced records that a key now has the same value as on the source, and no deadline.
 func (p *Plan) replaced(k place) {
 	delete(p.deadlines[k.db], k.hash)
 	delete(p.deadlines[k.db], k.fields().hash)
@@ -114,8 +118,8 @@ func (p *Plan) replaced(k place) {
 	}
 }
 
-// noteDeadlines follows the deadlines that a command has set or moved. A key may lose its deadline in other ways, too. Then it is at worst
-// copied without need.
+// noteDeadlines tracks the deadlines that a command has set or moved. A key can also lose its deadline in ways that are
+// not tracked, which at worst causes an unnecessary copy.
 func (p *Plan) noteDeadlines(db int, cmd *cache.Command, args [][]byte, keys []place, now cache.Millis) error {
 	if err := p.noteFieldDeadlines(cmd, args, keys, now); err != nil {
 		return err
@@ -157,7 +161,8 @@ func (p *Plan) noteDeadline(k place, deadline cache.Millis) error {
 	return nil
 }
 
-// swap follows a SWAPDB. Keys that are aside are copied in both databases, because later commands may have put them there already.
+// swap handles a SWAPDB. Keys that are set aside are copied in both databases, because later commands may already have
+// set them aside under their new database.
 func (p *Plan) swap(a, b int) error {
 	p.deadlines[a], p.deadlines[b] = p.deadlines[b], p.deadlines[a]
 	for _, k := range p.Aside() {
@@ -170,7 +175,7 @@ func (p *Plan) swap(a, b int) error {
 	return nil
 }
 
-// deadlineOf returns the deadline that a command gives its key if it runs at the time now.
+// deadlineOf returns the deadline that a command gives its key if it runs at now.
 func deadlineOf(cmd *cache.Command, args [][]byte, now cache.Millis) (deadline cache.Millis, ok bool) {
 	at, seconds, absolute := 2, cmd.Has(cache.TakesSeconds), cmd.Has(cache.TakesUnixTime)
 	switch {
@@ -190,7 +195,7 @@ func deadlineOf(cmd *cache.Command, args [][]byte, now cache.Millis) (deadline c
 	return timeOf(args[at], seconds, absolute, now)
 }
 
-// timeOf returns the deadline that an argument stands for at the time now.
+// timeOf converts a TTL or timestamp argument to a deadline.
 func timeOf(arg []byte, seconds, absolute bool, now cache.Millis) (deadline cache.Millis, ok bool) {
 	deadline, ok = cache.ParseInt(arg)
 	if seconds {

@@ -7,21 +7,22 @@ import (
 	"duva/persist/rdb"
 )
 
-// A field of a hash may have expired here before a late command, as a key may. So a Plan notes the earliest deadline that a hash has
-// had in any field. After that time it puts the hash aside, unless the command has the same effect with and without the field.
+// Like a key, a hash field may expire here before a late command runs. So a Plan tracks the earliest deadline that any
+// of a hash's fields has had. After that time, a command on the hash sets it aside, unless the command has the same
+// effect with and without the field.
 
-// fields returns the place under which the Plan notes the deadlines of a key's fields.
+// fields returns the place under which the Plan tracks the deadlines of a key's fields.
 func (k place) fields() place {
 	k.hash = ^k.hash
 	return k
 }
 
-// lacksFields reports whether the effect of a command depends on fields of a key that may have expired here by the time now.
+// mayMissFields reports whether a command's effect depends on fields of k that may have expired here by now.
 func (p *Plan) lacksFields(cmd *cache.Command, args [][]byte, k place, now cache.Millis) bool {
 	if first, ok := p.deadlines[k.db][k.fields().hash]; !ok || first > now {
 		return false
 	}
-	_, expires := p.deadlines[k.db][k.hash] // if all fields have expired here, the key has lost its deadline
+	_, expires := p.deadlines[k.db][k.hash] // if all fields expired here, the key's own deadline was lost too
 	switch cmd.Name {
 	case "hdel":
 		return false
@@ -34,7 +35,7 @@ func (p *Plan) lacksFields(cmd *cache.Command, args [][]byte, k place, now cache
 	return true
 }
 
-// noteFieldDeadlines follows the deadlines of fields that a command has set or moved.
+// noteFieldDeadlines tracks the field deadlines that a command has set or moved.
 func (p *Plan) noteFieldDeadlines(cmd *cache.Command, args [][]byte, keys []place, now cache.Millis) error {
 	if cmd.Has(cache.Transfers) {
 		if first, ok := p.deadlines[keys[0].db][keys[0].fields().hash]; ok {
@@ -53,7 +54,7 @@ func (p *Plan) noteFieldDeadlines(cmd *cache.Command, args [][]byte, keys []plac
 	return p.noteDeadline(k, deadline)
 }
 
-// fieldDeadlineOf returns a time that is not later than the deadlines that a command gives to fields if it runs at the time now.
+// fieldDeadlineOf returns a lower bound for the deadlines that a command gives to fields if it runs at now.
 func fieldDeadlineOf(cmd *cache.Command, args [][]byte, now cache.Millis) (deadline cache.Millis, ok bool) {
 	at, seconds, absolute := 2, cmd.Has(cache.TakesSeconds), cmd.Has(cache.TakesUnixTime)
 	switch {

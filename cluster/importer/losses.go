@@ -9,20 +9,20 @@ import (
 	"duva/persist/rdb"
 )
 
-// mostLosses is the number of keys that Losses remembers. Further ones are reported and counted at each write.
+// maxLosses is the number of keys that Losses remembers. Further keys are reported and counted again on every write.
 const mostLosses = 1 << 20
 
-// Losses decides on the values that this server cannot hold, and reports each key once. With nil, it refuses them. It
-// is not safe for concurrent use.
+// Losses decides whether to skip or reject the values that this server cannot store, and reports each key once. A nil
+// *Losses rejects them. It is not safe for concurrent use.
 type Losses struct {
-	Skip   bool            // the setting skip-unknown-types
-	Report func(*rdb.Loss) // nil: an earlier pass has reported them
+	Skip   bool            // the skip-unknown-types setting
+	Report func(*rdb.Loss) // nil if an earlier pass has already reported them
 
 	keys    map[Key]bool
 	skipped int64
 }
 
-// Add notes a loss, or returns the error that ends the load.
+// Add records a loss, or returns an error if the loss must abort the load.
 func (l *Losses) Add(loss *rdb.Loss) error {
 	if err := loss.Refusal(l.skips()); err != nil || l == nil || l.Report == nil {
 		return err
@@ -50,13 +50,14 @@ func (l *Losses) Skipped() int64 { return l.skipped }
 
 func (l *Losses) skips() bool { return l != nil && l.Skip }
 
-// mayMove reports whether a command may give the value of a skipped key to another key.
+// mayMove reports whether a command may move or copy a skipped key's value to another key.
 func (l *Losses) mayMove(db int, args [][]byte) bool {
 	return l.skips() && len(args) > 2 && isAny(args[0], "rename", "renamenx", "copy", "move") &&
 		(l.keys[Key{db, string(args[1])}] || len(l.keys) == mostLosses)
 }
 
-// NewReader returns a reader of a dump with all values that this server can hold. The others are an rdb.KindLoss.
+// NewReader returns an RDB reader that decodes every value that this server can store, and returns the rest as
+// rdb.KindLoss events.
 func NewReader(in io.Reader, size int64) *rdb.Reader { return rdb.NewReader(in, readerOptions(size)) }
 
 func readerOptions(size int64) rdb.Options {
@@ -64,7 +65,8 @@ func readerOptions(size int64) rdb.Options {
 		Decode: new(cache.StoredDecoder).Decode}
 }
 
-// lackedWrites has the types of Redis that this server lacks, by the names of their writes up to a dot.
+// unsupportedWrites maps write commands to the unsupported Redis type that they operate on. A command name is looked up
+// by its part before the dot.
 var lackedWrites = map[string]string{
 	"arset": "an array", "armset": "an array", "arinsert": "an array", "arring": "an array", "arseek": "an array",
 	"ardel": "an array", "ardelrange": "an array",
@@ -73,7 +75,7 @@ var lackedWrites = map[string]string{
 	"tdigest": "a t-digest",
 }
 
-// lossOf returns the loss if a command writes such a type, or nil. name is in lower case.
+// lossOf returns the loss if a command writes an unsupported type, or nil. name must be lowercase.
 func lossOf(db int, name string, args [][]byte) *rdb.Loss {
 	family, _, _ := strings.Cut(name, ".")
 	what := lackedWrites[family]
@@ -83,12 +85,12 @@ func lossOf(db int, name string, args [][]byte) *rdb.Loss {
 	return &rdb.Loss{DB: db, Key: string(args[1]), What: what}
 }
 
-// UnknownValue returns the loss of a key whose type has no name here.
+// UnknownValue returns the loss for a key whose type this server cannot identify.
 func UnknownValue(key Key) *rdb.Loss {
 	return &rdb.Loss{DB: key.DB, Key: key.Name, What: "a value of a type that Duva lacks"}
 }
 
-// lose leaves out a key of the append-only files, and deletes the value that it had before.
+// lose skips a key in the append-only files, and deletes any value that it had before.
 func (r *Replay) lose(loss *rdb.Loss, args [][]byte) error {
 	if r.Losses.Add(loss) != nil {
 		return fmt.Errorf("%w; the setting skip-unknown-types yes leaves out such keys",
@@ -97,7 +99,7 @@ func (r *Replay) lose(loss *rdb.Loss, args [][]byte) error {
 	return r.run(loss.DB, command("DEL", []byte(loss.Key)))
 }
 
-// lossBy returns the loss if a command writes a type that this server lacks, or moves a skipped value, or nil.
+// lossBy returns the loss if a command writes an unsupported type or moves a skipped value, or nil.
 func (r *Replay) lossBy(db int, name string, args [][]byte) *rdb.Loss {
 	if !r.Losses.mayMove(db, args) {
 		return lossOf(db, name, args)
@@ -107,11 +109,11 @@ func (r *Replay) lossBy(db int, name string, args [][]byte) *rdb.Loss {
 		return nil
 	}
 	if ask := command("EXISTS", args[1]); r.do(db, r.table.Find(ask), ask, beforeDeadlines).Int > 0 {
-		return nil // the key has got another value
+		return nil // the key has been given another value since
 	}
 	plan := Plan{target: Target{Layout: r.space.Layout()}}
 	to := plan.places(db, cmd, args)[1]
-	if to.db < 0 { // the command fails
+	if to.db < 0 { // the command will fail
 		return nil
 	}
 	return UnknownValue(Key{to.db, string(to.name)})

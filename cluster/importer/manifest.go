@@ -9,8 +9,8 @@ import (
 	"duva/resp"
 )
 
-// ParseManifest returns the names of the append-only files that a manifest of Redis lists, in the order in which they are read: the
-// base, and then the increments. Files of the type h are history, which a rewrite has replaced.
+// ParseManifest returns the names of the append-only files in a Redis manifest, in the order in which to read them: the
+// base file, and then the incremental files. It omits history files (type h), which a rewrite has replaced.
 //
 //	file appendonly.aof.2.base.rdb seq 2 type b
 //	file appendonly.aof.1.incr.aof seq 1 type h
@@ -39,7 +39,7 @@ func ParseManifest(text string) (files []string, err error) {
 	return files, nil
 }
 
-// manifestLine returns two of the values in a line. They have quotes as in a typed command.
+// manifestLine returns the file name and type in a line. Values are quoted as in an inline command.
 func manifestLine(line string) (name, kind string) {
 	var p resp.Parser
 	p.Filled(copy(p.Buffer(), line+"\n"))

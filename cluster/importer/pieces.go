@@ -9,30 +9,30 @@ import (
 	"duva/persist/rdb"
 )
 
-// elementBytes is about the memory of an rdb.Element.
+// elementBytes is the approximate size of an rdb.Element.
 const elementBytes = 80
 
-// Staging lets a Dump create large containers that must appear at once. They grow under a temporary name.
+// Staging lets a Dump create large containers atomically, by building them in pieces under a temporary name.
 type Staging struct {
-	File    *io.SectionReader       // that of the Dump, which reads these containers again
-	Above   int                     // bytes up to which a container gets one RESTORE
-	Longest int                     // bytes of an element that a command can add; a longer one needs RESTORE
+	File    *io.SectionReader       // the Dump's file, from which these containers are read again
+	Above   int                     // containers up to this many bytes use a single RESTORE
+	Longest int                     // the longest element that a command can add; longer ones need RESTORE
 	Name    func(key []byte) []byte // returns the temporary name
 
-	// Create is called by Dump.Next. Unless it declines, Next returns no command for that key. It may only decline
-	// before Pieces.Send.
+	// Create is called by Dump.Next to create a large container. Unless it declines, Next returns no command for that
+	// key. It may decline only before calling Pieces.Send.
 	Create func(*Pieces) (declined bool, err error)
 
-	elements, groups *rdb.Reader // they follow the reader of the Dump; nil: not needed yet
+	elements, groups *rdb.Reader // extra readers that trail the Dump's own; nil until needed
 }
 
-// Stage makes the Dump use a Staging, and returns it.
+// Stage makes the Dump use s, and returns the Dump.
 func (d *Dump) Stage(s Staging) *Dump {
 	d.staging = &s
 	return d
 }
 
-// seek advances a reader to the item at an offset. If in is nil, it begins a new one.
+// seek advances a reader to the item at offset. If in is nil, it opens a new reader.
 func (s *Staging) seek(in *rdb.Reader, offset int64) (*rdb.Reader, error) {
 	if in == nil {
 		in = NewReader(io.NewSectionReader(s.File, 0, s.File.Size()), s.File.Size())
@@ -44,25 +44,25 @@ func (s *Staging) seek(in *rdb.Reader, offset int64) (*rdb.Reader, error) {
 	}
 }
 
-// Pieces is a large container.
+// Pieces is a large container that is to be created piece by piece.
 type Pieces struct {
 	Item    rdb.Event
-	Name    []byte // the temporary one
-	Replace bool   // it replaces a key that exists
-	Length  int64  // the reply to Count, if no piece is missing
-	Bytes   int64  // of its texts, without those that may be stored as numbers
+	Name    []byte // the temporary name
+	Replace bool   // replace the key if it exists
+	Length  int64  // the expected reply to Count once all pieces are in place
+	Bytes   int64  // total length of its strings, except those short enough to be stored as numbers
 
 	staging *Staging
-	longest int // element
+	longest int // length of the longest element
 
-	// These describe a stream.
+	// The following fields are used only for streams.
 	head     []byte // the Value of its rdb.StreamHead
 	nodes    int
 	parts    int
 	extended bool
 }
 
-// The numbers in the Value of an rdb.StreamHead. An id has two.
+// Indexes of the numbers in an rdb.StreamHead's Value. An ID takes two numbers.
 const (
 	headLength  = 0
 	headLast    = 1
@@ -71,14 +71,14 @@ const (
 	headGroups  = 8
 )
 
-// mayStage reports whether the present container may come in pieces. If fields expire, no count can prove that it is
-// complete.
+// mayStage reports whether the current container may be created in pieces. A hash with expiring fields may not, because
+// its length could not prove that it is complete.
 func (d *Dump) mayStage() bool {
 	e := &d.item
 	return d.staging != nil && e.Type != rdb.TypeExpiringHash && d.origins.Of(e.DB, e.Key) == nil
 }
 
-// inPieces is whole for a large container, whose first elements have been read.
+// inPieces is the counterpart of Dump.whole for a large container, whose first elements have already been read.
 func (d *Dump) inPieces(first []rdb.Element) (args [][]byte, err error) {
 	s := d.staging
 	p := &Pieces{Item: d.item, Name: s.Name(d.item.Key), Replace: d.replace, staging: s}
@@ -117,7 +117,7 @@ func eachElement(in *rdb.Reader, visit func(*rdb.Element) error) (err error) {
 
 func (p *Pieces) isStream() bool { return p.Item.Type.Shape() == rdb.Stream }
 
-// note counts an element.
+// note adds an element to the container's totals.
 func (p *Pieces) note(e *rdb.Element) {
 	p.longest = max(p.longest, len(e.Text)+len(e.Value))
 	for _, text := range [...][]byte{e.Text, e.Value} {
@@ -140,8 +140,8 @@ func (p *Pieces) note(e *rdb.Element) {
 	}
 }
 
-// suitsCommands is false if only RESTORE can create the container. Old versions of Redis allow counters of a stream
-// that XSETID refuses.
+// suitsCommands reports whether ordinary commands can create the container, or only RESTORE can. Old versions of Redis
+// allow stream counters that XSETID rejects.
 func (p *Pieces) suitsCommands() bool {
 	if p.isStream() {
 		n := func(i int) uint64 { return rdb.Number(p.head, i) }
@@ -158,7 +158,7 @@ var counters = [...]string{rdb.List: "LLEN", rdb.Set: "SCARD", rdb.Hash: "HLEN",
 // Count returns the command that counts the elements under the temporary name.
 func (p *Pieces) Count() [][]byte { return command(counters[p.Item.Type.Shape()], p.Name) }
 
-// Send passes the commands to put that create the container under its temporary name, without its deadline.
+// Send calls put with each command needed to create the container under its temporary name, without its deadline.
 func (p *Pieces) Send(put func(args [][]byte) error) (err error) {
 	s := p.staging
 	if s.elements, err = s.seek(s.elements, p.Item.Offset); err != nil {
@@ -177,8 +177,8 @@ func (p *Pieces) Send(put func(args [][]byte) error) (err error) {
 	return err
 }
 
-// sendStream restores the stream without entries, and then adds these. XGROUP and XCLAIM could not create the times of
-// the consumers, nor a pending entry that has been deleted.
+// sendStream restores the stream without its entries, and then adds them. It needs RESTORE because XGROUP and XCLAIM
+// cannot recreate the consumers' timestamps, or a pending entry that has been deleted.
 func (p *Pieces) sendStream(put func(args [][]byte) error) error {
 	payload, err := p.withoutEntries()
 	if err != nil {
@@ -209,7 +209,7 @@ func (p *Pieces) sendStream(put func(args [][]byte) error) error {
 		[]byte("MAXDELETEDID"), id(headDeleted)))
 }
 
-// withoutEntries returns the payload of an empty stream with the groups and producers of this one.
+// withoutEntries returns the DUMP payload of an empty stream with this stream's groups and producers.
 func (p *Pieces) withoutEntries() (payload []byte, err error) {
 	s, typ, enc := p.staging, rdb.TypeStream, rdb.Encoder{ActiveTimes: true}
 	if p.extended {

@@ -5,28 +5,30 @@ import (
 	"slices"
 )
 
-// A dump that takes longer than the TTLs in it makes most keys late. They are too many for the pause of FINISH, so an
-// import copies them while the source accepts writes, one batch at a time:
+// If loading the dump takes longer than the TTLs in it, most keys are set aside because their commands come too late.
+// That is too many to copy while FINISH pauses the source, so an import copies them one batch at a time while the
+// source still accepts writes:
 //
 //	stream    ... applied |  commands that the copies may contain  | later commands ...
 //	                  NextCopies                           PassedEarlyCopies
 //
-// A command in between puts its keys aside again. A pass copies each key once, and leaves those for the next pass.
+// A command between the two calls that uses a copied key sets its keys aside again. A pass copies each key once, and
+// leaves such keys for the next pass.
 
-// copyBatch is the number of keys in a batch. So many may also wait for FINISH.
+// copyBatch is the number of keys in a batch, and also the number that may be left for FINISH.
 const copyBatch = 2048
 
-// mostFutile is the number of futile passes after which the keys are left to FINISH. One proves nothing, because most
-// late keys appear during the first pass.
+// maxFutile is the number of futile passes after which the remaining keys are left for FINISH. A single one proves
+// nothing, because most late keys appear during the first pass.
 const mostFutile = 3
 
-// recopying is the state of these passes.
+// recopying is the state of the passes that copy the keys that are set aside.
 type recopying struct {
-	queue  []Key // the rest of the pass
-	batch  []Key // until PassedEarlyCopies
-	began  int   // keys at the beginning of the last pass; 0: its result is known
-	futile int   // passes in a row that have not halved them
-	floor  int   // no pass begins for so many keys, because they return as fast as they are copied
+	queue  []Key // the keys that remain in this pass
+	batch  []Key // the batch being copied, until PassedEarlyCopies
+	began  int   // number of keys when the last pass began; 0 once that pass has been evaluated
+	futile int   // consecutive passes that did not halve the number of keys
+	floor  int   // start no pass for this many keys or fewer, because they return as fast as they are copied
 }
 
 // NeedsCopies reports whether keys should be copied before FINISH, now or after PassedEarlyCopies.
@@ -49,8 +51,9 @@ func (p *Plan) NeedsCopies() bool {
 	return late > max(copyBatch, r.floor)
 }
 
-// CopyAll begins a pass over all keys that are aside, however few they are. It includes those whose commands have
-// failed, which other passes leave out: the later such a key is copied, the surer its command cannot take effect.
+// CopyAll starts a pass over all keys that are set aside, however few. Unlike other passes, it includes the keys of
+// failed commands. Those are copied as late as possible, to be as sure as possible that their commands can no longer
+// take effect.
 func (p *Plan) CopyAll() {
 	for key, until := range p.aside {
 		p.aside[key] = min(until, untilRecopied)
@@ -59,8 +62,8 @@ func (p *Plan) CopyAll() {
 	p.recopy.queue, p.recopy.began = slices.Collect(maps.Keys(p.aside)), 0
 }
 
-// NextCopies returns the keys to copy now, perhaps none. All commands must have Ended. The caller then calls either
-// PassedEarlyCopies or CopiesFailed.
+// NextCopies returns the keys to copy now, if any. Ended must have been called for all commands. The caller then calls
+// either PassedEarlyCopies or CopiesFailed.
 func (p *Plan) NextCopies() []Key {
 	r := &p.recopy
 	if p.early != nil || !p.NeedsCopies() {
@@ -82,11 +85,11 @@ func (p *Plan) NextCopies() []Key {
 	return r.batch
 }
 
-// CopiesFailed puts the keys of the last batch aside again. An error ends the import.
+// CopiesFailed sets the last batch's keys aside again. An error ends the import.
 func (p *Plan) CopiesFailed() error {
 	batch := p.recopy.batch
 	p.PassedEarlyCopies()
-	p.recopy.began = 0 // this pass does not show how fast keys return
+	p.recopy.began = 0 // this pass says nothing about how fast keys return
 	for _, key := range batch {
 		if err := p.putAside(key, untilRecopied); err != nil {
 			return err

@@ -16,18 +16,18 @@ import (
 	"duva/resp"
 )
 
-// Replay runs the append-only files of Redis on a keyspace of its own, and writes the result as a dump. No key expires meanwhile,
-// because a later command may give it a new deadline. It is not safe for concurrent use.
+// Replay runs Redis append-only files on a private keyspace, and writes the result as an RDB file. No key expires
+// during the replay, because a later command may give it a new deadline. It is not safe for concurrent use.
 type Replay struct {
-	Modules []string // names of modules whose data were skipped; they are not keys
+	Modules []string // modules whose non-key data was skipped
 	Losses  *Losses
 
 	table     *cache.Table
 	space     *cache.Space
-	libraries map[string][]byte // sources of functions, by the name of the library
+	libraries map[string][]byte // function source code, by library name
 	indexes   *indexset.Set
 	now       cache.Millis
-	ran       uint64 // number of commands
+	ran       uint64 // number of commands run so far
 
 	// Scratch space.
 	same  [][][]byte
@@ -38,15 +38,16 @@ type Replay struct {
 // beforeDeadlines is a time at which no key has expired.
 const beforeDeadlines cache.Millis = 1
 
-// NewReplay returns a Replay with an empty keyspace. hashKey is random.
+// NewReplay returns a Replay with an empty keyspace. hashKey should be random.
 func NewReplay(databases int, hashKey [2]uint64, now cache.Millis) *Replay {
-	const shards = 16 // each owner holds two billion keys
+	const shards = 16 // each owner can hold only two billion keys
 	space := cache.NewKeyspace(cache.Layout{Shards: shards, Owners: shards, Databases: databases, HashKey: hashKey}).All()
 	return &Replay{table: cache.NewTable(cache.Commands), space: space, libraries: map[string][]byte{}, now: now}
 }
 
-// Read runs the next file: a dump, commands, or a dump and then commands. It returns the number of bytes at the end that it has left
-// out, because they are only the beginning of a command or a transaction. After an error the Replay cannot be used.
+// Read replays the next file, which holds an RDB dump, commands, or a dump followed by commands. It returns the number
+// of trailing bytes that it ignored because they are an incomplete command or transaction. After an error, the Replay
+// cannot be used.
 func (r *Replay) Read(file io.ReaderAt, size int64) (left int64, err error) {
 	var head [1]byte
 	if _, err := file.ReadAt(head[:], 0); size > 0 && err != nil {
@@ -62,7 +63,7 @@ func (r *Replay) Read(file io.ReaderAt, size int64) (left int64, err error) {
 	return size - complete, err
 }
 
-// readDump creates the keys of a dump, and returns its length.
+// readDump loads the keys of an RDB dump, and returns the dump's length in bytes.
 func (r *Replay) readDump(in io.Reader, size int64) (length int64, err error) {
 	options := readerOptions(size)
 	options.Preamble = true
@@ -82,7 +83,8 @@ func (r *Replay) readDump(in io.Reader, size int64) (length int64, err error) {
 	}
 }
 
-// readCommands runs commands that begin at an offset of their file. It returns the offset up to which they are complete.
+// readCommands runs the commands in file from offset on. It returns the offset just past the last complete command or
+// transaction.
 func (r *Replay) readCommands(file io.ReaderAt, offset, size int64) (complete int64, err error) {
 	in := io.NewSectionReader(file, offset, size-offset)
 	var p resp.Parser
@@ -105,7 +107,8 @@ func (r *Replay) readCommands(file io.ReaderAt, offset, size int64) (complete in
 			if args == nil {
 				break
 			}
-			// The parser also accepts inline commands and empty lines. Here they are the rest of a damaged value.
+			// The parser also accepts inline commands and empty lines, which here would be the remains of a corrupt
+			// value.
 			end := read - int64(p.Buffered())
 			if !isNote(args) && end-offset != int64(resp.CommandLen(args)) {
 				return 0, errDamaged(offset, errForm)
@@ -121,15 +124,15 @@ func (r *Replay) readCommands(file io.ReaderAt, offset, size int64) (complete in
 	}
 }
 
-// isNote reports whether a line of a file is a note, such as the time.
+// isAnnotation reports whether a line is an AOF annotation, such as a timestamp.
 func isNote(args [][]byte) bool { return bytes.HasPrefix(args[0], []byte("#")) }
 
-// commandStream has the state that the commands of a file change, like those of a connection.
+// commandStream holds the connection-like state of a file's commands: the selected database and the open transaction.
 type commandStream struct {
 	replay *Replay
 	db     int
-	inside bool   // a transaction has begun
-	queued []byte // its commands, in the form of resp.AppendCommand
+	inside bool   // a transaction is open
+	queued []byte // the transaction's commands, encoded by resp.AppendCommand
 }
 
 func (s *commandStream) take(args [][]byte) error {
@@ -144,7 +147,7 @@ func (s *commandStream) take(args [][]byte) error {
 				return err
 			}
 		}
-		s.inside, s.queued = false, nil // the keyspace may keep large arguments
+		s.inside, s.queued = false, nil // don't reuse the buffer: the keyspace may keep large arguments
 	case s.inside:
 		s.queued = resp.AppendCommand(s.queued, args...)
 	default:
@@ -165,7 +168,7 @@ func (s *commandStream) run(args [][]byte) error {
 	return nil
 }
 
-// run runs a command of the files.
+// run runs one command from the files.
 func (r *Replay) run(db int, args [][]byte) error {
 	name := strings.ToLower(string(args[0][:min(len(args[0]), maxID)]))
 	switch name {
@@ -198,7 +201,7 @@ func (r *Replay) run(db int, args [][]byte) error {
 			return errNoEquivalent(args, "it does not know the command in this form")
 		}
 		fault := r.do(db, cmd, same, r.timeFor(db, cmd, same)).Err()
-		if fault != "" && !harmless(fault) && !cache.IsBloomFull(fault) { // Redis logs a BF.ADD that it has rejected
+		if fault != "" && !harmless(fault) && !cache.IsBloomFull(fault) { // Redis logs even a BF.ADD that it rejected
 			if name == "restore" && strings.HasSuffix(fault, rdb.ErrType.Error()) {
 				return r.lose(UnknownValue(Key{db, string(args[1])}), args)
 			}
@@ -213,7 +216,8 @@ func errNoEquivalent(args [][]byte, reason string) error {
 		args[:min(2, len(args))], reason)
 }
 
-// timeFor returns the time at which a command runs. Only streams and times to live need the present one, as far as the key lives then.
+// timeFor returns the time at which to run a command. That is normally beforeDeadlines. Stream commands and relative
+// TTLs need the current time, which is capped so that the command's keys have not expired.
 func (r *Replay) timeFor(db int, cmd *cache.Command, args [][]byte) cache.Millis {
 	early, _ := deadlineOf(cmd, args, beforeDeadlines)
 	if late, _ := deadlineOf(cmd, args, r.now); early == late && cmd.Group != "stream" {
@@ -246,10 +250,11 @@ func (r *Replay) do(db int, cmd *cache.Command, args [][]byte, now cache.Millis)
 	return v
 }
 
-// freePeriod is the number of commands after which the memory of deleted containers and databases is freed.
+// freePeriod is how often, in commands, the memory of deleted containers and databases is freed.
 const freePeriod = 1024
 
-// function runs FUNCTION LOAD, DELETE, FLUSH or RESTORE. They have succeeded in Redis, so a library replaces one with its name.
+// function runs FUNCTION LOAD, DELETE, FLUSH or RESTORE. The command succeeded in Redis, so a library always replaces
+// an existing one with the same name.
 func (r *Replay) function(args [][]byte) (err error) {
 	var sources [][]byte
 	last := args[len(args)-1]
@@ -274,7 +279,7 @@ func (r *Replay) function(args [][]byte) (err error) {
 	return err
 }
 
-// LastDatabase returns the highest number of a database that has keys, or 0.
+// LastDatabase returns the number of the highest database that has keys, or 0.
 func (r *Replay) LastDatabase() (last int) {
 	for db, stats := range r.space.Stats().Databases {
 		if stats.Keys > 0 {
@@ -284,7 +289,8 @@ func (r *Replay) LastDatabase() (last int) {
 	return last
 }
 
-// WriteDump writes the indexes, libraries and keys, also the expired ones, and returns the number of keys.
+// WriteDump writes the indexes, libraries and keys, including expired keys, as an RDB file. It returns the number of
+// keys.
 func (r *Replay) WriteDump(to io.Writer, header rdb.Header) (keys int64, err error) {
 	out, enc := rdb.NewWriter(to, true), rdb.Encoder{Compress: true}
 	buf := r.indexes.AppendAux(rdb.AppendHeader(nil, header))

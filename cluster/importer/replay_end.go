@@ -8,29 +8,29 @@ import (
 	"math"
 )
 
-// errForm describes bytes that Redis never writes to an append-only file.
+// errForm is the error for bytes that Redis would never write to an append-only file.
 var errForm = errors.New("no command in the form that Redis writes")
 
-// errDamaged is the error for an append-only file that cannot be read from an offset on.
+// errDamaged returns the error for an append-only file that is unreadable from offset on.
 func errDamaged(offset int64, cause error) error {
 	return fmt.Errorf("offset %d: the file is damaged (%w). If git or a transfer has changed its line ends, use the "+
 		"original; otherwise redis-check-aof --fix cuts it there", offset, cause)
 }
 
-// checkEnd checks the bytes after the last complete command of a file. A crash leaves only the beginning of a command
-// or of a note there. Anything else is damage, which may hide any number of writes.
+// checkEnd checks the bytes after a file's last complete command. A crash can only leave a truncated command or
+// annotation there. Anything else is corruption, which may hide any number of writes.
 func checkEnd(file io.ReaderAt, offset, size int64) error {
 	switch err := skipCommand(bufio.NewReader(io.NewSectionReader(file, offset, size-offset))); err {
 	case io.EOF:
 		return nil
-	case nil, errForm: // the parser would have returned a complete command, unless it is empty
+	case nil, errForm: // a complete command must be empty, or the parser would have returned it
 		return errDamaged(offset, errForm)
 	default:
 		return err
 	}
 }
 
-// skipCommand reads a command. It returns io.EOF if the input ends before anything is wrong.
+// skipCommand reads and discards a command. It returns io.EOF if the input is valid but truncated.
 func skipCommand(in *bufio.Reader) error {
 	if first, _ := in.Peek(1); string(first) == "#" {
 		_, err := in.ReadBytes('\n')
@@ -54,7 +54,7 @@ func skipArgument(in *bufio.Reader) error {
 	return skipText(in, "\r\n")
 }
 
-// readLength reads a line with a mark and a number.
+// readLength reads a line that consists of mark and a number.
 func readLength(in *bufio.Reader, mark string) (n int64, err error) {
 	if err := skipText(in, mark); err != nil {
 		return 0, err

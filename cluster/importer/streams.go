@@ -7,11 +7,11 @@ import (
 	"duva/cache/stream"
 )
 
-// streamOptions are the options of an XADD or XTRIM that a source has passed on.
+// streamOptions holds the arguments of an XADD or XTRIM that a source has replicated.
 type streamOptions struct {
-	trim           [][]byte // those for trimming
-	producer, name []byte   // of IDMP; IDMPAUTO has no name
-	entry          [][]byte // the id and the fields
+	trim           [][]byte // the trimming options
+	producer, name []byte   // from IDMP; IDMPAUTO gives no name
+	entry          [][]byte // the ID and the fields
 }
 
 func parseStreamOptions(args [][]byte) (o streamOptions) {
@@ -19,7 +19,7 @@ func parseStreamOptions(args [][]byte) (o streamOptions) {
 	for len(args) > 0 {
 		n := 1
 		switch arg := args[0]; {
-		case isAny(arg, "keepref", "nomkstream"): // the default, and a condition
+		case isAny(arg, "keepref", "nomkstream"): // the default and a condition, so drop them
 		case isAny(arg, "delref", "acked"):
 			o.trim = append(o.trim, arg)
 		case len(args) > 1 && isAny(arg, "maxlen", "minid"):
@@ -27,7 +27,8 @@ func parseStreamOptions(args [][]byte) (o streamOptions) {
 				n, exact = 3, string(args[1]) == "="
 			}
 			o.trim = append(o.trim, args[:n]...)
-		case len(args) > 1 && cache.Is(arg, "limit"): // a source replaces ~ by the exact result, but leaves the limit, which needs ~
+		// a source replaces ~ with the exact result but keeps LIMIT, which requires ~
+		case len(args) > 1 && cache.Is(arg, "limit"):
 			if n = 2; !exact {
 				o.trim = append(o.trim, args[:n]...)
 			}
@@ -44,15 +45,16 @@ func parseStreamOptions(args [][]byte) (o streamOptions) {
 	return o
 }
 
-// appendStreamChange is equivalent for XADD and XTRIM. A source passes on a message of a producer with the id that its entry has got, which
-// XADD does not accept from a client. If the id is still *, the message was a duplicate.
+// appendStreamChange implements equivalent for XADD and XTRIM. A source replicates an idempotent producer's message
+// with the ID that its entry was assigned, a combination that XADD does not accept from a client. If the ID is still *,
+// the message was a duplicate.
 func appendStreamChange(to [][][]byte, args [][]byte) [][][]byte {
 	key, o := args[1], parseStreamOptions(args[2:])
 	if o.producer == nil {
 		return append(to, slices.Concat(args[:2], o.trim, o.entry))
 	}
 	if len(o.entry) < 3 || len(o.entry)%2 == 0 {
-		return append(to, args) // it fails
+		return append(to, args) // malformed, so let it fail
 	}
 	if string(o.entry[0]) == "*" {
 		return to
@@ -61,12 +63,14 @@ func appendStreamChange(to [][][]byte, args [][]byte) [][][]byte {
 		o.name = stream.NameOf(o.entry[1:], nil)
 	}
 	to = append(to, slices.Concat(args[:2], o.entry), command("XIDMPRECORD", key, o.producer, o.name, o.entry[0]))
-	if slices.ContainsFunc(o.trim, func(arg []byte) bool { return isAny(arg, "maxlen", "minid") }) { // last, because it may remove the entry
+	// trim last, because that may remove the new entry
+	if slices.ContainsFunc(o.trim, func(arg []byte) bool { return isAny(arg, "maxlen", "minid") }) {
 		to = append(to, append(command("XTRIM", key), o.trim...))
 	}
 	return to
 }
 
-// harmless reports whether a command has failed without a loss. A stream may still remember a name that the source had forgotten, because the
-// servers have other settings or clocks. It then recognises the message all the same.
+// harmless reports whether a command failed without losing anything. A stream here may still remember a message name
+// that the source had forgotten, because the servers' settings or clocks differ. It then still recognizes the message
+// as a duplicate.
 func harmless(fault string) bool { return fault == cache.ErrOtherEntry }
