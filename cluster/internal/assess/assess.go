@@ -18,15 +18,16 @@ import (
 	"duva/persist/rdb"
 )
 
-// schedule has the times after the start at which the steps end with what they have by then.
+// schedule holds each step's deadline, relative to the start. At its deadline, a step ends with the results that it
+// has.
 type schedule struct {
 	survey      time.Duration
-	wholeSurvey time.Duration // instead, if the survey can see all keys by then
+	wholeSurvey time.Duration // replaces survey if all keys can be seen by then
 	search      time.Duration
 	fetch       time.Duration
 }
 
-// usualSchedule leaves the engine enough time to end within a minute.
+// usualSchedule leaves enough time to measure the sample and still finish within a minute.
 var usualSchedule = schedule{
 	survey:      4 * time.Second,
 	wholeSurvey: 40 * time.Second,
@@ -34,8 +35,8 @@ var usualSchedule = schedule{
 	fetch:       52 * time.Second,
 }
 
-// Run assesses an RDB file, or the server at a URL or an address, and prints the report. password serves if the URL has
-// none. If stderr is a terminal, it shows the progress.
+// Run assesses an RDB file, or the server at a URL or address, and prints the report. password is used if the URL has
+// none. If stderr is a terminal, Run shows its progress there.
 func Run(target, password string, stdout, stderr io.Writer) error {
 	for _, warning := range config.URLWarnings(target) {
 		fmt.Fprintln(stderr, "warning:", warning)
@@ -119,7 +120,7 @@ func surveyFile(name string, p *progress) (*estimate.Survey, error) {
 		withoutData(err))
 }
 
-// withoutData returns the text of an error in a file without the key, and without the value that it may quote.
+// withoutData returns the message of an RDB error, without the key or any value that it may quote.
 func withoutData(err error) string {
 	damage, ok := errors.AsType[*rdb.Error](err)
 	if !ok {

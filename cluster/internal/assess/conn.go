@@ -14,26 +14,26 @@ import (
 )
 
 const (
-	// replyTime is the longest wait for the replies to a pipeline. After it, the assessment fails.
+	// replyTime is the timeout for a pipeline's replies. If it expires, the assessment fails.
 	replyTime = 20 * time.Second
-	// mostReplies limits the bytes of these replies. Longer ones are dropped, with errTooLong.
+	// maxReplyBytes limits the total size of a pipeline's replies. Larger ones are discarded with errTooLong.
 	mostReplies = 16 << 20
-	// mostCredit limits how much a pause that was too long shortens the next ones.
+	// maxCredit limits how much an overlong pause can shorten the next one.
 	mostCredit = 2 * time.Millisecond
 )
 
 var errTooLong = errors.New("the server's reply is too long; assess one of its RDB files instead")
 
-// unavailable lists the error codes of a server that does not work at the moment.
+// unavailable lists the error codes of a server that is temporarily unavailable.
 var unavailable = []string{"LOADING", "MASTERDOWN", "CLUSTERDOWN", "BUSY"}
 
-// conn sends pipelines to a node, and leaves it alone for half of the time.
+// conn sends pipelines to a node, and pauses between them so that it uses the node only half of the time.
 type conn struct {
 	*outbound.RedisConn
-	answered bool // the node has replied before, so its address is right
+	answered bool // the node has replied before, so its address is correct
 	selected int
 	queued   int       // commands in Out
-	rested   time.Time // the end of the pause
+	rested   time.Time // when the current pause ends
 }
 
 // queue adds a command to the next pipeline.
@@ -42,7 +42,8 @@ func (c *conn) queue(args ...string) {
 	c.queued++
 }
 
-// flush sends the pipeline, and returns its replies. Only errors that concern a single key are among these.
+// flush sends the pipeline and returns its replies. An error reply is included among them only if it concerns a single
+// key. Any other one is returned as an error.
 func (c *conn) flush() ([]resp.Value, error) {
 	replies := make([]resp.Value, c.queued)
 	if len(replies) == 0 {
@@ -90,13 +91,13 @@ func (c *conn) exchange() ([]byte, error) {
 	return answer, nil
 }
 
-// pauseEnd returns the end of the pause after a pipeline that was due at some time. Timers are too coarse for pauses
-// below a millisecond, so a late start counts as a part of the pause.
+// pauseEnd returns when the pause after a pipeline ends. The pause is as long as the pipeline took. Timers are too
+// coarse for pauses below a millisecond, so the time by which the pipeline began after it was due is deducted.
 func pauseEnd(due, began, ended time.Time) time.Time {
 	return ended.Add(ended.Sub(began) - min(began.Sub(due), mostCredit))
 }
 
-// concernsKey reports whether an error reply leaves the command usable for other keys.
+// concernsKey reports whether an error reply is specific to one key, so that the command may still work for others.
 func concernsKey(text string) bool {
 	code, _, _ := strings.Cut(text, " ")
 	if code == "NOPERM" {
@@ -115,7 +116,7 @@ func (c *conn) do(args ...string) (resp.Value, error) {
 	return replies[0], nil
 }
 
-// ask sends one command that has to succeed.
+// ask sends one command, and treats any error reply as an error.
 func (c *conn) ask(args ...string) (resp.Value, error) {
 	reply, err := c.do(args...)
 	if reply.Err() != "" {

@@ -33,10 +33,11 @@ type server struct {
 	progress *progress
 }
 
-// parseURL checks a URL. Its errors do not quote it.
+// parseURL parses and validates a URL. Its errors never quote the URL, which may contain a password.
 func parseURL(text string) (*url.URL, error) {
 	u, err := url.Parse(text)
-	// A slash or the like in a password ends the address early, and errors would then show a part of the password.
+	// An unescaped slash or similar in a password ends the host early, so later errors would reveal part of the
+	// password.
 	if err != nil || strings.Contains(u.Path+u.RawQuery+u.Fragment, "@") || strings.Contains(u.Host, "=") {
 		return nil, errors.New("invalid URL; use the form redis://user@host:6379, and pass a password that has " +
 			"special characters with --requirepass-file")
@@ -48,7 +49,7 @@ func parseURL(text string) (*url.URL, error) {
 	if u.Scheme == "redis" && (u.Query().Has("cacert") || u.Query().Has("cert")) {
 		return nil, errors.New("the URL specifies a certificate, so it must start with rediss://")
 	}
-	u.Path = "" // all databases count, as they do in used_memory
+	u.Path = "" // assess all databases, because used_memory covers them all
 	return u, nil
 }
 
@@ -86,7 +87,7 @@ func (s *server) connect(text, password string) (err error) {
 	return nil
 }
 
-// logIn makes the first connection, and leaves the login that has worked in the URL.
+// logIn makes the first connection, and stores the credentials that worked in s.url.
 func (s *server) logIn(password string) (c *conn, info estimate.Info, err error) {
 	for _, login := range logins(s.url.User, password) {
 		s.url.User = login
@@ -103,7 +104,7 @@ func (s *server) logIn(password string) (c *conn, info estimate.Info, err error)
 
 var refusedLogin = regexp.MustCompile(`WRONGPASS|without any password configured`)
 
-// logins returns the logins to try for that of a URL, and a password from elsewhere.
+// logins returns the credentials to try, given those in the URL and a separately supplied password.
 func logins(inURL *url.Userinfo, password string) []*url.Userinfo {
 	word := inURL.Username()
 	if _, complete := inURL.Password(); complete || word+password == "" {
@@ -113,16 +114,16 @@ func logins(inURL *url.Userinfo, password string) []*url.Userinfo {
 	if password != "" && password != word {
 		return []*url.Userinfo{asUser}
 	}
-	// For redis-cli a lone word is the password, but it may also be a user who needs none. The password comes first,
-	// because ACL LOG shows the user of a failed login.
+	// redis-cli treats a single word as the password, but it could also be a user without one. Try it as a password
+	// first, because ACL LOG shows the user name of a failed login.
 	return []*url.Userinfo{url.UserPassword("", word), asUser}
 }
 
-// readSettings asks for the settings that INFO lacks. It is the last step, because a managed server may refuse CONFIG
-// in any way, even by closing the connection.
+// readSettings fetches the settings that INFO does not report. It is the last step, because a managed server may reject
+// CONFIG in any way, even by closing the connection.
 func (s *server) readSettings() {
 	s.source.Settings = estimate.Info{}
-	// One refusal is enough, so the first name goes alone. A pattern would also fetch the passwords.
+	// Send the first name alone, so that a refusal happens only once. A pattern would also fetch the passwords.
 	for _, names := range [][]string{{"save"}, estimate.SettingNames()} {
 		for _, name := range names {
 			s.conns[0].queue("CONFIG", "GET", name)
@@ -132,15 +133,15 @@ func (s *server) readSettings() {
 			return
 		}
 		for i, reply := range replies {
-			if len(reply.List) == 2 { // each release lacks some settings
+			if len(reply.List) == 2 { // no release has all of the settings
 				s.source.Settings[names[i]] = string(reply.List[1].Text)
 			}
 		}
 	}
 }
 
-// mergeIfForwarding reads only one node of a Duva with redirect forward. There INFO counts the keys of the node,
-// whereas DBSIZE and SCAN cover those of all nodes.
+// mergeIfForwarding switches to reading a single node if the source is a Duva cluster with `redirect forward`. In such
+// a cluster, INFO counts only the node's own keys, while DBSIZE and SCAN cover all nodes.
 func (s *server) mergeIfForwarding() error {
 	var shown int64
 	for _, db := range s.databases {
@@ -159,13 +160,13 @@ func (s *server) mergeIfForwarding() error {
 	return nil
 }
 
-// chooseNodes returns an address for each shard in a reply to CLUSTER SLOTS, which the node at asked has sent. A user
-// who names a replica wants to spare the masters, so atReplicas chooses a replica wherever there is one.
+// chooseNodes picks one address per shard from a CLUSTER SLOTS reply, which came from the node at address asked. A user
+// who specifies a replica wants to spare the masters, so atReplicas picks a replica wherever there is one.
 func chooseNodes(slots resp.Value, asked string, atReplicas bool) (chosen []string) {
 	askedHost, _, _ := net.SplitHostPort(asked)
 	masters := map[string]bool{}
 	for _, slotRange := range slots.List {
-		var nodes []string // the master is the first
+		var nodes []string // the master comes first
 		for _, n := range slotRange.List {
 			if len(n.List) >= 2 {
 				host := cmp.Or(string(n.List[0].Text), askedHost)
@@ -185,11 +186,11 @@ func chooseNodes(slots resp.Value, asked string, atReplicas bool) (chosen []stri
 	return chosen
 }
 
-// dial connects to a node with the user and the certificates of the URL, and reads its INFO.
+// dial connects to a node using the URL's credentials and certificates, and reads its INFO.
 func (s *server) dial(address string) (*conn, estimate.Info, error) {
 	u := *s.url
 	u.Host = address
-	// A cluster usually announces IP addresses, while its certificates have the name that the user gave.
+	// A cluster usually announces IP addresses, but its certificates are for the host name that the user gave.
 	keepsName := net.ParseIP(u.Hostname()) != nil && net.ParseIP(s.url.Hostname()) == nil
 	if keepsName {
 		u.Host = s.url.Host
@@ -230,7 +231,7 @@ func (s *server) addNode(c *conn, info estimate.Info) error {
 			return err
 		}
 	}
-	// Redis has this command from 7.2 on. If the connection has failed instead, the next command reports that.
+	// This command requires Redis 7.2. If the error is a connection failure instead, the next command reports it.
 	if _, err := c.ask("CLIENT", "NO-TOUCH", "ON"); err != nil {
 		s.source.Touched = true
 	}
@@ -250,9 +251,9 @@ func (s *server) close() {
 	}
 }
 
-// explain adds the address and the remedy to the error of a connection, or to an error reply.
+// explain adds the address and a suggested fix to a connection error or an error reply.
 func explain(address string, err error) error {
-	// The reply to an unknown command repeats its arguments, which may be the password or a key.
+	// The reply to an unknown command echoes its arguments, which may include the password or a key.
 	cause, _, _ := strings.Cut(err.Error(), ", with args")
 	quoted := strconv.Quote(address + ": " + strings.TrimSuffix(cause, "."))
 	return fmt.Errorf("%s; %s", quoted[1:len(quoted)-1], remedy(err))
@@ -269,7 +270,7 @@ func remedy(err error) string {
 	case code == "WRONGPASS":
 		return "check the password, and pass it with --requirepass-file FILE. For an ACL user, use redis://USER@host:6379"
 	case code == "NOPERM":
-		// Redis refuses a further key pattern for a user who has all keys.
+		// Don't suggest a key pattern, which Redis rejects for a user who already has access to all keys.
 		return "grant the user these permissions: ACL SETUSER name +@read +@connection +info +cluster|slots"
 	case strings.Contains(text, "without any password configured"):
 		return "omit the password, or specify its user, as in redis://user@host"
@@ -284,7 +285,7 @@ func remedy(err error) string {
 	case unknownHost, outbound.NobodyListens(err):
 		return "check the host and port, and that the server is running"
 	}
-	// A server that misses a client certificate may reset the connection before its alert is read.
+	// A server that expects a client certificate may reset the connection before we read its TLS alert.
 	return "check the address and the network; a TLS port needs rediss://, and a plaintext port needs redis://; for " +
 		"a client certificate, add cert=FILE&key=FILE to the URL's parameters"
 }

@@ -1,19 +1,19 @@
-// Package assess is --assess: it says what Duva would save on a Redis, and what would not work. It reads a server or an
-// RDB file, and leaves all figures to package estimate.
+// Package assess implements --assess, which reports how much memory Duva would save compared with an existing Redis,
+// and what would not work. It reads a server or an RDB file, and leaves all calculations to package estimate.
 //
 //	assess.go    chooses between a server and a file
-//	connect.go   the URL, the nodes of a cluster, and the remedies for errors
-//	conn.go      pipelines at a bounded rate
+//	connect.go   the URL, a cluster's nodes, and suggested fixes for errors
+//	conn.go      rate-limited pipelines
 //	scan.go      the survey of types and sizes, and the search for huge keys
-//	fetch.go     the values of the sample
-//	parts.go     parts of huge values
-//	progress.go  the line on a terminal
+//	fetch.go     fetches the sampled values
+//	parts.go     reads parts of huge values
+//	progress.go  the progress line on a terminal
 //
 // # Design
 //
-// One short pipeline is under way at a time, and a pause of the same length follows it. A fixed number of commands a
-// second would be too slow for an idle server, and too fast for a busy one.
+// One short pipeline is in flight at a time, and each is followed by a pause of the same duration. A fixed number of
+// commands per second would be too slow for an idle server and too fast for a busy one.
 //
-// A script could ask for sizes faster, but a reader may lack the right to it. Without MEMORY USAGE nothing tells a huge
-// value before it is fetched, so that command is required.
+// A script could query sizes faster, but a read-only user may not be allowed to run one. MEMORY USAGE is required,
+// because it is the only way to recognize a huge value before fetching it.
 package assess

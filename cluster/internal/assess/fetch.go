@@ -7,16 +7,16 @@ import (
 )
 
 const (
-	// A pipeline asks for values of about so many bytes, or for a single one.
+	// pipelineBytes is roughly the total size of the values that one pipeline fetches, unless a single value is larger.
 	pipelineBytes = 64 << 10
-	// exactSamples lets MEMORY USAGE see all elements of a container that is small enough to be read whole.
+	// exactSamples makes MEMORY USAGE visit every element of a container that is small enough to be read whole.
 	exactSamples = "32768"
-	// leastKeys are read however long that takes, because fewer would train no dictionary.
+	// minKeys keys are read regardless of the time limit, because fewer are not enough to train a dictionary.
 	leastKeys = 5000
 )
 
-// fetchSample reads the values of the sample, as far as the time and the memory allow. Values may be larger than the
-// survey has found, as in a server that compresses them.
+// fetchSample reads the sampled values, as far as time and memory allow. Values may be larger than the survey found,
+// for example on a server that compresses them.
 func (s *server) fetchSample() error {
 	keys := s.survey.Sample()
 	done, bytes := 0, 0
@@ -45,7 +45,7 @@ func (s *server) fetchSample() error {
 	return nil
 }
 
-// nextBatch returns the first keys, as many as fit into a pipeline.
+// nextBatch returns as many leading keys as fit in one pipeline.
 func nextBatch(keys []*estimate.Key) []*estimate.Key {
 	n := 0
 	for bytes := int64(0); n < min(len(keys), pipelineKeys) && bytes < pipelineBytes; n++ {
@@ -54,8 +54,8 @@ func nextBatch(keys []*estimate.Key) []*estimate.Key {
 	return keys[:n]
 }
 
-// fetch reads the values of some keys. It first asks for their sizes again, because a key may have grown, or have a
-// huge element that the survey has missed.
+// fetch reads the values of keys. It first queries their sizes again, because a key may have grown, or may have a huge
+// element that the survey missed.
 func (db *database) fetch(keys []*estimate.Key) error {
 	c := db.conn
 	if err := c.use(db.Number); err != nil {

@@ -10,10 +10,10 @@ import (
 	"duva/resp"
 )
 
-// partElements limits the elements that one command asks for.
+// partElements limits the number of elements that one command requests.
 const partElements = 1000
 
-// hugeTypes has the command for the length of each type, and the way to read its parts.
+// hugeTypes maps each type to its length command and to the function that reads parts of it.
 var hugeTypes = map[string]struct {
 	length string
 	read   func(*parts) (*estimate.Value, error)
@@ -30,16 +30,16 @@ var hugeTypes = map[string]struct {
 type parts struct {
 	conn   *conn
 	key    *estimate.Key
-	length int64 // of the whole value
+	length int64 // length of the whole value
 
-	steps, count int64 // the number of commands, and the elements of each
-	room         int64 // in bytes; the reading ends early if the elements are much longer than their mean
+	steps, count int64 // the number of commands, and the elements per command
+	room         int64 // remaining bytes; reading stops early if the elements are much longer than average
 
 	builder estimate.Builder
 	members map[string]bool
 }
 
-// readHuge returns a value without fetching it whole, or nil if the key has vanished.
+// readHuge describes a huge value without fetching all of it. It returns nil if the key no longer exists.
 func (c *conn) readHuge(k *estimate.Key) (*estimate.Value, error) {
 	kind, known := hugeTypes[k.Type]
 	if !known {
@@ -50,7 +50,7 @@ func (c *conn) readHuge(k *estimate.Key) (*estimate.Value, error) {
 		return nil, err
 	}
 	mean := max(k.Memory/length.Int, 1)
-	uneven := k.Memory > 2*k.Size || k.Size > 2*k.Memory // the two sizes come from different elements
+	uneven := k.Memory > 2*k.Size || k.Size > 2*k.Memory // the two estimates sampled different elements
 	tellsLengths := k.Type == "string" || k.Type == "hash"
 	if !tellsLengths && (mean > estimate.LongestString || uneven && mean > pipelineBytes/16) {
 		return estimate.Unread(k), nil // any command might return a huge element
@@ -70,7 +70,7 @@ func (p *parts) text() (*estimate.Value, error) { return estimate.LongString(p.l
 // stepCommand returns the command for a step.
 type stepCommand func(step int64) []string
 
-// collect sends a command for each step, and passes its reply on.
+// collect sends one command per step, and passes each reply to take.
 func (p *parts) collect(kind rdb.Type, command stepCommand, take func([]resp.Value) error) (*estimate.Value, error) {
 	p.builder.Begin(kind)
 	for step := int64(0); step < p.steps && p.room > 0; step++ {
@@ -90,7 +90,7 @@ func (p *parts) add(e rdb.Element) {
 	p.room -= int64(len(e.Text) + len(e.Value))
 }
 
-// isNew reports whether a member or a field comes for the first time.
+// isNew records a member or field, and reports whether it was seen for the first time.
 func (p *parts) isNew(member []byte) bool {
 	known := p.members[string(member)]
 	p.members[string(member)] = true
@@ -105,7 +105,8 @@ func (p *parts) ranges(name string, options ...string) stepCommand {
 	}
 }
 
-// random returns the commands for random members. With a positive count, Redis might copy the whole container.
+// random returns the commands that fetch random members. The count is negative, because with a positive one Redis might
+// copy the whole container.
 func (p *parts) random(name string) stepCommand {
 	return func(int64) []string { return []string{name, p.key.Name, decimal(-p.count)} }
 }
@@ -130,7 +131,7 @@ func (p *parts) set() (*estimate.Value, error) {
 	})
 }
 
-// sortedSet reads in the order of an RDB file, on which the fill of Duva's blocks depends.
+// sortedSet reads in descending order, like an RDB file, because the order determines how full Duva's blocks get.
 func (p *parts) sortedSet() (*estimate.Value, error) {
 	return p.collect(rdb.TypeSortedSet, p.ranges("ZREVRANGE", "WITHSCORES"), func(pairs []resp.Value) error {
 		for pair := range slices.Chunk(pairs, 2) {
@@ -142,7 +143,8 @@ func (p *parts) sortedSet() (*estimate.Value, error) {
 	})
 }
 
-// hash fetches no value. A huge hash stays raw in Duva, so any bytes of the same length take the same memory.
+// hash fetches only field names and value lengths. Duva does not compress a huge hash, so filler of the same length
+// takes the same memory.
 func (p *parts) hash() (*estimate.Value, error) {
 	p.count, p.steps, p.room = partElements/2, 16, math.MaxInt64
 	command := p.random("HRANDFIELD")
@@ -168,7 +170,7 @@ func (p *parts) hash() (*estimate.Value, error) {
 	})
 }
 
-// stream reads the newest entries, because a stream has no ranks.
+// stream reads the newest entries, because a stream cannot be read by rank.
 func (p *parts) stream() (*estimate.Value, error) {
 	var entries []resp.Value
 	for step, end := int64(0), "+"; step < p.steps && p.room > 0; step++ {

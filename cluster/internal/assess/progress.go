@@ -22,7 +22,7 @@ func newProgress(out io.Writer) *progress {
 	return &progress{out: io.Discard}
 }
 
-// show shows a step, and how much of it is done. all is 0 if that is unknown.
+// show displays a step and its percentage. all is 0 if the total is unknown.
 func (p *progress) show(step string, done, all int64) {
 	if all > 0 {
 		step = fmt.Sprintf("%s: %d%%", step, min(100*done/all, 100))

@@ -15,10 +15,10 @@ import (
 const (
 	scanKeys     = 500
 	pipelineKeys = 250
-	roughSamples = "16" // elements of a container, for MEMORY USAGE
+	roughSamples = "16" // the SAMPLES argument of MEMORY USAGE
 )
 
-// database is a database of a node, with the state of its scan.
+// database is one of a node's databases, along with the state of its scan.
 type database struct {
 	*estimate.Database
 	position
@@ -30,7 +30,7 @@ type position struct {
 	ended  bool
 }
 
-// scan returns the next names. kind is their type, or "" for all.
+// scan returns the next page of key names. kind restricts them to one type, unless it is "".
 func (db *database) scan(kind string) ([]resp.Value, error) {
 	if err := db.conn.use(db.Number); err != nil {
 		return nil, err
@@ -51,7 +51,8 @@ func (db *database) scan(kind string) ([]resp.Value, error) {
 	return reply.List[1].List, nil
 }
 
-// describe asks for the types and sizes of keys, and visits those that still exist. Neither command changes idle times.
+// describe queries the types and sizes of keys, and calls visit for those that still exist. Neither TYPE nor MEMORY
+// USAGE changes a key's idle time.
 func (db *database) describe(names []resp.Value, visit func(estimate.Key)) (refused int, err error) {
 	for batch := range slices.Chunk(names, pipelineKeys) {
 		for _, name := range batch {
@@ -84,7 +85,8 @@ func (s *server) unfinished() (all []*database) {
 	return all
 }
 
-// surveyKeys describes all keys, or as many as the time allows. The databases take turns, so small ones are seen whole.
+// surveyKeys describes all keys, or as many as time allows. It scans the databases round-robin, so small ones are seen
+// completely.
 func (s *server) surveyKeys() error {
 	for more := true; more; more = len(s.unfinished()) > 0 && s.surveyGoesOn() {
 		for _, db := range s.unfinished() {
@@ -109,15 +111,16 @@ func (s *server) surveyKeys() error {
 	return nil
 }
 
-// surveyGoesOn reports whether the survey has time left, or will see all keys and so make the search needless.
+// surveyGoesOn reports whether the survey has time left, or is on course to see all keys, which would make the search
+// unnecessary.
 func (s *server) surveyGoesOn() bool {
 	passed := time.Since(s.began)
 	seen := min(1, float64(s.survey.Seen())/float64(s.source.Keys()))
 	return passed < s.times.survey || passed.Seconds() < seen*s.times.wholeSurvey.Seconds()
 }
 
-// searchHugeKeys looks through the keys that the survey has not reached, while memory is unexplained. Each pass is
-// slower than the one before, and passes over fewer keys.
+// searchHugeKeys looks for huge keys among those that the survey did not reach, for as long as some memory is
+// unaccounted for. Each pass skips fewer keys than the previous one, and is therefore slower.
 func (s *server) searchHugeKeys() error {
 	anyName := func([]byte) bool { return true }
 	if kind := s.survey.SearchType(); kind != "" {
@@ -125,7 +128,7 @@ func (s *server) searchHugeKeys() error {
 			return err
 		}
 	}
-	// MEMORY USAGE overstates some keys, such as the shared numbers of Redis 7, and that could hide huge ones.
+	// MEMORY USAGE overstates some keys, such as shared integers in Redis 7, which could mask huge ones.
 	inDoubt := func() bool { return !s.source.HasKeysizes() || s.survey.WantsSearch() }
 	if err := s.searchPass("", s.survey.Unusual, inDoubt); err != nil {
 		return err
@@ -133,9 +136,9 @@ func (s *server) searchHugeKeys() error {
 	return s.searchPass("", anyName, s.survey.WantsSearch)
 }
 
-// searchPass describes the keys behind the end of the survey that have a type and a wanted name.
+// searchPass resumes the scan where the survey stopped, and describes the keys of type kind whose names satisfy wanted.
 func (s *server) searchPass(kind string, wanted func(name []byte) bool, needed func() bool) error {
-	var scans []*database // copies, so that the next pass begins at the same place
+	var scans []*database // copies, so that the next pass starts at the same cursor
 	for _, db := range s.unfinished() {
 		scans = append(scans, new(*db))
 	}
