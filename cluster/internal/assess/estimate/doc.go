@@ -1,5 +1,5 @@
-// Package estimate is the core of --assess. It chooses a sample of the keys of a Redis, measures it in the real engine,
-// and writes the report.
+// Package estimate does the calculations for --assess. It samples the keys of a Redis, measures the sample in the real
+// storage engine, and writes the report.
 //
 //	survey := estimate.NewSurvey(source)
 //	survey.Add(key)                        // for each key whose size the caller knows
@@ -11,25 +11,26 @@
 //
 // # Files
 //
-//	source.go     what a server says about itself in INFO
-//	survey.go     the sizes of all keys, or of a random part of them
-//	sample.go     which keys are read
-//	reconcile.go  the memory that the survey does not explain, and where to look for it
+//	source.go     what a server reports in INFO
+//	survey.go     the sizes of all keys, or of a random subset
+//	sample.go     chooses the keys to read
+//	reconcile.go  memory that the survey does not account for, and where to look for it
 //	value.go      a value, or parts of a huge one
 //	file.go       the survey of an RDB file
-//	gauge.go      the same for the keys of a restore
+//	gauge.go      the survey of the keys being restored into a running server
 //	engine.go     measures values and tables in a keyspace
 //	estimate.go   extrapolates to all keys
-//	prefixes.go   the rows of the report
-//	obstacles.go  what would not work
-//	plan.go       the settings, the RAM and the disk
-//	report.go     the text
+//	prefixes.go   the report's rows
+//	obstacles.go  incompatibilities
+//	plan.go       the recommended settings, RAM and disk
+//	report.go     the report's text
 //
 // # Design
 //
-// A uniform sample misses the few keys that often have most of the memory. So a key's chance grows with its size, and
-// the estimate divides by that chance.
+// A uniform sample misses the few keys that often use most of the memory. So a key's probability of being sampled grows
+// with its size, and the estimate divides by that probability.
 //
-// The memory of the sample's keyspace cannot simply be multiplied. Dictionaries exist only once, and the bytes of the
-// hash table for each key vary twofold with the number of keys. So these three are measured apart.
+// The memory of the sample's keyspace cannot simply be scaled up. Dictionaries exist only once, and the hash table's
+// bytes per key vary by a factor of two with the number of keys. So values, dictionaries and tables are measured
+// separately.
 package estimate

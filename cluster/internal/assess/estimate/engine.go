@@ -9,21 +9,21 @@ import (
 	"duva/resp"
 )
 
-// engine is a keyspace like that of a server.
+// engine wraps a keyspace like a server's, in which values are measured.
 type engine struct {
 	space *cache.Space
 	reply resp.Reply
 	stats cache.Stats
 }
 
-// now is the time of all calls. It lies before each deadline, so nothing expires.
+// now is the time of all calls. It precedes every deadline, so nothing expires.
 const now cache.Millis = 1
 
 var commands = sync.OnceValue(func() *cache.Table { return cache.NewTable(cache.Commands) })
 
 func newEngine(databases int) *engine {
 	layout := cache.Layout{Shards: 1, Owners: 1, Databases: databases}
-	layout.HashKey = [2]uint64{0x9e3779b97f4a7c15, 0xbf58476d1ce4e5b9} // any numbers
+	layout.HashKey = [2]uint64{0x9e3779b97f4a7c15, 0xbf58476d1ce4e5b9} // arbitrary
 	e := &engine{space: cache.NewKeyspace(layout).All()}
 	e.space.SetEviction(cache.Eviction{})
 	return e
@@ -39,7 +39,7 @@ func (e *engine) do(db int, command, key string, more ...[]byte) resp.Value {
 	return v
 }
 
-// errDamaged replaces the errors of the keyspace, which name the key.
+// errDamaged replaces the keyspace's errors, which would reveal the key.
 var errDamaged = errors.New("a sampled value is damaged, so Duva would refuse to load it")
 
 func (e *engine) load(k *Key) error {
@@ -49,7 +49,7 @@ func (e *engine) load(k *Key) error {
 	return nil
 }
 
-// remove deletes a key, and returns the bytes that its name and its value took.
+// remove deletes a key, and returns the bytes that its name and value used.
 func (e *engine) remove(k *Key) float64 {
 	before := e.itemBytes()
 	e.do(k.DB.Number, "DEL", k.Name)
@@ -63,10 +63,10 @@ func (e *engine) itemBytes() int {
 	return e.stats.SlabUsed + e.stats.BlobBytes
 }
 
-// trainingRounds is the number of rounds after which the dictionaries of unchanged keys hardly improve.
+// trainingRounds is the number of rounds after which dictionaries barely improve on the same keys.
 const trainingRounds = 4
 
-// train learns dictionaries from the present keys, and compresses these. Later keys get the same dictionaries.
+// train trains dictionaries on the current keys and compresses those keys. Keys added later use the same dictionaries.
 func (e *engine) train() {
 	e.space.SetCompression(cache.CompressLearned)
 	var trainer cache.Trainer
@@ -78,7 +78,7 @@ func (e *engine) train() {
 	}
 }
 
-// compress compresses all values that wait for it.
+// compress compresses all values that are waiting for compression.
 func (e *engine) compress() {
 	for more := true; more; {
 		_, more = e.space.Compress()
@@ -95,10 +95,11 @@ func (e *engine) prefixes() (names []string) {
 	return names
 }
 
-// tableBytes returns the memory of the hash table for a database with some keys, of which some have a TTL.
+// tableBytes returns the size of the hash table for a database with the given number of keys, of which expiring have a
+// TTL.
 //
-// All pages of a table split at about the same time, so their fill repeats whenever the keys double. Therefore a model
-// with a half, a quarter or an eighth of the keys has the same bytes for each key.
+// All pages of a table split at about the same time, so the load factor repeats each time the number of keys doubles. A
+// model with a half, a quarter or an eighth of the keys therefore has the same bytes per key.
 func tableBytes(keys, expiring int64) float64 {
 	const mostModelled = 1 << 16
 	modelled := keys
@@ -108,7 +109,7 @@ func tableBytes(keys, expiring int64) float64 {
 	e := newEngine(1)
 	var items cache.Items
 	var name []byte
-	var sizes [2]int // their difference leaves out the fixed part
+	var sizes [2]int // taking the difference removes the fixed overhead
 	for half := range int64(len(sizes)) {
 		for i := range modelled {
 			var deadline cache.Millis
@@ -118,7 +119,7 @@ func tableBytes(keys, expiring int64) float64 {
 			name = strconv.AppendInt(name[:0], half*modelled+i, 10)
 			items.Add(0, name, nil, deadline)
 		}
-		_ = e.space.Load(&items, now) // it accepts any strings with different names
+		_ = e.space.Load(&items, now) // cannot fail for strings with distinct names
 		items.Clear()
 		sizes[half] = e.space.Stats().TableBytes
 	}

@@ -15,17 +15,17 @@ type Result struct {
 	rows   []*row
 
 	total  size
-	margin float64 // of total.packed, without the guesses
+	margin float64 // margin of error of total.packed, excluding guesses
 
 	sampledKeys, sampledBytes, vanished int
 
-	unread  float64 // the source's memory in values that were not read; total has it unchanged
-	missing float64 // the source's memory in keys that were not seen
-	guessed size    // what total has for missing
-	stray   float64 // the source's memory that no key explains; total lacks it
+	unread  float64 // source memory in values that were not read; included in total as is
+	missing float64 // source memory in keys that were not seen
+	guessed size    // the guess for missing that total includes
+	stray   float64 // source memory that no key accounts for; not included in total
 }
 
-// size is some memory of Duva without compression, and with it.
+// size is an amount of memory in Duva, without and with compression.
 type size struct{ raw, packed float64 }
 
 func (s *size) add(more size, times float64) {
@@ -33,32 +33,34 @@ func (s *size) add(more size, times float64) {
 	s.packed += more.packed * times
 }
 
-// gains reports whether compression saves enough to be worth its time.
+// gains reports whether compression saves enough to be worth its CPU cost.
 func (s size) gains() bool { return s.packed < 0.95*s.raw }
 
 // pick is a sampled key with its measurements.
 type pick struct {
 	*Key
 	size
-	weight  float64 // the number of keys for which it stands; 0: it only serves the training
-	certain bool    // each sample of this survey would have it
-	heldOut bool    // the training does not see it
+	weight  float64 // the number of keys that it represents; 0 if it is used only for training
+	certain bool    // every possible sample of this survey includes it
+	heldOut bool    // it is excluded from dictionary training
 }
 
 const (
-	// A dictionary has pieces of the values from which it was trained, so these shrink more than those outside the
-	// sample. Therefore one of so many small keys is held out, and only that one is measured. Larger keys are
-	// too few for that, and a dictionary holds too little of them to matter.
+	// A dictionary contains pieces of its training values, so those compress better than values outside the sample. One
+	// in heldOutPart small keys is therefore held out from training, and only those are counted. Keys above
+	// heldOutBytes are too few for that, and a dictionary contains too little of them to matter.
 	heldOutPart  = 3
 	heldOutBytes = 16 << 10
 
-	// modelError allows for what no sample shows: a server learns other dictionaries, and has some free cells.
+	// modelError allows for what no sample can show: a real server trains different dictionaries, and has some free
+	// cells.
 	modelError = 0.08
-	// fixedError is added in bytes, because all keys may earn a larger dictionary than the sample.
+	// fixedError is an absolute allowance in bytes, because the full data set may get a larger dictionary than the
+	// sample.
 	fixedError = 256 << 10
-	// partError is added for a container of which only parts were read.
+	// partError is an extra allowance for containers that were only partly read.
 	partError = 0.05
-	// likeHuge is the number of huge keys from which the missing ones are assumed to be like them.
+	// likeHuge is the minimum number of sampled huge keys for assuming that the missing ones resemble them.
 	likeHuge = 3
 )
 
@@ -88,7 +90,7 @@ func (s *Survey) Estimate() (*Result, error) {
 	return r, nil
 }
 
-// completeRows gives each row its share of the tables of Duva and of the source, and puts the largest row first.
+// completeRows adds each row's share of the hash tables, in both Duva and the source, and sorts the largest row first.
 func (r *Result) completeRows(tables float64) {
 	source, memory := r.survey.source, 0.0
 	for _, row := range r.rows {
@@ -97,7 +99,7 @@ func (r *Result) completeRows(tables float64) {
 		row.memory += float64(source.tables) * share
 		memory += row.memory
 	}
-	// MEMORY USAGE counts a shared value for each key that has it.
+	// MEMORY USAGE counts a shared value once for each key that refers to it.
 	if actual := float64(source.data + source.tables); source.data > 0 && memory > float64(source.used) {
 		for _, row := range r.rows {
 			row.memory *= actual / memory
@@ -106,7 +108,7 @@ func (r *Result) completeRows(tables float64) {
 	slices.SortStableFunc(r.rows, func(a, b *row) int { return cmp.Compare(b.raw, a.raw) })
 }
 
-// weigh makes a pick of each key in the sample.
+// weigh creates a weighted pick for each key in the sample.
 func (r *Result) weigh() {
 	s, known, small := r.survey, map[identity]bool{}, 0
 	for _, k := range s.Sample() {
@@ -132,7 +134,8 @@ func (r *Result) weigh() {
 	}
 }
 
-// calibrate corrects the weights of the random picks, so that the sizes of all picks add up to those of the survey.
+// calibrate adjusts the weights of the randomly chosen picks, so that the weighted sizes of all picks add up to the
+// survey's total.
 func (r *Result) calibrate() {
 	s := r.survey
 	wanted, drawn := s.hugeBytes-s.hugeLackedBytes, 0.0
@@ -147,7 +150,7 @@ func (r *Result) calibrate() {
 		}
 	}
 	if drawn == 0 {
-		if s.sample.threshold > 0 { // no pick stands for the keys outside the sample
+		if s.sample.threshold > 0 { // no pick represents the keys outside the sample
 			r.unread = max(wanted, 0)
 			r.total = size{r.unread, r.unread}
 		}
@@ -160,11 +163,12 @@ func (r *Result) calibrate() {
 	}
 }
 
-// surveyed returns the bytes of the survey for which the pick stands.
+// surveyed returns the number of surveyed bytes that the pick represents.
 func (p *pick) surveyed() float64 { return p.weight * float64(p.Size) }
 
-// replaceVanished lets the other keys stand for those that have vanished, because a server in use has got new ones
-// meanwhile. No key can stand for a huge one, nor a few for most, so these count as unread.
+// replaceVanished gives the weight of keys that have disappeared to the remaining ones, because a live server will have
+// gained new keys in the meantime. That does not work for a huge key, or if most keys have disappeared, so those count
+// as unread.
 func (r *Result) replaceVanished() {
 	var all, left float64
 	for _, p := range r.picks {
@@ -206,8 +210,9 @@ func (r *Result) measureRaw() (prefixes []string, err error) {
 	return prefixes, nil
 }
 
-// measurePacked measures the picks with compression. Types share no dictionary, so each can have its own engine. So
-// have the parts of huge lists: the training might overlook them, because they are far smaller than in the source.
+// measurePacked measures the picks with compression. Types do not share dictionaries, so each type gets its own engine.
+// The parts of huge lists also get one, because they are far smaller than in the source and training might overlook
+// them.
 func (r *Result) measurePacked() error {
 	type group struct {
 		kind string
@@ -228,7 +233,7 @@ func (r *Result) measurePacked() error {
 	return nil
 }
 
-// measureGroup trains an engine on some picks, measures them, and adds its dictionaries to the total.
+// measureGroup trains an engine on picks, measures them, and adds the engine's dictionaries to the total.
 func (r *Result) measureGroup(picks []*pick) error {
 	e := newEngine(r.survey.source.neededDatabases())
 	if err := load(e, picks, func(p *pick) bool { return !p.heldOut }); err != nil {
@@ -258,7 +263,8 @@ func load(e *engine, picks []*pick, wanted func(*pick) bool) error {
 	return nil
 }
 
-// mayShrink is false for the part of a huge hash, which the engine might compress although the whole stays raw.
+// mayShrink reports whether the pick may be compressed. Of partly read values, only lists may: the engine might
+// compress part of a huge hash even though the whole hash would stay uncompressed.
 func (p *pick) mayShrink() bool { return !p.Value.part || p.Type == "list" }
 
 // measure removes the pick from an engine, and returns the bytes that its whole value would take there.
@@ -266,7 +272,8 @@ func (p *pick) measure(e *engine) float64 {
 	return e.remove(p.Key)*p.Value.scale + p.Value.long + p.Value.unread
 }
 
-// uncertainty returns two standard errors of the survey and the sample, and the allowances for the model.
+// uncertainty returns the margin of error: two standard errors of the survey and the sample, plus the allowances for
+// the model.
 func (r *Result) uncertainty() float64 {
 	var packed, surveyed, inParts float64
 	for _, p := range r.picks {
@@ -290,7 +297,7 @@ func (r *Result) uncertainty() float64 {
 	return 2*math.Sqrt(variance) + modelError*r.total.packed + partError*inParts + fixedError
 }
 
-// reconcile accounts for the memory of the source that the picks do not explain.
+// reconcile accounts for the source's memory that the picks do not explain.
 func (r *Result) reconcile() {
 	s := r.survey
 	if s.source.data == 0 {
@@ -327,7 +334,7 @@ func (s *Source) neededDatabases() int {
 	return min(n, cache.MaxDatabases)
 }
 
-// tableBytes returns the memory of the hash tables in one server with the keys of all nodes.
+// tableBytes returns the size of the hash tables in a single server that holds the keys of all nodes.
 func (s *Source) tableBytes() (bytes float64) {
 	merged := make([]Database, s.neededDatabases())
 	for _, db := range s.Databases {

@@ -8,10 +8,10 @@ import (
 	"duva/persist/rdb"
 )
 
-// recordBytes is about the memory of a key beside its name and its value.
+// recordBytes is a key's approximate overhead, in addition to its name and value.
 const recordBytes = 16
 
-// fileSurvey adds the parts of an RDB file to a survey.
+// fileSurvey adds the contents of an RDB file to a survey.
 type fileSurvey struct {
 	*Survey
 	reader    *rdb.Reader
@@ -19,8 +19,8 @@ type fileSurvey struct {
 	databases map[int]*Database
 }
 
-// SurveyFile reads an RDB file to its end, and returns a survey whose sample has its values. size is 0 if it is
-// unknown. Keys that have expired since count too, because the file's figure for the memory of Redis includes them.
+// SurveyFile reads a whole RDB file, and returns a survey whose sample already has its values. size is 0 if unknown.
+// Keys that have since expired are counted too, because the Redis memory usage recorded in the file includes them.
 func SurveyFile(in io.Reader, size int64) (*Survey, error) {
 	s := NewSurvey(&Source{product: "Redis"})
 	return s, s.readFile(in, size)
@@ -92,7 +92,7 @@ func (f *fileSurvey) addItem(item *rdb.Event) {
 }
 
 func (f *fileSurvey) database(number int) *Database {
-	number = min(number, cache.MaxDatabases) // Duva has none from there on, so these need not be told apart
+	number = min(number, cache.MaxDatabases) // Duva supports no database from this number on, so lump them together
 	db := f.databases[number]
 	if db == nil {
 		db = &Database{Number: number, Complete: true}

@@ -2,14 +2,15 @@ package estimate
 
 import "duva/persist/rdb"
 
-// leastSample is the memory of the smallest sample from which dictionaries are about as good as those of a server.
-// It also has room for the part of a huge list.
+// minSample is the smallest sample, in bytes, that trains dictionaries about as well as a server does. It is also large
+// enough for the part of a huge list.
 const leastSample = 2 * mostPart
 
-// Gauge measures some keys of an RDB file within a running server, which has less memory to spare than --assess.
+// Gauge estimates the memory for keys of an RDB file from inside a running server, which has less memory to spare than
+// --assess.
 type Gauge struct{ file fileSurvey }
 
-// NewGauge returns a Gauge whose sample has about so many bytes. It needs twice as many for LeastCompressed.
+// NewGauge returns a Gauge whose sample uses about sampleBytes. MinCompressed needs twice that much memory.
 func NewGauge(sampleBytes int64) *Gauge {
 	s := NewSurvey(new(Source))
 	s.sample.room = min(max(sampleBytes, leastSample), SampleBytes)
@@ -25,8 +26,8 @@ func (g *Gauge) Add(in *rdb.Reader, item *rdb.Event) error {
 	return err
 }
 
-// LeastCompressed returns the lower end of the estimate for the memory of the keys with compression. Values that it
-// could not measure do not count.
+// MinCompressed returns the lower bound of the estimated memory for the keys, with compression. It excludes values that
+// could not be measured.
 func (g *Gauge) LeastCompressed() (int64, error) {
 	r, err := g.file.Estimate()
 	if err != nil {

@@ -10,17 +10,17 @@ import (
 )
 
 var (
-	// The table has these commands, but they return an error.
+	// These commands are in the command table, but return an error.
 	refusedCommands = []string{"failover"}
 	refusedByLHD    = []string{"object|idletime", "object|freq"}
 
-	// Duva lacks or refuses these commands too, but they hardly ever come from an application.
+	// Duva does not support these commands either, but applications rarely send them.
 	topologyCommands = []string{"replicaof", "slaveof", "migrate", "restore-asking", "cluster|setslot"}
-	// The strings that these commands build stay raw.
+	// Strings built with these commands stay uncompressed.
 	buildingCommands = []string{"append", "setrange", "setbit", "bitfield"}
 
-	// Duva has the commands of these modules, except for vectorset. Each Redis 8 has that one, so only its keys and its
-	// commands say that it is in use.
+	// Duva supports these modules' commands, except for vectorset. Every Redis 8 loads that module, so only its keys
+	// and commands show whether it is in use.
 	harmlessModules = []string{"rejson", "json", "search", "searchlight", "bf", "lua", "vectorset"}
 )
 
@@ -30,7 +30,7 @@ const (
 	longestLoggedWrite = 64 << 20
 )
 
-// obstacles returns a sentence for each thing that would not work. table has all commands of a server.
+// obstacles returns one sentence per incompatibility. table holds all of Duva's commands.
 func (r *Result) obstacles(table *cache.Table) (lines []string) {
 	source := r.survey.source
 	list := func(format string, names []string) {
@@ -65,7 +65,7 @@ func (r *Result) obstacles(table *cache.Table) (lines []string) {
 	return lines
 }
 
-// commandsThat returns some of the commands that the source has run, as a user writes them.
+// commandsThat returns the commands that the source has run and that satisfy match, spelled as a user would type them.
 func (s *Source) commandsThat(match func(name string) bool) (names []string) {
 	for _, name := range s.commands {
 		if match(name) {
@@ -88,7 +88,7 @@ func (s *Source) lackedModules() (names []string) {
 	return names
 }
 
-// keysAbove returns the number of keys with a string or an element of more than some bytes.
+// keysAbove returns the estimated number of keys with a string or element longer than bytes.
 func (r *Result) keysAbove(bytes int64) (keys float64) {
 	for _, p := range r.picks {
 		if p.Value.longest > bytes {
@@ -98,7 +98,8 @@ func (r *Result) keysAbove(bytes int64) (keys float64) {
 	return keys
 }
 
-// enumerate joins the different names. Of very many it counts the last ones, so that the report fits a screen.
+// enumerate joins the distinct names. It truncates a very long list and adds a count, so that the report fits on a
+// screen.
 func enumerate(names []string) string {
 	const most = 30
 	names = slices.Compact(slices.Sorted(slices.Values(names)))

@@ -11,29 +11,29 @@ import (
 	"duva/config"
 )
 
-// plan is a server for the keys, by "Capacity planning" in .docs/deploy.md. Sizes are in bytes.
+// plan is the recommended server for the keys, following "Capacity planning" in .docs/deploy.md. Sizes are in bytes.
 type plan struct {
-	flags           []string // as words of a shell
-	leftOut         []string // the changed settings of the source that are not among the flags
-	keys, room      float64  // the upper end of the estimate, and a maxmemory that suits it
+	flags           []string // quoted for a shell
+	leftOut         []string // the source's non-default settings that flags omits
+	keys, room      float64  // the estimate's upper bound, and a suitable maxmemory for it
 	replicated      bool
 	ram             float64
 	loggedRAM, disk float64 // with a write-ahead log
 	limit           float64 // maxmemory, or room if the source has no limit
-	dump            float64 // the standard RDB file of a full server; 0: it has no save points
+	dump            float64 // size of a full server's standard RDB file, or 0 without save points
 }
 
 const (
-	growth           = 1.25 // the room that maxmemory leaves beyond the upper end of the estimate
+	growth           = 1.25 // ratio of maxmemory to the estimate's upper bound
 	memoryStep       = 32 << 20
-	largeDump        = 1 << 30 // from this size on, a shutdown can exceed the 10 s that Docker allows
+	largeDump        = 1 << 30 // above this size, a shutdown can exceed the 10 s that Docker allows
 	defaultDatabases = 16
 	defaultSave      = "3600 1 300 100 60 10000"
 	passwordFile     = "password.txt"
 )
 
-// plan keeps the limit, the eviction policy and the durability of the source, because applications rely on them. The
-// keys of one moment do not tell which limit a busy night needs.
+// plan keeps the source's memory limit, eviction policy and durability, because applications rely on them. The keys at
+// one moment do not show what limit is needed at peak times.
 func (r *Result) plan(cores int) plan {
 	source := r.survey.source
 	p := plan{keys: r.total.raw, replicated: source.hasReplicas && !source.cluster}
@@ -50,7 +50,7 @@ func (r *Result) plan(cores int) plan {
 			p.flags = append(p.flags, words...)
 		}
 	}
-	// Without --join, each node would found a cluster of its own.
+	// Without --join, each node would create its own cluster.
 	add(p.replicated, "--init", "prod", "--replicated", "--join", "a,b,c")
 	add(source.limit > 0, "--maxmemory", exactSize(source.limit))
 	add(source.policy != "" && hasPolicy(source.policy), "--maxmemory-policy", source.policy)
@@ -81,7 +81,7 @@ func (r *Result) plan(cores int) plan {
 	return p
 }
 
-// savePoints matches a value of save. No other text from a server may reach the user's shell.
+// savePoints matches a valid value of save. Any other string from a server must not reach the user's shell.
 var savePoints = regexp.MustCompile(`^[\d ]*$`)
 
 // exactSize formats a value of maxmemory without rounding it.
@@ -95,7 +95,7 @@ func exactSize(bytes int64) string {
 	return strconv.FormatInt(bytes, 10)
 }
 
-// hasPolicy reports whether Duva has an eviction policy.
+// hasPolicy reports whether Duva supports the named eviction policy.
 func hasPolicy(name string) bool {
 	_, err := config.LoadFrom([]string{"--maxmemory-policy=" + name}, nil, config.Files{})
 	return err == nil

@@ -9,15 +9,15 @@ import (
 	"duva/cluster/internal/redact"
 )
 
-// row has the figures of the keys with one prefix, or of the other keys of one type.
+// row holds the totals for the keys with one prefix, or for the remaining keys of one type.
 type row struct {
 	size
 	label        string
 	keys, memory float64
-	byReason     [len(reasons)]float64 // the raw bytes
+	byReason     [len(reasons)]float64 // uncompressed bytes, by reason
 }
 
-// reason says why compression may gain nothing.
+// reason explains why compression may save nothing.
 type reason int
 
 const (
@@ -38,7 +38,7 @@ var reasons = [...]string{
 	randomBytes:    "already compressed or encrypted",
 }
 
-// rowsOf groups the picks by the longest of some prefixes.
+// rowsOf groups the picks by their longest matching prefix.
 func rowsOf(picks []*pick, prefixes []string) (rows []*row) {
 	prefixes = slices.DeleteFunc(prefixes, func(prefix string) bool { return prefix == "" })
 	slices.SortFunc(prefixes, func(a, b string) int { return len(b) - len(a) })
@@ -74,7 +74,8 @@ func (r *row) mainReason() string {
 	return reasons[slices.Index(r.byReason[:], slices.Max(r.byReason[:]))]
 }
 
-// reason explains a pick that has not shrunk, by the rules in .docs/compression.md. It decides no figure.
+// reason explains why a pick did not shrink, following the rules in .docs/compression.md. It does not affect any
+// numbers.
 func (p *pick) reason() reason {
 	const shortestValue, shortestList, mostFields = 32, 3 << 10, 512
 	c := p.Value.items.Cursor()
@@ -103,7 +104,7 @@ func (p *pick) reason() reason {
 	return littleInCommon
 }
 
-// looksRandom reports whether a value is no text, and few bytes in its middle repeat.
+// looksRandom reports whether a value is not valid UTF-8 and has few repeated bytes in its middle.
 func looksRandom(value []byte) bool {
 	const window = 48
 	if len(value) < window || utf8.Valid(value) {
@@ -113,7 +114,7 @@ func looksRandom(value []byte) bool {
 	return len(slices.Compact(middle)) >= window*3/4
 }
 
-// printable escapes the control characters in a name from the source, and leaves out the middle of a long one.
+// printable escapes the control characters in a name from the source, and elides the middle of a long name.
 func printable(name string) string {
 	const half = 19
 	quoted := []rune(strconv.Quote(name))

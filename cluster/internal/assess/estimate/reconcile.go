@@ -2,10 +2,10 @@ package estimate
 
 import "slices"
 
-// A survey of a part of the keys misses most huge ones, but INFO memory includes them. This file compares the two, and
-// guides a search among the other keys that is cheaper than asking each for its size.
+// A partial survey misses most huge keys, but INFO memory includes them. This file compares the two, and guides a
+// search of the remaining keys that is cheaper than querying the size of each.
 
-// gap returns the bytes of the source's data that the survey does not explain. It may be negative.
+// gap returns how many bytes of the source's data the survey does not account for. It may be negative.
 func (s *Survey) gap() float64 {
 	gap := float64(s.source.data) - s.hugeBytes
 	for _, db := range s.source.Databases {
@@ -14,7 +14,7 @@ func (s *Survey) gap() float64 {
 	return gap
 }
 
-// usualGap returns the gap that needs no explanation, because MEMORY USAGE leaves out some padding of each key.
+// usualGap returns the gap that is to be expected anyway, because MEMORY USAGE omits some of each key's padding.
 func (s *Survey) usualGap() float64 {
 	const perNode, perKey, part = 2 << 20, 8, 12
 	return float64(int64(s.source.nodes)*perNode + s.source.Keys()*perKey + s.source.data/part)
@@ -25,14 +25,14 @@ func (s *Survey) WantsSearch() bool {
 	return s.gap() > float64(s.source.data)/50 || len(s.missingTypes()) > 0
 }
 
-// missingTypes returns the types of which INFO keysizes shows more huge keys than were found.
+// missingTypes returns the types for which INFO keysizes shows more huge keys than were found.
 func (s *Survey) missingTypes() []string {
 	return slices.DeleteFunc(slices.Clone(coreTypes), func(kind string) bool {
 		return s.announced(kind, s.hugeFrom) <= s.hugeKeys[kind]
 	})
 }
 
-// announced returns the number of keys of a type that have at least some bytes, according to INFO keysizes.
+// announced returns the number of keys of a type that are at least bytes in size, according to INFO keysizes.
 func (s *Survey) announced(kind string, bytes int64) (keys int64) {
 	for _, b := range s.source.bins {
 		if b.kind == kind && b.leastBytes >= bytes {
@@ -42,8 +42,8 @@ func (s *Survey) announced(kind string, bytes int64) (keys int64) {
 	return keys
 }
 
-// SearchType returns the type for SCAN TYPE, if all huge keys that are known to be missing have the same rare one.
-// Otherwise it returns "", and the search goes by Unusual, because there is no time for a scan of each type.
+// SearchType returns the type to pass to SCAN TYPE, if all huge keys known to be missing have the same rare type.
+// Otherwise it returns "", and the search relies on Unusual, because there is no time to scan for each type.
 func (s *Survey) SearchType() string {
 	missing := s.missingTypes()
 	if len(missing) == 1 && s.announced(missing[0], 0) < s.source.Keys()/20 {
@@ -52,10 +52,10 @@ func (s *Survey) SearchType() string {
 	return ""
 }
 
-// Unusual reports whether few of the known keys have a name like this one, as with a queue among cached rows.
+// Unusual reports whether few of the known keys have a similar name, as with a queue among cached rows.
 func (s *Survey) Unusual(name []byte) bool { return s.names[shapeOf(name)] < usualNames }
 
-// missing returns the part of a gap that is probably in keys that the survey could not see.
+// missing returns the part of gap that is probably in keys that the survey could not see.
 func (s *Survey) missing(gap float64) float64 {
 	switch {
 	case gap <= 0, s.refused == 0 && (s.complete() || !s.WantsSearch()):
@@ -63,14 +63,14 @@ func (s *Survey) missing(gap float64) float64 {
 	case gap > s.usualGap(), s.refused*100 > s.Seen(), len(s.missingTypes()) > 0:
 		return gap
 	}
-	expected := 0.0 // if the unseen keys have as many huge ones as the seen keys
+	expected := 0.0 // assumes that huge keys are as common among the unseen keys as among the seen ones
 	for _, db := range s.source.Databases {
 		expected += db.hugeBytes * db.scale()
 	}
 	return min(gap, max(0, expected-s.hugeBytes))
 }
 
-// nameShapes counts names by their shapes, up to usualNames. A collision only lets the search pass over a key.
+// nameShapes counts key names by shape, saturating at usualNames. A collision only makes the search skip a key.
 type nameShapes [1 << 16]uint16
 
 const usualNames = 1000
@@ -80,9 +80,9 @@ func (n *nameShapes) add(name string) {
 	*count = min(*count+1, usualNames)
 }
 
-// shapeOf returns a hash of a name without its ids, which are the long words and those with a digit.
+// shapeOf hashes a name while ignoring its IDs, meaning long words and words that contain a digit.
 func shapeOf[Text string | []byte](name Text) uint16 {
-	const basis, prime, longestWord = 2166136261, 16777619, 15 // the first two are those of FNV-1a
+	const basis, prime, longestWord = 2166136261, 16777619, 15 // basis and prime are from FNV-1a
 	shape := uint32(basis)
 	for i := 0; i < len(name); i++ {
 		start, withWord, hasDigit := i, shape, false

@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	mostRows  = 8 // the last one has all further prefixes
+	mostRows  = 8 // the last row combines all remaining prefixes
 	lineWidth = 110
 )
 
-// Report returns the text for the user. table has all commands of a server, and cores are those of its machine.
+// Report returns the text for the user. table holds all of Duva's commands, and cores is the machine's number of cores.
 func (r *Result) Report(table *cache.Table, cores int) string {
 	var b strings.Builder
 	for _, line := range r.summary() {
@@ -64,8 +64,8 @@ func (r *Result) summary() []string {
 	if len(r.survey.lacked) > 0 {
 		lines = append(lines, "This excludes the keys that Duva cannot store.")
 	}
-	const emptyServer = 1 << 20         // Redis counts that much without any key
-	const tinyServer = 20 * emptyServer // in a larger one, that amount is lost in the rounding
+	const emptyServer = 1 << 20         // what Redis reports without any keys
+	const tinyServer = 20 * emptyServer // above this size, emptyServer is lost in the rounding
 	muchOverhead := source.beside > max(2*emptyServer, source.used/10)
 	if muchOverhead {
 		const format = "Of the %s, %s is in buffers and other overhead, not in keys. The Duva estimate excludes it."
@@ -93,7 +93,7 @@ func (r *Result) writeRows(b *strings.Builder) {
 	w := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
 	line := func(label, keys, now, raw, packed, gain string) {
 		fmt.Fprintf(w, "  %s\t%11s\t", label, keys)
-		if r.survey.source.nodes > 0 { // a file does not have the memory of each key
+		if r.survey.source.nodes > 0 { // a file does not record each key's memory
 			fmt.Fprintf(w, "%8s\t", now)
 		}
 		fmt.Fprintf(w, "%8s\t%10s\t%s\n", raw, packed, gain)
@@ -110,7 +110,7 @@ func (r *Result) writeRows(b *strings.Builder) {
 	_ = w.Flush() // a Builder does not fail
 }
 
-// shortened returns at most mostRows.
+// shortened returns at most maxRows rows, combining the excess into the last one.
 func shortened(rows []*row) []*row {
 	if len(rows) <= mostRows {
 		return rows
@@ -158,7 +158,7 @@ func (r *Result) sampleNotes() (lines []string) {
 	return lines
 }
 
-// sourceNotes says what the source does not tell.
+// sourceNotes describes the limitations that come from the source.
 func (r *Result) sourceNotes() (lines []string) {
 	source := r.survey.source
 	switch {
@@ -190,7 +190,7 @@ func (r *Result) sourceNotes() (lines []string) {
 	return lines
 }
 
-// memoryAdvice says what the machine needs, and what the limit means.
+// memoryAdvice describes the RAM and disk that the machine needs, and the effect of the memory limit.
 func (r *Result) memoryAdvice(p plan) []string {
 	source := r.survey.source
 	needs := fmt.Sprintf("%s of RAM and %s of disk", memory(p.loggedRAM), memory(p.disk))
@@ -215,8 +215,8 @@ func (r *Result) memoryAdvice(p plan) []string {
 	return lines
 }
 
-// saveAdvice lists the alternatives to a large RDB file. The command includes neither, because the first loses the
-// keys at a restart, and the second complicates a rollback.
+// saveAdvice lists two alternatives to a large RDB file. The recommended command includes neither, because the first
+// loses the keys on a restart, and the second complicates a rollback.
 func (r *Result) saveAdvice(p plan) []string {
 	if p.dump < largeDump || p.replicated {
 		return nil
@@ -267,7 +267,7 @@ func (r *Result) advice(p plan) []string {
 	return append(lines, "To migrate the data, see migrate.md in the manual.")
 }
 
-// writeSection writes a list under a heading, and breaks its long lines.
+// writeSection writes a list under a heading, wrapping long lines.
 func writeSection(b *strings.Builder, heading string, items []string) {
 	fmt.Fprintf(b, "\n%s\n", heading)
 	for _, item := range items {
@@ -306,7 +306,7 @@ func count(n float64) string {
 	return digits
 }
 
-// roughCount is count with two significant digits for an estimate, which is hardly ever a whole number.
+// roughCount is like count, but rounds an estimate to two significant digits. A whole number is taken to be exact.
 func roughCount(n float64) string {
 	if n == math.Trunc(n) {
 		return count(n)

@@ -9,24 +9,24 @@ import (
 )
 
 const (
-	// SampleBytes limits the memory of the sample. There, the keys with the lowest priorities leave it.
+	// SampleBytes limits the sample's memory. At the limit, the keys with the lowest priorities are dropped.
 	SampleBytes = 48 << 20
-	// keyBytes is about the memory of a Key with an empty Value, and of its measurement.
+	// keyBytes is the approximate memory of a Key with an empty Value, including its measurement.
 	keyBytes = 700
 
-	// WholeBytes is the greatest size of a key that is read whole. Duva compresses strings and hashes of up to
-	// LongestString, and the allocator of Redis adds up to a quarter.
+	// WholeBytes is the size of the largest key that is read whole. Duva compresses strings and hashes of up to
+	// LongestString bytes, and the Redis allocator adds up to 25%.
 	WholeBytes = LongestString*5/4 + 4096
-	// LongestString is the greatest length of a string or element that is read. Longer ones stay raw in Duva, so their
-	// length is all that counts.
+	// LongestString is the length of the longest string or element that is read. Duva does not compress longer ones, so
+	// only their length matters.
 	LongestString = 1 << 20
 
-	// The parts of a larger container have so many bytes together. With mostPart, a single list earns a dictionary of
-	// the full size.
+	// Bounds on the total bytes read from a larger container. With maxPart, a single list is enough to get a full-size
+	// dictionary.
 	leastPart, mostPart = 512 << 10, 4 << 20
 )
 
-// ReadBytes returns how many bytes of its value the sample should have.
+// ReadBytes returns how many bytes of the key's value should be read for the sample.
 func (k *Key) ReadBytes() int64 {
 	size := cmp.Or(k.Memory, k.Size)
 	if size <= WholeBytes {
@@ -45,7 +45,7 @@ func (k *Key) partBytes(size int64) int64 {
 	return leastPart
 }
 
-// cost returns about the memory of the key in the sample.
+// cost returns the approximate memory that the key uses in the sample.
 func (k *Key) cost() int64 {
 	value := k.Size
 	if value > WholeBytes {
@@ -54,28 +54,28 @@ func (k *Key) cost() int64 {
 	return keyBytes + int64(len(k.Name)) + value
 }
 
-// importance is proportional to the key's chance. The first term gives each kind of keys the share of the sample that
-// it has of the source, so that small values suffice for their dictionary. The second one prefers large keys, of which
-// the sample would otherwise have too few.
+// importance is proportional to the key's probability of being sampled. The first term gives each kind of key the same
+// share of the sample as it has of the source, so that there are enough small values to train their dictionary. The
+// second term favors large keys, of which the sample would otherwise have too few.
 func (k *Key) importance() float64 {
 	const balance = 64 << 10 // the cost at which the terms are equal
 	size, cost := float64(max(k.Size, 1)), float64(k.cost())
 	return size/cost + size/math.Sqrt(cost*balance)
 }
 
-// sample keeps the keys with the highest priorities. A priority is the key's importance, divided by a random number up
-// to 1. This is known as priority sampling.
+// sample implements priority sampling: it keeps the keys with the highest priorities. A key's priority is its
+// importance divided by a random number in (0, 1].
 type sample struct {
 	keys      keyHeap
-	room      int64   // in bytes
-	threshold float64 // the highest priority of the keys that are left out
+	room      int64   // remaining bytes
+	threshold float64 // the highest priority of any key that was left out
 	random    *rand.Rand
 }
 
 // newSample uses a fixed seed, so that a file always gets the same report.
 func newSample() sample { return sample{room: SampleBytes, random: rand.New(rand.NewPCG(1, 2))} }
 
-// offer returns the sample's copy of the key, or nil if it has not entered.
+// offer adds a key if its priority is high enough. It returns the sample's copy of the key, or nil if it was not added.
 func (s *sample) offer(k Key) *Key {
 	k.priority = k.importance() / (1 - s.random.Float64())
 	if k.priority <= s.threshold {
@@ -92,10 +92,10 @@ func (s *sample) offer(k Key) *Key {
 	return kept
 }
 
-// chance returns the probability that a seen key is in the sample.
+// chance returns the probability that a surveyed key is in the sample.
 func (s *sample) chance(k *Key) float64 { return min(1, k.importance()/s.threshold) }
 
-// sorted returns the keys with the highest priority first. No offer may follow.
+// sorted returns the keys with the highest priority first. offer must not be called afterwards.
 func (s *sample) sorted() []*Key {
 	slices.SortFunc(s.keys, func(a, b *Key) int { return cmp.Compare(b.priority, a.priority) })
 	return s.keys

@@ -8,8 +8,8 @@ import (
 	"duva/config"
 )
 
-// The settings of Redis that an application can notice, beside its limit, its eviction policy and its persistence. The
-// others concern the machine, the replication or the internals of Redis.
+// The Redis settings that an application can notice, apart from the memory limit, eviction policy and persistence. All
+// other settings concern the machine, replication or Redis internals.
 var (
 	// keptSettings have the same effect and the same default in Duva.
 	keptSettings = strings.Fields(`notify-keyspace-events timeout tcp-keepalive proto-max-bulk-len
@@ -20,7 +20,7 @@ var (
 		stream-node-max-entries stream-idmp-duration stream-idmp-maxsize bf-error-rate bf-initial-size
 		search-default-dialect slowlog-log-slower-than slowlog-max-len latency-monitor-threshold`)
 
-	// namedSettings have no effect in Duva, or need a decision of the operator.
+	// namedSettings have no effect in Duva, or need the operator's decision, so the report only mentions them.
 	namedSettings = strings.Fields(`maxclients min-replicas-to-write busy-reply-threshold locale-collate
 		list-max-listpack-size stream-node-max-bytes lazyexpire-nested-arbitrary-keys bf-expansion-factor
 		extended-redis-compatibility replica-read-only replica-serve-stale-data cluster-require-full-coverage
@@ -28,24 +28,24 @@ var (
 		unixsocket aclfile tls-auth-clients-user protected-mode enable-debug-command`)
 )
 
-// SettingNames returns the settings for Source.Settings, except save.
+// SettingNames returns the settings to fetch for Source.Settings, except save.
 func SettingNames() []string {
 	return slices.Concat([]string{"appendfsync", "databases"}, keptSettings, namedSettings)
 }
 
-// No other text from a server may reach the user's shell.
+// A value from a server may reach the user's shell only if it matches one of these.
 var (
 	plainValue    = regexp.MustCompile(`^[\w.-]+$`)
 	quotableValue = regexp.MustCompile(`^[\w.$% -]*$`)
 )
 
-// changedSettings returns the settings that differ from their defaults: as words of a shell if Duva can keep them, and
-// otherwise as names with their values.
+// changedSettings returns the settings that differ from their defaults: as shell-quoted flags if Duva can keep them,
+// and otherwise as names with their values.
 func (s *Source) changedSettings() (flags, named []string) {
 	for _, name := range slices.Concat(keptSettings, namedSettings) {
 		value, known := s.Settings[name]
 		usual, _ := shownWith(name)
-		if name == "maxclients" { // only Duva has no limit by default
+		if name == "maxclients" { // unlike Redis, Duva has no limit by default
 			usual = "10000"
 		}
 		if !known || strings.EqualFold(value, usual) {
@@ -59,7 +59,7 @@ func (s *Source) changedSettings() (flags, named []string) {
 		switch {
 		case !kept:
 			named = append(named, name+" "+printable(value))
-		case shown == usual: // it is another spelling
+		case shown == usual: // just another spelling of the default
 		case plainValue.MatchString(value):
 			flags = append(flags, "--"+name, value)
 		default:
@@ -69,12 +69,12 @@ func (s *Source) changedSettings() (flags, named []string) {
 	return flags, named
 }
 
-// shownWith returns a setting as CONFIG GET shows it after a start with some flags. valid is false if the start would
-// refuse or skip them.
+// shownWith returns what CONFIG GET would show for a setting if the server were started with flags. valid is false if
+// the server would reject or ignore the flags.
 func shownWith(name string, flags ...string) (value string, valid bool) {
 	cfg, err := config.LoadFrom(flags, nil, config.Files{})
 	if err != nil || len(cfg.Warnings) > 0 {
 		return "", false
 	}
-	return cfg.Get(nil, name)[0].Value, true // the name has no wildcard to match
+	return cfg.Get(nil, name)[0].Value, true // name has no wildcards, so no matcher is needed
 }

@@ -11,24 +11,24 @@ import (
 // Source describes a server, all shards of a cluster, or an RDB file. Sizes are in bytes.
 type Source struct {
 	Databases     []*Database
-	Touched       bool // reads change the idle times of keys
-	Password, TLS bool // the connection has needed these
-	Settings      Info // from CONFIG GET, if the server allows that
+	Touched       bool // our reads change the keys' idle times
+	Password, TLS bool // whether the connection needed a password, and TLS
+	Settings      Info // from CONFIG GET, if the server allows it
 
 	product string
-	nodes   int   // 0: it is a file
-	used    int64 // 0: unknown
+	nodes   int   // 0 for a file
+	used    int64 // used_memory, or 0 if unknown
 	tables  int64 // the part of used in hash tables
-	data    int64 // the part of used that MEMORY USAGE should find; 0: unknown
+	data    int64 // the part of used that MEMORY USAGE should account for; 0 if unknown
 	beside  int64 // the part of used that belongs to no key
-	limit   int64 // maxmemory; 0: none
-	peak    int64 // of used
+	limit   int64 // maxmemory, or 0 if there is no limit
+	peak    int64 // used_memory_peak
 
 	linkDown    bool // a replica has lost its master
 	hasReplicas bool
-	aofBase     bool // the file is only the first part of an append-only file
+	aofBase     bool // the file is only the base of an append-only file
 
-	policy                               string // "": it evicts nothing
+	policy                               string // the eviction policy; "" for noeviction
 	cluster, replica, appendOnly, search bool
 
 	commands, modules []string
@@ -40,23 +40,23 @@ type Database struct {
 	Number   int
 	Complete bool // the survey has seen all keys
 
-	keys, expiring int64 // according to the source
-	seen           int64 // by the survey
+	keys, expiring int64 // as reported by the source
+	seen           int64 // keys that the survey has seen
 
 	// The sum of the sizes of the seen keys that are not huge, and the sum of their squares.
 	bytes, squares float64
-	hugeBytes      float64 // of the other seen keys
-	lackedBytes    float64 // the part of bytes in types that Duva lacks
+	hugeBytes      float64 // total size of the seen keys that are huge
+	lackedBytes    float64 // the part of bytes that Duva cannot store
 }
 
-// scale returns the number of keys for which each seen one stands. That includes the keys that have vanished before the
-// survey reached them, because the source's figure for its memory does.
+// scale returns the number of keys that each seen key represents. That includes keys that disappeared before the survey
+// reached them, because the source's reported memory includes them too.
 func (d *Database) scale() float64 { return max(1, float64(d.keys)/float64(max(d.seen, 1))) }
 
-// Info has the fields of a reply to INFO. A loaded module is a field "module NAME".
+// Info holds the fields of an INFO reply. A loaded module appears as the field "module NAME".
 type Info map[string]string
 
-// ParseInfo ignores the lines that it does not understand.
+// ParseInfo parses an INFO reply, ignoring lines that it does not understand.
 func ParseInfo(text string) Info {
 	info := Info{}
 	for line := range strings.Lines(text) {
@@ -81,7 +81,7 @@ func parsePairs(text string) Info {
 	return pairs
 }
 
-// number returns 0 for a field that is missing or no count.
+// number returns a field's value, or 0 if it is missing or not a non-negative integer.
 func (i Info) number(name string) int64 {
 	n, _ := strconv.ParseUint(i[name], 10, 56)
 	return int64(n)
@@ -93,13 +93,13 @@ func (i Info) Clustered() bool { return i["cluster_enabled"] == "1" }
 // Replica reports whether the server follows a master.
 func (i Info) Replica() bool { return i["role"] == "slave" }
 
-// LinkDown reports whether the server is a replica that does not reach its master.
+// LinkDown reports whether the server is a replica that cannot reach its master.
 func (i Info) LinkDown() bool { return i["master_link_status"] == "down" }
 
-// Duva reports whether the server is a Duva.
+// Duva reports whether the server is running Duva.
 func (i Info) Duva() bool { return i["duva_version"] != "" }
 
-// valkey is the name of that product in the report.
+// valkey is Valkey's product name in the report.
 const valkey = "Valkey"
 
 func (i Info) product() string {
@@ -112,7 +112,7 @@ func (i Info) product() string {
 	return "Redis"
 }
 
-// besideKeys lists the parts of used_memory that belong to no key.
+// overheadFields lists the parts of used_memory that belong to no key.
 var besideKeys = []string{"used_memory_startup", "used_memory_scripts", "mem_clients_normal", "mem_clients_slaves",
 	"mem_replication_backlog", "mem_aof_buffer", "mem_cluster_links", "compression_dictionary_bytes"}
 
@@ -125,7 +125,7 @@ func (s *Source) AddNode(info Info) []*Database {
 	if limit := info.number("maxmemory"); limit > 0 && (s.nodes == 1 || s.limit > 0) {
 		s.limit += limit
 	} else {
-		s.limit = 0 // one shard without a limit leaves the cluster without one
+		s.limit = 0 // if any shard has no limit, neither does the cluster
 	}
 	s.peak += info.number("used_memory_peak")
 	s.hasReplicas = s.hasReplicas || info.Replica() || info.number("connected_slaves") > 0 || info["replicated"] == "1"
@@ -167,8 +167,8 @@ func (s *Source) addField(name, value string) {
 	}
 }
 
-// keyBytes returns the memory of the keys with their tables. used_memory_dataset is of no use for that, because each
-// version subtracts other parts of a key from it.
+// keyBytes returns the memory of the keys, including their tables. used_memory_dataset is no use here, because each
+// Redis version excludes different parts of a key from it.
 func (i Info) keyBytes() int64 {
 	bytes := i.number("used_memory")
 	for _, name := range besideKeys {
@@ -177,7 +177,7 @@ func (i Info) keyBytes() int64 {
 	return bytes
 }
 
-// tableBytes returns about the memory of the server's tables of keys and TTLs, as far as MEMORY USAGE leaves it out.
+// tableBytes estimates the memory of the server's key and TTL tables that MEMORY USAGE does not count.
 func (i Info) tableBytes(databases []*Database) (bytes int64) {
 	const pointer, chain, entry = 8, 4, 24
 	table := func(keys int64) int64 { return pointer<<bits.Len64(uint64(max(keys, 1)-1)) + chain*keys }
@@ -192,14 +192,14 @@ func (i Info) tableBytes(databases []*Database) (bytes int64) {
 	return bytes
 }
 
-// bin is a part of a histogram in INFO keysizes, which Redis 8 has.
+// bin is one bucket of a histogram in INFO keysizes, which Redis 8 provides.
 type bin struct {
-	kind       string // as TYPE names it
-	leastBytes int64  // of each key
+	kind       string // as returned by TYPE
+	leastBytes int64  // minimum size of each key
 	keys       int64
 }
 
-// histograms has the type of each histogram, and the least memory for a byte or an element of a large value.
+// histograms maps each histogram to its type, and to the minimum memory per byte or element of a large value.
 var histograms = map[string]bin{
 	"strings_sizes": {kind: "string", leastBytes: 1},
 	"lists_items":   {kind: "list", leastBytes: 2},
@@ -229,7 +229,7 @@ func (s *Source) Keys() (n int64) {
 	return n
 }
 
-// Merge adds the keys of each database to the first one with its number, for a cluster whose nodes each show all keys.
+// Merge combines the databases that have the same number, for a cluster in which every node shows all keys.
 func (s *Source) Merge() {
 	first := map[int]*Database{}
 	s.Databases = slices.DeleteFunc(s.Databases, func(db *Database) bool {
@@ -244,5 +244,5 @@ func (s *Source) Merge() {
 	})
 }
 
-// HasKeysizes reports whether INFO says how many long values there are.
+// HasKeysizes reports whether INFO has the keysizes histograms, which count the large values.
 func (s *Source) HasKeysizes() bool { return len(s.bins) > 0 }

@@ -10,17 +10,17 @@ import (
 type Key struct {
 	DB   *Database
 	Name string
-	Type string // as TYPE names it
-	Size int64  // a rough size in bytes, which decides the chance to be sampled
+	Type string // as returned by TYPE
+	Size int64  // approximate size in bytes, which determines the probability of being sampled
 
-	// The caller sets these for the keys of the sample.
-	Memory int64  // the bytes that the key takes in the server
-	Value  *Value // nil: the key has vanished
+	// The caller sets these fields for the sampled keys.
+	Memory int64  // the bytes that the key uses in the server
+	Value  *Value // nil if the key has disappeared
 
 	priority float64
 }
 
-// identity tells the keys of a source apart.
+// identity uniquely identifies a key within a source.
 type identity struct {
 	db   int
 	name string
@@ -28,33 +28,33 @@ type identity struct {
 
 func (k *Key) identity() identity { return identity{k.DB.Number, k.Name} }
 
-// Survey has the sizes of all keys of a Source or of a random part of them, and draws the sample from these.
+// Survey records the sizes of all of a Source's keys, or of a random subset, and draws the sample from them.
 type Survey struct {
 	source *Source
 	sample sample
 	names  nameShapes
 
-	// A key of hugeFrom bytes or more stands only for itself. The survey finds such keys by luck, so a multiple of them
-	// would be far off.
+	// A key of at least hugeFrom bytes represents only itself. The survey finds such keys by luck, so extrapolating
+	// from them would be far off.
 	hugeFrom        int64
 	hugeKeys        map[string]int64 // by type
 	hugeBytes       float64
-	hugeLackedBytes float64           // the part of hugeBytes in types that Duva lacks
-	found           map[identity]bool // by the search; a source has room for at most hugePart of them
+	hugeLackedBytes float64           // the part of hugeBytes that Duva cannot store
+	found           map[identity]bool // huge keys from the search; a source can hold at most hugePart of them
 
-	lacked  map[string]int64 // the keys that Duva cannot hold, by the reason
+	lacked  map[string]int64 // the number of keys that Duva cannot store, by reason
 	refused int64            // the keys that the server did not let us read
 }
 
 const (
-	hugePart  = 2000 // of the source's memory, from which a key is huge
+	hugePart  = 2000 // a key is huge from 1/hugePart of the source's memory
 	leastHuge = 128 << 10
 
-	// mostReasons limits Survey.lacked. The keys of further reasons are counted together.
+	// maxReasons limits the size of Survey.unsupported. Keys with further reasons are counted together.
 	mostReasons = 16
 )
 
-// NewSurvey returns an empty survey. The source must have all its nodes.
+// NewSurvey returns an empty survey. All nodes must already have been added to source.
 func NewSurvey(source *Source) *Survey {
 	return &Survey{
 		source:   source,
@@ -66,13 +66,13 @@ func NewSurvey(source *Source) *Survey {
 	}
 }
 
-// Add adds the next key of a database. Their order must not depend on their sizes, which holds for SCAN.
+// Add adds a database's next key. The order of the keys must not depend on their sizes, which is true of SCAN.
 func (s *Survey) Add(k Key) {
 	s.names.add(k.Name)
 	s.add(k)
 }
 
-// add returns the key in the sample, or nil if it has not entered it.
+// add returns the sample's copy of the key, or nil if it was not sampled.
 func (s *Survey) add(k Key) *Key {
 	size := float64(k.Size)
 	k.DB.seen++
@@ -89,8 +89,8 @@ func (s *Survey) add(k Key) *Key {
 	return s.sample.offer(k)
 }
 
-// AddFound adds a key from the search among the keys that the survey has not seen. Only a huge one counts, because the
-// seen keys stand for the others. The search may find a key several times.
+// AddFound adds a key that the search found among those that the survey did not see. Only a huge key counts, because
+// the surveyed keys already represent the others. The search may find the same key several times.
 func (s *Survey) AddFound(k Key) {
 	if !s.isHuge(&k) {
 		s.names.add(k.Name)
@@ -110,21 +110,21 @@ func (s *Survey) addHuge(k Key) *Key {
 	return s.sample.offer(k)
 }
 
-// AddRefused is Add for a key whose size the server does not tell.
+// AddRefused counts a key whose size the server refused to report.
 func (s *Survey) AddRefused(db *Database) {
 	db.seen++
 	s.refused++
 }
 
-// AllRefused reports whether the survey has seen keys, but may read none.
+// AllRefused reports whether the survey has seen keys, but was not allowed to read any.
 func (s *Survey) AllRefused() bool { return s.refused > 0 && s.refused == s.Seen() }
 
 func (s *Survey) isHuge(k *Key) bool { return k.Size >= s.hugeFrom }
 
-// coreTypes has the names of the types, in the order of rdb.Shape.
+// coreTypes lists the type names, indexed by rdb.Shape.
 var coreTypes = []string{"string", "list", "set", "hash", "zset", "stream"}
 
-// admit reports whether Duva can hold a key, and counts it otherwise.
+// admit reports whether Duva can store a key. If not, it counts the key as unsupported.
 func (s *Survey) admit(k *Key) bool {
 	switch {
 	case k.DB.Number >= cache.MaxDatabases:
@@ -156,7 +156,7 @@ func (s *Survey) complete() bool {
 	return !slices.ContainsFunc(s.source.Databases, func(db *Database) bool { return !db.Complete })
 }
 
-// Sample ends the survey, and returns the keys whose values the caller reads, in this order.
+// Sample ends the survey, and returns the keys whose values the caller should read, in that order.
 func (s *Survey) Sample() []*Key { return s.sample.sorted() }
 
 // Shorten keeps only the first n keys of Sample, for a caller that has run out of time or memory. They are still a fair

@@ -9,27 +9,27 @@ import (
 	"duva/resp"
 )
 
-// Value is what is known of the value of a sampled key.
+// Value is what is known about a sampled key's value.
 type Value struct {
-	items cache.Items // the key with its value or with parts of it; it may be empty
-	scale float64     // the size of the whole, relative to items
-	part  bool        // items has less than the whole value
+	items cache.Items // the key with all or part of its value; may be empty
+	scale float64     // the size of the whole value, relative to items
+	part  bool        // items holds only part of the value
 
-	long    float64 // further bytes, in strings of more than LongestString
-	longest int64   // of these strings
-	unread  float64 // further bytes of the server's memory, whose content is unknown
+	long    float64 // additional bytes in strings longer than LongestString
+	longest int64   // length of the longest such string
+	unread  float64 // additional bytes of server memory whose contents are unknown
 }
 
 // Bytes returns the memory that the value takes in the sample.
 func (v *Value) Bytes() int { return v.items.Bytes() }
 
-// LongString returns a string of which only the length is known.
+// LongString returns the Value for a string of which only the length is known.
 func LongString(length int64) *Value { return &Value{scale: 1, long: float64(length), longest: length} }
 
-// Unread returns the value of a key that cannot be read, or not without harm.
+// Unread returns the Value for a key that cannot be read, or cannot be read safely.
 func Unread(k *Key) *Value { return &Value{scale: 1, unread: float64(k.Memory)} }
 
-// FromPayload returns the value in a reply to DUMP. It is Unread if Duva cannot decode that.
+// FromPayload returns the Value for a DUMP reply, or Unread(k) if Duva cannot decode it.
 func FromPayload(k *Key, payload []byte) *Value {
 	r, err := rdb.NewPayloadReader(payload, mostPart, rdb.Options{Modules: cache.LoadsModule})
 	if err != nil {
@@ -50,7 +50,7 @@ func FromPayload(k *Key, payload []byte) *Value {
 	return v
 }
 
-// FromEntries returns a stream of some length from a part of its entries, as XRANGE returns them.
+// FromEntries returns the Value for a stream with length entries, given some of them in the format of XRANGE.
 func FromEntries(k *Key, entries []resp.Value, length int64) *Value {
 	e := newEngine(1)
 	for _, entry := range entries {
@@ -70,15 +70,16 @@ func FromEntries(k *Key, entries []resp.Value, length int64) *Value {
 	return v
 }
 
-// extend lets some elements stand for all of a container. If the server needs far more memory than such elements would,
-// the container has a few huge ones or many pending entries, and the difference counts as unread.
+// extend scales up a value that holds only some of a container's elements. If the server uses far more memory than such
+// elements would need, the container must have a few huge elements or many pending entries, and the difference counts
+// as unread.
 func (v *Value) extend(k *Key, elements, length int64) {
 	times := max(1, float64(length)/float64(elements))
 	v.part = true
 	v.scale *= times
 	v.long *= times
 
-	overhead := 128.0 // the most that the server needs for an element beside its bytes
+	overhead := 128.0 // the server's maximum overhead per element
 	if k.Type == "list" || k.Type == "stream" {
 		overhead = 8
 	}
@@ -88,17 +89,17 @@ func (v *Value) extend(k *Key, elements, length int64) {
 	}
 }
 
-// Builder collects the elements of a container. Beyond mostPart it keeps only evenly spaced runs of them. It keeps
-// runs, because Duva compresses the neighbours in a list together.
+// Builder collects a container's elements. Beyond maxPart, it keeps only evenly spaced runs of them. It keeps runs
+// rather than single elements because Duva compresses adjacent list elements together.
 type Builder struct {
 	kind    rdb.Type
-	runs    []run // every stride-th one
+	runs    []run // every stride-th run
 	stride  int
 	current run
 	ended   int // the number of runs before current
 
 	elements      int64
-	bytes, kept   int64 // of all elements that are not long, and of those in runs
+	bytes, kept   int64 // bytes of all elements that are not long, and of those kept in runs
 	long, longest int64
 }
 
@@ -109,10 +110,10 @@ type run struct {
 
 const (
 	runBytes     = 16 << 10
-	elementBytes = 8 // about what an element takes beside its strings
+	elementBytes = 8 // approximate overhead per element
 )
 
-// Begin begins a container.
+// Begin starts a new container.
 func (b *Builder) Begin(kind rdb.Type) {
 	b.current.items.Reset()
 	*b = Builder{kind: kind, stride: 1, current: run{items: b.current.items}}
@@ -141,7 +142,7 @@ func (b *Builder) AddLong(length int64) {
 }
 
 func (b *Builder) endRun() {
-	// The parts of a stream refer to earlier ones, so none may follow a gap.
+	// A stream's parts refer to earlier ones, so none can be kept after a gap.
 	afterGap := b.kind.Shape() == rdb.Stream && b.stride > 1
 	if b.ended%b.stride == 0 && !afterGap {
 		b.runs = append(b.runs, b.current)
@@ -154,7 +155,7 @@ func (b *Builder) endRun() {
 	b.ended++
 }
 
-// thin drops half of the runs until the others have at most some bytes, or one is left.
+// thin repeatedly drops half of the runs, until the rest fit in limit bytes or only one is left.
 func (b *Builder) thin(most int64) {
 	for b.kept > most && len(b.runs) > 1 {
 		var half []run
@@ -174,7 +175,7 @@ func (b *Builder) thin(most int64) {
 	}
 }
 
-// Part returns a container of some length, for whose elements the added ones stand.
+// Part returns the Value for a container with length elements, of which the added ones are a sample.
 func (b *Builder) Part(k *Key, length int64) *Value {
 	if b.elements == 0 {
 		return Unread(k)
@@ -189,7 +190,7 @@ func (b *Builder) container(k *Key) *Value {
 		b.endRun()
 	}
 	if b.bytes+b.long > WholeBytes {
-		b.thin(k.ReadBytes() * 3 / 2) // half of that may be left
+		b.thin(k.ReadBytes() * 3 / 2) // thinning may leave only half of this
 	}
 	v := &Value{scale: 1, long: float64(b.long), longest: b.longest, part: b.kept < b.bytes+b.long}
 	if b.kept == 0 {
@@ -208,7 +209,7 @@ func (b *Builder) container(k *Key) *Value {
 
 var errTwice = errors.New("a container has an element twice")
 
-// read takes the value of any item that a reader has just returned. skipped is Reader.Skipped before that item.
+// read consumes the value of the item that r has just returned. skipped is what r.Skipped returned before that item.
 func (b *Builder) read(r *rdb.Reader, item *rdb.Event, skipped int64) error {
 	b.Begin(item.Type)
 	b.bytes = int64(len(item.Value))
@@ -238,7 +239,7 @@ func (b *Builder) read(r *rdb.Reader, item *rdb.Event, skipped int64) error {
 	}
 }
 
-// valueOf returns the value after read. It fails for the value of a module that Duva cannot hold.
+// valueOf returns the Value that read has collected. It fails for a module value that Duva cannot store.
 func (b *Builder) valueOf(k *Key, item *rdb.Event) (*Value, error) {
 	v := &Value{scale: 1}
 	switch {
