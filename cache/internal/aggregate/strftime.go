@@ -17,8 +17,8 @@ var shorthands = strings.NewReplacer("%%", "%%", "%c", "%a %b %_d %H:%M:%S %Y", 
 
 // numerals describes the numeric directives.
 var numerals = map[byte]struct {
-	digits, least, most int
-	of                  func(time.Time) int
+	digits, lo, hi int
+	of             func(time.Time) int
 }{
 	'Y': {4, 0, 9999, time.Time.Year},
 	'C': {2, 0, 99, func(t time.Time) int { return t.Year() / 100 }},

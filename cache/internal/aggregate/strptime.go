@@ -50,7 +50,7 @@ func (r *timeReader) read(d directive) error {
 	x := 0
 	n, isNumeral := numerals[d.letter]
 	if isNumeral {
-		x = r.number(n.digits, n.least, n.most)
+		x = r.number(n.digits, n.lo, n.hi)
 	}
 	switch d.letter {
 	case 'Y':
@@ -101,12 +101,12 @@ func (r *timeReader) take(b byte) bool {
 
 func (r *timeReader) seesDigit() bool { return r.rest != "" && isDigit(r.rest[0]) }
 
-func (r *timeReader) number(digits, least, most int) (x int) {
+func (r *timeReader) number(digits, lo, hi int) (x int) {
 	found := r.seesDigit()
 	for ; digits > 0 && r.seesDigit(); digits-- {
 		x, r.rest = 10*x+int(r.rest[0]-'0'), r.rest[1:]
 	}
-	r.failed = r.failed || !found || x < least || x > most
+	r.failed = r.failed || !found || x < lo || x > hi
 	return x
 }
 

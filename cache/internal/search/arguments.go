@@ -86,11 +86,11 @@ func (a *arguments) text(option string) string {
 	return string(value)
 }
 
-func (a *arguments) integer(option string, least, most int) int {
+func (a *arguments) integer(option string, lo, hi int) int {
 	value := a.value(option)
-	n, ok := parseInteger(value, least, most)
+	n, ok := parseInteger(value, lo, hi)
 	if !ok {
-		a.fail(fmt.Sprintf("%s is %s; want an integer from %d to %d", option, quoted(value), least, most))
+		a.fail(fmt.Sprintf("%s is %s; want an integer from %d to %d", option, quoted(value), lo, hi))
 	}
 	return n
 }
@@ -106,8 +106,8 @@ func (a *arguments) number(option string) float64 {
 }
 
 // list reads a count and that many arguments.
-func (a *arguments) list(option string, most int) [][]byte {
-	n := a.integer("the count of "+option, 0, most)
+func (a *arguments) list(option string, hi int) [][]byte {
+	n := a.integer("the count of "+option, 0, hi)
 	if n > len(a.rest) {
 		a.fail(fmt.Sprintf("%s announces %d arguments, but only %d follow", option, n, len(a.rest)))
 		return nil
@@ -156,10 +156,10 @@ func (a *arguments) seesInteger() (ok bool) {
 // maxNumberBytes exceeds the length of the longest decimal representation of a float64.
 const maxNumberBytes = 1100
 
-func parseInteger(text []byte, least, most int) (int, bool) {
+func parseInteger(text []byte, lo, hi int) (int, bool) {
 	n, err := strconv.Atoi(string(text[:min(len(text), maxNumberBytes)]))
-	if err != nil || n < least || n > most || len(text) > maxNumberBytes {
-		return least, false
+	if err != nil || n < lo || n > hi || len(text) > maxNumberBytes {
+		return lo, false
 	}
 	return n, true
 }

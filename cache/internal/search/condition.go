@@ -145,10 +145,10 @@ func (p *parser) number() float64 {
 	return sign * f
 }
 
-func (p *parser) integer(name string, least, most int) int {
-	n, ok := parseInteger(p.value(), least, most)
+func (p *parser) integer(name string, lo, hi int) int {
+	n, ok := parseInteger(p.value(), lo, hi)
 	if !ok {
-		p.fail(fmt.Sprintf("%s must be an integer from %d to %d", name, least, most))
+		p.fail(fmt.Sprintf("%s must be an integer from %d to %d", name, lo, hi))
 	}
 	return n
 }

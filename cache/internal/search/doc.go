@@ -28,7 +28,8 @@
 //	query       [ union [ "=>[KNN" k "@"field "$"vector { option value } "]" [ attributes ] ] ]
 //	union       operands { "|" operands }
 //	operands    operand { operand }
-//	operand     ( "-" operand | "~" operand | "(" union ")" | "ismissing(@" field ")" | "@" condition | words ) [ attributes ]
+//	operand     ( "-" operand | "~" operand | "(" union ")" | "ismissing(@" field ")" | "@" condition
+//	            | words ) [ attributes ]
 //	words       "*" | [ "*" ] ( word | "$"parameter ) [ "*" ] | phrase in quotes | "%" word "%"
 //	condition   field { "|" field } ":" operand
 //	            field ":{" tag { "|" tag } "}"

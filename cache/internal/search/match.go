@@ -172,46 +172,46 @@ type plan struct {
 
 // cover adds spans to p that contain every match of n. It returns false if it cannot do so while keeping the whole plan
 // within limit entries, in which case p must be discarded.
-func (x *Index) cover(p *plan, n *node, most int) bool {
+func (x *Index) cover(p *plan, n *node, limit int) bool {
 	switch n.op {
 	case opAnd, opPhrase, opWeight:
-		return x.coverRarest(p, len(n.operands), most, func(p *plan, i, most int) bool { return x.cover(p, n.operands[i], most) })
+		return x.coverRarest(p, len(n.operands), limit, func(p *plan, i, limit int) bool { return x.cover(p, n.operands[i], limit) })
 	case opOr:
-		return !slices.ContainsFunc(n.operands, func(operand *node) bool { return !x.cover(p, operand, most) })
+		return !slices.ContainsFunc(n.operands, func(operand *node) bool { return !x.cover(p, operand, limit) })
 	case opRange:
-		return n.first > n.last || x.add(p, n.field, n.first, n.last, most)
+		return n.first > n.last || x.add(p, n.field, n.first, n.last, limit)
 	case opTags:
-		return x.coverTags(p, n, most)
+		return x.coverTags(p, n, limit)
 	case opWord, opWords:
-		return x.coverText(p, n, most)
+		return x.coverText(p, n, limit)
 	case opWithin:
-		return x.coverCircle(p, n, most)
+		return x.coverCircle(p, n, limit)
 	}
 	return false
 }
 
 // coverRarest tries n alternative ways to cover the same matches, and adds the one with the fewest entries to p.
-func (x *Index) coverRarest(p *plan, n, most int, cover func(p *plan, i, most int) bool) (ok bool) {
+func (x *Index) coverRarest(p *plan, n, limit int, cover func(p *plan, i, limit int) bool) (ok bool) {
 	var rarest plan
-	most -= p.entries
-	for i := 0; i < n && most >= 0; i++ {
+	limit -= p.entries
+	for i := 0; i < n && limit >= 0; i++ {
 		var other plan
-		if cover(&other, i, most) {
-			rarest, most, ok = other, other.entries-1, true
+		if cover(&other, i, limit) {
+			rarest, limit, ok = other, other.entries-1, true
 		}
 	}
 	p.spans, p.entries = append(p.spans, rarest.spans...), p.entries+rarest.entries
 	return ok
 }
 
-func (x *Index) coverTags(p *plan, n *node, most int) bool {
+func (x *Index) coverTags(p *plan, n *node, limit int) bool {
 	for _, tag := range n.tags {
-		if key := termKey(tag); !x.add(p, n.field, key, key, most) {
+		if key := termKey(tag); !x.add(p, n.field, key, key, limit) {
 			return false
 		}
 	}
 	for _, pattern := range n.patterns {
-		if first, last := prefixKeys(pattern.text); pattern.anyStart || !x.add(p, n.field, first, last, most) {
+		if first, last := prefixKeys(pattern.text); pattern.anyStart || !x.add(p, n.field, first, last, limit) {
 			return false
 		}
 	}
@@ -219,21 +219,21 @@ func (x *Index) coverTags(p *plan, n *node, most int) bool {
 }
 
 // coverWords covers n using the rarest of its words that has no leading wildcard.
-func (x *Index) coverWords(p *plan, n *node, field, most int) bool {
+func (x *Index) coverWords(p *plan, n *node, field, limit int) bool {
 	parts := bytes.Split(n.words, []byte{wordEnd})[1:]
-	return x.coverRarest(p, len(parts), most, func(p *plan, i, most int) bool {
+	return x.coverRarest(p, len(parts), limit, func(p *plan, i, limit int) bool {
 		first, last := prefixKeys(parts[i])
 		if i < len(parts)-1 {
 			first = wordKey(parts[i])
 			last = first | repeated
 		}
-		return len(parts[i]) > 0 && x.add(p, field, first, last, most)
+		return len(parts[i]) > 0 && x.add(p, field, first, last, limit)
 	})
 }
 
-func (x *Index) add(p *plan, field int, first, last uint64, most int) bool {
+func (x *Index) add(p *plan, field int, first, last uint64, limit int) bool {
 	if n := x.postings[field].between(entryOf(first, 0), entryOf(last, noDoc)); n > 0 {
 		p.spans, p.entries = append(p.spans, span{field, entryOf(first, 0), last}), p.entries+n
 	}
-	return p.entries <= most
+	return p.entries <= limit
 }

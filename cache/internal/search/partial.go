@@ -64,8 +64,8 @@ func (s *Search) adopt(partial []byte) {
 		s.Fail(errDamaged)
 		return
 	}
-	const most = 1 << 48 // small enough that sums do not overflow
-	part := result{err: Error(d.bytes()), total: int(d.number(most)), indexBytes: int(d.number(most)), failed: int(d.number(most))}
+	const limit = 1 << 48 // small enough that sums do not overflow
+	part := result{err: Error(d.bytes()), total: int(d.number(limit)), indexBytes: int(d.number(limit)), failed: int(d.number(limit))}
 	part.failure = failure{string(d.bytes()), string(d.bytes())}
 	n := int(d.number(uint64(min(s.q.keep(), len(partial)))))
 	for part.hits = make([]hit, 0, n); len(part.hits) < n && !d.damaged; {
@@ -76,7 +76,7 @@ func (s *Search) adopt(partial []byte) {
 			part.hits[i].score = d.float()
 		}
 		for i := 0; i < len(s.result.counts) && part.err == ""; i++ {
-			part.counts = append(part.counts, int(d.number(most)))
+			part.counts = append(part.counts, int(d.number(limit)))
 		}
 		rows := d.bytes()
 		if len(rows) > 0 {
@@ -95,9 +95,9 @@ type decoder struct {
 	damaged bool
 }
 
-func (d *decoder) number(most uint64) uint64 {
+func (d *decoder) number(limit uint64) uint64 {
 	n, size := binary.Uvarint(d.rest)
-	if size <= 0 || n > most {
+	if size <= 0 || n > limit {
 		d.rest, d.damaged = nil, true
 		return 0
 	}

@@ -81,9 +81,9 @@ func (c *circle) has(data []byte) (found bool) {
 	return found
 }
 
-func (x *Index) coverCircle(p *plan, n *node, most int) bool {
+func (x *Index) coverCircle(p *plan, n *node, limit int) bool {
 	for _, area := range n.circle.areas {
-		x.add(p, n.field, uint64(area.Min), uint64(area.Max)-1, most)
+		x.add(p, n.field, uint64(area.Min), uint64(area.Max)-1, limit)
 	}
-	return n.circle.areas != nil && p.entries <= most
+	return n.circle.areas != nil && p.entries <= limit
 }

@@ -190,16 +190,16 @@ func (s *Search) begin(x *Index) {
 	if last := s.last(); last != nil {
 		sc.bound, sc.bounded = *last, true
 	}
-	most := x.count
+	limit := x.count
 	stored := s.q.knn != none && x.def.fields[s.q.vectors[s.q.knn].field].inStore()
 	if stored {
-		most /= 4 // with more candidates, it is cheaper to scan the vectors and test only the nearest
+		limit /= 4 // with more candidates, it is cheaper to scan the vectors and test only the nearest
 	}
 	var p plan
 	s.left -= (1 + 2*s.q.terms) * lookupWork
 	switch {
 	case s.q.knn != none && s.q.k == 0, s.countsAll():
-	case x.cover(&p, s.q.root, most):
+	case x.cover(&p, s.q.root, limit):
 		sc.spans = p.spans
 	case stored:
 		sc.nearest = s.newNearest()

@@ -246,25 +246,25 @@ func (c *command) parseAggregate(a *arguments, q *request) {
 // selectsEarly pushes row selection down to the shards if the first steps keep only one page of rows, ordered by key or
 // by a numeric field. It reports whether it did.
 func (t *table) selectsEarly() bool {
-	most, field, descending := aggregate.All, none, false
+	limit, field, descending := aggregate.All, none, false
 	for _, step := range t.steps {
 		switch step := step.(type) {
 		case *aggregate.Apply:
 			continue
 		case *aggregate.Limit:
-			most = min(most, step.Offset+step.Count)
+			limit = min(limit, step.Offset+step.Count)
 		case *aggregate.Sort:
 			if field == none && len(step.Keys) == 1 && t.numericField(step.Keys[0].Column) != none {
-				most, field, descending = step.MaxRows, t.numericField(step.Keys[0].Column), step.Keys[0].Descending
+				limit, field, descending = step.MaxRows, t.numericField(step.Keys[0].Column), step.Keys[0].Descending
 				continue
 			}
 		}
 		break
 	}
-	if most > earlyRows {
+	if limit > earlyRows {
 		return false
 	}
-	t.q.limit, t.q.sortField, t.q.descending = most, field, descending
+	t.q.limit, t.q.sortField, t.q.descending = limit, field, descending
 	return true
 }
 

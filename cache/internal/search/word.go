@@ -196,23 +196,23 @@ func (s *Search) hasText(n *node, fields []byte) bool {
 }
 
 // coverText implements Index.cover for opWord and opWords.
-func (x *Index) coverText(p *plan, n *node, most int) bool {
+func (x *Index) coverText(p *plan, n *node, limit int) bool {
 	for field := range x.def.textsEnd {
 		switch {
 		case !n.scope.has(uint32(field)):
 		case n.pair != 0:
-			x.add(p, field, n.pair, n.pair|repeated, most)
+			x.add(p, field, n.pair, n.pair|repeated, limit)
 		case n.op == opWords:
-			if !x.coverWords(p, n, field, most) {
+			if !x.coverWords(p, n, field, limit) {
 				return false
 			}
 		default:
 			for _, term := range n.word.terms {
 				if term != nil {
-					x.add(p, field, wordKey(term), wordKey(term)|repeated, most)
+					x.add(p, field, wordKey(term), wordKey(term)|repeated, limit)
 				}
 			}
 		}
 	}
-	return p.entries <= most
+	return p.entries <= limit
 }
