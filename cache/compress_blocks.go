@@ -98,17 +98,17 @@ func compressLeaf(kind Kind, leaf types.Leaf, d *dictcodec.Dictionary) (work int
 		return 0
 	}
 	r, vlen := m.header(leaf.Block)
-	raw, most := len(m.At(leaf.Block)), z.most(len(value))
+	raw, maxLen := len(m.At(leaf.Block)), z.maxCompressedLen(len(value))
 	if vlen&isCompressed != 0 {
 		raw = m.rawBytes(r)
-		_, most = m.st.payload(r, vlen)
+		_, maxLen = m.st.payload(r, vlen)
 	} else {
 		binary.LittleEndian.PutUint32(m.st.slabs.At(r)[4:], vlen|blockTried)
 	}
 	if z.mode != CompressAll && !dictcodec.Promising(value) {
 		return visitWork
 	}
-	if compressed, ok := z.needEncoder(m.st.recycler).Encode(d, value, most); ok {
+	if compressed, ok := z.needEncoder(m.st.recycler).Encode(d, value, maxLen); ok {
 		replaceLeaf(kind, leaf, d, compressed, value, raw)
 	}
 	return len(value)

@@ -143,18 +143,18 @@ func (it item) endOverwrite() {
 }
 
 // maxSkipped limits how many recently used values limitEdits skips. After that, it cools those too.
-const mostPassed = 16
+const maxSkipped = 16
 
 // limitEdits is called after a call has added edit.debt bytes to the warm pool. If the pool is full, it cools that many
 // bytes of the store's values, which it picks with the CLOCK algorithm.
 func (st *store) limitEdits() {
 	w, e, pool := &st.compression.warm, &st.compression.edit, st.warmPool()
-	most := max(w.bytes-e.debt, st.ownWarmBytes())
+	limit := max(w.bytes-e.debt, st.ownWarmBytes())
 	e.debt = 0
 	if v := w.find(e.cell); v != nil && int(v.bytes) > pool { // too large to fit even if all other values cooled
 		st.cool(v, item.compressWith)
 	}
-	for passed := 0; w.bytes > most && st.warmRoom() < 0; {
+	for passed := 0; w.bytes > limit && st.warmRoom() < 0; {
 		st.coolNext(&passed)
 	}
 }
@@ -165,7 +165,7 @@ func (st *store) coolNext(passed *int) (work int) {
 	w, e := &st.compression.warm, &st.compression.edit
 	e.hand = (e.hand + 1) % len(w.all)
 	v := &w.all[e.hand]
-	if v.marked && *passed < mostPassed {
+	if v.marked && *passed < maxSkipped {
 		v.marked = false
 		*passed++
 		return 0

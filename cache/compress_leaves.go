@@ -18,7 +18,7 @@ const (
 
 	// maxLeafPasses limits the queue of containers waiting to be compressed. When it is full, a recompression pass over
 	// the whole store finds the rest.
-	mostLeafSweeps = 64
+	maxLeafPasses = 64
 )
 
 // leafChanges describes the container that a command most recently changed or built.
@@ -119,7 +119,7 @@ func (it item) compressChanges(v *types.Container) {
 	for work, behind := 0, false; rank < v.Len() && !behind; {
 		// safe to defer: the command's budget counted new leaves as raw
 		if work > longestCompressed && !changes.Expanded {
-			it.sweepLeaves(rank)
+			it.queueLeafPass(rank)
 			return
 		}
 		leaf := v.LeafAt(rank)
@@ -133,30 +133,30 @@ func (it item) compressChanges(v *types.Container) {
 }
 
 // leafPass recompresses a container's leaves in slices, using the dictionary from the current plan.
-type leafSweep struct {
+type leafPass struct {
 	itemName
 	rank   int
 	gained bool // this pass changed a leaf; pops shift a list's ranks, so it needs another pass
 }
 
 // queueLeafPass defers the compression of a large container, starting at rank, to later slices.
-func (it item) sweepLeaves(rank int) {
+func (it item) queueLeafPass(rank int) {
 	z := it.d.st.compression
-	i := slices.IndexFunc(z.leafSweeps, func(s leafSweep) bool { return s.is(it) })
+	i := slices.IndexFunc(z.leafPasses, func(s leafPass) bool { return s.is(it) })
 	switch {
 	case i >= 0:
-		z.leafSweeps[i].gained = true
-	case len(z.leafSweeps) < mostLeafSweeps:
+		z.leafPasses[i].gained = true
+	case len(z.leafPasses) < maxLeafPasses:
 		name := itemName{it.s.hash, it.d, bytes.Clone(it.key())}
-		z.leafSweeps = append(z.leafSweeps, leafSweep{itemName: name, rank: rank})
+		z.leafPasses = append(z.leafPasses, leafPass{itemName: name, rank: rank})
 	default:
-		it.d.st.beginCompressionSweep(false)
+		it.d.st.beginRecompression(false)
 	}
 }
 
 // continueLeaves runs one slice of the first leafPass, and returns the work done.
 func (st *store) continueLeaves() (work int) {
-	z, s := st.compression, &st.compression.leafSweeps[0]
+	z, s := st.compression, &st.compression.leafPasses[0]
 	if it, form, ok := s.find(); ok && it.large() && it.rawWarm() == nil {
 		v := it.container()
 		covered, d := it.coversLeaves(&v), z.plan.For(form, s.key)
@@ -185,7 +185,7 @@ func (st *store) continueLeaves() (work int) {
 			return work
 		}
 	}
-	z.leafSweeps = slices.Delete(z.leafSweeps, 0, 1)
+	z.leafPasses = slices.Delete(z.leafPasses, 0, 1)
 	return work
 }
 

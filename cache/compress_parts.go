@@ -31,12 +31,12 @@ const (
 	// use half of that. Together with ownPart and hotPart, this adds up to the 3/5 overshoot that a node allows for.
 	// Once the allowance is used up, each read builds a temporary index, and edits may use only the slack in their
 	// record.
-	allowancePart  = 10
-	leastAllowance = 512 << 10 // bytes, for all owners together
+	allowancePart = 10
+	minAllowance  = 512 << 10 // bytes, for all owners together
 
 	// After maxExtensions calls to extend, the next string is made raw instead. This lets a busy string into a full
 	// pool.
-	mostExtensions = 15
+	maxExtensions = 15
 )
 
 // inParts returns a string's record, and reports whether it is compressed and long enough for partial reads and edits.
@@ -154,13 +154,13 @@ func (st *store) seekIndex(cell cellID, v *dictcodec.Value, end int) dictcodec.I
 // partsAllowance returns how many bytes the store's seek indexes and edit logs may use on top of a pool of the given
 // size.
 func (st *store) partsAllowance(pool int) int {
-	return max(pool/allowancePart, leastAllowance) / st.layout.Owners
+	return max(pool/allowancePart, minAllowance) / st.layout.Owners
 }
 
 // seekIndexRoom returns how many bytes are left for more seek indexes. The result may be negative.
 func (st *store) seekIndexRoom() int {
 	w := &st.compression.warm
-	return st.partsAllowance(st.warmPool()) - w.noteBytes - w.indexBytes
+	return st.partsAllowance(st.warmPool()) - w.editLogBytes - w.indexBytes
 }
 
 func (w *warmValues) dropSeekIndexes() {
@@ -202,11 +202,11 @@ func (it item) editPart(e dictcodec.Edit) (ok bool) {
 	if z.warm.find(c.id) != nil && st.warmRoom() >= 0 { // the raw string can take the decoded copy's place in the pool
 		return false
 	}
-	if it.noteInPlace(&c, e, length) {
+	if it.logEditInPlace(&c, e, length) {
 		return true
 	}
 	z.begun = true
-	return it.noteInCopy(&c, e, length) || it.extend(&c, e, length)
+	return it.logEditInCopy(&c, e, length) || it.extend(&c, e, length)
 }
 
 func (it item) becomesHyperLogLog(e dictcodec.Edit) bool {
@@ -220,7 +220,7 @@ func (it item) becomesHyperLogLog(e dictcodec.Edit) bool {
 }
 
 // logEditInPlace appends e to the record's existing edit log. It returns false if there is no log or no room.
-func (it item) noteInPlace(c *compressedCell, e dictcodec.Edit, length int) bool {
+func (it item) logEditInPlace(c *compressedCell, e dictcodec.Edit, length int) bool {
 	if !c.slot().edited || !dictcodec.Edited(c.memory()).Add(e) {
 		return false
 	}
@@ -233,7 +233,7 @@ func (it item) noteInPlace(c *compressedCell, e dictcodec.Edit, length int) bool
 	return true
 }
 
-// editLogGrowth returns how much less memory a compressed record would use without its edit log. The result depends
+// grownForNotes returns how much less memory a compressed record would use without its edit log. The result depends
 // only on the record, so it is the same after a restart.
 func (st *store) grownForNotes(r ref, vlen uint32) int {
 	if !st.compression.slotOf(vlen).edited {
@@ -262,28 +262,28 @@ func heapBytes(length int) int {
 	return (length + page - 1) / page * page
 }
 
-// countEditLog adds a record's editLogGrowth to the totals, or subtracts it if sign is -1.
-func (st *store) countNotes(r ref, vlen uint32, sign int) {
+// countEditLog adds a record's grownForNotes to the totals, or subtracts it if sign is -1.
+func (st *store) countEditLog(r ref, vlen uint32, sign int) {
 	w, grown := &st.compression.warm, sign*st.grownForNotes(r, vlen)
-	w.noteBytes += grown
+	w.editLogBytes += grown
 	w.spared += grown
 }
 
 // logEditInCopy replaces the record with a new one whose edit log includes e. It returns false if the log would use too
 // much memory.
-func (it item) noteInCopy(c *compressedCell, e dictcodec.Edit, length int) bool {
+func (it item) logEditInCopy(c *compressedCell, e dictcodec.Edit, length int) bool {
 	st, z, v := c.in, c.in.compression, c.value()
-	use, most := slotUse{v.Dictionary, true}, len(v.Compressed)/editsPart
+	use, maxLog := slotUse{v.Dictionary, true}, len(v.Compressed)/editsPart
 	if z.mode == CompressAll {
-		most += shortestCompressed
+		maxLog += shortestCompressed
 	}
 	// Edit logs can't be released when the cache fills up, so their allowance ignores any free memory that the pool has
 	// borrowed.
-	mayGrow := z.warm.noteBytes < st.partsAllowance(st.firstWarmPool())/2
+	mayGrow := z.warm.editLogBytes < st.partsAllowance(st.firstWarmPool())/2
 	if !mayGrow { // slack is zeroed, so counting trailing zeros avoids most copies that wouldn't fit
-		most = len(v.Compressed) - len(bytes.TrimRight(v.Compressed, "\x00"))
+		maxLog = len(v.Compressed) - len(bytes.TrimRight(v.Compressed, "\x00"))
 	}
-	if len(v.Edits)+e.Size() > most || !z.takesUse(use) {
+	if len(v.Edits)+e.Size() > maxLog || !z.takesUse(use) {
 		return false
 	}
 	edited, ok := v.With(e)
@@ -306,7 +306,7 @@ func (it item) extend(c *compressedCell, e dictcodec.Edit, length int) (ok bool)
 	if unchanged < length/2 || st.poolHolds(length) {
 		return false
 	}
-	if z.edit.extensions == mostExtensions {
+	if z.edit.extensions == maxExtensions {
 		z.edit.extensions = 0
 		return false
 	}
@@ -315,7 +315,7 @@ func (it item) extend(c *compressedCell, e dictcodec.Edit, length int) (ok bool)
 	st.withBuffer(length, func(buffer []byte) {
 		value := v.Decode(buffer, length)
 		e.Apply(value, 0)
-		compressed, ok = z.needEncoder(st.recycler).EncodeRest(&v, unchanged, value, z.most(length))
+		compressed, ok = z.needEncoder(st.recycler).EncodeRest(&v, unchanged, value, z.maxCompressedLen(length))
 	})
 	st.dropped += uint64(cap(compressed))
 	z.learning.written += max(len(compressed)-len(v.Compressed), 0)

@@ -185,11 +185,11 @@ func TestWithFreeMemoryABitmapIsRawFromItsSecondUseOn(t *testing.T) {
 }
 
 func TestNotedEditsTakeNoMemoryFromTheKeys(t *testing.T) {
-	for _, taken := range []int{0, leastAllowance} { // by the notes of other strings
+	for _, taken := range []int{0, minAllowance} { // by the notes of other strings
 		c, grown := withRows(t), 0
 		c.all.SetEviction(Eviction{Limit: 1 << 10})
 		st := c.item(rowKey(0)).d.st
-		st.compression.warm.noteBytes = taken
+		st.compression.warm.editLogBytes = taken
 		for length := 20_000; length <= testLogBytes; length += 18_000 {
 			c.do("SET", rowKey(0), testLog()[:length])
 			counted := st.itemBytes()
@@ -217,7 +217,7 @@ func TestSeekIndexesStayWithinTheirAllowanceAndGiveWayToNewOnes(t *testing.T) {
 	c, key := withRows(t), ""
 	c.all.SetEviction(Eviction{Limit: 1 << 10})
 	for _, st := range c.all.stores {
-		st.compression.warm.noteBytes = st.partsAllowance(0) - room
+		st.compression.warm.editLogBytes = st.partsAllowance(0) - room
 	}
 	read := func() {
 		require.Equal(t, asBulk(testLog()[150_000:150_010]), c.do("GETRANGE", key, "150000", "150009"))

@@ -7,7 +7,7 @@ package cache
 // The pool's initial size, which applies until LimitWarmValues is called.
 const (
 	poolPart = 32       // the pool gets 1/32 of maxmemory
-	mostPool = 64 << 20 // per owner; without maxmemory, the size of the whole pool
+	maxPool  = 64 << 20 // per owner; without maxmemory, the size of the whole pool
 )
 
 // shrinkingWork limits how many bytes one call to LimitWarmValues cools, which takes about 4 ms. The rest waits for the
@@ -27,9 +27,9 @@ func (st *store) warmPool() int {
 
 func (st *store) firstWarmPool() int {
 	if st.eviction.Limit == 0 {
-		return mostPool
+		return maxPool
 	}
-	return int(min(st.eviction.Limit/poolPart, mostPool*int64(st.layout.Owners)))
+	return int(min(st.eviction.Limit/poolPart, maxPool*int64(st.layout.Owners)))
 }
 
 // LendToWarmValues calls LimitWarmValues with the pool's initial size plus bytes.

@@ -95,7 +95,7 @@ func (p *replicaPair) changePlan() {
 	plan := p.plans[p.rand.IntN(len(p.plans))]
 	for _, st := range p.packed.keys.stores {
 		st.compression.plan = plan
-		st.beginCompressionSweep(false)
+		st.beginRecompression(false)
 	}
 }
 

@@ -65,16 +65,16 @@ func (w *pageWalk) next() (pn uint32) {
 // surveyValues runs one slice of the survey, and reports whether more are needed.
 func (st *store) surveyValues(t *Trainer) (more bool) {
 	z, s := st.compression, &st.compression.learning.survey
-	least := max(surveyPages/st.layout.Owners, 1)
+	minPages := max(surveyPages/st.layout.Owners, 1)
 	if s.number != t.steps+1 {
 		t.core.Observe(st.activity())
-		st.beginSurvey(t.steps+1, least)
+		st.beginSurvey(t.steps+1, minPages)
 	}
 	if s.ended {
 		return false
 	}
 	for pages := 0; z.mode == CompressLearned && !s.walk.ended(); pages++ {
-		if s.pages >= least && st.surveyExplainsMemory() {
+		if s.pages >= minPages && st.surveyExplainsMemory() {
 			break
 		}
 		if pages == surveyPages/2 {

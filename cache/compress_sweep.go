@@ -8,7 +8,7 @@ import (
 )
 
 // recompressionPass visits every item in a store after the plan changes, and recompresses it with its new dictionary.
-type compressionSweep struct {
+type recompressionPass struct {
 	runs  bool
 	next  uint64 // next place to visit, numbered across all pages
 	moves uint64 // number of page splits and merges when the pass began
@@ -21,8 +21,8 @@ const (
 	visitWork        = 16 // the cost of looking at one item
 )
 
-func (st *store) beginCompressionSweep(again bool) {
-	st.compression.sweep = compressionSweep{runs: true, moves: st.splits + st.merges, again: again}
+func (st *store) beginRecompression(again bool) {
+	st.compression.pass = recompressionPass{runs: true, moves: st.splits + st.merges, again: again}
 }
 
 // Compress runs one slice of the pending compression work. It reports whether that freed memory or is about to, and
@@ -41,10 +41,10 @@ func (s *Space) Compress() (freed, more bool) {
 			work += st.continueLong()
 		case z.warm.unchecked > 0:
 			work += st.checkWarm()
-		case len(z.leafSweeps) > 0:
+		case len(z.leafPasses) > 0:
 			work += st.continueLeaves()
 		default:
-			work += st.sweepPlace()
+			work += st.recompressNext()
 		}
 		st.endDecoding()
 	}
@@ -61,7 +61,7 @@ func (s *Space) Compresses() bool {
 }
 
 func (z *compression) waits() bool {
-	return z.sweep.runs || z.long != nil || z.warm.unchecked > 0 || len(z.leafSweeps) > 0
+	return z.pass.runs || z.long != nil || z.warm.unchecked > 0 || len(z.leafPasses) > 0
 }
 
 // itemName identifies an item so that it can be found again after it has moved.
@@ -99,9 +99,9 @@ func (it item) compressInSlices(d *dictcodec.Dictionary) {
 	st := it.d.st
 	if it.length() <= 2*compressionSlice {
 		it.compressWith(d)
-	} else if value, most := it.beginCompression(d); value != nil {
+	} else if value, maxLen := it.beginCompression(d); value != nil {
 		name := itemName{it.s.hash, it.d, bytes.Clone(it.key())}
-		st.compression.long = &longValue{name, dictcodec.Job{Dictionary: d, Value: bytes.Clone(value), Most: most}}
+		st.compression.long = &longValue{name, dictcodec.Job{Dictionary: d, Value: bytes.Clone(value), Most: maxLen}}
 		st.dropped += uint64(len(value))
 	}
 }
@@ -130,21 +130,21 @@ func (st *store) continueLong() (work int) {
 }
 
 // recompressNext advances the recompression pass by one place, and returns the length of the value that it processed.
-func (st *store) sweepPlace() (bytes int) {
+func (st *store) recompressNext() (bytes int) {
 	z := st.compression
-	pn, i := uint32(z.sweep.next/pagePlaces), uint32(z.sweep.next%pagePlaces)
+	pn, i := uint32(z.pass.next/pagePlaces), uint32(z.pass.next%pagePlaces)
 	switch {
-	case pn >= st.pageEnd && !z.sweep.again && z.sweep.moves != st.splits+st.merges:
-		st.beginCompressionSweep(true)
+	case pn >= st.pageEnd && !z.pass.again && z.pass.moves != st.splits+st.merges:
+		st.beginRecompression(true)
 	case pn >= st.pageEnd:
-		z.sweep, z.learning.changed, st.sparse = compressionSweep{}, true, true
+		z.pass, z.learning.changed, st.sparse = recompressionPass{}, true, true
 	case !st.hasItems(pn):
-		z.sweep.next += uint64(pagePlaces - i)
+		z.pass.next += uint64(pagePlaces - i)
 	default:
 		if i == 0 {
 			st.fetch(st.pages.at(pn))
 		}
-		if z.sweep.next++; st.pages.at(pn).used(i) {
+		if z.pass.next++; st.pages.at(pn).used(i) {
 			return st.owner(pn).item(pn, i).recompress()
 		}
 	}
@@ -163,7 +163,7 @@ func (it item) recompress() (bytes int) {
 	if it.large() {
 		st, v := it.d.st, it.container()
 		if it.coversLeaves(&v) || st.containers.leaves.values+st.annexed().compressed.Values > 0 {
-			it.sweepLeaves(0)
+			it.queueLeafPass(0)
 		}
 		return 0
 	}

@@ -66,10 +66,10 @@ func (s *Space) WantsTraining() bool {
 		return false
 	}
 	l := &z.learning
-	least := surveyBytes / st.layout.Owners
-	grown := st.itemBytes() > l.surveyed+l.surveyed/2+least
+	minGrowth := surveyBytes / st.layout.Owners
+	grown := st.itemBytes() > l.surveyed+l.surveyed/2+minGrowth
 	// In a full cache, new values that have no dictionary can evict most of the compressed ones within a second.
-	displaced := l.written > l.surveyed/16+least && z.raw-z.stored < l.saved-l.saved/16
+	displaced := l.written > l.surveyed/16+minGrowth && z.raw-z.stored < l.saved-l.saved/16
 	return l.due || l.forget || z.mode == CompressLearned && (grown || displaced)
 }
 
@@ -123,7 +123,7 @@ func (s *Space) Visit(t *Trainer) {
 	}
 	if plan := t.core.Plan(); plan != z.plan && z.mode == CompressLearned {
 		if plan.Revision() != z.plan.Revision() {
-			st.beginCompressionSweep(false)
+			st.beginRecompression(false)
 		}
 		z.plan = plan
 	}
@@ -144,11 +144,11 @@ func (st *store) collectValues(t *Trainer) (scanned bool) {
 	if l.collection != t.steps {
 		l.collection, l.walk, l.place = t.steps, l.first, pagePlaces
 	}
-	most := max(uint32(collectionPages/st.layout.Owners), l.survey.walk.visited)
+	maxPages := max(uint32(collectionPages/st.layout.Owners), l.survey.walk.visited)
 	for work := 0; work < compressionSlice && !t.core.Full(); work += 2 * visitWork {
 		if l.place == pagePlaces {
 			// don't wrap around: a value sampled twice would seem to recur
-			if l.walk.ended() || l.walk.visited >= most {
+			if l.walk.ended() || l.walk.visited >= maxPages {
 				break
 			}
 			l.walk.next()

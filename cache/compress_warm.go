@@ -61,7 +61,7 @@ type warmValues struct {
 	seekIndexes  map[cellID]dictcodec.Index // see allowancePart
 	indexBytes   int                        // total size of seekIndexes
 	indexRefused bool                       // an index could not be cached for lack of room
-	noteBytes    int                        // sum of editLogGrowth; included in spared
+	editLogBytes int                        // sum of grownForNotes; included in spared
 
 	total     *atomic.Int64 // approximate sum of bytes over all owners
 	published int           // this store's contribution to total

@@ -47,7 +47,7 @@ func TestStringsThatEditsHaveBuiltStayRaw(t *testing.T) {
 	c.do("APPEND", "row:log", text)
 	c.rest()
 	for _, st := range c.keys.stores {
-		st.beginCompressionSweep(false)
+		st.beginRecompression(false)
 	}
 	c.rest()
 	for _, key := range []string{"row:bits", "row:union", "row:log"} {

@@ -21,17 +21,17 @@ type Coldness uint64
 
 const (
 	amountBits   = 40
-	mostAmount   = 1<<amountBits - 1
+	maxAmount    = 1<<amountBits - 1
 	expiredClass = lfuMost + 1
 )
 
 func coldnessOf(class int, amount int64) Coldness {
-	return Coldness(class)<<amountBits | Coldness(min(amount+1, mostAmount))
+	return Coldness(class)<<amountBits | Coldness(min(amount+1, maxAmount))
 }
 
 // Floor returns the lowest coldness that counts as equal to c, which has three quarters of c's amount. Sampling is
 // imprecise anyway, and a shard that may evict its own items doesn't have to wait for another shard.
-func (c Coldness) Floor() Coldness { return c - c&mostAmount/4 }
+func (c Coldness) Floor() Coldness { return c - c&maxAmount/4 }
 
 // Victim is an item that the policy would evict next. Key aliases the Space's memory.
 type Victim struct {

@@ -45,7 +45,7 @@ func (l *lhdStore) replaceCollections() {
 		return
 	}
 	all := found.best
-	chosen, least := all[:found.n], l.shared.leastOldAge()
+	chosen, minAge := all[:found.n], l.shared.minOldAge()
 	oldest = slices.DeleteFunc(oldest, func(old candidate) bool {
 		return slices.ContainsFunc(chosen, func(c candidate) bool {
 			return c.pn == old.pn && c.i == old.i && !l.needsReplacement(c)
@@ -56,7 +56,7 @@ func (l *lhdStore) replaceCollections() {
 		switch {
 		case !l.needsReplacement(c):
 			found.add(c)
-		case len(oldest) > 0 && oldest[0].score >= least:
+		case len(oldest) > 0 && oldest[0].score >= minAge:
 			found.add(candidate{c.score, oldest[0].pn, oldest[0].i})
 			oldest = oldest[1:]
 		}
@@ -73,7 +73,7 @@ func (l *lhdStore) needsReplacement(c candidate) bool {
 
 // minOldAge returns the age at which a key counts as one of the oldest across all owners, with a margin for sampling
 // error.
-func (m *sharedModel) leastOldAge() uint64 {
+func (m *sharedModel) minOldAge() uint64 {
 	oldest := uint32(0)
 	for _, l := range m.stores {
 		oldest = max(oldest, l.oldAge.Load())

@@ -510,7 +510,7 @@ func (l *lhdStore) coldness(score uint64) Coldness {
 		ticks += math.Sqrt(float64(cost/l.shared.meanBytes()) * lhd.TurnTicks)
 		ticks *= stretch
 	}
-	cold := int64(min(ticks*float64(l.shared.tickMillis.load()), mostAmount))
+	cold := int64(min(ticks*float64(l.shared.tickMillis.load()), maxAmount))
 	if found := &l.st.found; found.only != nil {
 		cold = min(cold, 2*found.idle/int64(found.samples))
 	}

@@ -116,7 +116,7 @@ func (s *Space) pads(c *Call, offset int64, g *Growth) {
 }
 
 // fieldsReach returns the highest byte offset at which a BITFIELD command writes.
-func fieldsReach(args [][]byte) (most int64) {
+func fieldsReach(args [][]byte) (maxOffset int64) {
 	for i := 2; i+2 < len(args); i++ {
 		if !Is(args[i], "set") && !Is(args[i], "incrby") || len(args[i+1]) == 0 {
 			continue
@@ -126,9 +126,9 @@ func fieldsReach(args [][]byte) (most int64) {
 		if width, _ := ParseInt(args[i+1][1:]); counted {
 			offset *= width // if this overflows, the command fails
 		}
-		most = max(most, offset/8)
+		maxOffset = max(maxOffset, offset/8)
 	}
-	return most
+	return maxOffset
 }
 
 // roughly estimates the memory of an item's value in constant time.

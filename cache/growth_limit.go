@@ -245,7 +245,7 @@ func (t *Tally) limits(c *Call) claim {
 	}
 	bound, spare := c.budget()
 	left := bound.Bytes() - t.added
-	room := max(left, min(left+leastRoom, smallRoom), 0) + c.brings()
+	room := max(left, min(left+minRoom, smallRoom), 0) + c.brings()
 	u := claim{room: room, total: room + spareOf(spare)}
 	if k := c.replaces(); k != nil && !c.Below(netLevel) { // the old value is freed as soon as the new one is complete
 		u.room += t.in(c.Target(), k)

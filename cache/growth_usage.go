@@ -38,7 +38,7 @@ type writtenKey struct {
 
 // An entry's writes may come from many clients, so each one keeps some room even if the others have used up the bound.
 const (
-	leastRoom      = 1 << 20  // while no script in the entry has exceeded its room
+	minRoom        = 1 << 20  // while no script in the entry has exceeded its room
 	smallRoom      = 64 << 10 // after one has
 	tinyRoom       = 4 << 10  // when the entry is overdrawn
 	overdraftBytes = 16 << 20 // an entry that is this far over its bound is overdrawn
@@ -74,7 +74,7 @@ func (u *scriptUsage) left() int64 {
 	if u.others.exceeded || u.entryIsOverdrawn() {
 		return max(bytes, smallRoom)
 	}
-	return max(bytes, leastRoom)
+	return max(bytes, minRoom)
 }
 
 // addTo adds the script's usage to its entry's Tally.

@@ -120,13 +120,13 @@ type livingFields struct {
 }
 
 // encode is an encoder that resumes where its previous call stopped.
-func (l *livingFields) encode(r *resp.Reply, v *types.Container, _, n, most int) (done int) {
+func (l *livingFields) encode(r *resp.Reply, v *types.Container, _, n, maxBytes int) (done int) {
 	v.AsExpiringHash().Each(l.next, l.end-l.next, func(field, value []byte, deadline Millis) bool {
 		if l.next++; lives(deadline, l.now) {
 			l.part.append(r, field, value)
 			done++
 		}
-		return done < n && (done == 0 || r.Len() < most)
+		return done < n && (done == 0 || r.Len() < maxBytes)
 	})
 	return done
 }

@@ -12,7 +12,7 @@ import (
 // Per-field reply codes.
 const (
 	fieldMissing   = -2
-	fieldLasts     = -1 // the field has no TTL
+	fieldNoTTL     = -1 // the field has no TTL
 	fieldUnchanged = 0  // the condition was not met
 	fieldChanged   = 1
 	fieldDeleted   = 2 // the deadline has already passed
@@ -178,7 +178,7 @@ func appendFieldDeadlines(s *Space, c *Call, unit, base Millis) {
 		case !ok:
 			c.Reply.Int(fieldMissing)
 		case deadline == 0:
-			c.Reply.Int(fieldLasts)
+			c.Reply.Int(fieldNoTTL)
 		default:
 			c.Reply.Int((deadline - base + unit - 1) / unit)
 		}
@@ -205,7 +205,7 @@ func (e *fieldEditor) persistFields(c *Call) {
 		case !ok:
 			c.Reply.Int(fieldMissing)
 		case deadline == 0:
-			c.Reply.Int(fieldLasts)
+			c.Reply.Int(fieldNoTTL)
 		default:
 			e.setDeadline(field, 0)
 			c.Reply.Int(fieldChanged)
@@ -255,8 +255,8 @@ func (o *fieldOptions) parse(c *Call, sets bool) (ok bool) {
 	if sets {
 		width, other, errTwice = 2, "keepttl", "ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified"
 	}
-	fail := func(fault string) bool {
-		c.Reply.Error(fault)
+	fail := func(errReply string) bool {
+		c.Reply.Error(errReply)
 		return false
 	}
 	for args := c.Args[2:]; len(args) > 0; args = args[1:] {

@@ -28,8 +28,8 @@ func (st *store) lowerFieldMinimum(pn uint32, deadline Millis) {
 	for int(pn/headBlock) >= len(st.fieldMinima) {
 		st.fieldMinima = append(st.fieldMinima, new([headBlock]Millis))
 	}
-	if least := &st.fieldMinima[pn/headBlock][pn%headBlock]; *least == 0 || deadline < *least {
-		*least = deadline
+	if bound := &st.fieldMinima[pn/headBlock][pn%headBlock]; *bound == 0 || deadline < *bound {
+		*bound = deadline
 	}
 }
 

@@ -148,7 +148,7 @@ func (m fieldModel) check(tc *testClient, key string) {
 	for _, field := range fields {
 		deadline := h[field].deadline
 		if deadline == 0 {
-			deadline = fieldLasts
+			deadline = fieldNoTTL
 		}
 		values, deadlines = append(values, h[field].value), append(deadlines, strconv.FormatInt(deadline, 10))
 	}

@@ -12,21 +12,21 @@ import (
 
 const (
 	// A keyspace's owners together track trackedKeys keys, in about 350 KB. Each tracks at least minTrackedKeys.
-	trackedKeys      = 8192
-	leastTrackedKeys = 128
+	trackedKeys    = 8192
+	minTrackedKeys = 128
 
 	// curveAging is the interval at which the window of counted reads is halved.
 	curveAging Millis = 60 * 60_000
 
 	// minCurveRoom is the fraction of a size that must be left for evictable keys for the size to appear in the curve,
 	// because that amount is only an estimate.
-	leastCurveRoom = 0.05
+	minCurveRoom = 0.05
 )
 
 // restartCurve discards the counts, because they were measured under a different limit or policy.
 func (st *store) restartCurve(first bool) {
 	if first {
-		st.curve.Init(max(trackedKeys/st.layout.Owners, leastTrackedKeys))
+		st.curve.Init(max(trackedKeys/st.layout.Owners, minTrackedKeys))
 	}
 	e := st.eviction
 	policy := hitcurve.Policy{Memory: e.Limit / int64(st.layout.Owners), Volatile: e.Volatile, ByDensity: st.lhd != nil}
@@ -178,7 +178,7 @@ func HitCurve(samples []*ReadSample, limit, other int64) (curve []CurvePoint) {
 	for _, factor := range curveFactors {
 		bytes := size * factor
 		room := bytes - fixed
-		if factor != 1 && (room < leastCurveRoom*bytes || !counts.Know(room)) {
+		if factor != 1 && (room < minCurveRoom*bytes || !counts.Know(room)) {
 			continue
 		}
 		if factor == 1 || factor > 1 && limit == 0 { // without a limit, all keys fit

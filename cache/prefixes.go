@@ -19,7 +19,7 @@ const (
 	// An owner flushes its events to the census once it has countedEvents. If the census stays locked, events beyond
 	// maxEvents are dropped.
 	countedEvents = 128
-	mostEvents    = 4 * countedEvents
+	maxEvents     = 4 * countedEvents
 	// pacedEvents is the argument to prefix.Pace.Take, for all owners together.
 	pacedEvents = 4096
 
@@ -28,7 +28,7 @@ const (
 	sampleAge    Millis = 10_000
 	// Resampling within a period requires that 1/8 of the keys have changed, and a minimum number of changes. That
 	// minimum doubles each time, from minChanges up to maxChanges.
-	leastChanges, mostChanges = 64, 1 << 20
+	minChanges, maxChanges = 64, 1 << 20
 )
 
 // sharedCensus is the single prefix.Census for a keyspace. Commands on keys never wait for its lock.
@@ -68,7 +68,7 @@ func (s *Space) startCensus() {
 	shared := &sharedCensus{census: prefix.NewCensus(len(s.stores))}
 	shared.small.Store(shared.census.Smallness(0))
 	for owner, st := range s.stores {
-		st.prefixes = &prefixSampler{st: st, shared: shared, owner: owner, patience: leastChanges,
+		st.prefixes = &prefixSampler{st: st, shared: shared, owner: owner, patience: minChanges,
 			pace: max(pacedEvents/max(2, len(s.stores)), countedEvents)}
 	}
 }
@@ -124,7 +124,7 @@ func (st *store) unusedFor(s *place, now Millis) Millis {
 }
 
 func (p *prefixSampler) note(k *Key, counts prefix.Counts) {
-	if p.events.Len() < mostEvents {
+	if p.events.Len() < maxEvents {
 		p.events.Add(k.Bytes, counts)
 	}
 	if p.events.Len() < countedEvents || !p.shared.mu.TryLock() {
@@ -132,7 +132,7 @@ func (p *prefixSampler) note(k *Key, counts prefix.Counts) {
 	}
 	defer p.shared.mu.Unlock()
 	if p.changed() > max(uint64(p.keys/8), p.patience) || p.outgrown() && p.changed() > p.patience {
-		p.patience = min(2*p.patience, mostChanges)
+		p.patience = min(2*p.patience, maxChanges)
 		p.renew()
 	}
 	p.passEvents()
@@ -231,7 +231,7 @@ func (s *Space) SamplePrefixes() {
 		p.renew()
 	}
 	p.passEvents()
-	p.wanted, p.period, p.patience = wanted, now/samplePeriod, max(p.patience/2, leastChanges)
+	p.wanted, p.period, p.patience = wanted, now/samplePeriod, max(p.patience/2, minChanges)
 	st.readPace.Relax()
 	st.removalPace.Relax()
 }

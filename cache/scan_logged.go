@@ -100,15 +100,15 @@ type dictCursor struct {
 // take appends the next n keys, plus any that share the last one's position.
 func (m mergedOrder) take(keys []orderedKey, n int) []orderedKey {
 	for {
-		least := uint64(math.MaxUint64)
+		lowest := uint64(math.MaxUint64)
 		for i := range m {
-			least = min(least, m[i].Position()<<16|uint64(i))
+			lowest = min(lowest, m[i].Position()<<16|uint64(i))
 		}
-		position := least >> 16
+		position := lowest >> 16
 		if position >= keyorder.End || len(keys) >= n && position != uint64(keys[len(keys)-1].Position) {
 			return keys
 		}
-		c := &m[uint16(least)]
+		c := &m[uint16(lowest)]
 		keys = append(keys, orderedKey{c.Take(), c.d})
 	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // maxInOneRun is the most elements that a container can have without being stored as a tree.
-const mostInOneRun = 512
+const maxInOneRun = 512
 
 // hashedElement is an element together with its position in scan order.
 type hashedElement struct {
@@ -38,7 +38,7 @@ const formerTTLLevel = 6
 // at once only for compact encodings, but Duva also keeps larger containers outside a tree, and replicas may differ on
 // that. So the decision is based on the encoding, and the cursors are the same as for a tree.
 func (s *Space) scanSmall(c *Call, v *types.Container, e *elementScan) bool {
-	if c.Below(loggedScanLevel) || v.Len() > mostInOneRun || v.Large() && !c.scansAlike() {
+	if c.Below(loggedScanLevel) || v.Len() > maxInOneRun || v.Large() && !c.scansAlike() {
 		return false
 	}
 	it, _ := s.find(c, &c.Keys[0])

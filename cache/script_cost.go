@@ -127,13 +127,13 @@ func (m meter) all(each Work) {
 // smallest returns the first source with the fewest elements.
 func (m meter) smallest() *Key {
 	sources := m.sources()
-	least, fewest := 0, m.elements(&sources[0])
+	best, fewest := 0, m.elements(&sources[0])
 	for i := range sources {
 		if n := m.elements(&sources[i]); n < fewest {
-			least, fewest = i, n
+			best, fewest = i, n
 		}
 	}
-	return &sources[least]
+	return &sources[best]
 }
 
 // elements returns the number of elements in a list, hash, set or sorted set, and 0 for anything else.
@@ -163,8 +163,8 @@ func (m meter) probes(k *Key, each Work) {
 	m.spend(min(m.elements(k)/2*each, openingWork) * sources)
 	if sources > 2 { // the command can't be interrupted, so don't start it if it could take very long
 		x, _ := it.estimate(workSamples)
-		if most := x.work(each) * (sources - 2); most > endlessWork {
-			m.spend(most)
+		if worst := x.work(each) * (sources - 2); worst > endlessWork {
+			m.spend(worst)
 		}
 	}
 }
@@ -289,9 +289,9 @@ func (m meter) sort() {
 		return
 	}
 	k := &m.call.Keys[0]
-	r, fault := parseSort(m.call.Cmd, m.call.Args)
+	r, errReply := parseSort(m.call.Cmd, m.call.Args)
 	length := m.elements(k)
-	if fault != "" || length == 0 {
+	if errReply != "" || length == 0 {
 		return
 	}
 	lookup := func(pattern []byte) Work { return 2*keyWork + len(pattern)/bytesPerWork }

@@ -38,7 +38,7 @@ func runShardScan(s *Space, c *Call) { s.scanPart(c, c.Args[2:], func(*Walk) {})
 // runSlotScan ignores COUNT and visits as many keys as allowed, because most of the shard's keys are in other slots.
 func runSlotScan(s *Space, c *Call) {
 	slot, _ := ParseInt(c.Args[2])
-	s.scanPart(c, c.Args[3:], func(w *Walk) { w.slots, w.slot, w.left = true, int(slot), mostPartCount })
+	s.scanPart(c, c.Args[3:], func(w *Walk) { w.slots, w.slot, w.left = true, int(slot), maxPartCount })
 }
 
 // scanPart runs a SCAN on the shard in the call's first argument. args holds the cursor and the options. adjust may
@@ -48,7 +48,7 @@ func (s *Space) scanPart(c *Call, args [][]byte, adjust func(*Walk)) {
 	scan := *c
 	scan.Args = append([][]byte{c.Args[0], []byte("0")}, args[1:]...)
 	w := walkScan(s.layout, &scan)
-	w.form, w.shard, w.end, w.left = clusterCursor, int(shard), s.layout.EndSlot(int(shard)), min(w.left, mostPartCount)
+	w.form, w.shard, w.end, w.left = clusterCursor, int(shard), s.layout.EndSlot(int(shard)), min(w.left, maxPartCount)
 	adjust(w)
 	cursor, ok := parseCursor(args[0])
 	switch named, position, _ := w.form.decode(s.layout, cursor); {
@@ -66,4 +66,4 @@ func (s *Space) scanPart(c *Call, args [][]byte, adjust func(*Walk)) {
 }
 
 // maxPartCount limits the COUNT of a shardscan, which runs in a single turn, to about 0.5 ms of work.
-const mostPartCount = 4000
+const maxPartCount = 4000

@@ -27,15 +27,15 @@ type sorter interface {
 
 // sortLoads tracks the loads for a call or transaction. It holds no more keys than its SORT commands read.
 type sortLoads struct {
-	lacking []Key // missing in the last survey, and not requested yet
-	asked   []Key
-	fault   string
+	missing  []Key // missing in the last survey, and not requested yet
+	asked    []Key
+	errReply string
 
 	absent map[string]uint32 // keys that the origin doesn't have, with Writes; the cache may forget a miss too soon
 
 	sources map[*Key]uint64 // argument keys that existed at the last check, with their owners' eviction counts
 
-	surveys, loads, most int // maxMissing is the most keys missing in one survey
+	surveys, loads, maxMissing int // maxMissing is the most keys missing in one survey
 }
 
 const (
@@ -44,7 +44,7 @@ const (
 
 	// A call fails after maxSurveys surveys, or after sortReloads loads per key plus sortSlack more. At that point, its
 	// keys either don't fit in the cache together or change faster than they can be loaded.
-	mostSurveys = 100
+	maxSurveys  = 100
 	sortReloads = 3
 	sortSlack   = 1000
 )
@@ -70,7 +70,7 @@ func (s *Space) SortsRows(c *Call) bool {
 // LoadSorted requests the keys that SORT patterns refer to from their origins, for the call first or the transaction
 // that starts with it. The keys in the calls' arguments must already be loaded. If the result is Unknown, the calls
 // must run before any other write.
-func (s *Space) LoadSorted(b *Batch, first *Call, now Millis) (next Absence, fault string) {
+func (s *Space) LoadSorted(b *Batch, first *Call, now Millis) (next Absence, errReply string) {
 	end := first.Next
 	if b.Whole {
 		end = nil
@@ -88,7 +88,7 @@ func (s *Space) LoadSorted(b *Batch, first *Call, now Millis) (next Absence, fau
 		l.guardSources(s, c, now)
 	}
 	waits := l.askNext(s, now)
-	if !waits && l.fault == "" {
+	if !waits && l.errReply == "" {
 		s.survey(first, end, now)
 		waits = l.askNext(s, now)
 	}
@@ -96,8 +96,8 @@ func (s *Space) LoadSorted(b *Batch, first *Call, now Millis) (next Absence, fau
 	case waits:
 		b.Waits = 0 // these waits have their own limits
 		return Awaited, ""
-	case l.fault != "":
-		return Failed, l.fault
+	case l.errReply != "":
+		return Failed, l.errReply
 	}
 	return Unknown, ""
 }
@@ -114,7 +114,7 @@ func (l *sortLoads) guardSources(s *Space, c *Call, now Millis) {
 			it.look(trialOf(c, now))
 			l.sources[k] = evictions
 		} else if existed && evictions != before {
-			l.fault = errSortLoads
+			l.errReply = errSortLoads
 		}
 	}
 }
@@ -126,9 +126,9 @@ func (l *sortLoads) askNext(s *Space, now Millis) (waits bool) {
 		waits = l.ask(s, &l.asked[i], now) || waits
 	}
 	l.asked = nil
-	for ; len(l.lacking) > 0 && len(l.asked) < sortWindow; l.lacking = l.lacking[1:] {
-		if l.ask(s, &l.lacking[0], now) {
-			l.asked = append(l.asked, l.lacking[0])
+	for ; len(l.missing) > 0 && len(l.asked) < sortWindow; l.missing = l.missing[1:] {
+		if l.ask(s, &l.missing[0], now) {
+			l.asked = append(l.asked, l.missing[0])
 		}
 	}
 	l.loads += len(l.asked)
@@ -137,19 +137,19 @@ func (l *sortLoads) askNext(s *Space, now Millis) (waits bool) {
 
 // ask requests k from its origin if it is missing, and reports whether a load is in progress.
 func (l *sortLoads) ask(s *Space, k *Key, now Millis) bool {
-	if l.fault != "" || !l.lacks(s, k, now) {
+	if l.errReply != "" || !l.isMissing(s, k, now) {
 		return false
 	}
 	origins := s.store(k).origins
-	next, fault := origins.Missing(k, now)
+	next, errReply := origins.Missing(k, now)
 	if next == Unknown {
 		l.absent[string(k.Bytes)] = origins.(patternOrigins).Writes(k)
 	}
-	l.fault = fault
+	l.errReply = errReply
 	return next == Awaited
 }
 
-func (l *sortLoads) lacks(s *Space, k *Key, now Millis) bool {
+func (l *sortLoads) isMissing(s *Space, k *Key, now Millis) bool {
 	if !s.Has(k) || s.Exists(0, k, now) {
 		return false
 	}
@@ -161,9 +161,9 @@ func (l *sortLoads) lacks(s *Space, k *Key, now Millis) bool {
 func (s *Space) survey(first, end *Call, now Millis) {
 	l := first.sorts
 	note := func(k Key) {
-		if l.lacks(s, &k, now) {
+		if l.isMissing(s, &k, now) {
 			k.Bytes = slices.Clone(k.Bytes)
-			l.lacking = append(l.lacking, k)
+			l.missing = append(l.missing, k)
 		}
 	}
 	if calls := causesOf(first, end, s.SortsRows); len(calls) == 1 && calls[0].Cmd.Handler == nil {
@@ -177,41 +177,41 @@ func (s *Space) survey(first, end *Call, now Millis) {
 			c.Rehearsal = copies.rehearse(c, now, origins)
 		}
 	}
-	l.surveys, l.most = l.surveys+1, max(l.most, len(l.lacking))
-	if len(l.lacking) > 0 && (l.surveys > mostSurveys || l.loads > sortReloads*l.most+sortSlack) {
-		l.fault = errSortLoads
+	l.surveys, l.maxMissing = l.surveys+1, max(l.maxMissing, len(l.missing))
+	if len(l.missing) > 0 && (l.surveys > maxSurveys || l.loads > sortReloads*l.maxMissing+sortSlack) {
+		l.errReply = errSortLoads
 	}
 }
 
 // unloadedFault returns an error reply if the patterns, applied to elements, refer to a key that is not loaded.
 // Otherwise it returns "".
-func (s *Space) unloadedFault(c *Call, r *sortRequest, elements [][]byte, patterns ...[]byte) (fault string) {
-	lacks := r.lacks
-	if lacks == nil {
+func (s *Space) unloadedFault(c *Call, r *sortRequest, elements [][]byte, patterns ...[]byte) (errReply string) {
+	isMissing := r.lacks
+	if isMissing == nil {
 		if c.Rehearsal == nil || c.DB != 0 {
 			return ""
 		}
-		lacks = func(k Key) bool { return s.unforeseen(c, k) }
+		isMissing = func(k Key) bool { return s.unforeseen(c, k) }
 	}
 	p := patternLookup{s: s, c: c}
 	for _, pattern := range patterns {
 		prefix, suffix, _, names := cutPattern(pattern)
 		for i := 0; names && i < len(elements); i++ {
-			if lacks(p.key(prefix, elements[i], suffix)) && fault == "" {
-				fault = fmt.Sprintf("ORIGIN a key cannot be loaded: the keys of %.100q depend on the time or on a "+
+			if isMissing(p.key(prefix, elements[i], suffix)) && errReply == "" {
+				errReply = fmt.Sprintf("ORIGIN a key cannot be loaded: the keys of %.100q depend on the time or on a "+
 					"whole database; send SORT as a command of its own", pattern)
 			}
 			s.pause(c, lookupWork)
 		}
 	}
-	return fault
+	return errReply
 }
 
 // PatternKeys calls isMissing for each key that the SORT call c would read for BY at time now. If none is missing, it
 // does the same for GET. It changes nothing. A key's bytes are valid only during the callback.
 //
 // The calls from first up to c will run before the SORT. known is false if their effect on it can't be predicted.
-func (s *Space) PatternKeys(first, c *Call, now Millis, lacks func(Key) bool) (known bool) {
+func (s *Space) PatternKeys(first, c *Call, now Millis, isMissing func(Key) bool) (known bool) {
 	calls := causesOf(first, c.Next, func(other *Call) bool { return other == c })
 	writes, trial := calls[:len(calls)-1], trialOf(c, now)
 	if slices.ContainsFunc(writes, (*Call).unpredictable) {
@@ -225,15 +225,15 @@ func (s *Space) PatternKeys(first, c *Call, now Millis, lacks func(Key) bool) (k
 		(&Rehearsal{copies: copies}).Supply(trial)
 		s = copies.space
 	}
-	s.trySort(trial, lacks)
+	s.trySort(trial, isMissing)
 	return true
 }
 
 // trySort implements PatternKeys for a SORT with no calls before it.
-func (s *Space) trySort(trial *Call, lacks func(Key) bool) {
-	r, text := parseSort(trial.Cmd, trial.Args)
-	r.lacks = lacks
-	if it, found := s.find(trial, &trial.Keys[0]); found && text == "" {
+func (s *Space) trySort(trial *Call, isMissing func(Key) bool) {
+	r, errReply := parseSort(trial.Cmd, trial.Args)
+	r.lacks = isMissing
+	if it, found := s.find(trial, &trial.Keys[0]); found && errReply == "" {
 		s.sortResult(trial, &r, it)
 	}
 }
@@ -243,8 +243,8 @@ func (c *Call) sortPatterns() [][]byte {
 	if !c.Cmd.facts().hasPrivate(sorts) {
 		return nil
 	}
-	r, text := parseSort(c.Cmd, c.Args)
-	if text != "" {
+	r, errReply := parseSort(c.Cmd, c.Args)
+	if errReply != "" {
 		return nil
 	}
 	return append(r.get, r.by)

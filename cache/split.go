@@ -69,7 +69,7 @@ func (sh *shard) descend(db int, k *Key) *shard {
 func (s *Space) Divide(shard int) (done bool) { return s.born(shard).divide(search.SliceWork) }
 
 // maxCopied is how much memory a cut's copies may use before the walk should pause.
-const mostCopied = 4 << 20
+const maxCopied = 4 << 20
 
 // CutsLag reports whether Divide should wait for a present shard's cuts to catch up. Divide copies each item that it
 // moves for any cut that still needs it, which could amount to half of the shard during a slow backup.
@@ -79,7 +79,7 @@ func (s *Space) CutsLag(shard int) bool {
 		return false
 	}
 	return slices.ContainsFunc(sh.st.cuts, func(p *cutPart) bool {
-		return p.copied > mostCopied && slices.ContainsFunc(p.dicts, func(d *dict) bool { return d.shard == sh })
+		return p.copied > maxCopied && slices.ContainsFunc(p.dicts, func(d *dict) bool { return d.shard == sh })
 	})
 }
 
@@ -137,7 +137,7 @@ func (v *division) homes() (all []*shard) {
 }
 
 // dividePage continues the walk to the end of a page, or until it has done maxWork. It returns the work done.
-func (sh *shard) dividePage(d *dict, most int) (work int) {
+func (sh *shard) dividePage(d *dict, maxWork int) (work int) {
 	st, v := sh.st, sh.division
 	passed := &v.passed[d.db]
 	from := *passed
@@ -171,7 +171,7 @@ func (sh *shard) dividePage(d *dict, most int) (work int) {
 				work += st.indexes.move(st.key(it.s.ref), sh, it.d.home)
 			}
 		}
-		if work >= most && len(leaving) > 0 {
+		if work >= maxWork && len(leaving) > 0 {
 			return work
 		}
 	}

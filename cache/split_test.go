@@ -318,7 +318,7 @@ func TestAWalkCanWaitForASlowCut(t *testing.T) {
 		require.False(t, tc.all.Divide(0))
 	}
 	_, _, copied := cut.Progress(0)
-	require.Less(t, copied, 2*mostCopied)
+	require.Less(t, copied, 2*maxCopied)
 	for tc.all.CutsLag(0) {
 		require.False(t, cut.Step(0, new(Items)))
 	}

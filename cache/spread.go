@@ -66,7 +66,7 @@ func (s *Spread) load() *spreadList {
 	return s.list.Load()
 }
 
-// matches reports whether the hashed part of key (its hash tag, if it has one) starts with one of the prefixes.
+// names reports whether the hashed part of key (its hash tag, if it has one) starts with one of the prefixes.
 func (l *spreadList) names(key []byte) bool {
 	hashed := hashedText(key)
 	for _, prefix := range l.prefixes {

@@ -49,7 +49,7 @@ type condition struct {
 
 // holds reports whether the condition is true for an item, which is zero if the key does not exist. A missing key
 // differs from every string. If the condition can't be evaluated, errReply is the error reply.
-func (t condition) holds(s *Space, c *Call, it item) (holds bool, fault string) {
+func (t condition) holds(s *Space, c *Call, it item) (holds bool, errReply string) {
 	wantsEqual := t.comparison == ifEqual || t.comparison == ifEqualDigest
 	switch {
 	case !it.ok():
@@ -119,9 +119,9 @@ func runDelIfEq(s *Space, c *Call) {
 
 // deleteIf deletes the call's key if its item meets the condition, and appends the reply.
 func (s *Space) deleteIf(c *Call, it item, t condition) {
-	holds, fault := t.holds(s, c, it)
-	if fault != "" {
-		c.Reply.Error(fault)
+	holds, errReply := t.holds(s, c, it)
+	if errReply != "" {
+		c.Reply.Error(errReply)
 		return
 	}
 	if holds {

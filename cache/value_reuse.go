@@ -13,7 +13,7 @@ import "duva/resp"
 // There is no reference counting. All other memory is left to the garbage collector, so a missed case only costs time.
 
 // maxReleased limits the length of store.released. Further blobs are left to the garbage collector.
-const mostReleased = 64
+const maxReleased = 64
 
 // SetRecycler sets the allocator for large values. The Space must be empty.
 func (s *Space) SetRecycler(r resp.Recycler) {
@@ -56,7 +56,7 @@ func recycledBlob(memory []byte, n int) blob { return blob{b: memory[:n:n], recy
 func (st *store) releaseBlob(b *blob) {
 	st.blobBytes -= b.memory()
 	unused := !b.shared && len(st.jobs) == 0 // a job may have paused in the middle of the value
-	if unused && b.hasRecycled() && len(st.released) < mostReleased {
+	if unused && b.hasRecycled() && len(st.released) < maxReleased {
 		st.released = append(st.released, b.recycled)
 	} else {
 		st.dropped += uint64(b.memory())
