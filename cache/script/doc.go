@@ -23,7 +23,7 @@
 // Replicas run the same script instead of the commands that it has sent. So a script sees nothing that differs between nodes: the time is
 // that of the call, random numbers follow from the call's seed, and the limits count steps and bytes, not time. The facts that a script
 // needs from its server, such as the rights of its user, are in the log with the call: see [Conditions]. Commands whose reply depends on the
-// node get a steady one: see deterministic.go. .docs/reference/limits.md lists them.
+// node get a steady one: see deterministic.go. .docs/reference/compatibility.md lists them.
 //
 // # Before a run
 //
