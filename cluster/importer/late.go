@@ -50,7 +50,7 @@ func (p *Plan) Ended(db int, command []byte, r Result) error {
 	doubtful := func(k place) bool {
 		_, aside := p.aside[Key{k.db, string(k.name)}]
 		deadline, ok := p.deadlines[k.db][k.hash]
-		return aside || ok && deadline <= r.Came+clockMargin || p.lacksFields(cmd, args, k, r.Came+clockMargin)
+		return aside || ok && deadline <= r.Came+clockMargin || p.mayMissFields(cmd, args, k, r.Came+clockMargin)
 	}
 	switch {
 	case r.Fault == "" && overwrites(cmd, args):
@@ -104,8 +104,8 @@ func overwrites(cmd *cache.Command, args [][]byte) bool {
 
 // aboutValue reports whether an error reply means that the command had no effect because a key is missing or has an
 // unexpected value.
-func aboutValue(fault string) bool {
-	code, _, _ := strings.Cut(fault, " ")
+func aboutValue(errMsg string) bool {
+	code, _, _ := strings.Cut(errMsg, " ")
 	return code == "ERR" || code == "WRONGTYPE" || code == "NOGROUP" || code == "BUSYGROUP" || code == "BUSYKEY"
 }
 

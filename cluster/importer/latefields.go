@@ -18,7 +18,7 @@ func (k place) fields() place {
 }
 
 // mayMissFields reports whether a command's effect depends on fields of k that may have expired here by now.
-func (p *Plan) lacksFields(cmd *cache.Command, args [][]byte, k place, now cache.Millis) bool {
+func (p *Plan) mayMissFields(cmd *cache.Command, args [][]byte, k place, now cache.Millis) bool {
 	if first, ok := p.deadlines[k.db][k.fields().hash]; !ok || first > now {
 		return false
 	}

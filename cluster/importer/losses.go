@@ -10,7 +10,7 @@ import (
 )
 
 // maxLosses is the number of keys that Losses remembers. Further keys are reported and counted again on every write.
-const mostLosses = 1 << 20
+const maxLosses = 1 << 20
 
 // Losses decides whether to skip or reject the values that this server cannot store, and reports each key once. A nil
 // *Losses rejects them. It is not safe for concurrent use.
@@ -39,7 +39,7 @@ func (l *Losses) Add(loss *rdb.Loss) error {
 	if l.keys == nil {
 		l.keys = map[Key]bool{}
 	}
-	if len(l.keys) < mostLosses {
+	if len(l.keys) < maxLosses {
 		l.keys[key] = true
 	}
 	return nil
@@ -53,7 +53,7 @@ func (l *Losses) skips() bool { return l != nil && l.Skip }
 // mayMove reports whether a command may move or copy a skipped key's value to another key.
 func (l *Losses) mayMove(db int, args [][]byte) bool {
 	return l.skips() && len(args) > 2 && isAny(args[0], "rename", "renamenx", "copy", "move") &&
-		(l.keys[Key{db, string(args[1])}] || len(l.keys) == mostLosses)
+		(l.keys[Key{db, string(args[1])}] || len(l.keys) == maxLosses)
 }
 
 // NewReader returns an RDB reader that decodes every value that this server can store, and returns the rest as
@@ -67,7 +67,7 @@ func readerOptions(size int64) rdb.Options {
 
 // unsupportedWrites maps write commands to the unsupported Redis type that they operate on. A command name is looked up
 // by its part before the dot.
-var lackedWrites = map[string]string{
+var unsupportedWrites = map[string]string{
 	"arset": "an array", "armset": "an array", "arinsert": "an array", "arring": "an array", "arseek": "an array",
 	"ardel": "an array", "ardelrange": "an array",
 	"vadd": "a vector set", "vrem": "a vector set", "vsetattr": "a vector set",
@@ -78,7 +78,7 @@ var lackedWrites = map[string]string{
 // lossOf returns the loss if a command writes an unsupported type, or nil. name must be lowercase.
 func lossOf(db int, name string, args [][]byte) *rdb.Loss {
 	family, _, _ := strings.Cut(name, ".")
-	what := lackedWrites[family]
+	what := unsupportedWrites[family]
 	if what == "" || len(args) < 2 {
 		return nil
 	}

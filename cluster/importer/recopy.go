@@ -20,7 +20,7 @@ const copyBatch = 2048
 
 // maxFutile is the number of futile passes after which the remaining keys are left for FINISH. A single one proves
 // nothing, because most late keys appear during the first pass.
-const mostFutile = 3
+const maxFutile = 3
 
 // recopying is the state of the passes that copy the keys that are set aside.
 type recopying struct {
@@ -43,7 +43,7 @@ func (p *Plan) NeedsCopies() bool {
 		} else {
 			r.futile, r.floor = 0, 0
 		}
-		if r.futile == mostFutile {
+		if r.futile == maxFutile {
 			r.futile, r.floor = 0, 2*late
 		}
 		r.began = 0

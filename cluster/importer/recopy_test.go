@@ -49,7 +49,7 @@ func TestMoreLateKeysThanMaxAsideAreCopiedBeforeTheEnd(t *testing.T) {
 
 func TestKeysThatChangeDuringEachCopyAreLeftForTheEnd(t *testing.T) {
 	p := planWithLateKeys(t, copyBatch+1)
-	for range 2 * mostFutile {
+	for range 2 * maxFutile {
 		require.True(t, p.NeedsCopies())
 		for _, key := range copyNext(t, p) {
 			runLine(t, p, "APPEND "+key.Name+" x")

@@ -110,7 +110,7 @@ func (r *Replay) readCommands(file io.ReaderAt, offset, size int64) (complete in
 			// The parser also accepts inline commands and empty lines, which here would be the remains of a corrupt
 			// value.
 			end := read - int64(p.Buffered())
-			if !isNote(args) && end-offset != int64(resp.CommandLen(args)) {
+			if !isAnnotation(args) && end-offset != int64(resp.CommandLen(args)) {
 				return 0, errDamaged(offset, errForm)
 			}
 			if err := s.take(args); err != nil {
@@ -125,7 +125,7 @@ func (r *Replay) readCommands(file io.ReaderAt, offset, size int64) (complete in
 }
 
 // isAnnotation reports whether a line is an AOF annotation, such as a timestamp.
-func isNote(args [][]byte) bool { return bytes.HasPrefix(args[0], []byte("#")) }
+func isAnnotation(args [][]byte) bool { return bytes.HasPrefix(args[0], []byte("#")) }
 
 // commandStream holds the connection-like state of a file's commands: the selected database and the open transaction.
 type commandStream struct {
@@ -137,7 +137,7 @@ type commandStream struct {
 
 func (s *commandStream) take(args [][]byte) error {
 	switch name := args[0]; {
-	case isNote(args):
+	case isAnnotation(args):
 	case cache.Is(name, "multi"):
 		s.inside = true
 	case cache.Is(name, "exec"):
@@ -200,12 +200,12 @@ func (r *Replay) run(db int, args [][]byte) error {
 		if cmd == nil || !cmd.AllowsArity(len(same)) || !follows(cmd) {
 			return errNoEquivalent(args, "it does not know the command in this form")
 		}
-		fault := r.do(db, cmd, same, r.timeFor(db, cmd, same)).Err()
-		if fault != "" && !harmless(fault) && !cache.IsBloomFull(fault) { // Redis logs even a BF.ADD that it rejected
-			if name == "restore" && strings.HasSuffix(fault, rdb.ErrType.Error()) {
+		errMsg := r.do(db, cmd, same, r.timeFor(db, cmd, same)).Err()
+		if errMsg != "" && !harmless(errMsg) && !cache.IsBloomFull(errMsg) { // Redis logs even a BF.ADD that it rejected
+			if name == "restore" && strings.HasSuffix(errMsg, rdb.ErrType.Error()) {
 				return r.lose(UnknownValue(Key{db, string(args[1])}), args)
 			}
-			return errNoEquivalent(args, fault)
+			return errNoEquivalent(args, errMsg)
 		}
 	}
 	return nil

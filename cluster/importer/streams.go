@@ -73,4 +73,4 @@ func appendStreamChange(to [][][]byte, args [][]byte) [][][]byte {
 // harmless reports whether a command failed without losing anything. A stream here may still remember a message name
 // that the source had forgotten, because the servers' settings or clocks differ. It then still recognizes the message
 // as a duplicate.
-func harmless(fault string) bool { return fault == cache.ErrOtherEntry }
+func harmless(errMsg string) bool { return errMsg == cache.ErrOtherEntry }

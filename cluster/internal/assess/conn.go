@@ -17,9 +17,9 @@ const (
 	// replyTime is the timeout for a pipeline's replies. If it expires, the assessment fails.
 	replyTime = 20 * time.Second
 	// maxReplyBytes limits the total size of a pipeline's replies. Larger ones are discarded with errTooLong.
-	mostReplies = 16 << 20
+	maxReplyBytes = 16 << 20
 	// maxCredit limits how much an overlong pause can shorten the next one.
-	mostCredit = 2 * time.Millisecond
+	maxCredit = 2 * time.Millisecond
 )
 
 var errTooLong = errors.New("the server's reply is too long; assess one of its RDB files instead")
@@ -71,7 +71,7 @@ func (c *conn) exchange() ([]byte, error) {
 	time.Sleep(time.Until(c.rested))
 	began := time.Now()
 	_ = c.SetDeadline(began.Add(replyTime))
-	answer, size, err := outbound.Exchange(c.Conn, c.Out, c.queued, mostReplies)
+	answer, size, err := outbound.Exchange(c.Conn, c.Out, c.queued, maxReplyBytes)
 	c.rested = pauseEnd(c.rested, began, time.Now())
 	c.Out = c.Out[:0]
 	c.queued = 0
@@ -84,7 +84,7 @@ func (c *conn) exchange() ([]byte, error) {
 			"or an RDB file. Otherwise it probably needs rediss://, or cert=FILE&key=FILE", c.Name)
 	case err != nil:
 		return nil, explain(c.Name, outbound.Reason(err))
-	case size > mostReplies:
+	case size > maxReplyBytes:
 		return nil, errTooLong
 	}
 	c.answered = true
@@ -94,7 +94,7 @@ func (c *conn) exchange() ([]byte, error) {
 // pauseEnd returns when the pause after a pipeline ends. The pause is as long as the pipeline took. Timers are too
 // coarse for pauses below a millisecond, so the time by which the pipeline began after it was due is deducted.
 func pauseEnd(due, began, ended time.Time) time.Time {
-	return ended.Add(ended.Sub(began) - min(began.Sub(due), mostCredit))
+	return ended.Add(ended.Sub(began) - min(began.Sub(due), maxCredit))
 }
 
 // concernsKey reports whether an error reply is specific to one key, so that the command may still work for others.

@@ -12,7 +12,7 @@ const (
 	// exactSamples makes MEMORY USAGE visit every element of a container that is small enough to be read whole.
 	exactSamples = "32768"
 	// minKeys keys are read regardless of the time limit, because fewer are not enough to train a dictionary.
-	leastKeys = 5000
+	minKeys = 5000
 )
 
 // fetchSample reads the sampled values, as far as time and memory allow. Values may be larger than the survey found,
@@ -38,7 +38,7 @@ func (s *server) fetchSample() error {
 		}
 		done += len(batch)
 		s.progress.show("Reading the sample", int64(done), int64(len(keys)))
-		hasTime := done < leastKeys || time.Since(s.began) < s.times.fetch
+		hasTime := done < minKeys || time.Since(s.began) < s.times.fetch
 		more = done < len(keys) && bytes < estimate.SampleBytes && hasTime
 	}
 	s.survey.Shorten(done)

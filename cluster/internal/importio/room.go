@@ -134,7 +134,7 @@ func (m *importing) leastCompressed(dump *io.SectionReader, d *demand, limit int
 	if err := cmp.Or(err, damage); err != nil {
 		return 0, err
 	}
-	return gauge.LeastCompressed()
+	return gauge.MinCompressed()
 }
 
 // leastBytes returns a lower bound for the memory, without compression, of the item that a reader of a checked dump has

@@ -101,9 +101,9 @@ func (e *engine) prefixes() (names []string) {
 // All pages of a table split at about the same time, so the load factor repeats each time the number of keys doubles. A
 // model with a half, a quarter or an eighth of the keys therefore has the same bytes per key.
 func tableBytes(keys, expiring int64) float64 {
-	const mostModelled = 1 << 16
+	const maxModeled = 1 << 16
 	modelled := keys
-	for modelled > mostModelled {
+	for modelled > maxModeled {
 		modelled /= 2
 	}
 	e := newEngine(1)

@@ -138,9 +138,9 @@ func (r *Result) weigh() {
 // survey's total.
 func (r *Result) calibrate() {
 	s := r.survey
-	wanted, drawn := s.hugeBytes-s.hugeLackedBytes, 0.0
+	wanted, drawn := s.hugeBytes-s.hugeUnsupportedBytes, 0.0
 	for _, db := range s.source.Databases {
-		wanted += (db.bytes - db.lackedBytes) * db.scale()
+		wanted += (db.bytes - db.unsupportedBytes) * db.scale()
 	}
 	for _, p := range r.picks {
 		if p.certain {

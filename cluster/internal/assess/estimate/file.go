@@ -45,7 +45,7 @@ func (s *Survey) readFile(in io.Reader, size int64) error {
 			s.source.search = s.source.search || strings.HasPrefix(string(e.Key), "ft_")
 		case rdb.KindLoss:
 			if !e.Loss.Partial {
-				s.addLacked(e.Loss.What)
+				s.addUnsupported(e.Loss.What)
 			}
 		case rdb.KindItem:
 			if err := f.builder.read(f.reader, &e, skipped); err != nil {
@@ -87,7 +87,7 @@ func (f *fileSurvey) addItem(item *rdb.Event) {
 	sampled.Memory = k.Size
 	sampled.Value, err = f.builder.valueOf(sampled, item)
 	if err != nil {
-		f.addLacked("an unknown form of the type " + k.Type)
+		f.addUnsupported("an unknown form of the type " + k.Type)
 	}
 }
 

@@ -4,7 +4,7 @@ import "duva/persist/rdb"
 
 // minSample is the smallest sample, in bytes, that trains dictionaries about as well as a server does. It is also large
 // enough for the part of a huge list.
-const leastSample = 2 * mostPart
+const minSample = 2 * maxPart
 
 // Gauge estimates the memory for keys of an RDB file from inside a running server, which has less memory to spare than
 // --assess.
@@ -13,7 +13,7 @@ type Gauge struct{ file fileSurvey }
 // NewGauge returns a Gauge whose sample uses about sampleBytes. MinCompressed needs twice that much memory.
 func NewGauge(sampleBytes int64) *Gauge {
 	s := NewSurvey(new(Source))
-	s.sample.room = min(max(sampleBytes, leastSample), SampleBytes)
+	s.sample.room = min(max(sampleBytes, minSample), SampleBytes)
 	return &Gauge{fileSurvey{Survey: s, databases: map[int]*Database{}}}
 }
 
@@ -28,7 +28,7 @@ func (g *Gauge) Add(in *rdb.Reader, item *rdb.Event) error {
 
 // MinCompressed returns the lower bound of the estimated memory for the keys, with compression. It excludes values that
 // could not be measured.
-func (g *Gauge) LeastCompressed() (int64, error) {
+func (g *Gauge) MinCompressed() (int64, error) {
 	r, err := g.file.Estimate()
 	if err != nil {
 		return 0, err

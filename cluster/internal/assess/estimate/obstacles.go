@@ -43,13 +43,13 @@ func (r *Result) obstacles(table *cache.Table) (lines []string) {
 	}))
 	list("Duva has its own replication, and rejects %s.", source.commandsAmong(refusedCommands))
 	list("With an LHD eviction policy, Duva rejects %s.", source.commandsAmong(refusedByLHD))
-	list("Duva does not support these loaded modules: %s.", source.lackedModules())
+	list("Duva does not support these loaded modules: %s.", source.unsupportedModules())
 
-	var lacked []string
-	for _, reason := range slices.Sorted(maps.Keys(r.survey.lacked)) {
-		lacked = append(lacked, keyCount(float64(r.survey.lacked[reason]))+" with "+printable(reason))
+	var unsupported []string
+	for _, reason := range slices.Sorted(maps.Keys(r.survey.unsupported)) {
+		unsupported = append(unsupported, keyCount(float64(r.survey.unsupported[reason]))+" with "+printable(reason))
 	}
-	list("Duva cannot store these keys, and the estimate excludes them: %s.", lacked)
+	list("Duva cannot store these keys, and the estimate excludes them: %s.", unsupported)
 
 	if n := r.keysAbove(longestValue); n > 0 {
 		lines = append(lines, fmt.Sprintf("Values larger than %s cannot be written (%s).",
@@ -79,7 +79,7 @@ func (s *Source) commandsAmong(names []string) []string {
 	return s.commandsThat(func(name string) bool { return slices.Contains(names, name) })
 }
 
-func (s *Source) lackedModules() (names []string) {
+func (s *Source) unsupportedModules() (names []string) {
 	for _, name := range s.modules {
 		if !slices.Contains(harmlessModules, strings.ToLower(name)) {
 			names = append(names, printable(name))
@@ -101,10 +101,10 @@ func (r *Result) keysAbove(bytes int64) (keys float64) {
 // enumerate joins the distinct names. It truncates a very long list and adds a count, so that the report fits on a
 // screen.
 func enumerate(names []string) string {
-	const most = 30
+	const limit = 30
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	if len(names) > most {
-		names = append(names[:most], fmt.Sprintf("and %d more", len(names)-most))
+	if len(names) > limit {
+		names = append(names[:limit], fmt.Sprintf("and %d more", len(names)-limit))
 	}
 	return strings.Join(names, ", ")
 }

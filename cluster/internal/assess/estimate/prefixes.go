@@ -77,7 +77,7 @@ func (r *row) mainReason() string {
 // reason explains why a pick did not shrink, following the rules in .docs/compression.md. It does not affect any
 // numbers.
 func (p *pick) reason() reason {
-	const shortestValue, shortestList, mostFields = 32, 3 << 10, 512
+	const shortestValue, shortestList, maxFields = 32, 3 << 10, 512
 	c := p.Value.items.Cursor()
 	c.Next()
 	longest, bytes, elements := c.Value, len(c.Value), 0
@@ -94,7 +94,7 @@ func (p *pick) reason() reason {
 		return notRead
 	case !slices.Contains([]string{"string", "hash", "list", "ReJSON-RL"}, p.Type):
 		return rawType
-	case p.Value.long > p.raw/2, !p.mayShrink(), p.Type != "list" && (elements > mostFields || bytes > LongestString):
+	case p.Value.long > p.raw/2, !p.mayShrink(), p.Type != "list" && (elements > maxFields || bytes > LongestString):
 		return tooLarge
 	case looksRandom(longest):
 		return randomBytes

@@ -35,7 +35,7 @@ func (s *Survey) missingTypes() []string {
 // announced returns the number of keys of a type that are at least bytes in size, according to INFO keysizes.
 func (s *Survey) announced(kind string, bytes int64) (keys int64) {
 	for _, b := range s.source.bins {
-		if b.kind == kind && b.leastBytes >= bytes {
+		if b.kind == kind && b.minBytes >= bytes {
 			keys += b.keys
 		}
 	}

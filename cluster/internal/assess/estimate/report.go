@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	mostRows  = 8 // the last row combines all remaining prefixes
+	maxRows   = 8 // the last row combines all remaining prefixes
 	lineWidth = 110
 )
 
@@ -42,7 +42,7 @@ func (r *Result) summary() []string {
 	}
 	const onlyBase = "This is an AOF base file, which does not include later writes. Assess the server, or a file " +
 		"from BGSAVE."
-	if source.Keys() == 0 && len(r.survey.lacked) == 0 {
+	if source.Keys() == 0 && len(r.survey.unsupported) == 0 {
 		if source.aofBase {
 			return []string{onlyBase}
 		}
@@ -61,17 +61,17 @@ func (r *Result) summary() []string {
 		lines = append(lines,
 			fmt.Sprintf("Of the %s, %s is a guess (see below).", memory(r.total.packed), memory(guess)))
 	}
-	if len(r.survey.lacked) > 0 {
+	if len(r.survey.unsupported) > 0 {
 		lines = append(lines, "This excludes the keys that Duva cannot store.")
 	}
 	const emptyServer = 1 << 20         // what Redis reports without any keys
 	const tinyServer = 20 * emptyServer // above this size, emptyServer is lost in the rounding
-	muchOverhead := source.beside > max(2*emptyServer, source.used/10)
+	muchOverhead := source.overhead > max(2*emptyServer, source.used/10)
 	if muchOverhead {
 		const format = "Of the %s, %s is in buffers and other overhead, not in keys. The Duva estimate excludes it."
-		lines = append(lines, fmt.Sprintf(format, memory(float64(source.used)), memory(float64(source.beside))))
+		lines = append(lines, fmt.Sprintf(format, memory(float64(source.used)), memory(float64(source.overhead))))
 	}
-	saved := float64(source.used-max(emptyServer, source.beside)) - r.total.packed
+	saved := float64(source.used-max(emptyServer, source.overhead)) - r.total.packed
 	switch {
 	case saved <= 0 && r.total.packed < float64(source.used) && source.used < tinyServer && !muchOverhead:
 		lines = append(lines, "Duva would save nothing on so little data: the difference is memory that a server "+
@@ -112,11 +112,11 @@ func (r *Result) writeRows(b *strings.Builder) {
 
 // shortened returns at most maxRows rows, combining the excess into the last one.
 func shortened(rows []*row) []*row {
-	if len(rows) <= mostRows {
+	if len(rows) <= maxRows {
 		return rows
 	}
 	rest := &row{label: "(the rest)"}
-	for _, r := range rows[mostRows-1:] {
+	for _, r := range rows[maxRows-1:] {
 		rest.add(r.size, 1)
 		rest.keys += r.keys
 		rest.memory += r.memory
@@ -124,7 +124,7 @@ func shortened(rows []*row) []*row {
 			rest.byReason[reason] += bytes
 		}
 	}
-	return append(rows[:mostRows-1:mostRows-1], rest)
+	return append(rows[:maxRows-1:maxRows-1], rest)
 }
 
 // sampleNotes says what was measured, and what was guessed.

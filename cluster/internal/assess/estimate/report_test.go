@@ -62,7 +62,7 @@ func TestAFileWithTheValueOfAModuleIsAssessed(t *testing.T) {
 	json := &rdb.Module{Name: "ReJSON-RL", Version: 3, Fields: document}
 	d.body = d.encoder.AppendModule(d.body, []byte("b"), json, 0)
 	r := d.estimate(t)
-	assert.Equal(t, map[string]int64{"a module value of the type TSDB-TYPE": 1}, r.survey.lacked)
+	assert.Equal(t, map[string]int64{"a module value of the type TSDB-TYPE": 1}, r.survey.unsupported)
 	assert.Greater(t, r.total.raw, float64(len(job(1))))
 }
 

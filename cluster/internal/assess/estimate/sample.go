@@ -23,7 +23,7 @@ const (
 
 	// Bounds on the total bytes read from a larger container. With maxPart, a single list is enough to get a full-size
 	// dictionary.
-	leastPart, mostPart = 512 << 10, 4 << 20
+	minPart, maxPart = 512 << 10, 4 << 20
 )
 
 // ReadBytes returns how many bytes of the key's value should be read for the sample.
@@ -40,9 +40,9 @@ func (k *Key) partBytes(size int64) int64 {
 	case "string":
 		return 0
 	case "list":
-		return min(max(size/8, leastPart), mostPart)
+		return min(max(size/8, minPart), maxPart)
 	}
-	return leastPart
+	return minPart
 }
 
 // cost returns the approximate memory that the key uses in the sample.

@@ -15,14 +15,14 @@ type Source struct {
 	Password, TLS bool // whether the connection needed a password, and TLS
 	Settings      Info // from CONFIG GET, if the server allows it
 
-	product string
-	nodes   int   // 0 for a file
-	used    int64 // used_memory, or 0 if unknown
-	tables  int64 // the part of used in hash tables
-	data    int64 // the part of used that MEMORY USAGE should account for; 0 if unknown
-	beside  int64 // the part of used that belongs to no key
-	limit   int64 // maxmemory, or 0 if there is no limit
-	peak    int64 // used_memory_peak
+	product  string
+	nodes    int   // 0 for a file
+	used     int64 // used_memory, or 0 if unknown
+	tables   int64 // the part of used in hash tables
+	data     int64 // the part of used that MEMORY USAGE should account for; 0 if unknown
+	overhead int64 // the part of used that belongs to no key
+	limit    int64 // maxmemory, or 0 if there is no limit
+	peak     int64 // used_memory_peak
 
 	linkDown    bool // a replica has lost its master
 	hasReplicas bool
@@ -44,9 +44,9 @@ type Database struct {
 	seen           int64 // keys that the survey has seen
 
 	// The sum of the sizes of the seen keys that are not huge, and the sum of their squares.
-	bytes, squares float64
-	hugeBytes      float64 // total size of the seen keys that are huge
-	lackedBytes    float64 // the part of bytes that Duva cannot store
+	bytes, squares   float64
+	hugeBytes        float64 // total size of the seen keys that are huge
+	unsupportedBytes float64 // the part of bytes that Duva cannot store
 }
 
 // scale returns the number of keys that each seen key represents. That includes keys that disappeared before the survey
@@ -113,7 +113,7 @@ func (i Info) product() string {
 }
 
 // overheadFields lists the parts of used_memory that belong to no key.
-var besideKeys = []string{"used_memory_startup", "used_memory_scripts", "mem_clients_normal", "mem_clients_slaves",
+var overheadFields = []string{"used_memory_startup", "used_memory_scripts", "mem_clients_normal", "mem_clients_slaves",
 	"mem_replication_backlog", "mem_aof_buffer", "mem_cluster_links", "compression_dictionary_bytes"}
 
 // AddNode adds a server, and returns its databases.
@@ -121,7 +121,7 @@ func (s *Source) AddNode(info Info) []*Database {
 	s.nodes++
 	s.product = info.product()
 	s.used += info.number("used_memory")
-	s.beside += info.number("used_memory") - info.keyBytes()
+	s.overhead += info.number("used_memory") - info.keyBytes()
 	if limit := info.number("maxmemory"); limit > 0 && (s.nodes == 1 || s.limit > 0) {
 		s.limit += limit
 	} else {
@@ -171,7 +171,7 @@ func (s *Source) addField(name, value string) {
 // Redis version excludes different parts of a key from it.
 func (i Info) keyBytes() int64 {
 	bytes := i.number("used_memory")
-	for _, name := range besideKeys {
+	for _, name := range overheadFields {
 		bytes -= i.number(name)
 	}
 	return bytes
@@ -194,18 +194,18 @@ func (i Info) tableBytes(databases []*Database) (bytes int64) {
 
 // bin is one bucket of a histogram in INFO keysizes, which Redis 8 provides.
 type bin struct {
-	kind       string // as returned by TYPE
-	leastBytes int64  // minimum size of each key
-	keys       int64
+	kind     string // as returned by TYPE
+	minBytes int64  // minimum size of each key
+	keys     int64
 }
 
 // histograms maps each histogram to its type, and to the minimum memory per byte or element of a large value.
 var histograms = map[string]bin{
-	"strings_sizes": {kind: "string", leastBytes: 1},
-	"lists_items":   {kind: "list", leastBytes: 2},
-	"sets_items":    {kind: "set", leastBytes: 16},
-	"hashes_items":  {kind: "hash", leastBytes: 16},
-	"zsets_items":   {kind: "zset", leastBytes: 32},
+	"strings_sizes": {kind: "string", minBytes: 1},
+	"lists_items":   {kind: "list", minBytes: 2},
+	"sets_items":    {kind: "set", minBytes: 16},
+	"hashes_items":  {kind: "hash", minBytes: 16},
+	"zsets_items":   {kind: "zset", minBytes: 32},
 }
 
 // addBins adds a histogram such as 16=900,2K=3.
@@ -216,7 +216,7 @@ func (s *Source) addBins(histogram string, counts Info) {
 		length, err := strconv.ParseUint(strings.TrimRight(label, units), 10, 16)
 		if known && err == nil {
 			length <<= 10 * (1 + strings.IndexByte(units, label[len(label)-1]))
-			s.bins = append(s.bins, bin{unit.kind, unit.leastBytes * int64(length), counts.number(label)})
+			s.bins = append(s.bins, bin{unit.kind, unit.minBytes * int64(length), counts.number(label)})
 		}
 	}
 }

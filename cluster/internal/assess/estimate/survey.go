@@ -36,33 +36,33 @@ type Survey struct {
 
 	// A key of at least hugeFrom bytes represents only itself. The survey finds such keys by luck, so extrapolating
 	// from them would be far off.
-	hugeFrom        int64
-	hugeKeys        map[string]int64 // by type
-	hugeBytes       float64
-	hugeLackedBytes float64           // the part of hugeBytes that Duva cannot store
-	found           map[identity]bool // huge keys from the search; a source can hold at most hugePart of them
+	hugeFrom             int64
+	hugeKeys             map[string]int64 // by type
+	hugeBytes            float64
+	hugeUnsupportedBytes float64           // the part of hugeBytes that Duva cannot store
+	found                map[identity]bool // huge keys from the search; a source can hold at most hugePart of them
 
-	lacked  map[string]int64 // the number of keys that Duva cannot store, by reason
-	refused int64            // the keys that the server did not let us read
+	unsupported map[string]int64 // the number of keys that Duva cannot store, by reason
+	refused     int64            // the keys that the server did not let us read
 }
 
 const (
-	hugePart  = 2000 // a key is huge from 1/hugePart of the source's memory
-	leastHuge = 128 << 10
+	hugePart = 2000 // a key is huge from 1/hugePart of the source's memory
+	minHuge  = 128 << 10
 
 	// maxReasons limits the size of Survey.unsupported. Keys with further reasons are counted together.
-	mostReasons = 16
+	maxReasons = 16
 )
 
 // NewSurvey returns an empty survey. All nodes must already have been added to source.
 func NewSurvey(source *Source) *Survey {
 	return &Survey{
-		source:   source,
-		sample:   newSample(),
-		hugeFrom: max(source.used/hugePart, leastHuge),
-		hugeKeys: map[string]int64{},
-		found:    map[identity]bool{},
-		lacked:   map[string]int64{},
+		source:      source,
+		sample:      newSample(),
+		hugeFrom:    max(source.used/hugePart, minHuge),
+		hugeKeys:    map[string]int64{},
+		found:       map[identity]bool{},
+		unsupported: map[string]int64{},
 	}
 }
 
@@ -83,7 +83,7 @@ func (s *Survey) add(k Key) *Key {
 	k.DB.bytes += size
 	k.DB.squares += size * size
 	if !s.admit(&k) {
-		k.DB.lackedBytes += size
+		k.DB.unsupportedBytes += size
 		return nil
 	}
 	return s.sample.offer(k)
@@ -104,7 +104,7 @@ func (s *Survey) addHuge(k Key) *Key {
 	s.hugeKeys[k.Type]++
 	s.hugeBytes += float64(k.Size)
 	if !s.admit(&k) {
-		s.hugeLackedBytes += float64(k.Size)
+		s.hugeUnsupportedBytes += float64(k.Size)
 		return nil
 	}
 	return s.sample.offer(k)
@@ -128,20 +128,20 @@ var coreTypes = []string{"string", "list", "set", "hash", "zset", "stream"}
 func (s *Survey) admit(k *Key) bool {
 	switch {
 	case k.DB.Number >= cache.MaxDatabases:
-		s.addLacked("a database number above 65535")
+		s.addUnsupported("a database number above 65535")
 	case !slices.Contains(coreTypes, k.Type) && !cache.LoadsModule(k.Type):
-		s.addLacked("the type " + k.Type)
+		s.addUnsupported("the type " + k.Type)
 	default:
 		return true
 	}
 	return false
 }
 
-func (s *Survey) addLacked(reason string) {
-	if len(s.lacked) >= mostReasons && s.lacked[reason] == 0 {
+func (s *Survey) addUnsupported(reason string) {
+	if len(s.unsupported) >= maxReasons && s.unsupported[reason] == 0 {
 		reason = "other types"
 	}
-	s.lacked[reason]++
+	s.unsupported[reason]++
 }
 
 // Seen returns the number of keys in the survey.

@@ -31,7 +31,7 @@ func Unread(k *Key) *Value { return &Value{scale: 1, unread: float64(k.Memory)} 
 
 // FromPayload returns the Value for a DUMP reply, or Unread(k) if Duva cannot decode it.
 func FromPayload(k *Key, payload []byte) *Value {
-	r, err := rdb.NewPayloadReader(payload, mostPart, rdb.Options{Modules: cache.LoadsModule})
+	r, err := rdb.NewPayloadReader(payload, maxPart, rdb.Options{Modules: cache.LoadsModule})
 	if err != nil {
 		return Unread(k)
 	}
@@ -148,7 +148,7 @@ func (b *Builder) endRun() {
 		b.runs = append(b.runs, b.current)
 		b.kept += b.current.bytes
 		b.current = run{}
-		b.thin(2 * mostPart)
+		b.thin(2 * maxPart)
 	}
 	b.current.items.Reset()
 	b.current.bytes = 0
@@ -156,8 +156,8 @@ func (b *Builder) endRun() {
 }
 
 // thin repeatedly drops half of the runs, until the rest fit in limit bytes or only one is left.
-func (b *Builder) thin(most int64) {
-	for b.kept > most && len(b.runs) > 1 {
+func (b *Builder) thin(limit int64) {
+	for b.kept > limit && len(b.runs) > 1 {
 		var half []run
 		for i, r := range b.runs {
 			stays := i%2 == 0
