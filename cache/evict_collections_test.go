@@ -19,10 +19,11 @@ var collect = map[string]func(l *limited, key string, bytes int){
 	"stream":     func(l *limited, key string, bytes int) { l.do("XADD", key, "*", "f", string(filler[:bytes])) },
 }
 
-// Each tag is written after its entries, and is as large as all of them. So LRU evicts the entries first.
+// Each tag is written after its entries, and is as large as all of them. So LRU evicts the entries first. Under LHD,
+// the share of entries without a tag swings between 1% and 15%, so the test averages it over many points in time.
 func TestTagsDoNotLeaveBeforeTheirEntries(t *testing.T) {
 	simtest.Slow(t)
-	const tags, entries = 500, 10
+	const tags, entries, sampleInterval = 800, 10, 200
 	untagged := func(order Order, add func(*limited, string, int)) float64 {
 		l, found, lost := newLimited(t, order, 2, 1<<20), 0.0, 0.0
 		for i := range tags * entries {
@@ -30,11 +31,14 @@ func TestTagsDoNotLeaveBeforeTheirEntries(t *testing.T) {
 			if i%entries == entries-1 {
 				add(l, "0"+strconv.Itoa(i/entries), 3000)
 			}
-		}
-		for i := range tags * entries {
-			if l.has(strconv.Itoa(i)) {
-				found++
-				lost += float64(oneIf(!l.has("0" + strconv.Itoa(i/entries))))
+			if i < tags*entries/3 || i%sampleInterval != sampleInterval-1 {
+				continue
+			}
+			for entry := range i {
+				if l.has(strconv.Itoa(entry)) {
+					found++
+					lost += float64(oneIf(!l.has("0" + strconv.Itoa(entry/entries))))
+				}
 			}
 		}
 		return lost / found
