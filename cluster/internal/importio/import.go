@@ -239,8 +239,11 @@ func (m *importing) begin() (*sourceConn, error) {
 	}
 	info, err := c.Ask("INFO")
 	_ = c.Close()
-	if err == nil {
+	switch {
+	case err == nil:
 		err = importer.Judge(string(info.Text), m.target)
+	case strings.HasPrefix(info.Err(), "NOAUTH "):
+		err = fmt.Errorf("%w The source needs a password: add AUTH password to IMPORT FROM", err)
 	}
 	if err != nil {
 		return nil, err
