@@ -454,5 +454,5 @@ func TestForgetNeedsAMajorityWithoutTheNode(t *testing.T) { // cluster:N3
 	assert.Empty(t, check(2))
 	assert.Contains(t, check(1), "is the last replica of the meta group")
 	have[2] = nil
-	assert.Regexp(t, "^shard 1 has no leader now; .* Recover", check(2))
+	assert.Regexp(t, "^shard 1 has no leader now; .* recover.md", check(2))
 }

@@ -19,7 +19,6 @@ import (
 	"duva/actor/sim/simtest"
 	"duva/cache/hittest"
 	"duva/cluster/internal/tests/releasetest"
-	"duva/cluster/netio/porttest"
 )
 
 // rawSnapshots is the commit of 0.7.0, the last release that reads no compressed snapshot.
@@ -126,14 +125,13 @@ func TestAServerWithCompressedSnapshotsIsRolledBack(t *testing.T) {
 	assert.Equal(t, digest, s.says("DEBUG DIGEST"))
 }
 
-func TestACompressedSnapshotIsRecoveredButNotRestored(t *testing.T) {
+func TestACompressedSnapshotIsRestoredAndRecovered(t *testing.T) {
 	simtest.Slow(t)
 	s, snapshot, digest := withCompressedSnapshot(t)
 	fresh := func() *server { return newServers(t, t.TempDir(), 1)[0] }
-	for _, skips := range []string{"no", "yes"} {
-		refusal := fresh().refusal(porttest.Program(t), "--restore-from", snapshot, "--skip-unknown-types", skips)
-		assert.Contains(t, refusal, "duva --recover")
-	}
+	restored := fresh() // the snapshot has the same format as a dump.rdb with save-compressed
+	restored.restart("--restore-from", snapshot, "--enable-debug-command", "yes")
+	assert.Equal(t, digest, restored.says("DEBUG DIGEST"))
 	recovered := func(status int) *server {
 		out, next := filepath.Join(t.TempDir(), "all.rdb"), fresh()
 		recoverIn(t, s.dir, status, out, "--from", s.dir)
