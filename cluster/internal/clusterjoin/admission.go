@@ -10,28 +10,31 @@ import (
 )
 
 const (
-	// PauseTimeout is the time for which a process stays admitted if it is connected but does not answer, as a paused
-	// one. Without a limit, a proxy that keeps a dead connection open would keep a moved node out for ever.
+	// PauseTimeout is how long a process stays admitted while it is connected but unresponsive, as when it is paused.
+	// Without a limit, a proxy that keeps a dead connection open would lock out a moved node forever.
 	PauseTimeout = 30 * time.Second
 
-	probeTerm  = 3 * time.Second        // for which the result of a probe counts; a refused node dials each second
-	probePause = 100 * time.Millisecond // between two probes for one claim
-	maxClaims  = 4                      // for one node; a further one replaces the oldest, which begins again
-	maxNodes   = 1024                   // a further one drops those of the nodes that are no members
+	probeTerm  = 3 * time.Second        // how long a probe's result is valid; a refused node redials every second
+	probePause = 100 * time.Millisecond // the delay between probes for one claim
+	maxClaims  = 4                      // per node; another claim evicts the oldest, which starts over
+	maxNodes   = 1024                   // at this limit, the records of non-members are dropped
 )
 
-// Admission keeps two processes from acting as the same member. If somebody starts a server on a copy of a data
-// directory, it has the node id and the Raft state of the original. Both would vote and acknowledge entries as one
-// replica, so a group could elect two leaders or lose acknowledged writes.
+// Admission prevents two processes from acting as the same member. A server started on a copy of a data directory has
+// the original's node ID and Raft state. Both would vote and acknowledge entries as one replica, so a group could elect
+// two leaders or lose acknowledged writes.
 //
-// Each member therefore admits one process of each other node. The record in the topology comes first, because it
-// outlasts restarts: see isLeftBehind. A process whose life has not grown since the admitted one must start again: see
-// Outdates. A new process is admitted at once if it has the address of the earlier one, and that is no longer connected
-// or the topology has the new one already. Otherwise it has a claim, and waits for a probe of the earlier address. It
-// is refused if the recorded process answers there. While another one does, it waits until the topology has one of the
-// two: this member may have missed a move. CloneCheck is the counterpart in the new process.
+// Each member therefore admits only one process for each other node:
 //
-// The zero value knows no process.
+//   - The record in the topology is checked first, because it survives restarts; see isLeftBehind.
+//   - A process whose life is no higher than the admitted process's must restart; see Outdates.
+//   - A new process at the same address as the earlier one is admitted immediately, if the earlier one is no longer
+//     connected or the topology already records the new one.
+//   - Otherwise the new process gets a claim, and waits for a probe of the earlier address. It is refused if the
+//     recorded process answers there. If some other process of that node answers, it waits until the topology records
+//     one of the two, because this member may have missed a move.
+//
+// CloneCheck is the counterpart that runs in the new process. The zero value is ready to use.
 type Admission struct {
 	members []topology.Member
 	nodes   map[raft.NodeID]*knownNode
@@ -40,22 +43,22 @@ type Admission struct {
 	expectedUntil time.Duration
 }
 
-// knownNode has the processes of one node.
+// knownNode tracks the processes of one node.
 type knownNode struct {
-	admitted *Process // the last one that was admitted; nil: none
+	admitted *Process // the process admitted last; nil if none
 	claims   []*claim
 }
 
-// claim is the attempt of a process to be admitted in place of another one of the same node.
+// claim is a process's attempt to be admitted in place of another process of the same node.
 type claim struct {
 	proc    Process
-	against Process // as far as it is known
+	against Process // the process to be replaced, as far as it is known
 	since   time.Duration
 
 	probing  bool
-	probed   time.Duration // when the last probe ended
+	probed   time.Duration // when the last probe finished
 	evidence evidence
-	original Process // with alive
+	original Process // the process that answered, if evidence is alive
 }
 
 // evidence is the result of a probe.
@@ -63,25 +66,26 @@ type evidence uint8
 
 const (
 	unknown  evidence = iota
-	silent            // nobody has answered
-	departed          // the claimant or another node has answered, and an address has one process at a time
-	alive             // another process of the same node has answered
+	silent            // nobody answered
+	departed          // the claimant or another node answered, so the old process has left the address
+	alive             // another process of the same node answered
 )
 
-// Probe is the order to ask who runs at an address.
+// Probe is an instruction to ask which process is running at an address.
 type Probe struct {
 	Address string
 	claim   *claim
 }
 
-// Claimant returns the process whose verdict waits for the probe.
+// Claimant returns the process whose verdict depends on the probe.
 func (p *Probe) Claimant() Process { return p.claim.proc }
 
-// Record sets the members of the topology. The slice must not change afterwards.
+// Record sets the topology's members. The slice must not be modified afterwards.
 func (a *Admission) Record(members []topology.Member) { a.members = members }
 
-// Expect sets the records at the end of a restarted member's log, which may be committed. A process that one of them
-// leaves behind waits for the topology, but at most for PauseTimeout, because the election may need its vote.
+// Expect sets the member records found at the end of a restarted member's log, which may or may not be committed. A
+// process that one of them would leave behind has to wait for the topology, but for at most PauseTimeout, because the
+// election may need its vote.
 func (a *Admission) Expect(records []topology.Member, now time.Duration) {
 	a.expected, a.expectedUntil = records, now+PauseTimeout
 }
@@ -93,10 +97,10 @@ func (a *Admission) mayBeLeftBehind(proc Process, now time.Duration) bool {
 	})
 }
 
-// Forget forgets the processes of a removed node. It may return with a new log, whose life begins again.
+// Forget forgets a removed node's processes. The node may return with a new log, which restarts its life numbers.
 func (a *Admission) Forget(node raft.NodeID) { delete(a.nodes, node) }
 
-// Admit is Judge for a process that opens a connection. If it is accepted, it replaces the earlier one.
+// Admit is like Judge, for a process that is opening a connection. If accepted, the process replaces the earlier one.
 func (a *Admission) Admit(proc Process, connected bool, now time.Duration) (Verdict, *Probe) {
 	verdict, probe := a.Judge(proc, connected, now)
 	if verdict.Accepts() {
@@ -105,15 +109,15 @@ func (a *Admission) Admit(proc Process, connected bool, now time.Duration) (Verd
 	return verdict, probe
 }
 
-// Admitted reports whether a process is the last one of its node that was admitted, and the record still allows it. The
-// member may have admitted it before it learned of a move.
+// Admitted reports whether proc is the most recently admitted process of its node, and the topology still allows it.
+// The member may have admitted it before learning of a move.
 func (a *Admission) Admitted(proc Process) bool {
 	n := a.nodes[proc.Node]
 	return n != nil && n.admitted != nil && n.admitted.Salt == proc.Salt && !proc.isLeftBehind(a.recorded(proc.Node))
 }
 
-// Judge returns the verdict on a process of another node of this cluster. connected reports whether an admitted
-// connection of that node is open. If there is a probe, the caller carries it out and calls Probed.
+// Judge returns the verdict on a process of another node in this cluster. connected says whether an admitted connection
+// from that node is open. If a Probe is returned, the caller must carry it out and call Probed.
 func (a *Admission) Judge(proc Process, connected bool, now time.Duration) (Verdict, *Probe) {
 	record := a.recorded(proc.Node)
 	switch {
@@ -143,8 +147,8 @@ func (a *Admission) Judge(proc Process, connected bool, now time.Duration) (Verd
 	return n.claim(proc, earlier, now).judge(record, connected, now)
 }
 
-// Probed records the process that has answered a probe. It is zero if none has. Probed reports whether the claimant is
-// a copy.
+// Probed records the process that answered a probe, which is zero if none did. It reports whether the claimant is a
+// clone.
 func (a *Admission) Probed(p *Probe, found Process, now time.Duration) bool {
 	c := p.claim
 	c.probing, c.probed = false, now
@@ -159,7 +163,7 @@ func (a *Admission) Probed(p *Probe, found Process, now time.Duration) bool {
 	return c.refuted(a.recorded(c.proc.Node))
 }
 
-// refuted reports whether the process that the topology has for the node has answered the probe.
+// refuted reports whether the probe was answered by the process that the topology records for the node.
 func (c *claim) refuted(record Process) bool {
 	return c.evidence == alive && c.original.Peer == record.Peer && c.original.Life <= record.Life
 }
@@ -178,8 +182,8 @@ func (c *claim) judge(record Process, connected bool, now time.Duration) (Verdic
 	return Verdict{Pending: true}, &Probe{Address: c.against.Peer, claim: c}
 }
 
-// claim returns the claim of a process, and creates it if necessary. The end of one process says nothing about the
-// next.
+// claim returns a process's claim, creating it if necessary. Claims are also keyed by against, because the exit of one
+// process says nothing about the next.
 func (n *knownNode) claim(proc, against Process, now time.Duration) *claim {
 	for _, c := range n.claims {
 		if c.proc.Salt == proc.Salt && c.against == against {
@@ -191,7 +195,7 @@ func (n *knownNode) claim(proc, against Process, now time.Duration) *claim {
 	return c
 }
 
-// recorded returns the life and the address that the topology has for a node, or zero.
+// recorded returns the life and address that the topology records for a node, or zero.
 func (a *Admission) recorded(node raft.NodeID) Process {
 	i := slices.IndexFunc(a.members, func(m topology.Member) bool { return m.ID == node })
 	if i < 0 {
@@ -200,7 +204,7 @@ func (a *Admission) recorded(node raft.NodeID) Process {
 	return Process{Life: a.members[i].Life, Peer: a.members[i].Peer}
 }
 
-// node returns the record of a node, and creates it if necessary.
+// node returns a node's record, creating it if necessary.
 func (a *Admission) node(node raft.NodeID) *knownNode {
 	if n := a.nodes[node]; n != nil {
 		return n

@@ -10,16 +10,16 @@ import (
 	"duva/raft"
 )
 
-// banTime is the time for which a forgotten node cannot join again by itself.
+// banTime is how long a forgotten node is prevented from rejoining automatically.
 const banTime = time.Minute
 
-// Bans measures on the monotonic clock how long a member has known that nodes are forgotten. The topology only compares
-// the wall clocks of two leaders, and would end a ban at once if one of them is wrong.
+// Bans uses the monotonic clock to measure how long a member has known that nodes were forgotten. The topology can only
+// compare two leaders' wall clocks, and would end a ban immediately if one of them were wrong.
 type Bans struct {
-	since map[topology.Tombstone]time.Duration // has the tombstones of the topology, which limits their number
+	since map[topology.Tombstone]time.Duration // bounded by the topology's limit on tombstones
 }
 
-// Learn notes the tombstones of a new topology.
+// Learn records the tombstones in a new topology.
 func (b *Bans) Learn(t *topology.Topology, now time.Duration) {
 	if b.since == nil {
 		b.since = map[topology.Tombstone]time.Duration{}
@@ -32,7 +32,7 @@ func (b *Bans) Learn(t *topology.Topology, now time.Duration) {
 	}
 }
 
-// Refusal returns why a node must wait before it joins without CLUSTER MEET, or "".
+// Refusal returns the reason why a node must wait before joining without CLUSTER MEET, or "".
 func (b *Bans) Refusal(id raft.NodeID, now time.Duration) string {
 	for s, since := range b.since {
 		if s.ID == id && now-since < banTime {

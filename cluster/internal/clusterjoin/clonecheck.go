@@ -2,27 +2,27 @@ package clusterjoin
 
 import "slices"
 
-// CloneCheck finds out whether a server has been started on a copy of a data directory whose original still runs. Such
-// a clone would vote and serve keys under the id of the original. So a node that starts with a log exchanges no frames
+// CloneCheck detects whether a server was started on a copy of a data directory whose original is still running. Such a
+// clone would vote and serve keys under the original's ID. A node that starts with a log therefore exchanges no frames
 // and serves no keys until the check has passed.
 //
-// The check asks who runs at the address that the log has for this node. If the node has a new address, it also asks
-// the members: they may reach the original, or have recorded its move. An address that does not answer is no
-// objection, because a node that has only moved must be able to start.
+// The check asks which process is running at the address that the log records for this node. If the node has a new
+// address, it also asks the members, which may be able to reach the original or may have recorded its move. An address
+// that doesn't answer is not an objection, because a node that has merely moved must be able to start.
 type CloneCheck struct {
 	self     Process
-	recorded uint64 // the life of this node in its own topology
+	recorded uint64 // this node's life according to its own topology
 	open     int    // the number of addresses without a final answer
 	refusal  string
 }
 
-// NewCloneCheck begins a CloneCheck, and returns the addresses to ask. The recorded life and the members are those of
-// the node's own log, and join has the addresses for other nodes of the servers in that setting.
+// NewCloneCheck starts a CloneCheck, and returns the addresses to ask. recorded and members come from the node's own
+// log, and join holds the peer addresses of the servers in the join setting.
 func NewCloneCheck(self Process, recorded uint64, members []Address, join []string) (*CloneCheck, []string) {
 	var ask []string
 	switch {
-	case len(members) == 1 && members[0].Node == self.Node: // a copy would disturb nobody
-	case slices.Contains(members, Address{self.Node, self.Peer}): // a copy may announce the name of its original
+	case len(members) == 1 && members[0].Node == self.Node: // a clone would not disturb anyone
+	case slices.Contains(members, Address{self.Node, self.Peer}): // a clone may announce the original's hostname
 		ask = []string{self.Peer}
 	default:
 		ask = append(peersOf(members), join...)
@@ -32,8 +32,8 @@ func NewCloneCheck(self Process, recorded uint64, members []Address, join []stri
 	return &CloneCheck{self: self, recorded: recorded, open: len(ask)}, ask
 }
 
-// Answered takes the outcome of a question to the address c.Target, and reports whether to ask it again, because its
-// verdict is pending. That ends after PauseTimeout, or when the topology has one of the two processes.
+// Answered records the outcome of a request to c.Target, and reports whether to ask again because its verdict is
+// pending. A verdict stays pending until PauseTimeout, or until the topology records one of the two processes.
 func (q *CloneCheck) Answered(c *Contact) (again bool) {
 	switch {
 	case c.Err != nil || c.From.Repl != q.self.Repl || ProvesCopy(q.refusal):
@@ -50,13 +50,14 @@ func (q *CloneCheck) Answered(c *Contact) (again bool) {
 	return false
 }
 
-// maySucceed reports whether another process of this node may run on a directory that this one has left. Both have
-// started since the record, and this one more often. So it may have moved, and crashed before it stored that commit.
+// maySucceed reports whether other may be running on a directory that this process has moved away from. Both have been
+// started since the topology's record, and this one more often, so this one may have moved and then crashed before it
+// stored that commit.
 func (q *CloneCheck) maySucceed(other Process) bool {
 	return other.isCloneOf(q.self) && other.Peer != q.self.Peer && q.recorded < other.Life && other.Life < q.self.Life
 }
 
-// Verdict returns the result so far. Only the proof of a copy ends the check before its last answer.
+// Verdict returns the result so far. Only proof of a clone ends the check before all answers are in.
 func (q *CloneCheck) Verdict() Verdict {
 	if q.open > 0 && !ProvesCopy(q.refusal) {
 		return Verdict{Pending: true}

@@ -7,35 +7,35 @@ import (
 	"duva/cluster/internal/sliceutil"
 )
 
-// Contact is the answer of an address to the question who, or the reason why there is none.
+// Contact is an address's answer to a "who" request, or the reason why there was no answer.
 type Contact struct {
-	Target string // as it was named to this node
-	Peer   string // the address that was dialled
-	Err    error  // if it is not nil, the other fields do not count
+	Target string // the address as it was given to this node
+	Peer   string // the address that was dialed
+	Err    error  // if not nil, the fields below are not valid
 	From   Process
 
 	Member  bool // it belongs to a cluster
 	Free    bool // see Facts.Free
-	Dump    bool // it has a dump, which a new cluster should take over
+	Dump    bool // it has an RDB file, which a new cluster should take over
 	Claims  bool // it is about to create a cluster
-	Led     bool // it knows a leader of the meta group
+	Led     bool // it knows the meta group's leader
 	Removed bool // its cluster has removed it
 	Vacated bool // it serves no keys: see ReuseGuard
 
 	Locked, Encrypted bool // see peer.Door
 
-	Spread spreadkeys.Choice // its list of spread-keys
+	Spread spreadkeys.Choice // its spread-keys list
 
 	Members    []Address
-	Deployment *DeploymentInfo // nil: its release is older
-	Verdict    Verdict         // of its Admission on the asking process
+	Deployment *DeploymentInfo // nil if it runs an older release
+	Verdict    Verdict         // its Admission's verdict on the process that asked
 }
 
-// inCluster reports whether the contact has named its cluster.
+// inCluster reports whether the contact has reported its cluster's ID.
 func (c *Contact) inCluster() bool { return c.Err == nil && c.Member && c.From.Repl != Cluster{} }
 
-// lastCluster returns the cluster of the contact or its last one, and the addresses of the members. A cluster of one
-// does not count, because a wrong command line is enough to create it.
+// lastCluster returns the contact's current or former cluster, and its members' addresses. A single-node cluster
+// doesn't count, because a wrong command line is enough to create one.
 func (c *Contact) lastCluster() (Cluster, []string) {
 	switch {
 	case len(c.Members) > 1:
@@ -46,7 +46,7 @@ func (c *Contact) lastCluster() (Cluster, []string) {
 	return Cluster{}, nil
 }
 
-// knows reports whether an address is that of a member of the contact's cluster, or in its setting join.
+// knows reports whether an address belongs to a member of the contact's cluster, or is in the contact's join setting.
 func (c *Contact) knows(address string) bool {
 	return slices.ContainsFunc(c.Members, func(m Address) bool { return m.Peer == address }) ||
 		c.Deployment != nil && slices.Contains(c.Deployment.Join, address)

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// coexistence is longer than a node may believe in a leader that has ended.
+	// coexistence is longer than a node can keep believing in a leader that is gone.
 	coexistence = 2 * time.Second
 
 	// Beyond these limits, Deployment forgets the oldest clusters and addresses.
@@ -16,53 +16,54 @@ const (
 	maxAddresses = 2 * raft.MaxMembers
 )
 
-// Deployment keeps a node from joining the wrong cluster. With containers, an address in the setting join may pass to a
-// server of an unrelated cluster, and a node that joined it would give its clients the keys of other people.
+// Deployment keeps a node from joining the wrong cluster. With containers, an address in the join setting can be
+// reassigned to a server in an unrelated cluster, and a node that joined it would serve other people's keys to its
+// clients.
 //
-// The id of the cluster is not enough to tell, because a cluster in memory that loses its majority forms again with a
-// new id. Another cluster is foreign if
+// Comparing cluster IDs is not enough, because an in-memory cluster that loses its quorum re-forms with a new ID.
+// Another cluster is foreign if any of these holds:
 //
-//   - it has run beside the cluster of this node while that had a leader, so it cannot be its replacement, or
-//   - the answering node is not of this deployment, and at least half of its members have addresses that the
-//     deployment has not used, or
-//   - a node of this deployment says so.
+//   - It ran at the same time as this node's cluster while ours had a leader, so it cannot be our replacement.
+//   - The answering node is not part of this deployment, and at least half of its cluster's members have addresses that
+//     the deployment has never used.
+//   - A node in this deployment says so.
 //
-// A node is of this deployment if it knows the address of this one, or has another server in join in common with it.
-// The zero value knows no deployment, and therefore no foreign cluster.
+// A node is part of this deployment if it knows this node's address, or if both have some other server in their join
+// settings. The zero value knows no deployment, and therefore no foreign clusters.
 type Deployment struct {
-	former    Cluster  // the latest cluster of this node that had several members
-	addresses []string // their addresses
+	former    Cluster  // this node's most recent cluster that had several members
+	addresses []string // the addresses of those members
 
-	related          []Cluster // those of nodes of this deployment
+	related          []Cluster // the clusters of other nodes in this deployment
 	relatedAddresses []string  // the addresses of their members
 
 	foreign         []Cluster
-	reportedForeign []Cluster // by such nodes. They are not passed on, so a wrong judgement does not spread
+	reportedForeign []Cluster // according to those nodes; not passed on, so that a mistake doesn't spread
 	seen            []firstSeen
 }
 
-// firstSeen is the first answer of another cluster while that of this node had a leader.
+// firstSeen records when another cluster first answered while this node's cluster had a leader.
 type firstSeen struct {
 	cluster Cluster
 	at      time.Duration
 }
 
-// DeploymentInfo is the part of its Deployment that a node sends to others, as JSON.
+// DeploymentInfo is the part of a Deployment that a node sends to other nodes, as JSON.
 type DeploymentInfo struct {
-	Join    []string  `json:",omitempty"` // as addresses for other nodes
-	Former  Cluster   `json:",omitzero"`  // with Home: the last cluster of a node that has no fellow members now
+	Join    []string  `json:",omitempty"` // the join setting, as peer addresses
+	Former  Cluster   `json:",omitzero"`  // with Home: the last cluster of a node that is now on its own
 	Home    []string  `json:",omitempty"`
 	Foreign []Cluster `json:",omitempty"`
 }
 
-// RecordMembers notes the members of this node's cluster.
+// RecordMembers records the members of this node's cluster.
 func (d *Deployment) RecordMembers(cluster Cluster, members []Address) {
 	if len(members) > 1 {
 		d.former, d.addresses = cluster, peersOf(members)
 	}
 }
 
-// Info returns the DeploymentInfo of this node.
+// Info returns this node's DeploymentInfo.
 func (d *Deployment) Info(f Facts, join []string) *DeploymentInfo {
 	t := &DeploymentInfo{Join: join, Foreign: d.foreign}
 	if f.Members < 2 {
@@ -71,12 +72,13 @@ func (d *Deployment) Info(f Facts, join []string) *DeploymentInfo {
 	return t
 }
 
-// Foreign reports whether this node knows a cluster as foreign.
+// Foreign reports whether a cluster is known to be foreign.
 func (d *Deployment) Foreign(cluster Cluster) bool {
 	return slices.Contains(d.foreign, cluster) || slices.Contains(d.reportedForeign, cluster)
 }
 
-// Observe takes an answer that this node has got as a member. Only the addresses of members and of join count.
+// Observe processes an answer that this node received as a member. It ignores addresses that are neither members' nor
+// in join.
 func (d *Deployment) Observe(f Facts, join []string, c *Contact) {
 	ours := slices.Contains(d.addresses, c.Peer) || slices.Contains(join, c.Peer)
 	if !ours || !c.inCluster() || c.From.Repl == f.Self.Repl || f.Members < 2 {
@@ -95,7 +97,7 @@ func (d *Deployment) Observe(f Facts, join []string, c *Contact) {
 	}
 }
 
-// observeRound takes the answers that a node without a cluster has got from the addresses in join.
+// observeRound processes the answers that a node without a cluster received from the addresses in join.
 func (d *Deployment) observeRound(self Process, join []string, all []Contact) {
 	named := slices.Clone(join)
 	for i := range all {
@@ -113,7 +115,7 @@ func (d *Deployment) observeRound(self Process, join []string, all []Contact) {
 	}
 }
 
-// learnFrom learns from a node of this deployment.
+// learnFrom adopts what a node in this deployment knows.
 func (d *Deployment) learnFrom(c *Contact) {
 	cluster, addresses := c.lastCluster()
 	d.related = remember(d.related, maxClusters, cluster, c.From.Repl)
@@ -123,13 +125,13 @@ func (d *Deployment) learnFrom(c *Contact) {
 	}
 }
 
-// doubts reports whether this node knows its deployment, and nothing connects the cluster of a contact with it.
+// doubts reports whether this node knows its deployment, and nothing links the contact's cluster to it.
 func (d *Deployment) doubts(c *Contact) bool {
 	return c.inCluster() && len(d.addresses)+len(d.relatedAddresses) > 0 &&
 		c.From.Repl != d.former && !slices.Contains(d.related, c.From.Repl)
 }
 
-// examine judges a doubtful cluster by the addresses of its members. named are the addresses in join.
+// examine judges a doubtful cluster by its members' addresses. named holds the addresses in join.
 func (d *Deployment) examine(named []string, c *Contact) {
 	if !d.doubts(c) {
 		return
@@ -141,8 +143,8 @@ func (d *Deployment) examine(named []string, c *Contact) {
 	}
 }
 
-// sameDeployment reports whether a contact is connected with this node by more than its own address, which it may have
-// inherited.
+// sameDeployment reports whether anything links a contact to this node other than the contact's own address, which it
+// may have inherited.
 func sameDeployment(self Process, join []string, c *Contact) bool {
 	if c.knows(self.Peer) {
 		return true
@@ -155,7 +157,7 @@ func sameDeployment(self Process, join []string, c *Contact) bool {
 		len(join) > 0 && slices.Equal(join, c.Deployment.Join)
 }
 
-// remember adds the elements that a list lacks, and drops the oldest ones beyond the limit.
+// remember appends the elements that are not in list yet, and drops the oldest ones to stay within limit.
 func remember[T comparable](list []T, limit int, elements ...T) []T {
 	for _, e := range elements {
 		if !slices.Contains(list, e) {

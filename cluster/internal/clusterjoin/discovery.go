@@ -7,34 +7,34 @@ import (
 	"duva/raft"
 )
 
-// A new process in memory does not know whether its address has belonged to a cluster that still runs, and join need
-// not name the nodes of that cluster. So members call the addresses of those that are silent, and a node creates a
-// cluster only after quietTime without a call.
+// A new in-memory process doesn't know whether its address belonged to a cluster that is still running, and join need
+// not list that cluster's nodes. Members therefore call the addresses of silent members, and a node creates a cluster
+// only after quietTime has passed without a call.
 const (
 	quietTime  = 1500 * time.Millisecond
-	maxCallers = 4 // clusters; a further one replaces the oldest, which calls again
+	maxCallers = 4 // one per cluster; another caller evicts the oldest, which will call again
 )
 
-// Discovery finds the cluster that a new node should join, or decides to create one. All servers of a deployment may
-// start at the same time with the same setting join, and one of them may have lost its disk. If two of them created a
-// cluster, clients would write to two separate data sets. So a node joins an existing cluster if it finds one, and
-// creates a cluster only if all addresses have answered twice that there is none.
+// Discovery finds the cluster that a new node should join, or decides to create one. All servers in a deployment may
+// start at once with the same join setting, and one of them may have lost its disk. If two of them each created a
+// cluster, clients would write to two separate data sets. A node therefore joins an existing cluster if it finds one,
+// and creates a cluster only after every address has answered twice that there is none.
 //
 // In each round, the node asks the addresses that Begin returns, and passes the answers to Decide.
 type Discovery struct {
-	Targets    []string // as in the setting join
-	MayFound   bool     // the node may create a cluster together with them
-	Invited    bool     // by CLUSTER MEET: the cluster accepts this node even if it has just removed it
-	Claims     bool     // the node creates the cluster if the next round agrees with the last
+	Targets    []string // the addresses in the join setting
+	MayFound   bool     // the node may create a cluster together with the targets
+	Invited    bool     // CLUSTER MEET invited the node, so it is accepted even if it was just removed
+	Claims     bool     // the node will create the cluster if the next round confirms the last one
 	Deployment Deployment
 
 	rounds  int
 	asked   int           // the number of Targets in the latest round
-	quiet   time.Duration // the earliest time at which a node in memory creates a cluster
+	quiet   time.Duration // the earliest time at which an in-memory node may create a cluster
 	callers []caller
 }
 
-// caller is the last member of a cluster that has looked for a node at this address.
+// caller is the member of a cluster that most recently looked for a node at this address.
 type caller struct {
 	cluster   Cluster
 	target    string
@@ -42,40 +42,40 @@ type caller struct {
 	unrelated bool // its last answer had nothing in common with join
 }
 
-// Step is the next step of a node without a cluster.
+// Step is the next step for a node without a cluster.
 type Step uint8
 
-// The steps.
+// The possible steps.
 const (
 	Wait    Step = iota // begin the next round after Decision.Pause
-	Confirm             // begin the next round at once
+	Confirm             // begin the next round immediately
 	Found               // create the cluster
 	Join                // join the cluster of Decision.Through
-	Stop                // end the process, because its settings are wrong
+	Stop                // exit, because the configuration is wrong
 )
 
 // Decision is the result of a round.
 type Decision struct {
 	Step    Step
-	Why     string        // Wait, Stop: for the operator
-	Pause   time.Duration // Wait
-	Through *Contact      // Join
+	Why     string        // for Wait and Stop: the reason, for the operator
+	Pause   time.Duration // for Wait
+	Through *Contact      // for Join
 
-	Founders int // Found: the number of servers that form the cluster
-	Level    int // Found: the highest level that all of them know
+	Founders int // for Found: the number of servers that form the cluster
+	Level    int // for Found: the highest feature level that all of them support
 }
 
-// Invite directs the search to the cluster of a target, as CLUSTER MEET does. No cluster is foreign afterwards.
+// Invite directs the search to target's cluster, for CLUSTER MEET. It also forgets which clusters are foreign.
 func (s *Discovery) Invite(target string) {
 	s.Targets, s.MayFound, s.Invited, s.Deployment, s.asked = []string{target}, false, true, Deployment{}, 0
 }
 
-// ForNextCluster returns the Discovery of a node whose cluster has ended.
+// ForNextCluster returns the Discovery for a node whose cluster has dissolved.
 func (s *Discovery) ForNextCluster() Discovery {
 	return Discovery{Targets: s.Targets, MayFound: s.MayFound, Deployment: s.Deployment}
 }
 
-// Called notes that a member of some cluster looks for a node at this address. target is the address of that member.
+// Called records that a member of some cluster is looking for a node at this address. target is that member's address.
 func (s *Discovery) Called(f Facts, by Process, target string) {
 	if by.Shards != f.Self.Shards || s.Deployment.Foreign(by.Repl) {
 		return
@@ -88,7 +88,7 @@ func (s *Discovery) Called(f Facts, by Process, target string) {
 	s.callers[i].target, s.callers[i].until = target, f.Now+quietTime
 }
 
-// Begin begins a round, and returns the addresses to ask: Targets, and then those of the callers.
+// Begin starts a round, and returns the addresses to ask: Targets, followed by the callers' addresses.
 func (s *Discovery) Begin(now time.Duration) []string {
 	if s.rounds == 0 {
 		s.quiet = now + quietTime
@@ -104,11 +104,11 @@ func (s *Discovery) Begin(now time.Duration) []string {
 	return all
 }
 
-// Decide takes the answers of a round, in the order of Begin.
+// Decide processes a round's answers, which must be in the order that Begin returned.
 //
-// The lowest id is not enough to create a cluster: a node that restarts draws a new id, so two nodes may each have the
-// lowest one that they know. Therefore a node first claims the creation, and then asks all others again. Of two nodes
-// that do so, at least one sees the claim of the other, and withdraws its own.
+// Having the lowest ID is not enough to create a cluster. A node that restarts picks a new ID, so two nodes may each
+// have the lowest ID that they know of. A node therefore first claims the creation, and then asks all other nodes
+// again. If two nodes do this, at least one sees the other's claim and withdraws its own.
 func (s *Discovery) Decide(f Facts, all []Contact) Decision {
 	if s.asked == 0 { // Invite has replaced the targets
 		s.Claims = false
@@ -140,16 +140,17 @@ func (s *Discovery) Decide(f Facts, all []Contact) Decision {
 	return d
 }
 
-// pause returns the time between two rounds.
+// pause returns the delay between rounds.
 func (s *Discovery) pause(self Process) time.Duration {
 	longest := time.Second
-	if inMemory(self.Shards) { // each start of a node waits here
+	if inMemory(self.Shards) { // an in-memory node waits here on every startup
 		longest = pollPeriod
 	}
 	return min(longest, time.Duration(s.rounds)*100*time.Millisecond)
 }
 
-// filter returns the contacts that belong to this deployment. If a target does not, or may not, obstacle says so.
+// filter returns the contacts that belong to this deployment. If a target doesn't, or might not, obstacle explains
+// that.
 func (s *Discovery) filter(self Process, targets, callers []Contact) (kept []Contact, obstacle string) {
 	join := make([]string, len(targets))
 	for i := range targets {
@@ -185,9 +186,9 @@ func (s *Discovery) filter(self Process, targets, callers []Contact) (kept []Con
 	return kept, obstacle
 }
 
-// unrelatedCaller reports whether this node has only inherited the address that a cluster calls: join names other
-// servers, and the caller knows none of them. An older release does not tell its own join, so silent servers may be
-// its former members.
+// unrelatedCaller reports whether this node has merely inherited the address that a cluster is calling: join lists
+// other servers, and the caller knows none of them. An older release doesn't report its own join setting, so in that
+// case silent servers may be its former members.
 func unrelatedCaller(self Process, targets []Contact, caller *Contact) (unrelated bool) {
 	for _, t := range targets {
 		answered := t.Err == nil
@@ -202,8 +203,8 @@ func unrelatedCaller(self Process, targets []Contact, caller *Contact) (unrelate
 	return unrelated
 }
 
-// choose is form with the rules for a node in memory. That joins only a cluster that has a leader, because the others
-// are about to dissolve or to recover.
+// choose is like form, but adds the rules for an in-memory node. Such a node joins only a cluster that has a leader,
+// because a leaderless one is about to dissolve or recover.
 func (s *Discovery) choose(f Facts, all []Contact) Decision {
 	if !inMemory(f.Self.Shards) {
 		return form(f.Self.Node, s.MayFound, all)
@@ -232,9 +233,9 @@ func (s *Discovery) choose(f Facts, all []Contact) Decision {
 	return d
 }
 
-// founders returns the number of nodes that have answered, and the highest level that all of them know.
+// founders returns the number of nodes that answered, and the highest feature level that all of them support.
 func founders(all []Contact) (n, level int) {
-	nodes := map[raft.NodeID]bool{} // join may name a server twice
+	nodes := map[raft.NodeID]bool{} // join may list a server twice
 	for _, c := range all {
 		nodes[c.From.Node] = true
 		if level == 0 || c.From.Level < level {

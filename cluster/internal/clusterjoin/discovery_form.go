@@ -10,9 +10,10 @@ import (
 
 // form decides from one round of answers whether a node without a cluster waits, joins a cluster or creates one.
 //
-// A node creates a cluster only if every address in the list has answered in the same round that it belongs to none,
-// and if one of them is the node's own. So a node whose disk was emptied joins its old cluster. Of nodes that start at
-// the same time, the one with the lowest id creates the cluster, or the only one that has a dump.
+// A node creates a cluster only if every listed address has answered, in the same round, that it belongs to no cluster,
+// and if one of those addresses is the node's own. A node whose disk was wiped therefore rejoins its old cluster. Among
+// nodes that start at the same time, the cluster is created by the only one that has an RDB file, or else by the one
+// with the lowest ID.
 func form(self raft.NodeID, mayFound bool, all []Contact) Decision {
 	var silent, entering, dumps []string
 	lowest, present := self, false
@@ -23,7 +24,7 @@ func form(self raft.NodeID, mayFound bool, all []Contact) Decision {
 			silent = append(silent, fmt.Sprintf("%s (%v)", c.Target, c.Err))
 		case c.inCluster():
 			return Decision{Step: Join, Through: c}
-		case c.Member: // it has joined its cluster since the handshake, which therefore lacks the cluster's id
+		case c.Member: // it joined a cluster after the handshake, so we don't have the cluster's ID
 			entering = append(entering, c.Target)
 		case c.Claims && c.From.Node != self:
 			entering = append(entering, c.Target)

@@ -2,18 +2,18 @@ package clusterjoin
 
 import "fmt"
 
-// The number of shards in an identity also states the mode, on disk and in the handshake. No cluster has so many
-// shards, so the modes refuse each other, and so do releases that know only one of them.
+// The shard count in a node's identity also encodes its mode, both on disk and in the handshake. No real cluster has
+// this many shards, so nodes in different modes reject each other, even on releases that know only one of the modes.
 const (
-	ReplicatedShards = 1<<16 + 1 // stands for the number of a replicated server
-	MemoryMark       = 1 << 17   // is added with storage memory
+	ReplicatedShards = 1<<16 + 1 // the shard count of a replicated server
+	MemoryMark       = 1 << 17   // added when storage is memory
 )
 
 func inMemory(shards int) bool { return shards&MemoryMark != 0 }
 
 func replicated(shards int) bool { return shards&^MemoryMark == ReplicatedShards }
 
-// storage returns the value of that setting.
+// storage returns the value of the storage setting that a shard count encodes.
 func storage(shards int) string {
 	if inMemory(shards) {
 		return "memory"
@@ -21,13 +21,13 @@ func storage(shards int) string {
 	return "disk"
 }
 
-// otherMode reports whether two nodes have different storages, or exactly one of them is replicated.
+// otherMode reports whether two nodes differ in their storage setting, or exactly one of them is replicated.
 func otherMode(theirs, ours int) bool {
 	return inMemory(theirs) != inMemory(ours) || replicated(theirs) != replicated(ours)
 }
 
-// mixedModes returns a reason if some of the servers that are about to form a cluster have another mode than this one.
-// outvoted reports whether they are at least half of all. Then this server ends, and otherwise it waits for them.
+// mixedModes returns a reason if some of the servers that are about to form a cluster are in a different mode than this
+// one. outvoted reports whether they make up at least half. If so, this server exits; otherwise it waits for them.
 func mixedModes(shards int, all []Contact) (outvoted bool, why string) {
 	others := 0
 	for _, c := range all {
@@ -49,7 +49,7 @@ func mixedModes(shards int, all []Contact) (outvoted bool, why string) {
 	return others > 0 && 2*others >= len(all), why
 }
 
-// otherLayout tells why a server cannot join the cluster of a target whose number of shards differs.
+// otherLayout explains why a server cannot join target's cluster, whose shard count differs.
 func otherLayout(target string, theirs, ours int) string {
 	switch shards := theirs &^ MemoryMark; {
 	case inMemory(theirs) != inMemory(ours):
