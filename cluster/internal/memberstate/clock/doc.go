@@ -1,9 +1,9 @@
-// Package clock protects a member from its own clocks.
+// Package clock protects a member from errors in its own clocks.
 //
-// Median bounds the time at which keys expire by the clocks of the other members. SuspendWatch notices that the
-// monotonic clock has stood still, so that no lease outlasts its term. Commands ask both, so any goroutine may read
-// them without a lock.
+// Median uses the other members' clocks to bound the time by which keys expire. SuspendWatch detects that the monotonic
+// clock has been stopped, so that no lease lasts longer than it should. Commands consult both, so they can be read from
+// any goroutine without a lock.
 //
-// An offset is a wall clock minus the monotonic clock of this node. It stays the same while time passes, so the offset
-// of another node remains valid between two of its pulses.
+// An offset is a wall clock minus this node's monotonic clock. It stays constant as time passes, so another node's
+// offset remains valid between its pulses.
 package clock

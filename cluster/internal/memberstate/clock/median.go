@@ -8,26 +8,26 @@ import (
 	"duva/cluster/internal/sliceutil"
 )
 
-// Median bounds the time at which the commands of this node take effect. If the wall clock of a leader jumped ahead by
-// a day, every key with a time to live would expire, on all replicas. So the time differs from the median of the
-// members' clocks by maxError at most. The zero value bounds nothing.
+// Median bounds the time at which this node's commands take effect. If a leader's wall clock jumped ahead by a day,
+// every key with a TTL would expire on all replicas. The time is therefore kept within maxError of the median of the
+// members' clocks. The zero value imposes no bound.
 //
-// Of an even number of clocks, the median is the lower one in the middle: a key that stays for too long does less harm
-// than one that is lost.
+// With an even number of clocks, the median is the lower of the middle two, because keeping a key too long does less
+// harm than losing it.
 type Median struct {
-	offset atomic.Int64 // 0: no other node has been heard
+	offset atomic.Int64 // 0 until another node has been heard from
 	agreed atomic.Bool
 }
 
 const maxError = 500 * time.Millisecond
 
-// Offset returns the offset of a wall clock that shows now while the monotonic clock shows elapsed.
+// Offset returns the offset of a wall clock that reads now when the monotonic clock reads elapsed.
 func Offset(now time.Time, elapsed time.Duration) time.Duration {
 	return time.Duration(now.UnixNano()) - elapsed
 }
 
-// Update computes the median for a cluster with a number of members. offsets has the offset of this node, and the
-// recent ones of the others. Update sorts it.
+// Update recomputes the median for a cluster with the given number of members. offsets holds this node's offset and the
+// other nodes' recent offsets. Update sorts it in place.
 func (m *Median) Update(offsets []time.Duration, members int) {
 	slices.Sort(offsets)
 	median := offsets[(len(offsets)-1)/2]
@@ -38,24 +38,24 @@ func (m *Median) Update(offsets []time.Duration, members int) {
 	}
 }
 
-// Known reports whether another node has told its clock since the start of this one.
+// Known reports whether any other node has reported its clock since this node started.
 func (m *Median) Known() bool { return m.offset.Load() != 0 }
 
-// Agreed reports whether most members have a clock near the median. Only then is the clock of a log set back.
+// Agreed reports whether a majority of members have clocks near the median. A log's clock is only set back if they do.
 func (m *Median) Agreed() bool { return m.agreed.Load() }
 
-// Bound returns the time at which a command takes effect. now and elapsed are the clocks of this node.
+// Bound returns the time at which a command takes effect. now and elapsed are this node's wall and monotonic clocks.
 //
-// Beyond maxError, the error that remains shrinks to nothing. It does so gradually, because otherwise the time would
-// jump back and forth while a clock is near that limit.
+// Once the local clock is off by more than maxError, the remaining error tapers to zero. It does so gradually, because
+// otherwise the time would jump back and forth while a clock is near that limit.
 func (m *Median) Bound(now time.Time, elapsed time.Duration) time.Time {
 	ahead := m.Ahead(now, elapsed)
 	allowed := max(0, 2*maxError-ahead.Abs())
 	return now.Add(min(max(ahead, -allowed), allowed) - ahead)
 }
 
-// Correct returns the median if the clock of this node is wrong, and otherwise now. That is then more exact, because
-// the median lags by the delay of the pulses.
+// Correct returns the median time if this node's clock is wrong. Otherwise it returns now, which is more accurate,
+// because the median lags by the pulses' transit time.
 func (m *Median) Correct(now time.Time, elapsed time.Duration) time.Time {
 	if ahead := m.Ahead(now, elapsed); ahead.Abs() > maxError {
 		return now.Add(-ahead)
@@ -63,7 +63,7 @@ func (m *Median) Correct(now time.Time, elapsed time.Duration) time.Time {
 	return now
 }
 
-// Ahead returns the time by which the clock of this node is ahead of the median. now and elapsed are its clocks.
+// Ahead returns how far this node's clock is ahead of the median. now and elapsed are its wall and monotonic clocks.
 func (m *Median) Ahead(now time.Time, elapsed time.Duration) time.Duration {
 	median := time.Duration(m.offset.Load())
 	if median == 0 {

@@ -8,41 +8,43 @@ import (
 	"duva/raft"
 )
 
-// SuspendWatch measures for how long the computer may have been suspended. Leases are measured on the monotonic clock,
-// which stops then, so a node would believe in a lease that has ended long ago. The wall clock continues, and the
-// difference of the two shows the gap. CLOCK_BOOTTIME would show it too, but Go reads it only by a system call, and
-// only on Linux. A wall clock that is set forward looks the same, and only shortens the leases by its step.
+// SuspendWatch measures how long the machine may have been suspended. Leases use the monotonic clock, which stops
+// during a suspend, so a node could rely on a lease that expired long ago. The wall clock keeps running, so the
+// difference between the two reveals the gap. CLOCK_BOOTTIME would reveal it too, but Go can read it only with a system
+// call, and only on Linux. Setting the wall clock forward looks like a suspend, and merely shortens the leases by that
+// step.
 //
-// A lease that is shortened by Slept is safe:
+// A lease that is shortened by Slept is safe, because:
 //
-//  1. A lease counts from the moment at which its holder sent a request, and not from the answer. So only the suspends
-//     since that request matter, however late the grant or the acknowledgement arrives.
-//  2. Each call reads the clocks, so it includes all suspends before it.
-//  3. A suspend counts for at least the length of a lease after it was noticed. By then, each lease from an earlier
-//     request has ended on the monotonic clock too.
+//  1. A lease runs from when its holder sent the request, not from the reply. Only suspends since that request matter,
+//     however late the grant or acknowledgment arrives.
+//  2. Each call reads the clocks, so it includes all earlier suspends.
+//  3. A suspend is counted for at least one lease duration after it is detected. By then, every lease from an earlier
+//     request has also expired on the monotonic clock.
 //  4. A leader grants only what remains of its own shortened lease.
-//  5. A voter that refuses candidates, and a leader that waits for a holder, use the monotonic clock alone. A suspend
-//     makes them wait longer, and no step makes them wait less.
+//  5. A voter that rejects candidates, and a leader that waits for a lease holder, use only the monotonic clock. A
+//     suspend makes them wait longer, and no clock step makes them wait less.
 //
-// Two clocks cannot show a suspend if the wall clock is set back by the same time, to within largeStep, before the next
-// call.
+// Two clocks cannot reveal a suspend if the wall clock is set back by the same amount, to within largeStep, before the
+// next call.
 type SuspendWatch struct {
 	clocks Clocks
-	lease  time.Duration // no lease is longer
+	lease  time.Duration // an upper bound on the duration of a lease
 	last   atomic.Pointer[steps]
 }
 
 // Clocks returns the wall clock and the monotonic clock at the same instant.
 type Clocks func() (now time.Time, elapsed time.Duration)
 
-// steps has the changes of the difference between the wall clock and the monotonic clock. Two sums hold any number of
-// them: newer grows until older has ended, and then replaces it. So no step counts for longer than two leases.
+// steps accumulates the changes in the difference between the wall clock and the monotonic clock. Two sums are enough
+// for any number of steps: newer grows until older has expired, and then replaces it. No step is therefore counted for
+// longer than two lease durations.
 type steps struct {
 	offset       time.Duration // the difference after the last step
 	older, newer stepSum
 }
 
-// stepSum is a sum of steps, which counts until a time of the monotonic clock.
+// stepSum is a sum of steps that is counted until the monotonic clock reaches until.
 type stepSum struct{ sum, until time.Duration }
 
 func (s stepSum) at(elapsed time.Duration) time.Duration {
@@ -53,12 +55,12 @@ func (s stepSum) at(elapsed time.Duration) time.Duration {
 }
 
 const (
-	// jitter is the largest change of the difference that is no step yet. A leader and a follower can each overlook
-	// twice as much, which the millisecond covers that package raft takes off each lease.
+	// jitter is the largest change in the difference that is not treated as a step. A leader and a follower can each
+	// miss twice this much, which is covered by the millisecond that package raft subtracts from every lease.
 	jitter = 250 * time.Microsecond
 
-	// A step beyond largeStep, in either direction, ends all leases. It may be the sum of a longer suspend and a
-	// correction of the wall clock.
+	// A step larger than largeStep, in either direction, ends all leases, since it may be the net effect of a longer
+	// suspend and a wall clock correction.
 	largeStep = 10 * time.Millisecond
 
 	// defaultLease must not be below the default of raft.Options.ElectionMin.
@@ -73,24 +75,24 @@ func NewSuspendWatch(clocks Clocks, opt raft.Options) *SuspendWatch {
 	return w
 }
 
-// read returns the difference between the two clocks, and the monotonic one.
+// read returns the difference between the two clocks, and the monotonic time.
 func (w *SuspendWatch) read() (offset, elapsed time.Duration) {
 	now, elapsed := w.clocks()
 	return Offset(now, elapsed), elapsed
 }
 
-// Slept returns the time by which all present leases must be shortened. Any goroutine may call it.
+// Slept returns the amount by which all current leases must be shortened. It is safe for concurrent use.
 func (w *SuspendWatch) Slept() time.Duration {
 	last := w.last.Load()
 	var offset, elapsed time.Duration
-	for range 2 { // a thread that is interrupted between the two clocks sees a step once
+	for range 2 { // retry once, because preemption between the two clock reads looks like a step
 		offset, elapsed = w.read()
 		if (offset - last.offset).Abs() <= jitter {
 			return last.at(elapsed)
 		}
 	}
 	next := last.with(offset, elapsed, w.lease)
-	w.last.CompareAndSwap(last, &next) // if another call was faster, the next one notices what that has missed
+	w.last.CompareAndSwap(last, &next) // if we lose the race, the next call picks up what the winner missed
 	return next.at(elapsed)
 }
 
@@ -98,7 +100,7 @@ func (s steps) at(elapsed time.Duration) time.Duration {
 	return s.older.at(elapsed) + s.newer.at(elapsed)
 }
 
-// with adds the step to a new offset, which was noticed at elapsed.
+// with returns s plus the step to a new offset, which was detected at elapsed.
 func (s steps) with(offset, elapsed, lease time.Duration) steps {
 	step := offset - s.offset
 	s.offset = offset
