@@ -1,10 +1,10 @@
-// Package groups has one node's knowledge about the Raft groups of its cluster: the state of its own replicas, the
-// leader and the members of each group, and the splits that the topology does not have yet.
+// Package groups tracks what a node knows about its cluster's Raft groups: the state of its own replicas, each group's
+// leader and members, and the splits that are not in the topology yet.
 //
-// The member actor owns one Table, and passes it all news. The other subjects of a member read it through Facts:
+// The member actor owns one Table, and passes it every update. The member's other components read it through Facts:
 //
 //	news := table.Note(reports, serving, self, now)      // from this node's replicas
-//	news = table.Hear(from, claim, version, slack, now)  // from a pulse of a leader
+//	news = table.Hear(from, claim, version, slack, now)  // from a leader's pulse
 //	table.Show(topology)                                 // from the meta group
 //
 //	f := table.Facts(self, topology, now)
@@ -12,6 +12,7 @@
 //
 // # Design
 //
-// Leaders are not part of the topology. Otherwise each election would need the meta group, and no client could be
-// redirected while that group has no leader. In return, all knowledge about other nodes expires unless they repeat it.
+// Leaders are not part of the topology. If they were, every election would need the meta group, and no client could be
+// redirected while that group had no leader. The trade-off is that everything known about other nodes expires unless
+// they repeat it.
 package groups

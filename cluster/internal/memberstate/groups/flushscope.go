@@ -6,12 +6,12 @@ import (
 	"duva/raft"
 )
 
-// A client that empties or backs up a sharded cluster lists the masters, and then sends FLUSHALL, FLUSHDB or SYNC to
-// each. Leaders may move in between, and the client would then miss a shard. So the scope of these commands on a node
-// is wider than its present shards: it has those that the node leads, that it should lead, or that it has led lately.
-// While no leader moves, each shard is in the scope of one node.
+// To flush or back up a sharded cluster, a client lists the masters and then sends FLUSHALL, FLUSHDB or SYNC to each
+// one. If leadership moved in between, the client would miss a shard. These commands therefore cover more than a node's
+// current shards: their scope includes the shards that the node leads, should lead, or has recently led. As long as
+// leadership doesn't move, each shard is in exactly one node's scope.
 
-// The times for which a shard stays in the scope of its former leader.
+// How long a shard stays in its former leader's scope.
 const (
 	flushTerm = time.Minute
 	dumpTerm  = 10 * time.Minute // a backup takes longer, and deletes nothing
@@ -19,12 +19,12 @@ const (
 
 // masterTime records when this node was the master of a shard.
 type masterTime struct {
-	lasts bool          // it leads the shard, or is the preferred leader
-	ever  bool          // it has been the master, or may have been before its start
-	ended time.Duration // when it noticed the end; 0: at its start
+	lasts bool          // the node leads the shard, or is its preferred leader
+	ever  bool          // it has been the master, or may have been before startup
+	ended time.Duration // when it noticed that it no longer was; 0 means at startup
 }
 
-// note records whether the node is the master at the time now.
+// note records whether the node is the master now.
 func (t *masterTime) note(master bool, now time.Duration) {
 	if t.lasts && !master {
 		t.ended = now
@@ -32,14 +32,14 @@ func (t *masterTime) note(master bool, now time.Duration) {
 	t.lasts, t.ever = master, t.ever || master
 }
 
-// within reports whether the node has been the master during the term before now.
+// within reports whether the node was the master at any time in the window before now.
 func (t *masterTime) within(term, now time.Duration) bool {
 	return t.lasts || t.ever && now-t.ended < term
 }
 
-// NoteScope records whether this node is the master of a shard now, and reports whether the shard is in the scope of
-// its flushes and of its dumps. A restarted node does not know which shards it has led, so it counts all of which it
-// has a replica.
+// NoteScope records whether this node is currently a shard's master, and reports whether the shard is in scope for its
+// flushes and for its dumps. A restarted node doesn't know which shards it led, so it includes all that it has a
+// replica of.
 func (t *Table) NoteScope(shard int, self raft.NodeID, restarted bool, now time.Duration) (flushed, dumped bool) {
 	master, place, own := &t.masters[shard], &t.shown.Shards[shard], &t.reports[Of(shard)].View
 	master.note(t.serving[shard].leads || Leads(own) || place.Preferred() == self, now)

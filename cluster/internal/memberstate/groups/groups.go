@@ -15,22 +15,22 @@ import (
 // Meta is the group whose state is the topology.
 const Meta raft.Group = 0
 
-// Of returns the Raft group of a shard.
+// Of returns a shard's Raft group.
 func Of(shard int) raft.Group { return raft.Group(shard + 1) }
 
 // Shard returns the shard of a Raft group other than the meta group.
 func Shard(g raft.Group) int { return int(g) - 1 }
 
-// Leads reports whether a replica leads its group and may decide for it.
+// Leads reports whether a replica leads its group and may make decisions for it.
 func Leads(v *raft.View) bool { return v.Role == raft.Leader && v.Settled }
 
-// Votes reports whether the replica is a voter of its group, as far as it knows.
+// Votes reports whether the replica is a voter in its group, as far as it knows.
 func Votes(r *replica.Report) bool {
 	ownVote := func(m raft.Member) bool { return m.Replica == r.View.Self && m.Voter }
 	return slices.ContainsFunc(r.Config.Members, ownVote)
 }
 
-// Names returns the names of groups, such as "the meta group, shards 0-3,7".
+// Names formats a list of groups, such as "the meta group, shards 0-3,7".
 func Names(groups []raft.Group, shards int) string {
 	var names []string
 	if slices.Contains(groups, Meta) {
@@ -42,12 +42,12 @@ func Names(groups []raft.Group, shards int) string {
 	return strings.Join(names, ", ")
 }
 
-// Voters returns the number of the members that vote.
+// Voters returns the number of voting members.
 func Voters(members []raft.Member) int {
 	return sliceutil.Count(members, func(m raft.Member) bool { return m.Voter })
 }
 
-// ShardList returns some shards in the form "0-3,7".
+// ShardList formats a list of shards, such as "0-3,7".
 func ShardList(shards []int) string {
 	if len(shards) == 0 {
 		return ""
@@ -55,7 +55,7 @@ func ShardList(shards []int) string {
 	return view.List(slices.Max(shards)+1, func(s int) bool { return slices.Contains(shards, s) })
 }
 
-// ShardPhrase returns some shards for a sentence, such as "shard 3" or "shards 0-3,7".
+// ShardPhrase formats shards for use in a sentence, such as "shard 3" or "shards 0-3,7".
 func ShardPhrase(shards []int) string {
 	if len(shards) == 1 {
 		return fmt.Sprint("shard ", shards[0])

@@ -6,21 +6,21 @@ import (
 	"duva/raft"
 )
 
-// leaders knows which node leads each group, from pulses and from this node's own replicas.
-type leaders []lead // by group
+// leaders tracks which node leads each group, based on pulses and on this node's own replicas.
+type leaders []lead // indexed by group
 
-// lead is the leader of a group in the highest term that this node knows. An older term never replaces it, so two nodes
-// do not redirect a client back and forth.
+// lead is a group's leader in the highest term that this node knows. It is never replaced by an older term, so two
+// nodes cannot redirect a client back and forth.
 type lead struct {
 	term  raft.Term
 	node  raft.NodeID
-	until time.Duration // the end of the time for which this is certain, by actor.System.Elapsed
+	until time.Duration // when this information expires, on the actor.System.Elapsed clock
 }
 
-// ClaimTerm is the time for which a Claim is valid.
+// ClaimTTL is how long a Claim is valid.
 const ClaimTerm = 300 * time.Millisecond
 
-// heard notes that a node leads a group in a term, and reports whether this is news.
+// heard records that a node leads a group in a term, and reports whether that is new information.
 func (l leaders) heard(g raft.Group, term raft.Term, node raft.NodeID, now time.Duration) (news bool) {
 	if int(g) >= len(l) || term < l[g].term {
 		return false
@@ -30,14 +30,14 @@ func (l leaders) heard(g raft.Group, term raft.Term, node raft.NodeID, now time.
 	return news
 }
 
-// prolong extends a lead that a slow pulse has just named.
+// prolong extends a claim that has just arrived in a slow pulse.
 func (l leaders) prolong(g raft.Group, term raft.Term, slack time.Duration) {
 	if l[g].term == term {
 		l[g].until += slack
 	}
 }
 
-// resigned notes that a node has ceased to lead a group, and reports whether this is news.
+// resigned records that a node no longer leads a group, and reports whether that is new information.
 func (l leaders) resigned(g raft.Group, node raft.NodeID) (news bool) {
 	if l[g].node != node || l[g].until == 0 {
 		return false
@@ -46,8 +46,8 @@ func (l leaders) resigned(g raft.Group, node raft.NodeID) (news bool) {
 	return true
 }
 
-// lost notes that a node cannot be reached any more, and reports whether this is news. If the node is alive, its next
-// pulse names the groups that it leads.
+// lost records that a node has become unreachable, and reports whether that changes anything. If the node is alive, its
+// next pulse lists the groups that it leads.
 func (l leaders) lost(node raft.NodeID) (news bool) {
 	for g := range l {
 		news = l.resigned(raft.Group(g), node) || news
@@ -55,18 +55,18 @@ func (l leaders) lost(node raft.NodeID) (news bool) {
 	return news
 }
 
-// of returns the leader of a group, or false if none is known at the time now.
+// of returns a group's leader, and false if no leader is currently known.
 func (l leaders) of(g raft.Group, now time.Duration) (raft.NodeID, bool) {
 	return l[g].node, now < l[g].until
 }
 
-// follow learns from the view of this node's replica of a group, and reports whether it has news.
+// follow updates a group's leader from the local replica's view, and reports whether anything changed.
 func (l leaders) follow(g raft.Group, v *raft.View, self raft.NodeID, now time.Duration) (news bool) {
 	newTerm := v.Term > l[g].term
 	switch {
 	case Leads(v):
 		return l.heard(g, v.Term, self, now)
-	case newTerm && v.Leader != 0 && v.Leader != v.Self: // the pulse of the next leader comes later
+	case newTerm && v.Leader != 0 && v.Leader != v.Self: // the new leader's pulse arrives later
 		return l.heard(g, v.Term, v.Node, now)
 	case newTerm: // an election has begun
 		return l.resigned(g, l[g].node)

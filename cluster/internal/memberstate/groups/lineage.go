@@ -16,7 +16,7 @@ func (l Lineage) Children(g raft.Group) (children []raft.Group) {
 	return children
 }
 
-// Parent returns the group from which a group has split, or false if there is none.
+// Parent returns the group that g was split from, or false if there is none.
 func (l Lineage) Parent(g raft.Group) (raft.Group, bool) {
 	if !l.Layout.Names(Shard(g)) {
 		return 0, false

@@ -2,18 +2,18 @@ package groups
 
 import "duva/raft"
 
-// Serving records from which entry on this node may serve a shard as its leader.
+// Serving tracks when this node may start serving a shard as its leader.
 type Serving struct {
-	term  raft.Term  // in which this node leads; 0: it does not lead
-	from  raft.Index // all entries of earlier leaders are among those up to here
-	leads bool       // these entries have been applied, so the server may serve the shard
+	term  raft.Term  // the term in which this node leads; 0 if it doesn't
+	from  raft.Index // all earlier leaders' entries are at or before this index
+	leads bool       // those entries have been applied, so the server may serve the shard
 }
 
 // Leads reports whether the server may serve the shard.
 func (s *Serving) Leads() bool { return s.leads }
 
-// Note records the view of a replica, and reports whether the result of Leads has changed. timed reports whether
-// the node knows the time by which keys expire.
+// Note records a replica's view, and reports whether the result of Leads has changed. timed says whether the node knows
+// the cluster time, which it needs to expire keys.
 func (s *Serving) Note(v *raft.View, timed bool) (changed bool) {
 	if !Leads(v) {
 		s.term = 0

@@ -10,7 +10,7 @@ import (
 	"duva/raft"
 )
 
-// Table has the knowledge about all groups. It grows when shards split.
+// Table holds what this node knows about all groups. It grows when shards split.
 type Table struct {
 	shown   topology.Topology // see Facts.Shown
 	reports Reports
@@ -20,25 +20,25 @@ type Table struct {
 	masters []masterTime // by shard
 }
 
-// memberList has the members of a group according to its leader.
+// memberList holds a group's members as reported by its leader.
 type memberList struct {
 	members []raft.Member
-	settled bool          // no change of them is under way
-	version raft.Index    // of the topology that the leader follows
-	until   time.Duration // the list is too old from then on
+	settled bool          // no membership change is in progress
+	version raft.Index    // the topology version that the leader follows
+	until   time.Duration // when the list expires
 }
 
-// listTerm is the time for which a memberList is valid.
+// listTTL is how long a memberList is valid.
 const listTerm = 3 * time.Second
 
-// NewTable returns the table of a cluster that has begun with a number of shards.
+// NewTable returns the table for a cluster that was created with the given number of shards.
 func NewTable(shards int) Table {
 	t := Table{shown: *topology.New(shards)}
 	t.Extend(shards)
 	return t
 }
 
-// Extend makes room for the shards whose numbers are below shards.
+// Extend makes room for all shard numbers below shards.
 func (t *Table) Extend(shards int) {
 	for g := len(t.reports); g <= shards; g++ {
 		t.reports = append(t.reports, replica.Report{Group: raft.Group(g)})
@@ -52,17 +52,17 @@ func (t *Table) Extend(shards int) {
 // Shards returns the number of shards for which the table has room.
 func (t *Table) Shards() int { return len(t.serving) }
 
-// Has reports whether the table has room for a group. A number from another node must pass this check.
+// Has reports whether the table has room for a group. Group numbers received from other nodes must be checked with it.
 func (t *Table) Has(g raft.Group) bool { return int(g) < len(t.reports) }
 
-// Report returns the latest report of this node's replica of a group. The caller must not change it.
+// Report returns the latest report from this node's replica of a group. The caller must not modify it.
 func (t *Table) Report(g raft.Group) *replica.Report { return &t.reports[g] }
 
 // LeadsMeta reports whether this node leads the meta group.
 func (t *Table) LeadsMeta() bool { return Leads(&t.reports[Meta].View) }
 
-// Note records the reports of this node's replicas, and takes the memory of serving. It reports whether clients and
-// other nodes should learn of a change at once.
+// Note records the reports from this node's replicas, and takes ownership of serving. It reports whether there is a
+// change that clients and other nodes should learn of immediately.
 func (t *Table) Note(all []replica.Report, serving []Serving, self raft.NodeID, now time.Duration) (news bool) {
 	t.Extend(len(serving))
 	serving = sliceutil.Padded(serving, len(t.serving))
@@ -81,16 +81,16 @@ func (t *Table) Note(all []replica.Report, serving []Serving, self raft.NodeID, 
 	return news
 }
 
-// DropReplicas records that this node has no replicas any more.
+// DropReplicas records that this node no longer has any replicas.
 func (t *Table) DropReplicas() { clear(t.reports) }
 
-// Claim says that its sender leads a group. Highest and Yours are 0 while a change of the members is under way.
+// Claim announces that its sender leads a group. Highest and Yours are 0 during a membership change.
 type Claim struct {
 	Group   raft.Group
 	Term    raft.Term
-	Highest raft.ReplicaID // the highest id ever given in the group
-	Yours   raft.ReplicaID // the receiver's replica; 0: it has none
-	Members []raft.Member  // the leader of the meta group always gets them, the others once a second
+	Highest raft.ReplicaID // the highest replica ID ever assigned in the group
+	Yours   raft.ReplicaID // the receiver's replica; 0 if it has none
+	Members []raft.Member  // always sent to the meta group's leader; once a second to other nodes
 }
 
 // Excludes reports whether the claim proves that the group has removed the receiver's replica, or has never committed
@@ -99,12 +99,12 @@ func (c *Claim) Excludes(own raft.ReplicaID) bool {
 	if c.Highest == 0 || own == c.Yours {
 		return false
 	}
-	overwritten := raft.Term(own>>16) < c.Term // a leader of a later term has committed without it
+	overwritten := raft.Term(own>>16) < c.Term // a leader in a later term has committed without it
 	return own <= c.Highest || overwritten
 }
 
-// Hear records the claim of another node, and reports whether it is news. version is that of the sender's topology, and
-// slack is the time by which its next claim may be later than usual.
+// Hear records another node's claim, and reports whether it contains new information. version is the sender's topology
+// version, and slack is how much later than usual its next claim may arrive.
 func (t *Table) Hear(from raft.NodeID, c *Claim, version raft.Index, slack, now time.Duration) (news bool) {
 	news = t.noteBegun(c.Group)
 	if !t.Has(c.Group) {
@@ -118,7 +118,7 @@ func (t *Table) Hear(from raft.NodeID, c *Claim, version raft.Index, slack, now 
 	return news
 }
 
-// Disconnected records that a node cannot be reached any more, and reports whether it has led a group.
+// Disconnected records that a node has become unreachable, and reports whether it was leading a group.
 func (t *Table) Disconnected(node raft.NodeID) (news bool) { return t.leaders.lost(node) }
 
 // Show records a new topology.
@@ -129,7 +129,7 @@ func (t *Table) Show(next *topology.Topology) {
 	t.shown = next.Refined(t.shown.Layout())
 }
 
-// noteBegun notes that a group exists, so all its ancestors have split. It reports whether that is news.
+// noteBegun records that a group exists, which means that all its ancestors have split. It reports whether that is new.
 func (t *Table) noteBegun(g raft.Group) (news bool) {
 	shard := Shard(g)
 	for l := t.shown.Layout(); l.Names(shard) && l.Shard(l.FirstSlot(shard)) < shard; l = t.shown.Layout() {
