@@ -1,4 +1,4 @@
-// Package groupstest makes up the knowledge of one node, for tests that need no cluster.
+// Package groupstest fakes a node's view of its groups, for tests that don't need a real cluster.
 package groupstest
 
 import (
@@ -12,10 +12,11 @@ import (
 	"duva/raft"
 )
 
-// The members. Each has the replica with its own number in all groups, and addresses such as a:1 and a:2.
+// A, B and C are the members. In every group, their replica IDs are 1, 2 and 3. They have addresses such as a:1 and
+// a:2.
 var A, B, C = raft.NodeID{1}, raft.NodeID{2}, raft.NodeID{3}
 
-// Node is the member A. A test changes its fields, and then asks for Facts.
+// Node is member A. A test modifies its fields, and then calls Facts.
 type Node struct {
 	Now      time.Duration
 	Topology *topology.Topology
