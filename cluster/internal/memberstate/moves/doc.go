@@ -1,36 +1,38 @@
-// Package moves decides when replicas and leaders move. Package placement computes where they belong and which step is
-// safe. This package gives it the facts of a running node, and keeps the state between its answers.
+// Package moves decides when to move replicas and leadership. Package placement computes where they belong and which
+// step is safe. This package feeds it a running node's facts, and keeps the state between calls.
 //
-// The leader of the meta group plans. If the plan copies data, it first takes a Survey of the members' memory:
+// The meta group's leader makes the plan. If the plan copies data, the leader first takes a Survey of the members'
+// memory:
 //
 //	in := facts.Input()
 //	survey.Limit(in)
 //	places := placement.Plan(in) // to propose
 //
-// The leader of each group then asks its Mover at each beat:
+// Each group's leader then asks its Mover on every beat:
 //
 //	order := mover.Next(facts, group) // to pass to the replica
 //	mover.Ended(group, result, now)
 //
-// # Releases
+// # Releasing a replica
 //
-// A replica that is removed never learns the outcome of its writes in flight, so their clients would get UNKNOWN.
-// Therefore the leader first asks the node to release the replica. The node sends all further commands to the leader,
-// and answers when those in flight have ended. The removal proceeds after any end of the question, because a node that
-// is slow or has an older release must not prevent it.
+// A removed replica never learns the outcome of its in-flight writes, so their clients would get UNKNOWN. The leader
+// therefore first asks the node to release the replica. The node forwards all new commands to the leader, and replies
+// once its in-flight commands have finished. The removal goes ahead however that request ends, because a node that is
+// slow or runs an older version must not block it.
 //
 // # Stops
 //
-// A restarted node is ready some seconds before its own shards return, which are those that prefer it as their leader.
-// If it inherited the shards of the next node meanwhile, it would later exchange all its slots, and Redisson would close
-// its connections to it for good. So a node that leads any shard should lead one of its own:
+// A restarted node is ready a few seconds before it gets back its own shards, meaning those that prefer it as their
+// leader. If it inherited the next stopping node's shards in that window, it would later swap all of its slots at once,
+// and Redisson would permanently close its connections to it. A node that leads any shard should therefore lead one of
+// its own:
 //
-//   - When a node stops, all others return the shards that they have inherited at once.
-//   - The stopping node does so too, before it passes on its own.
-//   - It chooses a node that still waits for its shards only if no other one keeps up.
+//   - When a node stops, all other nodes immediately return the shards that they have inherited.
+//   - The stopping node does the same before it hands over its own shards.
+//   - It picks a node that is still waiting for its own shards only if no other node is caught up.
 //
 // # Design
 //
-// No node coordinates a move, so none has to survive it. All state here only sets the pace, and a new leader begins
-// without it.
+// Moves have no coordinator, so no particular node has to survive a move. The state in this package only sets the pace,
+// and a new leader starts without it.
 package moves

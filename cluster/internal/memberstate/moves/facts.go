@@ -11,30 +11,31 @@ import (
 )
 
 const (
-	// SilentAfter is the time without a pulse after which a member gets no further replicas.
+	// SilentAfter is how long a member can go without a pulse before it stops getting new replicas.
 	SilentAfter = time.Second
 
-	// absentAfter is the time without a pulse after which a member loses the places for which it has no data yet.
+	// absentAfter is how long a member can go without a pulse before it loses the replica assignments for which it has
+	// no data yet.
 	absentAfter = 5 * time.Second
 
-	// CalmTime is the time without a change of the members after which the nodes get equal shares.
+	// CalmTime is how long membership must be stable before shards are rebalanced evenly.
 	CalmTime = 5 * time.Second
 )
 
-// Facts is the knowledge on which moves depend.
+// Facts holds the inputs to decisions about moves.
 type Facts struct {
 	groups.Facts
 	Neighbours *neighbours.Table
-	Dead       func(raft.NodeID) bool // the verdict of the failure detector
+	Dead       func(raft.NodeID) bool // the failure detector's verdict
 
-	Life         uint64        // of this node
+	Life         uint64        // this node's life (incarnation) number
 	Changed      time.Duration // when the members or their properties last changed
-	Splitting    bool          // splits make progress. The shares are evened out afterwards, so no key moves twice
-	ReplaceAfter time.Duration // the setting
-	InMemory     bool          // the setting storage is memory
+	Splitting    bool          // splits are progressing; rebalancing waits so that no key moves twice
+	ReplaceAfter time.Duration // the replace-after setting
+	InMemory     bool          // the storage setting is memory
 }
 
-// Input returns the input for a plan that does not know the sizes of the shards.
+// Input returns the input for a plan, without shard sizes.
 func (f Facts) Input() *placement.Input {
 	even := f.Now-f.Changed >= CalmTime && !f.Splitting
 	in := &placement.Input{Topology: f.Topology, Even: even, Have: f.Members}
@@ -63,15 +64,15 @@ func (f Facts) silence(id raft.NodeID) time.Duration {
 	switch n := f.Neighbours.Of(id); {
 	case id == f.Self:
 		return 0
-	case n.Heard == 0: // this node has started later
+	case n.Heard == 0: // this node has not heard from it since startup
 		return f.Now - f.Changed
 	default:
 		return n.Silence(f.Now)
 	}
 }
 
-// AtRest reports whether no shard is about to split or move. autoSplit is that setting, and expected is the number of
-// addresses in join.
+// AtRest reports whether no shard is about to split or move. autoSplit is the auto-split setting, and expected is the
+// number of addresses in the join setting.
 func (f Facts) AtRest(autoSplit bool, expected int) bool {
 	in, sharded := f.Input(), len(f.Topology.Shards) > 1
 	switch {

@@ -10,27 +10,28 @@ import (
 	"duva/raft"
 )
 
-// HeardSince reports whether all members but one have either sent a pulse since a time, or count as silent. Until then,
-// CheckForget would count the vote of a member that has just died.
+// HeardSince reports whether every member other than but has either sent a pulse after since or is considered silent.
+// Until then, CheckForget could count the vote of a member that has just died.
 func (f Facts) HeardSince(since time.Duration, but raft.NodeID) bool {
 	return !slices.ContainsFunc(f.Topology.Members, func(m topology.Member) bool {
 		return m.ID != but && m.ID != f.Self && f.Neighbours.Of(m.ID).Heard <= since && !f.Silent(m.ID)
 	})
 }
 
-// CheckForget returns the reason why an operator must not remove a member, or "".
+// CheckForget returns the reason why an operator must not remove a member, or "" if that is allowed.
 func (f Facts) CheckForget(id raft.NodeID) string {
-	if f.InMemory && f.Silent(id) { // it brings no vote back, and the check for a lost majority may wait for it
+	if f.InMemory && f.Silent(id) { // its vote is gone for good, and the quorum loss check may be waiting for it
 		return ""
 	}
 	return placement.CheckForget(f.Input(), id, f.Members)
 }
 
-// RemoveReplaced returns the entry that drains or forgets a silent member at whose address a new member runs, or nil.
+// RemoveReplaced returns an entry that drains or forgets a silent member whose address is now used by a new member, or
+// nil if there is none.
 //
-// The disk of that server was emptied or replaced, so the server has a new id. The cluster then copies the data to the
-// new member at once, and does not wait for replace-after. A member that has run before has only moved to that address,
-// as containers do, and the silent one will return with another address.
+// This happens when a server's disk is wiped or replaced, which gives it a new ID. The cluster then copies the data to
+// the new member immediately instead of waiting for replace-after. If the other member has run before, it has merely
+// moved to that address, as containers do, and the silent member will come back at a different one.
 func (f Facts) RemoveReplaced() *topology.Entry {
 	members := f.Topology.Members
 	for i := range members {
@@ -41,15 +42,15 @@ func (f Facts) RemoveReplaced() *topology.Entry {
 		case placement.CheckForget(f.Input(), old.ID, f.Members) != "":
 		case !f.Topology.Alone(old.ID):
 			return &topology.Entry{Kind: topology.ForgetEntry, Node: topology.Member{ID: old.ID}}
-		case !old.Draining: // a plan must find other places first
+		case !old.Draining: // a plan must first move its replicas elsewhere
 			return &topology.Entry{Kind: topology.DrainEntry, Node: topology.Member{ID: old.ID, Draining: true}}
 		}
 	}
 	return nil
 }
 
-// runsFirstLife reports whether a member has never restarted, and answers right now. Of two silent members at one
-// address, either may be the new one.
+// runsFirstLife reports whether a member has never restarted and is responding right now. If two members at the same
+// address are both silent, either could be the new one.
 func (f Facts) runsFirstLife(m *topology.Member) bool {
 	if m.ID == f.Self {
 		return f.Life == 1

@@ -9,8 +9,8 @@ import (
 	"duva/raft"
 )
 
-// Transferable returns the groups that this node leads, and that have other voters. The shards that it has inherited
-// come first: see "Stops" in the package comment.
+// Transferable returns the groups that this node leads and that have other voters. Inherited shards come first; see
+// "Stops" in the package comment.
 func Transferable(f groups.Facts) []raft.Group {
 	var inherited, own []raft.Group
 	otherVoter := func(m raft.Member) bool { return m.Voter && m.Node != f.Self }
@@ -28,8 +28,8 @@ func Transferable(f groups.Facts) []raft.Group {
 	return append(inherited, own...)
 }
 
-// Successor returns the replica to which a stopping node passes the lead of a group. For one of several shards that is
-// its placement.Heir. Otherwise the result is 0, which stands for the voter with the longest log.
+// Successor returns the replica to which a stopping node transfers a group's leadership. For a shard in a sharded
+// cluster, that is its placement.Heir. Otherwise it returns 0, which means the voter with the longest log.
 func (m *Mover) Successor(f groups.Facts, g raft.Group) raft.ReplicaID {
 	if g == groups.Meta || len(f.Shown.Present()) <= 1 {
 		return 0
@@ -40,8 +40,8 @@ func (m *Mover) Successor(f groups.Facts, g raft.Group) raft.ReplicaID {
 	return placement.Heir(seen, shares).Replica
 }
 
-// heirRanks returns the number of shards that each node leads, with two exceptions. The preferred leader of the given
-// shard ranks before all others, and a node that leads none of its own shards yet ranks after them.
+// heirRanks ranks nodes by the number of shards that they lead, with two exceptions. The preferred leader of the shard
+// being passed on ranks first, and nodes that don't lead any of their own shards yet rank last.
 func heirRanks(f groups.Facts, passed int) map[raft.NodeID]int {
 	present := f.Shown.Present()
 	ranks, leadsOwn := map[raft.NodeID]int{}, map[raft.NodeID]bool{}
@@ -62,11 +62,11 @@ func heirRanks(f groups.Facts, passed int) map[raft.NodeID]int {
 	return ranks
 }
 
-// returnTime is the time after the stop of a node during which shards return to their preferred leaders at once. It
-// allows for thirty transfers.
+// returnTime is how long after a node begins to stop that shards return to their preferred leaders without delay. It
+// allows for 30 transfers.
 const returnTime = 30 * TransferPeriod
 
-// stop is the notice that another node has begun to stop.
+// stop records that another node has begun to stop.
 type stop struct {
 	node  raft.NodeID
 	until time.Duration
@@ -75,8 +75,8 @@ type stop struct {
 // NoteStop records that another node has begun to stop.
 func (m *Mover) NoteStop(node raft.NodeID, now time.Duration) { m.stop = stop{node, now + returnTime} }
 
-// hurry lets the members of a group lead without a delay after a stop. It leaves out the stopping node, whose replicas
-// may not refuse the lead yet.
+// hurry lets a group's members take over leadership without delay after a stop. It excludes the stopping node, whose
+// replicas may not be refusing leadership yet.
 func (s stop) hurry(g *placement.Group, now time.Duration) {
 	for i := range g.Members {
 		g.Members[i].Awaited = now < s.until && g.Members[i].Node != s.node

@@ -13,35 +13,35 @@ import (
 )
 
 const (
-	// TransferPeriod is the time between two transfers of a lead, so that each of them ends quickly.
+	// TransferPeriod is the interval between leadership transfers, chosen so that each one finishes quickly.
 	TransferPeriod = 100 * time.Millisecond
 
-	outcomeTime = 2 * time.Second        // the longest wait for the outcome of a step
-	retryPause  = 100 * time.Millisecond // after a step that has failed
-	answerTime  = time.Second            // the longest wait for the release of a replica
+	outcomeTime = 2 * time.Second        // for the outcome of a step
+	retryPause  = 100 * time.Millisecond // the delay after a failed step
+	answerTime  = time.Second            // for the release of a replica
 
-	// releaseTime is the time after which a node uses a released replica again, if that still exists. The leader
-	// relies on an answer for half of this time.
+	// releaseTime is how long a node stops using a released replica. If the replica still exists after that, the node
+	// uses it again. The leader relies on a release for only half this time.
 	releaseTime = 6 * time.Second
 )
 
-// Mover takes the groups that this node leads to their wanted members, with one step at a time in each. The zero value
-// is ready for use.
+// Mover moves the groups that this node leads toward their desired membership, one step at a time per group. The zero
+// value is ready to use.
 type Mover struct {
 	groups       []group
-	nextTransfer time.Duration // its earliest time
-	stop         stop          // the last one of another node
+	nextTransfer time.Duration // the earliest time for the next leadership transfer
+	stop         stop          // the most recent stop of another node
 }
 
-// group is the state of the moves of one group.
+// group is the move state of one group.
 type group struct {
 	seen      placement.Group // the members, if this node leads the group
-	busyUntil time.Duration   // a step or a release may be under way until then
-	requested release         // by this node as the leader
-	granted   release         // of this node's own replica
+	busyUntil time.Duration   // a step or release may be in progress until this time
+	requested release         // the release that this node requested as leader
+	granted   release         // the release of this node's own replica
 }
 
-// release names a replica that clients do not use for some time.
+// release identifies a replica that clients must temporarily not use.
 type release struct {
 	replica raft.ReplicaID
 	until   time.Duration
@@ -56,18 +56,18 @@ func (m *Mover) group(g raft.Group) *group {
 	return &m.groups[g]
 }
 
-// Order is a step that the leader of a group must take now, unless its Kind is placement.None. Mover.Ended must follow
-// with the outcome, or Mover.Resume if there will be none.
+// Order is a step that a group's leader must take now, unless its Kind is placement.None. The caller must then call
+// Mover.Ended with the outcome, or Mover.Resume if there won't be one.
 type Order struct {
 	placement.Step
 	Group raft.Group
-	Base  raft.Index // the version of the members to which the step applies
+	Base  raft.Index // the membership version that the step applies to
 
-	// ReleaseFirst says that the leader must not take the step yet, but ask the node to release its replica.
+	// ReleaseFirst means that the leader must not take the step yet, but first ask the node to release its replica.
 	ReleaseFirst bool
 }
 
-// Change returns the request for an order that changes the members.
+// Change returns the Raft request for an order that changes membership.
 func (o *Order) Change(id uint64) raft.Change {
 	switch o.Kind {
 	case placement.AddLearner:
@@ -102,8 +102,8 @@ func (m *Mover) Next(f Facts, g raft.Group) Order {
 	return m.begin(f, Order{Step: next(&state.seen), Group: g, Base: r.View.Version})
 }
 
-// mayChange reports whether a replica may change the members of its group. Those of a child wait for the end of the
-// split, of which the topology of a removed node does not tell.
+// mayChange reports whether a replica may change its group's membership. A child shard must wait until its split has
+// finished, except on a removed node, whose topology would never show that.
 func (f Facts) mayChange(r *replica.Report) bool {
 	if !groups.Leads(&r.View) || r.View.Sealed {
 		return false
@@ -111,7 +111,7 @@ func (f Facts) mayChange(r *replica.Report) bool {
 	return r.Group == groups.Meta || f.Topology.Has(groups.Shard(r.Group)) || f.Outsider()
 }
 
-// observe records the present and the wanted members of a group that this node leads.
+// observe records the current and desired members of a group that this node leads.
 func (g *group) observe(f Facts, r *replica.Report) {
 	var want []topology.Want
 	switch {
@@ -131,7 +131,7 @@ func (g *group) observe(f Facts, r *replica.Report) {
 	}
 }
 
-// begin records that an order is under way, and returns it. It returns none if the order has to wait.
+// begin records that an order is in progress, and returns it. If the order has to wait, it returns the zero Order.
 func (m *Mover) begin(f Facts, o Order) Order {
 	state := m.group(o.Group)
 	switch {
@@ -149,7 +149,7 @@ func (m *Mover) begin(f Facts, o Order) Order {
 	return o
 }
 
-// needsRelease reports whether an order removes a replica that clients may still use.
+// needsRelease reports whether an order removes a replica that clients may still be using.
 func (g *group) needsRelease(f Facts, o *Order) bool {
 	if o.Kind != placement.Remove || o.Group == groups.Meta {
 		return false
@@ -170,7 +170,7 @@ func (m *Mover) Ended(g raft.Group, result raft.Result, now time.Duration) {
 // Resume allows the next order for a group.
 func (m *Mover) Resume(g raft.Group) { m.group(g).busyUntil = 0 }
 
-// Release records that the leader of a group is about to remove this node's replica.
+// Release records that a group's leader is about to remove this node's replica.
 func (m *Mover) Release(f groups.Facts, g raft.Group) {
 	m.group(g).granted = release{f.Reports[g].View.Self, f.Now + releaseTime}
 }

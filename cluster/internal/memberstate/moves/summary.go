@@ -7,11 +7,11 @@ import (
 	"duva/raft"
 )
 
-// SummaryTime is the time for which a Summary collects the groups for one line.
+// SummaryTime is how long a Summary collects groups for one log line.
 const SummaryTime = time.Second
 
-// Summary has the steps that are done and not logged yet. The groups that take the same step for the same node share a
-// line of the log, because a new node takes such a step for each shard. The zero value is empty.
+// Summary holds the completed steps that haven't been logged yet. Groups that take the same step for the same node
+// share one line in the server log, because adding a node causes such a step in every shard. The zero value is empty.
 type Summary struct{ lines map[line][]raft.Group }
 
 type line struct {
@@ -26,7 +26,7 @@ var messages = [...]string{
 	placement.Transfer:   "handed leadership to the preferred node",
 }
 
-// Add adds an order that is done, and reports whether it begins a line. If so, Take must follow after SummaryTime.
+// Add records a completed order, and reports whether it starts a new line. If so, call Take after SummaryTime.
 func (s *Summary) Add(o Order) (first bool) {
 	if s.lines == nil {
 		s.lines = map[line][]raft.Group{}
@@ -36,7 +36,7 @@ func (s *Summary) Add(o Order) (first bool) {
 	return len(s.lines[l]) == 1
 }
 
-// Take removes the line of an order, and returns its message and its groups.
+// Take removes an order's line, and returns its message and groups.
 func (s *Summary) Take(o Order) (message string, of []raft.Group) {
 	l := line{o.Kind, o.Node}
 	of = s.lines[l]

@@ -11,17 +11,17 @@ import (
 	"duva/raft"
 )
 
-// A new replica must not push its node beyond maxmemory. So a replica moves only to a node on which it fits, or on
-// which eviction can make room. Before the leader of the meta group plans a copy, it takes a survey: it asks all
-// members for their maxmemory and the sizes of their replicas. While copies wait for room it repeats the survey, and
-// thereby tells the members which shards wait.
+// A new replica must not push its node over maxmemory, so a replica moves only to a node where it fits, or where
+// eviction can make room. Before the meta group's leader plans a copy, it takes a survey, asking all members for their
+// maxmemory and the sizes of their replicas. While copies are waiting for room, it repeats the survey, which also tells
+// the members which shards are waiting.
 
 const (
-	surveyTerm = time.Second                 // for which a survey is valid
-	noticeTerm = 2*surveyTerm + 2*answerTime // for which a Notice is valid: it outlasts one missed survey
+	surveyTerm = time.Second                 // how long a survey is valid
+	noticeTerm = 2*surveyTerm + 2*answerTime // how long a Notice is valid; outlasts one missed survey
 )
 
-// Measures is the answer of a member to a survey. Nodes exchange it as JSON.
+// Measures is a member's reply to a survey. It is sent as JSON.
 type Measures struct {
 	Limit int64   // maxmemory
 	Sizes []int64 // see node.Node.MeasureShards; 0 for an incomplete replica
@@ -32,20 +32,20 @@ type Measures struct {
 	Examples map[int]string `json:",omitempty"` // by shard: see node.Node.SplitExample
 }
 
-// Survey has the answers of the members. The zero value is not valid.
+// Survey holds the members' replies. The zero value is not valid.
 type Survey struct {
 	Complete bool             // all members that were asked have answered
 	Fixed    bool             // a member has turned auto-split off
-	Hazards  map[int][]string // of all members
-	Examples map[int]string   // of one member for each shard
+	Hazards  map[int][]string // combined from all members
+	Examples map[int]string   // one member's example for each shard
 
 	sizes   []int64 // as in placement.Input
 	limits  map[raft.NodeID]int64
-	version raft.Index // of the topology when it began
+	version raft.Index // the topology version when the survey began
 	until   time.Duration
 }
 
-// NewSurvey returns the result of a survey that has begun at a version of the topology.
+// NewSurvey returns the result of a survey that began at the given topology version.
 func NewSurvey(f groups.Facts, version raft.Index, answers map[raft.NodeID]Measures, complete bool) Survey {
 	s := Survey{
 		Complete: complete, Hazards: map[int][]string{}, Examples: map[int]string{},
@@ -71,10 +71,10 @@ func (s *Survey) Valid(f groups.Facts) bool {
 	return f.Now < s.until && s.version == f.Topology.Version
 }
 
-// Expire makes the survey invalid.
+// Expire invalidates the survey.
 func (s *Survey) Expire() { s.until = 0 }
 
-// Limit adds the sizes and limits to the input for a plan. A member that has not answered gets no data.
+// Limit adds the sizes and limits to a plan's input. A member that didn't answer is assigned no data.
 func (s *Survey) Limit(in *placement.Input) {
 	in.Sizes, in.Limits = s.sizes, map[raft.NodeID]int64{}
 	for _, m := range in.Topology.Members {
@@ -95,8 +95,8 @@ func (s *Survey) Missing(members []topology.Member) string {
 	return ""
 }
 
-// sizeOf returns the mean of the sizes that the voters of a shard have reported, or else the largest size on any node.
-// With the mean, the errors cancel out for a node that takes over all replicas of another one.
+// sizeOf returns the mean of the sizes reported by a shard's voters or, failing that, the largest size on any node.
+// Using the mean lets measurement errors cancel out when a node takes over all of another node's replicas.
 func sizeOf(shard int, have []raft.Member, all map[raft.NodeID]Measures) int64 {
 	var largest, sum, count int64
 	for id, m := range all {
@@ -114,14 +114,14 @@ func sizeOf(shard int, have []raft.Member, all map[raft.NodeID]Measures) int64 {
 	return sum / count
 }
 
-// Notice is a text for operators about something that waits, such as the shards for which no node has room. The node
-// that knows the reason repeats the notice, so it expires when the reason has ended.
+// Notice is a message for operators about something that is waiting, such as shards for which no node has room. The
+// node that knows the reason keeps repeating the notice, so it expires once the reason is gone.
 type Notice struct {
 	text  string
 	until time.Duration
 }
 
-// NewNotice returns a notice that begins now.
+// NewNotice returns a notice that is valid from now.
 func NewNotice(text string, now time.Duration) Notice { return Notice{text, now + noticeTerm} }
 
 // At returns the text, or "" if the notice has expired.
