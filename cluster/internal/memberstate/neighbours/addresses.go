@@ -11,11 +11,12 @@ import (
 	"duva/raft"
 )
 
-// lingerTime is the time for which a node that is no longer needed stays connected, so that it learns of its removal.
+// lingerTime is how long a node stays connected after it is no longer needed, so that it can learn of its removal.
 const lingerTime = 5 * time.Second
 
-// Refresh returns the nodes to which this one needs connections, by id: the members, and the removed nodes that a group
-// on this node still names. After lingerTime it drops the records of all others, and returns their ids in any order.
+// Refresh returns the nodes that this node needs connections to, sorted by ID: the members, and any removed nodes that
+// a local group still lists. It drops the records of all other nodes after lingerTime, and returns their IDs in no
+// particular order.
 func (t *Table) Refresh(f groups.Facts) (wanted []peer.Address, dropped []raft.NodeID) {
 	t.prolongNeeded(f)
 	wanted = make([]peer.Address, 0, len(t.known))
@@ -31,10 +32,10 @@ func (t *Table) Refresh(f groups.Facts) (wanted []peer.Address, dropped []raft.N
 	return wanted, dropped
 }
 
-// prolongNeeded keeps the nodes that are needed for another lingerTime, and takes addresses from the topology.
+// prolongNeeded keeps the needed nodes for another lingerTime, and updates their addresses from the topology.
 func (t *Table) prolongNeeded(f groups.Facts) {
 	until := f.Now + lingerTime
-	if f.Topology.Version == 0 { // a node that joins keeps its first connections until the topology arrives
+	if f.Topology.Version == 0 { // a joining node keeps its initial connections until the topology arrives
 		for _, p := range t.kept {
 			t.Of(p.Node).until = until
 		}
@@ -56,7 +57,7 @@ func (t *Table) prolongNeeded(f groups.Facts) {
 	}
 }
 
-// Keep records the nodes to which the links keep connections, and reports whether they have changed.
+// Keep records the nodes that the links maintain connections to, and reports whether the list has changed.
 func (t *Table) Keep(all []peer.Address) (changed bool) {
 	if slices.Equal(all, t.kept) {
 		return false
@@ -65,30 +66,30 @@ func (t *Table) Keep(all []peer.Address) (changed bool) {
 	return true
 }
 
-// Kept returns the argument of the last Keep.
+// Kept returns the list last passed to Keep.
 func (t *Table) Kept() []peer.Address { return t.kept }
 
-// Introduce records the members that another node has named to a node without a topology.
+// Introduce records the members that another node has reported, while this node has no topology.
 func (t *Table) Introduce(members []peer.Address, now time.Duration) {
 	for _, p := range members {
 		n := t.Of(p.Node)
 		n.until = now + lingerTime
-		if n.life == 0 { // if the node has sent its address itself, that one is newer
+		if n.life == 0 { // an address that the node sent us itself is newer
 			n.Address = p.Peer
 		}
 	}
 }
 
-// Greet records the address of another node of this cluster that has connected to this one or has answered it. It
-// reports whether the links lack that address.
+// Greet records the address of another node in this cluster that has connected or replied to this one. It reports
+// whether that address is new to the links.
 //
-// The topology may lack the address too, if it is old or empty. But the node may lead a group with a replica here, and
-// this replica cannot answer without a connection. A node that was forgotten while it was down learns of its removal
-// from the answers.
+// The topology may be missing the address too, if it is stale or empty. But the node may lead a group that has a
+// replica here, and that replica cannot reply without a connection. A node that was forgotten while it was down also
+// learns of its removal from these replies.
 func (t *Table) Greet(known *topology.Topology, who *peer.Identity, now time.Duration) (news bool) {
 	if m := known.Member(who.Node); m != nil && m.Life >= who.Life {
 		if n := t.known[who.Node]; n != nil && m.Life == who.Life {
-			n.life = 0 // a copy may have answered while this process could not
+			n.life = 0 // a clone may have answered while this process could not
 		}
 		return false
 	}
@@ -97,7 +98,7 @@ func (t *Table) Greet(known *topology.Topology, who *peer.Identity, now time.Dur
 	return !slices.Contains(t.kept, peer.Address{Node: who.Node, Peer: who.Peer})
 }
 
-// Address returns the latest address of a member for other nodes, which the topology may lack.
+// Address returns a member's latest peer address, which may be newer than the topology's.
 func (t *Table) Address(m *topology.Member) string { return cmp.Or(t.Of(m.ID).Address, m.Peer) }
 
 // Addresses returns the latest addresses of all members.
@@ -110,7 +111,7 @@ func (t *Table) Addresses(known *topology.Topology) []peer.Address {
 	return all
 }
 
-// Others is like Addresses, but leaves out this node, and returns the absent members without an address.
+// Others is like Addresses, but omits this node, and returns absent members with an empty address.
 func (t *Table) Others(f groups.Facts, absent func(raft.NodeID) bool) (others []peer.Address) {
 	for _, member := range t.Addresses(f.Topology) {
 		if member.Node == f.Self {

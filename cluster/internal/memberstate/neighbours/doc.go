@@ -1,12 +1,13 @@
-// Package neighbours has one node's knowledge about the other nodes: their addresses, whether they are connected, and
-// the content of their last pulses. It decides to which nodes this one keeps connections, and which pulses it sends.
+// Package neighbours tracks what a node knows about the other nodes: their addresses, whether they are connected, and
+// the contents of their last pulses (heartbeats). It decides which nodes to stay connected to, and which pulses to
+// send.
 //
-// The member actor owns one Table. It passes in what arrives, and sends what the table returns:
+// The member actor owns one Table. It passes in what it receives, and sends what the table returns:
 //
 //	table.Hear(facts, from, pulse)
 //	table.Connected(id)
 //
-//	wanted, dropped := table.Refresh(facts) // the nodes to which the links should connect
+//	wanted, dropped := table.Refresh(facts) // the nodes that the links should connect to
 //	table.BeginRound(facts, ttl, beats)
 //	for _, to := range table.Kept() {
 //		pulse, due := table.PulseFor(facts, to.Node)
@@ -14,16 +15,17 @@
 //
 // # Pulses
 //
-// A Pulse has a head, and a claim for each group that its sender leads. Numbers are little-endian:
+// A Pulse consists of a header and one claim for each group that its sender leads. Numbers are little-endian:
 //
-//	head    | cluster (20) | clock (8) | version (8) | offset (8) | origins (4) |
+//	header  | cluster (20) | clock (8) | version (8) | offset (8) | origins (4) |
 //	claim   | group (4) | term (8) | highest (8) | yours (8) | count (1) | count members |
 //	member  | replica (8) | node (20) | voter (1) |
 //
-// The highest bit of the version marks a slow pulse: see rate.go.
+// The top bit of the version marks a slow pulse; see rate.go.
 //
 // # Design
 //
-// The topology has addresses too, but it cannot be their only source. If all nodes restart with new addresses, no group
-// can elect the leader that would record them. So the address that a later process of a node tells takes precedence.
+// The topology also contains addresses, but it cannot be their only source. If all nodes restarted with new addresses,
+// no group could elect a leader to record them. An address reported by a node's newer process therefore takes
+// precedence.
 package neighbours

@@ -10,28 +10,28 @@ import (
 	"duva/raft"
 )
 
-// Pulse is the news that a node sends to every other one up to 20 times a second, and at once after a change of a
-// leader.
+// Pulse is the heartbeat that a node sends to every other node up to 20 times a second, and immediately after a
+// leadership change.
 type Pulse struct {
-	Cluster [20]byte       // of the sender. A node that has just moved to another cluster still gets old pulses
+	Cluster [20]byte       // the sender's cluster; a node that just changed clusters still gets old pulses
 	Clock   int64          // the sender's wall clock, in Unix milliseconds
-	Version raft.Index     // of the sender's topology
+	Version raft.Index     // the version of the sender's topology
 	Offset  int64          // the sum of the applied indexes of the sender's replicas
-	Origins uint32         // a hash of the sender's lines of the setting origin
+	Origins uint32         // a hash of the sender's origin settings
 	Claims  []groups.Claim // one for each group that the sender leads
-	Slow    bool           // the next one may come only after slowPeriod
+	Slow    bool           // the next pulse may take up to slowPeriod
 }
 
 const (
 	headBytes   = 20 + 8 + 8 + 8 + 4
-	claimBytes  = 4 + 8 + 8 + 8 + 1 // without the members
+	claimBytes  = 4 + 8 + 8 + 8 + 1 // excluding the members
 	memberBytes = 8 + 20 + 1
 )
 
-// slowBit is set in the encoded version of the topology if a pulse is slow.
+// slowBit is set in the encoded topology version of a slow pulse.
 const slowBit raft.Index = 1 << 63
 
-// Slack returns the time by which the next pulse may be later than a beat.
+// Slack returns how much later than the usual beat the next pulse may arrive.
 func (p *Pulse) Slack() time.Duration {
 	if p.Slow {
 		return slowPeriod
@@ -39,7 +39,7 @@ func (p *Pulse) Slack() time.Duration {
 	return 0
 }
 
-// Encode returns the body of a frame with the pulse.
+// Encode returns the pulse as a frame body.
 func (p *Pulse) Encode() []byte {
 	size := headBytes
 	for i := range p.Claims {
@@ -82,7 +82,7 @@ func appendClaim(b []byte, c *groups.Claim) []byte {
 
 var errLength = errors.New("a pulse has a wrong length")
 
-// ParsePulse reverses Pulse.Encode. The result does not point into b.
+// ParsePulse is the inverse of Pulse.Encode. The result does not alias b.
 func ParsePulse(b []byte) (Pulse, error) {
 	if len(b) < headBytes {
 		return Pulse{}, errLength
@@ -112,7 +112,7 @@ func ParsePulse(b []byte) (Pulse, error) {
 	return p, nil
 }
 
-// parseClaim reads bytes that have exactly one claim.
+// parseClaim decodes b, which must hold exactly one claim.
 func parseClaim(b []byte) groups.Claim {
 	le := binary.LittleEndian
 	c := groups.Claim{

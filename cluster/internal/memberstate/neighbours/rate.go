@@ -10,38 +10,38 @@ import (
 	"duva/raft"
 )
 
-// If each node sent every other one 20 pulses a second, their number would grow with the square of the nodes. So in a
-// large cluster, a node sends a pulse at each beat only to its leaders and followers, where the pulse shares a packet
-// with heartbeats. The others get slow pulses, and one at once when the node begins or ceases to lead a group. Each
-// pulse says whether it is slow, so sender and receiver need not agree on the topology.
+// If every node sent every other node 20 pulses a second, the traffic would grow quadratically with the cluster. In a
+// large cluster, a node therefore sends a pulse on every beat only to its leaders and followers, where the pulse shares
+// a packet with Raft heartbeats. Other nodes get slow pulses, plus an immediate one when the node gains or loses
+// leadership of a group. Each pulse says whether it is slow, so the sender and receiver need not agree on the topology.
 
 const (
 	slowPeriod   = 500 * time.Millisecond
 	largeCluster = 10 // members
 )
 
-// beatsPerList is the number of beats between two pulses that name the members of the groups.
+// beatsPerList is the number of beats between pulses that list the groups' members.
 const beatsPerList = 20
 
 // round is the state of the latest round of pulses.
 type round struct {
 	number uint64
-	led    []ledTerm      // by this node
+	led    []ledTerm      // the groups that this node leads
 	offset int64          // see Pulse
-	full   bool           // the frequent pulses name the members of the groups
-	claims []groups.Claim // the memory for Pulse.Claims
+	full   bool           // this round's frequent pulses list the groups' members
+	claims []groups.Claim // reusable buffer for Pulse.Claims
 
 	large bool
-	joins bool // this node joins many others. It does not know their level, so it marks no pulse as slow
+	joins bool // we are joining many nodes whose feature level is unknown, so no pulse is marked slow
 	slow  slowRound
 }
 
-// slowRound is the part of a round that concerns the slow pulses.
+// slowRound is the part of a round that concerns slow pulses.
 type slowRound struct {
-	period time.Duration // the number of the present slowPeriod
-	led    []ledTerm     // as these pulses have last told
+	period time.Duration // the number of the current slowPeriod
+	led    []ledTerm     // the leadership that the last slow pulses announced
 	due    bool
-	full   bool // they name the members of the groups
+	full   bool // this round's slow pulses list the groups' members
 }
 
 // ledTerm is a term in which this node leads a group.
@@ -52,20 +52,21 @@ type ledTerm struct {
 
 // rate decides how often one neighbour gets a pulse.
 type rate struct {
-	near   uint64 // the last round in which one of the two nodes followed the other
-	shares uint64 // the last round in which they held the same shard
-	slowOn uint64 // Neighbour.links when the last pulse left, if that was slow; otherwise 0
+	near   uint64 // the last round in which one of the two nodes was the other's follower
+	shares uint64 // the last round in which both nodes held the same shard
+	slowOn uint64 // Neighbour.links when the last pulse was sent, if it was slow; otherwise 0
 }
 
-// BeginRound prepares a round of pulses. ttl is that setting, and beats counts the beats since the start. If some nodes
-// get fewer pulses, sparse is true, and sharers has the nodes that share a shard with this one.
+// BeginRound prepares a round of pulses. ttl is the node's ttl setting, and beats is the number of beats since startup.
+// sparse is true if some nodes get fewer pulses, in which case sharers lists the nodes that share a shard with this
+// one.
 func (t *Table) BeginRound(f groups.Facts, ttl time.Duration, beats int) (sharers []raft.NodeID, sparse bool) {
 	r := &t.round
 	r.number++
 	r.full = beats%beatsPerList == 0
 	r.noteReplicas(f.Reports)
 
-	// All nodes of a replicated cluster work together, and a short ttl needs frequent signs of life.
+	// In a replicated cluster all nodes work together, and a short ttl requires frequent heartbeats.
 	maySlow := f.Topology.Level >= level.ManyMembers && len(f.Topology.Shards) > 1 && ttl >= 3*slowPeriod
 	r.large = maySlow && len(f.Topology.Members) >= largeCluster
 	r.joins = f.Topology.Version == 0 && len(t.kept) > level.FewMembers
@@ -98,7 +99,7 @@ func (s *slowRound) begin(led []ledTerm, now time.Duration) {
 	s.period, s.led = period, append(s.led[:0], led...)
 }
 
-// markPartners marks the leaders and followers of this node as near, and returns the nodes that share a shard with it.
+// markPartners marks this node's leaders and followers as near, and returns the nodes that share a shard with it.
 func (t *Table) markPartners(f groups.Facts) (sharers []raft.NodeID) {
 	mark := func(g raft.Group, id raft.NodeID, near bool) {
 		n := t.known[id]
@@ -129,8 +130,8 @@ func (t *Table) markPartners(f groups.Facts) (sharers []raft.NodeID) {
 	return sharers
 }
 
-// PulseFor returns the pulse of this round for a node, if one is due. The caller adds Cluster, Clock and Origins. The
-// next call overwrites the claims.
+// PulseFor returns this round's pulse for a node, if one is due. The caller fills in Cluster, Clock and Origins. The
+// next call overwrites Claims.
 func (t *Table) PulseFor(f groups.Facts, to raft.NodeID) (p Pulse, due bool) {
 	r := &t.round
 	due, slow, full := r.dueFor(t.Of(to))
@@ -142,7 +143,7 @@ func (t *Table) PulseFor(f groups.Facts, to raft.NodeID) (p Pulse, due bool) {
 	for _, led := range r.led {
 		report := &f.Reports[led.group]
 		c := claimFor(report, to)
-		if to == planner || full { // the other nodes need the members for CLUSTER MOVES only
+		if to == planner || full { // other nodes need the members only for CLUSTER MOVES
 			c.Members = r.shownMembers(report)
 		}
 		r.claims = append(r.claims, c)
@@ -150,7 +151,7 @@ func (t *Table) PulseFor(f groups.Facts, to raft.NodeID) (p Pulse, due bool) {
 	return Pulse{Version: f.Topology.Version, Offset: r.offset, Claims: r.claims, Slow: slow}, true
 }
 
-// claimFor returns the claim of a leader for one node, without the members.
+// claimFor returns a leader's claim for one receiver, without the members.
 func claimFor(leader *replica.Report, to raft.NodeID) groups.Claim {
 	c := groups.Claim{Group: leader.Group, Term: leader.View.Term}
 	if leader.View.Version != leader.View.Committed {
@@ -165,7 +166,8 @@ func claimFor(leader *replica.Report, to raft.NodeID) groups.Claim {
 	return c
 }
 
-// dueFor reports whether a node gets a pulse in this round, whether that is slow, and whether it names the members.
+// dueFor reports whether a node gets a pulse in this round, whether the pulse is slow, and whether it lists the
+// members.
 func (r *round) dueFor(n *Neighbour) (due, slow, full bool) {
 	if !r.sparse() || n.rate.near == r.number {
 		n.rate.slowOn = 0
@@ -176,7 +178,7 @@ func (r *round) dueFor(n *Neighbour) (due, slow, full bool) {
 	return r.slow.due || first, r.large, r.slow.full || first
 }
 
-// shownMembers returns the members of a group for a pulse. Nobody needs the many learners of a large meta group.
+// shownMembers returns the members to list in a pulse. It omits a large meta group's many learners, which nobody needs.
 func (r *round) shownMembers(leader *replica.Report) (shown []raft.Member) {
 	if leader.Group != groups.Meta || !r.large {
 		return leader.Config.Members

@@ -9,21 +9,21 @@ import (
 )
 
 const (
-	searchPeriod  = time.Second      // between two questions of a search
-	isolationTime = 10 * time.Second // without a connection to any member, after which the log says so
+	searchPeriod  = time.Second      // the interval between a search's requests
+	isolationTime = 10 * time.Second // a warning is logged after this long with no member connected
 )
 
-// search is the search for members that this node cannot reach. They may have new addresses, and may not know that of
-// this node.
+// search is the state of the search for unreachable members. They may have new addresses, and may not know this node's
+// address either.
 type search struct {
 	next     time.Duration // when to ask the next address
 	asked    int
-	isolated time.Duration // since when there is no connection to any member; 0: there is one
+	isolated time.Duration // since when no member has been connected; 0 if one is
 	warned   bool
 }
 
-// CheckLinks returns the addresses of the other members without a connection, and of those with one. It records since
-// when all are missing.
+// CheckLinks returns the addresses of the other members that are disconnected, and of those that are connected. It also
+// tracks how long all of them have been disconnected.
 func (t *Table) CheckLinks(f groups.Facts) (missing, linked []string) {
 	for i := range f.Topology.Members {
 		if m := &f.Topology.Members[i]; t.Linked(m.ID) {
@@ -40,8 +40,8 @@ func (t *Table) CheckLinks(f groups.Facts) (missing, linked []string) {
 	return missing, linked
 }
 
-// Search returns the source to ask for the addresses of the missing members now, or "". The sources take turns. warn is
-// true once when all members have been missing for isolationTime.
+// Search returns the source to ask now for the missing members' addresses, or "". It rotates through the sources. warn
+// is true once, after all members have been missing for isolationTime.
 func (t *Table) Search(sources []string, now time.Duration) (source string, warn bool) {
 	s := &t.search
 	if now < s.next {
@@ -57,7 +57,7 @@ func (t *Table) Search(sources []string, now time.Duration) (source string, warn
 	return source, warn
 }
 
-// Moved returns the addresses in the answer of a source at which this node has not looked for its missing members.
+// Moved returns the addresses in a source's answer that are new for this node's missing members.
 func (t *Table) Moved(f groups.Facts, answer []peer.Address) (addresses []string) {
 	for _, m := range f.Topology.Members {
 		n := t.known[m.ID]

@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	settingsPeriod = 3 * time.Second    // between two frames with the settings of a node
-	heardTerm      = 3 * settingsPeriod // after which the values in such a frame no longer count
+	settingsPeriod = 3 * time.Second    // how often a node sends its settings
+	heardTerm      = 3 * settingsPeriod // how long received settings stay valid
 )
 
-// heardSettings are the last values that another node has sent.
+// heardSettings holds the last values that another node sent.
 type heardSettings struct {
 	values settings.Values
 	until  time.Duration
@@ -36,11 +36,11 @@ func (t *Table) ComparisonDue(now time.Duration) bool { return now >= t.nextComp
 // Comparison is the result of CompareSettings.
 type Comparison struct {
 	Differences []findings.Difference
-	Receivers   []raft.NodeID // the members that should get the values of this node
+	Receivers   []raft.NodeID // the members that should be sent this node's values
 }
 
-// CompareSettings finds the settings in which the connected members differ from this node. An older release sends no
-// values, so stored returns the shared ones that a replicated cluster has stored for it.
+// CompareSettings finds the settings on which connected members differ from this node. Older releases don't send their
+// values, so for such a member, stored returns the shared settings that a replicated cluster has stored for it.
 func (t *Table) CompareSettings(
 	f groups.Facts, own settings.Values, stored func(topology.Member) settings.Values,
 ) (c Comparison) {
@@ -75,7 +75,8 @@ func (c *Comparison) add(address string, own, other settings.Values) {
 	}
 }
 
-// OtherOrigins returns the highest address of a node whose recent pulse has another hash of the origins, or "".
+// OtherOrigins returns the address of a node whose recent pulse has a different origins hash, or "". If there are
+// several, it returns the highest address.
 func (t *Table) OtherOrigins(own uint32, now time.Duration) (address string) {
 	for _, n := range t.known {
 		if n.heardLately(now) && n.origins != own {

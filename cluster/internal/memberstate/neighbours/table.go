@@ -11,7 +11,7 @@ import (
 	"duva/raft"
 )
 
-// Table has the other nodes. The zero value knows none.
+// Table holds what this node knows about the other nodes. The zero value is empty.
 type Table struct {
 	known map[raft.NodeID]*Neighbour
 	kept  []peer.Address
@@ -21,18 +21,18 @@ type Table struct {
 	nextComparison time.Duration // see CompareSettings
 }
 
-// Neighbour is another node that is or was a member. Only the Table changes its fields.
+// Neighbour is another node that is or was a member. Only the Table may modify its fields.
 type Neighbour struct {
-	Address      string        // for other nodes; "": not known yet
-	Linked       bool          // there is a connection to it
-	Heard        time.Duration // when its last pulse came; 0: none has come
+	Address      string        // its peer address; "" if not known yet
+	Linked       bool          // this node is connected to it
+	Heard        time.Duration // when its last pulse arrived; 0 if none has
 	Offset       int64         // see Pulse
-	SentinelPort int           // its setting sentinel-port
+	SentinelPort int           // its sentinel-port setting
 
-	life     uint64        // the run of the node that told this one its address; 0: the address is from the topology
-	until    time.Duration // the end of the connections, unless the node is still needed
+	life     uint64        // the life in which it reported Address; 0 if Address came from the topology
+	until    time.Duration // when to disconnect, unless the node is still needed
 	links    uint64        // number of connections to it so far
-	slack    time.Duration // of its last pulse
+	slack    time.Duration // the Slack of its last pulse
 	clock    time.Duration // see clock.Offset
 	origins  uint32        // see Pulse
 	rate     rate
@@ -40,25 +40,25 @@ type Neighbour struct {
 }
 
 const (
-	// CallAfter is the time without a pulse after which the members of a cluster in memory call the address of another:
-	// see clusterjoin.Discovery.Called.
+	// CallAfter is how long the members of an in-memory cluster go without a pulse from another member before they call
+	// its address. See clusterjoin.Discovery.Called.
 	CallAfter = 400 * time.Millisecond
 
-	// pulseTerm is the time after which the clock and the origins in a pulse no longer count.
+	// pulseTTL is how long the clock and the origins hash in a pulse stay valid.
 	pulseTerm = 5 * time.Second
 )
 
-// Silence returns the time since the last pulse of the node, without the pause that this pulse has announced.
+// Silence returns the time since the node's last pulse, minus any slack that the pulse announced.
 func (n *Neighbour) Silence(now time.Duration) time.Duration { return max(0, now-n.Heard-n.slack) }
 
-// Restarted reports whether the node has told this one of a restart that the topology lacks.
+// Restarted reports whether the node has reported a restart that is not in the topology yet.
 func (n *Neighbour) Restarted() bool { return n.life > 1 }
 
 func (n *Neighbour) heardLately(now time.Duration) bool {
 	return n.Heard != 0 && now < n.Heard+pulseTerm
 }
 
-// Of returns the record of a node, and creates it if there is none.
+// Of returns a node's record, creating it if necessary.
 func (t *Table) Of(id raft.NodeID) *Neighbour {
 	if t.known == nil {
 		t.known = map[raft.NodeID]*Neighbour{}
@@ -79,12 +79,12 @@ func (t *Table) Connected(id raft.NodeID) {
 	n.links++
 }
 
-// Disconnected records the end of the connection to a node.
+// Disconnected records that the connection to a node has closed.
 func (t *Table) Disconnected(id raft.NodeID) {
 	t.Of(id).Linked = false
 }
 
-// Hear records the head of a pulse.
+// Hear records the header of a pulse.
 func (t *Table) Hear(f groups.Facts, from raft.NodeID, p *Pulse) {
 	n := t.Of(from)
 	n.Heard, n.slack = f.Now, p.Slack()
@@ -95,10 +95,10 @@ func (t *Table) Hear(f groups.Facts, from raft.NodeID, p *Pulse) {
 	}
 }
 
-// HearSentinelPort records the setting sentinel-port of a node.
+// HearSentinelPort records a node's sentinel-port setting.
 func (t *Table) HearSentinelPort(from raft.NodeID, port int) { t.Of(from).SentinelPort = port }
 
-// AppendClocks appends the offsets of the clocks in recent pulses, in any order.
+// AppendClocks appends the clock offsets from recent pulses, in no particular order.
 func (t *Table) AppendClocks(dst []time.Duration, now time.Duration) []time.Duration {
 	for _, n := range t.known {
 		if n.heardLately(now) {
@@ -108,8 +108,8 @@ func (t *Table) AppendClocks(dst []time.Duration, now time.Duration) []time.Dura
 	return dst
 }
 
-// Answering returns the addresses of the other members that are connected and have been silent for less than patience,
-// and the number of the remaining ones.
+// Answering returns the addresses of the other members that are connected and have been silent for less than timeout,
+// and the number of other members that are not.
 func (t *Table) Answering(f groups.Facts, patience time.Duration) (addresses []string, absent int) {
 	for _, m := range f.Topology.Members {
 		if m.ID == f.Self {
@@ -124,8 +124,8 @@ func (t *Table) Answering(f groups.Facts, patience time.Duration) (addresses []s
 	return addresses, absent
 }
 
-// Audience returns the nodes that receive the messages of this node's clients. removed reports whether the cluster has
-// removed this node, and patience is as for Answering.
+// Audience returns the nodes that receive the messages published by this node's clients. removed says whether the
+// cluster has removed this node, and timeout is as in Answering.
 func (t *Table) Audience(f groups.Facts, removed bool, patience time.Duration) broadcast.Audience {
 	all := broadcast.Audience{Self: f.Self, Member: f.IsMember() && !removed, Removed: removed}
 	for _, m := range f.Topology.Members {
