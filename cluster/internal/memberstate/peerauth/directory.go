@@ -11,21 +11,21 @@ import (
 	"duva/config"
 )
 
-// Directory has the content of a server's files that decides who may connect. The zero value is that of a server
-// without the log of a member.
+// Directory holds the parts of a server's data directory that determine who may connect. The zero value describes a
+// server that has no cluster member's log.
 type Directory struct {
 	Member         bool
 	Users, Demands topology.Texts
 	HadPassword    bool // see Policy.PasswordMark
 }
 
-// withStoredUsers adds the users of the cluster. The start reports those that cannot be read.
+// withStoredUsers adds the cluster's stored users. It ignores unreadable ones, which startup reports elsewhere.
 func (d *Directory) withStoredUsers(users *acl.Users) *acl.Users {
 	users, _ = users.Restore(shareddefs.StoredUsers(d.Users.Since(&topology.Texts{})))
 	return users
 }
 
-// CheckPort returns warnings about the cluster port of a server. users are those of its settings.
+// CheckPort returns warnings about a server's cluster port. users are the users in its configuration.
 func (d *Directory) CheckPort(cfg *config.Config, users *acl.Users) (warnings []string) {
 	if d.Member {
 		users = d.withStoredUsers(users)
@@ -49,10 +49,10 @@ func (d *Directory) CheckPort(cfg *config.Config, users *acl.Users) (warnings []
 	return warnings
 }
 
-// CheckPassword returns an error if a member that has had a password would start without one, and a warning if
-// requirepass has no effect. users are those of the settings.
+// CheckPassword returns an error if a member that used to have a password would start without one, and a warning if
+// requirepass has no effect. users are the users in the configuration.
 func (d *Directory) CheckPassword(cfg *config.Config, users *acl.Users) (warnings []string, err error) {
-	if d.Users.Version != 0 { // the users of the cluster replace those of the settings, except for requirepass
+	if d.Users.Version != 0 { // the cluster's users replace the configured ones, except for requirepass
 		users, err = acl.RequirePassword(users.Fresh(), cfg.RequirePass)
 		if err != nil {
 			return nil, err

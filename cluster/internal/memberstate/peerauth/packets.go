@@ -12,7 +12,8 @@ import (
 	"duva/cluster/peer"
 )
 
-// Protect returns a port for gossip that uses the key of the cluster. A secret protects gossip by itself.
+// Protect wraps a gossip transport so that it encrypts packets with the cluster key. With a cluster secret, gossip is
+// already protected, and port is returned unchanged.
 func (p *Policy) Protect(port liveness.Packets) liveness.Packets {
 	if p.Secret {
 		return port
@@ -20,16 +21,16 @@ func (p *Policy) Protect(port liveness.Packets) liveness.Packets {
 	return encryptedPackets{port, p}
 }
 
-// encryptedPackets protects gossip in a cluster that has a key instead of a secret. Otherwise anybody could report that
-// a member has stopped. A packet is
+// encryptedPackets protects gossip in a cluster that has a key instead of a secret. Without it, anyone could report
+// that a member has stopped. The packet format is:
 //
 //	+-----------+======================+----------+
-//	| salt (16) | the packet of gossip | tag (16) |
+//	| salt (16) | gossip packet        | tag (16) |
 //	+-----------+======================+----------+
 //
-// encrypted with AES-256-GCM under HMAC-SHA256(key, salt). The salt is random, so no cipher is used twice, and the
-// nonce is zero. For a moment only some members know a new key and drop the packets of the others. Their pulses over
-// TCP show that they are alive.
+// Packets are encrypted with AES-256-GCM under HMAC-SHA256(key, salt). The salt is random, so no derived key is used
+// twice and the nonce can be zero. For a moment, only some members know a new key, and they drop the other members'
+// packets. Pulses over TCP still show that those members are alive.
 type encryptedPackets struct {
 	liveness.Packets
 	policy *Policy
@@ -39,7 +40,7 @@ const saltBytes = 16
 
 var zeroNonce [12]byte
 
-// protection returns the key for packets, or nil. ok is false if this node must not use packets yet.
+// protection returns the packet key, or nil. ok is false if this node must not send or accept packets yet.
 func (p encryptedPackets) protection() (key *peer.Key, ok bool) {
 	state := p.policy.state.Load()
 	return state.key, state.key != nil || !state.mayRequireTLS || !p.policy.TLS
@@ -75,7 +76,7 @@ func encryptPacket(key *peer.Key, packet []byte) []byte {
 	return packetCipher(key, sealed).Seal(sealed, zeroNonce[:], packet, nil)
 }
 
-// decryptPacket decrypts a packet in its own memory. It returns false if the packet is not authentic, or is empty.
+// decryptPacket decrypts a packet in place. It returns false if the packet is empty or fails authentication.
 func decryptPacket(key *peer.Key, sealed []byte) ([]byte, bool) {
 	if len(sealed) <= saltBytes+aes.BlockSize {
 		return nil, false

@@ -15,32 +15,32 @@ import (
 	"duva/raft"
 )
 
-// The names of the texts in topology.Topology.Door.
+// The names of the records in topology.Topology.Door.
 const (
-	keyText = "key" // the key of the cluster
-	tlsText = "tls" // all members have accepted TLS; the text is empty
+	keyText = "key" // holds the cluster key
+	tlsText = "tls" // present, with an empty body, once all members have accepted TLS
 )
 
-// Policy computes the demands of one node. Handshakes run outside the member actor and cannot wait for it, so its state
-// consists of immutable values behind atomic pointers. Only the member actor calls Presume and Learn, and Presume must
-// be the first call.
+// Policy computes one node's requirements for peers. Handshakes run outside the member actor and cannot wait for it, so
+// Policy keeps its state in immutable values behind atomic pointers. Only the member actor calls Presume and Learn, and
+// Presume must be called before any other method.
 type Policy struct {
 	Secret bool              // the node has a cluster-secret-file
-	TLS    bool              // it has the setting tls-cluster
-	Level  int               // the highest level that it knows
-	Users  func() *acl.Users // returns its present users
+	TLS    bool              // the node has tls-cluster enabled
+	Level  int               // the highest feature level that the node supports
+	Users  func() *acl.Users // returns the node's current users
 
 	state      atomic.Pointer[state]
 	lastAdmins atomic.Pointer[admins]
 }
 
-// state has the demands that the cluster allows.
+// state holds the requirements that the cluster allows this node to enforce.
 type state struct {
-	key                    *peer.Key // nil: the cluster has none, or this node does not know it yet
-	mayLock, mayRequireTLS bool      // the node demands a key if it has a password, and TLS if it has tls-cluster
+	key                    *peer.Key // nil if the cluster has no key, or this node doesn't know it yet
+	mayLock, mayRequireTLS bool      // require a key if we have a password; require TLS if tls-cluster is set
 }
 
-// admins is the result of acl.Users.Admins.
+// admins caches the result of acl.Users.Admins.
 type admins struct {
 	of        *acl.Users
 	passwords []peer.Key
@@ -57,10 +57,10 @@ func (p *Policy) admins() *admins {
 	return known
 }
 
-// WantsKey reports whether this node has a password, and no secret that protects its cluster port.
+// WantsKey reports whether this node has a password but no secret to protect its cluster port.
 func (p *Policy) WantsKey() bool { return !p.Secret && p.admins().guarded }
 
-// Demands returns the present demands, and the keys that meet them.
+// Demands returns the current requirements, and the keys that satisfy them.
 func (p *Policy) Demands() peer.Door {
 	s := p.state.Load()
 	d := peer.Door{Locked: s.mayLock && p.WantsKey(), Encrypted: s.mayRequireTLS && p.TLS}
@@ -72,13 +72,13 @@ func (p *Policy) Demands() peer.Door {
 	return d
 }
 
-// Presume sets the demands that this node may make until it learns those of its cluster.
+// Presume sets the requirements that this node may enforce until it learns its cluster's.
 func (p *Policy) Presume(key, tls bool) {
 	knows := p.Level >= peer.DoorLevel
 	p.state.Store(&state{mayLock: key && knows, mayRequireTLS: tls && knows})
 }
 
-// Learn puts the texts of the cluster in force. It reports whether all members have accepted TLS.
+// Learn applies the cluster's stored requirements. It reports whether all members have accepted TLS.
 func (p *Policy) Learn(stored *topology.Texts) (tls bool) {
 	s := *p.state.Load()
 	if i := slices.IndexFunc(stored.List, func(t topology.Text) bool { return t.Name == keyText }); i >= 0 {
@@ -90,8 +90,9 @@ func (p *Policy) Learn(stored *topology.Texts) (tls bool) {
 	return tls
 }
 
-// PasswordMark returns the id that the file datadir.HadPassword should have instead of present; zero means no file. The
-// file appears when a node of the cluster is protected, and disappears when it has no password any more.
+// PasswordMark returns the cluster ID that the datadir.HadPassword file should contain, given that it currently
+// contains present. Zero means no file. The file is created once the node has a password and the cluster is protected,
+// and is deleted when the node no longer has a password.
 func (p *Policy) PasswordMark(present, cluster [20]byte, stored *topology.Texts) [20]byte {
 	switch {
 	case !p.admins().guarded:
@@ -102,16 +103,16 @@ func (p *Policy) PasswordMark(present, cluster [20]byte, stored *topology.Texts)
 	return present
 }
 
-// Cluster describes the members that would have to meet a demand.
+// Cluster describes the members that would have to meet a requirement.
 type Cluster struct {
 	Self        raft.NodeID
 	Topology    *topology.Topology
-	Connections func() []peer.Connection // of this node; it is called only while a demand is missing
+	Connections func() []peer.Connection // this node's connections; called only if a requirement is missing
 }
 
-// Changes returns the texts that are missing, as far as they would shut out no member. A connected member learns the
-// key over its connection. When no member uses TLS any more, the changes delete tlsText, so that TLS can be turned on
-// node by node once more.
+// Changes returns the missing records that can be added without locking out any member. A connected member learns the
+// key over its existing connection. Once no member uses TLS anymore, the changes delete tlsText, so that TLS can later
+// be enabled again one node at a time.
 func (p *Policy) Changes(c Cluster, stored *topology.Texts) (changes []topology.TextChange) {
 	needsKey := !p.Secret && !stored.Has(keyText) && (p.TLS || p.WantsKey())
 	tlsDiffers := p.TLS != stored.Has(tlsText)
@@ -133,7 +134,7 @@ func (p *Policy) Changes(c Cluster, stored *topology.Texts) (changes []topology.
 	return changes
 }
 
-// unready returns the addresses of the members to which this node has no connection, and of those to which it has one
+// unready returns the addresses of the members that this node isn't connected to, and of those that it is connected to
 // without TLS.
 func (c Cluster) unready() (absent, plain []string) {
 	all := c.Connections()
@@ -150,7 +151,7 @@ func (c Cluster) unready() (absent, plain []string) {
 	return absent, plain
 }
 
-// Findings describes the demands that this node should make and does not.
+// Findings describes the requirements that this node should enforce but doesn't.
 func (p *Policy) Findings(c Cluster) (f findings.Door) {
 	d := p.Demands()
 	f.Unguarded = !p.Secret && !d.Locked && !d.Encrypted
