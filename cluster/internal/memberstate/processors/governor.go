@@ -2,18 +2,18 @@ package processors
 
 import "time"
 
-// Governor has the state of the decision. The zero value uses all processors.
+// Governor decides how many processors to use. The zero value uses all of them.
 type Governor struct {
 	one  bool
-	now  time.Duration // of the last Update
-	used time.Duration // processor time at that moment
-	calm time.Duration // since when one processor would have been enough; 0: it would not
-	rest time.Duration // how long that must last. It doubles each time that one processor was not enough after all
+	now  time.Duration // the time of the last Update
+	used time.Duration // CPU time used as of the last Update
+	calm time.Duration // since when one processor would have been enough; 0 while busy
+	rest time.Duration // how long the calm must last; doubles each time one processor proves too little
 }
 
 const (
-	// busyLoad is a part of one processor. The same work takes more on several, so a member that changes to one stays
-	// there.
+	// busyLoad is the fraction of one processor at which a member counts as busy. The same work takes more CPU time on
+	// several processors, so a member that switches to one doesn't switch straight back.
 	busyLoad = 0.7
 
 	leastCalm = time.Second
@@ -21,8 +21,8 @@ const (
 )
 
 // Update reports whether the member should use only one processor from now on, and whether that is a change. used is
-// the processor time that the process has taken so far. strained reports whether a large value is in flight, which the
-// processor time does not show on a busy machine.
+// the process's total CPU time so far. strained says whether a large value is in flight, which CPU time doesn't reveal
+// on a busy machine.
 func (g *Governor) Update(now, used time.Duration, strained bool) (one, changed bool) {
 	before := g.one
 	busy := strained || float64(used-g.used) >= busyLoad*float64(now-g.now)
