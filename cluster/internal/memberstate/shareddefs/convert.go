@@ -7,9 +7,9 @@ import (
 	"duva/cluster/topology"
 )
 
-// This file converts between texts and the users, libraries and indexes that they stand for.
+// This file converts between stored definitions and the users, libraries and indexes that they represent.
 
-// UserChanges returns the changes that turn the users old into next. Rules contain no passwords, but their hashes.
+// UserChanges returns the changes that turn old into next. The rules contain password hashes, never passwords.
 func UserChanges(old, next *acl.Users) (changes []topology.TextChange) {
 	for _, u := range next.All() {
 		if before := old.Get(u.Name()); before != u && (before == nil || before.Rules() != u.Rules()) {
@@ -24,7 +24,7 @@ func UserChanges(old, next *acl.Users) (changes []topology.TextChange) {
 	return changes
 }
 
-// StoredUsers converts changes of texts to changes of users.
+// StoredUsers converts changes to stored definitions into changes to ACL users.
 func StoredUsers(changes []topology.TextChange) []acl.Stored {
 	stored := make([]acl.Stored, len(changes))
 	for i, c := range changes {
@@ -33,7 +33,7 @@ func StoredUsers(changes []topology.TextChange) []acl.Stored {
 	return stored
 }
 
-// OfLibraries returns the texts of some libraries.
+// OfLibraries returns the stored definitions for a set of function libraries.
 func OfLibraries(libraries *script.Libraries) *topology.Texts {
 	var t topology.Texts
 	for _, library := range libraries.All() {
@@ -42,7 +42,7 @@ func OfLibraries(libraries *script.Libraries) *topology.Texts {
 	return &t
 }
 
-// OfIndexes returns the texts of some definitions of indexes.
+// OfIndexes returns the stored definitions for a set of indexes.
 func OfIndexes(set *indexset.Set) *topology.Texts {
 	var t topology.Texts
 	for _, d := range set.All() {
@@ -51,8 +51,8 @@ func OfIndexes(set *indexset.Set) *topology.Texts {
 	return &t
 }
 
-// UpdateIndexes returns the definitions in next, and an error for each one that this release cannot read. It keeps the
-// definitions of set that have not changed.
+// UpdateIndexes returns the index definitions in next, and an error for each one that this release cannot parse. It
+// reuses the definitions in set that have not changed.
 func UpdateIndexes(set *indexset.Set, next *topology.Texts) (_ *indexset.Set, faults []error) {
 	for _, c := range next.Since(OfIndexes(set)) {
 		if rest, err := set.Without(c.Name); err == nil {

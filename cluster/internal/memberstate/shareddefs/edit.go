@@ -9,79 +9,79 @@ import (
 	"duva/raft"
 )
 
-// editTime is the time without progress after which a change ends with an error.
+// editTimeout is how long a change may go without progress before it fails.
 const editTime = 5 * time.Second
 
-// Queue has the changes of this node, at most one for each client. Only the first one is under way.
+// Queue holds this node's pending changes, at most one per client. Only the first is in progress.
 type Queue struct{ edits []*Edit }
 
-// Edit is a change of texts.
+// Edit is a pending change to shared definitions.
 type Edit struct {
 	Kind    Kind
-	Changes func() ([]topology.TextChange, error) // computes the change from the present texts, perhaps repeatedly
-	Done    func(error)                           // for the owner of the Queue to call
+	Changes func() ([]topology.TextChange, error) // computes the change from the current definitions; may be rerun
+	Done    func(error)                           // called by the Queue's owner
 
 	until   time.Duration
-	current bool   // this node has all texts that the cluster had when the change arrived
-	offer   *offer // nil: no entry of the change can take effect
+	current bool   // this node has all definitions that the cluster had when the change arrived
+	offer   *offer // nil if no entry for this change can take effect
 }
 
-// offer is an entry of a change. Its fields Node and Number tell it from the entries of other changes.
+// offer is the log entry proposed for a change. Its Node and Number fields distinguish it from other changes' entries.
 type offer struct {
 	topology.Entry
-	unanswered bool // a proposal may have succeeded although its answer is missing
+	unanswered bool // a proposal got no answer, so it may have succeeded
 	applied    bool // this node has seen the entry take effect
 	overtaken  bool // this node has seen another entry replace the base version
 }
 
-// Step is the next thing that the owner of a Queue must do for an Edit.
+// Step is the next thing that a Queue's owner must do for an Edit.
 type Step struct {
 	Action  Action
-	Entry   *topology.Entry // Propose
-	Version raft.Index      // CatchUp, Complete
-	Err     error           // End
+	Entry   *topology.Entry // for Propose
+	Version raft.Index      // for CatchUp and Complete
+	Err     error           // for End
 }
 
 // Action is the kind of a Step.
 type Action int
 
-// The actions.
+// The possible actions.
 const (
-	None     Action = iota // the edit is not under way
+	None     Action = iota // the edit is not in progress
 	Propose                // propose the Entry, and call Queue.Proposed
-	Refresh                // read the meta group, and call Edit.Refreshed and Queue.Next; after an error, Retry
+	Refresh                // read the meta group, then call Edit.Refreshed and Queue.Next; on error, Retry
 	Retry                  // call Queue.Next after a pause
-	CatchUp                // wait for the Version, which another entry has made; then Retry
-	Complete               // wait for the Version, which has the change; then End
+	CatchUp                // wait for Version, which another entry produced; then Retry
+	Complete               // wait for Version, which includes the change; then End
 	End                    // call Queue.Remove, and Edit.Done with Err
 )
 
-// Facts is the input of Queue.Next.
+// Facts is the input to Queue.Next.
 type Facts struct {
 	Self    raft.NodeID
 	Now     time.Duration
-	Version raft.Index    // of this node's texts of the edit's kind
-	Random  func() uint64 // for the number of a new entry
+	Version raft.Index    // this node's version of the edit's kind of definitions
+	Random  func() uint64 // generates the Number of a new entry
 }
 
-// Outcome is the end of a proposal.
+// Outcome is the result of a proposal.
 type Outcome struct {
 	Result  raft.Result
-	Refusal string     // the reason why the entry has had no effect
-	Version raft.Index // of the texts on the leader of the meta group
+	Refusal string     // why the entry had no effect
+	Version raft.Index // the version of the definitions on the meta group's leader
 }
 
-// Add appends a change, and reports whether it is the first one.
+// Add appends a change, and reports whether it is first in the queue.
 func (q *Queue) Add(e *Edit, now time.Duration) (first bool) {
 	e.until = now + editTime
 	q.edits = append(q.edits, e)
 	return len(q.edits) == 1
 }
 
-// Busy reports whether a change is under way.
+// Busy reports whether a change is in progress.
 func (q *Queue) Busy() bool { return len(q.edits) > 0 }
 
-// First returns the change under way, or nil.
+// First returns the change in progress, or nil.
 func (q *Queue) First() *Edit {
 	if !q.Busy() {
 		return nil
@@ -89,7 +89,7 @@ func (q *Queue) First() *Edit {
 	return q.edits[0]
 }
 
-// Remove removes the change under way. It returns false if that is not e, because Clear has removed e.
+// Remove removes e, the change in progress. It returns false if Clear has already removed e.
 func (q *Queue) Remove(e *Edit) bool {
 	if q.First() != e {
 		return false
@@ -105,7 +105,7 @@ func (q *Queue) Clear() []*Edit {
 	return all
 }
 
-// Next returns the next step of a change.
+// Next returns the next step for a change.
 func (q *Queue) Next(e *Edit, f Facts) Step {
 	if q.First() != e {
 		return Step{}
@@ -145,7 +145,7 @@ func (e *Edit) compute(f Facts) Step {
 	return Step{Action: Propose, Entry: &e.offer.Entry}
 }
 
-// Refreshed records that this node has read the meta group since the change has arrived.
+// Refreshed records that this node has read the meta group since the change arrived.
 func (e *Edit) Refreshed() { e.current = true }
 
 // Unanswered returns the error for a change that ends while its entry may still take effect.
@@ -162,7 +162,7 @@ func (q *Queue) Proposed(e *Edit, o Outcome, now time.Duration) Step {
 	case o.Refusal != "" && o.Version == e.offer.Base && !e.offer.unanswered:
 		return Step{Action: End, Err: errors.New(o.Refusal)}
 	case committed && o.Version > e.offer.Base:
-		// Each refused offer is one more entry that this node must receive, perhaps behind a snapshot.
+		// Every rejected offer is one more entry that this node must receive, possibly behind a snapshot.
 		return Step{Action: CatchUp, Version: o.Version}
 	}
 	e.offer.unanswered = e.offer.unanswered || o.Result == raft.Unknown
@@ -172,13 +172,13 @@ func (q *Queue) Proposed(e *Edit, o Outcome, now time.Duration) Step {
 // complete returns the step for a change that has taken effect.
 func (q *Queue) complete(version raft.Index, now time.Duration) Step {
 	for _, waiting := range q.edits {
-		waiting.until = max(waiting.until, now+editTime) // the cluster works, however long the queue is
+		waiting.until = max(waiting.until, now+editTime) // the cluster is working, so don't time out a long queue
 	}
 	return Step{Action: Complete, Version: version}
 }
 
-// Applied compares an entry that the meta group has accepted at an index with that of the change under way. after is
-// the resulting topology.
+// Applied checks whether an entry that the meta group accepted at index is, or supersedes, the entry for the change in
+// progress. after is the resulting topology.
 func (q *Queue) Applied(entry *topology.Entry, index raft.Index, after *topology.Topology) {
 	e := q.First()
 	if e == nil || e.offer == nil {

@@ -8,18 +8,18 @@ import (
 	"duva/cluster/topology"
 )
 
-// Kind is a kind of texts. Each has a version and a file of its own.
+// Kind is a kind of shared definition. Each kind has its own version and its own file.
 type Kind int
 
-// The kinds, in the order in which a node puts them in force.
+// The kinds, in the order in which a node applies them.
 const (
 	Users Kind = iota
 	Libraries
-	Demands // see package peerauth; the mark of a restore is among them, too
+	Demands // see package peerauth; also holds the marker for a restore
 	Indexes
 	Settings
 
-	Kinds // their number
+	Kinds // the number of kinds
 )
 
 var kinds = [Kinds]struct {
@@ -33,7 +33,7 @@ var kinds = [Kinds]struct {
 	Settings:  {"settings", datadir.Settings, topology.SettingsEntry},
 }
 
-// KindOf returns the kind of texts that an entry changes, or false if it changes none.
+// KindOf returns the kind of definitions that an entry changes, or false if it changes none.
 func KindOf(e *topology.Entry) (Kind, bool) {
 	for k := range Kinds {
 		if kinds[k].entry == e.Kind {
@@ -43,25 +43,26 @@ func KindOf(e *topology.Entry) (Kind, bool) {
 	return 0, false
 }
 
-// String returns the name of the kind in errors.
+// String returns the kind's name for use in error messages.
 func (k Kind) String() string { return kinds[k].name }
 
-// In returns the texts of this kind in a topology.
+// In returns a topology's definitions of this kind.
 func (k Kind) In(t *topology.Topology) *topology.Texts {
 	return [Kinds]*topology.Texts{
 		Users: &t.Users, Libraries: &t.Libraries, Demands: &t.Door, Indexes: &t.Indexes, Settings: &t.Settings,
 	}[k]
 }
 
-// File returns the name of the file in which a member keeps these texts.
+// File returns the name of the file in which a member stores definitions of this kind.
 func (k Kind) File() string { return kinds[k].file }
 
-// EncodeFile returns the content of such a file: the id of the cluster, and the output of topology.AppendTexts.
+// EncodeFile returns the contents of a definitions file: the cluster ID, followed by the output of
+// topology.AppendTexts.
 func EncodeFile(cluster [20]byte, t *topology.Texts) []byte {
 	return topology.AppendTexts(cluster[:], t)
 }
 
-// ParseFile reverses EncodeFile. It returns no texts if the file belongs to another cluster.
+// ParseFile is the inverse of EncodeFile. It returns no definitions if the file belongs to another cluster.
 func ParseFile(k Kind, cluster [20]byte, content []byte) (topology.Texts, error) {
 	rest, own := bytes.CutPrefix(content, cluster[:])
 	if !own {

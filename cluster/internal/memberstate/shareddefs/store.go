@@ -9,26 +9,26 @@ import (
 	"duva/raft"
 )
 
-// Store has the texts of the cluster on this node. The zero value has none.
+// Store holds this node's copy of the cluster's shared definitions. The zero value is empty.
 type Store struct {
 	latest [Kinds]topology.Texts
 	files  [Kinds]file
 }
 
-// file is the state of the file of one kind.
+// file is the state of one kind's file.
 type file struct {
-	version raft.Index // of the texts in it
+	version raft.Index // the version that the file contains
 	writing bool
-	again   time.Duration // the earliest time of the next attempt after an error
+	again   time.Duration // the earliest time to retry after an error
 }
 
-// writePause is the time after a write that has failed.
+// writePause is the delay after a failed write.
 const writePause = time.Second
 
-// Of returns the latest texts of a kind. The caller must not change them.
+// Of returns the latest definitions of a kind. The caller must not modify them.
 func (s *Store) Of(k Kind) *topology.Texts { return &s.latest[k] }
 
-// Learn replaces the texts of a kind if next is newer (rule 4). It returns the ones that it had.
+// Learn replaces the definitions of a kind if next is newer (rule 4). It returns the previous definitions.
 func (s *Store) Learn(k Kind, next topology.Texts) (before topology.Texts, newer bool) {
 	before = s.latest[k]
 	if next.Version <= before.Version {
@@ -38,7 +38,7 @@ func (s *Store) Learn(k Kind, next topology.Texts) (before topology.Texts, newer
 	return before, true
 }
 
-// WriteDue reports whether the file of a kind should be written now.
+// WriteDue reports whether a kind's file should be written now.
 func (s *Store) WriteDue(k Kind, now time.Duration) bool {
 	f := &s.files[k]
 	return s.latest[k].Version > f.version && !f.writing && now >= f.again
@@ -47,7 +47,7 @@ func (s *Store) WriteDue(k Kind, now time.Duration) bool {
 // WriteBegun records that a file is being written. Written or WriteFailed must follow.
 func (s *Store) WriteBegun(k Kind) { s.files[k].writing = true }
 
-// Written records that a file has a version.
+// Written records that a kind's file now contains version.
 func (s *Store) Written(k Kind, version raft.Index) { s.files[k] = file{version: version} }
 
 // WriteFailed records that a file could not be written.
@@ -56,7 +56,7 @@ func (s *Store) WriteFailed(k Kind, now time.Duration) {
 	s.files[k].again = now + writePause
 }
 
-// Writing reports whether the file of a kind is being written.
+// Writing reports whether a kind's file is being written.
 func (s *Store) Writing(k Kind) bool { return s.files[k].writing }
 
 // AtRest reports whether no file is being written.
@@ -67,7 +67,7 @@ func (s *Store) AtRest() bool {
 // Durable reports whether a restart would begin with at least this version.
 func (s *Store) Durable(k Kind, version raft.Index) bool { return s.files[k].version >= version }
 
-// Check returns the error for a client whose change has made a version that this node still lacks, or nil.
+// Check returns the error for a client whose change produced version, if this node doesn't have that version yet.
 func (s *Store) Check(k Kind, version raft.Index) error {
 	if s.latest[k].Version >= version {
 		return nil
