@@ -13,18 +13,19 @@ import (
 )
 
 const (
-	// sealGrace is the time that slow nodes get for the seal after a child has a leader. Then they need snapshots.
+	// sealGrace is how long slow nodes have to reach the seal after a child has a leader. After that, they need
+	// snapshots.
 	sealGrace = 250 * time.Millisecond
 
-	// autoSplitPeriod is the time between two surveys while shards should split but may not.
+	// autoSplitPeriod is the interval between surveys while shards should split but are not allowed to.
 	autoSplitPeriod = 2 * time.Second
 )
 
-// Coordinator is the state of the splits at the leader of the meta group. The zero value is ready for use.
+// Coordinator tracks splits on the meta group's leader. The zero value is ready to use.
 type Coordinator struct {
-	nextSurvey time.Duration   // its earliest time
-	moved      time.Duration   // when a split has last begun or ended
-	ledAt      []time.Duration // by shard: since when a child is known to have a leader
+	nextSurvey time.Duration   // the earliest time for the next survey
+	moved      time.Duration   // when a split last began or ended
+	ledAt      []time.Duration // by shard: since when a child has been known to have a leader
 }
 
 // BeginSurvey reports whether shards are too large for the number of nodes, and a survey for Choose is due.
@@ -36,8 +37,8 @@ func (c *Coordinator) BeginSurvey(f moves.Facts) bool {
 	return true
 }
 
-// Choose divides the shards that are too large into those that may split, and those whose clients a split would break.
-// allowed is false if a member has not answered, or has turned auto-split off.
+// Choose sorts the oversized shards into those that may split, and those where a split would break clients. allowed is
+// false if any member hasn't answered or has turned auto-split off.
 func Choose(in *placement.Input, s *moves.Survey) (free, pinned []int, allowed bool) {
 	if s.Missing(in.Topology.Members) != "" || s.Fixed {
 		return nil, nil, false
@@ -52,7 +53,7 @@ func Choose(in *placement.Input, s *moves.Survey) (free, pinned []int, allowed b
 	return free, pinned, true
 }
 
-// Mark returns the entry that begins the splits of some shards.
+// Mark returns the entry that starts splitting the given shards.
 func Mark(shards ...int) *topology.Entry { return entry(topology.SplitEntry, shards) }
 
 // Finish returns the entry that ends the splits whose children have had a leader for sealGrace, or nil.
@@ -79,7 +80,7 @@ func entry(kind topology.Kind, shards []int) *topology.Entry {
 	return &topology.Entry{Kind: kind, Places: sliceutil.Map(shards, place)}
 }
 
-// Applied records that an entry of Mark or Finish has taken effect.
+// Applied records that an entry from Mark or Finish has taken effect.
 func (c *Coordinator) Applied(now time.Duration) { c.nextSurvey, c.moved = 0, now }
 
 // Proceeds reports whether splits are making progress.

@@ -14,7 +14,7 @@ import (
 	"duva/cluster/topology"
 )
 
-// Request is a command CLUSTER SPLIT [shard | SLOT slot] [FORCE].
+// Request is a parsed CLUSTER SPLIT [shard | SLOT slot] [FORCE] command.
 type Request struct {
 	Shard       int
 	NeedsSurvey bool // the split may begin only if Check finds no objection
@@ -22,11 +22,11 @@ type Request struct {
 	forced bool
 }
 
-// EarlySpread is the objection of a node that has a list of spread-keys which the level of its cluster cannot store.
+// EarlySpread is the objection raised by a node whose spread-keys list cannot be stored at the cluster's feature level.
 var EarlySpread = fmt.Sprintf(
 	"a split with spread-keys needs level %d: upgrade all nodes, and send CLUSTER LEVEL %[1]d", level.Spread)
 
-// ParseRequest reads the arguments after SPLIT. refusal is the text of an error, without its code.
+// ParseRequest parses the arguments after SPLIT. refusal is an error message without its error code.
 func ParseRequest(t *topology.Topology, args []string) (r Request, refusal string) {
 	force := len(args) > 0 && strings.EqualFold(args[len(args)-1], "force")
 	if force {
@@ -37,12 +37,12 @@ func ParseRequest(t *topology.Topology, args []string) (r Request, refusal strin
 	if refusal != "" {
 		return Request{}, refusal
 	}
-	// Below its level, the topology does not show the lists of the members, so even FORCE has to ask them.
+	// Below level.Spread, the topology doesn't show the members' lists, so even FORCE has to ask them.
 	mayMissList := t.Level < level.Spread && !t.FixesSpread()
 	return Request{Shard: shard, NeedsSurvey: mayMissList || !force && !t.Shards[shard].Splitting, forced: force}, ""
 }
 
-// namedShard returns the shard that the arguments of CLUSTER SPLIT name.
+// namedShard returns the shard specified by the arguments of CLUSTER SPLIT.
 func namedShard(t *topology.Topology, args []string) (shard int, refusal string) {
 	switch {
 	case len(args) == 0 && len(t.Shards) == 1:
@@ -66,7 +66,7 @@ func namedShard(t *topology.Topology, args []string) (shard int, refusal string)
 const adviceSpread = ". Keys that are used together need no change if the setting spread-keys names only other keys, " +
 	"such as those of a cache: see grow.md"
 
-// Explain completes an error of Check with advice, and with two keys that clients have used together.
+// Explain extends an error from Check with advice, and with an example of two keys that clients have used together.
 func (r Request) Explain(objection string, s *moves.Survey, t *topology.Topology) string {
 	if used := s.Hazards[r.Shard]; len(used) == 0 || slices.Contains(used, EarlySpread) {
 		return objection
@@ -74,14 +74,14 @@ func (r Request) Explain(objection string, s *moves.Survey, t *topology.Topology
 	if len(t.Shards) == 1 { // the first split fixes the setting
 		objection += adviceSpread
 	}
-	if t.Level < level.Spread { // a node of an older release would show the keys to any user
+	if t.Level < level.Spread { // a node on an older release would show the keys to any user
 		return objection
 	}
 	return splitcheck.WithExample(objection, s.Examples[r.Shard])
 }
 
-// Check returns the error, with its code, for a split that may break the clients of some member. Otherwise it returns
-// "".
+// Check returns an error message, including its code, if the split could break any member's clients. Otherwise it
+// returns "".
 func (r Request) Check(s *moves.Survey, members []topology.Member) string {
 	if slices.Contains(s.Hazards[r.Shard], EarlySpread) {
 		return "ERR " + EarlySpread

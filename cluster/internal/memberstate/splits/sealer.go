@@ -14,29 +14,29 @@ import (
 )
 
 const (
-	// sealPause is the time after an attempt that has delayed writes in vain.
+	// sealPause is the delay after an attempt that blocked writes without succeeding.
 	sealPause = 3 * time.Second
 
-	// announcePeriod is the time between two messages to all members about a split that waits.
+	// announcePeriod is the interval between announcements to all members about a waiting split.
 	announcePeriod = time.Second
 )
 
-// Sealer is the state of the splits of the shards that this node leads. The zero value is ready for use.
+// Sealer tracks the splits of the shards that this node leads. The zero value is ready to use.
 //
-// An Attempt passes through Begin, Answered and Ended. Unblock then allows the next seal.
+// An Attempt goes through Begin, Answered and Ended. Unblock then allows the next seal.
 type Sealer struct {
-	attempts []*Attempt     // by shard; nil: this node does not have to seal it
-	busy     bool           // origins or Raft prepare a seal
-	waits    []moves.Notice // by shard, whichever node leads it: the reason why its split waits
+	attempts []*Attempt     // by shard; nil if this node doesn't have to seal that shard
+	busy     bool           // the origins or Raft are preparing a seal
+	waits    []moves.Notice // by shard, whichever node leads it: why its split is waiting
 }
 
-// Attempt is the work for the seal of one shard, for as long as this node leads it.
+// Attempt tracks the work of sealing one shard, for as long as this node leads it.
 type Attempt struct {
 	Shard int
 
-	open bool          // answers or an outcome have yet to come
-	next time.Duration // the earliest time of the next Begin
-	told time.Duration // when the other members have learned why the split waits, or when it has begun
+	open bool          // answers or an outcome are still pending
+	next time.Duration // the earliest time for the next Begin
+	told time.Duration // when the other members were last told why it waits, or when the attempt began
 	why  string
 }
 
@@ -61,8 +61,8 @@ func mustSeal(f groups.Facts, shard int) bool {
 	return marked && f.Serves(shard) && !f.Reports[groups.Of(shard)].View.Sealed
 }
 
-// Begin reports whether the leader must ask the members of the shard to divide their tables now. stopping reports
-// whether this node is about to stop or to leave its cluster.
+// Begin reports whether the leader should now ask the shard's members to divide their tables. stopping says whether
+// this node is about to stop or leave its cluster.
 func (s *Sealer) Begin(f groups.Facts, at *Attempt, stopping bool) bool {
 	if at.open || f.Now < at.next {
 		return false
@@ -75,7 +75,7 @@ func (s *Sealer) Begin(f groups.Facts, at *Attempt, stopping bool) bool {
 	return true
 }
 
-// Answered reports whether the leader must append the seal now. refusal is the reason why a member is not ready, or "".
+// Answered reports whether the leader should append the seal now. refusal says why a member isn't ready, or is "".
 func (s *Sealer) Answered(f groups.Facts, at *Attempt, refusal string, stopping bool) bool {
 	if !slices.Contains(s.attempts, at) {
 		return false
@@ -86,12 +86,12 @@ func (s *Sealer) Answered(f groups.Facts, at *Attempt, refusal string, stopping 
 	return ready
 }
 
-// Ended records that the seal is appended, or has failed. why is the reason of a failure, if that is known.
+// Ended records that the seal was appended or failed. why is the reason for a failure, if known.
 func (at *Attempt) Ended(why string, now time.Duration) {
 	at.open, at.why, at.next = false, why, now+sealPause
 }
 
-// Unblock records that no seal delays writes any more.
+// Unblock records that no seal is blocking writes anymore.
 func (s *Sealer) Unblock() { s.busy = false }
 
 // obstacle returns the reason why the leader cannot seal a shard whose members are ready, or "".
@@ -111,15 +111,15 @@ func (s *Sealer) obstacle(f groups.Facts, shard int, stopping bool) string {
 	return ""
 }
 
-// Backlogged reports whether this node must write the snapshots of earlier splits before it divides a group.
+// Backlogged reports whether this node must write the snapshots for earlier splits before it divides a group.
 func Backlogged(f groups.Facts, g raft.Group) bool {
 	parent, isChild := groups.Lineage{Layout: f.Shown.Layout()}.Parent(g)
 	sealed, _ := f.Reports.SealedParents()
 	return sealed >= replica.SplitsAtOnce || isChild && f.Reports[parent].View.Self != 0
 }
 
-// Announce shows on this node why an attempt waits. If the wait lasts, it returns the reason for the other members once
-// in each announcePeriod. Otherwise it returns "".
+// Announce records locally why an attempt is waiting. If the wait continues, it returns the reason once per
+// announcePeriod, to be sent to the other members. Otherwise it returns "".
 func (s *Sealer) Announce(f groups.Facts, at *Attempt) string {
 	s.NoteWait(f, at.Shard, at.why)
 	if at.why == "" || f.Now < at.told+announcePeriod {
@@ -129,7 +129,7 @@ func (s *Sealer) Announce(f groups.Facts, at *Attempt) string {
 	return at.why
 }
 
-// NoteWait records why the split of a shard waits, unless the topology lacks that shard.
+// NoteWait records why a shard's split is waiting, unless the shard is not in the topology.
 func (s *Sealer) NoteWait(f groups.Facts, shard int, why string) {
 	if f.Topology.Has(shard) {
 		s.waits = sliceutil.Padded(s.waits, shard+1)
@@ -137,7 +137,7 @@ func (s *Sealer) NoteWait(f groups.Facts, shard int, why string) {
 	}
 }
 
-// Describe returns the splits that have begun and not ended.
+// Describe returns the splits that are in progress.
 func (s *Sealer) Describe(f groups.Facts) (all []view.Split) {
 	for shard := range f.Topology.Shards {
 		if f.Topology.Shards[shard].Splitting {
