@@ -7,19 +7,19 @@ import (
 	"hash/crc32"
 )
 
-// MaxRecordBytes exceeds the length of each encoded Record.
+// MaxRecordBytes is larger than any encoded Record.
 const MaxRecordBytes = 8 << 10
 
-// ErrDamaged is the error for bytes that Record.Encode has not returned.
+// ErrDamaged is returned for input that Record.Encode did not produce.
 var ErrDamaged = errors.New("it is damaged or was edited")
 
-// Record is the list in the directory of a node, or in its answer to another node.
+// Record is the spread-keys list as stored in a node's data directory, or as sent to another node.
 type Record struct {
-	Cluster string `json:",omitempty"` // the id; a record has no effect in another cluster
+	Cluster string `json:",omitempty"` // the cluster ID; a record has no effect in any other cluster
 	Choice
 }
 
-// Encode returns one line of text. It has a checksum, because an edited list would hide keys.
+// Encode returns the record as one line of text. It includes a checksum, because an edited list would hide keys.
 func (r Record) Encode() []byte {
 	text := fmt.Appendf(nil, "%q %q %t", r.Cluster, r.List, r.Fixed)
 	return fmt.Appendf(text, " %08x\n", crc32.ChecksumIEEE(text))

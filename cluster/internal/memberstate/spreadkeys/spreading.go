@@ -1,16 +1,18 @@
-// Package spreadkeys decides which list of spread-keys a node uses. A node with a wrong list would look for keys in the
-// wrong shards, and answer that they do not exist.
+// Package spreadkeys decides which spread-keys list a node uses. A node with the wrong list would look for keys in the
+// wrong shards, and reply that they don't exist.
 //
-// While a replicated cluster has one shard, slots place nothing, so each node may have any list. The first split, or
-// the founding of a sharded cluster, fixes the list for good. A cluster that has none by then never gets one.
+// While a replicated cluster has a single shard, slots don't affect placement, so each node may have any list. The
+// first split, or the creation of a sharded cluster, fixes the list permanently. A cluster that has no list by then
+// never gets one.
 //
-// The topology has the fixed list. But a node needs it before it reads its log, so its directory has a [Record]:
+// The fixed list is stored in the topology. But a node needs it before reading its log, so its data directory also
+// holds a [Record]:
 //
 //	no record        the node has never had a list in this cluster, or has lost the file and searches its log
-//	an open record   the node has had a list, and divides no table until it knows the fixed one
-//	a fixed record   the node starts only with this list, and takes it if it is given none
+//	an open record   the node has had a list, and divides no table until it knows the fixed list
+//	a fixed record   the node starts only with this list, and uses it if none is configured
 //
-// All lists have the form of config.Config.SpreadList, so equal texts name the same keys.
+// All lists are in the canonical form of config.Config.SpreadList, so equal strings match the same keys.
 package spreadkeys
 
 import (
@@ -21,13 +23,13 @@ import (
 	"duva/cluster/topology"
 )
 
-// Choice is the list of a node or a cluster.
+// Choice is a node's or a cluster's list.
 type Choice struct {
 	List  string `json:",omitempty"`
 	Fixed bool   `json:",omitempty"`
 }
 
-// InTopology returns the list that a cluster has fixed, or zero.
+// InTopology returns the list that a cluster has fixed, or zero if it hasn't fixed one.
 func InTopology(t *topology.Topology, replicated bool) Choice {
 	if t.Version == 0 || replicated && !t.FixesSpread() {
 		return Choice{}
@@ -35,7 +37,7 @@ func InTopology(t *topology.Topology, replicated bool) Choice {
 	return Choice{List: t.SpreadKeys, Fixed: true}
 }
 
-// Choose returns the list of a node that has been given one, or "", and that continues in a cluster or joins it.
+// Choose returns the list for a node that is rejoining or joining a cluster. given is its configured list, or "".
 func Choose(given string, cluster Choice) (Choice, error) {
 	if cluster.Fixed && given != "" && given != cluster.List {
 		return Choice{}, Mismatch(given, cluster.List)
@@ -43,7 +45,7 @@ func Choose(given string, cluster Choice) (Choice, error) {
 	return Choice{List: cmp.Or(given, cluster.List), Fixed: cluster.Fixed}, nil
 }
 
-// Mismatch returns the error of a node whose list is not the fixed one.
+// Mismatch returns the error for a node whose list differs from the fixed one.
 func Mismatch(own, fixed string) error {
 	if own == "" {
 		return fmt.Errorf("the cluster has fixed spread-keys %q, and this server runs without that list: "+
@@ -61,11 +63,11 @@ func Mismatch(own, fixed string) error {
 type Founder struct {
 	Address string
 	List    string
-	Level   int // the highest one that it knows
+	Level   int // the highest feature level that it supports
 }
 
-// Agree returns the list with which some servers form a cluster. Those without a list take that of the others.
-// If obstacle is not empty, they cannot fix a list.
+// Agree returns the list with which the given servers form a cluster. Servers without a list adopt the others' list. If
+// they cannot agree on one, obstacle says why.
 func Agree(all []Founder) (list, obstacle string) {
 	var first Founder
 	for _, f := range all {
