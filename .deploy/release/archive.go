@@ -12,12 +12,12 @@ import (
 
 // file is a file in an archive.
 type file struct {
-	path string // with slashes
+	path string // slash-separated
 	mode fs.FileMode
 	data []byte
 }
 
-// nobody is the user and the group of the server in a container.
+// nobody is the user and group ID that the server runs as in a container.
 const nobody = 65534
 
 // tarballOf returns a .tar.gz of files.
@@ -34,9 +34,9 @@ func compress(data []byte) []byte {
 	return out.Bytes()
 }
 
-// tarOf returns a .tar of files that belong to root. Each directory comes before its first file, as dpkg requires.
-// A file with fs.ModeDir is an empty directory for the server, and belongs to nobody. One with fs.ModeSymlink has
-// its target as data.
+// tarOf returns a .tar of files, owned by root. Each directory comes before its first file, as dpkg requires. An entry
+// with fs.ModeDir is an empty directory for the server, and is owned by the user nobody. For an entry with
+// fs.ModeSymlink, data is the link target.
 func tarOf(files []file, at time.Time) ([]byte, error) {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)

@@ -7,7 +7,7 @@ import (
 
 const chartDir = ".deploy/chart"
 
-// tag returns the version in a form that both an image tag and a chart allow.
+// tag returns the version in a form that is valid both as an image tag and as a chart version.
 func (r *release) tag() string { return strings.ReplaceAll(r.version, "~", "-") }
 
 // chart returns the packaged Helm chart.

@@ -23,7 +23,7 @@ var (
 	postrm []byte
 )
 
-// completions has the place where each shell looks for its completions.
+// completions maps each shell to the path where it looks for Duva's completions.
 var completions = map[string]string{
 	"bash": "./usr/share/bash-completion/completions/duva",
 	"fish": "./usr/share/fish/vendor_completions.d/duva.fish",
@@ -39,7 +39,7 @@ const settingsFile = "/etc/duva/duva.conf"
 //go:embed debian/duva.conf
 var packagedSettings []byte
 
-// debian returns the package for Debian, in the format of deb(5).
+// debian returns the Debian package, in deb(5) format.
 func (r *release) debian(program []byte, arch string) ([]byte, error) {
 	unit, err := packagedUnit(string(r.texts[".deploy/duva.service"]))
 	if err != nil {
@@ -49,7 +49,8 @@ func (r *release) debian(program []byte, arch string) ([]byte, error) {
 		{"." + settingsFile, 0o640, packagedSettings},
 		{"./usr/bin/duva", 0o755, program},
 		{"./usr/lib/systemd/system/duva.service", 0o644, []byte(unit)},
-		{"./usr/share/duva/duva.conf", 0o644, r.texts[".deploy/duva.conf"]}, // small images omit /usr/share/doc
+		// This is not in /usr/share/doc, which minimal images omit.
+		{"./usr/share/duva/duva.conf", 0o644, r.texts[".deploy/duva.conf"]},
 		{"./usr/share/doc/duva/copyright", 0o644, r.texts["LICENSE"]},
 	}
 	manual, err := r.manual("./usr/share/doc/duva")
@@ -105,7 +106,8 @@ func (r *release) describe(files []file, arch string) ([]byte, error) {
 	}, r.time)
 }
 
-// packagedUnit returns the systemd unit with the package's path of the program, and without the steps to install it by hand.
+// packagedUnit adapts the systemd unit for the package. It changes the path of the binary, and removes the manual
+// installation instructions.
 func packagedUnit(unit string) (string, error) {
 	const byHand, packaged = "ExecStart=/usr/local/bin/duva ", "ExecStart=/usr/bin/duva "
 	_, sections, _ := strings.Cut(unit, "[Unit]")

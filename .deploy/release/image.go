@@ -22,11 +22,11 @@ const (
 	layerType    = "application/vnd.oci.image.layer.v1.tar+gzip"
 )
 
-// publicCAs are the files of Mozilla's list on Debian and Ubuntu. Unlike the bundle in /etc/ssl, they do not include
-// the private CAs of the machine that builds the image.
+// publicCAs matches the files of Mozilla's CA list on Debian and Ubuntu. Unlike the bundle in /etc/ssl, they do not
+// include the build machine's private CAs.
 const publicCAs = "/usr/share/ca-certificates/mozilla/*.crt"
 
-// imageConfig is the format of an image's configuration. It has the same effect as .deploy/Dockerfile.
+// imageConfig is the format string for an image's configuration. It is equivalent to .deploy/Dockerfile.
 const imageConfig = `{
   "created": %q,
   "os": "linux",
@@ -41,18 +41,19 @@ const imageConfig = `{
   "rootfs": {"type": "layers", "diff_ids": [%q]}
 }`
 
-// searchPath is the one that docker build gives to an image.
+// searchPath is the default PATH that docker build gives an image.
 const searchPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// variant is one of the images, which have the same files. Each has an archive of its own, because tools need no tag
-// for an archive with only one.
+// variant is one of the container images, all of which contain the same files. Each gets its own archive, because tools
+// can load a single-image archive without being given a tag.
 type variant struct {
-	archive, tag string // these follow the version
-	config       string // its fields in imageConfig
+	archive, tag string // suffixes that follow the version
+	config       string // variant-specific fields for imageConfig
 }
 
-// The image for Compose declares the volume as that of Redis does, or Compose would not hand an anonymous one over to
-// it. It has no health check, which would not know a port from the command line.
+// The Compose image declares the same volume as the Redis image, because otherwise Compose would not pass an existing
+// anonymous volume on to it. It has no health check, because the check would not know about a port set on the command
+// line.
 var variants = []variant{
 	{archive: "-image.tar", config: `"User": "65534:65534",
     "Env": ["` + searchPath + `", "DUVA_CONTAINER=plain", "DUVA_BIND=* -::*"],
@@ -76,7 +77,7 @@ type descriptor struct {
 	Annotations map[string]string `json:"annotations,omitempty"`
 }
 
-// manifest describes one image, or as an index several.
+// manifest describes one image or, when used as an index, several.
 type manifest struct {
 	SchemaVersion int          `json:"schemaVersion"`
 	MediaType     string       `json:"mediaType"`
@@ -87,11 +88,11 @@ type manifest struct {
 
 func (m manifest) encode() []byte {
 	m.SchemaVersion = 2
-	text, _ := json.Marshal(m) // strings and numbers cannot fail
+	text, _ := json.Marshal(m) // cannot fail for strings and numbers
 	return text
 }
 
-// layout has the files of an OCI image layout.
+// layout holds the files of an OCI image layout.
 type layout []file
 
 // add stores a blob under its digest.
@@ -105,8 +106,8 @@ func (d descriptor) path() string { return "blobs/" + strings.Replace(d.Digest, 
 
 func digest(blob []byte) string { return fmt.Sprintf("sha256:%x", sha256.Sum256(blob)) }
 
-// image returns an OCI archive with one tag, which has an image for each Linux binary. In manifest.json a tag has only
-// one architecture, so there all but the first have theirs appended.
+// image returns an OCI archive with a single tag that has one image per Linux binary. In manifest.json, a tag can have
+// only one architecture, so every image but the first has its architecture appended to the tag there.
 func (r *release) image(v variant, cas []byte) ([]byte, error) {
 	tag := r.tag() + v.tag
 	var forDocker []dockerImage
@@ -144,11 +145,11 @@ func (r *release) image(v variant, cas []byte) ([]byte, error) {
 		"io.containerd.image.name":          "docker.io/library/duva:" + tag,
 	}
 	top := manifest{MediaType: indexType, Manifests: []descriptor{tagged}}
-	listed, _ := json.Marshal(forDocker) // strings cannot fail
+	listed, _ := json.Marshal(forDocker) // cannot fail for strings
 	return tarOf(append(files, file{"index.json", 0o644, top.encode()}, file{"manifest.json", 0o644, listed}), r.time)
 }
 
-// readCAs joins the PEM files that match a pattern.
+// readCAs concatenates the PEM files that match pattern.
 func readCAs(pattern string) (bundle []byte, err error) {
 	names, err := filepath.Glob(pattern)
 	if err != nil {

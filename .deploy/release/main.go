@@ -37,7 +37,7 @@ func main() {
 	}
 }
 
-// run builds the files for the targets. It writes them only when all of them are built.
+// run builds the files for the targets. It writes nothing until all of them have been built.
 func run(dir string, targets []string, caFiles string, draft bool) error {
 	for _, target := range targets {
 		if !slices.Contains(allTargets, target) {
@@ -89,13 +89,13 @@ func run(dir string, targets []string, caFiles string, draft bool) error {
 	return nil
 }
 
-// release has the facts and files that all targets share.
+// release holds the metadata and files that all targets share.
 type release struct {
 	scratch string // a directory for the binaries
 	version string
-	time    time.Time         // of the commit; all files in the archives have it
-	texts   map[string][]byte // files of the checkout by their path, and completions by the name of their shell
-	linux   map[string][]byte // the binaries for the image, by their architecture
+	time    time.Time         // commit time, used for every file in the archives
+	texts   map[string][]byte // checkout files by path, and completions by shell name
+	linux   map[string][]byte // the binaries for the image, by architecture
 }
 
 func newRelease(scratch string, draft bool) (*release, error) {
@@ -126,7 +126,7 @@ func newRelease(scratch string, draft bool) (*release, error) {
 	return r, checkUnique(r.version)
 }
 
-// askProgram builds the server for this machine, and takes the version and the completions from it.
+// askProgram builds the server for this machine, and runs it to get the version and the shell completions.
 func (r *release) askProgram() error {
 	program, err := r.build(runtime.GOOS, runtime.GOARCH)
 	if err != nil {
@@ -139,7 +139,7 @@ func (r *release) askProgram() error {
 	if _, err := fmt.Sscanf(line, "duva %s", &r.version); err != nil {
 		return fmt.Errorf("no version in %q: %w", line, err)
 	}
-	r.version, _, _ = strings.Cut(r.version, "+") // the commit follows
+	r.version, _, _ = strings.Cut(r.version, "+") // strip the commit suffix
 	for shell := range completions {
 		text, err := output(program, "--completion", shell)
 		if err != nil {
@@ -175,7 +175,8 @@ func checkUnique(version string) error {
 func (r *release) build(system, arch string) (string, error) {
 	path := filepath.Join(r.scratch, system+"-"+arch, programName(system))
 	cmd := exec.Command("go", "build", "-trimpath", "-ldflags=-s", "-o", path, ".")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+system, "GOARCH="+arch, "GOAMD64=v1", "GOARM64=v8.0") // any processor of the family
+	// The baseline GOAMD64 and GOARM64 levels make the binary run on any CPU of the family.
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+system, "GOARCH="+arch, "GOAMD64=v1", "GOARM64=v8.0")
 	cmd.Stderr = os.Stderr
 	if err := cmd.Run(); err != nil {
 		return "", fmt.Errorf("go build: %w", err)
@@ -190,7 +191,7 @@ func programName(system string) string {
 	return "duva"
 }
 
-// pack adds the archive of a target to the files, and for Linux the Debian package.
+// pack adds a target's archive to files. For Linux it also adds the Debian package.
 func (r *release) pack(files map[string][]byte, system, arch string) error {
 	path, err := r.build(system, arch)
 	if err != nil {
@@ -225,7 +226,7 @@ func (r *release) pack(files map[string][]byte, system, arch string) error {
 	return err
 }
 
-// write writes the files into a directory, and their checksums last.
+// write writes files into dir, followed by their checksums.
 func write(dir string, files map[string][]byte) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -240,7 +241,7 @@ func write(dir string, files map[string][]byte) error {
 	return os.WriteFile(filepath.Join(dir, "SHA256SUMS"), sums, 0o644)
 }
 
-// output runs a program, and returns its output without the white space around it.
+// output runs a program and returns its output with surrounding white space trimmed.
 func output(program string, args ...string) (string, error) {
 	cmd := exec.Command(program, args...)
 	cmd.Stderr = os.Stderr

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// manual returns README.md, the manual and the files that it needs, as files of a directory. The folders have no dot
-// there, so that ls shows them.
+// manual returns README.md, the manual and the files that it refers to, with paths under dir. The leading dots are
+// removed from directory names, so that ls shows them.
 func (r *release) manual(dir string) (files []file, err error) {
 	for _, folder := range []string{".docs", ".deploy"} {
 		tree, err := readTree(folder, folder)
@@ -45,13 +45,13 @@ func needsSources(name string) bool {
 var (
 	// relativeLink matches a link to a file, and captures its text, the path and the anchor.
 	relativeLink = regexp.MustCompile(`\[([^\]]*)\]\(([\w./-]+)(#[^)]*)?\)`)
-	// packagedPath matches the paths of a checkout that manual reads.
+	// packagedPath matches the checkout paths that manual includes.
 	packagedPath = regexp.MustCompile(`^(\.docs|\.deploy|README\.md|LICENSE)(/|$)`)
 
 	withoutDots = strings.NewReplacer(".docs", "docs", ".deploy", "deploy")
 )
 
-// relink returns a page of the checkout with the links of a package. Those to the sources become plain text.
+// relink rewrites a page's links for the packaged layout. Links to source files become plain text.
 func relink(page file) []byte {
 	return relativeLink.ReplaceAllFunc(page.data, func(link []byte) []byte {
 		parts := relativeLink.FindSubmatch(link)
@@ -63,7 +63,7 @@ func relink(page file) []byte {
 	})
 }
 
-// readTree returns the files below a directory of the checkout, sorted, as files of the directory to.
+// readTree returns the files under the directory from, in sorted order, with their paths moved under the directory to.
 func readTree(from, to string) (files []file, err error) {
 	tree := os.DirFS(from)
 	err = fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
