@@ -7,17 +7,19 @@ import (
 	"duva/cache/internal/module"
 )
 
-// BF.SCANDUMP and BF.LOADCHUNK copy a filter in chunks. The first is its outline, and has the iterator 1:
+// BF.SCANDUMP and BF.LOADCHUNK copy a filter in chunks. The first chunk, which we call the outline, describes the
+// filter and has iterator 1:
 //
 //	+-----------+------------+-------------+---------------+------------+
 //	| items (8) | layers (4) | options (4) | expansion (4) | layer (53) | ...
 //	+-----------+------------+-------------+---------------+------------+
 //
-// Each other chunk has bits of one layer. Its iterator is 1 plus the bytes of all layers up to its end.
+// Every other chunk contains bits from a single layer. Its iterator is 1 plus the offset of its end within the
+// concatenated bits of all layers.
 
 const (
 	outlineBytes = 12 + headerBytes
-	chunkBytes   = 1 << 20 // a chunk becomes one entry of the log
+	chunkBytes   = 1 << 20 // each chunk becomes one log entry
 )
 
 var (
@@ -91,8 +93,8 @@ func (f filter) loadChunk(iterator int64, chunk []byte) error {
 	return nil
 }
 
-// locate converts a position in the bytes of all layers to an offset in the value, and returns the bytes from there to the
-// end of the layer. Beyond the last layer it returns zeros.
+// locate converts a position in the concatenated bits of all layers to an offset in the value. left is the number of
+// bytes from there to the end of the layer. Past the last layer, both are 0.
 func (f filter) locate(position int64) (at, left int) {
 	for l := range f.layers() {
 		if position < int64(l.bytes) {
@@ -112,7 +114,7 @@ func (f filter) appendOutline(b []byte) []byte {
 	return b
 }
 
-// parseOutline is the reverse of appendOutline.
+// parseOutline parses and validates the output of appendOutline.
 func parseOutline(b []byte) (header, []layer, error) {
 	if len(b) < outlineBytes {
 		return header{}, nil, errOutline

@@ -13,7 +13,7 @@ var (
 	errInfo     = errors.New("invalid information value")
 )
 
-// failed reports whether there is an error, and appends it to the reply.
+// failed appends err to the reply if it is not nil, and reports whether it did.
 func failed(c *module.Call, err error) bool {
 	if err != nil {
 		c.Reply.Error("ERR " + err.Error())
@@ -21,16 +21,17 @@ func failed(c *module.Call, err error) bool {
 	return err != nil
 }
 
-// open returns the filter of a call, which need not exist. If the key has another type, it appends the error to the reply.
+// open returns the filter at the call's key, which need not exist. If the key has another type, it replies with an
+// error and returns false.
 func open(c *module.Call) (filter, bool) {
 	v, ok := c.Open(0, Type)
 	if ok {
-		c.Pause(filter{v}.summary().layers) // scripts have a limit on the work of their commands
+		c.Pause(filter{v}.summary().layers) // counts toward a script's work limit
 	}
 	return filter{v}, ok
 }
 
-// openExisting is open for a command that needs a filter.
+// openExisting is like open, but also replies with an error if the filter does not exist.
 func openExisting(c *module.Call) (filter, bool) {
 	f, ok := open(c)
 	if ok && !f.Exists() {
@@ -80,7 +81,8 @@ func Insert(c *module.Call) {
 	}
 }
 
-// insert adds items, and creates the filter if necessary. It stops at an item that does not fit, whose error ends the reply.
+// insert adds items, creating the filter if necessary. It stops at the first item that does not fit, and that item's
+// error is the last element of the reply.
 func insert(c *module.Call, o options, array bool) {
 	v, ok := c.Open(0, Type)
 	if !ok {
@@ -191,7 +193,7 @@ func Info(c *module.Call) {
 }
 
 type infoField struct {
-	word, name string // in the command and in the reply
+	word, name string // the argument that selects the field, and its label in the reply
 	value      int64
 	applies    bool
 }

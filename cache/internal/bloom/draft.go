@@ -6,18 +6,20 @@ import (
 	"duva/cache/internal/module"
 )
 
-// draft is a copy of a filter outside the keyspace. A command cannot pause once it has changed its key, so one with many items adds them
-// to a draft, and stores it last. It has the methods of module.Value that a filter uses.
+// draft is a working copy of a filter, outside the keyspace. A command cannot pause once it has modified its key, so a
+// command with many items adds them to a draft and stores the draft at the end. draft implements only the module.Value
+// methods that a filter uses.
 type draft struct {
 	module.Value
 	b []byte
 }
 
-// bytesPerWork converts the bytes of a copy to the unit of module.Keyspace.Pause.
+// bytesPerWork is the number of bytes copied per unit of work in module.Keyspace.Pause.
 const bytesPerWork = 64
 
-// draftSize returns the size of the draft that a call needs, or 0 if it changes its filter in place, and so in one piece. A draft pays if
-// the items take long and the copy no longer, or if the filter gets several layers, for each of which the keyspace would copy it.
+// draftSize returns the size of the draft that a call needs, or 0 if it should modify its filter in place, without
+// pausing. A draft is worthwhile if adding the items is slow and copying is no slower. It is also worthwhile if the
+// filter gains several layers, because the keyspace would copy the filter for each of them.
 func (f filter) draftSize(c *module.Call, o *options) int {
 	if len(o.items) == 1 {
 		return 0
@@ -30,7 +32,7 @@ func (f filter) draftSize(c *module.Call, o *options) int {
 	return 0
 }
 
-// newDraft copies a value, with pauses, into memory of a size.
+// newDraft copies v into a buffer with capacity size, pausing as it goes.
 func newDraft(c *module.Call, v module.Value, size int) *draft {
 	const step = 64 << 10
 	b := make([]byte, v.Len(), size)

@@ -8,8 +8,9 @@ import (
 	"duva/cache/internal/module"
 )
 
-// Type is the type of Bloom filters. In a dump a filter has the fields items, layers, options and expansion. Each layer
-// follows with capacity, rate, hashes, bits for each item, bits, power, its bytes, and items.
+// Type is the module type for Bloom filters. In an RDB file, a filter consists of its item count, layer count, options
+// and expansion. Each layer follows with its capacity, rate, hashes, bits per item, bits, power, bit array and item
+// count.
 var Type = &module.Type{Name: "MBbloom--", Version: dumpVersion, Save: save, Load: load}
 
 const dumpVersion = 4
@@ -64,12 +65,13 @@ func load(dst []byte, r *module.Reader) ([]byte, error) {
 	return dst, nil
 }
 
-// narrow converts a number. One that does not fit becomes the largest, which no field allows.
+// narrow converts n to a smaller type. A value that does not fit becomes the type's maximum, which is invalid for every
+// field.
 func narrow[T uint8 | uint32](n uint64) T { return T(min(n, uint64(^T(0)))) }
 
 var errLayers = fmt.Errorf("a filter must have 1 to %d layers", maxLayers)
 
-// layOut checks the description of a filter that comes from outside, and sets the offsets of its layers.
+// layOut validates an untrusted filter description, and sets the offsets of its layers.
 func layOut(h header, layers []layer, items uint64) error {
 	switch {
 	case len(layers) == 0 || len(layers) > maxLayers:

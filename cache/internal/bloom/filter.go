@@ -8,7 +8,7 @@ import (
 	"duva/cache/internal/murmur"
 )
 
-// The errors of a filter that cannot take an item.
+// The errors for a filter that cannot accept another item.
 var (
 	errFull      = errors.New("non scaling filter is full")
 	errTooLarge  = errors.New("the filter would be larger than 512 MiB; spread its items over several keys, or allow a higher error rate")
@@ -20,18 +20,18 @@ func IsFull(reply string) bool {
 	return reply == "ERR "+errFull.Error() || reply == "ERR "+errExhausted.Error()
 }
 
-// header is the start of a value.
+// header is the first part of a filter's value.
 type header struct {
 	options   uint32
-	expansion uint32 // the capacity of a layer, as a multiple of that of the one before
+	expansion uint32 // ratio of each layer's capacity to the previous layer's
 }
 
 const headerBytes = 8
 
-// The options, with the numbers that they have in dumps.
+// The option flags, with the values that they have in RDB files.
 const (
-	optionUnrounded  = 1 // sizes are not rounded to a power of two; it has no effect here
-	optionHash64     = 4 // always set: RedisBloom 1 had another hash function
+	optionUnrounded  = 1 // sizes are not rounded to a power of two; has no effect in Duva
+	optionHash64     = 4 // always set; RedisBloom 1 used a different hash function
 	optionNonScaling = 8
 )
 
@@ -43,7 +43,7 @@ func (h header) appendTo(b []byte) []byte {
 
 func decodeHeader(b []byte) header { return header{le.Uint32(b), le.Uint32(b[4:])} }
 
-// next returns the layer that follows the last of a number of layers.
+// next returns the layer to add after last, in a filter that has the given number of layers.
 func (h header) next(last layer, layers int) (layer, error) {
 	switch {
 	case !h.scales():
@@ -58,7 +58,7 @@ func (h header) next(last layer, layers int) (layer, error) {
 	return l, nil
 }
 
-// probe is the hash of an item. Its i-th bit in a layer is (first + i·step) mod bits.
+// probe holds an item's two hashes. The item's i-th bit in a layer is (first + i·step) mod bits.
 type probe struct{ first, step uint64 }
 
 func probeOf(item []byte) probe {
@@ -66,10 +66,10 @@ func probeOf(item []byte) probe {
 	return probe{first, murmur.Sum64(item, first)}
 }
 
-// filter is a value of this type. One that does not exist has no layers and no header.
+// filter is a Bloom filter stored in a module value. If the value does not exist, it has no header and no layers.
 type filter struct{ module.Value }
 
-// create makes a filter whose bits are all 0. The offsets of the layers are set.
+// create writes an empty filter. The layers' offsets must already be set.
 func (f filter) create(h header, layers ...layer) {
 	var b [headerBytes]byte
 	f.Extend(layers[len(layers)-1].end())
@@ -104,13 +104,13 @@ func (f filter) layers() iter.Seq[layer] {
 	}
 }
 
-// describe writes the description of a layer.
+// describe writes l's description into the value.
 func (f filter) describe(l *layer) {
 	var b [layerBytes]byte
 	module.WriteAt(f.Value, l.appendTo(b[:0]), l.at)
 }
 
-// summary has the sums over the layers of a filter.
+// summary holds totals over a filter's layers.
 type summary struct {
 	layers          int
 	items, capacity uint64
@@ -127,13 +127,14 @@ func (f filter) summary() (s summary) {
 	return s
 }
 
-// itemWork returns the work for one item in the unit of module.Keyspace.Pause: some bits of each layer, and all of the last.
+// itemWork estimates the work for one item, in the units of module.Keyspace.Pause. An item touches a few bits in each
+// layer, and all of its bits in the last one.
 func itemWork(layers int, last *layer) int { return 2 + layers + int(last.hashes)/4 }
 
-// longWork is the work from which a command runs in slices.
+// longWork is the amount of work above which a command runs in slices.
 const longWork = 8000
 
-// work returns the work for some items.
+// work estimates the work needed to add or look up items.
 func (f filter) work(items [][]byte) int64 {
 	s := f.summary()
 	return int64(len(items)) * int64(itemWork(s.layers, &s.last))
@@ -145,7 +146,8 @@ func (f filter) contains(c *module.Call, item []byte) bool {
 	return found
 }
 
-// search is contains for a probe, and may pause. It returns the number of layers that it has examined, and leaves the last one in last.
+// search reports whether any layer contains p, and may pause. It also returns the number of layers examined, and stores
+// the last of them in last.
 func (f filter) search(c *module.Call, p probe, last *layer) (found bool, layers int) {
 	for *last = range f.layers() {
 		layers++
@@ -157,7 +159,7 @@ func (f filter) search(c *module.Call, p probe, last *layer) (found bool, layers
 	return found, layers
 }
 
-// hasBits reports whether a layer has all bits of an item.
+// hasBits reports whether all of p's bits are set in l.
 func (f filter) hasBits(l *layer, p probe) bool {
 	first := f.At(l.start()) // the whole layer, unless the value is in pieces
 	for range l.hashes {
@@ -181,7 +183,7 @@ func (f filter) setBits(l *layer, p probe) {
 		bit := p.first % l.bits
 		b, i := first, int(bit/8)
 		if i >= len(b) {
-			first = nil // another Edit ends its validity
+			first = nil // invalidated by the next Edit
 			b, i = f.Edit(l.start()+i), 0
 		}
 		b[i] |= 1 << (bit % 8)
@@ -189,7 +191,8 @@ func (f filter) setBits(l *layer, p probe) {
 	}
 }
 
-// add adds an item unless the filter seems to contain it, and reports whether it did. With an error it has changed nothing.
+// add adds an item unless the filter appears to contain it already, and reports whether it did. On error, the filter is
+// unchanged.
 func (f filter) add(c *module.Call, p probe) (added bool, err error) {
 	var last layer
 	found, layers := f.search(c, p, &last)

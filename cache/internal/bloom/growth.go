@@ -2,8 +2,8 @@ package bloom
 
 import "duva/cache/internal/module"
 
-// A short command can allocate hundreds of megabytes. The functions in this file return that size beforehand, so that the
-// server can evict keys or refuse the command. They return 0 for a call that will fail.
+// A short command can allocate hundreds of megabytes. The functions in this file compute that size in advance, so that
+// the server can evict keys or reject the command. They return 0 for a call that will fail.
 
 // ReserveGrowth returns the bytes that BF.RESERVE will add.
 func ReserveGrowth(c *module.Call) int {
@@ -14,10 +14,10 @@ func ReserveGrowth(c *module.Call) int {
 	return growth(c, o)
 }
 
-// AddGrowth returns the most bytes that BF.ADD or BF.MADD will add.
+// AddGrowth returns an upper bound on the bytes that BF.ADD or BF.MADD will add.
 func AddGrowth(c *module.Call) int { return growth(c, parseAdd(c)) }
 
-// InsertGrowth returns the most bytes that BF.INSERT will add.
+// InsertGrowth returns an upper bound on the bytes that BF.INSERT will add.
 func InsertGrowth(c *module.Call) int {
 	o, err := parseInsert(c)
 	if err != nil {
@@ -38,7 +38,7 @@ func LoadChunkGrowth(c *module.Call) int {
 	return layers[len(layers)-1].end()
 }
 
-// growth is filter.growth for the key of a call.
+// growth returns the bytes that the filter at the call's key will grow by.
 func growth(c *module.Call, o options) (bytes int) {
 	if v, ok := c.Find(0, Type); ok {
 		bytes, _ = filter{v}.growth(c, &o)
@@ -46,8 +46,9 @@ func growth(c *module.Call, o options) (bytes int) {
 	return bytes
 }
 
-// growth returns the size and the number of the layers that a call needs for its filter and its new items. An estimate cannot run in
-// slices, so it looks for as many items as a short command does, and takes the others for new.
+// growth returns the size and number of the layers that a call must add to hold its new items, including the first
+// layer if the filter does not exist. An estimate cannot run in slices, so it looks up only as many items as a short
+// command would, and assumes that the rest are new.
 func (f filter) growth(c *module.Call, o *options) (bytes, layers int) {
 	s, wanted := f.summary(), uint64(len(o.items))
 	if s.layers > 0 && wanted <= s.last.room() || s.layers == 0 && o.noCreate {

@@ -8,42 +8,47 @@ import (
 	"duva/cache/internal/module"
 )
 
-// layer describes one Bloom filter of fixed size. Its encoding has the fields up to power in this order.
+// layer describes one fixed-size Bloom filter. Its encoding contains the fields from bytes through power, in this
+// order.
 type layer struct {
 	bytes       uint64
 	bits        uint64 // at most 8 * bytes
 	items       uint64
-	rate        float64 // of false positives, when the layer is full
-	bitsPerItem float64 // only for dumps
-	hashes      uint32  // bits that an item sets
+	rate        float64 // false positive rate when the layer is full
+	bitsPerItem float64 // only kept for serialization
+	hashes      uint32  // number of bits that each item sets
 	capacity    uint64
-	power       uint8 // only for dumps: not 0 if an old RedisBloom has rounded bits up to this power of two
+	// power is only kept for serialization. It is nonzero if an old RedisBloom rounded bits up to 2^power.
+	power uint8
 
-	at int // the offset of the encoding in the value; the bits follow it
+	at int // offset of the description in the value; the bit array follows it
 }
 
 const (
 	layerBytes = 53
 
-	// maxHashes and maxLayers limit the work for one item. Both are beyond the point where a rate that halves becomes 0.
+	// maxHashes and maxLayers limit the work per item. Both exceed the number of times that a rate can be halved before
+	// it underflows to 0.
 	maxHashes = 1100
 	maxLayers = 1100
 
-	// maxCount limits the capacity and the items of a layer, so that neither their sums nor an expansion can overflow.
+	// maxCount limits a layer's capacity and item count, so that neither their sums nor an expansion can overflow.
 	maxCount = 1 << 40
 
-	// maxLeastBits is 64 KiB less a word, because a power of two has the most short cycles of steps. It suffices for a rate of 1e-6.
+	// minBitsCap is the upper bound on minBits. It is one word less than 64 KiB, because a power of two has the most
+	// short probe cycles. It is enough for a rate of 1e-6.
 	maxLeastBits = 1<<19 - 64
 )
 
 var le = binary.LittleEndian
 
-// newLayer returns an empty layer that follows a number of others, and false if no value can hold it.
+// newLayer returns an empty layer for a filter that already has before layers. It returns false if the layer is too
+// large to store.
 func newLayer(capacity uint64, rate float64, before int) (layer, bool) {
 	if rate <= 0 || capacity > maxCount {
 		return layer{}, false
 	}
-	// The optimum has -ln(rate)/ln(2)² bits for each item. RedisBloom has these digits of the constants.
+	// The optimal size is -ln(rate)/ln(2)² bits per item. The constants have the same digits as in RedisBloom.
 	l := layer{capacity: capacity, rate: rate, bitsPerItem: -ln(rate) / 0.480453013918201}
 	l.hashes = uint32(math.Ceil(0.693147180559945 * l.bitsPerItem))
 	l.bits = (uint64(max(float64(capacity)*l.bitsPerItem, l.leastBits(before))) + 63) &^ 63
@@ -51,17 +56,19 @@ func newLayer(capacity uint64, rate float64, before int) (layer, bool) {
 	return l, l.bytes <= module.MaxBytes
 }
 
-// leastBits returns the size that a small layer needs to keep a low rate, which RedisBloom's sizes miss a
-// hundredfold. The step of one item in about bits is a multiple of bits. Such an item tests only one bit, which is
-// set with the probability hashes·capacity/bits. The n-th layer gets enough bits to keep these errors below 1/(4n²) of the
-// rate of the first, as far as maxLeastBits allows.
+// minBits returns the size that a small layer needs to achieve a low error rate. With RedisBloom's sizes, such a layer
+// misses its rate by a factor of 100.
+//
+// The cause is that about one item in l.bits has a step that is a multiple of l.bits. Such an item tests only a single
+// bit, which is set with probability hashes·capacity/bits. The n-th layer gets enough bits to keep these false
+// positives below 1/(4n²) of the first layer's rate, up to minBitsCap.
 func (l *layer) leastBits(before int) float64 {
 	firstRate := math.Ldexp(l.rate, before)
 	return min(2*float64(before+1)*math.Sqrt(float64(l.hashes)*float64(l.capacity)/firstRate), maxLeastBits)
 }
 
-// ln returns the natural logarithm of a positive number. Unlike math.Log, it is equal on all architectures: the conversions
-// keep the compiler from fusing a product with a sum.
+// ln returns the natural logarithm of a positive number. Unlike math.Log, it gives the same result on all
+// architectures, because the conversions keep the compiler from emitting fused multiply-adds.
 func ln(x float64) float64 {
 	fraction, exponent := math.Frexp(x)
 	if fraction < 1/math.Sqrt2 {
@@ -75,7 +82,7 @@ func ln(x float64) float64 {
 	return math.FMA(float64(exponent), math.Ln2, sum*s)
 }
 
-// check returns an error unless the commands can rely on a layer that comes from outside.
+// check validates a layer description from an untrusted source.
 func (l *layer) check() error {
 	switch {
 	case l.bytes > module.MaxBytes:
@@ -92,7 +99,7 @@ func (l *layer) check() error {
 	return nil
 }
 
-// start and end return the offsets in the value between which the layer's bits lie.
+// start and end return the bounds of the layer's bit array within the value.
 func (l *layer) start() int { return l.at + layerBytes }
 func (l *layer) end() int   { return l.start() + int(l.bytes) }
 
@@ -107,7 +114,7 @@ func (l *layer) appendTo(b []byte) []byte {
 	return append(le.AppendUint64(b, l.capacity), l.power)
 }
 
-// decodeLayer is the reverse of appendTo, for the layer at an offset of the value.
+// decodeLayer decodes the output of appendTo. at is the layer's offset in the value.
 func decodeLayer(b []byte, at int) layer {
 	return layer{
 		bytes: le.Uint64(b), bits: le.Uint64(b[8:]), items: le.Uint64(b[16:]),

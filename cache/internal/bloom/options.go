@@ -8,7 +8,7 @@ import (
 	"duva/resp"
 )
 
-// options has the arguments of a command that may create a filter.
+// options holds the arguments of a command that may create a filter.
 type options struct {
 	rate       float64
 	capacity   int64
@@ -26,7 +26,7 @@ const (
 
 var defaults = options{rate: DefaultRate, capacity: DefaultCapacity, expansion: 2}
 
-// defaultsOf returns the options that the settings give to a call.
+// defaultsOf returns the default options for a call, taking the server's settings into account.
 func defaultsOf(c *module.Call) options {
 	o := defaults
 	if c.Bloom.Capacity != 0 {
@@ -35,7 +35,7 @@ func defaultsOf(c *module.Call) options {
 	return o
 }
 
-// The limits of RedisBloom. It lowers a higher rate to maxRate.
+// RedisBloom's limits. A higher rate is silently lowered to maxRate.
 const (
 	maxRate      = 0.25
 	maxCapacity  = 1 << 30
@@ -82,8 +82,8 @@ func parseReserve(args [][]byte) (o options, err error) {
 	return o, err
 }
 
-// parseInsert reads the arguments of BF.INSERT. Clients send all their options together, so NOCREATE and NONSCALING
-// override the others without an error.
+// parseInsert reads the arguments of BF.INSERT. Clients tend to send all of their options, so NOCREATE and NONSCALING
+// override conflicting ones without an error.
 func parseInsert(c *module.Call) (o options, err error) {
 	o = defaultsOf(c)
 	for rest := c.Args[2:]; len(rest) > 1; rest = rest[1:] {
