@@ -6,27 +6,28 @@ import (
 	"duva/cache"
 )
 
-// Many commands take another path for a long list of arguments, and a value changes its encoding at certain sizes.
-// This file makes steps that cross these thresholds within one command.
+// Many commands take a different code path for a long argument list, and values change their encoding at certain sizes.
+// This file generates steps that cross those thresholds within a single command.
 
-// bulkCounts are the lengths of the lists. The thresholds are powers of two, and 100 for the nodes of a stream.
+// bulkCounts lists the argument list lengths to try. They straddle the thresholds, which are powers of two, and 100 for
+// stream nodes.
 var bulkCounts = []int{2, 17, 33, 65, 101, 127, 128, 129, 255, 257, 511, 512, 513, 1025, 1500, 4100}
 
-// NewBulk is New for a generator in which many steps have commands with up to thousands of arguments.
+// NewBulk is like New, but many of the generator's steps contain commands with up to thousands of arguments.
 func NewBulk(seed uint64) *Generator {
 	g := New(seed)
 	g.sendsBulk = true
 	g.groups = g.groups[:1]
-	g.length = min(g.length, 20_000) // a list may name a large string thousands of times
+	g.length = min(g.length, 20_000) // a list may refer to a large string thousands of times
 	return g
 }
 
-// series gives the numbers of the elements in a long list. If the list is longer than the span, elements repeat.
+// series generates the element numbers for a long list. If the list is longer than span, elements repeat.
 type series struct {
 	first, span int
-	stride      int // 1 or -1; 0: the order is random
+	stride      int // 1 or -1, or 0 for random order
 	count       int // the length of the list
-	number      int // of the present element
+	number      int // the current element
 }
 
 // moveTo chooses the element for a position in the list.
@@ -41,8 +42,8 @@ func (s *series) moveTo(g *Generator, position int) {
 	}
 }
 
-// bulk returns a few commands with long lists for one key. They draw from the same elements, so a later one finds
-// none, some or all of its elements present.
+// bulk returns a few commands with long argument lists for one key. They draw from the same elements, so a later
+// command may find none, some or all of its elements already present.
 func (g *Generator) bulk() (commands []Command) {
 	g.pinned = g.keyOf(g.group)
 	switch g.rand.IntN(4) {
@@ -65,12 +66,12 @@ func (g *Generator) bulk() (commands []Command) {
 	return commands
 }
 
-// rowWithList chooses a command of the present group that takes a list. It prefers those that add to one key.
+// rowWithList picks a command in the current group that takes a list. It prefers commands that add to a single key.
 func (g *Generator) rowWithList() *row {
 	for {
 		r := pick(g, rows()...)
 		suits := r.Group == g.group || r.Group == generic && r.Has(cache.Deletes)
-		// Each path of JSON.GET may return the whole document, so its reply would have gigabytes.
+		// Each JSON.GET path may return the whole document, so the reply could be gigabytes.
 		if !suits || !slices.ContainsFunc(r.arguments, isList) || r.Name == "json.get" {
 			continue
 		}
@@ -83,7 +84,7 @@ func (g *Generator) rowWithList() *row {
 
 func isList(a cache.Argument) bool { return a.Multiple || slices.ContainsFunc(a.Args, isList) }
 
-// keyInList returns a key for a command with thousands of them. Only a few have large values.
+// keyInList returns a key for a command that takes thousands of keys. Only a few of the keys have large values.
 func (g *Generator) keyInList() string {
 	const distinct = 300
 	if g.oneIn(1 + g.series.count/3) {

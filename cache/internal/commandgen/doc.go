@@ -1,6 +1,7 @@
 // Package commandgen generates random commands, transactions and scripts from a seed. Only tests import it.
 //
-// It knows no right reply. A test runs one sequence in two ways, and compares replies and data:
+// It does not know the correct replies. Instead, a test runs the same sequence in two ways, and compares the replies
+// and the data:
 //
 //	g := commandgen.New(seed)
 //	for range 300 {
@@ -8,16 +9,18 @@
 //		// ... run step.Commands in both ways
 //	}
 //
-// [NewBulk] adds commands with thousands of arguments, in which elements repeat. A [Tenant] shares a server with
-// other clients, and keeps to its own keys and to a number of bytes.
+// [NewBulk] adds commands with thousands of arguments, in which elements repeat. A [Tenant] shares a server with other
+// clients, and stays within its own keys and a memory budget.
 //
-// Another test runs each write on large values, and compares the growth of the heap with the bound of its log entry.
+// Another test runs each write on large values, and compares the heap growth with the memory bound of the write's log
+// entry.
 //
 // # Design
 //
-// The commands and their options come from the syntax in [cache.Commands], so none can be forgotten. Only the values
-// of arguments are listed here, by their names. If a command never succeeds with these values, a test fails.
+// The commands and their options come from the syntax in [cache.Commands], so none can be forgotten. Only the values of
+// arguments are listed here, by their names. If a command never succeeds with these values, a test fails.
 //
-// A seed uses few types and few keys. With all of them at once, most commands would find no key, or one without a
-// history (Groce and others, Swarm Testing, 2012). So a destination is often a source, too.
+// Each seed uses only a few types and a few keys. If it used all of them, most commands would find a key that is
+// missing or has no history (Groce et al., Swarm Testing, 2012). As a result, a command's destination is often one of
+// its sources too.
 package commandgen

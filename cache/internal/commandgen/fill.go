@@ -5,9 +5,10 @@ import (
 	"duva/resp"
 )
 
-// Random commands alone would seldom build a large value. This file makes the commands that do.
+// Random commands alone would rarely build a large value. This file generates commands that do.
 
-// renew returns commands that give a key a new value of the present group, and change some keys beside it.
+// renew returns commands that give key a new value of the current group's type, and also rewrite one of the SORT weight
+// keys.
 func (g *Generator) renew(key string) []Command {
 	commands := []Command{{"del", key}}
 	for _, c := range g.fill(key) {
@@ -26,7 +27,7 @@ func (g *Generator) renew(key string) []Command {
 		Command{"hsetex", weight, "PX", life, "FIELDS", "1", "field", g.score()}))
 }
 
-// inParts returns the commands that an import sends instead of a long one.
+// inParts splits a long command into the commands that an import would send instead.
 func inParts(long Command) (commands []Command) {
 	for _, args := range cache.InParts(long.Args()) {
 		var c Command
@@ -38,7 +39,7 @@ func inParts(long Command) (commands []Command) {
 	return commands
 }
 
-// fill returns commands that create a key with a value of the present group.
+// fill returns commands that create key with a value of the current group's type.
 func (g *Generator) fill(key string) []Command {
 	n, stride := pick(g, g.size, 1+g.skewed(g.size)), pick(g, 1, 1, 2)
 	each := func(name string, words func(element string) []string) []Command {
@@ -83,7 +84,7 @@ func (g *Generator) fillStream(key string, entries int) (commands []Command) {
 		Command{"xreadgroup", "GROUP", "workers", "ann", "COUNT", itoa(g.skewed(entries)), "STREAMS", key, ">"})
 }
 
-// payload returns a value of the present group for RESTORE.
+// payload returns a RESTORE payload of the current group's type.
 func (g *Generator) payload() string {
 	return string(g.lastReply(append(g.fill("key"), Command{"dump", "key"})...).Text)
 }

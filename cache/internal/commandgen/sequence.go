@@ -14,17 +14,17 @@ import (
 // Databases is the number of databases that the steps use.
 const Databases = 2
 
-// Step has the commands that a client sends at once.
+// Step holds the commands that a client sends together.
 type Step struct {
 	DB          int
 	Commands    []Command
-	Transaction bool // otherwise they are a pipeline
+	Transaction bool // if false, the commands are sent as a pipeline
 }
 
 // Command is the name of a command and its arguments.
 type Command []string
 
-// Args returns the command in new memory.
+// Args returns a copy of the command as byte slices.
 func (c Command) Args() [][]byte {
 	args := make([][]byte, len(c))
 	for i, word := range c {
@@ -33,7 +33,7 @@ func (c Command) Args() [][]byte {
 	return args
 }
 
-// Call returns a call of the command, with a reply of its own. The table must have the command.
+// Call returns a cache.Call for the command, with its own Reply. The command must be in t.
 func (c Command) Call(t *cache.Table, l *cache.Layout) *cache.Call {
 	args := c.Args()
 	call := &cache.Call{Cmd: t.Find(args), Args: args, Reply: new(resp.Reply)}
@@ -47,33 +47,33 @@ func (c Command) Call(t *cache.Table, l *cache.Layout) *cache.Call {
 	return call
 }
 
-// String returns the command without the ends of long arguments and of a long list.
+// String formats the command, truncating long arguments and long argument lists.
 func (c Command) String() string {
 	const shown = 40
 	return fmt.Sprintf("%.30q (%d words)", []string(c[:min(len(c), shown)]), len(c))
 }
 
-// Generator makes the steps of one seed.
+// Generator generates the steps for one seed.
 type Generator struct {
 	rand   *rand.Rand
-	groups []string // of the commands that the seed prefers
+	groups []string // the command groups that this seed prefers
 	size   int      // number of elements in a large container
 	length int      // bytes of a large string
-	texts  int      // one of so many elements is no integer; 0: all are integers
-	suffix string   // of those elements
+	texts  int      // one in this many elements is not an integer; 0 if all are integers
+	suffix string   // appended to the non-integer elements
 
 	sendsBulk bool // see NewBulk
 
-	choices map[string]string // replaces rows of wordsByName; it may be nil
+	choices map[string]string // overrides entries of wordsByName; may be nil
 
 	now    cache.Millis
-	prefix string  // of the keys of the present step
-	group  string  // of the present step
-	pinned string  // the only key of the present step; "": it has several
-	series *series // of the long lists in the present step; nil: it has none
+	prefix string  // key prefix for the current step
+	group  string  // command group of the current step
+	pinned string  // the current step's only key, or "" if it uses several
+	series *series // elements for the current step's long lists, or nil
 }
 
-// New returns the generator of a seed.
+// New returns a generator for seed.
 func New(seed uint64) *Generator {
 	g := &Generator{rand: rand.New(rand.NewPCG(seed, 0))}
 	all := groups()
@@ -88,10 +88,10 @@ func New(seed uint64) *Generator {
 	return g
 }
 
-// Next returns the next step. Its deadlines lie around now.
+// Next returns the next step. Its expiration times are close to now.
 func (g *Generator) Next(now cache.Millis) Step { return g.step(now, "") }
 
-// Unrelated is Next for other keys.
+// Unrelated is like Next, but uses a separate set of keys.
 func (g *Generator) Unrelated(now cache.Millis) Step { return g.step(now, "other:") }
 
 // Delay returns the time that passes before the next step.
@@ -149,12 +149,12 @@ func (g *Generator) burst() (commands []Command) {
 	return commands
 }
 
-// row chooses a command. It prefers those of the present group, and those that run in slices.
+// row picks a command. It prefers commands in the current group, and commands that run in slices.
 func (g *Generator) row() *row {
 	for {
 		r, rarity := pick(g, rows()...), 400
 		switch {
-		case r.Name == "pfselftest": // it takes long, and uses no keys
+		case r.Name == "pfselftest": // slow, and uses no keys
 			continue
 		case r.Group == g.group && r.Long:
 			rarity = 1
@@ -169,8 +169,8 @@ func (g *Generator) row() *row {
 	}
 }
 
-// recorder runs the commands in its arguments, each behind its number of words. It stores digests of their replies,
-// because nobody sees the replies when a log is replayed.
+// recorder is a script that runs the commands in its arguments, each of which is preceded by its word count. It stores
+// digests of their replies in a key, because the replies themselves are not visible when a log is replayed.
 const recorder = `local at, replies = 1, {}
 while ARGV[at] do
 	local last = at + ARGV[at]
@@ -183,7 +183,8 @@ return replies`
 // script returns an EVAL that runs commands.
 func script(commands []Command) Command { return Eval(recorder, "replies", commands) }
 
-// Eval returns an EVAL of a text with one key. Its arguments are the commands, each behind its number of words.
+// Eval returns an EVAL of the script text with one key. Its arguments are the commands, each preceded by its word
+// count.
 func Eval(text, key string, commands []Command) Command {
 	eval := Command{"eval", text, "1", key}
 	for _, c := range commands {
@@ -192,7 +193,7 @@ func Eval(text, key string, commands []Command) Command {
 	return eval
 }
 
-// keyOf returns one of the keys that usually have the type of a group.
+// keyOf returns one of the keys that usually hold the given group's type.
 func (g *Generator) keyOf(group string) string {
 	if group == generic {
 		group = g.group
@@ -200,7 +201,7 @@ func (g *Generator) keyOf(group string) string {
 	return g.prefix + group + ":" + strconv.Itoa(g.rand.IntN(3))
 }
 
-// key returns a key for a command. It may be missing, or have another type.
+// key returns a key for command r. The key may not exist, or may have the wrong type.
 func (g *Generator) key(r *row) string {
 	switch {
 	case g.series != nil && !r.HasOneKey():
@@ -211,23 +212,23 @@ func (g *Generator) key(r *row) string {
 		return g.prefix + "rare:" + strconv.Itoa(g.rand.IntN(8))
 	case g.oneIn(15):
 		return g.keyOf(pick(g, g.groups...))
-	case r.Name == "lcs": // it takes too long with large strings
+	case r.Name == "lcs": // too slow with large strings
 		return g.weightKey()
 	}
 	return g.keyOf(r.Group)
 }
 
-// weightKey returns a key that the patterns of SORT name.
+// weightKey returns a key that the generated SORT patterns refer to.
 func (g *Generator) weightKey() string { return g.prefix + "weight:" + g.elementAt(g.rand.IntN(4)) }
 
 func (g *Generator) oneIn(n int) bool { return g.rand.IntN(n) == 0 }
 
-// skewed returns a number from 0 to most. Small and large ones are both frequent.
+// skewed returns a number from 0 to limit. Both small and large results are common.
 func (g *Generator) skewed(most int) int {
 	return g.rand.IntN(1 + min(most, pick(g, 3, 3+most/16, most)))
 }
 
-// word returns one of the words in a list.
+// word picks a word from a space-separated list.
 func (g *Generator) word(list string) string { return pick(g, strings.Fields(list)...) }
 
 func pick[T any](g *Generator, from ...T) T { return from[g.rand.IntN(len(from))] }

@@ -10,7 +10,7 @@ import (
 	"duva/resp"
 )
 
-// generic is the group of the commands for keys of any type.
+// generic is the command group for keys of any type.
 const generic = "generic"
 
 // row is a command with its parsed syntax.
@@ -33,7 +33,7 @@ var rows = sync.OnceValue(func() (all []*row) {
 	return all
 })
 
-// groups returns the groups of the commands for one type of values.
+// groups returns the command groups that are specific to one value type.
 func groups() (all []string) {
 	for _, r := range rows() {
 		if r.HasKeys() && r.Group != generic && !slices.Contains(all, r.Group) {
@@ -51,7 +51,7 @@ func decode(r *resp.Reply) resp.Value {
 	return v
 }
 
-// argumentOf reads a command or an argument in the reply to COMMAND DOCS.
+// argumentOf parses the description of a command or an argument in a COMMAND DOCS reply.
 func argumentOf(docs resp.Value) (a cache.Argument) {
 	for pair := range slices.Chunk(docs.List, 2) {
 		switch v := pair[1]; string(pair[0].Text) {
@@ -75,16 +75,16 @@ func argumentOf(docs resp.Value) (a cache.Argument) {
 	return a
 }
 
-// builder makes one call of a command.
+// builder builds one invocation of a command.
 type builder struct {
 	*Generator
 	row     *row
 	words   Command
-	repeats int    // of each list, so that there are as many weights as keys
-	order   string // of a range in a sorted set: "BYSCORE", "BYLEX", or "" for ranks
+	repeats int    // length of every list, so that there are as many weights as keys
+	order   string // kind of sorted set range: "BYSCORE", "BYLEX", or "" for ranks
 }
 
-// command returns a call that follows the syntax of a row.
+// command returns a random invocation that follows r's syntax.
 func (g *Generator) command(r *row) Command {
 	b := builder{Generator: g, row: r, words: strings.Split(r.Name, "|"), repeats: 1 + g.rand.IntN(3)}
 	if r.HasOneKey() && r.Group != generic && r.Group != "json" && g.pinned == "" && g.oneIn(3) {
@@ -102,7 +102,7 @@ func (g *Generator) command(r *row) Command {
 		b.order = "BYSCORE"
 	}
 	b.addAll(r.arguments)
-	if !r.AllowsArity(len(b.words)) { // the syntax calls an argument optional that is not
+	if !r.AllowsArity(len(b.words)) { // the syntax marks a required argument as optional
 		return g.command(r)
 	}
 	return b.words

@@ -7,30 +7,31 @@ import (
 	"duva/cache"
 )
 
-// Tenant makes the commands of a client that shares its server with others. It changes only keys with its prefix, and
-// runs each command on a keyspace of its own first, to learn how much memory it really needs.
+// Tenant generates the commands of a client that shares its server with others. It modifies only keys with its own
+// prefix. It first runs each command on a private keyspace to measure how much memory the command really needs.
 type Tenant struct {
 	g     *Generator
 	bytes int
 
 	space *cache.Space
-	empty int             // the memory of space without keys
-	keys  map[string]bool // that the commands have named since Reset
+	empty int             // memory used by space when it has no keys
+	keys  map[string]bool // keys that the commands have used since Reset
 }
 
-// NewTenant returns a tenant whose keys fit into some bytes, together with the requests and replies of one batch.
+// NewTenant returns a tenant whose keys, plus the requests and replies of one batch, fit in the given number of bytes.
 func NewTenant(seed uint64, prefix string, bytes int) *Tenant {
 	g := New(seed)
 	g.prefix = prefix
 	g.size = min(g.size, 1+bytes/4000)
 	g.length = min(g.length, 1+bytes/8)
-	g.choices = map[string]string{"milliseconds": "1 10"} // XREAD blocks for so long
+	g.choices = map[string]string{"milliseconds": "1 10"} // bounds how long XREAD blocks
 	t := &Tenant{g: g, bytes: bytes}
 	t.Reset()
 	return t
 }
 
-// Reset begins again without keys. It returns the command that the client must run in each database for that.
+// Reset starts over with no keys. It returns the command that the client must run in each database to delete the old
+// ones.
 func (t *Tenant) Reset() Command {
 	del := append(Command{"del", t.g.prefix}, slices.Sorted(maps.Keys(t.keys))...)
 	t.keys = map[string]bool{}
@@ -39,7 +40,8 @@ func (t *Tenant) Reset() Command {
 	return del
 }
 
-// Next returns the next batch. If it reports that no more fit, the client sends the batch and then calls Reset.
+// Next returns the next batch. If full is true, the budget is used up, and the client must send the batch and then call
+// Reset.
 func (t *Tenant) Next(now cache.Millis) (batch []Command, full bool) {
 	t.g.now = now
 	inFlight := 0
@@ -59,7 +61,8 @@ func (t *Tenant) Next(now cache.Millis) (batch []Command, full bool) {
 	return batch, false
 }
 
-// draw returns commands that fill a key, or calls of a few commands. Applications often repeat one command.
+// draw returns either commands that fill a key, or repeated invocations of a few commands, since applications often
+// repeat the same command.
 func (t *Tenant) draw() (commands []Command) {
 	g := t.g
 	g.group = pick(g, g.groups...)
@@ -68,7 +71,7 @@ func (t *Tenant) draw() (commands []Command) {
 	}
 	for range 1 + g.rand.IntN(4) {
 		r := g.row()
-		for r.Flags&cache.DenyOOM == 0 && !g.oneIn(3) { // it prefers the commands that need memory
+		for r.Flags&cache.DenyOOM == 0 && !g.oneIn(3) { // prefer commands that allocate memory
 			r = g.row()
 		}
 		if r.changesOtherKeys() {
@@ -88,7 +91,7 @@ func (t *Tenant) draw() (commands []Command) {
 // changesOtherKeys reports whether the command writes to keys that it does not name, as FLUSHDB does.
 func (r *row) changesOtherKeys() bool { return r.Flags&cache.Write != 0 && !r.HasKeys() }
 
-// Bytes returns roughly the memory that any server needs to hold the parsed command.
+// Bytes estimates the memory that any server needs to hold the parsed command.
 func (c Command) Bytes() int {
 	const perCommand, perWord = 200, 32
 	bytes := perCommand

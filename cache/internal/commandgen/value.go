@@ -8,7 +8,7 @@ import (
 	"duva/cache"
 )
 
-// wordsByName has the values of the arguments that have only a few.
+// wordsByName lists the possible values of arguments that have only a few, by argument name.
 var wordsByName = map[string]string{
 	"bit":            "0 1",
 	"capacity":       "2 100 30000",
@@ -41,7 +41,7 @@ var wordsByName = map[string]string{
 	"width":          "1 100 100000",
 }
 
-// value returns a value for an argument that is no key.
+// value returns a value for an argument that is not a key.
 func (b *builder) value(a cache.Argument) string {
 	if list := cmp.Or(b.choices[a.Name], wordsByName[a.Name]); list != "" {
 		return b.word(list)
@@ -114,7 +114,7 @@ func (b *builder) valueInGroup(a cache.Argument) string {
 	return ""
 }
 
-// bound returns an end of a range in a sorted set. The arguments are the outermost ends in each order.
+// bound returns one end of a sorted set range. The arguments give the extreme value for each kind of range.
 func (b *builder) bound(rank, score, member string) string {
 	switch b.order {
 	case "BYSCORE":
@@ -125,7 +125,7 @@ func (b *builder) bound(rank, score, member string) string {
 	return pick(b.Generator, rank, b.integer(b.size))
 }
 
-// integer returns a number from -most to most, which is usually positive.
+// integer returns a number from -limit to limit, which is usually positive.
 func (g *Generator) integer(most int) string { return itoa(g.skewed(most) * pick(g, 1, 1, 1, -1)) }
 
 func (g *Generator) score() string {
@@ -137,10 +137,11 @@ func (g *Generator) score() string {
 
 func (g *Generator) degrees() string { return fmt.Sprintf("10.%04d", g.rand.IntN(10_000)) }
 
-// element returns an element that a large container probably has.
+// element returns an element that a large container probably contains.
 func (g *Generator) element() string { return g.elementAt(g.number(g.size + g.size/4)) }
 
-// number returns the number of an element: the present one in a long list, or else one from 0 to most.
+// number returns an element number: the current one when generating a long list, and otherwise a random one from 0 to
+// limit.
 func (g *Generator) number(most int) int {
 	if g.series != nil {
 		return g.series.number
@@ -148,7 +149,7 @@ func (g *Generator) number(most int) int {
 	return g.skewed(most)
 }
 
-// elementAt returns the element with a number. Some are longer than a leaf of a container, or than a cell.
+// elementAt returns element number n. Some elements are longer than a container's leaf, or than a cell.
 func (g *Generator) elementAt(n int) string {
 	switch {
 	case g.texts == 0 || n%g.texts != 0:
@@ -161,9 +162,9 @@ func (g *Generator) elementAt(n int) string {
 	return "element " + itoa(n) + g.suffix
 }
 
-// bytes returns a string of n bytes, which cannot be compressed.
+// bytes returns an incompressible string of n bytes.
 func (g *Generator) bytes(n int) string {
-	const period = 9973 // a prime beyond the window of LZF
+	const period = 9973 // a prime larger than LZF's window
 	b := make([]byte, min(n, period))
 	for i := range b {
 		b[i] = byte(g.rand.Uint32())
