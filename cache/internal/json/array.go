@@ -19,7 +19,7 @@ var ArrInsert = command(func(c *call) error {
 	return c.insert("json.arrinsert", c.Args[4:], func(length int) int { return fromEnd(index, length) })
 })
 
-// fromEnd converts a negative index, which counts from the end.
+// fromEnd resolves a negative index, which counts from the end. Other indexes are unchanged.
 func fromEnd(index, length int) int {
 	if index < 0 {
 		return index + length
@@ -27,10 +27,11 @@ func fromEnd(index, length int) int {
 	return index
 }
 
-// nearest returns the index of the element that is nearest to a given index, or 0 in an empty array.
+// nearest resolves index and clamps it to the array's bounds. It returns 0 for an empty array.
 func nearest(index, length int) int { return max(0, min(fromEnd(index, length), length-1)) }
 
-// insert inserts values into each array at the path. position returns their index, given the length of the array.
+// insert inserts values into each array at the path. position returns the insertion index for an array of the given
+// length.
 func (c *call) insert(event string, values [][]byte, position func(length int) int) (err error) {
 	c.input = c.input[:0]
 	for _, v := range values {
@@ -59,7 +60,7 @@ func (c *call) insert(event string, values [][]byte, position func(length int) i
 	})
 }
 
-// optionalIntegers overwrites defaults with the arguments from a position on.
+// optionalIntegers parses the optional arguments starting at index at, and stores them in defaults.
 func (c *call) optionalIntegers(at int, defaults ...*int) (err error) {
 	args := c.Args[min(at, len(c.Args)):]
 	if len(args) > len(defaults) {
@@ -111,7 +112,7 @@ var ArrTrim = command(func(c *call) error {
 	})
 })
 
-// removeElements removes the elements of an array from an index up to another, which it keeps.
+// removeElements removes the array's elements in the range [from, to).
 func (c *call) removeElements(array jsondoc.Match, from, to int) {
 	if from < to {
 		c.w.RemoveRange(c.w.Child(c.doc, array, from), c.w.Child(c.doc, array, to-1))
@@ -141,7 +142,8 @@ var ArrIndex = command(func(c *call) error {
 	})
 })
 
-// indexOf returns the index of the first element from start up to stop that equals a value, or -1. A stop of 0 is the end.
+// indexOf returns the index of the first element in [start, stop) that equals wanted, or -1. A stop of 0 means the end
+// of the array.
 func (c *call) indexOf(array, wanted jsondoc.Value, start, stop int) int {
 	from, to := 0, len(array)
 	if start != 0 || stop != 0 {

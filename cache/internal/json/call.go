@@ -8,7 +8,7 @@ import (
 	"duva/cache/internal/module"
 )
 
-// call is a command that is being executed, together with the buffers that the next command uses again.
+// call holds the state of the command being executed, and buffers that are reused across commands.
 type call struct {
 	*module.Call
 	w    jsondoc.Workspace
@@ -18,15 +18,15 @@ type call struct {
 	value    module.Value
 	doc      jsondoc.Value // nil if the key does not exist
 
-	input  []byte // the compact form of arguments
+	input  []byte // argument values in compact form
 	output []byte // the new document, or the text of the reply
 	staged []staged
-	batch  []byte // the texts of staged
+	batch  []byte // the new documents that staged refers to
 
-	slices   int  // of work so far
-	replied  int  // bytes in the strings of the reply
-	grown    int  // bytes that JSON.MSET adds to documents beyond its arguments
-	deferred bool // the command has to return, and runs again as a job
+	slices   int  // number of slices of work so far
+	replied  int  // total size of the strings in the reply
+	grown    int  // bytes that JSON.MSET adds to documents beyond the size of its arguments
+	deferred bool // the command must return early, and will be rerun as a job
 }
 
 func newCall() module.Workspace {
@@ -41,7 +41,7 @@ func (c *call) Held() int {
 	return c.w.Held() + c.path.Held() + cap(c.input) + cap(c.output) + cap(c.batch) + 32*cap(c.staged)
 }
 
-// command converts the body of a command to the function for its row.
+// command wraps a command's body in the function that the command table expects.
 func command(body func(*call) error) func(*module.Call) {
 	return func(m *module.Call) {
 		c, start := begin(m), m.Reply.Mark()
@@ -54,7 +54,7 @@ func command(body func(*call) error) func(*module.Call) {
 			m.Reply.Error(errorText(err))
 		}
 		if !c.deferred {
-			m.Pause(c.w.Unpaused() / effortPerWork) // scripts have a limit on the work of their commands
+			m.Pause(c.w.Unpaused() / effortPerWork) // counts toward a script's work limit
 		}
 		c.end()
 	}
@@ -70,13 +70,13 @@ func begin(m *module.Call) *call {
 	return c
 }
 
-// end drops the references to memory of the client and the keyspace.
+// end drops the references to client and keyspace memory.
 func (c *call) end() { c.Call, c.pathText, c.value, c.doc = nil, nil, nil, nil }
 
 const (
-	effortPerWork = 8         // converts the effort of jsondoc to the work of module.Keyspace.Pause
-	inlineSlices  = 8         // a command that needs more slices of jsondoc becomes a job
-	largeBytes    = 256 << 10 // and so does one that reads a document of this size
+	effortPerWork = 8         // jsondoc effort per unit of work in module.Keyspace.Pause
+	inlineSlices  = 8         // a command that needs this many jsondoc slices becomes a job
+	largeBytes    = 256 << 10 // a command that reads a document of this size also becomes a job
 )
 
 func (c *call) pause() {
@@ -86,7 +86,7 @@ func (c *call) pause() {
 	c.Pause(jsondoc.SliceEffort / effortPerWork)
 }
 
-// deferIfPossible makes the command end soon and without effect, if it can run again as a job.
+// deferIfPossible aborts the command, without any effect, if it can be rerun as a job.
 func (c *call) deferIfPossible() {
 	if !c.deferred && c.TakesLong() {
 		c.deferred = true
@@ -94,7 +94,7 @@ func (c *call) deferIfPossible() {
 	}
 }
 
-// replyError is an error that has its code already.
+// replyError is an error whose message already starts with an error code.
 type replyError string
 
 func (e replyError) Error() string { return string(e) }
@@ -123,7 +123,7 @@ func errArity(name string) error {
 
 var legacyRoot = []byte(".")
 
-// optionalPath returns the argument at a position if it is the last one, or the legacy root if there is none.
+// optionalPath returns the argument at index at, which must be the last one, or the legacy root if it is omitted.
 func (c *call) optionalPath(at int) ([]byte, error) {
 	switch {
 	case len(c.Args) > at+1:
@@ -142,7 +142,7 @@ func (c *call) parsePath(text []byte) error {
 	return err
 }
 
-// parseValue converts an argument. The result is valid until the next use of input.
+// parseValue validates a JSON argument and converts it to compact form. The result is valid until c.input is next used.
 func (c *call) parseValue(arg []byte) (v jsondoc.Value, err error) {
 	c.input, err = c.w.Compact(c.input[:0], arg)
 	return c.input, err
@@ -156,7 +156,7 @@ func parseInteger(arg []byte) (int, error) {
 	return int(min(max(n, -jsondoc.MaxBytes), jsondoc.MaxBytes)), nil // no array has that many elements
 }
 
-// open sets value and doc.
+// open looks up the key with the given index, and sets c.value and c.doc.
 func (c *call) open(key int) error {
 	var ok bool
 	if c.value, ok = c.Find(key, Type); !ok {
@@ -181,7 +181,7 @@ func (c *call) locate(path []byte) ([]jsondoc.Match, error) {
 	return c.w.Find(&c.path, c.doc)
 }
 
-// locateOptional is locate for a command whose last argument is an optional path.
+// locateOptional is like locate, but takes the path from an optional last argument.
 func (c *call) locateOptional(at int) ([]jsondoc.Match, error) {
 	path, err := c.optionalPath(at)
 	if err != nil {
@@ -190,7 +190,7 @@ func (c *call) locateOptional(at int) ([]jsondoc.Match, error) {
 	return c.locate(path)
 }
 
-// applyChanges stores the document with the changes that the workspace has noted, if there are any.
+// applyChanges applies the changes recorded in the workspace, if any, and stores the resulting document.
 func (c *call) applyChanges(event string) (err error) {
 	if c.w.Changes() == 0 {
 		return nil

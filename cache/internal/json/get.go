@@ -10,7 +10,8 @@ import (
 // Get is JSON.GET.
 var Get = command((*call).get)
 
-// getOption returns the number of arguments that the option of JSON.GET at a position has, or 0 for a path.
+// getOption parses the JSON.GET option at index at into style. It returns the number of arguments that the option
+// occupies, or 0 if the argument is a path.
 func (c *call) getOption(at int, style *jsondoc.Style) int {
 	var field *[]byte
 	switch arg := c.Args[at]; {
@@ -20,7 +21,7 @@ func (c *call) getOption(at int, style *jsondoc.Style) int {
 		field = &style.Newline
 	case module.Is(arg, "space"):
 		field = &style.Space
-	case module.Is(arg, "noescape"): // text is never escaped more than JSON requires
+	case module.Is(arg, "noescape"): // ignored: we never escape more than JSON requires
 		return 1
 	default:
 		return 0
@@ -69,7 +70,8 @@ func (c *call) get() error {
 	return err
 }
 
-// selectPaths sets output to the result of a path, or to an object with the result of each path if there are several.
+// selectPaths sets c.output to the result of a single path, or to an object that maps each of several paths to its
+// result.
 func (c *call) selectPaths(paths [][]byte, legacy bool) error {
 	c.output = c.output[:0]
 	if len(paths) == 1 {
@@ -96,8 +98,8 @@ func (c *call) selectPaths(paths [][]byte, legacy bool) error {
 	return nil
 }
 
-// repeats reports whether a path is one of the earlier ones. Past the limit of effort it reports false, so that the
-// command fails at the path.
+// repeats reports whether path is a duplicate of an earlier one. Once the effort limit is exceeded it returns false, so
+// that the command fails when it evaluates the path.
 func (c *call) repeats(path []byte, earlier [][]byte) bool {
 	for _, other := range earlier {
 		if c.w.Spend(2 + len(path)/16); bytes.Equal(path, other) {

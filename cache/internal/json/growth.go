@@ -7,14 +7,15 @@ import (
 	"duva/cache/internal/module"
 )
 
-// An estimate cannot run in slices, so it leaves out documents and paths that would take more than about a millisecond.
+// A growth estimate cannot run in slices, so it skips documents and paths that would take more than about a
+// millisecond.
 const (
 	estimatedBytes  = 1 << 20
 	estimatedEffort = 2 << 20
 )
 
-// Growth estimates the bytes that a command with the arguments key, path and values adds beyond these: it stores the values
-// once for each match.
+// Growth estimates how many bytes a command with key, path and value arguments adds beyond the size of those arguments.
+// The excess comes from storing the values once per match.
 func Growth(m *module.Call) int {
 	if len(m.Args) < 4 {
 		return 0
@@ -24,7 +25,7 @@ func Growth(m *module.Call) int {
 
 // MSetGrowth is Growth for JSON.MSET.
 func MSetGrowth(m *module.Call) (n int) {
-	const estimated = 16 // triples
+	const estimated = 16 // maximum number of triples to examine
 	for key, left := 0, estimated; key < (len(m.Args)-1)/3 && left > 0; key++ {
 		if path := m.Args[2+3*key]; mayMatchMany(path) {
 			n += copies(m, key, path, m.Args[3+3*key:4+3*key])
@@ -34,12 +35,12 @@ func MSetGrowth(m *module.Call) (n int) {
 	return n
 }
 
-// mayMatchMany spares most paths the parser.
+// mayMatchMany is a quick check for whether path can have several matches. It avoids parsing most paths.
 func mayMatchMany(path []byte) bool {
 	return len(path) > 1 && (bytes.ContainsAny(path, "*?,:") || bytes.Contains(path, []byte("..")))
 }
 
-// copies returns the bytes of the values for all matches of a path but one.
+// copies estimates the bytes needed to store values at every match of path except the first.
 func copies(m *module.Call, key int, path []byte, values [][]byte) int {
 	if !mayMatchMany(path) {
 		return 0

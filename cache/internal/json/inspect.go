@@ -6,7 +6,7 @@ import (
 	"duva/cache/internal/jsondoc"
 )
 
-// inspect replies for a command that reads the values of one kind among the matches.
+// inspect writes the reply for a read command that applies to matches of the given kind.
 func (c *call) inspect(matches []jsondoc.Match, kind jsondoc.Kind, visit visitor) error {
 	switch {
 	case !c.path.IsLegacy():
@@ -22,7 +22,8 @@ func (c *call) inspect(matches []jsondoc.Match, kind jsondoc.Kind, visit visitor
 	return visit(matches[0], v)
 }
 
-// describe returns a command with the arguments key and optional path that replies for each value of a kind.
+// describe returns the body of a command that takes a key and an optional path, and calls reply for each match of the
+// given kind.
 func describe(kind jsondoc.Kind, reply func(*call, jsondoc.Value)) func(*call) error {
 	return func(c *call) error {
 		matches, err := c.locateOptional(2)
@@ -59,7 +60,8 @@ func (c *call) replyNames(object jsondoc.Value) {
 	}
 }
 
-// replyEach replies for the matches of any kind: with an array, or for the first match of a legacy path.
+// replyEach replies for matches of any kind. The reply is an array, except that a legacy path replies only for its
+// first match.
 func (c *call) replyEach(matches []jsondoc.Match, reply func(jsondoc.Value)) error {
 	switch {
 	case !c.path.IsLegacy():
@@ -76,7 +78,7 @@ func (c *call) replyEach(matches []jsondoc.Match, reply func(jsondoc.Value)) err
 	return c.w.Err()
 }
 
-// TypeOf is JSON.TYPE. In RESP3 its reply lies in one more array.
+// TypeOf is JSON.TYPE. In RESP3, its reply is wrapped in an extra array.
 var TypeOf = command(func(c *call) error {
 	matches, err := c.locateOptional(2)
 	if err != nil {
@@ -92,7 +94,7 @@ var TypeOf = command(func(c *call) error {
 	return c.replyEach(matches, func(v jsondoc.Value) { c.Reply.BulkString(v.TypeName()) })
 })
 
-// DebugMemory is JSON.DEBUG MEMORY. A value takes the bytes of its compact text.
+// DebugMemory is JSON.DEBUG MEMORY. It reports the length of a value's compact text.
 var DebugMemory = command(func(c *call) error {
 	matches, err := c.locateOptional(3)
 	if err != nil {
@@ -120,7 +122,7 @@ var Resp = command(func(c *call) error {
 	return c.replyEach(matches, c.replyValue)
 })
 
-// replyValue appends a value in the types of RESP. It stops if the workspace has an error.
+// replyValue appends v using native RESP types. It stops early if the workspace has an error.
 func (c *call) replyValue(v jsondoc.Value) {
 	c.w.Spend(32)
 	switch v.Kind() {

@@ -8,10 +8,11 @@ import (
 // visitor handles a match of the right type, and appends one reply.
 type visitor func(m jsondoc.Match, v jsondoc.Value) error
 
-// kindNames has the words of RedisJSON's errors.
+// kindNames describes each kind in the wording of RedisJSON's errors.
 var kindNames = [...]string{jsondoc.Boolean: "a bool", jsondoc.String: "a string", jsondoc.Array: "an array", jsondoc.Object: "an object"}
 
-// visitAll replies with an array that has the reply of visit for each match of a kind, and null for the others.
+// visitAll replies with an array containing visit's reply for each match of the given kind, and null for any other
+// match.
 func (c *call) visitAll(matches []jsondoc.Match, kind jsondoc.Kind, visit visitor) error {
 	c.Reply.Array(len(matches))
 	for _, m := range matches {
@@ -28,7 +29,7 @@ func (c *call) visitAll(matches []jsondoc.Match, kind jsondoc.Kind, visit visito
 	return nil
 }
 
-// visitForLast visits each match of a kind, and keeps only the last reply.
+// visitForLast visits each match of the given kind, but keeps only the last reply.
 func (c *call) visitForLast(matches []jsondoc.Match, kind jsondoc.Kind, visit visitor) error {
 	start, found := c.Reply.Mark(), false
 	for _, m := range matches {
@@ -47,7 +48,7 @@ func (c *call) visitForLast(matches []jsondoc.Match, kind jsondoc.Kind, visit vi
 	return nil
 }
 
-// update runs a command that changes the values of one kind at a path. visit notes the changes in the workspace.
+// update runs a command that modifies the values of one kind at path. visit records the changes in the workspace.
 func (c *call) update(path []byte, kind jsondoc.Kind, event string, visit visitor) error {
 	matches, err := c.locate(path)
 	switch {
@@ -124,8 +125,8 @@ var NumMultBy = command(func(c *call) error { return c.calculate("json.nummultby
 // NumPowBy is JSON.NUMPOWBY.
 var NumPowBy = command(func(c *call) error { return c.calculate("json.numpowby", jsondoc.Power) })
 
-// calculate replaces each number at a path with the result of an operation. In RESP3 the reply is an array of the results,
-// for both kinds of path. In RESP2 it is JSON text.
+// calculate replaces each number at a path with the result of an operation. In RESP3 the reply is an array of the
+// results, for both kinds of path. In RESP2 it is JSON text.
 func (c *call) calculate(event string, operate func(dst []byte, a, b jsondoc.Value) ([]byte, error)) error {
 	operand, err := c.parseValue(c.Args[3])
 	if err != nil {

@@ -37,7 +37,7 @@ var Set = command(func(c *call) error {
 // Merge is JSON.MERGE.
 var Merge = command(func(c *call) error { return c.write("json.merge", c.merge) })
 
-// write runs a command with the arguments key, path and value. change returns the new document, or nil to reply null.
+// write runs a command with key, path and value arguments. change returns the new document, or nil for a null reply.
 func (c *call) write(event string, change func(jsondoc.Value) (jsondoc.Value, error)) error {
 	if err := c.parsePath(c.Args[2]); err != nil {
 		return err
@@ -62,7 +62,8 @@ func (c *call) write(event string, change func(jsondoc.Value) (jsondoc.Value, er
 	return nil
 }
 
-// set returns doc with a value at the path, or nil if the condition fails or the path has no parent.
+// set returns c.doc with v stored at the path. It returns nil if the condition fails or the path's parent does not
+// exist.
 func (c *call) set(v jsondoc.Value, when condition) (jsondoc.Value, error) {
 	switch exists := c.doc != nil; {
 	case !exists && when == ifExists, exists && when == ifMissing && c.path.IsRoot():
@@ -90,7 +91,7 @@ func (c *call) set(v jsondoc.Value, when condition) (jsondoc.Value, error) {
 	return c.output, err
 }
 
-// checkDepth checks that a value of some depth may take the place of each match.
+// checkDepth checks that replacing each match with a value of the given depth stays within the nesting limit.
 func checkDepth(matches []jsondoc.Match, depth int) error {
 	for _, m := range matches {
 		if !m.Holds(depth) {
@@ -102,7 +103,8 @@ func checkDepth(matches []jsondoc.Match, depth int) error {
 
 var comma, colon = []byte(","), []byte(":")
 
-// addMember returns doc with a new member at a path that has no match, or nil if no object is there to hold it.
+// addMember returns c.doc with a new member added at a path that has no match. It returns nil if there is no parent
+// object.
 func (c *call) addMember(v jsondoc.Value) (jsondoc.Value, error) {
 	if !c.path.IsStatic() {
 		return nil, replyError("ERR wrong static path: it matches nothing, and only a path of single names and indexes can add a member")
@@ -123,7 +125,8 @@ func (c *call) addMember(v jsondoc.Value) (jsondoc.Value, error) {
 	return c.output, err
 }
 
-// merge is like set for a patch. Without a match it stores the patch with its nulls, as RedisJSON does.
+// merge is like set, but applies a merge patch. If the path has no match, it stores the patch including its nulls, as
+// RedisJSON does.
 func (c *call) merge(patch jsondoc.Value) (jsondoc.Value, error) {
 	if c.doc != nil {
 		matches, err := c.w.Find(&c.path, c.doc)
@@ -141,13 +144,14 @@ func (c *call) merge(patch jsondoc.Value) (jsondoc.Value, error) {
 	return c.set(patch, always)
 }
 
-// staged is one triple of JSON.MSET. The last one of each key says where the new document lies in call.batch.
+// staged is one key-path-value triple of JSON.MSET. The last triple for each key records where the new document is in
+// call.batch.
 type staged struct {
-	key      int // the number of the triple
+	key      int // index of the triple
 	from, to int
 }
 
-// MSet is JSON.MSET. Its triples take effect in their order, and all documents are complete before it stores the first.
+// MSet is JSON.MSET. The triples are applied in order, and all new documents are computed before any is stored.
 var MSet = command(func(c *call) error {
 	if len(c.Args)%3 != 1 {
 		return errArity("json.mset")
@@ -187,7 +191,7 @@ var MSet = command(func(c *call) error {
 	return nil
 })
 
-// stage appends the document that results from all triples of one key to batch.
+// stage applies all the triples for one key, and appends the resulting document to c.batch.
 func (c *call) stage(triples []staged) error {
 	if err := c.open(triples[0].key); err != nil {
 		return err
@@ -221,7 +225,7 @@ func (c *call) stage(triples []staged) error {
 	return nil
 }
 
-// Del is JSON.DEL and JSON.FORGET. It deletes the key if it removes the root or the last child of the root.
+// Del is JSON.DEL and JSON.FORGET. It deletes the key if it removes the root or the root's last remaining child.
 var Del = command(func(c *call) error {
 	matches, err := c.locateOptional(2)
 	if err != nil {

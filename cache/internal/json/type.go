@@ -7,7 +7,8 @@ import (
 	"duva/cache/internal/module"
 )
 
-// Type is the type of JSON documents. Its form in a dump, one string with the text, is that of RedisJSON up to Redis 8.6.
+// Type is the module type for JSON documents. In RDB files, a document is a single string of JSON text, as in RedisJSON
+// up to Redis 8.6.
 var Type = &module.Type{
 	Name:         "ReJSON-RL",
 	Version:      textVersion,
@@ -19,7 +20,7 @@ var Type = &module.Type{
 
 const textVersion = 3
 
-// CBORVersion is the form of Redis 8.8. It is only read.
+// CBORVersion is the encoding version that Redis 8.8 uses. We read it but never write it.
 const CBORVersion = 4
 
 func load(dst []byte, r *module.Reader) ([]byte, error) {
