@@ -7,8 +7,8 @@ import (
 	"strconv"
 )
 
-// Redis 8.8 dumps a document as CBOR (RFC 8949) with definite lengths. An array of numbers may be a tag and its
-// elements as bytes (RFC 8746). Source: RedisJSON/ijson, src/cbor.rs.
+// Redis 8.8 serializes a document as CBOR (RFC 8949) with definite lengths. An array of numbers may be encoded as a
+// typed array: a tag followed by a byte string (RFC 8746). Source: RedisJSON/ijson, src/cbor.rs.
 
 // The major types, which are the upper three bits of the first byte of an item.
 const (
@@ -22,9 +22,9 @@ const (
 	cborSimple // also floats
 )
 
-// packing is the type of the elements of a typed array, which are little-endian.
+// packing is the element type of a typed array. Elements are little-endian.
 type packing struct {
-	kind byte // u, i or f; b for bfloat16
+	kind byte // 'u'nsigned, 'i'nteger, 'f'loat or 'b'float16
 	size int
 }
 
@@ -36,7 +36,7 @@ var packings = map[uint64]packing{
 
 var cborConstants = map[uint64]string{20: "false", 21: "true", 22: "null"}
 
-// FromCBOR is Compact for a document in CBOR. It stops as soon as the text exceeds MaxBytes or MaxDepth.
+// FromCBOR is like Compact, but for a CBOR document. It stops as soon as the output exceeds MaxBytes or MaxDepth.
 func (w *Workspace) FromCBOR(dst, item []byte) (Value, error) {
 	d := cborDecoder{rest: item, size: len(item), pause: w.Pause}
 	d.item(0)
@@ -49,10 +49,10 @@ func (w *Workspace) FromCBOR(dst, item []byte) (Value, error) {
 	return w.Compact(dst, d.text)
 }
 
-// cborDecoder converts CBOR to JSON text. After the first error it is at the end of its input.
+// cborDecoder converts CBOR to JSON text. After the first error it skips to the end of its input.
 type cborDecoder struct {
 	rest   []byte
-	size   int // of the whole input
+	size   int // length of the whole input
 	text   []byte
 	pause  func()
 	paused int // the length of text at the last pause
@@ -72,7 +72,7 @@ func (d *cborDecoder) damaged(reason string) {
 	d.fail(fmt.Errorf("the CBOR of the JSON document is damaged before offset %d: %s", d.size-len(d.rest), reason))
 }
 
-// proceeds enforces the limit, pauses if that is due, and reports whether there is no error.
+// proceeds enforces MaxBytes, pauses if a pause is due, and reports whether decoding may continue.
 func (d *cborDecoder) proceeds() bool {
 	if len(d.text) > MaxBytes {
 		d.fail(ErrTooLarge)
@@ -112,7 +112,7 @@ func (d *cborDecoder) head() (major byte, n uint64, size int) {
 	return first[0] >> 5, n, size
 }
 
-// content reads a string of a major type.
+// content reads a byte or text string, which must have the major type want.
 func (d *cborDecoder) content(want byte) []byte {
 	major, n, _ := d.head()
 	if major != want {
@@ -161,7 +161,7 @@ func (d *cborDecoder) list(brackets string, n uint64, element func()) {
 	d.text = append(d.text, brackets[1])
 }
 
-// string writes a text in pieces, because escapes may make it six times as long.
+// string writes a JSON string in chunks, because escaping can make it six times as long.
 func (d *cborDecoder) string(text []byte) {
 	d.text = append(d.text, '"')
 	for piece := range slices.Chunk(text, cborSlice) {
@@ -215,5 +215,5 @@ func (p packing) float(bits uint64) float64 {
 	case bits&0x7c00 == 0x7c00:
 		return math.NaN()
 	}
-	return math.Float64frombits(bits>>15<<63|bits&0x7fff<<42) * 0x1p1008 // the difference of the exponents' biases
+	return math.Float64frombits(bits>>15<<63|bits&0x7fff<<42) * 0x1p1008 // adjusts the exponent bias
 }

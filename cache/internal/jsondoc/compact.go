@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 )
 
-// SyntaxError says where and why a text is not JSON.
+// SyntaxError describes where and why the input is not valid JSON.
 type SyntaxError struct {
 	Line, Column int // both begin at 1; the column counts bytes
 	Problem      string
@@ -16,14 +16,14 @@ func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("invalid JSON: %s at line %d column %d", e.Problem, e.Line, e.Column)
 }
 
-// Compact checks that text is one value as in RFC 8259, and appends its compact form, which is never longer. It ignores a
-// byte order mark. If an object has a name twice, the last value takes the place of the first.
+// Compact checks that text is a single RFC 8259 value, and appends its compact form, which is never longer. It ignores
+// a byte order mark. If an object has duplicate names, the last value is kept, in the position of the first.
 //
 // The error is a *SyntaxError, ErrTooDeep or ErrTooLarge.
 func (w *Workspace) Compact(dst, text []byte) (Value, error) {
 	text = bytes.TrimPrefix(text, []byte("\xef\xbb\xbf"))
 	c := compactor{w: w, in: text, out: Grow(dst, min(len(text), MaxBytes)), base: len(dst)}
-	w.members = w.members[:0] // an error leaves some behind
+	w.members = w.members[:0] // a previous error may have left entries
 	if c.value(0) && c.settle() {
 		if c.peek(); c.at < len(text) {
 			c.fail("unexpected text after the value")
@@ -36,12 +36,12 @@ func (w *Workspace) Compact(dst, text []byte) (Value, error) {
 	return c.out, nil
 }
 
-// compactor is a recursive descent parser. Its methods report whether they have succeeded, and set err otherwise. It
-// copies input in runs, which end where the compact form differs from it.
+// compactor is a recursive descent parser. Its methods return false and set err on failure. It copies the input in
+// runs, and ends a run wherever the compact form differs from the input.
 type compactor struct {
 	w    *Workspace
 	in   []byte
-	at   int // the next byte of in
+	at   int // read position in the input
 	run  int // in[run:at] has not been copied yet
 	paid int // the effort for in[:paid] has been counted
 	out  []byte
@@ -49,7 +49,7 @@ type compactor struct {
 	err  error
 }
 
-// offset returns the place that the next byte of the input will have in the value.
+// offset returns the position that the next input byte will have in the output value.
 func (c *compactor) offset() int32 { return int32(len(c.out) - c.base + c.at - c.run) }
 
 func (c *compactor) flush() {
@@ -57,20 +57,20 @@ func (c *compactor) flush() {
 	c.run = c.at
 }
 
-// drop leaves out the next n bytes.
+// drop omits the next n input bytes from the output.
 func (c *compactor) drop(n int) {
 	c.flush()
 	c.at += n
 	c.run = c.at
 }
 
-// settleBytes is the input that is read between two calls of settle.
+// settleBytes is the amount of input read between calls to settle.
 const settleBytes = 4 << 10
 
-// proceed calls settle when it is due. Each loop calls it.
+// proceed calls settle if it is due. Every loop must call it.
 func (c *compactor) proceed() bool { return c.at-c.paid < settleBytes || c.settle() }
 
-// settle checks the size, copies the run and counts the effort so far.
+// settle checks the size limit, copies the pending run, and charges the effort so far.
 func (c *compactor) settle() bool {
 	if c.offset() > MaxBytes {
 		c.err = ErrTooLarge
@@ -127,7 +127,7 @@ func (c *compactor) peekBehindSpace() byte {
 
 func isSpace(b byte) bool { return b == ' ' || b == '\n' || b == '\r' || b == '\t' }
 
-// accept passes the next token if it is b.
+// accept consumes the next token if it is b.
 func (c *compactor) accept(b byte) bool {
 	found := c.peek() == b
 	if found {
@@ -136,7 +136,7 @@ func (c *compactor) accept(b byte) bool {
 	return found
 }
 
-// value reads a value that lies in depth arrays and objects.
+// value reads a value that is nested inside depth arrays and objects.
 func (c *compactor) value(depth int) bool {
 	n, problem := 0, noValue
 	switch b := c.peek(); {
@@ -214,7 +214,8 @@ func (c *compactor) object(depth int) bool {
 	return true
 }
 
-// mayRepeat reports whether two members have the same name, or there are too many to compare all pairs.
+// mayRepeat reports whether two members have the same name. It also returns true if there are too many to compare
+// pairwise.
 func mayRepeat(text []byte, members []member) bool {
 	const few = 24
 	if len(members) > few {
@@ -230,7 +231,7 @@ func mayRepeat(text []byte, members []member) bool {
 	return false
 }
 
-// dropDuplicates rewrites the members at the end of out, which are w.members[first:], if a name occurs twice.
+// dropDuplicates removes duplicate names from the object at the end of out, whose members are w.members[first:].
 func (c *compactor) dropDuplicates(first int) {
 	w, text := c.w, c.out[c.base:]
 	x := w.indexFrom(text, first)
@@ -255,7 +256,7 @@ func (c *compactor) dropDuplicates(first int) {
 	x.release()
 }
 
-// plain marks the ASCII characters that stand for themselves in a string.
+// plain marks the ASCII characters that need no escaping in a string.
 var plain = func() (table [256]bool) {
 	for b := ' '; b < utf8.RuneSelf; b++ {
 		table[b] = b != '"' && b != '\\'
@@ -263,7 +264,7 @@ var plain = func() (table [256]bool) {
 	return table
 }()
 
-// plainPrefix returns the length of the characters at the start of text that stand for themselves in a string.
+// plainPrefix returns the length of the longest prefix of text that is valid UTF-8 and needs no escaping.
 func plainPrefix(text []byte) (n int) {
 	for {
 		for n < len(text) && plain[text[n]] {
@@ -289,7 +290,7 @@ func (c *compactor) string() bool {
 			return true
 		}
 		switch {
-		case n > 0: // the window has ended, or the next round looks at the byte that stopped this one
+		case n > 0: // made progress; the next iteration handles whatever stopped the scan
 		case len(rest) == 0 || rest[0] < ' ':
 			return c.fail("a control character in a string must be escaped")
 		case rest[0] != '\\':

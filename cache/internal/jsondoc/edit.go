@@ -9,14 +9,14 @@ import (
 type splice struct {
 	from, to   int32
 	start, end int32
-	removes    bool // the range holds whole children, so one comma beside it has to go too
+	removes    bool // the range consists of whole children, so an adjacent comma must be removed too
 	separates  bool // a comma follows the new text
 }
 
-// Piece is new text for a document. It is valid until the next call of Apply or Begin.
+// Piece is replacement text for a document. It is valid until the next call to Apply or Begin.
 type Piece struct{ start, end int32 }
 
-// Piece stores the concatenation of parts, which any number of changes can use then.
+// Piece stores the concatenation of parts. Any number of changes can then use the result.
 func (w *Workspace) Piece(parts ...[]byte) Piece {
 	start := len(w.pieces)
 	for _, part := range parts {
@@ -32,26 +32,26 @@ func (w *Workspace) splice(from, to int32, p Piece) {
 	w.splices = append(w.splices, splice{from: from, to: to, start: p.start, end: p.end})
 }
 
-// Replace notes that a value is to be replaced. Like the other changes, it takes effect in Apply.
+// Replace records that m is to be replaced with value. Like all changes, it takes effect in Apply.
 func (w *Workspace) Replace(m Match, value Piece) { w.splice(m.start, m.end, value) }
 
-// Remove notes that a member or an element is to be removed.
+// Remove records that a member or element is to be removed.
 func (w *Workspace) Remove(m Match) { w.RemoveRange(m, m) }
 
-// RemoveRange notes that two children of one value are to be removed, and those between them.
+// RemoveRange records that the siblings from first through last are to be removed.
 func (w *Workspace) RemoveRange(first, last Match) {
 	w.Spend(valueEffort)
 	w.splices = append(w.splices, splice{from: first.lead, to: last.end, removes: true})
 }
 
-// Extend notes that characters are to be appended to a string.
+// Extend records that content is to be appended to the string at m.
 func (w *Workspace) Extend(m Match, content Piece) { w.splice(m.end-1, m.end-1, content) }
 
-// AtEnd is the index with which Insert appends.
+// AtEnd is the index that makes Insert append.
 const AtEnd = -1
 
-// Insert notes that children are to be inserted into an array or object, before the one with an index. A comma precedes
-// each child in the piece.
+// Insert records that children are to be inserted into an array or object, before the child at index. Each child in the
+// piece must be preceded by a comma.
 func (w *Workspace) Insert(doc Value, parent Match, index int, children Piece) {
 	at := parent.end - 1
 	switch {
@@ -67,7 +67,7 @@ func (w *Workspace) Insert(doc Value, parent Match, index int, children Piece) {
 	w.splice(at, at, children)
 }
 
-// Child returns the child of an array or object that has an index, which must exist.
+// Child returns the child of an array or object at the given index, which must exist.
 func (w *Workspace) Child(doc Value, parent Match, index int) Match {
 	c := w.Children(parent.In(doc))
 	for range index + 1 {
@@ -93,11 +93,11 @@ func (w *Workspace) Depth(v Value) (most int) {
 	return most
 }
 
-// Holds reports whether a value of this depth may take the place of m.
+// Holds reports whether m can be replaced by a value of the given depth without exceeding MaxDepth.
 func (m Match) Holds(depth int) bool { return int(m.depth)+depth <= MaxDepth }
 
-// Changes returns how many of the noted changes take effect. Equal changes count once, and a change within a value that is
-// replaced or removed has no effect.
+// Changes returns how many of the recorded changes will take effect. Duplicate changes count once, and a change inside
+// a value that is replaced or removed has no effect.
 func (w *Workspace) Changes() int {
 	slices.SortFunc(w.splices, func(a, b splice) int {
 		w.Elapse(valueEffort)
@@ -114,7 +114,7 @@ func (w *Workspace) Changes() int {
 	return len(kept)
 }
 
-// Apply appends the document with the noted changes, and forgets them. The error is ErrTooLarge.
+// Apply appends doc with the recorded changes applied, and clears the changes. The only possible error is ErrTooLarge.
 func (w *Workspace) Apply(dst []byte, doc Value) (Value, error) {
 	w.Changes()
 	splices, pieces := w.splices, w.pieces

@@ -28,7 +28,7 @@ func (f *finder) holds(r ref, current Match) bool {
 	return f.anyPair(n, current)
 }
 
-// push appends the matches of an operand to matches and returns their number. A constant has a placeholder.
+// push appends an operand's matches to f.matches, and returns how many there are. A constant pushes one placeholder.
 func (f *finder) push(operand *node, current Match) int {
 	base := len(f.matches)
 	switch operand.op {
@@ -42,17 +42,19 @@ func (f *finder) push(operand *node, current Match) int {
 	return len(f.matches) - base
 }
 
-// rooted is the result of an operand that begins with $ and has at most one match.
+// rooted is the cached result of a filter operand that starts with $ and has at most one match.
 type rooted struct {
 	step  ref
 	match Match
 	found bool
 }
 
-// keptRooted is the number of such results that a finder keeps. It looks for further ones again for each candidate of their filter.
+// keptRooted is the number of rooted results that a finder caches. Any others are reevaluated for every candidate of
+// their filter.
 const keptRooted = 8
 
-// followRoot is follow from the root. The result is the same for all candidates of a filter, and may take a scan of the whole document.
+// followRoot calls follow from the document's root. It caches the result, which is the same for all candidates of a
+// filter and may require scanning the whole document.
 func (f *finder) followRoot(step ref) {
 	for _, r := range f.rooted[:f.kept] {
 		if r.step == step {
@@ -74,8 +76,8 @@ func (f *finder) followRoot(step ref) {
 	}
 }
 
-// anyPair reports whether a value of the left operand of a comparison and one of the right satisfy it. So a comparison
-// with something that does not exist is false.
+// anyPair reports whether any value of the left operand and any value of the right operand satisfy the comparison. A
+// comparison with something that does not exist is therefore false.
 func (f *finder) anyPair(comparison *node, current Match) (found bool) {
 	left := f.path.node(comparison.arg)
 	right := f.path.node(left.next)
@@ -142,10 +144,10 @@ func (f *finder) matchesPattern(comparison *node, text, source Value) bool {
 }
 
 // Equal reports whether two values are equal. The order of members does not matter, and 1.0 equals 1.00 but not the
-// integer 1. The result means nothing if Err returns an error afterwards.
+// integer 1. The result is meaningless if Err returns an error afterwards.
 func (w *Workspace) Equal(a, b Value) bool { return w.equal(a, b, true) }
 
-// equal is Equal if strict is set. Otherwise 1.0 equals 1.
+// equal implements Equal. If strict is false, 1.0 also equals 1.
 func (w *Workspace) equal(a, b Value, strict bool) bool {
 	w.Spend(valueEffort + min(len(a), len(b))>>copyShift)
 	switch kind := a.Kind(); {

@@ -2,9 +2,9 @@ package jsondoc
 
 import "bytes"
 
-// Match says where a value lies in a document.
+// Match is the location of a value in a document.
 type Match struct {
-	lead       int32 // where its name starts if it is a member, otherwise start
+	lead       int32 // offset of the name for an object member; otherwise equal to start
 	start, end int32
 	depth      int32 // the number of arrays and objects around it
 }
@@ -12,13 +12,13 @@ type Match struct {
 // In returns the value, given the document in which it was found.
 func (m Match) In(doc Value) Value { return doc[m.start:m.end] }
 
-// Find returns the values that a path selects, in the order of RFC 9535: a descent lists the matches among the children
-// of a value before those further down. The result is valid until the next call of Find or FindParents.
+// Find returns the values that p selects, in RFC 9535 order: a recursive descent lists the matches among a value's
+// children before deeper ones. The result is valid until the next call to Find or FindParents.
 //
-// Begin must precede it. The error is ErrTooManyMatches or ErrTooMuchEffort.
+// Begin must be called first. The error is ErrTooManyMatches or ErrTooMuchEffort.
 func (w *Workspace) Find(p *Path, doc Value) ([]Match, error) { return w.find(p, doc, 0) }
 
-// FindParents is Find without the last step of the path, which must have one.
+// FindParents is like Find, but ignores the last step of p, which must have at least one.
 func (w *Workspace) FindParents(p *Path, doc Value) ([]Match, error) { return w.find(p, doc, p.last()) }
 
 func (w *Workspace) find(p *Path, doc Value, until ref) ([]Match, error) {
@@ -34,13 +34,13 @@ func (w *Workspace) find(p *Path, doc Value, until ref) ([]Match, error) {
 	return w.matches, nil
 }
 
-// finder walks a document depth first. Each step leads to a child, so the nesting of the document bounds its recursion.
-// The end of a Match is 0 as long as nobody has needed it, because finding it costs a scan.
+// finder walks a document depth first. Every step moves to a child, so the recursion is bounded by the document's
+// depth. A Match's end is left 0 until it is needed, because finding it requires a scan.
 type finder struct {
 	*Workspace
 	path     *Path
 	doc      Value
-	until    ref  // the step before which the path ends; 0: none
+	until    ref  // stop before this step; 0 to follow the whole path
 	overflow bool // there are more than MaxMatches
 
 	rooted [keptRooted]rooted // see followRoot
@@ -75,7 +75,7 @@ func (f *finder) follow(r ref, m Match) {
 func (f *finder) emit(m Match) {
 	const (
 		part       = 1 << 10
-		matchBytes = 96 // with its splice, in growing lists
+		matchBytes = 96 // includes a splice, and slack for slice growth
 	)
 	if n := len(f.matches); n == MaxMatches || n%part == part-1 && !f.needs(&f.taken.matches, n*matchBytes) {
 		f.overflow = true
@@ -87,12 +87,12 @@ func (f *finder) emit(m Match) {
 	f.matches = append(f.matches, m)
 }
 
-// child returns the match for the position of a cursor over m.
+// child returns the Match for the current position of c, a cursor over m.
 func (m Match) child(c *Cursor) Match {
 	return Match{lead: m.start + int32(c.lead), start: m.start + int32(c.start), end: m.start + int32(c.end), depth: m.depth + 1}
 }
 
-// apply follows the next step from each child of an array or object that a selector selects.
+// apply follows the step next from each child of parent that selector selects.
 func (f *finder) apply(selector *node, next ref, parent Match) {
 	f.Spend(valueEffort)
 	switch isArray := f.doc[parent.start] == '['; {
@@ -146,7 +146,7 @@ func elementAt(array Match, start int32) Match {
 
 // slice selects elements as in RFC 9535, section 2.3.4.2.
 func (f *finder) slice(s *node, next ref, array Match) {
-	// A slice that counts from the front needs no element behind its end.
+	// A slice with forward bounds needs no elements past its end.
 	bounded := s.stride > 0 && s.to >= 0 && (s.from >= 0 || s.from == unbounded)
 	base, n := len(f.starts), int32(0)
 	for c := f.Children(f.doc[array.start:]); (!bounded || n < s.to) && c.Next(); n++ {
@@ -162,7 +162,7 @@ func (f *finder) slice(s *node, next ref, array Match) {
 	f.starts = f.starts[:base]
 }
 
-// bound converts a bound of a slice to a position from low to high in an array of n elements.
+// bound resolves a slice bound for an array of n elements, and clamps it to [low, high].
 func bound(given, omitted, n, low, high int32) int32 {
 	switch {
 	case given == unbounded:

@@ -3,7 +3,8 @@ package jsondoc
 import "errors"
 
 const (
-	// MaxBytes limits the compact text of a document. It is the default of Valkey's json.max-document-size.
+	// MaxBytes limits the size of a document in compact form. It matches the default of Valkey's
+	// json.max-document-size.
 	MaxBytes = 64 << 20
 
 	// MaxDepth limits how many arrays and objects enclose a value, as in RedisJSON.
@@ -17,25 +18,25 @@ const (
 
 	maxNumberBytes = 2048 // the exact decimal form of a float64 has fewer than 1100 digits
 	maxPathBytes   = 64 << 10
-	maxFilterDepth = 32   // of parentheses, negations and filters within filters
-	maxPatternSize = 4096 // of all regular expressions of a path: see compilePattern
+	maxFilterDepth = 32   // nesting of parentheses, negations and filters
+	maxPatternSize = 4096 // total size of a path's regular expressions; see compilePattern
 )
 
-// Effort is counted in units of about the time in which one byte of a document is scanned, a nanosecond or less.
+// Effort is counted in units of roughly the time needed to scan one byte of a document, which is a nanosecond or less.
 const (
-	baseEffort    = 32 << 20 // every operation may spend this much,
-	effortPerByte = 256      // and this much for each byte of its documents,
-	maxEffort     = 2 << 30  // but never more than this
+	baseEffort    = 32 << 20 // effort that every operation may spend
+	effortPerByte = 256      // additional effort allowed per byte of the operation's documents
+	maxEffort     = 2 << 30  // upper bound on the total
 
-	valueEffort   = 16  // of visiting a value, apart from its bytes
-	compileEffort = 512 // of compiling a regular expression, for each unit of its size
+	valueEffort   = 16  // cost of visiting a value, excluding its bytes
+	compileEffort = 512 // cost of compiling a regular expression, per unit of its size
 	copyShift     = 2   // copying takes a quarter of the time of scanning
 )
 
 // SliceEffort is the effort between two calls of Workspace.Pause.
 const SliceEffort = 64 << 10
 
-// These errors say which limit an operation has met. It has changed no document then.
+// These errors report which limit an operation exceeded. The operation has then changed no document.
 var (
 	ErrTooLarge       = errors.New("the JSON document would be larger than 64 MiB; split it into several keys")
 	ErrTooDeep        = errors.New("the JSON document would be nested more than 128 levels deep")

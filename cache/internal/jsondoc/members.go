@@ -7,22 +7,23 @@ import (
 	"slices"
 )
 
-// member says where a member lies in a text: its name starts at lead, and a colon precedes start.
+// member is the location of an object member. Its name starts at lead, and its value starts at start, just after the
+// colon.
 type member struct {
 	lead, start, end int32
-	marked           bool // the meaning is up to the user of the index
+	marked           bool // for use by the caller
 }
 
 func (m member) name(text []byte) Value  { return text[m.lead : m.start-1] }
 func (m member) value(text []byte) Value { return text[m.start:m.end] }
 
-// memberIndex finds the members of one object by name. It lies on top of the stacks Workspace.members and Workspace.order
-// until it is released, so the indexes of nested objects need no memory of their own. It sorts, because a client could
-// choose names that collide in a hash table.
+// memberIndex looks up one object's members by name. It occupies the top of the Workspace.members and Workspace.order
+// stacks until it is released, so indexes of nested objects need no allocations. It uses sorting instead of hashing,
+// because a client could choose names that collide.
 type memberIndex struct {
 	w       *Workspace
 	text    []byte
-	members []member // in the order of the text
+	members []member // in document order
 	order   []int32  // positions in members, sorted by name and then by position
 }
 
@@ -50,7 +51,7 @@ func (w *Workspace) indexFrom(text []byte, first int) memberIndex {
 	return memberIndex{w: w, text: text, members: members, order: order}
 }
 
-// compareNames orders names by their length first, which is faster than by the alphabet.
+// compareNames orders names by length first, which is faster than a purely lexicographic order.
 func compareNames(a, b Value) int {
 	if len(a) != len(b) {
 		return len(a) - len(b)

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Merge appends the document in which a patch has been applied to each match, as in RFC 7396. If matches are nested, the
-// inner ones are patched first. Merge reorders matches. The error is ErrTooLarge or ErrTooMuchEffort.
+// Merge appends doc with an RFC 7396 merge patch applied to each match. If matches are nested, the inner ones are
+// patched first. Merge reorders matches. The error is ErrTooLarge or ErrTooMuchEffort.
 func (w *Workspace) Merge(dst []byte, doc Value, matches []Match, patch Value) (Value, error) {
 	slices.SortFunc(matches, func(a, b Match) int {
 		w.Elapse(valueEffort)
@@ -24,7 +24,8 @@ func (w *Workspace) Merge(dst []byte, doc Value, matches []Match, patch Value) (
 	return dst, w.Err()
 }
 
-// mergeWithin appends the value of outer, with the patch applied to the sorted matches in it. It stops early at a limit.
+// mergeWithin appends the value at outer, with patch applied to the sorted matches inside it. It stops early if it
+// exceeds a limit.
 func (w *Workspace) mergeWithin(dst []byte, doc Value, outer Match, matches []Match, patch Value) []byte {
 	base, at := len(dst), outer.start
 	for len(matches) > 0 && len(dst)-base <= MaxBytes && !w.exhausted() {

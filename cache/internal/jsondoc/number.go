@@ -23,7 +23,7 @@ func (v Value) Float() float64 {
 	return f
 }
 
-// Int returns v as an int64, and reports whether it is an integer of that range.
+// Int returns v as an int64, and reports whether v is an integer that fits.
 func (v Value) Int() (int64, bool) {
 	if len(v) > len("-9223372036854775808") || !v.isInteger() {
 		return 0, false
@@ -32,7 +32,7 @@ func (v Value) Int() (int64, bool) {
 	return n, err == nil
 }
 
-// isInteger reports whether v is a number without a fraction and an exponent.
+// isInteger reports whether v is a number with neither a fraction nor an exponent.
 func (v Value) isInteger() bool {
 	for _, b := range v {
 		if !isDigit(b) && b != '-' {
@@ -71,8 +71,8 @@ func splitSign(v Value) (sign int, digits []byte) {
 	return 1, digits
 }
 
-// Add appends the sum of two numbers. The sum of two integers is exact, or an error. Any other sum is one operation of
-// IEEE 754, which has the same result on all processors.
+// Add appends the sum of two numbers. The sum of two integers is either exact or an error. Any other sum is a single
+// IEEE 754 operation, which gives the same result on all CPUs.
 func Add(dst []byte, a, b Value) ([]byte, error) {
 	if !a.isInteger() || !b.isInteger() {
 		return appendFloat(dst, a.Float()+b.Float())
@@ -85,7 +85,7 @@ func Add(dst []byte, a, b Value) ([]byte, error) {
 	return appendBig(dst, new(big.Int).Add(a.big(), b.big()))
 }
 
-// Multiply is like Add for the product.
+// Multiply appends the product of two numbers, following the same rules as Add.
 func Multiply(dst []byte, a, b Value) ([]byte, error) {
 	if !a.isInteger() || !b.isInteger() {
 		return appendFloat(dst, a.Float()*b.Float())
@@ -98,7 +98,7 @@ func Multiply(dst []byte, a, b Value) ([]byte, error) {
 	return appendBig(dst, new(big.Int).Mul(a.big(), b.big()))
 }
 
-// Power is like Add for a to the power of b. With a negative exponent it computes with floating point.
+// Power appends a to the power of b, following the same rules as Add. A negative exponent always uses floating point.
 func Power(dst []byte, a, b Value) ([]byte, error) {
 	rough := portablemath.Pow(a.Float(), b.Float())
 	switch {
@@ -106,7 +106,7 @@ func Power(dst []byte, a, b Value) ([]byte, error) {
 		return appendFloat(dst, rough)
 	case math.Abs(rough) < 0x1p53 && b.Float() < 64: // all products were exact
 		return strconv.AppendInt(dst, int64(rough), 10), nil
-	case math.Abs(rough) > 0x1p65: // the exact result could take very long
+	case math.Abs(rough) > 0x1p65: // the exact result could take very long to compute
 		return dst, ErrOverflow
 	}
 	return appendBig(dst, new(big.Int).Exp(a.big(), b.big(), nil))
@@ -124,7 +124,8 @@ func appendBig(dst []byte, n *big.Int) ([]byte, error) {
 	return append(dst, n.String()...), nil
 }
 
-// appendFloat appends the fewest digits that identify f, in the notation of RedisJSON: 7.0, 0.00001, 1e-6, 1e16.
+// appendFloat appends the shortest representation that round-trips to f, in RedisJSON's notation: 7.0, 0.00001, 1e-6,
+// 1e16.
 func appendFloat(dst []byte, f float64) ([]byte, error) {
 	if math.IsInf(f, 0) || math.IsNaN(f) {
 		return dst, ErrNotANumber
@@ -144,7 +145,8 @@ func appendFloat(dst []byte, f float64) ([]byte, error) {
 
 func isDigit(b byte) bool { return '0' <= b && b <= '9' }
 
-// scanNumber returns the length of the number at the start of text. If there is none, it returns what is wrong.
+// scanNumber returns the length of the number at the start of text. If there is no valid number, it returns 0 and a
+// description of the problem.
 func scanNumber(text []byte) (n int, problem string) {
 	text = text[:min(len(text), maxNumberBytes+3)]
 	if len(text) > 0 && text[0] == '-' {

@@ -8,8 +8,8 @@ import (
 
 // Path selects values in a document. The zero value selects the root. After Parse, goroutines may share it.
 //
-//	path       $ step*                          a legacy path omits the $, and may omit its first dot; "." is the root
-//	step       .name  .*  [selectors]           each also after two dots, which apply it to all descendants too
+//	path       $ step*                     a legacy path omits the $, and may omit its first dot; "." is the root
+//	step       .name  .*  [selectors]      after two dots, a step also applies to all descendants
 //	selectors  selector (, selector)*
 //	selector   'name'  "name"  *  index  start:end:stride  ?filter
 //	filter     filter || filter   filter && filter   !filter   (filter)   query   operand comparison operand
@@ -24,16 +24,16 @@ type Path struct {
 	patterns []pattern
 }
 
-// ref is a position in Path.nodes plus 1. 0 means none.
+// ref is an index into Path.nodes plus 1, or 0 for none.
 type ref int32
 
 type node struct {
 	op   op
-	next ref // the next step of the query, selector of the step, or operand of the operator
-	arg  ref // the first selector of a step, step of a query, or operand of an operator; the condition of a filter
+	next ref // the next sibling: a step, selector or operand
+	arg  ref // the first child: a step's selector, a query's step, an operator's operand, or a filter's condition
 
-	// These are the index or bounds of a selector, or the place of a name or constant in Path.literals. For opMatch, from is
-	// a position in Path.patterns, or -1 if the pattern comes from the document.
+	// These hold a selector's index or slice bounds, or the range of a name or constant in Path.literals. For opMatch,
+	// from is an index into Path.patterns, or -1 if the pattern comes from the document.
 	from, to, stride int32
 }
 
@@ -65,14 +65,14 @@ const (
 	opMatch
 )
 
-// unbounded stands for a bound that a slice omits.
+// unbounded represents an omitted slice bound.
 const unbounded = math.MinInt32
 
 func (p *Path) node(r ref) *node { return &p.nodes[r-1] }
 
 func (p *Path) literal(n *node) Value { return p.literals[n.from:n.to] }
 
-// Held returns the number of bytes in the buffers that the next Parse uses again.
+// Held returns the size in bytes of the buffers that the next Parse will reuse.
 func (p *Path) Held() int { return 24*cap(p.nodes) + cap(p.literals) }
 
 // CompileEffort returns the effort that Parse has spent on regular expressions.
@@ -83,7 +83,7 @@ func (p *Path) CompileEffort() (n int) {
 	return n
 }
 
-// IsLegacy reports whether the path has the syntax of RedisJSON 1, for which commands reply with one value.
+// IsLegacy reports whether the path uses RedisJSON 1 syntax, for which commands reply with a single value.
 func (p *Path) IsLegacy() bool { return p.legacy }
 
 // IsRoot reports whether the path has no steps.
@@ -116,12 +116,12 @@ func (p *Path) last() ref {
 	return r
 }
 
-// IsLegacyPath is Path.IsLegacy for a path that has not been parsed.
+// IsLegacyPath is like Path.IsLegacy, but does not need to parse the path.
 func IsLegacyPath(text []byte) bool {
 	return string(text) != "$" && !hasPrefix(text, "$.") && !hasPrefix(text, "$[")
 }
 
-// PathError says where and why a text is not a path.
+// PathError describes where and why the input is not a valid path.
 type PathError struct {
 	Column  int // begins at 1 and counts bytes
 	Problem string
@@ -131,8 +131,8 @@ func (e *PathError) Error() string {
 	return fmt.Sprintf("invalid JSON path: %s at column %d", e.Problem, e.Column)
 }
 
-// Parse replaces p with the path in text, to which it keeps no reference. The error is a *PathError, and p must not be
-// used after one.
+// Parse parses text into p, keeping no reference to text. The error is a *PathError, and p must not be used after an
+// error.
 func (p *Path) Parse(text []byte) error {
 	*p = Path{legacy: IsLegacyPath(text), nodes: p.nodes[:0], literals: p.literals[:0]}
 	if len(text) == 1 && (text[0] == '$' || text[0] == '.') {

@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// pathParser is a recursive descent parser for the grammar at Path. After an error it is at the end of its input, so all
-// loops end without a check.
+// pathParser is a recursive descent parser for the grammar documented on Path. After an error it skips to the end of
+// its input, so loops terminate without checking for errors.
 type pathParser struct {
 	*Path
 	in          []byte
 	at          int
-	depth       int // of filters, parentheses and negations
-	patternSize int // of the regular expressions so far
+	depth       int // nesting of filters, parentheses and negations
+	patternSize int // total size of the regular expressions so far
 	err         error
 }
 
@@ -45,7 +45,7 @@ func (s *pathParser) skipSpace() {
 	}
 }
 
-// acceptSpaced is accept for a token that white space may precede.
+// acceptSpaced is like accept, but skips white space first.
 func (s *pathParser) acceptSpaced(token string) bool {
 	s.skipSpace()
 	return s.accept(token)
@@ -56,7 +56,7 @@ func (s *pathParser) add(n node) ref {
 	return ref(len(s.nodes))
 }
 
-// list links nodes by their field next.
+// list is a linked list of nodes, chained through their next fields.
 type list struct{ first, last ref }
 
 func (s *pathParser) link(l *list, r ref) {
@@ -87,7 +87,7 @@ func (s *pathParser) steps() ref {
 	return steps.first
 }
 
-// bareSelector reads a star, or a name without quotes.
+// bareSelector reads a * or an unquoted name.
 func (s *pathParser) bareSelector() ref {
 	if s.accept("*") {
 		return s.add(node{op: opAll})
@@ -108,12 +108,12 @@ func (s *pathParser) bareSelector() ref {
 	return s.addLiteral(opName, from)
 }
 
-// addLiteral adds a node for the end of literals.
+// addLiteral adds a node that refers to s.literals[from:].
 func (s *pathParser) addLiteral(op op, from int) ref {
 	return s.add(node{op: op, from: int32(from), to: int32(len(s.literals))})
 }
 
-// selectors reads up to the closing bracket.
+// selectors reads a comma-separated list of selectors and the closing bracket.
 func (s *pathParser) selectors() ref {
 	var selectors list
 	for more := true; more; more = s.acceptSpaced(",") {
@@ -155,7 +155,8 @@ func (s *pathParser) selector() ref {
 	return s.add(n)
 }
 
-// integer reads an index, or returns unbounded if there is none. It clamps large ones, which no array reaches.
+// integer reads an index, or returns unbounded if there is none. It clamps values that are larger than any array could
+// be.
 func (s *pathParser) integer() int32 {
 	s.skipSpace()
 	negative := s.accept("-")
@@ -175,8 +176,8 @@ func (s *pathParser) integer() int32 {
 	return int32(n)
 }
 
-// quoted reads a string in single or double quotes. A backslash that begins no escape stands for itself, as regular
-// expressions need.
+// quoted reads a string in single or double quotes. A backslash that does not start a valid escape is kept literally,
+// which regular expressions rely on.
 func (s *pathParser) quoted(op op) ref {
 	quote, from := s.peek(), len(s.literals)
 	s.literals = append(s.literals, '"')
@@ -232,7 +233,7 @@ func (s *pathParser) enter() {
 
 func (s *pathParser) leave() { s.depth-- }
 
-// comparisons lists each token before those that are its prefix.
+// comparisons lists the comparison operators. Each token must come before any token that is a prefix of it.
 var comparisons = [...]struct {
 	token string
 	op    op

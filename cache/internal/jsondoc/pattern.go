@@ -11,12 +11,12 @@ import (
 // pattern is the regular expression of the operator =~.
 type pattern struct {
 	*regexp.Regexp
-	size int // its length plus its number of instructions
+	size int // source length plus the estimated number of instructions
 }
 
 var errPatternSize = errors.New("the regular expressions are too large")
 
-// compilePattern compiles a regular expression, unless its size would be above a limit.
+// compilePattern compiles a regular expression. It fails if the pattern's size would exceed limit.
 func compilePattern(text []byte, limit int) (pattern, error) {
 	if len(text) > limit {
 		return pattern{}, errPatternSize
@@ -53,11 +53,12 @@ func (w *Workspace) contains(v Value, p pattern) bool {
 	return p.MatchReader(&meteredReader{w: w, text: w.Text(v), effort: valueEffort + p.size})
 }
 
-// meteredReader feeds a regular expression, which can take long for each character, and pauses in between.
+// meteredReader feeds runes to a regular expression, which can be slow per rune. It charges effort for each rune, so
+// that matching can pause or stop.
 type meteredReader struct {
 	w      *Workspace
 	text   []byte
-	effort int // for each character
+	effort int // cost per rune
 }
 
 func (m *meteredReader) ReadRune() (r rune, size int, err error) {

@@ -14,10 +14,11 @@ const (
 	escapeLetters = `"\bfnrt`
 )
 
-// Text returns the content of a string without quotes and escapes. It is a part of v, or valid until the next use of w.
+// Text returns the contents of the string v, unquoted and unescaped. The result either aliases v or is valid only until
+// the next use of w.
 func (w *Workspace) Text(v Value) []byte { return w.decode(v, &w.text[0]) }
 
-// decode is Text with a buffer, which it uses if the string has escapes.
+// decode is like Text, but uses buffer if the string contains escapes.
 func (w *Workspace) decode(v Value, buffer *[]byte) []byte {
 	rest := []byte(v[1 : len(v)-1])
 	n := bytes.IndexByte(rest, '\\')
@@ -65,7 +66,8 @@ func appendRune(dst []byte, r rune) []byte {
 	return utf8.AppendRune(dst, r)
 }
 
-// unescape decodes the escape at the start of text. The size is 0 if it is invalid, as half of a surrogate pair is.
+// unescape decodes the escape sequence at the start of text. size is 0 if the sequence is invalid, for example an
+// unpaired surrogate.
 func unescape(text []byte) (r rune, size int) {
 	if len(text) < 2 {
 		return 0, 0
@@ -89,7 +91,7 @@ func unescape(text []byte) (r rune, size int) {
 	return r, 12
 }
 
-// codeUnit returns the number of the escape \uXXXX at the start of text, or -1.
+// codeUnit returns the value of the \uXXXX escape at the start of text, or -1 if there is none.
 func codeUnit(text []byte) rune {
 	if len(text) < 6 || text[0] != '\\' || text[1] != 'u' {
 		return -1

@@ -39,8 +39,8 @@ func (v Value) Kind() Kind {
 	return Number
 }
 
-// TypeName returns the name that RedisJSON has for the type of v. An "integer" has no fraction and no exponent, and fits
-// 64 bits with or without a sign.
+// TypeName returns RedisJSON's name for v's type. A number is an "integer" if it has no fraction or exponent, and fits
+// in an int64 or a uint64.
 func (v Value) TypeName() string {
 	kind := v.Kind()
 	if kind == Number && v.fits64Bits() {
@@ -101,10 +101,10 @@ func isClosing(b byte) bool { return b == ']' || b == '}' }
 
 func isOpening(b byte) bool { return b == '[' || b == '{' }
 
-// structural marks the bytes at which skip has to look.
+// structural marks the bytes that skipContainer must examine.
 var structural = [256]bool{'"': true, '[': true, ']': true, '{': true, '}': true}
 
-// skip returns the offset behind the value that starts at an offset.
+// skip returns the offset just past the value that starts at text[at].
 func (w *Workspace) skip(text []byte, at int) int {
 	w.Spend(valueEffort)
 	switch text[at] {
@@ -124,7 +124,7 @@ func (w *Workspace) skip(text []byte, at int) int {
 func (w *Workspace) skipContainer(text []byte, at int) int {
 	for depth := 0; ; {
 		from, window := at, text[:min(len(text), at+SliceEffort)]
-		_ = window[at] // a container without its end must not loop forever
+		_ = window[at] // panic on an unterminated container instead of looping forever
 		for at < len(window) {
 			b := window[at]
 			switch at++; {
@@ -149,14 +149,16 @@ func (w *Workspace) skipContainer(text []byte, at int) int {
 	}
 }
 
-// shortString returns the offset behind a string whose content starts at an offset, or 0 if it is long or has an escape.
-// Most strings end within a few words, for which a call of bytes.IndexByte would cost more than the search.
+// shortString returns the offset just past the string whose contents start at text[at], or 0 if the string is long or
+// contains an escape. Most strings end within a few machine words, where calling bytes.IndexByte would cost more than
+// the search itself.
 func shortString(text []byte, at int) int {
 	const ones, highs = 0x0101010101010101, 0x8080808080808080
 	for last := min(at+24, len(text)-8); at <= last; at += 8 {
 		word := binary.LittleEndian.Uint64(text[at:])
 		quotes, backslashes := word^(ones*'"'), word^(ones*'\\')
-		if found := ((quotes-ones)&^quotes | (backslashes-ones)&^backslashes) & highs; found != 0 { // its lowest bit marks the first
+		// The lowest set bit marks the first quote or backslash.
+		if found := ((quotes-ones)&^quotes | (backslashes-ones)&^backslashes) & highs; found != 0 {
 			if at += bits.TrailingZeros64(found) / 8; text[at] == '"' {
 				return at + 1
 			}
@@ -166,7 +168,7 @@ func shortString(text []byte, at int) int {
 	return 0
 }
 
-// skipString is skip for a string.
+// skipString returns the offset just past the string whose opening quote is text[at].
 func (w *Workspace) skipString(text []byte, at int) int {
 	if end := shortString(text, at+1); end > 0 {
 		w.Spend(end - at)
@@ -175,13 +177,13 @@ func (w *Workspace) skipString(text []byte, at int) int {
 	return w.skipLongString(text, at+1)
 }
 
-// skipLongString returns the offset behind a string whose content starts at an offset.
+// skipLongString returns the offset just past the string whose contents start at text[at].
 func (w *Workspace) skipLongString(text []byte, at int) int {
 	for {
 		window := text[at:min(len(text), at+SliceEffort)]
 		n := bytes.IndexByte(window, '"')
 		if n < 0 {
-			_ = window[0] // a string without its end must not loop forever
+			_ = window[0] // panic on an unterminated string instead of looping forever
 			at += len(window)
 			w.Spend(len(window) >> copyShift)
 			continue

@@ -2,31 +2,32 @@ package jsondoc
 
 import "slices"
 
-// Workspace holds the buffers of one goroutine and counts its effort. The zero value is ready for use.
+// Workspace holds one goroutine's buffers and tracks the effort that it spends. The zero value is ready to use.
 type Workspace struct {
-	// Pause is called after each slice of some 0.1 ms, so that the caller can do something else. It may be nil.
+	// Pause is called after every slice of about 0.1 ms of work, so that the caller can do something else. It may be
+	// nil.
 	Pause func()
 
-	// Takes is asked before the buffers for matches and for a new document grow by some bytes. If it reports false,
-	// the operation fails as at a limit. It may be nil.
+	// Takes is called before the buffers for matches or for a new document grow by the given number of bytes. If it
+	// returns false, the operation fails as if it had hit a limit. It may be nil.
 	Takes func(bytes int) bool
 
-	taken struct{ matches, output int } // since Begin
+	taken struct{ matches, output int } // peak buffer sizes requested since Begin
 
 	spent          int64 // effort since Begin
-	limit, ceiling int64 // of spent; Allow raises the limit up to the ceiling
+	limit, ceiling int64 // limit bounds spent; Allow raises it, up to ceiling
 	unpaused       int   // effort since the last pause
 
-	matches []Match  // the result of Find, followed by the operands of the filter that is being evaluated
-	starts  []int32  // a stack with the offsets of the elements of the arrays that are being indexed
-	members []member // a stack with the members of the objects that are being compacted, compared or merged
-	order   []int32  // a stack with their sorted order: see memberIndex
+	matches []Match  // the result of Find, followed by the operands of the filter being evaluated
+	starts  []int32  // stack of element offsets for the arrays being sliced
+	members []member // stack of members for the objects being compacted, compared or merged
+	order   []int32  // stack of the sorted orders of those members; see memberIndex
 	splices []splice
 	pieces  []byte    // the new text of the splices
 	text    [2][]byte // decoded strings
 }
 
-// Begin starts an operation on documents of this total size, which determines the effort that it may spend. It drops the
+// Begin starts an operation on documents of the given total size, which determines its effort limit. It discards any
 // changes that have not been applied.
 func (w *Workspace) Begin(documentBytes int) {
 	w.spent, w.unpaused, w.taken.matches, w.taken.output = 0, 0, 0, 0
@@ -35,18 +36,18 @@ func (w *Workspace) Begin(documentBytes int) {
 	w.splices, w.pieces = w.splices[:0], w.pieces[:0]
 }
 
-// Allow adds the size of one more document to that given to Begin.
+// Allow raises the effort limit to account for another document of the given size.
 func (w *Workspace) Allow(documentBytes int) {
 	w.limit = min(w.limit+effortPerByte*int64(documentBytes), w.ceiling)
 }
 
-// Restrict lowers the effort that the operation may spend to that of scanning n bytes.
+// Restrict caps the operation's effort limit at the cost of scanning n bytes.
 func (w *Workspace) Restrict(n int) {
 	w.ceiling = min(w.ceiling, int64(n))
 	w.limit = min(w.limit, w.ceiling)
 }
 
-// needs reports whether a buffer may have some bytes. taken is the most that it has had in this operation.
+// needs reports whether a buffer may grow to the given size. taken tracks the buffer's peak size in this operation.
 func (w *Workspace) needs(taken *int, bytes int) bool {
 	more := max(bytes-*taken, 0)
 	*taken += more
@@ -56,14 +57,14 @@ func (w *Workspace) needs(taken *int, bytes int) bool {
 // Unpaused returns the effort since the last pause.
 func (w *Workspace) Unpaused() int { return w.unpaused }
 
-// Held returns the number of bytes in the buffers. An owner that keeps a workspace replaces it when this is large.
+// Held returns the size of the buffers in bytes. An owner that reuses a workspace should replace it when this is large.
 func (w *Workspace) Held() int {
 	return 16*(cap(w.matches)+cap(w.members)) + 20*cap(w.splices) + 4*(cap(w.starts)+cap(w.order)) +
 		cap(w.pieces) + cap(w.text[0]) + cap(w.text[1])
 }
 
-// Err returns ErrTooMuchEffort if the operation has passed its limit. Work that is linear in the size of a document is
-// always completed; only loops that can multiply it stop at the limit.
+// Err returns ErrTooMuchEffort if the operation has exceeded its limit. Work that is linear in the size of a document
+// always runs to completion. Only loops that can multiply that work stop at the limit.
 func (w *Workspace) Err() error {
 	if w.exhausted() {
 		return ErrTooMuchEffort
@@ -81,7 +82,7 @@ func (w *Workspace) Spend(n int) {
 	}
 }
 
-// Elapse is Spend for work that does not count towards the limit, because its amount may differ between replicas.
+// Elapse is like Spend, but does not count toward the limit. Use it for work whose amount may differ between replicas.
 func (w *Workspace) Elapse(n int) {
 	if w.unpaused += n; w.unpaused >= SliceEffort {
 		w.pause()
@@ -96,7 +97,7 @@ func (w *Workspace) pause() {
 	}
 }
 
-// Grow is like slices.Grow, but does not write to the new memory of a large buffer, which would take long.
+// Grow is like slices.Grow, but does not touch the new memory of a large buffer, which would be slow.
 func Grow(b []byte, n int) []byte {
 	if n <= cap(b)-len(b) || len(b)+n <= SliceEffort {
 		return slices.Grow(b, n)
@@ -105,7 +106,7 @@ func Grow(b []byte, n int) []byte {
 	return append(grown, b...)
 }
 
-// Append is the built-in append with pauses.
+// Append is like the built-in append, but charges effort and pauses during a long copy.
 func (w *Workspace) Append(dst, src []byte) []byte {
 	const step = SliceEffort << copyShift
 	if len(src) > cap(dst)-len(dst) {
