@@ -1,4 +1,4 @@
-// Package longdouble has the arithmetic of INCRBYFLOAT, whose results must be those of Redis in each digit.
+// Package longdouble implements the arithmetic for INCRBYFLOAT, whose results must match Redis digit for digit.
 package longdouble
 
 import (
@@ -9,21 +9,21 @@ import (
 	"duva/cache/internal/module"
 )
 
-// INCRBYFLOAT computes like redis-server with the long double of x86: 64 bits of mantissa, exponents up to 16384,
-// and rounding to the nearest even number. A big.Float with 64 bits behaves the same except for its range, which
-// the functions below check. Results are printed with up to 17 digits after the point, so that 0.1 + 0.2 is 0.3.
+// INCRBYFLOAT computes like redis-server does with the x86 long double, which has a 64-bit mantissa, exponents up to
+// 16384, and round-to-nearest-even. A 64-bit big.Float behaves the same except for its range, which the functions below
+// check. Results are printed with up to 17 digits after the point, so that 0.1 + 0.2 is 0.3.
 const (
 	longDoubleBits   = 64
-	longDoubleMaxExp = 16384  // the absolute value is below 2^16384 ...
-	longDoubleMinExp = -16445 // ... and at least 2^-16445, or it is 0
+	longDoubleMaxExp = 16384  // absolute values are below 2^16384
+	longDoubleMinExp = -16445 // nonzero absolute values are at least 2^-16445
 
-	// maxFloatBytes limits the text of a number: MAX_LONG_DOUBLE_CHARS of redis util.h.
+	// maxFloatBytes limits the length of a number. It is MAX_LONG_DOUBLE_CHARS in Redis's util.h.
 	maxFloatBytes = 5 * 1024
 	// maxExponent is far outside the range of a long double, whatever the digits before it are.
 	maxExponent = 1 << 20
 )
 
-// The limits of the finite numbers. Nobody may change them.
+// The largest and smallest finite numbers. They must not be modified.
 var (
 	Greatest = scaleBinary(new(big.Int).SetUint64(1<<longDoubleBits-1), longDoubleMaxExp-longDoubleBits)
 	Least    = new(big.Float).Neg(Greatest)
@@ -57,11 +57,11 @@ func Parse(b []byte) (*big.Float, bool) {
 	return f, true
 }
 
-// parseDigits reads digits with at most one point, and an exponent behind mark. The exponent is a power of 2 for
-// hexadecimal digits, else of 10. parseDigits returns nil if the text is invalid or out of range.
+// parseDigits parses digits with at most one point, optionally followed by mark and an exponent. The exponent is a
+// power of 2 for hexadecimal digits, and of 10 otherwise. It returns nil if the input is invalid or out of range.
 func parseDigits(b []byte, base int, mark byte) *big.Float {
 	digits := make([]byte, 0, len(b))
-	point := -1 // number of digits before the point; -1: no point yet
+	point := -1 // number of digits before the point, or -1 if there is no point yet
 	for len(b) > 0 && module.Lower(b[0]) != mark {
 		switch {
 		case b[0] == '.' && point < 0:
@@ -102,7 +102,8 @@ func parseDigits(b []byte, base int, mark byte) *big.Float {
 
 const wordDigits = 19 // decimal digits that always fit into 64 bits
 
-// divideDigits is a fast scaleDecimal for up to wordDigits digits, of which some follow the point.
+// divideDigits is a fast path for scaleDecimal. It takes up to wordDigits digits, the last fraction of which follow the
+// point.
 func divideDigits(digits []byte, fraction int) *big.Float {
 	n, power := uint64(0), uint64(1)
 	for _, d := range digits {
@@ -121,7 +122,7 @@ func divideDigits(digits []byte, fraction int) *big.Float {
 // New returns 0 with the precision of a long double.
 func New() *big.Float { return new(big.Float).SetPrec(longDoubleBits) }
 
-// parseExponent reads digits with or without a sign. It limits the result to maxExponent.
+// parseExponent parses an optionally signed integer, clamping its magnitude to maxExponent.
 func parseExponent(b []byte) (int, bool) {
 	negative := len(b) > 0 && b[0] == '-'
 	if negative || len(b) > 0 && b[0] == '+' {
@@ -198,7 +199,8 @@ func Append(dst []byte, f *big.Float) []byte {
 	return dst
 }
 
-// appendPlaces appends a long double with 17 digits after the point. For the usual sizes it takes a tenth of the time of Float.Append.
+// appendPlaces appends f with 17 digits after the point. For typical magnitudes it is ten times as fast as
+// Float.Append.
 func appendPlaces(dst []byte, f *big.Float) []byte {
 	const places, scale = 17, 1e17
 	var m big.Float
@@ -209,9 +211,9 @@ func appendPlaces(dst []byte, f *big.Float) []byte {
 	mantissa, _ := m.Abs(m.SetMantExp(&m, longDoubleBits)).Uint64()
 	whole := mantissa >> shift
 
-	// The scaled fraction has up to 121 bits. digits are those above the shift, and the others decide the rounding.
+	// The scaled fraction has up to 121 bits. The bits above shift are the digits, and the rest determine the rounding.
 	high, low := bits.Mul64(mantissa-whole<<shift, scale)
-	var digits, rest, behind uint64 // rest begins with the bit for a half
+	var digits, rest, behind uint64 // the top bit of rest is worth half a digit
 	if shift < 64 {
 		digits, rest = high<<(64-shift)|low>>shift, low<<(64-shift)
 	} else {
