@@ -1,4 +1,4 @@
-// Package portablemath has those functions of package math that replicas must agree on. The results of the originals
-// depend on the processor: some compute a product and a sum in one step, and Exp is written in assembly. Each product
-// here is rounded by a conversion.
+// Package portablemath reimplements the functions from package math that replicas must agree on. The standard versions
+// give different results on different CPUs, because some CPUs use fused multiply-add and Exp is written in assembly.
+// Here, every product is explicitly rounded by a conversion.
 package portablemath

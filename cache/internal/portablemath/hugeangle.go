@@ -5,14 +5,14 @@ import (
 	"math/big"
 )
 
-// hugeAngle is the angle from which three parts of a half of pi have too few digits.
+// hugeAngle is the magnitude at which the three-part value of π/2 is no longer precise enough for argument reduction.
 const hugeAngle = 1 << 42
 
-// fractionBits is the number of bits after the point in the fixed-point numbers of this file. A division of the largest
-// angle leaves some 250 of them correct.
+// fractionBits is the number of fractional bits in this file's fixed-point numbers. About 250 of them remain correct
+// after reducing the largest possible angle.
 const fractionBits = 1280
 
-// fixedHalfPi is a half of pi, by Machin's formula. Nothing changes it.
+// fixedHalfPi is π/2, computed with Machin's formula. It must not be modified.
 var fixedHalfPi = new(big.Int).Sub(fixedArctan(8, 5), fixedArctan(2, 239))
 
 // fixedArctan returns factor * arctan(1/n).
@@ -26,7 +26,7 @@ func fixedArctan(factor, n int64) *big.Int {
 	return total
 }
 
-// reduceHuge is angle for a finite number of at least hugeAngle.
+// reduceHuge implements angle for a finite x whose magnitude is at least hugeAngle.
 func reduceHuge(x float64) (r, low float64, quarter int) {
 	fraction, exponent := math.Frexp(x)
 	fixed := new(big.Int).Lsh(big.NewInt(int64(math.Ldexp(fraction, 53))), uint(fractionBits+exponent-53))

@@ -2,7 +2,7 @@ package portablemath
 
 import "math"
 
-// oneSided is the number from which e^-x is too small to change a sum with e^x.
+// oneSided is the value of x above which e^-x is negligible compared with e^x.
 const oneSided = 20
 
 // Sinh returns the hyperbolic sine.
@@ -14,7 +14,7 @@ func Sinh(x float64) float64 {
 		e := Exp(size)
 		return math.Copysign((e-1/e)/2, x)
 	}
-	// The difference would lose digits here, but the series x + x^3/3! + x^5/5! + ... does not.
+	// Subtracting would lose precision here, so use the series x + x^3/3! + x^5/5! + ... instead.
 	square, rest := float64(x*x), 0.0
 	for i := 21.0; i > 1; i -= 2 {
 		rest = math.FMA(square, rest, square) / (i * (i - 1))
@@ -25,7 +25,7 @@ func Sinh(x float64) float64 {
 // Cosh returns the hyperbolic cosine.
 func Cosh(x float64) float64 {
 	e := Exp(math.Abs(x))
-	if math.IsInf(e, 1) { // half of it may still be finite
+	if math.IsInf(e, 1) { // e^x/2 may still be finite
 		root := Exp(float64(math.Abs(x) / 2))
 		return root / 2 * root
 	}

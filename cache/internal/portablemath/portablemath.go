@@ -19,7 +19,7 @@ func Exp(x float64) float64 {
 	k := math.Round(x / math.Ln2)
 	r := x - float64(k*ln2High) - float64(k*ln2Low)
 	sum := 1.0
-	for i := 14.0; i > 0; i-- { // the series of e^r, for r up to 0.35
+	for i := 14.0; i > 0; i-- { // Taylor series of e^r, for |r| up to 0.35
 		sum = 1 + float64(r*sum)/i
 	}
 	return math.Ldexp(sum, int(k))
@@ -56,11 +56,11 @@ func Pow(x, y float64) float64 {
 	case y == 0.5 && x >= 0 && !math.IsInf(x, 0):
 		return math.Sqrt(x)
 	case x <= 0 || math.IsInf(x, 0) || math.IsInf(y, 0) || x != x || y != y || y == math.Trunc(y):
-		return math.Pow(x, y) // it only multiplies
+		return math.Pow(x, y) // portable here: these cases need only multiplication
 	case 2*y == math.Trunc(2*y):
 		return math.Pow(x, math.Floor(y)) * math.Sqrt(x)
 	}
-	// The whole part of y by multiplication, which is exact for small results, and the rest by the exponential function.
+	// Handle the integer part of y by multiplication, which is exact for small results, and the remainder with Exp.
 	whole := math.Round(y)
 	return math.Pow(x, whole) * Exp(float64((y-whole)*Log(x)))
 }

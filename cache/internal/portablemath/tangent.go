@@ -25,13 +25,13 @@ func divide(a, aLow, b, bLow float64) (quotient, low float64) {
 	return add(q, (math.FMA(-q, b, a)+math.FMA(-q, bLow, aLow))/b)
 }
 
-// Atan returns the angle that has a tangent.
+// Atan returns the arctangent of x.
 func Atan(x float64) float64 { return Atan2(x, 1) }
 
 // Atan2 returns the angle of the vector (x, y), from -pi to pi.
 func Atan2(y, x float64) float64 {
 	if x == 0 || y == 0 || !finite(x) || !finite(y) {
-		return math.Atan2(y, x) // it returns constants for these
+		return math.Atan2(y, x) // these special cases return constants
 	}
 	width, height := math.Abs(x), math.Abs(y)
 	a, low := slopeAngle(min(width, height), max(width, height))
@@ -44,7 +44,7 @@ func Atan2(y, x float64) float64 {
 	return math.Copysign(a, y)
 }
 
-// slopeAngle returns the angle with the tangent rise/run, which is between 0 and 1, as a pair.
+// slopeAngle returns arctan(rise/run) as a pair. rise/run must be between 0 and 1.
 func slopeAngle(rise, run float64) (a, low float64) {
 	t, tLow := divide(rise, 0, run, 0)
 	a = Asin(t / math.Sqrt(math.FMA(t, t, 1)))

@@ -2,11 +2,12 @@ package portablemath
 
 import "math"
 
-// The functions in this file compute with pairs of numbers: the second one has the digits for which the first one has no room. So
-// their results have some 70 correct bits before they are rounded to 53. The compiler may combine a product and a sum on some
-// processors but not on others, unless the product is converted to float64. math.FMA is the same everywhere.
+// The functions in this file use double-double arithmetic. A number is a pair of float64s, in which the second holds
+// the bits that do not fit in the first. Results therefore have about 70 correct bits before they are rounded to 53. On
+// some CPUs the compiler fuses a product and a sum unless the product is explicitly converted to float64. math.FMA
+// gives the same result everywhere.
 
-// knots has the sine and the cosine of k/32, each as a pair. The last knot is beyond a quarter of pi.
+// knots holds the sine and cosine of k/32, each as a pair. The last knot is just past π/4.
 var knots = [...]struct{ sin, sinLow, cos, cosLow float64 }{
 	{0, 0, 1, 0},
 	{0.03124491398532608, -1.562781562225433e-18, 0.9995117584851364, -3.418806487972947e-17},
@@ -37,14 +38,14 @@ var knots = [...]struct{ sin, sinLow, cos, cosLow float64 }{
 	{0.7260086552607126, -1.573621815339587e-17, 0.6876855622205048, 3.5430696752823923e-17},
 }
 
-// halfPi is a half of pi, in three parts.
+// π/2, split into three parts.
 const (
 	halfPi     = 0x1.921fb54442d18p+0
 	halfPiLow  = 0x1.1a62633145c07p-54
 	halfPiLast = -0x1.f1976b7ed8fbcp-110
 )
 
-// add returns the sum of two numbers as a pair. The absolute value of a must not be less than that of b.
+// add returns a+b as a pair. It requires |a| >= |b|.
 func add(a, b float64) (sum, low float64) {
 	sum = a + b
 	return sum, b - (sum - a)
@@ -56,8 +57,8 @@ func multiply(a, b float64) (product, low float64) {
 	return product, math.FMA(a, b, -product)
 }
 
-// split returns the nearest knot of the angle x, low, and the difference r, which is at most 1/64. The sine of r is r + s, its cosine is
-// 1 - h + c.
+// split returns the knot k nearest to the pair (x, low), and the offset r from that knot, which is at most 1/64. The
+// sine of the offset is r + s, and its cosine is 1 - h + c.
 func split(x, low float64) (k int, r, s, h, c float64) {
 	k = int(math.FMA(x, 32, 0.5))
 	r = x - float64(k)/32 // exact
@@ -73,7 +74,7 @@ func split(x, low float64) (k int, r, s, h, c float64) {
 	return k, r, s, h, c
 }
 
-// sine returns the sine of the pair x, low, which is between 0 and a quarter of pi, as a pair.
+// sine returns the sine of the pair (x, low) as a pair. x must be between 0 and π/4.
 func sine(x, low float64) (sin, sinLow float64) {
 	k, r, s, h, c := split(x, low)
 	if k == 0 {
@@ -83,7 +84,7 @@ func sine(x, low float64) (sin, sinLow float64) {
 	return rotate(at.sin, at.sinLow, at.cos, at.cosLow, r, s, h, c)
 }
 
-// cosine is like sine.
+// cosine returns the cosine of the pair (x, low) as a pair. x must be between 0 and π/4.
 func cosine(x, low float64) (cos, cosLow float64) {
 	k, r, s, h, c := split(x, low)
 	if k == 0 {
@@ -94,7 +95,7 @@ func cosine(x, low float64) (cos, cosLow float64) {
 	return rotate(at.cos, at.cosLow, -at.sin, -at.sinLow, r, s, h, c)
 }
 
-// rotate returns a*(1-h+c) + b*(r+s), where a and b are pairs. The absolute value of a is greater than that of b*r.
+// rotate returns a*(1-h+c) + b*(r+s), where a and b are pairs. It requires |a| > |b*r|.
 func rotate(a, aLow, b, bLow, r, s, h, c float64) (sum, low float64) {
 	p, pLow := multiply(b, r)
 	q, qLow := multiply(a, -h)
@@ -104,7 +105,8 @@ func rotate(a, aLow, b, bLow, r, s, h, c float64) (sum, low float64) {
 	return add(sum, low+(pLow+qLow)+(low1+low2))
 }
 
-// angle returns the distance of x from the nearest multiple of a half of pi, as a pair, and the last two bits of the multiple.
+// angle performs argument reduction. It returns x minus the nearest multiple of π/2 as a pair, and that multiple modulo
+// 4.
 func angle(x float64) (r, low float64, quarter int) {
 	if -math.Pi/4 <= x && x <= math.Pi/4 {
 		return x, 0, 0
@@ -123,7 +125,7 @@ func angle(x float64) (r, low float64, quarter int) {
 	return r, low, int(int64(n) & 3)
 }
 
-// sum is add for numbers of any order.
+// sum is like add, but a and b may have any magnitudes.
 func sum(a, b float64) (total, low float64) {
 	total = a + b
 	other := total - a
@@ -155,7 +157,7 @@ func wave(x float64, quarters int) float64 {
 	return sign * math.Copysign(sin, r)
 }
 
-// Asin returns the angle between minus and plus a half of pi that has a sine.
+// Asin returns the arcsine of x, between -π/2 and π/2.
 func Asin(x float64) (a float64) {
 	switch size := math.Abs(x); {
 	case size <= 0.5:
@@ -169,7 +171,7 @@ func Asin(x float64) (a float64) {
 	return math.Copysign(a, x)
 }
 
-// Acos returns the angle between 0 and pi that has a cosine.
+// Acos returns the arccosine of x, between 0 and π.
 func Acos(x float64) float64 {
 	var a, low float64
 	switch size := math.Abs(x); {
@@ -187,13 +189,13 @@ func Acos(x float64) float64 {
 	return a
 }
 
-// complement returns one or two halves of pi, less a smaller pair.
+// complement returns halves·π/2 minus the smaller pair (a, aLow). halves is 1 or 2.
 func complement(halves, a, aLow float64) (rest, low float64) {
 	rest, low = add(float64(halves*halfPi), -a)
 	return add(rest, low+(float64(halves*halfPiLow)-aLow))
 }
 
-// nearOne is Acos for a number from 0.5 to 1, as a pair. It is two times the angle with the sine sqrt((1-x)/2).
+// nearOne returns the arccosine of x as a pair, for x from 0.5 to 1. It computes 2·asin(sqrt((1-x)/2)).
 func nearOne(x float64) (a, aLow float64) {
 	square := (1 - x) / 2
 	root := math.Sqrt(square)
@@ -205,7 +207,7 @@ func nearOne(x float64) (a, aLow float64) {
 	return 2 * a, 2 * aLow
 }
 
-// arc is Asin for a pair of up to 0.5. The result is a pair.
+// arc returns the arcsine of the pair (x, low) as a pair, for x up to 0.5.
 func arc(x, low float64) (y, yLow float64) {
 	square := float64(x * x)
 	if x < 1./64 {
@@ -215,7 +217,7 @@ func arc(x, low float64) (y, yLow float64) {
 		p = math.FMA(square, p, 1./6)
 		return add(x, math.FMA(float64(p*square), x, low))
 	}
-	// A polynomial returns the angle with an error below 1e-11. The difference of the sines corrects it.
+	// The polynomial approximates the angle to within 1e-11. The error in its sine then gives a correction.
 	p := math.FMA(square, 0.029317325711672913, 0.005433409787414301)
 	for _, next := range [...]float64{0.01930934622704081, 0.02213196454829642, 0.030397671954231247, 0.04464235707935386, 0.07500000600759302, 0.16666666665490837} {
 		p = math.FMA(square, p, next)
