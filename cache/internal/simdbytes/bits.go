@@ -5,13 +5,13 @@ import (
 	"math/bits"
 )
 
-// avx2 selects the kernels. Only tests change it.
+// avx2 enables the assembly kernels. Only tests change it.
 var avx2 = HasAVX2()
 
-// stride is the number of bytes that a kernel for bits takes in one step: four vectors.
+// stride is the number of bytes that a bitwise kernel processes per iteration, which is four vectors.
 const stride = 128
 
-// vectored returns how many of n bytes a kernel takes, whose steps have the given size.
+// vectored returns how many of n bytes to pass to a kernel that processes step bytes per iteration.
 func vectored(n, step int) int {
 	if !avx2 {
 		return 0
@@ -34,8 +34,8 @@ func CountOnes(b []byte) (ones int) {
 	return ones
 }
 
-// And is [crypto/subtle.XORBytes] for AND: it writes as many bytes as the shorter operand has, and returns their
-// number. dst may be one of the operands.
+// And is like [crypto/subtle.XORBytes], but computes AND. It writes as many bytes as the shorter operand has, and
+// returns that number. dst may be one of the operands.
 func And(dst, a, b []byte) int {
 	n := min(len(a), len(b))
 	at := vectored(n, stride)
@@ -55,7 +55,7 @@ func And(dst, a, b []byte) int {
 	return n
 }
 
-// Or is [And] for OR.
+// Or is like [And], but computes OR.
 func Or(dst, a, b []byte) int {
 	n := min(len(a), len(b))
 	at := vectored(n, stride)

@@ -1,6 +1,5 @@
-// Package simdbytes has loops over many bytes, for bitmaps and HyperLogLogs. They use AVX2 where the processor has it.
+// Package simdbytes provides bulk byte operations for bitmaps and HyperLogLogs. They use AVX2 if the CPU supports it.
 //
-// Each function gives the first bytes to a kernel in assembly, which takes whole vectors only, and the rest to a
-// portable loop. Without AVX2 that loop takes all bytes. The results are equal, so replicas may have different
-// processors.
+// Each function passes as many whole vectors as it can to an assembly kernel, and handles the rest in a portable loop.
+// Without AVX2, that loop handles everything. The results are identical, so replicas can run on different CPUs.
 package simdbytes

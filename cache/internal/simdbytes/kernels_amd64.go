@@ -1,6 +1,6 @@
 package simdbytes
 
-// HasAVX2 reports whether the processor has the instructions, and the operating system saves their registers.
+// HasAVX2 reports whether the CPU supports AVX2 and the operating system saves its registers.
 func HasAVX2() bool {
 	const osxsaveAndAVX, xmmAndYMM, avx2 = 3 << 27, 3 << 1, 1 << 5
 	leaves, _, _ := cpuid(0)
@@ -21,7 +21,8 @@ func HasBMI2() bool {
 func cpuid(leaf uint32) (a, b, c uint32)
 func xgetbv() uint32
 
-// The first argument of a kernel has a whole number of steps, and at least one. The others are long enough for it.
+// The length of a kernel's first argument must be a nonzero multiple of its step size. The other arguments must be long
+// enough to match.
 
 //go:noescape
 func countOnesAVX2(b []byte) int
@@ -38,7 +39,8 @@ func notAVX2(dst, a []byte)
 //go:noescape
 func raiseSextetsAVX2(dst, packed []byte)
 
-// tallyAVX2 counts the bytes with each of four values from first on. Each count has 16 bits of the result.
+// tallyAVX2 counts the bytes equal to each of the four values starting at first. Each count occupies 16 bits of the
+// result.
 //
 //go:noescape
 func tallyAVX2(b *[tallied]byte, first byte) uint64

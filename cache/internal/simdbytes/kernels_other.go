@@ -2,7 +2,7 @@
 
 package simdbytes
 
-// HasAVX2 reports whether the processor has the instructions, and the operating system saves their registers.
+// HasAVX2 reports whether the CPU supports AVX2, which is never the case on this architecture.
 func HasAVX2() bool { return false }
 
 const noKernels = "simd: a kernel is called without AVX2"

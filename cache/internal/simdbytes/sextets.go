@@ -2,9 +2,10 @@ package simdbytes
 
 import "encoding/binary"
 
-// A sextet is a number of six bits. Four packed ones take three bytes, the lowest bits first.
+// A sextet is a 6-bit number. In packed form, four sextets take three bytes, with the lowest bits first.
 
-// RaiseSextets raises each sextet of dst to the packed one at its place. The length of dst is a multiple of 8.
+// RaiseSextets sets each byte of dst to the maximum of itself and the corresponding sextet in packed. len(dst) must be
+// a multiple of 8.
 func RaiseSextets(dst, packed []byte) {
 	if n := vectored(len(dst), 32); n > 0 {
 		raiseSextetsAVX2(dst[:n], packed[:n/4*3])
@@ -21,10 +22,10 @@ func RaiseSextets(dst, packed []byte) {
 	}
 }
 
-// tallied is the number of bytes that tallyAVX2 takes. Its counters have 8 bits, so they allow up to 255 vectors.
+// tallied is the number of bytes that tallyAVX2 processes. Its 8-bit counters allow at most 255 vectors.
 const tallied = 4096
 
-// TallySextets adds to counts how many bytes have each value in their lower six bits. It is fastest for low values.
+// TallySextets adds a histogram of the low six bits of b's bytes to counts. It is fastest for small values.
 func TallySextets(counts *[64]int, b []byte) {
 	for ; avx2 && len(b) >= tallied; b = b[tallied:] {
 		for first, left := 0, tallied; left > 0; first += 4 {
@@ -35,7 +36,7 @@ func TallySextets(counts *[64]int, b []byte) {
 			}
 		}
 	}
-	var parts [4][64]int // several counters for each value save waiting for the last addition
+	var parts [4][64]int // separate counters, so an increment need not wait for the previous one
 	for ; len(b) >= 4; b = b[4:] {
 		parts[0][b[0]&63]++
 		parts[1][b[1]&63]++
