@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// Append appends the stem of a word in lower case.
+// Append appends the stem of text, which must be a lowercase word.
 func Append(dst, text []byte) []byte {
 	irregular, ok := exceptions[string(text)]
 	switch {
@@ -19,7 +19,7 @@ func Append(dst, text []byte) []byte {
 	text = bytes.TrimPrefix(text, []byte("'"))
 	dst = slices.Grow(dst, len(text))
 	w := word{letters: dst[len(dst):]}
-	// No step changes a letter beyond ASCII, or anything before it.
+	// No step changes a non-ASCII letter, or anything before one.
 	fixedBytes, fixedLetters := 0, 0
 	for i, b := range text {
 		if b == 'y' && (i == 0 || isVowel(w.letters[len(w.letters)-1])) {
@@ -38,7 +38,7 @@ func Append(dst, text []byte) []byte {
 	return whole
 }
 
-// Root returns the start that all words with a stem have in common, unless they begin with an apostrophe.
+// Root returns the prefix that all words with the given stem share, except for words that start with an apostrophe.
 func Root(stem []byte) []byte {
 	switch n := len(stem); {
 	case n > 2 && bytes.HasSuffix(stem, []byte("ie")): // dying
@@ -49,10 +49,10 @@ func Root(stem []byte) []byte {
 	return stem
 }
 
-// word is a word on its way to its stem.
+// word is a word being stemmed.
 type word struct {
 	letters []byte // the first byte of each character
-	r1, r2  int    // where the regions begin
+	r1, r2  int    // start offsets of the regions R1 and R2
 }
 
 // consonantY stands for a y at the start of a word or after a vowel.
@@ -102,7 +102,7 @@ func (w *word) regionAfter(from int) int {
 	return len(w.letters)
 }
 
-// ends returns the length of the first of some suffixes that the word has, or 0.
+// ends returns the length of the first of suffixes that the word ends with, or 0 if there is none.
 func (w *word) ends(suffixes ...string) int {
 	n := len(w.letters)
 	for _, s := range suffixes {
@@ -113,10 +113,10 @@ func (w *word) ends(suffixes ...string) int {
 	return 0
 }
 
-// replace puts a text in the place of the last n letters.
+// replace replaces the last n letters with text.
 func (w *word) replace(n int, text string) { w.letters = append(w.letters[:len(w.letters)-n], text...) }
 
-// endsShort reports whether some letters end with a short syllable.
+// endsShort reports whether s ends with a short syllable.
 func endsShort(s []byte) bool {
 	n := len(s)
 	if n < 2 || isVowel(s[n-1]) || !isVowel(s[n-2]) {
@@ -125,7 +125,7 @@ func endsShort(s []byte) bool {
 	return n == 2 || !isVowel(s[n-3]) && !isAny(s[n-1], "wxY")
 }
 
-// removePlural is steps 0 and 1a.
+// removePlural implements steps 0 and 1a.
 func (w *word) removePlural() {
 	w.replace(w.ends("'s'", "'s", "'"), "")
 	switch n := len(w.letters); {
@@ -138,7 +138,7 @@ func (w *word) removePlural() {
 	}
 }
 
-// removeParticiple is step 1b.
+// removeParticiple implements step 1b.
 func (w *word) removeParticiple() {
 	suffix := w.ends("eedly", "eed", "ingly", "edly", "ing", "ed")
 	switch rest := w.letters[:len(w.letters)-suffix]; {
@@ -156,7 +156,7 @@ func (w *word) removeParticiple() {
 	}
 }
 
-// restoreVerb undoes the changes of spelling that come with -ed and -ing.
+// restoreVerb undoes the spelling changes caused by adding -ed or -ing.
 func (w *word) restoreVerb() {
 	switch s, n := w.letters, len(w.letters); {
 	case n > 1 && s[n-1] == s[n-2] && isAny(s[n-1], "bdfgmnprt"):
@@ -168,7 +168,7 @@ func (w *word) restoreVerb() {
 	}
 }
 
-// apply finds the rule with the longest suffix that the word has, and follows it if that lies in a region.
+// apply finds the rule with the longest matching suffix, and applies it if the suffix starts at or after region.
 func (w *word) apply(rules *step, region int) {
 	if len(w.letters) <= region {
 		return
@@ -185,7 +185,7 @@ func (w *word) apply(rules *step, region int) {
 	}
 }
 
-// removeLastLetter is step 5.
+// removeLastLetter implements step 5.
 func (w *word) removeLastLetter() {
 	last := len(w.letters) - 1
 	if last >= w.r2 && w.ends("e", "ll") > 0 || last >= w.r1 && w.ends("e") > 0 && !endsShort(w.letters[:last]) {

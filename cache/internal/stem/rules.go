@@ -12,10 +12,10 @@ var exceptions = map[string]string{
 }
 
 var (
-	// R1 begins after these prefixes, so that words such as "general" and "generous" stay apart.
+	// R1 begins after these prefixes, so that words such as "general" and "generous" keep different stems.
 	wholePrefixes = strings.Fields("arsen commun emerg gener inter later organ past univers")
 
-	// With -eed or -ing, these are no participles.
+	// These keep their -eed or -ing, because the resulting words are not participles.
 	keepEed = strings.Fields("succ proc exc")
 	keepIng = strings.Fields("even cann inn earr herr out")
 )
@@ -23,14 +23,14 @@ var (
 // rule replaces a suffix.
 type rule struct {
 	suffix, becomes string
-	after           string // one of these letters must precede the suffix; empty: any
+	after           string // if not empty, one of these letters must precede the suffix
 	inR2            bool
 }
 
-// step has rules by their last letter, with the longest suffix first.
+// step holds rules indexed by the last letter of their suffix, with the longest suffix first.
 type step [256][]rule
 
-// newStep returns a step with some rules, and with plain ones in the form "suffix>replacement" or "suffix".
+// newStep builds a step from rules, plus the simple rules listed in plain as "suffix>replacement" or "suffix".
 func newStep(plain string, rules ...rule) *step {
 	for text := range strings.FieldsSeq(plain) {
 		suffix, becomes, _ := strings.Cut(text, ">")
