@@ -11,22 +11,25 @@ const (
 	groupDocs  = pageDocs / 2
 )
 
-// skip is the estimate of a document that has no vector, or has been offered. No comparison with it is true.
+// skip is a NaN that is used as the estimate for a document that has no vector or has already been compared exactly.
+// Every comparison with it is false.
 var skip = math.Float32frombits(math.MaxUint32)
 
-// batch holds the estimated distances of consecutive pages. The search first tries the best document of each group, the most
-// promising first. That lowers its limit early, which spares it the distances of most others.
+// batch holds the estimated distances for a run of consecutive pages. The search first tries the best document in each
+// group of groupDocs, starting with the most promising. That lowers the search's limit early, so it can skip the exact
+// distances of most other documents.
 type batch struct {
-	first     int       // the document of estimates[0]
-	estimates []float32 // of at most batchPages pages
-	best      []Match   // of the groups, if not tried yet; the most promising last
-	next      int       // the first estimate that may still be within the limit
+	first     int       // document number of estimates[0]
+	estimates []float32 // covers at most batchPages pages
+	best      []Match   // each group's best document, if not yet tried; the most promising is last
+	next      int       // index of the first estimate that may still be within the limit
 }
 
 func (b *batch) open() bool { return b.next < len(b.estimates) }
 
-// deviations returns the margin of estimates. A range must not lose the vectors at its edge, whereas most of the nearest K lie
-// well within the limit, and even more so when the matches of several stores are merged.
+// deviations returns the safety margin for estimates, in standard deviations. A range query needs a wide margin so that
+// it does not lose vectors near its edge. A KNN query needs less, because most of the K nearest are well within the
+// limit, especially when the results of several stores are merged.
 func (s *Search) deviations() float64 {
 	if s.query.K == All {
 		return 3
@@ -38,7 +41,8 @@ func (s *Search) deviations() float64 {
 	return margin
 }
 
-// estimateBatch opens the next batch, which ends before a missing page, and returns the work that it has done.
+// estimateBatch computes the estimates for the next batch, which stops before any missing page. It returns the work
+// done.
 func (s *Search) estimateBatch() (work int) {
 	b, pages := &s.batch, s.store.pages[s.next:min(s.next+batchPages, len(s.store.pages))]
 	if missing := slices.Index(pages, nil); missing >= 0 {
@@ -62,7 +66,8 @@ func (s *Search) estimateBatch() (work int) {
 	return docs * s.offerWork() / 16
 }
 
-// tryCandidate offers the next document of the batch whose estimate is within the limit, and returns the work that it has done.
+// tryCandidate computes the exact distance of the batch's next document whose estimate is within the limit. It returns
+// the work done.
 func (s *Search) tryCandidate() (work int) {
 	b := &s.batch
 	if last := len(b.best) - 1; last >= 0 && b.best[last].Distance <= s.limit {
@@ -78,7 +83,7 @@ func (s *Search) tryCandidate() (work int) {
 	at := b.next
 	within := b.estimates[at] <= s.limit
 	b.estimates[at] = skip
-	from := at &^ (lanes - 1) // the estimates up to this one are skip, or beyond the limit
+	from := at &^ (lanes - 1) // aligning down is safe: earlier estimates are skip or beyond the limit
 	b.next = from + kernel.firstWithin(b.estimates[from:], s.limit)
 	if within {
 		s.offerBefore(uint32(b.first+at), uint32(b.first+b.next))
@@ -86,7 +91,7 @@ func (s *Search) tryCandidate() (work int) {
 	return b.next - from + s.offerWork()
 }
 
-// offerBefore compares a document with the query, exactly, while the processor fetches the next candidate.
+// offerBefore considers doc as a match using its exact distance, while prefetching the vector of next.
 func (s *Search) offerBefore(doc, next uint32) {
 	v, coming := s.store.vector(doc), s.store.vector(next)
 	if v == nil {

@@ -2,8 +2,8 @@ package vector
 
 import "math"
 
-// distance returns the distance of two vectors that have passed prepare. It may be infinite, but is never NaN.
-// Meanwhile the processor fetches the vector that begins at next.
+// distance returns the distance between two vectors that have been through prepare. It may be infinite, but is never
+// NaN. It also prefetches the vector that starts at next.
 func (m Metric) distance(a, b []float32, next *float32) float32 {
 	if m == L2 {
 		return squaredDistanceBefore(a, b, next)
@@ -11,7 +11,8 @@ func (m Metric) distance(a, b []float32, next *float32) float32 {
 	d := 1 - dotBefore(a, b, next)
 	switch {
 	case m == Cosine && d < 0x1p-7:
-		// The subtraction has lost most digits. For unit vectors this form is the same, and is 0 if they are equal.
+		// The subtraction has lost most of the precision. For unit vectors this formula is equivalent, and gives
+		// exactly 0 for equal vectors.
 		return squaredDistance(a, b) / 2
 	case m == Cosine:
 		return min(d, 2)
@@ -21,7 +22,7 @@ func (m Metric) distance(a, b []float32, next *float32) float32 {
 	return d
 }
 
-// prepare scales v to length 1 if the metric ignores lengths.
+// prepare normalizes v to unit length if the metric is Cosine.
 func (m Metric) prepare(v []float32) {
 	if m != Cosine {
 		return

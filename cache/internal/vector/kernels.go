@@ -5,43 +5,44 @@ import (
 	"math/bits"
 )
 
-// The hot loops exist twice: here in Go, and in kernels_amd64.s with AVX2. Both round after each operation, and add in
-// the same order, so their results are equal to the last bit.
+// The hot loops are implemented twice: here in Go, and in kernels_amd64.s with AVX2. Both versions round after every
+// operation and add in the same order, so their results are bit-identical.
 
-// kernels has the hot loops for one kind of processor. The lengths of all slices of floats are multiples of lanes.
+// kernels holds the hot loops for one kind of CPU. The length of every float slice must be a multiple of lanes.
 type kernels struct {
-	// products and squares return four partial sums, of a·b and of (a-b)². next begins a b that they will get soon.
+	// products and squares return four partial sums of a·b and of (a-b)², respectively. next points to an upcoming b,
+	// which they may prefetch.
 	products, squares func(a, b []float32, next *float32) (s0, s1, s2, s3 float32)
 
-	// signs sets the lowest bits of some words, which must be zero, to the signs of a-b.
+	// signs stores the sign bits of a-b in words, starting at the lowest bit. words must be zeroed.
 	signs func(words []uint64, a, b []float32)
 
-	// countDifferent adds, for each document of a page, the number of its signs that differ from those of the query. It
-	// takes from 1 to countedWords words. next has as many signs, which it will get soon.
+	// countDifferent adds to counts, for each document in a page, the number of sign bits that differ from the query's.
+	// It handles 1 to countedWords words. next points to the same number of upcoming signs, which it may prefetch.
 	countDifferent func(counts *[pageDocs]uint32, signs [][pageDocs]uint64, query []uint64, next *[pageDocs]uint64)
 
-	// bound completes estimator.estimate.
+	// bound is the last step of estimator.estimate. It converts the counts to optimistic distances.
 	bound func(distances *[pageDocs]float32, e *estimator, p *page)
 
-	// least returns the least distance, or Anywhere if all are skip.
+	// smallest returns the smallest distance, or Anywhere if all of them are skip.
 	least func(distances *[groupDocs]float32) float32
 
-	// firstWithin returns the index of the first distance that is at most the limit, or else their number.
+	// firstWithin returns the index of the first distance that is at most limit, or len(distances) if there is none.
 	firstWithin func(distances []float32, limit float32) int
 }
 
 const (
 	lanes        = 8
-	countedWords = 31 // the bits of one byte from each fit into a counter of one byte
+	countedWords = 31 // a one-byte counter can sum the bit counts of this many bytes
 )
 
 var portable = kernels{products, squares, signs, countDifferent, bound, least, firstWithin}
 
-// kernel has the fastest loops for this processor.
+// kernel holds the fastest loops that this CPU supports.
 var kernel = fastest()
 
-// products has four sums so that the additions overlap. The conversions keep the compiler from fusing a multiplication
-// with an addition.
+// products uses four sums so that the additions can overlap. The conversions keep the compiler from emitting fused
+// multiply-adds.
 func products(a, b []float32, _ *float32) (s0, s1, s2, s3 float32) {
 	for i := 0; i+8 <= len(a); i += 8 {
 		x, y := (*[8]float32)(a[i:i+8:i+8]), (*[8]float32)(b[i:i+8:i+8])
@@ -66,7 +67,7 @@ func squares(a, b []float32, _ *float32) (s0, s1, s2, s3 float32) {
 
 func signs(words []uint64, a, b []float32) { signsFrom(0, words, a, b) }
 
-// signsFrom is signs for the components from one on, of any number.
+// signsFrom is like signs, but starts at component first and accepts any length.
 func signsFrom(first int, words []uint64, a, b []float32) {
 	for i := uint(first); i < uint(len(a)); i++ {
 		words[i/64] |= uint64(math.Float32bits(a[i]-b[i])>>31) << (i % 64)

@@ -6,25 +6,27 @@ import (
 	"slices"
 )
 
-// All is the K of a query that only its radius limits.
+// All is the value of K for a query that is limited only by its radius.
 const All = math.MaxInt
 
-// Anywhere is the radius of a query that only its K limits.
+// Anywhere is the radius of a query that is limited only by K.
 var Anywhere = float32(math.Inf(1))
 
 // Query asks for the K nearest vectors within a radius.
 type Query struct {
-	Vector []float32 // it must have passed [Spec.Check]
+	Vector []float32 // must have passed [Spec.Check]
 	K      int
-	Radius float32 // the largest distance of a match
+	Radius float32 // maximum distance of a match
 
-	// Effort is HNSW's EF_RUNTIME. Above its usual value of 10, an approximate search misses fewer vectors and takes longer.
+	// Effort corresponds to HNSW's EF_RUNTIME, which is usually 10. Higher values make an approximate search miss fewer
+	// vectors but take longer.
 	Effort int
 
-	// Accept reports whether a document may match; nil accepts all. It is asked only about documents that are near enough.
+	// Accept reports whether a document may match. It is called only for documents that are near enough. If it is nil,
+	// all are accepted.
 	Accept func(doc uint32) bool
 
-	// Less orders documents of equal distance; nil orders them by number.
+	// Less breaks ties between documents at equal distance. If it is nil, they are ordered by number.
 	Less func(a, b uint32) bool
 }
 
@@ -36,13 +38,14 @@ type Match struct {
 
 // Search is a query in progress. Call Step until it has visited the whole store.
 //
-// The store may change between calls. Step visits each document at most once, and a match keeps the distance of that moment.
+// The store may change between calls. Step visits each document at most once, and a match keeps the distance that it
+// had when it was visited.
 type Search struct {
 	store *Store
 	query Query
 	next  int // the first page that Step has not visited
 
-	matches []Match // at most K; a heap with the farthest first as soon as there are K
+	matches []Match // at most K; becomes a max-heap by distance once there are K
 	limit   float32 // no match is farther than this
 
 	estimator *estimator // nil until an approximate search takes its first step
@@ -66,7 +69,7 @@ func (s *Search) Distance(doc uint32) (float32, bool) {
 	return s.store.spec.Metric.distance(s.query.Vector, v, &v[0]), true
 }
 
-// consider keeps a match if it is among the nearest so far.
+// consider keeps m if it is among the nearest matches so far.
 func (s *Search) consider(m Match) {
 	if !(m.Distance <= s.limit) || s.query.K <= 0 {
 		return
@@ -90,10 +93,10 @@ func (s *Search) consider(m Match) {
 	s.limit = s.matches[0].Distance
 }
 
-// Step continues the search for about the time that it takes to compare work components. It visits at least one page of
-// 256 documents, and reports whether the search is complete.
+// Step continues the search for about as long as it takes to compare work vector components, and reports whether the
+// search is complete. It visits at least one page of 256 documents.
 func (s *Search) Step(work int) bool {
-	// A small store has no sketches worth their preparation.
+	// For a small store, setting up the estimator would cost more than it saves.
 	if s.estimator == nil && s.next == 0 && s.store.sketcher != nil && s.store.count > pageDocs {
 		s.estimator = s.store.sketcher.newEstimator(s.query.Vector, s.deviations())
 		s.batch.estimates, s.store.estimates = s.store.estimates, nil
@@ -127,11 +130,11 @@ func (s *Search) complete() bool {
 	return !s.batch.open() && s.next >= len(s.store.pages)
 }
 
-// aheadBytes is how far ahead a scan fetches vectors.
+// aheadBytes is the prefetch distance of an exact scan.
 const aheadBytes = 2048
 
-// offerPage offers all documents of the next page, and returns the work that it has done. A page is visited at once, because
-// a deletion moves its vectors.
+// offerPage considers every document in the next page using exact distances, and returns the work done. It must visit
+// the whole page in one step, because a deletion moves vectors within the page.
 func (s *Search) offerPage() (work int) {
 	p := s.store.pages[s.next]
 	ahead := aheadBytes/(4*p.shape.dim) + 1
@@ -158,7 +161,7 @@ func (s *Search) compare(a, b Match) int {
 	return 1
 }
 
-// sink restores the heap of matches below position i.
+// sink sifts the match at position i down the heap.
 func (s *Search) sink(i int) {
 	for heap := s.matches; ; {
 		child := 2*i + 1

@@ -7,46 +7,48 @@ import (
 	"unsafe"
 )
 
-// A sketch describes the residual r = x - c of a vector x, where c is the centre of its page. It consists of the length
+// A sketch describes the residual r = x - c of a vector x, where c is the center of its page. It consists of the length
 // of r and the signs of its components after a fixed random rotation. If the signs of two residuals differ in h of d
-// places, their angle is about π·h/d (Charikar, "Similarity estimation techniques from rounding algorithms", 2002).
-// For a query q with the residual s = q - c, that estimates the only unknown term of each distance:
+// places, their angle is about π·h/d (Charikar, "Similarity estimation techniques from rounding algorithms", 2002). For
+// a query q with the residual s = q - c, that estimates the only unknown term of each distance:
 //
 //	L2      |r|²   + |s|²     - 2 r·s
 //	cosine  |r|²/2 + |s|²/2   -   r·s     x and q have length 1
 //	IP      -r·c   + 1 - q·c  -   r·s
 //
-// The rotation makes the estimate independent of how the data uses its dimensions. The centre removes what the vectors
-// have in common, and so shrinks the error, which is proportional to |r|·|s|. A bad centre costs time, and no recall.
+// The rotation makes the estimate independent of how the data uses its dimensions. The center removes what the vectors
+// have in common, and so shrinks the error, which is proportional to |r|·|s|. A poor center costs time, but does not
+// reduce recall.
 
 const (
-	// minSketchDim is the least dimension with sketches. Fewer signs say too little, and short vectors are cheap to compare.
+	// minSketchDim is the smallest dimension for which we use sketches. Fewer sign bits carry too little information,
+	// and short vectors are cheap to compare anyway.
 	minSketchDim = 64
 
-	// A page takes the mean of its vectors as its centre after firstCentre writes, and follows the data every
-	// centrePeriod writes from then on. Each time it makes all its sketches again.
+	// A page sets its center to the mean of its vectors after firstCentre writes, and again every centrePeriod writes.
+	// Each time, it recomputes all of its sketches.
 	firstCentre  = 32
 	centrePeriod = 8 * pageDocs
 )
 
 // sketches holds the sketches of a page.
 type sketches struct {
-	centre []float32          // rotated
-	signs  [][pageDocs]uint64 // by word and document
+	centre []float32          // already rotated
+	signs  [][pageDocs]uint64 // indexed by word, then by document
 	length [pageDocs]float32  // |r|
 	offset [pageDocs]float32  // the first term of the distance
 	writes uint
 }
 
-// sketcher makes the sketches of a store.
+// sketcher computes the sketches for a store.
 type sketcher struct {
 	spec    Spec
-	block   int          // the largest power of two within Dim
-	flips   [4][]float32 // for each transform of the rotation: ±1/√block at random
+	block   int          // the largest power of two that is at most Dim
+	flips   [4][]float32 // random factors of ±1/√block for each Hadamard transform in the rotation
 	rotated []float32    // scratch
 	signs   []uint64     // scratch
 
-	// These are those of the last estimator, which shares the table with the next ones.
+	// The most recent estimator's margin and cosine table, which later estimators reuse if their margin is the same.
 	deviations float64
 	cosines    []float32
 }
@@ -72,7 +74,7 @@ func (k *sketcher) pageBytes() int64 {
 	return int64(unsafe.Sizeof(sketches{})) + int64(4*k.spec.Dim+8*pageDocs*len(k.signs))
 }
 
-// update makes the sketch of vector i of a page, which has changed.
+// update recomputes the sketch of vector i in p after the vector has changed. Periodically it also recenters the page.
 func (k *sketcher) update(p *page, i int) {
 	p.sketches.writes++
 	if p.sketches.writes%centrePeriod != firstCentre {
@@ -92,7 +94,7 @@ func (k *sketcher) update(p *page, i int) {
 	}
 }
 
-// sketch makes v the i-th sketch of s.
+// sketch stores the sketch of v at index i of s.
 func (k *sketcher) sketch(s *sketches, i int, v []float32) {
 	copy(k.rotated, v)
 	k.rotate(k.rotated)
@@ -111,7 +113,7 @@ func (k *sketcher) sketch(s *sketches, i int, v []float32) {
 	}
 }
 
-// residual writes the signs of v - centre, and returns the square of its length.
+// residual writes the sign bits of v - centre to signs, and returns the squared length of that difference.
 func residual(signs []uint64, v, centre []float32) float32 {
 	clear(signs)
 	whole := len(v) &^ (lanes - 1)
@@ -120,9 +122,10 @@ func residual(signs []uint64, v, centre []float32) float32 {
 	return squaredDistance(v, centre)
 }
 
-// rotate applies the rotation. Each round is a Hadamard transform with random signs, of the first block of v and then of
-// the last; the two cover v. Between the rounds the halves of v are mixed, because the blocks may hardly overlap. A single
-// round loses a third of the neighbours if a few components dominate.
+// rotate applies the random rotation, in two rounds. Each round applies a Hadamard transform with random signs to the
+// first block of v and then to the last; together the two blocks cover v. Between the rounds, the two halves of v are
+// mixed, because the blocks may barely overlap. With a single round, a third of the neighbors are missed if a few
+// components dominate.
 func (k *sketcher) rotate(v []float32) {
 	first, last := v[:k.block], v[len(v)-k.block:]
 	hadamard(first, k.flips[0])
@@ -156,20 +159,20 @@ func hadamard(v, factors []float32) {
 // estimator compares a query with sketches.
 type estimator struct {
 	metric  Metric
-	rotated []float32 // the query
-	signs   []uint64  // of its residual in the current page
-	cosines []float32 // by the number of different signs: the cosine of the angle less its margin
+	rotated []float32 // the rotated query
+	signs   []uint64  // sign bits of the query's residual for the current page
+	cosines []float32 // cosine of (angle - margin), indexed by the number of differing signs
 
-	// These describe the current page.
+	// The following fields describe the current page.
 	base      float32          // the second term of the distance
-	weight    float32          // the factor of |r| in the third
-	different [pageDocs]uint32 // signs, by document
-	next      *page            // that follows it, for prefetches
+	weight    float32          // the factor of |r| in the third term
+	different [pageDocs]uint32 // number of differing signs per document
+	next      *page            // the following page, for prefetching
 
-	fetched uint64 // prevents the compiler from removing the reads of fetch
+	fetched uint64 // keeps the compiler from optimizing away the reads in fetch
 }
 
-// newEstimator returns an estimator whose margin is a number of standard deviations.
+// newEstimator returns an estimator for query with a margin of the given number of standard deviations.
 func (k *sketcher) newEstimator(query []float32, deviations float64) *estimator {
 	e := &estimator{metric: k.spec.Metric, rotated: append([]float32(nil), query...), signs: make([]uint64, len(k.signs))}
 	k.rotate(e.rotated)
@@ -180,20 +183,21 @@ func (k *sketcher) newEstimator(query []float32, deviations float64) *estimator 
 	return e
 }
 
-// cosinesFor returns estimator.cosines.
+// cosinesFor computes the table for estimator.cosines.
 func cosinesFor(dim int, deviations float64) []float32 {
 	cosines, d := make([]float32, dim+1), float64(dim)
 	for h := range cosines {
-		// Each sign differs with the probability angle/π, so h is about binomial.
+		// Each sign differs with probability angle/π, so h is approximately binomial.
 		share := float64(h) / d
 		margin := float64(deviations * math.Sqrt(share*(1-share)/d))
-		cosines[h] = cosPi(max(share-margin, 0)) + 0.002 // covers rounding, so that an equal vector is never missed
+		// The extra 0.002 covers rounding, so that an identical vector is never missed.
+		cosines[h] = cosPi(max(share-margin, 0)) + 0.002
 	}
 	return cosines
 }
 
-// cosPi returns cos(π·x) for x from 0 to 1, within 0.002, by Bhaskara's formula. Unlike math.Cos, it is equal on all
-// architectures.
+// cosPi returns cos(π·x) for x in [0, 1] to within 0.002, using Bhaskara's formula. Unlike math.Cos, it gives the same
+// result on all architectures.
 func cosPi(x float64) float32 {
 	if x > 0.5 {
 		return -cosPi(1 - x)
@@ -202,7 +206,7 @@ func cosPi(x float64) float32 {
 	return float32((1 - float64(4*squared)) / (1 + squared))
 }
 
-// fetch follows the pointers to the sketches of some pages, so that the processor waits for all of them at once.
+// fetch prefetches the sketches of pages, arranged so that the cache misses overlap.
 func (e *estimator) fetch(pages []*page) {
 	for _, p := range pages {
 		e.fetched += uint64(len(p.sketches.signs) + len(p.blocks))

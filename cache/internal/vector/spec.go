@@ -38,7 +38,7 @@ var (
 	typeBytes = [...]int{4, 8, 2, 2, 1, 1}
 )
 
-// ParseType returns the type with a name, in any case.
+// ParseType returns the type with the given name, ignoring case.
 func ParseType(name string) (Type, bool) {
 	i := slices.Index(typeNames[:], strings.ToUpper(name))
 	return Type(max(i, 0)), i >= 0
@@ -58,7 +58,7 @@ const (
 
 var metricNames = [...]string{"COSINE", "L2", "IP"}
 
-// ParseMetric returns the metric with a name, in any case.
+// ParseMetric returns the metric with the given name, ignoring case.
 func ParseMetric(name string) (Metric, bool) {
 	i := slices.Index(metricNames[:], strings.ToUpper(name))
 	return Metric(max(i, 0)), i >= 0
@@ -68,7 +68,7 @@ func (m Metric) String() string { return metricNames[m] }
 
 var errNotFinite = errors.New("the vector has a component that is NaN, infinite or too large for FLOAT32")
 
-// Decode returns the components of a blob, in the memory of dst if they fit. The result has passed [Spec.Check].
+// Decode decodes the components in blob, reusing dst if it is large enough. It also validates them with [Spec.Check].
 func (s Spec) Decode(dst []float32, blob []byte) ([]float32, error) {
 	size := typeBytes[s.Type]
 	if len(blob) != s.Dim*size {
@@ -94,7 +94,8 @@ func (s Spec) Decode(dst []float32, blob []byte) ([]float32, error) {
 	return dst, s.Check(dst)
 }
 
-// Check returns an error unless v has Dim components and all are finite. Only such vectors may be stored or searched for.
+// Check returns an error unless v has Dim components and all are finite. Only such vectors may be stored or searched
+// for.
 func (s Spec) Check(v []float32) error {
 	if len(v) != s.Dim {
 		return fmt.Errorf("the vector has %d components, but the field has %d", len(v), s.Dim)
@@ -107,13 +108,13 @@ func (s Spec) Check(v []float32) error {
 	return nil
 }
 
-// fromHalf converts a binary16 of IEEE 754: a sign, 5 bits of exponent and 10 of fraction.
+// fromHalf converts an IEEE 754 binary16, which has a sign bit, 5 exponent bits and 10 fraction bits.
 func fromHalf(h uint16) float32 {
 	sign, rest := uint32(h>>15)<<31, uint32(h&0x7fff)<<13
 	if h&0x7c00 == 0x7c00 {
 		return math.Float32frombits(sign | 0x7f800000 | rest)
 	}
-	return math.Float32frombits(sign|rest) * 0x1p112 // the difference of the exponents' biases; right for subnormals too
+	return math.Float32frombits(sign|rest) * 0x1p112 // adjusts the exponent bias; also works for subnormals
 }
 
 func finite(x float32) bool { return math.Float32bits(x)&0x7f800000 != 0x7f800000 }

@@ -5,16 +5,16 @@ import (
 	"unsafe"
 )
 
-// Store holds at most one vector for each document. Its memory grows with the pages that have a vector, so the caller
-// should reuse the numbers of documents. A store and its searches belong to one goroutine.
+// Store holds at most one vector per document. Its memory grows with the number of non-empty pages, so the caller
+// should reuse document numbers. A store and its searches must be used by a single goroutine.
 type Store struct {
 	spec     Spec
-	pages    []*page // by document / pageDocs; nil if it would be empty
+	pages    []*page // indexed by doc / pageDocs; nil for an empty page
 	count    int
-	opened   int       // pages that are not nil
+	opened   int       // number of non-nil pages
 	sketcher *sketcher // nil if all searches are exact
 
-	estimates []float32 // memory for a batch, which the last search has left for the next one
+	estimates []float32 // batch buffer, reused from one search to the next
 }
 
 // New returns an empty store.
@@ -32,7 +32,8 @@ func New(spec Spec) *Store {
 // Len returns the number of vectors.
 func (s *Store) Len() int { return s.count }
 
-// Bytes returns the memory of the store. It counts half a block of free slots for each page, so that it falls with each deletion.
+// Bytes returns the memory used by the store. It assumes that each page has half a block of free slots, so that the
+// result decreases with every deletion.
 func (s *Store) Bytes() int64 {
 	shape := shapeOf(s.spec.Dim)
 	vectorBytes := 4 * int64(shape.dim)
