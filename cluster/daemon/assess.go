@@ -9,11 +9,11 @@ import (
 	"duva/config"
 )
 
-// assessBytes is the memory near which --assess collects garbage more often. It may run beside a Redis that fills the
+// assessBytes is the Go runtime's soft memory limit for --assess, which may run alongside a Redis that fills the
 // machine.
 const assessBytes = 160 << 20
 
-// assessSource carries out --assess.
+// assessSource implements --assess.
 func assessSource(cfg *config.Config, stdout, stderr io.Writer) int {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(assessBytes))
 	if err := assess.Run(cfg.Assess, cfg.RequirePass, stdout, stderr); err != nil {

@@ -22,11 +22,11 @@ import (
 	"duva/persist/vfs"
 )
 
-// inspect runs the checks of the directory and the users, with which both a start and --check begin. It changes no
-// file. The level of the directory must have passed cluster.CheckLevel, because inspect would misjudge newer files.
+// inspect checks the data directory and the users. Both startup and --check begin with it. It changes no files. The
+// directory must already have passed cluster.CheckLevel, because inspect would misjudge files from a newer release.
 func inspect(cfg *config.Config, disk vfs.Disk) (users *acl.Users, warnings []string, err error) {
 	users, usersFault := node.LoadUsers(cfg, findFile)
-	if usersFault != nil { // ACL LOAD replies with the same errors, so the advice is added here
+	if usersFault != nil { // ACL LOAD replies with the same errors, so add the advice only here
 		usersFault = fmt.Errorf("cannot load the users; check aclfile, user and rename-command:\n%s",
 			acl.StartupMessage(usersFault))
 	}
@@ -40,7 +40,7 @@ func inspect(cfg *config.Config, disk vfs.Disk) (users *acl.Users, warnings []st
 	return users, warnings, errors.Join(usersFault, passwordFault, filesFault, checkRedisCluster(cfg, disk))
 }
 
-// checkRedisCluster refuses to create a cluster of one node in the place of a node that has peers in a Redis Cluster.
+// checkRedisCluster refuses to create a single-node cluster in place of a Redis Cluster node that has peers.
 func checkRedisCluster(cfg *config.Config, disk vfs.Disk) error {
 	if !cfg.Cluster || len(cfg.Join) > 0 || persist.Exists(disk) == nil {
 		return nil
@@ -49,7 +49,7 @@ func checkRedisCluster(cfg *config.Config, disk vfs.Disk) error {
 	if !filepath.IsAbs(name) {
 		name = filepath.Join(cfg.Dir, name)
 	}
-	nodes, _ := os.ReadFile(name) // without a readable file, nothing shows that there are peers
+	nodes, _ := os.ReadFile(name) // if the file is unreadable, assume that there are no peers
 	if len(redisNode.FindAll(nodes, 2)) < 2 {
 		return nil
 	}
@@ -58,12 +58,13 @@ func checkRedisCluster(cfg *config.Config, disk vfs.Disk) error {
 		`Follow "From a Redis Cluster" in migrate.md, or move that file away to create a new cluster here`, name)
 }
 
-// redisNode matches the ID with which each node's line begins in the cluster-config-file of Redis.
+// redisNode matches the ID at the start of each node's line in a Redis cluster-config-file.
 var redisNode = regexp.MustCompile(`(?m)^[0-9a-f]{40} `)
 
 const checkFailed = "duva: the check failed:\n%v\n"
 
-// check reports all faults of the settings, and of the files, names and memory that they need. err is the error of config.Load.
+// check implements --check. It reports all problems with the configuration, and with the files, host names and memory
+// that it needs. err is the error from config.Load.
 func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	faults := []error{err, settle(cfg)}
 	disk := vfs.OS(cfg.Dir)
@@ -75,7 +76,7 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	ofKeys, keysFault := netio.CheckDirectory(cfg, cluster.HasKeys(disk))
 	cfg.Warnings = slices.Concat(cfg.Warnings, cluster.CheckDoor(cfg, users, disk), warnings, ofKeys)
 	if !cfg.Member() && cluster.HasMembersLog(disk) {
-		cfg.Cluster = true // the log makes it a member, which opens the cluster port
+		cfg.Cluster = true // the log makes the server a member, so it would open the cluster port
 	}
 	faults = slices.Concat(faults, []error{err, keysFault, checkRights(cfg, disk)}, netio.Check(cfg, machine.Memory()))
 	for _, w := range cfg.Warnings {
@@ -102,8 +103,8 @@ func check(cfg *config.Config, err error, stdout, stderr io.Writer) int {
 	return 0
 }
 
-// checkRights returns an error if this user may not use a file of the log in the working directory. A start finds that
-// out when it opens the log, which --check must not do beside a running server.
+// checkPermissions returns an error if this user may not access one of the write-ahead log's files in the working
+// directory. Startup finds that out by opening the log, which --check must not do while a server may be running.
 func checkRights(cfg *config.Config, disk vfs.Disk) error {
 	if cfg.InMemory() || !cfg.AppendOnly && !cfg.Member() && persist.Exists(disk) != nil {
 		return nil

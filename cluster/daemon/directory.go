@@ -20,7 +20,7 @@ import (
 	"duva/persist/vfs"
 )
 
-// enterDirectory is netio.EnterDirectory, which a signal interrupts.
+// enterDirectory calls netio.EnterDirectory, and cancels it on SIGTERM or SIGINT.
 func enterDirectory(cfg *config.Config, disk vfs.Disk, log *slog.Logger) (vfs.Disk, error) {
 	if cfg.InMemory() {
 		return vfs.Discard, nil
@@ -31,11 +31,11 @@ func enterDirectory(cfg *config.Config, disk vfs.Disk, log *slog.Logger) (vfs.Di
 	return netio.EnterDirectory(ctx, cfg, cluster.HasKeys(disk), log)
 }
 
-// closeSecrets makes those files with secrets private that an older release has left open to all users. A server may
-// never write them again by itself.
+// closeSecrets restricts the permissions of files with secrets that an older release left accessible to all users. The
+// server might otherwise never rewrite them.
 func closeSecrets(cfg *config.Config, disk vfs.Disk, log *slog.Logger) {
 	names := []string{datadir.Manifest, cfg.DBFilename + datadir.UsersSuffix}
-	if id, err := persist.Owner(disk); err == nil && id.Shards != 0 { // otherwise these names may be an operator's
+	if id, err := persist.Owner(disk); err == nil && id.Shards != 0 { // otherwise the files may be the operator's
 		names = append(names, datadir.Users, datadir.Door)
 	}
 	for _, name := range names {
@@ -54,8 +54,8 @@ func closeSecrets(cfg *config.Config, disk vfs.Disk, log *slog.Logger) {
 	}
 }
 
-// enterVolume prepares the volume of a container. If the server may not write there, the image for Compose does not
-// start. The plain image only warns, because pods that never need a dump run that way.
+// enterVolume prepares a container's volume. If the server cannot write to it, the Compose image refuses to start. The
+// plain image only warns, because pods that never need an RDB file run that way.
 func enterVolume(cfg *config.Config) error {
 	if err := machine.TakeVolume(cfg); err != nil {
 		return err
@@ -74,12 +74,12 @@ func enterVolume(cfg *config.Config) error {
 	return nil
 }
 
-// claim locks the working directory until release. As with Redis, servers without a log may share a directory, and the second
-// one gets a warning. A log would hide the dump of the other server at its next start, so claim returns an error then.
-// If the directory cannot be locked, claim does nothing.
+// claim locks the working directory until release is called. As with Redis, servers without a write-ahead log may share
+// a directory, and the second one gets a warning. A log would hide the other server's RDB file at its next startup, so
+// in that case claim returns an error. If locking fails for any other reason, claim does nothing.
 func (p *process) claim(disk vfs.Disk) (release func() error, err error) {
 	cfg, log := p.cfg, p.log
-	if cfg.InMemory() { // such nodes may share a directory
+	if cfg.InMemory() { // nodes with storage memory may share a directory
 		return func() error { return nil }, nil
 	}
 	release, err = disk.Lock(".")
@@ -99,7 +99,8 @@ func (p *process) claim(disk vfs.Disk) (release func() error, err error) {
 	return release, nil
 }
 
-// warnUnwritable warns before there are keys to lose: the first dump is often made hours after the start.
+// warnUnwritable warns about an unwritable directory before there are keys to lose. The first save often comes hours
+// after startup.
 func warnUnwritable(log *slog.Logger) {
 	if err := netio.Writable("."); err != nil {
 		log.Warn("the server cannot save its keys: fix the directory's permissions, or choose another one with "+

@@ -1,17 +1,17 @@
-// Package daemon is the program duva: it reads the settings, starts a server, and stops it at a signal. It connects the
-// other packages with the operating system, and decides nothing about keys or clusters. It exports only [Main], and is
-// public only because main.go cannot import cluster/internal.
+// Package daemon implements the duva program: it reads the configuration, starts a server, and stops it on a signal. It
+// connects the other packages to the operating system, and makes no decisions about keys or clusters. It exports only
+// [Main], and is public only because main.go cannot import cluster/internal.
 //
-// A server's life has these steps:
+// A server goes through these steps:
 //
 //	main.go       reads the command line, and chooses between the server and tools such as --do
-//	settings.go   completes the settings with the limits of the machine
-//	log.go        opens the log of messages
-//	directory.go  locks the working directory, and takes over the files of a Redis
+//	settings.go   completes the configuration with the machine's limits
+//	log.go        opens the server log
+//	directory.go  locks the working directory, and takes over existing Redis files
 //	process.go    opens the ports, and gives the node its disk, its origins and its users
-//	mode.go       starts the node: standalone, standalone with a log, or as a member of a cluster
-//	shutdown.go   waits for a signal or SHUTDOWN, saves the last dump, and closes all in order
+//	mode.go       starts the node: standalone, standalone with a write-ahead log, or as a cluster member
+//	shutdown.go   waits for a signal or SHUTDOWN, saves the final RDB file, and closes everything in order
 //
-// assess.go, init.go, check.go and recover.go are the tools --assess, --init, --check and --recover. A start shares its
+// assess.go, init.go, check.go and recover.go implement --assess, --init, --check and --recover. Startup shares its
 // first checks with --check.
 package daemon

@@ -10,12 +10,13 @@ import (
 
 const (
 	healthFlag   = "--healthcheck"
-	entryPoint   = "/duva"           // of the images
-	firstCommand = "/proc/1/cmdline" // in a container, the entry point with its arguments
+	entryPoint   = "/duva"           // the container images' entry point
+	firstCommand = "/proc/1/cmdline" // in a container, the entry point and its arguments
 )
 
-// withContainerSettings gives the health check of an image the arguments of the container's server, such as its
-// settings file. Docker passes only the environment to a health check. All other arguments are returned unchanged.
+// withContainerSettings gives an image's health check the arguments of the container's server, such as its
+// configuration file, because Docker passes only the environment to a health check. Any other command line is returned
+// unchanged.
 func withContainerSettings(args, env []string, files config.Files) []string {
 	if !slices.Equal(args, []string{healthFlag}) {
 		return args

@@ -9,7 +9,7 @@ import (
 	"duva/config"
 )
 
-// initialize carries out --init.
+// initialize implements --init.
 func initialize(cfg *config.Config, stdout, stderr io.Writer) int {
 	err := setup.Run(cfg, stdout, stderr)
 	if err == nil {

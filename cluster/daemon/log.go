@@ -14,8 +14,8 @@ import (
 	"duva/config"
 )
 
-// openLog opens the log. From then on the process survives the end of its terminal (SIGHUP) and of the
-// program that reads its log (SIGPIPE).
+// openLog opens the server log. From then on, the process survives the loss of its terminal (SIGHUP) and of the program
+// that reads its log (SIGPIPE).
 func openLog(cfg *config.Config, level *slog.LevelVar, stdout io.Writer) (*logs.Logger, error) {
 	level.Set(cfg.LogLevel)
 	hangups := make(chan os.Signal, 1)
@@ -33,8 +33,8 @@ func openLog(cfg *config.Config, level *slog.LevelVar, stdout io.Writer) (*logs.
 	}})
 }
 
-// failureReporter returns a function that prints the first reason why the server must exit on standard error. It
-// prints nothing if the log goes to the same place, so that the reason does not appear twice.
+// failureReporter returns a function that prints the first fatal error to standard error. It prints nothing if the
+// server log goes to the same place, so that the error does not appear twice.
 func failureReporter(cfg *config.Config, stdout, stderr io.Writer) func(error) {
 	log := fileBehind(stdout)
 	if cfg.LogFile != "" {
@@ -53,7 +53,7 @@ func failureReporter(cfg *config.Config, stdout, stderr io.Writer) func(error) {
 	}
 }
 
-// fileBehind describes the file, pipe or terminal of an output. It returns nil if there is none.
+// fileBehind describes the file, pipe or terminal that out writes to, or returns nil if there is none.
 func fileBehind(out io.Writer) (info fs.FileInfo) {
 	if file, ok := out.(*os.File); ok {
 		info, _ = file.Stat()

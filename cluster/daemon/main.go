@@ -18,22 +18,22 @@ import (
 // Exit statuses.
 const (
 	exitFailed  = 1 // could not start, an actor panicked, the health check failed, or a command returned an error
-	exitUsage   = 2 // a setting is wrong; the program has opened nothing
+	exitUsage   = 2 // invalid configuration; nothing was opened
 	exitHurried = 3 // a repeated SIGINT interrupted the shutdown
-	exitPartial = 4 // --recover has written its file, but slots are missing or files are damaged
+	exitPartial = 4 // --recover wrote its file, but slots are missing or files are corrupt
 )
 
-// The images have links with these names to the program.
+// The container images link these names to the program.
 var (
 	serverNames = []string{"redis-server", "valkey-server"}
 	clientNames = []string{"redis-cli", "valkey-cli"}
 )
 
-// Main runs the program with a command line and an environment, and returns its exit status. It changes the working
-// directory and handles the signals of the process.
+// Main runs the program with the given command line and environment, and returns its exit status. It changes the
+// working directory and handles the process's signals.
 //
-// The name in the command line chooses between the server and the client. A container appends its command to the entry
-// point, so the name may also be the first argument, unless that is a settings file.
+// The program name selects the server or the client. A container appends its command to the entry point, so the name
+// may also be the first argument, unless that is a configuration file.
 func Main(line, env []string, stdout, stderr io.Writer) int {
 	if len(line) > 1 && slices.Contains(slices.Concat(serverNames, clientNames), filepath.Base(line[1])) {
 		if !isSettingsFile(line[1]) {
@@ -51,8 +51,8 @@ func Main(line, env []string, stdout, stderr io.Writer) int {
 	return 0
 }
 
-// isSettingsFile reports whether an argument names a file other than this program. A path to a missing file counts,
-// too: the server must not start without the password that may be in it.
+// isSettingsFile reports whether an argument refers to a file other than this program. A path to a missing file counts
+// too, because the server must not start without the password that the file may contain.
 func isSettingsFile(arg string) bool {
 	file, err := os.Stat(arg)
 	if err != nil {
@@ -127,7 +127,7 @@ func run(args, env []string, stdout, stderr io.Writer) int {
 		return exitFailed
 	}
 	defer log.Close(logGrace)
-	// Package net/http reports to the log of the standard library, for example if a web service sends more than it has announced.
+	// Package net/http writes to the standard logger, for example when a web service sends more data than it announced.
 	slog.SetLogLoggerLevel(slog.LevelDebug)
 	slog.SetDefault(log.Logger)
 	for _, w := range cfg.Warnings {

@@ -16,12 +16,12 @@ import (
 	"duva/persist"
 )
 
-// mode has the parts of a process that differ between a standalone server and a member of a cluster.
+// mode holds the parts of a process that differ between a standalone server and a cluster member.
 type mode struct {
-	leave    func()              // passes the leadership of its shards to other nodes
-	close    func()              // closes the log, if there is one
-	serve    func(*netio.Server) // lets the server run the commands that other nodes forward; nil: standalone
-	secret   []byte              // of the cluster
+	leave    func()              // transfers leadership of the node's shards to other nodes
+	close    func()              // closes the write-ahead log, if there is one
+	serve    func(*netio.Server) // lets the server run commands forwarded by other nodes; nil if standalone
+	secret   []byte              // the cluster secret
 	recovery netio.Recovery
 }
 
@@ -30,9 +30,9 @@ func standalone(j *cluster.Journal) mode {
 	return mode{leave: func() {}, close: func() { j.Close("the process ends") }}
 }
 
-// start starts the server: alone, with or without a log, or as a member of a cluster if the settings or an existing log ask
-// for one. stop gets the reason if the process must end later. For crowded see process.
-// For exhausted see netio.Peers.Exhausted.
+// start starts the server, either standalone (with or without a write-ahead log) or as a cluster member, if the
+// configuration or an existing log calls for that. stop is called with the reason if the process must exit later. See
+// process.crowded and netio.Peers.Exhausted for the last two parameters.
 func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Logger, stop func(error), crowded error,
 	exhausted func() bool) (n *node.Node, end mode, err error) {
 	journal := cluster.JournalPorts{Node: ports, Disk: ports.Disk, Boot: machine.BootID(), Stop: stop}
@@ -77,7 +77,7 @@ func start(sys *actor.System, cfg *config.Config, ports node.Ports, log *slog.Lo
 		packets.Close()
 		return nil, end, fmt.Errorf("cannot open the sentinel-port: %w", err)
 	}
-	var processors cluster.Processors // zero: the member keeps those of the setting threads
+	var processors cluster.Processors // if zero, the member sticks to the threads setting
 	if cfg.Threads == 0 {
 		processors = machine.Processors()
 	}

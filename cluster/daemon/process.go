@@ -23,11 +23,11 @@ import (
 	"duva/persist/vfs"
 )
 
-// process is the running server with its ports, and everything that can end it.
+// process is the running server, with its ports and everything that can stop it.
 type process struct {
 	cfg    *config.Config
 	log    *slog.Logger
-	recent func() []byte // the last lines of the log
+	recent func() []byte // returns the last lines of the server log
 	report func(error)   // see failureReporter
 
 	node      *node.Node
@@ -39,14 +39,14 @@ type process struct {
 
 	nextSettings func() (*config.Config, error) // see node.Ports
 
-	crowded error // why the directory must have no log; nil: no other server uses it
+	crowded error // if another server uses the directory, the error for creating a log there
 
 	again    interrupts
 	now      func() time.Time
-	signals  chan os.Signal // if the buffer is full, further signals are dropped; they would change nothing
-	shutdown chan struct{}  // SHUTDOWN
-	loaded   chan error     // gets one value when the dump was loaded, or could not be
-	failed   chan error     // gets the reason if the server cannot continue
+	signals  chan os.Signal // signals are dropped if the buffer is full; they would change nothing
+	shutdown chan struct{}  // signaled by the SHUTDOWN command
+	loaded   chan error     // receives the result of loading the RDB file, once
+	failed   chan error     // receives the error if the server cannot continue
 }
 
 // serve runs the server until a signal or SHUTDOWN, and returns the exit status.
@@ -109,7 +109,7 @@ func (p *process) open(disk vfs.Disk, level *slog.LevelVar) error {
 		return listenError("cannot listen", err)
 	}
 	p.cfg.Port = listeners.Port()
-	if disk, err = enterDirectory(p.cfg, disk, p.log); err != nil { // only now: a Redis that still runs here has the port
+	if disk, err = enterDirectory(p.cfg, disk, p.log); err != nil { // after Listen, which a live Redis would block
 		listeners.Close()
 		return err
 	}
@@ -174,7 +174,7 @@ func (p *process) ports(disk vfs.Disk, level *slog.LevelVar, collector *machine.
 		InBackground:      func(task func()) { go task() },
 		UnthrottledMemory: collector.UnthrottledMemory,
 
-		// The few short values of most tests would never get a dictionary.
+		// Most tests have too few and too short values to get a dictionary otherwise.
 		CompressAll: p.cfg.Compression && os.Getenv("TEST_COMPRESS_ALL") != "",
 
 		Apply: func(c *config.Config) error {
@@ -187,7 +187,7 @@ func (p *process) ports(disk vfs.Disk, level *slog.LevelVar, collector *machine.
 	}
 }
 
-// endLoading receives the result of loading the dump.
+// endLoading receives the result of loading the RDB file.
 func (p *process) endLoading(err error) {
 	if err != nil {
 		p.report(fmt.Errorf("cannot load the dump; fix the cause, or move the file away to start without its keys: %w",
@@ -196,13 +196,13 @@ func (p *process) endLoading(err error) {
 	p.loaded <- err
 }
 
-// fail ends a server that cannot continue.
+// fail stops a server that cannot continue.
 func (p *process) fail(err error) {
 	p.report(err)
 	notify(p.failed, err)
 }
 
-// listenError adds the failed action to an error, unless the cause is a file and not the port.
+// listenError prefixes an error with the action that failed, unless the cause is a TLS file rather than the port.
 func listenError(action string, err error) error {
 	if errors.Is(err, netio.ErrTLSFiles) {
 		return err
@@ -210,7 +210,7 @@ func listenError(action string, err error) error {
 	return fmt.Errorf("%s: %w", action, err)
 }
 
-// tellSupervisor reports a change of state to systemd, if it waits for that (Type=notify).
+// tellSupervisor reports a state change to systemd, if it expects notifications (Type=notify).
 func tellSupervisor(log *slog.Logger, state string) {
 	if err := netio.Notify(os.Getenv("NOTIFY_SOCKET"), state); err != nil {
 		log.Warn("cannot notify the supervisor", "state", state, "error", err)

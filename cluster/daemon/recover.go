@@ -10,13 +10,13 @@ import (
 	"duva/config"
 )
 
-// recoverKeys carries out --recover.
+// recoverKeys implements --recover.
 func recoverKeys(cfg *config.Config, stdout, stderr io.Writer) int {
 	if err := locate(cfg); err != nil {
 		fmt.Fprintf(stderr, "duva: %v\n", err)
 		return exitUsage
 	}
-	if cfg.ACLFile != "" && !filepath.IsAbs(cfg.ACLFile) { // it is relative to the directory of the server
+	if cfg.ACLFile != "" && !filepath.IsAbs(cfg.ACLFile) { // it is relative to the server's directory
 		cfg.ACLFile = filepath.Join(cfg.Recovery.From[0], cfg.ACLFile)
 	}
 	users, err := node.LoadUsers(cfg, findFile)

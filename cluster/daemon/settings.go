@@ -15,7 +15,8 @@ import (
 	"duva/persist/vfs"
 )
 
-// locate makes the names of the settings file, and of the files beside it, independent of the working directory.
+// locate makes the paths of the configuration file, and of the files relative to it, independent of the working
+// directory.
 func locate(cfg *config.Config) error {
 	for _, name := range []*string{&cfg.File, &cfg.PasswordFile} {
 		if *name == "" {
@@ -31,7 +32,7 @@ func locate(cfg *config.Config) error {
 	return nil
 }
 
-// settle completes the settings with values that only the operating system knows.
+// settle completes the configuration with values that only the operating system knows.
 func settle(cfg *config.Config) error {
 	if err := locate(cfg); err != nil {
 		return err
@@ -72,8 +73,8 @@ func settle(cfg *config.Config) error {
 	return err
 }
 
-// findFile returns the directory and the name of a file. It follows links. If the file does not exist, CONFIG REWRITE and
-// ACL SAVE make a new one.
+// findFile returns a file's directory and base name, following symlinks. A missing file is not an error, because CONFIG
+// REWRITE and ACL SAVE create it.
 func findFile(name string) (dir vfs.Disk, base string, err error) {
 	file, err := filepath.EvalSymlinks(name)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -14,8 +14,8 @@ const (
 	logGrace      = time.Second     // time to write the last lines of the log
 )
 
-// wait returns the exit status when it is time to stop: after a signal and the last dump, after SHUTDOWN,
-// or if the dump could not be loaded.
+// wait blocks until it is time to stop, and returns the exit status. That is after a signal and the final save, after
+// SHUTDOWN, after a fatal error, or if the RDB file could not be loaded.
 func (p *process) wait() (status int) {
 	var saved chan bool // nil until the first signal
 	for {
@@ -53,9 +53,9 @@ func (p *process) wait() (status int) {
 	}
 }
 
-// save writes the last dump, if the settings require one. If it fails, the server continues to run, as
-// Redis does. SHUTDOWN NOSAVE stops it nevertheless, and so does a signal after CONFIG SET save "".
-// The last snapshots follow the dump, and get the time that it has left.
+// save writes the final RDB file, if the configuration requires one. If that fails, the server keeps running, as Redis
+// does. SHUTDOWN NOSAVE still stops it, and so does a signal after CONFIG SET save "". The final snapshots are taken
+// after the RDB file, in whatever time is left.
 func save(n *node.Node, s os.Signal, log *slog.Logger) (done bool) {
 	setting := n.Config().ShutdownOnSigterm
 	if s == syscall.SIGINT {
@@ -105,8 +105,9 @@ func (p *process) stop(status int) int {
 	}
 }
 
-// closeConnections lets the clients finish their commands. It does not wait for them while a shard is busy, because a script may occupy the
-// goroutine of a connection for seconds. The log or the last dump has every write that was acknowledged.
+// closeConnections lets the clients finish their commands. It stops waiting for them if a shard is busy, because a
+// script can occupy a connection's goroutine for seconds. Every acknowledged write is already in the write-ahead log or
+// the final RDB file.
 func (p *process) closeConnections() {
 	closed := make(chan struct{})
 	go func() {
@@ -127,18 +128,18 @@ func (p *process) closeConnections() {
 	}
 }
 
-// busyPeriod is the time between two looks at the shards while clients finish their commands.
+// busyPeriod is how often the shards are polled while clients finish their commands.
 const busyPeriod = 250 * time.Millisecond
 
-// interrupts detects a repeated SIGINT: somebody presses Ctrl-C again because the shutdown takes too long.
-// No other signal speeds up a shutdown. Supervisors repeat SIGTERM, and that must not cost the last dump. Nor must programs
-// such as npm, which pass on the SIGINT that the terminal has sent to all processes.
+// interrupts detects a repeated SIGINT, which means that someone pressed Ctrl-C again because the shutdown is taking
+// too long. No other signal speeds up a shutdown. Supervisors repeat SIGTERM, and that must not abort the final save.
+// Nor must programs such as npm, which forward the SIGINT that the terminal has already sent to all processes.
 type interrupts struct {
 	last os.Signal
 	at   time.Time
 }
 
-const echo = 200 * time.Millisecond // a SIGINT that follows another one so soon counts as the same
+const echo = 200 * time.Millisecond // a SIGINT this soon after another counts as the same one
 
 // hurry reports whether the signal s must end a shutdown immediately.
 func (i *interrupts) hurry(s os.Signal, now time.Time) bool {
@@ -150,10 +151,10 @@ func (i *interrupts) hurry(s os.Signal, now time.Time) bool {
 	return again
 }
 
-// notify sends a reason to stop, unless another one is waiting.
+// notify sends a value without blocking. It drops the value if another one is already waiting.
 func notify[T any](c chan<- T, reason T) {
 	select {
 	case c <- reason:
-	default: // the server is stopping already
+	default: // the receiver has already been notified
 	}
 }
