@@ -7,18 +7,18 @@ import (
 	"time"
 )
 
-// Difference is a setting in which other nodes differ from this one, although all need the same value.
+// Difference describes a setting that must match on all nodes, but that differs between this node and others.
 type Difference struct {
 	Setting    string
-	Own, Other string   // the values here and at the first of Nodes
+	Own, Other string   // the values on this node and on the first of Nodes
 	Nodes      []string // addresses; at least one
 }
 
-// Rivals has the addresses of the nodes in the setting join that belong to other clusters.
+// Rivals holds the addresses of the nodes in the join setting that belong to other clusters.
 type Rivals struct {
-	Separate  []string // they should be in one cluster with this node
-	Strangers []string // they seem to have inherited their addresses
-	Refusing  []Node   // they refuse the handshake, for example because they have another secret
+	Separate  []string // nodes that should be in the same cluster as this one
+	Strangers []string // unrelated nodes that seem to have taken over the address
+	Refusing  []Node   // nodes that reject the handshake, for example because their secret differs
 	Alone     bool     // this node is the only member of its cluster
 }
 
@@ -73,7 +73,7 @@ var joinRefused = rule{id: "join-refused", severity: Warning, after: 12 * time.S
 		"If that node belongs to another cluster, remove its address from join.",
 	find: findRefusing(false)}
 
-// refusedAlone is critical, because it is most likely separate-clusters, which the refusal hides.
+// refusedAlone is critical, because the refusal most likely hides a case of separate-clusters.
 var refusedAlone = rule{id: joinRefused.id, severity: Critical, after: joinRefused.after, find: findRefusing(true),
 	when:   "the same, and this node is the only member of its cluster",
 	advice: "Give all nodes the same password and cluster-secret-file, or fix the join setting."}
@@ -90,7 +90,7 @@ func findRefusing(alone bool) func(*Facts, func(string, string)) {
 	}
 }
 
-// nodeRemoved is only a warning, because each planned removal passes through this state.
+// nodeRemoved is only a warning, because every planned removal passes through this state.
 var nodeRemoved = rule{id: "node-removed", severity: Warning,
 	when:   "the node was removed or reset, but is still running",
 	advice: "Stop the node, or add it to a cluster with CLUSTER MEET.",

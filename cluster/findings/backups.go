@@ -5,25 +5,26 @@ import (
 	"time"
 )
 
-// Backups describes the scheduled backups, as a node has last seen them in their store.
+// Backups describes the scheduled backups, as a node last saw them in the backup location.
 type Backups struct {
-	Every time.Duration // 0: the server takes none
+	Every time.Duration // 0 if backups are disabled
 
-	// The last backup of this server or cluster. All are zero if there is none.
+	// The last backup of this server or cluster. These fields are zero if there is none.
 	File        string
 	Began       int64 // Unix time in milliseconds
 	Took        time.Duration
 	Keys, Bytes int64
 
-	BeforeLoss string // the last backup before the keys fell by half; "": they have not
-	Rival      string // a backup of another server or cluster that uses the same place; "": there is none
-	Fault      string // why this node's last attempt has failed; "": it has not
-	Failures   int64  // since the start of this node
+	BeforeLoss string // the last backup before the number of keys halved, if it has
+	Rival      string // a backup from another server or cluster that uses the same location, if any
+	Fault      string // the error from this node's last attempt, or "" if it succeeded
+	Failures   int64  // since this node started
 
 	Restore Restore
 }
 
-// backupGrace is the time after a start in which a node may still be looking for the last backup, or taking the next.
+// backupGrace is the time after startup during which a node may still be looking for the last backup or taking the
+// next.
 const backupGrace = 5 * time.Minute
 
 func findFailedBackup(f *Facts, found func(string, string)) {

@@ -5,18 +5,18 @@ import (
 	"time"
 )
 
-// CatchUp describes the replicas of a node that catch up with their leaders.
+// CatchUp describes a node's replicas that are catching up with their leaders.
 type CatchUp struct {
 	Shards   int
-	Entries  uint64        // that are committed, and not applied here
-	Received uint64        // bytes of the snapshots that are in flight
-	Bytes    uint64        // the whole length of these snapshots; a cluster in memory does not know it
-	Stalled  time.Duration // since the last progress of any of the replicas
+	Entries  uint64        // entries that are committed but not yet applied here
+	Received uint64        // bytes received of the snapshots in flight
+	Bytes    uint64        // total size of those snapshots; unknown with storage memory
+	Stalled  time.Duration // time since any of the replicas last made progress
 
-	Loaded, ToLoad int64 // bytes of the snapshots that the replicas have loaded, and their whole length
+	Loaded, ToLoad int64 // bytes of snapshots loaded so far, and their total size
 }
 
-// longestStall is the time without progress after which a catch-up is a finding.
+// longestStall is how long a catch-up may go without progress before it is reported.
 const longestStall = 30 * time.Second
 
 var catchUpStalled = rule{id: "catch-up-stalled", severity: Critical, rest: 2 * time.Second,

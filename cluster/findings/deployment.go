@@ -6,22 +6,22 @@ import (
 	"time"
 )
 
-// Deployment describes what the next start of the server would find.
+// Deployment describes what the server would find if it restarted.
 type Deployment struct {
-	PasswordChanged bool // the file of requirepass has another password, and the old one still works
+	PasswordChanged bool // the requirepass file has a new password, and the old one still works
 	SecretChanged   bool // likewise for cluster-secret-file
-	Restores        bool // restore-from is set, or the directory may still have its file
-	PasswordIgnored bool // the user default does not accept the password in the file of requirepass
-	PasswordLost    bool // it would not accept that password after a restart
+	Restores        bool // restore-from is set, or its file may still be in the directory
+	PasswordIgnored bool // the default user does not accept the password in the requirepass file
+	PasswordLost    bool // the default user would not accept that password after a restart
 
-	StartFault  error  // the reason why a start would refuse the settings, the secrets or the users
-	TLSFault    error  // the reason why the server refuses its changed TLS files
-	UnsavedUser string // a user that a restart would add, delete or change; "": there is none
+	StartFault  error  // why startup would reject the settings, secrets or users
+	TLSFault    error  // why the server rejects its changed TLS files
+	UnsavedUser string // a user that a restart would add, delete or change, if any
 
-	IgnoredUsers string // the users that differ between the settings and the cluster, each in quotes; "": none do
+	IgnoredUsers string // quoted names of the users that differ between the configuration and the cluster
 }
 
-// fileUnusable waits, because a certificate and its key are replaced one after the other.
+// fileUnusable has a delay, because a certificate and its key are replaced one after the other.
 var fileUnusable = rule{id: "file-unusable", severity: Warning, after: 10 * time.Second,
 	when:   "a configuration, ACL, secret or certificate file has been unusable for 10 s",
 	advice: "Fix the file before you restart the server.",
@@ -46,7 +46,8 @@ var usersUnsaved = rule{id: "users-unsaved", severity: Warning, after: time.Minu
 		}
 	}}
 
-// usersIgnored leaves an operator the time to edit all files, but not after a restart that was meant to apply them.
+// usersIgnored gives an operator time to edit all files, but fires immediately after a restart that was meant to apply
+// them.
 var usersIgnored = rule{id: "users-ignored", severity: Warning, after: time.Minute,
 	certain: func(f *Facts) bool { return f.Now < time.Minute },
 	when: "a user that this node's configuration defines, or used to define, has differed from the cluster's since " +

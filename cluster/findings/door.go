@@ -1,10 +1,10 @@
 package findings
 
-// Door describes the protection of the cluster port.
+// Door describes the authentication and encryption on the cluster port.
 type Door struct {
 	Unguarded   bool   // other nodes need no secret, password or certificate
-	Unlocked    string // the reason why they need no password, although clients do; "": that is not so
-	Unencrypted string // the reason why they need no TLS, although tls-cluster is set; likewise
+	Unlocked    string // why other nodes need no password although clients do, or ""
+	Unencrypted string // why other nodes need no TLS although tls-cluster is set, or ""
 }
 
 func findOpenPort(f *Facts, found func(string, string)) {

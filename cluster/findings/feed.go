@@ -2,18 +2,19 @@ package findings
 
 import "fmt"
 
-// Feed describes the replicas that follow this server with PSYNC.
+// Feed describes the Redis replicas that replicate from this server with PSYNC.
 type Feed struct {
 	Gaps   []FeedGap
-	Failed string // the address of a replica that could not follow within the last minute; "": none
+	Failed string // address of a replica whose replication failed in the last minute, or ""
 	Cause  string
 	Fenced bool // min-replicas-to-write refuses all writes
 
-	// The memory that the keys take here, and would take without compression; 0: no Redis or Valkey follows.
+	// The memory that the keys use here, and would use without compression. Both are 0 unless Redis or Valkey is
+	// replicating from this server.
 	KeyBytes, RawBytes int64
 }
 
-// FeedGap describes a kind of writes that a replica may have skipped.
+// FeedGap describes a kind of write that a replica may have skipped.
 type FeedGap struct{ Subject, Meaning string }
 
 var feedGapRule = rule{id: "replica-may-lack-writes", severity: Warning,

@@ -5,28 +5,28 @@ import (
 	"slices"
 )
 
-// Heaviest finds the keys with the greatest sums of weights, in bounded memory. The zero value is ready for use.
+// Heaviest finds the keys with the largest total weights, in bounded memory. The zero value is ready to use.
 //
-// When it has mostWeighed keys, it forgets the lighter half. So a sum is never too high, and it is exact for a key that has always
-// been in the heavier half.
+// When it holds maxWeighed keys, it drops the lighter half. A total is therefore never too high, and it is exact for a
+// key that has always been in the heavier half.
 type Heaviest struct {
 	weights []Weight
-	places  map[string]int // in weights, by key
+	places  map[string]int // each key's index in weights
 }
 
-// Weight is a key with its sum.
+// Weight is a key with its total weight.
 type Weight struct {
 	Key string
 	Sum int64
 }
 
-// Limits of a Heaviest: 4 MB at most.
+// These limits keep a Heaviest within 4 MB.
 const (
 	mostWeighed  = 4096
-	weighedBytes = 1024 // of a key; the rest is cut off
+	weighedBytes = 1024 // longer keys are truncated
 )
 
-// Add adds a weight to the sum of a key.
+// Add adds weight to a key's total.
 func (h *Heaviest) Add(key []byte, weight int64) {
 	key = key[:min(len(key), weighedBytes)]
 	if i, known := h.places[string(key)]; known {

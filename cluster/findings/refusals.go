@@ -3,18 +3,18 @@ package findings
 import "time"
 
 const (
-	refusalTerm = 10 * time.Second // for which a reply OOM counts as recent
+	refusalTerm = 10 * time.Second // how long an OOM reply counts as recent
 	stalledDisk = 20 * time.Second
 )
 
-// Refusals follows the number of replies with the error OOM. The memory in use does not tell whether writes fail: a
-// large value is refused below maxmemory, and a leader also refuses writes for which a follower has no room.
+// Refusals tracks the number of OOM error replies. Memory usage alone does not show whether writes fail: a large value
+// is rejected even below maxmemory, and a leader also rejects writes for which a follower has no room.
 type Refusals struct {
 	count int64
-	until time.Duration // the last one is recent before this time, by Facts.Now
+	until time.Duration // the last OOM reply counts as recent until this value of Facts.Now
 }
 
-// Note records the number of these replies so far. CONFIG RESETSTAT may have lowered it.
+// Note records the total number of OOM replies so far. CONFIG RESETSTAT may have lowered it.
 func (r *Refusals) Note(count int64, now time.Duration) {
 	if count > r.count {
 		r.until = now + refusalTerm
@@ -22,7 +22,7 @@ func (r *Refusals) Note(count int64, now time.Duration) {
 	r.count = count
 }
 
-// refuses reports whether a client has recently received the error OOM.
+// refuses reports whether a client has recently received an OOM error.
 func (f *Facts) refuses() bool { return f.Now < f.Refusals.until }
 
 // canEvict reports whether the server can make room for a write.
@@ -44,7 +44,7 @@ func findFullMemory(f *Facts, found func(string, string)) {
 	}
 }
 
-// writesRefused waits for longer than refusalTerm, so that a single command cannot cause it.
+// writesRefused has a longer delay than refusalTerm, so that a single command cannot trigger it.
 var writesRefused = rule{id: "writes-refused", severity: Critical, memory: true, after: refusalTerm + 5*time.Second,
 	when: "clients keep getting OOM errors, although this server has free memory or keys to evict",
 	advice: "Raise maxmemory on all nodes, since every replica needs room for a write, or write smaller values. INFO " +

@@ -1,21 +1,21 @@
 package findings
 
-// Repairs describes the results of comparing the replicas of a node with those of the others.
+// Repairs describes the results of comparing a node's replicas with those on other nodes.
 type Repairs struct {
-	Digests int64 // of shards that the node has begun
-	Rebuilt int64 // replicas
+	Digests int64 // shard digests that the node has started
+	Rebuilt int64 // replicas that have been rebuilt
 
-	// Names of groups, such as "the meta group, shards 0-3", or "".
-	Outvoted string // their replicas here differ from the majority, and wait to be rebuilt
-	Disputed string // their replicas differ, and no majority agrees
-	Recent   string // their replicas here were rebuilt within the last hour
-	Held     string // their replicas here must be replaced, but cannot be set aside
-	Stranded string // the cluster may have forgotten their replicas here
+	// Each of these fields lists Raft groups, as in "the meta group, shards 0-3", or is "".
+	Outvoted string // the local replica differs from the majority and is waiting to be rebuilt
+	Disputed string // the replicas differ, and no majority agrees
+	Recent   string // the local replica was rebuilt in the last hour
+	Held     string // the local replica must be replaced, but cannot be set aside
+	Stranded string // the cluster may have forgotten the local replica
 
-	SetAside string // the names of the files in dir with replicas that were set aside
+	SetAside string // names of the files in dir that hold replicas that were set aside
 }
 
-// mostNameBytes limits the names of files in a finding. The rest is left out.
+// maxNameBytes limits the length of the list of file names in a finding. The rest is truncated.
 const mostNameBytes = 300
 
 var replicaSetAside = rule{id: "replica-set-aside", severity: Critical,

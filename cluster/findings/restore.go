@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// Restore describes the restore with which a server or cluster has begun. It is zero if there was none.
+// Restore describes the restore that a server or cluster started from. It is zero if there was none.
 type Restore struct {
-	Began, Ended int64  // Unix times in milliseconds; 0: not yet
-	Done, Bytes  int64  // of the RDB file
-	Problem      string // why the last attempt has failed, or after the end, what may be missing
+	Began, Ended int64  // Unix milliseconds, or 0 if that has not happened yet
+	Done, Bytes  int64  // bytes of the RDB file restored so far, and in total
+	Problem      string // why the last attempt failed or, once finished, what may be missing
 }
 
 // Running reports whether the restore has begun and not ended.
@@ -26,7 +26,7 @@ func (r Restore) String() string {
 	return fmt.Sprintf("the cluster restores its keys: %d %%", 100*r.Done/r.Bytes)
 }
 
-// restoreTerm is the time for which a finding tells of an incomplete restore.
+// restoreTerm is how long an incomplete restore is reported.
 const restoreTerm = 24 * time.Hour
 
 func findFailedRestore(f *Facts, found func(string, string)) {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// mostResident is the share of the machine's memory from which a server with too little RAM is in danger.
+// maxResident is the fraction of the machine's memory above which a server with too little RAM is at risk.
 const mostResident = 0.9
 
 var machineTooSmall = rule{id: "machine-too-small", severity: Warning, memory: true, rest: time.Minute,

@@ -7,11 +7,11 @@ import (
 
 // Saves describes the RDB files that the server writes at its save points.
 type Saves struct {
-	Scheduled  bool          // the setting save has save points
-	Compressed bool          // the setting save-compressed
+	Scheduled  bool          // the save setting has save points
+	Compressed bool          // the save-compressed setting
 	Logged     bool          // the server also has a write-ahead log
-	Took       time.Duration // duration of the last successful automatic save; 0: there was none
-	Idle       time.Duration // time without a save before or after that one, whichever is longer
+	Took       time.Duration // duration of the last successful automatic save, or 0 if none
+	Idle       time.Duration // the longer of the gaps between saves before and after that one
 	Written    int64         // bytes that the running save has written so far
 }
 

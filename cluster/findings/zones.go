@@ -6,10 +6,10 @@ import "strings"
 type Zones struct {
 	Needed  []NeededZone
 	Without []string // addresses of the members that have no zone
-	Ignored bool     // this node has a zone, but the level of the cluster is too low for zones
+	Ignored bool     // this node has a zone, but the cluster's feature level is too low for zones
 }
 
-// NeededZone is a zone without which some shards have no majority.
+// NeededZone is a zone whose outage would leave some shards without a quorum.
 type NeededZone struct {
 	Name   string
 	Shards string // as in Cluster.Leaderless
