@@ -15,18 +15,18 @@ import (
 )
 
 const (
-	runCommands = 128             // commands in a request
-	runTime     = 5 * time.Second // for all of them; a command that still waits then is ended
-	bodyBytes   = 1 << 20         // of a request
-	answerBytes = 1 << 20         // of all replies of a node to a request; a longer reply is left out, and its length is returned
-	exactBelow  = int64(1) << 53  // JavaScript rounds numbers from here on, so they are sent as text
+	runCommands = 128             // maximum commands per request
+	runTime     = 5 * time.Second // timeout for all of them; a command that is still waiting is aborted
+	bodyBytes   = 1 << 20         // maximum size of a request body
+	answerBytes = 1 << 20         // total reply size per node and request; longer replies become a length
+	exactBelow  = int64(1) << 53  // JavaScript rounds larger numbers, so they are sent as strings
 )
 
-// api serves the requests of operators: see the package comment.
+// api registers the operator routes. See the package comment.
 func (h *Handler) api(m *http.ServeMux) {
 	m.HandleFunc("GET /api/backup", ownPage(h.authenticate(audited(h.backup))))
 	m.HandleFunc("GET /api/bundle", ownPage(h.authenticate(h.bundle)))
-	protection := http.NewCrossOriginProtection() // refuses what the pages of other sites send
+	protection := http.NewCrossOriginProtection() // rejects requests from other sites' pages
 	for pattern, f := range map[string]http.HandlerFunc{
 		"POST /api/login": h.login, "POST /api/logout": h.logout, "POST /api/unlock": h.authenticate(h.unlock), "POST /api/lock": h.lock,
 		"POST /api/run": h.authenticate(h.run), "POST /api/look": h.authenticate(h.fanOut), "POST /api/edit": h.authenticate(h.edit),
@@ -38,8 +38,8 @@ func (h *Handler) api(m *http.ServeMux) {
 	m.HandleFunc("/api/restore", restoreNeedsPut)
 }
 
-// ownPage refuses GET requests that the pages of other sites cause, with an image for example. They cannot read the answer, but it costs the
-// server much.
+// ownPage rejects GET requests triggered by other sites' pages, for example through an image. Those pages cannot read
+// the response, but it is expensive for the server to produce.
 func ownPage(f http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if site := r.Header.Get("Sec-Fetch-Site"); site == "cross-site" || site == "same-site" {
@@ -50,7 +50,7 @@ func ownPage(f http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// login checks a name and a password, and gives the browser a cookie with them: see cookie.
+// login checks a user name and password, and gives the browser a cookie that contains them. See cookie.
 func (h *Handler) login(w http.ResponseWriter, r *http.Request) {
 	var in struct{ User, Password string }
 	if !readJSON(w, r, &in) {
@@ -75,7 +75,7 @@ func (h *Handler) logout(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// unlock allows the browser to change something for unlockTime.
+// unlock allows the browser to make changes for unlockTime.
 func (h *Handler) unlock(w http.ResponseWriter, r *http.Request, v *localClient) {
 	if v.never {
 		http.Error(w, "changes are disabled by the http-console setting", http.StatusForbidden)
@@ -90,7 +90,7 @@ func (h *Handler) lock(w http.ResponseWriter, r *http.Request) { h.allowChanges(
 // allowChanges gives the browser a new cookie, which allows changes until the given Unix time.
 func (h *Handler) allowChanges(w http.ResponseWriter, r *http.Request, until int64) {
 	p, ok := h.cookies.read(r)
-	if !ok { // the server asks for no password
+	if !ok { // the server requires no password
 		p.Until = time.Now().Add(loginTime).Unix()
 	}
 	p.WritesUntil = until
@@ -98,18 +98,18 @@ func (h *Handler) allowChanges(w http.ResponseWriter, r *http.Request, until int
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// result is the outcome of a command of run.
+// result is the outcome of one command in /api/run.
 type result struct {
 	Reply  any   `json:"reply"`
-	Micros int64 `json:"us"` // time in the server, with the way to another node
+	Micros int64 `json:"us"` // time spent in the server, including any round trip to another node
 }
 
-// run runs commands one after the other and returns a result for each. The commands after a wrong one run, too.
+// run runs commands in order and returns a result for each. It continues after a command fails.
 func (h *Handler) run(w http.ResponseWriter, r *http.Request, v *localClient) {
 	var in struct {
-		Node     string // id of another node that runs the commands; "": this one
+		Node     string // ID of the node to run the commands on, or "" for this one
 		DB       int
-		Confirm  string // the name of the server, if a command is ruinous
+		Confirm  string // the server's name, required for destructive commands
 		Commands [][]argument
 	}
 	if !readJSON(w, r, &in) {
@@ -151,7 +151,8 @@ func (h *Handler) runAll(ctx context.Context, v *localClient, to asker, commands
 	return results
 }
 
-// ruinous are the commands that a browser must confirm with the name of the server, because it may show the wrong one.
+// destructive lists the commands that a browser must confirm with the server's name, in case the user is looking at the
+// wrong server.
 var ruinous = map[string]bool{
 	"flushall": true, "flushdb": true, "shutdown": true, "cluster|forget": true, "cluster|reset": true, "cluster|flushslots": true,
 }
@@ -161,7 +162,7 @@ type asker interface {
 	ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error)
 }
 
-// selectDB selects a database, or answers the request.
+// selectDB selects a database. On failure it writes an error response and returns false.
 func selectDB(ctx context.Context, w http.ResponseWriter, to asker, db int) bool {
 	if db == 0 {
 		return true
@@ -173,8 +174,8 @@ func selectDB(ctx context.Context, w http.ResponseWriter, to asker, db int) bool
 	return err == nil
 }
 
-// runOne runs a command of localClient v at a node and returns the reply as JSON. left is the number of bytes that the replies of the
-// request may still have.
+// runOne runs a command for client v on the node behind to, and returns the reply in a form for JSON encoding. left is
+// the remaining byte budget for the request's replies.
 func (h *Handler) runOne(ctx context.Context, v *localClient, to asker, command []argument, left *int) any {
 	args := make([][]byte, len(command))
 	for i := range command {
@@ -204,8 +205,8 @@ func (h *Handler) runOne(ctx context.Context, v *localClient, to asker, command 
 	return shown(value)
 }
 
-// permit returns the error for a change that the user has not allowed or confirmed. It logs other changes, with some
-// further attributes.
+// permit returns an error message for a change that the user has not unlocked or confirmed. It logs permitted changes,
+// adding the attributes in more.
 func (h *Handler) permit(v *localClient, args [][]byte, more ...slog.Attr) (refusal string) {
 	switch change := v.node.Changes(args); {
 	case change == "":
@@ -220,7 +221,7 @@ func (h *Handler) permit(v *localClient, args [][]byte, more ...slog.Attr) (refu
 	return ""
 }
 
-// readJSON reads the request's body, or answers it.
+// readJSON decodes the request body. On failure it writes an error response and returns false.
 func readJSON(w http.ResponseWriter, r *http.Request, to any) bool {
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, bodyBytes)).Decode(to); err != nil {
 		http.Error(w, "the request is not valid: "+err.Error(), http.StatusBadRequest)
@@ -229,12 +230,12 @@ func readJSON(w http.ResponseWriter, r *http.Request, to any) bool {
 	return true
 }
 
-// encoded is a text that is not UTF-8.
+// encoded represents a string that is not valid UTF-8.
 type encoded struct {
-	Bytes []byte `json:"bytes"` // JSON has it in base64
+	Bytes []byte `json:"bytes"` // base64 in JSON
 }
 
-// argument is an argument of a command: a text, or an object like encoded.
+// argument is a command argument. In JSON it is a string, or an object like encoded.
 type argument []byte
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -253,9 +254,9 @@ func (a *argument) UnmarshalJSON(b []byte) error {
 
 func failure(text string) any { return map[string]string{"error": text} }
 
-// shown converts a reply to a value for package json:
+// jsonValue converts a reply to a value for package json:
 //
-//	text             "text", or {"bytes": base64} if it is not UTF-8
+//	string           "text", or {"bytes": base64} if it is not UTF-8
 //	number           12, or "9007199254740993" if JavaScript would round it
 //	error            {"error": "ERR text"}
 //	map              {"map": [[key, value], ...]}
@@ -282,7 +283,7 @@ func shown(v resp.Value) any {
 			return f
 		}
 	case resp.KindVerbatim:
-		v.Text = v.Text[min(4, len(v.Text)):] // the format, such as "txt:"
+		v.Text = v.Text[min(4, len(v.Text)):] // strip the format prefix, such as "txt:"
 	case resp.KindMap:
 		pairs := make([][2]any, len(v.List)/2)
 		for i := range pairs {

@@ -6,8 +6,8 @@ import (
 	"duva/cluster/internal/command/auditlog"
 )
 
-// auditedReply is the response to a request that the audit log has. An error before accept is a refusal, and one
-// afterwards a failure.
+// auditedReply is the ResponseWriter for a request that is recorded in the audit log. An error before accept is logged
+// as a refusal, and one afterwards as a failure.
 type auditedReply struct {
 	http.ResponseWriter
 	client        *localClient
@@ -15,7 +15,7 @@ type auditedReply struct {
 	onError       auditlog.Outcome
 }
 
-// audited gives a route an auditedReply.
+// audited wraps a route so that it writes to an auditedReply.
 func audited(
 	route func(*auditedReply, *http.Request, *localClient),
 ) func(http.ResponseWriter, *http.Request, *localClient) {
@@ -24,7 +24,8 @@ func audited(
 	}
 }
 
-// accept logs that the request begins. query is "" or a valid one, because any other may have a secret.
+// accept logs that the request has been accepted. query must be "" or already validated, because an invalid one may
+// contain a secret.
 func (a *auditedReply) accept(query string) {
 	if query != "" {
 		a.request += "?" + query
@@ -33,7 +34,7 @@ func (a *auditedReply) accept(query string) {
 	a.client.client.AuditRequest(a.path, a.request, auditlog.Accepted, 0)
 }
 
-// logError logs the end of a request that has not succeeded.
+// logError logs that the request was refused or failed.
 func (a *auditedReply) logError(status int) {
 	a.client.client.AuditRequest(a.path, a.request, a.onError, status)
 }
@@ -46,5 +47,5 @@ func (a *auditedReply) WriteHeader(status int) {
 	a.ResponseWriter.WriteHeader(status)
 }
 
-// Unwrap serves http.ResponseController.
+// Unwrap lets http.ResponseController reach the underlying ResponseWriter.
 func (a *auditedReply) Unwrap() http.ResponseWriter { return a.ResponseWriter }

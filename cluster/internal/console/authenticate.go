@@ -13,17 +13,18 @@ import (
 	"duva/config"
 )
 
-// authenticate returns a handler that calls serve with a client of the node, which has the rights of the request's user. If the request must not
-// have one, the handler answers it itself.
+// authenticate returns a handler that calls serve with a client that has the permissions of the request's user. If the
+// request is not allowed, the handler responds with an error itself.
 //
-// The user is that of the login cookie or of Basic authentication. A request without any is that of the default user, if it needs no
-// password. Then two more checks apply. Protected mode admits only requests of this host. And the name of the server in the request
-// must be known: otherwise any web page could let the name of its own server point to this one, and read the answers.
+// The user comes from Basic authentication or the login cookie. A request with neither runs as the default user, if
+// that user needs no password. In that case two more checks apply. Protected mode admits only requests from this host.
+// And the request's Host must be a known name of this server, to prevent DNS rebinding: otherwise any web page could
+// point its own host name at this server and read the responses.
 func (h *Handler) authenticate(serve func(http.ResponseWriter, *http.Request, *localClient)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		user, password, basic := r.BasicAuth()
 		var p cookie
-		known := false // the cookie proves that the password was right
+		known := false // the cookie proves that the password was once correct
 		if !basic {
 			p, known = h.cookies.read(r)
 			user, password = p.User, p.Password
@@ -36,7 +37,7 @@ func (h *Handler) authenticate(serve func(http.ResponseWriter, *http.Request, *l
 		switch {
 		case h.node.Config().HTTPConsole == config.ConsoleReadOnly:
 			v.never = true
-		case basic: // a script means what it sends
+		case basic: // scripts need no unlocking or confirmation
 			v.left, v.confirmed = int64(unlockTime/time.Second), true
 		default:
 			v.left = max(0, p.WritesUntil-time.Now().Unix())
@@ -45,8 +46,8 @@ func (h *Handler) authenticate(serve func(http.ResponseWriter, *http.Request, *l
 	}
 }
 
-// admit returns a client for a user with a password, which the caller closes. Otherwise it answers the request and returns nil. known
-// reports whether the password was right before.
+// admit returns an authenticated client, which the caller must close. On failure it writes an error response and
+// returns nil. known says whether the password was accepted before, which exempts it from the limit on failures.
 func (h *Handler) admit(w http.ResponseWriter, r *http.Request, user, password string, known bool) *localClient {
 	n := h.node
 	if n.Config().HTTPConsole == config.ConsoleNo {
@@ -100,14 +101,14 @@ func (h *Handler) admit(w http.ResponseWriter, r *http.Request, user, password s
 	return nil
 }
 
-// unauthorized answers 401. The scheme keeps browsers from asking for a password in a window of their own.
+// unauthorized responds with 401. The Cookie scheme keeps browsers from showing their own password dialog.
 func unauthorized(w http.ResponseWriter, reason string) {
 	w.Header().Set("WWW-Authenticate", `Cookie realm="duva"`)
 	http.Error(w, reason, http.StatusUnauthorized)
 }
 
-// knows reports whether a request to a host, with or without a port, means this server: the host is an address, localhost, the name of
-// this machine or one in the settings.
+// knows reports whether host, with or without a port, refers to this server: it must be an IP address, localhost, this
+// machine's name, or a name in the configuration.
 func (h *Handler) knows(host string, cfg *config.Config) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
@@ -122,11 +123,11 @@ func (h *Handler) knows(host string, cfg *config.Config) bool {
 }
 
 const (
-	maxFailures = 5      // wrong passwords of an address in a second; further ones are not tried
-	maxGuessers = 10_000 // addresses with a wrong password in a second; further ones are not tried, either
+	maxFailures = 5      // wrong passwords per address and second; further attempts are rejected
+	maxGuessers = 10_000 // addresses with a wrong password per second; then all attempts are rejected
 )
 
-// failures counts the wrong passwords of each address in the current second.
+// failures counts the wrong passwords from each address in the current second.
 type failures struct {
 	mu     sync.Mutex
 	second int64 // Unix time
@@ -149,7 +150,7 @@ func (f *failures) add(remote string, second int64) {
 	f.current(second)[host]++
 }
 
-// current returns the counts of a second. The caller holds f.mu.
+// current returns the counts for the given second. The caller holds f.mu.
 func (f *failures) current(second int64) map[string]int {
 	if second != f.second || f.of == nil {
 		f.second, f.of = second, map[string]int{}

@@ -14,11 +14,11 @@ import (
 	"duva/cluster/internal/outbound"
 )
 
-// StallTime ends a backup or a restore whose other side makes no progress for so long.
+// StallTime is how long the other side of a backup or restore may make no progress before the transfer is aborted.
 const StallTime = time.Minute
 
-// backup serves GET /api/backup. If anything fails after the beginning, the connection ends without the end of the response. The file
-// then lacks its end and its checksum, so no server loads it.
+// backup serves GET /api/backup. If anything fails after the response has started, the connection is aborted. The file
+// then has no end marker or checksum, so no server will load it.
 func (h *Handler) backup(w *auditedReply, r *http.Request, v *localClient) {
 	if reason := v.mayReachAll(r.Context(), "DUMP", "\x00"+rand.Text()); reason != "" {
 		refuse(w, reason)
@@ -49,8 +49,8 @@ func (h *Handler) backup(w *auditedReply, r *http.Request, v *localClient) {
 	}
 }
 
-// mayReachAll returns the reason why the user may not run a command for all keys, or "". It also runs a harmless command for
-// administrators, and the given one if it has arguments. A failure of an origin is no reason.
+// mayReachAll returns the reason why the user may not run a command on all keys, or "". To find out, it also runs a
+// harmless admin command, and the named command itself if args are given. Errors from an origin are ignored.
 func (v *localClient) mayReachAll(ctx context.Context, name string, args ...string) string {
 	needs := "this requires permission to run LASTSAVE, and " + name + " for all keys"
 	commands := [][]string{{"LASTSAVE"}}
@@ -70,7 +70,7 @@ func (v *localClient) mayReachAll(ctx context.Context, name string, args ...stri
 	return ""
 }
 
-// restore serves PUT /api/restore. The body is a backup, or another dump. Its keys must not exist yet, unless the
+// restore serves PUT /api/restore. The body is a backup or any other RDB file. Its keys must not exist yet, unless the
 // query is "replace" or "skip".
 func (h *Handler) restore(w *auditedReply, r *http.Request, v *localClient) {
 	reason := v.mayReachAll(r.Context(), "RESTORE")
@@ -88,7 +88,7 @@ func (h *Handler) restore(w *auditedReply, r *http.Request, v *localClient) {
 		return
 	}
 	w.accept(r.URL.RawQuery)
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // a restore may take long
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // a restore may take a long time
 	began := time.Now()
 	done, err := h.backend.Restore(r.Context(), &transfer{w: w, r: r}, existing, v.client.Rights())
 	if err != nil {
@@ -118,8 +118,8 @@ func restoreNeedsPut(w http.ResponseWriter, r *http.Request) {
 		": upload the file with curl -T FILE", http.StatusMethodNotAllowed)
 }
 
-// parseExisting returns the only option of a restore. It refuses all others, because the sender of one such as dry-run
-// does not expect the whole effect.
+// parseExisting parses a restore's only option. It rejects any other one, because someone who sends an option such as
+// dry-run does not expect a real restore.
 func parseExisting(query string) (importio.Existing, error) {
 	name, value, _ := strings.Cut(strings.ToLower(query), "=")
 	option, known := map[string]importio.Existing{"replace": importio.Replace, "skip": importio.Skip}[name]
@@ -134,11 +134,11 @@ func parseExisting(query string) (importio.Existing, error) {
 		query)
 }
 
-// transfer reads a request and writes its response, and gives each part StallTime.
+// transfer reads a request body and writes its response, with a deadline of StallTime for each read or write.
 type transfer struct {
 	w     http.ResponseWriter
 	r     *http.Request
-	began bool // to write
+	began bool // part of the response has been written
 }
 
 // Write implements io.Writer.
@@ -154,7 +154,8 @@ func (t *transfer) Read(b []byte) (int, error) {
 	return t.r.Body.Read(b)
 }
 
-// refuse answers with a reason of mayReachAll. A backup job should try again if only the cluster is in the way.
+// refuse responds with a reason from mayReachAll. If the cluster is only unavailable, the status tells a backup job to
+// retry.
 func refuse(w http.ResponseWriter, reason string) {
 	status := http.StatusForbidden
 	if strings.HasPrefix(reason, "CLUSTERDOWN") || strings.HasPrefix(reason, "LOADING") {

@@ -29,17 +29,17 @@ import (
 	"duva/resp"
 )
 
-// A bundle is a zip file that helps others to find the cause of a problem. It has a directory for each node of the cluster. Names of keys
-// are replaced by hashes, which are equal for equal keys within a bundle. There are no values and no secrets.
+// A support bundle is a zip file that helps others diagnose a problem. It has one directory per cluster node. Key names
+// are replaced by hashes, which are consistent within a bundle. It contains no values and no secrets.
 
 const (
-	bundleTime   = 20 * time.Second // for the answers of the other nodes
-	bundleMax    = 32 << 20         // bytes from a node
-	cpuTime      = 2 * time.Second  // of the processor profile
-	HashKeyBytes = 16               // of the key for the hashes
+	bundleTime   = 20 * time.Second // timeout for collecting from all nodes
+	bundleMax    = 32 << 20         // maximum bytes per node
+	cpuTime      = 2 * time.Second  // duration of the CPU profile
+	HashKeyBytes = 16               // length of the HMAC key for the hashes
 )
 
-// bundledReplies are the files with the replies to commands. The user needs the right to run all of them.
+// bundledReplies lists the files that hold command replies. The user must be allowed to run all of these commands.
 var bundledReplies = []struct {
 	name     string
 	commands []string
@@ -81,7 +81,7 @@ func (h *Handler) bundle(w http.ResponseWriter, r *http.Request, v *localClient)
 	}
 }
 
-// writeBundle asks all nodes at the same time.
+// writeBundle queries all nodes concurrently and writes the bundle to w.
 func (h *Handler) writeBundle(ctx context.Context, w io.Writer) error {
 	ctx, cancel := context.WithTimeout(ctx, bundleTime)
 	defer cancel()
@@ -122,7 +122,7 @@ func (l *limited) Write(b []byte) (int, error) {
 	return l.Writer.Write(b)
 }
 
-// createFile begins a file that has the time of now.
+// createFile adds a file to the zip, with the current time as its modification time.
 func createFile(out *zip.Writer, name string) (io.Writer, error) {
 	return out.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, Modified: time.Now()})
 }
@@ -135,7 +135,7 @@ func addText(out *zip.Writer, name, text string) error {
 	return err
 }
 
-// addZip adds the files of another zip file to a directory.
+// addZip copies the files of another zip file into directory dir.
 func addZip(out *zip.Writer, dir string, file []byte) error {
 	in, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
 	if err != nil {
@@ -152,11 +152,11 @@ func addZip(out *zip.Writer, dir string, file []byte) error {
 
 // bundled is a node in a bundle.
 type bundled struct {
-	name string // of its directory
-	peer string // host:port for other nodes; "": this node
+	name string // the name of its directory
+	peer string // its cluster port's host:port, or "" for this node
 }
 
-// members returns the nodes of the cluster by CLUSTER MEMBERS, or this node alone.
+// members returns the cluster's nodes according to CLUSTER MEMBERS, or just this node.
 func (h *Handler) members(ctx context.Context) (all []bundled) {
 	v := trustedClient(h.node)
 	defer v.close()
@@ -187,7 +187,8 @@ func trustedClient(n *node.Node) *localClient {
 	return newLocalClient(n, "bundle", "", (*node.Client).Relay)
 }
 
-// Diagnose writes a zip file about a node. key is that of the hashes. recentLog returns the last lines of the log; it may be nil.
+// Diagnose writes a zip file about a node. key is the HMAC key for the hashes. recentLog, which may be nil, returns the
+// last lines of the server log.
 func Diagnose(ctx context.Context, n *node.Node, recentLog func() []byte, key []byte, w io.Writer) error {
 	v := trustedClient(n)
 	defer v.close()
@@ -235,7 +236,7 @@ func Diagnose(ctx context.Context, n *node.Node, recentLog func() []byte, key []
 	return out.Close()
 }
 
-// findingNames writes what HEALTH FINDINGS returns, but no subject and no text, because a key may be in them.
+// findingNames writes the reply to HEALTH FINDINGS without the subjects and descriptions, which may contain key names.
 func findingNames(w io.Writer, list resp.Value) {
 	for _, f := range list.List {
 		for i := 0; i+1 < len(f.List); i += 2 {
@@ -248,7 +249,7 @@ func findingNames(w io.Writer, list resp.Value) {
 	}
 }
 
-// addProfiles adds profiles of the Go runtime. That of the processor is missing if another one is being made.
+// addProfiles adds Go runtime profiles. The CPU profile is empty if another one is already running.
 func addProfiles(ctx context.Context, out *zip.Writer) error {
 	f, err := createFile(out, "cpu.pprof")
 	if err != nil {
@@ -269,21 +270,21 @@ func addProfiles(ctx context.Context, out *zip.Writer) error {
 	return addText(out, "go.txt", fmt.Sprintf("%s %s/%s, duva %s\n", runtime.Version(), runtime.GOOS, runtime.GOARCH, node.Version))
 }
 
-// cover hides the names of keys and all values.
+// redactor hides key names and all values.
 type cover struct {
 	key      []byte
 	commands *node.Node
 }
 
-// hash returns a short text that is equal for equal keys.
+// hash returns a short string that is the same for equal keys.
 func (c *cover) hash(key []byte) string {
 	h := hmac.New(sha256.New, c.key)
 	h.Write(key)
 	return "#" + hex.EncodeToString(h.Sum(nil)[:6])
 }
 
-// slowlog writes the entries of SLOWLOG GET: number, time, duration, and the command with the hashes of its keys and the lengths of its
-// other arguments.
+// slowlog writes the SLOWLOG GET entries: ID, time, duration and command. Keys are replaced by their hashes, and other
+// arguments by their lengths.
 func (c *cover) slowlog(w io.Writer, list resp.Value) {
 	for _, e := range list.List {
 		if len(e.List) < 4 {
@@ -312,10 +313,10 @@ func (c *cover) command(args [][]byte) []string {
 	return words
 }
 
-// attribute matches the name and the value of an attribute in the log, as text or as JSON.
+// attribute matches an attribute's name and value in the server log, in text or JSON format.
 var attribute = regexp.MustCompile(`(\w+=|"\w+":)("(?:[^"\\\n]|\\.)*")|(\w+=)(\S+)`)
 
-// log returns lines of the log with hashes instead of the names that applications choose, and without their other data.
+// log redacts lines of the server log. It hashes the names that applications choose, and removes their other data.
 func (c *cover) log(lines string) string {
 	return attribute.ReplaceAllStringFunc(lines, func(found string) string {
 		m := attribute.FindStringSubmatch(found)
@@ -330,9 +331,9 @@ func (c *cover) log(lines string) string {
 	})
 }
 
-// attribute returns the value that an attribute of the log has in a bundle.
+// attribute returns the redacted value of a log attribute.
 func (c *cover) attribute(name, value string) string {
-	isSearchIndex := name == "index" && strings.Trim(value, "0123456789") != "" // a number is an index of Raft
+	isSearchIndex := name == "index" && strings.Trim(value, "0123456789") != "" // a number is a Raft index
 	if name == "key" || name == "command" || name == "script" || isSearchIndex {
 		return c.hash([]byte(value))
 	}

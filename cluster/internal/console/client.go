@@ -14,28 +14,28 @@ import (
 	"duva/resp"
 )
 
-// localClient is a client of the node without a connection. It runs the commands of one HTTP request, with the rights of the user who
-// has sent it. In a cluster the node forwards its commands to the leaders of their shards.
+// localClient is an in-process client of the node. It runs one HTTP request's commands with the permissions of the user
+// who sent it. In a cluster, the node forwards the commands to their shards' leaders.
 type localClient struct {
 	node   *node.Node
 	client *node.Client
 	woken  chan struct{}
 	out    resp.Reply
-	lost   error // the reason why no other command can run
+	lost   error // if non-nil, why no more commands can run
 
-	remote string   // address of the user
-	user   string   // "": the server asks for no password
-	hello  []string // the command with which the user has authenticated
-	left   int64    // seconds for which the user may change something: see node.Node.Changes
-	never  bool     // the setting http-console allows no changes
+	remote string   // the user's address
+	user   string   // "" if the server requires no password
+	hello  []string // the command that authenticated the user
+	left   int64    // seconds for which the user may still make changes; see node.Node.Changes
+	never  bool     // the http-console setting forbids changes
 
-	confirmed bool // the request may have ruinous commands
+	confirmed bool // the request may include destructive commands
 }
 
-// errOverdue ends a command that still waits at the end of its request.
+// errOverdue aborts a command that is still waiting when its request ends.
 var errOverdue = errors.New("the command was still waiting at the end of the request")
 
-// connect connects a client for the request r. It has yet to authenticate if the server has a password.
+// connect creates a client for request r. If the server has a password, the client must still authenticate.
 func (h *Handler) connect(r *http.Request) *localClient {
 	local := ""
 	if a, ok := r.Context().Value(http.LocalAddrContextKey).(interface{ String() string }); ok {
@@ -44,7 +44,8 @@ func (h *Handler) connect(r *http.Request) *localClient {
 	return newLocalClient(h.node, r.RemoteAddr, local, (*node.Client).Forward)
 }
 
-// newLocalClient connects a client. prepare gives it its role before the node knows it. The caller closes the localClient.
+// newLocalClient connects a client. prepare sets its role before it is registered with the node. The caller must close
+// it.
 func newLocalClient(n *node.Node, remote, local string, prepare func(*node.Client)) *localClient {
 	v := &localClient{node: n, client: n.Connect(remote, local), woken: make(chan struct{}, 1), remote: remote}
 	prepare(v.client)
@@ -53,7 +54,8 @@ func newLocalClient(n *node.Node, remote, local string, prepare func(*node.Clien
 	return v
 }
 
-// describe writes the header of an answer in JSON. It has the user, the permission for changes and the version, for the console.
+// describe sets the headers of a JSON response. They tell the console the user, whether changes are allowed, and the
+// server's version.
 func (h *Handler) describe(header http.Header, v *localClient) {
 	state := strconv.FormatInt(v.left, 10)
 	switch {
@@ -64,7 +66,7 @@ func (h *Handler) describe(header http.Header, v *localClient) {
 	}
 	header.Set("Duva-Changes", state)
 	header.Set("Duva-Version", node.Version)
-	if h.backend.HasPeers() { // also if the user may not list the other nodes
+	if h.backend.HasPeers() { // even if the user may not list the other nodes
 		header.Set("Duva-Cluster", "yes")
 		header.Set("Duva-Sharded", strconv.FormatBool(!h.node.Replicated()))
 	}
@@ -77,13 +79,14 @@ func (h *Handler) describe(header http.Header, v *localClient) {
 
 func (v *localClient) close() { v.client.Close() }
 
-// ask runs a command and returns the reply, in RESP3 after HELLO 3. If the reply has more than most bytes, ask returns only its size.
-// After an error, which is never a reply of the node, the localClient can only be closed.
+// ask runs a command and returns the reply, which is in RESP3 after HELLO 3. If the reply exceeds limit bytes, ask
+// returns only its size. An error reply from the node is not an error here. After an error, the localClient can only be
+// closed.
 func (v *localClient) ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error) {
 	return v.exchange(ctx, most, resp.AppendCommand(nil, args...))
 }
 
-// exchange is ask for a pipeline. If a command ends the connection, the later replies are missing.
+// exchange is like ask, but for a pipeline. If a command closes the connection, the later replies are missing.
 func (v *localClient) exchange(ctx context.Context, most int, commands []byte) (reply []byte, size int, err error) {
 	if v.lost != nil {
 		return nil, 0, v.lost
@@ -126,7 +129,8 @@ func (v *localClient) exchange(ctx context.Context, most int, commands []byte) (
 	return reply, size, nil
 }
 
-// finish completes the round under way and calls take for each part of the reply. It returns false if the node has stopped.
+// finish completes the current round and calls take for each part of the reply. It returns false if the node has
+// stopped.
 func (v *localClient) finish(take func()) bool {
 	for finished := false; !finished; finished = v.client.Finished() {
 		if !v.wait() {
@@ -147,7 +151,7 @@ func (v *localClient) finish(take func()) bool {
 func (v *localClient) wait() bool {
 	ok := v.client.Wait()
 	if ok && v.client.More() {
-		v.node.Yield() // other clients run between two slices of a long command
+		v.node.Yield() // let other clients run between the slices of a long command
 	}
 	return ok
 }
@@ -170,17 +174,17 @@ func succeed(ctx context.Context, to asker, args ...string) error {
 	return err
 }
 
-// remoteClient is a localClient of another node of the cluster: there it has the rights of the same user.
+// remoteClient is the counterpart of a localClient on another cluster node, where it runs as the same user.
 type remoteClient struct{ conn net.Conn }
 
-// dial opens a connection to the node with an id, as in CLUSTER NODES.
+// dial connects to the node with the given ID, as shown by CLUSTER NODES.
 func (v *localClient) dial(ctx context.Context, backend Backend, id string) (*remoteClient, error) {
 	nc, err := backend.Dial(ctx, id)
 	if err != nil {
 		return nil, err
 	}
 	e := &remoteClient{nc}
-	for _, command := range [][]string{{"RESET"}, v.hello} { // after RESET the connection has no rights but those of the user
+	for _, command := range [][]string{{"RESET"}, v.hello} { // RESET leaves only the user's own permissions
 		if err := succeed(ctx, e, command...); err != nil {
 			e.close()
 			return nil, err
@@ -191,7 +195,7 @@ func (v *localClient) dial(ctx context.Context, backend Backend, id string) (*re
 
 func (e *remoteClient) close() { _ = e.conn.Close() }
 
-// ask does the same as localClient.ask.
+// ask is like localClient.ask.
 func (e *remoteClient) ask(ctx context.Context, most int, args ...[]byte) (reply []byte, size int, err error) {
 	defer outbound.Interrupt(ctx, e.conn)()
 	reply, size, err = outbound.Exchange(e.conn, resp.AppendCommand(nil, args...), 1, most)

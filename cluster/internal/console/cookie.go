@@ -16,25 +16,26 @@ import (
 )
 
 const (
-	loginTime  = 12 * time.Hour   // a user who has logged in must do so again after this time
-	unlockTime = 10 * time.Minute // from an unlock until the page is read-only again
+	loginTime  = 12 * time.Hour   // how long a login lasts
+	unlockTime = 10 * time.Minute // how long the page allows changes after an unlock
 
-	maxCredentials = 2000 // bytes of a name and a password together; browsers drop cookies of more than 4096 bytes
+	maxCredentials = 2000 // combined bytes of user name and password; browsers drop cookies over 4096 bytes
 )
 
-// cookie is the content by which a browser stays logged in. The server stores no sessions: each request authenticates
-// again with the name and the password. So a new password or the deletion of the user also ends the login.
+// cookie is the content of the cookie that keeps a browser logged in. The server stores no sessions: every request
+// authenticates again with the user name and password. Changing the password or deleting the user therefore ends the
+// login.
 type cookie struct {
-	User, Password string // both empty: the server asks for no password
-	Until          int64  // Unix time in seconds
-	WritesUntil    int64  // Unix time until which commands may change something
+	User, Password string // both empty if the server requires no password
+	Until          int64  // when the login expires, in Unix seconds
+	WritesUntil    int64  // Unix time until which changes are allowed
 }
 
 // cookieCipher encrypts cookies. All nodes with the same secret can read them.
 type cookieCipher struct{ aead cipher.AEAD }
 
-// newCookieCipher derives the key from the secret of the cluster. Without one, the key is random, so only this run of the server can read
-// its cookies.
+// newCookieCipher derives the key from the cluster secret. Without a secret the key is random, so cookies are valid
+// only on this server and until it restarts.
 func newCookieCipher(secret []byte) cookieCipher {
 	if secret = config.SecretIn(secret); len(secret) == 0 {
 		secret = make([]byte, 32)
@@ -61,7 +62,7 @@ func (s cookieCipher) set(w http.ResponseWriter, r *http.Request, p cookie) {
 	http.SetCookie(w, c)
 }
 
-// read returns the content of the request's cookie. ok is false if there is none, or if it is not valid any more.
+// read returns the contents of the request's cookie. ok is false if there is none, or if it is invalid or expired.
 func (s cookieCipher) read(r *http.Request) (p cookie, ok bool) {
 	c, err := r.Cookie(cookieName(r))
 	if err != nil {
@@ -85,12 +86,12 @@ func (s cookieCipher) remove(w http.ResponseWriter, r *http.Request) {
 	http.SetCookie(w, c)
 }
 
-// httpCookie returns the attributes of the cookie.
+// httpCookie returns the cookie with its attributes set, but no value.
 func httpCookie(r *http.Request) *http.Cookie {
 	return &http.Cookie{Name: cookieName(r), Path: "/", HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: r.TLS != nil}
 }
 
-// cookieName returns a name with the port, because browsers send the same cookies to all ports of a host.
+// cookieName returns a name that includes the port, because browsers send the same cookies to all of a host's ports.
 func cookieName(r *http.Request) string {
 	_, port, _ := net.SplitHostPort(r.Host)
 	return "duva" + port

@@ -8,13 +8,13 @@ import (
 	"strings"
 )
 
-// editAttempts is the number of times that an edit begins if other clients change its key meanwhile. After that it fails.
+// editAttempts is how many times an edit is tried when other clients keep changing its key. After that it fails.
 const editAttempts = 5
 
 const errKeyIsBusy = "ERR other clients change this key all the time, so the edit was not made: try again, or send the command in the shell"
 
-// edit is a change of a key that takes effect only if the key still is as the user has seen it. So it neither overwrites a newer value
-// nor creates a key again, without its time to live, that has expired meanwhile.
+// edit is a change to a key that is applied only if the key is still as the user saw it. It therefore neither
+// overwrites a newer value, nor recreates a key that has expired in the meantime, which would lose its TTL.
 type edit struct {
 	DB       int
 	Key      argument
@@ -22,19 +22,19 @@ type edit struct {
 	Commands [][]argument
 }
 
-// expectation is a command that reads the key, and the reply that it must have, in the form of shown.
+// expectation is a command that reads the key, and the reply that it must return, in the format of jsonValue.
 type expectation struct {
 	Command []argument
 	Reply   json.RawMessage
 }
 
-// editOutcome is the answer to an edit. It is empty if the edit has taken effect.
+// editOutcome is the response to an edit. It is empty if the edit was applied.
 type editOutcome struct {
-	Unmet *int   `json:"unmet,omitempty"` // index of the first expectation that does not hold; nothing has changed
+	Unmet *int   `json:"unmet,omitempty"` // index of the first failed expectation; nothing was changed
 	Error string `json:"error,omitempty"`
 }
 
-// edit runs an edit with the rights of the user, under the same lock as run.
+// edit applies an edit with the user's permissions. As with run, changes must be unlocked.
 func (h *Handler) edit(w http.ResponseWriter, r *http.Request, v *localClient) {
 	var in edit
 	if !readJSON(w, r, &in) {
@@ -57,12 +57,12 @@ func (h *Handler) edit(w http.ResponseWriter, r *http.Request, v *localClient) {
 	_ = json.NewEncoder(w).Encode(outcome)
 }
 
-// runner runs a command and returns the reply in the form of shown. All calls use one client. After an error the caller closes it,
-// which also discards an open transaction.
+// runner runs a command and returns the reply in the format of jsonValue. All calls use the same client. After an error
+// the caller closes that client, which also discards any open transaction.
 type runner func(command ...argument) any
 
-// apply checks the expectations under WATCH, and runs the commands in a transaction. A user without the right to transactions may still
-// make an edit of one command, which then follows the checks directly.
+// apply checks the expectations under WATCH, and runs the commands in a transaction. A user who may not use
+// transactions can still make a single-command edit, which then runs directly after the checks.
 func (e *edit) apply(run runner) editOutcome {
 	for range editAttempts {
 		fault := faultIn(run(argument("WATCH"), e.Key))
@@ -90,7 +90,7 @@ func (e *edit) apply(run runner) editOutcome {
 	return editOutcome{Error: errKeyIsBusy}
 }
 
-// canRunAfter reports whether the edit continues after WATCH or MULTI has returned an error, which may be "".
+// canRunAfter reports whether the edit can continue after WATCH or MULTI returned errMsg, which is "" on success.
 func (e *edit) canRunAfter(fault string) bool {
 	return fault == "" || len(e.Commands) == 1 && strings.HasPrefix(fault, "NOPERM")
 }
@@ -102,14 +102,14 @@ func (e *edit) check(run runner) editOutcome {
 		if fault := faultIn(reply); fault != "" {
 			return editOutcome{Error: fault}
 		}
-		if text, _ := json.Marshal(reply); !sameJSON(text, expected.Reply) { // it cannot fail: a reply has only texts, numbers and lists
+		if text, _ := json.Marshal(reply); !sameJSON(text, expected.Reply) { // a reply always marshals
 			return editOutcome{Unmet: &i}
 		}
 	}
 	return editOutcome{}
 }
 
-// faultIn returns the first error in a reply in the form of shown, or "".
+// errorIn returns the first error message in a reply in the format of jsonValue, or "".
 func faultIn(reply any) string {
 	switch reply := reply.(type) {
 	case map[string]string:
@@ -124,7 +124,7 @@ func faultIn(reply any) string {
 	return ""
 }
 
-// sameJSON reports whether two texts are the same JSON value, however they escape characters and write numbers.
+// sameJSON reports whether a and b encode the same JSON value, regardless of escaping and number formatting.
 func sameJSON(a, b []byte) bool {
 	var x, y any
 	return json.Unmarshal(a, &x) == nil && json.Unmarshal(b, &y) == nil && reflect.DeepEqual(x, y)

@@ -13,16 +13,16 @@ import (
 	"duva/raft"
 )
 
-// shareTime is the time for which an answer of fanOut is used again. The tests raise it.
+// shareTime is how long a response from fanOut is reused. Tests raise it.
 var shareTime = 900 * time.Millisecond
 
-// fanOut runs commands on several nodes and returns the results of each, or {"error": text}. The commands must not change anything. The
-// overview of the console asks once a second. Browsers with the same user and the same question share the answer, so ten of them cost
-// little more than one.
+// fanOut runs read-only commands on several nodes, and returns each node's results, or {"error": text}. The console's
+// overview calls it once a second. Browsers that send the same request as the same user share one response, so ten of
+// them cost little more than one.
 func (h *Handler) fanOut(w http.ResponseWriter, r *http.Request, v *localClient) {
 	question, err := io.ReadAll(http.MaxBytesReader(w, r.Body, bodyBytes))
 	var in struct {
-		Nodes    []string // ids; "": this node
+		Nodes    []string // node IDs, with "" for this node
 		Commands [][]argument
 	}
 	if err == nil {
@@ -35,7 +35,7 @@ func (h *Handler) fanOut(w http.ResponseWriter, r *http.Request, v *localClient)
 	h.describe(w.Header(), v)
 	v.left = 0
 	_, _ = w.Write(h.answers.get(strings.Join(v.hello, "\x00")+"\x00"+string(question), func() []byte {
-		ctx, cancel := context.WithTimeout(h.backend.Running(), runTime) // that of the request would end the answer of others
+		ctx, cancel := context.WithTimeout(h.backend.Running(), runTime) // not r.Context: others share the response
 		defer cancel()
 		answers := make([]any, len(in.Nodes))
 		var all sync.WaitGroup
@@ -59,15 +59,15 @@ func (h *Handler) fanOut(w http.ResponseWriter, r *http.Request, v *localClient)
 			}
 		}
 		all.Wait()
-		text, _ := json.Marshal(answers) // it cannot fail: the answers have only texts, numbers and lists
+		text, _ := json.Marshal(answers) // the results always marshal
 		return text
 	}))
 }
 
-// mostShared is the largest number of answers that are kept. Further questions get an answer of their own.
+// maxShared is the maximum number of cached responses. Further requests get an uncached response.
 const mostShared = 64
 
-// fanOutCache has the answers that were given within shareTime, by user and question.
+// fanOutCache holds the responses from the last shareTime, by user and request.
 type fanOutCache struct {
 	mu      sync.Mutex
 	answers map[[sha256.Size]byte]*sharedAnswer
@@ -78,7 +78,8 @@ type sharedAnswer struct {
 	text []byte
 }
 
-// get returns the answer to a question. If there is none, it calls answer, and others with the same question wait for it.
+// get returns the cached response for a question. On a miss it calls answer, and concurrent callers with the same
+// question wait for the result.
 func (s *fanOutCache) get(question string, answer func() []byte) []byte {
 	key := sha256.Sum256([]byte(question))
 	s.mu.Lock()
@@ -96,7 +97,7 @@ func (s *fanOutCache) get(question string, answer func() []byte) []byte {
 	}
 	s.mu.Unlock()
 	a.once.Do(func() {
-		defer time.AfterFunc(shareTime, func() { // also after a panic
+		defer time.AfterFunc(shareTime, func() { // deferred so that it also runs after a panic
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			delete(s.answers, key)

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	dumpBytes   = 32 << 20 // of a key that is copied to another slot; a larger one is refused
-	deletedKeys = 1000     // in a request; one with more is refused
+	dumpBytes   = 32 << 20 // size limit for a key that is copied to another slot
+	deletedKeys = 1000     // maximum keys per delete request
 )
 
 const (
@@ -30,7 +30,7 @@ type keyCopy struct {
 	Rename   bool
 }
 
-// copyKey runs a keyCopy with the rights of the user, under the same lock as run.
+// copyKey applies a keyCopy with the user's permissions. As with run, changes must be unlocked.
 func (h *Handler) copyKey(w http.ResponseWriter, r *http.Request, v *localClient) {
 	var in keyCopy
 	if !readJSON(w, r, &in) {
@@ -46,7 +46,7 @@ func (h *Handler) copyKey(w http.ResponseWriter, r *http.Request, v *localClient
 	_ = json.NewEncoder(w).Encode(editOutcome{Error: fault})
 }
 
-// apply returns "" if the copy or the new name exists, and else the reason why not.
+// apply copies or renames the key. It returns an error message, or "" on success.
 func (k *keyCopy) apply(run runner) (fault string) {
 	command := []argument{argument("COPY"), k.Key, k.To}
 	switch {
@@ -71,7 +71,7 @@ func (k *keyCopy) apply(run runner) (fault string) {
 	return errTaken
 }
 
-// copyAcrossSlots copies a key of a sharded cluster to another slot, which no single command can do.
+// copyAcrossSlots copies a key to another slot in a sharded cluster, which no single command can do.
 func (k *keyCopy) copyAcrossSlots(run runner) (fault string) {
 	const why = " (the new name has another slot, so this needs DUMP, PEXPIRETIME and RESTORE)"
 	dump, deadline := run(argument("DUMP"), k.Key), run(argument("PEXPIRETIME"), k.Key)
@@ -109,10 +109,11 @@ func (k *keyCopy) copyAcrossSlots(run runner) (fault string) {
 	return ""
 }
 
-// renameAcrossSlots copies a key to another slot, and then deletes it unless it has changed meanwhile. So no write is lost.
+// renameAcrossSlots copies a key to another slot, and then deletes the original unless it has changed in the meantime,
+// so that no write is lost.
 func (k *keyCopy) renameAcrossSlots(run runner) (fault string) {
 	multi, del := []argument{argument("MULTI")}, []argument{argument("DEL"), k.Key}
-	// The deletion is first queued and discarded, so that a user who may not delete the key gets no copy.
+	// Queue and discard the deletion first, so that no copy is made for a user who may not delete the key.
 	if _, fault := inTurn(run, multi, del, []argument{argument("DISCARD")}, []argument{argument("WATCH"), k.Key}); fault != "" {
 		return fault + " (the new name has another slot, so this needs a transaction with DEL)"
 	}
@@ -128,7 +129,7 @@ func (k *keyCopy) renameAcrossSlots(run runner) (fault string) {
 	return ""
 }
 
-// inTurn runs commands until one fails, and returns the last reply.
+// inTurn runs commands in order until one fails, and returns the last reply.
 func inTurn(run runner, commands ...[]argument) (reply any, fault string) {
 	for _, command := range commands {
 		reply = run(command...)
@@ -139,15 +140,16 @@ func inTurn(run runner, commands ...[]argument) (reply any, fault string) {
 	return reply, fault
 }
 
-// deletion is the answer of deleteKeys. A key that does not exist is neither deleted nor failed.
+// deletion is the response of deleteKeys. A key that does not exist counts as neither deleted nor failed.
 type deletion struct {
 	Deleted int64  `json:"deleted"`
 	Failed  int    `json:"failed"`
-	Error   string `json:"error,omitempty"` // of the first key that has failed
+	Error   string `json:"error,omitempty"` // the error for the first key that failed
 }
 
-// deleteKeys deletes keys with the rights of the user, under the same lock as run. Each key has a DEL of its own, because
-// they may be in any slots, and the user may be allowed to delete only some. As a pipeline, they share the entries of a log.
+// deleteKeys deletes keys with the user's permissions. As with run, changes must be unlocked. Each key gets its own
+// DEL, because the keys may be in different slots, and the user may be allowed to delete only some of them. The DELs
+// are pipelined, so they share log entries.
 func (h *Handler) deleteKeys(w http.ResponseWriter, r *http.Request, v *localClient) {
 	var in struct {
 		DB   int

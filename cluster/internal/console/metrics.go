@@ -12,10 +12,12 @@ import (
 	"duva/config"
 )
 
-// failedLoginTime limits the wait of a scrape for a paused server. ACL LOG then lacks its wrong password.
+// failedLoginTime limits how long a scrape with a wrong password waits for a paused server. After a timeout, the
+// attempt is missing from ACL LOG.
 const failedLoginTime = time.Second
 
-// metrics serves GET /metrics. It refuses nobody, but only a user with rights gets the labels that come from data.
+// metrics serves GET /metrics. It rejects no one, but only an authorized user gets the labels that are derived from
+// data.
 func (h *Handler) metrics(w http.ResponseWriter, r *http.Request) {
 	metricsFor := h.node.MetricsFor
 	if name, password, _ := r.BasicAuth(); name == "" && password == "" {
@@ -31,8 +33,8 @@ func (h *Handler) metrics(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, text)
 }
 
-// scraper returns the user as which admit would accept a request, or nil. It needs no client, because monitoring must
-// work while clients wait, and must not count as a rejected connection.
+// scraper returns the user that admit would accept a request as, or nil. It does not create a client, because
+// monitoring must work while clients are blocked, and must not count as a rejected connection.
 func (h *Handler) scraper(r *http.Request) *acl.User {
 	cfg, users := h.node.Config(), h.node.Users()
 	remote, _ := netip.ParseAddrPort(r.RemoteAddr)
@@ -51,7 +53,7 @@ func (h *Handler) scraper(r *http.Request) *acl.User {
 	return nil
 }
 
-// logInScraper returns the user with a name and a password, or nil. Wrong passwords have the limit of the console.
+// logInScraper authenticates a user, or returns nil. Wrong passwords are rate-limited together with the console's.
 func (h *Handler) logInScraper(r *http.Request, name, password string) *acl.User {
 	if !h.failures.allow(r.RemoteAddr, time.Now().Unix()) {
 		return nil
@@ -60,7 +62,7 @@ func (h *Handler) logInScraper(r *http.Request, name, password string) *acl.User
 		return user
 	}
 	h.failures.add(r.RemoteAddr, time.Now().Unix())
-	// A client repeats the attempt, so that ACL LOG and the audit log have it.
+	// Repeat the attempt through a client, so that it appears in ACL LOG and the audit log.
 	ctx, cancel := context.WithTimeout(r.Context(), failedLoginTime)
 	defer cancel()
 	v := h.connect(r)

@@ -10,18 +10,18 @@ import (
 	"duva/config"
 )
 
-// page has the files of the console, a page for operators. It is a client of the API.
+// page holds the files of the console, a web page for operators that is a client of the API.
 //
 //go:embed page
 var page embed.FS
 
-// pagePolicy allows the page nothing but its own files and the API of this server. It cannot run scripts in keys or values, and no
-// other site can show it in a frame.
+// pagePolicy is the Content-Security-Policy. It restricts the page to its own files and this server's API, so scripts
+// in keys or values cannot run, and no other site can frame it.
 const pagePolicy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; " +
 	"frame-ancestors 'none'; require-trusted-types-for 'script'"
 
-// pageFiles has the files of each address of the page. The scripts are joined in this order, so that a browser never gets parts of
-// different releases from the nodes behind a balancer.
+// pageFiles lists the files behind each of the page's routes. The scripts are concatenated in this order, so that a
+// browser never gets parts of different releases from the nodes behind a load balancer.
 var pageFiles = map[string][]string{
 	"GET /{$}":         {"index.html"},
 	"GET /console.css": {"console.css"},
@@ -29,11 +29,11 @@ var pageFiles = map[string][]string{
 		"edit.js", "manage.js", "documents.js", "indexes.js", "clients.js", "shell.js", "prefixes.js", "views.js"},
 }
 
-// padding matches indentation, blank lines and the // comments in scripts. Browsers get none of these, which keeps the
-// page small. So no string in the files may span several lines, or contain // between spaces.
+// padding matches indentation, blank lines and // comments in scripts. They are stripped before serving to keep the
+// page small, so no string in the files may span several lines, or contain // between spaces.
 var padding = regexp.MustCompile(`(?m)^ *(//.*)?\n|^ +| // .*`)
 
-// console serves the page. Its files are public; only the API knows anything about the server.
+// console registers the routes for the page. Its files are public; only the API reveals anything about the server.
 func (h *Handler) console(m *http.ServeMux) {
 	for pattern, names := range pageFiles {
 		m.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
@@ -45,7 +45,7 @@ func (h *Handler) console(m *http.ServeMux) {
 			header.Set("Content-Security-Policy", pagePolicy)
 			header.Set("X-Content-Type-Options", "nosniff")
 			header.Set("Referrer-Policy", "no-referrer")
-			header.Set("Cache-Control", "no-cache") // another version of the server has other files
+			header.Set("Cache-Control", "no-cache") // an upgrade changes the files
 			var text []byte
 			for _, name := range names {
 				text = append(text, must(page.ReadFile("page/"+name))...)
