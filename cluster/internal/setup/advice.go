@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// advice returns the result for each node, and the commands that the operator runs next. dir is the value of --init.
+// advice returns the outcome for each node, and the commands that the operator should run next. dir is the value of
+// --init.
 func (p *plan) advice(dir string) string {
 	in := func(name string) string { return shellWord(path.Join(dir, name)) }
 	var text string
@@ -40,7 +41,7 @@ func (p *plan) advice(dir string) string {
 			stops = append(stops, "duva "+settings+" --do SHUTDOWN SAVE")
 		}
 		for _, name := range o.written {
-			if !o.isNew && !o.isLocal() && path.Base(name) != settingsFile { // the node's own may have changes
+			if !o.isNew && !o.isLocal() && path.Base(name) != settingsFile { // its duva.conf may have been edited
 				updates = append(updates, "scp -p "+in(name)+" "+shellWord(machine+o.folder()+"/"))
 			}
 		}
@@ -88,7 +89,7 @@ func (p *plan) advice(dir string) string {
 
 var plainWord = regexp.MustCompile(`^[\w./:@+-]+$`)
 
-// shellWord returns a text as one word of a shell.
+// shellWord quotes text as a single shell word, if necessary.
 func shellWord(text string) string {
 	if plainWord.MatchString(text) {
 		return text

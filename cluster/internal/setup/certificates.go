@@ -17,19 +17,19 @@ import (
 
 const (
 	day           = 24 * time.Hour
-	authorityLife = 30 * 365 * day // a new authority needs a change at every client
-	nodeLife      = 730 * day      // Apple's systems refuse more than 825 days
-	renewBefore   = 90 * day       // much earlier than the finding certificate-ends
+	authorityLife = 30 * 365 * day // a new CA would require changing every client
+	nodeLife      = 730 * day      // Apple systems reject more than 825 days
+	renewBefore   = 90 * day       // well before the certificate-ends finding appears
 	backdating    = day            // for machines whose clocks are behind
 )
 
-// authority signs the certificates of the nodes.
+// authority is the certificate authority (CA) that signs the nodes' certificates.
 type authority struct {
 	certificate *x509.Certificate
 	key         crypto.PrivateKey
 }
 
-// newAuthority returns the content of ca.key: the key and the certificate of a new authority.
+// newAuthority creates a CA, and returns its key and certificate as the contents of ca.key.
 func newAuthority(now time.Time, random io.Reader) ([]byte, error) {
 	text, err := newKey(random)
 	if err != nil {
@@ -50,7 +50,7 @@ func newAuthority(now time.Time, random io.Reader) ([]byte, error) {
 	return append(text, certificateText(der)...), err
 }
 
-// parseAuthority parses ca.key. It returns an error unless the authority can sign a certificate now.
+// parseAuthority parses ca.key. It returns an error unless the CA can sign a certificate now.
 func parseAuthority(text []byte, now time.Time) (authority, error) {
 	pair, err := tls.X509KeyPair(text, text)
 	if err != nil || !pair.Leaf.IsCA {
@@ -65,8 +65,8 @@ func parseAuthority(text []byte, now time.Time) (authority, error) {
 	return authority{pair.Leaf, pair.PrivateKey}, nil
 }
 
-// issue returns a certificate for some hosts. A node presents it to clients, and at both ends of connections to nodes.
-// Without hosts it is for clients, and the cluster port refuses it.
+// issue returns a certificate for hosts. A node presents it to clients, and to other nodes as both client and server.
+// With no hosts, it is a client certificate, which the cluster port rejects.
 func (a authority) issue(hosts []string, key crypto.Signer, now time.Time, random io.Reader) ([]byte, error) {
 	template := &x509.Certificate{
 		Subject:   pkix.Name{CommonName: "Duva node"},
@@ -89,7 +89,7 @@ func (a authority) issue(hosts []string, key crypto.Signer, now time.Time, rando
 	return certificateText(der), err
 }
 
-// hostsIn returns the names and IP addresses of a certificate.
+// hostsIn returns a certificate's DNS names and IP addresses.
 func hostsIn(c *x509.Certificate) []string {
 	hosts := c.DNSNames
 	for _, ip := range c.IPAddresses {
@@ -108,7 +108,7 @@ func newKey(random io.Reader) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
 }
 
-// parseKey parses a result of newKey.
+// parseKey parses a key returned by newKey.
 func parseKey(text []byte) (crypto.Signer, error) {
 	if block, _ := pem.Decode(text); block != nil {
 		parsed, _ := x509.ParsePKCS8PrivateKey(block.Bytes)

@@ -13,28 +13,28 @@ import (
 	"duva/config"
 )
 
-// deployment is the content of init.conf.
+// deployment describes the nodes and their settings, as recorded in init.conf.
 type deployment struct {
-	mode  string // the setting "replicated" or "cluster"; "": one standalone server, or a later run does not say
+	mode  string // "replicated", "cluster", or "" if standalone or not repeated in a later run
 	nodes []node
-	names []string      // further ones for the certificates
-	lines []config.Pair // the further settings
-	bind  []string      // the value of bind among them; nil: each node gets its own
+	names []string      // extra names for the certificates
+	lines []config.Pair // the additional settings
+	bind  []string      // the value of bind in lines, or nil if each node gets its own
 }
 
 // node is an address in --join.
 type node struct {
-	host     string // a name in lower case, or an IP address in its usual form
+	host     string // a lowercase name, or an IP address in canonical form
 	port     string
 	peerPort string
 }
 
-// reserved has the settings that --init chooses itself.
+// reserved lists the settings that --init chooses itself.
 var reserved = strings.Fields(`tls-port tls-cert-file tls-key-file tls-key-file-pass tls-ca-cert-file
 	tls-cluster cluster-secret-file cluster-port cluster-announce-ip cluster-announce-port cluster-announce-hostname`)
 
-// describe returns the deployment that flags, or the lines of init.conf, ask for. first says that no earlier run has
-// named the nodes.
+// describe returns the deployment that the flags, or the lines of init.conf, ask for. first is true if no earlier run
+// has set up any nodes.
 func describe(cfg *config.Config, first bool) (d deployment, err error) {
 	if cfg.Replicated {
 		d.mode = "replicated"
@@ -91,7 +91,7 @@ func describe(cfg *config.Config, first bool) (d deployment, err error) {
 	return d, nil
 }
 
-// ownHost returns the host of a standalone server that --join does not name.
+// ownHost returns the host for a standalone server when --join is not given.
 func (d deployment) ownHost() string {
 	if d.bind == nil {
 		return "localhost"
@@ -99,7 +99,8 @@ func (d deployment) ownHost() string {
 	return strings.TrimPrefix(d.bind[0], "-")
 }
 
-// hostName matches a name that a certificate can have. Its last label is no number, so it is no mistyped IP address.
+// hostName matches a name that is valid in a certificate. The last label must not be a number, which rules out mistyped
+// IP addresses.
 var hostName = regexp.MustCompile(`^([\w-]{1,63}\.)*[\w-]*[a-z][\w-]*$`)
 
 // parseNode parses an address of the form host:port[@cluster-port].
@@ -115,7 +116,7 @@ func parseNode(target string) (node, error) {
 	return node{host, port, peerPort}, nil
 }
 
-// parseHost returns the usual form of a name or an IP address, and whether clients can connect to it.
+// parseHost returns the canonical form of a host name or IP address, and whether clients can connect to it.
 func parseHost(host string) (_ string, usable bool) {
 	if ip, err := netip.ParseAddr(host); err == nil {
 		ip = ip.Unmap()
@@ -125,7 +126,7 @@ func parseHost(host string) (_ string, usable bool) {
 	return host, hostName.MatchString(host)
 }
 
-// union returns a list with those further items that it lacks.
+// union returns list with the items that it does not contain yet appended.
 func union(list []string, further ...string) []string {
 	for _, item := range further {
 		if !slices.Contains(list, item) {
@@ -135,25 +136,25 @@ func union(list []string, further ...string) []string {
 	return list
 }
 
-// certified returns the names in the certificate of a node. It has those of all nodes, because go-redis and Redisson
-// check each node against the first name that they were given.
+// certified returns the names for a node's certificate. They include all nodes' names, because go-redis and Redisson
+// verify every node against the first name that they were given.
 func (d deployment) certified(n node) []string {
 	names := union([]string{n.host}, d.names...)
 	for _, other := range d.nodes {
 		names = union(names, other.host)
 	}
-	if slices.Contains(names, "localhost") { // the default address of most clients is 127.0.0.1
+	if slices.Contains(names, "localhost") { // most clients default to 127.0.0.1
 		names = union(names, "127.0.0.1", "::1")
 	}
 	return names
 }
 
-// neighbours returns the nodes on the machine of a node, including that one.
+// neighbours returns the nodes on the same machine as n, including n.
 func (d deployment) neighbours(n node) []node {
 	return slices.DeleteFunc(slices.Clone(d.nodes), func(o node) bool { return o.host != n.host && !n.isLocal() })
 }
 
-// given returns the value of a further setting, or "".
+// given returns the value of an additional setting, or "".
 func (d deployment) given(name string) (value string) {
 	for _, line := range d.lines {
 		if line.Name == name {
@@ -171,16 +172,16 @@ func (n node) hasOwnPeerPort() bool {
 	return config.PeerAddress(n.address()) != net.JoinHostPort(n.host, n.peerPort)
 }
 
-// folder returns the name of the node's folder. It has no colon, which scp and Windows would misread.
+// folder returns the name of the node's folder. It avoids colons, which scp and Windows would misinterpret.
 func (n node) folder() string { return strings.ReplaceAll(n.host, ":", "_") + "-" + n.port }
 
-// isLocal reports whether only its own machine can reach the node.
+// isLocal reports whether the node is reachable only from its own machine.
 func (n node) isLocal() bool { return n.host == "localhost" || net.ParseIP(n.host).IsLoopback() }
 
 func (n node) isIPv4() bool { return net.ParseIP(n.host).To4() != nil }
 func (n node) isIPv6() bool { return strings.Contains(n.host, ":") }
 
-// joinList returns the value of join that names some nodes.
+// joinList formats nodes as a value for join.
 func joinList(nodes []node) string {
 	var all []string
 	for _, n := range nodes {
@@ -226,12 +227,12 @@ func (d deployment) check() error {
 	return nil
 }
 
-// everywhere reports whether a value of bind stands for all addresses of a machine.
+// everywhere reports whether a bind address is a wildcard for all of a machine's addresses.
 func everywhere(host string) bool {
 	return strings.HasSuffix(host, "*") || net.ParseIP(host).IsUnspecified()
 }
 
-// mistakes returns warnings about the settings of a new node that are valid, but probably not meant.
+// mistakes returns warnings about a new node's settings that are valid but probably unintended.
 func (d deployment) mistakes(n node, cfg *config.Config) (all []string) {
 	const each = ": set a different value in each node's " + settingsFile
 	if len(d.nodes) > 1 && cfg.AvailabilityZone != "" {
@@ -252,8 +253,8 @@ func (d deployment) mistakes(n node, cfg *config.Config) (all []string) {
 	return all
 }
 
-// extend returns the deployment after a later run. That may leave out any flag, and can change the nodes, add
-// names, and make a standalone server replicated. hasFolder reports whether a node has its folder.
+// extend returns the deployment that results from a later run. Such a run may omit any flag. It can change the nodes,
+// add certificate names, and make a standalone server replicated. hasFolder reports whether a node's folder exists.
 func (d deployment) extend(asked deployment, hasFolder func(node) bool) (deployment, error) {
 	d.names = union(d.names, asked.names...)
 	if d.mode == "" && asked.mode == "replicated" && len(asked.nodes) > 0 {
@@ -268,7 +269,7 @@ func (d deployment) extend(asked deployment, hasFolder func(node) bool) (deploym
 			"directory", asked.mode)
 	}
 	for _, line := range asked.lines {
-		if !slices.Contains(d.lines, line) { // the value may be a secret
+		if !slices.Contains(d.lines, line) { // don't show the value, which may be a secret
 			return d, fmt.Errorf("--%s differs from the first run, and later runs do not change settings: remove the "+
 				"flag, or add the setting to %s and to each node's %s", line.Name, recordFile, settingsFile)
 		}
@@ -283,7 +284,7 @@ func (d deployment) extend(asked deployment, hasFolder func(node) bool) (deploym
 				"whole directory",
 				joinList([]node{n}), n.folder())
 		}
-		if !slices.Contains(asked.nodes, n) { // clients may go on checking the others against its name
+		if !slices.Contains(asked.nodes, n) { // clients may still verify the other nodes against this name
 			d.names = union(d.names, n.host)
 		}
 	}
@@ -300,7 +301,7 @@ func (d deployment) common(other deployment) []node {
 	return slices.DeleteFunc(slices.Clone(d.nodes), func(n node) bool { return !slices.Contains(other.nodes, n) })
 }
 
-// record returns the text of init.conf.
+// record returns the contents of init.conf.
 func (d deployment) record() []byte {
 	text := "# duva --init reads this file on later runs, and applies these settings to new nodes.\n"
 	if d.mode != "" {
@@ -312,7 +313,7 @@ func (d deployment) record() []byte {
 	return []byte(text + "join " + joinList(d.nodes) + "\n" + d.furtherLines())
 }
 
-// furtherLines returns the further settings. The origins come last, because a ttl below one looks like its option.
+// furtherLines formats the additional settings. Origins come last, because a ttl below one would look like its option.
 func (d deployment) furtherLines() string {
 	var others, origins string
 	for _, line := range d.lines {
@@ -325,7 +326,7 @@ func (d deployment) furtherLines() string {
 	return others + origins
 }
 
-// settings returns the text of a node's duva.conf. The node looks for its cluster at the addresses of join.
+// settings returns the contents of a node's duva.conf. join lists the nodes at which it looks for its cluster.
 func (d deployment) settings(n node, join []node, httpPort int) []byte {
 	preset := func(comment, name, value string) string {
 		if d.given(name) != "" {
@@ -350,7 +351,7 @@ requirepass-file %s
 		certificateFile, keyFile, rootsFile, passwordFile)
 	text += preset("", "tls-auth-clients", "no")
 	text += preset("\n# HTTP port for the console, metrics, /readyz and backups.\n", "http-port", fmt.Sprint(httpPort))
-	if d.given("http-port") == "" { // redis_exporter has the same default
+	if d.given("http-port") == "" { // redis_exporter uses the same default port
 		text += preset("# The leading dash lets the server start even if that port is in use.\n", "http-bind",
 			"-127.0.0.1")
 	}
@@ -364,7 +365,7 @@ requirepass-file %s
 	return []byte(text)
 }
 
-// clusterLines returns the lines that a standalone server lacks, without the last line end.
+// clusterLines returns the lines that a cluster node needs and a standalone server does not, without a final newline.
 func (d deployment) clusterLines(n node, join []node) string {
 	text := fmt.Sprintf("%s yes\njoin %s\ntls-cluster yes\ncluster-secret-file %s\ncluster-announce-ip %s",
 		d.mode, joinList(join), secretFile, n.host)
@@ -374,8 +375,8 @@ func (d deployment) clusterLines(n node, join []node) string {
 	return text
 }
 
-// bindLine returns the line with the addresses on which a node listens, unless the further settings have it. A node
-// with a name listens on all: on its own machine the name may stand for 127.0.1.1, or for the address of a gateway.
+// bindLine returns a node's bind line, or "" if the additional settings include one. A node with a host name listens on
+// all addresses, because on its own machine the name may resolve to 127.0.1.1, or to a gateway's address.
 func (d deployment) bindLine(n node) string {
 	switch {
 	case d.bind != nil:

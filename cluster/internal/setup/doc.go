@@ -1,30 +1,30 @@
-// Package setup is the tool --init. It writes all that a deployment with TLS and a password needs:
+// Package setup implements --init, which writes everything that a deployment with TLS and a password needs:
 //
-//	DIR/ca.key           the key and the certificate of the authority; it goes to no node
+//	DIR/ca.key           the CA's key and certificate; never copied to a node
 //	DIR/password         the originals of the secrets
 //	DIR/cluster.secret
-//	DIR/init.conf        the mode, the nodes and the further settings, for later runs
+//	DIR/init.conf        the mode, the nodes and any additional settings, for later runs
 //	DIR/HOST-PORT/       for each node: duva.conf, node.pem, node.key, ca.pem, password and cluster.secret
 //	DIR/client/          ca.pem and password; with tls-auth-clients, also client.pem and client.key
 //
-// The files have these subjects:
+// The source files are:
 //
-//	deployment.go    which nodes and settings the flags ask for, and whether they fit those of an earlier run
-//	plan.go          which files are missing or due, and their content
-//	settings.go      how a run writes, reads and changes the duva.conf of a node
+//	deployment.go    which nodes and settings the flags ask for, and whether they are consistent with an earlier run
+//	plan.go          which files are missing or due for renewal, and their contents
+//	settings.go      how a run writes, reads and updates a node's duva.conf
 //	certificates.go  keys and certificates
-//	advice.go        the commands that the operator runs next
-//	run.go           the shell: it supplies the directory, the time and the randomness, and writes the files
+//	advice.go        the commands that the operator should run next
+//	run.go           the I/O: supplies the directory, the time and randomness, and writes the files
 //
 // # Design
 //
-// A run plans all files before it writes the first, so a mistake changes nothing. It replaces each file in one step,
-// in the order of the plan. After a crash or a full disk, the same command therefore continues.
+// A run plans all files before it writes the first one, so a mistake changes nothing. It replaces each file atomically,
+// in the order of the plan. After a crash or a full disk, the same command therefore picks up where it stopped.
 //
-// The originals of the secrets come before init.conf. So a directory without that file has handed out no secret, and
-// only there does a run make one, except for the cluster.secret of a server that becomes a cluster. A renewed
-// certificate keeps its key: a running node then needs a single file, and never sees a pair that does not match.
+// The original secrets are written before init.conf, so a directory without that file has not handed out any secret
+// yet. Only then does a run generate secrets, except for the cluster.secret of a server that becomes a cluster. A
+// renewed certificate keeps its key, so a running node needs only one new file and never sees a mismatched pair.
 //
-// Later runs take the settings from init.conf, because operators move and edit the folders of the nodes. For the same
-// reason, the advice has the changed lines of a duva.conf, and no command that would overwrite it on its machine.
+// Later runs take the settings from init.conf, because operators move and edit the nodes' folders. For the same reason,
+// the advice lists the changed lines of a duva.conf rather than a command that would overwrite it on its machine.
 package setup

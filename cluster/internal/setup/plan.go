@@ -18,7 +18,7 @@ import (
 	"duva/config"
 )
 
-// The names of the files. None is that of a file in a server's dir, which a node's folder may be.
+// File names. A node's folder may also be its dir, so none of these may clash with a server's data files.
 const (
 	recordFile      = "init.conf"
 	authorityFile   = "ca.key"
@@ -34,19 +34,19 @@ const (
 	clientKeyFile         = clientFolder + "/client.key"
 )
 
-const secretBytes = 24 // of randomness in a password or a secret
+const secretBytes = 24 // random bytes in a password or secret
 
 // plan is the result of a run, before anything is written.
 type plan struct {
 	files    []file // in the order in which they must be written
 	mode     string
 	nodes    []outcome
-	warnings []string // about the settings
+	warnings []string // warnings about the settings
 	grows    bool     // a standalone server becomes a cluster
-	mutual   bool     // clients have a certificate
+	mutual   bool     // clients need a certificate
 }
 
-// file is a file to write. Its name begins at the directory of --init.
+// file is a file to write. Its name is relative to the --init directory.
 type file struct {
 	name    string
 	content []byte
@@ -57,11 +57,11 @@ type outcome struct {
 	node
 	isNew   bool      // no earlier run has told the operator to start it
 	written []string  // the names of its files in the plan
-	changed string    // the lines that its existing duva.conf needs
-	ends    time.Time // of its certificate
+	changed string    // the lines to change in its existing duva.conf
+	ends    time.Time // when its certificate expires
 }
 
-// planner makes a plan. After the first error, the rest of the plan has no meaning.
+// planner builds a plan. After the first error, the rest of the plan is meaningless.
 type planner struct {
 	plan
 	dir    fs.FS
@@ -70,13 +70,13 @@ type planner struct {
 	err    error
 
 	deployment deployment
-	known      []node // those of this run and of the last one
-	regroups   bool   // the join of each node must name all present ones
+	known      []node // the nodes of this run and of the previous one
+	regroups   bool   // every node's join must be updated to list all current nodes
 	authority  authority
-	originals  map[string][]byte // the content of the files that several folders have, by name
+	originals  map[string][]byte // contents of the files that are copied to several folders, by name
 }
 
-// makePlan returns the files that a directory lacks for the flags in cfg.
+// makePlan returns the files that must be written to dir to satisfy the flags in cfg.
 func makePlan(cfg *config.Config, dir fs.FS, now time.Time, random io.Reader) (plan, error) {
 	p := &planner{dir: dir, now: now, random: random}
 	first := !p.has(recordFile)
@@ -91,8 +91,8 @@ func makePlan(cfg *config.Config, dir fs.FS, now time.Time, random io.Reader) (p
 	if first {
 		p.write(recordFile, d.record())
 	}
-	// An added node looks only for the earlier ones. If it found itself in join, it could create a second cluster
-	// while they are creating theirs. But after one of them has left, they can create no cluster with their old join.
+	// An added node's join lists only the earlier nodes. If it listed itself, it could create a second cluster while
+	// they are creating theirs. But once one of them has left, their old join can no longer create a cluster.
 	stay := earlier.common(d)
 	p.known = slices.Concat(earlier.nodes, d.nodes)
 	p.regroups = p.grows || len(stay) < len(earlier.nodes)
@@ -123,7 +123,7 @@ func makePlan(cfg *config.Config, dir fs.FS, now time.Time, random io.Reader) (p
 	return p.plan, p.err
 }
 
-// settle sets the deployment, and returns that of the earlier runs. For the first run, they are the same.
+// settle determines p.deployment, and returns the deployment from earlier runs. On the first run, they are the same.
 func (p *planner) settle(cfg *config.Config, first bool) (earlier deployment, err error) {
 	asked, err := describe(cfg, first)
 	if err != nil {
@@ -148,14 +148,15 @@ func (p *planner) settle(cfg *config.Config, first bool) (earlier deployment, er
 	return earlier, cmp.Or(err, p.deployment.check())
 }
 
-// unfinished matches the files that vfs.WriteFile leaves behind in a crash.
+// unfinished matches the temporary files that vfs.WriteFile leaves behind after a crash.
 var unfinished = regexp.MustCompile(`\.\d+\.tmp$`)
 
-// checkUnused returns an error if a directory without init.conf has more than an interrupted first run has left.
+// checkUnused returns an error if a directory without init.conf contains anything but the leftovers of an interrupted
+// first run.
 func (p *planner) checkUnused() error {
 	entries, err := fs.ReadDir(p.dir, ".")
 	own := []string{"lost+found"}
-	if p.has(authorityFile) { // it is written first
+	if p.has(authorityFile) { // a run writes this file first
 		own = append(own, authorityFile, passwordFile, secretFile)
 	}
 	for _, e := range entries {
@@ -167,8 +168,8 @@ func (p *planner) checkUnused() error {
 	return err
 }
 
-// planOriginals reads the authority and the secrets. The first run makes those that are missing. password is that of
-// the flags, or "".
+// planOriginals reads the CA and the secrets. The first run generates any that are missing. password comes from the
+// flags, and may be "".
 func (p *planner) planOriginals(password string, first bool) {
 	original := func(name string, create func() ([]byte, error)) []byte {
 		content, err := p.read(name)
@@ -200,7 +201,7 @@ func (p *planner) planOriginals(password string, first bool) {
 	}
 }
 
-// newSecret returns the content of a file with a secret: the given one, or else a random one that fits into a URL.
+// newSecret returns the contents of a secret file: the given secret, or else a random one that is safe in a URL.
 func (p *planner) newSecret(given string) ([]byte, error) {
 	if given != "" {
 		return []byte(given + "\n"), nil
@@ -210,7 +211,7 @@ func (p *planner) newSecret(given string) ([]byte, error) {
 	return fmt.Appendf(nil, "%x\n", secret), err
 }
 
-// planNode completes the folder of a node. The settings come last, so that an incomplete folder starts no server.
+// planNode completes a node's folder. duva.conf comes last, so that a server cannot start from an incomplete folder.
 func (p *planner) planNode(n node, join []node) outcome {
 	folder, before := n.folder(), len(p.files)
 	o := outcome{node: n}
@@ -227,8 +228,8 @@ func (p *planner) planNode(n node, join []node) outcome {
 	return o
 }
 
-// planCertificate writes a key and a certificate, unless there is a pair that lasts and has all hosts. It returns the
-// end of the certificate.
+// planCertificate writes a key and a certificate, unless an existing pair covers all hosts and is not about to expire.
+// It returns the certificate's expiration time.
 func (p *planner) planCertificate(keyName, name string, hosts []string) (ends time.Time) {
 	if !p.has(keyName) {
 		text, err := newKey(p.random)
@@ -241,7 +242,7 @@ func (p *planner) planCertificate(keyName, name string, hosts []string) (ends ti
 		text, err := p.read(name)
 		p.fail(err)
 		switch pair, err := tls.X509KeyPair(text, keyText); {
-		case err != nil: // it is damaged, or its key is lost
+		case err != nil: // the certificate is corrupt, or its key was lost
 		case pair.Leaf.CheckSignatureFrom(p.authority.certificate) != nil:
 			p.fail(fmt.Errorf("the CA in %s did not sign %s: restore the original CA file",
 				authorityFile, name))
@@ -265,8 +266,8 @@ func (p *planner) planCertificate(keyName, name string, hosts []string) (ends ti
 	return p.now.Add(nodeLife)
 }
 
-// copyOriginals gives a folder the shared files that it lacks. If the operator has changed only some copies of such a
-// file, it is unknown which one the cluster uses.
+// copyOriginals adds the shared files that a folder is missing. It fails if the operator has changed only some copies
+// of such a file, because it cannot tell which one the cluster uses.
 func (p *planner) copyOriginals(folder string, names ...string) {
 	for _, name := range names {
 		if p.has(path.Join(folder, name)) {
@@ -287,16 +288,16 @@ func (p *planner) copyOriginals(folder string, names ...string) {
 	}
 }
 
-// read returns the content that a file has after the plan so far.
+// read returns the contents that a file would have after the plan so far.
 func (p *planner) read(name string) ([]byte, error) {
-	name = filepath.ToSlash(name) // package config joins names as the system does
+	name = filepath.ToSlash(name) // package config joins paths with the OS separator
 	if i := slices.IndexFunc(p.files, func(f file) bool { return f.name == name }); i >= 0 {
 		return p.files[i].content, nil
 	}
 	return fs.ReadFile(p.dir, name)
 }
 
-// has reports whether the directory has a file or a folder. If that is unknown, the plan fails.
+// has reports whether the directory contains a file or folder. If that cannot be determined, the plan fails.
 func (p *planner) has(name string) bool {
 	_, err := fs.Stat(p.dir, name)
 	if !errors.Is(err, fs.ErrNotExist) {

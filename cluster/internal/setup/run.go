@@ -16,14 +16,14 @@ import (
 	"duva/persist/vfs"
 )
 
-// ErrRefused is part of the error of a run whose flags are wrong, or do not fit the directory.
+// ErrRefused is wrapped in the error from a run whose flags are invalid or inconsistent with the directory.
 var ErrRefused = errors.New("nothing was written")
 
-// Run carries out --init.
+// Run implements --init.
 func Run(cfg *config.Config, stdout, stderr io.Writer) error {
 	dir := cfg.Init.Dir
 	if _, err := os.Lstat(dir); errors.Is(err, fs.ErrNotExist) {
-		defer os.Remove(dir) // only succeeds while it is empty
+		defer os.Remove(dir) // succeeds only if dir is still empty
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("--init: %w", err)
@@ -52,13 +52,13 @@ func Run(cfg *config.Config, stdout, stderr io.Writer) error {
 	return err
 }
 
-// write makes a file durable, and private like its folder.
+// write writes a file durably. Only the owner can access the file and its folder.
 func write(dir string, f file) error {
 	disk := vfs.Private(vfs.OS(dir))
 	if err := os.MkdirAll(filepath.Join(dir, path.Dir(f.name)), 0o700); err != nil {
 		return err
 	}
-	if err := disk.MakeDir(path.Dir(f.name)); err != nil { // it syncs the new folder
+	if err := disk.MakeDir(path.Dir(f.name)); err != nil { // this syncs the new folder
 		return err
 	}
 	return vfs.WriteFile(disk, f.name, f.content)

@@ -14,7 +14,8 @@ import (
 	"duva/config"
 )
 
-// The lines of a duva.conf that a later run reads. It does not load the file, which may name files of another machine.
+// Patterns for the duva.conf lines that a later run reads. It cannot simply load the file, which may refer to files on
+// another machine.
 var (
 	joinLine     = regexp.MustCompile(`(?mi)^[ \t]*join[ \t]+([^\r\n]*)`)
 	httpPortLine = regexp.MustCompile(`(?mi)^[ \t]*http-port[ \t]+(\d+)`)
@@ -22,16 +23,16 @@ var (
 	listItem     = regexp.MustCompile(`[^\s,"']+`)
 )
 
-// values returns the items in the last such line of a node's duva.conf.
+// values returns the items in the last line of a node's duva.conf that matches line.
 func (p *planner) values(n node, line *regexp.Regexp) (items []string) {
-	text, _ := p.read(path.Join(n.folder(), settingsFile)) // a new node has none
+	text, _ := p.read(path.Join(n.folder(), settingsFile)) // a new node has no such file
 	for _, match := range line.FindAllSubmatch(text, -1) {
 		items = listItem.FindAllString(string(match[1]), -1)
 	}
 	return items
 }
 
-// ownTargets returns the addresses in the join of a node that neither this run nor the last one has named.
+// ownTargets returns the addresses in a node's join that belong to neither this run nor the previous one.
 func (p *planner) ownTargets(n node) []string {
 	targets := p.values(n, joinLine)
 	if len(targets) == 2 && !strings.Contains(targets[1], ":") { // a host and a port, as in replicaof
@@ -43,7 +44,7 @@ func (p *planner) ownTargets(n node) []string {
 	})
 }
 
-// planSettings gives a node a duva.conf. In an existing one it changes only the lines that it returns.
+// planSettings gives a node a duva.conf. In an existing file, it changes only the lines that it returns.
 func (p *planner) planSettings(n node, join []node) (changed string) {
 	d, name := p.deployment, path.Join(n.folder(), settingsFile)
 	if !p.has(name) {
@@ -70,7 +71,7 @@ func (p *planner) planSettings(n node, join []node) (changed string) {
 	}
 	old, err := p.read(name)
 	p.fail(err)
-	changed = "join " + joinList(join) // it may name a node twice, but without one, a restore could form two clusters
+	changed = "join " + joinList(join) // duplicates are harmless, but a missing node could split a restore in two
 	text := joinLine.ReplaceAllLiteral(old, []byte(strings.Join(union([]string{changed}, own...), ",")))
 	if p.grows {
 		changed = d.clusterLines(n, join)
@@ -84,7 +85,7 @@ func (p *planner) planSettings(n node, join []node) (changed string) {
 	return changed
 }
 
-// httpPort returns a port that no other node of the machine has. It follows the port for clients, so that two
+// httpPort returns a port that no other node on the machine uses. It is derived from the client port, so that two
 // deployments can share a machine.
 func (p *planner) httpPort(n node) int {
 	const distance, highest = 9121 - 6379, 65000
@@ -102,7 +103,7 @@ func (p *planner) httpPort(n node) int {
 	return port
 }
 
-// copyNamedFiles gives a new node the files that the further settings name, if the folder of another node has them.
+// copyNamedFiles gives a new node the files that the additional settings refer to, if another node's folder has them.
 func (p *planner) copyNamedFiles(n node) {
 	for _, line := range p.deployment.lines {
 		if line.Name != "aclfile" && !strings.HasSuffix(line.Name, "-file") {
@@ -120,12 +121,12 @@ func (p *planner) copyNamedFiles(n node) {
 	}
 }
 
-// ofMachine has the settings that new nodes do not inherit from a server, beside the reserved ones.
+// ofMachine lists the settings that new nodes do not inherit from an existing server, in addition to the reserved ones.
 var ofMachine = strings.Fields(`bind port dir http-port http-bind availability-zone logfile pidfile unixsocket
 	requirepass replicated cluster join`)
 
-// inherit takes the further settings from the duva.conf of a server that becomes a cluster. Without its users and
-// limits, clients would meet other rules after a failover.
+// inherit takes the additional settings from the duva.conf of a server that is becoming a cluster. If the new nodes did
+// not have its users and limits, clients would be subject to different rules after a failover.
 func (p *planner) inherit(server node) error {
 	cfg, err := config.Load([]string{"--init", ".", "--include", settingsFile}, nil, func(name string) ([]byte, error) {
 		text, err := p.read(path.Join(server.folder(), name))
